@@ -133,8 +133,9 @@ func TestBothExpiriesWithAndWithoutTheKeeper(t *testing.T) {
 	t.Parallel()
 	for _, kept := range []bool{true, false} {
 		w := newWorld(t)
-		for hours := 5; hours < 8*24; hours += 5 {
-			if w.now = w.now.Add(5 * time.Hour); kept {
+		began := w.now
+		for _, hours := range []int{11, 13, 23, 25, 4 * 24, 7*24 - 1, 7*24 + 1} { // on both sides of each limit
+			if w.now = began.Add(time.Duration(hours) * time.Hour); kept {
 				w.must(w.keep())
 			}
 			refusal := w.refresh()

@@ -44,6 +44,9 @@ func TestOnlyVersion1OfTUFIsRead(t *testing.T) {
 	t.Parallel()
 	for role, sign := range withSpecVersion {
 		for spec, refusal := range map[string]string{"1.1.0": "", "2.0.0": "upgrade dcann", "10.0.0": "upgrade dcann", "": "expected 1."} {
+			if role != "timestamp" && spec != "1.1.0" && spec != "2.0.0" {
+				continue // one function judges the versions of all roles
+			}
 			t.Run(role+" "+spec, func(t *testing.T) {
 				t.Parallel()
 				w := newWorld(t)

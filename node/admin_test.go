@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -15,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
@@ -152,48 +153,50 @@ func TestAdminCallsAreLogged(t *testing.T) {
 // One client has stopped reading a backup. Another one never sends the rest of its request.
 func TestASessionEndsBesideWhoStandsStill(t *testing.T) {
 	t.Parallel()
-	n := runNode(t, nil)
-	begun, over := make(chan struct{}, 2), make(chan error, 2)
-	for name, handle := range map[string]func(w http.ResponseWriter, r *http.Request) error{
-		"not read": func(w http.ResponseWriter, r *http.Request) error {
-			begun <- struct{}{}
-			_, err := io.Copy(contextWriter{r.Context(), w}, endless{})
-			return err
-		},
-		"not sent": func(_ http.ResponseWriter, r *http.Request) error {
-			begun <- struct{}{}
-			_, err := io.Copy(io.Discard, r.Body)
-			return err
-		},
-	} {
-		server := httptest.NewServer(n.operator(func(_ *session, w http.ResponseWriter, r *http.Request) {
-			over <- fmt.Errorf("%s: %w", name, handle(w, r))
-		}))
-		defer server.Close()
-		conn, err := net.Dial("tcp", server.Listener.Addr().String())
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer conn.Close()
-		if _, err := fmt.Fprintf(conn, "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 10\r\n\r\n{"); err != nil {
-			t.Fatal(err)
-		}
-	}
-	<-begun
-	<-begun
-	s := n.current.Load()
-	s.end()
-	for range 2 {
-		select {
-		case err := <-over:
-			if !errors.Is(err, os.ErrDeadlineExceeded) && !errors.Is(err, context.Canceled) {
-				t.Errorf("%v: expected the end of its time", err)
+	testkit.Virtual(t, func(t *testing.T) {
+		n, s := new(Node), new(session)
+		s.ended, s.end = context.WithCancel(t.Context())
+		n.current.Store(s)
+		begun, over := make(chan struct{}, 2), make(chan error, 2)
+		for name, handle := range map[string]func(w http.ResponseWriter, r *http.Request) error{
+			"not read": func(w http.ResponseWriter, r *http.Request) error {
+				begun <- struct{}{}
+				_, err := io.Copy(contextWriter{r.Context(), w}, endless{})
+				return err
+			},
+			"not sent": func(_ http.ResponseWriter, r *http.Request) error {
+				begun <- struct{}{}
+				_, err := io.Copy(io.Discard, r.Body)
+				return err
+			},
+		} {
+			server := memnet.Serve(t, n.operator(func(_ *session, w http.ResponseWriter, r *http.Request) {
+				over <- fmt.Errorf("%s: %w", name, handle(w, r))
+			}))
+			conn, err := memnet.Dial(t.Context(), "tcp", server.Listener.Addr().String())
+			if err != nil {
+				t.Fatal(err)
 			}
-		case <-time.After(time.Minute):
-			t.Fatal("the session waits for who stands still")
+			defer conn.Close()
+			if _, err := fmt.Fprintf(conn, "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 10\r\n\r\n{"); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	s.handlers.End()
+		<-begun
+		<-begun
+		s.end()
+		for range 2 {
+			select {
+			case err := <-over:
+				if !errors.Is(err, os.ErrDeadlineExceeded) && !errors.Is(err, context.Canceled) {
+					t.Errorf("%v: expected the end of its time", err)
+				}
+			case <-time.After(time.Minute):
+				t.Fatal("the session waits for who stands still")
+			}
+		}
+		s.handlers.End()
+	})
 }
 
 // endless is a reader of zeros without end.

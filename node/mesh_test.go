@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/peer"
 )
@@ -60,7 +61,7 @@ func openPeers(t *testing.T) (a, b *peer.Mesh) {
 	t.Helper()
 	h := newTestAuthority(t)
 	open := func(name string) *peer.Mesh {
-		c := peer.Config{Name: name, Listen: "127.0.0.1:0"}
+		c := peer.Config{Name: name, Listen: "127.0.0.1:0", HandshakeTimeout: patience, DialTimeout: patience}
 		c.Cert, c.Key, c.CA = h.issue(name)
 		m, err := peer.Open(c)
 		if err != nil {
@@ -105,12 +106,10 @@ func TestWaitingWritesDoNotKeepANodeFromItsLeader(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var writers sync.WaitGroup
 	t.Cleanup(func() { cancel(); close(gate); writers.Wait() })
-	for range 4 * peer.CallsPerNode {
+	for range 2 * peer.CallsPerNode {
 		writers.Go(func() { _, _ = a.Call(ctx, "b", calls.MethodSubmit, nil) })
 	}
-	for seen := int64(-1); seen != waiting.Load() || seen <= 0; time.Sleep(100 * time.Millisecond) {
-		seen = waiting.Load() // until no more come
-	}
+	testkit.Eventually(t, "writes hold all their connections", func() bool { return waiting.Load() >= peer.CallsPerNode })
 	for range 3 {
 		for _, method := range []string{"follow", "read-index", "confirm", "membership"} {
 			ctx, cancel := context.WithTimeout(t.Context(), patience)

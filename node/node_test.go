@@ -234,7 +234,7 @@ func TestStopDoesNotWaitForStreams(t *testing.T) {
 // TestStopLetsRequestsEnd checks that a node which stops still answers an operation that a client is sending.
 func TestStopLetsRequestsEnd(t *testing.T) {
 	t.Parallel()
-	n := runNode(t, func(c *Config) { c.ShutdownGrace = patience })
+	n := runNode(t, func(c *Config) { c.ShutdownGrace, c.HTTP = patience, testkit.Address(t) }) // no other test takes the port
 	conn, err := net.Dial("tcp", n.public.Addr().String())
 	if err != nil {
 		t.Fatal(err)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -20,7 +21,7 @@ func newcomerConfig(t *testing.T) Config {
 	t.Helper()
 	c := Config{
 		Data: filepath.Join(t.TempDir(), "data"), HTTP: "127.0.0.1:0", Admin: AdminOff, MinFree: 1 << 20,
-		Name: "n4", NodeListen: "127.0.0.1:0", Nodes: []calls.Peer{{Name: "n1", Address: "127.0.0.1:1"}},
+		Name: "n4", NodeListen: "127.0.0.1:0", Nodes: []calls.Peer{{Name: "n1", Address: testkit.Address(t)}},
 	}
 	c.NodeCert, c.NodeKey, c.NodeCA = newTestAuthority(t).issue("n4")
 	return c
@@ -54,7 +55,7 @@ func TestANodeThatWaitsAnswersAtEveryStart(t *testing.T) {
 		if status, _ := get(wire.PathLive); status != http.StatusOK {
 			t.Errorf("%s: %d", wire.PathLive, status)
 		}
-		for said := ""; !strings.Contains(said, "n1 at 127.0.0.1:1"); {
+		for said := ""; !strings.Contains(said, "n1 at "+c.Nodes[0].Address); {
 			status, body := get(wire.PathReady)
 			if said = body; status != http.StatusServiceUnavailable || ctx.Err() != nil {
 				t.Fatalf("%s: %d %s", wire.PathReady, status, body)

@@ -86,9 +86,11 @@ func FuzzPayload(f *testing.F) {
 }
 
 func FuzzParseDisclosure(f *testing.F) {
+	seen := map[string]bool{}
 	seeds(f, func(_ history, st step) {
 		for text := range strings.SplitSeq(st.Operation, "~") {
-			if !strings.Contains(text, ".") {
+			if !strings.Contains(text, ".") && !seen[text] {
+				seen[text] = true
 				f.Add(text)
 			}
 		}

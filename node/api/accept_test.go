@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -62,19 +63,21 @@ func TestNegotiate(t *testing.T) {
 // header prefers next is used instead.
 func TestNegotiateFragments(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
-	holder, _ := f.passport()
-	path := wire.PathIdentifiers + url.PathEscape(string(holder.id)+"#grant-1")
-	for accept, want := range map[string]string{
-		"":    wire.TypeDereferenced,
-		"*/*": wire.TypeDereferenced,
-		wire.TypeResolution + ", " + wire.TypeDIDJSON + ";q=0.5": wire.TypeDIDJSON,
-		wire.TypeDereferenced + ";q=0, */*;q=0.1":                wire.TypeDID,
-	} {
-		if a := f.get(path, "Accept", accept).want(t, http.StatusOK); a.Header.Get("Content-Type") != want {
-			t.Errorf("%q: %s, expected %s", accept, a.Header.Get("Content-Type"), want)
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		holder, _ := f.passport()
+		path := wire.PathIdentifiers + url.PathEscape(string(holder.id)+"#grant-1")
+		for accept, want := range map[string]string{
+			"":    wire.TypeDereferenced,
+			"*/*": wire.TypeDereferenced,
+			wire.TypeResolution + ", " + wire.TypeDIDJSON + ";q=0.5": wire.TypeDIDJSON,
+			wire.TypeDereferenced + ";q=0, */*;q=0.1":                wire.TypeDID,
+		} {
+			if a := f.get(path, "Accept", accept).want(t, http.StatusOK); a.Header.Get("Content-Type") != want {
+				t.Errorf("%q: %s, expected %s", accept, a.Header.Get("Content-Type"), want)
+			}
 		}
-	}
+	})
 }
 
 func TestAcceptsEvents(t *testing.T) {

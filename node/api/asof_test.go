@@ -43,82 +43,86 @@ func TestStaleness(t *testing.T) {
 // and that no write does.
 func TestReadsTellStaleness(t *testing.T) {
 	t.Parallel()
-	cl := &faulty{staleness: func() (time.Duration, bool) { return 3500 * time.Millisecond, true }}
-	f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
-	p, _ := f.passport()
-	told := func(a answer, want string) {
-		t.Helper()
-		a.want(t, a.StatusCode)
-		if got := a.Header.Get("Dcann-Staleness"); got != want || a.Header.Get("Dcann-Index") == "" && want != "" {
-			t.Errorf("%s %s: staleness %q, expected %q; %v", a.Request.Method, a.Request.URL, got, want, a.Header)
+	testkit.Virtual(t, func(t *testing.T) {
+		cl := &faulty{staleness: func() (time.Duration, bool) { return 3500 * time.Millisecond, true }}
+		f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		p, _ := f.passport()
+		told := func(a answer, want string) {
+			t.Helper()
+			a.want(t, a.StatusCode)
+			if got := a.Header.Get("Dcann-Staleness"); got != want || a.Header.Get("Dcann-Index") == "" && want != "" {
+				t.Errorf("%s %s: staleness %q, expected %q; %v", a.Request.Method, a.Request.URL, got, want, a.Header)
+			}
 		}
-	}
-	did := string(p.id)
-	absent := registry.ID(did[:len(did)-2] + "aa") // an a as the last letter is always canonical
-	if absent == p.id {
-		absent = registry.ID(did[:len(did)-2] + "ba")
-	}
-	all := func(query, want string) {
-		t.Helper()
-		for range 3 { // the later ones come from the cache
-			told(f.get(wire.PathIdentifiers+did+query), want)
+		did := string(p.id)
+		absent := registry.ID(did[:len(did)-2] + "aa") // an a as the last letter is always canonical
+		if absent == p.id {
+			absent = registry.ID(did[:len(did)-2] + "ba")
 		}
-		told(f.get(wire.RecordPath(p.id)+query), want)
-		told(f.get(wire.HistoryPath(p.id, nil, 0)+query), want)
-		told(f.get(wire.RecordPath(absent)+query).want(t, 404), want)
-		told(f.get(wire.HistoryPath(absent, nil, 0)+query).want(t, 404), want)
-		told(f.get(wire.PathIdentifiers+string(absent)+query).want(t, 404), want)
-		told(f.get(wire.PathOrganisations+query), want)
-		told(f.get(wire.PathEvents+"?follow=false"+strings.Replace(query, "?", "&", 1)), want)
-		told(f.post(wire.PathResolve+query, wire.TypeJSON, fmt.Appendf(nil, "[%q]", did)), want)
-		told(f.post(wire.PathIdentifiers+did+query, wire.TypeJSON, []byte("{}")), want)
-	}
-	all("", "4")
-	all("?consistency=bounded", "4")
-	all("?consistency=stale&min_index=1", "4")
-	all("?consistency=linearizable", "0")
-	cl.staleness = func() (time.Duration, bool) { return 0, false }
-	all("?consistency=stale", wire.StalenessUnknown)
-	told(f.get(wire.PathRegistry), wire.StalenessUnknown)
-	etag := f.get(wire.RecordPath(p.id)).Header.Get("Etag")
-	told(f.get(wire.RecordPath(p.id), "If-None-Match", etag).want(t, 304), wire.StalenessUnknown)
-	told(f.post(wire.PathOperations, wire.TypeOperation, p.sign(nil).Bytes()).want(t, 201), "")
-	exposed := f.get(wire.PathRegistry).Header.Get("Access-Control-Expose-Headers")
-	if !strings.Contains(exposed, "Dcann-Staleness") {
-		t.Errorf("browsers may read only %s", exposed)
-	}
-	for name := range strings.SplitSeq(exposed, ", ") {
-		if !strings.Contains(strings.ToLower(string(openAPI)), strings.ToLower(name)) {
-			t.Errorf("browsers may read %s, which openapi.yaml does not explain", name)
+		all := func(query, want string) {
+			t.Helper()
+			for range 3 { // the later ones come from the cache
+				told(f.get(wire.PathIdentifiers+did+query), want)
+			}
+			told(f.get(wire.RecordPath(p.id)+query), want)
+			told(f.get(wire.HistoryPath(p.id, nil, 0)+query), want)
+			told(f.get(wire.RecordPath(absent)+query).want(t, 404), want)
+			told(f.get(wire.HistoryPath(absent, nil, 0)+query).want(t, 404), want)
+			told(f.get(wire.PathIdentifiers+string(absent)+query).want(t, 404), want)
+			told(f.get(wire.PathOrganisations+query), want)
+			told(f.get(wire.PathEvents+"?follow=false"+strings.Replace(query, "?", "&", 1)), want)
+			told(f.post(wire.PathResolve+query, wire.TypeJSON, fmt.Appendf(nil, "[%q]", did)), want)
+			told(f.post(wire.PathIdentifiers+did+query, wire.TypeJSON, []byte("{}")), want)
 		}
-	}
-	cl.staleness = nil
-	told(f.get(wire.RecordPath(p.id)), "0") // the only voter
+		all("", "4")
+		all("?consistency=bounded", "4")
+		all("?consistency=stale&min_index=1", "4")
+		all("?consistency=linearizable", "0")
+		cl.staleness = func() (time.Duration, bool) { return 0, false }
+		all("?consistency=stale", wire.StalenessUnknown)
+		told(f.get(wire.PathRegistry), wire.StalenessUnknown)
+		etag := f.get(wire.RecordPath(p.id)).Header.Get("Etag")
+		told(f.get(wire.RecordPath(p.id), "If-None-Match", etag).want(t, 304), wire.StalenessUnknown)
+		told(f.post(wire.PathOperations, wire.TypeOperation, p.sign(nil).Bytes()).want(t, 201), "")
+		exposed := f.get(wire.PathRegistry).Header.Get("Access-Control-Expose-Headers")
+		if !strings.Contains(exposed, "Dcann-Staleness") {
+			t.Errorf("browsers may read only %s", exposed)
+		}
+		for name := range strings.SplitSeq(exposed, ", ") {
+			if !strings.Contains(strings.ToLower(string(openAPI)), strings.ToLower(name)) {
+				t.Errorf("browsers may read %s, which openapi.yaml does not explain", name)
+			}
+		}
+		cl.staleness = nil
+		told(f.get(wire.RecordPath(p.id)), "0") // the only voter
+	})
 }
 
 // TestStalenessIsTakenFirst checks that the answer shows a write that happens after the headers were
 // determined, but before the look-up.
 func TestStalenessIsTakenFirst(t *testing.T) {
 	t.Parallel()
-	cl := &faulty{}
-	f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
-	p, _ := f.passport()
-	for _, path := range []string{wire.RecordPath(p.id), wire.HistoryPath(p.id, nil, 0), wire.PathIdentifiers + string(p.id)} {
-		f.get(path)
-		f.get(path) // puts the answer into the cache
-		op := p.sign(nil)
-		cl.staleness = func() (time.Duration, bool) {
-			cl.staleness = nil
-			if _, err := cl.Cluster.Submit(t.Context(), op); err != nil {
-				t.Error(err)
+	testkit.Virtual(t, func(t *testing.T) {
+		cl := &faulty{}
+		f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		p, _ := f.passport()
+		for _, path := range []string{wire.RecordPath(p.id), wire.HistoryPath(p.id, nil, 0), wire.PathIdentifiers + string(p.id)} {
+			f.get(path)
+			f.get(path) // puts the answer into the cache
+			op := p.sign(nil)
+			cl.staleness = func() (time.Duration, bool) {
+				cl.staleness = nil
+				if _, err := cl.Cluster.Submit(t.Context(), op); err != nil {
+					t.Error(err)
+				}
+				return 0, true
 			}
-			return 0, true
+			if a := f.get(path).want(t, 200); !bytes.Contains(a.body, []byte(op.Name)) {
+				t.Errorf("%s does not show what was written before it was looked up: %s", path, a.body)
+			}
+			p.head, p.seq = op.Name, p.seq+1
 		}
-		if a := f.get(path).want(t, 200); !bytes.Contains(a.body, []byte(op.Name)) {
-			t.Errorf("%s does not show what was written before it was looked up: %s", path, a.body)
-		}
-		p.head, p.seq = op.Name, p.seq+1
-	}
+	})
 }
 
 // TestLengthIsTold checks that every answer has a Content-Length, from Server.send or from net/http, and no
@@ -166,151 +170,159 @@ func TestLengthIsTold(t *testing.T) {
 // applied it yet.
 func TestIndexOfAWrite(t *testing.T) {
 	t.Parallel()
-	cl := &faulty{}
-	f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
-	p, _ := f.passport()
-	op := p.sign(nil)
-	index := func(a answer) uint64 {
-		t.Helper()
-		c, err := wire.ParseCursor(a.Header.Get("Dcann-Index"))
-		if err != nil || c.Incarnation != f.store.Incarnations().Present().Number {
-			t.Fatalf("%v in %v", err, a.Header)
+	testkit.Virtual(t, func(t *testing.T) {
+		cl := &faulty{}
+		f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		p, _ := f.passport()
+		op := p.sign(nil)
+		index := func(a answer) uint64 {
+			t.Helper()
+			c, err := wire.ParseCursor(a.Header.Get("Dcann-Index"))
+			if err != nil || c.Incarnation != f.store.Incarnations().Present().Number {
+				t.Fatalf("%v in %v", err, a.Header)
+			}
+			return c.Number()
 		}
-		return c.Number()
-	}
-	batch := fmt.Appendf(nil, "%q\n%q\n", op.Bytes(), "hello")
-	for _, known := range []bool{false, true} {
-		status := map[bool]int{false: 201, true: 200}[known]
-		cl.submit = func() (state.Result, error) {
-			return state.Result{ID: op.ID, Op: op.Name, Seq: 1, Position: 1, Index: 1 << 40, Known: known, Incarnation: f.store.Incarnations().Present().Number}, nil
+		batch := fmt.Appendf(nil, "%q\n%q\n", op.Bytes(), "hello")
+		for _, known := range []bool{false, true} {
+			status := map[bool]int{false: 201, true: 200}[known]
+			cl.submit = func() (state.Result, error) {
+				return state.Result{ID: op.ID, Op: op.Name, Seq: 1, Position: 1, Index: 1 << 40, Known: known, Incarnation: f.store.Incarnations().Present().Number}, nil
+			}
+			if n := index(f.post(wire.PathOperations, wire.TypeOperation, op.Bytes()).want(t, status)); n != 1<<40 {
+				t.Errorf("known %v: index %d", known, n)
+			}
+			a := f.post(wire.PathBatch, wire.TypeNDJSON, batch).want(t, 200)
+			lines := ndjson[wire.BatchLine](t, a.body)
+			if n := index(a); n != 1<<40 || len(lines) != 2 || lines[0].Index == nil || *lines[0].Index != 1<<40 || lines[1].Index != nil {
+				t.Errorf("a batch, known %v: index %d, %s", known, n, a.body)
+			}
 		}
-		if n := index(f.post(wire.PathOperations, wire.TypeOperation, op.Bytes()).want(t, status)); n != 1<<40 {
-			t.Errorf("known %v: index %d", known, n)
+		cl.submit = func() (state.Result, error) { return state.Result{ID: op.ID, Op: op.Name, Index: 1, Known: true}, nil }
+		if n := index(f.post(wire.PathOperations, wire.TypeOperation, op.Bytes()).want(t, 200)); n != f.cluster.AppliedIndex() {
+			t.Errorf("an old entry: index %d, applied %d", n, f.cluster.AppliedIndex())
 		}
-		a := f.post(wire.PathBatch, wire.TypeNDJSON, batch).want(t, 200)
-		lines := ndjson[wire.BatchLine](t, a.body)
-		if n := index(a); n != 1<<40 || len(lines) != 2 || lines[0].Index == nil || *lines[0].Index != 1<<40 || lines[1].Index != nil {
-			t.Errorf("a batch, known %v: index %d, %s", known, n, a.body)
+		cl.submit = nil
+		if n := index(f.post(wire.PathOperations, wire.TypeOperation, op.Bytes()).want(t, 201)); n < 3 || n > f.cluster.AppliedIndex() {
+			t.Errorf("index %d, applied %d", n, f.cluster.AppliedIndex())
 		}
-	}
-	cl.submit = func() (state.Result, error) { return state.Result{ID: op.ID, Op: op.Name, Index: 1, Known: true}, nil }
-	if n := index(f.post(wire.PathOperations, wire.TypeOperation, op.Bytes()).want(t, 200)); n != f.cluster.AppliedIndex() {
-		t.Errorf("an old entry: index %d, applied %d", n, f.cluster.AppliedIndex())
-	}
-	cl.submit = nil
-	if n := index(f.post(wire.PathOperations, wire.TypeOperation, op.Bytes()).want(t, 201)); n < 3 || n > f.cluster.AppliedIndex() {
-		t.Errorf("index %d, applied %d", n, f.cluster.AppliedIndex())
-	}
+	})
 }
 
 // TestOverTheLimitOnALaggingNode checks a creation from an address over its limit. The node must judge it by
 // the newest state, not by its own old one. If it cannot get the newest state, it must not judge at all.
 func TestOverTheLimitOnALaggingNode(t *testing.T) {
 	t.Parallel()
-	cl := &faulty{}
-	f := newServer(t, setting{
-		api:  func(c *Config) { c.CreationsPerHour, c.LimitLoopback = 1, true },
-		raft: func(c Cluster) Cluster { cl.Cluster = c; return cl },
-	})
-	f.passport() // uses up the limit
-	draft := func() *registry.Operation {
-		k := testkit.Key()
-		p := &party{f: f, rotation: []jws.PrivateKey{k}}
-		p.record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{k.Public().Multikey()}, Strands: registry.PadStrands(nil)}
-		return p.sign(nil)
-	}
-	op := draft()
-	send := func() answer { return f.post(wire.PathOperations, wire.TypeOperation, op.Bytes()) }
-	cl.read = &registry.Error{Kind: registry.Unavailable, Detail: "no leader", RetryAfter: 3 * time.Second}
-	if p := send().problem(t, registry.Unavailable); p.RetryAfter != 3 {
-		t.Errorf("without a leader: %+v", p)
-	}
-	cl.read = context.DeadlineExceeded
-	send().problem(t, registry.Unavailable)
-	cl.read = nil
-	send().problem(t, registry.Quota)
-	cl.reading = func() { // meanwhile another node accepts the creation, and this node catches up
-		if _, err := cl.Cluster.Submit(t.Context(), op); err != nil {
-			t.Error(err)
+	testkit.Virtual(t, func(t *testing.T) {
+		cl := &faulty{}
+		f := newServer(t, setting{
+			api:  func(c *Config) { c.CreationsPerHour, c.LimitLoopback = 1, true },
+			raft: func(c Cluster) Cluster { cl.Cluster = c; return cl },
+		})
+		f.passport() // uses up the limit
+		draft := func() *registry.Operation {
+			k := testkit.Key()
+			p := &party{f: f, rotation: []jws.PrivateKey{k}}
+			p.record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{k.Public().Multikey()}, Strands: registry.PadStrands(nil)}
+			return p.sign(nil)
 		}
-	}
-	send().want(t, 200)
+		op := draft()
+		send := func() answer { return f.post(wire.PathOperations, wire.TypeOperation, op.Bytes()) }
+		cl.read = &registry.Error{Kind: registry.Unavailable, Detail: "no leader", RetryAfter: 3 * time.Second}
+		if p := send().problem(t, registry.Unavailable); p.RetryAfter != 3 {
+			t.Errorf("without a leader: %+v", p)
+		}
+		cl.read = context.DeadlineExceeded
+		send().problem(t, registry.Unavailable)
+		cl.read = nil
+		send().problem(t, registry.Quota)
+		cl.reading = func() { // meanwhile another node accepts the creation, and this node catches up
+			if _, err := cl.Cluster.Submit(t.Context(), op); err != nil {
+				t.Error(err)
+			}
+		}
+		send().want(t, 200)
+	})
 }
 
 // TestUnavailableSaysWhen checks that every 503 has Retry-After, and that every wait for the cluster has a
 // limit.
 func TestUnavailableSaysWhen(t *testing.T) {
 	t.Parallel()
-	cl := &faulty{bounding: func(ctx context.Context) {
-		if deadline, ok := ctx.Deadline(); !ok || time.Until(deadline) > wire.MaxWait {
-			t.Errorf("the cluster may take until %v", deadline)
+	testkit.Virtual(t, func(t *testing.T) {
+		cl := &faulty{bounding: func(ctx context.Context) {
+			if deadline, ok := ctx.Deadline(); !ok || time.Until(deadline) > wire.MaxWait {
+				t.Errorf("the cluster may take until %v", deadline)
+			}
+		}}
+		f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		p, _ := f.passport()
+		did := string(p.id)
+		status, err := registry.StatusContent{Sub: p.id, Head: p.head, Status: registry.OrgActive, Epoch: 1, Iat: time.Now().Unix()}.Sign(f.accreditation)
+		if err != nil {
+			t.Fatal(err)
 		}
-	}}
-	f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
-	p, _ := f.passport()
-	did := string(p.id)
-	status, err := registry.StatusContent{Sub: p.id, Head: p.head, Status: registry.OrgActive, Epoch: 1, Iat: time.Now().Unix()}.Sign(f.accreditation)
-	if err != nil {
-		t.Fatal(err)
-	}
-	acceptance, err := registry.AcceptanceContent{Iss: p.id, Sub: p.id, Strand: registry.PadStrands(nil)[0], Accepted: new(bool), Iat: time.Now().Unix()}.Sign(testkit.Key(), "sign-1")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for name, fault := range map[string]error{
-		"a refusal":   registry.Errorf(registry.Unavailable, "no leader"),
-		"a time-out":  context.DeadlineExceeded,
-		"a given up":  context.Canceled,
-		"with a time": &registry.Error{Kind: registry.Unavailable, Detail: "no leader", RetryAfter: 1500 * time.Millisecond},
-	} {
-		cl.bounded = registry.Errorf(registry.Unavailable, "not heard from a leader")
-		if own, ok := errors.AsType[*registry.Error](fault); ok {
-			cl.bounded = own
+		acceptance, err := registry.AcceptanceContent{Iss: p.id, Sub: p.id, Strand: registry.PadStrands(nil)[0], Accepted: new(bool), Iat: time.Now().Unix()}.Sign(testkit.Key(), "sign-1")
+		if err != nil {
+			t.Fatal(err)
 		}
-		cl.read, cl.wait, cl.ready, cl.fault = fault, fault, fault, fault
-		for _, q := range []string{"", "?consistency=linearizable", "?consistency=stale&min_index=99999999"} {
-			batch := fmt.Appendf(nil, "[%q]", did)
-			for _, a := range []answer{
-				f.get(wire.PathIdentifiers + did + q), f.get(wire.RecordPath(p.id) + q), f.get(wire.HistoryPath(p.id, nil, 0) + q),
-				f.get(wire.PathOrganisations + q), f.get(wire.PathEvents + q), f.post(wire.PathResolve+q, wire.TypeJSON, batch),
-				f.post(wire.PathIdentifiers+did+q, wire.TypeJSON, []byte("{}")), f.get(wire.PathReady),
-				f.post(wire.PathOperations, wire.TypeOperation, p.sign(nil).Bytes()),
-				f.post(wire.PathStatuses, wire.TypeStatement, []byte(status.Compact())), f.post(wire.PathAcceptances, wire.TypeStatement, []byte(acceptance.Compact())),
-			} {
-				pr := a.problem(t, registry.Unavailable)
-				if seconds := a.Header.Get("Retry-After"); pr.RetryAfter < 1 || seconds != strconv.FormatInt(pr.RetryAfter, 10) || name == "with a time" && seconds != "2" {
-					t.Errorf("%s, %s %s: Retry-After %q, %+v", name, a.Request.Method, a.Request.URL, seconds, pr)
+		for name, fault := range map[string]error{
+			"a refusal":   registry.Errorf(registry.Unavailable, "no leader"),
+			"a time-out":  context.DeadlineExceeded,
+			"a given up":  context.Canceled,
+			"with a time": &registry.Error{Kind: registry.Unavailable, Detail: "no leader", RetryAfter: 1500 * time.Millisecond},
+		} {
+			cl.bounded = registry.Errorf(registry.Unavailable, "not heard from a leader")
+			if own, ok := errors.AsType[*registry.Error](fault); ok {
+				cl.bounded = own
+			}
+			cl.read, cl.wait, cl.ready, cl.fault = fault, fault, fault, fault
+			for _, q := range []string{"", "?consistency=linearizable", "?consistency=stale&min_index=99999999"} {
+				batch := fmt.Appendf(nil, "[%q]", did)
+				for _, a := range []answer{
+					f.get(wire.PathIdentifiers + did + q), f.get(wire.RecordPath(p.id) + q), f.get(wire.HistoryPath(p.id, nil, 0) + q),
+					f.get(wire.PathOrganisations + q), f.get(wire.PathEvents + q), f.post(wire.PathResolve+q, wire.TypeJSON, batch),
+					f.post(wire.PathIdentifiers+did+q, wire.TypeJSON, []byte("{}")), f.get(wire.PathReady),
+					f.post(wire.PathOperations, wire.TypeOperation, p.sign(nil).Bytes()),
+					f.post(wire.PathStatuses, wire.TypeStatement, []byte(status.Compact())), f.post(wire.PathAcceptances, wire.TypeStatement, []byte(acceptance.Compact())),
+				} {
+					pr := a.problem(t, registry.Unavailable)
+					if seconds := a.Header.Get("Retry-After"); pr.RetryAfter < 1 || seconds != strconv.FormatInt(pr.RetryAfter, 10) || name == "with a time" && seconds != "2" {
+						t.Errorf("%s, %s %s: Retry-After %q, %+v", name, a.Request.Method, a.Request.URL, seconds, pr)
+					}
 				}
 			}
+			a := f.post(wire.PathBatch, wire.TypeNDJSON, fmt.Appendf(nil, "%q\n", p.sign(nil).Bytes())).want(t, 200)
+			if got := ndjson[wire.BatchLine](t, a.body); len(got) != 1 || got[0].Status != 503 || got[0].Problem.RetryAfter < 1 {
+				t.Errorf("%s, a line of a batch: %s", name, a.body)
+			}
 		}
-		a := f.post(wire.PathBatch, wire.TypeNDJSON, fmt.Appendf(nil, "%q\n", p.sign(nil).Bytes())).want(t, 200)
-		if got := ndjson[wire.BatchLine](t, a.body); len(got) != 1 || got[0].Status != 503 || got[0].Problem.RetryAfter < 1 {
-			t.Errorf("%s, a line of a batch: %s", name, a.body)
-		}
-	}
+	})
 }
 
 // TestANodeThatHasJustStartedAsksItsLeader checks that a node does not refuse reads only because it has not
 // heard from a leader since its start. A node that has lost its leader refuses at once.
 func TestANodeThatHasJustStartedAsksItsLeader(t *testing.T) {
 	t.Parallel()
-	late := registry.Errorf(registry.Unavailable, "too old")
-	asked, heard := 0, false
-	cl := &faulty{bounded: late, reading: func() { asked++ }, staleness: func() (time.Duration, bool) { return time.Hour, heard }}
-	f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
-	p, _ := f.passport()
-	for _, path := range []string{wire.RecordPath(p.id), wire.RecordPath(p.id) + "?min_index=1", wire.PathIdentifiers + string(p.id), wire.PathEvents + "?follow=false"} {
-		asked, heard, cl.read = 0, false, nil
-		if a := f.get(path).want(t, http.StatusOK); a.Header.Get("Dcann-Staleness") != "0" || asked != 1 {
-			t.Errorf("%s: staleness %q after %d questions: expected 0 after one", path, a.Header.Get("Dcann-Staleness"), asked)
+	testkit.Virtual(t, func(t *testing.T) {
+		late := registry.Errorf(registry.Unavailable, "too old")
+		asked, heard := 0, false
+		cl := &faulty{bounded: late, reading: func() { asked++ }, staleness: func() (time.Duration, bool) { return time.Hour, heard }}
+		f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		p, _ := f.passport()
+		for _, path := range []string{wire.RecordPath(p.id), wire.RecordPath(p.id) + "?min_index=1", wire.PathIdentifiers + string(p.id), wire.PathEvents + "?follow=false"} {
+			asked, heard, cl.read = 0, false, nil
+			if a := f.get(path).want(t, http.StatusOK); a.Header.Get("Dcann-Staleness") != "0" || asked != 1 {
+				t.Errorf("%s: staleness %q after %d questions: expected 0 after one", path, a.Header.Get("Dcann-Staleness"), asked)
+			}
+			cl.read = registry.Errorf(registry.Unavailable, "nobody leads")
+			if a := f.get(path).want(t, http.StatusServiceUnavailable); !strings.Contains(string(a.body), "too old") {
+				t.Errorf("%s: %s", path, a.body)
+			}
+			asked, heard, cl.read = 0, true, nil
+			if f.get(path).want(t, http.StatusServiceUnavailable); asked != 0 {
+				t.Errorf("%s: a node that was cut off asked before it refused", path)
+			}
 		}
-		cl.read = registry.Errorf(registry.Unavailable, "nobody leads")
-		if a := f.get(path).want(t, http.StatusServiceUnavailable); !strings.Contains(string(a.body), "too old") {
-			t.Errorf("%s: %s", path, a.body)
-		}
-		asked, heard, cl.read = 0, true, nil
-		if f.get(path).want(t, http.StatusServiceUnavailable); asked != 0 {
-			t.Errorf("%s: a node that was cut off asked before it refused", path)
-		}
-	}
+	})
 }

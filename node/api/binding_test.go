@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -12,105 +13,104 @@ import (
 // DID stands for a passport with the services strand-1 and strand-2, and NOBODY for a DID without a record.
 func TestBinding(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
-	provider := f.provider("https://vault.example/")
-	holder, disclosures := f.passport(provider, provider)
-	for _, d := range disclosures {
-		provider.accept(holder, d, true)
-	}
-	id := string(holder.id)
-	named := strings.NewReplacer("DID", id, "NOBODY", id[:len(id)-52]+strings.Repeat("a", 52))
-	const first = "https://vault.example/s/a/"
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		provider := f.provider("https://vault.example/")
+		holder, disclosures := f.passport(provider, provider)
+		for _, d := range disclosures {
+			provider.accept(holder, d, true)
+		}
+		id := string(holder.id)
+		named := strings.NewReplacer("DID", id, "NOBODY", id[:len(id)-52]+strings.Repeat("a", 52))
+		const first = "https://vault.example/s/a/"
 
-	for name, c := range map[string]struct {
-		path, accept string
-		sent         string // the media type of a POST
-		body         string
-		status       int
-		mediaType    string
-		code         wire.ResolutionCode // of an error
-		location     string
-		has, lacks   []string // in the answer's body
-	}{
-		"dereferencing what is no DID URL": {path: "hello", accept: wire.TypeDereferenced,
-			status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
-		"dereferencing a DID of no form": {path: "did:dcann:zz:b", accept: wire.TypeDereferenced,
-			status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
-		"dereferencing another method": {path: "did:web:x", accept: wire.TypeDereferenced,
-			status: 501, mediaType: wire.TypeDereferenced, code: wire.MethodNotSupported},
-		"dereferencing what is not there": {path: "NOBODY", accept: wire.TypeDereferenced,
-			status: 404, mediaType: wire.TypeDereferenced, code: wire.DIDNotFound},
-		"dereferencing with a bad option": {path: "DID?noCache=1", accept: wire.TypeDereferenced,
-			status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidOptions},
-		"dereferencing nothing": {path: "", accept: wire.TypeDereferenced,
-			status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
-		"the syntax of a DID URL before its method": {path: "did:web:x%3Fa=%22", accept: wire.TypeDereferenced,
-			status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
-		"a fragment of what is no DID": {path: "hello%23key",
-			status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
-		"a service of what is no DID": {path: "hello?service=x",
-			status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
-		"a reference without a service": {path: "DID?relativeRef=a",
-			status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
-		"a path": {path: "DID/path",
-			status: 404, mediaType: wire.TypeDereferenced, code: wire.DIDNotFound},
-		"a DID URL where a resolution result is wanted": {path: "DID/path", accept: wire.TypeResolution,
-			status: 404, mediaType: wire.TypeResolution, code: wire.DIDNotFound},
-		"a key as a resolution result": {path: "DID%23grant-1", accept: wire.TypeResolution,
-			status: 406, mediaType: wire.TypeResolution, code: wire.RepresentationNotSupported,
-			has: []string{wire.TypeDereferenced, wire.TypeDIDLD}, lacks: []string{wire.TypeResolution}},
-		"a key as text": {path: "DID%23grant-1", accept: "text/plain",
-			status: 406, mediaType: wire.TypeDereferenced, code: wire.RepresentationNotSupported,
-			has: []string{wire.TypeDereferenced, wire.TypeDIDLD}, lacks: []string{wire.TypeResolution}},
-		"a DID as text": {path: "DID", accept: "text/plain",
-			status: 406, mediaType: wire.TypeResolution, code: wire.RepresentationNotSupported,
-			has: []string{wire.TypeResolution, wire.TypeDereferenced}},
-		"what is no DID, before a query that is none": {path: "hello?a=%zz",
-			status: 400, mediaType: wire.TypeResolution, code: wire.InvalidDID},
+		for name, c := range map[string]struct {
+			path, accept string
+			sent         string // the media type of a POST
+			body         string
+			status       int
+			mediaType    string
+			code         wire.ResolutionCode // of an error
+			location     string
+			has, lacks   []string // in the answer's body
+		}{
+			"dereferencing what is no DID URL": {path: "hello", accept: wire.TypeDereferenced,
+				status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
+			"dereferencing a DID of no form": {path: "did:dcann:zz:b", accept: wire.TypeDereferenced,
+				status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
+			"dereferencing another method": {path: "did:web:x", accept: wire.TypeDereferenced,
+				status: 501, mediaType: wire.TypeDereferenced, code: wire.MethodNotSupported},
+			"dereferencing what is not there": {path: "NOBODY", accept: wire.TypeDereferenced,
+				status: 404, mediaType: wire.TypeDereferenced, code: wire.DIDNotFound},
+			"dereferencing with a bad option": {path: "DID?noCache=1", accept: wire.TypeDereferenced,
+				status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidOptions},
+			"dereferencing nothing": {path: "", accept: wire.TypeDereferenced,
+				status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
+			"the syntax of a DID URL before its method": {path: "did:web:x%3Fa=%22", accept: wire.TypeDereferenced,
+				status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
+			"a fragment of what is no DID": {path: "hello%23key",
+				status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
+			"a service of what is no DID": {path: "hello?service=x",
+				status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
+			"a reference without a service": {path: "DID?relativeRef=a",
+				status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
+			"a path": {path: "DID/path",
+				status: 404, mediaType: wire.TypeDereferenced, code: wire.DIDNotFound},
+			"a DID URL where a resolution result is wanted": {path: "DID/path", accept: wire.TypeResolution,
+				status: 404, mediaType: wire.TypeResolution, code: wire.DIDNotFound},
+			"a key as a resolution result": {path: "DID%23grant-1", accept: wire.TypeResolution,
+				status: 406, mediaType: wire.TypeResolution, code: wire.RepresentationNotSupported,
+				has: []string{wire.TypeDereferenced, wire.TypeDIDLD}, lacks: []string{wire.TypeResolution}},
+			"a key as text": {path: "DID%23grant-1", accept: "text/plain",
+				status: 406, mediaType: wire.TypeDereferenced, code: wire.RepresentationNotSupported,
+				has: []string{wire.TypeDereferenced, wire.TypeDIDLD}, lacks: []string{wire.TypeResolution}},
+			"a DID as text": {path: "DID", accept: "text/plain",
+				status: 406, mediaType: wire.TypeResolution, code: wire.RepresentationNotSupported,
+				has: []string{wire.TypeResolution, wire.TypeDereferenced}},
+			"what is no DID, before a query that is none": {path: "hello?a=%zz",
+				status: 400, mediaType: wire.TypeResolution, code: wire.InvalidDID},
 
-		"a service by its fragment":    {path: "DID?service=strand-1", status: 303, location: first},
-		"a service by a relative id":   {path: "DID?service=%23strand-1", status: 303, location: first},
-		"a service by its absolute id": {path: "DID?service=DID%23strand-1", status: 303, location: first},
-		"a service of another DID":     {path: "DID?service=did:x:y%23strand-1", status: 404, mediaType: wire.TypeDereferenced, code: wire.DIDNotFound},
-		"a service without a name": {path: "DID?service=%23",
-			status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
-		"a service by half an id":         {path: "DID?service=DIDstrand-1", status: 404, mediaType: wire.TypeDereferenced, code: wire.DIDNotFound},
-		"a service as a list of URLs":     {path: "DID?service=strand-1&relativeRef=b", accept: "text/uri-list", status: 303, location: first + "b"},
-		"a service in a result":           {path: "DID?service=strand-1", accept: wire.TypeDereferenced, status: 303, location: first},
-		"a service as a resolution":       {path: "DID?service=strand-1", accept: wire.TypeResolution, status: 303, location: first},
-		"a service with a fragment":       {path: "DID%3Fservice=strand-1%26relativeRef=b%23c", status: 303, location: first + "b#c"},
-		"a service with two fragments":    {path: "DID%3Fservice=strand-1%26relativeRef=b%2523d%23c", status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
-		"the document with one service":   {path: "DID?service=strand-2", accept: wire.TypeDID, status: 200, mediaType: wire.TypeDID, has: []string{`"id":"DID"`, `#strand-2","type":"DataVault"`, `#grant-1"`}, lacks: []string{"#strand-1"}},
-		"the same as JSON":                {path: "DID?service=%23strand-2", accept: wire.TypeDIDJSON, status: 200, mediaType: wire.TypeDIDJSON, has: []string{"#strand-2"}, lacks: []string{"#strand-1", "@context"}},
-		"a service of such a document":    {path: "DID%3Fservice=strand-2%23strand-2", accept: wire.TypeDID, status: 200, mediaType: wire.TypeDID, has: []string{`"id":"DID#strand-2"`}, lacks: []string{"#grant-1"}},
-		"a service that is not in it":     {path: "DID%3Fservice=strand-2%23strand-1", accept: wire.TypeDID, status: 404, mediaType: wire.TypeDereferenced, code: wire.DIDNotFound},
-		"a document without such service": {path: "DID?service=nothing", accept: wire.TypeDID, status: 404, mediaType: wire.TypeDereferenced, code: wire.DIDNotFound},
+			"a service by its fragment":    {path: "DID?service=strand-1", status: 303, location: first},
+			"a service by a relative id":   {path: "DID?service=%23strand-1", status: 303, location: first},
+			"a service by its absolute id": {path: "DID?service=DID%23strand-1", status: 303, location: first},
+			"a service of another DID":     {path: "DID?service=did:x:y%23strand-1", status: 404, mediaType: wire.TypeDereferenced, code: wire.DIDNotFound},
+			"a service without a name": {path: "DID?service=%23",
+				status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
+			"a service by half an id":         {path: "DID?service=DIDstrand-1", status: 404, mediaType: wire.TypeDereferenced, code: wire.DIDNotFound},
+			"a service as a list of URLs":     {path: "DID?service=strand-1&relativeRef=b", accept: "text/uri-list", status: 303, location: first + "b"},
+			"a service in a result":           {path: "DID?service=strand-1", accept: wire.TypeDereferenced, status: 303, location: first},
+			"a service as a resolution":       {path: "DID?service=strand-1", accept: wire.TypeResolution, status: 303, location: first},
+			"a service with a fragment":       {path: "DID%3Fservice=strand-1%26relativeRef=b%23c", status: 303, location: first + "b#c"},
+			"a service with two fragments":    {path: "DID%3Fservice=strand-1%26relativeRef=b%2523d%23c", status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
+			"the document with one service":   {path: "DID?service=strand-2", accept: wire.TypeDID, status: 200, mediaType: wire.TypeDID, has: []string{`"id":"DID"`, `#strand-2","type":"DataVault"`, `#grant-1"`}, lacks: []string{"#strand-1"}},
+			"the same as JSON":                {path: "DID?service=%23strand-2", accept: wire.TypeDIDJSON, status: 200, mediaType: wire.TypeDIDJSON, has: []string{"#strand-2"}, lacks: []string{"#strand-1", "@context"}},
+			"a service of such a document":    {path: "DID%3Fservice=strand-2%23strand-2", accept: wire.TypeDID, status: 200, mediaType: wire.TypeDID, has: []string{`"id":"DID#strand-2"`}, lacks: []string{"#grant-1"}},
+			"a service that is not in it":     {path: "DID%3Fservice=strand-2%23strand-1", accept: wire.TypeDID, status: 404, mediaType: wire.TypeDereferenced, code: wire.DIDNotFound},
+			"a document without such service": {path: "DID?service=nothing", accept: wire.TypeDID, status: 404, mediaType: wire.TypeDereferenced, code: wire.DIDNotFound},
 
-		"a document and a reference to another host": {path: "DID?service=strand-1&relativeRef=http://evil/", accept: wire.TypeDID,
-			status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
-		"a document and a reference out of the service": {path: "DID?service=strand-1&relativeRef=../x", accept: wire.TypeDID,
-			status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
-		"a bad reference before existence": {path: "NOBODY?service=strand-1&relativeRef=http://evil/",
-			status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
+			"a document and a reference to another host": {path: "DID?service=strand-1&relativeRef=http://evil/", accept: wire.TypeDID,
+				status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
+			"a document and a reference out of the service": {path: "DID?service=strand-1&relativeRef=../x", accept: wire.TypeDID,
+				status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
+			"a bad reference before existence": {path: "NOBODY?service=strand-1&relativeRef=http://evil/",
+				status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
 
-		"a document that was never updated": {path: "DID", status: 200, mediaType: wire.TypeResolution, has: []string{`"created"`}, lacks: []string{`"updated"`}},
-		"before 1970":                       {path: "DID?versionTime=1969-12-31T23:59:59Z", status: 404, mediaType: wire.TypeResolution, code: wire.DIDNotFound},
-		"at the first second of 1970":       {path: "DID?versionTime=1970-01-01T00:00:00Z", status: 404, mediaType: wire.TypeResolution, code: wire.DIDNotFound},
-		"long before":                       {path: "DID?versionTime=0001-01-01T00:00:00Z", status: 404, mediaType: wire.TypeResolution, code: wire.DIDNotFound},
+			"a document that was never updated": {path: "DID", status: 200, mediaType: wire.TypeResolution, has: []string{`"created"`}, lacks: []string{`"updated"`}},
+			"before 1970":                       {path: "DID?versionTime=1969-12-31T23:59:59Z", status: 404, mediaType: wire.TypeResolution, code: wire.DIDNotFound},
+			"at the first second of 1970":       {path: "DID?versionTime=1970-01-01T00:00:00Z", status: 404, mediaType: wire.TypeResolution, code: wire.DIDNotFound},
+			"long before":                       {path: "DID?versionTime=0001-01-01T00:00:00Z", status: 404, mediaType: wire.TypeResolution, code: wire.DIDNotFound},
 
-		"POST with options for resolving":     {path: "DID", sent: wire.TypeResolution, body: `{"noCache":true}`, status: 200, mediaType: wire.TypeResolution},
-		"POST with options for dereferencing": {path: "DID", sent: wire.TypeDereferenced, accept: wire.TypeDereferenced, body: `{"noCache":true}`, status: 200, mediaType: wire.TypeDereferenced},
-		"POST with an option of no form":      {path: "DID", sent: wire.TypeResolution, body: `{"noCache":1}`, status: 400, mediaType: wire.TypeResolution, code: wire.InvalidOptions},
-		"POST without a body":                 {path: "DID", sent: "none", status: 200, mediaType: wire.TypeResolution},
-		"POST without a body, of a type":      {path: "DID", sent: wire.TypeResolution, status: 200, mediaType: wire.TypeResolution},
-		"POST of text":                        {path: "DID", sent: "text/plain", body: `{}`, status: 415, mediaType: wire.TypeProblem},
-		"POST of a body without a type":       {path: "DID", sent: "none", body: `{"noCache":1}`, status: 400, mediaType: wire.TypeResolution, code: wire.InvalidOptions},
-		"POST to what is no DID URL": {path: "hello", sent: wire.TypeJSON, accept: wire.TypeDereferenced, body: `{"hello":1}`,
-			status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-
+			"POST with options for resolving":     {path: "DID", sent: wire.TypeResolution, body: `{"noCache":true}`, status: 200, mediaType: wire.TypeResolution},
+			"POST with options for dereferencing": {path: "DID", sent: wire.TypeDereferenced, accept: wire.TypeDereferenced, body: `{"noCache":true}`, status: 200, mediaType: wire.TypeDereferenced},
+			"POST with an option of no form":      {path: "DID", sent: wire.TypeResolution, body: `{"noCache":1}`, status: 400, mediaType: wire.TypeResolution, code: wire.InvalidOptions},
+			"POST without a body":                 {path: "DID", sent: "none", status: 200, mediaType: wire.TypeResolution},
+			"POST without a body, of a type":      {path: "DID", sent: wire.TypeResolution, status: 200, mediaType: wire.TypeResolution},
+			"POST of text":                        {path: "DID", sent: "text/plain", body: `{}`, status: 415, mediaType: wire.TypeProblem},
+			"POST of a body without a type":       {path: "DID", sent: "none", body: `{"noCache":1}`, status: 400, mediaType: wire.TypeResolution, code: wire.InvalidOptions},
+			"POST to what is no DID URL": {path: "hello", sent: wire.TypeJSON, accept: wire.TypeDereferenced, body: `{"hello":1}`,
+				status: 400, mediaType: wire.TypeDereferenced, code: wire.InvalidDIDURL},
+		} {
+			t.Log(name)
 			method, headers := http.MethodGet, []string{"Accept", c.accept}
 			if c.sent != "" {
 				method = http.MethodPost
@@ -138,6 +138,6 @@ func TestBinding(t *testing.T) {
 					t.Errorf("%s in %s", words, a.body)
 				}
 			}
-		})
-	}
+		}
+	})
 }

@@ -52,7 +52,7 @@ func (f *fixture) drip(path, contentType string, piece int) answer {
 			if _, err := io.WriteString(w, text); err != nil || piece == 0 {
 				return
 			}
-			time.Sleep(10 * time.Millisecond) // the test needs real slowness
+			time.Sleep(10 * time.Millisecond)
 		}
 	}()
 	var a answer
@@ -71,56 +71,59 @@ var proxied = func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustPars
 // others.
 func TestHalfBatchesCloseNothing(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{api: proxied})
-	for _, c := range []struct {
-		path, contentType, part, whole string
-		of                             *limit.Budget
-		share                          int
-	}{
-		{wire.PathBatch, wire.TypeNDJSON, "1\n", "1\n", f.limits.batches, wire.MaxBatchesPerAddress},
-		{wire.PathResolve, wire.TypeJSON, `["a",`, `["a"]`, f.limits.resolves, wire.MaxResolvesPerAddress},
-	} {
-		const addresses = 20
-		for i := range addresses {
-			for range c.share {
-				w, _ := f.begun(c.path, c.contentType, fmt.Sprintf("192.0.2.%d", i+1))
-				go func() { _, _ = io.WriteString(w, c.part) }()
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{api: proxied})
+		for _, c := range []struct {
+			path, contentType, part, whole string
+			of                             *limit.Budget
+			share                          int
+		}{
+			{wire.PathBatch, wire.TypeNDJSON, "1\n", "1\n", f.limits.batches, wire.MaxBatchesPerAddress},
+			{wire.PathResolve, wire.TypeJSON, `["a",`, `["a"]`, f.limits.resolves, wire.MaxResolvesPerAddress},
+		} {
+			const addresses = 20
+			for i := range addresses {
+				for range c.share {
+					w, _ := f.begun(c.path, c.contentType, fmt.Sprintf("192.0.2.%d", i+1))
+					go func() { _, _ = io.WriteString(w, c.part) }()
+				}
 			}
+			testkit.Eventually(t, "the beginnings", func() bool { return c.of.Used() == int64(addresses*c.share) })
+			f.post(c.path, c.contentType, []byte(c.whole), "X-Forwarded-For", "198.51.100.1").want(t, http.StatusOK)
 		}
-		testkit.Eventually(t, "the beginnings", func() bool { return c.of.Used() == int64(addresses*c.share) })
-		f.post(c.path, c.contentType, []byte(c.whole), "X-Forwarded-For", "198.51.100.1").want(t, http.StatusOK)
-	}
+	})
 }
 
 // TestSlowBodies checks three senders: one falls silent, one is too slow, and one never ends. Each loses its
 // place, and the answer says why.
 func TestSlowBodies(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{api: func(c *Config) { proxied(c); c.BodySilence = 300 * time.Millisecond }})
-	endless := newServer(t, setting{api: func(c *Config) { proxied(c); c.BodyTimeout = 300 * time.Millisecond }})
-	for _, c := range []struct {
-		what  string
-		on    *fixture
-		piece int // bytes every 10 ms; 0: silence
-	}{
-		{"silence", f, 0}, {"dripping", f, 1}, {"no end", endless, 100},
-	} {
-		for path, contentType := range map[string]string{
-			wire.PathBatch: wire.TypeNDJSON, wire.PathResolve: wire.TypeJSON, wire.PathOperations: wire.TypeOperation,
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{api: func(c *Config) { proxied(c); c.BodySilence = 300 * time.Millisecond }})
+		endless := newServer(t, setting{api: func(c *Config) { proxied(c); c.BodyTimeout = 300 * time.Millisecond }})
+		for _, c := range []struct {
+			what  string
+			on    *fixture
+			piece int // bytes every 10 ms; 0: silence
+		}{
+			{"silence", f, 0}, {"dripping", f, 1}, {"no end", endless, 100},
 		} {
-			if c.piece > 1 && path != wire.PathBatch {
-				continue // the other bodies are too small for this
+			for path, contentType := range map[string]string{
+				wire.PathBatch: wire.TypeNDJSON, wire.PathResolve: wire.TypeJSON, wire.PathOperations: wire.TypeOperation,
+			} {
+				if c.piece > 1 && path != wire.PathBatch {
+					continue // the other bodies are too small for this
+				}
+				a := c.on.drip(path, contentType, c.piece)
+				if a.Response == nil {
+					t.Fatalf("%s, %s: no answer", c.what, path)
+				}
+				if a.StatusCode != http.StatusRequestTimeout || !strings.Contains(string(a.body), "too slowly") {
+					t.Errorf("%s, %s: status %d: %s", c.what, path, a.StatusCode, a.body)
+				}
+				a.conforms(t)
 			}
-			var a answer
-			testkit.Eventually(t, c.what+", "+path+": an answer", func() bool {
-				a = c.on.drip(path, contentType, c.piece)
-				return a.Response != nil // nil: this client ran too late to read it before the connection was cut
-			})
-			if a.StatusCode != http.StatusRequestTimeout || !strings.Contains(string(a.body), "too slowly") {
-				t.Errorf("%s, %s: status %d: %s", c.what, path, a.StatusCode, a.body)
-			}
-			a.conforms(t)
 		}
-	}
-	testkit.Eventually(t, "the places", func() bool { return f.limits.batches.Used()+f.limits.resolves.Used() == 0 })
+		testkit.Eventually(t, "the places", func() bool { return f.limits.batches.Used()+f.limits.resolves.Used() == 0 })
+	})
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -92,10 +93,13 @@ func served(t *testing.T, version int, handler http.HandlerFunc) *http.Client {
 	protocols.SetUnencryptedHTTP2(version == 2)
 	server := HTTPServer(handler, slog.New(slog.DiscardHandler))
 	server.Protocols = protocols
-	l := &pipes{dialled: make(chan net.Conn), closed: make(chan struct{})}
+	l := memnet.Listen()
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = server.Serve(l) })
-	transport := &http.Transport{Protocols: protocols, DialContext: l.dial}
+	dial := func(ctx context.Context, network, _ string) (net.Conn, error) {
+		return memnet.Dial(ctx, network, l.Addr().String())
+	}
+	transport := &http.Transport{Protocols: protocols, DialContext: dial}
 	t.Cleanup(func() {
 		transport.CloseIdleConnections()
 		_ = server.Close()
@@ -103,36 +107,3 @@ func served(t *testing.T, version int, handler http.HandlerFunc) *http.Client {
 	})
 	return &http.Client{Transport: transport}
 }
-
-// pipes is a listener whose connections are in-memory pipes.
-type pipes struct {
-	dialled chan net.Conn
-	closing sync.Once
-	closed  chan struct{}
-}
-
-func (p *pipes) dial(context.Context, string, string) (net.Conn, error) {
-	near, far := net.Pipe()
-	select {
-	case p.dialled <- far:
-		return near, nil
-	case <-p.closed:
-		return nil, net.ErrClosed
-	}
-}
-
-func (p *pipes) Accept() (net.Conn, error) {
-	select {
-	case c := <-p.dialled:
-		return c, nil
-	case <-p.closed:
-		return nil, net.ErrClosed
-	}
-}
-
-func (p *pipes) Close() error {
-	p.closing.Do(func() { close(p.closed) })
-	return nil
-}
-
-func (p *pipes) Addr() net.Addr { return &net.UnixAddr{Name: "pipe", Net: "unix"} }

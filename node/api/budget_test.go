@@ -22,67 +22,69 @@ import (
 // keep theirs. When a request ends, its place is free again.
 func TestSharesOfAnAddress(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{api: func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }})
-	const header, one, other = "X-Forwarded-For", "192.0.2.1", "192.0.2.2"
-	running := func(b *limit.Budget) int { return int(heldBy(b, one)) }
-	refused := func(a answer) {
-		t.Helper()
-		if p := a.problem(t, registry.Quota); p.RetryAfter != 2 || a.Header.Get("Retry-After") != "2" {
-			t.Errorf("%s: %+v %v", a.Request.URL, p, a.Header)
-		}
-	}
-
-	var last *follower
-	for range wire.MaxStreamsPerAddress {
-		last = f.followEvents(wire.PathEvents, header, one)
-	}
-	refused(f.get(wire.PathEvents, header, one))
-	f.get(wire.EventsPath(wire.Cursor{}, 0, false), header, other).want(t, http.StatusOK)
-	last.cancel()
-	testkit.Eventually(t, "the place of a stream that ended", func() bool {
-		return running(f.limits.streams) < wire.MaxStreamsPerAddress
-	})
-	f.get(wire.EventsPath(wire.Cursor{}, 0, false), header, one).want(t, http.StatusOK)
-
-	for _, c := range []struct {
-		path, contentType, body string
-		of                      *limit.Budget
-		most                    int
-	}{
-		{wire.PathBatch, wire.TypeNDJSON, "1\n", f.limits.batches, wire.MaxBatchesPerAddress},
-		{wire.PathResolve, wire.TypeJSON, "[]", f.limits.resolves, wire.MaxResolvesPerAddress},
-	} {
-		post := func(addr string) answer { return f.post(c.path, c.contentType, []byte(c.body), header, addr) }
-		var open []*io.PipeWriter
-		var answers []<-chan answer
-		for range c.most { // bodies that do not end
-			w, answered := f.begun(c.path, c.contentType, one)
-			open, answers = append(open, w), append(answers, answered)
-		}
-		testkit.Eventually(t, "the places of "+c.path, func() bool { return running(c.of) == c.most })
-		refused(post(one))
-		post(other).want(t, http.StatusOK)
-		for _, w := range open {
-			_, _ = io.WriteString(w, c.body)
-			w.Close()
-		}
-		for _, answered := range answers {
-			if a := <-answered; a.Response == nil || a.StatusCode != http.StatusOK {
-				t.Errorf("%s: the answer is %+v", c.path, a)
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{api: func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }})
+		const header, one, other = "X-Forwarded-For", "192.0.2.1", "192.0.2.2"
+		running := func(b *limit.Budget) int { return int(heldBy(b, one)) }
+		refused := func(a answer) {
+			t.Helper()
+			if p := a.problem(t, registry.Quota); p.RetryAfter != 2 || a.Header.Get("Retry-After") != "2" {
+				t.Errorf("%s: %+v %v", a.Request.URL, p, a.Header)
 			}
 		}
-		testkit.Eventually(t, "the end of "+c.path, func() bool { return running(c.of) == 0 })
-		post(one).want(t, http.StatusOK)
-	}
-	metrics := string(f.get(wire.PathMetrics).body)
-	for _, name := range []string{"streams", "batches", "resolves"} {
-		if !strings.Contains(metrics, fmt.Sprintf("dcann_http_limited_total{limit=%q} 1\n", name)) {
-			t.Errorf("the refusal of %s is not counted", name)
+
+		var last *follower
+		for range wire.MaxStreamsPerAddress {
+			last = f.followEvents(wire.PathEvents, header, one)
 		}
-	}
-	if !strings.Contains(metrics, fmt.Sprintf("dcann_http_in_use{budget=\"streams\"} %d\n", wire.MaxStreamsPerAddress-1)) {
-		t.Errorf("the streams in use are not told in\n%s", metrics)
-	}
+		refused(f.get(wire.PathEvents, header, one))
+		f.get(wire.EventsPath(wire.Cursor{}, 0, false), header, other).want(t, http.StatusOK)
+		last.cancel()
+		testkit.Eventually(t, "the place of a stream that ended", func() bool {
+			return running(f.limits.streams) < wire.MaxStreamsPerAddress
+		})
+		f.get(wire.EventsPath(wire.Cursor{}, 0, false), header, one).want(t, http.StatusOK)
+
+		for _, c := range []struct {
+			path, contentType, body string
+			of                      *limit.Budget
+			most                    int
+		}{
+			{wire.PathBatch, wire.TypeNDJSON, "1\n", f.limits.batches, wire.MaxBatchesPerAddress},
+			{wire.PathResolve, wire.TypeJSON, "[]", f.limits.resolves, wire.MaxResolvesPerAddress},
+		} {
+			post := func(addr string) answer { return f.post(c.path, c.contentType, []byte(c.body), header, addr) }
+			var open []*io.PipeWriter
+			var answers []<-chan answer
+			for range c.most { // bodies that do not end
+				w, answered := f.begun(c.path, c.contentType, one)
+				open, answers = append(open, w), append(answers, answered)
+			}
+			testkit.Eventually(t, "the places of "+c.path, func() bool { return running(c.of) == c.most })
+			refused(post(one))
+			post(other).want(t, http.StatusOK)
+			for _, w := range open {
+				_, _ = io.WriteString(w, c.body)
+				w.Close()
+			}
+			for _, answered := range answers {
+				if a := <-answered; a.Response == nil || a.StatusCode != http.StatusOK {
+					t.Errorf("%s: the answer is %+v", c.path, a)
+				}
+			}
+			testkit.Eventually(t, "the end of "+c.path, func() bool { return running(c.of) == 0 })
+			post(one).want(t, http.StatusOK)
+		}
+		metrics := string(f.get(wire.PathMetrics).body)
+		for _, name := range []string{"streams", "batches", "resolves"} {
+			if !strings.Contains(metrics, fmt.Sprintf("dcann_http_limited_total{limit=%q} 1\n", name)) {
+				t.Errorf("the refusal of %s is not counted", name)
+			}
+		}
+		if !strings.Contains(metrics, fmt.Sprintf("dcann_http_in_use{budget=\"streams\"} %d\n", wire.MaxStreamsPerAddress-1)) {
+			t.Errorf("the streams in use are not told in\n%s", metrics)
+		}
+	})
 }
 
 // heldBy returns how much of b an address holds.
@@ -94,39 +96,43 @@ func heldBy(b *limit.Budget, addr string) int64 {
 // deadline must not look as if the client had gone.
 func TestBatchOutlastsItsBody(t *testing.T) {
 	t.Parallel()
-	cl := &faulty{}
-	f := newServer(t, setting{
-		api:    func(c *Config) { c.BodySilence = time.Second },
-		raft:   func(c Cluster) Cluster { cl.Cluster = c; return cl },
-		server: func(s *http.Server) { s.WriteTimeout = time.Second },
+	testkit.Virtual(t, func(t *testing.T) {
+		cl := &faulty{}
+		f := newServer(t, setting{
+			api:    func(c *Config) { c.BodySilence = time.Second },
+			raft:   func(c Cluster) Cluster { cl.Cluster = c; return cl },
+			server: func(s *http.Server) { s.WriteTimeout = time.Second },
+		})
+		p, _ := f.passport()
+		line := append(append([]byte{'"'}, p.sign(nil).Bytes()...), "\"\n"...)
+		cl.delay = 2 * time.Second
+		if got := ndjson[wire.BatchLine](t, f.post(wire.PathBatch, wire.TypeNDJSON, line).want(t, http.StatusOK).body); got[0].Status != http.StatusCreated {
+			t.Errorf("a slow operation: %+v", got[0].Problem)
+		}
+		// A sender whose batch is refused as a whole, and late, still gets the answer.
+		long := append(line, strings.Repeat("x", wire.MaxBatchLine+1)...)
+		f.post(wire.PathBatch, wire.TypeNDJSON, long).problem(t, registry.TooLarge)
 	})
-	p, _ := f.passport()
-	line := append(append([]byte{'"'}, p.sign(nil).Bytes()...), "\"\n"...)
-	cl.delay = 2 * time.Second
-	if got := ndjson[wire.BatchLine](t, f.post(wire.PathBatch, wire.TypeNDJSON, line).want(t, http.StatusOK).body); got[0].Status != http.StatusCreated {
-		t.Errorf("a slow operation: %+v", got[0].Problem)
-	}
-	// A sender whose batch is refused as a whole, and late, still gets the answer.
-	long := append(line, strings.Repeat("x", wire.MaxBatchLine+1)...)
-	f.post(wire.PathBatch, wire.TypeNDJSON, long).problem(t, registry.TooLarge)
 }
 
 // TestAnnouncedBodies checks that clients which announce bodies but send none leave memory for the requests
 // of others.
 func TestAnnouncedBodies(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
-	p, _ := f.passport()
-	w, answered := f.begun(wire.PathOperations, wire.TypeOperation, "192.0.2.1")
-	testkit.Eventually(t, "the request", func() bool { return f.limits.memory.Used() == announcedBytes })
-	free := taken(f.parsing)
-	_, _ = w.Write(p.sign(nil).Bytes())
-	w.Close()
-	testkit.Eventually(t, "the body", func() bool { return f.limits.memory.Used() == requestBytes })
-	free()
-	if a := <-answered; a.Response == nil || a.StatusCode != http.StatusCreated {
-		t.Errorf("the answer is %+v", a)
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		p, _ := f.passport()
+		w, answered := f.begun(wire.PathOperations, wire.TypeOperation, "192.0.2.1")
+		testkit.Eventually(t, "the request", func() bool { return f.limits.memory.Used() == announcedBytes })
+		free := taken(f.parsing)
+		_, _ = w.Write(p.sign(nil).Bytes())
+		w.Close()
+		testkit.Eventually(t, "the body", func() bool { return f.limits.memory.Used() == requestBytes })
+		free()
+		if a := <-answered; a.Response == nil || a.StatusCode != http.StatusCreated {
+			t.Errorf("the answer is %+v", a)
+		}
+	})
 }
 
 // thousands finds the comma in a number like 4,096.
@@ -136,52 +142,54 @@ var thousands = regexp.MustCompile(`(\d),(\d{3})`)
 // first rows are those of package node, which has a test for them.
 func TestBudgetsTable(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../docs/monitoring.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, table, _ := strings.Cut(thousands.ReplaceAllString(string(text), "$1$2"), "\n| requests | ")
-	table, _, _ = strings.Cut(table, "\n\n")
-	rows := strings.Split("| requests | "+table, "\n")
-	want := []string{
-		"requests | – | `requests-per-second`; twice as many at once",
-		"records created | – | `creations-per-hour`",
-		fmt.Sprintf("readings of `/metrics` | – | %d a second, %d at once;", scrapesPerSecond, scrapesAtOnce),
-		fmt.Sprintf("memory of requests under way: %d KiB each (%d KiB until its body is there), and what longer bodies and answers take | %d MiB | a quarter of what is free",
-			requestBytes>>10, announcedBytes>>10, DefaultMemoryBytes>>20),
-		fmt.Sprintf("streams of events | %d, each for %s at most | %d, and a quarter of what is free",
-			wire.MaxStreams, map[time.Duration]string{time.Hour: "an hour"}[wire.StreamLife], wire.MaxStreamsPerAddress),
-		fmt.Sprintf("batches of operations | – | %d", wire.MaxBatchesPerAddress),
-		fmt.Sprintf("lines of these batches that are being written | %d | %d for one batch", batchLines, batchWindow),
-		fmt.Sprintf("batches of identifiers | – | %d", wire.MaxResolvesPerAddress),
-		fmt.Sprintf("a body that is being sent | at most %.0f s of silence, at least %d KiB a second, at most %.0f min | –",
-			wire.BodySilence.Seconds(), wire.BodyRate>>10, wire.BodyTimeout.Minutes()),
-		fmt.Sprintf("an answer that is being read | at most %.0f s for the next 64 KiB; at least %d KiB a second if the answer is held in memory | –",
-			wire.WriteTimeout.Seconds(), leastRate>>10),
-		fmt.Sprintf("a page of a history or of organisations | %d MiB, %d organisations looked at | –", wire.MaxPageBytes>>20, pageLook),
-		fmt.Sprintf("pages that are being rendered, or wait for that | half the processors render | %d | 429, `Retry-After`; 503 for a page that waits for more than %.0f s",
-			wire.MaxPagesPerAddress, wire.MaxWait.Seconds()),
-		fmt.Sprintf("compressors of long answers | %d MiB each of the memory of requests under way | as there", packerBytes>>20),
-		"events and pieces of compressed answers that are being worked on | half as many of each as there are processors | –",
-		"signatures that are being checked | as many as there are processors | –",
-	}
-	if len(rows) != len(want) {
-		t.Fatalf("the table has %d rows from the requests on: expected %d", len(rows), len(want))
-	}
-	for i, row := range rows {
-		if !strings.HasPrefix(row, "| "+want[i]) {
-			t.Errorf("the table in docs/monitoring.md says\n%s\nthe code says\n| %s", row, want[i])
+	testkit.Virtual(t, func(t *testing.T) {
+		text, err := os.ReadFile("../../docs/monitoring.md")
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	f := newServer(t, setting{})
-	processors := runtime.GOMAXPROCS(0)
-	for turns, most := range map[chan struct{}]int{f.paging: processors / 2, f.telling: processors / 2, f.packing: processors / 2, f.parsing: processors} {
-		if cap(turns) != max(1, most) {
-			t.Errorf("%d turns on %d processors: expected %d", cap(turns), processors, most)
+		_, table, _ := strings.Cut(thousands.ReplaceAllString(string(text), "$1$2"), "\n| requests | ")
+		table, _, _ = strings.Cut(table, "\n\n")
+		rows := strings.Split("| requests | "+table, "\n")
+		want := []string{
+			"requests | – | `requests-per-second`; twice as many at once",
+			"records created | – | `creations-per-hour`",
+			fmt.Sprintf("readings of `/metrics` | – | %d a second, %d at once;", scrapesPerSecond, scrapesAtOnce),
+			fmt.Sprintf("memory of requests under way: %d KiB each (%d KiB until its body is there), and what longer bodies and answers take | %d MiB | a quarter of what is free",
+				requestBytes>>10, announcedBytes>>10, DefaultMemoryBytes>>20),
+			fmt.Sprintf("streams of events | %d, each for %s at most | %d, and a quarter of what is free",
+				wire.MaxStreams, map[time.Duration]string{time.Hour: "an hour"}[wire.StreamLife], wire.MaxStreamsPerAddress),
+			fmt.Sprintf("batches of operations | – | %d", wire.MaxBatchesPerAddress),
+			fmt.Sprintf("lines of these batches that are being written | %d | %d for one batch", batchLines, batchWindow),
+			fmt.Sprintf("batches of identifiers | – | %d", wire.MaxResolvesPerAddress),
+			fmt.Sprintf("a body that is being sent | at most %.0f s of silence, at least %d KiB a second, at most %.0f min | –",
+				wire.BodySilence.Seconds(), wire.BodyRate>>10, wire.BodyTimeout.Minutes()),
+			fmt.Sprintf("an answer that is being read | at most %.0f s for the next 64 KiB; at least %d KiB a second if the answer is held in memory | –",
+				wire.WriteTimeout.Seconds(), leastRate>>10),
+			fmt.Sprintf("a page of a history or of organisations | %d MiB, %d organisations looked at | –", wire.MaxPageBytes>>20, pageLook),
+			fmt.Sprintf("pages that are being rendered, or wait for that | half the processors render | %d | 429, `Retry-After`; 503 for a page that waits for more than %.0f s",
+				wire.MaxPagesPerAddress, wire.MaxWait.Seconds()),
+			fmt.Sprintf("compressors of long answers | %d MiB each of the memory of requests under way | as there", packerBytes>>20),
+			"events and pieces of compressed answers that are being worked on | half as many of each as there are processors | –",
+			"signatures that are being checked | as many as there are processors | –",
 		}
-	}
-	from, now := limit.SourceOf(netip.MustParseAddr("192.0.2.1")), time.Now()
-	if r := f.limits.requests; r.Take(from, 2*DefaultRequestsPerSecond, now) != 0 || r.Take(from, 1, now) == 0 {
-		t.Error("expected twice as many requests at once as in a second")
-	}
+		if len(rows) != len(want) {
+			t.Fatalf("the table has %d rows from the requests on: expected %d", len(rows), len(want))
+		}
+		for i, row := range rows {
+			if !strings.HasPrefix(row, "| "+want[i]) {
+				t.Errorf("the table in docs/monitoring.md says\n%s\nthe code says\n| %s", row, want[i])
+			}
+		}
+		f := newServer(t, setting{})
+		processors := runtime.GOMAXPROCS(0)
+		for turns, most := range map[chan struct{}]int{f.paging: processors / 2, f.telling: processors / 2, f.packing: processors / 2, f.parsing: processors} {
+			if cap(turns) != max(1, most) {
+				t.Errorf("%d turns on %d processors: expected %d", cap(turns), processors, most)
+			}
+		}
+		from, now := limit.SourceOf(netip.MustParseAddr("192.0.2.1")), time.Now()
+		if r := f.limits.requests; r.Take(from, 2*DefaultRequestsPerSecond, now) != 0 || r.Take(from, 1, now) == 0 {
+			t.Error("expected twice as many requests at once as in a second")
+		}
+	})
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
@@ -17,55 +18,58 @@ import (
 var ofOneSeal = regexp.MustCompile(`"size":\d+,"asOf":"[^"]*"|at size \d+|as of [0-9TZ:.-]+|,"finalAt":"[^"]*"`)
 
 func TestManyBundlesAreTheSingleOnes(t *testing.T) {
-	b := newBorder(t, -1)
-	alice, vault, _ := b.home.placed("https://a.example/")
-	moved, _, d := b.home.placed("https://b.example/")
-	gone, _, _ := b.home.placed("https://c.example/")
-	long, _ := b.home.passport()
-	for range pageStep {
-		long.update(func(*registry.Record) {})
-	}
-	gone.deactivate()
-	b.move(t, moved, d)
-	nobody, foreign := registry.NewID(country, registry.OpIDOf([32]byte{1})), registry.NewID("xb", registry.OpIDOf([32]byte{1}))
-	ids := []registry.ID{nobody, alice.id, moved.id, vault.id, gone.id, long.id, foreign, alice.id}
-	b.ask(t, wire.PathLive)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		b := newBorder(t, -1)
+		alice, vault, _ := b.home.placed("https://a.example/")
+		moved, _, d := b.home.placed("https://b.example/")
+		gone, _, _ := b.home.placed("https://c.example/")
+		long, _ := b.home.passport()
+		for range pageStep {
+			long.update(func(*registry.Record) {})
+		}
+		gone.deactivate()
+		b.move(t, moved, d)
+		nobody, foreign := registry.NewID(country, registry.OpIDOf([32]byte{1})), registry.NewID("xb", registry.OpIDOf([32]byte{1}))
+		ids := []registry.ID{nobody, alice.id, moved.id, vault.id, gone.id, long.id, foreign, alice.id}
+		b.ask(t, wire.PathLive)
 
-	ask := func(query string, ids any) answer {
-		return b.home.post(wire.PathBundles+query, wire.TypeJSON, rogue.Must(wire.Encode(ids)))
-	}
-	lines := slices.Collect(bytes.Lines(ask("", ids).want(t, http.StatusOK).body))
-	head := rogue.Must(proof.ParseBundle(lines[0]))
-	if len(lines) != len(ids)+1 {
-		t.Fatalf("%d lines for %d identifiers", len(lines), len(ids))
-	}
-	for i, id := range ids {
-		got, err := head.WithPart(lines[i+1])
-		if (id == long.id || id == foreign) != (err != nil) {
-			t.Errorf("line %d: %v", i+1, err)
+		ask := func(query string, ids any) answer {
+			return b.home.post(wire.PathBundles+query, wire.TypeJSON, rogue.Must(wire.Encode(ids)))
 		}
-		if err != nil {
-			continue
+		lines := slices.Collect(bytes.Lines(ask("", ids).want(t, http.StatusOK).body))
+		head := rogue.Must(proof.ParseBundle(lines[0]))
+		if len(lines) != len(ids)+1 {
+			t.Fatalf("%d lines for %d identifiers", len(lines), len(ids))
 		}
-		want := rogue.Must(proof.ParseBundle(b.home.get(wire.BundlePath(id, proof.Query{}, false)).body))
-		if want.Log, want.Seal.Time = got.Log, got.Seal.Time; !bytes.Equal(got.JSON(), want.JSON()) { // an idle log seals again
-			t.Errorf("line %d: %s\nexpected %s", i+1, got.JSON(), want.JSON())
+		for i, id := range ids {
+			got, err := head.WithPart(lines[i+1])
+			if (id == long.id || id == foreign) != (err != nil) {
+				t.Errorf("line %d: %v", i+1, err)
+			}
+			if err != nil {
+				continue
+			}
+			want := rogue.Must(proof.ParseBundle(b.home.get(wire.BundlePath(id, proof.Query{}, false)).body))
+			if want.Log, want.Seal.Time = got.Log, got.Seal.Time; !bytes.Equal(got.JSON(), want.JSON()) { // an idle log seals again
+				t.Errorf("line %d: %s\nexpected %s", i+1, got.JSON(), want.JSON())
+			}
 		}
-	}
-	if a := ask("?policy_from=1", ids[:1]).want(t, http.StatusOK); bytes.Contains(a.body, []byte(`"entries"`)) {
-		t.Errorf("with policy_from: %s", a.body)
-	}
-	ask("?policy_from=2", ids).problem(t, registry.Conflict)
-	ask("", []string{"nonsense"}).problem(t, registry.Invalid)
-	ask("", slices.Repeat(ids[:1], wire.MaxBundles+1)).problem(t, registry.TooLarge)
-	ask("", strings.Repeat(" ", wire.MaxBundlesBytes)).problem(t, registry.TooLarge)
+		if a := ask("?policy_from=1", ids[:1]).want(t, http.StatusOK); bytes.Contains(a.body, []byte(`"entries"`)) {
+			t.Errorf("with policy_from: %s", a.body)
+		}
+		ask("?policy_from=2", ids).problem(t, registry.Conflict)
+		ask("", []string{"nonsense"}).problem(t, registry.Invalid)
+		ask("", slices.Repeat(ids[:1], wire.MaxBundles+1)).problem(t, registry.TooLarge)
+		ask("", strings.Repeat(" ", wire.MaxBundlesBytes)).problem(t, registry.TooLarge)
 
-	var singly []byte
-	cold := b.ask(t, wire.PathResolve, ids...).body
-	for _, id := range ids {
-		singly = append(singly, b.ask(t, wire.PathResolve+"?consistency=linearizable", id).body...)
-	}
-	if !bytes.Equal(ofOneSeal.ReplaceAll(cold, nil), ofOneSeal.ReplaceAll(singly, nil)) {
-		t.Errorf("a resolver's batch:\n%s\nexpected\n%s", cold, singly)
-	}
+		var singly []byte
+		cold := b.ask(t, wire.PathResolve, ids...).body
+		for _, id := range ids {
+			singly = append(singly, b.ask(t, wire.PathResolve+"?consistency=linearizable", id).body...)
+		}
+		if !bytes.Equal(ofOneSeal.ReplaceAll(cold, nil), ofOneSeal.ReplaceAll(singly, nil)) {
+			t.Errorf("a resolver's batch:\n%s\nexpected\n%s", cold, singly)
+		}
+	})
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
@@ -54,106 +55,114 @@ func long(t testing.TB, with setting) (*fixture, *party) {
 
 func TestLongAnswersAreCompressed(t *testing.T) {
 	t.Parallel()
-	f, holder := long(t, setting{})
-	list := slices.Repeat([]registry.ID{holder.id}, 200)
-	ids, err := wire.Encode(list)
-	if err != nil {
-		t.Fatal(err)
-	}
-	known := bytes.Repeat(fmt.Appendf(nil, "%q\n", holder.sign(nil).Bytes()), 20)
-	f.post(wire.PathBatch, wire.TypeNDJSON, known).want(t, http.StatusOK) // now they are known
-
-	// A seal between two requests raises the applied index.
-	index := regexp.MustCompile(`"index":\d+`)
-	for _, c := range []struct {
-		method, path, mediaType string
-		body                    []byte
-	}{
-		{"POST", wire.PathResolve, wire.TypeJSON, ids},
-		{"POST", wire.PathBatch, wire.TypeNDJSON, known},
-		{"GET", wire.HistoryPath(holder.id, nil, 0), "", nil},
-		{"GET", wire.PathOrganisations, "", nil},
-		{"GET", wire.EventsPath(wire.Cursor{}, 0, false), "", nil},
-		{"GET", wire.PathOpenAPI, "", nil},
-	} {
-		whole := f.do(c.method, c.path, c.body, "Content-Type", c.mediaType).want(t, http.StatusOK)
-		if whole.Header.Get("Content-Encoding") != "" {
-			t.Errorf("%s: compressed unasked", c.path)
+	testkit.Virtual(t, func(t *testing.T) {
+		f, holder := long(t, setting{})
+		list := slices.Repeat([]registry.ID{holder.id}, 200)
+		ids, err := wire.Encode(list)
+		if err != nil {
+			t.Fatal(err)
 		}
-		for coding, accept := range map[string]string{"gzip": "gzip, deflate", "zstd": "gzip, br, zstd"} {
-			a := f.ask(c.method, c.path, c.body, "Content-Type", c.mediaType, "Accept-Encoding", accept).want(t, http.StatusOK)
-			if a.Header.Get("Content-Encoding") != coding || !strings.Contains(a.Header.Get("Vary"), "Accept-Encoding") || len(a.body) >= len(whole.body)*3/4 {
-				t.Errorf("%s: %d bytes of %d, %v: expected %s", c.path, len(a.body), len(whole.body), a.Header, coding)
+		known := bytes.Repeat(fmt.Appendf(nil, "%q\n", holder.sign(nil).Bytes()), 20)
+		f.post(wire.PathBatch, wire.TypeNDJSON, known).want(t, http.StatusOK) // now they are known
+
+		// A seal between two requests raises the applied index.
+		index := regexp.MustCompile(`"index":\d+`)
+		for _, c := range []struct {
+			method, path, mediaType string
+			body                    []byte
+		}{
+			{"POST", wire.PathResolve, wire.TypeJSON, ids},
+			{"POST", wire.PathBatch, wire.TypeNDJSON, known},
+			{"GET", wire.HistoryPath(holder.id, nil, 0), "", nil},
+			{"GET", wire.PathOrganisations, "", nil},
+			{"GET", wire.EventsPath(wire.Cursor{}, 0, false), "", nil},
+			{"GET", wire.PathOpenAPI, "", nil},
+		} {
+			whole := f.do(c.method, c.path, c.body, "Content-Type", c.mediaType).want(t, http.StatusOK)
+			if whole.Header.Get("Content-Encoding") != "" {
+				t.Errorf("%s: compressed unasked", c.path)
 			}
-			if !bytes.Equal(index.ReplaceAll(a.plain(t), nil), index.ReplaceAll(whole.body, nil)) {
-				t.Errorf("%s: %s holds another text", c.path, coding)
-			}
-			if a.Header.Get("Content-Type") != whole.Header.Get("Content-Type") {
-				t.Errorf("%s: content-type %v", c.path, a.Header)
+			for coding, accept := range map[string]string{"gzip": "gzip, deflate", "zstd": "gzip, br, zstd"} {
+				a := f.ask(c.method, c.path, c.body, "Content-Type", c.mediaType, "Accept-Encoding", accept).want(t, http.StatusOK)
+				if a.Header.Get("Content-Encoding") != coding || !strings.Contains(a.Header.Get("Vary"), "Accept-Encoding") || len(a.body) >= len(whole.body)*3/4 {
+					t.Errorf("%s: %d bytes of %d, %v: expected %s", c.path, len(a.body), len(whole.body), a.Header, coding)
+				}
+				if !bytes.Equal(index.ReplaceAll(a.plain(t), nil), index.ReplaceAll(whole.body, nil)) {
+					t.Errorf("%s: %s holds another text", c.path, coding)
+				}
+				if a.Header.Get("Content-Type") != whole.Header.Get("Content-Type") {
+					t.Errorf("%s: content-type %v", c.path, a.Header)
+				}
 			}
 		}
-	}
-	testkit.Eventually(t, "all memory given back", func() bool { return f.limits.memory.Used() == 0 })
+		testkit.Eventually(t, "all memory given back", func() bool { return f.limits.memory.Used() == 0 })
 
-	// Go's client asks for gzip on its own.
-	c, err := client.New(f.url, client.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	lines := 0
-	err = c.Resolve(t.Context(), list, func(wire.ResolveLine) error { lines++; return nil })
-	if err != nil || lines != len(list) {
-		t.Errorf("%d lines, %v", lines, err)
-	}
+		// Go's client asks for gzip on its own.
+		c, err := client.New(f.url, client.Options{Transport: memnet.Transport()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		lines := 0
+		err = c.Resolve(t.Context(), list, func(wire.ResolveLine) error { lines++; return nil })
+		if err != nil || lines != len(list) {
+			t.Errorf("%d lines, %v", lines, err)
+		}
+	})
 }
 
 // TestCompressedTagsMatch checks that each coding of openapi.yaml has its own strong ETag, which the next
 // request can use.
 func TestCompressedTagsMatch(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
-	seen := make(map[string]bool)
-	for _, coding := range []string{"identity", "gzip", "zstd"} {
-		tag := f.get(wire.PathOpenAPI, "Accept-Encoding", coding).want(t, http.StatusOK).Header.Get("Etag")
-		if !strings.HasPrefix(tag, `"`) || seen[tag] {
-			t.Errorf("%s: ETag %s, seen before: %v", coding, tag, seen[tag])
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		seen := make(map[string]bool)
+		for _, coding := range []string{"identity", "gzip", "zstd"} {
+			tag := f.get(wire.PathOpenAPI, "Accept-Encoding", coding).want(t, http.StatusOK).Header.Get("Etag")
+			if !strings.HasPrefix(tag, `"`) || seen[tag] {
+				t.Errorf("%s: ETag %s, seen before: %v", coding, tag, seen[tag])
+			}
+			seen[tag] = true
+			a := f.ask("GET", wire.PathOpenAPI, nil, "Accept-Encoding", coding, "If-None-Match", tag).want(t, http.StatusNotModified)
+			if a.Header.Get("Etag") != tag || a.Header.Get("Vary") != "Accept-Encoding" || a.Header.Get("Content-Encoding") != "" {
+				t.Errorf("%s: 304 with %v", coding, a.Header)
+			}
 		}
-		seen[tag] = true
-		a := f.ask("GET", wire.PathOpenAPI, nil, "Accept-Encoding", coding, "If-None-Match", tag).want(t, http.StatusNotModified)
-		if a.Header.Get("Etag") != tag || a.Header.Get("Vary") != "Accept-Encoding" || a.Header.Get("Content-Encoding") != "" {
-			t.Errorf("%s: 304 with %v", coding, a.Header)
-		}
-	}
+	})
 }
 
 // TestWhatIsNotCompressed checks the answers that are never compressed: records and documents, which the
 // cache holds as they are sent, short answers, refusals and live events.
 func TestWhatIsNotCompressed(t *testing.T) {
 	t.Parallel()
-	f, holder := long(t, setting{})
-	for _, path := range []string{
-		wire.RecordPath(holder.id), wire.PathIdentifiers + string(holder.id), wire.PathRegistry,
-		wire.PathOrganisations + "?name=nobody", wire.PathOrganisations + "?role=nobody",
-	} {
-		a := f.get(path, "Accept-Encoding", "gzip, zstd")
-		if a.Header.Get("Content-Encoding") != "" {
-			t.Errorf("%s is compressed, %d bytes", path, len(a.body))
+	testkit.Virtual(t, func(t *testing.T) {
+		f, holder := long(t, setting{})
+		for _, path := range []string{
+			wire.RecordPath(holder.id), wire.PathIdentifiers + string(holder.id), wire.PathRegistry,
+			wire.PathOrganisations + "?name=nobody", wire.PathOrganisations + "?role=nobody",
+		} {
+			a := f.get(path, "Accept-Encoding", "gzip, zstd")
+			if a.Header.Get("Content-Encoding") != "" {
+				t.Errorf("%s is compressed, %d bytes", path, len(a.body))
+			}
 		}
-	}
-	f.followEvents(wire.PathEvents, "Accept-Encoding", "gzip").event() // a line of JSON
-	if a := f.do("HEAD", wire.PathOrganisations, nil, "Accept-Encoding", "gzip").want(t, 200); a.Header.Get("Content-Length") != "" {
-		t.Errorf("HEAD tells the length of another answer than GET: %v", a.Header)
-	}
+		f.followEvents(wire.PathEvents, "Accept-Encoding", "gzip").event() // a line of JSON
+		if a := f.do("HEAD", wire.PathOrganisations, nil, "Accept-Encoding", "gzip").want(t, 200); a.Header.Get("Content-Length") != "" {
+			t.Errorf("HEAD tells the length of another answer than GET: %v", a.Header)
+		}
+	})
 }
 
 // TestNoMemoryToCompress checks that an answer is sent uncompressed if the budget has no room for a
 // compressor.
 func TestNoMemoryToCompress(t *testing.T) {
 	t.Parallel()
-	f, holder := long(t, setting{api: func(c *Config) { c.MemoryBytes = packerBytes }})
-	a := f.get(wire.HistoryPath(holder.id, nil, 0), "Accept-Encoding", "gzip").want(t, http.StatusOK)
-	if a.Header.Get("Content-Encoding") != "" {
-		t.Errorf("compressed: %v", a.Header)
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		f, holder := long(t, setting{api: func(c *Config) { c.MemoryBytes = packerBytes }})
+		a := f.get(wire.HistoryPath(holder.id, nil, 0), "Accept-Encoding", "gzip").want(t, http.StatusOK)
+		if a.Header.Get("Content-Encoding") != "" {
+			t.Errorf("compressed: %v", a.Header)
+		}
+	})
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -26,159 +27,169 @@ func (f *fixture) ask(method, path string, body []byte, header ...string) answer
 // the answer.
 func TestConditions(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
-	holder, _ := f.passport()
-	gone, _ := f.passport()
-	gone.deactivate()
-	record, did := wire.RecordPath(holder.id), wire.PathIdentifiers+string(holder.id)
-	history := wire.HistoryPath(holder.id, nil, 0)
-	for _, c := range []struct {
-		method, path string
-		header       string // If-Match: …| If-None-Match: …
-		want         int
-	}{
-		{"GET", record, `If-Match: TAG`, 200},
-		{"GET", record, `If-Match: "x", TAG`, 200},
-		{"GET", record, `If-Match: *`, 200},
-		{"GET", record, `If-Match: "x"`, 412},
-		{"GET", record, `If-Match: W/TAG`, 412}, // the comparison is strong
-		{"HEAD", record, `If-Match: "x"`, 412},
-		{"GET", record, `If-None-Match: W/TAG`, 304},
-		{"HEAD", record, `If-None-Match: TAG`, 304},
-		{"GET", record, `If-None-Match: "a,b",,W/"c" , TAG`, 304},
-		{"GET", record, `If-None-Match: "a,*,b"`, 200}, // a comma may be part of a tag
-		{"GET", record, `If-None-Match: "a\", TAG`, 304},
-		{"GET", record, `If-None-Match: x, TAG`, 200}, // not a list of tags
-		{"GET", record, `If-Match: TAG| If-None-Match: TAG`, 304},
-		{"GET", record, `If-Match: "x"| If-None-Match: TAG`, 412}, // If-Match comes first
-		{"GET", record, `If-Modified-Since: Fri, 01 Jan 2100 00:00:00 GMT`, 200},
-		{"GET", record, `If-Unmodified-Since: Thu, 01 Jan 1970 00:00:01 GMT`, 200},
-		{"GET", wire.PathRecords + "x", `If-Match: "x"`, 400}, // other errors come first
-		{"GET", wire.PathIdentifiers + string(gone.id), `If-None-Match: *`, 410},
-		{"GET", did, `If-Match: "x"`, 412},
-		{"GET", did, `If-None-Match: TAG`, 304},
-		{"POST", did, `If-Match: TAG`, 200},
-		{"POST", did, `If-Match: "x"`, 412},
-		{"POST", did, `If-None-Match: "x"`, 200},
-		{"POST", did, `If-None-Match: TAG`, 412}, // 304 is for GET and HEAD
-		{"GET", wire.PathOpenAPI, `If-None-Match: TAG`, 304},
-		{"GET", wire.PathOpenAPI, `If-Match: "x"`, 412},
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		holder, _ := f.passport()
+		gone, _ := f.passport()
+		gone.deactivate()
+		record, did := wire.RecordPath(holder.id), wire.PathIdentifiers+string(holder.id)
+		history := wire.HistoryPath(holder.id, nil, 0)
+		for _, c := range []struct {
+			method, path string
+			header       string // If-Match: …| If-None-Match: …
+			want         int
+		}{
+			{"GET", record, `If-Match: TAG`, 200},
+			{"GET", record, `If-Match: "x", TAG`, 200},
+			{"GET", record, `If-Match: *`, 200},
+			{"GET", record, `If-Match: "x"`, 412},
+			{"GET", record, `If-Match: W/TAG`, 412}, // the comparison is strong
+			{"HEAD", record, `If-Match: "x"`, 412},
+			{"GET", record, `If-None-Match: W/TAG`, 304},
+			{"HEAD", record, `If-None-Match: TAG`, 304},
+			{"GET", record, `If-None-Match: "a,b",,W/"c" , TAG`, 304},
+			{"GET", record, `If-None-Match: "a,*,b"`, 200}, // a comma may be part of a tag
+			{"GET", record, `If-None-Match: "a\", TAG`, 304},
+			{"GET", record, `If-None-Match: x, TAG`, 200}, // not a list of tags
+			{"GET", record, `If-Match: TAG| If-None-Match: TAG`, 304},
+			{"GET", record, `If-Match: "x"| If-None-Match: TAG`, 412}, // If-Match comes first
+			{"GET", record, `If-Modified-Since: Fri, 01 Jan 2100 00:00:00 GMT`, 200},
+			{"GET", record, `If-Unmodified-Since: Thu, 01 Jan 1970 00:00:01 GMT`, 200},
+			{"GET", wire.PathRecords + "x", `If-Match: "x"`, 400}, // other errors come first
+			{"GET", wire.PathIdentifiers + string(gone.id), `If-None-Match: *`, 410},
+			{"GET", did, `If-Match: "x"`, 412},
+			{"GET", did, `If-None-Match: TAG`, 304},
+			{"POST", did, `If-Match: TAG`, 200},
+			{"POST", did, `If-Match: "x"`, 412},
+			{"POST", did, `If-None-Match: "x"`, 200},
+			{"POST", did, `If-None-Match: TAG`, 412}, // 304 is for GET and HEAD
+			{"GET", wire.PathOpenAPI, `If-None-Match: TAG`, 304},
+			{"GET", wire.PathOpenAPI, `If-Match: "x"`, 412},
 
-		// Answers without an ETag: * matches them, but no tag does.
-		{"GET", history, `If-Match: *`, 200},
-		{"GET", history, `If-Match: "x"`, 412},
-		{"GET", history, `If-None-Match: *`, 304},
-		{"GET", history, `If-None-Match: "x"`, 200},
-		{"GET", wire.PathOrganisations, `If-Match: "x"`, 412},
-		{"GET", wire.PathEvents + "?follow=false", `If-Match: "x"`, 412},
-		{"GET", wire.PathEvents + "?follow=false", `If-None-Match: *`, 304},
-		{"GET", wire.PathRegistry, `If-Match: "x"`, 412},
-		{"GET", wire.PathLive, `If-Match: "x"`, 412},
-		{"GET", wire.PathMetrics, `If-Match: "x"`, 412},
+			// Answers without an ETag: * matches them, but no tag does.
+			{"GET", history, `If-Match: *`, 200},
+			{"GET", history, `If-Match: "x"`, 412},
+			{"GET", history, `If-None-Match: *`, 304},
+			{"GET", history, `If-None-Match: "x"`, 200},
+			{"GET", wire.PathOrganisations, `If-Match: "x"`, 412},
+			{"GET", wire.PathEvents + "?follow=false", `If-Match: "x"`, 412},
+			{"GET", wire.PathEvents + "?follow=false", `If-None-Match: *`, 304},
+			{"GET", wire.PathRegistry, `If-Match: "x"`, 412},
+			{"GET", wire.PathLive, `If-Match: "x"`, 412},
+			{"GET", wire.PathMetrics, `If-Match: "x"`, 412},
 
-		// Addresses without a representation: nothing matches.
-		{"POST", wire.PathResolve, `If-Match: *`, 412},
-		{"POST", wire.PathResolve, `If-None-Match: *`, 200},
-		{"POST", wire.PathResolve + "?x=1", `If-Match: "x"`, 400}, // what is wrong without the condition comes first
-		{"OPTIONS", record, `If-Match: "x"`, 204},
-	} {
-		header := []string{"Content-Type", wire.TypeJSON}
-		body := []byte(nil)
-		if c.method == "POST" {
-			if body = []byte("{}"); strings.HasPrefix(c.path, wire.PathResolve) {
-				body = []byte("[]")
+			// Addresses without a representation: nothing matches.
+			{"POST", wire.PathResolve, `If-Match: *`, 412},
+			{"POST", wire.PathResolve, `If-None-Match: *`, 200},
+			{"POST", wire.PathResolve + "?x=1", `If-Match: "x"`, 400}, // what is wrong without the condition comes first
+			{"OPTIONS", record, `If-Match: "x"`, 204},
+		} {
+			header := []string{"Content-Type", wire.TypeJSON}
+			body := []byte(nil)
+			if c.method == "POST" {
+				if body = []byte("{}"); strings.HasPrefix(c.path, wire.PathResolve) {
+					body = []byte("[]")
+				}
+			}
+			whole := f.ask(c.method, c.path, body, header...)
+			tag := whole.Header.Get("Etag")
+			for condition := range strings.SplitSeq(c.header, "| ") {
+				name, value, _ := strings.Cut(condition, ": ")
+				header = append(header, name, strings.ReplaceAll(value, "TAG", tag))
+			}
+			a := f.ask(c.method, c.path, body, header...)
+			if a.StatusCode != c.want {
+				t.Errorf("%s %s with %s: %d, expected %d: %.200s", c.method, c.path, c.header, a.StatusCode, c.want, a.body)
+			}
+			if c.want == 304 && (len(a.body) > 0 || a.Header.Get("Content-Type") != "") {
+				t.Errorf("%s %s with %s: 304 with %q %v, expected no content", c.method, c.path, c.header, a.body, a.Header)
+			}
+			if strings.Join(a.Header["Vary"], ", ") != strings.Join(whole.Header["Vary"], ", ") {
+				t.Errorf("%s %s with %s: %d with Vary %q, expected %q", c.method, c.path, c.header, a.StatusCode, a.Header["Vary"], whole.Header["Vary"])
+			}
+			for _, name := range []string{"Etag", "Cache-Control"} { // section 15.4.5
+				if c.want == 304 && a.Header.Get(name) != whole.Header.Get(name) {
+					t.Errorf("%s %s with %s: 304 with %v, expected %s as with 200: %v", c.method, c.path, c.header, a.Header, name, whole.Header)
+				}
 			}
 		}
-		whole := f.ask(c.method, c.path, body, header...)
-		tag := whole.Header.Get("Etag")
-		for condition := range strings.SplitSeq(c.header, "| ") {
-			name, value, _ := strings.Cut(condition, ": ")
-			header = append(header, name, strings.ReplaceAll(value, "TAG", tag))
-		}
-		a := f.ask(c.method, c.path, body, header...)
-		if a.StatusCode != c.want {
-			t.Errorf("%s %s with %s: %d, expected %d: %.200s", c.method, c.path, c.header, a.StatusCode, c.want, a.body)
-		}
-		if c.want == 304 && (len(a.body) > 0 || a.Header.Get("Content-Type") != "") {
-			t.Errorf("%s %s with %s: 304 with %q %v, expected no content", c.method, c.path, c.header, a.body, a.Header)
-		}
-		if strings.Join(a.Header["Vary"], ", ") != strings.Join(whole.Header["Vary"], ", ") {
-			t.Errorf("%s %s with %s: %d with Vary %q, expected %q", c.method, c.path, c.header, a.StatusCode, a.Header["Vary"], whole.Header["Vary"])
-		}
-		for _, name := range []string{"Etag", "Cache-Control"} { // section 15.4.5
-			if c.want == 304 && a.Header.Get(name) != whole.Header.Get(name) {
-				t.Errorf("%s %s with %s: 304 with %v, expected %s as with 200: %v", c.method, c.path, c.header, a.Header, name, whole.Header)
-			}
-		}
-	}
+	})
 }
 
 // TestUnmetConditionsSayWhy checks that 412 names the header that was not met, and does not call an answer
 // changed that is still the same.
 func TestUnmetConditionsSayWhy(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
-	holder, _ := f.passport()
-	did := wire.PathIdentifiers + string(holder.id)
-	tag := f.get(did).Header.Get("Etag")
-	for _, c := range []struct{ path, header, value, want string }{
-		{did, "If-Match", `"x"`, "If-Match is not met: the ETag is " + tag + " now"},
-		{did, "If-None-Match", tag, "If-None-Match is not met: the ETag is still " + tag},
-		{wire.PathResolve, "If-Match", "*", "If-Match is not met: nothing at this address has an ETag"},
-	} {
-		var p wire.Problem
-		decode(t, f.post(c.path, wire.TypeJSON, nil, c.header, c.value).want(t, http.StatusPreconditionFailed).body, &p)
-		if !strings.HasPrefix(p.Detail, c.want) {
-			t.Errorf("%s with %s: %s gives %q, expected %q", c.path, c.header, c.value, p.Detail, c.want)
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		holder, _ := f.passport()
+		did := wire.PathIdentifiers + string(holder.id)
+		tag := f.get(did).Header.Get("Etag")
+		for _, c := range []struct{ path, header, value, want string }{
+			{did, "If-Match", `"x"`, "If-Match is not met: the ETag is " + tag + " now"},
+			{did, "If-None-Match", tag, "If-None-Match is not met: the ETag is still " + tag},
+			{wire.PathResolve, "If-Match", "*", "If-Match is not met: nothing at this address has an ETag"},
+		} {
+			var p wire.Problem
+			decode(t, f.post(c.path, wire.TypeJSON, nil, c.header, c.value).want(t, http.StatusPreconditionFailed).body, &p)
+			if !strings.HasPrefix(p.Detail, c.want) {
+				t.Errorf("%s with %s: %s gives %q, expected %q", c.path, c.header, c.value, p.Detail, c.want)
+			}
 		}
-	}
+	})
 }
 
 // TestNothingIsWrittenIfItWasToMatch checks that a write with If-Match is refused, because nothing at its
 // address has an ETag. The condition of an operation is its prev.
 func TestNothingIsWrittenIfItWasToMatch(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
-	holder, _ := f.passport()
-	op := holder.sign(nil)
-	line := []byte(`"` + string(op.Bytes()) + `"`)
-	f.ask("POST", wire.PathOperations, op.Bytes(), "Content-Type", wire.TypeOperation, "If-Match", `"x"`).want(t, http.StatusPreconditionFailed)
-	f.ask("POST", wire.PathBatch, line, "Content-Type", wire.TypeNDJSON, "If-Match", `"x"`).want(t, http.StatusPreconditionFailed)
-	if v, err := f.store.Record(holder.id); err != nil || v.Head != holder.head {
-		t.Errorf("the head is %v %v, expected %s", v, err, holder.head)
-	}
-	f.ask("POST", wire.PathOperations, op.Bytes(), "Content-Type", wire.TypeOperation, "If-None-Match", "*").want(t, http.StatusCreated)
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		holder, _ := f.passport()
+		op := holder.sign(nil)
+		line := []byte(`"` + string(op.Bytes()) + `"`)
+		f.ask("POST", wire.PathOperations, op.Bytes(), "Content-Type", wire.TypeOperation, "If-Match", `"x"`).want(t, http.StatusPreconditionFailed)
+		f.ask("POST", wire.PathBatch, line, "Content-Type", wire.TypeNDJSON, "If-Match", `"x"`).want(t, http.StatusPreconditionFailed)
+		if v, err := f.store.Record(holder.id); err != nil || v.Head != holder.head {
+			t.Errorf("the head is %v %v, expected %s", v, err, holder.head)
+		}
+		f.ask("POST", wire.PathOperations, op.Bytes(), "Content-Type", wire.TypeOperation, "If-None-Match", "*").want(t, http.StatusCreated)
+	})
 }
 
 // TestHeadOfEvents checks that HEAD returns the headers of GET at once.
 func TestHeadOfEvents(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
-	for accept, want := range map[string]string{"": wire.TypeNDJSON, wire.TypeEventStream: wire.TypeEventStream} {
-		a := f.do("HEAD", wire.PathEvents, nil, "Accept", accept).want(t, http.StatusOK)
-		if len(a.body) > 0 || a.Header.Get("Content-Type") != want || a.Header.Get("Dcann-Index") == "" {
-			t.Errorf("HEAD with Accept %q: %q %v", accept, a.body, a.Header)
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		for accept, want := range map[string]string{"": wire.TypeNDJSON, wire.TypeEventStream: wire.TypeEventStream} {
+			a := f.do("HEAD", wire.PathEvents, nil, "Accept", accept).want(t, http.StatusOK)
+			if len(a.body) > 0 || a.Header.Get("Content-Type") != want || a.Header.Get("Dcann-Index") == "" {
+				t.Errorf("HEAD with Accept %q: %q %v", accept, a.body, a.Header)
+			}
 		}
-	}
-	f.ask("HEAD", wire.PathEvents+"?after=x", nil).want(t, http.StatusBadRequest)
+		f.ask("HEAD", wire.PathEvents+"?after=x", nil).want(t, http.StatusBadRequest)
+	})
 }
 
 // TestUnsupportedBodiesSayWhatIs checks that 415 names what is supported (RFC 9110, section 15.5.16).
 func TestUnsupportedBodiesSayWhatIs(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
-	for _, c := range []struct{ typ, coding, header, want string }{
-		{"text/plain", "", "Accept", wire.TypeJSON},
-		{wire.TypeJSON, "gzip", "Accept-Encoding", "identity"},
-		{wire.TypeJSON, "Identity", "", ""},
-	} {
-		a := f.ask("POST", wire.PathResolve, []byte("[]"), "Content-Type", c.typ, "Content-Encoding", c.coding)
-		if refused := a.StatusCode == http.StatusUnsupportedMediaType; refused != (c.want != "") || a.Header.Get(c.header) != c.want {
-			t.Errorf("%s %s: %d %v, expected %s: %s", c.typ, c.coding, a.StatusCode, a.Header, c.header, c.want)
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		for _, c := range []struct{ typ, coding, header, want string }{
+			{"text/plain", "", "Accept", wire.TypeJSON},
+			{wire.TypeJSON, "gzip", "Accept-Encoding", "identity"},
+			{wire.TypeJSON, "Identity", "", ""},
+		} {
+			a := f.ask("POST", wire.PathResolve, []byte("[]"), "Content-Type", c.typ, "Content-Encoding", c.coding)
+			if refused := a.StatusCode == http.StatusUnsupportedMediaType; refused != (c.want != "") || a.Header.Get(c.header) != c.want {
+				t.Errorf("%s %s: %d %v, expected %s: %s", c.typ, c.coding, a.StatusCode, a.Header, c.header, c.want)
+			}
 		}
-	}
-	a := f.post(wire.PathStatuses, wire.TypeOperation, nil)
-	if a.want(t, http.StatusUnsupportedMediaType).Header.Get("Accept") != wire.TypeStatement {
-		t.Errorf("statement: %v", a.Header)
-	}
+		a := f.post(wire.PathStatuses, wire.TypeOperation, nil)
+		if a.want(t, http.StatusUnsupportedMediaType).Header.Get("Accept") != wire.TypeStatement {
+			t.Errorf("statement: %v", a.Header)
+		}
+	})
 }

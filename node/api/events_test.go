@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -104,213 +105,225 @@ func (w *follower) event() wire.Event {
 
 func TestEvents(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
-	holder, provider, d := f.placed("https://v.example/")
-	holder.update(nil)
-	all := ndjson[wire.Event](t, f.get(wire.EventsPath(wire.Cursor{}, 0, false)).want(t, 200).body)
-	want := []struct {
-		kind    string
-		subject registry.SubjectKey
-		org     bool
-	}{
-		{registry.EntryCreate.String(), provider.id.Subject(), true}, {registry.EntryPending.String(), provider.id.Subject(), true}, {registry.EntryActive.String(), provider.id.Subject(), true},
-		{registry.EntryCreate.String(), holder.id.Subject(), false}, {registry.EntryAccepted.String(), d.Subject(holder.id), false}, {registry.EntryUpdate.String(), holder.id.Subject(), false},
-	}
-	if len(all) < len(want) {
-		t.Fatalf("%d events: %+v", len(all), all)
-	}
-	all = all[len(all)-len(want):]
-	for i, e := range all {
-		if e.Type != want[i].kind || registry.SubjectKey(e.Subject) != want[i].subject || (e.ID != "") != want[i].org || e.Time == 0 {
-			t.Errorf("event %d: %+v, expected %+v", i, e, want[i])
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		holder, provider, d := f.placed("https://v.example/")
+		holder.update(nil)
+		all := ndjson[wire.Event](t, f.get(wire.EventsPath(wire.Cursor{}, 0, false)).want(t, 200).body)
+		want := []struct {
+			kind    string
+			subject registry.SubjectKey
+			org     bool
+		}{
+			{registry.EntryCreate.String(), provider.id.Subject(), true}, {registry.EntryPending.String(), provider.id.Subject(), true}, {registry.EntryActive.String(), provider.id.Subject(), true},
+			{registry.EntryCreate.String(), holder.id.Subject(), false}, {registry.EntryAccepted.String(), d.Subject(holder.id), false}, {registry.EntryUpdate.String(), holder.id.Subject(), false},
 		}
-		if i > 0 && e.Position <= all[i-1].Position {
-			t.Errorf("event %d has position %d after %d", i, e.Position, all[i-1].Position)
+		if len(all) < len(want) {
+			t.Fatalf("%d events: %+v", len(all), all)
 		}
-		if (e.Operation+e.Statement != "") != want[i].org {
-			t.Errorf("event %d: signed object %q %q", i, e.Operation, e.Statement)
+		all = all[len(all)-len(want):]
+		for i, e := range all {
+			if e.Type != want[i].kind || registry.SubjectKey(e.Subject) != want[i].subject || (e.ID != "") != want[i].org || e.Time == 0 {
+				t.Errorf("event %d: %+v, expected %+v", i, e, want[i])
+			}
+			if i > 0 && e.Position <= all[i-1].Position {
+				t.Errorf("event %d has position %d after %d", i, e.Position, all[i-1].Position)
+			}
+			if (e.Operation+e.Statement != "") != want[i].org {
+				t.Errorf("event %d: signed object %q %q", i, e.Operation, e.Statement)
+			}
 		}
-	}
-	if op, err := registry.ParseOperation([]byte(all[0].Operation)); err != nil || op.Name != all[0].Op || op.ID != provider.id {
-		t.Errorf("the provider's operation: %v", err)
-	}
-	if st, err := registry.ParseStatus([]byte(all[2].Statement)); err != nil || st.Name != all[2].Op {
-		t.Errorf("the provider's status: %v", err)
-	}
-	raw := string(f.get(wire.EventsPath(wire.Cursor{}, 0, false)).body)
-	if strings.Contains(raw, string(holder.id)) || strings.Contains(raw, d.Text) || strings.Contains(raw, string(d.Digest)) {
-		t.Error("events name a passport, or disclose a strand")
-	}
+		if op, err := registry.ParseOperation([]byte(all[0].Operation)); err != nil || op.Name != all[0].Op || op.ID != provider.id {
+			t.Errorf("the provider's operation: %v", err)
+		}
+		if st, err := registry.ParseStatus([]byte(all[2].Statement)); err != nil || st.Name != all[2].Op {
+			t.Errorf("the provider's status: %v", err)
+		}
+		raw := string(f.get(wire.EventsPath(wire.Cursor{}, 0, false)).body)
+		if strings.Contains(raw, string(holder.id)) || strings.Contains(raw, d.Text) || strings.Contains(raw, string(d.Digest)) {
+			t.Error("events name a passport, or disclose a strand")
+		}
 
-	// The events can also be read in pages, each after the last cursor of the page before.
-	var pieced []wire.Event
-	after := wire.Cursor{}
-	for {
-		page := ndjson[wire.Event](t, f.get(wire.EventsPath(after, 2, false)).want(t, 200).body)
-		pieced = append(pieced, page...)
-		if len(page) < 2 {
-			break
+		// The events can also be read in pages, each after the last cursor of the page before.
+		var pieced []wire.Event
+		after := wire.Cursor{}
+		for {
+			page := ndjson[wire.Event](t, f.get(wire.EventsPath(after, 2, false)).want(t, 200).body)
+			pieced = append(pieced, page...)
+			if len(page) < 2 {
+				break
+			}
+			after = page[1].Cursor
 		}
-		after = page[1].Cursor
-	}
-	if len(pieced) < len(want) || pieced[len(pieced)-1].Cursor != all[len(all)-1].Cursor {
-		t.Errorf("in pages: %d events", len(pieced))
-	}
-	for _, q := range []string{"after=x", "after=-1", "limit=0", "follow=maybe", "follow=", "seals=", "seals=1", "hello=1"} {
-		f.get(wire.PathEvents+"?"+q).problem(t, registry.Invalid)
-	}
-	f.get(wire.PathEvents, "Last-Event-ID", "x").problem(t, registry.Invalid)
+		if len(pieced) < len(want) || pieced[len(pieced)-1].Cursor != all[len(all)-1].Cursor {
+			t.Errorf("in pages: %d events", len(pieced))
+		}
+		for _, q := range []string{"after=x", "after=-1", "limit=0", "follow=maybe", "follow=", "seals=", "seals=1", "hello=1"} {
+			f.get(wire.PathEvents+"?"+q).problem(t, registry.Invalid)
+		}
+		f.get(wire.PathEvents, "Last-Event-ID", "x").problem(t, registry.Invalid)
+	})
 }
 
 // TestEventsBeyondTheEnd checks cursors after the end of this node's journal. The node waits for a position
 // that it has yet to reach. A position that no node has reached belongs to another history, and is refused.
 func TestEventsBeyondTheEnd(t *testing.T) {
 	t.Parallel()
-	cl := &faulty{}
-	f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
-	p, _ := f.passport()
-	const ahead = 5
-	beyond := wire.CursorAt(0, p.update(nil).Position+ahead)
-	if told := f.get(wire.EventsPath(beyond, 0, false)).problem(t, registry.Conflict); told.After != wire.CursorStart {
-		t.Errorf("beyond the journal: %+v", told)
-	}
-	cl.read = registry.Errorf(registry.Unavailable, "no leader")
-	f.get(wire.EventsPath(beyond, 0, false)).problem(t, registry.Unavailable) // it cannot know
+	testkit.Virtual(t, func(t *testing.T) {
+		cl := &faulty{}
+		f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		p, _ := f.passport()
+		const ahead = 5
+		beyond := wire.CursorAt(0, p.update(nil).Position+ahead)
+		if told := f.get(wire.EventsPath(beyond, 0, false)).problem(t, registry.Conflict); told.After != wire.CursorStart {
+			t.Errorf("beyond the journal: %+v", told)
+		}
+		cl.read = registry.Errorf(registry.Unavailable, "no leader")
+		f.get(wire.EventsPath(beyond, 0, false)).problem(t, registry.Unavailable) // it cannot know
 
-	cl.read = nil
-	var ops []*registry.Operation
-	for range ahead {
-		ops = append(ops, f.newPassport())
-	}
-	cl.reading = func() { // this node lags; the read index makes it catch up
-		for i := 0; f.store.NextPosition() < beyond.Next; i++ {
-			if _, err := cl.Cluster.Submit(t.Context(), ops[i]); err != nil {
-				t.Error(err)
+		cl.read = nil
+		var ops []*registry.Operation
+		for range ahead {
+			ops = append(ops, f.newPassport())
+		}
+		cl.reading = func() { // this node lags; the read index makes it catch up
+			for i := 0; f.store.NextPosition() < beyond.Next; i++ {
+				if _, err := cl.Cluster.Submit(t.Context(), ops[i]); err != nil {
+					t.Error(err)
+				}
 			}
 		}
-	}
-	for _, e := range ndjson[wire.Event](t, f.get(wire.EventsPath(beyond, 0, false)).want(t, 200).body) {
-		if e.Position < beyond.Next {
-			t.Errorf("at the end: %+v", e)
+		for _, e := range ndjson[wire.Event](t, f.get(wire.EventsPath(beyond, 0, false)).want(t, 200).body) {
+			if e.Position < beyond.Next {
+				t.Errorf("at the end: %+v", e)
+			}
 		}
-	}
+	})
 }
 
 func TestEventsLive(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
-	holder, _ := f.passport()
-	present := f.store.Incarnations().Present().Number
-	start := wire.CursorAt(present, f.store.NextPosition()-1)
-	w := f.followEvents(wire.EventsPath(start, 0, true))
-	s := f.followEvents(wire.EventsPath(start, 0, true), "Accept", "text/html, text/event-stream")
-	w.next(func(line string) bool { return line == "" })  // a heartbeat
-	s.next(func(line string) bool { return line == ":" }) // a heartbeat
-	done := holder.update(nil)
-	if e := w.event(); e.Position != done.Position || e.Type != registry.EntryUpdate.String() {
-		t.Errorf("live: %+v, expected %+v", e, done)
-	}
-	starts := func(p string) func(string) bool { return func(line string) bool { return strings.HasPrefix(line, p) } }
-	if id := s.next(starts("id: ")); id != "id: "+wire.CursorAt(present, done.Position).String() {
-		t.Errorf("SSE: %s", id)
-	}
-	if kind := s.next(starts("event: ")); kind != "event: update" {
-		t.Errorf("SSE: %s", kind)
-	}
-	var e wire.Event
-	decode(t, []byte(strings.TrimPrefix(s.next(starts("data: ")), "data: ")), &e)
-	if e.Position != done.Position {
-		t.Errorf("SSE: %+v", e)
-	}
-	s.cancel()
-	<-s.ended
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		holder, _ := f.passport()
+		present := f.store.Incarnations().Present().Number
+		start := wire.CursorAt(present, f.store.NextPosition()-1)
+		w := f.followEvents(wire.EventsPath(start, 0, true))
+		s := f.followEvents(wire.EventsPath(start, 0, true), "Accept", "text/html, text/event-stream")
+		w.next(func(line string) bool { return line == "" })  // a heartbeat
+		s.next(func(line string) bool { return line == ":" }) // a heartbeat
+		done := holder.update(nil)
+		if e := w.event(); e.Position != done.Position || e.Type != registry.EntryUpdate.String() {
+			t.Errorf("live: %+v, expected %+v", e, done)
+		}
+		starts := func(p string) func(string) bool { return func(line string) bool { return strings.HasPrefix(line, p) } }
+		if id := s.next(starts("id: ")); id != "id: "+wire.CursorAt(present, done.Position).String() {
+			t.Errorf("SSE: %s", id)
+		}
+		if kind := s.next(starts("event: ")); kind != "event: update" {
+			t.Errorf("SSE: %s", kind)
+		}
+		var e wire.Event
+		decode(t, []byte(strings.TrimPrefix(s.next(starts("data: ")), "data: ")), &e)
+		if e.Position != done.Position {
+			t.Errorf("SSE: %+v", e)
+		}
+		s.cancel()
+		<-s.ended
 
-	// A browser that lost its connection sends the first URL again, and the last position that it saw.
-	second, third := holder.update(nil), holder.update(nil)
-	s = f.followEvents(wire.EventsPath(start, 0, true), "Accept", "text/event-stream", "Last-Event-ID", wire.CursorAt(present, second.Position).String())
-	if id := s.next(starts("id: ")); id != "id: "+wire.CursorAt(present, third.Position).String() {
-		t.Errorf("resumed at %s, expected %d", id, third.Position)
-	}
-	limited := f.followEvents(wire.EventsPath(start, 2, true))
-	for range 2 {
-		limited.event()
-	}
-	limited.drain()
+		// A browser that lost its connection sends the first URL again, and the last position that it saw.
+		second, third := holder.update(nil), holder.update(nil)
+		s = f.followEvents(wire.EventsPath(start, 0, true), "Accept", "text/event-stream", "Last-Event-ID", wire.CursorAt(present, second.Position).String())
+		if id := s.next(starts("id: ")); id != "id: "+wire.CursorAt(present, third.Position).String() {
+			t.Errorf("resumed at %s, expected %d", id, third.Position)
+		}
+		limited := f.followEvents(wire.EventsPath(start, 2, true))
+		for range 2 {
+			limited.event()
+		}
+		limited.drain()
 
-	// A server that shuts down ends its streams.
-	f.Close()
-	w.drain()
-	s.drain()
+		// A server that shuts down ends its streams.
+		f.Close()
+		w.drain()
+		s.drain()
+	})
 }
 
 // TestEventsEndWhereTheNodeIsCutOff checks that a node without contact to its leader sends no heartbeats. A
 // heartbeat says that nothing has happened, which this node cannot know.
 func TestEventsEndWhereTheNodeIsCutOff(t *testing.T) {
 	t.Parallel()
-	cl := &faulty{}
-	f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
-	path := wire.PathEvents + "?follow=true"
-	bounded := f.followEvents(path)
-	linearizable := f.followEvents(path+"&consistency=linearizable", "Accept", wire.TypeEventStream)
-	stale := f.followEvents(path + "&consistency=stale")
-	beat := func(line string) bool { return line == "" || line == ":" }
-	for _, w := range []*follower{bounded, linearizable, stale} {
-		w.next(beat)
-		w.next(beat) // the stream must last beyond the first heartbeat
-	}
-	cl.cutOff.Store(true)
-	bounded.drain()
-	linearizable.drain()
-	stale.next(beat)
-	stale.next(beat)
-	f.get(path).problem(t, registry.Unavailable)
+	testkit.Virtual(t, func(t *testing.T) {
+		cl := &faulty{}
+		f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		path := wire.PathEvents + "?follow=true"
+		bounded := f.followEvents(path)
+		linearizable := f.followEvents(path+"&consistency=linearizable", "Accept", wire.TypeEventStream)
+		stale := f.followEvents(path + "&consistency=stale")
+		beat := func(line string) bool { return line == "" || line == ":" }
+		for _, w := range []*follower{bounded, linearizable, stale} {
+			w.next(beat)
+			w.next(beat) // the stream must last beyond the first heartbeat
+		}
+		cl.cutOff.Store(true)
+		bounded.drain()
+		linearizable.drain()
+		stale.next(beat)
+		stale.next(beat)
+		f.get(path).problem(t, registry.Unavailable)
+	})
 }
 
 // TestStreamsEndWithTheirLife checks that a stream ends after its longest life. A client connects again and
 // misses nothing.
 func TestStreamsEndWithTheirLife(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{api: func(c *Config) { c.StreamLife, c.Heartbeat = 100*time.Millisecond, time.Hour }})
-	f.followEvents(wire.PathEvents).drain()
-	c, err := client.New(f.url, client.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
-	holder, _ := f.passport()
-	const lives = 3
-	var ended int
-	var written []uint64
-	err = c.Events(t.Context(), client.Follow{
-		After: wire.CursorAt(0, f.store.NextPosition()-1), Live: true,
-		Disconnected: func(error) {
-			if ended++; ended <= lives {
-				written = append(written, holder.update(nil).Position)
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{api: func(c *Config) { c.StreamLife, c.Heartbeat = 100*time.Millisecond, time.Hour }})
+		f.followEvents(wire.PathEvents).drain()
+		c, err := client.New(f.url, client.Options{Transport: memnet.Transport()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		holder, _ := f.passport()
+		const lives = 3
+		var ended int
+		var written []uint64
+		err = c.Events(t.Context(), client.Follow{
+			After: wire.CursorAt(0, f.store.NextPosition()-1), Live: true,
+			Disconnected: func(error) {
+				if ended++; ended <= lives {
+					written = append(written, holder.update(nil).Position)
+				}
+			},
+		}, func(e wire.Event) error {
+			if len(written) == 0 || e.Position != written[0] {
+				t.Fatalf("event %d came, expected %d", e.Position, written)
 			}
-		},
-	}, func(e wire.Event) error {
-		if len(written) == 0 || e.Position != written[0] {
-			t.Fatalf("event %d came, expected %d", e.Position, written)
+			if written = written[1:]; ended == lives {
+				return io.EOF
+			}
+			return nil
+		})
+		if err != io.EOF || ended != lives {
+			t.Errorf("after %d streams: %v", ended, err)
 		}
-		if written = written[1:]; ended == lives {
-			return io.EOF
-		}
-		return nil
 	})
-	if err != io.EOF || ended != lives {
-		t.Errorf("after %d streams: %v", ended, err)
-	}
 }
 
 func TestEventStreamsAreBounded(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{api: func(c *Config) { c.MaxStreams = 2 }})
-	f.followEvents(wire.PathEvents)
-	w := f.followEvents(wire.PathEvents)
-	f.get(wire.PathEvents).problem(t, registry.Unavailable)
-	w.cancel()
-	testkit.Eventually(t, "the place of a stream that ended", func() bool {
-		return f.get(wire.EventsPath(wire.Cursor{}, 0, false)).StatusCode == 200
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{api: func(c *Config) { c.MaxStreams = 2 }})
+		f.followEvents(wire.PathEvents)
+		w := f.followEvents(wire.PathEvents)
+		f.get(wire.PathEvents).problem(t, registry.Unavailable)
+		w.cancel()
+		testkit.Eventually(t, "the place of a stream that ended", func() bool {
+			return f.get(wire.EventsPath(wire.Cursor{}, 0, false)).StatusCode == 200
+		})
 	})
 }
 
@@ -350,35 +363,36 @@ func (w forgetful) Write(b []byte) (int, error) {
 // TestIdleStreamsHoldNoBuffers checks that a stream which waits for events keeps neither its last page, here
 // about 30 KiB, nor a buffer. The test is not parallel, because it measures the memory of the process.
 func TestIdleStreamsHoldNoBuffers(t *testing.T) {
-	f := newServer(t, setting{api: func(c *Config) { c.Heartbeat = time.Hour }})
-	f.strain.crowd = func() int64 { return 0 } // a busy machine would make the streams take long
-	f.passports(130)
-	told := len(ndjson[wire.Event](t, f.get(wire.EventsPath(wire.Cursor{}, 0, false)).want(t, http.StatusOK).body))
-	heap := func() int {
-		runtime.GC()
-		runtime.GC() // a sync.Pool gives its memory back at the second time
-		var m runtime.MemStats
-		runtime.ReadMemStats(&m)
-		return int(m.HeapAlloc)
-	}
-	before := heap()
-	const streams = 200
-	var lines atomic.Int64
-	var running sync.WaitGroup
-	t.Cleanup(func() { f.Close(); running.Wait() })
-	for range streams {
-		// With a limit, each stream has a page of its own (eventPages.get).
-		r := httptest.NewRequest(http.MethodGet, f.url+wire.EventsPath(wire.Cursor{}, 1000, true), nil)
-		r.RemoteAddr = "127.0.0.1:1" // a program on this machine may take all streams
-		running.Go(func() { f.Handler().ServeHTTP(forgetful{http.Header{}, &lines}, r) })
-	}
-	all := streams * int64(told)
-	testkit.Eventually(t, "all streams have told all events", func() bool { return lines.Load() == all })
-	held := 0
-	defer func() { t.Logf("an idle stream holds %d bytes", held) }()
-	testkit.Eventually(t, "the streams hold less than 12 KiB each", func() bool {
-		held = (heap() - before) / streams
-		return held < 12<<10
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{api: func(c *Config) { c.Heartbeat = time.Hour }})
+		f.passports(130)
+		told := len(ndjson[wire.Event](t, f.get(wire.EventsPath(wire.Cursor{}, 0, false)).want(t, http.StatusOK).body))
+		heap := func() int {
+			runtime.GC()
+			runtime.GC() // a sync.Pool gives its memory back at the second time
+			var m runtime.MemStats
+			runtime.ReadMemStats(&m)
+			return int(m.HeapAlloc)
+		}
+		before := heap()
+		const streams = 200
+		var lines atomic.Int64
+		var running sync.WaitGroup
+		t.Cleanup(func() { f.Close(); running.Wait() })
+		for range streams {
+			// With a limit, each stream has a page of its own (eventPages.get).
+			r := httptest.NewRequest(http.MethodGet, f.url+wire.EventsPath(wire.Cursor{}, 1000, true), nil)
+			r.RemoteAddr = "127.0.0.1:1" // a program on this machine may take all streams
+			running.Go(func() { f.Handler().ServeHTTP(forgetful{http.Header{}, &lines}, r) })
+		}
+		all := streams * int64(told)
+		testkit.Eventually(t, "all streams have told all events", func() bool { return lines.Load() == all })
+		held := 0
+		defer func() { t.Logf("an idle stream holds %d bytes", held) }()
+		testkit.Eventually(t, "the streams hold less than 12 KiB each", func() bool {
+			held = (heap() - before) / streams
+			return held < 12<<10
+		})
 	})
 }
 
@@ -387,53 +401,57 @@ func TestIdleStreamsHoldNoBuffers(t *testing.T) {
 // was all.
 func TestCloseEndsAReaderFarBehind(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
-	f.passports(300) // more than fit into a buffer
-	f.Close()
-	if a := f.get(wire.PathEvents).want(t, http.StatusOK); len(a.body) < eventBytes || len(a.body) > eventBytes+1024 {
-		t.Errorf("%d events after Close, of %d bytes: expected one buffer", len(ndjson[wire.Event](t, a.body)), len(a.body))
-	}
-	for _, coding := range []string{"identity", "gzip"} {
-		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, f.url+wire.EventsPath(wire.Cursor{}, 0, false), nil)
-		if err != nil {
-			t.Fatal(err)
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		f.passports(300) // more than fit into a buffer
+		f.Close()
+		if a := f.get(wire.PathEvents).want(t, http.StatusOK); len(a.body) < eventBytes || len(a.body) > eventBytes+1024 {
+			t.Errorf("%d events after Close, of %d bytes: expected one buffer", len(ndjson[wire.Event](t, a.body)), len(a.body))
 		}
-		r.Header.Set("Accept-Encoding", coding)
-		res, err := f.client.Do(r)
-		if err != nil {
-			t.Fatal(err)
+		for _, coding := range []string{"identity", "gzip"} {
+			r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, f.url+wire.EventsPath(wire.Cursor{}, 0, false), nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			r.Header.Set("Accept-Encoding", coding)
+			res, err := f.client.Do(r)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer res.Body.Close()
+			if n, err := io.Copy(io.Discard, res.Body); err == nil {
+				t.Errorf("part of the journal, %d bytes of %s, ends as if it were all", n, coding)
+			}
 		}
-		defer res.Body.Close()
-		if n, err := io.Copy(io.Discard, res.Body); err == nil {
-			t.Errorf("part of the journal, %d bytes of %s, ends as if it were all", n, coding)
-		}
-	}
+	})
 }
 
 // TestSlowReader checks that a reader that stops reading is cut off, however much is left to read, and that
 // the goroutines of a batch then end.
 func TestSlowReader(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{api: func(c *Config) { c.WriteTimeout = 200 * time.Millisecond }})
-	p, _ := f.passport()
-	body := []byte("[" + strings.Repeat(`"`+string(p.id)+`",`, wire.MaxResolve-1) + `"` + string(p.id) + `"]`)
-	req, err := http.NewRequestWithContext(t.Context(), "POST", f.url+wire.PathResolve, bytes.NewReader(body))
-	if err != nil {
-		t.Fatal(err)
-	}
-	req.Header.Set("Content-Type", wire.TypeJSON)
-	res, err := f.client.Do(req)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer res.Body.Close()
-	if _, err := io.ReadFull(res.Body, make([]byte, 10)); err != nil {
-		t.Fatal(err)
-	}
-	testkit.Eventually(t, "the end of the request of a reader that stopped", func() bool {
-		return strings.Contains(string(f.get(wire.PathMetrics).body), `dcann_http_requests_total{route="/v1/resolve",status="200"} 1`)
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{api: func(c *Config) { c.WriteTimeout = 200 * time.Millisecond }})
+		p, _ := f.passport()
+		body := []byte("[" + strings.Repeat(`"`+string(p.id)+`",`, wire.MaxResolve-1) + `"` + string(p.id) + `"]`)
+		req, err := http.NewRequestWithContext(t.Context(), "POST", f.url+wire.PathResolve, bytes.NewReader(body))
+		if err != nil {
+			t.Fatal(err)
+		}
+		req.Header.Set("Content-Type", wire.TypeJSON)
+		res, err := f.client.Do(req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer res.Body.Close()
+		if _, err := io.ReadFull(res.Body, make([]byte, 10)); err != nil {
+			t.Fatal(err)
+		}
+		testkit.Eventually(t, "the end of the request of a reader that stopped", func() bool {
+			return strings.Contains(string(f.get(wire.PathMetrics).body), `dcann_http_requests_total{route="/v1/resolve",status="200"} 1`)
+		})
+		if n, err := io.Copy(io.Discard, res.Body); err == nil {
+			t.Errorf("the reader still got everything, %d bytes", n)
+		}
 	})
-	if n, err := io.Copy(io.Discard, res.Body); err == nil {
-		t.Errorf("the reader still got everything, %d bytes", n)
-	}
 }

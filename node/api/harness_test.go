@@ -19,6 +19,8 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/memnet"
+	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node/cluster"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
@@ -30,7 +32,7 @@ import (
 const country = registry.Country("zz")
 
 // fixture is a registry with one real node. It has its state and Raft in its own directory, and is served on
-// loopback.
+// the network in memory. Its test runs in testkit.Virtual, so that no time-out depends on the machine.
 type fixture struct {
 	testing.TB
 	*Server
@@ -61,7 +63,7 @@ func newServer(t testing.TB, with setting) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
-	member := cluster.Config{Dir: filepath.Join(dir, "raft"), Name: "a", MinFree: 1, ProposeTimeout: patience}
+	member := cluster.Config{Dir: filepath.Join(dir, "raft"), Name: "a", MinFree: 1, Clock: steadyClocks{}}
 	if with.signer != nil {
 		member.Notary = &notary.Notary{Host: "registry.example", Key: with.signer, Guard: filepath.Join(dir, "signed")}
 	}
@@ -98,6 +100,14 @@ func newServer(t testing.TB, with setting) *fixture {
 	return f
 }
 
+// steadyClocks are the clocks of a machine whose wall clock is never set. In a bubble, clock.Machine would show a
+// wall clock that runs ahead of the time since boot.
+type steadyClocks struct{}
+
+func (steadyClocks) Now() time.Time           { return time.Now() }
+func (steadyClocks) SinceBoot() time.Duration { return time.Duration(time.Now().UnixNano()) }
+func (steadyClocks) Boot() string             { return "boot" }
+
 // establish gives the registry a first policy with wide quotas.
 func (f *fixture) establish(change func(*registry.Policy)) {
 	ctx, cancel := context.WithTimeout(f.Context(), time.Minute)
@@ -125,10 +135,12 @@ func (f *fixture) establish(change func(*registry.Policy)) {
 }
 
 func (f *fixture) serve(change func(*http.Server)) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		f.Fatal(err)
+	l, transport := memnet.Listen(), memnet.Transport()
+	if _, measures := f.TB.(*testing.B); measures { // the cost of sockets counts
+		l.Close()
+		l, transport = rogue.Must(net.Listen("tcp", "127.0.0.1:0")), new(http.Transport)
 	}
+	transport.MaxIdleConnsPerHost, transport.DisableCompression = 64, true
 	server := f.HTTPServer()
 	if change != nil {
 		change(server)
@@ -137,7 +149,7 @@ func (f *fixture) serve(change func(*http.Server)) {
 	serving.Go(func() { _ = server.Serve(l) })
 	f.url = "http://" + l.Addr().String()
 	f.client = &http.Client{
-		Transport:     &http.Transport{MaxIdleConnsPerHost: 64, DisableCompression: true},
+		Transport:     transport,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
 	f.Cleanup(func() {
@@ -162,16 +174,21 @@ type answer struct {
 // do sends a request and returns the answer. header alternates names and values.
 func (f *fixture) do(method, path string, body []byte, header ...string) answer {
 	f.Helper()
-	h := make(http.Header)
-	for i := 0; i < len(header); i += 2 {
-		h.Add(header[i], header[i+1])
-	}
-	a, err := f.exchange(method, path, body, h)
+	a, err := f.exchange(method, path, body, headerOf(header))
 	if err != nil {
 		f.Fatalf("%s %s: %v", method, path, err)
 	}
 	a.conforms(f)
 	return a
+}
+
+// headerOf makes a header of alternating names and values.
+func headerOf(pairs []string) http.Header {
+	h := make(http.Header)
+	for i := 0; i < len(pairs); i += 2 {
+		h.Add(pairs[i], pairs[i+1])
+	}
+	return h
 }
 
 // exchange sends a request and reads the answer to its end.

@@ -24,108 +24,112 @@ import (
 // trusted-proxies names the proxy. The log says so once.
 func TestAProxyThatIsNotNamed(t *testing.T) {
 	t.Parallel()
-	const warning = "trusted_proxies=127.0.0.1/32"
-	for _, c := range []struct {
-		what, host, header string
-		api                func(*Config)
-		warnings           int
-	}{
-		{"a program on this machine", "", "", nil, 0},
-		{"a page in a browser on it", "", "Origin", nil, 0},
-		{"a proxy that names its clients", "", "X-Forwarded-For", nil, 1},
-		{"a proxy that passes the host on", "registry.example", "", nil, 1},
-		{"a trusted proxy", "registry.example", "X-Forwarded-For", proxied, 0},
-	} {
-		f := newServer(t, setting{api: c.api})
-		for range 2 {
-			r := httptest.NewRequest(http.MethodGet, wire.PathRegistry, nil)
-			r.RemoteAddr, r.Host = "127.0.0.1:5", cmp.Or(c.host, "localhost:7400")
-			if c.header != "" {
-				r.Header.Set(c.header, "192.0.2.1")
+	testkit.Virtual(t, func(t *testing.T) {
+		const warning = "trusted_proxies=127.0.0.1/32"
+		for _, c := range []struct {
+			what, host, header string
+			api                func(*Config)
+			warnings           int
+		}{
+			{"a program on this machine", "", "", nil, 0},
+			{"a page in a browser on it", "", "Origin", nil, 0},
+			{"a proxy that names its clients", "", "X-Forwarded-For", nil, 1},
+			{"a proxy that passes the host on", "registry.example", "", nil, 1},
+			{"a trusted proxy", "registry.example", "X-Forwarded-For", proxied, 0},
+		} {
+			f := newServer(t, setting{api: c.api})
+			for range 2 {
+				r := httptest.NewRequest(http.MethodGet, wire.PathRegistry, nil)
+				r.RemoteAddr, r.Host = "127.0.0.1:5", cmp.Or(c.host, "localhost:7400")
+				if c.header != "" {
+					r.Header.Set(c.header, "192.0.2.1")
+				}
+				f.Handler().ServeHTTP(httptest.NewRecorder(), r)
 			}
-			f.Handler().ServeHTTP(httptest.NewRecorder(), r)
+			if got := strings.Count(f.log.String(), warning); got != c.warnings {
+				t.Errorf("%s: %d warnings, expected %d: %s", c.what, got, c.warnings, f.log)
+			}
 		}
-		if got := strings.Count(f.log.String(), warning); got != c.warnings {
-			t.Errorf("%s: %d warnings, expected %d: %s", c.what, got, c.warnings, f.log)
-		}
-	}
+	})
 }
 
 func TestRequestLimit(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{api: func(c *Config) {
-		c.RequestsPerSecond, c.TrustedProxies = 1, []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
-	}})
-	from := func(addr string) answer { return f.get(wire.PathRegistry, "X-Forwarded-For", addr) }
-	for range 2 {
-		from("192.0.2.1").want(t, 200)
-	}
-	var a answer
-	testkit.Eventually(t, "the limit", func() bool { // a second without processor time allows one more request
-		a = from("192.0.2.1")
-		return a.StatusCode != http.StatusOK
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{api: func(c *Config) {
+			c.RequestsPerSecond, c.TrustedProxies = 1, []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
+		}})
+		from := func(addr string) answer { return f.get(wire.PathRegistry, "X-Forwarded-For", addr) }
+		for range 2 {
+			from("192.0.2.1").want(t, 200)
+		}
+		a := from("192.0.2.1")
+		if p := a.problem(t, registry.Quota); p.RetryAfter != 1 || a.Header.Get("Retry-After") != "1" {
+			t.Errorf("over the limit: %+v %v", p, a.Header)
+		}
+		from("192.0.2.2").want(t, 200)
+		for range 5 {
+			f.get(wire.PathLive, "X-Forwarded-For", "192.0.2.1").want(t, 200)
+		}
+		if !strings.Contains(string(f.get(wire.PathMetrics).body), `dcann_http_limited_total{limit="requests"} 1`) {
+			t.Error("the refusal is not counted")
+		}
 	})
-	if p := a.problem(t, registry.Quota); p.RetryAfter != 1 || a.Header.Get("Retry-After") != "1" {
-		t.Errorf("over the limit: %+v %v", p, a.Header)
-	}
-	from("192.0.2.2").want(t, 200)
-	for range 5 {
-		f.get(wire.PathLive, "X-Forwarded-For", "192.0.2.1").want(t, 200)
-	}
-	if !strings.Contains(string(f.get(wire.PathMetrics).body), `dcann_http_limited_total{limit="requests"} 1`) {
-		t.Error("the refusal is not counted")
-	}
 }
 
 // TestScrapesAreLimited checks the limit on reading the metrics. It does not depend on the other requests of
 // the address, so monitoring keeps working.
 func TestScrapesAreLimited(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{api: func(c *Config) { proxied(c); c.RequestsPerSecond = 1 }})
-	scrape := func(addr string) answer { return f.get(wire.PathMetrics, "X-Forwarded-For", addr) }
-	for range 3 {
-		f.get(wire.PathRegistry, "X-Forwarded-For", "192.0.2.1")
-	}
-	scrape("192.0.2.1").want(t, http.StatusOK)
-	f.limits.scrapes.Give(limit.SourceOf(netip.MustParseAddr("192.0.2.1")), -2*scrapesAtOnce, time.Now())
-	scrape("192.0.2.1").problem(t, registry.Quota)
-	scrape("192.0.2.2").want(t, http.StatusOK)
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{api: func(c *Config) { proxied(c); c.RequestsPerSecond = 1 }})
+		scrape := func(addr string) answer { return f.get(wire.PathMetrics, "X-Forwarded-For", addr) }
+		for range 3 {
+			f.get(wire.PathRegistry, "X-Forwarded-For", "192.0.2.1")
+		}
+		scrape("192.0.2.1").want(t, http.StatusOK)
+		f.limits.scrapes.Give(limit.SourceOf(netip.MustParseAddr("192.0.2.1")), -2*scrapesAtOnce, time.Now())
+		scrape("192.0.2.1").problem(t, registry.Quota)
+		scrape("192.0.2.2").want(t, http.StatusOK)
+	})
 }
 
 // TestCreationLimit checks that 429 comes last. A creation that is known, or refused for another reason, gets
 // its usual answer. Only records that were created count.
 func TestCreationLimit(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{api: func(c *Config) { c.CreationsPerHour, c.LimitLoopback = 2, true }})
-	first, _ := f.passport()
-	created := f.get(wire.HistoryPath(first.id, nil, 1)).want(t, 200)
-	var h wire.History
-	decode(t, created.body, &h)
-	again := []byte(h.Operations[0].Operation)
-	draft := func(change func(*registry.Content)) []byte {
-		k := testkit.Key()
-		p := &party{f: f, rotation: []jws.PrivateKey{k}}
-		p.record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{k.Public().Multikey()}, Strands: registry.PadStrands(nil)}
-		return p.sign(change).Bytes()
-	}
-	old := func(c *registry.Content) { c.Iat -= 3600 }
-	send := func(raw []byte) answer { return f.post(wire.PathOperations, wire.TypeOperation, raw) }
-	for range 3 {
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{api: func(c *Config) { c.CreationsPerHour, c.LimitLoopback = 2, true }})
+		first, _ := f.passport()
+		created := f.get(wire.HistoryPath(first.id, nil, 1)).want(t, 200)
+		var h wire.History
+		decode(t, created.body, &h)
+		again := []byte(h.Operations[0].Operation)
+		draft := func(change func(*registry.Content)) []byte {
+			k := testkit.Key()
+			p := &party{f: f, rotation: []jws.PrivateKey{k}}
+			p.record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{k.Public().Multikey()}, Strands: registry.PadStrands(nil)}
+			return p.sign(change).Bytes()
+		}
+		old := func(c *registry.Content) { c.Iat -= 3600 }
+		send := func(raw []byte) answer { return f.post(wire.PathOperations, wire.TypeOperation, raw) }
+		for range 3 {
+			send(again).want(t, 200)
+			send(draft(old)).problem(t, registry.Invalid)
+		}
+		send(draft(nil)).want(t, 201)
+		a := send(draft(nil))
+		if p := a.problem(t, registry.Quota); p.RetryAfter < 60 || !strings.Contains(p.Detail, "creationsPerHour") {
+			t.Errorf("over the limit: %+v", p)
+		}
 		send(again).want(t, 200)
 		send(draft(old)).problem(t, registry.Invalid)
-	}
-	send(draft(nil)).want(t, 201)
-	a := send(draft(nil))
-	if p := a.problem(t, registry.Quota); p.RetryAfter < 60 || !strings.Contains(p.Detail, "creationsPerHour") {
-		t.Errorf("over the limit: %+v", p)
-	}
-	send(again).want(t, 200)
-	send(draft(old)).problem(t, registry.Invalid)
-	first.update(nil) // only creations count
-	batch := fmt.Appendf(nil, "%q\n%q\n", again, draft(nil))
-	if got := ndjson[wire.BatchLine](t, f.post(wire.PathBatch, wire.TypeNDJSON, batch).want(t, 200).body); got[0].Status != 200 || got[1].Status != 429 {
-		t.Errorf("in a batch: %+v", got)
-	}
+		first.update(nil) // only creations count
+		batch := fmt.Appendf(nil, "%q\n%q\n", again, draft(nil))
+		if got := ndjson[wire.BatchLine](t, f.post(wire.PathBatch, wire.TypeNDJSON, batch).want(t, 200).body); got[0].Status != 200 || got[1].Status != 429 {
+			t.Errorf("in a batch: %+v", got)
+		}
+	})
 }
 
 // TestOverTheLimitTheLeaderJudgesTheDate checks creations from an address over its limit whose date is nearly
@@ -133,34 +137,36 @@ func TestCreationLimit(t *testing.T) {
 // the leader might not.
 func TestOverTheLimitTheLeaderJudgesTheDate(t *testing.T) {
 	t.Parallel()
-	var leader *judge
-	f := newServer(t, setting{
-		api:  func(c *Config) { c.CreationsPerHour, c.LimitLoopback = 1, true },
-		raft: func(c Cluster) Cluster { leader = &judge{Cluster: c}; return leader },
-	})
-	f.passport()
-	skew := time.Duration(f.store.Policy().MaxClockSkew) * time.Second
-	for _, tt := range []struct {
-		what  string
-		off   time.Duration
-		asked bool
-		kind  registry.Kind
-	}{
-		{"a little too old", -skew - clockDoubt/2, false, registry.Quota},
-		{"a little too new", skew + clockDoubt/2, false, registry.Quota},
-		{"too old", -skew - 2*clockDoubt, true, registry.Invalid},
-		{"too new", skew + 2*clockDoubt, true, registry.Invalid},
-	} {
-		k := testkit.Key()
-		p := &party{f: f, rotation: []jws.PrivateKey{k}}
-		p.record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{k.Public().Multikey()}, Strands: registry.PadStrands(nil)}
-		raw := p.sign(func(c *registry.Content) { c.Iat += int64(tt.off / time.Second) }).Bytes()
-		before := leader.asked.Load()
-		f.post(wire.PathOperations, wire.TypeOperation, raw).problem(t, tt.kind)
-		if asked := leader.asked.Load() > before; asked != tt.asked {
-			t.Errorf("%s: the leader was asked: %v, expected %v", tt.what, asked, tt.asked)
+	testkit.Virtual(t, func(t *testing.T) {
+		var leader *judge
+		f := newServer(t, setting{
+			api:  func(c *Config) { c.CreationsPerHour, c.LimitLoopback = 1, true },
+			raft: func(c Cluster) Cluster { leader = &judge{Cluster: c}; return leader },
+		})
+		f.passport()
+		skew := time.Duration(f.store.Policy().MaxClockSkew) * time.Second
+		for _, tt := range []struct {
+			what  string
+			off   time.Duration
+			asked bool
+			kind  registry.Kind
+		}{
+			{"a little too old", -skew - clockDoubt/2, false, registry.Quota},
+			{"a little too new", skew + clockDoubt/2, false, registry.Quota},
+			{"too old", -skew - 2*clockDoubt, true, registry.Invalid},
+			{"too new", skew + 2*clockDoubt, true, registry.Invalid},
+		} {
+			k := testkit.Key()
+			p := &party{f: f, rotation: []jws.PrivateKey{k}}
+			p.record = registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{k.Public().Multikey()}, Strands: registry.PadStrands(nil)}
+			raw := p.sign(func(c *registry.Content) { c.Iat += int64(tt.off / time.Second) }).Bytes()
+			before := leader.asked.Load()
+			f.post(wire.PathOperations, wire.TypeOperation, raw).problem(t, tt.kind)
+			if asked := leader.asked.Load() > before; asked != tt.asked {
+				t.Errorf("%s: the leader was asked: %v, expected %v", tt.what, asked, tt.asked)
+			}
 		}
-	}
+	})
 }
 
 // judge counts how often the leader is asked.

@@ -51,112 +51,120 @@ func publishing(t testing.TB) *fixture {
 
 func TestBundles(t *testing.T) {
 	t.Parallel()
-	f := publishing(t)
-	trust := f.trust()
-	holder, provider, strand := f.placed("https://vault.example/")
-	vault := f.proved(trust, wire.BundlePath(provider.id, proof.Query{}, true), nil)
-	first := f.proved(trust, wire.BundlePath(holder.id, proof.Query{}, false), vault.Subject)
-	if len(first.Strands) != 1 || len(first.Strands[0].Endpoints) != 1 {
-		t.Fatalf("%+v: expected a strand with its endpoint", first.Strands)
-	}
-
-	op := holder.sign(nil)
-	a := f.post(wire.PathOperations+"?sealed=true", wire.TypeOperation, op.Bytes()).want(t, 201)
-	var result wire.Submitted
-	decode(t, a.body, &result)
-	for _, a := range []answer{a, f.get(wire.RecordPath(holder.id))} {
-		if size, _ := strconv.ParseUint(a.Header.Get(wire.HeaderSealed), 10, 64); size <= result.Position {
-			t.Errorf("Dcann-Sealed is %d after a sealed write at position %d", size, result.Position)
+	testkit.Virtual(t, func(t *testing.T) {
+		f := publishing(t)
+		trust := f.trust()
+		holder, provider, strand := f.placed("https://vault.example/")
+		vault := f.proved(trust, wire.BundlePath(provider.id, proof.Query{}, true), nil)
+		first := f.proved(trust, wire.BundlePath(holder.id, proof.Query{}, false), vault.Subject)
+		if len(first.Strands) != 1 || len(first.Strands[0].Endpoints) != 1 {
+			t.Fatalf("%+v: expected a strand with its endpoint", first.Strands)
 		}
-	}
-	next := f.proved(trust, wire.BundlePath(holder.id, proof.Query{From: 1, PolicyFrom: 1, Version: holder.id.Create()}, false), first.Subject)
-	if next.Record(holder.id).History().Lineage().Head != op.Name || next.Version.Operation.Seq != 0 {
-		t.Error("expected the new head, and the first version")
-	}
 
-	subject := strand.Subject(holder.id)
-	if s := f.proved(trust, wire.PathSubjects+hex.EncodeToString(subject[:])+wire.SuffixBundle, nil).Subject(merkle.Key(subject)); s.Opening.Count != 1 {
-		t.Errorf("the strand: %+v", s.Opening)
-	}
-	nobody := registry.NewID(country, op.Name)
-	if s := f.proved(trust, wire.BundlePath(nobody, proof.Query{}, false), nil).Record(nobody); s.Status() != "" {
-		t.Errorf("a record that does not exist is %s", s.Status())
-	}
-	f.get(wire.BundlePath(registry.NewID("de", op.Name), proof.Query{}, false)).problem(t, registry.Misdirected)
-	f.get(wire.BundlePath(holder.id, proof.Query{From: 3}, false)).problem(t, registry.Conflict)
-	f.get(wire.PathSubjects+"abc"+wire.SuffixBundle).problem(t, registry.Invalid)
+		op := holder.sign(nil)
+		a := f.post(wire.PathOperations+"?sealed=true", wire.TypeOperation, op.Bytes()).want(t, 201)
+		var result wire.Submitted
+		decode(t, a.body, &result)
+		for _, a := range []answer{a, f.get(wire.RecordPath(holder.id))} {
+			if size, _ := strconv.ParseUint(a.Header.Get(wire.HeaderSealed), 10, 64); size <= result.Position {
+				t.Errorf("Dcann-Sealed is %d after a sealed write at position %d", size, result.Position)
+			}
+		}
+		next := f.proved(trust, wire.BundlePath(holder.id, proof.Query{From: 1, PolicyFrom: 1, Version: holder.id.Create()}, false), first.Subject)
+		if next.Record(holder.id).History().Lineage().Head != op.Name || next.Version.Operation.Seq != 0 {
+			t.Error("expected the new head, and the first version")
+		}
+
+		subject := strand.Subject(holder.id)
+		if s := f.proved(trust, wire.PathSubjects+hex.EncodeToString(subject[:])+wire.SuffixBundle, nil).Subject(merkle.Key(subject)); s.Opening.Count != 1 {
+			t.Errorf("the strand: %+v", s.Opening)
+		}
+		nobody := registry.NewID(country, op.Name)
+		if s := f.proved(trust, wire.BundlePath(nobody, proof.Query{}, false), nil).Record(nobody); s.Status() != "" {
+			t.Errorf("a record that does not exist is %s", s.Status())
+		}
+		f.get(wire.BundlePath(registry.NewID("de", op.Name), proof.Query{}, false)).problem(t, registry.Misdirected)
+		f.get(wire.BundlePath(holder.id, proof.Query{From: 3}, false)).problem(t, registry.Conflict)
+		f.get(wire.PathSubjects+"abc"+wire.SuffixBundle).problem(t, registry.Invalid)
+	})
 }
 
 // Long pages cannot keep a short bundle waiting. A long bundle is a page itself.
 func TestOnlyLongBundlesWaitForATurn(t *testing.T) {
 	t.Parallel()
-	f := publishing(t)
-	short, _ := f.passport()
-	long, _ := f.passport()
-	for range pageStep {
-		long.update(func(*registry.Record) {})
-	}
-	trust := f.trust()
-	for range cap(f.paging) {
-		f.paging <- struct{}{}
-	}
-	f.proved(trust, wire.BundlePath(short.id, proof.Query{}, false), nil)
-	var asked sync.WaitGroup
-	asked.Go(func() { f.proved(trust, wire.BundlePath(long.id, proof.Query{}, false), nil) })
-	testkit.Eventually(t, "the long bundle waits", func() bool { return f.limits.pages.Used() == 1 })
-	<-f.paging
-	asked.Wait()
+	testkit.Virtual(t, func(t *testing.T) {
+		f := publishing(t)
+		short, _ := f.passport()
+		long, _ := f.passport()
+		for range pageStep {
+			long.update(func(*registry.Record) {})
+		}
+		trust := f.trust()
+		for range cap(f.paging) {
+			f.paging <- struct{}{}
+		}
+		f.proved(trust, wire.BundlePath(short.id, proof.Query{}, false), nil)
+		var asked sync.WaitGroup
+		asked.Go(func() { f.proved(trust, wire.BundlePath(long.id, proof.Query{}, false), nil) })
+		testkit.Eventually(t, "the long bundle waits", func() bool { return f.limits.pages.Used() == 1 })
+		<-f.paging
+		asked.Wait()
+	})
 }
 
 func TestTiles(t *testing.T) {
 	t.Parallel()
-	f := publishing(t)
-	var all sync.WaitGroup
-	for range 32 {
-		all.Go(func() {
-			for range 8 {
-				f.passport()
-			}
-		})
-	}
-	all.Wait()
-	f.trust()
-	epoch := strconv.FormatUint(f.store.Log().Published().Epoch, 10)
-	for path, want := range map[string]struct {
-		size int
-		kept string
-	}{
-		"/zz/tile/0/000": {256 * 32, "immutable"}, "/zz/tile/entries/000": {256 * 84, "immutable"},
-		"/zz/tile/1/000.p/1": {32, "max-age=60"}, "/tile/entries/001.p/2": {2 * 84, "max-age=60"},
-		"/tile/0/000": {256 * 32, "max-age=60"}, "/tile/0/000?epoch=0": {256 * 32, "max-age=60"}, // a restore changes these
-		"/tile/0/000?epoch=" + epoch: {256 * 32, "immutable"},
-	} {
-		if a := f.get(path).want(t, 200); len(a.body) != want.size || !strings.HasSuffix(a.Header.Get("Cache-Control"), want.kept) {
-			t.Errorf("%s: %d bytes, %v", path, len(a.body), a.Header)
+	testkit.Virtual(t, func(t *testing.T) {
+		f := publishing(t)
+		var all sync.WaitGroup
+		for range 32 {
+			all.Go(func() {
+				for range 8 {
+					f.passport()
+				}
+			})
 		}
-	}
-	for _, path := range []string{"0/001", "1/000.p/2", "entries/002.p/1", "0/0", "63/x999/x999/x999/x999/x999/999", "0/000?epoch=1"} {
-		f.get(wire.PathTiles+path).problem(t, registry.NotFound)
-	}
-	for _, path := range []string{"/de/checkpoint", "/zz/1/checkpoint", "/de/tile/0/000", "/zz/" + epoch + "/tile/0/000"} {
-		f.get(path).problem(t, registry.NotFound)
-	}
-	if a := f.get("/zz"+wire.PathCheckpoint).want(t, 200); a.Header.Get("Cache-Control") != "no-store" || !strings.HasPrefix(string(a.body), "registry.example/zz\n") {
-		t.Errorf("%v\n%s", a.Header, a.body)
-	}
+		all.Wait()
+		f.trust()
+		epoch := strconv.FormatUint(f.store.Log().Published().Epoch, 10)
+		for path, want := range map[string]struct {
+			size int
+			kept string
+		}{
+			"/zz/tile/0/000": {256 * 32, "immutable"}, "/zz/tile/entries/000": {256 * 84, "immutable"},
+			"/zz/tile/1/000.p/1": {32, "max-age=60"}, "/tile/entries/001.p/2": {2 * 84, "max-age=60"},
+			"/tile/0/000": {256 * 32, "max-age=60"}, "/tile/0/000?epoch=0": {256 * 32, "max-age=60"}, // a restore changes these
+			"/tile/0/000?epoch=" + epoch: {256 * 32, "immutable"},
+		} {
+			if a := f.get(path).want(t, 200); len(a.body) != want.size || !strings.HasSuffix(a.Header.Get("Cache-Control"), want.kept) {
+				t.Errorf("%s: %d bytes, %v", path, len(a.body), a.Header)
+			}
+		}
+		for _, path := range []string{"0/001", "1/000.p/2", "entries/002.p/1", "0/0", "63/x999/x999/x999/x999/x999/999", "0/000?epoch=1"} {
+			f.get(wire.PathTiles+path).problem(t, registry.NotFound)
+		}
+		for _, path := range []string{"/de/checkpoint", "/zz/1/checkpoint", "/de/tile/0/000", "/zz/" + epoch + "/tile/0/000"} {
+			f.get(path).problem(t, registry.NotFound)
+		}
+		if a := f.get("/zz"+wire.PathCheckpoint).want(t, 200); a.Header.Get("Cache-Control") != "no-store" || !strings.HasPrefix(string(a.body), "registry.example/zz\n") {
+			t.Errorf("%v\n%s", a.Header, a.body)
+		}
+	})
 }
 
 func TestARegistryWithoutAKeyProvesNothing(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{api: func(c *Config) { c.SealWait = time.Millisecond }})
-	holder, _ := f.passport()
-	op := holder.sign(nil)
-	if p := f.post(wire.PathOperations+"?sealed=true", wire.TypeOperation, op.Bytes()).problem(t, registry.Unavailable); !strings.Contains(p.Detail, "was accepted") {
-		t.Error(p.Detail)
-	}
-	for _, path := range []string{wire.PathCheckpoint, wire.BundlePath(holder.id, proof.Query{}, false), wire.BundlePath(holder.id, proof.Query{}, true)} {
-		if p := f.get(path).problem(t, registry.Unavailable); !strings.Contains(p.Detail, "checkpoint-key") {
-			t.Errorf("%s: %s", path, p.Detail)
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{api: func(c *Config) { c.SealWait = time.Millisecond }})
+		holder, _ := f.passport()
+		op := holder.sign(nil)
+		if p := f.post(wire.PathOperations+"?sealed=true", wire.TypeOperation, op.Bytes()).problem(t, registry.Unavailable); !strings.Contains(p.Detail, "was accepted") {
+			t.Error(p.Detail)
 		}
-	}
+		for _, path := range []string{wire.PathCheckpoint, wire.BundlePath(holder.id, proof.Query{}, false), wire.BundlePath(holder.id, proof.Query{}, true)} {
+			if p := f.get(path).problem(t, registry.Unavailable); !strings.Contains(p.Detail, "checkpoint-key") {
+				t.Errorf("%s: %s", path, p.Detail)
+			}
+		}
+	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -14,39 +15,41 @@ import (
 // The page must have no other terms.
 func TestTerms(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
-	page := f.get(wire.PathTerms).want(t, http.StatusOK)
-	file := f.get(wire.PathContext).want(t, http.StatusOK)
-	if p, c := page.Header.Get("Content-Type"), file.Header.Get("Content-Type"); p != "text/html; charset=utf-8" || c != wire.TypeJSONLD {
-		t.Errorf("the page is %s, the context %s", p, c)
-	}
-	if origin := file.Header.Get("Access-Control-Allow-Origin"); origin != "*" {
-		t.Errorf("the context may be read by %q: expected any origin", origin)
-	}
-	f.get(wire.PathContext, "If-None-Match", file.Header.Get("Etag")).want(t, http.StatusNotModified)
-
-	var served struct {
-		Context map[string]any `json:"@context"`
-	}
-	decode(t, file.body, &served)
-	for name, context := range map[string]string{"application/did": wire.ContextDID, "application/did+ld+json": wire.ContextLD} {
-		var items []any
-		if err := json.Unmarshal([]byte(context), &items); err != nil {
-			t.Fatal(err)
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		page := f.get(wire.PathTerms).want(t, http.StatusOK)
+		file := f.get(wire.PathContext).want(t, http.StatusOK)
+		if p, c := page.Header.Get("Content-Type"), file.Header.Get("Content-Type"); p != "text/html; charset=utf-8" || c != wire.TypeJSONLD {
+			t.Errorf("the page is %s, the context %s", p, c)
 		}
-		inline, _ := items[len(items)-1].(map[string]any)
-		for term := range inline {
-			if served.Context[term] == nil {
-				t.Errorf("%s defines %s, %s does not", name, term, wire.PathContext)
+		if origin := file.Header.Get("Access-Control-Allow-Origin"); origin != "*" {
+			t.Errorf("the context may be read by %q: expected any origin", origin)
+		}
+		f.get(wire.PathContext, "If-None-Match", file.Header.Get("Etag")).want(t, http.StatusNotModified)
+
+		var served struct {
+			Context map[string]any `json:"@context"`
+		}
+		decode(t, file.body, &served)
+		for name, context := range map[string]string{"application/did": wire.ContextDID, "application/did+ld+json": wire.ContextLD} {
+			var items []any
+			if err := json.Unmarshal([]byte(context), &items); err != nil {
+				t.Fatal(err)
+			}
+			inline, _ := items[len(items)-1].(map[string]any)
+			for term := range inline {
+				if served.Context[term] == nil {
+					t.Errorf("%s defines %s, %s does not", name, term, wire.PathContext)
+				}
 			}
 		}
-	}
-	for term := range served.Context {
-		if !strings.Contains(string(page.body), `<h2 id="`+term+`">`) || !strings.Contains(string(page.body), wire.Namespace+term) {
-			t.Errorf("%s does not explain %s", wire.PathTerms, term)
+		for term := range served.Context {
+			if !strings.Contains(string(page.body), `<h2 id="`+term+`">`) || !strings.Contains(string(page.body), wire.Namespace+term) {
+				t.Errorf("%s does not explain %s", wire.PathTerms, term)
+			}
 		}
-	}
-	if n := strings.Count(string(page.body), "<h2"); n != len(served.Context) || n == 0 {
-		t.Errorf("%s explains %d terms: expected %d", wire.PathTerms, n, len(served.Context))
-	}
+		if n := strings.Count(string(page.body), "<h2"); n != len(served.Context) || n == 0 {
+			t.Errorf("%s explains %d terms: expected %d", wire.PathTerms, n, len(served.Context))
+		}
+	})
 }

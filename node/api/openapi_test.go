@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -34,29 +35,31 @@ func (a answer) conforms(t testing.TB) {
 // TestOpenAPIHasEveryRoute checks that openapi.yaml has exactly the routes that are registered.
 func TestOpenAPIHasEveryRoute(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
-	var want, got []string
-	for _, op := range readTheContract(t).operations {
-		want = append(want, op.method+" "+op.path)
-		if _, ok := op.responses[http.StatusNotModified]; ok != (op.method == http.MethodGet) {
-			t.Errorf("%s %s, status 304: %v, expected it for GET alone", op.method, op.path, ok)
-		}
-	}
-	for _, r := range f.routes {
-		for _, m := range r.methods {
-			if m != http.MethodHead {
-				got = append(got, m+" "+template(strings.NewReplacer(":did", "x", "*", "x").Replace(r.name)))
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		var want, got []string
+		for _, op := range readTheContract(t).operations {
+			want = append(want, op.method+" "+op.path)
+			if _, ok := op.responses[http.StatusNotModified]; ok != (op.method == http.MethodGet) {
+				t.Errorf("%s %s, status 304: %v, expected it for GET alone", op.method, op.path, ok)
 			}
 		}
-	}
-	slices.Sort(want)
-	slices.Sort(got)
-	if got = slices.Compact(got); !slices.Equal(got, want) {
-		t.Errorf("registered\n%s\nin openapi.yaml\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
-	}
-	if a := f.get(wire.PathOpenAPI).want(t, 200); !bytes.Equal(a.body, openAPI) || a.Header.Get("Content-Type") != wire.TypeYAML {
-		t.Errorf("%s: %v", wire.PathOpenAPI, a.Header)
-	}
+		for _, r := range f.routes {
+			for _, m := range r.methods {
+				if m != http.MethodHead {
+					got = append(got, m+" "+template(strings.NewReplacer(":did", "x", "*", "x").Replace(r.name)))
+				}
+			}
+		}
+		slices.Sort(want)
+		slices.Sort(got)
+		if got = slices.Compact(got); !slices.Equal(got, want) {
+			t.Errorf("registered\n%s\nin openapi.yaml\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+		}
+		if a := f.get(wire.PathOpenAPI).want(t, 200); !bytes.Equal(a.body, openAPI) || a.Header.Get("Content-Type") != wire.TypeYAML {
+			t.Errorf("%s: %v", wire.PathOpenAPI, a.Header)
+		}
+	})
 }
 
 // TestOpenAPILimits checks that the numbers in the file equal the constants in the code.
@@ -164,23 +167,25 @@ func TestOpenAPILimits(t *testing.T) {
 // TestWellKnown checks the description of the registry, the health checks and the metrics.
 func TestWellKnown(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
-	var who wire.Registry
-	decode(t, f.get(wire.PathRegistry).want(t, 200).body, &who)
-	if who.Country != country || who.Version != "test" || len(who.AccreditationKeys) != 1 || who.AccreditationKeys[0] != string(f.accreditation.Public().Multikey()) ||
-		who.Limits.OperationBytes != wire.MaxOperation || who.Limits.RequestsPerSecond != DefaultRequestsPerSecond || who.Policy.Version != 1 {
-		t.Errorf("registry: %+v", who)
-	}
-	if p := f.get(wire.PathRegistry+"?x=1").problem(t, registry.Invalid); !strings.Contains(p.Detail, "takes no parameters") {
-		t.Errorf("a parameter where there are none: %s", p.Detail)
-	}
-	if a := f.get(wire.PathLive).want(t, 200); string(a.body) != "ok\n" {
-		t.Errorf("livez: %q", a.body)
-	}
-	if a := f.get(wire.PathReady).want(t, 200); string(a.body) != "ok\n" {
-		t.Errorf("readyz: %q", a.body)
-	}
-	if a := f.get(wire.PathMetrics).want(t, 200); !strings.Contains(string(a.body), "dcann_http_requests_total") {
-		t.Errorf("metrics: %.300q", a.body)
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		var who wire.Registry
+		decode(t, f.get(wire.PathRegistry).want(t, 200).body, &who)
+		if who.Country != country || who.Version != "test" || len(who.AccreditationKeys) != 1 || who.AccreditationKeys[0] != string(f.accreditation.Public().Multikey()) ||
+			who.Limits.OperationBytes != wire.MaxOperation || who.Limits.RequestsPerSecond != DefaultRequestsPerSecond || who.Policy.Version != 1 {
+			t.Errorf("registry: %+v", who)
+		}
+		if p := f.get(wire.PathRegistry+"?x=1").problem(t, registry.Invalid); !strings.Contains(p.Detail, "takes no parameters") {
+			t.Errorf("a parameter where there are none: %s", p.Detail)
+		}
+		if a := f.get(wire.PathLive).want(t, 200); string(a.body) != "ok\n" {
+			t.Errorf("livez: %q", a.body)
+		}
+		if a := f.get(wire.PathReady).want(t, 200); string(a.body) != "ok\n" {
+			t.Errorf("readyz: %q", a.body)
+		}
+		if a := f.get(wire.PathMetrics).want(t, 200); !strings.Contains(string(a.body), "dcann_http_requests_total") {
+			t.Errorf("metrics: %.300q", a.body)
+		}
+	})
 }

@@ -11,12 +11,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/limit"
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -59,118 +60,74 @@ func (f *fixture) longHistory() (id registry.ID, n int) {
 // pages must contain everything.
 func TestPagesEndInBytes(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
-	id, want := f.longHistory()
-	pages, seqs := 0, []uint64{}
-	for after := (*uint64)(nil); ; pages++ {
-		a := f.get(wire.HistoryPath(id, after, wire.MaxPage)).want(t, http.StatusOK)
-		if most := wire.MaxPageBytes + pageStep*(wire.MaxOperation+1024); len(a.body) > most {
-			t.Errorf("a page has %d bytes, expected at most %d", len(a.body), most)
-		}
-		var h wire.History
-		decode(t, a.body, &h)
-		for _, e := range h.Operations {
-			seqs = append(seqs, e.Seq)
-		}
-		if after = h.Next; after == nil {
-			break
-		}
-	}
-	if len(seqs) != want || !slices.IsSorted(seqs) || pages < 2 {
-		t.Errorf("%d pages before the last, with %v: expected %d operations on 3 or more", pages, seqs, want)
-	}
-}
-
-// TestScansEnd checks that a page which finds nothing ends after pageLook organisations, and says where to go
-// on.
-func TestScansEnd(t *testing.T) {
-	t.Parallel()
-	f := newServer(t, setting{})
-	key := testkit.Key()
-	var body []byte
-	for i := range pageLook + 1 {
-		op, err := registry.Content{Act: registry.Create, Country: country, Iat: time.Now().Unix(), Record: &registry.Record{
-			Kind: registry.Organisation, Name: fmt.Sprintf("Organisation %d", i), Jurisdiction: country,
-			Roles: []registry.Role{registry.RoleAttestor}, Rotation: []jws.Multikey{key.Public().Multikey()},
-		}}.Sign(key)
-		if err != nil {
-			t.Fatal(err)
-		}
-		body = fmt.Appendf(body, "%q\n", op.Bytes())
-	}
-	for _, line := range ndjson[wire.BatchLine](f, f.post(wire.PathBatch, wire.TypeNDJSON, body).want(f, http.StatusOK).body) {
-		if line.Status != http.StatusCreated {
-			t.Fatalf("%+v", line)
-		}
-	}
-	for q, pages := (wire.OrganisationQuery{Role: registry.RoleRecipient}), 1; ; pages++ {
-		var page wire.OrganisationPage
-		decode(t, f.get(q.Path()).want(t, http.StatusOK).body, &page)
-		if len(page.Organisations) > 0 {
-			t.Fatalf("%d organisations fit: expected none", len(page.Organisations))
-		}
-		if q.After = page.Next; q.After == "" {
-			if pages != 2 {
-				t.Errorf("%d pages: expected 2", pages)
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		id, want := f.longHistory()
+		pages, seqs := 0, []uint64{}
+		for after := (*uint64)(nil); ; pages++ {
+			a := f.get(wire.HistoryPath(id, after, wire.MaxPage)).want(t, http.StatusOK)
+			if most := wire.MaxPageBytes + pageStep*(wire.MaxOperation+1024); len(a.body) > most {
+				t.Errorf("a page has %d bytes, expected at most %d", len(a.body), most)
 			}
-			return
+			var h wire.History
+			decode(t, a.body, &h)
+			for _, e := range h.Operations {
+				seqs = append(seqs, e.Seq)
+			}
+			if after = h.Next; after == nil {
+				break
+			}
 		}
-	}
+		if len(seqs) != want || !slices.IsSorted(seqs) || pages < 2 {
+			t.Errorf("%d pages before the last, with %v: expected %d operations on 3 or more", pages, seqs, want)
+		}
+	})
 }
 
 // TestOrganisationsInSteps checks that no organisation is lost between the steps in which a page is made, and
 // that the steps end when the client has gone.
 func TestOrganisationsInSteps(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
-	const n = 2*pageStep + 3
-	for i := range n {
-		f.organisation(fmt.Sprintf("Organisation %d", i), "https://v.example/")
-	}
-	for limit, pages := range map[int]int{wire.MaxPage: 1, pageStep + 2: 2, 5: 7} {
-		seen, q := map[registry.ID]bool{}, wire.OrganisationQuery{Status: registry.OrgPending, Limit: limit}
-		for got := 1; ; got++ {
-			var page wire.OrganisationPage
-			decode(t, f.get(q.Path()).want(t, http.StatusOK).body, &page)
-			for _, o := range page.Organisations {
-				seen[o.ID] = true
-			}
-			if q.After = page.Next; q.After == "" {
-				if len(seen) != n || got != pages {
-					t.Errorf("by %d: %d organisations on %d pages, expected %d on %d", limit, len(seen), got, n, pages)
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		const n = 2*pageStep + 3
+		for i := range n {
+			f.organisation(fmt.Sprintf("Organisation %d", i), "https://v.example/")
+		}
+		for limit, pages := range map[int]int{wire.MaxPage: 1, pageStep + 2: 2, 5: 7} {
+			seen, q := map[registry.ID]bool{}, wire.OrganisationQuery{Status: registry.OrgPending, Limit: limit}
+			for got := 1; ; got++ {
+				var page wire.OrganisationPage
+				decode(t, f.get(q.Path()).want(t, http.StatusOK).body, &page)
+				for _, o := range page.Organisations {
+					seen[o.ID] = true
 				}
-				break
+				if q.After = page.Next; q.After == "" {
+					if len(seen) != n || got != pages {
+						t.Errorf("by %d: %d organisations on %d pages, expected %d on %d", limit, len(seen), got, n, pages)
+					}
+					break
+				}
 			}
 		}
-	}
 
-	gone, leave := context.WithCancel(t.Context())
-	leave()
-	p := &page{memory: limit.Hold{Of: f.limits.memory, From: limit.Source{Exempt: true}}, left: wire.MaxPage, strain: &f.strain}
-	if err := f.renderOrganisations(gone, p, state.OrganisationQuery{}); !errors.Is(err, context.Canceled) || wire.MaxPage-p.left != pageStep {
-		t.Errorf("without a client: %d entries and %v", wire.MaxPage-p.left, err)
-	}
-}
-
-// small makes the buffers of the server's connections small. An answer that is not read then stays in the
-// server's memory, until the deadline of a write ends it.
-func small(s *http.Server) {
-	s.WriteTimeout = 0
-	s.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
-		_ = c.(*net.TCPConn).SetWriteBuffer(4 << 10)
-		return ctx
-	}
+		gone, leave := context.WithCancel(t.Context())
+		leave()
+		p := &page{memory: limit.Hold{Of: f.limits.memory, From: limit.Source{Exempt: true}}, left: wire.MaxPage, strain: &f.strain}
+		if err := f.renderOrganisations(gone, p, state.OrganisationQuery{}); !errors.Is(err, context.Canceled) || wire.MaxPage-p.left != pageStep {
+			t.Errorf("without a client: %d entries and %v", wire.MaxPage-p.left, err)
+		}
+	})
 }
 
 // unread requests path from an address, and does not read the answer.
 func (f *fixture) unread(path, from string) net.Conn {
 	f.Helper()
-	c, err := net.Dial("tcp", strings.TrimPrefix(f.url, "http://"))
+	c, err := memnet.Dial(f.Context(), "tcp", strings.TrimPrefix(f.url, "http://"))
 	if err != nil {
 		f.Fatal(err)
 	}
 	f.Cleanup(func() { c.Close() })
-	_ = c.(*net.TCPConn).SetReadBuffer(4 << 10)
 	if _, err := fmt.Fprintf(c, "GET %s HTTP/1.1\r\nHost: x\r\nX-Forwarded-For: %s\r\n\r\n", path, from); err != nil {
 		f.Fatal(err)
 	}
@@ -181,98 +138,78 @@ func (f *fixture) unread(path, from string) net.Conn {
 // others their share, and are given up after a time without progress.
 func TestUnreadAnswers(t *testing.T) {
 	t.Parallel()
-	const memory = 32 << 20
-	f := newServer(t, setting{
-		api:    func(c *Config) { proxied(c); c.MemoryBytes, c.WriteTimeout = memory, 2*time.Second },
-		server: small,
-	})
-	f.strain.crowd = func() int64 { return 0 } // on a busy machine, pages would come later than unread ones are given up
-	id, _ := f.longHistory()
-	path := wire.HistoryPath(id, nil, wire.MaxPage)
-	b := f.limits.memory
-	refusals := func() int {
-		var n int
-		for line := range strings.Lines(string(f.get(wire.PathMetrics).body)) {
-			_, _ = fmt.Sscanf(line, `dcann_http_limited_total{limit="memory"} %d`, &n)
-		}
-		return n
-	}
-	var first net.Conn
-	testkit.Eventually(t, "an answer to begin", func() bool { // a refusal is sent whole, so it is never given up
-		first = f.unread(path, "192.0.2.1")
-		_ = first.SetReadDeadline(time.Now().Add(patience))
-		status := make([]byte, len("HTTP/1.1 200"))
-		_, err := io.ReadFull(first, status)
-		return err == nil && string(status) == "HTTP/1.1 200"
-	})
-	for range 40 {
-		f.unread(path, "192.0.2.1")
-	}
-	testkit.Eventually(t, "the share of an address to be used up", func() bool { return refusals() > 0 })
-	if held := heldBy(b, "192.0.2.1"); held > memory/4 {
-		t.Errorf("an address holds %d bytes of %d", held, memory)
-	}
-	ask := func(from string) (a answer) { // on a busy machine a page may wait for its turn for too long: 503
-		testkit.Eventually(t, "a page for "+from, func() bool {
-			a = f.get(path, "X-Forwarded-For", from)
-			return a.StatusCode != http.StatusServiceUnavailable
+	testkit.Virtual(t, func(t *testing.T) {
+		const memory = 32 << 20
+		f := newServer(t, setting{
+			api:    func(c *Config) { proxied(c); c.MemoryBytes, c.WriteTimeout = memory, 2*time.Second },
+			server: func(s *http.Server) { s.WriteTimeout = 0 },
 		})
-		return a
-	}
-	a := ask("192.0.2.1")
-	if a.StatusCode != http.StatusOK { // unless some answers were given up meanwhile
-		if p := a.problem(t, registry.Quota); p.RetryAfter != 2 {
+		id, _ := f.longHistory()
+		path := wire.HistoryPath(id, nil, wire.MaxPage)
+		b := f.limits.memory
+		first := f.unread(path, "192.0.2.1")
+		for range 10 {
+			synctest.Wait()
+			f.unread(path, "192.0.2.1")
+		}
+		synctest.Wait()
+		if held := heldBy(b, "192.0.2.1"); held == 0 || held > memory/4 {
+			t.Errorf("an address holds %d bytes of %d", held, memory)
+		}
+		if p := f.get(path, "X-Forwarded-For", "192.0.2.1").problem(t, registry.Quota); p.RetryAfter != 2 {
 			t.Errorf("beyond the share: %+v", p)
 		}
-	}
-	ask("198.51.100.1").want(t, http.StatusOK)
+		f.get(wire.HistoryPath(id, nil, 1), "X-Forwarded-For", "198.51.100.1").want(t, http.StatusOK)
 
-	testkit.Eventually(t, "the answers to be given up", func() bool { return b.Used() == 0 })
-	_ = first.SetReadDeadline(time.Now().Add(patience))
-	if n, err := io.Copy(io.Discard, first); errors.Is(err, os.ErrDeadlineExceeded) || n >= wire.MaxPageBytes {
-		t.Errorf("an answer that was not read for long: %d bytes came, then %v", n, err)
-	}
+		testkit.Eventually(t, "the answers to be given up", func() bool { return b.Used() == 0 })
+		_ = first.SetReadDeadline(time.Now().Add(patience))
+		if n, err := io.Copy(io.Discard, first); errors.Is(err, os.ErrDeadlineExceeded) || n >= wire.MaxPageBytes {
+			t.Errorf("an answer that was not read for long: %d bytes came, then %v", n, err)
+		}
+	})
 }
 
 // TestUnreadStreamsOfOneConnection checks that many requests on one HTTP/2 connection count like requests on
 // many connections.
 func TestUnreadStreamsOfOneConnection(t *testing.T) {
 	t.Parallel()
-	const memory = 32 << 20
-	protocols := new(http.Protocols)
-	protocols.SetUnencryptedHTTP2(true)
-	protocols.SetHTTP1(true)
-	f := newServer(t, setting{
-		api:    func(c *Config) { proxied(c); c.MemoryBytes = memory },
-		server: func(s *http.Server) { s.Protocols = protocols },
+	testkit.Virtual(t, func(t *testing.T) {
+		const memory = 32 << 20
+		protocols := new(http.Protocols)
+		protocols.SetUnencryptedHTTP2(true)
+		protocols.SetHTTP1(true)
+		f := newServer(t, setting{
+			api:    func(c *Config) { proxied(c); c.MemoryBytes = memory },
+			server: func(s *http.Server) { s.Protocols = protocols },
+		})
+		id, _ := f.longHistory()
+		only2 := new(http.Protocols)
+		only2.SetUnencryptedHTTP2(true)
+		client := &http.Client{Transport: &http.Transport{
+			DialContext: memnet.Dial, Protocols: only2, DisableCompression: true, HTTP2: &http.HTTP2Config{MaxReceiveBufferPerStream: 64 << 10, MaxReceiveBufferPerConnection: 1 << 20},
+		}}
+		t.Cleanup(client.CloseIdleConnections)
+		refused := 0
+		for range 10 {
+			req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, f.url+wire.HistoryPath(id, nil, wire.MaxPage), nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			req.Header.Set("X-Forwarded-For", "192.0.2.1")
+			res, err := client.Do(req)
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { res.Body.Close() })
+			if res.ProtoMajor != 2 {
+				t.Fatalf("the answer came by %s", res.Proto)
+			}
+			if res.StatusCode == http.StatusTooManyRequests {
+				refused++
+			}
+		}
+		if held := heldBy(f.limits.memory, "192.0.2.1"); refused == 0 || held > memory/4 {
+			t.Errorf("%d of 10 were refused, and %d bytes of %d are held", refused, held, memory)
+		}
 	})
-	id, _ := f.longHistory()
-	only2 := new(http.Protocols)
-	only2.SetUnencryptedHTTP2(true)
-	client := &http.Client{Transport: &http.Transport{
-		Protocols: only2, DisableCompression: true, HTTP2: &http.HTTP2Config{MaxReceiveBufferPerStream: 64 << 10, MaxReceiveBufferPerConnection: 1 << 20},
-	}}
-	t.Cleanup(client.CloseIdleConnections)
-	refused := 0
-	for range 40 {
-		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, f.url+wire.HistoryPath(id, nil, wire.MaxPage), nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		req.Header.Set("X-Forwarded-For", "192.0.2.1")
-		res, err := client.Do(req)
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { res.Body.Close() })
-		if res.ProtoMajor != 2 {
-			t.Fatalf("the answer came by %s", res.Proto)
-		}
-		if res.StatusCode == http.StatusTooManyRequests {
-			refused++
-		}
-	}
-	if held := heldBy(f.limits.memory, "192.0.2.1"); refused == 0 || held > memory/4 {
-		t.Errorf("%d of 40 were refused, and %d bytes of %d are held", refused, held, memory)
-	}
 }

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -30,87 +32,93 @@ func (f *fixture) withGranted() (*party, registry.Disclosure) {
 
 func TestOnlyARotationKeyInForceReadsGrantedStrands(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
-	alice, hidden := f.withGranted()
-	bob, _ := f.passport()
-	lost := alice.rotation[1]
-	alice.update(func(r *registry.Record) { r.Rotation = r.Rotation[:1] })
-	ask := func(key jws.Signer, iss registry.ID, aud registry.Country, off time.Duration) string {
-		return rogue.Must(registry.AskContent{Iss: iss, Aud: aud, Iat: time.Now().Add(off).Unix()}.Sign(key)).Compact()
-	}
-	post := func(text string) answer {
-		return f.post(wire.RecordPath(alice.id)+wire.SuffixPrivate, wire.TypeStatement, []byte(text))
-	}
-	good, other := ask(alice.rotation[0], alice.id, country, 0), ask(alice.rotation[0], alice.id, country, time.Hour)
-	a := post(good).want(t, http.StatusOK)
-	if !bytes.Contains(a.body, []byte(hidden.Text)) || a.Header.Get("Cache-Control") != "private, no-store" ||
-		a.Header.Get("Etag") != "" {
-		t.Errorf("the holder gets %v %s", a.Header, a.body)
-	}
-	if public := f.get(wire.RecordPath(alice.id)).body; bytes.Contains(public, []byte("hidden")) ||
-		bytes.Contains(public, []byte("disclosure")) {
-		t.Errorf("everybody gets %s", public)
-	}
-	cut := func(text string) int { return strings.LastIndex(text, ".") }
-	for name, c := range map[string]struct {
-		text string
-		kind registry.Kind
-	}{
-		"a removed key":      {ask(lost, alice.id, country, 0), registry.Forbidden},
-		"a grant key":        {ask(alice.signer, alice.id, country, 0), registry.Forbidden},
-		"another's key":      {ask(bob.rotation[0], alice.id, country, 0), registry.Forbidden},
-		"another's own ask":  {ask(bob.rotation[0], bob.id, country, 0), registry.Invalid},
-		"another country":    {ask(alice.rotation[0], alice.id, "xb", 0), registry.Invalid},
-		"too old":            {ask(alice.rotation[0], alice.id, country, -62*time.Second), registry.Invalid},
-		"an hour ahead":      {other, registry.Invalid},
-		"a wrong signature":  {good[:cut(good)] + other[cut(other):], registry.BadSignature},
-		"a published update": {alice.sign(nil).Message().Compact(), registry.Invalid},
-	} {
-		t.Run(name, func(t *testing.T) { post(c.text).problem(t, c.kind) })
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		alice, hidden := f.withGranted()
+		bob, _ := f.passport()
+		lost := alice.rotation[1]
+		alice.update(func(r *registry.Record) { r.Rotation = r.Rotation[:1] })
+		ask := func(key jws.Signer, iss registry.ID, aud registry.Country, off time.Duration) string {
+			return rogue.Must(registry.AskContent{Iss: iss, Aud: aud, Iat: time.Now().Add(off).Unix()}.Sign(key)).Compact()
+		}
+		post := func(text string) answer {
+			return f.post(wire.RecordPath(alice.id)+wire.SuffixPrivate, wire.TypeStatement, []byte(text))
+		}
+		good, other := ask(alice.rotation[0], alice.id, country, 0), ask(alice.rotation[0], alice.id, country, time.Hour)
+		a := post(good).want(t, http.StatusOK)
+		if !bytes.Contains(a.body, []byte(hidden.Text)) || a.Header.Get("Cache-Control") != "private, no-store" ||
+			a.Header.Get("Etag") != "" {
+			t.Errorf("the holder gets %v %s", a.Header, a.body)
+		}
+		if public := f.get(wire.RecordPath(alice.id)).body; bytes.Contains(public, []byte("hidden")) ||
+			bytes.Contains(public, []byte("disclosure")) {
+			t.Errorf("everybody gets %s", public)
+		}
+		cut := func(text string) int { return strings.LastIndex(text, ".") }
+		for name, c := range map[string]struct {
+			text string
+			kind registry.Kind
+		}{
+			"a removed key":      {ask(lost, alice.id, country, 0), registry.Forbidden},
+			"a grant key":        {ask(alice.signer, alice.id, country, 0), registry.Forbidden},
+			"another's key":      {ask(bob.rotation[0], alice.id, country, 0), registry.Forbidden},
+			"another's own ask":  {ask(bob.rotation[0], bob.id, country, 0), registry.Invalid},
+			"another country":    {ask(alice.rotation[0], alice.id, "xb", 0), registry.Invalid},
+			"too old":            {ask(alice.rotation[0], alice.id, country, -62*time.Second), registry.Invalid},
+			"an hour ahead":      {other, registry.Invalid},
+			"a wrong signature":  {good[:cut(good)] + other[cut(other):], registry.BadSignature},
+			"a published update": {alice.sign(nil).Message().Compact(), registry.Invalid},
+		} {
+			t.Log(name)
+			post(c.text).problem(t, c.kind)
+		}
+	})
 }
 
 func TestTheHolderReadsWhatARecoveryCouldBringBack(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
-	alice, hidden := f.withGranted()
-	slices.Reverse(alice.rotation) // the weaker key signs, so that the stronger one can undo it
-	alice.update(func(r *registry.Record) { r.Strands = registry.PadStrands(nil) })
-	ask := rogue.Must(registry.AskContent{Iss: alice.id, Aud: country, Iat: time.Now().Unix()}.Sign(alice.rotation[0]))
-	for query, shown := range map[string]bool{"": false, "?earlier=true": true} {
-		a := f.post(wire.RecordPath(alice.id)+wire.SuffixPrivate+query, wire.TypeStatement, []byte(ask.Compact()))
-		if bytes.Contains(a.want(t, http.StatusOK).body, []byte(hidden.Text)) != shown {
-			t.Errorf("with %q the holder gets %s", query, a.body)
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		alice, hidden := f.withGranted()
+		slices.Reverse(alice.rotation) // the weaker key signs, so that the stronger one can undo it
+		alice.update(func(r *registry.Record) { r.Strands = registry.PadStrands(nil) })
+		ask := rogue.Must(registry.AskContent{Iss: alice.id, Aud: country, Iat: time.Now().Unix()}.Sign(alice.rotation[0]))
+		for query, shown := range map[string]bool{"": false, "?earlier=true": true} {
+			a := f.post(wire.RecordPath(alice.id)+wire.SuffixPrivate+query, wire.TypeStatement, []byte(ask.Compact()))
+			if bytes.Contains(a.want(t, http.StatusOK).body, []byte(hidden.Text)) != shown {
+				t.Errorf("with %q the holder gets %s", query, a.body)
+			}
 		}
-	}
+	})
 }
 
 func TestTheClientReadsGrantedStrands(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
-	alice, hidden := f.withGranted()
-	alice.deactivate()
-	c := rogue.Must(client.New(f.url, client.Options{}))
-	defer c.Close()
-	r, err := c.Private(t.Context(), alice.id, country, alice.rotation[1])
-	if err != nil || r.Status != registry.Deactivated || len(r.Strands) != 2 ||
-		r.Strands[0].Disclosure != hidden.Text && r.Strands[1].Disclosure != hidden.Text {
-		t.Fatalf("%+v, %v", r, err)
-	}
-	if _, err := c.Private(t.Context(), alice.id, "xb", alice.rotation[1]); !errors.Is(err, registry.Misdirected) {
-		t.Errorf("asking for another country: %v", err)
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		alice, hidden := f.withGranted()
+		alice.deactivate()
+		c := rogue.Must(client.New(f.url, client.Options{Transport: memnet.Transport()}))
+		defer c.Close()
+		r, err := c.Private(t.Context(), alice.id, country, alice.rotation[1])
+		if err != nil || r.Status != registry.Deactivated || len(r.Strands) != 2 ||
+			r.Strands[0].Disclosure != hidden.Text && r.Strands[1].Disclosure != hidden.Text {
+			t.Fatalf("%+v, %v", r, err)
+		}
+		if _, err := c.Private(t.Context(), alice.id, "xb", alice.rotation[1]); !errors.Is(err, registry.Misdirected) {
+			t.Errorf("asking for another country: %v", err)
+		}
 
-	liar := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		honest := httptest.NewRecorder()
-		f.Handler().ServeHTTP(honest, r)
-		_, _ = w.Write(bytes.ReplaceAll(honest.Body.Bytes(), []byte(`"s/hidden"`), []byte(`"s/others"`)))
-	}))
-	defer liar.Close()
-	c = rogue.Must(client.New(liar.URL, client.Options{}))
-	defer c.Close()
-	if _, err := c.Private(t.Context(), alice.id, country, alice.rotation[1]); err == nil ||
-		!strings.Contains(err.Error(), "differs") {
-		t.Errorf("a path that is not that of the disclosure: %v", err)
-	}
+		liar := memnet.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			honest := httptest.NewRecorder()
+			f.Handler().ServeHTTP(honest, r)
+			_, _ = w.Write(bytes.ReplaceAll(honest.Body.Bytes(), []byte(`"s/hidden"`), []byte(`"s/others"`)))
+		}))
+		c = rogue.Must(client.New(liar.URL, client.Options{Transport: memnet.Transport()}))
+		defer c.Close()
+		if _, err := c.Private(t.Context(), alice.id, country, alice.rotation[1]); err == nil ||
+			!strings.Contains(err.Error(), "differs") {
+			t.Errorf("a path that is not that of the disclosure: %v", err)
+		}
+	})
 }

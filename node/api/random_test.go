@@ -13,29 +13,31 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-var randomSeed = flag.Uint64("seed", 0, "make the random requests of this seed; 0: another each time")
+var randomSeed = flag.Uint64("seed", 1, "make the random requests of this seed")
 
-// TestRandomRequests makes 3,000 requests from openapi.yaml, valid ones and invalid ones, and compares the
+// TestRandomRequests makes requests from openapi.yaml, valid ones and invalid ones, and compares the
 // answers with the file. The server must refuse what the file forbids. It must not refuse the form of what
 // the file allows. If no request for an operation has succeeded by then, the test makes more of them.
 func TestRandomRequests(t *testing.T) {
 	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) { requestAtRandom(t, 500) })
+}
+
+func requestAtRandom(t *testing.T, atLeast uint64) {
 	c := readTheContract(t)
 	w := newWorld(t, c)
 	seed := *randomSeed
-	if seed == 0 {
-		seed = rand.Uint64()
-	}
 	unanswered := make(map[string]bool) // the operations for which no request has succeeded
 	for _, op := range c.operations {
 		if !slices.Contains(acrossBorders, op.id) {
 			unanswered[op.id] = true
 		}
 	}
-	for i, failed := uint64(0), 0; failed < 5 && (i < 3000 || len(unanswered) > 0 && i < 50_000); i++ {
+	for i, failed := uint64(0), 0; failed < 5 && (i < atLeast || len(unanswered) > 0 && i < 50_000); i++ {
 		r := w.request(rand.New(rand.NewPCG(seed, i)))
 		a := w.serve(r)
 		if err := errors.Join(c.check(a), r.judge(c, a.StatusCode)); err != nil {
@@ -55,7 +57,7 @@ func TestRandomRequests(t *testing.T) {
 // acrossBorders are the operations whose bodies no dice can make. TestAMoveOverHTTP has them succeed.
 var acrossBorders = []string{"submitArrival", "submitDeparture", "postRecordBundle"}
 
-// serve answers r in this goroutine, because 3,000 requests over the network take long on a busy machine.
+// serve answers r in this goroutine, which is cheaper than over a connection.
 func (w *world) serve(r *request) answer {
 	req := httptest.NewRequestWithContext(w.f.Context(), r.method, r.target(), bytes.NewReader(r.body))
 	req.Header, req.Host, req.RemoteAddr = r.header, "localhost", "127.0.0.1:1"

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
@@ -65,7 +66,6 @@ func (b *border) Remaining(registry.Country) []registry.Country {
 }
 
 func newBorder(t *testing.T, misses int) *border {
-	t.Parallel()
 	b, lines := new(border), "quorum none\n"
 	for code, place := range map[registry.Country]**fixture{country: &b.home, "xb": &b.abroad} {
 		key := testkit.Key()
@@ -74,17 +74,16 @@ func newBorder(t *testing.T, misses int) *border {
 			policy: func(p *registry.Policy) { p.Country, p.RecoveryWindow = code, 1 },
 			zone:   func(registry.Country) (*proof.Trust, error) { return b.trust.Load(), nil },
 			api: func(c *Config) {
-				c.SealWait = time.Minute
 				c.Endpoints = func(of registry.Country) []string { r, _ := b.Registry(t.Context(), of); return r.Nodes }
 			}})
 	}
 	b.trust.Store(rogue.Must(proof.ParseTrust([]byte(lines))))
-	r := resolver.New(b, resolver.Options{MaxStale: time.Hour, Timeout: time.Minute,
+	r := resolver.New(b, resolver.Options{MaxStale: time.Hour, Transport: memnet.Transport(),
 		Now: func() time.Time { return time.Now().Add(time.Duration(b.ahead.Load())) }})
 	t.Cleanup(r.Close)
 	b.resolver = &fixture{TB: t, log: new(syncBuffer)}
 	b.resolver.Server = rogue.Must(NewResolver(Config{LimitLoopback: true},
-		ResolverConfig{Resolver: r, Deadline: time.Minute, MissesPerSecond: misses},
+		ResolverConfig{Resolver: r, MissesPerSecond: misses},
 		slog.New(slog.NewTextHandler(b.resolver.log, nil))))
 	b.resolver.serve(nil)
 	return b
@@ -116,187 +115,208 @@ func (b *border) ask(t *testing.T, path string, ids ...registry.ID) answer {
 var ofOneSide = regexp.MustCompile(`,"(proof|proved)":\{[^}]*\}|,"position":\d+|,"(since|finalAt)":"[^"]*"`)
 
 func TestAResolverAnswersAsTheNodeDoes(t *testing.T) {
-	b := newBorder(t, -1)
-	alice, vault, d := b.home.placed("https://a.example/", "https://b.example/")
-	bob, _, _ := b.home.placed("https://c.example/")
-	alice.update(func(r *registry.Record) { r.Keys = nil })
-	vault.update(func(r *registry.Record) { r.Endpoints[0].URL += "new/" })
-	bob.deactivate()
-	for _, id := range []registry.ID{alice.id, vault.id, bob.id, registry.NewID(country, registry.OpIDOf([32]byte{1}))} {
-		paths := []string{wire.RecordPath(id)}
-		for _, rest := range []string{"", "", "", "?noCache=true", "?versionId=" + string(id.Create()),
-			"?versionId=" + string(bob.head),
-			"?versionTime=2001-01-01T00:00:00Z", "?versionTime=2101-01-01T00:00:00Z",
-			"?service=" + d.Strand.ID + "&relativeRef=x",
-			"%23" + d.Strand.ID, "%23nothing"} {
-			paths = append(paths, wire.PathIdentifiers+string(id)+rest)
-		}
-		for _, path := range paths {
-			got, want := b.ask(t, path), b.home.get(path)
-			if got.StatusCode != want.StatusCode || got.Header.Get("Location") != want.Header.Get("Location") ||
-				got.StatusCode != http.StatusNotFound &&
-					!bytes.Equal(ofOneSide.ReplaceAll(got.body, nil), ofOneSide.ReplaceAll(want.body, nil)) {
-				t.Errorf("%s: %d %s: expected %d %s", path, got.StatusCode, got.body, want.StatusCode, want.body)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		b := newBorder(t, -1)
+		alice, vault, d := b.home.placed("https://a.example/", "https://b.example/")
+		bob, _, _ := b.home.placed("https://c.example/")
+		alice.update(func(r *registry.Record) { r.Keys = nil })
+		vault.update(func(r *registry.Record) { r.Endpoints[0].URL += "new/" })
+		bob.deactivate()
+		for _, id := range []registry.ID{alice.id, vault.id, bob.id, registry.NewID(country, registry.OpIDOf([32]byte{1}))} {
+			paths := []string{wire.RecordPath(id)}
+			for _, rest := range []string{"", "", "", "?noCache=true", "?versionId=" + string(id.Create()),
+				"?versionId=" + string(bob.head),
+				"?versionTime=2001-01-01T00:00:00Z", "?versionTime=2101-01-01T00:00:00Z",
+				"?service=" + d.Strand.ID + "&relativeRef=x",
+				"%23" + d.Strand.ID, "%23nothing"} {
+				paths = append(paths, wire.PathIdentifiers+string(id)+rest)
+			}
+			for _, path := range paths {
+				got, want := b.ask(t, path), b.home.get(path)
+				if got.StatusCode != want.StatusCode || got.Header.Get("Location") != want.Header.Get("Location") ||
+					got.StatusCode != http.StatusNotFound &&
+						!bytes.Equal(ofOneSide.ReplaceAll(got.body, nil), ofOneSide.ReplaceAll(want.body, nil)) {
+					t.Errorf("%s: %d %s: expected %d %s", path, got.StatusCode, got.body, want.StatusCode, want.body)
+				}
 			}
 		}
-	}
+	})
 }
 
 func TestAResolverKeepsNothingRenderedThatItKnowsBetter(t *testing.T) {
-	b := newBorder(t, -1)
-	alice, vault, d := b.home.placed("https://a.example/")
-	path := wire.RecordPath(alice.id)
-	warm := func() {
-		b.failure.Store(resolver.Kind(""))
-		testkit.Eventually(t, "the rendered answer is kept", func() bool {
-			b.ask(t, path).want(t, http.StatusOK)
-			_, kept := b.resolver.cached(alice.id, asRecord, false)
-			return kept
-		})
-	}
-	warm()
-	vault.update(func(r *registry.Record) { r.Endpoints[0].URL += "new/" })
-	if b.ask(t, wire.RecordPath(vault.id)); !bytes.Contains(b.ask(t, path).body, []byte("/new/")) {
-		t.Error("it shows an endpoint that it has proved to be old")
-	}
-	for kind, want := range map[resolver.Kind]registry.Kind{resolver.Suspended: registry.Suspended,
-		resolver.Stale: registry.Stale} {
-		warm()
-		b.failure.Store(kind)
-		b.ask(t, path).problem(t, want)
-	}
-	warm()
-	b.failure.Store(resolver.Unreachable)
-	b.ahead.Store(int64(30 * time.Minute))
-	for _, path := range []string{path, path, path,
-		wire.PathIdentifiers + string(alice.id) + "?service=" + d.Strand.ID + "&relativeRef=x"} {
-		if a := b.ask(t, path); a.StatusCode >= 400 || a.Header.Get(wire.HeaderStale) != "true" {
-			t.Errorf("%s: %d %v: expected a stale answer", path, a.StatusCode, a.Header)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		b := newBorder(t, -1)
+		alice, vault, d := b.home.placed("https://a.example/")
+		path := wire.RecordPath(alice.id)
+		warm := func() {
+			b.failure.Store(resolver.Kind(""))
+			testkit.Eventually(t, "the rendered answer is kept", func() bool {
+				b.ask(t, path).want(t, http.StatusOK)
+				_, kept := b.resolver.cached(alice.id, asRecord, false)
+				return kept
+			})
 		}
-	}
-	b.ask(t, path+"?consistency=linearizable").problem(t, registry.Unavailable)
-	b.failure.Store(resolver.Unverifiable)
-	b.ask(t, path).problem(t, registry.Unverifiable)
-	b.failure.Store(resolver.Unreachable)
-	b.ask(t, path).problem(t, registry.Unavailable)
-	b.ask(t, path+"?min_index=3").problem(t, registry.Invalid)
-	b.ask(t, wire.RecordPath(registry.NewID("xq", alice.id.Create()))).problem(t, registry.Misdirected)
-	if a := rogue.Must(b.resolver.exchange(http.MethodGet, path+wire.SuffixOperations, nil, nil)); !bytes.Contains(a.body,
-		[]byte("ask a node")) {
-		t.Errorf("a path of nodes: %s", a.body)
-	}
-	if log := b.resolver.log.String(); strings.Contains(log, "did:") {
-		t.Errorf("the log names a record: %s", log)
-	}
+		warm()
+		vault.update(func(r *registry.Record) { r.Endpoints[0].URL += "new/" })
+		if b.ask(t, wire.RecordPath(vault.id)); !bytes.Contains(b.ask(t, path).body, []byte("/new/")) {
+			t.Error("it shows an endpoint that it has proved to be old")
+		}
+		for kind, want := range map[resolver.Kind]registry.Kind{resolver.Suspended: registry.Suspended,
+			resolver.Stale: registry.Stale} {
+			warm()
+			b.failure.Store(kind)
+			b.ask(t, path).problem(t, want)
+		}
+		warm()
+		b.failure.Store(resolver.Unreachable)
+		b.ahead.Store(int64(30 * time.Minute))
+		for _, path := range []string{path, path, path,
+			wire.PathIdentifiers + string(alice.id) + "?service=" + d.Strand.ID + "&relativeRef=x"} {
+			if a := b.ask(t, path); a.StatusCode >= 400 || a.Header.Get(wire.HeaderStale) != "true" {
+				t.Errorf("%s: %d %v: expected a stale answer", path, a.StatusCode, a.Header)
+			}
+		}
+		b.ask(t, path+"?consistency=linearizable").problem(t, registry.Unavailable)
+		b.failure.Store(resolver.Unverifiable)
+		b.ask(t, path).problem(t, registry.Unverifiable)
+		b.failure.Store(resolver.Unreachable)
+		b.ask(t, path).problem(t, registry.Unavailable)
+		b.ask(t, path+"?min_index=3").problem(t, registry.Invalid)
+		b.ask(t, wire.RecordPath(registry.NewID("xq", alice.id.Create()))).problem(t, registry.Misdirected)
+		if a := rogue.Must(b.resolver.exchange(http.MethodGet, path+wire.SuffixOperations, nil, nil)); !bytes.Contains(a.body,
+			[]byte("ask a node")) {
+			t.Errorf("a path of nodes: %s", a.body)
+		}
+		if log := b.resolver.log.String(); strings.Contains(log, "did:") {
+			t.Errorf("the log names a record: %s", log)
+		}
+	})
 }
 
 func TestAServiceWhoseCountryGivesNoProofIsNotAbsent(t *testing.T) {
-	b := newBorder(t, -1)
-	alice, _, d := b.home.placed("https://a.example/")
-	b.move(t, alice, d)
-	path := wire.PathIdentifiers + string(alice.id)
-	b.ask(t, path).want(t, http.StatusOK)
-	for kind, want := range map[resolver.Kind]registry.Kind{resolver.Unreachable: registry.Unavailable,
-		resolver.Suspended: registry.Suspended, resolver.Unverifiable: registry.Unverifiable} {
-		b.failure.Store(kind)
-		b.ask(t, path+"?noCache=true&service="+d.Strand.ID+"&relativeRef=x").problem(t, want)
-		b.ask(t, path+"%23"+d.Strand.ID+"?noCache=true").problem(t, want)
-		b.ask(t, path+"?noCache=true&service=another&relativeRef=x").want(t, http.StatusNotFound)
-		a, why := b.ask(t, path+"?noCache=true").want(t, http.StatusOK), "country-"+string(kind)
-		if a.Header.Get(wire.HeaderIncomplete) != why || !bytes.Contains(a.body, []byte(`"incomplete":"`+why)) {
-			t.Errorf("%v %s: expected the mark %s", a.Header, a.body, why)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		b := newBorder(t, -1)
+		alice, _, d := b.home.placed("https://a.example/")
+		b.move(t, alice, d)
+		path := wire.PathIdentifiers + string(alice.id)
+		b.ask(t, path).want(t, http.StatusOK)
+		for kind, want := range map[resolver.Kind]registry.Kind{resolver.Unreachable: registry.Unavailable,
+			resolver.Suspended: registry.Suspended, resolver.Unverifiable: registry.Unverifiable} {
+			b.failure.Store(kind)
+			b.ask(t, path+"?noCache=true&service="+d.Strand.ID+"&relativeRef=x").problem(t, want)
+			b.ask(t, path+"%23"+d.Strand.ID+"?noCache=true").problem(t, want)
+			b.ask(t, path+"?noCache=true&service=another&relativeRef=x").want(t, http.StatusNotFound)
+			a, why := b.ask(t, path+"?noCache=true").want(t, http.StatusOK), "country-"+string(kind)
+			if a.Header.Get(wire.HeaderIncomplete) != why || !bytes.Contains(a.body, []byte(`"incomplete":"`+why)) {
+				t.Errorf("%v %s: expected the mark %s", a.Header, a.body, why)
+			}
 		}
-	}
+	})
 }
 
 func TestAResolverSays304ForWhatHasNotChanged(t *testing.T) {
-	b := newBorder(t, -1)
-	alice, vault, _ := b.home.placed("https://a.example/")
-	for i, path := range []string{wire.RecordPath(alice.id), wire.PathIdentifiers + string(alice.id)} {
-		const afresh = "?consistency=linearizable"
-		first := b.ask(t, path+afresh)
-		since := func(path string) answer {
-			b.ask(t, path)
-			return rogue.Must(b.resolver.exchange(http.MethodGet, path, nil, http.Header{"If-None-Match": first.Header["Etag"]}))
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		b := newBorder(t, -1)
+		alice, vault, _ := b.home.placed("https://a.example/")
+		for i, path := range []string{wire.RecordPath(alice.id), wire.PathIdentifiers + string(alice.id)} {
+			const afresh = "?consistency=linearizable"
+			first := b.ask(t, path+afresh)
+			since := func(path string) answer {
+				b.ask(t, path)
+				return rogue.Must(b.resolver.exchange(http.MethodGet, path, nil, http.Header{"If-None-Match": first.Header["Etag"]}))
+			}
+			b.home.placed("https://other.example/") // the log grows
+			if bytes.Equal(b.ask(t, path+afresh).body, first.body) {
+				t.Fatal("the proof is still the same")
+			}
+			if a := since(path+afresh).want(t, http.StatusNotModified); a.Header.Get("Dcann-Staleness") == "" {
+				t.Errorf("304 without the age: %v", a.Header)
+			}
+			b.failure.Store(resolver.Unreachable)
+			b.ahead.Store(int64(2 * time.Minute))
+			since(path).want(t, http.StatusOK) // it is stale now
+			b.failure.Store(resolver.Kind(""))
+			b.ahead.Store(0)
+			vault.update(func(r *registry.Record) { r.Endpoints[0].URL += fmt.Sprint(i, "/") })
+			since(path+afresh).want(t, http.StatusOK)
 		}
-		b.home.placed("https://other.example/") // the log grows
-		if bytes.Equal(b.ask(t, path+afresh).body, first.body) {
-			t.Fatal("the proof is still the same")
-		}
-		if a := since(path+afresh).want(t, http.StatusNotModified); a.Header.Get("Dcann-Staleness") == "" {
-			t.Errorf("304 without the age: %v", a.Header)
-		}
-		b.failure.Store(resolver.Unreachable)
-		b.ahead.Store(int64(2 * time.Minute))
-		since(path).want(t, http.StatusOK) // it is stale now
-		b.failure.Store(resolver.Kind(""))
-		b.ahead.Store(0)
-		vault.update(func(r *registry.Record) { r.Endpoints[0].URL += fmt.Sprint(i, "/") })
-		since(path+afresh).want(t, http.StatusOK)
-	}
+	})
 }
 
 func TestAResolverHandsOutBundlesAndTakesAHint(t *testing.T) {
-	b := newBorder(t, -1)
-	alice, _, d := b.home.placed("https://a.example/")
-	b.move(t, alice, d)
-	b.left.Store(true)
-	b.failure.Store(resolver.Suspended)
-	path := wire.RecordPath(alice.id)
-	b.ask(t, path+"?hint=XB").problem(t, registry.Invalid)
-	b.ask(t, wire.PathIdentifiers+string(alice.id)+"?hint=France").want(t, http.StatusBadRequest)
-	b.ask(t, wire.PathIdentifiers+string(alice.id)+"?hint=xb").want(t, http.StatusOK)
-	b.ask(t, path+"?hint=xb").want(t, http.StatusOK)
-	b.ask(t, path+wire.SuffixBundle+"?hint=xb").want(t, http.StatusOK)
-	b.ask(t, path+wire.SuffixBundle+"?from=1").problem(t, registry.Conflict)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		b := newBorder(t, -1)
+		alice, _, d := b.home.placed("https://a.example/")
+		b.move(t, alice, d)
+		b.left.Store(true)
+		b.failure.Store(resolver.Suspended)
+		path := wire.RecordPath(alice.id)
+		b.ask(t, path+"?hint=XB").problem(t, registry.Invalid)
+		b.ask(t, wire.PathIdentifiers+string(alice.id)+"?hint=France").want(t, http.StatusBadRequest)
+		b.ask(t, wire.PathIdentifiers+string(alice.id)+"?hint=xb").want(t, http.StatusOK)
+		b.ask(t, path+"?hint=xb").want(t, http.StatusOK)
+		b.ask(t, path+wire.SuffixBundle+"?hint=xb").want(t, http.StatusOK)
+		b.ask(t, path+wire.SuffixBundle+"?from=1").problem(t, registry.Conflict)
 
-	c := rogue.Must(client.New(b.resolver.url, client.Options{}))
-	defer c.Close()
-	bundle, _, err := c.Bundle(t.Context(), alice.id, proof.Query{}, true)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if a, err := proof.Verify(bundle, b.trust.Load(), nil, time.Now()); err != nil || a.Record(alice.id).Status() != registry.Active {
-		t.Errorf("the bundle of the resolver: %v", err)
-	}
+		c := rogue.Must(client.New(b.resolver.url, client.Options{Transport: memnet.Transport()}))
+		defer c.Close()
+		bundle, _, err := c.Bundle(t.Context(), alice.id, proof.Query{}, true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if a, err := proof.Verify(bundle, b.trust.Load(), nil, time.Now()); err != nil || a.Record(alice.id).Status() != registry.Active {
+			t.Errorf("the bundle of the resolver: %v", err)
+		}
+	})
 }
 
 func TestABatchTakesAHint(t *testing.T) {
-	b := newBorder(t, -1)
-	b.left.Store(true)
-	b.failure.Store(resolver.Suspended)
-	b.ask(t, wire.PathResolve+"?hint=XB", "nonsense").problem(t, registry.Invalid)
-	for _, hint := range []registry.Country{"xb", "xc"} {
-		b.searched.Store(nil)
-		nobody := registry.NewID(country, registry.OpIDOf([32]byte{1}))
-		b.ask(t, wire.PathResolve+"?hint="+string(hint), nobody).want(t, http.StatusOK)
-		if first := b.searched.Load(); first == nil || *first != hint {
-			t.Errorf("the search has not begun in %s", hint)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		b := newBorder(t, -1)
+		b.left.Store(true)
+		b.failure.Store(resolver.Suspended)
+		b.ask(t, wire.PathResolve+"?hint=XB", "nonsense").problem(t, registry.Invalid)
+		for _, hint := range []registry.Country{"xb", "xc"} {
+			b.searched.Store(nil)
+			nobody := registry.NewID(country, registry.OpIDOf([32]byte{1}))
+			b.ask(t, wire.PathResolve+"?hint="+string(hint), nobody).want(t, http.StatusOK)
+			if first := b.searched.Load(); first == nil || *first != hint {
+				t.Errorf("the search has not begun in %s", hint)
+			}
 		}
-	}
+	})
 }
 
 func TestAResolverHandsOutABundleOfSeveralPages(t *testing.T) {
-	b := newBorder(t, -1)
-	alice, _ := b.home.passport()
-	var batch []byte
-	for range proof.MaxEntries {
-		op := alice.sign(nil)
-		batch = fmt.Appendf(batch, "%q\n", op.Bytes())
-		alice.head, alice.seq = op.Name, op.Seq
-	}
-	b.home.post(wire.PathBatch, wire.TypeNDJSON, batch).want(t, http.StatusOK)
-	b.ask(t, wire.RecordPath(alice.id)).want(t, http.StatusOK)
-	c := rogue.Must(client.New(b.resolver.url, client.Options{Timeout: patience}))
-	defer c.Close()
-	bundle, pages, err := c.Bundle(t.Context(), alice.id, proof.Query{}, false)
-	if err != nil || bytes.Count(pages, []byte(`"more":true`)) != 1 {
-		t.Fatalf("%v: expected two pages", err)
-	}
-	a, err := proof.Verify(bundle, b.trust.Load(), nil, time.Now())
-	if err != nil || a.Record(alice.id).Opening.Count != alice.seq+1 {
-		t.Errorf("the joined pages: %v", err)
-	}
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		b := newBorder(t, -1)
+		alice, _ := b.home.passport()
+		var batch []byte
+		for range proof.MaxEntries {
+			op := alice.sign(nil)
+			batch = fmt.Appendf(batch, "%q\n", op.Bytes())
+			alice.head, alice.seq = op.Name, op.Seq
+		}
+		b.home.post(wire.PathBatch, wire.TypeNDJSON, batch).want(t, http.StatusOK)
+		b.ask(t, wire.RecordPath(alice.id)).want(t, http.StatusOK)
+		c := rogue.Must(client.New(b.resolver.url, client.Options{Transport: memnet.Transport()}))
+		defer c.Close()
+		bundle, pages, err := c.Bundle(t.Context(), alice.id, proof.Query{}, false)
+		if err != nil || bytes.Count(pages, []byte(`"more":true`)) != 1 {
+			t.Fatalf("%v: expected two pages", err)
+		}
+		a, err := proof.Verify(bundle, b.trust.Load(), nil, time.Now())
+		if err != nil || a.Record(alice.id).Opening.Count != alice.seq+1 {
+			t.Errorf("the joined pages: %v", err)
+		}
+	})
 }
 
 // move takes a passport with one strand from home to abroad.
@@ -314,66 +334,72 @@ func (b *border) move(t *testing.T, alice *party, d registry.Disclosure) {
 }
 
 func TestABatchOfSeveralCountriesAndTheBudgetOfMisses(t *testing.T) {
-	b := newBorder(t, 1)
-	alice, _, _ := b.home.placed("https://a.example/")
-	b.ask(t, wire.RecordPath(alice.id))
-	var ids []registry.ID
-	for i := range 2 * missesAtOnce {
-		nobody := registry.OpIDOf([32]byte{1, byte(i)})
-		ids = append(ids, alice.id, registry.NewID("xb", nobody), registry.NewID("xq", nobody), "nonsense")
-	}
-	counts, i := map[int]int{}, 0
-	for text := range bytes.Lines(b.ask(t, wire.PathResolve, ids...).body) {
-		var l wire.ResolveLine
-		if wire.Decode(text, &l) != nil || l.ID != string(ids[i]) {
-			t.Fatalf("line %d: %s", i, text)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		b := newBorder(t, 1)
+		alice, _, _ := b.home.placed("https://a.example/")
+		b.ask(t, wire.RecordPath(alice.id))
+		var ids []registry.ID
+		for i := range 2 * missesAtOnce {
+			nobody := registry.OpIDOf([32]byte{1, byte(i)})
+			ids = append(ids, alice.id, registry.NewID("xb", nobody), registry.NewID("xq", nobody), "nonsense")
 		}
-		counts[l.Status]++
-		i++
-	}
-	if n := len(ids) / 4; counts[200] != n || counts[421] != n || counts[400] != n || counts[404] < n/2-1 ||
-		counts[429] == 0 || i != 4*n {
-		t.Errorf("statuses: %v", counts)
-	}
+		counts, i := map[int]int{}, 0
+		for text := range bytes.Lines(b.ask(t, wire.PathResolve, ids...).body) {
+			var l wire.ResolveLine
+			if wire.Decode(text, &l) != nil || l.ID != string(ids[i]) {
+				t.Fatalf("line %d: %s", i, text)
+			}
+			counts[l.Status]++
+			i++
+		}
+		if n := len(ids) / 4; counts[200] != n || counts[421] != n || counts[400] != n || counts[404] < n/2-1 ||
+			counts[429] == 0 || i != 4*n {
+			t.Errorf("statuses: %v", counts)
+		}
+	})
 }
 
 func TestAMoveOverHTTP(t *testing.T) {
-	b := newBorder(t, -1)
-	alice, vault, d := b.home.placed("https://a.example/")
-	record, fresh := wire.RecordPath(alice.id), "?consistency=linearizable"
-	alice.send(alice.sign(func(c *registry.Content) { c.Act, c.To, c.Record = registry.Transfer, "xb", &alice.record }))
-	s := b.home.store
-	for grown := s.Grown(false); rogue.Must(s.Record(alice.id)).Status != registry.Moved; grown = s.Grown(false) {
-		<-grown
-	}
-	b.home.get(record).want(t, http.StatusOK)
-	b.ask(t, record).problem(t, registry.InTransit)
-	c := rogue.Must(client.New(b.home.url, client.Options{Abroad: client.NewTransport()}))
-	defer c.Close()
-	if _, err := c.ResolveDID(t.Context(), string(alice.id)); !errors.Is(err, registry.Misdirected) {
-		t.Errorf("between two countries that refer to each other: %v", err)
-	}
-
-	pages := b.home.post(record+wire.SuffixBundle, wire.TypeJSON, []byte(`{"disclosures":["`+d.Text+`"]}`)).want(t,
-		http.StatusOK).body
-	arrival := rogue.Must(wallet.Closing{Bundle: rogue.Must(proof.ParseBundle(pages))}.Arrival(alice.rotation[0], country,
-		time.Now()))
-	b.abroad.post(wire.PathArrivals, wire.TypeJSON, proof.Attach(arrival, pages)).want(t, http.StatusCreated)
-	there := b.abroad.get(record + wire.SuffixBundle + "?sealed=true").body
-	b.home.post(wire.PathDepartures, wire.TypeJSON, proof.Attach(arrival, there)).want(t, http.StatusCreated)
-	b.abroad.get(record+wire.SuffixOperations).want(t, http.StatusOK)
-	b.abroad.get(wire.PathEvents+"?follow=false").want(t, http.StatusOK)
-	if a := b.ask(t, record+fresh); !bytes.Contains(a.body, []byte("https://a.example/")) {
-		t.Errorf("after the move: %s", a.body)
-	}
-	err := c.Resolve(t.Context(), []registry.ID{alice.id}, func(l wire.ResolveLine) error {
-		if l.Record == nil || len(l.Record.Strands) != 1 || l.Record.Strands[0].Provider != vault.id ||
-			l.Record.Strands[0].Withheld != registry.ProviderForeign {
-			return fmt.Errorf("the client has not followed: %+v", l)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		b := newBorder(t, -1)
+		alice, vault, d := b.home.placed("https://a.example/")
+		record, fresh := wire.RecordPath(alice.id), "?consistency=linearizable"
+		alice.send(alice.sign(func(c *registry.Content) { c.Act, c.To, c.Record = registry.Transfer, "xb", &alice.record }))
+		s := b.home.store
+		for grown := s.Grown(false); rogue.Must(s.Record(alice.id)).Status != registry.Moved; grown = s.Grown(false) {
+			<-grown
 		}
-		return nil
+		b.home.get(record).want(t, http.StatusOK)
+		b.ask(t, record).problem(t, registry.InTransit)
+		c := rogue.Must(client.New(b.home.url, client.Options{Transport: memnet.Transport(), Abroad: memnet.Transport()}))
+		defer c.Close()
+		if _, err := c.ResolveDID(t.Context(), string(alice.id)); !errors.Is(err, registry.Misdirected) {
+			t.Errorf("between two countries that refer to each other: %v", err)
+		}
+
+		pages := b.home.post(record+wire.SuffixBundle, wire.TypeJSON, []byte(`{"disclosures":["`+d.Text+`"]}`)).want(t,
+			http.StatusOK).body
+		arrival := rogue.Must(wallet.Closing{Bundle: rogue.Must(proof.ParseBundle(pages))}.Arrival(alice.rotation[0], country,
+			time.Now()))
+		b.abroad.post(wire.PathArrivals, wire.TypeJSON, proof.Attach(arrival, pages)).want(t, http.StatusCreated)
+		there := b.abroad.get(record + wire.SuffixBundle + "?sealed=true").body
+		b.home.post(wire.PathDepartures, wire.TypeJSON, proof.Attach(arrival, there)).want(t, http.StatusCreated)
+		b.abroad.get(record+wire.SuffixOperations).want(t, http.StatusOK)
+		b.abroad.get(wire.PathEvents+"?follow=false").want(t, http.StatusOK)
+		if a := b.ask(t, record+fresh); !bytes.Contains(a.body, []byte("https://a.example/")) {
+			t.Errorf("after the move: %s", a.body)
+		}
+		err := c.Resolve(t.Context(), []registry.ID{alice.id}, func(l wire.ResolveLine) error {
+			if l.Record == nil || len(l.Record.Strands) != 1 || l.Record.Strands[0].Provider != vault.id ||
+				l.Record.Strands[0].Withheld != registry.ProviderForeign {
+				return fmt.Errorf("the client has not followed: %+v", l)
+			}
+			return nil
+		})
+		if err != nil {
+			t.Error(err)
+		}
 	})
-	if err != nil {
-		t.Error(err)
-	}
 }

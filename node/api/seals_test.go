@@ -52,100 +52,106 @@ func (d driven) seal(t *testing.T, times int) {
 // seals is told these, too.
 func TestPoliciesAndSealsAreEvents(t *testing.T) {
 	t.Parallel()
-	f, d := newDriven(t)
-	d.create(t)
-	d.seal(t, 1)
-	d.create(t)
-	d.seal(t, 1)
-	ask := func(path string) (events []wire.Event, types string) {
-		t.Helper()
-		events = ndjson[wire.Event](t, f.get(path).want(t, http.StatusOK).body)
-		for _, e := range events {
-			types += e.Type + " "
+	testkit.Virtual(t, func(t *testing.T) {
+		f, d := newDriven(t)
+		d.create(t)
+		d.seal(t, 1)
+		d.create(t)
+		d.seal(t, 1)
+		ask := func(path string) (events []wire.Event, types string) {
+			t.Helper()
+			events = ndjson[wire.Event](t, f.get(path).want(t, http.StatusOK).body)
+			for _, e := range events {
+				types += e.Type + " "
+			}
+			return events, types
 		}
-		return events, types
-	}
-	events, types := ask(wire.EventsPath(wire.Cursor{}, 0, false))
-	if types != "policy create create " || events[2].Position != 3 {
-		t.Fatalf("%s: %+v", types, events)
-	}
-	policy, err := registry.ParseSignedPolicy([]byte(events[0].Statement))
-	if err != nil || policy.Name != events[0].Op || policy.Version != 1 || events[0].ID != "" {
-		t.Errorf("the policy: %+v, %v", events[0], err)
-	}
-	if _, types := ask(wire.EventsPath(events[1].Cursor, 1, false)); types != "create " {
-		t.Errorf("a seal counts as one of the events that were asked for: %s", types)
-	}
-	if _, types := ask(wire.PathEvents + "?seals=false&follow=false"); types != "policy create create " {
-		t.Errorf("without seals: %s", types)
-	}
-	events, types = ask(wire.SealsPath(wire.Cursor{}, 0, false))
-	if types != "policy create seal create seal " {
-		t.Fatalf("with seals: %s", types)
-	}
-	entries, err := f.store.Journal(0, len(events))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, i := range []int{2, 4} {
-		want := wire.Event{
-			Position: uint64(i), Cursor: wire.CursorAt(entries[i].Incarnation, uint64(i)), Type: "seal", Time: wire.Time(entries[i].Time),
-			Root: wire.Subject(entries[i].Subject).String(), Epoch: f.store.Incarnations().Present().Number,
+		events, types := ask(wire.EventsPath(wire.Cursor{}, 0, false))
+		if types != "policy create create " || events[2].Position != 3 {
+			t.Fatalf("%s: %+v", types, events)
 		}
-		if events[i] != want {
-			t.Errorf("a seal is told as %+v: expected %+v", events[i], want)
+		policy, err := registry.ParseSignedPolicy([]byte(events[0].Statement))
+		if err != nil || policy.Name != events[0].Op || policy.Version != 1 || events[0].ID != "" {
+			t.Errorf("the policy: %+v, %v", events[0], err)
 		}
-	}
-	sse := f.get(wire.SealsPath(events[3].Cursor, 0, false), "Accept", wire.TypeEventStream).want(t, http.StatusOK).body
-	if !strings.Contains(string(sse), "\nevent: seal\n") {
-		t.Errorf("a seal as a server-sent event: %s", sse)
-	}
+		if _, types := ask(wire.EventsPath(events[1].Cursor, 1, false)); types != "create " {
+			t.Errorf("a seal counts as one of the events that were asked for: %s", types)
+		}
+		if _, types := ask(wire.PathEvents + "?seals=false&follow=false"); types != "policy create create " {
+			t.Errorf("without seals: %s", types)
+		}
+		events, types = ask(wire.SealsPath(wire.Cursor{}, 0, false))
+		if types != "policy create seal create seal " {
+			t.Fatalf("with seals: %s", types)
+		}
+		entries, err := f.store.Journal(0, len(events))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, i := range []int{2, 4} {
+			want := wire.Event{
+				Position: uint64(i), Cursor: wire.CursorAt(entries[i].Incarnation, uint64(i)), Type: "seal", Time: wire.Time(entries[i].Time),
+				Root: wire.Subject(entries[i].Subject).String(), Epoch: f.store.Incarnations().Present().Number,
+			}
+			if events[i] != want {
+				t.Errorf("a seal is told as %+v: expected %+v", events[i], want)
+			}
+		}
+		sse := f.get(wire.SealsPath(events[3].Cursor, 0, false), "Accept", wire.TypeEventStream).want(t, http.StatusOK).body
+		if !strings.Contains(string(sse), "\nevent: seal\n") {
+			t.Errorf("a seal as a server-sent event: %s", sse)
+		}
+	})
 }
 
 // TestAStreamGoesPastSeals checks that a stream does not read the seals again that it has gone past, and
 // sends heartbeats although new ones come all the time.
 func TestAStreamGoesPastSeals(t *testing.T) {
 	t.Parallel()
-	f, d := newDriven(t)
-	d.seal(t, 2*longestPage)
-	w := f.followEvents(wire.PathEvents)
-	w.event() // the policy
-	w.next(func(line string) bool { return line == "" })
-	last := wire.CursorAt(f.store.Incarnations().Present().Number, f.store.NextPosition()-1)
-	d.create(t)
-	w.event()
-	if f.toldAlready(&eventQuery{after: last, limit: math.MaxInt}) == nil {
-		t.Error("the stream has not asked for what comes after the last seal")
-	}
-	beats := 0
-	testkit.Eventually(t, "heartbeats", func() bool {
-		d.seal(t, 1)
-		select {
-		case <-w.lines:
-			beats++
-		default:
+	testkit.Virtual(t, func(t *testing.T) {
+		f, d := newDriven(t)
+		d.seal(t, 2*longestPage)
+		w := f.followEvents(wire.PathEvents)
+		w.event() // the policy
+		w.next(func(line string) bool { return line == "" })
+		last := wire.CursorAt(f.store.Incarnations().Present().Number, f.store.NextPosition()-1)
+		d.create(t)
+		w.event()
+		if f.toldAlready(&eventQuery{after: last, limit: math.MaxInt}) == nil {
+			t.Error("the stream has not asked for what comes after the last seal")
 		}
-		return beats == 3
+		beats := 0
+		testkit.Eventually(t, "heartbeats", func() bool {
+			d.seal(t, 1)
+			select {
+			case <-w.lines:
+				beats++
+			default:
+			}
+			return beats == 3
+		})
+		d.create(t)
+		if e := w.event(); e.Type != "create" || e.Position != f.store.NextPosition()-1 {
+			t.Errorf("after the seals: %+v", e)
+		}
 	})
-	d.create(t)
-	if e := w.event(); e.Type != "create" || e.Position != f.store.NextPosition()-1 {
-		t.Errorf("after the seals: %+v", e)
-	}
 }
 
 // TestSealsBeforeACompressedEvent checks that a page without any event does not send the headers. They say
 // whether the answer is compressed.
 func TestSealsBeforeACompressedEvent(t *testing.T) {
 	t.Parallel()
-	f, d := newDriven(t)
-	d.seal(t, 2*longestPage)
-	for range 20 {
-		d.create(t)
-	}
-	path := wire.EventsPath(wire.CursorAt(0, 0), 0, false)
-	whole := f.get(path).want(t, http.StatusOK)
-	packed := f.ask(http.MethodGet, path, nil, "Accept-Encoding", "gzip").want(t, http.StatusOK)
-	if packed.Header.Get("Content-Encoding") != "gzip" || !bytes.Equal(packed.plain(t), whole.body) || len(whole.body) < packedFrom {
-		t.Errorf("%v, %d bytes for %d", packed.Header, len(packed.body), len(whole.body))
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		f, d := newDriven(t)
+		d.seal(t, 2*longestPage)
+		for range 20 {
+			d.create(t)
+		}
+		path := wire.EventsPath(wire.CursorAt(0, 0), 0, false)
+		whole := f.get(path).want(t, http.StatusOK)
+		packed := f.ask(http.MethodGet, path, nil, "Accept-Encoding", "gzip").want(t, http.StatusOK)
+		if packed.Header.Get("Content-Encoding") != "gzip" || !bytes.Equal(packed.plain(t), whole.body) || len(whole.body) < packedFrom {
+			t.Errorf("%v, %d bytes for %d", packed.Header, len(packed.body), len(whole.body))
+		}
+	})
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -20,7 +22,7 @@ type noPrivateReads registry.Kind
 
 func (kind noPrivateReads) RoundTrip(r *http.Request) (*http.Response, error) {
 	if kind == "" || !strings.HasSuffix(r.URL.Path, wire.SuffixPrivate) {
-		return (&http.Transport{DisableKeepAlives: true}).RoundTrip(r)
+		return memnet.Transport().RoundTrip(r)
 	}
 	out := httptest.NewRecorder()
 	rogue.Refuse(out, registry.Kind(kind))
@@ -28,40 +30,43 @@ func (kind noPrivateReads) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func TestAMoveFromASecondDeviceSaysWhatItMayHaveLost(t *testing.T) {
-	b := newBorder(t, -1)
-	var people [2]*party
-	for i := range people {
-		p, _ := b.home.withGranted()
-		p.send(p.sign(func(c *registry.Content) { c.Act, c.To = registry.Transfer, "xb" }))
-		people[i] = p
-	}
-	for _, step := range []struct {
-		name             string
-		p                *party
-		donor, recipient registry.Kind
-		fails            error
-		warning          string
-	}{
-		{"the donor is busy", people[0], registry.Unavailable, "", registry.Unavailable, ""},
-		{"the recipient shows no strands", people[0], "", registry.Unavailable, nil, "it is not known whether"},
-		{"both show them", people[0], "", "", nil, ""},
-		{"the donor is of an earlier release", people[1], registry.NotFound, "", nil, "only those of this wallet travel (0)"},
-		{"the passport has arrived without its strand", people[1], "", "", nil, "is not in country xb"},
-	} {
-		at := func(f *fixture, kind registry.Kind) *client.Client {
-			return rogue.Must(client.New(f.url,
-				client.Options{Transport: noPrivateReads(kind), Consistency: wire.Linearizable, Timeout: patience}))
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		b := newBorder(t, -1)
+		var people [2]*party
+		for i := range people {
+			p, _ := b.home.withGranted()
+			p.send(p.sign(func(c *registry.Content) { c.Act, c.To = registry.Transfer, "xb" }))
+			people[i] = p
 		}
-		var warnings string
-		w := wallet.Wallet{Say: func(format string, args ...any) {
-			if strings.HasPrefix(format, "WARNING") {
-				warnings += fmt.Sprintf(format, args...)
+		for _, step := range []struct {
+			name             string
+			p                *party
+			donor, recipient registry.Kind
+			fails            error
+			warning          string
+		}{
+			{"the donor is busy", people[0], registry.Unavailable, "", registry.Unavailable, ""},
+			{"the recipient shows no strands", people[0], "", registry.Unavailable, nil, "it is not known whether"},
+			{"both show them", people[0], "", "", nil, ""},
+			{"the donor is of an earlier release", people[1], registry.NotFound, "", nil, "only those of this wallet travel (0)"},
+			{"the passport has arrived without its strand", people[1], "", "", nil, "is not in country xb"},
+		} {
+			at := func(f *fixture, kind registry.Kind) *client.Client {
+				return rogue.Must(client.New(f.url,
+					client.Options{Transport: noPrivateReads(kind), Consistency: wire.Linearizable}))
 			}
-		}}
-		_, err := w.Move(t.Context(), wallet.Move{ID: step.p.id, To: "xb", Key: step.p.rotation[0], Wait: patience,
-			Overdue: patience, Donor: at(b.home, step.donor), Recipient: at(b.abroad, step.recipient)})
-		if !errors.Is(err, step.fails) || !strings.Contains(warnings, step.warning) || step.warning == "" && warnings != "" {
-			t.Errorf("%s: %v, with the warnings %q: expected %v and %q", step.name, err, warnings, step.fails, step.warning)
+			var warnings string
+			w := wallet.Wallet{Say: func(format string, args ...any) {
+				if strings.HasPrefix(format, "WARNING") {
+					warnings += fmt.Sprintf(format, args...)
+				}
+			}}
+			_, err := w.Move(t.Context(), wallet.Move{ID: step.p.id, To: "xb", Key: step.p.rotation[0], Wait: patience,
+				Overdue: patience, Donor: at(b.home, step.donor), Recipient: at(b.abroad, step.recipient)})
+			if !errors.Is(err, step.fails) || !strings.Contains(warnings, step.warning) || step.warning == "" && warnings != "" {
+				t.Errorf("%s: %v, with the warnings %q: expected %v and %q", step.name, err, warnings, step.fails, step.warning)
+			}
 		}
-	}
+	})
 }

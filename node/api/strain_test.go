@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/limit"
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -65,25 +66,27 @@ func TestPagesRestInTheirTurn(t *testing.T) {
 // TestLongWorkRests checks that each kind of work that can wait asks the strain whether it must pause.
 func TestLongWorkRests(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
-	var asked atomic.Int64
-	f.strain.crowd = func() int64 { asked.Add(1); return 1 }
-	told := wire.EventsPath(wire.Cursor{}, 0, false)
-	for _, c := range []struct{ work, method, path, body string }{
-		{"a page of organisations", "GET", wire.PathOrganisations, ""},
-		{"events", "GET", told, ""},
-		{"a batch of identifiers", "POST", wire.PathResolve, `["did:example:1"]`},
-	} {
-		before := asked.Load()
-		f.ask(c.method, c.path, []byte(c.body), "Content-Type", "application/json", "Accept-Encoding", "identity").want(t, http.StatusOK)
-		if asked.Load() == before {
-			t.Errorf("%s does not rest on a busy machine", c.work)
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		var asked atomic.Int64
+		f.strain.crowd = func() int64 { asked.Add(1); return 1 }
+		told := wire.EventsPath(wire.Cursor{}, 0, false)
+		for _, c := range []struct{ work, method, path, body string }{
+			{"a page of organisations", "GET", wire.PathOrganisations, ""},
+			{"events", "GET", told, ""},
+			{"a batch of identifiers", "POST", wire.PathResolve, `["did:example:1"]`},
+		} {
+			before := asked.Load()
+			f.ask(c.method, c.path, []byte(c.body), "Content-Type", "application/json", "Accept-Encoding", "identity").want(t, http.StatusOK)
+			if asked.Load() == before {
+				t.Errorf("%s does not rest on a busy machine", c.work)
+			}
 		}
-	}
-	p := f.newPacker("gzip", limit.Source{})
-	defer p.memory.Release()
-	before := asked.Load()
-	if _, err := p.pack(func(to compressor) error { return to.Close() }); err != nil || asked.Load() == before {
-		t.Errorf("compression does not rest on a busy machine: %v", err)
-	}
+		p := f.newPacker("gzip", limit.Source{})
+		defer p.memory.Release()
+		before := asked.Load()
+		if _, err := p.pack(func(to compressor) error { return to.Close() }); err != nil || asked.Load() == before {
+			t.Errorf("compression does not rest on a busy machine: %v", err)
+		}
+	})
 }

@@ -39,57 +39,59 @@ func taken(turns chan struct{}) (free func()) {
 // and holds up nothing else.
 func TestWorkTakesTurns(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
-	p, _ := f.passport()
-	events := wire.EventsPath(wire.Cursor{}, 0, false)
-	forged := p.sign(nil).Bytes() // refused at once when it gets its turn
-	copy(forged[bytes.LastIndexByte(forged, '.')+1:], "AAAA")
-	for _, c := range []struct {
-		turns                     chan struct{}
-		method, path, contentType string
-		body                      []byte
-		status                    int
-	}{
-		{f.paging, http.MethodGet, wire.PathOrganisations, "", nil, http.StatusOK},
-		{f.paging, http.MethodGet, wire.HistoryPath(p.id, nil, 0), "", nil, http.StatusOK},
-		{f.packing, http.MethodGet, wire.HistoryPath(p.id, nil, 0), "", nil, http.StatusOK},
-		{f.telling, http.MethodGet, events, "", nil, http.StatusOK},
-		{f.parsing, http.MethodPost, wire.PathOperations, wire.TypeOperation, []byte("no operation"), http.StatusBadRequest},
-		{f.lines, http.MethodPost, wire.PathBatch, wire.TypeNDJSON, fmt.Appendf(nil, "%q\n", forged), http.StatusOK},
-	} {
-		free := taken(c.turns)
-		req, err := http.NewRequestWithContext(t.Context(), c.method, f.url+c.path, bytes.NewReader(c.body))
-		if err != nil {
-			t.Fatal(err)
-		}
-		req.Header.Set("Content-Type", c.contentType)
-		req.Header.Set("Accept-Encoding", "gzip")
-		answered := make(chan int, 1)
-		go func() {
-			res, err := f.client.Do(req)
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		p, _ := f.passport()
+		events := wire.EventsPath(wire.Cursor{}, 0, false)
+		forged := p.sign(nil).Bytes() // refused at once when it gets its turn
+		copy(forged[bytes.LastIndexByte(forged, '.')+1:], "AAAA")
+		for _, c := range []struct {
+			turns                     chan struct{}
+			method, path, contentType string
+			body                      []byte
+			status                    int
+		}{
+			{f.paging, http.MethodGet, wire.PathOrganisations, "", nil, http.StatusOK},
+			{f.paging, http.MethodGet, wire.HistoryPath(p.id, nil, 0), "", nil, http.StatusOK},
+			{f.packing, http.MethodGet, wire.HistoryPath(p.id, nil, 0), "", nil, http.StatusOK},
+			{f.telling, http.MethodGet, events, "", nil, http.StatusOK},
+			{f.parsing, http.MethodPost, wire.PathOperations, wire.TypeOperation, []byte("no operation"), http.StatusBadRequest},
+			{f.lines, http.MethodPost, wire.PathBatch, wire.TypeNDJSON, fmt.Appendf(nil, "%q\n", forged), http.StatusOK},
+		} {
+			free := taken(c.turns)
+			req, err := http.NewRequestWithContext(t.Context(), c.method, f.url+c.path, bytes.NewReader(c.body))
 			if err != nil {
-				answered <- 0
-				return
+				t.Fatal(err)
 			}
-			defer res.Body.Close()
-			_, _ = io.Copy(io.Discard, res.Body)
-			answered <- res.StatusCode
-		}()
-		testkit.Eventually(t, "the request", func() bool { return len(answered) > 0 || f.limits.memory.Used() >= requestBytes })
-		for range 10 { // long enough to be answered if it did not wait
-			f.get(wire.RecordPath(p.id)).want(t, http.StatusOK)
+			req.Header.Set("Content-Type", c.contentType)
+			req.Header.Set("Accept-Encoding", "gzip")
+			answered := make(chan int, 1)
+			go func() {
+				res, err := f.client.Do(req)
+				if err != nil {
+					answered <- 0
+					return
+				}
+				defer res.Body.Close()
+				_, _ = io.Copy(io.Discard, res.Body)
+				answered <- res.StatusCode
+			}()
+			testkit.Eventually(t, "the request", func() bool { return len(answered) > 0 || f.limits.memory.Used() >= requestBytes })
+			for range 10 { // long enough to be answered if it did not wait
+				f.get(wire.RecordPath(p.id)).want(t, http.StatusOK)
+			}
+			select {
+			case status := <-answered:
+				t.Fatalf("%s %s: status %d out of turn", c.method, c.path, status)
+			default:
+			}
+			free()
+			if status := <-answered; status != c.status {
+				t.Errorf("%s %s: status %d, expected %d", c.method, c.path, status, c.status)
+			}
+			testkit.Eventually(t, "the end of the request", func() bool { return f.limits.memory.Used() == 0 })
 		}
-		select {
-		case status := <-answered:
-			t.Fatalf("%s %s: status %d out of turn", c.method, c.path, status)
-		default:
-		}
-		free()
-		if status := <-answered; status != c.status {
-			t.Errorf("%s %s: status %d, expected %d", c.method, c.path, status, c.status)
-		}
-		testkit.Eventually(t, "the end of the request", func() bool { return f.limits.memory.Used() == 0 })
-	}
+	})
 }
 
 // onlyPages returns a server that can only wait for the turn of a page.
@@ -171,35 +173,39 @@ func TestLinesOfOneBatch(t *testing.T) {
 // when the server closes.
 func TestAStreamThatWaitsForItsTurn(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{api: func(c *Config) { c.Heartbeat = 5 * time.Millisecond }})
-	taken(f.telling)
-	w := f.followEvents(wire.PathEvents)
-	w.next(func(line string) bool { return line == "" })
-	go f.Server.Close()
-	w.drain()
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{api: func(c *Config) { c.Heartbeat = 5 * time.Millisecond }})
+		taken(f.telling)
+		w := f.followEvents(wire.PathEvents)
+		w.next(func(line string) bool { return line == "" })
+		go f.Server.Close()
+		w.drain()
+	})
 }
 
 // TestPagesOfAnAddress checks that one address can have only a few pages waiting, so that another address
 // finds a place behind them.
 func TestPagesOfAnAddress(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{api: func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }})
-	free := taken(f.paging)
-	const header, one, other = "X-Forwarded-For", "192.0.2.1", "192.0.2.2"
-	answered := make(chan int)
-	ask := func(addr string) { answered <- f.get(wire.PathOrganisations, header, addr).StatusCode }
-	for range wire.MaxPagesPerAddress {
-		go ask(one)
-	}
-	waiting := func(n int64) func() bool { return func() bool { return f.limits.pages.Used() == n } }
-	testkit.Eventually(t, "the pages of one", waiting(wire.MaxPagesPerAddress))
-	f.get(wire.PathOrganisations, header, one).problem(t, registry.Quota)
-	go ask(other)
-	testkit.Eventually(t, "the page of another", waiting(wire.MaxPagesPerAddress+1))
-	free()
-	for range wire.MaxPagesPerAddress + 1 {
-		if status := <-answered; status != http.StatusOK {
-			t.Errorf("status %d for a page that waited", status)
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{api: func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }})
+		free := taken(f.paging)
+		const header, one, other = "X-Forwarded-For", "192.0.2.1", "192.0.2.2"
+		answered := make(chan int)
+		ask := func(addr string) { answered <- f.get(wire.PathOrganisations, header, addr).StatusCode }
+		for range wire.MaxPagesPerAddress {
+			go ask(one)
 		}
-	}
+		waiting := func(n int64) func() bool { return func() bool { return f.limits.pages.Used() == n } }
+		testkit.Eventually(t, "the pages of one", waiting(wire.MaxPagesPerAddress))
+		f.get(wire.PathOrganisations, header, one).problem(t, registry.Quota)
+		go ask(other)
+		testkit.Eventually(t, "the page of another", waiting(wire.MaxPagesPerAddress+1))
+		free()
+		for range wire.MaxPagesPerAddress + 1 {
+			if status := <-answered; status != http.StatusOK {
+				t.Errorf("status %d for a page that waited", status)
+			}
+		}
+	})
 }

@@ -5,53 +5,59 @@ import (
 	"reflect"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
 func TestNodeAndResolverAgreeOnAccreditedUses(t *testing.T) {
-	b := newBorder(t, 0)
-	shop := b.home.organisation("Shop", "http://localhost:8080/")
-	old := registry.Purpose{Purpose: []string{"https://w3id.org/dpv#Marketing"}, Class: []string{dpvClass},
-		Max: &registry.Bounds{Life: 90, Frequency: registry.Frequency{N: 4, Per: 30}}}
-	added := registry.Purpose{Purpose: old.Purpose, Class: old.Class}
-	expect := func(want ...registry.Purpose) {
-		t.Helper()
-		path := wire.RecordPath(shop.id)
-		for who, a := range map[string]answer{
-			"node": b.home.get(path), "resolver": b.ask(t, path+"?consistency=linearizable"), "resolver's cache": b.ask(t, path),
-		} {
-			var r wire.Record
-			decode(t, a.want(t, http.StatusOK).body, &r)
-			if !reflect.DeepEqual(r.AccreditedUses, want) {
-				t.Errorf("the %s says %s: expected the accredited uses %+v", who, a.body, want)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		b := newBorder(t, 0)
+		shop := b.home.organisation("Shop", "http://localhost:8080/")
+		old := registry.Purpose{Purpose: []string{"https://w3id.org/dpv#Marketing"}, Class: []string{dpvClass},
+			Max: &registry.Bounds{Life: 90, Frequency: registry.Frequency{N: 4, Per: 30}}}
+		added := registry.Purpose{Purpose: old.Purpose, Class: old.Class}
+		expect := func(want ...registry.Purpose) {
+			t.Helper()
+			path := wire.RecordPath(shop.id)
+			for who, a := range map[string]answer{
+				"node": b.home.get(path), "resolver": b.ask(t, path+"?consistency=linearizable"), "resolver's cache": b.ask(t, path),
+			} {
+				var r wire.Record
+				decode(t, a.want(t, http.StatusOK).body, &r)
+				if !reflect.DeepEqual(r.AccreditedUses, want) {
+					t.Errorf("the %s says %s: expected the accredited uses %+v", who, a.body, want)
+				}
 			}
 		}
-	}
-	shop.update(func(r *registry.Record) {
-		r.Roles, r.Uses = append(r.Roles, registry.RoleRecipient), []registry.Purpose{old}
+		shop.update(func(r *registry.Record) {
+			r.Roles, r.Uses = append(r.Roles, registry.RoleRecipient), []registry.Purpose{old}
+		})
+		expect()
+		shop.accredit(registry.OrgActive)
+		expect(old)
+		shop.update(func(r *registry.Record) { r.Uses = []registry.Purpose{added, old} })
+		expect(old)
+		shop.accredit(registry.OrgActive)
+		expect(added, old)
+		shop.update(func(r *registry.Record) { r.Name = "Bank" })
+		expect()
+		shop.update(func(r *registry.Record) { r.Name = "Shop" })
+		expect(added, old)
+		shop.deactivate()
+		expect()
 	})
-	expect()
-	shop.accredit(registry.OrgActive)
-	expect(old)
-	shop.update(func(r *registry.Record) { r.Uses = []registry.Purpose{added, old} })
-	expect(old)
-	shop.accredit(registry.OrgActive)
-	expect(added, old)
-	shop.update(func(r *registry.Record) { r.Name = "Bank" })
-	expect()
-	shop.update(func(r *registry.Record) { r.Name = "Shop" })
-	expect(added, old)
-	shop.deactivate()
-	expect()
 }
 
 func TestAnEndpointOnLocalhostIsDereferenced(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
-	alice, _, _ := f.placed("http://localhost:8080/")
-	a := f.get(wire.PathIdentifiers+string(alice.id)+"?service=strand-1&relativeRef=2026.json", "Accept", "text/uri-list")
-	if got := a.Header.Get("Location"); got != "http://localhost:8080/s/a/2026.json" {
-		t.Errorf("%s to %q: %s", a.Status, got, a.body)
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		alice, _, _ := f.placed("http://localhost:8080/")
+		a := f.get(wire.PathIdentifiers+string(alice.id)+"?service=strand-1&relativeRef=2026.json", "Accept", "text/uri-list")
+		if got := a.Header.Get("Location"); got != "http://localhost:8080/s/a/2026.json" {
+			t.Errorf("%s to %q: %s", a.Status, got, a.body)
+		}
+	})
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
@@ -58,38 +59,42 @@ func TestWhyThereIsNoPolicy(t *testing.T) {
 // recommend a value that would be refused, too.
 func TestWrongCursorsAreNamed(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
-	p := f.get(wire.PathEvents+"?after=0", wire.HeaderLastEventID, "x").problem(t, registry.Invalid)
-	if !strings.HasPrefix(p.Detail, wire.HeaderLastEventID) {
-		t.Errorf("a wrong Last-Event-ID: %s", p.Detail)
-	}
-	p = f.get(wire.PathEvents+"?after=start", wire.HeaderLastEventID, "999").problem(t, registry.Conflict)
-	if !strings.HasPrefix(p.Detail, wire.HeaderLastEventID) || !strings.Contains(p.Detail, "Leave the header out") {
-		t.Errorf("a Last-Event-ID beyond the end: %s", p.Detail)
-	}
-	for _, index := range []string{"start", "x", "-1"} {
-		p := f.get(wire.PathOrganisations+"?min_index="+index).problem(t, registry.Invalid)
-		if !strings.HasPrefix(p.Detail, "min_index") || strings.Contains(p.Detail, "or start") {
-			t.Errorf("min_index=%s: %s", index, p.Detail)
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		p := f.get(wire.PathEvents+"?after=0", wire.HeaderLastEventID, "x").problem(t, registry.Invalid)
+		if !strings.HasPrefix(p.Detail, wire.HeaderLastEventID) {
+			t.Errorf("a wrong Last-Event-ID: %s", p.Detail)
 		}
-	}
+		p = f.get(wire.PathEvents+"?after=start", wire.HeaderLastEventID, "999").problem(t, registry.Conflict)
+		if !strings.HasPrefix(p.Detail, wire.HeaderLastEventID) || !strings.Contains(p.Detail, "Leave the header out") {
+			t.Errorf("a Last-Event-ID beyond the end: %s", p.Detail)
+		}
+		for _, index := range []string{"start", "x", "-1"} {
+			p := f.get(wire.PathOrganisations+"?min_index="+index).problem(t, registry.Invalid)
+			if !strings.HasPrefix(p.Detail, "min_index") || strings.Contains(p.Detail, "or start") {
+				t.Errorf("min_index=%s: %s", index, p.Detail)
+			}
+		}
+	})
 }
 
 // TestEventSourceComesAgain checks that an EventSource gets a stream that ends at once instead of a temporary
 // refusal.
 func TestEventSourceComesAgain(t *testing.T) {
 	t.Parallel()
-	cl := &faulty{bounded: registry.Errorf(registry.Unavailable, "no leader")}
-	f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
-	for accept, status := range map[string]int{wire.TypeEventStream: http.StatusOK, wire.TypeNDJSON: http.StatusServiceUnavailable} {
-		a := f.get(wire.PathEvents, "Accept", accept).want(t, status)
-		if status != http.StatusOK {
-			continue
+	testkit.Virtual(t, func(t *testing.T) {
+		cl := &faulty{bounded: registry.Errorf(registry.Unavailable, "no leader")}
+		f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		for accept, status := range map[string]int{wire.TypeEventStream: http.StatusOK, wire.TypeNDJSON: http.StatusServiceUnavailable} {
+			a := f.get(wire.PathEvents, "Accept", accept).want(t, status)
+			if status != http.StatusOK {
+				continue
+			}
+			retries, says := strings.HasPrefix(string(a.body), "retry: "), strings.HasSuffix(string(a.body), "\n: \"no leader\"\n\n")
+			if a.Header.Get("Content-Type") != wire.TypeEventStream || !retries || !says {
+				t.Errorf("got %v %q", a.Header, a.body)
+			}
 		}
-		retries, says := strings.HasPrefix(string(a.body), "retry: "), strings.HasSuffix(string(a.body), "\n: \"no leader\"\n\n")
-		if a.Header.Get("Content-Type") != wire.TypeEventStream || !retries || !says {
-			t.Errorf("got %v %q", a.Header, a.body)
-		}
-	}
-	f.get(wire.PathEvents+"?after=x", "Accept", wire.TypeEventStream).problem(t, registry.Invalid)
+		f.get(wire.PathEvents+"?after=x", "Accept", wire.TypeEventStream).problem(t, registry.Invalid)
+	})
 }

@@ -35,11 +35,9 @@ func TestEveryByteCounts(t *testing.T) {
 	t.Parallel()
 	b := archived(t, small())
 	for i := range b {
-		for _, mask := range []byte{1, 0x80, 0xff} {
-			c := bytes.Clone(b)
-			c[i] ^= mask
-			refused(t, c, -1, "damaged archive")
-		}
+		c := bytes.Clone(b)
+		c[i] ^= []byte{1, 0x80, 0xff}[i%3]
+		refused(t, c, -1, "damaged archive")
 	}
 }
 

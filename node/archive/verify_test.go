@@ -21,7 +21,7 @@ func TestVerify(t *testing.T) {
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("header %+v: expected %+v", got, want)
 	}
-	for i := range whole {
+	for i := 0; i < len(whole); i += 13 { // Verify is Receive, for which TestEveryByteCounts tries each byte
 		altered := bytes.Clone(whole)
 		altered[i] ^= 1
 		for what, damaged := range map[string][]byte{"cut": whole[:i], "altered": altered} {

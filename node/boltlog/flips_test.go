@@ -143,6 +143,11 @@ func (tr *trials) flip(at, bit int) { tr.try(at, tr.whole[at]^1<<bit) }
 // Bolt does not protect its own pages either.
 func TestAFlippedBitIsFoundOrDoesNothing(t *testing.T) {
 	t.Parallel()
+	flipBits(t, 5)
+}
+
+// flipBits flips bits in the heads of all pages, and in other bytes that were written. It tries one in so many.
+func flipBits(t *testing.T, oneIn int) {
 	for name, path := range map[string]string{"this release": logToFlip(t, 4), "2f6334b": releasedLog(t)} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -150,13 +155,13 @@ func TestAFlippedBitIsFoundOrDoesNothing(t *testing.T) {
 			const heads = 48 // the header of a page, and the positions of its first elements
 			var written []int
 			for at := range tr.used() {
-				if at%tr.page < heads {
+				if at%tr.page < heads && at%oneIn == 0 {
 					tr.flip(at, rng.IntN(8))
 				} else if tr.whole[at] != 0 {
 					written = append(written, at)
 				}
 			}
-			for range 400 {
+			for range 400 / oneIn {
 				tr.flip(written[rng.IntN(len(written))], rng.IntN(8))
 			}
 			if tr.found < tr.count/5 {

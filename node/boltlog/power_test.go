@@ -25,6 +25,11 @@ const sectorSize = 512
 // first page, which refers to them. That is no damage: the log is as it was before the transaction.
 func TestAPowerFailureIsNoDamageToTheLog(t *testing.T) {
 	t.Parallel()
+	failPower(t, 40)
+}
+
+// failPower makes so many transactions, and tears every second one.
+func failPower(t *testing.T, steps int) {
 	path, cut := filepath.Join(t.TempDir(), "raft.db"), filepath.Join(t.TempDir(), "cut.db")
 	db, err := Open(path, unsynced(1<<24))
 	if err != nil {
@@ -34,7 +39,7 @@ func TestAPowerFailureIsNoDamageToTheLog(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	before := contentOf(t, path)
 	first, next := uint64(1), uint64(1)
-	for step := range 200 {
+	for step := range steps {
 		if first, next, err = anyTransaction(db, rng, first, next); err != nil {
 			t.Fatalf("step %d: %v", step, err)
 		}

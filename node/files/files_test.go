@@ -35,12 +35,10 @@ func TestPowerFailure(t *testing.T) {
 	}
 }
 
-// TestDirectoriesThatCannotBeRead checks that a file can be made where this user may write, but not read.
+// TestDirectoriesThatCannotBeRead checks that a file can be made where this user may write, but not read. As root,
+// who may read everything, it shows only that the file is made.
 func TestDirectoriesThatCannotBeRead(t *testing.T) {
 	t.Parallel()
-	if os.Geteuid() == 0 {
-		t.Skip("NOT TESTED as root, who may read everything")
-	}
 	dir := t.TempDir()
 	if err := os.Chmod(dir, 0o300); err != nil {
 		t.Fatal(err)

@@ -2,6 +2,7 @@ package peer
 
 import (
 	"bytes"
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"log/slog"
@@ -12,6 +13,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/dcann/dcann/internal/testkit/memnet"
 )
 
 // testAuthority is the folder of one registry's certificates, and its authority.
@@ -69,9 +72,11 @@ func write(t *testing.T, path string, data []byte) {
 	}
 }
 
+// open opens a mesh on the network in memory.
 func open(t *testing.T, c Config) *Mesh {
 	t.Helper()
-	m, err := Open(c)
+	listen := func(context.Context, string, string) (net.Listener, error) { return memnet.Listen(), nil }
+	m, err := openOn(network{listen, memnet.Dial}, c)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,26 +1,23 @@
 package peer
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"io"
 	"net"
-	"runtime/pprof"
-	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/memnet"
 )
 
 // TestClose closes a mesh with open connections of every kind and in every state, and expects that no
-// goroutine is left. It finds the goroutines by a pprof label, which they inherit from the test.
+// goroutine is left. The bubble fails the test if one is.
 func TestClose(t *testing.T) {
 	t.Parallel()
-	h := newTestAuthority(t)
-	c1, c2 := h.issue(t, "n1"), h.issue(t, "n2")
-	label := "mesh-of-" + t.Name()
-	pprof.Do(t.Context(), pprof.Labels("test", label), func(ctx context.Context) {
+	testkit.Virtual(t, func(t *testing.T) {
+		h := newTestAuthority(t)
+		c1, c2 := h.issue(t, "n1"), h.issue(t, "n2")
 		m1, m2 := open(t, c1), open(t, c2)
 		echo(t, m1.Raft())
 		serveCalls(t, m1)
@@ -33,7 +30,7 @@ func TestClose(t *testing.T) {
 		waiting := make(chan error, 1)
 		client := caller(m2, m1)
 		go func() {
-			_, err := call(context.WithoutCancel(ctx), client, "http://n1/wait")
+			_, err := call(context.WithoutCancel(t.Context()), client, "http://n1/wait")
 			waiting <- err
 		}()
 		stranger, err := send(m1.Addr(), "\x16")
@@ -68,16 +65,9 @@ func TestClose(t *testing.T) {
 		if _, err := m2.Raft().Accept(); !errors.Is(err, net.ErrClosed) {
 			t.Errorf("a closed mesh accepts: %v", err)
 		}
-		if _, err := net.Dial("tcp", m1.Addr()); err == nil {
+		if _, err := memnet.Dial(t.Context(), "tcp", m1.Addr()); err == nil {
 			t.Error("the port is still open")
 		}
-	})
-	testkit.Eventually(t, "no goroutine", func() bool {
-		var b bytes.Buffer
-		if err := pprof.Lookup("goroutine").WriteTo(&b, 1); err != nil {
-			t.Fatal(err)
-		}
-		return !strings.Contains(b.String(), label)
 	})
 }
 
@@ -85,22 +75,24 @@ func TestClose(t *testing.T) {
 // would close such a connection.
 func TestDialAfterClose(t *testing.T) {
 	t.Parallel()
-	h := newTestAuthority(t)
-	m1, m2 := open(t, h.issue(t, "n1")), open(t, h.issue(t, "n2"))
-	echo(t, m1.Raft())
-	former := m2.Raft()
-	former.Close()
-	present := m2.Raft()
-	if _, err := former.Dial(raftTarget(m1), 0); !errors.Is(err, net.ErrClosed) {
-		t.Errorf("a closed layer: %v", err)
-	}
-	conn, err := present.Dial(raftTarget(m1), 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	ping(t, conn)
-	m2.Close()
-	if _, err := m2.dial(t.Context(), "n1", m1.Addr(), kindRaft, nil); !errors.Is(err, net.ErrClosed) {
-		t.Errorf("a closed mesh: %v", err)
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		h := newTestAuthority(t)
+		m1, m2 := open(t, h.issue(t, "n1")), open(t, h.issue(t, "n2"))
+		echo(t, m1.Raft())
+		former := m2.Raft()
+		former.Close()
+		present := m2.Raft()
+		if _, err := former.Dial(raftTarget(m1), 0); !errors.Is(err, net.ErrClosed) {
+			t.Errorf("a closed layer: %v", err)
+		}
+		conn, err := present.Dial(raftTarget(m1), 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		ping(t, conn)
+		m2.Close()
+		if _, err := m2.dial(t.Context(), "n1", m1.Addr(), kindRaft, nil); !errors.Is(err, net.ErrClosed) {
+			t.Errorf("a closed mesh: %v", err)
+		}
+	})
 }

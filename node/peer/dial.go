@@ -30,8 +30,7 @@ func (m *Mesh) dial(ctx context.Context, name, hostport string, k kind, owner *l
 }
 
 func (m *Mesh) connect(ctx context.Context, name, hostport string, k kind, owner *layer) (*tls.Conn, error) {
-	dialer := net.Dialer{KeepAliveConfig: keepAlive()}
-	raw, err := dialer.DialContext(ctx, "tcp", hostport)
+	raw, err := m.network.dial(ctx, "tcp", hostport)
 	if err != nil {
 		return nil, err
 	}

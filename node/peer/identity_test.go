@@ -63,76 +63,77 @@ func TestOpenRefuses(t *testing.T) {
 // with the old CA stay open until it is no longer trusted.
 func TestReload(t *testing.T) {
 	t.Parallel()
-	h := newTestAuthority(t)
-	m1, m2 := open(t, h.issue(t, "n1")), open(t, h.issue(t, "n2"))
-	if changed, err := m1.Reload(); changed || err != nil {
-		t.Fatalf("nothing changed: %v, %v", changed, err)
-	}
-	raft1 := m1.Raft()
-	echo(t, raft1)
-	raft2 := m2.Raft()
-	old, err := raft2.Dial(raftTarget(m1), 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	ping(t, old)
-
-	next := newTestAuthority(t)
-	oldCA, _ := os.ReadFile(h.path("ca"))
-	newCA, _ := os.ReadFile(next.path("ca"))
-	h.issueAt(t, "n1", next.authority, time.Now(), "n1")
-	changed, err := m1.Reload()
-	if changed {
-		t.Error("a certificate of another CA was taken")
-	}
-	mention(t, err, "n1-cert.pem", "ca.pem")
-	if changed, err := m1.Reload(); changed || err != nil {
-		t.Errorf("the same bad set again: %v, %v, expected silence", changed, err)
-	}
-	probe, err := raft2.Dial(raftTarget(m1), 0)
-	if err != nil {
-		t.Fatalf("the old set no longer serves: %v", err)
-	}
-	ping(t, probe)
-
-	write(t, h.path("ca"), append(oldCA, newCA...))
-	for _, m := range []*Mesh{m1, m2} {
-		if changed, err := m.Reload(); !changed || err != nil {
-			t.Fatalf("%s: %v, %v, expected the new set", m.config.Name, changed, err)
+	testkit.Virtual(t, func(t *testing.T) {
+		h := newTestAuthority(t)
+		m1, m2 := open(t, h.issue(t, "n1")), open(t, h.issue(t, "n2"))
+		if changed, err := m1.Reload(); changed || err != nil {
+			t.Fatalf("nothing changed: %v, %v", changed, err)
 		}
-	}
-	if probe, err = raft2.Dial(raftTarget(m1), 0); err != nil {
-		t.Fatal(err)
-	}
-	ping(t, probe)
-	ping(t, old)
-	// From here on, n1 trusts only the new CA. n2 still has a certificate of the old CA, so n1 refuses it.
-	write(t, h.path("ca"), newCA)
-	if changed, err := m1.Reload(); !changed || err != nil {
-		t.Fatal(changed, err)
-	}
-	if _, err := raft2.Dial(raftTarget(m1), 0); err == nil {
-		t.Error("a certificate of the former CA still opens connections")
-	}
-	expectEnd(t, old)
-	expectEnd(t, probe)
+		raft1 := m1.Raft()
+		echo(t, raft1)
+		raft2 := m2.Raft()
+		old, err := raft2.Dial(raftTarget(m1), 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		ping(t, old)
+
+		next := newTestAuthority(t)
+		oldCA, _ := os.ReadFile(h.path("ca"))
+		newCA, _ := os.ReadFile(next.path("ca"))
+		h.issueAt(t, "n1", next.authority, time.Now(), "n1")
+		changed, err := m1.Reload()
+		if changed {
+			t.Error("a certificate of another CA was taken")
+		}
+		mention(t, err, "n1-cert.pem", "ca.pem")
+		if changed, err := m1.Reload(); changed || err != nil {
+			t.Errorf("the same bad set again: %v, %v, expected silence", changed, err)
+		}
+		probe, err := raft2.Dial(raftTarget(m1), 0)
+		if err != nil {
+			t.Fatalf("the old set no longer serves: %v", err)
+		}
+		ping(t, probe)
+
+		write(t, h.path("ca"), append(oldCA, newCA...))
+		for _, m := range []*Mesh{m1, m2} {
+			if changed, err := m.Reload(); !changed || err != nil {
+				t.Fatalf("%s: %v, %v, expected the new set", m.config.Name, changed, err)
+			}
+		}
+		if probe, err = raft2.Dial(raftTarget(m1), 0); err != nil {
+			t.Fatal(err)
+		}
+		ping(t, probe)
+		ping(t, old)
+		// From here on, n1 trusts only the new CA. n2 still has a certificate of the old CA, so n1 refuses it.
+		write(t, h.path("ca"), newCA)
+		if changed, err := m1.Reload(); !changed || err != nil {
+			t.Fatal(changed, err)
+		}
+		if _, err := raft2.Dial(raftTarget(m1), 0); err == nil {
+			t.Error("a certificate of the former CA still opens connections")
+		}
+		expectEnd(t, old)
+		expectEnd(t, probe)
+	})
 }
 
 // TestReloadWaits checks that files which were refused because their certificate was not valid yet are taken
 // later, without another change.
 func TestReloadWaits(t *testing.T) {
 	t.Parallel()
-	h := newTestAuthority(t)
-	m := open(t, h.issue(t, "n1"))
-	// The times in a certificate are whole seconds. So this one becomes valid in 2 to 3 s.
-	h.issueAt(t, "n1", h.authority, time.Now().Add(backdate+3*time.Second), "n1")
-	_, err := m.Reload()
-	mention(t, err, "valid only from")
-	testkit.Eventually(t, "the set to be taken when its time came", func() bool {
-		changed, err := m.Reload()
-		if err != nil {
-			t.Fatal(err)
+	testkit.Virtual(t, func(t *testing.T) {
+		h := newTestAuthority(t)
+		m := open(t, h.issue(t, "n1"))
+		// The times in a certificate are whole seconds. So this one becomes valid in 2 to 3 s.
+		h.issueAt(t, "n1", h.authority, time.Now().Add(backdate+3*time.Second), "n1")
+		_, err := m.Reload()
+		mention(t, err, "valid only from")
+		time.Sleep(3 * time.Second)
+		if changed, err := m.Reload(); !changed || err != nil {
+			t.Errorf("%v, %v: expected the set to be taken when its time came", changed, err)
 		}
-		return changed
 	})
 }

@@ -61,47 +61,52 @@ func transport(m *Mesh) *raft.NetworkTransport {
 // TestRaft exchanges requests between two transports of hashicorp/raft, also after one of them was replaced.
 func TestRaft(t *testing.T) {
 	t.Parallel()
-	h := newTestAuthority(t)
-	m1, m2 := open(t, h.issue(t, "n1")), open(t, h.issue(t, "n2"))
-	t2 := transport(m2)
-	defer t2.Close()
-	for round := range 2 {
+	testkit.Virtual(t, func(t *testing.T) {
+		h := newTestAuthority(t)
+		m1, m2 := open(t, h.issue(t, "n1")), open(t, h.issue(t, "n2"))
+		t2 := transport(m2)
+		defer t2.Close()
+		for round := range 2 {
+			t1 := transport(m1)
+			if got := t1.LocalAddr(); got != raftTarget(m1) {
+				t.Errorf("local address %q, expected %q", got, raftTarget(m1))
+			}
+			answer(t, t1, 7)
+			answer(t, t2, 8)
+			var vote raft.RequestVoteResponse
+			if err := t1.RequestVote("n2", raftTarget(m2), &raft.RequestVoteRequest{Term: 3}, &vote); err != nil || vote.Term != 8 {
+				t.Fatalf("round %d: n2 said %d, %v", round, vote.Term, err)
+			}
+			t2.CloseStreams() // otherwise, t2 would notice only at its next request that n1 has closed the connection
+			if err := t2.RequestVote("n1", raftTarget(m1), &raft.RequestVoteRequest{Term: 3}, &vote); err != nil || vote.Term != 7 {
+				t.Fatalf("round %d: n1 said %d, %v", round, vote.Term, err)
+			}
+			t1.Close()
+			testkit.Eventually(t, "no connection of n1 after its Raft closed", func() bool {
+				return m1.listed() == 0 && m2.counted(kindRaft) == 0
+			})
+		}
+		// While n1 has no transport, a connection to its Raft waits for the next one.
+		t2.CloseStreams()
+		came := make(chan error, 1)
+		go func() {
+			pipeline, err := t2.AppendEntriesPipeline("n1", raftTarget(m1))
+			if err == nil {
+				pipeline.Close()
+			}
+			came <- err
+		}()
+		testkit.Eventually(t, "a connection of n2 waits", func() bool { return m1.counted(kindNew) == 1 })
 		t1 := transport(m1)
-		if got := t1.LocalAddr(); got != raftTarget(m1) {
-			t.Errorf("local address %q, expected %q", got, raftTarget(m1))
-		}
-		answer(t, t1, 7)
-		answer(t, t2, 8)
-		var vote raft.RequestVoteResponse
-		if err := t1.RequestVote("n2", raftTarget(m2), &raft.RequestVoteRequest{Term: 3}, &vote); err != nil || vote.Term != 8 {
-			t.Fatalf("round %d: n2 said %d, %v", round, vote.Term, err)
-		}
-		t2.CloseStreams() // otherwise, t2 would notice only at its next request that n1 has closed the connection
-		if err := t2.RequestVote("n1", raftTarget(m1), &raft.RequestVoteRequest{Term: 3}, &vote); err != nil || vote.Term != 7 {
-			t.Fatalf("round %d: n1 said %d, %v", round, vote.Term, err)
+		if err := <-came; err != nil {
+			t.Errorf("who came before Raft began anew was refused: %v", err)
 		}
 		t1.Close()
-		testkit.Eventually(t, "no connection of n1 after its Raft closed", func() bool {
-			return m1.listed() == 0 && m2.counted(kindRaft) == 0
-		})
-	}
-	// While n1 has no transport, a connection to its Raft waits for the next one.
-	t2.CloseStreams()
-	came := make(chan error, 1)
-	go func() {
-		_, err := t2.AppendEntriesPipeline("n1", raftTarget(m1))
-		came <- err
-	}()
-	testkit.Eventually(t, "a connection of n2 waits", func() bool { return m1.counted(kindNew) == 1 })
-	t1 := transport(m1)
-	if err := <-came; err != nil {
-		t.Errorf("who came before Raft began anew was refused: %v", err)
-	}
-	t1.Close()
 
-	t2.CloseStreams()
-	_, err := t2.AppendEntriesPipeline("n1", raftTarget(m1))
-	mention(t, err, "node n1 at "+m1.Addr(), "node n1 takes no Raft connections")
+		t2.CloseStreams()
+		_, err := t2.AppendEntriesPipeline("n1", raftTarget(m1))
+		mention(t, err, "node n1 at "+m1.Addr(), "node n1 takes no Raft connections")
+	})
 }
 
 func answer(t *testing.T, tr *raft.NetworkTransport, term uint64) {
@@ -173,70 +178,74 @@ func call(ctx context.Context, c *http.Client, url string) (string, error) {
 
 func TestCalls(t *testing.T) {
 	t.Parallel()
-	h := newTestAuthority(t)
-	m1, m2 := open(t, h.issue(t, "n1")), open(t, h.issue(t, "N2.registry.example"))
-	serveCalls(t, m1)
-	s2 := serveCalls(t, m2)
-	c1, c2 := caller(m1, m1, m2), caller(m2, m1)
-	for range 3 {
-		if got, err := call(t.Context(), c1, "http://N2.registry.example/"); err != nil || got != "N2.registry.example hears n1 by HTTP/1.1" {
-			t.Fatalf("got %q, %v", got, err)
+	testkit.Virtual(t, func(t *testing.T) {
+		h := newTestAuthority(t)
+		m1, m2 := open(t, h.issue(t, "n1")), open(t, h.issue(t, "N2.registry.example"))
+		serveCalls(t, m1)
+		s2 := serveCalls(t, m2)
+		c1, c2 := caller(m1, m1, m2), caller(m2, m1)
+		for range 3 {
+			if got, err := call(t.Context(), c1, "http://N2.registry.example/"); err != nil || got != "N2.registry.example hears n1 by HTTP/1.1" {
+				t.Fatalf("got %q, %v", got, err)
+			}
+			if got, err := call(t.Context(), c2, "http://n1/"); err != nil || got != "n1 hears N2.registry.example by HTTP/1.1" {
+				t.Fatalf("got %q, %v", got, err)
+			}
 		}
-		if got, err := call(t.Context(), c2, "http://n1/"); err != nil || got != "n1 hears N2.registry.example by HTTP/1.1" {
-			t.Fatalf("got %q, %v", got, err)
+		if n := m2.counted(kindCalls); n != 1 {
+			t.Errorf("%d connections for calls one after the other, expected 1", n)
 		}
-	}
-	if n := m2.counted(kindCalls); n != 1 {
-		t.Errorf("%d connections for calls one after the other, expected 1", n)
-	}
-	if got, err := call(t.Context(), c1, "http://n1/"); err != nil || got != "n1 hears n1 by HTTP/1.1" {
-		t.Errorf("a node that calls itself: %q, %v", got, err)
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
-	defer cancel()
-	if _, err := call(ctx, c1, "http://N2.registry.example/wait"); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("got %v, expected the deadline", err)
-	}
-	_, err := call(t.Context(), c2, "http://n3/")
-	mention(t, err, "node n3", "not known")
-	_, err = call(t.Context(), c2, "https://n1/")
-	mention(t, err, "http://NAME/path")
+		if got, err := call(t.Context(), c1, "http://n1/"); err != nil || got != "n1 hears n1 by HTTP/1.1" {
+			t.Errorf("a node that calls itself: %q, %v", got, err)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+		defer cancel()
+		if _, err := call(ctx, c1, "http://N2.registry.example/wait"); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("got %v, expected the deadline", err)
+		}
+		_, err := call(t.Context(), c2, "http://n3/")
+		mention(t, err, "node n3", "not known")
+		_, err = call(t.Context(), c2, "https://n1/")
+		mention(t, err, "http://NAME/path")
 
-	// One server is closed. Then the next one serves on the same mesh.
-	s2.Close()
-	_, err = call(t.Context(), c1, "http://N2.registry.example/")
-	mention(t, err, "N2.registry.example", "takes no calls")
-	serveCalls(t, m2)
-	if _, err := call(t.Context(), c1, "http://N2.registry.example/"); err != nil {
-		t.Error(err)
-	}
+		// One server is closed. Then the next one serves on the same mesh.
+		s2.Close()
+		_, err = call(t.Context(), c1, "http://N2.registry.example/")
+		mention(t, err, "N2.registry.example", "takes no calls")
+		serveCalls(t, m2)
+		if _, err := call(t.Context(), c1, "http://N2.registry.example/"); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 // TestCallsFinish checks that accepted connections stay usable after the listener was closed. A server that
 // shuts down closes its listener first, and then answers the last requests.
 func TestCallsFinish(t *testing.T) {
 	t.Parallel()
-	h := newTestAuthority(t)
-	m1, m2 := open(t, h.issue(t, "n1")), open(t, h.issue(t, "n2"))
-	l := m1.Calls()
-	accepted := make(chan net.Conn, 1)
-	go func() {
-		conn, _ := l.Accept()
-		accepted <- conn
-	}()
-	client, err := m2.dial(t.Context(), "n1", m1.Addr(), kindCalls, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer client.Close()
-	server := <-accepted
-	defer server.Close()
-	l.Close()
-	if _, err := l.Accept(); !errors.Is(err, net.ErrClosed) {
-		t.Errorf("accept after close: %v", err)
-	}
-	go io.Copy(server, server)
-	ping(t, client)
+	testkit.Virtual(t, func(t *testing.T) {
+		h := newTestAuthority(t)
+		m1, m2 := open(t, h.issue(t, "n1")), open(t, h.issue(t, "n2"))
+		l := m1.Calls()
+		accepted := make(chan net.Conn, 1)
+		go func() {
+			conn, _ := l.Accept()
+			accepted <- conn
+		}()
+		client, err := m2.dial(t.Context(), "n1", m1.Addr(), kindCalls, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer client.Close()
+		server := <-accepted
+		defer server.Close()
+		l.Close()
+		if _, err := l.Accept(); !errors.Is(err, net.ErrClosed) {
+			t.Errorf("accept after close: %v", err)
+		}
+		go io.Copy(server, server)
+		ping(t, client)
+	})
 }
 
 func TestNameOfOther(t *testing.T) {
@@ -255,23 +264,20 @@ func TestNameOfOther(t *testing.T) {
 // TestDeadlinesEnd checks that the deadline of the handshake does not end a connection that is in use.
 func TestDeadlinesEnd(t *testing.T) {
 	t.Parallel()
-	h := newTestAuthority(t)
-	c := h.issue(t, "n1")
-	c.HandshakeTimeout = 500 * time.Millisecond
-	m1, m2 := open(t, c), open(t, h.issue(t, "n2"))
-	echo(t, m1.Raft())
-	r2 := m2.Raft()
-	var conn net.Conn
-	testkit.Eventually(t, "a connection", func() (ok bool) { // a busy machine may miss the short deadlines
-		var err error
-		conn, err = r2.Dial(raftTarget(m1), c.HandshakeTimeout)
-		return err == nil
+	testkit.Virtual(t, func(t *testing.T) {
+		h := newTestAuthority(t)
+		m1, m2 := open(t, h.issue(t, "n1")), open(t, h.issue(t, "n2"))
+		echo(t, m1.Raft())
+		conn, err := m2.Raft().Dial(raftTarget(m1), 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(2 * max(DefaultHandshakeTimeout, DefaultDialTimeout))
+		if _, err := conn.Write([]byte("x")); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := conn.Read(make([]byte, 1)); err != nil {
+			t.Fatal(err)
+		}
 	})
-	<-time.After(c.HandshakeTimeout + 50*time.Millisecond)
-	if _, err := conn.Write([]byte("x")); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := conn.Read(make([]byte, 1)); err != nil {
-		t.Fatal(err)
-	}
 }

@@ -18,6 +18,7 @@ import (
 type Mesh struct {
 	config   Config
 	log      *slog.Logger
+	network  network
 	listener net.Listener
 	identity atomic.Pointer[identity]
 	refusals refusals
@@ -88,21 +89,31 @@ func (l *link) Close() error {
 // Open checks the files, binds the port, and accepts connections from then on. The error says which setting
 // or file is wrong, and what was expected.
 func Open(c Config) (*Mesh, error) {
+	listen, dialer := net.ListenConfig{KeepAliveConfig: keepAlive()}, net.Dialer{KeepAliveConfig: keepAlive()}
+	return openOn(network{listen.Listen, dialer.DialContext}, c)
+}
+
+// network makes the connections beneath the TLS.
+type network struct {
+	listen func(ctx context.Context, network, address string) (net.Listener, error)
+	dial   func(ctx context.Context, network, address string) (net.Conn, error)
+}
+
+func openOn(n network, c Config) (*Mesh, error) {
 	c.setDefaults()
 	if err := c.validate(); err != nil {
 		return nil, err
 	}
 	m := &Mesh{
-		config: c, log: c.Log, done: make(chan struct{}),
+		config: c, log: c.Log, network: n, done: make(chan struct{}),
 		links: map[*link]struct{}{}, count: map[kind]int{}, layers: map[kind]*layer{}, opened: make(chan struct{}),
 		strangers: strangers{places: c.MaxHandshakes, from: map[netip.Addr]*crowd{}, known: map[way]netip.Addr{}},
 	}
 	if _, err := m.Reload(); err != nil {
 		return nil, err
 	}
-	listen := net.ListenConfig{KeepAliveConfig: keepAlive()}
 	var err error
-	if m.listener, err = listen.Listen(context.Background(), "tcp", c.Listen); err != nil {
+	if m.listener, err = n.listen(context.Background(), "tcp", c.Listen); err != nil {
 		return nil, fmt.Errorf("node-listen: %w", err)
 	}
 	m.running.Go(m.accept)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/memnet"
 )
 
 // TestStrangers connects strangers to n1, one after the other. n1 must close each connection, and log the
@@ -72,45 +73,40 @@ func TestStrangers(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			h := newTestAuthority(t)
-			c := h.issue(t, "n1")
-			var log lines
-			c.Log = log.logger()
-			c.Admit = func(name string) bool { return name != "n9" }
-			c.HandshakeTimeout = 20 * time.Second
-			switch tt.name {
-			case "silent":
-				c.HandshakeTimeout = 200 * time.Millisecond
-			case "silent after the handshake":
-				c.HandshakeTimeout = 3 * time.Second // a busy machine needs some time for the handshake
-			}
-			m := open(t, c)
-			layer := m.Raft()
-			go func() {
-				if conn, err := layer.Accept(); err == nil {
-					t.Errorf("Raft got a connection of %q", NameOf(conn))
-					conn.Close()
-				}
-			}()
-			conn, err := tt.visit(t, h, m.Addr())
-			if conn != nil {
-				defer conn.Close()
-				if err == nil && tt.says != "" {
-					if err = readAnswer(conn); err == nil || !strings.Contains(err.Error(), tt.says) {
-						t.Errorf("heard %v, expected %q", err, tt.says)
+			testkit.Virtual(t, func(t *testing.T) {
+				h := newTestAuthority(t)
+				c := h.issue(t, "n1")
+				var log lines
+				c.Log = log.logger()
+				c.Admit = func(name string) bool { return name != "n9" }
+				m := open(t, c)
+				layer := m.Raft()
+				go func() {
+					if conn, err := layer.Accept(); err == nil {
+						t.Errorf("Raft got a connection of %q", NameOf(conn))
+						conn.Close()
 					}
+				}()
+				conn, err := tt.visit(t, h, m.Addr())
+				if conn != nil {
+					defer conn.Close()
+					if err == nil && tt.says != "" {
+						if err = readAnswer(conn); err == nil || !strings.Contains(err.Error(), tt.says) {
+							t.Errorf("heard %v, expected %q", err, tt.says)
+						}
+					}
+					expectEnd(t, conn)
 				}
-				expectEnd(t, conn)
-			}
-			testkit.Eventually(t, "a line that says "+tt.log, func() bool { return strings.Contains(log.String(), tt.log) })
-			testkit.Eventually(t, "no connection on the list", func() bool { return m.listed() == 0 })
+				testkit.Eventually(t, "a line that says "+tt.log, func() bool { return strings.Contains(log.String(), tt.log) })
+				testkit.Eventually(t, "no connection on the list", func() bool { return m.listed() == 0 })
+			})
 		})
 	}
 }
 
 // handshake does the TLS handshake, as far as the server allows it, and sends the first bytes.
 func handshake(addr string, config *tls.Config, first string) (net.Conn, error) {
-	raw, err := net.Dial("tcp", addr)
+	raw, err := memnet.Dial(context.Background(), "tcp", addr)
 	if err != nil {
 		return nil, err
 	}
@@ -123,7 +119,7 @@ func handshake(addr string, config *tls.Config, first string) (net.Conn, error) 
 }
 
 func send(addr, text string) (net.Conn, error) {
-	conn, err := net.Dial("tcp", addr)
+	conn, err := memnet.Dial(context.Background(), "tcp", addr)
 	if err != nil {
 		return nil, err
 	}
@@ -134,123 +130,126 @@ func send(addr, text string) (net.Conn, error) {
 // TestDialRefuses checks the errors of a dial. They name the node, its address, and what was expected of it.
 func TestDialRefuses(t *testing.T) {
 	t.Parallel()
-	h := newTestAuthority(t)
-	c1 := h.issue(t, "n1")
-	c1.Admit = func(name string) bool { return name != "n9" }
-	m1, m2, m9 := open(t, c1), open(t, h.issue(t, "n2")), open(t, h.issue(t, "n9"))
-	echo(t, m1.Raft())
-	r2 := m2.Raft()
+	testkit.Virtual(t, func(t *testing.T) {
+		h := newTestAuthority(t)
+		c1 := h.issue(t, "n1")
+		c1.Admit = func(name string) bool { return name != "n9" }
+		m1, m2, m9 := open(t, c1), open(t, h.issue(t, "n2")), open(t, h.issue(t, "n9"))
+		echo(t, m1.Raft())
+		r2 := m2.Raft()
 
-	_, err := r2.Dial(raftTarget(m2)+"x", 0)
-	mention(t, err, "node n2 at")
-	_, err = r2.Dial("127.0.0.1:1", 0)
-	mention(t, err, "expected NAME=HOST:PORT")
+		_, err := r2.Dial(raftTarget(m2)+"x", 0)
+		mention(t, err, "node n2 at")
+		_, err = r2.Dial("127.0.0.1:1", 0)
+		mention(t, err, "expected NAME=HOST:PORT")
 
-	at := "node n3 at " + m1.Addr()
-	other := &Mesh{config: Config{Name: "n3"}, listener: m1.listener}
-	_, err = r2.Dial(raftTarget(other), 0)
-	mention(t, err, at, `certificate for "n3"`, "valid for n1")
+		at := "node n3 at " + m1.Addr()
+		other := &Mesh{config: Config{Name: "n3"}, listener: m1.listener}
+		_, err = r2.Dial(raftTarget(other), 0)
+		mention(t, err, at, `certificate for "n3"`, "valid for n1")
 
-	_, err = m9.Raft().Dial(raftTarget(m1), 0)
-	mention(t, err, "node n1 at "+m1.Addr(), `knows no member named \"n9\"`)
+		_, err = m9.Raft().Dial(raftTarget(m1), 0)
+		mention(t, err, "node n1 at "+m1.Addr(), `knows no member named \"n9\"`)
 
-	// An impostor has a certificate for n1 from another CA, and admits every node.
-	foreign := newTestAuthority(t)
-	impostor := open(t, foreign.issue(t, "n1"))
-	_, err = r2.Dial(raftTarget(impostor), 0)
-	mention(t, err, "node n1 at "+impostor.Addr(), h.path("ca"), "unknown authority")
+		// An impostor has a certificate for n1 from another CA, and admits every node.
+		foreign := newTestAuthority(t)
+		impostor := open(t, foreign.issue(t, "n1"))
+		_, err = r2.Dial(raftTarget(impostor), 0)
+		mention(t, err, "node n1 at "+impostor.Addr(), h.path("ca"), "unknown authority")
 
-	// A server accepts connections and sends nothing.
-	silent, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer silent.Close()
-	ctx, cancel := context.WithCancelCause(t.Context())
-	time.AfterFunc(50*time.Millisecond, func() { cancel(nil) })
-	_, err = m2.dial(ctx, "n1", silent.Addr().String(), kindCalls, nil)
-	mention(t, err, "node n1 at", "context canceled")
-	mute := &Mesh{config: Config{Name: "n1"}, listener: silent}
-	_, err = r2.Dial(raftTarget(mute), 50*time.Millisecond)
-	mention(t, err, "node n1 at")
-	// A server does the handshake, and then does not answer.
-	pair, err := tls.LoadX509KeyPair(c1.Cert, c1.Key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	shy := tls.NewListener(silent, &tls.Config{Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequestClientCert, MinVersion: tls.VersionTLS13})
-	ctx, cancel = context.WithCancelCause(t.Context())
-	gone := errors.New("no longer wanted")
-	go func() {
-		for {
-			conn, err := shy.Accept()
-			if err != nil {
-				return
-			}
-			go func() {
-				if _, err := conn.Read(make([]byte, 1)); err == nil {
-					cancel(gone)
-				}
-			}()
+		// A server accepts connections and sends nothing.
+		silent := memnet.Listen()
+		defer silent.Close()
+		ctx, cancel := context.WithCancelCause(t.Context())
+		time.AfterFunc(50*time.Millisecond, func() { cancel(nil) })
+		_, err = m2.dial(ctx, "n1", silent.Addr().String(), kindCalls, nil)
+		mention(t, err, "node n1 at", "context canceled")
+		mute := &Mesh{config: Config{Name: "n1"}, listener: silent}
+		_, err = r2.Dial(raftTarget(mute), 50*time.Millisecond)
+		mention(t, err, "node n1 at")
+		// A server does the handshake, and then does not answer.
+		pair, err := tls.LoadX509KeyPair(c1.Cert, c1.Key)
+		if err != nil {
+			t.Fatal(err)
 		}
-	}()
-	_, err = m2.dial(ctx, "n1", silent.Addr().String(), kindCalls, nil)
-	mention(t, err, "node n1 at", gone.Error())
-	if n := m2.listed(); n != 0 {
-		t.Errorf("%d connections stay on the list", n)
-	}
+		shy := tls.NewListener(silent, &tls.Config{Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequestClientCert, MinVersion: tls.VersionTLS13})
+		ctx, cancel = context.WithCancelCause(t.Context())
+		gone := errors.New("no longer wanted")
+		go func() {
+			for {
+				conn, err := shy.Accept()
+				if err != nil {
+					return
+				}
+				go func() {
+					if _, err := conn.Read(make([]byte, 1)); err == nil {
+						cancel(gone)
+					}
+				}()
+			}
+		}()
+		_, err = m2.dial(ctx, "n1", silent.Addr().String(), kindCalls, nil)
+		mention(t, err, "node n1 at", gone.Error())
+		if n := m2.listed(); n != 0 {
+			t.Errorf("%d connections stay on the list", n)
+		}
+	})
 }
 
 // TestWildcard checks that a certificate with a wildcard is not accepted as that of a node.
 func TestWildcard(t *testing.T) {
 	t.Parallel()
-	h := newTestAuthority(t)
-	m := open(t, h.issue(t, "n2"))
-	cert, key, err := h.authority.Issue("n1", []string{"*.example"}, time.Now(), time.Hour)
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := Config{Name: "n1", Listen: "127.0.0.1:0", Cert: h.path("w"), Key: h.path("wk"), CA: h.path("ca")}
-	write(t, c.Cert, cert)
-	write(t, c.Key, key)
-	w := open(t, c)
-	echo(t, w.Calls())
-	_, err = m.dial(t.Context(), "n3.example", w.Addr(), kindCalls, nil)
-	mention(t, err, "node n3.example", `certificate is for "n1", "*.example"`)
+	testkit.Virtual(t, func(t *testing.T) {
+		h := newTestAuthority(t)
+		m := open(t, h.issue(t, "n2"))
+		cert, key, err := h.authority.Issue("n1", []string{"*.example"}, time.Now(), time.Hour)
+		if err != nil {
+			t.Fatal(err)
+		}
+		c := Config{Name: "n1", Listen: "127.0.0.1:0", Cert: h.path("w"), Key: h.path("wk"), CA: h.path("ca")}
+		write(t, c.Cert, cert)
+		write(t, c.Key, key)
+		w := open(t, c)
+		echo(t, w.Calls())
+		_, err = m.dial(t.Context(), "n3.example", w.Addr(), kindCalls, nil)
+		mention(t, err, "node n3.example", `certificate is for "n1", "*.example"`)
+	})
 }
 
 func TestMaxConns(t *testing.T) {
 	t.Parallel()
-	h := newTestAuthority(t)
-	c := h.issue(t, "n1")
-	c.MaxConns = 2
-	m1, m2 := open(t, c), open(t, h.issue(t, "n2"))
-	echo(t, m1.Raft())
-	echo(t, m1.Calls())
-	dial := func(k kind) (net.Conn, error) { return m2.dial(t.Context(), "n1", m1.Addr(), k, nil) }
-	var calls []net.Conn
-	for range 2 {
-		conn, err := dial(kindCalls)
+	testkit.Virtual(t, func(t *testing.T) {
+		h := newTestAuthority(t)
+		c := h.issue(t, "n1")
+		c.MaxConns = 2
+		m1, m2 := open(t, c), open(t, h.issue(t, "n2"))
+		echo(t, m1.Raft())
+		echo(t, m1.Calls())
+		dial := func(k kind) (net.Conn, error) { return m2.dial(t.Context(), "n1", m1.Addr(), k, nil) }
+		var calls []net.Conn
+		for range 2 {
+			conn, err := dial(kindCalls)
+			if err != nil {
+				t.Fatal(err)
+			}
+			calls = append(calls, conn)
+		}
+		_, err := dial(kindCalls)
+		mention(t, err, "too many connections", "node n1 has 2 for calls")
+		raft, err := dial(kindRaft)
 		if err != nil {
-			t.Fatal(err)
+			t.Fatalf("calls keep Raft out: %v", err)
 		}
-		calls = append(calls, conn)
-	}
-	_, err := dial(kindCalls)
-	mention(t, err, "too many connections", "node n1 has 2 for calls")
-	raft, err := dial(kindRaft)
-	if err != nil {
-		t.Fatalf("calls keep Raft out: %v", err)
-	}
-	ping(t, raft)
-	ping(t, calls[1])
-	calls[0].Close()
-	testkit.Eventually(t, "a place for one more", func() bool {
-		conn, err := dial(kindCalls)
-		if err == nil {
-			ping(t, conn)
-		}
-		return err == nil
+		ping(t, raft)
+		ping(t, calls[1])
+		calls[0].Close()
+		testkit.Eventually(t, "a place for one more", func() bool {
+			conn, err := dial(kindCalls)
+			if err == nil {
+				ping(t, conn)
+			}
+			return err == nil
+		})
 	})
 }
 
@@ -258,49 +257,49 @@ func TestMaxConns(t *testing.T) {
 // that the log says so.
 func TestMaxHandshakes(t *testing.T) {
 	t.Parallel()
-	h := newTestAuthority(t)
-	c := h.issue(t, "n1")
-	var log lines
-	c.Log = log.logger()
-	c.MaxHandshakes = 2
-	c.HandshakeTimeout = time.Hour
-	m := open(t, c)
-	var strangers []net.Conn
-	for i := range 3 {
-		conn, err := send(m.Addr(), "")
-		if err != nil {
-			t.Fatal(err)
+	testkit.Virtual(t, func(t *testing.T) {
+		h := newTestAuthority(t)
+		c := h.issue(t, "n1")
+		var log lines
+		c.Log = log.logger()
+		c.MaxHandshakes = 2
+		m := open(t, c)
+		var strangers []net.Conn
+		for i := range 3 {
+			conn, err := send(m.Addr(), "")
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer conn.Close()
+			strangers = append(strangers, conn)
+			testkit.Eventually(t, "the stranger to be counted", func() bool { n, gone := m.Strangers(); return n+int(gone) == i+1 })
 		}
-		defer conn.Close()
-		strangers = append(strangers, conn)
-		testkit.Eventually(t, "the stranger to be counted", func() bool { n, gone := m.Strangers(); return n+int(gone) == i+1 })
-	}
-	expectEnd(t, strangers[0])
-	if n, gaveWay := m.Strangers(); n != 2 || gaveWay != 1 || m.listed() != 2 {
-		t.Errorf("%d strangers wait and %d gave way, %d connections are listed: expected 2, 1 and 2", n, gaveWay, m.listed())
-	}
-	testkit.Eventually(t, "a line that says so", func() bool { return strings.Contains(log.String(), errGaveWay.Error()) })
+		expectEnd(t, strangers[0])
+		if n, gaveWay := m.Strangers(); n != 2 || gaveWay != 1 || m.listed() != 2 {
+			t.Errorf("%d strangers wait and %d gave way, %d connections are listed: expected 2, 1 and 2", n, gaveWay, m.listed())
+		}
+		testkit.Eventually(t, "a line that says so", func() bool { return strings.Contains(log.String(), errGaveWay.Error()) })
+	})
 }
 
 // TestNobodyAccepts checks that connections are closed if no server accepts them.
 func TestNobodyAccepts(t *testing.T) {
 	t.Parallel()
-	h := newTestAuthority(t)
-	c := h.issue(t, "n1")
-	c.HandshakeTimeout = 300 * time.Millisecond
-	var log lines
-	c.Log = log.logger()
-	m1, m2 := open(t, c), open(t, h.issue(t, "n2"))
-	m1.Calls()
-	var conn net.Conn
-	testkit.Eventually(t, "a connection", func() (ok bool) { // a busy machine may miss the short deadline
-		var err error
-		conn, err = m2.dial(t.Context(), "n1", m1.Addr(), kindCalls, nil)
-		return err == nil
-	})
-	expectEnd(t, conn)
-	testkit.Eventually(t, "an empty list and a line", func() bool {
-		return m1.listed() == 0 && strings.Contains(log.String(), "nobody took")
+	testkit.Virtual(t, func(t *testing.T) {
+		h := newTestAuthority(t)
+		c := h.issue(t, "n1")
+		var log lines
+		c.Log = log.logger()
+		m1, m2 := open(t, c), open(t, h.issue(t, "n2"))
+		m1.Calls()
+		conn, err := m2.dial(t.Context(), "n1", m1.Addr(), kindCalls, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		expectEnd(t, conn)
+		testkit.Eventually(t, "an empty list and a line", func() bool {
+			return m1.listed() == 0 && strings.Contains(log.String(), "nobody took")
+		})
 	})
 }
 

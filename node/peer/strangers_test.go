@@ -4,13 +4,13 @@ import (
 	"context"
 	"net"
 	"net/netip"
-	"runtime"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/memnet"
 )
 
 // flood keeps many silent connections to addr open until the test ends. They come from the addresses in from,
@@ -21,17 +21,16 @@ func flood(t *testing.T, addr string, many int, from ...string) {
 	var running sync.WaitGroup
 	t.Cleanup(func() { end(); running.Wait() })
 	for i := range many {
-		dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(from[i%len(from)])}}
 		running.Go(func() {
 			for ctx.Err() == nil {
-				if conn, err := dialer.DialContext(ctx, "tcp", addr); err == nil {
+				if conn, err := memnet.DialFrom(ctx, net.ParseIP(from[i%len(from)]), addr); err == nil {
 					stop := context.AfterFunc(ctx, func() { conn.Close() })
 					_, _ = conn.Read(make([]byte, 1))
 					stop()
 					conn.Close()
 				}
 				select {
-				case <-time.After(time.Second): // this test does not measure what new connections cost
+				case <-time.After(time.Second):
 				case <-ctx.Done():
 				}
 			}
@@ -43,33 +42,28 @@ func flood(t *testing.T, addr string, many int, from ...string) {
 // lost, the other nodes could not reach each other to elect a new one.
 func TestSilentStrangersKeepNobodyOut(t *testing.T) {
 	t.Parallel()
-	few := []string{"127.0.0.1", "127.1.2.3", "127.1.2.4", "127.77.0.1"}
-	if runtime.GOOS != "linux" { // elsewhere a machine has one loopback address
-		few = few[:1]
-	}
+	few := []string{"127.0.0.1", "192.0.2.1", "192.0.2.2", "198.51.100.1"}
 	for name, from := range map[string][]string{"from the member's own address": few[:1], "from a few addresses": few} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			h := newTestAuthority(t)
-			c1, c2 := h.issue(t, "n1"), h.issue(t, "n2")
-			c1.HandshakeTimeout, c2.DialTimeout = time.Hour, time.Hour // nobody leaves by itself
-			m1, m2 := open(t, c1), open(t, c2)
-			echo(t, m1.Raft())
-			flood(t, m1.Addr(), 3*m1.config.MaxHandshakes, from...)
-			testkit.Eventually(t, "strangers that give way", func() bool { _, gaveWay := m1.Strangers(); return gaveWay > 0 })
-			// Until its first byte, a member looks like the strangers of its address. A wave of them can make it dial again.
-			for reached, refused := 0, 0; reached < 20; {
-				conn, err := m2.dial(t.Context(), "n1", m1.Addr(), kindRaft, nil)
-				if err != nil {
-					if refused++; refused > 20 {
-						t.Fatalf("%d dials have failed, and %d not: %v", refused, reached, err)
+			testkit.Virtual(t, func(t *testing.T) {
+				h := newTestAuthority(t)
+				c1, c2 := h.issue(t, "n1"), h.issue(t, "n2")
+				c1.HandshakeTimeout = time.Hour // nobody leaves by itself
+				m1, m2 := open(t, c1), open(t, c2)
+				echo(t, m1.Raft())
+				flood(t, m1.Addr(), 3*m1.config.MaxHandshakes, from...)
+				testkit.Eventually(t, "strangers that give way", func() bool { _, gaveWay := m1.Strangers(); return gaveWay > 0 })
+				for range 10 {
+					time.Sleep(300 * time.Millisecond) // strangers come again meanwhile
+					conn, err := m2.dial(t.Context(), "n1", m1.Addr(), kindRaft, nil)
+					if err != nil {
+						t.Fatal(err)
 					}
-					continue
+					ping(t, conn)
+					conn.Close()
 				}
-				ping(t, conn)
-				conn.Close()
-				reached++
-			}
+			})
 		})
 	}
 }

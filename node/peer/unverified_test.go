@@ -16,81 +16,83 @@ import (
 // certificates from it, and then trust only the second one.
 func TestAStolenKeyIsWorthNothingAfterTheRotation(t *testing.T) {
 	t.Parallel()
-	h := newTestAuthority(t)
-	c1, c2 := h.issue(t, "n1"), h.issue(t, "n2")
-	stolen := c2
-	for _, file := range []*string{&stolen.Cert, &stolen.Key, &stolen.CA} {
-		text, err := os.ReadFile(*file)
-		if err != nil {
+	testkit.Virtual(t, func(t *testing.T) {
+		h := newTestAuthority(t)
+		c1, c2 := h.issue(t, "n1"), h.issue(t, "n2")
+		stolen := c2
+		for _, file := range []*string{&stolen.Cert, &stolen.Key, &stolen.CA} {
+			text, err := os.ReadFile(*file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			*file = filepath.Join(t.TempDir(), filepath.Base(*file))
+			write(t, *file, text)
+		}
+		n1, n2, intruder := open(t, c1), open(t, c2), open(t, stolen)
+		for _, m := range []*Mesh{n1, intruder} {
+			echo(t, m.Raft())
+			echo(t, m.Calls())
+		}
+		dial := func(from, to *Mesh, k kind) net.Conn {
+			t.Helper()
+			conn, err := from.dial(t.Context(), to.config.Name, to.Addr(), k, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			ping(t, conn)
+			return conn
+		}
+		bad := map[string]net.Conn{
+			"a call":            dial(intruder, n1, kindCalls),
+			"a message of Raft": dial(intruder, n1, kindRaft),
+			"a call to it":      dial(n1, intruder, kindCalls), // an honest node calls the intruder
+		}
+		streaming, streamed := dial(intruder, n1, kindRaft), make(chan struct{}) // like a state that is being sent
+		if err := streaming.SetDeadline(time.Time{}); err != nil {
 			t.Fatal(err)
 		}
-		*file = filepath.Join(t.TempDir(), filepath.Base(*file))
-		write(t, *file, text)
-	}
-	n1, n2, intruder := open(t, c1), open(t, c2), open(t, stolen)
-	for _, m := range []*Mesh{n1, intruder} {
-		echo(t, m.Raft())
-		echo(t, m.Calls())
-	}
-	dial := func(from, to *Mesh, k kind) net.Conn {
-		t.Helper()
-		conn, err := from.dial(t.Context(), to.config.Name, to.Addr(), k, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		ping(t, conn)
-		return conn
-	}
-	bad := map[string]net.Conn{
-		"a call":            dial(intruder, n1, kindCalls),
-		"a message of Raft": dial(intruder, n1, kindRaft),
-		"a call to it":      dial(n1, intruder, kindCalls), // an honest node calls the intruder
-	}
-	streaming, streamed := dial(intruder, n1, kindRaft), make(chan struct{}) // like a state that is being sent
-	if err := streaming.SetDeadline(time.Time{}); err != nil {
-		t.Fatal(err)
-	}
-	go func() { defer close(streamed); _, _ = io.Copy(streaming, endless{}) }()
-	go io.Copy(io.Discard, streaming)
+		go func() { defer close(streamed); _, _ = io.Copy(streaming, endless{}) }()
+		go io.Copy(io.Discard, streaming)
 
-	reload := func() {
-		t.Helper()
-		for _, m := range []*Mesh{n1, n2} {
-			if changed, err := m.Reload(); !changed || err != nil {
-				t.Fatalf("%s: %v, %v: expected new files to be taken", m.config.Name, changed, err)
+		reload := func() {
+			t.Helper()
+			for _, m := range []*Mesh{n1, n2} {
+				if changed, err := m.Reload(); !changed || err != nil {
+					t.Fatalf("%s: %v, %v: expected new files to be taken", m.config.Name, changed, err)
+				}
 			}
 		}
-	}
-	next, err := NewAuthority("next", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	former, _, _ := h.authority.PEM()
-	trusted, _, _ := next.PEM()
-	write(t, h.path("ca"), append(trusted, former...))
-	reload()
-	h.issueAt(t, "n1", next, time.Now(), "n1")
-	h.issueAt(t, "n2", next, time.Now(), "n2")
-	reload()
-	honest := dial(n2, n1, kindRaft)
-	for _, conn := range bad {
-		ping(t, conn) // its certificate is still trusted
-	}
-	write(t, h.path("ca"), trusted)
-	reload()
-
-	for what, conn := range bad {
-		_, _ = conn.Write([]byte("ping"))
-		if n, err := conn.Read(make([]byte, 4)); err == nil {
-			t.Errorf("%s: answered with %d bytes", what, n)
+		next, err := NewAuthority("next", time.Now())
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	select {
-	case <-streamed:
-	case <-time.After(time.Minute):
-		t.Error("a stream goes on")
-	}
-	ping(t, honest)
+		former, _, _ := h.authority.PEM()
+		trusted, _, _ := next.PEM()
+		write(t, h.path("ca"), append(trusted, former...))
+		reload()
+		h.issueAt(t, "n1", next, time.Now(), "n1")
+		h.issueAt(t, "n2", next, time.Now(), "n2")
+		reload()
+		honest := dial(n2, n1, kindRaft)
+		for _, conn := range bad {
+			ping(t, conn) // its certificate is still trusted
+		}
+		write(t, h.path("ca"), trusted)
+		reload()
+
+		for what, conn := range bad {
+			_, _ = conn.Write([]byte("ping"))
+			if n, err := conn.Read(make([]byte, 4)); err == nil {
+				t.Errorf("%s: answered with %d bytes", what, n)
+			}
+		}
+		select {
+		case <-streamed:
+		case <-time.After(time.Minute):
+			t.Error("a stream goes on")
+		}
+		ping(t, honest)
+	})
 }
 
 // endless is a stream without end.
@@ -101,16 +103,18 @@ func (endless) Read(b []byte) (int, error) { return len(b), nil }
 // Former bug: when a node's certificate expired, its open connections went on.
 func TestAConnectionEndsWithItsCertificate(t *testing.T) {
 	t.Parallel()
-	h := newTestAuthority(t)
-	m1, m2 := open(t, h.issue(t, "n1")), open(t, h.issue(t, "n2"))
-	echo(t, m1.Raft())
-	conn, err := m2.Raft().Dial(raftTarget(m1), 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	m1.closeUnverified(time.Now().Add(23 * time.Hour))
-	ping(t, conn)
-	m1.closeUnverified(time.Now().Add(25 * time.Hour))
-	expectEnd(t, conn)
-	testkit.Eventually(t, "no connection on the list", func() bool { return m1.listed() == 0 })
+	testkit.Virtual(t, func(t *testing.T) {
+		h := newTestAuthority(t)
+		m1, m2 := open(t, h.issue(t, "n1")), open(t, h.issue(t, "n2"))
+		echo(t, m1.Raft())
+		conn, err := m2.Raft().Dial(raftTarget(m1), 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		m1.closeUnverified(time.Now().Add(23 * time.Hour))
+		ping(t, conn)
+		m1.closeUnverified(time.Now().Add(25 * time.Hour))
+		expectEnd(t, conn)
+		testkit.Eventually(t, "no connection on the list", func() bool { return m1.listed() == 0 })
+	})
 }

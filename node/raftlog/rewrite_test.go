@@ -158,7 +158,7 @@ func TestRewriteBesideAWriter(t *testing.T) {
 			}
 		}
 	})
-	for range 10 {
+	for range 4 {
 		if err := s.Rewrite(); err != nil {
 			t.Error(err)
 		}

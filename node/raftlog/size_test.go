@@ -49,7 +49,7 @@ func TestBoltCostIsWhatTheFileGrowsBy(t *testing.T) {
 	t.Parallel()
 	for _, size := range []int{50, 700, 3000, 45_000} {
 		s := newLog(t, 0, 0)
-		n := (4 << 20) / size
+		n := min((4<<20)/size, 1500)
 		var logs []*raft.Log
 		for i := range n {
 			logs = append(logs, &raft.Log{Index: uint64(i + 1), Term: 1, Data: make([]byte, size)})

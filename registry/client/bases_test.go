@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -36,13 +38,13 @@ func nodes(t *testing.T, count int, o Options) ([]*node, *Client) {
 	for range count {
 		n := &node{}
 		n.does(accept)
-		n.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		n.Server = memnet.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			n.calls.Add(1)
 			(*n.handle.Load())(w, r)
 		}))
-		t.Cleanup(n.Server.Close)
 		all, urls = append(all, n), append(urls, n.URL+"/")
 	}
+	o.Transport = memnet.Transport()
 	c, err := New(strings.Join(urls, ", "), o)
 	if err != nil {
 		t.Fatal(err)
@@ -121,34 +123,36 @@ func TestNextNode(t *testing.T) {
 // one answers.
 func TestNoNode(t *testing.T) {
 	t.Parallel()
-	all, c := nodes(t, 3, Options{})
-	for _, n := range all {
-		n.does(refuses(registry.Unavailable))
-	}
-	if _, err := c.Submit(t.Context(), []byte("op~")); !errors.Is(err, registry.Unavailable) {
-		t.Errorf("got %v: expected unavailable", err)
-	}
-	if got := called(all); !slices.Equal(got, []int32{1, 1, 1}) {
-		t.Errorf("calls %v: expected each once", got)
-	}
-
-	all, c = nodes(t, 3, Options{Retry: time.Minute})
-	for _, n := range all {
-		n.does(refuses(registry.Unavailable))
-	}
-	all[2].does(func(w http.ResponseWriter, r *http.Request) {
-		if all[2].calls.Load() < 3 {
-			problem(w, &registry.Error{Kind: registry.Unavailable})
-			return
+	testkit.Virtual(t, func(t *testing.T) {
+		all, c := nodes(t, 3, Options{})
+		for _, n := range all {
+			n.does(refuses(registry.Unavailable))
 		}
-		accept(w, r)
+		if _, err := c.Submit(t.Context(), []byte("op~")); !errors.Is(err, registry.Unavailable) {
+			t.Errorf("got %v: expected unavailable", err)
+		}
+		if got := called(all); !slices.Equal(got, []int32{1, 1, 1}) {
+			t.Errorf("calls %v: expected each once", got)
+		}
+
+		all, c = nodes(t, 3, Options{Retry: time.Minute})
+		for _, n := range all {
+			n.does(refuses(registry.Unavailable))
+		}
+		all[2].does(func(w http.ResponseWriter, r *http.Request) {
+			if all[2].calls.Load() < 3 {
+				problem(w, &registry.Error{Kind: registry.Unavailable})
+				return
+			}
+			accept(w, r)
+		})
+		if done, err := c.Submit(t.Context(), []byte("op~")); err != nil || done.Position != 7 {
+			t.Errorf("got %+v, %v", done, err)
+		}
+		if got := called(all); !slices.Equal(got, []int32{3, 3, 3}) {
+			t.Errorf("calls %v: expected each three times", got)
+		}
 	})
-	if done, err := c.Submit(t.Context(), []byte("op~")); err != nil || done.Position != 7 {
-		t.Errorf("got %+v, %v", done, err)
-	}
-	if got := called(all); !slices.Equal(got, []int32{3, 3, 3}) {
-		t.Errorf("calls %v: expected each three times", got)
-	}
 }
 
 // transport is a function that makes the requests.
@@ -159,20 +163,22 @@ func (f transport) RoundTrip(r *http.Request) (*http.Response, error) { return f
 // TestGivenUpMeansNoOtherNode: when the caller's context is done, no other node is asked.
 func TestGivenUpMeansNoOtherNode(t *testing.T) {
 	t.Parallel()
-	ctx, stop := context.WithTimeout(t.Context(), 10*time.Millisecond)
-	defer stop()
-	asked := 0
-	c, err := New("http://a.example,http://b.example", Options{Retry: time.Minute, Transport: transport(func(*http.Request) (*http.Response, error) {
-		asked++
-		<-ctx.Done()
-		return nil, ctx.Err()
-	})})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := c.Submit(ctx, []byte("op~")); err == nil || asked != 1 {
-		t.Errorf("got %v after %d requests", err, asked)
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		ctx, stop := context.WithTimeout(t.Context(), 10*time.Millisecond)
+		defer stop()
+		asked := 0
+		c, err := New("http://a.example,http://b.example", Options{Retry: time.Minute, Transport: transport(func(*http.Request) (*http.Response, error) {
+			asked++
+			<-ctx.Done()
+			return nil, ctx.Err()
+		})})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := c.Submit(ctx, []byte("op~")); err == nil || asked != 1 {
+			t.Errorf("got %v after %d requests", err, asked)
+		}
+	})
 }
 
 // TestManyLeaveANodeTogether: many calls fail at one node at the same time. They all go on to the next node,
@@ -253,44 +259,46 @@ func TestBatchGoesOnElsewhere(t *testing.T) {
 // first node cannot answer.
 func TestEventsGoOnElsewhere(t *testing.T) {
 	t.Parallel()
-	all, c := nodes(t, 3, Options{})
-	two := func(w http.ResponseWriter, r *http.Request) {
-		from := 0
-		if after := r.URL.Query().Get(wire.ParamAfter); after != "" {
-			fmt.Sscan(after, &from)
-			from++
+	testkit.Virtual(t, func(t *testing.T) {
+		all, c := nodes(t, 3, Options{})
+		two := func(w http.ResponseWriter, r *http.Request) {
+			from := 0
+			if after := r.URL.Query().Get(wire.ParamAfter); after != "" {
+				fmt.Sscan(after, &from)
+				from++
+			}
+			for n := range 2 {
+				fmt.Fprintf(w, `{"position":%d,"type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064x","seq":0}`+"\n", from+n, n)
+			}
+			w.(http.Flusher).Flush()
+			panic(http.ErrAbortHandler)
 		}
-		for n := range 2 {
-			fmt.Fprintf(w, `{"position":%d,"type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064x","seq":0}`+"\n", from+n, n)
+		all[0].does(refuses(registry.Unavailable))
+		all[1].does(two)
+		all[2].does(two)
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		var got []uint64
+		lost := 0
+		err := c.Events(ctx, Follow{Live: true, Disconnected: func(error) { lost++ }}, func(e wire.Event) error {
+			if got = append(got, e.Position); len(got) == 8 {
+				stop()
+			}
+			return nil
+		})
+		if !errors.Is(err, context.Canceled) || !slices.Equal(got, []uint64{0, 1, 2, 3, 4, 5, 6, 7}) || all[2].calls.Load() == 0 || lost < 3 {
+			t.Errorf("got %v, %v, calls %v, lost %d times", got, err, called(all), lost)
 		}
-		w.(http.Flusher).Flush()
-		panic(http.ErrAbortHandler)
-	}
-	all[0].does(refuses(registry.Unavailable))
-	all[1].does(two)
-	all[2].does(two)
-	ctx, stop := context.WithCancel(t.Context())
-	defer stop()
-	var got []uint64
-	lost := 0
-	err := c.Events(ctx, Follow{Live: true, Disconnected: func(error) { lost++ }}, func(e wire.Event) error {
-		if got = append(got, e.Position); len(got) == 8 {
-			stop()
-		}
-		return nil
-	})
-	if !errors.Is(err, context.Canceled) || !slices.Equal(got, []uint64{0, 1, 2, 3, 4, 5, 6, 7}) || all[2].calls.Load() == 0 || lost < 3 {
-		t.Errorf("got %v, %v, calls %v, lost %d times", got, err, called(all), lost)
-	}
 
-	all, c = nodes(t, 3, Options{})
-	for _, n := range all {
-		n.does(refuses(registry.Unavailable))
-	}
-	err = c.Events(t.Context(), Follow{Live: true, Disconnected: func(error) { t.Error("lost what never was") }}, func(wire.Event) error { return nil })
-	if !errors.Is(err, registry.Unavailable) || !slices.Equal(called(all), []int32{1, 1, 1}) {
-		t.Errorf("no node: %v, calls %v", err, called(all))
-	}
+		all, c = nodes(t, 3, Options{})
+		for _, n := range all {
+			n.does(refuses(registry.Unavailable))
+		}
+		err = c.Events(t.Context(), Follow{Live: true, Disconnected: func(error) { t.Error("lost what never was") }}, func(wire.Event) error { return nil })
+		if !errors.Is(err, registry.Unavailable) || !slices.Equal(called(all), []int32{1, 1, 1}) {
+			t.Errorf("no node: %v, calls %v", err, called(all))
+		}
+	})
 }
 
 // TestFreshness: a read stores the Freshness of its answer, if the caller asks for it.

@@ -7,13 +7,14 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -23,9 +24,8 @@ const someID = registry.ID("did:dcann:xz:bciqcn66knvkrtm4yq4yxhpgnpgtpk5fmm6yfrr
 // fake serves f and returns a client of it.
 func fake(t *testing.T, o Options, f http.HandlerFunc) *Client {
 	t.Helper()
-	server := httptest.NewServer(f)
-	t.Cleanup(server.Close)
-	c, err := New(server.URL+"/", o)
+	o.Transport = memnet.Transport()
+	c, err := New(memnet.Serve(t, f).URL+"/", o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -122,40 +122,41 @@ func TestRetry(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			var calls atomic.Int32
-			c := fake(t, Options{Retry: tt.retry}, func(w http.ResponseWriter, r *http.Request) {
-				if body, _ := io.ReadAll(r.Body); string(body) != "op~" {
-					t.Errorf("try %d sent %q", calls.Load()+1, body)
+			testkit.Virtual(t, func(t *testing.T) {
+				var calls atomic.Int32
+				c := fake(t, Options{Retry: tt.retry}, func(w http.ResponseWriter, r *http.Request) {
+					if body, _ := io.ReadAll(r.Body); string(body) != "op~" {
+						t.Errorf("try %d sent %q", calls.Load()+1, body)
+					}
+					if calls.Add(1) == 1 {
+						problem(w, tt.first)
+						return
+					}
+					io.WriteString(w, `{"id":"x","op":"y","seq":0,"position":7}`)
+				})
+				done, err := c.Submit(t.Context(), []byte("op~"))
+				if calls.Load() != tt.calls {
+					t.Errorf("%d calls: expected %d", calls.Load(), tt.calls)
 				}
-				if calls.Add(1) == 1 {
-					problem(w, tt.first)
-					return
+				if tt.kind == "" && (err != nil || done.Position != 7) {
+					t.Errorf("got %v, %v: expected position 7", done, err)
 				}
-				io.WriteString(w, `{"id":"x","op":"y","seq":0,"position":7}`)
+				if tt.kind != "" && !errors.Is(err, tt.kind) {
+					t.Errorf("got %v: expected %s", err, tt.kind)
+				}
 			})
-			done, err := c.Submit(t.Context(), []byte("op~"))
-			if calls.Load() != tt.calls {
-				t.Errorf("%d calls: expected %d", calls.Load(), tt.calls)
-			}
-			if tt.kind == "" && (err != nil || done.Position != 7) {
-				t.Errorf("got %v, %v: expected position 7", done, err)
-			}
-			if tt.kind != "" && !errors.Is(err, tt.kind) {
-				t.Errorf("got %v: expected %s", err, tt.kind)
-			}
 		})
 	}
 }
 
 func TestNobodyAnswers(t *testing.T) {
 	t.Parallel()
-	server := httptest.NewServer(http.NotFoundHandler())
-	server.Close()
-	c, err := New(server.URL, Options{})
+	base := "http://" + testkit.Address(t) // reserved, so that no other server answers there
+	c, err := New(base, Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.Registry(t.Context()); !errors.Is(err, registry.Unavailable) || !strings.Contains(fmt.Sprint(err), server.URL) {
+	if _, err := c.Registry(t.Context()); !errors.Is(err, registry.Unavailable) || !strings.Contains(fmt.Sprint(err), base) {
 		t.Errorf("got %v: expected unavailable, naming the registry", err)
 	}
 }
@@ -216,35 +217,37 @@ func TestReadsWaitForOwnWrites(t *testing.T) {
 // none is answered twice.
 func TestBatchGoesOnWhereItBroke(t *testing.T) {
 	t.Parallel()
-	var calls atomic.Int32
-	c := fake(t, Options{Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
-		first := calls.Add(1) == 1
-		lines := bufio.NewScanner(r.Body)
-		for n := 0; lines.Scan(); n++ {
-			if first && n == 3 {
-				panic(http.ErrAbortHandler)
+	testkit.Virtual(t, func(t *testing.T) {
+		var calls atomic.Int32
+		c := fake(t, Options{Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
+			first := calls.Add(1) == 1
+			lines := bufio.NewScanner(r.Body)
+			for n := 0; lines.Scan(); n++ {
+				if first && n == 3 {
+					panic(http.ErrAbortHandler)
+				}
+				fmt.Fprintf(w, `{"status":201,"op":%s}`+"\n", lines.Text())
+				w.(http.Flusher).Flush()
 			}
-			fmt.Fprintf(w, `{"status":201,"op":%s}`+"\n", lines.Text())
-			w.(http.Flusher).Flush()
+		})
+		var sent, got []string
+		for n := range 8 {
+			sent = append(sent, fmt.Sprintf("op-%d", n))
+		}
+		err := c.SubmitBatch(t.Context(), func(yield func([]byte) bool) {
+			for _, op := range sent {
+				if !yield([]byte(op)) {
+					return
+				}
+			}
+		}, func(l wire.BatchLine) error {
+			got = append(got, string(l.Op))
+			return nil
+		})
+		if err != nil || !slices.Equal(got, sent) || calls.Load() != 2 {
+			t.Errorf("%d calls, %v, %v: expected 2 calls and every operation answered once", calls.Load(), got, err)
 		}
 	})
-	var sent, got []string
-	for n := range 8 {
-		sent = append(sent, fmt.Sprintf("op-%d", n))
-	}
-	err := c.SubmitBatch(t.Context(), func(yield func([]byte) bool) {
-		for _, op := range sent {
-			if !yield([]byte(op)) {
-				return
-			}
-		}
-	}, func(l wire.BatchLine) error {
-		got = append(got, string(l.Op))
-		return nil
-	})
-	if err != nil || !slices.Equal(got, sent) || calls.Load() != 2 {
-		t.Errorf("%d calls, %v, %v: expected 2 calls and every operation answered once", calls.Load(), got, err)
-	}
 }
 
 func TestBatchIsSentInParts(t *testing.T) {
@@ -315,132 +318,142 @@ func TestResolveOutOfOrder(t *testing.T) {
 // that could be retried.
 func TestErrorOfTheCallerEnds(t *testing.T) {
 	t.Parallel()
-	var calls atomic.Int32
-	c := fake(t, Options{Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
-		calls.Add(1)
-		io.WriteString(w, `{"id":"`+string(someID)+`","status":200}`+"\n")
+	testkit.Virtual(t, func(t *testing.T) {
+		var calls atomic.Int32
+		c := fake(t, Options{Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
+			calls.Add(1)
+			io.WriteString(w, `{"id":"`+string(someID)+`","status":200}`+"\n")
+		})
+		own := registry.Errorf(registry.Unavailable, "the caller's disk is full")
+		err := c.Resolve(t.Context(), []registry.ID{someID}, func(wire.ResolveLine) error { return own })
+		if err != error(own) || calls.Load() != 1 {
+			t.Errorf("%d calls, %v: expected one call and the caller's error", calls.Load(), err)
+		}
 	})
-	own := registry.Errorf(registry.Unavailable, "the caller's disk is full")
-	err := c.Resolve(t.Context(), []registry.ID{someID}, func(wire.ResolveLine) error { return own })
-	if err != error(own) || calls.Load() != 1 {
-		t.Errorf("%d calls, %v: expected one call and the caller's error", calls.Load(), err)
-	}
 }
 
 // TestEventsResume: if a live stream breaks, no event is repeated and none is missing.
 func TestEventsResume(t *testing.T) {
 	t.Parallel()
-	var calls atomic.Int32
-	c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
-		from := 0
-		if after := r.URL.Query().Get(wire.ParamAfter); after != "" {
-			fmt.Sscan(after, &from)
-			from++
+	testkit.Virtual(t, func(t *testing.T) {
+		var calls atomic.Int32
+		c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+			from := 0
+			if after := r.URL.Query().Get(wire.ParamAfter); after != "" {
+				fmt.Sscan(after, &from)
+				from++
+			}
+			calls.Add(1)
+			fmt.Fprint(w, "\n") // a heartbeat
+			for n := range 2 {
+				fmt.Fprintf(w, `{"position":%d,"type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064x","seq":0}`+"\n", from+n, n)
+			}
+			w.(http.Flusher).Flush()
+			panic(http.ErrAbortHandler)
+		})
+		ctx, stop := context.WithCancel(t.Context())
+		defer stop()
+		var got []uint64
+		lost := 0
+		err := c.Events(ctx, Follow{Live: true, Disconnected: func(error) { lost++ }}, func(e wire.Event) error {
+			if got = append(got, e.Position); len(got) == 5 {
+				stop()
+			}
+			return nil
+		})
+		if !errors.Is(err, context.Canceled) || len(got) < 5 || lost < 2 {
+			t.Fatalf("got %v, %v, %d disconnections", got, err, lost)
 		}
-		calls.Add(1)
-		fmt.Fprint(w, "\n") // a heartbeat
-		for n := range 2 {
-			fmt.Fprintf(w, `{"position":%d,"type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064x","seq":0}`+"\n", from+n, n)
+		for i, position := range got {
+			if position != uint64(i) {
+				t.Fatalf("got positions %v: expected every one once, in order", got)
+			}
 		}
-		w.(http.Flusher).Flush()
-		panic(http.ErrAbortHandler)
 	})
-	ctx, stop := context.WithCancel(t.Context())
-	defer stop()
-	var got []uint64
-	lost := 0
-	err := c.Events(ctx, Follow{Live: true, Disconnected: func(error) { lost++ }}, func(e wire.Event) error {
-		if got = append(got, e.Position); len(got) == 5 {
-			stop()
-		}
-		return nil
-	})
-	if !errors.Is(err, context.Canceled) || len(got) < 5 || lost < 2 {
-		t.Fatalf("got %v, %v, %d disconnections", got, err, lost)
-	}
-	for i, position := range got {
-		if position != uint64(i) {
-			t.Fatalf("got positions %v: expected every one once, in order", got)
-		}
-	}
 }
 
 // TestEventsWaitForTheirBeginning: with Options.Retry, a node that cannot answer yet is asked again. This is
 // so before the first event, and also in the middle of a journal that is read to its end.
 func TestEventsWaitForTheirBeginning(t *testing.T) {
 	t.Parallel()
-	for _, live := range []bool{false, true} {
-		var calls atomic.Int32
-		c := fake(t, Options{Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
-			n := calls.Add(1)
-			if n == 1 || n == 3 {
-				problem(w, registry.Errorf(registry.Unavailable, "this node is opening its data"))
-				return
+	testkit.Virtual(t, func(t *testing.T) {
+		for _, live := range []bool{false, true} {
+			var calls atomic.Int32
+			c := fake(t, Options{Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
+				n := calls.Add(1)
+				if n == 1 || n == 3 {
+					problem(w, registry.Errorf(registry.Unavailable, "this node is opening its data"))
+					return
+				}
+				fmt.Fprintf(w, `{"position":%d,"type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064x","seq":0}`+"\n", n, n)
+				w.(http.Flusher).Flush()
+				if n == 2 {
+					panic(http.ErrAbortHandler)
+				}
+			})
+			var got []uint64
+			enough := errors.New("enough")
+			err := c.Events(t.Context(), Follow{Live: live}, func(e wire.Event) error {
+				if got = append(got, e.Position); live && e.Position == 4 {
+					return enough
+				}
+				return nil
+			})
+			if live && err != enough || !live && err != nil || !slices.Equal(got, []uint64{2, 4}) {
+				t.Errorf("live %v: got %v, %v: expected the events of the second and the fourth answer", live, got, err)
 			}
-			fmt.Fprintf(w, `{"position":%d,"type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064x","seq":0}`+"\n", n, n)
-			w.(http.Flusher).Flush()
-			if n == 2 {
-				panic(http.ErrAbortHandler)
-			}
-		})
-		var got []uint64
-		enough := errors.New("enough")
-		err := c.Events(t.Context(), Follow{Live: live}, func(e wire.Event) error {
-			if got = append(got, e.Position); live && e.Position == 4 {
-				return enough
-			}
-			return nil
-		})
-		if live && err != enough || !live && err != nil || !slices.Equal(got, []uint64{2, 4}) {
-			t.Errorf("live %v: got %v, %v: expected the events of the second and the fourth answer", live, got, err)
 		}
-	}
+	})
 }
 
 // TestSealsAreAskedFor checks that Follow.Seals asks for the seals, also when a broken stream is resumed.
 func TestSealsAreAskedFor(t *testing.T) {
 	t.Parallel()
-	for _, seals := range []bool{false, true} {
-		var asked []string
-		c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
-			asked = append(asked, r.URL.RawQuery)
-			fmt.Fprintf(w, `{"position":%d,"cursor":"9.%[1]d","type":"seal","time":"2026-01-01T00:00:00.000Z","root":"%064[1]x","epoch":9}`+"\n", len(asked))
-		})
-		enough := errors.New("enough")
-		err := c.Events(t.Context(), Follow{Live: true, Seals: seals}, func(e wire.Event) error {
-			if e.Epoch != 9 || e.Root == "" || e.Seq != nil {
-				t.Errorf("a seal: %+v", e)
+	testkit.Virtual(t, func(t *testing.T) {
+		for _, seals := range []bool{false, true} {
+			var asked []string
+			c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+				asked = append(asked, r.URL.RawQuery)
+				fmt.Fprintf(w, `{"position":%d,"cursor":"9.%[1]d","type":"seal","time":"2026-01-01T00:00:00.000Z","root":"%064[1]x","epoch":9}`+"\n", len(asked))
+			})
+			enough := errors.New("enough")
+			err := c.Events(t.Context(), Follow{Live: true, Seals: seals}, func(e wire.Event) error {
+				if e.Epoch != 9 || e.Root == "" || e.Seq != nil {
+					t.Errorf("a seal: %+v", e)
+				}
+				if e.Position == 2 {
+					return enough
+				}
+				return nil
+			})
+			want := []string{"", "after=9.1"}
+			if seals {
+				want = []string{"seals=true", "after=9.1&seals=true"}
 			}
-			if e.Position == 2 {
-				return enough
+			if err != enough || !slices.Equal(asked, want) {
+				t.Errorf("asked %q, %v: expected %q", asked, err, want)
 			}
-			return nil
-		})
-		want := []string{"", "after=9.1"}
-		if seals {
-			want = []string{"seals=true", "after=9.1&seals=true"}
 		}
-		if err != enough || !slices.Equal(asked, want) {
-			t.Errorf("asked %q, %v: expected %q", asked, err, want)
-		}
-	}
+	})
 }
 
 // TestEventsGoOnWithoutAny: a live stream has begun even if it breaks before its first event.
 func TestEventsGoOnWithoutAny(t *testing.T) {
 	t.Parallel()
-	var calls atomic.Int32
-	c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
-		if calls.Add(1) == 1 {
-			w.(http.Flusher).Flush()
-			panic(http.ErrAbortHandler)
+	testkit.Virtual(t, func(t *testing.T) {
+		var calls atomic.Int32
+		c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+			if calls.Add(1) == 1 {
+				w.(http.Flusher).Flush()
+				panic(http.ErrAbortHandler)
+			}
+			fmt.Fprintf(w, `{"position":0,"type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064x","seq":0}`+"\n", 1)
+		})
+		enough := errors.New("enough")
+		if err := c.Events(t.Context(), Follow{Live: true}, func(wire.Event) error { return enough }); err != enough {
+			t.Errorf("got %v after %d calls: expected the event of the second", err, calls.Load())
 		}
-		fmt.Fprintf(w, `{"position":0,"type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064x","seq":0}`+"\n", 1)
 	})
-	enough := errors.New("enough")
-	if err := c.Events(t.Context(), Follow{Live: true}, func(wire.Event) error { return enough }); err != enough {
-		t.Errorf("got %v after %d calls: expected the event of the second", err, calls.Load())
-	}
 }
 
 func TestEventsThatGoBack(t *testing.T) {
@@ -457,42 +470,46 @@ func TestEventsThatGoBack(t *testing.T) {
 
 func TestSilentStreamIsGivenUp(t *testing.T) {
 	t.Parallel()
-	c := fake(t, Options{Timeout: 50 * time.Millisecond}, func(w http.ResponseWriter, r *http.Request) {
-		w.(http.Flusher).Flush()
-		<-r.Context().Done()
+	testkit.Virtual(t, func(t *testing.T) {
+		c := fake(t, Options{Timeout: 50 * time.Millisecond}, func(w http.ResponseWriter, r *http.Request) {
+			w.(http.Flusher).Flush()
+			<-r.Context().Done()
+		})
+		if err := c.Events(t.Context(), Follow{}, func(wire.Event) error { return nil }); !errors.Is(err, registry.Unavailable) || !strings.Contains(fmt.Sprint(err), "silent") {
+			t.Errorf("got %v: expected to be told of the silence", err)
+		}
 	})
-	if err := c.Events(t.Context(), Follow{}, func(wire.Event) error { return nil }); !errors.Is(err, registry.Unavailable) || !strings.Contains(fmt.Sprint(err), "silent") {
-		t.Errorf("got %v: expected to be told of the silence", err)
-	}
 }
 
 // TestASlowReaderIsNoSilence: the time that a caller takes for a line does not count as silence of the
 // registry. The time between two heartbeats does not count either, however short Options.Timeout is.
 func TestASlowReaderIsNoSilence(t *testing.T) {
 	t.Parallel()
-	const timeout = 500 * time.Millisecond
-	c := fake(t, Options{Timeout: timeout, Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
-		for n := range 2 {
-			fmt.Fprintf(w, `{"position":%d,"type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064x","seq":0}`+"\n", n, n)
-			w.(http.Flusher).Flush()
-			time.Sleep(3 * timeout / 2)
+	testkit.Virtual(t, func(t *testing.T) {
+		const timeout = 500 * time.Millisecond
+		c := fake(t, Options{Timeout: timeout, Retry: time.Minute}, func(w http.ResponseWriter, r *http.Request) {
+			for n := range 2 {
+				fmt.Fprintf(w, `{"position":%d,"type":"create","time":"2026-01-01T00:00:00.000Z","subject":"%064x","seq":0}`+"\n", n, n)
+				w.(http.Flusher).Flush()
+				time.Sleep(3 * timeout / 2)
+			}
+		})
+		enough := errors.New("enough")
+		for _, live := range []bool{false, true} {
+			lost := func(err error) { t.Errorf("live %v: %v", live, err) }
+			err := c.Events(t.Context(), Follow{Live: live, Disconnected: lost}, func(e wire.Event) error {
+				if !live {
+					time.Sleep(2 * timeout)
+				} else if e.Position == 1 {
+					return enough
+				}
+				return nil
+			})
+			if live && err != enough || !live && err != nil {
+				t.Errorf("live %v: %v", live, err)
+			}
 		}
 	})
-	enough := errors.New("enough")
-	for _, live := range []bool{false, true} {
-		lost := func(err error) { t.Errorf("live %v: %v", live, err) }
-		err := c.Events(t.Context(), Follow{Live: live, Disconnected: lost}, func(e wire.Event) error {
-			if !live {
-				time.Sleep(2 * timeout)
-			} else if e.Position == 1 {
-				return enough
-			}
-			return nil
-		})
-		if live && err != enough || !live && err != nil {
-			t.Errorf("live %v: %v", live, err)
-		}
-	}
 }
 
 func TestResolutionErrors(t *testing.T) {

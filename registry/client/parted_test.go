@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -67,62 +68,66 @@ func TestEventsAfterARestore(t *testing.T) {
 // the registry was restored.
 func TestANumberAloneMeansTheIncarnationOfTheFirstAnswer(t *testing.T) {
 	t.Parallel()
-	var asked []string
-	c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
-		asked = append(asked, r.URL.Query().Get(wire.ParamAfter))
-		if len(asked) == 1 {
-			w.Header().Set(wire.HeaderIndex, "7.42") // then the stream ends, as when a node is stopped
-			return
+	testkit.Virtual(t, func(t *testing.T) {
+		var asked []string
+		c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+			asked = append(asked, r.URL.Query().Get(wire.ParamAfter))
+			if len(asked) == 1 {
+				w.Header().Set(wire.HeaderIndex, "7.42") // then the stream ends, as when a node is stopped
+				return
+			}
+			restored(w, r)
+		})
+		enough, forgot := errors.New("enough"), wire.Cursor{}
+		err := c.Events(t.Context(), Follow{After: wire.CursorAt(0, 3), Live: true, Parted: func(last wire.Cursor, _ error) { forgot = last }},
+			func(wire.Event) error { return enough })
+		if err != enough || !slices.Equal(asked, []string{"3", "7.3", "8.1"}) || forgot != wire.CursorAt(8, 1) {
+			t.Errorf("%v: asked for events after %q, forgot what came after %s", err, asked, forgot)
 		}
-		restored(w, r)
 	})
-	enough, forgot := errors.New("enough"), wire.Cursor{}
-	err := c.Events(t.Context(), Follow{After: wire.CursorAt(0, 3), Live: true, Parted: func(last wire.Cursor, _ error) { forgot = last }},
-		func(wire.Event) error { return enough })
-	if err != enough || !slices.Equal(asked, []string{"3", "7.3", "8.1"}) || forgot != wire.CursorAt(8, 1) {
-		t.Errorf("%v: asked for events after %q, forgot what came after %s", err, asked, forgot)
-	}
 }
 
 // A registry that has lost what this client wrote says so once. After that, reads show it as it is.
 func TestReadsAfterARestore(t *testing.T) {
 	t.Parallel()
-	var asked atomic.Value
-	c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
-		index := r.URL.Query().Get(wire.ParamMinIndex)
-		asked.Store(index)
-		switch {
-		case index == "7.42":
-			refuseCursor(w, registry.Error{MinIndex: "8.20"})
-		case r.Method == http.MethodGet && strings.HasPrefix(r.URL.Path, wire.PathEvents):
-			restored(w, r)
-		case r.Method == http.MethodGet:
-			io.WriteString(w, `{"id":"`+string(someID)+`"}`)
-		default:
-			w.Header().Set(wire.HeaderIndex, "7.42")
-			io.WriteString(w, `{"id":"x","op":"y","seq":0,"position":7}`)
+	testkit.Virtual(t, func(t *testing.T) {
+		var asked atomic.Value
+		c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
+			index := r.URL.Query().Get(wire.ParamMinIndex)
+			asked.Store(index)
+			switch {
+			case index == "7.42":
+				refuseCursor(w, registry.Error{MinIndex: "8.20"})
+			case r.Method == http.MethodGet && strings.HasPrefix(r.URL.Path, wire.PathEvents):
+				restored(w, r)
+			case r.Method == http.MethodGet:
+				io.WriteString(w, `{"id":"`+string(someID)+`"}`)
+			default:
+				w.Header().Set(wire.HeaderIndex, "7.42")
+				io.WriteString(w, `{"id":"x","op":"y","seq":0,"position":7}`)
+			}
+		})
+		read := func() error { _, err := c.Record(t.Context(), someID); return err }
+		write := func() {
+			t.Helper()
+			if _, err := c.Submit(t.Context(), []byte("op~")); err != nil {
+				t.Fatal(err)
+			}
+		}
+		write()
+		if err := read(); !errors.Is(err, registry.Conflict) {
+			t.Errorf("%v: expected a conflict", err)
+		}
+		if err := read(); err != nil || asked.Load() != "" {
+			t.Errorf("the second read: %v, with min_index %q", err, asked.Load())
+		}
+
+		write()
+		stop := errors.New("enough")
+		var told error
+		err := c.Events(t.Context(), Follow{Live: true, Disconnected: func(err error) { told = err }}, func(wire.Event) error { return stop })
+		if err != stop || !errors.Is(told, registry.Conflict) {
+			t.Errorf("a live stream ends with %v, and said %v: expected it to say so and go on", err, told)
 		}
 	})
-	read := func() error { _, err := c.Record(t.Context(), someID); return err }
-	write := func() {
-		t.Helper()
-		if _, err := c.Submit(t.Context(), []byte("op~")); err != nil {
-			t.Fatal(err)
-		}
-	}
-	write()
-	if err := read(); !errors.Is(err, registry.Conflict) {
-		t.Errorf("%v: expected a conflict", err)
-	}
-	if err := read(); err != nil || asked.Load() != "" {
-		t.Errorf("the second read: %v, with min_index %q", err, asked.Load())
-	}
-
-	write()
-	stop := errors.New("enough")
-	var told error
-	err := c.Events(t.Context(), Follow{Live: true, Disconnected: func(err error) { told = err }}, func(wire.Event) error { return stop })
-	if err != stop || !errors.Is(told, registry.Conflict) {
-		t.Errorf("a live stream ends with %v, and said %v: expected it to say so and go on", err, told)
-	}
 }

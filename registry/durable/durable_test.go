@@ -70,10 +70,8 @@ func TestReplaceNeedsNoLock(t *testing.T) {
 // Former bug: every error from the sync of a directory was ignored.
 func TestADirectoryThatCannotBeSyncedIsAnError(t *testing.T) {
 	t.Parallel()
-	if runtime.GOOS == "windows" {
-		t.Skip("Windows does not sync directories")
-	}
-	if err := SyncDir(filepath.Join(t.TempDir(), "gone")); !errors.Is(err, fs.ErrNotExist) {
+	syncs := runtime.GOOS != "windows" // Windows does not sync directories
+	if err := SyncDir(filepath.Join(t.TempDir(), "gone")); syncs && !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("%v: expected that the directory does not exist", err)
 	}
 }

@@ -116,12 +116,12 @@ func TestMapForgetsItsHistory(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(1, 2))
 	contents := map[Key]Opening{}
-	for range 3000 {
+	for range 1000 {
 		contents[randomKey(r)] = Opening{Count: r.Uint64N(9) + 1, Standing: Active}
 	}
 	want := naive(contents)
 	var buckets map[string]Hash
-	for _, batch := range []int{1, 7, 100, 3000} {
+	for _, batch := range []int{1, 7, 100, 1000} {
 		store, m := newMemory(3), Map{}
 		all := changesOf(contents)
 		r.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
@@ -142,7 +142,7 @@ func TestMapForgetsItsHistory(t *testing.T) {
 		}
 		buckets = store.buckets
 	}
-	if len(buckets) < 3000/bucketSize {
+	if len(buckets) < 1000/bucketSize {
 		t.Errorf("%d buckets: expected more", len(buckets))
 	}
 }

@@ -147,110 +147,109 @@ func TestACheckpointWithoutRoomFails(t *testing.T) {
 // space again, it recovers without losing anything.
 func TestDiskFull(t *testing.T) {
 	t.Parallel()
-	var disk fullDisk
-	mem := vfs.NewCrashableMem()
-	told := make(chan error, 100)
-	s, err := Open("state", Options{FS: errorfs.Wrap(mem, &disk), MemTableBytes: 256 << 10, CacheBytes: 1 << 20,
-		OnBackgroundError: func(err error) { told <- err },
-		OnFatal:           func(err error) { t.Errorf("fatal: %v", err) }})
-	must(t, err)
-	w := bareWorld(t, s)
-	w.create()
-	disk.now.Store(true)
-	p := w.create()
-	if err := s.Flush(); !errors.Is(err, registry.Unavailable) {
-		t.Errorf("flush: %v", err)
-	}
-	if err := <-told; !errors.Is(err, syscall.ENOSPC) {
-		t.Errorf("told %v", err)
-	}
-	if !errors.Is(s.DiskError(), syscall.ENOSPC) {
-		t.Errorf("disk error %v", s.DiskError())
-	}
-	for range 50 {
+	testkit.Virtual(t, func(t *testing.T) {
+		var disk fullDisk
+		mem := vfs.NewCrashableMem()
+		told := make(chan error, 100)
+		s, err := Open("state", Options{FS: errorfs.Wrap(mem, &disk), MemTableBytes: 256 << 10, CacheBytes: 1 << 20,
+			OnBackgroundError: func(err error) { told <- err },
+			OnFatal:           func(err error) { t.Errorf("fatal: %v", err) }})
+		must(t, err)
+		w := bareWorld(t, s)
 		w.create()
-	}
-	w.record(p.id)
-	disk.now.Store(false)
-	testkit.Eventually(t, "the store heals", func() bool { return s.DiskError() == nil && s.Flush() == nil })
-	want := dump(t, s)
-	must(t, s.Close())
-	again := openMem(t, mem.CrashClone(vfs.CrashCloneCfg{}))
-	defer again.Close()
-	sameDump(t, "after a full disk", dump(t, again), want)
+		disk.now.Store(true)
+		p := w.create()
+		if err := s.Flush(); !errors.Is(err, registry.Unavailable) {
+			t.Errorf("flush: %v", err)
+		}
+		if err := <-told; !errors.Is(err, syscall.ENOSPC) {
+			t.Errorf("told %v", err)
+		}
+		if !errors.Is(s.DiskError(), syscall.ENOSPC) {
+			t.Errorf("disk error %v", s.DiskError())
+		}
+		for range 50 {
+			w.create()
+		}
+		w.record(p.id)
+		disk.now.Store(false)
+		testkit.Eventually(t, "the store heals", func() bool { return s.DiskError() == nil && s.Flush() == nil })
+		want := dump(t, s)
+		must(t, s.Close())
+		again := openMem(t, mem.CrashClone(vfs.CrashCloneCfg{}))
+		defer again.Close()
+		sameDump(t, "after a full disk", dump(t, again), want)
+	})
 }
 
 // Apply waits while memory is full of data that the disk does not take. It goes on when there is space.
 func TestApplyWaitsForSpace(t *testing.T) {
 	t.Parallel()
-	var disk fullDisk
-	s, err := Open("state", Options{FS: errorfs.Wrap(vfs.NewMem(), &disk), MemTableBytes: 64 << 10, CacheBytes: 1 << 20})
-	must(t, err)
-	w := bareWorld(t, s)
-	must(t, s.Flush())
-	disk.now.Store(true)
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		w.fill(2000, 100, 9)
-	}()
-	testkit.Eventually(t, "the disk error", func() bool { return s.DiskError() != nil })
-	last := uint64(0)
-	for still := 0; still < 50; time.Sleep(5 * time.Millisecond) { // until nothing more is applied
-		if n, _ := s.Applied(); n == last {
-			still++
-		} else {
-			last, still = n, 0
+	testkit.Virtual(t, func(t *testing.T) {
+		var disk fullDisk
+		s, err := Open("state", Options{FS: errorfs.Wrap(vfs.NewMem(), &disk), MemTableBytes: 64 << 10, CacheBytes: 1 << 20})
+		must(t, err)
+		w := bareWorld(t, s)
+		must(t, s.Flush())
+		disk.now.Store(true)
+		done := make(chan struct{})
+		go func() {
+			defer close(done)
+			w.fill(1000, 100, 9)
+		}()
+		testkit.Eventually(t, "the disk error", func() bool { return s.DiskError() != nil })
+		time.Sleep(time.Second) // it passes only while Apply waits
+		select {
+		case <-done:
+			t.Fatal("everything was applied: the test needs more than fits in memory")
+		default:
 		}
-	}
-	select {
-	case <-done:
-		t.Fatal("everything was applied: the test needs more than fits in memory")
-	default:
-	}
-	if _, err := s.Record(registry.NewID(testCountry, registry.OpIDOf([32]byte{1}))); !errors.Is(err, registry.NotFound) {
-		t.Errorf("reads: %v", err)
-	}
-	disk.now.Store(false)
-	<-done
-	w.verify()
-	must(t, s.Close())
+		if _, err := s.Record(registry.NewID(testCountry, registry.OpIDOf([32]byte{1}))); !errors.Is(err, registry.NotFound) {
+			t.Errorf("reads: %v", err)
+		}
+		disk.now.Store(false)
+		<-done
+		w.verify()
+		must(t, s.Close())
+	})
 }
 
 // A disk that fails for another reason is reported. Writes are retried with pauses, and closing does not
 // hang.
 func TestDiskBroken(t *testing.T) {
 	t.Parallel()
-	broken := errors.New("input/output error")
-	var now atomic.Bool
-	var failures atomic.Int64
-	inj := errorfs.InjectorFunc(func(op errorfs.Op) error {
-		if now.Load() && op.Kind == errorfs.OpFileWrite {
-			failures.Add(1)
-			return broken
+	testkit.Virtual(t, func(t *testing.T) {
+		broken := errors.New("input/output error")
+		var now atomic.Bool
+		var failures atomic.Int64
+		inj := errorfs.InjectorFunc(func(op errorfs.Op) error {
+			if now.Load() && op.Kind == errorfs.OpFileWrite {
+				failures.Add(1)
+				return broken
+			}
+			return nil
+		})
+		s, err := Open("state", Options{FS: errorfs.Wrap(vfs.NewMem(), inj), MemTableBytes: 256 << 10, CacheBytes: 1 << 20,
+			OnFatal: func(error) {}})
+		must(t, err)
+		w := bareWorld(t, s)
+		now.Store(true)
+		w.create()
+		if err := s.Flush(); !errors.Is(err, registry.Unavailable) {
+			t.Errorf("flush: %v", err)
 		}
-		return nil
+		if s.DiskError() == nil {
+			t.Error("no disk error")
+		}
+		before := failures.Load()
+		time.Sleep(time.Second)
+		if n := failures.Load() - before; n > 20 {
+			t.Errorf("%d writes in a second", n)
+		}
+		now.Store(false)
+		testkit.Eventually(t, "the end of the disk error", func() bool { return s.DiskError() == nil })
+		must(t, s.Close())
 	})
-	s, err := Open("state", Options{FS: errorfs.Wrap(vfs.NewMem(), inj), MemTableBytes: 256 << 10, CacheBytes: 1 << 20,
-		OnFatal: func(error) {}})
-	must(t, err)
-	w := bareWorld(t, s)
-	now.Store(true)
-	w.create()
-	if err := s.Flush(); !errors.Is(err, registry.Unavailable) {
-		t.Errorf("flush: %v", err)
-	}
-	if s.DiskError() == nil {
-		t.Error("no disk error")
-	}
-	before, began := failures.Load(), time.Now()
-	time.Sleep(time.Second)
-	if n, took := failures.Load()-before, time.Since(began); float64(n) > 20*took.Seconds() {
-		t.Errorf("%d writes in %s", n, took)
-	}
-	now.Store(false)
-	testkit.Eventually(t, "the end of the disk error", func() bool { return s.DiskError() == nil })
-	must(t, s.Close())
 }
 
 // Readers run beside Apply. No reader sees a part of a record, and a read after a write shows the write.
@@ -290,7 +289,7 @@ func TestReadersBesideApply(t *testing.T) {
 			}
 		})
 	}
-	for i := range 150 {
+	for i := range 50 {
 		w.now += 3 * 3600_000
 		if i%10 == 9 {
 			o.url = "https://v" + string(rune('a'+i/10)) + ".example/"

@@ -1,0 +1,59 @@
+//go:build e2e
+
+package api
+
+import (
+	"fmt"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func TestManyRandomRequests(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) { requestAtRandom(t, 4000) })
+}
+
+// TestScansEnd checks that a page which finds nothing ends after pageLook organisations, and says where to go
+// on.
+func TestScansEnd(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		key := testkit.Key()
+		var body []byte
+		for i := range pageLook + 1 {
+			op, err := registry.Content{Act: registry.Create, Country: country, Iat: time.Now().Unix(), Record: &registry.Record{
+				Kind: registry.Organisation, Name: fmt.Sprintf("Organisation %d", i), Jurisdiction: country,
+				Roles: []registry.Role{registry.RoleAttestor}, Rotation: []jws.Multikey{key.Public().Multikey()},
+			}}.Sign(key)
+			if err != nil {
+				t.Fatal(err)
+			}
+			body = fmt.Appendf(body, "%q\n", op.Bytes())
+		}
+		for _, line := range ndjson[wire.BatchLine](f, f.post(wire.PathBatch, wire.TypeNDJSON, body).want(f, http.StatusOK).body) {
+			if line.Status != http.StatusCreated {
+				t.Fatalf("%+v", line)
+			}
+		}
+		for q, pages := (wire.OrganisationQuery{Role: registry.RoleRecipient}), 1; ; pages++ {
+			var page wire.OrganisationPage
+			decode(t, f.get(q.Path()).want(t, http.StatusOK).body, &page)
+			if len(page.Organisations) > 0 {
+				t.Fatalf("%d organisations fit: expected none", len(page.Organisations))
+			}
+			if q.After = page.Next; q.After == "" {
+				if pages != 2 {
+					t.Errorf("%d pages: expected 2", pages)
+				}
+				return
+			}
+		}
+	})
+}

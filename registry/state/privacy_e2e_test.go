@@ -1,0 +1,75 @@
+//go:build e2e
+
+package state
+
+import (
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// sameTime fails if one of two actions is faster than the other in more than three quarters of the pairs.
+// prepare makes the two actions of a pair. They run in random order. So if both take equally long, each is
+// faster in half of the pairs, however busy the machine is. The chance that one is then faster in more than
+// 225 of 300 pairs is below 10^-17. A real difference shows in nearly all pairs on an idle machine, and in
+// nine of ten on a busy one.
+func sameTime(t *testing.T, what string, prepare func() [2]func()) {
+	t.Helper()
+	const pairs = 300
+	faster := 0
+	for range pairs {
+		actions := prepare()
+		var took [2]time.Duration
+		first := rand.IntN(2)
+		for _, i := range [2]int{first, 1 - first} {
+			begun := time.Now()
+			actions[i]()
+			took[i] = time.Since(begun)
+		}
+		if took[0] < took[1] {
+			faster++
+		}
+	}
+	t.Logf("%s: the first is faster in %d of %d pairs", what, faster, pairs)
+	if faster < pairs/4 || faster > pairs-pairs/4 {
+		t.Errorf("%s: the times tell them apart: one is faster in most pairs", what)
+	}
+}
+
+// A refusal takes as long for a granted strand as for a decoy of the same passport.
+func TestTheTimeOfARefusalTellsNoGrantedStrand(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	o, stranger := w.provider("Vault"), w.provider("Stranger")
+	p, granted := w.placed(o, registry.Granted)
+	digests := p.last.Record.Strands
+	decoy := digests[0]
+	if decoy == granted.Digest {
+		decoy = digests[1]
+	}
+	for what, acceptance := range map[string]func(registry.Digest) *registry.Acceptance{
+		"signed by another provider": func(d registry.Digest) *registry.Acceptance { return w.acceptanceOf(stranger, p.id, d, true) },
+		"a guess at what the provider has signed": func(d registry.Digest) *registry.Acceptance {
+			signed := w.acceptanceOf(o, p.id, d, true)
+			if d == granted.Digest {
+				w.ok(w.submit(w.s.Check(signed, w.now)))
+			}
+			return forged(t, signed)
+		},
+	} {
+		refusal := func(d registry.Digest) func() {
+			a := acceptance(d)
+			return func() {
+				if _, known, err := w.s.Check(a, w.now); known != nil || registry.KindOf(err) != registry.NotFound {
+					t.Fatalf("%s: %v, %v: expected that there is no such strand", what, known, err)
+				}
+			}
+		}
+		sameTime(t, what, func() [2]func() {
+			w.now += 1000 // so that each pair has signatures of its own
+			return [2]func(){refusal(granted.Digest), refusal(decoy)}
+		})
+	}
+}
