@@ -31,7 +31,7 @@ func TestAPowerFailureIsNoDamageToTheLog(t *testing.T) {
 // failPower makes so many transactions, and tears every second one.
 func failPower(t *testing.T, steps int) {
 	path, cut := filepath.Join(t.TempDir(), "raft.db"), filepath.Join(t.TempDir(), "cut.db")
-	db, err := Open(path, unsynced(1<<24))
+	db, err := Open(path, unsynced(0))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,7 +113,7 @@ func torn(rng *rand.Rand, before, after []byte) []byte {
 
 // readAll opens a log and reads every entry.
 func readAll(path string) error {
-	db, err := Open(path, unsynced(1<<24))
+	db, err := Open(path, unsynced(0))
 	if err != nil {
 		return err
 	}

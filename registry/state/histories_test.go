@@ -102,13 +102,21 @@ func (p *player) step(st historyStep) (Result, error) {
 // state, at each level. The state must accept, know and refuse the same.
 func TestHistories(t *testing.T) {
 	t.Parallel()
+	playHistories(t, 8)
+}
+
+// playHistories plays each history at the newest level, and one in so many at each earlier level.
+func playHistories(t *testing.T, oneIn int) {
 	files, err := filepath.Glob(filepath.Join("..", "testdata", "histories", "*.json"))
 	if err != nil || len(files) < 100 {
 		t.Fatalf("%d histories, %v", len(files), err)
 	}
 	for level := uint32(firstLevel); level <= MaxLevel; level++ {
 		written := readWritten(t, level)
-		for _, path := range files {
+		for i, path := range files {
+			if level < MaxLevel && (i+int(level))%oneIn != 0 && !*update {
+				continue
+			}
 			h := readHistory(t, path)
 			if level < h.Level {
 				continue

@@ -14,3 +14,13 @@ func TestHistoriesAtLength(t *testing.T) {
 	t.Run("RandomHistories", TestRandomHistories)
 	t.Run("Crash", TestCrash)
 }
+
+func TestEveryHistoryAtEveryLevel(t *testing.T) {
+	t.Parallel()
+	playHistories(t, 1)
+}
+
+func TestAllWaysOfFourMoves(t *testing.T) {
+	t.Parallel()
+	moveFourTimes(t, 1)
+}

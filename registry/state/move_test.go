@@ -277,11 +277,16 @@ func TestALongHistoryArrivesInPages(t *testing.T) {
 	}
 }
 
-// A passport goes all ways through three countries, also back to where its old rows are, or were. A provider
+// A passport goes several ways through three countries, also back to where its old rows are, or were. A provider
 // changes its mind on the way, and strands are left behind and disclosed again.
-func TestAllWaysOfFourMoves(t *testing.T) {
+func TestSomeWaysOfFourMoves(t *testing.T) {
 	t.Parallel()
-	for way := range 1 << registry.MaxMoves {
+	moveFourTimes(t, 5)
+}
+
+// moveFourTimes plays one in so many of the ways through three countries.
+func moveFourTimes(t *testing.T, oneIn int) {
+	for way := 0; way < 1<<registry.MaxMoves; way += oneIn {
 		t.Run(fmt.Sprintf("%04b", way), func(t *testing.T) {
 			n, at, dice := newNetwork(t), 0, rand.New(rand.NewPCG(uint64(way), 1))
 			vault := n.xa.provider("Coffre")
