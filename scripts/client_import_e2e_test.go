@@ -11,7 +11,7 @@ import (
 func TestJavaScriptClientImports(t *testing.T) {
 	t.Parallel()
 	needNode(t)
-	for _, name := range []string{"import.mjs", "import-fuzz.mjs", "import-command.mjs"} {
+	for _, name := range []string{"import.mjs", "import-fuzz.mjs", "import-command.mjs", "import-banks.mjs", "import-law.mjs"} {
 		script(t, "../registry/client/js/test", nil, "node", name)
 	}
 }

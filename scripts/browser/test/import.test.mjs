@@ -208,6 +208,41 @@ test('she imports an export, sees her chart, and the shop gets the last year and
   assert.equal(assertOnlyRecords(await sent()), 13 + 2 + 2 + 4); // the last import wrote two files anew
 });
 
+test('she sees her sums, turns a sign round, and takes back an import that had a pending payment', async () => {
+  const p = await phone();
+  await begin(p);
+  const file = (...rows) => ['Date,Description,Amount,Currency,Status', '2026-03-02,Grocer,88.20,USD,Posted',
+    '2026-03-06,Refund,-18.00,USD,Posted', '2026-03-14,Repayment,-640.00,USD,Posted', '2026-03-15,Gym,-30.00,USD,Bounced',
+    '2026-03-16,Cashback,-2.00,USD,Posted', ...rows].join('\n');
+  const sums = () => Promise.all(['Money in', 'Money out'].map(async (name) => (await fact(p, name)).replace(/^\D+/, '')));
+  await follow(p, /Import an export/);
+  await read(p, file('2026-03-10,Bistro,40.00,USD,Posted'));
+  await shows(p, 'Check how it is read');
+  await press(p, 'Continue');
+  await complains(p, 'Answer the open questions first.');
+  await p.page.getByLabel('What does the status “Bounced” mean?').selectOption('unbooked');
+  await press(p, 'Continue');
+  await shows(p, 'What the wallet found');
+  assert.deepEqual(await sums(), ['128.20', '660.00']);
+  await says(p, 'A guess: a minus marks money that you spent');
+  await press(p, 'Swap money in and out');
+  await says(p, 'No minus means spent');
+  assert.deepEqual(await sums(), ['660.00', '128.20']);
+  assert.equal(await fact(p, 'Check'), 'Not confirmed by a balance');
+  await check(p.page, 'import-sums');
+  await store(p, 5);
+
+  // The bistro has been booked later, and with a tip.
+  await press(p, 'Other imports');
+  await read(p, file('2026-03-12,Bistro,48.00,USD,Posted'));
+  await p.page.getByLabel('What is an amount without a minus sign?').selectOption('spent');
+  await press(p, 'Continue');
+  await says(p, 'This export covers the day of 1 transaction that you have, and lacks it.');
+  await press(p, /^Take back the import of/);
+  await answer(p, 'Take back');
+  await store(p, 5);
+});
+
 test('she imports from a request and comes back; a stop and a full vault lose nothing', async (t) => {
   const p = await phone();
   await begin(p, { vault: 'Vault Two' });

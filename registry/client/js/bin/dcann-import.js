@@ -10,9 +10,9 @@ import { Known, neededFor } from '../import/known.js'
 import { oneLine } from '../import/words.js'
 import { fileName, formatRecords, parseName, parseRecords, shapes } from '../shapes.js'
 
-/** @import { Answers, Columns, LeftOutReason, Part, Questions, UnreadReason } from '../import/index.js' */
+/** @import { Answers, Columns, Doubt, LeftOutReason, Note, Part, Questions, UnreadReason } from '../import/index.js' */
 
-const roles = ['date', 'valueDate', 'amount', 'debit', 'credit', 'direction', 'currency', 'name', 'payer', 'text', 'status']
+const roles = ['date', 'valueDate', 'amount', 'debit', 'credit', 'direction', 'currency', 'name', 'payer', 'text', 'status', 'fee']
 
 const usage = `dcann-import FILE… [--out FOLDER] [flags]
 
@@ -30,6 +30,7 @@ Flags:
   --sign MEANING          received or spent: what an amount without a sign is
   --currency CODE         such as EUR, for rows that name none
   --profile NAME          yours, in a Netflix household
+  --answer ID=CHOICE      settles a doubt about a bank's CSV, as its warning spells it; may be repeated
   --allow-doubles         also write transactions that look like others in FOLDER or in another FILE
 
 Exit code: 0 done; 1 some rows were not read, or writing failed; 2 a file is refused, a question is open,
@@ -39,7 +40,7 @@ or transactions may be doubles.`
 const leftOutWords = {
   pending: 'pending', cancelled: 'cancelled', no_transaction: 'titles, balances or totals',
   private_session: 'in private sessions', podcast: 'podcasts or audiobooks', trailer: 'trailers',
-  other_profile: 'of other profiles', duplicate: 'also in another file',
+  other_profile: 'of other profiles', duplicate: 'also in another file', free: 'with neither a quantity nor a price',
 }
 
 /** @type {Record<UnreadReason, string>} */
@@ -47,6 +48,24 @@ const unreadWords = {
   date: 'cannot read the date', amount: 'cannot read the amount', currency: 'unknown currency', name: 'it has no name',
   direction: 'cannot tell whether money leaves or arrives', quantity: 'cannot read the quantity',
   duration: 'cannot read the duration', columns: 'it has more columns than the header', syntax: 'it is no JSON object',
+}
+
+/** @type {Record<Doubt['kind'], (text: string) => string>} */
+const doubtWords = {
+  status: (text) => `Does the status "${text}" mean that a payment is booked?`,
+  direction: (text) => `Does "${text}" mark money that you spent or received?`,
+  column: (text) => `The column "${text}" also holds money. Is it a fee on top of the amount, or the amount in your account?`,
+  row: () => 'Is this row a payment, or a balance?',
+  table: (text) => `Another table begins. Is an amount without a sign, such as ${text}, money that you received or spent?`,
+  balance: () => 'The balance differs from the amounts, however they are read. Rows may be missing, or the columns wrong.',
+}
+
+/** @type {Record<Note['kind'], (where: string) => string>} */
+const noteWords = {
+  sign: () => 'guessed: a minus marks money that you spent, since most amounts have one. If not, add --sign spent',
+  card: () => "WARNING: this may be a card's statement, whose sign is guessed. If in and out are swapped, add --sign spent",
+  minus: (where) => `guessed: a credit with a minus, as in ${where}, is money that you received`,
+  gap: (where) => `WARNING: ${where}: the balance differs here, and agrees elsewhere. Rows may be missing`,
 }
 
 /** A mistake in the command line or in a file. */
@@ -63,10 +82,11 @@ const questionWords = (q) => ({
   sign: `Is an amount without a sign money that you received or spent? Add --sign received or --sign spent`,
   currency: 'In which currency are the amounts? Add --currency CODE',
   profile: `Which profile is yours: ${q.profiles?.join(', ')}? Add --profile NAME`,
+  settled: 'Answer each QUESTION above with --answer',
 })
 
-/** @param {Record<string, string | undefined>} flags @returns {Answers} */
-function answersOf({ columns, 'date-order': dateOrder, decimal, sign, currency, profile, account }) {
+/** @param {Record<string, string | undefined>} flags @param {string[]} choices @returns {Answers} */
+function answersOf({ columns, 'date-order': dateOrder, decimal, sign, currency, profile, account }, choices) {
   /** @param {string} flag @param {string | undefined} value @param {string[]} allowed @returns {any} */
   const oneOf = (flag, value, allowed) => {
     if (value === undefined || allowed.includes(value)) return value
@@ -78,6 +98,10 @@ function answersOf({ columns, 'date-order': dateOrder, decimal, sign, currency, 
   return {
     currency, profile, account, dateOrder: oneOf('date-order', dateOrder, ['dmy', 'mdy', 'ymd']),
     decimal: oneOf('decimal', decimal, ['.', ',']), sign: oneOf('sign', sign, ['received', 'spent']),
+    settled: Object.fromEntries(choices.map((pair) => {
+      if (!/^[^=]+=[^=]+$/.test(pair)) throw new InputError(`--answer is "${pair}": expected ID=CHOICE`)
+      return pair.split('=')
+    })),
     columns: columns === undefined ? undefined : Object.fromEntries(columns.split(',').map((pair) => {
       const [role, n] = pair.trim().split('=')
       if (!/^[1-9]\d*$/.test(n)) throw new InputError(`--columns has "${pair}": expected ROLE=N, such as date=1`)
@@ -93,6 +117,45 @@ const openOf = ({ questions }) =>
 /** Prints a line that may have text from a file. @param {string} line */
 const say = (line, indent = '  ') => console.log(indent + oneLine(line, 2000))
 
+/** @param {Record<string, any>} record */
+const inWords = ({ bookingDate, transactionAmount: { amount, currency }, ...r }) =>
+  `${bookingDate} ${amount} ${currency} ${oneLine(r.creditorName ?? r.debtorName ?? r.remittanceInformationUnstructured, 60)}`
+
+/** The sums, and all that makes them uncertain. @param {Part} part */
+function reportMoney({ shape, sums, notes, unread, questions }) {
+  for (const { currency, count, from, to, received, spent, largest, confirmed } of sums) {
+    say(`${currency}: ${count} from ${from} to ${to}, money in ${received}, money out ${spent}, ` +
+      (confirmed ? 'confirmed by the balance' : 'not confirmed by a balance'))
+    for (const record of largest) say(inWords(record), '    among the largest payments: ')
+  }
+  for (const { kind, file, row } of notes) say(noteWords[kind](`${file}:${row}`))
+  for (const { id, kind, file, row, text, choices, firm, assumed, answer } of questions?.doubts ?? []) {
+    if (answer) say(`answer: ${id}=${answer}`)
+    else {
+      say(`${firm ? 'QUESTION' : 'WARNING'}: ${file}:${row}: ${doubtWords[kind](text)} ` +
+        `${assumed ? `Assumed: ${assumed}. ` : ''}Add --answer ${id}=${choices.join(' or ')}`)
+    }
+  }
+  if (unread.length > 0 && ['transaction', 'purchase'].includes(shape)) {
+    const amounts = unread.slice(0, 20).map(({ row, amount }) => `${amount ?? 'an unknown amount'} in row ${row}`)
+    say(`WARNING: the sums lack the rows that were not read: ${amounts.join('; ')}${unread.length > 20 ? '; and more' : ''}`)
+  }
+}
+
+/** @param {Part} part @param {{alike?: number, near?: number, lacking?: Record<string, any>[]}} overlap */
+function reportOverlap({ shape, source }, { alike, near, lacking = [] } = {}) {
+  if (alike) {
+    say(`WARNING: ${alike} of the new transactions may count twice: others have their day and amount, ` +
+      'perhaps with the sign reversed, or day and month swapped, or have their day and words')
+  }
+  if (near) say(`WARNING: ${near} of the new transactions may count twice: others have their amount on a day nearby`)
+  if (lacking.length === 0) return
+  say(`WARNING: this export covers the days of ${lacking.length} earlier transactions, and lacks them. If they were pending or ` +
+    'read wrongly, take them back: delete the lines with these ids')
+  for (const record of lacking)
+    say(`${fileName(shape, record.bookingDate.slice(0, 7), source)} ${record.id}: ${inWords(record)}`, '    ')
+}
+
 /** @param {Part} part */
 function report(part) {
   const { kind, shape, files, count, months, leftOut, unread, questions } = part
@@ -100,12 +163,14 @@ function report(part) {
   const found = `${count} ${shape} ${count === 1 ? 'record' : 'records'}${count ? `, ${names[0]} to ${names.at(-1)}` : ''}`
   say(`${files.join(', ')} (${kind}): ${open.length ? 'needs answers' : found}`, '')
   const { columns = {}, ...answers } = questions?.answers ?? {}
+  if (questions?.bank) say(`layout: ${questions.bank}`)
   questions?.header?.forEach((name, i) => {
     const role = Object.entries(columns).filter(([, column]) => column === i).map(([role]) => role).join(' and ')
     // Unused columns may have account numbers, which do not belong in a log.
     if (role || open.includes('columns')) say(`column ${i + 1}${name && ` "${name}"`}: ${role || 'not used'}`)
   })
   for (const [name, answer] of Object.entries(answers)) say(`${name.replace('dateOrder', 'date-order')}: ${answer}`)
+  reportMoney(part)
   for (const { reason, count } of leftOut) say(`left out: ${count} ${leftOutWords[reason]}`)
   for (const { file, row, reason, value } of unread) say(`${file}:${row}: ${unreadWords[reason]}${value && ` "${value}"`}`)
   if (questions) for (const question of open) say(`${questionWords(questions)[question]}`)
@@ -158,10 +223,11 @@ async function run(args) {
   const names = ['out', 'account', 'columns', 'date-order', 'decimal', 'sign', 'currency', 'profile']
   if (args.includes('--help') || args.includes('-h')) return console.log(usage) ?? 0
   const parsed = parseArgs({ args, allowPositionals: true, options: { 'allow-doubles': { type: 'boolean' },
+    answer: { type: 'string', multiple: true },
     ...Object.fromEntries(names.map((name) => [name, /** @type {const} */ ({ type: 'string' })])) } })
   const { positionals } = parsed, values = /** @type {Record<string, string | undefined>} */ (parsed.values)
   if (positionals.length === 0) throw new InputError('name at least one file; --help says more')
-  const answers = answersOf(values)
+  const answers = answersOf(values, /** @type {string[]} */ (parsed.values.answer ?? []))
   const files = await Promise.all(positionals.map(open))
   const { parts, ignored } = await readExport(files, { answers: new Proxy({}, { get: () => answers }) })
   const waiting = parts.some((part) => openOf(part).length > 0)
@@ -170,11 +236,7 @@ async function run(args) {
   const obstacle = waiting ? 'answer the questions' : doubles && 'correct the flags, or add --allow-doubles'
   for (const part of parts) {
     report(part)
-    const { alike } = counts.get(part) ?? {}
-    if (alike) {
-      say(`WARNING: ${alike} of the new transactions may count twice: others have their day and amount, ` +
-        'perhaps with the sign reversed, or day and month swapped')
-    }
+    reportOverlap(part, counts.get(part))
     if (values.out !== undefined && !obstacle) await store(part, values.out)
   }
   if (ignored.length > 0) say(`Other files, which were not imported: ${ignored.length}`, '')

@@ -1,8 +1,11 @@
 // Guesses the header and the columns of a bank's CSV, from names in a dozen languages or else from the values.
 import { readDirection, splitAmount } from './amounts.js'
+import { columnNames, directionOf, readStatus } from './bank-words.js'
+import { bankOf } from './banks.js'
 import { plainName } from './csv.js'
 import { isDate } from './dates.js'
 
+/** @import { Table } from './bank-rows.js' */
 /** @import { Row } from './csv.js' */
 /** @import { Columns } from './index.js' */
 
@@ -56,39 +59,44 @@ function byName(header, fits = () => true) {
 export const complete = (c) => c.date !== undefined && (c.amount ?? c.debit ?? c.credit) !== undefined
 
 /** @param {string} cell */
-const isAmount = (cell) => !isDate(cell) && splitAmount(cell) !== undefined
+export const isAmount = (cell) => !isDate(cell) && splitAmount(cell) !== undefined
 
 /** @param {Row} row */
 const hasValues = ({ cells }) => cells.some(isDate) && cells.some(isAmount)
 
-/** The row that names a date and an amount. @param {Row[]} rows the first of the file */
-export function namedHeader(rows) {
-  return rows.slice(0, 50).find((row) => {
-    const columns = byName(row.cells)
-    return complete({ date: columns.valueDate, ...columns }) && !row.cells.some(isDate)
-  })
+/** Whether a row names a date and an amount, or is the header of a known bank. @param {Row} row */
+export function isHeader({ cells }) {
+  const columns = byName(cells)
+  return (complete({ date: columns.valueDate, ...columns }) || bankOf(cells) !== undefined) && !cells.some(isDate)
 }
+
+/** @param {Row[]} rows the first of the file */
+export const namedHeader = (rows) => rows.slice(0, 50).find(isHeader)
 
 /** The first row with a date and an amount, and the header above it if there is one. @param {Row[]} rows */
 export function firstValues(rows) {
   const at = rows.slice(0, 50).findIndex(hasValues)
   if (at < 0 || rows.slice(at).filter(hasValues).length * 2 < rows.length - at) return
   const first = rows[at], above = rows[at - 1]?.cells.filter(Boolean) ?? []
-  const isHeader = above.length >= first.cells.filter(Boolean).length && !above.some((cell) => isDate(cell) || isAmount(cell))
-  return { first, header: isHeader ? rows[at - 1] : undefined }
+  const named = above.length >= first.cells.filter(Boolean).length && !above.some((cell) => isDate(cell) || isAmount(cell))
+  return { first, header: named ? rows[at - 1] : undefined }
 }
 
 /**
- * @param {string[]} header
- * @param {Row[]} rows
+ * @param {Table} table
  * @returns {{columns: Columns, sure: boolean}} sure says that the header has named the date and the amount
  */
-export function guessColumns(header, rows) {
+export function guessColumns({ header, rows, bank }) {
   const sample = header.map((_, i) => rows.slice(0, 200).map(({ cells }) => cells[i]).filter(Boolean))
   /** @param {number} i @param {(cell: string) => unknown} test */
   const mostly = (i, test) => sample[i].filter(test).length * 2 > sample[i].length
   // "Valuta" is a date in German, and a currency in Italian.
   const columns = byName(header, (role, i) => role !== 'valueDate' || sample[i].length === 0 || mostly(i, isDate))
+  // The bank's fee is left to chooseReading, which holds it against the balance.
+  for (const [role, name] of Object.entries(bank?.columns ?? {})) {
+    const column = header.map(plainName).indexOf(name)
+    if (column >= 0 && role !== 'fee') columns[/** @type {keyof Columns} */ (role)] = column
+  }
   if (columns.date === undefined && columns.valueDate !== undefined) columns.date = columns.valueDate
   if (columns.debit !== undefined && columns.credit !== undefined) delete columns.amount
   else if (columns.amount !== undefined) for (const role of /** @type {const} */ (['debit', 'credit'])) delete columns[role]
@@ -103,19 +111,34 @@ export function guessColumns(header, rows) {
   const { amount = -1 } = columns
   if (amount >= 0) {
     const signed = rows.filter(({ cells }) => /[-−–(]/.test(cells[amount] ?? '')).length * 2 > rows.length
-    columns.direction = signed ? undefined : free().find((i) => isDirection(rows, i))
+    columns.direction ??= signed ? undefined : free().find((i) => isDirection(rows, i))
   }
   if ((columns.name ?? columns.payer ?? columns.text) === undefined) {
     const letters = sample.map((cells) => cells.join('').replace(/\P{L}/gu, '').length)
     columns.text = free().filter((i) => letters[i] > 0).sort((a, b) => letters[b] - letters[a])[0]
   }
+  // These come after the text, on which stored ids depend.
+  if (amount >= 0 && !rows.some(({ cells }) => /[-−–(]/.test(cells[amount] ?? ''))) {
+    const named = header.findIndex((name) => columnNames.direction.test(plainName(name)))
+    const hasMarks = (/** @type {number} */ i) =>
+      sample[i].length * 2 > Math.min(rows.length, 200) && sample[i].every((cell) => cell !== '-' && directionOf(cell))
+    const marks = new Set(rows.filter(({ cells }) => cells[amount] && cells[named]).map(({ cells }) => cells[named]))
+    columns.direction ??= marks.size > 1 && marks.size <= 12 ? named : free().find(hasMarks)
+  }
+  columns.status ??= free().find((i) => columnNames.status.test(plainName(header[i]))) ??
+    free().find((i) => mostly(i, (cell) => /\p{L}/u.test(cell) && readStatus(cell) === 'booked'))
   return { columns: Object.fromEntries(Object.entries(columns).filter(([, i]) => i !== undefined)), sure }
+}
+
+/** The first cells of a column that are not empty. @param {Row[]} rows @param {number} column */
+export function filledCells(rows, column) {
+  const filled = []
+  for (const { cells } of rows) if (cells[column] && filled.push(cells[column]) === 200) break
+  return filled
 }
 
 /** Some banks mark only credits, which may be rare, so all rows count. @param {Row[]} rows @param {number} column */
 function isDirection(rows, column) {
-  const filled = []
-  for (const { cells } of rows) if (cells[column] && filled.push(cells[column]) === 200) break
-  const marks = filled.filter(readDirection)
+  const filled = filledCells(rows, column), marks = filled.filter(readDirection)
   return marks.length * 2 > filled.length && marks.some((mark) => mark !== '-') // a dash alone means an empty cell
 }

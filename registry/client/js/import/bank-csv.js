@@ -1,33 +1,36 @@
 // A bank's CSV, for which there is no standard.
-import { readCurrency, readDirection, splitAmount } from './amounts.js'
-import { complete, firstValues, guessColumns, namedHeader } from './bank-columns.js'
+import { splitAmount } from './amounts.js'
+import { complete, firstValues, guessColumns, isHeader, namedHeader } from './bank-columns.js'
+import { chooseReading } from './bank-reading.js'
+import { accountColumn, amountOf, cellOf, headerCurrency, leftOutTest, wordId } from './bank-rows.js'
+import { card } from './bank-words.js'
 import { addTransactions } from './bank.js'
+import { bankOf } from './banks.js'
 import { overflows, plainName, readTable } from './csv.js'
 import { isDate } from './dates.js'
 import { digest } from './tally.js'
 import { oneLine } from './words.js'
 
 /** @import { Entry } from './bank.js' */
+/** @import { Origin } from './bank-reading.js' */
+/** @import { Table } from './bank-rows.js' */
 /** @import { Row } from './csv.js' */
-/** @import { Columns, LeftOutReason, Reader } from './index.js' */
+/** @import { Columns, Reader } from './index.js' */
 /** @import { Tally } from './tally.js' */
 
-const pending = /\bpending|vorgemerkt|en attente|pendiente|in attesa|^(authori[sz]ed|reserv\w*|offen)$/i
-const cancelled = /^(reverted|declined|failed|cancell?ed|denied|rejected|abgelehnt)$/i
-const summary = /^((opening|closing|beginning|ending) balance|balance \w+ forward|(anfangs|end)saldo|(alter|neuer) kontostand)\b/i
-const total = /^((grand |sub)?totals?|summe|gesamt\w*)\W*$|^((new |previous )?balance|saldo|solde|kontostand)/i
-const accountName = /^(iban )?(auftrags)?konto(nummer)?$|^(account|card)( number| no)?$|^rekening$|^iban bban$/
+/** Amazon's other tables, such as Digital Items.csv, also have a date and an amount. @param {Row} [header] */
+const isAmazons = (header) => header?.cells.includes('ASIN')
 
 /** A file whose header names a date and an amount. @param {Row[]} rows @param {string} delimiter */
 export function bankCSV(rows, delimiter) {
   const header = namedHeader(rows)
-  return header && reader(delimiter, header.cells, header.line + 1)
+  return header && !isAmazons(header) ? reader(delimiter, header.cells, header.line + 1) : undefined
 }
 
 /** A file that only has the values of one. @param {Row[]} rows @param {string} delimiter */
 export function unnamedBankCSV(rows, delimiter) {
   const { first, header } = firstValues(rows) ?? {}
-  return first && reader(delimiter, header?.cells ?? first.cells.map(() => ''), first.line)
+  return first && !isAmazons(rows[0]) ? reader(delimiter, header?.cells ?? first.cells.map(() => ''), first.line) : undefined
 }
 
 /** @param {string} delimiter @param {string[]} header @param {number} firstLine @returns {Reader} */
@@ -37,67 +40,109 @@ function reader(delimiter, header, firstLine) {
     key: `csv-${digest(header.map(plainName).join('|'))}`,
     async read(texts, tally) {
       const all = await readTable(texts, delimiter), rows = all.filter(({ line }) => line >= firstLine)
-      const titles = all.length - rows.length - Number(header.some(Boolean))
-      for (let i = 0; i < titles; i++) tally.leave('no_transaction')
-      const guess = guessColumns(header, rows), columns = tally.given.columns ?? guess.columns
+      const titles = all.slice(0, all.length - rows.length - Number(header.some(Boolean)))
+      titles.forEach(() => tally.leave('no_transaction'))
+      const [first, ...later] = await tablesOf({ header, titles, rows }, tally), { bank } = first, { questions, given } = tally
+      const guess = guessColumns(first), columns = given.columns ?? guess.columns
       const usable = complete(columns) && Object.values(columns).every((i) => i === undefined || i in header)
       tally.ask('columns', usable ? columns : undefined, null)
-      if (!guess.sure && !tally.given.columns) tally.questions.unsure = true
-      tally.questions.answers.columns = columns
-      tally.questions.header ??= header.map((name) => oneLine(name))
-      const booked = rows.slice(0, 200).filter((row) => !whyLeftOut(row, (role) => row.cells[columns[role] ?? -1] ?? '', true))
-      tally.questions.rows ??= (booked.length > 0 ? booked : rows).slice(0, 5)
+      if (!guess.sure && !given.columns) questions.unsure = true
+      if (bank) questions.bank = bank.name
+      questions.answers.columns = columns
+      questions.header ??= header.map((name) => oneLine(name))
+      const whyLeftOut = leftOutTest(first, columns), booked = first.rows.slice(0, 200).filter((row) => !whyLeftOut(row))
+      questions.rows ??= (booked.length > 0 ? booked : rows).slice(0, 5)
         .map(({ cells }) => header.map((_, i) => oneLine(cells[i])))
       if (!usable) return
-      const amountName = header[columns.amount ?? columns.debit ?? columns.credit ?? 0]
-      const currency = amountName.match(/\b[A-Z]{3}\b|[€£]/g)?.map(readCurrency).find(Boolean)
-      await addTransactions(await entriesOf(rows, header, columns, tally), tally, { currency })
+      const origin = columns.amount === guess.columns.amount ? 'guessed' : tally.answered.columns ? 'chosen' : 'remembered'
+      const read = await entriesOf(first, columns, origin, tally)
+      questions.answers.columns = JSON.parse(JSON.stringify(read.columns))
+      const currency = headerCurrency(header, read.columns) ?? bank?.currency
+      let { entries } = read
+      for (const table of later) entries = entries.concat(await laterEntries(table, first, columns, currency, tally))
+      const isCard = card.header.test(plainName([...header, ...titles.flatMap(({ cells }) => cells)].join(' '))) ||
+        entries.some(({ amount, text = '', payee }) => amount?.sign === '-' && card.text.test(text + payee))
+      await addTransactions(entries, tally, { currency, bank, isCard })
     },
   }
 }
 
-/** @param {Row[]} rows @param {string[]} header @param {Columns} columns @param {Tally} tally */
-async function entriesOf(rows, header, columns, tally) {
-  /** @type {Entry[]} */
-  const entries = []
-  const account = header.findIndex((name) => accountName.test(plainName(name)))
+/** Cuts the rows at each further header. One that only repeats itself on a new page cuts nothing.
+ * @param {Table} whole @param {Tally} tally */
+async function tablesOf({ header, titles, rows }, tally) {
+  /** @type {Table[]} */
+  const tables = [{ header, titles, rows: [], bank: bankOf(header) }]
   await tally.run.each(rows, (row) => {
-    /** @param {keyof Columns} role */
-    const cell = (role) => row.cells[columns[role] ?? -1] ?? ''
-    const filled = /** @type {const} */ (['amount', 'debit', 'credit']).filter(cell)
-    const notZero = filled.filter((role) => !/^[^\p{L}1-9]*$/u.test(cell(role)))
-    const role = notZero[0] ?? filled[0], written = role ? cell(role) : '', amount = splitAmount(written)
-
-    const reason = whyLeftOut(row, cell, amount !== undefined)
-    if (reason) return tally.leave(reason)
-    if (overflows(row, header.length)) return tally.fail(row.line, 'columns')
-    if (notZero.length > 1) return tally.fail(row.line, 'direction', notZero.map(cell).join(', '))
-    if (amount && role !== 'amount') amount.direction = role
-    else if (amount && cell('direction')) {
-      amount.direction = readDirection(cell('direction'))
-      if (!amount.direction) return tally.fail(row.line, 'direction', cell('direction'))
+    const table = tables[tables.length - 1]
+    if (!row.cells.some((cell) => /^\W*\d/.test(cell)) && isHeader(row)) {
+      const above = table.rows.slice(-20), titles = above.slice(above.findLastIndex(({ cells }) => cells.some(isDate)) + 1)
+      if (titles.length > 0 || String(row.cells) !== String(table.header)) {
+        tables.push({ header: row.cells, titles, rows: [], bank: bankOf(row.cells) })
+        return tally.leave('no_transaction')
+      }
     }
-    entries.push({
-      row: row.line, date: cell('date'), valueDate: cell('valueDate'), written, amount, currency: cell('currency'),
-      payee: cell(columns.name === undefined ? 'payer' : 'name'), payer: cell(columns.payer === undefined ? 'name' : 'payer'),
-      text: cell('text'), account: row.cells[account],
-    })
+    table.rows.push(row)
   })
-  return entries
+  return tables
 }
 
 /**
- * @param {Row} row
- * @param {(role: keyof Columns) => string} cell
- * @param {boolean} hasAmount
- * @returns {LeftOutReason | undefined}
+ * A further table keeps the columns of the first, unless its header has the date or the amount elsewhere.
+ * @param {Table} table @param {Table} first @param {Columns} columns @param {string | undefined} currency @param {Tally} tally
  */
-function whyLeftOut({ cells }, cell, hasAmount) {
-  if (pending.test(cell('status')) || pending.test(cell('date'))) return 'pending'
-  if (cancelled.test(cell('status'))) return 'cancelled'
-  if (cells.some((text) => summary.test(text))) return 'no_transaction'
-  if (isDate(cell('date'))) return
-  const label = /^\d/.test(cell('date')) ? '' : cells.find(Boolean) ?? ''
-  // A footer or a repeated header has no amount. A row with an amount is reported, unless it calls itself a total.
-  if (hasAmount ? total.test(label) : label && !cells.some(isDate)) return 'no_transaction'
+async function laterEntries(table, first, columns, currency, tally) {
+  const same = String(table.header) === String(first.header), own = same ? columns : guessColumns(table).columns
+  const fits = /** @type {const} */ (['date', 'amount', 'debit', 'credit']).every((role) => own[role] === columns[role])
+  const read = await entriesOf(table, fits || !complete(own) ? columns : own, 'guessed', tally), { entries } = read
+  const named = headerCurrency(table.header, read.columns)
+  if (named !== currency) for (const entry of entries) entry.currency ||= entry.amount?.currency ?? named
+  // It may be a card's, whose payments have no minus.
+  const signed = entries.filter(({ amount, out }) => amount && !amount.direction && out === undefined)
+  if (!same && signed.length > 0 && signed.filter(({ amount }) => amount?.sign === '-').length * 2 <= signed.length) {
+    const id = `table:${digest(String(table.header)).slice(-3)}`, choices = ['received', 'spent']
+    const [{ row, written: text }] = signed
+    const sign = tally.doubt({ id, kind: 'table', row, text, choices }, tally.given.sign ?? 'received')
+    if (sign) for (const entry of signed) entry.out = (entry.amount?.sign === '-') !== (sign === 'spent')
+  }
+  return entries
+}
+
+/** @param {Table} table @param {Columns} guess @param {Origin} origin @param {Tally} tally */
+async function entriesOf(table, guess, origin, tally) {
+  const { header, rows } = table, { columns, left, confirms } = await chooseReading(table, guess, origin, tally)
+  /** @type {Entry[]} */
+  const entries = []
+  /** @type {Entry[]} */
+  const fees = []
+  const account = accountColumn(header), settled = tally.given.settled ?? {}
+  /** The first row of each word for a direction that she must explain, or has explained. @type {Map<string, Row>} */
+  const marks = new Map()
+  await tally.run.each(rows, (row) => {
+    /** @param {keyof Columns} role */
+    const cell = (role) => cellOf(row, columns[role])
+    const reason = left.get(row)
+    if (reason) return tally.leave(reason === 'named' ? 'no_transaction' : reason)
+    const { written, amount, unclear } = amountOf(row, columns, settled), mark = cell('direction')
+    if (overflows(row, header.length)) return tally.fail(row.line, 'columns')
+    if (mark && !marks.has(mark) && (unclear === mark || (tally.given.settled && settled[wordId('direction', mark)])))
+      marks.set(mark, row)
+    if (unclear) return tally.fail(row.line, 'direction', unclear, written)
+    const entry = {
+      row: row.line, date: cell('date'), valueDate: cell('valueDate'), written, amount, currency: cell('currency'),
+      payee: cell(columns.name === undefined ? 'payer' : 'name'), payer: cell(columns.payer === undefined ? 'name' : 'payer'),
+      text: cell('text'), account: row.cells[account], confirmed: confirms(row),
+    }
+    entries.push(entry)
+    // A fee is a record of its own, so its payment has the same id with and without it.
+    if (/[1-9]/.test(cell('fee'))) {
+      fees.push({ ...entry, written: cell('fee'), amount: splitAmount(cell('fee')), payee: '', payer: '',
+        currency: entry.currency || amount?.currency, text: `${header[columns.fee ?? 0]}: ${entry.text || entry.payee}` })
+    }
+  })
+  for (const [text, { line }] of marks.size > 12 ? [] : marks)
+    tally.doubt({ id: wordId('direction', text), kind: 'direction', row: line, text, choices: ['spent', 'received'], firm: true })
+  // A fee whose sign differs from most others is refunded.
+  const minus = fees.filter(({ amount }) => amount?.sign === '-').length * 2 > fees.length
+  for (const fee of fees) fee.out = (fee.amount?.sign === '-') === minus
+  return { entries: entries.concat(fees), columns }
 }

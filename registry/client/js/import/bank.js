@@ -1,10 +1,11 @@
 // Makes transactions of the entries of a bank's file, whatever its format.
 import { markOf, moneyText, readCurrency, valueOf } from './amounts.js'
-import { orderOf, readDate } from './dates.js'
+import { isDate, orderOf, readDate } from './dates.js'
 import { digest } from './tally.js'
 import { withoutNumbers } from './words.js'
 
 /** @import { Amount } from './amounts.js' */
+/** @import { Bank } from './banks.js' */
 /** @import { Answers } from './index.js' */
 /** @import { Tally } from './tally.js' */
 
@@ -21,6 +22,8 @@ import { withoutNumbers } from './words.js'
  * @property {string} [text]
  * @property {string} [account] hers
  * @property {string} [reference] the bank's own id of the transaction
+ * @property {boolean} [out] whether money leaves, where the file's sign does not apply
+ * @property {boolean} [confirmed] by a balance
  */
 
 /** The source of a bank's records. @param {string} [account] her name for the account */
@@ -30,41 +33,66 @@ export function bankSource(account = '') {
 }
 
 /**
+ * Returns a test for whether an amount is money that leaves. It gives undefined if sign and direction contradict each other.
+ * @param {(Amount | undefined)[]} amounts all of the file
+ * @param {Answers['sign']} sign
+ * @returns {(amount: Amount) => boolean | undefined}
+ */
+export function leavingTest(amounts, sign) {
+  const plain = amounts.some((amount) => amount?.sign === '' && !amount.direction)
+  const leaves = { '': sign === 'spent', '-': sign !== 'spent', '+': sign === 'spent' && !plain }
+  // Some banks write every debit with a minus, and some cards every credit. One that differs may be a refund or a slip.
+  const [debit, credit] = ['debit', 'credit'].map((direction) => {
+    const some = amounts.filter((amount) => amount?.direction === direction)
+    return some.filter((amount) => amount?.sign === '-').length * 2 > some.length
+  })
+  const hasMinus = { debit, credit: credit && !debit }
+  return ({ digits, sign, direction }) => {
+    if (!direction) return leaves[sign]
+    return (sign === '-') === hasMinus[direction] || !/[1-9]/.test(digits) ? direction === 'debit' : undefined
+  }
+}
+
+/**
  * Asks what the entries leave open, and adds their records once all is answered.
  * @param {Entry[]} entries
  * @param {Tally} tally
- * @param {Pick<Answers, 'sign' | 'decimal' | 'currency'>} known what the format or the header says
+ * @param {Pick<Answers, 'sign' | 'decimal' | 'currency'> & {bank?: Bank, isCard?: boolean}} known
+ *   what the format or the header says
  */
 export async function addTransactions(entries, tally, known) {
-  const dateOrder = tally.askOrder(orderOf(entries.flatMap(({ date, valueDate = '' }) => [date, valueDate])))
+  const { bank } = known, found = orderOf(entries.flatMap(({ date, valueDate = '' }) => [date, valueDate]))
+  if (found && entries.every(({ date }) => !isDate(date) || readDate(date, bank?.dateOrder))) found.order ??= bank?.dateOrder
+  const dateOrder = tally.askOrder(found)
   const decimal = known.decimal ?? tally.askMark(markOf(entries.map(({ amount }) => amount)))
   const currency = entries.some((entry) => entry.amount && !entry.amount.currency && !entry.currency)
     ? tally.ask('currency', known.currency) : undefined
 
   const signs = { '': 0, '-': 0, '+': 0 }
-  for (const { amount } of entries) if (amount && !amount.direction) signs[amount.sign]++
+  const amounts = entries.filter(({ out }) => out === undefined).map(({ amount }) => amount)
+  for (const amount of amounts) if (amount && !amount.direction) signs[amount.sign]++
   let { sign } = known
   if (!sign && signs[''] + signs['-'] + signs['+'] > 0) {
     // Most rows of an account are payments. If those have no minus, this may be a card's statement, where it marks a refund.
-    sign = tally.ask('sign', signs['-'] > signs[''] ? 'received' : undefined)
+    sign = tally.ask('sign', bank?.sign ?? (signs['-'] > signs[''] ? 'received' : undefined))
+    if (sign && !bank && !tally.given.sign) tally.note(known.isCard ? 'card' : 'sign', entries[0].row)
     tally.questions.amount ??= (entries.find(({ amount }) => amount?.sign === '' && !amount.direction) ?? entries[0]).written
   }
   if (tally.waiting) return
 
-  const leaves = { '': sign === 'spent', '-': sign !== 'spent', '+': sign === 'spent' && signs[''] === 0 }
-  // Some banks write every debit with a minus. A debit whose sign differs from the others may be a refund or a slip.
-  const debits = entries.filter(({ amount }) => amount?.direction === 'debit')
-  const hasMinus = { credit: false, debit: debits.filter(({ amount }) => amount?.sign === '-').length * 2 > debits.length }
-  const source = bankSource(tally.given.account)
+  const leaves = leavingTest(amounts, sign), source = bankSource(tally.given.account)
   await tally.run.each(entries, (entry) => {
-    const { row, amount } = entry, bookingDate = readDate(entry.date, dateOrder), value = amount && valueOf(amount, decimal)
+    const { row, amount, written } = entry
+    const bookingDate = readDate(entry.date, dateOrder), value = amount && valueOf(amount, decimal)
     const code = entry.currency ? readCurrency(entry.currency) : amount?.currency ?? currency
-    if (!bookingDate) return tally.fail(row, 'date', entry.date)
-    if (!amount || !value) return tally.fail(row, 'amount', entry.written)
-    if (amount.direction && value !== '0' && (amount.sign === '-') !== hasMinus[amount.direction])
-      return tally.fail(row, 'direction', entry.written)
-    if (!code) return tally.fail(row, 'currency', entry.currency)
-    const out = amount.direction ? amount.direction === 'debit' : leaves[amount.sign]
+    if (!bookingDate) return tally.fail(row, 'date', entry.date, written)
+    if (!amount || !value) return tally.fail(row, 'amount', written)
+    const out = entry.out ?? leaves(amount)
+    if (out === undefined) return tally.fail(row, 'direction', written, written)
+    if (!code) return tally.fail(row, 'currency', entry.currency, written)
+    if (amount.direction === 'credit' && amount.sign === '-' && !entry.confirmed) tally.note('minus', row)
+    if (!entry.confirmed) tally.unconfirmed.add(code)
+    tally.cover(bookingDate)
     const signed = out && value !== '0' ? `-${value}` : value
     const name = withoutNumbers(out ? entry.payee : entry.payer), text = withoutNumbers(entry.text)
     tally.add({

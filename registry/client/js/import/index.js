@@ -12,6 +12,7 @@ import { netflix } from './netflix.js'
 import { ofx } from './ofx.js'
 import { limits, refusal } from './refusals.js'
 import { spotify } from './spotify.js'
+import { sumsOf } from './sums.js'
 import { Run, Tally } from './tally.js'
 import { chunksOf, decode, headOf } from './text.js'
 
@@ -33,6 +34,7 @@ export { limits }
  * @property {number} [payer] the other party where money arrives, if that has a column of its own
  * @property {number} [text]
  * @property {number} [status] says which rows are pending
+ * @property {number} [fee] money that leaves beside the amount
  *
  * @typedef {object} Answers All members can be stored as JSON.
  * @property {Columns} [columns] replaces the guess as a whole
@@ -42,6 +44,35 @@ export { limits }
  * @property {string} [currency] ISO 4217, for rows that name none
  * @property {string} [profile] hers, of a Netflix household
  * @property {string} [account] her name for a bank account, which makes the source bank-NAME; never asked for
+ * @property {Record<string, string>} [settled] her choice for each Doubt, by its id
+ *
+ * @typedef {object} Doubt What a bank's CSV leaves open, and no balance decides. Ask her, or at least show it.
+ * @property {string} id
+ * @property {'status' | 'direction' | 'column' | 'row' | 'table' | 'balance'} kind an unknown word for a status or a direction;
+ *   an unused column with money; a row that may be a balance; the sign in a further table; balances that no reading agrees with
+ * @property {string} [file]
+ * @property {number} row the first that it concerns
+ * @property {string} text the word, the column's name or an amount
+ * @property {string[]} choices
+ * @property {boolean} [firm] nothing can be assumed, so settled is open until she answers
+ * @property {string} [assumed] the choice that the records go by
+ * @property {string} [answer] hers
+ *
+ * @typedef {object} Note A guess or a finding that she must be shown.
+ * @property {'sign' | 'card' | 'minus' | 'gap'} kind sign is guessed from most rows; card is the same in what looks like a card's
+ *   statement; minus takes credits with a minus for money that arrives; gap is a balance that differs, among others that agree
+ * @property {string} file
+ * @property {number} row
+ *
+ * @typedef {object} Sums The transactions of one currency.
+ * @property {string} currency
+ * @property {number} count
+ * @property {string} from the first day
+ * @property {string} to
+ * @property {string} received
+ * @property {string} spent without a sign
+ * @property {DataRecord[]} largest her three largest payments
+ * @property {boolean} confirmed by the balances in the files
  *
  * @typedef {object} Questions What one screen shows and asks. After each change, call readExport again.
  * @property {string} key names the layout of the file: the answers go under it, and may be remembered under it
@@ -49,6 +80,8 @@ export { limits }
  * @property {Answers} answers all that applies and is not open: as she has answered, or else as the file suggests.
  *   columns is there also while it is open, which it is if it lacks the date or the amount
  * @property {boolean} [unsure] a bank's CSV: the columns are guessed from values alone, so she must confirm them
+ * @property {string} [bank] a bank's CSV: the name of the bank, if its header is known
+ * @property {Doubt[]} [doubts]
  * @property {string[]} [header] a bank's CSV: the name of each column, or '' where it has none
  * @property {string[][]} [rows] a bank's CSV: its first rows that are not left out
  * @property {string} [date] a date as the file has it, for the question dateOrder
@@ -56,11 +89,12 @@ export { limits }
  * @property {string[]} [profiles]
  *
  * @typedef {'pending' | 'cancelled' | 'no_transaction' | 'private_session' | 'podcast' | 'trailer' | 'other_profile'
- *   | 'duplicate'} LeftOutReason no_transaction is a title, a balance or a total; duplicate is in another of the files too
+ *   | 'duplicate' | 'free'} LeftOutReason no_transaction is a title, a balance or a total; duplicate is in another of the files
+ *   too; free is an item with neither a quantity nor a price
  * @typedef {'date' | 'amount' | 'currency' | 'direction' | 'quantity' | 'duration' | 'name' | 'columns' | 'syntax'} UnreadReason
  *   The value that is missing or cannot be read. columns is a row with too many or too few; syntax is no JSON object.
- * @typedef {{file: string, row: number, reason: UnreadReason, value: string}} Unread row is the line in CSV, else the entry,
- * from 1
+ * @typedef {{file: string, row: number, reason: UnreadReason, value: string, amount?: string}} Unread
+ *   row is the line in CSV, else the entry, from 1; amount is as written
  *
  * @typedef {object} Part All files of one kind and one key.
  * @property {Kind} kind
@@ -71,6 +105,9 @@ export { limits }
  * @property {Map<string, DataRecord[]>} months in order
  * @property {{reason: LeftOutReason, count: number}[]} leftOut
  * @property {Unread[]} unread
+ * @property {Sums[]} sums of transactions
+ * @property {[string, string][]} spans the first and the last day of each file with transactions
+ * @property {Note[]} notes
  * @property {Questions} [questions] for bank files and Netflix, and for Amazon if a spreadsheet has left a form ambiguous
  *
  * @typedef {object} Options
@@ -206,7 +243,8 @@ async function inputsOf(file, ignored, run) {
 }
 
 /** @param {Kind} kind @param {Tally} tally @returns {Promise<Part>} */
-async function partOf(kind, { run, records, leftOut, unread, files, questions, given, waiting }) {
+async function partOf(kind, tally) {
+  const { run, records, leftOut, unread, files, questions, given, waiting, notes, spans } = tally
   const shape = services[kind] ?? 'transaction'
   /** @type {Map<string, DataRecord[]>} */
   const months = new Map()
@@ -219,7 +257,8 @@ async function partOf(kind, { run, records, leftOut, unread, files, questions, g
   })
   const asks = waiting || Object.keys(questions.answers).length > 0 || (kind !== 'amazon' && kind !== 'spotify')
   return {
-    kind, shape, source: services[kind] ? kind : bankSource(given.account), files, count,
+    kind, shape, source: services[kind] ? kind : bankSource(given.account), files, count, notes,
+    sums: services[kind] ? [] : await sumsOf(months, tally), spans: spans.filter(Boolean),
     months: new Map([...months].sort(([a], [b]) => (a < b ? -1 : 1))),
     leftOut: Array.from(leftOut, ([reason, count]) => ({ reason, count })),
     unread: unread.sort((a, b) => (a.file === b.file ? a.row - b.row : a.file < b.file ? -1 : 1)),

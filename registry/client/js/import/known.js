@@ -12,15 +12,40 @@
  * @param {Record<string, any>} record
  */
 function likenesses({ bookingDate, transactionAmount, creditorName, debtorName, remittanceInformationUnstructured: text }) {
-  if (!transactionAmount) return []
   const [year, ...rest] = bookingDate.split('-'), amount = Number(transactionAmount.amount), { currency } = transactionAmount
   return [`${bookingDate} ${amount} ${currency}`,
     `${year} ${rest.sort()} ${Math.abs(amount)} ${currency} ${text ?? creditorName ?? debtorName ?? ''}`]
 }
 
-/** The months of a part, and those that its transactions would have with day and month swapped. @param {Part} part */
-function monthsNear({ shape, months }) {
+/** @param {string} date @param {number} days */
+const shifted = (date, days) => new Date(Date.parse(date) + days * 86_400_000).toISOString().slice(0, 10)
+
+/** @param {Part} part @param {string} day */
+const covers = ({ spans = [] }, day) => spans.some(([from, to]) => from <= day && day <= to)
+
+/** @param {Record<string, any>} record */
+const dayAndWords = ({ bookingDate, creditorName, debtorName, remittanceInformationUnstructured: text }) =>
+  `${bookingDate} ${creditorName ?? debtorName} ${text}`
+
+/** @param {Record<string, any>} record @param {string} day */
+const amountOn = ({ transactionAmount: { amount, currency } }, day) => `${day} ${Number(amount)} ${currency}`
+
+/** Returns a function that takes one record with a key, each at most once.
+ * @param {Record<string, any>[]} records @param {(record: Record<string, any>) => string} keyOf */
+function taker(records, keyOf) {
+  /** @type {Map<string, Record<string, any>[]>} */
+  const byKey = new Map()
+  for (const record of records) if (!byKey.get(keyOf(record))?.push(record)) byKey.set(keyOf(record), [record])
+  return (/** @type {string} */ key) => byKey.get(key)?.pop()
+}
+
+/** The months in and around a part, and those that its transactions would have with day and month swapped. @param {Part} part */
+function monthsNear({ shape, months, spans = [] }) {
   const near = new Set(months.keys())
+  for (const [from, to] of spans) {
+    for (let day = shifted(from, -1); day <= to; day = shifted(day, 28)) near.add(day.slice(0, 7))
+    near.add(to.slice(0, 7)).add(shifted(to, 1).slice(0, 7))
+  }
   for (const { bookingDate: date } of shape === 'transaction' ? [...months.values()].flat() : [])
     if (date.slice(8) <= '12') near.add(date.slice(0, 5) + date.slice(8))
   return near
@@ -35,36 +60,36 @@ export function neededFor(parts) {
 
 /** Her records in the months of an export. It keeps only what a comparison needs. */
 export class Known {
-  /** The likenesses of each id, by source, by shape and month. @type {Map<string, Map<string, Map<string, string[]>>>} */
+  /** The ids by source, by shape and month. Only a transaction is kept with its id.
+   * @type {Map<string, Map<string, Map<string, Record<string, any> | undefined>>>} */
   #months = new Map()
 
   /** @param {Where} file @param {Record<string, any>[]} records */
   add({ shape, month, source }, records) {
     const sources = this.#months.get(`${shape}/${month}`) ?? new Map(), ids = sources.get(source) ?? new Map()
-    for (const record of records) ids.set(record.id, likenesses(record))
+    for (const record of records) ids.set(record.id, shape === 'transaction' ? record : undefined)
     this.#months.set(`${shape}/${month}`, sources.set(source, ids))
   }
 
   /**
    * Returns the new records of an export, by shape and source, and counts them for each part. alike counts the new transactions
-   * that she may have under another id.
+   * that she may have under another id, and near those whose amount she has on a day nearby. lacking has her transactions of that
+   * source which the export lacks, although it covers their day.
    * @param {Part[]} parts
    */
   compare(parts) {
     /** @type {Map<string, Batch>} */
     const batches = new Map()
     const counts = new Map(parts.map((part) => {
-      const { shape, source } = part, count = { fresh: 0, alike: 0 }
+      const { shape, source } = part, count = { fresh: 0, ...this.#overlap(part) }
       const batch = batches.get(`${shape}.${source}`) ?? { shape, source, months: new Map(), had: new Map() }
       batches.set(`${shape}.${source}`, batch)
-      const matches = this.#matcher(part)
       for (const [month, records] of part.months) {
         const ids = this.#months.get(`${shape}/${month}`)?.get(source)
         const added = records.filter(({ id }) => !ids?.has(id)), had = records.map(({ id }) => id).filter((id) => ids?.has(id))
         if (added.length > 0) batch.months.set(month, added.concat(batch.months.get(month) ?? []))
         if (had.length > 0) batch.had.set(month, had.concat(batch.had.get(month) ?? []))
         count.fresh += added.length
-        count.alike += added.filter(matches).length
         this.add({ shape, month, source }, added)
       }
       return [part, count]
@@ -72,22 +97,37 @@ export class Known {
     return { counts, batches: [...batches.values()].filter(({ months }) => months.size > 0) }
   }
 
-  /** A test for a new record that is like one of hers. Each of hers matches once, and not if the part has it too.
-   * @param {Part} part */
-  #matcher(part) {
-    /** @type {Map<string, Set<string[]>>} */
-    const left = new Map()
-    for (const month of part.shape === 'transaction' ? monthsNear(part) : []) {
-      const own = new Set(part.months.get(month)?.map(({ id }) => id))
-      for (const [source, ids] of this.#months.get(`transaction/${month}`) ?? [])
-        for (const [id, likes] of ids)
-          if (source !== part.source || !own.has(id))
-            for (const like of likes) left.set(like, (left.get(like) ?? new Set()).add(likes))
+  /** Each record of hers matches one new one, and none if the part has it too. @param {Part} part */
+  #overlap(part) {
+    const all = part.shape === 'transaction' ? [...part.months.values()].flat() : [], ids = new Set(all.map(({ id }) => id))
+    /** @type {Set<Record<string, any>>} */
+    const others = new Set()
+    const own = [], shared = new Set()
+    for (const month of all.length > 0 ? monthsNear(part) : []) {
+      for (const [source, records] of this.#months.get(`transaction/${month}`) ?? []) {
+        for (const [id, record = {}] of records) {
+          if (source === part.source && ids.has(id)) shared.add(id)
+          else if (others.add(record) && source === part.source && covers(part, record.bookingDate)) own.push(record)
+        }
+      }
     }
-    return (/** @type {DataRecord} */ record) => {
-      const match = likenesses(record).map((like) => left.get(like)?.values().next().value).find(Boolean)
-      for (const like of match ?? []) left.get(like)?.delete(/** @type {string[]} */ (match))
-      return match !== undefined
+    let fresh = others.size > 0 ? all.filter(({ id }) => !shared.has(id)) : []
+    /** Takes the new records that match one of hers out, and counts them.
+     * @param {Iterable<Record<string, any>>} hers @param {(record: Record<string, any>) => string} keyOf */
+    const match = (hers, keyOf, keysOf = (/** @type {DataRecord} */ record) => [keyOf(record)]) => {
+      const take = taker([...hers].filter((record) => others.has(record)), keyOf), before = fresh.length
+      fresh = fresh.filter((record) => !keysOf(record).some((key) => others.delete(take(key) ?? {})))
+      return before - fresh.length
     }
+    let alike = match(others, (record) => likenesses(record)[0]) + match(others, (record) => likenesses(record)[1])
+    // Several accounts can share the source "bank", so it takes a common record to know that this is the same one.
+    const sameAccount = shared.size > 0 || alike > 0 || part.source !== 'bank'
+    // With its day and words but another amount, it was read from another column.
+    if (shared.size > 0) alike += match(own, dayAndWords)
+    const onDay = (/** @type {Record<string, any>} */ record) => amountOn(record, record.bookingDate)
+    const around = (/** @type {number[]} */ days) => (/** @type {DataRecord} */ record) =>
+      days.map((n) => amountOn(record, shifted(record.bookingDate, n)))
+    const near = match(others, onDay, around([-1, 1])) + match(own, onDay, around([-2, 2, -3, 3, -4, 4]))
+    return { alike, near, lacking: sameAccount ? own : [] }
   }
 }

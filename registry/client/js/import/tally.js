@@ -1,8 +1,8 @@
 // Collects what becomes of each row, and gives records their ids.
 import { limits, refusal } from './refusals.js'
-import { withoutNumbers } from './words.js'
+import { oneLine, withoutNumbers } from './words.js'
 
-/** @import { Answers, DataRecord, LeftOutReason, Questions, Unread, UnreadReason } from './index.js' */
+/** @import { Answers, DataRecord, Doubt, LeftOutReason, Note, Questions, Unread, UnreadReason } from './index.js' */
 
 /** @param {number} bits @param {number} shift */
 const letter = (bits, shift) =>
@@ -82,18 +82,23 @@ export class Tally {
   unread = []
   /** @type {string[]} */
   files = []
+  /** @type {Note[]} */
+  notes = []
+  /** The first and the last day of the transactions of each file. @type {[string, string][]} */
+  spans = []
+  /** The currencies with a transaction that no balance has confirmed. @type {Set<string>} */
+  unconfirmed = new Set()
   /** @type {Questions} */
   questions
   /** @type {Map<string, number>} how often each key has occurred in this file */
   #seen = new Map()
-  #answered
 
   /** @param {Run} run @param {string} key @param {Answers} given
    * @param {Answers} answered those of them that she has given for these very files */
   constructor(run, key, given, answered) {
     this.run = run
     this.given = given
-    this.#answered = answered
+    this.answered = answered
     this.questions = { key, open: [], answers: given.account ? { account: given.account } : {} }
   }
 
@@ -133,11 +138,34 @@ export class Tally {
     this.records.set(id, undefined)
   }
 
-  /** @param {number} row @param {UnreadReason} reason @param {unknown} [value] */
-  fail(row, reason, value = '') {
+  /** @param {number} row @param {UnreadReason} reason @param {unknown} [value] @param {string} [amount] as written */
+  fail(row, reason, value = '', amount = '') {
     this.run.count()
     const shown = withoutNumbers(typeof value === 'number' ? String(value) : value).slice(0, 60)
-    this.unread.push({ file: this.files[this.files.length - 1], row, reason, value: shown })
+    this.unread.push({ file: this.files[this.files.length - 1], row, reason, value: shown,
+      ...amount && { amount: oneLine(amount, 30) } })
+  }
+
+  /** Adds a day to the span of this file. @param {string} day */
+  cover(day) {
+    const span = (this.spans[this.files.length - 1] ??= [day, day])
+    if (day < span[0]) span[0] = day
+    if (day > span[1]) span[1] = day
+  }
+
+  /** Keeps the first note of each kind. @param {Note['kind']} kind @param {number} row */
+  note(kind, row) {
+    if (!this.notes.some((note) => note.kind === kind)) this.notes.push({ kind, file: this.files[this.files.length - 1], row })
+  }
+
+  /** Lists a doubt, and returns her answer if she has given one. @param {Doubt} doubt @param {string} [assumed] */
+  doubt(doubt, assumed) {
+    const { id, choices, firm, text } = doubt, { questions } = this, doubts = (questions.doubts ??= [])
+    const answer = choices.find((choice) => choice === this.given.settled?.[id])
+    if (!doubts.some((other) => other.id === id))
+      doubts.push({ ...doubt, text: withoutNumbers(text).slice(0, 60), file: this.files[this.files.length - 1], assumed, answer })
+    if (firm && !answer && !questions.open.includes('settled')) questions.open.push('settled')
+    return answer
   }
 
   /**
@@ -149,7 +177,7 @@ export class Tally {
    */
   ask(question, suggested, given = this.given[question]) {
     const { open, answers } = this.questions, answer = given ?? suggested
-    const outdated = suggested !== undefined && answer !== suggested && this.#answered[question] === undefined
+    const outdated = suggested !== undefined && answer !== suggested && this.answered[question] === undefined
     if ((answer === undefined || outdated) && !open.includes(question)) open.push(question)
     if (open.includes(question)) delete answers[question]
     else answers[question] = answer

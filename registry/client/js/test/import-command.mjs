@@ -70,5 +70,26 @@ test('questions, refusals and mistakes write nothing', () => {
 
 test('an unread row is named without its control characters', () => {
   write('rows', '2026-03-04,Tea,-3.50\n2026-03-05,Tea,\x1b[2J\n')
-  run('rows --columns date=1,amount=3 --currency EUR --out some', 1, /rows:2: cannot read the amount "\[2J"\n.*added 1 /)
+  run('rows --columns date=1,amount=3 --currency EUR --out some', 1,
+    /sums lack the rows that were not read: an unknown amount in row 2\n.*rows:2: cannot read the amount "\[2J"\n.*added 1 /)
+})
+
+test('the command shows the sums, warns of what it has assumed, and takes the answer', () => {
+  write('fees', 'Date,Text,Amount EUR,Charge,Status\n2026-03-02,Rent,-700.00,1.50,Booked\n2026-03-03,Gym,-30.00,,Bounced\n')
+  run('fees', 0, /EUR: 2 from 2026-03-02 to 2026-03-03, money in 0.00, money out 730.00, not confirmed[^]*-700.00 EUR Rent/)
+  run('fees', 0, /WARNING: fees:2: .*"Charge".*--answer column:4=ignore or fee or amount\n.*WARNING: fees:3: .*status:bounced=/)
+  run('fees --answer column:4=fee --answer status:bounced=unbooked', 0, /money out 701.50(?![^]*WARNING)/)
+})
+
+test('amounts whose balance shows that they lack their direction are not stored', () => {
+  write('unsigned', 'Date,Text,Amount EUR,Balance\n2026-03-02,a,5.00,95.00\n2026-03-03,b,7.00,88.00\n2026-03-04,c,20.00,108.00\n' +
+    '2026-03-05,d,1.00,107.00\n')
+  run('unsigned --sign spent --out unsigned-out', 2, /QUESTION: unsigned:4: The balance differs[^]*Nothing was written/)
+})
+
+test('a file that was read from the wrong column is not added twice', () => {
+  write('abroad', 'Date,Text,Amount EUR,Billed EUR\n2026-03-02,Rent,-700.00,-700.00\n2026-03-03,Hotel,-90.00,-81.00\n')
+  run('abroad --out abroad-out', 0, /added 2 /)
+  run('abroad --out abroad-out --answer column:4=amount', 2,
+    /may count twice[^]*2026-03.bank.ndjson \S+ 2026-03-03 -90.00 EUR Hotel/)
 })

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { File } from 'node:buffer'
 import { test } from 'node:test'
 import { limits, merge, readExport } from '../import/index.js'
+import { Known } from '../import/known.js'
 import { withoutNumbers } from '../import/words.js'
 import { checkRecord } from '../shapes.js'
 import { amazon, bankRows, csv, netflix, ofx1, orders, plays, samples, secrets, spotify, spotifyShort, viewings,
@@ -180,6 +181,51 @@ test('the layouts of banks', async () => {
     const long = `Date,Amount,Name\n${'2026-03-14,-1 EUR,Shop\n'.repeat(4000)}2026-03-15,-1 EUR,${bytes}`
     assert.equal((await read(Buffer.from(long, 'latin1'))).records.at(-1).creditorName, name)
   }
+})
+
+test('a balance confirms a reading, has gaps, or differs', async () => {
+  const checked = async (...balances) => {
+    const rows = balances.map((balance, i) => `2026-03-0${i + 1},-${i + 1}.00,${balance}`)
+    const { sums, notes, questions } = await read(['Date,Amount EUR,Balance', ...rows].join('\n'), { sign: 'received' })
+    return [sums[0].confirmed, ...[...notes, ...questions.doubts ?? []].map(({ kind, row }) => `${kind} ${row}`)]
+  }
+  assert.deepEqual(await checked(99, 97, 94, 90), [true])
+  assert.deepEqual(await checked(99, 97, 84, 80), [false, 'gap 4'])
+  assert.deepEqual(await checked(99, 50, 20, 70), [false, 'balance 3'])
+  assert.deepEqual(await checked(99, 99, 99, 99), [false])
+})
+
+test("a card's sign is not taken from most of its rows in silence", async () => {
+  const notes = async (header) => (await read(`${header}\n2026-03-02,1,-5\n`)).notes.map(({ kind }) => kind)
+  assert.deepEqual([await notes('Date,Card No,Amount EUR'), await notes('Date,Branch,Amount EUR')], [['card'], ['sign']])
+})
+
+test('a second table has its own columns and its own sign', async () => {
+  const text = 'Date,Text,Amount EUR\n2026-03-02,Rent,-700\nVisa\nDate,Ref,Text,Amount CHF\n2026-03-03,7,Tea,4\n'
+  const [{ id, kind }] = (await read(text)).questions.doubts
+  assert.deepEqual([kind, ...(await read(text, { settled: { [id]: 'spent' } })).lines],
+    ['table', '2026-03-02|-700.00|EUR|Rent', '2026-03-03|-4.00|CHF|Tea'])
+})
+
+test('an export says what it lacks of her records, and what she has on a day nearby', async () => {
+  const file = (...rows) => read(['Date,Text,Amount EUR', ...rows].join('\n'))
+  const overlap = async (earlier, later) => {
+    const known = new Known()
+    known.compare([await earlier])
+    const [{ alike, near, lacking }] = known.compare([await later]).counts.values()
+    return [alike, near, ...lacking.map(({ bookingDate }) => bookingDate)]
+  }
+  const rent = '2026-03-02,Rent,-700', pending = '2026-03-10,Bistro,-40'
+  assert.deepEqual(await overlap(file(rent, pending), file(rent, '2026-03-12,Bistro,-48')), [0, 0, '2026-03-10'])
+  assert.deepEqual(await overlap(file(rent, pending), file(rent, pending, '2026-03-11,Bistro,-40')), [0, 0])
+  assert.deepEqual(await overlap(file(pending), file(rent, '2026-03-20,Other account,-5')), [0, 0])
+  assert.deepEqual(await overlap(file('2026-03-31,Inn,-8'), read(ofx1.replace('0402', '0401').replace('CHF', 'EUR'))), [0, 1])
+})
+
+test("Amazon's free rows are no error, and its digital items are not a bank's", async () => {
+  const part = await read(amazon([orders[0], ['302-1-4', orders[0][1], 'B000000005', 'Sample', 0, '0']]))
+  assert.deepEqual([part.count, part.left, part.failed], [1, { free: 1 }, []])
+  await assert.rejects(read('ASIN,Title,Order Date,Tax Amount\nB000000006,Novel,2026-03-02,4.99\n'), { reason: 'unknown_kind' })
 })
 
 test('a row that cannot be read is named, and stops nothing', async () => {

@@ -35,7 +35,7 @@ export class Import {
   constructor(session, { counts, batches }) {
     this.#session = session
     this.#batches = batches
-    /** For each part, the number of new records, and of those that are alike to others of hers. */
+    /** For each part, the number of new records, and how it overlaps with hers, as Known.compare says. */
     this.counts = counts
     /** The number of all new records. */
     this.count = [...counts.values()].reduce((sum, { fresh }) => sum + fresh, 0)
@@ -50,6 +50,15 @@ export class Import {
     const files = lists.flat().filter(neededFor(parts))
     await eachFile(files, async (file) => known.add(file, (await readFile(session, file)).records), options)
     return new Import(session, known.compare(parts))
+  }
+
+  /** The imports that added transactions which this part lacks. @param {Part} part */
+  async earlier(part) {
+    const ids = new Set(this.counts.get(part)?.lacking.map(({ id }) => id))
+    const notes = ids.size > 0 ? await listImports(this.#session) : []
+    const own = notes.filter(({ shape, source }) => shape === part.shape && source === part.source)
+    const read = await Promise.all(own.map((note) => readNote(this.#session, note)))
+    return own.filter((_, i) => [...read[i].added.values()].some((added) => added.some((id) => ids.has(id))))
   }
 
   /** The companies whose permissions will show some of the new records. */

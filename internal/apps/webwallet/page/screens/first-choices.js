@@ -128,7 +128,7 @@ export function exportChoice({ host, signal }, permission, wanted, lost) {
 
 /** @param {Part[]} parts @param {Permission} permission @param {number} now */
 async function summary(parts, permission, now) {
-  const { sample } = await import('./import-preview.js')
+  const [{ sample }, { sums }] = await Promise.all([import('./import-preview.js'), import('./import-money.js')])
   const counts = h('div')
   const count = (/** @type {string} */ since) => replace(counts, parts.map(({ shape, months }) => {
     const shared = [...months].reduce((n, [month, all]) => n + (month >= since ? all.length : 0), 0)
@@ -142,6 +142,7 @@ async function summary(parts, permission, now) {
   months?.addEventListener('change', ({ target }) => count(/** @type {HTMLSelectElement} */ (target).value))
   return [
     h('div', null, note(t('request.goes')), counts),
+    parts.map(sums),
     unread > 0 && notice('warning', t('import.unread', { count: unread })),
     h('details', null, h('summary', null, t('request.look')),
       h('div', { class: 'stack' }, months, note(t('first.export.kept')), note(t('import.sample')), parts.map(sample))),

@@ -7,12 +7,14 @@ import { paged } from '../ui/lists.js'
 import { card, facts, list, note, notice, page, row, section } from '../ui/parts.js'
 import { monthName, recordRow, sourceName } from '../ui/records.js'
 import { redraw, show } from '../ui/router.js'
-import { hasText, t } from '../ui/text.js'
+import { dateTime, hasText, t } from '../ui/text.js'
 import { dotted, listOf } from '../ui/words.js'
+import { largest, overlap, sums, undo } from './import-money.js'
 import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 
 /** @import { Answers, Part } from '../../../../../registry/client/js/import/index.js' */
 /** @import { Import } from '../model/import.js' */
+/** @import { Say } from '../ui/actions.js' */
 /** @import { Flow, Found } from './import.js' */
 
 export const startOver = () => button(t('import.other'), redraw, { kind: 'quiet' })
@@ -28,7 +30,8 @@ export async function previewScreen(flow, found, plan) {
   const { session, next } = flow
   const { parts, ignored } = found
   const change = parts.some((part) => part.questions) && actions(button(t('import.change'), () => flow.ask(found)))
-  const summary = await Promise.all(parts.map((part) => partSummary(part, plan.counts.get(part))))
+  const mends = await Promise.all(parts.map((part) => mending(flow, part, plan)))
+  const summary = await Promise.all(parts.map((part, i) => partSummary(part, mends[i], plan.counts.get(part))))
   const others = ignored.length > 0 && folded(t('import.ignored', { count: ignored.length }),
     await paged(ignored, (names) => names.map((title) => row({ title }))))
   const head = { title: t('import.found'), lead: t('import.found.lead') }
@@ -40,7 +43,23 @@ export async function previewScreen(flow, found, plan) {
   const vault = session.strands.length === 0 && h('div', { class: 'stack' }, await vaultChoice(session, t('import.vault')))
   return page(head, summary, others,
     readers.length > 0 && notice('warning', t('import.readers', { companies: listOf(readers), count: readers.length })),
-    storeForm(flow, parts, plan, vault, change))
+    storeForm(flow, parts, plan, vault, change, mends.flatMap(Object.values)))
+}
+
+/** The buttons that turn the sign round, and that take back earlier imports which differ from this one.
+ * @param {Flow} flow @param {Part} part @param {Import} plan */
+async function mending(flow, part, plan) {
+  const again = async (/** @type {Say} */ say) => flow.preview(await flow.read(flow.signal, say), flow.signal, say)
+  const { key = '', answers: { sign } = {} } = part.questions ?? {}, earlier = await plan.earlier(part)
+  const turn = (/** @type {Say} */ say) => {
+    flow.answers[key] = { ...flow.answers[key], sign: sign === 'spent' ? 'received' : 'spent' }
+    return again(say)
+  }
+  return {
+    turn: sign !== undefined && actions(button(t('import.turn'), turn)),
+    back: earlier.length > 0 && actions(earlier.map((one) => button(t('import.undo.dated', { time: dateTime(one.time) }),
+      async (say) => (await undo(flow.session, one, say)) && again(say)))),
+  }
 }
 
 /** @type {(title: string, content: HTMLElement) => HTMLElement} */
@@ -51,8 +70,9 @@ const readAs = ({ profile, dateOrder, decimal, sign, currency }) => dotted(
   profile && t('import.as.profile', { profile }), dateOrder && t(`import.q.dateOrder.${dateOrder}`),
   decimal && (decimal === '.' ? '1,234.56' : '1.234,56'), sign && t(`import.as.${sign}`), currency)
 
-/** @param {Part} part @param {{ fresh?: number, alike?: number }} [counts] */
-async function partSummary(part, { fresh = 0, alike = 0 } = {}) {
+/** @param {Part} part @param {Awaited<ReturnType<typeof mending>>} buttons
+ * @param {{ fresh?: number } & Parameters<typeof overlap>[0]} [counts] */
+async function partSummary(part, { turn, back }, { fresh = 0, ...counts } = {}) {
   const { shape, source, count, months, leftOut, unread } = part
   const [first, last] = [[...months.keys()][0], [...months.keys()].at(-1)]
   const counted = (/** @type {number} */ n) => t(`count.${shape}`, { count: n })
@@ -71,13 +91,14 @@ async function partSummary(part, { fresh = 0, alike = 0 } = {}) {
       months.size > 1 && folded(t('import.months'),
         await paged([...months], (some) => some.map(([month, { length }]) =>
           row({ title: monthName(month), detail: counted(length) }))))),
-    alike > 0 && notice('warning', t('import.alike', { count: alike }), ' ', t('import.alike.note')),
-    count > 0 && [note(t('import.sample')), sample(part)],
+    sums(part), turn, await overlap(counts), back,
+    largest(part) || (count > 0 && [note(t('import.sample')), sample(part)]),
     unread.length > 0 && [
       notice('warning', t('import.unread', { count: unread.length }), ' ', t('import.unread.note')),
-      await paged(unread, (some) => some.map(({ file, row: at, reason, value }) => row({
+      await paged(unread, (some) => some.map(({ file, row: at, reason, value, amount }) => row({
         title: t('import.row', { at, file }),
-        detail: dotted(t(hasText(`import.unread.${reason}`) ? `import.unread.${reason}` : 'import.unread.syntax'), value),
+        detail: dotted(t(hasText(`import.unread.${reason}`) ? `import.unread.${reason}` : 'import.unread.syntax'), value,
+          amount !== value && amount),
       }))),
     ])
 }
@@ -87,19 +108,20 @@ async function partSummary(part, { fresh = 0, alike = 0 } = {}) {
  * @param {Flow} flow @param {Part[]} parts @param {Import} plan
  * @param {HTMLElement | false} vault the choice of one, if she has none yet
  * @param {HTMLElement | false} change leads back to the questions, until a record is stored
+ * @param {(HTMLElement | false)[]} mends are hidden from then on too
  */
-function storeForm({ session, signal, next }, parts, plan, vault, change) {
+function storeForm({ session, signal, next }, parts, plan, vault, change, mends) {
   const stop = stoppable(signal, t('import.stop'))
   const state = h('div', { role: 'status', hidden: true })
   const bar = h('progress', { max: plan.count, value: 0, hidden: true, 'aria-label': t('import.title') })
-  const store = async (/** @type {FormData} */ data, /** @type {import('../ui/actions.js').Say} */ say) => {
+  const store = async (/** @type {FormData} */ data, /** @type {Say} */ say) => {
     const home = vault ? { provider: chosenVault(data), invitation: invitationIn(data) } : undefined
     const sofar = () => ({ at: plan.stored, of: plan.count })
     const onProgress = () => {
       bar.value = plan.stored
       say(t('import.storing', sofar()))
     }
-    for (const element of [state, change]) if (element) element.hidden = true
+    for (const element of [state, change, ...mends]) if (element) element.hidden = true
     bar.hidden = false
     onProgress()
     try {

@@ -6,6 +6,7 @@ import { explain } from '../ui/errors.js'
 import { field, note, notice, page, section, select } from '../ui/parts.js'
 import { locale, t } from '../ui/text.js'
 import { dotted, labelOf, listOf } from '../ui/words.js'
+import { sums } from './import-money.js'
 import { sample, startOver } from './import-preview.js'
 
 /** @import { Answers, Columns, Part, Questions } from '../../../../../registry/client/js/import/index.js' */
@@ -14,7 +15,13 @@ import { sample, startOver } from './import-preview.js'
 /** @typedef {(changes: Answers) => void} Change */
 
 /** @type {(keyof Columns)[]} */
-const roles = ['date', 'amount', 'debit', 'credit', 'direction', 'name', 'payer', 'text', 'currency', 'valueDate', 'status']
+const roles = ['date', 'amount', 'debit', 'credit', 'direction', 'name', 'payer', 'text', 'currency', 'valueDate', 'status', 'fee']
+
+/** The open questions. The sign of a card is one, although the import has a guess. @param {Part} part */
+const openOf = ({ questions, notes }) => [...questions?.open ?? [], ...notes.some(({ kind }) => kind === 'card') ? ['sign'] : []]
+
+/** Whether she must answer something before the part is stored. @param {Part} part */
+export const isOpen = (part) => openOf(part).length > 0 || Boolean(part.questions?.doubts?.some(({ answer }) => !answer))
 
 /** @param {Flow} flow @param {Found} found */
 export function questionScreen(flow, found) {
@@ -25,7 +32,8 @@ export function questionScreen(flow, found) {
 
   /** @param {string} key @param {Answers} changes */
   const change = (key, changes) => {
-    flow.answers[key] = { ...flow.answers[key], ...changes }
+    const all = { ...flow.remembered[key]?.settled, ...flow.answers[key]?.settled, ...changes.settled }
+    flow.answers[key] = { ...flow.answers[key], ...changes, settled: all }
     body.parentElement?.querySelector('.error')?.remove()
     reading.abort()
     const signal = AbortSignal.any([flow.signal, (reading = new AbortController()).signal])
@@ -54,7 +62,7 @@ export function questionScreen(flow, found) {
   draw()
   const submit = async (/** @type {FormData} */ _, /** @type {import('../ui/actions.js').Say} */ say) => {
     if (!(await settled)) return
-    if (found.parts.some(({ questions }) => questions?.open.length)) throw new Problem('error.import.open')
+    if (found.parts.some(isOpen)) throw new Problem('error.import.open')
     await flow.preview(found, flow.signal, say)
   }
   return page({ title: t('import.ask'), lead: t('import.ask.lead') },
@@ -62,14 +70,15 @@ export function questionScreen(flow, found) {
 }
 
 /** @param {Part} part @param {Questions} questions @param {string} prefix of the ids @param {Change} change */
-function controls({ shape }, questions, prefix, change) {
-  const { open, answers, profiles = [], date, amount } = questions
-  /** @param {Exclude<keyof Answers, 'columns'>} name @param {() => { value: string, label: string }[]} options
+function controls(part, questions, prefix, change) {
+  const { answers, profiles = [], doubts = [], date, amount } = questions, { shape } = part, open = openOf(part)
+  /** @param {Exclude<keyof Answers, 'columns' | 'settled'>} name @param {() => { value: string, label: string }[]} options
    * @param {string} [example] */
   const question = (name, options, example) => (open.includes(name) || answers[name] !== undefined) &&
     field({ label: t(`import.q.${name}`), hint: example && t('import.q.example', { example }) },
       select([...(open.includes(name) ? [{ value: '', label: t('form.choose') }] : []), ...options()], {
-        id: `${prefix}-${name}`, value: answers[name], onchange: ({ target }) => change({ [name]: target.value || undefined }),
+        id: `${prefix}-${name}`, value: open.includes(name) ? '' : answers[name],
+        onchange: ({ target }) => change({ [name]: target.value || undefined }),
       }))
   const worded = (/** @type {string} */ name, /** @type {string[]} */ values) => () =>
     values.map((value) => ({ value, label: t(`import.q.${name}.${value}`) }))
@@ -80,6 +89,12 @@ function controls({ shape }, questions, prefix, change) {
     question('decimal', () => [{ value: '.', label: '1,234.56' }, { value: ',', label: '1.234,56' }], amount),
     question('sign', worded('sign', ['received', 'spent']), amount && /[-−–(]/.test(amount) ? undefined : amount),
     question('currency', () => currencies(answers.currency)),
+    doubts.map(({ id, kind, file, row, text, choices, answer = '' }, i) =>
+      field({ label: t(`import.doubt.${kind}`, { text }), hint: t('import.row', { at: row, file }) },
+        select([{ value: '', label: t('form.choose') },
+          ...choices.map((value) => ({ value, label: t(`import.choice.${value}`) }))], {
+          id: `${prefix}-doubt-${i}`, value: answer, onchange: ({ target }) => change({ settled: { [id]: target.value } }),
+        }))),
     shape === 'transaction' && field({ label: t('import.q.account'), hint: t('import.q.account.hint') }, h('input', {
       id: `${prefix}-account`, value: answers.account, maxlength: 24, autocomplete: 'off',
       onchange: ({ target }) => change({ account: labelOf(target.value) || undefined }),
@@ -128,6 +143,6 @@ function columns({ header, rows = [], open, answers: { columns: chosen = {} } },
 const result = (part, { open }) => [
   h('h3', null, t('import.result')),
   h('div', { role: 'status', class: 'stack' },
-    open.length > 0 ? note(t('import.result.open')) : sample(part),
+    open.length > 0 ? note(t('import.result.open')) : [sample(part), sums(part)],
     part.unread.length > 0 && notice('warning', t('import.unread', { count: part.unread.length }))),
 ]

@@ -1,9 +1,8 @@
 // Import: she chooses an export, or takes an earlier import back. The next steps are import-questions.js and import-preview.js.
 import { Refusal } from '../../../../../registry/client/js/index.js'
-import { Import, listImports, takeBack, unfinishedImports } from '../model/import.js'
+import { Import, listImports, unfinishedImports } from '../model/import.js'
 import { Problem } from '../model/problem.js'
 import { button, form, stoppable } from '../ui/actions.js'
-import { confirm, toast } from '../ui/dialog.js'
 import { h, replace } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
 import { paged } from '../ui/lists.js'
@@ -13,11 +12,11 @@ import { go, redraw, show, whenShown } from '../ui/router.js'
 import { dateTime, hasText, t } from '../ui/text.js'
 import { dotted, shapeOf } from '../ui/words.js'
 import { needSheet } from './add-sheet.js'
+import { undo } from './import-money.js'
 import { previewScreen } from './import-preview.js'
-import { questionScreen } from './import-questions.js'
+import { isOpen, questionScreen } from './import-questions.js'
 
 /** @import { Answers, Part } from '../../../../../registry/client/js/import/index.js' */
-/** @import { Note } from '../model/import.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { Say } from '../ui/actions.js' */
 
@@ -74,11 +73,11 @@ export default function importScreen({ session, signal, params: [wanted] }) {
 export async function readFirst(flow, running, say) {
   const found = await flow.read(running, say)
   const all = found.parts.flatMap(({ questions }) => questions ?? [])
-  const guessed = all.filter(({ key, answers }) => answers.columns && !flow.remembered[key]?.columns)
+  const guessed = all.filter(({ key, answers, bank }) => answers.columns && !bank && !flow.remembered[key]?.columns)
   // A guess of the columns counts as her answer while she looks at it. It is remembered only when she goes on.
   for (const { key, answers: { columns } } of guessed) flow.answers[key] = { columns }
   if (guessed.some(({ open }) => open.includes('columns'))) flow.ask(await flow.read(running, say))
-  else if (guessed.length > 0 || all.some(({ open }) => open.length > 0)) flow.ask(found)
+  else if (guessed.length > 0 || found.parts.some(isOpen)) flow.ask(found)
   else await flow.preview(found, running, say)
 }
 
@@ -125,15 +124,7 @@ async function earlierImports(session) {
     const title = dotted(t(`shapes.${one.shape}`), sourceName(one.source))
     const label = `${t('import.undo')}: ${dotted(title, dateTime(one.time))}`
     const detail = dotted(dateTime(one.time), open.has(one.name) ? t('import.partial') : '')
-    return row({ title, detail, end: button(t('import.undo'), (say) => undo(session, one, say), { label }) })
+    const end = button(t('import.undo'), async (say) => (await undo(session, one, say)) && redraw(), { label })
+    return row({ title, detail, end })
   })))
-}
-
-/** @param {Session} session @param {Note} one @param {Say} say */
-async function undo(session, one, say) {
-  const question = { title: t('import.undo.title'), body: t('import.undo.body'), yes: t('import.undo'), danger: true }
-  if (!(await confirm(question))) return
-  const count = await takeBack(session, one, { onProgress: (at, of) => say(t('file.progress', { at, of })) })
-  toast(t('import.undone', { count }))
-  await redraw()
 }

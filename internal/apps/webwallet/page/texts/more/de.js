@@ -84,6 +84,7 @@ export default {
   'import.column.currency': 'Spalte mit der Währung',
   'import.column.valueDate': 'Wertstellung',
   'import.column.status': 'Kennzeichen für vorgemerkte Umsätze',
+  'import.column.fee': 'Gebühr zusätzlich zum Betrag',
   'import.column.none': 'Keine solche Spalte',
   'import.column.number': 'Spalte {at}',
   'import.column.more': 'Weitere Spalten',
@@ -128,6 +129,7 @@ export default {
   'import.left.trailer': 'Trailer und Vorschauen: {count}',
   'import.left.other_profile': 'Zeilen anderer Profile: {count}',
   'import.left.duplicate': 'Zeilen, die in zwei der Dateien stehen: {count}',
+  'import.left.free': 'Artikel ohne Menge und Preis: {count}',
   'import.left.other': 'Andere Zeilen: {count}',
   'import.never.purchase': 'Spalten mit Adressen, Karten oder Geschenknachrichten werden nicht übernommen.',
   'import.never.transaction':
@@ -158,6 +160,45 @@ export default {
   'import.alike.note':
     'Das Vorzeichen kann umgekehrt sein, oder Tag und Monat sind vertauscht. Sind es dieselben, zählen sie doppelt. ' +
     'Nehmen Sie dann dieselbe Art von Datei und dieselben Antworten wie zuvor, oder nehmen Sie den früheren Import zurück.',
+  'import.near': {
+    one: '1 neuer Umsatz hat den Betrag eines anderen an einem nahen Tag. Ist es derselbe, zählt er doppelt.',
+    other: '{count} neue Umsätze haben die Beträge anderer an nahen Tagen. Sind es dieselben, zählen sie doppelt.',
+  },
+  'import.lacking': {
+    one: 'Dieser Export umfasst den Tag von 1 Umsatz, den Sie schon haben, enthält ihn aber nicht.',
+    other: 'Dieser Export umfasst die Tage von {count} Umsätzen, die Sie schon haben, enthält sie aber nicht.',
+  },
+  'import.lacking.note':
+    'Eine Zahlung war vielleicht vorgemerkt oder wurde falsch gelesen. Nehmen Sie dann den früheren Import zurück, ' +
+    'damit nichts doppelt zählt.',
+  'import.undo.dated': 'Import vom {time} zurücknehmen',
+  'import.fact.in': 'Eingänge',
+  'import.fact.out': 'Ausgänge',
+  'import.fact.balance': 'Prüfung',
+  'import.confirmed': 'Der Saldo in der Datei bestätigt die Beträge',
+  'import.unconfirmed': 'Nicht durch einen Saldo bestätigt',
+  'import.largest': 'Ihre größten Zahlungen:',
+  'import.turn': 'Eingänge und Ausgänge tauschen',
+  'import.note.sign': 'Eine Vermutung: Ein Minus steht für Ausgaben, weil die meisten Beträge eines haben.',
+  'import.note.card': 'Das kann die Abrechnung einer Karte sein, auf der ein Minus für erhaltenes Geld stehen kann.',
+  'import.note.minus': 'Eine Vermutung: Eine Gutschrift mit Minus ist Geld, das Sie erhalten haben.',
+  'import.note.gap': 'Der Saldo weicht in Zeile {at} in {file} ab und stimmt sonst. Vielleicht fehlen Zeilen.',
+  'import.doubt.status': 'Was bedeutet der Status „{text}“?',
+  'import.doubt.direction': 'Wofür steht „{text}“?',
+  'import.doubt.column': 'Auch die Spalte „{text}“ enthält Geld. Was ist es?',
+  'import.doubt.row': 'Ist diese Zeile eine Zahlung oder ein Saldo?',
+  'import.doubt.table': 'Eine weitere Tabelle beginnt. Was ist dort ein Betrag ohne Minuszeichen?',
+  'import.doubt.balance':
+    'Der Saldo weicht von den Beträgen ab. Berichtigen Sie die Spalten oder verzichten Sie auf diese Prüfung.',
+  'import.choice.booked': 'Die Zahlung wurde ausgeführt',
+  'import.choice.unbooked': 'Sie ist vorgemerkt oder wurde nicht ausgeführt',
+  'import.choice.spent': 'Geld, das ich ausgegeben habe',
+  'import.choice.received': 'Geld, das ich erhalten habe',
+  'import.choice.ignore': 'Nicht beachten',
+  'import.choice.fee': 'Eine Gebühr zusätzlich zum Betrag',
+  'import.choice.amount': 'Der Betrag auf meinem Konto',
+  'import.choice.payment': 'Eine Zahlung',
+  'import.choice.balance': 'Ein Saldo oder eine Summe',
   'import.readers': {
     one: 'Mit Ihrer Freigabe kann {companies} einige oder alle neuen Einträge lesen.',
     other: 'Mit Ihren Freigaben können {companies} einige oder alle neuen Einträge lesen.',

@@ -1,0 +1,55 @@
+// What she sees of her money before an import is stored: its sums, its guesses, and how it differs from what she has.
+import { takeBack } from '../model/import.js'
+import { confirm, toast } from '../ui/dialog.js'
+import { h } from '../ui/dom.js'
+import { paged } from '../ui/lists.js'
+import { card, facts, list, note, notice } from '../ui/parts.js'
+import { money, recordRow } from '../ui/records.js'
+import { date, t } from '../ui/text.js'
+
+/** @import { Part } from '../../../../../registry/client/js/import/index.js' */
+/** @import { Note } from '../model/import.js' */
+/** @import { Session } from '../model/session.js' */
+/** @import { Say } from '../ui/actions.js' */
+
+/** @param {string} text such as 2026-03-14 */
+const day = (text) => date(new Date(`${text}T12:00`))
+
+/** The sums of each currency, and what was guessed. @param {Part} part */
+export const sums = (part) => [
+  part.sums.map(({ currency, count, from, to, received, spent, confirmed }) => card(facts([
+    [currency, h('div', null, t('count.transaction', { count }),
+      h('div', null, t('import.span', { from: day(from), to: day(to) })))],
+    [t('import.fact.in'), money(received, currency)],
+    [t('import.fact.out'), money(spent, currency)],
+    [t('import.fact.balance'), t(confirmed ? 'import.confirmed' : 'import.unconfirmed')],
+  ]))),
+  part.notes.map(({ kind, file, row }) =>
+    (kind === 'gap' ? notice('warning', t('import.note.gap', { at: row, file })) : note(t(`import.note.${kind}`)))),
+]
+
+/** @param {Part} part */
+export function largest(part) {
+  const payments = part.sums.flatMap((sum) => sum.largest)
+  return payments.length > 0 && [note(t('import.largest')), list(payments.map((record) => recordRow(part.shape, record)))]
+}
+
+/** @param {{ alike?: number, near?: number, lacking?: Record<string, any>[] }} counts */
+export const overlap = async ({ alike = 0, near = 0, lacking = [] }) => [
+  alike > 0 && notice('warning', t('import.alike', { count: alike }), ' ', t('import.alike.note')),
+  near > 0 && notice('warning', t('import.near', { count: near })),
+  lacking.length > 0 && [
+    notice('warning', t('import.lacking', { count: lacking.length }), ' ', t('import.lacking.note')),
+    await paged(lacking, (some) => some.map((record) => recordRow('transaction', record))),
+  ],
+]
+
+/** Takes an import back if she confirms it, and says whether she has.
+ * @param {Session} session @param {Note} one @param {Say} say */
+export async function undo(session, one, say) {
+  const question = { title: t('import.undo.title'), body: t('import.undo.body'), yes: t('import.undo'), danger: true }
+  if (!(await confirm(question))) return false
+  const count = await takeBack(session, one, { onProgress: (at, of) => say(t('file.progress', { at, of })) })
+  toast(t('import.undone', { count }))
+  return true
+}

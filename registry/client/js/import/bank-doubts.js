@@ -1,0 +1,48 @@
+// Lists what the header and the words of a bank's table leave open.
+import { readCurrency } from './amounts.js'
+import { filledCells, isAmount } from './bank-columns.js'
+import { cellOf, headerCurrency, wordId } from './bank-rows.js'
+import { columnNames, readStatus } from './bank-words.js'
+import { plainName } from './csv.js'
+import { digest } from './tally.js'
+
+/** @import { Table } from './bank-rows.js' */
+/** @import { Row } from './csv.js' */
+/** @import { Columns, Doubt } from './index.js' */
+
+/** The columns with money that have no role yet. @param {string[]} header @param {Row[]} rows @param {Columns} columns */
+export function moneyColumns(header, rows, columns) {
+  return [...header.keys()].filter((i) => {
+    if (Object.values(columns).includes(i)) return false
+    const cells = filledCells(rows, i), named = columnNames.balance.test(plainName(header[i])) || /^fees?$/i.test(header[i])
+    return cells.filter(isAmount).length * 2 > cells.length && (named || cells.some((cell) => /\d[.,]\d\d?(\D*)$/.test(cell))) &&
+      rows.some((row) => /[1-9]/.test(cellOf(row, i)))
+  })
+}
+
+/** The columns with the amount taken from another one. @param {Table} table @param {Row[]} rows @param {Columns} columns
+ * @param {number} amount @returns {Columns} */
+export function withAmount({ header }, rows, columns, amount) {
+  const hasCodes = (/** @type {number} */ i) => filledCells(rows, i).length > 0 && filledCells(rows, i).every(readCurrency)
+  const currency = headerCurrency(header, { amount }) ? undefined
+    : [amount + 1, amount - 1].find((i) => hasCodes(i) && (i > amount || i !== columns.currency))
+  return { ...columns, amount, currency, debit: undefined, credit: undefined }
+}
+
+/** A doubt for each unknown word in the column of the status. @param {Table} table @param {Row[]} rows @param {Columns} columns
+ * @returns {Doubt[]} */
+export function statusDoubts({ header }, rows, { status }) {
+  /** @type {Map<string, Row>} */
+  const words = new Map()
+  for (const row of rows) if (!words.has(cellOf(row, status)) && words.set(cellOf(row, status), row).size > 12) return []
+  // "Info" and "State" may also hold free text or a part of an address.
+  const isStatus = columnNames.status.test(plainName(header[status ?? -1] ?? '')) ||
+    [...words.keys()].some((w) => w && readStatus(w))
+  return [...words].filter(([word]) => isStatus && !readStatus(word)).map(([word, { line }]) =>
+    ({ id: wordId('status', word), kind: 'status', row: line, text: word, choices: ['booked', 'unbooked'] }))
+}
+
+/** An answer about a row holds for that row alone, so its id has the row's digest.
+ * @param {'row' | 'balance'} kind @param {Row} row @param {string[]} choices @returns {Doubt} */
+export const rowDoubt = (kind, { line, cells }, choices) =>
+  ({ id: `${kind}:${line}-${digest(cells.join('|')).slice(-3)}`, kind, row: line, text: '', choices })

@@ -1,0 +1,76 @@
+// Reads single rows of a bank's CSV.
+import { readCurrency, splitAmount } from './amounts.js'
+import { directionOf, namesBalance, pending, readStatus } from './bank-words.js'
+import { plainName } from './csv.js'
+import { isDate } from './dates.js'
+
+/** @import { Bank } from './banks.js' */
+/** @import { Row } from './csv.js' */
+/** @import { Columns, LeftOutReason } from './index.js' */
+
+/**
+ * @typedef {object} Table
+ * @property {string[]} header
+ * @property {Row[]} titles the rows between the header and the last transaction above it
+ * @property {Row[]} rows
+ * @property {Bank} [bank]
+ */
+
+const total = /^((grand |sub)?totals?|summe|gesamt\w*)\W*$|^((new |previous )?balance|saldo|solde|kontostand)/i
+/** @type {Map<string, 'debit' | 'credit'>} */
+const directions = new Map([['spent', 'debit'], ['received', 'credit']])
+const accountName = /^(iban )?(auftrags)?konto(nummer)?$|^(account|card)( number| no)?$|^rekening$|^iban bban$/
+
+/** @param {Row} row @param {number} [column] */
+export const cellOf = ({ cells }, column = -1) => cells[column] ?? ''
+
+/** The column with her account's number, or -1. @param {string[]} header */
+export const accountColumn = (header) => header.findIndex((name) => accountName.test(plainName(name)))
+
+/** The currency in the name of the amount's column. @param {string[]} header @param {Columns} columns */
+export const headerCurrency = (header, { amount, debit, credit }) =>
+  header[amount ?? debit ?? credit ?? 0].match(/\b[A-Z]{3}\b|[€£]/g)?.map(readCurrency).find(Boolean)
+
+/** Names a word of the file in a doubt's id. @param {'status' | 'direction'} kind @param {string} text */
+export const wordId = (kind, text) => `${kind}:${plainName(text).slice(0, 40).replaceAll(' ', '-') || text.codePointAt(0)}`
+
+/**
+ * The amount of a row, with its direction. unclear has the cells that leave the direction open.
+ * @param {Row} row @param {Columns} columns @param {Record<string, string>} settled
+ */
+export function amountOf(row, columns, settled) {
+  /** @param {keyof Columns} role */
+  const cell = (role) => cellOf(row, columns[role])
+  const filled = /** @type {const} */ (['amount', 'debit', 'credit']).filter(cell)
+  const notZero = filled.filter((role) => !/^[^\p{L}1-9]*$/u.test(cell(role)))
+  const role = notZero[0] ?? filled[0], written = role ? cell(role) : '', amount = splitAmount(written), mark = cell('direction')
+  if (notZero.length > 1) return { written, amount, unclear: notZero.map(cell).join(', ') }
+  if (amount && role !== 'amount') amount.direction = role
+  else if (amount && mark) {
+    amount.direction = directionOf(mark) ?? directions.get(settled[wordId('direction', mark)])
+    if (!amount.direction) return { written, amount, unclear: mark }
+  }
+  return { written, amount }
+}
+
+/**
+ * Returns a test for rows that their words leave out. A row is 'named' if it has a date and an amount, and calls itself a balance.
+ * @param {Table} table @param {Columns} columns
+ * @returns {(row: Row) => LeftOutReason | 'named' | undefined}
+ */
+export function leftOutTest({ header, bank }, columns) {
+  const [name = '|', values, reason] = bank?.leave ?? [], column = header.map(plainName).indexOf(name)
+  return (row) => {
+    const { cells } = row, date = cellOf(row, columns.date), status = readStatus(cellOf(row, columns.status))
+    if (status === 'pending' || pending.test(date)) return 'pending'
+    if (status === 'cancelled') return 'cancelled'
+    if (column >= 0 && values?.test(cellOf(row, column))) return reason
+    const dated = isDate(date), named = cells.some(namesBalance)
+    if (dated && !named) return
+    const hasAmount = amountOf(row, columns, {}).amount !== undefined
+    if (named) return dated && hasAmount ? 'named' : 'no_transaction'
+    const label = /^\d/.test(date) ? '' : cells.find(Boolean) ?? ''
+    // A footer or a repeated header has no amount. A row with an amount is reported, unless it calls itself a total.
+    if (hasAmount ? total.test(label) : label && !cells.some(isDate)) return 'no_transaction'
+  }
+}

@@ -1,0 +1,58 @@
+// The words of banks for a row's status, its direction, and for balances. All patterns take plain names.
+import { readDirection } from './amounts.js'
+import { plainName } from './csv.js'
+
+/** @param {...string} words */
+const oneOf = (...words) => new RegExp(`^(${words.join('|')})$`)
+
+const statuses = /** @type {const} */ ([
+  ['booked', oneOf('booked|posted|cleared|completed?|settled|issued|executed|processed|paid|success(ful)?',
+    '(umsatz )?gebucht|abgeschlossen|ausgefuhrt|termine|effectue|comptabilise|accepte|completad[oa]|contabilizado|concluido',
+    'completat[oa]|contabilizzato|eseguito|geaccepteerd|voltooid|geboekt|zakonczon[oa]|zrealizowan[oa]|zaksiegowan[oa]|udf.rt')],
+  ['pending', oneOf('ausstehend|in sospeso|in behandeling|pendente|oczekuj\\w*|blokada|venter|on hold|scheduled')],
+  ['cancelled', oneOf('reverted|declined|failed|cancell?ed|denied|rejected|refused|abgelehnt|fehlgeschlagen|refusee?|annulee?',
+    'rechazad[oa]|cancelad[oa]|recusad[oa]|rifiutat[oa]|annullat[oa]|geweigerd|geannuleerd',
+    'odrzucon[oa]|cofniet[oa]|anulowan[oa]')],
+])
+export const pending = /\bpending|vorgemerkt|en attente|pendiente|in attesa|^(authori[sz]ed|reserv\w*|offen)$/i
+
+/** What a cell of the status column says, if that is known. @param {string} text */
+export function readStatus(text) {
+  if (pending.test(text)) return 'pending'
+  const word = plainName(text)
+  return word ? statuses.find(([, words]) => words.test(word))?.[0] : 'booked'
+}
+
+const debit = oneOf('belastung|ausgang|ausgabe|lastschrift|addebito|uscita|debito|cargo|obciazenie|outflow|expense|outgoing')
+const credit = oneOf('k|gutschrift|eingang|einnahme|accredito|entrata|credito|abono|uznanie|inflow|income|incoming')
+
+/** A cell of the direction column. It takes more words than may stand beside an amount. @param {string} text */
+export function directionOf(text) {
+  return readDirection(text) ?? (debit.test(plainName(text)) ? 'debit' : credit.test(plainName(text)) ? 'credit' : undefined)
+}
+
+export const columnNames = {
+  status: /^((transaction|payment) )?(status|statut|estado|stato|etat|stan|statetype)( transakcji| operacji)?$/,
+  direction: oneOf('direction|richtung|sens|d ?[ck]|c ?d|dr ?cr|cr ?dr|s ?h|soll haben|af bij|in out',
+    '(deb[ie]to? ?[ck]redito?|[ck]redito? ?deb[ie]to?)( indicator)?'),
+  balance: /balance|\bbal$|saldo|solde|kontostand|guthaben|zustatek|egyenleg|остаток/,
+  /** Numbers that are not meant to change the account. */
+  aside: /original|ursprung|oorspr|foreign|fremd|local|puvodni|\brate\b|kurs|koers|cours|\btax|\bvat\b|limit|time|zeit/,
+}
+
+export const opening = new RegExp('(opening|beginning|starting|previous) balance|balance brought forward|(anfangs|begin)saldo|' +
+  'alter kontostand|saldo (anterior|inicial|iniziale|poczatkowe)|solde (initial|precedent)|ancien solde')
+export const closing = new RegExp('(closing|ending) balance|balance carried forward|(end|eind|schluss)saldo|neuer kontostand|' +
+  'saldo (finale?|koncowe)|solde final|nouveau solde')
+const english = /^((opening|closing|beginning|ending) balance|balance \w+ forward|(anfangs|end)saldo|(alter|neuer) kontostand)\b/i
+const whole = oneOf(opening.source, closing.source, 's ?a ?l ?d ?o|saldo do dia|turnover')
+
+/** Whether a cell calls its row a balance or a turnover. @param {string} text as written */
+export const namesBalance = (text) =>
+  english.test(text) || (/s ?[ao] ?l ?d|balance|turnover/i.test(text) && whole.test(plainName(text)))
+
+/** What only a card's statement has, in its titles and header, or in a payment's text. */
+export const card = {
+  header: /\bcard\b|kreditkarte|kartennummer|creditcard|\bcarte\b|tarjeta|\bcarta\b|\bkarty\b/,
+  text: /payment\W+(received\W+)?thank you/i,
+}

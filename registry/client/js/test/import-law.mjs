@@ -1,0 +1,49 @@
+// An import is right, or says that it is not sure. Run: node import-law.mjs [LAYOUTS [SEED]].
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { readExport } from '../import/index.js'
+import { seeded } from './exports.js'
+import { drawLayout } from './layouts.js'
+
+const count = Number(process.argv[2] ?? 2000), below = seeded(Number(process.argv[3] ?? 1))
+
+/** Imports a layout, and answers truly what is asked. She turns the sign round only if the summary names it as a guess. */
+async function play({ text, truth, settle }) {
+  const answers = { settled: {} }, asked = new Set()
+  for (let round = 0; round < 8; round++) {
+    const { parts: [part] } = await readExport([new Blob([text])], { answers: new Proxy({}, { get: () => answers }) })
+    const { open, unsure, doubts = [] } = part.questions, unanswered = doubts.filter(({ answer }) => !answer)
+    const guessed = part.notes.some(({ kind }) => kind === 'sign' || kind === 'card')
+    const questions = [...open.filter((name) => name !== 'settled'), ...unsure ? ['columns'] : [], ...guessed ? ['sign'] : []]
+    if (questions.length + unanswered.length === 0) return { part, asked }
+    for (const name of questions) answers[name] = truth[name]
+    for (const doubt of unanswered) answers.settled[doubt.id] = settle(doubt)
+    for (const name of [...questions, ...unanswered.map(({ kind }) => kind)]) asked.add(name)
+  }
+  assert.fail(`the questions do not end:\n${text}`)
+}
+
+const withoutZeros = (days) => Object.entries(days).filter(([, sum]) => sum !== 0).map(([day, sum]) => `${day} ${sum}`).sort()
+
+test(`of ${count} layouts, none is wrong in silence`, async (t) => {
+  let refused = 0, askedForColumns = 0, confirmed = 0
+  const wrong = []
+  for (let i = 0; i < count; i++) {
+    const layout = drawLayout(below), { part, asked } = await play(layout), days = {}
+    for (const { bookingDate, transactionAmount: { amount, currency } } of [...part.months.values()].flat()) {
+      const day = currency === 'EUR' && bookingDate.startsWith('2026-03') ? Number(bookingDate.slice(8)) : bookingDate + currency
+      days[day] = (days[day] ?? 0) + Math.round(amount * 100)
+    }
+    const isExact = String(withoutZeros(days)) === String(withoutZeros(layout.days)), isConfirmed = part.sums[0]?.confirmed
+    // An unread row, and a balance that differs, are named with their row. She need not go on after them.
+    if (part.unread.length > 0 || (!isExact && asked.has('balance'))) refused++
+    else if (!isExact) {
+      wrong.push(`layout ${i}\n${layout.text}got  ${withoutZeros(days)}\nwant ${withoutZeros(layout.days)}\nasked ${[...asked]}`)
+    }
+    askedForColumns += Number(asked.has('columns') || asked.has('column'))
+    confirmed += Number(Boolean(isConfirmed))
+  }
+  t.diagnostic(`${refused} refused, ${askedForColumns} with a question about columns, ${confirmed} confirmed by a balance`)
+  assert.equal(wrong.length, 0, `${wrong.length} are wrong:\n${wrong.sort((a, b) => a.length - b.length).slice(0, 12).join('\n\n')}`)
+  assert.ok(refused <= count * 0.05 && askedForColumns <= count * 0.3)
+})

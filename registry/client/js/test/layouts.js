@@ -1,0 +1,93 @@
+// Draws a ledger and the layout of a bank's CSV at random. Amounts are in cents.
+import { csv } from './exports.js'
+
+/** The import knows some of these words, and none of the last language but its date and amount. */
+const languages = [
+  ['Date|Description|Amount|Debit|Credit|Debit/Credit|Fee|Balance|Currency|Status|Billed', 'DR|CR', 'Posted|Pending|Declined',
+    'Opening balance|Closing balance|Turnover'],
+  ['Buchungstag|Verwendungszweck|Betrag|Soll|Haben|S/H|Gebühr|Saldo|Währung|Status|Verrechnet', 'S|H', 'Gebucht|Vorgemerkt|Platzte',
+    'Anfangssaldo|Endsaldo|Umsätze'],
+  ['Date|Libellé|Montant|Débit|Crédit|Sens|Frais|Solde|Devise|Statut|Contre-valeur', 'D|C', 'Exécuté|En attente|Refusé',
+    'Ancien solde|Nouveau solde|Mouvements'],
+  ['Datum|Omschrijving|Bedrag|Debet|Credit|Af Bij|Kosten|Saldo|Munt|Status|Tegenwaarde', 'Af|Bij', 'Geboekt|Wachtend|Geweigerd',
+    'Beginsaldo|Eindsaldo|Omzet'],
+  ['Fecha|Concepto|Importe|Cargo|Abono|D/C|Comisión|Saldo|Divisa|Estado|Contravalor', 'Cargo|Abono', 'Completado|Pendiente|Devuelto',
+    'Saldo anterior|S A L D O|Movimientos'],
+  ['Päivä|Viesti|Määrä|||D/C|Kulut|Jäljellä|Currency|Status|Veloitus', 'Otto|Pano', 'Kirjattu|Odottaa|Hylätty', 'Alussa|Lopussa|Vaihto'],
+].map((lists) => {
+  const [names, marks, states, labels] = lists.map((list) => list.split('|'))
+  const roles = ['date', 'text', 'amount', 'debit', 'credit', 'direction', 'fee', 'balance', 'currency', 'status', 'billed']
+  return { names: Object.fromEntries(roles.map((role, i) => [role, names[i]])), marks, states, labels }
+})
+
+/**
+ * Returns the file, the true sum of each day, and her true answers.
+ * @param {(n: number) => number} below
+ */
+export function drawLayout(below) {
+  const pick = (...all) => all[below(all.length)], oneIn = (n) => below(n) === 0
+  const { names, marks, states, labels } = pick(...languages), decimal = pick('.', ','), dateOrder = pick('dmy', 'mdy', 'ymd')
+  const signs = pick('signed', 'signed', 'card', 'flag', ...names.debit ? ['split', 'split minus', 'credit minus'] : [])
+  const [hasFee, hasStatus, running] = [oneIn(4), oneIn(3), oneIn(2)], hasForeign = !signs.includes(' ') && signs !== 'split' && oneIn(5)
+  const ends = pick('', '', 'titles', 'rows', 'rows and turnovers'), isFiltered = running && !ends && oneIn(5)
+  const debt = signs === 'card' ? -1 : 1, opening = below(300_000) - 50_000
+
+  let balance = opening, day = 1
+  const rows = Array.from({ length: 4 + below(12) }, (_, i) => {
+    const state = hasStatus && oneIn(6) ? 2 : 0, value = (oneIn(4) ? 1 : -1) * (100 + below(pick(5000, 200_000)))
+    const fee = hasFee && oneIn(3) ? 10 + below(300) : 0
+    if (state === 0) balance += value - fee
+    return { day: day += below(3), text: i === 2 && oneIn(8) ? 'Closing balance of loan' : `Shop ${'ABCDEFGHIJKLMNOP'[i]}`, value, fee,
+      state, balance: state === 0 ? balance : undefined, foreign: hasForeign && oneIn(3) ? Math.round(value * 1.17) : undefined }
+  })
+  if (isFiltered) rows.splice(1 + below(rows.length - 2), 1)
+  const booked = rows.filter(({ state }) => state === 0), days = {}
+  for (const row of booked) days[row.day] = (days[row.day] ?? 0) + row.value - row.fee
+  // Without a status, only the missing balance tells that a row is pending.
+  if ((hasStatus || (running && !isFiltered)) && oneIn(3)) rows.push({ day, text: 'Kiosk', value: -450, state: 1 })
+  const sumOf = (test) => booked.map(({ value, fee }) => value - fee).filter(test).reduce((a, b) => a + b, 0)
+  if (ends.startsWith('rows')) {
+    rows.unshift({ day: 1, text: labels[0], value: opening, balance: opening, sums: true })
+    for (const value of ends === 'rows' ? [] : [sumOf((v) => v < 0), sumOf((v) => v > 0)]) rows.push({ day, text: labels[2], value, sums: true })
+    rows.push({ day, text: labels[1], value: balance, balance, sums: true })
+  }
+  if (oneIn(2)) rows.reverse()
+
+  const grouped = oneIn(2)
+  const number = (cents) => (cents === undefined ? '' : (cents / 100).toFixed(2).replace('.', decimal)
+    .replace(/\B(?=\d{3}[.,])/, grouped ? { '.': ',', ',': '.' }[decimal] : ''))
+  const signed = (value) => number(signs === 'flag' ? Math.abs(value) : debt * value)
+  const cells = {
+    date: ({ day }) => ({ dmy: '_.03.2026', mdy: '03/_/2026', ymd: '2026-03-_' })[dateOrder].replace('_', String(day).padStart(2, '0')),
+    text: ({ text }) => text,
+    amount: ({ value, foreign }) => signed(foreign ?? value),
+    debit: ({ value }) => (value < 0 ? number(signs === 'split minus' ? value : -value) : ''),
+    credit: ({ value }) => (value >= 0 ? number(signs === 'credit minus' ? -value : value) : ''),
+    direction: ({ value }) => marks[Number(value >= 0)],
+    fee: ({ fee = 0 }) => number(fee),
+    balance: (row) => number(row.balance === undefined ? undefined : debt * row.balance),
+    currency: ({ foreign }) => (foreign ? 'USD' : 'EUR'),
+    billed: ({ value }) => signed(value),
+    status: ({ state }) => states[state] ?? '',
+  }
+  const groups = [['date'], ['text'], /split|credit/.test(signs) ? ['debit', 'credit'] : hasForeign ? ['currency', 'amount', 'billed'] : ['amount'],
+    signs === 'flag' && ['direction'], hasFee && ['fee'], running && ['balance'], hasStatus && ['status'], !hasForeign && oneIn(2) && ['currency']]
+  const roles = groups.filter(Boolean).map((group) => [below(100), group]).sort(([a], [b]) => a - b).flatMap(([, group]) => group)
+  const titles = ends === 'titles' ? [[labels[0], number(debt * opening)], [labels[1], number(debt * balance)]] : []
+  const header = roles.map((role) => names[role])
+  const lines = [...titles, header, ...rows.map((row) => roles.map((role) => cells[role](row))), ...oneIn(4) ? [['End of statement']] : []]
+  const sign = signs === 'card' || (signs === 'flag' && rows.every(({ value }) => value < 0)) ? 'spent' : 'received'
+
+  /** Her true answer to a doubt. */
+  const settle = ({ kind, row, text }) => ({
+    status: text === states[0] ? 'booked' : 'unbooked',
+    direction: text === marks[0] ? 'spent' : 'received',
+    column: { [names.fee]: 'fee', [names.billed]: 'amount' }[text] ?? 'ignore',
+    row: rows[row - titles.length - 2]?.sums ? 'balance' : 'payment',
+    balance: 'ignore',
+  })[kind]
+  const columns = Object.fromEntries(roles.map((role, i) => [role, i]).filter(([role]) => role !== 'balance' && role !== 'billed'))
+  if (hasForeign) Object.assign(columns, { amount: roles.indexOf('billed'), currency: undefined })
+  return { text: csv(lines, pick(',', ';', '\t', '|')), days, settle,
+    truth: { columns, dateOrder, decimal, sign, currency: 'EUR' } }
+}
