@@ -66,80 +66,84 @@ func (s *backedUp) restore(backup []byte, revocations ...string) (gate.Restored,
 }
 
 func TestARestoreReplaysRevocations(t *testing.T) {
-	t.Parallel()
-	s, ctx := newBackedUp(t), t.Context()
-	used := tokenForm(vault.ScopeOf(s.live.Name), must(grant.Assert(s.shop.Signer, s.vault.URL, s.Now().Add(-grant.ClockSkew/30))))
-	done := must(s.restore(s.backup, strings.ReplaceAll(string(s.revocations), "\n", "\r\n")))
-	s.equal([2]int{done.Revoked, done.Paused}, [2]int{2, 0})
-	s.is("", s.vault.Gate.Sweep(ctx))
-	s.equal(s.events(s.holder()), "granted granted restored revoked")
-	s.is("", s.read(s.under(s.live)))
-	chains := grant.Chains{}
-	for _, r := range append(s.receipts, s.listed()[2:]...) { // what she has kept, and what is new
-		s.is("", chains.Add(r))
-	}
-	s.is(grant.Revoked, s.read(s.under(s.revoked)))
-	s.is(grant.Revoked, second(s.holder().Deposit(ctx, s.later)))
-	s.equal(must(s.get(s.holder(), "big")), strings.Repeat("0123456789", 60_000))
-	s.equal(must(s.get(s.holder(), "empty")), "")
-	s.is("", s.holder().Undelete(ctx, must(s.holder().Deleted(ctx))[0].ID))
-	s.equal(must(s.get(s.holder(), "big")), "overwritten")
-	if answer, _ := s.post(used); answer.StatusCode != 401 {
-		t.Error("an assertion from before the restore was accepted")
-	}
-	if _, err := s.restore(s.backup); err == nil || !strings.Contains(err.Error(), "has used this store") {
-		t.Errorf("a restore over a gate's rows: %v", err)
-	}
+	bubble(t, func(t *testing.T) {
+		s, ctx := newBackedUp(t), t.Context()
+		used := tokenForm(vault.ScopeOf(s.live.Name), must(grant.Assert(s.shop.Signer, s.vault.URL, s.Now().Add(-grant.ClockSkew/30))))
+		done := must(s.restore(s.backup, strings.ReplaceAll(string(s.revocations), "\n", "\r\n")))
+		s.equal([2]int{done.Revoked, done.Paused}, [2]int{2, 0})
+		s.is("", s.vault.Gate.Sweep(ctx))
+		s.equal(s.events(s.holder()), "granted granted restored revoked")
+		s.is("", s.read(s.under(s.live)))
+		chains := grant.Chains{}
+		for _, r := range append(s.receipts, s.listed()[2:]...) { // what she has kept, and what is new
+			s.is("", chains.Add(r))
+		}
+		s.is(grant.Revoked, s.read(s.under(s.revoked)))
+		s.is(grant.Revoked, second(s.holder().Deposit(ctx, s.later)))
+		s.equal(must(s.get(s.holder(), "big")), strings.Repeat("0123456789", 60_000))
+		s.equal(must(s.get(s.holder(), "empty")), "")
+		s.is("", s.holder().Undelete(ctx, must(s.holder().Deleted(ctx))[0].ID))
+		s.equal(must(s.get(s.holder(), "big")), "overwritten")
+		if answer, _ := s.post(used); answer.StatusCode != 401 {
+			t.Error("an assertion from before the restore was accepted")
+		}
+		if _, err := s.restore(s.backup); err == nil || !strings.Contains(err.Error(), "has used this store") {
+			t.Errorf("a restore over a gate's rows: %v", err)
+		}
+	})
 }
 
 func TestWithoutItsRevocationsARestorePauses(t *testing.T) {
-	t.Parallel()
-	for _, files := range [][]string{nil, {"dcann-revocations 1 ofanothergate\n"}} {
-		s := newBackedUp(t)
-		s.vault.Config.Revocations += ".new"
-		s.equal(must(s.restore(s.backup, files...)).Paused, 2)
-		s.is(grant.Paused, s.read(s.under(s.revoked)))
-		s.is(grant.Paused, s.read(s.under(s.live)))
-		s.equal(must(s.holder().Holder(t.Context())).Grants[0].Status, "paused")
-		must(s.holder().Deposit(t.Context(), s.live))
-		s.is("", s.read(s.under(s.live)))
-		must(s.holder().Revoke(t.Context(), s.revoked.Name))
-		s.is(grant.Revoked, s.read(s.under(s.revoked)))
-	}
+	bubble(t, func(t *testing.T) {
+		for _, files := range [][]string{nil, {"dcann-revocations 1 ofanothergate\n"}} {
+			s := newBackedUp(t)
+			s.vault.Config.Revocations += ".new"
+			s.equal(must(s.restore(s.backup, files...)).Paused, 2)
+			s.is(grant.Paused, s.read(s.under(s.revoked)))
+			s.is(grant.Paused, s.read(s.under(s.live)))
+			s.equal(must(s.holder().Holder(t.Context())).Grants[0].Status, "paused")
+			must(s.holder().Deposit(t.Context(), s.live))
+			s.is("", s.read(s.under(s.live)))
+			must(s.holder().Revoke(t.Context(), s.revoked.Name))
+			s.is(grant.Revoked, s.read(s.under(s.revoked)))
+		}
+	})
 }
 
 func TestADamagedBackupStartsNoGate(t *testing.T) {
-	t.Parallel()
-	s := newBackedUp(t)
-	flipped := bytes.Clone(s.backup)
-	flipped[len(flipped)/2] ^= 1
-	for _, c := range []struct{ backup, revocations, says string }{
-		{string(flipped), string(s.revocations), "damaged"},
-		{string(s.backup[:len(s.backup)-40]), string(s.revocations), "cut off"},
-		{"PK\x03\x04", string(s.revocations), "not the backup"},
-		{strings.Replace(string(s.backup), "Format\x01", "Format\x03", 1), string(s.revocations), "newer release"},
-		{string(s.backup), strings.Replace(string(s.revocations), "\nbciq", "\nbcir", 1), "line 3"},
-		{string(s.backup), "dcann-revocations 2 x\n", "newer release"},
-		{string(s.backup), "dcann-revocations 1 x\nlater 1 a - - 00000000 ;\n", "line 2 of the journal is damaged"},
-		{string(s.backup), "dcann-revocations 1 x\nlater 1 a - - 9bca9577 ;\n", "newer release"},
-		{string(s.backup), "", "not a gate's file"},
-	} {
-		if _, err := s.restore([]byte(c.backup), c.revocations); err == nil || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%v: expected %q", err, c.says)
+	bubble(t, func(t *testing.T) {
+		s := newBackedUp(t)
+		flipped := bytes.Clone(s.backup)
+		flipped[len(flipped)/2] ^= 1
+		for _, c := range []struct{ backup, revocations, says string }{
+			{string(flipped), string(s.revocations), "damaged"},
+			{string(s.backup[:len(s.backup)-40]), string(s.revocations), "cut off"},
+			{"PK\x03\x04", string(s.revocations), "not the backup"},
+			{strings.Replace(string(s.backup), "Format\x01", "Format\x03", 1), string(s.revocations), "newer release"},
+			{string(s.backup), strings.Replace(string(s.revocations), "\nbciq", "\nbcir", 1), "line 3"},
+			{string(s.backup), "dcann-revocations 2 x\n", "newer release"},
+			{string(s.backup), "dcann-revocations 1 x\nlater 1 a - - 00000000 ;\n", "line 2 of the journal is damaged"},
+			{string(s.backup), "dcann-revocations 1 x\nlater 1 a - - 9bca9577 ;\n", "newer release"},
+			{string(s.backup), "", "not a gate's file"},
+		} {
+			if _, err := s.restore([]byte(c.backup), c.revocations); err == nil || !strings.Contains(err.Error(), c.says) {
+				t.Errorf("%v: expected %q", err, c.says)
+			}
+			if _, err := gate.New(t.Context(), s.vault.Config); err == nil || !strings.Contains(err.Error(), "restore again") {
+				t.Fatalf("a gate after a failed restore: %v", err)
+			}
 		}
-		if _, err := gate.New(t.Context(), s.vault.Config); err == nil || !strings.Contains(err.Error(), "restore again") {
-			t.Fatalf("a gate after a failed restore: %v", err)
-		}
-	}
-	must(s.restore(s.backup, string(s.revocations)))
-	s.is("", s.read(s.under(s.live)))
+		must(s.restore(s.backup, string(s.revocations)))
+		s.is("", s.read(s.under(s.live)))
+	})
 }
 
 func TestRowsOfAnotherProviderAreRefused(t *testing.T) {
-	t.Parallel()
-	s := newScene(t, nil)
-	s.vault.Config.Provider = s.shop.ID
-	if _, err := gate.New(t.Context(), s.vault.Config); err == nil || !strings.Contains(err.Error(), string(s.vault.ID)) {
-		t.Fatalf("%v: expected a refusal that names the owner", err)
-	}
+	bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		s.vault.Config.Provider = s.shop.ID
+		if _, err := gate.New(t.Context(), s.vault.Config); err == nil || !strings.Contains(err.Error(), string(s.vault.ID)) {
+			t.Fatalf("%v: expected a refusal that names the owner", err)
+		}
+	})
 }

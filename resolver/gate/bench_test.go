@@ -119,13 +119,13 @@ func BenchmarkRead(b *testing.B) {
 				func(int) float64 { return rate(c.requests, func(int) { s.fetch(reference+"/f.json", "") }) })
 		}
 		b.Run("files/"+c.name, func(b *testing.B) {
-			s := newScene(b, nil)
+			s := sceneIn(gatetest.New(b), nil)
 			s.is("", s.put("f.json", string(make([]byte, c.size))))
 			measure(b, s, plainFiles(b, c.size))
 		})
 		b.Run("upstream/"+c.name, func(b *testing.B) {
 			behind := plainFiles(b, c.size)
-			s := newScene(b, func(c *gate.Config) { c.Upstream = must(upstream.New(behind+"/", upstream.Options{})) })
+			s := sceneIn(gatetest.New(b), func(c *gate.Config) { c.Upstream = must(upstream.New(behind+"/", upstream.Options{})) })
 			proxy := httputil.NewSingleHostReverseProxy(must(url.Parse(behind)))
 			proxy.Transport = &http.Transport{MaxIdleConnsPerHost: clients}
 			measure(b, s, serve(b, proxy))
@@ -170,7 +170,7 @@ func (s *scene) readers(n int) []reader {
 
 func BenchmarkFirstRead(b *testing.B) {
 	const n = 3000
-	s, reference := newScene(b, unlimited), plainFiles(b, 1000)
+	s, reference := sceneIn(gatetest.New(b), unlimited), plainFiles(b, 1000)
 	all := s.readers(n * (rounds + 1))
 	compare(b, func(round int) float64 {
 		return rate(n, func(i int) { s.fetch(all[round*n+i].address, all[round*n+i].token) })
@@ -181,7 +181,7 @@ func BenchmarkFirstRead(b *testing.B) {
 // BenchmarkToken counts the processor time of the handler and of its store. Requests are made beforehand.
 func BenchmarkToken(b *testing.B) {
 	const n = 3000
-	s := newScene(b, nil)
+	s := sceneIn(gatetest.New(b), nil)
 	scope := vault.ScopeOf(s.give(nil).Name)
 	public, private, _ := ed25519.GenerateKey(nil)
 	message := make([]byte, 400)
@@ -213,7 +213,7 @@ func BenchmarkToken(b *testing.B) {
 func BenchmarkMillionGrants(b *testing.B) {
 	file := filepath.Join(b.TempDir(), "rows")
 	rows := must(boltdb.Open(file))
-	small, large := newScene(b, unlimited), newScene(b, func(c *gate.Config) { unlimited(c); c.Rows = rows })
+	small, large := sceneIn(gatetest.New(b), unlimited), sceneIn(gatetest.New(b), func(c *gate.Config) { unlimited(c); c.Rows = rows })
 	few, many := small.readers(1000), large.readers(1000)
 	for _, r := range many {
 		large.fetch(r.address, r.token)
@@ -253,7 +253,7 @@ func (zeros) Read(b []byte) (int, error) { clear(b); return len(b), nil }
 // BenchmarkLargeFile reports the most anonymous memory of the process while 2 GB go in and come out.
 func BenchmarkLargeFile(b *testing.B) {
 	const size = 2_000_000_000
-	s := newScene(b, nil)
+	s := sceneIn(gatetest.New(b), nil)
 	shop := s.under(s.give(nil))
 	debug.FreeOSMemory()
 	ctx, stop := context.WithCancel(b.Context())

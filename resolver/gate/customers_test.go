@@ -7,7 +7,6 @@ import (
 	"errors"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,7 +16,6 @@ import (
 	"time"
 
 	"github.com/fxamacker/cbor/v2"
-	"golang.org/x/net/webdav"
 
 	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/registry"
@@ -27,7 +25,6 @@ import (
 	"github.com/dcann/dcann/resolver/gate"
 	"github.com/dcann/dcann/resolver/gate/storage"
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
-	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
 // restart closes the gate, and starts another with changed settings.
@@ -50,90 +47,93 @@ func (s *scene) customer() gate.Customer {
 }
 
 func TestInvitationsGiveProfileAndCanBeCancelled(t *testing.T) {
-	t.Parallel()
-	s, ctx := newScene(t, nil), t.Context()
-	cs, bob := s.restart(func(c *gate.Config) { c.Invitations = true }), s.Passport()
-	profile := gate.Profile{Label: "Bob", Plan: "small", QuotaBytes: 10}
-	code, _ := s.invite(profile)
-	cancelled, other := s.invite(gate.Profile{})
-	s.is("", cs.Cancel(ctx, other.ID))
-	s.is(vault.NotFound, cs.Cancel(ctx, other.ID))
-	s.is(vault.InvitationNeeded, second(bob.At(s.vault).Place(ctx, "a", cancelled)))
+	bubble(t, func(t *testing.T) {
+		s, ctx := newScene(t, nil), t.Context()
+		cs, bob := s.restart(func(c *gate.Config) { c.Invitations = true }), s.Passport()
+		profile := gate.Profile{Label: "Bob", Plan: "small", QuotaBytes: 10}
+		code, _ := s.invite(profile)
+		cancelled, other := s.invite(gate.Profile{})
+		s.is("", cs.Cancel(ctx, other.ID))
+		s.is(vault.NotFound, cs.Cancel(ctx, other.ID))
+		s.is(vault.InvitationNeeded, second(bob.At(s.vault).Place(ctx, "a", cancelled)))
 
-	path := must(bob.At(s.vault).Place(ctx, "a", code)).Path
-	list := must(cs.Invitations(ctx))
-	s.equal(len(list), 1)
-	s.equal([3]any{list[0].Status, list[0].Passport, list[0].Profile}, [3]any{"redeemed", bob.ID, profile})
-	s.is(vault.Conflict, cs.Cancel(ctx, list[0].ID))
-	s.is(vault.Quota, bob.At(s.vault).Put(ctx, path, "b", text("eleven byte")))
-	s.is("", s.put("b", "eleven byte"))
-	s.is("", cs.Change(ctx, bob.ID, func(t *gate.Profile) { t.QuotaBytes = 11 }))
-	s.is("", bob.At(s.vault).Put(ctx, path, "b", text("eleven byte")))
-	s.is(vault.Invalid, cs.Change(ctx, bob.ID, func(t *gate.Profile) { t.Label = "two\nlines" }))
-	s.equal(must(cs.Get(ctx, bob.ID)).Label, "Bob")
+		path := must(bob.At(s.vault).Place(ctx, "a", code)).Path
+		list := must(cs.Invitations(ctx))
+		s.equal(len(list), 1)
+		s.equal([3]any{list[0].Status, list[0].Passport, list[0].Profile}, [3]any{"redeemed", bob.ID, profile})
+		s.is(vault.Conflict, cs.Cancel(ctx, list[0].ID))
+		s.is(vault.Quota, bob.At(s.vault).Put(ctx, path, "b", text("eleven byte")))
+		s.is("", s.put("b", "eleven byte"))
+		s.is("", cs.Change(ctx, bob.ID, func(t *gate.Profile) { t.QuotaBytes = 11 }))
+		s.is("", bob.At(s.vault).Put(ctx, path, "b", text("eleven byte")))
+		s.is(vault.Invalid, cs.Change(ctx, bob.ID, func(t *gate.Profile) { t.Label = "two\nlines" }))
+		s.equal(must(cs.Get(ctx, bob.ID)).Label, "Bob")
 
-	// An earlier release stored only the expiry.
-	sum := sha256.Sum256([]byte("earlier"))
-	s.is("", s.vault.Config.Rows.Update(ctx, func(tx storage.Tx) error {
-		return tx.Put("i/"+jws.EncodeBase64(sum[:]), must(cbor.Marshal(s.Now().Add(day).Unix())))
-	}))
-	s.equal(must(cs.Invitations(ctx))[0].Status, "open")
-	carol := s.Passport()
-	s.is("", second(carol.At(s.vault).Place(ctx, "a", "earlier")))
-	s.equal(must(cs.Invitations(ctx))[0].Passport, carol.ID)
+		// An earlier release stored only the expiry.
+		sum := sha256.Sum256([]byte("earlier"))
+		s.is("", s.vault.Config.Rows.Update(ctx, func(tx storage.Tx) error {
+			return tx.Put("i/"+jws.EncodeBase64(sum[:]), must(cbor.Marshal(s.Now().Add(day).Unix())))
+		}))
+		s.equal(must(cs.Invitations(ctx))[0].Status, "open")
+		carol := s.Passport()
+		s.is("", second(carol.At(s.vault).Place(ctx, "a", "earlier")))
+		s.equal(must(cs.Invitations(ctx))[0].Passport, carol.ID)
+	})
 }
 
 func TestARemovedCustomerNeedsANewInvitation(t *testing.T) {
-	t.Parallel()
-	s, ctx := newJournalled(t, nil), t.Context()
-	cs := s.restart(func(c *gate.Config) { c.Invitations = true })
-	cancelled, i := s.invite(gate.Profile{})
-	goBack := s.snapshot()
-	s.is("", errors.Join(s.vault.Gate.RemovePlace(ctx, s.path), cs.Cancel(ctx, i.ID)))
-	for range 2 { // the second time after a replay
-		s.equal(s.customer().Status, "removed")
-		s.is(vault.InvitationNeeded, second(s.holder().Place(ctx, "again", "")))
-		s.is(vault.InvitationNeeded, second(s.holder().Place(ctx, "again", cancelled)))
-		s.is(vault.InvitationNeeded, s.holder().Undelete(ctx, must(s.holder().Deleted(ctx))[0].ID))
-		goBack(true)
-		s.compared()
-		s.Refresh()
-	}
-	code, _ := s.invite(gate.Profile{})
-	again := must(s.holder().Place(ctx, "again", code))
-	s.is("", s.holder().DeletePlace(ctx, "again", again.Path)) // her own deletion removes nobody
-	s.is("", s.holder().Undelete(ctx, must(s.holder().Deleted(ctx))[0].ID))
-	s.is("", s.read(s.holder()))
+	bubble(t, func(t *testing.T) {
+		s, ctx := newJournalled(t, nil), t.Context()
+		cs := s.restart(func(c *gate.Config) { c.Invitations = true })
+		cancelled, i := s.invite(gate.Profile{})
+		goBack := s.snapshot()
+		s.is("", errors.Join(s.vault.Gate.RemovePlace(ctx, s.path), cs.Cancel(ctx, i.ID)))
+		for range 2 { // the second time after a replay
+			s.equal(s.customer().Status, "removed")
+			s.is(vault.InvitationNeeded, second(s.holder().Place(ctx, "again", "")))
+			s.is(vault.InvitationNeeded, second(s.holder().Place(ctx, "again", cancelled)))
+			s.is(vault.InvitationNeeded, s.holder().Undelete(ctx, must(s.holder().Deleted(ctx))[0].ID))
+			goBack(true)
+			s.compared()
+			s.Refresh()
+		}
+		code, _ := s.invite(gate.Profile{})
+		again := must(s.holder().Place(ctx, "again", code))
+		s.is("", s.holder().DeletePlace(ctx, "again", again.Path)) // her own deletion removes nobody
+		s.is("", s.holder().Undelete(ctx, must(s.holder().Deleted(ctx))[0].ID))
+		s.is("", s.read(s.holder()))
+	})
 }
 
 func TestAVaultFullOfVersionsSaysWhenItHasRoom(t *testing.T) {
-	t.Parallel()
-	s, ctx := newScene(t, func(c *gate.Config) { c.Limits.Bytes = 35 }), t.Context()
-	ten := "0123456789"
-	for range 6 {
+	bubble(t, func(t *testing.T) {
+		s, ctx := newScene(t, func(c *gate.Config) { c.Limits.Bytes = 35 }), t.Context()
+		ten := "0123456789"
+		for range 6 {
+			s.is("", s.put("b", ten))
+			s.Pass(time.Hour)
+		}
+		wait := func(err error) time.Duration {
+			s.is(vault.Quota, err)
+			refusal, _ := errors.AsType[*grant.Error](err)
+			when := s.Now().Add(refusal.RetryAfter).UTC()
+			s.equal(strings.Contains(refusal.Detail, when.Format("room again from 2006-01-02 15:")), true)
+			return refusal.RetryAfter
+		}
+		// The first version was overwritten five hours ago, and the last one an hour ago.
+		s.equal(wait(s.put("b", ten+ten)).Round(time.Hour), 4*day-4*time.Hour)
+		unsized := vault.Upload{Body: io.MultiReader(strings.NewReader(ten)), Size: -1}
+		s.equal(wait(s.holder().Put(ctx, s.path, "b", unsized)).Round(time.Hour), 4*day-3*time.Hour)
+		s.Pass(wait(s.put("b", ten)))
+		s.is("", s.vault.Gate.Sweep(ctx))
 		s.is("", s.put("b", ten))
-		s.Pass(time.Hour)
-	}
-	wait := func(err error) time.Duration {
-		s.is(vault.Quota, err)
-		refusal, _ := errors.AsType[*grant.Error](err)
-		when := s.Now().Add(refusal.RetryAfter).UTC()
-		s.equal(strings.Contains(refusal.Detail, when.Format("room again from 2006-01-02 15:")), true)
-		return refusal.RetryAfter
-	}
-	// The first version was overwritten five hours ago, and the last one an hour ago.
-	s.equal(wait(s.put("b", ten+ten)).Round(time.Hour), 4*day-4*time.Hour)
-	unsized := vault.Upload{Body: io.MultiReader(strings.NewReader(ten)), Size: -1}
-	s.equal(wait(s.holder().Put(ctx, s.path, "b", unsized)).Round(time.Hour), 4*day-3*time.Hour)
-	s.Pass(wait(s.put("b", ten)))
-	s.is("", s.vault.Gate.Sweep(ctx))
-	s.is("", s.put("b", ten))
 
-	s.is(vault.Quota, s.put("b", ten))
-	s.equal(s.customer().DeletedBytes, int64(50))
-	s.is("", s.vault.Gate.Customers().Purge(ctx, s.alice.ID))
-	s.equal([2]int64{s.customer().Bytes, s.customer().DeletedBytes}, [2]int64{15, 0})
-	s.is("", s.put("b", ten))
+		s.is(vault.Quota, s.put("b", ten))
+		s.equal(s.customer().DeletedBytes, int64(50))
+		s.is("", s.vault.Gate.Customers().Purge(ctx, s.alice.ID))
+		s.equal([2]int64{s.customer().Bytes, s.customer().DeletedBytes}, [2]int64{15, 0})
+		s.is("", s.put("b", ten))
+	})
 }
 
 // metersEachMonth expects Alice with only her first file. Requests may reach either gate.
@@ -172,42 +172,44 @@ func metersEachMonth(s *scene, gates ...*gate.Gate) {
 }
 
 func TestUsageIsMeteredForEachMonth(t *testing.T) {
-	t.Parallel()
-	s := newJournalled(t, nil)
-	metersEachMonth(s.scene, s.vault.Gate)
-	sent := func() int64 { all := s.customer().Months; return all[len(all)-1].Sent }
-	before, holder := sent(), s.signedIn(s.holder())
-	s.rows.full.Store(true)
-	s.is("", s.read(holder))
-	s.vault.Idle()
-	s.equal(errors.Is(s.vault.Gate.Sweep(t.Context()), storage.ErrFull), true)
-	s.rows.full.Store(false)
-	s.restart(func(*gate.Config) {})
-	s.equal(sent(), before+5)
+	bubble(t, func(t *testing.T) {
+		s := newJournalled(t, nil)
+		metersEachMonth(s.scene, s.vault.Gate)
+		sent := func() int64 { all := s.customer().Months; return all[len(all)-1].Sent }
+		before, holder := sent(), s.signedIn(s.holder())
+		s.rows.full.Store(true)
+		s.is("", s.read(holder))
+		s.vault.Idle()
+		s.equal(errors.Is(s.vault.Gate.Sweep(t.Context()), storage.ErrFull), true)
+		s.rows.full.Store(false)
+		s.restart(func(*gate.Config) {})
+		s.equal(sent(), before+5)
+	})
 }
 
 func TestOldGrantsGoWithTheirWholeChains(t *testing.T) {
-	t.Parallel()
-	s, ctx := newScene(t, nil), t.Context()
-	old := s.give(func(c *grant.Content) { c.Exp = c.Iat + 86400 })
-	kept := s.give(nil)
-	s.is("", errors.Join(s.read(s.under(old)), s.read(s.under(kept)), second(s.holder().Revoke(ctx, kept.Name))))
-	both := func(events string) {
-		s.Helper()
-		s.is("", s.vault.Gate.Sweep(ctx))
-		s.equal(s.events(s.holder()), events) // also checks the chains
-		s.equal(s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), events)
-	}
-	s.Pass(20 * day)
-	both("granted granted read read revoked")
-	s.restart(func(c *gate.Config) { c.KeepGrants = 30 * day })
-	both("granted granted read read revoked")
-	s.Pass(20 * day)
-	both("granted read revoked")
-	s.equal(len(must(s.holder().Holder(ctx)).Grants), 1)
-	s.is(grant.Expired, second(s.holder().Deposit(ctx, old)))
-	s.is(grant.Revoked, second(s.holder().Deposit(ctx, kept)))
-	s.equal(rowsWith(s.vault.Config.Rows, string(old.Name)), "")
+	bubble(t, func(t *testing.T) {
+		s, ctx := newScene(t, nil), t.Context()
+		old := s.give(func(c *grant.Content) { c.Exp = c.Iat + 86400 })
+		kept := s.give(nil)
+		s.is("", errors.Join(s.read(s.under(old)), s.read(s.under(kept)), second(s.holder().Revoke(ctx, kept.Name))))
+		both := func(events string) {
+			s.Helper()
+			s.is("", s.vault.Gate.Sweep(ctx))
+			s.equal(s.events(s.holder()), events) // also checks the chains
+			s.equal(s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), events)
+		}
+		s.Pass(20 * day)
+		both("granted granted read read revoked")
+		s.restart(func(c *gate.Config) { c.KeepGrants = 30 * day })
+		both("granted granted read read revoked")
+		s.Pass(20 * day)
+		both("granted read revoked")
+		s.equal(len(must(s.holder().Holder(ctx)).Grants), 1)
+		s.is(grant.Expired, second(s.holder().Deposit(ctx, old)))
+		s.is(grant.Revoked, second(s.holder().Deposit(ctx, kept)))
+		s.equal(rowsWith(s.vault.Config.Rows, string(old.Name)), "")
+	})
 }
 
 // rowsWith returns the keys of the rows that have a text in their key or value.
@@ -224,10 +226,11 @@ func rowsWith(rows storage.Rows, text string) (keys string) {
 }
 
 func TestAMoveToAnotherStoreLosesNothing(t *testing.T) {
-	t.Parallel()
-	rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
-	t.Cleanup(func() { rows.Close() })
-	movesWithoutLoss(newJournalled(t, nil), rows)
+	bubble(t, func(t *testing.T) {
+		rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
+		t.Cleanup(func() { rows.Close() })
+		movesWithoutLoss(newJournalled(t, nil), rows)
+	})
 }
 
 // movesWithoutLoss migrates the gate to an empty store.
@@ -286,60 +289,61 @@ func (s *scene) takeTurns(gates [2]*gate.Gate) {
 }
 
 func TestAFolderWhoseNameIsNoPath(t *testing.T) {
-	t.Parallel()
-	root, ctx := t.TempDir(), t.Context()
-	server := httptest.NewServer(&webdav.Handler{FileSystem: webdav.Dir(root), LockSystem: webdav.NewMemLS()})
-	t.Cleanup(server.Close)
-	s := newScene(t, func(c *gate.Config) { c.Upstream = must(upstream.New(server.URL, upstream.Options{})) })
-	g, name := s.vault.Gate, "users/annabella@example.org"
-	folder := filepath.Join(root, name)
-	s.is("", errors.Join(os.MkdirAll(folder, 0o700), os.WriteFile(filepath.Join(folder, "a.txt"), []byte("hello"), 0o600)))
-	p := must(g.MapPlace(ctx, s.alice.ID, "mail", name))
-	s.equal(must(g.MapPlace(ctx, s.alice.ID, "mail", name)), gate.MappedPlace{Path: p.Path, Folder: name})
-	s.equal(strings.Contains(p.Path, "annabella"), false)
-	for _, taken := range []string{"users", name, name + "/x"} {
-		s.is(vault.Conflict, g.AddPlace(ctx, s.shop.ID, "other", taken))
-	}
-	for _, wrong := range []string{"", "users/../a@b", "a@b/c/d/e/f", "a@b.acl"} {
-		s.is(vault.Invalid, g.AddPlace(ctx, s.shop.ID, "other", wrong))
-	}
-	s.equal(strings.Contains(must(g.MapPlace(ctx, s.alice.ID, "typo", "users/ana")).Warning, "no folder"), true)
+	bubble(t, func(t *testing.T) {
+		root, ctx := t.TempDir(), t.Context()
+		s := sceneBefore(t, webDAV(root))
+		g, name := s.vault.Gate, "users/annabella@example.org"
+		folder := filepath.Join(root, name)
+		s.is("", errors.Join(os.MkdirAll(folder, 0o700), os.WriteFile(filepath.Join(folder, "a.txt"), []byte("hello"), 0o600)))
+		p := must(g.MapPlace(ctx, s.alice.ID, "mail", name))
+		s.equal(must(g.MapPlace(ctx, s.alice.ID, "mail", name)), gate.MappedPlace{Path: p.Path, Folder: name})
+		s.equal(strings.Contains(p.Path, "annabella"), false)
+		for _, taken := range []string{"users", name, name + "/x"} {
+			s.is(vault.Conflict, g.AddPlace(ctx, s.shop.ID, "other", taken))
+		}
+		for _, wrong := range []string{"", "users/../a@b", "a@b/c/d/e/f", "a@b.acl"} {
+			s.is(vault.Invalid, g.AddPlace(ctx, s.shop.ID, "other", wrong))
+		}
+		s.equal(strings.Contains(must(g.MapPlace(ctx, s.alice.ID, "typo", "users/ana")).Warning, "no folder"), true)
 
-	d := must(registry.NewDisclosure(registry.Strand{ID: "mail", Provider: s.vault.ID, Path: p.Path, Visibility: registry.Granted,
-		Class: []string{gatetest.Purchases}}))
-	s.alice.Swap("", d.Digest)
-	s.is("", second(s.holder().Disclose(ctx, "mail", d.Text)))
-	s.path = p.Path
-	usesItsStores(s)
-	s.equal(len(must(os.ReadDir(folder))), 2)
-	s.is("", second(g.Customers().Erase(ctx, s.alice.ID)))
-	s.equal(errors.Is(second(os.Stat(folder)), os.ErrNotExist), true)
-	s.equal(rowsWith(s.vault.Config.Rows, "annabella"), "")
+		d := must(registry.NewDisclosure(registry.Strand{ID: "mail", Provider: s.vault.ID, Path: p.Path, Visibility: registry.Granted,
+			Class: []string{gatetest.Purchases}}))
+		s.alice.Swap("", d.Digest)
+		s.is("", second(s.holder().Disclose(ctx, "mail", d.Text)))
+		s.path = p.Path
+		usesItsStores(s)
+		s.equal(len(must(os.ReadDir(folder))), 2)
+		s.is("", second(g.Customers().Erase(ctx, s.alice.ID)))
+		s.equal(errors.Is(second(os.Stat(folder)), os.ErrNotExist), true)
+		s.equal(rowsWith(s.vault.Config.Rows, "annabella"), "")
+	})
 }
 
 // A gate of an earlier release would take the random path for the folder, and write her files there.
 func TestAFolderWhoseNameIsNoPathNeedsARaisedStore(t *testing.T) {
-	t.Parallel()
-	s, ctx := newJournalled(t, nil), t.Context() // its store counts as shared
-	add := func() error { return s.vault.Gate.AddPlace(ctx, s.alice.ID, "mail", "anna@example.org") }
-	s.is(vault.Invalid, add())
-	s.is("", errors.Join(s.vault.Gate.Upgrade(ctx), add()))
+	bubble(t, func(t *testing.T) {
+		s, ctx := newJournalled(t, nil), t.Context() // its store counts as shared
+		add := func() error { return s.vault.Gate.AddPlace(ctx, s.alice.ID, "mail", "anna@example.org") }
+		s.is(vault.Invalid, add())
+		s.is("", errors.Join(s.vault.Gate.Upgrade(ctx), add()))
+	})
 }
 
 func TestOneCustomersDamagedRowsStopNoBillAndNoReplay(t *testing.T) {
-	t.Parallel()
-	s, ctx := newJournalled(t, nil), t.Context()
-	g, bob := s.vault.Gate, s.Passport()
-	s.is("", g.AddPlace(ctx, bob.ID, "mail", "accounts/1"))
-	s.is("", s.rows.Update(ctx, func(tx storage.Tx) error {
-		her := string(s.alice.ID)
-		return errors.Join(tx.Put("m/"+her, []byte{0xff}), tx.Put("q/"+her+"/2020-01", []byte{0xff}))
-	}))
-	s.is("", g.Customers().Each(ctx, func(gate.Customer) error { return nil }))
-	goBack := s.snapshot()
-	s.is("", second(g.Customers().Erase(ctx, bob.ID)))
-	goBack(true)
-	s.compared()
-	s.is(vault.NotFound, second(g.Customers().Get(ctx, bob.ID)))
-	s.is("", s.put("b", "b"))
+	bubble(t, func(t *testing.T) {
+		s, ctx := newJournalled(t, nil), t.Context()
+		g, bob := s.vault.Gate, s.Passport()
+		s.is("", g.AddPlace(ctx, bob.ID, "mail", "accounts/1"))
+		s.is("", s.rows.Update(ctx, func(tx storage.Tx) error {
+			her := string(s.alice.ID)
+			return errors.Join(tx.Put("m/"+her, []byte{0xff}), tx.Put("q/"+her+"/2020-01", []byte{0xff}))
+		}))
+		s.is("", g.Customers().Each(ctx, func(gate.Customer) error { return nil }))
+		goBack := s.snapshot()
+		s.is("", second(g.Customers().Erase(ctx, bob.ID)))
+		goBack(true)
+		s.compared()
+		s.is(vault.NotFound, second(g.Customers().Get(ctx, bob.ID)))
+		s.is("", s.put("b", "b"))
+	})
 }

@@ -69,182 +69,187 @@ func (s *scene) damaged() string {
 }
 
 func TestAFileHasItsDigestAndItsTime(t *testing.T) {
-	t.Parallel()
-	s, ctx := newScene(t, nil), t.Context()
-	s.equal(s.holder().Gate.Has(vault.FeatureDigests) && s.holder().Gate.Has(vault.FeatureTimes), true)
-	u := text("other")
-	u.SHA256 = hexSum("0ther")
-	s.is(vault.Damaged, s.holder().Put(ctx, s.path, "a.txt", u))
-	s.is("", s.read(s.holder()))
-	s.equal(s.item("a.txt").SHA256, hexSum("hello"))
-	answer, _ := s.send(s.holder(), "GET", s.path+"/a.txt", "", "Range", "bytes=1-2")
-	s.equal(answer.Header.Get("Repr-Digest"), "sha-256=:LPJNul+wow4m6DsqxbninhsWHlwfp0JecwQzYpOLmCQ=:")
+	bubble(t, func(t *testing.T) {
+		s, ctx := newScene(t, nil), t.Context()
+		s.equal(s.holder().Gate.Has(vault.FeatureDigests) && s.holder().Gate.Has(vault.FeatureTimes), true)
+		u := text("other")
+		u.SHA256 = hexSum("0ther")
+		s.is(vault.Damaged, s.holder().Put(ctx, s.path, "a.txt", u))
+		s.is("", s.read(s.holder()))
+		s.equal(s.item("a.txt").SHA256, hexSum("hello"))
+		answer, _ := s.send(s.holder(), "GET", s.path+"/a.txt", "", "Range", "bytes=1-2")
+		s.equal(answer.Header.Get("Repr-Digest"), "sha-256=:LPJNul+wow4m6DsqxbninhsWHlwfp0JecwQzYpOLmCQ=:")
 
-	u = text("other")
-	u.SHA256, u.Modified = hexSum("other"), time.Unix(0, 0).UTC()
-	s.is("", s.holder().Put(ctx, s.path, "a.txt", u))
-	item := s.item("a.txt")
-	s.equal(item, vault.Item{Name: "a.txt", Size: 5, Modified: u.Modified, SHA256: u.SHA256, Stored: item.Stored})
-	s.equal(item.Stored.After(u.Modified), true)
-	_, got := s.send(s.holder(), "GET", s.path+"/a.txt", "", "If-Modified-Since", s.Now().Add(-time.Hour).UTC().Format(http.TimeFormat))
-	s.equal(got, "other") // an old time hides no change from a cache
-	for _, c := range []struct {
-		header, value string
-		status        int
-	}{
-		{"Repr-Digest", "sha-256=:AAAA:", 400}, {"Repr-Digest", "md5=:AAAA:", 201},
-		{"Dcann-Modified", "yesterday", 400}, {"Dcann-Modified", "9999-12-31T23:59:59-05:00", 400},
-	} {
-		answer, _ := s.send(s.holder(), "PUT", s.path+"/b", "b", c.header, c.value)
-		s.equal(answer.StatusCode, c.status)
-	}
+		u = text("other")
+		u.SHA256, u.Modified = hexSum("other"), time.Unix(0, 0).UTC()
+		s.is("", s.holder().Put(ctx, s.path, "a.txt", u))
+		item := s.item("a.txt")
+		s.equal(item, vault.Item{Name: "a.txt", Size: 5, Modified: u.Modified, SHA256: u.SHA256, Stored: item.Stored})
+		s.equal(item.Stored.After(u.Modified), true)
+		_, got := s.send(s.holder(), "GET", s.path+"/a.txt", "", "If-Modified-Since", s.Now().Add(-time.Hour).UTC().Format(http.TimeFormat))
+		s.equal(got, "other") // an old time hides no change from a cache
+		for _, c := range []struct {
+			header, value string
+			status        int
+		}{
+			{"Repr-Digest", "sha-256=:AAAA:", 400}, {"Repr-Digest", "md5=:AAAA:", 201},
+			{"Dcann-Modified", "yesterday", 400}, {"Dcann-Modified", "9999-12-31T23:59:59-05:00", 400},
+		} {
+			answer, _ := s.send(s.holder(), "PUT", s.path+"/b", "b", c.header, c.value)
+			s.equal(answer.StatusCode, c.status)
+		}
+	})
 }
 
 func TestADamagedFileIsAnErrorThatNamesIt(t *testing.T) {
-	t.Parallel()
-	var log bytes.Buffer
-	s, ctx := newScene(t, func(c *gate.Config) { c.Log = slog.New(slog.NewTextHandler(&log, nil)) }), t.Context()
-	s.is("", s.vault.Gate.StopBackground(ctx)) // its scrub could find large-changed early
-	large, shop, blobs := strings.Repeat("0123456789", 30_000), s.under(s.give(nil)), map[string]string{}
-	for _, c := range []struct {
-		name, was, is string
-		status        int
-	}{
-		{"changed", "38", "98", 409}, {"gone", "38", "", 409}, {"grown", "38", "388", 409},
-		{"large-changed", large, "x" + large[1:], 200}, {"large-cut", large, large[:4096], 409},
-	} {
-		s.is("", s.put(c.name, c.was))
-		blobs[c.name] = s.blobOf(c.name)
-		s.setBlob(blobs[c.name], c.is)
-		answer, _ := s.send(shop, "GET", s.path+"/"+c.name, "")
-		s.equal(answer.StatusCode, c.status)
-		for _, as := range []*vault.Session{s.holder(), shop} {
-			got, err := s.get(as, c.name)
-			s.is(vault.Damaged, err)
-			s.equal(strings.Contains(err.Error(), `"`+c.name+`"`) && len(got) < len(c.was), true)
+	bubble(t, func(t *testing.T) {
+		var log bytes.Buffer
+		s, ctx := newScene(t, func(c *gate.Config) { c.Log = slog.New(slog.NewTextHandler(&log, nil)) }), t.Context()
+		large, shop, blobs := strings.Repeat("0123456789", 30_000), s.under(s.give(nil)), map[string]string{}
+		for _, c := range []struct {
+			name, was, is string
+			status        int
+		}{
+			{"changed", "38", "98", 409}, {"gone", "38", "", 409}, {"grown", "38", "388", 409},
+			{"large-changed", large, "x" + large[1:], 200}, {"large-cut", large, large[:4096], 409},
+		} {
+			s.is("", s.put(c.name, c.was))
+			blobs[c.name] = s.blobOf(c.name)
+			s.setBlob(blobs[c.name], c.is)
+			answer, _ := s.send(shop, "GET", s.path+"/"+c.name, "")
+			s.equal(answer.StatusCode, c.status)
+			for _, as := range []*vault.Session{s.holder(), shop} {
+				got, err := s.get(as, c.name)
+				s.is(vault.Damaged, err)
+				s.equal(strings.Contains(err.Error(), `"`+c.name+`"`) && len(got) < len(c.was), true)
+			}
 		}
-	}
-	large200 := must(s.holder().Get(ctx, s.path, "large-changed"))
-	defer large200.Body.Close()
-	s.is(vault.Damaged, s.holder().Put(ctx, s.path, "copy", vault.Upload{Body: large200.Body, Size: large200.ContentLength}))
-	s.is(vault.NotFound, second(s.get(s.holder(), "copy")))
-	s.equal(s.damaged(), "changed:digest gone:missing grown:size large-cut:size")
+		large200 := must(s.holder().Get(ctx, s.path, "large-changed"))
+		defer large200.Body.Close()
+		s.is(vault.Damaged, s.holder().Put(ctx, s.path, "copy", vault.Upload{Body: large200.Body, Size: large200.ContentLength}))
+		s.is(vault.NotFound, second(s.get(s.holder(), "copy")))
+		s.equal(s.damaged(), "changed:digest gone:missing grown:size large-cut:size")
 
-	s.is("", s.vault.Gate.Scrub(ctx))
-	s.equal(s.damaged(), "changed:digest gone:missing grown:size large-changed:digest large-cut:size")
-	s.is(vault.Damaged, second(s.holder().Get(ctx, s.path, "large-changed")))
-	s.equal([2]bool{s.item("gone").Damaged, s.item("a.txt").Damaged}, [2]bool{true, false})
-	s.equal(strings.Contains(strings.Join(must(s.vault.Gate.Ready(ctx)), " "), "damaged files: 5"), true)
+		s.is("", s.vault.Gate.Scrub(ctx))
+		s.equal(s.damaged(), "changed:digest gone:missing grown:size large-changed:digest large-cut:size")
+		s.is(vault.Damaged, second(s.holder().Get(ctx, s.path, "large-changed")))
+		s.equal([2]bool{s.item("gone").Damaged, s.item("a.txt").Damaged}, [2]bool{true, false})
+		s.equal(strings.Contains(strings.Join(must(s.vault.Gate.Ready(ctx)), " "), "damaged files: 5"), true)
 
-	s.setBlob(blobs["large-changed"], large)
-	s.is("", s.put("changed", "39"))
-	s.equal(s.item("changed").Damaged, false)
-	s.is("", s.vault.Gate.RemoveFile(ctx, s.path+"/gone"))
-	s.is("", s.vault.Gate.Scrub(ctx))
-	s.equal(s.damaged(), "grown:size large-cut:size changed:digest") // the last is the deleted version
-	s.equal(must(s.get(shop, "large-changed")) == large && s.vault.Gate.DamagedCount() == 3, true)
-	s.equal(strings.Contains(log.String(), blobs["gone"]) && !strings.Contains(log.String(), "large-cut"), true)
+		s.setBlob(blobs["large-changed"], large)
+		s.is("", s.put("changed", "39"))
+		s.equal(s.item("changed").Damaged, false)
+		s.is("", s.vault.Gate.RemoveFile(ctx, s.path+"/gone"))
+		s.is("", s.vault.Gate.Scrub(ctx))
+		s.equal(s.damaged(), "grown:size large-cut:size changed:digest") // the last is the deleted version
+		s.equal(must(s.get(shop, "large-changed")) == large && s.vault.Gate.DamagedCount() == 3, true)
+		s.equal(strings.Contains(log.String(), blobs["gone"]) && !strings.Contains(log.String(), "large-cut"), true)
+	})
 }
 
 func TestDamageStopsNoBackup(t *testing.T) {
-	t.Parallel()
-	s, ctx := newScene(t, nil), t.Context()
-	s.is("", errors.Join(s.put("gone", "1"), s.put("changed", "2"), s.put("row", "3"), s.put("z", "4")))
-	s.setBlob(s.blobOf("gone"), "")
-	s.setBlob(s.blobOf("changed"), "7")
-	s.editRow("f/"+s.path+"/row", func(b []byte) []byte { return b[:9] })
-	var backup bytes.Buffer
-	s.is("", s.vault.Gate.Backup(ctx, &backup, true))
-	const want = "changed:digest gone:missing row:missing"
-	s.equal(s.damaged(), want)
+	bubble(t, func(t *testing.T) {
+		s, ctx := newScene(t, nil), t.Context()
+		s.is("", errors.Join(s.put("gone", "1"), s.put("changed", "2"), s.put("row", "3"), s.put("z", "4")))
+		s.setBlob(s.blobOf("gone"), "")
+		s.setBlob(s.blobOf("changed"), "7")
+		s.editRow("f/"+s.path+"/row", func(b []byte) []byte { return b[:9] })
+		var backup bytes.Buffer
+		s.is("", s.vault.Gate.Backup(ctx, &backup, true))
+		const want = "changed:digest gone:missing row:missing"
+		s.equal(s.damaged(), want)
 
-	s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
-	s.Stores(&s.vault.Config)
-	s.equal(must(gate.Restore(ctx, &backup, s.vault.Config.Rows, s.vault.Config.Blobs)).Damaged, 3)
-	s.vault.Gate = s.vault.Sibling()
-	s.vault.Serve(s.vault.Gate)
-	s.equal(s.damaged(), want)
-	s.equal(must(s.get(s.holder(), "z")), "4")
-	s.equal(s.item("row").Damaged, true)
-	s.is(vault.Damaged, second(s.get(s.holder(), "changed")))
-	s.is("", s.holder().Delete(ctx, s.path, "row"))
+		s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
+		s.Stores(&s.vault.Config)
+		s.equal(must(gate.Restore(ctx, &backup, s.vault.Config.Rows, s.vault.Config.Blobs)).Damaged, 3)
+		s.vault.Gate = s.vault.Sibling()
+		s.vault.Serve(s.vault.Gate)
+		s.equal(s.damaged(), want)
+		s.equal(must(s.get(s.holder(), "z")), "4")
+		s.equal(s.item("row").Damaged, true)
+		s.is(vault.Damaged, second(s.get(s.holder(), "changed")))
+		s.is("", s.holder().Delete(ctx, s.path, "row"))
+	})
 }
 
 func TestARestoreKeepsAMendedBlob(t *testing.T) {
-	t.Parallel()
-	s, ctx := newScene(t, nil), t.Context()
-	s.is("", s.put("changed", "2"))
-	blob := s.blobOf("changed")
-	s.setBlob(blob, "7")
-	var backup bytes.Buffer
-	s.is("", s.vault.Gate.Backup(ctx, &backup, true))
-	s.setBlob(blob, "2")
+	bubble(t, func(t *testing.T) {
+		s, ctx := newScene(t, nil), t.Context()
+		s.is("", s.put("changed", "2"))
+		blob := s.blobOf("changed")
+		s.setBlob(blob, "7")
+		var backup bytes.Buffer
+		s.is("", s.vault.Gate.Backup(ctx, &backup, true))
+		s.setBlob(blob, "2")
 
-	blobs := s.vault.Config.Blobs
-	s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
-	s.Stores(&s.vault.Config)
-	s.equal(must(gate.Restore(ctx, &backup, s.vault.Config.Rows, blobs)).Damaged, 1)
-	content := must(blobs.Open(ctx, blob))
-	defer content.Close()
-	s.equal(string(must(io.ReadAll(content))), "2")
+		blobs := s.vault.Config.Blobs
+		s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
+		s.Stores(&s.vault.Config)
+		s.equal(must(gate.Restore(ctx, &backup, s.vault.Config.Rows, blobs)).Damaged, 1)
+		content := must(blobs.Open(ctx, blob))
+		defer content.Close()
+		s.equal(string(must(io.ReadAll(content))), "2")
+	})
 }
 
 func TestTheScrubCompletesWhatAReleaseStored(t *testing.T) {
-	t.Parallel()
-	s, ctx := newScene(t, nil), t.Context()
-	s.is("", s.vault.Gate.StopBackground(ctx)) // after a pass of its scrub, none would be due
-	g := s.give(nil)
-	s.is("", s.put("cut", "12"))
-	s.setBlob(s.blobOf("cut"), "1")
-	checked := []string{"g/" + string(g.Name), "a/" + string(s.alice.ID)}
-	s.is("", s.read(s.under(g)))
-	for _, key := range append(checked, "f/"+s.path+"/a.txt", "f/"+s.path+"/cut") {
-		s.editRow(key, asReleased)
-	}
-	s.is("", s.read(s.under(g)))
-	s.equal(s.item("a.txt").SHA256, "")
-	s.is("", s.vault.Gate.ResumeScrub(ctx))
-	s.equal([3]string{s.item("a.txt").SHA256, s.item("cut").SHA256, s.damaged()}, [3]string{hexSum("hello"), "", "cut:size"})
-	for _, key := range checked {
-		s.editRow(key, func(b []byte) []byte { s.equal(bytes.Contains(b, []byte("~crc")), true); return b })
-	}
-	s.is("", s.read(s.under(g)))
+	bubble(t, func(t *testing.T) {
+		s, ctx := newScene(t, nil), t.Context()
+		s.is("", s.vault.Gate.StopBackground(ctx)) // its scrub would run while this one pauses
+		g := s.give(nil)
+		s.is("", s.put("cut", "12"))
+		s.setBlob(s.blobOf("cut"), "1")
+		checked := []string{"g/" + string(g.Name), "a/" + string(s.alice.ID)}
+		s.is("", s.read(s.under(g)))
+		for _, key := range append(checked, "f/"+s.path+"/a.txt", "f/"+s.path+"/cut") {
+			s.editRow(key, asReleased)
+		}
+		s.is("", s.read(s.under(g)))
+		s.equal(s.item("a.txt").SHA256, "")
+		s.is("", s.vault.Gate.ResumeScrub(ctx))
+		s.equal([3]string{s.item("a.txt").SHA256, s.item("cut").SHA256, s.damaged()}, [3]string{hexSum("hello"), "", "cut:size"})
+		for _, key := range checked {
+			s.editRow(key, func(b []byte) []byte { s.equal(bytes.Contains(b, []byte("~crc")), true); return b })
+		}
+		s.is("", s.read(s.under(g)))
 
-	s.setBlob(s.blobOf("a.txt"), "hallo")
-	s.is("", s.vault.Gate.ResumeScrub(ctx))
-	s.equal(s.damaged(), "cut:size")
-	s.Pass(8 * 24 * time.Hour)
-	s.is("", s.vault.Gate.ResumeScrub(ctx))
-	s.equal(s.damaged(), "a.txt:digest cut:size")
+		s.setBlob(s.blobOf("a.txt"), "hallo")
+		s.is("", s.vault.Gate.ResumeScrub(ctx))
+		s.equal(s.damaged(), "cut:size")
+		s.Pass(8 * 24 * time.Hour)
+		s.is("", s.vault.Gate.ResumeScrub(ctx))
+		s.equal(s.damaged(), "a.txt:digest cut:size")
+	})
 }
 
 func TestAFlippedBitRevivesNoGrant(t *testing.T) {
-	t.Parallel()
-	s, ctx := newScene(t, nil), t.Context()
-	g, other := s.give(nil), s.give(nil)
-	shop, key := s.under(g), "g/"+string(g.Name)
-	s.is("", s.read(shop))
-	must(s.holder().Revoke(ctx, g.Name))
-	var row []byte
-	s.editRow(key, func(b []byte) []byte { row = b; return b })
-	for _, value := range [][]byte{row, asReleased(row)} {
-		for bit := range 8 * len(value) {
-			flipped := bytes.Clone(value)
-			if flipped[bit/8] ^= 1 << (bit % 8); gate.ReadsAsLive(key, flipped) {
-				t.Fatalf("the grant is live with bit %d flipped in %q", bit, value)
+	bubble(t, func(t *testing.T) {
+		s, ctx := newScene(t, nil), t.Context()
+		g, other := s.give(nil), s.give(nil)
+		shop, key := s.under(g), "g/"+string(g.Name)
+		s.is("", s.read(shop))
+		must(s.holder().Revoke(ctx, g.Name))
+		var row []byte
+		s.editRow(key, func(b []byte) []byte { row = b; return b })
+		for _, value := range [][]byte{row, asReleased(row)} {
+			for bit := range 8 * len(value) {
+				flipped := bytes.Clone(value)
+				if flipped[bit/8] ^= 1 << (bit % 8); gate.ReadsAsLive(key, flipped) {
+					t.Fatalf("the grant is live with bit %d flipped in %q", bit, value)
+				}
 			}
 		}
-	}
-	s.editRow(key, func(b []byte) []byte { return bytes.Replace(b, []byte("\x67revoked"), []byte("\x60"), 1) })
-	s.is(grant.Revoked, s.read(shop))
-	s.is(grant.Revoked, second(s.holder().Deposit(ctx, g)))
-	s.equal(len(must(s.holder().Holder(ctx)).Grants), 2)
-	s.is("", s.vault.Config.Rows.Update(ctx, func(tx storage.Tx) error { return tx.Delete(key) })) // as a flip in the key would
-	s.is(grant.Revoked, second(s.holder().Deposit(ctx, g)))
+		s.editRow(key, func(b []byte) []byte { return bytes.Replace(b, []byte("\x67revoked"), []byte("\x60"), 1) })
+		s.is(grant.Revoked, s.read(shop))
+		s.is(grant.Revoked, second(s.holder().Deposit(ctx, g)))
+		s.equal(len(must(s.holder().Holder(ctx)).Grants), 2)
+		s.is("", s.vault.Config.Rows.Update(ctx, func(tx storage.Tx) error { return tx.Delete(key) })) // as a flip in the key would
+		s.is(grant.Revoked, second(s.holder().Deposit(ctx, g)))
 
-	s.is("", s.vault.Gate.Block(ctx, s.alice.ID, true))
-	s.editRow("a/"+string(s.alice.ID), func(b []byte) []byte { return bytes.Replace(b, []byte("Blocked\xf5"), []byte("Blocked\xf4"), 1) })
-	s.equal(s.read(s.under(other)) != nil, true)
-	s.is("", s.vault.Gate.Block(ctx, s.alice.ID, false))
-	s.is("", s.read(s.under(other)))
+		s.is("", s.vault.Gate.Block(ctx, s.alice.ID, true))
+		s.editRow("a/"+string(s.alice.ID), func(b []byte) []byte { return bytes.Replace(b, []byte("Blocked\xf5"), []byte("Blocked\xf4"), 1) })
+		s.equal(s.read(s.under(other)) != nil, true)
+		s.is("", s.vault.Gate.Block(ctx, s.alice.ID, false))
+		s.is("", s.read(s.under(other)))
+	})
 }

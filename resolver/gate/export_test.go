@@ -87,14 +87,3 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 
 // CountChanges returns when the marked changes are counted, as far as their checks can be decided.
 func (g *Gate) CountChanges(ctx context.Context) error { return g.news.countAll(ctx) }
-
-// NoticesWait reports whether a notice is wanted, or was sent a moment ago.
-func (g *Gate) NoticesWait() bool {
-	ts := g.store.noticing
-	if ts == nil {
-		return false
-	}
-	ts.mu.Lock()
-	defer ts.mu.Unlock()
-	return len(ts.wanted) > 0
-}

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit/gatetest"
@@ -23,169 +24,177 @@ import (
 const day = 24 * time.Hour
 
 func TestGrantReadRevoke(t *testing.T) {
-	t.Parallel()
-	s, ctx := newScene(t, nil), t.Context()
-	g := s.give(nil)
-	shop := s.under(g)
-	token := must(shop.Token(ctx))
-	s.equal(token.Grant, g.Text())
-	s.equal(token.Details[0].Locations[0], s.vault.URL+s.path+"/")
-	s.is(vault.NotFound, second(s.get(shop, "none.txt")))
-	s.equal(s.events(s.holder()), "granted") // tokens and failures cost nothing
+	bubble(t, func(t *testing.T) {
+		s, ctx := newScene(t, nil), t.Context()
+		g := s.give(nil)
+		shop := s.under(g)
+		token := must(shop.Token(ctx))
+		s.equal(token.Grant, g.Text())
+		s.equal(token.Details[0].Locations[0], s.vault.URL+s.path+"/")
+		s.is(vault.NotFound, second(s.get(shop, "none.txt")))
+		s.equal(s.events(s.holder()), "granted") // tokens and failures cost nothing
 
-	s.is("", s.read(shop))
-	s.is("", s.read(shop))
-	s.equal(must(shop.List(ctx, s.path, ""))[0].Name, "a.txt")
-	first := must(s.holder().Revoke(ctx, g.Name))
-	s.is(grant.Revoked, s.read(shop)) // with the same token
-	s.is(grant.Revoked, s.read(s.under(g)))
-	s.is(grant.Revoked, second(s.holder().Deposit(ctx, g)))
-	s.equal(must(s.holder().Revoke(ctx, g.Name)).Name, first.Name)
-	s.equal(s.events(s.holder()), "granted read revoked")
-	s.equal(s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), "granted read revoked")
-	s.equal(must(s.holder().Holder(ctx)).Grants[0].Status, "revoked")
+		s.is("", s.read(shop))
+		s.is("", s.read(shop))
+		s.equal(must(shop.List(ctx, s.path, ""))[0].Name, "a.txt")
+		first := must(s.holder().Revoke(ctx, g.Name))
+		s.is(grant.Revoked, s.read(shop)) // with the same token
+		s.is(grant.Revoked, s.read(s.under(g)))
+		s.is(grant.Revoked, second(s.holder().Deposit(ctx, g)))
+		s.equal(must(s.holder().Revoke(ctx, g.Name)).Name, first.Name)
+		s.equal(s.events(s.holder()), "granted read revoked")
+		s.equal(s.events(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)), "granted read revoked")
+		s.equal(must(s.holder().Holder(ctx)).Grants[0].Status, "revoked")
+	})
 }
 
 func TestADepositCanBeRepeated(t *testing.T) {
-	t.Parallel()
-	s := newScene(t, nil)
-	g := must(s.draft().Sign(s.alice.Grant))
-	first, receipt := s.send(s.holder(), "POST", vault.PathGrants, g.Text()+"\r\n", "Content-Type", "application/jwt")
-	again, same := s.send(s.holder(), "POST", vault.PathGrants, g.Text(), "Content-Type", "application/jwt")
-	s.equal([2]int{first.StatusCode, again.StatusCode}, [2]int{201, 200})
-	s.equal(same, receipt)
+	bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		g := must(s.draft().Sign(s.alice.Grant))
+		first, receipt := s.send(s.holder(), "POST", vault.PathGrants, g.Text()+"\r\n", "Content-Type", "application/jwt")
+		again, same := s.send(s.holder(), "POST", vault.PathGrants, g.Text(), "Content-Type", "application/jwt")
+		s.equal([2]int{first.StatusCode, again.StatusCode}, [2]int{201, 200})
+		s.equal(same, receipt)
+	})
 }
 
 func TestFrequencyIsASlidingWindowOfAccesses(t *testing.T) {
-	t.Parallel()
-	s := newScene(t, nil)
-	other := s.alice.AddStrand(s.vault, "other", registry.Granted, gatetest.Purchases).Strand.Path
-	g := s.give(func(c *grant.Content) {
-		c.Frequency, c.Paths = registry.Frequency{N: 2, Per: 30}, []string{s.path, other}
+	bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		other := s.alice.AddStrand(s.vault, "other", registry.Granted, gatetest.Purchases).Strand.Path
+		g := s.give(func(c *grant.Content) {
+			c.Frequency, c.Paths = registry.Frequency{N: 2, Per: 30}, []string{s.path, other}
+		})
+		s.is("", s.read(s.under(g)))
+		s.Pass(50 * time.Minute)
+		s.is("", s.read(s.under(g))) // the same access
+		s.Pass(10 * day)
+		s.is("", s.read(s.under(g)))
+		s.Pass(day)
+		err := s.read(s.under(g))
+		s.is(grant.TooFrequent, err)
+		if e, _ := errors.AsType[*grant.Error](err); (e.RetryAfter - 19*day + 50*time.Minute).Abs() > 5*time.Minute {
+			t.Fatalf("retry after %s: expected the time until the first access leaves the window", e.RetryAfter)
+		}
+		s.is("", second(s.under(g).List(t.Context(), other, ""))) // each strand has its own count
+		s.Pass(19 * day)
+		s.is("", s.read(s.under(g)))
+		s.Pass(2 * time.Hour)
+		s.is(grant.TooFrequent, s.read(s.under(g)))
+		s.equal(s.events(s.holder()), "granted read read read read")
 	})
-	s.is("", s.read(s.under(g)))
-	s.Pass(50 * time.Minute)
-	s.is("", s.read(s.under(g))) // the same access
-	s.Pass(10 * day)
-	s.is("", s.read(s.under(g)))
-	s.Pass(day)
-	err := s.read(s.under(g))
-	s.is(grant.TooFrequent, err)
-	if e, _ := errors.AsType[*grant.Error](err); (e.RetryAfter - 19*day + 50*time.Minute).Abs() > 5*time.Minute {
-		t.Fatalf("retry after %s: expected the time until the first access leaves the window", e.RetryAfter)
-	}
-	s.is("", second(s.under(g).List(t.Context(), other, ""))) // each strand has its own count
-	s.Pass(19 * day)
-	s.is("", s.read(s.under(g)))
-	s.Pass(2 * time.Hour)
-	s.is(grant.TooFrequent, s.read(s.under(g)))
-	s.equal(s.events(s.holder()), "granted read read read read")
 }
 
 func TestConcurrentFirstReadsAreOneAccess(t *testing.T) {
-	t.Parallel()
-	s := newScene(t, nil)
-	shop := s.under(s.give(func(c *grant.Content) { c.Frequency = registry.Frequency{N: 1, Per: 1} }))
-	var all sync.WaitGroup
-	for range 16 {
-		all.Go(func() {
-			if err := s.read(shop); err != nil {
-				t.Error(err)
-			}
-		})
-	}
-	all.Wait()
-	s.equal(s.events(s.holder()), "granted read")
+	bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		shop := s.under(s.give(func(c *grant.Content) { c.Frequency = registry.Frequency{N: 1, Per: 1} }))
+		var all sync.WaitGroup
+		for range 16 {
+			all.Go(func() {
+				if err := s.read(shop); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		all.Wait()
+		s.equal(s.events(s.holder()), "granted read")
+	})
 }
 
 func TestAppend(t *testing.T) {
-	t.Parallel()
-	s, ctx := newScene(t, func(c *gate.Config) { c.Limits.AppendFiles, c.Limits.AppendBytes = 2, 10 }), t.Context()
-	shop := s.under(s.give(func(c *grant.Content) { c.Actions = []grant.Action{grant.Append} }))
-	r := must(shop.Append(ctx, s.path, text("bicycle")))
-	s.equal(r.S256, registry.DigestOf(sha256.Sum256([]byte("bicycle"))))
-	s.equal(must(s.get(s.holder(), r.File)), "bicycle")
-	s.is(grant.OutsideGrant, second(s.get(shop, r.File)))
-	s.is(grant.OutsideGrant, shop.Put(ctx, s.path, "a.txt", text("x")))
-	s.is(grant.OutsideGrant, shop.Delete(ctx, s.path, "a.txt"))
-	s.is(vault.Quota, second(shop.Append(ctx, s.path, text("bell"))))
-	s.is(vault.Quota, second(shop.Append(ctx, s.path, vault.Upload{Body: io.MultiReader(strings.NewReader("bell")), Size: -1})))
-	s.is("", second(shop.Append(ctx, s.path, text("a"))))
-	s.is(vault.Quota, second(shop.Append(ctx, s.path, text("b"))))
-	s.equal(len(must(s.holder().Files(ctx, s.path))), 3)
-	s.equal(s.events(s.holder()), "granted appended appended")
+	bubble(t, func(t *testing.T) {
+		s, ctx := newScene(t, func(c *gate.Config) { c.Limits.AppendFiles, c.Limits.AppendBytes = 2, 10 }), t.Context()
+		shop := s.under(s.give(func(c *grant.Content) { c.Actions = []grant.Action{grant.Append} }))
+		r := must(shop.Append(ctx, s.path, text("bicycle")))
+		s.equal(r.S256, registry.DigestOf(sha256.Sum256([]byte("bicycle"))))
+		s.equal(must(s.get(s.holder(), r.File)), "bicycle")
+		s.is(grant.OutsideGrant, second(s.get(shop, r.File)))
+		s.is(grant.OutsideGrant, shop.Put(ctx, s.path, "a.txt", text("x")))
+		s.is(grant.OutsideGrant, shop.Delete(ctx, s.path, "a.txt"))
+		s.is(vault.Quota, second(shop.Append(ctx, s.path, text("bell"))))
+		s.is(vault.Quota, second(shop.Append(ctx, s.path, vault.Upload{Body: io.MultiReader(strings.NewReader("bell")), Size: -1})))
+		s.is("", second(shop.Append(ctx, s.path, text("a"))))
+		s.is(vault.Quota, second(shop.Append(ctx, s.path, text("b"))))
+		s.equal(len(must(s.holder().Files(ctx, s.path))), 3)
+		s.equal(s.events(s.holder()), "granted appended appended")
+	})
 }
 
 func TestOpenGrant(t *testing.T) {
-	t.Parallel()
-	s := newScene(t, nil)
-	const licence = "https://creativecommons.org/licenses/by/4.0/"
-	open := func(path string) grant.Content {
-		c := s.Draft(s.vault, s.shop, path)
-		c.Grantee, c.Nonce, c.Purpose, c.Terms = grant.Grantee{ID: grant.Anyone}, "", "", &grant.Terms{URI: licence}
-		return c
-	}
-	s.is(grant.StrandGone, second(s.holder().Deposit(t.Context(), must(open(s.path).Sign(s.alice.Grant)))))
-	public := s.alice.AddStrand(s.vault, "public", registry.Public, gatetest.Purchases)
-	status := func(route string) int { answer, _ := s.send(nil, "GET", route+"/a.txt", ""); return answer.StatusCode }
-	s.equal(status(public.Strand.Path), 401) // what is public is the pointer, and not the data
+	bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		const licence = "https://creativecommons.org/licenses/by/4.0/"
+		open := func(path string) grant.Content {
+			c := s.Draft(s.vault, s.shop, path)
+			c.Grantee, c.Nonce, c.Purpose, c.Terms = grant.Grantee{ID: grant.Anyone}, "", "", &grant.Terms{URI: licence}
+			return c
+		}
+		s.is(grant.StrandGone, second(s.holder().Deposit(t.Context(), must(open(s.path).Sign(s.alice.Grant)))))
+		public := s.alice.AddStrand(s.vault, "public", registry.Public, gatetest.Purchases)
+		status := func(route string) int { answer, _ := s.send(nil, "GET", route+"/a.txt", ""); return answer.StatusCode }
+		s.equal(status(public.Strand.Path), 401) // what is public is the pointer, and not the data
 
-	g := s.alice.Give(s.vault, open(public.Strand.Path))
-	answer, body := s.send(nil, "GET", public.Strand.Path+"/a.txt", "")
-	s.equal(body, "hello")
-	s.equal(answer.Header.Get("Link"), "<"+licence+`>; rel="license"`)
-	s.equal(status(s.path), 401)
-	s.equal(s.events(s.holder()), "granted")
-	var more []*grant.Grant
-	for range 7 {
-		more = append(more, s.alice.Give(s.vault, open(public.Strand.Path)))
-	}
-	s.is(vault.Quota, second(s.holder().Deposit(t.Context(), must(open(public.Strand.Path).Sign(s.alice.Grant)))))
-	for _, g := range more {
+		g := s.alice.Give(s.vault, open(public.Strand.Path))
+		answer, body := s.send(nil, "GET", public.Strand.Path+"/a.txt", "")
+		s.equal(body, "hello")
+		s.equal(answer.Header.Get("Link"), "<"+licence+`>; rel="license"`)
+		s.equal(status(s.path), 401)
+		s.equal(s.events(s.holder()), "granted")
+		var more []*grant.Grant
+		for range 7 {
+			more = append(more, s.alice.Give(s.vault, open(public.Strand.Path)))
+		}
+		s.is(vault.Quota, second(s.holder().Deposit(t.Context(), must(open(public.Strand.Path).Sign(s.alice.Grant)))))
+		for _, g := range more {
+			must(s.holder().Revoke(t.Context(), g.Name))
+		}
+
+		hidden := public.Strand
+		hidden.Visibility = registry.Granted
+		d := must(registry.NewDisclosure(hidden))
+		must(s.holder().Disclose(t.Context(), "public", d.Text))
+		s.alice.Swap(public.Digest, d.Digest)
+		s.Refresh()
+		s.equal(status(public.Strand.Path), 403)
 		must(s.holder().Revoke(t.Context(), g.Name))
-	}
-
-	hidden := public.Strand
-	hidden.Visibility = registry.Granted
-	d := must(registry.NewDisclosure(hidden))
-	must(s.holder().Disclose(t.Context(), "public", d.Text))
-	s.alice.Swap(public.Digest, d.Digest)
-	s.Refresh()
-	s.equal(status(public.Strand.Path), 403)
-	must(s.holder().Revoke(t.Context(), g.Name))
-	s.equal(status(public.Strand.Path), 401)
+		s.equal(status(public.Strand.Path), 401)
+	})
 }
 
 func TestSuccessors(t *testing.T) {
-	t.Parallel()
-	s, ctx := newScene(t, func(c *gate.Config) { c.Limits.Grants = 2 }), t.Context()
-	old, stranger := s.give(nil), s.give(nil)
-	next := must(old.Successor(s.Now()).Sign(s.alice.Grant))
-	s.is(vault.Conflict, second(s.holder().Replace(ctx, old.Name, next))) // not deposited
-	s.is(vault.Conflict, second(s.holder().Replace(ctx, old.Name, stranger)))
-	s.is("", second(s.holder().Deposit(ctx, next))) // although she is at her quota
-	s.is(vault.WrongScope, second(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee).Replace(ctx, old.Name, next)))
-	s.equal(must(s.holder().Replace(ctx, old.Name, next)).Successor, next.Name)
-	e, _ := errors.AsType[*grant.Error](s.read(s.under(old)))
-	s.equal(*e, grant.Error{Reason: grant.Replaced, Detail: e.Detail, Provider: s.vault.ID, Successor: next.Name})
-	s.is("", s.read(s.under(next)))
-	s.is(vault.Quota, second(s.holder().Deposit(ctx, must(s.draft().Sign(s.alice.Grant)))))
+	bubble(t, func(t *testing.T) {
+		s, ctx := newScene(t, func(c *gate.Config) { c.Limits.Grants = 2 }), t.Context()
+		old, stranger := s.give(nil), s.give(nil)
+		next := must(old.Successor(s.Now()).Sign(s.alice.Grant))
+		s.is(vault.Conflict, second(s.holder().Replace(ctx, old.Name, next))) // not deposited
+		s.is(vault.Conflict, second(s.holder().Replace(ctx, old.Name, stranger)))
+		s.is("", second(s.holder().Deposit(ctx, next))) // although she is at her quota
+		s.is(vault.WrongScope, second(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee).Replace(ctx, old.Name, next)))
+		s.equal(must(s.holder().Replace(ctx, old.Name, next)).Successor, next.Name)
+		e, _ := errors.AsType[*grant.Error](s.read(s.under(old)))
+		s.equal(*e, grant.Error{Reason: grant.Replaced, Detail: e.Detail, Provider: s.vault.ID, Successor: next.Name})
+		s.is("", s.read(s.under(next)))
+		s.is(vault.Quota, second(s.holder().Deposit(ctx, must(s.draft().Sign(s.alice.Grant)))))
 
-	s.Pass(91 * day)
-	s.is("", s.vault.Gate.Sweep(ctx))
-	s.is(grant.Expired, s.read(s.under(next)))
-	s.give(nil) // expired grants do not count
+		s.Pass(91 * day)
+		s.is("", s.vault.Gate.Sweep(ctx))
+		s.is(grant.Expired, s.read(s.under(next)))
+		s.give(nil) // expired grants do not count
+	})
 }
 
 func TestOnlyHolderAndGranteeEndAGrant(t *testing.T) {
-	t.Parallel()
-	s := newScene(t, nil)
-	g := s.give(nil)
-	s.is(vault.NotFound, second(s.Passport().At(s.vault).Revoke(t.Context(), g.Name)))
-	s.is(vault.NotFound, second(s.vault.Client().As(s.Company(nil).Signer, vault.ScopeGrantee).Revoke(t.Context(), g.Name)))
-	s.is(vault.WrongScope, second(s.under(g).Revoke(t.Context(), g.Name)))
-	s.is("", second(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee).Revoke(t.Context(), g.Name)))
-	s.is(grant.Revoked, s.read(s.under(g)))
+	bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		g := s.give(nil)
+		s.is(vault.NotFound, second(s.Passport().At(s.vault).Revoke(t.Context(), g.Name)))
+		s.is(vault.NotFound, second(s.vault.Client().As(s.Company(nil).Signer, vault.ScopeGrantee).Revoke(t.Context(), g.Name)))
+		s.is(vault.WrongScope, second(s.under(g).Revoke(t.Context(), g.Name)))
+		s.is("", second(s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee).Revoke(t.Context(), g.Name)))
+		s.is(grant.Revoked, s.read(s.under(g)))
+	})
 }
 
 // spread lets requests go to the vault's gate and a sibling in turn.
@@ -196,59 +205,62 @@ func (s *scene) spread() {
 }
 
 func TestNoReadSucceedsAfterARevocationIsAnswered(t *testing.T) {
-	t.Parallel()
-	s := newScene(t, nil)
-	s.spread()
-	for range 5 {
-		g := s.give(nil)
-		shop := s.under(g)
-		var revoked atomic.Bool
-		var reading, all sync.WaitGroup
-		for range 8 {
-			reading.Add(1)
-			all.Go(func() {
-				began := sync.OnceFunc(reading.Done)
-				defer began()
-				for ; ; began() {
-					after, err := revoked.Load(), s.read(shop)
-					if err != nil && !errors.Is(err, grant.Revoked) || after && err == nil {
-						t.Errorf("a read, after the revocation %v: %v", after, err)
+	bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		s.spread()
+		for range 5 {
+			g := s.give(nil)
+			shop := s.under(g)
+			var revoked atomic.Bool
+			var reading, all sync.WaitGroup
+			for range 8 {
+				reading.Add(1)
+				all.Go(func() {
+					began := sync.OnceFunc(reading.Done)
+					defer began()
+					for ; ; began() {
+						after, err := revoked.Load(), s.read(shop)
+						if err != nil && !errors.Is(err, grant.Revoked) || after && err == nil {
+							t.Errorf("a read, after the revocation %v: %v", after, err)
+						}
+						if after || err != nil {
+							return
+						}
 					}
-					if after || err != nil {
-						return
-					}
-				}
-			})
+				})
+			}
+			reading.Wait()
+			must(s.holder().Revoke(t.Context(), g.Name))
+			revoked.Store(true)
+			all.Wait()
 		}
-		reading.Wait()
-		must(s.holder().Revoke(t.Context(), g.Name))
-		revoked.Store(true)
-		all.Wait()
-	}
-	s.equal(s.events(s.holder()), strings.TrimSpace(strings.Repeat("granted read revoked ", 5)))
+		s.equal(s.events(s.holder()), strings.TrimSpace(strings.Repeat("granted read revoked ", 5)))
+	})
 }
 
 func TestARevocationCutsTransfers(t *testing.T) {
-	t.Parallel()
-	s, ctx := newScene(t, nil), t.Context()
-	const size = 48 << 20 // more than the buffers of a connection
-	s.is("", s.put("big", strings.Repeat("x", size)))
-	g := s.give(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} })
-	download := must(s.under(g).Get(ctx, s.path, "big"))
-	defer download.Body.Close()
-	content, sender := io.Pipe()
-	appended, shop := make(chan error), s.under(g)
-	go func() { appended <- second(shop.Append(ctx, s.path, vault.Upload{Body: content, Size: -1})) }()
-	must(sender.Write([]byte("the beginning")))
+	bubble(t, func(t *testing.T) {
+		s, ctx := newScene(t, nil), t.Context()
+		const size = 1 << 20 // several parts of a transfer
+		s.is("", s.put("big", strings.Repeat("x", size)))
+		g := s.give(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} })
+		download := must(s.under(g).Get(ctx, s.path, "big"))
+		defer download.Body.Close()
+		content, sender := io.Pipe()
+		appended, shop := make(chan error), s.under(g)
+		go func() { appended <- second(shop.Append(ctx, s.path, vault.Upload{Body: content, Size: -1})) }()
+		must(sender.Write([]byte("the beginning")))
+		synctest.Wait() // the gate is reading
 
-	s.vault.Serve(s.vault.Sibling())
-	must(s.holder().Revoke(ctx, g.Name))
-	if n, err := io.Copy(io.Discard, download.Body); err == nil || n == size {
-		t.Fatalf("got %d bytes, and %v: expected a transfer that breaks off", n, err)
-	}
-	sender.Close()
-	s.is(grant.Revoked, <-appended)
-	s.equal(len(must(s.holder().Files(ctx, s.path))), 2)
+		s.vault.Serve(s.vault.Sibling())
+		must(s.holder().Revoke(ctx, g.Name))
+		if n, err := io.Copy(io.Discard, download.Body); err == nil || n == size {
+			t.Fatalf("got %d bytes, and %v: expected a transfer that breaks off", n, err)
+		}
+		sender.Close()
+		s.is(grant.Revoked, <-appended)
+		s.equal(len(must(s.holder().Files(ctx, s.path))), 2)
+	})
 }
 
 // revoking is an answer whose first bytes make the holder revoke.
@@ -260,36 +272,38 @@ type revoking struct {
 func (w revoking) Write(b []byte) (int, error) { w.revoke(); return w.ResponseRecorder.Write(b) }
 
 func TestATransferEndsWithinOnePart(t *testing.T) {
-	t.Parallel()
-	s := newScene(t, nil)
-	s.is("", s.put("big", strings.Repeat("x", 8<<20)))
-	g := s.give(nil)
-	r := httptest.NewRequest("GET", s.vault.URL+s.path+"/big", nil)
-	r.Header.Set("Authorization", "Bearer "+must(s.under(g).Token(t.Context())).AccessToken)
-	w := revoking{httptest.NewRecorder(), sync.OnceFunc(func() { must(s.holder().Revoke(t.Context(), g.Name)) })}
-	defer func() {
-		if cut := recover(); cut != any(http.ErrAbortHandler) || w.Body.Len() > 256<<10 {
-			t.Errorf("%d bytes have left, and then %v: expected at most 256 KiB, and an aborted answer", w.Body.Len(), cut)
-		}
-	}()
-	s.vault.Gate.ServeHTTP(w, r)
+	bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		s.is("", s.put("big", strings.Repeat("x", 1<<20)))
+		g := s.give(nil)
+		r := httptest.NewRequest("GET", s.vault.URL+s.path+"/big", nil)
+		r.Header.Set("Authorization", "Bearer "+must(s.under(g).Token(t.Context())).AccessToken)
+		w := revoking{httptest.NewRecorder(), sync.OnceFunc(func() { must(s.holder().Revoke(t.Context(), g.Name)) })}
+		defer func() {
+			if cut := recover(); cut != any(http.ErrAbortHandler) || w.Body.Len() > 256<<10 {
+				t.Errorf("%d bytes have left, and then %v: expected at most 256 KiB, and an aborted answer", w.Body.Len(), cut)
+			}
+		}()
+		s.vault.Gate.ServeHTTP(w, r)
+	})
 }
 
 // TestASiblingActsOnWhatAnotherGateHasProved: a strand or a key that one gate has seen is known to all.
 func TestASiblingActsOnWhatAnotherGateHasProved(t *testing.T) {
-	t.Parallel()
-	s := newScene(t, nil)
-	sibling, thief := s.vault.Sibling(), s.holder()
-	s.vault.Serve(sibling)
-	s.is("", s.read(thief))
+	bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		sibling, thief := s.vault.Sibling(), s.holder()
+		s.vault.Serve(sibling)
+		s.is("", s.read(thief))
 
-	s.vault.Serve(s.vault.Gate)
-	s.alice.Keys = s.alice.Keys[:1]
-	s.alice.Auth = s.alice.AddKey("auth-1", registry.UseAuth, jws.ES256)
-	s.path = s.alice.AddStrand(s.vault, "new", registry.Granted, gatetest.Purchases).Strand.Path
-	g := s.give(nil)
+		s.vault.Serve(s.vault.Gate)
+		s.alice.Keys = s.alice.Keys[:1]
+		s.alice.Auth = s.alice.AddKey("auth-1", registry.UseAuth, jws.ES256)
+		s.path = s.alice.AddStrand(s.vault, "new", registry.Granted, gatetest.Purchases).Strand.Path
+		g := s.give(nil)
 
-	s.vault.Serve(sibling)
-	s.is(grant.KeyGone, s.read(thief))
-	s.is("", s.read(s.under(g)))
+		s.vault.Serve(sibling)
+		s.is(grant.KeyGone, s.read(thief))
+		s.is("", s.read(s.under(g)))
+	})
 }

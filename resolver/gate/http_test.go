@@ -15,33 +15,35 @@ import (
 )
 
 func TestHeadersOfRefusals(t *testing.T) {
-	s := newScene(t, func(c *gate.Config) { c.Limits.Bytes = 10 })
-	shop, file := s.under(s.give(nil)), s.path+"/a.txt"
-	const challenge, bearer, basic = "WWW-Authenticate", `Bearer realm="dcann"`, "Basic bWFkZTp1cA=="
-	const form, noClient = "application/x-www-form-urlencoded", "grant_type=client_credentials&scope=holder"
-	for _, c := range []struct {
-		as                  *vault.Session
-		method, route, body string
-		header              []string
-		status              int
-		name, value, says   string
-	}{
-		{nil, "POST", vault.PathToken, noClient, []string{"Content-Type", form}, 401, challenge, bearer, "invalid_client"},
-		{nil, "POST", vault.PathToken, noClient, []string{"Content-Type", form, "Authorization", basic}, 401,
-			challenge, `Basic realm="dcann"`, "invalid_client"},
-		{nil, "POST", vault.PathToken, "scope=holder", []string{"Content-Type", form}, 400, challenge, "", "invalid_request"},
-		{nil, "GET", file, "", []string{"Authorization", basic}, 401, challenge, bearer, ""},
-		{nil, "GET", file, "", []string{"Authorization", "bearer x"}, 401, challenge, bearer + `, error="invalid_token"`, ""},
-		{shop, "GET", "s/other/x", "", nil, 403, challenge, bearer + `, error="insufficient_scope"`, ""},
-		{s.holder(), "PUT", s.path + "/b", "more than ten", nil, 403, challenge, bearer, "quota"},
-		{s.holder(), "GET", file, "", []string{"Range", "bytes=9-"}, 416, "Content-Range", "bytes */5", ""},
-		{shop, "GET", file, "", []string{"Range", "bytes=9-"}, 416, "Content-Range", "bytes */5", ""},
-	} {
-		answer, body := s.send(c.as, c.method, c.route, c.body, c.header...)
-		if got := answer.Header.Get(c.name); answer.StatusCode != c.status || got != c.value || !strings.Contains(body, c.says) {
-			t.Errorf("%s %s %v: %d, %s: %s, %s", c.method, c.route, c.header, answer.StatusCode, c.name, got, body)
+	bubble(t, func(t *testing.T) {
+		s := newScene(t, func(c *gate.Config) { c.Limits.Bytes = 10 })
+		shop, file := s.under(s.give(nil)), s.path+"/a.txt"
+		const challenge, bearer, basic = "WWW-Authenticate", `Bearer realm="dcann"`, "Basic bWFkZTp1cA=="
+		const form, noClient = "application/x-www-form-urlencoded", "grant_type=client_credentials&scope=holder"
+		for _, c := range []struct {
+			as                  *vault.Session
+			method, route, body string
+			header              []string
+			status              int
+			name, value, says   string
+		}{
+			{nil, "POST", vault.PathToken, noClient, []string{"Content-Type", form}, 401, challenge, bearer, "invalid_client"},
+			{nil, "POST", vault.PathToken, noClient, []string{"Content-Type", form, "Authorization", basic}, 401,
+				challenge, `Basic realm="dcann"`, "invalid_client"},
+			{nil, "POST", vault.PathToken, "scope=holder", []string{"Content-Type", form}, 400, challenge, "", "invalid_request"},
+			{nil, "GET", file, "", []string{"Authorization", basic}, 401, challenge, bearer, ""},
+			{nil, "GET", file, "", []string{"Authorization", "bearer x"}, 401, challenge, bearer + `, error="invalid_token"`, ""},
+			{shop, "GET", "s/other/x", "", nil, 403, challenge, bearer + `, error="insufficient_scope"`, ""},
+			{s.holder(), "PUT", s.path + "/b", "more than ten", nil, 403, challenge, bearer, "quota"},
+			{s.holder(), "GET", file, "", []string{"Range", "bytes=9-"}, 416, "Content-Range", "bytes */5", ""},
+			{shop, "GET", file, "", []string{"Range", "bytes=9-"}, 416, "Content-Range", "bytes */5", ""},
+		} {
+			answer, body := s.send(c.as, c.method, c.route, c.body, c.header...)
+			if got := answer.Header.Get(c.name); answer.StatusCode != c.status || got != c.value || !strings.Contains(body, c.says) {
+				t.Errorf("%s %s %v: %d, %s: %s, %s", c.method, c.route, c.header, answer.StatusCode, c.name, got, body)
+			}
 		}
-	}
+	})
 }
 
 // failingBlobs is a bucket that can go down.
@@ -65,23 +67,25 @@ func (b *failingBlobs) Open(ctx context.Context, name string) (io.ReadSeekCloser
 }
 
 func TestDeadBucket(t *testing.T) {
-	s := newScene(t, nil)
-	blobs := &failingBlobs{Blobs: s.vault.Config.Blobs}
-	s.vault.Config.Blobs = blobs
-	g := s.vault.Sibling()
-	s.vault.Serve(g)
-	warns := func(of string) {
-		t.Helper()
-		s.Pass(11 * time.Second)
-		if got := strings.Join(must(g.Ready(t.Context())), "\n"); !strings.Contains(got, of) || strings.Contains(got, "secret") {
-			t.Errorf("the warnings are %q: expected %q", got, of)
+	bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		blobs := &failingBlobs{Blobs: s.vault.Config.Blobs}
+		s.vault.Config.Blobs = blobs
+		g := s.vault.Sibling()
+		s.vault.Serve(g)
+		warns := func(of string) {
+			t.Helper()
+			s.Pass(11 * time.Second)
+			if got := strings.Join(must(g.Ready(t.Context())), "\n"); !strings.Contains(got, of) || strings.Contains(got, "secret") {
+				t.Errorf("the warnings are %q: expected %q", got, of)
+			}
 		}
-	}
-	warns("it keeps versions")
-	blobs.down.Store(true)
-	warns("the bucket does not serve")
-	answer, body := s.send(s.holder(), "GET", s.path+"/a.txt", "")
-	if answer.StatusCode != 503 || answer.Header.Get("Retry-After") == "" || strings.Contains(body, "secret") {
-		t.Errorf("%d, %v, %s", answer.StatusCode, answer.Header, body)
-	}
+		warns("it keeps versions")
+		blobs.down.Store(true)
+		warns("the bucket does not serve")
+		answer, body := s.send(s.holder(), "GET", s.path+"/a.txt", "")
+		if answer.StatusCode != 503 || answer.Header.Get("Retry-After") == "" || strings.Contains(body, "secret") {
+			t.Errorf("%d, %v, %s", answer.StatusCode, answer.Header, body)
+		}
+	})
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,10 +11,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"golang.org/x/net/webdav"
-
+	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/jws"
@@ -65,9 +64,14 @@ type journalled struct {
 }
 
 func newJournalled(t *testing.T, behind *upstream.Vault) *journalled {
+	return journalledIn(gatetest.InBubble(t), behind)
+}
+
+func journalledIn(w *gatetest.World, behind *upstream.Vault) *journalled {
+	t := w.T
 	s := &journalled{dir: t.TempDir(), rows: &unsteady{Rows: must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))}}
 	t.Cleanup(func() { s.rows.Close() })
-	s.scene = newScene(t, func(c *gate.Config) { c.Rows, c.Upstream, c.Revocations = s.rows, behind, filepath.Join(s.dir, "a") })
+	s.scene = sceneIn(w, func(c *gate.Config) { c.Rows, c.Upstream, c.Revocations = s.rows, behind, filepath.Join(s.dir, "a") })
 	return s
 }
 
@@ -199,241 +203,251 @@ func everyAct(s *scene) (act, check func()) {
 }
 
 func TestAStoreThatWentBackWhileTheGateWasStopped(t *testing.T) {
-	t.Parallel()
-	for _, without := range []string{"", "a.seen"} {
-		s := newJournalled(t, nil)
-		act, check := everyAct(s.scene)
-		goBack := s.snapshot()
-		act()
-		s.is("", s.vault.Gate.Close())
-		if goBack(false); without != "" {
-			s.is("", os.Remove(filepath.Join(s.dir, without)))
+	bubble(t, func(t *testing.T) {
+		for _, without := range []string{"", "a.seen"} {
+			s := newJournalled(t, nil)
+			act, check := everyAct(s.scene)
+			goBack := s.snapshot()
+			act()
+			s.is("", s.vault.Gate.Close())
+			if goBack(false); without != "" {
+				s.is("", os.Remove(filepath.Join(s.dir, without)))
+			}
+			s.Pass(gate.KeepDeleted - time.Hour)
+			s.start("a")
+			s.Pass(2 * time.Hour) // a replayed delete can be undone for four fresh days
+			check()
 		}
-		s.Pass(gate.KeepDeleted - time.Hour)
-		s.start("a")
-		s.Pass(2 * time.Hour) // a replayed delete can be undone for four fresh days
-		check()
-	}
+	})
 }
 
 func TestARestoreUndoesNoAct(t *testing.T) {
-	t.Parallel()
-	s := newJournalled(t, nil)
-	act, check := everyAct(s.scene)
-	var backup bytes.Buffer
-	s.is("", s.vault.Gate.Backup(t.Context(), &backup, true))
-	act()
-	s.is("", s.vault.Gate.Close())
-	c := &s.vault.Config
-	c.Rows, c.Blobs = nil, nil
-	s.Stores(c)
-	journal := must(os.ReadFile(c.Revocations))
-	done := must(gate.Restore(t.Context(), &backup, c.Rows, c.Blobs, bytes.NewReader(journal), bytes.NewReader(journal)))
-	s.equal([3]int{done.Revoked, done.Replayed, done.Paused}, [3]int{2, 8, 0})
-	s.start("a")
-	s.compared()
-	check()
+	bubble(t, func(t *testing.T) {
+		s := newJournalled(t, nil)
+		act, check := everyAct(s.scene)
+		var backup bytes.Buffer
+		s.is("", s.vault.Gate.Backup(t.Context(), &backup, true))
+		act()
+		s.is("", s.vault.Gate.Close())
+		c := &s.vault.Config
+		c.Rows, c.Blobs = nil, nil
+		s.Stores(c)
+		journal := must(os.ReadFile(c.Revocations))
+		done := must(gate.Restore(t.Context(), &backup, c.Rows, c.Blobs, bytes.NewReader(journal), bytes.NewReader(journal)))
+		s.equal([3]int{done.Revoked, done.Replayed, done.Paused}, [3]int{2, 8, 0})
+		s.start("a")
+		s.compared()
+		check()
+	})
 }
 
 func TestAStoreThatGoesBackUnderARunningGate(t *testing.T) {
 	t.Parallel()
 	for name, newConnection := range map[string]bool{"at once on a new connection": true, "within a second otherwise": false} {
 		t.Run(name, func(t *testing.T) {
-			s := newJournalled(t, nil)
-			g := s.give(nil)
-			shop := s.under(g)
-			s.is("", s.read(shop)) // so that the next read needs no update
-			goBack := s.snapshot()
-			must(s.holder().Revoke(t.Context(), g.Name))
-			goBack(newConnection)
-			err := s.read(shop)
-			for began := time.Now(); err == nil && !newConnection && time.Since(began) < 30*time.Second; {
-				err = s.read(shop)
-			}
-			s.is(grant.Revoked, err)
+			bubble(t, func(t *testing.T) {
+				s := newJournalled(t, nil)
+				g := s.give(nil)
+				shop := s.under(g)
+				s.is("", s.read(shop)) // so that the next read needs no update
+				goBack := s.snapshot()
+				must(s.holder().Revoke(t.Context(), g.Name))
+				goBack(newConnection)
+				if !newConnection {
+					time.Sleep(time.Second)
+					synctest.Wait()
+				}
+				s.is(grant.Revoked, s.read(shop))
+			})
 		})
 	}
 }
 
 func TestLostFilesAreReported(t *testing.T) {
-	t.Parallel()
-	for _, stopped := range []bool{false, true} {
-		s := newJournalled(t, nil)
-		g := s.give(nil)
-		s.Pass(time.Minute)
-		s.compared()
-		goBack, written := s.snapshot(), s.Now()
-		s.is("", s.put("lost", "x"))
-		if stopped {
-			s.is("", s.vault.Gate.Close())
+	bubble(t, func(t *testing.T) {
+		for _, stopped := range []bool{false, true} {
+			s := newJournalled(t, nil)
+			g := s.give(nil)
+			s.Pass(time.Minute)
+			s.compared()
+			goBack, written := s.snapshot(), s.Now()
+			s.is("", s.put("lost", "x"))
+			if stopped {
+				s.is("", s.vault.Gate.Close())
+			}
+			if goBack(false); stopped {
+				s.start("a")
+			}
+			s.compared()
+			lost := s.lost()
+			if len(lost) != 1 || written.Before(lost[0].From) || written.After(lost[0].To) || written.Sub(lost[0].From) > time.Minute {
+				t.Fatalf("lost: %v; expected one short span around %v", lost, written)
+			}
+			s.is("", s.read(s.under(g)))
+			s.equal(s.events(s.holder()), "granted restored read")
+			s.equal(s.vault.Client().Has(vault.FeatureJournal), true)
 		}
-		if goBack(false); stopped {
-			s.start("a")
-		}
-		s.compared()
-		lost := s.lost()
-		if len(lost) != 1 || written.Before(lost[0].From) || written.After(lost[0].To) || written.Sub(lost[0].From) > time.Minute {
-			t.Fatalf("lost: %v; expected one short span around %v", lost, written)
-		}
-		s.is("", s.read(s.under(g)))
-		s.equal(s.events(s.holder()), "granted restored read")
-		s.equal(s.vault.Client().Has(vault.FeatureJournal), true)
-	}
+	})
 }
 
 func TestARestartIsNoRestore(t *testing.T) {
-	t.Parallel()
-	s := newJournalled(t, nil)
-	act, _ := everyAct(s.scene)
-	act()
-	s.is("", s.put("deleted", "newer than its delete"))
-	s.rows.full.Store(true) // as after a crash, the store lacks the last note
-	s.is("", s.vault.Gate.Close())
-	s.rows.full.Store(false)
-	s.is("", os.Remove(filepath.Join(s.dir, "a.seen")))
-	s.is("", s.start("a").Close())
-	s.start("a")
-	s.equal(len(s.lost()), 0)
-	s.equal(s.fileNames(), "a.txt again deleted undeleted")
+	bubble(t, func(t *testing.T) {
+		s := newJournalled(t, nil)
+		act, _ := everyAct(s.scene)
+		act()
+		s.is("", s.put("deleted", "newer than its delete"))
+		s.rows.full.Store(true) // as after a crash, the store lacks the last note
+		s.is("", s.vault.Gate.Close())
+		s.rows.full.Store(false)
+		s.is("", os.Remove(filepath.Join(s.dir, "a.seen")))
+		s.is("", s.start("a").Close())
+		s.start("a")
+		s.equal(len(s.lost()), 0)
+		s.equal(s.fileNames(), "a.txt again deleted undeleted")
+	})
 }
 
 func TestGrantsPauseUntilEachJournalIsReplayed(t *testing.T) {
-	t.Parallel()
-	s, ctx := newJournalled(t, nil), t.Context()
-	a := s.vault.Gate
-	b := s.start("b")
-	revoked, confirmed, waiting := s.give(nil), s.give(nil), s.give(nil)
-	s.is("", s.put("rewritten", "first"))
-	goBack := s.snapshot()
-	must(s.holder().Revoke(ctx, revoked.Name))
-	s.is("", errors.Join(s.holder().Delete(ctx, s.path, "rewritten"), b.Close()))
-	s.use(a)
-	s.is("", s.put("lost", "x"))
-	goBack(true)
-	s.compared()
+	bubble(t, func(t *testing.T) {
+		s, ctx := newJournalled(t, nil), t.Context()
+		a := s.vault.Gate
+		b := s.start("b")
+		revoked, confirmed, waiting := s.give(nil), s.give(nil), s.give(nil)
+		s.is("", s.put("rewritten", "first"))
+		goBack := s.snapshot()
+		must(s.holder().Revoke(ctx, revoked.Name))
+		s.is("", errors.Join(s.holder().Delete(ctx, s.path, "rewritten"), b.Close()))
+		s.use(a)
+		s.is("", s.put("lost", "x"))
+		goBack(true)
+		s.compared()
 
-	s.is(grant.Paused, s.read(s.under(revoked)))
-	s.is(grant.Paused, s.read(s.under(waiting)))
-	s.equal(must(s.holder().Holder(ctx)).Grants[0].Status, "paused")
-	must(s.holder().Deposit(ctx, confirmed))
-	s.is("", errors.Join(s.read(s.under(confirmed)), s.read(s.under(s.give(nil))), s.put("rewritten", "newer than its delete")))
+		s.is(grant.Paused, s.read(s.under(revoked)))
+		s.is(grant.Paused, s.read(s.under(waiting)))
+		s.equal(must(s.holder().Holder(ctx)).Grants[0].Status, "paused")
+		must(s.holder().Deposit(ctx, confirmed))
+		s.is("", errors.Join(s.read(s.under(confirmed)), s.read(s.under(s.give(nil))), s.put("rewritten", "newer than its delete")))
 
-	s.start("b")
-	s.use(a)
-	s.compared()
-	s.is(grant.Revoked, s.read(s.under(revoked)))
-	s.is("", s.read(s.under(waiting)))
-	s.equal(s.fileNames(), "a.txt rewritten")
-	s.equal(strings.Count(s.events(s.holder()), "restored read"), 2)
-	s.equal(len(s.lost()), 1)
+		s.start("b")
+		s.use(a)
+		s.compared()
+		s.is(grant.Revoked, s.read(s.under(revoked)))
+		s.is("", s.read(s.under(waiting)))
+		s.equal(s.fileNames(), "a.txt rewritten")
+		s.equal(strings.Count(s.events(s.holder()), "restored read"), 2)
+		s.equal(len(s.lost()), 1)
+	})
 }
 
 func TestTheLatestActWinsAcrossJournals(t *testing.T) {
-	t.Parallel()
-	for _, order := range []string{"ab", "ba"} {
-		s, ctx := newJournalled(t, nil), t.Context()
-		gates := map[rune]*gate.Gate{'a': s.vault.Gate}
-		gates['b'] = s.start("b")
-		s.is("", errors.Join(s.put("back", "x"), s.put("gone", "x"), s.put("unlawful", "x")))
-		goBack := s.snapshot()
-		remove := func(name string) { s.is("", s.holder().Delete(ctx, s.path, name)) }
-		s.use(gates['a'])
-		remove("back")
-		remove("gone")
-		s.is("", errors.Join(gates['a'].RemoveFile(ctx, s.path+"/unlawful"), gates['a'].Block(ctx, s.alice.ID, true)))
-		s.is("", s.use(gates['b']).Block(ctx, s.alice.ID, false))
-		s.bringBack("back")
-		s.bringBack("gone")
-		s.is("", s.put("unlawful", "another"))
-		remove("unlawful")
-		s.use(gates['a'])
-		remove("gone")
-		s.is("", errors.Join(gates['a'].Close(), gates['b'].Close()))
-		goBack(false)
-		for _, journal := range order {
-			s.start(string(journal))
+	bubble(t, func(t *testing.T) {
+		for _, order := range []string{"ab", "ba"} {
+			s, ctx := newJournalled(t, nil), t.Context()
+			gates := map[rune]*gate.Gate{'a': s.vault.Gate}
+			gates['b'] = s.start("b")
+			s.is("", errors.Join(s.put("back", "x"), s.put("gone", "x"), s.put("unlawful", "x")))
+			goBack := s.snapshot()
+			remove := func(name string) { s.is("", s.holder().Delete(ctx, s.path, name)) }
+			s.use(gates['a'])
+			remove("back")
+			remove("gone")
+			s.is("", errors.Join(gates['a'].RemoveFile(ctx, s.path+"/unlawful"), gates['a'].Block(ctx, s.alice.ID, true)))
+			s.is("", s.use(gates['b']).Block(ctx, s.alice.ID, false))
+			s.bringBack("back")
+			s.bringBack("gone")
+			s.is("", s.put("unlawful", "another"))
+			remove("unlawful")
+			s.use(gates['a'])
+			remove("gone")
+			s.is("", errors.Join(gates['a'].Close(), gates['b'].Close()))
+			goBack(false)
+			for _, journal := range order {
+				s.start(string(journal))
+			}
+			s.compared()
+			s.equal(s.fileNames(), "a.txt back")
+			s.equal(len(must(s.holder().Deleted(ctx))), 1)
+			s.is("", s.put("unblocked", "x"))
 		}
-		s.compared()
-		s.equal(s.fileNames(), "a.txt back")
-		s.equal(len(must(s.holder().Deleted(ctx))), 1)
-		s.is("", s.put("unblocked", "x"))
-	}
+	})
 }
 
 func TestARevocationHoldsInAFullStore(t *testing.T) {
-	t.Parallel()
-	for _, restart := range []bool{false, true} {
-		s, ctx := newJournalled(t, nil), t.Context()
-		g := s.give(nil)
-		shop, holder := s.signedIn(s.under(g)), s.signedIn(s.holder())
-		s.is("", s.read(shop))
-		s.rows.full.Store(true)
-		s.is(vault.Full, second(holder.Revoke(ctx, g.Name)))
-		s.is(grant.Revoked, s.read(shop))
-		if _, err := s.vault.Gate.Ready(ctx); !errors.Is(err, storage.ErrFull) {
-			t.Errorf("ready: %v", err)
+	bubble(t, func(t *testing.T) {
+		for _, restart := range []bool{false, true} {
+			s, ctx := newJournalled(t, nil), t.Context()
+			g := s.give(nil)
+			shop, holder := s.signedIn(s.under(g)), s.signedIn(s.holder())
+			s.is("", s.read(shop))
+			s.rows.full.Store(true)
+			s.is(vault.Full, second(holder.Revoke(ctx, g.Name)))
+			s.is(grant.Revoked, s.read(shop))
+			if _, err := s.vault.Gate.Ready(ctx); !errors.Is(err, storage.ErrFull) {
+				t.Errorf("ready: %v", err)
+			}
+			if restart {
+				s.is("", s.vault.Gate.Close())
+				s.start("a")
+				s.is(vault.Full, s.read(shop))
+			}
+			s.rows.full.Store(false)
+			s.compared()
+			s.is("", s.start("b").Sweep(ctx))
+			s.is(grant.Revoked, s.read(shop))
+			s.equal(s.events(s.holder()), "granted read revoked")
 		}
-		if restart {
-			s.is("", s.vault.Gate.Close())
-			s.start("a")
-			s.is(vault.Full, s.read(shop))
-		}
-		s.rows.full.Store(false)
-		s.compared()
-		s.is("", s.start("b").Sweep(ctx))
-		s.is(grant.Revoked, s.read(shop))
-		s.equal(s.events(s.holder()), "granted read revoked")
-	}
+	})
 }
 
 func TestADamagedJournalLeavesGrantsPaused(t *testing.T) {
-	t.Parallel()
-	s := newJournalled(t, nil)
-	first, last := s.give(nil), s.give(nil)
-	goBack, path := s.snapshot(), filepath.Join(s.dir, "a")
-	must(s.holder().Revoke(t.Context(), first.Name))
-	must(s.holder().Revoke(t.Context(), last.Name))
-	s.is("", s.vault.Gate.Close())
-	goBack(false)
-	s.is("", os.WriteFile(path, bytes.ReplaceAll(must(os.ReadFile(path)), []byte(first.Name), []byte("x"+first.Name[1:])), 0o600))
-	s.equal(len(must(s.start("a").Ready(t.Context()))), 1)
-	s.compared()
-	s.is(grant.Paused, s.read(s.under(first)))
-	s.is(grant.Revoked, s.read(s.under(last)))
+	bubble(t, func(t *testing.T) {
+		s := newJournalled(t, nil)
+		first, last := s.give(nil), s.give(nil)
+		goBack, path := s.snapshot(), filepath.Join(s.dir, "a")
+		must(s.holder().Revoke(t.Context(), first.Name))
+		must(s.holder().Revoke(t.Context(), last.Name))
+		s.is("", s.vault.Gate.Close())
+		goBack(false)
+		s.is("", os.WriteFile(path, bytes.ReplaceAll(must(os.ReadFile(path)), []byte(first.Name), []byte("x"+first.Name[1:])), 0o600))
+		s.equal(len(must(s.start("a").Ready(t.Context()))), 1)
+		s.compared()
+		s.is(grant.Paused, s.read(s.under(first)))
+		s.is(grant.Revoked, s.read(s.under(last)))
+	})
 }
 
 func TestAReplayLeavesAnUpstreamAlone(t *testing.T) {
-	t.Parallel()
-	root := t.TempDir()
-	server := httptest.NewServer(&webdav.Handler{FileSystem: webdav.Dir(root), LockSystem: webdav.NewMemLS()})
-	t.Cleanup(server.Close)
-	s := newJournalled(t, must(upstream.New(server.URL, upstream.Options{})))
-	goBack, file := s.snapshot(), filepath.Join(root, s.path, "theirs")
-	s.is("", s.holder().DeletePlace(t.Context(), "purchases", s.path))
-	s.is("", errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, nil, 0o600)))
-	goBack(true)
-	s.compared()
-	s.equal(len(must(s.holder().Holder(t.Context())).Places), 0)
-	s.is("", second(os.Stat(file)))
+	bubble(t, func(t *testing.T) {
+		root := t.TempDir()
+		s := newJournalled(t, upstreamOf(t, webDAV(root)))
+		goBack, file := s.snapshot(), filepath.Join(root, s.path, "theirs")
+		s.is("", s.holder().DeletePlace(t.Context(), "purchases", s.path))
+		s.is("", errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, nil, 0o600)))
+		goBack(true)
+		s.compared()
+		s.equal(len(must(s.holder().Holder(t.Context())).Places), 0)
+		s.is("", second(os.Stat(file)))
+	})
 }
 
 func TestAnEndingOfAnEndedKeyIsSignedAgain(t *testing.T) {
-	t.Parallel()
-	s, ctx := newScene(t, nil), t.Context()
-	asked, listed := s.give(nil), s.give(nil)
-	next := s.vault.AddKey("next", registry.UseSign, jws.ES256)
-	s.vault.Keys[0].Retired = new(s.Now().Unix())
-	s.vault.Update()
-	s.Refresh()
-	for _, g := range []*grant.Grant{asked, listed} {
-		s.is(grant.KeyGone, must(s.holder().Revoke(ctx, g.Name)).Verify(&s.vault.Record.Record))
-	}
-	s.vault.Config.Key = next.Key
-	s.vault.Serve(s.vault.Sibling())
-	again := must(s.holder().Revoke(ctx, asked.Name))
-	s.is("", again.Verify(&s.vault.Record.Record))
-	s.equal(must(s.holder().Revoke(ctx, asked.Name)).Name, again.Name)
-	for _, held := range must(s.holder().Holder(ctx)).Grants {
-		s.is("", must(grant.ParseReceipt(held.Receipt)).Verify(&s.vault.Record.Record))
-	}
+	bubble(t, func(t *testing.T) {
+		s, ctx := newScene(t, nil), t.Context()
+		asked, listed := s.give(nil), s.give(nil)
+		next := s.vault.AddKey("next", registry.UseSign, jws.ES256)
+		s.vault.Keys[0].Retired = new(s.Now().Unix())
+		s.vault.Update()
+		s.Refresh()
+		for _, g := range []*grant.Grant{asked, listed} {
+			s.is(grant.KeyGone, must(s.holder().Revoke(ctx, g.Name)).Verify(&s.vault.Record.Record))
+		}
+		s.vault.Config.Key = next.Key
+		s.vault.Serve(s.vault.Sibling())
+		again := must(s.holder().Revoke(ctx, asked.Name))
+		s.is("", again.Verify(&s.vault.Record.Record))
+		s.equal(must(s.holder().Revoke(ctx, asked.Name)).Name, again.Name)
+		for _, held := range must(s.holder().Holder(ctx)).Grants {
+			s.is("", must(grant.ParseReceipt(held.Receipt)).Verify(&s.vault.Record.Record))
+		}
+	})
 }

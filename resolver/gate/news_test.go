@@ -4,17 +4,14 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
-	"golang.org/x/net/webdav"
-
-	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -22,7 +19,6 @@ import (
 	"github.com/dcann/dcann/resolver/gate"
 	"github.com/dcann/dcann/resolver/gate/storage"
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
-	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
 func subscribed(c *grant.Content) {
@@ -34,11 +30,20 @@ func (s *scene) grantee() *vault.Session {
 	return s.vault.Client().As(s.shop.Signer, vault.ScopeGrantee)
 }
 
-// listen replaces the shop by one whose domain a handler answers.
-func (s *scene) listen(h http.HandlerFunc) {
-	server := httptest.NewServer(h)
-	s.Cleanup(server.Close)
-	s.shop = s.CompanyAt(fmt.Sprint("localhost:", server.Listener.Addr().(*net.TCPAddr).Port), nil)
+// domain answers notices in place of the network.
+type domain http.HandlerFunc
+
+func (d domain) RoundTrip(r *http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	d(w, r)
+	return w.Result(), nil
+}
+
+// listeningScene has a shop whose domain d answers.
+func listeningScene(t *testing.T, noNotices bool, d domain) *scene {
+	s := newScene(t, func(c *gate.Config) { c.NoNotices, c.NoticeTransport = noNotices, d })
+	s.shop = s.CompanyAt("example.com", nil)
+	return s
 }
 
 // counts returns a function that lists the counts that have risen since its last call.
@@ -57,67 +62,60 @@ func (s *scene) counts() func() string {
 }
 
 func TestNoticesFollowWhatTheCompanyHasNotCaused(t *testing.T) {
-	t.Parallel()
-	for _, off := range []bool{false, true} {
-		s := newScene(t, func(c *gate.Config) { c.NoNotices = off })
-		s.equal(s.vault.Client().Has(vault.FeatureNotices), !off)
-		var posts atomic.Int64
-		s.listen(func(_ http.ResponseWriter, r *http.Request) {
-			if got := r.Method + r.URL.Path + string(must(io.ReadAll(r.Body))); got !=
-				`POST/.well-known/dcann-notices{"provider":"`+string(s.vault.ID)+`"}` {
-				t.Errorf("the notice is %s", got)
+	bubble(t, func(t *testing.T) {
+		for _, off := range []bool{false, true} {
+			var s *scene
+			var posts atomic.Int64
+			s = listeningScene(t, off, func(_ http.ResponseWriter, r *http.Request) {
+				if got := r.Method + r.URL.Path + string(must(io.ReadAll(r.Body))); got !=
+					`POST/.well-known/dcann-notices{"provider":"`+string(s.vault.ID)+`"}` {
+					t.Errorf("the notice is %s", got)
+				}
+				posts.Add(1)
+			})
+			s.equal(s.vault.Client().Has(vault.FeatureNotices), !off)
+			noticed := func(want bool) {
+				t.Helper()
+				time.Sleep(time.Second) // longer than the gap between two notices
+				synctest.Wait()
+				s.equal(posts.Swap(0) > 0, want && !off)
 			}
-			posts.Add(1)
-		})
-		noticed := func(want bool) {
-			t.Helper()
-			testkit.Eventually(t, "the notices are sent", func() bool { return !s.vault.Gate.NoticesWait() })
-			s.equal(posts.Swap(0) > 0, want && !off)
+			g, other := s.give(subscribed), s.give(nil)
+			noticed(true)
+			s.is("", s.read(s.under(other)))
+			must(s.grantee().Revoke(t.Context(), other.Name))
+			s.is("", s.put("purchase/2025-12.a.ndjson", "{}"))
+			s.is("", s.vault.Gate.CountChanges(t.Context()))
+			noticed(false)
+			s.is("", s.put("address/current.ndjson", "{}"))
+			noticed(true)
+			must(s.holder().Revoke(t.Context(), g.Name))
+			noticed(true)
 		}
-		g, other := s.give(subscribed), s.give(nil)
-		noticed(true)
-		s.is("", s.read(s.under(other)))
-		must(s.grantee().Revoke(t.Context(), other.Name))
-		s.is("", s.put("purchase/2025-12.a.ndjson", "{}"))
-		s.is("", s.vault.Gate.CountChanges(t.Context()))
-		noticed(false)
-		if s.is("", s.put("address/current.ndjson", "{}")); !off {
-			testkit.Eventually(t, "the change is noticed", func() bool { return posts.Load() > 0 })
-		}
-		noticed(true)
-		must(s.holder().Revoke(t.Context(), g.Name))
-		noticed(true)
-	}
+	})
 }
 
 func TestASilentCompanyDelaysNoRevocation(t *testing.T) {
-	t.Parallel()
-	s := newScene(t, nil)
-	var began, ended atomic.Int64
-	s.listen(func(_ http.ResponseWriter, r *http.Request) {
-		began.Add(1)
-		defer ended.Add(1)
-		select {
-		case <-t.Context().Done():
-		case <-r.Context().Done():
-		}
+	bubble(t, func(t *testing.T) {
+		var began, ended atomic.Int64
+		s := listeningScene(t, false, func(_ http.ResponseWriter, r *http.Request) {
+			began.Add(1)
+			defer ended.Add(1)
+			<-r.Context().Done()
+		})
+		g := s.give(nil)
+		synctest.Wait()
+		must(s.holder().Revoke(t.Context(), g.Name))
+		s.equal([2]int64{began.Load(), ended.Load()}, [2]int64{1, 0})
 	})
-	g := s.give(nil)
-	testkit.Eventually(t, "a notice comes", func() bool { return began.Load() > 0 })
-	must(s.holder().Revoke(t.Context(), g.Name))
-	s.equal([2]int64{began.Load(), ended.Load()}, [2]int64{1, 0})
 }
 
 func TestChangesAreThoseThatTheGrantShows(t *testing.T) {
-	t.Parallel()
-	dav := httptest.NewServer(&webdav.Handler{FileSystem: webdav.NewMemFS(), LockSystem: webdav.NewMemLS()})
-	t.Cleanup(dav.Close)
-	for _, behind := range []*upstream.Vault{nil, must(upstream.New(dav.URL, upstream.Options{}))} {
-		s := newScene(t, func(c *gate.Config) { c.Upstream = behind })
+	withEachStore(t, func(s *scene) {
 		g, counts := s.give(subscribed), s.counts()
 		s.give(oneYear)
 		elsewhere := s.alice.AddStrand(s.vault, "more", registry.Granted, gatetest.Purchases).Strand.Path
-		s.is("", s.holder().Put(t.Context(), elsewhere, "address/current.ndjson", text("{}")))
+		s.is("", s.holder().Put(s.Context(), elsewhere, "address/current.ndjson", text("{}")))
 		for _, name := range []string{"a.txt", "purchase/2025-12.a.ndjson", "purchase/notes.txt", "name/current.ndjson"} {
 			s.is("", s.put(name, "hers"))
 		}
@@ -129,76 +127,79 @@ func TestChangesAreThoseThatTheGrantShows(t *testing.T) {
 		s.equal(counts()+counts(), "[1][]")
 		s.is("", s.put("purchase/2026-01.a.ndjson", "{}"))
 		s.send(s.holder(), "DELETE", s.path+"/address/current.ndjson", "")
-		s.is("", s.vault.Gate.RemoveFile(t.Context(), s.path+"/purchase/2026-01.a.ndjson"))
+		s.is("", s.vault.Gate.RemoveFile(s.Context(), s.path+"/purchase/2026-01.a.ndjson"))
 		s.equal(counts(), "[4]")
 		s.equal(s.events(s.grantee()), "granted granted")
 		s.send(s.under(g), "POST", s.path+"/?shape=purchase&month=2026-02", "{}")
 		s.equal(counts(), "[5]")
 
-		must(s.holder().Revoke(t.Context(), g.Name))
+		must(s.holder().Revoke(s.Context(), g.Name))
 		s.is("", s.put("address/current.ndjson", "{}"))
 		s.equal(counts(), "[]")
-	}
+	})
 }
 
 func TestChangesCountOnlyWhileTheCheckPasses(t *testing.T) {
-	t.Parallel()
-	s := newScene(t, nil)
-	s.give(subscribed)
-	counts := s.counts()
-	s.shop.Accredit(registry.OrgSuspended, 1)
-	s.Refresh()
-	s.is("", s.put("address/current.ndjson", "hidden"))
-	s.is("", s.vault.Gate.CountChanges(t.Context()))
-	s.shop.Accredit(registry.OrgActive, 1)
-	s.Refresh()
-	s.equal(counts(), "[]")
+	bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		s.give(subscribed)
+		counts := s.counts()
+		s.shop.Accredit(registry.OrgSuspended, 1)
+		s.Refresh()
+		s.is("", s.put("address/current.ndjson", "hidden"))
+		s.is("", s.vault.Gate.CountChanges(t.Context()))
+		s.shop.Accredit(registry.OrgActive, 1)
+		s.Refresh()
+		s.equal(counts(), "[]")
 
-	s.World.Fail(s.shop.ID, gatetest.Down)
-	s.Pass(2 * time.Hour)
-	s.is("", s.put("address/current.ndjson", "waits"))
-	s.equal(counts(), "[]")
-	s.World.Fail(s.shop.ID, nil)
-	s.Pass(time.Hour)
-	s.vault.Gate = s.vault.Sibling() // it has only the store
-	s.equal(counts(), "[1]")
+		s.World.Fail(s.shop.ID, gatetest.Down)
+		s.Pass(2 * time.Hour)
+		s.is("", s.put("address/current.ndjson", "waits"))
+		s.equal(counts(), "[]")
+		s.World.Fail(s.shop.ID, nil)
+		s.Pass(time.Hour)
+		s.vault.Gate = s.vault.Sibling() // it has only the store
+		s.equal(counts(), "[1]")
+	})
 }
 
 func TestNewsSayResetAfterARestore(t *testing.T) {
-	t.Parallel()
-	s := newScene(t, nil)
-	s.give(subscribed)
-	var backup bytes.Buffer
-	s.is("", s.vault.Gate.Backup(t.Context(), &backup, true))
-	seen := must(s.grantee().News(t.Context(), ""))
-	for after, reset := range map[string]bool{seen.Next: false, seen.Receipts[0].Cursor: false,
-		"ffffffffffffff..0": true, ".ffffffffffffff.0": true} {
-		news := must(s.grantee().News(t.Context(), after))
-		s.equal([2]bool{news.Reset, len(news.Receipts) == 1}, [2]bool{reset, reset})
-	}
-	s.is(vault.Invalid, second(s.grantee().News(t.Context(), "yesterday")))
-	s.is(vault.WrongScope, second(s.holder().News(t.Context(), "")))
+	bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		s.give(subscribed)
+		var backup bytes.Buffer
+		s.is("", s.vault.Gate.Backup(t.Context(), &backup, true))
+		seen := must(s.grantee().News(t.Context(), ""))
+		for after, reset := range map[string]bool{seen.Next: false, seen.Receipts[0].Cursor: false,
+			"ffffffffffffff..0": true, ".ffffffffffffff.0": true} {
+			news := must(s.grantee().News(t.Context(), after))
+			s.equal([2]bool{news.Reset, len(news.Receipts) == 1}, [2]bool{reset, reset})
+		}
+		s.is(vault.Invalid, second(s.grantee().News(t.Context(), "yesterday")))
+		s.is(vault.WrongScope, second(s.holder().News(t.Context(), "")))
 
-	s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
-	s.Stores(&s.vault.Config)
-	must(gate.Restore(t.Context(), &backup, s.vault.Config.Rows, s.vault.Config.Blobs))
-	s.vault.Serve(s.vault.Sibling())
-	news := must(s.grantee().News(t.Context(), seen.Next))
-	s.equal(news.Reset && len(news.Receipts) == 1, true)
-	s.equal(must(s.grantee().News(t.Context(), news.Next)).Reset, false)
+		s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
+		s.Stores(&s.vault.Config)
+		must(gate.Restore(t.Context(), &backup, s.vault.Config.Rows, s.vault.Config.Blobs))
+		s.vault.Serve(s.vault.Sibling())
+		news := must(s.grantee().News(t.Context(), seen.Next))
+		s.equal(news.Reset && len(news.Receipts) == 1, true)
+		s.equal(must(s.grantee().News(t.Context(), news.Next)).Reset, false)
+	})
 }
 
 func TestSharedStoreNeedsAnUpgradeForSubscribe(t *testing.T) {
-	t.Parallel()
-	rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
-	t.Cleanup(func() { rows.Close() })
-	s := newScene(t, func(c *gate.Config) { c.Rows = struct{ storage.Rows }{rows} })
-	c := s.draft()
-	c.Actions = append(c.Actions, grant.Subscribe)
-	g := must(c.Sign(s.alice.Grant))
-	s.equal(s.vault.Client().Has(vault.FeatureSubscribe), false)
-	s.is(vault.Invalid, second(s.holder().Deposit(t.Context(), g)))
-	s.is("", s.vault.Gate.Upgrade(t.Context()))
-	s.equal(s.vault.Client().Has(vault.FeatureSubscribe), true)
-	s.is("", second(s.holder().Deposit(t.Context(), g)))
+	bubble(t, func(t *testing.T) {
+		rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
+		t.Cleanup(func() { rows.Close() })
+		s := newScene(t, func(c *gate.Config) { c.Rows = struct{ storage.Rows }{rows} })
+		c := s.draft()
+		c.Actions = append(c.Actions, grant.Subscribe)
+		g := must(c.Sign(s.alice.Grant))
+		s.equal(s.vault.Client().Has(vault.FeatureSubscribe), false)
+		s.is(vault.Invalid, second(s.holder().Deposit(t.Context(), g)))
+		s.is("", s.vault.Gate.Upgrade(t.Context()))
+		s.equal(s.vault.Client().Has(vault.FeatureSubscribe), true)
+		s.is("", second(s.holder().Deposit(t.Context(), g)))
+	})
 }

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"
@@ -48,7 +49,7 @@ func nginxOfTheManual(t *testing.T, address, gate string) (string, *tls.Config) 
 func TestBehindNginx(t *testing.T) {
 	for _, manual := range []bool{false, true} {
 		t.Run(fmt.Sprint("as in the manual: ", manual), func(t *testing.T) {
-			s := newScene(t, func(c *gate.Config) { c.Limits.Bytes = 3 << 20 })
+			s := sceneIn(gatetest.New(t), func(c *gate.Config) { c.Limits.Bytes = 3 << 20 })
 			address, gate := "127.0.0.1:"+testkit.Port(t), "127.0.0.1:"+strings.Trim(strings.Split(s.vault.URL, ":")[2], "/")
 			directives := fmt.Sprintf(`upstream gates { server %s; server %[1]s; }
 				server { listen %s; client_max_body_size 0; location / { proxy_pass http://gates; } }`, gate, address)

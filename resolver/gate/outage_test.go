@@ -65,12 +65,11 @@ func (a *auditedWay) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func auditedScene(t *testing.T) (*scene, *auditedWay) {
-	next := new(http.Transport)
-	t.Cleanup(next.CloseIdleConnections)
-	way := &auditedWay{auditor: must(witness.NewCosigner("auditor.example", testkit.Key())), next: next, last: map[string][]byte{}}
+	way := &auditedWay{auditor: must(witness.NewCosigner("auditor.example", testkit.Key())), last: map[string][]byte{}}
 	return newScene(t, func(c *gate.Config) {
 		home := must(c.Trust.Registry(t.Context(), rogue.Country))
 		file := "log " + home.Signers.Logs()[0].Keys[0] + "\nwitness auditor " + way.auditor.Key() + "\nquorum auditor\n"
+		way.next = c.Resolver.Transport
 		c.Trust, c.Resolver.Transport = must(resolver.Pinned([]byte(file), home.Nodes...)), way
 	}), way
 }
@@ -86,53 +85,55 @@ func TestWhatAGateAllowsDuringAnOutage(t *testing.T) {
 		"a proxy's page":      func(w http.ResponseWriter, _, _ []byte) { http.Error(w, "blocked", http.StatusForbidden) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			s, way := auditedScene(t)
-			deposit := func(nonce string) (*grant.Grant, error) {
-				c := s.draft()
-				c.Nonce = nonce
-				g := must(c.Sign(s.alice.Grant))
-				return g, second(s.holder().Deposit(s.Context(), g))
-			}
-			read, early, late := must(deposit("read")), must(deposit("early")), must(deposit("late"))
-			way.fail(s.alice.ID, fault)
+			bubble(t, func(t *testing.T) {
+				s, way := auditedScene(t)
+				deposit := func(nonce string) (*grant.Grant, error) {
+					c := s.draft()
+					c.Nonce = nonce
+					g := must(c.Sign(s.alice.Grant))
+					return g, second(s.holder().Deposit(s.Context(), g))
+				}
+				read, early, late := must(deposit("read")), must(deposit("early")), must(deposit("late"))
+				way.fail(s.alice.ID, fault)
 
-			s.Pass(3 * time.Minute)
-			s.is("", s.read(s.holder()))
-			s.is("", second(deposit("after 3 minutes")))
+				s.Pass(3 * time.Minute)
+				s.is("", s.read(s.holder()))
+				s.is("", second(deposit("after 3 minutes")))
 
-			s.Pass(3 * time.Minute)
-			s.is(grant.CountryUnreachable, s.read(s.holder()))
-			s.is(grant.CountryUnreachable, second(deposit("after 6 minutes")))
-			s.is(grant.CountryUnreachable, second(s.holder().Place(s.Context(), "another", "")))
-			s.is("", s.read(s.under(read)))
+				s.Pass(3 * time.Minute)
+				s.is(grant.CountryUnreachable, s.read(s.holder()))
+				s.is(grant.CountryUnreachable, second(deposit("after 6 minutes")))
+				s.is(grant.CountryUnreachable, second(s.holder().Place(s.Context(), "another", "")))
+				s.is("", s.read(s.under(read)))
 
-			s.Pass(50 * time.Minute)
-			s.is("", s.read(s.under(read)))
+				s.Pass(50 * time.Minute)
+				s.is("", s.read(s.under(read)))
 
-			s.Pass(10 * time.Minute)
-			s.is(grant.CountryUnreachable, s.read(s.under(read)))
-			s.Pass(22 * time.Hour)
-			s.is("", second(s.holder().Revoke(s.Context(), early.Name)))
+				s.Pass(10 * time.Minute)
+				s.is(grant.CountryUnreachable, s.read(s.under(read)))
+				s.Pass(22 * time.Hour)
+				s.is("", second(s.holder().Revoke(s.Context(), early.Name)))
 
-			s.Pass(2 * time.Hour)
-			s.is(grant.CountryUnreachable, second(s.holder().Revoke(s.Context(), late.Name)))
+				s.Pass(2 * time.Hour)
+				s.is(grant.CountryUnreachable, second(s.holder().Revoke(s.Context(), late.Name)))
 
-			way.fail("", nil)
-			s.Pass(6 * time.Minute) // the longest pause between tries
-			s.is("", s.read(s.under(read)))
+				way.fail("", nil)
+				s.Pass(6 * time.Minute) // the longest pause between tries
+				s.is("", s.read(s.under(read)))
+			})
 		})
 	}
 }
 
 func TestAFalseBundleEndsReadingAtOnceAlsoWithoutAnAuditor(t *testing.T) {
-	t.Parallel()
-	s, way := auditedScene(t)
-	g := s.give(nil)
-	way.fail(s.alice.ID, func(w http.ResponseWriter, present, _ []byte) {
-		_, _ = w.Write(bytes.Replace(present, []byte(`"jws":"e`), []byte(`"jws":"f`), 1))
+	bubble(t, func(t *testing.T) {
+		s, way := auditedScene(t)
+		g := s.give(nil)
+		way.fail(s.alice.ID, func(w http.ResponseWriter, present, _ []byte) {
+			_, _ = w.Write(bytes.Replace(present, []byte(`"jws":"e`), []byte(`"jws":"f`), 1))
+		})
+		s.Refresh()
+		s.is(grant.Unverifiable, s.read(s.under(g)))
+		s.is("", second(s.holder().Revoke(s.Context(), g.Name)))
 	})
-	s.Refresh()
-	s.is(grant.Unverifiable, s.read(s.under(g)))
-	s.is("", second(s.holder().Revoke(s.Context(), g.Name)))
 }

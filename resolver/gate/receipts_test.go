@@ -14,48 +14,50 @@ import (
 )
 
 func TestReceiptsNewestFirst(t *testing.T) {
-	t.Parallel()
-	s := newScene(t, nil)
-	answer, body := s.send(s.holder(), "GET", "dcann/receipts?before=", "")
-	s.equal(answer.Status+body, "200 OK")
-	for _, gap := range []time.Duration{0, 300 * 24 * time.Hour, time.Minute} { // bursts, with long silences between them
-		s.Pass(gap)
-		for range 8 {
-			s.give(nil)
-		}
-	}
-	as := s.holder()
-	var want []vault.ReceiptLine
-	for line, err := range as.Receipts(s.Context(), "") {
-		s.is("", err)
-		want = append(want, line)
-	}
-	slices.Reverse(want)
-	for _, limit := range []int{1, 3, 1000} {
-		var got []vault.ReceiptLine
-		for before, more := "", true; more; {
-			_, body := s.send(as, "GET", fmt.Sprintf("dcann/receipts?before=%s&limit=%d", before, limit), "")
-			s.equal(strings.Count(body, "\n"), min(limit, len(want)-len(got)))
-			more = body != ""
-			for text := range strings.Lines(body) {
-				var line vault.ReceiptLine
-				s.is("", json.Unmarshal([]byte(text), &line))
-				got, before = append(got, line), line.Cursor
+	bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		answer, body := s.send(s.holder(), "GET", "dcann/receipts?before=", "")
+		s.equal(answer.Status+body, "200 OK")
+		for _, gap := range []time.Duration{0, 300 * 24 * time.Hour, time.Minute} { // bursts, with long silences between them
+			s.Pass(gap)
+			for range 8 {
+				s.give(nil)
 			}
 		}
-		s.equal(slices.Equal(got, want), true)
-	}
-	for _, query := range []string{"before=x", "before=-1", "before=&after=1", "limit=0", "limit=1001"} {
-		answer, _ := s.send(as, "GET", "dcann/receipts?"+query, "")
-		s.equal(answer.StatusCode, http.StatusBadRequest)
-	}
+		as := s.holder()
+		var want []vault.ReceiptLine
+		for line, err := range as.Receipts(s.Context(), "") {
+			s.is("", err)
+			want = append(want, line)
+		}
+		slices.Reverse(want)
+		for _, limit := range []int{1, 3, 1000} {
+			var got []vault.ReceiptLine
+			for before, more := "", true; more; {
+				_, body := s.send(as, "GET", fmt.Sprintf("dcann/receipts?before=%s&limit=%d", before, limit), "")
+				s.equal(strings.Count(body, "\n"), min(limit, len(want)-len(got)))
+				more = body != ""
+				for text := range strings.Lines(body) {
+					var line vault.ReceiptLine
+					s.is("", json.Unmarshal([]byte(text), &line))
+					got, before = append(got, line), line.Cursor
+				}
+			}
+			s.equal(slices.Equal(got, want), true)
+		}
+		for _, query := range []string{"before=x", "before=-1", "before=&after=1", "limit=0", "limit=1001"} {
+			answer, _ := s.send(as, "GET", "dcann/receipts?"+query, "")
+			s.equal(answer.StatusCode, http.StatusBadRequest)
+		}
+	})
 }
 
 func TestTheListOfGrantsHasTheReceiptOfAnEnd(t *testing.T) {
-	t.Parallel()
-	s := newScene(t, nil)
-	name := s.give(nil).Name
-	s.equal(must(s.holder().Holder(s.Context())).Grants[0].Receipt, "")
-	ended := must(s.holder().Revoke(s.Context(), name))
-	s.equal(must(s.holder().Holder(s.Context())).Grants[0].Receipt, ended.Text())
+	bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		name := s.give(nil).Name
+		s.equal(must(s.holder().Holder(s.Context())).Grants[0].Receipt, "")
+		ended := must(s.holder().Revoke(s.Context(), name))
+		s.equal(must(s.holder().Holder(s.Context())).Grants[0].Receipt, ended.Text())
+	})
 }

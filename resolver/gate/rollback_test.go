@@ -16,77 +16,81 @@ import (
 )
 
 func TestNoPurgeWhileAJournalIsAwaited(t *testing.T) {
-	t.Parallel()
-	for _, replayed := range []bool{true, false} {
-		s, ctx := newJournalled(t, nil), t.Context()
-		a := s.vault.Gate
-		b := s.start("b")
-		s.is("", errors.Join(s.put("back", "x"), s.holder().Delete(ctx, s.path, "back")))
-		goBack := s.snapshot()
-		s.bringBack("back")
-		s.is("", errors.Join(b.Close(), s.use(a).Block(ctx, s.alice.ID, false), a.Close()))
-		s.Pass(gate.KeepDeleted + time.Hour)
-		goBack(false)
-		s.is("", s.start("a").Sweep(ctx))
-		if s.compared(); replayed {
-			s.start("b")
-			s.equal(must(s.get(s.holder(), "back")), "x")
-			continue
+	bubble(t, func(t *testing.T) {
+		for _, replayed := range []bool{true, false} {
+			s, ctx := newJournalled(t, nil), t.Context()
+			a := s.vault.Gate
+			b := s.start("b")
+			s.is("", errors.Join(s.put("back", "x"), s.holder().Delete(ctx, s.path, "back")))
+			goBack := s.snapshot()
+			s.bringBack("back")
+			s.is("", errors.Join(b.Close(), s.use(a).Block(ctx, s.alice.ID, false), a.Close()))
+			s.Pass(gate.KeepDeleted + time.Hour)
+			goBack(false)
+			s.is("", s.start("a").Sweep(ctx))
+			if s.compared(); replayed {
+				s.start("b")
+				s.equal(must(s.get(s.holder(), "back")), "x")
+				continue
+			}
+			s.Pass(gate.KeepDeleted)
+			s.is("", s.vault.Gate.Sweep(ctx))
+			s.compared()
+			s.equal(len(must(s.holder().Deleted(ctx))), 0)
 		}
-		s.Pass(gate.KeepDeleted)
-		s.is("", s.vault.Gate.Sweep(ctx))
-		s.compared()
-		s.equal(len(must(s.holder().Deleted(ctx))), 0)
-	}
+	})
 }
 
 func TestAnUndeleteOfALostVersionKeepsTheOlderOne(t *testing.T) {
-	t.Parallel()
-	s, ctx := newJournalled(t, nil), t.Context()
-	s.is("", errors.Join(s.put("overwritten", "first"), s.put("deleted", "first")))
-	goBack := s.snapshot()
-	s.is("", s.holder().Delete(ctx, s.path, "deleted"))
-	for _, name := range []string{"overwritten", "deleted"} {
-		s.is("", errors.Join(s.put(name, "second"), s.holder().Delete(ctx, s.path, name)))
-		s.bringBack(name)
-	}
-	goBack(true)
-	s.compared()
-	s.equal(s.fileNames(), "a.txt overwritten")
+	bubble(t, func(t *testing.T) {
+		s, ctx := newJournalled(t, nil), t.Context()
+		s.is("", errors.Join(s.put("overwritten", "first"), s.put("deleted", "first")))
+		goBack := s.snapshot()
+		s.is("", s.holder().Delete(ctx, s.path, "deleted"))
+		for _, name := range []string{"overwritten", "deleted"} {
+			s.is("", errors.Join(s.put(name, "second"), s.holder().Delete(ctx, s.path, name)))
+			s.bringBack(name)
+		}
+		goBack(true)
+		s.compared()
+		s.equal(s.fileNames(), "a.txt overwritten")
+	})
 }
 
 func TestAStartOnAnotherStoreIsNoRollback(t *testing.T) {
-	t.Parallel()
-	s := newJournalled(t, nil)
-	s.is("", s.vault.Gate.Close())
-	var log bytes.Buffer
-	wrong := s.vault.Config
-	wrong.Rows, wrong.Log = nil, slog.New(slog.NewTextHandler(&log, nil))
-	s.Stores(&wrong)
-	s.Pass(time.Minute)
-	s.is("", must(gate.New(t.Context(), wrong)).Close())
-	s.start("a")
-	s.compared()
-	s.equal(len(s.lost()), 0)
-	s.equal(strings.Contains(log.String(), "last ran on another store"), true)
+	bubble(t, func(t *testing.T) {
+		s := newJournalled(t, nil)
+		s.is("", s.vault.Gate.Close())
+		var log bytes.Buffer
+		wrong := s.vault.Config
+		wrong.Rows, wrong.Log = nil, slog.New(slog.NewTextHandler(&log, nil))
+		s.Stores(&wrong)
+		s.Pass(time.Minute)
+		s.is("", must(gate.New(t.Context(), wrong)).Close())
+		s.start("a")
+		s.compared()
+		s.equal(len(s.lost()), 0)
+		s.equal(strings.Contains(log.String(), "last ran on another store"), true)
+	})
 }
 
 // Earlier releases wrote the journal first, kept no stamps, and noted no offset.
 func TestAnUnansweredRevocationOfAnEarlierReleaseIsNoRollback(t *testing.T) {
-	t.Parallel()
-	s := newJournalled(t, nil)
-	revoked, kept := s.give(nil), s.give(nil)
-	s.is("", s.vault.Gate.Close())
-	goBack := s.snapshot()
-	s.start("old")
-	must(s.holder().Revoke(t.Context(), revoked.Name))
-	s.is("", errors.Join(s.vault.Gate.Close(), os.Remove(filepath.Join(s.dir, "old.seen"))))
-	goBack(false)
-	s.start("old")
-	s.compared()
-	s.is(grant.Revoked, s.read(s.under(revoked)))
-	s.is("", s.read(s.under(kept)))
-	s.equal(len(s.lost()), 0)
+	bubble(t, func(t *testing.T) {
+		s := newJournalled(t, nil)
+		revoked, kept := s.give(nil), s.give(nil)
+		s.is("", s.vault.Gate.Close())
+		goBack := s.snapshot()
+		s.start("old")
+		must(s.holder().Revoke(t.Context(), revoked.Name))
+		s.is("", errors.Join(s.vault.Gate.Close(), os.Remove(filepath.Join(s.dir, "old.seen"))))
+		goBack(false)
+		s.start("old")
+		s.compared()
+		s.is(grant.Revoked, s.read(s.under(revoked)))
+		s.is("", s.read(s.under(kept)))
+		s.equal(len(s.lost()), 0)
+	})
 }
 
 // loseAFile takes the store back by one upload.
@@ -100,40 +104,43 @@ func (s *journalled) loseAFile() {
 }
 
 func TestAGateThatMissedARollbackNoticesTheNext(t *testing.T) {
-	t.Parallel()
-	s := newJournalled(t, nil)
-	a := s.vault.Gate
-	s.is("", s.start("b").Close())
-	s.use(a)
-	s.loseAFile()
-	s.is("", a.Close())
-	s.start("b")
-	s.loseAFile()
-	s.equal(len(s.lost()), 2)
+	bubble(t, func(t *testing.T) {
+		s := newJournalled(t, nil)
+		a := s.vault.Gate
+		s.is("", s.start("b").Close())
+		s.use(a)
+		s.loseAFile()
+		s.is("", a.Close())
+		s.start("b")
+		s.loseAFile()
+		s.equal(len(s.lost()), 2)
+	})
 }
 
 func TestAJournalServesOneGate(t *testing.T) {
-	t.Parallel()
-	s := newJournalled(t, nil)
-	g, err := gate.New(t.Context(), s.vault.Config)
-	if err == nil {
-		g.Close()
-	}
-	if err == nil || !strings.Contains(err.Error(), "in use by another gate") {
-		t.Fatalf("got %v: expected a refusal", err)
-	}
+	bubble(t, func(t *testing.T) {
+		s := newJournalled(t, nil)
+		g, err := gate.New(t.Context(), s.vault.Config)
+		if err == nil {
+			g.Close()
+		}
+		if err == nil || !strings.Contains(err.Error(), "in use by another gate") {
+			t.Fatalf("got %v: expected a refusal", err)
+		}
+	})
 }
 
 func TestLostSpansAreShownToThoseWhomTheyConcern(t *testing.T) {
-	t.Parallel()
-	s, ctx := newJournalled(t, nil), t.Context()
-	bob := s.Passport()
-	s.loseAFile()
-	s.equal(len(must(bob.At(s.vault).Holder(ctx)).Lost), 1) // his only place may be what was lost
-	bob.AddStrand(s.vault, "his", registry.Granted)
-	s.equal(len(must(bob.At(s.vault).Holder(ctx)).Lost), 0)
-	s.equal(len(s.lost()), 1)
-	s.Pass(91 * 24 * time.Hour)
-	s.compared()
-	s.equal(len(s.lost()), 0)
+	bubble(t, func(t *testing.T) {
+		s, ctx := newJournalled(t, nil), t.Context()
+		bob := s.Passport()
+		s.loseAFile()
+		s.equal(len(must(bob.At(s.vault).Holder(ctx)).Lost), 1) // his only place may be what was lost
+		bob.AddStrand(s.vault, "his", registry.Granted)
+		s.equal(len(must(bob.At(s.vault).Holder(ctx)).Lost), 0)
+		s.equal(len(s.lost()), 1)
+		s.Pass(91 * 24 * time.Hour)
+		s.compared()
+		s.equal(len(s.lost()), 0)
+	})
 }

@@ -10,7 +10,6 @@ import (
 	"io"
 	"maps"
 	"math/big"
-	"net"
 	"net/http"
 	"net/url"
 	"os"
@@ -143,7 +142,7 @@ func (s *rulesScene) request(r rule) (*http.Response, string) {
 	for name, value := range header {
 		text += name + ": " + value + "\r\n"
 	}
-	connection := must(net.Dial("tcp", host))
+	connection := must(s.Transport.DialContext(s.Context(), "tcp", host))
 	defer connection.Close()
 	must(io.WriteString(connection, s.values.Replace(text)+"\r\n"+body))
 	answer := must(http.ReadResponse(bufio.NewReader(connection), nil))
@@ -152,31 +151,32 @@ func (s *rulesScene) request(r rule) (*http.Response, string) {
 }
 
 func TestRules(t *testing.T) {
-	t.Parallel()
-	var all struct{ Deposits, Tokens, Requests []rule }
-	table := json.NewDecoder(strings.NewReader(string(must(os.ReadFile("testdata/rules.json")))))
-	table.DisallowUnknownFields()
-	if err := table.Decode(&all); err != nil || min(len(all.Deposits), len(all.Tokens), len(all.Requests)) == 0 {
-		t.Fatal("the table is not whole:", err)
-	}
-	s := newRulesScene(t)
-	for _, kind := range []struct {
-		name  string
-		rules []rule
-		try   func(rule) (*http.Response, string)
-	}{{"deposit", all.Deposits, s.deposit}, {"token", all.Tokens, s.token}, {"request", all.Requests, s.request}} {
-		for _, r := range kind.rules {
-			answer, body := kind.try(r)
-			var p vault.Problem
-			if answer.StatusCode >= 400 && json.Unmarshal([]byte(body), &p) != nil {
-				t.Errorf("%s, %s: the refusal is not JSON: %s", kind.name, r.Name, body)
-			}
-			if answer.StatusCode != r.Status || cmp.Or(p.Error, string(p.Reason)) != r.Error || !strings.Contains(body, r.Says) {
-				t.Errorf("%s, %s: %d %.300s\nexpected %d %s, with %q", kind.name, r.Name, answer.StatusCode, body, r.Status, r.Error, r.Says)
-			}
-			if challenge := answer.Header.Get("WWW-Authenticate"); r.Error == "unauthorised" && !strings.HasPrefix(challenge, "Bearer") {
-				t.Errorf("%s, %s: WWW-Authenticate is %q", kind.name, r.Name, challenge)
+	bubble(t, func(t *testing.T) {
+		var all struct{ Deposits, Tokens, Requests []rule }
+		table := json.NewDecoder(strings.NewReader(string(must(os.ReadFile("testdata/rules.json")))))
+		table.DisallowUnknownFields()
+		if err := table.Decode(&all); err != nil || min(len(all.Deposits), len(all.Tokens), len(all.Requests)) == 0 {
+			t.Fatal("the table is not whole:", err)
+		}
+		s := newRulesScene(t)
+		for _, kind := range []struct {
+			name  string
+			rules []rule
+			try   func(rule) (*http.Response, string)
+		}{{"deposit", all.Deposits, s.deposit}, {"token", all.Tokens, s.token}, {"request", all.Requests, s.request}} {
+			for _, r := range kind.rules {
+				answer, body := kind.try(r)
+				var p vault.Problem
+				if answer.StatusCode >= 400 && json.Unmarshal([]byte(body), &p) != nil {
+					t.Errorf("%s, %s: the refusal is not JSON: %s", kind.name, r.Name, body)
+				}
+				if answer.StatusCode != r.Status || cmp.Or(p.Error, string(p.Reason)) != r.Error || !strings.Contains(body, r.Says) {
+					t.Errorf("%s, %s: %d %.300s\nexpected %d %s, with %q", kind.name, r.Name, answer.StatusCode, body, r.Status, r.Error, r.Says)
+				}
+				if challenge := answer.Header.Get("WWW-Authenticate"); r.Error == "unauthorised" && !strings.HasPrefix(challenge, "Bearer") {
+					t.Errorf("%s, %s: WWW-Authenticate is %q", kind.name, r.Name, challenge)
+				}
 			}
 		}
-	}
+	})
 }

@@ -6,12 +6,17 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"testing/synctest"
+
+	"golang.org/x/net/webdav"
 
 	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"
+	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
 // scene is a vault, a shop, and Alice with her purchases in that vault.
@@ -25,12 +30,43 @@ type scene struct {
 	path   string
 }
 
+// bubble runs a parallel test in virtual time, which begins in the year 2000 and stands still while anything works.
+func bubble(t *testing.T, test func(*testing.T)) {
+	t.Parallel()
+	synctest.Test(t, test)
+}
+
+// newScene is for a test in a bubble.
 func newScene(t testing.TB, configure func(*gate.Config)) *scene {
-	s := &scene{TB: t, World: gatetest.New(t)}
+	return sceneIn(gatetest.InBubble(t), configure)
+}
+
+func sceneIn(w *gatetest.World, configure func(*gate.Config)) *scene {
+	s := &scene{TB: w.T, World: w}
 	s.vault, s.shop, s.alice = s.Vault(configure), s.Company(nil), s.Passport()
 	s.strand = s.alice.AddStrand(s.vault, "purchases", registry.Granted, gatetest.Purchases)
 	s.path = s.strand.Strand.Path
 	return s
+}
+
+// upstreamOf returns the vault that h serves, for a test in a bubble.
+func upstreamOf(t testing.TB, h http.Handler) *upstream.Vault {
+	return must(upstream.New(memnet.Serve(t, h).URL, upstream.Options{Transport: memnet.Transport()}))
+}
+
+func webDAV(root string) http.Handler {
+	return &webdav.Handler{FileSystem: webdav.Dir(root), LockSystem: webdav.NewMemLS()}
+}
+
+func sceneBefore(t testing.TB, h http.Handler) *scene {
+	return newScene(t, func(c *gate.Config) { c.Upstream = upstreamOf(t, h) })
+}
+
+// withEachStore runs a test at a gate that has its own files, and at one before a WebDAV server.
+func withEachStore(t *testing.T, test func(*scene)) {
+	t.Parallel()
+	t.Run("own store", func(t *testing.T) { bubble(t, func(t *testing.T) { test(newScene(t, nil)) }) })
+	t.Run("upstream", func(t *testing.T) { bubble(t, func(t *testing.T) { test(sceneBefore(t, webDAV(t.TempDir()))) }) })
 }
 
 func must[T any](v T, err error) T {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path"
 	"path/filepath"
@@ -25,7 +24,6 @@ import (
 	"github.com/dcann/dcann/resolver/gate"
 	"github.com/dcann/dcann/resolver/gate/storage"
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
-	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
 func oneYear(c *grant.Content) {
@@ -40,17 +38,7 @@ func namesOf(items []vault.Item, err error) string {
 	return strings.Join(all, " ")
 }
 
-func TestShapes(t *testing.T) {
-	t.Parallel()
-	server := httptest.NewServer(&webdav.Handler{FileSystem: webdav.Dir(t.TempDir()), LockSystem: webdav.NewMemLS()})
-	t.Cleanup(server.Close)
-	for name, configure := range map[string]func(*gate.Config){
-		"own store": nil,
-		"upstream":  func(c *gate.Config) { c.Upstream = must(upstream.New(server.URL, upstream.Options{})) },
-	} {
-		t.Run(name, func(t *testing.T) { enforcesShapes(newScene(t, configure)) })
-	}
-}
+func TestShapes(t *testing.T) { withEachStore(t, enforcesShapes) }
 
 // enforcesShapes also runs on PostgreSQL with a bucket, and before each real upstream.
 func enforcesShapes(s *scene) {
@@ -152,75 +140,77 @@ func (d caseBlind) OpenFile(ctx context.Context, name string, flag int, perm os.
 }
 
 func TestShapesAtACaseBlindUpstream(t *testing.T) {
-	t.Parallel()
-	server := httptest.NewServer(&webdav.Handler{FileSystem: caseBlind{webdav.Dir(t.TempDir())}, LockSystem: webdav.NewMemLS()})
-	t.Cleanup(server.Close)
-	s := newScene(t, func(c *gate.Config) { c.Upstream = must(upstream.New(server.URL, upstream.Options{})) })
-	shop := s.under(s.give(oneYear))
-	for _, name := range []string{"purchase/2026-01.Private.ndjson", "Viewing/2026-01.netflix.ndjson"} {
-		s.is("", s.put(name, "hers"))
-		s.equal(must(s.get(s.holder(), strings.ToLower(name))), "hers")
-		s.is(vault.NotFound, second(s.get(shop, strings.ToLower(name))))
-	}
-	s.equal(namesOf(shop.Files(t.Context(), s.path))+namesOf(shop.List(t.Context(), s.path, "viewing")), "")
-	answer, refusal := s.send(shop, "POST", s.path+"/?shape=viewing&month=2026-02", "{}")
-	s.equal(answer.StatusCode == http.StatusConflict && !strings.Contains(refusal, "Viewing"), true)
+	bubble(t, func(t *testing.T) {
+		s := sceneBefore(t, &webdav.Handler{FileSystem: caseBlind{webdav.Dir(t.TempDir())}, LockSystem: webdav.NewMemLS()})
+		shop := s.under(s.give(oneYear))
+		for _, name := range []string{"purchase/2026-01.Private.ndjson", "Viewing/2026-01.netflix.ndjson"} {
+			s.is("", s.put(name, "hers"))
+			s.equal(must(s.get(s.holder(), strings.ToLower(name))), "hers")
+			s.is(vault.NotFound, second(s.get(shop, strings.ToLower(name))))
+		}
+		s.equal(namesOf(shop.Files(t.Context(), s.path))+namesOf(shop.List(t.Context(), s.path, "viewing")), "")
+		answer, refusal := s.send(shop, "POST", s.path+"/?shape=viewing&month=2026-02", "{}")
+		s.equal(answer.StatusCode == http.StatusConflict && !strings.Contains(refusal, "Viewing"), true)
+	})
 }
 
 func TestListingsByPrefixAndInPages(t *testing.T) {
-	t.Parallel()
-	s := newScene(t, nil)
-	s.is("", s.vault.Gate.AddFiles(t.Context(), s.path, 2200, func(i int) string {
-		return fmt.Sprintf("purchase/2026-01.s%04d.%s", i, []string{"ndjson", "txt"}[i%2])
-	}))
-	shop := s.under(s.give(oneYear))
-	s.equal(len(must(shop.Files(t.Context(), s.path))), 1100)
-	_, page := s.send(shop, "GET", s.path+"/purchase/", "")
-	s.equal(strings.Contains(page, `"next":"2026-01.s1998.ndjson"`) && !strings.Contains(page, "txt"), true)
+	bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		s.is("", s.vault.Gate.AddFiles(t.Context(), s.path, 2200, func(i int) string {
+			return fmt.Sprintf("purchase/2026-01.s%04d.%s", i, []string{"ndjson", "txt"}[i%2])
+		}))
+		shop := s.under(s.give(oneYear))
+		s.equal(len(must(shop.Files(t.Context(), s.path))), 1100)
+		_, page := s.send(shop, "GET", s.path+"/purchase/", "")
+		s.equal(strings.Contains(page, `"next":"2026-01.s1998.ndjson"`) && !strings.Contains(page, "txt"), true)
 
-	for _, name := range []string{"a", "a.txt2/b", "b"} {
-		s.is("", s.put(name, "x"))
-	}
-	for query, want := range map[string]string{"prefix=a": "a a.txt a.txt2/", "prefix=a&after=a": "a.txt a.txt2/", "prefix=a&after=b": "",
-		"prefix=b&after=a": "b", "prefix=%00": ""} {
-		_, page := s.send(s.holder(), "GET", s.path+"/?"+query, "")
-		var got []string
-		for _, m := range regexp.MustCompile(`"name":"(.*?)"`).FindAllStringSubmatch(page, -1) {
-			got = append(got, m[1])
+		for _, name := range []string{"a", "a.txt2/b", "b"} {
+			s.is("", s.put(name, "x"))
 		}
-		s.equal(query+": "+strings.Join(got, " "), query+": "+want)
-	}
+		for query, want := range map[string]string{"prefix=a": "a a.txt a.txt2/", "prefix=a&after=a": "a.txt a.txt2/", "prefix=a&after=b": "",
+			"prefix=b&after=a": "b", "prefix=%00": ""} {
+			_, page := s.send(s.holder(), "GET", s.path+"/?"+query, "")
+			var got []string
+			for _, m := range regexp.MustCompile(`"name":"(.*?)"`).FindAllStringSubmatch(page, -1) {
+				got = append(got, m[1])
+			}
+			s.equal(query+": "+strings.Join(got, " "), query+": "+want)
+		}
+	})
 }
 
 func TestOpenGrantWithShapes(t *testing.T) {
-	t.Parallel()
-	s := newScene(t, nil)
-	s.path = s.alice.AddStrand(s.vault, "open", registry.Public, gatetest.Purchases).Strand.Path
-	s.give(func(c *grant.Content) {
-		c.Grantee, c.Nonce, c.Purpose, c.Terms = grant.Grantee{ID: grant.Anyone}, "", "", &grant.Terms{URI: "https://licence.example/"}
-		c.Shapes, c.Since = []string{"purchase"}, "2026-01"
+	bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		s.path = s.alice.AddStrand(s.vault, "open", registry.Public, gatetest.Purchases).Strand.Path
+		s.give(func(c *grant.Content) {
+			c.Grantee, c.Nonce, c.Purpose, c.Terms = grant.Grantee{ID: grant.Anyone}, "", "", &grant.Terms{URI: "https://licence.example/"}
+			c.Shapes, c.Since = []string{"purchase"}, "2026-01"
+		})
+		for name, status := range map[string]int{"purchase/2026-01.a.ndjson": 200, "purchase/2025-12.a.ndjson": 404, "a.txt": 404} {
+			s.is("", s.put(name, "x"))
+			answer, _ := s.send(nil, "GET", s.path+"/"+name, "")
+			s.equal(answer.StatusCode, status)
+		}
 	})
-	for name, status := range map[string]int{"purchase/2026-01.a.ndjson": 200, "purchase/2025-12.a.ndjson": 404, "a.txt": 404} {
-		s.is("", s.put(name, "x"))
-		answer, _ := s.send(nil, "GET", s.path+"/"+name, "")
-		s.equal(answer.StatusCode, status)
-	}
 }
 
 func TestSuccessorNeverWidensShapes(t *testing.T) {
-	t.Parallel()
-	s := newScene(t, nil)
-	old := s.give(oneYear)
-	replace := func(since string, shapes ...string) error {
-		c := old.Successor(s.Now())
-		c.Shapes, c.Since = shapes, since
-		return second(s.holder().Replace(t.Context(), old.Name, s.alice.Give(s.vault, c)))
-	}
-	s.is(vault.Conflict, replace(""))
-	s.is(vault.Conflict, replace("", "purchase"))
-	s.is(vault.Conflict, replace("2025-12", "purchase"))
-	s.is(vault.Conflict, replace("2026-01", "purchase", "transaction"))
-	s.is("", replace("2026-02", old.Shapes...))
+	bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		old := s.give(oneYear)
+		replace := func(since string, shapes ...string) error {
+			c := old.Successor(s.Now())
+			c.Shapes, c.Since = shapes, since
+			return second(s.holder().Replace(t.Context(), old.Name, s.alice.Give(s.vault, c)))
+		}
+		s.is(vault.Conflict, replace(""))
+		s.is(vault.Conflict, replace("", "purchase"))
+		s.is(vault.Conflict, replace("2025-12", "purchase"))
+		s.is(vault.Conflict, replace("2026-01", "purchase", "transaction"))
+		s.is("", replace("2026-02", old.Shapes...))
+	})
 }
 
 // earlierView decodes a row as a gate of an earlier release does.
@@ -234,53 +224,55 @@ func formatOf(s *scene, rows storage.Rows) int {
 }
 
 func TestSingleGateRaisesItsFormatWithTheFirstShapes(t *testing.T) {
-	t.Parallel()
-	s := newScene(t, nil)
-	restoredFormat := func() int {
-		var backup bytes.Buffer
-		s.is("", s.vault.Gate.Backup(t.Context(), &backup, false))
-		rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
-		defer rows.Close()
-		s.is("", second(gate.Restore(t.Context(), &backup, rows, nil)))
-		return formatOf(s, rows)
-	}
-	s.give(nil)
-	s.equal(s.vault.Client().Has(vault.FeatureShapes), true)
-	s.equal([2]int{formatOf(s, s.vault.Config.Rows), restoredFormat()}, [2]int{1, 1})
-	g := s.give(oneYear)
-	s.equal([2]int{formatOf(s, s.vault.Config.Rows), restoredFormat()}, [2]int{2, 2})
+	bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		restoredFormat := func() int {
+			var backup bytes.Buffer
+			s.is("", s.vault.Gate.Backup(t.Context(), &backup, false))
+			rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
+			defer rows.Close()
+			s.is("", second(gate.Restore(t.Context(), &backup, rows, nil)))
+			return formatOf(s, rows)
+		}
+		s.give(nil)
+		s.equal(s.vault.Client().Has(vault.FeatureShapes), true)
+		s.equal([2]int{formatOf(s, s.vault.Config.Rows), restoredFormat()}, [2]int{1, 1})
+		g := s.give(oneYear)
+		s.equal([2]int{formatOf(s, s.vault.Config.Rows), restoredFormat()}, [2]int{2, 2})
 
-	s.vault.Serve(s.vault.Sibling())
-	s.is(vault.NotFound, s.read(s.under(g)))
-	detail := must(s.under(g).Token(t.Context())).Details[0]
-	s.equal(fmt.Sprint(detail.Classes[detail.Locations[0]]), "["+gatetest.Purchases+"]")
-	row := earlierView[struct{ Content grant.Content }](s, s.vault.Config.Rows, "g/"+string(g.Name))
-	s.equal(row.Content.Iss == s.alice.ID && len(row.Content.Actions) == 0, true)
+		s.vault.Serve(s.vault.Sibling())
+		s.is(vault.NotFound, s.read(s.under(g)))
+		detail := must(s.under(g).Token(t.Context())).Details[0]
+		s.equal(fmt.Sprint(detail.Classes[detail.Locations[0]]), "["+gatetest.Purchases+"]")
+		row := earlierView[struct{ Content grant.Content }](s, s.vault.Config.Rows, "g/"+string(g.Name))
+		s.equal(row.Content.Iss == s.alice.ID && len(row.Content.Actions) == 0, true)
+	})
 }
 
 func TestSharedStoreNeedsAnUpgradeForShapes(t *testing.T) {
-	t.Parallel()
-	rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
-	t.Cleanup(func() { rows.Close() })
-	s := newScene(t, func(c *gate.Config) { c.Rows = struct{ storage.Rows }{rows} })
-	c := s.draft()
-	oneYear(&c)
-	g := must(c.Sign(s.alice.Grant))
-	s.equal(s.vault.Client().Has(vault.FeatureShapes), false)
-	s.is(vault.Invalid, second(s.holder().Deposit(t.Context(), g)))
-	s.equal(formatOf(s, rows), 1)
+	bubble(t, func(t *testing.T) {
+		rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
+		t.Cleanup(func() { rows.Close() })
+		s := newScene(t, func(c *gate.Config) { c.Rows = struct{ storage.Rows }{rows} })
+		c := s.draft()
+		oneYear(&c)
+		g := must(c.Sign(s.alice.Grant))
+		s.equal(s.vault.Client().Has(vault.FeatureShapes), false)
+		s.is(vault.Invalid, second(s.holder().Deposit(t.Context(), g)))
+		s.equal(formatOf(s, rows), 1)
 
-	s.is("", s.vault.Sibling().Upgrade(t.Context()))
-	s.equal(s.vault.Client().Has(vault.FeatureShapes), true)
-	s.is("", second(s.holder().Deposit(t.Context(), g)))
-	s.equal(formatOf(s, rows), 2)
+		s.is("", s.vault.Sibling().Upgrade(t.Context()))
+		s.equal(s.vault.Client().Has(vault.FeatureShapes), true)
+		s.is("", second(s.holder().Deposit(t.Context(), g)))
+		s.equal(formatOf(s, rows), 2)
+	})
 }
 
 // BenchmarkListMonth lists a month of ten files under a grant, in a strand with 50,000 files and in one with 500.
 // The ratio of their rates must be at least 0.5.
 func BenchmarkListMonth(b *testing.B) {
 	lister := func(files int) func(int) float64 {
-		s := newScene(b, nil)
+		s := sceneIn(gatetest.New(b), nil)
 		month := func(i int) string {
 			return time.Date(2026, time.Month(1+i/10), 1, 0, 0, 0, 0, time.UTC).Format("2006-01")
 		}

@@ -2,32 +2,18 @@ package gate_test
 
 import (
 	"errors"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
-	"golang.org/x/net/webdav"
-
 	"github.com/dcann/dcann/registry/vault"
-	"github.com/dcann/dcann/resolver/gate"
-	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
 func TestNamesAsPeopleHaveThem(t *testing.T) {
-	t.Parallel()
-	server := httptest.NewServer(&webdav.Handler{FileSystem: webdav.Dir(t.TempDir()), LockSystem: webdav.NewMemLS()})
-	t.Cleanup(server.Close)
-	for name, configure := range map[string]func(*gate.Config){
-		"own store": nil,
-		"upstream":  func(c *gate.Config) { c.Upstream = must(upstream.New(server.URL, upstream.Options{})) },
-	} {
-		t.Run(name, func(t *testing.T) {
-			s := newScene(t, configure)
-			s.is("", s.holder().Delete(t.Context(), s.path, "a.txt"))
-			checkSpellings(s)
-			checkPercent(s)
-		})
-	}
+	withEachStore(t, func(s *scene) {
+		s.is("", s.holder().Delete(s.Context(), s.path, "a.txt"))
+		checkSpellings(s)
+		checkPercent(s)
+	})
 }
 
 func (s *scene) names() string {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit/gatetest"
@@ -165,34 +166,35 @@ func TestEveryStateAgainstEveryAction(t *testing.T) {
 	t.Parallel()
 	for _, state := range states {
 		t.Run(state.name, func(t *testing.T) {
-			t.Parallel()
-			s, ctx := newScene(t, func(c *gate.Config) { c.Trust = &suspendable{Trust: c.Trust} }), t.Context()
-			g := s.give(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} })
-			shop, began := s.under(g), s.Now()
-			must(shop.Token(ctx))
-			state.enter(s)
-			if s.Refresh(); s.Now().Sub(began) > gate.TokenLife { // otherwise the token is from before
-				shop = s.under(g)
-			}
-			reason := func(err error) grant.Reason {
-				if err != nil && grant.ReasonOf(err) == "" {
-					t.Fatal(err)
+			bubble(t, func(t *testing.T) {
+				s, ctx := newScene(t, func(c *gate.Config) { c.Trust = &suspendable{Trust: c.Trust} }), t.Context()
+				g := s.give(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} })
+				shop, began := s.under(g), s.Now()
+				must(shop.Token(ctx))
+				state.enter(s)
+				if s.Refresh(); s.Now().Sub(began) > gate.TokenLife { // otherwise the token is from before
+					shop = s.under(g)
 				}
-				return grant.ReasonOf(err)
-			}
-			got := outcomes{
-				token:   reason(second(s.under(g).Token(ctx))),
-				read:    reason(s.read(shop)),
-				add:     reason(second(shop.Append(ctx, s.path, text("more")))),
-				deposit: reason(second(s.holder().Deposit(ctx, must(s.draft().Sign(s.alice.Grant))))),
-				place:   reason(second(s.holder().Place(ctx, "new", ""))),
-				own:     reason(s.read(s.holder())),
-				list:    reason(second(s.holder().Holder(ctx))),
-				revoke:  reason(second(s.holder().Revoke(ctx, g.Name))),
-			}
-			if got != state.want {
-				t.Errorf("\ngot      %+v\nexpected %+v", got, state.want)
-			}
+				reason := func(err error) grant.Reason {
+					if err != nil && grant.ReasonOf(err) == "" {
+						t.Fatal(err)
+					}
+					return grant.ReasonOf(err)
+				}
+				got := outcomes{
+					token:   reason(second(s.under(g).Token(ctx))),
+					read:    reason(s.read(shop)),
+					add:     reason(second(shop.Append(ctx, s.path, text("more")))),
+					deposit: reason(second(s.holder().Deposit(ctx, must(s.draft().Sign(s.alice.Grant))))),
+					place:   reason(second(s.holder().Place(ctx, "new", ""))),
+					own:     reason(s.read(s.holder())),
+					list:    reason(second(s.holder().Holder(ctx))),
+					revoke:  reason(second(s.holder().Revoke(ctx, g.Name))),
+				}
+				if got != state.want {
+					t.Errorf("\ngot      %+v\nexpected %+v", got, state.want)
+				}
+			})
 		})
 	}
 }
@@ -200,121 +202,129 @@ func TestEveryStateAgainstEveryAction(t *testing.T) {
 // TestTheftAndRecovery: a thief with her phone takes her keys out and deletes all. A recovery of the record
 // brings back her grants, and the gate brings back her files.
 func TestTheftAndRecovery(t *testing.T) {
-	t.Parallel()
-	s, ctx := newScene(t, nil), t.Context()
-	g, hers := s.give(nil), slices.Clone(s.alice.Keys)
-	health := s.alice.AddStrand(s.vault, "health", registry.Granted, gatetest.Health).Strand.Path
-	s.is("", s.put("b.txt", "hers"))
+	bubble(t, func(t *testing.T) {
+		s, ctx := newScene(t, nil), t.Context()
+		g, hers := s.give(nil), slices.Clone(s.alice.Keys)
+		health := s.alice.AddStrand(s.vault, "health", registry.Granted, gatetest.Health).Strand.Path
+		s.is("", s.put("b.txt", "hers"))
 
-	s.alice.Keys = nil
-	stolen := s.alice.AddKey("auth-1", registry.UseAuth, jws.Ed25519)
-	thief := s.vault.Client().As(stolen, vault.ScopeHolder)
-	s.is("", thief.Delete(ctx, s.path, "a.txt"))
-	s.is("", thief.Put(ctx, s.path, "b.txt", text("ruined")))
-	s.is("", thief.DeletePlace(ctx, "health", health))
-	s.is(grant.KeyGone, s.read(s.under(g)))
+		s.alice.Keys = nil
+		stolen := s.alice.AddKey("auth-1", registry.UseAuth, jws.Ed25519)
+		thief := s.vault.Client().As(stolen, vault.ScopeHolder)
+		s.is("", thief.Delete(ctx, s.path, "a.txt"))
+		s.is("", thief.Put(ctx, s.path, "b.txt", text("ruined")))
+		s.is("", thief.DeletePlace(ctx, "health", health))
+		s.is(grant.KeyGone, s.read(s.under(g)))
 
-	s.Pass(3 * day)
-	s.is("", s.vault.Gate.Sweep(ctx))
-	thief = s.vault.Client().As(stolen, vault.ScopeHolder)
-	content, sender := io.Pipe()
-	late := make(chan error)
-	must(thief.Holder(ctx))
-	go func() { late <- thief.Put(ctx, s.path, "b.txt", vault.Upload{Body: content, Size: -1}) }()
-	must(sender.Write(make([]byte, 32<<20))) // more than the buffers of a connection, so the gate is reading
-	s.alice.Keys = hers
-	s.alice.Update()
-	her := s.holder()
-	for _, d := range must(her.Deleted(ctx)) {
-		s.is("", her.Undelete(ctx, d.ID))
-	}
-	s.is(grant.KeyGone, second(thief.Holder(ctx))) // at once, since she has signed in
-	sender.Close()
-	if err := <-late; !errors.Is(err, grant.KeyGone) && !errors.Is(err, vault.Unreachable) {
-		t.Fatalf("an upload that the thief began before: %v", err)
-	}
-	s.is("", s.read(s.under(g)))
-	s.equal(must(s.get(her, "b.txt")), "hers")
-	s.equal(must(her.Files(ctx, health))[0].Name, "a.txt")
+		s.Pass(3 * day)
+		s.is("", s.vault.Gate.Sweep(ctx))
+		thief = s.vault.Client().As(stolen, vault.ScopeHolder)
+		content, sender := io.Pipe()
+		late := make(chan error)
+		must(thief.Holder(ctx))
+		go func() { late <- thief.Put(ctx, s.path, "b.txt", vault.Upload{Body: content, Size: -1}) }()
+		must(sender.Write(make([]byte, 1000)))
+		synctest.Wait() // the gate is reading
+		s.alice.Keys = hers
+		s.alice.Update()
+		her := s.holder()
+		for _, d := range must(her.Deleted(ctx)) {
+			s.is("", her.Undelete(ctx, d.ID))
+		}
+		s.is(grant.KeyGone, second(thief.Holder(ctx))) // at once, since she has signed in
+		sender.Close()
+		if err := <-late; !errors.Is(err, grant.KeyGone) && !errors.Is(err, vault.Unreachable) {
+			t.Fatalf("an upload that the thief began before: %v", err)
+		}
+		s.is("", s.read(s.under(g)))
+		s.equal(must(s.get(her, "b.txt")), "hers")
+		s.equal(must(her.Files(ctx, health))[0].Name, "a.txt")
+	})
 }
 
 func TestAnAssertionCountsOnce(t *testing.T) {
-	t.Parallel()
-	s := newScene(t, nil)
-	form := tokenForm(vault.ScopeOf(s.give(nil).Name), must(grant.Assert(s.shop.Signer, s.vault.URL, s.Now())))
-	status := func() int { answer, _ := s.post(form); return answer.StatusCode }
-	s.equal(status(), http.StatusOK)
-	s.equal(status(), http.StatusUnauthorized)
-	sibling := s.vault.Sibling()
-	s.vault.Serve(sibling)
-	for range 4 { // until well after its end
-		s.is("", sibling.Sweep(t.Context()))
+	bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		form := tokenForm(vault.ScopeOf(s.give(nil).Name), must(grant.Assert(s.shop.Signer, s.vault.URL, s.Now())))
+		status := func() int { answer, _ := s.post(form); return answer.StatusCode }
+		s.equal(status(), http.StatusOK)
 		s.equal(status(), http.StatusUnauthorized)
-		s.Pass(55 * time.Second)
-	}
+		sibling := s.vault.Sibling()
+		s.vault.Serve(sibling)
+		for range 4 { // until well after its end
+			s.is("", sibling.Sweep(t.Context()))
+			s.equal(status(), http.StatusUnauthorized)
+			s.Pass(55 * time.Second)
+		}
+	})
 }
 
 func TestATokenExpires(t *testing.T) {
-	t.Parallel()
-	s := newScene(t, nil)
-	shop := s.under(s.give(nil))
-	must(shop.Token(t.Context()))
-	s.Pass(gate.TokenLife)
-	answer, _ := s.send(shop, "GET", s.path+"/a.txt", "")
-	s.equal(answer.StatusCode, http.StatusUnauthorized)
-	s.equal(answer.Header.Get("WWW-Authenticate"), `Bearer realm="dcann", error="invalid_token"`)
+	bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		shop := s.under(s.give(nil))
+		must(shop.Token(t.Context()))
+		s.Pass(gate.TokenLife)
+		answer, _ := s.send(shop, "GET", s.path+"/a.txt", "")
+		s.equal(answer.StatusCode, http.StatusUnauthorized)
+		s.equal(answer.Header.Get("WWW-Authenticate"), `Bearer realm="dcann", error="invalid_token"`)
+	})
 }
 
 func TestUnknownGrantsCauseNoLookup(t *testing.T) {
-	t.Parallel()
-	s := newScene(t, nil)
-	g, stranger := s.give(nil), s.Company(nil)
-	var answers []string
-	for _, name := range []grant.Name{g.Name, grant.Name(jws.NameOf(nil))} {
-		_, body := s.post(tokenForm(vault.ScopeOf(name), must(grant.Assert(stranger.Signer, s.vault.URL, s.Now()))))
-		answers = append(answers, body)
-	}
-	s.equal(answers[0], answers[1])
-	s.equal(s.Lookups(stranger.ID), 0)
+	bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		g, stranger := s.give(nil), s.Company(nil)
+		var answers []string
+		for _, name := range []grant.Name{g.Name, grant.Name(jws.NameOf(nil))} {
+			_, body := s.post(tokenForm(vault.ScopeOf(name), must(grant.Assert(stranger.Signer, s.vault.URL, s.Now()))))
+			answers = append(answers, body)
+		}
+		s.equal(answers[0], answers[1])
+		s.equal(s.Lookups(stranger.ID), 0)
+	})
 }
 
 func TestLimitsOfAnAddress(t *testing.T) {
-	t.Parallel()
-	s, ctx := newScene(t, nil), t.Context()
-	g := s.give(nil)
-	s.vault.Config.LimitLoopback, s.vault.Config.Limits.LookupsPerSecond = true, 1e-6
-	s.vault.Serve(s.vault.Sibling())
-	must(s.Passport().At(s.vault).Token(ctx))
-	stranger := s.Passport()
-	s.is(vault.RateLimited, second(stranger.At(s.vault).Token(ctx)))
-	s.equal(s.Lookups(stranger.ID), 0)
-	her := s.holder()
-	s.is("", s.read(her)) // a customer gets the cached record
-	forged := grant.Signer{ID: s.alice.ID, KeyID: "auth-1", Key: stranger.Auth.Key}
-	s.is(vault.RateLimited, second(s.vault.Client().Token(ctx, forged, vault.ScopeHolder))) // and that does not show
+	bubble(t, func(t *testing.T) {
+		s, ctx := newScene(t, nil), t.Context()
+		g := s.give(nil)
+		s.vault.Config.LimitLoopback, s.vault.Config.Limits.LookupsPerSecond = true, 1e-6
+		s.vault.Serve(s.vault.Sibling())
+		must(s.Passport().At(s.vault).Token(ctx))
+		stranger := s.Passport()
+		s.is(vault.RateLimited, second(stranger.At(s.vault).Token(ctx)))
+		s.equal(s.Lookups(stranger.ID), 0)
+		her := s.holder()
+		s.is("", s.read(her)) // a customer gets the cached record
+		forged := grant.Signer{ID: s.alice.ID, KeyID: "auth-1", Key: stranger.Auth.Key}
+		s.is(vault.RateLimited, second(s.vault.Client().Token(ctx, forged, vault.ScopeHolder))) // and that does not show
 
-	s.vault.Config.Limits.RequestsPerSecond = 1e-6
-	s.vault.Serve(s.vault.Sibling())
-	s.is("", s.read(her))
-	s.is(vault.RateLimited, s.read(her))
-	s.is("", second(her.Revoke(ctx, g.Name)))
+		s.vault.Config.Limits.RequestsPerSecond = 1e-6
+		s.vault.Serve(s.vault.Sibling())
+		s.is("", s.read(her))
+		s.is(vault.RateLimited, s.read(her))
+		s.is("", second(her.Revoke(ctx, g.Name)))
+	})
 }
 
 func TestAProviderThatRegistersAnothersURL(t *testing.T) {
-	t.Parallel()
-	s := newScene(t, nil)
-	impostor := s.Provider(s.vault.URL)
-	s.is(vault.WrongGate, second(vault.Discover(t.Context(), impostor.ID, &impostor.Record.Record, s.Transport)))
+	bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		impostor := s.Provider(s.vault.URL)
+		s.is(vault.WrongGate, second(vault.Discover(t.Context(), impostor.ID, &impostor.Record.Record, s.Transport)))
+	})
 }
 
 func TestTheGateFollowsItsEndpoint(t *testing.T) {
-	t.Parallel()
-	s := newScene(t, nil)
-	g := s.give(nil)
-	s.vault.URL += "people/data/"
-	s.vault.Endpoints[0].URL = s.vault.URL
-	s.vault.Update()
-	s.Refresh()
-	s.is("", s.read(s.under(g)))
-	s.equal(s.vault.Gate.Issuer(), s.vault.URL)
+	bubble(t, func(t *testing.T) {
+		s := newScene(t, nil)
+		g := s.give(nil)
+		s.vault.URL += "people/data/"
+		s.vault.Endpoints[0].URL = s.vault.URL
+		s.vault.Update()
+		s.Refresh()
+		s.is("", s.read(s.under(g)))
+		s.equal(s.vault.Gate.Issuer(), s.vault.URL)
+	})
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -41,7 +42,7 @@ func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			url := database(t)
-			s := newScene(t, func(c *gate.Config) { connect(t, c, url) })
+			s := sceneIn(gatetest.New(t), func(c *gate.Config) { connect(t, c, url) })
 			connect(t, &s.vault.Config, url)
 			gates := [2]*gate.Gate{s.vault.Gate, s.vault.Sibling()}
 			s.takeTurns(gates)
@@ -51,7 +52,7 @@ func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 	t.Run("move", func(t *testing.T) {
 		rows := must(postgres.Open(t.Context(), database(t)))
 		t.Cleanup(func() { rows.Close() })
-		movesWithoutLoss(newJournalled(t, nil), rows)
+		movesWithoutLoss(journalledIn(gatetest.New(t), nil), rows)
 	})
 }
 
@@ -127,7 +128,7 @@ func TestAFailoverRevivesNoGrant(t *testing.T) {
 	pair := storagetest.PostgresPair(t)
 	rows := must(postgres.Open(t.Context(), pair.URL))
 	t.Cleanup(func() { rows.Close() })
-	s := newScene(t, func(c *gate.Config) { c.Rows, c.Revocations = rows, filepath.Join(t.TempDir(), "journal") })
+	s := sceneIn(gatetest.New(t), func(c *gate.Config) { c.Rows, c.Revocations = rows, filepath.Join(t.TempDir(), "journal") })
 	g := s.give(nil)
 	shop := s.signedIn(s.under(g))
 	s.is("", s.read(shop))

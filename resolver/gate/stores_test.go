@@ -2,15 +2,13 @@ package gate_test
 
 import (
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
-	"golang.org/x/net/webdav"
-
+	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"
@@ -18,22 +16,33 @@ import (
 )
 
 func TestBeforeAWebDAVServer(t *testing.T) {
-	t.Parallel()
-	root := t.TempDir()
-	server := httptest.NewServer(&webdav.Handler{FileSystem: webdav.Dir(root), LockSystem: webdav.NewMemLS()})
-	t.Cleanup(server.Close)
-	s := guardsAnUpstream(t, server.URL)
-	for _, name := range []string{"report%202026.pdf", "notes.meta"} {
-		s.is("", os.WriteFile(filepath.Join(root, s.path, name), nil, 0o600))
-	}
-	if _, omitted, err := s.holder().Walk(t.Context(), s.path); omitted != 2 {
-		t.Errorf("%d omitted, %v: expected that a listing counts the two names that it cannot show", omitted, err)
-	}
+	bubble(t, func(t *testing.T) {
+		root := t.TempDir()
+		behind := upstreamOf(t, webDAV(root))
+		habitsOf(t, behind)
+		s := guardsAnUpstream(gatetest.InBubble(t), behind)
+		for _, name := range []string{"report%202026.pdf", "notes.meta"} {
+			s.is("", os.WriteFile(filepath.Join(root, s.path, name), nil, 0o600))
+		}
+		if _, omitted, err := s.holder().Walk(t.Context(), s.path); omitted != 2 {
+			t.Errorf("%d omitted, %v: expected that a listing counts the two names that it cannot show", omitted, err)
+		}
+	})
 }
 
-func guardsAnUpstream(t *testing.T, base string) *scene {
-	behind := must(upstream.New(base, upstream.Options{}))
-	s := newScene(t, func(c *gate.Config) { c.Upstream = behind })
+// habitsOf returns what dcann gate check reports of a server, which must pass.
+func habitsOf(t *testing.T, v *upstream.Vault) (habits string) {
+	for _, f := range v.Check(t.Context()) {
+		if habits += f.Test + ": " + f.Habit + "\n"; f.Err != nil {
+			t.Fatalf("%s: %v", f.Test, f.Err)
+		}
+	}
+	return habits
+}
+
+// guardsAnUpstream puts a gate before a server. Each file comes back whole under its name, or was refused.
+func guardsAnUpstream(w *gatetest.World, behind *upstream.Vault) *scene {
+	s, t := sceneIn(w, func(c *gate.Config) { c.Upstream = behind }), w.T
 	usesItsStores(s)
 	s.is(vault.Invalid, s.put(".acl", "anybody may read"))
 	s.is(vault.Invalid, second(s.get(s.holder(), "a.txt.meta")))
@@ -43,6 +52,13 @@ func guardsAnUpstream(t *testing.T, base string) *scene {
 	s.equal(len(must(behind.List(t.Context(), other.Path))), 1)
 	s.is("", s.holder().DeletePlace(t.Context(), "other", other.Path))
 	s.equal(len(must(behind.List(t.Context(), other.Path))), 0)
+	for _, step := range []func(*scene){
+		keepsOrRefusesNames, passesBytesUnchanged, keepsTheOldVersion, keepsPreconditions, tellsFilesFromFolders,
+	} {
+		s.Refresh() // on a busy machine, Solid takes longer than a proof is fresh
+		step(s)
+	}
+	s.Refresh()
 	return s
 }
 

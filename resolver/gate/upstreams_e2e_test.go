@@ -8,11 +8,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
-// TestUpstreamContract puts a gate before real servers. Each file comes back whole under its name, or was refused.
+// TestUpstreamContract puts a gate before real servers.
 func TestUpstreamContract(t *testing.T) {
 	t.Parallel()
 	for _, server := range []struct {
@@ -30,24 +31,14 @@ func TestUpstreamContract(t *testing.T) {
 			t.Parallel()
 			base := server.start(t)
 			whole := must(upstream.New(base, upstream.Options{}))
-			var habits string
-			for _, f := range whole.Check(t.Context()) {
-				if habits += f.Test + ": " + f.Habit + "\n"; f.Err != nil {
-					t.Fatalf("%s: %v", f.Test, f.Err)
-				}
-			}
+			habits := habitsOf(t, whole)
 			if t.Log(habits); slices.ContainsFunc(server.habits, func(h string) bool { return !strings.Contains(habits, h) }) {
 				t.Errorf("expected the habits %q", server.habits)
 			}
 			storagetest.Must(t, whole.Create(t.Context(), "vault/made", "", strings.NewReader("x")))
-			s := guardsAnUpstream(t, base+"vault/")
-			for _, step := range []func(*scene){
-				keepsOrRefusesNames, passesBytesUnchanged, keepsTheOldVersion, keepsPreconditions, tellsFilesFromFolders,
-				enforcesShapes,
-			} {
-				step(s)
-				s.Refresh() // on a busy machine, Solid takes longer than a proof is fresh
-			}
+			s := guardsAnUpstream(gatetest.New(t), must(upstream.New(base+"vault/", upstream.Options{})))
+			enforcesShapes(s)
+			s.Refresh()
 			if server.name == "Solid" {
 				answer, listing := s.send(s.under(s.give(nil)), "GET", s.path+"/", "", "Accept", "text/turtle")
 				if answer.StatusCode != http.StatusOK || !strings.Contains(listing, "ldp:contains") || answer.Header.Get("Link") != "" {

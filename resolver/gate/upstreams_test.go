@@ -19,12 +19,8 @@ import (
 	"testing/iotest"
 	"time"
 
-	"golang.org/x/net/webdav"
-
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
-	"github.com/dcann/dcann/resolver/gate"
-	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
 // files returns the content of each file below a folder.
@@ -171,62 +167,63 @@ func hasAnOutage(s *scene) {
 
 // beforeHandler returns a scene with a WebDAV server, whose requests go through a function.
 func beforeHandler(t *testing.T, through func(w http.ResponseWriter, r *http.Request, dav http.Handler)) *scene {
-	dav := &webdav.Handler{FileSystem: webdav.Dir(t.TempDir()), LockSystem: webdav.NewMemLS()}
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { through(w, r, dav) }))
-	t.Cleanup(server.Close)
-	return newScene(t, func(c *gate.Config) { c.Upstream = must(upstream.New(server.URL, upstream.Options{})) })
+	dav := webDAV(t.TempDir())
+	return sceneBefore(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { through(w, r, dav) }))
 }
 
 func TestAProxyAnswers404ForADeadUpstream(t *testing.T) {
-	t.Parallel()
-	var down atomic.Bool
-	s := beforeHandler(t, func(w http.ResponseWriter, r *http.Request, dav http.Handler) {
-		if down.Load() {
-			dav = http.NotFoundHandler()
-		}
-		dav.ServeHTTP(w, r)
-	})
-	s.equal(len(must(s.vault.Gate.Ready(s.Context()))), 0)
-	down.Store(true)
-	hasAnOutage(s)
-	down.Store(false)
-	s.Pass(10 * time.Second)
-	s.equal(len(must(s.vault.Gate.Ready(s.Context()))), 0)
-}
-
-func TestAnUpstreamStoresLessThanItTook(t *testing.T) {
-	t.Parallel()
-	for _, moves := range []bool{true, false} {
+	bubble(t, func(t *testing.T) {
+		var down atomic.Bool
 		s := beforeHandler(t, func(w http.ResponseWriter, r *http.Request, dav http.Handler) {
-			if r.Method == "MOVE" && !moves {
-				w.WriteHeader(http.StatusMethodNotAllowed)
-				return
-			}
-			if r.Method == "PUT" {
-				content, _ := io.ReadAll(r.Body)
-				r.Body = io.NopCloser(bytes.NewReader(content[:min(len(content), 5)]))
+			if down.Load() {
+				dav = http.NotFoundHandler()
 			}
 			dav.ServeHTTP(w, r)
 		})
-		shop := s.under(s.give(func(c *grant.Content) { c.Actions = []grant.Action{grant.Append} }))
-		s.is(vault.UpstreamFailed, second(shop.Append(s.Context(), s.path, text("an invoice"))))
-		s.is(vault.UpstreamFailed, s.put("new.txt", "a longer text"))
-		if moves {
-			s.is(vault.UpstreamFailed, s.put("a.txt", "a longer text"))
+		s.equal(len(must(s.vault.Gate.Ready(s.Context()))), 0)
+		down.Store(true)
+		hasAnOutage(s)
+		down.Store(false)
+		s.Pass(10 * time.Second)
+		s.equal(len(must(s.vault.Gate.Ready(s.Context()))), 0)
+	})
+}
+
+func TestAnUpstreamStoresLessThanItTook(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		for _, moves := range []bool{true, false} {
+			s := beforeHandler(t, func(w http.ResponseWriter, r *http.Request, dav http.Handler) {
+				if r.Method == "MOVE" && !moves {
+					w.WriteHeader(http.StatusMethodNotAllowed)
+					return
+				}
+				if r.Method == "PUT" {
+					content, _ := io.ReadAll(r.Body)
+					r.Body = io.NopCloser(bytes.NewReader(content[:min(len(content), 5)]))
+				}
+				dav.ServeHTTP(w, r)
+			})
+			shop := s.under(s.give(func(c *grant.Content) { c.Actions = []grant.Action{grant.Append} }))
+			s.is(vault.UpstreamFailed, second(shop.Append(s.Context(), s.path, text("an invoice"))))
+			s.is(vault.UpstreamFailed, s.put("new.txt", "a longer text"))
+			if moves {
+				s.is(vault.UpstreamFailed, s.put("a.txt", "a longer text"))
+			}
+			s.equal(s.events(s.holder()), "granted")
+			s.equal(fmt.Sprint(s.files("")), "map[a.txt:hello]")
 		}
-		s.equal(s.events(s.holder()), "granted")
-		s.equal(fmt.Sprint(s.files("")), "map[a.txt:hello]")
-	}
+	})
 }
 
 func TestOnlyAGateThatKeepsDeletedFilesSaysSo(t *testing.T) {
-	t.Parallel()
-	own := newScene(t, nil).vault.Client()
-	before := beforeHandler(t, func(w http.ResponseWriter, r *http.Request, dav http.Handler) { dav.ServeHTTP(w, r) }).vault.Client()
-	if !own.Has(vault.FeatureDeleted) || before.Has(vault.FeatureDeleted) {
-		t.Error("expected the feature deleted only at the gate with its own files")
-	}
-	if !before.Has(vault.FeatureMoves) {
-		t.Error("expected a feature before an upstream too: clients take a gate without any for an earlier release")
-	}
+	bubble(t, func(t *testing.T) {
+		own := newScene(t, nil).vault.Client()
+		before := sceneBefore(t, webDAV(t.TempDir())).vault.Client()
+		if !own.Has(vault.FeatureDeleted) || before.Has(vault.FeatureDeleted) {
+			t.Error("expected the feature deleted only at the gate with its own files")
+		}
+		if !before.Has(vault.FeatureMoves) {
+			t.Error("expected a feature before an upstream too: clients take a gate without any for an earlier release")
+		}
+	})
 }

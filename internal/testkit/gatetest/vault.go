@@ -4,18 +4,15 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
-	"time"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
-	"github.com/dcann/dcann/resolver"
 	"github.com/dcann/dcann/resolver/gate"
 	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 	"github.com/dcann/dcann/resolver/gate/storage/dir"
@@ -36,7 +33,7 @@ type Vault struct {
 // temporary directory.
 func (w *World) Vault(configure func(*gate.Config)) *Vault {
 	v := new(Vault)
-	server := httptest.NewServer(http.HandlerFunc(func(to http.ResponseWriter, r *http.Request) {
+	server := w.Server(http.HandlerFunc(func(to http.ResponseWriter, r *http.Request) {
 		if w.ahead.Load() != 0 {
 			to.Header().Set("Date", w.Now().UTC().Format(http.TimeFormat))
 		}
@@ -44,9 +41,11 @@ func (w *World) Vault(configure func(*gate.Config)) *Vault {
 		defer v.serving.Add(-1)
 		(*v.handler.Load()).ServeHTTP(to, r)
 	}))
-	v.URL = fmt.Sprintf("http://localhost:%d/", server.Listener.Addr().(*net.TCPAddr).Port)
+	address := fmt.Sprint("localhost:", server.Listener.Addr().(*net.TCPAddr).Port)
+	w.vaults.Store(address, server.Listener.Addr().String())
+	v.URL = "http://" + address + "/"
 	v.Organisation = w.Provider(v.URL)
-	v.Config = gate.Config{Provider: v.ID, Key: v.Signer.Key, Trust: w.Trust, Resolver: resolver.Options{Now: w.Now, Timeout: time.Minute}}
+	v.Config = gate.Config{Provider: v.ID, Key: v.Signer.Key, Trust: w.Trust, Resolver: w.resolving()}
 	if configure != nil {
 		configure(&v.Config)
 	}
@@ -81,6 +80,7 @@ func (v *Vault) Sibling() *gate.Gate {
 	v.w.check(err)
 	v.w.T.Cleanup(func() { g.Close() })
 	_, _ = g.Ready(v.w.T.Context()) // it has proved its provider before the test makes the registry fail
+	v.w.settle()
 	return g
 }
 

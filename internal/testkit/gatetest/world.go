@@ -1,17 +1,22 @@
 // Package gatetest sets the scene for tests of gates and their clients: a registry with real proofs, passports,
-// companies, and real gates on loopback. Its clock can be put forward, and its registry can fail or lie, which
-// no node can be made to do. The tests of cmd/dcann use real nodes instead.
+// companies, and real gates, on loopback or in memory. Its clock can be put forward, and its registry can fail or
+// lie, which no node can be made to do. The tests of cmd/dcann use real nodes instead.
 package gatetest
 
 import (
+	"context"
+	"net"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
@@ -40,6 +45,9 @@ type World struct {
 	registry *rogue.Registry
 	ahead    atomic.Int64
 	underWay underWay
+	inBubble bool
+	readings atomic.Int64 // of the clock
+	vaults   sync.Map     // from localhost:PORT to the address of the listener
 
 	mu      sync.Mutex
 	view    rogue.View
@@ -47,18 +55,60 @@ type World struct {
 	lookups map[registry.ID]int
 }
 
-// New returns a world that ends with the test.
+// New returns a world on loopback that ends with the test.
 func New(t testing.TB) *World {
-	w := &World{T: t, registry: rogue.New(), Transport: &http.Transport{MaxIdleConnsPerHost: 128, ExpectContinueTimeout: time.Minute},
-		faults: map[registry.ID]http.HandlerFunc{}, lookups: map[registry.ID]int{}}
-	node := rogue.NewNode()
-	t.Cleanup(node.Close)
+	return newWorld(t, false)
+}
+
+// InBubble is New for a test in a synctest bubble. Its servers are in memory, so only Transport reaches them. No timeout
+// and no background work of a gate then depends on the machine's speed or on the date.
+func InBubble(t testing.TB) *World {
+	w := newWorld(t, true)
+	w.Transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+		if found, ok := w.vaults.Load(address); ok {
+			address = found.(string)
+		}
+		return memnet.Dial(ctx, network, address)
+	}
+	return w
+}
+
+func newWorld(t testing.TB, inBubble bool) *World {
+	w := &World{T: t, inBubble: inBubble, registry: rogue.New(),
+		Transport: &http.Transport{MaxIdleConnsPerHost: 128, ExpectContinueTimeout: time.Minute},
+		faults:    map[registry.ID]http.HandlerFunc{}, lookups: map[registry.ID]int{}}
+	node := w.Server(http.HandlerFunc(w.answer))
 	t.Cleanup(w.Transport.CloseIdleConnections)
-	node.Answer(w.answer)
 	w.TrustFile, w.Node = "log "+w.registry.Key()+"\nquorum none\n", node.URL
 	w.Trust = rogue.Must(resolver.Pinned([]byte(w.TrustFile), w.Node))
 	w.publish()
 	return w
+}
+
+// Server lets h answer in this world for the rest of the test.
+func (w *World) Server(h http.Handler) *httptest.Server {
+	if w.inBubble {
+		return memnet.Serve(w.T, h)
+	}
+	server := httptest.NewServer(h)
+	w.T.Cleanup(server.Close)
+	return server
+}
+
+// settle waits, in a bubble, until the gates' background work has nothing to do.
+func (w *World) settle() {
+	if w.inBubble {
+		synctest.Wait()
+	}
+}
+
+// resolving returns the options for a resolver in this world.
+func (w *World) resolving() resolver.Options {
+	o := resolver.Options{Now: w.Now, Timeout: time.Minute}
+	if w.inBubble {
+		o.Transport = memnet.Transport()
+	}
+	return o
 }
 
 func (w *World) answer(to http.ResponseWriter, r *http.Request) {
@@ -85,10 +135,17 @@ func (w *World) publish() {
 }
 
 // Now is the clock of the registry and of all gates.
-func (w *World) Now() time.Time { return time.Now().Add(time.Duration(w.ahead.Load())) }
+func (w *World) Now() time.Time {
+	now := time.Now().Add(time.Duration(w.ahead.Load()))
+	if w.inBubble { // whose clock stands still during work, while a gate orders its rows by the microsecond
+		now = now.Add(time.Duration(w.readings.Add(1)) * time.Microsecond)
+	}
+	return now
+}
 
 // Pass puts the clock forward, between two look-ups of the gates.
 func (w *World) Pass(d time.Duration) {
+	w.settle()
 	w.check(w.underWay.between(func() {
 		w.registry.Skew = time.Duration(w.ahead.Add(int64(d)))
 		w.publish()
@@ -100,7 +157,9 @@ func (w *World) Refresh() { w.Pass(resolver.DefaultRefresh + time.Second) }
 
 // Resolver returns a new resolver for a client.
 func (w *World) Resolver() *resolver.Resolver {
-	r := resolver.New(w.Trust, resolver.Options{Now: w.Now, Refresh: -1, Timeout: time.Minute})
+	o := w.resolving()
+	o.Refresh = -1
+	r := resolver.New(w.Trust, o)
 	w.T.Cleanup(r.Close)
 	return r
 }

@@ -11,31 +11,31 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 
+	"github.com/dcann/dcann/internal/testkit/memnet"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
 var must = storagetest.Must
 
-// atGoogle returns a store that takes h, on loopback, for Google's storage. The S3 client goes by the host's name.
+// atGoogle returns a store that takes h, in memory, for Google's storage. The S3 client goes by the host's name.
 func atGoogle(t *testing.T, h http.HandlerFunc) *Store {
 	t.Setenv("AWS_ACCESS_KEY_ID", "gate")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "only-for-this-test")
-	server := httptest.NewServer(h)
-	t.Cleanup(server.Close)
+	server := memnet.Serve(t, h)
 	s := newStore("vault", "files", t.TempDir())
 	must(t, s.connect(Options{Endpoint: "http://storage.googleapis.com", Region: "auto"}))
 	s.transport.Proxy = nil
-	s.transport.DialContext = func(ctx context.Context, network, _ string) (net.Conn, error) {
-		return new(net.Dialer).DialContext(ctx, network, server.Listener.Addr().String())
+	s.transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return memnet.Dial(ctx, "tcp", server.Listener.Addr().String())
 	}
 	return s
 }
@@ -149,16 +149,18 @@ func TestOutage(t *testing.T) {
 		"503":       func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) },
 		"no answer": func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) },
 	} {
-		s := atGoogle(t, h)
-		var wg sync.WaitGroup
-		wg.Go(func() {
-			if _, err := s.Check(t.Context()); err == nil {
-				t.Errorf("%s: Check finds nothing", name)
+		synctest.Test(t, func(t *testing.T) { // the client pauses between its tries
+			s := atGoogle(t, h)
+			var wg sync.WaitGroup
+			wg.Go(func() {
+				if _, err := s.Check(t.Context()); err == nil {
+					t.Errorf("%s: Check finds nothing", name)
+				}
+			})
+			if _, err := s.Open(t.Context(), storagetest.Name()); !errors.Is(err, storage.ErrUnavailable) {
+				t.Errorf("%s: Open: %v", name, err)
 			}
+			wg.Wait()
 		})
-		if _, err := s.Open(t.Context(), storagetest.Name()); !errors.Is(err, storage.ErrUnavailable) {
-			t.Errorf("%s: Open: %v", name, err)
-		}
-		wg.Wait()
 	}
 }
