@@ -84,7 +84,7 @@ func (b *Buckets[K]) Take(a K, n float64, now time.Time) (wait time.Duration) {
 	if e.tokens >= n {
 		e.tokens -= n
 	} else {
-		wait = time.Duration((n - e.tokens) / b.rate * float64(time.Second))
+		wait = max(time.Duration((n-e.tokens)/b.rate*float64(time.Second)), 1) // 0 would say that they were taken
 	}
 	s.entries[a] = e
 	return wait

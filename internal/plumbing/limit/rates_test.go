@@ -41,6 +41,17 @@ func TestBuckets(t *testing.T) {
 	}
 }
 
+// Former bug: if less than a nanosecond's tokens were lacking, the wait was rounded to 0 and nothing was taken.
+func TestAlmostATokenIsNoToken(t *testing.T) {
+	t.Parallel()
+	now, b := time.Unix(1e9, 0), NewBuckets[int](3, 1)
+	b.Take(0, 1, now)
+	now = now.Add(b.Take(0, 1, now))
+	if b.Take(0, 1, now) == 0 && b.Take(0, 1, now) == 0 {
+		t.Error("two takes pass with at most one token")
+	}
+}
+
 // TestBucketsForgetTheInnocent checks that the table stays small, however many addresses come, and that it
 // does not forget the one address over its limit.
 func TestBucketsForgetTheInnocent(t *testing.T) {
