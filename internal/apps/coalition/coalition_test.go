@@ -22,204 +22,222 @@ import (
 )
 
 func TestOnlyGoodAnswersCountAndEachPassportOnce(t *testing.T) {
-	s := newScene(t)
-	s.member(s.vault, answer(1, 2))
-	for _, bad := range []string{answer(2, 0), answer(0, -1), "", answer(0, 0) + strings.Repeat(" ", compare.MaxAnswer)} {
-		s.member(s.vault, bad)
-	}
-	twice, _ := s.member(s.vault, answer(0, 0))
-	newer := s.yes(twice, s.vault, "second", answer(0, 1))
-	newer.Iat++
-	twice.Give(s.vault, newer)
-	other := s.world.Passport()
-	terms := s.yes(other, s.vault, "answer", answer(0, 0))
-	terms.Terms = &grant.Terms{URI: terms.Terms.URI, S256: registry.DigestOf([32]byte{})} // for other questions
-	other.Give(s.vault, terms)
-	gone, _ := s.member(s.vault, answer(0, 0))
-	gone.Deactivate()
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		s.member(s.vault, answer(1, 2))
+		for _, bad := range []string{answer(2, 0), answer(0, -1), "", answer(0, 0) + strings.Repeat(" ", compare.MaxAnswer)} {
+			s.member(s.vault, bad)
+		}
+		twice, _ := s.member(s.vault, answer(0, 0))
+		newer := s.yes(twice, s.vault, "second", answer(0, 1))
+		newer.Iat++
+		twice.Give(s.vault, newer)
+		other := s.world.Passport()
+		terms := s.yes(other, s.vault, "answer", answer(0, 0))
+		terms.Terms = &grant.Terms{URI: terms.Terms.URI, S256: registry.DigestOf([32]byte{})} // for other questions
+		other.Give(s.vault, terms)
+		gone, _ := s.member(s.vault, answer(0, 0))
+		gone.Deactivate()
 
-	if s.must(s.Step(t.Context())); s.served() != "" {
-		t.Fatal("there is a table before the end of the period")
-	}
-	s.nextPeriod(map[Outcome]int{Counted: 2, BadAnswer: 4, Doubled: 1, WrongTerms: 1, Refused: 1})
-	if got := s.exact(); !slices.Equal(got, []int64{0, 1, 0, 0, 0, 1}) {
-		t.Errorf("got the cells %v", got)
-	}
-	q := rogue.Must(compare.ParseQuestions(s.get(compare.PathQuestions).Body.Bytes()))
-	if table, err := q.VerifyTable(s.served(), s.self.ID, &s.self.Record.Record); err != nil || table.Period != "2027-01" {
-		t.Errorf("got %+v, %v", table, err)
-	}
-	if stored := rogue.Must(os.ReadFile(s.file)); bytes.Contains(stored, []byte(twice.ID)) || bytes.Contains(stored, []byte(`"age"`)) {
-		t.Error("the store has a passport or an answer")
-	}
+		if s.must(s.Step(t.Context())); s.served() != "" {
+			t.Fatal("there is a table before the end of the period")
+		}
+		s.nextPeriod(map[Outcome]int{Counted: 2, BadAnswer: 4, Doubled: 1, WrongTerms: 1, Refused: 1})
+		if got := s.exact(); !slices.Equal(got, []int64{0, 1, 0, 0, 0, 1}) {
+			t.Errorf("got the cells %v", got)
+		}
+		q := rogue.Must(compare.ParseQuestions(s.get(compare.PathQuestions).Body.Bytes()))
+		if table, err := q.VerifyTable(s.served(), s.self.ID, &s.self.Record.Record); err != nil || table.Period != "2027-01" {
+			t.Errorf("got %+v, %v", table, err)
+		}
+		if stored := rogue.Must(os.ReadFile(s.file)); bytes.Contains(stored, []byte(twice.ID)) || bytes.Contains(stored, []byte(`"age"`)) {
+			t.Error("the store has a passport or an answer")
+		}
+	})
 }
 
 func TestEveryCellGetsNoise(t *testing.T) {
-	s := newScene(t)
-	noisy := make([]bool, s.Questions.Cells())
-	for i := 0; i < 60 && slices.Contains(noisy, false); i++ { // a cell stays 0 with the chance 3^-60
-		s.nextPeriod(nil)
-		for cell, n := range rogue.Must(s.Questions.VerifyTable(s.served(), s.self.ID, &s.self.Record.Record)).Counts {
-			noisy[cell] = noisy[cell] || n != 0
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		noisy := make([]bool, s.Questions.Cells())
+		for i := 0; i < 60 && slices.Contains(noisy, false); i++ { // a cell stays 0 with the chance 3^-60
+			s.nextPeriod(nil)
+			for cell, n := range rogue.Must(s.Questions.VerifyTable(s.served(), s.self.ID, &s.self.Record.Record)).Counts {
+				noisy[cell] = noisy[cell] || n != 0
+			}
 		}
-	}
-	if slices.Contains(noisy, false) {
-		t.Errorf("of the empty cells, these had noise: %v", noisy)
-	}
+		if slices.Contains(noisy, false) {
+			t.Errorf("of the empty cells, these had noise: %v", noisy)
+		}
+	})
 }
 
 func TestRevokedAnswerIsNotInTheNextPeriod(t *testing.T) {
-	s := newScene(t)
-	alice, first := s.member(s.vault, answer(0, 0))
-	bob, second := s.member(s.vault, answer(0, 1))
-	s.nextPeriod(map[Outcome]int{Counted: 2})
-	rogue.Must(alice.At(s.vault).Revoke(t.Context(), first.Name))
-	s.nextPeriod(map[Outcome]int{Counted: 1})
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		alice, first := s.member(s.vault, answer(0, 0))
+		bob, second := s.member(s.vault, answer(0, 1))
+		s.nextPeriod(map[Outcome]int{Counted: 2})
+		rogue.Must(alice.At(s.vault).Revoke(t.Context(), first.Name))
+		s.nextPeriod(map[Outcome]int{Counted: 1})
 
-	var once sync.Once // Bob revokes just after he was read
-	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if s.vault.Gate.ServeHTTP(w, r); strings.HasSuffix(r.URL.Path, compare.AnswerFile) {
-			once.Do(func() { rogue.Must(bob.At(s.vault).Revoke(t.Context(), second.Name)) })
+		var once sync.Once // Bob revokes just after he was read
+		s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if s.vault.Gate.ServeHTTP(w, r); strings.HasSuffix(r.URL.Path, compare.AnswerFile) {
+				once.Do(func() { rogue.Must(bob.At(s.vault).Revoke(t.Context(), second.Name)) })
+			}
+		}))
+		s.nextPeriod(map[Outcome]int{Ended: 1})
+		if gates := s.Status().Gates; len(gates) != 0 {
+			t.Errorf("there are still members: %v", gates)
 		}
-	}))
-	s.nextPeriod(map[Outcome]int{Ended: 1})
-	if gates := s.Status().Gates; len(gates) != 0 {
-		t.Errorf("there are still members: %v", gates)
-	}
-	before := s.Status().Published
-	s.now = s.Status().Due
-	if err := s.PollNow(t.Context()); err != nil || !s.Status().Polled.Equal(s.now) || s.Status().Published != before {
-		t.Errorf("a poll alone gives %v, and %+v", err, s.Status())
-	}
+		before := s.Status().Published
+		s.now = s.Status().Due
+		if err := s.PollNow(t.Context()); err != nil || !s.Status().Polled.Equal(s.now) || s.Status().Published != before {
+			t.Errorf("a poll alone gives %v, and %+v", err, s.Status())
+		}
+	})
 }
 
 func TestMembersAtVaultsThatNoListNames(t *testing.T) {
-	s := newScene(t)
-	second, third := s.world.Vault(nil), s.world.Vault(nil)
-	alice, old := s.member(s.vault, answer(0, 0))
-	moved := old.Successor(s.world.Now())
-	moved.Aud, moved.Paths = second.ID, s.yes(alice, second, "moved", answer(1, 1)).Paths
-	rogue.Must(alice.At(s.vault).Replace(t.Context(), old.Name, alice.Give(second, moved)))
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		second, third := s.world.Vault(nil), s.world.Vault(nil)
+		alice, old := s.member(s.vault, answer(0, 0))
+		moved := old.Successor(s.world.Now())
+		moved.Aud, moved.Paths = second.ID, s.yes(alice, second, "moved", answer(1, 1)).Paths
+		rogue.Must(alice.At(s.vault).Replace(t.Context(), old.Name, alice.Give(second, moved)))
 
-	_, g := s.member(third, answer(1, 2))
-	link := s.request().Approved(g)
-	for address, want := range map[string]int{link: 200, link + "x": 400, pathJoined: 400, pathJoined + "?error=access_denied": 200} {
-		if got := s.get(address); got.Code != want {
-			t.Errorf("%s: got %d %s", address, got.Code, got.Body)
+		_, g := s.member(third, answer(1, 2))
+		link := s.request().Approved(g)
+		for address, want := range map[string]int{link: 200, link + "x": 400, pathJoined: 400, pathJoined + "?error=access_denied": 200} {
+			if got := s.get(address); got.Code != want {
+				t.Errorf("%s: got %d %s", address, got.Code, got.Body)
+			}
 		}
-	}
-	s.nextPeriod(map[Outcome]int{Counted: 2})
-	s.nextPeriod(map[Outcome]int{Counted: 2})
-	if got, gates := s.exact(), s.Status().Gates; !slices.Equal(got, []int64{0, 0, 0, 0, 1, 1}) || gates[s.vault.ID].Members != 0 {
-		t.Errorf("got the cells %v and the gates %v", got, gates)
-	}
+		s.nextPeriod(map[Outcome]int{Counted: 2})
+		s.nextPeriod(map[Outcome]int{Counted: 2})
+		if got, gates := s.exact(), s.Status().Gates; !slices.Equal(got, []int64{0, 0, 0, 0, 1, 1}) || gates[s.vault.ID].Members != 0 {
+			t.Errorf("got the cells %v and the gates %v", got, gates)
+		}
 
-	renewed := alice.Give(second, moved) // and one that the receipts name beside the grant that it replaces
-	rogue.Must(alice.At(second).Replace(t.Context(), renewed.Name, alice.Give(second, renewed.Successor(s.world.Now()))))
-	s.must(s.Step(t.Context()))
-	if got := s.exact(); !slices.Equal(got, []int64{0, 0, 0, 0, 1, 1}) {
-		t.Errorf("after a renewal: got the cells %v", got)
-	}
+		renewed := alice.Give(second, moved) // and one that the receipts name beside the grant that it replaces
+		rogue.Must(alice.At(second).Replace(t.Context(), renewed.Name, alice.Give(second, renewed.Successor(s.world.Now()))))
+		s.must(s.Step(t.Context()))
+		if got := s.exact(); !slices.Equal(got, []int64{0, 0, 0, 0, 1, 1}) {
+			t.Errorf("after a renewal: got the cells %v", got)
+		}
+	})
 }
 
 func TestDemandedLink(t *testing.T) {
-	s := newScene(t, grant.LinkAsk{Kind: grant.LinkMobile})
-	good, suspended := s.world.Attestor("good.example"), s.world.Attestor("bad.example")
-	for _, attestor := range []*gatetest.Organisation{&good, &suspended, nil} {
-		p := s.world.Passport()
-		c := s.yes(p, s.vault, "answer", answer(0, 0))
-		if attestor != nil {
-			jwt, _, _ := strings.Cut(attestor.Attest(p).Text(), "~")
-			c.Links = []string{jwt + "~"}
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t, grant.LinkAsk{Kind: grant.LinkMobile})
+		good, suspended := s.world.Attestor("good.example"), s.world.Attestor("bad.example")
+		for _, attestor := range []*gatetest.Organisation{&good, &suspended, nil} {
+			p := s.world.Passport()
+			c := s.yes(p, s.vault, "answer", answer(0, 0))
+			if attestor != nil {
+				jwt, _, _ := strings.Cut(attestor.Attest(p).Text(), "~")
+				c.Links = []string{jwt + "~"}
+			}
+			p.Give(s.vault, c)
 		}
-		p.Give(s.vault, c)
-	}
-	suspended.Accredit(registry.OrgSuspended, 1)
-	s.nextPeriod(map[Outcome]int{Counted: 1, WrongTerms: 1, Refused: 1})
+		suspended.Accredit(registry.OrgSuspended, 1)
+		s.nextPeriod(map[Outcome]int{Counted: 1, WrongTerms: 1, Refused: 1})
+	})
 }
 
 func TestGateThatIsAway(t *testing.T) {
-	s := newScene(t)
-	away := s.world.Vault(nil)
-	s.member(s.vault, answer(0, 0))
-	_, g := s.member(away, answer(0, 1))
-	s.get(s.request().Approved(g))
-	s.nextPeriod(map[Outcome]int{Counted: 2})
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		away := s.world.Vault(nil)
+		s.member(s.vault, answer(0, 0))
+		_, g := s.member(away, answer(0, 1))
+		s.get(s.request().Approved(g))
+		s.nextPeriod(map[Outcome]int{Counted: 2})
 
-	wait := func() {
-		t.Helper()
-		before := s.served()
-		away.Serve(http.HandlerFunc(gatetest.Down))
-		s.now = s.Status().Due
-		if err := s.Step(t.Context()); err == nil || s.served() != before || s.Status().Gates[away.ID].Problem == "" {
-			t.Fatalf("the table does not wait: %v, %+v", err, s.Status())
+		wait := func() {
+			t.Helper()
+			before := s.served()
+			away.Serve(http.HandlerFunc(gatetest.Down))
+			s.now = s.Status().Due
+			if err := s.Step(t.Context()); err == nil || s.served() != before || s.Status().Gates[away.ID].Problem == "" {
+				t.Fatalf("the table does not wait: %v, %+v", err, s.Status())
+			}
+			if _, err := s.Publish(t.Context(), false); !errors.Is(err, registry.Unavailable) || s.served() != before {
+				t.Fatalf("the operator publishes without the gate: %v", err)
+			}
 		}
-		if _, err := s.Publish(t.Context(), false); !errors.Is(err, registry.Unavailable) || s.served() != before {
-			t.Fatalf("the operator publishes without the gate: %v", err)
-		}
-	}
-	wait()
-	away.Serve(away.Gate)
-	s.now = s.now.Add(recountAfter)
-	s.must(s.Step(t.Context()))
-	s.expect(map[Outcome]int{Counted: 2})
+		wait()
+		away.Serve(away.Gate)
+		s.now = s.now.Add(recountAfter)
+		s.must(s.Step(t.Context()))
+		s.expect(map[Outcome]int{Counted: 2})
 
-	wait()
-	s.now = s.now.Add(s.Wait)
-	s.must(s.Step(t.Context()))
-	s.expect(map[Outcome]int{Counted: 1, Unread: 1})
+		wait()
+		s.now = s.now.Add(s.Wait)
+		s.must(s.Step(t.Context()))
+		s.expect(map[Outcome]int{Counted: 1, Unread: 1})
+	})
 }
 
 func TestBusyGateIsAskedAgain(t *testing.T) {
-	s := newScene(t)
-	s.member(s.vault, answer(0, 0))
-	s.member(s.vault, answer(0, 1))
-	var reads atomic.Int32
-	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if strings.HasSuffix(r.URL.Path, compare.AnswerFile) && reads.Add(1) == 1 {
-			gatetest.Down(w, r)
-			return
-		}
-		s.vault.Gate.ServeHTTP(w, r)
-	}))
-	s.nextPeriod(map[Outcome]int{Counted: 2})
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		s.member(s.vault, answer(0, 0))
+		s.member(s.vault, answer(0, 1))
+		var reads atomic.Int32
+		s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if strings.HasSuffix(r.URL.Path, compare.AnswerFile) && reads.Add(1) == 1 {
+				gatetest.Down(w, r)
+				return
+			}
+			s.vault.Gate.ServeHTTP(w, r)
+		}))
+		s.nextPeriod(map[Outcome]int{Counted: 2})
+	})
 }
 
 func TestSuspendedCoalitionSpendsNoPeriod(t *testing.T) {
-	s := newScene(t)
-	s.self.Accredit(registry.OrgSuspended, 1)
-	s.now = s.now.AddDate(0, 1, 0)
-	if err := s.Step(t.Context()); !errors.Is(err, grant.GranteeInactive) || s.served() != "" || s.Status().Problem == "" {
-		t.Errorf("got %v, %+v", err, s.Status())
-	}
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		s.self.Accredit(registry.OrgSuspended, 1)
+		s.now = s.now.AddDate(0, 1, 0)
+		if err := s.Step(t.Context()); !errors.Is(err, grant.GranteeInactive) || s.served() != "" || s.Status().Problem == "" {
+			t.Errorf("got %v, %+v", err, s.Status())
+		}
+	})
 }
 
 func TestPeriodHasOneTable(t *testing.T) {
-	s := newScene(t)
-	rogue.Must(s.Publish(t.Context(), false))
-	first := s.served()
-	for _, at := range []time.Time{s.now, s.now.AddDate(-1, 0, 0), s.now} { // the clock is put back
-		s.now = at
-		s.must(s.restart(nil))
-		if _, err := s.Publish(t.Context(), true); !errors.Is(err, registry.Conflict) {
-			t.Fatalf("at %s: got %v", at, err)
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		rogue.Must(s.Publish(t.Context(), false))
+		first := s.served()
+		for _, at := range []time.Time{s.now, s.now.AddDate(-1, 0, 0), s.now} { // the clock is put back
+			s.now = at
+			s.must(s.restart(nil))
+			if _, err := s.Publish(t.Context(), true); !errors.Is(err, registry.Conflict) {
+				t.Fatalf("at %s: got %v", at, err)
+			}
 		}
-	}
-	s.now = s.now.AddDate(0, 0, 15)
-	if s.must(s.Step(t.Context())); s.served() != first {
-		t.Error("the end of a period that was published early has a table of its own")
-	}
-	s.now = s.now.AddDate(0, 3, 0) // the server was off
-	s.must(s.Step(t.Context()))
-	s.must(s.Step(t.Context()))
-	if got := s.Status(); got.Published != "2027-04" || got.Next != "2027-05" {
-		t.Errorf("got %+v", got)
-	}
-	s.config.Questions.Every = "quarter" // which overlaps April
-	s.must(s.restart(nil))
-	if got := s.Status(); got.Next != "2027-Q3" || s.served() != "" {
-		t.Errorf("with other questions: got %+v, and the table %q", got, s.served())
-	}
+		s.now = s.now.AddDate(0, 0, 15)
+		if s.must(s.Step(t.Context())); s.served() != first {
+			t.Error("the end of a period that was published early has a table of its own")
+		}
+		s.now = s.now.AddDate(0, 3, 0) // the server was off
+		s.must(s.Step(t.Context()))
+		s.must(s.Step(t.Context()))
+		if got := s.Status(); got.Published != "2027-04" || got.Next != "2027-05" {
+			t.Errorf("got %+v", got)
+		}
+		s.config.Questions.Every = "quarter" // which overlaps April
+		s.must(s.restart(nil))
+		if got := s.Status(); got.Next != "2027-Q3" || s.served() != "" {
+			t.Errorf("with other questions: got %+v, and the table %q", got, s.served())
+		}
+	})
 }
 
 // dying is a store whose process ends at one commit: before it, or when it is on disk. look is called at each commit.
@@ -253,50 +271,56 @@ func (d *dying) Update(ctx context.Context, fn func(storage.Tx) error) error {
 
 // TestCrashNeverShowsTwoTables ends the coalition on each side of each commit of a period, in a period of its own.
 func TestCrashNeverShowsTwoTables(t *testing.T) {
-	s := newScene(t)
-	s.member(s.vault, answer(0, 0))
-	for point, died := 0, true; died; point++ {
-		s.now = s.Status().Due
-		s.member(s.vault, "") // so that the polls commit too
-		before, seen, left := s.served(), map[string]bool{}, point
-		look := func() { seen[s.served()] = true }
-		s.must(s.restart(func(rows storage.Rows) storage.Rows { return &dying{Rows: rows, left: &left, look: look} }))
-		period := s.Status().Next
-		died = errors.Is(s.Step(t.Context()), errDied)
-		for range 2 {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		s.member(s.vault, answer(0, 0))
+		for point, died := 0, true; died; point++ {
+			s.now = s.Status().Due
+			s.member(s.vault, "") // so that the polls commit too
+			before, seen, left := s.served(), map[string]bool{}, point
+			look := func() { seen[s.served()] = true }
+			s.must(s.restart(func(rows storage.Rows) storage.Rows { return &dying{Rows: rows, left: &left, look: look} }))
+			period := s.Status().Next
+			died = errors.Is(s.Step(t.Context()), errDied)
+			for range 2 {
+				look()
+				s.must(s.restart(nil))
+				look()
+				s.must(s.Step(t.Context()))
+			}
 			look()
-			s.must(s.restart(nil))
-			look()
-			s.must(s.Step(t.Context()))
+			if delete(seen, before); len(seen) != 1 || s.Status().Published != period {
+				t.Fatalf("a crash at point %d: %d tables of %s were served; %+v", point, len(seen), period, s.Status())
+			}
+			if !died && point < 4 {
+				t.Fatalf("a period has only %d points to crash at", point)
+			}
+			s.now = s.Status().Due.Add(-time.Hour)
 		}
-		look()
-		if delete(seen, before); len(seen) != 1 || s.Status().Published != period {
-			t.Fatalf("a crash at point %d: %d tables of %s were served; %+v", point, len(seen), period, s.Status())
-		}
-		if !died && point < 4 {
-			t.Fatalf("a period has only %d points to crash at", point)
-		}
-		s.now = s.Status().Due.Add(-time.Hour)
-	}
+	})
 }
 
 func TestCrowdedGate(t *testing.T) {
-	s := newScene(t)
-	s.MaxMembers = 1
-	s.member(s.vault, answer(0, 0))
-	s.member(s.vault, answer(0, 0))
-	s.must(s.Step(t.Context()))
-	if got := s.Status().Gates[s.vault.ID]; got.Members != 1 || !strings.Contains(got.Problem, "--max-members") {
-		t.Errorf("got %+v", got)
-	}
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		s.MaxMembers = 1
+		s.member(s.vault, answer(0, 0))
+		s.member(s.vault, answer(0, 0))
+		s.must(s.Step(t.Context()))
+		if got := s.Status().Gates[s.vault.ID]; got.Members != 1 || !strings.Contains(got.Problem, "--max-members") {
+			t.Errorf("got %+v", got)
+		}
+	})
 }
 
 func TestForeignStoreIsRefused(t *testing.T) {
-	s := newScene(t)
-	for want, h := range map[string]head{"newer release": {V: format + 1}, "another directory": {V: format, Coalition: s.vault.ID}} {
-		s.must(s.config.Rows.Update(t.Context(), func(tx storage.Tx) error { return put(tx, keyHead, h) }))
-		if err := s.restart(nil); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v: expected %q", err, want)
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		for want, h := range map[string]head{"newer release": {V: format + 1}, "another directory": {V: format, Coalition: s.vault.ID}} {
+			s.must(s.config.Rows.Update(t.Context(), func(tx storage.Tx) error { return put(tx, keyHead, h) }))
+			if err := s.restart(nil); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("got %v: expected %q", err, want)
+			}
 		}
-	}
+	})
 }

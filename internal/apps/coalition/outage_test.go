@@ -20,45 +20,49 @@ import (
 )
 
 func TestRestoredStoreGivesNoSecondTable(t *testing.T) {
-	s := newScene(t)
-	backup := rogue.Must(os.ReadFile(s.file))
-	restore := func() {
-		s.must(s.config.Rows.Close())
-		s.must(os.WriteFile(s.file, backup, 0o600))
-		s.must(s.restart(nil))
-	}
-	s.nextPeriod(nil)
-	restore()
-	if s.must(s.Step(t.Context())); s.served() != "" || s.Status().Next != "2027-02" {
-		t.Fatalf("January has a second table: %+v", s.Status())
-	}
-
-	s.now = s.now.AddDate(0, 0, 10)
-	rogue.Must(s.Publish(t.Context(), false)) // February, early
-	s.must(os.Remove(s.Marker))
-	backup = nil
-	restore()
-	s.now = s.Status().Due
-	for range 2 {
-		if s.Step(t.Context()) == nil || s.served() != "" || !strings.Contains(s.Status().Failure, "dcann coalition publish") {
-			t.Fatalf("an empty directory publishes February unasked: %+v", s.Status())
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		backup := rogue.Must(os.ReadFile(s.file))
+		restore := func() {
+			s.must(s.config.Rows.Close())
+			s.must(os.WriteFile(s.file, backup, 0o600))
+			s.must(s.restart(nil))
 		}
-		s.now = s.now.Add(s.Wait)
-		s.must(s.restart(nil))
-	}
-	rogue.Must(s.Publish(t.Context(), false))
-	s.nextPeriod(nil)
+		s.nextPeriod(nil)
+		restore()
+		if s.must(s.Step(t.Context())); s.served() != "" || s.Status().Next != "2027-02" {
+			t.Fatalf("January has a second table: %+v", s.Status())
+		}
+
+		s.now = s.now.AddDate(0, 0, 10)
+		rogue.Must(s.Publish(t.Context(), false)) // February, early
+		s.must(os.Remove(s.Marker))
+		backup = nil
+		restore()
+		s.now = s.Status().Due
+		for range 2 {
+			if s.Step(t.Context()) == nil || s.served() != "" || !strings.Contains(s.Status().Failure, "dcann coalition publish") {
+				t.Fatalf("an empty directory publishes February unasked: %+v", s.Status())
+			}
+			s.now = s.now.Add(s.Wait)
+			s.must(s.restart(nil))
+		}
+		rogue.Must(s.Publish(t.Context(), false))
+		s.nextPeriod(nil)
+	})
 }
 
 func TestNoTableIsServedBeforeItsMarker(t *testing.T) {
-	s := newScene(t)
-	s.Marker += "/in no directory"
-	if _, err := s.Publish(t.Context(), false); err == nil || s.served() != "" {
-		t.Fatalf("got %v and the table %q", err, s.served())
-	}
-	if s.must(s.restart(nil)); s.served() == "" || s.Status().Published != "2027-01" {
-		t.Errorf("got %+v", s.Status())
-	}
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		s.Marker += "/in no directory"
+		if _, err := s.Publish(t.Context(), false); err == nil || s.served() != "" {
+			t.Fatalf("got %v and the table %q", err, s.served())
+		}
+		if s.must(s.restart(nil)); s.served() == "" || s.Status().Published != "2027-01" {
+			t.Errorf("got %+v", s.Status())
+		}
+	})
 }
 
 // countReads counts the answers that the scene's vault is asked for.
@@ -81,132 +85,146 @@ func (s *scene) list(err error, more ...registry.ID) {
 }
 
 func TestUnknownMembersHoldUpATableAlsoAfterDowntime(t *testing.T) {
-	s := newScene(t)
-	s.member(s.vault, answer(0, 0))
-	away := s.world.Vault(nil)
-	away.Serve(http.HandlerFunc(gatetest.Down))
-	for _, fault := range []func(){func() { s.list(nil, away.ID) }, func() { s.list(errors.New("no node answers")) }} {
-		fault()
-		reads := s.countReads()
-		s.now = s.Status().Due.Add(3 * s.Wait)
-		_, err := s.Publish(t.Context(), false)
-		if !errors.Is(err, registry.Unavailable) || s.Step(t.Context()) == nil || reads.Load() != 0 {
-			t.Fatalf("got %v after %d reads: %+v", err, reads.Load(), s.Status())
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		s.member(s.vault, answer(0, 0))
+		away := s.world.Vault(nil)
+		away.Serve(http.HandlerFunc(gatetest.Down))
+		for _, fault := range []func(){func() { s.list(nil, away.ID) }, func() { s.list(errors.New("no node answers")) }} {
+			fault()
+			reads := s.countReads()
+			s.now = s.Status().Due.Add(3 * s.Wait)
+			_, err := s.Publish(t.Context(), false)
+			if !errors.Is(err, registry.Unavailable) || s.Step(t.Context()) == nil || reads.Load() != 0 {
+				t.Fatalf("got %v after %d reads: %+v", err, reads.Load(), s.Status())
+			}
+			s.now = s.now.Add(s.Wait)
+			s.must(s.Step(t.Context()))
+			s.expect(map[Outcome]int{Counted: 1})
 		}
-		s.now = s.now.Add(s.Wait)
-		s.must(s.Step(t.Context()))
-		s.expect(map[Outcome]int{Counted: 1})
-	}
+	})
 }
 
 func TestOneMemberWhoCannotBeRead(t *testing.T) {
-	s := newScene(t)
-	other, reason := s.world.Vault(nil), atomic.Value{}
-	s.list(nil, other.ID)
-	s.member(s.vault, answer(0, 0))
-	s.member(other, answer(0, 0))
-	other.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !strings.HasSuffix(r.URL.Path, compare.AnswerFile) {
-			other.Gate.ServeHTTP(w, r)
-			return
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		other, reason := s.world.Vault(nil), atomic.Value{}
+		s.list(nil, other.ID)
+		s.member(s.vault, answer(0, 0))
+		s.member(other, answer(0, 0))
+		other.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if !strings.HasSuffix(r.URL.Path, compare.AnswerFile) {
+				other.Gate.ServeHTTP(w, r)
+				return
+			}
+			w.WriteHeader(http.StatusServiceUnavailable)
+			_, _ = w.Write([]byte(`{"reason":"` + reason.Load().(grant.Reason) + `"}`))
+		}))
+		reason.Store(grant.CountryUnreachable)
+		reads := s.countReads()
+		for range 3 {
+			if _, err := s.Publish(t.Context(), false); !errors.Is(err, registry.Unavailable) || reads.Load() != 1 {
+				t.Fatalf("got %v, and the other member was read %d times", err, reads.Load())
+			}
 		}
-		w.WriteHeader(http.StatusServiceUnavailable)
-		_, _ = w.Write([]byte(`{"reason":"` + reason.Load().(grant.Reason) + `"}`))
-	}))
-	reason.Store(grant.CountryUnreachable)
-	reads := s.countReads()
-	for range 3 {
-		if _, err := s.Publish(t.Context(), false); !errors.Is(err, registry.Unavailable) || reads.Load() != 1 {
-			t.Fatalf("got %v, and the other member was read %d times", err, reads.Load())
-		}
-	}
-	reason.Store(grant.Paused)
-	rogue.Must(s.Publish(t.Context(), false))
-	s.expect(map[Outcome]int{Counted: 1, Refused: 1})
+		reason.Store(grant.Paused)
+		rogue.Must(s.Publish(t.Context(), false))
+		s.expect(map[Outcome]int{Counted: 1, Refused: 1})
+	})
 }
 
 // With room for one, Anna's answer keeps Ben's out. A table of the first to come would then differ in two counts from
 // the table without her.
 func TestNoTableWhileAMemberDisplacesAnother(t *testing.T) {
-	s := newScene(t)
-	s.MaxMembers = 1
-	s.member(s.vault, answer(0, 0))
-	s.member(s.vault, answer(0, 1))
-	s.now = s.Status().Due
-	counted := s.now
-	for range 3 {
-		if err := s.Step(t.Context()); err == nil || !strings.Contains(err.Error(), "raise max-members") || s.Status().Published != "" {
-			t.Fatalf("got %v, and the table %q: expected none", err, s.Status().Published)
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		s.MaxMembers = 1
+		s.member(s.vault, answer(0, 0))
+		s.member(s.vault, answer(0, 1))
+		s.now = s.Status().Due
+		counted := s.now
+		for range 3 {
+			if err := s.Step(t.Context()); err == nil || !strings.Contains(err.Error(), "raise max-members") || s.Status().Published != "" {
+				t.Fatalf("got %v, and the table %q: expected none", err, s.Status().Published)
+			}
+			s.now = s.now.Add(s.Wait)
 		}
-		s.now = s.now.Add(s.Wait)
-	}
-	if got := s.Status().Count.Ended; !got.Equal(counted) {
-		t.Errorf("the members were read again at %s, though no table could come of it", got)
-	}
-	s.must(s.restart(nil)) // with room for all
-	s.must(s.Step(t.Context()))
-	s.expect(map[Outcome]int{Counted: 2})
+		if got := s.Status().Count.Ended; !got.Equal(counted) {
+			t.Errorf("the members were read again at %s, though no table could come of it", got)
+		}
+		s.must(s.restart(nil)) // with room for all
+		s.must(s.Step(t.Context()))
+		s.expect(map[Outcome]int{Counted: 2})
+	})
 }
 
 func TestPartialTableLacksAllOfAFullVault(t *testing.T) {
-	s := newScene(t)
-	s.MaxMembers = 1
-	other := s.world.Vault(nil)
-	s.list(nil, other.ID)
-	s.member(s.vault, answer(0, 0))
-	s.member(s.vault, answer(0, 1))
-	s.member(other, answer(0, 2))
-	if _, err := s.Publish(t.Context(), false); !errors.Is(err, registry.Unavailable) {
-		t.Fatalf("got %v: expected no table", err)
-	}
-	rogue.Must(s.Publish(t.Context(), true))
-	s.expect(map[Outcome]int{Counted: 1, Unread: 1})
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		s.MaxMembers = 1
+		other := s.world.Vault(nil)
+		s.list(nil, other.ID)
+		s.member(s.vault, answer(0, 0))
+		s.member(s.vault, answer(0, 1))
+		s.member(other, answer(0, 2))
+		if _, err := s.Publish(t.Context(), false); !errors.Is(err, registry.Unavailable) {
+			t.Fatalf("got %v: expected no table", err)
+		}
+		rogue.Must(s.Publish(t.Context(), true))
+		s.expect(map[Outcome]int{Counted: 1, Unread: 1})
+	})
 }
 
 func TestGrantThatFoundNoRoomIsTakenLater(t *testing.T) {
-	s := newScene(t)
-	s.MaxMembers = 1
-	p := s.world.Passport()
-	wrong := s.yes(p, s.vault, "answer", answer(0, 0))
-	wrong.Terms = &grant.Terms{URI: wrong.Terms.URI, S256: registry.DigestOf([32]byte{})}
-	p.Give(s.vault, wrong)
-	s.member(s.vault, answer(0, 2))
-	s.now = s.Status().Due
-	if err := s.Step(t.Context()); err == nil { // this count forgets the wrong grant
-		t.Fatal("a table was published while a member had no room")
-	}
-	s.now = s.now.Add(recountAfter)
-	s.must(s.Step(t.Context()))
-	s.expect(map[Outcome]int{Counted: 1})
-	if got, gate := s.exact(), s.Status().Gates[s.vault.ID]; got[2] != 1 || gate.Problem != "" {
-		t.Errorf("got the cells %v and %+v", got, gate)
-	}
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		s.MaxMembers = 1
+		p := s.world.Passport()
+		wrong := s.yes(p, s.vault, "answer", answer(0, 0))
+		wrong.Terms = &grant.Terms{URI: wrong.Terms.URI, S256: registry.DigestOf([32]byte{})}
+		p.Give(s.vault, wrong)
+		s.member(s.vault, answer(0, 2))
+		s.now = s.Status().Due
+		if err := s.Step(t.Context()); err == nil { // this count forgets the wrong grant
+			t.Fatal("a table was published while a member had no room")
+		}
+		s.now = s.now.Add(recountAfter)
+		s.must(s.Step(t.Context()))
+		s.expect(map[Outcome]int{Counted: 1})
+		if got, gate := s.exact(), s.Status().Gates[s.vault.ID]; got[2] != 1 || gate.Problem != "" {
+			t.Errorf("got the cells %v and %+v", got, gate)
+		}
+	})
 }
 
 func TestMoveToAFullGateLosesNobody(t *testing.T) {
-	s := newScene(t)
-	s.MaxMembers = 1
-	full := s.world.Vault(nil)
-	s.list(nil, full.ID)
-	s.member(full, answer(0, 0))
-	alice, old := s.member(s.vault, answer(0, 1))
-	moved := old.Successor(s.world.Now())
-	moved.Aud, moved.Paths = full.ID, s.yes(alice, full, "moved", answer(1, 1)).Paths
-	rogue.Must(alice.At(s.vault).Replace(t.Context(), old.Name, alice.Give(full, moved)))
-	for range 2 {
-		if _, err := s.Publish(t.Context(), false); err == nil || !slices.Equal(s.exact(), []int64{1, 0, 0, 0, 1, 0}) {
-			t.Fatalf("got %v, and the cells %v: expected no table, and both members", err, s.exact())
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		s.MaxMembers = 1
+		full := s.world.Vault(nil)
+		s.list(nil, full.ID)
+		s.member(full, answer(0, 0))
+		alice, old := s.member(s.vault, answer(0, 1))
+		moved := old.Successor(s.world.Now())
+		moved.Aud, moved.Paths = full.ID, s.yes(alice, full, "moved", answer(1, 1)).Paths
+		rogue.Must(alice.At(s.vault).Replace(t.Context(), old.Name, alice.Give(full, moved)))
+		for range 2 {
+			if _, err := s.Publish(t.Context(), false); err == nil || !slices.Equal(s.exact(), []int64{1, 0, 0, 0, 1, 0}) {
+				t.Fatalf("got %v, and the cells %v: expected no table, and both members", err, s.exact())
+			}
 		}
-	}
+	})
 }
 
 func TestPeriodThatOutlastsLinksIsWarnedOf(t *testing.T) {
-	s := newScene(t, grant.LinkAsk{Kind: grant.LinkMobile})
-	for every, want := range map[string]bool{"month": false, "quarter": true, "year": true} {
-		var log bytes.Buffer
-		s.config.Questions.Every, s.config.Log = every, slog.New(slog.NewTextHandler(&log, nil))
-		if s.must(s.restart(nil)); strings.Contains(log.String(), "identity link") != want {
-			t.Errorf("%s: got the log %q", every, &log)
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t, grant.LinkAsk{Kind: grant.LinkMobile})
+		for every, want := range map[string]bool{"month": false, "quarter": true, "year": true} {
+			var log bytes.Buffer
+			s.config.Questions.Every, s.config.Log = every, slog.New(slog.NewTextHandler(&log, nil))
+			if s.must(s.restart(nil)); strings.Contains(log.String(), "identity link") != want {
+				t.Errorf("%s: got the log %q", every, &log)
+			}
 		}
-	}
+	})
 }

@@ -37,13 +37,13 @@ type scene struct {
 	now    time.Time
 }
 
+// newScene is for a test in a bubble.
 func newScene(t *testing.T, links ...grant.LinkAsk) *scene {
-	t.Parallel()
-	w := gatetest.New(t)
+	w := gatetest.Public(t)
 	s := &scene{T: t, world: w, vault: w.Vault(nil), self: w.Company(nil), file: filepath.Join(t.TempDir(), "rows"),
 		now: time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)}
 	r := w.Resolver()
-	s.config = Config{Signer: s.self.Signer, Company: company.New(s.self.Signer, r, company.Options{}), Resolver: r,
+	s.config = Config{Signer: s.self.Signer, Company: company.New(s.self.Signer, r, company.Options{Transport: w.Transport}), Resolver: r,
 		Marker:    s.file + ".published",
 		Questions: rogue.Must(compare.ParseQuestions([]byte(questions))),
 		Listing: grant.Listing{Tags: []string{"compare"}, Ask: grant.Ask{Life: 90, Links: links,

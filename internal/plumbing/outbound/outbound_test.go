@@ -8,7 +8,10 @@ import (
 	"net/http/httptest"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"github.com/dcann/dcann/internal/testkit/memnet"
 )
 
 // forgotten is a connection behind a firewall that drops what is sent, once it has lost its state.
@@ -26,42 +29,41 @@ func (c forgotten) Write(p []byte) (int, error) {
 
 func TestASilentConnectionIsReplaced(t *testing.T) {
 	t.Parallel()
-	server := httptest.NewUnstartedServer(http.NotFoundHandler())
-	server.EnableHTTP2 = true
-	server.StartTLS()
-	defer server.Close()
-	transport := New(&tls.Config{RootCAs: server.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs})
-	defer transport.CloseIdleConnections()
-	transport.HTTP2.SendPingTimeout /= 10
-	transport.HTTP2.PingTimeout /= 10
-	var lost atomic.Bool
-	transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-		c, err := NewDialer().DialContext(ctx, network, address)
-		if err != nil || lost.Load() {
-			return c, err
-		}
-		return forgotten{c, &lost}, nil
-	}
-	get := func() error {
-		res, err := (&http.Client{Transport: transport, Timeout: 2 * time.Second}).Get(server.URL)
-		if err != nil {
-			return err
-		}
-		if res.ProtoMajor != 2 {
-			t.Errorf("%s: expected HTTP/2", res.Proto)
-		}
-		return res.Body.Close()
-	}
-	await := func() {
-		for end := time.Now().Add(3 * (pingAfter + pingTimeout)); get() != nil; {
-			if time.Now().After(end) {
-				t.Fatalf("no answer; the firewall has lost its state: %t", lost.Load())
+	synctest.Test(t, func(t *testing.T) {
+		server := &httptest.Server{Listener: memnet.Listen(), Config: &http.Server{Handler: http.NotFoundHandler()}, EnableHTTP2: true}
+		server.StartTLS()
+		defer server.Close()
+		transport := New(&tls.Config{RootCAs: server.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs, ServerName: "example.com"})
+		defer transport.CloseIdleConnections()
+		var lost atomic.Bool
+		transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+			c, err := memnet.Dial(ctx, network, address)
+			if err != nil || lost.Load() {
+				return c, err
 			}
+			return forgotten{c, &lost}, nil
 		}
-	}
-	await()
-	lost.Store(true)
-	await()
+		get := func() error {
+			res, err := (&http.Client{Transport: transport, Timeout: time.Second}).Get(server.URL)
+			if err != nil {
+				return err
+			}
+			if res.ProtoMajor != 2 {
+				t.Errorf("%s: expected HTTP/2", res.Proto)
+			}
+			return res.Body.Close()
+		}
+		if err := get(); err != nil {
+			t.Fatal(err)
+		}
+		if lost.Store(true); get() == nil {
+			t.Fatal("a request has passed the firewall")
+		}
+		time.Sleep(pingAfter + pingTimeout)
+		if err := get(); err != nil {
+			t.Errorf("after the ping's timeout: %v", err)
+		}
+	})
 }
 
 func TestCredentialsAreNotShown(t *testing.T) {

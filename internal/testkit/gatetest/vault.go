@@ -49,6 +49,9 @@ func (w *World) Vault(configure func(*gate.Config)) *Vault {
 	if configure != nil {
 		configure(&v.Config)
 	}
+	if w.public {
+		v.URL, v.Config.NoticeTransport = v.Endpoints[0].URL, w.Transport
+	}
 	w.Stores(&v.Config)
 	v.Gate = v.Sibling()
 	v.Serve(v.Gate)

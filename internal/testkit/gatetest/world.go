@@ -40,6 +40,8 @@ type World struct {
 	Trust     resolver.Trust
 	Transport *http.Transport // for clients of gates
 
+	public bool // see Public
+
 	TrustFile, Node string // the content and the URL from which another process makes the same Trust
 
 	registry *rogue.Registry
@@ -254,6 +256,9 @@ func (w *World) CompanyAt(domain string, most *registry.Bounds) Organisation {
 
 // Provider returns a provider with this endpoint, and no gate.
 func (w *World) Provider(endpoint string) Organisation {
+	if w.public {
+		endpoint = strings.Replace(endpoint, "http://", "https://", 1)
+	}
 	return w.organisation(registry.Record{Name: "Vault", Roles: []registry.Role{registry.RoleProvider},
 		Endpoints: []registry.Endpoint{{Protocol: registry.ProtocolHTTP, URL: endpoint}}})
 }

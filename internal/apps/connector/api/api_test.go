@@ -5,7 +5,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/dcann/dcann/internal/apps/connector/api"
 	"github.com/dcann/dcann/internal/testkit/gatetest"
@@ -138,49 +137,51 @@ func TestItFollowsHerToAnotherVaultUntilSheRevokes(t *testing.T) {
 }
 
 func TestItWaitsAsAGateAsksButNotForLong(t *testing.T) {
-	s := newScene(t)
-	h := s.buyer(s.vault)
-	var refusals atomic.Int32
-	var wait atomic.Value
-	intercept(s.vault, "GET /"+h.path, func(w http.ResponseWriter, r *http.Request) {
-		if refusals.Add(-1) < 0 {
-			s.vault.Gate.ServeHTTP(w, r)
-			return
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := sceneIn(gatetest.Public(t))
+		h := s.buyer(s.vault)
+		var refusals atomic.Int32
+		var wait atomic.Value
+		intercept(s.vault, "GET /"+h.path, func(w http.ResponseWriter, r *http.Request) {
+			if refusals.Add(-1) < 0 {
+				s.vault.Gate.ServeHTTP(w, r)
+				return
+			}
+			w.Header().Set("Retry-After", wait.Load().(string))
+			w.WriteHeader(http.StatusTooManyRequests)
+		})
+		for _, path := range []string{"/records/purchase", "/files", "/files/purchase/2020-01.own.ndjson"} {
+			refusals.Store(2)
+			wait.Store("0")
+			s.get(h.at+path).is(200, "2020-01")
+			refusals.Store(1)
+			wait.Store("3600")
+			s.get(h.at+path).is(429, passing("rate"), `"retryAfter":3600`)
 		}
-		w.Header().Set("Retry-After", wait.Load().(string))
-		w.WriteHeader(http.StatusTooManyRequests)
 	})
-	for _, path := range []string{"/records/purchase", "/files", "/files/purchase/2020-01.own.ndjson"} {
-		refusals.Store(2)
-		wait.Store("0")
-		s.get(h.at+path).is(200, "2020-01")
-		refusals.Store(1)
-		wait.Store("3600")
-		s.get(h.at+path).is(429, passing("rate"), `"retryAfter":3600`)
-	}
 }
 
 func TestAFailureNeverLooksLikeTheEnd(t *testing.T) {
-	s := newScene(t)
-	h := s.buyer(s.vault)
-	intercept(s.vault, thisMonth+".own", func(w http.ResponseWriter, _ *http.Request) {
-		_, _ = w.Write([]byte("half"))
-		_ = http.NewResponseController(w).Flush()
-		panic(http.ErrAbortHandler)
-	})
-	for _, format := range []string{"ndjson", "csv"} {
-		a := s.get(h.at + "/records/purchase?format=" + format)
-		if _, last, _ := strings.Cut(a.body, "\n"+api.ErrorLine); a.cut == nil || !strings.Contains(last, passing("unreachable")) {
-			t.Errorf("%s: got %q, %v", format, a.body, a.cut)
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := sceneIn(gatetest.Public(t))
+		h := s.buyer(s.vault)
+		intercept(s.vault, thisMonth+".own", func(w http.ResponseWriter, _ *http.Request) {
+			_, _ = w.Write([]byte("half"))
+			_ = http.NewResponseController(w).Flush()
+			panic(http.ErrAbortHandler)
+		})
+		for _, format := range []string{"ndjson", "csv"} {
+			a := s.get(h.at + "/records/purchase?format=" + format)
+			if _, last, _ := strings.Cut(a.body, "\n"+api.ErrorLine); a.cut == nil || !strings.Contains(last, passing("unreachable")) {
+				t.Errorf("%s: got %q, %v", format, a.body, a.cut)
+			}
+			s.get(h.at+"/records/purchase?from="+thisMonth+"&format="+format).is(503, passing("unreachable"))
 		}
-		s.get(h.at+"/records/purchase?from="+thisMonth+"&format="+format).is(503, passing("unreachable"))
-	}
-	if a := s.get(h.at + "/files/purchase/" + thisMonth + ".own.ndjson"); a.cut == nil {
-		t.Errorf("a cut file came whole: %q", a.body)
-	}
+		if a := s.get(h.at + "/files/purchase/" + thisMonth + ".own.ndjson"); a.cut == nil {
+			t.Errorf("a cut file came whole: %q", a.body)
+		}
 
-	s.stall = 5 * time.Second // the refusal must be sent within as long again
-	s.start()
-	intercept(s.vault, "GET /"+h.path, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
-	s.get(h.at+"/records/purchase").is(503, `"temporary":true`)
+		intercept(s.vault, "GET /"+h.path, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+		s.get(h.at+"/records/purchase").is(503, `"temporary":true`)
+	})
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -56,7 +55,6 @@ type scene struct {
 	company  *company.Company
 	contract *contract.File
 	url      string
-	stall    time.Duration
 	ahead    atomic.Int64 // of the connector's clock
 }
 
@@ -69,7 +67,12 @@ func newScene(t testing.TB) *scene {
 	if t, ok := t.(*testing.T); ok {
 		t.Parallel()
 	}
-	s := &scene{TB: t, World: gatetest.New(t), contract: contract.Read(t, "openapi.yaml", template)}
+	return sceneIn(gatetest.New(t))
+}
+
+func sceneIn(w *gatetest.World) *scene {
+	t := w.T
+	s := &scene{TB: t, World: w, contract: contract.Read(t, "openapi.yaml", template)}
 	s.vault, s.shop = s.Vault(unlimited), s.Company(nil)
 	s.rows = rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 	t.Cleanup(func() { s.rows.Close() })
@@ -90,16 +93,14 @@ func template(path string) string {
 
 // start starts another connector on the same rows. It shares no memory with earlier ones.
 func (s *scene) start() {
-	s.company = company.New(s.shop.Signer, s.Resolver(), company.Options{})
+	s.company = company.New(s.shop.Signer, s.Resolver(), company.Options{Transport: s.Transport})
 	s.Cleanup(s.company.Close)
 	all := []string{"purchases", "recent", "read", "files", "interests", "drop", "phone", "has-phone"}
 	s.store = rogue.Must(customers.Open(s.Context(), s.rows, s.company, customers.Options{Company: s.shop.ID,
 		Now: func() time.Time { return time.Now().Add(time.Duration(s.ahead.Load())) },
 		Applications: []customers.Application{{ID: "shop", Secret: "shop", Scopes: all},
 			{ID: "blog", Secret: "blog", Scopes: all}}}))
-	server := httptest.NewServer(api.New(api.Config{Store: s.store, Rows: s.rows, Company: s.company, Ask: scopes.Ask, Stall: s.stall}))
-	s.Cleanup(server.Close)
-	s.url = server.URL
+	s.url = s.Server(api.New(api.Config{Store: s.store, Rows: s.rows, Company: s.company, Ask: scopes.Ask})).URL
 }
 
 type holder struct {

@@ -3,6 +3,9 @@ package news_test
 import (
 	"flag"
 	"fmt"
+	"net"
+	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync"
@@ -34,7 +37,7 @@ func BenchmarkRevocation(b *testing.B) {
 }
 
 func revocations(b *testing.B, others int) {
-	s := stoppedScene(b)
+	s := sceneIn(gatetest.New(b))
 	vaults := []*gatetest.Vault{s.vault}
 	for len(vaults) < 10 {
 		vaults = append(vaults, s.Vault(nil))
@@ -132,4 +135,11 @@ func (s *scene) idle(vaults []*gatetest.Vault) float64 {
 		sum += n.Load()
 	}
 	return float64(sum) / float64(len(vaults)*intervals)
+}
+
+// listen makes the shop one with a domain on this machine, so that gates send it notices. Call it before start.
+func (s *scene) listen() {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.public.Load().ServeHTTP(w, r) }))
+	s.Cleanup(server.Close)
+	s.shop = s.CompanyAt(fmt.Sprint("localhost:", server.Listener.Addr().(*net.TCPAddr).Port), nil)
 }

@@ -24,28 +24,32 @@ import (
 )
 
 func TestNoticesOfStrangers(t *testing.T) {
-	s := newScene(t)
-	long := fmt.Sprintf(`%2000s{"provider":%q}`, "", s.vault.ID)
-	for _, body := range []string{"", "{}", `{"provider":"http://localhost/"}`, `{"provider":7}`, long} {
-		if got := s.serve("POST", "/.well-known/dcann-notices", body).Code; got != http.StatusBadRequest {
-			t.Errorf("%.40q got %d", body, got)
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		long := fmt.Sprintf(`%2000s{"provider":%q}`, "", s.vault.ID)
+		for _, body := range []string{"", "{}", `{"provider":"http://localhost/"}`, `{"provider":7}`, long} {
+			if got := s.serve("POST", "/.well-known/dcann-notices", body).Code; got != http.StatusBadRequest {
+				t.Errorf("%.40q got %d", body, got)
+			}
 		}
-	}
-	suspended := s.Vault(nil)
-	suspended.Accredit(registry.OrgSuspended, 1)
-	for _, id := range []registry.ID{s.Passport().ID, s.shop.ID, suspended.ID, gatetest.New(t).Passport().ID} {
-		if got := s.notify(id); got != http.StatusAccepted || strings.Contains(s.dump(), "vault/") {
-			t.Errorf("%s got %d, and the store has:\n%s", id, got, s.dump())
+		suspended := s.Vault(nil)
+		suspended.Accredit(registry.OrgSuspended, 1)
+		for _, id := range []registry.ID{s.Passport().ID, s.shop.ID, suspended.ID, rogue.New().Alice} {
+			if got := s.notify(id); got != http.StatusAccepted || strings.Contains(s.dump(), "vault/") {
+				t.Errorf("%s got %d, and the store has:\n%s", id, got, s.dump())
+			}
 		}
-	}
-	s.World.Fail(s.vault.ID, gatetest.Down)
-	if got := s.notify(s.vault.ID); got != http.StatusServiceUnavailable {
-		t.Errorf("a notice that cannot be judged got %d, so the gate does not send it again", got)
-	}
+		s.World.Fail(s.vault.ID, gatetest.Down)
+		if got := s.notify(s.vault.ID); got != http.StatusServiceUnavailable {
+			t.Errorf("a notice that cannot be judged got %d, so the gate does not send it again", got)
+		}
+	})
 }
 
 func TestANoticeLeadsToNoPrivateAddress(t *testing.T) {
-	s := newScene(t)
+	t.Parallel()
+	s := sceneIn(gatetest.New(t))
+	s.start()
 	var reached atomic.Bool
 	private := httptest.NewUnstartedServer(nil)
 	private.Config.ConnState = func(net.Conn, http.ConnState) { reached.Store(true) }
@@ -58,95 +62,105 @@ func TestANoticeLeadsToNoPrivateAddress(t *testing.T) {
 }
 
 func TestAFloodOfNotices(t *testing.T) {
-	s := newScene(t)
-	h, stranger := s.customer(s.vault), s.Passport().ID
-	s.drain(s.vault)
-	requests, began := count(s.vault), time.Now()
-	for range 5000 {
-		s.notify(stranger)
-		if got := s.notify(s.vault.ID); got != http.StatusAccepted {
-			t.Fatalf("the notice of a known vault got %d", got)
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		h, stranger := s.customer(s.vault), s.Passport().ID
+		s.drain(s.vault)
+		time.Sleep(time.Minute) // the work on her is done, and the limits are full
+		requests := count(s.vault)
+		const seconds = 2
+		for range 500 {
+			time.Sleep(seconds * time.Second / 500)
+			s.notify(stranger)
+			if got := s.notify(s.vault.ID); got != http.StatusAccepted {
+				t.Fatalf("the notice of a known vault got %d", got)
+			}
 		}
-	}
-	asked, lookups := int(requests.Load()), s.Lookups(stranger)
-	if seconds := int(time.Since(began).Seconds()) + 1; asked > 12+2*seconds || lookups > 10+seconds {
-		t.Errorf("in %d s the vault got %d requests, and the registry %d", seconds, asked, lookups)
-	}
-	s.revoke(h)
-	s.notify(s.vault.ID)
-	s.expect(h, "granted", "revoked")
+		asked, lookups := int(requests.Load()), s.Lookups(stranger)
+		if asked > 12+2*seconds || lookups > 10+seconds {
+			t.Errorf("in %d s the vault got %d requests, and the registry %d", seconds, asked, lookups)
+		}
+		s.revoke(h)
+		s.notify(s.vault.ID)
+		s.expect(h, "granted", "revoked")
+	})
 }
 
 func TestPollingCostsOneRequestAndCatchesLostNotices(t *testing.T) {
-	t.Parallel()
-	s := stoppedScene(t)
-	s.poll = 100 * time.Millisecond
-	s.start()
-	h := s.customer(s.vault)
-	s.customer(s.vault)
-	s.revoke(h)
-	s.expect(h, "granted", "revoked")
-	requests, began, before := count(s.vault), time.Now(), s.news.Stats().Fetches
-	testkit.Eventually(t, "ten polls", func() bool { return s.news.Stats().Fetches >= before+10 })
-	s.stop()
-	fetches, intervals := int64(s.news.Stats().Fetches-before), int64(time.Since(began)/s.poll)
-	if requests.Load() > fetches+1 || fetches > intervals+2 {
-		t.Errorf("%d requests and %d fetches in %d intervals", requests.Load(), fetches, intervals)
-	}
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := stoppedScene(t)
+		s.poll = 100 * time.Millisecond
+		s.start()
+		h := s.customer(s.vault)
+		s.customer(s.vault)
+		s.revoke(h)
+		s.expect(h, "granted", "revoked")
+		requests, began, before := count(s.vault), time.Now(), s.news.Stats().Fetches
+		testkit.Eventually(t, "ten polls", func() bool { return s.news.Stats().Fetches >= before+10 })
+		s.stop()
+		fetches, intervals := int64(s.news.Stats().Fetches-before), int64(time.Since(began)/s.poll)
+		if requests.Load() > fetches+1 || fetches > intervals+2 {
+			t.Errorf("%d requests and %d fetches in %d intervals", requests.Load(), fetches, intervals)
+		}
+	})
 }
 
 func TestAHangingVaultDelaysNoOther(t *testing.T) {
-	s := newScene(t)
-	slow, other := s.Vault(nil), s.Vault(nil)
-	revoked, moved := s.customer(s.vault), s.customer(s.vault)
-	var leaving []*holder
-	for range 9 { // more than a lane runs at a time
-		leaving = append(leaving, s.customer(s.vault))
-	}
-	s.stop()
-	for _, h := range leaving {
-		s.replace(h, slow)
-	}
-	var hanging, ended atomic.Int64
-	slow.Serve(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		hanging.Add(1)
-		<-r.Context().Done()
-		ended.Add(1)
-	}))
-	s.start()
-	s.notify(slow.ID)
-	testkit.Eventually(t, "the jobs and the fetch hang", func() bool { return hanging.Load() >= 9 })
-	s.revoke(revoked)
-	s.replace(moved, other)
-	s.notify(s.vault.ID)
-	s.expect(revoked, "granted", "revoked")
-	if s.expect(moved, "granted", "replaced"); ended.Load() > 0 {
-		t.Error("the events came only after a request to the hanging vault had timed out")
-	}
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		slow, other := s.Vault(nil), s.Vault(nil)
+		revoked, moved := s.customer(s.vault), s.customer(s.vault)
+		var leaving []*holder
+		for range 9 { // more than a lane runs at a time
+			leaving = append(leaving, s.customer(s.vault))
+		}
+		s.stop()
+		for _, h := range leaving {
+			s.replace(h, slow)
+		}
+		var hanging, ended atomic.Int64
+		slow.Serve(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			hanging.Add(1)
+			<-r.Context().Done()
+			ended.Add(1)
+		}))
+		s.start()
+		s.notify(slow.ID)
+		testkit.Eventually(t, "the jobs and the fetch hang", func() bool { return hanging.Load() >= 9 })
+		s.revoke(revoked)
+		s.replace(moved, other)
+		s.notify(s.vault.ID)
+		s.expect(revoked, "granted", "revoked")
+		if s.expect(moved, "granted", "replaced"); ended.Load() > 0 {
+			t.Error("the events came only after a request to the hanging vault had timed out")
+		}
+	})
 }
 
 func TestARestoredGate(t *testing.T) {
-	s := newScene(t)
-	paused, revoked := s.customer(s.vault, subscribe), s.customer(s.vault)
-	var backup bytes.Buffer
-	rogue.Must(0, s.vault.Gate.Backup(s.Context(), &backup, true))
-	lost := s.customer(s.vault)
-	s.revoke(revoked)
-	s.drain(s.vault)
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		paused, revoked := s.customer(s.vault, subscribe), s.customer(s.vault)
+		var backup bytes.Buffer
+		rogue.Must(0, s.vault.Gate.Backup(s.Context(), &backup, true))
+		lost := s.customer(s.vault)
+		s.revoke(revoked)
+		s.drain(s.vault)
 
-	s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
-	s.Stores(&s.vault.Config)
-	rogue.Must(gate.Restore(s.Context(), &backup, s.vault.Config.Rows, s.vault.Config.Blobs))
-	s.vault.Serve(s.vault.Sibling())
-	s.notify(s.vault.ID)
-	if got := s.expect(paused, "granted", "changed", "suspended"); got.Reason != grant.Paused {
-		t.Errorf("a grant in the backup is suspended as %q", got.Reason)
-	}
-	if got := s.expect(lost, "granted", "suspended"); got.Reason != vault.Unauthorised {
-		t.Errorf("a grant that the gate has lost is suspended as %q", got.Reason)
-	}
-	s.drain(s.vault)
-	s.expect(revoked, "granted", "revoked")
+		s.vault.Config.Rows, s.vault.Config.Blobs = nil, nil
+		s.Stores(&s.vault.Config)
+		rogue.Must(gate.Restore(s.Context(), &backup, s.vault.Config.Rows, s.vault.Config.Blobs))
+		s.vault.Serve(s.vault.Sibling())
+		s.notify(s.vault.ID)
+		if got := s.expect(paused, "granted", "changed", "suspended"); got.Reason != grant.Paused {
+			t.Errorf("a grant in the backup is suspended as %q", got.Reason)
+		}
+		if got := s.expect(lost, "granted", "suspended"); got.Reason != vault.Unauthorised {
+			t.Errorf("a grant that the gate has lost is suspended as %q", got.Reason)
+		}
+		s.drain(s.vault)
+		s.expect(revoked, "granted", "revoked")
+	})
 }
 
 // dying is the rows of a process that is killed at its second write, after that has committed. The first is that of Open.
@@ -186,29 +200,31 @@ func (s *spyTx) Put(key string, value []byte) error { s.wrote = true; return s.T
 func (s *spyTx) Delete(key string) error            { s.wrote = true; return s.Tx.Delete(key) }
 
 func TestACrashAfterEveryCommitLosesNothing(t *testing.T) {
-	s := newScene(t)
-	revoked, moved := s.customer(s.vault), s.customer(s.vault)
-	s.stop()
-	s.revoke(revoked)
-	moved = s.replace(moved, s.Vault(nil))
-	accepted := s.accept(s.vault)
-	crashes := 0
-	for finished := false; !finished; crashes++ {
-		if crashes == 100 {
-			t.Fatal("a job repeats a write, and never gets further")
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		revoked, moved := s.customer(s.vault), s.customer(s.vault)
+		s.stop()
+		s.revoke(revoked)
+		moved = s.replace(moved, s.Vault(nil))
+		accepted := s.accept(s.vault)
+		crashes := 0
+		for finished := false; !finished; crashes++ {
+			if crashes == 100 {
+				t.Fatal("a job repeats a write, and never gets further")
+			}
+			rows := &dying{Rows: s.rows}
+			c := s.startOn(rows)
+			testkit.Eventually(t, "a crash, or the end", func() bool {
+				finished = len(rogue.Must(c.store.Events(s.Context(), "shop", "", 10))) >= 5 && !strings.Contains(s.dump(), "outbox/")
+				return finished || rows.writes.Load() == 2
+			})
+			c.stop()
 		}
-		rows := &dying{Rows: s.rows}
-		c := s.startOn(rows)
-		testkit.Eventually(t, "a crash, or the end", func() bool {
-			finished = len(rogue.Must(c.store.Events(s.Context(), "shop", "", 10))) >= 5 && !strings.Contains(s.dump(), "outbox/")
-			return finished || rows.writes.Load() == 2
-		})
-		c.stop()
-	}
-	if crashes < 6 {
-		t.Errorf("only %d crashes", crashes)
-	}
-	s.expect(revoked, "granted", "revoked")
-	s.expect(moved, "granted", "replaced")
-	s.expect(accepted, "granted")
+		if crashes < 6 {
+			t.Errorf("only %d crashes", crashes)
+		}
+		s.expect(revoked, "granted", "revoked")
+		s.expect(moved, "granted", "replaced")
+		s.expect(accepted, "granted")
+	})
 }

@@ -19,196 +19,217 @@ import (
 const day = 24 * time.Hour
 
 func TestARevocationSaysByWhenToDelete(t *testing.T) {
-	s := newScene(t)
-	h := s.customer(s.vault)
-	s.reads(h)
-	s.revoke(h)
-	s.notify(s.vault.ID)
-	got := s.expect(h, "granted", "revoked")
-	if got.Permission != h.permission || got.DeleteBy.Sub(s.Now().Add(30*day)).Abs() > time.Hour {
-		t.Errorf("got %+v: expected the permission %s, and deletion in 30 days", got, h.permission)
-	}
-	if _, err := s.access(h); !errors.Is(err, grant.Revoked) { // although its token is cached
-		t.Errorf("access: %v", err)
-	}
-	_, err := s.store.Admit(s.Context(), customers.Admission{Application: "shop", Passport: h.ID, Grant: h.grant})
-	if !errors.Is(err, grant.Revoked) {
-		t.Errorf("a late login: %v", err)
-	}
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		h := s.customer(s.vault)
+		s.reads(h)
+		s.revoke(h)
+		s.notify(s.vault.ID)
+		got := s.expect(h, "granted", "revoked")
+		if got.Permission != h.permission || got.DeleteBy.Sub(s.Now().Add(30*day)).Abs() > time.Hour {
+			t.Errorf("got %+v: expected the permission %s, and deletion in 30 days", got, h.permission)
+		}
+		if _, err := s.access(h); !errors.Is(err, grant.Revoked) { // although its token is cached
+			t.Errorf("access: %v", err)
+		}
+		_, err := s.store.Admit(s.Context(), customers.Admission{Application: "shop", Passport: h.ID, Grant: h.grant})
+		if !errors.Is(err, grant.Revoked) {
+			t.Errorf("a late login: %v", err)
+		}
+	})
 }
 
 func TestAGateTellsOfAChangeAndOfARevocation(t *testing.T) {
-	t.Parallel()
-	s := stoppedScene(t)
-	s.listen()
-	s.start()
-	h := s.customer(s.vault, subscribe)
-	rogue.Must(0, h.At(s.vault).Put(s.Context(), h.strand.Strand.Path, "b.txt",
-		vault.Upload{Body: strings.NewReader("new"), Size: 3}))
-	s.expect(h, "granted", "changed")
-	s.revoke(h)
-	s.expect(h, "granted", "changed", "revoked")
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := stoppedScene(t)
+		s.shop = s.CompanyAt("shop.home.arpa", nil) // gates send no notice to a name under .example
+		s.Site(s.shop.Domain, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.public.Load().ServeHTTP(w, r) }))
+		s.start()
+		h := s.customer(s.vault, subscribe)
+		rogue.Must(0, h.At(s.vault).Put(s.Context(), h.strand.Strand.Path, "b.txt",
+			vault.Upload{Body: strings.NewReader("new"), Size: 3}))
+		s.expect(h, "granted", "changed")
+		s.revoke(h)
+		s.expect(h, "granted", "changed", "revoked")
+	})
 }
 
 func TestALoginRacesWithItsReceipts(t *testing.T) {
-	s := newScene(t)
-	loginFirst := s.admit("shop", s.give(s.vault))
-	receiptFirst, revoked, unasked := s.give(s.vault), s.give(s.vault), s.give(s.vault)
-	s.revoke(revoked)
-	s.drain(s.vault)
-	s.admit("shop", receiptFirst)
-	s.admit("shop", loginFirst) // on another device
-	s.admit("shop", revoked)    // the login verified it before the revocation, whose receipt was read and ignored
-	s.drain(s.vault)
-	s.expect(receiptFirst, "granted")
-	s.expect(loginFirst, "granted")
-	s.expect(revoked, "granted", "revoked")
-	if strings.Contains(s.dump(), string(unasked.ID)) {
-		t.Error("the store has the holder of a grant that nobody asked for")
-	}
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		loginFirst := s.admit("shop", s.give(s.vault))
+		receiptFirst, revoked, unasked := s.give(s.vault), s.give(s.vault), s.give(s.vault)
+		s.revoke(revoked)
+		s.drain(s.vault)
+		s.admit("shop", receiptFirst)
+		s.admit("shop", loginFirst) // on another device
+		s.admit("shop", revoked)    // the login verified it before the revocation, whose receipt was read and ignored
+		s.drain(s.vault)
+		s.expect(receiptFirst, "granted")
+		s.expect(loginFirst, "granted")
+		s.expect(revoked, "granted", "revoked")
+		if strings.Contains(s.dump(), string(unasked.ID)) {
+			t.Error("the store has the holder of a grant that nobody asked for")
+		}
+	})
 }
 
 func TestSuccessors(t *testing.T) {
-	s := newScene(t)
-	second, third := s.Vault(nil), s.Vault(nil)
-	h := s.replace(s.customer(s.vault), second)
-	s.notify(s.vault.ID)
-	s.notify(second.ID)
-	if got := s.expect(h, "granted", "replaced"); got.Permission != h.permission {
-		t.Errorf("the permission %s became %s", h.permission, got.Permission)
-	}
-	s.reads(h)
-	s.stop()
-	h = s.replace(h, third)
-	s.revoke(h) // before the connector has seen it
-	s.start()
-	s.notify(second.ID)
-	s.expect(h, "granted", "replaced", "revoked")
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		second, third := s.Vault(nil), s.Vault(nil)
+		h := s.replace(s.customer(s.vault), second)
+		s.notify(s.vault.ID)
+		s.notify(second.ID)
+		if got := s.expect(h, "granted", "replaced"); got.Permission != h.permission {
+			t.Errorf("the permission %s became %s", h.permission, got.Permission)
+		}
+		s.reads(h)
+		s.stop()
+		h = s.replace(h, third)
+		s.revoke(h) // before the connector has seen it
+		s.start()
+		s.notify(second.ID)
+		s.expect(h, "granted", "replaced", "revoked")
+	})
 }
 
 func TestAMoveFromADeadVault(t *testing.T) {
-	s := newScene(t)
-	dead, unknown := s.Vault(nil), s.Vault(nil)
-	plain, revoked, greedy, copied := s.customer(dead), s.customer(dead), s.customer(dead), s.customer(s.vault)
-	s.replace(copied, dead) // her copy has the grant before this one
-	s.revoke(revoked)
-	s.drain(s.vault)
-	s.drain(dead)
-	kill(dead)
-	greedy.grant = &grant.Grant{Name: greedy.grant.Name, Content: greedy.grant.Content}
-	greedy.grant.Retention = 300
-	s.move(greedy, unknown)
-	s.move(revoked, unknown)
-	plain, copied = s.move(plain, unknown), s.move(copied, unknown)
-	s.notify(unknown.ID)
-	s.expect(plain, "granted", "replaced")
-	s.expect(copied, "granted", "replaced", "replaced")
-	s.reads(plain)
-	s.reads(copied)
-	s.drain(unknown)
-	s.expect(revoked, "granted", "revoked")
-	s.expect(greedy, "granted")
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		dead, unknown := s.Vault(nil), s.Vault(nil)
+		plain, revoked, greedy, copied := s.customer(dead), s.customer(dead), s.customer(dead), s.customer(s.vault)
+		s.replace(copied, dead) // her copy has the grant before this one
+		s.revoke(revoked)
+		s.drain(s.vault)
+		s.drain(dead)
+		kill(dead)
+		greedy.grant = &grant.Grant{Name: greedy.grant.Name, Content: greedy.grant.Content}
+		greedy.grant.Retention = 300
+		s.move(greedy, unknown)
+		s.move(revoked, unknown)
+		plain, copied = s.move(plain, unknown), s.move(copied, unknown)
+		s.notify(unknown.ID)
+		s.expect(plain, "granted", "replaced")
+		s.expect(copied, "granted", "replaced", "replaced")
+		s.reads(plain)
+		s.reads(copied)
+		s.drain(unknown)
+		s.expect(revoked, "granted", "revoked")
+		s.expect(greedy, "granted")
+	})
 }
 
 func TestALoginWithTheSuccessorOfARevokedGrantIsANewPermission(t *testing.T) {
-	s := newScene(t)
-	old := s.customer(s.vault)
-	s.revoke(old)
-	s.drain(s.vault)
-	h := s.admit("shop", s.move(old, s.Vault(nil)))
-	if s.expect(h, "granted", "revoked", "granted"); h.permission == old.permission {
-		t.Error("the revoked permission lives again")
-	}
-	s.reads(h)
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		old := s.customer(s.vault)
+		s.revoke(old)
+		s.drain(s.vault)
+		h := s.admit("shop", s.move(old, s.Vault(nil)))
+		if s.expect(h, "granted", "revoked", "granted"); h.permission == old.permission {
+			t.Error("the revoked permission lives again")
+		}
+		s.reads(h)
+	})
 }
 
 func TestAcceptedOffers(t *testing.T) {
-	s := newScene(t)
-	cheat := s.accept(s.vault, func(c *grant.Content) { c.Consideration = &grant.Consideration{Kind: "discount", Percent: 100} })
-	h := s.accept(s.vault)
-	answer := s.serve("GET", "/id/accepted/coffee?provider="+string(s.vault.ID)+"&grant="+string(h.grant.Name), "")
-	if to := answer.Header().Get("Location"); answer.Code != http.StatusSeeOther || to != coffee.RedirectURI {
-		t.Errorf("her browser got %d, to %s", answer.Code, to)
-	}
-	got := s.expect(h, "granted")
-	h.permission = got.Permission
-	s.reads(h)
-	if c := rogue.Must(s.store.Customer(s.Context(), "shop", h.ID)); got.Offer != "coffee" || len(c.SignIns) > 0 {
-		t.Errorf("offer %q, sign-ins %v", got.Offer, c.SignIns)
-	}
-	s.drain(s.vault)
-	s.expect(cheat)
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		cheat := s.accept(s.vault, func(c *grant.Content) { c.Consideration = &grant.Consideration{Kind: "discount", Percent: 100} })
+		h := s.accept(s.vault)
+		answer := s.serve("GET", "/id/accepted/coffee?provider="+string(s.vault.ID)+"&grant="+string(h.grant.Name), "")
+		if to := answer.Header().Get("Location"); answer.Code != http.StatusSeeOther || to != coffee.RedirectURI {
+			t.Errorf("her browser got %d, to %s", answer.Code, to)
+		}
+		got := s.expect(h, "granted")
+		h.permission = got.Permission
+		s.reads(h)
+		if c := rogue.Must(s.store.Customer(s.Context(), "shop", h.ID)); got.Offer != "coffee" || len(c.SignIns) > 0 {
+			t.Errorf("offer %q, sign-ins %v", got.Offer, c.SignIns)
+		}
+		s.drain(s.vault)
+		s.expect(cheat)
+	})
 }
 
 func TestExpiry(t *testing.T) {
-	s := newScene(t)
-	h, short := s.customer(s.vault), s.customer(s.vault, func(c *grant.Content) { c.Exp = c.Iat + 2*86400 })
-	s.expect(short, "granted")
-	s.Pass(25 * time.Hour)
-	s.expect(short, "granted", "expiring")
-	s.Pass(83 * day)
-	s.expect(h, "granted", "expiring")
-	s.Pass(7 * day)
-	if got := s.expect(h, "granted", "expiring", "expired"); got.DeleteBy.Unix() != h.grant.Exp+30*86400 {
-		t.Errorf("delete by %s", got.DeleteBy)
-	}
-	s.Pass(60 * day)
-	testkit.Eventually(t, "only the customers are left", func() bool {
-		rogue.Must(0, s.store.Prune(s.Context()))
-		rows := s.dump()
-		return !strings.Contains(rows, h.permission) && !strings.Contains(rows, "about/") && !strings.Contains(rows, "job/")
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		h, short := s.customer(s.vault), s.customer(s.vault, func(c *grant.Content) { c.Exp = c.Iat + 2*86400 })
+		s.expect(short, "granted")
+		s.Pass(25 * time.Hour)
+		s.expect(short, "granted", "expiring")
+		s.Pass(83 * day)
+		s.expect(h, "granted", "expiring")
+		s.Pass(7 * day)
+		if got := s.expect(h, "granted", "expiring", "expired"); got.DeleteBy.Unix() != h.grant.Exp+30*86400 {
+			t.Errorf("delete by %s", got.DeleteBy)
+		}
+		s.Pass(60 * day)
+		testkit.Eventually(t, "only the customers are left", func() bool {
+			rogue.Must(0, s.store.Prune(s.Context()))
+			rows := s.dump()
+			return !strings.Contains(rows, h.permission) && !strings.Contains(rows, "about/") && !strings.Contains(rows, "job/")
+		})
 	})
 }
 
 func TestSuspendedAndResumed(t *testing.T) {
-	s := newScene(t)
-	h := s.customer(s.vault)
-	h.Swap(h.strand.Digest, "")
-	s.announce(h.ID)
-	s.Pass(91 * time.Second)
-	if got := s.expect(h, "granted", "suspended"); got.Reason != grant.StrandGone {
-		t.Errorf("reason %q", got.Reason)
-	}
-	h.Swap("", h.strand.Digest)
-	s.stop()
-	s.Pass(61 * time.Minute) // the check comes without any event
-	s.start()
-	s.expect(h, "granted", "suspended", "resumed")
-	s.reads(h)
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		h := s.customer(s.vault)
+		h.Swap(h.strand.Digest, "")
+		s.announce(h.ID)
+		s.Pass(91 * time.Second)
+		if got := s.expect(h, "granted", "suspended"); got.Reason != grant.StrandGone {
+			t.Errorf("reason %q", got.Reason)
+		}
+		h.Swap("", h.strand.Digest)
+		s.stop()
+		s.Pass(61 * time.Minute) // the check comes without any event
+		s.start()
+		s.expect(h, "granted", "suspended", "resumed")
+		s.reads(h)
+	})
 }
 
 func TestASoldCompanyIsTold(t *testing.T) {
-	t.Parallel()
-	s := stoppedScene(t)
-	s.poll = 50 * time.Millisecond
-	s.start()
-	h := s.customer(s.vault)
-	testkit.Eventually(t, "the standing is stored", func() bool { return strings.Contains(s.dump(), `"standing"`) })
-	s.shop.Accredit(registry.OrgActive, 2)
-	testkit.Eventually(t, "a check is planned", func() bool { return strings.Contains(s.dump(), string(customers.CheckVault)) })
-	s.Pass(91 * time.Second)
-	if got := s.expect(h, "granted", "suspended"); got.Reason != grant.EpochChanged {
-		t.Errorf("reason %q", got.Reason)
-	}
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := stoppedScene(t)
+		s.poll = 50 * time.Millisecond
+		s.start()
+		h := s.customer(s.vault)
+		testkit.Eventually(t, "the standing is stored", func() bool { return strings.Contains(s.dump(), `"standing"`) })
+		s.shop.Accredit(registry.OrgActive, 2)
+		testkit.Eventually(t, "a check is planned", func() bool { return strings.Contains(s.dump(), string(customers.CheckVault)) })
+		s.Pass(91 * time.Second)
+		if got := s.expect(h, "granted", "suspended"); got.Reason != grant.EpochChanged {
+			t.Errorf("reason %q", got.Reason)
+		}
+	})
 }
 
 func TestApplicationsShareAGrant(t *testing.T) {
-	s := newScene(t)
-	h := s.admit("club", s.customer(s.vault))
-	rogue.Must(0, s.store.GiveUp(s.Context(), "shop", h.ID, h.permission))
-	if got := s.expect(h, "granted", "revoked"); got.Reason != customers.GivenUp {
-		t.Errorf("reason %q", got.Reason)
-	}
-	rogue.Must(s.store.Access(s.Context(), "club", h.ID, h.permission))
-	s.reads(s.admit("shop", h))
-	rogue.Must(0, s.store.Forget(s.Context(), "club", h.ID))
-	s.reads(h)
-	rogue.Must(0, s.store.GiveUp(s.Context(), "shop", h.ID, h.permission))
-	if err := s.token(h); !errors.Is(err, grant.Revoked) {
-		t.Errorf("after the last application has given up, the vault says: %v", err)
-	}
-	s.drain(s.vault)
-	s.expect(h, "granted", "revoked", "granted", "revoked")
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		h := s.admit("club", s.customer(s.vault))
+		rogue.Must(0, s.store.GiveUp(s.Context(), "shop", h.ID, h.permission))
+		if got := s.expect(h, "granted", "revoked"); got.Reason != customers.GivenUp {
+			t.Errorf("reason %q", got.Reason)
+		}
+		rogue.Must(s.store.Access(s.Context(), "club", h.ID, h.permission))
+		s.reads(s.admit("shop", h))
+		rogue.Must(0, s.store.Forget(s.Context(), "club", h.ID))
+		s.reads(h)
+		rogue.Must(0, s.store.GiveUp(s.Context(), "shop", h.ID, h.permission))
+		if err := s.token(h); !errors.Is(err, grant.Revoked) {
+			t.Errorf("after the last application has given up, the vault says: %v", err)
+		}
+		s.drain(s.vault)
+		s.expect(h, "granted", "revoked", "granted", "revoked")
+	})
 }
 
 func (s *scene) token(h *holder) error {
@@ -217,50 +238,53 @@ func (s *scene) token(h *holder) error {
 }
 
 func TestForgettingLeavesNothingAndOutlastsAnOutage(t *testing.T) {
-	s := newScene(t)
-	h := s.customer(s.vault)
-	s.expect(h, "granted")
-	kill(s.vault)
-	rogue.Must(0, s.store.Forget(s.Context(), "shop", h.ID))
-	if rows := s.dump(); strings.Contains(rows, string(h.ID)) || strings.Contains(rows, h.permission) {
-		t.Errorf("the store still has her:\n%s", rows)
-	}
-	s.vault.Serve(s.vault.Gate)
-	s.Pass(11 * time.Second)
-	testkit.Eventually(t, "the grant is given up", func() bool { return errors.Is(s.token(h), grant.Revoked) })
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		h := s.customer(s.vault)
+		s.expect(h, "granted")
+		kill(s.vault)
+		rogue.Must(0, s.store.Forget(s.Context(), "shop", h.ID))
+		if rows := s.dump(); strings.Contains(rows, string(h.ID)) || strings.Contains(rows, h.permission) {
+			t.Errorf("the store still has her:\n%s", rows)
+		}
+		s.vault.Serve(s.vault.Gate)
+		s.Pass(11 * time.Second)
+		testkit.Eventually(t, "the grant is given up", func() bool { return errors.Is(s.token(h), grant.Revoked) })
+	})
 }
 
 func TestStoreAndLogHaveNoDataOfHers(t *testing.T) {
-	t.Parallel()
-	s := stoppedScene(t)
-	s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, strings.Replace(gatetest.Interest, "Interest", "TelephoneNumber", 1))
-	s.shop.Update()
-	s.shop.Accredit(registry.OrgActive, 1)
-	s.start()
-	h := s.give(s.vault)
-	link := s.Attestor("telecom.example").Attest(h.Passport)
-	c := h.grant.Content
-	c.Jti, c.Links = "", []string{link.Text()}
-	h.grant = h.Give(s.vault, c)
-	s.admit("shop", h)
-	h = s.replace(h, s.Vault(nil))
-	s.notify(s.vault.ID)
-	s.expect(h, "granted", "replaced")
-	if shown := rogue.Must(s.access(h)).Grant().Shown(); shown[0].Claims["phone_number"] != "+33612345678" {
-		t.Errorf("the access shows %v", shown[0].Claims)
-	}
-	s.settle() // the connector follows her country only once it has proved her record
-	s.World.Fail(h.ID, gatetest.Down)
-	s.announce(h.ID)
-	testkit.Eventually(t, "a job fails", func() bool { return s.news.Stats().JobFailures > 1 })
-	s.stop()
-	kept := s.dump() + s.log.String()
-	for _, secret := range []string{"33612345678", strings.Split(link.Text(), "~")[1], strings.Split(h.grant.Text(), ".")[1]} {
-		if strings.Contains(kept, secret) {
-			t.Errorf("the store or the log has %.40s", secret)
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := stoppedScene(t)
+		s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, strings.Replace(gatetest.Interest, "Interest", "TelephoneNumber", 1))
+		s.shop.Update()
+		s.shop.Accredit(registry.OrgActive, 1)
+		s.start()
+		h := s.give(s.vault)
+		link := s.Attestor("telecom.example").Attest(h.Passport)
+		c := h.grant.Content
+		c.Jti, c.Links = "", []string{link.Text()}
+		h.grant = h.Give(s.vault, c)
+		s.admit("shop", h)
+		h = s.replace(h, s.Vault(nil))
+		s.notify(s.vault.ID)
+		s.expect(h, "granted", "replaced")
+		if shown := rogue.Must(s.access(h)).Grant().Shown(); shown[0].Claims["phone_number"] != "+33612345678" {
+			t.Errorf("the access shows %v", shown[0].Claims)
 		}
-	}
-	if strings.Contains(s.log.String(), string(h.ID)) {
-		t.Errorf("the log names her:\n%s", &s.log)
-	}
+		s.settle() // the connector follows her country only once it has proved her record
+		s.World.Fail(h.ID, gatetest.Down)
+		s.announce(h.ID)
+		testkit.Eventually(t, "a job fails", func() bool { return s.news.Stats().JobFailures > 1 })
+		s.stop()
+		kept := s.dump() + s.log.String()
+		for _, secret := range []string{"33612345678", strings.Split(link.Text(), "~")[1], strings.Split(h.grant.Text(), ".")[1]} {
+			if strings.Contains(kept, secret) {
+				t.Errorf("the store or the log has %.40s", secret)
+			}
+		}
+		if strings.Contains(s.log.String(), string(h.ID)) {
+			t.Errorf("the log names her:\n%s", &s.log)
+		}
+	})
 }

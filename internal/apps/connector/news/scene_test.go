@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
@@ -39,13 +38,14 @@ type scene struct {
 	*gatetest.World
 	*connector // the one that runs
 
-	vault   *gatetest.Vault
-	shop    gatetest.Organisation
-	rows    storage.Rows
-	webhook string
-	public  atomic.Pointer[http.ServeMux]
-	poll    time.Duration
-	feed    chan http.HandlerFunc // what the registry says next on its stream of events
+	vault     *gatetest.Vault
+	shop      gatetest.Organisation
+	rows      storage.Rows
+	transport http.RoundTripper // of the connector; nil for its defaults
+	webhook   string
+	public    atomic.Pointer[http.ServeMux]
+	poll      time.Duration
+	feed      chan http.HandlerFunc // what the registry says next on its stream of events
 
 	mu      sync.Mutex
 	taken   []customers.Event
@@ -60,19 +60,26 @@ type connector struct {
 	stop  func()
 }
 
+// newScene and stoppedScene are for a test in a bubble.
 func newScene(t *testing.T) *scene {
-	t.Parallel()
 	s := stoppedScene(t)
 	s.start()
 	return s
 }
 
-func stoppedScene(t testing.TB) *scene {
-	s := &scene{TB: t, World: gatetest.New(t), poll: time.Hour, feed: make(chan http.HandlerFunc)}
+func stoppedScene(t *testing.T) *scene {
+	s := sceneIn(gatetest.Public(t))
+	s.transport = s.Transport
+	return s
+}
+
+func sceneIn(w *gatetest.World) *scene {
+	t := w.T
+	s := &scene{TB: t, World: w, poll: time.Hour, feed: make(chan http.HandlerFunc)}
 	s.vault, s.shop = s.Vault(nil), s.Company(nil)
 	rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 	t.Cleanup(func() { rows.Close() })
-	application := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	application := w.Server(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		var e customers.Event
 		if json.UnmarshalRead(r.Body, &e) == nil {
 			s.mu.Lock()
@@ -80,7 +87,6 @@ func stoppedScene(t testing.TB) *scene {
 			s.taken, s.takenAt = append(s.taken, e), append(s.takenAt, time.Now())
 		}
 	}))
-	t.Cleanup(application.Close)
 	s.rows, s.webhook = rows, application.URL
 	s.World.Fail(gatetest.Events, func(w http.ResponseWriter, r *http.Request) {
 		select {
@@ -108,17 +114,17 @@ func (s *scene) start() { s.connector = s.startOn(s.rows) }
 
 func (s *scene) startOn(rows storage.Rows) *connector {
 	r, log := s.Resolver(), slog.New(slog.NewTextHandler(s, &slog.HandlerOptions{Level: slog.LevelDebug}))
-	shop := company.New(s.shop.Signer, r, company.Options{})
+	shop := company.New(s.shop.Signer, r, company.Options{Transport: s.transport})
 	c := &connector{mux: http.NewServeMux()}
 	c.store = rogue.Must(customers.Open(s.Context(), rows, shop, customers.Options{Company: s.shop.ID, Now: s.Now,
 		Applications: []customers.Application{{ID: "shop", WebhookURL: s.webhook,
 			WebhookSecret: webhooks.NewSecret()}, {ID: "club"}}}))
 	c.news = rogue.Must(news.New(news.Config{Store: c.store, Company: shop, ID: s.shop.ID, Resolver: r,
-		Trust: s.Trust, Poll: s.poll, Log: log,
+		Trust: s.Trust, Transport: s.transport, Poll: s.poll, Log: log,
 		Offers: []news.Offer{{Listing: coffee, Application: "shop"}}, URL: "https://shop.example/id"}))
 	c.news.Mount(c.mux)
 	s.public.Store(c.mux)
-	sender := rogue.Must(webhooks.New(c.store, webhooks.Config{Log: log}))
+	sender := rogue.Must(webhooks.New(c.store, webhooks.Config{Transport: s.transport, Log: log}))
 	ctx, cancel := context.WithCancel(s.Context())
 	var running sync.WaitGroup
 	running.Go(func() { c.news.Run(ctx) })
@@ -126,13 +132,6 @@ func (s *scene) startOn(rows storage.Rows) *connector {
 	c.stop = func() { cancel(); running.Wait(); shop.Close() }
 	s.Cleanup(c.stop)
 	return c
-}
-
-// listen makes the shop one with a domain on this machine, so that gates send it notices. Call it before start.
-func (s *scene) listen() {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.public.Load().ServeHTTP(w, r) }))
-	s.Cleanup(server.Close)
-	s.shop = s.CompanyAt(fmt.Sprint("localhost:", server.Listener.Addr().(*net.TCPAddr).Port), nil)
 }
 
 func (c *connector) serve(method, target, body string) *httptest.ResponseRecorder {

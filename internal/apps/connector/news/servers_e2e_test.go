@@ -15,6 +15,7 @@ import (
 	"github.com/dcann/dcann/internal/apps/connector/customers"
 	"github.com/dcann/dcann/internal/apps/connector/news"
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/node"
@@ -31,7 +32,7 @@ import (
 func TestTwoConnectorsOnPostgres(t *testing.T) {
 	t.Parallel()
 	database := storagetest.Postgres(t)(t)
-	s := stoppedScene(t)
+	s := sceneIn(gatetest.New(t))
 	var both []*connector
 	for range 2 {
 		rows := rogue.Must(postgres.Open(t.Context(), database))
