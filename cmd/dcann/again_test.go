@@ -2,7 +2,6 @@ package main
 
 import (
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -13,28 +12,30 @@ import (
 
 // The advice to repeat a move was appended to the command line that the message ends with, which spoilt it for copying.
 func TestAnUnansweredMoveEndsWithItsCommand(t *testing.T) {
-	t.Parallel()
-	address, _ := devNode(t)
-	recipient := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Content-Type", wire.TypeJSON)
-		_, _ = w.Write([]byte(`{"country":"xb","federated":true}`))
-	}))
-	defer recipient.Close()
-	p := newPerson(t, address, "a.pem")
-	id := p.must("passport", "create", "--rotation", p.file("a.pem"))
-	p.writes(requestLost)
-	args := []string{"passport", "move", "--key", p.file("a.pem"), "--to", "xb", "--to-registry", recipient.URL, id}
-	if code, _, said := p.types(t.Context(), args...); code != cli.ExitUnavailable || lastLine(said) != cli.CommandLine(args) {
-		t.Errorf("exit code %d: %s", code, said)
-	}
+	virtually(t, func(t *testing.T) {
+		address, _ := devNode(t)
+		recipient := newServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", wire.TypeJSON)
+			_, _ = w.Write([]byte(`{"country":"xb","federated":true}`))
+		}))
+		defer recipient.Close()
+		p := newPerson(t, address, "a.pem")
+		id := p.must("passport", "create", "--rotation", p.file("a.pem"))
+		p.writes(requestLost)
+		args := []string{"passport", "move", "--key", p.file("a.pem"), "--to", "xb", "--to-registry", recipient.URL, id}
+		if code, _, said := p.types(t.Context(), args...); code != cli.ExitUnavailable || lastLine(said) != cli.CommandLine(args) {
+			t.Errorf("exit code %d: %s", code, said)
+		}
+	})
 }
 
 func TestABrokenListIsNotSimplyTypedAgain(t *testing.T) {
-	t.Parallel()
-	p := newPerson(t, listServer(t, found))
-	id := registry.NewID("xz", registry.OpIDOf([32]byte{}))
-	code, _, said := p.types(t.Context(), "resolve", string(id), p.saves("book.xlsx", "PK\x03\x04\x14\x00"), "--out", p.file("out"))
-	if code != cli.ExitRefused || !strings.Contains(said, "out.partial") || strings.Contains(said, "type the same command again") {
-		t.Errorf("exit code %d: %s", code, said)
-	}
+	virtually(t, func(t *testing.T) {
+		p := newPerson(t, listServer(t, found))
+		id := registry.NewID("xz", registry.OpIDOf([32]byte{}))
+		code, _, said := p.types(t.Context(), "resolve", string(id), p.saves("book.xlsx", "PK\x03\x04\x14\x00"), "--out", p.file("out"))
+		if code != cli.ExitRefused || !strings.Contains(said, "out.partial") || strings.Contains(said, "type the same command again") {
+			t.Errorf("exit code %d: %s", code, said)
+		}
+	})
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -25,7 +24,7 @@ import (
 // operate runs one command against a handler that stands in for the operator's address of a node.
 func operate(t *testing.T, handler http.Handler, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
-	server := httptest.NewServer(handler)
+	server := newServer(handler)
 	t.Cleanup(server.Close)
 	var out, said bytes.Buffer
 	args = append(args, "--admin", strings.TrimPrefix(server.URL, "http://"))
@@ -35,22 +34,23 @@ func operate(t *testing.T, handler http.Handler, args ...string) (code int, stdo
 
 // TestClusterUpgradeRaises checks which level the command sends to the node.
 func TestClusterUpgradeRaises(t *testing.T) {
-	t.Parallel()
-	mux := http.NewServeMux()
-	mux.HandleFunc("GET /cluster", func(w http.ResponseWriter, _ *http.Request) {
-		_, _ = w.Write([]byte(`{"node":"n1","leader":"n1","level":1,"nodes":[{"name":"n1","leader":true,"maxLevel":2},{"name":"n2","maxLevel":2,"heardMillis":5}]}`))
+	virtually(t, func(t *testing.T) {
+		mux := http.NewServeMux()
+		mux.HandleFunc("GET /cluster", func(w http.ResponseWriter, _ *http.Request) {
+			_, _ = w.Write([]byte(`{"node":"n1","leader":"n1","level":1,"nodes":[{"name":"n1","leader":true,"maxLevel":2},{"name":"n2","maxLevel":2,"heardMillis":5}]}`))
+		})
+		sent := ""
+		mux.HandleFunc("POST /level", func(w http.ResponseWriter, r *http.Request) {
+			var body bytes.Buffer
+			_, _ = body.ReadFrom(r.Body)
+			sent = body.String()
+			w.WriteHeader(http.StatusNoContent)
+		})
+		code, _, stderr := operate(t, mux, "cluster", "upgrade")
+		if code != cli.ExitOK || sent != "2" || !strings.Contains(stderr, "the state has level 2, it was 1") {
+			t.Fatalf("exit code %d, sent level %q: %s", code, sent, stderr)
+		}
 	})
-	sent := ""
-	mux.HandleFunc("POST /level", func(w http.ResponseWriter, r *http.Request) {
-		var body bytes.Buffer
-		_, _ = body.ReadFrom(r.Body)
-		sent = body.String()
-		w.WriteHeader(http.StatusNoContent)
-	})
-	code, _, stderr := operate(t, mux, "cluster", "upgrade")
-	if code != cli.ExitOK || sent != "2" || !strings.Contains(stderr, "the state has level 2, it was 1") {
-		t.Fatalf("exit code %d, sent level %q: %s", code, sent, stderr)
-	}
 }
 
 // TestOperatorTriesAgain checks that --retry works for the operator's commands too. If the first try removed
@@ -80,21 +80,22 @@ func TestOperatorTriesAgain(t *testing.T) {
 		{"not asked to", []string{"cluster", "remove", "n3"}, "", cli.ExitUnavailable, 1},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			t.Parallel()
-			calls := 0
-			code, _, stderr := operate(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-				switch calls++; {
-				case calls == 1:
-					refuse(w, registry.Unavailable)
-				case tt.second != "":
-					refuse(w, tt.second)
-				default:
-					w.WriteHeader(http.StatusNoContent)
+			virtually(t, func(t *testing.T) {
+				calls := 0
+				code, _, stderr := operate(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+					switch calls++; {
+					case calls == 1:
+						refuse(w, registry.Unavailable)
+					case tt.second != "":
+						refuse(w, tt.second)
+					default:
+						w.WriteHeader(http.StatusNoContent)
+					}
+				}), tt.args...)
+				if code != tt.code || calls != tt.calls {
+					t.Errorf("exit code %d after %d calls: expected %d after %d: %s", code, calls, tt.code, tt.calls, stderr)
 				}
-			}), tt.args...)
-			if code != tt.code || calls != tt.calls {
-				t.Errorf("exit code %d after %d calls: expected %d after %d: %s", code, calls, tt.code, tt.calls, stderr)
-			}
+			})
 		})
 	}
 }
@@ -111,25 +112,26 @@ func TestBackupNotWhole(t *testing.T) {
 		"nothing":               {0, 0, cli.ExitRefused},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			dir := t.TempDir()
-			handler := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-				w.Header().Set("Content-Length", strconv.Itoa(test.promised))
-				text := bytes.Repeat([]byte("x"), test.sent)
-				copy(text, "dcann archive 1\n\x00\x00\x10\x00")
-				_, _ = w.Write(text)
-				if test.sent < test.promised {
-					panic(http.ErrAbortHandler)
+			virtually(t, func(t *testing.T) {
+				dir := t.TempDir()
+				handler := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+					w.Header().Set("Content-Length", strconv.Itoa(test.promised))
+					text := bytes.Repeat([]byte("x"), test.sent)
+					copy(text, "dcann archive 1\n\x00\x00\x10\x00")
+					_, _ = w.Write(text)
+					if test.sent < test.promised {
+						panic(http.ErrAbortHandler)
+					}
+				})
+				code, stdout, stderr := operate(t, handler, "backup", "--to", filepath.Join(dir, "b"))
+				if code != test.code || stdout != "" {
+					t.Errorf("exit code %d: expected %d: %s%s", code, test.code, stdout, stderr)
+				}
+				left, err := os.ReadDir(dir)
+				if err != nil || len(left) > 0 {
+					t.Errorf("it leaves %v (%v)", left, err)
 				}
 			})
-			code, stdout, stderr := operate(t, handler, "backup", "--to", filepath.Join(dir, "b"))
-			if code != test.code || stdout != "" {
-				t.Errorf("exit code %d: expected %d: %s%s", code, test.code, stdout, stderr)
-			}
-			left, err := os.ReadDir(dir)
-			if err != nil || len(left) > 0 {
-				t.Errorf("it leaves %v (%v)", left, err)
-			}
 		})
 	}
 }
@@ -137,80 +139,83 @@ func TestBackupNotWhole(t *testing.T) {
 // TestBackupClears checks that a backup removes the unfinished files of killed backups. Each can be as large
 // as the registry.
 func TestBackupClears(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	file := func(name string) *os.File {
-		f, err := os.Create(filepath.Join(dir, name))
-		if err != nil {
+	virtually(t, func(t *testing.T) {
+		dir := t.TempDir()
+		file := func(name string) *os.File {
+			f, err := os.Create(filepath.Join(dir, name))
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(func() { _ = f.Close() })
+			return f
+		}
+		killed, written := file("a"+cli.PartialBackup+"1"), file("b"+cli.PartialBackup+"2")
+		if err := syscall.Flock(int(written.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup(func() { _ = f.Close() })
-		return f
-	}
-	killed, written := file("a"+cli.PartialBackup+"1"), file("b"+cli.PartialBackup+"2")
-	if err := syscall.Flock(int(written.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		t.Fatal(err)
-	}
-	code, _, stderr := operate(t, http.NotFoundHandler(), "backup", "--to", filepath.Join(dir, "c"))
-	left, err := os.ReadDir(dir)
-	if err != nil || len(left) != 1 || left[0].Name() != filepath.Base(written.Name()) || !strings.Contains(stderr, "removed "+killed.Name()) {
-		t.Errorf("exit code %d, it leaves %v, %v: expected only what is still written: %s", code, left, err, stderr)
-	}
+		code, _, stderr := operate(t, http.NotFoundHandler(), "backup", "--to", filepath.Join(dir, "c"))
+		left, err := os.ReadDir(dir)
+		if err != nil || len(left) != 1 || left[0].Name() != filepath.Base(written.Name()) || !strings.Contains(stderr, "removed "+killed.Name()) {
+			t.Errorf("exit code %d, it leaves %v, %v: expected only what is still written: %s", code, left, err, stderr)
+		}
+	})
 }
 
 // TestBackupCut checks that a backup refuses an archive whose end is missing, even if its length is as
 // announced.
 func TestBackupCut(t *testing.T) {
-	t.Parallel()
-	from := filepath.Join(t.TempDir(), "from")
-	if err := os.Mkdir(from, 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(from, "a"), bytes.Repeat([]byte("row"), 1000), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	src, err := archive.New(vfs.Default, from, archive.Header{Kind: "backup", Created: time.Now()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	var whole bytes.Buffer
-	if _, err := src.WriteTo(&whole); err != nil {
-		t.Fatal(err)
-	}
-	for cut, want := range map[int]int{0: cli.ExitOK, 1: cli.ExitRefused, 2000: cli.ExitRefused} {
-		dir := t.TempDir()
-		text := whole.Bytes()[:whole.Len()-cut]
-		handler := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(text) })
-		code, _, stderr := operate(t, handler, "backup", "--to", filepath.Join(dir, "b"))
-		left, err := os.ReadDir(dir)
-		if err != nil || code != want || (len(left) == 1) != (want == cli.ExitOK) {
-			t.Errorf("without %d bytes: exit code %d, %v, %v: expected exit code %d: %s", cut, code, left, err, want, stderr)
+	virtually(t, func(t *testing.T) {
+		from := filepath.Join(t.TempDir(), "from")
+		if err := os.Mkdir(from, 0o700); err != nil {
+			t.Fatal(err)
 		}
-	}
+		if err := os.WriteFile(filepath.Join(from, "a"), bytes.Repeat([]byte("row"), 1000), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		src, err := archive.New(vfs.Default, from, archive.Header{Kind: "backup", Created: time.Now()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var whole bytes.Buffer
+		if _, err := src.WriteTo(&whole); err != nil {
+			t.Fatal(err)
+		}
+		for cut, want := range map[int]int{0: cli.ExitOK, 1: cli.ExitRefused, 2000: cli.ExitRefused} {
+			dir := t.TempDir()
+			text := whole.Bytes()[:whole.Len()-cut]
+			handler := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(text) })
+			code, _, stderr := operate(t, handler, "backup", "--to", filepath.Join(dir, "b"))
+			left, err := os.ReadDir(dir)
+			if err != nil || code != want || (len(left) == 1) != (want == cli.ExitOK) {
+				t.Errorf("without %d bytes: exit code %d, %v, %v: expected exit code %d: %s", cut, code, left, err, want, stderr)
+			}
+		}
+	})
 }
 
 // TestBackupInterrupted checks that an interrupted backup leaves no file.
 func TestBackupInterrupted(t *testing.T) {
-	t.Parallel()
-	ctx, interrupt := context.WithCancel(t.Context())
-	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Content-Length", "1000000")
-		_, _ = w.Write([]byte("dcann archive 1\n"))
-		_ = http.NewResponseController(w).Flush()
-		interrupt()
-		<-r.Context().Done()
+	virtually(t, func(t *testing.T) {
+		ctx, interrupt := context.WithCancel(t.Context())
+		handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Content-Length", "1000000")
+			_, _ = w.Write([]byte("dcann archive 1\n"))
+			_ = http.NewResponseController(w).Flush()
+			interrupt()
+			<-r.Context().Done()
+		})
+		server := newServer(handler)
+		t.Cleanup(server.Close)
+		dir := t.TempDir()
+		var out bytes.Buffer
+		args := []string{"backup", "--admin", strings.TrimPrefix(server.URL, "http://"), "--to", filepath.Join(dir, "b")}
+		if code := run(ctx, args, strings.NewReader(""), &out, &out, nil); code != cli.ExitUnavailable {
+			t.Errorf("exit code %d: expected %d: %s", code, cli.ExitUnavailable, &out)
+		}
+		if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
+			t.Errorf("it leaves %v (%v)", left, err)
+		}
 	})
-	server := httptest.NewServer(handler)
-	t.Cleanup(server.Close)
-	dir := t.TempDir()
-	var out bytes.Buffer
-	args := []string{"backup", "--admin", strings.TrimPrefix(server.URL, "http://"), "--to", filepath.Join(dir, "b")}
-	if code := run(ctx, args, strings.NewReader(""), &out, &out, nil); code != cli.ExitUnavailable {
-		t.Errorf("exit code %d: expected %d: %s", code, cli.ExitUnavailable, &out)
-	}
-	if left, err := os.ReadDir(dir); err != nil || len(left) > 0 {
-		t.Errorf("it leaves %v (%v)", left, err)
-	}
 }
 
 type readerFunc func([]byte) (int, error)

@@ -1,136 +1,85 @@
-//go:build linux
-
 package main
 
 import (
-	"io"
-	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/internal/testkit/storagetest"
 )
 
 func TestConnectorInit(t *testing.T) {
-	t.Parallel()
-	w := troubleWorld(t)
-	env := []string{"DCANN_REGISTRY=" + w.registry, "DCANN_TRUST=" + w.file("trust.txt"), "DCANN_WALLET=" + w.file("wallet"),
-		"DCANN_PROOF_WAIT=0", "DCANN_RETRY=1m"}
-	again, file := "connector init --dir "+w.file("c"), w.file("c/connector.yaml")
-	first := again + " --name Shop --url https://shop.example/id/ --redirect-uri https://shop.example/back"
-	for flags, complaint := range map[string]string{
-		"--scope purchase":            "purchases",
-		"--life P999D":                "life",
-		"--purpose Nonsense":          "Nonsense",
-		"--url http://shop.example":   "expected https",
-		"--redirect-uri shop.example": "redirect URI",
-		"--webhook shop.example/hook": "webhook's URL",
-		"--company " + w.vault:        "either --name or --company",
-	} {
-		expectOutput(t, env, first+" "+flags, cli.ExitUsage, complaint)
-	}
-	expectOutput(t, env, again, cli.ExitUsage, "does not exist yet")
-	if listed := w.must("org", "list", "--role", "recipient"); strings.Contains(listed, "Shop") {
-		t.Fatalf("wrong settings have registered a company: %s", listed)
-	}
-
-	expectOutput(t, env, first, cli.ExitOK, "is pending$", `^   https://shop.example/id/\*$`,
-		`^   use ServiceProvision:EmailAddress\+Name$`,
-		`^   https://shop.example/.well-known/dcann-notices$`)
-	saved, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	good := string(saved)
-	id := regexp.MustCompile(`did:\S+`).FindString(good)
-	w.must("org", "status", "--accreditation-key", w.accreditation, "--status", "active", id)
-	expectOutput(t, env, first, cli.ExitOK, "stays as it is", id+" is active$", "has accredited")
-	expectOutput(t, nil, "config check "+file, cli.ExitOK, "good for a connector$")
-
-	// A new scope needs a use, and that needs the rotation key.
-	writeText(t, file, strings.Replace(good, "\nscopes:\n", "\nscopes:\n  phone: {link: 'mobile:phone_number'}\n", 1))
-	if err := os.Rename(w.file("c/rotation.pem"), w.file("safe.pem")); err != nil {
-		t.Fatal(err)
-	}
-	expectOutput(t, env, again, cli.ExitUsage, "rotation key with --key")
-	expectOutput(t, env, again+" --key "+w.file("safe.pem"), cli.ExitOK, id+" is active$", `use ServiceProvision:.*TelephoneNumber`)
-
-	other := "connector init --company " + id + " --sign-key " + w.file("c/sign.pem") +
-		" --redirect-uri https://shop.example/back --dir "
-	expectOutput(t, env, other+w.file("d")+" --url https://id.shop.example", cli.ExitOK, "has accredited")
-	expectOutput(t, env, other+w.file("e")+" --url https://other.example", cli.ExitUsage, "not on the company's domain")
-
-	for _, c := range []struct{ old, new, complaint string }{
-		{"  profile: {}", "  profile: {monhts: 1}", `scopes: profile: there is no setting "monhts" \(line \d+\).*months`},
-		{"  profile: {}", "  profile: {}\n  profile: {}", "stands twice"},
-		{"  profile: {}", "  profile: {}\n  other: {}", "asks for nothing"},
-		{"  profile: {}", "  profile: {since: 2026-01}", `no setting "since"`},
-		{"  life: P365D\n", "", "expected purpose and life"},
-		{"  app: # its", "  - app: # its", "YAML|yaml|leading"},
-		{"secret-file: app.secret", "secret: short", "at least 24 characters"},
-		{"secret-file: app.secret", "secret-file: absent", "secret-file: .*absent"},
-		{"applications:\n", "applications:\n  twin: {secret-file: app.secret}\n", "same secret"},
-		{"scopes: [profile, email]", "scopes: [profile, mail]", `"mail"`},
-		{"data: data", "data: {a: b}", "expected a value or a list of values"},
-	} {
-		writeText(t, file, strings.Replace(good, c.old, c.new, 1))
-		expectOutput(t, nil, "config check "+file, cli.ExitUsage, c.complaint)
-	}
-	secrets, _ := filepath.Glob(w.file("c/app.*"))
-	for _, secret := range append(secrets, w.file("c/sign.pem")) {
-		if info, err := os.Stat(secret); err != nil || info.Mode().Perm() != 0o600 {
-			t.Errorf("%s: %v: expected that only its owner may read it", secret, err)
+	virtually(t, func(t *testing.T) {
+		w := troubleWorld(t)
+		env := []string{"DCANN_REGISTRY=" + w.registry, "DCANN_TRUST=" + w.file("trust.txt"), "DCANN_WALLET=" + w.file("wallet"),
+			"DCANN_PROOF_WAIT=0", "DCANN_RETRY=1m"}
+		again, file := "connector init --dir "+w.file("c"), w.file("c/connector.yaml")
+		first := again + " --name Shop --url https://shop.example/id/ --redirect-uri https://shop.example/back"
+		for flags, complaint := range map[string]string{
+			"--scope purchase":            "purchases",
+			"--life P999D":                "life",
+			"--purpose Nonsense":          "Nonsense",
+			"--url http://shop.example":   "expected https",
+			"--redirect-uri shop.example": "redirect URI",
+			"--webhook shop.example/hook": "webhook's URL",
+			"--company " + w.vault:        "either --name or --company",
+		} {
+			expectOutput(t, env, first+" "+flags, cli.ExitUsage, complaint)
 		}
-	}
-}
-
-// TestConnectorMovesToPostgres restores the backup of one connector into a database, and runs two connectors on that.
-func TestConnectorMovesToPostgres(t *testing.T) {
-	t.Parallel()
-	database := storagetest.Postgres(t)(t)
-	w := troubleWorld(t)
-	w.must("connector", "init", "--dir", w.file("c"), "--trust", w.file("trust.txt"), "--name", "Shop",
-		"--url", "https://shop.example", "--redirect-uri", "https://shop.example/back")
-	config := " --config " + w.file("c/connector.yaml") + " "
-	// start returns the keys of ID tokens that a new connector publishes.
-	start := func(name, flags string) (keys string, stop func()) {
-		address := testkit.Address(t)
-		cmd := exec.Command("dcann", strings.Fields("connector"+config+"--api 127.0.0.1:0 --http "+address+" "+flags+
-			" --data "+w.file(name))...)
-		if err := cmd.Start(); err != nil {
-			t.Fatal(err)
+		expectOutput(t, env, again, cli.ExitUsage, "does not exist yet")
+		if listed := w.must("org", "list", "--role", "recipient"); strings.Contains(listed, "Shop") {
+			t.Fatalf("wrong settings have registered a company: %s", listed)
 		}
-		stop = func() { _ = cmd.Process.Kill(); _ = cmd.Wait() }
-		t.Cleanup(stop)
-		testkit.Until(t, func() error { return expectAnswer("http://"+address+"/keys", `^200 .*"kid"`, 0) })
-		answer, err := http.Get("http://" + address + "/keys")
+
+		expectOutput(t, env, first, cli.ExitOK, "is pending$", `^   https://shop.example/id/\*$`,
+			`^   use ServiceProvision:EmailAddress\+Name$`,
+			`^   https://shop.example/.well-known/dcann-notices$`)
+		saved, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}
-		defer answer.Body.Close()
-		body, _ := io.ReadAll(answer.Body)
-		return string(body), stop
-	}
-	keys, stop := start("own", "")
-	backup := func(name string) {
-		expectOutput(t, nil, "connector backup"+config+"--data "+w.file(name)+" --to "+w.file(name+".backup"), cli.ExitOK, "verified")
-	}
-	backup("own")
-	stop()
-	restore := "connector restore" + config + w.file("own.backup") + " --store " + database + " --data "
-	expectOutput(t, nil, restore+w.file("own"), cli.ExitUsage, "connector.db exists")
-	expectOutput(t, nil, restore+w.file("a"), cli.ExitOK, "restored the backup")
-	expectOutput(t, nil, restore+w.file("a"), cli.ExitRefused, "this store was used")
-	for _, name := range []string{"a", "b"} {
-		if got, _ := start(name, "--store "+database); got != keys {
-			t.Errorf("connector %s publishes %s: expected the keys of the backup, %s", name, got, keys)
+		good := string(saved)
+		id := regexp.MustCompile(`did:\S+`).FindString(good)
+		w.must("org", "status", "--accreditation-key", w.accreditation, "--status", "active", id)
+		expectOutput(t, env, first, cli.ExitOK, "stays as it is", id+" is active$", "has accredited")
+		expectOutput(t, nil, "config check "+file, cli.ExitOK, "good for a connector$")
+
+		// A new scope needs a use, and that needs the rotation key.
+		writeText(t, file, strings.Replace(good, "\nscopes:\n", "\nscopes:\n  phone: {link: 'mobile:phone_number'}\n", 1))
+		if err := os.Rename(w.file("c/rotation.pem"), w.file("safe.pem")); err != nil {
+			t.Fatal(err)
 		}
-	}
-	backup("b")
+		expectOutput(t, env, again, cli.ExitUsage, "rotation key with --key")
+		expectOutput(t, env, again+" --key "+w.file("safe.pem"), cli.ExitOK, id+" is active$", `use ServiceProvision:.*TelephoneNumber`)
+
+		other := "connector init --company " + id + " --sign-key " + w.file("c/sign.pem") +
+			" --redirect-uri https://shop.example/back --dir "
+		expectOutput(t, env, other+w.file("d")+" --url https://id.shop.example", cli.ExitOK, "has accredited")
+		expectOutput(t, env, other+w.file("e")+" --url https://other.example", cli.ExitUsage, "not on the company's domain")
+
+		for _, c := range []struct{ old, new, complaint string }{
+			{"  profile: {}", "  profile: {monhts: 1}", `scopes: profile: there is no setting "monhts" \(line \d+\).*months`},
+			{"  profile: {}", "  profile: {}\n  profile: {}", "stands twice"},
+			{"  profile: {}", "  profile: {}\n  other: {}", "asks for nothing"},
+			{"  profile: {}", "  profile: {since: 2026-01}", `no setting "since"`},
+			{"  life: P365D\n", "", "expected purpose and life"},
+			{"  app: # its", "  - app: # its", "YAML|yaml|leading"},
+			{"secret-file: app.secret", "secret: short", "at least 24 characters"},
+			{"secret-file: app.secret", "secret-file: absent", "secret-file: .*absent"},
+			{"applications:\n", "applications:\n  twin: {secret-file: app.secret}\n", "same secret"},
+			{"scopes: [profile, email]", "scopes: [profile, mail]", `"mail"`},
+			{"data: data", "data: {a: b}", "expected a value or a list of values"},
+		} {
+			writeText(t, file, strings.Replace(good, c.old, c.new, 1))
+			expectOutput(t, nil, "config check "+file, cli.ExitUsage, c.complaint)
+		}
+		secrets, _ := filepath.Glob(w.file("c/app.*"))
+		for _, secret := range append(secrets, w.file("c/sign.pem")) {
+			if info, err := os.Stat(secret); err != nil || info.Mode().Perm() != 0o600 {
+				t.Errorf("%s: %v: expected that only its owner may read it", secret, err)
+			}
+		}
+	})
 }

@@ -43,54 +43,55 @@ func gateTemplate(path string) string {
 // TestGateContract gets every successful answer that the OpenAPI file has from a real gate. The scene compares
 // the answers of all tests with the file.
 func TestGateContract(t *testing.T) {
-	t.Parallel()
-	s := newGateScene(t, "")
-	s.start()
-	ctx, c := t.Context(), s.settle("")
-	text, err := os.ReadFile(gateOpenAPI)
-	if _, served := s.get(s, gateIssuer+"dcann/openapi.yaml"); err != nil || served != string(text) {
-		t.Errorf("the gate serves another file: %v", err)
-	}
-	s.get(s, gateIssuer+"dcann/livez")
-	s.get(s, gateIssuer+"dcann/readyz")
-	if status, _ := s.get(s, gateIssuer+s.path+"/a.txt"); status != http.StatusUnauthorized {
-		t.Errorf("status %d without a token", status)
-	}
-	name := c.mustGive()
-	c.shopGets(name, "")
-	token, err := c.Token(ctx)
-	s.check(err)
-	for header, value := range map[string]string{"Range": "bytes=1-2", "If-None-Match": "*"} {
-		r, _ := http.NewRequest(http.MethodGet, gateIssuer+s.path+"/a.txt", nil)
-		r.Header = http.Header{header: {value}, "Authorization": {"Bearer " + token.AccessToken}}
-		answer, err := s.RoundTrip(r)
+	virtuallyAlone(t, func(t *testing.T) {
+		s := newGateScene(t, "")
+		s.start()
+		ctx, c := t.Context(), s.settle("")
+		text, err := os.ReadFile(gateOpenAPI)
+		if _, served := s.get(s, gateIssuer+"dcann/openapi.yaml"); err != nil || served != string(text) {
+			t.Errorf("the gate serves another file: %v", err)
+		}
+		s.get(s, gateIssuer+"dcann/livez")
+		s.get(s, gateIssuer+"dcann/readyz")
+		if status, _ := s.get(s, gateIssuer+s.path+"/a.txt"); status != http.StatusUnauthorized {
+			t.Errorf("status %d without a token", status)
+		}
+		name := c.mustGive()
+		c.shopGets(name, "")
+		token, err := c.Token(ctx)
 		s.check(err)
-		answer.Body.Close()
-	}
-	_, err = c.under(name).Append(ctx, s.path, vault.Upload{Body: strings.NewReader("x"), Size: 1})
-	s.check(errors.Join(err, c.put("a.txt", "again"), c.put("b/c.txt", "c"), c.Delete(ctx, s.path, "a.txt")))
-	deleted, err := c.Deleted(ctx)
-	s.check(err)
-	version, err := c.GetDeleted(ctx, deleted[0].ID)
-	s.check(err)
-	s.check(version.Body.Close())
-	_, err = c.Move(ctx, "purchases", vault.PlaceRequest{Path: s.path, To: vault.End{Provider: s.shop, Path: "s/next"}})
-	s.check(err)
-	s.check(c.Undelete(ctx, deleted[0].ID))
-	_, err = c.Files(ctx, s.path)
-	s.check(err)
-	s.check(c.confirm(name))
-	_, err = c.Revoke(ctx, name)
-	s.check(err)
-	c.shopGets(name, grant.Revoked)
-	for _, err := range c.Receipts(ctx, "") {
+		for header, value := range map[string]string{"Range": "bytes=1-2", "If-None-Match": "*"} {
+			r, _ := http.NewRequest(http.MethodGet, gateIssuer+s.path+"/a.txt", nil)
+			r.Header = http.Header{header: {value}, "Authorization": {"Bearer " + token.AccessToken}}
+			answer, err := s.RoundTrip(r)
+			s.check(err)
+			answer.Body.Close()
+		}
+		_, err = c.under(name).Append(ctx, s.path, vault.Upload{Body: strings.NewReader("x"), Size: 1})
+		s.check(errors.Join(err, c.put("a.txt", "again"), c.put("b/c.txt", "c"), c.Delete(ctx, s.path, "a.txt")))
+		deleted, err := c.Deleted(ctx)
 		s.check(err)
-	}
-	_, err = c.Gate.As(c.shop, vault.ScopeGrantee).News(ctx, "")
-	s.check(err)
-	s.check(c.DeletePlace(ctx, "purchases", s.path))
+		version, err := c.GetDeleted(ctx, deleted[0].ID)
+		s.check(err)
+		s.check(version.Body.Close())
+		_, err = c.Move(ctx, "purchases", vault.PlaceRequest{Path: s.path, To: vault.End{Provider: s.shop, Path: "s/next"}})
+		s.check(err)
+		s.check(c.Undelete(ctx, deleted[0].ID))
+		_, err = c.Files(ctx, s.path)
+		s.check(err)
+		s.check(c.confirm(name))
+		_, err = c.Revoke(ctx, name)
+		s.check(err)
+		c.shopGets(name, grant.Revoked)
+		for _, err := range c.Receipts(ctx, "") {
+			s.check(err)
+		}
+		_, err = c.Gate.As(c.shop, vault.ScopeGrantee).News(ctx, "")
+		s.check(err)
+		s.check(c.DeletePlace(ctx, "purchases", s.path))
 
-	s.contract.CheckAllSeen()
+		s.contract.CheckAllSeen()
+	})
 }
 
 // confirm deposits a grant again.

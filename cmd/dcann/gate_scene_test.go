@@ -1,22 +1,21 @@
 package main
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/contract"
 	"github.com/dcann/dcann/registry"
@@ -31,7 +30,7 @@ import (
 // gateIssuer has a path, so that the tests notice a route that is not relative to it.
 const gateIssuer = "https://vault.example/v/"
 
-// gateScene is a real node, a provider with its gate in a process of its own, a shop, and Alice.
+// gateScene is a real node, a provider with its gate, a shop, and Alice.
 type gateScene struct {
 	*person
 	registry              string
@@ -39,8 +38,8 @@ type gateScene struct {
 	config                string // the gate's file of settings
 	path                  string // of Alice's place, once she has one
 
-	cmd       *exec.Cmd
-	env       []string // more for the gate
+	lives     []background // of the gate; the last is the present one
+	env       []string     // more for the gate
 	ready     atomic.Pointer[server.Readiness]
 	transport http.Transport
 	contract  *contract.File
@@ -49,8 +48,9 @@ type gateScene struct {
 // newGateScene registers all parties, and writes the gate's settings. Its data directory is data, or else a new one.
 func newGateScene(t *testing.T, data string) *gateScene {
 	address, accreditation := devNode(t)
-	s := &gateScene{registry: address, contract: readGateContract(t), transport: http.Transport{ExpectContinueTimeout: patience},
-		person: newPerson(t, address, "vault.pem", "sign.pem", "shop.pem", "shop-sign.pem", "alice.pem", "grant.pem", "auth.pem")}
+	s := &gateScene{registry: address, contract: readGateContract(t),
+		transport: http.Transport{ExpectContinueTimeout: patience, DialContext: outbound.Using(new(net.Dialer))},
+		person:    newPerson(t, address, "vault.pem", "sign.pem", "shop.pem", "shop-sign.pem", "alice.pem", "grant.pem", "auth.pem")}
 	s.provider = registry.ID(s.must("org", "create", "--rotation", s.file("vault.pem"), "--sign-key", s.file("sign.pem"),
 		"--name", "Vault", "--role", "provider", "--jurisdiction", "fr", "--domain", "vault.example", "--endpoint", gateIssuer))
 	s.shop = registry.ID(s.must("org", "create", "--rotation", s.file("shop.pem"), "--sign-key", s.file("shop-sign.pem"),
@@ -73,12 +73,6 @@ func newGateScene(t *testing.T, data string) *gateScene {
 data: %q, http: "127.0.0.1:0", monitor: "127.0.0.1:0", admin: "unix:%s/s", revocations: revocations, ready-file: ready,
 min-free: 1MiB, refresh: 1s, requests-per-second: -1, lookups-per-second: -1, max-grants: 100000, max-deposits: 100000}`,
 		s.provider, address, data, short), 0o600))
-	t.Cleanup(func() {
-		s.stop(syscall.SIGKILL)
-		if t.Failed() {
-			t.Logf("the gate's log:\n%s", s.log())
-		}
-	})
 	return s
 }
 
@@ -98,36 +92,23 @@ func (s *gateScene) until(step func() error) {
 func (s *gateScene) start(flags ...string) {
 	s.t.Helper()
 	_ = os.Remove(s.file("ready")) // a gate that was killed has left it
-	log, err := os.OpenFile(s.file("log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
-	s.check(err)
-	defer log.Close()
-	s.cmd = exec.Command("dcann", append([]string{"gate", "--config", s.config}, flags...)...)
-	s.cmd.Stderr, s.cmd.Env = log, append(os.Environ(), s.env...)
-	s.check(s.cmd.Start())
+	s.lives = append(s.lives, startCommand(s.t, s.env, append([]string{"gate", "--config", s.config}, flags...)...))
 	var r server.Readiness
-	s.until(func() error {
-		text, err := os.ReadFile(s.file("ready"))
-		return errors.Join(err, json.Unmarshal(text, &r))
-	})
+	s.until(func() error { return readJSON(s.file("ready"), &r) })
 	s.ready.Store(&r)
 }
 
 // stop sends a signal, and returns the exit code; -1 if a signal has ended the process.
 func (s *gateScene) stop(signal os.Signal) int {
-	if s.cmd == nil {
-		return 0
-	}
-	if s.cmd.ProcessState == nil {
-		_ = s.cmd.Process.Signal(signal)
-		_ = s.cmd.Wait()
-	}
-	s.transport.CloseIdleConnections()
-	return s.cmd.ProcessState.ExitCode()
+	defer s.transport.CloseIdleConnections()
+	return s.lives[len(s.lives)-1].Stop(signal)
 }
 
-func (s *gateScene) log() string {
-	text, _ := os.ReadFile(s.file("log"))
-	return string(text)
+func (s *gateScene) log() (all string) {
+	for _, life := range s.lives {
+		all += life.Log()
+	}
+	return all
 }
 
 // gate types a provider's command, and returns its exit code and all that it printed.

@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -12,34 +11,35 @@ import (
 )
 
 func TestHealth(t *testing.T) {
-	t.Parallel()
-	var asked atomic.Int32
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch path := r.URL.Path; {
-		case path == "/readyz", path == "/late" && asked.Add(1) > 1:
-			fmt.Fprintln(w, "ok, but no witness is configured")
-		case path == "/page":
-			fmt.Fprintln(w, "<html>Please log in")
-		default:
-			http.Error(w, "not ready: no leader", http.StatusServiceUnavailable)
+	virtually(t, func(t *testing.T) {
+		var asked atomic.Int32
+		server := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			switch path := r.URL.Path; {
+			case path == "/readyz", path == "/late" && asked.Add(1) > 1:
+				fmt.Fprintln(w, "ok, but no witness is configured")
+			case path == "/page":
+				fmt.Fprintln(w, "<html>Please log in")
+			default:
+				http.Error(w, "not ready: no leader", http.StatusServiceUnavailable)
+			}
+		}))
+		defer server.Close()
+		for _, tt := range []struct {
+			args string
+			code int
+			says string
+		}{
+			{server.URL, cli.ExitOK, "ok, but no witness"},
+			{server.URL + "/other", cli.ExitUnavailable, "no leader"},
+			{server.URL + "/page", cli.ExitUnavailable, "Please log in"},
+			{server.URL + "/late --retry 1m", cli.ExitOK, "ok"},
+			{strings.TrimPrefix(server.URL, "http://"), cli.ExitUsage, "expected the URL"},
+		} {
+			var out strings.Builder
+			code := run(t.Context(), append([]string{"health"}, strings.Fields(tt.args)...), strings.NewReader(""), &out, &out, nil)
+			if code != tt.code || !strings.Contains(out.String(), tt.says) {
+				t.Errorf("%s: exit code %d, %q: expected %d, %q", tt.args, code, out.String(), tt.code, tt.says)
+			}
 		}
-	}))
-	defer server.Close()
-	for _, tt := range []struct {
-		args string
-		code int
-		says string
-	}{
-		{server.URL, cli.ExitOK, "ok, but no witness"},
-		{server.URL + "/other", cli.ExitUnavailable, "no leader"},
-		{server.URL + "/page", cli.ExitUnavailable, "Please log in"},
-		{server.URL + "/late --retry 1m", cli.ExitOK, "ok"},
-		{strings.TrimPrefix(server.URL, "http://"), cli.ExitUsage, "expected the URL"},
-	} {
-		var out strings.Builder
-		code := run(t.Context(), append([]string{"health"}, strings.Fields(tt.args)...), strings.NewReader(""), &out, &out, nil)
-		if code != tt.code || !strings.Contains(out.String(), tt.says) {
-			t.Errorf("%s: exit code %d, %q: expected %d, %q", tt.args, code, out.String(), tt.code, tt.says)
-		}
-	}
+	})
 }

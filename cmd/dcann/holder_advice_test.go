@@ -1,7 +1,6 @@
 package main
 
 import (
-	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -10,31 +9,32 @@ import (
 )
 
 func TestARetryIsAdvisedOnlyWhereItCanHelp(t *testing.T) {
-	t.Parallel()
-	m := newMarket(t)
-	private := m.vaultAt("Her Vault", "https://127.0.0.1:%d/", httptest.NewTLSServer)
-	noTLS := m.vaultAt("Plain Vault", "https://127.0.0.1:%d/", httptest.NewServer)
-	away, other := m.vault("Silent Vault"), m.vault("Other Vault")
-	away.disturb(silent)
-	other.disturb(rewriting(vault.WellKnown[1:], func(text string) string { return strings.ReplaceAll(text, other.id, away.id) }))
-	p := newPerson(t, m.address)
-	p.must("wallet", "init")
-	for _, c := range []struct {
-		flags []string
-		says  string
-		retry bool
-	}{
-		{[]string{away.id}, "Bad Gateway", true},
-		{[]string{private.id}, "add --allow-private", false},
-		{[]string{private.id, "--allow-private"}, "with --ca FILE", false},
-		{[]string{noTLS.id, "--allow-private"}, "does not look like a TLS handshake", false},
-		{[]string{other.id}, "wrong-gate", false},
-	} {
-		code, _, stderr := p.types(t.Context(),
-			append([]string{"vault", "add", "s", "--class", purchases, "--provider"}, c.flags...)...)
-		if code != cli.ExitUnavailable || !strings.Contains(stderr, c.says) ||
-			strings.Contains(stderr, "safe to type") != c.retry {
-			t.Errorf("exit code %d, %s: expected %q, and advice to retry: %v", code, stderr, c.says, c.retry)
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		private := m.vaultAt("Her Vault", "https://127.0.0.1:%d/", newTLSServer)
+		noTLS := m.vaultAt("Plain Vault", "https://127.0.0.1:%d/", newServer)
+		away, other := m.vault("Silent Vault"), m.vault("Other Vault")
+		away.disturb(silent)
+		other.disturb(rewriting(vault.WellKnown[1:], func(text string) string { return strings.ReplaceAll(text, other.id, away.id) }))
+		p := newPerson(t, m.address)
+		p.must("wallet", "init")
+		for _, c := range []struct {
+			flags []string
+			says  string
+			retry bool
+		}{
+			{[]string{away.id}, "Bad Gateway", true},
+			{[]string{private.id}, "add --allow-private", false},
+			{[]string{private.id, "--allow-private"}, "with --ca FILE", false},
+			{[]string{noTLS.id, "--allow-private"}, "does not look like a TLS handshake", false},
+			{[]string{other.id}, "wrong-gate", false},
+		} {
+			code, _, stderr := p.types(t.Context(),
+				append([]string{"vault", "add", "s", "--class", purchases, "--provider"}, c.flags...)...)
+			if code != cli.ExitUnavailable || !strings.Contains(stderr, c.says) ||
+				strings.Contains(stderr, "safe to type") != c.retry {
+				t.Errorf("exit code %d, %s: expected %q, and advice to retry: %v", code, stderr, c.says, c.retry)
+			}
 		}
-	}
+	})
 }

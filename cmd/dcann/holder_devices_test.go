@@ -109,22 +109,24 @@ func TestNoSuccessorOutlivesARevocation(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			d := newTwoDevices(t)
-			story(d)
-			d.laptop.hasGrants("revoked", "revoked")
-			d.reads(d.grant, "revoked")
+			virtually(t, func(t *testing.T) {
+				d := newTwoDevices(t)
+				story(d)
+				d.laptop.hasGrants("revoked", "revoked")
+				d.reads(d.grant, "revoked")
+			})
 		})
 	}
 }
 
 func TestTwoDevicesRenewAtOnce(t *testing.T) {
-	t.Parallel()
-	d := newTwoDevices(t)
-	d.beforeDeposit(d.old, "grant", "renew", "--yes", "--days", "7", string(d.grant.name))
-	d.laptop.fails(cli.ExitRefused, "gets no successor", "grant", "renew", "--yes", "--days", "30", string(d.grant.name))
-	d.laptop.hasGrants("live", "replaced", "revoked")
-	d.reads(d.grant, "shoes")
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.beforeDeposit(d.old, "grant", "renew", "--yes", "--days", "7", string(d.grant.name))
+		d.laptop.fails(cli.ExitRefused, "gets no successor", "grant", "renew", "--yes", "--days", "30", string(d.grant.name))
+		d.laptop.hasGrants("live", "replaced", "revoked")
+		d.reads(d.grant, "shoes")
+	})
 }
 
 // afterStrandsAreRead has the phone type a command once the laptop has read her strands, and before it signs.
@@ -140,85 +142,89 @@ func (d *twoDevices) afterStrandsAreRead(args ...string) {
 }
 
 func TestTwoDevicesChangeAStrandAtOnce(t *testing.T) {
-	t.Parallel()
-	d := newTwoDevices(t)
-	d.afterStrandsAreRead("strand", "edit", "purchases", "--tag", "shoes")
-	d.laptop.must("strand", "edit", "purchases", "--visibility", "public")
-	d.phone.says(`(?s)"public".*"shoes"`, "vault", "ls", "-o", "json")
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.afterStrandsAreRead("strand", "edit", "purchases", "--tag", "shoes")
+		d.laptop.must("strand", "edit", "purchases", "--visibility", "public")
+		d.phone.says(`(?s)"public".*"shoes"`, "vault", "ls", "-o", "json")
 
-	d.afterStrandsAreRead("vault", "add", "notes", "--class", "Health")
-	d.laptop.fails(cli.ExitRefused, "another device has changed strand notes", "vault", "add", "notes", "--class", "Interest")
-	d.laptop.says(`\ASTRAND.*\nnotes .*Health\npurchases .*\z`, "vault", "ls")
+		d.afterStrandsAreRead("vault", "add", "notes", "--class", "Health")
+		d.laptop.fails(cli.ExitRefused, "another device has changed strand notes", "vault", "add", "notes", "--class", "Interest")
+		d.laptop.says(`\ASTRAND.*\nnotes .*Health\npurchases .*\z`, "vault", "ls")
 
-	d.afterStrandsAreRead("strand", "move", "notes", "--to", d.next.id, "--yes")
-	d.laptop.fails(cli.ExitRefused, "", "vault", "rm", "notes", "--yes")
-	d.laptop.says(`notes +Next Vault`, "vault", "ls")
+		d.afterStrandsAreRead("strand", "move", "notes", "--to", d.next.id, "--yes")
+		d.laptop.fails(cli.ExitRefused, "", "vault", "rm", "notes", "--yes")
+		d.laptop.says(`notes +Next Vault`, "vault", "ls")
+	})
 }
 
 func TestWhatLiesElsewhereIsNotReportedAsAbsent(t *testing.T) {
-	t.Parallel()
-	d := newTwoDevices(t)
-	d.laptop.must("grant", "revoke", string(d.grant.name))
-	d.approve(d.laptop)
-	d.laptop.must(d.move()...)
-	d.phone.writes(silent) // her strands are read with a POST
-	for _, args := range [][]string{{"vault", "ls"}, {"vault", "ls", "purchases"}, {"grant", "list"},
-		{"grant", "revoke", "Corner Shop"}, {"vault", "rm", "purchases", "--yes"}} {
-		d.phone.fails(cli.ExitUnavailable, "from your other devices may be missing", args...)
-	}
-	d.phone.writes(nil)
-	d.phone.hasGrants("live", "replaced", "revoked")
-	d.laptop.secondDevice(d.market).hasGrants("live", "replaced", "revoked") // it never knew the old vault
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.laptop.must("grant", "revoke", string(d.grant.name))
+		d.approve(d.laptop)
+		d.laptop.must(d.move()...)
+		d.phone.writes(silent) // her strands are read with a POST
+		for _, args := range [][]string{{"vault", "ls"}, {"vault", "ls", "purchases"}, {"grant", "list"},
+			{"grant", "revoke", "Corner Shop"}, {"vault", "rm", "purchases", "--yes"}} {
+			d.phone.fails(cli.ExitUnavailable, "from your other devices may be missing", args...)
+		}
+		d.phone.writes(nil)
+		d.phone.hasGrants("live", "replaced", "revoked")
+		d.laptop.secondDevice(d.market).hasGrants("live", "replaced", "revoked") // it never knew the old vault
+	})
 }
 
 func TestAWalletRepeatsItsEndings(t *testing.T) {
-	t.Parallel()
-	d := newTwoDevices(t)
-	renewed, untouched := d.approve(d.laptop), d.approve(d.laptop)
-	d.laptop.must("grant", "revoke", string(d.grant.name))
-	d.laptop.must("grant", "renew", "--yes", string(renewed.name))
-	d.phone.hasGrants("live", "live", "replaced", "revoked") // so the phone knows the endings too
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		renewed, untouched := d.approve(d.laptop), d.approve(d.laptop)
+		d.laptop.must("grant", "revoke", string(d.grant.name))
+		d.laptop.must("grant", "renew", "--yes", string(renewed.name))
+		d.phone.hasGrants("live", "live", "replaced", "revoked") // so the phone knows the endings too
 
-	var mu sync.Mutex
-	var ended []string
-	alive := rewriting(vault.PathHolder, func(list string) string {
-		list = regexp.MustCompile(`"status":"(revoked|replaced)"`).ReplaceAllString(list, `"status":"live"`)
-		return strings.Replace(list, "{", `{"lost":[{"from":"2026-03-01T10:00:00Z","to":"2026-03-01T11:00:00Z"}],`, 1)
-	})
-	d.old.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-		if r.Method == http.MethodDelete {
-			mu.Lock()
-			defer mu.Unlock()
-			ended = append(ended, fmt.Sprint(path.Base(r.URL.Path), r.URL.Query().Has("successor")))
+		var mu sync.Mutex
+		var ended []string
+		alive := rewriting(vault.PathHolder, func(list string) string {
+			list = regexp.MustCompile(`"status":"(revoked|replaced)"`).ReplaceAllString(list, `"status":"live"`)
+			return strings.Replace(list, "{", `{"lost":[{"from":"2026-03-01T10:00:00Z","to":"2026-03-01T11:00:00Z"}],`, 1)
+		})
+		d.old.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+			if r.Method == http.MethodDelete {
+				mu.Lock()
+				defer mu.Unlock()
+				ended = append(ended, fmt.Sprint(path.Base(r.URL.Path), r.URL.Query().Has("successor")))
+			}
+			alive(w, r, pass)
+		})
+		d.phone.fails(cli.ExitOK, "This wallet has ended it again", "grant", "list")
+		want := []string{string(d.grant.name) + "false", string(renewed.name) + "true"}
+		if slices.Sort(ended); !slices.Equal(ended, slices.Sorted(slices.Values(want))) {
+			t.Errorf("the vault was asked to end %v: expected %v", ended, want)
 		}
-		alive(w, r, pass)
+		d.phone.fails(cli.ExitOK, "between 2026-03-01T10:00:00Z and 2026-03-01T11:00:00Z may be lost", "grant", "list")
+		d.reads(renewed, "shoes")
+		d.reads(untouched, "shoes")
 	})
-	d.phone.fails(cli.ExitOK, "This wallet has ended it again", "grant", "list")
-	want := []string{string(d.grant.name) + "false", string(renewed.name) + "true"}
-	if slices.Sort(ended); !slices.Equal(ended, slices.Sorted(slices.Values(want))) {
-		t.Errorf("the vault was asked to end %v: expected %v", ended, want)
-	}
-	d.phone.fails(cli.ExitOK, "between 2026-03-01T10:00:00Z and 2026-03-01T11:00:00Z may be lost", "grant", "list")
-	d.reads(renewed, "shoes")
-	d.reads(untouched, "shoes")
 }
 
 func TestAVaultIsListedOnceForManyGrants(t *testing.T) {
-	t.Parallel()
-	d := newTwoDevices(t)
-	for range 5 {
-		d.approve(d.laptop)
-	}
-	var lists atomic.Int32
-	d.old.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-		if r.URL.Path == "/"+vault.PathHolder {
-			lists.Add(1)
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		for range 5 {
+			d.approve(d.laptop)
 		}
-		pass.ServeHTTP(w, r)
+		var lists atomic.Int32
+		d.old.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+			if r.URL.Path == "/"+vault.PathHolder {
+				lists.Add(1)
+			}
+			pass.ServeHTTP(w, r)
+		})
+		d.laptop.must("grant", "renew", "--yes", "Corner Shop")
+		d.laptop.must("grant", "revoke", "Corner Shop")
+		if n := lists.Load(); n != 2 {
+			t.Errorf("two commands have listed the vault %d times", n)
+		}
 	})
-	d.laptop.must("grant", "renew", "--yes", "Corner Shop")
-	d.laptop.must("grant", "revoke", "Corner Shop")
-	if n := lists.Load(); n != 2 {
-		t.Errorf("two commands have listed the vault %d times", n)
-	}
 }

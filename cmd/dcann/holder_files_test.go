@@ -14,115 +14,119 @@ import (
 )
 
 func TestFilesThatChangeDuringAMove(t *testing.T) {
-	t.Parallel()
-	m := newMarket(t)
-	first, second := m.vault("First Vault"), m.vault("Second Vault")
-	first.earlier.Store(true) // it cannot freeze a place
-	p, _ := m.alice(first)
-	for _, name := range []string{"a-early", "both", "deleted", "hers", "z"} {
-		p.put("purchases/"+name, "first")
-	}
-	move := []string{"strand", "move", "purchases", "--to", second.id, "--yes"}
-	second.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-		if strings.HasSuffix(r.URL.Path, "/z") {
-			pass = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { silent(w, r, nil) })
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		first, second := m.vault("First Vault"), m.vault("Second Vault")
+		first.earlier.Store(true) // it cannot freeze a place
+		p, _ := m.alice(first)
+		for _, name := range []string{"a-early", "both", "deleted", "hers", "z"} {
+			p.put("purchases/"+name, "first")
 		}
-		pass.ServeHTTP(w, r)
-	})
-	p.fails(cli.ExitUnavailable, "copy purchases/z", move...)
-	p.must("vault", "rm", "purchases/a-early")
-	second.disturb(nil)
-
-	// Once all is copied, and before the passport changes, her phone writes to the old place.
-	phone := p.secondDevice(m)
-	m.approve(p)
-	p.writes(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-		if strings.HasSuffix(r.URL.Path, "/operations") {
-			p.writes(nil)
-			for _, name := range []string{"2026.json", "both", "new"} {
-				phone.put("purchases/"+name, "phone")
+		move := []string{"strand", "move", "purchases", "--to", second.id, "--yes"}
+		second.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+			if strings.HasSuffix(r.URL.Path, "/z") {
+				pass = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { silent(w, r, nil) })
 			}
-			first.disturb(silent)
-		}
-		pass.ServeHTTP(w, r)
-	})
-	p.fails(cli.ExitUnavailable, "again", move...)
-	first.disturb(nil)
-	p.must("vault", "rm", "purchases/deleted")
-	p.put("purchases/hers", "laptop")
-	p.put("purchases/both", "laptop")
-	p.fails(cli.ExitOK, "purchases/both has changed at both vaults", move...)
+			pass.ServeHTTP(w, r)
+		})
+		p.fails(cli.ExitUnavailable, "copy purchases/z", move...)
+		p.must("vault", "rm", "purchases/a-early")
+		second.disturb(nil)
 
-	for name, want := range map[string]string{"2026.json": "phone", "new": "phone", "hers": "laptop", "both": "laptop",
-		"both.conflict-45569da5": "phone", "z": "first"} {
-		p.prints(want, "vault", "get", "purchases/"+name)
-	}
-	if files := p.must("vault", "ls", "purchases"); strings.Contains(files, "deleted") || strings.Contains(files, "early") {
-		t.Errorf("files that she has deleted are back:\n%s", files)
-	}
+		// Once all is copied, and before the passport changes, her phone writes to the old place.
+		phone := p.secondDevice(m)
+		m.approve(p)
+		p.writes(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+			if strings.HasSuffix(r.URL.Path, "/operations") {
+				p.writes(nil)
+				for _, name := range []string{"2026.json", "both", "new"} {
+					phone.put("purchases/"+name, "phone")
+				}
+				first.disturb(silent)
+			}
+			pass.ServeHTTP(w, r)
+		})
+		p.fails(cli.ExitUnavailable, "again", move...)
+		first.disturb(nil)
+		p.must("vault", "rm", "purchases/deleted")
+		p.put("purchases/hers", "laptop")
+		p.put("purchases/both", "laptop")
+		p.fails(cli.ExitOK, "purchases/both has changed at both vaults", move...)
+
+		for name, want := range map[string]string{"2026.json": "phone", "new": "phone", "hers": "laptop", "both": "laptop",
+			"both.conflict-45569da5": "phone", "z": "first"} {
+			p.prints(want, "vault", "get", "purchases/"+name)
+		}
+		if files := p.must("vault", "ls", "purchases"); strings.Contains(files, "deleted") || strings.Contains(files, "early") {
+			t.Errorf("files that she has deleted are back:\n%s", files)
+		}
+	})
 }
 
 func TestAMoveThatWouldLoseUnlistedFiles(t *testing.T) {
-	t.Parallel()
-	m := newMarket(t)
-	first, second := m.vault("First Vault"), m.vault("Second Vault")
-	p, _ := m.alice(first)
-	first.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-		if !strings.HasSuffix(r.URL.Path, "/") {
-			pass.ServeHTTP(w, r)
-			return
-		}
-		rewriting(r.URL.Path[1:], func(list string) string { return strings.Replace(list, "{", `{"omitted":2,`, 1) })(w, r, pass)
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		first, second := m.vault("First Vault"), m.vault("Second Vault")
+		p, _ := m.alice(first)
+		first.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+			if !strings.HasSuffix(r.URL.Path, "/") {
+				pass.ServeHTTP(w, r)
+				return
+			}
+			rewriting(r.URL.Path[1:], func(list string) string { return strings.Replace(list, "{", `{"omitted":2,`, 1) })(w, r, pass)
+		})
+		second.disturb(silentAt(http.MethodPut, vault.PathPlaces)) // the refusal comes before the new place
+		p.fails(cli.ExitRefused, "names of 2 of the files", "strand", "move", "purchases", "--to", second.id, "--yes")
+		p.shows("First Vault", "vault", "ls")
+		p.prints("shoes", "vault", "get", "purchases/2026.json")
 	})
-	second.disturb(silentAt(http.MethodPut, vault.PathPlaces)) // the refusal comes before the new place
-	p.fails(cli.ExitRefused, "names of 2 of the files", "strand", "move", "purchases", "--to", second.id, "--yes")
-	p.shows("First Vault", "vault", "ls")
-	p.prints("shoes", "vault", "get", "purchases/2026.json")
 }
 
 func TestATransferThatStandsStill(t *testing.T) {
-	t.Parallel()
-	m := newMarket(t)
-	v, next := m.vault("Vault"), m.vault("Next Vault")
-	p, _ := m.alice(v)
-	v.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-		if !strings.HasSuffix(r.URL.Path, "/2026.json") {
-			pass.ServeHTTP(w, r)
-			return
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		v, next := m.vault("Vault"), m.vault("Next Vault")
+		p, _ := m.alice(v)
+		v.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+			if !strings.HasSuffix(r.URL.Path, "/2026.json") {
+				pass.ServeHTTP(w, r)
+				return
+			}
+			if _, _ = io.Copy(io.Discard, r.Body); r.Method == http.MethodGet {
+				_, _ = w.Write([]byte("sho"))
+				w.(http.Flusher).Flush()
+			}
+			<-r.Context().Done()
+		})
+		for _, args := range [][]string{
+			{"vault", "get", "purchases/2026.json", "--out", p.file("out")},
+			{"vault", "put", "purchases/2026.json", p.file("upload")},
+			{"strand", "move", "purchases", "--to", next.id, "--yes"},
+		} {
+			p.fails(cli.ExitUnavailable, "no byte has passed for 3s", append(args, "--timeout", "3s", "--retry", "1m")...)
 		}
-		if _, _ = io.Copy(io.Discard, r.Body); r.Method == http.MethodGet {
-			_, _ = w.Write([]byte("sho"))
-			w.(http.Flusher).Flush()
+		if _, err := os.Stat(p.file("out")); err == nil {
+			t.Error("a part of the file was written")
 		}
-		<-r.Context().Done()
 	})
-	for _, args := range [][]string{
-		{"vault", "get", "purchases/2026.json", "--out", p.file("out")},
-		{"vault", "put", "purchases/2026.json", p.file("upload")},
-		{"strand", "move", "purchases", "--to", next.id, "--yes"},
-	} {
-		p.fails(cli.ExitUnavailable, "no byte has passed for 3s", append(args, "--timeout", "3s", "--retry", "1m")...)
-	}
-	if _, err := os.Stat(p.file("out")); err == nil {
-		t.Error("a part of the file was written")
-	}
 }
 
 func TestAVaultAtAPrivateAddress(t *testing.T) {
-	t.Parallel()
-	m := newMarket(t)
-	p := newPerson(t, m.address)
-	v := m.vaultAt("Her Vault", "https://127.0.0.1:%d/", func(h http.Handler) *httptest.Server {
-		s := httptest.NewTLSServer(h)
-		m.check(os.WriteFile(p.file("ca"), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw}), 0o600))
-		return s
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		p := newPerson(t, m.address)
+		v := m.vaultAt("Her Vault", "https://127.0.0.1:%d/", func(h http.Handler) *httptest.Server {
+			s := newTLSServer(h)
+			m.check(os.WriteFile(p.file("ca"), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw}), 0o600))
+			return s
+		})
+		p.must("wallet", "init")
+		add := []string{"vault", "add", "purchases", "--class", purchases, "--provider", v.id, "--ca", p.file("ca")}
+		v.disturb(func(http.ResponseWriter, *http.Request, http.Handler) {
+			t.Error("the vault was reached without the flag")
+		})
+		p.fails(cli.ExitUnavailable, "127.0.0.1", add...)
+		v.disturb(nil)
+		p.must(append(add, "--allow-private")...)
 	})
-	p.must("wallet", "init")
-	add := []string{"vault", "add", "purchases", "--class", purchases, "--provider", v.id, "--ca", p.file("ca")}
-	v.disturb(func(http.ResponseWriter, *http.Request, http.Handler) {
-		t.Error("the vault was reached without the flag")
-	})
-	p.fails(cli.ExitUnavailable, "127.0.0.1", add...)
-	v.disturb(nil)
-	p.must(append(add, "--allow-private")...)
 }

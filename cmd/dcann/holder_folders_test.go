@@ -1,101 +1,73 @@
 package main
 
 import (
-	"fmt"
 	"io"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
-	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/registry/vault"
 )
 
 func TestFoldersGoToAVaultAndBack(t *testing.T) {
-	t.Parallel()
-	m := newMarket(t)
-	v := m.vault("Vault")
-	p, _ := m.alice(v)
-	m.check(os.MkdirAll(p.file("in/deep/er"), 0o700))
-	files := map[string]string{"a.txt": "a", "empty": "", "deep/er/cafe\u0301 %20.txt": "coffee", "deep/b.txt": "b"}
-	for name, content := range files {
-		p.saves("in/"+name, content)
-	}
-	p.fails(cli.ExitOK, "stored 4 files; 0 unchanged", "vault", "put", "purchases", p.file("in"))
-	p.saves("in/a.txt", "A")
-	p.fails(cli.ExitOK, "stored 1 file; 3 unchanged", "vault", "put", "purchases/in/", p.file("in")+"/.")
-
-	get := []string{"vault", "get", "purchases/in/", "--out", p.file("out")}
-	p.fails(cli.ExitOK, "wrote 4 files; 0 unchanged", get...)
-	p.saves("out/deep/b.txt", "x")
-	p.fails(cli.ExitOK, "wrote 1 file; 3 unchanged", get...)
-	files["a.txt"] = "A"
-	for name, want := range files {
-		if got, err := os.ReadFile(p.file("out/" + name)); err != nil || string(got) != want {
-			t.Errorf("%s has %q, %v: expected %q", name, got, err, want)
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		v := m.vault("Vault")
+		p, _ := m.alice(v)
+		m.check(os.MkdirAll(p.file("in/deep/er"), 0o700))
+		files := map[string]string{"a.txt": "a", "empty": "", "deep/er/cafe\u0301 %20.txt": "coffee", "deep/b.txt": "b"}
+		for name, content := range files {
+			p.saves("in/"+name, content)
 		}
-	}
-	p.fails(cli.ExitRefused, "is a folder", "vault", "get", "purchases/in")
-	p.fails(cli.ExitRefused, "has no folder", "vault", "get", "purchases/i/", "--out", p.file("none"))
+		p.fails(cli.ExitOK, "stored 4 files; 0 unchanged", "vault", "put", "purchases", p.file("in"))
+		p.saves("in/a.txt", "A")
+		p.fails(cli.ExitOK, "stored 1 file; 3 unchanged", "vault", "put", "purchases/in/", p.file("in")+"/.")
 
-	// One bad file is named, and keeps no other from its place.
-	p.saves("in/Icon\r", "")
-	p.saves("in/new", "new")
-	m.check(os.Symlink(p.file("in"), p.file("in/circle")))
-	p.fails(cli.ExitRefused, "2 files are left out", "vault", "put", "purchases", p.file("in"))
-	p.prints("new", "vault", "get", "purchases/in/new")
-	v.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-		if !strings.HasSuffix(r.URL.Path, "/a.txt") {
-			pass.ServeHTTP(w, r)
-			return
-		}
-		w.Header().Set(vault.HeaderDigest, vault.FormatDigest(make([]byte, 32)))
-		_, _ = io.WriteString(w, "A")
-	})
-	p.fails(cli.ExitRefused, "purchases/in/a.txt is left out", "vault", "get", "purchases", "--out", p.file("all"))
-	if got, _ := filepath.Glob(p.file("all/in/*")); len(got) != 3 {
-		t.Errorf("%v: expected deep, empty and new", got)
-	}
-}
-
-func TestAWalletWaitsAsRetryAfterSays(t *testing.T) {
-	t.Parallel()
-	m := newMarket(t)
-	v := m.vault("Vault")
-	p, _ := m.alice(v)
-	var refused sync.Map
-	limit := func(seconds int) disturbance { // as a proxy does it, without the gate's JSON
-		return func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-			limited := strings.HasSuffix(r.URL.Path, ".txt") || strings.HasSuffix(r.URL.Path, vault.PathToken)
-			if at, again := refused.LoadOrStore(r.Method+r.URL.Path, time.Now()); limited && !again {
-				w.Header().Set("Retry-After", fmt.Sprint(seconds))
-				w.WriteHeader(http.StatusTooManyRequests)
-				return
-			} else if limited && time.Since(at.(time.Time)) < time.Duration(seconds)*time.Second {
-				t.Errorf("%s %s came again too early", r.Method, r.URL.Path)
+		get := []string{"vault", "get", "purchases/in/", "--out", p.file("out")}
+		p.fails(cli.ExitOK, "wrote 4 files; 0 unchanged", get...)
+		p.saves("out/deep/b.txt", "x")
+		p.fails(cli.ExitOK, "wrote 1 file; 3 unchanged", get...)
+		files["a.txt"] = "A"
+		for name, want := range files {
+			if got, err := os.ReadFile(p.file("out/" + name)); err != nil || string(got) != want {
+				t.Errorf("%s has %q, %v: expected %q", name, got, err, want)
 			}
-			pass.ServeHTTP(w, r)
 		}
-	}
-	v.disturb(limit(2))
-	p.must("vault", "put", "purchases", p.saves("a.txt", "a"), p.saves("b.txt", "b"))
-	p.prints("b", "vault", "get", "purchases/b.txt")
-	refused.Clear()
-	v.disturb(limit(86400))
-	p.fails(cli.ExitUnavailable, "rate", "vault", "ls", "purchases")
+		p.fails(cli.ExitRefused, "is a folder", "vault", "get", "purchases/in")
+		p.fails(cli.ExitRefused, "has no folder", "vault", "get", "purchases/i/", "--out", p.file("none"))
+
+		// One bad file is named, and keeps no other from its place.
+		p.saves("in/Icon\r", "")
+		p.saves("in/new", "new")
+		m.check(os.Symlink(p.file("in"), p.file("in/circle")))
+		p.fails(cli.ExitRefused, "2 files are left out", "vault", "put", "purchases", p.file("in"))
+		p.prints("new", "vault", "get", "purchases/in/new")
+		v.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+			if !strings.HasSuffix(r.URL.Path, "/a.txt") {
+				pass.ServeHTTP(w, r)
+				return
+			}
+			w.Header().Set(vault.HeaderDigest, vault.FormatDigest(make([]byte, 32)))
+			_, _ = io.WriteString(w, "A")
+		})
+		p.fails(cli.ExitRefused, "purchases/in/a.txt is left out", "vault", "get", "purchases", "--out", p.file("all"))
+		if got, _ := filepath.Glob(p.file("all/in/*")); len(got) != 3 {
+			t.Errorf("%v: expected deep, empty and new", got)
+		}
+	})
 }
 
 func TestAHugeWrongFileIsNotImported(t *testing.T) {
-	t.Parallel()
-	p := newPerson(t, "http://127.0.0.1:1")
-	for start, want := range map[string]string{"a film": "is no export of a wallet", "age-encryption.org/v1\n": "has 4 GiB"} {
-		if err := os.Truncate(p.saves("huge", start), 4<<30); err != nil {
-			t.Skip(err)
+	virtually(t, func(t *testing.T) {
+		p := newPerson(t, "http://127.0.0.1:1")
+		for start, want := range map[string]string{"a film": "is no export of a wallet", "age-encryption.org/v1\n": "has 4 GiB"} {
+			if err := os.Truncate(p.saves("huge", start), 4<<30); err != nil {
+				t.Fatal(err)
+			}
+			p.fails(cli.ExitUsage, want, "wallet", "import", p.file("huge"))
 		}
-		p.fails(cli.ExitUsage, want, "wallet", "import", p.file("huge"))
-	}
+	})
 }

@@ -72,7 +72,7 @@ func (m *market) withBlobsInFolder(v *testVault) string {
 // beforeUpstream puts the gate before a WebDAV server, and returns that server's directory.
 func (m *market) beforeUpstream(v *testVault) string {
 	root := m.t.TempDir()
-	server := httptest.NewServer(&webdav.Handler{FileSystem: webdav.Dir(root), LockSystem: webdav.NewMemLS()})
+	server := newServer(&webdav.Handler{FileSystem: webdav.Dir(root), LockSystem: webdav.NewMemLS()})
 	m.t.Cleanup(server.Close)
 	behind, err := upstream.New(server.URL, upstream.Options{})
 	m.check(err)
@@ -118,11 +118,12 @@ func bothKindsOfGate(t *testing.T, story func(d *twoDevices)) {
 	t.Parallel()
 	for name, earlier := range map[string]bool{"today": false, "earlier": true} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			d := newTwoDevices(t)
-			d.old.earlier.Store(earlier)
-			d.next.earlier.Store(earlier)
-			story(d)
+			virtually(t, func(t *testing.T) {
+				d := newTwoDevices(t)
+				d.old.earlier.Store(earlier)
+				d.next.earlier.Store(earlier)
+				story(d)
+			})
 		})
 	}
 }
@@ -197,160 +198,168 @@ func TestAFailedMoveCanBeSeenAndCancelled(t *testing.T) {
 }
 
 func TestSheCancelsAFrozenMoveToADeadVault(t *testing.T) {
-	t.Parallel()
-	d := newTwoDevices(t)
-	d.next.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-		if r.ContentLength > 250 && r.Method == http.MethodPut { // the disclosure
-			d.next.disturb(silent)
-			d.old.disturb(silent)
-			silent(w, r, pass)
-			return
-		}
-		pass.ServeHTTP(w, r)
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.next.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+			if r.ContentLength > 250 && r.Method == http.MethodPut { // the disclosure
+				d.next.disturb(silent)
+				d.old.disturb(silent)
+				silent(w, r, pass)
+				return
+			}
+			pass.ServeHTTP(w, r)
+		})
+		d.laptop.fails(cli.ExitUnavailable, "takes no writes until", d.move()...)
+		d.old.disturb(nil)
+		d.phone.fails(cli.ExitRefused, "is moving", "vault", "rm", "purchases/2026.json")
+		d.phone.fails(cli.ExitUnavailable, "--abandon", "strand", "move", "purchases", "--cancel")
+		d.phone.put("purchases/new", "new")
+		d.phone.must("strand", "move", "purchases", "--cancel", "--abandon")
+		d.phone.prints("", "strand", "move", "--list")
 	})
-	d.laptop.fails(cli.ExitUnavailable, "takes no writes until", d.move()...)
-	d.old.disturb(nil)
-	d.phone.fails(cli.ExitRefused, "is moving", "vault", "rm", "purchases/2026.json")
-	d.phone.fails(cli.ExitUnavailable, "--abandon", "strand", "move", "purchases", "--cancel")
-	d.phone.put("purchases/new", "new")
-	d.phone.must("strand", "move", "purchases", "--cancel", "--abandon")
-	d.phone.prints("", "strand", "move", "--list")
 }
 
 func TestAMoveChecksRoomAndKeepsTimes(t *testing.T) {
-	t.Parallel()
-	d := newTwoDevices(t)
-	d.restart(d.next, func(c *gate.Config) { c.Limits.Bytes = 4 })
-	d.laptop.fails(cli.ExitRefused, "needs room for 1 files with 5 bytes", d.move()...)
-	d.laptop.prints("", "strand", "move", "--list")
-	d.restart(d.next, func(c *gate.Config) { c.Limits.Bytes = 100 })
-	by := d.laptop.session(d, d.old)
-	places, err := by.Places(t.Context())
-	d.check(err)
-	d.check(by.Put(t.Context(), places[0].Path, "empty", vault.Upload{Body: strings.NewReader(""), Modified: time.Unix(1e9, 0)}))
-	d.laptop.must(d.move()...)
-	d.phone.shows("2001-09-09T01:46:40Z", "vault", "ls", "purchases")
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.restart(d.next, func(c *gate.Config) { c.Limits.Bytes = 4 })
+		d.laptop.fails(cli.ExitRefused, "needs room for 1 files with 5 bytes", d.move()...)
+		d.laptop.prints("", "strand", "move", "--list")
+		d.restart(d.next, func(c *gate.Config) { c.Limits.Bytes = 100 })
+		by := d.laptop.session(d, d.old)
+		places, err := by.Places(t.Context())
+		d.check(err)
+		d.check(by.Put(t.Context(), places[0].Path, "empty", vault.Upload{Body: strings.NewReader(""), Modified: time.Unix(1e9, 0)}))
+		d.laptop.must(d.move()...)
+		d.phone.shows("2001-09-09T01:46:40Z", "vault", "ls", "purchases")
+	})
 }
 
 func TestAMoveComparesBeforeTheSwapAndBeforeTheDeletion(t *testing.T) {
-	t.Parallel()
-	d := newTwoDevices(t)
-	root := d.beforeUpstream(d.next)
-	d.next.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-		d.change(root, "shoes", "sh0es")
-		pass.ServeHTTP(w, r)
-	})
-	d.laptop.fails(cli.ExitRefused, "purchases/2026.json: Next Vault does not keep this file", d.move()...)
-	d.phone.shows("Old Vault", "vault", "ls")
-	d.phone.put("purchases/new", "new")
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		root := d.beforeUpstream(d.next)
+		d.next.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+			d.change(root, "shoes", "sh0es")
+			pass.ServeHTTP(w, r)
+		})
+		d.laptop.fails(cli.ExitRefused, "purchases/2026.json: Next Vault does not keep this file", d.move()...)
+		d.phone.shows("Old Vault", "vault", "ls")
+		d.phone.put("purchases/new", "new")
 
-	d.next.before(http.MethodPost, vault.PathGrants, func() { d.change(root, "shoes", "") })
-	d.laptop.must(d.move()...)
-	d.reads(d.grant, "shoes")
+		d.next.before(http.MethodPost, vault.PathGrants, func() { d.change(root, "shoes", "") })
+		d.laptop.must(d.move()...)
+		d.reads(d.grant, "shoes")
+	})
 }
 
 func TestAVaultThatKeepsNoDeletedFiles(t *testing.T) {
-	t.Parallel()
-	m := newMarket(t)
-	first, second := m.vault("First Vault"), m.vault("Second Vault")
-	root := m.beforeUpstream(first)
-	p, _ := m.alice(first)
-	p.put("purchases/a", "a")
-	p.fails(cli.ExitOK, "keeps no deleted files", "vault", "rm", "purchases/a")
-	p.fails(cli.ExitRefused, "keeps no deleted files", "vault", "undelete", "purchases")
-	p.fails(cli.ExitUsage, "keeps no deleted files", "vault", "rm", "purchases")
-	for _, step := range []struct {
-		says, yes string
-		left      int
-	}{{"To delete it: dcann strand move --yes", "--yes=false", 1}, {"cannot be brought back", "--yes", 0}} {
-		p.fails(cli.ExitOK, step.says, "strand", "move", "purchases", "--to", second.id, step.yes)
-		if left, _ := filepath.Glob(root + "/s/*/2026.json"); len(left) != step.left {
-			t.Errorf("after %s, the upstream has %v", step.yes, left)
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		first, second := m.vault("First Vault"), m.vault("Second Vault")
+		root := m.beforeUpstream(first)
+		p, _ := m.alice(first)
+		p.put("purchases/a", "a")
+		p.fails(cli.ExitOK, "keeps no deleted files", "vault", "rm", "purchases/a")
+		p.fails(cli.ExitRefused, "keeps no deleted files", "vault", "undelete", "purchases")
+		p.fails(cli.ExitUsage, "keeps no deleted files", "vault", "rm", "purchases")
+		for _, step := range []struct {
+			says, yes string
+			left      int
+		}{{"To delete it: dcann strand move --yes", "--yes=false", 1}, {"cannot be brought back", "--yes", 0}} {
+			p.fails(cli.ExitOK, step.says, "strand", "move", "purchases", "--to", second.id, step.yes)
+			if left, _ := filepath.Glob(root + "/s/*/2026.json"); len(left) != step.left {
+				t.Errorf("after %s, the upstream has %v", step.yes, left)
+			}
 		}
-	}
-	p.prints("shoes", "vault", "get", "purchases/2026.json")
+		p.prints("shoes", "vault", "get", "purchases/2026.json")
+	})
 }
 
 func TestADamagedFileStopsNoMoveAndIsNotDeleted(t *testing.T) {
-	t.Parallel()
-	m := newMarket(t)
-	first, second := m.vault("First Vault"), m.vault("Second Vault")
-	root := m.withBlobsInFolder(first)
-	p, _ := m.alice(first)
-	large := strings.Repeat("large", 1<<19)
-	for name, content := range map[string]string{"0-flipped": "flipped", "1-large": large, "2-missing": "missing"} {
-		p.put("purchases/"+name, content)
-	}
-	g := m.approve(p)
-	m.change(root, "flipped", "flapped")
-	m.change(root, large, "L"+large[1:])
-	m.change(root, "missing", "")
-	move := []string{"strand", "move", "purchases", "--to", second.id, "--yes"}
-	p.fails(cli.ExitRefused, "damaged at First Vault: 0-flipped, 1-large, 2-missing.", move...)
-	m.reads(g, "shoes")
-	m.change(root, "flapped", "flipped") // the provider restores one
-	p.fails(cli.ExitOK, "given up: 1-large, 2-missing", append(move, "--abandon")...)
-	p.prints("flipped", "vault", "get", "purchases/0-flipped")
-	p.fails(cli.ExitRefused, "no such file", "vault", "get", "purchases/1-large")
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		first, second := m.vault("First Vault"), m.vault("Second Vault")
+		root := m.withBlobsInFolder(first)
+		p, _ := m.alice(first)
+		large := strings.Repeat("large", 1<<19)
+		for name, content := range map[string]string{"0-flipped": "flipped", "1-large": large, "2-missing": "missing"} {
+			p.put("purchases/"+name, content)
+		}
+		g := m.approve(p)
+		m.change(root, "flipped", "flapped")
+		m.change(root, large, "L"+large[1:])
+		m.change(root, "missing", "")
+		move := []string{"strand", "move", "purchases", "--to", second.id, "--yes"}
+		p.fails(cli.ExitRefused, "damaged at First Vault: 0-flipped, 1-large, 2-missing.", move...)
+		m.reads(g, "shoes")
+		m.change(root, "flapped", "flipped") // the provider restores one
+		p.fails(cli.ExitOK, "given up: 1-large, 2-missing", append(move, "--abandon")...)
+		p.prints("flipped", "vault", "get", "purchases/0-flipped")
+		p.fails(cli.ExitRefused, "no such file", "vault", "get", "purchases/1-large")
+	})
 }
 
 func TestAnUndoneMoveOffersTheOtherVaultsFiles(t *testing.T) {
-	t.Parallel()
-	d := newTwoDevices(t)
-	d.laptop.must(d.move()...)
-	d.laptop.put("purchases/2026.json", "boots")
-	d.laptop.put("purchases/new", "new")
-	p := newPerson(t, d.address)
-	_, _, changes := p.types(t.Context(), "wallet", "recover", "--keep-keys", d.laptop.file("sheet"))
-	all := regexp.MustCompile(`\(operation (\w+)\)`).FindAllStringSubmatch(changes, -1)
-	p.must("wallet", "recover", "--undo", all[len(all)-1][1], d.laptop.file("sheet"))
-	p.fails(cli.ExitOK, "Next Vault was undone", "vault", "undelete", "purchases")
-	p.fails(cli.ExitUsage, "purchases/new", "strand", "move", "purchases", "--cancel")
-	p.must("strand", "move", "purchases", "--cancel", "--yes")
-	for name, want := range map[string]string{"2026.json": "shoes", "2026.json.conflict-40cafc18": "boots", "new": "new"} {
-		p.prints(want, "vault", "get", "purchases/"+name)
-	}
-	if d.places(d.next) != 0 {
-		t.Error("the other place is still there")
-	}
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.laptop.must(d.move()...)
+		d.laptop.put("purchases/2026.json", "boots")
+		d.laptop.put("purchases/new", "new")
+		p := newPerson(t, d.address)
+		_, _, changes := p.types(t.Context(), "wallet", "recover", "--keep-keys", d.laptop.file("sheet"))
+		all := regexp.MustCompile(`\(operation (\w+)\)`).FindAllStringSubmatch(changes, -1)
+		p.must("wallet", "recover", "--undo", all[len(all)-1][1], d.laptop.file("sheet"))
+		p.fails(cli.ExitOK, "Next Vault was undone", "vault", "undelete", "purchases")
+		p.fails(cli.ExitUsage, "purchases/new", "strand", "move", "purchases", "--cancel")
+		p.must("strand", "move", "purchases", "--cancel", "--yes")
+		for name, want := range map[string]string{"2026.json": "shoes", "2026.json.conflict-40cafc18": "boots", "new": "new"} {
+			p.prints(want, "vault", "get", "purchases/"+name)
+		}
+		if d.places(d.next) != 0 {
+			t.Error("the other place is still there")
+		}
+	})
 }
 
 func TestSheBringsAStrandBackToATime(t *testing.T) {
-	t.Parallel()
-	m := newMarket(t)
-	v := m.vault("Vault")
-	var ahead atomic.Int64
-	m.restart(v, func(c *gate.Config) {
-		c.Resolver.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		v := m.vault("Vault")
+		var ahead atomic.Int64
+		m.restart(v, func(c *gate.Config) {
+			c.Resolver.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
+		})
+		p, _ := m.alice(v)
+		for _, name := range []string{"deleted", "untouched", "gone-before"} {
+			p.put("purchases/"+name, "hers")
+		}
+		p.must("vault", "rm", "purchases/gone-before")
+		at := time.Now().UTC().Format(time.RFC3339)
+		ahead.Store(int64(2 * time.Second))
+		for _, name := range []string{"2026.json", "2026.json", "deleted", "planted", "planted"} {
+			p.put("purchases/"+name, "thief")
+		}
+		p.must("vault", "rm", "purchases/deleted")
+		p.fails(cli.ExitUsage, "with its zone", "vault", "undelete", "purchases", "--at", "yesterday")
+		p.fails(cli.ExitOK, "purchases/planted was stored after", "vault", "undelete", "purchases", "--at", at)
+		p.fails(cli.ExitOK, "no file of purchases had another version", "vault", "undelete", "purchases", "--at", at)
+		for name, want := range map[string]string{"2026.json": "shoes", "deleted": "hers", "untouched": "hers"} {
+			p.prints(want, "vault", "get", "purchases/"+name)
+		}
+		p.fails(cli.ExitRefused, "no such file", "vault", "get", "purchases/gone-before")
 	})
-	p, _ := m.alice(v)
-	for _, name := range []string{"deleted", "untouched", "gone-before"} {
-		p.put("purchases/"+name, "hers")
-	}
-	p.must("vault", "rm", "purchases/gone-before")
-	at := time.Now().UTC().Format(time.RFC3339)
-	ahead.Store(int64(2 * time.Second))
-	for _, name := range []string{"2026.json", "2026.json", "deleted", "planted", "planted"} {
-		p.put("purchases/"+name, "thief")
-	}
-	p.must("vault", "rm", "purchases/deleted")
-	p.fails(cli.ExitUsage, "with its zone", "vault", "undelete", "purchases", "--at", "yesterday")
-	p.fails(cli.ExitOK, "purchases/planted was stored after", "vault", "undelete", "purchases", "--at", at)
-	p.fails(cli.ExitOK, "no file of purchases had another version", "vault", "undelete", "purchases", "--at", at)
-	for name, want := range map[string]string{"2026.json": "shoes", "deleted": "hers", "untouched": "hers"} {
-		p.prints(want, "vault", "get", "purchases/"+name)
-	}
-	p.fails(cli.ExitRefused, "no such file", "vault", "get", "purchases/gone-before")
 }
 
 func TestReceiptsOutliveHerLastStrandAtAVault(t *testing.T) {
-	t.Parallel()
-	d := newTwoDevices(t)
-	d.reads(d.grant, "shoes")
-	d.laptop.must("vault", "rm", "purchases", "--yes")
-	d.phone.fails(cli.ExitOK, "verified 3 receipts", "receipts")
-	d.old.disturb(silent)
-	d.laptop.shows("0.25 EUR", "receipts")
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.reads(d.grant, "shoes")
+		d.laptop.must("vault", "rm", "purchases", "--yes")
+		d.phone.fails(cli.ExitOK, "verified 3 receipts", "receipts")
+		d.old.disturb(silent)
+		d.laptop.shows("0.25 EUR", "receipts")
+	})
 }
 
 // session returns her session at a gate, as another program on her device would have it.
@@ -366,23 +375,24 @@ func (p *person) session(d *twoDevices, v *testVault) *vault.Session {
 }
 
 func TestAMoveThatAnEarlierWalletBegan(t *testing.T) {
-	t.Parallel()
-	d := newTwoDevices(t)
-	d.old.earlier.Store(true) // so that neither gate notes the move
-	d.next.earlier.Store(true)
-	d.interrupted(d.move()...)
-	d.old.earlier.Store(false)
-	d.next.earlier.Store(false)
-	var note map[string]any
-	path := d.laptop.file("wallet/moves/purchases.json")
-	d.check(walletfile.Read(path, &note))
-	delete(note, "to")
-	delete(note, "fresh")
-	d.check(walletfile.Write(path, note))
-	d.laptop.put("purchases/2026.json", "boots")
-	d.laptop.must(d.move()...)
-	d.reads(d.grant, "boots")
-	if files := d.phone.must("vault", "ls", "purchases"); strings.Contains(files, "conflict") || d.places(d.old) != 0 {
-		t.Errorf("the old vault has %d places, and her files are\n%s", d.places(d.old), files)
-	}
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.old.earlier.Store(true) // so that neither gate notes the move
+		d.next.earlier.Store(true)
+		d.interrupted(d.move()...)
+		d.old.earlier.Store(false)
+		d.next.earlier.Store(false)
+		var note map[string]any
+		path := d.laptop.file("wallet/moves/purchases.json")
+		d.check(walletfile.Read(path, &note))
+		delete(note, "to")
+		delete(note, "fresh")
+		d.check(walletfile.Write(path, note))
+		d.laptop.put("purchases/2026.json", "boots")
+		d.laptop.must(d.move()...)
+		d.reads(d.grant, "boots")
+		if files := d.phone.must("vault", "ls", "purchases"); strings.Contains(files, "conflict") || d.places(d.old) != 0 {
+			t.Errorf("the old vault has %d places, and her files are\n%s", d.places(d.old), files)
+		}
+	})
 }

@@ -13,51 +13,53 @@ import (
 )
 
 func TestSheIsToldWhatACompanyHasAlreadyAndStill(t *testing.T) {
-	t.Parallel()
-	m := newMarket(t)
-	p, _ := m.alice(m.vault("Vault"))
-	first, second := m.approve(p), m.approve(p)
-	brief := "  " + string(second.name[:holder.ShortName]) + ": purchases at Vault, until "
-	p.fails(cli.ExitOK, brief, "grant", "approve", "--yes", m.request())
-	p.fails(cli.ExitOK, "Corner Shop still has 2 grants:", "grant", "revoke", string(first.name))
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		p, _ := m.alice(m.vault("Vault"))
+		first, second := m.approve(p), m.approve(p)
+		brief := "  " + string(second.name[:holder.ShortName]) + ": purchases at Vault, until "
+		p.fails(cli.ExitOK, brief, "grant", "approve", "--yes", m.request())
+		p.fails(cli.ExitOK, "Corner Shop still has 2 grants:", "grant", "revoke", string(first.name))
 
-	var ended []struct{ Remaining []grant.Name }
-	m.check(json.Unmarshal([]byte(p.must("grant", "revoke", "-o", "json", string(first.name))), &ended))
-	if len(ended) != 1 || len(ended[0].Remaining) != 2 || !slices.Contains(ended[0].Remaining, second.name) {
-		t.Errorf("got %v, expected two remaining grants with %s", ended, second.name)
-	}
-	if out := p.must("grant", "revoke", "-o", "json", "Corner Shop"); strings.Contains(out, "remaining") {
-		t.Errorf("all are revoked, and yet: %s", out)
-	}
+		var ended []struct{ Remaining []grant.Name }
+		m.check(json.Unmarshal([]byte(p.must("grant", "revoke", "-o", "json", string(first.name))), &ended))
+		if len(ended) != 1 || len(ended[0].Remaining) != 2 || !slices.Contains(ended[0].Remaining, second.name) {
+			t.Errorf("got %v, expected two remaining grants with %s", ended, second.name)
+		}
+		if out := p.must("grant", "revoke", "-o", "json", "Corner Shop"); strings.Contains(out, "remaining") {
+			t.Errorf("all are revoked, and yet: %s", out)
+		}
+	})
 }
 
 func TestASignInMakesNoSecondGrant(t *testing.T) {
-	t.Parallel()
-	m := newMarket(t)
-	p, _ := m.alice(m.vault("Vault"))
-	since := func(month string) string {
-		return m.request(func(a *grant.Ask, _ *grant.Signer) { a.SignIn, a.Shapes, a.Since = true, []string{"purchase"}, month })
-	}
-	signIn := func(link string, flags ...string) grant.Name {
-		t.Helper()
-		back, err := url.Parse(p.must(append([]string{"grant", "approve", "--yes", link}, flags...)...))
-		m.check(err)
-		text, err := grant.ParseSignIn(back.Query().Get("signin"))
-		m.check(err)
-		return text.Grant
-	}
-	alone := m.request(func(a *grant.Ask, _ *grant.Signer) { a.SignIn, a.Permission, a.Life = true, grant.Permission{}, 0 })
-	p.fails(cli.ExitOK, "All companies see the same", "grant", "approve", "--yes", alone)
-	p.fails(cli.ExitUsage, "only for a sign-in", "grant", "approve", "--yes", "--strand", "purchases", alone)
-	p.hasGrants()
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		p, _ := m.alice(m.vault("Vault"))
+		since := func(month string) string {
+			return m.request(func(a *grant.Ask, _ *grant.Signer) { a.SignIn, a.Shapes, a.Since = true, []string{"purchase"}, month })
+		}
+		signIn := func(link string, flags ...string) grant.Name {
+			t.Helper()
+			back, err := url.Parse(p.must(append([]string{"grant", "approve", "--yes", link}, flags...)...))
+			m.check(err)
+			text, err := grant.ParseSignIn(back.Query().Get("signin"))
+			m.check(err)
+			return text.Grant
+		}
+		alone := m.request(func(a *grant.Ask, _ *grant.Signer) { a.SignIn, a.Permission, a.Life = true, grant.Permission{}, 0 })
+		p.fails(cli.ExitOK, "All companies see the same", "grant", "approve", "--yes", alone)
+		p.fails(cli.ExitUsage, "only for a sign-in", "grant", "approve", "--yes", "--strand", "purchases", alone)
+		p.hasGrants()
 
-	first := signIn(since("2026-01"), "--since", "2026-06")
-	if again := signIn(since("2026-02")); first == "" || again != first {
-		t.Errorf("the sign-ins name %q and %q", first, again)
-	}
-	p.fails(cli.ExitRefused, "revoke grant "+string(first), "grant", "approve", "--yes", "--since", "2026-07", since("2026-02"))
-	p.hasGrants("live")
-	p.must("grant", "revoke", string(first))
-	signIn(since("2026-02"))
-	p.hasGrants("live", "revoked")
+		first := signIn(since("2026-01"), "--since", "2026-06")
+		if again := signIn(since("2026-02")); first == "" || again != first {
+			t.Errorf("the sign-ins name %q and %q", first, again)
+		}
+		p.fails(cli.ExitRefused, "revoke grant "+string(first), "grant", "approve", "--yes", "--since", "2026-07", since("2026-02"))
+		p.hasGrants("live")
+		p.must("grant", "revoke", string(first))
+		signIn(since("2026-02"))
+		p.hasGrants("live", "revoked")
+	})
 }

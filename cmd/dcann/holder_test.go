@@ -78,295 +78,303 @@ func silent(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
 }
 
 func TestAnInterruptedInitLosesNoPassport(t *testing.T) {
-	t.Parallel()
-	address, _ := devNode(t)
-	p := newPerson(t, address)
-	p.writes(answerLost)
-	p.fails(cli.ExitUnavailable, "type it again", "wallet", "init")
-	p.writes(nil)
-	p.fails(cli.ExitUsage, "wallet init is not finished", "vault", "ls")
-	var stderr bytes.Buffer // the sheet cannot be printed
-	if run(t.Context(), []string{"wallet", "init", "--wallet", p.file("wallet"), "--registry", address}, nil, full{}, &stderr,
-		nil) == 0 {
-		t.Fatal("the sheet was lost, and the exit code is 0")
-	}
-	sheet, err := sheet.Parse([]byte(p.must("wallet", "init")))
-	if err != nil || !strings.Contains(stderr.String(), string(sheet.Passport)) {
-		t.Fatalf("%v: the sheet is that of %s, and the first commands made: %s", err, sheet.Passport, &stderr)
-	}
-	strongest := regexp.MustCompile(`rotation +1 (\w+)`).FindStringSubmatch(p.must("passport", "show"))[1]
-	if _, err := sheet.Key([]jws.Multikey{jws.Multikey(strongest)}); err != nil {
-		t.Errorf("the sheet does not have the strongest key: %v", err)
-	}
-	if keys := p.must("key", "list"); strings.Contains(keys, strongest) || strings.Count(keys, " z6Mk") != 3 {
-		t.Errorf("the wallet keeps\n%s\nexpected three keys, and not %s", keys, strongest)
-	}
-	p.fails(cli.ExitUsage, "has a passport already", "wallet", "init")
-	if err := os.WriteFile(p.file("wallet/owner.json"), []byte(`{"v":2,"keys":[]}`), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	p.fails(cli.ExitRefused, "owner.json has format version 2", "wallet", "init")
+	virtually(t, func(t *testing.T) {
+		address, _ := devNode(t)
+		p := newPerson(t, address)
+		p.writes(answerLost)
+		p.fails(cli.ExitUnavailable, "type it again", "wallet", "init")
+		p.writes(nil)
+		p.fails(cli.ExitUsage, "wallet init is not finished", "vault", "ls")
+		var stderr bytes.Buffer // the sheet cannot be printed
+		if run(t.Context(), []string{"wallet", "init", "--wallet", p.file("wallet"), "--registry", address}, nil, full{}, &stderr,
+			nil) == 0 {
+			t.Fatal("the sheet was lost, and the exit code is 0")
+		}
+		sheet, err := sheet.Parse([]byte(p.must("wallet", "init")))
+		if err != nil || !strings.Contains(stderr.String(), string(sheet.Passport)) {
+			t.Fatalf("%v: the sheet is that of %s, and the first commands made: %s", err, sheet.Passport, &stderr)
+		}
+		strongest := regexp.MustCompile(`rotation +1 (\w+)`).FindStringSubmatch(p.must("passport", "show"))[1]
+		if _, err := sheet.Key([]jws.Multikey{jws.Multikey(strongest)}); err != nil {
+			t.Errorf("the sheet does not have the strongest key: %v", err)
+		}
+		if keys := p.must("key", "list"); strings.Contains(keys, strongest) || strings.Count(keys, " z6Mk") != 3 {
+			t.Errorf("the wallet keeps\n%s\nexpected three keys, and not %s", keys, strongest)
+		}
+		p.fails(cli.ExitUsage, "has a passport already", "wallet", "init")
+		if err := os.WriteFile(p.file("wallet/owner.json"), []byte(`{"v":2,"keys":[]}`), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		p.fails(cli.ExitRefused, "owner.json has format version 2", "wallet", "init")
+	})
 }
 
 func TestEveryStepCanBeInterrupted(t *testing.T) {
-	t.Parallel()
-	m := newMarket(t)
-	first, second := m.vault("First Vault"), m.vault("Second Vault")
-	p := newPerson(t, m.address)
-	p.must("wallet", "init")
-	disturbAll := func() {
-		p.writes(eachAnswerLostOnce())
-		first.disturb(eachAnswerLostOnce())
-		second.disturb(eachAnswerLostOnce())
-	}
-	disturbAll()
-	p.insists(3, "vault", "add", "purchases", "--class", purchases, "--provider", first.id)
-	p.insists(1, "grant", "approve", "--yes", m.request())
-	p.hasGrants("live")
-	first.disturb(nil)
-	p.put("purchases/2026.json", "shoes")
-	p.put("purchases/old/2025.json", "socks")
-	g := m.approve(p, "--days", "7")
-	until := regexp.MustCompile(`That holds until .*`)
-	before := until.FindString(p.must("grant", "show", string(g.name)))
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		first, second := m.vault("First Vault"), m.vault("Second Vault")
+		p := newPerson(t, m.address)
+		p.must("wallet", "init")
+		disturbAll := func() {
+			p.writes(eachAnswerLostOnce())
+			first.disturb(eachAnswerLostOnce())
+			second.disturb(eachAnswerLostOnce())
+		}
+		disturbAll()
+		p.insists(3, "vault", "add", "purchases", "--class", purchases, "--provider", first.id)
+		p.insists(1, "grant", "approve", "--yes", m.request())
+		p.hasGrants("live")
+		first.disturb(nil)
+		p.put("purchases/2026.json", "shoes")
+		p.put("purchases/old/2025.json", "socks")
+		g := m.approve(p, "--days", "7")
+		until := regexp.MustCompile(`That holds until .*`)
+		before := until.FindString(p.must("grant", "show", string(g.name)))
 
-	disturbAll()
-	p.insists(8, "strand", "move", "purchases", "--to", second.id, "--yes")
-	m.reads(g, "shoes")
-	p.prints("socks", "vault", "get", "purchases/old/2025.json")
-	p.hasGrants("live", "live", "replaced", "replaced")
-	if after := until.FindAllString(p.must("grant", "show", string(m.shop.ID)), -1); !slices.Contains(after, before) {
-		t.Errorf("the successors say %q: expected one that says %q", after, before)
-	}
-	if deleted := p.must("vault", "ls", "--deleted", "purchases"); deleted != "" {
-		t.Errorf("files were copied twice:\n%s", deleted)
-	}
-	first.disturb(silent) // the wallet has all that it needs from there
-	if receipts := p.must("receipts"); strings.Count(receipts, "replaced") != 2 || !strings.Contains(receipts, "0.25 EUR") {
-		t.Errorf("the receipts are\n%s", receipts)
-	}
+		disturbAll()
+		p.insists(8, "strand", "move", "purchases", "--to", second.id, "--yes")
+		m.reads(g, "shoes")
+		p.prints("socks", "vault", "get", "purchases/old/2025.json")
+		p.hasGrants("live", "live", "replaced", "replaced")
+		if after := until.FindAllString(p.must("grant", "show", string(m.shop.ID)), -1); !slices.Contains(after, before) {
+			t.Errorf("the successors say %q: expected one that says %q", after, before)
+		}
+		if deleted := p.must("vault", "ls", "--deleted", "purchases"); deleted != "" {
+			t.Errorf("files were copied twice:\n%s", deleted)
+		}
+		first.disturb(silent) // the wallet has all that it needs from there
+		if receipts := p.must("receipts"); strings.Count(receipts, "replaced") != 2 || !strings.Contains(receipts, "0.25 EUR") {
+			t.Errorf("the receipts are\n%s", receipts)
+		}
 
-	disturbAll()
-	p.insists(4, "vault", "rm", "purchases", "--yes")
-	m.reads(g, "revoked")
-	p.prints("", "vault", "ls")
-	disturbAll()
-	p.insists(3, "vault", "undelete", "purchases")
-	if strands := p.must("vault", "ls"); !strings.Contains(strands, "Second Vault") {
-		t.Errorf("her strands are\n%s", strands)
-	}
-	p.prints("shoes", "vault", "get", "purchases/2026.json")
-	m.reads(g, "revoked")
+		disturbAll()
+		p.insists(4, "vault", "rm", "purchases", "--yes")
+		m.reads(g, "revoked")
+		p.prints("", "vault", "ls")
+		disturbAll()
+		p.insists(3, "vault", "undelete", "purchases")
+		if strands := p.must("vault", "ls"); !strings.Contains(strands, "Second Vault") {
+			t.Errorf("her strands are\n%s", strands)
+		}
+		p.prints("shoes", "vault", "get", "purchases/2026.json")
+		m.reads(g, "revoked")
+	})
 }
 
 func TestRequestsThatAreRefused(t *testing.T) {
-	t.Parallel()
-	m := newMarket(t)
-	p, _ := m.alice(m.vault("Vault"))
-	stranger := testkit.Key()
-	for reason, change := range map[string]func(*grant.Ask, *grant.Signer){
-		"bad-signature":      func(_ *grant.Ask, by *grant.Signer) { by.Key = stranger },
-		"use-not-accredited": func(a *grant.Ask, _ *grant.Signer) { a.Class = append(a.Class, dpv.PersonalDataPrefix+"Health") },
-		"accredited domain":  func(a *grant.Ask, _ *grant.Signer) { a.RedirectURI = "https://shop.example.evil.example/" },
-	} {
-		p.fails(cli.ExitRefused, reason, "grant", "approve", "--yes", m.request(change))
-		p.fails(cli.ExitRefused, reason, "grant", "deny", m.request(change))
-	}
-	p.fails(cli.ExitUsage, "copy all of it", "grant", "approve", "https://wallet.example/")
-	p.fails(cli.ExitUsage, "Corner Shop (shop.example", "grant", "approve", m.request())
-	p.fails(cli.ExitUsage, "you can give fewer", "grant", "approve", "--yes", "--days", "91", m.request())
-	p.must("vault", "add", "health", "--class", "Health")
-	p.fails(cli.ExitUsage, "strand health has no class, or one beyond", "grant", "approve", "--yes", "--strand", "health",
-		m.request())
-	p.prints("https://shop.example/back?state=s&error=access_denied", "grant", "deny", m.request())
-	wrapped := m.request()
-	p.must("grant", "deny", wrapped[:80], wrapped[80:160], wrapped[160:])
-	p.fails(cli.ExitOK, "no grant in force: --all", "grant", "list")
-	p.hasGrants()
-	m.approve(p)
-	m.setStatus(m.shop.ID, "suspended")
-	p.fails(cli.ExitRefused, "grantee-inactive", "grant", "approve", "--yes", m.request())
-	p.hasGrants("live")
-	if list := p.must("grant", "list", "--check"); !strings.Contains(list, "grantee-inactive") {
-		t.Errorf("her grants are\n%s", list)
-	}
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		p, _ := m.alice(m.vault("Vault"))
+		stranger := testkit.Key()
+		for reason, change := range map[string]func(*grant.Ask, *grant.Signer){
+			"bad-signature":      func(_ *grant.Ask, by *grant.Signer) { by.Key = stranger },
+			"use-not-accredited": func(a *grant.Ask, _ *grant.Signer) { a.Class = append(a.Class, dpv.PersonalDataPrefix+"Health") },
+			"accredited domain":  func(a *grant.Ask, _ *grant.Signer) { a.RedirectURI = "https://shop.example.evil.example/" },
+		} {
+			p.fails(cli.ExitRefused, reason, "grant", "approve", "--yes", m.request(change))
+			p.fails(cli.ExitRefused, reason, "grant", "deny", m.request(change))
+		}
+		p.fails(cli.ExitUsage, "copy all of it", "grant", "approve", "https://wallet.example/")
+		p.fails(cli.ExitUsage, "Corner Shop (shop.example", "grant", "approve", m.request())
+		p.fails(cli.ExitUsage, "you can give fewer", "grant", "approve", "--yes", "--days", "91", m.request())
+		p.must("vault", "add", "health", "--class", "Health")
+		p.fails(cli.ExitUsage, "strand health has no class, or one beyond", "grant", "approve", "--yes", "--strand", "health",
+			m.request())
+		p.prints("https://shop.example/back?state=s&error=access_denied", "grant", "deny", m.request())
+		wrapped := m.request()
+		p.must("grant", "deny", wrapped[:80], wrapped[80:160], wrapped[160:])
+		p.fails(cli.ExitOK, "no grant in force: --all", "grant", "list")
+		p.hasGrants()
+		m.approve(p)
+		m.setStatus(m.shop.ID, "suspended")
+		p.fails(cli.ExitRefused, "grantee-inactive", "grant", "approve", "--yes", m.request())
+		p.hasGrants("live")
+		if list := p.must("grant", "list", "--check"); !strings.Contains(list, "grantee-inactive") {
+			t.Errorf("her grants are\n%s", list)
+		}
+	})
 }
 
 func TestGrantsFollowTheirStrand(t *testing.T) {
-	t.Parallel()
-	m := newMarket(t)
-	v, other := m.vault("Vault"), m.vault("Other Vault")
-	p, _ := m.alice(v)
-	p.must("vault", "add", "returns", "--class", purchases)
-	both := m.approve(p)
-	p.fails(cli.ExitUsage, "also for strand returns", "strand", "move", "purchases", "--to", other.id, "--yes")
-	p.must("grant", "revoke", string(both.name[:holder.ShortName]))
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		v, other := m.vault("Vault"), m.vault("Other Vault")
+		p, _ := m.alice(v)
+		p.must("vault", "add", "returns", "--class", purchases)
+		both := m.approve(p)
+		p.fails(cli.ExitUsage, "also for strand returns", "strand", "move", "purchases", "--to", other.id, "--yes")
+		p.must("grant", "revoke", string(both.name[:holder.ShortName]))
 
-	g := m.approve(p, "--strand", "purchases")
-	p.writes(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-		if !strings.HasSuffix(r.URL.Path, wire.SuffixPrivate) { // the gate hears nothing once the registry has the edit
-			v.disturb(silent)
+		g := m.approve(p, "--strand", "purchases")
+		p.writes(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+			if !strings.HasSuffix(r.URL.Path, wire.SuffixPrivate) { // the gate hears nothing once the registry has the edit
+				v.disturb(silent)
+			}
+			pass.ServeHTTP(w, r)
+		})
+		p.fails(cli.ExitUnavailable, "again", "strand", "edit", "purchases", "--tag", "shoes")
+		p.writes(nil)
+		v.disturb(nil)
+		if strands := p.must("vault", "ls", "-o", "json"); !strings.Contains(strands, `"shoes"`) {
+			t.Errorf("the edit was not made: %s", strands)
 		}
-		pass.ServeHTTP(w, r)
-	})
-	p.fails(cli.ExitUnavailable, "again", "strand", "edit", "purchases", "--tag", "shoes")
-	p.writes(nil)
-	v.disturb(nil)
-	if strands := p.must("vault", "ls", "-o", "json"); !strings.Contains(strands, `"shoes"`) {
-		t.Errorf("the edit was not made: %s", strands)
-	}
-	p.hasGrants("live", "revoked") // her sign-in makes the gate see the new record
-	m.reads(g, "shoes")
+		p.hasGrants("live", "revoked") // her sign-in makes the gate see the new record
+		m.reads(g, "shoes")
 
-	p.must("grant", "renew", "--yes", string(g.name))
-	m.reads(g, "shoes")
-	p.fails(cli.ExitUsage, "is not public", "grant", "open", "--yes", "returns", "--licence", "https://licence.example/")
-	p.must("strand", "edit", "returns", "--visibility", "public")
-	p.must("grant", "open", "--yes", "returns", "--licence", "https://licence.example/")
-	p.must("strand", "remove", "--id", "purchases")
-	p.hasGrants("live", "replaced", "revoked", "revoked")
-	v.disturb(silent)
-	p.fails(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", "anyone")
-	p.fails(cli.ExitOK, "WARNING: the strand's grants are not revoked", "strand", "remove", "--id", "returns")
+		p.must("grant", "renew", "--yes", string(g.name))
+		m.reads(g, "shoes")
+		p.fails(cli.ExitUsage, "is not public", "grant", "open", "--yes", "returns", "--licence", "https://licence.example/")
+		p.must("strand", "edit", "returns", "--visibility", "public")
+		p.must("grant", "open", "--yes", "returns", "--licence", "https://licence.example/")
+		p.must("strand", "remove", "--id", "purchases")
+		p.hasGrants("live", "replaced", "revoked", "revoked")
+		v.disturb(silent)
+		p.fails(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", "anyone")
+		p.fails(cli.ExitOK, "WARNING: the strand's grants are not revoked", "strand", "remove", "--id", "returns")
+	})
 }
 
 func TestAVaultThatLies(t *testing.T) {
-	t.Parallel()
-	m := newMarket(t)
-	v, next := m.vault("Vault"), m.vault("Next Vault")
-	p, _ := m.alice(v)
-	g := m.approve(p)
-	m.reads(g, "shoes")
-	p.must("grant", "revoke", string(m.shop.ID))
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		v, next := m.vault("Vault"), m.vault("Next Vault")
+		p, _ := m.alice(v)
+		g := m.approve(p)
+		m.reads(g, "shoes")
+		p.must("grant", "revoke", string(m.shop.ID))
 
-	v.disturb(rewriting(vault.PathReceipts, func(list string) string {
-		return regexp.MustCompile(`(?m)\A(.*\n).*\n`).ReplaceAllString(list, "$1") // without the read
-	}))
-	p.fails(cli.ExitRefused, "the receipts between 0 and 2 are missing", "receipts")
-	v.disturb(rewriting(vault.PathReceipts, func(list string) string {
-		signatures := regexp.MustCompile(`\.[\w-]{86}"`).FindAllString(list, -1)
-		if len(signatures) < 2 {
-			return list
+		v.disturb(rewriting(vault.PathReceipts, func(list string) string {
+			return regexp.MustCompile(`(?m)\A(.*\n).*\n`).ReplaceAllString(list, "$1") // without the read
+		}))
+		p.fails(cli.ExitRefused, "the receipts between 0 and 2 are missing", "receipts")
+		v.disturb(rewriting(vault.PathReceipts, func(list string) string {
+			signatures := regexp.MustCompile(`\.[\w-]{86}"`).FindAllString(list, -1)
+			if len(signatures) < 2 {
+				return list
+			}
+			return strings.Replace(list, signatures[1], signatures[0], 1)
+		}))
+		p.fails(cli.ExitRefused, "receipt 1 of grant "+string(g.name)+" is not signed by", "receipts")
+		v.disturb(rewriting(vault.PathReceipts, func(list string) string {
+			return strings.Replace(list, `"receipt":"`, `"receipt":"!`, 1)
+		}))
+		if _, out, _ := p.types(t.Context(), "receipts"); !strings.Contains(out, " read ") {
+			t.Errorf("a line that is no receipt has ended the list:\n%s", out)
 		}
-		return strings.Replace(list, signatures[1], signatures[0], 1)
-	}))
-	p.fails(cli.ExitRefused, "receipt 1 of grant "+string(g.name)+" is not signed by", "receipts")
-	v.disturb(rewriting(vault.PathReceipts, func(list string) string {
-		return strings.Replace(list, `"receipt":"`, `"receipt":"!`, 1)
-	}))
-	if _, out, _ := p.types(t.Context(), "receipts"); !strings.Contains(out, " read ") {
-		t.Errorf("a line that is no receipt has ended the list:\n%s", out)
-	}
-	v.disturb(nil)
-	p.fails(cli.ExitOK, "verified 3 receipts", "receipts")
-	v.disturb(rewriting(vault.PathReceipts, func(string) string { return "" }))
-	p.fails(cli.ExitOK, "no longer shows receipt 0", "receipts")
+		v.disturb(nil)
+		p.fails(cli.ExitOK, "verified 3 receipts", "receipts")
+		v.disturb(rewriting(vault.PathReceipts, func(string) string { return "" }))
+		p.fails(cli.ExitOK, "no longer shows receipt 0", "receipts")
 
-	// It lists the revoked grant as live, and another one that it has signed itself.
-	v.disturb(rewriting(vault.PathHolder, func(list string) string {
-		var held vault.Holder
-		m.check(wire.Decode([]byte(list), &held))
-		hers, err := grant.Parse(held.Grants[0].Grant)
-		m.check(err)
-		hers.Jti = ""
-		forged, err := hers.Sign(grant.Signer{ID: hers.Iss, KeyID: hers.KeyID, Key: v.config.Key})
-		m.check(err)
-		held.Grants = []vault.Held{{Grant: held.Grants[0].Grant, Status: vault.Live}, {Grant: forged.Text(), Status: vault.Live}}
-		text, err := wire.Encode(held)
-		m.check(err)
-		return string(text)
-	}))
-	p.fails(cli.ExitOK, "0 grants went along", "strand", "move", "purchases", "--to", next.id, "--yes")
-	p.hasGrants("revoked")
+		// It lists the revoked grant as live, and another one that it has signed itself.
+		v.disturb(rewriting(vault.PathHolder, func(list string) string {
+			var held vault.Holder
+			m.check(wire.Decode([]byte(list), &held))
+			hers, err := grant.Parse(held.Grants[0].Grant)
+			m.check(err)
+			hers.Jti = ""
+			forged, err := hers.Sign(grant.Signer{ID: hers.Iss, KeyID: hers.KeyID, Key: v.config.Key})
+			m.check(err)
+			held.Grants = []vault.Held{{Grant: held.Grants[0].Grant, Status: vault.Live}, {Grant: forged.Text(), Status: vault.Live}}
+			text, err := wire.Encode(held)
+			m.check(err)
+			return string(text)
+		}))
+		p.fails(cli.ExitOK, "0 grants went along", "strand", "move", "purchases", "--to", next.id, "--yes")
+		p.hasGrants("revoked")
+	})
 }
 
 func TestSheRevokesWhileHerRegistryIsAway(t *testing.T) {
-	t.Parallel()
-	m := newMarket(t)
-	p, _ := m.alice(m.vault("Vault"))
-	g := m.approve(p)
-	p.must("passport", "check")
-	p.line.Close()
-	p.prints("shoes", "vault", "get", "purchases/2026.json")
-	p.fails(cli.ExitUnavailable, "country-unreachable", "grant", "approve", "--yes", m.request())
-	p.must("grant", "revoke", string(g.name))
-	m.reads(g, "revoked")
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		p, _ := m.alice(m.vault("Vault"))
+		g := m.approve(p)
+		p.must("passport", "check")
+		p.line.Close()
+		p.prints("shoes", "vault", "get", "purchases/2026.json")
+		p.fails(cli.ExitUnavailable, "country-unreachable", "grant", "approve", "--yes", m.request())
+		p.must("grant", "revoke", string(g.name))
+		m.reads(g, "revoked")
+	})
 }
 
 func TestATheftAndHerRecovery(t *testing.T) {
-	t.Parallel()
-	m := newMarket(t)
-	thief, id := m.alice(m.vault("Vault")) // he has her device
-	g := m.approve(thief)
-	his := m.approve(thief)
-	thief.put("purchases/2026.json", "junk")
-	thief.must("vault", "rm", "purchases/2026.json")
-	thief.must("key", "new", "--name", "his")
-	thief.must("key", "new", "--name", "his-auth")
-	thief.must("passport", "update", "--remove", "auth-1", "--auth-key", "his-auth")
-	thief.must("passport", "rotate", "--rotation", "his")
-	thief.fails(cli.ExitRefused, "dcann wallet recover at once", "vault", "ls", "purchases")
-	thief.must("passport", "deactivate", "--key", "his", id)
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		thief, id := m.alice(m.vault("Vault")) // he has her device
+		g := m.approve(thief)
+		his := m.approve(thief)
+		thief.put("purchases/2026.json", "junk")
+		thief.must("vault", "rm", "purchases/2026.json")
+		thief.must("key", "new", "--name", "his")
+		thief.must("key", "new", "--name", "his-auth")
+		thief.must("passport", "update", "--remove", "auth-1", "--auth-key", "his-auth")
+		thief.must("passport", "rotate", "--rotation", "his")
+		thief.fails(cli.ExitRefused, "dcann wallet recover at once", "vault", "ls", "purchases")
+		thief.must("passport", "deactivate", "--key", "his", id)
 
-	p := newPerson(t, m.address)
-	p.fails(cli.ExitUsage, "changed the keys that own the passport", "wallet", "recover", thief.file("sheet"))
-	p.writes(eachAnswerLostOnce())
-	p.fails(cli.ExitUnavailable, "type it again", "wallet", "recover", "--yes", "--keep-keys", thief.file("sheet"))
-	if got := p.must("wallet", "recover", "--yes", thief.file("sheet")); got != id {
-		t.Errorf("she has recovered %s: expected %s", got, id)
-	}
-	record := p.must("passport", "show")
-	for _, name := range []string{"rotation", "grant", "auth", "his", "his-auth"} {
-		key, err := wallet.Dir(thief.file("wallet")).Key(name)
-		if m.check(err); strings.Contains(record, string(key.Public().Multikey())) {
-			t.Errorf("the thief's key %s is still in\n%s", name, record)
+		p := newPerson(t, m.address)
+		p.fails(cli.ExitUsage, "changed the keys that own the passport", "wallet", "recover", thief.file("sheet"))
+		p.writes(eachAnswerLostOnce())
+		p.fails(cli.ExitUnavailable, "type it again", "wallet", "recover", "--yes", "--keep-keys", thief.file("sheet"))
+		if got := p.must("wallet", "recover", "--yes", thief.file("sheet")); got != id {
+			t.Errorf("she has recovered %s: expected %s", got, id)
 		}
-	}
-	p.hasGrants("key-gone", "key-gone")
-	m.reads(g, "key-gone")
-	versions := strings.Split(p.must("vault", "ls", "--deleted"), "\n")
-	oldest := strings.Fields(versions[1])
-	p.must("vault", "undelete", "purchases")
-	p.prints("junk", "vault", "get", "purchases/2026.json")
-	p.must("vault", "undelete", "purchases/2026.json", "--version", oldest[len(oldest)-2])
-	p.must("grant", "renew", "--yes", string(g.name))
-	m.reads(g, "shoes")
-	m.reads(his, "key-gone")
+		record := p.must("passport", "show")
+		for _, name := range []string{"rotation", "grant", "auth", "his", "his-auth"} {
+			key, err := wallet.Dir(thief.file("wallet")).Key(name)
+			if m.check(err); strings.Contains(record, string(key.Public().Multikey())) {
+				t.Errorf("the thief's key %s is still in\n%s", name, record)
+			}
+		}
+		p.hasGrants("key-gone", "key-gone")
+		m.reads(g, "key-gone")
+		versions := strings.Split(p.must("vault", "ls", "--deleted"), "\n")
+		oldest := strings.Fields(versions[1])
+		p.must("vault", "undelete", "purchases")
+		p.prints("junk", "vault", "get", "purchases/2026.json")
+		p.must("vault", "undelete", "purchases/2026.json", "--version", oldest[len(oldest)-2])
+		p.must("grant", "renew", "--yes", string(g.name))
+		m.reads(g, "shoes")
+		m.reads(his, "key-gone")
 
-	laptop := newPerson(t, m.address)
-	laptop.must("wallet", "recover", "--keep-keys", thief.file("sheet"))
-	laptop.must("vault", "add", "health", "--class", "Health")
-	p.put("health/pulse", "62")
-	p.says(`among 8 digests\n +granted +2 strands`, "passport", "show")
-	m.reads(g, "shoes")
+		laptop := newPerson(t, m.address)
+		laptop.must("wallet", "recover", "--keep-keys", thief.file("sheet"))
+		laptop.must("vault", "add", "health", "--class", "Health")
+		p.put("health/pulse", "62")
+		p.says(`among 8 digests\n +granted +2 strands`, "passport", "show")
+		m.reads(g, "shoes")
+	})
 }
 
 func TestAPassportThatIsFullOfOthersDecoys(t *testing.T) {
-	t.Parallel()
-	m := newMarket(t)
-	v, p := m.vault("Vault"), newPerson(t, m.address, "safe")
-	key, err := wallet.ReadKey(p.file("safe"))
-	m.check(err)
-	old, err := registry.NewDisclosure(registry.Strand{ID: "old", Provider: registry.ID(v.id), Path: "s/1",
-		Visibility: registry.Granted})
-	m.check(err)
-	d := wallet.Create("xz", passportOf(key))
-	for len(d.Record.Strands) < registry.MaxStrands-1 {
-		d.Record.Strands = append(d.Record.Strands, registry.NewDecoy())
-	}
-	m.check(d.Pad(key, old))
-	op, err := d.Sign(key, time.Now())
-	m.check(err)
-	c, err := client.New(m.address, client.Options{})
-	m.check(err)
-	defer c.Close()
-	_, err = c.Submit(t.Context(), op.Bytes())
-	m.check(err)
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		v, p := m.vault("Vault"), newPerson(t, m.address, "safe")
+		key, err := wallet.ReadKey(p.file("safe"))
+		m.check(err)
+		old, err := registry.NewDisclosure(registry.Strand{ID: "old", Provider: registry.ID(v.id), Path: "s/1",
+			Visibility: registry.Granted})
+		m.check(err)
+		d := wallet.Create("xz", passportOf(key))
+		for len(d.Record.Strands) < registry.MaxStrands-1 {
+			d.Record.Strands = append(d.Record.Strands, registry.NewDecoy())
+		}
+		m.check(d.Pad(key, old))
+		op, err := d.Sign(key, time.Now())
+		m.check(err)
+		c, err := client.New(m.address, client.Options{})
+		m.check(err)
+		defer c.Close()
+		_, err = c.Submit(t.Context(), op.Bytes())
+		m.check(err)
 
-	p.must("wallet", "recover", "--keep-keys", "--key", p.file("safe"), string(op.ID))
-	p.fails(cli.ExitOK, "only these strands: old at Vault", "vault", "add", "health", "--class", "Health")
-	p.must("vault", "add", "purchases", "--class", purchases)
-	if strands := p.must("vault", "ls"); !regexp.MustCompile(`\nhealth .*\nold .*\npurchases `).MatchString(strands) {
-		t.Errorf("her strands are\n%s", strands)
-	}
+		p.must("wallet", "recover", "--keep-keys", "--key", p.file("safe"), string(op.ID))
+		p.fails(cli.ExitOK, "only these strands: old at Vault", "vault", "add", "health", "--class", "Health")
+		p.must("vault", "add", "purchases", "--class", purchases)
+		if strands := p.must("vault", "ls"); !regexp.MustCompile(`\nhealth .*\nold .*\npurchases `).MatchString(strands) {
+			t.Errorf("her strands are\n%s", strands)
+		}
+	})
 }

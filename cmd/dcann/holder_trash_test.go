@@ -13,94 +13,99 @@ import (
 )
 
 func TestUndeleteReplacesNoFileAtAnEarlierGate(t *testing.T) {
-	t.Parallel()
-	d := newTwoDevices(t)
-	d.beforeUpstream(d.next)
-	d.next.earlier.Store(true)
-	d.laptop.put("purchases/2026.json", "boots")
-	d.laptop.must(d.move()...)
-	d.laptop.fails(cli.ExitRefused, "delete that first", "vault", "undelete", "purchases/2026.json")
-	d.laptop.prints("boots", "vault", "get", "purchases/2026.json")
-	d.laptop.must("vault", "rm", "purchases/2026.json")
-	d.laptop.must("vault", "undelete", "purchases/2026.json")
-	d.laptop.prints("shoes", "vault", "get", "purchases/2026.json")
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.beforeUpstream(d.next)
+		d.next.earlier.Store(true)
+		d.laptop.put("purchases/2026.json", "boots")
+		d.laptop.must(d.move()...)
+		d.laptop.fails(cli.ExitRefused, "delete that first", "vault", "undelete", "purchases/2026.json")
+		d.laptop.prints("boots", "vault", "get", "purchases/2026.json")
+		d.laptop.must("vault", "rm", "purchases/2026.json")
+		d.laptop.must("vault", "undelete", "purchases/2026.json")
+		d.laptop.prints("shoes", "vault", "get", "purchases/2026.json")
+	})
 }
 
 func TestSheBringsAStrandBackToATimeBeforeItsMove(t *testing.T) {
-	t.Parallel()
-	d := newTwoDevices(t)
-	var ahead atomic.Int64
-	d.restart(d.next, func(c *gate.Config) {
-		c.Resolver.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
-	})
-	p := d.laptop
-	p.put("purchases/deleted", "hers")
-	p.put("purchases/untouched", "hers")
-	before := time.Now().UTC().Format(time.RFC3339)
-	ahead.Store(int64(2 * time.Second))
-	p.must(d.move()...)
-	after := time.Now().Add(2 * time.Second).UTC().Format(time.RFC3339)
-	ahead.Store(int64(4 * time.Second))
-	p.put("purchases/2026.json", "thief")
-	p.must("vault", "rm", "purchases/deleted")
-	for range 2 { // the second must not bring the thief's version back
-		p.fails(cli.ExitOK, "its oldest version", "vault", "undelete", "purchases", "--at", before)
-		for name, want := range map[string]string{"2026.json": "shoes", "deleted": "hers", "untouched": "hers"} {
-			p.prints(want, "vault", "get", "purchases/"+name)
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		var ahead atomic.Int64
+		d.restart(d.next, func(c *gate.Config) {
+			c.Resolver.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
+		})
+		p := d.laptop
+		p.put("purchases/deleted", "hers")
+		p.put("purchases/untouched", "hers")
+		before := time.Now().UTC().Format(time.RFC3339)
+		ahead.Store(int64(2 * time.Second))
+		p.must(d.move()...)
+		after := time.Now().Add(2 * time.Second).UTC().Format(time.RFC3339)
+		ahead.Store(int64(4 * time.Second))
+		p.put("purchases/2026.json", "thief")
+		p.must("vault", "rm", "purchases/deleted")
+		for range 2 { // the second must not bring the thief's version back
+			p.fails(cli.ExitOK, "its oldest version", "vault", "undelete", "purchases", "--at", before)
+			for name, want := range map[string]string{"2026.json": "shoes", "deleted": "hers", "untouched": "hers"} {
+				p.prints(want, "vault", "get", "purchases/"+name)
+			}
 		}
-	}
-	p.put("purchases/planted", "thief")
-	p.must("vault", "rm", "purchases/planted")
-	p.fails(cli.ExitOK, "purchases/planted was stored and deleted after", "vault", "undelete", "purchases", "--at", after)
-	p.fails(cli.ExitRefused, "no such file", "vault", "get", "purchases/planted")
+		p.put("purchases/planted", "thief")
+		p.must("vault", "rm", "purchases/planted")
+		p.fails(cli.ExitOK, "purchases/planted was stored and deleted after", "vault", "undelete", "purchases", "--at", after)
+		p.fails(cli.ExitRefused, "no such file", "vault", "get", "purchases/planted")
+	})
 }
 
 func TestFilesThatSheNamesAreStoredOrFailTheCommand(t *testing.T) {
-	t.Parallel()
-	m := newMarket(t)
-	v := m.vault("Vault")
-	p, _ := m.alice(v)
-	put := []string{"vault", "put", "purchases", p.saves("a", "a"), p.saves("b", "b"), "-o", "json"}
-	p.must(put...)
-	p.fails(cli.ExitOK, "stored purchases/a", put...)
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		v := m.vault("Vault")
+		p, _ := m.alice(v)
+		put := []string{"vault", "put", "purchases", p.saves("a", "a"), p.saves("b", "b"), "-o", "json"}
+		p.must(put...)
+		p.fails(cli.ExitOK, "stored purchases/a", put...)
 
-	dir, err := os.MkdirTemp("", "") // the path of a socket must be short
-	m.check(err)
-	defer os.RemoveAll(dir)
-	put[4] = filepath.Join(dir, "b")
-	socket, err := net.Listen("unix", put[4]) // not even root can open it as a file
-	m.check(err)
-	defer socket.Close()
-	p.saves("a", "A")
-	if code, stdout, stderr := p.types(t.Context(), put...); code != cli.ExitUsage || stdout != "" {
-		t.Errorf("exit code %d, %q, %s: expected %d and no output", code, stdout, stderr, cli.ExitUsage)
-	}
-	p.prints("A", "vault", "get", "purchases/a")
+		dir, err := os.MkdirTemp("", "") // the path of a socket must be short
+		m.check(err)
+		defer os.RemoveAll(dir)
+		put[4] = filepath.Join(dir, "b")
+		socket, err := net.Listen("unix", put[4]) // not even root can open it as a file
+		m.check(err)
+		defer socket.Close()
+		p.saves("a", "A")
+		if code, stdout, stderr := p.types(t.Context(), put...); code != cli.ExitUsage || stdout != "" {
+			t.Errorf("exit code %d, %q, %s: expected %d and no output", code, stdout, stderr, cli.ExitUsage)
+		}
+		p.prints("A", "vault", "get", "purchases/a")
+	})
 }
 
 func TestAFolderIsNotFetchedThroughALink(t *testing.T) {
-	t.Parallel()
-	m := newMarket(t)
-	p, _ := m.alice(m.vault("Vault"))
-	m.check(os.Mkdir(p.file("out"), 0o700))
-	m.check(os.Mkdir(p.file("elsewhere"), 0o700))
-	m.check(os.Symlink(p.file("elsewhere"), p.file("out/link")))
-	m.check(os.Symlink(p.saves("elsewhere/notes", "hers"), p.file("out/notes")))
-	for _, name := range []string{"link/notes", "link/new/file", "notes"} {
-		p.put("purchases/"+name, "theirs")
-	}
-	p.fails(cli.ExitRefused, "3 files are left out", "vault", "get", "purchases", "--out", p.file("out"))
-	for name, want := range map[string]string{"elsewhere/notes": "hers", "elsewhere/new/file": "", "out/2026.json": "shoes"} {
-		if got, _ := os.ReadFile(p.file(name)); string(got) != want {
-			t.Errorf("%s has %q: expected %q", name, got, want)
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		p, _ := m.alice(m.vault("Vault"))
+		m.check(os.Mkdir(p.file("out"), 0o700))
+		m.check(os.Mkdir(p.file("elsewhere"), 0o700))
+		m.check(os.Symlink(p.file("elsewhere"), p.file("out/link")))
+		m.check(os.Symlink(p.saves("elsewhere/notes", "hers"), p.file("out/notes")))
+		for _, name := range []string{"link/notes", "link/new/file", "notes"} {
+			p.put("purchases/"+name, "theirs")
 		}
-	}
+		p.fails(cli.ExitRefused, "3 files are left out", "vault", "get", "purchases", "--out", p.file("out"))
+		for name, want := range map[string]string{"elsewhere/notes": "hers", "elsewhere/new/file": "", "out/2026.json": "shoes"} {
+			if got, _ := os.ReadFile(p.file(name)); string(got) != want {
+				t.Errorf("%s has %q: expected %q", name, got, want)
+			}
+		}
+	})
 }
 
 func TestSheRevokesByNameWhileTheRegistryCannotListHerStrands(t *testing.T) {
-	t.Parallel()
-	d := newTwoDevices(t)
-	d.phone.writes(silent) // her strands are read with a POST
-	d.phone.must("grant", "revoke", string(d.grant.name))
-	d.reads(d.grant, "revoked")
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.phone.writes(silent) // her strands are read with a POST
+		d.phone.must("grant", "revoke", string(d.grant.name))
+		d.reads(d.grant, "revoked")
+	})
 }

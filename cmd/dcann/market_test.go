@@ -88,7 +88,7 @@ func (v *testVault) disturb(does func(w http.ResponseWriter, r *http.Request, pa
 }
 
 func (m *market) vault(name string) *testVault {
-	return m.vaultAt(name, "http://localhost:%d/", httptest.NewServer)
+	return m.vaultAt(name, "http://localhost:%d/", newServer)
 }
 
 // vaultAt starts a vault whose endpoint is address, with the port filled in.

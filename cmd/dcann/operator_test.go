@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -18,77 +17,80 @@ import (
 // TestOperatorShowsTheToken checks that commands find the token of an operator's address on TCP from the
 // node's settings.
 func TestOperatorShowsTheToken(t *testing.T) {
-	t.Parallel()
-	var shown string
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		shown = r.Host + " " + r.Header.Get("Authorization")
-		_, _ = w.Write([]byte("{}"))
-	}))
-	t.Cleanup(server.Close)
-	address, dir := strings.TrimPrefix(server.URL, "http://"), t.TempDir()
-	file, token := filepath.Join(dir, "node.yaml"), filepath.Join(dir, node.AdminTokenFile)
-	if err := os.WriteFile(file, []byte("data: .\nadmin: "+address+"\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	var out bytes.Buffer
-	if code := run(t.Context(), []string{"cluster", "status", "--config", file}, nil, &out, &out, nil); code != cli.ExitUnavailable || !strings.Contains(out.String(), token) {
-		t.Errorf("without a token: exit code %d: %s: expected to be told which file is missing", code, &out)
-	}
-	if err := os.WriteFile(token, []byte("secret\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	for _, args := range [][]string{{"--config", file}, {"--config", file, "--admin", address}} {
-		shown = ""
-		if code := run(t.Context(), append([]string{"cluster", "status"}, args...), nil, &out, &out, nil); code != cli.ExitOK || shown != "localhost Bearer secret" {
-			t.Errorf("%q: exit code %d, the node is shown %q: expected the token: %s", args, code, shown, &out)
+	virtually(t, func(t *testing.T) {
+		var shown string
+		server := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			shown = r.Host + " " + r.Header.Get("Authorization")
+			_, _ = w.Write([]byte("{}"))
+		}))
+		t.Cleanup(server.Close)
+		address, dir := strings.TrimPrefix(server.URL, "http://"), t.TempDir()
+		file, token := filepath.Join(dir, "node.yaml"), filepath.Join(dir, node.AdminTokenFile)
+		if err := os.WriteFile(file, []byte("data: .\nadmin: "+address+"\n"), 0o600); err != nil {
+			t.Fatal(err)
 		}
-	}
+		var out bytes.Buffer
+		if code := run(t.Context(), []string{"cluster", "status", "--config", file}, nil, &out, &out, nil); code != cli.ExitUnavailable || !strings.Contains(out.String(), token) {
+			t.Errorf("without a token: exit code %d: %s: expected to be told which file is missing", code, &out)
+		}
+		if err := os.WriteFile(token, []byte("secret\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		for _, args := range [][]string{{"--config", file}, {"--config", file, "--admin", address}} {
+			shown = ""
+			if code := run(t.Context(), append([]string{"cluster", "status"}, args...), nil, &out, &out, nil); code != cli.ExitOK || shown != "localhost Bearer secret" {
+				t.Errorf("%q: exit code %d, the node is shown %q: expected the token: %s", args, code, shown, &out)
+			}
+		}
+	})
 }
 
 // Former bug: with -o json, the operator's commands printed text on stderr and nothing on stdout.
 func TestOperatorsCommandsSpeakJSON(t *testing.T) {
-	t.Parallel()
-	mux := http.NewServeMux()
-	mux.HandleFunc("GET /cluster", func(w http.ResponseWriter, _ *http.Request) {
-		_, _ = w.Write([]byte(`{"node":"n1","leader":"n1","level":1,"nodes":[{"name":"n1","leader":true,"maxLevel":2}]}`))
-	})
-	mux.HandleFunc("POST /", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })
-	for want, args := range map[string][]string{
-		`{"before":1,"level":2,"limit":"all members know no higher one"}`: {"upgrade"},
-		`{"leader":"n1"}`:  {"transfer"},
-		`{"leader":"n2"}`:  {"transfer", "--to", "n2"},
-		`{"removed":"n3"}`: {"remove", "n3"},
-		`{"address":"127.0.0.1:7","name":"n4","replica":false}`: {"join", "n4=127.0.0.1:7"},
-	} {
-		code, stdout, stderr := operate(t, mux, append([]string{"-o", "json", "cluster"}, args...)...)
-		var got bytes.Buffer
-		if err := json.Compact(&got, []byte(stdout)); err != nil || code != cli.ExitOK || got.String() != want || stderr != "" {
-			t.Errorf("%q: exit code %d, %v: %s%s: expected %s", args, code, err, stdout, stderr, want)
+	virtually(t, func(t *testing.T) {
+		mux := http.NewServeMux()
+		mux.HandleFunc("GET /cluster", func(w http.ResponseWriter, _ *http.Request) {
+			_, _ = w.Write([]byte(`{"node":"n1","leader":"n1","level":1,"nodes":[{"name":"n1","leader":true,"maxLevel":2}]}`))
+		})
+		mux.HandleFunc("POST /", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })
+		for want, args := range map[string][]string{
+			`{"before":1,"level":2,"limit":"all members know no higher one"}`: {"upgrade"},
+			`{"leader":"n1"}`:  {"transfer"},
+			`{"leader":"n2"}`:  {"transfer", "--to", "n2"},
+			`{"removed":"n3"}`: {"remove", "n3"},
+			`{"address":"127.0.0.1:7","name":"n4","replica":false}`: {"join", "n4=127.0.0.1:7"},
+		} {
+			code, stdout, stderr := operate(t, mux, append([]string{"-o", "json", "cluster"}, args...)...)
+			var got bytes.Buffer
+			if err := json.Compact(&got, []byte(stdout)); err != nil || code != cli.ExitOK || got.String() != want || stderr != "" {
+				t.Errorf("%q: exit code %d, %v: %s%s: expected %s", args, code, err, stdout, stderr, want)
+			}
 		}
-	}
-	var said bytes.Buffer
-	(&cli.Session{Stderr: &said, Output: "json"}).Say("a %s", "note")
-	if !json.Valid(said.Bytes()) || !strings.Contains(said.String(), `"message": "a note"`) {
-		t.Errorf("with -o json it says %s", &said)
-	}
+		var said bytes.Buffer
+		(&cli.Session{Stderr: &said, Output: "json"}).Say("a %s", "note")
+		if !json.Valid(said.Bytes()) || !strings.Contains(said.String(), `"message": "a note"`) {
+			t.Errorf("with -o json it says %s", &said)
+		}
+	})
 }
 
 // Former bug: a check said NOT EQUAL for a node that was only down. It also told the operator of a single
 // node to join it again.
 func TestClusterCheckSaysWhatIsWrong(t *testing.T) {
-	t.Parallel()
-	for _, tt := range []struct{ nodes, prints, says string }{
-		{`{"name":"n2","hash":"bb","problem":"differs from n1: do this"}`,
-			"n2           bb  differs from n1: do this\nNOT IN ORDER at index 7: n2\n", "something is wrong with n2"},
-		{`{"name":"n2","problem":"it is down"}`,
-			"n2           no answer  it is down\nequal: hashes of 1 of 2 nodes at index 7; no answer from n2\n", "start it and check again"},
-	} {
-		handler := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			_, _ = fmt.Fprintf(w, `{"index":7,"equal":false,"full":false,"nodes":[{"name":"n1","hash":"aa"},%s]}`, tt.nodes)
-		})
-		code, stdout, stderr := operate(t, handler, "cluster", "check")
-		if code != cli.ExitRefused || !strings.HasSuffix(stdout, tt.prints) || !strings.Contains(stderr, tt.says) || strings.Contains(stderr, "joined") {
-			t.Errorf("exit code %d:\n%s%s\nexpected\n%s%s", code, stdout, stderr, tt.prints, tt.says)
+	virtually(t, func(t *testing.T) {
+		for _, tt := range []struct{ nodes, prints, says string }{
+			{`{"name":"n2","hash":"bb","problem":"differs from n1: do this"}`,
+				"n2           bb  differs from n1: do this\nNOT IN ORDER at index 7: n2\n", "something is wrong with n2"},
+			{`{"name":"n2","problem":"it is down"}`,
+				"n2           no answer  it is down\nequal: hashes of 1 of 2 nodes at index 7; no answer from n2\n", "start it and check again"},
+		} {
+			handler := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+				_, _ = fmt.Fprintf(w, `{"index":7,"equal":false,"full":false,"nodes":[{"name":"n1","hash":"aa"},%s]}`, tt.nodes)
+			})
+			code, stdout, stderr := operate(t, handler, "cluster", "check")
+			if code != cli.ExitRefused || !strings.HasSuffix(stdout, tt.prints) || !strings.Contains(stderr, tt.says) || strings.Contains(stderr, "joined") {
+				t.Errorf("exit code %d:\n%s%s\nexpected\n%s%s", code, stdout, stderr, tt.prints, tt.says)
+			}
 		}
-	}
+	})
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -12,58 +11,59 @@ import (
 )
 
 func TestAccredit(t *testing.T) {
-	t.Parallel()
-	address, key := devNode(t)
-	p := newPerson(t, address, "shop.pem")
-	var answer atomic.Pointer[http.HandlerFunc]
-	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path != "/.well-known/dcann-organisation" {
-			t.Errorf("%s is asked for", r.URL)
+	virtually(t, func(t *testing.T) {
+		address, key := devNode(t)
+		p := newPerson(t, address, "shop.pem")
+		var answer atomic.Pointer[http.HandlerFunc]
+		site := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path != "/.well-known/dcann-organisation" {
+				t.Errorf("%s is asked for", r.URL)
+			}
+			(*answer.Load())(w, r)
+		}))
+		defer site.Close()
+		domain := strings.Replace(site.URL, "http://127.0.0.1", "localhost", 1)
+		_, id, hint := p.types(t.Context(), "org", "create", "--rotation", p.file("shop.pem"), "--name", "Shop", "--role", "recipient",
+			"--domain", domain, "--use", "Marketing:Age")
+		if !strings.Contains(hint, "http://"+domain+"/.well-known/dcann-organisation") || !strings.Contains(hint, id) {
+			t.Errorf("org create says %q: expected where to put the identifier", hint)
 		}
-		(*answer.Load())(w, r)
-	}))
-	defer site.Close()
-	domain := strings.Replace(site.URL, "http://127.0.0.1", "localhost", 1)
-	_, id, hint := p.types(t.Context(), "org", "create", "--rotation", p.file("shop.pem"), "--name", "Shop", "--role", "recipient",
-		"--domain", domain, "--use", "Marketing:Age")
-	if !strings.Contains(hint, "http://"+domain+"/.well-known/dcann-organisation") || !strings.Contains(hint, id) {
-		t.Errorf("org create says %q: expected where to put the identifier", hint)
-	}
-	update := func(flags ...string) {
-		p.must(append([]string{"org", "update", "--key", p.file("shop.pem"), id}, flags...)...)
-	}
-	serves := func(text string) http.HandlerFunc {
-		return func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(text)) }
-	}
-	accredit := func(h http.HandlerFunc, flags string, code int, status string, said ...string) {
-		t.Helper()
-		answer.Store(&h)
-		got, _, stderr := p.types(t.Context(), append([]string{"org", "accredit", "--accreditation-key", key, id},
-			strings.Fields(flags)...)...)
-		for _, text := range said {
-			if got != code || !strings.Contains(stderr, text) {
-				t.Errorf("exit code %d: expected %d, and %q in\n%s", got, code, text, stderr)
+		update := func(flags ...string) {
+			p.must(append([]string{"org", "update", "--key", p.file("shop.pem"), id}, flags...)...)
+		}
+		serves := func(text string) http.HandlerFunc {
+			return func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(text)) }
+		}
+		accredit := func(h http.HandlerFunc, flags string, code int, status string, said ...string) {
+			t.Helper()
+			answer.Store(&h)
+			got, _, stderr := p.types(t.Context(), append([]string{"org", "accredit", "--accreditation-key", key, id},
+				strings.Fields(flags)...)...)
+			for _, text := range said {
+				if got != code || !strings.Contains(stderr, text) {
+					t.Errorf("exit code %d: expected %d, and %q in\n%s", got, code, text, stderr)
+				}
+			}
+			if shown := p.must("org", "show", id); !strings.Contains(shown, status) {
+				t.Errorf("expected %q in\n%s", status, shown)
 			}
 		}
-		if shown := p.must("org", "show", id); !strings.Contains(shown, status) {
-			t.Errorf("expected %q in\n%s", status, shown)
-		}
-	}
-	accredit(http.NotFound, "--yes", cli.ExitRefused, "pending", "status 404", "Nothing is signed")
-	accredit(http.RedirectHandler("/www", http.StatusFound).ServeHTTP, "--yes", cli.ExitRefused, "pending", `redirects to "/www"`)
-	accredit(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(503) }, "--yes", cli.ExitUnavailable, "pending", "status 503")
-	accredit(serves("\n"), "--yes", cli.ExitRefused, "pending", "does not list")
-	accredit(serves(id+strings.Repeat("\n", accreditation.MaxDomainFile)), "--yes", cli.ExitRefused, "pending", "too long")
-	accredit(serves(id), "", cli.ExitUsage, "pending", "never been accredited", `Accredit "Shop"? If so, add --yes`)
-	accredit(serves(id), "--yes", cli.ExitOK, "active, epoch 1", "lists this identifier", "use           Marketing:Age\n")
+		accredit(http.NotFound, "--yes", cli.ExitRefused, "pending", "status 404", "Nothing is signed")
+		accredit(http.RedirectHandler("/www", http.StatusFound).ServeHTTP, "--yes", cli.ExitRefused, "pending", `redirects to "/www"`)
+		accredit(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(503) }, "--yes", cli.ExitUnavailable, "pending", "status 503")
+		accredit(serves("\n"), "--yes", cli.ExitRefused, "pending", "does not list")
+		accredit(serves(id+strings.Repeat("\n", accreditation.MaxDomainFile)), "--yes", cli.ExitRefused, "pending", "too long")
+		accredit(serves(id), "", cli.ExitUsage, "pending", "never been accredited", `Accredit "Shop"? If so, add --yes`)
+		accredit(serves(id), "--yes", cli.ExitOK, "active, epoch 1", "lists this identifier", "use           Marketing:Age\n")
 
-	// What changes after it was shown is not confirmed.
-	update("--name", "Shop Two", "--use", "Advertising:Age")
-	meanwhile := func(flags ...string) http.HandlerFunc {
-		return func(w http.ResponseWriter, r *http.Request) { update(flags...); serves(id)(w, r) }
-	}
-	accredit(meanwhile("--name", "Bank"), "--yes", cli.ExitRefused, "pending", `"Shop Two"  <- CHANGED, was "Shop"`,
-		"Advertising:Age  <- NEW", "Marketing:Age  <- DROPPED", "add --epoch 2", "conflict")
-	accredit(meanwhile("--use", "Advertising:Interest"), "--yes --epoch 2", cli.ExitOK, "Advertising:Interest (not accredited)",
-		`"Bank"  <- CHANGED, was "Shop"`, "the epoch rises to 2")
+		// What changes after it was shown is not confirmed.
+		update("--name", "Shop Two", "--use", "Advertising:Age")
+		meanwhile := func(flags ...string) http.HandlerFunc {
+			return func(w http.ResponseWriter, r *http.Request) { update(flags...); serves(id)(w, r) }
+		}
+		accredit(meanwhile("--name", "Bank"), "--yes", cli.ExitRefused, "pending", `"Shop Two"  <- CHANGED, was "Shop"`,
+			"Advertising:Age  <- NEW", "Marketing:Age  <- DROPPED", "add --epoch 2", "conflict")
+		accredit(meanwhile("--use", "Advertising:Interest"), "--yes --epoch 2", cli.ExitOK, "Advertising:Interest (not accredited)",
+			`"Bank"  <- CHANGED, was "Shop"`, "the epoch rises to 2")
+	})
 }

@@ -8,41 +8,43 @@ import (
 )
 
 func TestAReplacedKeyKeepsItsStrandsUntilItIsStolen(t *testing.T) {
-	t.Parallel()
-	address, accreditation := devNode(t)
-	p := newPerson(t, address, "owner.pem", "old.pem", "new.pem")
-	vault := p.must("org", "create", "--rotation", p.file("owner.pem"), "--sign-key", p.file("old.pem"),
-		"--name", "Vault", "--role", "provider", "--endpoint", "https://vault.example/")
-	p.must("org", "status", "--accreditation-key", accreditation, "--status", "active", vault)
-	id := p.must("passport", "create", "--rotation", p.file("owner.pem"),
-		"--id", "p", "--provider", vault, "--path", "p", "--visibility", "public", "--class", "PurchasesAndSpendingHabit")
-	p.must("strand", "accept", "--key", p.file("old.pem"), "--id", "p", id)
-	for _, step := range [][3]string{
-		{"--replace", p.file("new.pem"), "https://vault.example/p/"},
-		{"--remove", "sign-1", "https://vault.example/p/"},
-		{"--stolen", "sign-1", "not-accepted"},
-	} {
-		p.must("org", "update", "--key", p.file("owner.pem"), step[0], step[1], vault)
-		if out := p.must("resolve", id); !strings.Contains(out, step[2]) {
-			t.Errorf("after %s: expected %s in %s", step[0], step[2], out)
+	virtually(t, func(t *testing.T) {
+		address, accreditation := devNode(t)
+		p := newPerson(t, address, "owner.pem", "old.pem", "new.pem")
+		vault := p.must("org", "create", "--rotation", p.file("owner.pem"), "--sign-key", p.file("old.pem"),
+			"--name", "Vault", "--role", "provider", "--endpoint", "https://vault.example/")
+		p.must("org", "status", "--accreditation-key", accreditation, "--status", "active", vault)
+		id := p.must("passport", "create", "--rotation", p.file("owner.pem"),
+			"--id", "p", "--provider", vault, "--path", "p", "--visibility", "public", "--class", "PurchasesAndSpendingHabit")
+		p.must("strand", "accept", "--key", p.file("old.pem"), "--id", "p", id)
+		for _, step := range [][3]string{
+			{"--replace", p.file("new.pem"), "https://vault.example/p/"},
+			{"--remove", "sign-1", "https://vault.example/p/"},
+			{"--stolen", "sign-1", "not-accepted"},
+		} {
+			p.must("org", "update", "--key", p.file("owner.pem"), step[0], step[1], vault)
+			if out := p.must("resolve", id); !strings.Contains(out, step[2]) {
+				t.Errorf("after %s: expected %s in %s", step[0], step[2], out)
+			}
 		}
-	}
+	})
 }
 
 func TestARecoverDropsListedKeys(t *testing.T) {
-	t.Parallel()
-	address, _ := devNode(t)
-	p := newPerson(t, address, "safe.pem", "phone.pem", "grant.pem", "auth.pem", "new.pem")
-	id := p.must("passport", "create", "--rotation", p.file("safe.pem")+","+p.file("phone.pem"),
-		"--grant-key", p.file("grant.pem"), "--auth-key", p.file("auth.pem"))
-	p.must("passport", "rotate", "--key", p.file("phone.pem"), "--rotation", p.file("phone.pem"), id)
-	recovery := []string{"passport", "recover", "--key", p.file("safe.pem"), "--rotation", p.file("safe.pem"), id}
-	if code, _, said := p.types(t.Context(), append(recovery, "--remove", "grant-7")...); code != cli.ExitUsage {
-		t.Errorf("exit code %d: %s", code, said)
-	}
-	code, _, said := p.types(t.Context(), append(recovery, "--remove", "grant-1", "--grant-key", "next="+p.file("new.pem"))...)
-	if out := p.must("resolve", id); code != 0 || !strings.Contains(said, "stay listed: auth-1 (auth).") ||
-		strings.Contains(out, "grant-1") || !strings.Contains(out, "next") {
-		t.Errorf("exit code %d: %s\n%s", code, said, out)
-	}
+	virtually(t, func(t *testing.T) {
+		address, _ := devNode(t)
+		p := newPerson(t, address, "safe.pem", "phone.pem", "grant.pem", "auth.pem", "new.pem")
+		id := p.must("passport", "create", "--rotation", p.file("safe.pem")+","+p.file("phone.pem"),
+			"--grant-key", p.file("grant.pem"), "--auth-key", p.file("auth.pem"))
+		p.must("passport", "rotate", "--key", p.file("phone.pem"), "--rotation", p.file("phone.pem"), id)
+		recovery := []string{"passport", "recover", "--key", p.file("safe.pem"), "--rotation", p.file("safe.pem"), id}
+		if code, _, said := p.types(t.Context(), append(recovery, "--remove", "grant-7")...); code != cli.ExitUsage {
+			t.Errorf("exit code %d: %s", code, said)
+		}
+		code, _, said := p.types(t.Context(), append(recovery, "--remove", "grant-1", "--grant-key", "next="+p.file("new.pem"))...)
+		if out := p.must("resolve", id); code != 0 || !strings.Contains(said, "stay listed: auth-1 (auth).") ||
+			strings.Contains(out, "grant-1") || !strings.Contains(out, "next") {
+			t.Errorf("exit code %d: %s\n%s", code, said, out)
+		}
+	})
 }

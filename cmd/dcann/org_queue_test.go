@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"net/url"
 	"os"
 	"regexp"
@@ -41,7 +40,7 @@ func newApplicants(t *testing.T) *applicants {
 }
 
 func localDomain(t testing.TB, h http.HandlerFunc) string {
-	site := httptest.NewServer(h)
+	site := newServer(h)
 	t.Cleanup(site.Close)
 	return strings.Replace(site.URL, "http://127.0.0.1", "localhost", 1)
 }
@@ -80,78 +79,80 @@ func (a *applicants) expect(code int, pattern string, args ...string) {
 }
 
 func TestQueue(t *testing.T) {
-	t.Parallel()
-	a := newApplicants(t)
-	used, renamed, settled := a.apply("Firm 1"), a.apply("Old"), a.apply("Settled")
-	a.must("org", "accredit", "--accreditation-key", a.key, "--yes", used, renamed, settled)
-	a.expect(cli.ExitOK, "nothing waits", "org", "queue")
-	a.expect(cli.ExitOK, "3 confirmed", "org", "recheck")
-	twin := a.apply("Firm l")
-	a.update(renamed, "--name", "=SUM(A1)")
-	a.update(used, "--use", "Marketing:Age", "--use", "Marketing:Health")
-	a.expect(cli.ExitOK, "Firm 1 .*a use waits", "org", "list")
+	virtually(t, func(t *testing.T) {
+		a := newApplicants(t)
+		used, renamed, settled := a.apply("Firm 1"), a.apply("Old"), a.apply("Settled")
+		a.must("org", "accredit", "--accreditation-key", a.key, "--yes", used, renamed, settled)
+		a.expect(cli.ExitOK, "nothing waits", "org", "queue")
+		a.expect(cli.ExitOK, "3 confirmed", "org", "recheck")
+		twin := a.apply("Firm l")
+		a.update(renamed, "--name", "=SUM(A1)")
+		a.update(used, "--use", "Marketing:Age", "--use", "Marketing:Health")
+		a.expect(cli.ExitOK, "Firm 1 .*a use waits", "org", "list")
 
-	a.asked.Store(0)
-	var queue []accreditation.Entry
-	if err := json.Unmarshal([]byte(a.must("org", "queue", "--wait", "1m", "-o", "json")), &queue); err != nil {
-		t.Fatal(err)
-	}
-	var got []string
-	for _, e := range queue {
-		got = append(got, fmt.Sprintln(e.Waits, e.Name, e.Check.Result, e.Check.Contact, len(e.Alike), e.Special, e.Uses))
-	}
-	const want = "new Firm l confirmed anna@firm.example 1 [] [Marketing:Age]\n" +
-		"changed =SUM(A1) confirmed anna@firm.example 0 [] [Marketing:Age]\n" +
-		"uses Firm 1 confirmed anna@firm.example 1 [Health] [Marketing:Health]\n"
-	if strings.Join(got, "") != want || a.asked.Load() != 1 {
-		t.Errorf("after %d requests to the domain, the queue is\n%s", a.asked.Load(), got)
-	}
-	a.expect(cli.ExitUsage, `WARNING: its name looks like that of "Firm 1" \(active`,
-		"org", "accredit", "--accreditation-key", a.key, twin)
+		a.asked.Store(0)
+		var queue []accreditation.Entry
+		if err := json.Unmarshal([]byte(a.must("org", "queue", "--wait", "1m", "-o", "json")), &queue); err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for _, e := range queue {
+			got = append(got, fmt.Sprintln(e.Waits, e.Name, e.Check.Result, e.Check.Contact, len(e.Alike), e.Special, e.Uses))
+		}
+		const want = "new Firm l confirmed anna@firm.example 1 [] [Marketing:Age]\n" +
+			"changed =SUM(A1) confirmed anna@firm.example 0 [] [Marketing:Age]\n" +
+			"uses Firm 1 confirmed anna@firm.example 1 [Health] [Marketing:Health]\n"
+		if strings.Join(got, "") != want || a.asked.Load() != 1 {
+			t.Errorf("after %d requests to the domain, the queue is\n%s", a.asked.Load(), got)
+		}
+		a.expect(cli.ExitUsage, `WARNING: its name looks like that of "Firm 1" \(active`,
+			"org", "accredit", "--accreditation-key", a.key, twin)
 
-	csv := a.must("org", "queue", "--wait", "1m", "-o", "csv")
-	if !strings.Contains(csv, ",'=SUM(A1),") {
-		t.Errorf("a name is a formula in\n%s", csv)
-	}
-	a.update(twin, "--use", "Marketing:Health")
-	a.status(renamed, "suspended")
-	a.expect(cli.ExitRefused, `refused +Firm l .*changed since.*\nrefused .*suspended.*\naccredited +Firm 1`,
-		"org", "accredit", "--accreditation-key", a.key, "--yes", a.save("queue.csv", csv))
+		csv := a.must("org", "queue", "--wait", "1m", "-o", "csv")
+		if !strings.Contains(csv, ",'=SUM(A1),") {
+			t.Errorf("a name is a formula in\n%s", csv)
+		}
+		a.update(twin, "--use", "Marketing:Health")
+		a.status(renamed, "suspended")
+		a.expect(cli.ExitRefused, `refused +Firm l .*changed since.*\nrefused .*suspended.*\naccredited +Firm 1`,
+			"org", "accredit", "--accreditation-key", a.key, "--yes", a.save("queue.csv", csv))
 
-	a.listed.Store(&used)
-	a.expect(cli.ExitRefused, `(?s)1 confirmed, 1 not confirmed.*not-confirmed +Settled`, "org", "recheck")
-	a.expect(cli.ExitRefused, `refused +Firm l .*does not list`, "org", "accredit", "--accreditation-key", a.key, "--yes", twin, used)
-	a.update(twin, "--domain", localDomain(t, neverAnswers))
-	a.expect(cli.ExitOK, `(?s)1 of 1 are unchecked.*Firm l .*unchecked`, "org", "queue", "--wait", "1ms")
+		a.listed.Store(&used)
+		a.expect(cli.ExitRefused, `(?s)1 confirmed, 1 not confirmed.*not-confirmed +Settled`, "org", "recheck")
+		a.expect(cli.ExitRefused, `refused +Firm l .*does not list`, "org", "accredit", "--accreditation-key", a.key, "--yes", twin, used)
+		a.update(twin, "--domain", localDomain(t, neverAnswers))
+		a.expect(cli.ExitOK, `(?s)1 of 1 are unchecked.*Firm l .*unchecked`, "org", "queue", "--wait", "1ms")
+	})
 }
 
 func TestDecisionsAreSignedOffline(t *testing.T) {
-	t.Parallel()
-	a := newApplicants(t)
-	ids := []string{a.apply("Stays"), a.apply("Renames"), a.apply("Adds a use"), a.apply("Suspended")}
-	unsigned, signed := a.file("decisions.json"), a.file("signed.json")
-	a.must(append([]string{"org", "accredit", "--unsigned", unsigned}, ids...)...)
-	a.update(ids[1], "--name", "Bank")
-	a.update(ids[2], "--use", "Marketing:Age", "--use", "Marketing:Health")
-	a.status(ids[3], "suspended")
+	virtually(t, func(t *testing.T) {
+		a := newApplicants(t)
+		ids := []string{a.apply("Stays"), a.apply("Renames"), a.apply("Adds a use"), a.apply("Suspended")}
+		unsigned, signed := a.file("decisions.json"), a.file("signed.json")
+		a.must(append([]string{"org", "accredit", "--unsigned", unsigned}, ids...)...)
+		a.update(ids[1], "--name", "Bank")
+		a.update(ids[2], "--use", "Marketing:Age", "--use", "Marketing:Health")
+		a.status(ids[3], "suspended")
 
-	a.expect(cli.ExitUsage, "is not signed", "submit", unsigned)
-	a.expect(cli.ExitUsage, "no accreditation key", "sign", "--key", a.file("org.pem"), unsigned)
-	text, _ := os.ReadFile(unsigned)
-	a.expect(cli.ExitUsage, "not a whole file", "sign", "--key", a.key, a.save("cut.json", string(text[:len(text)/2])))
-	early := a.must("sign", "--key", a.key, "--send-in", "2h",
-		a.save("mailed.json", "\ufeff"+strings.ReplaceAll(string(text), "\n", "\r\n")))
-	a.expect(cli.ExitRefused, "refused +Stays .*too early", "submit", a.save("early.json", early))
-	a.expect(cli.ExitOK, `(?s)"Renames".*4 approvals to sign`, "sign", "--key", a.key, "--out", signed, unsigned)
+		a.expect(cli.ExitUsage, "is not signed", "submit", unsigned)
+		a.expect(cli.ExitUsage, "no accreditation key", "sign", "--key", a.file("org.pem"), unsigned)
+		text, _ := os.ReadFile(unsigned)
+		a.expect(cli.ExitUsage, "not a whole file", "sign", "--key", a.key, a.save("cut.json", string(text[:len(text)/2])))
+		early := a.must("sign", "--key", a.key, "--send-in", "2h",
+			a.save("mailed.json", "\ufeff"+strings.ReplaceAll(string(text), "\n", "\r\n")))
+		a.expect(cli.ExitRefused, "refused +Stays .*too early", "submit", a.save("early.json", early))
+		a.expect(cli.ExitOK, `(?s)"Renames".*4 approvals to sign`, "sign", "--key", a.key, "--out", signed, unsigned)
 
-	a.writes(answerLost)
-	a.expect(cli.ExitUnavailable, "unanswered +Stays", "submit", "--retry", "0", signed)
-	a.writes(nil)
-	a.expect(cli.ExitRefused, `already-accredited +Stays.*\nrefused +Renames .*has changed.*\nrefused +Adds a use .*has changed.*\n`+
-		`refused +Suspended .*it is suspended now`, "submit", signed)
-	if active := a.must("org", "list", "--status", "active"); strings.Contains(active, "\n") || !strings.Contains(active, ids[0]) {
-		t.Errorf("active are\n%s", active)
-	}
+		a.writes(answerLost)
+		a.expect(cli.ExitUnavailable, "unanswered +Stays", "submit", "--retry", "0", signed)
+		a.writes(nil)
+		a.expect(cli.ExitRefused, `already-accredited +Stays.*\nrefused +Renames .*has changed.*\nrefused +Adds a use .*has changed.*\n`+
+			`refused +Suspended .*it is suspended now`, "submit", signed)
+		if active := a.must("org", "list", "--status", "active"); strings.Contains(active, "\n") || !strings.Contains(active, ids[0]) {
+			t.Errorf("active are\n%s", active)
+		}
+	})
 }
 
 // startDesk runs dcann org desk, and returns its link.
@@ -217,104 +218,106 @@ func fillIn(t *testing.T, link, id, verdict, note string) (string, url.Values) {
 }
 
 func TestDeskAlertsToAnOlderFile(t *testing.T) {
-	t.Parallel()
-	a := newApplicants(t)
-	fraud, grows := a.apply("Evergreen"), a.apply("Falcon")
-	a.status(grows, "active")
-	a.update(grows, "--use", "Marketing:Age", "--use", "Marketing:Location")
-	link, _ := startDesk(t, a.line.URL, a.file("desk"), testkit.Address(t))
-	decide := func(id, verdict string, inFile bool) {
-		t.Helper()
-		page, form := fillIn(t, link, id, verdict, "fraud")
-		if got := browse(t, page, form, 200, ""); strings.Contains(got, "still approves") != inFile {
-			t.Errorf("expected that a file still approves it: %t, in\n%s", inFile, got)
-		}
-	}
-	alerts := func(ids ...string) {
-		t.Helper()
-		got := browse(t, link, nil, 200, "")
-		for _, id := range []string{fraud, grows} {
-			if strings.Contains(got, "--status suspended "+id) != slices.Contains(ids, id) {
-				t.Fatalf("expected alerts for %q in\n%s", ids, got)
+	virtually(t, func(t *testing.T) {
+		a := newApplicants(t)
+		fraud, grows := a.apply("Evergreen"), a.apply("Falcon")
+		a.status(grows, "active")
+		a.update(grows, "--use", "Marketing:Age", "--use", "Marketing:Location")
+		link, _ := startDesk(t, a.line.URL, a.file("desk"), freeAddress(t))
+		decide := func(id, verdict string, inFile bool) {
+			t.Helper()
+			page, form := fillIn(t, link, id, verdict, "fraud")
+			if got := browse(t, page, form, 200, ""); strings.Contains(got, "still approves") != inFile {
+				t.Errorf("expected that a file still approves it: %t, in\n%s", inFile, got)
 			}
 		}
-	}
-	decide(fraud, "approved", false)
-	decide(fraud, "declined", false)
-	decide(fraud, "approved", false)
-	decide(grows, "approved", false)
-	older := a.save("decisions.json", browse(t, link+"decisions.json", nil, 200, ""))
-	decide(fraud, "declined", true)
-	decide(grows, "", true)
-	alerts()
+		alerts := func(ids ...string) {
+			t.Helper()
+			got := browse(t, link, nil, 200, "")
+			for _, id := range []string{fraud, grows} {
+				if strings.Contains(got, "--status suspended "+id) != slices.Contains(ids, id) {
+					t.Fatalf("expected alerts for %q in\n%s", ids, got)
+				}
+			}
+		}
+		decide(fraud, "approved", false)
+		decide(fraud, "declined", false)
+		decide(fraud, "approved", false)
+		decide(grows, "approved", false)
+		older := a.save("decisions.json", browse(t, link+"decisions.json", nil, 200, ""))
+		decide(fraud, "declined", true)
+		decide(grows, "", true)
+		alerts()
 
-	a.expect(cli.ExitOK, `(?s)becomes active.*stays active.*are not signed:\n +change +NEW use Marketing:Location\n`,
-		"sign", "--key", a.key, "--out", a.file("signed.json"), older)
-	a.must("submit", a.file("signed.json"))
-	alerts(fraud, grows)
-	browse(t, link, nil, 200, "Declined (1)")
-	browse(t, link+"queue.csv", nil, 200, ",declined,fraud,accredited without your approval")
+		a.expect(cli.ExitOK, `(?s)becomes active.*stays active.*are not signed:\n +change +NEW use Marketing:Location\n`,
+			"sign", "--key", a.key, "--out", a.file("signed.json"), older)
+		a.must("submit", a.file("signed.json"))
+		alerts(fraud, grows)
+		browse(t, link, nil, 200, "Declined (1)")
+		browse(t, link+"queue.csv", nil, 200, ",declined,fraud,accredited without your approval")
 
-	a.update(fraud, "--use", "Marketing:Age", "--use", "Marketing:Location") // a new application does not end the alert
-	decide(fraud, "approved", false)
-	decide(fraud, "declined", false)
-	decide(grows, "approved", false)
-	alerts(fraud)
-	a.status(fraud, "suspended")
-	alerts()
+		a.update(fraud, "--use", "Marketing:Age", "--use", "Marketing:Location") // a new application does not end the alert
+		decide(fraud, "approved", false)
+		decide(fraud, "declined", false)
+		decide(grows, "approved", false)
+		alerts(fraud)
+		a.status(fraud, "suspended")
+		alerts()
+	})
 }
 
 func TestDesk(t *testing.T) {
-	t.Parallel()
-	a := newApplicants(t)
-	sold := a.apply("Seller")
-	a.status(sold, "active")
-	a.update(sold, "--name", "Buyer")
-	firm, dir, address := a.apply("Firm 1"), a.file("desk"), testkit.Address(t)
-	a.apply("Silent", "--domain", localDomain(t, neverAnswers))
-	a.expect(cli.ExitUsage, "expected a loopback address", "org", "desk", "--data", dir, "--http", ":0")
-	link, stop := startDesk(t, a.line.URL, dir, address)
-	browse(t, link, nil, 200, "Domain not checked yet")
-	open := func(id, verdict, note string) (string, url.Values) { return fillIn(t, link, id, verdict, note) }
+	virtually(t, func(t *testing.T) {
+		a := newApplicants(t)
+		sold := a.apply("Seller")
+		a.status(sold, "active")
+		a.update(sold, "--name", "Buyer")
+		firm, dir, address := a.apply("Firm 1"), a.file("desk"), freeAddress(t)
+		a.apply("Silent", "--domain", localDomain(t, neverAnswers))
+		a.expect(cli.ExitUsage, "expected a loopback address", "org", "desk", "--data", dir, "--http", ":0")
+		link, stop := startDesk(t, a.line.URL, dir, address)
+		browse(t, link, nil, 200, "Domain not checked yet")
+		open := func(id, verdict, note string) (string, url.Values) { return fillIn(t, link, id, verdict, note) }
 
-	page, form := open(firm, "approved", "seen")
-	browse(t, "http://"+address+"/", nil, 403, "whole link")
-	browse(t, "http://"+address+"/"+strings.Repeat("A", 26)+"/application?id="+firm, form, 403, "whole link")
-	browse(t, link, nil, 403, "loopback", "Host", "rebound.example")
-	browse(t, page, form, 403, "", "Sec-Fetch-Site", "same-site")
-	browse(t, page, form, 403, "", "Origin", "https://other.example")
-	a.update(firm, "--use", "Marketing:Location")
-	browse(t, page, form, 409, "has changed since you opened it")
-	page, form = open(firm, "approved", "")
-	a.apply("Firm 1", "--use", "Marketing:Location") // the same record, signed in the same second, would be the same organisation
-	browse(t, link, nil, 200, "To decide (4)")
-	browse(t, page, form, 409, "Look into each warning")
-	page, form = open(firm, "declined", "")
-	browse(t, page, form, 409, "Write the reason")
-	form.Set("note", "=1+1 <b>")
-	browse(t, page, form, 200, "Declined (1)")
-	page, form = open(sold, "approved", "")
-	form.Set("sold", "on")
-	browse(t, page, form, 200, "Approved (1)")
+		page, form := open(firm, "approved", "seen")
+		browse(t, "http://"+address+"/", nil, 403, "whole link")
+		browse(t, "http://"+address+"/"+strings.Repeat("A", 26)+"/application?id="+firm, form, 403, "whole link")
+		browse(t, link, nil, 403, "loopback", "Host", "rebound.example")
+		browse(t, page, form, 403, "", "Sec-Fetch-Site", "same-site")
+		browse(t, page, form, 403, "", "Origin", "https://other.example")
+		a.update(firm, "--use", "Marketing:Location")
+		browse(t, page, form, 409, "has changed since you opened it")
+		page, form = open(firm, "approved", "")
+		a.apply("Firm 1", "--use", "Marketing:Location") // the same record, signed in the same second, would be the same organisation
+		browse(t, link, nil, 200, "To decide (4)")
+		browse(t, page, form, 409, "Look into each warning")
+		page, form = open(firm, "declined", "")
+		browse(t, page, form, 409, "Write the reason")
+		form.Set("note", "=1+1 <b>")
+		browse(t, page, form, 200, "Declined (1)")
+		page, form = open(sold, "approved", "")
+		form.Set("sold", "on")
+		browse(t, page, form, 200, "Approved (1)")
 
-	stop()
-	a.listed.Store(&firm)
-	if again, _ := startDesk(t, a.line.URL, dir, address); again != link {
-		t.Errorf("the link has changed to %s", again)
-	}
-	browse(t, link+"?q=firm+%3Cb", nil, 200, "=1&#43;1 &lt;b&gt;")
-	csv := browse(t, link+"queue.csv", nil, 200, ",declined,'=1+1 <b>")
-	a.expect(cli.ExitUsage, "sign them with dcann sign", "org", "accredit", "--unsigned", a.file("unsigned.json"),
-		a.save("queue.csv", regexp.MustCompile(`.*,(Silent|declined),.*\n`).ReplaceAllString(csv, ""))) // an undecided row is left
-	a.apply("Buyer Ltd")
-	browse(t, link+"application?check&id="+sold, nil, 200, "Domain not confirmed")
-	a.expect(cli.ExitOK, `(?s)not signed, declined: "Firm 1".*since the decision: its name looks like.*`+
-		`since the decision: .*does not list.*epoch rises to 2`,
-		"sign", "--key", a.key, "--out", a.file("signed.json"),
-		a.save("decisions.json", browse(t, link+"decisions.json", nil, 200, "")))
-	a.must("submit", a.file("signed.json"))
-	a.expect(cli.ExitOK, "active, epoch 2", "org", "show", sold)
-	a.update(firm, "--name", "Firm 2")
-	browse(t, link, nil, 200, "Changed since your decision")
-	browse(t, link+"application?id="+firm, nil, 200, "CHANGED, was &#34;Firm 1")
+		stop()
+		a.listed.Store(&firm)
+		if again, _ := startDesk(t, a.line.URL, dir, address); again != link {
+			t.Errorf("the link has changed to %s", again)
+		}
+		browse(t, link+"?q=firm+%3Cb", nil, 200, "=1&#43;1 &lt;b&gt;")
+		csv := browse(t, link+"queue.csv", nil, 200, ",declined,'=1+1 <b>")
+		a.expect(cli.ExitUsage, "sign them with dcann sign", "org", "accredit", "--unsigned", a.file("unsigned.json"),
+			a.save("queue.csv", regexp.MustCompile(`.*,(Silent|declined),.*\n`).ReplaceAllString(csv, ""))) // an undecided row is left
+		a.apply("Buyer Ltd")
+		browse(t, link+"application?check&id="+sold, nil, 200, "Domain not confirmed")
+		a.expect(cli.ExitOK, `(?s)not signed, declined: "Firm 1".*since the decision: its name looks like.*`+
+			`since the decision: .*does not list.*epoch rises to 2`,
+			"sign", "--key", a.key, "--out", a.file("signed.json"),
+			a.save("decisions.json", browse(t, link+"decisions.json", nil, 200, "")))
+		a.must("submit", a.file("signed.json"))
+		a.expect(cli.ExitOK, "active, epoch 2", "org", "show", sold)
+		a.update(firm, "--name", "Firm 2")
+		browse(t, link, nil, 200, "Changed since your decision")
+		browse(t, link+"application?id="+firm, nil, 200, "CHANGED, was &#34;Firm 1")
+	})
 }

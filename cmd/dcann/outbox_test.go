@@ -26,41 +26,42 @@ import (
 // TestALostAnswerIsFoundAgain loses the answer of each writing command, and repeats the command as the error
 // says. Nothing is done twice, and the second run prints the result of the first.
 func TestALostAnswerIsFoundAgain(t *testing.T) {
-	t.Parallel()
-	address, accreditation := devNode(t)
-	p := newPerson(t, address, "safe", "daily", "vault", "sign", "phone")
-	twice := p.twice
-	vault := twice("org", "create", "--rotation", p.file("vault"), "--sign-key", p.file("sign"), "--name", "Vault One's",
-		"--role", "provider", "--endpoint", "https://vault.example/")
-	twice("org", "status", "--accreditation-key", accreditation, "--outbox", p.dir, "--status", "active", vault)
-	alice := twice("passport", "create", "--rotation", p.file("safe")+","+p.file("daily"))
-	digest := twice("strand", "add", "--key", p.file("daily"), "--id", "shop", "--provider", vault, "--path", "s/1",
-		"--visibility", "public", "--class", "PurchasesAndSpendingHabit", alice)
-	twice("strand", "accept", "--key", p.file("sign"), "--provider", vault, "--strand="+digest, alice)
-	twice("strand", "withdraw", "--key", p.file("sign"), "--provider", vault, "--strand="+digest, alice)
-	twice("strand", "remove", "--key", p.file("daily"), "--strand="+digest, alice)
-	theft := twice("passport", "rotate", "--key", p.file("daily"), "--rotation", p.file("phone"), alice)
-	twice("passport", "recover", "--key", p.file("safe"), "--undo", theft, alice)
-	twice("passport", "update", "--key", p.file("safe"), "--grant-key", p.file("phone"), alice)
-	twice("passport", "deactivate", "--key", p.file("safe"), alice)
-	twice("org", "update", "--key", p.file("vault"), "--name", "Vault Two", vault)
-	twice("org", "deactivate", "--key", p.file("vault"), vault)
+	virtually(t, func(t *testing.T) {
+		address, accreditation := devNode(t)
+		p := newPerson(t, address, "safe", "daily", "vault", "sign", "phone")
+		twice := p.twice
+		vault := twice("org", "create", "--rotation", p.file("vault"), "--sign-key", p.file("sign"), "--name", "Vault One's",
+			"--role", "provider", "--endpoint", "https://vault.example/")
+		twice("org", "status", "--accreditation-key", accreditation, "--outbox", p.dir, "--status", "active", vault)
+		alice := twice("passport", "create", "--rotation", p.file("safe")+","+p.file("daily"))
+		digest := twice("strand", "add", "--key", p.file("daily"), "--id", "shop", "--provider", vault, "--path", "s/1",
+			"--visibility", "public", "--class", "PurchasesAndSpendingHabit", alice)
+		twice("strand", "accept", "--key", p.file("sign"), "--provider", vault, "--strand="+digest, alice)
+		twice("strand", "withdraw", "--key", p.file("sign"), "--provider", vault, "--strand="+digest, alice)
+		twice("strand", "remove", "--key", p.file("daily"), "--strand="+digest, alice)
+		theft := twice("passport", "rotate", "--key", p.file("daily"), "--rotation", p.file("phone"), alice)
+		twice("passport", "recover", "--key", p.file("safe"), "--undo", theft, alice)
+		twice("passport", "update", "--key", p.file("safe"), "--grant-key", p.file("phone"), alice)
+		twice("passport", "deactivate", "--key", p.file("safe"), alice)
+		twice("org", "update", "--key", p.file("vault"), "--name", "Vault Two", vault)
+		twice("org", "deactivate", "--key", p.file("vault"), vault)
 
-	// A passport may be erased only after the recovery window, so this takes a registry with a short one.
-	const window = time.Second
-	address, _ = devNode(t, func(c *node.Config) { c.RecoveryWindow = window })
-	p = newPerson(t, address, "safe")
-	bob := p.must("passport", "create", "--rotation", p.file("safe"))
-	p.must("passport", "deactivate", "--key", p.file("safe"), bob)
-	var shown wire.Record
-	if err := json.Unmarshal([]byte(p.must("-o", "json", "passport", "show", bob)), &shown); err != nil {
-		t.Fatal(err)
-	}
-	erasable := registry.Millis(shown.Updated).Add(window).Time()
-	for !time.Now().After(erasable.Add(time.Millisecond)) {
-		time.Sleep(time.Until(erasable) + 2*time.Millisecond)
-	}
-	p.twice("passport", "erase", "--key", p.file("safe"), bob)
+		// A passport may be erased only after the recovery window, so this takes a registry with a short one.
+		const window = time.Second
+		address, _ = devNode(t, func(c *node.Config) { c.RecoveryWindow = window })
+		p = newPerson(t, address, "safe")
+		bob := p.must("passport", "create", "--rotation", p.file("safe"))
+		p.must("passport", "deactivate", "--key", p.file("safe"), bob)
+		var shown wire.Record
+		if err := json.Unmarshal([]byte(p.must("-o", "json", "passport", "show", bob)), &shown); err != nil {
+			t.Fatal(err)
+		}
+		erasable := registry.Millis(shown.Updated).Add(window).Time()
+		for !time.Now().After(erasable.Add(time.Millisecond)) {
+			time.Sleep(time.Until(erasable) + 2*time.Millisecond)
+		}
+		p.twice("passport", "erase", "--key", p.file("safe"), bob)
+	})
 }
 
 // twice loses the answer of a command, repeats the command, and returns what the second run prints.
@@ -90,74 +91,75 @@ func (p *person) twice(args ...string) string {
 // TestWhatWasTakenMayHoldNoMore repeats commands whose answers were lost, after the registry has taken newer
 // changes.
 func TestWhatWasTakenMayHoldNoMore(t *testing.T) {
-	t.Parallel()
-	address, accreditation := devNode(t)
-	p := newPerson(t, address, "safe", "daily", "vault", "sign")
-	elsewhere := t.TempDir()
-	lost := func(args ...string) []string {
-		t.Helper()
-		p.writes(answerLost)
-		if code, _, stderr := p.types(t.Context(), args...); code != cli.ExitUnavailable {
-			t.Fatalf("dcann %v: exit code %d, %s", args, code, stderr)
+	virtually(t, func(t *testing.T) {
+		address, accreditation := devNode(t)
+		p := newPerson(t, address, "safe", "daily", "vault", "sign")
+		elsewhere := t.TempDir()
+		lost := func(args ...string) []string {
+			t.Helper()
+			p.writes(answerLost)
+			if code, _, stderr := p.types(t.Context(), args...); code != cli.ExitUnavailable {
+				t.Fatalf("dcann %v: exit code %d, %s", args, code, stderr)
+			}
+			p.writes(nil)
+			return args
 		}
-		p.writes(nil)
-		return args
-	}
-	vault := p.must("org", "create", "--rotation", p.file("vault"), "--sign-key", p.file("sign"), "--name", "Vault",
-		"--role", "provider", "--endpoint", "https://vault.example/")
-	status := []string{"org", "status", "--accreditation-key", accreditation, vault, "--outbox"}
-	p.must(append(status, elsewhere, "--status", "active")...)
-	suspend := lost(append(status, p.dir, "--status", "suspended")...)
-	p.must(append(status, elsewhere, "--status", "active")...)
-	p.must(suspend...)
-	if shown := p.must("org", "show", vault); !strings.Contains(shown, "suspended") {
-		t.Errorf("after dcann %v:\n%s", suspend, shown)
-	}
-	p.must(append(status, elsewhere, "--status", "active")...)
+		vault := p.must("org", "create", "--rotation", p.file("vault"), "--sign-key", p.file("sign"), "--name", "Vault",
+			"--role", "provider", "--endpoint", "https://vault.example/")
+		status := []string{"org", "status", "--accreditation-key", accreditation, vault, "--outbox"}
+		p.must(append(status, elsewhere, "--status", "active")...)
+		suspend := lost(append(status, p.dir, "--status", "suspended")...)
+		p.must(append(status, elsewhere, "--status", "active")...)
+		p.must(suspend...)
+		if shown := p.must("org", "show", vault); !strings.Contains(shown, "suspended") {
+			t.Errorf("after dcann %v:\n%s", suspend, shown)
+		}
+		p.must(append(status, elsewhere, "--status", "active")...)
 
-	alice := p.must("passport", "create", "--rotation", p.file("safe")+","+p.file("daily"))
-	digest := p.must("strand", "add", "--key", p.file("daily"), "--id", "health", "--provider", vault, "--path", "s/1", alice)
-	of := []string{"--key", p.file("sign"), "--provider", vault, "--strand=" + digest, alice}
-	withdraw := lost(append([]string{"strand", "withdraw"}, of...)...)
-	p.must(append([]string{"strand", "accept", "--outbox", elsewhere}, of...)...)
-	p.must(withdraw...)
-	if last := lastLine(p.must("watch", "--until-now")); !strings.Contains(last, "withdrawn") {
-		t.Errorf("after dcann %v: %s", withdraw, last)
-	}
+		alice := p.must("passport", "create", "--rotation", p.file("safe")+","+p.file("daily"))
+		digest := p.must("strand", "add", "--key", p.file("daily"), "--id", "health", "--provider", vault, "--path", "s/1", alice)
+		of := []string{"--key", p.file("sign"), "--provider", vault, "--strand=" + digest, alice}
+		withdraw := lost(append([]string{"strand", "withdraw"}, of...)...)
+		p.must(append([]string{"strand", "accept", "--outbox", elsewhere}, of...)...)
+		p.must(withdraw...)
+		if last := lastLine(p.must("watch", "--until-now")); !strings.Contains(last, "withdrawn") {
+			t.Errorf("after dcann %v: %s", withdraw, last)
+		}
 
-	end := lost("passport", "deactivate", "--key", p.file("daily"), alice)
-	undone, _ := p.kept()
-	p.must("passport", "recover", "--key", p.file("safe"), alice, "--undo", string(undone.Op))
-	code, _, stderr := p.types(t.Context(), end...)
-	if code != cli.ExitRefused || !strings.Contains(stderr, "undone since") || len(p.outboxes()) > 0 {
-		t.Errorf("exit code %d, %s, %v: expected to be told that it was undone", code, stderr, p.outboxes())
-	}
-	p.must(end...)
-	if shown := p.must("passport", "show", alice); !strings.Contains(shown, "deactivated") {
-		t.Errorf("after dcann %v, typed once more:\n%s", end, shown)
-	}
+		end := lost("passport", "deactivate", "--key", p.file("daily"), alice)
+		undone, _ := p.kept()
+		p.must("passport", "recover", "--key", p.file("safe"), alice, "--undo", string(undone.Op))
+		code, _, stderr := p.types(t.Context(), end...)
+		if code != cli.ExitRefused || !strings.Contains(stderr, "undone since") || len(p.outboxes()) > 0 {
+			t.Errorf("exit code %d, %s, %v: expected to be told that it was undone", code, stderr, p.outboxes())
+		}
+		p.must(end...)
+		if shown := p.must("passport", "show", alice); !strings.Contains(shown, "deactivated") {
+			t.Errorf("after dcann %v, typed once more:\n%s", end, shown)
+		}
+	})
 }
 
 // TestStatementsSignedAnewKeepNobodyOut types the same status again and again, each time followed by another
 // one. Former bug: a status that was signed anew was dated one second ahead, so the next one was refused as
 // older.
 func TestStatementsSignedAnewKeepNobodyOut(t *testing.T) {
-	t.Parallel()
-	address, accreditation := devNode(t)
-	p := newPerson(t, address, "vault", "sign")
-	vault := p.must("org", "create", "--rotation", p.file("vault"), "--sign-key", p.file("sign"), "--name", "Vault",
-		"--role", "provider", "--endpoint", "https://vault.example/")
-	status := []string{"org", "status", "--accreditation-key", accreditation, vault, "--status"}
-	for _, reason := range []string{"one", "two", "three"} {
-		p.must(append(status, "active")...)
-		p.must(append(status, "suspended", "--reason", reason)...)
-	}
+	virtually(t, func(t *testing.T) {
+		address, accreditation := devNode(t)
+		p := newPerson(t, address, "vault", "sign")
+		vault := p.must("org", "create", "--rotation", p.file("vault"), "--sign-key", p.file("sign"), "--name", "Vault",
+			"--role", "provider", "--endpoint", "https://vault.example/")
+		status := []string{"org", "status", "--accreditation-key", accreditation, vault, "--status"}
+		for _, reason := range []string{"one", "two", "three"} {
+			p.must(append(status, "active")...)
+			p.must(append(status, "suspended", "--reason", reason)...)
+		}
+	})
 }
 
 // TestWritesAtBadMoments checks which objects stay in the outbox, and for how long.
 func TestWritesAtBadMoments(t *testing.T) {
 	t.Parallel()
-	address, _ := devNode(t)
 	for name, test := range map[string]func(*testing.T, *person){
 		"said and kept before it is sent":     keptBeforeSent,
 		"interrupted":                         interrupted,
@@ -172,8 +174,10 @@ func TestWritesAtBadMoments(t *testing.T) {
 		"the address is that of a web server": wrongServer,
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			test(t, newPerson(t, address, "a", "b", "c"))
+			virtually(t, func(t *testing.T) {
+				address, _ := devNode(t)
+				test(t, newPerson(t, address, "a", "b", "c"))
+			})
 		})
 	}
 }
@@ -322,7 +326,8 @@ func resultLost(t *testing.T, p *person) {
 func latin1Name(t *testing.T, p *person) {
 	key := p.file("caf\xe9")
 	if err := os.Rename(p.file("a"), key); err != nil {
-		t.Skipf("this file system takes no such name: %v", err)
+		t.Logf("this file system takes no such name, so no user has one: %v", err)
+		return
 	}
 	p.writes(answerLost)
 	create := []string{"passport", "create", "-o", "json", "--rotation", key}

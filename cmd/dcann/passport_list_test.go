@@ -48,10 +48,6 @@ func withoutStrand(t *testing.T, id string) disturbance {
 
 func TestAHolderWithKeyFiles(t *testing.T) {
 	t.Parallel()
-	address, _ := devNode(t)
-	office := newPerson(t, address, "vault")
-	vault := office.must("org", "create", "--rotation", office.file("vault"), "--name", "Vault One", "--role", "provider",
-		"--endpoint", "https://vault.example/")
 	for name, test := range map[string]func(*testing.T, keyHolder){
 		"sees her strands on a new device": seesHerStrands,
 		"new keys do not double decoys":    keepsEightDigests,
@@ -62,13 +58,18 @@ func TestAHolderWithKeyFiles(t *testing.T) {
 		"reads from an older node":         readsFromAnOlderNode,
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			p := newPerson(t, address, "safe", "phone", "new", "grant")
-			id := p.must("passport", "create", "--rotation", p.file("safe")+","+p.file("phone"), "--key", p.file("phone"),
-				"--grant-key", p.file("grant"))
-			h := keyHolder{p, id, vault}
-			p.must(h.adding("purchases", "phone")...)
-			test(t, h)
+			virtually(t, func(t *testing.T) {
+				address, _ := devNode(t)
+				office := newPerson(t, address, "vault")
+				vault := office.must("org", "create", "--rotation", office.file("vault"), "--name", "Vault One", "--role", "provider",
+					"--endpoint", "https://vault.example/")
+				p := newPerson(t, address, "safe", "phone", "new", "grant")
+				id := p.must("passport", "create", "--rotation", p.file("safe")+","+p.file("phone"), "--key", p.file("phone"),
+					"--grant-key", p.file("grant"))
+				h := keyHolder{p, id, vault}
+				p.must(h.adding("purchases", "phone")...)
+				test(t, h)
+			})
 		})
 	}
 }

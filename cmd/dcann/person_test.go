@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -56,6 +57,7 @@ func devNode(t testing.TB, change ...func(*node.Config)) (address, accreditation
 type person struct {
 	t    *testing.T
 	dir  string
+	env  []string // more for each command
 	line *httptest.Server
 	post atomic.Pointer[func(w http.ResponseWriter, r *http.Request, pass http.Handler)] // nil: writes pass
 }
@@ -68,7 +70,7 @@ func newPerson(t *testing.T, registryURL string, keys ...string) *person {
 	}
 	p := &person{t: t, dir: t.TempDir()}
 	pass := httputil.NewSingleHostReverseProxy(to)
-	p.line = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	p.line = newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if does := p.post.Load(); does != nil && r.Method == http.MethodPost {
 			(*does)(w, r, pass)
 			return
@@ -86,9 +88,12 @@ func (p *person) file(name string) string { return filepath.Join(p.dir, name) }
 
 // types runs a command and returns its exit code and its output.
 func (p *person) types(ctx context.Context, args ...string) (code int, stdout, stderr string) {
+	if isVirtual() {
+		time.Sleep(10 * time.Millisecond) // a command takes some time
+	}
 	var out, log bytes.Buffer
 	env := []string{"DCANN_REGISTRY=" + p.line.URL, "DCANN_WALLET=" + p.file("wallet"), "DCANN_PROOF_WAIT=0"}
-	code = run(ctx, args, strings.NewReader(""), &out, &log, env)
+	code = run(ctx, args, strings.NewReader(""), &out, &log, append(env, p.env...))
 	return code, strings.TrimSpace(out.String()), strings.TrimSpace(log.String())
 }
 
@@ -148,4 +153,48 @@ func (p *person) kept() (l wallet.Letter, path string) {
 
 func lastLine(text string) string {
 	return strings.TrimSpace(text[strings.LastIndexByte(text, '\n')+1:])
+}
+
+// troubled is a registry with a provider and a passport, and a directory with keys, a trust file and a root zone.
+type troubled struct {
+	*person
+	registry, vault, alice string
+	accreditation          string // the key's file
+}
+
+func troubleWorld(t *testing.T) troubled {
+	address, accreditation := devNode(t)
+	p := newPerson(t, address, "vault.pem", "sign.pem", "online.pem")
+	vault := p.must("org", "create", "--rotation", p.file("vault.pem"), "--sign-key", p.file("sign.pem"), "--name", "Vault",
+		"--role", "provider", "--endpoint", "https://vault.example/")
+	p.must("org", "status", "--accreditation-key", accreditation, "--status", "active", vault)
+	alice := p.must("passport", "create", "--rotation", p.file("vault.pem"))
+	p.must("prove", alice)
+	if err := os.WriteFile(p.file("trust.txt"), []byte(p.must("trust")+"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	p.must("zone", "init", "--test", "--member", "m="+p.file("vault.pem"), "--threshold", "1", "--online-key", p.file("online.pem"),
+		"--out", p.file("p.json"))
+	p.must("zone", "sign", "--key", p.file("vault.pem"), p.file("p.json"))
+	p.must("zone", "publish", "--dir", p.file("zone"), "--key", p.file("online.pem"), p.file("p.json"))
+	return troubled{p, address, vault, alice, accreditation}
+}
+
+func writeText(t *testing.T, path, text string) {
+	t.Helper()
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// expectOutput runs a command in this process, and matches each pattern against its output.
+func expectOutput(t *testing.T, env []string, line string, code int, patterns ...string) {
+	t.Helper()
+	var stdout, stderr strings.Builder
+	got := run(t.Context(), strings.Fields(line), nil, &stdout, &stderr, env)
+	for _, pattern := range patterns {
+		if said := stdout.String() + stderr.String(); got != code || !regexp.MustCompile("(?m)"+pattern).MatchString(said) {
+			t.Errorf("dcann %s: exit code %d, %s: expected %d and %s", line, got, said, code, pattern)
+		}
+	}
 }

@@ -8,40 +8,41 @@ import (
 
 // TestOnlyAnAccreditedOrganisationIsActive checks the text of every command that looks an organisation up.
 func TestOnlyAnAccreditedOrganisationIsActive(t *testing.T) {
-	t.Parallel()
-	address, accreditation := devNode(t)
-	p := newPerson(t, address, "org.pem")
-	active := regexp.MustCompile(`\bactive\b`)
-	for want, role := range map[string]string{"suspended": "provider", "revoked": "attestor", "pending": "recipient",
-		"deactivated": "recipient"} {
-		create := []string{"org", "create", "--rotation", p.file("org.pem"), "--name", "Org " + want, "--role", role}
-		if role == "provider" {
-			create = append(create, "--endpoint", "https://vault.example/")
-		}
-		id := p.must(create...)
-		sign := []string{"org", "status", "--accreditation-key", accreditation, id, "--status"}
-		switch want {
-		case "deactivated":
-			p.must(append(sign, "active")...)
-			p.must("org", "deactivate", "--yes", "--key", p.file("org.pem"), id)
-		case "suspended", "revoked":
-			p.must(append(sign, want)...)
-		}
-		p.must("prove", id) // waits until the log has the status
-		trust := p.saves("trust.txt", p.must("trust")+"\n")
-		list := p.saves(want+".txt", id+"\n")
-		for _, args := range [][]string{
-			{"resolve", id}, {"resolve", list}, {"resolve", list, "-o", "csv"}, {"org", "show", id},
-			{"resolve", id, "--trust", trust}, {"resolve", list, "--trust", trust},
-			{"watch", list, "--until-now", "--trust", trust},
-		} {
-			_, stdout, stderr := p.types(t.Context(), args...)
-			if said := strings.ReplaceAll(stdout+stderr, "Org "+want, ""); active.MatchString(said) || !strings.Contains(said, want) {
-				t.Errorf("%q: expected %s, and not active, in\n%s", args, want, said)
+	virtually(t, func(t *testing.T) {
+		address, accreditation := devNode(t)
+		p := newPerson(t, address, "org.pem")
+		active := regexp.MustCompile(`\bactive\b`)
+		for want, role := range map[string]string{"suspended": "provider", "revoked": "attestor", "pending": "recipient",
+			"deactivated": "recipient"} {
+			create := []string{"org", "create", "--rotation", p.file("org.pem"), "--name", "Org " + want, "--role", role}
+			if role == "provider" {
+				create = append(create, "--endpoint", "https://vault.example/")
+			}
+			id := p.must(create...)
+			sign := []string{"org", "status", "--accreditation-key", accreditation, id, "--status"}
+			switch want {
+			case "deactivated":
+				p.must(append(sign, "active")...)
+				p.must("org", "deactivate", "--yes", "--key", p.file("org.pem"), id)
+			case "suspended", "revoked":
+				p.must(append(sign, want)...)
+			}
+			p.must("prove", id) // waits until the log has the status
+			trust := p.saves("trust.txt", p.must("trust")+"\n")
+			list := p.saves(want+".txt", id+"\n")
+			for _, args := range [][]string{
+				{"resolve", id}, {"resolve", list}, {"resolve", list, "-o", "csv"}, {"org", "show", id},
+				{"resolve", id, "--trust", trust}, {"resolve", list, "--trust", trust},
+				{"watch", list, "--until-now", "--trust", trust},
+			} {
+				_, stdout, stderr := p.types(t.Context(), args...)
+				if said := strings.ReplaceAll(stdout+stderr, "Org "+want, ""); active.MatchString(said) || !strings.Contains(said, want) {
+					t.Errorf("%q: expected %s, and not active, in\n%s", args, want, said)
+				}
 			}
 		}
-	}
-	if listed := p.must("org", "list"); active.MatchString(listed) {
-		t.Errorf("org list: expected none to be active in\n%s", listed)
-	}
+		if listed := p.must("org", "list"); active.MatchString(listed) {
+			t.Errorf("org list: expected none to be active in\n%s", listed)
+		}
+	})
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -20,7 +19,7 @@ import (
 func listServer(t *testing.T, answer func(n int, id string) wire.ResolveLine) string {
 	t.Helper()
 	n := 0
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var ids []string
 		body, err := io.ReadAll(r.Body)
 		if err != nil || json.Unmarshal(body, &ids) != nil || len(ids) > wire.MaxResolve {

@@ -32,7 +32,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 }
 
 func execute(ctx context.Context, s *cli.Session) error {
-	root := newRootCommand(s)
+	root := rootFor(s)
 	root.SetArgs(s.Args)
 	if c, _, err := root.Find(s.Args); err == nil {
 		cli.TakeTyped(c)

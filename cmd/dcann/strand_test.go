@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
 	"os"
@@ -19,55 +18,56 @@ import (
 // TestARegistryCannotSwapStrands asks a registry that gives each of two strands the id of the other. A vault
 // that accepts a strand by its id must not sign for the other one.
 func TestARegistryCannotSwapStrands(t *testing.T) {
-	t.Parallel()
-	address, _ := devNode(t)
-	to, err := url.Parse(address)
-	if err != nil {
-		t.Fatal(err)
-	}
-	swap := strings.NewReplacer(`"id":"one"`, `"id":"two"`, `"id":"two"`, `"id":"one"`)
-	liar := httptest.NewServer(&httputil.ReverseProxy{
-		Rewrite: func(r *httputil.ProxyRequest) {
-			r.SetURL(to)
-			r.Out.Header.Del("Accept-Encoding")
-		},
-		ModifyResponse: func(res *http.Response) error {
-			body, err := io.ReadAll(res.Body)
-			res.Body = io.NopCloser(bytes.NewReader([]byte(swap.Replace(string(body)))))
-			return err
-		},
+	virtually(t, func(t *testing.T) {
+		address, _ := devNode(t)
+		to, err := url.Parse(address)
+		if err != nil {
+			t.Fatal(err)
+		}
+		swap := strings.NewReplacer(`"id":"one"`, `"id":"two"`, `"id":"two"`, `"id":"one"`)
+		liar := newServer(&httputil.ReverseProxy{
+			Rewrite: func(r *httputil.ProxyRequest) {
+				r.SetURL(to)
+				r.Out.Header.Del("Accept-Encoding")
+			},
+			ModifyResponse: func(res *http.Response) error {
+				body, err := io.ReadAll(res.Body)
+				res.Body = io.NopCloser(bytes.NewReader([]byte(swap.Replace(string(body)))))
+				return err
+			},
+		})
+		t.Cleanup(liar.Close)
+		p := newPerson(t, liar.URL, "alice", "vault", "sign")
+		vault := p.must("org", "create", "--rotation", p.file("vault"), "--sign-key", p.file("sign"), "--name", "Vault",
+			"--role", "provider", "--endpoint", "https://vault.example/")
+		alice := p.must("passport", "create", "--rotation", p.file("alice"))
+		digests := map[string]string{}
+		for _, id := range []string{"one", "two"} {
+			digests[id] = p.must("strand", "add", "--key", p.file("alice"), "--id", id, "--provider", vault, "--path", id,
+				"--visibility", "public", "--class", "Interest", alice)
+		}
+		_, _, stderr := p.types(t.Context(), "strand", "accept", "--key", p.file("sign"), "--id", "one", alice)
+		if !strings.Contains(stderr, "accepted: strand "+digests["one"]) {
+			t.Errorf("%s: expected to accept %s", stderr, digests["one"])
+		}
 	})
-	t.Cleanup(liar.Close)
-	p := newPerson(t, liar.URL, "alice", "vault", "sign")
-	vault := p.must("org", "create", "--rotation", p.file("vault"), "--sign-key", p.file("sign"), "--name", "Vault",
-		"--role", "provider", "--endpoint", "https://vault.example/")
-	alice := p.must("passport", "create", "--rotation", p.file("alice"))
-	digests := map[string]string{}
-	for _, id := range []string{"one", "two"} {
-		digests[id] = p.must("strand", "add", "--key", p.file("alice"), "--id", id, "--provider", vault, "--path", id,
-			"--visibility", "public", "--class", "Interest", alice)
-	}
-	_, _, stderr := p.types(t.Context(), "strand", "accept", "--key", p.file("sign"), "--id", "one", alice)
-	if !strings.Contains(stderr, "accepted: strand "+digests["one"]) {
-		t.Errorf("%s: expected to accept %s", stderr, digests["one"])
-	}
 }
 
 // TestAGrantedStrandIsKeptBeforeItIsSent loses the answer, and then the user deletes the outbox. The registry
 // may have the strand. So the wallet must have its disclosure, which nobody can give back.
 func TestAGrantedStrandIsKeptBeforeItIsSent(t *testing.T) {
-	t.Parallel()
-	address, _ := devNode(t)
-	p := newPerson(t, address, "alice", "bob", "vault")
-	vault := p.must("org", "create", "--rotation", p.file("vault"), "--name", "Vault", "--role", "provider",
-		"--endpoint", "https://vault.example/")
-	alice := p.must("passport", "create", "--rotation", p.file("alice"))
-	strand := []string{"--id", "health", "--provider", vault, "--path", "s/1"}
-	for name, command := range map[string][]string{
-		"strand add":      append([]string{"strand", "add", "--key", p.file("alice"), alice}, strand...),
-		"passport create": append([]string{"passport", "create", "--rotation", p.file("bob")}, strand...),
-	} {
-		t.Run(name, func(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		address, _ := devNode(t)
+		p := newPerson(t, address, "alice", "bob", "vault")
+		vault := p.must("org", "create", "--rotation", p.file("vault"), "--name", "Vault", "--role", "provider",
+			"--endpoint", "https://vault.example/")
+		alice := p.must("passport", "create", "--rotation", p.file("alice"))
+		strand := []string{"--id", "health", "--provider", vault, "--path", "s/1"}
+		for name, command := range map[string][]string{
+			"strand add":      append([]string{"strand", "add", "--key", p.file("alice"), alice}, strand...),
+			"passport create": append([]string{"passport", "create", "--rotation", p.file("bob")}, strand...),
+		} {
+			t.Log(name)
 			refuses := func() {
 				t.Helper()
 				p.writes(func(http.ResponseWriter, *http.Request, http.Handler) { t.Error("the strand was sent") })
@@ -100,6 +100,6 @@ func TestAGrantedStrandIsKeptBeforeItIsSent(t *testing.T) {
 			if err != nil || len(kept) != 1 || kept[0].Text != op.Disclosures[0].Text {
 				t.Errorf("the wallet keeps %v, %v: expected %v", kept, err, op.Disclosures)
 			}
-		})
-	}
+		}
+	})
 }

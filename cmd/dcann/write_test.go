@@ -44,82 +44,86 @@ func (p *person) readOnlyKey() string {
 }
 
 func TestAWriteWithItsKeyInAReadOnlyDirectory(t *testing.T) {
-	t.Parallel()
-	address, _ := devNode(t)
-	p := newPerson(t, address)
-	create := []string{"passport", "create", "--rotation", p.readOnlyKey()}
+	virtually(t, func(t *testing.T) {
+		address, _ := devNode(t)
+		p := newPerson(t, address)
+		create := []string{"passport", "create", "--rotation", p.readOnlyKey()}
 
-	p.writes(answerLost)
-	code, _, stderr := p.types(t.Context(), create...)
-	if code != cli.ExitUnavailable || !strings.Contains(stderr, p.file("wallet/outbox")) {
-		t.Fatalf("exit code %d, %s: expected the object to be kept in the wallet directory", code, stderr)
-	}
-	p.writes(nil)
-	if id := p.must(create...); !strings.Contains(stderr, id) {
-		t.Errorf("the second command made %s, and the first another: %s", id, stderr)
-	}
+		p.writes(answerLost)
+		code, _, stderr := p.types(t.Context(), create...)
+		if code != cli.ExitUnavailable || !strings.Contains(stderr, p.file("wallet/outbox")) {
+			t.Fatalf("exit code %d, %s: expected the object to be kept in the wallet directory", code, stderr)
+		}
+		p.writes(nil)
+		if id := p.must(create...); !strings.Contains(stderr, id) {
+			t.Errorf("the second command made %s, and the first another: %s", id, stderr)
+		}
 
-	id, stderr := p.homeless(create...)
-	if !strings.Contains(stderr, "WARNING: what is signed cannot be kept") {
-		t.Errorf("without a wallet directory: %s: expected a warning", stderr)
-	}
-	p.must("passport", "show", id)
-	if code, _, stderr := p.types(t.Context(), append(create, "--outbox", p.file("missing"))...); code != cli.ExitUsage {
-		t.Errorf("exit code %d, %s: expected an outbox that was asked for to be needed", code, stderr)
-	}
+		id, stderr := p.homeless(create...)
+		if !strings.Contains(stderr, "WARNING: what is signed cannot be kept") {
+			t.Errorf("without a wallet directory: %s: expected a warning", stderr)
+		}
+		p.must("passport", "show", id)
+		if code, _, stderr := p.types(t.Context(), append(create, "--outbox", p.file("missing"))...); code != cli.ExitUsage {
+			t.Errorf("exit code %d, %s: expected an outbox that was asked for to be needed", code, stderr)
+		}
+	})
 }
 
 func TestAGrantedStrandWithoutHome(t *testing.T) {
-	t.Parallel()
-	address, _ := devNode(t)
-	p := newPerson(t, address, "alice", "vault")
-	vault := p.must("org", "create", "--rotation", p.file("vault"), "--name", "Vault", "--role", "provider",
-		"--endpoint", "https://vault.example/")
-	alice := p.must("passport", "create", "--rotation", p.file("alice"))
-	add := []string{"strand", "add", "--key", p.file("alice"), "--id", "health", "--provider", vault, "--path", "s/1", alice}
+	virtually(t, func(t *testing.T) {
+		address, _ := devNode(t)
+		p := newPerson(t, address, "alice", "vault")
+		vault := p.must("org", "create", "--rotation", p.file("vault"), "--name", "Vault", "--role", "provider",
+			"--endpoint", "https://vault.example/")
+		alice := p.must("passport", "create", "--rotation", p.file("alice"))
+		add := []string{"strand", "add", "--key", p.file("alice"), "--id", "health", "--provider", vault, "--path", "s/1", alice}
 
-	code, _, stderr := p.types(t.Context(), append(add, "--wallet", p.file("alice"))...)
-	if code != cli.ExitUsage || !strings.Contains(stderr, "nothing is sent") {
-		t.Errorf("exit code %d, %s: expected a wallet directory that was asked for to be needed", code, stderr)
-	}
-	digest, stderr := p.homeless(add...)
-	if !strings.Contains(stderr, "WARNING: strand health is not kept") || !strings.Contains(stderr, "Note its digest, "+digest) {
-		t.Errorf("%s: expected a warning with the digest", stderr)
-	}
-	p.homeless("strand", "remove", "--key", p.file("alice"), "--strand="+digest, alice)
+		code, _, stderr := p.types(t.Context(), append(add, "--wallet", p.file("alice"))...)
+		if code != cli.ExitUsage || !strings.Contains(stderr, "nothing is sent") {
+			t.Errorf("exit code %d, %s: expected a wallet directory that was asked for to be needed", code, stderr)
+		}
+		digest, stderr := p.homeless(add...)
+		if !strings.Contains(stderr, "WARNING: strand health is not kept") || !strings.Contains(stderr, "Note its digest, "+digest) {
+			t.Errorf("%s: expected a warning with the digest", stderr)
+		}
+		p.homeless("strand", "remove", "--key", p.file("alice"), "--strand="+digest, alice)
+	})
 }
 
 func TestAStrandOfSomebodyWhoIsNoProvider(t *testing.T) {
-	t.Parallel()
-	address, _ := devNode(t)
-	p := newPerson(t, address, "alice")
-	alice := p.must("passport", "create", "--rotation", p.file("alice"))
-	unknown := string(registry.NewID("xz", registry.OpIDOf([32]byte{1})))
-	for id, provider := range map[string]string{"unknown": unknown, "person": alice} {
-		code, _, stderr := p.types(t.Context(), "strand", "add", "--key", p.file("alice"), "--id", id, "--provider", provider,
-			"--path", id, alice)
-		if code != cli.ExitOK || !strings.Contains(stderr, "WARNING: --provider "+provider) {
-			t.Errorf("%s: exit code %d, %s: expected a success with a warning", id, code, stderr)
+	virtually(t, func(t *testing.T) {
+		address, _ := devNode(t)
+		p := newPerson(t, address, "alice")
+		alice := p.must("passport", "create", "--rotation", p.file("alice"))
+		unknown := string(registry.NewID("xz", registry.OpIDOf([32]byte{1})))
+		for id, provider := range map[string]string{"unknown": unknown, "person": alice} {
+			code, _, stderr := p.types(t.Context(), "strand", "add", "--key", p.file("alice"), "--id", id, "--provider", provider,
+				"--path", id, alice)
+			if code != cli.ExitOK || !strings.Contains(stderr, "WARNING: --provider "+provider) {
+				t.Errorf("%s: exit code %d, %s: expected a success with a warning", id, code, stderr)
+			}
 		}
-	}
+	})
 }
 
 func TestAnUpdateThatChangesNothing(t *testing.T) {
-	t.Parallel()
-	address, _ := devNode(t)
-	p := newPerson(t, address, "alice", "phone", "vault")
-	vault := p.must("org", "create", "--rotation", p.file("vault"), "--name", "Vault", "--role", "provider",
-		"--endpoint", "https://vault.example/")
-	alice := p.must("passport", "create", "--rotation", p.file("alice"), "--grant-key", p.file("phone"))
-	for _, args := range [][]string{
-		{"passport", "update", "--key", p.file("alice"), "--grant-key", p.file("phone"), alice},
-		{"passport", "rotate", "--key", p.file("alice"), "--rotation", p.file("alice"), alice},
-		{"org", "update", "--key", p.file("vault"), "--domain", "", "--lei", "", "--role", "provider", vault},
-	} {
-		code, op, stderr := p.types(t.Context(), args...)
-		if code != cli.ExitOK || !strings.Contains(stderr, "WARNING: this update changes nothing") {
-			t.Fatalf("dcann %v: exit code %d, %s: expected a success with a warning", args, code, stderr)
+	virtually(t, func(t *testing.T) {
+		address, _ := devNode(t)
+		p := newPerson(t, address, "alice", "phone", "vault")
+		vault := p.must("org", "create", "--rotation", p.file("vault"), "--name", "Vault", "--role", "provider",
+			"--endpoint", "https://vault.example/")
+		alice := p.must("passport", "create", "--rotation", p.file("alice"), "--grant-key", p.file("phone"))
+		for _, args := range [][]string{
+			{"passport", "update", "--key", p.file("alice"), "--grant-key", p.file("phone"), alice},
+			{"passport", "rotate", "--key", p.file("alice"), "--rotation", p.file("alice"), alice},
+			{"org", "update", "--key", p.file("vault"), "--domain", "", "--lei", "", "--role", "provider", vault},
+		} {
+			code, op, stderr := p.types(t.Context(), args...)
+			if code != cli.ExitOK || !strings.Contains(stderr, "WARNING: this update changes nothing") {
+				t.Fatalf("dcann %v: exit code %d, %s: expected a success with a warning", args, code, stderr)
+			}
+			p.says(`  `+op+` .*\n +nothing changed$`, "passport", "history", args[len(args)-1])
 		}
-		p.says(`  `+op+` .*\n +nothing changed$`, "passport", "history", args[len(args)-1])
-	}
+	})
 }

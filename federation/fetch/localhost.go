@@ -14,7 +14,7 @@ import (
 func WithLocalhost(next http.RoundTripper) http.RoundTripper {
 	dialer, local := outbound.NewDialer(), outbound.New(nil)
 	dialer.Control = onlyLoopback
-	local.Proxy, local.DialContext = nil, dialer.DialContext
+	local.Proxy, local.DialContext = nil, outbound.Using(dialer)
 	return withLocalhost{next, local}
 }
 

@@ -36,7 +36,7 @@ func (r route) dial(ctx context.Context, network, address string) (net.Conn, err
 	case r.proxied && proxy != nil:
 		return r.dialThrough(ctx, proxy, address)
 	}
-	conn, err := r.direct.DialContext(ctx, network, address)
+	conn, err := outbound.Dial(r.direct, ctx, network, address)
 	if err != nil && proxy != nil {
 		return nil, fmt.Errorf("%w (HTTPS_PROXY is used for this address only with --proxy-all or --proxy-by-name)", err)
 	}

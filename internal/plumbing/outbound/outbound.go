@@ -6,6 +6,7 @@
 package outbound
 
 import (
+	"context"
 	"crypto/tls"
 	"net"
 	"net/http"
@@ -28,7 +29,7 @@ func New(config *tls.Config) *http.Transport {
 		config = new(tls.Config)
 	}
 	return &http.Transport{
-		Proxy: http.ProxyFromEnvironment, DialContext: NewDialer().DialContext,
+		Proxy: http.ProxyFromEnvironment, DialContext: Using(NewDialer()),
 		TLSClientConfig: config.Clone(), TLSHandshakeTimeout: connectTimeout,
 		ForceAttemptHTTP2: true, HTTP2: &http.HTTP2Config{SendPingTimeout: pingAfter, PingTimeout: pingTimeout},
 		MaxIdleConns: 1024, MaxIdleConnsPerHost: 128, IdleConnTimeout: time.Minute,
@@ -40,4 +41,14 @@ func New(config *tls.Config) *http.Transport {
 func NewDialer() *net.Dialer {
 	return &net.Dialer{Timeout: connectTimeout,
 		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 10 * time.Second, Interval: 5 * time.Second, Count: 4}}
+}
+
+// Dial opens a connection. Only a TestMain replaces it, with a network in memory: real sockets stop virtual time.
+var Dial = (*net.Dialer).DialContext
+
+// Using returns the DialContext of a transport that connects with d.
+func Using(d *net.Dialer) func(ctx context.Context, network, address string) (net.Conn, error) {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		return Dial(d, ctx, network, address)
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"io"
 	"net"
 	"net/http"
 	"net/netip"
@@ -39,10 +40,16 @@ type Connections struct {
 	refused uint64                                    // new connections closed for lack of room
 }
 
-// connection is a connection of the public listener. It embeds *net.TCPConn, because http.Server uses methods
-// like CloseWrite.
+// tcpConn has the methods of *net.TCPConn that http.Server uses.
+type tcpConn interface {
+	net.Conn
+	io.ReaderFrom
+	CloseWrite() error
+}
+
+// connection is a connection of the public listener.
 type connection struct {
-	*net.TCPConn
+	tcpConn
 	reads, writes deadline
 
 	of        *Connections
@@ -67,9 +74,9 @@ func (c *Connections) Accept() (net.Conn, error) {
 		if err != nil {
 			return nil, err
 		}
-		n, away := c.admit(conn.(*net.TCPConn))
+		n, away := c.admit(conn.(tcpConn))
 		if away != nil {
-			away.TCPConn.Close()
+			away.tcpConn.Close()
 		}
 		if n != nil {
 			return n, nil
@@ -80,9 +87,9 @@ func (c *Connections) Accept() (net.Conn, error) {
 
 // admit adds a new connection. n is nil if there is no room for it. away is the connection that n replaces,
 // and the caller must close it.
-func (c *Connections) admit(conn *net.TCPConn) (n, away *connection) {
+func (c *Connections) admit(conn tcpConn) (n, away *connection) {
 	addr := conn.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap().WithZone("")
-	n = &connection{TCPConn: conn, of: c}
+	n = &connection{tcpConn: conn, of: c}
 	n.reads.apply, n.writes.apply = conn.SetReadDeadline, conn.SetWriteDeadline
 	if !c.exempt(addr) {
 		n.from = origins(addr)
@@ -177,7 +184,7 @@ func (c *Connections) Cut() {
 	defer c.mu.Unlock()
 	for n := range c.open {
 		if n.answering.Load() > 0 {
-			n.TCPConn.Close()
+			n.tcpConn.Close()
 		}
 	}
 }
@@ -197,7 +204,7 @@ func (n *connection) Close() error {
 	n.of.mu.Unlock()
 	n.reads.stop()
 	n.writes.stop()
-	return n.TCPConn.Close()
+	return n.tcpConn.Close()
 }
 
 // SetReadDeadline implements net.Conn.

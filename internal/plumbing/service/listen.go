@@ -16,11 +16,19 @@ import (
 // and the server would render as much even for a client that reads nothing.
 const MostUnsent = 128 << 10
 
+// Listen opens a listener. Only a TestMain replaces it, together with outbound.Dial.
+var Listen = (*net.ListenConfig).Listen
+
+// ListenTCP opens a listener without limits.
+func ListenTCP(address string) (net.Listener, error) {
+	return Listen(new(net.ListenConfig), context.Background(), "tcp", address)
+}
+
 // ListenHTTP opens the public listener for at most places connections.
 func ListenHTTP(c Config, places int) (*Connections, error) {
 	listen := net.ListenConfig{Control: keepLittleUnsent}
 	listen.SetMultipathTCP(false) // accepted MPTCP connections do not inherit MostUnsent
-	l, err := listen.Listen(context.Background(), "tcp", c.HTTP)
+	l, err := Listen(&listen, context.Background(), "tcp", c.HTTP)
 	if err != nil {
 		return nil, Unopened("http "+c.HTTP, fmt.Errorf("http %s: %w", c.HTTP, err))
 	}
@@ -44,7 +52,7 @@ func ListenAdmin(address string) (net.Listener, error) {
 	}
 	path, ok := strings.CutPrefix(address, "unix:")
 	if !ok {
-		l, err := net.Listen("tcp", address)
+		l, err := ListenTCP(address)
 		if err != nil {
 			return nil, Unopened("admin "+address, fmt.Errorf("admin %s: %w", address, err))
 		}
@@ -63,7 +71,7 @@ func ListenAdmin(address string) (net.Listener, error) {
 			return nil, fmt.Errorf("admin listener: %w", err)
 		}
 	}
-	l, err := net.Listen("unix", path)
+	l, err := Listen(new(net.ListenConfig), context.Background(), "unix", path)
 	if err != nil {
 		return nil, fmt.Errorf("admin listener: %w", err)
 	}

@@ -48,7 +48,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err 
 	if err != nil {
 		return nil, err
 	}
-	listener, err := net.Listen("tcp", r.api)
+	listener, err := service.ListenTCP(r.api)
 	if err != nil {
 		c.Close()
 		return nil, service.Unopened("api "+r.api, err)

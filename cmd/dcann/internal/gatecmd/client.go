@@ -14,6 +14,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -29,7 +30,7 @@ type operator struct {
 // dial connects to the socket. While no gate listens, it tries again for as long as --retry says.
 func (o *operator) dial(ctx context.Context, _, _ string) (net.Conn, error) {
 	for end := time.Now().Add(o.Retry); ; {
-		conn, err := new(net.Dialer).DialContext(ctx, "unix", o.socket)
+		conn, err := outbound.Dial(new(net.Dialer), ctx, "unix", o.socket)
 		if err == nil || time.Now().After(end) {
 			return conn, err
 		}

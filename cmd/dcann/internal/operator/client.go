@@ -18,6 +18,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -102,7 +103,7 @@ func dial(a *cli.Session, address nodeAddress, timeout time.Duration) *admin {
 	return &admin{app: a, address: address, http: http.Client{Timeout: timeout, Transport: &http.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, network, where)
+			return outbound.Dial(new(net.Dialer), ctx, network, where)
 		},
 	}}}
 }

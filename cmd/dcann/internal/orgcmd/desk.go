@@ -11,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/desk"
+	"github.com/dcann/dcann/internal/plumbing/service"
 )
 
 type deskOptions struct {
@@ -56,7 +57,7 @@ func runDesk(ctx context.Context, s *cli.Session, o *deskOptions) (err error) {
 		return cli.Usagef("--data: %w", err)
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
-	listener, err := net.Listen("tcp", o.http)
+	listener, err := service.ListenTCP(o.http)
 	if err != nil {
 		return cli.Usagef("--http: %w", err)
 	}

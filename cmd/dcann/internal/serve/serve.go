@@ -181,9 +181,11 @@ func run(ctx context.Context, a *cli.Session, config node.Config, readyFile stri
 	case err != nil:
 		return cli.ConfigError(err)
 	}
+	closed := make(chan struct{})
+	defer close(closed)
 	defer func() { err = errors.Join(err, n.Close()) }()
 	manager.Send("STATUS=waiting until the registry can be read and written")
-	go endBroken(a, n, config.ShutdownGrace, log)
+	go endBroken(closed, a, n, config.ShutdownGrace, log)
 	var announced error
 	work.Go(func() { reloadOn(ctx, hangups, n) })
 	work.Go(func() { manager.Live(ctx, n.Alive) })
@@ -225,8 +227,12 @@ const brokenGrace = 10 * time.Second
 
 // endBroken ends the process when a broken node does not end by itself, because its disk hangs. No write is
 // lost by that: a broken node acknowledges nothing.
-func endBroken(a *cli.Session, n *node.Node, grace time.Duration, log *slog.Logger) {
-	<-n.Broken()
+func endBroken(closed <-chan struct{}, a *cli.Session, n *node.Node, grace time.Duration, log *slog.Logger) {
+	select {
+	case <-n.Broken():
+	case <-closed:
+		return
+	}
 	time.Sleep(grace + brokenGrace)
 	log.Error("the node does not end, its disk hangs: the process is ended")
 	a.AtEnd()

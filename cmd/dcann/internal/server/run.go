@@ -184,7 +184,7 @@ func (f *frame) listenPrivately(ctx context.Context, work *group) error {
 		serve(l, f.parts.Admin)
 	}
 	if address := f.org.monitor; address != "" {
-		l, err := net.Listen("tcp", address)
+		l, err := service.ListenTCP(address)
 		if err != nil {
 			return service.Unopened("monitor "+address, err)
 		}

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -13,6 +15,7 @@ import (
 
 	"github.com/dcann/dcann/internal/holder/walletfile"
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/grant"
@@ -58,10 +61,9 @@ func (h *holderBench) organisation(name string, flags ...string) registry.ID {
 
 // serve starts a server, and waits until url answers.
 func (h *holderBench) serve(url, program string, args ...string) {
-	server := exec.CommandContext(h.Context(), program, args...)
+	server := exec.Command(program, args...)
 	server.Dir = h.dir
-	h.check(server.Start())
-	h.Cleanup(func() { _ = server.Wait() })
+	proc.Start(h.B, server)
 	testkit.Eventually(h, url+" answers", func() bool {
 		answer, err := http.Get(url)
 		return err == nil && answer.Body.Close() == nil && answer.StatusCode == http.StatusOK
@@ -150,9 +152,7 @@ func BenchmarkGrantList(b *testing.B) {
 // BenchmarkFolder stores and fetches b.N files of 10 KB: -benchtime 5000x. The reference is rclone copy with rclone serve
 // webdav, and for the put also one fsync for each file, since rclone makes none. Both ratios should be at most 1.
 func BenchmarkFolder(b *testing.B) {
-	if _, err := exec.LookPath("rclone"); err != nil {
-		b.Skip("SKIPPED: the reference needs rclone")
-	}
+	testkit.Tool(b, "rclone")
 	h := newHolderBench(b)
 	h.holder("wallet", 0)
 	h.check(os.Mkdir(h.file("in"), 0o700))
@@ -175,9 +175,7 @@ func BenchmarkFolder(b *testing.B) {
 	h.serve("http://"+address+"/", "rclone", "serve", "webdav", "--addr", address, "dav")
 	rclone := func(from, to string) time.Duration {
 		began := time.Now()
-		if out, err := exec.Command("rclone", "copy", "--webdav-url", "http://"+address, from, to).CombinedOutput(); err != nil {
-			b.Fatalf("rclone: %v: %s", err, out)
-		}
+		proc.Output(b, exec.Command("rclone", "copy", "--webdav-url", "http://"+address, from, to))
 		return time.Since(began)
 	}
 	_, put, _ := h.run("vault", "put", "purchases", "in")

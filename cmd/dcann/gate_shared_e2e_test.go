@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -32,8 +34,7 @@ func TestGateMovesToSharedStores(t *testing.T) {
 	s.says(cli.ExitOK, "restored", append([]string{"restore", s.file("backup")}, shared...)...)
 
 	s.start(append(shared, "--data", s.file("sibling"), "--revocations", s.file("sibling.revocations"), "--admin", "off")...)
-	process, sibling := s.cmd, s.ready.Load()
-	defer func() { _, _ = process.Process.Kill(), process.Wait() }()
+	sibling := s.ready.Load()
 	c.shopGets(name, "")
 	shop := c.under(name)
 	_, err := c.content(shop, "a.txt") // so the shop has a token from the sibling

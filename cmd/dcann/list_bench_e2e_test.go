@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -13,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -55,14 +58,13 @@ func (l *listBench) run(args ...string) (out string, took time.Duration, peak fl
 	cmd.Dir, cmd.Env = l.dir, append(os.Environ(), "DCANN_REGISTRY="+l.address, "DCANN_WALLET=wallet", "DCANN_PROOF_WAIT=0")
 	var stdout, stderr strings.Builder
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
-	began, ended := time.Now(), make(chan error, 1)
-	l.check(cmd.Start())
-	go func() { ended <- cmd.Wait() }()
+	began, p := time.Now(), proc.Start(l.B, cmd)
+	defer p.Close()
 	for tick := time.Tick(20 * time.Millisecond); ; {
 		select {
-		case err := <-ended:
-			if err != nil {
-				l.Fatalf("dcann %s: %v: %s", args, err, &stderr)
+		case <-p.Done():
+			if code := p.Wait(); code != 0 {
+				l.Fatalf("dcann %s: exit code %d: %s", args, code, &stderr)
 			}
 			l.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 			return stdout.String(), time.Since(began), peak

@@ -1,8 +1,8 @@
+//go:build e2e
+
 package main
 
 import (
-	"context"
-	"errors"
 	"io"
 	"net/http"
 	"os/exec"
@@ -11,18 +11,16 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // TestTooFewDescriptors checks that a node with too few file descriptors does not start, and says what to do.
 func TestTooFewDescriptors(t *testing.T) {
 	t.Parallel()
 	const command = `ulimit -n 300 && exec dcann serve --dev --admin off --http 127.0.0.1:0 --data "$1"`
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
-	out, err := exec.CommandContext(ctx, "sh", "-c", command, "sh", t.TempDir()).CombinedOutput()
-	exit, ok := errors.AsType[*exec.ExitError](err)
-	if !ok || exit.ExitCode() != cli.ExitUsage || !strings.Contains(string(out), "expected at least 512; raise the hard limit") {
-		t.Errorf("%v\n%s", err, out)
+	r := proc.Run(t, exec.Command("sh", "-c", command, "sh", t.TempDir()))
+	if r.Code != cli.ExitUsage || !strings.Contains(r.Stderr, "expected at least 512; raise the hard limit") {
+		t.Errorf("exit code %d\n%s", r.Code, r.Stderr)
 	}
 }
 
@@ -36,7 +34,7 @@ func TestFewDescriptors(t *testing.T) {
 		defer client.CloseIdleConnections()
 		res, err := client.Get(node.client.Base() + "/livez")
 		if err != nil {
-			t.Fatalf("client %d: %v\n%s", i, err, &node.stderr)
+			t.Fatalf("client %d: %v", i, err)
 		}
 		_, _ = io.Copy(io.Discard, res.Body)
 		res.Body.Close()
@@ -44,11 +42,11 @@ func TestFewDescriptors(t *testing.T) {
 	var acks []acknowledged
 	for range 20 {
 		if err := write(t.Context(), node.client, 3, func(a acknowledged) { acks = append(acks, a) }); err != nil {
-			t.Fatalf("%v\n%s", err, &node.stderr)
+			t.Fatal(err)
 		}
 	}
 	node.verify(acks)
-	if code := node.stop(syscall.SIGTERM); code != 0 || strings.Contains(node.stderr.String(), "too many open files") {
-		t.Errorf("exit code %d\n%s", code, &node.stderr)
+	if code := node.stop(syscall.SIGTERM); code != 0 || strings.Contains(node.Log(), "too many open files") {
+		t.Errorf("exit code %d\n%s", code, node.Log())
 	}
 }

@@ -1,3 +1,5 @@
+//go:build e2e
+
 package main
 
 import (
@@ -11,6 +13,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // TestServiceManager starts a node as systemd does, and checks the messages that it sends.
@@ -33,10 +36,8 @@ func TestServiceManager(t *testing.T) {
 	ready := filepath.Join(dir, "ready")
 	cmd := exec.Command("dcann", "serve", "--dev", "--data", filepath.Join(dir, "d"), "--http", "127.0.0.1:0", "--min-free", "1048576", "--ready-file", ready)
 	cmd.Env = append(os.Environ(), "NOTIFY_SOCKET="+address.Name, "WATCHDOG_USEC=90000")
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
+	node := proc.Start(t, cmd)
+
 	var said []string
 	hear := func(want string) {
 		t.Helper()
@@ -61,28 +62,14 @@ func TestServiceManager(t *testing.T) {
 	for range 3 {
 		hear("WATCHDOG=1")
 	}
-	if err := cmd.Process.Signal(syscall.SIGTERM); err != nil {
-		t.Fatal(err)
-	}
+	node.Signal(syscall.SIGTERM)
 	hear("STOPPING=1")
-	if err := cmd.Wait(); err != nil {
-		t.Fatal(err)
+	if code := node.Wait(); code != cli.ExitOK {
+		t.Fatalf("exit code %d", code)
 	}
 	for _, text := range said {
 		if strings.Contains(text, "STOPPING=1") && text != said[len(said)-1] {
 			t.Errorf("it was said to stop before it was asked to: %q", said)
 		}
-	}
-}
-
-// TestServiceManagerGone checks that a node refuses to start if it cannot reach the service manager, which
-// would wait for its message in vain.
-func TestServiceManagerGone(t *testing.T) {
-	t.Parallel()
-	cmd := exec.Command("dcann", "serve", "--dev", "--data", filepath.Join(t.TempDir(), "d"))
-	cmd.Env = append(os.Environ(), "NOTIFY_SOCKET="+filepath.Join(t.TempDir(), "none"))
-	out, err := cmd.CombinedOutput()
-	if code := cmd.ProcessState.ExitCode(); code != cli.ExitUsage || !strings.Contains(string(out), "NOTIFY_SOCKET") {
-		t.Fatalf("exit code %d (%v): expected %d, and what is wrong: %s", code, err, cli.ExitUsage, out)
 	}
 }

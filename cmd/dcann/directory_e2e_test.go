@@ -1,4 +1,4 @@
-//go:build linux
+//go:build e2e && linux
 
 package main
 
@@ -20,13 +20,14 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // TestADirectoryInTrouble holds each program to the table in docs/runbook.md. An outcome is a pattern for the status and
 // the text of /readyz, or for "exit", the exit code and the output.
 func TestADirectoryInTrouble(t *testing.T) {
 	t.Parallel()
-	smallDisk(t, 1) // or skip
+	testkit.NeedRoot(t)
 	p := troubleWorld(t)
 	const (
 		noSpace        = `exit 3: .*(disk.* full|make space)`
@@ -94,31 +95,6 @@ func overwriteAll(dir string) error {
 	})
 }
 
-// troubled is a registry with a provider and a passport, and a directory with keys, a trust file and a root zone.
-type troubled struct {
-	*person
-	registry, vault, alice string
-	accreditation          string // the key's file
-}
-
-func troubleWorld(t *testing.T) troubled {
-	address, accreditation := devNode(t)
-	p := newPerson(t, address, "vault.pem", "sign.pem", "online.pem")
-	vault := p.must("org", "create", "--rotation", p.file("vault.pem"), "--sign-key", p.file("sign.pem"), "--name", "Vault",
-		"--role", "provider", "--endpoint", "https://vault.example/")
-	p.must("org", "status", "--accreditation-key", accreditation, "--status", "active", vault)
-	alice := p.must("passport", "create", "--rotation", p.file("vault.pem"))
-	p.must("prove", alice)
-	if err := os.WriteFile(p.file("trust.txt"), []byte(p.must("trust")+"\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	p.must("zone", "init", "--test", "--member", "m="+p.file("vault.pem"), "--threshold", "1", "--online-key", p.file("online.pem"),
-		"--out", p.file("p.json"))
-	p.must("zone", "sign", "--key", p.file("vault.pem"), p.file("p.json"))
-	p.must("zone", "publish", "--dir", p.file("zone"), "--key", p.file("online.pem"), p.file("p.json"))
-	return troubled{p, address, vault, alice, accreditation}
-}
-
 // program is a command of the real binary that can be started again.
 type program struct {
 	*testing.T
@@ -126,9 +102,7 @@ type program struct {
 	args          []string
 	data, address string
 
-	cmd    *exec.Cmd
-	output bytes.Buffer  // read only after ended is closed
-	ended  chan struct{} // of the last start
+	last *proc.Process
 }
 
 func (w troubled) program(t *testing.T, command, data string) *program {
@@ -147,22 +121,18 @@ func (p *program) must(err error) {
 
 func (p *program) start() *program {
 	p.Helper()
-	cmd, ended := exec.Command("dcann", p.args...), make(chan struct{})
-	p.output.Reset()
-	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = p.world.dir, []string{"DCANN_REGISTRY=" + p.world.registry}, &p.output, &p.output
-	p.must(cmd.Start())
-	p.cmd, p.ended = cmd, ended
-	go func() { _ = cmd.Wait(); close(ended) }()
-	p.Cleanup(func() { _ = cmd.Process.Kill(); <-ended })
+	cmd := exec.Command("dcann", p.args...)
+	cmd.Dir, cmd.Env = p.world.dir, []string{"DCANN_REGISTRY=" + p.world.registry}
+	p.last = proc.Start(p.T, cmd)
 	return p
 }
 
 // stop expects that SIGTERM ends the program, whatever its disk is like.
 func (p *program) stop() {
 	p.Helper()
-	_ = p.cmd.Process.Signal(syscall.SIGTERM) // it may have ended
+	p.last.Signal(syscall.SIGTERM)
 	select {
-	case <-p.ended:
+	case <-p.last.Done():
 	case <-time.After(patience):
 		p.Fatal("SIGTERM does not end it")
 	}
@@ -174,8 +144,8 @@ func (p *program) expect(outcome string) *program {
 	want, got := regexp.MustCompile(`(?s)^(`+strings.ReplaceAll(outcome, "DATA", regexp.QuoteMeta(p.data))+")"), ""
 	err := testkit.Poll(p.Context(), patience, func() error {
 		select {
-		case <-p.ended:
-			if got = fmt.Sprintf("exit %d: %s", p.cmd.ProcessState.ExitCode(), &p.output); !want.MatchString(got) {
+		case <-p.last.Done():
+			if got = fmt.Sprintf("exit %d: %s", p.last.Wait(), p.last.Log()); !want.MatchString(got) {
 				p.Errorf("%s: expected %s", got, outcome)
 			}
 		default:

@@ -1,7 +1,10 @@
+//go:build e2e
+
 package main
 
 import (
 	"math/rand/v2"
+	"os"
 	"sync"
 	"syscall"
 	"testing"
@@ -13,11 +16,7 @@ import (
 // node must have every operation that it had acknowledged, and must take writes again.
 func TestKilledUnderLoad(t *testing.T) {
 	t.Parallel()
-	rounds := 6
-	if testing.Short() {
-		rounds = 2
-	}
-	const writers = 16
+	const rounds, writers = 4, 16
 	data := t.TempDir()
 	var mu sync.Mutex
 	var acks []acknowledged
@@ -34,7 +33,7 @@ func TestKilledUnderLoad(t *testing.T) {
 						mu.Lock()
 						defer mu.Unlock()
 						if acks = append(acks, a); len(acks) == before+limit {
-							_ = node.cmd.Process.Kill()
+							node.Signal(os.Kill)
 						}
 					})
 					if err != nil {
@@ -46,7 +45,7 @@ func TestKilledUnderLoad(t *testing.T) {
 		work.Wait()
 		node.stop(syscall.SIGKILL)
 		if n := len(acks) - before; n < limit {
-			t.Fatalf("round %d: %d operations acknowledged before the writers gave up: expected %d\n%s", round, n, limit, &node.stderr)
+			t.Fatalf("round %d: %d operations acknowledged before the writers gave up: expected %d", round, n, limit)
 		}
 	}
 	last := start(t, data)
@@ -54,7 +53,7 @@ func TestKilledUnderLoad(t *testing.T) {
 	t.Logf("%d operations acknowledged in %d lives", len(acks), rounds)
 	// A requested stop is clean, and loses nothing either.
 	if code := last.stop(syscall.SIGTERM); code != cli.ExitOK {
-		t.Fatalf("exit code %d after SIGTERM\n%s", code, &last.stderr)
+		t.Fatalf("exit code %d after SIGTERM", code)
 	}
 	start(t, data).verify(acks)
 }

@@ -1,4 +1,4 @@
-//go:build linux
+//go:build e2e && linux
 
 package main
 
@@ -31,9 +31,7 @@ func (p *process) writes() {
 	p.t.Helper()
 	var acks []acknowledged
 	for range 3 {
-		if err := p.cmd.Process.Signal(syscall.SIGHUP); err != nil {
-			p.t.Fatal(err)
-		}
+		p.Signal(syscall.SIGHUP)
 		if err := write(p.t.Context(), p.client, 3, func(a acknowledged) { acks = append(acks, a) }); err != nil {
 			p.t.Fatal(err)
 		}

@@ -1,19 +1,20 @@
+//go:build e2e
+
 package main
 
 import (
-	"bytes"
 	"context"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/jws"
@@ -21,9 +22,8 @@ import (
 
 // process is dcann serve in a process of its own. Its data directory remains after it ends.
 type process struct {
+	*proc.Process
 	t      *testing.T
-	cmd    *exec.Cmd
-	stderr bytes.Buffer
 	client *client.Client
 }
 
@@ -37,26 +37,22 @@ func start(t *testing.T, data string, flags ...string) *process {
 func startBy(t *testing.T, program []string, data string, flags ...string) *process {
 	t.Helper()
 	p := &process{t: t}
-	p.start(program, &p.stderr, data, flags...)
+	p.start(program, nil, data, flags...)
 	return p
 }
 
-// start runs a node that logs to stderr, and waits until it answers.
+// start runs a node that logs to stderr if that is not nil, and waits until it answers.
 func (p *process) start(program []string, stderr io.Writer, data string, flags ...string) {
 	t := p.t
 	t.Helper()
 	ready := filepath.Join(t.TempDir(), "ready")
 	args := []string{"serve", "--dev", "--data", data, "--http", "127.0.0.1:0", "--admin", "off", "--ready-file", ready, "--min-free", "1048576"}
-	p.cmd = exec.Command(program[0], slices.Concat(program[1:], args, flags)...)
-	p.cmd.Stderr = stderr
-	if err := p.cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { p.stop(syscall.SIGKILL) })
+	cmd := exec.Command(program[0], slices.Concat(program[1:], args, flags)...)
+	cmd.Stderr = stderr
+	p.Process = proc.Start(t, cmd)
 	var r cli.Readiness
-	if err := waitReady(ready, &r); err != nil {
-		p.stop(syscall.SIGKILL)
-		t.Fatalf("the node does not get ready: %v\n%s", err, &p.stderr)
+	if err := p.Await(t.Context(), func() error { return readJSON(ready, &r) }); err != nil {
+		t.Fatal(err)
 	}
 	var err error
 	if p.client, err = client.New(r.HTTP, client.Options{}); err != nil {
@@ -67,14 +63,8 @@ func (p *process) start(program []string, stderr io.Writer, data string, flags .
 // stop sends a signal and waits until the process ends. It returns the exit code, or -1 if the process was
 // killed.
 func (p *process) stop(signal os.Signal) int {
-	if p.cmd.ProcessState == nil {
-		_ = p.cmd.Process.Signal(signal)
-		_ = p.cmd.Wait()
-	}
-	if p.client != nil {
-		p.client.Close()
-	}
-	return p.cmd.ProcessState.ExitCode()
+	defer p.client.Close()
+	return p.Stop(signal)
 }
 
 // acknowledged is an operation that a registry has acknowledged.

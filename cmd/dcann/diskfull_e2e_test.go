@@ -1,4 +1,4 @@
-//go:build linux
+//go:build e2e && linux
 
 package main
 
@@ -21,18 +21,13 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// smallDisk mounts a file system of some MiB, which needs root. Without root it skips the test with a clear
-// message, but fails it where CI is set.
+// smallDisk mounts a file system of some MiB.
 func smallDisk(t *testing.T, mib int) string {
 	t.Helper()
+	testkit.NeedRoot(t)
 	dir := t.TempDir()
-	err := unix.Mount("tmpfs", dir, "tmpfs", 0, fmt.Sprintf("size=%dm,mode=0700", mib))
-	if err != nil {
-		message := fmt.Sprintf("cannot mount a small file system (%v): a full disk is NOT tested; run as root", err)
-		if os.Getenv("CI") == "true" {
-			t.Fatal(message)
-		}
-		t.Skip(message)
+	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, fmt.Sprintf("size=%dm,mode=0700", mib)); err != nil {
+		t.Fatal(err)
 	}
 	t.Cleanup(func() {
 		if err := unix.Unmount(dir, unix.MNT_DETACH); err != nil {
@@ -124,7 +119,7 @@ func TestFullDisk(t *testing.T) {
 	}
 	testkit.Until(t, func() error { return writes(node, 1) })
 	if err := writes(node, 20); err != nil {
-		t.Fatalf("after the disk had space again: %v\n%s", err, &node.stderr)
+		t.Fatalf("after the disk had space again: %v", err)
 	}
 	node.verify(acks)
 	node.stop(syscall.SIGKILL)

@@ -1,11 +1,10 @@
-//go:build linux
+//go:build e2e && linux
 
 package main
 
 import (
 	"cmp"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -18,12 +17,11 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/go-json-experiment/json"
-
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/pemtest"
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // framed is a row of TestEveryServer.
@@ -97,25 +95,6 @@ func TestEveryServer(t *testing.T) {
 
 func (s framed) file(name string) string { return filepath.Join(s.dir, name) }
 
-func writeText(t *testing.T, path, text string) {
-	t.Helper()
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-}
-
-// expectOutput runs a command in this process, and matches each pattern against its output.
-func expectOutput(t *testing.T, env []string, line string, code int, patterns ...string) {
-	t.Helper()
-	var stdout, stderr strings.Builder
-	got := run(t.Context(), strings.Fields(line), nil, &stdout, &stderr, env)
-	for _, pattern := range patterns {
-		if said := stdout.String() + stderr.String(); got != code || !regexp.MustCompile("(?m)"+pattern).MatchString(said) {
-			t.Errorf("dcann %s: exit code %d, %s: expected %d and %s", line, got, said, code, pattern)
-		}
-	}
-}
-
 func (s framed) checkSettings(t *testing.T) {
 	line := s.command + " --config " + s.file("server.yaml")
 	expectOutput(t, nil, "config check "+s.file("server.yaml"), cli.ExitOK, "good for an? "+cmp.Or(s.takenFor, s.name)+"$")
@@ -138,47 +117,23 @@ func (s framed) checkUnit(t *testing.T) {
 
 // checkProcess takes a server through its life. Each source of settings wins over the one below it.
 func (s framed) checkProcess(t *testing.T) {
-	log, err := os.Create(s.file("log"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer log.Close()
-	logged := func() string { text, _ := os.ReadFile(log.Name()); return string(text) }
 	cmd := exec.Command("dcann", append(strings.Fields(s.command), "--ready-file", "of-flag.json")...)
 	own := func(setting string) string { return cli.Variable(s.name+"-"+setting) + "=" }
-	cmd.Dir, cmd.Stderr = s.dir, log
+	cmd.Dir = s.dir
 	cmd.Env = []string{own("config") + "server.yaml", own("data") + "of-variable", own("ready-file") + "of-variable.json",
 		"DCANN_DATA=of-short-variable"}
 	for name := range strings.FieldsSeq(s.ignored) {
 		cmd.Env = append(cmd.Env, "DCANN_"+name+"=/wrong")
 	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	ended := make(chan struct{})
-	go func() { _ = cmd.Wait(); close(ended) }()
-	defer func() {
-		_ = cmd.Process.Kill()
-		if <-ended; t.Failed() {
-			t.Log(logged())
-		}
-	}()
+	p := proc.Start(t, cmd)
 	await := func(try func() error) {
 		t.Helper()
-		testkit.Until(t, func() error {
-			select {
-			case <-ended:
-				t.Fatalf("the server has ended: %s", cmd.ProcessState)
-			default:
-			}
-			return try()
-		})
+		if err := p.Await(t.Context(), try); err != nil {
+			t.Fatal(err)
+		}
 	}
 	var ready server.Readiness
-	await(func() error {
-		text, err := os.ReadFile(s.file("of-flag.json"))
-		return errors.Join(err, json.Unmarshal(text, &ready))
-	})
+	await(func() error { return readJSON(s.file("of-flag.json"), &ready) })
 	made, _ := filepath.Glob(s.file("of-*"))
 	if fmt.Sprint(made) != fmt.Sprint([]string{s.file("of-flag.json"), s.file("of-variable")}) {
 		t.Errorf("the server has made %q: expected the flag's ready file and the variable's directory", made)
@@ -186,8 +141,8 @@ func (s framed) checkProcess(t *testing.T) {
 	await(func() error { return s.probe(ready, 1) })
 
 	pemtest.WriteCertificate(t, s.file("cert.pem"), s.file("key.pem"), 2)
-	_ = cmd.Process.Signal(syscall.SIGHUP) // await notices if it has ended
-	await(testkit.Condition("the log has the signal", func() bool { return strings.Contains(logged(), `"msg":"reloading"`) }))
+	p.Signal(syscall.SIGHUP) // await notices if it has ended
+	await(testkit.Condition("the log has the signal", func() bool { return strings.Contains(p.Log(), `"msg":"reloading"`) }))
 	await(func() error { return s.probe(ready, 2) })
 
 	if s.organisation != "" { // a damaged cache fails every look-up
@@ -204,16 +159,8 @@ func (s framed) checkProcess(t *testing.T) {
 		await(func() error { return expectAnswer(ready.HTTP+s.probes+"/readyz", public, 2) })
 	}
 
-	_ = cmd.Process.Signal(syscall.SIGTERM)
-	testkit.Eventually(t, "the server ends", func() bool {
-		select {
-		case <-ended:
-			return true
-		default:
-			return false
-		}
-	})
-	if _, err := os.Stat(s.file("of-flag.json")); cmd.ProcessState.ExitCode() != 0 || err == nil {
+	code := p.Stop(syscall.SIGTERM)
+	if _, err := os.Stat(s.file("of-flag.json")); code != 0 || err == nil {
 		t.Errorf("after SIGTERM: %s, %v: expected exit code 0, and no ready file", cmd.ProcessState, err)
 	}
 }

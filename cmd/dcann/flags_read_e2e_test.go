@@ -1,7 +1,8 @@
+//go:build e2e
+
 package main
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
 	"go/ast"
@@ -23,9 +24,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-//go:generate go test . -run TestGlobalFlags -update-reference
+//go:generate go test -tags e2e . -run TestGlobalFlags -update-reference
 
 // flagOfField names the global flag that each field of cli.Session holds.
 var flagOfField = map[string]string{"Registry": "registry", "CA": "ca", "Insecure": "insecure", "ProxyAll": "proxy-all",
@@ -183,14 +185,14 @@ func (i sourceFirst) Import(path string) (*types.Package, error) {
 
 func loadCallGraph(t *testing.T) callGraph {
 	t.Helper()
-	listed, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-export", "-json=ImportPath,Dir,GoFiles,Export", ".").Output()
+	listed, err := proc.Check(t.Context(), exec.Command("go", "list", "-deps", "-export", "-json=ImportPath,Dir,GoFiles,Export", "."))
 	if err != nil {
 		t.Fatal("go list: ", err)
 	}
 	g, positions, exports := callGraph{}, token.NewFileSet(), map[string]string{}
 	imports := sourceFirst{map[string]*types.Package{},
 		importer.ForCompiler(positions, "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) })}
-	for packages := json.NewDecoder(bytes.NewReader(listed)); packages.More(); { // each follows its imports
+	for packages := json.NewDecoder(strings.NewReader(listed)); packages.More(); { // each follows its imports
 		var p struct {
 			ImportPath, Dir, Export string
 			GoFiles                 []string

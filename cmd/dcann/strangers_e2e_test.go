@@ -1,4 +1,4 @@
-//go:build linux
+//go:build e2e && linux
 
 package main
 
@@ -23,6 +23,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/node/peer"
 )
 
@@ -32,14 +33,11 @@ func isolated(t *testing.T, hosts string) bool {
 	t.Helper()
 	const mark = "ISOLATED_TEST"
 	if os.Getenv(mark) != t.Name() {
+		testkit.NeedRoot(t)
 		cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
 		cmd.Env = []string{mark + "=" + t.Name(), "PATH=" + os.Getenv("PATH"), "TMPDIR=" + t.TempDir()}
 		cmd.SysProcAttr = &syscall.SysProcAttr{Unshareflags: unix.CLONE_NEWNET | unix.CLONE_NEWNS}
-		if out, err := cmd.CombinedOutput(); errors.Is(err, syscall.EPERM) && os.Getenv("CI") != "true" {
-			t.Skipf("cannot make a network namespace (%v): addresses of strangers are NOT tested; run as root", err)
-		} else if err != nil {
-			t.Fatalf("%v\n%s", err, out)
-		}
+		proc.Output(t, cmd)
 		return false
 	}
 	file := t.TempDir() + "/hosts"
@@ -99,7 +97,7 @@ func reachStrangers(t *testing.T, flag string, hosts ...string) {
 	defer proxy.Close()
 	foundPublicZone(p)
 	dcann := func(command string) *exec.Cmd {
-		cmd := exec.CommandContext(t.Context(), "dcann", strings.Fields(command)...)
+		cmd := exec.Command("dcann", strings.Fields(command)...)
 		cmd.Dir, cmd.Env = p.dir, []string{"HTTPS_PROXY=" + strings.Replace(proxy.URL, "//", "//anna:s3cr3t@", 1), "DCANN_CA=ca.pem",
 			"DCANN_REGISTRY=" + address, "DCANN_WALLET=wallet", "DCANN_ZONE=zone", "DCANN_ZONE_ROOT=zone/1.root.json"}
 		return cmd
@@ -112,14 +110,15 @@ func reachStrangers(t *testing.T, flag string, hosts ...string) {
 		accredit + inside:                  "prohibited IP",
 		accredit + inside + " --proxy-all": "prohibited IP",
 	} {
-		out, err := dcann(command).CombinedOutput()
-		if err == nil || !strings.Contains(string(out), want) || strings.Contains(string(out), "s3cr3t") || tunnels.Load() > 0 || len(asked) > 0 {
-			t.Fatalf("%s: %v, %d tunnels, %d requests: expected none, and %q in\n%s", command, err, tunnels.Load(), len(asked), want, out)
+		r := proc.Run(t, dcann(command))
+		out := r.Stdout + r.Stderr
+		if r.Code == 0 || !strings.Contains(out, want) || strings.Contains(out, "s3cr3t") || tunnels.Load() > 0 || len(asked) > 0 {
+			t.Fatalf("%s: exit code %d, %d tunnels, %d requests: expected none, and %q in\n%s", command, r.Code, tunnels.Load(),
+				len(asked), want, out)
 		}
 	}
-	if out, err := dcann(accredit + outside + flag).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	proc.Output(t, dcann(accredit+outside+flag))
+
 	const listen = "127.0.0.1:7420"
 	for _, command := range []string{
 		"zone status", "resolve " + french, "resolver --data r --min-free 1MiB --listen " + listen,
@@ -130,21 +129,15 @@ func reachStrangers(t *testing.T, flag string, hosts ...string) {
 		for len(asked) > 0 {
 			<-asked
 		}
-		var out strings.Builder
-		cmd := dcann(command + flag)
-		cmd.Stderr = &out
-		if err := cmd.Start(); err != nil {
-			t.Fatal(err)
-		}
-		_ = testkit.Poll(t.Context(), patience, testkit.Condition("a request", func() bool { // reported below, with the log
+		program := proc.Start(t, dcann(command+flag))
+		err := program.Await(t.Context(), testkit.Condition("a request", func() bool {
 			if len(asked) == 0 && strings.Contains(command, listen) {
 				ask(http.MethodGet, "http://"+listen+"/v1/records/"+french, "")
 			}
 			return len(asked) > 0
 		}))
-		_ = cmd.Process.Kill()
-		if _ = cmd.Wait(); len(asked) == 0 {
-			t.Errorf("%s reaches nobody: %s", command, &out)
+		if program.Close(); err != nil {
+			t.Error(err)
 		}
 	}
 }

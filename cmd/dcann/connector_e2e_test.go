@@ -1,0 +1,56 @@
+//go:build e2e && linux
+
+package main
+
+import (
+	"io"
+	"net/http"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/storagetest"
+)
+
+// TestConnectorMovesToPostgres restores the backup of one connector into a database, and runs two connectors on that.
+func TestConnectorMovesToPostgres(t *testing.T) {
+	t.Parallel()
+	database := storagetest.Postgres(t)(t)
+	w := troubleWorld(t)
+	w.must("connector", "init", "--dir", w.file("c"), "--trust", w.file("trust.txt"), "--name", "Shop",
+		"--url", "https://shop.example", "--redirect-uri", "https://shop.example/back")
+	config := " --config " + w.file("c/connector.yaml") + " "
+	// start returns the keys of ID tokens that a new connector publishes.
+	start := func(name, flags string) (keys string, stop func()) {
+		address := testkit.Address(t)
+		connector := startCommand(t, nil, strings.Fields("connector"+config+"--api 127.0.0.1:0 --http "+address+" "+flags+
+			" --data "+w.file(name))...)
+		stop = func() { connector.Stop(os.Kill) }
+		testkit.Until(t, func() error { return expectAnswer("http://"+address+"/keys", `^200 .*"kid"`, 0) })
+		answer, err := http.Get("http://" + address + "/keys")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer answer.Body.Close()
+		body, _ := io.ReadAll(answer.Body)
+		return string(body), stop
+	}
+	keys, stop := start("own", "")
+	backup := func(name string) {
+		expectOutput(t, nil, "connector backup"+config+"--data "+w.file(name)+" --to "+w.file(name+".backup"), cli.ExitOK, "verified")
+	}
+	backup("own")
+	stop()
+	restore := "connector restore" + config + w.file("own.backup") + " --store " + database + " --data "
+	expectOutput(t, nil, restore+w.file("own"), cli.ExitUsage, "connector.db exists")
+	expectOutput(t, nil, restore+w.file("a"), cli.ExitOK, "restored the backup")
+	expectOutput(t, nil, restore+w.file("a"), cli.ExitRefused, "this store was used")
+	for _, name := range []string{"a", "b"} {
+		if got, _ := start(name, "--store "+database); got != keys {
+			t.Errorf("connector %s publishes %s: expected the keys of the backup, %s", name, got, keys)
+		}
+	}
+	backup("b")
+}

@@ -1,0 +1,183 @@
+//go:build e2e
+
+package main
+
+import (
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"golang.org/x/net/webdav"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/storagetest"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// TestAGateChangesToPostgres follows the steps of docs/gate.md.
+func TestAGateChangesToPostgres(t *testing.T) {
+	t.Parallel()
+	store := storagetest.Postgres(t)(t)
+	s := newGateScene(t, "")
+	s.start()
+	c, backup := s.settle(""), s.file("backup")
+	kept, revoked := c.mustGive(), c.mustGive()
+	s.stop(syscall.SIGTERM)
+	s.start("--read-only")
+	s.says(cli.ExitOK, "verified", "backup", "--without-files", "--to", backup)
+	if err := c.put("b.txt", "lost"); !errors.Is(err, vault.Unavailable) {
+		t.Errorf("a write to a read-only gate: %v", err)
+	}
+	_, err := c.Revoke(t.Context(), revoked)
+	s.check(err)
+	s.stop(syscall.SIGTERM)
+	s.says(cli.ExitUsage, "needs the gate's journal", "restore", "--migrate", "--store", store, "--revocations", s.file("new"), backup)
+	s.says(cli.ExitOK, "later revocations replayed: 1", "restore", "--migrate", "--store", store, backup)
+	s.start("--store", store)
+	s.says(cli.ExitOK, "newest format", "upgrade")
+	s.check(os.Remove(s.dataFile("gate.db")))
+	c.shopGets(kept, "")
+	c.shopGets(revoked, grant.Revoked)
+}
+
+// TestGateUnderAServiceManager runs a gate with the environment that its unit gives it.
+func TestGateUnderAServiceManager(t *testing.T) {
+	t.Parallel()
+	s := newGateScene(t, "")
+	dir, err := os.MkdirTemp("", "dcann-notify-") // the path of a socket must be short
+	s.check(err)
+	defer os.RemoveAll(dir)
+	manager, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(dir, "s")})
+	s.check(err)
+	defer manager.Close()
+	s.check(manager.SetReadDeadline(time.Now().Add(patience)))
+	hear := func(want string) {
+		for said, buf := "", make([]byte, 4096); !strings.Contains(said, want); {
+			n, err := manager.Read(buf)
+			s.check(err)
+			said = string(buf[:n])
+		}
+	}
+	s.env = []string{"NOTIFY_SOCKET=" + manager.LocalAddr().String(), "WATCHDOG_USEC=3000000"}
+	s.start()
+	hear("READY=1")
+	hear("WATCHDOG=1")
+	gate := s.lives[0].(*proc.Process)
+	gate.Signal(syscall.SIGHUP)
+	c := s.settle("")
+
+	monitor := s.ready.Load().Monitor
+	if status, text := s.get(&s.transport, monitor+"/readyz"); status != http.StatusOK || text != "ok\n" {
+		t.Errorf("readyz: %d %s", status, text)
+	}
+	_, metrics := s.get(&s.transport, monitor+"/metrics")
+	if !strings.Contains(metrics, `dcann_gate_requests_total{code="201",reason="",route="data"} 1`) ||
+		strings.Contains(metrics, "did:") {
+		t.Errorf("the metrics are\n%s", metrics)
+	}
+	page, err := os.ReadFile("../../docs/gate.md")
+	s.check(err)
+	shared, err := os.ReadFile("../../docs/monitoring.md")
+	s.check(err)
+	_, ofAll, _ := strings.Cut(string(shared), "\n## The other servers\n")
+	for _, m := range regexp.MustCompile(`# TYPE (dcann_\w+)`).FindAllStringSubmatch(metrics, -1) {
+		if !strings.Contains(string(page)+ofAll, "`"+m[1]+"`") {
+			t.Errorf("docs/gate.md lacks the metric %s", m[1])
+		}
+	}
+	for _, path := range []string{"/metrics", "/v/metrics", "/v/dcann/metrics", "/v1/backup"} {
+		if status, _ := s.get(&s.transport, s.ready.Load().HTTP+path); status < 400 {
+			t.Errorf("the public address answers %s with %d", path, status)
+		}
+	}
+
+	// An upload under way ends in good order. The client sends its first byte only when the gate asks for it.
+	body, sender := io.Pipe()
+	stored := make(chan error)
+	go func() { stored <- c.Put(t.Context(), s.path, "slow", vault.Upload{Body: body, Size: 2 << 20}) }()
+	_, err = sender.Write(make([]byte, 1<<20))
+	s.check(err)
+	gate.Signal(syscall.SIGTERM)
+	hear("STOPPING=1")
+	_, err = sender.Write(make([]byte, 1<<20))
+	s.check(errors.Join(err, sender.Close(), <-stored))
+	if code := gate.Wait(); code != cli.ExitOK {
+		t.Errorf("exit code %d after SIGTERM", code)
+	}
+	if _, err := os.Stat(s.file("ready")); err == nil {
+		t.Error("the ready file is still there")
+	}
+
+	// The watchdog sends SIGABRT. The unit forbids a restart after status 2, with which Go would end.
+	unit := s.says(cli.ExitOK, "RestartPreventExitStatus=2\n", "systemd-unit")
+	s.env = []string{regexp.MustCompile(`(?m)^Environment=(GO.*)$`).FindStringSubmatch(unit)[1]}
+	s.check(syscall.Setrlimit(syscall.RLIMIT_CORE, new(syscall.Rlimit))) // as LimitCORE=0 does
+	s.start()
+	if code := s.stop(syscall.SIGABRT); code != -1 {
+		t.Errorf("exit code %d: expected an end by the signal", code)
+	}
+}
+
+// TestGateKeepsItsSecrets has a database, a bucket and an upstream refuse the gate.
+func TestGateKeepsItsSecrets(t *testing.T) {
+	t.Parallel()
+	const secret = "s3cr3t"
+	s := newGateScene(t, "")
+	files := &webdav.Handler{FileSystem: webdav.NewMemFS(), LockSystem: webdav.NewMemLS()}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("Authorization") != "Bearer "+secret || strings.HasSuffix(r.URL.Path, "refused") {
+			http.Error(w, "refused "+r.Header.Get("Authorization"), http.StatusForbidden)
+			return
+		}
+		files.ServeHTTP(w, r)
+	}))
+	defer server.Close()
+	database, err := net.Listen("tcp", "127.0.0.1:0")
+	s.check(err)
+	defer database.Close()
+	go func() {
+		for conn, err := database.Accept(); err == nil; conn, err = database.Accept() {
+			conn.Close()
+		}
+	}()
+	s.says(cli.ExitUsage, "--store: ", "--store", "postgres://gate@"+database.Addr().String()+"/gate?sslmode=%zz")
+	s.says(cli.ExitUsage, "--bucket: ", "--bucket", "files", "--bucket-endpoint", server.URL)
+	user := "gate:" + secret + "@" + database.Addr().String()
+	for _, args := range [][]string{
+		{"--store", "postgres://" + user + "/gate"},
+		{"--store", "postgres://" + user + "/gate?sslmode=%zz"},
+		{"--upstream", "http://" + user + "/"},
+		{"--bucket", "s3://key:" + secret + "@files", "--bucket-endpoint", server.URL},
+		{"--bucket", "s3://files", "--bucket-endpoint", server.URL, "--bucket-region", "here"},
+	} {
+		cmd := exec.Command("dcann", append([]string{"gate", "--config", s.config}, args...)...)
+		cmd.Env = []string{"AWS_ACCESS_KEY_ID=key", "AWS_SECRET_ACCESS_KEY=" + secret}
+		r := proc.Run(t, cmd)
+		if said := r.Stdout + r.Stderr; r.Code == 0 || !strings.Contains(said, args[0]) || strings.Contains(said, secret) {
+			t.Errorf("%q: exit code %d: %s", args, r.Code, said)
+		}
+	}
+	s.check(os.WriteFile(s.file("credential"), []byte("\ufeffBearer "+secret+"\r\n"), 0o600))
+	s.says(cli.ExitUsage, "no server to check", "check")
+	s.says(cli.ExitRefused, "credential", "check", "--upstream", server.URL)
+	s.says(cli.ExitOK, "note: it ignores If-None-Match", "check", "--upstream", server.URL, "--upstream-auth-file", s.file("credential"))
+	s.start("--upstream", server.URL, "--upstream-auth-file", s.file("credential"), "--log-level", "debug")
+	c := s.settle("")
+	c.shopGets(c.mustGive(), "")
+	err = c.put("refused", "x")
+	if s.stop(syscall.SIGTERM); !errors.Is(err, vault.UpstreamFailed) || strings.Contains(err.Error()+s.log(), secret) {
+		t.Errorf("%v: expected a failure of the upstream, without the credential here or in the log", err)
+	}
+}

@@ -1,0 +1,177 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"flag"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"os/signal"
+	"path/filepath"
+	"runtime"
+	"runtime/debug"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+)
+
+// patience is how long a test waits for a condition before it fails.
+const patience = testkit.Patience
+
+// TestMain makes the test binary act as dcann when a test or script starts it under that name.
+func TestMain(m *testing.M) {
+	if filepath.Base(os.Args[0]) != "dcann" {
+		prepareTests()
+	}
+	testscript.Main(m, map[string]func(){"dcann": main})
+}
+
+func prepareTests() {
+	syscall.Umask(0o022)    // a node warns of a data directory that its group may write to
+	debug.SetGCPercent(800) // the live heap is small, and each command leaves megabytes
+	debug.SetMemoryLimit(1 << 30)
+	// The tests wait for disks and processes, so more of them run at once than there are processors, unless -parallel is given.
+	_ = flag.Set("test.parallel", strconv.Itoa(3*runtime.GOMAXPROCS(0)))
+
+	outbound.Dial, service.Listen = inMemory.dial, inMemory.listen
+	http.DefaultTransport = unpooled{}
+	// The first call makes the runtime's channels for signals, which must belong to no bubble.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGWINCH)
+}
+
+// unpooled is a transport that shares nothing between requests, and so nothing between bubbles.
+type unpooled struct{}
+
+func (unpooled) RoundTrip(r *http.Request) (*http.Response, error) {
+	t := outbound.New(nil)
+	t.DisableKeepAlives = true
+	return t.RoundTrip(r)
+}
+
+// virtualStart is far from the end of a day and of a month. It lies in the past, so that no real file seems old.
+var virtualStart = time.Date(2026, 6, 10, 12, 0, 0, 0, time.UTC)
+
+// virtually runs a test beside the others, in virtual time and on the network in memory.
+func virtually(t *testing.T, test func(*testing.T)) {
+	t.Parallel()
+	virtuallyAlone(t, test)
+}
+
+// virtuallyAlone is virtually for a test that changes what the process shares. Such a test changes the working
+// directory, or runs the command of a server, which sets the default logger.
+func virtuallyAlone(t *testing.T, test func(*testing.T)) {
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(virtualStart))
+		t.Cleanup(func() { time.Sleep(time.Hour) }) // what still waits for a time-out ends
+		test(t)
+	})
+}
+
+// isVirtual reports whether the caller is in a bubble of synctest, where a time has no monotonic reading.
+func isVirtual() bool { return !strings.Contains(time.Now().String(), " m=") }
+
+// freeAddress returns an address that nobody listens on.
+func freeAddress(t testing.TB) string {
+	if isVirtual() {
+		return "127.0.0.1:" + strconv.Itoa(inMemory.port())
+	}
+	return testkit.Address(t)
+}
+
+// newServer is httptest.NewServer on the caller's network.
+func newServer(h http.Handler) *httptest.Server {
+	s := unstartedServer(h)
+	s.Start()
+	return s
+}
+
+// newTLSServer is httptest.NewTLSServer on the caller's network.
+func newTLSServer(h http.Handler) *httptest.Server {
+	s := unstartedServer(h)
+	s.StartTLS()
+	return s
+}
+
+func unstartedServer(h http.Handler) *httptest.Server {
+	l, err := service.ListenTCP("127.0.0.1:0")
+	if err != nil {
+		panic(err)
+	}
+	return &httptest.Server{Listener: l, Config: &http.Server{Handler: h}}
+}
+
+// A background is a command that runs beside its test: a *proc.Process, or a goroutine in virtual time.
+type background interface {
+	Stop(os.Signal) (code int)
+	Log() string
+}
+
+// goroutine is a command in this process. Every signal stops it in good order.
+type goroutine struct {
+	interrupt func()
+	done      chan struct{}
+	code      int
+
+	mu  sync.Mutex
+	log strings.Builder
+}
+
+// startCommand runs dcann until the test ends. env is added to the environment of a process.
+func startCommand(t testing.TB, env []string, args ...string) background {
+	if !isVirtual() {
+		cmd := exec.Command("dcann", args...)
+		cmd.Env = append(os.Environ(), env...)
+		return proc.Start(t, cmd)
+	}
+	ctx, interrupt := context.WithCancel(context.Background())
+	g := &goroutine{interrupt: interrupt, done: make(chan struct{})}
+	go func() {
+		defer close(g.done)
+		g.code = run(ctx, args, strings.NewReader(""), g, g, env)
+	}()
+	t.Cleanup(func() {
+		if g.Stop(os.Interrupt); t.Failed() {
+			t.Logf("dcann %s:\n%s", strings.Join(args, " "), g.Log())
+		}
+	})
+	return g
+}
+
+func (g *goroutine) Write(p []byte) (int, error) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.log.Write(p)
+}
+
+func (g *goroutine) Log() string {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.log.String()
+}
+
+func (g *goroutine) Stop(os.Signal) int {
+	g.interrupt()
+	<-g.done
+	return g.code
+}
+
+func readJSON(path string, v any) error {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, v)
+}

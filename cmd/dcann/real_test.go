@@ -1,0 +1,86 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit"
+)
+
+// TestRealProcesses is the first tier's one run in real time: three voters and a gate, each a process of its own. A
+// busy machine can cause an election at any moment, so a command that gets no answer is typed again.
+func TestRealProcesses(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	found, nodes := "cluster init --country xz --log-host localhost --set admin=off --set min-free=1MiB --dir "+dir, []string{}
+	for i := range 3 {
+		address := testkit.Address(t)
+		found, nodes = found+fmt.Sprintf(" --node n%d=%s,%s", i, testkit.Address(t), address), append(nodes, "http://"+address)
+	}
+	expectOutput(t, nil, found, cli.ExitOK, "dcann serve")
+	var servers []background
+	for i := range nodes {
+		servers = append(servers, startCommand(t, nil, "serve", "--config", fmt.Sprintf("%s/n%d/node.yaml", dir, i)))
+	}
+	registries := strings.Join(nodes, ",")
+	party := func() *person {
+		p := newPerson(t, nodes[0])
+		p.env = []string{"DCANN_REGISTRY=" + registries, "DCANN_TRUST=" + dir + "/trust.txt", "DCANN_RETRY=1m", "DCANN_PROOF_WAIT=1m"}
+		return p
+	}
+	office, alice := party(), party()
+	types := func(p *person, args ...string) (stdout string) {
+		t.Helper()
+		testkit.Until(t, func() error {
+			code, out, said := p.types(t.Context(), args...)
+			if stdout = out; code != cli.ExitOK {
+				return fmt.Errorf("dcann %.80s: exit code %d: %s", args, code, said)
+			}
+			return nil
+		})
+		return stdout
+	}
+	organisation := func(name string, flags ...string) string {
+		office.must("key", "new", "--name", name)
+		office.must("key", "new", "--name", name+"-sign")
+		id := types(office, append([]string{"org", "create", "--proof-wait=0", "--rotation", name, "--sign-key", name + "-sign",
+			"--name", name}, flags...)...)
+		types(office, "org", "status", "--accreditation-key", dir+"/accreditation.pem", "--status", "active", id)
+		return id
+	}
+	port := testkit.Port(t)
+	provider := organisation("vault", "--role", "provider", "--endpoint", "http://localhost:"+port+"/")
+	shop := organisation("shop", "--role", "recipient", "--domain", "shop.example", "--use", "Marketing:"+purchases)
+	servers = append(servers, startCommand(t, nil, "gate", "--provider", provider, "--sign-key", office.file("wallet/keys/vault-sign.pem"),
+		"--data", office.file("gate"), "--http", "127.0.0.1:"+port, "--admin", "off", "--min-free", "1MiB",
+		"--trust", dir+"/trust.txt", "--registry", registries))
+
+	types(alice, "wallet", "init")
+	types(alice, "vault", "add", "purchases", "--class", purchases, "--provider", provider)
+	types(alice, "vault", "put", "purchases", alice.saves("2026.json", "shoes"))
+	link := types(office, "request", shop, "--key", "shop-sign", "--class", purchases, "--purpose", "Marketing", "--life", "P90D",
+		"--redirect-uri", "https://shop.example/back")
+	back := types(alice, "grant", "approve", "--yes", link)
+	read := []string{"fetch", "get", "--key", "shop-sign", office.saves("grant", types(office, "fetch", "grant", "--key", "shop-sign", link, back)),
+		"2026.json"}
+	if got := types(office, read...); got != "shoes" {
+		t.Errorf("the shop reads %q", got)
+	}
+	types(alice, "grant", "revoke", shop)
+	testkit.Eventually(t, "the shop gets an answer", func() bool {
+		code, out, said := office.types(t.Context(), read...)
+		if code != cli.ExitUnavailable && (code != cli.ExitRefused || !strings.Contains(said, "revoked")) {
+			t.Errorf("after the revocation: exit code %d, %s%s", code, out, said)
+		}
+		return code != cli.ExitUnavailable
+	})
+	for _, server := range slices.Backward(servers) {
+		if code := server.Stop(syscall.SIGTERM); code != cli.ExitOK {
+			t.Errorf("a server ends with exit code %d", code)
+		}
+	}
+}
