@@ -1,4 +1,4 @@
-// Package storagetest has the contract that every store of a gate must pass, and starts real servers for tests.
+// Package storagetest has the contract that every store of a gate must pass. With the tag e2e, it also starts real servers.
 package storagetest
 
 import (
