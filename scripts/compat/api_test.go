@@ -7,41 +7,50 @@ import (
 	"go/token"
 	"go/types"
 	"io"
+	"maps"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"golang.org/x/exp/apidiff"
+
+	"github.com/dcann/dcann/scripts/released"
 )
 
 const module = "github.com/dcann/dcann"
 
-// TestGoAPI fails on each incompatible change that apidiff finds between a release and this tree, and on the
-// changes of members that apidiff does not look at.
+var valueMethod = regexp.MustCompile(`^([\w/]+)\.(\w+)\.(\w+: func)`)
+
+// TestGoAPI fails on each exported name of a release that is gone or has another type. apidiff, which sees more than a
+// list can say, also compares this tree with the last release.
 func TestGoAPI(t *testing.T) {
-	releases := needReleases(t)
-	now := importable(t, root)
-	moved := movedTypes(now)
-	for _, release := range releases {
-		t.Run(release.String(), func(t *testing.T) {
-			var broken []string
-			for name, before := range importable(t, tree(t, release)) {
-				if now[name] == nil {
-					broken = append(broken, name+": package removed")
-					continue
-				}
-				for _, change := range apidiff.Changes(before, now[name]).Changes {
-					message := short(change.Message)
-					if !change.Compatible && !moved.explains(name, message) {
-						broken = append(broken, name+"."+message)
-					}
-				}
-				broken = append(broken, moved.changedMembers(before, now[name])...)
-			}
-			judge(t, release, "go", broken)
-		})
+	t.Parallel()
+	if stored(t, "go", func(r released.Release) facts { return exported(importable(t, tree(t, r))) }) {
+		return
 	}
+	packages := importable(t, root)
+	moved := movedTypes(packages)
+	now := moved.resolveAll(exported(packages))
+	for fact := range maps.Clone(now) { // a pointer has the methods of its value
+		now[valueMethod.ReplaceAllString(fact, "$1.(*$2).$3")] = true
+	}
+	for _, release := range released.All() {
+		judge(t, release, "go", moved.resolveAll(brought(t, release, "go")).lostIn(now))
+	}
+	var broken []string
+	for name, before := range importable(t, tree(t, released.Last())) {
+		if packages[name] == nil {
+			continue // the lists have reported that
+		}
+		for _, change := range apidiff.Changes(before, packages[name]).Changes {
+			if message := short(change.Message); !change.Compatible && !moved.explains(name, message) {
+				broken = append(broken, name+"."+message)
+			}
+		}
+	}
+	judge(t, released.Last(), "go", broken)
 }
 
 // short removes the module's path from the names in text.

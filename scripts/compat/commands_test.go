@@ -11,34 +11,49 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/scripts/released"
 )
 
 var (
 	commandLine = regexp.MustCompile(`(?m)^  ([a-z][a-z-]*) `)
 	flagLine    = regexp.MustCompile(`(?m)^  (?:(-\w), |    )(--[a-z0-9-]+)( \S+)?  `)
+	flagFact    = regexp.MustCompile(`^(.*) (-\S+): flag`)
 	variable    = regexp.MustCompile(`DCANN_[A-Z_]+`)
 )
 
 // TestCommands fails if a command, a flag or an environment variable in the help of a release is gone. A command
 // or flag that is deprecated may leave the help, as long as the program still takes it.
 func TestCommands(t *testing.T) {
-	releases := needReleases(t)
-	now := current(t)
-	for _, release := range releases {
-		t.Run(release.String(), func(t *testing.T) {
-			helps := map[string]string{}
-			readHelps(t, binary(t, release), "dcann", helps)
-			if len(helps) < 40 {
-				t.Fatalf("found only the commands %q", slices.Sorted(maps.Keys(helps)))
-			}
-			var broken []string
-			root, _ := help(t, now, "dcann")
-			for command, before := range helps {
-				broken = append(broken, lostFromHelp(t, now, root, command, before)...)
-			}
-			judge(t, release, "commands", broken)
-		})
+	t.Parallel()
+	if stored(t, "commands", func(r released.Release) facts {
+		f := facts{}
+		f.addCommands(t, binary(t, r), "dcann")
+		return f
+	}) {
+		return
 	}
+	promised, now := facts{}, facts{}
+	for _, release := range released.All() {
+		maps.Copy(promised, brought(t, release, "commands"))
+	}
+	program := current(t)
+	root, _ := help(t, program, "dcann")
+	for fact := range promised {
+		if command, ok := strings.CutSuffix(fact, ": command"); ok {
+			if text, ok := help(t, program, command); ok {
+				now.addHelp(command, text+unshownGlobalFlags(t, program, root, command, text))
+			}
+		}
+	}
+	for fact := range promised {
+		m := flagFact.FindStringSubmatch(fact)
+		if m == nil || !now[m[1]+": command"] || now[m[1]+" "+m[2]+": flag"] || now[m[1]+" "+m[2]+": flag with a value"] {
+			continue
+		}
+		out, _ := help(t, program, m[1], m[2])
+		now[fact] = !strings.Contains(out, "unknown") || strings.Contains(out, "Usage:")
+	}
+	hold(t, "commands", now)
 }
 
 // help returns the help of a command such as "dcann key new". ok is false if program does not know the command, or
@@ -51,53 +66,41 @@ func help(t *testing.T, program, command string, flags ...string) (text string, 
 	return text, r.Code == 0 && strings.HasPrefix(strings.ReplaceAll(usage, "\n", " "), "  "+command+" ")
 }
 
-// readHelps adds the help of a command and of all commands below it to helps.
-func readHelps(t *testing.T, program, command string, helps map[string]string) {
+// addCommands adds a command and all commands below it.
+func (f facts) addCommands(t *testing.T, program, command string) {
+	if f[command+": command"] {
+		return // the root lists it for several audiences
+	}
 	text, ok := help(t, program, command)
 	if !ok {
 		t.Fatalf("%s --help of %s:\n%s", command, program, text)
 	}
-	helps[command] = text
+	f.addHelp(command, text)
 	_, list, _ := strings.Cut(text, "\n\nUsage:\n")
 	for section := range strings.SplitSeq(list, "\n\n") {
 		if title, _, _ := strings.Cut(section, "\n"); strings.Contains(title, "Commands") {
 			for _, m := range commandLine.FindAllStringSubmatch(section, -1) {
-				readHelps(t, program, command+" "+m[1], helps)
+				f.addCommands(t, program, command+" "+m[1])
 			}
 		}
 	}
 }
 
-// lostFromHelp returns what program lacks of a command whose help was before. root is the help of program itself.
-func lostFromHelp(t *testing.T, program, root, command, before string) (broken []string) {
-	text, ok := help(t, program, command)
-	if !ok {
-		return []string{command + ": command removed"}
-	}
-	text += unshownGlobalFlags(t, program, root, command, text)
-	takesValue := map[string]bool{}
+// addHelp adds a command with the flags and variables in its help.
+func (f facts) addHelp(command, text string) {
+	f.add(command, "command")
 	for _, m := range flagLine.FindAllStringSubmatch(text, -1) {
-		takesValue[m[1]], takesValue[m[2]] = m[3] != "", m[3] != ""
-	}
-	for _, m := range flagLine.FindAllStringSubmatch(before, -1) {
-		for _, name := range strings.Fields(m[1] + " " + m[2]) {
-			value, listed := takesValue[name]
-			if listed && value != (m[3] != "") {
-				broken = append(broken, command+" "+name+": whether it takes a value has changed")
-			} else if !listed {
-				if out, _ := help(t, program, command, name); strings.Contains(out, "unknown") && !strings.Contains(out, "Usage:") {
-					broken = append(broken, command+" "+name+": flag removed")
-				}
-			}
+		what := "flag"
+		if m[3] != "" {
+			what = "flag with a value"
+		}
+		for name := range strings.FieldsSeq(m[1] + " " + m[2]) {
+			f.add(command+" "+name, what)
 		}
 	}
-	variables := variable.FindAllString(text, -1)
-	for _, name := range variable.FindAllString(before, -1) {
-		if !slices.Contains(variables, name) {
-			broken = append(broken, command+" "+name+": the help no longer has the variable")
-		}
+	for _, name := range variable.FindAllString(text, -1) {
+		f.add(command+" "+name, "variable")
 	}
-	return broken
 }
 
 // unshownGlobalFlags returns the lines of root's help for the global flags that the help of a command leaves out,

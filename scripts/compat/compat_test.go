@@ -10,20 +10,6 @@ import (
 	"github.com/dcann/dcann/scripts/released"
 )
 
-func needReleases(t *testing.T) []released.Release {
-	t.Parallel()
-	return released.All()
-}
-
-func tree(t *testing.T, release released.Release) string {
-	t.Helper()
-	dir, err := release.Tree(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	return dir
-}
-
 func binary(t *testing.T, release released.Release) string {
 	t.Helper()
 	program, err := release.Binary(t.Context())

@@ -1,5 +1,3 @@
-//go:build e2e
-
 package compat
 
 import (
@@ -13,22 +11,20 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/dcann/dcann/scripts/released"
 )
 
 // TestDescribed compares what the sources describe, and so covers what TestUse never sees: every route, parameter,
 // answer and JSON member in the OpenAPI files, and the name of every metric. The tests of each server check that its
 // OpenAPI file is true.
 func TestDescribed(t *testing.T) {
-	releases := needReleases(t)
+	t.Parallel()
+	if stored(t, "described", func(r released.Release) facts { return described(t, tree(t, r)) }) {
+		return
+	}
 	now := described(t, root)
-	if !now["connector GET /v1/events 200 .events[].data.deleteBy: member"] {
-		t.Error("the connector's OpenAPI file was not found")
-	}
-	for _, release := range releases {
-		t.Run(release.String(), func(t *testing.T) {
-			judge(t, release, "described", described(t, tree(t, release)).lostIn(now))
-		})
-	}
+	hold(t, "described", now)
 }
 
 var metricName = regexp.MustCompile(`"(dcann_[a-z0-9_]+)"`)

@@ -1,8 +1,8 @@
-// Package compat checks that programs written against a release keep working (docs/upgrading.md). It compares
-// this tree with each commit in scripts/released/commits: exported Go names, commands and flags, exit codes, JSON
-// members, routes and metrics. The file exceptions.txt lists the differences that are allowed.
+// Package compat checks that programs written against a release keep working (docs/upgrading.md).
 //
-// The comparisons build the releases from the project's history, so they are in the second tier:
+// testdata/promised has lists of what each release brought: exported Go and JavaScript names, commands and flags,
+// routes, JSON members and metrics. The tests fail if this tree lacks a line. The file exceptions.txt lists the
+// differences that are allowed. Routes and the names of metrics are checked in the first tier, and the rest in the second.
 //
-//	go test -tags e2e ./scripts/compat
+// The flag -store writes the lists of a release, from its source and its program.
 package compat

@@ -1,5 +1,3 @@
-//go:build e2e
-
 package compat
 
 import (
@@ -13,15 +11,13 @@ import (
 	"github.com/dcann/dcann/scripts/released"
 )
 
-const root = "../.."
-
 // exception is one line of exceptions.txt.
 type exception struct {
 	release, guard, reason string
 	subject                string // what a finding says before its first ": "
 }
 
-var exceptionLine = regexp.MustCompile(`^(\S+) +(go|commands|described|use) +(version|correction|contradiction|unsafe) +(\S.*)$`)
+var exceptionLine = regexp.MustCompile(`^(\S+) +(go|javascript|commands|described|use) +(version|correction|contradiction|unsafe) +(\S.*)$`)
 
 func readExceptions(t *testing.T) (list []exception) {
 	t.Helper()

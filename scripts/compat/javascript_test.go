@@ -6,12 +6,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/scripts/released"
 )
 
 // listExports prints the exports of a module, and the methods of its classes with those that they inherit.
@@ -27,34 +27,31 @@ for (const [name, value] of Object.entries(await import(process.argv[1]))) {
 
 // TestJavaScriptAPI fails on each export of a released client that this tree lacks at the same place.
 func TestJavaScriptAPI(t *testing.T) {
-	compared := 0
-	for _, release := range needReleases(t) {
-		for _, index := range []string{"scripts/interop/client/index.js", "registry/client/js/index.js"} {
-			before := filepath.Join(tree(t, release), index)
-			if _, err := os.Stat(before); err != nil {
-				continue
-			}
-			now := exports(t, filepath.Join(root, index))
-			gone := slices.DeleteFunc(exports(t, before), func(name string) bool { return slices.Contains(now, name) })
-			if compared++; len(gone) > 0 {
-				t.Errorf("programs written against %s of %s break. Keep these, and mark them as deprecated: %s", index, release, gone)
-			}
-		}
-	}
-	if compared == 0 {
-		t.Error("no release has a client in JavaScript")
+	t.Parallel()
+	if !stored(t, "javascript", func(r released.Release) facts { return exports(t, tree(t, r)) }) {
+		hold(t, "javascript", exports(t, root))
 	}
 }
 
-func exports(t *testing.T, file string) []string {
+// exports returns the exports of the modules that programs may import from the tree at dir.
+func exports(t *testing.T, dir string) facts {
 	t.Helper()
-	file, err := filepath.Abs(file)
-	if err != nil {
-		t.Fatal(err)
+	f := facts{}
+	for _, module := range []string{
+		"scripts/interop/client/index.js",
+		"registry/client/js/index.js", "registry/client/js/signed-records.js", "registry/client/js/import/index.js",
+	} {
+		file, err := filepath.Abs(filepath.Join(dir, module))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := os.Stat(file); err != nil {
+			continue // an early release
+		}
+		node := exec.Command(testkit.Tool(t, "node"), "--input-type=module", "--eval", listExports, file)
+		for name := range strings.FieldsSeq(proc.Output(t, node)) {
+			f.add(module+" "+name, "export")
+		}
 	}
-	out := proc.Output(t, exec.Command(testkit.Tool(t, "node"), "--input-type=module", "--eval", listExports, file))
-	if out == "" {
-		t.Fatalf("%s exports nothing", file)
-	}
-	return strings.Fields(out)
+	return f
 }

@@ -5,6 +5,8 @@ package compat
 import (
 	"path/filepath"
 	"testing"
+
+	"github.com/dcann/dcann/scripts/released"
 )
 
 // TestProgram runs a program that uses the deprecated names: with the release that it was written against, and with
@@ -17,7 +19,8 @@ home: true <nil> true
 events: [created accredited created accepted]
 journal: [created accredited created accepted] xz 82
 `
-	first := needReleases(t)[0]
+	t.Parallel()
+	first := released.All()[0]
 	source, err := filepath.Abs("testdata/program/main.go")
 	if err != nil {
 		t.Fatal(err)

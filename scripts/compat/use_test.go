@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"os"
@@ -25,8 +26,8 @@ import (
 // patience is how long one step may take, with all its tries.
 const patience = 2 * time.Minute
 
-// TestUse runs the scripts in testdata with each release and with this tree. Every step must succeed, and this tree
-// must show every JSON member and metric that the release showed. A script has one step a line:
+// TestUse runs the scripts in testdata with this tree. Every step must succeed, and must show every JSON member and
+// metric that it showed with a release. A script has one step a line:
 //
 //	dcann ARGUMENTS             run a command with -o json
 //	login ACCOUNT ARGUMENTS     the same, and log in at the address that it prints
@@ -42,38 +43,36 @@ const patience = 2 * time.Minute
 //
 // $ADDR_x is a free address of this machine, for any x, and $PORT_x its port. The registry of the commands is at $ADDR_REGISTRY.
 func TestUse(t *testing.T) {
-	releases := needReleases(t)
+	t.Parallel()
+	if stored(t, "use", func(r released.Release) facts { return use(t, binary(t, r), r.String()) }) {
+		return
+	}
+	if now := use(t, current(t), "now"); !t.Failed() { // a script that ended early has not seen everything
+		hold(t, "use", now)
+	}
+}
+
+// use follows all scripts with the program of a release, and returns what they showed.
+func use(t *testing.T, program, release string) facts {
 	scripts, _ := filepath.Glob("testdata/*.txt")
-	if len(scripts) == 0 {
-		t.Fatal("there are no scripts")
-	}
-	use := func(name string, program func(*testing.T) string) (seen facts) {
-		t.Run(name, func(t *testing.T) {
-			seen = facts{}
-			for _, script := range scripts {
-				text, err := os.ReadFile(script)
-				if err != nil {
-					t.Fatal(err)
-				}
-				t.Run(filepath.Base(script), func(t *testing.T) { newUser(t, program(t), seen).follow(string(text), name) })
-			}
+	seen := make([]facts, len(scripts))
+	var running sync.WaitGroup // the scripts mostly wait for proofs
+	for i, script := range scripts {
+		text, err := os.ReadFile(script)
+		if err != nil {
+			t.Fatal(err)
+		}
+		seen[i] = facts{}
+		running.Go(func() {
+			t.Run(filepath.Base(script), func(t *testing.T) { newUser(t, program, seen[i]).follow(string(text), release) })
 		})
-		return seen
 	}
-	var now facts
-	var all sync.WaitGroup // the scripts mostly wait for proofs
-	all.Go(func() { now = use("now", current) })
-	before := make([]facts, len(releases))
-	for i, release := range releases {
-		all.Go(func() { before[i] = use(release.String(), func(t *testing.T) string { return binary(t, release) }) })
+	running.Wait()
+	all := facts{}
+	for _, f := range seen {
+		maps.Copy(all, f)
 	}
-	all.Wait()
-	if t.Failed() {
-		return // a script that ended early has not seen everything
-	}
-	for i, release := range releases {
-		judge(t, release, "use", before[i].lostIn(now))
-	}
+	return all
 }
 
 // user follows one script with one program.
@@ -207,7 +206,7 @@ func (u *user) command(name string, args ...string) *exec.Cmd {
 	cmd.Env = []string{
 		"PATH=" + filepath.Dir(u.program) + string(filepath.ListSeparator) + os.Getenv("PATH"), "HOME=" + u.dir,
 		"DCANN_REGISTRY=http://" + u.variable("ADDR_REGISTRY"), "DCANN_MIN_FREE=1048576",
-		"DCANN_RETRY=1m", "DCANN_PROOF_WAIT=1m",
+		"DCANN_RETRY=1m", "DCANN_PROOF_WAIT=1m", "DCANN_NO_NOTICES=true",
 	}
 	return cmd
 }

@@ -42,7 +42,8 @@ console.log(JSON.stringify(await reader.readWishes(reader.session)));`
 // TestSealedWishesOpen fails if today's wallet in a browser does not find the wishes that a release has put into a vault.
 // The wishes of the command line are in the wallet directory: see TestOffersAndWishesOpen in scripts/released.
 func TestSealedWishesOpen(t *testing.T) {
-	releases := needReleases(t)
+	t.Parallel()
+	releases := released.All()
 	now, err := filepath.Abs(root)
 	if err != nil {
 		t.Fatal(err)

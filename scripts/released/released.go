@@ -38,6 +38,12 @@ func All() []Release {
 	return all
 }
 
+// Last returns the newest release.
+func Last() Release {
+	all := All()
+	return all[len(all)-1]
+}
+
 // String returns the short hash, by which the documents name a release.
 func (r Release) String() string { return string(r[:min(7, len(r))]) }
 
