@@ -41,8 +41,7 @@ func TestMain(m *testing.M) {
 
 func prepareTests() {
 	syscall.Umask(0o022)    // a node warns of a data directory that its group may write to
-	debug.SetGCPercent(800) // the live heap is small, and each command leaves megabytes
-	debug.SetMemoryLimit(1 << 30)
+	debug.SetGCPercent(200) // each command leaves megabytes
 	// The tests wait for disks and processes, so more of them run at once than there are processors, unless -parallel is given.
 	_ = flag.Set("test.parallel", strconv.Itoa(3*runtime.GOMAXPROCS(0)))
 

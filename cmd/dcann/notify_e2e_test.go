@@ -73,3 +73,14 @@ func TestServiceManager(t *testing.T) {
 		}
 	}
 }
+
+// TestServiceManagerGone checks that a node refuses to start if it cannot reach the service manager, which
+// would wait for its message in vain.
+func TestServiceManagerGone(t *testing.T) {
+	t.Parallel()
+	cmd := exec.Command("dcann", "serve", "--dev", "--data", filepath.Join(t.TempDir(), "d"))
+	cmd.Env = append(os.Environ(), "NOTIFY_SOCKET="+filepath.Join(t.TempDir(), "none"))
+	if r := proc.Run(t, cmd); r.Code != cli.ExitUsage || !strings.Contains(r.Stderr, "NOTIFY_SOCKET") {
+		t.Fatalf("exit code %d: expected %d, and what is wrong: %s", r.Code, cli.ExitUsage, r.Stderr)
+	}
+}

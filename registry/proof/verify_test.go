@@ -131,7 +131,7 @@ func TestKeyOfAcceptance(t *testing.T) {
 }
 
 // A long history comes in pages. Each can have another seal.
-func TestPages(t *testing.T) {
+func TestPagesOfProofs(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	first := s.bundle(s.vault, 0)

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"testing/synctest"
 
 	"golang.org/x/net/webdav"
 
@@ -33,7 +32,7 @@ type scene struct {
 // bubble runs a parallel test in virtual time, which begins in the year 2000 and stands still while anything works.
 func bubble(t *testing.T, test func(*testing.T)) {
 	t.Parallel()
-	synctest.Test(t, test)
+	gatetest.Bubble(t, test)
 }
 
 // newScene is for a test in a bubble.
