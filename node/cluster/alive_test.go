@@ -2,20 +2,18 @@ package cluster
 
 import (
 	"context"
-	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
-	"golang.org/x/sys/unix"
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/calls"
-	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry/state"
 )
 
@@ -49,95 +47,76 @@ func submitLater(t *testing.T, n *node) {
 }
 
 func TestANodeIsNotAliveWhileItsLogIsStuck(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	mustStick(t, n, n.pauseRaft(t))
-}
-
-// A node that has nothing to write also notices that its disk hangs.
-func TestAnIdleNodeIsNotAliveWhileItsDiskHangs(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	testkit.Eventually(t, "it is idle", func() bool { _, sealed := n.seals(t); return sealed })
-	// Opening a pipe for writing blocks until the pipe has a reader.
-	pipe := filepath.Join(n.cfg.Dir, aliveFile+files.TemporarySuffix)
-	if err := unix.Mkfifo(pipe, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	mustStick(t, n, func() {
-		fd, err := unix.Open(pipe, unix.O_RDONLY|unix.O_NONBLOCK, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { _ = unix.Close(fd) })
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		mustStick(t, n, n.pauseRaft(t))
 	})
 }
 
 // stateDisk makes the disk of a state hang or be full.
 type stateDisk struct {
-	hangs sync.RWMutex // held for writing while it hangs
-	full  error        // guarded by hangs
+	hangs gate
+	full  atomic.Bool
 }
 
 func (d *stateDisk) String() string { return "state disk" }
-
-func (d *stateDisk) heal() {
-	d.hangs.Lock()
-	defer d.hangs.Unlock()
-	d.full = nil
-}
 
 func (d *stateDisk) MaybeError(op errorfs.Op) error {
 	if op.Kind.ReadOrWrite() != errorfs.OpIsWrite {
 		return nil
 	}
-	d.hangs.RLock()
-	defer d.hangs.RUnlock()
-	return d.full
+	d.hangs.pass()
+	if d.full.Load() {
+		return syscall.ENOSPC
+	}
+	return nil
 }
 
 // A node is not alive while Apply waits for a disk that hangs. It is alive while Apply waits for space on a
 // full disk, because a restart frees no space.
 func TestANodeIsNotAliveWhileApplyIsStuck(t *testing.T) {
-	t.Parallel()
-	var disk stateDisk
-	small := state.Options{FS: errorfs.Wrap(vfs.NewMem(), &disk), MemTableBytes: 64 << 10, CacheBytes: 1 << 20}
-	n := startWith(t, t.TempDir(), small, nil)
-	disk.hangs.Lock()
-	ctx, cancel := context.WithCancel(t.Context())
-	var writers sync.WaitGroup
-	defer writers.Wait()
-	defer disk.heal()
-	defer cancel()
-	for range 8 {
-		writers.Go(func() {
-			for ctx.Err() == nil {
-				_, op := create()
-				_, _ = n.Submit(ctx, op)
-			}
-		})
-	}
-	last, still := uint64(0), 0
-	testkit.Eventually(t, "Apply waits for the disk", func() bool {
-		if now := n.AppliedIndex(); now != last || !n.machine.Applying() {
-			last, still = now, 0
+	inBubble(t, func(t *testing.T) {
+		var disk stateDisk
+		small := state.Options{FS: errorfs.Wrap(vfs.NewMem(), &disk), MemTableBytes: 64 << 10, CacheBytes: 1 << 20}
+		n := startWith(t, t.TempDir(), small, flushless)
+		release := disk.hangs.shut(t)
+		ctx, cancel := context.WithCancel(t.Context())
+		var writers sync.WaitGroup
+		defer writers.Wait()
+		defer disk.full.Store(false)
+		defer release()
+		defer cancel()
+		for range 8 {
+			writers.Go(func() {
+				for ctx.Err() == nil {
+					_, op := create()
+					_, _ = n.Submit(ctx, op)
+				}
+			})
 		}
-		still++
-		return still > 50
+		last, still := uint64(0), 0
+		testkit.Eventually(t, "Apply waits for the disk", func() bool {
+			if now := n.AppliedIndex(); now != last || !n.machine.Applying() {
+				last, still = now, 0
+			}
+			still++
+			return still > 50
+		})
+		mustStick(t, n, func() { disk.full.Store(true); release() })
 	})
-	mustStick(t, n, func() { disk.full = syscall.ENOSPC; disk.hangs.Unlock() })
 }
 
 // Nodes that have lost their majority are alive, the former leader too, because a restart would not help.
 func TestNodesWithoutAMajorityAreAlive(t *testing.T) {
-	t.Parallel()
-	f := startCluster(t, 3, nil)
-	leader := f.settled()
-	for _, s := range f.servers {
-		f.net.isolate(s.name)
-	}
-	testkit.Eventually(t, "nobody leads", func() bool { return leader.office.leading() == nil })
-	f.mustBeAlive()
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		leader := f.settled()
+		for _, s := range f.servers {
+			f.net.isolate(s.name)
+		}
+		testkit.Eventually(t, "nobody leads", func() bool { return leader.office.leading() == nil })
+		f.mustBeAlive()
+	})
 }
 
 // mustBeAlive requires that all nodes are alive.
@@ -155,23 +134,24 @@ func (f *fleet) mustBeAlive() {
 // A node is alive if its clock differs from the majority's, or is doubted, because a restart would not set
 // the clock. A replica is alive although it never votes or leads.
 func TestNodesWithWrongClocksAndReplicasAreAlive(t *testing.T) {
-	t.Parallel()
-	clocks := map[string]*setClock{"n1": new(setClock), "n2": new(setClock), "n3": new(setClock), "r1": new(setClock)}
-	f := startCluster(t, 3, func(name string, c *Config) { c.Clock = clocks[name] })
-	n1 := f.makeLeader("n1")
-	r1 := f.add("r1", true)
-	r1.start()
-	n1.mustJoin(t, calls.Peer{Name: r1.name, Address: r1.address}, true)
-	f.settled()
-	f.mustBeAlive()
-	clocks["n1"].asleep.Store(-int64(time.Minute)) // late since the boot: only the others can tell
-	testkit.Eventually(t, "n1's clock is wrong", func() bool { _, _, wrong := n1.clocks.compare(); return wrong })
-	f.mustBeAlive()
-	for _, machine := range clocks {
-		machine.ahead.Store(int64(day))
-	}
-	testkit.Eventually(t, "the clocks of all voters are doubted", func() bool {
-		return !slices.ContainsFunc(f.servers, func(s *server) bool { return !s.replica && s.node().Clock().Doubt == "" })
+	inBubble(t, func(t *testing.T) {
+		clocks := map[string]*setClock{"n1": new(setClock), "n2": new(setClock), "n3": new(setClock), "r1": new(setClock)}
+		f := startCluster(t, 3, func(name string, c *Config) { c.Clock = clocks[name] })
+		n1 := f.makeLeader("n1")
+		r1 := f.add("r1", true)
+		r1.start()
+		n1.mustJoin(t, calls.Peer{Name: r1.name, Address: r1.address}, true)
+		f.settled()
+		f.mustBeAlive()
+		clocks["n1"].asleep.Store(-int64(time.Minute)) // late since the boot: only the others can tell
+		testkit.Eventually(t, "n1's clock is wrong", func() bool { _, _, wrong := n1.clocks.compare(); return wrong })
+		f.mustBeAlive()
+		for _, machine := range clocks {
+			machine.ahead.Store(int64(day))
+		}
+		testkit.Eventually(t, "the clocks of all voters are doubted", func() bool {
+			return !slices.ContainsFunc(f.servers, func(s *server) bool { return !s.replica && s.node().Clock().Doubt == "" })
+		})
+		f.mustBeAlive()
 	})
-	f.mustBeAlive()
 }

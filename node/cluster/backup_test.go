@@ -18,13 +18,14 @@ import (
 // Former bug: when a node was stopped during a backup, the log said that its state was damaged and should be
 // moved away.
 func TestABackupThatIsCutShortFindsNoDamage(t *testing.T) {
-	t.Parallel()
-	n1 := startCluster(t, 1, nil).leader()
-	ended, end := context.WithCancel(t.Context())
-	end()
-	if _, err := n1.Backup(ended, true); !errors.Is(err, context.Canceled) || strings.Contains(err.Error(), "damaged") {
-		t.Errorf("got %v", err)
-	}
+	inBubble(t, func(t *testing.T) {
+		n1 := startCluster(t, 1, nil).leader()
+		ended, end := context.WithCancel(t.Context())
+		end()
+		if _, err := n1.Backup(ended, true); !errors.Is(err, context.Canceled) || strings.Contains(err.Error(), "damaged") {
+			t.Errorf("got %v", err)
+		}
+	})
 }
 
 // Former bug: a node that was cut off or removed made backups without a warning. They lacked what the others
@@ -34,12 +35,11 @@ func TestABackupOfANodeThatIsCutOffIsRefused(t *testing.T) {
 	for name, lose := range map[string]func(f *fleet, n3 *node){
 		"cut off": func(f *fleet, _ *node) { f.net.isolate("n3") },
 		"removed": func(f *fleet, n3 *node) {
-			f.leader().mustRemove(t, "n3")
-			testkit.Eventually(t, "n3 knows", n3.standing.notMember.Load)
+			f.leader().mustRemove(f.t, "n3")
+			testkit.Eventually(f.t, "n3 knows", n3.standing.notMember.Load)
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		runInBubble(t, name, func(t *testing.T) {
 			f := startCluster(t, 3, nil)
 			f.settled()
 			f.makeLeader("n1")

@@ -21,7 +21,7 @@ func BenchmarkSubmit(b *testing.B) {
 		b.Run(fmt.Sprintf("pipeline-%d", pipeline), func(b *testing.B) {
 			ops := make([]*registry.Operation, b.N)
 			sign(ops)
-			n := startWith(b, b.TempDir(), state.Options{}, func(c *Config) { c.Pipeline = pipeline })
+			n := startWith(b, b.TempDir(), state.Options{}, func(c *Config) { onRealDisk(c); c.Pipeline = pipeline })
 			before := n.Status()
 			b.ReportAllocs()
 			done := measure(b)

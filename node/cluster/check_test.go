@@ -40,21 +40,22 @@ func (f *fleet) checked(full bool) (report wire.CheckReport) {
 
 // A check finds the node whose state differs from the others.
 func TestCheckFindsWhoDiffers(t *testing.T) {
-	t.Parallel()
-	f, leader, s := oneStopped(t, nil)
-	s.alter(leader)
-	f.fill(leader.cfg.Name, 3) // s has another entry at the first of these indexes
-	s.start()
-	f.settled()
-	report := f.checked(false)
-	if report.Equal || report.Full || len(report.Nodes) != 3 {
-		t.Fatalf("%+v: expected three nodes of which one differs", report)
-	}
-	for _, n := range report.Nodes {
-		if (n.Problem != "") != (n.Name == s.name) || n.Hash == "" {
-			t.Errorf("%+v: expected a problem of %s only", n, s.name)
+	inBubble(t, func(t *testing.T) {
+		f, leader, s := oneStopped(t, nil)
+		s.alter(leader)
+		f.fill(leader.cfg.Name, 3) // s has another entry at the first of these indexes
+		s.start()
+		f.settled()
+		report := f.checked(false)
+		if report.Equal || report.Full || len(report.Nodes) != 3 {
+			t.Fatalf("%+v: expected three nodes of which one differs", report)
 		}
-	}
+		for _, n := range report.Nodes {
+			if (n.Problem != "") != (n.Name == s.name) || n.Hash == "" {
+				t.Errorf("%+v: expected a problem of %s only", n, s.name)
+			}
+		}
+	})
 }
 
 // alter makes the state of a stopped node apply an entry that the leader never wrote.
@@ -90,48 +91,47 @@ func (s *server) alter(leader *node) {
 // Former bug: an operator's check right after a transfer was refused, because there was no leader at that
 // moment.
 func TestCheckWaitsForTheNextLeader(t *testing.T) {
-	t.Parallel()
-	network := newNet()
-	network.timeout = time.Minute
-	f := startClusterOn(t, 3, network, inMemory, func(_ string, c *Config) { c.LeaderWait = time.Minute })
-	f.fill("n1", 3)
-	for range 3 {
-		leader := f.settled()
-		asked := f.server(f.followers(leader)[0]).node()
-		testkit.Eventually(t, "leadership is handed over", func() bool { // an attempt may take too long
-			return f.leader().TransferLeadership(inTime(t), "") == nil
-		})
-		for _, n := range []*node{leader, asked} {
-			report, err := n.Check(inTime(t), false)
-			for errors.Is(err, errUnknown) && inTime(t).Err() == nil { // the leader changed again
-				report, err = n.Check(inTime(t), false)
-			}
-			if err != nil || !report.Equal {
-				t.Errorf("%s after a transfer: %+v, %v", n.cfg.Name, report, err)
+	inBubble(t, func(t *testing.T) {
+		network := newNet()
+		network.timeout = time.Minute
+		f := startClusterOn(t, 3, network, inMemory, func(_ string, c *Config) { c.LeaderWait = time.Minute })
+		f.fill("n1", 3)
+		for range 3 {
+			leader := f.settled()
+			asked := f.server(f.followers(leader)[0]).node()
+			testkit.Eventually(t, "leadership is handed over", func() bool { // an attempt may take too long
+				return f.leader().TransferLeadership(inTime(t), "") == nil
+			})
+			for _, n := range []*node{leader, asked} {
+				report, err := n.Check(inTime(t), false)
+				if err != nil || !report.Equal {
+					t.Errorf("%s after a transfer: %+v, %v", n.cfg.Name, report, err)
+				}
 			}
 		}
-	}
+	})
 }
 
 // A damaged row does not change the hash of the state. A full check reads the rows and finds it.
 func TestAFullCheckFindsDamage(t *testing.T) {
-	t.Parallel()
-	f, _, s := oneStopped(t, nil)
-	s.damage()
-	s.start()
-	f.settled()
-	if report := f.checked(false); !report.Equal {
-		t.Errorf("a check that is not full: %+v: expected equal states", report)
-	}
-	report := f.checked(true)
-	if report.Equal || !report.Full || len(report.Nodes) != 3 {
-		t.Fatalf("%+v: expected three nodes of which one is damaged", report)
-	}
-	for _, n := range report.Nodes {
-		if (n.Problem != "") != (n.Name == s.name) || strings.Contains(n.Problem, "differs") || n.Hash != report.Nodes[0].Hash {
-			t.Errorf("%+v: expected that only the rows of %s are not what its hash says", n, s.name)
+	inBubble(t, func(t *testing.T) {
+		f, _, s := oneStopped(t, nil)
+		s.damage()
+		s.start()
+		f.settled()
+		if report := f.checked(false); !report.Equal {
+			t.Errorf("a check that is not full: %+v: expected equal states", report)
 		}
-	}
+		report := f.checked(true)
+		if report.Equal || !report.Full || len(report.Nodes) != 3 {
+			t.Fatalf("%+v: expected three nodes of which one is damaged", report)
+		}
+		for _, n := range report.Nodes {
+			if (n.Problem != "") != (n.Name == s.name) || strings.Contains(n.Problem, "differs") || n.Hash != report.Nodes[0].Hash {
+				t.Errorf("%+v: expected that only the rows of %s are not what its hash says", n, s.name)
+			}
+		}
+	})
 }
 
 // damage flips a bit of a record in the state of a stopped node.

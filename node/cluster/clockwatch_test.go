@@ -6,10 +6,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -67,8 +67,7 @@ func (n *node) mustStandStill(t *testing.T, ahead time.Duration) {
 func TestALoneNodesClockThatIsSetMakesNoTime(t *testing.T) {
 	t.Parallel()
 	for _, by := range []time.Duration{10 * year, day, 6 * time.Second, -6 * time.Second, -time.Hour} {
-		t.Run(by.String(), func(t *testing.T) {
-			t.Parallel()
+		runInBubble(t, by.String(), func(t *testing.T) {
 			var machine setClock
 			var operator operatorMessages
 			n := start(t, t.TempDir(), func(c *Config) { c.Clock, c.OnChange = &machine, operator.add })
@@ -91,301 +90,302 @@ func TestALoneNodesClockThatIsSetMakesNoTime(t *testing.T) {
 // These are no reasons to call the operator: a leap second, an NTP client that sets the clock by a little, a
 // machine that sleeps for a month, and a registry to which nobody writes meanwhile.
 func TestAClockThatGoesOnIsNotDoubted(t *testing.T) {
-	t.Parallel()
-	var machine setClock
-	n := start(t, t.TempDir(), func(c *Config) { c.Clock = &machine })
-	machine.ahead.Add(int64(time.Second))
-	if !n.canWrite(t, 0) {
-		t.Error("doubted after a leap second")
-	}
-	machine.asleep.Store(int64(40 * day))
-	if !n.canWrite(t, 40*day) {
-		t.Error("doubted after a suspension of 40 days")
-	}
-	for i := range 3 { // in small steps
-		machine.ahead.Add(int64(-3 * time.Second))
-		machine.asleep.Add(int64(2 * time.Minute))
-		n.clocks.own.NoteRight()
-		if !n.canWrite(t, 40*day+time.Duration(i+1)*2*time.Minute) {
-			t.Error("doubted after a small step")
+	inBubble(t, func(t *testing.T) {
+		var machine setClock
+		n := start(t, t.TempDir(), func(c *Config) { c.Clock = &machine })
+		machine.ahead.Add(int64(time.Second))
+		if !n.canWrite(t, 0) {
+			t.Error("doubted after a leap second")
 		}
-	}
+		machine.asleep.Store(int64(40 * day))
+		if !n.canWrite(t, 40*day) {
+			t.Error("doubted after a suspension of 40 days")
+		}
+		for i := range 3 { // in small steps
+			machine.ahead.Add(int64(-3 * time.Second))
+			machine.asleep.Add(int64(2 * time.Minute))
+			n.clocks.own.NoteRight()
+			if !n.canWrite(t, 40*day+time.Duration(i+1)*2*time.Minute) {
+				t.Error("doubted after a small step")
+			}
+		}
+	})
 }
 
 // On some virtual machines the time since boot runs slow, and the host puts the wall clock forward by a fifth
 // of a second every 40 s. Former bug: after a quarter of an hour this had added up, and all nodes doubted
 // their clocks at once.
 func TestAClockThatIsSetByLittleAllTheTimeIsNotDoubted(t *testing.T) {
-	t.Parallel()
-	var machine setClock
-	n := start(t, t.TempDir(), func(c *Config) { c.Clock = &machine })
-	const every = 40 * time.Second
-	for i := range 60 {
-		machine.ahead.Add(int64(time.Second / 5))
-		machine.asleep.Add(int64(every))
-		n.clocks.own.NoteRight()
-		if !n.canWrite(t, time.Duration(i+1)*every) {
-			t.Fatalf("doubted after %v", time.Duration(i+1)*every)
+	inBubble(t, func(t *testing.T) {
+		var machine setClock
+		n := start(t, t.TempDir(), func(c *Config) { c.Clock = &machine })
+		const every = 40 * time.Second
+		for i := range 60 {
+			machine.ahead.Add(int64(time.Second / 5))
+			machine.asleep.Add(int64(every))
+			n.clocks.own.NoteRight()
+			if !n.canWrite(t, time.Duration(i+1)*every) {
+				t.Fatalf("doubted after %v", time.Duration(i+1)*every)
+			}
 		}
-	}
+	})
 }
 
 func TestARestartAsksOnlyForWhatIsNotConfirmed(t *testing.T) {
-	t.Parallel()
-	var machine setClock
-	on := func(c *Config) { c.Clock = &machine }
-	n := start(t, t.TempDir(), on)
-	again := func(reboot bool, later, ahead time.Duration) {
-		t.Helper()
-		if err := n.close(); err != nil {
-			t.Fatal(err)
+	inBubble(t, func(t *testing.T) {
+		var machine setClock
+		on := func(c *Config) { c.Clock = &machine }
+		n := start(t, t.TempDir(), on)
+		again := func(reboot bool, later, ahead time.Duration) {
+			t.Helper()
+			if err := n.close(); err != nil {
+				t.Fatal(err)
+			}
+			if reboot {
+				machine.boots.Add(1)
+			}
+			machine.asleep.Add(int64(later))
+			machine.ahead.Add(int64(ahead))
+			fresh, err := open(t.Context(), n.dir, on)
+			if err != nil {
+				t.Fatal(err)
+			}
+			*n = *fresh
+			testkit.Eventually(t, "it leads", func() bool { return n.leader() == "a" })
 		}
-		if reboot {
-			machine.boots.Add(1)
+		expect := func(right bool, when string) {
+			t.Helper()
+			now := time.Duration(machine.ahead.Load() + machine.asleep.Load())
+			if right {
+				testkit.Eventually(t, when+": it writes", func() bool { return n.canWrite(t, now) })
+				return
+			}
+			t.Log(when)
+			n.mustStandStill(t, now)
 		}
-		machine.asleep.Add(int64(later))
-		machine.ahead.Add(int64(ahead))
-		fresh, err := open(t.Context(), n.dir, on)
-		if err != nil {
-			t.Fatal(err)
+		confirm := func() {
+			t.Helper()
+			if _, err := n.ConfirmClock(); err != nil {
+				t.Fatal(err)
+			}
+			expect(true, "confirmed")
 		}
-		*n = *fresh
-		testkit.Eventually(t, "it leads", func() bool { return n.leader() == "a" })
-	}
-	expect := func(right bool, when string) {
-		t.Helper()
-		now := time.Duration(machine.ahead.Load() + machine.asleep.Load())
-		if right {
-			testkit.Eventually(t, when+": it writes", func() bool { return n.canWrite(t, now) })
-			return
-		}
-		t.Log(when)
-		n.mustStandStill(t, now)
-	}
-	confirm := func() {
-		t.Helper()
-		if _, err := n.ConfirmClock(); err != nil {
-			t.Fatal(err)
-		}
-		expect(true, "confirmed")
-	}
-	expect(true, "begun")
-	again(false, time.Minute, 0)
-	expect(true, "restarted")
-	again(false, time.Minute, time.Hour)
-	expect(false, "the clock was set while the node was stopped")
-	confirm()
-	again(false, time.Minute, 0)
-	expect(true, "restarted after that was confirmed")
-	again(true, 20*day, 0)
-	expect(true, "off for 20 days")
-	again(true, 20*day, 0)
-	expect(true, "off for 20 days again, and nobody wrote")
-	again(true, 40*day, 0)
-	expect(false, "off for 40 days, or the machine's battery is dead")
-	confirm()
-	again(true, time.Minute, 0)
-	expect(true, "booted after that was confirmed")
-	again(true, time.Minute, -time.Hour)
-	expect(false, "booted with a clock that is behind the last entry")
-	confirm()
-	again(true, time.Minute, 0)
-	expect(true, "booted while registry time is ahead, as was confirmed")
-	again(true, time.Minute, -time.Hour)
-	expect(false, "booted with a clock that is further behind")
+		expect(true, "begun")
+		again(false, time.Minute, 0)
+		expect(true, "restarted")
+		again(false, time.Minute, time.Hour)
+		expect(false, "the clock was set while the node was stopped")
+		confirm()
+		again(false, time.Minute, 0)
+		expect(true, "restarted after that was confirmed")
+		again(true, 20*day, 0)
+		expect(true, "off for 20 days")
+		again(true, 20*day, 0)
+		expect(true, "off for 20 days again, and nobody wrote")
+		again(true, 40*day, 0)
+		expect(false, "off for 40 days, or the machine's battery is dead")
+		confirm()
+		again(true, time.Minute, 0)
+		expect(true, "booted after that was confirmed")
+		again(true, time.Minute, -time.Hour)
+		expect(false, "booted with a clock that is behind the last entry")
+		confirm()
+		again(true, time.Minute, 0)
+		expect(true, "booted while registry time is ahead, as was confirmed")
+		again(true, time.Minute, -time.Hour)
+		expect(false, "booted with a clock that is further behind")
+	})
 }
 
 // With --dev the clock always counts as right.
 func TestAClockMayBeTakenToBeRight(t *testing.T) {
-	t.Parallel()
-	var machine setClock
-	var operator operatorMessages
-	n := start(t, t.TempDir(), func(c *Config) {
-		c.Clock, c.ClockRight = &machine, func(doubt string) bool { operator.add(doubt); return true }
+	inBubble(t, func(t *testing.T) {
+		var machine setClock
+		var operator operatorMessages
+		n := start(t, t.TempDir(), func(c *Config) {
+			c.Clock, c.ClockRight = &machine, func(doubt string) bool { operator.add(doubt); return true }
+		})
+		machine.ahead.Store(int64(10 * year))
+		if !n.canWrite(t, 10*year) || n.Ready() != nil {
+			t.Error("a clock that is taken to be right is doubted")
+		}
+		machine.ahead.Store(0)
+		if !n.canWrite(t, 0) {
+			t.Error("a clock that is taken to be right, and behind, is doubted")
+		}
+		if len(operator.all) != 2 {
+			t.Errorf("it said %q: expected each doubt once", operator.all)
+		}
 	})
-	machine.ahead.Store(int64(10 * year))
-	if !n.canWrite(t, 10*year) || n.Ready() != nil {
-		t.Error("a clock that is taken to be right is doubted")
-	}
-	machine.ahead.Store(0)
-	if !n.canWrite(t, 0) {
-		t.Error("a clock that is taken to be right, and behind, is doubted")
-	}
-	if len(operator.all) != 2 {
-		t.Errorf("it said %q: expected each doubt once", operator.all)
-	}
 }
 
 // The clocks of all nodes follow one time server, which goes wrong.
 func TestClocksThatAreAllSetAlikeMakeNoTime(t *testing.T) {
-	t.Parallel()
-	clocks := map[string]*setClock{"n1": new(setClock), "n2": new(setClock), "n3": new(setClock)}
-	f := startCluster(t, 3, func(name string, c *Config) { c.Clock = clocks[name] })
-	f.allUp()
-	leader := f.leader()
-	_, op := create()
-	f.write("n1", op)
-	for _, s := range f.servers {
-		testkit.Eventually(t, s.name+" knows that its clock is right", func() bool {
-			return s.node().knowsClock(t)
-		})
-	}
-	before := leader.st.LastTime()
-	for _, machine := range clocks {
-		machine.ahead.Store(int64(day))
-	}
-	for _, s := range f.servers {
-		_, op := createAhead(day)
-		if err := f.tryWrite(s.name, op, 3*time.Second); registry.KindOf(err) != registry.Unavailable {
-			t.Errorf("a write through %s: %v: expected none, since all clocks were set", s.name, err)
+	inBubble(t, func(t *testing.T) {
+		clocks := map[string]*setClock{"n1": new(setClock), "n2": new(setClock), "n3": new(setClock)}
+		f := startCluster(t, 3, func(name string, c *Config) { c.Clock = clocks[name] })
+		f.allUp()
+		leader := f.leader()
+		_, op := create()
+		f.write("n1", op)
+		for _, s := range f.servers {
+			testkit.Eventually(t, s.name+" knows that its clock is right", func() bool {
+				return s.node().knowsClock(t)
+			})
 		}
-		testkit.Eventually(t, s.name+" is not ready", func() bool {
-			err := s.node().Ready()
-			return err != nil && strings.Contains(err.Error(), "confirm-clock")
-		})
-		if s.node().st.LastTime() > before.Add(day/2) {
-			t.Errorf("%s has a registry time made by a wrong clock", s.name)
+		before := leader.st.LastTime()
+		for _, machine := range clocks {
+			machine.ahead.Store(int64(day))
 		}
-	}
-	testkit.Eventually(t, "leadership does not go round among nodes whose clocks are all doubted", func() bool {
-		term := leader.raft.CurrentTerm()
-		time.Sleep(5 * leader.cfg.HeartbeatTimeout)
-		return leader.raft.CurrentTerm() <= term+1
-	})
-	if _, err := f.server("n2").node().ConfirmClock(); err != nil {
-		t.Fatal(err)
-	}
-	testkit.Eventually(t, "n2, whose clock is confirmed, leads, and the others write through it", func() bool {
-		_, op := createAhead(day)
-		return f.tryWrite("n3", op, 3*time.Second) == nil && f.leader().cfg.Name == "n2"
+		for _, s := range f.servers {
+			_, op := createAhead(day)
+			if err := f.tryWrite(s.name, op, 3*time.Second); registry.KindOf(err) != registry.Unavailable {
+				t.Errorf("a write through %s: %v: expected none, since all clocks were set", s.name, err)
+			}
+			testkit.Eventually(t, s.name+" is not ready", func() bool {
+				err := s.node().Ready()
+				return err != nil && strings.Contains(err.Error(), "confirm-clock")
+			})
+			if s.node().st.LastTime() > before.Add(day/2) {
+				t.Errorf("%s has a registry time made by a wrong clock", s.name)
+			}
+		}
+		testkit.Eventually(t, "leadership does not go round among nodes whose clocks are all doubted", func() bool {
+			term := leader.raft.CurrentTerm()
+			time.Sleep(5 * leader.cfg.HeartbeatTimeout)
+			return leader.raft.CurrentTerm() <= term+1
+		})
+		if _, err := f.server("n2").node().ConfirmClock(); err != nil {
+			t.Fatal(err)
+		}
+		testkit.Eventually(t, "n2, whose clock is confirmed, leads, and the others write through it", func() bool {
+			_, op := createAhead(day)
+			return f.tryWrite("n3", op, 3*time.Second) == nil && f.leader().cfg.Name == "n2"
+		})
 	})
 }
 
 // The clock of one node is set. The others lead. This node is not ready until its clock is right again or
 // confirmed.
 func TestALeaderWhoseClockIsSetIsNotReady(t *testing.T) {
-	t.Parallel()
-	clocks := map[string]*setClock{"n1": new(setClock), "n2": new(setClock), "n3": new(setClock)}
-	f := startCluster(t, 3, func(name string, c *Config) { c.Clock = clocks[name] })
-	n1 := f.makeLeader("n1")
-	_, op := create()
-	f.write("n1", op)
-	clocks["n1"].ahead.Store(int64(time.Minute))
-	_, op = create()
-	f.write("n2", op)
-	if f.leader("n1").st.LastTime() > registry.MillisOf(time.Now().Add(time.Minute/2)) {
-		t.Error("registry time followed a clock that was set")
-	}
-	testkit.Eventually(t, "n1 is not ready, and the leader tells why", func() bool {
-		o, err := f.leader("n1").Overview(t.Context())
-		return err == nil && n1.Ready() != nil && strings.Contains(o.Nodes[0].ClockDoubt, "it was set forward, by 1m0s")
+	inBubble(t, func(t *testing.T) {
+		clocks := map[string]*setClock{"n1": new(setClock), "n2": new(setClock), "n3": new(setClock)}
+		f := startCluster(t, 3, func(name string, c *Config) { c.Clock = clocks[name] })
+		n1 := f.makeLeader("n1")
+		_, op := create()
+		f.write("n1", op)
+		clocks["n1"].ahead.Store(int64(time.Minute))
+		_, op = create()
+		f.write("n2", op)
+		if f.leader("n1").st.LastTime() > registry.MillisOf(time.Now().Add(time.Minute/2)) {
+			t.Error("registry time followed a clock that was set")
+		}
+		testkit.Eventually(t, "n1 is not ready, and the leader tells why", func() bool {
+			o, err := f.leader("n1").Overview(t.Context())
+			return err == nil && n1.Ready() != nil && strings.Contains(o.Nodes[0].ClockDoubt, "it was set forward, by 1m0s")
+		})
+		clocks["n1"].ahead.Store(0)
+		testkit.Eventually(t, "n1 is ready again", func() bool { return n1.Ready() == nil })
 	})
-	clocks["n1"].ahead.Store(0)
-	testkit.Eventually(t, "n1 is ready again", func() bool { return n1.Ready() == nil })
 }
 
 // A virtual machine was paused with all its clocks. Then its wall clock is set right.
 func TestAPausedMachineMaySetItsClockRight(t *testing.T) {
-	t.Parallel()
-	clocks := map[string]*setClock{"n1": new(setClock), "n2": new(setClock), "n3": new(setClock)}
-	f := startCluster(t, 3, func(name string, c *Config) { c.Clock = clocks[name] })
-	f.makeLeader("n2")
-	n1 := f.server("n1").node()
-	offset := func() bool { return n1.knowsClock(t) }
-	testkit.Eventually(t, "n1 knows that its clock is right", offset)
-	clocks["n1"].asleep.Store(-int64(time.Minute)) // the wall clock and the time since boot are late
-	testkit.Eventually(t, "n1 knows that it is wrong", func() bool { return !offset() })
-	clocks["n1"].ahead.Store(int64(time.Minute))
-	testkit.Eventually(t, "n1 is ready, and its clock known to be right", func() bool { return offset() && n1.Ready() == nil })
+	inBubble(t, func(t *testing.T) {
+		clocks := map[string]*setClock{"n1": new(setClock), "n2": new(setClock), "n3": new(setClock)}
+		f := startCluster(t, 3, func(name string, c *Config) { c.Clock = clocks[name] })
+		f.makeLeader("n2")
+		n1 := f.server("n1").node()
+		offset := func() bool { return n1.knowsClock(t) }
+		testkit.Eventually(t, "n1 knows that its clock is right", offset)
+		clocks["n1"].asleep.Store(-int64(time.Minute)) // the wall clock and the time since boot are late
+		testkit.Eventually(t, "n1 knows that it is wrong", func() bool { return !offset() })
+		clocks["n1"].ahead.Store(int64(time.Minute))
+		testkit.Eventually(t, "n1 is ready, and its clock known to be right", func() bool { return offset() && n1.Ready() == nil })
+	})
 }
 
 // An operator confirmed a wrong clock, or an earlier release wrote by one. The registry goes on and says that
 // registry time is ahead. It also says when the clock has caught up.
 func TestRegistryTimeThatIsAheadIsTold(t *testing.T) {
-	t.Parallel()
-	var machine setClock
-	var operator operatorMessages
-	n := start(t, t.TempDir(), func(c *Config) { c.Clock, c.OnChange = &machine, operator.add })
-	confirm := func() {
-		t.Helper()
-		if _, err := n.ConfirmClock(); err != nil {
-			t.Fatal(err)
+	inBubble(t, func(t *testing.T) {
+		var machine setClock
+		var operator operatorMessages
+		n := start(t, t.TempDir(), func(c *Config) { c.Clock, c.OnChange = &machine, operator.add })
+		confirm := func() {
+			t.Helper()
+			if _, err := n.ConfirmClock(); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	machine.ahead.Store(int64(time.Hour))
-	confirm()
-	testkit.Eventually(t, "it writes by a wrong clock that was confirmed", func() bool { return n.canWrite(t, time.Hour) })
-	machine.ahead.Store(0)
-	if r := n.Clock(); r.Doubt == "" || time.Duration(r.Ahead)*time.Millisecond < time.Hour-time.Minute {
-		t.Errorf("%+v: expected a doubt, and registry time an hour ahead", r)
-	}
-	confirm()
-	testkit.Eventually(t, "it writes by the right clock", func() bool { return n.canWrite(t, 0) })
-	if n.TimeAhead() == 0 || n.Ready() != nil {
-		t.Errorf("registry time is %s ahead, ready: %v: expected an hour, and ready", n.TimeAhead(), n.Ready())
-	}
-	testkit.Eventually(t, "it says that registry time is ahead", func() bool {
-		return operator.count(" ahead of the clock") == 1
+		machine.ahead.Store(int64(time.Hour))
+		confirm()
+		testkit.Eventually(t, "it writes by a wrong clock that was confirmed", func() bool { return n.canWrite(t, time.Hour) })
+		machine.ahead.Store(0)
+		if r := n.Clock(); r.Doubt == "" || time.Duration(r.Ahead)*time.Millisecond < time.Hour-time.Minute {
+			t.Errorf("%+v: expected a doubt, and registry time an hour ahead", r)
+		}
+		confirm()
+		testkit.Eventually(t, "it writes by the right clock", func() bool { return n.canWrite(t, 0) })
+		if n.TimeAhead() == 0 || n.Ready() != nil {
+			t.Errorf("registry time is %s ahead, ready: %v: expected an hour, and ready", n.TimeAhead(), n.Ready())
+		}
+		testkit.Eventually(t, "it says that registry time is ahead", func() bool {
+			return operator.count(" ahead of the clock") == 1
+		})
+		machine.asleep.Store(int64(time.Hour))
+		testkit.Eventually(t, "it says that the clock has caught up", func() bool { return operator.count("not ahead") == 1 })
+		if n.TimeAhead() != 0 || n.Ready() != nil || !n.canWrite(t, time.Hour) {
+			t.Error("the clock has caught up, and it still matters")
+		}
+		if times := operator.count(" ahead of the clock"); times != 2 { // the message about the end counts too
+			t.Errorf("it said %d times that registry time is ahead: expected once: %q", times, operator.all)
+		}
 	})
-	machine.asleep.Store(int64(time.Hour))
-	testkit.Eventually(t, "it says that the clock has caught up", func() bool { return operator.count("not ahead") == 1 })
-	if n.TimeAhead() != 0 || n.Ready() != nil || !n.canWrite(t, time.Hour) {
-		t.Error("the clock has caught up, and it still matters")
-	}
-	if times := operator.count(" ahead of the clock"); times != 2 { // the message about the end counts too
-		t.Errorf("it said %d times that registry time is ahead: expected once: %q", times, operator.all)
-	}
 }
 
 // Former bug: machines were paused one after the other, and their clocks were set right when they resumed. In
 // the end all nodes doubted their clocks, and no write was possible.
 func TestMachinesThatArePausedInTurnGoOn(t *testing.T) {
-	t.Parallel()
-	machines := map[string]*setClock{"n1": {}, "n2": {}, "n3": {}}
-	f := startClusterOn(t, 3, newNet(), nil, func(name string, c *Config) { c.Clock = machines[name] })
-	f.settled()
-	testkit.Eventually(t, "all clocks are known to be right", func() bool {
-		for _, s := range f.servers {
-			if !s.node().knowsClock(t) {
-				return false
+	inBubble(t, func(t *testing.T) {
+		machines := map[string]*setClock{"n1": {}, "n2": {}, "n3": {}}
+		f := startClusterOn(t, 3, newNet(), nil, func(name string, c *Config) { c.Clock = machines[name] })
+		f.settled()
+		testkit.Eventually(t, "all clocks are known to be right", func() bool {
+			for _, s := range f.servers {
+				if !s.node().knowsClock(t) {
+					return false
+				}
 			}
+			return true
+		})
+		for _, s := range f.servers {
+			m := machines[s.name]
+			m.ahead.Store(int64(30 * time.Second))   // the wall clock is right ...
+			m.asleep.Store(-int64(30 * time.Second)) // ... and the time since boot lacks the pause
+			testkit.Eventually(t, s.name+" goes on", func() bool { return s.node().Ready() == nil })
 		}
-		return true
+		_, op := create()
+		f.write("n1", op)
 	})
-	for _, s := range f.servers {
-		m := machines[s.name]
-		m.ahead.Store(int64(30 * time.Second))   // the wall clock is right ...
-		m.asleep.Store(-int64(30 * time.Second)) // ... and the time since boot lacks the pause
-		testkit.Eventually(t, s.name+" goes on", func() bool { return s.node().Ready() == nil })
-	}
-	_, op := create()
-	f.write("n1", op)
 }
 
 // Former bug: a registry that wrote more than a thousand entries a second let registry time run ahead of the
 // clock. Then it doubted the clock.
-//
-// In a synctest bubble, time passes only while everything waits. So the entries take no time, however slow the
-// machine is.
 func TestManyEntriesDoNotOutrunTheClock(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		n := start(t, t.TempDir(), func(c *Config) { unsynced(c); c.Clock = bubbleClock{boot: time.Now()} })
-		for range 200 {
-			_, op := create()
-			if _, err := n.Submit(t.Context(), op); err != nil {
-				t.Fatal(err)
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), func(c *Config) {
+			c.OpenLog = func(path string) (raftlog.File, error) { // its appends take no time
+				f, err := openQuickLog(path)
+				return f.(quickFile).File, err
 			}
+		})
+		for range 100 {
+			_, op := create()
+			n.mustSubmit(t, op)
 		}
-		if ahead := time.Until(n.st.LastTime().Time()); ahead > 50*time.Millisecond {
+		if ahead := time.Until(n.st.LastTime().Time()); ahead > 20*time.Millisecond {
 			t.Errorf("registry time is %s ahead of the clock", ahead)
 		}
 	})
 }
-
-// bubbleClock has the clocks of a machine in a synctest bubble.
-type bubbleClock struct{ boot time.Time }
-
-func (bubbleClock) Now() time.Time             { return time.Now() }
-func (c bubbleClock) SinceBoot() time.Duration { return time.Since(c.boot) }
-func (bubbleClock) Boot() string               { return "bubble" }

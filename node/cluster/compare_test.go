@@ -22,88 +22,90 @@ import (
 // Former bug: a follower with a wrong state served it for as long as nobody ran a check. Now the leader
 // compares the states. The follower ends and does not start on these data again, while the others go on.
 func TestANodeWhoseStateDiffersIsFoundAndEnds(t *testing.T) {
-	t.Parallel()
-	var said operatorMessages
-	f, leader, s := oneStopped(t, func(_ string, c *Config) { c.CompareEvery, c.OnChange = 50*time.Millisecond, said.add })
-	s.alter(leader)
-	f.fill(leader.cfg.Name, 3) // s has another entry at the first of these indexes
-	s.start()
-	testkit.Eventually(t, s.name+" ends", func() bool { return s.err() != nil })
-	if err := s.err().Error(); !strings.Contains(err, "differs from that of the majority") || !strings.Contains(err, s.name) {
-		t.Errorf("%s ended with %s", s.name, err)
-	}
-	testkit.Eventually(t, "the operator is told who differs", func() bool {
-		return said.count(s.name, "differs from that of the majority") > 0
-	})
-	differs := func() (names []string) {
-		for _, n := range f.leader(s.name).Known().Nodes {
-			if n.Differs {
-				names = append(names, n.Name)
-			}
+	inBubble(t, func(t *testing.T) {
+		var said operatorMessages
+		f, leader, s := oneStopped(t, func(_ string, c *Config) { c.CompareEvery, c.OnChange = 50*time.Millisecond, said.add })
+		s.alter(leader)
+		f.fill(leader.cfg.Name, 3) // s has another entry at the first of these indexes
+		s.start()
+		testkit.Eventually(t, s.name+" ends", func() bool { return s.err() != nil })
+		if err := s.err().Error(); !strings.Contains(err, "differs from that of the majority") || !strings.Contains(err, s.name) {
+			t.Errorf("%s ended with %s", s.name, err)
 		}
-		return names
-	}
-	// Another leader does not know what this one has found.
-	if got := differs(); !slices.Equal(got, []string{s.name}) && f.leader(s.name) == leader {
-		t.Errorf("known to differ: %v: expected %s", got, s.name)
-	}
-	s.halt()
-	s.start()
-	testkit.Eventually(t, s.name+" does not start again", func() bool { return s.err() != nil })
-	if err := s.err().Error(); !strings.Contains(err, "found to be wrong before") || !strings.Contains(err, filepath.Join(s.dir, "raft", "unfit")) {
-		t.Errorf("started again it says %s", err)
-	}
-	s.wipe()
-	s.start()
-	f.mustAgree()
-	testkit.Eventually(t, "nobody differs", func() bool { return len(differs()) == 0 })
+		testkit.Eventually(t, "the operator is told who differs", func() bool {
+			return said.count(s.name, "differs from that of the majority") > 0
+		})
+		differs := func() (names []string) {
+			for _, n := range f.leader(s.name).Known().Nodes {
+				if n.Differs {
+					names = append(names, n.Name)
+				}
+			}
+			return names
+		}
+		if got := differs(); !slices.Equal(got, []string{s.name}) {
+			t.Errorf("known to differ: %v: expected %s", got, s.name)
+		}
+		s.halt()
+		s.start()
+		testkit.Eventually(t, s.name+" does not start again", func() bool { return s.err() != nil })
+		if err := s.err().Error(); !strings.Contains(err, "found to be wrong before") || !strings.Contains(err, filepath.Join(s.dir, "raft", "unfit")) {
+			t.Errorf("started again it says %s", err)
+		}
+		s.wipe()
+		s.start()
+		f.mustAgree()
+		testkit.Eventually(t, "nobody differs", func() bool { return len(differs()) == 0 })
+	})
 }
 
 // A leader whose state differs from that of the majority ends too.
 func TestALeaderWhoseStateDiffersEnds(t *testing.T) {
-	t.Parallel()
-	f, leader, s := oneStopped(t, func(_ string, c *Config) { c.CompareEvery = time.Hour })
-	s.alter(leader)
-	all := f.fill(leader.cfg.Name, 3)
-	s.start()
-	testkit.Eventually(t, s.name+" ends", func() bool { // a comparison needs all answers in time
-		if n := f.leader(); n.cfg.Name == s.name { // not makeLeader: the node may be ending already
-			n.comparison.compareOnce(t.Context())
-		} else {
-			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
-			defer cancel()
-			_ = n.TransferLeadership(ctx, s.name)
+	inBubble(t, func(t *testing.T) {
+		f, leader, s := oneStopped(t, func(_ string, c *Config) { c.CompareEvery = time.Hour })
+		s.alter(leader)
+		all := f.fill(leader.cfg.Name, 3)
+		s.start()
+		testkit.Eventually(t, s.name+" ends", func() bool { // a comparison needs all answers in time
+			if n := f.leader(); n.cfg.Name == s.name { // not makeLeader: the node may be ending already
+				n.comparison.compareOnce(t.Context())
+			} else {
+				ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+				defer cancel()
+				_ = n.TransferLeadership(ctx, s.name)
+			}
+			return s.err() != nil
+		})
+		if err := s.err().Error(); !strings.Contains(err, "differs from that of the majority") {
+			t.Errorf("it ended with %s", err)
 		}
-		return s.err() != nil
+		for _, name := range f.followers(f.leader(s.name)) {
+			f.mustHold(name, all...)
+		}
 	})
-	if err := s.err().Error(); !strings.Contains(err, "differs from that of the majority") {
-		t.Errorf("it ended with %s", err)
-	}
-	for _, name := range f.followers(f.leader(s.name)) {
-		f.mustHold(name, all...)
-	}
 }
 
 // When the states of two nodes differ, nobody can tell which is right. Both go on, and the operator is told.
 func TestWithoutAMajorityNobodyEnds(t *testing.T) {
-	t.Parallel()
-	var said operatorMessages
-	f, leader, s := oneStopped(t, func(_ string, c *Config) { c.CompareEvery, c.OnChange = time.Hour, said.add })
-	third := f.followers(leader)[0]
-	s.alter(leader)
-	f.fill(leader.cfg.Name, 3)
-	s.start()
-	f.settled()
-	f.server(third).halt()
-	testkit.Eventually(t, "the operator is told", func() bool { // a comparison needs all answers in time
-		f.leader().comparison.compareOnce(t.Context())
-		return said.count("nodes", s.name, leader.cfg.Name, "no majority", "dcann cluster check --config FILE --full") > 0
-	})
-	for _, name := range []string{leader.cfg.Name, s.name} {
-		if n := f.server(name).node(); n == nil || n.Err() != nil {
-			t.Errorf("%s ended: %v", name, f.server(name).err())
+	inBubble(t, func(t *testing.T) {
+		var said operatorMessages
+		f, leader, s := oneStopped(t, func(_ string, c *Config) { c.CompareEvery, c.OnChange = time.Hour, said.add })
+		third := f.followers(leader)[0]
+		s.alter(leader)
+		f.fill(leader.cfg.Name, 3)
+		s.start()
+		f.settled()
+		f.server(third).halt()
+		testkit.Eventually(t, "the operator is told", func() bool { // a comparison needs all answers in time
+			f.leader().comparison.compareOnce(t.Context())
+			return said.count("nodes", s.name, leader.cfg.Name, "no majority", "dcann cluster check --config FILE --full") > 0
+		})
+		for _, name := range []string{leader.cfg.Name, s.name} {
+			if n := f.server(name).node(); n == nil || n.Err() != nil {
+				t.Errorf("%s ended: %v", name, f.server(name).err())
+			}
 		}
-	}
+	})
 }
 
 // spoilEntry flips a bit of an entry's checksum in the file of a running node, as a disk fault does.
@@ -137,50 +139,43 @@ func (n *node) spoilEntry(t *testing.T, index uint64) {
 
 // An old entry that no node needs now is damaged. A full check reads it.
 func TestAFullCheckFindsADamagedEntry(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	_, op := create()
-	n.spoilEntry(t, n.mustSubmit(t, op).Index)
-	report, err := n.Check(inTime(t), true)
-	if err != nil || report.Equal || !strings.Contains(report.Nodes[0].Problem, "the Raft log") || n.Err() != nil {
-		t.Errorf("%+v, %v: expected a damaged log, and a node that goes on", report, err)
-	}
-	if report, err := n.Check(inTime(t), true); err != nil || !report.Equal {
-		t.Errorf("%+v, %v: expected that the damaged entry was cut off", report, err)
-	}
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		_, op := create()
+		n.spoilEntry(t, n.mustSubmit(t, op).Index)
+		report, err := n.Check(inTime(t), true)
+		if err != nil || report.Equal || !strings.Contains(report.Nodes[0].Problem, "the Raft log") || n.Err() != nil {
+			t.Errorf("%+v, %v: expected a damaged log, and a node that goes on", report, err)
+		}
+		if report, err := n.Check(inTime(t), true); err != nil || !report.Equal {
+			t.Errorf("%+v, %v: expected that the damaged entry was cut off", report, err)
+		}
+	})
 }
 
 // An entry that the leader's state applied long ago is damaged in its log. A follower that catches up needs
 // this entry. The leader ends instead of sending it.
 func TestALeaderWithADamagedEntryEndsBeforeItIsSent(t *testing.T) {
-	t.Parallel()
-	// The long time-out keeps the others from leading.
-	f, leader, s := oneStopped(t, func(_ string, c *Config) { c.HeartbeatTimeout, c.LeaseTimeout = 2*time.Second, time.Second })
-	index := leader.AppliedIndex() + 1
-	all := f.fill(leader.cfg.Name, 3)
-	for range logCacheEntries { // pushes the entry out of the cache, so that it is read from the disk
-		testkit.Eventually(t, "one more entry", func() bool {
-			_, err := f.leader().office.appendTick(inTime(t))
-			return err == nil
-		})
-	}
-	leader.spoilEntry(t, index)
-	s.start()
-	testkit.Eventually(t, leader.cfg.Name+" ends", func() bool {
-		if leader.Err() != nil {
-			return true
+	inBubble(t, func(t *testing.T) {
+		f, leader, s := oneStopped(t, nil)
+		index := leader.AppliedIndex() + 1
+		all := f.fill(leader.cfg.Name, 3)
+		for range logCacheEntries { // pushes the entry out of the cache, so that it is read from the disk
+			testkit.Eventually(t, "one more entry", func() bool {
+				_, err := f.leader().office.appendTick(inTime(t))
+				return err == nil
+			})
 		}
-		if other := f.leader(); other != leader { // a busy machine has deposed it
-			_ = other.TransferLeadership(inTime(t), leader.cfg.Name)
+		leader.spoilEntry(t, index)
+		s.start()
+		testkit.Eventually(t, leader.cfg.Name+" ends", func() bool { return leader.Err() != nil })
+		if err := leader.Err(); !boltlog.IsDamage(err) || !strings.Contains(err.Error(), "entry ") {
+			t.Errorf("%s ended with %v", leader.cfg.Name, err)
 		}
-		return false
+		f.mustHold(s.name, all...)
+		_, op := create()
+		f.write(s.name, op)
 	})
-	if err := leader.Err(); !boltlog.IsDamage(err) || !strings.Contains(err.Error(), "entry ") {
-		t.Errorf("%s ended with %v", leader.cfg.Name, err)
-	}
-	f.mustHold(s.name, all...)
-	_, op := create()
-	f.write(s.name, op)
 }
 
 // readDamage overwrites the files of an open state until a read from a damaged file fails. Each try reads a
@@ -188,20 +183,18 @@ func TestALeaderWithADamagedEntryEndsBeforeItIsSent(t *testing.T) {
 func (n *node) readDamage(t *testing.T, write func(*registry.Operation)) {
 	t.Helper()
 	testkit.Eventually(t, "a row is read from a damaged file", func() bool {
-		n.looking.RLock()
-		defer n.looking.RUnlock()
-		if n.Err() != nil {
-			return true
-		}
-		p, op := create()
-		write(op)
-		testkit.Eventually(t, "the row is here", func() bool {
-			_, err := n.st.Record(p.id)
-			return err == nil || n.Err() != nil
+		var err error
+		n.use(func() {
+			p, op := create()
+			write(op)
+			testkit.Eventually(t, "the row is here", func() bool {
+				_, err := n.st.Record(p.id)
+				return err == nil || n.Err() != nil
+			})
+			n.spoilTables(t)
+			_, err = n.st.Record(p.id)
 		})
-		n.spoilTables(t)
-		_, err := n.st.Record(p.id)
-		return err != nil
+		return err != nil || n.Err() != nil
 	})
 }
 
@@ -239,81 +232,84 @@ func (n *node) spoilTables(t *testing.T) {
 
 // A follower that reads a damaged file of its state ends, and names the file. The others go on.
 func TestANodeWithADamagedFileOfTheStateEnds(t *testing.T) {
-	t.Parallel()
-	f := startClusterOn(t, 3, newNet(), nil, func(_ string, c *Config) { flushless(c) })
-	leader := f.settled()
-	s := f.server(f.followers(leader)[0])
-	n := s.node()
-	n.readDamage(t, func(op *registry.Operation) { f.write(leader.cfg.Name, op) })
-	testkit.Eventually(t, s.name+" ends", func() bool { return n.Err() != nil })
-	if err := n.Err().Error(); !strings.Contains(err, ".sst is damaged") || !strings.Contains(err, boltlog.Wipe) {
-		t.Errorf("it ended with %s", err)
-	}
-	_, op := create()
-	f.write(leader.cfg.Name, op)
+	inBubble(t, func(t *testing.T) {
+		f := startClusterOn(t, 3, newNet(), nil, func(_ string, c *Config) { flushless(c) })
+		leader := f.settled()
+		s := f.server(f.followers(leader)[0])
+		n := s.node()
+		n.readDamage(t, func(op *registry.Operation) { f.write(leader.cfg.Name, op) })
+		testkit.Eventually(t, s.name+" ends", func() bool { return n.Err() != nil })
+		if err := n.Err().Error(); !strings.Contains(err, ".sst is damaged") || !strings.Contains(err, boltlog.Wipe) {
+			t.Errorf("it ended with %s", err)
+		}
+		_, op := create()
+		f.write(leader.cfg.Name, op)
+	})
 }
 
 // The only voter has no other node to answer in its place. With a damaged file it says that it is not ready,
 // and answers what it can.
 func TestTheOnlyVoterWithADamagedFileGoesOn(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), flushless)
-	// A write just after a seal stays unsealed for a second. With all sealed, the test would wait a minute for the next.
-	_, earlier := create()
-	n.mustSubmit(t, earlier)
-	testkit.Eventually(t, "all is sealed", func() bool { due, _ := n.st.SealDue(); return time.Until(due) > 10*time.Second })
-	n.readDamage(t, func(op *registry.Operation) { n.mustSubmit(t, op) })
-	if err := n.Ready(); err == nil || !strings.Contains(err.Error(), ".sst is damaged") {
-		t.Errorf("ready: %v", err)
-	}
-	if n.upkeep.endIfDamaged(); n.Err() != nil {
-		t.Errorf("it ended: %v", n.Err())
-	}
-	// Former bug: the next seal was committed, and could not be applied without the damaged file. The node
-	// ended, and every start ended in the same way.
-	testkit.Eventually(t, "a seal is due", func() bool {
-		due, ok := n.st.SealDue()
-		return ok && !due.After(time.Now())
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), flushless)
+		// A write just after a seal stays unsealed for a second. With all sealed, the test would wait a minute for the next.
+		_, earlier := create()
+		n.mustSubmit(t, earlier)
+		testkit.Eventually(t, "all is sealed", func() bool { due, _ := n.st.SealDue(); return time.Until(due) > 10*time.Second })
+		n.readDamage(t, func(op *registry.Operation) { n.mustSubmit(t, op) })
+		if err := n.Ready(); err == nil || !strings.Contains(err.Error(), ".sst is damaged") {
+			t.Errorf("ready: %v", err)
+		}
+		if n.upkeep.endIfDamaged(); n.Err() != nil {
+			t.Errorf("it ended: %v", n.Err())
+		}
+		// Former bug: the next seal was committed, and could not be applied without the damaged file. The node
+		// ended, and every start ended in the same way.
+		testkit.Eventually(t, "a seal is due", func() bool {
+			due, ok := n.st.SealDue()
+			return ok && !due.After(time.Now())
+		})
+		if n.sealer.seal(t.Context()); n.Err() != nil {
+			t.Errorf("it ended at a seal: %v", n.Err())
+		}
+		n.fail(errPower) // a damaged state cannot be closed in good order
 	})
-	if n.sealer.seal(t.Context()); n.Err() != nil {
-		t.Errorf("it ended at a seal: %v", n.Err())
-	}
-	n.fail(errPower) // a damaged state cannot be closed in good order
 }
 
 // Former bug: one flipped bit in an entry that the state had not applied yet made a node serve a wrong
 // record, or none.
 func TestANodeWithADamagedEntryDoesNotStart(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), func(c *Config) { c.FlushInterval = time.Hour })
-	p, op := create()
-	n.mustSubmit(t, op)
-	n.becomesIdle(t) // nothing is written while the files are copied
-	dir := t.TempDir()
-	if err := os.CopyFS(dir, os.DirFS(n.dir)); err != nil { // as kill -9 leaves it
-		t.Fatal(err)
-	}
-	path := filepath.Join(dir, "raft", "raft.db")
-	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !bytes.Contains(text, op.Bytes()) {
-		t.Fatal("the operation is not in the log")
-	}
-	wrong := slices.Clone(op.Bytes())
-	wrong[300] ^= 1
-	text = bytes.ReplaceAll(text, op.Bytes(), wrong) // the file may still contain earlier pages
-	if err := os.WriteFile(path, text, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	spoilt, err := open(t.Context(), dir, nil)
-	if err == nil {
-		v, err := spoilt.st.Record(p.id)
-		_ = spoilt.close()
-		t.Fatalf("it started, and says %+v, %v", v, err)
-	}
-	if !boltlog.IsDamage(err) || !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "entry ") || !strings.Contains(err.Error(), boltlog.Wipe) {
-		t.Errorf("it says %v: expected the file, the entry and what to do", err)
-	}
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), func(c *Config) { c.FlushInterval = time.Hour })
+		p, op := create()
+		n.mustSubmit(t, op)
+		n.becomesIdle(t) // nothing is written while the files are copied
+		dir := t.TempDir()
+		if err := os.CopyFS(dir, os.DirFS(n.dir)); err != nil { // as kill -9 leaves it
+			t.Fatal(err)
+		}
+		path := filepath.Join(dir, "raft", "raft.db")
+		text, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !bytes.Contains(text, op.Bytes()) {
+			t.Fatal("the operation is not in the log")
+		}
+		wrong := slices.Clone(op.Bytes())
+		wrong[300] ^= 1
+		text = bytes.ReplaceAll(text, op.Bytes(), wrong) // the file may still contain earlier pages
+		if err := os.WriteFile(path, text, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		spoilt, err := open(t.Context(), dir, nil)
+		if err == nil {
+			v, err := spoilt.st.Record(p.id)
+			_ = spoilt.close()
+			t.Fatalf("it started, and says %+v, %v", v, err)
+		}
+		if !boltlog.IsDamage(err) || !strings.Contains(err.Error(), path) || !strings.Contains(err.Error(), "entry ") || !strings.Contains(err.Error(), boltlog.Wipe) {
+			t.Errorf("it says %v: expected the file, the entry and what to do", err)
+		}
+	})
 }

@@ -84,30 +84,31 @@ func watch(names ...string) (nets map[string]*watchedNet, change func(name strin
 // Former bug: each confirmed read gave up its question to the slower voter. That closed the connection to
 // this voter, and the next read had to set it up again. Most of the leader's work was TLS handshakes.
 func TestAConfirmedReadGivesUpNoQuestion(t *testing.T) {
-	t.Parallel()
-	nets, change := watch("n1")
-	f := startCluster(t, 3, change)
-	f.settled()
-	n1, w := f.makeLeader("n1"), nets["n1"]
-	f.net.cutOneWay("n3", "n1") // its answers are late
-	reads, ctx := 0, inTime(t)
-	for ; reads < 50 || !w.is(func() bool { return w.asked["n3"] > 0 }); reads++ { // n2 may be faster
-		if err := n1.ReadIndex(ctx); err != nil {
-			t.Fatal(err)
+	inBubble(t, func(t *testing.T) {
+		nets, change := watch("n1")
+		f := startCluster(t, 3, change)
+		f.settled()
+		n1, w := f.makeLeader("n1"), nets["n1"]
+		f.net.cutOneWay("n3", "n1") // its answers are late
+		reads, ctx := 0, inTime(t)
+		for ; reads < 50 || !w.is(func() bool { return w.asked["n3"] > 0 }); reads++ { // n2 may be faster
+			if err := n1.ReadIndex(ctx); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	f.net.mend("n3", "n1")
-	testkit.Eventually(t, "no question is open", func() bool {
-		return w.is(func() bool { return w.open["n2"]+w.open["n3"] == 0 })
-	})
-	w.is(func() bool {
-		if w.given > 0 {
-			t.Errorf("%d questions were given up: %v were asked for %d reads", w.given, w.asked, reads)
-		}
-		if w.most > 1 {
-			t.Errorf("%d questions to one voter were under way at once: expected one, which the reads share", w.most)
-		}
-		return true
+		f.net.mend("n3", "n1")
+		testkit.Eventually(t, "no question is open", func() bool {
+			return w.is(func() bool { return w.open["n2"]+w.open["n3"] == 0 })
+		})
+		w.is(func() bool {
+			if w.given > 0 {
+				t.Errorf("%d questions were given up: %v were asked for %d reads", w.given, w.asked, reads)
+			}
+			if w.most > 1 {
+				t.Errorf("%d questions to one voter were under way at once: expected one, which the reads share", w.most)
+			}
+			return true
+		})
 	})
 }
 

@@ -1,11 +1,13 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
-	"io"
 	"log/slog"
 	"net/http"
+	"net/http/httptest"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -17,11 +19,11 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// neighbours are real witnesses, each behind a server that the test can make do something else.
+// neighbours are real witnesses, each behind a server in memory that the test can make do something else.
 type neighbours struct {
 	module
 	trust   *proof.Trust
-	servers []*rogue.Node
+	servers []*witnessServer
 	honest  []http.Handler
 	said    operatorMessages
 }
@@ -32,32 +34,79 @@ func newNeighbours(t *testing.T, n, quorum int) *neighbours {
 	text, names := "log "+rogue.Must(notary.VerifierKey(proof.Origin("registry.example", "zz", 0), ws.Public()))+"\n", ""
 	logs := rogue.Must(proof.ParseLogs([]byte(text)))
 	for i := range n {
-		c, server := rogue.Must(realwitness.NewCosigner(fmt.Sprintf("w%d.example", i), testkit.Key())), rogue.NewNode()
+		c, server := rogue.Must(realwitness.NewCosigner(fmt.Sprintf("w%d.example", i), testkit.Key())), new(witnessServer)
 		w := rogue.Must(realwitness.Open(realwitness.Config{Data: t.TempDir(), Trust: logs, Cosigner: c, Now: time.Now,
 			Log: slog.New(slog.DiscardHandler)}))
-		t.Cleanup(server.Close)
 		server.Show(w.Handler())
 		ws.servers, ws.honest = append(ws.servers, server), append(ws.honest, w.Handler())
-		text, names = text+fmt.Sprintf("witness w%d %s %s\n", i, c.Key(), server.URL), names+fmt.Sprint(" w", i)
+		text, names = text+fmt.Sprintf("witness w%d %s https://w%d.example\n", i, c.Key(), i), names+fmt.Sprint(" w", i)
 	}
 	ws.trust = rogue.Must(proof.ParseTrust(fmt.Appendf(nil, "%sgroup enough %d%s\nquorum enough\n", text, quorum, names)))
 	return ws
 }
 
+// RoundTrip passes a request to the server of its witness.
+func (ws *neighbours) RoundTrip(r *http.Request) (*http.Response, error) {
+	var i int
+	if _, err := fmt.Sscanf(r.URL.Host, "w%d.example", &i); err != nil {
+		return nil, err
+	}
+	ctx, drop := context.WithCancel(r.Context())
+	defer drop()
+	answer := httptest.NewRecorder()
+	ws.servers[i].accept(drop).ServeHTTP(answer, r.WithContext(ctx))
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	return answer.Result(), nil
+}
+
+// witnessServer answers with whatever handler it is given.
+type witnessServer struct {
+	mu      sync.Mutex
+	handler http.Handler
+	drops   []func() // each ends one request
+}
+
+func (s *witnessServer) Show(h http.Handler) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.handler = h
+}
+
+func (s *witnessServer) Answer(f http.HandlerFunc) { s.Show(f) }
+
+func (s *witnessServer) Fail(kind registry.Kind) {
+	s.Answer(func(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, kind) })
+}
+
+func (s *witnessServer) accept(drop func()) http.Handler {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.drops = append(s.drops, drop)
+	return s.handler
+}
+
+// dropRequests ends the requests under way, like a broken connection.
+func (s *witnessServer) dropRequests() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, drop := range s.drops {
+		drop()
+	}
+}
+
 // plug lets a node wait for the witnesses for longer than any test takes.
 func (ws *neighbours) plug(c *Config) {
 	ws.module.plug("", c)
-	c.Witnesses = func(registry.Country) (*proof.Trust, http.RoundTripper) { return ws.trust, nil }
+	c.Witnesses = func(registry.Country) (*proof.Trust, http.RoundTripper) { return ws.trust, ws }
 	c.OnChange, c.QuorumWait = ws.said.add, time.Hour
 }
 
 // signatures counts the signed checkpoints, without the empty one.
 func (ws *neighbours) signatures() int { return ws.signed.count() - ws.signed.count("\n0\n") }
 
-func neverAnswers(_ http.ResponseWriter, r *http.Request) {
-	_, _ = io.Copy(io.Discard, r.Body)
-	<-r.Context().Done()
-}
+func neverAnswers(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }
 
 // publishes writes something, waits for its checkpoint, and reports whether that has its quorum.
 func (ws *neighbours) publishes(t *testing.T, n *node) bool {
@@ -72,82 +121,87 @@ func (ws *neighbours) publishes(t *testing.T, n *node) bool {
 }
 
 func TestEachLeaderGetsItsQuorumBesideBadWitnesses(t *testing.T) {
-	t.Parallel()
-	ws := newNeighbours(t, 5, 2)
-	ws.servers[0].Answer(neverAnswers)
-	ws.servers[1].Answer(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "no", http.StatusForbidden) })
-	ws.servers[2].Show(ws.honest[3]) // passes off the cosignature of another
-	f := startCluster(t, 3, func(_ string, c *Config) { ws.plug(c) })
-	for range 2 {
-		f.fill(f.leader().cfg.Name, 3)
-		if p := f.mustPublish(); strings.Count(p.Note, "—") != 3 || !ws.trust.IsQuorum(notary.Cosigners(ws.trust, p.Checkpoint)) {
-			t.Errorf("published: %s", p.Note)
+	inBubble(t, func(t *testing.T) {
+		ws := newNeighbours(t, 5, 2)
+		ws.servers[0].Answer(neverAnswers)
+		ws.servers[1].Answer(func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "no", http.StatusForbidden) })
+		ws.servers[2].Show(ws.honest[3]) // passes off the cosignature of another
+		f := startCluster(t, 3, func(_ string, c *Config) { ws.plug(c) })
+		for range 2 {
+			f.fill(f.leader().cfg.Name, 3)
+			if p := f.mustPublish(); strings.Count(p.Note, "—") != 3 || !ws.trust.IsQuorum(notary.Cosigners(ws.trust, p.Checkpoint)) {
+				t.Errorf("published: %s", p.Note)
+			}
+			f.server(f.leader().cfg.Name).halt()
 		}
-		f.server(f.leader().cfg.Name).halt()
-	}
+	})
 }
 
 func TestWritesAndSealsDoNotWaitForWitnesses(t *testing.T) {
-	t.Parallel()
-	ws := newNeighbours(t, 1, 1)
-	n := start(t, t.TempDir(), func(c *Config) { ws.plug(c); c.MaxUnsealed = 20 })
-	ws.publishes(t, n)
-	ws.servers[0].Answer(neverAnswers)
-	published, signed := n.st.Log().Published().Size, ws.signed.count()
-	testkit.Eventually(t, "seals take the place of those that wait", func() bool {
-		_, op := create()
-		n.mustSubmit(t, op)
-		return ws.signed.count() > signed+1
+	inBubble(t, func(t *testing.T) {
+		ws := newNeighbours(t, 1, 1)
+		n := start(t, t.TempDir(), func(c *Config) { ws.plug(c); c.MaxUnsealed = 20 })
+		ws.publishes(t, n)
+		ws.servers[0].Answer(neverAnswers)
+		published, signed := n.st.Log().Published().Size, ws.signed.count()
+		testkit.Eventually(t, "seals take the place of those that wait", func() bool {
+			_, op := create()
+			n.mustSubmit(t, op)
+			time.Sleep(50 * time.Millisecond)
+			return ws.signed.count() > signed+1
+		})
+		if p := n.st.Log().Published(); p.Size != published {
+			t.Errorf("published before its time: %s", p.Note)
+		}
+		ws.servers[0].Show(ws.honest[0])
+		ws.servers[0].dropRequests()
+		if !ws.publishes(t, n) {
+			t.Error("no quorum, although the witness is back")
+		}
 	})
-	if p := n.st.Log().Published(); p.Size != published {
-		t.Errorf("published before its time: %s", p.Note)
-	}
-	ws.servers[0].Show(ws.honest[0])
-	ws.servers[0].CloseClientConnections()
-	if !ws.publishes(t, n) {
-		t.Error("no quorum, although the witness is back")
-	}
 }
 
 func TestACheckpointIsPublishedWhenItsTimeIsUp(t *testing.T) {
-	t.Parallel()
-	ws := newNeighbours(t, 1, 1)
-	n := start(t, t.TempDir(), func(c *Config) { ws.plug(c); c.QuorumWait = 300 * time.Millisecond })
-	ws.publishes(t, n)
-	ws.servers[0].Answer(neverAnswers)
-	if ws.publishes(t, n) || n.Status().Unwitnessed == 0 || ws.said.count("published without") == 0 {
-		t.Errorf("%d were counted; published: %s", n.Status().Unwitnessed, n.st.Log().Published().Note)
-	}
+	inBubble(t, func(t *testing.T) {
+		ws := newNeighbours(t, 1, 1)
+		n := start(t, t.TempDir(), func(c *Config) { ws.plug(c); c.QuorumWait = 300 * time.Millisecond })
+		ws.publishes(t, n)
+		ws.servers[0].Answer(neverAnswers)
+		if ws.publishes(t, n) || n.Status().Unwitnessed == 0 || ws.said.count("published without") == 0 {
+			t.Errorf("%d were counted; published: %s", n.Status().Unwitnessed, n.st.Log().Published().Note)
+		}
+	})
 }
 
 func TestANewLeaderConsultsBeforeItSigns(t *testing.T) {
-	t.Parallel()
-	ws := newNeighbours(t, 1, 1)
-	ws.servers[0].Fail(registry.Unavailable)
-	n := start(t, t.TempDir(), ws.plug)
-	testkit.Eventually(t, "the operator is told", func() bool { return ws.said.count("not published", "too few witnesses") > 0 })
-	if ws.signatures() > 0 {
-		t.Error("signed without a word from the witness")
-	}
-	ws.servers[0].Show(ws.honest[0])
-	if !ws.publishes(t, n) {
-		t.Fatal("no quorum")
-	}
-
-	// All files are lost, the guard too. The log begins again under the old origin, and grows past the old
-	// size.
-	again := &neighbours{module: module{Signer: ws.Signer}, trust: ws.trust}
-	n = start(t, t.TempDir(), again.plug)
-	testkit.Eventually(t, "the operator is told of the loss",
-		func() bool { return again.said.count("a checkpoint that this log lacks") > 0 })
-	for range 3 { // each seal follows the attempt to publish the one before
-		for range 10 {
-			_, op := create()
-			n.mustSubmit(t, op)
+	inBubble(t, func(t *testing.T) {
+		ws := newNeighbours(t, 1, 1)
+		ws.servers[0].Fail(registry.Unavailable)
+		n := start(t, t.TempDir(), ws.plug)
+		testkit.Eventually(t, "the operator is told", func() bool { return ws.said.count("not published", "too few witnesses") > 0 })
+		if ws.signatures() > 0 {
+			t.Error("signed without a word from the witness")
 		}
-		n.becomesIdle(t)
-	}
-	if again.signatures() > 0 {
-		t.Error("a fork was signed")
-	}
+		ws.servers[0].Show(ws.honest[0])
+		if !ws.publishes(t, n) {
+			t.Fatal("no quorum")
+		}
+
+		// All files are lost, the guard too. The log begins again under the old origin, and grows past the old
+		// size.
+		again := &neighbours{module: module{Signer: ws.Signer}, trust: ws.trust, servers: ws.servers}
+		n = start(t, t.TempDir(), again.plug)
+		testkit.Eventually(t, "the operator is told of the loss",
+			func() bool { return again.said.count("a checkpoint that this log lacks") > 0 })
+		for range 3 { // each seal follows the attempt to publish the one before
+			for range 10 {
+				_, op := create()
+				n.mustSubmit(t, op)
+			}
+			n.becomesIdle(t)
+		}
+		if again.signatures() > 0 {
+			t.Error("a fork was signed")
+		}
+	})
 }

@@ -24,6 +24,7 @@ const (
 	subjectEvents  = 60 // a passport with so many events is not used any more, which keeps judging it cheap
 	subjectUnknown = 8  // the same for unknown outcomes: each may double the cost of judging
 	clientPatience = 400 * time.Millisecond
+	clientPause    = 40 * time.Millisecond // at most, between two acts
 )
 
 // subject is a passport that several clients write. All of them know its key.
@@ -130,32 +131,32 @@ func (b *book) close() []*subject {
 }
 
 // clients starts the clients. They work until stop is closed.
-func (w *world) clients(stop <-chan struct{}) *sync.WaitGroup {
+func (w *world) clients(round int, stop <-chan struct{}) *sync.WaitGroup {
 	var working sync.WaitGroup
 	for id := range clientCount {
-		rng := rand.New(rand.NewPCG(w.seed, uint64(id)+w.counts.rounds.Load()<<8))
+		rng := rand.New(rand.NewPCG(w.seed, uint64(id+(round+1)<<8)))
 		working.Go(func() {
 			for {
 				select {
 				case <-stop:
 					return
-				case <-time.After(time.Duration(rng.IntN(3000)) * time.Microsecond):
+				case <-time.After(time.Duration(rng.Int64N(int64(clientPause)))):
 				}
-				w.act(id, rng, w.hosts[rng.IntN(len(w.hosts))], w.book.pick(rng), 45)
+				w.act(id, rng, w.servers[rng.IntN(len(w.servers))], w.book.pick(rng), 45)
 			}
 		})
 	}
 	return &working
 }
 
-// act makes a client do one thing through host h: a write in as many of a hundred cases as writes says, else
+// act makes a client do one thing through server h: a write in as many of a hundred cases as writes says, else
 // a read.
-func (w *world) act(id int, rng *rand.Rand, h *host, s *subject, writes int) {
+func (w *world) act(id int, rng *rand.Rand, h *server, s *subject, writes int) {
 	l := h.node()
 	if l == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), paced(clientPatience))
+	ctx, cancel := context.WithTimeout(context.Background(), clientPatience)
 	defer cancel()
 	e := history.Event{Client: id, Node: h.name}
 	l.use(func() {
@@ -167,13 +168,13 @@ func (w *world) act(id int, rng *rand.Rand, h *host, s *subject, writes int) {
 	})
 }
 
-func (w *world) submit(ctx context.Context, l *life, s *subject, op *registry.Operation, e history.Event) {
+func (w *world) submit(ctx context.Context, l *node, s *subject, op *registry.Operation, e history.Event) {
 	e.Action, e.Op, e.Prev, e.Call = history.Submit, op.Name, op.Prev, w.now()
 	r, err := l.Submit(ctx, op)
 	e.Return = w.now()
 	kind := registry.KindOf(err)
 	switch {
-	case l.over.Load(), err != nil && kind == registry.Unavailable && !errors.Is(err, calls.ErrNoLeader):
+	case errors.Is(l.Err(), errPower), err != nil && kind == registry.Unavailable && !errors.Is(err, calls.ErrNoLeader):
 		e.Outcome, e.Return = history.Unknown, history.Open
 		w.counts.unknown.Add(1)
 	case err == nil:
@@ -193,7 +194,7 @@ func (w *world) submit(ctx context.Context, l *life, s *subject, op *registry.Op
 	s.note(e)
 }
 
-func (w *world) read(ctx context.Context, l *life, s *subject, rng *rand.Rand, e history.Event) {
+func (w *world) read(ctx context.Context, l *node, s *subject, rng *rand.Rand, e history.Event) {
 	s.mu.Lock()
 	id, indexes := s.story.ID, s.indexes
 	s.mu.Unlock()
@@ -219,7 +220,7 @@ func (w *world) read(ctx context.Context, l *life, s *subject, rng *rand.Rand, e
 	v, err := l.st.Record(id)
 	e.Return = w.now()
 	switch {
-	case l.over.Load():
+	case errors.Is(l.Err(), errPower):
 		return
 	case err == nil:
 		e.Outcome, e.Head, e.Seq, e.Position = history.OK, v.Head, v.Seq, v.Position

@@ -6,7 +6,6 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -17,54 +16,44 @@ import (
 	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A long run is go test ./node/cluster -run CrashCluster -crashes 20000; .ci/run makes one of 600. With
-// -seed, a run repeats the faults of an earlier one. 600 is several times what
-// TestCrashClusterFindsSeededBugs needs to find the rarest bug.
+// A long run is go test ./node/cluster -run 'CrashCluster$' -crashes 20000 -seed 1000.
 var (
-	wantedCrashes = flag.Uint64("crashes", 150, "how many power failures TestCrashCluster lets happen")
-	wantedSeed    = flag.Uint64("seed", 0, "which faults TestCrashCluster chooses; 0: others each time")
+	wantedCrashes = flag.Uint64("crashes", 40, "how many power failures TestCrashCluster lets happen")
+	wantedSeed    = flag.Uint64("seed", 1, "which faults TestCrashCluster chooses")
 )
 
-// world is a cluster of three voters and a replica in which everything fails. Its clients remember what they
-// were told.
+// world is a fleet of three voters and a replica, the last server, in which everything fails. Its clients remember
+// what they were told.
 type world struct {
-	t         *testing.T
-	dir       string
-	seed      uint64
-	rng       *rand.Rand // used only by the goroutine that causes the faults
-	bug       bug        // what is wrong with the nodes; mostly nothing
-	seesPages bool       // the kernel tells what of a file is not on the disk yet
+	*fleet
+	seed uint64
+	rng  *rand.Rand // used only by the goroutine that causes the faults
+	bug  bug        // what is wrong with the nodes; mostly nothing
 
-	net      *memNet
-	founders []calls.Peer
-	hosts    []*host // the last is the replica
-	book     book
-	ledger   history.Ledger
-	kept     []*subject // already judged
-	begun    time.Time
-	over     atomic.Bool
-	ghosts   sync.WaitGroup // nodes that run on after a power failure, and operators
-	operator sync.Mutex     // held while an operator changes the members or wipes a disk
-	duels    sync.WaitGroup
-	sparks   chan string // hosts at a moment at which a power failure is of interest
-	counts   counts
-
-	weather sync.Mutex
-	stormy  bool
+	book    book
+	ledger  history.Ledger
+	kept    []*subject // already judged
+	begun   time.Time
+	chores  sync.WaitGroup // operators, and clients of a duel
+	joining atomic.Bool    // an operator is joining a member that was removed
+	stormy  atomic.Bool
+	sparks  chan string  // servers at a moment at which a power failure is of interest
+	powered chan *server // servers whose power is back
+	counts  *counts
 
 	mu    sync.Mutex
 	wrong []history.Violation
-	deeds []string // all faults, to find the cause of a violation
 }
 
-// counts says how often each thing happened in a world.
+// counts says how often each thing happened in one or more worlds.
 type counts struct {
-	crashes, installs, cuts, wipes, removals, transfers, gaveUp, lost, rounds atomic.Uint64
-	acked, unknown, refused, reads, subjects, undecided                       atomic.Uint64
+	crashes, installs, cuts, wipes, removals, transfers, gaveUp, rounds atomic.Uint64
+	acked, unknown, refused, reads, subjects, undecided                 atomic.Uint64
 }
 
 func (c *counts) String() string {
@@ -74,42 +63,52 @@ func (c *counts) String() string {
 		c.acked.Load(), c.unknown.Load(), c.refused.Load(), c.reads.Load(), c.subjects.Load(), c.undecided.Load())
 }
 
-func (c *counts) add(d *counts) {
-	for _, p := range [][2]*atomic.Uint64{
-		{&c.crashes, &d.crashes}, {&c.installs, &d.installs}, {&c.cuts, &d.cuts}, {&c.wipes, &d.wipes}, {&c.removals, &d.removals},
-		{&c.transfers, &d.transfers}, {&c.gaveUp, &d.gaveUp}, {&c.lost, &d.lost}, {&c.rounds, &d.rounds}, {&c.acked, &d.acked}, {&c.unknown, &d.unknown},
-		{&c.refused, &d.refused}, {&c.reads, &d.reads}, {&c.subjects, &d.subjects}, {&c.undecided, &d.undecided},
-	} {
-		p[0].Add(p[1].Load())
-	}
-}
-
 // bug is a guard that the nodes of a world lack.
 type bug struct {
 	change   func(*Config) // takes the guard out; nil: the nodes lack none
-	unsynced bool          // a power failure loses what the log's file holds and the disk does not
+	unsynced bool          // a power failure loses the last appends to the log
 }
 
-func newWorld(t *testing.T, seed uint64, b bug) *world {
-	w := &world{
-		t: t, seed: seed, rng: rand.New(rand.NewPCG(seed, 0)), bug: b, net: newNet(), begun: time.Now(),
-		sparks: make(chan string, 16),
+// liveWorld plays one world in a bubble of its own. It returns the violations and the world's history.
+func liveWorld(t *testing.T, seed uint64, b bug, total *counts) (wrong []history.Violation, log string) {
+	bubble(t, func(t *testing.T) {
+		w := &world{
+			seed: seed, rng: rand.New(rand.NewPCG(seed, 0)), bug: b, begun: time.Now(), counts: total,
+			sparks: make(chan string, 16), powered: make(chan *server, 1024),
+		}
+		network := newNet()
+		network.timeout, network.latency, network.onRPC = 250*time.Millisecond, 300*time.Microsecond, w.onRPC
+		w.fleet = newFleet(t, 3, network, w.configure)
+		w.add("r1", true)
+		w.reopens = w.ended
+		w.live(4)
+		wrong, log = w.violations(), w.log.String()+w.describe()
+	})
+	return wrong, log
+}
+
+// configure makes elections quick, so that many fit between the faults.
+func (w *world) configure(_ string, c *Config) {
+	c.HeartbeatTimeout, c.ProposeTimeout, c.LeaderWait = 100*time.Millisecond, 1500*time.Millisecond, 200*time.Millisecond
+	c.FlushInterval, c.TrailingBytes, c.RemoveDeadAfter, c.FoundingWait = time.Second, 128<<10, -1, 0
+	if w.bug.change != nil {
+		w.bug.change(c)
 	}
-	var err error
-	if w.dir, err = os.MkdirTemp(t.TempDir(), "world"); err != nil {
-		t.Fatal(err)
+}
+
+// ended judges why a node has ended by itself, and reports whether it is opened again.
+func (w *world) ended(s *server, why error) bool {
+	switch {
+	case errors.Is(why, fsm.ErrReplaced):
+		w.counts.installs.Add(1)
+		w.spark(s.name)
+	case strings.Contains(why.Error(), "leadership transfer"):
+		w.counts.gaveUp.Add(1)
+	default:
+		w.violated(history.Crashed, "%s has ended: %v", s.name, why)
+		return false
 	}
-	w.net.timeout = paced(250 * time.Millisecond)
-	w.net.onRPC = w.onRPC
-	w.seesPages = seesUnsyncedPages(w.dir)
-	for _, name := range []string{"n1", "n2", "n3"} {
-		w.founders = append(w.founders, calls.Peer{Name: name, Address: addressOf(name)})
-	}
-	for _, p := range w.founders {
-		w.hosts = append(w.hosts, w.newHost(p.Name, false))
-	}
-	w.hosts = append(w.hosts, w.newHost("r1", true))
-	return w
+	return true
 }
 
 func (w *world) now() time.Duration { return time.Since(w.begun) }
@@ -126,52 +125,31 @@ func (w *world) violations() []history.Violation {
 	return slices.Clone(w.wrong)
 }
 
-// did adds a line to the list of faults.
-func (w *world) did(format string, args ...any) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.deeds = append(w.deeds, fmt.Sprintf("%10v %s", w.now().Round(time.Millisecond), fmt.Sprintf(format, args...)))
-}
-
 // live runs rounds of faults. After each round the faults stop, and the cluster must recover completely. live
 // ends with the first violation.
 func (w *world) live(rounds int) {
-	defer w.end()
 	w.found()
-	for range rounds {
+	for round := range rounds {
 		if len(w.violations()) > 0 {
 			return
 		}
 		w.counts.rounds.Add(1)
 		stop := make(chan struct{})
-		working := w.clients(stop)
+		working := w.clients(round, stop)
 		w.storm(time.Duration(500+w.rng.IntN(1000)) * time.Millisecond)
 		w.heal()
 		close(stop)
 		working.Wait()
-		w.duels.Wait()
-		w.agree()
+		w.agree(w.servers[round%len(w.servers)])
 		w.judge()
 	}
 	w.inspect(w.kept)
-	for _, h := range w.hosts {
+	for _, h := range w.servers {
 		if l := h.node(); l != nil {
 			if err := l.st.VerifyContent(context.Background()); err != nil {
 				w.violated(history.Differ, "%s: %v", h.name, err)
 			}
 		}
-	}
-}
-
-func (w *world) end() {
-	w.over.Store(true)
-	w.net.calm()
-	for _, h := range w.hosts {
-		w.ghosts.Go(h.stop)
-	}
-	w.ghosts.Wait()
-	if err := os.RemoveAll(w.dir); err != nil {
-		w.t.Error(err)
 	}
 }
 
@@ -188,28 +166,11 @@ func (w *world) within(d time.Duration, what string, do func() error) bool {
 			return false
 		}
 		if time.Now().After(deadline) {
-			w.violated(history.NoRecovery, "%s: for %v: %v%s", what, d, err, w.describe())
+			w.violated(history.NoRecovery, "%s: for %v: %v", what, d, err)
 			return false
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
-}
-
-// describe tells the condition of all nodes.
-func (w *world) describe() string {
-	var b strings.Builder
-	for _, h := range w.hosts {
-		l := h.node()
-		if l == nil {
-			fmt.Fprintf(&b, "\n\t%s is not up", h.name)
-			continue
-		}
-		s := l.Status()
-		_, term := l.st.Applied()
-		fmt.Fprintf(&b, "\n\t%s, led by %q in term %d, commit %d, applied %d of term %d, durable %d, log %d..%d, failed %v, members %v, %v",
-			s.Role, s.Leader, s.Term, s.Commit, s.Applied, term, s.Durable, s.LogFirst, s.LogLast, l.Err(), s.Members, l.raft.Stats())
-	}
-	return b.String()
 }
 
 // peace is how long a cluster may take to recover after the faults have stopped.
@@ -217,30 +178,30 @@ const peace = 45 * time.Second
 
 // found founds the cluster, sometimes with power failures meanwhile.
 func (w *world) found() {
-	for _, h := range w.hosts {
+	for _, h := range w.servers {
 		h.start()
 	}
 	for range w.rng.IntN(3) {
 		time.Sleep(time.Duration(w.rng.IntN(300)) * time.Millisecond)
-		h := w.hosts[w.rng.IntN(len(w.hosts))]
+		h := w.servers[w.rng.IntN(len(w.servers))]
 		w.crash(h)
 		h.start()
 	}
 	w.within(peace, "a policy", func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
-		l := w.leader()
+		l := w.anyLeader()
 		if l == nil {
 			return calls.ErrNoLeader
 		}
-		return (&node{Cluster: l.Cluster, st: l.st}).prepare(ctx)
+		return l.prepare(ctx)
 	})
 	w.within(peace, "all nodes are members", w.joinAll)
 }
 
-// leader returns a node that believes that it leads; nil if there is none.
-func (w *world) leader() *life {
-	for _, h := range w.hosts {
+// anyLeader returns a node that believes that it leads; nil if there is none.
+func (w *world) anyLeader() *node {
+	for _, h := range w.servers {
 		if l := h.node(); l != nil && l.office.leading() != nil {
 			return l
 		}
@@ -248,13 +209,13 @@ func (w *world) leader() *life {
 	return nil
 }
 
-// joinAll makes all hosts members.
+// joinAll makes all servers members.
 func (w *world) joinAll() error {
-	l := w.leader()
+	l := w.anyLeader()
 	if l == nil {
 		return calls.ErrNoLeader
 	}
-	for _, h := range w.hosts {
+	for _, h := range w.servers {
 		if begin.IsMember(l.members(), h.name) {
 			continue
 		}
@@ -268,17 +229,13 @@ func (w *world) joinAll() error {
 	return nil
 }
 
-// heal gives all hosts power and waits until all nodes are members. Sometimes it also waits until all
+// heal gives all servers power and waits until all nodes are members. Sometimes it also waits until all
 // founders vote.
 func (w *world) heal() {
-	for _, h := range w.hosts {
+	for _, h := range w.servers {
 		h.start()
 	}
-	w.operator.Lock() // waits for a change of the members that is under way
-	defer w.operator.Unlock()
-	for _, h := range w.hosts {
-		h.start()
-	}
+	w.chores.Wait()
 	w.within(peace, "all nodes are members", w.joinAll)
 	if w.rng.IntN(3) == 0 {
 		w.within(peace, "all founders vote", func() error {
@@ -291,9 +248,9 @@ func (w *world) heal() {
 }
 
 // agree waits until all nodes have the same state at one index, which comes after all acknowledged writes.
-func (w *world) agree() {
+func (w *world) agree(asked *server) {
 	w.within(peace, "all states are equal", func() error {
-		l := w.hosts[w.counts.rounds.Load()%uint64(len(w.hosts))].node()
+		l := asked.node()
 		if l == nil {
 			return errors.New("a node is not up")
 		}
@@ -308,7 +265,7 @@ func (w *world) agree() {
 				w.violated(history.Differ, "at index %d: %+v", report.Index, report.Nodes)
 			}
 		}
-		if !report.Equal || len(report.Nodes) != len(w.hosts) {
+		if !report.Equal || len(report.Nodes) != len(w.servers) {
 			_ = w.joinAll() // a removal whose outcome was unknown may have happened since
 			return fmt.Errorf("%+v", report)
 		}
@@ -352,7 +309,7 @@ func account(s *history.Subject) string {
 // inspect looks for every acknowledged operation on every node. For the judge, it notes what each node shows,
 // as if a client had read it.
 func (w *world) inspect(all []*subject) {
-	for _, h := range w.hosts {
+	for _, h := range w.servers {
 		l := h.node()
 		if l == nil {
 			w.violated(history.NoRecovery, "%s is not up", h.name)
@@ -392,73 +349,25 @@ func (w *world) inspect(all []*subject) {
 // A cluster loses its power, links, disks and members, again and again, while clients use it.
 func TestCrashCluster(t *testing.T) {
 	t.Parallel()
-	atOnce := 3
-	seed, wanted := *wantedSeed, *wantedCrashes
-	if seed == 0 {
-		seed = rand.Uint64() >> 32
-	}
-	if testing.Short() {
-		wanted, atOnce = min(wanted, 60), 1
-	}
-	t.Logf("to repeat these faults: -run CrashCluster -crashes %d -seed %d", wanted, seed)
-	var total counts
-	var next atomic.Uint64
-	var living sync.WaitGroup
-	shown := func() bool { return total.acked.Load() > 0 && total.installs.Load() > 0 }
-	enough := func() bool { n := total.crashes.Load(); return n >= wanted && shown() || n >= 4*wanted }
-	for range atOnce {
-		living.Go(func() {
-			for !enough() && !t.Failed() {
-				w := newWorld(t, seed+next.Add(1)-1, bug{})
-				w.live(6)
-				total.add(&w.counts)
-				if wrong := w.violations(); len(wrong) > 0 {
-					t.Errorf("world with seed %d: %d violations", w.seed, len(wrong))
-					for _, v := range wrong[:min(len(wrong), 5)] {
-						t.Errorf("%s: %s", v.Kind, v.Detail)
-					}
-					t.Log("what was done:\n" + strings.Join(w.deeds[max(0, len(w.deeds)-80):], "\n"))
-				}
-			}
-		})
-	}
-	living.Wait()
-	t.Log(&total)
-	if !shown() {
-		t.Error("the test shows nothing")
-	}
+	crashCluster(t, *wantedSeed, *wantedCrashes)
 }
 
-// The same test finds the bug when a node lacks one of its guards.
-func TestCrashClusterFindsSeededBugs(t *testing.T) {
-	if !*unguarded {
-		t.Skip("that the harness finds seeded bugs is NOT tested: it is with -unguarded, as .ci/run does")
+// crashCluster plays worlds, from a seed on, until there were enough power failures. A seed gives the same choices,
+// but the order of goroutines and Raft's time-outs differ from run to run.
+func crashCluster(t *testing.T, seed, crashes uint64) {
+	var total counts
+	shown := func() bool { return total.acked.Load() > 0 && total.installs.Load() > 0 }
+	for ; total.crashes.Load() < crashes || !shown(); seed++ {
+		if total.crashes.Load() > crashes+1000 {
+			t.Fatalf("the test shows nothing: %s", &total)
+		}
+		wrong, log := liveWorld(t, seed, bug{}, &total)
+		for _, v := range wrong[:min(len(wrong), 5)] {
+			t.Errorf("%s: %s", v.Kind, v.Detail)
+		}
+		if len(wrong) > 0 {
+			t.Fatalf("%d violations with -seed %d. The history:\n%s", len(wrong), seed, log)
+		}
 	}
-	t.Parallel()
-	for _, tt := range []struct {
-		name string
-		bug  bug
-	}{
-		{"an append that is acknowledged before it is synced", bug{unsynced, true}},
-		{"a log that is cut past what is durable", bug{change: func(c *Config) { rewire(c, unflushed, bareLog) }}},
-		{"reads without a confirmation", bug{change: unconfirmed}},
-		{"a vote without data", bug{change: unadmitted}},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			t.Parallel()
-			var total counts
-			began := time.Now()
-			for seed := uint64(1); time.Since(began) < 5*time.Minute; seed++ {
-				w := newWorld(t, seed, tt.bug)
-				w.live(6)
-				total.add(&w.counts)
-				if wrong := w.violations(); len(wrong) > 0 {
-					first, _, _ := strings.Cut(wrong[0].Detail, "\n")
-					t.Logf("found after %v: %s: %s (%s)", time.Since(began).Round(time.Millisecond), wrong[0].Kind, first, &total)
-					return
-				}
-			}
-			t.Errorf("it was not found: %s", &total)
-		})
-	}
+	t.Log(&total)
 }

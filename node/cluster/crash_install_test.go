@@ -14,64 +14,64 @@ import (
 // its own old term. A node that installed this state would never have stored the newer term, and would refuse
 // to start again.
 func TestADeposedLeadersStateIsNotInstalled(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	stateDir, err := fsm.OpenDir(vfs.NewCrashableMem(), "data")
-	if err != nil {
-		t.Fatal(err)
-	}
-	term := n.raft.CurrentTerm()
-	snaps := fsm.New(n.st, stateDir, owner{n.core}).Snapshots()
-	for _, tt := range []struct {
-		term    uint64
-		refused bool
-	}{{term, false}, {term + 1, true}} {
-		s, err := snaps.Create(1, n.AppliedIndex()+1, tt.term, raft.Configuration{}, 1, nil)
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		stateDir, err := fsm.OpenDir(vfs.NewCrashableMem(), "data")
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.Write([]byte("some of it")); (err != nil) != tt.refused {
-			t.Errorf("a state as of term %d, in term %d: %v", tt.term, term, err)
+		term := n.raft.CurrentTerm()
+		snaps := fsm.New(n.st, stateDir, owner{n.core}).Snapshots()
+		for _, tt := range []struct {
+			term    uint64
+			refused bool
+		}{{term, false}, {term + 1, true}} {
+			s, err := snaps.Create(1, n.AppliedIndex()+1, tt.term, raft.Configuration{}, 1, nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if _, err := s.Write([]byte("some of it")); (err != nil) != tt.refused {
+				t.Errorf("a state as of term %d, in term %d: %v", tt.term, term, err)
+			}
+			if err := s.Cancel(); err != nil {
+				t.Error(err)
+			}
 		}
-		if err := s.Cancel(); err != nil {
-			t.Error(err)
-		}
-	}
+	})
 }
 
 // Former bug: a node ended as soon as a received state was in force, and never answered the sender. So the
 // sender sent the state again, for ever.
 func TestWhoSendsAStateIsTold(t *testing.T) {
-	t.Parallel()
-	var mu sync.Mutex
-	opened := map[string]int{}
-	f := startCluster(t, 3, func(name string, _ *Config) {
-		mu.Lock()
-		defer mu.Unlock()
-		opened[name]++
-	})
-	for range 3 {
-		leader := f.settled()
-		behind := f.server(f.followers(leader)[0])
-		behind.halt()
-		all := f.fill(leader.cfg.Name, 20)
-		for _, s := range f.servers {
-			if n := s.node(); n != nil {
-				n.upkeep.compacting.Lock()
-				_ = n.upkeep.cutLog(1) // fails if a follower has nothing new yet
-				n.upkeep.compacting.Unlock()
+	inBubble(t, func(t *testing.T) {
+		var mu sync.Mutex
+		opened := map[string]int{}
+		f := startCluster(t, 3, func(name string, _ *Config) {
+			mu.Lock()
+			defer mu.Unlock()
+			opened[name]++
+		})
+		for range 3 {
+			leader := f.settled()
+			behind := f.server(f.followers(leader)[0])
+			behind.halt()
+			all := f.fill(leader.cfg.Name, 20)
+			for _, s := range f.servers {
+				if n := s.node(); n != nil {
+					_ = n.cutLog(1) // fails if a follower has nothing new yet
+				}
+			}
+			mu.Lock()
+			before := opened[behind.name]
+			mu.Unlock()
+			behind.start()
+			f.mustHold(behind.name, all...)
+			mu.Lock()
+			installed := opened[behind.name] - before - 1
+			mu.Unlock()
+			if installed != 1 {
+				t.Errorf("the state was installed %d times", installed)
 			}
 		}
-		mu.Lock()
-		before := opened[behind.name]
-		mu.Unlock()
-		behind.start()
-		f.mustHold(behind.name, all...)
-		mu.Lock()
-		installed := opened[behind.name] - before - 1
-		mu.Unlock()
-		if installed != 1 {
-			t.Errorf("the state was installed %d times", installed)
-		}
-	}
+	})
 }

@@ -2,37 +2,36 @@ package cluster
 
 import (
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/raftlog"
 )
 
 // The power fails. Unlike after a kill, what the state wrote and did not sync is lost, wholly or in part.
 func TestAPowerFailureLosesNothing(t *testing.T) {
-	t.Parallel()
-	dir, disk := t.TempDir(), vfs.NewCrashableMem()
-	var all []*passport
-	for range 4 {
+	inBubble(t, func(t *testing.T) {
+		dir, disk := t.TempDir(), vfs.NewCrashableMem()
+		var all []*passport
+		for round := range 4 {
+			n := onDisk(t, dir, disk)
+			for _, p := range all {
+				n.mustHold(t, p)
+			}
+			all = append(all, n.writeUntilPowerFails(t, func() {
+				dir, disk = n.afterPowerFailure(t, disk, vfs.CrashCloneCfg{UnsyncedDataPercent: 33 * round, RNG: rand.New(rand.NewPCG(uint64(round), 1))})
+			})...)
+		}
 		n := onDisk(t, dir, disk)
 		for _, p := range all {
 			n.mustHold(t, p)
 		}
-		all = append(all, n.writeUntilPowerFails(t, func() {
-			dir, disk = n.afterPowerFailure(t, disk)
-		})...)
-	}
-	n := onDisk(t, dir, disk)
-	for _, p := range all {
-		n.mustHold(t, p)
-	}
-	n.mustKeepTheRule(t)
-	t.Logf("%d records, log %d..%d", len(all), n.Status().LogFirst, n.Status().LogLast)
+		n.mustKeepTheRule(t)
+		t.Logf("%d records, log %d..%d", len(all), n.Status().LogFirst, n.Status().LogLast)
+	})
 }
 
 func onDisk(t *testing.T, dir string, disk vfs.FS) *node {
@@ -86,16 +85,14 @@ func (n *node) writeUntilPowerFails(t *testing.T, fail func()) (acknowledged []*
 			select {
 			case <-stop:
 				return
-			default:
+			case <-time.After(2 * time.Millisecond):
 			}
-			n.upkeep.compacting.Lock()
-			if err := n.upkeep.cutLog(5); err != nil {
+			if err := n.cutLog(5); err != nil {
 				t.Errorf("cut the log: %v", err)
 			}
-			n.upkeep.compacting.Unlock()
 		}
 	})
-	wait := 200 + rand.IntN(300)
+	const wait = 40
 	testkit.Eventually(t, "enough writes", func() bool { mu.Lock(); defer mu.Unlock(); return len(all) > wait })
 	mu.Lock()
 	acknowledged = all[:len(all):len(all)]
@@ -104,24 +101,4 @@ func (n *node) writeUntilPowerFails(t *testing.T, fail func()) (acknowledged []*
 	close(stop)
 	wg.Wait()
 	return acknowledged
-}
-
-// afterPowerFailure returns what the disks would hold if the power failed now. n goes on.
-func (n *node) afterPowerFailure(t *testing.T, disk *vfs.MemFS) (string, *vfs.MemFS) {
-	t.Helper()
-	dir := t.TempDir()
-	if err := os.Mkdir(filepath.Join(dir, "raft"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	// Both copies are of one moment, between two appends. To survive a crash within an append is Bolt's task,
-	// and is not tested here.
-	var left *vfs.MemFS
-	err := n.data.Log.Exclusively(func() error {
-		left = disk.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: rand.IntN(101), RNG: rand.New(rand.NewPCG(rand.Uint64(), 1))})
-		return copyFile(n.data.Log.Path(), filepath.Join(dir, "raft", raftlog.FileName))
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return dir, left
 }

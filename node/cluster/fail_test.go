@@ -13,59 +13,61 @@ import (
 
 // An entry of a newer version cannot be applied and must not be skipped. The node stops and says why.
 func TestAnEntryThatCannotBeAppliedStopsTheNode(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	n.becomesIdle(t)
-	index := n.AppliedIndex()
-	if err := n.raft.Apply([]byte{0xff, 0xff}, 0).Error(); err != nil {
-		t.Fatal(err)
-	}
-	<-n.Done()
-	if n.Err() == nil {
-		t.Fatal("done without an error")
-	}
-	t.Log(n.Err())
-	_, op := create()
-	if _, err := n.Submit(t.Context(), op); registry.KindOf(err) != registry.Unavailable {
-		t.Errorf("submit: %v", err)
-	}
-	if err := n.Bounded(); registry.KindOf(err) != registry.Unavailable {
-		t.Errorf("bounded: %v", err)
-	}
-	if n.Ready() == nil {
-		t.Error("it says that it is ready")
-	}
-	// Raft goes on. The entries after the one that failed must not be applied.
-	responses := n.machine.ApplyBatch([]*raft.Log{{Index: index + 2, Type: raft.LogCommand}})
-	if _, failed := responses[0].(error); !failed || n.AppliedIndex() != index {
-		t.Errorf("an entry after the one that failed: %v, applied %d", responses[0], n.AppliedIndex())
-	}
-	if err := n.Close(); err != nil {
-		t.Errorf("close: %v", err)
-	}
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		n.becomesIdle(t)
+		index := n.AppliedIndex()
+		if err := n.raft.Apply([]byte{0xff, 0xff}, 0).Error(); err != nil {
+			t.Fatal(err)
+		}
+		<-n.Done()
+		if n.Err() == nil {
+			t.Fatal("done without an error")
+		}
+		t.Log(n.Err())
+		_, op := create()
+		if _, err := n.Submit(t.Context(), op); registry.KindOf(err) != registry.Unavailable {
+			t.Errorf("submit: %v", err)
+		}
+		if err := n.Bounded(); registry.KindOf(err) != registry.Unavailable {
+			t.Errorf("bounded: %v", err)
+		}
+		if n.Ready() == nil {
+			t.Error("it says that it is ready")
+		}
+		// Raft goes on. The entries after the one that failed must not be applied.
+		responses := n.machine.ApplyBatch([]*raft.Log{{Index: index + 2, Type: raft.LogCommand}})
+		if _, failed := responses[0].(error); !failed || n.AppliedIndex() != index {
+			t.Errorf("an entry after the one that failed: %v, applied %d", responses[0], n.AppliedIndex())
+		}
+		if err := n.Close(); err != nil {
+			t.Errorf("close: %v", err)
+		}
+	})
 }
 
 func TestAStalledLogIsNoticed(t *testing.T) {
-	t.Parallel()
-	for _, alone := range []bool{true, false} {
-		n := start(t, t.TempDir(), func(c *Config) { c.LogStall, c.StartRaft = 40*time.Millisecond, startSteadyRaft })
-		if !alone {
-			// The new configuration counts at once. It is never committed, because there is no b.
-			n.raft.AddVoter("b", "b", 0, 0)
-			testkit.Eventually(t, "there is another voter", func() bool {
-				return !begin.SoleVoter(n.raft.GetConfiguration().Configuration(), n.cfg.Name)
-			})
-		}
-		release := n.hold(t)
-		submitLater(t, n)
-		if alone {
-			testkit.Eventually(t, "it says so", func() bool { return n.Ready() != nil })
-			if n.Err() != nil {
-				t.Error("the only voter gave up, though nobody else could lead")
+	inBubble(t, func(t *testing.T) {
+		for _, alone := range []bool{true, false} {
+			n := start(t, t.TempDir(), func(c *Config) { c.LogStall = 40 * time.Millisecond })
+			if !alone {
+				// The new configuration counts at once. It is never committed, because there is no b.
+				n.raft.AddVoter("b", "b", 0, 0)
+				testkit.Eventually(t, "there is another voter", func() bool {
+					return !begin.SoleVoter(n.raft.GetConfiguration().Configuration(), n.cfg.Name)
+				})
 			}
-		} else {
-			<-n.Done()
+			release := n.hold(t)
+			submitLater(t, n)
+			if alone {
+				testkit.Eventually(t, "it says so", func() bool { return n.Ready() != nil })
+				if n.Err() != nil {
+					t.Error("the only voter gave up, though nobody else could lead")
+				}
+			} else {
+				<-n.Done()
+			}
+			release()
 		}
-		release()
-	}
+	})
 }

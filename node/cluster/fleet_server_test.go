@@ -4,11 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"sync"
-	"time"
+	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -31,16 +30,20 @@ type server struct {
 	up      bool   // true from start to halt
 	now     *node  // nil while none runs
 	last    error  // why the last one ended, or could not be opened
-	stop    context.CancelFunc
+	stop    context.CancelCauseFunc
 	stopped chan struct{}
 	waiting string // what a starting node says that it waits for
 }
 
-// start runs a node until halt or crash. It does not wait for it.
+// start runs a node until halt or crash. It does not wait for it, and does nothing if one runs already.
 func (s *server) start() {
-	ctx, stop := context.WithCancel(context.Background())
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.up && s.last == nil {
+		return
+	}
+	s.f.log.note("%s starts", s.name)
+	ctx, stop := context.WithCancelCause(context.Background())
 	s.stop, s.stopped, s.last, s.up, s.waiting = stop, make(chan struct{}), nil, true, ""
 	go s.live(ctx, s.stopped, s.dir, s.fs)
 }
@@ -48,29 +51,42 @@ func (s *server) start() {
 // live runs one node after another, as package node does: when the state was replaced, it opens a new node.
 func (s *server) live(ctx context.Context, stopped chan struct{}, dir string, fs vfs.FS) {
 	defer close(stopped)
-	for ctx.Err() == nil {
-		n, err := s.open(ctx, dir, fs)
-		if err != nil {
+	for {
+		err := s.runOnce(ctx, dir, fs)
+		s.f.log.note("%s has ended: %v", s.name, err)
+		if ctx.Err() != nil || !s.f.reopens(s, err) {
 			s.set(nil, err)
 			return
 		}
-		s.set(n, nil)
-		select {
-		case <-ctx.Done():
-		case <-n.Done():
-		}
-		s.set(nil, n.Err())
-		err = n.Cluster.Close()
-		n.looking.Lock() // waits for readers of the state
-		err = errors.Join(err, n.closeState())
-		n.looking.Unlock()
-		if err != nil && n.Err() == nil {
-			s.f.t.Errorf("%s: close: %v", s.name, err)
-		}
-		if err := n.Err(); !errors.Is(err, fsm.ErrReplaced) && !errors.Is(err, ErrForgot) {
-			return
+	}
+}
+
+// runOnce runs one node. It returns why the node ended, or could not be opened.
+func (s *server) runOnce(ctx context.Context, dir string, fs vfs.FS) error {
+	n, err := s.open(ctx, dir, fs)
+	if err != nil {
+		return err
+	}
+	s.set(n, nil)
+	select {
+	case <-ctx.Done():
+	case <-n.Done():
+	}
+	s.set(nil, nil)
+	if failure, ok := errors.AsType[powerFailure](context.Cause(ctx)); ok {
+		n.fail(errPower)
+		s.f.net.crash(s.name)
+		if mem, ok := fs.(*vfs.MemFS); ok {
+			dir, mem = n.afterPowerFailure(s.f.t, mem, failure.unsynced)
+			s.mu.Lock()
+			s.dir, s.fs = dir, mem
+			s.mu.Unlock()
 		}
 	}
+	if err := n.close(); err != nil && n.Err() == nil {
+		s.f.t.Errorf("%s: close: %v", s.name, err)
+	}
+	return n.Err()
 }
 
 func (s *server) set(n *node, err error) {
@@ -83,17 +99,16 @@ func (s *server) config(dir string) Config {
 	cfg := Config{
 		Dir: filepath.Join(dir, "raft"), Name: s.name, MinFree: 1, Net: s.f.net.of(s.name, s.address),
 		Address: s.address, Nodes: s.f.founders, Replica: s.replica,
-		HeartbeatTimeout: 500 * time.Millisecond, LeaseTimeout: 480 * time.Millisecond, TrailingBytes: 16 << 20,
-		Clock:  ownClock{},
+		Clock: ownClock{}, OpenLog: openQuickLog, OnChange: func(string) {},
 		OnWait: func(what string) { s.mu.Lock(); s.waiting = what; s.mu.Unlock() },
 	}
 	// Most tests begin with a new cluster. There is no existing member that could greet its founders.
 	cfg.FoundingWait = 1
-	// On a slow disk a transfer of leadership seems to hang, and nobody would start the node anew.
-	cfg.TransferStall = 30 * time.Second
 	if s.f.change != nil {
 		s.f.change(s.name, &cfg)
 	}
+	tell := cfg.OnChange
+	cfg.OnChange = func(what string) { s.f.log.note("%s says: %s", s.name, what); tell(what) }
 	return cfg
 }
 
@@ -117,11 +132,11 @@ func (s *server) open(ctx context.Context, dir string, fs vfs.FS) (*node, error)
 	}
 	cfg, disk := s.config(dir), new(logDisk)
 	disk.attach(&cfg)
-	c, err := Open(ctx, cfg, st, stateDir, slog.New(slog.DiscardHandler))
+	c, err := Open(ctx, cfg, st, stateDir, s.f.log.of(s.name))
 	if err != nil {
 		return nil, errors.Join(err, st.Close())
 	}
-	return &node{disk: disk, looking: new(sync.RWMutex), Cluster: c, st: st, dir: dir}, nil
+	return newNode(c, st, dir, disk), nil
 }
 
 // node returns the running node; nil if none runs.
@@ -151,50 +166,56 @@ func (s *server) err() error {
 }
 
 // halt stops the node in good order, and waits for its end.
-func (s *server) halt() {
+func (s *server) halt() { s.end(errors.New("is stopped")) }
+
+// crash ends the node like a power failure. If the state is in memory (vfs.MemFS), the next start finds
+// everything that was synced, and a part of the rest. A state on a real disk loses nothing. crash reports whether
+// the server was up.
+func (s *server) crash(unsynced vfs.CrashCloneCfg) bool {
+	before := s.fs
+	up := s.end(powerFailure{unsynced})
+	if mem, ok := s.fs.(*vfs.MemFS); ok && s.fs == before { // no node ran at that moment
+		s.fs = mem.CrashClone(unsynced)
+	}
+	return up
+}
+
+func (s *server) end(cause error) (up bool) {
 	s.mu.Lock()
-	stop, stopped := s.stop, s.stopped
+	stop, stopped, up := s.stop, s.stopped, s.up
 	s.up = false
 	s.mu.Unlock()
-	if stop != nil {
-		stop()
+	if up {
+		s.f.log.note("%s %v", s.name, cause)
+		stop(cause)
+	}
+	if stopped != nil {
 		<-stopped
 	}
+	return up
 }
+
+// powerFailure tells a server's goroutine to end its node by a crash.
+type powerFailure struct{ unsynced vfs.CrashCloneCfg }
+
+func (powerFailure) Error() string { return "loses its power" }
 
 // errPower is the error with which crash ends a node.
 var errPower = errors.New("the test took its power")
 
-// crash ends the node like a power failure. If the state is in memory (vfs.MemFS), the next start finds
-// everything that was synced, and a part of the rest. A state on a real disk loses nothing, because it is
-// flushed. The old node runs on for a moment, on files that nothing else uses.
-func (s *server) crash(unsynced vfs.CrashCloneCfg) {
-	s.f.t.Helper()
-	n := s.node()
-	if n == nil {
-		s.halt()
-		return
+// afterPowerFailure returns what the disks would hold if the power failed now. n goes on with the old ones.
+func (n *node) afterPowerFailure(t testing.TB, disk *vfs.MemFS, unsynced vfs.CrashCloneCfg) (dir string, left *vfs.MemFS) {
+	dir = t.TempDir()
+	// Both copies are of one moment, between two appends. To survive a crash within an append is Bolt's task,
+	// and is not tested here.
+	err := n.data.Log.Exclusively(func() error {
+		left = disk.CrashClone(unsynced)
+		return copyFile(n.data.Log.Path(), filepath.Join(dir, "raft", raftlog.FileName))
+	})
+	if err != nil {
+		t.Error(err)
 	}
-	if mem, ok := s.fs.(*vfs.MemFS); ok {
-		dir := s.f.t.TempDir()
-		// Both copies are of one moment, between two appends. To survive a crash within an append is Bolt's
-		// task, and is not tested here.
-		var fs vfs.FS
-		err := n.data.Log.Exclusively(func() error {
-			s.f.net.crash(s.name)
-			fs = mem.CrashClone(unsynced)
-			return copyFile(n.data.Log.Path(), filepath.Join(dir, "raft", raftlog.FileName))
-		})
-		if err != nil {
-			s.f.t.Fatal(err)
-		}
-		s.mu.Lock()
-		s.dir, s.fs = dir, fs
-		s.mu.Unlock()
-	}
-	s.f.net.crash(s.name)
-	n.fail(errPower)
-	s.halt()
+	return dir, left
 }
 
 func copyFile(from, to string) error {

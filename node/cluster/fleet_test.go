@@ -16,6 +16,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -27,6 +28,10 @@ type fleet struct {
 	founders []calls.Peer
 	change   func(name string, c *Config) // changes a node's settings; may be nil
 	servers  []*server
+	log      fleetLog
+
+	// reopens is told why a node ended by itself, and says whether its server opens another.
+	reopens func(s *server, why error) bool
 }
 
 func addressOf(name string) string { return name + ":7500" }
@@ -60,6 +65,8 @@ func inMemory(string) vfs.FS { return vfs.NewCrashableMem() }
 func newFleet(t testing.TB, n int, network *memNet, change func(name string, c *Config)) *fleet {
 	t.Helper()
 	f := &fleet{t: t, net: network, change: change}
+	network.log = &f.log
+	f.reopens = func(_ *server, why error) bool { return errors.Is(why, fsm.ErrReplaced) || errors.Is(why, ErrForgot) }
 	for i := range n {
 		name := fmt.Sprintf("n%d", i+1)
 		f.founders = append(f.founders, calls.Peer{Name: name, Address: addressOf(name)})
@@ -67,16 +74,29 @@ func newFleet(t testing.TB, n int, network *memNet, change func(name string, c *
 	}
 	t.Cleanup(func() {
 		if t.Failed() {
-			for _, s := range f.servers {
-				t.Log(s.describe())
-			}
+			t.Logf("history:\n%s%s", &f.log, f.describe())
 		}
-		network.calm()
-		for _, s := range f.servers {
-			s.halt()
-		}
+		f.halt()
 	})
 	return f
+}
+
+// describe tells the condition of all nodes.
+func (f *fleet) describe() (text string) {
+	for _, s := range f.servers {
+		text += "\n" + s.describe()
+	}
+	return text
+}
+
+// halt stops all nodes.
+func (f *fleet) halt() {
+	f.net.calm()
+	var all sync.WaitGroup
+	for _, s := range f.servers {
+		all.Go(s.halt)
+	}
+	all.Wait()
 }
 
 // add makes a server for one more node. The caller starts it.
@@ -211,14 +231,12 @@ func (f *fleet) mustHold(name string, all ...*passport) {
 }
 
 // holds reports whether the state shows the newest operation of p.
-func (n *node) holds(p *passport) bool {
-	n.looking.RLock()
-	defer n.looking.RUnlock()
-	if n.closed {
-		return false
-	}
-	v, err := n.st.Record(p.id)
-	return err == nil && v.Head == p.head
+func (n *node) holds(p *passport) (held bool) {
+	n.use(func() {
+		v, err := n.st.Record(p.id)
+		held = err == nil && v.Head == p.head
+	})
+	return held
 }
 
 // mustAgree waits until the states of all nodes are equal, bit by bit.
@@ -248,30 +266,17 @@ func (n *node) voters() (names []string) {
 	return names
 }
 
-// makeLeader makes the named node the leader, waits until all nodes have caught up, and returns that node. On
-// a busy machine another node may take over before the others have caught up. Then makeLeader begins anew.
-func (f *fleet) makeLeader(name string) (leader *node) {
+// makeLeader makes the named node the leader, waits until all nodes have caught up, and returns that node.
+func (f *fleet) makeLeader(name string) *node {
 	f.t.Helper()
 	testkit.Eventually(f.t, name+" leads", func() bool {
-		if !f.leads(name) {
-			return false
+		n := f.leader()
+		if n.cfg.Name != name {
+			_ = n.TransferLeadership(inTime(f.t), name) // fails until that node has caught up
 		}
-		leader = f.settled()
-		return leader.cfg.Name == name
+		return n.cfg.Name == name
 	})
-	return leader
-}
-
-// leads reports whether the named node leads. If another one does, it asks that one to hand leadership over.
-func (f *fleet) leads(name string) bool {
-	f.t.Helper()
-	n := f.leader()
-	if n.cfg.Name != name {
-		ctx, cancel := context.WithTimeout(f.t.Context(), 3*time.Second)
-		defer cancel()
-		_ = n.TransferLeadership(ctx, name)
-	}
-	return n.cfg.Name == name
+	return f.settled()
 }
 
 // mustJoin makes p a member through node n. Like an operator, it retries while the registry is unavailable.
@@ -324,42 +329,44 @@ func inTime(t testing.TB) context.Context {
 }
 
 func TestThreeNodesAreACluster(t *testing.T) {
-	t.Parallel()
-	f := startClusterOn(t, 3, newNet(), nil, nil)
-	var all []*passport
-	for _, s := range f.servers {
-		all = append(all, f.fill(s.name, 5)...)
-	}
-	for _, s := range f.servers {
-		f.mustHold(s.name, all...)
-	}
-	f.mustAgree()
-	leader := f.leader()
-	name := leader.cfg.Name
-	f.server(name).crash(vfs.CrashCloneCfg{})
-	p, op := create()
-	f.write(f.leader(name).cfg.Name, op)
-	f.server(name).start()
-	f.mustHold(name, append(all, p)...)
-	f.mustAgree()
+	inBubble(t, func(t *testing.T) {
+		f := startClusterOn(t, 3, newNet(), nil, nil)
+		var all []*passport
+		for _, s := range f.servers {
+			all = append(all, f.fill(s.name, 5)...)
+		}
+		for _, s := range f.servers {
+			f.mustHold(s.name, all...)
+		}
+		f.mustAgree()
+		leader := f.leader()
+		name := leader.cfg.Name
+		f.server(name).crash(vfs.CrashCloneCfg{})
+		p, op := create()
+		f.write(f.leader(name).cfg.Name, op)
+		f.server(name).start()
+		f.mustHold(name, append(all, p)...)
+		f.mustAgree()
+	})
 }
 
 // All nodes lose their power at once, several times.
 func TestAClusterSurvivesAPowerFailure(t *testing.T) {
-	t.Parallel()
-	f := startCluster(t, 3, nil)
-	var all []*passport
-	for range 3 {
-		all = append(all, f.fill("n1", 20)...)
-		for _, s := range f.servers {
-			s.crash(vfs.CrashCloneCfg{UnsyncedDataPercent: 30, RNG: rand.New(rand.NewPCG(rand.Uint64(), 1))})
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		var all []*passport
+		for range 3 {
+			all = append(all, f.fill("n1", 20)...)
+			for _, s := range f.servers {
+				s.crash(vfs.CrashCloneCfg{UnsyncedDataPercent: 30, RNG: rand.New(rand.NewPCG(1, 1))})
+			}
+			for _, s := range f.servers {
+				s.start()
+			}
+			f.mustHold("n2", all...)
 		}
-		for _, s := range f.servers {
-			s.start()
-		}
-		f.mustHold("n2", all...)
-	}
-	f.mustAgree()
+		f.mustAgree()
+	})
 }
 
 // operatorMessages collects what nodes tell their operators.

@@ -58,71 +58,73 @@ func recoveredTooSoonOn(t *testing.T, network *memNet, taken ...func(*wiring)) (
 
 // A recovery is refused while a majority is there, unless it is forced.
 func TestALivingMajorityIsNotGoneOnWithout(t *testing.T) {
-	t.Parallel()
-	f := startCluster(t, 3, patient)
-	f.fill("n1", 3)
-	f.settled()
-	f.makeLeader("n2")
-	n1, n2, n3 := f.server("n1"), f.server("n2"), f.server("n3")
-	n1.halt()
-	stateDir, err := n1.stateDir(n1.dir, n1.fs)
-	if err != nil {
-		t.Fatal(err)
-	}
-	refused := func(parts ...string) {
-		t.Helper()
-		_, err := Recover(t.Context(), n1.config(n1.dir), stateDir, false)
-		if !errors.Is(err, registry.Conflict) {
-			t.Fatalf("recover beside a majority: %v, expected a refusal as conflict", err)
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, patient)
+		f.fill("n1", 3)
+		f.settled()
+		f.makeLeader("n2")
+		n1, n2, n3 := f.server("n1"), f.server("n2"), f.server("n3")
+		n1.halt()
+		stateDir, err := n1.stateDir(n1.dir, n1.fs)
+		if err != nil {
+			t.Fatal(err)
 		}
-		for _, part := range append(parts, "Nothing was changed", "Start node n1", "dcann cluster remove --config FILE n1") {
-			if !strings.Contains(err.Error(), part) {
-				t.Errorf("recover beside a majority: %v, expected it to say %q", err, part)
+		refused := func(parts ...string) {
+			t.Helper()
+			_, err := Recover(t.Context(), n1.config(n1.dir), stateDir, false)
+			if !errors.Is(err, registry.Conflict) {
+				t.Fatalf("recover beside a majority: %v, expected a refusal as conflict", err)
+			}
+			for _, part := range append(parts, "Nothing was changed", "Start node n1", "dcann cluster remove --config FILE n1") {
+				if !strings.Contains(err.Error(), part) {
+					t.Errorf("recover beside a majority: %v, expected it to say %q", err, part)
+				}
 			}
 		}
-	}
-	refused("n2, n3 answered", "n3 says that n2 leads")
+		refused("n2, n3 answered", "n3 says that n2 leads")
 
-	// One other node is enough for a refusal if it leads.
-	n3.halt()
-	n2.halt()
-	f.server("n3").recover()
-	f.leader("n1", "n2")
-	refused("n3 answered", "n3 goes on without n1")
-	if _, err := Recover(t.Context(), n1.config(n1.dir), stateDir, true); err != nil {
-		t.Errorf("by force: %v", err)
-	}
+		// One other node is enough for a refusal if it leads.
+		n3.halt()
+		n2.halt()
+		f.server("n3").recover()
+		f.leader("n1", "n2")
+		refused("n3 answered", "n3 goes on without n1")
+		if _, err := Recover(t.Context(), n1.config(n1.dir), stateDir, true); err != nil {
+			t.Errorf("by force: %v", err)
+		}
+	})
 }
 
 // Two of the other four voters answer. With this node they are a majority, so the recovery is refused. If
 // only one answers, the recovery is allowed.
 func TestAMinorityIsGoneOnWithout(t *testing.T) {
-	t.Parallel()
-	f := startCluster(t, 5, nil)
-	f.fill("n1", 3)
-	f.settled()
-	n1 := f.server("n1")
-	for _, name := range []string{"n1", "n2", "n3"} {
-		f.server(name).halt()
-	}
-	for _, name := range []string{"n4", "n5"} {
-		testkit.Eventually(t, name+" finds that nobody leads", func() bool {
-			n := f.server(name).node()
-			return n != nil && n.leader() == ""
-		})
-	}
-	stateDir, err := n1.stateDir(n1.dir, n1.fs)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, err = Recover(t.Context(), n1.config(n1.dir), stateDir, false)
-	if !errors.Is(err, registry.Conflict) || !strings.Contains(err.Error(), "with node n1, 3 of the 5 that vote are there") {
-		t.Errorf("recover beside two of five: %v", err)
-	}
-	f.server("n4").halt()
-	n1.recover()
-	_, op := create()
-	f.write("n1", op)
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 5, nil)
+		f.fill("n1", 3)
+		f.settled()
+		n1 := f.server("n1")
+		for _, name := range []string{"n1", "n2", "n3"} {
+			f.server(name).halt()
+		}
+		for _, name := range []string{"n4", "n5"} {
+			testkit.Eventually(t, name+" finds that nobody leads", func() bool {
+				n := f.server(name).node()
+				return n != nil && n.leader() == ""
+			})
+		}
+		stateDir, err := n1.stateDir(n1.dir, n1.fs)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = Recover(t.Context(), n1.config(n1.dir), stateDir, false)
+		if !errors.Is(err, registry.Conflict) || !strings.Contains(err.Error(), "with node n1, 3 of the 5 that vote are there") {
+			t.Errorf("recover beside two of five: %v", err)
+		}
+		f.server("n4").halt()
+		n1.recover()
+		_, op := create()
+		f.write("n1", op)
+	})
 }
 
 // A leader of another history overrules entries that a node has applied. The state cannot take them back. So
@@ -214,84 +216,85 @@ func TestWhoWasRecoveredDoesNotJudge(t *testing.T) {
 // A node was recovered without n2, and does not know that n2 is a member again. The table says which messages
 // of n2 as a leader it accepts.
 func TestWhoIsOfTheSameHistoryIsHeard(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	for range 5 {
-		_, op := create()
-		n.mustSubmit(t, op)
-	}
-	last := n.raft.LastIndex()
-	termOf := func(index uint64) uint64 {
-		var l raft.Log
-		if err := n.data.Log.GetLog(index, &l); err != nil {
-			t.Fatal(err)
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		for range 5 {
+			_, op := create()
+			n.mustSubmit(t, op)
 		}
-		return l.Term
-	}
-	r := &begin.RecoveryRecord{FormerMembers: []string{"n2"}, Index: last - 2, Term: termOf(last - 2)}
-	w := &formerMembersFilter{core: n.core, recovery: r, reported: make(map[string]bool)}
-	for _, tt := range []struct {
-		name       string
-		prev, term uint64
-		entries    []*raft.Log
-		ours       bool
-		back       uint64
-	}{
-		{name: "a heartbeat"},
-		{name: "follows upon the entry", prev: r.Index, term: r.Term, ours: true},
-		{name: "has another entry there", prev: r.Index, term: r.Term - 1},
-		{name: "follows upon a later one", prev: last, term: termOf(last), ours: true},
-		{name: "follows upon one that was overruled", prev: last, term: r.Term + 1, back: last - 1},
-		{name: "follows upon what this node has not", prev: last + 7, term: r.Term, back: last},
-		{name: "brings the entry", prev: r.Index - 1, entries: []*raft.Log{{Index: r.Index, Term: r.Term}}, ours: true},
-		{name: "overrules the entry", prev: r.Index - 1, entries: []*raft.Log{{Index: r.Index, Term: r.Term + 1}}},
-	} {
-		q := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ID: []byte("n2")}, Term: r.Term + 9, PrevLogEntry: tt.prev, PrevLogTerm: tt.term, Entries: tt.entries}
-		if ours, back := w.sharesHistory(q); ours != tt.ours || back != tt.back {
-			t.Errorf("%s: %t, back to %d: expected %t, %d", tt.name, ours, back, tt.ours, tt.back)
-		}
-		answer := make(chan raft.RPCResponse, 1)
-		if refused := w.refuse(raft.RPC{Command: q, RespChan: answer}); refused == tt.ours || refused != (len(answer) == 1) {
-			t.Errorf("%s: refused is %t, with %d answers", tt.name, refused, len(answer))
-		}
-	}
-	for _, q := range []any{&raft.RequestVoteRequest{}, &raft.RequestPreVoteRequest{}, &raft.TimeoutNowRequest{}, &raft.InstallSnapshotRequest{}} {
-		for _, name := range []string{"n2", "n3"} {
-			header := raft.RPCHeader{ID: []byte(name)}
-			switch q := q.(type) {
-			case *raft.RequestVoteRequest:
-				q.RPCHeader, q.Term = header, 1<<40
-			case *raft.RequestPreVoteRequest:
-				q.RPCHeader, q.Term = header, 1<<40
-			case *raft.TimeoutNowRequest:
-				q.RPCHeader = header
-			case *raft.InstallSnapshotRequest:
-				q.RPCHeader = header
+		last := n.raft.LastIndex()
+		termOf := func(index uint64) uint64 {
+			var l raft.Log
+			if err := n.data.Log.GetLog(index, &l); err != nil {
+				t.Fatal(err)
 			}
-			stream := strings.NewReader("a state")
+			return l.Term
+		}
+		r := &begin.RecoveryRecord{FormerMembers: []string{"n2"}, Index: last - 2, Term: termOf(last - 2)}
+		w := &formerMembersFilter{core: n.core, recovery: r, reported: make(map[string]bool)}
+		for _, tt := range []struct {
+			name       string
+			prev, term uint64
+			entries    []*raft.Log
+			ours       bool
+			back       uint64
+		}{
+			{name: "a heartbeat"},
+			{name: "follows upon the entry", prev: r.Index, term: r.Term, ours: true},
+			{name: "has another entry there", prev: r.Index, term: r.Term - 1},
+			{name: "follows upon a later one", prev: last, term: termOf(last), ours: true},
+			{name: "follows upon one that was overruled", prev: last, term: r.Term + 1, back: last - 1},
+			{name: "follows upon what this node has not", prev: last + 7, term: r.Term, back: last},
+			{name: "brings the entry", prev: r.Index - 1, entries: []*raft.Log{{Index: r.Index, Term: r.Term}}, ours: true},
+			{name: "overrules the entry", prev: r.Index - 1, entries: []*raft.Log{{Index: r.Index, Term: r.Term + 1}}},
+		} {
+			q := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ID: []byte("n2")}, Term: r.Term + 9, PrevLogEntry: tt.prev, PrevLogTerm: tt.term, Entries: tt.entries}
+			if ours, back := w.sharesHistory(q); ours != tt.ours || back != tt.back {
+				t.Errorf("%s: %t, back to %d: expected %t, %d", tt.name, ours, back, tt.ours, tt.back)
+			}
 			answer := make(chan raft.RPCResponse, 1)
-			if refused := w.refuse(raft.RPC{Command: q, Reader: stream, RespChan: answer}); refused != (name == "n2") {
-				t.Errorf("%T of %s: refused is %t", q, name, refused)
-				continue
-			} else if !refused {
-				continue
+			if refused := w.refuse(raft.RPC{Command: q, RespChan: answer}); refused == tt.ours || refused != (len(answer) == 1) {
+				t.Errorf("%s: refused is %t, with %d answers", tt.name, refused, len(answer))
 			}
-			switch a := (<-answer).Response.(type) {
-			case *raft.RequestVoteResponse:
-				if a.Granted || a.Term != 1<<40 {
-					t.Errorf("%+v: expected no vote, and no other term", a)
+		}
+		for _, q := range []any{&raft.RequestVoteRequest{}, &raft.RequestPreVoteRequest{}, &raft.TimeoutNowRequest{}, &raft.InstallSnapshotRequest{}} {
+			for _, name := range []string{"n2", "n3"} {
+				header := raft.RPCHeader{ID: []byte(name)}
+				switch q := q.(type) {
+				case *raft.RequestVoteRequest:
+					q.RPCHeader, q.Term = header, 1<<40
+				case *raft.RequestPreVoteRequest:
+					q.RPCHeader, q.Term = header, 1<<40
+				case *raft.TimeoutNowRequest:
+					q.RPCHeader = header
+				case *raft.InstallSnapshotRequest:
+					q.RPCHeader = header
 				}
-			case *raft.RequestPreVoteResponse:
-				if a.Granted || a.Term != 1<<40 {
-					t.Errorf("%+v: expected no vote, and no other term", a)
+				stream := strings.NewReader("a state")
+				answer := make(chan raft.RPCResponse, 1)
+				if refused := w.refuse(raft.RPC{Command: q, Reader: stream, RespChan: answer}); refused != (name == "n2") {
+					t.Errorf("%T of %s: refused is %t", q, name, refused)
+					continue
+				} else if !refused {
+					continue
 				}
-			case *raft.InstallSnapshotResponse:
-				if stream.Len() != 0 {
-					t.Errorf("%d bytes of the state are left to be taken for a message", stream.Len())
+				switch a := (<-answer).Response.(type) {
+				case *raft.RequestVoteResponse:
+					if a.Granted || a.Term != 1<<40 {
+						t.Errorf("%+v: expected no vote, and no other term", a)
+					}
+				case *raft.RequestPreVoteResponse:
+					if a.Granted || a.Term != 1<<40 {
+						t.Errorf("%+v: expected no vote, and no other term", a)
+					}
+				case *raft.InstallSnapshotResponse:
+					if stream.Len() != 0 {
+						t.Errorf("%d bytes of the state are left to be taken for a message", stream.Len())
+					}
 				}
 			}
 		}
-	}
+	})
 }
 
 // answersProbe answers every probe with hello.
@@ -307,57 +310,59 @@ func (p answersProbe) Probe(context.Context, string, string, string, []byte) ([]
 // A node that still has its data from before a recovery is not joined. If it were, its messages would be
 // accepted again.
 func TestWhoHasTheDataOfBeforeIsNotJoined(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	for _, begun := range []bool{true, false} {
-		m := &membership{core: &core{cfg: n.cfg, data: n.data, raft: n.raft, others: &begin.Others{Links: answersProbe{hello: begin.HelloReply{Begun: begun}}}}}
-		record, err := calls.Encode(begin.RecoveryRecord{Index: 1, Term: 1, FormerMembers: []string{"n2"}})
-		if err := errors.Join(err, n.data.Log.Set([]byte("dcann-recovered"), record)); err != nil {
-			t.Fatal(err)
-		}
-		for _, name := range []string{"n2", "n4"} {
-			err := m.probe(t.Context(), membershipRequest{Change: changeJoin, Name: name, Address: addressOf(name)})
-			if refused := errors.Is(err, registry.Invalid); refused != (begun && name == "n2") {
-				t.Errorf("%s, begun %t: %v", name, begun, err)
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		for _, begun := range []bool{true, false} {
+			m := &membership{core: &core{cfg: n.cfg, data: n.data, raft: n.raft, others: &begin.Others{Links: answersProbe{hello: begin.HelloReply{Begun: begun}}}}}
+			record, err := calls.Encode(begin.RecoveryRecord{Index: 1, Term: 1, FormerMembers: []string{"n2"}})
+			if err := errors.Join(err, n.data.Log.Set([]byte("dcann-recovered"), record)); err != nil {
+				t.Fatal(err)
+			}
+			for _, name := range []string{"n2", "n4"} {
+				err := m.probe(t.Context(), membershipRequest{Change: changeJoin, Name: name, Address: addressOf(name)})
+				if refused := errors.Is(err, registry.Invalid); refused != (begun && name == "n2") {
+					t.Errorf("%s, begun %t: %v", name, begun, err)
+				}
 			}
 		}
-	}
+	})
 }
 
 // n2 is wiped, and joined to a node that was recovered. The former members still count on n2. If their
 // entries reach it first, it must refuse them: later it would have to take them back, and could not.
 func TestAWipedNodeIsNotTakenByThoseOfBefore(t *testing.T) {
-	t.Parallel()
-	var asked atomic.Int64
-	network := newNet()
-	network.onRPC = func(from, to, rpc string) error {
-		if from == "n3" && to == "n2" && rpc == "RequestPreVote" {
-			asked.Add(1)
+	inBubble(t, func(t *testing.T) {
+		var asked atomic.Int64
+		network := newNet()
+		network.onRPC = func(from, to, rpc string) error {
+			if from == "n3" && to == "n2" && rpc == "RequestPreVote" {
+				asked.Add(1)
+			}
+			return nil
 		}
-		return nil
-	}
-	f, p := recoveredTooSoonOn(t, network)
-	n1, n2, n3 := f.server("n1"), f.server("n2"), f.server("n3")
-	n2.halt()
-	n2.wipe()
-	f.net.holdRaft("n1", "n2")
-	n2.start()
-	joined := make(chan error, 1)
-	go func() { joined <- n1.node().Join(inTime(t), calls.Peer{Name: "n2", Address: addressOf("n2")}, false) }()
-	testkit.Eventually(t, "n2 is let in", func() bool { return n2.node() != nil })
-	entered, before := n2.node().raft.CurrentTerm(), asked.Load()
-	taken := func() bool { return n2.node() == nil || n2.node().raft.LastIndex() > 0 }
-	// The first answer would tell n3 in which term to ask again. The second would give it the vote of n2.
-	testkit.Eventually(t, "n3 has asked n2 for its vote several times", func() bool { return taken() || asked.Load() > before+5 })
-	if taken() {
-		t.Fatalf("n2 took what those have that it is not joined to: %v", n2.err())
-	}
-	if term := n3.node().raft.CurrentTerm(); term >= entered {
-		t.Errorf("n3 is in term %d: expected that it does not come to that of n2, %d", term, entered)
-	}
-	f.net.calm()
-	if err := <-joined; err != nil {
-		t.Fatal(err)
-	}
-	f.mustHold("n2", p)
+		f, p := recoveredTooSoonOn(t, network)
+		n1, n2, n3 := f.server("n1"), f.server("n2"), f.server("n3")
+		n2.halt()
+		n2.wipe()
+		f.net.holdRaft("n1", "n2")
+		n2.start()
+		joined := make(chan error, 1)
+		go func() { joined <- n1.node().Join(inTime(t), calls.Peer{Name: "n2", Address: addressOf("n2")}, false) }()
+		testkit.Eventually(t, "n2 is let in", func() bool { return n2.node() != nil })
+		entered, before := n2.node().raft.CurrentTerm(), asked.Load()
+		taken := func() bool { return n2.node() == nil || n2.node().raft.LastIndex() > 0 }
+		// The first answer would tell n3 in which term to ask again. The second would give it the vote of n2.
+		testkit.Eventually(t, "n3 has asked n2 for its vote several times", func() bool { return taken() || asked.Load() > before+5 })
+		if taken() {
+			t.Fatalf("n2 took what those have that it is not joined to: %v", n2.err())
+		}
+		if term := n3.node().raft.CurrentTerm(); term >= entered {
+			t.Errorf("n3 is in term %d: expected that it does not come to that of n2, %d", term, entered)
+		}
+		f.net.calm()
+		if err := <-joined; err != nil {
+			t.Fatal(err)
+		}
+		f.mustHold("n2", p)
+	})
 }

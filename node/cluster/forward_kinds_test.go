@@ -13,55 +13,56 @@ import (
 
 // A follower forwards every kind of write to the leader.
 func TestEveryKindOfWriteIsForwarded(t *testing.T) {
-	t.Parallel()
-	f, leader, forwarded := startForwarding(t)
-	follower := f.server(f.followers(leader)[0]).node()
+	inBubble(t, func(t *testing.T) {
+		f, leader, forwarded := startForwarding(t)
+		follower := f.server(f.followers(leader)[0]).node()
 
-	sign := testkit.Key()
-	provider, org := organisation(t, sign)
-	strand, err := registry.NewDisclosure(registry.Strand{ID: "flights", Provider: provider.id, Path: "s/flights", Visibility: registry.Public,
-		Class: []string{"https://w3id.org/dpv/pd#PurchasesAndSpendingHabit"}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	holder := &passport{key: testkit.Key()}
-	record := holder.record("first")
-	record.Strands = []registry.Digest{strand.Digest}
-	op := holder.sign(registry.Content{Act: registry.Create, Country: "zz", Record: record}, strand)
-	holder.id, holder.head = op.ID, op.Name
-	status, acceptance := activeNow(t, provider), acceptedBy(t, provider, sign, holder, strand)
+		sign := testkit.Key()
+		provider, org := organisation(t, sign)
+		strand, err := registry.NewDisclosure(registry.Strand{ID: "flights", Provider: provider.id, Path: "s/flights", Visibility: registry.Public,
+			Class: []string{"https://w3id.org/dpv/pd#PurchasesAndSpendingHabit"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		holder := &passport{key: testkit.Key()}
+		record := holder.record("first")
+		record.Strands = []registry.Digest{strand.Digest}
+		op := holder.sign(registry.Content{Act: registry.Create, Country: "zz", Record: record}, strand)
+		holder.id, holder.head = op.ID, op.Name
+		status, acceptance := activeNow(t, provider), acceptedBy(t, provider, sign, holder, strand)
 
-	for _, tt := range []struct {
-		what   string
-		kind   state.CommandType
-		object registry.Signed
-	}{
-		{"an organisation", state.OperationCommand, org},
-		{"its status", state.StatusCommand, status},
-		{"a strand", state.OperationCommand, op},
-		{"its acceptance", state.AcceptanceCommand, acceptance},
-	} {
-		forwarded()
-		first, err := follower.Submit(inTime(t), tt.object)
-		if err != nil || first.Known {
-			t.Fatalf("%s: %+v, %v: expected that it is written", tt.what, first, err)
+		for _, tt := range []struct {
+			what   string
+			kind   state.CommandType
+			object registry.Signed
+		}{
+			{"an organisation", state.OperationCommand, org},
+			{"its status", state.StatusCommand, status},
+			{"a strand", state.OperationCommand, op},
+			{"its acceptance", state.AcceptanceCommand, acceptance},
+		} {
+			forwarded()
+			first, err := follower.Submit(inTime(t), tt.object)
+			if err != nil || first.Known {
+				t.Fatalf("%s: %+v, %v: expected that it is written", tt.what, first, err)
+			}
+			got := forwarded()
+			if len(got) != 1 || got[0].Kind != tt.kind || !bytes.Equal(got[0].Bytes, tt.object.Bytes()) {
+				t.Errorf("%s: sent on as %+v: expected %s, once and as it came", tt.what, got, tt.object.Bytes())
+			}
+			again, err := leader.Submit(inTime(t), tt.object)
+			late := again.Index >= first.Index // a seal may have been applied since
+			if first.Known, first.Index = true, again.Index; err != nil || again != first || !late {
+				t.Errorf("%s: the leader says %+v, %v: expected that it has it, %+v", tt.what, again, err, first)
+			}
 		}
-		got := forwarded()
-		if len(got) != 1 || got[0].Kind != tt.kind || !bytes.Equal(got[0].Bytes, tt.object.Bytes()) {
-			t.Errorf("%s: sent on as %+v: expected %s, once and as it came", tt.what, got, tt.object.Bytes())
+		for _, n := range []*node{leader, follower} {
+			testkit.Eventually(t, n.cfg.Name+" shows a strand that is accepted", func() bool {
+				v, err := n.st.Record(holder.id)
+				return err == nil && len(v.Strands) == 1 && v.Strands[0].Acceptance != nil && v.Strands[0].Acceptance.Accepted
+			})
 		}
-		again, err := leader.Submit(inTime(t), tt.object)
-		late := again.Index >= first.Index // a seal may have been applied since
-		if first.Known, first.Index = true, again.Index; err != nil || again != first || !late {
-			t.Errorf("%s: the leader says %+v, %v: expected that it has it, %+v", tt.what, again, err, first)
-		}
-	}
-	for _, n := range []*node{leader, follower} {
-		testkit.Eventually(t, n.cfg.Name+" shows a strand that is accepted", func() bool {
-			v, err := n.st.Record(holder.id)
-			return err == nil && len(v.Strands) == 1 && v.Strands[0].Acceptance != nil && v.Strands[0].Acceptance.Accepted
-		})
-	}
+	})
 }
 
 // organisation makes a provider whose signing key is sign.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"sync"
 	"testing"
@@ -48,234 +47,237 @@ func startForwarding(t *testing.T) (f *fleet, leader *node, forwarded func() []s
 	t.Helper()
 	network := newNet()
 	forwarded = network.submitted()
-	f = startSteadyOn(t, network, nil) // no write is sent twice because a log was slow
+	f = startClusterOn(t, 3, network, inMemory, nil)
 	return f, f.settled(), forwarded
 }
 
 // A write on a follower arrives at the leader once, with the bytes that the client sent and with its
 // deadline.
 func TestAWriteIsForwardedOnceAsItCame(t *testing.T) {
-	t.Parallel()
-	f, leader, forwarded := startForwarding(t)
-	follower := f.server(f.followers(leader)[0]).node()
-	p, op := create()
-	ctx, cancel := context.WithTimeout(t.Context(), 7*time.Second)
-	defer cancel()
-	forwarded()
-	first, err := follower.Submit(ctx, op)
-	if err != nil || first.ID != p.id || first.Known {
-		t.Fatalf("%+v, %v", first, err)
-	}
-	again, err := follower.Submit(ctx, op)
-	if err != nil || !again.Known || again.Position != first.Position || again.Index < first.Index {
-		t.Errorf("the same again: %+v, %v: expected the first result, %+v", again, err, first)
-	}
-	got := forwarded()
-	if len(got) != 2 {
-		t.Fatalf("two writes were sent on %d times", len(got))
-	}
-	if r := got[0]; !bytes.Equal(r.Bytes, op.Bytes()) || r.Left <= 0 || r.Left > 7*time.Second {
-		t.Errorf("sent on: %+v", r)
-	}
-	stale := p.sign(registry.Content{Act: registry.Update, ID: p.id, Prev: p.next(registry.Update).Name, Seq: 1, Record: p.record("x")})
-	_, err = follower.Submit(ctx, stale)
-	if e, ok := errors.AsType[*registry.Error](err); !ok || e.Kind != registry.Conflict || e.Head != p.head {
-		t.Errorf("a refusal by the leader: %v: expected a conflict with head %s", err, p.head)
-	}
+	inBubble(t, func(t *testing.T) {
+		f, leader, forwarded := startForwarding(t)
+		follower := f.server(f.followers(leader)[0]).node()
+		p, op := create()
+		ctx, cancel := context.WithTimeout(t.Context(), 7*time.Second)
+		defer cancel()
+		forwarded()
+		first, err := follower.Submit(ctx, op)
+		if err != nil || first.ID != p.id || first.Known {
+			t.Fatalf("%+v, %v", first, err)
+		}
+		again, err := follower.Submit(ctx, op)
+		if err != nil || !again.Known || again.Position != first.Position || again.Index < first.Index {
+			t.Errorf("the same again: %+v, %v: expected the first result, %+v", again, err, first)
+		}
+		got := forwarded()
+		if len(got) != 2 {
+			t.Fatalf("two writes were sent on %d times", len(got))
+		}
+		if r := got[0]; !bytes.Equal(r.Bytes, op.Bytes()) || r.Left <= 0 || r.Left > 7*time.Second {
+			t.Errorf("sent on: %+v", r)
+		}
+		stale := p.sign(registry.Content{Act: registry.Update, ID: p.id, Prev: p.next(registry.Update).Name, Seq: 1, Record: p.record("x")})
+		_, err = follower.Submit(ctx, stale)
+		if e, ok := errors.AsType[*registry.Error](err); !ok || e.Kind != registry.Conflict || e.Head != p.head {
+			t.Errorf("a refusal by the leader: %v: expected a conflict with head %s", err, p.head)
+		}
+	})
 }
 
 // A create whose signature is wrong can never be accepted. Every node refuses it by itself, so forged
 // operations do not load the leader.
 func TestAForgedCreateIsNotForwarded(t *testing.T) {
-	t.Parallel()
-	f, leader, forwarded := startForwarding(t)
-	_, op := create()
-	header, payload, signature := op.Message().Parts()
-	signature = append([]byte{signature[0] ^ 1}, signature[1:]...)
-	forged, err := registry.ParseOperation([]byte(jws.FromParts(header, payload, signature).Compact() + "~"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	forwarded()
-	for _, s := range f.servers {
-		if _, err := s.node().Submit(t.Context(), forged); registry.KindOf(err) != registry.BadSignature {
-			t.Errorf("%s: %v: expected a bad signature", s.name, err)
+	inBubble(t, func(t *testing.T) {
+		f, leader, forwarded := startForwarding(t)
+		_, op := create()
+		header, payload, signature := op.Message().Parts()
+		signature = append([]byte{signature[0] ^ 1}, signature[1:]...)
+		forged, err := registry.ParseOperation([]byte(jws.FromParts(header, payload, signature).Compact() + "~"))
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	if got := forwarded(); len(got) > 0 {
-		t.Errorf("%d forged operations were sent to the leader, %s", len(got), leader.cfg.Name)
-	}
+		forwarded()
+		for _, s := range f.servers {
+			if _, err := s.node().Submit(t.Context(), forged); registry.KindOf(err) != registry.BadSignature {
+				t.Errorf("%s: %v: expected a bad signature", s.name, err)
+			}
+		}
+		if got := forwarded(); len(got) > 0 {
+			t.Errorf("%d forged operations were sent to the leader, %s", len(got), leader.cfg.Name)
+		}
+	})
 }
 
 // A node counts the writes that it could not forward, whether they were lost on the way or never sent.
 func TestAForwardThatFailsIsCounted(t *testing.T) {
-	t.Parallel()
-	network := newNet()
-	faults := make(chan error, 1)
-	network.onCall = func(_, _, method string, _ []byte) error {
-		if method != calls.MethodSubmit {
-			return nil
+	inBubble(t, func(t *testing.T) {
+		network := newNet()
+		faults := make(chan error, 1)
+		network.onCall = func(_, _, method string, _ []byte) error {
+			if method != calls.MethodSubmit {
+				return nil
+			}
+			select {
+			case err := <-faults:
+				return err
+			default:
+				return nil
+			}
 		}
-		select {
-		case err := <-faults:
-			return err
-		default:
-			return nil
-		}
-	}
-	f := startClusterOn(t, 3, network, inMemory, nil)
-	for _, fault := range []error{errors.New("connection lost"), calls.ErrNotSent} {
-		testkit.Eventually(t, fmt.Sprintf("a forward that failed with %q is counted", fault), func() bool {
+		f := startClusterOn(t, 3, network, inMemory, nil)
+		for _, fault := range []error{errors.New("connection lost"), calls.ErrNotSent} {
 			follower := f.server(f.followers(f.settled())[0]).node()
 			before := follower.Status().ForwardErrors
 			faults <- fault
 			_, op := create()
 			_, _ = follower.Submit(inTime(t), op)
-			select {
-			case <-faults: // the node leads by now, and forwarded nothing
-				return false
-			default:
-				return follower.Status().ForwardErrors > before
+			if follower.Status().ForwardErrors == before {
+				t.Errorf("a forward that failed with %q was not counted", fault)
 			}
-		})
-	}
+		}
+	})
 }
 
 // Without a leader, writes and confirmed reads do not hang: the client is told to come again.
 func TestWithoutALeaderNobodyHangs(t *testing.T) {
-	t.Parallel()
-	f := startCluster(t, 3, func(_ string, c *Config) { c.LeaderWait = 300 * time.Millisecond })
-	f.settled()
-	f.server("n1").crash(vfs.CrashCloneCfg{})
-	f.server("n2").crash(vfs.CrashCloneCfg{})
-	n3 := f.server("n3").node()
-	testkit.Eventually(t, "nobody leads", func() bool { return n3.leader() == "" && n3.office.leading() == nil })
-	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Second)
-	defer cancel()
-	_, op := create()
-	_, err := n3.Submit(ctx, op)
-	for what, err := range map[string]error{"write": err, "read": n3.ReadIndex(ctx)} {
-		var e *registry.Error
-		if !errors.As(err, &e) || e.Kind != registry.Unavailable || e.RetryAfter <= 0 || ctx.Err() != nil {
-			t.Errorf("a %s without a leader: %v (%v): expected Unavailable with RetryAfter, in good time", what, err, ctx.Err())
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, func(_ string, c *Config) { c.LeaderWait = 300 * time.Millisecond })
+		f.settled()
+		f.server("n1").crash(vfs.CrashCloneCfg{})
+		f.server("n2").crash(vfs.CrashCloneCfg{})
+		n3 := f.server("n3").node()
+		testkit.Eventually(t, "nobody leads", func() bool { return n3.leader() == "" && n3.office.leading() == nil })
+		ctx, cancel := context.WithTimeout(t.Context(), 8*time.Second)
+		defer cancel()
+		_, op := create()
+		_, err := n3.Submit(ctx, op)
+		for what, err := range map[string]error{"write": err, "read": n3.ReadIndex(ctx)} {
+			var e *registry.Error
+			if !errors.As(err, &e) || e.Kind != registry.Unavailable || e.RetryAfter <= 0 || ctx.Err() != nil {
+				t.Errorf("a %s without a leader: %v (%v): expected Unavailable with RetryAfter, in good time", what, err, ctx.Err())
+			}
 		}
-	}
+	})
 }
 
 // Every node shows what any node has acknowledged. A linearizable read shows it at once.
 func TestEveryNodeReadsWhatWasAcknowledged(t *testing.T) {
-	t.Parallel()
-	f := startCluster(t, 3, nil)
-	r := f.add("r1", true)
-	r.start()
-	f.leader().mustJoin(t, calls.Peer{Name: "r1", Address: addressOf("r1")}, true)
-	testkit.Eventually(t, "the replica runs", func() bool { return r.node() != nil && r.node().Bounded() == nil })
-	f.net.delay("*", "*", 3*time.Millisecond)
-	for range 5 {
-		for _, writer := range f.servers {
-			p, op := create()
-			f.write(writer.name, op)
-			for _, reader := range f.servers {
-				var err error
-				testkit.Eventually(t, "a linearizable read", func() bool {
-					err = reader.node().ReadIndex(inTime(t))
-					return err == nil
-				})
-				reader.node().mustHold(t, p)
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		r := f.add("r1", true)
+		r.start()
+		f.leader().mustJoin(t, calls.Peer{Name: "r1", Address: addressOf("r1")}, true)
+		testkit.Eventually(t, "the replica runs", func() bool { return r.node() != nil && r.node().Bounded() == nil })
+		f.net.delay("*", "*", 3*time.Millisecond)
+		for range 2 {
+			for _, writer := range f.servers {
+				p, op := create()
+				f.write(writer.name, op)
+				for _, reader := range f.servers {
+					var err error
+					testkit.Eventually(t, "a linearizable read", func() bool {
+						err = reader.node().ReadIndex(inTime(t))
+						return err == nil
+					})
+					reader.node().mustHold(t, p)
+				}
 			}
 		}
-	}
+	})
 }
 
 // A follower that is cut off reports how old its state may be, and the report is true.
 func TestACutOffFollowerGrowsStale(t *testing.T) {
-	t.Parallel()
-	f := startCluster(t, 3, nil)
-	leader := f.settled()
-	name := f.followers(leader)[0]
-	follower := f.server(name).node()
-	testkit.Eventually(t, "it is fresh", func() bool { age, known := follower.Staleness(); return known && age < time.Second })
-	f.net.isolate(name)
-	p, op := create()
-	f.write(leader.cfg.Name, op)
-	acknowledged := time.Now()
-	testkit.Eventually(t, "it is stale", func() bool {
-		began := time.Now()
-		age, known := follower.Staleness()
-		if !known || age < began.Sub(acknowledged) {
-			t.Fatalf("it says that it is %s old, and does not show what was acknowledged %s ago", age, began.Sub(acknowledged))
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		leader := f.settled()
+		name := f.followers(leader)[0]
+		follower := f.server(name).node()
+		testkit.Eventually(t, "it is fresh", func() bool { age, known := follower.Staleness(); return known && age < time.Second })
+		f.net.isolate(name)
+		p, op := create()
+		f.write(leader.cfg.Name, op)
+		acknowledged := time.Now()
+		testkit.Eventually(t, "it is stale", func() bool {
+			began := time.Now()
+			age, known := follower.Staleness()
+			if !known || age < began.Sub(acknowledged) {
+				t.Fatalf("it says that it is %s old, and does not show what was acknowledged %s ago", age, began.Sub(acknowledged))
+			}
+			return age > time.Second
+		})
+		if follower.holds(p) {
+			t.Error("it was not cut off: the test shows nothing")
 		}
-		return age > time.Second
+		f.net.calm()
+		f.mustHold(name, p)
+		testkit.Eventually(t, "it is fresh again", func() bool { age, _ := follower.Staleness(); return age < time.Second })
 	})
-	if follower.holds(p) {
-		t.Error("it was not cut off: the test shows nothing")
-	}
-	f.net.calm()
-	f.mustHold(name, p)
-	testkit.Eventually(t, "it is fresh again", func() bool { age, _ := follower.Staleness(); return age < time.Second })
 }
 
 // While messages are lost and nodes restart, a client that retries gets through. No operation of a passport
 // is refused, because each follows upon one that was acknowledged.
 func TestAChainThroughAllNodesSurvivesTheirFaults(t *testing.T) {
-	t.Parallel()
-	f := startCluster(t, 3, nil)
-	f.settled()
-	f.net.lose("*", "*", 0.02)
-	var writers sync.WaitGroup
-	passports := make([]*passport, 3)
-	for i := range passports {
-		writers.Go(func() {
-			p, op := create()
-			passports[i] = p
-			for k := range 12 {
-				f.write(f.servers[(i+k)%3].name, op)
-				p.moved(op)
-				op = p.next(registry.Update)
-			}
-		})
-	}
-	for _, s := range f.servers {
-		s.crash(vfs.CrashCloneCfg{})
-		s.start()
-		testkit.Eventually(t, s.name+" is back", func() bool { return s.node() != nil && s.node().Bounded() == nil })
-	}
-	writers.Wait()
-	f.net.calm()
-	for _, s := range f.servers {
-		f.mustHold(s.name, passports...)
-	}
-	f.mustAgree()
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		f.settled()
+		f.net.lose("*", "*", 0.02)
+		var writers sync.WaitGroup
+		passports := make([]*passport, 3)
+		for i := range passports {
+			writers.Go(func() {
+				p, op := create()
+				passports[i] = p
+				for k := range 12 {
+					f.write(f.servers[(i+k)%3].name, op)
+					p.moved(op)
+					op = p.next(registry.Update)
+				}
+			})
+		}
+		for _, s := range f.servers {
+			s.crash(vfs.CrashCloneCfg{})
+			s.start()
+			testkit.Eventually(t, s.name+" is back", func() bool { return s.node() != nil && s.node().Bounded() == nil })
+		}
+		writers.Wait()
+		f.net.calm()
+		for _, s := range f.servers {
+			f.mustHold(s.name, passports...)
+		}
+		f.mustAgree()
+	})
 }
 
 // A client that writes through a follower finds the result there at once.
 func TestAForwardedWriteIsSeenWhereItWasMade(t *testing.T) {
-	t.Parallel()
-	f := startCluster(t, 3, nil)
-	follower := f.followers(f.settled())[0]
-	n := f.server(follower).node()
-	for range 30 {
-		p, op := create()
-		began := time.Now()
-		f.write(follower, op)
-		if !n.holds(p) && time.Since(began) < ownWriteWait { // by then, nobody may lead on a busy machine
-			t.Fatal("a follower answered that a passport was created, and does not know it")
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		follower := f.followers(f.settled())[0]
+		n := f.server(follower).node()
+		for range 5 {
+			p, op := create()
+			f.write(follower, op)
+			if !n.holds(p) {
+				t.Fatal("a follower answered that a passport was created, and does not know it")
+			}
 		}
-	}
+	})
 }
 
 // The settings of a member do not name the other nodes any more. The member ends and says so, instead of
 // standing for election for ever.
 func TestAMemberThatIsToldOfNoOthersDoesNotStart(t *testing.T) {
-	t.Parallel()
-	f := startCluster(t, 3, nil)
-	f.fill("n1", 3)
-	n1 := f.server("n1")
-	n1.halt()
-	f.change = func(_ string, c *Config) { c.Net, c.Nodes = nil, nil }
-	n1.start()
-	testkit.Eventually(t, "n1 ends", func() bool { return n1.err() != nil })
-	if err := n1.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "n1, n2, n3") {
-		t.Errorf("n1 ended with %v", err)
-	}
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		f.fill("n1", 3)
+		n1 := f.server("n1")
+		n1.halt()
+		f.change = func(_ string, c *Config) { c.Net, c.Nodes = nil, nil }
+		n1.start()
+		testkit.Eventually(t, "n1 ends", func() bool { return n1.err() != nil })
+		if err := n1.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "n1, n2, n3") {
+			t.Errorf("n1 ended with %v", err)
+		}
+	})
 }

@@ -33,7 +33,7 @@ func (f *freeSpace) watch(dir string, reserve uint64) {
 // one call asks the file system again, other calls use the previous answer.
 func (f *freeSpace) check() error {
 	now, asked := int64(clock.Steady()), f.asked.Load()
-	if now-asked > int64(time.Second) && f.asked.CompareAndSwap(asked, now) {
+	if (asked == 0 || now-asked > int64(time.Second)) && f.asked.CompareAndSwap(asked, now) {
 		f.free.Store(f.measure())
 	}
 	if free := f.free.Load(); free < f.reserve {

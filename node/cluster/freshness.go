@@ -1,15 +1,12 @@
 package cluster
 
-import (
-	"sync"
-	"sync/atomic"
-)
+import "sync/atomic"
 
 // freshness says how old this node's state is: everything that was acknowledged up to asOf is in it.
 type freshness struct {
 	asOf atomic.Pointer[instant] // nil: not known
 
-	mu sync.Mutex
+	mu ctxMutex
 	// Everything that was acknowledged until the moment at has an index of at most commit. That index is not
 	// applied yet. If at is nil, there is no such note.
 	at     *instant
@@ -34,8 +31,8 @@ func (f *freshness) noteCommit(t instant, commit, applied uint64) {
 		f.noteFresh(t)
 		return
 	}
-	f.mu.Lock()
-	defer f.mu.Unlock()
+	f.mu.wait()
+	defer f.mu.unlock()
 	if f.at == nil {
 		f.at, f.commit = &t, commit
 	}
@@ -43,12 +40,12 @@ func (f *freshness) noteCommit(t instant, commit, applied uint64) {
 
 // noteApplied compares the note of noteCommit with the applied index. follow calls it at each tick.
 func (f *freshness) noteApplied(applied uint64) {
-	f.mu.Lock()
+	f.mu.wait()
 	at, reached := f.at, f.at != nil && f.commit <= applied
 	if reached {
 		f.at, f.commit = nil, 0
 	}
-	f.mu.Unlock()
+	f.mu.unlock()
 	if reached {
 		f.noteFresh(*at)
 	}

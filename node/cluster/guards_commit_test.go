@@ -15,16 +15,9 @@ import (
 // its own entries for committed because of that index.
 func TestWhatOnlyADeposedLeaderHasIsNotCommitted(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, off bool) {
-		if !off {
-			overrulesTail(t, false)
-			return
+		if overrulesTail(t, off) != off {
+			t.Error("nothing went wrong without the guard: the test shows nothing")
 		}
-		for range 10 { // needs a message that was prepared at the right moment
-			if overrulesTail(t, true) {
-				return
-			}
-		}
-		t.Error("nothing went wrong without the guard: the test shows nothing")
 	})
 }
 
@@ -75,9 +68,7 @@ func overrulesTail(t *testing.T, off bool) (wrongly bool) {
 	first := next.raft.LastIndex()
 	// The leader sends to n1 again and again, after longer and longer waits. It prepares each message before
 	// the wait, and sets its commit index after it.
-	for began := time.Now(); time.Since(began) < 5*time.Second; {
-		time.Sleep(10 * time.Millisecond)
-	}
+	time.Sleep(5 * time.Second)
 	written()
 	testkit.Eventually(t, "the first entry is committed", func() bool { return next.raft.CommitIndex() > first })
 	network.mend("n1", "*")

@@ -120,8 +120,7 @@ func TestNothingIsCutThatIsNotDurable(t *testing.T) {
 		{name: "not clamped, with barriers", taken: []func(*wiring){bareLog}, barriers: 5},
 		{name: "neither", taken: []func(*wiring){unflushed, bareLog}},
 	} {
-		t.Run(tt.name, func(t *testing.T) {
-			t.Parallel()
+		runInBubble(t, tt.name, func(t *testing.T) {
 			f := startCluster(t, 1, func(_ string, c *Config) {
 				c.FlushInterval = time.Hour
 				rewire(c, tt.taken...)
@@ -134,9 +133,7 @@ func TestNothingIsCutThatIsNotDurable(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			n.upkeep.compacting.Lock()
-			err := n.upkeep.cutLog(1)
-			n.upkeep.compacting.Unlock()
+			err := n.cutLog(1)
 			if err != nil {
 				t.Fatal(err)
 			}

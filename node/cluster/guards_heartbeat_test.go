@@ -13,9 +13,7 @@ import (
 // it would go on as if it had been elected in that term. So it finishes the write first, and then follows.
 func TestANewerTermWaitsForItsTurn(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, off bool) {
-		network := newNet()
-		network.timeout = time.Minute // for the answer that waits its turn
-		f := startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
+		f := startCluster(t, 3, func(name string, c *Config) {
 			patient(name, c)
 			if off {
 				rewire(c, unfiltered)

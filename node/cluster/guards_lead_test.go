@@ -2,33 +2,13 @@ package cluster
 
 import (
 	"context"
-	"flag"
-	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
-
-	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 )
-
-// With -unguarded, the tests turn guards of the registry off and expect the hazard to strike. That shows that
-// the tests would notice it. Such a run takes long, depends on timing and tells nothing of the registry as it
-// is shipped, so it is a stage of its own in .ci/run.
-var unguarded = flag.Bool("unguarded", false, "take guards out instead, to see that the tests would notice")
-
-// withAndWithoutGuard runs the test of a guard: with the guard, or without it if -unguarded is set.
-func withAndWithoutGuard(t *testing.T, test func(t *testing.T, off bool)) {
-	t.Parallel()
-	name := "guarded"
-	if *unguarded {
-		name = "unguarded"
-	}
-	t.Run(name, func(t *testing.T) { t.Parallel(); test(t, *unguarded) })
-}
 
 // only returns change if on is set, and otherwise a change that does nothing.
 func only(on bool, change func(*Config)) func(*Config) {
@@ -41,14 +21,6 @@ func only(on bool, change func(*Config)) func(*Config) {
 // stuckFor is how long an unguarded cluster must make no progress to count as stuck. Several elections fit in
 // it.
 const stuckFor = 3 * time.Second
-
-// withLongElections gives the nodes of an unguarded test more time before they depose their leader. The
-// leader then stays the same on a busy machine too.
-func withLongElections(c *Config, off bool) {
-	if off {
-		c.HeartbeatTimeout, c.LeaseTimeout = time.Second, time.Second
-	}
-}
 
 // mustMakeNoProgress ends an unguarded test. It requires that name leads all the time and that no write
 // succeeds.
@@ -81,14 +53,10 @@ func (f *fleet) progress(name string) (why string) {
 // A leader whose disk hangs still sends heartbeats, so no other node is elected. It must end itself.
 func TestALeaderWhoseDiskHangsMakesRoom(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, off bool) {
-		f := startCluster(t, 3, func(name string, c *Config) {
-			if name == "n1" { // only here: other disks of a test machine may be slow
-				c.LogStall = 2 * time.Second
-			}
-			if off {
+		f := startCluster(t, 3, func(_ string, c *Config) {
+			if c.LogStall = 2 * time.Second; off {
 				c.LogStall = time.Hour
 			}
-			withLongElections(c, off)
 		})
 		leader := f.makeLeader("n1")
 		name := leader.cfg.Name
@@ -108,14 +76,10 @@ func TestALeaderWhoseDiskHangsMakesRoom(t *testing.T) {
 // hangs.
 func TestALeaderWhoseScrubHangsMakesRoom(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, off bool) {
-		f := startCluster(t, 3, func(name string, c *Config) {
-			if name == "n1" { // only here: other disks of a test machine may be slow
-				c.LogStall = 2 * time.Second
-			}
-			if off {
+		f := startCluster(t, 3, func(_ string, c *Config) {
+			if c.LogStall = 2 * time.Second; off {
 				c.LogStall = time.Hour
 			}
-			withLongElections(c, off)
 		})
 		leader := f.makeLeader("n1")
 		name := leader.cfg.Name
@@ -131,7 +95,7 @@ func TestALeaderWhoseScrubHangsMakesRoom(t *testing.T) {
 // mustMakeRoom requires that the leader ends itself and that the others go on without it.
 func (f *fleet) mustMakeRoom(leader *node) {
 	f.t.Helper()
-	<-leader.Done()
+	testkit.Eventually(f.t, "the leader ends", func() bool { return leader.Err() != nil })
 	other := f.leader(leader.cfg.Name).cfg.Name
 	p, op := create()
 	f.write(other, op)
@@ -198,82 +162,33 @@ func TestARejectedMessageStopsNoReplication(t *testing.T) {
 func TestATransferThatHangsEnds(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, off bool) {
 		network := newNet()
-		gate, hangs := make(chan struct{}), make(chan string, 100)
-		release := sync.OnceFunc(func() { close(gate) })
-		t.Cleanup(release)
+		var answer gate
 		network.onRPC = func(from, to, rpc string) error {
 			if rpc == "TimeoutNow" && from != to {
-				hangs <- from
-				<-gate
+				answer.pass()
 			}
 			return nil
 		}
 		f := startClusterOn(t, 3, network, inMemory, func(_ string, c *Config) {
-			c.LeaderWait, c.HeartbeatTimeout = 50*time.Millisecond, 500*time.Millisecond
-			if c.TransferStall = 0; off { // 0 is the default
+			if off {
 				c.TransferStall = time.Hour
 			}
-			withLongElections(c, off)
 		})
-		var leader *node
-		var term uint64
-		// hang makes the present leader begin a transfer. It reports whether that transfer hangs.
-		hang := func() bool {
-			leader = nil
-			for _, s := range f.servers {
-				if n := s.node(); n != nil && n.office.leading() != nil {
-					leader, term = n, n.raft.CurrentTerm()
-				}
-			}
-			if leader == nil {
-				return false
-			}
-			err := leader.TransferLeadership(inTime(t), "")
-			hung := false
-			for len(hangs) > 0 { // some are from earlier leaders
-				hung = <-hangs == leader.cfg.Name || hung
-			}
-			return hung && registry.KindOf(err) == registry.Unavailable && leader.leadsIn(term)
+		leader := f.settled()
+		release := answer.shut(t)
+		if err := leader.TransferLeadership(inTime(t), ""); registry.KindOf(err) != registry.Unavailable {
+			t.Fatalf("a transfer without an answer: %v", err)
 		}
-		f.settled()
-		testkit.Eventually(t, "a transfer hangs", hang)
 		if off {
 			f.mustMakeNoProgress(leader.cfg.Name)
 			return
 		}
-		var ended string
-		testkit.Eventually(t, "the node whose transfer hangs ends", func() bool {
-			for _, s := range f.servers {
-				if err := s.err(); err != nil && !strings.Contains(err.Error(), "leadership transfer") {
-					t.Fatalf("%s ended: %v", s.name, err)
-				} else if err != nil {
-					ended = s.name
-				}
-			}
-			if ended == "" && (leader == nil || !leader.leadsIn(term)) {
-				hang() // the others elected another leader, on a busy machine: that ended the transfer too
-			}
-			return ended != ""
-		})
+		f.mustMakeRoom(leader)
+		if !strings.Contains(leader.Err().Error(), "leadership transfer") {
+			t.Errorf("the leader ended: %v", leader.Err())
+		}
 		release()
-		_, op := create()
-		testkit.Eventually(t, "a write without "+ended, func() bool {
-			for _, s := range f.servers {
-				if s.name != ended && s.err() != nil { // its transfer hung too: two cannot go on alone
-					s.halt()
-					s.start()
-				}
-			}
-			return slices.ContainsFunc(f.servers, func(s *server) bool {
-				return s.name != ended && f.tryWrite(s.name, op, time.Second) == nil
-			})
-		})
 	})
-}
-
-// leadsIn reports whether the node is Raft's leader in a term.
-func (n *node) leadsIn(term uint64) bool {
-	return n.raft.State() == raft.Leader && n.raft.CurrentTerm() == term
 }
 
 // A node whose clock is wrong does not lead, and its clock does not set registry time.

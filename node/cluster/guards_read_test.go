@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -65,8 +66,8 @@ func deposedWith(t *testing.T, change func(string, *Config), asked func(*fleet, 
 
 // pauseFollow stops the loop in which a node keeps its freshness, until resume is called or the test ends.
 func (n *node) pauseFollow(t *testing.T) (resume func()) {
-	n.follower.fresh.mu.Lock()
-	resume = sync.OnceFunc(n.follower.fresh.mu.Unlock)
+	n.follower.fresh.mu.wait()
+	resume = sync.OnceFunc(n.follower.fresh.mu.unlock)
 	t.Cleanup(resume)
 	return resume
 }
@@ -116,21 +117,12 @@ func TestAnswersOfThePastConfirmNothing(t *testing.T) {
 		mustReadTruly(t, n1, p, off, func(ctx context.Context) error {
 			answer := make(chan error, 1)
 			go func() { answer <- n1.ReadIndex(ctx) }()
-			n1.passLoop(20)
+			synctest.Wait() // the read waits for its confirmation
 			f.net.releaseAnswers("n2", "n1")
 			f.net.releaseAnswers("n3", "n1")
 			return <-answer
 		})
 	})
-}
-
-// passLoop waits until Raft's main loop has taken count messages from one of its channels. By then the loop
-// has also taken what waited in the others.
-func (n *node) passLoop(count int) {
-	for range count {
-		_ = n.raft.BootstrapCluster(raft.Configuration{Servers: []raft.Server{{ID: "n", Address: "n"}}}).Error()
-		time.Sleep(5 * time.Millisecond)
-	}
 }
 
 // A node that wrongly believes that it leads must not refuse an operation because it lacks the one before it.
@@ -175,7 +167,8 @@ func TestALeaderThatStoodStillKnowsItsAge(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, off bool) {
 		f := startCluster(t, 3, func(_ string, c *Config) { only(off, unconfirmed)(c) })
 		f.settled()
-		n1, resumeRaft := f.pauseLeader(t, "n1")
+		n1 := f.makeLeader("n1")
+		resumeRaft := n1.pauseRaft(t)
 		resumeRest := n1.pauseFollow(t)
 		f.net.isolate("n1")
 		p, op := create()
@@ -200,20 +193,6 @@ func TestALeaderThatStoodStillKnowsItsAge(t *testing.T) {
 		}
 		resumeRaft()
 	})
-}
-
-// pauseLeader makes the named node the leader, and pauses its Raft. It begins anew if an election came in between.
-func (f *fleet) pauseLeader(t *testing.T, name string) (leader *node, resume func()) {
-	t.Helper()
-	testkit.Eventually(t, name+" is paused while it leads", func() bool {
-		if resume != nil {
-			resume()
-		}
-		leader = f.makeLeader(name)
-		resume = leader.pauseRaft(t)
-		return leader.raft.State() == raft.Leader
-	})
-	return leader, resume
 }
 
 // pauseRaft stops the main loop of a leader's Raft in the middle of a log write, until resume is called.

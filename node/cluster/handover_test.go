@@ -12,34 +12,36 @@ import (
 
 // Former bug: transfers that failed one after the other looked like one that hangs, and the leader ended.
 func TestFailedTransfersDoNotEndTheLeader(t *testing.T) {
-	t.Parallel()
-	network := newNet()
-	var lost atomic.Bool
-	network.onRPC = func(from, to, rpc string) error {
-		if rpc == "TimeoutNow" && from != to && lost.Load() {
-			return errors.New("connection refused")
+	inBubble(t, func(t *testing.T) {
+		network := newNet()
+		var lost atomic.Bool
+		network.onRPC = func(from, to, rpc string) error {
+			if rpc == "TimeoutNow" && from != to && lost.Load() {
+				return errors.New("connection refused")
+			}
+			return nil
 		}
-		return nil
-	}
-	f := startClusterOn(t, 3, network, inMemory, func(_ string, c *Config) { c.TransferStall = 0 }) // the default
-	leader := f.settled()
-	lost.Store(true)
-	began := time.Now()
-	testkit.Eventually(t, "transfers have failed for longer than one may hang", func() bool {
-		_ = leader.office.handOver("")
-		return time.Since(began) > 2*leader.cfg.TransferStall
+		f := startClusterOn(t, 3, network, inMemory, nil)
+		leader := f.settled()
+		lost.Store(true)
+		began := time.Now()
+		testkit.Eventually(t, "transfers have failed for longer than one may hang", func() bool {
+			_ = leader.office.handOver("")
+			return time.Since(began) > 2*leader.cfg.TransferStall
+		})
+		if err := leader.Err(); err != nil {
+			t.Errorf("the leader ended: %v", err)
+		}
 	})
-	if err := leader.Err(); err != nil {
-		t.Errorf("the leader ended: %v", err)
-	}
 }
 
 // Raft refuses writes while it waits for the next leader to catch up, and a node that is down never does.
 func TestLeadershipIsNotOfferedToANodeThatIsDown(t *testing.T) {
-	t.Parallel()
-	f, _, s := oneStopped(t, nil)
-	testkit.Eventually(t, "the leader refuses", func() bool {
-		err := f.leader().TransferLeadership(inTime(t), s.name)
-		return err != nil && strings.Contains(err.Error(), s.name+" does not answer")
+	inBubble(t, func(t *testing.T) {
+		f, _, s := oneStopped(t, nil)
+		testkit.Eventually(t, "the leader refuses", func() bool {
+			err := f.leader().TransferLeadership(inTime(t), s.name)
+			return err != nil && strings.Contains(err.Error(), s.name+" does not answer")
+		})
 	})
 }

@@ -53,111 +53,114 @@ func (s *server) mustRefuse(why ...string) {
 // Former bug: a node started on the data of another node, and took them for its own. With its vote the other
 // node was elected. Entries that neither of them had were lost, although the rest had acknowledged them.
 func TestDataOfAnotherNodeAreRefused(t *testing.T) {
-	t.Parallel()
-	f := startClusterOn(t, 3, newNet(), nil, nil)
-	f.settled()
-	n1, n2, n3 := f.server("n1"), f.server("n2"), f.server("n3")
-	n1.halt()
-	all := f.fill("n2", 3)
-	n2.halt()
-	n3.halt()
+	inBubble(t, func(t *testing.T) {
+		f := startClusterOn(t, 3, newNet(), nil, nil)
+		f.settled()
+		n1, n2, n3 := f.server("n1"), f.server("n2"), f.server("n3")
+		n1.halt()
+		all := f.fill("n2", 3)
+		n2.halt()
+		n3.halt()
 
-	own, copied := n3.dir, n1.keepCopy()
-	n3.moveTo(copied)
-	n3.mustRefuse("the data of node n1", "this node is n3")
+		own, copied := n3.dir, n1.keepCopy()
+		n3.moveTo(copied)
+		n3.mustRefuse("the data of node n1", "this node is n3")
 
-	first, second := n1.dir, n2.dir
-	n1.moveTo(second)
-	n2.moveTo(first)
-	n1.mustRefuse("the data of node n2", "this node is n1")
-	n2.mustRefuse("the data of node n1", "this node is n2")
+		first, second := n1.dir, n2.dir
+		n1.moveTo(second)
+		n2.moveTo(first)
+		n1.mustRefuse("the data of node n2", "this node is n1")
+		n2.mustRefuse("the data of node n1", "this node is n2")
 
-	n1.moveTo(first)
-	n2.moveTo(second)
-	n3.moveTo(own)
-	for _, s := range f.servers {
-		s.start()
-	}
-	f.mustHold("n1", all...)
-	f.mustAgree()
+		n1.moveTo(first)
+		n2.moveTo(second)
+		n3.moveTo(own)
+		for _, s := range f.servers {
+			s.start()
+		}
+		f.mustHold("n1", all...)
+		f.mustAgree()
+	})
 }
 
 // Former bug: a machine was rolled back to an older image. Its node voted as if it had never acknowledged
 // what came after.
 func TestAnOlderCopyOfANodesDataIsAdmittedAnew(t *testing.T) {
-	t.Parallel()
-	f := startClusterOn(t, 3, newNet(), nil, nil)
-	f.settled()
-	n1 := f.server("n1")
-	n1.halt()
-	older := n1.keepCopy()
-	n1.start()
-	f.settled()
-	all := f.fill("n1", 5)
-	f.mustHold("n1", all...)
-	f.mustKnow("n2", "n1")
-	since := n1.node().data.OwnReach().Since
-	n1.halt()
+	inBubble(t, func(t *testing.T) {
+		f := startClusterOn(t, 3, newNet(), nil, nil)
+		f.settled()
+		n1 := f.server("n1")
+		n1.halt()
+		older := n1.keepCopy()
+		n1.start()
+		f.settled()
+		all := f.fill("n1", 5)
+		f.mustHold("n1", all...)
+		f.mustKnow("n2", "n1")
+		since := n1.node().data.OwnReach().Since
+		n1.halt()
 
-	n1.moveTo(older)
-	n1.start()
-	f.mustHold("n1", all...)
-	testkit.Eventually(t, "n1 votes again", func() bool {
-		return !f.leader().data.IsNonvoter("n1") && f.server("n1").node() != nil
+		n1.moveTo(older)
+		n1.start()
+		f.mustHold("n1", all...)
+		testkit.Eventually(t, "n1 votes again", func() bool {
+			return !f.leader().data.IsNonvoter("n1") && f.server("n1").node() != nil
+		})
+		f.mustAgree()
+		if now := f.server("n1").node().data.OwnReach().Since; now <= since {
+			t.Errorf("n1 lives since term %d, as before, when it did since %d: it was not admitted anew", now, since)
+		}
 	})
-	f.mustAgree()
-	if now := f.server("n1").node().data.OwnReach().Since; now <= since {
-		t.Errorf("n1 lives since term %d, as before, when it did since %d: it was not admitted anew", now, since)
-	}
 }
 
 // Former bug: two nodes of three were rolled back, and elected one of them. The third lost what it had
 // acknowledged with them.
 func TestTwoOlderCopiesElectNobody(t *testing.T) {
-	t.Parallel()
-	f := startClusterOn(t, 3, newNet(), nil, nil)
-	f.settled()
-	n1, n2, n3 := f.server("n1"), f.server("n2"), f.server("n3")
-	older := map[*server]string{}
-	for _, s := range f.servers {
-		s.halt()
-		older[s] = s.keepCopy()
-	}
-	for _, s := range f.servers {
-		s.start()
-	}
-	f.settled()
-	all := f.fill("n3", 5)
-	f.mustHold("n3", all...)
-	f.mustKnow("n3", "n1")
-	f.mustKnow("n3", "n2")
-	for _, s := range f.servers {
-		s.halt()
-	}
-	n1.moveTo(older[n1])
-	n2.moveTo(older[n2])
-	f.net.holdRaft("n3", "*") // n3 cannot be elected
-	f.net.holdRaft("*", "n3")
-	n3.start()
-	testkit.Eventually(t, "n3 answers", func() bool { // without n3, the older copies could go on
-		f.net.mu.Lock()
-		defer f.net.mu.Unlock()
-		return f.net.nodes["n3"] != nil
-	})
-	n1.start()
-	n2.start()
-	for _, s := range []*server{n1, n2} {
-		testkit.Eventually(t, s.name+" waits to be admitted", func() bool {
-			s.mu.Lock()
-			defer s.mu.Unlock()
-			return s.waiting != ""
+	inBubble(t, func(t *testing.T) {
+		f := startClusterOn(t, 3, newNet(), nil, nil)
+		f.settled()
+		n1, n2, n3 := f.server("n1"), f.server("n2"), f.server("n3")
+		older := map[*server]string{}
+		for _, s := range f.servers {
+			s.halt()
+			older[s] = s.keepCopy()
+		}
+		for _, s := range f.servers {
+			s.start()
+		}
+		f.settled()
+		all := f.fill("n3", 5)
+		f.mustHold("n3", all...)
+		f.mustKnow("n3", "n1")
+		f.mustKnow("n3", "n2")
+		for _, s := range f.servers {
+			s.halt()
+		}
+		n1.moveTo(older[n1])
+		n2.moveTo(older[n2])
+		f.net.holdRaft("n3", "*") // n3 cannot be elected
+		f.net.holdRaft("*", "n3")
+		n3.start()
+		testkit.Eventually(t, "n3 answers", func() bool { // without n3, the older copies could go on
+			f.net.mu.Lock()
+			defer f.net.mu.Unlock()
+			return f.net.nodes["n3"] != nil
 		})
-	}
-	// This is what the operator does: the node that holds most is recovered alone. The other two have
-	// forgotten entries, so they are no majority with which it could go on.
-	n3.halt()
-	n3.recover()
-	f.mustHold("n3", all...)
+		n1.start()
+		n2.start()
+		for _, s := range []*server{n1, n2} {
+			testkit.Eventually(t, s.name+" waits to be admitted", func() bool {
+				s.mu.Lock()
+				defer s.mu.Unlock()
+				return s.waiting != ""
+			})
+		}
+		// This is what the operator does: the node that holds most is recovered alone. The other two have
+		// forgotten entries, so they are no majority with which it could go on.
+		n3.halt()
+		n3.recover()
+		f.mustHold("n3", all...)
+	})
 }
 
 // mustKnow waits until one node (name) remembers how far the data of another one (other) reach now.
@@ -171,82 +174,86 @@ func (f *fleet) mustKnow(name, other string) {
 
 // The data come from another registry, where a node had the same name. They are refused.
 func TestDataOfAnotherRegistryAreRefused(t *testing.T) {
-	t.Parallel()
-	f, g := startClusterOn(t, 3, newNet(), nil, nil), startClusterOn(t, 3, newNet(), nil, nil)
-	f.settled()
-	g.settled()
-	all := f.fill("n1", 3)
-	n1, other := f.server("n1"), g.server("n1")
-	n1.halt()
-	other.halt()
-	own := n1.dir
-	n1.moveTo(other.keepCopy())
-	n1.mustRefuse("those of n2 and n3 are of another")
-	n1.moveTo(own)
-	n1.start()
-	f.mustHold("n1", all...)
-	f.mustAgree()
+	inBubble(t, func(t *testing.T) {
+		f, g := startClusterOn(t, 3, newNet(), nil, nil), startClusterOn(t, 3, newNet(), nil, nil)
+		f.settled()
+		g.settled()
+		all := f.fill("n1", 3)
+		n1, other := f.server("n1"), g.server("n1")
+		n1.halt()
+		other.halt()
+		own := n1.dir
+		n1.moveTo(other.keepCopy())
+		n1.mustRefuse("those of n2 and n3 are of another")
+		n1.moveTo(own)
+		n1.start()
+		f.mustHold("n1", all...)
+		f.mustAgree()
+	})
 }
 
 // Only voters decide which registry a node's data belong to. Replicas with the data of another registry are left out,
 // however many there are.
 func TestReplicasOfAnotherRegistryDoNotCount(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	replies := []begin.Answer{
-		{Peer: calls.Peer{Name: "r1"}, Hello: begin.HelloReply{Registry: []byte("another")}},
-		{Peer: calls.Peer{Name: "r2"}, Hello: begin.HelloReply{Registry: n.data.Registry()}},
-	}
-	if left, err := n.entrance.ofThisRegistry(replies); err != nil || len(left) != 1 || left[0].Peer.Name != "r2" {
-		t.Errorf("%+v, %v: expected r2 alone", left, err)
-	}
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		replies := []begin.Answer{
+			{Peer: calls.Peer{Name: "r1"}, Hello: begin.HelloReply{Registry: []byte("another")}},
+			{Peer: calls.Peer{Name: "r2"}, Hello: begin.HelloReply{Registry: n.data.Registry()}},
+		}
+		if left, err := n.entrance.ofThisRegistry(replies); err != nil || len(left) != 1 || left[0].Peer.Name != "r2" {
+			t.Errorf("%+v, %v: expected r2 alone", left, err)
+		}
+	})
 }
 
 // The directory of an earlier release has no stamp. The first start stamps it with the name of this node.
 func TestDataWithoutAStampAreAdoptedOnce(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	if err := os.Mkdir(filepath.Join(dir, "raft"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	path := filepath.Join(dir, "raft", raftlog.FileName)
-	old, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &bbolt.Options{NoFreelistSync: true}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	members := raft.Configuration{Servers: []raft.Server{{ID: "a", Address: "a"}}}
-	err = errors.Join(old.SetUint64(raftlog.KeyCurrentTerm, 5),
-		old.StoreLog(&raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(members)}), old.Close())
-	if err != nil {
-		t.Fatal(err)
-	}
-	n, err := open(t.Context(), dir, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if since := n.data.OwnReach().Since; since != 5 {
-		t.Errorf("the stamp says that this life of the node began in term %d: expected 5", since)
-	}
-	if err := n.close(); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := open(t.Context(), dir, func(c *Config) { c.Name = "b" }); !errors.Is(err, registry.Invalid) {
-		t.Errorf("the same data for another node: %v: expected them to be refused", err)
-	}
+	inBubble(t, func(t *testing.T) {
+		dir := t.TempDir()
+		if err := os.Mkdir(filepath.Join(dir, "raft"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		path := filepath.Join(dir, "raft", raftlog.FileName)
+		old, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &bbolt.Options{NoFreelistSync: true}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		members := raft.Configuration{Servers: []raft.Server{{ID: "a", Address: "a"}}}
+		err = errors.Join(old.SetUint64(raftlog.KeyCurrentTerm, 5),
+			old.StoreLog(&raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(members)}), old.Close())
+		if err != nil {
+			t.Fatal(err)
+		}
+		n, err := open(t.Context(), dir, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if since := n.data.OwnReach().Since; since != 5 {
+			t.Errorf("the stamp says that this life of the node began in term %d: expected 5", since)
+		}
+		if err := n.close(); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := open(t.Context(), dir, func(c *Config) { c.Name = "b" }); !errors.Is(err, registry.Invalid) {
+			t.Errorf("the same data for another node: %v: expected them to be refused", err)
+		}
+	})
 }
 
 // All nodes were off, and one does not come back. The others do not wait for what it knows.
 func TestTwoOfThreeStartWithoutTheThird(t *testing.T) {
-	t.Parallel()
-	f := startClusterOn(t, 3, newNet(), nil, nil)
-	all := f.fill("n2", 3)
-	f.mustHold("n1", all...)
-	for _, s := range f.servers {
-		s.halt()
-	}
-	f.server("n1").start()
-	f.server("n2").start()
-	p, op := create()
-	f.write("n1", op)
-	f.mustHold("n2", append(all, p)...)
+	inBubble(t, func(t *testing.T) {
+		f := startClusterOn(t, 3, newNet(), nil, nil)
+		all := f.fill("n2", 3)
+		f.mustHold("n1", all...)
+		for _, s := range f.servers {
+			s.halt()
+		}
+		f.server("n1").start()
+		f.server("n2").start()
+		p, op := create()
+		f.write("n1", op)
+		f.mustHold("n2", append(all, p)...)
+	})
 }

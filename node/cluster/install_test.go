@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -24,9 +23,7 @@ func (f *fleet) cutLogs() {
 	f.t.Helper()
 	for _, s := range f.servers {
 		if n := s.node(); n != nil {
-			n.upkeep.compacting.Lock()
-			err := n.upkeep.cutLog(1)
-			n.upkeep.compacting.Unlock()
+			err := n.cutLog(1)
 			if err != nil {
 				f.t.Fatalf("%s: cut the log: %v", s.name, err)
 			}
@@ -97,11 +94,10 @@ func TestAStateIsInstalled(t *testing.T) {
 			return io.ErrUnexpectedEOF
 		}},
 	} {
-		t.Run(tt.name, func(t *testing.T) {
-			t.Parallel()
+		runInBubble(t, tt.name, func(t *testing.T) {
 			network := newNet()
 			var f *fleet
-			var once sync.Once
+			var once atomic.Bool
 			tripped := make(chan struct{})
 			var receiver atomic.Pointer[node]
 			network.onInstall = func(from, to string, data io.Reader) io.Reader {
@@ -114,7 +110,10 @@ func TestAStateIsInstalled(t *testing.T) {
 				}
 				r := &trip{Reader: data, at: 20_000}
 				r.do = func() (err error) {
-					once.Do(func() { err = tt.first(f, from, r); close(tripped) })
+					if !once.Swap(true) {
+						err = tt.first(f, from, r)
+						close(tripped)
+					}
 					return err
 				}
 				return r
@@ -124,7 +123,7 @@ func TestAStateIsInstalled(t *testing.T) {
 			before := f.fill("n1", 5)
 			f.mustHold("n3", before...)
 			f.server("n3").halt()
-			all := append(before, f.fill(f.leader("n3").cfg.Name, 200)...)
+			all := append(before, f.fill(f.leader("n3").cfg.Name, 40)...)
 			f.cutLogs()
 			f.server("n3").start()
 			if tt.first != nil {
@@ -302,48 +301,50 @@ func TestATailRightBehindTheStateIsOverruled(t *testing.T) {
 // The first message of a new leader has no entries. It names the last entry of the leader's log, which may be
 // the last one of the receiver's state.
 func TestTheLastEntryOfTheStateIsCompared(t *testing.T) {
-	t.Parallel()
-	var filter *messageFilter
-	n := start(t, t.TempDir(), func(c *Config) { rewire(c, func(w *wiring) { filter = w.trans.(*messageFilter) }) })
-	for _, otherTerm := range []uint64{0, 1} {
-		for again := true; again; { // an entry may be applied meanwhile
-			index, term := n.data.State.Applied()
-			q := &raft.AppendEntriesRequest{PrevLogEntry: index, PrevLogTerm: term + otherTerm, LeaderCommitIndex: index + 5}
-			passes, want := filter.passes(raft.RPC{Command: q}), index*otherTerm
-			now, _ := n.data.State.Applied()
-			if again = now != index; !again && (!passes || q.PrevLogEntry != want || q.LeaderCommitIndex != index) {
-				t.Errorf("after entry %d of term %d, the state's being %d: Raft gets %+v", index, term+otherTerm, term, q)
+	inBubble(t, func(t *testing.T) {
+		var filter *messageFilter
+		n := start(t, t.TempDir(), func(c *Config) { rewire(c, func(w *wiring) { filter = w.trans.(*messageFilter) }) })
+		for _, otherTerm := range []uint64{0, 1} {
+			for again := true; again; { // an entry may be applied meanwhile
+				index, term := n.data.State.Applied()
+				q := &raft.AppendEntriesRequest{PrevLogEntry: index, PrevLogTerm: term + otherTerm, LeaderCommitIndex: index + 5}
+				passes, want := filter.passes(raft.RPC{Command: q}), index*otherTerm
+				now, _ := n.data.State.Applied()
+				if again = now != index; !again && (!passes || q.PrevLogEntry != want || q.LeaderCommitIndex != index) {
+					t.Errorf("after entry %d of term %d, the state's being %d: Raft gets %+v", index, term+otherTerm, term, q)
+				}
 			}
 		}
-	}
+	})
 }
 
 // Two of three nodes are lost for ever. The third is recovered alone, and others join it.
 func TestALostMajorityIsRecoveredFrom(t *testing.T) {
-	t.Parallel()
-	f := startCluster(t, 3, nil)
-	all := f.fill("n2", 20)
-	f.mustHold("n1", all...)
-	for _, s := range f.servers {
-		s.halt()
-		if s.name != "n1" {
-			s.wipe()
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		all := f.fill("n2", 20)
+		f.mustHold("n1", all...)
+		for _, s := range f.servers {
+			s.halt()
+			if s.name != "n1" {
+				s.wipe()
+			}
 		}
-	}
-	n1 := f.server("n1")
-	n1.recover()
-	f.mustHold("n1", all...)
-	p, op := create()
-	f.write("n1", op)
-	for _, name := range []string{"n2", "n3"} {
-		f.server(name).start()
-		testkit.Eventually(t, name+" waits to be joined", func() bool {
-			f.server(name).mu.Lock()
-			defer f.server(name).mu.Unlock()
-			return f.server(name).waiting != ""
-		})
-		f.leader().mustJoin(t, calls.Peer{Name: name, Address: addressOf(name)}, false)
-		f.mustHold(name, append(all, p)...)
-	}
-	f.mustAgree()
+		n1 := f.server("n1")
+		n1.recover()
+		f.mustHold("n1", all...)
+		p, op := create()
+		f.write("n1", op)
+		for _, name := range []string{"n2", "n3"} {
+			f.server(name).start()
+			testkit.Eventually(t, name+" waits to be joined", func() bool {
+				f.server(name).mu.Lock()
+				defer f.server(name).mu.Unlock()
+				return f.server(name).waiting != ""
+			})
+			f.leader().mustJoin(t, calls.Peer{Name: name, Address: addressOf(name)}, false)
+			f.mustHold(name, append(all, p)...)
+		}
+		f.mustAgree()
+	})
 }

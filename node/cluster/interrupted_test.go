@@ -17,98 +17,100 @@ import (
 // Former bug: a restore that was killed left a directory behind. Either a start founded another registry in
 // it, or neither a start nor another restore accepted it.
 func TestAnInterruptedRestoreIsBegunAnew(t *testing.T) {
-	t.Parallel()
-	f := startClusterOn(t, 1, newNet(), nil, nil)
-	all := f.fill("n1", 3)
-	b, err := f.server("n1").node().Backup(inTime(t), false)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var backup bytes.Buffer
-	_, err = b.WriteTo(&backup)
-	if err := b.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	n1 := f.server("n1")
-	n1.halt()
-	restore := func(r io.Reader) error {
-		_, err := Restore(t.Context(), n1.config(n1.dir), n1.dir, r, f.founders, nil, nil)
-		return err
-	}
-	for what, left := range map[string][]string{
-		"while it received": {"restoring", "state-0-0-1.partial/x"},
-		"before the log":    {"restoring", "state-0-0-1/x", "state.current"},
-		"in the log":        {"restoring", "state-0-0-1/x", "state.current", "raft/" + raftlog.FileName},
-	} {
-		n1.moveTo(t.TempDir())
-		for _, name := range left {
-			path := filepath.Join(n1.dir, name)
-			if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-				t.Fatal(err)
+	inBubble(t, func(t *testing.T) {
+		f := startClusterOn(t, 1, newNet(), nil, nil)
+		all := f.fill("n1", 3)
+		b, err := f.server("n1").node().Backup(inTime(t), false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var backup bytes.Buffer
+		_, err = b.WriteTo(&backup)
+		if err := b.Close(); err != nil {
+			t.Fatal(err)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		n1 := f.server("n1")
+		n1.halt()
+		restore := func(r io.Reader) error {
+			_, err := Restore(t.Context(), n1.config(n1.dir), n1.dir, r, f.founders, nil, nil)
+			return err
+		}
+		for what, left := range map[string][]string{
+			"while it received": {"restoring", "state-0-0-1.partial/x"},
+			"before the log":    {"restoring", "state-0-0-1/x", "state.current"},
+			"in the log":        {"restoring", "state-0-0-1/x", "state.current", "raft/" + raftlog.FileName},
+		} {
+			n1.moveTo(t.TempDir())
+			for _, name := range left {
+				path := filepath.Join(n1.dir, name)
+				if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+					t.Fatal(err)
+				}
+				if err := os.WriteFile(path, []byte("cut off"), 0o600); err != nil {
+					t.Fatal(err)
+				}
 			}
-			if err := os.WriteFile(path, []byte("cut off"), 0o600); err != nil {
-				t.Fatal(err)
+			if !RestoreInterrupted(n1.dir) {
+				t.Errorf("killed %s: it does not show", what)
+			}
+			if err := restore(bytes.NewReader(backup.Bytes())); err != nil {
+				t.Errorf("killed %s, and tried again: %v", what, err)
+			}
+			if RestoreInterrupted(n1.dir) {
+				t.Errorf("killed %s, and done again: it still shows", what)
 			}
 		}
-		if !RestoreInterrupted(n1.dir) {
-			t.Errorf("killed %s: it does not show", what)
-		}
-		if err := restore(bytes.NewReader(backup.Bytes())); err != nil {
-			t.Errorf("killed %s, and tried again: %v", what, err)
-		}
-		if RestoreInterrupted(n1.dir) {
-			t.Errorf("killed %s, and done again: it still shows", what)
-		}
-	}
-	n1.start()
-	f.mustHold("n1", all...)
+		n1.start()
+		f.mustHold("n1", all...)
 
-	n1.halt()
-	n1.moveTo(t.TempDir())
-	if err := restore(bytes.NewReader(backup.Bytes()[:backup.Len()/2])); err == nil || RestoreInterrupted(n1.dir) {
-		t.Errorf("half a backup: %v: expected it to be refused, and nothing to be left", err)
-	}
+		n1.halt()
+		n1.moveTo(t.TempDir())
+		if err := restore(bytes.NewReader(backup.Bytes()[:backup.Len()/2])); err == nil || RestoreInterrupted(n1.dir) {
+			t.Errorf("half a backup: %v: expected it to be refused, and nothing to be left", err)
+		}
+	})
 }
 
 // Former bug: damage that nobody had read got into backups. These counted as verified, and replaced good
 // ones.
 func TestDamageDoesNotGetIntoABackup(t *testing.T) {
-	t.Parallel()
-	f := startClusterOn(t, 1, newNet(), nil, nil)
-	f.fill("n1", 200)
-	n1 := f.server("n1")
-	n1.halt() // flushes
-	tables, err := filepath.Glob(filepath.Join(n1.dir, "state*", "*.sst"))
-	if err != nil || len(tables) == 0 {
-		t.Fatalf("%v, %v: expected tables of the state", tables, err)
-	}
-	for _, path := range tables {
-		content, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
+	inBubble(t, func(t *testing.T) {
+		f := startClusterOn(t, 1, newNet(), nil, nil)
+		f.fill("n1", 200)
+		n1 := f.server("n1")
+		n1.halt() // flushes
+		tables, err := filepath.Glob(filepath.Join(n1.dir, "state*", "*.sst"))
+		if err != nil || len(tables) == 0 {
+			t.Fatalf("%v, %v: expected tables of the state", tables, err)
 		}
-		if len(content) > 1<<15 {
-			content[len(content)/2] ^= 1
+		for _, path := range tables {
+			content, err := os.ReadFile(path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if len(content) > 1<<15 {
+				content[len(content)/2] ^= 1
+			}
+			if err := os.WriteFile(path, content, 0o600); err != nil {
+				t.Fatal(err)
+			}
 		}
-		if err := os.WriteFile(path, content, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	n1.start()
-	testkit.Eventually(t, "a backup is refused", func() bool {
-		n := n1.node()
-		if n == nil {
-			return false
-		}
-		b, err := n.Backup(inTime(t), true)
-		if err == nil {
-			_ = b.Close()
-			t.Fatal("a damaged state was backed up")
-		}
-		return strings.Contains(err.Error(), "no backup was made")
+		n1.start()
+		testkit.Eventually(t, "a backup is refused", func() bool {
+			n := n1.node()
+			if n == nil {
+				return false
+			}
+			b, err := n.Backup(inTime(t), true)
+			if err == nil {
+				_ = b.Close()
+				t.Fatal("a damaged state was backed up")
+			}
+			return strings.Contains(err.Error(), "no backup was made")
+		})
+		n1.crash(vfs.CrashCloneCfg{}) // a damaged state cannot be closed in good order
 	})
-	n1.crash(vfs.CrashCloneCfg{}) // a damaged state cannot be closed in good order
 }

@@ -48,69 +48,73 @@ func (l *otherReleaseLinks) Probe(context.Context, string, string, string, []byt
 // Former bug: a node of a release that is too old for the registry's level was joined, and stopped at its
 // first entry.
 func TestAReleaseThatDoesNotKnowTheLevelIsNotJoined(t *testing.T) {
-	t.Parallel()
-	f := startSteady(t, func(_ string, c *Config) {
-		c.Net = otherRelease{c.Net, begin.HelloReply{MaxLevel: 0, Version: "of old"}}
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, func(_ string, c *Config) {
+			c.Net = otherRelease{c.Net, begin.HelloReply{MaxLevel: 0, Version: "of old"}}
+		})
+		leader := f.settled()
+		err := leader.Join(inTime(t), calls.Peer{Name: "n4", Address: addressOf("n4")}, false)
+		if !errors.Is(err, registry.Conflict) || !strings.Contains(err.Error(), fmt.Sprintf("version of old, which knows levels up to 0, and this registry is at level %d", state.MaxLevel)) {
+			t.Errorf("joined a node of an old release: %v: expected a conflict that names both levels", err)
+		}
+		if begin.IsMember(leader.members(), "n4") {
+			t.Error("it is a member")
+		}
 	})
-	leader := f.settled()
-	err := leader.Join(inTime(t), calls.Peer{Name: "n4", Address: addressOf("n4")}, false)
-	if !errors.Is(err, registry.Conflict) || !strings.Contains(err.Error(), fmt.Sprintf("version of old, which knows levels up to 0, and this registry is at level %d", state.MaxLevel)) {
-		t.Errorf("joined a node of an old release: %v: expected a conflict that names both levels", err)
-	}
-	if begin.IsMember(leader.members(), "n4") {
-		t.Error("it is a member")
-	}
 }
 
 // Former bug: a member that had lost its disk was started with a release that is too old, and was admitted
 // again.
 func TestAReleaseThatDoesNotKnowTheLevelDoesNotBegin(t *testing.T) {
-	t.Parallel()
-	f := startCluster(t, 3, func(name string, c *Config) {
-		if name == "n4" {
-			c.Net = otherRelease{c.Net, begin.HelloReply{Begun: true, Level: state.MaxLevel + 1, MaxLevel: state.MaxLevel + 1, Version: "to come"}}
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, func(name string, c *Config) {
+			if name == "n4" {
+				c.Net = otherRelease{c.Net, begin.HelloReply{Begun: true, Level: state.MaxLevel + 1, MaxLevel: state.MaxLevel + 1, Version: "to come"}}
+			}
+		})
+		leader := f.settled()
+		leader.mustJoin(t, calls.Peer{Name: "n4", Address: addressOf("n4")}, true)
+		n4 := f.add("n4", true)
+		n4.start()
+		testkit.Eventually(t, "n4 begins or gives up", func() bool { return n4.node() != nil || n4.err() != nil })
+		if err := n4.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), fmt.Sprintf("version to come, is at level %d", state.MaxLevel+1)) {
+			t.Errorf("n4: %v: expected to be told both levels", err)
 		}
 	})
-	leader := f.settled()
-	leader.mustJoin(t, calls.Peer{Name: "n4", Address: addressOf("n4")}, true)
-	n4 := f.add("n4", true)
-	n4.start()
-	testkit.Eventually(t, "n4 begins or gives up", func() bool { return n4.node() != nil || n4.err() != nil })
-	if err := n4.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), fmt.Sprintf("version to come, is at level %d", state.MaxLevel+1)) {
-		t.Errorf("n4: %v: expected to be told both levels", err)
-	}
 }
 
 // A new registry needs no upgrade, because its first leader raises the level before anything is written.
 func TestANewRegistryBeginsAtTheNewestLevel(t *testing.T) {
-	t.Parallel()
-	f := startCluster(t, 3, nil)
-	if got := f.settled().st.Level(); got != state.MaxLevel {
-		t.Errorf("the level is %d: expected %d", got, state.MaxLevel)
-	}
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		if got := f.settled().st.Level(); got != state.MaxLevel {
+			t.Errorf("the level is %d: expected %d", got, state.MaxLevel)
+		}
+	})
 }
 
 // Former bug: a founder that missed the first election waited to be admitted, while the leader waited for its
 // report. The registry then began at level 1, without proofs.
 func TestALateFounderDoesNotKeepTheLevelDown(t *testing.T) {
-	t.Parallel()
-	network := newNet()
-	var elected atomic.Bool
-	network.onCall = func(from, _, _ string, _ []byte) error {
-		if from == "n3" && !elected.Load() { // it answers, but does not learn that all founders are there
-			return errors.New("connection refused")
+	inBubble(t, func(t *testing.T) {
+		network := newNet()
+		var elected atomic.Bool
+		network.onCall = func(from, _, _ string, _ []byte) error {
+			if from == "n3" && !elected.Load() { // it answers, but does not learn that all founders are there
+				return errors.New("connection refused")
+			}
+			return nil
 		}
-		return nil
-	}
-	f := newFleet(t, 3, network, nil)
-	for _, s := range f.servers {
-		s.start()
-	}
-	level := f.leader().st.Level()
-	elected.Store(true)
-	if level != state.MaxLevel {
-		t.Errorf("the registry began at level %d: expected %d", level, state.MaxLevel)
-	}
-	f.prepare()
-	f.mustAgree()
+		f := newFleet(t, 3, network, nil)
+		for _, s := range f.servers {
+			s.start()
+		}
+		level := f.leader().st.Level()
+		elected.Store(true)
+		if level != state.MaxLevel {
+			t.Errorf("the registry began at level %d: expected %d", level, state.MaxLevel)
+		}
+		f.prepare()
+		f.mustAgree()
+	})
 }

@@ -7,15 +7,36 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/raftlog"
 )
 
+// openQuickLog opens a log that is never synced, so that the machine's disk does not slow the tests. An append takes
+// a millisecond instead, in which other things can happen.
+func openQuickLog(path string) (raftlog.File, error) {
+	o := boltlog.Options(1 << 20)
+	o.NoSync, o.NoGrowSync = true, true
+	f, err := boltlog.Open(path, o)
+	return quickFile{f}, err
+}
+
+type quickFile struct{ raftlog.File }
+
+func (f quickFile) StoreLogs(logs []*raft.Log) error {
+	time.Sleep(time.Millisecond)
+	return f.File.StoreLogs(logs)
+}
+
+// onRealDisk gives a node the log of production, which is synced.
+func onRealDisk(c *Config) { c.OpenLog = nil }
+
 // logDisk is the disk of a Raft log, whose faults the test chooses.
 type logDisk struct {
-	hangs   sync.RWMutex           // held for writing while appends hang, in their last step
+	hangs   gate                   // shut while appends hang, in their last step
 	ending  atomic.Int64           // appends that have come to this step
 	full    atomic.Bool            // appends find no space
 	deleted atomic.Pointer[func()] // called after entries were deleted; may be nil
@@ -47,8 +68,7 @@ func (f *diskFile) StoreLogs(logs []*raft.Log) error {
 	err := f.File.StoreLogs(logs)
 	f.disk.ending.Add(1)
 	defer f.disk.ending.Add(-1)
-	f.disk.hangs.RLock()
-	defer f.disk.hangs.RUnlock()
+	f.disk.hangs.pass()
 	return err
 }
 
@@ -70,10 +90,7 @@ func (f *diskFile) FreeBytes() int64 {
 // hold makes appends to the log of a node hang, until release is called or the test ends. The node still
 // answers heartbeats. Entries that need this node for their majority are not committed.
 func (n *node) hold(t testing.TB) (release func()) {
-	n.disk.hangs.Lock()
-	release = sync.OnceFunc(n.disk.hangs.Unlock)
-	t.Cleanup(release)
-	return release
+	return n.disk.hangs.shut(t)
 }
 
 // seize blocks every use of a node's log, as a disk that hangs does, until release is called or the test
@@ -119,7 +136,7 @@ func store(t *testing.T, s raft.LogStore, from, to, term uint64) {
 // newLog makes an empty log. The test fails when the log ends its node.
 func newLog(t *testing.T, disk *logDisk) *raftlog.Log {
 	t.Helper()
-	var c Config
+	c := Config{OpenLog: openQuickLog}
 	disk.attach(&c)
 	l, err := raftlog.Open(filepath.Join(t.TempDir(), raftlog.FileName), c.OpenLog, func(err error) { t.Error(err) })
 	if err != nil {

@@ -3,17 +3,17 @@ package cluster
 import (
 	"sync/atomic"
 	"time"
-
-	"github.com/dcann/dcann/node/clock"
 )
 
-// ownClock has the clocks of this machine, with a wall clock that nobody sets while the tests run. The host
-// of a virtual machine sets its clock after a pause, and nodes rightly write nothing then.
-type ownClock struct{ clock.Machine }
+// ownClock has the clocks of a machine whose wall clock nobody sets. It follows the clock of a bubble. Outside of
+// one, it ignores the host of a virtual machine, which sets the wall clock after a pause.
+type ownClock struct{}
 
-var bootedAt = time.Now().Add(-clock.Machine{}.SinceBoot()).Round(0)
+var processStart = time.Now()
 
-func (c ownClock) Now() time.Time { return bootedAt.Add(c.SinceBoot()) }
+func (ownClock) Now() time.Time             { return processStart.Add(time.Since(processStart)).Round(0) }
+func (c ownClock) SinceBoot() time.Duration { return time.Duration(c.Now().UnixNano()) }
+func (ownClock) Boot() string               { return "first" }
 
 // setClock has the clocks of a machine that a test sets, suspends and boots.
 type setClock struct {

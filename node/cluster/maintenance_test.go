@@ -46,48 +46,50 @@ func (n *node) becomesDurable(t *testing.T) {
 }
 
 func TestAStateBecomesDurableByItself(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), func(c *Config) { c.FlushInterval = 10 * time.Millisecond })
-	for range 3 {
-		_, op := create()
-		n.mustSubmit(t, op)
-		n.becomesDurable(t)
-	}
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), func(c *Config) { c.FlushInterval = 10 * time.Millisecond })
+		for range 3 {
+			_, op := create()
+			n.mustSubmit(t, op)
+			n.becomesDurable(t)
+		}
+	})
 }
 
 // While a state is sent to another node, and until that node asks for the entries after it, the log keeps
 // these entries, even beyond its size limit. A larger limit still holds.
 func TestTheLogIsKeptWhileAStateIsSent(t *testing.T) {
-	t.Parallel()
-	const limit = 512 << 10
-	f := startCluster(t, 1, func(_ string, c *Config) { c.TrailingBytes, c.FlushInterval = limit, time.Millisecond })
-	n := f.settled()
-	_, sent, err := n.machine.Snapshots().Open("for another node")
-	if err != nil {
-		t.Fatal(err)
-	}
-	mustKeep := func(when string) {
-		t.Helper()
-		n.grow(t, 2*limit)
-		first := n.Status().LogFirst
-		n.kept(t)
-		if s := n.Status(); s.LogFirst != first || s.LogBytes <= 2*limit {
-			t.Errorf("%s the log was cut from %d to %d, and holds %d bytes", when, first, s.LogFirst, s.LogBytes)
+	inBubble(t, func(t *testing.T) {
+		const limit = 512 << 10
+		f := startCluster(t, 1, func(_ string, c *Config) { c.TrailingBytes, c.FlushInterval = limit, time.Millisecond })
+		n := f.settled()
+		_, sent, err := n.machine.Snapshots().Open("for another node")
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	mustCut := func(when string) {
-		t.Helper()
-		testkit.Eventually(t, when+" the log is cut", func() bool { return n.data.Log.Bytes() <= limit })
-		n.mustKeepTheRule(t)
-	}
-	mustKeep("while a checkpoint is open")
-	n.grow(t, keptAtMost*limit)
-	mustCut("beyond its utmost")
-	if err := sent.Close(); err != nil {
-		t.Fatal(err)
-	}
-	n.machine.Snapshots().KeepLogFor(time.Hour) // however long this takes
-	mustKeep("after a checkpoint was sent")
-	n.machine.Snapshots().KeepLogFor(0)
-	mustCut("after that")
+		mustKeep := func(when string) {
+			t.Helper()
+			n.grow(t, 2*limit)
+			first := n.Status().LogFirst
+			n.kept(t)
+			if s := n.Status(); s.LogFirst != first || s.LogBytes <= 2*limit {
+				t.Errorf("%s the log was cut from %d to %d, and holds %d bytes", when, first, s.LogFirst, s.LogBytes)
+			}
+		}
+		mustCut := func(when string) {
+			t.Helper()
+			testkit.Eventually(t, when+" the log is cut", func() bool { return n.data.Log.Bytes() <= limit })
+			n.mustKeepTheRule(t)
+		}
+		mustKeep("while a checkpoint is open")
+		n.grow(t, keptAtMost*limit)
+		mustCut("beyond its utmost")
+		if err := sent.Close(); err != nil {
+			t.Fatal(err)
+		}
+		n.machine.Snapshots().KeepLogFor(time.Hour) // however long this takes
+		mustKeep("after a checkpoint was sent")
+		n.machine.Snapshots().KeepLogFor(0)
+		mustCut("after that")
+	})
 }

@@ -93,7 +93,8 @@ func (m *membership) TransferLeadership(ctx context.Context, to string) error {
 	return m.sendToLeader(ctx, membershipRequest{Change: changeTransfer, Name: to})
 }
 
-// ctxMutex is a mutex whose lock gives up when the context ends.
+// ctxMutex is a mutex whose lock gives up when the context ends. Unlike a sync.Mutex, it does not stop the clock
+// of testing/synctest while somebody waits for it.
 type ctxMutex chan struct{}
 
 func (m ctxMutex) lock(ctx context.Context) error {
@@ -115,6 +116,18 @@ func (m ctxMutex) lockWithin(ctx context.Context) bool {
 		return false
 	}
 	return true
+}
+
+// wait takes the lock, however long that takes.
+func (m ctxMutex) wait() { m <- struct{}{} }
+
+func (m ctxMutex) tryLock() bool {
+	select {
+	case m <- struct{}{}:
+		return true
+	default:
+		return false
+	}
 }
 
 func (m ctxMutex) unlock() { <-m }

@@ -23,304 +23,315 @@ import (
 // A new node votes once it has caught up. A replica never votes. Both hold all data. Any member can be asked
 // to join them.
 func TestNodesJoin(t *testing.T) {
-	t.Parallel()
-	f := startSteady(t, nil)
-	leader := f.settled()
-	all := f.fill("n1", 20)
-	ask := f.server(f.followers(leader)[0]).node()
-	for _, s := range []*server{f.add("r1", true), f.add("n4", false)} {
-		s.start()
-		ask.mustJoin(t, calls.Peer{Name: s.name, Address: s.address}, s.replica)
-		if err := ask.Join(inTime(t), calls.Peer{Name: s.name, Address: s.address}, s.replica); err != nil {
-			t.Errorf("join %s again: %v", s.name, err)
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		leader := f.settled()
+		all := f.fill("n1", 20)
+		ask := f.server(f.followers(leader)[0]).node()
+		for _, s := range []*server{f.add("r1", true), f.add("n4", false)} {
+			s.start()
+			ask.mustJoin(t, calls.Peer{Name: s.name, Address: s.address}, s.replica)
+			if err := ask.Join(inTime(t), calls.Peer{Name: s.name, Address: s.address}, s.replica); err != nil {
+				t.Errorf("join %s again: %v", s.name, err)
+			}
+			f.mustHold(s.name, all...)
 		}
-		f.mustHold(s.name, all...)
-	}
-	// n4 votes by now. If r1 were promoted at all, it would have been before n4.
-	testkit.Eventually(t, "all know", func() bool { return len(ask.members().Servers) == 5 })
-	if v := ask.voters(); !slices.Equal(v, []string{"n1", "n2", "n3", "n4"}) {
-		t.Errorf("the voters are %v", v)
-	}
-	p, op := create()
-	f.write("r1", op)
-	f.mustHold("n4", append(all, p)...)
-	f.mustAgree()
+		// n4 votes by now. If r1 were promoted at all, it would have been before n4.
+		testkit.Eventually(t, "all know", func() bool { return len(ask.members().Servers) == 5 })
+		if v := ask.voters(); !slices.Equal(v, []string{"n1", "n2", "n3", "n4"}) {
+			t.Errorf("the voters are %v", v)
+		}
+		p, op := create()
+		f.write("r1", op)
+		f.mustHold("n4", append(all, p)...)
+		f.mustAgree()
 
-	for what, bad := range map[string]func() error{
-		"an address that another has": func() error { return ask.Join(inTime(t), calls.Peer{Name: "n5", Address: addressOf("n1")}, false) },
-		"a voter as a replica":        func() error { return ask.Join(inTime(t), calls.Peer{Name: "n4", Address: addressOf("n4")}, true) },
-		"a bad name":                  func() error { return ask.Join(inTime(t), calls.Peer{Name: "N 5", Address: addressOf("n5")}, false) },
-		"leadership of a replica":     func() error { return ask.TransferLeadership(inTime(t), "r1") },
-	} {
-		if err := bad(); registry.KindOf(err) != registry.Invalid {
-			t.Errorf("%s: %v: expected a refusal as invalid", what, err)
+		for what, bad := range map[string]func() error{
+			"an address that another has": func() error { return ask.Join(inTime(t), calls.Peer{Name: "n5", Address: addressOf("n1")}, false) },
+			"a voter as a replica":        func() error { return ask.Join(inTime(t), calls.Peer{Name: "n4", Address: addressOf("n4")}, true) },
+			"a bad name":                  func() error { return ask.Join(inTime(t), calls.Peer{Name: "N 5", Address: addressOf("n5")}, false) },
+			"leadership of a replica":     func() error { return ask.TransferLeadership(inTime(t), "r1") },
+		} {
+			if err := bad(); registry.KindOf(err) != registry.Invalid {
+				t.Errorf("%s: %v: expected a refusal as invalid", what, err)
+			}
 		}
-	}
+	})
 }
 
 // A node that votes is a voter, whatever its settings say. The overview shows it as a voter, and it does not
 // start with settings that make it a replica.
 func TestAVoterIsNoReplica(t *testing.T) {
-	t.Parallel()
-	f := startCluster(t, 1, nil)
-	s := f.add("n2", false)
-	s.start()
-	f.leader().mustJoin(t, calls.Peer{Name: "n2", Address: s.address}, false)
-	f.settled()
-	leader := f.makeLeader("n1")
-	report := s.node().follower.ownReport()
-	report.Replica = true // an earlier release started with such settings, and reported this
-	leader.reports.note("n2", heardReport{followRequest: report, at: time.Now()})
-	o, err := leader.onOverview()
-	if i := slices.IndexFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.Name == "n2" }); err != nil || i < 0 || !o.Nodes[i].Voter || o.Nodes[i].Replica {
-		t.Errorf("n2 votes, and the overview is %+v, %v", o.Nodes, err)
-	}
-	s.halt()
-	s.replica = true
-	s.start()
-	testkit.Eventually(t, "n2 does not start", func() bool { return s.err() != nil })
-	if err := s.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "node n2 votes") || !strings.Contains(err.Error(), "dcann cluster remove --config FILE n2") {
-		t.Errorf("n2 ended with %v: expected that it is told what to do", err)
-	}
-	s.replica = false
-	s.start()
-	f.settled()
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 1, nil)
+		s := f.add("n2", false)
+		s.start()
+		f.leader().mustJoin(t, calls.Peer{Name: "n2", Address: s.address}, false)
+		f.settled()
+		leader := f.makeLeader("n1")
+		report := s.node().follower.ownReport()
+		report.Replica = true // an earlier release started with such settings, and reported this
+		leader.reports.note("n2", heardReport{followRequest: report, at: time.Now()})
+		o, err := leader.onOverview()
+		if i := slices.IndexFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.Name == "n2" }); err != nil || i < 0 || !o.Nodes[i].Voter || o.Nodes[i].Replica {
+			t.Errorf("n2 votes, and the overview is %+v, %v", o.Nodes, err)
+		}
+		s.halt()
+		s.replica = true
+		s.start()
+		testkit.Eventually(t, "n2 does not start", func() bool { return s.err() != nil })
+		if err := s.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "node n2 votes") || !strings.Contains(err.Error(), "dcann cluster remove --config FILE n2") {
+			t.Errorf("n2 ended with %v: expected that it is told what to do", err)
+		}
+		s.replica = false
+		s.start()
+		f.settled()
+	})
 }
 
 // A node that was joined moves to another address, and is joined again.
 func TestANodeMoves(t *testing.T) {
-	t.Parallel()
-	f := startCluster(t, 1, nil)
-	s := f.add("r1", true)
-	s.start()
-	f.leader().mustJoin(t, calls.Peer{Name: "r1", Address: s.address}, true)
-	f.mustHold("r1", f.fill("n1", 3)...)
-	s.halt()
-	s.address = "elsewhere:1"
-	s.start()
-	p, op := create()
-	f.write("n1", op)
-	f.leader().mustJoin(t, calls.Peer{Name: "r1", Address: s.address}, true)
-	f.mustHold("r1", p)
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 1, nil)
+		s := f.add("r1", true)
+		s.start()
+		f.leader().mustJoin(t, calls.Peer{Name: "r1", Address: s.address}, true)
+		f.mustHold("r1", f.fill("n1", 3)...)
+		s.halt()
+		s.address = "elsewhere:1"
+		s.start()
+		p, op := create()
+		f.write("n1", op)
+		f.leader().mustJoin(t, calls.Peer{Name: "r1", Address: s.address}, true)
+		f.mustHold("r1", p)
+	})
 }
 
 // Nodes look for a founding node where their settings say that it is. So a join with another address is
 // refused. It would report a move that does not happen.
 func TestAFoundingNodeIsNotMovedByAJoin(t *testing.T) {
-	t.Parallel()
-	f := startSteady(t, nil)
-	leader := f.settled()
-	asked, moved := f.server(f.followers(leader)[0]).node(), f.server(f.followers(leader)[1])
-	before, _ := leader.data.CommittedMembers()
-	moved.halt()
-	moved.address = "elsewhere:1"
-	moved.start()
-	for who, join := range map[string]func() error{
-		"a member": func() error {
-			return asked.Join(inTime(t), calls.Peer{Name: moved.name, Address: moved.address}, false)
-		},
-		"the leader": func() error {
-			return asked.membership.askMembership(inTime(t), membershipRequest{Change: changeJoin, Name: moved.name, Address: moved.address})
-		},
-	} {
-		err := join()
-		if !errors.Is(err, registry.Invalid) {
-			t.Fatalf("%s: %v: expected a refusal as invalid", who, err)
-		}
-		for _, part := range []string{"nothing was changed", addressOf(moved.name), moved.address, "restart them one by one"} {
-			if !strings.Contains(err.Error(), part) {
-				t.Errorf("%s: %v: expected it to say %q", who, err, part)
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		leader := f.settled()
+		asked, moved := f.server(f.followers(leader)[0]).node(), f.server(f.followers(leader)[1])
+		before, _ := leader.data.CommittedMembers()
+		moved.halt()
+		moved.address = "elsewhere:1"
+		moved.start()
+		for who, join := range map[string]func() error{
+			"a member": func() error {
+				return asked.Join(inTime(t), calls.Peer{Name: moved.name, Address: moved.address}, false)
+			},
+			"the leader": func() error {
+				return asked.membership.askMembership(inTime(t), membershipRequest{Change: changeJoin, Name: moved.name, Address: moved.address})
+			},
+		} {
+			err := join()
+			if !errors.Is(err, registry.Invalid) {
+				t.Fatalf("%s: %v: expected a refusal as invalid", who, err)
+			}
+			for _, part := range []string{"nothing was changed", addressOf(moved.name), moved.address, "restart them one by one"} {
+				if !strings.Contains(err.Error(), part) {
+					t.Errorf("%s: %v: expected it to say %q", who, err, part)
+				}
 			}
 		}
-	}
-	if after, _ := leader.data.CommittedMembers(); !slices.Equal(before, after) {
-		t.Errorf("the members were %v and are %v", before, after)
-	}
+		if after, _ := leader.data.CommittedMembers(); !slices.Equal(before, after) {
+			t.Errorf("the members were %v and are %v", before, after)
+		}
+	})
 }
 
 func TestLeadershipIsHandedOver(t *testing.T) {
-	t.Parallel()
-	f := startSteady(t, nil)
-	for _, s := range f.servers {
-		if f.makeLeader(s.name); f.leader().cfg.Name != s.name {
-			t.Errorf("%s was to lead", s.name)
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		for _, s := range f.servers {
+			if f.makeLeader(s.name); f.leader().cfg.Name != s.name {
+				t.Errorf("%s was to lead", s.name)
+			}
 		}
-	}
-	leader := f.settled()
-	asked := f.server(f.followers(leader)[0]).node()
-	testkit.Eventually(t, "another leads", func() bool { // an attempt fails if a log takes too long
-		return asked.TransferLeadership(inTime(t), "") == nil && f.leader() != leader
+		leader := f.settled()
+		asked := f.server(f.followers(leader)[0]).node()
+		testkit.Eventually(t, "another leads", func() bool { // an attempt fails if a log takes too long
+			return asked.TransferLeadership(inTime(t), "") == nil && f.leader() != leader
+		})
 	})
 }
 
 // Nodes can be removed while a majority of the others is alive. The leader can be removed too.
 func TestNodesAreRemoved(t *testing.T) {
-	t.Parallel()
-	f := startSteady(t, nil)
-	leader := f.settled()
-	name := leader.cfg.Name
-	others := f.followers(leader)
-	if err := leader.Remove(inTime(t), "n9"); registry.KindOf(err) != registry.NotFound {
-		t.Errorf("remove who is not there: %v", err)
-	}
-	f.server(others[1]).crash(vfs.CrashCloneCfg{})
-	testkit.Eventually(t, "the dead one counts as dead", func() bool {
-		return time.Since(leader.reports.all()[others[1]].at) > clockReportAge
-	})
-	if err := leader.Remove(inTime(t), others[0]); registry.KindOf(err) != registry.Conflict {
-		t.Fatalf("remove one of two that are alive, of three: %v", err)
-	}
-	testkit.Eventually(t, "the dead one is removed", func() bool { return leader.Remove(inTime(t), others[1]) == nil })
-	testkit.Eventually(t, "the leader is removed", func() bool {
-		return f.server(others[0]).node().Remove(inTime(t), name) == nil
-	})
-	p, op := create()
-	f.write(others[0], op)
-	f.mustHold(others[0], p)
-	if v := f.leader(name).voters(); !slices.Equal(v, []string{others[0]}) {
-		t.Errorf("the voters are %v: expected %s", v, others[0])
-	}
-	// A removed node says that its state grows stale, instead of answering from the past.
-	removed := f.server(name).node()
-	testkit.Eventually(t, "who was removed grows stale", func() bool {
-		age, known := removed.Staleness()
-		return !known || age > time.Second
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		leader := f.settled()
+		name := leader.cfg.Name
+		others := f.followers(leader)
+		if err := leader.Remove(inTime(t), "n9"); registry.KindOf(err) != registry.NotFound {
+			t.Errorf("remove who is not there: %v", err)
+		}
+		f.server(others[1]).crash(vfs.CrashCloneCfg{})
+		testkit.Eventually(t, "the dead one counts as dead", func() bool {
+			return time.Since(leader.reports.all()[others[1]].at) > clockReportAge
+		})
+		if err := leader.Remove(inTime(t), others[0]); registry.KindOf(err) != registry.Conflict {
+			t.Fatalf("remove one of two that are alive, of three: %v", err)
+		}
+		testkit.Eventually(t, "the dead one is removed", func() bool { return leader.Remove(inTime(t), others[1]) == nil })
+		testkit.Eventually(t, "the leader is removed", func() bool {
+			return f.server(others[0]).node().Remove(inTime(t), name) == nil
+		})
+		p, op := create()
+		f.write(others[0], op)
+		f.mustHold(others[0], p)
+		if v := f.leader(name).voters(); !slices.Equal(v, []string{others[0]}) {
+			t.Errorf("the voters are %v: expected %s", v, others[0])
+		}
+		// A removed node says that its state grows stale, instead of answering from the past.
+		removed := f.server(name).node()
+		testkit.Eventually(t, "who was removed grows stale", func() bool {
+			age, known := removed.Staleness()
+			return !known || age > time.Second
+		})
 	})
 }
 
 // A dead voter is removed only if three voters remain. A dead replica is not removed.
 func TestTheDeadAreTakenOutWhileThreeRemain(t *testing.T) {
-	t.Parallel()
-	f := startCluster(t, 4, func(_ string, c *Config) { c.RemoveDeadAfter = 3 * time.Second })
-	r := f.add("r1", true)
-	r.start()
-	f.leader().mustJoin(t, calls.Peer{Name: "r1", Address: r.address}, true)
-	f.mustHold("r1", f.fill("n1", 1)...)
-	r.crash(vfs.CrashCloneCfg{})
-	first := f.followers(f.leader())[0]
-	f.server(first).crash(vfs.CrashCloneCfg{})
-	testkit.Eventually(t, "the dead voter is taken out", func() bool { return len(f.leader().voters()) == 3 })
-	leader := f.leader()
-	if slices.Contains(leader.voters(), first) {
-		t.Errorf("another was taken out: %v", leader.voters())
-	}
-	second := f.followers(leader)[0]
-	f.server(second).crash(vfs.CrashCloneCfg{})
-	dead := time.Now()
-	for time.Since(dead) < leader.cfg.RemoveDeadAfter+2*time.Second { // nothing may happen
-		if len(leader.voters()) != 3 {
-			t.Fatalf("of three voters one was taken out: %v", leader.voters())
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 4, func(_ string, c *Config) { c.RemoveDeadAfter = 3 * time.Second })
+		r := f.add("r1", true)
+		r.start()
+		f.leader().mustJoin(t, calls.Peer{Name: "r1", Address: r.address}, true)
+		f.mustHold("r1", f.fill("n1", 1)...)
+		r.crash(vfs.CrashCloneCfg{})
+		first := f.followers(f.leader())[0]
+		f.server(first).crash(vfs.CrashCloneCfg{})
+		testkit.Eventually(t, "the dead voter is taken out", func() bool { return len(f.leader().voters()) == 3 })
+		leader := f.leader()
+		if slices.Contains(leader.voters(), first) {
+			t.Errorf("another was taken out: %v", leader.voters())
 		}
-		time.Sleep(tickEvery)
-	}
-	if !begin.IsMember(leader.members(), "r1") {
-		t.Error("a dead replica was taken out")
-	}
-	f.server(second).start()
-	r.start()
-	p, op := create()
-	f.write(leader.cfg.Name, op)
-	f.mustHold(second, p)
-	f.mustHold("r1", p)
+		second := f.followers(leader)[0]
+		f.server(second).crash(vfs.CrashCloneCfg{})
+		dead := time.Now()
+		for time.Since(dead) < leader.cfg.RemoveDeadAfter+2*time.Second { // nothing may happen
+			if len(leader.voters()) != 3 {
+				t.Fatalf("of three voters one was taken out: %v", leader.voters())
+			}
+			time.Sleep(tickEvery)
+		}
+		if !begin.IsMember(leader.members(), "r1") {
+			t.Error("a dead replica was taken out")
+		}
+		f.server(second).start()
+		r.start()
+		p, op := create()
+		f.write(leader.cfg.Name, op)
+		f.mustHold(second, p)
+		f.mustHold("r1", p)
+	})
 }
 
 // Every node answers with what the leader knows of all nodes.
 func TestTheOverviewIsThatOfTheLeader(t *testing.T) {
-	t.Parallel()
-	f := startSteady(t, func(_ string, c *Config) { c.Version = "v9" })
-	leader := f.settled()
-	for _, s := range f.servers {
-		testkit.Eventually(t, "an overview from "+s.name, func() bool {
-			o, err := s.node().Overview(inTime(t))
-			if err != nil || o.Node != leader.cfg.Name || o.Leader != leader.cfg.Name || len(o.Nodes) != 3 {
-				return false
-			}
-			return !slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool {
-				return !n.Healthy || !n.Voter || n.Version != "v9" || n.Address != addressOf(n.Name) || n.Leader != (n.Name == o.Leader)
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, func(_ string, c *Config) { c.Version = "v9" })
+		leader := f.settled()
+		for _, s := range f.servers {
+			testkit.Eventually(t, "an overview from "+s.name, func() bool {
+				o, err := s.node().Overview(inTime(t))
+				if err != nil || o.Node != leader.cfg.Name || o.Leader != leader.cfg.Name || len(o.Nodes) != 3 {
+					return false
+				}
+				return !slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool {
+					return !n.Healthy || !n.Voter || n.Version != "v9" || n.Address != addressOf(n.Name) || n.Leader != (n.Name == o.Leader)
+				})
 			})
+		}
+		others := f.followers(leader)
+		f.server(others[0]).crash(vfs.CrashCloneCfg{})
+		testkit.Eventually(t, "the dead one is not healthy", func() bool {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			o, err := f.server(others[1]).node().Overview(ctx)
+			i := slices.IndexFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.Name == others[0] })
+			return err == nil && i >= 0 && !o.Nodes[i].Healthy
 		})
-	}
-	others := f.followers(leader)
-	f.server(others[0]).crash(vfs.CrashCloneCfg{})
-	testkit.Eventually(t, "the dead one is not healthy", func() bool {
-		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-		defer cancel()
-		o, err := f.server(others[1]).node().Overview(ctx)
-		i := slices.IndexFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.Name == others[0] })
-		return err == nil && i >= 0 && !o.Nodes[i].Healthy
+		if leader.raft.State() != raft.Leader {
+			t.Error("the leader was deposed by the death of a follower")
+		}
 	})
-	if leader.raft.State() != raft.Leader {
-		t.Error("the leader was deposed by the death of a follower")
-	}
 }
 
 // A level is raised only when every member is known to support it. Any other member would stop at the first
 // command of the new level.
 func TestALevelThatSomeMemberMayNotKnowIsRefused(t *testing.T) {
-	t.Parallel()
-	f := startSteady(t, nil)
-	leader := f.makeLeader("n1")
-	refused := func(what string, level uint32, parts ...string) {
-		t.Helper()
-		var err error
-		testkit.Eventually(t, fmt.Sprintf("%s: a refusal that says %q", what, parts), func() bool {
-			err = leader.reports.checkLevelKnown(level)
-			return err != nil && !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(err.Error(), part) })
-		})
-		if !errors.Is(err, registry.Conflict) {
-			t.Errorf("%s: %v: expected a conflict", what, err)
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		leader := f.makeLeader("n1")
+		refused := func(what string, level uint32, parts ...string) {
+			t.Helper()
+			var err error
+			testkit.Eventually(t, fmt.Sprintf("%s: a refusal that says %q", what, parts), func() bool {
+				err = leader.reports.checkLevelKnown(level)
+				return err != nil && !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(err.Error(), part) })
+			})
+			if !errors.Is(err, registry.Conflict) {
+				t.Errorf("%s: %v: expected a conflict", what, err)
+			}
 		}
-	}
-	testkit.Eventually(t, "all know the present level", func() bool {
-		return leader.reports.checkLevelKnown(state.MaxLevel) == nil
-	})
-	refused("a level to come", state.MaxLevel+1, " runs version ", fmt.Sprintf("levels up to %d:", state.MaxLevel))
+		testkit.Eventually(t, "all know the present level", func() bool {
+			return leader.reports.checkLevelKnown(state.MaxLevel) == nil
+		})
+		refused("a level to come", state.MaxLevel+1, " runs version ", fmt.Sprintf("levels up to %d:", state.MaxLevel))
 
-	f.server("n3").halt()
-	refused("n3 is silent", state.MaxLevel, "node n3 has not been heard from lately")
-	leader.reports.forget("n3")
-	refused("n3 was never heard", state.MaxLevel, "node n3 has not been heard from lately")
-	// The report counts for as long as the test takes.
-	leader.reports.note("n3", heardReport{followRequest: followRequest{Version: "of old"}, at: time.Now().Add(time.Hour)})
-	refused("n3 is of old", state.MaxLevel, "node n3 runs version of old, which knows levels up to 0:")
+		f.server("n3").halt()
+		refused("n3 is silent", state.MaxLevel, "node n3 has not been heard from lately")
+		leader.reports.forget("n3")
+		refused("n3 was never heard", state.MaxLevel, "node n3 has not been heard from lately")
+		// The report counts for as long as the test takes.
+		leader.reports.note("n3", heardReport{followRequest: followRequest{Version: "of old"}, at: time.Now().Add(time.Hour)})
+		refused("n3 is of old", state.MaxLevel, "node n3 runs version of old, which knows levels up to 0:")
+	})
 }
 
 // An operator's request to remove a node was cut off. The operator repeated it, and joined the node again
 // after that. Then the first request arrived. It must not remove the node once more.
 func TestAChangeOfMembersThatComesLateIsNotMade(t *testing.T) {
-	t.Parallel()
-	f := startCluster(t, 3, nil)
-	_, before := f.settled().data.CommittedMembers()
-	f.add("r", true).start()
-	testkit.Eventually(t, "r is joined", func() bool {
-		return f.leader().Join(inTime(t), calls.Peer{Name: "r", Address: addressOf("r")}, true) == nil
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		_, before := f.settled().data.CommittedMembers()
+		f.add("r", true).start()
+		testkit.Eventually(t, "r is joined", func() bool {
+			return f.leader().Join(inTime(t), calls.Peer{Name: "r", Address: addressOf("r")}, true) == nil
+		})
+		leader := f.settled()
+		if err := leader.membership.onMembership(inTime(t), membershipRequest{Change: changeRemove, Name: "r", Seen: before}); !errors.Is(err, calls.ErrNoLeader) {
+			t.Errorf("a request from before r was joined: %v: expected that nothing was done", err)
+		}
+		if !begin.IsMember(leader.members(), "r") {
+			t.Error("r was removed")
+		}
 	})
-	leader := f.settled()
-	if err := leader.membership.onMembership(inTime(t), membershipRequest{Change: changeRemove, Name: "r", Seen: before}); !errors.Is(err, calls.ErrNoLeader) {
-		t.Errorf("a request from before r was joined: %v: expected that nothing was done", err)
-	}
-	if !begin.IsMember(leader.members(), "r") {
-		t.Error("r was removed")
-	}
 }
 
 // Former bug: to join a member again reported that it votes, even if it was dead or had just lost its data.
 // The operator then went on to the next disk.
 func TestJoiningAMemberSaysWhetherItIsThere(t *testing.T) {
-	t.Parallel()
-	f := startSteady(t, nil)
-	f.fill("n1", 1)
-	leader := f.makeLeader("n1")
-	join := func() error { return leader.Join(inTime(t), calls.Peer{Name: "n3", Address: addressOf("n3")}, false) }
-	testkit.Eventually(t, "n3 is there", func() bool { return join() == nil })
-	f.server("n3").halt()
-	if err := join(); !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), "does not answer") {
-		t.Errorf("join a member that is down: %v", err)
-	}
-	f.server("n3").wipe()
-	f.server("n3").start()
-	testkit.Eventually(t, "n3 is there again", func() bool { return join() == nil })
-	if !slices.Contains(leader.voters(), "n3") || leader.data.IsNonvoter("n3") {
-		t.Error("join ended before n3 voted again")
-	}
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		f.fill("n1", 1)
+		leader := f.makeLeader("n1")
+		join := func() error { return leader.Join(inTime(t), calls.Peer{Name: "n3", Address: addressOf("n3")}, false) }
+		testkit.Eventually(t, "n3 is there", func() bool { return join() == nil })
+		f.server("n3").halt()
+		if err := join(); !errors.Is(err, registry.Unavailable) || !strings.Contains(err.Error(), "does not answer") {
+			t.Errorf("join a member that is down: %v", err)
+		}
+		f.server("n3").wipe()
+		f.server("n3").start()
+		testkit.Eventually(t, "n3 is there again", func() bool { return join() == nil })
+		if !slices.Contains(leader.voters(), "n3") || leader.data.IsNonvoter("n3") {
+			t.Error("join ended before n3 voted again")
+		}
+	})
 }

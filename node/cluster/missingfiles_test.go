@@ -21,8 +21,7 @@ import (
 func TestANodeWhoseFilesVanishEnds(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"state", "raft"} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		runInBubble(t, name, func(t *testing.T) {
 			dir := t.TempDir()
 			stateDir, err := fsm.OpenDir(vfs.Default, dir)
 			if err != nil {
@@ -32,7 +31,7 @@ func TestANodeWhoseFilesVanishEnds(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			c, err := Open(t.Context(), Config{Dir: filepath.Join(dir, "raft"), Name: "a", MinFree: 1}, st, stateDir, slog.New(slog.DiscardHandler))
+			c, err := Open(t.Context(), Config{Dir: filepath.Join(dir, "raft"), Name: "a", MinFree: 1, Clock: ownClock{}, OpenLog: openQuickLog}, st, stateDir, slog.New(slog.DiscardHandler))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -61,46 +60,47 @@ func TestANodeWhoseFilesVanishEnds(t *testing.T) {
 
 // Former bug: Pebble's message about a lost or damaged file did not help. The error must say what to do.
 func TestALostFileOfTheStateIsRefusedWithTheWayOut(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	_, op := create()
-	n.mustSubmit(t, op)
-	if err := n.close(); err != nil {
-		t.Fatal(err)
-	}
-	for _, tt := range []struct {
-		files string
-		spoil func(path string) error
-	}{
-		{"*.sst", os.Remove},
-		{"MANIFEST-*", os.Remove},
-		{"*.sst", func(path string) error { return os.Truncate(path, 100) }},
-		{"MANIFEST-*", func(path string) error { return os.WriteFile(path, []byte(strings.Repeat("x", 1000)), 0o600) }},
-	} {
-		dir := t.TempDir()
-		if err := os.CopyFS(dir, os.DirFS(n.dir)); err != nil {
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		_, op := create()
+		n.mustSubmit(t, op)
+		if err := n.close(); err != nil {
 			t.Fatal(err)
 		}
-		files, err := filepath.Glob(filepath.Join(dir, "state", tt.files))
-		if err != nil || len(files) == 0 {
-			t.Fatalf("%s: %v, %v", tt.files, files, err)
-		}
-		for _, path := range files {
-			if err := tt.spoil(path); err != nil {
+		for _, tt := range []struct {
+			files string
+			spoil func(path string) error
+		}{
+			{"*.sst", os.Remove},
+			{"MANIFEST-*", os.Remove},
+			{"*.sst", func(path string) error { return os.Truncate(path, 100) }},
+			{"MANIFEST-*", func(path string) error { return os.WriteFile(path, []byte(strings.Repeat("x", 1000)), 0o600) }},
+		} {
+			dir := t.TempDir()
+			if err := os.CopyFS(dir, os.DirFS(n.dir)); err != nil {
 				t.Fatal(err)
 			}
+			files, err := filepath.Glob(filepath.Join(dir, "state", tt.files))
+			if err != nil || len(files) == 0 {
+				t.Fatalf("%s: %v, %v", tt.files, files, err)
+			}
+			for _, path := range files {
+				if err := tt.spoil(path); err != nil {
+					t.Fatal(err)
+				}
+			}
+			stateDir, err := fsm.OpenDir(vfs.Default, dir)
+			if err != nil {
+				t.Fatal(err)
+			}
+			st, err := stateDir.Open(small)
+			if err == nil {
+				t.Errorf("%s: the state is opened without them: %v", tt.files, st.Close())
+				continue
+			}
+			if text := err.Error(); !strings.Contains(text, dir) || !strings.HasSuffix(text, boltlog.Wipe) || strings.ContainsAny(text, "\n<") {
+				t.Errorf("%s: %s: expected one line that ends with what to do", tt.files, text)
+			}
 		}
-		stateDir, err := fsm.OpenDir(vfs.Default, dir)
-		if err != nil {
-			t.Fatal(err)
-		}
-		st, err := stateDir.Open(small)
-		if err == nil {
-			t.Errorf("%s: the state is opened without them: %v", tt.files, st.Close())
-			continue
-		}
-		if text := err.Error(); !strings.Contains(text, dir) || !strings.HasSuffix(text, boltlog.Wipe) || strings.ContainsAny(text, "\n<") {
-			t.Errorf("%s: %s: expected one line that ends with what to do", tt.files, text)
-		}
-	}
+	})
 }

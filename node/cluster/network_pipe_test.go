@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"slices"
+	"sync"
 	"time"
 )
 
@@ -17,8 +18,36 @@ type pipe struct {
 	answers  bool // carries answers, to the node that opened the connection
 	waiting  []piece
 	size     int
-	closed   bool // by the writer; the reader still gets what waits
-	broken   bool // the reader gets nothing more
+	closed   bool      // by the writer; the reader still gets what waits
+	broken   bool      // the reader gets nothing more
+	moved    sync.Cond // signals a change to the reader and the writer
+}
+
+// newPipe adds a pipe to the network. The caller holds mu.
+func (n *memNet) newPipe(from, to string, answers bool) *pipe {
+	p := &pipe{net: n, from: from, to: to, answers: answers}
+	p.moved.L = &n.mu
+	n.pipes[p] = true
+	return p
+}
+
+// wait waits for a change, or for the first of the given times that is not zero. The caller holds the lock.
+func (p *pipe) wait(times ...time.Time) {
+	if times = slices.DeleteFunc(times, time.Time.IsZero); len(times) > 0 {
+		defer time.AfterFunc(time.Until(slices.MinFunc(times, time.Time.Compare)), func() {
+			p.net.mu.Lock()
+			defer p.net.mu.Unlock()
+			p.moved.Broadcast()
+		}).Stop()
+	}
+	p.moved.Wait()
+}
+
+// reset breaks the pipe. The caller holds the lock.
+func (p *pipe) reset() {
+	p.broken = true
+	delete(p.net.pipes, p)
+	p.moved.Broadcast()
 }
 
 type piece struct {
@@ -35,18 +64,12 @@ type memConn struct {
 	readBy, writeBy time.Time
 }
 
-func (c *memConn) wake() {
-	c.in.net.mu.Lock()
-	c.in.net.moved.Broadcast()
-	c.in.net.mu.Unlock()
-}
-
 func (c *memConn) Read(b []byte) (int, error) {
 	n, p := c.in.net, c.in
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for {
-		now := time.Now()
+		now, arrives := time.Now(), time.Time{}
 		switch {
 		case p.broken:
 			return 0, errors.New("connection reset")
@@ -59,14 +82,14 @@ func (c *memConn) Read(b []byte) (int, error) {
 				p.waiting = p.waiting[1:]
 			}
 			p.size -= k
-			n.moved.Broadcast()
+			p.moved.Broadcast()
 			return k, nil
 		case len(p.waiting) > 0:
-			time.AfterFunc(time.Until(p.waiting[0].at), c.wake)
+			arrives = p.waiting[0].at
 		case p.closed:
 			return 0, io.EOF
 		}
-		n.moved.Wait()
+		p.wait(c.readBy, arrives)
 	}
 }
 
@@ -76,8 +99,8 @@ func (c *memConn) Write(b []byte) (int, error) {
 	defer n.mu.Unlock()
 	l := n.link(p.from, p.to)
 	if l.loss > rand.Float64() {
-		p.broken, c.in.broken = true, true
-		n.moved.Broadcast()
+		p.reset()
+		c.in.reset()
 	}
 	for {
 		switch {
@@ -86,12 +109,12 @@ func (c *memConn) Write(b []byte) (int, error) {
 		case !c.writeBy.IsZero() && !time.Now().Before(c.writeBy):
 			return 0, os.ErrDeadlineExceeded
 		case p.size < pipeBytes:
-			p.waiting = append(p.waiting, piece{slices.Clone(b), time.Now().Add(l.delay)})
+			p.waiting = append(p.waiting, piece{slices.Clone(b), time.Now().Add(n.latency + l.delay)})
 			p.size += len(b)
-			n.moved.Broadcast()
+			p.moved.Broadcast()
 			return len(b), nil
 		}
-		n.moved.Wait()
+		p.wait(c.writeBy)
 	}
 }
 
@@ -100,12 +123,9 @@ func (c *memConn) Close() error {
 	n := c.in.net
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	c.out.closed, c.in.broken = true, true
-	delete(n.pipes, c.in)
-	if len(c.out.waiting) == 0 {
-		delete(n.pipes, c.out)
-	}
-	n.moved.Broadcast()
+	c.out.closed = true
+	c.out.moved.Broadcast()
+	c.in.reset()
 	return nil
 }
 
@@ -123,9 +143,8 @@ func (c *memConn) until(deadline *time.Time, t time.Time) error {
 	c.in.net.mu.Lock()
 	defer c.in.net.mu.Unlock()
 	*deadline = t
-	if !t.IsZero() {
-		time.AfterFunc(time.Until(t)+time.Millisecond, c.wake)
-	}
+	c.in.moved.Broadcast()
+	c.out.moved.Broadcast()
 	return nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"math/rand/v2"
 	"net"
 	"slices"
 	"sync"
@@ -65,13 +66,12 @@ func (l *memListener) Dial(to raft.ServerAddress, timeout time.Duration) (net.Co
 		return nil, net.ErrClosed
 	default:
 	}
-	there, back := &pipe{net: n, from: l.name, to: name}, &pipe{net: n, from: name, to: l.name, answers: true}
+	there, back := n.newPipe(l.name, name, false), n.newPipe(name, l.name, true)
 	select {
 	case other.accept <- &memConn{in: there, out: back}:
 	default:
 		return nil, errors.New("too many connections wait")
 	}
-	n.pipes[there], n.pipes[back] = true, true
 	return &memConn{in: back, out: there}, nil
 }
 
@@ -81,7 +81,9 @@ type memTransport struct {
 	links *memLinks
 }
 
+// hook precedes each message but AppendEntries. It takes a random moment, so that votes come in any order.
 func (t *memTransport) hook(id raft.ServerID, rpc string) error {
+	time.Sleep(rand.N(time.Millisecond))
 	if t.links.net.onRPC == nil {
 		return nil
 	}
@@ -138,6 +140,7 @@ func (t *memTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddre
 	if err := t.hook(id, "InstallSnapshot"); err != nil {
 		return err
 	}
+	time.Sleep(20 * time.Millisecond) // or a state that is sent again and again would stop the clock
 	if t.links.net.onInstall != nil {
 		data = t.links.net.onInstall(t.links.name, string(id), data)
 	}

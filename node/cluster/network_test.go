@@ -26,6 +26,8 @@ import (
 type memNet struct {
 	maxInFlight int           // limit of Raft messages under way to one node
 	timeout     time.Duration // limit of a dial, a call, and one Raft message
+	latency     time.Duration // of every message, beside the delay of its link
+	log         *fleetLog     // is told of each change of a link
 
 	// onRPC, if set before the nodes start, is called before a node sends a Raft message that is not
 	// AppendEntries. It may block. If it returns an error, the message is not sent and Raft gets the error.
@@ -39,7 +41,7 @@ type memNet struct {
 	onInstall func(from, to string, data io.Reader) io.Reader
 
 	mu    sync.Mutex
-	moved sync.Cond // signals a change to all that wait for a link or for bytes
+	moved sync.Cond // signals a change to all that wait for a link
 	links map[[2]string]*link
 	nodes map[string]*memLinks // only nodes that are up
 	pipes map[*pipe]bool
@@ -58,7 +60,7 @@ type link struct {
 }
 
 func newNet() *memNet {
-	n := &memNet{maxInFlight: MaxRPCsInFlight, timeout: 2 * time.Second, links: map[[2]string]*link{}, nodes: map[string]*memLinks{}, pipes: map[*pipe]bool{}}
+	n := &memNet{maxInFlight: MaxRPCsInFlight, timeout: 2 * time.Second, log: new(fleetLog), links: map[[2]string]*link{}, nodes: map[string]*memLinks{}, pipes: map[*pipe]bool{}}
 	n.moved.L = &n.mu
 	return n
 }
@@ -70,8 +72,14 @@ func (n *memNet) change(from, to string, do func(*link)) {
 	n.link(from, to)
 	for pair, l := range n.links {
 		if pair[0] != pair[1] && (from == "*" || from == pair[0]) && (to == "*" || to == pair[1]) {
-			do(l)
+			before := *l
+			if do(l); *l != before {
+				n.log.note("link from %s to %s: %+v", pair[0], pair[1], *l)
+			}
 		}
+	}
+	for p := range n.pipes {
+		p.moved.Broadcast()
 	}
 	n.moved.Broadcast()
 }
@@ -229,8 +237,7 @@ func (l *memLinks) disconnect() {
 func (n *memNet) breakPipes(name string) {
 	for p := range n.pipes {
 		if p.from == name || p.to == name {
-			p.broken = true
-			delete(n.pipes, p)
+			p.reset()
 		}
 	}
 	n.moved.Broadcast()
@@ -336,7 +343,7 @@ func (l *memLinks) pass(ctx context.Context, from, to string) error {
 	if k.loss > rand.Float64() {
 		return errors.New("connection reset")
 	}
-	if d := k.delay; d > 0 {
+	if d := n.latency + k.delay; d > 0 {
 		n.mu.Unlock()
 		select {
 		case <-time.After(d):
@@ -352,59 +359,58 @@ func (l *memLinks) pass(ctx context.Context, from, to string) error {
 
 // TestTheNetworkFailsAsTold tests the network in memory itself.
 func TestTheNetworkFailsAsTold(t *testing.T) {
-	t.Parallel()
-	n := newNet()
-	where := func(name string) (string, bool) { return name + ":1", true }
-	echo := func(_ context.Context, from, _ string, request []byte) ([]byte, error) {
-		return append([]byte(from+" "), request...), nil
-	}
-	a, err := n.of("a", "a:1").Connect(where, echo)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := n.of("b", "b:1").Connect(where, echo); err != nil {
-		t.Fatal(err)
-	}
-	call := func() error {
-		reply, err := a.Call(t.Context(), "b", "echo", []byte("x"))
-		if err == nil && string(reply) != "a x" {
-			t.Errorf("reply %q", reply)
+	inBubble(t, func(t *testing.T) {
+		n := newNet()
+		where := func(name string) (string, bool) { return name + ":1", true }
+		echo := func(_ context.Context, from, _ string, request []byte) ([]byte, error) {
+			return append([]byte(from+" "), request...), nil
 		}
-		return err
-	}
-	for _, tt := range []struct {
-		what string
-		do   func()
-		ok   bool
-	}{
-		{"calm", func() {}, true},
-		{"cut there", func() { n.cutOneWay("a", "b") }, false},
-		{"cut back", func() { n.calm(); n.cutOneWay("b", "a") }, false},
-		{"isolated", func() { n.calm(); n.isolate("b") }, false},
-		{"mended", func() { n.mend("b", "*") }, true},
-		{"lossy", func() { n.lose("*", "*", 1) }, false},
-		{"calm again", n.calm, true},
-		{"crashed", func() { n.crash("b") }, false},
-	} {
-		if n.timeout = 50 * time.Millisecond; tt.ok {
-			n.timeout = time.Minute
+		a, err := n.of("a", "a:1").Connect(where, echo)
+		if err != nil {
+			t.Fatal(err)
 		}
-		tt.do()
-		if err := call(); (err == nil) != tt.ok {
-			t.Errorf("%s: %v", tt.what, err)
+		if _, err := n.of("b", "b:1").Connect(where, echo); err != nil {
+			t.Fatal(err)
 		}
-	}
+		call := func() error {
+			reply, err := a.Call(t.Context(), "b", "echo", []byte("x"))
+			if err == nil && string(reply) != "a x" {
+				t.Errorf("reply %q", reply)
+			}
+			return err
+		}
+		for _, tt := range []struct {
+			what string
+			do   func()
+			ok   bool
+		}{
+			{"calm", func() {}, true},
+			{"cut there", func() { n.cutOneWay("a", "b") }, false},
+			{"cut back", func() { n.calm(); n.cutOneWay("b", "a") }, false},
+			{"isolated", func() { n.calm(); n.isolate("b") }, false},
+			{"mended", func() { n.mend("b", "*") }, true},
+			{"lossy", func() { n.lose("*", "*", 1) }, false},
+			{"calm again", n.calm, true},
+			{"crashed", func() { n.crash("b") }, false},
+		} {
+			tt.do()
+			if err := call(); (err == nil) != tt.ok {
+				t.Errorf("%s: %v", tt.what, err)
+			}
+		}
+	})
 }
 
 // Former bug: a call of a newer release was taken for a question about the state's hash.
 func TestAnUnknownCallIsNotTakenForAnother(t *testing.T) {
-	t.Parallel()
-	n1 := startCluster(t, 1, nil).leader()
-	request, err := calls.Encode(hashRequest{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if reply, err := n1.answer(t.Context(), "n1", "of-a-newer-release", request); err == nil {
-		t.Errorf("answered with %q", reply)
-	}
+	inBubble(t, func(t *testing.T) {
+		n1 := startCluster(t, 1, nil).leader()
+		request, err := calls.Encode(hashRequest{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if reply, err := n1.answer(t.Context(), "n1", "of-a-newer-release", request); err == nil {
+			t.Errorf("answered with %q", reply)
+		}
+	})
 }

@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
@@ -20,16 +22,39 @@ import (
 // node is a Cluster with its state and its directory.
 type node struct {
 	*Cluster
-	st     *state.Store
-	dir    string
-	closed bool // the state is closed
+	st   *state.Store
+	dir  string
+	disk *logDisk
 
-	disk    *logDisk
-	looking *sync.RWMutex // held for reading by tests that read the state while the node may be closed
+	users  *semaphore.Weighted // each call of use takes one, and closeState takes all
+	closed bool                // the state is closed
 }
 
-// small are the options of a state that takes little memory, because many tests run at once.
-var small = state.Options{CacheBytes: 8 << 20, MemTableBytes: 4 << 20}
+const maxUsers = 1 << 20
+
+func newNode(c *Cluster, st *state.Store, dir string, disk *logDisk) *node {
+	return &node{Cluster: c, st: st, dir: dir, disk: disk, users: semaphore.NewWeighted(maxUsers)}
+}
+
+// use calls do unless the state is closed, and reports whether it did. The state stays open meanwhile.
+func (n *node) use(do func()) bool {
+	_ = n.users.Acquire(context.Background(), 1)
+	defer n.users.Release(1)
+	if !n.closed {
+		do()
+	}
+	return !n.closed
+}
+
+// cutLog makes the state durable, and cuts the log to so many entries.
+func (n *node) cutLog(keep uint64) error {
+	n.upkeep.compacting.wait()
+	defer n.upkeep.compacting.unlock()
+	return n.upkeep.cutLog(keep)
+}
+
+// small are the options of a state that is cheap to open.
+var small = state.Options{CacheBytes: 1 << 20, MemTableBytes: 256 << 10}
 
 // open starts a node on dir. It does not wait until the node is ready.
 func open(ctx context.Context, dir string, change func(*Config)) (*node, error) {
@@ -41,7 +66,7 @@ func openWith(ctx context.Context, dir string, o state.Options, change func(*Con
 }
 
 func openAt(ctx context.Context, dir, stateDir string, o state.Options, change func(*Config)) (*node, error) {
-	cfg := Config{Dir: filepath.Join(dir, "raft"), Name: "a", MinFree: 1, Clock: ownClock{}}
+	cfg := Config{Dir: filepath.Join(dir, "raft"), Name: "a", MinFree: 1, Clock: ownClock{}, OpenLog: openQuickLog}
 	if change != nil {
 		change(&cfg)
 	}
@@ -55,12 +80,14 @@ func openAt(ctx context.Context, dir, stateDir string, o state.Options, change f
 	if err != nil {
 		return nil, errors.Join(err, st.Close())
 	}
-	return &node{disk: disk, looking: new(sync.RWMutex), Cluster: c, st: st, dir: dir}, nil
+	return newNode(c, st, dir, disk), nil
 }
 
 func (n *node) close() error { return errors.Join(n.Cluster.Close(), n.closeState()) }
 
 func (n *node) closeState() error {
+	_ = n.users.Acquire(context.Background(), maxUsers)
+	defer n.users.Release(maxUsers)
 	if n.closed {
 		return nil
 	}

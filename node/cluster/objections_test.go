@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/notary"
@@ -43,8 +44,7 @@ func (n *node) outgrow(t *testing.T, size int64) {
 func TestARolledBackNodeSignsNoFork(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"no page", "the page lags", "all files are lost", "away at first"} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		runInBubble(t, name, func(t *testing.T) {
 			ws, dir, old := newNeighbours(t, 1, 1), t.TempDir(), t.TempDir()
 			n := start(t, dir, ws.plug)
 			ws.publishes(t, n)
@@ -97,149 +97,154 @@ func TestARolledBackNodeSignsNoFork(t *testing.T) {
 }
 
 func TestNothingIsPublishedAfterARefusedProof(t *testing.T) {
-	t.Parallel()
-	ws := newNeighbours(t, 1, 1)
-	n := start(t, t.TempDir(), ws.plug)
-	ws.publishes(t, n)
-	ws.servers[0].Answer(withoutPage(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		honest := httptest.NewRecorder()
-		if ws.honest[0].ServeHTTP(honest, r); honest.Code != http.StatusConflict {
-			honest.Code = http.StatusUnprocessableEntity
+	inBubble(t, func(t *testing.T) {
+		ws := newNeighbours(t, 1, 1)
+		n := start(t, t.TempDir(), ws.plug)
+		ws.publishes(t, n)
+		ws.servers[0].Answer(withoutPage(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			honest := httptest.NewRecorder()
+			if ws.honest[0].ServeHTTP(honest, r); honest.Code != http.StatusConflict {
+				honest.Code = http.StatusUnprocessableEntity
+			}
+			w.WriteHeader(honest.Code)
+			_, _ = honest.Body.WriteTo(w)
+		})))
+		n = n.restart(t, ws.plug)
+		published := n.st.Log().Published().Size
+		n.outgrow(t, published)
+		if p := n.st.Log().Published(); p.Size != published || len(n.Objections()) != 1 {
+			t.Errorf("with the objections %v, this was published: %s", n.Objections(), p.Note)
 		}
-		w.WriteHeader(honest.Code)
-		_, _ = honest.Body.WriteTo(w)
-	})))
-	n = n.restart(t, ws.plug)
-	published := n.st.Log().Published().Size
-	n.outgrow(t, published)
-	if p := n.st.Log().Published(); p.Size != published || len(n.Objections()) != 1 {
-		t.Errorf("with the objections %v, this was published: %s", n.Objections(), p.Note)
-	}
+	})
 }
 
 func TestAnObjectionBindsEveryLeaderUntilItIsOverruled(t *testing.T) {
-	t.Parallel()
-	ws := newNeighbours(t, 2, 1)
-	lies := func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "1000000", http.StatusConflict) }
-	ws.servers[0].Answer(lies)
-	f := startCluster(t, 3, func(_ string, c *Config) { ws.plug(c) })
-	first := f.leader()
-	f.fill(first.cfg.Name, 1)
-	for _, name := range f.followers(first) {
-		testkit.Eventually(t, "each voter knows the objection", func() bool {
-			return len(f.server(name).node().Objections()) == 1
-		})
-	}
-	ws.servers[0].Fail(registry.Unavailable)
-	signed := ws.signatures()
-	f.server(first.cfg.Name).halt()
-	second := f.leader(first.cfg.Name)
-	second.outgrow(t, 0)
-	if ws.signatures() > signed || ws.said.count("dcann cluster overrule w0") == 0 {
-		t.Fatalf("%d checkpoints were signed since the objection", ws.signatures()-signed)
-	}
+	inBubble(t, func(t *testing.T) {
+		ws := newNeighbours(t, 2, 1)
+		lies := func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "1000000", http.StatusConflict) }
+		ws.servers[0].Answer(lies)
+		f := startCluster(t, 3, func(_ string, c *Config) { ws.plug(c) })
+		first := f.leader()
+		f.fill(first.cfg.Name, 1)
+		for _, name := range f.followers(first) {
+			testkit.Eventually(t, "each voter knows the objection", func() bool {
+				return len(f.server(name).node().Objections()) == 1
+			})
+		}
+		ws.servers[0].Fail(registry.Unavailable)
+		signed := ws.signatures()
+		f.server(first.cfg.Name).halt()
+		second := f.leader(first.cfg.Name)
+		second.outgrow(t, 0)
+		if ws.signatures() > signed || ws.said.count("dcann cluster overrule w0") == 0 {
+			t.Fatalf("%d checkpoints were signed since the objection", ws.signatures()-signed)
+		}
 
-	ws.servers[0].Answer(lies)
-	if err := second.Overrule("w1"); !errors.Is(err, registry.NotFound) {
-		t.Errorf("a witness without an objection: %v", err)
-	}
-	for _, name := range f.followers(second) {
-		if name != first.cfg.Name {
-			if err := f.server(name).node().Overrule("w0"); err != nil {
-				t.Fatal(err)
+		ws.servers[0].Answer(lies)
+		if err := second.Overrule("w1"); !errors.Is(err, registry.NotFound) {
+			t.Errorf("a witness without an objection: %v", err)
+		}
+		for _, name := range f.followers(second) {
+			if name != first.cfg.Name {
+				if err := f.server(name).node().Overrule("w0"); err != nil {
+					t.Fatal(err)
+				}
 			}
 		}
-	}
-	if !ws.publishes(t, second) {
-		t.Error("no quorum")
-	}
+		if !ws.publishes(t, second) {
+			t.Error("no quorum")
+		}
+	})
 }
 
 func TestAnOverrulingEndsWhenTheWitnessCosignsAgain(t *testing.T) {
-	t.Parallel()
-	ws := newNeighbours(t, 2, 1)
-	lies := func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "1000000", http.StatusConflict) }
-	f := startCluster(t, 3, func(_ string, c *Config) { ws.plug(c) })
-	origin := f.mustPublish().Origin
-	allKnow := func(what string, is func(notary.Objection) bool) {
-		t.Helper()
-		testkit.Eventually(t, what, func() bool {
-			f.fill("n1", 1)
-			return !slices.ContainsFunc(f.servers, func(s *server) bool {
-				return !slices.ContainsFunc(s.node().sealer.publisher.cosigning.objections.kept.Of(origin), is)
+	inBubble(t, func(t *testing.T) {
+		ws := newNeighbours(t, 2, 1)
+		lies := func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "1000000", http.StatusConflict) }
+		f := startCluster(t, 3, func(_ string, c *Config) { ws.plug(c) })
+		origin := f.mustPublish().Origin
+		allKnow := func(what string, is func(notary.Objection) bool) {
+			t.Helper()
+			testkit.Eventually(t, what, func() bool {
+				f.fill("n1", 1)
+				time.Sleep(200 * time.Millisecond)
+				return !slices.ContainsFunc(f.servers, func(s *server) bool {
+					return !slices.ContainsFunc(s.node().sealer.publisher.cosigning.objections.kept.Of(origin), is)
+				})
 			})
-		})
-	}
-	for _, leader := range []string{"n1", "n2"} {
-		f.makeLeader(leader)
-		ws.servers[0].Answer(lies)
-		allKnow("the objection stands", func(o notary.Objection) bool { return !o.Overruled })
-		if err := f.server("n3").node().Overrule("w0"); err != nil {
-			t.Fatal(err)
 		}
-		f.mustPublish()
-		ws.servers[0].Show(ws.honest[0])
-		allKnow("the overruling has ended", func(o notary.Objection) bool { return o.Ended })
-		f.mustPublish()
-	}
+		for _, leader := range []string{"n1", "n2"} {
+			f.makeLeader(leader)
+			ws.servers[0].Answer(lies)
+			allKnow("the objection stands", func(o notary.Objection) bool { return !o.Overruled })
+			if err := f.server("n3").node().Overrule("w0"); err != nil {
+				t.Fatal(err)
+			}
+			f.mustPublish()
+			ws.servers[0].Show(ws.honest[0])
+			allKnow("the overruling has ended", func(o notary.Objection) bool { return o.Ended })
+			f.mustPublish()
+		}
+	})
 }
 
 func TestARolledBackClusterSignsNoFork(t *testing.T) {
-	t.Parallel()
-	ws := newNeighbours(t, 1, 1)
-	f := startClusterOn(t, 3, newNet(), nil, func(_ string, c *Config) { ws.plug(c) })
-	whileHalted := func(do func(*server)) {
-		for _, s := range f.servers {
-			s.halt()
+	inBubble(t, func(t *testing.T) {
+		ws := newNeighbours(t, 1, 1)
+		f := startClusterOn(t, 3, newNet(), nil, func(_ string, c *Config) { ws.plug(c) })
+		whileHalted := func(do func(*server)) {
+			for _, s := range f.servers {
+				s.halt()
+			}
+			for _, s := range f.servers {
+				do(s)
+				s.start()
+			}
 		}
-		for _, s := range f.servers {
-			do(s)
-			s.start()
-		}
-	}
-	f.server("n3").halt() // the configuration is no longer that of the founders
-	f.server("n3").wipe()
-	f.server("n3").start()
-	f.votesAgain("n3")
-	f.fill("n1", 1)
-	f.mustPublish()
-	copies := map[*server]string{}
-	whileHalted(func(s *server) {
-		copies[s] = t.TempDir()
-		if err := os.CopyFS(copies[s], os.DirFS(s.dir)); err != nil {
-			t.Fatal(err)
-		}
-	})
-	f.fill(f.leader().cfg.Name, 3)
-	lost := f.mustPublish().Size
+		f.server("n3").halt() // the configuration is no longer that of the founders
+		f.server("n3").wipe()
+		f.server("n3").start()
+		f.votesAgain("n3")
+		f.fill("n1", 1)
+		f.mustPublish()
+		copies := map[*server]string{}
+		whileHalted(func(s *server) {
+			copies[s] = t.TempDir()
+			if err := os.CopyFS(copies[s], os.DirFS(s.dir)); err != nil {
+				t.Fatal(err)
+			}
+		})
+		f.fill(f.leader().cfg.Name, 3)
+		lost := f.mustPublish().Size
 
-	signed := 0
-	whileHalted(func(s *server) {
-		if s.dir = copies[s]; signed == 0 {
-			ws.servers[0].Fail(registry.Unavailable)
-			signed = ws.signatures()
+		signed := 0
+		whileHalted(func(s *server) {
+			if s.dir = copies[s]; signed == 0 {
+				ws.servers[0].Fail(registry.Unavailable)
+				signed = ws.signatures()
+			}
+		})
+		// The witness now tells a size at which this history has a seal too, as the lost one may.
+		var size int64
+		for size <= lost {
+			f.fill(f.leader().cfg.Name, 1)
+			f.mustSeal()
+			size, _ = f.settled().st.Log().Head()
+		}
+		next := f.followers(f.leader())[0]
+		f.makeLeader(next)
+		for range 3 {
+			f.fill(next, 1)
+			f.mustSeal()
+		}
+		ws.servers[0].Answer(withoutPage(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			http.Error(w, fmt.Sprint(size), http.StatusConflict)
+		})))
+		testkit.Eventually(t, "the objection is known", func() bool { return len(f.leader().Objections()) == 1 })
+		if ws.signatures() > signed {
+			t.Error("a fork was signed")
 		}
 	})
-	// The witness now tells a size at which this history has a seal too, as the lost one may.
-	var size int64
-	for size <= lost {
-		f.fill(f.leader().cfg.Name, 1)
-		f.mustSeal()
-		size, _ = f.settled().st.Log().Head()
-	}
-	next := f.followers(f.leader())[0]
-	f.makeLeader(next)
-	for range 3 {
-		f.fill(next, 1)
-		f.mustSeal()
-	}
-	ws.servers[0].Answer(withoutPage(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		http.Error(w, fmt.Sprint(size), http.StatusConflict)
-	})))
-	testkit.Eventually(t, "the objection is known", func() bool { return len(f.leader().Objections()) == 1 })
-	if ws.signatures() > signed {
-		t.Error("a fork was signed")
-	}
 }
 
 // votesAgain waits until a node that was wiped has the state and its vote.
@@ -259,8 +264,7 @@ func (f *fleet) votesAgain(name string) {
 func TestAnUnpublishedCheckpointIsNoObjection(t *testing.T) {
 	t.Parallel()
 	for _, fate := range []string{"follows", "is away", "is wiped", "is removed"} {
-		t.Run("its signer "+fate, func(t *testing.T) {
-			t.Parallel()
+		runInBubble(t, "its signer "+fate, func(t *testing.T) {
 			ws := newNeighbours(t, 1, 1)
 			f := startCluster(t, 3, func(_ string, c *Config) { ws.plug(c) })
 			f.makeLeader("n1")

@@ -55,59 +55,61 @@ func (f *fleet) mustPublish() (p *state.Publication) {
 }
 
 func TestARestoredRegistrySignsUnderANewOrigin(t *testing.T) {
-	t.Parallel()
-	m := &module{Signer: testkit.Key()}
-	f := startCluster(t, 3, m.plug)
-	old := f.mustPublish()
-	data := f.backup()
-	if h, err := archive.Verify(bytes.NewReader(data)); err != nil || !strings.HasPrefix(h.Published, old.Origin+"\n") {
-		t.Errorf("the archive carries the checkpoint %q: %v", h.Published, err)
-	}
-	f.server(f.leader().cfg.Name).halt() // two of three go on publishing
-	f.fill(f.leader().cfg.Name, 3)
-	if newer := f.mustPublish(); newer.Origin != old.Origin || newer.Size <= old.Size {
-		t.Fatalf("the next leader publishes %s", newer.Note)
-	}
-
-	m = &module{Signer: m.Signer}
-	g := newFleet(t, 3, newNet(), m.plug)
-	for _, s := range g.servers {
-		s.onDisk()
-		if err := s.restore(inTime(t), bytes.NewReader(data)); err != nil {
-			t.Fatal(err)
+	inBubble(t, func(t *testing.T) {
+		m := &module{Signer: testkit.Key()}
+		f := startCluster(t, 3, m.plug)
+		old := f.mustPublish()
+		data := f.backup()
+		if h, err := archive.Verify(bytes.NewReader(data)); err != nil || !strings.HasPrefix(h.Published, old.Origin+"\n") {
+			t.Errorf("the archive carries the checkpoint %q: %v", h.Published, err)
 		}
-		s.start()
-	}
-	g.fill("n1", 3)
-	if p := g.mustPublish(); !strings.HasPrefix(p.Origin, old.Origin+"/") || m.signed.count(old.Origin+"\n") > 0 {
-		t.Errorf("the restored registry has signed under the old origin; now it publishes %s", p.Note)
-	}
+		f.server(f.leader().cfg.Name).halt() // two of three go on publishing
+		f.fill(f.leader().cfg.Name, 3)
+		if newer := f.mustPublish(); newer.Origin != old.Origin || newer.Size <= old.Size {
+			t.Fatalf("the next leader publishes %s", newer.Note)
+		}
+
+		m = &module{Signer: m.Signer}
+		g := newFleet(t, 3, newNet(), m.plug)
+		for _, s := range g.servers {
+			s.onDisk()
+			if err := s.restore(inTime(t), bytes.NewReader(data)); err != nil {
+				t.Fatal(err)
+			}
+			s.start()
+		}
+		g.fill("n1", 3)
+		if p := g.mustPublish(); !strings.HasPrefix(p.Origin, old.Origin+"/") || m.signed.count(old.Origin+"\n") > 0 {
+			t.Errorf("the restored registry has signed under the old origin; now it publishes %s", p.Note)
+		}
+	})
 }
 
 func TestWritesGoOnWhileNothingIsSigned(t *testing.T) {
-	t.Parallel()
-	var said operatorMessages
-	m := &module{Signer: testkit.Key()}
-	m.off.Store(true)
-	n := start(t, t.TempDir(), func(c *Config) { m.plug("", c); c.OnChange = said.add })
-	testkit.Eventually(t, "the operator is told", func() bool { return said.count("not published", "the module is off") > 0 })
-	_, op := create()
-	position := n.mustSubmit(t, op).Position
-	n.becomesIdle(t)
-	m.off.Store(false)
-	testkit.Eventually(t, "the operator is told of the end", func() bool { return said.count("published again") > 0 })
-	if p := n.st.Log().Published(); uint64(p.Size) <= position {
-		t.Errorf("published: %s", p.Note)
-	}
+	inBubble(t, func(t *testing.T) {
+		var said operatorMessages
+		m := &module{Signer: testkit.Key()}
+		m.off.Store(true)
+		n := start(t, t.TempDir(), func(c *Config) { m.plug("", c); c.OnChange = said.add })
+		testkit.Eventually(t, "the operator is told", func() bool { return said.count("not published", "the module is off") > 0 })
+		_, op := create()
+		position := n.mustSubmit(t, op).Position
+		n.becomesIdle(t)
+		m.off.Store(false)
+		testkit.Eventually(t, "the operator is told of the end", func() bool { return said.count("published again") > 0 })
+		if p := n.st.Log().Published(); uint64(p.Size) <= position {
+			t.Errorf("published: %s", p.Note)
+		}
 
-	other := &module{Signer: testkit.Key()}
-	n = n.restart(t, func(c *Config) { other.plug("", c); c.OnChange = said.add })
-	_, op = create()
-	n.mustSubmit(t, op)
-	testkit.Eventually(t, "the operator is told of the wrong key", func() bool { return said.count("would sign as") > 0 })
-	if other.signed.count() > 0 {
-		t.Error("another key has signed, which no policy allows")
-	}
+		other := &module{Signer: testkit.Key()}
+		n = n.restart(t, func(c *Config) { other.plug("", c); c.OnChange = said.add })
+		_, op = create()
+		n.mustSubmit(t, op)
+		testkit.Eventually(t, "the operator is told of the wrong key", func() bool { return said.count("would sign as") > 0 })
+		if other.signed.count() > 0 {
+			t.Error("another key has signed, which no policy allows")
+		}
+	})
 }
 
 // flipping is a state machine whose memory flips a bit in the seed of each batch with an operation. So its
@@ -132,8 +134,7 @@ func (m flipping) ApplyBatch(logs []*raft.Log) []any {
 func TestANodeWithAnotherRootEnds(t *testing.T) {
 	t.Parallel()
 	for _, leader := range []string{"n1", "n2"} {
-		t.Run(leader+" leads", func(t *testing.T) {
-			t.Parallel()
+		runInBubble(t, leader+" leads", func(t *testing.T) {
 			m := &module{Signer: testkit.Key()}
 			f := startCluster(t, 3, func(name string, c *Config) {
 				m.plug(name, c)
@@ -158,19 +159,20 @@ func TestANodeWithAnotherRootEnds(t *testing.T) {
 }
 
 func TestAFollowerWarnsOfItsKey(t *testing.T) {
-	t.Parallel()
-	var said operatorMessages
-	m := &module{Signer: testkit.Key()}
-	f := startCluster(t, 3, func(name string, c *Config) {
-		if c.OnChange = said.add; name != "n3" {
-			m.plug(name, c)
+	inBubble(t, func(t *testing.T) {
+		var said operatorMessages
+		m := &module{Signer: testkit.Key()}
+		f := startCluster(t, 3, func(name string, c *Config) {
+			if c.OnChange = said.add; name != "n3" {
+				m.plug(name, c)
+			}
+		})
+		testkit.Eventually(t, "n3 warns", func() bool {
+			f.makeLeader("n1")
+			return said.count("will not be published", "no checkpoint-key") > 0
+		})
+		if said.count("would sign as") > 0 {
+			t.Error("a node with the right key warns")
 		}
 	})
-	testkit.Eventually(t, "n3 warns", func() bool {
-		f.makeLeader("n1")
-		return said.count("will not be published", "no checkpoint-key") > 0
-	})
-	if said.count("would sign as") > 0 {
-		t.Error("a node with the right key warns")
-	}
 }

@@ -12,25 +12,26 @@ import (
 )
 
 func TestALinearizableReadSeesWhatWasAcknowledged(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	var wg sync.WaitGroup
-	for range 16 {
-		wg.Go(func() {
-			for range 10 {
-				p, op := create()
-				if _, err := n.Submit(t.Context(), op); err != nil {
-					t.Error(err)
-					return
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		var wg sync.WaitGroup
+		for range 16 {
+			wg.Go(func() {
+				for range 10 {
+					p, op := create()
+					if _, err := n.Submit(t.Context(), op); err != nil {
+						t.Error(err)
+						return
+					}
+					if err := n.ReadIndex(t.Context()); err != nil {
+						t.Error(err)
+					}
+					n.mustHold(t, p)
 				}
-				if err := n.ReadIndex(t.Context()); err != nil {
-					t.Error(err)
-				}
-				n.mustHold(t, p)
-			}
-		})
-	}
-	wg.Wait()
+			})
+		}
+		wg.Wait()
+	})
 }
 
 // A request that comes while a confirmation is under way must not share it, because the confirmation may have
@@ -54,24 +55,25 @@ func TestReadRoundsAreJoinedOnlyBeforeTheyBegin(t *testing.T) {
 }
 
 func TestWaitIndex(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	at := n.AppliedIndex()
-	if err := n.WaitIndex(t.Context(), at); err != nil {
-		t.Error(err)
-	}
-	done := make(chan error, 1)
-	go func() { done <- n.WaitIndex(t.Context(), at+1) }()
-	_, op := create()
-	n.mustSubmit(t, op)
-	if err := <-done; err != nil {
-		t.Error(err)
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	if err := n.WaitIndex(ctx, at+1000); registry.KindOf(err) != registry.Unavailable {
-		t.Errorf("waiting for what never comes: %v", err)
-	}
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		at := n.AppliedIndex()
+		if err := n.WaitIndex(t.Context(), at); err != nil {
+			t.Error(err)
+		}
+		done := make(chan error, 1)
+		go func() { done <- n.WaitIndex(t.Context(), at+1) }()
+		_, op := create()
+		n.mustSubmit(t, op)
+		if err := <-done; err != nil {
+			t.Error(err)
+		}
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		if err := n.WaitIndex(ctx, at+1000); registry.KindOf(err) != registry.Unavailable {
+			t.Errorf("waiting for what never comes: %v", err)
+		}
+	})
 }
 
 // watchedContext tells when somebody waits for its end.
@@ -88,71 +90,75 @@ func (c watchedContext) Done() <-chan struct{} {
 // Former bug: when a node closed, a reader went on waiting for an index. The next state is opened only when
 // all readers of this one have ended. So a follower was away for so long that it needed yet another state.
 func TestCloseEndsTheWaitForAnIndex(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	done, waits := make(chan error, 1), make(chan struct{})
-	ctx := watchedContext{t.Context(), sync.OnceFunc(func() { close(waits) })}
-	go func() { done <- n.WaitIndex(ctx, n.AppliedIndex()+1000) }()
-	<-waits
-	if err := n.Cluster.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if err := <-done; !errors.Is(err, errClosing) {
-		t.Errorf("got %v: expected that the node is shutting down", err)
-	}
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		done, waits := make(chan error, 1), make(chan struct{})
+		ctx := watchedContext{t.Context(), sync.OnceFunc(func() { close(waits) })}
+		go func() { done <- n.WaitIndex(ctx, n.AppliedIndex()+1000) }()
+		<-waits
+		if err := n.Cluster.Close(); err != nil {
+			t.Fatal(err)
+		}
+		if err := <-done; !errors.Is(err, errClosing) {
+			t.Errorf("got %v: expected that the node is shutting down", err)
+		}
+	})
 }
 
 func TestOutOfOffice(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	var read, write error
-	// The node may take office again meanwhile. Then the test tries again.
-	for past := (*leadership)(nil); past == nil || n.office.leadership.Load() != past; {
-		past = &leadership{term: n.raft.CurrentTerm() - 1}
-		n.office.leadership.Store(past)
-		read = n.ReadIndex(t.Context())
-		_, op := create()
-		_, write = n.Submit(t.Context(), op)
-	}
-	if registry.KindOf(read) != registry.Unavailable {
-		t.Errorf("ReadIndex in a term without an entry of its own: %v", read)
-	}
-	if registry.KindOf(write) != registry.Unavailable {
-		t.Errorf("Submit in a term without an entry of its own: %v", write)
-	}
-	if err := n.Bounded(); err != nil {
-		t.Errorf("the only voter knows its own state: %v", err)
-	}
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		var read, write error
+		// The node may take office again meanwhile. Then the test tries again.
+		for past := (*leadership)(nil); past == nil || n.office.leadership.Load() != past; {
+			past = &leadership{term: n.raft.CurrentTerm() - 1}
+			n.office.leadership.Store(past)
+			read = n.ReadIndex(t.Context())
+			_, op := create()
+			_, write = n.Submit(t.Context(), op)
+		}
+		if registry.KindOf(read) != registry.Unavailable {
+			t.Errorf("ReadIndex in a term without an entry of its own: %v", read)
+		}
+		if registry.KindOf(write) != registry.Unavailable {
+			t.Errorf("Submit in a term without an entry of its own: %v", write)
+		}
+		if err := n.Bounded(); err != nil {
+			t.Errorf("the only voter knows its own state: %v", err)
+		}
+	})
 }
 
 // With a longer lease, no node ever answers a bounded read.
 func TestTheLongestLeaseLetsNodesAnswerBoundedReads(t *testing.T) {
-	t.Parallel()
-	f := startCluster(t, 3, func(_ string, c *Config) {
-		c.HeartbeatTimeout, c.LeaseTimeout = MaxLeaseTimeout, MaxLeaseTimeout
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, func(_ string, c *Config) {
+			c.HeartbeatTimeout, c.LeaseTimeout = MaxLeaseTimeout, MaxLeaseTimeout
+		})
+		f.settled()
 	})
-	f.settled()
 }
 
 // Former bug: right after its start, a node took its state to be no older than the node itself. But what it
 // had heard from the leader may have been out of date by two leases. So it answered bounded reads for a
 // while, even with leases that are too long for them.
 func TestANodeThatHasJustStartedIsNotYoungerThanWhatItHeard(t *testing.T) {
-	t.Parallel()
-	const lease = 2 * time.Second
-	f := startCluster(t, 3, func(_ string, c *Config) { c.HeartbeatTimeout, c.LeaseTimeout = lease, lease })
-	name := f.followers(f.settled())[0]
-	f.server(name).halt()
-	f.server(name).start()
-	testkit.Eventually(t, name+" has heard from its leader", func() bool {
-		n := f.server(name).node()
-		if n == nil {
-			return false
-		}
-		age, known := n.Staleness()
-		if known && age < 2*lease {
-			t.Fatalf("%s says that its state is %v old: it can be sure of no less than %v", name, age, 2*lease)
-		}
-		return known
+	inBubble(t, func(t *testing.T) {
+		const lease = 2 * time.Second
+		f := startCluster(t, 3, func(_ string, c *Config) { c.HeartbeatTimeout, c.LeaseTimeout = lease, lease })
+		name := f.followers(f.settled())[0]
+		f.server(name).halt()
+		f.server(name).start()
+		testkit.Eventually(t, name+" has heard from its leader", func() bool {
+			n := f.server(name).node()
+			if n == nil {
+				return false
+			}
+			age, known := n.Staleness()
+			if known && age < 2*lease {
+				t.Fatalf("%s says that its state is %v old: it can be sure of no less than %v", name, age, 2*lease)
+			}
+			return known
+		})
 	})
 }

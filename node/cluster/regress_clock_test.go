@@ -16,36 +16,37 @@ import (
 // Former bug: a leader whose clock was wrong tried only once to hand over its leadership. If that failed, it
 // went on leading and refused all writes, even when its clock had long been right again.
 func TestALeaderThatCannotHandOverTriesAgain(t *testing.T) {
-	t.Parallel()
-	network := newNet()
-	var transfersLost atomic.Bool
-	var tried atomic.Int64
-	network.onRPC = func(from, to, rpc string) error {
-		if rpc == "TimeoutNow" && from != to && transfersLost.Load() {
-			tried.Add(1)
-			return errors.New("connection refused")
+	inBubble(t, func(t *testing.T) {
+		network := newNet()
+		var transfersLost atomic.Bool
+		var tried atomic.Int64
+		network.onRPC = func(from, to, rpc string) error {
+			if rpc == "TimeoutNow" && from != to && transfersLost.Load() {
+				tried.Add(1)
+				return errors.New("connection refused")
+			}
+			return nil
 		}
-		return nil
-	}
-	clocks := map[string]*setClock{"n1": new(setClock), "n2": new(setClock), "n3": new(setClock)}
-	f := startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
-		c.Clock = clocks[name]
-		// Neither the end of the node nor an election by chance may hide what this test is about.
-		c.TransferStall, c.HeartbeatTimeout, c.LeaseTimeout = time.Hour, time.Second, time.Second
+		clocks := map[string]*setClock{"n1": new(setClock), "n2": new(setClock), "n3": new(setClock)}
+		f := startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
+			c.Clock = clocks[name]
+			// Neither the end of the node nor an election by chance may hide what this test is about.
+			c.TransferStall, c.HeartbeatTimeout, c.LeaseTimeout = time.Hour, time.Second, time.Second
+		})
+		leader := f.allUp()
+		name := leader.cfg.Name
+		transfersLost.Store(true)
+		clocks[name].ahead.Store(int64(time.Hour))
+		testkit.Eventually(t, "it tries to hand over", func() bool { return tried.Load() > 0 })
+		testkit.Eventually(t, "it is not in office", func() bool { return leader.office.leading() == nil })
+		clocks[name].ahead.Store(0)
+		transfersLost.Store(false)
+		for _, s := range f.servers {
+			p, op := create()
+			f.write(s.name, op)
+			f.mustHold(s.name, p)
+		}
 	})
-	leader := f.allUp()
-	name := leader.cfg.Name
-	transfersLost.Store(true)
-	clocks[name].ahead.Store(int64(time.Hour))
-	testkit.Eventually(t, "it tries to hand over", func() bool { return tried.Load() > 0 })
-	testkit.Eventually(t, "it is not in office", func() bool { return leader.office.leading() == nil })
-	clocks[name].ahead.Store(0)
-	transfersLost.Store(false)
-	for _, s := range f.servers {
-		p, op := create()
-		f.write(s.name, op)
-		f.mustHold(s.name, p)
-	}
 }
 
 // The clock of a leader jumps, and the clocks are compared only later. If registry time followed the jump, it
@@ -90,38 +91,39 @@ func TestALeadersClockThatJumpsMakesNoTime(t *testing.T) {
 // Former bug: a node had a wrong clock while it led. Later its clock was put right. But whenever no node led,
 // it still said that it could not write because of its clock.
 func TestAClockThatIsRightAgainIsNoCause(t *testing.T) {
-	t.Parallel()
-	network := newNet()
-	var transfersLost atomic.Bool
-	network.onRPC = func(from, to, rpc string) error {
-		if rpc == "TimeoutNow" && from != to && transfersLost.Load() {
-			return errors.New("connection refused")
+	inBubble(t, func(t *testing.T) {
+		network := newNet()
+		var transfersLost atomic.Bool
+		network.onRPC = func(from, to, rpc string) error {
+			if rpc == "TimeoutNow" && from != to && transfersLost.Load() {
+				return errors.New("connection refused")
+			}
+			return nil
 		}
-		return nil
-	}
-	var machine setClock
-	f := startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
-		c.TransferStall, c.LeaderWait = time.Hour, 50*time.Millisecond
-		c.HeartbeatTimeout, c.LeaseTimeout = time.Second, time.Second
-		if name == "n1" {
-			c.Clock = &machine
+		var machine setClock
+		f := startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
+			c.TransferStall, c.LeaderWait = time.Hour, 50*time.Millisecond
+			c.HeartbeatTimeout, c.LeaseTimeout = time.Second, time.Second
+			if name == "n1" {
+				c.Clock = &machine
+			}
+		})
+		n1 := f.makeLeader("n1")
+		transfersLost.Store(true)
+		machine.ahead.Store(int64(time.Hour))
+		_, op := create()
+		saysClock := func() bool {
+			err := f.tryWrite("n1", op, 3*time.Second)
+			return err != nil && strings.Contains(err.Error(), "the clock of node n1")
+		}
+		testkit.Eventually(t, "n1 says that it cannot write because of its clock", saysClock)
+		network.isolate("n1")
+		testkit.Eventually(t, "n1 does not lead", func() bool { return n1.raft.State() != raft.Leader && n1.leader() == "" })
+		machine.ahead.Store(0)
+		for range 3 {
+			if saysClock() {
+				t.Fatal("a node that does not lead, and has a right clock, refuses because of its clock")
+			}
 		}
 	})
-	n1 := f.makeLeader("n1")
-	transfersLost.Store(true)
-	machine.ahead.Store(int64(time.Hour))
-	_, op := create()
-	saysClock := func() bool {
-		err := f.tryWrite("n1", op, 3*time.Second)
-		return err != nil && strings.Contains(err.Error(), "the clock of node n1")
-	}
-	testkit.Eventually(t, "n1 says that it cannot write because of its clock", saysClock)
-	network.isolate("n1")
-	testkit.Eventually(t, "n1 does not lead", func() bool { return n1.raft.State() != raft.Leader && n1.leader() == "" })
-	machine.ahead.Store(0)
-	for range 3 {
-		if saysClock() {
-			t.Fatal("a node that does not lead, and has a right clock, refuses because of its clock")
-		}
-	}
 }

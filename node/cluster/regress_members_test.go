@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -51,8 +52,7 @@ func (f *fleet) allUp() *node {
 	return f.settled()
 }
 
-// patient allows the log of a node to hang for a long time. The node goes on leading meanwhile, even on a
-// busy machine.
+// patient allows the log of a node to hang for a long time, and gives a leader that is cut off a second.
 func patient(_ string, c *Config) {
 	c.LogStall, c.HeartbeatTimeout, c.LeaseTimeout = 10*time.Minute, time.Second, time.Second
 }
@@ -60,212 +60,216 @@ func patient(_ string, c *Config) {
 // Former bug: a member without data was admitted as soon as the leader alone knew that it does not vote. The
 // next leader might not know it, and count the votes of a node that has forgotten what it acknowledged.
 func TestAWipedMemberWaitsForItsDemotion(t *testing.T) {
-	t.Parallel()
-	f := startSteady(t, nil)
-	leader := f.allUp()
-	wiped, other := f.followers(leader)[0], f.server(f.followers(leader)[1]).node()
-	f.server(wiped).crash(vfs.CrashCloneCfg{})
-	release := other.hold(t)
-	again := false
-	testkit.Eventually(t, "the leader alone knows that the node does not vote", func() bool {
-		if err := leader.admits(t, wiped, 500*time.Millisecond); err == nil {
-			t.Fatal("a member without data was let in before its demotion was committed")
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		leader := f.allUp()
+		wiped, other := f.followers(leader)[0], f.server(f.followers(leader)[1]).node()
+		f.server(wiped).crash(vfs.CrashCloneCfg{})
+		release := other.hold(t)
+		again := false
+		testkit.Eventually(t, "the leader alone knows that the node does not vote", func() bool {
+			if err := leader.admits(t, wiped, 500*time.Millisecond); err == nil {
+				t.Fatal("a member without data was let in before its demotion was committed")
+			}
+			known := again
+			again = !leader.votes(wiped) // the next round asks once more
+			return known
+		})
+		release()
+		testkit.Eventually(t, "the node is let in", func() bool { return leader.admits(t, wiped, time.Second) == nil })
+		data, _ := leader.st.Configuration()
+		for _, s := range raft.DecodeConfiguration(data).Servers {
+			if s.ID == raft.ServerID(wiped) && s.Suffrage == raft.Voter {
+				t.Error("a member without data was let in before its demotion was committed")
+			}
 		}
-		known := again
-		again = !leader.votes(wiped) // the next round asks once more
-		return known
 	})
-	release()
-	testkit.Eventually(t, "the node is let in", func() bool { return leader.admits(t, wiped, time.Second) == nil })
-	data, _ := leader.st.Configuration()
-	for _, s := range raft.DecodeConfiguration(data).Servers {
-		if s.ID == raft.ServerID(wiped) && s.Suffrage == raft.Voter {
-			t.Error("a member without data was let in before its demotion was committed")
-		}
-	}
 }
 
 // Former bug: reports that a member had sent before it lost its data gave it the vote back at once.
 func TestAWipedMemberIsNotPromotedForItsFormerLife(t *testing.T) {
-	t.Parallel()
-	f := startSteady(t, nil)
-	leader := f.allUp()
-	wiped := f.followers(leader)[0]
-	testkit.Eventually(t, "the leader has heard from it", func() bool { return leader.reports.all()[wiped].Last > 0 })
-	f.server(wiped).crash(vfs.CrashCloneCfg{})
-	gone := time.Now()
-	testkit.Eventually(t, "the node is let in", func() bool { return leader.admits(t, wiped, time.Second) == nil })
-	testkit.Eventually(t, "its last report is too old to count", func() bool {
-		if leader.votes(wiped) {
-			t.Fatal("a member that has lost its data votes, and nothing was heard from it since")
-		}
-		return time.Since(gone) > maxSilence+2*pilotEvery
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		leader := f.allUp()
+		wiped := f.followers(leader)[0]
+		testkit.Eventually(t, "the leader has heard from it", func() bool { return leader.reports.all()[wiped].Last > 0 })
+		f.server(wiped).crash(vfs.CrashCloneCfg{})
+		gone := time.Now()
+		testkit.Eventually(t, "the node is let in", func() bool { return leader.admits(t, wiped, time.Second) == nil })
+		testkit.Eventually(t, "its last report is too old to count", func() bool {
+			if leader.votes(wiped) {
+				t.Fatal("a member that has lost its data votes, and nothing was heard from it since")
+			}
+			return time.Since(gone) > maxSilence+2*pilotEvery
+		})
 	})
 }
 
 // Former bug: dead voters were never removed, because none was counted as a voter that could go.
 func TestDeadVotersAreRemovedDownToThree(t *testing.T) {
-	t.Parallel()
-	const dead = 2 * time.Second
-	f := startCluster(t, 5, func(_ string, c *Config) { c.RemoveDeadAfter = dead })
-	leader := f.allUp()
-	replica := f.add("r1", true)
-	replica.start()
-	leader.mustJoin(t, calls.Peer{Name: replica.name, Address: addressOf(replica.name)}, true)
-	gone := f.followers(f.allUp())
-	gone = slices.DeleteFunc(gone, func(name string) bool { return name == replica.name })
-	kept := func() bool {
-		now := f.leader()
-		if len(now.voters()) < minVotersToPrune {
-			t.Fatalf("%v vote: a dead voter was removed though fewer than %d remain", now.voters(), minVotersToPrune)
+	inBubble(t, func(t *testing.T) {
+		const dead = 2 * time.Second
+		f := startCluster(t, 5, func(_ string, c *Config) { c.RemoveDeadAfter = dead })
+		leader := f.allUp()
+		replica := f.add("r1", true)
+		replica.start()
+		leader.mustJoin(t, calls.Peer{Name: replica.name, Address: addressOf(replica.name)}, true)
+		gone := f.followers(f.allUp())
+		gone = slices.DeleteFunc(gone, func(name string) bool { return name == replica.name })
+		kept := func() bool {
+			now := f.leader()
+			if len(now.voters()) < minVotersToPrune {
+				t.Fatalf("%v vote: a dead voter was removed though fewer than %d remain", now.voters(), minVotersToPrune)
+			}
+			if !begin.IsMember(now.members(), replica.name) {
+				t.Fatal("a replica that is silent was removed")
+			}
+			return true
 		}
-		if !begin.IsMember(now.members(), replica.name) {
-			t.Fatal("a replica that is silent was removed")
+		for _, name := range []string{replica.name, gone[0], gone[1]} {
+			f.server(name).crash(vfs.CrashCloneCfg{})
 		}
-		return true
-	}
-	for _, name := range []string{replica.name, gone[0], gone[1]} {
-		f.server(name).crash(vfs.CrashCloneCfg{})
-	}
-	testkit.Eventually(t, "two dead voters of five are removed", func() bool {
-		return kept() && !f.leader().votes(gone[0]) && !f.leader().votes(gone[1])
-	})
-	f.server(gone[2]).crash(vfs.CrashCloneCfg{})
-	last := time.Now()
-	testkit.Eventually(t, "the third has been silent for long", func() bool {
-		return kept() && time.Since(last) > dead+3*pilotEvery
+		testkit.Eventually(t, "two dead voters of five are removed", func() bool {
+			return kept() && !f.leader().votes(gone[0]) && !f.leader().votes(gone[1])
+		})
+		f.server(gone[2]).crash(vfs.CrashCloneCfg{})
+		last := time.Now()
+		testkit.Eventually(t, "the third has been silent for long", func() bool {
+			return kept() && time.Since(last) > dead+3*pilotEvery
+		})
 	})
 }
 
 // Former bug: a member was removed while its promotion waited in Raft. The promotion then made it a member
 // again, because Raft was not told on which configuration the promotion was based.
 func TestAPromotionThatComesTooLateUndoesNoRemoval(t *testing.T) {
-	t.Parallel()
-	f := startSteady(t, nil)
-	leader := f.allUp()
-	const name, wait = "n4", time.Minute
-	if err := leader.raft.AddNonvoter(name, raft.ServerAddress(addressOf(name)), 0, wait).Error(); err != nil {
-		t.Fatal(err)
-	}
-	testkit.Eventually(t, "the state knows the members", func() bool {
-		data, _ := leader.st.Configuration()
-		return begin.IsMember(raft.DecodeConfiguration(data), name)
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		leader := f.allUp()
+		const name, wait = "n4", time.Minute
+		if err := leader.raft.AddNonvoter(name, raft.ServerAddress(addressOf(name)), 0, wait).Error(); err != nil {
+			t.Fatal(err)
+		}
+		testkit.Eventually(t, "the state knows the members", func() bool {
+			data, _ := leader.st.Configuration()
+			return begin.IsMember(raft.DecodeConfiguration(data), name)
+		})
+		var releases []func()
+		for _, other := range f.followers(leader) {
+			releases = append(releases, f.server(other).node().hold(t))
+		}
+		// Raft makes every other change after this one.
+		first := leader.raft.AddNonvoter("n5", raft.ServerAddress(addressOf("n5")), 0, wait)
+		var removal, promotion raft.IndexFuture
+		var both sync.WaitGroup
+		both.Go(func() { removal = leader.raft.RemoveServer(name, 0, wait) })
+		synctest.Wait() // the removal is in the queue
+		both.Go(func() { promotion = promoterOf(leader).AddVoter(name, "", 0, wait) })
+		synctest.Wait()
+		for _, release := range releases {
+			release()
+		}
+		both.Wait()
+		if err := first.Error(); err != nil {
+			t.Fatal(err)
+		}
+		if err := removal.Error(); err != nil {
+			t.Fatal(err)
+		}
+		if err := promotion.Error(); err == nil {
+			t.Errorf("%s was promoted by a decision upon members that are not these any more", name)
+		}
+		if begin.IsMember(leader.members(), name) {
+			t.Errorf("%s was removed and is a member", name)
+		}
 	})
-	var releases []func()
-	for _, other := range f.followers(leader) {
-		releases = append(releases, f.server(other).node().hold(t))
-	}
-	// Raft makes every other change after this one.
-	first := leader.raft.AddNonvoter("n5", raft.ServerAddress(addressOf("n5")), 0, wait)
-	var removal, promotion raft.IndexFuture
-	var both sync.WaitGroup
-	both.Go(func() { removal = leader.raft.RemoveServer(name, 0, wait) })
-	// The removal should be in the queue before the promotion. Raft does not tell when it is. The test also
-	// passes in the other order.
-	time.Sleep(50 * time.Millisecond)
-	both.Go(func() { promotion = promoterOf(leader).AddVoter(name, "", 0, wait) })
-	time.Sleep(50 * time.Millisecond)
-	for _, release := range releases {
-		release()
-	}
-	both.Wait()
-	if err := first.Error(); err != nil {
-		t.Fatal(err)
-	}
-	if err := removal.Error(); err != nil {
-		t.Fatal(err)
-	}
-	if err := promotion.Error(); err == nil {
-		t.Errorf("%s was promoted by a decision upon members that are not these any more", name)
-	}
-	if begin.IsMember(leader.members(), name) {
-		t.Errorf("%s was removed and is a member", name)
-	}
 }
 
 func promoterOf(n *node) promoter { return promoter{n.raft, n.data.CommittedMembers} }
 
 // Former bug: a removed node kept its connection. It could still write, and make itself a member again.
 func TestARemovedNodeIsToldNothing(t *testing.T) {
-	t.Parallel()
-	f := startSteady(t, nil)
-	leader := f.allUp()
-	gone := f.followers(leader)[0]
-	leader.mustRemove(t, gone)
-	f.server(gone).halt()
-	p, op := create()
-	for _, tt := range []struct {
-		method  string
-		request any
-	}{
-		{calls.MethodFollow, followRequest{Term: leader.raft.CurrentTerm(), Last: leader.AppliedIndex(), Clock: leader.clocks.now()}},
-		{calls.MethodReadIndex, calls.None{}},
-		{calls.MethodSubmit, submitRequest{Kind: state.OperationCommand, Bytes: op.Bytes(), Left: time.Minute}},
-		{calls.MethodMembership, membershipRequest{Change: changeJoin, Name: gone, Address: addressOf(gone), Replica: true}},
-		{calls.MethodMembership, membershipRequest{Change: changeTransfer}},
-		{calls.MethodOverview, calls.None{}},
-		{calls.MethodCheck, checkRequest{}},
-		{calls.MethodHash, hashRequest{Index: leader.AppliedIndex()}},
-		{calls.MethodAdmit, calls.None{}},
-	} {
-		if err := leader.askedBy(inTime(t), gone, tt.method, tt.request); err == nil || !strings.Contains(err.Error(), "is not a member") {
-			t.Errorf("%s by a node that was removed: %v: expected to be told that it is no member", tt.method, err)
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		leader := f.allUp()
+		gone := f.followers(leader)[0]
+		leader.mustRemove(t, gone)
+		f.server(gone).halt()
+		p, op := create()
+		for _, tt := range []struct {
+			method  string
+			request any
+		}{
+			{calls.MethodFollow, followRequest{Term: leader.raft.CurrentTerm(), Last: leader.AppliedIndex(), Clock: leader.clocks.now()}},
+			{calls.MethodReadIndex, calls.None{}},
+			{calls.MethodSubmit, submitRequest{Kind: state.OperationCommand, Bytes: op.Bytes(), Left: time.Minute}},
+			{calls.MethodMembership, membershipRequest{Change: changeJoin, Name: gone, Address: addressOf(gone), Replica: true}},
+			{calls.MethodMembership, membershipRequest{Change: changeTransfer}},
+			{calls.MethodOverview, calls.None{}},
+			{calls.MethodCheck, checkRequest{}},
+			{calls.MethodHash, hashRequest{Index: leader.AppliedIndex()}},
+			{calls.MethodAdmit, calls.None{}},
+		} {
+			if err := leader.askedBy(inTime(t), gone, tt.method, tt.request); err == nil || !strings.Contains(err.Error(), "is not a member") {
+				t.Errorf("%s by a node that was removed: %v: expected to be told that it is no member", tt.method, err)
+			}
 		}
-	}
-	for _, method := range []string{calls.MethodHello, calls.MethodConfirm} {
-		if err := leader.askedBy(inTime(t), gone, method, calls.None{}); err != nil {
-			t.Errorf("%s by a node that was removed: %v", method, err)
+		for _, method := range []string{calls.MethodHello, calls.MethodConfirm} {
+			if err := leader.askedBy(inTime(t), gone, method, calls.None{}); err != nil {
+				t.Errorf("%s by a node that was removed: %v", method, err)
+			}
 		}
-	}
-	if begin.IsMember(leader.members(), gone) {
-		t.Error("a node that was removed has joined by itself")
-	}
-	if leader.holds(p) {
-		t.Error("a node that was removed has written")
-	}
-	if leader.office.leading() == nil {
-		t.Error("a node that was removed has deposed the leader")
-	}
+		if begin.IsMember(leader.members(), gone) {
+			t.Error("a node that was removed has joined by itself")
+		}
+		if leader.holds(p) {
+			t.Error("a node that was removed has written")
+		}
+		if leader.office.leading() == nil {
+			t.Error("a node that was removed has deposed the leader")
+		}
+	})
 }
 
 // Former bug: a change of the members had to wait for another one. It was made although its caller had given
 // up meanwhile.
 func TestAChangeOfMembersThatIsGivenUpIsNotMade(t *testing.T) {
-	t.Parallel()
-	f := startSteady(t, nil)
-	leader := f.allUp()
-	others := f.followers(leader)
-	for _, tt := range []struct {
-		method  string
-		request any
-	}{
-		{calls.MethodMembership, membershipRequest{Change: changeJoin, Name: "n9", Address: addressOf("n9"), Replica: true}},
-		{calls.MethodMembership, membershipRequest{Change: changeRemove, Name: others[1]}},
-		{calls.MethodMembership, membershipRequest{Change: changeTransfer, Name: others[1]}},
-		{calls.MethodAdmit, calls.None{}},
-	} {
-		if err := leader.membership.changing.lock(t.Context()); err != nil { // another change is under way
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		leader := f.allUp()
+		others := f.followers(leader)
+		for _, tt := range []struct {
+			method  string
+			request any
+		}{
+			{calls.MethodMembership, membershipRequest{Change: changeJoin, Name: "n9", Address: addressOf("n9"), Replica: true}},
+			{calls.MethodMembership, membershipRequest{Change: changeRemove, Name: others[1]}},
+			{calls.MethodMembership, membershipRequest{Change: changeTransfer, Name: others[1]}},
+			{calls.MethodAdmit, calls.None{}},
+		} {
+			if err := leader.membership.changing.lock(t.Context()); err != nil { // another change is under way
+				t.Fatal(err)
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+			answered := make(chan error, 1)
+			go func() { answered <- leader.askedBy(ctx, others[0], tt.method, tt.request) }()
+			<-ctx.Done()
+			leader.membership.changing.unlock()
+			if err := <-answered; err == nil {
+				t.Errorf("%s %+v: no error when its time was over", tt.method, tt.request)
+			}
+			cancel()
+		}
+		if err := leader.raft.Barrier(time.Minute).Error(); err != nil { // waits for whatever was begun
 			t.Fatal(err)
 		}
-		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
-		answered := make(chan error, 1)
-		go func() { answered <- leader.askedBy(ctx, others[0], tt.method, tt.request) }()
-		<-ctx.Done()
-		leader.membership.changing.unlock()
-		if err := <-answered; err == nil {
-			t.Errorf("%s %+v: no error when its time was over", tt.method, tt.request)
+		if voters := leader.voters(); len(voters) != 3 || len(leader.members().Servers) != 3 {
+			t.Errorf("members %v: expected the three that there were", leader.members().Servers)
 		}
-		cancel()
-	}
-	if err := leader.raft.Barrier(time.Minute).Error(); err != nil { // waits for whatever was begun
-		t.Fatal(err)
-	}
-	if voters := leader.voters(); len(voters) != 3 || len(leader.members().Servers) != 3 {
-		t.Errorf("members %v: expected the three that there were", leader.members().Servers)
-	}
-	if leader.office.leading() == nil {
-		t.Error("leadership was handed over")
-	}
+		if leader.office.leading() == nil {
+			t.Error("leadership was handed over")
+		}
+	})
 }
 
 // waitingContext is a context that calls tell when a goroutine is about to wait for its end.
@@ -282,42 +286,43 @@ func (a waitingContext) Done() <-chan struct{} {
 // Former bug: a leader was deposed and elected again while it was about to admit a node. It told the node its
 // earlier term, so leaders of the terms between could have made the node follow them.
 func TestALeaderThatWasDeposedMeanwhileLetsNobodyIn(t *testing.T) {
-	t.Parallel()
-	f := startSteady(t, nil)
-	n1 := f.makeLeader("n1")
-	n3 := f.server("n3")
-	n3.halt()
-	n3.wipe()
-	if err := n1.membership.changing.lock(t.Context()); err != nil { // another change is under way
-		t.Fatal(err)
-	}
-	type outcome struct {
-		in  begin.AdmitReply
-		err error
-	}
-	waits, answered := make(chan struct{}), make(chan outcome, 1)
-	ctx := waitingContext{inTime(t), sync.OnceFunc(func() { close(waits) })}
-	go func() {
-		in, err := n1.membership.admit(ctx, "n3", 0)
-		answered <- outcome{in, err}
-	}()
-	<-waits
-	before := n1.office.leading()
-	testkit.Eventually(t, "n2 leads", func() bool {
-		_ = n1.office.handOver("n2")
-		return f.server("n2").node().office.leading() != nil
-	})
-	testkit.Eventually(t, "n1 leads again", func() bool {
-		if n1.office.leading() != nil {
-			return true
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		n1 := f.makeLeader("n1")
+		n3 := f.server("n3")
+		n3.halt()
+		n3.wipe()
+		if err := n1.membership.changing.lock(t.Context()); err != nil { // another change is under way
+			t.Fatal(err)
 		}
-		_ = f.server("n2").node().office.handOver("n1")
-		return false
+		type outcome struct {
+			in  begin.AdmitReply
+			err error
+		}
+		waits, answered := make(chan struct{}), make(chan outcome, 1)
+		ctx := waitingContext{inTime(t), sync.OnceFunc(func() { close(waits) })}
+		go func() {
+			in, err := n1.membership.admit(ctx, "n3", 0)
+			answered <- outcome{in, err}
+		}()
+		<-waits
+		before := n1.office.leading()
+		testkit.Eventually(t, "n2 leads", func() bool {
+			_ = n1.office.handOver("n2")
+			return f.server("n2").node().office.leading() != nil
+		})
+		testkit.Eventually(t, "n1 leads again", func() bool {
+			if n1.office.leading() != nil {
+				return true
+			}
+			_ = f.server("n2").node().office.handOver("n1")
+			return false
+		})
+		n1.membership.changing.unlock()
+		if o := <-answered; !errors.Is(o.err, calls.ErrNoLeader) {
+			t.Errorf("%+v, %v: expected that who led in term %d, and leads in %d, lets nobody in", o.in, o.err, before.term, n1.office.leading().term)
+		}
+		n3.start()
+		f.settled()
 	})
-	n1.membership.changing.unlock()
-	if o := <-answered; !errors.Is(o.err, calls.ErrNoLeader) {
-		t.Errorf("%+v, %v: expected that who led in term %d, and leads in %d, lets nobody in", o.in, o.err, before.term, n1.office.leading().term)
-	}
-	n3.start()
-	f.settled()
 }

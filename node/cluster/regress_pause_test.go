@@ -7,36 +7,37 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/clock"
 )
 
 // Former bug: while a write to its log hung, a leader did not notice that it had been deposed. It said for as long as
 // that took that what it showed was two leases old.
 func TestADeposedLeaderWhoseLogHangsKnowsItsAge(t *testing.T) {
-	t.Parallel()
-	f := startCluster(t, 3, nil)
-	f.settled()
-	n1, resume := f.pauseLeader(t, "n1")
-	report := f.server("n2").node().follower.ownReport()
-	f.net.isolate("n1")
-	p, op := create()
-	f.write(f.leader("n1").cfg.Name, op)
-	acknowledged := time.Now()
-	testkit.Eventually(t, "n1 says that its state grows old", func() bool {
-		past := time.Since(acknowledged)
-		age, known := n1.Staleness()
-		if known && age < past {
-			t.Fatalf("what was acknowledged %v ago is not there, and n1 says that its state is %v old", past, age)
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		f.settled()
+		n1 := f.makeLeader("n1")
+		resume := n1.pauseRaft(t)
+		report := f.server("n2").node().follower.ownReport()
+		f.net.isolate("n1")
+		p, op := create()
+		f.write(f.leader("n1").cfg.Name, op)
+		acknowledged := time.Now()
+		testkit.Eventually(t, "n1 says that its state grows old", func() bool {
+			past := time.Since(acknowledged)
+			age, known := n1.Staleness()
+			if known && age < past {
+				t.Fatalf("what was acknowledged %v ago is not there, and n1 says that its state is %v old", past, age)
+			}
+			return age > 3*n1.maxStaleLeadership()
+		})
+		if reply, err := n1.follower.onFollow("n2", report); err == nil {
+			t.Errorf("a leader that may be deposed answered %+v", reply)
 		}
-		return age > 3*n1.maxStaleLeadership()
+		if n1.raft.State() != raft.Leader || n1.holds(p) {
+			t.Error("n1 knows that it was deposed: the test shows nothing")
+		}
+		resume()
 	})
-	if reply, err := n1.follower.onFollow("n2", report); err == nil {
-		t.Errorf("a leader that may be deposed answered %+v", reply)
-	}
-	if n1.raft.State() != raft.Leader || n1.holds(p) {
-		t.Error("n1 knows that it was deposed: the test shows nothing")
-	}
-	resume()
 }
 
 // The monotonic clock stands still while a machine is suspended. Former bug: after that, a leader took its
@@ -63,13 +64,14 @@ func TestASuspendedLeaderKnowsItsAge(t *testing.T) {
 }
 
 func TestASuspendedFollowerKnowsItsAge(t *testing.T) {
-	t.Parallel()
-	f, asleep := startSuspendable(t, false)
-	f.makeLeader("n1")
-	if age := ageAfterSleep(t, f.server("n2").node(), asleep["n2"]); age < suspended {
-		t.Errorf("a follower that was suspended for %s said that what it shows is %s old", suspended, age)
-	}
-	f.settled()
+	inBubble(t, func(t *testing.T) {
+		f, asleep := startSuspendable(t, false)
+		f.makeLeader("n1")
+		if age := ageAfterSleep(t, f.server("n2").node(), asleep["n2"]); age < suspended {
+			t.Errorf("a follower that was suspended for %s said that what it shows is %s old", suspended, age)
+		}
+		f.settled()
+	})
 }
 
 // suspended is how long machines are suspended in these tests: not long enough to make their clocks wrong.
@@ -83,7 +85,7 @@ func startSuspendable(t *testing.T, blind bool) (*fleet, map[string]*setClock) {
 	f := startCluster(t, 3, func(name string, c *Config) {
 		c.Clock = asleep[name]
 		if blind {
-			c.Clock = clock.Machine{}
+			c.Clock = ownClock{}
 		}
 	})
 	return f, asleep
@@ -96,8 +98,8 @@ func ageAfterSleep(t *testing.T, n *node, machine *setClock) time.Duration {
 		age, known := n.Staleness()
 		return known && age < suspended/2
 	})
-	n.follower.fresh.mu.Lock()
-	defer n.follower.fresh.mu.Unlock()
+	n.follower.fresh.mu.wait()
+	defer n.follower.fresh.mu.unlock()
 	machine.asleep.Store(int64(suspended))
 	age, _ := n.Staleness()
 	return age

@@ -89,11 +89,9 @@ func (l *stallLinks) Interrupt() {
 	defer l.net.mu.Unlock()
 	for p := range l.net.pipes {
 		if p.to == l.name && !p.answers {
-			p.broken = true
-			delete(l.net.pipes, p)
+			p.reset()
 		}
 	}
-	l.net.moved.Broadcast()
 }
 
 type stallTransport struct {
@@ -123,7 +121,7 @@ func (t *stallTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAdd
 	if t.still.ready != nil && !t.still.begun.Load() {
 		t.unheard.Store(followerInTerm{id, q.Term})
 		ready := testkit.Condition("the receiver", func() bool { return t.still.ready(string(id)) })
-		if err := testkit.Poll(context.Background(), 10*time.Second, ready); err != nil { // another node may lead by then
+		if err := testkit.Poll(context.Background(), testkit.Patience, ready); err != nil {
 			return err
 		}
 	}
@@ -147,16 +145,7 @@ func (f *fleet) behind(leader *node, bytes int) *server {
 		}
 		f.write(leader.cfg.Name, p.sign(registry.Content{Act: registry.Create, Country: "zz", Record: r}))
 	})
-	for _, s := range f.servers {
-		if n := s.node(); n != nil {
-			n.upkeep.compacting.Lock()
-			err := n.upkeep.cutLog(1)
-			n.upkeep.compacting.Unlock()
-			if err != nil {
-				f.t.Fatal(err)
-			}
-		}
-	}
+	f.cutLogs()
 	s.start()
 	return s
 }
@@ -210,8 +199,7 @@ func TestALeaderThatStandsStillWhileItSendsItsStateIsReplaced(t *testing.T) {
 		after     int64
 		candidate bool
 	}{{"before it", 0, false}, {"within it", inPart, false}, {"to a candidate", inPart, true}} {
-		t.Run(tt.name, func(t *testing.T) {
-			t.Parallel()
+		runInBubble(t, tt.name, func(t *testing.T) {
 			f, still := startWithStalledSender(t, tt.after)
 			if tt.candidate {
 				still.ready = func(receiver string) bool {
@@ -231,26 +219,26 @@ func TestALeaderThatStandsStillWhileItSendsItsStateIsReplaced(t *testing.T) {
 
 // Raft refuses the state of an earlier term, but reads it to its end in its main loop.
 func TestADeposedLeaderThatStandsStillWhileItSendsItsStateStopsNobody(t *testing.T) {
-	t.Parallel()
-	f, still := startWithStalledSender(t, inPart)
-	names := f.followers(f.allUp())
-	from, to := names[0], names[1]
-	state := &raft.InstallSnapshotRequest{Term: f.server(to).node().raft.CurrentTerm() - 1, Size: 2 * inPart,
-		RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(from), Addr: []byte(addressOf(from))}}
-	sender := f.server(from).node().entrance.trans.trans
-	go func() {
-		_ = sender.InstallSnapshot(raft.ServerID(to), raft.ServerAddress(addressOf(to)), state, new(raft.InstallSnapshotResponse),
-			bytes.NewReader(make([]byte, state.Size)))
-	}()
-	f.wait(still, to)
-	f.mustHold(to, f.fill(from, 1)...)
+	inBubble(t, func(t *testing.T) {
+		f, still := startWithStalledSender(t, inPart)
+		names := f.followers(f.allUp())
+		from, to := names[0], names[1]
+		state := &raft.InstallSnapshotRequest{Term: f.server(to).node().raft.CurrentTerm() - 1, Size: 2 * inPart,
+			RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(from), Addr: []byte(addressOf(from))}}
+		sender := f.server(from).node().entrance.trans.trans
+		go func() {
+			_ = sender.InstallSnapshot(raft.ServerID(to), raft.ServerAddress(addressOf(to)), state, new(raft.InstallSnapshotResponse),
+				bytes.NewReader(make([]byte, state.Size)))
+		}()
+		f.wait(still, to)
+		f.mustHold(to, f.fill(from, 1)...)
+	})
 }
 
 func TestANodeCanBeStoppedWhileItReceivesAState(t *testing.T) {
 	t.Parallel()
 	for _, after := range []int64{0, inPart} {
-		t.Run("", func(t *testing.T) {
-			t.Parallel()
+		runInBubble(t, "", func(t *testing.T) {
 			f, still := startWithStalledSender(t, after)
 			leader := f.allUp()
 			receiver := f.behind(leader, int(after)+1)
@@ -261,19 +249,20 @@ func TestANodeCanBeStoppedWhileItReceivesAState(t *testing.T) {
 }
 
 func TestANodeCanBeStoppedWhileItSendsItsState(t *testing.T) {
-	t.Parallel()
-	network := newNet()
-	network.timeout = 10 * time.Minute
-	network.onRPC = func(from, to, rpc string) error {
-		if rpc == "InstallSnapshot" {
-			network.holdRaft(from, to)
+	inBubble(t, func(t *testing.T) {
+		network := newNet()
+		network.timeout = 10 * time.Minute
+		network.onRPC = func(from, to, rpc string) error {
+			if rpc == "InstallSnapshot" {
+				network.holdRaft(from, to)
+			}
+			return nil
 		}
-		return nil
-	}
-	f := startClusterOn(t, 3, network, inMemory, nil)
-	leader := f.allUp()
-	name := leader.cfg.Name
-	receiver := f.behind(leader, 0).name
-	testkit.Eventually(t, "the state is being sent", func() bool { return network.onItsWay(name, receiver) })
-	f.server(name).mustHalt("sends its state")
+		f := startClusterOn(t, 3, network, inMemory, nil)
+		leader := f.allUp()
+		name := leader.cfg.Name
+		receiver := f.behind(leader, 0).name
+		testkit.Eventually(t, "the state is being sent", func() bool { return network.onItsWay(name, receiver) })
+		f.server(name).mustHalt("sends its state")
+	})
 }

@@ -58,14 +58,13 @@ func (f *fleet) offerLeadership(to *node) {
 // Former bug: a leader that the others could not call never accepted a write, and led for ever.
 func TestALeaderThatNobodyCanCallLetsGo(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, off bool) {
-		said := make(chan string, 1000)
+		var said operatorMessages
 		f, _ := startUnheardLeader(t, true, func(name string, c *Config) {
 			if off {
 				c.ReportWait = time.Hour
 			}
-			withLongElections(c, off)
 			if name == "n1" {
-				c.OnChange = func(what string) { said <- what }
+				c.OnChange = said.add
 			}
 		})
 		if off {
@@ -74,30 +73,21 @@ func TestALeaderThatNobodyCanCallLetsGo(t *testing.T) {
 		}
 		_, op := create()
 		f.write(f.leader("n1").cfg.Name, op)
-		testkit.Eventually(t, "n1 says why it does not lead", func() bool {
-			for len(said) > 0 {
-				if strings.Contains(<-said, "reach it at n1:7500") {
-					return true
-				}
-			}
-			// On a busy machine it may have been deposed before it found out.
-			_ = f.leader("n1").office.handOver("n1")
-			return false
-		})
+		if said.count("reach it at n1:7500") == 0 {
+			t.Error("n1 did not say why it does not lead")
+		}
 	})
 }
 
 // A leader that the others cannot call, and that cannot hand over either, ends itself.
 func TestALeaderThatNobodyCanCallNorReplaceIsGivenUp(t *testing.T) {
-	t.Parallel()
-	f, n1 := startUnheardLeader(t, false, func(_ string, c *Config) { c.TransferStall = time.Hour })
-	testkit.Eventually(t, "n1 ends", func() bool {
-		f.offerLeadership(n1) // on a busy machine n1 may be deposed before it gives up
-		return n1.Err() != nil
+	inBubble(t, func(t *testing.T) {
+		f, n1 := startUnheardLeader(t, false, func(_ string, c *Config) { c.TransferStall, c.ReportWait = time.Hour, 2*time.Second })
+		testkit.Eventually(t, "n1 ends", func() bool { return n1.Err() != nil })
+		if !strings.Contains(n1.Err().Error(), "n1:7500") {
+			t.Errorf("it ended with %v: expected where the others cannot reach it", n1.Err())
+		}
+		_, op := create()
+		f.write(f.leader("n1").cfg.Name, op)
 	})
-	if !strings.Contains(n1.Err().Error(), "n1:7500") {
-		t.Errorf("it ended with %v: expected where the others cannot reach it", n1.Err())
-	}
-	_, op := create()
-	f.write(f.leader("n1").cfg.Name, op)
 }

@@ -14,12 +14,10 @@ import (
 func TestARemovedNodeSaysSo(t *testing.T) {
 	t.Parallel()
 	for name, down := range map[string]bool{"while it runs": false, "while it is down": true} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		runInBubble(t, name, func(t *testing.T) {
 			var mu sync.Mutex
 			said := 0
-			// During an election, a node that has not heard of the removal would make n3 doubt it, and say it again.
-			f := startSteady(t, func(name string, c *Config) {
+			f := startCluster(t, 3, func(name string, c *Config) {
 				c.OnChange = func(what string) {
 					mu.Lock()
 					defer mu.Unlock()

@@ -17,183 +17,190 @@ import (
 )
 
 func TestARestartKeepsEverything(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	var all []*passport
-	for range 5 {
-		for range 20 {
-			p, op := create()
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		var all []*passport
+		for range 5 {
+			for range 20 {
+				p, op := create()
+				n.mustSubmit(t, op)
+				all = append(all, p)
+			}
+			index, term := n.AppliedIndex(), n.Status().Term
+			n.restart(t, nil)
+			if s := n.Status(); s.Applied <= index || s.Term <= term || s.Role != "leader" {
+				t.Errorf("after the restart %+v: expected a new term past index %d", s, index)
+			}
+			n.mustKeepTheRule(t)
+			for _, p := range all {
+				n.mustHold(t, p)
+			}
+			p := all[len(all)-1]
+			op := p.next(registry.Update)
 			n.mustSubmit(t, op)
-			all = append(all, p)
+			p.moved(op)
 		}
-		index, term := n.AppliedIndex(), n.Status().Term
-		n.restart(t, nil)
-		if s := n.Status(); s.Applied <= index || s.Term <= term || s.Role != "leader" {
-			t.Errorf("after the restart %+v: expected a new term past index %d", s, index)
-		}
-		n.mustKeepTheRule(t)
-		for _, p := range all {
-			n.mustHold(t, p)
-		}
-		p := all[len(all)-1]
-		op := p.next(registry.Update)
-		n.mustSubmit(t, op)
-		p.moved(op)
-	}
+	})
 }
 
 // A node flushes its state when it is closed. So Raft starts at the state's index and replays nothing.
 func TestAGracefulRestartReplaysNothing(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	for range 10 {
-		_, op := create()
-		n.mustSubmit(t, op)
-	}
-	if err := n.Close(); err != nil {
-		t.Fatal(err)
-	}
-	applied, _ := n.st.Applied()
-	if durable, err := n.st.DurableIndex(); err != nil || durable != applied {
-		t.Errorf("durable up to %d, %v: expected %d", durable, err, applied)
-	}
-	metas, err := n.machine.Snapshots().List()
-	if err != nil || len(metas) != 1 || metas[0].Index != applied {
-		t.Errorf("List: %v, %v: expected one snapshot at %d", metas, err, applied)
-	}
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		for range 10 {
+			_, op := create()
+			n.mustSubmit(t, op)
+		}
+		if err := n.Close(); err != nil {
+			t.Fatal(err)
+		}
+		applied, _ := n.st.Applied()
+		if durable, err := n.st.DurableIndex(); err != nil || durable != applied {
+			t.Errorf("durable up to %d, %v: expected %d", durable, err, applied)
+		}
+		metas, err := n.machine.Snapshots().List()
+		if err != nil || len(metas) != 1 || metas[0].Index != applied {
+			t.Errorf("List: %v, %v: expected one snapshot at %d", metas, err, applied)
+		}
+	})
 }
 
 func TestTheSyntheticSnapshotIsTheState(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	n.becomesIdle(t)
-	store := n.machine.Snapshots()
-	metas, err := store.List()
-	if err != nil || len(metas) != 1 {
-		t.Fatalf("List: %v, %v", metas, err)
-	}
-	m := metas[0]
-	index, term := n.st.Applied()
-	if m.Index != index || m.Term != term || m.ConfigurationIndex != 1 || len(m.Configuration.Servers) != 1 || m.Configuration.Servers[0].ID != "a" {
-		t.Errorf("%+v: expected index %d, term %d and the configuration of entry 1", m, index, term)
-	}
-	if _, _, err := store.Open(m.ID); err == nil {
-		t.Error("Open returned no error, though there is nothing to send")
-	}
-	if err := n.upkeep.cutLog(1); err != nil {
-		t.Fatal(err)
-	}
-	if data, at := n.st.Configuration(); at != 1 || len(raft.DecodeConfiguration(data).Servers) != 1 {
-		t.Error("an ordinary snapshot changed the configuration")
-	}
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		n.becomesIdle(t)
+		store := n.machine.Snapshots()
+		metas, err := store.List()
+		if err != nil || len(metas) != 1 {
+			t.Fatalf("List: %v, %v", metas, err)
+		}
+		m := metas[0]
+		index, term := n.st.Applied()
+		if m.Index != index || m.Term != term || m.ConfigurationIndex != 1 || len(m.Configuration.Servers) != 1 || m.Configuration.Servers[0].ID != "a" {
+			t.Errorf("%+v: expected index %d, term %d and the configuration of entry 1", m, index, term)
+		}
+		if _, _, err := store.Open(m.ID); err == nil {
+			t.Error("Open returned no error, though there is nothing to send")
+		}
+		if err := n.cutLog(1); err != nil {
+			t.Fatal(err)
+		}
+		if data, at := n.st.Configuration(); at != 1 || len(raft.DecodeConfiguration(data).Servers) != 1 {
+			t.Error("an ordinary snapshot changed the configuration")
+		}
+	})
 }
 
 // raft.RecoverCluster passes a new configuration to the snapshot that it creates, and deletes the log. So
 // closing the snapshot must store the configuration.
 func TestTheConfigurationOfARecoveryIsPersisted(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	n := start(t, dir, nil)
-	if err := n.Close(); err != nil {
-		t.Fatal(err)
-	}
-	index, term := n.st.Applied()
-	forced := raft.Configuration{Servers: []raft.Server{{ID: "a", Address: "a"}, {ID: "b", Address: "b", Suffrage: raft.Nonvoter}}}
-	s, err := n.machine.Snapshots().Create(1, index+1, term, forced, 1, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	snapshot, err := n.machine.Snapshot()
-	if err == nil {
-		err = snapshot.Persist(s)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := n.closeState(); err != nil {
-		t.Fatal(err)
-	}
-	again, err := open(t.Context(), dir, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer again.close()
-	if m := again.Status().Members; len(m) != 2 || m[1].Name != "b" || m[1].Voter {
-		t.Errorf("members %+v: expected those of the recovery", m)
-	}
+	inBubble(t, func(t *testing.T) {
+		dir := t.TempDir()
+		n := start(t, dir, nil)
+		if err := n.Close(); err != nil {
+			t.Fatal(err)
+		}
+		index, term := n.st.Applied()
+		forced := raft.Configuration{Servers: []raft.Server{{ID: "a", Address: "a"}, {ID: "b", Address: "b", Suffrage: raft.Nonvoter}}}
+		s, err := n.machine.Snapshots().Create(1, index+1, term, forced, 1, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		snapshot, err := n.machine.Snapshot()
+		if err == nil {
+			err = snapshot.Persist(s)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := n.closeState(); err != nil {
+			t.Fatal(err)
+		}
+		again, err := open(t.Context(), dir, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer again.close()
+		if m := again.Status().Members; len(m) != 2 || m[1].Name != "b" || m[1].Voter {
+			t.Errorf("members %+v: expected those of the recovery", m)
+		}
+	})
 }
 
 func TestSnapshotsKeepTheRule(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	for range 10 {
-		var written uint64
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
 		for range 10 {
-			_, op := create()
-			written = n.mustSubmit(t, op).Index
+			var written uint64
+			for range 10 {
+				_, op := create()
+				written = n.mustSubmit(t, op).Index
+			}
+			// A barrier is an entry that the state never sees. So the snapshot's index lies past the durable
+			// index.
+			if err := n.raft.Barrier(0).Error(); err != nil {
+				t.Fatal(err)
+			}
+			if err := n.raft.Barrier(0).Error(); err != nil {
+				t.Fatal(err)
+			}
+			if err := n.cutLog(1); err != nil {
+				t.Fatal(err)
+			}
+			n.mustKeepTheRule(t)
+			// A seal can come at any time, so the durable index may be past the last write.
+			if s := n.Status(); s.LogFirst <= written || s.LogFirst > s.Durable+1 {
+				t.Errorf("the log begins at %d: expected it to be cut up to %d, and not past %d", s.LogFirst, written, s.Durable)
+			}
 		}
-		// A barrier is an entry that the state never sees. So the snapshot's index lies past the durable
-		// index.
-		if err := n.raft.Barrier(0).Error(); err != nil {
-			t.Fatal(err)
-		}
-		if err := n.raft.Barrier(0).Error(); err != nil {
-			t.Fatal(err)
-		}
-		if err := n.upkeep.cutLog(1); err != nil {
-			t.Fatal(err)
-		}
-		n.mustKeepTheRule(t)
-		// A seal can come at any time, so the durable index may be past the last write.
-		if s := n.Status(); s.LogFirst <= written || s.LogFirst > s.Durable+1 {
-			t.Errorf("the log begins at %d: expected it to be cut up to %d, and not past %d", s.LogFirst, written, s.Durable)
-		}
-	}
-	n.restart(t, nil)
+		n.restart(t, nil)
+	})
 }
 
 func TestTheLogIsTrimmedByBytes(t *testing.T) {
-	t.Parallel()
-	const limit = 1 << 20
-	n := start(t, t.TempDir(), func(c *Config) { c.TrailingBytes = limit })
-	for n.data.Log.Bytes() <= limit {
-		_, op := create()
-		n.mustSubmit(t, op)
-	}
-	testkit.Eventually(t, "the log is short again", func() bool { return n.data.Log.Bytes() < limit })
-	s := n.Status()
-	if s.LogFirst == 1 || s.LogLast-s.LogFirst < 50 {
-		t.Errorf("the log is %d..%d: expected it cut to three quarters", s.LogFirst, s.LogLast)
-	}
-	n.mustKeepTheRule(t)
+	inBubble(t, func(t *testing.T) {
+		const limit = 1 << 20
+		n := start(t, t.TempDir(), func(c *Config) { c.TrailingBytes = limit })
+		for n.data.Log.Bytes() <= limit {
+			_, op := create()
+			n.mustSubmit(t, op)
+		}
+		testkit.Eventually(t, "the log is short again", func() bool { return n.data.Log.Bytes() < limit })
+		s := n.Status()
+		if s.LogFirst == 1 || s.LogLast-s.LogFirst < 50 {
+			t.Errorf("the log is %d..%d: expected it cut to three quarters", s.LogFirst, s.LogLast)
+		}
+		n.mustKeepTheRule(t)
+	})
 }
 
 // After a state was sent, the log may have been far longer than its bound. The file is then mostly free pages.
 func TestALogThatIsMostlyFreeIsWrittenAnew(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	p, op := create()
-	n.mustSubmit(t, op)
-	for _, sparse := range []bool{false, true} {
-		before, err := os.Stat(n.data.Log.Path())
-		if err != nil {
-			t.Fatal(err)
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		p, op := create()
+		n.mustSubmit(t, op)
+		for _, sparse := range []bool{false, true} {
+			before, err := os.Stat(n.data.Log.Path())
+			if err != nil {
+				t.Fatal(err)
+			}
+			n.disk.sparse.Store(sparse)
+			if sparse {
+				testkit.Eventually(t, "the node shrinks the file, although no cut is due", func() bool {
+					after, err := os.Stat(n.data.Log.Path())
+					return err == nil && !os.SameFile(before, after)
+				})
+			} else if err := n.upkeep.shrinkLog(); err != nil {
+				t.Fatal(err)
+			}
+			if after, err := os.Stat(n.data.Log.Path()); err != nil || os.SameFile(before, after) == sparse {
+				t.Errorf("mostly free is %v: %v: expected a new file then, and only then", sparse, err)
+			}
 		}
-		n.disk.sparse.Store(sparse)
-		if sparse {
-			testkit.Eventually(t, "the node shrinks the file, although no cut is due", func() bool {
-				after, err := os.Stat(n.data.Log.Path())
-				return err == nil && !os.SameFile(before, after)
-			})
-		} else if err := n.upkeep.shrinkLog(); err != nil {
-			t.Fatal(err)
-		}
-		if after, err := os.Stat(n.data.Log.Path()); err != nil || os.SameFile(before, after) == sparse {
-			t.Errorf("mostly free is %v: %v: expected a new file then, and only then", sparse, err)
-		}
-	}
-	n.restart(t, nil)
-	n.mustHold(t, p)
+		n.restart(t, nil)
+		n.mustHold(t, p)
+	})
 }
 
 func TestDataThatDoNotBelongTogetherAreRefused(t *testing.T) {
@@ -228,8 +235,7 @@ func TestDataThatDoNotBelongTogetherAreRefused(t *testing.T) {
 			store(t, log, index+2, index+3, 9)
 		}, "it is missing"},
 	} {
-		t.Run(tt.name, func(t *testing.T) {
-			t.Parallel()
+		runInBubble(t, tt.name, func(t *testing.T) {
 			dir := t.TempDir()
 			n, err := open(t.Context(), dir, nil)
 			if err != nil {
@@ -266,46 +272,49 @@ func TestDataThatDoNotBelongTogetherAreRefused(t *testing.T) {
 }
 
 func TestARenamedNodeIsRefused(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	n, err := open(t.Context(), dir, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := n.close(); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := open(t.Context(), dir, func(c *Config) { c.Name = "b" }); err == nil || !strings.Contains(err.Error(), "the data of node a") {
-		t.Errorf("open under another name: %v", err)
-	}
+	inBubble(t, func(t *testing.T) {
+		dir := t.TempDir()
+		n, err := open(t.Context(), dir, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := n.close(); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := open(t.Context(), dir, func(c *Config) { c.Name = "b" }); err == nil || !strings.Contains(err.Error(), "the data of node a") {
+			t.Errorf("open under another name: %v", err)
+		}
+	})
 }
 
 func TestABootstrapCanBeCutShort(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	if err := os.MkdirAll(filepath.Join(dir, "raft"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	db, err := boltlog.Open(filepath.Join(dir, "raft", raftlog.FileName), boltlog.Options(0))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := db.SetUint64(raftlog.KeyCurrentTerm, 1); err != nil { // the crash comes after this
-		t.Fatal(err)
-	}
-	if err := db.Close(); err != nil {
-		t.Fatal(err)
-	}
-	start(t, dir, nil)
+	inBubble(t, func(t *testing.T) {
+		dir := t.TempDir()
+		if err := os.MkdirAll(filepath.Join(dir, "raft"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		db, err := boltlog.Open(filepath.Join(dir, "raft", raftlog.FileName), boltlog.Options(0))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := db.SetUint64(raftlog.KeyCurrentTerm, 1); err != nil { // the crash comes after this
+			t.Fatal(err)
+		}
+		if err := db.Close(); err != nil {
+			t.Fatal(err)
+		}
+		start(t, dir, nil)
+	})
 }
 
 func TestOneDirectoryServesOneNode(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	n := start(t, dir, nil)
-	if _, err := Open(context.Background(), Config{Dir: filepath.Join(dir, "raft"), Name: "a"}, n.st, nil, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "another node") {
-		t.Errorf("a second node on the same log: %v", err)
-	}
+	inBubble(t, func(t *testing.T) {
+		dir := t.TempDir()
+		n := start(t, dir, nil)
+		if _, err := Open(context.Background(), Config{Dir: filepath.Join(dir, "raft"), Name: "a"}, n.st, nil, slog.New(slog.DiscardHandler)); err == nil || !strings.Contains(err.Error(), "another node") {
+			t.Errorf("a second node on the same log: %v", err)
+		}
+	})
 }
 
 func TestConfigIsValidated(t *testing.T) {

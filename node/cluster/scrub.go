@@ -18,8 +18,8 @@ func (u *upkeep) Scrub(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer u.atQuit(cancel)()
-	u.compacting.Lock()
-	defer u.compacting.Unlock()
+	u.compacting.wait()
+	defer u.compacting.unlock()
 	if u.data.State.ErasureIndex() == u.data.Scrubbed() {
 		return nil
 	}
@@ -66,8 +66,8 @@ func (u *upkeep) scanLog(ctx context.Context) error {
 	if err != nil || bad == 0 {
 		return err
 	}
-	u.compacting.Lock()
-	defer u.compacting.Unlock()
+	u.compacting.wait()
+	defer u.compacting.unlock()
 	if err := u.cutPast(bad); err != nil {
 		return fmt.Errorf("entry %d of the Raft log is damaged and cannot be cut off: %w: check again in a minute; if that does not help, %s",
 			bad, err, boltlog.Wipe)

@@ -2,12 +2,14 @@ package cluster
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"go.etcd.io/bbolt"
 
@@ -39,43 +41,44 @@ func filesWith(t *testing.T, dir string, needle []byte) (found []string) {
 }
 
 func TestErasedBytesLeaveEveryFile(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	p, op := create()
-	secret := []byte(op.Message().Compact()) // the whole signed text, as the log holds it
-	n.mustSubmit(t, op)
-	var others []*passport
-	for range 50 {
-		q, op := create()
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		p, op := create()
+		secret := []byte(op.Message().Compact()) // the whole signed text, as the log holds it
 		n.mustSubmit(t, op)
-		others = append(others, q)
-	}
-	if len(filesWith(t, n.dir, secret)) == 0 {
-		t.Fatal("the signed text is in no file: the test shows nothing")
-	}
-	deactivate := p.next(registry.Deactivate)
-	n.mustSubmit(t, deactivate)
-	p.moved(deactivate)
-	if err := n.eraseWhenFinal(p); err != nil {
-		t.Fatal(err)
-	}
-	scrub(t, n)
-	key := []byte(p.key.Public().Multikey())
-	for _, needle := range [][]byte{secret, key, op.RecordJSON()} {
-		if found := filesWith(t, n.dir, needle); len(found) > 0 {
-			t.Errorf("%.20q… is still in %v", needle, found)
+		var others []*passport
+		for range 50 {
+			q, op := create()
+			n.mustSubmit(t, op)
+			others = append(others, q)
 		}
-	}
-	n.mustKeepTheRule(t)
-	n.restart(t, nil)
-	for _, q := range others {
-		n.mustHold(t, q)
-	}
-	before := n.Status().LogFirst
-	scrub(t, n) // nothing was erased since, which the node remembers across the restart
-	if got := n.Status().LogFirst; got != before {
-		t.Errorf("a second scrub cut the log from %d to %d", before, got)
-	}
+		if len(filesWith(t, n.dir, secret)) == 0 {
+			t.Fatal("the signed text is in no file: the test shows nothing")
+		}
+		deactivate := p.next(registry.Deactivate)
+		n.mustSubmit(t, deactivate)
+		p.moved(deactivate)
+		if err := n.eraseWhenFinal(p); err != nil {
+			t.Fatal(err)
+		}
+		scrub(t, n)
+		key := []byte(p.key.Public().Multikey())
+		for _, needle := range [][]byte{secret, key, op.RecordJSON()} {
+			if found := filesWith(t, n.dir, needle); len(found) > 0 {
+				t.Errorf("%.20q… is still in %v", needle, found)
+			}
+		}
+		n.mustKeepTheRule(t)
+		n.restart(t, nil)
+		for _, q := range others {
+			n.mustHold(t, q)
+		}
+		before := n.Status().LogFirst
+		scrub(t, n) // nothing was erased since, which the node remembers across the restart
+		if got := n.Status().LogFirst; got != before {
+			t.Errorf("a second scrub cut the log from %d to %d", before, got)
+		}
+	})
 }
 
 func scrub(t *testing.T, n *node) {
@@ -91,26 +94,27 @@ func scrub(t *testing.T, n *node) {
 // A scrub writes the log's file anew. A value that is not copied is lost. For example, without the record of
 // its restore, a node would look to the others of that backup as if it had never been restored.
 func TestAScrubKeepsWhatIsBesideTheLog(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	notes := [][]byte{[]byte("dcann-restored"), []byte("dcann-recovered")}
-	for _, key := range notes {
-		if err := n.data.Log.Set(key, []byte("kept")); err != nil {
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		notes := [][]byte{[]byte("dcann-restored"), []byte("dcann-recovered")}
+		for _, key := range notes {
+			if err := n.data.Log.Set(key, []byte("kept")); err != nil {
+				t.Fatal(err)
+			}
+		}
+		before := n.valuesInFile(t)
+		if err := n.data.Log.Rewrite(); err != nil {
 			t.Fatal(err)
 		}
-	}
-	before := n.valuesInFile(t)
-	if err := n.data.Log.Rewrite(); err != nil {
-		t.Fatal(err)
-	}
-	for _, key := range append(notes, raftlog.KeyCurrentTerm, []byte("dcann-identity")) {
-		if before[string(key)] == "" {
-			t.Errorf("there is no %s: the test shows nothing", key)
+		for _, key := range append(notes, raftlog.KeyCurrentTerm, []byte("dcann-identity")) {
+			if before[string(key)] == "" {
+				t.Errorf("there is no %s: the test shows nothing", key)
+			}
 		}
-	}
-	if after := n.valuesInFile(t); !maps.Equal(before, after) {
-		t.Errorf("the new file holds %q: expected %q", after, before)
-	}
+		if after := n.valuesInFile(t); !maps.Equal(before, after) {
+			t.Errorf("the new file holds %q: expected %q", after, before)
+		}
+	})
 }
 
 // valuesInFile returns the values beside the log, as a start would find them under the keys that the file has.
@@ -147,4 +151,15 @@ func (n *node) valuesInFile(t *testing.T) map[string]string {
 		t.Fatal(err)
 	}
 	return found
+}
+
+// eraseWhenFinal erases p as soon as its deactivation can no longer be undone.
+func (n *node) eraseWhenFinal(p *passport) error {
+	for {
+		_, err := n.Submit(context.Background(), p.next(registry.Erase))
+		if err == nil || registry.KindOf(err) == registry.Unavailable {
+			return err
+		}
+		time.Sleep(20 * time.Millisecond)
+	}
 }

@@ -60,24 +60,25 @@ func (f *fleet) mustSeal() {
 // What is written is sealed soon, whichever node leads. A journal that does not grow is not sealed again at
 // once.
 func TestTheJournalIsSealed(t *testing.T) {
-	t.Parallel()
-	f := startCluster(t, 3, nil)
-	for _, name := range []string{"n1", "n2"} {
-		leader := f.makeLeader(name)
-		f.mustSeal()
-		before, _ := leader.seals(t)
-		f.fill("n3", 20)
-		f.mustSeal()
-		if after, _ := f.settled().seals(t); after == before {
-			t.Errorf("no seal was made for 20 new entries")
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		for _, name := range []string{"n1", "n2"} {
+			leader := f.makeLeader(name)
+			f.mustSeal()
+			before, _ := leader.seals(t)
+			f.fill("n3", 20)
+			f.mustSeal()
+			if after, _ := f.settled().seals(t); after == before {
+				t.Errorf("no seal was made for 20 new entries")
+			}
 		}
-	}
-	f.mustAgree()
-	n := f.settled()
-	due, ok := n.st.SealDue()
-	if wait := due.Sub(n.st.LastTime().Time()); !ok || wait != time.Minute {
-		t.Errorf("the next seal of a journal that does not grow is due after %s, %v: expected a minute", wait, ok)
-	}
+		f.mustAgree()
+		n := f.settled()
+		due, ok := n.st.SealDue()
+		if wait := due.Sub(n.st.LastTime().Time()); !ok || wait != time.Minute {
+			t.Errorf("the next seal of a journal that does not grow is due after %s, %v: expected a minute", wait, ok)
+		}
+	})
 }
 
 // earlierRelease is a network on which nodes report as if their release knew only levels up to known.
@@ -122,67 +123,68 @@ func (l *earlierReleaseLinks) Call(ctx context.Context, name, method string, req
 // A registry from a release without the journal's log gets this log while clients write. Each node puts the
 // journal into its log on its own. Then the level is raised.
 func TestARegistryFromBeforeTheLogGetsIt(t *testing.T) {
-	t.Parallel()
-	known := new(atomic.Uint32)
-	known.Store(state.LogLevel - 1)
-	f := startCluster(t, 3, func(_ string, c *Config) {
-		c.Net, c.ReportWait = earlierRelease{c.Net, known}, time.Second
-	})
-	raise := func(level uint32) {
-		t.Helper()
-		testkit.Eventually(t, "a higher level", func() bool {
-			_, err := f.settled().SubmitLevel(inTime(t), level)
-			return err == nil || strings.Contains(err.Error(), "already")
+	inBubble(t, func(t *testing.T) {
+		known := new(atomic.Uint32)
+		known.Store(state.LogLevel - 1)
+		f := startCluster(t, 3, func(_ string, c *Config) {
+			c.Net, c.ReportWait = earlierRelease{c.Net, known}, time.Second
 		})
-	}
-	raise(state.LogLevel - 1)
-	before := f.fill("n1", 50)
-	if count, _ := f.settled().seals(t); count != 0 {
-		t.Fatalf("%d seals before the level of the log", count)
-	}
-	for _, s := range f.servers {
-		testkit.Eventually(t, s.name+" has put the journal into its log", func() bool { return s.node().st.Unlogged() == 0 })
-	}
+		raise := func(level uint32) {
+			t.Helper()
+			testkit.Eventually(t, "a higher level", func() bool {
+				_, err := f.settled().SubmitLevel(inTime(t), level)
+				return err == nil || strings.Contains(err.Error(), "already")
+			})
+		}
+		raise(state.LogLevel - 1)
+		before := f.fill("n1", 50)
+		if count, _ := f.settled().seals(t); count != 0 {
+			t.Fatalf("%d seals before the level of the log", count)
+		}
+		for _, s := range f.servers {
+			testkit.Eventually(t, s.name+" has put the journal into its log", func() bool { return s.node().st.Unlogged() == 0 })
+		}
 
-	stop := make(chan struct{})
-	writing := make(chan []*passport, 1)
-	go func() {
-		var all []*passport
-		defer func() { writing <- all }()
-		for {
-			select {
-			case <-stop:
-				return
-			default:
+		stop := make(chan struct{})
+		writing := make(chan []*passport, 1)
+		go func() {
+			var all []*passport
+			defer func() { writing <- all }()
+			for {
 				p, op := create()
 				f.write("n2", op)
 				all = append(all, p)
+				select {
+				case <-stop:
+					return
+				case <-time.After(200 * time.Millisecond): // long enough for the followers to catch up
+				}
+			}
+		}()
+		known.Store(state.MaxLevel)
+		raise(state.MaxLevel)
+		f.mustSeal()
+		close(stop)
+		during := <-writing
+		f.mustSeal()
+		f.mustHold("n3", before...)
+		f.mustHold("n3", during...)
+		f.mustAgree()
+		entries, err := f.settled().st.Journal(0, 1000)
+		if err != nil {
+			t.Fatal(err)
+		}
+		policies := 0
+		for _, e := range entries {
+			if e.Type == registry.EntryPolicy {
+				policies++
+				if e.Seq != 0 || e.Position < uint64(len(before)) {
+					t.Errorf("the policy in force is entry %d with seq %d: expected seq 0, after the entries from before", e.Position, e.Seq)
+				}
 			}
 		}
-	}()
-	known.Store(state.MaxLevel)
-	raise(state.MaxLevel)
-	f.mustSeal()
-	close(stop)
-	during := <-writing
-	f.mustSeal()
-	f.mustHold("n3", before...)
-	f.mustHold("n3", during...)
-	f.mustAgree()
-	entries, err := f.settled().st.Journal(0, 1000)
-	if err != nil {
-		t.Fatal(err)
-	}
-	policies := 0
-	for _, e := range entries {
-		if e.Type == registry.EntryPolicy {
-			policies++
-			if e.Seq != 0 || e.Position < uint64(len(before)) {
-				t.Errorf("the policy in force is entry %d with seq %d: expected seq 0, after the entries from before", e.Position, e.Seq)
-			}
+		if policies != 1 {
+			t.Errorf("%d policies in the journal: expected the one in force", policies)
 		}
-	}
-	if policies != 1 {
-		t.Errorf("%d policies in the journal: expected the one in force", policies)
-	}
+	})
 }

@@ -154,12 +154,13 @@ func newCluster(n *core, watch *clock.Watch, trans transport, log hclog.Logger) 
 	c.office = &office{core: n, clocks: c.clocks, reports: c.reports, standing: c.standing, compareClocks: make(chan struct{}, 1)}
 	c.reads = newReads(c.office)
 	c.follower = &follower{core: n, office: c.office, reads: c.reads, clocks: c.clocks, standing: c.standing, reports: c.reports, twins: c.twins}
+	c.follower.fresh.mu = make(ctxMutex, 1)
 	c.writes = newWrites(c.office, c.reads)
 	c.membership = &membership{
 		core: n, office: c.office, reads: c.reads, reports: c.reports, standing: c.standing, twins: c.twins,
 		changing: make(ctxMutex, 1), hclog: log,
 	}
-	c.upkeep = &upkeep{core: n, office: c.office, writes: c.writes, clocks: c.clocks}
+	c.upkeep = &upkeep{core: n, office: c.office, writes: c.writes, clocks: c.clocks, compacting: make(ctxMutex, 1)}
 	c.sealer = &sealer{core: n, office: c.office, writes: c.writes, clocks: c.clocks, standing: c.standing}
 	c.sealer.publisher = &publisher{core: n, office: c.office, reads: c.reads,
 		cosigning: &cosigning{core: n, office: c.office, objections: newObjections(c.reads)}}

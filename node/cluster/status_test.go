@@ -17,52 +17,53 @@ import (
 // A node is ready when it has lately applied all that its leader had committed, takes part in Raft, and
 // writes its log in time.
 func TestReadyMeansCaughtUp(t *testing.T) {
-	t.Parallel()
-	began := time.Now().Add(-time.Hour)
-	st, err := state.Open("state", state.Options{FS: vfs.NewMem(), CacheBytes: 1 << 20})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer st.Close()
-	disk := new(logDisk)
-	log := newLog(t, disk)
-	c := newCluster(&core{cfg: Config{LogStall: 20 * time.Millisecond, Clock: clock.Machine{}}, data: &begin.Data{State: st, Log: log}, lifetime: newLifetime()}, nil, transport{}, nil)
-	c.clocks.epoch = began
-	if c.clocks.own, err = clock.NewWatch(t.TempDir(), "n1", clock.Machine{}, func() registry.Millis { return 0 }); err != nil {
-		t.Fatal(err)
-	}
-	ago := func(d time.Duration) instant { return c.clocks.instant().back(d) }
-	expect := func(ready bool, when string) {
-		t.Helper()
-		if err := c.Ready(); (err == nil) != ready {
-			t.Errorf("%s: got %v, expected ready to be %t", when, err, ready)
+	inBubble(t, func(t *testing.T) {
+		began := time.Now().Add(-time.Hour)
+		st, err := state.Open("state", state.Options{FS: vfs.NewMem(), CacheBytes: 1 << 20})
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	expect(false, "before a leader was heard")
-	c.follower.fresh.noteCommit(ago(2*MaxContactAge), 10, 9)
-	expect(false, "behind what the leader had committed when it was first heard")
-	c.follower.fresh.noteCommit(ago(time.Second), 12, 9)
-	expect(false, "in touch with the leader, and still behind")
-	c.follower.fresh.noteApplied(10)
-	expect(false, "at what the leader had committed long ago")
-	c.follower.fresh.noteCommit(ago(time.Second), 12, 11)
-	expect(false, "not at what it had committed a moment ago")
-	c.follower.fresh.noteApplied(12)
-	expect(false, "before it takes part")
-	c.entrance.participation.start()
-	expect(true, "at what it had committed a moment ago")
-	disk.hangs.Lock()
-	written := make(chan error, 1)
-	go func() { written <- log.StoreLog(&raft.Log{Index: 1, Term: 1}) }()
-	testkit.Eventually(t, "a write hangs", func() bool { return log.Stalled() > 11*time.Millisecond })
-	expect(false, "while a log write has hung for more than half of what a node is given up for")
-	disk.hangs.Unlock()
-	if err := <-written; err != nil {
-		t.Fatal(err)
-	}
-	expect(true, "when the write has ended")
-	c.clocks.epoch = began.Add(-2 * MaxContactAge) // makes all that was heard older
-	expect(false, "out of touch with the leader")
+		defer st.Close()
+		disk := new(logDisk)
+		log := newLog(t, disk)
+		c := newCluster(&core{cfg: Config{LogStall: 20 * time.Millisecond, Clock: ownClock{}}, data: &begin.Data{State: st, Log: log}, lifetime: newLifetime()}, nil, transport{}, nil)
+		c.clocks.epoch = began
+		if c.clocks.own, err = clock.NewWatch(t.TempDir(), "n1", ownClock{}, func() registry.Millis { return 0 }); err != nil {
+			t.Fatal(err)
+		}
+		ago := func(d time.Duration) instant { return c.clocks.instant().back(d) }
+		expect := func(ready bool, when string) {
+			t.Helper()
+			if err := c.Ready(); (err == nil) != ready {
+				t.Errorf("%s: got %v, expected ready to be %t", when, err, ready)
+			}
+		}
+		expect(false, "before a leader was heard")
+		c.follower.fresh.noteCommit(ago(2*MaxContactAge), 10, 9)
+		expect(false, "behind what the leader had committed when it was first heard")
+		c.follower.fresh.noteCommit(ago(time.Second), 12, 9)
+		expect(false, "in touch with the leader, and still behind")
+		c.follower.fresh.noteApplied(10)
+		expect(false, "at what the leader had committed long ago")
+		c.follower.fresh.noteCommit(ago(time.Second), 12, 11)
+		expect(false, "not at what it had committed a moment ago")
+		c.follower.fresh.noteApplied(12)
+		expect(false, "before it takes part")
+		c.entrance.participation.start()
+		expect(true, "at what it had committed a moment ago")
+		release := disk.hangs.shut(t)
+		written := make(chan error, 1)
+		go func() { written <- log.StoreLog(&raft.Log{Index: 1, Term: 1}) }()
+		testkit.Eventually(t, "a write hangs", func() bool { return log.Stalled() > 11*time.Millisecond })
+		expect(false, "while a log write has hung for more than half of what a node is given up for")
+		release()
+		if err := <-written; err != nil {
+			t.Fatal(err)
+		}
+		expect(true, "when the write has ended")
+		c.clocks.epoch = began.Add(-2 * MaxContactAge) // makes all that was heard older
+		expect(false, "out of touch with the leader")
+	})
 }
 
 func TestLeaderChanges(t *testing.T) {
@@ -91,18 +92,19 @@ func TestLeaderChanges(t *testing.T) {
 
 // The values from which metrics are made are filled in.
 func TestStatusKnows(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	_, op := create()
-	n.mustSubmit(t, op)
-	s := n.Status()
-	if !s.Fresh || s.Staleness != 0 || !s.ClockKnown || s.ClockOffset != 0 {
-		t.Errorf("staleness %s (known: %t), clock %s off (known: %t): expected 0 of both, known", s.Staleness, s.Fresh, s.ClockOffset, s.ClockKnown)
-	}
-	if s.LogWrites.Count == 0 || s.LogWrites.Sum == 0 {
-		t.Errorf("%d log writes took %s: expected some", s.LogWrites.Count, s.LogWrites.Sum)
-	}
-	if k := n.Known(); len(k.Nodes) != 1 || k.Nodes[0].Name != s.Name || !k.Nodes[0].Healthy || !k.Nodes[0].Leader {
-		t.Errorf("known are %+v: expected one healthy leader", k.Nodes)
-	}
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		_, op := create()
+		n.mustSubmit(t, op)
+		s := n.Status()
+		if !s.Fresh || s.Staleness != 0 || !s.ClockKnown || s.ClockOffset != 0 {
+			t.Errorf("staleness %s (known: %t), clock %s off (known: %t): expected 0 of both, known", s.Staleness, s.Fresh, s.ClockOffset, s.ClockKnown)
+		}
+		if s.LogWrites.Count == 0 || s.LogWrites.Sum == 0 {
+			t.Errorf("%d log writes took %s: expected some", s.LogWrites.Count, s.LogWrites.Sum)
+		}
+		if k := n.Known(); len(k.Nodes) != 1 || k.Nodes[0].Name != s.Name || !k.Nodes[0].Healthy || !k.Nodes[0].Leader {
+			t.Errorf("known are %+v: expected one healthy leader", k.Nodes)
+		}
+	})
 }

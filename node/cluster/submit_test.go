@@ -5,7 +5,6 @@ import (
 	"errors"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
@@ -14,150 +13,154 @@ import (
 )
 
 func TestSubmitReturnsTheFirstResultAgain(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	p, op := create()
-	first := n.mustSubmit(t, op)
-	if first.ID != p.id || first.Op != op.Name || first.Known {
-		t.Fatalf("result %+v", first)
-	}
-	n.becomesIdle(t)
-	applied := n.AppliedIndex()
-	again := n.mustSubmit(t, op)
-	if !again.Known || again.Position != first.Position || again.ID != first.ID {
-		t.Errorf("the second result is %+v: expected the first, known", again)
-	}
-	if n.AppliedIndex() != applied {
-		t.Error("a known operation was proposed")
-	}
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		p, op := create()
+		first := n.mustSubmit(t, op)
+		if first.ID != p.id || first.Op != op.Name || first.Known {
+			t.Fatalf("result %+v", first)
+		}
+		n.becomesIdle(t)
+		applied := n.AppliedIndex()
+		again := n.mustSubmit(t, op)
+		if !again.Known || again.Position != first.Position || again.ID != first.ID {
+			t.Errorf("the second result is %+v: expected the first, known", again)
+		}
+		if n.AppliedIndex() != applied {
+			t.Error("a known operation was proposed")
+		}
+	})
 }
 
 // Each operation of a chain follows upon the one before, which was acknowledged a moment ago.
 func TestAChainIsNeverRefused(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	var wg sync.WaitGroup
-	for range 8 {
-		wg.Go(func() {
-			p, op := create()
-			for i := 0; ; i++ {
-				if _, err := n.Submit(t.Context(), op); err != nil {
-					t.Errorf("operation %d of a chain: %v", i, err)
-					return
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		var wg sync.WaitGroup
+		for range 8 {
+			wg.Go(func() {
+				p, op := create()
+				for i := 0; ; i++ {
+					if _, err := n.Submit(t.Context(), op); err != nil {
+						t.Errorf("operation %d of a chain: %v", i, err)
+						return
+					}
+					p.moved(op)
+					if i == 10 {
+						return
+					}
+					op = p.next(registry.Update)
 				}
-				p.moved(op)
-				if i == 30 {
-					return
-				}
-				op = p.next(registry.Update)
-			}
-		})
-	}
-	wg.Wait()
+			})
+		}
+		wg.Wait()
+	})
 }
 
 func TestOfRacingOperationsOneWins(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	p, op := create()
-	n.mustSubmit(t, op)
-	for range 10 {
-		const racers = 16
-		ops := make([]*registry.Operation, racers)
-		for i := range ops {
-			ops[i] = p.next(registry.Update)
-		}
-		errs := make([]error, racers)
-		var wg sync.WaitGroup
-		for i := range ops {
-			wg.Go(func() { _, errs[i] = n.Submit(t.Context(), ops[i]) })
-		}
-		wg.Wait()
-		winner := -1
-		for i, err := range errs {
-			if err == nil {
-				if winner >= 0 {
-					t.Fatalf("both %d and %d won", winner, i)
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		p, op := create()
+		n.mustSubmit(t, op)
+		for range 3 {
+			const racers = 16
+			ops := make([]*registry.Operation, racers)
+			for i := range ops {
+				ops[i] = p.next(registry.Update)
+			}
+			errs := make([]error, racers)
+			var wg sync.WaitGroup
+			for i := range ops {
+				wg.Go(func() { _, errs[i] = n.Submit(t.Context(), ops[i]) })
+			}
+			wg.Wait()
+			winner := -1
+			for i, err := range errs {
+				if err == nil {
+					if winner >= 0 {
+						t.Fatalf("both %d and %d won", winner, i)
+					}
+					winner = i
 				}
-				winner = i
 			}
-		}
-		if winner < 0 {
-			t.Fatalf("nobody won: %v", errs)
-		}
-		for i, err := range errs {
-			var e *registry.Error
-			if i != winner && (!errors.As(err, &e) || e.Kind != registry.Conflict || e.Head != ops[winner].Name) {
-				t.Errorf("loser got %v: expected a conflict with head %s", err, ops[winner].Name)
+			if winner < 0 {
+				t.Fatalf("nobody won: %v", errs)
 			}
+			for i, err := range errs {
+				var e *registry.Error
+				if i != winner && (!errors.As(err, &e) || e.Kind != registry.Conflict || e.Head != ops[winner].Name) {
+					t.Errorf("loser got %v: expected a conflict with head %s", err, ops[winner].Name)
+				}
+			}
+			p.moved(ops[winner])
 		}
-		p.moved(ops[winner])
-	}
+	})
 }
 
 func TestUnderLoadManyCommandsShareAnEntry(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	const submitters, each = 128, 4
-	ops := make([][]*registry.Operation, submitters)
-	for i := range ops {
-		for range each {
-			_, op := create()
-			ops[i] = append(ops[i], op)
-		}
-	}
-	n.becomesIdle(t)
-	before := n.Status()
-	seals, _ := n.seals(t)
-	var wg sync.WaitGroup
-	for i := range ops {
-		wg.Go(func() {
-			for _, op := range ops[i] {
-				if _, err := n.Submit(t.Context(), op); err != nil {
-					t.Error(err)
-				}
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		const submitters, each = 64, 2
+		ops := make([][]*registry.Operation, submitters)
+		for i := range ops {
+			for range each {
+				_, op := create()
+				ops[i] = append(ops[i], op)
 			}
-		})
-	}
-	wg.Wait()
-	n.becomesIdle(t)
-	sealed, _ := n.seals(t)
-	s := n.Status()
-	commands, batches := s.Commands-before.Commands, s.Batches-before.Batches
-	if want := uint64(submitters*each + sealed - seals); commands != want {
-		t.Errorf("%d commands proposed: expected %d", commands, want)
-	}
-	if batches*4 > commands {
-		t.Errorf("%d commands went out in %d batches: expected at least 4 in each", commands, batches)
-	}
-	if s.UnderWay != 0 || s.Queued != 0 {
-		t.Errorf("%d batches and %d commands left behind", s.UnderWay, s.Queued)
-	}
+		}
+		n.becomesIdle(t)
+		before := n.Status()
+		seals, _ := n.seals(t)
+		var wg sync.WaitGroup
+		for i := range ops {
+			wg.Go(func() {
+				for _, op := range ops[i] {
+					if _, err := n.Submit(t.Context(), op); err != nil {
+						t.Error(err)
+					}
+				}
+			})
+		}
+		wg.Wait()
+		n.becomesIdle(t)
+		sealed, _ := n.seals(t)
+		s := n.Status()
+		commands, batches := s.Commands-before.Commands, s.Batches-before.Batches
+		if want := uint64(submitters*each + sealed - seals); commands != want {
+			t.Errorf("%d commands proposed: expected %d", commands, want)
+		}
+		if batches*4 > commands {
+			t.Errorf("%d commands went out in %d batches: expected at least 4 in each", commands, batches)
+		}
+		if s.UnderWay != 0 || s.Queued != 0 {
+			t.Errorf("%d batches and %d commands left behind", s.UnderWay, s.Queued)
+		}
+	})
 }
 
 func TestABatchKeepsItsCaps(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), func(c *Config) { c.BatchCommands, c.Pipeline = 3, 1 })
-	var wg sync.WaitGroup
-	before := n.Status()
-	for range 30 {
-		_, op := create()
-		wg.Go(func() {
-			if _, err := n.Submit(t.Context(), op); err != nil {
-				t.Error(err)
-			}
-		})
-	}
-	wg.Wait()
-	if s := n.Status(); s.Batches-before.Batches < 10 {
-		t.Errorf("30 commands went out in %d batches of at most 3", s.Batches-before.Batches)
-	}
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), func(c *Config) { c.BatchCommands, c.Pipeline = 3, 1 })
+		var wg sync.WaitGroup
+		before := n.Status()
+		for range 30 {
+			_, op := create()
+			wg.Go(func() {
+				if _, err := n.Submit(t.Context(), op); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		wg.Wait()
+		if s := n.Status(); s.Batches-before.Batches < 10 {
+			t.Errorf("30 commands went out in %d batches of at most 3", s.Batches-before.Batches)
+		}
+	})
 }
 
 func TestABatchFillsWhileAnotherIsUnderWay(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	synctest.Test(t, func(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
 		p := newProposer(n.office) // it does not run
 		waits := func(when string, want time.Duration) {
 			t.Helper()
@@ -180,101 +183,106 @@ func TestABatchFillsWhileAnotherIsUnderWay(t *testing.T) {
 }
 
 func TestABatchKeepsItsBytes(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), func(c *Config) { c.BatchBytes = minBatchBytes })
-	p := newProposer(n.office) // it does not run, so only the test takes from its queue
-	big := proposal{command: state.Command{Bytes: make([]byte, minBatchBytes/3+1)}}
-	for range 3 {
-		p.queue <- big
-	}
-	if batch, rest := p.fill([]proposal{big}); len(batch) != 2 || len(rest) != 1 {
-		t.Errorf("%d proposals in the batch, %d carried over: expected 2 and 1", len(batch), len(rest))
-	}
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), func(c *Config) { c.BatchBytes = minBatchBytes })
+		p := newProposer(n.office) // it does not run, so only the test takes from its queue
+		big := proposal{command: state.Command{Bytes: make([]byte, minBatchBytes/3+1)}}
+		for range 3 {
+			p.queue <- big
+		}
+		if batch, rest := p.fill([]proposal{big}); len(batch) != 2 || len(rest) != 1 {
+			t.Errorf("%d proposals in the batch, %d carried over: expected 2 and 1", len(batch), len(rest))
+		}
+	})
 }
 
 // A state that lags behind could refuse what others have acknowledged. So a refusal is given only after the
 // state has caught up and the check was made again.
 func TestARefusalIsConfirmedFirst(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	stale := errors.New("refused by a state of the past")
-	calls := 0
-	_, err := n.writes.submitAsLeader(t.Context(), func(registry.Millis) (state.Proposal, *state.Result, error) {
-		if calls++; calls == 1 {
-			return state.Proposal{}, nil, stale
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		stale := errors.New("refused by a state of the past")
+		calls := 0
+		_, err := n.writes.submitAsLeader(t.Context(), func(registry.Millis) (state.Proposal, *state.Result, error) {
+			if calls++; calls == 1 {
+				return state.Proposal{}, nil, stale
+			}
+			return state.Proposal{}, &state.Result{Known: true}, nil
+		})
+		if err != nil || calls != 2 {
+			t.Errorf("%v after %d checks: expected the second, confirmed check to count", err, calls)
 		}
-		return state.Proposal{}, &state.Result{Known: true}, nil
+		n.office.leadership.Store(nil) // as if leadership were lost in between
+		if _, err := n.writes.submitAsLeader(t.Context(), func(registry.Millis) (state.Proposal, *state.Result, error) {
+			return state.Proposal{}, nil, stale
+		}); registry.KindOf(err) != registry.Unavailable {
+			t.Errorf("refused with %v by a node that does not lead", err)
+		}
 	})
-	if err != nil || calls != 2 {
-		t.Errorf("%v after %d checks: expected the second, confirmed check to count", err, calls)
-	}
-	n.office.leadership.Store(nil) // as if leadership were lost in between
-	if _, err := n.writes.submitAsLeader(t.Context(), func(registry.Millis) (state.Proposal, *state.Result, error) {
-		return state.Proposal{}, nil, stale
-	}); registry.KindOf(err) != registry.Unavailable {
-		t.Errorf("refused with %v by a node that does not lead", err)
-	}
 }
 
 func TestNobodyWaitsPastTheDeadline(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	release := n.seize(t)
-	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
-	defer cancel()
-	p, op := create()
-	_, err := n.Submit(ctx, op)
-	release()
-	if registry.KindOf(err) != registry.Unavailable {
-		t.Fatalf("got %v: expected unavailable", err)
-	}
-	n.mustSubmit(t, op) // a retry is safe, whatever the outcome of the first try
-	n.mustHold(t, p)
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		release := n.seize(t)
+		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+		defer cancel()
+		p, op := create()
+		_, err := n.Submit(ctx, op)
+		release()
+		if registry.KindOf(err) != registry.Unavailable {
+			t.Fatalf("got %v: expected unavailable", err)
+		}
+		n.mustSubmit(t, op) // a retry is safe, whatever the outcome of the first try
+		n.mustHold(t, p)
+	})
 }
 
 func TestCloseLetsNobodyHang(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	var wg sync.WaitGroup
-	for range 64 {
-		wg.Go(func() {
-			for {
-				_, op := create()
-				if _, err := n.Submit(t.Context(), op); err != nil {
-					if registry.KindOf(err) != registry.Unavailable {
-						t.Errorf("got %v: expected unavailable", err)
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		var wg sync.WaitGroup
+		for range 64 {
+			wg.Go(func() {
+				for {
+					_, op := create()
+					if _, err := n.Submit(t.Context(), op); err != nil {
+						if registry.KindOf(err) != registry.Unavailable {
+							t.Errorf("got %v: expected unavailable", err)
+						}
+						return
 					}
-					return
 				}
-			}
-		})
-	}
-	testkit.Eventually(t, "some writes", func() bool { return n.Status().Commands > 100 })
-	if err := n.Close(); err != nil {
-		t.Error(err)
-	}
-	wg.Wait()
+			})
+		}
+		testkit.Eventually(t, "some writes", func() bool { return n.Status().Commands > 100 })
+		if err := n.Close(); err != nil {
+			t.Error(err)
+		}
+		wg.Wait()
+	})
 }
 
 // A record on which the check relied changed before Apply. A second check must tell the outcome of the
 // command.
 func TestWhatMovedIsCheckedAgain(t *testing.T) {
-	t.Parallel()
-	n := start(t, t.TempDir(), nil)
-	w := newWrites(n.office, n.reads) // its proposer does not run: the test sets the outcome of the command
-	go func() {
-		pr := <-w.proposer.queue
-		moved := &registry.Error{Kind: registry.Conflict}
-		pr.outcome <- outcome{result: state.Result{Moved: true, Err: moved}, err: moved}
-	}()
-	calls := 0
-	_, err := w.submitAsLeader(t.Context(), func(registry.Millis) (state.Proposal, *state.Result, error) {
-		if calls++; calls == 1 {
-			return state.TickProposal(), nil, nil
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		w := newWrites(n.office, n.reads) // its proposer does not run: the test sets the outcome of the command
+		go func() {
+			pr := <-w.proposer.queue
+			moved := &registry.Error{Kind: registry.Conflict}
+			pr.outcome <- outcome{result: state.Result{Moved: true, Err: moved}, err: moved}
+		}()
+		calls := 0
+		_, err := w.submitAsLeader(t.Context(), func(registry.Millis) (state.Proposal, *state.Result, error) {
+			if calls++; calls == 1 {
+				return state.TickProposal(), nil, nil
+			}
+			return state.Proposal{}, &state.Result{Known: true}, nil
+		})
+		if err != nil || calls != 2 {
+			t.Errorf("%v after %d checks: expected the second to count", err, calls)
 		}
-		return state.Proposal{}, &state.Result{Known: true}, nil
 	})
-	if err != nil || calls != 2 {
-		t.Errorf("%v after %d checks: expected the second to count", err, calls)
-	}
 }

@@ -13,25 +13,26 @@ import (
 // A member runs, and a second node of its name asks to be admitted without data. That must not cost the
 // member its vote.
 func TestAMemberThatRunsDoesNotLoseItsVoteToItsTwin(t *testing.T) {
-	t.Parallel()
-	f := startSteady(t, nil)
-	f.fill("n1", 3)
-	leader := f.settled()
-	name := f.followers(leader)[0]
-	if _, err := leader.membership.admit(inTime(t), name, 0); !errors.Is(err, registry.Forbidden) {
-		t.Errorf("a twin of %s was let in: %v", name, err)
-	}
-	for _, s := range leader.members().Servers {
-		if s.Suffrage != raft.Voter {
-			t.Errorf("%s has lost its vote", s.ID)
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		f.fill("n1", 3)
+		leader := f.settled()
+		name := f.followers(leader)[0]
+		if _, err := leader.membership.admit(inTime(t), name, 0); !errors.Is(err, registry.Forbidden) {
+			t.Errorf("a twin of %s was let in: %v", name, err)
 		}
-	}
-	// The node itself is admitted when it has lost its data.
-	f.server(name).halt()
-	f.server(name).wipe()
-	f.server(name).start()
-	testkit.Eventually(t, name+" has its vote back", func() bool {
-		return len(leader.voters()) == 3 && f.server(name).node() != nil
+		for _, s := range leader.members().Servers {
+			if s.Suffrage != raft.Voter {
+				t.Errorf("%s has lost its vote", s.ID)
+			}
+		}
+		// The node itself is admitted when it has lost its data.
+		f.server(name).halt()
+		f.server(name).wipe()
+		f.server(name).start()
+		testkit.Eventually(t, name+" has its vote back", func() bool {
+			return len(leader.voters()) == 3 && f.server(name).node() != nil
+		})
+		f.mustAgree()
 	})
-	f.mustAgree()
 }

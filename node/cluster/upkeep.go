@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"sync"
 	"time"
 
 	"github.com/dcann/dcann/node/begin"
@@ -25,7 +24,7 @@ type upkeep struct {
 	writes *writes
 	clocks *clocks
 
-	compacting sync.Mutex // held while TrailingLogs is changed and the log is cut
+	compacting ctxMutex // held while TrailingLogs is changed and the log is cut
 }
 
 // maintain does the node's maintenance, once a second: it ends a node with damaged or missing files, makes
@@ -99,10 +98,10 @@ const (
 // trim cuts the log below its bound, so that the next cut is not due at once. If it fails, the next tick tries
 // again.
 func (u *upkeep) trim() {
-	if !u.compacting.TryLock() { // a copy of the file takes long, and maintain has other work
+	if !u.compacting.tryLock() { // a copy of the file takes long, and maintain has other work
 		return
 	}
-	defer u.compacting.Unlock()
+	defer u.compacting.unlock()
 	_ = u.cutLog(u.data.Log.Trailing(u.cfg.TrailingBytes - min(u.cfg.TrailingBytes/4, trimAtMost)))
 }
 
@@ -127,8 +126,8 @@ func (u *upkeep) shrinkLog() error {
 	if log.FreeBytes() <= freeAtMost || u.writes.space.measure() <= u.cfg.MinFree+uint64(log.Bytes()) {
 		return nil
 	}
-	u.compacting.Lock()
-	defer u.compacting.Unlock()
+	u.compacting.wait()
+	defer u.compacting.unlock()
 	return log.Rewrite()
 }
 

@@ -13,67 +13,70 @@ import (
 // Former bug: a founder that had heard nothing since the founding did not count. So a majority that was there
 // elected nobody.
 func TestAFounderThatHeardNothingSinceCounts(t *testing.T) {
-	t.Parallel()
-	network := newNet()
-	for _, other := range []string{"n1", "n2"} {
-		network.holdRaft("n3", other)
-		network.holdRaft(other, "n3")
-	}
-	f := startClusterOn(t, 3, network, nil, nil)
-	all := f.fill("n1", 3)
-	f.mustHold("n1", all...)
-	for _, s := range f.servers {
-		s.halt()
-	}
-	network.calm()
-	f.server("n1").start()
-	f.server("n3").start()
-	f.mustHold("n3", all...)
+	inBubble(t, func(t *testing.T) {
+		network := newNet()
+		for _, other := range []string{"n1", "n2"} {
+			network.holdRaft("n3", other)
+			network.holdRaft(other, "n3")
+		}
+		f := startClusterOn(t, 3, network, nil, nil)
+		all := f.fill("n1", 3)
+		f.mustHold("n1", all...)
+		for _, s := range f.servers {
+			s.halt()
+		}
+		network.calm()
+		f.server("n1").start()
+		f.server("n3").start()
+		f.mustHold("n3", all...)
+	})
 }
 
 // Former bug: a node that was off while most voters were replaced waited for the former voters, for ever.
 func TestANodeAsksTheVotersOfToday(t *testing.T) {
-	t.Parallel()
-	f := startClusterOn(t, 3, newNet(), nil, nil)
-	f.settled()
-	join := func(name string, replica bool) *server {
-		s := f.add(name, replica)
-		s.fs = nil
-		s.start()
-		testkit.Eventually(t, name+" is joined", func() bool {
-			return f.leader().Join(inTime(t), calls.Peer{Name: name, Address: addressOf(name)}, replica) == nil
-		})
-		return s
-	}
-	r := join("r", true)
-	all := f.fill("n1", 3)
-	f.mustHold("r", all...)
-	r.halt()
-	for joined, removed := range map[string]string{"n4": "n1", "n5": "n2"} {
-		join(joined, false)
-		testkit.Eventually(t, joined+" votes", func() bool { return !f.leader().data.IsNonvoter(joined) })
-		f.makeLeader("n3").mustRemove(t, removed)
-		f.server(removed).halt()
-	}
-	all = append(all, f.fill("n3", 3)...)
-	r.start()
-	f.mustHold("r", all...)
+	inBubble(t, func(t *testing.T) {
+		f := startClusterOn(t, 3, newNet(), nil, nil)
+		f.settled()
+		join := func(name string, replica bool) *server {
+			s := f.add(name, replica)
+			s.fs = nil
+			s.start()
+			testkit.Eventually(t, name+" is joined", func() bool {
+				return f.leader().Join(inTime(t), calls.Peer{Name: name, Address: addressOf(name)}, replica) == nil
+			})
+			return s
+		}
+		r := join("r", true)
+		all := f.fill("n1", 3)
+		f.mustHold("r", all...)
+		r.halt()
+		for joined, removed := range map[string]string{"n4": "n1", "n5": "n2"} {
+			join(joined, false)
+			testkit.Eventually(t, joined+" votes", func() bool { return !f.leader().data.IsNonvoter(joined) })
+			f.makeLeader("n3").mustRemove(t, removed)
+			f.server(removed).halt()
+		}
+		all = append(all, f.fill("n3", 3)...)
+		r.start()
+		f.mustHold("r", all...)
+	})
 }
 
 // Former bug: a node ended by a panic when other nodes greeted it during its recovery.
 func TestARecoveryIsGreeted(t *testing.T) {
-	t.Parallel()
-	f := startClusterOn(t, 3, newNet(), nil, nil)
-	f.settled()
-	f.server("n1").halt()
-	s := f.server("n3")
-	s.halt()
-	f.net.delay("n3", "n2", time.Second) // long enough for n2 to greet
-	stateDir, err := s.stateDir(s.dir, s.fs)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := Recover(t.Context(), s.config(s.dir), stateDir, false); !errors.Is(err, registry.Conflict) {
-		t.Errorf("recover n3 beside n2: %v: expected a conflict, since they are a majority", err)
-	}
+	inBubble(t, func(t *testing.T) {
+		f := startClusterOn(t, 3, newNet(), nil, nil)
+		f.settled()
+		f.server("n1").halt()
+		s := f.server("n3")
+		s.halt()
+		f.net.delay("n3", "n2", time.Second) // long enough for n2 to greet
+		stateDir, err := s.stateDir(s.dir, s.fs)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := Recover(t.Context(), s.config(s.dir), stateDir, false); !errors.Is(err, registry.Conflict) {
+			t.Errorf("recover n3 beside n2: %v: expected a conflict, since they are a majority", err)
+		}
+	})
 }

@@ -3,7 +3,6 @@ package cluster
 import (
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/raftlog"
 )
 
@@ -55,13 +54,3 @@ func unfiltered(w *wiring) {
 type deaf struct{ raft.Transport }
 
 func (deaf) Consumer() <-chan raft.RPC { return nil }
-
-// unsynced makes a node acknowledge what it has written to its Raft log before that is on the disk.
-func unsynced(c *Config) {
-	size := 2 * c.withDefaults().TrailingBytes
-	c.OpenLog = func(path string) (raftlog.File, error) {
-		o := boltlog.Options(size)
-		o.NoSync = true
-		return boltlog.Open(path, o)
-	}
-}

@@ -47,7 +47,8 @@ const afterSending = 30 * time.Second
 // KeepLog reports whether another node is about to need the log from the end of its checkpoint on. If the log
 // were cut now, that node would need another checkpoint, and so on forever.
 func (s *Snapshots) KeepLog() bool {
-	return s.sending.Load() > 0 || int64(clock.Steady()) < s.keepLogUntil.Load()
+	until := s.keepLogUntil.Load()
+	return s.sending.Load() > 0 || until != 0 && int64(clock.Steady()) < until
 }
 
 // Sent is how many checkpoints were made for other nodes.

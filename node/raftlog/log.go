@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -58,7 +57,7 @@ type Log struct {
 	broken          atomic.Pointer[error] // why every write fails; nil if writes work
 
 	// mu is held for reading by every use of file, and for writing while Rewrite replaces it.
-	mu   sync.RWMutex
+	mu   rwLock
 	file File
 }
 
@@ -71,7 +70,7 @@ func Open(path string, open func(path string) (File, error), fail func(error)) (
 		return nil, err
 	}
 	l := &Log{
-		path: path, open: open, fail: fail, file: file, epoch: time.Now(), times: newHistogram(),
+		path: path, open: open, fail: fail, mu: newRWLock(), file: file, epoch: time.Now(), times: newHistogram(),
 		syncDir: func(dir string) error { return files.SyncDir(vfs.Default, dir) },
 	}
 	if err := l.measure(); err != nil {

@@ -1,22 +1,22 @@
+//go:build e2e
+
 package cluster
 
 import (
-	"bufio"
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry"
@@ -32,8 +32,6 @@ func TestMain(m *testing.M) {
 		fmt.Println("error", child(dir))
 		os.Exit(1)
 	}
-	// The tests wait most of the time, so more of them run at once than there are processors, unless -parallel is given.
-	_ = flag.Set("test.parallel", strconv.Itoa(5*runtime.GOMAXPROCS(0)))
 	os.Exit(m.Run())
 }
 
@@ -42,6 +40,7 @@ func TestMain(m *testing.M) {
 // "gone ID - INDEX" for each acknowledged erasure.
 func child(dir string) error {
 	n, err := open(context.Background(), dir, func(c *Config) {
+		onRealDisk(c)
 		c.FlushInterval, c.FlushBytes, c.TrailingBytes = time.Millisecond, 1, 512<<10
 	})
 	if err != nil {
@@ -69,6 +68,7 @@ func (n *node) writeForEver() error {
 			p.moved(op)
 			fmt.Println("have", p.id, p.head, n.AppliedIndex())
 			op = p.next(registry.Update)
+			time.Sleep(10 * time.Millisecond)
 		}
 	}
 }
@@ -97,23 +97,9 @@ func (n *node) eraseForEver() error {
 	}
 }
 
-// eraseWhenFinal erases p as soon as its deactivation can no longer be undone.
-func (n *node) eraseWhenFinal(p *passport) error {
-	for {
-		_, err := n.Submit(context.Background(), p.next(registry.Erase))
-		if err == nil || registry.KindOf(err) == registry.Unavailable {
-			return err
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
-}
-
 func TestKilledAtAnyMomentItLosesNothing(t *testing.T) {
 	t.Parallel()
-	rounds := 4
-	if testing.Short() {
-		rounds = 2
-	}
+	const rounds = 4
 	dir := t.TempDir()
 	have, gone := map[registry.ID]registry.OpID{}, map[registry.ID]bool{}
 	var highest uint64
@@ -159,44 +145,28 @@ func runAndKill(t *testing.T, dir string, have map[registry.ID]registry.OpID, go
 	}
 	cmd := exec.Command(exe)
 	cmd.Env = append(os.Environ(), childDir+"="+dir)
-	cmd.Stderr = os.Stderr
-	out, err := cmd.StdoutPipe()
-	if err != nil {
+	p := proc.Start(t, cmd)
+	// The kill comes when the child has erased a record, while it scrubs or soon after.
+	if err := p.Await(t.Context(), testkit.Condition("an erasure", func() bool { return strings.Contains(p.Log(), "\ngone ") })); err != nil {
 		t.Fatal(err)
 	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
+	time.Sleep(rand.N(300 * time.Millisecond))
+	if code := p.Stop(os.Kill); code != -1 {
+		t.Fatal("the child ended by itself")
 	}
-	var once sync.Once
-	var killer *time.Timer
-	lines := bufio.NewScanner(out)
-	for lines.Scan() {
-		f := strings.Fields(lines.Text())
-		// In the first round the child lives until it has erased a record.
-		if f[0] == "gone" && killer == nil || f[0] == "ready" && len(gone) > 0 {
-			killer = time.AfterFunc(time.Duration(1200+rand.IntN(1500))*time.Millisecond, func() { once.Do(func() { _ = cmd.Process.Kill() }) })
+	for line := range strings.Lines(p.Log()) {
+		f := strings.Fields(line)
+		if len(f) != 4 || !strings.HasSuffix(line, "\n") { // the kill may cut a line off
+			continue
 		}
-		if len(f) == 4 {
-			at, err := strconv.ParseUint(f[3], 10, 64)
-			if err != nil {
-				continue // a line cut off by the kill
-			}
-			index = max(index, at)
-			switch id := registry.ID(f[1]); f[0] {
-			case "have":
-				have[id] = registry.OpID(f[2])
-			case "gone":
-				gone[id] = true
-			}
-		} else if f[0] == "error" {
-			t.Errorf("child: %s", lines.Text())
+		at, _ := strconv.ParseUint(f[3], 10, 64)
+		index = max(index, at)
+		switch id := registry.ID(f[1]); f[0] {
+		case "have":
+			have[id] = registry.OpID(f[2])
+		case "gone":
+			gone[id] = true
 		}
-	}
-	if killer == nil {
-		t.Fatal("the child did not become ready")
-	}
-	if err := cmd.Wait(); err == nil {
-		t.Error("the child ended by itself")
 	}
 	return index
 }

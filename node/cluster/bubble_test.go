@@ -1,0 +1,69 @@
+package cluster
+
+import (
+	"fmt"
+	"runtime/debug"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// inBubble runs test in the virtual time of testing/synctest, beside other tests. Time passes only while all
+// goroutines of the test wait, so the machine's speed decides nothing. DESIGN.md says what stops that clock.
+func inBubble(t *testing.T, test func(t *testing.T)) {
+	t.Parallel()
+	bubble(t, test)
+}
+
+// runInBubble is inBubble for a subtest.
+func runInBubble(t *testing.T, name string, test func(t *testing.T)) {
+	t.Run(name, func(t *testing.T) { inBubble(t, test) })
+}
+
+// bubble is like inBubble, but the caller waits for the end of test.
+func bubble(t *testing.T, test func(t *testing.T)) {
+	defer func() {
+		// Raft never answers a future that was queued when it shut down, so a goroutine may be left waiting.
+		if r := recover(); r != nil && !strings.Contains(fmt.Sprint(r), "blocked goroutines remain") {
+			panic(r)
+		}
+	}()
+	synctest.Test(t, func(t *testing.T) {
+		// The tickers of a node keep the clock going, so synctest does not notice a test that waits for ever.
+		hangs := time.AfterFunc(20*time.Minute, func() {
+			debug.SetTraceback("all")
+			panic(t.Name() + " hangs")
+		})
+		t.Cleanup(func() { hangs.Stop() })
+		test(t)
+	})
+}
+
+// withAndWithoutGuard runs the test of a guard twice. With off set, test takes the guard out and expects the
+// hazard to strike. That shows that the test would notice it.
+func withAndWithoutGuard(t *testing.T, test func(t *testing.T, off bool)) {
+	t.Parallel()
+	runInBubble(t, "guarded", func(t *testing.T) { test(t, false) })
+	runInBubble(t, "unguarded", func(t *testing.T) { test(t, true) })
+}
+
+// gate lets goroutines pass while it is open. Unlike a mutex, it lets virtual time go on while they wait.
+type gate struct{ opened atomic.Pointer[chan struct{}] }
+
+// shut makes pass block, until open is called or the test ends.
+func (g *gate) shut(t testing.TB) (open func()) {
+	opened := make(chan struct{})
+	g.opened.Store(&opened)
+	open = sync.OnceFunc(func() { close(opened) })
+	t.Cleanup(open)
+	return open
+}
+
+func (g *gate) pass() {
+	if opened := g.opened.Load(); opened != nil {
+		<-*opened
+	}
+}

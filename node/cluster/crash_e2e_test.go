@@ -1,0 +1,41 @@
+//go:build e2e
+
+package cluster
+
+import (
+	"strings"
+	"testing"
+)
+
+// 600 power failures are several times what TestCrashClusterFindsSeededBugs mostly needs for the rarest bug.
+func TestCrashClusterAtLength(t *testing.T) {
+	t.Parallel()
+	crashCluster(t, 100, 600)
+}
+
+// The same worlds find the bug when a node lacks one of its guards.
+func TestCrashClusterFindsSeededBugs(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		name string
+		bug  bug
+	}{
+		{"an append that is acknowledged before it is synced", bug{unsynced: true}},
+		{"a log that is cut past what is durable", bug{change: func(c *Config) { rewire(c, unflushed, bareLog) }}},
+		{"reads without a confirmation", bug{change: unconfirmed}},
+		{"a vote without data", bug{change: unadmitted}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			t.Parallel()
+			var total counts
+			for seed := uint64(1); seed <= 500; seed++ {
+				if wrong, _ := liveWorld(t, seed, tt.bug, &total); len(wrong) > 0 {
+					first, _, _ := strings.Cut(wrong[0].Detail, "\n")
+					t.Logf("found in world %d: %s: %s (%s)", seed, wrong[0].Kind, first, &total)
+					return
+				}
+			}
+			t.Errorf("it was not found: %s", &total)
+		})
+	}
+}

@@ -1,0 +1,279 @@
+//go:build e2e && linux
+
+package cluster
+
+import (
+	"os"
+	"path/filepath"
+	"sync"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/boltlog"
+	"github.com/dcann/dcann/node/files"
+	"github.com/dcann/dcann/node/raftlog"
+	"github.com/dcann/dcann/registry"
+)
+
+// smallDisk mounts a tmpfs of the given size, for example 64m.
+func smallDisk(t *testing.T, size string) string {
+	t.Helper()
+	testkit.NeedRoot(t)
+	dir := filepath.Join(t.TempDir(), "disk")
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, "size="+size); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := unix.Unmount(dir, unix.MNT_DETACH); err != nil {
+			t.Error(err)
+		}
+	})
+	return dir
+}
+
+// fillDisk leaves about left bytes free. The returned function frees the space again.
+func fillDisk(t *testing.T, dir string, left uint64) func() {
+	t.Helper()
+	space := freeSpace{dir: dir}
+	f, err := os.Create(filepath.Join(dir, "ballast"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	block := make([]byte, 16<<10)
+	for space.measure() > left {
+		if _, err := f.Write(block); err != nil {
+			break
+		}
+	}
+	if err := f.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return func() {
+		if err := os.Remove(f.Name()); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+// writeUntilRefused lets several writers submit until each was refused once. It returns the acknowledged
+// passports.
+func (n *node) writeUntilRefused(t *testing.T) (acknowledged []*passport) {
+	t.Helper()
+	var mu sync.Mutex
+	var wg sync.WaitGroup
+	for range 8 {
+		wg.Go(func() {
+			for {
+				p, op := create()
+				_, err := n.Submit(t.Context(), op)
+				if err != nil {
+					if registry.KindOf(err) != registry.Unavailable {
+						t.Errorf("on a full disk: %v: expected unavailable", err)
+					}
+					return
+				}
+				mu.Lock()
+				acknowledged = append(acknowledged, p)
+				mu.Unlock()
+			}
+		})
+	}
+	wg.Wait()
+	return acknowledged
+}
+
+func (n *node) mustHeal(t *testing.T, acknowledged []*passport) {
+	t.Helper()
+	p, op := create()
+	testkit.Eventually(t, "writes after space returned", func() bool {
+		_, err := n.Submit(t.Context(), op)
+		return err == nil
+	})
+	for _, q := range append(acknowledged, p) {
+		n.mustHold(t, q)
+	}
+	n.restart(t, func(c *Config) { onRealDisk(c); flushless(c) })
+	for _, q := range append(acknowledged, p) {
+		n.mustHold(t, q)
+	}
+	n.mustKeepTheRule(t)
+}
+
+// The disk of the log, or of log and state, is filled up three times.
+func TestAFullDiskHealsWithoutARestart(t *testing.T) {
+	t.Parallel()
+	for _, what := range []string{"log", "log and state"} {
+		runInBubble(t, what, func(t *testing.T) {
+			disk, dir := smallDisk(t, "64m"), t.TempDir()
+			if what == "log" {
+				if err := os.Symlink(disk, filepath.Join(dir, "raft")); err != nil {
+					t.Fatal(err)
+				}
+			} else {
+				dir = disk
+			}
+			n := start(t, dir, func(c *Config) {
+				onRealDisk(c)
+				c.HeartbeatTimeout, c.ProposeTimeout = 100*time.Millisecond, 5*time.Second
+			})
+			for range 3 {
+				giveBack := fillDisk(t, disk, 256<<10)
+				acknowledged := n.writeUntilRefused(t)
+				if err := n.Bounded(); err != nil {
+					t.Errorf("a full disk stopped reads: %v", err)
+				}
+				if err := n.Err(); err != nil {
+					t.Fatalf("a full disk stopped the node: %v", err)
+				}
+				t.Logf("%d acknowledged until the disk was full", len(acknowledged))
+				giveBack()
+				n.mustHeal(t, acknowledged)
+			}
+		})
+	}
+}
+
+func TestTheReserveIsKept(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		dir := smallDisk(t, "192m")
+		n := start(t, dir, func(c *Config) { onRealDisk(c); c.MinFree = 128 << 20 })
+		// The node measures free space only now and then. It must not fill these bytes before the next look.
+		giveBack := fillDisk(t, dir, 64<<20)
+		acknowledged := n.writeUntilRefused(t)
+		_, op := create()
+		_, err := n.Submit(t.Context(), op)
+		if e, ok := err.(*registry.Error); !ok || e.Kind != registry.Unavailable || e.RetryAfter == 0 {
+			t.Errorf("got %v: expected unavailable, with a time to come again", err)
+		}
+		if s := n.Status(); s.LogFull || s.Free >= 128<<20 || n.Ready() != nil {
+			t.Errorf("status %+v, ready %v: expected a node short of space that never found the disk full, and answers reads", s, n.Ready())
+		}
+		giveBack()
+		n.mustHeal(t, acknowledged)
+	})
+}
+
+// Raft panics when its term cannot be saved. So saving it waits for space.
+func TestTheTermWaitsForSpace(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		disk := smallDisk(t, "4m")
+		open := func(path string) (raftlog.File, error) { return boltlog.Open(path, boltlog.Options(1<<20)) }
+		log, err := raftlog.Open(filepath.Join(disk, raftlog.FileName), open, func(err error) { t.Error(err) })
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer log.Close()
+		giveBack := fillDisk(t, disk, 0)
+		large := make([]byte, 512<<10)
+		if err := log.Set([]byte("k"), large); err == nil || !log.Full() {
+			t.Fatalf("set on a full disk: %v", err)
+		}
+		quit := make(chan struct{})
+		stable := log.Stable(quit)
+		saved, ended := make(chan error, 1), make(chan struct{})
+		go func() { saved <- stable.Set([]byte("k"), large) }()
+		select {
+		case err := <-saved:
+			t.Fatalf("Set returned %v on a full disk", err)
+		case <-time.After(500 * time.Millisecond):
+		}
+		giveBack()
+		if err := <-saved; err != nil {
+			t.Error(err)
+		}
+		fillDisk(t, disk, 0)
+		go func() {
+			defer close(ended)
+			t.Errorf("Set returned %v after the end", stable.Set([]byte("l"), large))
+		}()
+		close(quit)
+		<-ended
+	})
+}
+
+// A node that starts on a full disk waits for space. It neither panics nor loses anything.
+func TestStartedOnAFullDiskItWaits(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		disk, dir := smallDisk(t, "64m"), t.TempDir()
+		if err := os.Symlink(disk, filepath.Join(dir, "raft")); err != nil {
+			t.Fatal(err)
+		}
+		n := start(t, dir, onRealDisk)
+		var all []*passport
+		for range 20 {
+			p, op := create()
+			n.mustSubmit(t, op)
+			all = append(all, p)
+		}
+		if err := n.close(); err != nil {
+			t.Fatal(err)
+		}
+		giveBack := fillDisk(t, disk, 0)
+		again, err := open(t.Context(), dir, onRealDisk)
+		if err != nil {
+			giveBack()
+			t.Fatal(err)
+		}
+		*n = *again
+		giveBack()
+		if err := n.WaitReady(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		for _, p := range all {
+			n.mustHold(t, p)
+		}
+	})
+}
+
+// A node that has nothing to write also notices that its disk hangs.
+func TestAnIdleNodeIsNotAliveWhileItsDiskHangs(t *testing.T) {
+	t.Parallel() // not in a bubble, whose clock stops during a system call
+	n := start(t, t.TempDir(), nil)
+	testkit.Eventually(t, "it is idle", func() bool { _, sealed := n.seals(t); return sealed })
+	// Opening a pipe for writing blocks until the pipe has a reader.
+	pipe := filepath.Join(n.cfg.Dir, aliveFile+files.TemporarySuffix)
+	if err := unix.Mkfifo(pipe, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	mustStick(t, n, func() {
+		fd, err := unix.Open(pipe, unix.O_RDONLY|unix.O_NONBLOCK, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = unix.Close(fd) })
+	})
+}
+
+// The log of production has no page that a power failure would lose when a write is acknowledged.
+func TestAnAcknowledgedWriteIsOnTheDisk(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		unsyncedPages := func(change func(*Config)) uint64 {
+			n := start(t, t.TempDir(), change)
+			_, op := create()
+			n.mustSubmit(t, op)
+			var pages unix.Cachestat_t
+			err := n.data.Log.Exclusively(func() error {
+				f, err := os.Open(n.data.Log.Path())
+				if err != nil {
+					return err
+				}
+				defer f.Close()
+				return unix.Cachestat(uint(f.Fd()), new(unix.CachestatRange), &pages, 0)
+			})
+			if err != nil {
+				t.Logf("the kernel does not count unsynced pages, as Linux 6.5 does: %v", err)
+			}
+			return pages.Dirty + pages.Writeback
+		}
+		if pages := unsyncedPages(onRealDisk); pages > 0 {
+			t.Errorf("%d pages of the log were written and not synced", pages)
+		}
+		t.Logf("without syncs there are %d such pages", unsyncedPages(nil))
+	})
+}

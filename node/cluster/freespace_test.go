@@ -1,0 +1,37 @@
+package cluster
+
+import (
+	"errors"
+	"math"
+	"testing"
+
+	"github.com/dcann/dcann/node/clock"
+	"github.com/dcann/dcann/registry"
+)
+
+// Former bug: while the first caller measured the free space, all others were told that nothing is free.
+func TestFreeSpaceIsKnownFromTheBeginning(t *testing.T) {
+	t.Parallel()
+	var f freeSpace
+	f.watch(t.TempDir(), 1)
+	f.asked.Store(int64(clock.Steady())) // as if another caller were measuring
+	if err := f.check(); err != nil {
+		t.Error(err)
+	}
+}
+
+// Below its reserve a node refuses writes, and answers reads.
+func TestNoWriteIsAcceptedBelowTheReserve(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		n := start(t, t.TempDir(), nil)
+		n.restart(t, func(c *Config) { c.MinFree = math.MaxUint64 })
+		_, op := create()
+		_, err := n.Submit(t.Context(), op)
+		if e, ok := errors.AsType[*registry.Error](err); !ok || e.Kind != registry.Unavailable || e.RetryAfter == 0 || n.Space() == nil {
+			t.Errorf("got %v: expected unavailable, with a time to come again", err)
+		}
+		if err := n.Ready(); err != nil {
+			t.Errorf("ready: %v", err)
+		}
+	})
+}
