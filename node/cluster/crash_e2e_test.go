@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// 600 power failures are several times what TestCrashClusterFindsSeededBugs mostly needs for the rarest bug.
+// TestCrashCluster with more and other worlds.
 func TestCrashClusterAtLength(t *testing.T) {
 	t.Parallel()
 	crashCluster(t, 100, 600)

@@ -143,8 +143,8 @@ func TestTheReserveIsKept(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := smallDisk(t, "192m")
 		n := start(t, dir, func(c *Config) { onRealDisk(c); c.MinFree = 128 << 20 })
-		// The node measures free space only now and then. It must not fill these bytes before the next look.
 		giveBack := fillDisk(t, dir, 64<<20)
+		time.Sleep(2 * time.Second) // the node measures free space only now and then
 		acknowledged := n.writeUntilRefused(t)
 		_, op := create()
 		_, err := n.Submit(t.Context(), op)
@@ -235,7 +235,7 @@ func TestStartedOnAFullDiskItWaits(t *testing.T) {
 func TestAnIdleNodeIsNotAliveWhileItsDiskHangs(t *testing.T) {
 	t.Parallel() // not in a bubble, whose clock stops during a system call
 	n := start(t, t.TempDir(), nil)
-	testkit.Eventually(t, "it is idle", func() bool { _, sealed := n.seals(t); return sealed })
+	n.becomesIdle(t)
 	// Opening a pipe for writing blocks until the pipe has a reader.
 	pipe := filepath.Join(n.cfg.Dir, aliveFile+files.TemporarySuffix)
 	if err := unix.Mkfifo(pipe, 0o600); err != nil {

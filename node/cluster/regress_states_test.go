@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -130,21 +131,30 @@ func (t *stallTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAdd
 	return t.memTransport.InstallSnapshot(id, target, q, a, io.MultiReader(first, t, data))
 }
 
+// largeRecord is the least number of bytes that each of largeCreates adds to a state.
+const largeRecord = 800
+
+// largeCreates returns creates of passports with ten keys, enough for a state of more than inPart bytes.
+var largeCreates = sync.OnceValue(func() (ops []*registry.Operation) {
+	for range 2 + inPart/largeRecord {
+		p := &passport{key: testkit.Key()}
+		r := p.record("first")
+		for len(r.Keys) < 10 {
+			r.Keys = append(r.Keys, registry.Key{ID: fmt.Sprintf("k%d", len(r.Keys)), Key: p.spare(), Use: []registry.Use{registry.UseAuth}})
+		}
+		ops = append(ops, p.sign(registry.Content{Act: registry.Create, Country: "zz", Record: r}))
+	}
+	return ops
+})
+
 // behind makes a follower fall so far behind that it needs the leader's state. The state has at least so many
 // bytes.
 func (f *fleet) behind(leader *node, bytes int) *server {
 	f.t.Helper()
 	s := f.server(f.followers(leader)[0])
 	s.halt()
-	const keys, each = 10, 80 // keys of a passport, and the least bytes that each adds to the state
-	inParallel(8, 1+bytes/(keys*each), func(int) {
-		p, _ := create()
-		r := p.record("first")
-		for len(r.Keys) < keys {
-			r.Keys = append(r.Keys, registry.Key{ID: fmt.Sprintf("k%d", len(r.Keys)), Key: p.spare(), Use: []registry.Use{registry.UseAuth}})
-		}
-		f.write(leader.cfg.Name, p.sign(registry.Content{Act: registry.Create, Country: "zz", Record: r}))
-	})
+	ops := largeCreates()[:1+bytes/largeRecord]
+	inParallel(8, len(ops), func(i int) { f.write(leader.cfg.Name, ops[i]) })
 	f.cutLogs()
 	s.start()
 	return s

@@ -14,8 +14,8 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// seals returns how many of the journal's entries are seals, and whether the last one is.
-func (n *node) seals(t testing.TB) (count int, last bool) {
+// seals returns how many of the journal's entries are seals.
+func (n *node) seals(t testing.TB) (count int) {
 	t.Helper()
 	for from := uint64(0); ; {
 		entries, err := n.st.Journal(from, 1000)
@@ -23,15 +23,21 @@ func (n *node) seals(t testing.TB) (count int, last bool) {
 			t.Fatal(err)
 		}
 		for _, e := range entries {
-			if last = e.Type == registry.EntrySeal; last {
+			if e.Type == registry.EntrySeal {
 				count++
 			}
 		}
 		if len(entries) == 0 {
-			return count, last
+			return count
 		}
 		from += uint64(len(entries))
 	}
+}
+
+// sealed reports whether the journal ends in a seal.
+func (n *node) sealed() bool {
+	last, _ := n.st.Journal(max(n.st.NextPosition(), 1)-1, 1)
+	return len(last) == 1 && last[0].Type == registry.EntrySeal
 }
 
 // becomesIdle waits until the journal ends in a seal. Until somebody writes, the next seal comes a minute
@@ -39,7 +45,7 @@ func (n *node) seals(t testing.TB) (count int, last bool) {
 // between.
 func (n *node) becomesIdle(t testing.TB) {
 	t.Helper()
-	testkit.Eventually(t, "the journal is sealed", func() bool { _, last := n.seals(t); return last && n.Status().UnderWay == 0 })
+	testkit.Eventually(t, "the journal is sealed", func() bool { return n.sealed() && n.Status().UnderWay == 0 })
 }
 
 // mustSeal waits until the journal of every node ends in a seal.
@@ -48,11 +54,7 @@ func (f *fleet) mustSeal() {
 	for _, s := range f.servers {
 		testkit.Eventually(f.t, s.name+" has sealed the journal", func() bool {
 			n := s.node()
-			if n == nil {
-				return false
-			}
-			_, last := n.seals(f.t)
-			return last
+			return n != nil && n.sealed()
 		})
 	}
 }
@@ -65,10 +67,10 @@ func TestTheJournalIsSealed(t *testing.T) {
 		for _, name := range []string{"n1", "n2"} {
 			leader := f.makeLeader(name)
 			f.mustSeal()
-			before, _ := leader.seals(t)
+			before := leader.seals(t)
 			f.fill("n3", 20)
 			f.mustSeal()
-			if after, _ := f.settled().seals(t); after == before {
+			if after := f.settled().seals(t); after == before {
 				t.Errorf("no seal was made for 20 new entries")
 			}
 		}
@@ -138,7 +140,7 @@ func TestARegistryFromBeforeTheLogGetsIt(t *testing.T) {
 		}
 		raise(state.LogLevel - 1)
 		before := f.fill("n1", 50)
-		if count, _ := f.settled().seals(t); count != 0 {
+		if count := f.settled().seals(t); count != 0 {
 			t.Fatalf("%d seals before the level of the log", count)
 		}
 		for _, s := range f.servers {

@@ -110,7 +110,7 @@ func TestUnderLoadManyCommandsShareAnEntry(t *testing.T) {
 		}
 		n.becomesIdle(t)
 		before := n.Status()
-		seals, _ := n.seals(t)
+		seals := n.seals(t)
 		var wg sync.WaitGroup
 		for i := range ops {
 			wg.Go(func() {
@@ -123,7 +123,7 @@ func TestUnderLoadManyCommandsShareAnEntry(t *testing.T) {
 		}
 		wg.Wait()
 		n.becomesIdle(t)
-		sealed, _ := n.seals(t)
+		sealed := n.seals(t)
 		s := n.Status()
 		commands, batches := s.Commands-before.Commands, s.Batches-before.Batches
 		if want := uint64(submitters*each + sealed - seals); commands != want {
