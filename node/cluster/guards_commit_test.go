@@ -26,7 +26,6 @@ func TestWhatOnlyADeposedLeaderHasIsNotCommitted(t *testing.T) {
 func overrulesTail(t *testing.T, off bool) (wrongly bool) {
 	t.Helper()
 	network := newNet()
-	network.timeout = 300 * time.Millisecond
 	f := startClusterOn(t, 3, network, inMemory, func(name string, c *Config) {
 		patient(name, c)
 		if name == "n1" { // leads for long enough to write several entries alone
@@ -42,7 +41,7 @@ func overrulesTail(t *testing.T, off bool) (wrongly bool) {
 	f.mustSeal() // a follower that is held while it writes a seal could not vote
 	f.settled()
 	next, other := f.server("n2").node(), f.server("n3").node()
-	network.isolate("n1")
+	network.refuse("n1")
 	written, writes := next.hold(t), other.hold(t)
 	var lost []*passport
 	before := deposed.raft.LastIndex()
@@ -67,11 +66,11 @@ func overrulesTail(t *testing.T, off bool) (wrongly bool) {
 	writes()
 	first := next.raft.LastIndex()
 	// The leader sends to n1 again and again, after longer and longer waits. It prepares each message before
-	// the wait, and sets its commit index after it.
-	time.Sleep(5 * time.Second)
+	// the wait, and sets its commit index after it. One wait lasts from about 3.5 s to 5.5 s after the election.
+	time.Sleep(4500 * time.Millisecond)
 	written()
 	testkit.Eventually(t, "the first entry is committed", func() bool { return next.raft.CommitIndex() > first })
-	network.mend("n1", "*")
+	network.setAdmits(nil)
 
 	p, op := create()
 	f.write(next.cfg.Name, op)
