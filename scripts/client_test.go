@@ -11,7 +11,7 @@ import (
 // has.
 func TestJavaScriptClientRunsInBrowsers(t *testing.T) {
 	t.Parallel()
-	foreign := regexp.MustCompile(`\b(Buffer|process|require|global|setImmediate)\b[.([]|(from|import\()\s*['"][^.'"]`)
+	foreign := regexp.MustCompile(`\b(Buffer|process|require|global|setImmediate)\b[.([]|([^'"]from|import\()\s*['"][^.'"]`)
 	files, err := filepath.Glob("../registry/client/js/*.js")
 	if err != nil || len(files) < 5 {
 		t.Fatalf("the package has the files %v, %v", files, err)

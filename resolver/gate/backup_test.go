@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"
@@ -66,7 +67,7 @@ func (s *backedUp) restore(backup []byte, revocations ...string) (gate.Restored,
 }
 
 func TestARestoreReplaysRevocations(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newBackedUp(t), t.Context()
 		used := tokenForm(vault.ScopeOf(s.live.Name), must(grant.Assert(s.shop.Signer, s.vault.URL, s.Now().Add(-grant.ClockSkew/30))))
 		done := must(s.restore(s.backup, strings.ReplaceAll(string(s.revocations), "\n", "\r\n")))
@@ -94,7 +95,7 @@ func TestARestoreReplaysRevocations(t *testing.T) {
 }
 
 func TestWithoutItsRevocationsARestorePauses(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		for _, files := range [][]string{nil, {"dcann-revocations 1 ofanothergate\n"}} {
 			s := newBackedUp(t)
 			s.vault.Config.Revocations += ".new"
@@ -111,7 +112,7 @@ func TestWithoutItsRevocationsARestorePauses(t *testing.T) {
 }
 
 func TestADamagedBackupStartsNoGate(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newBackedUp(t)
 		flipped := bytes.Clone(s.backup)
 		flipped[len(flipped)/2] ^= 1
@@ -139,7 +140,7 @@ func TestADamagedBackupStartsNoGate(t *testing.T) {
 }
 
 func TestRowsOfAnotherProviderAreRefused(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		s.vault.Config.Provider = s.shop.ID
 		if _, err := gate.New(t.Context(), s.vault.Config); err == nil || !strings.Contains(err.Error(), string(s.vault.ID)) {

@@ -47,7 +47,7 @@ func (s *scene) customer() gate.Customer {
 }
 
 func TestInvitationsGiveProfileAndCanBeCancelled(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
 		cs, bob := s.restart(func(c *gate.Config) { c.Invitations = true }), s.Passport()
 		profile := gate.Profile{Label: "Bob", Plan: "small", QuotaBytes: 10}
@@ -82,7 +82,7 @@ func TestInvitationsGiveProfileAndCanBeCancelled(t *testing.T) {
 }
 
 func TestARemovedCustomerNeedsANewInvitation(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newJournalled(t, nil), t.Context()
 		cs := s.restart(func(c *gate.Config) { c.Invitations = true })
 		cancelled, i := s.invite(gate.Profile{})
@@ -106,7 +106,7 @@ func TestARemovedCustomerNeedsANewInvitation(t *testing.T) {
 }
 
 func TestAVaultFullOfVersionsSaysWhenItHasRoom(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, func(c *gate.Config) { c.Limits.Bytes = 35 }), t.Context()
 		ten := "0123456789"
 		for range 6 {
@@ -172,7 +172,7 @@ func metersEachMonth(s *scene, gates ...*gate.Gate) {
 }
 
 func TestUsageIsMeteredForEachMonth(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newJournalled(t, nil)
 		metersEachMonth(s.scene, s.vault.Gate)
 		sent := func() int64 { all := s.customer().Months; return all[len(all)-1].Sent }
@@ -188,7 +188,7 @@ func TestUsageIsMeteredForEachMonth(t *testing.T) {
 }
 
 func TestOldGrantsGoWithTheirWholeChains(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
 		old := s.give(func(c *grant.Content) { c.Exp = c.Iat + 86400 })
 		kept := s.give(nil)
@@ -226,7 +226,7 @@ func rowsWith(rows storage.Rows, text string) (keys string) {
 }
 
 func TestAMoveToAnotherStoreLosesNothing(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 		t.Cleanup(func() { rows.Close() })
 		movesWithoutLoss(newJournalled(t, nil), rows)
@@ -289,7 +289,7 @@ func (s *scene) takeTurns(gates [2]*gate.Gate) {
 }
 
 func TestAFolderWhoseNameIsNoPath(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		root, ctx := t.TempDir(), t.Context()
 		s := sceneBefore(t, webDAV(root))
 		g, name := s.vault.Gate, "users/annabella@example.org"
@@ -321,7 +321,7 @@ func TestAFolderWhoseNameIsNoPath(t *testing.T) {
 
 // A gate of an earlier release would take the random path for the folder, and write her files there.
 func TestAFolderWhoseNameIsNoPathNeedsARaisedStore(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newJournalled(t, nil), t.Context() // its store counts as shared
 		add := func() error { return s.vault.Gate.AddPlace(ctx, s.alice.ID, "mail", "anna@example.org") }
 		s.is(vault.Invalid, add())
@@ -330,7 +330,7 @@ func TestAFolderWhoseNameIsNoPathNeedsARaisedStore(t *testing.T) {
 }
 
 func TestOneCustomersDamagedRowsStopNoBillAndNoReplay(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newJournalled(t, nil), t.Context()
 		g, bob := s.vault.Gate, s.Passport()
 		s.is("", g.AddPlace(ctx, bob.ID, "mail", "accounts/1"))

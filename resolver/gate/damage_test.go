@@ -15,6 +15,7 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
+	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"
@@ -69,7 +70,7 @@ func (s *scene) damaged() string {
 }
 
 func TestAFileHasItsDigestAndItsTime(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
 		s.equal(s.holder().Gate.Has(vault.FeatureDigests) && s.holder().Gate.Has(vault.FeatureTimes), true)
 		u := text("other")
@@ -102,7 +103,7 @@ func TestAFileHasItsDigestAndItsTime(t *testing.T) {
 }
 
 func TestADamagedFileIsAnErrorThatNamesIt(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		var log bytes.Buffer
 		s, ctx := newScene(t, func(c *gate.Config) { c.Log = slog.New(slog.NewTextHandler(&log, nil)) }), t.Context()
 		large, shop, blobs := strings.Repeat("0123456789", 30_000), s.under(s.give(nil)), map[string]string{}
@@ -148,7 +149,7 @@ func TestADamagedFileIsAnErrorThatNamesIt(t *testing.T) {
 }
 
 func TestDamageStopsNoBackup(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
 		s.is("", errors.Join(s.put("gone", "1"), s.put("changed", "2"), s.put("row", "3"), s.put("z", "4")))
 		s.setBlob(s.blobOf("gone"), "")
@@ -173,7 +174,7 @@ func TestDamageStopsNoBackup(t *testing.T) {
 }
 
 func TestARestoreKeepsAMendedBlob(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
 		s.is("", s.put("changed", "2"))
 		blob := s.blobOf("changed")
@@ -193,7 +194,7 @@ func TestARestoreKeepsAMendedBlob(t *testing.T) {
 }
 
 func TestTheScrubCompletesWhatAReleaseStored(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
 		s.is("", s.vault.Gate.StopBackground(ctx)) // its scrub would run while this one pauses
 		g := s.give(nil)
@@ -223,7 +224,7 @@ func TestTheScrubCompletesWhatAReleaseStored(t *testing.T) {
 }
 
 func TestAFlippedBitRevivesNoGrant(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
 		g, other := s.give(nil), s.give(nil)
 		shop, key := s.under(g), "g/"+string(g.Name)

@@ -57,7 +57,7 @@ func filesWith(root string, texts ...string) (found string) {
 }
 
 func TestAnErasedCustomerIsInNoFile(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		data, ctx := t.TempDir(), t.Context()
 		journal := filepath.Join(data, "revocations")
 		s := newScene(t, func(c *gate.Config) { keepIn(t, data, c); c.Revocations = journal })
@@ -141,7 +141,7 @@ func TestAnErasedCustomerIsInNoFile(t *testing.T) {
 }
 
 func TestSweepFinishesAnErase(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		root, ctx := t.TempDir(), t.Context()
 		var down atomic.Bool
 		dav := webDAV(root)
@@ -167,7 +167,7 @@ func TestSweepFinishesAnErase(t *testing.T) {
 
 // An erase removes her places before her trash, and can be interrupted between the two.
 func TestAPurgeLeavesTheNextHolderOfAPathAlone(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
 		g, rows, bob := s.vault.Gate, s.vault.Config.Rows, s.Passport()
 		s.is("", errors.Join(g.AddPlace(ctx, s.alice.ID, "mail", "accounts/1"), g.RemovePlace(ctx, "accounts/1"),
@@ -179,7 +179,7 @@ func TestAPurgeLeavesTheNextHolderOfAPathAlone(t *testing.T) {
 }
 
 func TestErasingACompanyThatGotAPlaceByMistakeKeepsItsReceipts(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
 		given := s.give(nil)
 		s.is("", errors.Join(s.vault.Gate.AddPlace(ctx, s.shop.ID, "mail", "accounts/1"),

@@ -24,7 +24,7 @@ import (
 const day = 24 * time.Hour
 
 func TestGrantReadRevoke(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
 		g := s.give(nil)
 		shop := s.under(g)
@@ -49,7 +49,7 @@ func TestGrantReadRevoke(t *testing.T) {
 }
 
 func TestADepositCanBeRepeated(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		g := must(s.draft().Sign(s.alice.Grant))
 		first, receipt := s.send(s.holder(), "POST", vault.PathGrants, g.Text()+"\r\n", "Content-Type", "application/jwt")
@@ -60,7 +60,7 @@ func TestADepositCanBeRepeated(t *testing.T) {
 }
 
 func TestFrequencyIsASlidingWindowOfAccesses(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		other := s.alice.AddStrand(s.vault, "other", registry.Granted, gatetest.Purchases).Strand.Path
 		g := s.give(func(c *grant.Content) {
@@ -87,7 +87,7 @@ func TestFrequencyIsASlidingWindowOfAccesses(t *testing.T) {
 }
 
 func TestConcurrentFirstReadsAreOneAccess(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		shop := s.under(s.give(func(c *grant.Content) { c.Frequency = registry.Frequency{N: 1, Per: 1} }))
 		var all sync.WaitGroup
@@ -104,7 +104,7 @@ func TestConcurrentFirstReadsAreOneAccess(t *testing.T) {
 }
 
 func TestAppend(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, func(c *gate.Config) { c.Limits.AppendFiles, c.Limits.AppendBytes = 2, 10 }), t.Context()
 		shop := s.under(s.give(func(c *grant.Content) { c.Actions = []grant.Action{grant.Append} }))
 		r := must(shop.Append(ctx, s.path, text("bicycle")))
@@ -123,7 +123,7 @@ func TestAppend(t *testing.T) {
 }
 
 func TestOpenGrant(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		const licence = "https://creativecommons.org/licenses/by/4.0/"
 		open := func(path string) grant.Content {
@@ -164,7 +164,7 @@ func TestOpenGrant(t *testing.T) {
 }
 
 func TestSuccessors(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, func(c *gate.Config) { c.Limits.Grants = 2 }), t.Context()
 		old, stranger := s.give(nil), s.give(nil)
 		next := must(old.Successor(s.Now()).Sign(s.alice.Grant))
@@ -186,7 +186,7 @@ func TestSuccessors(t *testing.T) {
 }
 
 func TestOnlyHolderAndGranteeEndAGrant(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		g := s.give(nil)
 		s.is(vault.NotFound, second(s.Passport().At(s.vault).Revoke(t.Context(), g.Name)))
@@ -205,7 +205,7 @@ func (s *scene) spread() {
 }
 
 func TestNoReadSucceedsAfterARevocationIsAnswered(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		s.spread()
 		for range 5 {
@@ -239,7 +239,7 @@ func TestNoReadSucceedsAfterARevocationIsAnswered(t *testing.T) {
 }
 
 func TestARevocationCutsTransfers(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
 		const size = 1 << 20 // several parts of a transfer
 		s.is("", s.put("big", strings.Repeat("x", size)))
@@ -272,7 +272,7 @@ type revoking struct {
 func (w revoking) Write(b []byte) (int, error) { w.revoke(); return w.ResponseRecorder.Write(b) }
 
 func TestATransferEndsWithinOnePart(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		s.is("", s.put("big", strings.Repeat("x", 1<<20)))
 		g := s.give(nil)
@@ -290,7 +290,7 @@ func TestATransferEndsWithinOnePart(t *testing.T) {
 
 // TestASiblingActsOnWhatAnotherGateHasProved: a strand or a key that one gate has seen is known to all.
 func TestASiblingActsOnWhatAnotherGateHasProved(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		sibling, thief := s.vault.Sibling(), s.holder()
 		s.vault.Serve(sibling)

@@ -9,13 +9,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
 func TestHeadersOfRefusals(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) { c.Limits.Bytes = 10 })
 		shop, file := s.under(s.give(nil)), s.path+"/a.txt"
 		const challenge, bearer, basic = "WWW-Authenticate", `Bearer realm="dcann"`, "Basic bWFkZTp1cA=="
@@ -67,7 +68,7 @@ func (b *failingBlobs) Open(ctx context.Context, name string) (io.ReadSeekCloser
 }
 
 func TestDeadBucket(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		blobs := &failingBlobs{Blobs: s.vault.Config.Blobs}
 		s.vault.Config.Blobs = blobs

@@ -203,7 +203,7 @@ func everyAct(s *scene) (act, check func()) {
 }
 
 func TestAStoreThatWentBackWhileTheGateWasStopped(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		for _, without := range []string{"", "a.seen"} {
 			s := newJournalled(t, nil)
 			act, check := everyAct(s.scene)
@@ -222,7 +222,7 @@ func TestAStoreThatWentBackWhileTheGateWasStopped(t *testing.T) {
 }
 
 func TestARestoreUndoesNoAct(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newJournalled(t, nil)
 		act, check := everyAct(s.scene)
 		var backup bytes.Buffer
@@ -245,7 +245,7 @@ func TestAStoreThatGoesBackUnderARunningGate(t *testing.T) {
 	t.Parallel()
 	for name, newConnection := range map[string]bool{"at once on a new connection": true, "within a second otherwise": false} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T) {
+			gatetest.Bubble(t, func(t *testing.T) {
 				s := newJournalled(t, nil)
 				g := s.give(nil)
 				shop := s.under(g)
@@ -264,7 +264,7 @@ func TestAStoreThatGoesBackUnderARunningGate(t *testing.T) {
 }
 
 func TestLostFilesAreReported(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		for _, stopped := range []bool{false, true} {
 			s := newJournalled(t, nil)
 			g := s.give(nil)
@@ -291,7 +291,7 @@ func TestLostFilesAreReported(t *testing.T) {
 }
 
 func TestARestartIsNoRestore(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newJournalled(t, nil)
 		act, _ := everyAct(s.scene)
 		act()
@@ -308,7 +308,7 @@ func TestARestartIsNoRestore(t *testing.T) {
 }
 
 func TestGrantsPauseUntilEachJournalIsReplayed(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newJournalled(t, nil), t.Context()
 		a := s.vault.Gate
 		b := s.start("b")
@@ -340,7 +340,7 @@ func TestGrantsPauseUntilEachJournalIsReplayed(t *testing.T) {
 }
 
 func TestTheLatestActWinsAcrossJournals(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		for _, order := range []string{"ab", "ba"} {
 			s, ctx := newJournalled(t, nil), t.Context()
 			gates := map[rune]*gate.Gate{'a': s.vault.Gate}
@@ -373,7 +373,7 @@ func TestTheLatestActWinsAcrossJournals(t *testing.T) {
 }
 
 func TestARevocationHoldsInAFullStore(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		for _, restart := range []bool{false, true} {
 			s, ctx := newJournalled(t, nil), t.Context()
 			g := s.give(nil)
@@ -400,7 +400,7 @@ func TestARevocationHoldsInAFullStore(t *testing.T) {
 }
 
 func TestADamagedJournalLeavesGrantsPaused(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newJournalled(t, nil)
 		first, last := s.give(nil), s.give(nil)
 		goBack, path := s.snapshot(), filepath.Join(s.dir, "a")
@@ -417,7 +417,7 @@ func TestADamagedJournalLeavesGrantsPaused(t *testing.T) {
 }
 
 func TestAReplayLeavesAnUpstreamAlone(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		root := t.TempDir()
 		s := newJournalled(t, upstreamOf(t, webDAV(root)))
 		goBack, file := s.snapshot(), filepath.Join(root, s.path, "theirs")
@@ -431,7 +431,7 @@ func TestAReplayLeavesAnUpstreamAlone(t *testing.T) {
 }
 
 func TestAnEndingOfAnEndedKeyIsSignedAgain(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
 		asked, listed := s.give(nil), s.give(nil)
 		next := s.vault.AddKey("next", registry.UseSign, jws.ES256)

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"
@@ -60,7 +61,7 @@ type zeroes struct{}
 func (zeroes) Read(p []byte) (int, error) { clear(p); return len(p), nil }
 
 func TestTheTargetOfAMove(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, func(c *gate.Config) { c.Limits.Files, c.Limits.Bytes, c.Limits.FileBytes = 10, 100, 50 })
 		from := vault.End{Provider: s.shop.ID, Path: "s/old"}
 		ask := func(room vault.Room) (vault.Place, error) {
@@ -88,7 +89,7 @@ func TestTheTargetOfAMove(t *testing.T) {
 }
 
 func TestOnlyItsHolderReadsADeletedFile(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
 		shop := s.under(s.give(nil))
 		s.is("", s.holder().Delete(ctx, s.path, "a.txt"))

@@ -62,7 +62,7 @@ func (s *scene) counts() func() string {
 }
 
 func TestNoticesFollowWhatTheCompanyHasNotCaused(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		for _, off := range []bool{false, true} {
 			var s *scene
 			var posts atomic.Int64
@@ -96,7 +96,7 @@ func TestNoticesFollowWhatTheCompanyHasNotCaused(t *testing.T) {
 }
 
 func TestASilentCompanyDelaysNoRevocation(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		var began, ended atomic.Int64
 		s := listeningScene(t, false, func(_ http.ResponseWriter, r *http.Request) {
 			began.Add(1)
@@ -140,7 +140,7 @@ func TestChangesAreThoseThatTheGrantShows(t *testing.T) {
 }
 
 func TestChangesCountOnlyWhileTheCheckPasses(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		s.give(subscribed)
 		counts := s.counts()
@@ -164,7 +164,7 @@ func TestChangesCountOnlyWhileTheCheckPasses(t *testing.T) {
 }
 
 func TestNewsSayResetAfterARestore(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		s.give(subscribed)
 		var backup bytes.Buffer
@@ -189,7 +189,7 @@ func TestNewsSayResetAfterARestore(t *testing.T) {
 }
 
 func TestSharedStoreNeedsAnUpgradeForSubscribe(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 		t.Cleanup(func() { rows.Close() })
 		s := newScene(t, func(c *gate.Config) { c.Rows = struct{ storage.Rows }{rows} })

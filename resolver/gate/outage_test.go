@@ -85,7 +85,7 @@ func TestWhatAGateAllowsDuringAnOutage(t *testing.T) {
 		"a proxy's page":      func(w http.ResponseWriter, _, _ []byte) { http.Error(w, "blocked", http.StatusForbidden) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			bubble(t, func(t *testing.T) {
+			gatetest.Bubble(t, func(t *testing.T) {
 				s, way := auditedScene(t)
 				deposit := func(nonce string) (*grant.Grant, error) {
 					c := s.draft()
@@ -126,7 +126,7 @@ func TestWhatAGateAllowsDuringAnOutage(t *testing.T) {
 }
 
 func TestAFalseBundleEndsReadingAtOnceAlsoWithoutAnAuditor(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, way := auditedScene(t)
 		g := s.give(nil)
 		way.fail(s.alice.ID, func(w http.ResponseWriter, present, _ []byte) {

@@ -23,7 +23,7 @@ import (
 )
 
 func TestAPlaceFromWaitingToDeleted(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
 		her := s.holder()
 		p := must(her.Place(ctx, "new", ""))
@@ -54,7 +54,7 @@ func (s *scene) places(filter gate.PlaceFilter) (all []gate.PlaceInfo) {
 }
 
 func TestOnlyEmptyPlacesThatNeverBecameReadyGo(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
 		her := s.holder()
 		s.is("", her.Delete(ctx, s.path, "a.txt"))
@@ -76,7 +76,7 @@ func TestOnlyEmptyPlacesThatNeverBecameReadyGo(t *testing.T) {
 }
 
 func TestAThiefCannotPushHerDisclosureOut(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
 		g, hers, thief := s.give(nil), s.strand.Digest, s.holder()
 		s.alice.Swap(hers, "")
@@ -120,7 +120,7 @@ func (c *counted) count() (n int) {
 }
 
 func TestQuotasAndWhatWasDeleted(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		store := must(dir.Open(t.TempDir()))
 		t.Cleanup(func() { store.Close() })
 		blobs := &counted{Blobs: store}
@@ -162,7 +162,7 @@ func TestQuotasAndWhatWasDeleted(t *testing.T) {
 }
 
 func TestABrokenUploadChangesNothing(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		body := io.MultiReader(strings.NewReader(strings.Repeat("x", 1<<20)), iotest.ErrReader(errors.New("cut")))
 		s.is(vault.Unreachable, s.holder().Put(t.Context(), s.path, "a.txt", vault.Upload{Body: body, Size: -1}))
@@ -171,7 +171,7 @@ func TestABrokenUploadChangesNothing(t *testing.T) {
 }
 
 func TestConditionsAndStrangersContent(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		her, route := s.holder(), s.path+"/page.html"
 		status := func(method string, header ...string) int {
@@ -200,7 +200,7 @@ func TestConditionsAndStrangersContent(t *testing.T) {
 }
 
 func TestListingsHaveFoldersAndPages(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
 		her := s.holder()
 		s.is("", errors.Join(s.put("a b/ü?#.txt", ""), s.put("z", "")))
@@ -231,7 +231,7 @@ func (f *failing) Update(ctx context.Context, fn func(storage.Tx) error) error {
 }
 
 func TestNoByteLeavesWithoutItsReceipt(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		rows := &failing{Rows: s.vault.Config.Rows}
 		s.vault.Config.Rows = rows
@@ -253,7 +253,7 @@ func TestNoByteLeavesWithoutItsReceipt(t *testing.T) {
 }
 
 func TestFilesLeaveRoomForRevocations(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		var full atomic.Bool
 		s := newScene(t, func(c *gate.Config) { c.HasRoom = func() bool { return !full.Load() } })
 		g := s.give(nil)
@@ -265,7 +265,7 @@ func TestFilesLeaveRoomForRevocations(t *testing.T) {
 }
 
 func TestInvitations(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
 		s.vault.Config.Invitations = true
 		s.vault.Serve(s.vault.Sibling())
@@ -295,7 +295,7 @@ func TestTheFormsOfPriceAndTerms(t *testing.T) {
 }
 
 func TestWhatTheProviderDoes(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
 		g, bob := s.vault.Gate, s.Passport()
 		for range 2 {

@@ -10,11 +10,12 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/registry/vault"
 )
 
 func TestReceiptsNewestFirst(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		answer, body := s.send(s.holder(), "GET", "dcann/receipts?before=", "")
 		s.equal(answer.Status+body, "200 OK")
@@ -53,7 +54,7 @@ func TestReceiptsNewestFirst(t *testing.T) {
 }
 
 func TestTheListOfGrantsHasTheReceiptOfAnEnd(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		name := s.give(nil).Name
 		s.equal(must(s.holder().Holder(s.Context())).Grants[0].Receipt, "")

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate"
@@ -15,7 +16,7 @@ import (
 
 // A step is a gate's letter and an act on one file: a put of new content, "rm", or "back" with the content of a version.
 func TestActsOnLostVersionsReplayAlikeInAnyOrder(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		cases := []struct{ kept, lost, want string }{
 			{"a:1", "a:2 a:rm b:back2", "1"},
 			{"a:1", "a:2 b:rm a:back2 b:rm", ""},
@@ -72,7 +73,7 @@ func TestActsOnLostVersionsReplayAlikeInAnyOrder(t *testing.T) {
 }
 
 func TestALateReplayLeavesNewerActsAlone(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newJournalled(t, nil), t.Context()
 		a := s.vault.Gate
 		b := s.start("b")
@@ -93,7 +94,7 @@ func TestALateReplayLeavesNewerActsAlone(t *testing.T) {
 }
 
 func TestARestoreWithoutAJournalHoldsRemovalsBack(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		for _, withJournal := range []bool{false, true} {
 			s, ctx := newJournalled(t, nil), t.Context()
 			s.is("", errors.Join(s.put("back", "x"), s.holder().Delete(ctx, s.path, "back")))
@@ -125,7 +126,7 @@ func TestARestoreWithoutAJournalHoldsRemovalsBack(t *testing.T) {
 }
 
 func TestAStoppedGateIsAwaitedOnlyIfItMayHaveLostActs(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		for _, c := range []struct {
 			steps string // gate a is running when they begin, and so is b
 			want  grant.Reason

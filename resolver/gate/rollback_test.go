@@ -10,13 +10,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/resolver/gate"
 )
 
 func TestNoPurgeWhileAJournalIsAwaited(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		for _, replayed := range []bool{true, false} {
 			s, ctx := newJournalled(t, nil), t.Context()
 			a := s.vault.Gate
@@ -42,7 +43,7 @@ func TestNoPurgeWhileAJournalIsAwaited(t *testing.T) {
 }
 
 func TestAnUndeleteOfALostVersionKeepsTheOlderOne(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newJournalled(t, nil), t.Context()
 		s.is("", errors.Join(s.put("overwritten", "first"), s.put("deleted", "first")))
 		goBack := s.snapshot()
@@ -58,7 +59,7 @@ func TestAnUndeleteOfALostVersionKeepsTheOlderOne(t *testing.T) {
 }
 
 func TestAStartOnAnotherStoreIsNoRollback(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newJournalled(t, nil)
 		s.is("", s.vault.Gate.Close())
 		var log bytes.Buffer
@@ -76,7 +77,7 @@ func TestAStartOnAnotherStoreIsNoRollback(t *testing.T) {
 
 // Earlier releases wrote the journal first, kept no stamps, and noted no offset.
 func TestAnUnansweredRevocationOfAnEarlierReleaseIsNoRollback(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newJournalled(t, nil)
 		revoked, kept := s.give(nil), s.give(nil)
 		s.is("", s.vault.Gate.Close())
@@ -104,7 +105,7 @@ func (s *journalled) loseAFile() {
 }
 
 func TestAGateThatMissedARollbackNoticesTheNext(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newJournalled(t, nil)
 		a := s.vault.Gate
 		s.is("", s.start("b").Close())
@@ -118,7 +119,7 @@ func TestAGateThatMissedARollbackNoticesTheNext(t *testing.T) {
 }
 
 func TestAJournalServesOneGate(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newJournalled(t, nil)
 		g, err := gate.New(t.Context(), s.vault.Config)
 		if err == nil {
@@ -131,7 +132,7 @@ func TestAJournalServesOneGate(t *testing.T) {
 }
 
 func TestLostSpansAreShownToThoseWhomTheyConcern(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newJournalled(t, nil), t.Context()
 		bob := s.Passport()
 		s.loseAFile()

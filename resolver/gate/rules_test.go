@@ -151,7 +151,7 @@ func (s *rulesScene) request(r rule) (*http.Response, string) {
 }
 
 func TestRules(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		var all struct{ Deposits, Tokens, Requests []rule }
 		table := json.NewDecoder(strings.NewReader(string(must(os.ReadFile("testdata/rules.json")))))
 		table.DisallowUnknownFields()

@@ -29,12 +29,6 @@ type scene struct {
 	path   string
 }
 
-// bubble runs a parallel test in virtual time, which begins in the year 2000 and stands still while anything works.
-func bubble(t *testing.T, test func(*testing.T)) {
-	t.Parallel()
-	gatetest.Bubble(t, test)
-}
-
 // newScene is for a test in a bubble.
 func newScene(t testing.TB, configure func(*gate.Config)) *scene {
 	return sceneIn(gatetest.InBubble(t), configure)
@@ -64,8 +58,10 @@ func sceneBefore(t testing.TB, h http.Handler) *scene {
 // withEachStore runs a test at a gate that has its own files, and at one before a WebDAV server.
 func withEachStore(t *testing.T, test func(*scene)) {
 	t.Parallel()
-	t.Run("own store", func(t *testing.T) { bubble(t, func(t *testing.T) { test(newScene(t, nil)) }) })
-	t.Run("upstream", func(t *testing.T) { bubble(t, func(t *testing.T) { test(sceneBefore(t, webDAV(t.TempDir()))) }) })
+	t.Run("own store", func(t *testing.T) { gatetest.Bubble(t, func(t *testing.T) { test(newScene(t, nil)) }) })
+	t.Run("upstream", func(t *testing.T) {
+		gatetest.Bubble(t, func(t *testing.T) { test(sceneBefore(t, webDAV(t.TempDir()))) })
+	})
 }
 
 func must[T any](v T, err error) T {

@@ -140,7 +140,7 @@ func (d caseBlind) OpenFile(ctx context.Context, name string, flag int, perm os.
 }
 
 func TestShapesAtACaseBlindUpstream(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := sceneBefore(t, &webdav.Handler{FileSystem: caseBlind{webdav.Dir(t.TempDir())}, LockSystem: webdav.NewMemLS()})
 		shop := s.under(s.give(oneYear))
 		for _, name := range []string{"purchase/2026-01.Private.ndjson", "Viewing/2026-01.netflix.ndjson"} {
@@ -155,7 +155,7 @@ func TestShapesAtACaseBlindUpstream(t *testing.T) {
 }
 
 func TestListingsByPrefixAndInPages(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		s.is("", s.vault.Gate.AddFiles(t.Context(), s.path, 2200, func(i int) string {
 			return fmt.Sprintf("purchase/2026-01.s%04d.%s", i, []string{"ndjson", "txt"}[i%2])
@@ -181,7 +181,7 @@ func TestListingsByPrefixAndInPages(t *testing.T) {
 }
 
 func TestOpenGrantWithShapes(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		s.path = s.alice.AddStrand(s.vault, "open", registry.Public, gatetest.Purchases).Strand.Path
 		s.give(func(c *grant.Content) {
@@ -197,7 +197,7 @@ func TestOpenGrantWithShapes(t *testing.T) {
 }
 
 func TestSuccessorNeverWidensShapes(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		old := s.give(oneYear)
 		replace := func(since string, shapes ...string) error {
@@ -224,7 +224,7 @@ func formatOf(s *scene, rows storage.Rows) int {
 }
 
 func TestSingleGateRaisesItsFormatWithTheFirstShapes(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		restoredFormat := func() int {
 			var backup bytes.Buffer
@@ -250,7 +250,7 @@ func TestSingleGateRaisesItsFormatWithTheFirstShapes(t *testing.T) {
 }
 
 func TestSharedStoreNeedsAnUpgradeForShapes(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		rows := must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
 		t.Cleanup(func() { rows.Close() })
 		s := newScene(t, func(c *gate.Config) { c.Rows = struct{ storage.Rows }{rows} })

@@ -166,7 +166,7 @@ func TestEveryStateAgainstEveryAction(t *testing.T) {
 	t.Parallel()
 	for _, state := range states {
 		t.Run(state.name, func(t *testing.T) {
-			bubble(t, func(t *testing.T) {
+			gatetest.Bubble(t, func(t *testing.T) {
 				s, ctx := newScene(t, func(c *gate.Config) { c.Trust = &suspendable{Trust: c.Trust} }), t.Context()
 				g := s.give(func(c *grant.Content) { c.Actions = []grant.Action{grant.Read, grant.Append} })
 				shop, began := s.under(g), s.Now()
@@ -202,7 +202,7 @@ func TestEveryStateAgainstEveryAction(t *testing.T) {
 // TestTheftAndRecovery: a thief with her phone takes her keys out and deletes all. A recovery of the record
 // brings back her grants, and the gate brings back her files.
 func TestTheftAndRecovery(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
 		g, hers := s.give(nil), slices.Clone(s.alice.Keys)
 		health := s.alice.AddStrand(s.vault, "health", registry.Granted, gatetest.Health).Strand.Path
@@ -243,7 +243,7 @@ func TestTheftAndRecovery(t *testing.T) {
 }
 
 func TestAnAssertionCountsOnce(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		form := tokenForm(vault.ScopeOf(s.give(nil).Name), must(grant.Assert(s.shop.Signer, s.vault.URL, s.Now())))
 		status := func() int { answer, _ := s.post(form); return answer.StatusCode }
@@ -260,7 +260,7 @@ func TestAnAssertionCountsOnce(t *testing.T) {
 }
 
 func TestATokenExpires(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		shop := s.under(s.give(nil))
 		must(shop.Token(t.Context()))
@@ -272,7 +272,7 @@ func TestATokenExpires(t *testing.T) {
 }
 
 func TestUnknownGrantsCauseNoLookup(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		g, stranger := s.give(nil), s.Company(nil)
 		var answers []string
@@ -286,7 +286,7 @@ func TestUnknownGrantsCauseNoLookup(t *testing.T) {
 }
 
 func TestLimitsOfAnAddress(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s, ctx := newScene(t, nil), t.Context()
 		g := s.give(nil)
 		s.vault.Config.LimitLoopback, s.vault.Config.Limits.LookupsPerSecond = true, 1e-6
@@ -309,7 +309,7 @@ func TestLimitsOfAnAddress(t *testing.T) {
 }
 
 func TestAProviderThatRegistersAnothersURL(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		impostor := s.Provider(s.vault.URL)
 		s.is(vault.WrongGate, second(vault.Discover(t.Context(), impostor.ID, &impostor.Record.Record, s.Transport)))
@@ -317,7 +317,7 @@ func TestAProviderThatRegistersAnothersURL(t *testing.T) {
 }
 
 func TestTheGateFollowsItsEndpoint(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t, nil)
 		g := s.give(nil)
 		s.vault.URL += "people/data/"

@@ -16,7 +16,7 @@ import (
 )
 
 func TestBeforeAWebDAVServer(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		root := t.TempDir()
 		behind := upstreamOf(t, webDAV(root))
 		habitsOf(t, behind)

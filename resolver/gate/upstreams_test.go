@@ -19,6 +19,7 @@ import (
 	"testing/iotest"
 	"time"
 
+	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -172,7 +173,7 @@ func beforeHandler(t *testing.T, through func(w http.ResponseWriter, r *http.Req
 }
 
 func TestAProxyAnswers404ForADeadUpstream(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		var down atomic.Bool
 		s := beforeHandler(t, func(w http.ResponseWriter, r *http.Request, dav http.Handler) {
 			if down.Load() {
@@ -190,7 +191,7 @@ func TestAProxyAnswers404ForADeadUpstream(t *testing.T) {
 }
 
 func TestAnUpstreamStoresLessThanItTook(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		for _, moves := range []bool{true, false} {
 			s := beforeHandler(t, func(w http.ResponseWriter, r *http.Request, dav http.Handler) {
 				if r.Method == "MOVE" && !moves {
@@ -216,7 +217,7 @@ func TestAnUpstreamStoresLessThanItTook(t *testing.T) {
 }
 
 func TestOnlyAGateThatKeepsDeletedFilesSaysSo(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
 		own := newScene(t, nil).vault.Client()
 		before := sceneBefore(t, webDAV(t.TempDir())).vault.Client()
 		if !own.Has(vault.FeatureDeleted) || before.Has(vault.FeatureDeleted) {

@@ -47,7 +47,7 @@ func TestAlmostATokenIsNoToken(t *testing.T) {
 	now, b := time.Unix(1e9, 0), NewBuckets[int](3, 1)
 	b.Take(0, 1, now)
 	now = now.Add(b.Take(0, 1, now))
-	if b.Take(0, 1, now) == 0 && b.Take(0, 1, now) == 0 {
+	if first, second := b.Take(0, 1, now), b.Take(0, 1, now); first == 0 && second == 0 {
 		t.Error("two takes pass with at most one token")
 	}
 }
