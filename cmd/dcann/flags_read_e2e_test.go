@@ -27,8 +27,6 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-//go:generate go test -tags e2e . -run TestGlobalFlags -update-reference
-
 // flagOfField names the global flag that each field of cli.Session holds.
 var flagOfField = map[string]string{"Registry": "registry", "CA": "ca", "Insecure": "insecure", "ProxyAll": "proxy-all",
 	"Output": "output", "Timeout": "timeout", "Retry": "retry", "Wallet": "wallet", "OutboxDir": "outbox", "TrustFile": "trust",

@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/help"
 )
 
+//go:generate go test -tags e2e . -run TestGlobalFlags -update-reference
 //go:generate go test . -run TestCommandReference -update-reference
 
 var updateReference = flag.Bool("update-reference", false, "write the generated files anew instead of comparing them")

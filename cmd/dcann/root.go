@@ -1,8 +1,6 @@
 package main
 
 import (
-	"slices"
-
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
@@ -19,21 +17,19 @@ import (
 // newRootCommand builds the command tree for one run. A new command goes into clientCommands or serverCommands,
 // and into its audience's group in internal/help. A command returns its errors. It writes its result with s.Show,
 // and everything else with s.Say.
-func newRootCommand(s *cli.Session) *cobra.Command {
-	return rootOf(s, slices.Concat(clientCommands(s), serverCommands(s)))
-}
+func newRootCommand(s *cli.Session) *cobra.Command { return rootOf(s, true) }
 
 // rootFor returns a tree that can run s.Args. Building the servers' commands takes longer than most other commands run,
 // so it leaves them out if it can. A group suggests commands of the whole tree, and a server knows the variables of all.
 func rootFor(s *cli.Session) *cobra.Command {
-	root := rootOf(s, clientCommands(s))
+	root := rootOf(s, false)
 	if c, _, err := root.Find(s.Args); err != nil || c.HasSubCommands() || c.Flags().Lookup("config") != nil {
 		return newRootCommand(s)
 	}
 	return root
 }
 
-func rootOf(s *cli.Session, commands []*cobra.Command) *cobra.Command {
+func rootOf(s *cli.Session, withServers bool) *cobra.Command {
 	root := cli.Group("dcann", "data passports: a registry that people own their entries in",
 		`dcann runs a registry of data passports, and is also the tool of its users.
 
@@ -61,7 +57,10 @@ person's data lives and which keys sign the person's permissions.
 		cli.CheckTyped(s, c, args)
 		return nil
 	}
-	root.AddCommand(commands...)
+	root.AddCommand(clientCommands(s)...)
+	if withServers {
+		root.AddCommand(serverCommands(s)...)
+	}
 	addVersionFlag(root, s)
 	cli.Choices(root, "output", "text", "json", "csv")
 	help.Install(root)
