@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit"
@@ -106,13 +107,16 @@ func TestTwoReleasesThatDifferInAMember(t *testing.T) {
 	next := nextRelease(t) // takes long, so no nodes wait for it
 	s := newSite(t, proc.Binary(t))
 	urls := s.found("xa", 3)
-	s.dcann = next
-	s.serve("xa/n1")
-	s.serve("xa/n2")
-	s.dcann = s.today
-	s.serve("xa/n3")
-	s.dcann = next
+	for _, node := range []string{"xa/n1", "xa/n2", "xa/n3"} {
+		s.serve(node) // founders of one release begin at its level
+	}
 	s.awaitHealthy(urls)
+	s.dcann = next
+	for _, node := range []string{"xa/n1", "xa/n2"} {
+		s.end(node, syscall.SIGTERM)
+		s.serve(node)
+		s.awaitHealthy(urls)
+	}
 	s.await(func() error { return s.lead("n1") })
 
 	motto := newcomerWith(t, "Motto")
