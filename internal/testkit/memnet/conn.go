@@ -13,6 +13,10 @@ import (
 // bufferBytes is how much a writer can be ahead of its reader.
 const bufferBytes = 64 << 10
 
+// resetDelay is how long a writer does not know that its reader has closed, as with TCP. So a client that is still
+// sending its request gets to read a server's last answer before its own write fails.
+const resetDelay = time.Millisecond
+
 // pipe is one direction of a connection.
 type pipe struct {
 	mu             sync.Mutex // guards the fields below
@@ -23,6 +27,7 @@ type pipe struct {
 
 type end struct {
 	closed   bool
+	closedAt time.Time
 	deadline time.Time
 	alarm    *time.Timer // wakes the end at its deadline
 }
@@ -65,7 +70,11 @@ func (p *pipe) setDeadline(e *end, at time.Time) {
 }
 
 func (p *pipe) close(e *end) {
-	p.change(func() { e.closed = true })
+	p.change(func() {
+		if !e.closed {
+			e.closed, e.closedAt = true, time.Now()
+		}
+	})
 	p.setDeadline(e, time.Time{})
 }
 
@@ -100,7 +109,7 @@ func (c *conn) Write(b []byte) (n int, err error) {
 		if err := p.writer.err(); err != nil {
 			return n, c.failed("write", err)
 		}
-		if p.reader.closed {
+		if p.reader.closed && (time.Since(p.reader.closedAt) >= resetDelay || p.buffer.Len() == bufferBytes) {
 			return n, c.failed("write", syscall.EPIPE)
 		}
 		if fits := min(len(b)-n, bufferBytes-p.buffer.Len()); fits > 0 {

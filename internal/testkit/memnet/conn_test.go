@@ -1,0 +1,35 @@
+package memnet
+
+import (
+	"errors"
+	"io"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestAWriterLearnsOfTheCloseLater(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := Listen()
+		defer l.Close()
+		client, err := Dial(t.Context(), "tcp", l.Addr().String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		server, _ := l.Accept()
+		io.WriteString(server, "answer")
+		server.Close()
+
+		if _, err := io.WriteString(client, "more"); err != nil {
+			t.Errorf("a write right after the close: %v", err)
+		}
+		if answer, err := io.ReadAll(client); string(answer) != "answer" || err != nil {
+			t.Errorf("read %q, %v", answer, err)
+		}
+		time.Sleep(resetDelay)
+		if _, err := io.WriteString(client, "more"); !errors.Is(err, syscall.EPIPE) {
+			t.Errorf("a later write: %v", err)
+		}
+	})
+}
