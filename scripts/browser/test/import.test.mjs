@@ -229,6 +229,7 @@ test('she sees her sums, turns a sign round, and takes back an import that had a
   await says(p, 'No minus means spent');
   assert.deepEqual(await sums(), ['660.00', '128.20']);
   assert.equal(await fact(p, 'Check'), 'Not confirmed by a balance');
+  assert.equal(await fact(p, 'Left out'), 'Payments that were not made: 1');
   await check(p.page, 'import-sums');
   await store(p, 5);
 
@@ -238,6 +239,7 @@ test('she sees her sums, turns a sign round, and takes back an import that had a
   await p.page.getByLabel('What is an amount without a minus sign?').selectOption('spent');
   await press(p, 'Continue');
   await says(p, 'This export covers the day of 1 transaction that you have, and lacks it.');
+  await check(p.page, 'import-overlap');
   await press(p, /^Take back the import of/);
   await answer(p, 'Take back');
   await store(p, 5);

@@ -7,6 +7,7 @@ import { parseArgs } from 'node:util'
 import { readCurrency } from '../import/amounts.js'
 import { merge, readExport } from '../import/index.js'
 import { Known, neededFor } from '../import/known.js'
+import { digest } from '../import/tally.js'
 import { oneLine } from '../import/words.js'
 import { fileName, formatRecords, parseName, parseRecords, shapes } from '../shapes.js'
 
@@ -32,6 +33,7 @@ Flags:
   --profile NAME          yours, in a Netflix household
   --answer ID=CHOICE      settles a doubt about a bank's CSV, as its warning spells it; may be repeated
   --allow-doubles         also write transactions that look like others in FOLDER or in another FILE
+  --take-back CODE        delete from FOLDER the earlier transactions that a warning has listed with this code
 
 Exit code: 0 done; 1 some rows were not read, or writing failed; 2 a file is refused, a question is open,
 or transactions may be doubles.`
@@ -55,7 +57,7 @@ const doubtWords = {
   status: (text) => `Does the status "${text}" mean that a payment is booked?`,
   direction: (text) => `Does "${text}" mark money that you spent or received?`,
   column: (text) => `The column "${text}" also holds money. Is it a fee on top of the amount, or the amount in your account?`,
-  row: () => 'Is this row a payment, or a balance?',
+  row: (text) => `Is the row "${text}" a payment, or a balance?`,
   table: (text) => `Another table begins. Is an amount without a sign, such as ${text}, money that you received or spent?`,
   balance: () => 'The balance differs from the amounts, however they are read. Rows may be missing, or the columns wrong.',
 }
@@ -143,7 +145,7 @@ function reportMoney({ shape, sums, notes, unread, questions }) {
 }
 
 /** @param {Part} part @param {{alike?: number, near?: number, lacking?: Record<string, any>[]}} overlap */
-function reportOverlap({ shape, source }, { alike, near, lacking = [] } = {}) {
+function reportOverlap(part, { alike, near, lacking = [] } = {}) {
   if (alike) {
     say(`WARNING: ${alike} of the new transactions may count twice: others have their day and amount, ` +
       'perhaps with the sign reversed, or day and month swapped, or have their day and words')
@@ -151,9 +153,19 @@ function reportOverlap({ shape, source }, { alike, near, lacking = [] } = {}) {
   if (near) say(`WARNING: ${near} of the new transactions may count twice: others have their amount on a day nearby`)
   if (lacking.length === 0) return
   say(`WARNING: this export covers the days of ${lacking.length} earlier transactions, and lacks them. If they were pending or ` +
-    'read wrongly, take them back: delete the lines with these ids')
-  for (const record of lacking)
-    say(`${fileName(shape, record.bookingDate.slice(0, 7), source)} ${record.id}: ${inWords(record)}`, '    ')
+    'read wrongly, take them back')
+  for (const record of lacking) say(`${fileOf(part, record)}: ${inWords(record)}`, '    ')
+}
+
+/** @param {Part} part @param {Record<string, any>} record */
+const fileOf = ({ shape, source }, { bookingDate }) => fileName(shape, bookingDate.slice(0, 7), source)
+
+/** This call with a code for --take-back, as a shell takes it. @param {string[]} args @param {string} code */
+function takeBackCommand(args, code) {
+  const others = args.filter((arg, i) => !/^--take-back(=|$)/.test(arg) && args[i - 1] !== '--take-back')
+  const quoted = (/** @type {string} */ arg) => (/^[\w@%+=:,./-]+$/.test(arg) ? arg : `'${arg.replaceAll("'", "'\\''")}'`)
+  const program = /\.js$/.test(process.argv[1]) ? ['node', process.argv[1]] : [process.argv[1]]
+  return [...program, '--take-back', code, ...others].map(quoted).join(' ')
 }
 
 /** @param {Part} part */
@@ -176,20 +188,63 @@ function report(part) {
   if (questions) for (const question of open) say(`${questionWords(questions)[question]}`)
 }
 
-/** Counts for each part the new transactions that the folder or an earlier part may have under another id.
- * @param {Part[]} parts @param {string} [out] */
-async function compare(parts, out) {
+/** @typedef {Map<string, Set<string>>} Ids of records, by the name of their file */
+
+/**
+ * Counts for each part the new transactions that the folder or an earlier part may have under another id.
+ * lacking has the folder's transactions that no part has, although one covers their day.
+ * @param {Part[]} parts @param {string} [out] @param {Ids} [gone] count as deleted
+ */
+async function compare(parts, out, gone) {
   const known = new Known(), needed = neededFor(parts), shape = 'transaction', folder = join(out ?? '', shape)
   const names = out === undefined ? [] : await readdir(folder).catch((err) => (err.code === 'ENOENT' ? [] : Promise.reject(err)))
+  const stored = new Set()
   for (const name of names) {
     const { month = '', source = '' } = parseName(`${shape}/${name}`) ?? {}, file = { shape, month, source }
-    if (needed(file)) known.add(file, parseRecords(shape, await readFile(join(folder, name), 'utf8'), month).records)
+    if (!needed(file)) continue
+    const { records } = parseRecords(shape, await readFile(join(folder, name), 'utf8'), month)
+    known.add(file, records.filter(({ id }) => !gone?.get(`${shape}/${name}`)?.has(id)))
+    for (const record of records) stored.add(record)
   }
-  return known.compare(parts).counts
+  const { counts } = known.compare(parts), transactions = parts.filter((part) => part.shape === shape)
+  const wanted = new Set(transactions.flatMap(({ months }) => [...months.values()].flat().map(({ id }) => id)))
+  /** @type {Ids} */
+  const lacking = new Map()
+  for (const [part, count] of counts) {
+    count.lacking = count.lacking.filter((record) => stored.has(record) && !wanted.has(record.id))
+    for (const record of count.lacking)
+      lacking.set(fileOf(part, record), (lacking.get(fileOf(part, record)) ?? new Set()).add(record.id))
+  }
+  return { counts, lacking, doubles: [...counts.values()].some(({ alike }) => alike > 0) }
+}
+
+/** Names a list of records, so that --take-back deletes only what she has seen. @param {Ids} ids */
+const codeOf = (ids) => Buffer.from(digest([...ids.values()].flatMap((some) => [...some]).sort().join()).slice(-4)).toString('hex')
+
+/** Replaces a file in the folder. An interruption leaves it whole. @param {string} out @param {string} path @param {string} text */
+async function replace(out, path, text) {
+  await mkdir(dirname(path), { recursive: true, mode: 0o700 })
+  const draft = join(out, `.import-${process.pid}`)
+  await writeFile(draft, text, { mode: 0o600, flush: true })
+  await rename(draft, path)
+}
+
+/** Deletes the lines of these records. A file stays if it becomes empty, so that it can replace the vault's.
+ * @param {Ids} gone @param {string} out */
+async function takeBack(gone, out) {
+  let total = 0
+  for (const [name, ids] of gone) {
+    const path = join(out, name), lines = (await readFile(path, 'utf8')).split(/(?<=\n)/)
+    const kept = lines.filter((line) => !parseRecords('transaction', line).records.some(({ id }) => ids.has(id)))
+    await replace(out, path, kept.join(''))
+    total += lines.length - kept.length
+  }
+  const folder = join(out, 'transaction')
+  say(`Took back ${total} from ${folder}. If your vault has them, replace its files: dcann vault put STRAND ${folder}`, '')
 }
 
 /**
- * Appends the new records. Every line that a file has stays, and an interruption leaves it whole.
+ * Appends the new records. Every line that a file has stays.
  * @param {Part} part
  * @param {string} out
  */
@@ -200,10 +255,8 @@ async function store({ shape, source, months }, out) {
     const text = await readFile(path, 'utf8').catch((err) => (err.code === 'ENOENT' ? '' : Promise.reject(err)))
     const existing = parseRecords(shape, text, month).records, { records: all, added } = merge(existing, records)
     if (added === 0) continue
-    await mkdir(dirname(path), { recursive: true, mode: 0o700 })
-    const draft = join(out, `.import-${process.pid}`), lineEnd = text && !text.endsWith('\n') ? '\n' : ''
-    await writeFile(draft, text + lineEnd + formatRecords(all.slice(existing.length)), { mode: 0o600, flush: true })
-    await rename(draft, path)
+    const lineEnd = text && !text.endsWith('\n') ? '\n' : ''
+    await replace(out, path, text + lineEnd + formatRecords(all.slice(existing.length)))
     total += added
   }
   say(`added ${total} to ${join(out, shape)}`)
@@ -220,7 +273,7 @@ async function open(path) {
 
 /** @param {string[]} args @returns {Promise<number>} the exit code */
 async function run(args) {
-  const names = ['out', 'account', 'columns', 'date-order', 'decimal', 'sign', 'currency', 'profile']
+  const names = ['out', 'account', 'columns', 'date-order', 'decimal', 'sign', 'currency', 'profile', 'take-back']
   if (args.includes('--help') || args.includes('-h')) return console.log(usage) ?? 0
   const parsed = parseArgs({ args, allowPositionals: true, options: { 'allow-doubles': { type: 'boolean' },
     answer: { type: 'string', multiple: true },
@@ -231,16 +284,23 @@ async function run(args) {
   const files = await Promise.all(positionals.map(open))
   const { parts, ignored } = await readExport(files, { answers: new Proxy({}, { get: () => answers }) })
   const waiting = parts.some((part) => openOf(part).length > 0)
-  const counts = await compare(parts, values.out)
-  const doubles = !parsed.values['allow-doubles'] && [...counts.values()].some(({ alike }) => alike > 0)
-  const obstacle = waiting ? 'answer the questions' : doubles && 'correct the flags, or add --allow-doubles'
+  const { out, 'take-back': code } = values, before = await compare(parts, out), { lacking } = before
+  const takesBack = lacking.size > 0 && code === codeOf(lacking), offers = lacking.size > 0 && !takesBack && !waiting
+  const { counts, doubles } = takesBack ? await compare(parts, out, lacking) : before
+  const obstacle = waiting ? 'answer the questions'
+    : offers && code !== undefined ? 'the code of --take-back is that of another list'
+      : doubles && !parsed.values['allow-doubles'] &&
+        `${offers ? 'take the earlier transactions back, ' : ''}correct the flags, or add --allow-doubles`
   for (const part of parts) {
     report(part)
     reportOverlap(part, counts.get(part))
-    if (values.out !== undefined && !obstacle) await store(part, values.out)
+    if (out !== undefined && !obstacle) await store(part, out)
   }
+  if (takesBack && out !== undefined && !obstacle) await takeBack(lacking, out)
+  // The line is printed as it is, since it has only her own arguments.
+  if (offers) console.log(`To delete the listed transactions and keep this export's, run:\n  ${takeBackCommand(args, codeOf(lacking))}`)
   if (ignored.length > 0) say(`Other files, which were not imported: ${ignored.length}`, '')
-  if (obstacle || values.out === undefined) say(`Nothing was written: ${obstacle || 'add --out FOLDER'}.`, '')
+  if (obstacle || out === undefined) say(`Nothing was written: ${obstacle || 'add --out FOLDER'}.`, '')
   return obstacle ? 2 : Number(parts.some(({ unread }) => unread.length > 0))
 }
 

@@ -25,8 +25,16 @@ export function readDirection(text) {
   if (/^(\+|c|cr|crdt|cr[eé]dit|kredit|h|haben|bij|in|deposit)\.?$/i.test(text)) return 'credit'
 }
 
-/** Splits an amount from its sign and currency: -£1,183.23, (12.50), 1 025,53 EUR, 12.50 CR. @param {string} text */
+/** Most amounts have this form, and skip the slow way. */
+const usual = /^-?(?:0|[1-9]\d{0,11})[.,]\d\d$/
+
+/**
+ * Splits an amount from its sign and currency: -£1,183.23, (12.50), 1 025,53 EUR, 12.50 CR.
+ * @param {string} text
+ * @returns {Amount | undefined}
+ */
 export function splitAmount(text) {
+  if (usual.test(text)) return text[0] === '-' ? { digits: text.slice(1), sign: '-' } : { digits: text, sign: '' }
   const found = text.length <= 60 &&
     /^([^\d.,]*)([.,]?\d(?:[\d.,'’\s]*\d)?)(?:[.,](?!\S))?(\D*)$/.exec(text.replace(/[−–]/g, '-'))
   if (!found) return
@@ -59,6 +67,7 @@ function readNumber(digits, mark) {
 
 /** The value without its sign. Only a number such as 1,234 needs the mark. @param {Amount} amount @param {'.' | ','} [mark] */
 export function valueOf({ digits }, mark) {
+  if (usual.test(digits)) return String(Number(digits.replace(',', '.')))
   const point = readNumber(digits, '.'), comma = readNumber(digits, ',')
   return point && comma && point !== comma ? mark && readNumber(digits, mark) : point ?? comma
 }

@@ -16,8 +16,12 @@
  * @param {Payment[]} payments
  */
 export function followBalance(payments) {
-  const ways = [payments, payments.toReversed()].flatMap((ordered) => [1, -1].map((sign) => follow(ordered, sign)))
-  return ways.reduce((best, way) => (way.agree - way.differ > best.agree - best.differ ? way : best))
+  let best = follow(payments, 1)
+  if (best.agree === payments.length - 1) return best
+  const reversed = payments.toReversed()
+  for (const way of [follow(payments, -1), follow(reversed, 1), follow(reversed, -1)])
+    if (way.agree - way.differ > best.agree - best.differ) best = way
+  return best
 }
 
 /**
@@ -31,8 +35,8 @@ function follow(payments, sign) {
   const accounts = new Map()
   payments.forEach((payment, i) => {
     const { at, value, balance, day, currency } = payment, key = currency + payment.account, next = payments[i + 1]
-    const account = accounts.get(key) ?? { balance: NaN, sum: 0, since: [] }
-    accounts.set(key, account)
+    let account = accounts.get(key)
+    if (!account) accounts.set(key, account = { balance: NaN, sum: 0, since: [] })
     account.sum += sign * value
     if (Number.isNaN(balance)) return account.since.push(payment)
     if (next?.balance === balance && next.day === day && next.value !== 0) return // each row has the balance of the day's end
@@ -46,7 +50,8 @@ function follow(payments, sign) {
       result.first = Math.min(result.first, at)
     }
     result.between += account.since.length
-    accounts.set(key, { balance, sum: 0, since: [] })
+    account.balance = balance
+    account.sum = account.since.length = 0
   })
   return { ...result, after: [...accounts.values()].flatMap(({ balance, since }) => (Number.isNaN(balance) ? [] : since)) }
 }
@@ -70,10 +75,11 @@ const moves = ({ balance, value }) => Math.abs(Math.abs(balance) - Math.abs(valu
  * @returns {{first?: Payment, last: Payment[], sure: boolean} | undefined}
  */
 export function summingRows(payments) {
+  const orders = [payments, payments.toReversed()]
   for (const [head, tail] of [[0, 2], [1, 3], [1, 2], [1, 1]]) {
-    for (const ordered of [payments, payments.toReversed()]) {
+    for (const ordered of orders) {
       const inner = ordered.slice(head, -tail), last = ordered.slice(-tail), sum = sumOf(inner)
-      const leaving = -sumOf(inner.filter(({ value }) => value < 0)), turnovers = [leaving, sum + leaving]
+      const leaving = inner.reduce((all, { value }) => all - Math.min(value, 0), 0), turnovers = [leaving, sum + leaving]
       const closing = head ? last.find(({ value }) => value === ordered[0].value + sum) : undefined
       const others = last.filter((row) => row !== closing).map(({ value }) => Math.abs(value))
       if (sum === 0 || (head ? !closing || moves(closing) : inner.length < 2) || new Set(others).size < others.length) continue

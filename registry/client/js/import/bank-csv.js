@@ -2,7 +2,7 @@
 import { splitAmount } from './amounts.js'
 import { complete, firstValues, guessColumns, isHeader, namedHeader } from './bank-columns.js'
 import { chooseReading } from './bank-reading.js'
-import { accountColumn, amountOf, cellOf, headerCurrency, leftOutTest, wordId } from './bank-rows.js'
+import { accountColumn, amountOf, betterWords, cellOf, headerCurrency, herSides, leftOutTest, wordId } from './bank-rows.js'
 import { card } from './bank-words.js'
 import { addTransactions } from './bank.js'
 import { bankOf } from './banks.js'
@@ -17,6 +17,8 @@ import { oneLine } from './words.js'
 /** @import { Row } from './csv.js' */
 /** @import { Columns, Reader } from './index.js' */
 /** @import { Tally } from './tally.js' */
+
+const wordRoles = /** @type {const} */ (['name', 'payer', 'text'])
 
 /** Amazon's other tables, such as Digital Items.csv, also have a date and an amount. @param {Row} [header] */
 const isAmazons = (header) => header?.cells.includes('ASIN')
@@ -43,7 +45,9 @@ function reader(delimiter, header, firstLine) {
       const titles = all.slice(0, all.length - rows.length - Number(header.some(Boolean)))
       titles.forEach(() => tally.leave('no_transaction'))
       const [first, ...later] = await tablesOf({ header, titles, rows }, tally), { bank } = first, { questions, given } = tally
-      const guess = guessColumns(first), columns = given.columns ?? guess.columns
+      const guess = guessColumns(first), columns = tally.answered.columns ?? recalled(given.columns, guess.columns, first)
+      // She may have chosen other columns to keep some words out.
+      if (bank && wordRoles.some((role) => columns[role] !== guess.columns[role])) first.bank = { ...bank, words: undefined }
       const usable = complete(columns) && Object.values(columns).every((i) => i === undefined || i in header)
       tally.ask('columns', usable ? columns : undefined, null)
       if (!guess.sure && !given.columns) questions.unsure = true
@@ -62,9 +66,16 @@ function reader(delimiter, header, firstLine) {
       for (const table of later) entries = entries.concat(await laterEntries(table, first, columns, currency, tally))
       const isCard = card.header.test(plainName([...header, ...titles.flatMap(({ cells }) => cells)].join(' '))) ||
         entries.some(({ amount, text = '', payee }) => amount?.sign === '-' && card.text.test(text + payee))
-      await addTransactions(entries, tally, { currency, bank, isCard })
+      await addTransactions(entries, tally, { currency, bank, isCard, omitted: read.omitted })
     },
   }
+}
+
+/** Her columns for an earlier file may be a wrong guess that she has confirmed. A known bank's facts about money replace them.
+ * @param {Columns | undefined} earlier @param {Columns} guess @param {Table} table */
+function recalled(earlier, guess, { bank }) {
+  const known = /** @type {const} */ (['amount', 'currency', 'direction']).filter((role) => bank?.columns?.[role])
+  return earlier ? { ...earlier, ...Object.fromEntries(known.map((role) => [role, guess[role]])) } : guess
 }
 
 /** Cuts the rows at each further header. One that only repeats itself on a new page cuts nothing.
@@ -83,6 +94,7 @@ async function tablesOf({ header, titles, rows }, tally) {
     }
     table.rows.push(row)
   })
+  for (const table of tables) table.rows = herSides(table)
   return tables
 }
 
@@ -114,15 +126,18 @@ async function entriesOf(table, guess, origin, tally) {
   const entries = []
   /** @type {Entry[]} */
   const fees = []
-  const account = accountColumn(header), settled = tally.given.settled ?? {}
+  /** @type {Entry[]} */
+  const omitted = []
+  const account = accountColumn(header), settled = tally.given.settled ?? {}, better = betterWords(table)
   /** The first row of each word for a direction that she must explain, or has explained. @type {Map<string, Row>} */
   const marks = new Map()
   await tally.run.each(rows, (row) => {
     /** @param {keyof Columns} role */
     const cell = (role) => cellOf(row, columns[role])
     const reason = left.get(row)
-    if (reason) return tally.leave(reason === 'named' ? 'no_transaction' : reason)
     const { written, amount, unclear } = amountOf(row, columns, settled), mark = cell('direction')
+    if (reason && amount) omitted.push({ row: row.line, date: cell('date'), written, amount })
+    if (reason) return tally.leave(reason === 'named' ? 'no_transaction' : reason)
     if (overflows(row, header.length)) return tally.fail(row.line, 'columns')
     if (mark && !marks.has(mark) && (unclear === mark || (tally.given.settled && settled[wordId('direction', mark)])))
       marks.set(mark, row)
@@ -130,12 +145,12 @@ async function entriesOf(table, guess, origin, tally) {
     const entry = {
       row: row.line, date: cell('date'), valueDate: cell('valueDate'), written, amount, currency: cell('currency'),
       payee: cell(columns.name === undefined ? 'payer' : 'name'), payer: cell(columns.payer === undefined ? 'name' : 'payer'),
-      text: cell('text'), account: row.cells[account], confirmed: confirms(row),
+      text: cell('text'), account: cellOf(row, account), confirmed: confirms(row), words: better?.(row),
     }
     entries.push(entry)
     // A fee is a record of its own, so its payment has the same id with and without it.
     if (/[1-9]/.test(cell('fee'))) {
-      fees.push({ ...entry, written: cell('fee'), amount: splitAmount(cell('fee')), payee: '', payer: '',
+      fees.push({ ...entry, written: cell('fee'), amount: splitAmount(cell('fee')), payee: '', payer: '', words: undefined,
         currency: entry.currency || amount?.currency, text: `${header[columns.fee ?? 0]}: ${entry.text || entry.payee}` })
     }
   })
@@ -144,5 +159,5 @@ async function entriesOf(table, guess, origin, tally) {
   // A fee whose sign differs from most others is refunded.
   const minus = fees.filter(({ amount }) => amount?.sign === '-').length * 2 > fees.length
   for (const fee of fees) fee.out = (fee.amount?.sign === '-') === minus
-  return { entries: entries.concat(fees), columns }
+  return { entries: entries.concat(fees), columns, omitted }
 }

@@ -43,6 +43,9 @@ export function statusDoubts({ header }, rows, { status }) {
 }
 
 /** An answer about a row holds for that row alone, so its id has the row's digest.
- * @param {'row' | 'balance'} kind @param {Row} row @param {string[]} choices @returns {Doubt} */
-export const rowDoubt = (kind, { line, cells }, choices) =>
-  ({ id: `${kind}:${line}-${digest(cells.join('|')).slice(-3)}`, kind, row: line, text: '', choices })
+ * @param {'row' | 'balance'} kind @param {Row} row @param {Columns} columns @param {string[]} choices @returns {Doubt} */
+export function rowDoubt(kind, row, { date, name, text, amount, debit, credit }, choices) {
+  const first = (/** @type {(number | undefined)[]} */ ...some) => some.map((i) => cellOf(row, i)).find(Boolean)?.slice(0, 22)
+  return { id: `${kind}:${row.line}-${digest(row.cells.join('|')).slice(-3)}`, kind, row: row.line, choices,
+    text: [first(date), first(name, text), first(amount, debit, credit)].filter(Boolean).join(' · ') }
+}

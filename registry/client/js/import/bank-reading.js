@@ -69,7 +69,7 @@ export async function chooseReading(table, columns, origin, tally) {
   const differing = sheet.rows[best.first] ?? sheet.closing
   // Amounts that lack their direction are wrong under each answer about the sign, so nothing can be assumed.
   if (best.unsigned || (best.differ > 0 && !best.fits))
-    tally.doubt({ ...rowDoubt('balance', differing, ['ignore']), firm: best.unsigned })
+    tally.doubt({ ...rowDoubt('balance', differing, best.columns, ['ignore']), firm: best.unsigned })
   else if (best.differ > 0) tally.note('gap', differing.line)
   const confirmed = best.fits && best.differ === 0
   return { columns: best.columns, left, confirms: (/** @type {Row} */ row) =>
@@ -171,7 +171,7 @@ class Sheet {
     const named = rows.filter((row) => this.#left.has(row))
     const [first, last] = [rows.findIndex((row) => !this.#left.has(row)), rows.findLastIndex((row) => !this.#left.has(row))]
     for (const row of named.length > 6 ? [] : named) { // more of them are the balances of days or pages
-      const doubt = rowDoubt('row', row, ['balance', 'payment']), at = rows.indexOf(row)
+      const doubt = rowDoubt('row', row, this.#columns, ['balance', 'payment']), at = rows.indexOf(row)
       this.named.set(row, doubt.id)
       if (at < first || at > last) this.quiet.add(doubt.id)
       doubts.push(doubt)
@@ -225,7 +225,7 @@ class Sheet {
     const { first, last = [], sure } = summingRows(payments) ?? {}, sums = first ? [first, ...last] : last
     const labelled = sums.some(({ at }) => this.rows[at].cells.some((cell) => /saldo|solde|balance/i.test(cell)))
     if (sums.length === 0 || labelled || (sure && (!first || last.length > 1 || !Number.isNaN(first.balance)))) return { sums }
-    const ends = rowDoubt('row', this.rows[sums[0].at], ['payment', 'balance'])
+    const ends = rowDoubt('row', this.rows[sums[0].at], this.#columns, ['payment', 'balance'])
     return { sums: this.#tally.given.settled?.[ends.id] === 'balance' ? sums : sure ? last : [], ends }
   }
 

@@ -19,10 +19,11 @@ import { isDate } from './dates.js'
 const total = /^((grand |sub)?totals?|summe|gesamt\w*)\W*$|^((new |previous )?balance|saldo|solde|kontostand)/i
 /** @type {Map<string, 'debit' | 'credit'>} */
 const directions = new Map([['spent', 'debit'], ['received', 'credit']])
+const moneyRoles = /** @type {const} */ (['amount', 'debit', 'credit'])
 const accountName = /^(iban )?(auftrags)?konto(nummer)?$|^(account|card)( number| no)?$|^rekening$|^iban bban$/
 
 /** @param {Row} row @param {number} [column] */
-export const cellOf = ({ cells }, column = -1) => cells[column] ?? ''
+export const cellOf = ({ cells }, column = -1) => (column < 0 ? '' : cells[column] ?? '')
 
 /** The column with her account's number, or -1. @param {string[]} header */
 export const accountColumn = (header) => header.findIndex((name) => accountName.test(plainName(name)))
@@ -30,6 +31,32 @@ export const accountColumn = (header) => header.findIndex((name) => accountName.
 /** The currency in the name of the amount's column. @param {string[]} header @param {Columns} columns */
 export const headerCurrency = (header, { amount, debit, credit }) =>
   header[amount ?? debit ?? credit ?? 0].match(/\b[A-Z]{3}\b|[€£]/g)?.map(readCurrency).find(Boolean)
+
+/**
+ * The rows as her account has them, if each has both sides of a transfer. A change of currency leaves and arrives.
+ * @param {Table} table
+ */
+export function herSides({ header, rows, bank }) {
+  if (!bank?.sides) return rows
+  const { sides, columns } = bank, names = header.map(plainName), direction = names.indexOf(columns?.direction ?? '|')
+  const from = names.map((name, i) => (Object.hasOwn(sides, name) ? names.indexOf(sides[name]) : i))
+  return rows.flatMap((row) => {
+    const { line, cells } = row, mark = cells[direction]
+    if (mark !== 'IN' && mark !== 'NEUTRAL') return row
+    const arriving = { line, cells: cells.map((_, i) => (i === direction ? 'IN' : cellOf(row, from[i] ?? i))) }
+    return mark === 'IN' ? arriving : [{ line, cells: cells.with(direction, 'OUT') }, arriving]
+  })
+}
+
+/** Returns a function that gives a row's words from its bank's better columns, if there are any. @param {Table} table */
+export function betterWords({ header, bank }) {
+  const { name, payer = name, text } = bank?.words ?? {}, names = header.map(plainName)
+  const [payees, payers, texts] = [name, payer, text].map((some) => some?.split('|').map((one) => names.indexOf(one)))
+  /** @param {Row} row @param {number[]} [columns] */
+  const first = (row, columns) => columns && (columns.map((i) => cellOf(row, i)).find(Boolean) ?? '')
+  return bank?.words &&
+    ((/** @type {Row} */ row) => ({ payee: first(row, payees), payer: first(row, payers), text: first(row, texts) }))
+}
 
 /** Names a word of the file in a doubt's id. @param {'status' | 'direction'} kind @param {string} text */
 export const wordId = (kind, text) => `${kind}:${plainName(text).slice(0, 40).replaceAll(' ', '-') || text.codePointAt(0)}`
@@ -41,8 +68,8 @@ export const wordId = (kind, text) => `${kind}:${plainName(text).slice(0, 40).re
 export function amountOf(row, columns, settled) {
   /** @param {keyof Columns} role */
   const cell = (role) => cellOf(row, columns[role])
-  const filled = /** @type {const} */ (['amount', 'debit', 'credit']).filter(cell)
-  const notZero = filled.filter((role) => !/^[^\p{L}1-9]*$/u.test(cell(role)))
+  const filled = moneyRoles.filter(cell)
+  const notZero = filled.length < 2 ? filled : filled.filter((role) => /[\p{L}1-9]/u.test(cell(role)))
   const role = notZero[0] ?? filled[0], written = role ? cell(role) : '', amount = splitAmount(written), mark = cell('direction')
   if (notZero.length > 1) return { written, amount, unclear: notZero.map(cell).join(', ') }
   if (amount && role !== 'amount') amount.direction = role

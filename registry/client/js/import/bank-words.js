@@ -18,6 +18,7 @@ export const pending = /\bpending|vorgemerkt|en attente|pendiente|in attesa|^(au
 
 /** What a cell of the status column says, if that is known. @param {string} text */
 export function readStatus(text) {
+  if (text === '') return 'booked'
   if (pending.test(text)) return 'pending'
   const word = plainName(text)
   return word ? statuses.find(([, words]) => words.test(word))?.[0] : 'booked'

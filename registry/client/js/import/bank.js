@@ -24,6 +24,7 @@ import { withoutNumbers } from './words.js'
  * @property {string} [reference] the bank's own id of the transaction
  * @property {boolean} [out] whether money leaves, where the file's sign does not apply
  * @property {boolean} [confirmed] by a balance
+ * @property {{payee?: string, payer?: string, text?: string}} [words] replace those above in the record, but not in its id
  */
 
 /** The source of a bank's records. @param {string} [account] her name for the account */
@@ -57,8 +58,8 @@ export function leavingTest(amounts, sign) {
  * Asks what the entries leave open, and adds their records once all is answered.
  * @param {Entry[]} entries
  * @param {Tally} tally
- * @param {Pick<Answers, 'sign' | 'decimal' | 'currency'> & {bank?: Bank, isCard?: boolean}} known
- *   what the format or the header says
+ * @param {Pick<Answers, 'sign' | 'decimal' | 'currency'> & {bank?: Bank, isCard?: boolean, omitted?: Entry[]}} known
+ *   what the format or the header says; omitted has the rows with an amount that are left out
  */
 export async function addTransactions(entries, tally, known) {
   const { bank } = known, found = orderOf(entries.flatMap(({ date, valueDate = '' }) => [date, valueDate]))
@@ -81,8 +82,12 @@ export async function addTransactions(entries, tally, known) {
   if (tally.waiting) return
 
   const leaves = leavingTest(amounts, sign), source = bankSource(tally.given.account)
+  await tally.run.each(known.omitted ?? [], ({ date, amount }) => {
+    const day = readDate(date, dateOrder), value = amount && valueOf(amount, decimal)
+    if (day && value) tally.omitted.add(`${day} ${Number(value)}`)
+  })
   await tally.run.each(entries, (entry) => {
-    const { row, amount, written } = entry
+    const { row, amount, written, words } = entry
     const bookingDate = readDate(entry.date, dateOrder), value = amount && valueOf(amount, decimal)
     const code = entry.currency ? readCurrency(entry.currency) : amount?.currency ?? currency
     if (!bookingDate) return tally.fail(row, 'date', entry.date, written)
@@ -95,13 +100,14 @@ export async function addTransactions(entries, tally, known) {
     tally.cover(bookingDate)
     const signed = out && value !== '0' ? `-${value}` : value
     const name = withoutNumbers(out ? entry.payee : entry.payer), text = withoutNumbers(entry.text)
+    const betterName = out ? words?.payee : words?.payer
     tally.add({
       id: tally.id([source, bookingDate, signed, code, identity(entry, name + text)].join('|')),
       bookingDate,
       valueDate: readDate(entry.valueDate ?? '', dateOrder),
       transactionAmount: { amount: moneyText(signed, code), currency: code },
-      [out ? 'creditorName' : 'debtorName']: name,
-      remittanceInformationUnstructured: text,
+      [out ? 'creditorName' : 'debtorName']: betterName === undefined ? name : withoutNumbers(betterName),
+      remittanceInformationUnstructured: words?.text === undefined ? text : withoutNumbers(words.text),
     })
   })
 }

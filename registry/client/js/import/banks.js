@@ -10,6 +10,10 @@ import { plainName } from './csv.js'
  * @property {string} [currency]
  * @property {Partial<Record<keyof Columns, string>>} [columns] those that the guess misses. Stored ids depend on the date, the
  *   name and the text, so a guess of these that gives the right sums stays.
+ * @property {Partial<Record<'name' | 'payer' | 'text', string>>} [words] better columns for a record's words, which change no id;
+ *   of a|b the first that is filled
+ * @property {Record<string, string>} [sides] if each row has both sides of a transfer: the column that replaces each of these
+ *   where money arrives
  * @property {[string, RegExp, LeftOutReason]} [leave] rows with such a value in this column do not count
  *
  * @typedef {Facts & {name: string}} Bank
@@ -28,14 +32,20 @@ export const banks = [
     { ...dmy, columns: { amount: 'netto' }, leave: ['auswirkung auf guthaben', /^memo$/i, 'no_transaction'] }],
   ['PayPal (fr)', 'heure|fuseau horaire|devise|net', { ...dmy, columns: { amount: 'net', name: 'nom' } }],
   ['PayPal (es)', 'zona horaria|bruto|neto', { ...dmy, columns: { amount: 'neto', name: 'nombre' } }],
-  ['PayPal (it)', 'fuso orario|lordo|netto', { ...dmy, columns: { amount: 'netto' } }],
+  ['PayPal (it)', 'fuso orario|lordo|netto', { ...dmy, columns: { amount: 'netto' }, words: { name: 'nome' } }],
   ['Revolut', 'product|started date|completed date|amount|fee', { columns: { fee: 'fee' } }],
   ['Revolut (de)', 'produkt|datum des abschlusses|betrag|gebuhr', { ...dmy, columns: { fee: 'gebuhr' } }],
   ['Revolut (fr)', 'produit|date de debut|date de fin|montant|frais', { ...dmy, columns: { fee: 'frais' } }],
   ['Revolut (es)', 'producto|fecha de finalizacion|importe|comision', { ...dmy, columns: { fee: 'comision' } }],
   ['Revolut (it)', 'prodotto|data di completamento|importo|costo', { ...dmy, columns: { fee: 'costo' } }],
   ['Revolut (pl)', 'produkt|data zrealizowania|kwota|opłata', { ...dmy, columns: { fee: 'opłata' } }],
-  ['Wise', 'transferwise id|amount|currency', dmy],
+  ['Wise', 'transferwise id|amount|currency',
+    { ...dmy, words: { name: 'merchant|payee name', payer: 'merchant|payer name', text: 'payment reference|description' } }],
+  ['Wise (history)', 'direction|finished on|source amount after fees|target amount after fees', {
+    columns: { date: 'finished on', amount: 'source amount after fees', currency: 'source currency', direction: 'direction',
+      fee: 'source fee amount', name: 'target name', payer: 'source name' },
+    sides: { 'source amount after fees': 'target amount after fees', 'source currency': 'target currency', 'source fee amount': '|' },
+  }],
   ['Venmo', 'datetime|amount total|funding source',
     { ...us, columns: { date: 'datetime', amount: 'amount total', name: 'to', payer: 'from', text: 'note' } }],
   ['Payoneer', 'time zone|credit amount|debit amount|transfer amount currency', {}],
@@ -48,6 +58,7 @@ export const banks = [
   ['Capital One', 'posted date|card no|debit|credit', { dateOrder: 'mdy' }],
   ['Chase', 'details|posting date|amount|check or slip', us],
   ['Chase (card)', 'transaction date|post date|description|category|type|amount|memo', us],
+  ['Citi', 'status|date|description|debit|credit|member name', us],
   ['Discover', 'trans date|post date|description|amount|category', { ...us, sign: 'spent' }],
   ['Schwab', 'checknumber|withdrawal|deposit|runningbalance', us],
   ['USAA', 'description|original description|category|amount|status', us],
@@ -68,9 +79,10 @@ export const banks = [
   ['DKB', 'buchungsdatum|zahlungspflichtige r|zahlungsempfanger in|umsatztyp', euro],
   ['ING Germany', 'buchung|auftraggeber empfanger|verwendungszweck|betrag', euro],
   ['ING Netherlands', 'naam omschrijving|af bij|bedrag eur', euro],
-  ['KBC', 'rubrieknaam|afschriftnummer|bedrag|munt', dmy],
-  ['Keytrade', 'uittreksel|rekening|bedrag|valuta', dmy],
-  ['Knab', 'transactiedatum|valutacode|creditdebet|bedrag', { ...dmy, columns: { currency: 'valutacode' } }],
+  ['KBC', 'rubrieknaam|afschriftnummer|bedrag|munt', { ...dmy, words: { name: 'naam tegenpartij' } }],
+  ['Keytrade', 'uittreksel|valutadatum|bedrag|valuta', dmy],
+  ['Knab', 'transactiedatum|valutacode|creditdebet|bedrag',
+    { ...dmy, columns: { currency: 'valutacode' }, words: { name: 'tegenrekeninghouder' } }],
   ['N26', 'booking date|partner name|partner iban|amount eur', euro],
   ['Rabobank', 'iban bban|volgnr|bedrag|saldo na trn', dmy],
   ['Sparkasse', 'auftragskonto|buchungstag|beguenstigter zahlungspflichtiger|betrag', dmy],
@@ -78,29 +90,33 @@ export const banks = [
     { ...dmy, columns: { direction: 'debit credit' }, leave: ['row type', /^(?!20$)/, 'no_transaction'] }],
   ['Volksbank', 'bezeichnung auftragskonto|betrag|saldo nach buchung', dmy],
 
-  ['Migros Bank (card)', 'cardid|amount|merchantname|statetype', { sign: 'spent' }],
   ['neon', 'amount|original amount|subject|wise|spaces', swiss],
+  ['PostFinance', 'notification text|credit in chf|debit in chf', swiss],
+  ['PostFinance (de)', 'avisierungstext|gutschrift in chf|lastschrift in chf', { ...swiss, columns: { debit: 'lastschrift in chf' } }],
   ['PostFinance (fr)', 'texte de notification|credit en chf|debit en chf',
     { ...swiss, columns: { debit: 'debit en chf', credit: 'credit en chf', text: 'texte de notification' } }],
-  ['PostFinance (it)', 'testo di avviso|accredito in chf|addebito in chf', swiss],
+  ['PostFinance (it)', 'testo di avviso|accredito in chf|addebito in chf', { ...swiss, words: { text: 'testo di avviso' } }],
   ['Raiffeisen Switzerland', 'iban|booked at|credit debit amount', {}],
   ['Swisscard', 'transaction date|card number|amount|debit credit|status', { ...dmy, sign: 'spent' }],
   ['Swisscard (de)', 'transaktionsdatum|kartennummer|betrag|debit kredit|status', { ...dmy, sign: 'spent' }],
-  ['Swisscard (it)', 'data transazione|numero di carta|importo|debito credito', { ...dmy, sign: 'spent' }],
   ['UBS', 'abschlussdatum|belastung|gutschrift|einzelbetrag', dmy],
+  ['Viseca', 'cardid|amount|merchantname|statetype', { sign: 'spent' }],
   ['ZKB', 'zkb referenz|belastung chf|gutschrift chf', swiss],
 
   ['Alior', 'kwota operacji|kwota w walucie rachunku|waluta rachunku',
-    { ...dmy, columns: { amount: 'kwota w walucie rachunku', currency: 'waluta rachunku' } }],
+    { ...dmy, columns: { amount: 'kwota w walucie rachunku', currency: 'waluta rachunku' },
+      words: { name: 'nazwa odbiorcy', payer: 'nazwa nadawcy', text: 'szczegoły transakcji' } }],
   ['ING Poland', 'dane kontrahenta|kwota transakcji waluta rachunku',
-    { ...dmy, leave: ['kwota blokady zwolnienie blokady', /[1-9]/, 'pending'] }],
+    { ...dmy, words: { name: 'dane kontrahenta' }, leave: ['kwota blokady zwolnienie blokady', /[1-9]/, 'pending'] }],
   ['mBank', 'data operacji|opis operacji|rachunek|kategoria|kwota', polish],
   ['PKO BP', 'data operacji|data waluty|typ transakcji|kwota|waluta', dmy],
 ]
 
+const needs = banks.map(([, names]) => names.split('|'))
+
 /** @param {string[]} header @returns {Bank | undefined} */
 export function bankOf(header) {
   const names = new Set(header.map(plainName))
-  const found = banks.find(([, needed]) => needed.split('|').every((name) => names.has(name)))
+  const found = banks.find((_, i) => needs[i].every((name) => names.has(name)))
   return found && { name: found[0], sign: 'received', ...found[2] }
 }

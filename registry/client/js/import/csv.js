@@ -81,7 +81,8 @@ export class CsvReader {
 
 /** Trims the cells, unwraps ="0012" of spreadsheets, and drops empty rows. @param {Row[]} rows */
 function tidy(rows) {
-  for (const row of rows) row.cells = row.cells.map((cell) => cell.trim().replace(/^="([^"]*)"$/, '$1'))
+  for (const row of rows)
+    row.cells = row.cells.map((cell) => (cell.includes('=') ? cell.trim().replace(/^="([^"]*)"$/, '$1') : cell.trim()))
   return rows.filter(({ cells }) => cells.some(Boolean))
 }
 
@@ -99,12 +100,13 @@ export async function readTable(texts, delimiter) {
 
 /** The first rows of a file as each delimiter splits them, the likeliest first. @param {string} head */
 export function previews(head) {
-  return ['\t', ';', '|', ','].map((delimiter) => {
+  const lines = `${head}\n`.split(/(?<=[\r\n])/, 400)
+  return ['\t', ';', '|', ','].filter((delimiter) => head.includes(delimiter)).map((delimiter) => {
     /** @type {Row[]} */
     const rows = []
     const reader = new CsvReader(delimiter)
     try {
-      for (const line of `${head}\n`.split(/(?<=[\r\n])/, 400)) rows.push(...tidy(reader.push(line)))
+      for (const line of lines) rows.push(...tidy(reader.push(line)))
     } catch {
       // If the delimiter is right, reading the whole file names the limit.
     }
@@ -113,8 +115,8 @@ export function previews(head) {
 }
 
 /** A column's name in lower case, without accents and punctuation. @param {string} name */
-export const plainName = (name) => name.slice(0, 200).normalize('NFD').replace(/\p{M}/gu, '').toLowerCase()
-  .replace(/[^\p{L}\p{N}]+/gu, ' ').trim()
+export const plainName = (name) => (/^[a-z]{0,200}$/i.test(name) ? name.toLowerCase()
+  : name.slice(0, 200).normalize('NFD').replace(/\p{M}/gu, '').toLowerCase().replace(/[^\p{L}\p{N}]+/gu, ' ').trim())
 
 /**
  * Finds the row that has all the columns of a layout.

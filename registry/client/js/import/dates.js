@@ -15,7 +15,7 @@ const clock =
 
 /** @param {string} text @param {Order} [order] @returns {{date: string, time?: RegExpExecArray} | undefined} */
 function split(text, order) {
-  if (text.length > 60) return
+  if (text.length < 5 || text.length > 60) return
   text = text.replace(weekday, '')
   const found = threeParts.exec(text) ?? compact.exec(text)
   if (!found) return
@@ -37,7 +37,14 @@ function split(text, order) {
  * The date as 2026-03-14, without regard to a time behind it. Without an order, it reads only dates that state their own.
  * @param {string} text @param {Order} [order]
  */
-export const readDate = (text, order) => split(text, order)?.date
+export function readDate(text, order) {
+  if (text === '') return
+  if (text !== last.text || order !== last.order) last = { text, order, date: split(text, order)?.date }
+  return last.date
+}
+
+/** Rows of one day follow each other. @type {{text?: string, order?: Order, date?: string}} */
+let last = {}
 
 /** Whether text is a date in some order. @param {string} text */
 export const isDate = (text) => Boolean(readDate(text, 'dmy') ?? readDate(text, 'mdy'))

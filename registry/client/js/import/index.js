@@ -52,7 +52,7 @@ export { limits }
  *   an unused column with money; a row that may be a balance; the sign in a further table; balances that no reading agrees with
  * @property {string} [file]
  * @property {number} row the first that it concerns
- * @property {string} text the word, the column's name or an amount
+ * @property {string} text the word, the column's name, an amount, or what the row says
  * @property {string[]} choices
  * @property {boolean} [firm] nothing can be assumed, so settled is open until she answers
  * @property {string} [assumed] the choice that the records go by
@@ -107,6 +107,7 @@ export { limits }
  * @property {Unread[]} unread
  * @property {Sums[]} sums of transactions
  * @property {[string, string][]} spans the first and the last day of each file with transactions
+ * @property {Set<string>} omitted the day and the size of each amount that is left out, such as "2026-03-31 1649.25"
  * @property {Note[]} notes
  * @property {Questions} [questions] for bank files and Netflix, and for Amazon if a spreadsheet has left a form ambiguous
  *
@@ -244,7 +245,7 @@ async function inputsOf(file, ignored, run) {
 
 /** @param {Kind} kind @param {Tally} tally @returns {Promise<Part>} */
 async function partOf(kind, tally) {
-  const { run, records, leftOut, unread, files, questions, given, waiting, notes, spans } = tally
+  const { run, records, leftOut, unread, files, questions, given, waiting, notes, spans, omitted } = tally
   const shape = services[kind] ?? 'transaction'
   /** @type {Map<string, DataRecord[]>} */
   const months = new Map()
@@ -258,7 +259,7 @@ async function partOf(kind, tally) {
   const asks = waiting || Object.keys(questions.answers).length > 0 || (kind !== 'amazon' && kind !== 'spotify')
   return {
     kind, shape, source: services[kind] ? kind : bankSource(given.account), files, count, notes,
-    sums: services[kind] ? [] : await sumsOf(months, tally), spans: spans.filter(Boolean),
+    sums: services[kind] ? [] : await sumsOf(months, tally), spans: spans.filter(Boolean), omitted,
     months: new Map([...months].sort(([a], [b]) => (a < b ? -1 : 1))),
     leftOut: Array.from(leftOut, ([reason, count]) => ({ reason, count })),
     unread: unread.sort((a, b) => (a.file === b.file ? a.row - b.row : a.file < b.file ? -1 : 1)),

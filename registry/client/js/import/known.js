@@ -20,12 +20,17 @@ function likenesses({ bookingDate, transactionAmount, creditorName, debtorName, 
 /** @param {string} date @param {number} days */
 const shifted = (date, days) => new Date(Date.parse(date) + days * 86_400_000).toISOString().slice(0, 10)
 
-/** @param {Part} part @param {string} day */
-const covers = ({ spans = [] }, day) => spans.some(([from, to]) => from <= day && day <= to)
+/** Whether the export would have this record. A row that it leaves out may lie beyond its transactions.
+ * @param {Part} part @param {Record<string, any>} record */
+const covers = ({ spans = [], omitted }, { bookingDate: day, transactionAmount: { amount } }) =>
+  spans.some(([from, to]) => from <= day && day <= to) || omitted?.has(`${day} ${Math.abs(amount)}`)
 
 /** @param {Record<string, any>} record */
 const dayAndWords = ({ bookingDate, creditorName, debtorName, remittanceInformationUnstructured: text }) =>
   `${bookingDate} ${creditorName ?? debtorName} ${text}`
+
+/** @param {Record<string, any>} record */
+const hasWords = (record) => record.creditorName ?? record.debtorName ?? record.remittanceInformationUnstructured
 
 /** @param {Record<string, any>} record @param {string} day */
 const amountOn = ({ transactionAmount: { amount, currency } }, day) => `${day} ${Number(amount)} ${currency}`
@@ -40,8 +45,8 @@ function taker(records, keyOf) {
 }
 
 /** The months in and around a part, and those that its transactions would have with day and month swapped. @param {Part} part */
-function monthsNear({ shape, months, spans = [] }) {
-  const near = new Set(months.keys())
+function monthsNear({ shape, months, spans = [], omitted }) {
+  const near = new Set([...months.keys(), ...[...omitted ?? []].map((row) => row.slice(0, 7))])
   for (const [from, to] of spans) {
     for (let day = shifted(from, -1); day <= to; day = shifted(day, 28)) near.add(day.slice(0, 7))
     near.add(to.slice(0, 7)).add(shifted(to, 1).slice(0, 7))
@@ -107,7 +112,7 @@ export class Known {
       for (const [source, records] of this.#months.get(`transaction/${month}`) ?? []) {
         for (const [id, record = {}] of records) {
           if (source === part.source && ids.has(id)) shared.add(id)
-          else if (others.add(record) && source === part.source && covers(part, record.bookingDate)) own.push(record)
+          else if (others.add(record) && source === part.source && covers(part, record)) own.push(record)
         }
       }
     }
@@ -120,10 +125,11 @@ export class Known {
       return before - fresh.length
     }
     let alike = match(others, (record) => likenesses(record)[0]) + match(others, (record) => likenesses(record)[1])
+    // With its day and words but another amount, it was read from another column. Two accounts may share one such pair, as of a fee.
+    const worded = new Set(fresh.map(dayAndWords)), reread = own.filter((record) => worded.has(dayAndWords(record))).length
+    if (shared.size > 0 || (reread > 1 && reread * 2 > own.length && all.some(hasWords))) alike += match(own, dayAndWords)
     // Several accounts can share the source "bank", so it takes a common record to know that this is the same one.
     const sameAccount = shared.size > 0 || alike > 0 || part.source !== 'bank'
-    // With its day and words but another amount, it was read from another column.
-    if (shared.size > 0) alike += match(own, dayAndWords)
     const onDay = (/** @type {Record<string, any>} */ record) => amountOn(record, record.bookingDate)
     const around = (/** @type {number[]} */ days) => (/** @type {DataRecord} */ record) =>
       days.map((n) => amountOn(record, shifted(record.bookingDate, n)))

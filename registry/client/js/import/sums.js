@@ -26,7 +26,8 @@ export async function sumsOf(months, { run, unconfirmed }) {
     if (day < sums.from) sums.from = day
     if (day > sums.to) sums.to = day
     sums.sizes[Number(leaves)] += sizeOf(amount)
-    if (leaves) sums.largest = [...sums.largest, record].sort((a, b) => amountOf(a) - amountOf(b)).slice(0, 3)
+    if (leaves && (sums.largest.length < 3 || amountOf(record) < amountOf(sums.largest[2])))
+      sums.largest = [...sums.largest, record].sort((a, b) => amountOf(a) - amountOf(b)).slice(0, 3)
   })
   return [...all].sort(([a], [b]) => (a < b ? -1 : 1)).map(([currency, { sizes, ...sums }]) => ({
     currency, ...sums, received: textOf(sizes[0], currency), spent: textOf(sizes[1], currency),

@@ -27,9 +27,12 @@ export function digest(text) {
 
 /** @param {DataRecord} record */
 function withoutEmpty(record) {
-  for (const member in record)
-    if (!record[member])
-      return /** @type {DataRecord} */ (Object.fromEntries(Object.entries(record).filter(([, value]) => value)))
+  for (const member in record) {
+    if (record[member]) continue
+    const kept = /** @type {DataRecord} */ ({})
+    for (const other in record) if (record[other]) kept[other] = record[other]
+    return kept
+  }
   return record
 }
 
@@ -86,6 +89,8 @@ export class Tally {
   notes = []
   /** The first and the last day of the transactions of each file. @type {[string, string][]} */
   spans = []
+  /** The day and the size of each amount that is left out. @type {Set<string>} */
+  omitted = new Set()
   /** The currencies with a transaction that no balance has confirmed. @type {Set<string>} */
   unconfirmed = new Set()
   /** @type {Questions} */

@@ -6,7 +6,7 @@ const plainASCII = /^[!-~]+(?: [!-~]+)*$/
 
 /** One line of at most 500 characters, with nothing that steers a terminal or the direction of text. @param {unknown} text */
 export function oneLine(text, length = maxLength) {
-  if (typeof text !== 'string') return ''
+  if (typeof text !== 'string' || text === '') return ''
   if (text.length <= length && plainASCII.test(text)) return text
   return text.slice(0, 8 * length).replace(untidy, ' ').normalize().trim().slice(0, length).replace(/[ \ud800-\udbff]+$/, '')
 }
@@ -23,9 +23,11 @@ const digitGroups = /(?<!\d)(?:(\d\d[./-]\d\d[./-](?:19|20)\d\d|(?:19|20)\d\d-[0
  * @param {unknown} text
  */
 export function withoutNumbers(text) {
+  const line = oneLine(text, 2 * maxLength)
+  if (!/\d/.test(line)) return oneLine(line)
   /** @param {string} found */
   const digits = (found) => found.replace(/\D/g, '').length
-  return oneLine(oneLine(text, 2 * maxLength)
+  return oneLine(line
     .replace(iban, (found) => (digits(found) >= 8 ? '…' : found))
     .replace(starred, '…')
     .replace(digitGroups, (found, date) => (!date && (digits(found) >= 8 || /\d{6}/.test(found)) ? '…' : found))

@@ -19,6 +19,7 @@ function run(line, status, output) {
   const done = spawnSync(process.execPath, [command, ...line.split(' ')], { cwd: dir, encoding: 'utf8' })
   assert.match(done.stdout + done.stderr, output)
   assert.equal(done.status, status, done.stdout + done.stderr)
+  return done.stdout
 }
 
 test('an export and a bank file go into one folder', async () => {
@@ -76,8 +77,8 @@ test('an unread row is named without its control characters', () => {
 
 test('the command shows the sums, warns of what it has assumed, and takes the answer', () => {
   write('fees', 'Date,Text,Amount EUR,Charge,Status\n2026-03-02,Rent,-700.00,1.50,Booked\n2026-03-03,Gym,-30.00,,Bounced\n')
-  run('fees', 0, /EUR: 2 from 2026-03-02 to 2026-03-03, money in 0.00, money out 730.00, not confirmed[^]*-700.00 EUR Rent/)
-  run('fees', 0, /WARNING: fees:2: .*"Charge".*--answer column:4=ignore or fee or amount\n.*WARNING: fees:3: .*status:bounced=/)
+  const said = run('fees', 0, /EUR: 2 from 2026-03-02 to 2026-03-03, money in 0.00, money out 730.00, not confirmed[^]*-700.00 EUR Rent/)
+  assert.match(said, /WARNING: fees:2: .*"Charge".*--answer column:4=ignore or fee or amount\n.*WARNING: fees:3: .*status:bounced=/)
   run('fees --answer column:4=fee --answer status:bounced=unbooked', 0, /money out 701.50(?![^]*WARNING)/)
 })
 
@@ -87,9 +88,14 @@ test('amounts whose balance shows that they lack their direction are not stored'
   run('unsigned --sign spent --out unsigned-out', 2, /QUESTION: unsigned:4: The balance differs[^]*Nothing was written/)
 })
 
-test('a file that was read from the wrong column is not added twice', () => {
-  write('abroad', 'Date,Text,Amount EUR,Billed EUR\n2026-03-02,Rent,-700.00,-700.00\n2026-03-03,Hotel,-90.00,-81.00\n')
-  run('abroad --out abroad-out', 0, /added 2 /)
-  run('abroad --out abroad-out --answer column:4=amount', 2,
-    /may count twice[^]*2026-03.bank.ndjson \S+ 2026-03-03 -90.00 EUR Hotel/)
+test('a file that was read from the wrong column is not added twice, and the offered command takes that back', () => {
+  write("Ana's", 'Date,Text,Amount EUR,Billed EUR\n2026-03-02,Rent,-700.00,-700.00\n2026-03-03,Hotel,-90.00,-81.00\n')
+  run("Ana's --out abroad", 0, /added 2 /)
+  const march = join(dir, 'abroad/transaction/2026-03.bank.ndjson')
+  appendFileSync(march, 'her own note\n')
+  const said = run("Ana's --out abroad --answer column:4=amount --take-back 0", 2,
+    /may count twice[^]*2026-03.bank.ndjson: 2026-03-03 -90.00 EUR Hotel[^]*Nothing was written: the code/)
+  const done = spawnSync(/run:\n(.*)/.exec(said)[1], { cwd: dir, encoding: 'utf8', shell: true })
+  assert.match(`${done.stdout}${done.stderr}exit ${done.status}`, /added 1 [^]*Took back 1 .*\nexit 0$/)
+  assert.deepEqual(readFileSync(march, 'utf8').match(/-\d+\.00|her own note/g), ['-700.00', 'her own note', '-81.00'])
 })

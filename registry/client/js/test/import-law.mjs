@@ -25,24 +25,26 @@ async function play({ text, truth, settle }) {
 
 const withoutZeros = (days) => Object.entries(days).filter(([, sum]) => sum !== 0).map(([day, sum]) => `${day} ${sum}`).sort()
 
-test(`of ${count} layouts, none is wrong in silence`, async (t) => {
-  let refused = 0, askedForColumns = 0, confirmed = 0
-  const wrong = []
-  for (let i = 0; i < count; i++) {
-    const layout = drawLayout(below), { part, asked } = await play(layout), days = {}
-    for (const { bookingDate, transactionAmount: { amount, currency } } of [...part.months.values()].flat()) {
-      const day = currency === 'EUR' && bookingDate.startsWith('2026-03') ? Number(bookingDate.slice(8)) : bookingDate + currency
-      days[day] = (days[day] ?? 0) + Math.round(amount * 100)
-    }
-    const isExact = String(withoutZeros(days)) === String(withoutZeros(layout.days)), isConfirmed = part.sums[0]?.confirmed
-    // An unread row, and a balance that differs, are named with their row. She need not go on after them.
-    if (part.unread.length > 0 || (!isExact && asked.has('balance'))) refused++
-    else if (!isExact) {
-      wrong.push(`layout ${i}\n${layout.text}got  ${withoutZeros(days)}\nwant ${withoutZeros(layout.days)}\nasked ${[...asked]}`)
-    }
-    askedForColumns += Number(asked.has('columns') || asked.has('column'))
-    confirmed += Number(Boolean(isConfirmed))
+// This runs before the test, whose tracking of promises would slow it down.
+let refused = 0, askedForColumns = 0, confirmed = 0
+const wrong = []
+for (let i = 0; i < count; i++) {
+  const layout = drawLayout(below), { part, asked } = await play(layout), days = {}
+  for (const { bookingDate, transactionAmount: { amount, currency } } of [...part.months.values()].flat()) {
+    const day = currency === 'EUR' && bookingDate.startsWith('2026-03') ? Number(bookingDate.slice(8)) : bookingDate + currency
+    days[day] = (days[day] ?? 0) + Math.round(amount * 100)
   }
+  const isExact = String(withoutZeros(days)) === String(withoutZeros(layout.days)), isConfirmed = part.sums[0]?.confirmed
+  // An unread row, and a balance that differs, are named with their row. She need not go on after them.
+  if (part.unread.length > 0 || (!isExact && asked.has('balance'))) refused++
+  else if (!isExact) {
+    wrong.push(`layout ${i}\n${layout.text}got  ${withoutZeros(days)}\nwant ${withoutZeros(layout.days)}\nasked ${[...asked]}`)
+  }
+  askedForColumns += Number(asked.has('columns') || asked.has('column'))
+  confirmed += Number(Boolean(isConfirmed))
+}
+
+test(`of ${count} layouts, none is wrong in silence`, (t) => {
   t.diagnostic(`${refused} refused, ${askedForColumns} with a question about columns, ${confirmed} confirmed by a balance`)
   assert.equal(wrong.length, 0, `${wrong.length} are wrong:\n${wrong.sort((a, b) => a.length - b.length).slice(0, 12).join('\n\n')}`)
   assert.ok(refused <= count * 0.05 && askedForColumns <= count * 0.3)

@@ -219,6 +219,11 @@ test('an export says what it lacks of her records, and what she has on a day nea
   assert.deepEqual(await overlap(file(rent, pending), file(rent, '2026-03-12,Bistro,-48')), [0, 0, '2026-03-10'])
   assert.deepEqual(await overlap(file(rent, pending), file(rent, pending, '2026-03-11,Bistro,-40')), [0, 0])
   assert.deepEqual(await overlap(file(pending), file(rent, '2026-03-20,Other account,-5')), [0, 0])
+  // Earlier releases stored a balance as a payment, or took each amount from another column.
+  assert.deepEqual(await overlap(file('2026-01-31,Start,-900', rent),
+    file('2026-01-31,Saldo anterior,900', rent, pending)), [0, 0, '2026-01-31'])
+  assert.deepEqual(await overlap(file(rent, pending), file(`${rent}1`, `${pending}1`)), [2, 0, '2026-03-02', '2026-03-10'])
+  assert.deepEqual(await overlap(file('2026-03-31,Fee,-2'), file('2026-03-31,Fee,-3')), [0, 0])
   assert.deepEqual(await overlap(file('2026-03-31,Inn,-8'), read(ofx1.replace('0402', '0401').replace('CHF', 'EUR'))), [0, 1])
 })
 

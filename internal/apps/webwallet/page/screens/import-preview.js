@@ -84,15 +84,18 @@ async function partSummary(part, { turn, back }, { fresh = 0, ...counts } = {}) 
           (first === last ? monthName(first) : t('import.span', { from: monthName(first), to: monthName(last) }))],
         [t('import.fact.new'), t(fresh < count ? 'import.new.some' : 'import.new.all', { fresh, old: count - fresh })],
         [t('import.fact.readAs'), readAs(part.questions?.answers ?? {})],
-        [t('import.fact.leftOut'), leftOut.length > 0 && leftOut.map(({ reason, count: n }) =>
-          h('div', null, t(hasText(`import.left.${reason}`) ? `import.left.${reason}` : 'import.left.other', { count: n })))],
+        [t('import.fact.leftOut'), leftOut.length > 0 && leftOut.map(({ reason, count: n }) => {
+          const why = shape === 'transaction' && reason === 'cancelled' ? 'unbooked' : reason
+          return h('div', null, t(hasText(`import.left.${why}`) ? `import.left.${why}` : 'import.left.other', { count: n }))
+        })],
       ]),
       note(t(`import.never.${shape}`)),
       months.size > 1 && folded(t('import.months'),
         await paged([...months], (some) => some.map(([month, { length }]) =>
           row({ title: monthName(month), detail: counted(length) }))))),
-    sums(part), turn, await overlap(counts), back,
+    sums(part), turn,
     largest(part) || (count > 0 && [note(t('import.sample')), sample(part)]),
+    await overlap(counts), back,
     unread.length > 0 && [
       notice('warning', t('import.unread', { count: unread.length }), ' ', t('import.unread.note')),
       await paged(unread, (some) => some.map(({ file, row: at, reason, value, amount }) => row({

@@ -90,7 +90,8 @@ function controls(part, questions, prefix, change) {
     question('sign', worded('sign', ['received', 'spent']), amount && /[-−–(]/.test(amount) ? undefined : amount),
     question('currency', () => currencies(answers.currency)),
     doubts.map(({ id, kind, file, row, text, choices, answer = '' }, i) =>
-      field({ label: t(`import.doubt.${kind}`, { text }), hint: t('import.row', { at: row, file }) },
+      field({ label: t(`import.doubt.${kind}`, { text }),
+        hint: dotted(t('import.row', { at: row, file }), ['row', 'balance'].includes(kind) && text) },
         select([{ value: '', label: t('form.choose') },
           ...choices.map((value) => ({ value, label: t(`import.choice.${value}`) }))], {
           id: `${prefix}-doubt-${i}`, value: answer, onchange: ({ target }) => change({ settled: { [id]: target.value } }),

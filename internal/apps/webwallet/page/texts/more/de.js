@@ -123,6 +123,7 @@ export default {
   'import.sample': 'Die ersten Einträge:',
   'import.left.pending': 'Vorgemerkte Umsätze: {count}',
   'import.left.cancelled': 'Stornierte Bestellungen: {count}',
+  'import.left.unbooked': 'Nicht ausgeführte Zahlungen: {count}',
   'import.left.no_transaction': 'Überschriften, Salden und Summen: {count}',
   'import.left.private_session': 'Wiedergaben in privaten Sessions: {count}',
   'import.left.podcast': 'Podcasts und Hörbücher: {count}',

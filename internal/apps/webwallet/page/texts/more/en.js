@@ -117,6 +117,7 @@ export default {
   'import.sample': 'The first records:',
   'import.left.pending': 'Pending payments: {count}',
   'import.left.cancelled': 'Cancelled orders: {count}',
+  'import.left.unbooked': 'Payments that were not made: {count}',
   'import.left.no_transaction': 'Titles, balances and totals: {count}',
   'import.left.private_session': 'Plays in private sessions: {count}',
   'import.left.podcast': 'Podcasts and audiobooks: {count}',
