@@ -18,15 +18,6 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
-// startBenefits is startGate, for the releases with identity links, offers and coalitions.
-func (s *site) startBenefits() (g grants) {
-	s.t.Helper()
-	if s.unlinked {
-		s.t.Skip("this release had no identity links, offers or coalitions")
-	}
-	return s.startGate()
-}
-
 // newCompany registers an organisation whose domain is the address and whose key is in sign.pem, and waits for its accreditation.
 func (s *site) newCompany(address, flags string) (id string) {
 	s.t.Helper()
@@ -64,8 +55,8 @@ func (s *site) getLink(account, flags string) error {
 var loginAddress = regexp.MustCompile(`(?m)^http://\S+\n`)
 
 func TestAttestorAndLinksOpen(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, s *site) {
-		g := s.startBenefits()
+	from(t, "6aaaf98", func(t *testing.T, s *site) {
+		g := s.startGate()
 		address, login := s.addressOn("127.0.0.1"), s.addressOn("127.0.0.1")
 		attestor := s.newCompany(address, "--role attestor")
 		s.run("org update --key shop.pem --use DeliveryOfGoods:TelephoneNumber %s", g.shop)
@@ -100,8 +91,8 @@ func TestAttestorAndLinksOpen(t *testing.T) {
 }
 
 func TestOffersAndWishesOpen(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, s *site) {
-		s.startBenefits()
+	from(t, "6aaaf98", func(t *testing.T, s *site) {
+		s.startGate()
 		domain := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			http.ServeFile(w, r, s.path("dcann-offers"))
 		}))
@@ -135,13 +126,29 @@ func TestOffersAndWishesOpen(t *testing.T) {
 	})
 }
 
+const (
+	savings = `{"v":1,"id":"savings","every":"quarter","by":{"age":[18,30]},"edges":[0,1000],` +
+		`"texts":{"en":{"title":"Savings","age":"Age","value":"EUR"}}}`
+	tablesPath = "/.well-known/dcann-benchmarks"
+)
+
+// awaitMember waits until the coalition in the directory club has found its member.
+func (s *site) awaitMember() {
+	s.t.Helper()
+	s.await(func() error {
+		if status := s.run("coalition status --data club -o json"); !strings.Contains(status, `"members": 1`) {
+			return fmt.Errorf("the coalition has no member: %s", status)
+		}
+		return nil
+	})
+}
+
 func TestCoalitionOpens(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, s *site) {
-		s.startBenefits()
+	from(t, "6aaaf98", func(t *testing.T, s *site) {
+		s.startGate()
 		address := s.addressOn("127.0.0.1")
 		club := s.newCompany(address, "--role recipient --use NonCommercialResearch:AgeRange+FinancialStatus")
-		s.save("savings.json", `{"v":1,"id":"savings","every":"quarter","by":{"age":[18,30]},"edges":[0,1000],`+
-			`"texts":{"en":{"title":"Savings","age":"Age","value":"EUR"}}}`)
+		s.save("savings.json", savings)
 		line := fmt.Sprintf("coalition --coalition %s --sign-key sign.pem --questions savings.json --class AgeRange,FinancialStatus "+
 			"--http %s --refresh 1s --poll 1s --data ", club, address)
 		serve := func(data string) {
@@ -155,16 +162,11 @@ func TestCoalitionOpens(t *testing.T) {
 		}
 		serve("club")
 		s.run("compare answer --yes %s age=34 value=1200", club)
-		s.await(func() error {
-			if status := s.run("coalition status --data club -o json"); !strings.Contains(status, `"members": 1`) {
-				return fmt.Errorf("the coalition has no member: %s", status)
-			}
-			return nil
-		})
+		s.awaitMember()
 		kill("unpublished")
 		serve("club")
 		s.run("coalition publish --data club --yes")
-		tables := "http://" + address + "/.well-known/dcann-benchmarks"
+		tables := "http://" + address + tablesPath
 		table := s.awaitText(tables, "")
 		kill("marker")
 		s.must(os.Remove(s.path("marker/coalition.db")))

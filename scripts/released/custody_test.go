@@ -32,7 +32,7 @@ func (s *site) secondVault() (id string) {
 }
 
 func TestMoveFromAndToAReleasedGate(t *testing.T) {
-	forEachRelease(t, func(_ *testing.T, s *site) {
+	from(t, "ff90e8a", func(_ *testing.T, s *site) {
 		g := s.startGate()
 		s.run("grant revoke %s", g.revocable)
 		s.dcann = s.today
@@ -53,10 +53,7 @@ func TestMoveFromAndToAReleasedGate(t *testing.T) {
 
 // The store goes back, and the journal of the release does not. Today's gate must replay that journal.
 func TestJournalAndDigestsOpen(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, s *site) {
-		if s.unjournaled {
-			t.Skip("this release had no journal and no digests")
-		}
+	from(t, "443de07", func(t *testing.T, s *site) {
 		g := s.startGate()
 		for _, name := range []string{"a%20b", "damaged", "late"} {
 			s.save(name, "the file "+name)
@@ -93,10 +90,7 @@ func TestJournalAndDigestsOpen(t *testing.T) {
 
 // The release's move stops after the freeze, since its registry is down. Today's programs finish it on another device.
 func TestUnfinishedMoveOpens(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, s *site) {
-		if s.unjournaled {
-			t.Skip("the gates of this release kept no moves")
-		}
+	from(t, "443de07", func(t *testing.T, s *site) {
 		g := s.startGate()
 		next := s.secondVault()
 		s.run("grant revoke %s", g.revocable)

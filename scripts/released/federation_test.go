@@ -27,6 +27,7 @@ func (s *site) startNetwork() network {
 		identity, address := fmt.Sprintf("--key %s.pem --name %[1]s.example/cosigner", name), s.address()
 		n.cosigners[name] = "http://" + address
 		entries[name] = s.run("witness key %s", identity) + "@" + n.cosigners[name]
+		s.notes.Texts[name+" cosigner"], s.notes.Texts[name+" page"] = entries[name], n.cosigners[name]
 		lines[name] = fmt.Sprintf("%s --data %s-cosigner --http %s %s", command, name, address, identity)
 	}
 	for _, c := range []string{"xa", "xb"} {
@@ -42,13 +43,14 @@ func (s *site) startNetwork() network {
 	keeper, resolver := s.address(), s.address()
 	s.start("keeper", "zone keep --dir zone --data keeper --key online.pem --http %s", keeper)
 	s.awaitText("http://"+keeper+"/zone/timestamp.json", "signed")
-	s.env = append(s.env, "DCANN_ZONE=http://"+keeper+"/zone", "DCANN_ZONE_ROOT="+s.path("zone/1.root.json"),
+	s.env = append(s.env, "DCANN_ZONE=http://"+keeper+"/zone", "DCANN_ZONE_ROOT=zone/1.root.json",
 		"DCANN_ZONE_REFRESH=1s", "DCANN_REGISTRY="+n.xa)
 	for name, line := range lines {
 		s.start(name, "%s", line)
 	}
 	s.start("resolver", "resolver --data resolver --listen %s --refresh 1s --min-free 32MiB", resolver)
 	n.resolver = "http://" + resolver
+	s.notes.Texts["keeper"], s.notes.Texts["resolver"] = "http://"+keeper, n.resolver
 	s.serve("xa/n1")
 	s.serve("xb/n1")
 	s.awaitText(n.xa+"/checkpoint", "auditor.example")
@@ -59,10 +61,7 @@ func (s *site) startNetwork() network {
 // Today's servers start while the registries and the keeper of the zone are down. So whatever they answer then
 // comes from the files of the release.
 func TestZoneResolverWitnessAndAuditorOpen(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, s *site) {
-		if s.early {
-			t.Skip("this release had no federation")
-		}
+	from(t, "2f6334b", func(t *testing.T, s *site) {
 		n := s.startNetwork()
 		vault, shop := s.newVault(), s.newShop()
 		s.newKeys("bob", "next")
@@ -103,12 +102,7 @@ func TestZoneResolverWitnessAndAuditorOpen(t *testing.T) {
 		s.awaitText(n.resolver+"/v1/records/"+shop, `"accreditedUses"`)
 		for name, url := range n.cosigners {
 			s.start(name, "%s", lines[name])
-			before, after := sizes(cosigned[name]), sizes(s.awaitText(url, "cosigned up to size"))
-			for log, size := range before {
-				if size == 0 || after[log] < size { // it may have cosigned once more before the kill
-					t.Errorf("%s has cosigned %s up to size %d: it was %d, and expected above 0", name, log, after[log], size)
-				}
-			}
+			s.keepsSizes(name, cosigned[name], s.awaitText(url, "cosigned up to size"))
 		}
 
 		for _, name := range []string{"keeper", "xa/n1", "xb/n1"} {
@@ -128,6 +122,16 @@ func TestZoneResolverWitnessAndAuditorOpen(t *testing.T) {
 }
 
 var cosignedLine = regexp.MustCompile(`(?m)^(\S+): cosigned up to size (\d+)$`)
+
+// keepsSizes compares the front pages of a cosigner before a kill and after it. It may have cosigned once more in between.
+func (s *site) keepsSizes(name, before, after string) {
+	s.t.Helper()
+	for log, size := range sizes(before) {
+		if is := sizes(after)[log]; size == 0 || is < size {
+			s.t.Errorf("%s has cosigned %s up to size %d: it was %d, and expected above 0", name, log, is, size)
+		}
+	}
+}
 
 // sizes reads the front page of a witness or an auditor.
 func sizes(page string) map[string]int {

@@ -23,9 +23,6 @@ func localhost(address string) string { return strings.Replace(address, "127.0.0
 
 func (s *site) startGate() (g grants) {
 	s.t.Helper()
-	if s.gateless {
-		s.t.Skip("this release had no gate")
-	}
 	s.oneNode()
 	s.save("trust.txt", s.run("trust"))
 	s.env = append(s.env, "DCANN_TRUST=trust.txt", "DCANN_PROOF_WAIT="+patience.String())
@@ -73,7 +70,7 @@ func (s *site) goesOnGranting() {
 }
 
 func TestGateOpensAfterKill(t *testing.T) {
-	forEachRelease(t, func(_ *testing.T, s *site) {
+	from(t, "ff90e8a", func(_ *testing.T, s *site) {
 		g := s.startGate()
 		s.run("grant revoke %s", g.revocable)
 		receipts, listed := s.jsonValues(s.run("receipts -o json")), s.jsonValues(s.run("grant list --all -o json"))
@@ -94,7 +91,7 @@ func TestGateOpensAfterKill(t *testing.T) {
 }
 
 func TestGatesBackupRestores(t *testing.T) {
-	forEachRelease(t, func(_ *testing.T, s *site) {
+	from(t, "ff90e8a", func(_ *testing.T, s *site) {
 		g := s.startGate()
 		s.run("gate backup --data gate --to gate.backup")
 		s.run("grant revoke %s", g.revocable)

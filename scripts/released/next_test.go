@@ -105,7 +105,7 @@ func (s *site) submit(url string, op []byte) error {
 func TestTwoReleasesThatDifferInAMember(t *testing.T) {
 	t.Parallel()
 	next := nextRelease(t) // takes long, so no nodes wait for it
-	s := newSite(t, proc.Binary(t))
+	s := newSite(t)
 	urls := s.found("xa", 3)
 	for _, node := range []string{"xa/n1", "xa/n2", "xa/n3"} {
 		s.serve(node) // founders of one release begin at its level

@@ -26,17 +26,17 @@ import (
 
 // Running this test alone fills the cache for the others.
 func TestReleasesBuild(t *testing.T) {
-	forEachRelease(t, func(_ *testing.T, s *site) { s.prints("dcann", "version") })
+	from(t, "2bd6f12", func(_ *testing.T, s *site) { s.prints("dcann", "version") })
 }
 
 // The restart flushes the first half of the entries into the state. The second half is only in the Raft log
 // when the node is killed.
 func TestDataDirectoryOpensAfterKill(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, s *site) {
+	from(t, "2bd6f12", func(t *testing.T, s *site) {
 		url := s.oneNode()
 		r := s.fill(func() { s.restart(url, syscall.SIGTERM) })
 		answers, events := s.answers(url, r), s.jsonValues(s.run("watch --until-now -o json"))
-		if !s.early {
+		if s.since("2f6334b") {
 			s.save("trust.txt", s.run("trust"))
 			s.save("alice.json", s.run("prove %s", r.alice))
 		}
@@ -49,7 +49,7 @@ func TestDataDirectoryOpensAfterKill(t *testing.T) {
 		s.restart(url, syscall.SIGKILL)
 		s.keeps("at the newest level:", answers, s.answers(url, r))
 		s.goesOn(r)
-		if !s.early {
+		if s.since("2f6334b") {
 			s.run("verify --trust trust.txt alice.json")
 			s.prints("proved", "resolve --trust trust.txt %s", r.alice)
 		}
@@ -57,7 +57,7 @@ func TestDataDirectoryOpensAfterKill(t *testing.T) {
 }
 
 func TestBackupRestores(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, s *site) {
+	from(t, "2bd6f12", func(t *testing.T, s *site) {
 		url := s.oneNode()
 		r := s.fill(func() {})
 		answers := s.answers(url, r)
@@ -74,7 +74,7 @@ func TestBackupRestores(t *testing.T) {
 }
 
 func TestReleasedProgramIsAClient(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, s *site) {
+	from(t, "2bd6f12", func(t *testing.T, s *site) {
 		s.dcann = s.today
 		url := s.oneNode()
 		s.dcann = s.old
@@ -83,7 +83,7 @@ func TestReleasedProgramIsAClient(t *testing.T) {
 		s.prints("DataVault", "resolve --document %s", r.alice)
 		s.prints("https://new.vault.example/s/1/", "resolve %s %s", r.vault, r.alice)
 		s.prints("n1", "cluster status --admin unix:xa/n1/data/admin.sock")
-		if !s.early {
+		if s.since("2f6334b") {
 			s.save("trust.txt", s.run("trust"))
 			s.prints("proved", "resolve --trust trust.txt %s", r.alice)
 			s.run("audit --trust trust.txt --data auditor --once %s", url)
@@ -93,7 +93,7 @@ func TestReleasedProgramIsAClient(t *testing.T) {
 }
 
 func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, s *site) {
+	from(t, "2bd6f12", func(t *testing.T, s *site) {
 		urls, nodes := s.found("xa", 3), []string{"xa/n1", "xa/n2", "xa/n3"}
 		s.env = append(s.env, "DCANN_REGISTRY="+urls[0])
 		for _, node := range nodes {

@@ -16,7 +16,7 @@ import (
 func (s *site) found(country string, nodes int) (urls []string) {
 	s.t.Helper()
 	line := fmt.Sprintf("cluster init --dir %s --country %[1]s --recovery-window 1s", country)
-	if !s.early {
+	if s.since("2f6334b") {
 		line += " --log-host " + country + ".example"
 	}
 	for i := range nodes {
@@ -25,6 +25,7 @@ func (s *site) found(country string, nodes int) (urls []string) {
 		urls = append(urls, "http://"+public)
 	}
 	s.run("%s", line)
+	s.notes.Texts[country] = urls[0]
 	return urls
 }
 
@@ -124,7 +125,7 @@ func (s *site) answers(url string, r records) map[string]any {
 	for _, path := range paths {
 		status, body, err := get(url + path)
 		s.must(err)
-		all[path] = map[string]any{"status": status, "body": s.jsonValues(body)}
+		all[path] = map[string]any{"status": float64(status), "body": s.jsonValues(body)}
 	}
 	return all
 }

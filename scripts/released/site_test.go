@@ -33,48 +33,47 @@ func TestMain(m *testing.M) {
 type site struct {
 	t          *testing.T
 	dir        string // a short path: it holds sockets
-	old, today string // the two programs
-	dcann      string // the one in use; old at first
+	release    released.Release
+	old, today string // the two programs. A stored sample has no old one
+	dcann      string // the one in use
 	env        []string
 	running    map[string]*process
-
-	// early marks the first release, which had no signed log, wallet directory or federation.
-	early bool
-	// gateless marks the releases before grants.
-	gateless bool
-	// unsealed marks the releases before sealed keys, exports, offline signing and watched lists.
-	unsealed bool
-	// unlinked marks the releases before identity links, offers and coalitions.
-	unlinked bool
-	// unjournaled marks the releases before the journal, digests and the state of a move.
-	unjournaled bool
+	notes      notes
 }
 
-// forEachRelease runs test once for each release, at a site of its own.
-func forEachRelease(t *testing.T, test func(*testing.T, *site)) {
+// from runs test with the release first and with each later one, at a site of its own.
+func from(t *testing.T, first string, test func(*testing.T, *site)) {
 	t.Parallel()
-	for i, r := range released.All() {
+	for _, r := range released.All()[position(first):] {
+		if r.String() == "6aaaf98" {
+			continue // 0c226d3 has the same program
+		}
 		t.Run(r.String(), func(t *testing.T) {
 			t.Parallel()
-			old, err := r.Binary(t.Context())
-			if err != nil {
-				t.Fatal(err)
-			}
-			s := newSite(t, old)
-			s.early, s.gateless, s.unsealed, s.unlinked, s.unjournaled = i == 0, i < 2, i < 3, i < 4, i < 6
-			test(t, s)
+			test(t, siteOf(t, r))
 		})
 	}
 }
 
-// newSite makes an empty site, at which the program old is in use.
-func newSite(t *testing.T, old string) *site {
-	s := &site{t: t, old: old, today: proc.Binary(t), dcann: old, running: map[string]*process{}}
+// siteOf makes an empty site, at which the program of a release is in use.
+func siteOf(t *testing.T, r released.Release) *site {
+	s := newSite(t)
+	var err error
+	s.old, err = r.Binary(t.Context())
+	s.must(err)
+	s.release, s.dcann = r, s.old
+	return s
+}
+
+// newSite makes an empty site, at which today's program is in use.
+func newSite(t *testing.T) *site {
+	s := &site{t: t, today: proc.Binary(t), running: map[string]*process{}}
+	s.dcann, s.release, s.notes = s.today, released.Last(), notes{Texts: map[string]string{}, Shown: map[string]any{}}
 	var err error
 	s.dir, err = os.MkdirTemp("", "site-")
 	s.must(err)
 	t.Cleanup(func() { s.must(os.RemoveAll(s.dir)) })
-	s.env = []string{"HOME=" + s.dir, "DCANN_RETRY=" + patience.String(), "DCANN_PROOF_WAIT=0"}
+	s.env = []string{"HOME=" + s.dir, "DCANN_RETRY=" + patience.String(), "DCANN_PROOF_WAIT=0", "DCANN_NO_NOTICES=true"}
 	return s
 }
 
@@ -197,6 +196,10 @@ func get(url string) (status int, body string, err error) {
 	return res.StatusCode, string(text), err
 }
 
-func (s *site) address() string { return testkit.Address(s.t) }
+func (s *site) address() string { return s.addressOn(testkit.Loopback()) }
 
-func (s *site) addressOn(host string) string { return testkit.AddressOn(s.t, host) }
+func (s *site) addressOn(host string) string {
+	address := testkit.AddressOn(s.t, host)
+	s.notes.Addresses = append(s.notes.Addresses, address)
+	return address
+}

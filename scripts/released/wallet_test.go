@@ -15,13 +15,8 @@ import (
 	"testing"
 )
 
-const noWalletYet = "this release had only key files, which the tests of the node use"
-
 func TestWalletOpens(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, s *site) {
-		if s.early {
-			t.Skip(noWalletYet)
-		}
+	from(t, "2f6334b", func(t *testing.T, s *site) {
 		s.oneNode()
 		vault := s.newVault()
 		s.env = append(s.env, "DCANN_PROOF_WAIT="+patience.String())
@@ -41,10 +36,7 @@ func TestWalletOpens(t *testing.T) {
 
 // The browser saves a sheet with other notes: in her language, and with its address.
 func TestSheetsOpenInBothDirections(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, s *site) {
-		if s.gateless {
-			t.Skip("this release had no sheets")
-		}
+	from(t, "ff90e8a", func(t *testing.T, s *site) {
 		s.oneNode()
 		alice := s.run("wallet init --sheet sheet.txt")
 		text, err := os.ReadFile(s.path("sheet.txt"))
@@ -60,10 +52,7 @@ func TestSheetsOpenInBothDirections(t *testing.T) {
 
 // A wallet's proofs and its resolver's counts are there to notice a registry that takes something back.
 func TestWalletStillNoticesARollback(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, s *site) {
-		if s.early {
-			t.Skip(noWalletYet)
-		}
+	from(t, "2f6334b", func(t *testing.T, s *site) {
 		node := s.oneNode()
 		s.env = append(s.env, "DCANN_PROOF_WAIT="+patience.String())
 		s.newKeys("first", "second")
@@ -87,10 +76,7 @@ func TestWalletStillNoticesARollback(t *testing.T) {
 
 // The registry takes a create, and its answer is lost. Today's program must send the same bytes again.
 func TestUnansweredWriteIsFinished(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, s *site) {
-		if s.early {
-			t.Skip("this release had no outbox")
-		}
+	from(t, "2f6334b", func(t *testing.T, s *site) {
 		node, err := url.Parse(s.oneNode())
 		s.must(err)
 		var answering atomic.Bool
@@ -117,10 +103,7 @@ func TestUnansweredWriteIsFinished(t *testing.T) {
 }
 
 func TestFilesOfCommandsOpen(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, s *site) {
-		if s.unsealed {
-			t.Skip("this release wrote none of these files")
-		}
+	from(t, "51f2c8b", func(t *testing.T, s *site) {
 		s.oneNode()
 		s.save("trust.txt", s.run("trust"))
 		s.env = append(s.env, "DCANN_TRUST=trust.txt", "DCANN_PROOF_WAIT="+patience.String(), "DCANN_PASSPHRASE=a few words")

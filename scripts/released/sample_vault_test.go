@@ -1,0 +1,179 @@
+//go:build e2e
+
+package released_test
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+func TestStoredVaultOpens(t *testing.T) { sample(t, "vault", "895a4e1", storeVault, openVault) }
+
+// storeVault revokes a grant after the gate's backup, so only the journal has that for a restore.
+func storeVault(s *site) {
+	g := s.startGate()
+	s.notes.Texts["vault"], s.notes.Texts["shop"], s.notes.Texts["gate"] = g.vault, g.shop, strings.TrimSuffix(g.readyz, "/dcann/readyz")
+	if s.since("6aaaf98") {
+		s.storeBenefits()
+	}
+	if s.since("895a4e1") {
+		s.storeRecords()
+		s.storeConnector()
+		s.storeDesk()
+	}
+	s.run("gate backup --data gate --to gate.backup")
+	s.run("grant revoke %s", g.revocable)
+	s.note("receipts")
+	s.note("grant list --all")
+	if s.since("895a4e1") {
+		s.storeCustomers()
+	}
+}
+
+func openVault(s *site) {
+	s.env = append(s.env, "DCANN_REGISTRY="+s.resumeNode("xa"), "DCANN_TRUST=trust.txt", "DCANN_PROOF_WAIT="+patience.String())
+	s.run("org update --key vault.pem --endpoint %s/ %s", localhost(s.text("gate")), s.text("vault"))
+	start := func() {
+		s.resume("gate")
+		s.awaitText(s.text("gate")+"/dcann/readyz", "")
+	}
+	serves := func() {
+		s.await(func() error { _, err := s.try("vault ls purchases"); return err }) // assertions of a restore's second are refused
+		s.prints("the file kept", "vault get purchases/kept")
+		s.refuses("revoked", "fetch get --key shop-sign.pem first.grant kept")
+	}
+	start()
+	if s.since("895a4e1") {
+		s.openCustomers()
+	}
+	s.stillShows("receipts")
+	s.stillShows("grant list --all", "status")
+	serves()
+	if s.since("6aaaf98") {
+		s.openBenefits()
+	}
+	if s.since("895a4e1") {
+		s.openRecords()
+		s.openConnector()
+		s.openDesk()
+	}
+
+	s.end("gate", syscall.SIGKILL)
+	s.must(os.RemoveAll(s.path("gate")))
+	s.run("gate restore --data gate --revocations revocations gate.backup")
+	start()
+	serves()
+	s.run("wallet recover --wallet another --yes sheet.txt")
+	s.prints("the file kept", "vault get --wallet another purchases/kept")
+	if s.since("895a4e1") {
+		s.openCopy()
+	}
+}
+
+// storeBenefits has one company attest her number, make an offer, and publish a table with her answer.
+func (s *site) storeBenefits() {
+	attestor, login, coalition := s.addressOn("127.0.0.1"), s.addressOn("127.0.0.1"), s.addressOn("127.0.0.1")
+	company := s.newCompany(attestor, "--role attestor")
+	club := s.run("org create --rotation company.pem --sign-key sign.pem --name Club --domain %s --role recipient "+
+		"--use NonCommercialResearch:AgeRange+FinancialStatus", localhost(coalition))
+	s.run("org status --accreditation-key xa/accreditation.pem --status active %s", club)
+	s.run("wallet init --wallet bob --sheet bob.txt") // it waits for its proof, so the accreditations are proved too
+	s.notes.Texts["attestor"], s.notes.Texts["attestor address"], s.notes.Texts["coalition address"] = company, attestor, coalition
+	s.notes.Texts["club"] = club
+
+	s.start("login", "demo login --http %s", login)
+	s.start("attestor", "attestor --attestor %s --sign-key sign.pem --data attestor --kind mobile --http %s "+
+		"--oidc-issuer http://%s --oidc-client-id dcann", company, attestor, login)
+	s.awaitText("http://"+attestor+"/readyz", "")
+	s.must(s.getLink("alice", company))
+	s.note("link list")
+
+	s.run("offer add --key shop-sign.pem --id bike --title Bicycles --tag bicycle --pay 0.50/EUR/access --life P90D "+
+		"--purpose ServicePersonalisation --class PurchasesAndSpendingHabit --redirect-uri https://shop.example/back %s", s.text("shop"))
+	s.run("wish add bicycle --until 2099-03")
+	s.note("offer list")
+	s.note("wish list")
+
+	s.save("savings.json", savings)
+	s.start("coalition", "coalition --coalition %s --sign-key sign.pem --questions savings.json --class AgeRange,FinancialStatus "+
+		"--http %s --refresh 1s --poll 1s --data club", club, coalition)
+	s.awaitText("http://"+coalition+"/readyz", "")
+	s.run("compare answer --yes %s age=34 value=1200", club)
+	s.awaitMember()
+	s.run("coalition publish --data club --yes")
+	s.notes.Shown["table"] = s.awaitText("http://"+coalition+tablesPath, "")
+}
+
+func (s *site) openBenefits() {
+	s.stillShows("link list", "status")
+	s.stillShows("offer list", "status")
+	s.stillShows("wish list")
+	s.run("offer renew --key shop-sign.pem")
+
+	for name, id := range map[string]string{"attestor": s.text("attestor"), "coalition": s.text("club")} {
+		s.run("org update --key company.pem --domain %s %s", localhost(s.text(name+" address")), id)
+		s.run("org status --accreditation-key xa/accreditation.pem --status active %s", id)
+	}
+	s.run("wallet init --wallet carol --sheet carol.txt") // it waits for its proof, so the accreditations are proved too
+	for _, name := range []string{"login", "attestor", "coalition"} {
+		s.resume(name)
+	}
+	s.awaitText("http://"+s.text("attestor address")+"/readyz", "")
+	s.awaitText("http://"+s.text("coalition address")+tablesPath, "") // in a later quarter, a new table replaces the stored one
+}
+
+// grantRecords returns a grant of her purchases to the shop, as records.
+func (s *site) grantRecords() string {
+	link := s.run("request --key shop-sign.pem --purpose ServicePersonalisation --class PurchasesAndSpendingHabit --shape purchase "+
+		"--since 2026-01 --action read,append --life P90D --redirect-uri https://shop.example/back %s", s.text("shop"))
+	return s.run("fetch grant --key shop-sign.pem %s %s", link, s.run("grant approve --yes %s", link))
+}
+
+// storeRecords gives a grant with a shape, which raises the gate's store to version 2. The shop appends a signed record, and
+// she saves her copy.
+func (s *site) storeRecords() {
+	s.save("records.grant", s.grantRecords())
+	s.save("tea.ndjson", `{"id":"17","orderDate":"2026-03-14","seller":"Shop","name":"Tea","orderQuantity":1,"price":"4.50","priceCurrency":"EUR"}`)
+	s.run("fetch append --key shop-sign.pem --shape purchase records.grant tea.ndjson")
+	s.prints(`"valid"`, "%s", readRecords)
+	s.note(readRecords)
+	s.run("vault export copy.zip")
+}
+
+const readRecords = "fetch records --key shop-sign.pem records.grant purchase"
+
+func (s *site) openRecords() {
+	s.save("records.grant", s.grantRecords()) // the stored one expires
+	s.stillShows(readRecords)
+}
+
+// openCopy leaves a dead vault with her copy.
+func (s *site) openCopy() {
+	s.end("gate", syscall.SIGKILL)
+	s.run("strand move purchases --wallet another --to %s --from-copy copy.zip --yes --retry 0", s.secondVault())
+	s.prints("the file kept", "vault get --wallet another purchases/kept")
+}
+
+// storeCustomers stops the gate in good order, so that its meter is in the store.
+func (s *site) storeCustomers() {
+	s.run("gate invite --data gate --label Anna --plan plus --quota 1GiB")
+	alice := didPattern.FindString(s.run("passport show"))
+	s.run("gate customer set --data gate --label Alice --plan basic --quota 5GiB %s", alice)
+	s.start("gate", "%s", s.end("gate", syscall.SIGTERM))
+	s.awaitText(s.text("gate")+"/dcann/readyz", "")
+	s.notes.Texts["bill"] = "gate customer list --data gate --month " + time.Now().UTC().Format("2006-01")
+	s.note(s.text("bill"))
+	s.note("gate invitation list --data gate")
+}
+
+// openCustomers must come before all traffic, which the meter would add within the sample's month.
+func (s *site) openCustomers() {
+	s.stillShows(s.text("bill"), "deletedBytes", "grants")
+	s.stillShows("gate invitation list --data gate", "status")
+}
+
+var didPattern = regexp.MustCompile(`did:dcann:\w+:\w+`)
