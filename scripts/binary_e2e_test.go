@@ -22,12 +22,16 @@ import (
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
+// sharedDir lasts as long as the test program.
+var sharedDir string
+
 func TestMain(m *testing.M) {
 	dir, err := os.MkdirTemp("", "dcann-scripts-*")
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
+	sharedDir = dir
 	// This applies to everything that the tests build, the commands of the README included. Linking takes
 	// half the time.
 	if os.Getenv("GOFLAGS") == "" {

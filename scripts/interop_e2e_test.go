@@ -3,11 +3,13 @@
 package scripts_test
 
 import (
+	"context"
 	"encoding/json"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit"
@@ -77,18 +79,28 @@ func needNode(t *testing.T) {
 	testkit.Tool(t, "node")
 }
 
-// installModules copies interop/ to a temporary directory and installs the packages that it needs. It returns
-// the directory.
+// installModules returns a copy of interop/ with the packages that it needs. All tests share it.
 func installModules(t *testing.T) string {
 	t.Helper()
-	dir := t.TempDir()
-	archive := filepath.Join(t.TempDir(), "interop.tar")
-	script(t, "interop", nil, "tar", "-cf", archive, "--exclude", "node_modules", ".") // those of solid/ are large
-	script(t, dir, nil, "tar", "-xf", archive)
-	script(t, "../registry/client/js", nil, "cp", "-R", ".", filepath.Join(dir, "client")) // over the files that forward to it
-	script(t, dir, nil, "npm", "ci", "--no-audit", "--no-fund", "--loglevel=error")
+	dir, err := installedModules()
+	if err != nil {
+		t.Fatal(err)
+	}
 	return dir
 }
+
+var installedModules = sync.OnceValues(func() (string, error) {
+	const install = `mkdir "$1"
+		tar -C interop -cf - --exclude node_modules . | tar -C "$1" -xf - # those of solid/ are large
+		cp -R ../registry/client/js/. "$1/client" # over the files that forward to it
+		cd "$1"
+		npm ci --prefer-offline --no-audit --no-fund --loglevel=error`
+	ctx, cancel := context.WithTimeout(context.Background(), scriptPatience)
+	defer cancel()
+	dir := filepath.Join(sharedDir, "interop")
+	_, err := proc.Check(ctx, command("", nil, "bash", "-euo", "pipefail", "-c", install, "bash", dir))
+	return dir, err
+})
 
 // TestInteropShapes lets ajv judge the same vectors by the same schemas.
 func TestInteropShapes(t *testing.T) {
