@@ -9,7 +9,7 @@ import (
 	"iter"
 	"net/http"
 	"net/url"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -25,28 +25,31 @@ type Session struct {
 	by    grant.Signer
 	scope Scope
 
-	mu    sync.Mutex // held while a token is fetched, so that callers share it
-	token *Token
-	until time.Time
+	fetching chan struct{} // a lock, held while a token is fetched. A wait for a mutex would stop the clock of synctest.
+	token    atomic.Pointer[Token]
+	until    time.Time
 }
 
 // As returns a session. It does no I/O. by is as for Token.
 func (g *Gate) As(by grant.Signer, scope Scope) *Session {
-	return &Session{Gate: g, by: by, scope: scope}
+	return &Session{Gate: g, by: by, scope: scope, fetching: make(chan struct{}, 1)}
 }
 
 // Token returns a token that is good for a while. Do not modify it.
 func (s *Session) Token(ctx context.Context) (*Token, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if now := time.Now(); s.token == nil || now.After(s.until) {
-		t, err := s.Gate.Token(ctx, s.by, s.scope)
-		if err != nil {
-			return nil, err
-		}
-		s.token, s.until = t, now.Add(time.Duration(t.ExpiresIn)*time.Second*4/5)
+	s.fetching <- struct{}{}
+	defer func() { <-s.fetching }()
+	now := time.Now()
+	if t := s.token.Load(); t != nil && !now.After(s.until) {
+		return t, nil
 	}
-	return s.token, nil
+	t, err := s.Gate.Token(ctx, s.by, s.scope)
+	if err != nil {
+		return nil, err
+	}
+	s.token.Store(t)
+	s.until = now.Add(time.Duration(t.ExpiresIn) * time.Second * 4 / 5)
+	return t, nil
 }
 
 // send makes a request with a token. If the gate no longer knows the token, as after a restore, send gets
@@ -71,9 +74,7 @@ func (s *Session) send(ctx context.Context, method, route string, header http.He
 		if !errors.Is(err, Unauthorised) {
 			return answer, err
 		}
-		s.mu.Lock()
-		s.token = nil
-		s.mu.Unlock()
+		s.token.CompareAndSwap(t, nil)
 		if !again || body != nil && !repeatable {
 			return nil, err
 		}
