@@ -22,10 +22,12 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/node/clock"
 )
 
 // patience is how long a test waits for a condition before it fails.
@@ -41,15 +43,21 @@ func TestMain(m *testing.M) {
 
 func prepareTests() {
 	syscall.Umask(0o022)    // a node warns of a data directory that its group may write to
-	debug.SetGCPercent(200) // each command leaves megabytes
+	debug.SetGCPercent(400) // each command leaves megabytes
 	// The tests wait for disks and processes, so more of them run at once than there are processors, unless -parallel is given.
 	_ = flag.Set("test.parallel", strconv.Itoa(3*runtime.GOMAXPROCS(0)))
 
 	outbound.Dial, service.Listen = inMemory.dial, inMemory.listen
+	serve.Clock = steadyClocks{}
 	http.DefaultTransport = unpooled{}
 	// The first call makes the runtime's channels for signals, which must belong to no bubble.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGWINCH)
 }
+
+// steadyClocks are the clocks of a machine whose wall clock is never set.
+type steadyClocks struct{ clock.Machine }
+
+func (steadyClocks) SinceBoot() time.Duration { return time.Duration(time.Now().UnixNano()) }
 
 // unpooled is a transport that shares nothing between requests, and so nothing between bubbles.
 type unpooled struct{}
@@ -66,12 +74,17 @@ var virtualStart = time.Date(2026, 6, 10, 12, 0, 0, 0, time.UTC)
 // virtually runs a test beside the others, in virtual time and on the network in memory.
 func virtually(t *testing.T, test func(*testing.T)) {
 	t.Parallel()
-	virtuallyAlone(t, test)
+	inBubble(t, test)
 }
 
 // virtuallyAlone is virtually for a test that changes what the process shares. Such a test changes the working
 // directory, or runs the command of a server, which sets the default logger.
 func virtuallyAlone(t *testing.T, test func(*testing.T)) {
+	t.Setenv("GOGC", "400") // so that servers get no ballast, which this process would have to clear
+	inBubble(t, test)
+}
+
+func inBubble(t *testing.T, test func(*testing.T)) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(virtualStart))
 		t.Cleanup(func() { time.Sleep(time.Hour) }) // what still waits for a time-out ends

@@ -47,6 +47,9 @@ func runAt(t *testing.T, address string, args ...string) commandResult {
 		defer refusing.Close()
 		address = refusing.URL
 	}
+	if isVirtual() {
+		time.Sleep(10 * time.Millisecond) // a command takes some time
+	}
 	var stdout, stderr strings.Builder
 	env := []string{"DCANN_REGISTRY=" + address, "DCANN_WALLET=" + filepath.Join(t.TempDir(), "wallet")}
 	code := run(t.Context(), args, strings.NewReader(""), &stdout, &stderr, env)

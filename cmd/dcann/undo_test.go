@@ -78,19 +78,20 @@ func TestWhatAKeyCanUndo(t *testing.T) {
 }
 
 func TestRecoverChoosesOnlyIfThereIsOneOperation(t *testing.T) {
-	t.Parallel()
-	address, _ := devNode(t)
-	safe, daily, thief := keyFileOf(t, testkit.Key()), keyFileOf(t, testkit.Key()), keyFileOf(t, testkit.Key())
-	do := func(args ...string) string {
-		t.Helper()
-		return strings.TrimSpace(runAt(t, address, args...).is(cli.ExitOK).stdout)
-	}
-	id := do("passport", "create", "--rotation", safe+","+daily)
-	undo := func() commandResult { return runAt(t, address, "passport", "recover", "--key", safe, id) }
-	undo().is(cli.ExitRefused, "there is nothing in the last")
-	do("passport", "rotate", "--key", daily, "--rotation", thief, id)
-	undo().is(cli.ExitOK)
-	first := do("passport", "rotate", "--key", daily, "--rotation", safe+","+thief, id)
-	second := do("passport", "rotate", "--key", thief, "--rotation", safe+","+daily, id)
-	undo().is(cli.ExitUsage, "several operations can be undone", first, second)
+	virtually(t, func(t *testing.T) {
+		address, _ := devNode(t)
+		safe, daily, thief := keyFileOf(t, testkit.Key()), keyFileOf(t, testkit.Key()), keyFileOf(t, testkit.Key())
+		do := func(args ...string) string {
+			t.Helper()
+			return strings.TrimSpace(runAt(t, address, args...).is(cli.ExitOK).stdout)
+		}
+		id := do("passport", "create", "--rotation", safe+","+daily)
+		undo := func() commandResult { return runAt(t, address, "passport", "recover", "--key", safe, id) }
+		undo().is(cli.ExitRefused, "there is nothing in the last")
+		do("passport", "rotate", "--key", daily, "--rotation", thief, id)
+		undo().is(cli.ExitOK)
+		first := do("passport", "rotate", "--key", daily, "--rotation", safe+","+thief, id)
+		second := do("passport", "rotate", "--key", thief, "--rotation", safe+","+daily, id)
+		undo().is(cli.ExitUsage, "several operations can be undone", first, second)
+	})
 }

@@ -18,8 +18,12 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/registry"
 )
+
+// Clock stands in for the machine's clocks if it is not nil. Tests in virtual time set it, since the time since boot is real.
+var Clock clock.Clocks
 
 // serveFlags are the flags of dcann serve: the settings of node.Config, and how the process logs and reports
 // that it is ready.
@@ -136,6 +140,9 @@ func readCheckpointKey(a *cli.Session, c *node.Config) (err error) {
 // nodeConfig returns the validated Config that the flags describe. Its errors are usage errors.
 func (s *serveFlags) nodeConfig() (node.Config, error) {
 	s.config.Country, s.config.Parts = registry.Country(s.country), parts()
+	if Clock != nil {
+		s.config.Clock = Clock
+	}
 	var err error
 	if s.config.TrustedProxies, err = s.TrustedProxies(); err != nil {
 		return node.Config{}, err
