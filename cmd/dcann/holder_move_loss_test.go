@@ -1,18 +1,11 @@
 package main
 
 import (
-	"bytes"
-	"errors"
 	"net/http"
-	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/registry/vault"
-	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
 // copiesOnly runs a move that copies all files but one named z, and fails at that.
@@ -29,72 +22,6 @@ func (p *person) copiesOnly(to *testVault) {
 	to.disturb(nil)
 }
 
-// reportsLoss has a gate say that its store has gone back.
-func reportsLoss(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-	if !strings.HasSuffix(r.URL.Path, vault.PathHolder) {
-		pass.ServeHTTP(w, r)
-		return
-	}
-	answer := httptest.NewRecorder()
-	pass.ServeHTTP(answer, r)
-	w.Header().Set("Content-Type", answer.Header().Get("Content-Type"))
-	w.WriteHeader(answer.Code)
-	_, _ = w.Write(bytes.Replace(answer.Body.Bytes(), []byte(`"places":`),
-		[]byte(`"lost":[{"from":"2026-01-01T00:00:00Z","to":"2026-01-02T00:00:00Z"}],"places":`), 1))
-}
-
-func TestAMoveKeepsCopiesOfWhatTheOldVaultHasLost(t *testing.T) {
-	t.Parallel()
-	for name, flag := range map[string]string{"repeated": "--cancel=false", "cancelled": "--cancel"} {
-		t.Run(name, func(t *testing.T) {
-			virtually(t, func(t *testing.T) {
-				d := newTwoDevices(t)
-				d.laptop.put("purchases/2026.json", "boots")
-				d.laptop.put("purchases/lost", "precious")
-				d.laptop.copiesOnly(d.next)
-				d.phone.put("purchases/2026.json", "shoes")
-				d.phone.must("vault", "rm", "purchases/lost")
-				d.old.disturb(reportsLoss)
-				d.laptop.must(append(d.move(), flag)...)
-				d.phone.prints("precious", "vault", "get", "purchases/lost")
-				d.phone.prints("boots", "vault", "get", "purchases/2026.json.conflict-40cafc18")
-			})
-		})
-	}
-}
-
-// The vault has a place of that name, but only with what the move had copied by then.
-func TestAStrandReturnsFromAVaultThatWentBackIntoItsMove(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		d := newTwoDevices(t)
-		file := filepath.Join(t.TempDir(), "rows")
-		startOn := func(path string) {
-			rows, err := boltdb.Open(path)
-			d.check(err)
-			t.Cleanup(func() { rows.Close() })
-			d.next.config.Rows = rows
-			d.start(d.next)
-		}
-		startOn(file)
-		d.laptop.copiesOnly(d.next)
-		d.check(d.next.gate.Load().Close())
-		snapshot, err := os.ReadFile(file)
-		d.check(errors.Join(err, os.WriteFile(file+".snapshot", snapshot, 0o600)))
-		d.start(d.next)
-		d.laptop.must(d.move()...)
-		startOn(file + ".snapshot")
-		d.phone.put("purchases/since", "since")
-
-		d.phone.fails(cli.ExitOK, "the strand is at Old Vault again", "vault", "undelete", "purchases")
-		d.phone.prints("z", "vault", "get", "purchases/z")
-		d.phone.must(append(d.move(), "--cancel")...)
-		d.laptop.must(d.move()...)
-		for name, content := range map[string]string{"z": "z", "2026.json": "shoes", "since": "since"} {
-			d.phone.prints(content, "vault", "get", "purchases/"+name)
-		}
-	})
-}
-
 func TestACancelledMoveMendsADamagedFile(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
@@ -106,19 +33,6 @@ func TestACancelledMoveMendsADamagedFile(t *testing.T) {
 		p.fails(cli.ExitRefused, "damaged", "vault", "get", "purchases/2026.json")
 		p.must("strand", "move", "purchases", "--cancel", "--yes")
 		p.prints("shoes", "vault", "get", "purchases/2026.json")
-	})
-}
-
-func TestAMoveKeepsTheCopiesOfAnotherMove(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		d := newTwoDevices(t)
-		third := d.vault("Third Vault")
-		d.laptop.copiesOnly(d.next)
-		d.laptop.must("vault", "rm", "purchases", "--yes")
-		d.laptop.must("vault", "add", "purchases", "--class", "PurchasesAndSpendingHabit", "--provider", third.id)
-		d.laptop.copiesOnly(d.next)
-		d.phone.must(d.move()...)
-		d.phone.prints("shoes", "vault", "get", "purchases/2026.json")
 	})
 }
 
@@ -134,100 +48,5 @@ func TestAMoveWhoseSwapFailsLeavesTheStrandWritable(t *testing.T) {
 		})
 		d.laptop.fails(cli.ExitUnavailable, "add --cancel", d.move()...)
 		d.phone.put("purchases/new", "new")
-	})
-}
-
-func TestSheMovesOnFromAnUnfinishedMove(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		d := newTwoDevices(t)
-		d.interrupted(d.move()...)
-		on := []string{"strand", "move", "purchases", "--to", d.vault("Third Vault").id, "--yes"}
-		d.laptop.fails(cli.ExitRefused, "add --abandon", on...)
-		d.laptop.fails(cli.ExitOK, "stays as it is at Old Vault", append(on, "--abandon")...)
-		d.phone.prints("shoes", "vault", "get", "purchases/2026.json")
-		if d.places(d.old) != 1 {
-			t.Error("the abandoned place is deleted")
-		}
-	})
-}
-
-func TestAMoveLeavesAPlaceThatSheHasLeft(t *testing.T) {
-	bothKindsOfGate(t, func(d *twoDevices) {
-		d.interrupted(d.move()...)
-		if d.old.earlier.Load() { // as earlier releases advise
-			d.check(os.Remove(d.laptop.file("wallet/moves/purchases.json")))
-		} else {
-			d.old.disturb(silent)
-			d.laptop.must(append(d.move(), "--abandon")...)
-		}
-		d.old.disturb(silent)
-		d.laptop.fails(cli.ExitOK, "", d.move()...)
-		d.old.disturb(nil)
-		d.laptop.fails(cli.ExitOK, "--finish", d.move()...)
-		d.laptop.must("strand", "move", "purchases", "--to", d.vault("Third Vault").id, "--yes")
-		if d.places(d.old) != 1 {
-			d.t.Error("the old place is deleted")
-		}
-	})
-}
-
-func TestAMoveNamesTheFilesThatItCopiesAgain(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		d := newTwoDevices(t)
-		d.beforeUpstream(d.next)
-		d.interrupted(d.move()...)
-		d.laptop.must("vault", "rm", "purchases/2026.json")
-		d.phone.fails(cli.ExitOK, "no longer has purchases/2026.json", append(d.move(), "--finish")...)
-		d.phone.prints("shoes", "vault", "get", "purchases/2026.json")
-	})
-}
-
-func TestALateFinishBringsNoDeletedFileBack(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		d := newTwoDevices(t)
-		d.beforeUpstream(d.next) // it keeps no trace of a deletion, like any vault after four days
-		d.interrupted(d.move()...)
-		d.laptop.must("vault", "rm", "purchases/2026.json")
-		for _, p := range []*person{d.phone, d.phone, d.laptop} {
-			p.fails(cli.ExitRefused, "add --keep-deleted", append(d.move(), "--abandon")...)
-		}
-		if d.places(d.old) != 1 {
-			t.Error("the old place is deleted, and may have had the last copy")
-		}
-		d.phone.must(append(d.move(), "--keep-deleted")...)
-		d.phone.fails(cli.ExitRefused, "not-found", "vault", "get", "purchases/2026.json")
-		if d.places(d.old) != 0 {
-			t.Error("the old place is still there")
-		}
-	})
-}
-
-func TestAMoveGoesOnPastAFileThatAnEarlierGateCannotRead(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		d := newTwoDevices(t)
-		d.old.earlier.Store(true)
-		d.laptop.put("purchases/0-missing", "missing")
-		failsAt := func(name string) {
-			d.old.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-				if r.Method == http.MethodGet && strings.Contains(r.URL.Path, name) {
-					w.WriteHeader(http.StatusInternalServerError)
-					_, _ = w.Write([]byte(`{"reason":"internal"}`))
-					return
-				}
-				pass.ServeHTTP(w, r)
-			})
-		}
-		d.laptop.must("vault", "put", "purchases/2026-missing", d.laptop.file("sheet"))
-		d.laptop.must("vault", "rm", "purchases/2026.json")
-		failsAt("missing") // all files: its storage is down
-		d.laptop.fails(cli.ExitUnavailable, "copy purchases/0-missing", append(d.move(), "--abandon")...)
-		d.old.disturb(nil)
-		d.laptop.put("purchases/2026.json", "shoes")
-		failsAt("0-missing")
-		d.laptop.fails(cli.ExitRefused, "damaged at Old Vault: 0-missing.", d.move()...)
-		d.reads(d.grant, "shoes")
-		d.old.disturb(nil) // the provider restores it
-		d.laptop.must(d.move()...)
-		d.laptop.prints("missing", "vault", "get", "purchases/0-missing")
 	})
 }

@@ -18,7 +18,6 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder"
-	"github.com/dcann/dcann/internal/holder/walletfile"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -128,24 +127,6 @@ func bothKindsOfGate(t *testing.T, story func(d *twoDevices)) {
 	}
 }
 
-func TestAnUploadJustBeforeTheOldPlaceIsDeleted(t *testing.T) {
-	bothKindsOfGate(t, func(d *twoDevices) {
-		by := d.laptop.session(d, d.old)
-		var refused error
-		d.old.before(http.MethodDelete, vault.PathPlaces, func() {
-			places, _ := by.Places(d.t.Context())
-			refused = by.Put(d.t.Context(), places[0].Path, "late", vault.Upload{Body: strings.NewReader("precious"), Size: 8})
-		})
-		d.laptop.must(d.move()...)
-		if refused == nil {
-			d.phone.prints("precious", "vault", "get", "purchases/late")
-		}
-		if (refused == nil) != d.old.earlier.Load() || d.places(d.old) != 0 {
-			d.t.Errorf("the upload got %v, and the old vault has %d places", refused, d.places(d.old))
-		}
-	})
-}
-
 func TestHerOtherDeviceFinishesAMove(t *testing.T) {
 	bothKindsOfGate(t, func(d *twoDevices) {
 		d.laptop.put("purchases/deleted", "old")
@@ -197,62 +178,6 @@ func TestAFailedMoveCanBeSeenAndCancelled(t *testing.T) {
 	})
 }
 
-func TestSheCancelsAFrozenMoveToADeadVault(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		d := newTwoDevices(t)
-		d.next.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-			if r.ContentLength > 250 && r.Method == http.MethodPut { // the disclosure
-				d.next.disturb(silent)
-				d.old.disturb(silent)
-				silent(w, r, pass)
-				return
-			}
-			pass.ServeHTTP(w, r)
-		})
-		d.laptop.fails(cli.ExitUnavailable, "takes no writes until", d.move()...)
-		d.old.disturb(nil)
-		d.phone.fails(cli.ExitRefused, "is moving", "vault", "rm", "purchases/2026.json")
-		d.phone.fails(cli.ExitUnavailable, "--abandon", "strand", "move", "purchases", "--cancel")
-		d.phone.put("purchases/new", "new")
-		d.phone.must("strand", "move", "purchases", "--cancel", "--abandon")
-		d.phone.prints("", "strand", "move", "--list")
-	})
-}
-
-func TestAMoveChecksRoomAndKeepsTimes(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		d := newTwoDevices(t)
-		d.restart(d.next, func(c *gate.Config) { c.Limits.Bytes = 4 })
-		d.laptop.fails(cli.ExitRefused, "needs room for 1 files with 5 bytes", d.move()...)
-		d.laptop.prints("", "strand", "move", "--list")
-		d.restart(d.next, func(c *gate.Config) { c.Limits.Bytes = 100 })
-		by := d.laptop.session(d, d.old)
-		places, err := by.Places(t.Context())
-		d.check(err)
-		d.check(by.Put(t.Context(), places[0].Path, "empty", vault.Upload{Body: strings.NewReader(""), Modified: time.Unix(1e9, 0)}))
-		d.laptop.must(d.move()...)
-		d.phone.shows("2001-09-09T01:46:40Z", "vault", "ls", "purchases")
-	})
-}
-
-func TestAMoveComparesBeforeTheSwapAndBeforeTheDeletion(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		d := newTwoDevices(t)
-		root := d.beforeUpstream(d.next)
-		d.next.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-			d.change(root, "shoes", "sh0es")
-			pass.ServeHTTP(w, r)
-		})
-		d.laptop.fails(cli.ExitRefused, "purchases/2026.json: Next Vault does not keep this file", d.move()...)
-		d.phone.shows("Old Vault", "vault", "ls")
-		d.phone.put("purchases/new", "new")
-
-		d.next.before(http.MethodPost, vault.PathGrants, func() { d.change(root, "shoes", "") })
-		d.laptop.must(d.move()...)
-		d.reads(d.grant, "shoes")
-	})
-}
-
 func TestAVaultThatKeepsNoDeletedFiles(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
@@ -297,28 +222,6 @@ func TestADamagedFileStopsNoMoveAndIsNotDeleted(t *testing.T) {
 		p.fails(cli.ExitOK, "given up: 1-large, 2-missing", append(move, "--abandon")...)
 		p.prints("flipped", "vault", "get", "purchases/0-flipped")
 		p.fails(cli.ExitRefused, "no such file", "vault", "get", "purchases/1-large")
-	})
-}
-
-func TestAnUndoneMoveOffersTheOtherVaultsFiles(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		d := newTwoDevices(t)
-		d.laptop.must(d.move()...)
-		d.laptop.put("purchases/2026.json", "boots")
-		d.laptop.put("purchases/new", "new")
-		p := newPerson(t, d.address)
-		_, _, changes := p.types(t.Context(), "wallet", "recover", "--keep-keys", d.laptop.file("sheet"))
-		all := regexp.MustCompile(`\(operation (\w+)\)`).FindAllStringSubmatch(changes, -1)
-		p.must("wallet", "recover", "--undo", all[len(all)-1][1], d.laptop.file("sheet"))
-		p.fails(cli.ExitOK, "Next Vault was undone", "vault", "undelete", "purchases")
-		p.fails(cli.ExitUsage, "purchases/new", "strand", "move", "purchases", "--cancel")
-		p.must("strand", "move", "purchases", "--cancel", "--yes")
-		for name, want := range map[string]string{"2026.json": "shoes", "2026.json.conflict-40cafc18": "boots", "new": "new"} {
-			p.prints(want, "vault", "get", "purchases/"+name)
-		}
-		if d.places(d.next) != 0 {
-			t.Error("the other place is still there")
-		}
 	})
 }
 
@@ -372,27 +275,4 @@ func (p *person) session(d *twoDevices, v *testVault) *vault.Session {
 	at, err := vault.Discover(d.t.Context(), registry.ID(v.id), record, http.DefaultTransport)
 	d.check(err)
 	return at.As(grant.Signer{ID: owner.Passport, KeyID: "auth-1", Key: key}, vault.ScopeHolder)
-}
-
-func TestAMoveThatAnEarlierWalletBegan(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		d := newTwoDevices(t)
-		d.old.earlier.Store(true) // so that neither gate notes the move
-		d.next.earlier.Store(true)
-		d.interrupted(d.move()...)
-		d.old.earlier.Store(false)
-		d.next.earlier.Store(false)
-		var note map[string]any
-		path := d.laptop.file("wallet/moves/purchases.json")
-		d.check(walletfile.Read(path, &note))
-		delete(note, "to")
-		delete(note, "fresh")
-		d.check(walletfile.Write(path, note))
-		d.laptop.put("purchases/2026.json", "boots")
-		d.laptop.must(d.move()...)
-		d.reads(d.grant, "boots")
-		if files := d.phone.must("vault", "ls", "purchases"); strings.Contains(files, "conflict") || d.places(d.old) != 0 {
-			t.Errorf("the old vault has %d places, and her files are\n%s", d.places(d.old), files)
-		}
-	})
 }

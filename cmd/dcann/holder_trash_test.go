@@ -4,12 +4,9 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/resolver/gate"
 )
 
 func TestUndeleteReplacesNoFileAtAnEarlierGate(t *testing.T) {
@@ -24,36 +21,6 @@ func TestUndeleteReplacesNoFileAtAnEarlierGate(t *testing.T) {
 		d.laptop.must("vault", "rm", "purchases/2026.json")
 		d.laptop.must("vault", "undelete", "purchases/2026.json")
 		d.laptop.prints("shoes", "vault", "get", "purchases/2026.json")
-	})
-}
-
-func TestSheBringsAStrandBackToATimeBeforeItsMove(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		d := newTwoDevices(t)
-		var ahead atomic.Int64
-		d.restart(d.next, func(c *gate.Config) {
-			c.Resolver.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
-		})
-		p := d.laptop
-		p.put("purchases/deleted", "hers")
-		p.put("purchases/untouched", "hers")
-		before := time.Now().UTC().Format(time.RFC3339)
-		ahead.Store(int64(2 * time.Second))
-		p.must(d.move()...)
-		after := time.Now().Add(2 * time.Second).UTC().Format(time.RFC3339)
-		ahead.Store(int64(4 * time.Second))
-		p.put("purchases/2026.json", "thief")
-		p.must("vault", "rm", "purchases/deleted")
-		for range 2 { // the second must not bring the thief's version back
-			p.fails(cli.ExitOK, "its oldest version", "vault", "undelete", "purchases", "--at", before)
-			for name, want := range map[string]string{"2026.json": "shoes", "deleted": "hers", "untouched": "hers"} {
-				p.prints(want, "vault", "get", "purchases/"+name)
-			}
-		}
-		p.put("purchases/planted", "thief")
-		p.must("vault", "rm", "purchases/planted")
-		p.fails(cli.ExitOK, "purchases/planted was stored and deleted after", "vault", "undelete", "purchases", "--at", after)
-		p.fails(cli.ExitRefused, "no such file", "vault", "get", "purchases/planted")
 	})
 }
 

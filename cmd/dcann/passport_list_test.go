@@ -1,8 +1,6 @@
 package main
 
 import (
-	"bytes"
-	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -53,22 +51,12 @@ func TestAHolderWithKeyFiles(t *testing.T) {
 		"new keys do not double decoys":    keepsEightDigests,
 		"a withheld strand is no decoy":    keepsAWithheldStrand,
 		"is told what goes":                isToldWhatGoes,
-		"takes her wallet along":           exportsHerWallet,
 		"signs without a network":          signsOffline,
 		"reads from an older node":         readsFromAnOlderNode,
 	} {
 		t.Run(name, func(t *testing.T) {
 			virtually(t, func(t *testing.T) {
-				address, _ := devNode(t)
-				office := newPerson(t, address, "vault")
-				vault := office.must("org", "create", "--rotation", office.file("vault"), "--name", "Vault One", "--role", "provider",
-					"--endpoint", "https://vault.example/")
-				p := newPerson(t, address, "safe", "phone", "new", "grant")
-				id := p.must("passport", "create", "--rotation", p.file("safe")+","+p.file("phone"), "--key", p.file("phone"),
-					"--grant-key", p.file("grant"))
-				h := keyHolder{p, id, vault}
-				p.must(h.adding("purchases", "phone")...)
-				test(t, h)
+				test(t, newKeyHolder(t))
 			})
 		})
 	}
@@ -78,6 +66,19 @@ func TestAHolderWithKeyFiles(t *testing.T) {
 type keyHolder struct {
 	*person
 	id, vault string
+}
+
+func newKeyHolder(t *testing.T) keyHolder {
+	address, _ := devNode(t)
+	office := newPerson(t, address, "vault")
+	vault := office.must("org", "create", "--rotation", office.file("vault"), "--name", "Vault One", "--role", "provider",
+		"--endpoint", "https://vault.example/")
+	p := newPerson(t, address, "safe", "phone", "new", "grant")
+	id := p.must("passport", "create", "--rotation", p.file("safe")+","+p.file("phone"), "--key", p.file("phone"),
+		"--grant-key", p.file("grant"))
+	h := keyHolder{p, id, vault}
+	p.must(h.adding("purchases", "phone")...)
+	return h
 }
 
 func (h keyHolder) adding(strand, key string, more ...string) []string {
@@ -198,26 +199,4 @@ func signsOffline(t *testing.T, h keyHolder) {
 	op := h.must("submit", save("\uFEFF"+string(signed[:76])+"\r\n"+string(signed[76:])))
 	h.says(`recover +`+op+` +by `+safe, "passport", "history", h.id)
 	h.fails(cli.ExitRefused, "has changed since this was prepared", "submit", save(outdated))
-}
-
-func exportsHerWallet(t *testing.T, h keyHolder) {
-	large := make([]byte, 1<<20) // more than a key file may have
-	rand.Read(large)
-	for name, content := range map[string][]byte{"passphrase": []byte("correct horse\n"), "wallet/large": large} {
-		if err := os.WriteFile(h.file(name), content, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	export, sealing, there := h.file("export"), "--passphrase-file="+h.file("passphrase"), "--wallet="+h.file("there")
-	h.fails(cli.ExitUsage, "no terminal to ask for the passphrase", "wallet", "export", export)
-	h.must("wallet", "export", sealing, export)
-	h.fails(cli.ExitUsage, "never written over", "wallet", "export", sealing, export)
-	h.fails(cli.ExitUsage, "is not empty", "wallet", "import", sealing, export)
-	h.fails(cli.ExitUsage, "no terminal to ask for the passphrase", "wallet", "import", there, export)
-	h.fails(cli.ExitUsage, "no export of a wallet", "wallet", "import", there, h.file("safe"))
-	h.must("wallet", "import", there, sealing, export)
-	h.says(h.id+` +active .* purchases`, "passport", "list", there)
-	if copied, err := os.ReadFile(h.file("there/large")); err != nil || !bytes.Equal(copied, large) {
-		t.Errorf("a file has changed on the way: %v", err)
-	}
 }

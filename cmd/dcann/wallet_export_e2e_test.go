@@ -1,0 +1,39 @@
+//go:build e2e
+
+package main
+
+import (
+	"bytes"
+	"crypto/rand"
+	"os"
+	"testing"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+)
+
+// The export has the real work factor of scrypt, which takes seconds.
+func TestAHolderTakesHerWalletAlong(t *testing.T) {
+	virtually(t, func(t *testing.T) { exportsHerWallet(t, newKeyHolder(t)) })
+}
+
+func exportsHerWallet(t *testing.T, h keyHolder) {
+	large := make([]byte, 1<<20) // more than a key file may have
+	rand.Read(large)
+	for name, content := range map[string][]byte{"passphrase": []byte("correct horse\n"), "wallet/large": large} {
+		if err := os.WriteFile(h.file(name), content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	export, sealing, there := h.file("export"), "--passphrase-file="+h.file("passphrase"), "--wallet="+h.file("there")
+	h.fails(cli.ExitUsage, "no terminal to ask for the passphrase", "wallet", "export", export)
+	h.must("wallet", "export", sealing, export)
+	h.fails(cli.ExitUsage, "never written over", "wallet", "export", sealing, export)
+	h.fails(cli.ExitUsage, "is not empty", "wallet", "import", sealing, export)
+	h.fails(cli.ExitUsage, "no terminal to ask for the passphrase", "wallet", "import", there, export)
+	h.fails(cli.ExitUsage, "no export of a wallet", "wallet", "import", there, h.file("safe"))
+	h.must("wallet", "import", there, sealing, export)
+	h.says(h.id+` +active .* purchases`, "passport", "list", there)
+	if copied, err := os.ReadFile(h.file("there/large")); err != nil || !bytes.Equal(copied, large) {
+		t.Errorf("a file has changed on the way: %v", err)
+	}
+}
