@@ -153,7 +153,7 @@ function reportOverlap(part, { alike, near, lacking = [] } = {}) {
   if (near) say(`WARNING: ${near} of the new transactions may count twice: others have their amount on a day nearby`)
   if (lacking.length === 0) return
   say(`WARNING: this export covers the days of ${lacking.length} earlier transactions, and lacks them. If they were pending or ` +
-    'read wrongly, take them back')
+    'read wrongly, take them back. Keep them if the export is filtered, or of another account, which --account names')
   for (const record of lacking) say(`${fileOf(part, record)}: ${inWords(record)}`, '    ')
 }
 

@@ -69,7 +69,7 @@ const moves = ({ balance, value }) => Math.abs(Math.abs(balance) - Math.abs(valu
 
 /**
  * Finds rows at the two ends that only sum up the others: last has the turnovers or a closing balance, and first is the
- * opening one. They are sure if chance can hardly explain the match.
+ * opening one. They are sure if the last ones share a day, and chance can hardly explain the match.
  * Without turnovers, first may also be a payment, and last the total.
  * @param {Payment[]} payments
  * @returns {{first?: Payment, last: Payment[], sure: boolean} | undefined}
@@ -85,7 +85,8 @@ export function summingRows(payments) {
       if (sum === 0 || (head ? !closing || moves(closing) : inner.length < 2) || new Set(others).size < others.length) continue
       if (!others.every((value) => turnovers.includes(value))) continue
       const distinct = new Set(inner.slice(0, 50).map(({ value }) => Math.abs(value))).size
-      return { first: head && !moves(ordered[0]) ? ordered[0] : undefined, last, sure: distinct >= (sum % 10_000 === 0 ? 6 : 3) }
+      const sure = distinct >= (sum % 10_000 === 0 ? 6 : 3) && last.every(({ day }) => day === last[0].day)
+      return { first: head && !moves(ordered[0]) ? ordered[0] : undefined, last, sure }
     }
   }
 }

@@ -10,7 +10,7 @@ import { isDate } from './dates.js'
 /** @import { Columns } from './index.js' */
 
 /** One of these words, perhaps in the plural or with a currency. @param {string} words */
-const money = (words) => new RegExp(`^(${words})(s|o|i|en)?( amount)?( in)?( [a-z]{3})?$`)
+const money = (words) => new RegExp(`^(${words})(s|o|i|en)?( amount)?( in)?( [a-z]{3}| euros?)?$`)
 
 /** Patterns of plain names, the best first. A column takes the first role that wants it. */
 const names = {

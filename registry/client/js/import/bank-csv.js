@@ -3,7 +3,7 @@ import { splitAmount } from './amounts.js'
 import { complete, firstValues, guessColumns, isHeader, namedHeader } from './bank-columns.js'
 import { chooseReading } from './bank-reading.js'
 import { accountColumn, amountOf, betterWords, cellOf, headerCurrency, herSides, leftOutTest, wordId } from './bank-rows.js'
-import { card } from './bank-words.js'
+import { card, pendingTitle } from './bank-words.js'
 import { addTransactions } from './bank.js'
 import { bankOf } from './banks.js'
 import { overflows, plainName, readTable } from './csv.js'
@@ -94,25 +94,32 @@ async function tablesOf({ header, titles, rows }, tally) {
     }
     table.rows.push(row)
   })
-  for (const table of tables) table.rows = herSides(table)
+  for (const table of tables) {
+    table.rows = herSides(table)
+    table.isPending = tables.length > 1 && pendingTitle.test(plainName(table.titles.at(-1)?.cells.join(' ') ?? ''))
+  }
   return tables
 }
 
 /**
- * A further table keeps the columns of the first, unless its header has the date or the amount elsewhere.
+ * A further table keeps the columns of the first, on which stored ids depend, unless its header has the date or the amount
+ * elsewhere. Its own columns for the currency, the direction and the status always count.
  * @param {Table} table @param {Table} first @param {Columns} columns @param {string | undefined} currency @param {Tally} tally
  */
 async function laterEntries(table, first, columns, currency, tally) {
   const same = String(table.header) === String(first.header), own = same ? columns : guessColumns(table).columns
   const fits = /** @type {const} */ (['date', 'amount', 'debit', 'credit']).every((role) => own[role] === columns[role])
-  const read = await entriesOf(table, fits || !complete(own) ? columns : own, 'guessed', tally), { entries } = read
+  const { currency: code = columns.currency, direction = columns.direction, status = columns.status } = own
+  const kept = fits ? { ...columns, currency: code, direction, status } : columns
+  const read = await entriesOf(table, fits || !complete(own) ? kept : own, 'guessed', tally), { entries } = read
   const named = headerCurrency(table.header, read.columns)
   if (named !== currency) for (const entry of entries) entry.currency ||= entry.amount?.currency ?? named
   // It may be a card's, whose payments have no minus.
   const signed = entries.filter(({ amount, out }) => amount && !amount.direction && out === undefined)
-  if (!same && signed.length > 0 && signed.filter(({ amount }) => amount?.sign === '-').length * 2 <= signed.length) {
+  const known = same || (table.bank && table.bank.name === first.bank?.name)
+  if (!known && signed.length > 0 && signed.filter(({ amount }) => amount?.sign === '-').length * 2 <= signed.length) {
     const id = `table:${digest(String(table.header)).slice(-3)}`, choices = ['received', 'spent']
-    const [{ row, written: text }] = signed
+    const { row, written: text } = signed.find(({ amount }) => amount?.sign !== '-') ?? signed[0]
     const sign = tally.doubt({ id, kind: 'table', row, text, choices }, tally.given.sign ?? 'received')
     if (sign) for (const entry of signed) entry.out = (entry.amount?.sign === '-') !== (sign === 'spent')
   }
@@ -121,7 +128,7 @@ async function laterEntries(table, first, columns, currency, tally) {
 
 /** @param {Table} table @param {Columns} guess @param {Origin} origin @param {Tally} tally */
 async function entriesOf(table, guess, origin, tally) {
-  const { header, rows } = table, { columns, left, confirms } = await chooseReading(table, guess, origin, tally)
+  const { header, rows } = table, { columns, left, confirms, unused } = await chooseReading(table, guess, origin, tally)
   /** @type {Entry[]} */
   const entries = []
   /** @type {Entry[]} */
@@ -138,6 +145,10 @@ async function entriesOf(table, guess, origin, tally) {
     const { written, amount, unclear } = amountOf(row, columns, settled), mark = cell('direction')
     if (reason && amount) omitted.push({ row: row.line, date: cell('date'), written, amount })
     if (reason) return tally.leave(reason === 'named' ? 'no_transaction' : reason)
+    for (const column of unused) {
+      const other = cellOf(row, column)
+      if (/[1-9]/.test(other)) omitted.push({ row: row.line, date: cell('date'), written: other, amount: splitAmount(other) })
+    }
     if (overflows(row, header.length)) return tally.fail(row.line, 'columns')
     if (mark && !marks.has(mark) && (unclear === mark || (tally.given.settled && settled[wordId('direction', mark)])))
       marks.set(mark, row)

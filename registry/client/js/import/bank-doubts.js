@@ -14,7 +14,8 @@ import { digest } from './tally.js'
 export function moneyColumns(header, rows, columns) {
   return [...header.keys()].filter((i) => {
     if (Object.values(columns).includes(i)) return false
-    const cells = filledCells(rows, i), named = columnNames.balance.test(plainName(header[i])) || /^fees?$/i.test(header[i])
+    const cells = filledCells(rows, i), name = plainName(header[i])
+    const named = columnNames.balance.test(name) || columnNames.fee.test(name)
     return cells.filter(isAmount).length * 2 > cells.length && (named || cells.some((cell) => /\d[.,]\d\d?(\D*)$/.test(cell))) &&
       rows.some((row) => /[1-9]/.test(cellOf(row, i)))
   })

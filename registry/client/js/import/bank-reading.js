@@ -25,7 +25,8 @@ import { isDate } from './dates.js'
 const maxWork = 2_000_000
 
 /**
- * left has the rows that do not count. confirms says whether a balance has confirmed a row.
+ * left has the rows that do not count, and unused the columns with money that is not the amount.
+ * confirms says whether a balance has confirmed a row.
  * @param {Table} table
  * @param {Columns} columns
  * @param {Origin} origin
@@ -72,7 +73,8 @@ export async function chooseReading(table, columns, origin, tally) {
     tally.doubt({ ...rowDoubt('balance', differing, best.columns, ['ignore']), firm: best.unsigned })
   else if (best.differ > 0) tally.note('gap', differing.line)
   const confirmed = best.fits && best.differ === 0
-  return { columns: best.columns, left, confirms: (/** @type {Row} */ row) =>
+  const unused = [columns.amount ?? -1, ...sheet.others].filter((i) => i >= 0 && i !== best.columns.amount)
+  return { columns: best.columns, left, unused, confirms: (/** @type {Row} */ row) =>
     confirmed && (best.bridged || best.currencies.has(cellOf(row, best.columns.currency))) }
 }
 

@@ -14,6 +14,7 @@ import { isDate } from './dates.js'
  * @property {Row[]} titles the rows between the header and the last transaction above it
  * @property {Row[]} rows
  * @property {Bank} [bank]
+ * @property {boolean} [isPending] its title says so
  */
 
 const total = /^((grand |sub)?totals?|summe|gesamt\w*)\W*$|^((new |previous )?balance|saldo|solde|kontostand)/i
@@ -85,7 +86,7 @@ export function amountOf(row, columns, settled) {
  * @param {Table} table @param {Columns} columns
  * @returns {(row: Row) => LeftOutReason | 'named' | undefined}
  */
-export function leftOutTest({ header, bank }, columns) {
+export function leftOutTest({ header, bank, isPending }, columns) {
   const [name = '|', values, reason] = bank?.leave ?? [], column = header.map(plainName).indexOf(name)
   return (row) => {
     const { cells } = row, date = cellOf(row, columns.date), status = readStatus(cellOf(row, columns.status))
@@ -93,11 +94,12 @@ export function leftOutTest({ header, bank }, columns) {
     if (status === 'cancelled') return 'cancelled'
     if (column >= 0 && values?.test(cellOf(row, column))) return reason
     const dated = isDate(date), named = cells.some(namesBalance)
+    if (dated && isPending) return 'pending'
     if (dated && !named) return
     const hasAmount = amountOf(row, columns, {}).amount !== undefined
     if (named) return dated && hasAmount ? 'named' : 'no_transaction'
     const label = /^\d/.test(date) ? '' : cells.find(Boolean) ?? ''
     // A footer or a repeated header has no amount. A row with an amount is reported, unless it calls itself a total.
-    if (hasAmount ? total.test(label) : label && !cells.some(isDate)) return 'no_transaction'
+    if (total.test(label) || (!hasAmount && label && !cells.some(isDate))) return 'no_transaction'
   }
 }

@@ -9,19 +9,20 @@ const statuses = /** @type {const} */ ([
   ['booked', oneOf('booked|posted|cleared|completed?|settled|issued|executed|processed|paid|success(ful)?',
     '(umsatz )?gebucht|abgeschlossen|ausgefuhrt|termine|effectue|comptabilise|accepte|completad[oa]|contabilizado|concluido',
     'completat[oa]|contabilizzato|eseguito|geaccepteerd|voltooid|geboekt|zakonczon[oa]|zrealizowan[oa]|zaksiegowan[oa]|udf.rt')],
-  ['pending', oneOf('ausstehend|in sospeso|in behandeling|pendente|oczekuj\\w*|blokada|venter|on hold|scheduled')],
+  ['pending', oneOf('ausstehend|in sospeso|autorizzato|retenid[oa]|in behandeling|pendente|oczekuj\\w*|blokada|venter|on hold|scheduled')],
   ['cancelled', oneOf('reverted|declined|failed|cancell?ed|denied|rejected|refused|abgelehnt|fehlgeschlagen|refusee?|annulee?',
-    'rechazad[oa]|cancelad[oa]|recusad[oa]|rifiutat[oa]|annullat[oa]|geweigerd|geannuleerd',
+    'rechazad[oa]|denegad[oa]|cancelad[oa]|recusad[oa]|rifiutat[oa]|annullat[oa]|geweigerd|geannuleerd',
     'odrzucon[oa]|cofniet[oa]|anulowan[oa]')],
 ])
 export const pending = /\bpending|vorgemerkt|en attente|pendiente|in attesa|^(authori[sz]ed|reserv\w*|offen)$/i
+export const pendingTitle = oneOf('(pending|vorgemerkte)( \\w+)?', '\\w+ (en attente|pendientes|in attesa)')
 
 /** What a cell of the status column says, if that is known. @param {string} text */
 export function readStatus(text) {
-  if (text === '') return 'booked'
+  if (/^[-–—]*$/.test(text)) return 'booked'
   if (pending.test(text)) return 'pending'
   const word = plainName(text)
-  return word ? statuses.find(([, words]) => words.test(word))?.[0] : 'booked'
+  return statuses.find(([, words]) => words.test(word))?.[0]
 }
 
 const debit = oneOf('belastung|ausgang|ausgabe|lastschrift|addebito|uscita|debito|cargo|obciazenie|outflow|expense|outgoing')
@@ -37,6 +38,7 @@ export const columnNames = {
   direction: oneOf('direction|richtung|sens|d ?[ck]|c ?d|dr ?cr|cr ?dr|s ?h|soll haben|af bij|in out',
     '(deb[ie]to? ?[ck]redito?|[ck]redito? ?deb[ie]to?)( indicator)?'),
   balance: /balance|\bbal$|saldo|solde|kontostand|guthaben|zustatek|egyenleg|остаток/,
+  fee: oneOf('fees?|charges?|commission[ei]?|gebuhr(en)?|frais|comision|kosten|prowizja|opłata'),
   /** Numbers that are not meant to change the account. */
   aside: /original|ursprung|oorspr|foreign|fremd|local|puvodni|\brate\b|kurs|koers|cours|\btax|\bvat\b|limit|time|zeit/,
 }

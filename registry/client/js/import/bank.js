@@ -59,7 +59,7 @@ export function leavingTest(amounts, sign) {
  * @param {Entry[]} entries
  * @param {Tally} tally
  * @param {Pick<Answers, 'sign' | 'decimal' | 'currency'> & {bank?: Bank, isCard?: boolean, omitted?: Entry[]}} known
- *   what the format or the header says; omitted has the rows with an amount that are left out
+ *   what the format or the header says; omitted has the amounts of rows and columns that are left out
  */
 export async function addTransactions(entries, tally, known) {
   const { bank } = known, found = orderOf(entries.flatMap(({ date, valueDate = '' }) => [date, valueDate]))

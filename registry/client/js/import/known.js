@@ -20,10 +20,23 @@ function likenesses({ bookingDate, transactionAmount, creditorName, debtorName, 
 /** @param {string} date @param {number} days */
 const shifted = (date, days) => new Date(Date.parse(date) + days * 86_400_000).toISOString().slice(0, 10)
 
+/** Whether the export leaves this amount out, with its row or its column. @param {Part} part @param {Record<string, any>} record */
+const omits = ({ omitted }, { bookingDate, transactionAmount: { amount } }) => omitted?.has(`${bookingDate} ${Math.abs(amount)}`)
+
 /** Whether the export would have this record. A row that it leaves out may lie beyond its transactions.
  * @param {Part} part @param {Record<string, any>} record */
-const covers = ({ spans = [], omitted }, { bookingDate: day, transactionAmount: { amount } }) =>
-  spans.some(([from, to]) => from <= day && day <= to) || omitted?.has(`${day} ${Math.abs(amount)}`)
+const covers = (part, record) =>
+  part.spans?.some(([from, to]) => from <= record.bookingDate && record.bookingDate <= to) || omits(part, record)
+
+/** Returns a test for records whose absence says nothing: the export has another currency, or they may be among its unread rows.
+ * @param {Part} part @param {Record<string, any>[]} all its records */
+function unseenTest({ unread = [] }, all) {
+  const digits = (amount = '') => amount.replace(/\D/g, '').replace(/^0+|0+$/g, '')
+  const currencies = new Set(all.map(({ transactionAmount }) => transactionAmount.currency))
+  const missed = new Set(unread.map(({ amount }) => digits(amount)))
+  return (/** @type {Record<string, any>} */ { transactionAmount: { amount, currency } }) =>
+    !currencies.has(currency) || missed.has('') || missed.has(digits(amount))
+}
 
 /** @param {Record<string, any>} record */
 const dayAndWords = ({ bookingDate, creditorName, debtorName, remittanceInformationUnstructured: text }) =>
@@ -125,15 +138,21 @@ export class Known {
       return before - fresh.length
     }
     let alike = match(others, (record) => likenesses(record)[0]) + match(others, (record) => likenesses(record)[1])
-    // With its day and words but another amount, it was read from another column. Two accounts may share one such pair, as of a fee.
-    const worded = new Set(fresh.map(dayAndWords)), reread = own.filter((record) => worded.has(dayAndWords(record))).length
-    if (shared.size > 0 || (reread > 1 && reread * 2 > own.length && all.some(hasWords))) alike += match(own, dayAndWords)
-    // Several accounts can share the source "bank", so it takes a common record to know that this is the same one.
-    const sameAccount = shared.size > 0 || alike > 0 || part.source !== 'bank'
+    // With its day and words but another amount, it was pending, or read from another column. Two accounts may share such a pair.
+    alike += match(shared.size > 0 ? own : own.filter((record) => omits(part, record)), dayAndWords)
+    const worded = new Set(fresh.filter(hasWords).map(dayAndWords))
+    const reread = new Set(own.filter((record) => others.has(record) && worded.has(dayAndWords(record))))
     const onDay = (/** @type {Record<string, any>} */ record) => amountOn(record, record.bookingDate)
     const around = (/** @type {number[]} */ days) => (/** @type {DataRecord} */ record) =>
       days.map((n) => amountOn(record, shifted(record.bookingDate, n)))
     const near = match(others, onDay, around([-1, 1])) + match(own, onDay, around([-2, 2, -3, 3, -4, 4]))
-    return { alike, near, lacking: sameAccount ? own : [] }
+    // Several accounts can share the source "bank", and a transfer between two of them is alike. So it takes a common record,
+    // or a match for half of hers, to know that this is the same one.
+    const matched = new Set(own.filter((record) => !others.has(record) || reread.has(record)))
+    const sameAccount = shared.size > 0 || part.source !== 'bank' ||
+      ((alike > 0 || reread.size > 1) && matched.size * 2 >= own.length)
+    if (!sameAccount || own.length === 0) return { alike, near, lacking: [] }
+    const unseen = unseenTest(part, all)
+    return { alike, near, lacking: own.filter((record) => matched.has(record) || omits(part, record) || !unseen(record)) }
   }
 }

@@ -14,7 +14,7 @@ const textOf = (size, currency) =>
   moneyText(String(size).padStart(5, '0').replace(/\d{4}$/, '.$&').replace(/\.?0*$/, ''), currency)
 
 /** @param {Map<string, DataRecord[]>} months @param {import('./tally.js').Tally} tally @returns {Promise<Sums[]>} */
-export async function sumsOf(months, { run, unconfirmed }) {
+export async function sumsOf(months, { run, unconfirmed, unread }) {
   /** @type {Map<string, {count: number, from: string, to: string, sizes: bigint[], largest: DataRecord[]}>} */
   const all = new Map()
   const amountOf = (/** @type {DataRecord} */ record) => Number(record.transactionAmount.amount)
@@ -31,6 +31,6 @@ export async function sumsOf(months, { run, unconfirmed }) {
   })
   return [...all].sort(([a], [b]) => (a < b ? -1 : 1)).map(([currency, { sizes, ...sums }]) => ({
     currency, ...sums, received: textOf(sizes[0], currency), spent: textOf(sizes[1], currency),
-    confirmed: !unconfirmed.has(currency),
+    confirmed: unread.length === 0 && !unconfirmed.has(currency),
   }))
 }

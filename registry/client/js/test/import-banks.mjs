@@ -46,3 +46,9 @@ test("a known bank's amount replaces one that she has confirmed for an earlier f
   const remembered = new Proxy({}, { get: () => ({ columns: { date: 0, amount: 5, currency: 6, text: 4 } }) })
   assert.deepEqual((await read(textOf('alior.csv'), { remembered })).sums.map(({ spent }) => spent), ['862.50'])
 })
+
+test("a known bank's second table needs no question about its sign", async () => {
+  const { questions, count } = await read(`${textOf('comdirect.csv').trim()}
+Buchungstag;Umsatztag;Vorgang;Referenz;Buchungstext;Umsatz in EUR\n18.03.2026;18.03.2026;Gutschrift;1;Aufladung;100,00`)
+  assert.deepEqual([count, questions.doubts], [4, undefined])
+})

@@ -207,6 +207,40 @@ test('a second table has its own columns and its own sign', async () => {
     ['table', '2026-03-02|-700.00|EUR|Rent', '2026-03-03|-4.00|CHF|Tea'])
 })
 
+test("the example for a further table's sign has no minus", async () => {
+  const { questions } = await read('Date,Amount EUR\n2026-03-02,-7\nDate,Amount CHF\n2026-03-03,-4\n2026-03-04,5')
+  assert.deepEqual(questions.doubts.map(({ text }) => text), ['5'])
+})
+
+test('a further table may be pending, or have a currency and a status', async () => {
+  const header = 'Date,Text,Amount EUR', rent = `${header}\n2026-03-02,Rent,-700`
+  const inn = `Pending transactions\n${header}\n2026-03-09,Inn,-40`
+  for (const text of [`${rent}\n${inn}`, `${inn}\nPosted transactions\n${rent}`])
+    assert.deepEqual((await read(text)).lines, ['2026-03-02|-700.00|EUR|Rent'])
+  const abroad = 'Date,Text,Amount,Currency,Status\n2026-03-03,Inn,-40,USD,Booked\n2026-03-04,Taxi,-9,USD,Denegada'
+  assert.deepEqual((await read(`${rent}\n${abroad}`)).lines, ['2026-03-02|-700.00|EUR|Rent', '2026-03-03|-40.00|USD|Inn'])
+})
+
+test('payments that happen to equal the turnovers, a whole fee and a symbol for a status are doubts', async () => {
+  const doubted = async (...rows) => {
+    const { count, questions } = await read(rows.join('\n'), { sign: 'received' })
+    return [count, ...questions.doubts?.map(({ kind }) => kind) ?? []]
+  }
+  assert.deepEqual(await doubted('Date,Text,Amount EUR', '2026-03-01,Pay,100.00', '2026-03-02,a,-11.10', '2026-03-03,b,-22.25',
+    '2026-03-28,Expenses,33.35', '2026-04-01,Pay,100.00'), [5, 'row'])
+  assert.deepEqual(await doubted('Date,Amount EUR,Charge', '2026-03-02,-10.00,2'), [1, 'column'])
+  assert.deepEqual(await doubted('Date,Amount EUR,Status', '2026-03-02,-1.00,✗', '2026-03-03,-2.00,-'), [2, 'status'])
+})
+
+test('a footer with a date confirms the sums, unless a row is unread', async () => {
+  const confirmed = async (day) => {
+    const { sums, unread } = await read('Ancien solde;;;100,00\nDate;Libellé;Débit euros;Crédit euros\n' +
+      `2026-03-02;a;20,00;\n${day};b;;5,00\nSolde;2026-03-31;EUR;;85,00`, { currency: 'EUR' })
+    return [sums[0].confirmed, unread.length]
+  }
+  assert.deepEqual([await confirmed('2026-03-03'), await confirmed('2026-02-30')], [[true, 0], [false, 1]])
+})
+
 test('an export says what it lacks of her records, and what she has on a day nearby', async () => {
   const file = (...rows) => read(['Date,Text,Amount EUR', ...rows].join('\n'))
   const overlap = async (earlier, later) => {
@@ -222,7 +256,17 @@ test('an export says what it lacks of her records, and what she has on a day nea
   // Earlier releases stored a balance as a payment, or took each amount from another column.
   assert.deepEqual(await overlap(file('2026-01-31,Start,-900', rent),
     file('2026-01-31,Saldo anterior,900', rent, pending)), [0, 0, '2026-01-31'])
-  assert.deepEqual(await overlap(file(rent, pending), file(`${rent}1`, `${pending}1`)), [2, 0, '2026-03-02', '2026-03-10'])
+  const billed = read('Date,Text,Amount EUR,Billed EUR\n2026-03-02,Rent,-700.00,-630.00', { settled: { 'column:4': 'amount' } })
+  assert.deepEqual(await overlap(file(rent), billed), [1, 0, '2026-03-02'])
+  // These may be of two accounts, so they are listed, and stop nothing.
+  assert.deepEqual(await overlap(file(rent, pending), file(`${rent}1`, `${pending}1`)), [0, 0, '2026-03-02', '2026-03-10'])
+  assert.deepEqual(await overlap(file(`${rent} USD`, `${pending} USD`), file(rent, pending)), [0, 0, '2026-03-02', '2026-03-10'])
+  // Neither a transfer to another account, an unread row nor another currency makes her records look wrong.
+  const gym = '2026-03-20,Gym,-30'
+  assert.deepEqual(await overlap(file(rent, pending, gym), file('2026-03-01,a,-1', '2026-03-02,Rent,700', '2026-03-25,b,-2')), [1, 0])
+  for (const unread of ['2026-03-10,Bistro,-4O', '2026-13-40,Bistro,-40.00'])
+    assert.deepEqual(await overlap(file(rent, pending, gym), file(rent, unread, gym)), [0, 0])
+  assert.deepEqual(await overlap(file(rent, `${pending} USD`, gym), file(rent, gym)), [0, 0])
   assert.deepEqual(await overlap(file('2026-03-31,Fee,-2'), file('2026-03-31,Fee,-3')), [0, 0])
   assert.deepEqual(await overlap(file('2026-03-31,Inn,-8'), read(ofx1.replace('0402', '0401').replace('CHF', 'EUR'))), [0, 1])
 })

@@ -171,7 +171,8 @@ export default {
   },
   'import.lacking.note':
     'Eine Zahlung war vielleicht vorgemerkt oder wurde falsch gelesen. Nehmen Sie dann den früheren Import zurück, ' +
-    'damit nichts doppelt zählt.',
+    'damit nichts doppelt zählt. Das löscht alles, was er hinzugefügt hat, auch an anderen Tagen: Importieren Sie danach ' +
+    'einen Export, der diese enthält.',
   'import.undo.dated': 'Import vom {time} zurücknehmen',
   'import.fact.in': 'Eingänge',
   'import.fact.out': 'Ausgänge',

@@ -163,7 +163,8 @@ export default {
     other: 'This export covers the days of {count} transactions that you have, and lacks them.',
   },
   'import.lacking.note':
-    'A payment may have been pending, or read wrongly. Then take the earlier import back, so that nothing counts twice.',
+    'A payment may have been pending, or read wrongly. Then take the earlier import back, so that nothing counts twice. ' +
+    'That deletes all that it added, also on other days: afterwards import an export that has those.',
   'import.undo.dated': 'Take back the import of {time}',
   'import.fact.in': 'Money in',
   'import.fact.out': 'Money out',
