@@ -17,7 +17,7 @@ import (
 )
 
 var (
-	seed   = flag.Uint64("seed", 0, "the seed of the run (default: a random one)")
+	seed   = flag.Uint64("seed", 1, "the seed of the run; 0 picks a random one")
 	rounds = flag.Int("rounds", 1, "how often the run plays each scene")
 	only   = flag.String("scene", "", "play only the scenes with this text in their names")
 )
