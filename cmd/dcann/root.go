@@ -1,6 +1,8 @@
 package main
 
 import (
+	"slices"
+
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
@@ -19,17 +21,21 @@ import (
 // and everything else with s.Say.
 func newRootCommand(s *cli.Session) *cobra.Command { return rootOf(s, true) }
 
-// rootFor returns a tree that can run s.Args. Building the servers' commands takes longer than most other commands run,
-// so it leaves them out if it can. A group suggests commands of the whole tree, and a server knows the variables of all.
+// rootFor returns a tree that can run s.Args. Building all commands takes longer than most of them run, so it builds only
+// those that s.Args names if it can. A group suggests commands of the whole tree, and a server knows the variables of all.
 func rootFor(s *cli.Session) *cobra.Command {
 	root := rootOf(s, false)
-	if c, _, err := root.Find(s.Args); err != nil || c.HasSubCommands() || c.Flags().Lookup("config") != nil {
-		return newRootCommand(s)
+	if c, _, err := root.Find(s.Args); err == nil && !c.HasSubCommands() && c.Flags().Lookup("config") == nil {
+		return root
+	}
+	root = newRootCommand(s)
+	if slices.Contains(s.Args, cobra.ShellCompRequestCmd) || slices.Contains(s.Args, cobra.ShellCompNoDescRequestCmd) {
+		cli.CompleteChoices(root)
 	}
 	return root
 }
 
-func rootOf(s *cli.Session, withServers bool) *cobra.Command {
+func rootOf(s *cli.Session, whole bool) *cobra.Command {
 	root := cli.Group("dcann", "data passports: a registry that people own their entries in",
 		`dcann runs a registry of data passports, and is also the tool of its users.
 
@@ -57,8 +63,12 @@ person's data lives and which keys sign the person's permissions.
 		cli.CheckTyped(s, c, args)
 		return nil
 	}
-	root.AddCommand(clientCommands(s)...)
-	if withServers {
+	for name, build := range clientCommands {
+		if whole || slices.Contains(s.Args, name) {
+			root.AddCommand(build(s))
+		}
+	}
+	if whole {
 		root.AddCommand(serverCommands(s)...)
 	}
 	addVersionFlag(root, s)
@@ -73,43 +83,59 @@ person's data lives and which keys sign the person's permissions.
 	return root
 }
 
-// clientCommands returns the top-level commands that every system has.
-func clientCommands(s *cli.Session) []*cobra.Command {
-	walletGroup, offerGroup, strandGroup := holdercmd.NewWalletCommand(s), companycmd.NewOfferCommand(s), passportcmd.NewStrandCommand(s)
-	walletGroup.AddCommand(walletHostCommands(s)...)
-	offerGroup.AddCommand(holdercmd.NewOfferFindCommand(s), holdercmd.NewOfferShowCommand(s), holdercmd.NewOfferAcceptCommand(s))
-	passportGroup := passportcmd.NewPassportCommand(s)
-	passportGroup.AddCommand(holdercmd.NewPassportCloseCommand(s))
-	strandGroup.AddCommand(holdercmd.NewStrandEditCommand(s), holdercmd.NewStrandMoveCommand(s))
-	strandGroup.AddCommand(cli.Writing(orgcmd.NewStrandAcceptCommand(s), orgcmd.NewStrandWithdrawCommand(s))...)
-	return []*cobra.Command{
-		walletGroup,
-		holdercmd.NewVaultCommand(s),
-		holdercmd.NewGrantCommand(s),
-		holdercmd.NewReceiptsCommand(s),
-		holdercmd.NewLinkCommand(s),
-		holdercmd.NewOwedCommand(s),
-		offerGroup,
-		holdercmd.NewWishCommand(s),
-		holdercmd.NewCompareCommand(s),
-		keycmd.NewCommand(s),
-		companycmd.NewVocabularyCommand(s),
-		passportGroup,
-		shapecmd.NewCommand(s),
-		strandGroup,
-		passportcmd.NewSignCommand(s),
-		passportcmd.NewSubmitCommand(s),
-		orgcmd.NewOrgCommand(s),
-		companycmd.NewRequestCommand(s),
-		companycmd.NewFetchCommand(s),
-		companycmd.NewTokenCommand(s),
-		orgcmd.NewAttestCommand(s),
-		verifycmd.NewResolveCommand(s),
-		verifycmd.NewProveCommand(s),
-		verifycmd.NewVerifyCommand(s),
-		verifycmd.NewTrustCommand(s),
-		verifycmd.NewWatchCommand(s),
-		verifycmd.NewHealthCommand(s),
-		newVersionCommand(s),
-	}
+// clientCommands make the top-level commands that every system has.
+var clientCommands = map[string]func(*cli.Session) *cobra.Command{
+	"wallet":     newWalletGroup,
+	"vault":      holdercmd.NewVaultCommand,
+	"grant":      holdercmd.NewGrantCommand,
+	"receipts":   holdercmd.NewReceiptsCommand,
+	"link":       holdercmd.NewLinkCommand,
+	"owed":       holdercmd.NewOwedCommand,
+	"offer":      newOfferGroup,
+	"wish":       holdercmd.NewWishCommand,
+	"compare":    holdercmd.NewCompareCommand,
+	"key":        keycmd.NewCommand,
+	"vocabulary": companycmd.NewVocabularyCommand,
+	"passport":   newPassportGroup,
+	"shape":      shapecmd.NewCommand,
+	"strand":     newStrandGroup,
+	"sign":       passportcmd.NewSignCommand,
+	"submit":     passportcmd.NewSubmitCommand,
+	"org":        orgcmd.NewOrgCommand,
+	"request":    companycmd.NewRequestCommand,
+	"fetch":      companycmd.NewFetchCommand,
+	"token":      companycmd.NewTokenCommand,
+	"attest":     orgcmd.NewAttestCommand,
+	"resolve":    verifycmd.NewResolveCommand,
+	"prove":      verifycmd.NewProveCommand,
+	"verify":     verifycmd.NewVerifyCommand,
+	"trust":      verifycmd.NewTrustCommand,
+	"watch":      verifycmd.NewWatchCommand,
+	"health":     verifycmd.NewHealthCommand,
+	"version":    newVersionCommand,
+}
+
+func newWalletGroup(s *cli.Session) *cobra.Command {
+	c := holdercmd.NewWalletCommand(s)
+	c.AddCommand(walletHostCommands(s)...)
+	return c
+}
+
+func newOfferGroup(s *cli.Session) *cobra.Command {
+	c := companycmd.NewOfferCommand(s)
+	c.AddCommand(holdercmd.NewOfferFindCommand(s), holdercmd.NewOfferShowCommand(s), holdercmd.NewOfferAcceptCommand(s))
+	return c
+}
+
+func newPassportGroup(s *cli.Session) *cobra.Command {
+	c := passportcmd.NewPassportCommand(s)
+	c.AddCommand(holdercmd.NewPassportCloseCommand(s))
+	return c
+}
+
+func newStrandGroup(s *cli.Session) *cobra.Command {
+	c := passportcmd.NewStrandCommand(s)
+	c.AddCommand(holdercmd.NewStrandEditCommand(s), holdercmd.NewStrandMoveCommand(s))
+	c.AddCommand(cli.Writing(orgcmd.NewStrandAcceptCommand(s), orgcmd.NewStrandWithdrawCommand(s))...)
+	return c
 }

@@ -62,17 +62,25 @@ const choicesAnnotation = "dcann_choices"
 
 // Choices names the values that a flag takes, for the shell completion and for Set.
 func Choices(c *cobra.Command, flag string, values ...string) {
-	complete := func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-		return values, cobra.ShellCompDirectiveNoFileComp
-	}
-	if err := c.RegisterFlagCompletionFunc(flag, complete); err != nil {
-		panic("completion of --" + flag + ": " + err.Error()) // a bug: there is no such flag
-	}
 	f := c.Flag(flag)
 	if f.Annotations == nil {
 		f.Annotations = map[string][]string{}
 	}
 	f.Annotations[choicesAnnotation] = values
+}
+
+// CompleteChoices gives the shell completion the Choices of c and of the commands below it. Cobra then keeps the whole
+// tree in memory for good, so call it only to complete.
+func CompleteChoices(c *cobra.Command) {
+	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		if values := f.Annotations[choicesAnnotation]; values != nil {
+			// It fails only if another command has the same flag, and has registered it.
+			_ = c.RegisterFlagCompletionFunc(f.Name, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
+		}
+	})
+	for _, below := range c.Commands() {
+		CompleteChoices(below)
+	}
 }
 
 // SharedFlags returns the flags that all commands share. Each also has an environment variable.
