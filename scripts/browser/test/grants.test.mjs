@@ -29,70 +29,67 @@ async function byKeyboard(p, name) {
   await p.page.keyboard.press('Enter');
 }
 
-for (const prf of [true, false]) {
-  test(`she says no, then yes; the shop reads; she sees it, renews and revokes; the shop is refused (PRF: ${prf})`, async () => {
-    const p = await phone({ prf });
-    const see = (name) => prf && check(p.page, name);
-    await begin(p, { prf });
-    await addFolder(p, 'Purchases');
-    await upload(p, ['2026.json', '{"Shoes":38}', 'application/json']);
-    await visit(p, '#/permissions', 'Permissions');
-    await see('permissions-empty');
-    await visit(p, '#/looked', 'Who looked');
-    await see('looked-empty');
+test('she says no, then yes; the shop reads; she sees it, renews and revokes; the shop is refused', async () => {
+  const p = await phone();
+  await begin(p);
+  await addFolder(p, 'Purchases');
+  await upload(p, ['2026.json', '{"Shoes":38}', 'application/json']);
+  await visit(p, '#/permissions', 'Permissions');
+  await check(p.page, 'permissions-empty');
+  await visit(p, '#/looked', 'Who looked');
+  await check(p.page, 'looked-empty');
 
-    await connect(p);
-    await comeBack(p);
-    await shows(p, question);
-    await see('request');
-    const looks = await p.page.locator('.answer .actions button').evaluateAll((all) =>
-      all.map((button) => [button.className, button.offsetWidth, button.offsetTop]));
-    assert.deepEqual(looks[0], looks[1], 'no and yes look alike');
-    await byKeyboard(p, 'No, decline');
-    await p.page.getByText('You said no').waitFor();
+  await connect(p);
+  await comeBack(p);
+  await shows(p, question);
+  await check(p.page, 'request');
+  const looks = await p.page.locator('.answer .actions button').evaluateAll((all) =>
+    all.map((button) => [button.className, button.offsetWidth, button.offsetTop]));
+  assert.deepEqual(looks[0], looks[1], 'no and yes look alike');
+  await byKeyboard(p, 'No, decline');
+  await p.page.getByText('You said no').waitFor();
 
-    await connect(p);
-    await comeBack(p);
-    await p.page.getByLabel('Allow it for').selectOption('7 days');
-    const uses = async () =>
-      (await p.cdp.send('WebAuthn.getCredentials', { authenticatorId: p.authenticatorId })).credentials[0].signCount;
-    const before = await uses();
-    await byKeyboard(p, 'Yes, allow');
-    await press(p, 'Buy Coffee beans');
-    assert.equal(await uses(), before, 'the passkey that has opened the wallet for this request signs the yes');
-    await p.page.getByText('You have spent €52.50').waitFor();
-    const shop = p.page.url();
+  await connect(p);
+  await comeBack(p);
+  await p.page.getByLabel('Allow it for').selectOption('7 days');
+  const uses = async () =>
+    (await p.cdp.send('WebAuthn.getCredentials', { authenticatorId: p.authenticatorId })).credentials[0].signCount;
+  const before = await uses();
+  await byKeyboard(p, 'Yes, allow');
+  await press(p, 'Buy Coffee beans');
+  assert.equal(await uses(), before, 'the passkey that has opened the wallet for this request signs the yes');
+  await p.page.getByText('You have spent €52.50').waitFor();
+  const shop = p.page.url();
 
-    await reopen(p, '#/looked');
-    await says(p, 'Corner Shop read your data');
-    await says(p, 'Corner Shop added a file');
-    await says(p, 'order of all 3 receipts');
-    await says(p, /^2 accesses$/);
-    await see('looked');
-    assert.doesNotMatch(await p.page.locator('main').innerText(), /\.json/);
-    await byKeyboard(p, /^Corner Shop added a file/);
-    await shows(p, /^Added on \d+ \w+ 20\d\d/);
-    await says(p, 'Coffee beans');
-    await byKeyboard(p, 'Permissions');
-    await shows(p, 'Permissions');
-    await byKeyboard(p, 'Corner Shop');
-    await press(p, 'Renew');
-    await p.page.getByRole('dialog').getByText('for 7 days from now').waitFor();
-    await answer(p, 'Renew');
-    await p.page.getByText('The permission is renewed').waitFor();
-    await shows(p, 'Corner Shop'); // the message comes before the new screen
-    await see('permission');
-    await p.page.goto(shop);
-    await p.page.getByText('You have spent €52.50').waitFor();
+  await reopen(p, '#/looked');
+  await says(p, 'Corner Shop read your data');
+  await says(p, 'Corner Shop added a file');
+  await says(p, 'order of all 3 receipts');
+  await says(p, /^2 accesses$/);
+  await check(p.page, 'looked');
+  assert.doesNotMatch(await p.page.locator('main').innerText(), /\.json/);
+  await byKeyboard(p, /^Corner Shop added a file/);
+  await shows(p, /^Added on \d+ \w+ 20\d\d/);
+  await says(p, 'Coffee beans');
+  await byKeyboard(p, 'Permissions');
+  await shows(p, 'Permissions');
+  await byKeyboard(p, 'Corner Shop');
+  await press(p, 'Renew');
+  await p.page.getByRole('dialog').getByText('for 7 days from now').waitFor();
+  await answer(p, 'Renew');
+  await p.page.getByText('The permission is renewed').waitFor();
+  await shows(p, 'Corner Shop'); // the message comes before the new screen
+  await check(p.page, 'permission');
+  await p.page.goto(shop);
+  await p.page.getByText('You have spent €52.50').waitFor();
 
-    await reopen(p, '#/permissions');
-    await says(p, 'Current (1)');
-    await byKeyboard(p, 'Take back: Corner Shop');
-    await says(p, 'Taken back');
-    await p.page.goto(shop);
-    await p.page.getByText('You have taken your permission back').waitFor();
-  });
-}
+  await reopen(p, '#/permissions');
+  await says(p, 'Current (1)');
+  await byKeyboard(p, 'Take back: Corner Shop');
+  await says(p, 'Taken back');
+  await p.page.goto(shop);
+  await p.page.getByText('You have taken your permission back').waitFor();
+});
 
 test('a newcomer comes from the shop, gets a passport, and says yes with a new folder', async () => {
   const p = await phone();

@@ -6,65 +6,62 @@ import { addFolder, filesUnder, says, upload } from './steps-grants.mjs';
 import { grantOne } from './steps-move.mjs';
 import { answer, begin, comeBack, complains, follow, press, shows, visit } from './steps-passport.mjs';
 
-for (const prf of [true, false]) {
-  test(`she changes her vault, is interrupted twice, and the shop reads on (PRF: ${prf})`, async () => {
-    const p = await phone({ prf });
-    const see = (name) => prf && check(p.page, name);
-    await begin(p, { prf });
-    await addFolder(p, 'Purchases');
-    await upload(p, ['a.json', '{"Shoes":38}'], ['b.json', '{"Socks":2}']);
-    const unwanted = await grantOne(p, { detail: { life: 'P1D' } });
-    await p.page.goto(world.shop.url);
-    await follow(p, 'Connect your passport');
-    await comeBack(p);
-    await press(p, 'Yes, allow');
-    await p.page.getByText('You have spent €40.00').waitFor();
-    const shop = p.page.url();
+test('she changes her vault, is interrupted twice, and the shop reads on', async () => {
+  const p = await phone();
+  await begin(p);
+  await addFolder(p, 'Purchases');
+  await upload(p, ['a.json', '{"Shoes":38}'], ['b.json', '{"Socks":2}']);
+  const unwanted = await grantOne(p, { detail: { life: 'P1D' } });
+  await p.page.goto(world.shop.url);
+  await follow(p, 'Connect your passport');
+  await comeBack(p);
+  await press(p, 'Yes, allow');
+  await p.page.getByText('You have spent €40.00').waitFor();
+  const shop = p.page.url();
 
-    await p.open('#/move-vault');
-    await comeBack(p);
-    await p.page.getByLabel('Vault Two').check();
-    await see('move-vault');
-    await press(p, 'Continue');
-    await says(p, '1 folder · 2 files');
-    await p.page.locator(`input[value=${unwanted}]`).uncheck();
-    await see('move-vault-confirm');
-    await p.page.route(`${world.vault2.url}/s/*/b.json`, (route) => route.abort(), { times: 1 });
-    await press(p, 'Move now');
-    await complains(p, 'The vault does not answer');
-    await p.page.reload();
-    await comeBack(p);
-    await says(p, 'Your folders are still at Vault One');
-    await see('move-vault-resume');
+  await p.open('#/move-vault');
+  await comeBack(p);
+  await p.page.getByLabel('Vault Two').check();
+  await check(p.page, 'move-vault');
+  await press(p, 'Continue');
+  await says(p, '1 folder · 2 files');
+  await p.page.locator(`input[value=${unwanted}]`).uncheck();
+  await check(p.page, 'move-vault-confirm');
+  await p.page.route(`${world.vault2.url}/s/*/b.json`, (route) => route.abort(), { times: 1 });
+  await press(p, 'Move now');
+  await complains(p, 'The vault does not answer');
+  await p.page.reload();
+  await comeBack(p);
+  await says(p, 'Your folders are still at Vault One');
+  await check(p.page, 'move-vault-resume');
 
-    // The shop adds a file during the copy. Then the deposit of the successor fails.
-    const tab = await p.context.newPage();
-    await p.page.route(`${world.vault2.url}/s/*/b.json`, async (route) => {
-      await tab.goto(shop);
-      await tab.getByRole('button', { name: 'Buy Coffee beans' }).click();
-      await tab.getByText('You have spent €54.50').waitFor();
-      await tab.close();
-      await route.continue();
-    }, { times: 1 });
-    await p.page.route(`${world.vault2.url}/dcann/grants`, (route) => route.fetch().then(() => route.abort()), { times: 1 });
-    await press(p, 'Finish the move');
-    await complains(p, 'The vault does not answer');
-    await p.page.reload();
-    await comeBack(p);
-    await says(p, 'Your folders are at Vault Two');
-    await press(p, 'Finish the move');
-    await shows(p, 'You have moved to Vault Two');
-    await see('move-vault-done');
+  // The shop adds a file during the copy. Then the deposit of the successor fails.
+  const tab = await p.context.newPage();
+  await p.page.route(`${world.vault2.url}/s/*/b.json`, async (route) => {
+    await tab.goto(shop);
+    await tab.getByRole('button', { name: 'Buy Coffee beans' }).click();
+    await tab.getByText('You have spent €54.50').waitFor();
+    await tab.close();
+    await route.continue();
+  }, { times: 1 });
+  await p.page.route(`${world.vault2.url}/dcann/grants`, (route) => route.fetch().then(() => route.abort()), { times: 1 });
+  await press(p, 'Finish the move');
+  await complains(p, 'The vault does not answer');
+  await p.page.reload();
+  await comeBack(p);
+  await says(p, 'Your folders are at Vault Two');
+  await press(p, 'Finish the move');
+  await shows(p, 'You have moved to Vault Two');
+  await check(p.page, 'move-vault-done');
 
-    await visit(p, `#/company/${world.shop.id}`, 'Corner Shop');
-    await says(p, 'Current (1)');
-    await assert.rejects(filesUnder(unwanted), { reason: 'revoked' });
-    await visit(p, '#/looked', 'Who looked');
-    await says(p, 'Corner Shop added a file'); // a receipt of the old vault
-    await p.page.goto(shop);
-    await p.page.getByText('You have spent €54.50').waitFor();
-  });
-}
+  await visit(p, `#/company/${world.shop.id}`, 'Corner Shop');
+  await says(p, 'Current (1)');
+  await assert.rejects(filesUnder(unwanted), { reason: 'revoked' });
+  await visit(p, '#/looked', 'Who looked');
+  await says(p, 'Corner Shop added a file'); // a receipt of the old vault
+  await p.page.goto(shop);
+  await p.page.getByText('You have spent €54.50').waitFor();
+});
 
 test('her vault is restored and she confirms a permission; it dies and she takes the folder out', async () => {
   const vault = world.vault2;
