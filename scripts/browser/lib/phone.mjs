@@ -8,19 +8,23 @@ import { patience, world } from './world.mjs';
 
 export const phoneSize = { width: 360, height: 740 };
 
-/** @type {Promise<Browser> | undefined} */
-let browser;
+/** @type {Record<string, Promise<Browser>>} by program */
+let browsers = {};
 
-function launch() {
-  const executablePath = ['chromium', 'chromium-browser', 'google-chrome']
-    .flatMap((name) => (process.env.PATH ?? '').split(delimiter).map((dir) => join(dir, name))).find(existsSync);
-  if (!executablePath) throw new Error('no browser: put chromium or google-chrome on PATH');
-  return chromium.launch({ executablePath, args: ['--disable-gpu', '--disable-quic'] });
+// One renderer serves all sites of a phone, since starting a process costs more than most screens do.
+const flags = ['--disable-gpu', '--disable-software-rasterizer', '--disable-quic', '--disable-site-isolation-trials',
+  '--in-process-gpu', '--num-raster-threads=1', '--disable-smooth-scrolling'];
+
+/** @param {string} program */
+function launch(program) {
+  const executablePath = (process.env.PATH ?? '').split(delimiter).map((dir) => join(dir, program)).find(existsSync);
+  if (!executablePath) throw new Error(`${program} is missing: .ci/run tools installs it`);
+  return chromium.launch({ executablePath, args: flags });
 }
 
 export async function closeBrowser() {
-  await (await browser)?.close();
-  browser = undefined;
+  for (const browser of Object.values(browsers)) await (await browser).close();
+  browsers = {};
 }
 
 /** @type {Phone[]} */
@@ -104,12 +108,12 @@ export class Phone {
 
 /**
  * Returns a new phone with an empty page. Its passkeys belong to that page: another tab of the context has none.
- * @param {{prf?: boolean, synced?: boolean} & import('playwright-core').BrowserContextOptions} [options] prf: whether passkeys
- *   derive secrets; synced: whether they say that they are backed up
+ * @param {{prf?: boolean, synced?: boolean, program?: string} & import('playwright-core').BrowserContextOptions} [options] prf: whether passkeys
+ *   derive secrets; synced: whether they say that they are backed up; program: 'chromium' for what its shell lacks
  */
-export async function phone({ prf = true, synced = false, ...options } = {}) {
-  browser ??= launch();
-  const context = await (await browser).newContext({ viewport: phoneSize, locale: 'en-GB', reducedMotion: 'reduce', ...options });
+export async function phone({ prf = true, synced = false, program = 'chromium-headless-shell', ...options } = {}) {
+  const browser = await (browsers[program] ??= launch(program));
+  const context = await browser.newContext({ viewport: phoneSize, locale: 'en-GB', reducedMotion: 'reduce', ...options });
   context.setDefaultTimeout(Number(process.env.JOURNEY_WAIT ?? 0) * 1000 || patience);
   const page = await context.newPage();
   const made = new Phone(context, page, await context.newCDPSession(page));

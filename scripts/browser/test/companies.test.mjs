@@ -102,7 +102,7 @@ test('a picture that is not shown says why', async () => {
 });
 
 test('Chromium would put the wallet on a home screen', async () => {
-  const p = await phone();
+  const p = await phone({ program: 'chromium' });
   await p.open();
   const { data, errors } = await p.cdp.send('Page.getAppManifest');
   assert.deepEqual(errors, []);
