@@ -58,8 +58,9 @@ const doubtWords = {
   direction: (text) => `Does "${text}" mark money that you spent or received?`,
   column: (text) => `The column "${text}" also holds money. Is it a fee on top of the amount, or the amount in your account?`,
   row: (text) => `Is the row "${text}" a payment, or a balance?`,
-  table: (text) => `Another table begins. Is an amount without a sign, such as ${text}, money that you received or spent?`,
-  balance: () => 'The balance differs from the amounts, however they are read. Rows may be missing, or the columns wrong.',
+  table: () => 'Another table begins. Is an amount without a minus sign there money that you received or spent?',
+  balance: () => 'The balance differs from the amounts, however they are read. Rows may be missing, or the columns wrong. ' +
+    'To ignore the difference keeps every row.',
 }
 
 /** @type {Record<Note['kind'], (where: string) => string>} */
