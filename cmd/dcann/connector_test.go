@@ -70,6 +70,7 @@ func TestConnectorInit(t *testing.T) {
 			{"secret-file: app.secret", "secret-file: absent", "secret-file: .*absent"},
 			{"applications:\n", "applications:\n  twin: {secret-file: app.secret}\n", "same secret"},
 			{"scopes: [profile, email]", "scopes: [profile, mail]", `"mail"`},
+			{"require: nonce", "require: nothing", "expected pkce, nonce or state"},
 			{"data: data", "data: {a: b}", "expected a value or a list of values"},
 		} {
 			writeText(t, file, strings.Replace(good, c.old, c.new, 1))

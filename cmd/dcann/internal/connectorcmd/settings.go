@@ -51,7 +51,8 @@ func (r *role) Add(s *server.Settings) {
 	f.BoolVar(&r.private, "allow-private", false, "reach vaults at private addresses too")
 	f.Var(&r.scopes, "scopes", "what each scope asks for, by its name: months, and the flags of dcann request")
 	f.Var(&r.defaults, "scope-defaults", "the settings of each scope that does not have them itself, such as purpose and life")
-	f.Var(&r.applications, "applications", "by client id: secret[-file], redirect-uris, scopes, webhook, webhook-secret[-file]")
+	f.Var(&r.applications, "applications",
+		"by client id: secret[-file], redirect-uris, scopes, require, webhook, webhook-secret[-file]")
 	f.Var(&r.wallets, "wallets", "the URL of each wallet that the login page suggests, by its name")
 	f.Var(&r.offers, "offers", "the offers to publish, by id: title, tags, scopes, application, redirect-uri")
 }
@@ -141,6 +142,7 @@ func (r *role) addApplication(e process.Entry) (err error) {
 	a, f := customers.Application{ID: e.Name}, pflag.NewFlagSet("", pflag.ContinueOnError)
 	f.StringArrayVar(&a.RedirectURIs, "redirect-uris", nil, "")
 	f.StringSliceVar(&a.Scopes, "scopes", nil, "")
+	f.StringVar((*string)(&a.Require), "require", string(customers.BindPKCE), "")
 	f.StringVar(&a.WebhookURL, "webhook", "", "")
 	secret, webhookSecret := addSecret(f, "secret"), addSecret(f, "webhook-secret")
 	if err := e.Apply(f); err != nil {

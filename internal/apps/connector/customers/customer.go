@@ -1,6 +1,8 @@
 package customers
 
 import (
+	"crypto/sha256"
+	"crypto/subtle"
 	"slices"
 	"time"
 
@@ -15,9 +17,26 @@ type Application struct {
 	Secret       string // for the token endpoint and the API
 	RedirectURIs []string
 	Scopes       []string // that it may ask for
+	Require      Binding  // the least that its logins must send
 
 	WebhookURL    string // empty for none
 	WebhookSecret string // "whsec_" and base64
+}
+
+// Binding is what ties a code to the login that it was issued for (RFC 9700, 2.1.1).
+type Binding string
+
+// The bindings, strongest first. An application that requires one also takes the stronger ones. The zero value is BindPKCE.
+const (
+	BindPKCE  Binding = "pkce"
+	BindNonce Binding = "nonce"
+	BindState Binding = "state" // stops a forged return, and not a stolen code
+)
+
+// HasSecret reports whether text is the application's secret. Its time tells nothing about the secret.
+func (a Application) HasSecret(text string) bool {
+	x, y := sha256.Sum256([]byte(a.Secret)), sha256.Sum256([]byte(text))
+	return subtle.ConstantTimeCompare(x[:], y[:]) == 1 && text != ""
 }
 
 // Customer is a passport as one application knows it.

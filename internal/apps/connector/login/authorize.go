@@ -25,10 +25,11 @@ type login struct {
 	Application string   `json:"a"`
 	RedirectURI string   `json:"r"`
 	Scopes      []string `json:"o"`
-	Challenge   string   `json:"c"`
+	Challenge   string   `json:"c"`          // empty without PKCE
 	State       string   `json:"s,omitzero"` // the application's
 	Nonce       string   `json:"n,omitzero"` // the application's
 	Language    string   `json:"l,omitzero"`
+	FormPost    bool     `json:"f,omitzero"` // the application takes its answer as a form
 }
 
 func (l *login) expires() time.Time { return time.Unix(l.Began, 0).Add(loginLife) }
@@ -44,19 +45,21 @@ func (p *Provider) authorize(w http.ResponseWriter, r *http.Request, keys *keySe
 	decoder.IgnoreUnknownKeys(true)
 	asked, err := op.ParseAuthorizeRequest(r, decoder)
 	if err != nil {
-		return misconfigured("its request cannot be read")
+		return misconfigured("its request cannot be read: send a query or a form of at most 16 KiB, with a number in max_age")
 	}
 	app, ok := p.config.Store.Application(asked.ClientID)
 	switch {
 	case !ok:
-		return misconfigured("client_id is not an application in the connector's settings")
+		return misconfigured("client_id is not an application in the connector's settings: send a name that stands under applications")
 	case !slices.Contains(app.RedirectURIs, asked.RedirectURI):
-		return misconfigured("redirect_uri is not listed for this application in the connector's settings")
+		return misconfigured("redirect_uri is not listed for this application in the connector's settings: " +
+			"add it to redirect-uris, exactly as the client sends it")
 	}
 	now := p.now()
 	l := &login{ID: newID(now), Began: now.Unix(), Application: app.ID, RedirectURI: asked.RedirectURI,
 		Challenge: asked.CodeChallenge, State: asked.State, Nonce: asked.Nonce, Language: languageOf(r),
-		Scopes: slices.DeleteFunc(union(asked.Scopes, nil), func(s string) bool { return s == "" || s == oidc.ScopeOfflineAccess })}
+		FormPost: asked.ResponseMode == oidc.ResponseModeFormPost,
+		Scopes:   slices.DeleteFunc(union(asked.Scopes, nil), func(s string) bool { return s == "" || s == oidc.ScopeOfflineAccess })}
 	if err := p.begin(w, r, keys, l, app, asked); err != nil {
 		return p.turnBack(w, r, l, err)
 	}
@@ -77,15 +80,13 @@ func (p *Provider) begin(w http.ResponseWriter, r *http.Request, keys *keySet, l
 	if err := checkRequest(r.Form, asked); err != nil {
 		return err
 	}
+	if err := checkBinding(app, asked); err != nil {
+		return err
+	}
 	if !slices.Contains(l.Scopes, oidc.ScopeOpenID) {
-		return oidc.ErrInvalidScope().WithDescription("scope must have openid")
+		return oidc.ErrInvalidScope().WithDescription("scope must have openid: add it to the client's scopes")
 	}
-	for _, name := range l.Scopes {
-		if name != oidc.ScopeOpenID && !slices.Contains(app.Scopes, name) {
-			return oidc.ErrInvalidScope().WithDescription("this application does not have the scope %.40s: it has %s",
-				name, strings.Join(union(app.Scopes, []string{oidc.ScopeOpenID}), " "))
-		}
-	}
+	p.dropUnknownScopes(l, app)
 	sealed, err := keys.seal(asCookie, l)
 	switch {
 	case err != nil:
@@ -100,28 +101,66 @@ func (p *Provider) begin(w http.ResponseWriter, r *http.Request, keys *keySet, l
 	return nil
 }
 
-// checkRequest allows the code flow with PKCE alone.
+// dropUnknownScopes ignores the scopes that the application does not have (OpenID Connect Core, 3.1.2.1).
+func (p *Provider) dropUnknownScopes(l *login, app customers.Application) {
+	var known, unknown []string
+	for _, name := range l.Scopes {
+		if name == oidc.ScopeOpenID || slices.Contains(app.Scopes, name) {
+			known = append(known, name)
+		} else {
+			unknown = append(unknown, name)
+		}
+	}
+	l.Scopes = known
+	if unknown != nil {
+		p.config.Log.Warn("a login asks for scopes that its application does not have, and they are ignored",
+			"application", app.ID, "scopes", describe(strings.Join(unknown, " ")))
+	}
+}
+
+// checkBinding refuses a login that sends less than its application requires. PKCE that is begun must be whole.
+func checkBinding(app customers.Application, asked *oidc.AuthRequest) error {
+	const pkce = "send a code_challenge with code_challenge_method=S256"
+	switch {
+	case asked.CodeChallengeMethod == oidc.CodeChallengeMethodS256 && challengeForm.MatchString(asked.CodeChallenge):
+		return nil
+	case asked.CodeChallengeMethod != "" || asked.CodeChallenge != "":
+		return oidc.ErrInvalidRequest().WithDescription("PKCE is incomplete or plain: " + pkce)
+	}
+	sent := customers.BindNonce
+	if asked.Nonce == "" {
+		sent = customers.BindState
+	}
+	switch {
+	case asked.Nonce == "" && asked.State == "":
+		return oidc.ErrInvalidRequest().WithDescription("the request has no PKCE, no nonce and no state: " + pkce)
+	case app.Require == sent || app.Require == customers.BindState:
+		return nil
+	}
+	return oidc.ErrInvalidRequest().WithDescription("PKCE is required: %s, or set 'require: %s' for the application %s "+
+		"in the connector's settings", pkce, sent, app.ID)
+}
+
+// checkRequest allows the code flow alone.
 func checkRequest(form url.Values, asked *oidc.AuthRequest) error {
 	for name, values := range form {
 		if len(values) > 1 {
-			return oidc.ErrInvalidRequest().WithDescription("the request has %.40s twice", name)
+			return oidc.ErrInvalidRequest().WithDescription("the request has %.40s twice: send it once", name)
 		}
 	}
 	switch {
 	case asked.RequestParam != "":
-		return oidc.ErrRequestNotSupported()
+		return oidc.ErrRequestNotSupported().WithDescription("send plain parameters in place of request")
 	case form.Get("request_uri") != "":
-		return &oidc.Error{ErrorType: "request_uri_not_supported"}
+		return &oidc.Error{ErrorType: "request_uri_not_supported", Description: "send plain parameters in place of request_uri"}
 	case asked.ResponseType != oidc.ResponseTypeCode:
-		return &oidc.Error{ErrorType: "unsupported_response_type", Description: "response_type must be code"}
-	case asked.ResponseMode != "" && asked.ResponseMode != oidc.ResponseModeQuery:
-		return oidc.ErrInvalidRequest().WithDescription("response_mode must be query")
-	case asked.CodeChallengeMethod != oidc.CodeChallengeMethodS256 || !challengeForm.MatchString(asked.CodeChallenge):
-		return oidc.ErrInvalidRequest().WithDescription("PKCE is required: send a code_challenge with code_challenge_method=S256")
+		return &oidc.Error{ErrorType: "unsupported_response_type", Description: "response_type must be code: set that in the client"}
+	case asked.ResponseMode != "" && asked.ResponseMode != oidc.ResponseModeQuery && asked.ResponseMode != oidc.ResponseModeFormPost:
+		return oidc.ErrInvalidRequest().WithDescription("response_mode must be query or form_post")
 	case !printable.MatchString(asked.State + asked.Nonce):
 		return oidc.ErrInvalidRequest().WithDescription("state and nonce must be printable ASCII")
 	case slices.Contains(asked.Prompt, oidc.PromptNone):
-		return oidc.ErrLoginRequired().WithDescription("the connector keeps no session: each login goes through her wallet")
+		return oidc.ErrLoginRequired().WithDescription("the connector keeps no session: send the login without prompt=none")
 	}
 	return nil
 }

@@ -27,22 +27,21 @@ func TestWrongRequestsAreRefused(t *testing.T) {
 		{"code_challenge_method", "", "invalid_request", "PKCE"},
 		{"code_challenge_method", "plain", "invalid_request", "PKCE"},
 		{"response_type", "id_token token", "unsupported_response_type", "code"},
-		{"response_mode", "form_post", "invalid_request", "query"},
+		{"response_mode", "fragment", "invalid_request", "query"},
 		{"request", "a.b.c", "request_not_supported", ""},
 		{"request_uri", "https://app.shop.example/request", "request_uri_not_supported", ""},
 		{"prompt", "none", "login_required", ""},
 		{"state", "the state" + strings.Repeat("x", 3000), "invalid_request", "too long"},
 		{"nonce", "\xff", "invalid_request", "ASCII"},
 		{"scope", "email", "invalid_scope", "must have openid"},
-		{"scope", "openid emial", "invalid_scope", "emial"},
 		{"scope", "openid email kept", "invalid_scope", "email and kept differ"},
 		{"scope", "openid viewing", "unauthorized_client", "no accredited use"},
 	} {
 		s.turnedBack(b.authorize(c[0], c[1]), c[2], c[3])
 	}
 	forum := b.authorize("client_id", "forum", "redirect_uri", "https://forum.shop.example/back", "scope", "openid email")
-	if to := forum.Header.Get("Location"); !strings.HasPrefix(to, "https://forum.shop.example/back?error=invalid_scope") {
-		t.Error("an application may ask for another's scope:", to)
+	if r := rogue.Must(grant.ParseLink(b.choose(forum, wallet).Header.Get("Location"))); !r.SignInAlone() {
+		t.Error("an application may ask for another's scope:", r.Ask)
 	}
 	if r := b.begin("openid"); !r.SignInAlone() || r.RedirectURI != issuer+"/answer" {
 		t.Errorf("%+v", r.Ask)

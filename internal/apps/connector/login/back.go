@@ -65,6 +65,9 @@ func (p *Provider) back(w http.ResponseWriter, l *login, answer url.Values) erro
 	if answer.Set("iss", p.config.Issuer); l.State != "" {
 		answer.Set("state", l.State)
 	}
+	if l.FormPost {
+		return p.show(w, http.StatusOK, view{Language: l.Language, Action: l.RedirectURI, Post: answer})
+	}
 	if strings.Contains(l.RedirectURI, "?") {
 		return redirect(w, l.RedirectURI+"&"+answer.Encode())
 	}

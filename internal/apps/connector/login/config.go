@@ -65,6 +65,9 @@ func (c *Config) validate() error {
 		return err
 	}
 	for _, a := range c.Store.Applications() {
+		if !slices.Contains([]customers.Binding{"", customers.BindPKCE, customers.BindNonce, customers.BindState}, a.Require) {
+			return fmt.Errorf("application %s has require: %.40q: expected pkce, nonce or state", a.ID, a.Require)
+		}
 		for _, name := range a.Scopes {
 			if _, ok := c.Scopes[name]; !ok && name != "openid" {
 				return fmt.Errorf("application %s has the scope %.40q: define that under scopes", a.ID, name)

@@ -23,8 +23,16 @@ var (
 	pageCSS string
 
 	pageTemplate = template.Must(template.New("").Parse(pageHTML))
-	styleDigest  = sha256.Sum256([]byte(pageCSS))
 )
+
+// submit is the only script. Without scripts, she presses the form's button.
+const submit = "document.forms[0].submit()"
+
+// hashSource allows one inline text in a Content-Security-Policy.
+func hashSource(text string) string {
+	digest := sha256.Sum256([]byte(text))
+	return "'sha256-" + base64.StdEncoding.EncodeToString(digest[:]) + "'"
+}
 
 // languageOf goes by the application's ui_locales, and then by the browser.
 func languageOf(r *http.Request) string {
@@ -54,13 +62,16 @@ var errNoLogin = &stop{http.StatusBadRequest, "noLogin", ""}
 
 func misconfigured(detail string) error { return &stop{http.StatusBadRequest, "setUp", detail} }
 
-// view is what the template shows: a stop, or the wallets.
+// view is what the template shows: a stop, a form for the application, or the wallets.
 type view struct {
 	Language, Host string
 	Text           map[string]string
 	Style          template.CSS
 
 	Stop, Detail string
+
+	Post   url.Values // goes to Action
+	Script template.JS
 
 	Action, Login string
 	Wallets       []choice
@@ -75,7 +86,7 @@ type choice struct {
 // page makes a handler for a route that browsers visit.
 func (p *Provider) page(handle func(http.ResponseWriter, *http.Request, *keySet) error) http.Handler {
 	// form-action also applies to the redirect, which leads to a wallet or an application.
-	policy := "default-src 'none'; style-src 'sha256-" + base64.StdEncoding.EncodeToString(styleDigest[:]) + "'; img-src data:; " +
+	policy := "default-src 'none'; style-src " + hashSource(pageCSS) + "; script-src " + hashSource(submit) + "; img-src data:; " +
 		"form-action 'self' https: http://localhost:* http://*.localhost:* http://127.0.0.1:*; " +
 		"frame-ancestors 'none'; base-uri 'none'"
 	act := func(w http.ResponseWriter, r *http.Request) error {
@@ -132,7 +143,7 @@ func (p *Provider) showWallets(w http.ResponseWriter, r *http.Request, l *login,
 }
 
 func (p *Provider) show(w http.ResponseWriter, status int, v view) error {
-	v.Host, v.Text, v.Style = p.issuer.Host, texts[v.Language], template.CSS(pageCSS)
+	v.Host, v.Text, v.Style, v.Script = p.issuer.Host, texts[v.Language], template.CSS(pageCSS), submit
 	var page bytes.Buffer
 	if err := pageTemplate.Execute(&page, v); err != nil {
 		return err

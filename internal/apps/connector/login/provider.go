@@ -84,7 +84,7 @@ func (p *Provider) Mount(mux *http.ServeMux) {
 
 	mux.Handle("GET "+base+pathDiscovery, library)
 	mux.Handle("GET "+base+pathKeys, library)
-	mux.Handle("POST "+base+pathToken, challenging(`Basic realm="connector"`, library))
+	mux.Handle("POST "+base+pathToken, challenging(`Basic realm="connector"`, p.takeSecret(library)))
 	for _, method := range []string{"GET ", "POST "} {
 		mux.Handle(method+base+pathUserinfo, challenging(`Bearer error="invalid_token"`, library))
 		mux.Handle(method+base+pathAuthorize, p.page(p.authorize))

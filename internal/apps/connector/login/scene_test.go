@@ -44,7 +44,7 @@ const (
 	callback = "https://app.shop.example/back?from=login"
 	wallet   = "https://wallet.example/"
 	verifier = "a-verifier-of-more-than-forty-three-characters"
-	secret   = "a secret+of the shop"
+	secret   = "a secret+of 100% the shop"
 )
 
 // scene is a provider on a real store, with a real gate. Its browsers and applications call the handler directly.

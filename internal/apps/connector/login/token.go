@@ -2,11 +2,10 @@ package login
 
 import (
 	"context"
-	"crypto/sha256"
-	"crypto/subtle"
 	"errors"
 	"maps"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -61,7 +60,7 @@ func (s server) Discovery(context.Context, *op.Request[struct{}]) (*op.Response,
 
 		ScopesSupported:                   union(slices.Collect(maps.Keys(s.p.config.Scopes)), []string{oidc.ScopeOpenID}),
 		ResponseTypesSupported:            []string{string(oidc.ResponseTypeCode)},
-		ResponseModesSupported:            []string{string(oidc.ResponseModeQuery)},
+		ResponseModesSupported:            []string{string(oidc.ResponseModeQuery), string(oidc.ResponseModeFormPost)},
 		GrantTypesSupported:               client{}.GrantTypes(),
 		CodeChallengeMethodsSupported:     []oidc.CodeChallengeMethod{oidc.CodeChallengeMethodS256},
 		SubjectTypesSupported:             []string{"public"},
@@ -84,17 +83,31 @@ func (s server) Keys(ctx context.Context, _ *op.Request[struct{}]) (*op.Response
 
 func (s server) VerifyClient(_ context.Context, r *op.Request[op.ClientCredentials]) (op.Client, error) {
 	app, _ := s.p.config.Store.Application(r.Data.ClientID)
-	_, raw, _ := (&http.Request{Header: r.Header}).BasicAuth() // many clients do not form-encode it, as RFC 6749 demands
-	if app.Secret == "" || !same(app.Secret, r.Data.ClientSecret) && !same(app.Secret, raw) {
-		return nil, op.NewStatusError(oidc.ErrInvalidClient().WithDescription("client_id or the secret is wrong"),
+	if !app.HasSecret(r.Data.ClientSecret) {
+		return nil, op.NewStatusError(oidc.ErrInvalidClient().WithDescription("client_id or the secret is wrong: "+
+			"send those of an application in the connector's settings, with Basic or in the body"),
 			http.StatusUnauthorized)
 	}
 	return client{id: app.ID}, nil
 }
 
-func same(a, b string) bool {
-	x, y := sha256.Sum256([]byte(a)), sha256.Sum256([]byte(b))
-	return subtle.ConstantTimeCompare(x[:], y[:]) == 1
+// takeSecret prepares a token request for the library, which form-decodes a secret in Basic as RFC 6749 demands. Many
+// clients do not encode it.
+func (p *Provider) takeSecret(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Query().Has("client_secret") {
+			p.config.Log.Warn("a client_secret in the token's URL is deprecated, since proxies log it: " +
+				"send it in the body or with Basic, and change the secret")
+		}
+		if id, raw, ok := r.BasicAuth(); ok {
+			app, _ := p.config.Store.Application(id)
+			if _, err := url.QueryUnescape(raw); err != nil || app.HasSecret(raw) {
+				r = r.Clone(r.Context())
+				r.SetBasicAuth(id, url.QueryEscape(raw))
+			}
+		}
+		next.ServeHTTP(w, r)
+	})
 }
 
 func (s server) CodeExchange(ctx context.Context, r *op.ClientRequest[oidc.AccessTokenRequest]) (*op.Response, error) {
@@ -110,7 +123,7 @@ func (s server) exchange(ctx context.Context, application string, asked *oidc.Ac
 	}
 	var c code
 	if !keys.open(asCode, asked.Code, &c) || c.Login.Application != application {
-		return nil, oidc.ErrInvalidGrant().WithDescription("the code was not issued to this application")
+		return nil, oidc.ErrInvalidGrant().WithDescription("the code was not issued to this application: send it whole, with the login's client_id")
 	}
 	l, now := &c.Login, s.p.now()
 	if fault := c.fault(asked, now); fault != "" {
@@ -130,7 +143,7 @@ func (s server) exchange(ctx context.Context, application string, asked *oidc.Ac
 	if is == answered { // before the code is spent, so that the application can try again after an outage
 		switch claims, err = s.p.claims(ctx, &access); {
 		case errors.Is(err, customers.ErrNotFound):
-			return nil, oidc.ErrInvalidGrant().WithDescription("the customer was signed out or forgotten")
+			return nil, oidc.ErrInvalidGrant().WithDescription("the customer was signed out or forgotten: begin a new login")
 		case err != nil:
 			return nil, err
 		}
@@ -139,7 +152,7 @@ func (s server) exchange(ctx context.Context, application string, asked *oidc.Ac
 	case err != nil:
 		return nil, err
 	case !first || is != answered:
-		return nil, oidc.ErrInvalidGrant().WithDescription("the code was used before, and its tokens have ended now")
+		return nil, oidc.ErrInvalidGrant().WithDescription("the code was used before, and its tokens have ended now: redeem each code once")
 	}
 	return issue(keys, &c, &access, claims)
 }
@@ -149,11 +162,13 @@ func (c *code) fault(asked *oidc.AccessTokenRequest, now time.Time) string {
 	challenge := &oidc.CodeChallenge{Challenge: c.Login.Challenge, Method: oidc.CodeChallengeMethodS256}
 	switch {
 	case now.Sub(time.Unix(c.Time, 0)) > codeLife:
-		return "the code has expired"
+		return "the code has expired: redeem it within a minute"
 	case asked.RedirectURI != c.Login.RedirectURI:
-		return "redirect_uri is not that of the login"
-	case asked.CodeVerifier == "" || !oidc.VerifyCodeChallenge(challenge, asked.CodeVerifier):
-		return "code_verifier does not match the login's code_challenge"
+		return "redirect_uri is not that of the login: send the same in both requests"
+	case c.Login.Challenge == "" && asked.CodeVerifier != "": // somebody may have stripped the challenge (RFC 9700, 4.8.2)
+		return "the login had no code_challenge: send both that and code_verifier, or neither"
+	case c.Login.Challenge != "" && (asked.CodeVerifier == "" || !oidc.VerifyCodeChallenge(challenge, asked.CodeVerifier)):
+		return "code_verifier does not match the login's code_challenge: send the verifier of this login"
 	}
 	return ""
 }

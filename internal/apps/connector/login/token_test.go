@@ -146,7 +146,8 @@ func TestOnlyTheCodeFlowIsOffered(t *testing.T) {
 	s.equal(found, strings.ReplaceAll(`{"issuer":"@","authorization_endpoint":"@/authorize","token_endpoint":"@/token",
 		"userinfo_endpoint":"@/userinfo","jwks_uri":"@/keys",
 		"scopes_supported":["address","email","kept","openid","profile","viewing"],
-		"response_types_supported":["code"],"response_modes_supported":["query"],"grant_types_supported":["authorization_code"],
+		"response_types_supported":["code"],"response_modes_supported":["query","form_post"],
+		"grant_types_supported":["authorization_code"],
 		"code_challenge_methods_supported":["S256"],"subject_types_supported":["public"],"request_uri_parameter_supported":false,
 		"id_token_signing_alg_values_supported":["RS256"],"authorization_response_iss_parameter_supported":true,
 		"token_endpoint_auth_methods_supported":["client_secret_basic","client_secret_post"]}`, "@", issuer))
