@@ -67,6 +67,8 @@ func TestConnectorInit(t *testing.T) {
 			{"  life: P365D\n", "", "expected purpose and life"},
 			{"  app: # its", "  - app: # its", "YAML|yaml|leading"},
 			{"secret-file: app.secret", "secret: short", "at least 24 characters"},
+			{"secret-file: app.secret", `secret: "abcdefghijklmnopqrstuvwxyz\nshort"`, "at least 24 characters"},
+			{"secret-file: app.secret", `secret: "a\nb\nc"`, "two during a change"},
 			{"secret-file: app.secret", "secret-file: absent", "secret-file: .*absent"},
 			{"applications:\n", "applications:\n  twin: {secret-file: app.secret}\n", "same secret"},
 			{"scopes: [profile, email]", "scopes: [profile, mail]", `"mail"`},

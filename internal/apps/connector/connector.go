@@ -49,6 +49,7 @@ type Config struct {
 
 	Vaults http.RoundTripper // see company.Options.Transport
 	Nodes  http.RoundTripper // see resolver.Options.Transport
+	Hooks  http.RoundTripper // see webhooks.Config.Transport
 
 	Clients *limit.Clients // default: no proxy is trusted
 	Log     *slog.Logger   // default: none
@@ -109,7 +110,7 @@ func (c *Connector) join(ctx context.Context, config Config) (err error) {
 	if err != nil {
 		return err
 	}
-	if c.Webhooks, err = webhooks.New(c.Store, webhooks.Config{Log: config.Log}); err != nil {
+	if c.Webhooks, err = webhooks.New(c.Store, webhooks.Config{Transport: config.Hooks, Log: config.Log}); err != nil {
 		return err
 	}
 	public := http.NewServeMux()
@@ -133,6 +134,12 @@ func (c *Connector) Ready() (warnings []string, notReady error) {
 	warnings, notReady = c.health.last()
 	if n := c.News.Stats().VaultsFailing; n > 0 {
 		warnings = append(warnings, fmt.Sprintf("the news of %d of the customers' vaults cannot be read: see the log", n))
+	}
+	hooks := c.Webhooks.Stats()
+	for _, a := range c.Store.Applications() {
+		if hooks[a.ID].Failing {
+			warnings = append(warnings, fmt.Sprintf("the webhook of the application %s keeps failing: see the log", a.ID))
+		}
 	}
 	return warnings, notReady
 }

@@ -26,6 +26,7 @@ var (
 	sent     = describe("webhooks_total", "Tries to deliver a webhook: delivered or failed.", "application", "result")
 	pending  = describe("webhooks_pending", "Events that an application has not taken yet.", "application")
 	oldest   = describe("webhook_oldest_seconds", "Age of the oldest of these events.", "application")
+	failing  = describe("webhook_failing", "1 while an event has failed for five minutes or more.", "application")
 )
 
 // metrics shows the numbers of a connector to Prometheus (docs/monitoring.md).
@@ -55,6 +56,7 @@ func metrics(c *connector.Connector) prometheus.Collector {
 			count(sent, w.Failed, application, "failed")
 			gauge(pending, float64(w.Pending), application)
 			gauge(oldest, w.Oldest.Seconds(), application)
+			gauge(failing, map[bool]float64{true: 1}[w.Failing], application)
 		}
 	})
 }

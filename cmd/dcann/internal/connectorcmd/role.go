@@ -36,6 +36,9 @@ func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err 
 	if err != nil {
 		return nil, err
 	}
+	if config.Hooks, err = env.Session.Network().Transport(); err != nil {
+		return nil, err
+	}
 	if config.Rows, err = openRows(ctx, r.store, env.Service.Data); err != nil {
 		return nil, err
 	}

@@ -138,7 +138,7 @@ func (r *role) addScope(e process.Entry) error {
 	return nil
 }
 
-func (r *role) addApplication(e process.Entry) (err error) {
+func (r *role) addApplication(e process.Entry) error {
 	a, f := customers.Application{ID: e.Name}, pflag.NewFlagSet("", pflag.ContinueOnError)
 	f.StringArrayVar(&a.RedirectURIs, "redirect-uris", nil, "")
 	f.StringSliceVar(&a.Scopes, "scopes", nil, "")
@@ -148,43 +148,59 @@ func (r *role) addApplication(e process.Entry) (err error) {
 	if err := e.Apply(f); err != nil {
 		return err
 	}
-	if a.Secret, err = secret(); err != nil {
+	secrets, err := secret()
+	if err != nil {
 		return err
 	}
-	if a.WebhookSecret, err = webhookSecret(); err != nil {
+	webhookSecrets, err := webhookSecret()
+	if err != nil {
 		return err
 	}
+	shared := func(b customers.Application) bool { return slices.ContainsFunc(secrets, b.HasSecret) }
 	switch {
-	case len(a.Secret) < minSecret:
+	case secrets == nil || slices.ContainsFunc(secrets, func(s string) bool { return len(s) < minSecret }):
 		return fmt.Errorf(`expected a secret of at least %d characters, such as that of "openssl rand -hex 32"`, minSecret)
-	case slices.ContainsFunc(r.settings.Applications, func(b customers.Application) bool { return a.Secret == b.Secret }):
+	case slices.ContainsFunc(r.settings.Applications, shared):
 		return errors.New("another application has the same secret: give each its own, since the API tells them apart by it")
+	}
+	a.Secret, a.WebhookSecret = secrets[0], strings.Join(webhookSecrets, " ")
+	if len(secrets) == 2 {
+		a.SecondSecret = secrets[1]
 	}
 	a.Scopes = strings.Fields(strings.Join(a.Scopes, " ")) // OpenID Connect separates them with spaces
 	r.settings.Applications = append(r.settings.Applications, a)
 	return nil
 }
 
-// addSecret adds the settings NAME and NAME-file. The result returns the secret, or "" if neither is set.
-func addSecret(f *pflag.FlagSet, name string) func() (string, error) {
+// addSecret adds the settings NAME and NAME-file. The result returns their secrets, one of each line: at most two.
+func addSecret(f *pflag.FlagSet, name string) func() ([]string, error) {
 	text, file := f.String(name, "", ""), f.String(name+"-file", "", "")
 	process.Mark(f, process.IsPath, name+"-file")
-	return func() (string, error) {
+	return func() ([]string, error) {
 		if *file != "" && *text != "" {
-			return "", fmt.Errorf("expected %s or %[1]s-file, not both", name)
+			return nil, fmt.Errorf("expected %s or %[1]s-file, not both", name)
 		}
 		if *file != "" {
 			saved, err := cli.ReadText(*file, 4<<10)
 			if err != nil {
-				return "", fmt.Errorf("%s-file: %w", name, err)
+				return nil, fmt.Errorf("%s-file: %w", name, err)
 			}
 			*text = string(saved)
 		}
-		secret := strings.TrimSpace(*text)
-		if strings.ContainsFunc(secret, func(c rune) bool { return c <= ' ' || c > '~' }) {
-			return "", fmt.Errorf("%s: expected the secret alone, in ASCII and without spaces", name)
+		var secrets []string
+		for line := range strings.Lines(*text) {
+			secret := strings.TrimSpace(line)
+			if strings.ContainsFunc(secret, func(c rune) bool { return c <= ' ' || c > '~' }) {
+				return nil, fmt.Errorf("%s: expected the secret alone, in ASCII and without spaces", name)
+			}
+			if secret != "" {
+				secrets = append(secrets, secret)
+			}
 		}
-		return secret, nil
+		if len(secrets) > 2 {
+			return nil, fmt.Errorf("%s: there are %d lines: expected one secret, or two during a change", name, len(secrets))
+		}
+		return secrets, nil
 	}
 }
 

@@ -66,6 +66,9 @@ func New(config Config) http.Handler {
 	a := &api{config, map[[sha256.Size]byte]customers.Application{}}
 	for _, application := range config.Store.Applications() {
 		a.applications[sha256.Sum256([]byte(application.Secret))] = application
+		if application.SecondSecret != "" {
+			a.applications[sha256.Sum256([]byte(application.SecondSecret))] = application
+		}
 	}
 	mux := http.NewServeMux()
 	for pattern, handle := range routes {

@@ -15,12 +15,13 @@ import (
 type Application struct {
 	ID           string // a label: see registry.ValidLabel
 	Secret       string // for the token endpoint and the API
+	SecondSecret string // counts too, while the secret is changed; may be empty
 	RedirectURIs []string
 	Scopes       []string // that it may ask for
 	Require      Binding  // the least that its logins must send
 
 	WebhookURL    string // empty for none
-	WebhookSecret string // "whsec_" and base64
+	WebhookSecret string // "whsec_" and base64; two, with white space between, while it is changed
 }
 
 // Binding is what ties a code to the login that it was issued for (RFC 9700, 2.1.1).
@@ -33,10 +34,10 @@ const (
 	BindState Binding = "state" // stops a forged return, and not a stolen code
 )
 
-// HasSecret reports whether text is the application's secret. Its time tells nothing about the secret.
+// HasSecret reports whether text is a secret of the application. Its time tells nothing about the secrets.
 func (a Application) HasSecret(text string) bool {
-	x, y := sha256.Sum256([]byte(a.Secret)), sha256.Sum256([]byte(text))
-	return subtle.ConstantTimeCompare(x[:], y[:]) == 1 && text != ""
+	first, second, sent := sha256.Sum256([]byte(a.Secret)), sha256.Sum256([]byte(a.SecondSecret)), sha256.Sum256([]byte(text))
+	return subtle.ConstantTimeCompare(first[:], sent[:])|subtle.ConstantTimeCompare(second[:], sent[:]) == 1 && text != ""
 }
 
 // Customer is a passport as one application knows it.

@@ -89,3 +89,11 @@ func TestASecretInTheURLWorksWithAWarning(t *testing.T) {
 		t.Error(log)
 	}
 }
+
+func TestBothSecretsCount(t *testing.T) {
+	s := newScene(t)
+	s.list(customers.Application{ID: "shop", Secret: "new", SecondSecret: secret, RedirectURIs: []string{callback}})
+	s.restart()
+	s.says(s.redeem(s.signIn()), 200, "id_token")
+	s.says(s.redeem(s.signIn(), "client_secret", "new"), 200, "id_token")
+}

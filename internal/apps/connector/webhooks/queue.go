@@ -20,7 +20,7 @@ const (
 // queue orders the pending events of one application. A customer's line is in one place at a time: with a worker, in one
 // of the lists, or behind its timer.
 type queue struct {
-	deliver func(ctx context.Context, id string) bool
+	deliver func(ctx context.Context, id string) (taken bool, wait time.Duration)
 
 	mu           sync.Mutex
 	lines        map[registry.ID]*line
@@ -31,7 +31,8 @@ type queue struct {
 type line struct {
 	customer registry.ID
 	ids      []string
-	failures int // of the first
+	failures int       // of the first
+	failed   time.Time // the first of those
 	timer    *time.Timer
 }
 
@@ -46,7 +47,7 @@ func (r *ready) push(l *line) {
 	r.added.Signal()
 }
 
-func newQueue(deliver func(context.Context, string) bool) *queue {
+func newQueue(deliver func(context.Context, string) (bool, time.Duration)) *queue {
 	q := &queue{deliver: deliver, lines: map[registry.ID]*line{}}
 	q.first.added, q.retry.added = sync.NewCond(&q.mu), sync.NewCond(&q.mu)
 	return q
@@ -95,8 +96,8 @@ func (q *queue) work(ctx context.Context, from *ready, pause time.Duration) {
 		if l == nil {
 			return
 		}
-		taken := q.deliver(ctx, id)
-		if q.settle(l, taken); !taken {
+		taken, wait := q.deliver(ctx, id)
+		if q.settle(l, taken, wait); !taken {
 			customers.Sleep(ctx, pause)
 		}
 	}
@@ -117,12 +118,15 @@ func (q *queue) next(ctx context.Context, from *ready) (*line, string) {
 	return l, l.ids[0]
 }
 
-func (q *queue) settle(l *line, taken bool) {
+func (q *queue) settle(l *line, taken bool, wait time.Duration) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	switch {
 	case !taken:
-		l.timer = time.AfterFunc(min(time.Second<<min(l.failures, 10), maxWait), func() {
+		if l.failures == 0 {
+			l.failed = time.Now()
+		}
+		l.timer = time.AfterFunc(max(wait, min(time.Second<<min(l.failures, 10), maxWait)), func() {
 			q.mu.Lock()
 			defer q.mu.Unlock()
 			q.retry.push(l)
@@ -136,14 +140,15 @@ func (q *queue) settle(l *line, taken bool) {
 	}
 }
 
-// backlog returns how many events wait, and the oldest of them.
-func (q *queue) backlog() (n int, oldest customers.Pending) {
+// backlog returns how many events wait, the oldest of them, and whether one keeps failing.
+func (q *queue) backlog() (n int, oldest customers.Pending, failing bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for _, l := range q.lines {
+		failing = failing || l.failures > 0 && time.Since(l.failed) >= failingAfter
 		if n += len(l.ids); oldest.ID == "" || l.ids[0] < oldest.ID {
 			oldest = customers.Pending{ID: l.ids[0], Customer: l.customer}
 		}
 	}
-	return n, oldest
+	return n, oldest, failing
 }

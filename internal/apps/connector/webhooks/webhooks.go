@@ -30,9 +30,11 @@ import (
 )
 
 const (
-	timeout      = 15 * time.Second // for one delivery
-	secretPrefix = "whsec_"
-	minSecret    = 24 // bytes, as the specification says
+	timeout       = 15 * time.Second // for one delivery
+	secretPrefix  = "whsec_"
+	maxRetryAfter = time.Hour
+	failingAfter  = 5 * time.Minute // of an event's failed attempts: see Stats.Failing
+	minSecret     = 24              // bytes, as the specification says
 )
 
 // Config has the settings of a Sender.
@@ -53,7 +55,7 @@ type Sender struct {
 // endpoint is the webhook of one application.
 type endpoint struct {
 	application, url string
-	signer           *standardwebhooks.Webhook
+	signers          []*standardwebhooks.Webhook
 	outbox           customers.Outbox
 	client           *http.Client
 	log              *slog.Logger
@@ -85,19 +87,31 @@ func New(store *customers.Store, c Config) (*Sender, error) {
 		if u, err := url.Parse(a.WebhookURL); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
 			return nil, fmt.Errorf("application %s: the webhook's URL must begin with https:// or http://, and name a host", a.ID)
 		}
-		key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(strings.TrimSpace(a.WebhookSecret), secretPrefix))
-		if err != nil || len(key) < minSecret {
+		signers, ok := signersOf(a.WebhookSecret)
+		if !ok {
 			return nil, fmt.Errorf("application %s: the webhook's secret must be %s and at least %d random bytes in base64, "+
 				`such as those of "openssl rand -base64 32"`, a.ID, secretPrefix, minSecret)
 		}
-		signer, err := standardwebhooks.NewWebhookRaw(key)
-		if err != nil {
-			return nil, err
-		}
-		s.endpoints = append(s.endpoints, &endpoint{application: a.ID, url: a.WebhookURL, signer: signer,
+		s.endpoints = append(s.endpoints, &endpoint{application: a.ID, url: a.WebhookURL, signers: signers,
 			outbox: store.Outbox(a.ID), client: s.client, log: cmp.Or(c.Log, slog.New(slog.DiscardHandler))})
 	}
 	return s, nil
+}
+
+// signersOf returns a signer for each secret, and reports whether there is one and all are good.
+func signersOf(secrets string) (signers []*standardwebhooks.Webhook, ok bool) {
+	for secret := range strings.FieldsSeq(secrets) {
+		key, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(secret, secretPrefix))
+		if err != nil || len(key) < minSecret {
+			return nil, false
+		}
+		signer, err := standardwebhooks.NewWebhookRaw(key)
+		if err != nil {
+			return nil, false
+		}
+		signers = append(signers, signer)
+	}
+	return signers, signers != nil
 }
 
 // Run delivers until ctx ends. Of several connectors on one store, one delivers at a time.
@@ -134,14 +148,14 @@ func (e *endpoint) run(ctx context.Context, store *customers.Store) {
 	})
 }
 
-// deliver reports whether the event is done with.
-func (e *endpoint) deliver(ctx context.Context, id string) bool {
+// deliver reports whether the event is done with, and otherwise how long the application asks to wait.
+func (e *endpoint) deliver(ctx context.Context, id string) (done bool, wait time.Duration) {
 	event, err := e.outbox.Event(ctx, id)
 	if errors.Is(err, customers.ErrNotFound) { // she was forgotten
-		return true
+		return true, 0
 	}
 	if err == nil {
-		err = e.post(ctx, event)
+		wait, err = e.post(ctx, event)
 	}
 	if err == nil {
 		e.delivered.Add(1)
@@ -153,37 +167,49 @@ func (e *endpoint) deliver(ctx context.Context, id string) bool {
 			e.log.Warn("a webhook was not taken, and will be sent again", "application", e.application, "event", id, "error", err)
 		}
 	}
-	return err == nil
+	return err == nil, wait
 }
 
-func (e *endpoint) post(ctx context.Context, event customers.Event) error {
+func (e *endpoint) post(ctx context.Context, event customers.Event) (wait time.Duration, _ error) {
 	body, err := json.Marshal(event)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	now := time.Now() // of this attempt: receivers refuse an old one
-	signature, err := e.signer.Sign(event.ID, now, body)
-	if err != nil {
-		return err
+	signatures := make([]string, len(e.signers))
+	for i, signer := range e.signers {
+		if signatures[i], err = signer.Sign(event.ID, now, body); err != nil {
+			return 0, err
+		}
 	}
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, e.url, bytes.NewReader(body))
 	if err != nil {
-		return err
+		return 0, err
 	}
 	r.Header.Set("Content-Type", "application/json")
 	r.Header.Set(standardwebhooks.HeaderWebhookID, event.ID)
 	r.Header.Set(standardwebhooks.HeaderWebhookTimestamp, strconv.FormatInt(now.Unix(), 10))
-	r.Header.Set(standardwebhooks.HeaderWebhookSignature, signature)
+	r.Header.Set(standardwebhooks.HeaderWebhookSignature, strings.Join(signatures, " "))
 	answer, err := e.client.Do(r)
 	if err != nil {
-		return cmp.Or(errors.Unwrap(err), err) // without the URL, which may have a secret
+		return 0, cmp.Or(errors.Unwrap(err), err) // without the URL, which may have a secret
 	}
 	defer answer.Body.Close()
 	_, _ = io.CopyN(io.Discard, answer.Body, 4096) // so that the connection is used again
 	if answer.StatusCode/100 != 2 {
-		return fmt.Errorf("the application answered with status %d: expected 2xx", answer.StatusCode)
+		return retryAfter(answer.Header.Get("Retry-After")),
+			fmt.Errorf("the application answered with status %d: expected 2xx", answer.StatusCode)
 	}
-	return nil
+	return 0, nil
+}
+
+// retryAfter reads seconds or a date. The result is not positive for anything else.
+func retryAfter(header string) time.Duration {
+	if date, err := http.ParseTime(header); err == nil {
+		return min(time.Until(date), maxRetryAfter)
+	}
+	seconds, _ := strconv.ParseUint(header, 10, 31) // the largest value if there are more
+	return min(time.Duration(seconds)*time.Second, maxRetryAfter)
 }
 
 // Stats are an application's numbers for metrics. The counters run from the start of the process.
@@ -193,6 +219,8 @@ type Stats struct {
 	// The events that wait, and the age of the oldest. Both are 0 at a connector that does not lead.
 	Pending int
 	Oldest  time.Duration
+
+	Failing bool // the first failed attempt at an event that still waits was at least five minutes ago
 }
 
 // Stats returns the numbers of each application that has a webhook.
@@ -202,7 +230,7 @@ func (s *Sender) Stats() map[string]Stats {
 		stats := Stats{Delivered: e.delivered.Load(), Failed: e.failed.Load()}
 		if q := e.queue.Load(); q != nil {
 			var oldest customers.Pending
-			if stats.Pending, oldest = q.backlog(); stats.Pending > 0 {
+			if stats.Pending, oldest, stats.Failing = q.backlog(); stats.Pending > 0 {
 				stats.Oldest = s.store.Now().Sub(oldest.Time())
 			}
 		}

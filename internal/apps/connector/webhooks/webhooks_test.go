@@ -28,15 +28,16 @@ import (
 // scene is a store, and an application that verifies each webhook. It runs on the clock of synctest.
 type scene struct {
 	*testing.T
-	store  *customers.Store
-	sender *webhooks.Sender
-	secret string
-	grants int
+	store   *customers.Store
+	sender  *webhooks.Sender
+	secrets []string
+	grants  int
 
-	mu       sync.Mutex
-	status   func(registry.ID) int
-	attempts int
-	taken    []customers.Event
+	mu         sync.Mutex
+	status     func(registry.ID) int
+	retryAfter string
+	attempts   int
+	taken      []customers.Event
 }
 
 func open(t *testing.T, a customers.Application) *customers.Store {
@@ -48,9 +49,9 @@ func open(t *testing.T, a customers.Application) *customers.Store {
 
 func play(t *testing.T, status func(registry.ID) int, test func(*scene)) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &scene{T: t, secret: webhooks.NewSecret(), status: status}
+		s := &scene{T: t, secrets: []string{webhooks.NewSecret(), webhooks.NewSecret()}, status: status}
 		s.store = open(t, customers.Application{ID: "shop", WebhookURL: "http://application.test/hook",
-			WebhookSecret: s.secret + "\n"})
+			WebhookSecret: strings.Join(s.secrets, "\n") + "\n"})
 		s.sender = rogue.Must(webhooks.New(s.store, webhooks.Config{Transport: s}))
 		ctx, cancel := context.WithCancel(t.Context())
 		var running sync.WaitGroup
@@ -63,13 +64,15 @@ func play(t *testing.T, status func(registry.ID) int, test func(*scene)) {
 func (s *scene) RoundTrip(r *http.Request) (*http.Response, error) {
 	body, e := rogue.Must(io.ReadAll(r.Body)), customers.Event{}
 	rogue.Must(0, json.Unmarshal(body, &e))
-	if err := rogue.Must(standardwebhooks.NewWebhook(s.secret)).Verify(body, r.Header); err != nil ||
-		r.Header.Get("webhook-id") != e.ID {
-		s.Errorf("the webhook %s with the id %s: %v", body, r.Header.Get("webhook-id"), err)
+	for _, secret := range s.secrets {
+		if err := rogue.Must(standardwebhooks.NewWebhook(secret)).Verify(body, r.Header); err != nil ||
+			r.Header.Get("webhook-id") != e.ID {
+			s.Errorf("the webhook %s with the id %s: %v", body, r.Header.Get("webhook-id"), err)
+		}
 	}
 	s.mu.Lock()
 	s.attempts++
-	status := s.status(e.Data.Customer)
+	status, retryAfter := s.status(e.Data.Customer), s.retryAfter
 	if status/100 == 2 {
 		s.taken = append(s.taken, e)
 	}
@@ -80,6 +83,7 @@ func (s *scene) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	answer := httptest.NewRecorder()
 	answer.Header().Set("Location", "http://application.test/login")
+	answer.Header().Set("Retry-After", retryAfter)
 	answer.WriteHeader(status)
 	return answer.Result(), nil
 }
@@ -118,7 +122,8 @@ func TestAnApplicationThatWasDownForADayGetsAllInOrder(t *testing.T) {
 		}
 		s.after(24 * time.Hour)
 		rogue.Must(0, s.store.Prune(s.Context()))
-		if got := s.sender.Stats()["shop"]; got.Pending != 20 || got.Oldest.Round(time.Hour) != 24*time.Hour || got.Failed > 4*300 {
+		if got := s.sender.Stats()["shop"]; got.Pending != 20 || got.Oldest.Round(time.Hour) != 24*time.Hour || got.Failed > 4*300 ||
+			!got.Failing {
 			s.Errorf("%+v", got)
 		}
 		s.recover()
@@ -129,7 +134,7 @@ func TestAnApplicationThatWasDownForADayGetsAllInOrder(t *testing.T) {
 			}
 			last[e.Data.Customer] = e.ID
 		}
-		if got := s.sender.Stats()["shop"]; len(taken) != 20 || got.Pending != 0 {
+		if got := s.sender.Stats()["shop"]; len(taken) != 20 || got.Pending != 0 || got.Failing {
 			s.Errorf("%d were taken: %+v", len(taken), got)
 		}
 	})
@@ -146,6 +151,25 @@ func TestFailingCustomersBlockNoOther(t *testing.T) {
 			s.raise(0)
 			if taken := s.after(0); len(taken) != 1 || s.attempts > 100+16*121 {
 				s.Errorf("after status %d: %d were taken in %d attempts", failure, len(taken), s.attempts)
+			}
+		})
+	}
+}
+
+func TestRetryAfterCountsUpToAnHour(t *testing.T) {
+	for header, want := range map[string]time.Duration{"600": 10 * time.Minute, "99999999999999999999": time.Hour, "-5": time.Second,
+		"Sat, 01 Jan 2000 00:20:00 GMT": 20 * time.Minute, "soon": time.Second} {
+		play(t, func(registry.ID) int { return http.StatusTooManyRequests }, func(s *scene) {
+			s.mu.Lock()
+			s.retryAfter = header
+			s.mu.Unlock()
+			s.raise(0)
+			if s.after(0); s.sender.Stats()["shop"].Failing {
+				s.Error("one failure counts as lasting")
+			}
+			s.recover()
+			if early, late := len(s.after(want-time.Millisecond)), len(s.after(time.Second)); early != 0 || late != 1 {
+				s.Errorf("Retry-After %s: %d were taken before %v, and %d after", header, early, want, late)
 			}
 		})
 	}
