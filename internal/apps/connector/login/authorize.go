@@ -60,12 +60,15 @@ func (p *Provider) authorize(w http.ResponseWriter, r *http.Request, keys *keySe
 		Challenge: asked.CodeChallenge, State: asked.State, Nonce: asked.Nonce, Language: languageOf(r),
 		FormPost: asked.ResponseMode == oidc.ResponseModeFormPost,
 		Scopes:   slices.DeleteFunc(union(asked.Scopes, nil), func(s string) bool { return s == "" || s == oidc.ScopeOfflineAccess })}
+	returning := p.jar.get(r, cookieWorked) != ""
+	if returning && !slices.Contains(asked.Prompt, oidc.PromptNone) { // before the login's cookie takes the header's room
+		p.jar.set(w, cookieWorked, "", -time.Second)
+	}
 	if err := p.begin(w, r, keys, l, app, asked); err != nil {
 		return p.turnBack(w, r, l, err)
 	}
 	p.begun.Add(1)
-	if p.jar.get(r, cookieWorked) != "" {
-		p.jar.set(w, cookieWorked, "", -time.Second)
+	if returning {
 		wallet, ok := p.config.walletURL(p.jar.get(r, cookieWallet))
 		if ok && !slices.Contains(asked.Prompt, oidc.PromptSelectAccount) {
 			return p.toWallet(w, r, keys, l, wallet, "&returning=1")
@@ -91,7 +94,7 @@ func (p *Provider) begin(w http.ResponseWriter, r *http.Request, keys *keySet, l
 	switch {
 	case err != nil:
 		return err
-	case len(sealed) > maxCookies:
+	case len(sealed) > maxLogin:
 		return oidc.ErrInvalidRequest().WithDescription("state and nonce are too long: keep them within 1,500 characters together")
 	}
 	if _, err := p.request(r.Context(), l, l.ID); err != nil { // so that she chooses no wallet in vain
@@ -231,6 +234,8 @@ func (p *Provider) toWallet(w http.ResponseWriter, r *http.Request, keys *keySet
 	if err != nil {
 		return p.turnBack(w, r, l, err)
 	}
-	p.jar.set(w, cookieWallet, wallet, walletMemory)
-	return redirect(w, request.Link(wallet)+hint)
+	if size := len(url.QueryEscape(wallet)); size <= grant.MaxURL && size+cookieExtra <= headerRoom(w) {
+		p.jar.set(w, cookieWallet, wallet, walletMemory)
+	}
+	return p.redirect(w, l, request.Link(wallet)+hint)
 }

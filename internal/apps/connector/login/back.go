@@ -69,12 +69,16 @@ func (p *Provider) back(w http.ResponseWriter, l *login, answer url.Values) erro
 		return p.show(w, http.StatusOK, view{Language: l.Language, Action: l.RedirectURI, Post: answer})
 	}
 	if strings.Contains(l.RedirectURI, "?") {
-		return redirect(w, l.RedirectURI+"&"+answer.Encode())
+		return p.redirect(w, l, l.RedirectURI+"&"+answer.Encode())
 	}
-	return redirect(w, l.RedirectURI+"?"+answer.Encode())
+	return p.redirect(w, l, l.RedirectURI+"?"+answer.Encode())
 }
 
-func redirect(w http.ResponseWriter, to string) error {
+// redirect answers with a page that leads on, if a proxy would refuse so long a header.
+func (p *Provider) redirect(w http.ResponseWriter, l *login, to string) error {
+	if len(to) > headerRoom(w) {
+		return p.show(w, http.StatusOK, view{Language: l.Language, Next: to})
+	}
 	w.Header().Set("Location", to)
 	w.WriteHeader(http.StatusSeeOther)
 	return nil

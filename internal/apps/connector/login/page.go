@@ -62,7 +62,7 @@ var errNoLogin = &stop{http.StatusBadRequest, "noLogin", ""}
 
 func misconfigured(detail string) error { return &stop{http.StatusBadRequest, "setUp", detail} }
 
-// view is what the template shows: a stop, a form for the application, or the wallets.
+// view is what the template shows: a stop, a form for the application, a redirect, or the wallets.
 type view struct {
 	Language, Host string
 	Text           map[string]string
@@ -72,6 +72,7 @@ type view struct {
 
 	Post   url.Values // goes to Action
 	Script template.JS
+	Next   string // an address that is too long for a header
 
 	Action, Login string
 	Wallets       []choice
@@ -83,6 +84,22 @@ type choice struct {
 	Last bool
 }
 
+// inBackground reports whether a browser loads this as a part of a page, or ahead of time. A script outside a browser sends
+// no destination. A frame may ask with prompt=none, which is always refused and begins nothing.
+func inBackground(r *http.Request) bool {
+	mode := r.Header.Get("Sec-Fetch-Mode")
+	switch dest := r.Header.Get("Sec-Fetch-Dest"); {
+	case strings.Contains(r.Header.Get("Sec-Purpose"), "prefetch"):
+		return true
+	case dest == "empty": // as which a service worker passes a navigation on
+		return mode != "navigate" && mode != "same-origin"
+	case dest == "iframe":
+		return !strings.HasSuffix(r.URL.Path, pathAuthorize) || r.URL.Query().Get("prompt") != "none"
+	default:
+		return dest != "" && dest != "document"
+	}
+}
+
 // page makes a handler for a route that browsers visit.
 func (p *Provider) page(handle func(http.ResponseWriter, *http.Request, *keySet) error) http.Handler {
 	// form-action also applies to the redirect, which leads to a wallet or an application.
@@ -90,6 +107,9 @@ func (p *Provider) page(handle func(http.ResponseWriter, *http.Request, *keySet)
 		"form-action 'self' https: http://localhost:* http://*.localhost:* http://127.0.0.1:*; " +
 		"frame-ancestors 'none'; base-uri 'none'"
 	act := func(w http.ResponseWriter, r *http.Request) error {
+		if inBackground(r) {
+			return &stop{http.StatusForbidden, "background", ""}
+		}
 		if wait := p.pages.Take(p.config.Clients.Source(r), 1, p.now()); wait > 0 {
 			w.Header().Set("Retry-After", strconv.Itoa(int(wait.Seconds())+1))
 			return &stop{http.StatusTooManyRequests, "tooMany", ""}
