@@ -284,7 +284,7 @@ components:
         granted: {$ref: "#/components/schemas/Time"}
         expires: {$ref: "#/components/schemas/Time"}
         ended: {$ref: "#/components/schemas/Time"}
-        deleteBy: {$ref: "#/components/schemas/Time", description: When all that was read under it must be deleted.}
+        deleteBy: {$ref: "#/components/schemas/Time", description: When all that was read under it must be deleted. A suspended one has it while her passport has ended.}
     Record: {type: object, additionalProperties: true, description: "dcann shape show SHAPE prints its schema."}
     RecordLine:
       type: object

@@ -108,6 +108,7 @@ type Permission struct {
 
 	Granted time.Time `json:"granted"`
 	Ended   time.Time `json:"ended,omitzero"`
+	Closed  time.Time `json:"closed,omitzero"` // when her registry proved that her passport has ended. She may undo that
 
 	Warned  bool      `json:"warned,omitzero"`  // the event "expiring" was raised for this grant
 	Recheck time.Time `json:"recheck,omitzero"` // when a job asks again whether it is still suspended
@@ -116,13 +117,17 @@ type Permission struct {
 // Expires returns the end of the present grant's life.
 func (p *Permission) Expires() time.Time { return time.Unix(p.Content.Exp, 0).UTC() }
 
-// DeleteBy returns when the last of what was read under an ended permission must be deleted: its end plus the promised
-// retention. It is zero for a permission that has not ended.
+// DeleteBy returns when the last of what was read under a permission must be deleted: its end, or the earlier end of
+// her passport, plus the promised retention. It is zero while neither has ended.
 func (p *Permission) DeleteBy() time.Time {
-	if !p.State.Ended() {
-		return time.Time{}
+	end := p.Closed
+	if p.State.Ended() && (end.IsZero() || p.Ended.Before(end)) {
+		end = p.Ended
 	}
-	return p.Ended.AddDate(0, 0, int(p.Content.Retention))
+	if end.IsZero() {
+		return end
+	}
+	return end.AddDate(0, 0, int(p.Content.Retention))
 }
 
 // hold makes g the present grant.
@@ -133,6 +138,7 @@ func (p *Permission) hold(g *grant.Grant) {
 		p.Links = append(p.Links, link.Kind)
 	}
 	p.State, p.Reason, p.Ended, p.Warned, p.Recheck = Active, "", time.Time{}, false, time.Time{}
+	p.Closed = time.Time{}
 }
 
 // stub returns as much of the grant as package company needs. It fetches the signed text from the vault.

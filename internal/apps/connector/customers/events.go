@@ -44,7 +44,7 @@ type EventData struct {
 	Offer      string       `json:"offer,omitzero"`
 	Expires    time.Time    `json:"expires,omitzero"`  // unless it has ended
 	Reason     grant.Reason `json:"reason,omitzero"`   // if it is suspended, or was given up
-	DeleteBy   time.Time    `json:"deleteBy,omitzero"` // if it has ended
+	DeleteBy   time.Time    `json:"deleteBy,omitzero"` // if it has ended, or her passport has
 }
 
 // The errors of Store.Events.

@@ -245,7 +245,8 @@ func (q Jobs) Passport(ctx context.Context, j Job) (passport registry.ID, _ erro
 }
 
 // SignOut ends the sign-ins whose keys her record does not have in use. holder was proved after the time asked. A later
-// sign-in may have a key that is newer than that proof, and has a job of its own.
+// sign-in may have a key that is newer than that proof, and has a job of its own. SignOut also notes whether her passport
+// has ended.
 func (q Jobs) SignOut(ctx context.Context, j Job, holder grant.Party, asked time.Time) error {
 	gone := func(s SignIn) bool { return !holder.Lists(s.Key, registry.UseGrant) }
 	return q.editSubject(ctx, j, func(c *account) {
@@ -254,6 +255,7 @@ func (q Jobs) SignOut(ctx context.Context, j Job, holder grant.Party, asked time
 		if len(c.SignIns) < before {
 			c.raise(EventSignedOut, nil)
 		}
+		c.passportEnded(holder.Record == nil, asked)
 		if slices.ContainsFunc(c.SignIns, gone) {
 			c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now.Add(time.Second)))
 		}

@@ -234,6 +234,8 @@ func (c *account) saw(p *Permission, g *grant.Grant) {
 	case p.State != Revoked && p.precedes(g):
 		p.hold(g)
 		c.raise(EventReplaced, p)
+	case !p.Closed.IsZero(): // a gate may lag behind her registry, which decides
+		c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now))
 	case p.State == Suspended && p.Grant == g.Name:
 		p.State, p.Reason = Active, ""
 		c.raise(EventResumed, p)
@@ -249,7 +251,10 @@ func (c *account) changed(p *Permission) {
 // suspend notes a refusal that may pass. It is checked again after an hour, and each day while the reason stays.
 func (c *account) suspend(p *Permission, why grant.Reason) {
 	wait := 24 * time.Hour
-	if p.State != Suspended || p.Reason != why {
+	if closed := !p.Closed.IsZero(); closed != (why == grant.PassportInactive) { // her registry decides
+		c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now))
+	}
+	if p.Closed.IsZero() && (p.State != Suspended || p.Reason != why) {
 		p.State, p.Reason, wait = Suspended, why, time.Hour
 		c.raise(EventSuspended, p)
 	}
@@ -259,6 +264,23 @@ func (c *account) suspend(p *Permission, why grant.Reason) {
 	if !p.Recheck.After(c.t.now) {
 		p.Recheck = c.t.now.Add(wait)
 		c.t.schedule(grantJob(CheckGrant, p.ref(), p.Recheck))
+	}
+}
+
+// passportEnded applies what her registry has proved after the time asked. The end of her passport suspends each live
+// permission with a date to delete. If she undoes it, the date is withdrawn, and her vault is asked again.
+func (c *account) passportEnded(ended bool, asked time.Time) {
+	for i := range c.Permissions {
+		switch p := &c.Permissions[i]; {
+		case p.State.Ended():
+		case ended && p.Closed.IsZero():
+			p.State, p.Reason, p.Closed = Suspended, grant.PassportInactive, c.t.now
+			c.raise(EventSuspended, p)
+		case !ended && !p.Closed.IsZero() && !p.Closed.After(asked):
+			p.State, p.Reason, p.Closed = Active, "", time.Time{}
+			c.raise(EventResumed, p)
+			c.t.schedule(grantJob(CheckGrant, p.ref(), c.t.now.Add(settle)))
+		}
 	}
 }
 

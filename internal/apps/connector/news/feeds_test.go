@@ -5,9 +5,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/internal/apps/connector/customers"
 	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 func TestARestoredRegistryHidesNoSignOut(t *testing.T) {
@@ -18,9 +21,31 @@ func TestARestoredRegistryHidesNoSignOut(t *testing.T) {
 		s.settle()
 		gone.Deactivate()
 		s.feed <- func(w http.ResponseWriter, _ *http.Request) { rogue.Refuse(w, registry.Conflict) }
-		s.expect(gone, "granted", "signed-out")
+		s.expect(gone, "granted", "signed-out", "suspended")
 		s.announce(stays.ID) // the connector follows the events again
 		s.settle()
 		s.expect(stays, "granted")
+	})
+}
+
+func TestTheEndOfHerPassportHasADateToDeleteUntilSheUndoesIt(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		h := s.customer(s.vault)
+		s.Pass(11 * time.Second) // past the checks that follow a sign-in
+		s.settle()
+		kill(s.vault)
+		h.Deactivate()
+		s.announce(h.ID)
+		got := s.expect(h, "granted", "signed-out", "suspended")
+		if got.Reason != grant.PassportInactive || got.DeleteBy.Sub(s.Now()).Round(time.Hour) != 30*24*time.Hour {
+			t.Errorf("%+v", got)
+		}
+		s.settle()
+		job := customers.Job{Subject: wire.Subject(h.ID.Subject()).String()}
+		rogue.Must(0, s.store.Jobs().SignOut(s.Context(), job, grant.Party{Record: &h.Record.Record}, s.Now()))
+		if got := s.expect(h, "granted", "signed-out", "suspended", "resumed"); !got.DeleteBy.IsZero() {
+			t.Errorf("%+v", got)
+		}
 	})
 }
