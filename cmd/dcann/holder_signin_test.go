@@ -6,9 +6,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/grant"
 )
 
@@ -61,5 +63,46 @@ func TestASignInMakesNoSecondGrant(t *testing.T) {
 		p.must("grant", "revoke", string(first))
 		signIn(since("2026-02"))
 		p.hasGrants("live", "revoked")
+	})
+}
+
+func TestAnOldYesDoesNotBlockNewData(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		first, second := m.vault("Vault"), m.vault("Other")
+		p, _ := m.alice(first)
+		by := m.organisation("Tea Shop", "--role", "recipient", "--domain", "shop.example",
+			"--use", "Marketing:Name+EmailAddress+PhysicalAddress")
+		signIn := func(want string, flags ...string) grant.Name {
+			t.Helper()
+			time.Sleep(2 * time.Second) // a grant's time is in seconds
+			link := m.request(func(a *grant.Ask, signer *grant.Signer) {
+				const pd = dpv.PersonalDataPrefix
+				*signer, a.SignIn, a.Class = by, true, []string{pd + "Name", pd + "EmailAddress", pd + "PhysicalAddress"}
+			})
+			var g holder.Grant
+			m.check(json.Unmarshal([]byte(p.must(append([]string{"grant", "approve", "--yes", "-o", "json", link}, flags...)...)), &g))
+			if got := strings.Join(slices.Sorted(slices.Values(g.Strands)), " "); got != want {
+				t.Fatalf("the sign-in gives %q: expected %q", got, want)
+			}
+			return g.Name
+		}
+		add := func(strand, class string, v *testVault) {
+			p.must("vault", "add", strand, "--class", class, "--provider", v.id)
+		}
+		p.must("grant", "revoke", string(signIn("name"))) // she had none of the data
+
+		add("home", "PhysicalAddress", first)
+		add("work", "PhysicalAddress", second)
+		p.must("grant", "revoke", string(signIn("home name")))
+
+		old := signIn("name", "--strand", "name")
+		if signIn("name") != old {
+			t.Error("she is asked again for what she has left out")
+		}
+		add("email", "EmailAddress", first)
+		if wider := signIn("email name"); signIn("email name") != wider {
+			t.Error("she is asked at each login")
+		}
 	})
 }

@@ -38,6 +38,7 @@ type Consent struct {
 	store   *grantStore
 	grants  *Grants
 	links   *Links
+	vaults  *Vaults
 }
 
 // check returns the company that has signed a request, if the request may be shown to her.
@@ -83,11 +84,22 @@ func (cs *Consent) Approve(ctx context.Context, r *grant.Request, names []string
 	switch g, found, err := cs.covering(ctx, r, company); {
 	case err != nil:
 		return Answer{}, err
+	case found && cs.undecided(g, r.Ask) != nil:
+		added := cs.undecided(g, r.Ask)
+		cs.device.say("you have added %s since your last yes, so you are asked again", strings.Join(added, ", "))
+		if names == nil { // what she has left out stays out
+			names = append(cs.fitting(r.Ask, g), added...)
+		}
+		if since == "" && len(ask.Shapes) > 0 {
+			ask.Since = max(ask.Since, g.Since)
+		}
 	case found:
 		if err := g.checkKept(names, life, since); err != nil {
 			return Answer{}, err
 		}
 		return cs.confirmSignIn(r, who, g)
+	case r.SignIn && names == nil:
+		names = cs.fitting(r.Ask, nil)
 	}
 	return cs.grantAnew(ctx, r, ask, who, company.Epoch, names, showing)
 }
@@ -100,6 +112,11 @@ func (cs *Consent) grantAnew(ctx context.Context, r *grant.Request, ask grant.As
 		return Answer{}, err
 	}
 	p, err := cs.pickFor(r.Ask, names)
+	var empty registry.Strand
+	if r.SignIn && names == nil && !r.LinksAlone() && cs.record.unsure == nil && len(cs.record.providers()) > 0 {
+		empty = cs.emptyStrand(r.Ask)
+		p, err = picked{provider: empty.Provider, names: []string{empty.ID}}, nil
+	}
 	if err != nil {
 		return Answer{}, err
 	}
@@ -111,6 +128,9 @@ func (cs *Consent) grantAnew(ctx context.Context, r *grant.Request, ask grant.As
 	if err != nil {
 		return Answer{}, err
 	}
+	if empty.ID != "" {
+		gives = append(gives, "You have none of this data. A yes adds the empty strand "+empty.ID+" to your passport.")
+	}
 	if r.SignIn {
 		gives = append(gives, "A yes also signs you in. "+samePassport)
 	}
@@ -118,6 +138,13 @@ func (cs *Consent) grantAnew(ctx context.Context, r *grant.Request, ask grant.As
 		cs.parties.shownLines(&grant.Content{Links: links}), gives, cs.hasAlready(ctx, r.Company, p.provider))
 	if yes, err := cs.device.Confirm(lines, "Do you grant this?"); err != nil || !yes {
 		return Answer{Link: r.Denied()}, err
+	}
+	if empty.ID != "" {
+		added, err := cs.vaults.Add(ctx, empty, "")
+		if err != nil {
+			return Answer{}, err
+		}
+		p.paths = []string{added.Path}
 	}
 	c := r.Approve(p.provider, p.paths, epoch, ask.Life, s.Gate.Now())
 	c.Links, c.Since = links, ask.Since

@@ -18,15 +18,16 @@ import (
 
 // record is her passport as the registry has proved it, with this device's keys and the strands that it knows.
 type record struct {
-	device  *Device
-	keys    keys
-	country registry.Country // where the passport lives
-	current *registry.Record // in force
-	status  registry.Status
-	ended   bool                  // it is deactivated
-	records []*registry.Record    // of all operations, undone ones too
-	known   []registry.Disclosure // of her strands, past ones too
-	unsure  error                 // why strands of her other devices may be missing in known; its kind is Unavailable
+	device     *Device
+	keys       keys
+	country    registry.Country // where the passport lives
+	current    *registry.Record // in force
+	status     registry.Status
+	ended      bool                  // it is deactivated
+	records    []*registry.Record    // of all operations, undone ones too
+	operations []registry.Accepted   // empty if the kept proof stands in
+	known      []registry.Disclosure // of her strands, past ones too
+	unsure     error                 // why strands of her other devices may be missing in known; its kind is Unavailable
 }
 
 // open is load for a command that can do without the registry: the kept proof stands in.
@@ -57,7 +58,7 @@ func (rec *record) history(ctx context.Context) (*registry.Replay, error) {
 	}
 	before := rec.current
 	rec.current, rec.records, rec.country = history.InForce(), inventory.Records(history.Operations()), inventory.Country(history)
-	rec.status = history.Lineage().Status
+	rec.status, rec.operations = history.Lineage().Status, history.Operations()
 	rec.ended = rec.status != registry.Active
 	kept, err := rec.device.Wallet.Dir.Strands(rec.device.Owner.Passport)
 	for _, d := range append(history.Held(), kept...) {
@@ -140,6 +141,20 @@ func (rec *record) strands() (list []registry.Disclosure) {
 	}
 	slices.SortFunc(list, func(a, b registry.Disclosure) int { return strings.Compare(a.Strand.ID, b.Strand.ID) })
 	return slices.CompactFunc(list, func(a, b registry.Disclosure) bool { return a.Digest == b.Digest })
+}
+
+// strandsAt returns the strands that her passport had before a time in seconds, as far as this device knows them.
+func (rec *record) strandsAt(when int64) []registry.Disclosure {
+	if rec.operations == nil {
+		return rec.strands()
+	}
+	then := new(registry.Record)
+	for _, o := range rec.operations {
+		if o.Operation.Record != nil && !o.Undone && o.Time.Time().Unix() < when {
+			then = o.Operation.Record
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(rec.known), func(d registry.Disclosure) bool { return !slices.Contains(then.Strands, d.Digest) })
 }
 
 // strand returns the strand in force with this name. The error's kind is NotFound, or Unavailable if another device

@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/dcann/dcann/internal/holder/lifecycle"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -14,8 +16,9 @@ import (
 const samePassport = "They learn your passport's identifier. " +
 	"All companies see the same one, so they can tell that you are one person."
 
-// covering returns the live grant that covers a request for a sign-in and ends last, or none. It fails if only a grant
-// at a vault that cannot be reached may cover the request: a new grant would then be a second one.
+// covering returns the live grant that covers a request for a sign-in and ends last, or none. One that leaves nothing
+// undecided comes first. It fails if only a grant at a vault that cannot be reached may cover the request: a new grant
+// would then be a second one.
 func (cs *Consent) covering(ctx context.Context, r *grant.Request, company grant.Party) (_ *Grant, found bool, _ error) {
 	if !r.SignIn || r.SignInAlone() {
 		return nil, false, nil
@@ -23,12 +26,18 @@ func (cs *Consent) covering(ctx context.Context, r *grant.Request, company grant
 	all, unreached := cs.grants.List(ctx)
 	var best *Grant
 	var unknown error
+	better := func(g *Grant) bool {
+		if decided := cs.undecided(g, r.Ask) == nil; decided != (cs.undecided(best, r.Ask) == nil) {
+			return decided
+		}
+		return g.Expires.After(best.Expires)
+	}
 	for _, g := range all {
 		switch {
 		case g.grant.Grantee != grant.Grantee{ID: r.Company, Epoch: company.Epoch} || g.Ended() || !cs.covers(ctx, g, r.Ask):
 		case g.Status == lifecycle.Unknown:
 			unknown = unreached
-		case g.Status == vault.Live && (best == nil || g.Expires.After(best.Expires)):
+		case g.Status == vault.Live && (best == nil || better(g)):
 			best = g
 		}
 	}
@@ -54,6 +63,57 @@ func (cs *Consent) covers(ctx context.Context, g *Grant, ask grant.Ask) bool {
 		attestor, err := cs.parties.party(ctx, a.Iss)
 		return err != nil || a.Verify(attestor, g.grant.Iss, now) != nil
 	})
+}
+
+// undecided returns the names of her strands at the vault of g that have an asked class of which she had no strand at her
+// yes. A successor is no new yes.
+func (cs *Consent) undecided(g *Grant, ask grant.Ask) (names []string) {
+	yes := g
+	for cs.store.byName[yes.Replaces] != nil {
+		yes = cs.store.byName[yes.Replaces]
+	}
+	var decided []string
+	for _, d := range cs.record.strandsAt(yes.grant.Iat) {
+		decided = append(decided, d.Strand.Class...)
+	}
+	for _, d := range cs.record.strands() {
+		if g.names(d.Strand) {
+			decided = append(decided, d.Strand.Class...)
+		}
+	}
+	isNew := func(class string) bool { return !slices.Contains(decided, class) }
+	for _, d := range cs.record.strands() {
+		if d.Strand.Provider == g.Provider && ask.Covers(d.Strand.Class) && slices.ContainsFunc(d.Strand.Class, isNew) {
+			names = append(names, d.Strand.ID)
+		}
+	}
+	return names
+}
+
+// fitting returns the names of the strands that a sign-in may get, at the vault that has most of them. With g, they are
+// among those of that grant.
+func (cs *Consent) fitting(ask grant.Ask, g *Grant) (most []string) {
+	at := map[registry.ID][]string{}
+	for _, d := range cs.record.strands() {
+		if s := d.Strand; ask.Covers(s.Class) && (g == nil || g.names(s)) {
+			if at[s.Provider] = append(at[s.Provider], s.ID); len(at[s.Provider]) > len(most) {
+				most = at[s.Provider]
+			}
+		}
+	}
+	return most
+}
+
+// emptyStrand returns a strand that lets her sign in although she has none of the asked data. It is not added yet.
+func (cs *Consent) emptyStrand(ask grant.Ask) registry.Strand {
+	s := registry.Strand{Provider: cs.record.providers()[0], Visibility: registry.Granted, Class: ask.Class[:1]}
+	name := strings.ToLower(strings.TrimPrefix(s.Class[0], dpv.PersonalDataPrefix))
+	taken := func(d registry.Disclosure) bool { return d.Strand.ID == s.ID } // also a past one, whose files may remain
+	s.ID = name
+	for n := 2; slices.ContainsFunc(cs.record.known, taken); n++ {
+		s.ID = fmt.Sprintf("%s-%d", name, n)
+	}
+	return s
 }
 
 // confirmSignIn asks her, and signs her in without a new grant. g covers the request, and is nil for a sign-in alone.
