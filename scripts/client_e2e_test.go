@@ -29,11 +29,13 @@ func TestJavaScript(t *testing.T) {
 		client + "signed-records.mjs": nil,
 		client + "signin.mjs":         {"../../../grant/testdata/signin.json"},
 		client + "time.mjs":           nil,
+		wallet + "decision.mjs":       nil,
 		wallet + "handover.mjs":       nil,
 		wallet + "lifecycle.mjs":      {"../../../holder/lifecycle/testdata/vectors.json"},
 		wallet + "offers.mjs":         nil,
 		wallet + "records.mjs":        nil,
 		wallet + "recovery.mjs":       {strings.Join(bip39.GetWordList(), " ")},
+		wallet + "screens.mjs":        nil,
 		wallet + "texts.mjs":          nil,
 		"interop/merkle/vectors.mjs":  {"../../../registry/merkle/testdata/vectors.json"},
 	} {

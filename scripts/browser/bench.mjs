@@ -80,6 +80,18 @@ function watch() {
   });
 }
 
+test("from a company's link to Yes, with a round trip of 100 ms", async () => {
+  const p = await phone();
+  await p.cdp.send('Network.enable');
+  await p.cdp.send('Network.emulateNetworkConditions', { offline: false, latency: 100, downloadThroughput: -1, uploadThroughput: -1 });
+  for (const name of ['first load', 'repeated load']) {
+    await p.page.goto('about:blank');
+    await p.page.goto(`${world.wallet.url}/${await requestLink()}`, { waitUntil: 'commit' });
+    const shown = await p.page.waitForFunction(() => document.querySelector('.decision') && performance.now());
+    console.log(`${name}: ${Math.round(await shown.jsonValue())} ms`);
+  }
+});
+
 test(`${strands} strands, ${grants} grants, ${grants * receiptsOfGrant} receipts`, async () => {
   const p = await phone();
   await p.open();

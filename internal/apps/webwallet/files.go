@@ -24,14 +24,20 @@ import (
 //go:embed page
 var page embed.FS
 
-// The page imports the client by its relative path in the repository. A browser drops the surplus "..", and so arrives
-// at pathClient.
+// Modules and styles lie below pathRelease, in a directory whose name is a digest of them all. They have the paths of the
+// repository there, because the page imports the client by its relative path.
 const (
-	pathPage   = "/page/"
-	pathClient = "/registry/client/js/"
-	pathIndex  = pathPage + "index.html"
-	pathMain   = pathPage + "main.js"
+	pathRelease = "/files/"
+	dirPage     = "/internal/apps/webwallet/page/"
+	dirClient   = "/registry/client/js/"
 )
+
+// pathPage has the manifest and the icons. A home screen keeps their addresses.
+const pathPage = "/page/"
+
+// reloader answers for each module of 895a4e1 and earlier, whose paths had no digest. A tab of such a release then
+// reloads, and runs no module of this one.
+var reloader = newFile("", mediaTypes[".js"], []byte("location.reload()\nawait new Promise(() => {})\n"))
 
 // mediaTypes has the sorts of files that are served. The system's own table differs between machines.
 var mediaTypes = map[string]string{
@@ -52,20 +58,39 @@ type File struct {
 // Files returns all files, by path.
 func Files() ([]*File, error) {
 	texts := map[string][]byte{}
-	if err := errors.Join(readAll(texts, page, "/"), readAll(texts, js.Modules, pathClient), addTables(texts)); err != nil {
+	err := errors.Join(readAll(texts, page, strings.TrimSuffix(dirPage, "page/")), readAll(texts, js.Modules, dirClient), addTables(texts))
+	if err != nil {
 		return nil, err
 	}
-	texts[pathIndex] = withPreloads(texts[pathIndex], staticImports(texts, pathMain))
+	release := releaseDir(texts)
 	var files []*File
-	for _, name := range slices.Sorted(maps.Keys(texts)) {
-		f := newFile(name, mediaTypes[path.Ext(name)], texts[name])
-		if name == pathIndex {
-			f.Path = "/"
+	for name, text := range texts {
+		mediaType := mediaTypes[path.Ext(name)]
+		switch {
+		case name == dirPage+"index.html":
+			name, text = "/", index(text, texts, release)
+		case isCode(name):
+			name = release + name
+		default:
+			name = strings.Replace(name, dirPage, pathPage, 1)
 		}
-		files = append(files, f)
+		files = append(files, newFile(name, mediaType, text))
 	}
 	slices.SortFunc(files, func(a, b *File) int { return strings.Compare(a.Path, b.Path) })
 	return files, nil
+}
+
+func isCode(name string) bool { return path.Ext(name) == ".js" || path.Ext(name) == ".css" }
+
+// releaseDir returns the directory of the modules and styles, without a last slash.
+func releaseDir(texts map[string][]byte) string {
+	sum := sha256.New()
+	for _, name := range slices.Sorted(maps.Keys(texts)) {
+		if isCode(name) {
+			fmt.Fprintf(sum, "%x  %s\n", sha256.Sum256(texts[name]), name)
+		}
+	}
+	return fmt.Sprintf("%s%x", pathRelease, sum.Sum(nil)[:10])
 }
 
 func newFile(name, mediaType string, text []byte) *File {
@@ -92,9 +117,9 @@ func readAll(texts map[string][]byte, from fs.FS, prefix string) error {
 // staticImport matches a declaration that imports a module or exports from one. It does not match import().
 var staticImport = regexp.MustCompile(`(?m)^(?:import|export)\s(?:[\w\s{},*$]*\sfrom\s)?\s*['"]([./][^'"]+)['"]`)
 
-// staticImports returns a module and all that it needs before it runs.
-func staticImports(texts map[string][]byte, entry string) []string {
-	all := []string{entry}
+// staticImports returns some modules and all that they need before they run.
+func staticImports(texts map[string][]byte, entries ...string) []string {
+	all := slices.Clone(entries)
 	for i := 0; i < len(all); i++ {
 		for _, match := range staticImport.FindAllSubmatch(texts[all[i]], -1) {
 			name := string(match[1])
@@ -109,13 +134,20 @@ func staticImports(texts map[string][]byte, entry string) []string {
 	return all
 }
 
-// withPreloads names the modules in the head of a page. Otherwise a browser needs one round trip for each level of imports.
-func withPreloads(html []byte, modules []string) []byte {
-	var links []byte
-	for _, name := range modules {
-		links = fmt.Appendf(links, "<link rel=\"modulepreload\" href=\"%s\">\n", name)
+// index names the modules of the first screen in the page. Otherwise a browser needs one round trip for each level of
+// imports. Only the page sees whether it was opened for a request, so the modules for that wait in a template.
+func index(html []byte, texts map[string][]byte, release string) []byte {
+	links := func(modules []string) (all string) {
+		for _, name := range modules {
+			all += `<link rel="modulepreload" href="` + release + name + "\">\n"
+		}
+		return all
 	}
-	return bytes.Replace(html, []byte("</head>"), append(links, "</head>"...), 1)
+	always := staticImports(texts, dirPage+"main.js", dirPage+"screens/welcome.js")
+	request := slices.DeleteFunc(staticImports(texts, dirPage+"screens/request-locked.js"),
+		func(name string) bool { return slices.Contains(always, name) })
+	return []byte(strings.NewReplacer(`="./`, `="`+release+dirPage,
+		"</head>", links(always)+"<template>\n"+links(request)+"</template>\n</head>").Replace(string(html)))
 }
 
 func pack(text []byte) []byte {
@@ -126,9 +158,16 @@ func pack(text []byte) []byte {
 	return out.Bytes()
 }
 
-// file answers with a File. A browser asks again each time, so that it never runs modules of two releases together.
+// fileAt returns nil if the host has no file at a path, as for the modules of another release.
+func (h *Host) fileAt(name string) *File {
+	if path.Ext(name) == ".js" && (strings.HasPrefix(name, pathPage) || strings.HasPrefix(name, dirClient)) {
+		return reloader
+	}
+	return h.files[name]
+}
+
 func (h *Host) file(w http.ResponseWriter, r *http.Request) error {
-	f := h.files[r.URL.Path]
+	f := h.fileAt(r.URL.Path)
 	if f == nil {
 		return registry.Errorf(registry.NotFound, "the wallet has no such file")
 	}
@@ -144,6 +183,9 @@ func (f *File) serve(w http.ResponseWriter, r *http.Request) {
 	}
 	header.Set("Content-Type", f.mediaType)
 	header.Set("Cache-Control", "no-cache")
+	if strings.HasPrefix(f.Path, pathRelease) {
+		header.Set("Cache-Control", "public, max-age=31536000, immutable")
+	}
 	header.Set("Etag", `"`+tag+`"`)
 	header.Set("Vary", "Accept-Encoding")
 	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(body))

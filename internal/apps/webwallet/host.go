@@ -50,7 +50,8 @@ func New(name string, resolver *resolving.Server) (*Host, error) {
 		h.files[f.Path] = f
 	}
 	for path, handle := range map[string]func(http.ResponseWriter, *http.Request) error{
-		"/": h.file, pathPage + "*": h.file, pathClient + "*": h.file, pathWords: h.file, pathVocabulary: h.file,
+		"/": h.file, pathRelease + "*": h.file, pathPage + "*": h.file, dirClient + "*": h.file,
+		pathWords: h.file, pathVocabulary: h.file,
 		pathFacts: h.facts, pathProviders: h.listProviders, pathKeyrings + "*": h.keyring,
 		offers.Path: h.listOffers,
 	} {
@@ -71,7 +72,7 @@ func (h *Host) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, fmt.Sprintf("This wallet answers only under the name %s, because passkeys belong to one name.\n"+
 			"Open %s%s instead.", h.name, h.name, port), http.StatusMisdirectedRequest)
 		return
-	case h.files[path] == nil && path != pathFacts && path != pathProviders && path != pathAttestors &&
+	case h.fileAt(path) == nil && path != pathFacts && path != pathProviders && path != pathAttestors &&
 		path != offers.Path && !strings.HasPrefix(path, pathKeyrings) && !strings.HasPrefix(path, wire.PathRecords):
 		http.Error(w, "There is no such page. The wallet is at /.", http.StatusNotFound)
 		return

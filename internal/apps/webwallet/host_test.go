@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -76,6 +77,7 @@ func TestNamesAndPaths(t *testing.T) {
 		{public, "10.0.0.1/readyz", 200}, {public, "10.0.0.1/metrics", 200},
 		{public, "wallet.example/ns", 404}, {public, "wallet.example/explorer/", 404}, {public, "wallet.example/page/", 404},
 		{public, "wallet.example/page/package.json", 404}, {public, "wallet.example/page/../host.go", 404},
+		{public, "wallet.example/files/0123456789abcdef0123" + dirPage + "main.js", 404},
 		{public, "wallet.example/keyrings/nonsense", 400}, {public, "wallet.example/v1/records/nonsense", 400},
 	} {
 		answer := get(c.host, c.url)
@@ -98,6 +100,7 @@ func TestFiles(t *testing.T) {
 	h := newHost(t, LocalName, "xz")
 	t.Run("are served as listed", func(t *testing.T) { servedAsListed(t, h) })
 	t.Run("have their types", func(t *testing.T) { haveTheirTypes(t, h) })
+	t.Run("are kept only under a digest", func(t *testing.T) { keptUnderDigest(t, h) })
 	t.Run("of the first load are preloaded and small", func(t *testing.T) { preloadedAndSmall(t, h) })
 }
 
@@ -136,23 +139,58 @@ func TestStaticImports(t *testing.T) {
 		"/page/main.js": []byte("import { a,\n  b } from './ui/a.js';\nimport '../../../c/c.js';\n// import './no.js'\n" +
 			"export const lazy = () => import('./lazy.js');\nexport const name = './no.js';\n"),
 		"/page/ui/a.js": []byte("export * from \"../b.js\";\nimport * as main from '../main.js';\n"),
-	}, pathMain)
-	if want := []string{pathMain, "/page/ui/a.js", "/c/c.js", "/page/b.js"}; !slices.Equal(got, want) {
+	}, "/page/main.js")
+	if want := []string{"/page/main.js", "/page/ui/a.js", "/c/c.js", "/page/b.js"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, expected %q", got, want)
 	}
 }
 
-// The first load is the page with its style, and all modules that run before the first screen is chosen.
+func keptUnderDigest(t *testing.T, h *Host) {
+	for path := range h.files {
+		cache := get(h, LocalName+path).Header().Get("Cache-Control")
+		if strings.Contains(cache, "immutable") != isCode(path) || isCode(path) != strings.HasPrefix(path, pathRelease) {
+			t.Errorf("%s has Cache-Control %q", path, cache)
+		}
+	}
+	for _, path := range []string{"/page/screens/help.js", "/registry/client/js/zip.js"} {
+		answer := get(h, LocalName+path)
+		if !bytes.Equal(answer.Body.Bytes(), reloader.text) || answer.Header().Get("Cache-Control") != "no-cache" {
+			t.Errorf("a tab of an earlier release gets for %s: %v %.100s", path, answer.Header(), answer.Body)
+		}
+	}
+	dirs := map[string]bool{}
+	for _, texts := range []map[string][]byte{{"/a.js": {1}}, {"/a.js": {2}}, {"/b.js": {1}}, {"/a.js": {1}, "/a.css": {}}} {
+		dirs[releaseDir(texts)] = true
+	}
+	if len(dirs) != 4 {
+		t.Errorf("four sets of files have the directories %v", dirs)
+	}
+}
+
+// The first load is the page with all that it names outside its template.
 func preloadedAndSmall(t *testing.T, h *Host) {
 	texts := map[string][]byte{}
 	for path, f := range h.files {
 		texts[path] = f.text
 	}
-	size := len(h.files["/"].packed) + len(h.files[pathPage+"style.css"].packed)
-	for _, path := range staticImports(texts, pathMain) {
-		if h.files[path] == nil || !bytes.Contains(texts["/"], []byte(`"modulepreload" href="`+path+`"`)) {
-			t.Fatalf("%s is imported, and is not served or not preloaded", path)
+	named := func(html []byte) (paths []string) {
+		for _, match := range regexp.MustCompile(`href="(/files/[^"]+)"`).FindAllSubmatch(html, -1) {
+			paths = append(paths, string(match[1]))
 		}
+		return paths
+	}
+	always, _, _ := bytes.Cut(texts["/"], []byte("<template>"))
+	dir := strings.TrimSuffix(named(always)[0], "style.css")
+	for screen, html := range map[string][]byte{"welcome": always, "request-locked": texts["/"]} {
+		preloaded := named(html)
+		for _, path := range staticImports(texts, dir+"main.js", dir+"screens/"+screen+".js") {
+			if h.files[path] == nil || !slices.Contains(preloaded, path) {
+				t.Fatalf("the screen %s needs %s, which is not served or not preloaded", screen, path)
+			}
+		}
+	}
+	size := len(h.files["/"].packed)
+	for _, path := range named(always) {
 		size += len(h.files[path].packed)
 	}
 	if t.Logf("%d bytes", size); size > 150_000 {

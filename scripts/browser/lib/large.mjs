@@ -10,7 +10,7 @@ const texts = Object.fromEntries(await Promise.all(Object.keys(languages).map(as
 /** The languages beside the one in which Chromium shows the wallet. Other pages and browsers have none. @param {Page} page */
 export async function otherLanguages(page) {
   const shown = page.context().browser()?.browserType().name() === 'chromium'
-    && await page.evaluate(() => document.querySelector('script[src="/page/main.js"]') && document.documentElement.lang);
+    && await page.evaluate(() => document.querySelector('script[src$="/page/main.js"]') && document.documentElement.lang);
   return shown ? Object.keys(languages).filter((code) => code !== shown) : [];
 }
 
@@ -80,7 +80,7 @@ export const layoutFaults = (page) => page.evaluate(() => {
     if (tab.getBoundingClientRect().right > clientWidth) faults.push(`the tab ${tab.textContent} is out of reach`);
   }
   const [walker, range] = [document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT), new Range()];
-  for (let node; document.querySelector('script[src="/page/main.js"]') && (node = walker.nextNode());) {
+  for (let node; document.querySelector('script[src$="/page/main.js"]') && (node = walker.nextNode());) {
     range.selectNode(node);
     if (range.getClientRects().length < 2 || node.parentElement?.closest('code, .code, .hidden-visually')) continue;
     for (const { 0: word, index } of node.data.matchAll(/(?<=^|\s)\p{L}{2,12}(?=[.,:;?!]?(\s|$))/gu)) {

@@ -1,4 +1,4 @@
-// With JOURNEY_LIVE=1 the page and the client come from the work tree, so a change needs no new binary. All else, and all
+// With JOURNEY_LIVE=1 the page's modules and the client come from the work tree, so a change needs no new binary. All else, and all
 // headers, come from the real host.
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
@@ -7,18 +7,14 @@ import { extname, join } from 'node:path';
 import { repository } from './world.mjs';
 
 /** @type {Record<string, string>} */
-const mediaTypes = {
-  '.html': 'text/html; charset=utf-8', '.css': 'text/css', '.js': 'text/javascript', '.svg': 'image/svg+xml', '.png': 'image/png',
-};
+const mediaTypes = { '.css': 'text/css', '.js': 'text/javascript' };
 
 /**
  * @param {string} path of a URL, which has no dot segments
  * @returns {string | undefined}
  */
 function fileOf(path) {
-  if (path.startsWith('/registry/client/js/')) return join(repository, path);
-  if (path.startsWith('/page/')) return join(repository, 'internal/apps/webwallet', path);
-  if (path === '/') return fileOf('/page/index.html');
+  if (path.startsWith('/files/')) return join(repository, ...path.split('/').slice(3));
 }
 
 /**

@@ -43,7 +43,7 @@ export function secret(...texts) {
 
 // All that the page may send to its host. These leave no room for a key, a word or a request.
 const did = 'did(:|%3A)dcann(:|%3A)[a-z]{2}(:|%3A)[a-z2-7]+';
-const toHost = new RegExp(`^(/|/v1/offers|/[a-z]+\\.(json|ico)|/(page|registry/client/js)/[a-z0-9/.-]+|/keyrings/${did}(\\?fresh=true)?`
+const toHost = new RegExp(`^(/|/v1/offers|/[a-z]+\\.(json|ico)|/(page|files)/[a-z0-9/.-]+|/keyrings/${did}(\\?fresh=true)?`
   + `|/v1/records/${did}(/bundle)?(\\?((consistency|sealed|hint|from|version)=[a-z0-9]+&?)+)?)$`);
 
 export class Phone {

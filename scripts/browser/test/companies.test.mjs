@@ -9,15 +9,21 @@ import { answer, begin, comeBack, complains, follow, press, shows, visit } from 
 
 const question = 'Corner Shop asks for your data';
 
-test('a company has one row; a second yes ends the first; she is told what remains, and one button ends all', async () => {
+test('a company has one row; a narrower yes ends the first; she is told what remains, and one button ends all', async () => {
   const p = await phone();
   const revoked = (name, vault) => assert.rejects(filesUnder(name, vault), { reason: 'revoked' });
-  async function yes(folder, told, detail) {
+  async function yes(folder, told, detail, days) {
     await visit(p, await requestLink({ detail }), question);
     if (told) await says(p, told);
     if (told && !detail) await check(p.page, 'request-already');
     for (const box of await p.page.locator('input[name=folder]').all()) await box.setChecked(await box.inputValue() === folder);
+    if (days) await p.page.getByLabel('Allow it for').selectOption(days);
     await press(p, 'Yes, allow');
+    if (days) {
+      await p.page.getByRole('dialog', { name: 'This yes gives less than before' }).waitFor();
+      await check(p.page, 'request-narrower');
+      await answer(p, 'End it, and allow less');
+    }
     const name = (await sentBack(p)).get('grant');
     await p.open();
     await comeBack(p);
@@ -27,8 +33,11 @@ test('a company has one row; a second yes ends the first; she is told what remai
   await addFolder(p, 'Purchases');
   await says(p, /^Private$/);
   const first = await yes('purchases');
-  const second = await yes('purchases', 'yes to Corner Shop before');
+  const equal = await yes('purchases');
+  await filesUnder(first);
+  const second = await yes('purchases', 'yes to Corner Shop before', undefined, '7');
   await revoked(first);
+  await revoked(equal);
   await filesUnder(second);
   await says(p, 'Shared with 1 company');
   assert.doesNotMatch(await p.page.locator('main').innerText(), /Private/);
@@ -74,10 +83,20 @@ test('a company has one row; a second yes ends the first; she is told what remai
   await visit(p, '#/permissions', 'Permissions');
   await says(p, 'Your permissions at Vault Two are missing');
   assert.doesNotMatch(await p.page.locator('main').innerText(), /Ended/i);
-  await p.page.unrouteAll({ behavior: 'wait' });
-  await visit(p, '#/data', 'My data');
+
+  // That vault becomes a former one. It still counts, and the next opening ends its grants.
+  await press(p, 'See how');
+  await answer(p, 'Take out of my passport');
+  await shows(p, 'My data');
+  await p.page.reload();
+  await comeBack(p);
   await visit(p, '#/permissions', 'Permissions');
-  await press(p, 'Take all back: Corner Shop');
+  await says(p, 'no confirmation yet from Vault Two');
+  await check(p.page, 'company-unconfirmed');
+  await p.page.unrouteAll({ behavior: 'wait' });
+  await p.page.reload();
+  await comeBack(p);
+  await p.page.waitForFunction(() => !Object.values(localStorage).some((text) => text.includes('"vaults":')));
   await says(p, 'Ended (1)');
   await revoked(paid, world.vault2);
   await visit(p, `#/company/${encodeURIComponent(world.vault.id)}`, 'Vault One');

@@ -135,7 +135,7 @@ test('openid-client, oauth2-proxy, mod_auth_openidc and Authlib sign her in, and
   await p.page.locator('[name=email]').fill('ada@example.org');
   await p.page.locator('[name=locality]').fill('Bonn');
   await p.page.getByLabel('Vault One').check();
-  await press(p, 'Yes, allow');
+  await press(p, 'Yes, with a new passport');
   await p.page.waitForURL(`${node.url}/**`);
   const [id] = (await p.page.locator('body').innerText()).match(/did:\S+/) ?? [];
   await arrives(node, `${id} ada@example.org false Ada Example Bonn`);

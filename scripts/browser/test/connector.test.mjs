@@ -85,7 +85,7 @@ test('two companies follow her address through a change and a dead vault, until 
 
   await p.clearStorage(); // all that her other device has is the passkey
   await arrive(flowers);
-  await finish(flowers, 'Open my passport');
+  await finish(flowers, 'Sign in');
   assert.equal((await flowers.api(id)).permissions.length, 1);
 
   await p.open();

@@ -9,7 +9,7 @@ import { check, dcann, phone, register, test, until, world } from '../lib/index.
 import { meter } from '../lib/meter.mjs';
 import { freePorts, repository, Server } from '../lib/world.mjs';
 import { filesUnder, requestLink, says, sentBack } from './steps-grants.mjs';
-import { comeBack, complains, press, readSheet, shows, typeWordsBack } from './steps-passport.mjs';
+import { answer, comeBack, complains, press, shows } from './steps-passport.mjs';
 
 /** Restarts a server with more settings, until the journey ends. */
 async function configure(t, server, ...flags) {
@@ -44,6 +44,7 @@ async function startApplication(t, name, wallet = world.wallet.url) {
   return url;
 }
 
+const firstYes = 'Yes, with a new passport';
 const button = (p, name) => p.page.getByRole('button', { name });
 const passkeys = async (p) =>
   (await p.cdp.send('WebAuthn.getCredentials', { authenticatorId: p.authenticatorId })).credentials.length;
@@ -68,15 +69,16 @@ test('a first yes, a sign-in and a second company stay within their taps, screen
     return text;
   };
 
-  const read = await within('first time', shop, { taps: 5, screens: 3, ceremonies: 2, words: 250 }, async () => {
+  const read = await within('first time', shop, { taps: 3, screens: 3, ceremonies: 2, words: 250 }, async () => {
     await tap(start, () => shows(p, 'Sign in with your passport'));
     await tap(button(p, 'Test Wallet'), () => shows(p, 'Bike Shop asks for your data'));
     await p.page.getByLabel('Full name').fill('Ada Example');
     await p.page.getByLabel('Email address').fill('ada@example.org');
-    const [line, yes] = await Promise.all([p.page.getByText('A yes makes').boundingBox(), button(p, 'Yes, allow').boundingBox()]);
-    assert.ok(line.y + line.height < yes.y, 'her country and vault are in view with Yes');
-    await tap(button(p, 'Yes, allow'), arrived);
+    const [line, yes] = await Promise.all([p.page.getByText('A yes makes').boundingBox(), button(p, firstYes).boundingBox()]);
+    assert.ok(line.y + line.height < yes.y, `her country and vault end at ${line.y + line.height}, Yes begins at ${yes.y}`);
+    await tap(button(p, firstYes), arrived);
   });
+  assert.match(read, /also get what you add later/);
   assert.ok(new Set(read.toLowerCase().match(nouns)).size <= 3, read);
 
   const signIn = async () => {
@@ -87,24 +89,11 @@ test('a first yes, a sign-in and a second company stay within their taps, screen
   await p.cdp.send('Storage.clearDataForOrigin', { origin: wallet, storageTypes: 'local_storage,indexeddb' });
   await within('returning to an emptied browser', shop, { taps: 2, screens: 1, ceremonies: 1, words: 40 }, signIn);
 
-  // The wallet insists on her sheet before a second company.
-  await p.context.clearCookies();
-  await p.page.goto(`${club}/login`);
-  await button(p, 'Test Wallet').click();
-  await press(p, 'Sign in');
-  await press(p, 'Yes, allow');
-  await press(p, 'Make my sheet');
-  const { words } = await readSheet(p);
-  await press(p, 'I have my sheet');
-  await typeWordsBack(p, words);
-  await shows(p, 'Film Club asks for your data');
-  await says(p, 'Ada Example');
-  await check(p.page, 'second-company');
-
-  await within('a new company', club, { taps: 4, screens: 3, ceremonies: 1, words: 200 }, async () => {
+  await within('a new company', club, { taps: 4, screens: 3, ceremonies: 1, words: 215 }, async () => {
     await tap(start, () => shows(p, 'Sign in with your passport'));
     await tap(button(p, 'Test Wallet'), () => shows(p, 'Sign in to Film Club'));
     await tap(button(p, 'Sign in'), () => Promise.all([says(p, 'Ada Example'), says(p, 'ada@example.org')]));
+    await says(p, 'If you lose your passkey');
     await tap(button(p, 'Yes, allow'), arrived);
   });
 });
@@ -120,11 +109,11 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
     await form();
   };
   await arrive();
-  await press(p, 'Yes, allow');
+  await press(p, firstYes);
   await complains(p, 'Fill in what they ask for');
   await p.page.getByLabel('Full name').fill('Ada Example');
   await p.page.getByLabel('Email address').fill('ada.example.org');
-  await press(p, 'Yes, allow');
+  await press(p, firstYes);
   await complains(p, /email address/i);
   await p.page.getByLabel('Email address').fill('ada@example.org');
   await check(p.page, 'first-yes');
@@ -135,16 +124,20 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
   await form();
   await p.page.goBack();
   await arrive();
-  // A virtual authenticator that has refused once stays blocked, so this stands for a cancelled prompt.
-  await p.page.evaluate(() => {
-    navigator.credentials.create = async () => {
-      delete navigator.credentials.create;
-      throw new DOMException('', 'NotAllowedError');
-    };
-  });
-  await press(p, 'Yes, allow');
-  await complains(p, /passkey/);
-  assert.equal(await passkeys(p), 0);
+  // A virtual authenticator that has refused once stays blocked, so this stands for a cancelled prompt. After her second no
+  // to the same passkey, the wallet takes that for gone.
+  for (const [prompt, left] of [['create', 0], ['get', 1], ['get'], ['create']]) {
+    await p.page.evaluate((name) => {
+      navigator.credentials[name] = () => Promise.reject(new DOMException('', 'NotAllowedError'));
+    }, prompt);
+    await press(p, firstYes);
+    await p.page.getByRole('dialog').or(p.page.getByRole('alert')).waitFor(); // the wallet may ask for a fresh tap
+    if (await p.page.getByRole('dialog').count()) await answer(p, 'Cancel');
+    await complains(p, /passkey/);
+    if (left !== undefined) assert.equal(await passkeys(p), left);
+    await p.page.reload();
+    await form();
+  }
 
   // Each write is lost, and she tries again. Then its answer is lost, and she reloads.
   const writes = (url) => [world.xz, world.xy, world.vault].some((server) => url.href.startsWith(server.url));
@@ -163,7 +156,7 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
     [2, put('/places/', 'disclosure')], [2, operation(2)], [3, put('name/current')], [3, put('email/current')]]) {
     for (const arrives of [false, true]) {
       fault = { matches, arrives };
-      await press(p, 'Yes, allow');
+      await press(p, firstYes);
       await complains(p, /./);
       assert.match(fault.step ?? await p.page.getByRole('alert').innerText(), new RegExp(`^Step ${step} of 4`));
     }
@@ -171,7 +164,7 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
     await form();
   }
   fault = { matches: (request) => request.method() === 'POST' && request.url().endsWith('/dcann/grants'), arrives: true };
-  await press(p, 'Yes, allow');
+  await press(p, firstYes);
   await complains(p, 'The vault does not answer');
   fault = undefined;
   await p.page.reload();
@@ -182,6 +175,7 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
   assert.equal(await passkeys(p), 1);
   const grants = p.requests.filter((request) => request.method() === 'POST' && request.url().endsWith('/dcann/grants'));
   assert.equal(grants.length, 1);
+  assert.equal(new Set(p.requests.filter((request) => seqOf(request) === 0).map((request) => request.postData())).size, 1);
 
   // She closes the tab between her passport and her data, and begins again at the shop.
   const q = await phone({ synced: true });
@@ -189,7 +183,7 @@ test('a first yes goes on after a fault at each of its steps, with one passport 
   await q.page.goto(`${app}/login`);
   await button(q, 'Test Wallet').click();
   await q.page.getByLabel('Email address').fill('bea@example.org');
-  await press(q, 'Yes, allow');
+  await press(q, firstYes);
   await complains(q, 'The vault does not answer');
   await q.page.unrouteAll();
   await q.page.evaluate(() => sessionStorage.clear()); // a virtual passkey ends with its tab, so this stands for a new one
@@ -248,14 +242,14 @@ test('a newcomer is refused a bad request, compares vaults, and gives her bank s
   await says(p, '2 GB of space · €2.50 a month · Needs an invitation');
   await says(p, 'Read their terms at vault.example');
   await check(p.page, 'first-export');
-  await press(p, 'Yes, allow');
+  await press(p, firstYes);
   await complains(p, 'Vault Two needs an invitation');
   assert.equal(await passkeys(p), 0);
   await p.page.getByLabel('Invitation code').fill('mistyped');
-  await press(p, 'Yes, allow');
+  await press(p, firstYes);
   await complains(p, /invitation/);
   await p.page.getByLabel('Invitation code').fill(await dcann(`gate invite --admin ${socket}`));
-  await press(p, 'Yes, allow');
+  await press(p, firstYes);
   const files = await filesUnder((await sentBack(p)).get('grant'), world.vault2, by);
   assert.deepEqual((await files.list('transaction/')).files.map(({ name }) => name.slice(12, 19)), ['2026-02', '2026-03']);
   await p.open('#/records/transaction');
@@ -277,12 +271,12 @@ test('after faults, she has seen the price, her first month holds, and her no le
   await p.page.getByText('Look at them').click();
   await p.page.getByLabel('First month to share').selectOption('2026-02');
   await p.page.unrouteAll({ behavior: 'wait' });
-  await press(p, 'Yes, allow');
+  await press(p, firstYes);
   await complains(p, 'Vault One costs €1.00 a month');
   assert.equal(await passkeys(p), 0);
 
   await p.page.route('**/*2026-02*', (route) => route.abort());
-  await press(p, 'Yes, allow');
+  await press(p, firstYes);
   await complains(p, 'The vault does not answer');
   await p.page.unrouteAll({ behavior: 'wait' });
   await p.page.reload();
@@ -294,7 +288,7 @@ test('after faults, she has seen the price, her first month holds, and her no le
     await route.fetch();
     await route.abort();
   });
-  await press(p, 'Yes, allow');
+  await press(p, firstYes);
   await complains(p, 'The vault does not answer');
   assert.equal(grant.content.since, '2026-02');
   await filesUnder(grant.name, world.vault, by);
@@ -312,7 +306,7 @@ test('the first yes in Firefox', async (t) => {
   await browser.press('Test Wallet');
   await browser.fill('name', 'Ada Example');
   await browser.fill('email', 'ada@example.org');
-  await browser.press('Yes, allow');
+  await browser.press(firstYes);
   await browser.says('Keep your recovery sheet'); // Firefox's virtual passkey is not backed up
   const [id, ...words] = await browser.run(
     'return [...document.querySelectorAll(".sheet .code, .sheet li")].map((e) => e.textContent.split(" ").at(-1))');

@@ -199,7 +199,8 @@ test('a bad request gets a sentence and no answer; a good one gets one grant, an
   const table = readFileSync(await saved(p, 'Save as a table'), 'utf8');
   assert.match(table, /^\ufeff"Time \(UTC\)",.*\r\n"20[^"]+Z","file added","Corner Shop","Purchases",.*\r\n.*"read".*\r\n.*\r\n$/);
   assert.match(readFileSync(await saved(p, 'Save signed receipts'), 'utf8'), /^(ey[\w.-]+\n){4}$/);
-  assert.equal(await p.page.evaluate(async () => (await import('/page/model/export.js')).csvLine(['=1+1', ' @a', 'b;-c"', 'd-e'])),
+  assert.equal(await p.page.evaluate(async () =>
+    (await import(new URL('model/export.js', document.scripts[0].src))).csvLine(['=1+1', ' @a', 'b;-c"', 'd-e'])),
     `"'=1+1","' @a","b;'-c""","d-e"\r\n`);
 
   // The vault's unsigned word counts for nothing.

@@ -1,14 +1,12 @@
 // Identity links: from an attestor's login and from a desk, to a company.
 import assert from 'node:assert/strict';
-import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Gate, GateSession, readGrant } from '../../../registry/client/js/index.js';
-import { signText } from '../../../registry/client/js/jws.js';
 import { check, dcann, phone, register, secret, test, until, world } from '../lib/index.mjs';
 import { startLogin } from '../lib/login.mjs';
 import { dcannServer, freePorts } from '../lib/world.mjs';
-import { addFolder, requestLink, says, signerOf } from './steps-grants.mjs';
+import { addFolder, attestation, requestLink, says, signerOf } from './steps-grants.mjs';
 import { answer, begin, comeBack, complains, follow, press, shows, visit } from './steps-passport.mjs';
 
 const number = '+4915112345678';
@@ -131,18 +129,6 @@ test('the shop asks for a mobile number; she has it confirmed at a real login, a
   await logIn(second);
   await complains(second, 'confirmed for another passport');
 });
-
-/** An attestation that dcann attest does not make. */
-async function attestation(by, sub, claims, changes) {
-  const iat = Math.floor(Date.now() / 1000) - 120;
-  const parts = Object.entries(claims)
-    .map((claim) => Buffer.from(JSON.stringify(['A'.repeat(22), ...claim])).toString('base64url'));
-  const { jws } = await signText((await signerOf(by)).key, 'dc+sd-jwt', {
-    iss: by.id, sub, vct: 'urn:dcann:link:passport', assurance: 'substantial', iat, exp: iat + 5 * 86400, _sd_alg: 'sha-256',
-    _sd: parts.map((part) => createHash('sha256').update(part).digest('base64url')).sort(), ...changes,
-  }, `${by.id}#sign-1`);
-  return [jws, ...parts, ''].join('~');
-}
 
 test('a link from a desk: bad ones get a sentence, only agreed claims go out, and its renewal reaches the company', async () => {
   const [p, [port]] = await Promise.all([phone(), freePorts(1)]);

@@ -142,8 +142,8 @@ test('a passport that was made without a sheet gets one, is stolen, and is recov
 
   await p.page.evaluate(async () => { // the thief has her passkey, and throws her sheet out
     const [{ usePasskey }, { Host }, { commit }, { update }] = await Promise.all(
-      ['/page/model/passkey.js', '/page/model/host.js', '/page/model/passport.js', '/registry/client/js/index.js']
-        .map((path) => import(path)));
+      ['model/passkey.js', 'model/host.js', 'model/passport.js', '../../../../registry/client/js/index.js']
+        .map((path) => import(new URL(path, document.scripts[0].src))));
     const { id, rotation } = await usePasskey();
     await commit(await Host.load(location.origin), id, (passport, when) =>
       update(rotation, passport, { ...passport.record, rotation: [rotation.multikey] }, [], when));
@@ -190,7 +190,8 @@ test('the throw-away key has no power after the handover, whatever has interrupt
 
   await openBegin(p);
   const kept = () => p.page.evaluate(async () => {
-    const begun = await (await import('/page/model/passkey.js')).inDatabase('readonly', (store) => store.get('begun'));
+    const { inDatabase } = await import(new URL('model/passkey.js', document.scripts[0].src));
+    const begun = await inDatabase('readonly', (store) => store.get('begun'));
     window.pair ??= begun.pair;
     return begun?.pair.privateKey.extractable;
   });
@@ -209,7 +210,8 @@ test('the throw-away key has no power after the handover, whatever has interrupt
   await shows(p, 'Safety');
   const refusals = await p.page.evaluate(async (id) => {
     const [{ Host }, { readPassport }, { fromCryptoKeys, recover, update }] = await Promise.all(
-      ['/page/model/host.js', '/page/model/passport.js', '/registry/client/js/index.js'].map((path) => import(path)));
+      ['model/host.js', 'model/passport.js', '../../../../registry/client/js/index.js']
+        .map((path) => import(new URL(path, document.scripts[0].src))));
     const [host, key] = [await Host.load(location.origin), await fromCryptoKeys(window.pair)];
     const passport = await readPassport(host, id);
     const [{ record }, ...later] = passport.changes;
@@ -232,7 +234,8 @@ test('a passport that somebody else has changed before the handover is not used'
   await openBegin(p);
   await p.page.evaluate(async () => { // he lists her passkey below the throw-away key
     const [{ inDatabase }, { Host }, { fromCryptoKeys, update }] = await Promise.all(
-      ['/page/model/passkey.js', '/page/model/host.js', '/registry/client/js/index.js'].map((path) => import(path)));
+      ['model/passkey.js', 'model/host.js', '../../../../registry/client/js/index.js']
+        .map((path) => import(new URL(path, document.scripts[0].src))));
     const { pair, create, expected } = await inDatabase('readonly', (store) => store.get('begun'));
     const record = { ...create.record, rotation: [...create.record.rotation, expected] };
     await (await Host.load(location.origin)).registry('xz').submit(await update(await fromCryptoKeys(pair), create, record));
@@ -288,7 +291,7 @@ test('a passkey that gives another secret at its first use never gets the passpo
   await typeWordsBack(p, words);
   await press(p, 'Create a passkey');
   await complains(p, 'gave different keys at its first use');
-  assert.deepEqual(operations(p).map((op) => op.act), ['create', 'create', 'create']);
+  assert.deepEqual(operations(p).map((op) => op.act), ['create', 'create']);
 });
 
 test('a passkey without a backup or a PRF gets the passport only together with a sheet', async () => {

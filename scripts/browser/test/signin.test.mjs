@@ -54,9 +54,13 @@ test('she gives her name and addresses from an empty vault, and then signs in wi
 
   await p.clearStorage(); // all that her other device has is the passkey
   await arrive(asks('email'));
-  assert.equal((await finish('Open my passport')).name, first.name);
+  assert.equal((await finish('Sign in')).name, first.name);
 
   await arrive();
+  assert.deepEqual(await finish('Sign in'), { passport: id });
+  await p.clearStorage(); // a browser that knows nothing asks for her passkey, and makes no second passport
+  await arrive();
+  await check(p.page, 'login-unknown');
   assert.deepEqual(await finish('Sign in'), { passport: id });
 
   await arrive(`${asks('email')} --retention P30D`);

@@ -14,7 +14,7 @@ export async function followDemo(see, flags = []) {
     await shows(p, 'Corner Shop asks for your data');
     await page.getByText('Vault One (Free)').waitFor();
     await see(page, 'demo-request');
-    await press(p, 'Yes, allow');
+    await press(p, 'Yes, with a new passport');
 
     await page.getByText('has no purchases of yours yet').waitFor();
     for (const [product, sum] of [['Coffee beans', '14.50'], ['Olive oil', '25.50'], ['Sourdough loaf', '30.30']]) {

@@ -1,5 +1,5 @@
 // The steps by which a person keeps data and answers requests, and by which a company asks and reads.
-import { randomUUID } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { Files, Gate, GateSession, importKey } from '../../../registry/client/js/index.js';
 import { signText } from '../../../registry/client/js/jws.js';
@@ -91,4 +91,16 @@ export async function filesUnder(grant, vault = world.vault, company = world.sho
   const gate = await Gate.discover({ id: vault.id, record: { endpoints: [{ url: `${vault.url}/` }] } });
   const session = new GateSession(gate, await signerOf(company), `grant:${grant}`);
   return new Files(session, gate.pathOf((await session.token()).authorization_details[0].locations[0]));
+}
+
+/** An attestation that dcann attest does not make. */
+export async function attestation(by, sub, claims, changes) {
+  const iat = Math.floor(Date.now() / 1000) - 120;
+  const parts = Object.entries(claims)
+    .map((claim) => Buffer.from(JSON.stringify(['A'.repeat(22), ...claim])).toString('base64url'));
+  const { jws } = await signText((await signerOf(by)).key, 'dc+sd-jwt', {
+    iss: by.id, sub, vct: 'urn:dcann:link:passport', assurance: 'substantial', iat, exp: iat + 5 * 86400, _sd_alg: 'sha-256',
+    _sd: parts.map((part) => createHash('sha256').update(part).digest('base64url')).sort(), ...changes,
+  }, `${by.id}#sign-1`);
+  return [jws, ...parts, ''].join('~');
 }

@@ -132,7 +132,7 @@ func NewWalletFilesCommand(a *cli.Session) *cobra.Command {
 this release serves the same bytes, so you can compare what a host sends you. That shows nothing
 about what it sends to others, or later.`,
 		Example: `  dcann wallet files
-  curl -s https://wallet.example/page/main.js | sha256sum`,
+  curl -s https://wallet.example/ | sha256sum`,
 		Args: cli.Exactly(),
 		RunE: func(*cobra.Command, []string) error {
 			files, err := webwallet.Files()

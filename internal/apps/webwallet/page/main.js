@@ -4,8 +4,9 @@ import { Problem } from './model/problem.js'
 import { routes, tabs } from './routes.js'
 import { drawFrame, mountFrame } from './ui/frame.js'
 import { notice, page } from './ui/parts.js'
-import { failure, show, start } from './ui/router.js'
+import { failure, requestWaits, show, start } from './ui/router.js'
 import { t, useLanguage } from './ui/text.js'
+import { followUpgrade } from './ui/upgrade.js'
 
 async function checkBrowser() {
   if (!isSecureContext || /^[\d.]+$|^\[/.test(location.hostname)) throw new Problem('error.address')
@@ -19,17 +20,20 @@ async function checkBrowser() {
 
 const home = () => tabs.map(({ name }) => `#/${name}`).find((hash) => routes.some((route) => route.hash.test(hash))) ?? ''
 
-// A request's first screen would otherwise wait for two more rounds of modules. A failure shows when they are needed.
-if (location.hash.startsWith('#request=')) Promise.allSettled([import('./screens/welcome.js'), import('./screens/company-login.js')])
+// The host lists the modules of a request's first screen in a template.
+const forRequest = location.hash.startsWith('#request=') || requestWaits()
+if (forRequest) document.head.append(document.querySelector('template')?.content ?? '')
+addEventListener('unhandledrejection', ({ reason }) => followUpgrade(reason))
 
 mountFrame()
 try {
-  await useLanguage()
+  const loading = Host.load(location.origin)
+  await Promise.all([useLanguage(undefined, forRequest), loading.catch(() => {})]) // a failure needs her language
   if (window.top !== window.self) {
     // The host forbids frames too, but a proxy may drop its header.
     show(page({ title: t('app') }, notice('danger', t('error.framed'))))
   } else {
-    const [host] = await Promise.all([Host.load(location.origin), checkBrowser()])
+    const [host] = await Promise.all([loading, checkBrowser()])
     start({ routes, host, home, frame: drawFrame })
   }
 } catch (error) {

@@ -22,7 +22,7 @@ export const routes = [
   { hash: /^#\/move-vault$/, tab: 'data', load: () => import('./screens/move-vault.js') },
   { hash: /^#\/import(?:\/(.+))?$/, tab: 'data', load: () => import('./screens/import.js') },
   { hash: /^#\/move-vault\/copy(\/again)?$/, tab: 'data', load: () => import('./screens/move-copy.js') },
-  { hash: /^#request=/, load: () => import('./screens/request.js') },
+  { hash: /^#request=/, load: () => import('./screens/request.js'), locked: () => import('./screens/request-locked.js') },
   { hash: /^#\/request$/, tab: 'permissions', load: () => import('./screens/paste.js') },
   { hash: /^#\/permissions$/, tab: 'permissions', load: () => import('./screens/permissions.js') },
   { hash: /^#\/permissions\/(\w+)$/, tab: 'permissions', load: () => import('./screens/permission.js') },
@@ -67,7 +67,7 @@ export const routes = [
   // Her passport.
   { hash: /^#\/welcome$/, access: 'public', load: () => import('./screens/welcome.js') },
   { hash: /^#\/begin$/, access: 'public', load: () => import('./screens/begin.js') },
-  { hash: /^#\/add-sheet$/, tab: 'safety', load: () => import('./screens/add-sheet.js') },
+  { hash: /^#\/add-sheet(?:\/(.+))?$/, tab: 'safety', load: () => import('./screens/add-sheet.js') },
   { hash: /^#\/first-vault$/, load: () => import('./screens/first-vault.js') },
   { hash: /^#\/(recover|add-device)$/, access: 'public', load: () => import('./screens/recover.js') },
   { hash: /^#\/safety$/, tab: 'safety', access: 'any-state', load: () => import('./screens/safety.js') },

@@ -70,7 +70,11 @@ for (const handoverFirst of [true, false]) { // She cancels the prompt of the se
   cancels = true
   await rejects(begin(two), { key: 'error.passkey.declined' })
   is(deleted.length, handoverFirst ? 0 : 1)
-  is(await handOver(one, made), 'error.begin.stopped')
+  is(await handOver(one, made), handoverFirst ? failure.key : 'error.begin.stopped')
+  cancels = false
+  const again = await begin(two).catch(() => made) // a handover that has begun needs a real registry
+  same([again.begun.id, again.device.rotation.multikey === made.device.rotation.multikey], [made.begun.id, handoverFirst])
+  if (!handoverFirst) same([await handOver(one, made), await handOver(two, again)], ['error.begin.stopped', failure.key])
 }
 { // The stored attempt would still say that the passkey can be deleted.
   const [one] = await twoTabs()

@@ -1,7 +1,7 @@
 // Her answer to a company's request, and a folder that she opens to everyone.
 import { covers, isOpen } from '../../../../../registry/client/js/index.js'
 import { Offer, offerIdOf } from '../../../../../registry/client/js/offer.js'
-import { endTwins } from './companies.js'
+import { supersede } from './companies.js'
 import { checkLink, inLinkWords, linkStrand } from './links.js'
 import { activeGateOf, currentParty, gateOf } from './parties.js'
 import { allGrants, day, give, grantsAt } from './permissions.js'
@@ -44,11 +44,6 @@ export async function emptyStrand(session, request, name, { provider, invitation
   }
 }
 
-/** Whether a yes to a company must wait for her sheet: another company has a permission already.
- * @param {Session} session @param {string} company */
-export const waitsForSheet = async (session, company) => !session.hasSheet &&
-  (await allGrants(session)).grants.some(({ ended, content }) => !ended && !isOpen(content) && content.grantee.id !== company)
-
 // The browser notes at which vault a yes was begun, under a part of the request's signature.
 const noteOf = (/** @type {GrantRequest} */ request) => request.text.slice(-22)
 
@@ -89,22 +84,27 @@ export async function earlierYes(session, request, provider) {
  * Says yes, and returns the grant. A request gets one grant, however often she answers it: then earlier is set.
  * @param {Session} session
  * @param {GrantRequest} request
- * @param {{ signer: Signer, strands: Strand[], days: number, since?: string, links?: LinkChoice[] }} choice the strands are of
- *   one vault, and none for links alone
+ * @param {{ signer: Signer, strands: Strand[], days: number, since?: string, links?: LinkChoice[], wider?: Permit[] }} choice
+ *   the strands are of one vault, and none for links alone. wider are the grants that end, as she has been told
  */
-export const sayYes = (session, request, { signer, strands, days, since, links = [] }) =>
+export const sayYes = (session, request, { signer, strands, days, since, links = [], wider = [] }) =>
   session.exclusive('grant', async () => {
     const provider = (strands[0] ?? linkStrand(session))?.provider
     if (!provider) throw new Problem('error.folder.changed')
     const earlier = await earlierYes(session, request, provider)
-    if (earlier) return { grant: await endTwins(session, request, earlier), earlier }
+    if (earlier) {
+      await supersede(session, wider)
+      return { grant: earlier, earlier }
+    }
     if (!strands.every((s) => fitting(session, request).some((f) => samePlace(f, s)))) throw new Problem('error.folder.changed')
     const [company, { gate }] = await Promise.all([checkRequest(session, request), activeGateOf(session, provider)])
     for (const { attestation } of links) await checkLink(session, attestation).catch(inLinkWords)
     const paths = strands.map((strand) => strand.path)
     session.store.set('answers', [...(session.store.get('answers') ?? []).slice(-20), [noteOf(request), provider]])
     const draft = request.approve({ provider, paths, days, since, links, epoch: company.organisation.epoch, now: gate.now() })
-    return { grant: await endTwins(session, request, await give(session, signer, draft)) }
+    const grant = await give(session, signer, draft)
+    await supersede(session, wider)
+    return { grant }
   })
 
 /**

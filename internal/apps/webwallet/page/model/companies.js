@@ -1,9 +1,10 @@
 // Her grants by company: what one company holds, and how all of that ends.
 import { coveredBy, Refusal } from '../../../../../registry/client/js/index.js'
 import { offerIdOf } from '../../../../../registry/client/js/offer.js'
+import { maxLifeDays } from '../../../../../registry/client/js/permission.js'
 import { keptGrants } from './endings.js'
 import { Listing } from './listing.js'
-import { grantsAt, revoke } from './permissions.js'
+import { day, grantsAt, revoke } from './permissions.js'
 import { Problem } from './problem.js'
 
 /** @import { Grant } from '../../../../../registry/client/js/grants.js' */
@@ -12,6 +13,7 @@ import { Problem } from './problem.js'
 /** @import { Session } from './session.js' */
 
 const atOnce = 8
+const slack = 3600 // seconds by which a gate's clock may differ. Her choices differ by a day or more
 
 /** The grants at silent vaults that have not ended, as far as this browser has kept them.
  * @param {Session} session @param {import('./parties.js').Unreached[]} unreached */
@@ -25,58 +27,122 @@ export const keptAt = async (session, unreached) => (unreached.length > 0 ? awai
  */
 export async function heldBy(session, company) {
   const listing = await Listing.open(session)
-  const { unreached } = listing
+  const { unreached, former } = listing
   const all = [...(await listing.of(company)), ...(await keptAt(session, unreached))]
-  return { open: all.filter(({ ended, content }) => !ended && content.grantee.id === company), unreached }
+  return { open: all.filter(({ ended, content }) => !ended && content.grantee.id === company), unreached, former }
 }
 
 /**
- * Ends all grants of a company, at all her vaults. A failure stops no other ending.
+ * @typedef {object} Withdrawal She has taken all back from a company, and not every vault has confirmed that.
+ * @property {number} time in seconds. A later yes is not meant
+ * @property {string[]} names of the grants that were known then
+ * @property {string[]} vaults those that have not confirmed it
+ */
+
+/** By company, until all that they mean has expired. @param {Session} session @returns {Record<string, Withdrawal>} */
+export const withdrawals = (session) => Object.fromEntries(Object.entries(session.store.get('withdrawals') ?? {})
+  .filter(([, { time }]) => time + maxLifeDays * day > session.now()))
+
+/** @param {Session} session @param {string} company @param {Withdrawal | undefined} withdrawal */
+const noteWithdrawal = (session, company, withdrawal) =>
+  session.store.set('withdrawals', { ...withdrawals(session), [company]: withdrawal })
+
+/** Whether she has taken back a grant, or one that it succeeds. @param {Session} session @param {Permit} grant
+ * @returns {boolean} */
+export function isWithdrawn(session, { name, content, replaced }) {
+  const noted = withdrawals(session)[content.grantee.id]
+  if (!noted) return false
+  return content.iat < noted.time || noted.names.includes(name) || (replaced !== undefined && isWithdrawn(session, replaced))
+}
+
+/**
+ * Ends all grants of a company, at all vaults that she has or had. A failure stops no other ending. The act is noted first, and
+ * the note stays until each vault has listed its grants, and has signed the end of each.
  * @param {Session} session
  * @param {string} company
+ * @param {Withdrawal} [noted] for another try
  * @returns the grants that are left, how many have ended, the first failure, and the vaults that have not listed theirs
  */
-export async function endAll(session, company) {
-  const { open, unreached } = await heldBy(session, company)
+export async function endAll(session, company, noted) {
+  const vaults = [...new Set(session.known.map((d) => d.strand.provider))]
+  const withdrawal = noted ?? { time: session.now(), names: [], vaults }
+  if (!noted) noteWithdrawal(session, company, withdrawal)
+  const { open: listed, unreached, former } = await heldBy(session, company)
   const silent = new Set(unreached.map(({ provider }) => provider))
   let error = unreached[0]?.error
-  for (let at = 0; at < open.length; at += atOnce)
-    await Promise.all(open.slice(at, at + atOnce).filter(({ content }) => !silent.has(content.aud)).map((grant) =>
-      revoke(session, grant).catch((failure) => {
-        error ??= failure
-        if (failure instanceof Refusal && failure.temporary) silent.add(grant.content.aud)
-      })))
+  const end = async (/** @type {Permit[]} */ grants) => {
+    const meant = grants.filter((g) => !g.ended && g.content.grantee.id === company && (!noted || isWithdrawn(session, g)))
+    for (let at = 0; at < meant.length; at += atOnce)
+      await Promise.all(meant.slice(at, at + atOnce).filter(({ content }) => !silent.has(content.aud)).map((grant) =>
+        revoke(session, grant).catch((failure) => {
+          error ??= failure
+          if (failure instanceof Refusal && failure.temporary) silent.add(grant.content.aud)
+        })))
+    return meant
+  }
+  // A listing gives a vault that she has left little time. Here it gets the usual time, and the others do not wait for it.
+  const late = former.map((vault) => grantsAt(session, vault.provider).catch((failure) => {
+    error ??= failure
+    silent.add(vault.provider)
+    unreached.push(vault)
+    return keptAt(session, [vault])
+  }).then(end))
+  const open = (await Promise.all([end(listed), ...late])).flat()
   const left = open.filter(({ ended }) => !ended)
+  const waiting = [...new Set([...silent, ...left.map(({ content }) => content.aud)])]
+  if (withdrawals(session)[company]?.time === withdrawal.time) // or she has pressed again meanwhile
+    noteWithdrawal(session, company, error ? { ...withdrawal, names: left.map(({ name }) => name), vaults: waiting } : undefined)
   return { left, count: open.length - left.length, error, unreached }
 }
 
-/** @param {Grant} grant */
-const reach = ({ content: { grantee, paths }, shown = [] }) =>
-  JSON.stringify([grantee.id, paths.toSorted(), shown.map(({ kind, claims }) => [kind, ...Object.keys(claims).sort()]).sort()])
-
-/** Whether two grants of one vault give the same under the same promises. Months and life may differ.
- * @type {(a: Grant, b: Grant) => boolean} */
-const areTwins = (a, b) => reach(a) === reach(b) &&
-  coveredBy({ permission: a.content, links: [] }, b) && coveredBy({ permission: b.content, links: [] }, a)
-
-/** Whether a yes to a request ends its twins. Offers and sign-ins have rules of their own against a second grant. A paid
- * grant stays, because its end would cost her what it still earns. @param {GrantRequest} request */
-export const endsTwins = (request) => !request.signIn && !offerIdOf(request) && !request.permission.consideration
+/** Tries each withdrawal again. @param {Session} session */
+export const retryWithdrawals = (session) =>
+  Promise.allSettled(Object.entries(withdrawals(session)).map(([company, noted]) => endAll(session, company, noted)))
 
 /**
- * Revokes the earlier grants that give the same as her latest yes. The new grant cannot be their successor, because it has
- * the nonce of another request. It can be repeated.
- * @param {Session} session
- * @param {GrantRequest} request
- * @param {Grant} grant of that yes, which is returned
+ * @typedef {object} Yes what a grant is about to give
+ * @property {string[]} paths
+ * @property {string} since
+ * @property {number} days
+ * @property {Record<string, string[]>} claims as in her decision
  */
-export async function endTwins(session, request, grant) {
-  const { aud, iat, nonce } = grant.content
-  if (!endsTwins(request)) return grant
+
+/**
+ * Whether an earlier grant of the same vault gives more than a yes, for the same under the same promises. An equal or wider
+ * yes ends nothing, because a login may use the earlier grant. At a sign-in, only what she herself has taken off the request
+ * counts. Offers have a rule of their own against a second grant. A paid grant stays, because its end would cost her what it
+ * still earns.
+ * @param {Pick<Grant, 'content' | 'shown'>} old @param {GrantRequest} request @param {Yes} yes @param {number} now
+ */
+export function isWider({ content, shown = [] }, request, { paths, since, days, claims }, now) {
+  const { permission, links, signIn } = request
+  if (offerIdOf(request) || offerIdOf(content) || permission.consideration) return false
+  const same = content.grantee.id === request.company && shown.length === links.length &&
+    coveredBy(request, { content, shown }) &&
+    coveredBy({ permission: content, links: [] }, /** @type {Grant} */ ({ content: permission })) &&
+    (paths.length === 0 || paths.some((path) => content.paths.includes(path)))
+  const goesOut = (/** @type {string} */ kind, /** @type {string} */ claim) =>
+    links.some((ask) => ask.kind === kind && [...ask.claims, ...(claims[kind] ?? [])].includes(claim))
+  return same && (
+    content.paths.some((path) => !paths.includes(path)) ||
+    shown.some((link) => Object.keys(link.claims).some((claim) => !goesOut(link.kind, claim))) ||
+    (since > (content.since ?? '') && !(signIn && since === permission.since)) ||
+    (now + days * day + slack < content.exp && !(signIn && days === request.days)))
+}
+
+/** The grants that a yes at a vault would end.
+ * @param {Session} session @param {GrantRequest} request @param {string} provider @param {Yes} yes */
+export const widerThan = async (session, request, provider, yes) => (await grantsAt(session, provider))
+  .filter((old) => !old.ended && old.content.nonce !== request.nonce && isWider(old, request, yes, session.now()))
+
+/**
+ * Revokes the grants that her latest yes narrows. The new grant cannot be their successor, because it has the nonce of another
+ * request. It can be repeated.
+ * @param {Session} session @param {Permit[]} wider
+ */
+export async function supersede(session, wider) {
   try {
-    for (const old of await grantsAt(session, aud)) {
-      const earlier = old.content.nonce !== nonce && old.content.iat <= iat && !offerIdOf(old.content)
-      if (!earlier || old.ended || !areTwins(old, grant)) continue
+    for (const old of wider) {
       // Its receipt will say only that it was revoked.
       session.store.set('superseded', [...(session.store.get('superseded') ?? []).slice(-199), old.name])
       await revoke(session, old)
@@ -84,5 +150,4 @@ export async function endTwins(session, request, grant) {
   } catch (cause) {
     throw new Problem('error.company.twin', {}, { cause })
   }
-  return grant
 }

@@ -1,18 +1,50 @@
 // Her sign-in at a company. It makes no grant, and names an earlier one if that covers the request.
-import { coveredBy, nearItsEnd, signSignIn } from '../../../../../registry/client/js/index.js'
-import { checkRequest } from './answer.js'
+import { coveredBy, covers, nearItsEnd, signSignIn } from '../../../../../registry/client/js/index.js'
+import { checkRequest, fitting } from './answer.js'
+import { isWithdrawn } from './companies.js'
 import { checkLink } from './links.js'
 import { allGrants, belongsTo, describe } from './permissions.js'
 
 /** @import { Grant } from '../../../../../registry/client/js/grants.js' */
 /** @import { GrantRequest } from '../../../../../registry/client/js/index.js' */
 /** @import { Device } from './passkey.js' */
+/** @import { Permit } from './permissions.js' */
 /** @import { Session, Signer } from './session.js' */
 
 /** Whether a grant has a strand with data that is asked for. A wider grant may lack it.
  * @param {Session} session @param {GrantRequest} request @param {Grant} grant */
 const hasStrand = (session, { permission }, { content }) => permission.class.length === 0 ||
   session.strands.some(({ strand }) => belongsTo(content, strand) && strand.class?.some((c) => permission.class.includes(c)))
+
+/** The strands that she had when she said the yes behind a grant. A renewal or a move asks her nothing anew.
+ * @param {Session} session @param {Permit} grant @returns {import('../../../../../registry/client/js/index.js').Strand[]} */
+function strandsAtYes(session, { replaced, content }) {
+  if (replaced) return strandsAtYes(session, replaced)
+  // While the registry is away there is no history, and the present record stands in.
+  const { record = session.record } = session.passport.changes.findLast(({ time }) => time < (content.iat + 1) * 1000) ?? {}
+  const digests = new Set('strands' in record ? record.strands.map((s) => s['...']) : [])
+  return session.known.filter((d) => digests.has(d.digest)).map((d) => d.strand)
+}
+
+/** Whether a grant's vault has a kind of data that is asked for, and that she could not decide on at her yes.
+ * @param {Session} session @param {GrantRequest} request @param {Permit} grant */
+function hasNewKind(session, request, grant) {
+  const given = session.strands.map((d) => d.strand).filter((strand) => belongsTo(grant.content, strand))
+  const decided = new Set([...strandsAtYes(session, grant), ...given].flatMap((strand) => strand.class ?? []))
+  return fitting(session, request).some((strand) =>
+    strand.provider === grant.content.aud && strand.class?.some((kind) => !decided.has(kind)))
+}
+
+/** What her newest grant for a company's purpose leaves out: the ids of strands that she could have given, and the months
+ * before since. @param {Session} session @param {GrantRequest} request */
+export async function leftOut(session, { company, permission }) {
+  const grant = (await allGrants(session)).grants.find(({ ended, content }) =>
+    !ended && content.grantee.id === company && content.purpose === permission.purpose && content.paths.length > 0)
+  if (!grant) return { folders: [], since: '' }
+  const given = session.strands.filter(({ strand }) => belongsTo(grant.content, strand)).map(({ strand }) => strand.id)
+  const left = strandsAtYes(session, grant).filter(({ id, class: kinds }) => covers(grant.content, kinds) && !given.includes(id))
+  return { folders: left.map(({ id }) => id), since: grant.content.since ?? '' }
+}
 
 /** Whether the links that are asked for still count.
  * @param {Session} session @param {GrantRequest} request @param {Grant} grant */
@@ -31,7 +63,8 @@ export async function withoutConsent(session, request) {
   if (!request.signIn) return undefined
   const fit = (await allGrants(session)).grants.filter((grant) =>
     grant.content.grantee.id === request.company && !grant.ended && coveredBy(request, grant) &&
-    !nearItsEnd(grant.content, session.now()) && hasStrand(session, request, grant))
+    !nearItsEnd(grant.content, session.now()) && hasStrand(session, request, grant) && !isWithdrawn(session, grant) &&
+    !hasNewKind(session, request, grant))
   await describe(session, fit) // the status then tells of the company's epoch too
   for (const grant of fit.sort((a, b) => b.content.exp - a.content.exp))
     if (grant.status === 'live' && (await linksCount(session, request, grant))) return { grant }

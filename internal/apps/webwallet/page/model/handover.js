@@ -1,4 +1,5 @@
 // A passport that her passkey holds before she has a sheet (FORMAT.md, "A passport without a sheet").
+import { toBase64 } from '../../../../../registry/client/js/bytes.js'
 import { Draft, create, fromCryptoKeys, update } from '../../../../../registry/client/js/index.js'
 import { forgetPasskey, inDatabase, makePasskey, provePasskey } from './passkey.js'
 import { commit, readPassport, refused, resend, send } from './passport.js'
@@ -12,8 +13,8 @@ import { Store } from './store.js'
 
 /**
  * An empty passport and its passkey. pair is the throw-away key, which cannot be exported. With signed, a handover may have
- * reached the registry.
- * @typedef {Unproved & { country: string, pair: CryptoKeyPair, create: Operation, signed?: boolean }} Begun
+ * reached the registry. With dropped, the passkey is given up, and the next try makes another.
+ * @typedef {Unproved & { country: string, pair: CryptoKeyPair, create: Operation, signed?: boolean, dropped?: boolean }} Begun
  */
 
 /** @type {Begun | undefined} an attempt that the browser would not store. No other tab knows of it */
@@ -37,12 +38,43 @@ export const endBegun = () => keep(undefined)
  * Gives up an empty passport. Its passkey is deleted only if it cannot have got the passport.
  * @param {Begun} begun
  */
-export const abandon = (begun) =>
+const abandon = (begun) =>
   navigator.locks.request('begun', async () => {
     const now = await kept() // another tab may have gone on
     if (now?.id !== begun.id) return
     await endBegun()
     if (!now.signed) await forgetPasskey(begun)
+  })
+
+/** Whether the stored attempt still has the passkey of this one. @param {Begun | undefined} now @param {Begun} begun */
+const isSame = (now, begun) => now?.id === begun.id && !now.dropped &&
+  toBase64(new Uint8Array(now.credential)) === toBase64(new Uint8Array(begun.credential))
+
+/**
+ * Deletes the passkey of an empty passport, unless it may have got that. The throw-away key keeps the passport for the next try.
+ * @param {Begun} begun
+ */
+export const dropPasskey = (begun) =>
+  navigator.locks.request('begun', async () => {
+    const now = await kept()
+    if (!now || !isSame(now, begun) || now.signed) return
+    await keep({ ...now, dropped: true })
+    await forgetPasskey(begun)
+  })
+
+/**
+ * Makes another passkey for an empty passport. It takes the place of any that has the same identifier, so the lock is held
+ * during the prompt: no other tab may give the passport to a passkey meanwhile.
+ * @param {Begun} begun @param {string} name
+ */
+const renewPasskey = (begun, name) =>
+  navigator.locks.request('begun', async () => {
+    const now = await kept()
+    if (now?.id !== begun.id) throw new Problem('error.begin.stopped')
+    if (!now.dropped) return now
+    const renewed = { ...now, ...(await makePasskey(now.id, name)), dropped: false }
+    await keep(renewed)
+    return renewed
   })
 
 /**
@@ -51,7 +83,7 @@ export const abandon = (begun) =>
  */
 const markSigned = (begun) =>
   navigator.locks.request('begun', async () => {
-    if ((await kept())?.id !== begun.id) throw new Problem('error.begin.stopped')
+    if (!isSame(await kept(), begun)) throw new Problem('error.begin.stopped')
     if (inMemory) inMemory.signed = true
     else await store({ ...begun, signed: true })
   })
@@ -85,7 +117,8 @@ export async function beginPassport(host, country, name) {
   const earlier = await kept()
   const resumed = earlier?.country === country && earlier.id !== new Store('settings').get('passport')
   if (earlier && !resumed) await abandon(earlier)
-  const begun = resumed ? earlier : await start(host, country, name)
+  let begun = resumed ? earlier : await start(host, country, name)
+  if (begun.dropped) begun = await renewPasskey(begun, name(begun.id))
   try {
     await (begun.signed ? resend(host, begun.id) : send(host, country, begun.create))
     let device = await provePasskey(begun)
@@ -96,9 +129,10 @@ export async function beginPassport(host, country, name) {
     const key = error instanceof Problem ? error.key : ''
     const expired = resumed && refused(error, 'invalid') // a registry takes no create that is over ten minutes old
     // The passkey of an earlier attempt may be deleted by now. That looks like a cancelled prompt, and would never end.
-    if (expired || key === 'error.passkey.unsteady' || (resumed && key.startsWith('error.passkey.'))) await abandon(begun)
-    if (expired) return beginPassport(host, country, name)
-    throw error
+    if (key === 'error.passkey.unsteady' || (resumed && key.startsWith('error.passkey.'))) await dropPasskey(begun)
+    if (!expired) throw error
+    await abandon(begun)
+    return beginPassport(host, country, name)
   }
 }
 

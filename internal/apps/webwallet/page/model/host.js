@@ -82,6 +82,11 @@ export class Host {
     return file
   }
 
+  /** Begins to fetch a file that a screen will need. A failure shows then. @param {string} name */
+  prefetch(name) {
+    this.file(name).catch(() => {})
+  }
+
   /** The accredited attestors by name, and the countries whose list is not whole.
    * @returns {Promise<{ attestors: { id: string, name: string, country: string, domain?: string }[], unreachable: string[] }>} */
   attestors() {

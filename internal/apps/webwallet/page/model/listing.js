@@ -34,15 +34,18 @@ export class Listing {
   lost = []
   /** A vault says that the move of one of her strands is not finished. */
   moving = false
+  /** @type {Unreached[]} the silent ones of the vaults that she has left */
+  former = []
 
   /** @param {Session} session @param {(part: Listing) => void} [onPart] gets the first page of a vault that has more */
   static async open(session, onPart) {
     if (session.store.get('endings')) import('./endings.js').then(({ tryEndings }) => tryEndings(session)).catch(() => {})
-    const { results, unreached } = await atEachVault(session, async (provider) => {
+    const { results, unreached, former } = await atEachVault(session, async (provider) => {
       const gate = await gateOf(session, provider)
       return { ...(await gate.holder((grants) => onPart?.(new Listing(session, [{ grants, provider }], [])))), provider }
     })
     const listing = new Listing(session, results, unreached)
+    listing.former = former
     listing.lost = results.flatMap(({ lost = [], provider }) => lost.map(({ from, to }) => ({ from, to, provider })))
     listing.moving = results.some(({ places, provider }) => places.some(({ path, from, arrived, to }) =>
       (to || (from && !arrived)) && session.strands.some(({ strand }) => strand.provider === provider && strand.path === path)))

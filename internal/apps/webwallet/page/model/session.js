@@ -31,6 +31,9 @@ export class Session {
   /** The passport was made in this visit. */
   isNew = false
 
+  /** @type {Promise<unknown> | undefined} the try at this opening to end what she has taken back earlier */
+  retrying
+
   #askComplete
   #shown = new Set() // the digests in that answer
   #complete = false // she has said that the registry shows all her strands

@@ -103,23 +103,32 @@ export class Steps {
   }
 }
 
-/** What she has entered for one company's request. It outlasts a reload, and ends with the tab. */
+/** JSON objects under names, for this tab alone. They outlast a reload, and end with the tab. */
+export const tabStore = {
+  /** @param {string} name @returns {Record<string, any>} */
+  get(name) {
+    try {
+      return JSON.parse(memory.get(name) ?? sessionStorage.getItem(name) ?? '') ?? {}
+    } catch {
+      return {}
+    }
+  },
+  /** @param {string} name @param {object} value */
+  set(name, value) {
+    try {
+      sessionStorage.setItem(name, JSON.stringify(value))
+      memory.delete(name)
+    } catch {
+      memory.set(name, JSON.stringify(value))
+    }
+  },
+}
+
+/** What she has entered for her first yes to one company. */
 export const tabDraft = {
   /** @param {string} company @returns {Record<string, any> | undefined} */
-  get(company) {
-    try {
-      return JSON.parse(sessionStorage.getItem('draft') ?? '')[company]
-    } catch {
-      return undefined
-    }
-  },
-  /** @param {string} company @param {object} [entries] */
-  set(company, entries) {
-    try {
-      sessionStorage.setItem('draft', JSON.stringify({ [company]: entries }))
-    } catch {
-      // The browser allows no storage.
-    }
-  },
-  clear: () => tabDraft.set(''),
+  get: (company) => tabStore.get('draft')[company],
+  /** @param {string} company @param {object} entries */
+  set: (company, entries) => tabStore.set('draft', { [company]: entries }),
+  clear: () => tabStore.set('draft', {}),
 }

@@ -49,7 +49,7 @@ export async function newSheet(host, id, add, done, lead) {
 /**
  * The screen that leads to a sheet, or undefined if she has one. It keeps the address, and draws that again when it is done.
  * @param {{ session: Session }} context
- * @param {'visit' | 'company' | 'import' | 'move'} reason
+ * @param {'visit' | 'import' | 'move'} reason
  * @param {() => unknown} [later] what "Not now" does
  */
 export function needSheet({ session }, reason, later = () => go('#/data')) {
@@ -92,6 +92,7 @@ export const noSheetNotice = (session) => takenNotice(session) ||
 
 /** @param {import('../ui/router.js').Context} context */
 export default async function addSheetScreen(context) {
-  const back = () => go('#/safety', { replace: true })
+  const [from] = context.params
+  const back = () => go(from.startsWith('#') ? from : '#/safety', { replace: true })
   return needSheet(context, 'visit', back) ?? back().then(() => h('div'))
 }

@@ -1,6 +1,6 @@
 // One company: all that it may do, and how she ends one permission or all.
 import { Refusal } from '../../../../../registry/client/js/index.js'
-import { endAll, endsTwins, heldBy } from '../model/companies.js'
+import { endAll, heldBy, withdrawals } from '../model/companies.js'
 import { Listing } from '../model/listing.js'
 import { nameOf } from '../model/parties.js'
 import { describe, revoke } from '../model/permissions.js'
@@ -8,15 +8,16 @@ import { Problem } from '../model/problem.js'
 import { samePlace } from '../model/vaults.js'
 import { actions, button } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
-import { h, replace } from '../ui/dom.js'
+import { h } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
 import { allowed, allowedIn, grantRow, marksOf, summary } from '../ui/grants.js'
 import { missing, paged } from '../ui/lists.js'
 import { empty, notice, page, section } from '../ui/parts.js'
-import { redraw, whenShown } from '../ui/router.js'
+import { redraw } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { companyName, granteeName } from '../ui/words.js'
+import { companyName, granteeName, listOf } from '../ui/words.js'
 import { owedCard } from './owed-card.js'
+import { offerTakeOut } from './take-out.js'
 
 /** @import { Permit } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
@@ -30,13 +31,30 @@ export default async function company({ session, params: [id], signal }) {
   const group = async (/** @type {string} */ key, /** @type {Permit[]} */ some) => some.length > 0 &&
     section(t(key, { count: some.length }), await grantList(session, some, (grant) => allowed(session, grant)))
   return page({ title, back: '#/permissions' },
-    missing(listing.unreached, 'permissions.unreached'),
-    open.length + listing.unreached.length === 0
+    await unconfirmed(session, signal, id),
+    missing([...listing.unreached, ...listing.former], 'permissions.unreached'),
+    open.length + listing.unreached.length + listing.former.length === 0
       ? empty('key', h('p', null, t('company.none', { company: title })))
       : actions(button(t('company.revoke'), () => stopAll(session, id, title), { kind: 'danger' })),
     await group('permissions.open', open),
     owedCard(session, grants, signal),
     await group('permissions.ended', grants.filter(({ ended, successors }) => ended && successors.length === 0)))
+}
+
+/**
+ * Notices that name the vaults which have not confirmed that she has taken all back. The screen is drawn anew once they have.
+ * @param {Session} session @param {AbortSignal} signal
+ * @param {string} [only] one company
+ */
+export function unconfirmed(session, signal, only) {
+  const waiting = Object.entries(withdrawals(session)).filter(([id]) => id === (only ?? id))
+  session.retrying?.then(() => {
+    if (!signal.aborted && waiting.some(([id]) => !withdrawals(session)[id])) redraw()
+  })
+  return Promise.all(waiting.map(async ([id, { vaults }]) => notice('warning', t('company.unconfirmed', {
+    company: companyName(id, id === 'anyone' ? id : await nameOf(session, id)),
+    vaults: listOf(await Promise.all(vaults.map((vault) => nameOf(session, vault)))),
+  }))))
 }
 
 /**
@@ -56,31 +74,13 @@ function oneGrant(session, grant, titleOf) {
     detail && h('div', { class: 'clamp' }, detail), marksOf(grant))
 }
 
-/**
- * A notice for a request, which says what its company has already. It is hidden until her vaults have answered.
- * @param {Session} session
- * @param {import('../../../../../registry/client/js/index.js').GrantRequest} request
- * @param {string} company its name
- * @param {AbortSignal} signal
- */
-export function hasAlready(session, request, company, signal) {
-  const element = h('div', { role: 'status', hidden: true })
-  whenShown(signal, () => heldBy(session, request.company).then(async ({ open }) => {
-    if (open.length === 0) return
-    replace(element, notice('info', h('p', null, h('strong', null, t('company.has', { company }))), await summary(session, open),
-      endsTwins(request) && h('p', null, t('company.has.same'))))
-    element.hidden = false
-  }).catch(() => {})) // her answer tells of a vault that fails
-  return element
-}
-
 /** Offers to take the folders of grants out of her passport, if their vault is silent. Returns whether she did.
  * @param {Session} session @param {Permit[]} grants @param {unknown} error */
 async function takenOut(session, grants, error) {
   const places = session.strands.map((d) => d.strand).filter((strand) =>
     grants.some(({ content }) => content.paths.some((path) => samePlace(strand, { provider: content.aud, path }))))
   return error instanceof Refusal && error.temporary && places.length > 0 &&
-    (await import('./folder.js')).offerTakeOut(session, places, t('takeOut.silent'))
+    offerTakeOut(session, places, t('takeOut.silent'))
 }
 
 /** Revokes a grant, and says what its company still has. @param {Session} session @param {Permit} grant */
@@ -109,5 +109,5 @@ export async function stopAll(session, id, company) {
   const vaults = await Promise.all([...Map.groupBy(left, ({ content }) => content.aud)].map(async ([provider, grants]) =>
     t('company.left', { vault: await nameOf(session, provider), what: allowedIn(session, grants).join('; ') })))
   const unknown = unreached.map(({ name }) => t('company.unknown', { company, vault: name }))
-  throw new Problem('error.company.left', { what: [...vaults, ...unknown].join(' '), why: explain(error) })
+  throw new Problem('error.company.left', { what: [...vaults, ...unknown, t('company.again')].join(' '), why: explain(error) })
 }

@@ -1,6 +1,6 @@
 // Her answer to a coalition's questions. The first one also needs her permission.
-import { waitsForSheet } from '../model/answer.js'
 import { coalitionOf, giveAnswer, membership } from '../model/compare.js'
+import { Decision } from '../model/decision.js'
 import { Problem } from '../model/problem.js'
 import { actions, form } from '../ui/actions.js'
 import { rangeName, textsOf } from '../ui/chart.js'
@@ -11,8 +11,7 @@ import { t } from '../ui/text.js'
 import { days, terms } from '../ui/words.js'
 import { chosenVault, invitationIn, vaultChoice } from './vault-choice.js'
 import { linkChoices } from './link-choices.js'
-import { needSheet } from './add-sheet.js'
-import { isFault } from './request.js'
+import { isFault, sheetLine } from './consent.js'
 
 /** @param {import('../ui/router.js').Context} context */
 export default async function answerQuestions({ session, host, params: [id] }) {
@@ -20,22 +19,22 @@ export default async function answerQuestions({ session, host, params: [id] }) {
   const { offer, questions, company: { record: { name: company } } } = coalition
   const { strand, answer, grant } = await membership(session, coalition)
   const head = { title: t('compare.yours'), lead: t('compare.answer.lead', { company }), back: `#/compare/${id}` }
-  const sheetFirst = !grant && (await waitsForSheet(session, id)) && needSheet({ session }, 'company', () => go(head.back))
-  if (sheetFirst) return sheetFirst
-  const links = grant ? undefined : await linkChoices(session, offer)
+  const decision = new Decision(offer)
+  const links = grant ? undefined : await linkChoices(session, decision)
   if (links?.missing) return page(head, links.element, actions(links.missing))
 
   const save = async (/** @type {FormData} */ data, /** @type {(text: string) => void} */ say) => {
     if (questions.names.some((name) => !data.get(`range-${name}`))) throw new Problem('error.compare.incomplete')
     const chosen = Object.fromEntries(questions.names.map((name) => [name, Number(data.get(`range-${name}`))]))
     const consent = links && {
-      provider: strand?.provider ?? chosenVault(data), invitation: invitationIn(data), links: links.chosen(data),
+      provider: strand?.provider ?? chosenVault(data), invitation: invitationIn(data), links: links.chosen(),
       signer: await session.grantSigner(),
     }
     say(t('request.sending'))
     await giveAnswer(session, coalition, chosen, consent).catch((error) => {
       throw isFault(error) ? new Problem(`error.request.${error.reason}`) : error
     })
+    decision.forget()
     await go(head.back, { replace: true })
     toast(t('compare.saved'))
   }
@@ -56,5 +55,6 @@ export default async function answerQuestions({ session, host, params: [id] }) {
         company, classes: (await host.file('vocabulary.json')).classes, howLong: t('request.long', { days: days(offer.days) }),
       }),
       !strand && await vaultChoice(session, t('compare.vault')),
+      sheetLine(session),
     ]))
 }

@@ -11,7 +11,7 @@ import { monthChoice } from './record-choices.js'
 import { invitationField, priceOf, vaultList } from './vault-choice.js'
 
 /** @import { Part } from '../../../../../registry/client/js/import/index.js' */
-/** @import { Permission } from '../../../../../registry/client/js/permission.js' */
+/** @import { Decision } from '../model/decision.js' */
 /** @import { Session } from '../model/session.js' */
 
 /**
@@ -78,11 +78,11 @@ export function homeChoice(host, vaults, saved, more) {
 
 /**
  * A field for an export. The browser reads it at once, and stores nothing. Questions about it come on a screen of their own.
- * @param {import('../ui/router.js').Context} context @param {Permission} permission
+ * @param {import('../ui/router.js').Context} context @param {Decision} decision
  * @param {string[]} wanted shapes. Records of others are left out
  * @param {boolean} lost she had picked one before a reload
  */
-export function exportChoice({ host, signal }, permission, wanted, lost) {
+export function exportChoice({ host, signal }, decision, wanted, lost) {
   /** @type {Part[] | undefined} undefined while it is read */
   let parts = []
   const visitor = /** @type {Session} */ (/** @type {unknown} */ ({ store: new Map() }))
@@ -98,7 +98,7 @@ export function exportChoice({ host, signal }, permission, wanted, lost) {
       parts = all.parts.filter(({ shape }) => wanted.includes(shape))
       remembered = flow.answers
       replace(found,
-        parts.length > 0 ? await summary(parts, permission, host.now()) : notice('warning', t('first.export.none', { what })))
+        parts.length > 0 ? await summary(parts, decision, host.now()) : notice('warning', t('first.export.none', { what })))
       if (!screen.isConnected) show(screen)
     }
     await readFirst(flow, signal, say)
@@ -126,8 +126,8 @@ export function exportChoice({ host, signal }, permission, wanted, lost) {
   }
 }
 
-/** @param {Part[]} parts @param {Permission} permission @param {number} now */
-async function summary(parts, permission, now) {
+/** @param {Part[]} parts @param {Decision} decision @param {number} now */
+async function summary(parts, decision, now) {
   const [{ sample }, { sums }] = await Promise.all([import('./import-preview.js'), import('./import-money.js')])
   const counts = h('div')
   const count = (/** @type {string} */ since) => replace(counts, parts.map(({ shape, months }) => {
@@ -136,10 +136,9 @@ async function summary(parts, permission, now) {
     return h('p', { class: 'value' },
       since ? t('request.goes.since', { counted, month: monthName(since) }) : t('request.goes.all', { counted }))
   }))
-  count(permission.since ?? '')
+  decision.follow(() => count(decision.chosen.since))
   const unread = parts.reduce((n, part) => n + part.unread.length, 0)
-  const months = permission.shapes && monthChoice(permission, parts.flatMap((part) => [...part.months.keys()]), now)
-  months?.addEventListener('change', ({ target }) => count(/** @type {HTMLSelectElement} */ (target).value))
+  const months = decision.permission.shapes && monthChoice(decision, parts.flatMap((part) => [...part.months.keys()]), now)
   return [
     h('div', null, note(t('request.goes')), counts),
     parts.map(sums),

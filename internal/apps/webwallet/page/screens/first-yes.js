@@ -1,6 +1,7 @@
 // A request, for a person without a passport. Her one yes makes the passport, stores what she gives, and answers.
 import { shapes } from '../../../../../registry/client/js/shapes.js'
 import { checkRequest } from '../model/answer.js'
+import { Decision } from '../model/decision.js'
 import { fields, withChanges } from '../model/details.js'
 import { demandFit, shapesAsked, storeFirst } from '../model/first-yes.js'
 import { usePasskey } from '../model/passkey.js'
@@ -8,15 +9,15 @@ import { Problem } from '../model/problem.js'
 import { Store, tabDraft } from '../model/store.js'
 import { activeVaults } from '../model/vaults.js'
 import { actions, button, link } from '../ui/actions.js'
-import { h } from '../ui/dom.js'
+import { h, replace } from '../ui/dom.js'
 import { card, note, notice } from '../ui/parts.js'
 import { enter, leaveFor } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { kindName, listOf, purposeName, recordsIn } from '../ui/words.js'
+import { answerYes, consentPage, daysChoice, decisionForm, decline, folderFor, inWords } from './consent.js'
 import { detailField, tidy } from './details.js'
 import { exportChoice, homeChoice } from './first-choices.js'
 import { newPassport } from './new-passport.js'
-import { answerYes, consentPage, daysChoice, decisionForm, decline, folderFor, inWords } from './request.js'
 import { localWarning, openSession } from './sign-in.js'
 import { chosenVault, invitationIn } from './vault-choice.js'
 
@@ -24,7 +25,7 @@ import { chosenVault, invitationIn } from './vault-choice.js'
 /** @import { Session } from '../model/session.js' */
 /** @import { Say } from '../ui/actions.js' */
 /** @import { Child } from '../ui/dom.js' */
-/** @import { Company } from './company-login.js' */
+/** @import { Company } from './consent.js' */
 
 /** The members that she is asked for. */
 const asks = { name: ['name'], email: ['email'], address: ['street_address', 'postal_code', 'locality', 'country'] }
@@ -33,23 +34,29 @@ const asks = { name: ['name'], email: ['email'], address: ['street_address', 'po
  * @param {import('../ui/router.js').Context} context without a session
  * @param {GrantRequest} request is checked
  * @param {Company} company
- * @param {{ open: Child, ways: Child }} others for a person who has a passport
+ * @param {{ open: (say: Say) => unknown, ways: Child }} others for a person who has a passport
  */
 export async function firstYes(context, request, company, { open, ways }) {
   const { host } = context
   const { permission, links, signInAlone } = request
-  const what = permission.shapes ? recordsIn(permission) : listOf(permission.class.map(kindName))
-  const lead = what && t('first.lead', { what, purpose: purposeName(permission.purpose) })
-  const top = h('div', { class: 'returning' }, note(t('first.have')), actions(open))
+  const decision = new Decision(request)
+  const what = () => (permission.shapes ? recordsIn(decision.permission) : listOf(permission.class.map(kindName)))
+  const lead = what() && h('span')
+  if (lead) decision.follow(() => replace(lead, t('first.lead', { what: what(), purpose: purposeName(permission.purpose) })))
+  const top = signInAlone
+    ? [actions(button(t('login.yes'), open, { kind: 'primary' })), h('h2', null, t('first.none'))]
+    : h('div', { class: 'returning' }, note(t('first.have')),
+      actions(button(t(request.signIn ? 'login.yes' : 'welcome.open'), open, { kind: 'quiet' })))
   const vaults = signInAlone ? [] : await activeVaults({ host })
   const impossible = host.countries.length === 0 ? t(host.testOnly ? 'error.noTestCountry' : 'error.noCountry')
     : !signInAlone && vaults.length === 0 && t('error.form.noVault')
   const no = () => {
     tabDraft.clear()
+    decision.forget()
     leaveFor(request.denied())
   }
   if (impossible || links.length > 0) {
-    return consentPage(host, request, company, { above: top, answer: [
+    return consentPage(host, request, company, decision, { above: top, answer: [
       impossible ? notice('warning', impossible) : notice('info', t('first.links')),
       ways,
       h('div', { class: 'decision' }, actions(!impossible && link(t('welcome.begin'), '#/begin', { kind: 'primary' }),
@@ -60,10 +67,11 @@ export async function firstYes(context, request, company, { open, ways }) {
   const saved = tabDraft.get(company.id) ?? {}
   const readable = permission.actions.includes('read') ? shapesAsked(request) : []
   const names = Object.entries(asks).flatMap(([shape, members]) => (readable.includes(shape) ? members : []))
-  const picked = exportChoice(context, permission, readable.filter((shape) => shapes[shape].dated), Boolean(saved.picked))
-  const home = homeChoice(host, vaults, saved, [!signInAlone && daysChoice(request, saved.days), ways])
-  const steps = new FirstYes(context, request, company)
-  const form = decisionForm(request, async (data, say) => {
+  const picked = exportChoice(context, decision, readable.filter((shape) => shapes[shape].dated), Boolean(saved.picked))
+  const home = homeChoice(host, vaults, saved, [!signInAlone && daysChoice(decision), ways])
+  const steps = new FirstYes(context, request, company, decision)
+  const form = decisionForm(t(signInAlone ? 'first.create' : 'first.yes'), async (data, say) => {
+    const { days, since } = decision.chosen
     const typed = Object.fromEntries(names.map((name) => [name, tidy(data.get(name))]))
     const filled = Object.keys(fields).filter((shape) => withChanges(/** @type {any} */ (shape), undefined, typed))
     if (names.length > 0 && filled.length === 0) {
@@ -76,19 +84,23 @@ export async function firstYes(context, request, company, { open, ways }) {
       if (vault) await demandFit(vault, request, invitationIn(data))
     })
     const imported = new Set(parts.map(({ shape }) => shape))
-    await steps.run(data, say, { typed, parts, filled: [...filled, ...imported] }, picked.keep)
-  }, () => (steps.session ? decline(steps.session, request, company.record.name).finally(tabDraft.clear) : no()))
+    await steps.run(data, say, { typed, parts, filled: [...filled, ...imported], days, since }, picked.keep)
+  }, () => (steps.session ? decline(steps.session, request, company.record.name, decision).finally(tabDraft.clear) : no()))
+  // For a sign-in alone, the main button asks for a passkey that she has.
+  if (signInAlone) for (const control of form.querySelectorAll('.decision .button')) control.className = 'button secondary'
   form.addEventListener('input', ({ target }) => {
-    const { files } = /** @type {HTMLInputElement} */ (target)
+    const { files, name, value } = /** @type {HTMLInputElement} */ (target)
     steps.save(new FormData(form), files ? { picked: files.length > 0 } : {})
+    if (name === 'vault') decision.change({ vault: value })
   })
   const given = (names.length > 0 || picked.element) && card(
     names.map((name) => detailField(name, saved[name])), picked.element,
     !permission.shapes && note(t('first.whole')))
+  const later = permission.actions.includes('read') && (permission.shapes || !given) && note(t('request.goes.note'))
   const more = [note(t('first.note')), note(t('login.same')), !host.testOnly && localWarning(host)]
-  const screen = await consentPage(host, request, company, { lead, above: top, answer: form })
+  const screen = await consentPage(host, request, company, decision, { lead, above: top, answer: form })
   // What her yes makes comes before the terms, so that it is in view with Yes.
-  form.prepend(h('div', { class: 'stack' }, given, home.element, [...screen.querySelectorAll(':scope > .section')], more))
+  form.prepend(h('div', { class: 'stack' }, given, home.element, later, [...screen.querySelectorAll(':scope > .section')], more))
   return screen
 }
 
@@ -97,8 +109,10 @@ class FirstYes {
   /** @type {Awaited<ReturnType<typeof newPassport>> | undefined} */
   #made
 
-  /** @param {import('../ui/router.js').Context} context @param {GrantRequest} request @param {Company} company */
-  constructor(context, request, company) {
+  /** @param {import('../ui/router.js').Context} context @param {GrantRequest} request @param {Company} company
+   * @param {Decision} decision */
+  constructor(context, request, company, decision) {
+    this.decision = decision
     this.context = context
     this.request = request
     this.company = company
@@ -126,19 +140,16 @@ class FirstYes {
 
   /**
    * @param {FormData} data @param {Say} say
-   * @param {Pick<Parameters<typeof storeFirst>[2], 'typed' | 'parts' | 'filled'>} given
+   * @param {Pick<Parameters<typeof storeFirst>[2], 'typed' | 'parts' | 'filled'> & { days: number, since: string }} given
    * @param {(session: Session) => void} onStored
    */
-  async run(data, say, given, onStored) {
+  async run(data, say, { days, since, ...given }, onStored) {
     const { request, context: { host, signal } } = this
     const all = request.signInAlone ? ['passport', 'answer'] : ['passport', 'vault', 'data', 'answer']
     const step = (/** @type {string} */ name, text = t(`first.step.${name}`)) => {
       if (signal.aborted) throw new Problem('error.first.stopped')
       say(`${t('step', { at: all.indexOf(name) + 1, of: all.length })}: ${text}`)
     }
-    // After a reload the field for her first month is gone with the export, whose records may be stored already.
-    const { passport, since } = tabDraft.get(this.company.id) ?? {}
-    if (passport && since && request.permission.shapes && !data.has('since')) data.set('since', since)
     step('passport')
     await checkRequest(host.visitor, request).catch(inWords)
     this.#made ??= await this.#passport(String(data.get('registry')), (text) => step('passport', text))
@@ -150,6 +161,7 @@ class FirstYes {
     onStored(session)
     tabDraft.clear() // from here on, a reload leads to the screens of a person who has a passport
     step('answer')
-    await answerYes(session, request, this.company.record.name, { signer: await session.grantSigner(device), strands, data })
+    await answerYes(session, request, this.company.record.name, this.decision,
+      { signer: await session.grantSigner(device), strands, days, since })
   }
 }

@@ -5,7 +5,7 @@ import { nameOf } from '../model/parties.js'
 import { grantsAt, isLinkStrand } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
 import { strandsOf } from '../model/records.js'
-import { deleteStrand, filesOf, finalVault, strandOf, takeOut } from '../model/vaults.js'
+import { deleteStrand, filesOf, finalVault, strandOf } from '../model/vaults.js'
 import { actions, button, run } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
 import { h, replace } from '../ui/dom.js'
@@ -17,6 +17,7 @@ import { date, t } from '../ui/text.js'
 import { dotted, fileName, folderName, kindName, listOf, size } from '../ui/words.js'
 import { audience, downloadButton, grantsOf } from './data.js'
 import { grantList } from './company.js'
+import { offerTakeOut } from './take-out.js'
 
 /** @import { Files, Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Session } from '../model/session.js' */
@@ -132,18 +133,3 @@ const trouble = (session, strand, error) => [
   h('div', { role: 'alert' }, notice('danger', explain(error))),
   actions(button(t('again'), redraw, { kind: 'primary' }), button(t('takeOut'), () => offerTakeOut(session, [strand]))),
 ]
-
-/**
- * Asks whether to take folders out of the passport, because their vault does not answer, and does so.
- * @param {Session} session
- * @param {Pick<Strand, 'provider' | 'path'>[]} places
- * @param {string} [title]
- */
-export async function offerTakeOut(session, places, title = t('takeOut.title')) {
-  const body = [h('p', null, t('takeOut.body', { count: places.length })), h('p', null, t('takeOut.back'))]
-  if (!(await confirm({ title, body, yes: t('takeOut'), danger: true }))) return false
-  await takeOut(session, places)
-  toast(t('takeOut.done'))
-  await go('#/data', { replace: true })
-  return true
-}

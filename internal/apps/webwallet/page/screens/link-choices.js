@@ -10,42 +10,55 @@ import { listOf } from '../ui/words.js'
 import { addRoute } from './identity-add.js'
 
 /** @import { LinkAsk } from '../../../../../registry/client/js/claims.js' */
+/** @import { Decision } from '../model/decision.js' */
 /** @import { Link, Usable } from '../model/links.js' */
 
 /**
- * element goes into a form, and chosen reads that form's data. While she lacks a link, missing is a button that leads to
+ * element goes into a form, and chosen has the links of her decision. While she lacks a link, missing is a button that leads to
  * getting it, and then back to the present screen.
  * @param {import('../model/session.js').Session} session
- * @param {{ links: LinkAsk[] }} request
+ * @param {Decision} decision
  */
-export async function linkChoices(session, { links: asks }) {
+export async function linkChoices(session, decision) {
+  const asks = decision.request.links
   const all = asks.length > 0 ? await listLinks(session) : []
   const fitting = asks.map((ask) => all.filter(isUsable).filter(({ attestation }) => fitsAsk(attestation, ask)))
   const lacking = asks.find((_, i) => fitting[i].length === 0)
   return {
     element: asks.map((ask, i) => card(h('h3', null, t(`link.asked.${ask.kind}`)),
-      fitting[i].length > 0 ? chooser(ask, fitting[i]) : lack(ask, all))),
+      fitting[i].length > 0 ? chooser(decision, ask, fitting[i]) : lack(ask, all))),
     missing: lacking && link(t('linkAsk.get'), addRoute('add', lacking.kind, location.hash), { kind: 'primary' }),
-    chosen: (/** @type {FormData} */ data) => asks.map(({ kind }, i) => ({
-      attestation: fitting[i][Number(data.get(`link-${kind}`))].attestation,
-      agreed: data.getAll(`claim-${kind}`).map(String),
-    })),
+    chosen: () => asks.map(({ kind }, i) =>
+      ({ attestation: chosenLink(decision, kind, fitting[i]).attestation, agreed: decision.chosen.claims[kind] })),
   }
 }
 
-/** @param {LinkAsk} ask @param {Usable[]} links */
-function chooser(ask, links) {
-  const details = h('div', { class: 'stack' }, whatGoesOut(ask, links[0]))
+/** @param {Decision} decision @param {string} kind @param {Usable[]} links */
+const chosenLink = (decision, kind, links) => links.find(({ file }) => file === decision.chosen.links[kind]) ?? links[0]
+
+/** @param {Decision} decision @param {LinkAsk} ask @param {Usable[]} links */
+function chooser(decision, ask, links) {
+  const { kind } = ask
+  const details = h('div', { class: 'stack' })
+  const agree = (/** @type {string[]} */ claims) => decision.change({ claims: { ...decision.chosen.claims, [kind]: claims } })
+  const choose = (/** @type {Usable} */ link) => {
+    if (link.file !== decision.chosen.links[kind]) agree([]) // she has agreed to the values of another link
+    decision.change({ links: { ...decision.chosen.links, [kind]: link.file } })
+    replace(details, whatGoesOut(ask, link, decision.chosen.claims[kind]))
+  }
+  const first = chosenLink(decision, kind, links)
+  choose(first)
+  details.addEventListener('change', () =>
+    agree([...details.querySelectorAll('input')].filter(({ checked }) => checked).map(({ value }) => value)))
   if (links.length === 1) return details
-  const which = choices({ legend: t('linkAsk.which'), name: `link-${ask.kind}` },
-    links.map(({ attestor }, i) => ({ value: String(i), label: attestor, checked: i === 0 })))
-  which.addEventListener('change', ({ target }) =>
-    replace(details, whatGoesOut(ask, links[Number(/** @type {HTMLInputElement} */ (target).value)])))
+  const which = choices({ legend: t('linkAsk.which'), name: `link-${kind}` },
+    links.map((link, i) => ({ value: String(i), label: link.attestor, checked: link === first })))
+  which.addEventListener('change', ({ target }) => choose(links[Number(/** @type {HTMLInputElement} */ (target).value)]))
   return [which, details]
 }
 
-/** @param {LinkAsk} ask @param {Usable} link */
-function whatGoesOut(ask, { attestation, attestor }) {
+/** @param {LinkAsk} ask @param {Usable} link @param {string[]} agreed */
+function whatGoesOut(ask, { attestation, attestor }, agreed) {
   const among = (/** @type {string[]} */ claims) => claimsOf(attestation).filter((claim) => claims.includes(claim))
   const optional = among(ask.optional)
   const withheld = claimsOf(attestation).filter((claim) => !among([...ask.claims, ...optional]).includes(claim))
@@ -53,7 +66,8 @@ function whatGoesOut(ask, { attestation, attestor }) {
     note(t('linkAsk.sees')),
     claimFacts(attestation, attestor, among(ask.claims)),
     optional.length > 0 && choices({ legend: t('linkAsk.optional'), name: `claim-${ask.kind}`, several: true },
-      optional.map((claim) => ({ value: claim, label: t(`claim.${claim}`), detail: claimText(attestation, claim) }))),
+      optional.map((claim) =>
+        ({ value: claim, label: t(`claim.${claim}`), detail: claimText(attestation, claim), checked: agreed.includes(claim) }))),
     note(withheld.length > 0 && `${t('linkAsk.withheld', { claims: names(withheld) })} `, t('linkAsk.vault')),
   ]
 }

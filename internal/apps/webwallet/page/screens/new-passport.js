@@ -1,5 +1,5 @@
 // Gets a passport within another screen, with a passkey alone if that is safe.
-import { abandon, beginPassport, endBegun, handOver } from '../model/handover.js'
+import { beginPassport, dropPasskey, endBegun, handOver } from '../model/handover.js'
 import { Problem } from '../model/problem.js'
 import { main, show } from '../ui/router.js'
 import { t } from '../ui/text.js'
@@ -22,7 +22,7 @@ export async function newPassport({ host, signal }, country, say) {
   if (given || device.backedUp) {
     await handOver(host, begun, device)
   } else if (device.inBrowser && !(await acceptsKeysInBrowser())) {
-    await abandon(begun)
+    await dropPasskey(begun)
     throw new Problem('error.begin.stopped')
   } else {
     await sheetAtOnce({ host, signal }, begun.id, (sheet) => handOver(host, begun, device, sheet))

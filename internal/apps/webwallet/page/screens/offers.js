@@ -1,5 +1,6 @@
 // The offers, and one of them. Both are in one module: the request for another would tell the host that she has opened one.
 import { earlierYes, hasQuestions } from '../model/answer.js'
+import { Decision } from '../model/decision.js'
 import { checked, lastOffers, offersOf } from '../model/offers.js'
 import { actions, button, link } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
@@ -7,8 +8,9 @@ import { explain } from '../ui/errors.js'
 import { paged } from '../ui/lists.js'
 import { badge, empty, list, note, notice, page, row, section } from '../ui/parts.js'
 import { countryName, date, t } from '../ui/text.js'
-import { days, dotted, kindName, linkName, listOf, recordsIn, reward, terms } from '../ui/words.js'
-import { answerForm, isFault, linksAsked } from './request.js'
+import { dotted, kindName, linkName, listOf, recordsIn, reward } from '../ui/words.js'
+import { chosenTerms, isFault, linksAsked } from './consent.js'
+import { answerForm } from './request.js'
 
 /** @import { Ranked } from '../../../../../registry/client/js/matching.js' */
 /** @import { Offer } from '../../../../../registry/client/js/offer.js' */
@@ -75,6 +77,7 @@ async function one(session, company, id, signal) {
     return refused(error.reason === 'expired' ? 'offers.gone' : 'offers.refused.note')
   }
   const { name = company, domain } = listed.company.record ?? {}
+  const decision = new Decision(offer)
   return page({ title: t('offers.of', { company: name }), lead: linksAsked(offer), back: '#/offers' },
     list(
       row({ icon: 'tag', title: offer.title, detail: t('offers.until', { date: date(offer.expires * 1000) }) }),
@@ -84,19 +87,19 @@ async function one(session, company, id, signal) {
         detail: [h('div', null, domain),
           h('span', { class: 'marks' }, badge(t('request.accredited', { country: countryName(company.split(':')[2]) }), 'good'))],
       })),
-    terms(offer.permission, { company: name, classes, howLong: t('request.long', { days: days(offer.days) }) }),
-    answer(session, offer, name, signal, grantOf(listed)))
+    chosenTerms(decision, name, classes),
+    answer(session, offer, name, decision, signal, grantOf(listed)))
 }
 
 /** Her vaults are asked only after a sign from her. The company is looked up only after her yes.
- * @param {Session} session @param {Offer} offer @param {string} company @param {AbortSignal} signal
- * @param {Permit} [grant] as last seen */
-function answer(session, offer, company, signal, grant) {
+ * @param {Session} session @param {Offer} offer @param {string} company @param {Decision} decision
+ * @param {AbortSignal} signal @param {Permit} [grant] as last seen */
+function answer(session, offer, company, decision, signal, grant) {
   const place = h('div', { class: 'stack' })
   const choose = async () => {
     const earlier = await earlierYes(session, offer)
     const staying = Object.assign(offer, { denied: () => '#/offers' })
-    replace(place, earlier ? accepted(earlier) : await answerForm(session, staying, company, signal))
+    replace(place, earlier ? accepted(earlier) : await answerForm(session, staying, company, decision, signal))
     const first = /** @type {HTMLElement | null} */ (place.querySelector('h2, .notice'))
     first?.setAttribute('tabindex', '-1')
     first?.focus()

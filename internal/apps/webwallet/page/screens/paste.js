@@ -6,7 +6,7 @@ import { h } from '../ui/dom.js'
 import { field, page } from '../ui/parts.js'
 import { go } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { isFault } from './request.js'
+import { isFault } from './consent.js'
 
 export default () =>
   page({ title: t('paste.title'), lead: t('paste.lead'), back: '#/permissions' },

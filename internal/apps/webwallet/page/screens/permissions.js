@@ -11,8 +11,9 @@ import { empty, list, page, row, section } from '../ui/parts.js'
 import { whenShown } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { granteeName } from '../ui/words.js'
-import { stopAll } from './company.js'
+import { stopAll, unconfirmed } from './company.js'
 import { owedCard, owedFrame } from './owed-card.js'
+import { offerTakeOut } from './take-out.js'
 
 /** @import { Permit } from '../model/permissions.js' */
 /** @import { Session } from '../model/session.js' */
@@ -21,6 +22,7 @@ import { owedCard, owedFrame } from './owed-card.js'
 export default async function permissions({ session, signal }) {
   const { promise: part, resolve } = /** @type {PromiseWithResolvers<Listing>} */ (Promise.withResolvers())
   const listing = Listing.open(session, resolve)
+  const waiting = unconfirmed(session, signal)
   const first = await Promise.race([listing, part])
   const whole = async () => {
     const [{ unreached }, grants] = await Promise.all([listing, listing.then((found) => found.all(signal))])
@@ -39,6 +41,7 @@ export default async function permissions({ session, signal }) {
     if (!signal.aborted) renew(body, parts)
   })
   return page({ title: t('tab.permissions'), lead: !body.querySelector('.empty') && t('permissions.lead') },
+    await waiting,
     body,
     list(row({ icon: 'plus', href: '#/request', title: t('paste.title'), detail: t('paste.hint') })))
 }
@@ -50,7 +53,7 @@ function silentVaults(session, unreached) {
     missing(unreached, 'permissions.unreached'),
     silent.length > 0 && list(row({
       title: t('takeOut.need'),
-      end: button(t('takeOut.how'), async () => (await import('./folder.js')).offerTakeOut(session, silent)),
+      end: button(t('takeOut.how'), () => offerTakeOut(session, silent)),
     })),
   ]
 }

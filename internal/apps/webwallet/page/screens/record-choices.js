@@ -13,6 +13,7 @@ import { monthName, shapeName } from '../ui/words.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Permission } from '../../../../../registry/client/js/permission.js' */
+/** @import { Decision } from '../model/decision.js' */
 /** @import { Session } from '../model/session.js' */
 /** @import { ShapedFile } from '../model/shared-records.js' */
 
@@ -28,19 +29,22 @@ function getLink(shape) {
   return actions(link(text, `#/${route}/${encodeURIComponent(location.hash)}`, { icon: 'plus' }))
 }
 
-/** The form's field since. @param {Permission} permission @param {string[]} hers months with records @param {number} now */
-export function monthChoice({ since: earliest = '' }, hers, now) {
-  const later = [...new Set([...hers, new Date(now * 1000).toISOString().slice(0, 7)])].filter((month) => month > earliest).sort()
-  const months = [earliest, ...later].map((value) => ({ value, label: value ? monthName(value) : t('request.since.all') }))
-  return field({ label: t('request.since'), hint: t('request.since.hint') }, select(months, { name: 'since' }))
+/** @param {Decision} decision @param {string[]} hers months with records @param {number} now */
+export function monthChoice(decision, hers, now) {
+  const [earliest, { since }] = [decision.request.permission.since ?? '', decision.chosen]
+  const later = [...new Set([...hers, since, new Date(now * 1000).toISOString().slice(0, 7)])].filter((month) => month > earliest)
+  const months = [earliest, ...later.sort()].map((value) => ({ value, label: value ? monthName(value) : t('request.since.all') }))
+  return field({ label: t('request.since'), hint: t('request.since.hint') },
+    select(months, { name: 'since', value: since, onchange: ({ target }) => decision.change({ since: target.value }) }))
 }
 
 /**
- * For a request with shapes. The form's field since has her first month.
- * @param {Session} session @param {Permission} permission @param {ShapedFile[]} files @param {AbortSignal} signal
+ * For a request with shapes.
+ * @param {Session} session @param {Decision} decision @param {ShapedFile[]} files @param {AbortSignal} signal
  * @returns {RecordChoices}
  */
-export function shapeChoices(session, permission, files, signal) {
+export function shapeChoices(session, decision, files, signal) {
+  const { permission } = decision.request
   const { shapes: asked = [] } = permission
   if (!permission.actions.includes('read')) return { element: undefined, update() {} }
   const count = counter(session)
@@ -48,7 +52,7 @@ export function shapeChoices(session, permission, files, signal) {
   return {
     element: [
       asked.some((shape) => shapes[shape]?.dated !== false) &&
-        monthChoice(permission, files.map((file) => file.month ?? ''), session.now()),
+        monthChoice(decision, files.map((file) => file.month ?? ''), session.now()),
       section(t('request.goes'),
         asked.map((shape, i) => card(h('h3', null, shapeName(shape)), h('div', { 'aria-live': 'polite' }, parts[i].element))),
         note(t('request.goes.note'))),

@@ -24,7 +24,12 @@ const askComplete = (strands) =>
  * @param {import('../model/host.js').Host} host
  * @param {import('../model/passkey.js').Device} device
  */
-export const openSession = (host, device) => Session.open(host, device, askComplete)
+export async function openSession(host, device) {
+  const session = await Session.open(host, device, askComplete)
+  if (Object.keys(session.store.get('withdrawals') ?? {}).length > 0) // her screens do not wait for a silent vault
+    session.retrying = import('../model/companies.js').then(({ retryWithdrawals }) => retryWithdrawals(session))
+  return session
+}
 
 whenTapNeeded(() => confirm({ title: t('passkey.tap'), body: t('passkey.tap.body'), yes: t('passkey.tap.yes') }))
 
@@ -45,6 +50,11 @@ export async function newPasskey(id) {
   await forgetPasskey(device)
   return undefined
 }
+
+/** The ways into a passport for a device without its passkey. */
+export const waysWithSheet = () => list(
+  row({ icon: 'phone', title: t('welcome.add'), detail: t('welcome.sheet'), href: '#/add-device' }),
+  row({ icon: 'sheet', title: t('welcome.lost'), detail: t('welcome.sheet'), href: '#/recover' }))
 
 /**
  * Passkeys ignore ports, so every server on her machine can ask for one of a name below localhost.

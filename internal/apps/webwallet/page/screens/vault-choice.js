@@ -68,12 +68,13 @@ export const invitationField = (value) =>
  * @param {Session} session
  * @param {string} legend
  * @param {string} [except]
+ * @param {string} [chosen] comes before her own
  */
-export async function vaultChoice(session, legend, except) {
+export async function vaultChoice(session, legend, except, chosen) {
   const vaults = (await activeVaults(session)).filter(({ id }) => id !== except)
   if (vaults.length === 0) return notice('warning', t('error.form.noVault'))
   return [
-    vaultList(vaults, legend, [session.store.get('vault'), ...session.strands.map((d) => d.strand.provider)]),
+    vaultList(vaults, legend, [chosen, session.store.get('vault'), ...session.strands.map((d) => d.strand.provider)]),
     h('details', null, h('summary', null, t('form.invited')), invitationField()),
   ]
 }

@@ -4,14 +4,13 @@ import { Store } from '../model/store.js'
 import { actions, button, link } from '../ui/actions.js'
 import { h } from '../ui/dom.js'
 import { icon } from '../ui/icons.js'
-import { card, list, notice, page, points, row } from '../ui/parts.js'
-import { enter, loginWaits, requestWaits } from '../ui/router.js'
+import { card, notice, page, points } from '../ui/parts.js'
+import { enter, loginWaits } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { localWarning, openSession } from './sign-in.js'
+import { localWarning, openSession, waysWithSheet } from './sign-in.js'
 
 /** @param {import('../ui/router.js').Context} context */
-export default async function welcome(context) {
-  const { host } = context
+export default function welcome({ host }) {
   const known = Boolean(new Store('settings').get('passport'))
   const begin = link(t('welcome.begin'), '#/begin', { kind: known ? 'secondary' : 'primary' })
   const open = button(t('welcome.open'), async (say) => {
@@ -20,18 +19,12 @@ export default async function welcome(context) {
     await enter(await openSession(host, device))
   }, { kind: known ? 'primary' : 'secondary' })
 
-  const ways = list(
-    row({ icon: 'phone', title: t('welcome.add'), detail: t('welcome.sheet'), href: '#/add-device' }),
-    row({ icon: 'sheet', title: t('welcome.lost'), detail: t('welcome.sheet'), href: '#/recover' }))
-  if (requestWaits())
-    return (await import('./company-login.js')).lockedScreen(context, [ways, actions(link(t('first.sheet'), '#/begin'))])
-
   const [title, lead] = known ? [t('welcome.back'), t('welcome.back.lead')] : [t('welcome.title'), t('welcome.lead')]
   const screen = page({ title, lead },
     loginWaits() && notice('info', t('welcome.login')),
     !known && card(points([['vault', t('welcome.keep')], ['key', t('welcome.decide')], ['eye', t('welcome.see')]])),
     actions(known ? [open, begin] : [begin, open]),
-    ways,
+    waysWithSheet(),
     localWarning(host))
   screen.classList.add('welcome')
   screen.prepend(h('div', { class: 'cover' }, icon('globe')))

@@ -3,6 +3,7 @@ import { h } from './dom.js'
 import { explain } from './errors.js'
 import { icon } from './icons.js'
 import { notice } from './parts.js'
+import { followUpgrade } from './upgrade.js'
 
 /** @import { Children } from './dom.js' */
 /** @import { IconName } from './icons.js' */
@@ -38,6 +39,7 @@ export async function run(control, action) {
   try {
     await action((text) => (progress.textContent = text))
   } catch (error) {
+    await followUpgrade(error)
     const shown = h('div', { role: 'alert', class: 'error' }, notice('danger', explain(error)))
     errors.set(group, shown)
     if (group.isConnected) group.before(shown)

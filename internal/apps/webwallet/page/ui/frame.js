@@ -17,12 +17,22 @@ const footer = h('footer')
 
 const idleLimit = 15 * 60_000
 
-/** Forgets all keys: they are only in the memory of this page. */
-export const lock = () => location.reload()
+const otherTabs = new BroadcastChannel('lock')
+
+/** Forgets all keys of this tab: they are only in the memory of its page. */
+const lock = () => location.reload()
+
+function lockAll() {
+  otherTabs.postMessage('lock')
+  lock()
+}
 
 /** Puts the frame into the document, and locks the wallet when she has left it alone. */
 export function mountFrame() {
   replace(document.body, header, h('div', { class: 'content' }, banners, main, footer), toasts)
+  otherTabs.addEventListener('message', lock)
+  // A page that comes back from the browser's history has heard no message meanwhile.
+  addEventListener('pageshow', ({ persisted }) => persisted && document.body.classList.contains('signed-in') && lock())
   let used = Date.now()
   const check = () => {
     const working = isBusy() && !document.querySelector('dialog')
@@ -50,7 +60,7 @@ export function drawFrame(route, session) {
     inside && route?.tab && h('nav', { 'aria-label': t('navigation') },
       tabs.map(({ name, icon: picture }) =>
         h('a', { href: `#/${name}`, 'aria-current': route.tab === name && 'page' }, icon(picture), t(`tab.${name}`)))),
-    session && h('button', { type: 'button', class: 'button quiet lock', onclick: lock }, icon('lock'), t('lock')))
+    session && h('button', { type: 'button', class: 'button quiet lock', onclick: lockAll }, icon('lock'), t('lock')))
   draw(banners, inside && session && warnings(session))
   const options = Object.entries(languages).map(([value, label]) => ({ value, label }))
   draw(footer, h('a', { href: '#/help' }, t('help')),

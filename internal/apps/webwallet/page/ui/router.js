@@ -4,6 +4,7 @@ import { h, replace } from './dom.js'
 import { explain } from './errors.js'
 import { notice, page } from './parts.js'
 import { loadMoreTexts, t } from './text.js'
+import { followUpgrade } from './upgrade.js'
 
 /** @import { Host } from '../model/host.js' */
 /** @import { Session } from '../model/session.js' */
@@ -20,6 +21,7 @@ import { loadMoreTexts, t } from './text.js'
  * @typedef {object} Route
  * @property {RegExp} hash
  * @property {() => Promise<{ default: (context: Context) => HTMLElement | Promise<HTMLElement> }>} load
+ * @property {Route['load']} [locked] stands in for the welcome screen while this route waits for her passkey
  * @property {string} [tab] the one that is marked in the navigation
  * @property {'public' | 'any-state'} [access] by default, a screen needs a passport that this device can use
  */
@@ -154,10 +156,12 @@ export async function redraw() {
   let screen
   try {
     const params = (route.hash.exec(location.hash) ?? []).slice(1).map(decode)
-    const plainWelcome = location.hash === '#/welcome' && !requestWaits() && !loginWaits()
-    const [loaded] = await Promise.all([route.load(), plainWelcome || loadMoreTexts()])
+    const welcome = location.hash === '#/welcome'
+    const load = (welcome && routeOf(destination.get())?.locked) || route.load
+    const [loaded] = await Promise.all([load(), (welcome && !requestWaits() && !loginWaits()) || loadMoreTexts()])
     screen = await loaded.default({ session: /** @type {Session} */ (session), host: app.host, params, signal })
   } catch (error) {
+    await followUpgrade(error)
     if (!signal.aborted) screen = failure(error, redraw)
   }
   clearTimeout(slow)

@@ -24,8 +24,10 @@ export const locale = () => formats
 /**
  * Loads a language and remembers it. Without one, it loads the remembered one, or the browser's.
  * @param {string} [chosen]
+ * @param {boolean} [whole] also loads what loadMoreTexts would
  */
-export async function useLanguage(chosen) {
+export async function useLanguage(chosen, whole = false) {
+  needsMore ||= whole
   if (chosen) settings.set('language', chosen)
   const wanted = [settings.get('language') ?? '', ...navigator.languages].map((tag) => tag.split('-')[0])
   const next = wanted.find((tag) => Object.hasOwn(languages, tag)) ?? 'en'

@@ -5,6 +5,9 @@ export default {
   // The first yes
   'first.lead': '{what}. Zweck: {purpose}.',
   'first.have': 'Schon einen Pass?',
+  'first.none': 'Noch keinen Pass?',
+  'first.yes': 'Ja, mit neuem Pass',
+  'first.create': 'Ja, neuen Pass anlegen',
   'first.note': 'Ihren Pass öffnen Sie so, wie Sie dieses Gerät entsperren.',
   'first.country': 'Ein Ja legt Ihren Datenpass an ({country}).',
   'first.countries': 'Land, das Ihren Datenpass führt',
@@ -267,10 +270,9 @@ export default {
   // A passport without a sheet
   'addSheet.title': 'Notfallblatt hinzufügen',
   'addSheet.lead.visit': 'Das dauert zwei Minuten, mit Drucker oder Stift.',
-  'addSheet.lead.company':
-    'Sie brauchen es, bevor Sie mit einem zweiten Unternehmen teilen. Das dauert zwei Minuten, mit Drucker oder Stift.',
   'addSheet.lead.import': 'Sie brauchen es, bevor Sie mehr importieren. Das dauert zwei Minuten, mit Drucker oder Stift.',
   'addSheet.lead.move': 'Sie brauchen es vor einem Umzug. Das dauert zwei Minuten, mit Drucker oder Stift.',
+  'addSheet.risk': 'Geht Ihr Passkey verloren, ist auch Ihr Pass fort.',
   'addSheet.lose': 'Ohne das Blatt sind Pass und Daten fort, wenn Sie den Passkey verlieren oder diese Website eingestellt wird.',
   'addSheet.theft': 'Wer Ihren Passkey oder diese Website kontrolliert, kann Ihnen den Pass ohne das Blatt für immer nehmen.',
   'addSheet.stays': 'Ihre Daten und Freigaben bleiben, wie sie sind.',
@@ -349,9 +351,15 @@ export default {
     other: 'Widerrufen. {company} hat noch {count} weitere Freigaben',
   },
   'company.has': 'Das haben Sie {company} schon erlaubt:',
-  'company.has.same': 'Ein neues Ja zum Gleichen beendet die frühere Freigabe.',
+  'company.narrower': 'Dieses Ja erlaubt weniger als bisher',
+  'company.narrower.body': 'Es beendet diese frühere Freigabe. {company} erfährt, dass Sie sie widerrufen haben.',
+  'company.narrower.yes': 'Beenden und weniger erlauben',
   'company.left': 'Bei {vault} ist noch nicht widerrufen: „{what}“.',
   'company.unknown': 'Was Sie {company} bei {vault} auf einem anderen Gerät erlaubt haben, gilt ebenfalls weiter.',
+  'company.unconfirmed':
+    'Sie haben für {company} alles widerrufen, aber von {vaults} fehlt noch die Bestätigung. Die Wallet versucht es erneut, ' +
+    'sooft Sie sie in diesem Browser öffnen.',
+  'company.again': 'Die Wallet versucht es erneut, sooft Sie sie in diesem Browser öffnen.',
   'error.company.left': '{what} {why}',
   'error.company.twin':
     'Ihr Ja ist erteilt, aber eine frühere Freigabe für das Gleiche gilt vielleicht noch. Sagen Sie noch einmal ja, um sie zu ' +

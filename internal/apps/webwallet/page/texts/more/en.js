@@ -5,6 +5,9 @@ export default {
   // The first yes
   'first.lead': '{what}. Purpose: {purpose}.',
   'first.have': 'Have a passport?',
+  'first.none': 'No passport yet?',
+  'first.yes': 'Yes, with a new passport',
+  'first.create': 'Yes, make a new passport',
   'first.note': 'You open your passport the way you unlock this device.',
   'first.country': 'A yes makes your data passport in {country}.',
   'first.countries': 'Country that keeps your data passport',
@@ -247,9 +250,9 @@ export default {
   // A passport without a sheet
   'addSheet.title': 'Add your recovery sheet',
   'addSheet.lead.visit': 'It takes two minutes, and a printer or a pen.',
-  'addSheet.lead.company': 'You need it before you share with a second company. It takes two minutes, and a printer or a pen.',
   'addSheet.lead.import': 'You need it before you import more. It takes two minutes, and a printer or a pen.',
   'addSheet.lead.move': 'You need it before you move. It takes two minutes, and a printer or a pen.',
+  'addSheet.risk': 'If you lose your passkey, you lose your passport.',
   'addSheet.lose': 'Without it, you lose your passport and your data if you lose your passkey, or if this website shuts down.',
   'addSheet.theft': 'Without it, whoever gets your passkey or controls this website can take your passport for good.',
   'addSheet.stays': 'Your data and your permissions stay as they are.',
@@ -323,9 +326,15 @@ export default {
     other: 'Taken back. {company} still has {count} other permissions',
   },
   'company.has': 'You have said yes to {company} before:',
-  'company.has.same': 'A yes to the same again ends the earlier permission.',
+  'company.narrower': 'This yes gives less than before',
+  'company.narrower.body': 'It ends this earlier permission. {company} is told that you have taken it back.',
+  'company.narrower.yes': 'End it, and allow less',
   'company.left': 'At {vault}, this is not taken back yet: “{what}”.',
   'company.unknown': 'Anything that you gave {company} at {vault} on another device still holds too.',
+  'company.unconfirmed':
+    'You have taken all back from {company}, but there is no confirmation yet from {vaults}. The wallet tries again whenever ' +
+    'you open it in this browser.',
+  'company.again': 'The wallet tries again whenever you open it in this browser.',
   'error.company.left': '{what} {why}',
   'error.company.twin': 'Your yes is given, but an earlier permission for the same may still hold. Say yes again to end that one.',
   'status.live': 'Active',

@@ -1,0 +1,164 @@
+// The parts of a request's screens, for a locked and for an open wallet.
+import { Refusal } from '../../../../../registry/client/js/index.js'
+import { earlierYes, sayYes } from '../model/answer.js'
+import { signedIn } from '../model/company-login.js'
+import { party } from '../model/parties.js'
+import { revoke } from '../model/permissions.js'
+import { Problem } from '../model/problem.js'
+import { actions, button, form, link } from '../ui/actions.js'
+import { h, replace } from '../ui/dom.js'
+import { explain } from '../ui/errors.js'
+import { badge, field, list, note, notice, page, row, select } from '../ui/parts.js'
+import { leaveFor, redraw, show } from '../ui/router.js'
+import { countryName, hasText, t } from '../ui/text.js'
+import { days, kindName, labelOf, linkName, listOf, terms } from '../ui/words.js'
+
+/** @import { Grant } from '../../../../../registry/client/js/grants.js' */
+/** @import { GrantRequest } from '../../../../../registry/client/js/index.js' */
+/** @import { Decision } from '../model/decision.js' */
+/** @import { Session } from '../model/session.js' */
+/** @import { Child } from '../ui/dom.js' */
+
+/** @typedef {Awaited<ReturnType<typeof import('../model/answer.js').checkRequest>>} Company */
+
+/** Who asks, as the registry has it. @param {Company} company */
+const companyRow = ({ id, record: { name, domain } }) =>
+  list(row({
+    icon: 'building',
+    title: name,
+    detail: [h('div', null, domain),
+      h('span', { class: 'marks' }, badge(t('request.accredited', { country: countryName(id.split(':')[2]) }), 'good'))],
+  }))
+
+/**
+ * A screen with nothing to choose.
+ * @param {GrantRequest} request @param {Company} company
+ * @param {{ lead: string, go: Parameters<typeof button>[1], below?: Child }} parts
+ */
+export const shortScreen = (request, company, { lead, go, below }) =>
+  page({ title: t(request.signIn ? 'login.title' : 'request.title', { company: company.record.name }), lead },
+    companyRow(company),
+    request.signIn && note(t('login.same')),
+    actions(
+      button(t(request.signIn ? 'login.yes' : 'welcome.open'), go, { kind: 'primary' }),
+      // An earlier try may have said yes to this request, so only an open wallet can say no to it.
+      request.signIn && button(t('cancel'), () => leaveFor(request.denied()), { kind: 'quiet' })),
+    below)
+
+/**
+ * Why a request is not shown. Only an expired one names its company: its signature has been checked by then.
+ * @param {Session} session @param {unknown} error of fromLink or checkRequest
+ * @param {GrantRequest | undefined} request @param {Child} home leads into her wallet
+ */
+export async function refusedScreen(session, error, request, home) {
+  const why = h('div', { role: 'alert' }, notice('danger', isFault(error) ? t(`error.request.${error.reason}`) : explain(error)))
+  if (!isFault(error)) return page({ title: t('failed') }, why, actions(button(t('again'), redraw, { kind: 'primary' }), home))
+  const sender = error.reason === 'expired' && request ? await party(session, request.company) : undefined
+  const { name: company, domain } = sender?.record ?? {}
+  if (!domain) return page({ title: t('request.refused') }, why, note(t('request.refused.note')), actions(home))
+  const site = `${domain.startsWith('localhost:') ? 'http' : 'https'}://${domain}/`
+  return page({ title: t('request.expired', { company }), lead: t('request.expired.lead', { domain }) },
+    actions(button(t('request.return', { company }), () => leaveFor(site), { kind: 'primary' }), home))
+}
+
+/**
+ * Who asks for what. Its element of the class decision stays in view.
+ * @param {import('../model/host.js').Host} host @param {GrantRequest} request
+ * @param {Company} company @param {Decision} decision
+ * @param {{ lead?: Child, above: Child, answer: Child }} parts above stands before the terms
+ */
+export async function consentPage(host, request, company, decision, { lead = linksAsked(request), above, answer }) {
+  const { name } = company.record
+  const { classes } = await host.file('vocabulary.json')
+  const screen = page({ title: t(request.signInAlone ? 'login.title' : 'request.title', { company: name }), lead },
+    companyRow(company),
+    above,
+    !request.signInAlone && chosenTerms(decision, name, classes),
+    answer)
+  screen.classList.add('asking')
+  return screen
+}
+
+/** The terms of a yes. What her vault enforces changes with her choices.
+ * @param {Decision} decision @param {string} company @param {Parameters<typeof terms>[1]['classes']} classes */
+export function chosenTerms(decision, company, classes) {
+  const draw = () => /** @type {HTMLElement[]} */ (
+    terms(decision.permission, { company, classes, howLong: t('request.long', { days: days(decision.chosen.days) }) }))
+  const sections = draw()
+  decision.follow(() => replace(sections[0], [...draw()[0].children]))
+  return sections
+}
+
+/** What she risks without a sheet, with a link that leads to it and back. @param {Session} session */
+export const sheetLine = (session) => !session.hasSheet && (session.sheetTaken
+  ? notice('danger', t('addSheet.taken'), ' ', h('a', { href: '#/recover' }, t('recover.title')))
+  : note(t('addSheet.risk'), ' ', h('a', { href: `#/add-sheet/${encodeURIComponent(location.hash)}` }, t('addSheet.title'))))
+
+/** Throws the error again, as a Problem if the request is at fault. One that has expired on her screen gets its own screen.
+ * @param {unknown} error @returns {never} */
+export function inWords(error) {
+  if (!isFault(error)) throw error
+  if (error.reason === 'expired' && !location.hash.startsWith('#/offers')) redraw()
+  throw new Problem(`error.request.${error.reason === 'too-large' ? 'tooMuch' : error.reason}`)
+}
+
+/** A line that names the identity links that are asked for. @param {GrantRequest} request */
+export const linksAsked = ({ links }) =>
+  links.length > 0 && t('request.links', { kinds: listOf(links.map(({ kind }) => linkName(kind))) })
+
+/** Whether the request itself is at fault. @param {unknown} error @returns {error is Refusal} */
+export const isFault = (error) => error instanceof Refusal && !error.status && hasText(`error.request.${error.reason}`)
+
+/** Says no, unless an earlier try has said yes. The grant of a sign-in that never reached the company is revoked instead.
+ * @param {Session} session @param {GrantRequest} request @param {string} company @param {Decision} decision */
+export async function decline(session, request, company, decision) {
+  const earlier = await earlierYes(session, request)
+  decision.forget()
+  if (earlier && !request.signIn) return show(answered(request, company, earlier))
+  if (earlier) await revoke(session, earlier)
+  return leaveFor(request.denied())
+}
+
+/**
+ * Gives the grant, and sends her back to the company.
+ * @param {Session} session @param {GrantRequest} request @param {string} company @param {Decision} decision
+ * @param {Parameters<typeof sayYes>[2]} choice is made from the decision as it was at her tap
+ */
+export async function answerYes(session, request, company, decision, choice) {
+  const { grant, earlier } = request.signInAlone ? {} : await sayYes(session, request, choice).catch(inWords)
+  const address = request.signIn || !grant
+    ? await signedIn(session, request, choice.signer, grant).catch(inWords)
+    : request.approved(grant)
+  decision.forget()
+  if (earlier && !request.signIn) show(answered(request, company, earlier))
+  else leaveFor(address)
+}
+
+/** @param {Decision} decision */
+export function daysChoice(decision) {
+  const asked = decision.request.days
+  const lives = [asked, ...[365, 180, 90, 30, 7, 1].filter((count) => count < asked)]
+  return field({ label: t('request.days') }, select(lives.map((count) => ({ value: String(count), label: days(count) })),
+    { value: String(decision.chosen.days), onchange: ({ target }) => decision.change({ days: Number(target.value) }) }))
+}
+
+/**
+ * A form that ends with Yes and No, which look alike. Progress and errors stand with them.
+ * @param {string} text of Yes @param {Parameters<typeof form>[1]} yes @param {() => unknown} no @param {Child[]} children
+ */
+export function decisionForm(text, yes, no, ...children) {
+  const element = form({ text, beside: [button(t('request.no'), no, { kind: 'primary' })] }, yes, children)
+  element.classList.add('answer')
+  element.append(h('div', { class: 'decision' }, element.lastElementChild))
+  return element
+}
+
+/** The id of a new folder for the first kind of data that a request names. @param {GrantRequest} request */
+export const folderFor = ({ permission }) => labelOf(kindName(permission.class[0])).slice(0, 29).replace(/^(?![a-z])/, 'data')
+
+/** @param {GrantRequest} request @param {string} company @param {Grant} grant */
+export const answered = (request, company, grant) =>
+  page({ title: t('request.answered'), lead: t('request.answered.lead', { company }) },
+    actions(
+      button(t('request.return', { company }), () => leaveFor(request.approved(grant)), { kind: 'primary' }),
+      link(t('request.see'), `#/permissions/${grant.name}`)))

@@ -1,0 +1,102 @@
+// What it costs to open the wallet, and a tab that is open during an upgrade of its host.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { phone, test, until, world } from '../lib/index.mjs';
+import { repository } from '../lib/world.mjs';
+import { addFolder, requestLink, says } from './steps-grants.mjs';
+import { begin, comeBack, press, shows, visit } from './steps-passport.mjs';
+
+/**
+ * Opens a link, and counts until Yes is shown. It holds each request until the page has nothing else to do, and then lets all
+ * go: that is one round. A busy machine can only add rounds. Playwright's own routes would switch the cache off.
+ */
+async function count({ page, cdp }, link, cached) {
+  await page.goto('about:blank');
+  const held = [];
+  let [rounds, requests] = [0, 0];
+  const [open, pass] = [new Set(), (requestId) => cdp.send('Fetch.continueRequest', { requestId }).catch(() => {})];
+  const listeners = Object.entries({
+    'Fetch.requestPaused': (paused) => (cached && paused.request.url.includes('/files/') ? pass(paused.requestId) : held.push(paused)),
+    'Network.loadingFinished': ({ requestId }) => open.delete(requestId),
+    'Network.loadingFailed': ({ requestId }) => open.delete(requestId),
+  });
+  for (const [event, listener] of listeners) cdp.on(event, listener);
+  await Promise.all([cdp.send('Network.enable'), cdp.send('Fetch.enable')]);
+  const going = page.goto(`${world.wallet.url}/${link}`, { waitUntil: 'commit' });
+  const shown = () => page.evaluate(() => new Promise((idle) => void requestIdleCallback(idle, { timeout: 5000 }))
+    .then(() => Boolean(document.querySelector('.decision'))));
+  await until('the first request', () => held.length);
+  for (;;) {
+    for (const { requestId, networkId, resourceType } of held.splice(0)) {
+      if (['Document', 'Script', 'Stylesheet'].includes(resourceType)) open.add(networkId);
+      requests++;
+      void pass(requestId);
+    }
+    rounds++;
+    await going;
+    await until('the answers', () => open.size === 0);
+    await until('the next round', async () => held.length > 0 || await shown());
+    for (let before; before !== held.length; await shown()) [before] = [held.length, await pause(300)];
+    if (await shown()) break;
+  }
+  await cdp.send('Fetch.disable');
+  for (const [event, listener] of listeners) cdp.off(event, listener);
+  const missed = await page.evaluate(() => performance.getEntries().filter((e) => e.name.includes('/files/') && e.transferSize));
+  return { rounds, requests: requests + (cached ? missed.length : 0) };
+}
+
+test("a company's link shows Yes within six rounds, and the next within four rounds and ten requests", async (t) => {
+  let first, again;
+  for (let tries = 0; tries < 5 && !(first?.rounds <= 6 && again?.rounds <= 4); tries++) {
+    const p = await phone();
+    first = await count(p, await requestLink(), false);
+    again = await count(p, await requestLink(), true);
+  }
+  const counts = JSON.stringify({ first, again });
+  t.diagnostic(counts);
+  assert.ok(first.rounds <= 6 && again.rounds <= 4 && again.requests <= 10, counts);
+});
+
+test('what 895a4e1 has stored opens, a tab follows each upgrade to the same place, and Lock locks all tabs', async () => {
+  const [old, wallet] = [join(world.dir, '895a4e1'), 'internal/apps/webwallet'];
+  mkdirSync(old);
+  const archive = execFileSync('git', ['archive', '895a4e1f', `${wallet}/page`, 'registry/client/js'],
+    { cwd: repository, maxBuffer: 1 << 26 });
+  execFileSync('tar', ['-x', '-C', old], { input: archive });
+  const p = await phone();
+  // The document is the host's, since Chromium lets no other reach loopback. It runs the earlier modules, at their paths.
+  await p.page.route('**/files/**/main.js', (route) => route.fulfill({ contentType: 'text/javascript', body: "import '/page/main.js'" }));
+  await p.page.route(({ pathname }) => /^\/(page|registry)\/.*\.js$/.test(pathname), (route) => {
+    const { pathname } = new URL(route.request().url());
+    return route.fulfill({ path: join(old, pathname.startsWith('/page/') ? wallet : '', pathname) });
+  });
+  await begin(p);
+  await addFolder(p, 'Kept');
+  await p.page.unrouteAll({ behavior: 'wait' });
+
+  await visit(p, '#/history', 'Welcome back');
+  p.requests.length = 0; // those of the earlier release
+  await comeBack(p);
+  await shows(p, 'History');
+  await visit(p, '#/data', 'My data');
+  await says(p, 'Kept');
+
+  // The next release has none of these files. Its page is this one again.
+  await p.page.route('**/files/**', (route) => route.fulfill({ status: 404 }), { times: 1 });
+  await p.page.route('**/ui/upgrade.js', (route) => route.fulfill({ status: 404 }), { times: 1 });
+  await visit(p, '#/help', 'Help');
+  await p.page.getByRole('button', { name: 'Lock' }).waitFor({ state: 'detached' });
+  await visit(p, '#/welcome', 'Welcome back');
+  await comeBack(p);
+
+  // Only the first tab has the passkey, so the second gets the button from the wallet's own frame.
+  const tab = await p.context.newPage();
+  await tab.goto(`${world.wallet.url}/#/help`);
+  await tab.getByRole('heading', { name: 'Help' }).waitFor();
+  await tab.evaluate(async () => (await import(new URL('ui/frame.js', document.scripts[0].src))).drawFrame({ access: 'public' }, {}));
+  await press({ page: tab }, 'Lock');
+  await shows(p, 'Welcome back');
+});
