@@ -55,7 +55,7 @@ func (s *site) getLink(account, flags string) error {
 var loginAddress = regexp.MustCompile(`(?m)^http://\S+\n`)
 
 func TestAttestorAndLinksOpen(t *testing.T) {
-	from(t, "6aaaf98", func(t *testing.T, s *site) {
+	withLast(t, func(t *testing.T, s *site) {
 		g := s.startGate()
 		address, login := s.addressOn("127.0.0.1"), s.addressOn("127.0.0.1")
 		attestor := s.newCompany(address, "--role attestor")
@@ -91,7 +91,7 @@ func TestAttestorAndLinksOpen(t *testing.T) {
 }
 
 func TestOffersAndWishesOpen(t *testing.T) {
-	from(t, "6aaaf98", func(t *testing.T, s *site) {
+	withLast(t, func(t *testing.T, s *site) {
 		s.startGate()
 		domain := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			http.ServeFile(w, r, s.path("dcann-offers"))
@@ -144,7 +144,7 @@ func (s *site) awaitMember() {
 }
 
 func TestCoalitionOpens(t *testing.T) {
-	from(t, "6aaaf98", func(t *testing.T, s *site) {
+	withLast(t, func(t *testing.T, s *site) {
 		s.startGate()
 		address := s.addressOn("127.0.0.1")
 		club := s.newCompany(address, "--role recipient --use NonCommercialResearch:AgeRange+FinancialStatus")

@@ -32,7 +32,7 @@ func (s *site) secondVault() (id string) {
 }
 
 func TestMoveFromAndToAReleasedGate(t *testing.T) {
-	from(t, "ff90e8a", func(_ *testing.T, s *site) {
+	with(t, func(_ *testing.T, s *site) {
 		g := s.startGate()
 		s.run("grant revoke %s", g.revocable)
 		s.dcann = s.today
@@ -48,12 +48,12 @@ func TestMoveFromAndToAReleasedGate(t *testing.T) {
 				s.refuses("revoked", "fetch get --key shop-sign.pem first.grant kept")
 			}
 		}
-	})
+	}, digestless, last)
 }
 
 // The store goes back, and the journal of the release does not. Today's gate must replay that journal.
 func TestJournalAndDigestsOpen(t *testing.T) {
-	from(t, "443de07", func(t *testing.T, s *site) {
+	withLast(t, func(t *testing.T, s *site) {
 		g := s.startGate()
 		for _, name := range []string{"a%20b", "damaged", "late"} {
 			s.save(name, "the file "+name)
@@ -90,7 +90,7 @@ func TestJournalAndDigestsOpen(t *testing.T) {
 
 // The release's move stops after the freeze, since its registry is down. Today's programs finish it on another device.
 func TestUnfinishedMoveOpens(t *testing.T) {
-	from(t, "443de07", func(t *testing.T, s *site) {
+	withLast(t, func(t *testing.T, s *site) {
 		g := s.startGate()
 		next := s.secondVault()
 		s.run("grant revoke %s", g.revocable)

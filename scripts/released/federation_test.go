@@ -61,7 +61,7 @@ func (s *site) startNetwork() network {
 // Today's servers start while the registries and the keeper of the zone are down. So whatever they answer then
 // comes from the files of the release.
 func TestZoneResolverWitnessAndAuditorOpen(t *testing.T) {
-	from(t, "2f6334b", func(t *testing.T, s *site) {
+	withLast(t, func(t *testing.T, s *site) {
 		n := s.startNetwork()
 		vault, shop := s.newVault(), s.newShop()
 		s.newKeys("bob", "next")

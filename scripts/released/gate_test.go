@@ -70,7 +70,7 @@ func (s *site) goesOnGranting() {
 }
 
 func TestGateOpensAfterKill(t *testing.T) {
-	from(t, "ff90e8a", func(_ *testing.T, s *site) {
+	withLast(t, func(_ *testing.T, s *site) {
 		g := s.startGate()
 		s.run("grant revoke %s", g.revocable)
 		receipts, listed := s.jsonValues(s.run("receipts -o json")), s.jsonValues(s.run("grant list --all -o json"))
@@ -91,7 +91,7 @@ func TestGateOpensAfterKill(t *testing.T) {
 }
 
 func TestGatesBackupRestores(t *testing.T) {
-	from(t, "ff90e8a", func(_ *testing.T, s *site) {
+	withLast(t, func(_ *testing.T, s *site) {
 		g := s.startGate()
 		s.run("gate backup --data gate --to gate.backup")
 		s.run("grant revoke %s", g.revocable)

@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -24,57 +23,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Running this test alone fills the cache for the others.
-func TestReleasesBuild(t *testing.T) {
-	from(t, "2bd6f12", func(_ *testing.T, s *site) { s.prints("dcann", "version") })
-}
-
-// The restart flushes the first half of the entries into the state. The second half is only in the Raft log
-// when the node is killed.
-func TestDataDirectoryOpensAfterKill(t *testing.T) {
-	from(t, "2bd6f12", func(t *testing.T, s *site) {
-		url := s.oneNode()
-		r := s.fill(func() { s.restart(url, syscall.SIGTERM) })
-		answers, events := s.answers(url, r), s.jsonValues(s.run("watch --until-now -o json"))
-		if s.since("2f6334b") {
-			s.save("trust.txt", s.run("trust"))
-			s.save("alice.json", s.run("prove %s", r.alice))
-		}
-
-		s.dcann = s.today
-		s.restart(url, syscall.SIGKILL)
-		s.keeps("after the start:", answers, s.answers(url, r))
-		s.keeps("event", events, s.jsonValues(s.run("watch --until-now -o json")))
-		s.raiseLevel()
-		s.restart(url, syscall.SIGKILL)
-		s.keeps("at the newest level:", answers, s.answers(url, r))
-		s.goesOn(r)
-		if s.since("2f6334b") {
-			s.run("verify --trust trust.txt alice.json")
-			s.prints("proved", "resolve --trust trust.txt %s", r.alice)
-		}
-	})
-}
-
-func TestBackupRestores(t *testing.T) {
-	from(t, "2bd6f12", func(t *testing.T, s *site) {
-		url := s.oneNode()
-		r := s.fill(func() {})
-		answers := s.answers(url, r)
-		s.run("backup --admin unix:xa/n1/data/admin.sock --to xa.backup")
-		s.end("xa/n1", syscall.SIGKILL)
-		s.must(os.RemoveAll(s.path("xa/n1/data")))
-
-		s.dcann = s.today
-		s.run("restore --config xa/n1/node.yaml xa.backup")
-		s.serve("xa/n1")
-		s.keeps("after the restore:", answers, s.answers(url, r))
-		s.goesOn(r)
-	})
-}
-
 func TestReleasedProgramIsAClient(t *testing.T) {
-	from(t, "2bd6f12", func(t *testing.T, s *site) {
+	with(t, func(t *testing.T, s *site) {
 		s.dcann = s.today
 		url := s.oneNode()
 		s.dcann = s.old
@@ -89,11 +39,11 @@ func TestReleasedProgramIsAClient(t *testing.T) {
 			s.run("audit --trust trust.txt --data auditor --once %s", url)
 		}
 		s.goesOn(r)
-	})
+	}, first, last)
 }
 
 func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
-	from(t, "2bd6f12", func(t *testing.T, s *site) {
+	with(t, func(t *testing.T, s *site) {
 		urls, nodes := s.found("xa", 3), []string{"xa/n1", "xa/n2", "xa/n3"}
 		s.env = append(s.env, "DCANN_REGISTRY="+urls[0])
 		for _, node := range nodes {
@@ -133,7 +83,7 @@ func TestThreeNodesUpgradeUnderWrites(t *testing.T) {
 			s.run("resolve --registry %s %s", url, strings.Join(ids, " ")) // fails unless it finds all
 		}
 		s.goesOn(r)
-	})
+	}, first, last)
 }
 
 func (s *site) overview() (o wire.Overview, err error) {

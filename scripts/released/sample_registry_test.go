@@ -10,7 +10,7 @@ import (
 )
 
 func TestStoredRegistryOpens(t *testing.T) {
-	sample(t, "registry", "895a4e1", storeRegistry, openRegistry)
+	sample(t, "registry", "2bd6f12", storeRegistry, openRegistry)
 }
 
 // The restart flushes the first half of the entries into the state. The second half is only in the Raft log when the node

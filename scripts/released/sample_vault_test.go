@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-func TestStoredVaultOpens(t *testing.T) { sample(t, "vault", "895a4e1", storeVault, openVault) }
+func TestStoredVaultOpens(t *testing.T) { sample(t, "vault", "ff90e8a", storeVault, openVault) }
 
 // storeVault revokes a grant after the gate's backup, so only the journal has that for a restore.
 func storeVault(s *site) {

@@ -7,18 +7,20 @@ import (
 	"testing"
 )
 
-func TestStoredZoneOpens(t *testing.T) { sample(t, "zone", "895a4e1", storeZone, openZone) }
+func TestStoredZoneOpens(t *testing.T) { sample(t, "zone", "2f6334b", storeZone, openZone) }
 
 var cosigners = []string{"xa", "xb", "auditor"}
 
 // storeZone moves a passport between two countries, under the eyes of their witnesses, an auditor and a resolver.
 func storeZone(s *site) {
 	n := s.startNetwork()
+	shop := s.newShop()
 	s.newKeys("bob", "next")
 	bob := s.run("passport create --registry %s --rotation bob.pem", n.xb)
 	s.run("passport move --registry %s --key bob.pem --to xa %s", n.xb, bob)
 	s.awaitText(n.resolver+"/v1/records/"+bob, `"origin":"xa.example/xa"`)
-	s.notes.Texts["bob"] = bob
+	s.awaitText(n.resolver+"/v1/records/"+shop, `"organisation":{"status":"active"`)
+	s.notes.Texts["bob"], s.notes.Texts["shop"] = bob, shop
 	s.notes.Shown["bob"] = s.jsonValues(s.awaitText(n.xa+"/v1/records/"+bob, ""))
 	for _, name := range cosigners {
 		s.notes.Texts[name+" cosigned"] = s.awaitText(n.cosigners[name], "cosigned up to size")
@@ -55,4 +57,5 @@ func openZone(s *site) {
 	head := s.run("passport rotate --key bob.pem --rotation next.pem %s", bob)
 	s.awaitText(s.text("resolver")+record, `"head":"`+head) // needs new cosignatures of the witness and the auditor
 	s.prints(head, "resolve %s", bob)
+	s.awaitText(s.text("resolver")+"/v1/records/"+s.text("shop"), `"accreditedUses"`) // early releases cached it without
 }

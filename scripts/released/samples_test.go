@@ -6,12 +6,13 @@ import (
 	"flag"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/scripts/released"
 )
 
-var toStore = flag.String("store", "", "have this `release` write its samples to testdata, and do not open them")
+var toStore = flag.String("store", "", "have these `releases`, with commas between, write their samples to testdata, and do not open them")
 
 // notes is what a sample says of itself, in its file notes.json.
 type notes struct {
@@ -26,12 +27,17 @@ type notes struct {
 // expires. The tests with the program of the last release cover that.
 func sample(t *testing.T, name, first string, store, open func(*site)) {
 	t.Parallel()
-	all := released.All()
-	if *toStore != "" && !slices.ContainsFunc(all, func(r released.Release) bool { return r.String() == *toStore }) {
-		t.Fatalf("-store %s: expected one of %s", *toStore, all)
+	writers := strings.FieldsFunc(*toStore, func(c rune) bool { return c == ',' })
+	for _, name := range writers {
+		if position(name) < 0 {
+			t.Fatalf("-store %s: expected one of %s", name, released.All())
+		}
 	}
-	for _, r := range all[position(first):] {
-		if *toStore != "" && *toStore != r.String() {
+	for _, r := range released.All()[position(first):] {
+		if r.String() == "6aaaf98" { // 0c226d3 has the same program
+			continue
+		}
+		if *toStore != "" && !slices.Contains(writers, r.String()) {
 			continue
 		}
 		t.Run(r.String(), func(t *testing.T) {

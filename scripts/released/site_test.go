@@ -41,19 +41,26 @@ type site struct {
 	notes      notes
 }
 
-// from runs test with the release first and with each later one, at a site of its own.
-func from(t *testing.T, first string, test func(*testing.T, *site)) {
+// The releases whose programs run beside today's. Of the others, only the samples are opened.
+var (
+	first      = released.All()[0]
+	digestless = released.All()[position("0c226d3")] // the last whose gate has no digests
+	last       = released.Last()
+)
+
+// with runs test once for each of the releases, at a site of its own.
+func with(t *testing.T, test func(*testing.T, *site), releases ...released.Release) {
 	t.Parallel()
-	for _, r := range released.All()[position(first):] {
-		if r.String() == "6aaaf98" {
-			continue // 0c226d3 has the same program
-		}
+	for _, r := range releases {
 		t.Run(r.String(), func(t *testing.T) {
 			t.Parallel()
 			test(t, siteOf(t, r))
 		})
 	}
 }
+
+// withLast runs test at a site of the last release.
+func withLast(t *testing.T, test func(*testing.T, *site)) { with(t, test, last) }
 
 // siteOf makes an empty site, at which the program of a release is in use.
 func siteOf(t *testing.T, r released.Release) *site {
@@ -68,7 +75,7 @@ func siteOf(t *testing.T, r released.Release) *site {
 // newSite makes an empty site, at which today's program is in use.
 func newSite(t *testing.T) *site {
 	s := &site{t: t, today: proc.Binary(t), running: map[string]*process{}}
-	s.dcann, s.release, s.notes = s.today, released.Last(), notes{Texts: map[string]string{}, Shown: map[string]any{}}
+	s.dcann, s.release, s.notes = s.today, last, notes{Texts: map[string]string{}, Shown: map[string]any{}}
 	var err error
 	s.dir, err = os.MkdirTemp("", "site-")
 	s.must(err)
