@@ -24,7 +24,10 @@ type ZoneFlags struct {
 }
 
 // Add adds --zone and --zone-root. Several commands may share them.
-func (z *ZoneFlags) Add(f *pflag.FlagSet) {
+func (z *ZoneFlags) Add(f *pflag.FlagSet) { f.AddFlagSet(z.set()) }
+
+// set returns the flags. A command that has not added them still reads their variables.
+func (z *ZoneFlags) set() *pflag.FlagSet {
 	if z.flags == nil {
 		z.flags = pflag.NewFlagSet("", pflag.ContinueOnError)
 		z.flags.StringSliceVar(&z.places, "zone", nil,
@@ -32,7 +35,7 @@ func (z *ZoneFlags) Add(f *pflag.FlagSet) {
 		z.flags.StringVar(&z.root, "zone-root", "",
 			"`file` with a root of the zone that you trust, such as 1.root.json (DCANN_ZONE_ROOT)")
 	}
-	f.AddFlagSet(z.flags)
+	return z.flags
 }
 
 // ErrNoZone says that neither flag is set.
@@ -40,7 +43,7 @@ var ErrNoZone = Usagef("expected --zone and --zone-root: where the root zone is,
 
 // Config returns what the flags and the environment say, without a Dir. Its errors are usage errors.
 func (z *ZoneFlags) Config(s *Session) (c federation.Config, err error) {
-	switch err := cmp.Or(s.FromEnv(z.flags.Lookup("zone")), s.FromEnv(z.flags.Lookup("zone-root"))); {
+	switch err := cmp.Or(s.FromEnv(z.set().Lookup("zone")), s.FromEnv(z.set().Lookup("zone-root"))); {
 	case err != nil:
 		return c, err
 	case len(z.places) == 0 && z.root == "":
