@@ -4,6 +4,7 @@ package released_test
 
 import (
 	"os"
+	"path/filepath"
 	"regexp"
 	"syscall"
 	"testing"
@@ -59,6 +60,9 @@ func storeRegistry(s *site) {
 
 func openRegistry(s *site) {
 	r := records{s.text("vault"), s.text("shop"), s.text("alice"), s.text("deactivated"), s.text("erased")}
+	if tables, _ := filepath.Glob(s.path("xa/n1/data/state/*.sst")); len(tables) == 0 {
+		s.t.Fatal("the sample has no state files, so the node would rebuild its state from the Raft log")
+	}
 	url := s.resumeNode("xa")
 	s.env = append(s.env, "DCANN_REGISTRY="+url)
 	answers := s.notes.Shown["answers"]
