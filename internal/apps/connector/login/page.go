@@ -95,8 +95,11 @@ func inBackground(r *http.Request) bool {
 		return mode != "navigate" && mode != "same-origin"
 	case dest == "iframe":
 		return !strings.HasSuffix(r.URL.Path, pathAuthorize) || r.URL.Query().Get("prompt") != "none"
+	case dest == "": // an older browser still tells a picture or a style sheet by the type that it asks for first
+		accept := r.Header.Get("Accept")
+		return strings.HasPrefix(accept, "image/") || strings.HasPrefix(accept, "text/css")
 	default:
-		return dest != "" && dest != "document"
+		return dest != "document"
 	}
 }
 

@@ -31,6 +31,12 @@ func TestBackgroundRequestsBeginAndEndNoLogin(t *testing.T) {
 			}
 		}
 	}
+	as([3]string{}) // an older browser
+	b.header.Set("Accept", "image/webp,image/png,image/*;q=0.8,*/*;q=0.5")
+	if r := b.authorize(); r.StatusCode != 403 || len(r.Cookies()) > 0 {
+		t.Errorf("a picture gets %d and %v", r.StatusCode, r.Cookies())
+	}
+	b.header.Set("Accept", "text/html,image/webp,*/*;q=0.8")
 	as([3]string{"iframe", "navigate"})
 	s.turnedBack(b.authorize("prompt", "none"), "login_required", "")
 	// A tab, a service worker, and Node's fetch.
