@@ -1,0 +1,70 @@
+package connectorcmd
+
+import (
+	"context"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/dcann/dcann/internal/apps/connector"
+	"github.com/dcann/dcann/internal/apps/connector/customers"
+	"github.com/dcann/dcann/internal/apps/connector/webhooks"
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
+)
+
+func TestAReceiverThatKeepsFailingShowsAsAWarningAndAMetric(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		w := gatetest.Public(t)
+		v, shop, alice := w.Vault(nil), w.Company(nil), w.Passport()
+		var mended atomic.Bool
+		receiver := w.Server(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			if !mended.Load() {
+				w.WriteHeader(http.StatusGone)
+			}
+		}))
+		rows := rogue.Must(boltdb.Open(filepath.Join(t.TempDir(), "rows")))
+		defer rows.Close()
+		c := rogue.Must(connector.Open(t.Context(), connector.Config{Signer: shop.Signer, Rows: rows, Resolver: w.Resolver(),
+			Vaults: w.Transport, Hooks: w.Transport, Settings: connector.Settings{URL: "https://shop.example",
+				Applications: []customers.Application{{ID: "shop", Secret: "the-secret-of-the-shop-application",
+					RedirectURIs: []string{"https://shop.example/back"}, WebhookURL: receiver.URL, WebhookSecret: webhooks.NewSecret()}}}}))
+		defer c.Close()
+		ctx, cancel := context.WithCancel(t.Context())
+		var running sync.WaitGroup
+		defer func() { cancel(); running.Wait() }()
+		running.Go(func() { c.Webhooks.Run(ctx) })
+		gathered := prometheus.NewRegistry()
+		gathered.MustRegister(metrics(c))
+		after := func(d time.Duration, warning, value string) {
+			t.Helper()
+			time.Sleep(d)
+			if warnings, notReady := c.Ready(); strings.Join(warnings, "; ") != warning || notReady != nil {
+				t.Errorf("warnings %q, not ready: %v: expected %q", warnings, notReady, warning)
+			}
+			page := httptest.NewRecorder()
+			promhttp.HandlerFor(gathered, promhttp.HandlerOpts{}).ServeHTTP(page, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+			if line := `dcann_connector_webhook_failing{application="shop"} ` + value + "\n"; !strings.Contains(page.Body.String(), line) {
+				t.Errorf("expected %sin:\n%s", line, page.Body)
+			}
+		}
+
+		path := alice.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path
+		rogue.Must(c.Store.Admit(ctx, customers.Admission{Application: "shop", Passport: alice.ID,
+			Grant: alice.Give(v, w.Draft(v, shop, path))}))
+		after(4*time.Minute, "", "0")
+		after(2*time.Minute, "the webhook of the application shop keeps failing: see the log", "1")
+		mended.Store(true)
+		after(6*time.Minute, "", "0")
+	})
+}
