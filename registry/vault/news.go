@@ -24,6 +24,7 @@ type Notice struct {
 type News struct {
 	Receipts []ReceiptLine `json:"receipts"` // oldest first
 	Changed  []Change      `json:"changed"`
+	Origins  []Origin      `json:"origins,omitempty"` // gates of earlier releases list none
 
 	// Next is the value of after= for what follows. Up to its first ".", it is a cursor of the list of receipts.
 	Next string `json:"next"`
@@ -38,6 +39,15 @@ type News struct {
 type Change struct {
 	Grant grant.Name `json:"grant"`
 	Count int64      `json:"count"` // of its changes so far; it can fall after a Reset
+}
+
+// Origin says which grant at another vault was replaced by one that a receipt of the page revokes. A gate shows no revoked
+// grant, so a grantee that has not fetched it could not tell whose it was. This is the gate's word, without her signature.
+type Origin struct {
+	Grant    grant.Name  `json:"grant"` // the revoked one
+	Holder   registry.ID `json:"holder"`
+	Replaces grant.Name  `json:"replaces"` // at the other vault
+	Iat      int64       `json:"iat"`      // of the grant that names Replaces: Grant, or one that Grant has renewed
 }
 
 const maxCursor = 128 // bytes

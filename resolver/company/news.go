@@ -16,6 +16,10 @@ type News struct {
 	Receipts []Receipt    // oldest first, verified as by Company.Receipts
 	Changed  []grant.Name // grants with the action subscribe that show something else than before
 
+	// Origins tell which grant at another vault a revoked one has replaced. The holder has not signed them. Believe one only
+	// with its receipt, and if the other vault no longer honours that grant.
+	Origins []vault.Origin
+
 	Next string // the cursor for what follows; store it together with what you have done about the page
 	More bool   // call again at once
 
@@ -48,7 +52,7 @@ func (c *Company) Changes(ctx context.Context, provider registry.ID, after strin
 		c.gates.CompareAndDelete(provider, d) // its clock or its features may have changed
 		return News{}, err
 	}
-	n := News{Next: page.Next, More: page.More, Reset: page.Reset}
+	n := News{Next: page.Next, More: page.More, Reset: page.Reset, Origins: page.Origins}
 	for _, change := range page.Changed {
 		n.Changed = append(n.Changed, change.Grant)
 	}

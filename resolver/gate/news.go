@@ -105,6 +105,9 @@ func (nf *newsFeed) list(ctx context.Context, grantee registry.ID, after newsCur
 		}
 		for _, e := range scan[string](t, receipts+"/", at.receipt, page) {
 			n.Receipts, at.receipt = append(n.Receipts, vault.ReceiptLine{Cursor: e.key, Receipt: e.value}), e.key
+			if origin, ok := t.originOf(e.value); ok {
+				n.Origins = append(n.Origins, origin)
+			}
 		}
 		for _, e := range scan[vault.Change](t, changed+"/", at.change, page) {
 			n.Changed, at.change = append(n.Changed, e.value), e.key
@@ -114,4 +117,29 @@ func (nf *newsFeed) list(ctx context.Context, grantee registry.ID, after newsCur
 	}
 	err := nf.guard.believe(ctx, func() error { return nf.store.view(ctx, read) })
 	return n, err
+}
+
+// maxRenewals bounds the rows that originOf reads.
+const maxRenewals = 32
+
+// originOf returns where a grant has come from, if this receipt revokes it and it succeeds a grant that is not here.
+func (t *rows) originOf(receipt string) (_ vault.Origin, ok bool) {
+	r, err := grant.ParseReceipt(receipt)
+	var row grantRow
+	if err != nil || r.Event != grant.EventRevoked || !t.get(grants+string(r.Grant), &row) {
+		return vault.Origin{}, false
+	}
+	for range maxRenewals {
+		c := row.Content
+		if c.Iss == "" || c.Replaces == "" { // she was erased, or gave it here
+			break
+		}
+		if row = (grantRow{}); !t.get(grants+string(c.Replaces), &row) {
+			return vault.Origin{Grant: r.Grant, Holder: c.Iss, Replaces: c.Replaces, Iat: c.Iat}, true
+		}
+		if c.Succeeds(c.Replaces, &row.Content) != nil {
+			break
+		}
+	}
+	return vault.Origin{}, false
 }

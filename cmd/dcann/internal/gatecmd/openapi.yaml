@@ -460,6 +460,17 @@ components:
             properties:
               grant: {$ref: "#/components/schemas/Name"}
               count: {type: integer}
+        origins:
+          type: array
+          description: For each grant that a receipt of the page revokes, the grant at another vault that it has replaced, if any.
+          items:
+            type: object
+            required: [grant, holder, replaces, iat]
+            properties:
+              grant: {$ref: "#/components/schemas/Name"}
+              holder: {type: string}
+              replaces: {$ref: "#/components/schemas/Name"}
+              iat: {type: integer}
         next: {type: string, description: The value of `after` for what follows.}
         more: {type: boolean, description: The page is full.}
         reset: {type: boolean, description: "The gate has lost part of what came before, and the page starts from the beginning."}

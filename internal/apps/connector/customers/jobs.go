@@ -25,6 +25,7 @@ const (
 	ResetVault    JobKind = "reset-vault"    // does that after a restore, which may have changed her files too
 	InspectGrant  JobKind = "inspect-grant"  // fetches an unknown grant, which may be a successor or accept an offer
 	GiveUpGrant   JobKind = "give-up-grant"  // ends a grant that no permission has any more
+	EndGrant      JobKind = "end-grant"      // revokes a permission whose successor was revoked, unless its own vault honours it
 )
 
 // Job is stored work. It names a passport only by its hash, since it may outlast Forget until it is due.
@@ -138,6 +139,8 @@ func (q Jobs) Do(ctx context.Context, j Job) error {
 	switch j.Kind {
 	case CheckGrant:
 		return q.checkGrant(ctx, j.Ref())
+	case EndGrant:
+		return q.endGrant(ctx, j)
 	case GiveUpGrant:
 		return q.giveUp(ctx, j.Ref())
 	case CheckVault, ResetVault, CheckCountry:
@@ -165,8 +168,8 @@ func (q Jobs) editSubject(ctx context.Context, j Job, fn func(*account)) error {
 	})
 }
 
-func (q Jobs) checkGrant(ctx context.Context, ref Ref) error {
-	var held *Permission
+// holding returns a permission that has this grant and has not ended, or nil. A suspended one comes first.
+func (q Jobs) holding(ctx context.Context, ref Ref) (held *Permission, _ error) {
 	err := q.store.db.view(ctx, func(t *tx) {
 		var passport registry.ID
 		if !t.get(ref.key(), &passport) {
@@ -178,6 +181,11 @@ func (q Jobs) checkGrant(ctx context.Context, ref Ref) error {
 			}
 		}
 	})
+	return held, err
+}
+
+func (q Jobs) checkGrant(ctx context.Context, ref Ref) error {
+	held, err := q.holding(ctx, ref)
 	if err != nil || held == nil {
 		return err
 	}
@@ -185,6 +193,25 @@ func (q Jobs) checkGrant(ctx context.Context, ref Ref) error {
 		return err
 	}
 	return nil
+}
+
+// lastWord is how long endGrant waits for a vault that is probably dead.
+const lastWord = 20 * time.Second
+
+// endGrant takes another vault's word that she has revoked the successor. That vault cannot end what still works.
+func (q Jobs) endGrant(ctx context.Context, j Job) error {
+	held, err := q.holding(ctx, j.Ref())
+	if err != nil || held == nil {
+		return err
+	}
+	asking, cancel := context.WithTimeout(ctx, lastWord)
+	defer cancel()
+	if _, err := q.store.connect(asking, held, nil); err == nil || ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return q.store.db.update(ctx, func(t *tx) {
+		t.editGrant(j.Ref(), func(c *account, p *Permission) { c.end(p, Revoked, "", j.Due) })
+	})
 }
 
 func (q Jobs) giveUp(ctx context.Context, ref Ref) error {

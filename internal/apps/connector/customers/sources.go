@@ -7,6 +7,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
 )
@@ -81,6 +82,7 @@ type News struct {
 	Receipts    []*grant.Receipt // verified
 	Doubted     []grant.Name     // the grants of receipts that prove nothing, as after the theft of a key
 	Changed     []grant.Name     // the grants that show something else than before
+	Origins     []vault.Origin   // the gate's word on revoked successors
 	Reset       bool             // the gate has lost news that were read
 }
 
@@ -99,8 +101,15 @@ func (s Sources) Apply(ctx context.Context, provider registry.ID, n News) error 
 		if n.Reset {
 			t.schedule(grantJob(ResetVault, Ref{Provider: provider}, t.now))
 		}
+		origins := map[grant.Name]vault.Origin{}
+		for _, o := range n.Origins {
+			origins[o.Grant] = o
+		}
 		for _, r := range n.Receipts {
 			t.receipt(Ref{provider, r.Grant}, r)
+			if o, ok := origins[r.Grant]; ok && r.Event == grant.EventRevoked {
+				t.successorRevoked(o, time.Unix(min(r.Iat, t.now.Unix()), 0))
+			}
 		}
 		for _, name := range n.Doubted {
 			t.schedule(grantJob(CheckGrant, Ref{provider, name}, t.now))
@@ -125,6 +134,20 @@ func (t *tx) receipt(ref Ref, r *grant.Receipt) {
 				j.Lane = string(r.Provider) // a slow new vault must not hold up the jobs of the old one
 			}
 			t.schedule(j)
+		}
+	}
+}
+
+// successorRevoked schedules the end of each permission whose successor was revoked before the connector fetched it. After a
+// move from a dead vault, the successor may replace the grant before the present one.
+func (t *tx) successorRevoked(o vault.Origin, at time.Time) {
+	if _, err := registry.ParseID(string(o.Holder)); err != nil || o.Replaces == "" {
+		return
+	}
+	for _, p := range t.load(o.Holder).live {
+		succeeds := p.Grant == o.Replaces || p.Content.Replaces == o.Replaces && o.Iat >= p.Content.Iat
+		if succeeds && at.After(p.Granted.Add(-grant.ClockSkew)) { // news may be read again after a later login
+			t.schedule(grantJob(EndGrant, p.ref(), at))
 		}
 	}
 }

@@ -120,6 +120,39 @@ func TestAMoveFromADeadVault(t *testing.T) {
 	})
 }
 
+func TestASuccessorThatWasRevokedUnseen(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		dead, next := s.Vault(nil), s.Vault(nil)
+		plain, renewed, copied := s.customer(dead), s.customer(dead), s.customer(s.vault)
+		stays, other := s.customer(s.vault), s.customer(dead)
+		s.replace(copied, dead) // her copy has the grant before this one
+		s.drain(s.vault)
+		s.stop()
+		kill(dead)
+		s.revoke(s.move(plain, next))
+		s.revoke(s.move(copied, next))
+		s.revoke(s.move(stays, next)) // a move that she has given up: her old vault honours the grant
+		moved := s.move(renewed, next)
+		renewal := moved.Give(next, moved.grant.Successor(s.Now()))
+		rogue.Must(moved.At(next).Replace(s.Context(), moved.grant.Name, renewal))
+		rogue.Must(moved.At(next).Revoke(s.Context(), renewal.Name))
+		s.revoke(s.give(next, func(c *grant.Content) { c.Replaces = other.grant.Name })) // by somebody else
+		revoked := s.Now()
+		s.Pass(2 * time.Hour)
+		s.start()
+		s.notify(next.ID)
+		if got := s.expect(plain, "granted", "revoked"); got.DeleteBy.Sub(revoked.Add(30*day)).Abs() > time.Hour {
+			t.Errorf("delete by %s: expected 30 days after %s", got.DeleteBy, revoked)
+		}
+		s.expect(renewed, "granted", "revoked")
+		s.expect(copied, "granted", "replaced", "revoked")
+		s.drain(next)
+		s.expect(stays, "granted")
+		s.expect(other, "granted")
+	})
+}
+
 func TestALoginWithTheSuccessorOfARevokedGrantIsANewPermission(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := newScene(t)

@@ -150,7 +150,7 @@ func (v *vaults) page(ctx context.Context, provider registry.ID, after string) (
 	if page.Forged != nil {
 		v.config.Log.Warn("a vault lists a receipt that its provider has not signed", "provider", provider)
 	}
-	news := customers.News{After: after, Next: page.Next, Changed: page.Changed, Reset: page.Reset}
+	news := customers.News{After: after, Next: page.Next, Changed: page.Changed, Reset: page.Reset, Origins: page.Origins}
 	for _, r := range page.Receipts {
 		if r.Void {
 			news.Doubted = append(news.Doubted, r.Grant)
