@@ -72,13 +72,14 @@ func TestAnOldYesDoesNotBlockNewData(t *testing.T) {
 		first, second := m.vault("Vault"), m.vault("Other")
 		p, _ := m.alice(first)
 		by := m.organisation("Tea Shop", "--role", "recipient", "--domain", "shop.example",
-			"--use", "Marketing:Name+EmailAddress+PhysicalAddress")
+			"--use", "Marketing:Name+EmailAddress+PhysicalAddress+TelephoneNumber")
+		const pd = dpv.PersonalDataPrefix
+		classes := []string{pd + "Name", pd + "EmailAddress", pd + "PhysicalAddress"}
 		signIn := func(want string, flags ...string) grant.Name {
 			t.Helper()
 			time.Sleep(2 * time.Second) // a grant's time is in seconds
 			link := m.request(func(a *grant.Ask, signer *grant.Signer) {
-				const pd = dpv.PersonalDataPrefix
-				*signer, a.SignIn, a.Class = by, true, []string{pd + "Name", pd + "EmailAddress", pd + "PhysicalAddress"}
+				*signer, a.SignIn, a.Class = by, true, classes
 			})
 			var g holder.Grant
 			m.check(json.Unmarshal([]byte(p.must(append([]string{"grant", "approve", "--yes", "-o", "json", link}, flags...)...)), &g))
@@ -104,5 +105,38 @@ func TestAnOldYesDoesNotBlockNewData(t *testing.T) {
 		if wider := signIn("email name"); signIn("email name") != wider {
 			t.Error("she is asked at each login")
 		}
+		classes = append(classes, pd+"TelephoneNumber") // no grant covers this, and home stays out all the same
+		signIn("email name")
+		add("phone", "TelephoneNumber", second)
+		if elsewhere := signIn("phone"); signIn("phone") != elsewhere {
+			t.Error("she is asked at each login for data at another vault")
+		}
+	})
+}
+
+func TestSheIsAskedOnceForEarlierMonths(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		p, _ := m.alice(m.vault("Vault"))
+		var last grant.Name
+		signIn := func(asked, want string, anew bool, flags ...string) {
+			t.Helper()
+			time.Sleep(2 * time.Second) // a grant's time is in seconds
+			link := m.request(func(a *grant.Ask, _ *grant.Signer) { a.SignIn, a.Shapes, a.Since = true, []string{"purchase"}, asked })
+			var g holder.Grant
+			m.check(json.Unmarshal([]byte(p.must(append([]string{"grant", "approve", "--yes", "-o", "json", link}, flags...)...)), &g))
+			if g.Since != want || (g.Name != last) != anew {
+				t.Fatalf("asked since %q, she gives since %q with %s after %s: expected %q, anew: %t", asked, g.Since, g.Name, last, want, anew)
+			}
+			last = g.Name
+		}
+		signIn("2026-01", "2026-01", true)
+		signIn("2026-02", "2026-01", false)
+		signIn("2025-01", "2025-01", true)
+		signIn("2025-01", "2025-01", false)
+		signIn("2024-01", "2024-06", true, "--since", "2024-06")
+		signIn("2024-01", "2024-06", false)
+		signIn("", "2024-06", true) // the months that she has left out stay out
+		signIn("", "2024-06", false)
 	})
 }

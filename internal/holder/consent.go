@@ -81,25 +81,22 @@ func (cs *Consent) Approve(ctx context.Context, r *grant.Request, names []string
 	if err != nil {
 		return Answer{}, err
 	}
-	switch g, found, err := cs.covering(ctx, r, company); {
-	case err != nil:
+	g, found, err := cs.covering(ctx, r, company)
+	if err != nil {
 		return Answer{}, err
-	case found && cs.undecided(g, r.Ask) != nil:
-		added := cs.undecided(g, r.Ask)
-		cs.device.say("you have added %s since your last yes, so you are asked again", strings.Join(added, ", "))
-		if names == nil { // what she has left out stays out
-			names = append(cs.fitting(r.Ask, g), added...)
-		}
-		if since == "" && len(ask.Shapes) > 0 {
-			ask.Since = max(ask.Since, g.Since)
-		}
-	case found:
+	}
+	if found && cs.decided(g, r.Ask) {
 		if err := g.checkKept(names, life, since); err != nil {
 			return Answer{}, err
 		}
 		return cs.confirmSignIn(r, who, g)
-	case r.SignIn && names == nil:
-		names = cs.fitting(r.Ask, nil)
+	}
+	if r.SignIn {
+		strands, month := cs.propose(r, g)
+		if names == nil {
+			names = strands
+		}
+		ask.Since = cmp.Or(since, month)
 	}
 	return cs.grantAnew(ctx, r, ask, who, company.Epoch, names, showing)
 }
@@ -151,6 +148,10 @@ func (cs *Consent) grantAnew(ctx context.Context, r *grant.Request, ask grant.As
 	g, err := cs.deposit(ctx, c)
 	if err != nil {
 		return Answer{}, err
+	}
+	if len(r.Shapes) > 0 {
+		g.asked = &r.Since
+		cs.store.keep(g)
 	}
 	if r.SignIn {
 		return cs.signIn(r, g)

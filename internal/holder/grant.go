@@ -38,6 +38,7 @@ type Grant struct {
 	key      jws.Multikey // that has signed it
 	held     string       // as lifecycle.Facts.Held
 	dropped  bool
+	asked    *string          // the first month of the request that she answered, "" for all; nil if this device has not noted it
 	movable  bool             // another vault would take a successor
 	replaced *Grant           // the grant that it replaces, if that was listed with it
 	receipts []*grant.Receipt // verified, in the order of seq; unless loaded, only the endings and the new ones

@@ -32,11 +32,12 @@ type grantStore struct {
 
 // grantFile is the content of grants/NAME.json.
 type grantFile[R any] struct {
-	V        int    `json:"v"`
-	Grant    string `json:"grant"`
-	Company  string `json:"company,omitzero"`
-	Dropped  bool   `json:"dropped,omitzero"`
-	Receipts R      `json:"receipts"`
+	V        int     `json:"v"`
+	Grant    string  `json:"grant"`
+	Company  string  `json:"company,omitzero"`
+	Dropped  bool    `json:"dropped,omitzero"`
+	Asked    *string `json:"asked,omitzero"` // see Grant.asked
+	Receipts R       `json:"receipts"`
 }
 
 // endings decodes a list of receipts as a stream, and keeps only those that end a grant.
@@ -108,7 +109,7 @@ func (st *grantStore) open() error {
 		if file.Company != "" {
 			st.parties.noteCompany(g.Grantee, file.Company)
 		}
-		g.Company, g.dropped, g.receipts = file.Company, file.Dropped, file.Receipts
+		g.Company, g.dropped, g.asked, g.receipts = file.Company, file.Dropped, file.Asked, file.Receipts
 		st.index(g)
 	}
 	st.opened = true
@@ -165,7 +166,7 @@ func (st *grantStore) write(g *Grant) error {
 	if err := st.loadReceipts(&whole); err != nil {
 		return err
 	}
-	file := grantFile[[]string]{V: walletfile.Version, Grant: g.Text, Dropped: g.dropped}
+	file := grantFile[[]string]{V: walletfile.Version, Grant: g.Text, Dropped: g.dropped, Asked: g.asked}
 	if g.Company != string(g.Grantee) {
 		file.Company = g.Company
 	}

@@ -27,7 +27,7 @@ func (cs *Consent) covering(ctx context.Context, r *grant.Request, company grant
 	var best *Grant
 	var unknown error
 	better := func(g *Grant) bool {
-		if decided := cs.undecided(g, r.Ask) == nil; decided != (cs.undecided(best, r.Ask) == nil) {
+		if decided := cs.decided(g, r.Ask); decided != cs.decided(best, r.Ask) {
 			return decided
 		}
 		return g.Expires.After(best.Expires)
@@ -63,45 +63,6 @@ func (cs *Consent) covers(ctx context.Context, g *Grant, ask grant.Ask) bool {
 		attestor, err := cs.parties.party(ctx, a.Iss)
 		return err != nil || a.Verify(attestor, g.grant.Iss, now) != nil
 	})
-}
-
-// undecided returns the names of her strands at the vault of g that have an asked class of which she had no strand at her
-// yes. A successor is no new yes.
-func (cs *Consent) undecided(g *Grant, ask grant.Ask) (names []string) {
-	yes := g
-	for cs.store.byName[yes.Replaces] != nil {
-		yes = cs.store.byName[yes.Replaces]
-	}
-	var decided []string
-	for _, d := range cs.record.strandsAt(yes.grant.Iat) {
-		decided = append(decided, d.Strand.Class...)
-	}
-	for _, d := range cs.record.strands() {
-		if g.names(d.Strand) {
-			decided = append(decided, d.Strand.Class...)
-		}
-	}
-	isNew := func(class string) bool { return !slices.Contains(decided, class) }
-	for _, d := range cs.record.strands() {
-		if d.Strand.Provider == g.Provider && ask.Covers(d.Strand.Class) && slices.ContainsFunc(d.Strand.Class, isNew) {
-			names = append(names, d.Strand.ID)
-		}
-	}
-	return names
-}
-
-// fitting returns the names of the strands that a sign-in may get, at the vault that has most of them. With g, they are
-// among those of that grant.
-func (cs *Consent) fitting(ask grant.Ask, g *Grant) (most []string) {
-	at := map[registry.ID][]string{}
-	for _, d := range cs.record.strands() {
-		if s := d.Strand; ask.Covers(s.Class) && (g == nil || g.names(s)) {
-			if at[s.Provider] = append(at[s.Provider], s.ID); len(at[s.Provider]) > len(most) {
-				most = at[s.Provider]
-			}
-		}
-	}
-	return most
 }
 
 // emptyStrand returns a strand that lets her sign in although she has none of the asked data. It is not added yet.
