@@ -139,8 +139,29 @@ func (s *site) openConnector() {
 			without(was, "permissions")
 		}
 		s.keeps("customers"+flags, was, is)
+		s.logsInAsBefore()
 		s.end("connector", syscall.SIGKILL)
 	}
+}
+
+// logsInAsBefore checks that the stored application begins a login with PKCE, and with nothing less.
+func (s *site) logsInAsBefore() {
+	s.t.Helper()
+	authorize := "http://" + localhost(s.text("connector address")) + "/authorize?" + url.Values{
+		"client_id": {"app"}, "redirect_uri": {"http://" + localhost(s.text("application")) + "/callback"},
+		"response_type": {"code"}, "scope": {"openid purchases"}, "state": {"1"}, "nonce": {"2"},
+	}.Encode()
+	if _, back := s.visit(nil, authorize, nil); !strings.Contains(back, "PKCE+is+required") {
+		s.t.Errorf("a login without PKCE leads to %q: expected its refusal", back)
+	}
+	s.await(func() error { // the accreditation may not be proved yet
+		page, back := s.visit(nil, authorize+"&code_challenge_method=S256&code_challenge="+
+			oauth2.S256ChallengeFromVerifier(oauth2.GenerateVerifier()), nil)
+		if !strings.Contains(page, `name="login"`) {
+			return fmt.Errorf("a login with PKCE leads to %q: expected the choice of wallets", back)
+		}
+		return nil
+	})
 }
 
 // storeDesk has the clerk ask one applicant for papers, and approve another. Her decisions are not signed yet.
