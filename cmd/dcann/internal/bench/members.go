@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -67,6 +68,7 @@ type members struct {
 	registry *client.Client
 	country  registry.Country
 	gates    []*vault.Gate
+	steps    atomic.Int64 // that have succeeded, of all members
 }
 
 func newMembers(ctx context.Context, a *cli.Session, coalition string, providers []string) (*members, error) {
@@ -156,7 +158,7 @@ func (m *members) join(ctx context.Context, gate *vault.Gate, answer compare.Ans
 	}
 	s, id := gate.As(grant.Signer{ID: create.ID, KeyID: "auth-1", Key: keys[1]}, vault.ScopeHolder), m.Questions.StrandID(m.ID)
 	var place vault.Place
-	if err := patiently(ctx, func() (err error) { place, err = s.Place(ctx, id, ""); return err }); err != nil {
+	if err := m.patiently(ctx, func() (err error) { place, err = s.Place(ctx, id, ""); return err }); err != nil {
 		return err
 	}
 	d, err := registry.NewDisclosure(registry.Strand{ID: id, Provider: gate.Provider, Path: place.Path,
@@ -175,7 +177,7 @@ func (m *members) join(ctx context.Context, gate *vault.Gate, answer compare.Ans
 		return err
 	}
 	text := m.Questions.File(answer)
-	return patiently(ctx, func() error {
+	return m.patiently(ctx, func() error {
 		if _, err := s.Disclose(ctx, id, d.Text); err != nil {
 			return err
 		}
@@ -187,12 +189,20 @@ func (m *members) join(ctx context.Context, gate *vault.Gate, answer compare.Ans
 	})
 }
 
-// patiently repeats a step for a minute while a gate is too busy, or has not seen the passport's last change.
-func patiently(ctx context.Context, step func() error) error {
-	for end := time.Now().Add(time.Minute); ; time.Sleep(500 * time.Millisecond) {
+// patiently repeats a step while a gate is too busy, or has not seen the passport's last change. Members compete for the
+// gate, so it gives up only after two minutes in which none has got on: a gate may cache a record for one.
+func (m *members) patiently(ctx context.Context, step func() error) error {
+	for seen, since := m.steps.Load(), time.Now(); ; time.Sleep(500 * time.Millisecond) {
 		err := step()
+		if err == nil {
+			m.steps.Add(1)
+			return nil
+		}
+		if steps := m.steps.Load(); steps != seen {
+			seen, since = steps, time.Now()
+		}
 		lags := errors.Is(err, vault.Unauthorised) || errors.Is(err, grant.NotYours)
-		if !lags && !vault.Temporary(err) || ctx.Err() != nil || time.Now().After(end) {
+		if !lags && !vault.Temporary(err) || ctx.Err() != nil || time.Since(since) > 2*time.Minute {
 			return err
 		}
 	}
