@@ -168,3 +168,40 @@ test('a sign-in asks once for a kind of data that she has added since her yes, a
   await login();
   assert.equal(await yes('Sign in'), undefined);
 });
+
+test('a sign-in asks once for earlier months and for new data at another vault, and months that she left out stay out', async () => {
+  const p = await phone({ synced: true });
+  const { ask, yes } = await setUp(p);
+  const login = async (since) => {
+    await p.page.goto('about:blank');
+    await p.open(await ask(['purchase', 'email'], [{ type: 'urn:dcann:signin' }], { since, shapes: ['purchase'] }));
+  };
+  const askedAgain = async (since, choose) => {
+    await login(since);
+    await press(p, 'Sign in');
+    await shows(p, question);
+    await choose?.();
+    const { content } = await yes();
+    await until('the next second', () => Date.now() / 1000 > content.iat + 1);
+    await login(since);
+    assert.equal(await yes('Sign in'), undefined);
+    return content.since;
+  };
+  await p.open('#/begin');
+  await withoutSheet(p);
+  await shows(p, 'My data');
+  assert.equal(await askedAgain('2025-06'), '2025-06');
+  assert.equal(await askedAgain('2025-03'), '2025-03');
+
+  await login('2025-01');
+  await press(p, 'Sign in');
+  await p.page.getByLabel('First month to share').selectOption(month);
+  await press(p, 'Yes, allow');
+  assert.equal((await yes('End it, and allow less')).content.since, month);
+  assert.equal(await askedAgain(undefined), month);
+
+  await p.open();
+  await comeBack(p);
+  await addFolder(p, 'Mail', { kind: 'Email address', vault: 'Vault Two' });
+  assert.equal(await askedAgain(undefined), month);
+});

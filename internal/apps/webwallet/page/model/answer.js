@@ -103,9 +103,19 @@ export const sayYes = (session, request, { signer, strands, days, since, links =
     session.store.set('answers', [...(session.store.get('answers') ?? []).slice(-20), [noteOf(request), provider]])
     const draft = request.approve({ provider, paths, days, since, links, epoch: company.organisation.epoch, now: gate.now() })
     const grant = await give(session, signer, draft)
+    const asked = request.permission.since
+    if (asked) session.store.set('asked', [...(session.store.get('asked') ?? []).slice(-499), [grant.name, asked]])
     await supersede(session, wider)
     return { grant }
   })
+
+/**
+ * The first month that the company asked for at the yes behind a grant. The grant has only the month that she gave. It is ''
+ * for all years, and if this browser has no note of that yes.
+ * @param {Session} session @param {Permit} grant @returns {string}
+ */
+export const askedSince = (session, { name, content, replaced }) =>
+  replaced ? askedSince(session, replaced) : new Map(session.store.get('asked')).get(content.replaces ?? name) ?? ''
 
 /**
  * Makes a strand public, and lets anyone read it under a licence, which replaces any earlier one. It can be repeated.

@@ -1,6 +1,6 @@
 // Her sign-in at a company. It makes no grant, and names an earlier one if that covers the request.
 import { coveredBy, covers, nearItsEnd, signSignIn } from '../../../../../registry/client/js/index.js'
-import { checkRequest, fitting } from './answer.js'
+import { askedSince, checkRequest, fitting } from './answer.js'
 import { isWithdrawn } from './companies.js'
 import { checkLink } from './links.js'
 import { allGrants, belongsTo, describe } from './permissions.js'
@@ -26,24 +26,28 @@ function strandsAtYes(session, { replaced, content }) {
   return session.known.filter((d) => digests.has(d.digest)).map((d) => d.strand)
 }
 
-/** Whether a grant's vault has a kind of data that is asked for, and that she could not decide on at her yes.
+/** Whether she has a kind of data that is asked for, at any vault, and could not decide on it at her yes.
  * @param {Session} session @param {GrantRequest} request @param {Permit} grant */
 function hasNewKind(session, request, grant) {
   const given = session.strands.map((d) => d.strand).filter((strand) => belongsTo(grant.content, strand))
   const decided = new Set([...strandsAtYes(session, grant), ...given].flatMap((strand) => strand.class ?? []))
-  return fitting(session, request).some((strand) =>
-    strand.provider === grant.content.aud && strand.class?.some((kind) => !decided.has(kind)))
+  return fitting(session, request).some((strand) => strand.class?.some((kind) => !decided.has(kind)))
 }
 
+/** Whether the company asks for months that it did not ask for at her yes.
+ * @param {Session} session @param {GrantRequest} request @param {Permit} grant */
+const asksEarlier = (session, { permission: { shapes, since = '' } }, grant) => shapes && since < askedSince(session, grant)
+
 /** What her newest grant for a company's purpose leaves out: the ids of strands that she could have given, and the months
- * before since. @param {Session} session @param {GrantRequest} request */
+ * before since, if she chose that. @param {Session} session @param {GrantRequest} request */
 export async function leftOut(session, { company, permission }) {
   const grant = (await allGrants(session)).grants.find(({ ended, content }) =>
     !ended && content.grantee.id === company && content.purpose === permission.purpose && content.paths.length > 0)
   if (!grant) return { folders: [], since: '' }
   const given = session.strands.filter(({ strand }) => belongsTo(grant.content, strand)).map(({ strand }) => strand.id)
   const left = strandsAtYes(session, grant).filter(({ id, class: kinds }) => covers(grant.content, kinds) && !given.includes(id))
-  return { folders: left.map(({ id }) => id), since: grant.content.since ?? '' }
+  const { since = '' } = grant.content
+  return { folders: left.map(({ id }) => id), since: since > askedSince(session, grant) ? since : '' }
 }
 
 /** Whether the links that are asked for still count.
@@ -64,7 +68,7 @@ export async function withoutConsent(session, request) {
   const fit = (await allGrants(session)).grants.filter((grant) =>
     grant.content.grantee.id === request.company && !grant.ended && coveredBy(request, grant) &&
     !nearItsEnd(grant.content, session.now()) && hasStrand(session, request, grant) && !isWithdrawn(session, grant) &&
-    !hasNewKind(session, request, grant))
+    !hasNewKind(session, request, grant) && !asksEarlier(session, request, grant))
   await describe(session, fit) // the status then tells of the company's epoch too
   for (const grant of fit.sort((a, b) => b.content.exp - a.content.exp))
     if (grant.status === 'live' && (await linksCount(session, request, grant))) return { grant }
