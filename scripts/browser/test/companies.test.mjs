@@ -93,11 +93,21 @@ test('a company has one row; a narrower yes ends the first; she is told what rem
   await visit(p, '#/permissions', 'Permissions');
   await says(p, 'no confirmation yet from Vault Two');
   await check(p.page, 'company-unconfirmed');
+
+  // A later yes stays, even at a gate whose clock dates it before the withdrawal.
+  await p.page.evaluate(() => {
+    const key = Object.keys(localStorage).find((name) => name.endsWith('/withdrawals'));
+    localStorage[key] = JSON.stringify(JSON.parse(localStorage[key], (name, value) => (name === 'time' ? value + 600 : value)));
+  });
+  const later = await yes('purchases');
+  await visit(p, '#/permissions', 'Permissions');
   await p.page.unrouteAll({ behavior: 'wait' });
   await p.page.reload();
   await comeBack(p);
   await p.page.waitForFunction(() => !Object.values(localStorage).some((text) => text.includes('"vaults":')));
-  await says(p, 'Ended (1)');
+  await shows(p, 'Permissions');
+  await p.page.getByText('no confirmation yet').waitFor({ state: 'detached' });
+  await filesUnder(later);
   await revoked(paid, world.vault2);
   await visit(p, `#/company/${encodeURIComponent(world.vault.id)}`, 'Vault One');
   await says(p, 'has no permission');

@@ -37,6 +37,7 @@ export async function heldBy(session, company) {
  * @property {number} time in seconds. A later yes is not meant
  * @property {string[]} names of the grants that were known then
  * @property {string[]} vaults those that have not confirmed it
+ * @property {string[]} done those that have. A grant there is a later yes, even if a gate's clock dates it earlier
  */
 
 /** By company, until all that they mean has expired. @param {Session} session @returns {Record<string, Withdrawal>} */
@@ -52,7 +53,8 @@ const noteWithdrawal = (session, company, withdrawal) =>
 export function isWithdrawn(session, { name, content, replaced }) {
   const noted = withdrawals(session)[content.grantee.id]
   if (!noted) return false
-  return content.iat < noted.time || noted.names.includes(name) || (replaced !== undefined && isWithdrawn(session, replaced))
+  const earlier = content.iat < noted.time && !noted.done.includes(content.aud)
+  return earlier || noted.names.includes(name) || (replaced !== undefined && isWithdrawn(session, replaced))
 }
 
 /**
@@ -65,7 +67,7 @@ export function isWithdrawn(session, { name, content, replaced }) {
  */
 export async function endAll(session, company, noted) {
   const vaults = [...new Set(session.known.map((d) => d.strand.provider))]
-  const withdrawal = noted ?? { time: session.now(), names: [], vaults }
+  const withdrawal = noted ?? { time: session.now(), names: [], vaults, done: [] }
   if (!noted) noteWithdrawal(session, company, withdrawal)
   const { open: listed, unreached, former } = await heldBy(session, company)
   const silent = new Set(unreached.map(({ provider }) => provider))
@@ -90,8 +92,10 @@ export async function endAll(session, company, noted) {
   const open = (await Promise.all([end(listed), ...late])).flat()
   const left = open.filter(({ ended }) => !ended)
   const waiting = [...new Set([...silent, ...left.map(({ content }) => content.aud)])]
+  const done = [...new Set([...withdrawal.done, ...vaults.filter((vault) => !waiting.includes(vault))])]
+  const rest = { ...withdrawal, names: left.map(({ name }) => name), vaults: waiting, done }
   if (withdrawals(session)[company]?.time === withdrawal.time) // or she has pressed again meanwhile
-    noteWithdrawal(session, company, error ? { ...withdrawal, names: left.map(({ name }) => name), vaults: waiting } : undefined)
+    noteWithdrawal(session, company, error ? rest : undefined)
   return { left, count: open.length - left.length, error, unreached }
 }
 
