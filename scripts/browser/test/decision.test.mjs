@@ -205,3 +205,35 @@ test('a sign-in asks once for earlier months and for new data at another vault, 
   await addFolder(p, 'Mail', { kind: 'Email address', vault: 'Vault Two' });
   assert.equal(await askedAgain(undefined), month);
 });
+
+test('a sign-in does not pass off the grant of a failed try as her new choice', async () => {
+  const p = await phone({ synced: true });
+  const { ask, yes } = await setUp(p);
+  await p.open('#/begin');
+  await withoutSheet(p);
+  await shows(p, 'My data');
+  await addFolder(p, 'Given', { kind: 'Name' });
+  await p.page.goto('about:blank');
+  await p.open(await ask(['name'], [{ type: 'urn:dcann:signin' }], { shapes: undefined }));
+  await press(p, 'Sign in');
+  await shows(p, question);
+
+  // The vault takes the grant, and then answers no more.
+  let deposited = false;
+  const grants = (url) => url.pathname.includes('/dcann/grants');
+  await p.page.route(grants, async (route) => {
+    if (route.request().method() !== 'POST') return deposited ? route.abort() : route.continue();
+    await route.fetch();
+    deposited = true;
+    return route.abort();
+  });
+  await press(p, 'Yes, allow');
+  await p.page.locator('.answer [role=alert]:not(:empty)').waitFor();
+  await p.page.unroute(grants);
+
+  await unfold(p);
+  await p.page.getByLabel('Allow it for').selectOption('7');
+  await press(p, 'Yes, allow');
+  await shows(p, 'You have said yes already');
+  assert.equal(await yes(/Wine Shop/), undefined);
+});

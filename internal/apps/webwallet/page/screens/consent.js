@@ -119,18 +119,23 @@ export async function decline(session, request, company, decision) {
   return leaveFor(request.denied())
 }
 
+/** The choices with which she has tried her yes. @type {WeakMap<Decision, Set<string>>} */
+const tries = new WeakMap()
+
 /**
- * Gives the grant, and sends her back to the company.
+ * Gives the grant, and sends her back to the company. If an earlier try has given it, perhaps with other choices, she is told.
  * @param {Session} session @param {GrantRequest} request @param {string} company @param {Decision} decision
  * @param {Parameters<typeof sayYes>[2]} choice is made from the decision as it was at her tap
  */
 export async function answerYes(session, request, company, decision, choice) {
+  const tried = (tries.get(decision) ?? new Set()).add(JSON.stringify(decision.chosen))
+  tries.set(decision, tried)
   const { grant, earlier } = request.signInAlone ? {} : await sayYes(session, request, choice).catch(inWords)
   const address = request.signIn || !grant
     ? await signedIn(session, request, choice.signer, grant).catch(inWords)
     : request.approved(grant)
   decision.forget()
-  if (earlier && !request.signIn) show(answered(request, company, earlier))
+  if (earlier && (!request.signIn || tried.size > 1)) show(answered(request, company, earlier, address))
   else leaveFor(address)
 }
 
@@ -156,9 +161,9 @@ export function decisionForm(text, yes, no, ...children) {
 /** The id of a new folder for the first kind of data that a request names. @param {GrantRequest} request */
 export const folderFor = ({ permission }) => labelOf(kindName(permission.class[0])).slice(0, 29).replace(/^(?![a-z])/, 'data')
 
-/** @param {GrantRequest} request @param {string} company @param {Grant} grant */
-export const answered = (request, company, grant) =>
+/** @param {GrantRequest} request @param {string} company @param {Grant} grant @param {string} [address] the way back */
+export const answered = (request, company, grant, address) =>
   page({ title: t('request.answered'), lead: t('request.answered.lead', { company }) },
     actions(
-      button(t('request.return', { company }), () => leaveFor(request.approved(grant)), { kind: 'primary' }),
+      button(t('request.return', { company }), () => leaveFor(address ?? request.approved(grant)), { kind: 'primary' }),
       link(t('request.see'), `#/permissions/${grant.name}`)))
