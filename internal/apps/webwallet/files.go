@@ -2,6 +2,7 @@ package webwallet
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"crypto/sha256"
 	"embed"
@@ -159,15 +160,18 @@ func pack(text []byte) []byte {
 }
 
 // fileAt returns nil if the host has no file at a path, as for the modules of another release.
-func (h *Host) fileAt(name string) *File {
-	if path.Ext(name) == ".js" && (strings.HasPrefix(name, pathPage) || strings.HasPrefix(name, dirClient)) {
+// Programs, which send no Sec-Fetch-Site, still get the client at its path without a digest.
+func (h *Host) fileAt(r *http.Request) *File {
+	name := r.URL.Path
+	inTab := r.Header.Get("Sec-Fetch-Site") != ""
+	if path.Ext(name) == ".js" && (strings.HasPrefix(name, pathPage) || inTab && strings.HasPrefix(name, dirClient)) {
 		return reloader
 	}
-	return h.files[name]
+	return cmp.Or(h.files[name], h.client[name])
 }
 
 func (h *Host) file(w http.ResponseWriter, r *http.Request) error {
-	f := h.fileAt(r.URL.Path)
+	f := h.fileAt(r)
 	if f == nil {
 		return registry.Errorf(registry.NotFound, "the wallet has no such file")
 	}

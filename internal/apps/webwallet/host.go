@@ -30,6 +30,7 @@ type Host struct {
 	name      string
 	resolver  *resolving.Server
 	files     map[string]*File // by path
+	client    map[string]*File // the client's modules, by their paths without a digest
 	attestors providerLists
 	providers providerLists
 	offers    atomic.Pointer[File] // the list at offers.Path
@@ -42,12 +43,17 @@ func New(name string, resolver *resolving.Server) (*Host, error) {
 	if err != nil {
 		return nil, err
 	}
-	h := &Host{name: name, resolver: resolver, files: map[string]*File{}}
+	h := &Host{name: name, resolver: resolver, files: map[string]*File{}, client: map[string]*File{}}
 	h.attestors.list = resolver.Attestors
 	h.providers.list = resolver.Providers
 	h.publishOffers(offers.List{V: 1})
 	for _, f := range files {
 		h.files[f.Path] = f
+		if _, module, ok := strings.Cut(f.Path, dirClient); ok {
+			plain := *f
+			plain.Path = dirClient + module
+			h.client[plain.Path] = &plain
+		}
 	}
 	for path, handle := range map[string]func(http.ResponseWriter, *http.Request) error{
 		"/": h.file, pathRelease + "*": h.file, pathPage + "*": h.file, dirClient + "*": h.file,
@@ -72,7 +78,7 @@ func (h *Host) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, fmt.Sprintf("This wallet answers only under the name %s, because passkeys belong to one name.\n"+
 			"Open %s%s instead.", h.name, h.name, port), http.StatusMisdirectedRequest)
 		return
-	case h.fileAt(path) == nil && path != pathFacts && path != pathProviders && path != pathAttestors &&
+	case h.fileAt(r) == nil && path != pathFacts && path != pathProviders && path != pathAttestors &&
 		path != offers.Path && !strings.HasPrefix(path, pathKeyrings) && !strings.HasPrefix(path, wire.PathRecords):
 		http.Error(w, "There is no such page. The wallet is at /.", http.StatusNotFound)
 		return
