@@ -22,7 +22,7 @@ import (
 func newRootCommand(s *cli.Session) *cobra.Command { return rootOf(s, true) }
 
 // rootFor returns a tree that can run s.Args. Building all commands takes longer than most of them run, so it builds only
-// those that s.Args names if it can. A group suggests commands of the whole tree, and a server knows the variables of all.
+// the named commands. Groups and servers get the whole tree, to suggest commands and to check environment variables.
 func rootFor(s *cli.Session) *cobra.Command {
 	root := rootOf(s, false)
 	if c, _, err := root.Find(s.Args); err == nil && !c.HasSubCommands() && c.Flags().Lookup("config") == nil {
