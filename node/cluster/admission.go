@@ -16,7 +16,7 @@ import (
 // It first takes the member's vote away. Otherwise this vote could elect a leader that lacks what the member
 // acknowledged before it lost its data.
 func (m *membership) admit(ctx context.Context, name string, process uint64) (begin.AdmitReply, error) {
-	t := m.office.leading()
+	t := m.leadership.leading()
 	if t == nil {
 		return begin.AdmitReply{}, calls.ErrNoLeader
 	}
@@ -30,7 +30,7 @@ func (m *membership) admit(ctx context.Context, name string, process uint64) (be
 	if err := m.refuseTwin(ctx, name, process); err != nil {
 		return begin.AdmitReply{}, err
 	}
-	// The pilot must not count these reports: they are from before the node lost its data. Because of them,
+	// The autopilot must not count these reports: they are from before the node lost its data. Because of them,
 	// it would give the vote back at once.
 	m.reports.forget(name)
 	defer m.reports.forget(name)
@@ -70,8 +70,8 @@ func (m *membership) refuseTwin(ctx context.Context, name string, process uint64
 // admission returns the reply that admits a node in leadership t. It returns an error if t is over, even if
 // this node leads again. Other nodes may have led in between, in terms after t, and the newcomer would accept
 // their messages.
-func (m *membership) admission(t *leadership, name string) (begin.AdmitReply, error) {
-	if m.office.leading() != t {
+func (m *membership) admission(t *leaderTerm, name string) (begin.AdmitReply, error) {
+	if m.leadership.leading() != t {
 		return begin.AdmitReply{}, calls.ErrNoLeader
 	}
 	r, err := m.data.RecoveryRecord()

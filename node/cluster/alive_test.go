@@ -114,7 +114,7 @@ func TestNodesWithoutAMajorityAreAlive(t *testing.T) {
 		for _, s := range f.servers {
 			f.net.isolate(s.name)
 		}
-		testkit.Eventually(t, "nobody leads", func() bool { return leader.office.leading() == nil })
+		testkit.Eventually(t, "nobody leads", func() bool { return leader.leadership.leading() == nil })
 		f.mustBeAlive()
 	})
 }

@@ -31,8 +31,8 @@ func (c *Cluster) Backup(ctx context.Context, stale bool) (*fsm.Checkpoint, erro
 	defer done()
 	h := archive.Header{Kind: "backup", Node: c.cfg.Name, Version: c.cfg.Version}
 	if err := c.follower.confirmUpToDate(ctx, stale); err != nil {
-		if !stale && c.office.standing.notMember.Load() {
-			return nil, calls.Unavailable("%v; for a backup ask a member, or this node for a stale one", c.office.standing.removedError())
+		if !stale && c.leadership.standing.notMember.Load() {
+			return nil, calls.Unavailable("%v; for a backup ask a member, or this node for a stale one", c.leadership.standing.removedError())
 		}
 		if !stale {
 			return nil, calls.Unavailable("this node cannot confirm that it has all that was acknowledged, and a backup of it may lack some: ask another, or for a stale one (--stale): %v", err)

@@ -35,9 +35,9 @@ type hashReply struct {
 // comparison compares the states of all members.
 type comparison struct {
 	*core
-	office *office
-	reads  *reads
-	upkeep *upkeep
+	leadership *leadership
+	reads      *reads
+	upkeep     *upkeep
 
 	scanning  ctxMutex // held while all rows of the state are read
 	differing differing
@@ -64,10 +64,10 @@ func (x *comparison) Check(ctx context.Context, full bool) (wire.CheckReport, er
 func (x *comparison) askCheck(ctx context.Context, r checkRequest) (report wire.CheckReport, err error) {
 	leader := x.leader()
 	switch {
-	case x.office.leading() != nil || x.others.Alone() || leader == x.cfg.Name:
+	case x.leadership.leading() != nil || x.others.Alone() || leader == x.cfg.Name:
 		return x.onCheck(ctx, r)
 	case leader == "":
-		return report, x.office.explain(calls.ErrNoLeader)
+		return report, x.leadership.explain(calls.ErrNoLeader)
 	}
 	err = x.others.Call(ctx, leader, calls.MethodCheck, r, &report)
 	if errors.Is(err, calls.ErrNotSent) {
@@ -77,10 +77,10 @@ func (x *comparison) askCheck(ctx context.Context, r checkRequest) (report wire.
 }
 
 func (x *comparison) onCheck(ctx context.Context, r checkRequest) (wire.CheckReport, error) {
-	if x.office.leading() == nil {
-		return wire.CheckReport{}, x.office.explain(calls.ErrNoLeader)
+	if x.leadership.leading() == nil {
+		return wire.CheckReport{}, x.leadership.explain(calls.ErrNoLeader)
 	}
-	index, err := x.office.appendTick(ctx)
+	index, err := x.leadership.appendTick(ctx)
 	if err != nil {
 		return wire.CheckReport{}, err
 	}

@@ -54,7 +54,7 @@ func (n *node) mustStandStill(t *testing.T, ahead time.Duration) {
 		if _, err := n.Submit(t.Context(), op); err == nil || !strings.Contains(err.Error(), "confirm-clock") {
 			t.Fatalf("a write by a clock that is doubted: %v: expected what to do about the clock", err)
 		}
-		n.office.takeLeadership()
+		n.leadership.takeLeadership()
 	}
 	if n.st.LastTime() != last || n.raft.LastIndex() != index {
 		t.Errorf("registry time went from %d to %d, and the log from %d to %d, by a clock that is doubted", last, n.st.LastTime(), index, n.raft.LastIndex())

@@ -16,7 +16,7 @@ import (
 type Cluster struct {
 	*core
 	entrance   *entrance
-	office     *office
+	leadership *leadership
 	writes     *writes
 	reads      *reads
 	follower   *follower
@@ -154,6 +154,6 @@ func (c *Cluster) Knows(name string) bool { return c.others.Knows(name) }
 func (c *Cluster) ConfirmClock() (wire.ClockReport, error) {
 	r := c.Clock()
 	c.clocks.own.Confirm()
-	c.office.compareClocksNow()
+	c.leadership.compareClocksNow()
 	return r, c.clocks.own.Save()
 }

@@ -25,7 +25,7 @@ func (x *comparison) compareStates() {
 	ctx, cancel := x.untilQuit()
 	defer cancel()
 	x.repeat(x.cfg.CompareEvery, func() {
-		if x.office.leading() != nil {
+		if x.leadership.leading() != nil {
 			x.compareOnce(ctx)
 		}
 	})

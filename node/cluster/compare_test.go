@@ -162,7 +162,7 @@ func TestALeaderWithADamagedEntryEndsBeforeItIsSent(t *testing.T) {
 		all := f.fill(leader.cfg.Name, 3)
 		for range logCacheEntries { // pushes the entry out of the cache, so that it is read from the disk
 			testkit.Eventually(t, "one more entry", func() bool {
-				_, err := f.leader().office.appendTick(inTime(t))
+				_, err := f.leader().leadership.appendTick(inTime(t))
 				return err == nil
 			})
 		}

@@ -22,7 +22,7 @@ type confirmReply struct {
 // heartbeat was sent before. A leader that was stopped finds old answers in its buffers when it goes on,
 // while another node leads (DESIGN 9). confirmLeadership only counts answers to questions that were asked
 // after the call.
-func (q *reads) confirmLeadership(ctx context.Context, t *leadership) error {
+func (q *reads) confirmLeadership(ctx context.Context, t *leaderTerm) error {
 	others, missing := q.votersToConfirm()
 	if missing <= 0 {
 		return nil
@@ -46,8 +46,8 @@ func (q *reads) confirmLeadership(ctx context.Context, t *leadership) error {
 				return nil
 			}
 		case <-ends.C:
-			if q.office.leading() != t {
-				return q.office.explain(calls.ErrNoLeader) // another node may lead: do not wait longer
+			if q.leadership.leading() != t {
+				return q.leadership.explain(calls.ErrNoLeader) // another node may lead: do not wait longer
 			}
 		case <-ctx.Done():
 			return errUnconfirmed

@@ -19,12 +19,12 @@ import (
 // decides how long the log waits.
 type cosigning struct {
 	*core
-	office     *office
+	leadership *leadership
 	objections *objections
 
 	trust     *proof.Trust
 	witnesses *notary.Witnesses   // nil if none is configured
-	asking    *leadership         // under which witnesses was made; nil before its first question
+	asking    *leaderTerm         // under which witnesses was made; nil before its first question
 	question  notary.Consultation // has what is the same at each try
 	exact     bool                // question.Inherited is from mostSigned, and no longer the first seal
 	consulted bool                // a quorum of them has said what it saw
@@ -41,7 +41,7 @@ const (
 
 // update looks whether the witnesses or the leadership have changed. Then all are consulted anew, and the
 // answers to earlier requests are dropped.
-func (g *cosigning) update(t *leadership) {
+func (g *cosigning) update(t *leaderTerm) {
 	if g.cfg.Witnesses == nil {
 		return
 	}
@@ -68,7 +68,7 @@ func (g *cosigning) close() {
 }
 
 // consult asks the witnesses what they saw, once in each term. key is about to sign c.
-func (g *cosigning) consult(ctx context.Context, t *leadership, c proof.Checkpoint, key string) error {
+func (g *cosigning) consult(ctx context.Context, t *leaderTerm, c proof.Checkpoint, key string) error {
 	log := g.data.State.Log()
 	if g.cfg.Zone != nil && log.Published() == nil { // it may have lost its disk, and only witnesses can tell
 		if zone, _ := g.cfg.Zone(key); zone == (registry.ZoneVersion{}) {
@@ -135,7 +135,7 @@ func endsInSeal(log state.Log, size int64) bool {
 }
 
 // heard returns what the witnesses have objected under t.
-func (g *cosigning) heard(t *leadership) []notary.Objection {
+func (g *cosigning) heard(t *leaderTerm) []notary.Objection {
 	if g.witnesses == nil || g.asking != t {
 		return nil
 	}
@@ -144,7 +144,7 @@ func (g *cosigning) heard(t *leadership) []notary.Objection {
 
 // gather returns the note of a signed checkpoint with its cosignatures. If no quorum has cosigned within
 // QuorumWait, the note has only the cosignatures that came. After an objection it returns an error.
-func (g *cosigning) gather(ctx context.Context, t *leadership, c proof.Checkpoint) (string, error) {
+func (g *cosigning) gather(ctx context.Context, t *leaderTerm, c proof.Checkpoint) (string, error) {
 	if g.witnesses == nil {
 		return c.Note, nil
 	}
@@ -171,12 +171,12 @@ func (g *cosigning) gather(ctx context.Context, t *leadership, c proof.Checkpoin
 
 // patience returns a context for a wait on behalf of c. It ends at the limit, when this node no longer
 // leads, or when a witness objects to c. After leastWait, it also ends when MaxUnsealed entries follow c.
-func (g *cosigning) patience(ctx context.Context, t *leadership, c proof.Checkpoint, limit time.Duration) (context.Context, func()) {
+func (g *cosigning) patience(ctx context.Context, t *leaderTerm, c proof.Checkpoint, limit time.Duration) (context.Context, func()) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	witnesses, signed := g.witnesses, c.Note != "" // before signing, a witness may still add the proof to its objection
 	g.loops.Go(func() {
 		defer cancel()
-		for began := time.Now(); ctx.Err() == nil && g.Err() == nil && g.office.leading() == t; {
+		for began := time.Now(); ctx.Err() == nil && g.Err() == nil && g.leadership.leading() == t; {
 			if limit > leastWait && time.Since(began) > leastWait && g.data.State.NextPosition() >= uint64(c.Size)+g.cfg.MaxUnsealed {
 				return
 			}

@@ -202,7 +202,7 @@ func (w *world) found() {
 // anyLeader returns a node that believes that it leads; nil if there is none.
 func (w *world) anyLeader() *node {
 	for _, h := range w.servers {
-		if l := h.node(); l != nil && l.office.leading() != nil {
+		if l := h.node(); l != nil && l.leadership.leading() != nil {
 			return l
 		}
 	}

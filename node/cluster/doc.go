@@ -9,10 +9,10 @@
 //	proposer     proposer.go    puts many commands into one Raft entry; keeps several entries under way
 //	reads        reads.go       say when the state shows all that was acknowledged (confirm.go)
 //	follower     follower.go    keeps up with the leader, and knows how old the state is (follow.go)
-//	office       office.go      lets this node propose when it leads. Hands leadership over if its clock is
+//	leadership   leadership.go  lets this node propose when it leads. Hands leadership over if its clock is
 //	                            wrong or doubted, or if the others cannot call this node (handover.go)
 //	clocks       clocks.go      judge this node's clock, by itself and against the others
-//	membership   membership.go  changes the members: join, remove, admit, transfer (admission.go, pilot.go)
+//	membership   membership.go  changes the members: join, remove, admit, transfer (admission.go, autopilot.go)
 //	upkeep       upkeep.go      looks after the files: flushes, cuts the log, removes erased data (scrub.go)
 //	                            and ends the node if its disk hangs and others can lead
 //	sealer       sealer.go      seals the journal when registry/state says that it is due

@@ -84,11 +84,11 @@ func (f *follower) onFollow(from string, r followRequest) (followReply, error) {
 	}
 	now := f.clocks.instant()
 	f.reports.note(from, heardReport{followRequest: r, at: time.Now(), ahead: time.Duration(r.Clock-registry.MillisOf(now.wall)) * time.Millisecond, skew: now.skew()})
-	t := f.office.leading()
+	t := f.leadership.leading()
 	if t == nil {
 		return followReply{}, calls.ErrNoLeader
 	}
-	clock, err := f.office.registryTime() // an error if this clock is doubted
+	clock, err := f.leadership.registryTime() // an error if this clock is doubted
 	if err != nil {
 		return followReply{}, err
 	}

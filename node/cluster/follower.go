@@ -15,12 +15,12 @@ import (
 // follower keeps up with the leader, and knows how old this node's state is.
 type follower struct {
 	*core
-	office   *office
-	reads    *reads
-	clocks   *clocks
-	standing *standing
-	reports  *reports
-	twins    *twins
+	leadership *leadership
+	reads      *reads
+	clocks     *clocks
+	standing   *standing
+	reports    *reports
+	twins      *twins
 
 	fresh freshness
 
@@ -95,10 +95,10 @@ func (f *follower) follow() {
 			return
 		}
 		now := f.clocks.instant()
-		if p.tick(now, f.maxPause()) && f.office.leading() != nil {
+		if p.tick(now, f.maxPause()) && f.leadership.leading() != nil {
 			f.paused.Add(1)
 		}
-		f.standing.soleVoter.Store(f.office.hasLed.Load() && begin.SoleVoter(f.members(), f.cfg.Name))
+		f.standing.soleVoter.Store(f.leadership.hasLed.Load() && begin.SoleVoter(f.members(), f.cfg.Name))
 		f.standing.notMember.Store(f.standing.removedByOthers.Load() || f.leader() == "" && f.data.RemovedByOwnState())
 		f.fresh.noteApplied(f.machine.Applied())
 		if f.machine.Snapshots().SenderSilent() {
@@ -111,7 +111,7 @@ func (f *follower) follow() {
 		if led.changed(leader, f.raft.CurrentTerm()) {
 			f.leaderChanges.Add(1)
 		}
-		t := f.office.leading()
+		t := f.leadership.leading()
 		if leader == "" || leader == f.cfg.Name && t == nil || leader == of && now.since(asked) < followEvery || !asking.CompareAndSwap(false, true) {
 			continue
 		}
@@ -134,7 +134,7 @@ func (f *follower) follow() {
 // Raft's own view would not do. While a write to the log hangs, Raft does not look whether the others still
 // answer, so it takes itself for the leader although another was elected. It also does after this process
 // stood still (DESIGN 9).
-func (f *follower) confirmFresh(ctx context.Context, t *leadership, asked instant) {
+func (f *follower) confirmFresh(ctx context.Context, t *leaderTerm, asked instant) {
 	if f.reads.confirmLeadership(ctx, t) == nil {
 		f.fresh.noteFresh(asked)
 	}

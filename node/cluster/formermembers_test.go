@@ -172,12 +172,12 @@ func TestARecoveredNodeIsNotTakenOver(t *testing.T) {
 			return
 		}
 		for range 5 { // several elections, each with messages to n1
-			_ = f.leader("n1").office.handOver("")
+			_ = f.leader("n1").leadership.handOver("")
 			_, op := create()
 			f.write("n1", op)
 		}
 		n := n1.node()
-		if n == nil || n.office.leading() == nil || !n.holds(p) {
+		if n == nil || n.leadership.leading() == nil || !n.holds(p) {
 			t.Fatalf("n1 is %v: expected that it leads, and shows what it acknowledged", n1.err())
 		}
 		for _, name := range []string{"n2", "n3"} {

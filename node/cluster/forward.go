@@ -60,9 +60,9 @@ func (w *writes) forwardError(err error) error {
 	case !lost:
 		return err
 	case errors.Is(unreached.Cause, calls.ErrNotSent):
-		return w.office.explain(calls.ErrNoLeader) // the leader was not reached, and has done nothing
+		return w.leadership.explain(calls.ErrNoLeader) // the leader was not reached, and has done nothing
 	}
-	return w.office.explain(errUnknown)
+	return w.leadership.explain(errUnknown)
 }
 
 // onSubmit executes a forwarded write. It checks the bytes as if a client had sent them.
@@ -73,8 +73,8 @@ func (w *writes) onSubmit(ctx context.Context, r submitRequest) (result, error) 
 	if err != nil {
 		return result{}, err
 	}
-	if w.office.leading() == nil {
-		return result{}, w.office.explain(calls.ErrNoLeader)
+	if w.leadership.leading() == nil {
+		return result{}, w.leadership.explain(calls.ErrNoLeader)
 	}
 	done, err := w.submitAsLeader(ctx, s.check)
 	return resultOf(done), err

@@ -42,7 +42,7 @@ func TestAWipedFounderFoundsNoSecondRegistry(t *testing.T) {
 		if off {
 			testkit.Eventually(t, "n1 founds a registry of its own", func() bool {
 				n := n1.node()
-				return n != nil && n.office.leading() != nil && !n.votes("n2")
+				return n != nil && n.leadership.leading() != nil && !n.votes("n2")
 			})
 			return
 		}
@@ -194,7 +194,7 @@ func TestAReplicaOfBeforeARestoreEnds(t *testing.T) {
 		data := f.backup()
 		before := f.settled()
 		testkit.Eventually(t, "another leads", func() bool {
-			_ = before.office.handOver("")
+			_ = before.leadership.handOver("")
 			return f.leader().cfg.Name != before.cfg.Name
 		})
 		lost := f.fill("n1", 10)

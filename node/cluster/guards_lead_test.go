@@ -118,7 +118,7 @@ func TestARejectedMessageStopsNoReplication(t *testing.T) {
 		leader := f.settled()
 		name := leader.cfg.Name
 		follower := f.server(f.followers(leader)[0]).node()
-		deposed := func() bool { return leader.office.leading() == nil }
+		deposed := func() bool { return leader.leadership.leading() == nil }
 		rounds := 10
 		if off {
 			rounds = 200
@@ -232,7 +232,7 @@ func TestALeaderWithAWrongClockStepsAside(t *testing.T) {
 		if jumped != off {
 			t.Errorf("registry time followed a wrong clock: %t", jumped)
 		}
-		if !off && f.server("n1").node().office.leading() != nil {
+		if !off && f.server("n1").node().leadership.leading() != nil {
 			t.Error("a node with a wrong clock leads")
 		}
 	})

@@ -58,7 +58,7 @@ func deposedWith(t *testing.T, change func(string, *Config), asked func(*fleet, 
 	op = p.next(registry.Update)
 	f.write(other, op)
 	p.moved(op)
-	if n1.office.leading() == nil {
+	if n1.leadership.leading() == nil {
 		t.Fatal("n1 does not believe that it leads: the test shows nothing")
 	}
 	return f, n1, p

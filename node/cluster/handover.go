@@ -16,23 +16,23 @@ import (
 // stepDownForClock stops a leader whose clock is wrong or doubted from proposing. If a majority has reported
 // its clocks, it also hands leadership over. If no other node can lead, writers are told why nothing is
 // written. While this node leads, lead tries again.
-func (o *office) stepDownForClock(why error) {
-	o.leadership.Store(nil)
-	if to, known := o.successor(); known && (to == "" || o.handOver(to) != nil) {
-		o.clockFault.Store(&why)
+func (l *leadership) stepDownForClock(why error) {
+	l.current.Store(nil)
+	if to, known := l.successor(); known && (to == "" || l.handOver(to) != nil) {
+		l.clockFault.Store(&why)
 	}
 }
 
 // successor is the voter to which leadership can go: its clock agrees with a majority's and is not doubted,
 // and its log is the longest among these voters. A voter with a wrong clock would hand leadership back. name
 // is empty if there is none. known is false if no majority has reported its clocks lately.
-func (o *office) successor() (name string, known bool) {
-	now := o.clocks.instant()
-	ahead, known := o.reports.clockOffset(now)
-	reports, _ := o.reports.clocksHeard(now)
+func (l *leadership) successor() (name string, known bool) {
+	now := l.clocks.instant()
+	ahead, known := l.reports.clockOffset(now)
+	reports, _ := l.reports.clocksHeard(now)
 	last := uint64(0)
 	for of, h := range reports {
-		if of != o.cfg.Name && h.Doubt == "" && (h.ahead+ahead).Abs() <= MaxClockOffset && h.Last >= last {
+		if of != l.cfg.Name && h.Doubt == "" && (h.ahead+ahead).Abs() <= MaxClockOffset && h.Last >= last {
 			name, last = of, h.Last
 		}
 	}
@@ -46,41 +46,41 @@ func (o *office) successor() (name string, known bool) {
 // If every other voter has failed to take over, stepDownUnheard ends the node, so that the others elect a
 // leader. It does not let Raft choose the next leader: Raft would always choose the same node, which may have
 // the same problem.
-func (o *office) stepDownUnheard() {
-	silent, others := o.reports.unheardVoters()
+func (l *leadership) stepDownUnheard() {
+	silent, others := l.reports.unheardVoters()
 	what := fmt.Sprintf("node %s was elected %s ago and hears nothing from %s, of whom a majority must report: expected them to reach it at %s",
-		o.cfg.Name, o.cfg.ReportWait, strings.Join(silent, ", "), o.cfg.Address)
-	if len(others) == 0 || o.failedHandOvers > len(others) {
-		o.fail(fmt.Errorf("%s; and leadership could not be handed over", what))
+		l.cfg.Name, l.cfg.ReportWait, strings.Join(silent, ", "), l.cfg.Address)
+	if len(others) == 0 || l.failedHandOvers > len(others) {
+		l.fail(fmt.Errorf("%s; and leadership could not be handed over", what))
 		return
 	}
-	o.cfg.OnChange(what + "; it hands leadership over")
-	if o.failedHandOvers == 0 {
-		o.firstSuccessor = rand.IntN(len(others))
+	l.cfg.OnChange(what + "; it hands leadership over")
+	if l.failedHandOvers == 0 {
+		l.firstSuccessor = rand.IntN(len(others))
 	}
-	if o.handOver(others[(o.firstSuccessor+o.failedHandOvers)%len(others)]) != nil {
-		o.failedHandOvers++
+	if l.handOver(others[(l.firstSuccessor+l.failedHandOvers)%len(others)]) != nil {
+		l.failedHandOvers++
 	}
 }
 
 // handOver hands leadership to the node whose name is in to. If to is empty, Raft chooses the node.
-func (o *office) handOver(to string) error {
-	ctx, cancel := context.WithTimeout(context.Background(), 4*o.cfg.HeartbeatTimeout)
+func (l *leadership) handOver(to string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), 4*l.cfg.HeartbeatTimeout)
 	defer cancel()
-	f := o.raft.LeadershipTransfer
+	f := l.raft.LeadershipTransfer
 	if to != "" {
-		address, _ := o.others.AddressOf(to)
+		address, _ := l.others.AddressOf(to)
 		f = func() raft.Future {
-			return o.raft.LeadershipTransferToServer(raft.ServerID(to), raft.ServerAddress(address))
+			return l.raft.LeadershipTransferToServer(raft.ServerID(to), raft.ServerAddress(address))
 		}
 	}
-	err := o.await(ctx, f())
+	err := l.await(ctx, f())
 	if ctx.Err() == nil && !errors.Is(err, raft.ErrLeadershipTransferInProgress) {
-		o.newTransfer.Store(true)
+		l.newTransfer.Store(true)
 	}
 	if err != nil {
-		o.transferring.Store(true) // it may still be under way: watchTransfers finds out
-		return calls.Unavailable("leadership was not handed over: %v; node %s leads on", err, o.cfg.Name)
+		l.transferring.Store(true) // it may still be under way: watchTransfers finds out
+		return calls.Unavailable("leadership was not handed over: %v; node %s leads on", err, l.cfg.Name)
 	}
 	return nil
 }
@@ -90,30 +90,30 @@ func (o *office) handOver(to string) error {
 //
 // Once a write was refused, watchTransfers appends entries to find out whether Raft still refuses: other
 // writes may be rare.
-func (o *office) watchTransfers() {
-	tick := time.NewTicker(o.cfg.HeartbeatTimeout)
+func (l *leadership) watchTransfers() {
+	tick := time.NewTicker(l.cfg.HeartbeatTimeout)
 	defer tick.Stop()
 	var refused stopwatch
 	for {
 		select {
 		case <-tick.C:
-		case <-o.quit:
+		case <-l.quit:
 			return
 		}
-		if refused.running() && !o.transferring.Load() && o.leading() != nil {
-			ctx, cancel := context.WithTimeout(context.Background(), o.cfg.HeartbeatTimeout)
-			_, _ = o.appendTick(ctx)
+		if refused.running() && !l.transferring.Load() && l.leading() != nil {
+			ctx, cancel := context.WithTimeout(context.Background(), l.cfg.HeartbeatTimeout)
+			_, _ = l.appendTick(ctx)
 			cancel()
 		}
-		if !o.transferring.Swap(false) || o.raft.State() != raft.Leader {
+		if !l.transferring.Swap(false) || l.raft.State() != raft.Leader {
 			refused = stopwatch{}
 			continue
 		}
-		if o.newTransfer.Swap(false) {
+		if l.newTransfer.Swap(false) {
 			refused = stopwatch{}
 		}
-		if stuck := refused.lap(time.Now(), 2*o.cfg.HeartbeatTimeout); stuck > o.cfg.TransferStall {
-			o.fail(fmt.Errorf("a leadership transfer has not ended for %s, and Raft refuses writes meanwhile: the node must be started anew", stuck.Round(time.Millisecond)))
+		if stuck := refused.lap(time.Now(), 2*l.cfg.HeartbeatTimeout); stuck > l.cfg.TransferStall {
+			l.fail(fmt.Errorf("a leadership transfer has not ended for %s, and Raft refuses writes meanwhile: the node must be started anew", stuck.Round(time.Millisecond)))
 			return
 		}
 	}

@@ -26,7 +26,7 @@ func TestFailedTransfersDoNotEndTheLeader(t *testing.T) {
 		lost.Store(true)
 		began := time.Now()
 		testkit.Eventually(t, "transfers have failed for longer than one may hang", func() bool {
-			_ = leader.office.handOver("")
+			_ = leader.leadership.handOver("")
 			return time.Since(began) > 2*leader.cfg.TransferStall
 		})
 		if err := leader.Err(); err != nil {

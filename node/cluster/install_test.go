@@ -199,7 +199,7 @@ func TestAnInstallationOverATailOfThePast(t *testing.T) {
 		for range 300 {
 			n1.raft.Apply(data, 0)
 		}
-		testkit.Eventually(t, "n1 is deposed", func() bool { return n1.office.leading() == nil })
+		testkit.Eventually(t, "n1 is deposed", func() bool { return n1.leadership.leading() == nil })
 		tail := n1.raft.LastIndex()
 		other := f.leader("n1")
 		f.net.refuse("n1") // or a message to n1 that waits could bring it all entries, and nothing would be installed

@@ -36,11 +36,11 @@ type membershipRequest struct {
 // membership changes who is a member, who votes and who leads.
 type membership struct {
 	*core
-	office   *office
-	reads    *reads
-	reports  *reports
-	standing *standing
-	twins    *twins
+	leadership *leadership
+	reads      *reads
+	reports    *reports
+	standing   *standing
+	twins      *twins
 
 	changing ctxMutex // held while the members are changed
 	hclog    hclog.Logger
@@ -160,8 +160,8 @@ func (m *membership) askMembership(ctx context.Context, r membershipRequest) err
 }
 
 func (m *membership) onMembership(ctx context.Context, r membershipRequest) error {
-	if m.office.leading() == nil {
-		return m.office.explain(calls.ErrNoLeader)
+	if m.leadership.leading() == nil {
+		return m.leadership.explain(calls.ErrNoLeader)
 	}
 	if err := m.changing.lock(ctx); err != nil {
 		return err
@@ -256,7 +256,7 @@ func (m *membership) removeMember(ctx context.Context, name string) error {
 			"without %s there would be %d voters of which %d are alive: expected a majority; bring others back, or join new ones, first", name, voters, alive)
 	}
 	if name == m.cfg.Name {
-		if err := m.office.handOver(""); err != nil {
+		if err := m.leadership.handOver(""); err != nil {
 			return err
 		}
 		return calls.ErrNoLeader // the caller asks again, and the next leader removes this node
@@ -297,7 +297,7 @@ func (m *membership) awaitChange(ctx context.Context, f raft.IndexFuture) error 
 	defer cancel()
 	if err := m.await(ctx, f); err != nil {
 		if proposalError(err) == error(calls.ErrNoLeader) {
-			return m.office.explain(calls.ErrNoLeader)
+			return m.leadership.explain(calls.ErrNoLeader)
 		}
 		return calls.Unavailable("the change of the members was not confirmed: %v; see dcann cluster status --config FILE, and try again", err)
 	}
@@ -310,7 +310,7 @@ func (m *membership) transfer(ctx context.Context, to string) error {
 		if to != "" {
 			return nil
 		}
-		return m.office.handOver("")
+		return m.leadership.handOver("")
 	}
 	for _, s := range m.members().Servers {
 		if s.ID != raft.ServerID(to) || s.Suffrage != raft.Voter {
@@ -320,7 +320,7 @@ func (m *membership) transfer(ctx context.Context, to string) error {
 			return calls.Unavailable("node %s does not answer, so %s leads on: start it, or name another: %v", to,
 				m.cfg.Name, err)
 		}
-		return m.office.handOver(to)
+		return m.leadership.handOver(to)
 	}
 	return registry.Errorf(registry.Invalid, "node %s is no voter of this cluster: expected one that is, to lead it", to)
 }

@@ -24,10 +24,10 @@ func newObjections(r *reads) *objections {
 }
 
 // check keeps what witnesses have objected under t, and returns an error while an objection stands.
-func (o *objections) check(ctx context.Context, t *leadership, origin string, heard []notary.Objection) error {
+func (o *objections) check(ctx context.Context, t *leaderTerm, origin string, heard []notary.Objection) error {
 	if heard = o.kept.Standing(origin, heard...); len(heard) > len(o.kept.Standing(origin)) {
 		// If another node leads by now, the witness is right to have more, and nothing was lost.
-		if _, err := o.reads.readIndex(ctx); err != nil || o.reads.office.leading() != t {
+		if _, err := o.reads.readIndex(ctx); err != nil || o.reads.leadership.leading() != t {
 			return calls.ErrNoLeader
 		}
 	} else {

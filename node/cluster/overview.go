@@ -31,8 +31,8 @@ func (c *Cluster) Overview(ctx context.Context) (wire.Overview, error) {
 
 func (c *Cluster) onOverview() (wire.Overview, error) {
 	o := wire.Overview{Node: c.cfg.Name, Leader: c.leader(), Term: c.raft.CurrentTerm(), Commit: max(c.raft.CommitIndex(), c.machine.Applied()), Level: c.data.State.Level()}
-	o.Removed = c.office.standing.notMember.Load()
-	heard := c.office.reports.all()
+	o.Removed = c.leadership.standing.notMember.Load()
+	heard := c.leadership.reports.all()
 	if c.raft.State() != raft.Leader {
 		heard = nil // reports from an earlier leadership of this node
 	}

@@ -34,8 +34,8 @@ const (
 // large under a heavy one.
 type proposer struct {
 	*core
-	office *office
-	clocks *clocks
+	leadership *leadership
+	clocks     *clocks
 
 	queue    chan proposal
 	slots    chan struct{} // each batch under way takes one
@@ -50,9 +50,9 @@ type proposer struct {
 
 // proposal is a command on its way. It was checked in one leadership, and is not proposed in another.
 type proposal struct {
-	command    state.Command
-	leadership *leadership
-	outcome    chan<- outcome // buffered, so that the proposer never waits for the submitter
+	command state.Command
+	term    *leaderTerm
+	outcome chan<- outcome // buffered, so that the proposer never waits for the submitter
 }
 
 // outcome is how a command ended. err is the error in result, or says why there is no result.
@@ -61,9 +61,9 @@ type outcome struct {
 	err    error
 }
 
-func newProposer(o *office) *proposer {
+func newProposer(l *leadership) *proposer {
 	return &proposer{
-		core: o.core, office: o, clocks: o.clocks, queue: make(chan proposal, queueLength), slots: make(chan struct{}, o.cfg.Pipeline),
+		core: l.core, leadership: l, clocks: l.clocks, queue: make(chan proposal, queueLength), slots: make(chan struct{}, l.cfg.Pipeline),
 		finished: make(chan struct{}, 1), closing: make(chan struct{}), ended: make(chan struct{}),
 	}
 }
@@ -117,8 +117,8 @@ func (p *proposer) send(carried []proposal) (rest []proposal) {
 		time.Sleep(time.Millisecond)
 	}
 	batch, rest := p.fill(carried)
-	t := p.office.leading()
-	now, err := p.office.registryTime()
+	t := p.leadership.leading()
+	now, err := p.leadership.registryTime()
 	if err != nil {
 		<-p.slots
 		sendOutcome(batch, outcome{err: err})
@@ -127,7 +127,7 @@ func (p *proposer) send(carried []proposal) (rest []proposal) {
 	sent := make([]proposal, 0, len(batch))
 	b := state.Batch{Time: now, Commands: make([]state.Command, 0, len(batch))}
 	for _, pr := range batch {
-		if t == nil || pr.leadership != t {
+		if t == nil || pr.term != t {
 			pr.outcome <- outcome{err: calls.ErrNoLeader}
 			continue
 		}
@@ -177,9 +177,9 @@ func (p *proposer) finish(sent []proposal, f raft.ApplyFuture) {
 	p.freeSlot()
 	if err != nil {
 		if errors.Is(err, raft.ErrLeadershipTransferInProgress) {
-			p.office.transferring.Store(true)
+			p.leadership.transferring.Store(true)
 		}
-		sendOutcome(sent, outcome{err: p.office.explain(proposalError(err))})
+		sendOutcome(sent, outcome{err: p.leadership.explain(proposalError(err))})
 		return
 	}
 	results, ok := f.Response().([]state.Result)

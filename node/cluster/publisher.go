@@ -23,10 +23,10 @@ import (
 // sealer's goroutine publishes.
 type publisher struct {
 	*core
-	office    *office
-	reads     *reads
-	cosigning *cosigning
-	signing   atomic.Bool // sign is running
+	leadership *leadership
+	reads      *reads
+	cosigning  *cosigning
+	signing    atomic.Bool // sign is running
 
 	reported time.Time // when the operator was last told that nothing is published; zero if that has ended
 	warned   bool      // warnOfKey has told the operator
@@ -34,7 +34,7 @@ type publisher struct {
 
 // publish publishes the newest seal, if that is still to do. It returns false if it should be tried again
 // later.
-func (p *publisher) publish(ctx context.Context, t *leadership) bool {
+func (p *publisher) publish(ctx context.Context, t *leaderTerm) bool {
 	log := p.data.State.Log()
 	if p.cfg.Notary == nil {
 		if log.Published() != nil {
@@ -47,13 +47,13 @@ func (p *publisher) publish(ctx context.Context, t *leadership) bool {
 		return true
 	}
 	err := p.signAndPropose(ctx, t, c)
-	if err == nil || p.office.leading() == t && p.ctx.Err() == nil && registry.KindOf(err) == registry.Internal {
+	if err == nil || p.leadership.leading() == t && p.ctx.Err() == nil && registry.KindOf(err) == registry.Internal {
 		p.report(err) // other errors come with a change of leader, and pass by themselves
 	}
 	return err == nil
 }
 
-func (p *publisher) signAndPropose(ctx context.Context, t *leadership, c proof.Checkpoint) error {
+func (p *publisher) signAndPropose(ctx context.Context, t *leaderTerm, c proof.Checkpoint) error {
 	key, err := notary.VerifierKey(c.Origin, p.cfg.Notary.Key.Public())
 	if err != nil {
 		return err
@@ -78,17 +78,17 @@ func (p *publisher) signAndPropose(ctx context.Context, t *leadership, c proof.C
 	defer cancel()
 	proposal, err := state.CheckpointProposal(key, signed)
 	if err == nil {
-		_, err = p.office.appendOwn(ctx, proposal)
+		_, err = p.leadership.appendOwn(ctx, proposal)
 	}
 	return err
 }
 
 // sign signs c if this node still leads.
-func (p *publisher) sign(t *leadership, c proof.Checkpoint) (string, error) {
+func (p *publisher) sign(t *leaderTerm, c proof.Checkpoint) (string, error) {
 	p.signing.Store(true)
 	defer p.signing.Store(false)
 	_, members := p.data.CommittedMembers()
-	if p.office.leading() != t {
+	if p.leadership.leading() != t {
 		return "", calls.ErrNoLeader
 	}
 	return p.cfg.Notary.SignAmong(c, p.data.State.Log(), members)
@@ -168,7 +168,7 @@ func (p *publisher) onRoot(ctx context.Context, q rootRequest) (rootReply, error
 	size, root := p.data.State.Log().Head()
 	r := rootReply{Size: size, Root: root, Objections: p.cosigning.objections.exchange(q.Objections)}
 	// In this order: a leader that was deposed a moment ago may still sign once.
-	if q.WantSigned && p.cfg.Notary != nil && p.office.leading() == nil && !p.signing.Load() {
+	if q.WantSigned && p.cfg.Notary != nil && p.leadership.leading() == nil && !p.signing.Load() {
 		r.Signed = p.cfg.Notary.Last()
 	}
 	return r, nil

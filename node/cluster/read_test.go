@@ -105,14 +105,14 @@ func TestCloseEndsTheWaitForAnIndex(t *testing.T) {
 	})
 }
 
-func TestOutOfOffice(t *testing.T) {
+func TestLeadershipOfAnEarlierTerm(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		var read, write error
-		// The node may take office again meanwhile. Then the test tries again.
-		for past := (*leadership)(nil); past == nil || n.office.leadership.Load() != past; {
-			past = &leadership{term: n.raft.CurrentTerm() - 1}
-			n.office.leadership.Store(past)
+		// The node may take leadership again meanwhile. Then the test tries again.
+		for past := (*leaderTerm)(nil); past == nil || n.leadership.current.Load() != past; {
+			past = &leaderTerm{term: n.raft.CurrentTerm() - 1}
+			n.leadership.current.Store(past)
 			read = n.ReadIndex(t.Context())
 			_, op := create()
 			_, write = n.Submit(t.Context(), op)

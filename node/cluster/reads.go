@@ -14,15 +14,15 @@ import (
 // reads says when the state shows everything that any node acknowledged.
 type reads struct {
 	*core
-	office *office
+	leadership *leadership
 
 	leaderReads   readRounds    // while this node leads
 	followerReads readRounds    // while another node leads
 	confirmations confirmations // the other voters confirm that this node still leads
 }
 
-func newReads(o *office) *reads {
-	q := &reads{core: o.core, office: o}
+func newReads(l *leadership) *reads {
+	q := &reads{core: l.core, leadership: l}
 	q.leaderReads.kick, q.followerReads.kick = make(chan struct{}, 1), make(chan struct{}, 1)
 	return q
 }
@@ -122,16 +122,16 @@ func (q *reads) serveRounds(rounds *readRounds, find func(context.Context) (uint
 func (q *reads) readIndex(ctx context.Context) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, q.cfg.ProposeTimeout)
 	defer cancel()
-	t := q.office.leading()
+	t := q.leadership.leading()
 	if t == nil {
-		return 0, q.office.explain(calls.ErrNoLeader)
+		return 0, q.leadership.explain(calls.ErrNoLeader)
 	}
 	index := q.raft.CommitIndex()
 	if err := q.confirmLeadership(ctx, t); err != nil {
 		return 0, err
 	}
-	if q.office.leading() != t {
-		return 0, q.office.explain(calls.ErrNoLeader)
+	if q.leadership.leading() != t {
+		return 0, q.leadership.explain(calls.ErrNoLeader)
 	}
 	return index, nil
 }
@@ -142,11 +142,11 @@ func (q *reads) askLeader(ctx context.Context) (uint64, error) {
 	defer cancel()
 	leader := q.leader()
 	if leader == "" || leader == q.cfg.Name {
-		return 0, q.office.explain(calls.ErrNoLeader)
+		return 0, q.leadership.explain(calls.ErrNoLeader)
 	}
 	var answer readIndexReply
 	if err := q.others.Call(ctx, leader, calls.MethodReadIndex, calls.None{}, &answer); err != nil {
-		return 0, q.office.explain(calls.ErrNoLeader) // whatever the cause, another leader may answer
+		return 0, q.leadership.explain(calls.ErrNoLeader) // whatever the cause, another leader may answer
 	}
 	return answer.Index, nil
 }
@@ -157,8 +157,8 @@ type readIndexReply struct {
 
 // onReadIndex answers the askLeader of another node. The question joins the readers' round here.
 func (q *reads) onReadIndex(ctx context.Context, _ calls.None) (readIndexReply, error) {
-	if q.office.leading() == nil {
-		return readIndexReply{}, q.office.explain(calls.ErrNoLeader)
+	if q.leadership.leading() == nil {
+		return readIndexReply{}, q.leadership.explain(calls.ErrNoLeader)
 	}
 	index, err := q.joinRound(ctx, &q.leaderReads)
 	return readIndexReply{Index: index}, err

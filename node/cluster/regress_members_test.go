@@ -100,7 +100,7 @@ func TestAWipedMemberIsNotPromotedForItsFormerLife(t *testing.T) {
 			if leader.votes(wiped) {
 				t.Fatal("a member that has lost its data votes, and nothing was heard from it since")
 			}
-			return time.Since(gone) > maxSilence+2*pilotEvery
+			return time.Since(gone) > maxSilence+2*autopilotEvery
 		})
 	})
 }
@@ -135,7 +135,7 @@ func TestDeadVotersAreRemovedDownToThree(t *testing.T) {
 		f.server(gone[2]).crash(vfs.CrashCloneCfg{})
 		last := time.Now()
 		testkit.Eventually(t, "the third has been silent for long", func() bool {
-			return kept() && time.Since(last) > dead+3*pilotEvery
+			return kept() && time.Since(last) > dead+3*autopilotEvery
 		})
 	})
 }
@@ -225,7 +225,7 @@ func TestARemovedNodeIsToldNothing(t *testing.T) {
 		if leader.holds(p) {
 			t.Error("a node that was removed has written")
 		}
-		if leader.office.leading() == nil {
+		if leader.leadership.leading() == nil {
 			t.Error("a node that was removed has deposed the leader")
 		}
 	})
@@ -266,7 +266,7 @@ func TestAChangeOfMembersThatIsGivenUpIsNotMade(t *testing.T) {
 		if voters := leader.voters(); len(voters) != 3 || len(leader.members().Servers) != 3 {
 			t.Errorf("members %v: expected the three that there were", leader.members().Servers)
 		}
-		if leader.office.leading() == nil {
+		if leader.leadership.leading() == nil {
 			t.Error("leadership was handed over")
 		}
 	})
@@ -306,21 +306,21 @@ func TestALeaderThatWasDeposedMeanwhileLetsNobodyIn(t *testing.T) {
 			answered <- outcome{in, err}
 		}()
 		<-waits
-		before := n1.office.leading()
+		before := n1.leadership.leading()
 		testkit.Eventually(t, "n2 leads", func() bool {
-			_ = n1.office.handOver("n2")
-			return f.server("n2").node().office.leading() != nil
+			_ = n1.leadership.handOver("n2")
+			return f.server("n2").node().leadership.leading() != nil
 		})
 		testkit.Eventually(t, "n1 leads again", func() bool {
-			if n1.office.leading() != nil {
+			if n1.leadership.leading() != nil {
 				return true
 			}
-			_ = f.server("n2").node().office.handOver("n1")
+			_ = f.server("n2").node().leadership.handOver("n1")
 			return false
 		})
 		n1.membership.changing.unlock()
 		if o := <-answered; !errors.Is(o.err, calls.ErrNoLeader) {
-			t.Errorf("%+v, %v: expected that who led in term %d, and leads in %d, lets nobody in", o.in, o.err, before.term, n1.office.leading().term)
+			t.Errorf("%+v, %v: expected that who led in term %d, and leads in %d, lets nobody in", o.in, o.err, before.term, n1.leadership.leading().term)
 		}
 		n3.start()
 		f.settled()

@@ -54,7 +54,7 @@ func TestASuspendedLeaderKnowsItsAge(t *testing.T) {
 		}
 		if !off {
 			testkit.Eventually(t, "n1 notices, or another node has taken over", func() bool {
-				return n1.follower.paused.Load() > before || n1.office.leading() == nil
+				return n1.follower.paused.Load() > before || n1.leadership.leading() == nil
 			})
 		}
 		p, op := create()

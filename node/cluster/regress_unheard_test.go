@@ -49,8 +49,8 @@ func startUnheardLeader(t *testing.T, successors bool, change func(name string, 
 // offerLeadership tries once to hand leadership to a node, from whichever other node leads.
 func (f *fleet) offerLeadership(to *node) {
 	for _, name := range f.followers(to) {
-		if n := f.server(name).node(); n != nil && n.office.leading() != nil {
-			_ = n.office.handOver(to.cfg.Name)
+		if n := f.server(name).node(); n != nil && n.leadership.leading() != nil {
+			_ = n.leadership.handOver(to.cfg.Name)
 		}
 	}
 }

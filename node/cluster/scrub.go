@@ -49,10 +49,10 @@ func (u *upkeep) appendPastErasure(ctx context.Context) (erased uint64, err erro
 		if u.raft.LastIndex() > erased {
 			return erased, nil
 		}
-		if u.office.leading() == nil {
+		if u.leadership.leading() == nil {
 			return 0, calls.ErrNoLeader
 		}
-		if _, err := u.office.appendTick(ctx); err != nil {
+		if _, err := u.leadership.appendTick(ctx); err != nil {
 			return 0, err
 		}
 	}

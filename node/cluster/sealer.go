@@ -15,11 +15,11 @@ import (
 // the journal's log and map up to date, on every node, so that the level can be raised.
 type sealer struct {
 	*core
-	office    *office
-	writes    *writes
-	clocks    *clocks
-	standing  *standing
-	publisher *publisher
+	leadership *leadership
+	writes     *writes
+	clocks     *clocks
+	standing   *standing
+	publisher  *publisher
 
 	behind bool  // follow had something to do the last time
 	tried  error // of the last TrySeal
@@ -61,7 +61,7 @@ func (s *sealer) seal(ctx context.Context) (pause time.Duration, early bool) {
 	if _, ok := s.data.State.SealDue(); !ok {
 		return s.follow(), s.data.State.NextPosition() == 0
 	}
-	t := s.office.leading()
+	t := s.leadership.leading()
 	if t == nil {
 		s.publisher.warnOfKey()
 	}
@@ -96,7 +96,7 @@ func (s *sealer) seal(ctx context.Context) (pause time.Duration, early bool) {
 
 // logZone logs the version of the root zone that this node follows, if that is new (DESIGN 14). After a
 // failure, the next call tries again.
-func (s *sealer) logZone(ctx context.Context, t *leadership) {
+func (s *sealer) logZone(ctx context.Context, t *leaderTerm) {
 	published := s.data.State.Log().Published()
 	if s.cfg.Zone == nil || published == nil {
 		return

@@ -122,13 +122,13 @@ func run(life *lifetime, cfg Config, start begin.Ready, watch *clock.Watch, log 
 	close(c.started)
 	c.others.Enter(c.members, c.answer)
 	loops := []func(){
-		c.entrance.disconnectFailed, filter.forward, c.office.lead, c.office.watchLeaderClock, c.writes.proposer.run, c.upkeep.maintain, c.upkeep.watchLogStall, c.follower.follow, c.sealer.run,
+		c.entrance.disconnectFailed, filter.forward, c.leadership.lead, c.leadership.watchLeaderClock, c.writes.proposer.run, c.upkeep.maintain, c.upkeep.watchLogStall, c.follower.follow, c.sealer.run,
 		c.upkeep.watchLogSize,
 		func() { c.reads.serveRounds(&c.reads.leaderReads, c.reads.readIndex) },
 		func() { c.reads.serveRounds(&c.reads.followerReads, c.reads.askLeader) },
 	}
 	if !c.others.Alone() {
-		loops = append(loops, c.office.watchTransfers, c.membership.runPilot, c.search.lookForLeader, c.search.greetUnheard, c.follower.saveReaches, c.comparison.compareStates)
+		loops = append(loops, c.leadership.watchTransfers, c.membership.runAutopilot, c.search.lookForLeader, c.search.greetUnheard, c.follower.saveReaches, c.comparison.compareStates)
 	}
 	for _, loop := range loops {
 		c.loops.Go(loop)
@@ -151,20 +151,20 @@ func newCluster(n *core, watch *clock.Watch, trans transport, log hclog.Logger) 
 	c.standing = &standing{core: n, twins: c.twins}
 	c.reports = &reports{core: n}
 	c.clocks = newClocks(n, c.reports, c.standing, watch)
-	c.office = &office{core: n, clocks: c.clocks, reports: c.reports, standing: c.standing, compareClocks: make(chan struct{}, 1)}
-	c.reads = newReads(c.office)
-	c.follower = &follower{core: n, office: c.office, reads: c.reads, clocks: c.clocks, standing: c.standing, reports: c.reports, twins: c.twins}
+	c.leadership = &leadership{core: n, clocks: c.clocks, reports: c.reports, standing: c.standing, compareClocks: make(chan struct{}, 1)}
+	c.reads = newReads(c.leadership)
+	c.follower = &follower{core: n, leadership: c.leadership, reads: c.reads, clocks: c.clocks, standing: c.standing, reports: c.reports, twins: c.twins}
 	c.follower.fresh.mu = make(ctxMutex, 1)
-	c.writes = newWrites(c.office, c.reads)
+	c.writes = newWrites(c.leadership, c.reads)
 	c.membership = &membership{
-		core: n, office: c.office, reads: c.reads, reports: c.reports, standing: c.standing, twins: c.twins,
+		core: n, leadership: c.leadership, reads: c.reads, reports: c.reports, standing: c.standing, twins: c.twins,
 		changing: make(ctxMutex, 1), hclog: log,
 	}
-	c.upkeep = &upkeep{core: n, office: c.office, writes: c.writes, clocks: c.clocks, compacting: make(ctxMutex, 1)}
-	c.sealer = &sealer{core: n, office: c.office, writes: c.writes, clocks: c.clocks, standing: c.standing}
-	c.sealer.publisher = &publisher{core: n, office: c.office, reads: c.reads,
-		cosigning: &cosigning{core: n, office: c.office, objections: newObjections(c.reads)}}
-	c.comparison = &comparison{core: n, office: c.office, reads: c.reads, upkeep: c.upkeep, scanning: make(ctxMutex, 1)}
+	c.upkeep = &upkeep{core: n, leadership: c.leadership, writes: c.writes, clocks: c.clocks, compacting: make(ctxMutex, 1)}
+	c.sealer = &sealer{core: n, leadership: c.leadership, writes: c.writes, clocks: c.clocks, standing: c.standing}
+	c.sealer.publisher = &publisher{core: n, leadership: c.leadership, reads: c.reads,
+		cosigning: &cosigning{core: n, leadership: c.leadership, objections: newObjections(c.reads)}}
+	c.comparison = &comparison{core: n, leadership: c.leadership, reads: c.reads, upkeep: c.upkeep, scanning: make(ctxMutex, 1)}
 	c.entrance = &entrance{core: n, twins: c.twins, participation: newParticipation(), trans: trans}
 	c.search = &search{core: n, reports: c.reports, standing: c.standing, twins: c.twins}
 	return c
@@ -192,8 +192,8 @@ func (c *Cluster) Close() error {
 // then need not wait for an election time-out, and writes stop for a shorter time.
 func (c *Cluster) shutdown() error {
 	c.writes.proposer.close()
-	if c.raft.State() == raft.Leader && !c.others.Alone() && c.Err() == nil && !c.office.standing.soleVoter.Load() {
-		_ = c.office.handOver("")
+	if c.raft.State() == raft.Leader && !c.others.Alone() && c.Err() == nil && !c.leadership.standing.soleVoter.Load() {
+		_ = c.leadership.handOver("")
 	}
 	close(c.quit)
 	c.cancel()

@@ -96,7 +96,7 @@ func (c *Cluster) Status() Status {
 		s.Staleness = 0
 	}
 	if s.Role == "leader" {
-		s.ClockOffset, s.ClockKnown = c.office.reports.clockOffset(c.clocks.instant())
+		s.ClockOffset, s.ClockKnown = c.leadership.reports.clockOffset(c.clocks.instant())
 	}
 	s.LeaderChanges, s.Pauses = c.follower.leaderChanges.Load(), c.follower.paused.Load()
 	s.Forwarded, s.ForwardErrors = c.writes.forwarded.Load(), c.writes.forwardErrors.Load()
@@ -145,8 +145,8 @@ func (c *Cluster) Ready() error {
 	if err := c.Err(); err != nil {
 		return err
 	}
-	if c.office.standing.notMember.Load() {
-		return c.office.standing.removedError()
+	if c.leadership.standing.notMember.Load() {
+		return c.leadership.standing.removedError()
 	}
 	if err := c.clocks.doubted(false); err != nil {
 		return err

@@ -161,7 +161,7 @@ func TestABatchKeepsItsCaps(t *testing.T) {
 func TestABatchFillsWhileAnotherIsUnderWay(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
-		p := newProposer(n.office) // it does not run
+		p := newProposer(n.leadership) // it does not run
 		waits := func(when string, want time.Duration) {
 			t.Helper()
 			began := time.Now()
@@ -185,7 +185,7 @@ func TestABatchFillsWhileAnotherIsUnderWay(t *testing.T) {
 func TestABatchKeepsItsBytes(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) { c.BatchBytes = minBatchBytes })
-		p := newProposer(n.office) // it does not run, so only the test takes from its queue
+		p := newProposer(n.leadership) // it does not run, so only the test takes from its queue
 		big := proposal{command: state.Command{Bytes: make([]byte, minBatchBytes/3+1)}}
 		for range 3 {
 			p.queue <- big
@@ -212,7 +212,7 @@ func TestARefusalIsConfirmedFirst(t *testing.T) {
 		if err != nil || calls != 2 {
 			t.Errorf("%v after %d checks: expected the second, confirmed check to count", err, calls)
 		}
-		n.office.leadership.Store(nil) // as if leadership were lost in between
+		n.leadership.current.Store(nil) // as if leadership were lost in between
 		if _, err := n.writes.submitAsLeader(t.Context(), func(registry.Millis) (state.Proposal, *state.Result, error) {
 			return state.Proposal{}, nil, stale
 		}); registry.KindOf(err) != registry.Unavailable {
@@ -268,7 +268,7 @@ func TestCloseLetsNobodyHang(t *testing.T) {
 func TestWhatMovedIsCheckedAgain(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
-		w := newWrites(n.office, n.reads) // its proposer does not run: the test sets the outcome of the command
+		w := newWrites(n.leadership, n.reads) // its proposer does not run: the test sets the outcome of the command
 		go func() {
 			pr := <-w.proposer.queue
 			moved := &registry.Error{Kind: registry.Conflict}

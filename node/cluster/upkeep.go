@@ -20,9 +20,9 @@ import (
 // and ends a node whose files are damaged.
 type upkeep struct {
 	*core
-	office *office
-	writes *writes
-	clocks *clocks
+	leadership *leadership
+	writes     *writes
+	clocks     *clocks
 
 	compacting ctxMutex // held while TrailingLogs is changed and the log is cut
 }
@@ -55,7 +55,7 @@ func (u *upkeep) maintain() {
 			u.trim()
 		}
 		_ = u.clocks.own.Save() // tried again at the next tick
-		if t := u.office.leading(); t != nil && u.data.State.DueTick(max(u.clocks.now(), u.data.State.LastTime())) && u.writes.checkWritable(t) == nil {
+		if t := u.leadership.leading(); t != nil && u.data.State.DueTick(max(u.clocks.now(), u.data.State.LastTime())) && u.writes.checkWritable(t) == nil {
 			ctx, cancel := context.WithTimeout(context.Background(), u.cfg.ProposeTimeout)
 			u.writes.propose(ctx, t, state.TickProposal())
 			cancel()

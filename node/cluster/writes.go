@@ -17,9 +17,9 @@ import (
 // leader.
 type writes struct {
 	*core
-	office *office
-	reads  *reads
-	clocks *clocks
+	leadership *leadership
+	reads      *reads
+	clocks     *clocks
 
 	proposer *proposer
 	space    freeSpace
@@ -27,8 +27,8 @@ type writes struct {
 	forwarded, forwardErrors atomic.Uint64 // Status.Forwarded and Status.ForwardErrors
 }
 
-func newWrites(o *office, r *reads) *writes {
-	w := &writes{core: o.core, office: o, reads: r, clocks: o.clocks, proposer: newProposer(o)}
+func newWrites(l *leadership, r *reads) *writes {
+	w := &writes{core: l.core, leadership: l, reads: r, clocks: l.clocks, proposer: newProposer(l)}
 	w.space.watch(w.cfg.Dir, w.cfg.MinFree)
 	return w
 }
@@ -68,7 +68,7 @@ func (w *writes) level(level uint32) submission {
 	return submission{kind: state.LevelCommand, bytes: bytes, check: func(registry.Millis) (state.Proposal, *state.Result, error) {
 		p, err := w.data.State.LevelProposal(level)
 		if err == nil {
-			err = w.office.reports.checkLevelKnown(level)
+			err = w.leadership.reports.checkLevelKnown(level)
 		}
 		return p, nil, err
 	}}
@@ -105,7 +105,7 @@ func (w *writes) submitOnce(ctx context.Context, s submission) (state.Result, er
 	}
 	leader := w.leader()
 	if leader == "" || leader == w.cfg.Name {
-		return state.Result{}, w.office.explain(calls.ErrNoLeader)
+		return state.Result{}, w.leadership.explain(calls.ErrNoLeader)
 	}
 	return w.forward(ctx, leader, s)
 }
@@ -117,7 +117,7 @@ const maxAttempts = 16
 // submitAsLeader is submit on the leader.
 func (w *writes) submitAsLeader(ctx context.Context, check check) (state.Result, error) {
 	for attempts := 0; attempts < maxAttempts; {
-		t := w.office.leading()
+		t := w.leadership.leading()
 		if err := w.checkWritable(t); err != nil {
 			return state.Result{}, err
 		}
@@ -149,7 +149,7 @@ func (w *writes) checkAgain(ctx context.Context, check check) (state.Proposal, *
 	if err := w.reads.readAsLeader(ctx); err != nil {
 		return state.Proposal{}, nil, err
 	}
-	now, err := w.office.registryTime()
+	now, err := w.leadership.registryTime()
 	if err != nil {
 		return state.Proposal{}, nil, err
 	}
@@ -157,7 +157,7 @@ func (w *writes) checkAgain(ctx context.Context, check check) (state.Proposal, *
 }
 
 // checkWritable returns an error if nothing can be proposed now.
-func (w *writes) checkWritable(t *leadership) error {
+func (w *writes) checkWritable(t *leaderTerm) error {
 	select {
 	case <-w.proposer.closing:
 		return errClosing
@@ -172,19 +172,19 @@ func (w *writes) checkWritable(t *leadership) error {
 		return stateWriteError(err)
 	}
 	if t == nil {
-		return w.office.explain(calls.ErrNoLeader)
+		return w.leadership.explain(calls.ErrNoLeader)
 	}
 	return nil
 }
 
 // propose queues the command and waits for its outcome. If ctx or ProposeTimeout ends when the command is in
 // the queue, the outcome is unknown: the command may still be applied at any later time.
-func (w *writes) propose(ctx context.Context, t *leadership, p state.Proposal) outcome {
+func (w *writes) propose(ctx context.Context, t *leaderTerm, p state.Proposal) outcome {
 	answer := make(chan outcome, 1)
 	deadline := time.NewTimer(w.cfg.ProposeTimeout)
 	defer deadline.Stop()
 	select {
-	case w.proposer.queue <- proposal{command: p.Command(), leadership: t, outcome: answer}:
+	case w.proposer.queue <- proposal{command: p.Command(), term: t, outcome: answer}:
 	case <-ctx.Done():
 		return outcome{err: calls.Unavailable("too many writes are waiting: nothing was written, try again")}
 	case <-deadline.C:
@@ -199,5 +199,5 @@ func (w *writes) propose(ctx context.Context, t *leadership, p state.Proposal) o
 	case <-deadline.C:
 	case <-w.quit:
 	}
-	return outcome{err: w.office.explain(errUnknown)}
+	return outcome{err: w.leadership.explain(errUnknown)}
 }

@@ -12,16 +12,16 @@ import (
 
 // When a member is fit to vote, and how often the autopilot checks that.
 const (
-	pilotEvery       = 250 * time.Millisecond
+	autopilotEvery   = 250 * time.Millisecond
 	maxTrailing      = 256             // entries that it may be behind the leader
 	maxSilence       = 2 * time.Second // since the last report from it
 	stabilization    = time.Second     // how long all of this must have held
 	minVotersToPrune = 3
 )
 
-// pilot tells raft-autopilot what this package knows. The autopilot gives members a vote when they have
+// autopilotDelegate tells raft-autopilot what this package knows. The autopilot gives members a vote when they have
 // caught up, and removes voters that have been silent for Config.RemoveDeadAfter (DESIGN 9).
-type pilot struct {
+type autopilotDelegate struct {
 	autopilot.StablePromoter
 	*core
 	reports *reports
@@ -31,9 +31,9 @@ type pilot struct {
 	looked time.Time // the last call of listeningSince
 }
 
-// runPilot runs the autopilot while this node leads.
-func (m *membership) runPilot() {
-	tick := time.NewTicker(pilotEvery)
+// runAutopilot runs the autopilot while this node leads.
+func (m *membership) runAutopilot() {
+	tick := time.NewTicker(autopilotEvery)
 	defer tick.Stop()
 	var running *autopilot.Autopilot
 	stop := func() {
@@ -51,11 +51,11 @@ func (m *membership) runPilot() {
 		case <-m.quit:
 			return
 		}
-		switch leads := m.office.leading() != nil; {
+		switch leads := m.leadership.leading() != nil; {
 		case leads && running == nil:
-			p := &pilot{core: m.core, reports: m.reports}
+			p := &autopilotDelegate{core: m.core, reports: m.reports}
 			running = autopilot.New(promoter{m.raft, m.data.CommittedMembers}, p, autopilot.WithPromoter(p), autopilot.WithLogger(m.hclog.Named("autopilot")),
-				autopilot.WithUpdateInterval(pilotEvery), autopilot.WithReconcileInterval(pilotEvery))
+				autopilot.WithUpdateInterval(autopilotEvery), autopilot.WithReconcileInterval(autopilotEvery))
 			running.Start(ctx)
 		case !leads:
 			stop()
@@ -64,7 +64,7 @@ func (m *membership) runPilot() {
 }
 
 // AutopilotConfig implements autopilot.ApplicationIntegration.
-func (p *pilot) AutopilotConfig() *autopilot.Config {
+func (p *autopilotDelegate) AutopilotConfig() *autopilot.Config {
 	return &autopilot.Config{
 		CleanupDeadServers: p.cfg.RemoveDeadAfter > 0, LastContactThreshold: maxSilence, MaxTrailingLogs: maxTrailing,
 		MinQuorum: minVotersToPrune, ServerStabilizationTime: stabilization,
@@ -72,11 +72,11 @@ func (p *pilot) AutopilotConfig() *autopilot.Config {
 }
 
 // NotifyState implements autopilot.ApplicationIntegration.
-func (p *pilot) NotifyState(*autopilot.State) {}
+func (p *autopilotDelegate) NotifyState(*autopilot.State) {}
 
 // FetchServerStats implements autopilot.ApplicationIntegration. The figures are from the members' own
 // reports.
-func (p *pilot) FetchServerStats(context.Context, map[raft.ServerID]*autopilot.Server) map[raft.ServerID]*autopilot.ServerStats {
+func (p *autopilotDelegate) FetchServerStats(context.Context, map[raft.ServerID]*autopilot.Server) map[raft.ServerID]*autopilot.ServerStats {
 	stats := make(map[raft.ServerID]*autopilot.ServerStats)
 	for name, h := range p.reports.all() {
 		stats[raft.ServerID(name)] = &autopilot.ServerStats{LastContact: time.Since(h.at), LastTerm: h.LastTerm, LastIndex: h.Last}
@@ -88,9 +88,11 @@ func (p *pilot) FetchServerStats(context.Context, map[raft.ServerID]*autopilot.S
 
 // KnownServers implements autopilot.ApplicationIntegration. It returns all members. One that has been silent
 // for Config.RemoveDeadAfter is marked as failed.
-func (p *pilot) KnownServers() map[raft.ServerID]*autopilot.Server { return p.serversAt(time.Now()) }
+func (p *autopilotDelegate) KnownServers() map[raft.ServerID]*autopilot.Server {
+	return p.serversAt(time.Now())
+}
 
-func (p *pilot) serversAt(now time.Time) map[raft.ServerID]*autopilot.Server {
+func (p *autopilotDelegate) serversAt(now time.Time) map[raft.ServerID]*autopilot.Server {
 	since := p.listeningSince(now)
 	servers := make(map[raft.ServerID]*autopilot.Server)
 	heard := p.reports.all()
@@ -117,10 +119,10 @@ func (p *pilot) serversAt(now time.Time) map[raft.ServerID]*autopilot.Server {
 
 // listeningSince returns since when this node has led without a long pause. Silence before that does not
 // count: a process that stands still hears nobody. A pause shows as a gap between two calls.
-func (p *pilot) listeningSince(now time.Time) time.Time {
+func (p *autopilotDelegate) listeningSince(now time.Time) time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if now.Sub(p.looked) > max(p.cfg.RemoveDeadAfter/2, 2*pilotEvery) {
+	if now.Sub(p.looked) > max(p.cfg.RemoveDeadAfter/2, 2*autopilotEvery) {
 		p.since = now
 	}
 	p.looked = now
@@ -128,14 +130,14 @@ func (p *pilot) listeningSince(now time.Time) time.Time {
 }
 
 // RemoveFailedServer implements autopilot.ApplicationIntegration.
-func (p *pilot) RemoveFailedServer(s *autopilot.Server) {
+func (p *autopilotDelegate) RemoveFailedServer(s *autopilot.Server) {
 	p.cfg.OnChange(fmt.Sprintf("node %s was silent for more than %s: it is taken out of the cluster", s.Name, p.cfg.RemoveDeadAfter))
 	p.raft.RemoveServer(s.ID, 0, p.cfg.ProposeTimeout)
 }
 
 // FilterFailedServerRemovals implements autopilot.Promoter. Only dead voters are removed, since they count
 // for the majority. A replica may come back.
-func (p *pilot) FilterFailedServerRemovals(_ *autopilot.Config, _ *autopilot.State, failed *autopilot.FailedServers) *autopilot.FailedServers {
+func (p *autopilotDelegate) FilterFailedServerRemovals(_ *autopilot.Config, _ *autopilot.State, failed *autopilot.FailedServers) *autopilot.FailedServers {
 	failed.FailedNonVoters, failed.StaleNonVoters = nil, nil
 	return failed
 }
@@ -143,7 +145,7 @@ func (p *pilot) FilterFailedServerRemovals(_ *autopilot.Config, _ *autopilot.Sta
 // CalculatePromotionsAndDemotions implements autopilot.Promoter. It promotes all members that are fit to
 // vote, but never a replica. A member without a report is not promoted, since it may be a replica. A member
 // that was just admitted is promoted only after it has been reporting for the time stabilization.
-func (p *pilot) CalculatePromotionsAndDemotions(cfg *autopilot.Config, s *autopilot.State) autopilot.RaftChanges {
+func (p *autopilotDelegate) CalculatePromotionsAndDemotions(cfg *autopilot.Config, s *autopilot.State) autopilot.RaftChanges {
 	changes := p.StablePromoter.CalculatePromotionsAndDemotions(cfg, s)
 	heard := p.reports.all()
 	var fit []raft.ServerID

@@ -23,7 +23,7 @@ func TestALeadersPauseIsNobodysSilence(t *testing.T) {
 			"the leader listened all the time": {time.Minute, autopilot.NodeFailed},
 			"the leader stood still":           {2 * time.Hour, autopilot.NodeAlive},
 		} {
-			p := &pilot{core: leader.core, reports: leader.reports}
+			p := &autopilotDelegate{core: leader.core, reports: leader.reports}
 			var got autopilot.NodeStatus
 			for passed := time.Duration(0); passed <= 2*time.Hour; passed += tt.looksEvery {
 				got = p.serversAt(began.Add(passed))["n3"].NodeStatus

@@ -16,19 +16,19 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// leadership is a term in which this node leads and has applied an entry of its own. Only then does its state
+// leaderTerm is a term in which this node leads and has applied an entry of its own. Only then does its state
 // hold everything that was committed before, so that writes are checked against the newest state.
-type leadership struct{ term uint64 }
+type leaderTerm struct{ term uint64 }
 
-// office decides whether this node may propose, and hands leadership over when the node should not lead.
-type office struct {
+// leadership decides whether this node may propose, and hands leadership over when the node should not lead.
+type leadership struct {
 	*core
 	clocks   *clocks
 	reports  *reports
 	standing *standing
 
-	leadership    atomic.Pointer[leadership] // set while this node leads and may propose
-	hasLed        atomic.Bool                // leadership was set at least once since Open
+	current       atomic.Pointer[leaderTerm] // set while this node leads and may propose
+	hasLed        atomic.Bool                // current was set at least once since Open
 	compareClocks chan struct{}              // makes lead compare the clocks again
 	clockFault    atomic.Pointer[error]      // the clock error because of which this leader writes nothing
 
@@ -42,19 +42,19 @@ type office struct {
 
 // lead calls takeLeadership whenever Raft makes this node leader. It tries again while this node leads and
 // may not propose, for example because it could not hand leadership over.
-func (o *office) lead() {
+func (l *leadership) lead() {
 	again := time.NewTicker(leadEvery)
 	defer again.Stop()
 	for {
 		select {
-		case <-o.raft.LeaderCh():
+		case <-l.raft.LeaderCh():
 		case <-again.C:
-		case <-o.compareClocks:
-		case <-o.quit:
+		case <-l.compareClocks:
+		case <-l.quit:
 			return
 		}
-		if o.Err() == nil && o.raft.State() == raft.Leader && o.leading() == nil {
-			o.takeLeadership()
+		if l.Err() == nil && l.raft.State() == raft.Leader && l.leading() == nil {
+			l.takeLeadership()
 		}
 	}
 }
@@ -65,66 +65,66 @@ const leadEvery = 200 * time.Millisecond
 // takeLeadership lets this node propose: it proposes an entry of this node's own and waits until that is
 // applied. The entry is not a Raft barrier, because the state never sees a barrier. From this entry on, every
 // entry of the term moves the applied index, so a reader can wait for any commit index.
-func (o *office) takeLeadership() {
-	term := o.raft.CurrentTerm()
-	if !o.clocksAgree(term) {
+func (l *leadership) takeLeadership() {
+	term := l.raft.CurrentTerm()
+	if !l.clocksAgree(term) {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), o.cfg.ProposeTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), l.cfg.ProposeTimeout)
 	defer cancel()
-	if _, err := o.appendTick(ctx); err != nil || o.raft.CurrentTerm() != term {
+	if _, err := l.appendTick(ctx); err != nil || l.raft.CurrentTerm() != term {
 		return
 	}
-	if !o.beginAtNewestLevel(ctx) || !o.beginIncarnation(ctx) {
+	if !l.beginAtNewestLevel(ctx) || !l.beginIncarnation(ctx) {
 		return
 	}
-	o.leadership.Store(&leadership{term: term})
-	o.hasLed.Store(true)
-	o.standing.soleVoter.Store(begin.SoleVoter(o.members(), o.cfg.Name))
+	l.current.Store(&leaderTerm{term: term})
+	l.hasLed.Store(true)
+	l.standing.soleVoter.Store(begin.SoleVoter(l.members(), l.cfg.Name))
 }
 
 // beginAtNewestLevel raises the level of an empty registry to the newest one, so that it needs no upgrade. It
 // waits until all members have said that they know this level. The founders have just met, so that takes
 // a moment. If one of them is gone again, the registry begins at its present level, and an operator raises it
 // later. The result says whether this node may go on to propose.
-func (o *office) beginAtNewestLevel(ctx context.Context) bool {
-	if o.data.State.NextPosition() > 0 || o.data.State.Policy() != nil || o.data.State.Level() >= state.MaxLevel {
+func (l *leadership) beginAtNewestLevel(ctx context.Context) bool {
+	if l.data.State.NextPosition() > 0 || l.data.State.Policy() != nil || l.data.State.Level() >= state.MaxLevel {
 		return true
 	}
 	var wait stopwatch
-	for !o.foundersKnowNewestLevel() {
-		if o.raft.State() != raft.Leader || o.Err() != nil {
+	for !l.foundersKnowNewestLevel() {
+		if l.raft.State() != raft.Leader || l.Err() != nil {
 			return false
 		}
-		if wait.lap(time.Now(), 2*o.cfg.HeartbeatTimeout) > o.cfg.ReportWait {
+		if wait.lap(time.Now(), 2*l.cfg.HeartbeatTimeout) > l.cfg.ReportWait {
 			return true
 		}
 		select {
 		case <-time.After(tickEvery):
-		case <-o.quit:
+		case <-l.quit:
 			return false
 		}
 	}
-	p, err := o.data.State.LevelProposal(state.MaxLevel)
+	p, err := l.data.State.LevelProposal(state.MaxLevel)
 	if err == nil {
-		_, err = o.appendOwn(ctx, p)
+		_, err = l.appendOwn(ctx, p)
 	}
 	return err == nil
 }
 
 // foundersKnowNewestLevel goes by the members' recent reports, and asks a member if that is not enough. A
 // founder that missed the first election sends no report: it waits for this leader to admit it.
-func (o *office) foundersKnowNewestLevel() bool {
-	ctx, cancel := context.WithTimeout(o.ctx, o.cfg.HeartbeatTimeout)
+func (l *leadership) foundersKnowNewestLevel() bool {
+	ctx, cancel := context.WithTimeout(l.ctx, l.cfg.HeartbeatTimeout)
 	defer cancel()
-	heard := o.reports.all()
-	for _, s := range o.members().Servers {
+	heard := l.reports.all()
+	for _, s := range l.members().Servers {
 		name := string(s.ID)
-		if h := heard[name]; name == o.cfg.Name || h.MaxLevel >= state.MaxLevel && time.Since(h.at) <= clockReportAge {
+		if h := heard[name]; name == l.cfg.Name || h.MaxLevel >= state.MaxLevel && time.Since(h.at) <= clockReportAge {
 			continue
 		}
 		var hello begin.HelloReply
-		if err := o.others.Call(ctx, name, calls.MethodHello, calls.None{}, &hello); err != nil || hello.MaxLevel < state.MaxLevel {
+		if err := l.others.Call(ctx, name, calls.MethodHello, calls.None{}, &hello); err != nil || hello.MaxLevel < state.MaxLevel {
 			return false
 		}
 	}
@@ -135,13 +135,13 @@ func (o *office) foundersKnowNewestLevel() bool {
 // has begun since. It runs before this node may propose. Otherwise a new entry could have the number and the
 // incarnation of a lost one. The result says whether this node may go on to propose. At level 1 the journal
 // has no incarnations.
-func (o *office) beginIncarnation(ctx context.Context) bool {
-	if o.data.State.Level() < 2 {
+func (l *leadership) beginIncarnation(ctx context.Context) bool {
+	if l.data.State.Level() < 2 {
 		return true
 	}
-	position, index, parted, err := o.data.Divergence()
+	position, index, parted, err := l.data.Divergence()
 	if parted && err == nil {
-		_, err = o.appendOwn(ctx, state.IncarnationProposal(position, index))
+		_, err = l.appendOwn(ctx, state.IncarnationProposal(position, index))
 	}
 	return err == nil
 }
@@ -149,32 +149,32 @@ func (o *office) beginIncarnation(ctx context.Context) bool {
 // clocksAgree waits for the clocks of a majority. It reports whether this node's clock agrees with them and
 // is not doubted (DESIGN 6, rule 5). If the clock is wrong or doubted, or no majority reports, this node
 // proposes nothing, and tries to hand leadership over.
-func (o *office) clocksAgree(term uint64) bool {
+func (l *leadership) clocksAgree(term uint64) bool {
 	var wait stopwatch
-	for o.raft.State() == raft.Leader && o.raft.CurrentTerm() == term {
-		if err := o.clocks.doubted(true); err != nil {
-			o.stepDownForClock(err)
+	for l.raft.State() == raft.Leader && l.raft.CurrentTerm() == term {
+		if err := l.clocks.doubted(true); err != nil {
+			l.stepDownForClock(err)
 			return false
 		}
-		ahead, known, wrong := o.clocks.compare()
+		ahead, known, wrong := l.clocks.compare()
 		if wrong {
-			err := o.clocks.wrongClock(ahead)
-			o.cfg.OnChange(err.Error())
-			o.stepDownForClock(err)
+			err := l.clocks.wrongClock(ahead)
+			l.cfg.OnChange(err.Error())
+			l.stepDownForClock(err)
 			return false
 		}
 		if known {
-			o.clockFault.Store(nil)
-			o.failedHandOvers = 0
+			l.clockFault.Store(nil)
+			l.failedHandOvers = 0
 			return true
 		}
-		if wait.lap(time.Now(), 2*o.cfg.HeartbeatTimeout) > o.cfg.ReportWait {
-			o.stepDownUnheard()
+		if wait.lap(time.Now(), 2*l.cfg.HeartbeatTimeout) > l.cfg.ReportWait {
+			l.stepDownUnheard()
 			return false
 		}
 		select {
 		case <-time.After(tickEvery / 5):
-		case <-o.quit:
+		case <-l.quit:
 			return false
 		}
 	}
@@ -183,9 +183,9 @@ func (o *office) clocksAgree(term uint64) bool {
 
 // leading returns the present leadership, or nil if this node must not propose. It may be over when the call
 // returns: Raft then refuses what is proposed.
-func (o *office) leading() *leadership {
-	t := o.leadership.Load()
-	if t == nil || o.Err() != nil || o.raft.State() != raft.Leader || o.raft.CurrentTerm() != t.term {
+func (l *leadership) leading() *leaderTerm {
+	t := l.current.Load()
+	if t == nil || l.Err() != nil || l.raft.State() != raft.Leader || l.raft.CurrentTerm() != t.term {
 		return nil
 	}
 	return t
@@ -193,14 +193,14 @@ func (o *office) leading() *leadership {
 
 // appendTick appends an entry that only does what is due, and returns its index when it is applied. It works
 // before this node may propose, since what is due does not depend on the node that finds it.
-func (o *office) appendTick(ctx context.Context) (index uint64, err error) {
-	return o.appendOwn(ctx, state.TickProposal())
+func (l *leadership) appendTick(ctx context.Context) (index uint64, err error) {
+	return l.appendOwn(ctx, state.TickProposal())
 }
 
 // appendOwn appends an entry with a command of this node's own, and returns its index when it is applied. It
 // works before this node may propose, too. If the state refuses the command, the error is the refusal.
-func (o *office) appendOwn(ctx context.Context, p state.Proposal) (index uint64, err error) {
-	now, err := o.registryTime()
+func (l *leadership) appendOwn(ctx context.Context, p state.Proposal) (index uint64, err error) {
+	now, err := l.registryTime()
 	if err != nil {
 		return 0, err
 	}
@@ -210,12 +210,12 @@ func (o *office) appendOwn(ctx context.Context, p state.Proposal) (index uint64,
 	if err != nil {
 		return 0, fmt.Errorf("encode an entry of this node's own: %w", err)
 	}
-	f := o.raft.Apply(data, o.cfg.ProposeTimeout)
-	if err := o.await(ctx, f); err != nil {
+	f := l.raft.Apply(data, l.cfg.ProposeTimeout)
+	if err := l.await(ctx, f); err != nil {
 		if errors.Is(err, raft.ErrLeadershipTransferInProgress) {
-			o.transferring.Store(true)
+			l.transferring.Store(true)
 		}
-		return 0, o.explain(proposalError(err))
+		return 0, l.explain(proposalError(err))
 	}
 	results, ok := f.Response().([]state.Result)
 	if !ok || len(results) != 1 {
@@ -229,33 +229,33 @@ func (o *office) appendOwn(ctx context.Context, p state.Proposal) (index uint64,
 // refusal.
 //
 // An error says that nothing was written and that a retry is safe. The clocks are compared again meanwhile.
-func (o *office) registryTime() (registry.Millis, error) {
-	now := o.clocks.instant()
-	doubt := o.clocks.doubted(true) // checked after now was read: a jump in between does not reach the entry
-	if doubt == nil && !o.clocks.jumped(now) {
+func (l *leadership) registryTime() (registry.Millis, error) {
+	now := l.clocks.instant()
+	doubt := l.clocks.doubted(true) // checked after now was read: a jump in between does not reach the entry
+	if doubt == nil && !l.clocks.jumped(now) {
 		return registry.MillisOf(now.wall), nil
 	}
-	o.stopProposing()
-	return 0, o.explain(calls.ErrNoLeader)
+	l.stopProposing()
+	return 0, l.explain(calls.ErrNoLeader)
 }
 
 // watchLeaderClock stops a leader from proposing when its clock is wrong or doubted. It also tells the
 // operator when registry time is ahead of the clock. It never waits for other nodes, which would delay the
 // next look.
-func (o *office) watchLeaderClock() {
+func (l *leadership) watchLeaderClock() {
 	ahead := false
-	o.repeat(clockEvery, func() {
-		ahead = o.clocks.reportTimeAhead(ahead)
-		leads := o.raft.State() == raft.Leader
+	l.repeat(clockEvery, func() {
+		ahead = l.clocks.reportTimeAhead(ahead)
+		leads := l.raft.State() == raft.Leader
 		if !leads {
-			o.clockFault.Store(nil) // the next leadership begins with a comparison of its own
+			l.clockFault.Store(nil) // the next leadership begins with a comparison of its own
 		}
-		doubt := o.clocks.doubted(leads)
-		if o.leading() == nil {
+		doubt := l.clocks.doubted(leads)
+		if l.leading() == nil {
 			return
 		}
-		if _, _, wrong := o.clocks.compare(); wrong || doubt != nil || o.clocks.jumped(o.clocks.instant()) {
-			o.stopProposing()
+		if _, _, wrong := l.clocks.compare(); wrong || doubt != nil || l.clocks.jumped(l.clocks.instant()) {
+			l.stopProposing()
 		}
 	})
 }
@@ -265,36 +265,36 @@ const clockEvery = 100 * time.Millisecond
 
 // stopProposing ends the leadership that allows this node to propose: nothing is proposed before lead has
 // compared the clocks again.
-func (o *office) stopProposing() {
-	o.leadership.Store(nil)
-	o.compareClocksNow()
+func (l *leadership) stopProposing() {
+	l.current.Store(nil)
+	l.compareClocksNow()
 }
 
 // compareClocksNow makes lead compare the clocks at once, if this node leads and may not propose.
-func (o *office) compareClocksNow() {
+func (l *leadership) compareClocksNow() {
 	select {
-	case o.compareClocks <- struct{}{}:
+	case l.compareClocks <- struct{}{}:
 	default: // a comparison is already due
 	}
 }
 
 // explain returns the cause of err if this node knows of one, and else err. Raft's own errors do not name the
 // cause.
-func (o *office) explain(err error) error {
-	disk := o.data.State.DiskError()
+func (l *leadership) explain(err error) error {
+	disk := l.data.State.DiskError()
 	switch {
-	case o.Err() != nil:
+	case l.Err() != nil:
 		return errStopped
 	case disk != nil:
 		return stateWriteError(disk)
-	case o.data.Log.Full():
+	case l.data.Log.Full():
 		return errDisk
-	case errors.Is(err, calls.ErrNoLeader) && o.raft.State() == raft.Leader: // else clockFault is outdated
-		if why := o.clockFault.Load(); why != nil {
+	case errors.Is(err, calls.ErrNoLeader) && l.raft.State() == raft.Leader: // else clockFault is outdated
+		if why := l.clockFault.Load(); why != nil {
 			return *why
 		}
-		if begin.SoleVoter(o.members(), o.cfg.Name) { // no other node can lead
-			if doubt := o.clocks.doubted(true); doubt != nil {
+		if begin.SoleVoter(l.members(), l.cfg.Name) { // no other node can lead
+			if doubt := l.clocks.doubted(true); doubt != nil {
 				return doubt
 			}
 		}
