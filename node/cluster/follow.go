@@ -11,6 +11,7 @@ import (
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // followRequest is a node's report to its leader.
@@ -28,6 +29,9 @@ type followRequest struct {
 	Process  uint64          `cbor:"11,keyasint"`           // begin.Others.Process
 	Doubt    string          `cbor:"12,keyasint,omitempty"` // why its clock may be wrong
 	Unlogged uint64          `cbor:"13,keyasint,omitempty"` // state.Store.Unlogged
+
+	Fitness    wire.Fitness    `cbor:"14,keyasint,omitempty"` // empty: an earlier release
+	Sicknesses []wire.Sickness `cbor:"15,keyasint,omitempty"`
 }
 
 type followReply struct {

@@ -31,6 +31,7 @@ func (c *Cluster) Overview(ctx context.Context) (wire.Overview, error) {
 
 func (c *Cluster) onOverview() (wire.Overview, error) {
 	o := wire.Overview{Node: c.cfg.Name, Leader: c.leader(), Term: c.raft.CurrentTerm(), Commit: max(c.raft.CommitIndex(), c.machine.Applied()), Level: c.data.State.Level()}
+	o.Sicknesses = make(map[string][]wire.Sickness)
 	o.Removed = c.leadership.standing.notMember.Load()
 	heard := c.leadership.reports.all()
 	if c.raft.State() != raft.Leader {
@@ -51,8 +52,12 @@ func (c *Cluster) onOverview() (wire.Overview, error) {
 			n.LastTerm = r.LastTerm
 			n.Applied, n.Durable, n.Last, n.Replica, n.MaxLevel, n.Version = r.Applied, r.Durable, r.Last, r.Replica && !n.Voter, r.MaxLevel, r.Version
 			n.ClockOffset, n.ClockDoubt = heard[n.Name].ahead.Milliseconds(), r.Doubt
+			n.Fitness = r.Fitness
+			if len(r.Sicknesses) > 0 {
+				o.Sicknesses[n.Name] = r.Sicknesses
+			}
 			n.Lag = o.Commit - min(r.Applied, o.Commit)
-			n.Healthy = o.Leader != "" && time.Since(at) <= maxSilence && n.Lag <= maxTrailing
+			n.Healthy = o.Leader != "" && time.Since(at) <= maxSilence && n.Lag <= maxTrailing && len(r.Sicknesses) == 0
 		}
 		o.Nodes = append(o.Nodes, n)
 	}

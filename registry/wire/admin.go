@@ -58,6 +58,9 @@ type Overview struct {
 
 	Nodes []NodeStatus `json:"nodes"` // by name
 
+	// Sicknesses says why members are not fit, by their names.
+	Sicknesses map[string][]Sickness `json:"sicknesses,omitempty"`
+
 	// Warnings says what the asked node finds wrong with the log, the witnesses and the root zone.
 	// SilentWitnesses names those whose cosignature its published checkpoint lacks.
 	Warnings        []string `json:"warnings,omitempty"`
@@ -91,7 +94,10 @@ type NodeStatus struct {
 
 	MaxLevel uint32 `json:"maxLevel"` // newest level that its release knows (DESIGN 8)
 	Version  string `json:"version"`  // version of its software
-	Healthy  bool   `json:"healthy"`  // a leader heard from it lately, and it has caught up
+	Healthy  bool   `json:"healthy"`  // a leader heard from it lately, it has caught up, and it has no sickness
+
+	// Fitness is that of the worst of its Overview.Sicknesses, or Fit if it has none.
+	Fitness Fitness `json:"fitness,omitempty"`
 
 	// Differs says that its state differed when the leader last compared the members' states: from that of
 	// the majority, or from the leader's if there was no majority.
