@@ -35,7 +35,7 @@ func (at asOf) put(h http.Header) {
 }
 
 // proved returns how current a resolver's answer is. For that of a node, p is nil, and it returns at.
-func (s *Server) proved(at asOf, p *state.ProofView) asOf {
+func (s *resolveHandlers) proved(at asOf, p *state.ProofView) asOf {
 	if p == nil {
 		return at
 	}
@@ -60,7 +60,7 @@ func (at asOf) failed(c echo.Context, err error) error {
 
 // asOf says how current this node's state is now. Call it before you look anything up, so that the answer is
 // at least as current as it says.
-func (s *Server) asOf() asOf {
+func (s *localState) asOf() asOf {
 	staleness := stalenessValue(s.cluster.Staleness())
 	return asOf{index: s.indexValue(), staleness: staleness, sealed: s.sealedValue()}
 }
@@ -72,7 +72,7 @@ type indexHeader struct {
 }
 
 // indexValue returns the applied index as a header value. Only a write changes it, so reads share the value.
-func (s *Server) indexValue() []string {
+func (s *localState) indexValue() []string {
 	last, now := s.index.Load(), s.shown()
 	if last.index == now {
 		return last.value
@@ -89,7 +89,7 @@ type sealedHeader struct {
 }
 
 // sealedValue returns the published size as a header value, or nil if nothing is published.
-func (s *Server) sealedValue() []string {
+func (s *localState) sealedValue() []string {
 	p, last := s.state.Log().Published(), s.sealed.Load()
 	if p == nil {
 		return nil
@@ -103,7 +103,7 @@ func (s *Server) sealedValue() []string {
 
 // writtenValue returns Dcann-Index for the answer to a write that reads show from index on. If another node
 // applied the write, this node may not have applied it yet.
-func (s *Server) writtenValue(index wire.Cursor) []string {
+func (s *localState) writtenValue(index wire.Cursor) []string {
 	if s.shown().Before(index) {
 		return []string{index.String()}
 	}

@@ -125,8 +125,8 @@ func TestStalenessIsTakenFirst(t *testing.T) {
 	})
 }
 
-// TestLengthIsTold checks that every answer has a Content-Length, from Server.send or from net/http, and no
-// more headers than fit into a small map: see Server.send.
+// TestLengthIsTold checks that every answer has a Content-Length, from resolveHandlers.send or from net/http, and no
+// more headers than fit into a small map: see resolveHandlers.send.
 func TestLengthIsTold(t *testing.T) {
 	t.Parallel()
 	for _, vary := range [][]string{nil, valueVaryAccept} {
@@ -135,7 +135,7 @@ func TestLengthIsTold(t *testing.T) {
 			headers := 0
 			e := echo.New()
 			e.Any("/", func(c echo.Context) error {
-				err := new(Server).send(c, a, asOf{index: []string{"7"}, staleness: valueUnknown})
+				err := new(resolveHandlers).send(c, a, asOf{index: []string{"7"}, staleness: valueUnknown})
 				headers = len(c.Response().Header())
 				return err
 			})

@@ -43,7 +43,7 @@ func takeFreshness(q url.Values) (freshness, error) {
 // may take wire.MaxWait. Call it before you look anything up, so that the answer shows at least what had
 // happened by then. The error's kind is Unavailable, or Conflict if the registry has lost the entry at
 // min_index.
-func (s *Server) readBarrier(ctx context.Context, f freshness) (asOf, error) {
+func (s *localState) readBarrier(ctx context.Context, f freshness) (asOf, error) {
 	if f.minIndex.Number() > 0 {
 		if err := s.waitIndex(ctx, f); err != nil {
 			return asOf{}, err
@@ -68,7 +68,7 @@ func (s *Server) readBarrier(ctx context.Context, f freshness) (asOf, error) {
 }
 
 // confirmed waits until this node shows everything that was acknowledged before the call.
-func (s *Server) confirmed(ctx context.Context) (asOf, error) {
+func (s *localState) confirmed(ctx context.Context) (asOf, error) {
 	ctx, cancel := context.WithTimeout(ctx, wire.MaxWait)
 	defer cancel()
 	if err := s.cluster.ReadIndex(ctx); err != nil {
@@ -79,7 +79,7 @@ func (s *Server) confirmed(ctx context.Context) (asOf, error) {
 
 // justStarted reports whether this node has not heard from a leader since its start. It usually hears from
 // one in less than a second, so a bounded read meanwhile asks the leader instead of being refused.
-func (s *Server) justStarted() bool {
+func (s *localState) justStarted() bool {
 	_, heard := s.cluster.Staleness()
 	return !heard
 }
@@ -87,7 +87,7 @@ func (s *Server) justStarted() bool {
 // waitIndex waits for min_index. readBarrier checks the consistency level only afterwards, because a check made
 // before the wait could be out of date after it. waitIndex checks the level only to refuse a read at once
 // that would be refused anyway.
-func (s *Server) waitIndex(ctx context.Context, f freshness) error {
+func (s *localState) waitIndex(ctx context.Context, f freshness) error {
 	check := func() error { return keeps(s.state.Incarnations(), f.minIndex) }
 	if err := s.certain(ctx, check); err != nil {
 		return err

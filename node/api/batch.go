@@ -45,7 +45,7 @@ type batchItem struct {
 // parallel. Lines for the same identifier are submitted in their order, each only if the one before has
 // succeeded (DESIGN 8). The results are written after the last line was read, because a client may send
 // everything before it reads.
-func (s *Server) operationBatch(c echo.Context) error {
+func (s *writeHandlers) operationBatch(c echo.Context) error {
 	r := c.Request()
 	if _, err := query(r); err != nil {
 		return err
@@ -105,7 +105,7 @@ func shownFrom(items []*batchItem) (index wire.Cursor) {
 
 // takeIn reads all lines, submits them, and returns when all are done. An error concerns the body as a whole.
 // The lines before the error have been submitted, and may be sent again.
-func (s *Server) takeIn(c echo.Context, results *limit.Hold) ([]*batchItem, error) {
+func (s *writeHandlers) takeIn(c echo.Context, results *limit.Hold) ([]*batchItem, error) {
 	var (
 		items   []*batchItem
 		last    = make(map[registry.ID]*batchItem)
@@ -172,7 +172,7 @@ func batchLine(text []byte) (raw []byte, id registry.ID, err error) {
 
 // submitItem submits one line and stores the result in item. A panic becomes the error of that line, because
 // it would otherwise end the process in this goroutine.
-func (s *Server) submitItem(r *http.Request, item, before *batchItem, raw []byte) {
+func (s *writeHandlers) submitItem(r *http.Request, item, before *batchItem, raw []byte) {
 	defer func() {
 		if p := recover(); p != nil {
 			item.err = caught(p)
@@ -198,7 +198,7 @@ func (s *Server) submitItem(r *http.Request, item, before *batchItem, raw []byte
 }
 
 // appendItem writes one line of the answer (wire.BatchLine). request is the request's ID, for the log.
-func (s *Server) appendItem(dst []byte, item *batchItem, request string) []byte {
+func (s *writeHandlers) appendItem(dst []byte, item *batchItem, request string) []byte {
 	status := http.StatusCreated
 	var problem wire.Problem
 	switch {

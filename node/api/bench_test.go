@@ -376,9 +376,9 @@ func BenchmarkRender(b *testing.B) {
 	b.Run("cached", func(b *testing.B) {
 		b.ReportAllocs()
 		a := renderResolution(asResolution, v, 1)
-		f.keep(holder.id, asResolution, a)
+		f.resolves.keep(holder.id, asResolution, a)
 		for b.Loop() {
-			if _, ok := f.cached(holder.id, asResolution, false); !ok {
+			if _, ok := f.resolves.cached(holder.id, asResolution, false); !ok {
 				b.Fatal("not cached")
 			}
 		}

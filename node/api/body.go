@@ -93,7 +93,7 @@ func (b *sentBody) Read(p []byte) (int, error) {
 // readBody reads a whole body of up to most bytes. It refuses a longer one without reading the rest
 // (DESIGN 6: 413 comes first). memory counts what has arrived; it is nil if requestBytes covers the body. The
 // error's kind is TooLarge or Invalid, or that of the budget.
-func (s *Server) readBody(c echo.Context, most int, memory *limit.Hold) ([]byte, error) {
+func (s *frame) readBody(c echo.Context, most int, memory *limit.Hold) ([]byte, error) {
 	r := c.Request()
 	if r.ContentLength > int64(most) {
 		return nil, registry.Errorf(registry.TooLarge, "body has %d bytes: expected at most %d", r.ContentLength, most)
@@ -136,4 +136,15 @@ func quoted(s string) string {
 		return strconv.Quote(s[:80]) + "…"
 	}
 	return strconv.Quote(s)
+}
+
+// readSigned reads the body of a signed object.
+func (s *frame) readSigned(c echo.Context, mediaType string, limit int, memory *limit.Hold) ([]byte, error) {
+	if err := expectType(c.Request(), mediaType); err != nil {
+		return nil, err
+	}
+	if err := untagged(c.Request()); err != nil {
+		return nil, err
+	}
+	return s.readBody(c, limit, memory)
 }

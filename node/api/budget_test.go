@@ -182,7 +182,7 @@ func TestBudgetsTable(t *testing.T) {
 		}
 		f := newServer(t, setting{})
 		processors := runtime.GOMAXPROCS(0)
-		for turns, most := range map[chan struct{}]int{f.paging: processors / 2, f.telling: processors / 2, f.packing: processors / 2, f.parsing: processors} {
+		for turns, most := range map[chan struct{}]int{f.paging: processors / 2, f.Server.events.telling: processors / 2, f.packing: processors / 2, f.parsing: processors} {
 			if cap(turns) != max(1, most) {
 				t.Errorf("%d turns on %d processors: expected %d", cap(turns), processors, most)
 			}

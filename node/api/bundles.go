@@ -19,7 +19,7 @@ const usualPart = 5 << 10
 var errPageFull = errors.New("the page is full")
 
 // bundles answers POST /v1/bundles. The answer is a page: it waits for its turn, and rests on a busy machine.
-func (s *Server) bundles(c echo.Context) error {
+func (s proofHandlers) bundles(c echo.Context) error {
 	r := c.Request()
 	if err := expectType(r, wire.TypeJSON); err != nil {
 		return err
@@ -69,7 +69,7 @@ func parseBundleIDs(body []byte) ([]registry.ID, error) {
 }
 
 // renderBundles writes the bundle of the policy, and a line for each record that fits into the page.
-func (s *Server) renderBundles(ctx context.Context, p *page, ids []registry.ID, policyFrom uint64) error {
+func (s proofHandlers) renderBundles(ctx context.Context, p *page, ids []registry.ID, policyFrom uint64) error {
 	p.contentType, p.body = valueNDJSON, make([]byte, 0, len(ids)*usualPart)
 	lines, read := 0, 0
 	defer func() { s.limits.charge(p.memory.From, read/wire.ScanCost) }() // also if the client has gone

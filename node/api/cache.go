@@ -84,7 +84,7 @@ func etagOf(body []byte, proved *state.ProofView) string {
 
 // send writes a, or 304 if the client already has it. It returns an error if If-Match or If-None-Match is not
 // met. This is the hot path: all values are ready to be assigned.
-func (s *Server) send(c echo.Context, a *rendered, at asOf) error {
+func (s *resolveHandlers) send(c echo.Context, a *rendered, at asOf) error {
 	same := false
 	if a.status == http.StatusOK {
 		var err error
@@ -125,7 +125,7 @@ func (s *Server) send(c echo.Context, a *rendered, at asOf) error {
 
 // sendLong writes an answer of more than requestBytes, which counts separately in the memory budget. Only
 // openapi.yaml, and a record whose strands have many endpoints each, are so long.
-func (s *Server) sendLong(c echo.Context, a *rendered) error {
+func (s *resolveHandlers) sendLong(c echo.Context, a *rendered) error {
 	memory := limit.Hold{Of: s.limits.memory, From: s.limits.Source(c.Request())}
 	defer memory.Release()
 	if err := memory.Resize(len(a.body)); err != nil {
@@ -144,7 +144,7 @@ type cacheKey struct {
 	as representation
 }
 
-// cache holds rendered answers, up to a number of bytes. If Server.cache is nil, nothing is cached.
+// cache holds rendered answers, up to a number of bytes.
 type cache struct {
 	answers *otter.Cache[cacheKey, *rendered]
 
@@ -195,7 +195,7 @@ func (c *cache) close() {
 
 // cached returns the answer for id if the cache has one that is still true. All versions that it was made
 // from must be current, and it must not have expired. A resolver cannot know that of a fresh answer.
-func (s *Server) cached(id registry.ID, as representation, fresh bool) (*rendered, bool) {
+func (s *resolveHandlers) cached(id registry.ID, as representation, fresh bool) (*rendered, bool) {
 	if s.cache == nil {
 		return nil, false
 	}
@@ -207,13 +207,13 @@ func (s *Server) cached(id registry.ID, as representation, fresh bool) (*rendere
 }
 
 // worthKeeping reports whether the answer for id should be kept: see cache.door.
-func (s *Server) worthKeeping(id registry.ID, as representation) bool {
+func (s *resolveHandlers) worthKeeping(id registry.ID, as representation) bool {
 	return s.cache != nil && s.cache.again(id, as)
 }
 
 // keep stores a for id. It copies the key's text, which would otherwise keep the whole request in memory, and
 // the body, whose buffer was made for the longest text that it could have become.
-func (s *Server) keep(id registry.ID, as representation, a *rendered) {
+func (s *resolveHandlers) keep(id registry.ID, as representation, a *rendered) {
 	kept := *a
 	kept.body = bytes.Clone(a.body)
 	a = &kept

@@ -38,7 +38,7 @@ func newCompressor(coding string, to io.Writer) compressor {
 // packer compresses one answer piece by piece. It writes to memory, so a slow reader does not hold up the
 // compression.
 type packer struct {
-	server *Server
+	frame  *frame
 	memory limit.Hold
 	to     compressor
 	out    bytes.Buffer
@@ -46,8 +46,8 @@ type packer struct {
 
 // newPacker returns nil if the memory budget has no room for a compressor. The answer is then sent
 // uncompressed.
-func (s *Server) newPacker(coding string, from limit.Source) *packer {
-	p := &packer{server: s, memory: limit.Hold{Of: s.limits.memory, From: from}}
+func (s *frame) newPacker(coding string, from limit.Source) *packer {
+	p := &packer{frame: s, memory: limit.Hold{Of: s.limits.memory, From: from}}
 	if p.memory.Resize(packerBytes) != nil {
 		return nil
 	}
@@ -58,9 +58,9 @@ func (s *Server) newPacker(coding string, from limit.Source) *packer {
 // pack waits for a turn, calls step with the compressor, and returns the compressed bytes. They are valid
 // until the next call.
 func (p *packer) pack(step func(compressor) error) ([]byte, error) {
-	p.server.packing <- struct{}{}
-	defer func() { <-p.server.packing }()
-	defer p.server.strain.rest(time.Now())
+	p.frame.packing <- struct{}{}
+	defer func() { <-p.frame.packing }()
+	defer p.frame.strain.rest(time.Now())
 	p.out.Reset()
 	err := step(p.to)
 	return p.out.Bytes(), err

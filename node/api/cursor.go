@@ -25,7 +25,7 @@ func parseCursor(text string) (wire.Cursor, error) {
 // certain runs a check that can fail wrongly on a node that lags. Such a node may not know an entry or an
 // incarnation yet that another node has already told. So if the check fails, certain waits until this node
 // has applied everything that was acknowledged before, and checks again.
-func (s *Server) certain(ctx context.Context, check func() error) error {
+func (s *localState) certain(ctx context.Context, check func() error) error {
 	if check() == nil {
 		return nil
 	}
@@ -39,7 +39,7 @@ func (s *Server) certain(ctx context.Context, check func() error) error {
 
 // position checks that the journal holds what a reader has read up to c, and returns c. If c names no
 // incarnation, it returns c with the present one. The error's kind is Conflict.
-func (s *Server) position(c wire.Cursor) (wire.Cursor, error) {
+func (s *localState) position(c wire.Cursor) (wire.Cursor, error) {
 	history := s.state.Incarnations() // read first: the journal only grows
 	return goOn(history, s.state.NextPosition(), c)
 }
@@ -95,7 +95,7 @@ func lost(minIndex, format string, args ...any) error {
 
 // shown returns the index and the incarnation of the state that reads see. It reads the incarnation last, so
 // that its history contains the index.
-func (s *Server) shown() wire.Cursor {
+func (s *localState) shown() wire.Cursor {
 	index := s.cluster.AppliedIndex()
 	return wire.CursorAt(s.state.Incarnations().Present().Number, index)
 }

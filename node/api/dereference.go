@@ -14,7 +14,7 @@ import (
 )
 
 // dereference answers a DID URL that names a service or a fragment of the document.
-func (s *Server) dereference(c echo.Context, req *resolution, v *state.View, at asOf, now registry.Millis) error {
+func (s *resolveHandlers) dereference(c echo.Context, req *resolution, v *state.View, at asOf, now registry.Millis) error {
 	if req.service != "" {
 		chosen, ok := findService(v, req.service)
 		if !ok {

@@ -1,6 +1,7 @@
-// Package api is the HTTP server of a registry (DESIGN 12). It uses echo, and has one file of handlers for
-// each family of routes. Package registry/wire defines the contract: bodies and statuses. Start at server.go,
-// which lists the routes. route.go has what they share: headers, limits and metrics.
+// Package api is the HTTP server of a registry (DESIGN 12). It uses echo, and has one type of handlers for
+// each job. Package registry/wire defines the contract: bodies and statuses. Start at server.go, which lists
+// the routes, and go on to resolution.go, which has the main job. frame.go has what all handlers share, and
+// local.go what those of a node share.
 //
 // A read parses its options, waits until this node may answer (barrier.go), takes the answer from the cache
 // (cache.go) or renders it from the state (render.go, document.go), and replies. A write checks the size and

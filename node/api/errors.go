@@ -57,7 +57,7 @@ func recovered(err *error) {
 func caught(value any) error { return &panicked{value: value, stack: debug.Stack()} }
 
 // fail is echo's error handler. It gets only the errors of echo itself, for requests that match no route.
-func (s *Server) fail(err error, c echo.Context) {
+func (s *router) fail(err error, c echo.Context) {
 	rt := &route{name: "none"}
 	if he, ok := errors.AsType[*echo.HTTPError](err); ok {
 		switch he.Code {
@@ -85,7 +85,7 @@ type told struct {
 // reply renders err as a problem document (DESIGN 10), or in the form of DID Resolution. A failure of this
 // node is logged with the request's ID, which the client gets, too. A refusal is only counted, because its
 // text may quote the client.
-func (s *Server) reply(c echo.Context, rt *route, err error) {
+func (s *router) reply(c echo.Context, rt *route, err error) {
 	out := s.tell(c, err)
 	if out.status == http.StatusInternalServerError || out.status == http.StatusBadGateway || out.status == http.StatusServiceUnavailable {
 		s.logFailure(c, rt, out.status, err)
@@ -100,7 +100,7 @@ func (s *Server) reply(c echo.Context, rt *route, err error) {
 		at = asOf{h["Dcann-Index"], h["Dcann-Staleness"], h[wire.HeaderSealed], h[wire.HeaderStale], nil}
 	}
 	if out.again != nil {
-		out, at = told{status: http.StatusOK, contentType: wire.TypeEventStream, body: out.again}, s.records.asOf()
+		out, at = told{status: http.StatusOK, contentType: wire.TypeEventStream, body: out.again}, s.asOf()
 	}
 	clear(h)
 	if rt.vary != nil {
@@ -138,7 +138,7 @@ func (s *Server) reply(c echo.Context, rt *route, err error) {
 }
 
 // tell returns the answer to err.
-func (s *Server) tell(c echo.Context, err error) told {
+func (s *router) tell(c echo.Context, err error) told {
 	if re, ok := errors.AsType[*resolutionError](err); ok {
 		contentType, body, err := re.render()
 		if err == nil {
@@ -163,7 +163,7 @@ func (s *Server) tell(c echo.Context, err error) told {
 }
 
 // problem returns the problem document for err.
-func (s *Server) problem(err error) wire.Problem {
+func (s *frame) problem(err error) wire.Problem {
 	if he, ok := errors.AsType[*httpError](err); ok {
 		return he.problem
 	}
@@ -180,13 +180,12 @@ func (s *Server) problem(err error) wire.Problem {
 	return p
 }
 
-func (s *Server) logFailure(c echo.Context, rt *route, status int, err error) {
+func (s *router) logFailure(c echo.Context, rt *route, status int, err error) {
 	args := append([]any{"route", rt.name, "method", c.Request().Method, "status", status}, failure(requestID(c), err)...)
 	switch {
 	case status == http.StatusInternalServerError: // a defect, even if the client has gone
 		s.log.Error("request failed", args...)
-	case s.cluster == nil: // a resolver logs the failures of countries by itself, without identifiers
-	case c.Request().Context().Err() == nil: // otherwise the client has gone
+	case s.logUnanswered && c.Request().Context().Err() == nil: // not if the client has gone
 		s.log.Warn("request not answered", args...)
 	}
 }
@@ -202,7 +201,7 @@ func failure(requestID string, err error) []any {
 
 // lineProblem returns the problem document for one line of a batch. An internal error is logged with the
 // request's ID, which the line gives, too. The log must never contain the identifier of a record.
-func (s *Server) lineProblem(requestID string, err error) wire.Problem {
+func (s *frame) lineProblem(requestID string, err error) wire.Problem {
 	problem := s.problem(err)
 	if problem.Status == http.StatusInternalServerError {
 		s.log.Error("line of a batch failed", failure(requestID, err)...)

@@ -81,17 +81,17 @@ func (p *eventPages) put(from journalState, want *eventQuery, page *eventPage) {
 }
 
 // toldAlready returns the page for want if another stream had it rendered.
-func (s *Server) toldAlready(want *eventQuery) *eventPage {
+func (s *eventHandlers) toldAlready(want *eventQuery) *eventPage {
 	return s.told.get(s.journalState(), s.state.NextPosition(), want)
 }
 
-func (s *Server) journalState() journalState {
+func (s *eventHandlers) journalState() journalState {
 	return journalState{s.state.ErasureIndex(), s.state.Incarnations().Present().Number}
 }
 
 // renderEvents renders the next events for want, about eventBytes of them. It ends the turn that awaitTurn
 // took.
-func (s *Server) renderEvents(want *eventQuery) (*eventPage, error) {
+func (s *eventHandlers) renderEvents(want *eventQuery) (*eventPage, error) {
 	defer func() { <-s.telling; s.tellers.Add(-1) }()
 	began, from, end := time.Now(), s.journalState(), s.state.NextPosition()
 	if page := s.toldAlready(want); page != nil {
@@ -112,7 +112,7 @@ func (s *Server) renderEvents(want *eventQuery) (*eventPage, error) {
 
 // appendEvents renders a page. It goes past the seals, even if they are not told: a stream must not read them
 // again at each new entry.
-func (s *Server) appendEvents(buf *[]byte, want *eventQuery, page *eventPage) error {
+func (s *eventHandlers) appendEvents(buf *[]byte, want *eventQuery, page *eventPage) error {
 	for read := 0; read < longestPage; {
 		asked := want.page
 		entries, err := s.state.Journal(page.next.Next, asked)

@@ -39,9 +39,16 @@ type eventQuery struct {
 	resumed bool // after is from the header Last-Event-ID, not from the parameter
 }
 
+// eventHandlers stream the registry's events.
+type eventHandlers struct {
+	*localState
+	telling chan struct{} // one token for each stream whose next events are being rendered
+	told    eventPages
+}
+
 // events answers GET /v1/events as NDJSON or server-sent events. It tells the journal in order and then,
 // unless follow=false, new entries as they come.
-func (s *Server) events(c echo.Context) error {
+func (s *eventHandlers) events(c echo.Context) error {
 	r := c.Request()
 	q, fresh, err := readQuery(r, wire.ParamAfter, wire.ParamLimit, wire.ParamFollow, wire.ParamSeals)
 	if err != nil {
@@ -81,7 +88,7 @@ func (s *Server) events(c echo.Context) error {
 
 // goOnAfter checks that the journal holds what the reader has read. If the cursor is from the header
 // Last-Event-ID, a refusal names the header.
-func (s *Server) goOnAfter(want *eventQuery) (err error) {
+func (s *eventHandlers) goOnAfter(want *eventQuery) (err error) {
 	want.after, err = s.position(want.after)
 	if refusal, ok := errors.AsType[*registry.Error](err); ok && want.resumed {
 		refusal.Detail = wire.HeaderLastEventID + ", " + refusal.Detail +
@@ -92,7 +99,7 @@ func (s *Server) goOnAfter(want *eventQuery) (err error) {
 
 // openEvents makes the stream and its headers. Only NDJSON that ends may be compressed. Live events would
 // wait in the compressor.
-func (s *Server) openEvents(c echo.Context, want eventQuery, at asOf) *stream {
+func (s *eventHandlers) openEvents(c echo.Context, want eventQuery, at asOf) *stream {
 	w := newStream(c, s.config.WriteTimeout)
 	if !want.follow && !want.sse {
 		w = s.newPackedStream(c)
@@ -140,7 +147,7 @@ func parseEventQuery(r *http.Request, q url.Values) (want eventQuery, err error)
 // stream's life, or when the reader or this node goes away. If a new incarnation begins meanwhile, the stream
 // goes on as long as the journal still holds everything that it has read. Otherwise it ends, and the reader
 // learns the reason when it connects again.
-func (s *Server) follow(r *http.Request, w *stream, want eventQuery) error {
+func (s *eventHandlers) follow(r *http.Request, w *stream, want eventQuery) error {
 	ctx := r.Context()
 	if want.follow {
 		life := s.config.StreamLife
@@ -196,7 +203,7 @@ func (s *Server) follow(r *http.Request, w *stream, want eventQuery) error {
 // cutShort ends a stream before it has told everything. With follow, the stream ends in good order. Without
 // follow, cutShort returns an error, which cuts the connection if the answer has begun. An orderly end would
 // say that this was all.
-func (s *Server) cutShort(w *stream, want eventQuery) error {
+func (s *eventHandlers) cutShort(w *stream, want eventQuery) error {
 	if !want.follow {
 		return registry.Errorf(registry.Unavailable, "this node is being stopped, or the reader went away")
 	}
@@ -207,9 +214,9 @@ func (s *Server) cutShort(w *stream, want eventQuery) error {
 // errParted means that the journal no longer holds what the reader was told.
 var errParted = errors.New("the journal has other entries now")
 
-// awaitTurn waits for a turn to render events (Server.telling), and sends heartbeats meanwhile. If over is
+// awaitTurn waits for a turn to render events (eventHandlers.telling), and sends heartbeats meanwhile. If over is
 // true, the stream must end, and no turn was taken.
-func (s *Server) awaitTurn(ctx context.Context, w *stream, beat <-chan time.Time, want eventQuery) (over bool) {
+func (s *eventHandlers) awaitTurn(ctx context.Context, w *stream, beat <-chan time.Time, want eventQuery) (over bool) {
 	if !want.follow {
 		beat = nil // without follow, the reader expects only events
 	}
@@ -243,7 +250,7 @@ func (s *Server) awaitTurn(ctx context.Context, w *stream, beat <-chan time.Time
 // writeEvents writes a page and moves want on. A stream holds no buffer while it waits. The headers say
 // whether the answer is compressed. So they are sent with the first event, or when there is nothing to tell
 // yet.
-func (s *Server) writeEvents(w *stream, want *eventQuery, page *eventPage) error {
+func (s *eventHandlers) writeEvents(w *stream, want *eventQuery, page *eventPage) error {
 	// Checked only after the page was read: a page of a new history must not follow events that this history
 	// lacks.
 	if _, err := s.position(want.after); err != nil {
@@ -261,7 +268,7 @@ func (s *Server) writeEvents(w *stream, want *eventQuery, page *eventPage) error
 
 // isOver reports whether the stream must end. pause checks this, too, but the stream of a reader that is far
 // behind never pauses.
-func (s *Server) isOver(ctx context.Context) bool {
+func (s *eventHandlers) isOver(ctx context.Context) bool {
 	select {
 	case <-s.closed:
 		return true
@@ -273,7 +280,7 @@ func (s *Server) isOver(ctx context.Context) bool {
 // beat writes a heartbeat, which says that there was nothing to tell. A node that is cut off from its leader,
 // or was removed, cannot know that. So beat returns false if this node would refuse the request now (DESIGN
 // 9), and also if the reader has gone. The stream must then end.
-func (s *Server) beat(w *stream, want eventQuery) bool {
+func (s *eventHandlers) beat(w *stream, want eventQuery) bool {
 	if !want.stale && s.cluster.Bounded() != nil {
 		_ = w.flush()
 		return false
@@ -286,7 +293,7 @@ func (s *Server) beat(w *stream, want eventQuery) bool {
 }
 
 // pause waits until the journal grows, and sends heartbeats meanwhile. If done is true, the stream has ended.
-func (s *Server) pause(ctx context.Context, w *stream, grown <-chan struct{}, beat <-chan time.Time, want eventQuery) (done bool) {
+func (s *eventHandlers) pause(ctx context.Context, w *stream, grown <-chan struct{}, beat <-chan time.Time, want eventQuery) (done bool) {
 	var told <-chan time.Time
 	for {
 		select {
@@ -315,6 +322,6 @@ const fanOut = 500 * time.Microsecond
 // turnOfAll returns how long a stream waits before it tells a new event. All streams hear of it at once. If
 // they all told it at once, other requests would wait behind hundreds of them. So each stream waits for a
 // random time. A thousand streams tell an event within half a second.
-func (s *Server) turnOfAll() time.Duration {
+func (s *eventHandlers) turnOfAll() time.Duration {
 	return rand.N(time.Duration(s.limits.streams.Used())*fanOut + 1)
 }

@@ -20,7 +20,7 @@ func (s *Server) Handle(path string, handle func(http.ResponseWriter, *http.Requ
 // Find proves a record for a handler of Handle, within the deadline and the limits of its client. A record that is
 // gone is a result, not an error. Only the Server of NewResolver can do that.
 func (s *Server) Find(r *http.Request, id registry.ID, fresh bool) (*resolver.Result, error) {
-	p, ok := s.records.(*provedRecords)
+	p, ok := s.resolves.records.(*provedRecords)
 	if !ok {
 		return nil, errors.New("only a resolver proves records")
 	}

@@ -58,8 +58,11 @@ func checkPrefix(prefix string, p *state.Publication) error {
 	return nil
 }
 
+// proofHandlers serve checkpoints, tiles and bundles.
+type proofHandlers struct{ *localState }
+
 // checkpoint answers GET /checkpoint (C2SP tlog-tiles).
-func (s *Server) checkpoint(c echo.Context) error {
+func (s proofHandlers) checkpoint(c echo.Context) error {
 	_, fresh, err := readQuery(c.Request())
 	if err != nil {
 		return err
@@ -78,7 +81,7 @@ func (s *Server) checkpoint(c echo.Context) error {
 }
 
 // tile answers GET /tile/… with hashes or entries of the published log.
-func (s *Server) tile(c echo.Context) error {
+func (s proofHandlers) tile(c echo.Context) error {
 	r := c.Request()
 	q, err := query(r, wire.ParamEpoch, wire.ParamPending)
 	if err != nil {
@@ -127,7 +130,7 @@ func (s *Server) tile(c echo.Context) error {
 }
 
 // recordBundle answers GET and POST /v1/records/{did}/bundle. A record that does not exist has a bundle, too.
-func (s *Server) recordBundle(c echo.Context) error {
+func (s proofHandlers) recordBundle(c echo.Context) error {
 	id, err := idParam(c)
 	if err != nil {
 		return err
@@ -154,7 +157,7 @@ func (s *Server) recordBundle(c echo.Context) error {
 	})
 }
 
-func (s *Server) readDisclosures(c echo.Context, memory *limit.Hold) (all []registry.Disclosure, _ error) {
+func (s proofHandlers) readDisclosures(c echo.Context, memory *limit.Hold) (all []registry.Disclosure, _ error) {
 	text, err := s.readSigned(c, wire.TypeJSON, wire.MaxDisclosures, memory)
 	if err != nil {
 		return nil, err
@@ -187,7 +190,7 @@ func bundleQuery(q url.Values) (want proof.Query, err error) {
 }
 
 // subjectBundle answers GET /v1/subjects/{subject}/bundle.
-func (s *Server) subjectBundle(c echo.Context) error {
+func (s proofHandlers) subjectBundle(c echo.Context) error {
 	text := c.Param("subject")
 	key, err := hex.DecodeString(text)
 	if err != nil || len(key) != len(merkle.Key{}) || hex.EncodeToString(key) != text {
@@ -207,7 +210,7 @@ type prover func(ctx context.Context, step func() error) (*proof.Bundle, error)
 
 // bundle sends what prove returns. Most bundles are short, and are made at once. A long one is begun again as
 // a page, which waits for its turn and rests on a busy machine.
-func (s *Server) bundle(c echo.Context, q url.Values, fresh freshness, prove prover) error {
+func (s proofHandlers) bundle(c echo.Context, q url.Values, fresh freshness, prove prover) error {
 	sealed, err := parseBool(q, wire.ParamSealed, false)
 	if err != nil {
 		return err
@@ -225,7 +228,7 @@ func (s *Server) bundle(c echo.Context, q url.Values, fresh freshness, prove pro
 	at.sealed = s.sealedValue()
 	switch body, err := s.shortBundle(c.Request().Context(), prove); {
 	case err == nil && len(body) <= requestBytes:
-		return (&page{body: body}).send(c, s, at)
+		return (&page{body: body}).send(c, s.frame, at)
 	case err != nil && !errors.Is(err, errLongBundle):
 		return at.failed(c, err)
 	}
@@ -249,7 +252,7 @@ func (s *Server) bundle(c echo.Context, q url.Values, fresh freshness, prove pro
 var errLongBundle = errors.New("the bundle is too long to be made at once")
 
 // shortBundle makes a bundle that takes one step of a page at most. For any other, it returns errLongBundle.
-func (s *Server) shortBundle(ctx context.Context, prove prover) ([]byte, error) {
+func (s proofHandlers) shortBundle(ctx context.Context, prove prover) ([]byte, error) {
 	select {
 	case s.workers <- struct{}{}:
 	case <-ctx.Done():
@@ -270,7 +273,7 @@ func (s *Server) shortBundle(ctx context.Context, prove prover) ([]byte, error) 
 }
 
 // awaitPublished waits until the published log has at least this size, and reports whether it has.
-func (s *Server) awaitPublished(ctx context.Context, size uint64) bool {
+func (s *localState) awaitPublished(ctx context.Context, size uint64) bool {
 	ctx, cancel := context.WithTimeout(ctx, s.config.SealWait)
 	defer cancel()
 	for log := s.state.Log(); ; {

@@ -20,7 +20,7 @@ var termsPage []byte
 const contextFile = `{"@context":` + wire.ContextTerms + "}\n"
 
 // static returns a handler that answers with a text which is the same on every node of a release.
-func (s *Server) static(mediaType string, text []byte) echo.HandlerFunc {
+func (s *resolveHandlers) static(mediaType string, text []byte) echo.HandlerFunc {
 	a := newRendered(http.StatusOK, []string{mediaType}, nil, text, new(state.View), 0)
 	return func(c echo.Context) error {
 		common(c.Response().Header())

@@ -14,8 +14,19 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// writeHandlers check signed objects, and submit them to the cluster.
+type writeHandlers struct {
+	*localState
+	lines   chan struct{} // one token for each line under way in a batch of operations
+	proving chan struct{} // one token for each statement with a long bundle
+}
+
+func newWriteHandlers(local *localState) *writeHandlers {
+	return &writeHandlers{localState: local, lines: make(chan struct{}, batchLines), proving: longWorkTokens()}
+}
+
 // submission returns the handler that takes one type of signed object.
-func (s *Server) submission(how wire.Submission) echo.HandlerFunc {
+func (s *writeHandlers) submission(how wire.Submission) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		q, err := query(c.Request(), wire.ParamSealed)
 		if err != nil {
@@ -42,7 +53,7 @@ func (s *Server) submission(how wire.Submission) echo.HandlerFunc {
 	}
 }
 
-func (s *Server) takeSigned(c echo.Context, how wire.Submission) (state.Result, error) {
+func (s *writeHandlers) takeSigned(c echo.Context, how wire.Submission) (state.Result, error) {
 	body, err := s.readSigned(c, how.Type, how.MaxBytes, nil)
 	if err != nil {
 		return state.Result{}, err
@@ -50,7 +61,7 @@ func (s *Server) takeSigned(c echo.Context, how wire.Submission) (state.Result, 
 	return s.parseAndSubmit(c.Request(), state.CommandOf(how.Typ), body)
 }
 
-func (s *Server) parseAndSubmit(r *http.Request, command state.CommandType, body []byte) (state.Result, error) {
+func (s *writeHandlers) parseAndSubmit(r *http.Request, command state.CommandType, body []byte) (state.Result, error) {
 	object, err := s.parse(command, body)
 	if err != nil {
 		return state.Result{}, err
@@ -66,7 +77,7 @@ var withBundle = map[string]state.CommandType{
 
 // takeWithBundle counts a bundle as one request for each KiB, which is about one signature to verify. Long
 // ones take turns.
-func (s *Server) takeWithBundle(c echo.Context, how wire.Submission) (state.Result, error) {
+func (s *writeHandlers) takeWithBundle(c echo.Context, how wire.Submission) (state.Result, error) {
 	memory := limit.Hold{Of: s.limits.memory, From: s.limits.Source(c.Request())}
 	defer memory.Release()
 	body, err := s.readSigned(c, wire.TypeJSON, wire.MaxAttached, &memory)
@@ -84,21 +95,10 @@ func (s *Server) takeWithBundle(c echo.Context, how wire.Submission) (state.Resu
 	return s.parseAndSubmit(c.Request(), withBundle[how.Path], body)
 }
 
-// readSigned reads the body of a signed object.
-func (s *Server) readSigned(c echo.Context, mediaType string, limit int, memory *limit.Hold) ([]byte, error) {
-	if err := expectType(c.Request(), mediaType); err != nil {
-		return nil, err
-	}
-	if err := untagged(c.Request()); err != nil {
-		return nil, err
-	}
-	return s.readBody(c, limit, memory)
-}
-
 // parse reads a signed object and computes whether its signature is right. A wrong one is refused later, by
 // Cluster.Submit, because other refusals come first (DESIGN 6). parse handles as many objects at a time as
 // there are processors.
-func (s *Server) parse(command state.CommandType, raw []byte) (registry.Signed, error) {
+func (s *writeHandlers) parse(command state.CommandType, raw []byte) (registry.Signed, error) {
 	s.parsing <- struct{}{}
 	defer func() { <-s.parsing }()
 	return state.Parse(command, raw)
@@ -106,7 +106,7 @@ func (s *Server) parse(command state.CommandType, raw []byte) (registry.Signed, 
 
 // submit submits an object to the cluster, within the limit on creations per address (DESIGN 6, rule 7). A
 // creation counts only if it makes a record.
-func (s *Server) submit(r *http.Request, object registry.Signed) (state.Result, error) {
+func (s *writeHandlers) submit(r *http.Request, object registry.Signed) (state.Result, error) {
 	ctx, cancel := context.WithTimeout(r.Context(), wire.MaxWait)
 	defer cancel()
 	op, ok := object.(*registry.Operation)
@@ -128,7 +128,7 @@ func (s *Server) submit(r *http.Request, object registry.Signed) (state.Result, 
 // checks. So only a creation that would make a new record gets 429; any other gets its usual answer. To find
 // out, this node first applies everything that was acknowledged, because a node that lags could refuse
 // wrongly (DESIGN 2).
-func (s *Server) overLimit(ctx context.Context, op *registry.Operation, quota error) (state.Result, error) {
+func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, quota error) (state.Result, error) {
 	if err := s.cluster.ReadIndex(ctx); err != nil {
 		return state.Result{}, waited(err, "a confirmation of leadership")
 	}
@@ -158,7 +158,7 @@ func (s *Server) overLimit(ctx context.Context, op *registry.Operation, quota er
 const clockDoubt = time.Minute
 
 // submitted answers a signed object that was accepted, now or before.
-func (s *Server) submitted(c echo.Context, r state.Result) error {
+func (s *writeHandlers) submitted(c echo.Context, r state.Result) error {
 	status := http.StatusCreated
 	if r.Known {
 		status = http.StatusOK

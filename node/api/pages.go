@@ -36,7 +36,7 @@ type page struct {
 
 // page calls render to make a page, and sends it. Pages take long to render, so only a few are rendered at a
 // time.
-func (s *Server) page(c echo.Context, at asOf, most int, render func(context.Context, *page) error) error {
+func (s *frame) page(c echo.Context, at asOf, most int, render func(context.Context, *page) error) error {
 	ctx := c.Request().Context()
 	p := &page{memory: limit.Hold{Of: s.limits.memory, From: s.limits.Source(c.Request())}, left: most}
 	defer p.memory.Release()
@@ -48,7 +48,7 @@ func (s *Server) page(c echo.Context, at asOf, most int, render func(context.Con
 
 // rendered waits for a turn and renders the page. Only a few pages of one address may wait, so that it cannot
 // keep others out.
-func (s *Server) rendered(ctx context.Context, p *page, render func(context.Context, *page) error) error {
+func (s *frame) rendered(ctx context.Context, p *page, render func(context.Context, *page) error) error {
 	if err := s.limits.pages.Take(p.memory.From, 1); err != nil {
 		return err
 	}
@@ -98,7 +98,7 @@ func (p *page) stepped(ctx context.Context, n int) error {
 }
 
 // send writes the page.
-func (p *page) send(c echo.Context, s *Server, at asOf) error {
+func (p *page) send(c echo.Context, s *frame, at asOf) error {
 	if p.memory.Size() > 0 {
 		if err := p.memory.Resize(cap(p.body)); err != nil {
 			return err
@@ -123,9 +123,12 @@ func (p *page) send(c echo.Context, s *Server, at asOf) error {
 	return nil
 }
 
+// recordHandlers serve what only a node knows of records: histories, the list of organisations, and private reads.
+type recordHandlers struct{ *localState }
+
 // history answers GET /v1/records/{did}/operations with all accepted operations, the oldest first. It
 // includes operations that were undone.
-func (s *Server) history(c echo.Context) error {
+func (s recordHandlers) history(c echo.Context) error {
 	r := c.Request()
 	id, err := idParam(c)
 	if err != nil {
@@ -162,7 +165,7 @@ func historyQuery(q url.Values) (after *uint64, limit int, err error) {
 }
 
 // renderHistory writes wire.History.
-func (s *Server) renderHistory(ctx context.Context, p *page, id registry.ID, after *uint64) error {
+func (s recordHandlers) renderHistory(ctx context.Context, p *page, id registry.ID, after *uint64) error {
 	p.body = append(p.body, `{"operations":[`...)
 	more, first, all := true, true, p.left
 	defer func() { s.limits.charge(p.memory.From, (all-p.left)/wire.ScanCost) }() // also if the client has gone
@@ -207,7 +210,7 @@ func appendHistoryEntry(dst []byte, e *state.HistoryEntry) []byte {
 }
 
 // organisations answers GET /v1/organisations.
-func (s *Server) organisations(c echo.Context) error {
+func (s recordHandlers) organisations(c echo.Context) error {
 	r := c.Request()
 	q, fresh, err := readQuery(r, wire.ParamRole, wire.ParamName, wire.ParamDomain, wire.ParamLEI,
 		wire.ParamStatus, wire.ParamAfter, wire.ParamLimit)
@@ -226,7 +229,7 @@ func (s *Server) organisations(c echo.Context) error {
 }
 
 // renderOrganisations writes wire.OrganisationPage.
-func (s *Server) renderOrganisations(ctx context.Context, p *page, want state.OrganisationQuery) error {
+func (s recordHandlers) renderOrganisations(ctx context.Context, p *page, want state.OrganisationQuery) error {
 	p.body = append(p.body, `{"organisations":[`...)
 	now := s.now()
 	looked, first := 0, true

@@ -13,7 +13,7 @@ import (
 const paramEarlier = "earlier"
 
 // private answers POST /v1/records/{did}/private: a holder reads all her strands. The answer passes no cache.
-func (s *Server) private(c echo.Context) error {
+func (s recordHandlers) private(c echo.Context) error {
 	id, err := idParam(c)
 	if err != nil {
 		return err
@@ -56,7 +56,7 @@ func (s *Server) private(c echo.Context) error {
 }
 
 // readAsk reads the body and verifies its signature, as many at a time as there are processors.
-func (s *Server) readAsk(c echo.Context) (*registry.Ask, error) {
+func (s recordHandlers) readAsk(c echo.Context) (*registry.Ask, error) {
 	body, err := s.readSigned(c, wire.TypeStatement, wire.MaxStatement, nil)
 	if err != nil {
 		return nil, err

@@ -12,7 +12,7 @@ import (
 )
 
 // record answers GET /v1/records/{did}.
-func (s *Server) record(c echo.Context) error {
+func (s *resolveHandlers) record(c echo.Context) error {
 	did, err := didParam(c)
 	if err != nil {
 		return err
@@ -38,7 +38,7 @@ func (s *Server) record(c echo.Context) error {
 
 // recordAnswer returns the rendered record whose identifier is did. The error's kind is Invalid, NotFound,
 // Misdirected or Unavailable.
-func (s *Server) recordAnswer(r *http.Request, did string, fresh bool, hint registry.Country) (*rendered, error) {
+func (s *resolveHandlers) recordAnswer(r *http.Request, did string, fresh bool, hint registry.Country) (*rendered, error) {
 	if a, ok := s.cached(registry.ID(did), asRecord, fresh); ok {
 		s.metrics.hits.Inc()
 		return a, nil

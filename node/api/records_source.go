@@ -16,7 +16,7 @@ import (
 
 // records is where a Server finds what it renders: in the state of a node, or with a resolver.
 type records interface {
-	// readBarrier is Server.readBarrier. open is the same for a read without options, but returns false instead of waiting.
+	// readBarrier is localState.readBarrier. open is the same for a read without options, but returns false instead of waiting.
 	readBarrier(context.Context, freshness) (asOf, error)
 	open() (asOf, bool)
 	asOf() asOf
@@ -31,7 +31,7 @@ type records interface {
 	current(*rendered) bool
 
 	// lines writes the answer to a batch, of which how has fresh and hint. An error means that it is incomplete.
-	lines(c echo.Context, ids []string, how wanted, w *stream, memory *limit.Hold) error
+	lines(b batchResolver, c echo.Context, ids []string, how wanted, w *stream, memory *limit.Hold) error
 }
 
 // wanted is a record at one of its versions.
@@ -57,7 +57,7 @@ func parseHint(q url.Values) (registry.Country, error) {
 }
 
 // ownRecords are those of a node.
-type ownRecords struct{ *Server }
+type ownRecords struct{ *localState }
 
 func (o ownRecords) open() (asOf, bool) {
 	if o.cluster.Bounded() != nil {
@@ -80,6 +80,6 @@ func (o ownRecords) view(_ *http.Request, w wanted) (*state.View, error) {
 
 func (o ownRecords) current(a *rendered) bool { return o.state.Current(a.stamp) }
 
-func (o ownRecords) lines(c echo.Context, ids []string, _ wanted, w *stream, _ *limit.Hold) error {
-	return o.resolveAll(c.Request().Context(), ids, w, requestID(c))
+func (o ownRecords) lines(b batchResolver, c echo.Context, ids []string, _ wanted, w *stream, _ *limit.Hold) error {
+	return b.resolveAll(c.Request().Context(), ids, w, requestID(c))
 }

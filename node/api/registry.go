@@ -23,8 +23,11 @@ import (
 //go:embed openapi.yaml
 var openAPI []byte
 
+// statusHandlers describe the registry, its root zone, and whether this node is ready.
+type statusHandlers struct{ *localState }
+
 // registry answers GET /.well-known/dcann-registry with the registry's country, keys, policy and limits.
-func (s *Server) registry(c echo.Context) error {
+func (s statusHandlers) registry(c echo.Context) error {
 	if _, err := query(c.Request()); err != nil {
 		return err
 	}
@@ -63,11 +66,11 @@ func texts(keys []jws.Multikey) []string {
 }
 
 // live answers GET /livez. Any answer means that this process serves requests.
-func (s *Server) live(c echo.Context) error { return text(c, "ok\n") }
+func (s *frame) live(c echo.Context) error { return text(c, "ok\n") }
 
 // ready answers GET /readyz: whether this node is ready for requests, and if not, why. A node without a
 // policy is not ready, because it would refuse most requests.
-func (s *Server) ready(c echo.Context) error {
+func (s statusHandlers) ready(c echo.Context) error {
 	if err := s.cluster.Ready(); err != nil {
 		return notReady(err)
 	}
@@ -104,15 +107,6 @@ func notReady(why error) error {
 	return unready
 }
 
-// noPolicy returns the reason why this node has no policy. A node that has not caught up may lack the policy
-// that is in force. A node without free disk space cannot write the first policy.
-func (s *Server) noPolicy() error {
-	if err := cmp.Or(s.cluster.Ready(), s.cluster.Space()); err != nil {
-		return notReady(err)
-	}
-	return registry.Errorf(registry.Unavailable, "not ready: the registry's first policy is being written")
-}
-
 // openAPIs returns the answers to GET /openapi.yaml, by content coding.
 var openAPIs = sync.OnceValues(func() (map[string]*rendered, error) {
 	answers := make(map[string]*rendered)
@@ -134,7 +128,7 @@ var openAPIs = sync.OnceValues(func() (map[string]*rendered, error) {
 })
 
 // openAPI answers GET /openapi.yaml.
-func (s *Server) openAPI(c echo.Context) error {
+func (s *resolveHandlers) openAPI(c echo.Context) error {
 	answers, err := openAPIs()
 	if err != nil {
 		return err
@@ -154,7 +148,7 @@ func text(c echo.Context, body string) error {
 }
 
 // serveMetrics answers GET /metrics in the format of Prometheus.
-func (s *Server) serveMetrics() echo.HandlerFunc {
+func (s *frame) serveMetrics() echo.HandlerFunc {
 	serve := echo.WrapHandler(promhttp.HandlerFor(s.config.Metrics, promhttp.HandlerOpts{}))
 	return func(c echo.Context) error {
 		if wait := s.limits.scrapes.Take(s.limits.Source(c.Request()), 1, time.Now()); wait > 0 {

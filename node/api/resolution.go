@@ -27,9 +27,16 @@ var representations = [...]struct {
 
 var valueVaryAccept = []string{"Accept"}
 
+// resolveHandlers do the main job of a node and of a resolver: they answer for one identifier, from the cache if they can.
+type resolveHandlers struct {
+	*frame
+	records records
+	cache   *cache // nil: nothing is cached
+}
+
 // identifier answers GET /1.0/identifiers/{did}: DID Resolution and dereferencing (W3C DID Resolution v1). It
 // begins with the hot path: a plain DID whose answer is in the cache.
-func (s *Server) identifier(c echo.Context) error {
+func (s *resolveHandlers) identifier(c echo.Context) error {
 	r := c.Request()
 	target := identifierText(r)
 	if as, ok := quickAccept(r.Header["Accept"]); ok && r.URL.RawQuery == "" {
@@ -45,7 +52,7 @@ func (s *Server) identifier(c echo.Context) error {
 
 // postIdentifier answers POST /1.0/identifiers/{did}. It does what identifier does, with options from a JSON
 // body. The request may lack a Content-Type, as in the specification's examples.
-func (s *Server) postIdentifier(c echo.Context) error {
+func (s *resolveHandlers) postIdentifier(c echo.Context) error {
 	r := c.Request()
 	body, err := s.readBody(c, wire.MaxOptions, nil)
 	if err != nil {
@@ -60,14 +67,14 @@ func (s *Server) postIdentifier(c echo.Context) error {
 }
 
 // identifierMissing answers the path that has neither a DID nor the slash before it.
-func (s *Server) identifierMissing(c echo.Context) error { return s.resolve(c, "", nil) }
+func (s *resolveHandlers) identifierMissing(c echo.Context) error { return s.resolve(c, "", nil) }
 
 // identifierText returns the rest of the path after the prefix, decoded once. It is a DID, or a whole DID URL
 // that was encoded to fit into a path.
 func identifierText(r *http.Request) string { return r.URL.Path[len(wire.PathIdentifiers):] }
 
 // resolve answers a DID or a DID URL. body holds options in addition to the ones in the query.
-func (s *Server) resolve(c echo.Context, target string, body []byte) error {
+func (s *resolveHandlers) resolve(c echo.Context, target string, body []byte) error {
 	r := c.Request()
 	req, rerr := parseResolution(target, r.URL.RawQuery, body, r.Header["Accept"])
 	if rerr != nil {
@@ -91,7 +98,7 @@ func (s *Server) resolve(c echo.Context, target string, body []byte) error {
 	return err
 }
 
-func (s *Server) answer(c echo.Context, req *resolution) (err error) {
+func (s *resolveHandlers) answer(c echo.Context, req *resolution) (err error) {
 	defer recovered(&err)
 	at, err := s.records.readBarrier(c.Request().Context(), req.fresh)
 	if err != nil {

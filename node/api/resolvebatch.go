@@ -49,8 +49,11 @@ func putBuffer(b *[]byte) {
 	}
 }
 
+// batchResolver answers for many identifiers in one request.
+type batchResolver struct{ *resolveHandlers }
+
 // resolveBatch answers POST /v1/resolve.
-func (s *Server) resolveBatch(c echo.Context) error {
+func (s batchResolver) resolveBatch(c echo.Context) error {
 	r := c.Request()
 	if err := expectType(r, wire.TypeJSON); err != nil {
 		return err
@@ -97,7 +100,7 @@ func (s *Server) resolveBatch(c echo.Context) error {
 	w.header()["Content-Type"] = valueNDJSON
 	w.header()["Cache-Control"] = valueNoStore
 	at.put(w.header())
-	return s.records.lines(c, ids, wanted{fresh: fresh.level == wire.Linearizable, hint: hint}, w, &memory)
+	return s.records.lines(s, c, ids, wanted{fresh: fresh.level == wire.Linearizable, hint: hint}, w, &memory)
 }
 
 // parseIdentifiers reads a JSON array of strings, at most wire.MaxResolve. Identifiers need no escapes, so it
@@ -166,7 +169,7 @@ func space(s string, i int) int {
 // resolveAll renders the lines of all ids and writes them in order, until the client has gone. It returns
 // when all goroutines that it started have ended. An error means that the answer is incomplete. request is
 // the request's ID, for the log.
-func (s *Server) resolveAll(ctx context.Context, ids []string, w *stream, request string) error {
+func (s batchResolver) resolveAll(ctx context.Context, ids []string, w *stream, request string) error {
 	width := min(batchWidth, (len(ids)+chunkSize-1)/chunkSize)
 	work, order := make(chan *chunk), make(chan *chunk, width+chunkAhead)
 	turns := make(chan struct{}, width+chunkAhead) // one for each chunk that may be begun now
@@ -216,7 +219,7 @@ func (s *Server) resolveAll(ctx context.Context, ids []string, w *stream, reques
 }
 
 // writeInOrder writes the chunks. For each that the reader takes, two more may be begun.
-func (s *Server) writeInOrder(ctx context.Context, order <-chan *chunk, turns chan<- struct{}, w *stream, request string) error {
+func (s batchResolver) writeInOrder(ctx context.Context, order <-chan *chunk, turns chan<- struct{}, w *stream, request string) error {
 	for part := range order {
 		w.untimed(func() { <-part.done })
 		err := w.write(*part.out)
@@ -240,7 +243,7 @@ func (s *Server) writeInOrder(ctx context.Context, order <-chan *chunk, turns ch
 }
 
 // renderChunk renders the next lines of part, up to chunkBytes.
-func (s *Server) renderChunk(part *chunk, request string) {
+func (s batchResolver) renderChunk(part *chunk, request string) {
 	s.workers <- struct{}{} // limits all batches together, so that other requests get their turn
 	defer func() { <-s.workers }()
 	defer s.strain.rest(time.Now())
@@ -252,7 +255,7 @@ func (s *Server) renderChunk(part *chunk, request string) {
 
 // appendResolved writes one line (wire.ResolveLine). A panic becomes the error of that line, because it would
 // otherwise end the process in this goroutine. Only a resolver needs r and how.
-func (s *Server) appendResolved(dst []byte, r *http.Request, did string, how wanted, request string) (out []byte) {
+func (s batchResolver) appendResolved(dst []byte, r *http.Request, did string, how wanted, request string) (out []byte) {
 	start := len(dst)
 	defer func() {
 		if p := recover(); p != nil {
@@ -284,7 +287,7 @@ func (s *Server) appendResolved(dst []byte, r *http.Request, did string, how wan
 }
 
 // appendRefused writes the line of an identifier for which there is no record to show.
-func (s *Server) appendRefused(dst []byte, did, request string, err error) []byte {
+func (s batchResolver) appendRefused(dst []byte, did, request string, err error) []byte {
 	problem := s.lineProblem(request, err)
 	if len(did) > maxEcho {
 		did = did[:maxEcho]

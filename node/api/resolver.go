@@ -45,18 +45,17 @@ const (
 // NewResolver returns the server of a resolver (DESIGN 14). It has a node's routes for DID Resolution,
 // records, their bundles, batches and monitoring.
 func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, error) {
-	s, err := newBase(config, log)
-	if err != nil {
-		return nil, err
-	}
 	positive(&rc.Deadline, DefaultDeadline)
-	p := &provedRecords{server: s, ResolverConfig: rc}
+	p := &provedRecords{frame: newFrame(config, log), ResolverConfig: rc}
 	if positive(&rc.MissesPerSecond, DefaultMissesPerSecond); rc.MissesPerSecond > 0 {
 		p.misses = limit.NewRates(float64(rc.MissesPerSecond), float64(missesAtOnce*rc.MissesPerSecond))
 	}
+	s, err := newBase(p.frame, p, p.ready)
+	if err != nil {
+		return nil, err
+	}
 	s.metrics.limited.WithLabelValues("misses")
-	s.records = p
-	s.registerReads(p.ready)
+	s.metrics.inUse("lines", func() float64 { return 0 }) // it takes no writes
 	s.route([]string{http.MethodGet, http.MethodHead}, wire.PathRecords+":did"+wire.SuffixBundle, p.bundle).vary = valueVaryCoding
 	for _, path := range []string{"/v1/*", wire.PathRecords + ":did/*"} {
 		s.echo.RouteNotFound(path, func(echo.Context) error {
@@ -73,7 +72,7 @@ const missesAtOnce = 120
 // provedRecords are those of a resolver.
 type provedRecords struct {
 	ResolverConfig
-	server *Server
+	frame  *frame
 	misses *limit.Rates
 }
 
@@ -96,7 +95,7 @@ func (p *provedRecords) readBarrier(_ context.Context, f freshness) (asOf, error
 
 func (p *provedRecords) open() (asOf, bool)       { return asOf{}, true }
 func (p *provedRecords) asOf() asOf               { return asOf{} }
-func (p *provedRecords) now() registry.Millis     { return registry.MillisOf(p.server.config.Clock.Now()) }
+func (p *provedRecords) now() registry.Millis     { return registry.MillisOf(p.frame.config.Clock.Now()) }
 func (p *provedRecords) current(a *rendered) bool { return a.proof.Current() }
 
 func (p *provedRecords) view(r *http.Request, w wanted) (*state.View, error) {
@@ -136,11 +135,11 @@ func resolverRefusal(id registry.ID, err error) error {
 
 // miss counts a question to a registry. The error's kind is Quota.
 func (p *provedRecords) miss(r *http.Request) error {
-	wait := p.misses.Take(p.server.limits.Source(r), 1, time.Now())
+	wait := p.misses.Take(p.frame.limits.Source(r), 1, time.Now())
 	if wait == 0 {
 		return nil
 	}
-	p.server.metrics.limited.WithLabelValues("misses").Inc()
+	p.frame.metrics.limited.WithLabelValues("misses").Inc()
 	return &registry.Error{Kind: registry.Quota, RetryAfter: wait,
 		Detail: "this address has asked for too many identifiers that are not in the resolver's cache"}
 }
@@ -196,7 +195,7 @@ type line struct {
 	done chan struct{}
 }
 
-func (p *provedRecords) lines(c echo.Context, ids []string, how wanted, w *stream, memory *limit.Hold) error {
+func (p *provedRecords) lines(b batchResolver, c echo.Context, ids []string, how wanted, w *stream, memory *limit.Hold) error {
 	if err := memory.Resize(int(memory.Size()) + len(ids)*batchKeeps); err != nil {
 		return err
 	}
@@ -222,7 +221,7 @@ func (p *provedRecords) lines(c echo.Context, ids []string, how wanted, w *strea
 				for n := int(taken.Add(1)); n <= len(group); n = int(taken.Add(1)) {
 					i := group[n-1]
 					if ctx.Err() == nil {
-						lines[i].text = p.server.appendResolved(nil, r, ids[i], how, request)
+						lines[i].text = b.appendResolved(nil, r, ids[i], how, request)
 					}
 					if size := int64(len(lines[i].text)); kept.Add(size) > int64(len(ids)*batchKeeps) {
 						lines[i].text = nil
@@ -242,7 +241,7 @@ func (p *provedRecords) lines(c echo.Context, ids []string, how wanted, w *strea
 	for i := range lines {
 		w.untimed(func() {
 			if <-lines[i].done; lines[i].text == nil { // it is in the cache now
-				out = p.server.appendResolved(out, r, ids[i], wanted{hint: how.hint}, request)
+				out = b.appendResolved(out, r, ids[i], wanted{hint: how.hint}, request)
 			}
 		})
 		kept.Add(-int64(len(lines[i].text)))

@@ -46,12 +46,12 @@ func (p *provedRecords) bundle(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	answer := &page{body: b.JSON(), memory: limit.Hold{Of: p.server.limits.memory, From: p.server.limits.Source(r)}}
+	answer := &page{body: b.JSON(), memory: limit.Hold{Of: p.frame.limits.memory, From: p.frame.limits.Source(r)}}
 	defer answer.memory.Release()
 	if err := answer.memory.Resize(len(answer.body)); err != nil {
 		return err
 	}
-	return answer.send(c, p.server, asOf{staleness: stalenessValue(time.Duration(p.now()-b.Seal.Time)*time.Millisecond, true)})
+	return answer.send(c, p.frame, asOf{staleness: stalenessValue(time.Duration(p.now()-b.Seal.Time)*time.Millisecond, true)})
 }
 
 // pageFrom returns the page that begins after so many entries. The error's kind is Conflict if there is none.

@@ -93,7 +93,7 @@ func newBorder(t *testing.T, misses int) *border {
 func (b *border) ask(t *testing.T, path string, ids ...registry.ID) answer {
 	t.Helper()
 	for _, f := range []*fixture{b.home, b.abroad} {
-		f.awaitPublished(t.Context(), f.store.NextPosition())
+		f.writes.awaitPublished(t.Context(), f.store.NextPosition())
 	}
 	method, body := http.MethodGet, []byte(nil)
 	if ids != nil {
@@ -154,7 +154,7 @@ func TestAResolverKeepsNothingRenderedThatItKnowsBetter(t *testing.T) {
 			b.failure.Store(resolver.Kind(""))
 			testkit.Eventually(t, "the rendered answer is kept", func() bool {
 				b.ask(t, path).want(t, http.StatusOK)
-				_, kept := b.resolver.cached(alice.id, asRecord, false)
+				_, kept := b.resolver.resolves.cached(alice.id, asRecord, false)
 				return kept
 			})
 		}

@@ -23,9 +23,25 @@ type route struct {
 	unlimited bool     // for monitoring: does not count towards the limits on requests and memory
 }
 
+// router passes requests to their handlers, and answers the handlers' errors (errors.go).
+type router struct {
+	*frame
+	echo          *echo.Echo
+	routes        []*route
+	asOf          func() asOf
+	logUnanswered bool // false in a resolver, which logs the failures of countries by itself, without identifiers
+}
+
+func newRouter(f *frame, at func() asOf) *router {
+	r := &router{frame: f, echo: echo.New(), asOf: at}
+	r.echo.HideBanner, r.echo.HidePort = true, true
+	r.echo.HTTPErrorHandler = r.fail
+	return r
+}
+
 // route registers handle under path. wrap does here, once, what middleware does elsewhere, because echo
 // builds its chain of middleware anew for every request.
-func (s *Server) route(methods []string, path string, handle echo.HandlerFunc) *route {
+func (s *router) route(methods []string, path string, handle echo.HandlerFunc) *route {
 	r := &route{name: path, methods: methods, handle: handle, metrics: s.metrics.route(path)}
 	s.routes = append(s.routes, r)
 	wrapped := s.wrap(r)
@@ -37,7 +53,7 @@ func (s *Server) route(methods []string, path string, handle echo.HandlerFunc) *
 }
 
 // wrap adds to a handler what every request needs: limits, error answers and metrics.
-func (s *Server) wrap(rt *route) echo.HandlerFunc {
+func (s *router) wrap(rt *route) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		start := time.Now()
 		if id := c.Request().Header["X-Request-Id"]; id != nil {
@@ -60,7 +76,7 @@ func (s *Server) wrap(rt *route) echo.HandlerFunc {
 
 // guarded runs the handler unless the client is over a limit. A panic is a defect of the server, and becomes
 // an internal error.
-func (s *Server) guarded(c echo.Context, rt *route) (err error) {
+func (s *router) guarded(c echo.Context, rt *route) (err error) {
 	defer recovered(&err)
 	if rt.unlimited {
 		return rt.handle(c)
@@ -88,7 +104,7 @@ const announcedKey = "announced"
 
 // withBody handles a request with a body, which may never arrive. Until it has arrived, the request counts
 // only as announcedBytes. So clients that announce bodies but send none do not use up the memory budget.
-func (s *Server) withBody(c echo.Context, rt *route, from limit.Source) error {
+func (s *router) withBody(c echo.Context, rt *route, from limit.Source) error {
 	h := &limit.Hold{Of: s.limits.memory, From: from}
 	if err := h.Resize(announcedBytes); err != nil {
 		return err
@@ -101,7 +117,7 @@ func (s *Server) withBody(c echo.Context, rt *route, from limit.Source) error {
 // preflight answers the question that a browser asks before a request to another origin. Every origin may
 // read. Every origin may also write, because writes are signed, and no browser adds anything that would
 // authorise them.
-func (s *Server) preflight(path string) echo.HandlerFunc {
+func (s *router) preflight(path string) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		var methods []string
 		for _, r := range s.routes {
@@ -133,7 +149,7 @@ var (
 	valueNDJSON     = []string{wire.TypeNDJSON}
 )
 
-// common sets the headers that nearly all answers have. Server.send sets them itself, except nosniff.
+// common sets the headers that nearly all answers have. resolveHandlers.send sets them itself, except nosniff.
 func common(h http.Header) {
 	h["Access-Control-Allow-Origin"] = valueAnyOrigin
 	h["Access-Control-Expose-Headers"] = valueExposed

@@ -117,7 +117,7 @@ func TestAStreamGoesPastSeals(t *testing.T) {
 		last := wire.CursorAt(f.store.Incarnations().Present().Number, f.store.NextPosition()-1)
 		d.create(t)
 		w.event()
-		if f.toldAlready(&eventQuery{after: last, limit: math.MaxInt}) == nil {
+		if f.Server.events.toldAlready(&eventQuery{after: last, limit: math.MaxInt}) == nil {
 			t.Error("the stream has not asked for what comes after the last seal")
 		}
 		beats := 0

@@ -40,10 +40,10 @@ func (r *slowReader) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// busy returns a server that can only compress answers and render batches. It rests after each piece of
+// busy returns a frame that can only compress answers and render batches. It rests after each piece of
 // this work.
-func busy(rest time.Duration) *Server {
-	return &Server{
+func busy(rest time.Duration) *frame {
+	return &frame{
 		config:  Config{WriteTimeout: wire.WriteTimeout, Clock: clock.Machine{}},
 		packing: make(chan struct{}, 1),
 		workers: make(chan struct{}, 1),
@@ -101,10 +101,8 @@ func TestSlowReaders(t *testing.T) {
 // next lines.
 func TestReadersWaitForABusyNode(t *testing.T) {
 	t.Parallel()
-	f := newServer(t, setting{})
 	synctest.Test(t, func(t *testing.T) {
 		s := busy(2 * wire.WriteTimeout)
-		s.state = f.state
 		reader := &slowReader{ResponseRecorder: httptest.NewRecorder()}
 		c := echo.New().NewContext(httptest.NewRequest(http.MethodPost, "/", nil), reader)
 		order := make(chan *chunk, 2)
@@ -115,7 +113,7 @@ func TestReadersWaitForABusyNode(t *testing.T) {
 			order <- part
 		}
 		close(order)
-		err := s.writeInOrder(t.Context(), order, nil, newStream(c, wire.WriteTimeout), "")
+		err := (batchResolver{&resolveHandlers{frame: s}}).writeInOrder(t.Context(), order, nil, newStream(c, wire.WriteTimeout), "")
 		if err != nil || reader.lost {
 			t.Errorf("%v, cut off %t", err, reader.lost)
 		}

@@ -54,9 +54,9 @@ func TestWorkTakesTurns(t *testing.T) {
 			{f.paging, http.MethodGet, wire.PathOrganisations, "", nil, http.StatusOK},
 			{f.paging, http.MethodGet, wire.HistoryPath(p.id, nil, 0), "", nil, http.StatusOK},
 			{f.packing, http.MethodGet, wire.HistoryPath(p.id, nil, 0), "", nil, http.StatusOK},
-			{f.telling, http.MethodGet, events, "", nil, http.StatusOK},
+			{f.Server.events.telling, http.MethodGet, events, "", nil, http.StatusOK},
 			{f.parsing, http.MethodPost, wire.PathOperations, wire.TypeOperation, []byte("no operation"), http.StatusBadRequest},
-			{f.lines, http.MethodPost, wire.PathBatch, wire.TypeNDJSON, fmt.Appendf(nil, "%q\n", forged), http.StatusOK},
+			{f.writes.lines, http.MethodPost, wire.PathBatch, wire.TypeNDJSON, fmt.Appendf(nil, "%q\n", forged), http.StatusOK},
 		} {
 			free := taken(c.turns)
 			req, err := http.NewRequestWithContext(t.Context(), c.method, f.url+c.path, bytes.NewReader(c.body))
@@ -95,8 +95,8 @@ func TestWorkTakesTurns(t *testing.T) {
 }
 
 // onlyPages returns a server that can only wait for the turn of a page.
-func onlyPages() *Server {
-	return &Server{paging: make(chan struct{}, 1), limits: newLimits(Config{}, newMetrics(prometheus.NewRegistry()))}
+func onlyPages() *frame {
+	return &frame{paging: make(chan struct{}, 1), limits: newLimits(Config{}, newMetrics(prometheus.NewRegistry()))}
 }
 
 // TestWhoHangsUpLosesTheTurn checks that nothing is rendered for a client that has gone.
@@ -143,11 +143,10 @@ func TestLinesOfOneBatch(t *testing.T) {
 	const all = 2 * batchWindow
 	body := bytes.Repeat(fmt.Appendf(nil, "%q\n", op.Bytes()), all)
 	synctest.Test(t, func(t *testing.T) {
-		s := &Server{
+		s := newWriteHandlers(&localState{
 			cluster: &faulty{fault: registry.Errorf(registry.Unavailable, "no leader")},
-			limits:  newLimits(Config{}.withDefaults(), newMetrics(prometheus.NewRegistry())),
-			parsing: make(chan struct{}, 1), lines: make(chan struct{}, batchLines),
-		}
+			frame:   &frame{limits: newLimits(Config{}.withDefaults(), newMetrics(prometheus.NewRegistry())), parsing: make(chan struct{}, 1)},
+		})
 		free := taken(s.parsing)
 		c := echo.New().NewContext(httptest.NewRequest(http.MethodPost, wire.PathBatch, bytes.NewReader(body)), httptest.NewRecorder())
 		answered := make(chan int)
@@ -175,7 +174,7 @@ func TestAStreamThatWaitsForItsTurn(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newServer(t, setting{api: func(c *Config) { c.Heartbeat = 5 * time.Millisecond }})
-		taken(f.telling)
+		taken(f.Server.events.telling)
 		w := f.followEvents(wire.PathEvents)
 		w.next(func(line string) bool { return line == "" })
 		go f.Server.Close()

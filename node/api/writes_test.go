@@ -342,7 +342,7 @@ func (f *fixture) breakState() {
 	if err != nil || closed.Close() != nil {
 		f.Fatal(err)
 	}
-	f.Server.state = closed
+	f.writes.state = closed
 }
 
 // TestResolutionFailureIsLogged checks that DID Resolution tells only a code for an internal error, and that

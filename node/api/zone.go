@@ -11,7 +11,7 @@ import (
 )
 
 // zoneFile answers GET /zone/… with a file of the root zone that this node has followed (DESIGN 14).
-func (s *Server) zoneFile(c echo.Context) error {
+func (s statusHandlers) zoneFile(c echo.Context) error {
 	r := c.Request()
 	if _, err := query(r); err != nil {
 		return err
