@@ -194,7 +194,10 @@ func TestClosingStrandsNothing(t *testing.T) {
 		d.phone.fails(cli.ExitUnavailable, "Next Vault may keep files of yours", closing...)
 		d.reads(d.grant, "shoes")
 		d.next.disturb(nil)
-		d.old.before(http.MethodGet, "/z", func() { d.laptop.put("purchases/late", "late") })
+		d.old.before(http.MethodGet, "/z", func() {
+			d.laptop.must("vault", "add", "purchases", "--class", purchases) // ends the freeze
+			d.laptop.put("purchases/late", "late")
+		})
 		d.phone.fails(cli.ExitUnavailable, "purchases/late has changed since the copy", closing...)
 
 		d.old.disturb(eachAnswerLostOnce())

@@ -4,17 +4,15 @@ package main
 
 import (
 	"bytes"
-	"errors"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/registry/vault"
-	"github.com/dcann/dcann/resolver/gate/storage/boltdb"
 )
 
 // The first tier has a sample of these stories, in holder_move_loss_test.go.
@@ -30,7 +28,7 @@ func reportsLoss(w http.ResponseWriter, r *http.Request, pass http.Handler) {
 	w.Header().Set("Content-Type", answer.Header().Get("Content-Type"))
 	w.WriteHeader(answer.Code)
 	_, _ = w.Write(bytes.Replace(answer.Body.Bytes(), []byte(`"places":`),
-		[]byte(`"lost":[{"from":"2026-01-01T00:00:00Z","to":"2026-01-02T00:00:00Z"}],"places":`), 1))
+		[]byte(`"lost":[{"from":"2026-01-01T00:00:00Z","to":"2026-06-11T00:00:00Z"}],"places":`), 1))
 }
 
 func TestAMoveKeepsCopiesOfWhatTheOldVaultHasLost(t *testing.T) {
@@ -40,9 +38,10 @@ func TestAMoveKeepsCopiesOfWhatTheOldVaultHasLost(t *testing.T) {
 			virtually(t, func(t *testing.T) {
 				d := newTwoDevices(t)
 				d.laptop.put("purchases/2026.json", "boots")
-				d.laptop.put("purchases/lost", "precious")
+				d.laptop.put("purchases/lost", "draft")
 				d.laptop.copiesOnly(d.next)
 				d.phone.put("purchases/2026.json", "shoes")
+				d.phone.put("purchases/lost", "precious")
 				d.phone.must("vault", "rm", "purchases/lost")
 				d.old.disturb(reportsLoss)
 				d.laptop.must(append(d.move(), flag)...)
@@ -57,22 +56,11 @@ func TestAMoveKeepsCopiesOfWhatTheOldVaultHasLost(t *testing.T) {
 func TestAStrandReturnsFromAVaultThatWentBackIntoItsMove(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
-		file := filepath.Join(t.TempDir(), "rows")
-		startOn := func(path string) {
-			rows, err := boltdb.Open(path)
-			d.check(err)
-			t.Cleanup(func() { rows.Close() })
-			d.next.config.Rows = rows
-			d.start(d.next)
-		}
-		startOn(file)
+		snapshot, restore := d.withSnapshots(d.next)
 		d.laptop.copiesOnly(d.next)
-		d.check(d.next.gate.Load().Close())
-		snapshot, err := os.ReadFile(file)
-		d.check(errors.Join(err, os.WriteFile(file+".snapshot", snapshot, 0o600)))
-		d.start(d.next)
+		snapshot()
 		d.laptop.must(d.move()...)
-		startOn(file + ".snapshot")
+		restore()
 		d.phone.put("purchases/since", "since")
 
 		d.phone.fails(cli.ExitOK, "the strand is at Old Vault again", "vault", "undelete", "purchases")
@@ -190,5 +178,44 @@ func TestAMoveGoesOnPastAFileThatAnEarlierGateCannotRead(t *testing.T) {
 		d.old.disturb(nil) // the provider restores it
 		d.laptop.must(d.move()...)
 		d.laptop.prints("missing", "vault", "get", "purchases/0-missing")
+	})
+}
+
+func TestUndeleteNoticesASnapshotFromAnyStepOfAMove(t *testing.T) {
+	t.Parallel()
+	for n, more := int32(1), true; more; n++ {
+		more = false
+		t.Run(fmt.Sprint(n), func(t *testing.T) {
+			inBubble(t, func(t *testing.T) { more = goesBackIntoAMove(t, n) })
+		})
+	}
+}
+
+func TestARepeatedMoveFetchesWhatTheNewVaultHasLost(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		snapshot, restore := d.withSnapshots(d.next)
+		d.laptop.copiesOnly(d.next)
+		snapshot()
+		d.laptop.must(d.move()...)
+		restore()
+		d.next.disturb(reportsLoss)
+		d.laptop.must(d.move()...)
+		d.phone.prints("z", "vault", "get", "purchases/z")
+	})
+}
+
+func TestAMoveFromAnEmptyUpstreamKeepsItsCopies(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		first, second := m.vault("First Vault"), m.vault("Second Vault")
+		root := m.beforeUpstream(first)
+		p, _ := m.alice(first)
+		p.put("purchases/2026.json", "boots")
+		p.copiesOnly(second)
+		m.change(root, "boots", "")
+		m.change(root, "z", "")
+		p.fails(cli.ExitOK, "may not be your last version", "strand", "move", "purchases", "--to", second.id, "--yes")
+		p.prints("boots", "vault", "get", "purchases/2026.json.conflict-40cafc18")
 	})
 }

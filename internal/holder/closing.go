@@ -24,9 +24,9 @@ type Closing struct {
 	exports     *Exports
 }
 
-// Close revokes all grants, writes her copy to path, deletes all places, and deactivates the passport. It can be repeated.
-// It deletes nothing unless the copy is whole. With abandon, it gives up silent vaults and damaged files, but no file
-// that a vault has only failed to send.
+// Close freezes all places, revokes all grants, writes her copy to path, deletes the places, and deactivates the passport. It
+// can be repeated. It deletes nothing unless the copy is whole. With abandon, it gives up silent vaults and damaged files, but
+// no file that a vault has only failed to send.
 func (cl *Closing) Close(ctx context.Context, path string, abandon bool) (*Copy, error) {
 	if cl.record.ended { // the answer to the deactivation may have been lost
 		return nil, cl.deactivate(ctx)
@@ -46,6 +46,11 @@ func (cl *Closing) Close(ctx context.Context, path string, abandon bool) (*Copy,
 	if err := cl.device.agree(cl.inWords(ctx, places, path), "Do you want that?"); err != nil {
 		return nil, err
 	}
+	frozen := frozenPlaces{}
+	defer cl.unfreeze(ctx, places, frozen)
+	if err := cl.freeze(ctx, places, frozen); err != nil {
+		return nil, err
+	}
 	if err := cl.revokeAll(ctx); err != nil { // first, so that nothing is appended after the copy, and it has the endings
 		return nil, err
 	}
@@ -60,7 +65,7 @@ func (cl *Closing) Close(ctx context.Context, path string, abandon bool) (*Copy,
 		return made, fmt.Errorf("your grants are revoked, but nothing is deleted, since the copy is not whole: %w", err)
 	}
 	for _, place := range slices.Backward(places) { // a repeat may know a later vault only from the place at an earlier one
-		if err := cl.delete(ctx, place, e.Strand(place.as)); err != nil {
+		if err := cl.delete(ctx, place, e.Strand(place.as), frozen); err != nil {
 			return made, err
 		}
 	}
@@ -158,12 +163,14 @@ func (cl *Closing) revokeAll(ctx context.Context) error {
 	return nil
 }
 
-// delete deletes a place, unless another device has written there since the copy.
-func (cl *Closing) delete(ctx context.Context, place source, saved *copyfile.Strand) error {
+// delete deletes a place, unless another device has written there since the copy. An earlier gate cannot freeze a
+// place, and an edit of the strand ends a freeze.
+func (cl *Closing) delete(ctx context.Context, place source, saved *copyfile.Strand, frozen frozenPlaces) error {
 	f, err := cl.gates.folder(ctx, place.Strand)
 	if err != nil {
 		return err
 	}
+	var size int64
 	if saved.Incomplete == "" { // otherwise she has given up what the copy lacks
 		files, err := f.files(ctx)
 		if err != nil {
@@ -174,6 +181,7 @@ func (cl *Closing) delete(ctx context.Context, place source, saved *copyfile.Str
 			copied[file.Name] = file
 		}
 		for _, now := range files {
+			size += now.Size
 			was, ok := copied[now.Name]
 			same := ok && (now.SHA256 == was.SHA256 || now.SHA256 == "" && now.Modified.Equal(was.Modified))
 			if !same && !slices.Contains(saved.Missing, now.Name) {
@@ -182,8 +190,15 @@ func (cl *Closing) delete(ctx context.Context, place source, saved *copyfile.Str
 			}
 		}
 	}
+	delete(frozen, endOf(place.Strand)) // it stays frozen, since a deletion without an answer may still take effect
 	if err := f.DeletePlace(ctx, place.ID, place.Path); err != nil {
+		cl.warnOfFreeze(place)
 		return err
+	}
+	if late, err := f.reopenIfWritten(ctx, size); err != nil {
+		return err
+	} else if late {
+		return registry.Errorf(registry.Unavailable, "%s has changed since the copy, so its place stays", place.ID)
 	}
 	cl.device.say("deleted %s at %s", place.ID, f.vault)
 	return nil

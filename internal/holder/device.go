@@ -109,7 +109,7 @@ func newPassport(rec *record) *Passport {
 	p.Consent = &Consent{dev, rec, orgs, gs, store, p.Grants, p.Links, p.Vaults}
 	p.Successors = &Successors{dev, orgs, gs, store, p.Grants, p.Revocations, p.Links, p.Consent}
 	p.Moves = &Moves{dev, rec, orgs, gs, p.Receipts, p.Grants, p.Revocations, p.Vaults, p.Links, p.Successors}
-	p.Exports = &Exports{dev, rec, gs, store, p.Receipts, p.Grants, nil}
+	p.Exports = &Exports{dev, rec, gs, store, p.Receipts, p.Grants, p.Trash, nil}
 	p.Rescues = &Rescues{dev, rec, orgs, gs, store, p.Receipts, p.Grants, p.Vaults, p.Successors}
 	p.Closing = &Closing{dev, rec, orgs, gs, p.Grants, p.Revocations, p.Exports}
 	p.Coalitions = &Coalitions{dev, rec, orgs, p.Grants, p.Revocations, p.Vaults, p.Consent}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -35,18 +34,23 @@ type Copy struct {
 type copyNote struct {
 	V    int   `json:"v"`
 	Last *Copy `json:"last"`
+
+	Deleted map[string]time.Time `json:"deleted,omitempty"` // when this device has deleted a file, by fileKey
 }
 
 func copyNotePath(dir wallet.Dir) string { return walletfile.Path(dir, "copy.json") }
 
 // LastCopy returns the last copy that this device has made, or nil.
 func LastCopy(dir wallet.Dir) (*Copy, error) {
-	var note copyNote
-	err := walletfile.Read(copyNotePath(dir), &note)
-	if errors.Is(err, fs.ErrNotExist) {
+	note, err := readCopyNote(dir)
+	return note.Last, err
+}
+
+func readCopyNote(dir wallet.Dir) (note copyNote, err error) {
+	if err = walletfile.Read(copyNotePath(dir), &note); errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
-	return note.Last, err
+	return note, err
 }
 
 // Age says in words how long ago a copy was made.
@@ -69,6 +73,7 @@ type Exports struct {
 	store    *grantStore
 	receipts *Receipts
 	grants   *Grants
+	trash    *Trash
 
 	// Progress is told how many bytes of a strand are copied. It may be nil.
 	Progress func(strand string, copied, total int64)
@@ -83,15 +88,14 @@ type source struct {
 // export is one copy in the making.
 type export struct {
 	*copyfile.Writer
-	path  string
-	older *copyfile.Index // of the copy that path has, or nil
-	gaps  error           // why the copy is not whole
+	path string
+	gaps error // why the copy is not whole
 
 	failed error // the first of those gaps that another attempt may not have
 }
 
 // Export writes a copy of all strands to path. A dead vault or a damaged file stops none of the others. If the copy at path
-// has something that the new one lacks, it stays, and the new one gets another name. Both are errors that come with a result.
+// has something that a vault seems to have lost, the new one gets another name. Both are errors that come with a result.
 func (ex *Exports) Export(ctx context.Context, path string) (*Copy, error) {
 	e, err := ex.begin(path)
 	if err != nil {
@@ -117,17 +121,12 @@ func (ex *Exports) Export(ctx context.Context, path string) (*Copy, error) {
 // begin refuses a path that has anything but a copy of her passport.
 func (ex *Exports) begin(path string) (e *export, err error) {
 	e = &export{path: path}
-	if _, err := os.Lstat(path); err == nil {
-		r, err := copyfile.Open(path)
-		if err == nil {
-			e.older, err = &r.Index, r.Close()
-		}
-		if err != nil || e.older.Passport != ex.device.Owner.Passport {
-			return nil, invalid("%s exists, and is no readable copy of your passport, so it is not written over: "+
-				"name another file", path)
-		}
+	if older, err := ex.openOlder(path); err == nil {
+		older.Close()
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
 	}
-	if e.Writer, err = copyfile.Create(filepath.Dir(path), ex.device.Owner.Passport, ex.device.Wallet.Now()); err != nil {
+	if e.Writer, err = copyfile.Create(path, ex.device.Owner.Passport, ex.device.Wallet.Now()); err != nil {
 		return nil, invalid("%s cannot be written: %v", path, err)
 	}
 	return e, nil
@@ -143,41 +142,25 @@ func (ex *Exports) write(ctx context.Context, e *export, sources []source) (*Cop
 	if err := errors.Join(ex.addGrants(ctx, e), ctx.Err()); err != nil {
 		return nil, err
 	}
-	if e.older != nil {
-		if lacks := e.Lacks(e.older); lacks != "" {
-			ex.device.say("WARNING: %s stays as it is, since it has %s, which the new copy lacks", e.path, lacks)
-			e.path = besides(e.path, e.Made)
-		}
-	}
-	if err := e.Commit(ctx, e.path); err != nil {
+	if err := ex.commit(ctx, e); err != nil {
 		return nil, err
 	}
 	made := &Copy{Made: e.Made, Whole: e.gaps == nil, Strands: len(e.Strands), Grants: len(e.Grants)}
-	made.File, _ = filepath.Abs(e.path) // the file is there, so the working directory is too
+	made.File, _ = filepath.Abs(e.path)           // the file is there, so the working directory is too
+	note, _ := readCopyNote(ex.device.Wallet.Dir) // a damaged note is replaced
 	for _, s := range e.Strands {
 		for _, f := range s.Files {
 			made.Files, made.Bytes = made.Files+1, made.Bytes+f.Size
+			delete(note.Deleted, fileKey(s.Strand, f.Name)) // she has stored it again
 		}
 	}
-	if last, _ := LastCopy(ex.device.Wallet.Dir); made.Whole || last == nil || !last.Whole || last.File == made.File {
-		if err := walletfile.Write(copyNotePath(ex.device.Wallet.Dir), copyNote{walletfile.Version, made}); err != nil {
+	if last := note.Last; made.Whole || last == nil || !last.Whole || last.File == made.File {
+		note.V, note.Last = walletfile.Version, made
+		if err := walletfile.Write(copyNotePath(ex.device.Wallet.Dir), note); err != nil {
 			ex.device.say("WARNING: the wallet has not noted this copy: %v", err)
 		}
 	}
 	return made, nil
-}
-
-// besides returns a free name next to path.
-func besides(path string, made time.Time) string {
-	ending := filepath.Ext(path)
-	stem := strings.TrimSuffix(path, ending) + made.Format(".20060102T150405Z")
-	name := stem + ending
-	for n := 2; ; n++ {
-		if _, err := os.Lstat(name); err != nil {
-			return name
-		}
-		name = fmt.Sprintf("%s-%d%s", stem, n, ending)
-	}
 }
 
 // addStrand copies a place. What the vault fails at becomes a gap. The error is one of this machine.
@@ -243,7 +226,8 @@ func (ex *Exports) addFile(ctx context.Context, e *export, s *copyfile.Strand, f
 	}
 	defer answer.Body.Close()
 	body := &failedReader{Reader: answer.Body}
-	err = e.AddFile(s, copyfile.File{Name: f.Name, Modified: f.Modified, Type: answer.Header.Get("Content-Type")}, body)
+	err = e.AddFile(s, copyfile.File{Name: f.Name, Modified: f.Modified, Stored: f.Stored,
+		Type: answer.Header.Get("Content-Type")}, body)
 	if unread = body.failure(); unread != nil {
 		return unread, nil
 	}

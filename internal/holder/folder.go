@@ -45,6 +45,45 @@ func (f folder) place(ctx context.Context) (_ vault.Place, exists bool, _ error)
 	return vault.Place{}, false, err
 }
 
+// deletedPlace finds the place among what its vault can bring back.
+func (f folder) deletedPlace(ctx context.Context) (_ vault.Deleted, found bool, _ error) {
+	all, err := f.Deleted(ctx)
+	for _, d := range all {
+		if d.Name == "" && d.Path == f.path {
+			return d, true, nil
+		}
+	}
+	return vault.Deleted{}, false, err
+}
+
+// deletedFiles returns the deleted versions of the place's files by name, oldest first.
+func (f folder) deletedFiles(ctx context.Context) (map[string][]vault.Deleted, error) {
+	all, err := f.Deleted(ctx)
+	if err != nil {
+		return nil, err
+	}
+	versions := map[string][]vault.Deleted{}
+	for _, d := range all {
+		if d.Path == f.path {
+			versions[d.Name] = append(versions[d.Name], d)
+		}
+	}
+	return versions, nil
+}
+
+// reopenIfWritten brings the place back if it was deleted with another size than was compared. An earlier gate cannot
+// freeze a place, so an upload can end between the comparison and the deletion.
+func (f folder) reopenIfWritten(ctx context.Context, compared int64) (late bool, _ error) {
+	if f.keepsMoves() {
+		return false, nil
+	}
+	d, _, err := f.deletedPlace(ctx)
+	if d.Size == 0 || d.Size == compared { // 0 with an upstream
+		return false, err
+	}
+	return true, f.Undelete(ctx, d.ID)
+}
+
 // files lists the place. It refuses a list that is not whole, since a move ends with a deletion.
 func (f folder) files(ctx context.Context) ([]vault.Item, error) {
 	files, omitted, err := f.Walk(ctx, f.path)
@@ -63,6 +102,14 @@ func (f folder) lossy(ctx context.Context, files []vault.Item) (bool, error) {
 	}
 	all, err := f.Holder(ctx)
 	return len(all.Lost) > 0, err
+}
+
+// mayLack is lossy for the whole list of a place. An upstream whose disk is not mounted lists nothing.
+func (f folder) mayLack(ctx context.Context, files []vault.Item) (bool, error) {
+	if len(files) == 0 && keepsNoDeleted(f.Session) {
+		return true, nil
+	}
+	return f.lossy(ctx, files)
 }
 
 // room returns what another vault needs for the files.

@@ -174,7 +174,9 @@ func (ms *Moves) between(ctx context.Context, from, to registry.Strand) (_ *move
 		return nil, err
 	}
 	note, err := readMoveFile(ms.device, from.ID)
-	if err == nil && endOf(note.From) == endOf(from) && (note.To.Provider == "" || note.To.Provider == to.Provider) {
+	// The note may be that of a move which another device has cancelled. The new place then has another path.
+	sameTarget := note.To.Provider == "" || note.To.Provider == to.Provider && (to.Path == "" || note.To.Path == to.Path)
+	if err == nil && endOf(note.From) == endOf(from) && sameTarget {
 		if note.Fresh {
 			m.fresh = note.To.Path
 		}
@@ -224,7 +226,7 @@ func (ms *Moves) begin(ctx context.Context, m *move, invitation string) (err err
 		return err
 	}
 	m.onlyCopies, err = ms.onlyCopies(ctx, m)
-	m.guard = func(ctx context.Context) error { return ms.stillAt(ctx, m.from) }
+	m.guard = func(ctx context.Context) error { return ms.record.stillAt(ctx, m.from) }
 	return err
 }
 
@@ -241,11 +243,11 @@ func (ms *Moves) onlyCopies(ctx context.Context, m *move) (bool, error) {
 var errElsewhere = registry.Errorf(registry.Conflict, "another device has moved the strand meanwhile: repeat this to go on")
 
 // stillAt checks that the passport's newest record has the strand at this place.
-func (ms *Moves) stillAt(ctx context.Context, s registry.Strand) error {
-	if err := ms.record.load(ctx); err != nil {
+func (rec *record) stillAt(ctx context.Context, s registry.Strand) error {
+	if err := rec.load(ctx); err != nil {
 		return err
 	}
-	if !ms.record.has(s) {
+	if !rec.has(s) {
 		return errElsewhere
 	}
 	return nil

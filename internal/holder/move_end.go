@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,6 +23,10 @@ func (ms *Moves) leave(ctx context.Context, m *move, o MoveOptions) error {
 		return err
 	}
 	place, exists, err := m.source.place(ctx)
+	unchanged := place.Frozen || !exists
+	if err == nil && !exists {
+		exists, err = m.reopenIfLost(ctx)
+	}
 	if err != nil {
 		return err
 	}
@@ -33,8 +38,8 @@ func (ms *Moves) leave(ctx context.Context, m *move, o MoveOptions) error {
 			}
 			m.late = !lossy
 		}
-		m.swapped, m.unchanged, m.sent = true, place.Frozen, nil
-		m.guard = func(ctx context.Context) error { return ms.stillAt(ctx, m.to) }
+		m.swapped, m.unchanged, m.sent = true, unchanged, nil
+		m.guard = func(ctx context.Context) error { return ms.record.stillAt(ctx, m.to) }
 		if kept, err := m.drain(ctx, o); kept || err != nil {
 			return err
 		}
@@ -80,26 +85,24 @@ func (m *move) drain(ctx context.Context, o MoveOptions) (kept bool, _ error) {
 		if err := m.source.DeletePlace(ctx, m.from.ID, m.from.Path); err != nil {
 			return false, err
 		}
-		if late, err := m.reopenIfWritten(ctx); !late || err != nil {
+		if late, err := m.source.reopenIfWritten(ctx, m.bytes); !late || err != nil {
 			return false, err
 		}
 	}
 	return false, m.errRestless()
 }
 
-// reopenIfWritten brings the old place back if it was deleted with another size than was compared. An earlier gate
-// cannot freeze a place, so an upload can end between the comparison and the deletion.
-func (m *move) reopenIfWritten(ctx context.Context) (late bool, _ error) {
-	if m.source.keepsMoves() {
-		return false, nil
+// reopenIfLost brings the old place back if the new vault has gone back since that was deleted.
+func (m *move) reopenIfLost(ctx context.Context) (reopened bool, _ error) {
+	held, err := m.target.Holder(ctx)
+	if err != nil || len(held.Lost) == 0 || keepsNoDeleted(m.source.Session) {
+		return false, err
 	}
-	all, err := m.source.Deleted(ctx)
-	for _, d := range all {
-		if d.Name == "" && d.Path == m.from.Path && d.Size != 0 && d.Size != m.bytes { // 0 with an upstream
-			return true, m.source.Undelete(ctx, d.ID)
-		}
+	d, found, err := m.source.deletedPlace(ctx)
+	if !found || !slices.ContainsFunc(held.Lost, func(lost vault.Span) bool { return !lost.To.Before(d.Deleted) }) {
+		return false, err
 	}
-	return false, err
+	return true, m.source.Undelete(ctx, d.ID)
 }
 
 // finished notes at the strand's gate and on this device that the move to there has ended.
@@ -128,6 +131,9 @@ func (ms *Moves) Cancel(ctx context.Context, name string, o MoveOptions) (cancel
 	}
 	d, err := ms.record.strand(name)
 	if err != nil {
+		return nil, err
+	}
+	if err := ms.cancelClosing(ctx, d.Strand); err != nil {
 		return nil, err
 	}
 	open, err := ms.cancellable(ctx, d.Strand, o.To)
@@ -178,20 +184,27 @@ func (ms *Moves) dropOther(ctx context.Context, s, other registry.Strand, o Move
 	if err != nil {
 		return err
 	}
-	lossy, err := m.source.lossy(ctx, files)
-	if err != nil {
+	if m.lossy, err = m.source.mayLack(ctx, files); err != nil {
 		return err
 	}
-	if err := ms.stillAt(ctx, s); err != nil {
+	if err := ms.record.stillAt(ctx, s); err != nil {
 		return err
 	}
-	if copies, err := ms.onlyCopies(ctx, m); err != nil {
+	switch m.onlyCopies, err = ms.onlyCopies(ctx, m); {
+	case err != nil:
 		return err
-	} else if copies && !lossy {
+	case m.onlyCopies && !m.lossy:
 		return m.target.DeletePlace(ctx, other.ID, other.Path)
+	case m.onlyCopies: // she is offered her last versions
+		if err := m.listTarget(ctx); err != nil {
+			return err
+		}
+		if _, err := m.dropStale(ctx, files); err != nil {
+			return err
+		}
 	}
 	back := &move{from: other, to: s, unnoted: true, copier: &copier{device: ms.device, source: m.target, target: m.source,
-		copied: map[string]version{}, swapped: true, guard: func(ctx context.Context) error { return ms.stillAt(ctx, s) }}}
+		copied: map[string]version{}, swapped: true, guard: func(ctx context.Context) error { return ms.record.stillAt(ctx, s) }}}
 	fetch, err := back.offer(ctx)
 	if err == nil {
 		err = ms.endGrants(ctx, back)

@@ -69,7 +69,7 @@ func (c *copier) list(ctx context.Context) ([]vault.Item, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.lossy, err = c.source.lossy(ctx, files); err != nil {
+	if c.lossy, err = c.source.mayLack(ctx, files); err != nil {
 		return nil, err
 	}
 	if err := c.listTarget(ctx); err != nil {
@@ -114,34 +114,6 @@ func (c *copier) pass(ctx context.Context) (changed bool, _ error) {
 			return false, fmt.Errorf("copy %s/%s: %w", c.source.strand, f.Name, err)
 		default:
 			changed = changed || did
-		}
-	}
-	return changed, nil
-}
-
-// dropStale deletes the copies of files that she has deleted at the source since.
-func (c *copier) dropStale(ctx context.Context, files []vault.Item) (changed bool, _ error) {
-	listed := make(map[string]bool, len(files))
-	for _, f := range files {
-		listed[f.Name] = true
-	}
-	for name := range c.have {
-		if listed[name] {
-			continue
-		}
-		there, err := c.there(ctx, name)
-		switch {
-		case err != nil, !c.onlyCopies && there != c.copied[name].SHA256, c.spared[name]:
-		case c.lossy:
-			c.spared[name] = true
-			c.device.say("WARNING: %s may have lost %s/%s, so its copy stays", c.source.vault, c.source.strand, name)
-		default:
-			changed, err = true, c.target.Delete(ctx, c.target.path, name)
-			delete(c.copied, name)
-			delete(c.sent, name)
-		}
-		if err != nil {
-			return false, err
 		}
 	}
 	return changed, nil
@@ -208,15 +180,9 @@ func (c *copier) replacedByHer(ctx context.Context, f vault.Item, want string) (
 		return false, nil
 	}
 	if c.trash == nil {
-		all, err := c.target.Deleted(ctx)
-		if err != nil {
+		var err error
+		if c.trash, err = c.target.deletedFiles(ctx); err != nil {
 			return false, err
-		}
-		c.trash = map[string][]vault.Deleted{}
-		for _, d := range all {
-			if d.Path == c.target.path {
-				c.trash[d.Name] = append(c.trash[d.Name], d)
-			}
 		}
 	}
 	return slices.ContainsFunc(c.trash[f.Name], func(d vault.Deleted) bool {

@@ -85,7 +85,11 @@ func (tr *Trash) DeleteFile(ctx context.Context, name, file string) error {
 	if keepsNoDeleted(here.Session) {
 		tr.device.say("WARNING: %s keeps no deleted files, so %s/%s cannot be brought back", here.vault, name, file)
 	}
-	return here.Delete(ctx, here.path, file)
+	if err := here.Delete(ctx, here.path, file); err != nil {
+		return err
+	}
+	noteDeletion(tr.device, d.Strand, file)
+	return nil
 }
 
 // Selection chooses what Undelete brings back. The zero value chooses the place if it was deleted, with its strand, and
@@ -96,21 +100,27 @@ type Selection struct {
 	At      time.Time // each file in the version that it had then
 }
 
+// single reports whether the selection asks for exactly one version.
+func (sel Selection) single() bool { return sel.Version != "" || sel.File != "" && sel.At.IsZero() }
+
 // Undelete brings back files of a strand, also from the vaults that it has moved from. A file that has the name now is
 // deleted in turn.
 func (tr *Trash) Undelete(ctx context.Context, name string, sel Selection) (back []Deleted, err error) {
 	if sel.File == "" && sel.Version == "" {
-		if back, err = tr.returnToOldPlace(ctx, name, false); back != nil || err != nil {
+		back, err = tr.repairMove(ctx, name, false)
+		if returned := back != nil && back[0].Name == ""; returned || err != nil {
 			return back, err
 		}
-		if back, err = tr.undeletePlace(ctx, name); errors.Is(err, grant.NotYours) {
-			if back, failed := tr.returnToOldPlace(ctx, name, true); back != nil || failed != nil {
+		place, err := tr.undeletePlace(ctx, name)
+		if errors.Is(err, grant.NotYours) {
+			if back, failed := tr.repairMove(ctx, name, true); back != nil || failed != nil {
 				return back, failed
 			}
 		}
 		if err != nil {
-			return nil, err
+			return back, err
 		}
+		back = append(back, place...)
 	}
 	d, err := tr.record.strand(name)
 	if err != nil {
@@ -124,25 +134,38 @@ func (tr *Trash) Undelete(ctx context.Context, name string, sel Selection) (back
 	if err != nil {
 		return back, err
 	}
-	done, err := tr.restore(ctx, d.Strand, here, chosen)
+	var done []Deleted
+	if sel.single() {
+		done, err = tr.restoreOnce(ctx, d.Strand, here, sel, chosen)
+	} else {
+		done, err = tr.restore(ctx, d.Strand, here, chosen)
+	}
 	switch {
 	case err != nil || done != nil:
 	case keepsNoDeleted(here.Session):
 		err = registry.Errorf(registry.NotFound, "%s keeps no deleted files, so no file of %s can be brought back", here.vault, name)
-	case sel.Version != "" || sel.File != "" && sel.At.IsZero():
+	case sel.single():
 		err = fact.NoVersion.Of(registry.Errorf(registry.NotFound, "the vault has no such earlier version"), name)
 	}
 	return append(back, done...), err
 }
 
-// choose returns the deleted versions that a selection names, at most one of each file.
-func (tr *Trash) choose(ctx context.Context, s registry.Strand, here folder, sel Selection) (chosen []Deleted, _ error) {
+// versions returns the deleted files of a strand, also those at the vaults that it has moved from, oldest first.
+func (tr *Trash) versions(ctx context.Context, s registry.Strand) ([]Deleted, error) {
 	all, err := tr.at(ctx, s.Provider)
 	if err != nil {
 		return nil, err
 	}
 	all = slices.DeleteFunc(all, func(d Deleted) bool { return d.Path != s.Path || d.Name == "" })
-	all = append(tr.leftBehind(ctx, s, nil), all...)
+	return append(tr.leftBehind(ctx, s, nil), all...), nil
+}
+
+// choose returns the deleted versions that a selection names, at most one of each file.
+func (tr *Trash) choose(ctx context.Context, s registry.Strand, here folder, sel Selection) (chosen []Deleted, _ error) {
+	all, err := tr.versions(ctx, s)
+	if err != nil {
+		return nil, err
+	}
 	var files []vault.Item
 	if sel.File+sel.Version == "" || !sel.At.IsZero() {
 		if files, err = here.Files(ctx, s.Path); err != nil {

@@ -24,55 +24,6 @@ func (tr *Trash) placesLeft(ctx context.Context, s registry.Strand) []vault.End 
 	return ends
 }
 
-// returnToOldPlace gives a strand the place that it has moved from, if its vault has gone back to a time before the move, or
-// into it. Otherwise it returns nothing. A place from the time of the move lacks the disclosure, which a gate gets before
-// the registry does. placeIsGone says that the vault has no deleted place for the strand either.
-func (tr *Trash) returnToOldPlace(ctx context.Context, name string, placeIsGone bool) ([]Deleted, error) {
-	d, err := tr.record.strand(name)
-	if err != nil {
-		return nil, nil // undeletePlace puts it back
-	}
-	here, err := tr.gates.folder(ctx, d.Strand)
-	if err != nil {
-		return nil, err
-	}
-	place, exists, err := here.place(ctx)
-	earlier, _ := tr.record.placesBefore(d.Strand)
-	if place.From != (vault.End{}) {
-		earlier = append(earlier, place.From)
-	}
-	lost := !exists && placeIsGone || exists && here.keepsMoves() && !place.Used && place.Disclosure == ""
-	if err != nil || !lost || len(earlier) == 0 {
-		return nil, err
-	}
-	s := placed(d.Strand, earlier[0])
-	old, err := tr.gates.folder(ctx, s)
-	if err != nil {
-		return nil, err
-	}
-	_, open, err := old.place(ctx)
-	if err == nil && !open {
-		err = reopen(ctx, old, s)
-	}
-	if errors.Is(err, fact.MoveUnfinished) {
-		err = registry.Errorf(registry.NotFound, "%s has lost the place of %s, and %s no longer keeps the old one",
-			here.vault, name, old.vault)
-	}
-	if err == nil {
-		_, err = tr.vaults.setStrands(ctx, s)
-	}
-	if err != nil {
-		return nil, err
-	}
-	tr.device.say("WARNING: %s has lost the place of %s, so the strand is at %s again, as it was when it moved. Companies must "+
-		"ask you again", here.vault, name, old.vault)
-	if exists {
-		tr.device.say("WARNING: what you have stored in %s since the loss is still at %s. To fetch it, cancel the move to %s",
-			name, here.vault, d.Strand.Provider)
-	}
-	return []Deleted{{vault.Deleted{Place: name, Path: s.Path}, s.Provider}}, nil
-}
-
 // leftBehind returns the deleted files of the places that a strand has moved from, oldest first. It skips the vaults in
 // asked. She may have left a vault because it is dead, so one that does not answer is only reported.
 func (tr *Trash) leftBehind(ctx context.Context, s registry.Strand, asked []registry.ID) (list []Deleted) {
@@ -177,14 +128,12 @@ func timeOf(answer *http.Response) time.Time {
 
 // reopen brings back the place that a finished move has deleted.
 func reopen(ctx context.Context, old folder, s registry.Strand) error {
-	all, err := old.Deleted(ctx)
+	d, found, err := old.deletedPlace(ctx)
 	if err != nil {
 		return err
 	}
-	for _, d := range all {
-		if d.Name == "" && d.Path == old.path {
-			return old.Undelete(ctx, d.ID)
-		}
+	if found {
+		return old.Undelete(ctx, d.ID)
 	}
 	return fact.MoveUnfinished.Of(registry.Errorf(registry.Conflict, "the move of %s away from %s is not finished", s.ID, old.vault),
 		s.ID, s.Provider)

@@ -65,8 +65,9 @@ func (t *rows) file(at target) *file {
 	return nil
 }
 
-var errMoving = grant.Errorf(vault.Moving, "this strand is moving to another vault, and takes no writes until its holder "+
-	"finishes or cancels the move. With an earlier wallet, she cancels by editing the strand or by adding it again")
+var errMoving = grant.Errorf(vault.Moving, "this strand is moving to another vault, or its passport is being closed. "+
+	"It takes no writes until its holder finishes that, or cancels the move. "+
+	"With an earlier wallet, she cancels by editing the strand or by adding it again")
 
 // writable checks that the place of a target exists, and that no move has frozen it.
 func (t *rows) writable(at target) error {

@@ -48,7 +48,6 @@ type write struct {
 	content digest
 	when    span
 	acked   bool // the command has succeeded, or the file was seen with this content
-	settled bool // an audit has found the file as this write left it
 	inMove  bool // a move of the strand was under way
 	doomed  bool // the store that got it goes back to an earlier time
 	lost    bool // it is doomed, and she was told of a lost span that has it
@@ -61,18 +60,12 @@ type file struct{ writes []*write }
 // judge checks what she has found under the name, and returns the write that explains it. That is the last
 // acknowledged write that was not reported as lost, or any write after it.
 func (f *file) judge(found digest) (*write, *failure) {
-	deletedInMove := false
 	for i, w := range slices.Backward(f.writes) {
 		if w.content == found || found == damaged && w.damaged {
 			return w, nil
 		}
-		// A move keeps a copy if it cannot tell a deletion from a loss. The manual says so. That copy may be older than
-		// what she wrote between the copying and the deletion.
-		if w.acked && w.content == absent && w.inMove {
-			deletedInMove = !w.settled
-			continue
-		}
-		if !w.acked || w.lost || deletedInMove && w.inMove && !w.settled {
+		// A move keeps her last version if it cannot tell a deletion from a loss. The manual says so.
+		if !w.acked || w.lost || w.content == absent && w.inMove {
 			continue
 		}
 		failed := &failure{lostFile, fmt.Sprintf("found %.16s, and expected %.16s of %s", found, w.content,
@@ -99,7 +92,6 @@ func (f *file) judge(found digest) (*write, *failure) {
 func (f *file) settle(w *write) {
 	f.writes = f.writes[:slices.Index(f.writes, w)+1]
 	w.acked = w.acked || w.content != absent // a delete without an answer may be in no journal
-	w.settled = true
 }
 
 // excuse marks the doomed writes that lie in a reported span. It spares deletes, which the journal must repeat.
@@ -149,12 +141,12 @@ func TestTheJudge(t *testing.T) {
 	}
 }
 
-func TestTheJudgeAllowsTheCopyOfAFileDeletedInAMove(t *testing.T) {
-	for _, settled := range []bool{false, true} {
-		f := &file{[]*write{{content: "old", acked: true}, {content: "new", acked: true, inMove: true, settled: settled},
-			{content: absent, acked: true, inMove: true}}}
-		if _, failed := f.judge("old"); (failed != nil) != settled {
-			t.Errorf("the version in between is settled: %v; the failure: %v", settled, failed)
+func TestTheJudgeAllowsOnlyTheLastVersionOfAFileDeletedInAMove(t *testing.T) {
+	f := &file{[]*write{{content: "old", acked: true}, {content: "new", acked: true, inMove: true},
+		{content: absent, acked: true, inMove: true}}}
+	for found, allowed := range map[digest]bool{absent: true, "new": true, "old": false} {
+		if _, failed := f.judge(found); (failed == nil) != allowed {
+			t.Errorf("she finds %s: the failure is %v", found, failed)
 		}
 	}
 }

@@ -19,6 +19,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
+	"github.com/dcann/dcann/internal/plumbing/outfile"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -35,7 +36,8 @@ var files = map[string]string{"café.txt": "coffee", "a/b": "bbbbbb", "empty": "
 
 // written returns a copy whose strand s has files.
 func written(t *testing.T) string {
-	w := must(Create(t.TempDir(), passport, time.Now()))
+	path := filepath.Join(t.TempDir(), "copy.zip")
+	w := must(Create(path, passport, time.Now()))
 	defer w.Close()
 	s := &Strand{Strand: registry.Strand{ID: "s"}}
 	w.Strands = append(w.Strands, s)
@@ -46,8 +48,8 @@ func written(t *testing.T) string {
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		must(0, w.AddFile(s, File{Name: name}, strings.NewReader(files[name])))
 	}
-	path := filepath.Join(t.TempDir(), "copy.zip")
-	return must(path, w.Commit(t.Context(), path))
+	must(w.Commit(t.Context(), func(*Reader) (outfile.Verdict, error) { return outfile.Verdict{}, nil }))
+	return path
 }
 
 type entry struct {

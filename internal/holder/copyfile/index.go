@@ -3,7 +3,6 @@
 package copyfile
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -45,6 +44,7 @@ type File struct {
 	Size     int64     `json:"size"`
 	SHA256   string    `json:"sha256"` // hexadecimal
 	Modified time.Time `json:"modified,omitzero"`
+	Stored   time.Time `json:"stored,omitzero"` // when the gate got this version, if it says so
 	Type     string    `json:"type,omitzero"`
 }
 
@@ -62,41 +62,4 @@ func (x *Index) Strand(id string) *Strand {
 		return x.Strands[at]
 	}
 	return nil
-}
-
-// Lacks names something that an older copy has and x lacks, or returns "". A file that she has deleted does not count.
-// A strand does: she may have taken it out of her passport because its vault is dead.
-func (x *Index) Lacks(older *Index) string {
-	for _, old := range older.Strands {
-		now := x.Strand(old.ID)
-		if now == nil && len(old.Files) > 0 {
-			return "strand " + old.ID
-		} else if now == nil {
-			continue
-		}
-		has, missing := map[string]bool{}, setOf(now.Missing)
-		for _, f := range now.Files {
-			has[f.Name] = true
-		}
-		for _, f := range old.Files {
-			if !has[f.Name] && (missing[f.Name] || now.Incomplete != "" || now.Lossy) {
-				return fmt.Sprintf("%s/%s", old.ID, f.Name)
-			}
-		}
-	}
-	grants := setOf(x.Grants)
-	for _, name := range older.Grants {
-		if !grants[name] {
-			return "grant " + string(name)
-		}
-	}
-	return ""
-}
-
-func setOf[T comparable](list []T) map[T]bool {
-	set := make(map[T]bool, len(list))
-	for _, item := range list {
-		set[item] = true
-	}
-	return set
 }

@@ -17,8 +17,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 
+	"github.com/dcann/dcann/internal/plumbing/outfile"
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/grant"
 )
 
@@ -29,16 +29,19 @@ const inMemory = 1 << 20
 type Writer struct {
 	Index // the caller adds the strands
 
-	file, spool *os.File
-	head        bytes.Buffer
-	zip         *zip.Writer
-	names       entryNames
+	file  *outfile.Draft
+	dir   string
+	spool *os.File
+	head  bytes.Buffer
+	zip   *zip.Writer
+	names entryNames
 }
 
-// Create begins a copy in a directory. The caller calls Close.
-func Create(dir string, passport registry.ID, made time.Time) (_ *Writer, err error) {
+// Create begins a copy beside path. The caller calls Close.
+func Create(path string, passport registry.ID, made time.Time) (_ *Writer, err error) {
 	w := &Writer{Index: Index{V: version, Passport: passport, Made: made.UTC().Truncate(time.Second)}, names: entryNames{}}
-	if w.file, err = os.CreateTemp(dir, ".new-copy-"); err != nil {
+	w.dir = filepath.Dir(path)
+	if w.file, err = outfile.Begin(path); err != nil {
 		return nil, err
 	}
 	w.zip = zip.NewWriter(w.file)
@@ -75,7 +78,7 @@ func (w *Writer) receive(content io.Reader) (io.Reader, error) {
 		return &w.head, err
 	}
 	if w.spool == nil {
-		if w.spool, err = os.CreateTemp(filepath.Dir(w.file.Name()), ".new-file-"); err != nil {
+		if w.spool, err = os.CreateTemp(w.dir, ".new-file-"); err != nil {
 			return nil, err
 		}
 	}
@@ -103,23 +106,27 @@ func (w *Writer) AddGrant(name grant.Name, g Grant) error {
 	return w.addJSON(grantsFolder+string(name)+".json", g)
 }
 
-// Commit ends the copy, reads all of it back, and only then gives it its name. It replaces a file with that name.
-func (w *Writer) Commit(ctx context.Context, path string) error {
-	if err := errors.Join(w.addJSON(indexEntry, &w.Index), w.zip.Close(), w.file.Sync(), w.file.Close()); err != nil {
-		return err
+// Commit ends the copy, and reads all of it back. decide then says what becomes of a file that has its name. The result is
+// that of outfile.Draft.Commit.
+func (w *Writer) Commit(ctx context.Context, decide func(*Reader) (outfile.Verdict, error)) (dated string, _ error) {
+	if err := errors.Join(w.addJSON(indexEntry, &w.Index), w.zip.Close()); err != nil {
+		return "", err
 	}
-	if err := verify(ctx, w.file.Name()); err != nil {
-		return fmt.Errorf("the copy does not read back as it was written: %w", err)
-	}
-	return durable.Rename(w.file.Name(), path)
+	return w.file.Commit(func(path string) (outfile.Verdict, error) {
+		r, err := Open(path)
+		if err == nil {
+			defer r.Close()
+			err = r.verify(ctx)
+		}
+		if err != nil {
+			return outfile.Verdict{}, fmt.Errorf("the copy does not read back as it was written: %w", err)
+		}
+		r.Index = w.Index // with the members that are not stored
+		return decide(r)
+	})
 }
 
-func verify(ctx context.Context, path string) error {
-	r, err := Open(path)
-	if err != nil {
-		return err
-	}
-	defer r.Close()
+func (r *Reader) verify(ctx context.Context) error {
 	for _, s := range r.Strands {
 		if damaged, err := r.Check(ctx, s); err != nil {
 			return err
@@ -137,10 +144,9 @@ func verify(ctx context.Context, path string) error {
 
 // Close removes the temporary files.
 func (w *Writer) Close() {
-	for _, f := range []*os.File{w.file, w.spool} {
-		if f != nil {
-			f.Close()
-			os.Remove(f.Name())
-		}
+	w.file.Discard()
+	if w.spool != nil {
+		w.spool.Close()
+		os.Remove(w.spool.Name())
 	}
 }

@@ -59,6 +59,7 @@ const (
 	PassportClosed  Fact = "passport-closed"
 	CopyGaps        Fact = "copy-gaps"
 	RescuePartial   Fact = "rescue-partial"
+	ClosingFrozen   Fact = "closing-frozen" // strand
 	ClosingGaps     Fact = "closing-gaps"
 
 	// Grants.

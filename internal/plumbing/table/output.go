@@ -16,6 +16,7 @@ import (
 	"github.com/gofrs/flock"
 
 	"github.com/dcann/dcann/internal/plumbing/newer"
+	"github.com/dcann/dcann/internal/plumbing/outfile"
 	"github.com/dcann/dcann/registry/durable"
 )
 
@@ -154,18 +155,13 @@ func (o *Output) Save(rows []Row, counts map[string]int) (err error) {
 func (o *Output) Close(whole bool) (err error) {
 	defer func() { err = errors.Join(err, o.unlock()) }()
 	if whole {
-		err = o.file.Sync()
-	}
-	switch err := errors.Join(err, o.file.Close()); {
-	case err != nil:
-		return err
-	case whole:
-		if err := durable.Rename(o.file.Name(), o.path); err != nil || o.Rows == 0 {
+		if _, err := outfile.Adopt(o.file, o.path).Commit(outfile.Streamed(nil, outfile.Replace)); err != nil || o.Rows == 0 {
 			return err
 		}
 		return os.Remove(o.path + ".resume")
-	case o.Rows == 0:
-		return os.Remove(o.file.Name())
 	}
-	return nil
+	if err := o.file.Close(); err != nil || o.Rows > 0 {
+		return err
+	}
+	return os.Remove(o.file.Name())
 }

@@ -10,7 +10,7 @@ import (
 
 	"github.com/gofrs/flock"
 
-	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/internal/plumbing/outfile"
 )
 
 // PartialBackup is part of the name of an unfinished backup. Its file is locked while it is written.
@@ -34,16 +34,10 @@ func (s *Session) WriteBackup(to string, write func(io.Writer) error) (err error
 	defer lock.Close()
 	_, _ = lock.TryLock() // may fail on a file system without locks: clearPartial then removes nothing
 	clearPartial(s, dir)
-	if err = write(tmp); err == nil {
-		err = tmp.Sync()
-	}
-	if err == nil {
-		err = durable.Rename(tmp.Name(), to) // before the lock is released
-	}
-	if err != nil {
-		_ = os.Remove(tmp.Name()) // or the next backup does
-	}
-	return errors.Join(err, tmp.Close())
+	draft := outfile.Adopt(tmp, to)
+	defer draft.Discard() // before the lock is released
+	_, err = draft.Commit(outfile.Streamed(write(draft), outfile.Refuse))
+	return err
 }
 
 // clearPartial removes the unfinished files of killed backups from dir.

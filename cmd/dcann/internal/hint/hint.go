@@ -58,6 +58,7 @@ var hints = map[fact.Fact]string{
 	fact.PassportClosed:  ". Your recovery sheet can undo that for 72 hours: see dcann wallet recover --help",
 	fact.CopyGaps:        ". Nothing has changed. Use another copy, or add --abandon to move without these",
 	fact.RescuePartial:   ". Your files have moved. Type the command again, if need be without that --grant",
+	fact.ClosingFrozen:   ". To keep your passport and write again: dcann strand move --cancel %[1]s",
 	fact.ClosingGaps:     ". To close the passport all the same, add --abandon",
 
 	fact.NoGrant: ": see dcann grant list",

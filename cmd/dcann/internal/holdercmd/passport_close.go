@@ -22,9 +22,9 @@ func NewPassportCloseCommand(s *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "close --out FILE",
 		Short: "save your data, delete it at all vaults, and deactivate your passport",
-		Long: `Ends the passport of your wallet, and begins at its vaults. It revokes all grants, saves your
-files, grants and receipts as dcann vault export does, deletes your places, and deactivates the
-passport. That includes places at vaults that you have left.
+		Long: `Ends the passport of your wallet, and begins at its vaults. It stops all writes, revokes all grants,
+saves your files, grants and receipts as dcann vault export does, deletes your places, and
+deactivates the passport. That includes places at vaults that you have left.
 
 It deletes nothing unless every vault has answered and the copy is whole. If it is interrupted,
 type it again. After 72 hours, dcann passport erase removes the passport from its registry.`,

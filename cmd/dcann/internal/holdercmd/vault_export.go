@@ -29,8 +29,9 @@ receipts. It has no keys, and is not encrypted. With it, dcann strand move --fro
 away from a vault that is dead.
 
 The copy is read back before it gets its name. A damaged file or a silent vault is named, the
-rest is saved, and the command fails. An older copy at FILE is replaced, unless it has something
-that the new one lacks and that you have not deleted: then the new one gets the time in its name.`,
+rest is saved, and the command fails. An older copy at FILE stays if it has something that the
+new one lacks, unless you are known to have deleted that. It gets its time in its name. If a vault
+seems to have lost files, the new copy gets its time instead, and the command fails.`,
 		Example: `  dcann vault export copy.zip`,
 		Args:    cli.Exactly("FILE"),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -18,7 +18,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/holder"
-	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/internal/plumbing/outfile"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -91,15 +91,12 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 		return cli.Usagef("--out %s is not a regular file: leave --out out, and redirect the output", opts.out)
 	}
 	progress := opts.session.Progress(name)
-	err = durable.WriteVia(beside(opts.out), opts.out, progress.Reader(file.Body, file.ContentLength), 0o600)
+	err = outfile.Save(opts.out, progress.Reader(file.Body, file.ContentLength), outfile.Replace)
 	if progress.End(); err != nil {
 		return err
 	}
 	return opts.session.Did(fileView{Strand: strand, Name: name, File: opts.out}, "wrote %s", opts.out)
 }
-
-// beside returns a name for a temporary file in the directory of a file.
-func beside(file string) string { return filepath.Join(filepath.Dir(file), ".new-"+rand.Text()) }
 
 // downloads is the batch of dcann vault get.
 type downloads struct {
@@ -204,27 +201,9 @@ func (d *downloads) get(ctx context.Context, t *transfer) error {
 		return err
 	}
 	defer file.Body.Close()
-	return d.write(name, io.TeeReader(file.Body, &d.batch), absent == nil)
-}
-
-// write writes a file, whole or not at all. It waits for the disk only if it replaces one: the vault still has a new file,
-// and after a power failure the same command finds what differs.
-func (d *downloads) write(name string, content io.Reader, replaces bool) error {
-	tmp := beside(name)
-	f, err := d.out.OpenFile(tmp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
+	err = outfile.SaveIn(d.out, name, io.TeeReader(file.Body, &d.batch))
+	if _, ok := errors.AsType[outfile.NameError](err); ok {
 		return fileError{err}
-	}
-	if _, err = io.Copy(f, content); err == nil && replaces {
-		err = f.Sync()
-	}
-	if err = errors.Join(err, f.Close()); err == nil {
-		if err = d.out.Rename(tmp, name); err != nil {
-			err = fileError{err}
-		}
-	}
-	if err != nil {
-		_ = d.out.Remove(tmp)
 	}
 	return err
 }

@@ -2,6 +2,7 @@ package holdercmd
 
 import (
 	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -13,7 +14,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/internal/holder/archive"
 	"github.com/dcann/dcann/internal/plumbing/keyfile"
-	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/internal/plumbing/outfile"
 )
 
 // exported is the result of dcann wallet export and import.
@@ -63,7 +64,7 @@ func runWalletExport(opts *walletExportOptions) error {
 		content, err = seal(opts.session, content)
 	}
 	if err == nil {
-		err = durable.Create(opts.file, content, 0o600)
+		err = outfile.Save(opts.file, bytes.NewReader(content), outfile.Refuse)
 	}
 	if err != nil {
 		return cli.ConfigError(err)

@@ -1,0 +1,76 @@
+package holder
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/dcann/dcann/internal/plumbing/fact"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// frozenPlaces has the places that one attempt to close has frozen, each with the request that ends its freeze.
+type frozenPlaces map[vault.End]vault.PlaceRequest
+
+// freeze stops all writes to her places, so that the copy lacks none. A gate freezes only a place that moves, so a place
+// without a move gets itself as the destination.
+func (cl *Closing) freeze(ctx context.Context, places []source, frozen frozenPlaces) error {
+	for _, s := range places {
+		f, err := cl.gates.folder(ctx, s.Strand)
+		if err != nil {
+			return err
+		}
+		if !f.keepsMoves() {
+			continue
+		}
+		place, _, err := f.place(ctx)
+		if err != nil {
+			return err
+		}
+		if place.Frozen {
+			continue
+		}
+		to, undo := place.To, vault.PlaceRequest{Path: s.Path, To: place.To}
+		if to == (vault.End{}) {
+			to, undo.Cancel = endOf(s.Strand), true
+		}
+		frozen[endOf(s.Strand)] = undo // also if the answer is lost
+		if _, err := f.Move(ctx, s.ID, vault.PlaceRequest{Path: s.Path, To: to, Freeze: true}); err != nil {
+			return fmt.Errorf("stop the writes to %s at %s: %w", s.ID, f.vault, err)
+		}
+	}
+	return nil
+}
+
+// unfreeze lets the places take writes again that a failed attempt has frozen.
+func (cl *Closing) unfreeze(ctx context.Context, places []source, frozen frozenPlaces) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanUpTime)
+	defer cancel()
+	for _, s := range places {
+		if undo, ok := frozen[endOf(s.Strand)]; ok {
+			if _, err := cl.gates.sessions[s.Provider].Move(ctx, s.ID, undo); err != nil {
+				cl.warnOfFreeze(s)
+			}
+		}
+	}
+}
+
+func (cl *Closing) warnOfFreeze(s source) {
+	cl.device.say("WARNING: %v", fact.ClosingFrozen.Of(fmt.Errorf("%s may take no writes now", s.ID), s.ID))
+}
+
+// cancelClosing ends the freeze that an interrupted closing has left on a strand.
+func (ms *Moves) cancelClosing(ctx context.Context, s registry.Strand) error {
+	here, err := ms.gates.folder(ctx, s)
+	if err != nil {
+		return err
+	}
+	if place, _, err := here.place(ctx); err != nil || place.To != endOf(s) {
+		return err
+	}
+	if _, err := here.Move(ctx, s.ID, vault.PlaceRequest{Path: s.Path, Cancel: true}); err != nil {
+		return err
+	}
+	ms.device.say("%s was frozen to close your passport, and takes writes again", s.ID)
+	return nil
+}

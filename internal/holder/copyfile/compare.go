@@ -1,0 +1,99 @@
+package copyfile
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Lack is something that an older copy has and a new one lacks. The zero value is nothing.
+type Lack struct {
+	What string
+	Lost bool // there is a sign of a loss. Otherwise she may have deleted it without leaving a trace
+}
+
+// worse returns the first of two lacks, unless only the second is a loss.
+func (l Lack) worse(other Lack) Lack {
+	if other.Lost && !l.Lost {
+		return other
+	}
+	return cmp.Or(l, other)
+}
+
+// Lacks compares a new copy with an older one (FORMAT.md, "Her copy"). deleted reports whether she is known to have deleted
+// or overwritten a file of the older copy. A strand always counts: she may have taken it out because its vault is dead.
+func (x *Index) Lacks(older *Index, deleted func(*Strand, File) bool) (lack Lack) {
+	for _, old := range older.Strands {
+		if now := x.Strand(old.ID); now != nil {
+			lack = lack.worse(now.lacks(old, deleted))
+		} else if len(old.Files) > 0 {
+			return Lack{"strand " + old.ID, true}
+		}
+	}
+	grants := setOf(x.Grants)
+	for _, name := range older.Grants {
+		if !grants[name] {
+			return lack.worse(Lack{"grant " + string(name), true})
+		}
+	}
+	return lack
+}
+
+func (s *Strand) lacks(old *Strand, deleted func(*Strand, File) bool) (lack Lack) {
+	files, missing := make(map[string]File, len(s.Files)), setOf(s.Missing)
+	for _, f := range s.Files {
+		files[f.Name] = f
+	}
+	samePlace := s.Provider == old.Provider && s.Path == old.Path // the times of two places cannot be compared
+	for _, was := range old.Files {
+		name := old.ID + "/" + was.Name
+		switch now, present := files[was.Name]; {
+		case now.SHA256 == was.SHA256:
+		case !present && (missing[was.Name] || s.Incomplete != ""):
+			return Lack{name, true}
+		case present && samePlace && !s.Lossy && compareAge(now, was) > 0, deleted(old, was):
+		case !present:
+			lack = lack.worse(Lack{name, s.Lossy || len(files) == 0})
+		case samePlace && compareAge(now, was) < 0:
+			return Lack{"a newer version of " + name, true}
+		default:
+			lack = lack.worse(Lack{What: "another version of " + name})
+		}
+	}
+	return lack
+}
+
+// compareAge is positive if a was stored after b, negative if before, and 0 if that is unknown. A vault that does not list
+// Stored sets Modified itself. At the others she chooses Modified, so it proves nothing.
+func compareAge(a, b File) int {
+	switch {
+	case a.Stored.IsZero() != b.Stored.IsZero():
+		return 0
+	case a.Stored.IsZero():
+		return a.Modified.Compare(b.Modified)
+	}
+	return a.Stored.Compare(b.Stored)
+}
+
+// Lacks is Index.Lacks, and also compares the receipts.
+func (r *Reader) Lacks(older *Reader, deleted func(*Strand, File) bool) Lack {
+	if lack := r.Index.Lacks(&older.Index, deleted); lack != (Lack{}) {
+		return lack
+	}
+	for _, name := range older.Grants {
+		was, _ := older.Grant(name) // an unreadable grant has no receipts
+		now, _ := r.Grant(name)
+		has := setOf(now.Receipts)
+		if slices.ContainsFunc(was.Receipts, func(receipt string) bool { return !has[receipt] }) {
+			return Lack{What: "receipts of grant " + string(name)}
+		}
+	}
+	return Lack{}
+}
+
+func setOf[T comparable](list []T) map[T]bool {
+	set := make(map[T]bool, len(list))
+	for _, item := range list {
+		set[item] = true
+	}
+	return set
+}

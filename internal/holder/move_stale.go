@@ -1,0 +1,97 @@
+package holder
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// dropStale deletes the copies of files that she has deleted at the source since. It keeps a file that may be no copy, and
+// a copy that may be all that is left of a lost file.
+func (c *copier) dropStale(ctx context.Context, files []vault.Item) (changed bool, _ error) {
+	listed := make(map[string]bool, len(files))
+	for _, f := range files {
+		listed[f.Name] = true
+	}
+	var trash map[string][]vault.Deleted
+	for name := range c.have {
+		if listed[name] {
+			continue
+		}
+		there, err := c.there(ctx, name)
+		if err != nil {
+			return false, err
+		}
+		isCopy := c.onlyCopies || there == c.copied[name].SHA256
+		if isCopy && !c.lossy && !c.spared[name] {
+			changed = true
+			if err := c.drop(ctx, name); err != nil {
+				return false, err
+			}
+			continue
+		}
+		if trash == nil {
+			if trash, err = c.source.deletedFiles(ctx); err != nil {
+				return false, err
+			}
+		}
+		did, err := c.spare(ctx, name, there, isCopy, trash[name])
+		if err != nil {
+			return false, err
+		}
+		changed = changed || did
+	}
+	return changed, nil
+}
+
+func (c *copier) drop(ctx context.Context, name string) error {
+	delete(c.copied, name)
+	delete(c.sent, name)
+	return c.target.Delete(ctx, c.target.path, name)
+}
+
+// spare keeps a file that the source no longer lists. there is its digest, and versions are the source's deleted ones. She may
+// have overwritten the file before she deleted it, so it gets her last version. If the source cannot show that, a copy gets
+// another name.
+func (c *copier) spare(ctx context.Context, name, there string, isCopy bool, versions []vault.Deleted) (changed bool, err error) {
+	unsure := keepsNoDeleted(c.source.Session)
+	if slices.ContainsFunc(versions, func(d vault.Deleted) bool { return d.SHA256 == there }) {
+		if last := versions[len(versions)-1]; last.SHA256 != there {
+			err = c.copyDeleted(ctx, last)
+			changed, unsure = err == nil, errors.Is(err, vault.Damaged)
+		}
+	}
+	if err != nil && !unsure {
+		return false, err
+	}
+	if !isCopy || c.spared[name] {
+		return changed, nil
+	}
+	if !unsure || there == unreadable || strings.HasSuffix(name, conflictName("", there)) {
+		c.spared[name] = true
+		c.device.say("WARNING: %s may have lost %s/%s, so its copy stays", c.source.vault, c.source.strand, name)
+		return changed, nil
+	}
+	other := conflictName(name, there)
+	if _, err := c.transfer(ctx, c.target, *c.have[name], other); err != nil {
+		return false, err
+	}
+	c.spared[other] = true
+	c.device.say("WARNING: %s may have lost %s/%s, so its copy stays. It may not be your last version, and becomes %s",
+		c.source.vault, c.source.strand, name, other)
+	return true, c.drop(ctx, name)
+}
+
+// copyDeleted overwrites the target's file with a deleted version of the source.
+func (c *copier) copyDeleted(ctx context.Context, d vault.Deleted) error {
+	return c.device.Persist(ctx, func() error {
+		answer, err := c.source.GetDeleted(ctx, d.ID)
+		if err == nil {
+			_, err = c.target.store(ctx, d.Name, answer, vault.Upload{Modified: timeOf(answer)})
+		}
+		return err
+	})
+}
