@@ -42,3 +42,20 @@ func startInGroup(cmd *exec.Cmd) (kill func(), err error) {
 	}
 	return kill, nil
 }
+
+// AtExit runs a command once this process has ended, also after SIGKILL, unless cancel is called first. It undoes what
+// would keep a killed child from ending, such as a frozen disk.
+func AtExit(command ...string) (cancel func(), err error) {
+	waiter := exec.Command("/bin/sh", append([]string{"-c", `read _; exec "$@"`, "sh"}, command...)...)
+	waiter.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // it must survive a signal to the caller's group
+	if _, err := waiter.StdinPipe(); err != nil {
+		return nil, err
+	}
+	if err := waiter.Start(); err != nil {
+		return nil, err
+	}
+	return func() {
+		_ = waiter.Process.Kill()
+		_ = waiter.Wait()
+	}, nil
+}

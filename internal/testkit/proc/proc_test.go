@@ -12,6 +12,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
 )
 
 func shell(script string) *exec.Cmd { return exec.Command("/bin/sh", "-c", script) }
@@ -57,6 +59,28 @@ func TestDescendantsEndWithTheTest(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAtExitRunsAfterSIGKILL(t *testing.T) {
+	if file := os.Getenv("PROC_TEST_FILE"); file != "" {
+		cancel, err := AtExit("touch", file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer cancel()
+		if _, err := os.Stat(file); err == nil {
+			t.Fatal("the command ran too early")
+		}
+		_ = syscall.Kill(0, syscall.SIGKILL) // the group that Run has made
+		select {}
+	}
+	file := t.TempDir() + "/ran"
+	cmd := exec.Command(os.Args[0], "-test.run", "^TestAtExitRunsAfterSIGKILL$")
+	cmd.Env = append(os.Environ(), "PROC_TEST_FILE="+file)
+	if r := Run(t, cmd); r.Code != -1 {
+		t.Fatalf("%+v: expected an end by a signal", r)
+	}
+	testkit.Until(t, func() error { return os.Remove(file) })
 }
 
 func TestRunKeepsStreamsAndExitCode(t *testing.T) {

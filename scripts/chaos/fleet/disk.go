@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
 // MinFree is how much disk space the nodes are told to keep free, in bytes.
@@ -25,6 +27,8 @@ type disk struct {
 	// thaw takes mu. So a goroutine that holds mu must not write to the frozen disk: it would wait for ever.
 	mu     sync.Mutex
 	frozen bool
+
+	cancelThaw func() // set while frozen
 }
 
 // Requests of ioctl that golang.org/x/sys does not name (linux/fs.h, fs/ext4/ext4.h).
@@ -109,10 +113,15 @@ func (d *disk) freeze() error {
 	if d.frozen {
 		return nil
 	}
+	cancel, err := proc.AtExit("fsfreeze", "--unfreeze", d.mount) // not even SIGKILL ends a process that waits for the disk
+	if err != nil {
+		return err
+	}
 	if err := d.ioctl(fiFreeze, 0); err != nil {
+		cancel()
 		return fmt.Errorf("freeze %s: %w", d.mount, err)
 	}
-	d.frozen = true
+	d.frozen, d.cancelThaw = true, cancel
 	return nil
 }
 
@@ -129,6 +138,7 @@ func (d *disk) thawLocked() error {
 	if err := d.ioctl(fiThaw, 0); err != nil {
 		return fmt.Errorf("thaw %s: %w", d.mount, err)
 	}
+	d.cancelThaw()
 	d.frozen = false
 	return nil
 }
