@@ -12,6 +12,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
 )
 
 // as returns a command line of the shop, with its key and its trust file.
@@ -91,6 +92,7 @@ func TestAShopAsksReadsAndFollowsAMove(t *testing.T) {
 				pass.ServeHTTP(w, r)
 				return
 			}
+			w.Header().Set(vault.HeaderGate, "1")
 			_, _ = w.Write([]byte("sho"))
 			_ = http.NewResponseController(w).Flush()
 			<-r.Context().Done()

@@ -93,6 +93,7 @@ func TestATransferThatStandsStill(t *testing.T) {
 				return
 			}
 			if _, _ = io.Copy(io.Discard, r.Body); r.Method == http.MethodGet {
+				w.Header().Set(vault.HeaderGate, "1")
 				_, _ = w.Write([]byte("sho"))
 				w.(http.Flusher).Flush()
 			}

@@ -50,6 +50,7 @@ func TestFoldersGoToAVaultAndBack(t *testing.T) {
 				pass.ServeHTTP(w, r)
 				return
 			}
+			w.Header().Set(vault.HeaderGate, "1")
 			w.Header().Set(vault.HeaderDigest, vault.FormatDigest(make([]byte, 32)))
 			_, _ = io.WriteString(w, "A")
 		})

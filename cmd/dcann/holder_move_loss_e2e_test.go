@@ -25,9 +25,7 @@ func reportsLoss(w http.ResponseWriter, r *http.Request, pass http.Handler) {
 	}
 	answer := httptest.NewRecorder()
 	pass.ServeHTTP(answer, r)
-	w.Header().Set("Content-Type", answer.Header().Get("Content-Type"))
-	w.WriteHeader(answer.Code)
-	_, _ = w.Write(bytes.Replace(answer.Body.Bytes(), []byte(`"places":`),
+	passEdited(w, answer, bytes.Replace(answer.Body.Bytes(), []byte(`"places":`),
 		[]byte(`"lost":[{"from":"2026-01-01T00:00:00Z","to":"2026-06-11T00:00:00Z"}],"places":`), 1))
 }
 

@@ -36,18 +36,17 @@ func asEarlierGate(pass http.Handler) http.Handler {
 		r.Body = io.NopCloser(bytes.NewReader(body))
 		if strings.Contains(r.URL.Path, vault.PathPlaces) && bytes.Contains(body, []byte(`"path"`)) ||
 			strings.Contains(r.URL.Path, vault.PathDeleted+"/") && r.Method == http.MethodGet {
-			w.WriteHeader(http.StatusBadRequest)
+			http.Error(w, `{"type":"https://dcann.org/problems/invalid","reason":"invalid"}`, http.StatusBadRequest)
 			return
 		}
 		r.Header.Del(vault.HeaderDigest)
 		r.Header.Del(vault.HeaderModified)
 		answer := httptest.NewRecorder()
 		pass.ServeHTTP(answer, r)
-		for _, name := range []string{"Content-Type", "Etag", "Last-Modified"} {
-			w.Header()[name] = answer.Header()[name]
+		for _, name := range []string{vault.HeaderGate, vault.HeaderDigest, vault.HeaderModified} {
+			answer.Header().Del(name)
 		}
-		w.WriteHeader(answer.Code)
-		_, _ = w.Write(laterMembers.ReplaceAll(answer.Body.Bytes(), nil))
+		passEdited(w, answer, laterMembers.ReplaceAll(answer.Body.Bytes(), nil))
 	})
 }
 

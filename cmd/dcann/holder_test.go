@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -69,8 +70,16 @@ func rewriting(route string, change func(string) string) disturbance {
 		}
 		answer := httptest.NewRecorder()
 		pass.ServeHTTP(answer, r)
-		_, _ = w.Write([]byte(change(answer.Body.String())))
+		passEdited(w, answer, []byte(change(answer.Body.String())))
 	}
+}
+
+// passEdited sends a recorded answer with another body.
+func passEdited(w http.ResponseWriter, answer *httptest.ResponseRecorder, body []byte) {
+	maps.Copy(w.Header(), answer.Header())
+	w.Header().Del("Content-Length")
+	w.WriteHeader(answer.Code)
+	_, _ = w.Write(body)
 }
 
 func silent(w http.ResponseWriter, _ *http.Request, _ http.Handler) {

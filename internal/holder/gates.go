@@ -2,9 +2,13 @@ package holder
 
 import (
 	"context"
+	"errors"
+	"io/fs"
+	"regexp"
 	"slices"
 	"time"
 
+	"github.com/dcann/dcann/internal/holder/walletfile"
 	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -45,8 +49,40 @@ func (gs *gates) session(ctx context.Context, provider registry.ID) (*vault.Sess
 	if err != nil {
 		return nil, err
 	}
+	gs.remember(provider)
 	gs.sessions[provider] = gate.As(by, vault.ScopeHolder)
 	return gs.sessions[provider], nil
+}
+
+// gatesFile is the content of gates.json.
+type gatesFile struct {
+	V         int           `json:"v"`
+	Providers []registry.ID `json:"providers"`
+}
+
+func (gs *gates) path() string { return walletfile.Path(gs.device.Wallet.Dir, "gates.json") }
+
+// remember notes that a provider runs a gate. A full disk must not stop a revocation, so a failure is left to the next command.
+func (gs *gates) remember(provider registry.ID) {
+	var file gatesFile
+	err := walletfile.Read(gs.path(), &file)
+	if (err == nil || errors.Is(err, fs.ErrNotExist)) && !slices.Contains(file.Providers, provider) {
+		_ = walletfile.Write(gs.path(), gatesFile{walletfile.Version, append(file.Providers, provider)})
+	}
+}
+
+// gatePath matches the paths that gates choose for places.
+var gatePath = regexp.MustCompile(`^s/~?[a-z2-7]{26}$`)
+
+// met reports whether this wallet has reached the provider's gate before, or a gate has made one of her strands there.
+func (gs *gates) met(provider registry.ID) bool {
+	var file gatesFile
+	if err := walletfile.Read(gs.path(), &file); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return true
+	}
+	return slices.Contains(file.Providers, provider) || slices.ContainsFunc(gs.record.known, func(d registry.Disclosure) bool {
+		return d.Strand.Provider == provider && gatePath.MatchString(d.Strand.Path)
+	})
 }
 
 // holder returns all that a gate keeps for her. The first time, it warns of the spans in which the vault may have lost files.

@@ -49,8 +49,8 @@ func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked 
 			if asked = append(asked, provider); errors.Is(unreached, grant.KeyGone) { // all vaults would say so
 				continue
 			}
-			if err := gr.merge(ctx, provider); errors.Is(err, vault.WrongGate) { // a provider need not run a gate
-				gr.device.say("%v", err)
+			if err := gr.merge(ctx, provider); gr.runsNoGate(provider, err) {
+				gr.device.say("%s runs no gate, so it has no grants of yours", gr.parties.nameOf(ctx, provider))
 			} else {
 				unreached = errors.Join(unreached, err)
 			}
@@ -72,6 +72,13 @@ func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked 
 	gr.mergeLeft(ctx, left)
 	gr.endLeft(ctx)
 	return append(asked, left...), errors.Join(unreached, gr.record.unsure)
+}
+
+// runsNoGate reports whether err is that of a provider who only has strands that were added by hand. If anything shows that
+// she has used a gate there, that gate is unreachable instead.
+func (gr *Grants) runsNoGate(provider registry.ID, err error) bool {
+	return (errors.Is(err, vault.ErrNoGate) || errors.Is(err, vault.WrongGate)) && !gr.gates.met(provider) &&
+		len(onlyAt(provider, gr.store.list)) == 0
 }
 
 // all returns the grants in the store, described and oldest first.

@@ -71,6 +71,7 @@ const (
 	FeatureMoves   Feature = "moves"   // it keeps the state of a move
 	FeatureJournal Feature = "journal" // it notices a store that has gone back, and reports Holder.Lost
 	FeatureShapes  Feature = "shapes"  // it takes and enforces grants with shapes and since
+	FeatureMark    Feature = "mark"    // each of its answers has HeaderGate
 
 	FeatureNews      Feature = "news"      // it answers PathNews
 	FeatureNotices   Feature = "notices"   // it posts notices to companies

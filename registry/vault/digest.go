@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"strings"
+	"sync"
 
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -48,6 +49,24 @@ func CheckBody(answer *http.Response, name string) {
 	if answer.StatusCode == http.StatusOK && answer.Header.Get("Content-Encoding") == "" && (want != nil || err != nil) {
 		answer.Body = &checkedBody{ReadCloser: answer.Body, name: name, want: want, left: answer.ContentLength, hash: sha256.New()}
 	}
+}
+
+// lockedHash hashes a request's body, which a transport may still read after the answer has come.
+type lockedHash struct {
+	mu   sync.Mutex
+	hash hash.Hash
+}
+
+func (h *lockedHash) Write(p []byte) (int, error) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.hash.Write(p)
+}
+
+func (h *lockedHash) sum() []byte {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.hash.Sum(nil)
 }
 
 type checkedBody struct {

@@ -5,5 +5,5 @@
 // The server is package resolver/gate.
 //
 // A gate's refusal is a *grant.Error, and errors.Is finds its grant.Reason. So is a failure to reach the gate:
-// its reason is Unreachable.
+// its reason is Unreachable. That includes an answer of a proxy, whatever its status: see [Gate.CheckAnswer].
 package vault

@@ -1,13 +1,16 @@
 package vault
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -103,11 +106,24 @@ func (s *Session) Put(ctx context.Context, path, name string, u Upload) error {
 	if err != nil {
 		return err
 	}
+	sent := &lockedHash{hash: sha256.New()}
+	if !s.Gate.strict && u.Body != nil {
+		u.Body = io.TeeReader(u.Body, sent)
+	}
 	answer, err := s.upload(ctx, http.MethodPut, to, u)
 	if err != nil {
 		return err
 	}
-	return answer.Body.Close()
+	return s.Gate.confirm(answer, func() (bool, error) {
+		stored, err := s.Get(ctx, path, name)
+		if err != nil {
+			return false, err
+		}
+		defer stored.Body.Close()
+		got := sha256.New()
+		size, err := io.Copy(got, stored.Body)
+		return bytes.Equal(got.Sum(nil), sent.sum()) && (u.Size <= 0 || size == u.Size), err
+	})
 }
 
 // Append adds a file to the place at path, under a grant. The receipt has the name that the gate chose. Its
@@ -137,13 +153,18 @@ func (s *Session) Delete(ctx context.Context, path, name string) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	answer, err := s.send(ctx, http.MethodDelete, to, http.Header{HeaderSpelling: {"any"}}, nil)
-	if err != nil {
-		return err
-	}
-	return answer.Body.Close()
+	return s.change(ctx, http.MethodDelete, to, http.Header{HeaderSpelling: {"any"}}, func() (bool, error) {
+		ctx, cancel := context.WithTimeout(ctx, callTimeout)
+		defer cancel()
+		answer, err := s.Get(ctx, path, name)
+		if errors.Is(err, NotFound) {
+			return true, nil
+		}
+		if err != nil {
+			return false, err
+		}
+		return false, answer.Body.Close()
+	})
 }
 
 // List returns what is directly in a folder of the place at path. folder is "" for the place itself. Each
@@ -233,5 +254,8 @@ func (s *Session) Deleted(ctx context.Context) (all []Deleted, _ error) {
 
 // Undelete brings back the Deleted with this id. A file that has the name now is deleted in turn.
 func (s *Session) Undelete(ctx context.Context, id string) error {
-	return s.call(ctx, http.MethodPost, PathDeleted+"/"+url.PathEscape(id), "", nil, nil)
+	return s.change(ctx, http.MethodPost, PathDeleted+"/"+url.PathEscape(id), nil, func() (bool, error) {
+		deleted, err := s.Deleted(ctx)
+		return !slices.ContainsFunc(deleted, func(d Deleted) bool { return d.ID == id }), err
+	})
 }

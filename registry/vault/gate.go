@@ -11,8 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json"
-
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 )
@@ -31,6 +29,7 @@ type Gate struct {
 	ahead     time.Duration // how far the gate's clock is ahead of ours
 	features  *[]Feature    // a pointer keeps Gate comparable; nil if the gate lists none
 	closed    bool          // its provider has closed its record
+	strict    bool          // the gate's headers came with its metadata, so they must come with every success
 }
 
 // Has reports whether the gate lists a feature.
@@ -72,6 +71,7 @@ func Discover(ctx context.Context, provider registry.ID, record *registry.Record
 	if m.Features != nil {
 		g.features = &m.Features
 	}
+	g.strict = g.Has(FeatureMark) && marked(answer.Header) || hasEarlierHeaders(answer.Header)
 	if date, err := http.ParseTime(answer.Header.Get("Date")); err == nil && time.Until(date).Abs() > grant.ClockSkew/4 {
 		g.ahead = time.Until(date)
 	}
@@ -140,7 +140,7 @@ func (g *Gate) PathOf(location string) (path string, ok bool) {
 	return path, below && folder && registry.ValidPath(path)
 }
 
-// send makes one request. The caller closes the body of the answer, whose status is 2xx.
+// send makes one request. The caller closes the body of the answer, which is the gate's and has a status of 2xx.
 func (g *Gate) send(ctx context.Context, method, address string, header http.Header, body io.Reader) (*http.Response, error) {
 	r, err := http.NewRequestWithContext(ctx, method, address, body)
 	if err != nil {
@@ -159,22 +159,16 @@ func (g *Gate) send(ctx context.Context, method, address string, header http.Hea
 	if err != nil {
 		return nil, grant.Errorf(Unreachable, "the vault at %s does not answer: %s", g.Issuer, plain(err.Error()))
 	}
+	if err := g.CheckAnswer(r, answer); err != nil {
+		if answer.StatusCode == http.StatusNotFound && strings.HasPrefix(r.URL.Path, WellKnown) {
+			return nil, noGateError{err}
+		}
+		return nil, err
+	}
 	if answer.StatusCode/100 == 2 {
 		return answer, nil
 	}
 	return nil, Refusal(answer)
-}
-
-// Refusal returns the error in a gate's answer whose status is not 2xx. It closes the body.
-func Refusal(answer *http.Response) error {
-	defer answer.Body.Close()
-	var p Problem
-	if json.UnmarshalRead(io.LimitReader(answer.Body, 64<<10), &p) != nil {
-		p = Problem{} // a proxy's page
-	}
-	refusal := p.err(answer.StatusCode)
-	refusal.RetryAfter = max(refusal.RetryAfter, RetryAfter(answer.Header))
-	return refusal
 }
 
 // RetryAfter returns the wait that the header Retry-After asks for, in seconds or as a date (RFC 9110). It is 0 without one.
@@ -190,18 +184,6 @@ func RetryAfter(h http.Header) time.Duration {
 		return max(0, until.Sub(now))
 	}
 	return max(0, time.Until(until))
-}
-
-// decode reads a JSON answer into v, unless that is nil. It closes the body.
-func (g *Gate) decode(answer *http.Response, v any) error {
-	defer answer.Body.Close()
-	if v == nil {
-		return nil
-	}
-	if err := json.UnmarshalRead(io.LimitReader(answer.Body, maxAnswer), v); err != nil {
-		return grant.Errorf(Unreachable, "the answer from %s is not that of a gate: %s", g.Issuer, plain(err.Error()))
-	}
-	return nil
 }
 
 // sized is a body with its length, or with -1.

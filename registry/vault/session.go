@@ -9,6 +9,7 @@ import (
 	"iter"
 	"net/http"
 	"net/url"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -96,6 +97,17 @@ func (s *Session) call(ctx context.Context, method, route, mediaType string, bod
 	return s.Gate.decode(answer, out)
 }
 
+// change makes a request that has no body, and whose answer has none. readBack is as for Gate.confirm.
+func (s *Session) change(ctx context.Context, method, route string, header http.Header, readBack func() (bool, error)) error {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	answer, err := s.send(ctx, method, route, header, nil)
+	if err != nil {
+		return err
+	}
+	return s.Gate.confirm(answer, readBack)
+}
+
 // pages calls get with "" and then with each cursor that it returns, until that is empty.
 func (s *Session) pages(get func(query string) (next string, err error)) error {
 	for after := ""; ; {
@@ -138,7 +150,10 @@ func (s *Session) putPlace(ctx context.Context, id string, r PlaceRequest) (p Pl
 
 // DeletePlace revokes the grants of a place, and deletes it with its data. It can be repeated.
 func (s *Session) DeletePlace(ctx context.Context, id, path string) error {
-	return s.call(ctx, http.MethodDelete, PathPlaces+url.PathEscape(id)+"?path="+url.QueryEscape(path), "", nil, nil)
+	return s.change(ctx, http.MethodDelete, PathPlaces+url.PathEscape(id)+"?path="+url.QueryEscape(path), nil, func() (bool, error) {
+		places, err := s.Places(ctx)
+		return !slices.ContainsFunc(places, func(p Place) bool { return p.ID == id && p.Path == path }), err
+	})
 }
 
 // Holder returns the holder's places and all her grants. Nothing in it is verified.

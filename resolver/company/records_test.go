@@ -124,6 +124,7 @@ func TestOneReadingIsOneAccessAndSkipsWhatIsBad(t *testing.T) {
 			return
 		}
 		if strings.HasSuffix(r.URL.Path, "2026-01.amazon.ndjson") {
+			w.Header().Set(vault.HeaderGate, "1")
 			w.Header().Set(vault.HeaderDigest, vault.FormatDigest(make([]byte, 32)))
 			_, _ = w.Write(purchase("damaged", "2026-01"))
 			return

@@ -117,6 +117,7 @@ func lie(v *gatetest.Vault, route string, edit func(status int, body []byte) (in
 		honest := httptest.NewRecorder()
 		v.Gate.ServeHTTP(honest, r)
 		status, body := edit(honest.Code, honest.Body.Bytes())
+		w.Header().Set(vault.HeaderGate, "1")
 		w.WriteHeader(status)
 		_, _ = w.Write(body)
 	}))

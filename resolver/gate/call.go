@@ -39,6 +39,7 @@ var everyAnswer = http.Header{
 	"Content-Security-Policy":       {"sandbox"},
 	"X-Content-Type-Options":        {"nosniff"},
 	"Cache-Control":                 {"no-store"},
+	vault.HeaderGate:                {"1"},
 }
 
 func (c *call) resetHeader() {

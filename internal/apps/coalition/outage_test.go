@@ -17,6 +17,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
 )
 
 func TestRestoredStoreGivesNoSecondTable(t *testing.T) {
@@ -117,6 +118,7 @@ func TestOneMemberWhoCannotBeRead(t *testing.T) {
 				other.Gate.ServeHTTP(w, r)
 				return
 			}
+			w.Header().Set(vault.HeaderGate, "1")
 			w.WriteHeader(http.StatusServiceUnavailable)
 			_, _ = w.Write([]byte(`{"reason":"` + reason.Load().(grant.Reason) + `"}`))
 		}))

@@ -1,0 +1,123 @@
+// Package faultproxy is a proxy that fails as ordinary ones do: it answers in the server's place, or loses the answer.
+package faultproxy
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"sync"
+)
+
+// Fault is what a proxy does with a request. The zero Fault passes it on.
+type Fault struct {
+	Name   string `json:"name"`
+	Status int    `json:"status"` // of the proxy's own answer; with 0 it hangs up
+	Type   string `json:"type"`
+	Body   string `json:"body"`
+	Lost   bool   `json:"lost"` // the server gets the request first, and its answer is dropped
+}
+
+// Page is the body of the proxy's pages.
+const Page = "<!doctype html><title>Maintenance</title><p>This site is down for maintenance.\n"
+
+// Faults lists all faults. No client may take one for the server's answer.
+var Faults = []Fault{
+	{Name: "404", Status: http.StatusNotFound, Type: "text/html", Body: Page},
+	{Name: "401", Status: http.StatusUnauthorized, Type: "text/html", Body: Page},
+	{Name: "page", Status: http.StatusOK, Type: "text/html", Body: Page},
+	{Name: "redirect", Status: http.StatusFound, Type: "text/html", Body: Page},
+	{Name: "empty", Status: http.StatusOK},
+	{Name: "204", Status: http.StatusNoContent},
+	{Name: "json", Status: http.StatusOK, Type: "application/json", Body: `{"message":"down for maintenance"}`},
+	{Name: "lost", Status: http.StatusGatewayTimeout, Type: "text/html", Body: Page, Lost: true},
+	{Name: "cut", Lost: true},
+}
+
+// Named returns the fault with this name. It panics if there is none.
+func Named(name string) Fault {
+	for _, f := range Faults {
+		if f.Name == name {
+			return f
+		}
+	}
+	panic("no fault has the name " + name)
+}
+
+// Rule says which requests meet a fault.
+type Rule struct {
+	Fault   Fault
+	Match   func(*http.Request) bool // nil matches all
+	Skip    int                      // how many matching requests pass first
+	Lasting bool                     // after the first, all requests meet the fault, matching or not
+}
+
+// Proxy applies one Rule to all its handlers. The zero Proxy passes everything. It is safe for concurrent use.
+type Proxy struct {
+	mu   sync.Mutex
+	rule Rule
+	seen []string
+	hit  bool
+}
+
+// Set replaces the rule, and forgets the requests so far.
+func (p *Proxy) Set(rule Rule) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.rule, p.seen, p.hit = rule, nil, false
+}
+
+// Clear ends the rule. It returns the matching requests since Set, as "METHOD path", and whether one met the fault.
+func (p *Proxy) Clear() (seen []string, hit bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	seen, hit = p.seen, p.hit
+	p.rule, p.seen, p.hit = Rule{}, nil, false
+	return seen, hit
+}
+
+// Take counts a request, and returns the fault that it meets. A browser's preflight passes uncounted.
+func (p *Proxy) Take(r *http.Request) (_ Fault, met bool) {
+	if r.Method == http.MethodOptions {
+		return Fault{}, false
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	met = p.hit && p.rule.Lasting
+	if p.rule.Match == nil || p.rule.Match(r) {
+		met = met || len(p.seen) == p.rule.Skip && p.rule.Fault != Fault{}
+		p.seen = append(p.seen, r.Method+" "+r.URL.Path)
+	}
+	p.hit = p.hit || met
+	return p.rule.Fault, met
+}
+
+// Handler puts the proxy in front of a server.
+func (p *Proxy) Handler(server http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		f, met := p.Take(r)
+		if !met {
+			server.ServeHTTP(w, r)
+			return
+		}
+		if f.Lost {
+			server.ServeHTTP(httptest.NewRecorder(), r)
+		}
+		_, _ = io.Copy(io.Discard, r.Body)
+		f.answer(w)
+	})
+}
+
+func (f Fault) answer(w http.ResponseWriter) {
+	if f.Status == 0 {
+		panic(http.ErrAbortHandler)
+	}
+	w.Header().Set("Access-Control-Allow-Origin", "*")
+	if f.Type != "" {
+		w.Header().Set("Content-Type", f.Type)
+	}
+	if f.Status/100 == 3 {
+		w.Header().Set("Location", "/maintenance")
+	}
+	w.WriteHeader(f.Status)
+	_, _ = io.WriteString(w, f.Body)
+}

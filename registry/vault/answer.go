@@ -1,0 +1,193 @@
+package vault
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/grant"
+)
+
+// This file decides whether an answer is the gate's, or that of a proxy in front of it (FORMAT.md, "Whose answer it is").
+
+// HeaderGate is on every answer of a gate with FeatureMark. It is no defence against a hostile proxy.
+const HeaderGate = "Dcann-Gate"
+
+// ErrNoGate is in the error of Discover, beside Unreachable, if a server that is not a gate answers 404. The provider may
+// run no gate, or its proxy may have lost the route.
+var ErrNoGate = errors.New("the provider seems to run no gate")
+
+type noGateError struct{ error }
+
+func (e noGateError) Unwrap() []error { return []error{e.error, ErrNoGate} }
+
+const maxProblem = 64 << 10 // bytes
+
+// Refused reports whether err is a final refusal, so that the request has had no effect. After any other error, the gate
+// may or may not have acted.
+func Refused(err error) bool {
+	reason := grant.ReasonOf(err)
+	return reason != "" && reason != Unauthorised && !Temporary(err)
+}
+
+// CheckAnswer returns nil if the answer to r is the gate's own, whatever its status. Otherwise it closes the body, and the
+// reason is Unreachable, or RateLimited or TooLarge for those limits of a proxy. The methods of Session call it themselves.
+func (g *Gate) CheckAnswer(r *http.Request, answer *http.Response) error {
+	own := marked(answer.Header)
+	switch {
+	case own:
+	case answer.StatusCode/100 == 2 || answer.StatusCode == http.StatusNotModified:
+		// Even after FeatureMark, an earlier gate may answer: gates share an address while they are upgraded in turn.
+		own = (!g.strict || hasEarlierHeaders(answer.Header)) && g.hasForm(r, answer)
+	default:
+		_, own = problemOf(r, answer)
+	}
+	if own {
+		return nil
+	}
+	answer.Body.Close()
+	return foreign("the vault at "+g.Issuer, answer)
+}
+
+// Refusal returns the error in an answer whose status is not 2xx. It closes the body. If the answer is not a gate's, the
+// reason is as for CheckAnswer.
+func Refusal(answer *http.Response) error {
+	defer answer.Body.Close()
+	p, own := problemOf(answer.Request, answer)
+	if !own {
+		return foreign("the vault", answer)
+	}
+	refusal := p.err(answer.StatusCode)
+	refusal.RetryAfter = max(refusal.RetryAfter, RetryAfter(answer.Header))
+	return refusal
+}
+
+// foreign returns the error for an answer that is not the gate's.
+func foreign(vault string, answer *http.Response) error {
+	e := grant.Errorf(Unreachable, "%s does not answer: another server, such as a proxy, sent %d %s", vault,
+		answer.StatusCode, http.StatusText(answer.StatusCode))
+	if limit := ReasonOf(answer.StatusCode); limit == RateLimited || limit == TooLarge {
+		e = grant.Errorf(limit, "a proxy in front of %s refuses the request: %s", vault, http.StatusText(answer.StatusCode))
+	}
+	e.RetryAfter = RetryAfter(answer.Header)
+	return e
+}
+
+func marked(h http.Header) bool { return len(h[HeaderGate]) > 0 }
+
+// hasEarlierHeaders looks for two headers that gates of all releases put on every answer.
+func hasEarlierHeaders(h http.Header) bool {
+	return hasMember(h, "Content-Security-Policy", "sandbox") && hasMember(h, "Access-Control-Expose-Headers", "*")
+}
+
+func hasGateHeaders(h http.Header) bool { return marked(h) || hasEarlierHeaders(h) }
+
+func hasMember(h http.Header, name, want string) bool {
+	for member := range strings.SplitSeq(strings.Join(h[name], ","), ",") {
+		if strings.TrimSpace(member) == want {
+			return true
+		}
+	}
+	return false
+}
+
+// problemOf returns the problem in a refusal, and whether a gate has sent it. The body can be read again. r may be nil.
+func problemOf(r *http.Request, answer *http.Response) (p Problem, own bool) {
+	text, _ := io.ReadAll(io.LimitReader(answer.Body, maxProblem)) // a part does not decode
+	answer.Body = struct {
+		io.Reader
+		io.Closer
+	}{io.MultiReader(bytes.NewReader(text), answer.Body), answer.Body}
+	if r != nil && r.Method == http.MethodHead {
+		return p, hasGateHeaders(answer.Header)
+	}
+	if json.Unmarshal(text, &p) != nil {
+		return Problem{}, marked(answer.Header)
+	}
+	reasoned := registry.ValidLabel(string(p.Reason)) &&
+		(strings.HasSuffix(p.Type, "/"+string(p.Reason)) || p.Error+p.Description != "")
+	return p, marked(answer.Header) || reasoned || p.Error == "invalid_client" && answer.StatusCode == http.StatusUnauthorized
+}
+
+// hasForm reports whether a success without the mark has the status and headers that a gate gives to r. decode checks JSON.
+func (g *Gate) hasForm(r *http.Request, answer *http.Response) bool {
+	issuer, err := url.Parse(g.Issuer)
+	if err != nil {
+		return false
+	}
+	route, h, status := strings.TrimPrefix(r.URL.Path, issuer.Path), answer.Header, answer.StatusCode
+	mediaType, _, _ := strings.Cut(h.Get("Content-Type"), ";")
+	reading := r.Method == http.MethodGet || r.Method == http.MethodHead
+	data := !strings.HasPrefix(route, PathReserved) && !strings.HasPrefix(r.URL.Path, WellKnown) ||
+		strings.HasPrefix(route, PathDeleted+"/")
+	file := data && !strings.HasSuffix(route, "/")
+	switch {
+	case route == PathReceipts:
+		return mediaType == "application/x-ndjson"
+	case data && reading && h.Get("Cache-Control") == "private, no-cache":
+		return true
+	case file && reading:
+		return h.Get(HeaderDigest) != "" || h.Get("Etag") != "" && mediaType != "text/html"
+	case file || r.Method == http.MethodDelete && strings.HasPrefix(route, PathPlaces):
+		return status == http.StatusCreated || status == http.StatusNoContent
+	}
+	return mediaType != "text/html" && status != http.StatusNoContent && answer.ContentLength != 0
+}
+
+// decode reads a JSON answer into v. It closes the body.
+func (g *Gate) decode(answer *http.Response, v any) error {
+	defer answer.Body.Close()
+	if err := json.UnmarshalRead(io.LimitReader(answer.Body, maxAnswer), v); err != nil {
+		return grant.Errorf(Unreachable, "the answer from %s is not that of a gate: %s", g.Issuer, plain(err.Error()))
+	}
+	if !marked(answer.Header) && !complete(v) {
+		return foreign("the vault at "+g.Issuer, answer)
+	}
+	return nil
+}
+
+// complete reports whether a decoded answer has a member that every gate sends. A proxy's JSON is no empty list.
+func complete(v any) bool {
+	switch v := v.(type) {
+	case *Metadata:
+		return v.Issuer != ""
+	case *Token:
+		return v.AccessToken != ""
+	case *Place:
+		return v.Path != ""
+	case *Receipted:
+		return v.Receipt != ""
+	case *Holder:
+		return v.Places != nil || v.Grants != nil
+	case *Listing:
+		return v.Items != nil
+	case *DeletedList:
+		return v.Items != nil
+	case *News:
+		return v.Receipts != nil || v.Next != ""
+	}
+	return false
+}
+
+// confirm closes the empty answer to a write. If a proxy strips the gate's headers, the status proves nothing, so
+// readBack must find that the write holds.
+func (g *Gate) confirm(answer *http.Response, readBack func() (holds bool, _ error)) error {
+	answer.Body.Close()
+	if hasGateHeaders(answer.Header) {
+		return nil
+	}
+	holds, err := readBack()
+	if err != nil {
+		return grant.Errorf(Unreachable, "the vault at %s has not confirmed the change: %v", g.Issuer, err)
+	}
+	if !holds {
+		return foreign("the vault at "+g.Issuer, answer)
+	}
+	return nil
+}
