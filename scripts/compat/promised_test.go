@@ -25,7 +25,7 @@ func brought(t *testing.T, release released.Release, guard string) facts {
 	t.Helper()
 	text, err := os.ReadFile(listPath(release, guard))
 	if err != nil {
-		t.Fatalf(`%v: see "How this is checked" in docs/upgrading.md`, err)
+		t.Fatalf(`%v: see "Releases" in docs/contributing.md`, err)
 	}
 	f := facts{}
 	for line := range strings.Lines(string(text)) {

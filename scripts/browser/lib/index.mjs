@@ -1,4 +1,4 @@
-// What a journey imports. docs/contributing.md says how to run one.
+// What a journey imports. scripts/README.md says how to run one.
 import { after, test as nodeTest } from 'node:test';
 import { serveWorkTree } from './live.mjs';
 import { closeBrowser, closePhones } from './phone.mjs';

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-const contributing = "docs/contributing.md"
+const architecture = "ARCHITECTURE.md"
 
 // readDocument returns a file of this repository, by its path from the top.
 func readDocument(t *testing.T, path string) string {
@@ -24,16 +24,16 @@ func readDocument(t *testing.T, path string) string {
 
 var namedRow = regexp.MustCompile("(?m)^\\| `([^`]+)` \\| [^|]+ \\|$")
 
-// tableNames returns the first column of the table under a heading of the page on contributing.
+// tableNames returns the first column of the table under a heading of ARCHITECTURE.md.
 func tableNames(t *testing.T, heading string) (names []string) {
 	t.Helper()
-	_, section, _ := strings.Cut(readDocument(t, contributing), "\n## "+heading+"\n")
+	_, section, _ := strings.Cut(readDocument(t, architecture), "\n## "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n#")
 	for _, row := range namedRow.FindAllStringSubmatch(section, -1) {
 		names = append(names, row[1])
 	}
 	if rows := strings.Count(section, "\n| `"); len(names) != rows || rows < 10 {
-		t.Fatalf("%s, %s: %d of %d rows have the form | `name` | what for |", contributing, heading, len(names), rows)
+		t.Fatalf("%s, %s: %d of %d rows have the form | `name` | what for |", architecture, heading, len(names), rows)
 	}
 	return names
 }
@@ -69,16 +69,16 @@ func (rows packageRows) check(t *testing.T, packages house) {
 		}
 		switch {
 		case at < 0 && lowest < 0:
-			t.Errorf("%s: add the row | `%s` | its job | above the packages that import it", contributing, name)
+			t.Errorf("%s: add the row | `%s` | its job | above the packages that import it", architecture, name)
 		case at < 0:
-			t.Errorf("%s: add the row | `%s` | its job | below the row of %s", contributing, name, rows[lowest])
+			t.Errorf("%s: add the row | `%s` | its job | below the row of %s", architecture, name, rows[lowest])
 		case lowest > at:
-			t.Errorf("%s: %s imports %s, whose row is below its own. Remove the import, or move a row", contributing, name, rows[lowest])
+			t.Errorf("%s: %s imports %s, whose row is below its own. Remove the import, or move a row", architecture, name, rows[lowest])
 		}
 	}
 	for at, row := range rows {
 		if !used[at] {
-			t.Errorf("%s: the row of %s covers no package. Remove it", contributing, row)
+			t.Errorf("%s: the row of %s covers no package. Remove it", architecture, row)
 		}
 	}
 }
@@ -94,12 +94,12 @@ func TestDependencies(t *testing.T) {
 	listed := tableNames(t, "Dependencies")
 	for _, m := range required {
 		if !slices.Contains(listed, m) {
-			t.Errorf("%s: go.mod requires %s, and the table of dependencies has no row that says what for", contributing, m)
+			t.Errorf("%s: go.mod requires %s, and the table of dependencies has no row that says what for", architecture, m)
 		}
 	}
 	for _, m := range listed {
 		if !slices.Contains(required, m) {
-			t.Errorf("%s: %s is in the table of dependencies, and go.mod does not require it directly", contributing, m)
+			t.Errorf("%s: %s is in the table of dependencies, and go.mod does not require it directly", architecture, m)
 		}
 	}
 }
