@@ -79,8 +79,8 @@ func TestReadmeListsPages(t *testing.T) {
 	t.Parallel()
 	readme := readDocument(t, "README.md")
 	for _, page := range manual(t)[1:] {
-		if !strings.Contains(readme, "]("+page+") |") {
-			t.Errorf("README.md: the table of pages has no row for %s", page)
+		if !strings.Contains(readme, "]("+page+")") {
+			t.Errorf("README.md has no link to %s", page)
 		}
 	}
 }
@@ -97,5 +97,16 @@ func TestRoutesPage(t *testing.T) {
 	}
 	if len(paths) < 20 {
 		t.Fatalf("found %d paths in openapi.yaml: expected at least 20", len(paths))
+	}
+}
+
+// TestFirstPagesAreShort limits the README and the page with which each reader starts.
+func TestFirstPagesAreShort(t *testing.T) {
+	t.Parallel()
+	const limit = 8000
+	for _, page := range []string{"README.md", "docs/holders.md", "docs/companies.md", "docs/providers.md", firstDay} {
+		if size := len(readDocument(t, page)); size > limit {
+			t.Errorf("%s has %d bytes, and may have %d: move limits and rare cases to a later page", page, size, limit)
+		}
 	}
 }

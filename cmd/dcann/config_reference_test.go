@@ -118,14 +118,10 @@ func configReference(docs []fieldDoc) ([]byte, error) {
 			titles = append(titles, f.Name)
 		}
 		fmt.Fprintf(&b, "\n### %s\n\n", strings.Join(titles, ", "))
-		for _, f := range list {
-			fmt.Fprintf(&b, "- `--%s`, `%s`, %s%s: %s\n", f.Name, cli.Variable(f.Name), flagKind(f), flagDefault(f), f.Usage)
-		}
-		if text != "" {
-			fmt.Fprintf(&b, "\n%s", names.ReplaceAllStringFunc(angles.ReplaceAllStringFunc(text, func(s string) string { return strings.ToUpper(strings.Trim(s, "<>")) }), func(field string) string {
-				return "`" + flagOf(strings.TrimPrefix(field, "Config.")) + "`"
-			}))
-		}
+		text = angles.ReplaceAllStringFunc(text, func(s string) string { return strings.ToUpper(strings.Trim(s, "<>")) })
+		b.WriteString(names.ReplaceAllStringFunc(text, func(field string) string {
+			return "`" + flagOf(strings.TrimPrefix(field, "Config.")) + "`"
+		}))
 	}
 	for _, d := range docs {
 		var list []*pflag.Flag
@@ -141,7 +137,7 @@ func configReference(docs []fieldDoc) ([]byte, error) {
 	}
 	flags.VisitAll(func(f *pflag.Flag) {
 		if !covered[f.Name] && cli.VariablesOf(f) != nil { // an alias has none
-			write([]*pflag.Flag{f}, "")
+			write([]*pflag.Flag{f}, "`"+f.Name+"`: "+f.Usage+".\n")
 		}
 	})
 	return b.Bytes(), nil
@@ -155,19 +151,4 @@ func allFields(docs []fieldDoc) (list []string) {
 	}
 	slices.SortFunc(list, func(a, b string) int { return len(b) - len(a) })
 	return list
-}
-
-func flagKind(f *pflag.Flag) string {
-	if kind := f.Value.Type(); kind != "stringSlice" {
-		return kind
-	}
-	return "list"
-}
-
-func flagDefault(f *pflag.Flag) string {
-	switch f.DefValue {
-	case "", "0", "0s", "false", "[]":
-		return ""
-	}
-	return ", default `" + f.DefValue + "`"
 }

@@ -54,7 +54,7 @@ func TestPageAddsUpAndKeepsTextAsText(t *testing.T) {
 }
 
 func TestManualShowsThisCode(t *testing.T) {
-	manual, first := os.ReadFile("../../../docs/companies.md")
+	manual, first := os.ReadFile("../../../docs/grants.md")
 	source, second := os.ReadFile("shop.go")
 	if err := errors.Join(first, second); err != nil {
 		t.Fatal(err)

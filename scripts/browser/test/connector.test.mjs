@@ -138,7 +138,7 @@ test('two companies follow her address through a change and a dead vault, until 
 });
 
 test("the manual's applications sign her in on the demo, show her purchases, and hear of her revocation", async (t) => {
-  const manual = readFileSync(join(repository, 'docs/companies.md'), 'utf8');
+  const manual = ['companies', 'connector'].map((page) => readFileSync(join(repository, `docs/${page}.md`), 'utf8')).join('');
   const block = (language) => manual.match(new RegExp(`^\`\`\`${language}\n([^]*?)^\`\`\``, 'm'))[1];
   const dir = join(world.dir, 'applications');
   mkdirSync(dir);

@@ -1,4 +1,4 @@
-# A company's resolver (docs/companies.md). Paths are from this file's directory.
+# A company's resolver (docs/resolving.md). Paths are from this file's directory.
 data: /var/lib/dcann-resolver
 listen: 127.0.0.1:7420
 # For all countries, set zone and zone-root in place of these two.

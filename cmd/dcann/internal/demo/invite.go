@@ -76,7 +76,7 @@ All keeps running until Ctrl-C. Now it is your turn, in your own browser:
    wallet    %-34s see who looked, and take your permission back
    explorer  %-34s the countries, and who is accredited
 Made-up orders for the wallet's import: %s
-For a terminal (docs/tutorial.md): . %s
+For a terminal (docs/holders.md): . %s
 `, s.vars["site"]+"/", s.walletURL(), "http://"+localhost(s.vars["explorer"])+"/explorer/", s.vars["orders"], quoted(file))
 	return nil
 }

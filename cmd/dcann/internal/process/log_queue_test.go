@@ -32,12 +32,12 @@ func textHandler(w io.Writer) slog.Handler { return slog.NewTextHandler(w, nil) 
 
 func TestTheTableOfBudgetsSaysHowMuchLogWaits(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../../../docs/monitoring.md")
+	text, err := os.ReadFile("../../../../node/DESIGN.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if row := fmt.Sprintf("\n| log lines that wait for the reader of the log | %d MiB | – |", maxQueuedLog>>20); !strings.Contains(string(text), row) {
-		t.Errorf("docs/monitoring.md does not say %q", row)
+		t.Errorf("node/DESIGN.md does not say %q", row)
 	}
 }
 

@@ -156,9 +156,9 @@ for (const text of ['Insulin', 'Pregnancy test', 'Nappies baby', 'Pharmacy', 'Cl
   same(suggested('purchase', 999, purchase({ name: text })), [], text)
   same(suggested('transaction', 999, transaction('-1', { creditorName: text })), [], text)
 }
-const manual = readFileSync(new URL('../../../../docs/records.md', import.meta.url), 'utf8')
+const design = readFileSync(new URL('../DESIGN.md', import.meta.url), 'utf8')
 for (const { tag, shape, least, words } of rules) {
   ok(hasText(`tags.reason.${tag}`), `${tag} has no reason`)
   const row = `| \`${tag}\` | ${least} | \`${shape}\` | ${words.join(', ') || 'any'} |`
-  ok(manual.includes(row), `the manual lacks the rule ${tag}`)
+  ok(design.includes(row), `DESIGN.md lacks the rule ${tag}`)
 }

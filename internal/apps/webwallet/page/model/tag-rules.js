@@ -1,4 +1,4 @@
-// The rules by which tags are suggested from her records. The screen shows this table, and docs/records.md has it too.
+// The rules by which tags are suggested from her records. The screen shows this table, and the wallet's DESIGN.md has it too.
 //
 // No rule may suggest what hints at a special category of data: health, pregnancy, diet, religion, politics, a trade union,
 // origin or sex life. A tag comes only from this table, and never from the text of a record.
