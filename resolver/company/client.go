@@ -17,7 +17,8 @@ import (
 // chooses how long a file is, so limit what you read. The last read of a damaged file fails with vault.Damaged.
 //
 // Once the grant allows nothing any more, requests fail with its reason, such as grant.Revoked. Other refusals are
-// answers, whose error vault.Refusal returns.
+// answers, whose error vault.Refusal returns. An answer that is not the gate's, such as a proxy's 404 or page, fails with
+// vault.Unreachable.
 func (a *Access) Client() *http.Client {
 	return &http.Client{
 		Transport:     transport{a},
@@ -65,10 +66,16 @@ func (t transport) send(s *state, r *http.Request) (*http.Response, error) {
 	out.URL, out.Host = to, ""
 	authorised := oauth2.Transport{Source: oauth2.StaticTokenSource(s.token), Base: t.company.transportTo(s.grant.Aud)}
 	answer, err := authorised.RoundTrip(out)
-	if err == nil && r.Method != http.MethodHead {
+	if err == nil {
+		err = s.session.Gate.CheckAnswer(out, answer)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if r.Method != http.MethodHead {
 		vault.CheckBody(answer, path.Base(r.URL.Path))
 	}
-	return answer, err
+	return answer, nil
 }
 
 // unsent closes the body of a request that is not sent, as a RoundTripper must, and returns err.

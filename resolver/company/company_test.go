@@ -213,6 +213,7 @@ func TestTheTokenGoesNowhereElse(t *testing.T) {
 	other := strings.Replace(elsewhere.URL, "127.0.0.1", "localhost", 1) + "/" + s.path + "/"
 	s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		requests.Add(1)
+		w.Header().Set(vault.HeaderGate, "1")
 		http.Redirect(w, r, other, http.StatusTemporaryRedirect)
 	}))
 	for address, reason := range map[string]grant.Reason{

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/dcann/dcann/internal/protocols/compare"
+	"github.com/dcann/dcann/internal/testkit/faultproxy"
 	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/internal/testkit/rogue"
 	"github.com/dcann/dcann/registry"
@@ -50,6 +51,24 @@ func TestRestoredStoreGivesNoSecondTable(t *testing.T) {
 		}
 		rogue.Must(s.Publish(t.Context(), false))
 		s.nextPeriod(nil)
+	})
+}
+
+func TestAProxysAnswerLeavesAMemberUnread(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := newScene(t)
+		_, g := s.member(s.vault, answer(0, 1))
+		var proxy faultproxy.Proxy
+		s.vault.Serve(proxy.Handler(s.vault.Gate))
+		for _, fault := range faultproxy.Faults {
+			for at, hit := 0, true; hit; at++ {
+				proxy.Set(faultproxy.Rule{Fault: fault, Skip: at, Lasting: true})
+				got := s.read(t.Context(), &reading{at: member{g.Aud, g.Name}})
+				if _, hit = proxy.Clear(); hit && got != Unread || !hit && got != Counted {
+					t.Errorf("%s at request %d: the member is %s", fault.Name, at+1, got)
+				}
+			}
+		}
 	})
 }
 

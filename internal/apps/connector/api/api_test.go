@@ -12,14 +12,13 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
 )
 
 // TestContract gets every successful answer that the OpenAPI file has. The scene holds all answers against that file.
 func TestContract(t *testing.T) {
 	s := newScene(t)
-	s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, dpv.PersonalDataPrefix+"TelephoneNumber")
-	s.shop.Update()
-	s.shop.Accredit(registry.OrgActive, 1)
+	s.accreditForPhones()
 	alice, attestor := s.buyer(s.vault), s.Attestor("telecom.example")
 	bob := s.holder(s.vault, func(h *holder, c *grant.Content) { c.Links = []string{attestor.Attest(h.Passport).Text()} })
 	permission := s.admit(bob, "shop", "files", "phone")
@@ -66,6 +65,12 @@ func TestContract(t *testing.T) {
 	s.contract.CheckAllSeen()
 }
 
+func (s *scene) accreditForPhones() {
+	s.shop.Uses[0].Class = append(s.shop.Uses[0].Class, dpv.PersonalDataPrefix+"TelephoneNumber")
+	s.shop.Update()
+	s.shop.Accredit(registry.OrgActive, 1)
+}
+
 func TestRefusals(t *testing.T) {
 	s := newScene(t)
 	h := s.buyer(s.vault)
@@ -96,7 +101,7 @@ func TestAnApplicationGetsItsScopesAndNotTheWholeGrant(t *testing.T) {
 	s.admit(h, "blog", "recent")
 	s.send("blog", "GET "+h.at+"/records/purchase?from=2019-01", "").is(200, `"id":"b"`, `!"id":"a"`)
 	s.send("blog", "GET "+h.at+"/records/purchase?to=2020-01", "").is(200, "!{")
-	s.send("blog", "GET "+h.at+"/files", "").is(200, thisMonth+".own", "!2020-01")
+	s.send("blog", "GET "+h.at+"/files", "").is(200, lateMonth+".own", "!2020-01")
 	s.send("blog", "GET "+h.at+"/files/purchase/2020-01.own.ndjson", "").is(404)
 	s.send("blog", "POST "+h.at+"/records/purchase", purchase("c", "2020-01"), "Idempotency-Key", "1").is(403, final("outside-grant"))
 	s.send("blog", "GET "+h.at, "").is(200, `"since"`)
@@ -115,7 +120,7 @@ func TestAnApplicationGetsItsScopesAndNotTheWholeGrant(t *testing.T) {
 	s.admit(wide, "blog", "read", "drop") // one scope's action does not go with the other's files
 	s.send("blog", "GET "+wide.at+"/files", "").is(200, `{"files":[]}`)
 	s.send("blog", "GET "+wide.at+"/files/a.txt", "").is(404)
-	s.send("blog", "POST "+wide.at+"/records/purchase", purchase("c", thisMonth), "Idempotency-Key", "1").
+	s.send("blog", "POST "+wide.at+"/records/purchase", purchase("c", lateMonth), "Idempotency-Key", "1").
 		is(403, final("no-permission"))
 }
 
@@ -165,7 +170,8 @@ func TestAFailureNeverLooksLikeTheEnd(t *testing.T) {
 	gatetest.Bubble(t, func(t *testing.T) {
 		s := sceneIn(gatetest.Public(t))
 		h := s.buyer(s.vault)
-		intercept(s.vault, thisMonth+".own", func(w http.ResponseWriter, _ *http.Request) {
+		intercept(s.vault, lateMonth+".own", func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set(vault.HeaderGate, "1")
 			_, _ = w.Write([]byte("half"))
 			_ = http.NewResponseController(w).Flush()
 			panic(http.ErrAbortHandler)
@@ -175,9 +181,9 @@ func TestAFailureNeverLooksLikeTheEnd(t *testing.T) {
 			if _, last, _ := strings.Cut(a.body, "\n"+api.ErrorLine); a.cut == nil || !strings.Contains(last, passing("unreachable")) {
 				t.Errorf("%s: got %q, %v", format, a.body, a.cut)
 			}
-			s.get(h.at+"/records/purchase?from="+thisMonth+"&format="+format).is(503, passing("unreachable"))
+			s.get(h.at+"/records/purchase?from="+lateMonth+"&format="+format).is(503, passing("unreachable"))
 		}
-		if a := s.get(h.at + "/files/purchase/" + thisMonth + ".own.ndjson"); a.cut == nil {
+		if a := s.get(h.at + "/files/purchase/" + lateMonth + ".own.ndjson"); a.cut == nil {
 			t.Errorf("a cut file came whole: %q", a.body)
 		}
 

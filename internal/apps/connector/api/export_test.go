@@ -41,7 +41,7 @@ func TestAnExportGoesOnWithoutDoublesOrGaps(t *testing.T) {
 
 		// The other vault hangs in the midst of her records, until all else is done and the run is interrupted.
 		ctx, interrupt := context.WithCancel(s.Context())
-		intercept(other, thisMonth+".own", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+		intercept(other, lateMonth+".own", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 		config.Progress = func(done, _ int) {
 			if done == 3 {
 				if _, err := export.Run(ctx, config); err == nil || !strings.Contains(err.Error(), "another export is writing") {
@@ -58,7 +58,7 @@ func TestAnExportGoesOnWithoutDoublesOrGaps(t *testing.T) {
 			rogue.Must(0, os.WriteFile(path, append(rogue.Must(os.ReadFile(path)), "99 0 did:dca"...), 0o600))
 		}
 
-		intercept(other, thisMonth+".own", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) })
+		intercept(other, lateMonth+".own", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadGateway) })
 		r := rogue.Must(export.Run(s.Context(), config))
 		why := map[*holder]export.Unread{}
 		for _, u := range r.Unread {

@@ -54,7 +54,10 @@ paths:
       operationId: giveUp
       summary: Give a permission up
       responses:
-        "204": {description: The permission has ended. Its grant ends too unless another application has it.}
+        "204":
+          description: >-
+            The permission has ended at the connector. Its grant ends too unless another application has it. If her vault
+            is down, the connector tells it later.
         default: {$ref: "#/components/responses/Problem"}
   /v1/customers/{did}/records/{shape}:
     parameters:

@@ -1,11 +1,16 @@
 package api
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit/contract"
 )
+
+// Routes lists the patterns of the API for the tests outside this package.
+func Routes() []string { return slices.Sorted(maps.Keys(routes)) }
 
 func TestTheOpenAPIFileHasEveryRoute(t *testing.T) {
 	file := contract.Read(t, "openapi.yaml", nil)

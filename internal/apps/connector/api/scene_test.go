@@ -41,8 +41,10 @@ var (
 		"phone":     {Life: 90, Links: []grant.LinkAsk{{Kind: grant.LinkMobile, Claims: []string{"phone_number"}}}},
 		"has-phone": {Life: 90, Links: []grant.LinkAsk{{Kind: grant.LinkMobile}}},
 	}
-	thisMonth = time.Now().UTC().Format("2006-01")
 )
+
+// lateMonth is in the scope "recent" on any day.
+const lateMonth = "2100-01"
 
 // scene is a real gate, and a company's API with the applications shop and blog, whose secrets are their ids.
 type scene struct {
@@ -130,11 +132,11 @@ func (s *scene) admit(h *holder, application string, scopes ...string) (permissi
 		Key: h.Grant.Key.Public().Multikey(), Grant: h.grant, Scopes: scopes}))
 }
 
-// buyer is a customer of the shop with the purchases a in 2020-01 and b in this month.
+// buyer is a customer of the shop with the purchases a in 2020-01 and b in lateMonth.
 func (s *scene) buyer(v *gatetest.Vault) *holder {
 	h := s.holder(v, withShapes)
 	s.put(h, "purchase/2020-01.own.ndjson", purchase("a", "2020-01")+"not a record\n")
-	s.put(h, "purchase/"+thisMonth+".own.ndjson", purchase("b", thisMonth))
+	s.put(h, "purchase/"+lateMonth+".own.ndjson", purchase("b", lateMonth))
 	s.admit(h, "shop", "purchases")
 	return h
 }

@@ -71,10 +71,11 @@ func (s *Store) connect(ctx context.Context, p *Permission, a *company.Access) (
 	return a, nil
 }
 
-// Passing reports whether an error is an outage, which says nothing about a permission.
+// Passing reports whether an error is an outage, which says nothing about a permission. Only a proxy finds the request
+// for a token too large.
 func Passing(err error) bool {
 	why := grant.ReasonOf(err)
-	return err != nil && why != grant.Paused && (why == "" || vault.Temporary(err))
+	return err != nil && why != grant.Paused && (why == "" || why == vault.TooLarge || vault.Temporary(err))
 }
 
 // GiveUp ends a permission for an application, and its grant at the vault unless another application has that too. If

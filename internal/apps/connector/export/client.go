@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -17,14 +18,17 @@ import (
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver/company"
 )
 
 // silence is how long the connector may send nothing. It gives up on a vault sooner.
 const silence = 3 * api.DefaultStall
 
-// get calls take with an answer whose status is 200, or returns the API's refusal. An error ends the whole run.
-func (r *run) get(ctx context.Context, path string, query url.Values, take func(*http.Response) error) (*api.Problem, error) {
+// get calls take with an answer whose status is 200, or returns the API's refusal. An error ends the whole run. An answer
+// of another media type is a proxy's.
+func (r *run) get(ctx context.Context, path, mediaType string, query url.Values,
+	take func(*http.Response) error) (*api.Problem, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	silent := time.AfterFunc(silence, cancel)
@@ -39,7 +43,7 @@ func (r *run) get(ctx context.Context, path string, query url.Values, take func(
 		return nil, r.gone(err)
 	}
 	defer answer.Body.Close()
-	if answer.StatusCode == http.StatusOK {
+	if answer.StatusCode == http.StatusOK && strings.HasPrefix(answer.Header.Get("Content-Type"), mediaType) {
 		answer.Body = watched{answer.Body, silent}
 		return nil, take(answer)
 	}
@@ -75,9 +79,12 @@ func (r *run) list(ctx context.Context) (map[registry.ID][]registry.ID, error) {
 	for after := registry.ID(""); ; {
 		var page api.Customers
 		query := url.Values{"after": {string(after)}, "limit": {strconv.Itoa(api.MaxPage)}}
-		refusal, err := r.get(ctx, "/v1/customers", query, func(answer *http.Response) error {
+		refusal, err := r.get(ctx, "/v1/customers", wire.TypeJSON, query, func(answer *http.Response) error {
 			if err := json.UnmarshalRead(answer.Body, &page); err != nil {
 				return r.gone(err)
+			}
+			if page.Customers == nil {
+				return r.gone(errors.New("it has no list of customers"))
 			}
 			return nil
 		})
@@ -106,11 +113,13 @@ type reading struct {
 // read writes a customer's records to w, each with her id before it.
 func (r *run) read(ctx context.Context, id registry.ID, w io.Writer) (got reading, _ error) {
 	query, before := url.Values{"from": {r.Months.From}, "to": {r.Months.To}}, `{"customer":"`+string(id)+`",`
+	path, mediaType := "/v1/customers/"+string(id)+"/records/"+r.Shape.Name, wire.TypeNDJSON
 	if r.CSV {
+		mediaType = "text/csv"
 		query.Set("format", "csv")
 		before = string(id) + ","
 	}
-	refusal, err := r.get(ctx, "/v1/customers/"+string(id)+"/records/"+r.Shape.Name, query, func(answer *http.Response) error {
+	refusal, err := r.get(ctx, path, mediaType, query, func(answer *http.Response) error {
 		lines, out := bufio.NewScanner(answer.Body), []byte(nil)
 		lines.Buffer(nil, company.MaxRecordFile)
 		for header := r.CSV; lines.Scan(); header = false {

@@ -1,0 +1,171 @@
+package api_test
+
+import (
+	"errors"
+	"fmt"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/apps/connector/api"
+	"github.com/dcann/dcann/internal/apps/connector/export"
+	"github.com/dcann/dcann/internal/testkit/faultproxy"
+	"github.com/dcann/dcann/internal/testkit/gatetest"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+)
+
+// TestNoProxySpeaksForTheGate lets each request of each route to the gate meet each fault of a proxy. A success must be
+// true, a failure temporary, and a repeat must end in what was meant. No permission is ever suspended.
+func TestNoProxySpeaksForTheGate(t *testing.T) {
+	for _, route := range api.Routes() {
+		t.Run(route, func(t *testing.T) {
+			gatetest.Bubble(t, func(t *testing.T) {
+				p := &proxied{scene: sceneIn(gatetest.Public(t)), route: route}
+				p.vault.Serve(p.proxy.Handler(p.vault.Gate))
+				p.newCustomer()
+				for at := range p.try(faultproxy.Rule{}) {
+					for _, fault := range faultproxy.Faults {
+						if seen := p.try(faultproxy.Rule{Fault: fault, Skip: at}); t.Failed() {
+							t.Fatalf("that was the fault %s at request %d of %q", fault.Name, at+1, seen)
+						}
+					}
+				}
+			})
+		})
+	}
+}
+
+// proxied is a scene whose gate is behind a proxy.
+type proxied struct {
+	*scene
+	proxy      faultproxy.Proxy
+	route      string
+	her        *holder
+	permission string
+	tries      int
+	truth      string // the answer without a fault
+}
+
+func (p *proxied) newCustomer() {
+	p.accreditForPhones()
+	attestor := p.Attestor("attestor.example")
+	p.her = p.holder(p.vault, func(h *holder, c *grant.Content) { c.Links = []string{attestor.Attest(h.Passport).Text()} })
+	p.put(p.her, "purchase/2020-01.own.ndjson", purchase("a", "2020-01"))
+	p.put(p.her, "purchase/2020-02.own.ndjson", purchase("b", "2020-02"))
+	if strings.Contains(p.route, "{shape}") {
+		p.give(func(c *grant.Content) { withShapes(p.her, c) })
+	} else {
+		p.permission = p.admit(p.her, "shop", "files", "phone")
+	}
+}
+
+func (p *proxied) give(edit func(*grant.Content)) {
+	c := p.her.grant.Content
+	edit(&c)
+	p.her.grant = p.her.Give(p.vault, c)
+	p.permission = p.admit(p.her, "shop", "purchases")
+}
+
+// try calls the route at a connector that has just started, and judges the outcome. It returns the requests to the gate.
+func (p *proxied) try(rule faultproxy.Rule) (seen []string) {
+	p.tries++
+	key := fmt.Sprint("try-", p.tries)
+	method, _, _ := strings.Cut(p.route, " ")
+	month, body := fmt.Sprintf("%d-01", 1900+p.tries), ""
+	if method == "POST" {
+		body = purchase(key, month)
+	}
+	request := strings.NewReplacer("{did}", string(p.her.ID), "{id}", p.permission, "{shape}", "purchase",
+		"{name...}", "a.txt").Replace(p.route)
+	p.start()
+	p.proxy.Set(rule)
+	a := p.send("shop", request, body, "Idempotency-Key", key)
+	seen, hit := p.proxy.Clear()
+	if hit != (rule.Fault.Name != "") {
+		p.Errorf("the fault has struck: %v", hit)
+	}
+	if hit && (a.StatusCode/100 != 2 || a.cut != nil) {
+		if !strings.Contains(a.body, passing("unreachable")) {
+			p.Errorf("got %d %s: expected an outage", a.StatusCode, a.body)
+		}
+		a = p.send("shop", request, body, "Idempotency-Key", key)
+	}
+	p.get("/v1/events").is(200, "!suspended")
+	switch method {
+	case "GET":
+		if p.tries == 1 {
+			p.truth = a.body
+		}
+		if a.is(200).body != p.truth {
+			p.Errorf("got %q: expected %q", a.body, p.truth)
+		}
+	case "POST":
+		p.storedOnce(a.is(201), key, month)
+	case "DELETE":
+		a.is(204)
+		p.endsAtGate()
+		p.give(func(c *grant.Content) { c.Nonce = key })
+	default:
+		p.Errorf("nothing judges the method %s", method)
+	}
+	return seen
+}
+
+// storedOnce asks the gate for the file that an answer names. A repeated record may be in two files, and counts once.
+func (p *proxied) storedOnce(a answer, id, month string) {
+	files, named := rogue.Must(p.her.At(p.vault).Files(p.Context(), p.her.path)), false
+	for _, f := range files {
+		named = named || strings.Contains(a.body, `"`+f.Name+`"`)
+	}
+	const before = 3
+	count := len(files) - before - (p.tries - 1)
+	if strings.Contains(p.route, "{shape}") {
+		count = strings.Count(p.get(p.her.at+"/records/purchase?from="+month+"&to="+month).body, id)
+	}
+	if !named || count != 1 {
+		p.Errorf("the answer is %s; the gate has that file: %v; it is stored %d times", a.body, named, count)
+	}
+}
+
+// endsAtGate runs the jobs that are due in a minute, and expects that the gate then refuses the grant.
+func (p *proxied) endsAtGate() {
+	p.ahead.Add(int64(time.Minute))
+	jobs := p.store.Jobs()
+	for _, j := range rogue.Must(jobs.Due(p.Context(), string(p.vault.ID), 100)) {
+		rogue.Must(0, errors.Join(jobs.Do(p.Context(), j), jobs.Done(p.Context(), j)))
+	}
+	_, err := p.vault.Client().Token(p.Context(), p.shop.Signer, vault.ScopeOf(p.her.grant.Name))
+	if !errors.Is(err, grant.Revoked) {
+		p.Errorf("the grant is not revoked at the gate: %v", err)
+	}
+}
+
+func TestAnExportTakesNoProxysAnswerForRecords(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := sceneIn(gatetest.Public(t))
+		s.buyer(s.vault)
+		var proxy faultproxy.Proxy
+		forward := httputil.NewSingleHostReverseProxy(rogue.Must(url.Parse(s.url)))
+		forward.Transport = s.Transport
+		s.url = s.Server(proxy.Handler(forward)).URL
+		for _, fault := range faultproxy.Faults {
+			for at := range 2 { // the list of customers, and her records
+				config := s.exportTo("all.ndjson")
+				proxy.Set(faultproxy.Rule{Fault: fault, Skip: at, Lasting: true})
+				if r, err := export.Run(s.Context(), config); !errors.Is(err, vault.Unreachable) {
+					t.Errorf("%s at request %d: got %+v, %v", fault.Name, at+1, r, err)
+				}
+				proxy.Clear()
+				rogue.Must(export.Run(s.Context(), config))
+				if text := string(rogue.Must(os.ReadFile(config.File))); strings.Count(text, "\n") != 2 {
+					t.Errorf("%s at request %d: the repeat has left %q", fault.Name, at+1, text)
+				}
+			}
+		}
+	})
+}
