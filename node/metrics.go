@@ -77,6 +77,8 @@ var nodeMetrics = slices.Concat(healthMetrics, connectionMetrics, raftMetrics, d
 
 var healthMetrics = []metric{
 	gauge("dcann_node_ready", "1 if /readyz says that this node may be sent requests.", func(l values) float64 { return is(l.ready) }),
+	metricOf("dcann_node_sick", "For each ability that a leader needs: 0 if this node has it, 1 if it is impaired, 2 if it is unable.", prometheus.GaugeValue, sicknesses, "ability"),
+	counter("dcann_fitness_handovers_total", "Terms in which this node gave up leading, or tried to, because it was sick.", func(l values) float64 { return float64(l.FitnessHandovers) }),
 	metricOf("dcann_build_info", "1, with the release that runs.", prometheus.GaugeValue,
 		func(l values, emit func(float64, ...string)) { emit(1, l.node.version) }, "version"),
 	gauge("dcann_staleness_seconds", "What this node shows may be so old; +Inf before it has caught up.", func(l values) float64 {
@@ -99,7 +101,7 @@ var healthMetrics = []metric{
 	ofMembers("dcann_member_clock_offset_seconds", "How far a member's clock is ahead of the leader's.", false, func(m wire.NodeStatus) float64 {
 		return (time.Duration(m.ClockOffset) * time.Millisecond).Seconds()
 	}),
-	ofMembers("dcann_member_healthy", "1 if the leader has heard from a member lately and it has caught up.", true, func(m wire.NodeStatus) float64 { return is(m.Healthy) }),
+	ofMembers("dcann_member_healthy", "1 if the leader has heard from a member lately, and it has caught up and is fit.", true, func(m wire.NodeStatus) float64 { return is(m.Healthy) }),
 	ofMembers("dcann_member_state_differs", "1 if a member's state is not that of the majority, as the leader finds every minute.", true, func(m wire.NodeStatus) float64 { return is(m.Differs) }),
 	ofMembers("dcann_member_lag_entries", "Entries that a member has yet to apply, as it last said.", false, func(m wire.NodeStatus) float64 { return float64(m.Lag) }),
 	counter("dcann_log_lines_dropped_total", "Log lines that were dropped because the reader of the log was slow or gone.", func(l values) float64 {
@@ -110,6 +112,16 @@ var healthMetrics = []metric{
 		return 0
 	}),
 	metricOf("dcann_certificate_expiry_timestamp_seconds", "When a certificate in use ends: node for the other nodes, public for HTTPS.", prometheus.GaugeValue, certificates, "certificate"),
+}
+
+func sicknesses(l values, emit func(float64, ...string)) {
+	grades := map[wire.Ability]float64{wire.AbilityStore: 0, wire.AbilityClock: 0, wire.AbilityNetwork: 0, wire.AbilitySign: 0, wire.AbilityPublish: 0}
+	for _, s := range l.Sicknesses {
+		grades[s.Ability] = 1 + is(s.Fitness == wire.Unable)
+	}
+	for ability, grade := range grades {
+		emit(grade, string(ability))
+	}
 }
 
 func certificates(l values, emit func(float64, ...string)) {

@@ -110,11 +110,9 @@ func (n *Node) lookFromOutside(ctx context.Context) {
 	}
 }
 
-// warnings returns what /readyz and dcann cluster status say about the disk, the log, the witnesses and the zone.
+// warnings returns what /readyz and dcann cluster status say about this node's fitness, the log, the witnesses and the zone.
 func (n *Node) warnings(s *session) (all []string) {
-	if s.cluster.Space() != nil {
-		all = append(all, "this node's disk is nearly full")
-	}
+	all = s.cluster.Warnings()
 	for _, o := range s.cluster.Objections() {
 		all = append(all, "the log is not signed: "+o.Error())
 	}

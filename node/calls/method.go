@@ -28,12 +28,13 @@ const (
 	MethodHash       = "hash"       // from the leader: the state hash at an index
 	MethodDiffers    = "differs"    // from the leader: a majority has another state than you
 	MethodRoot       = "root"       // from the leader: size and root of your log, once you have applied an index
+	MethodPing       = "ping"       // between voters: do calls arrive, and how fit are you?
 )
 
 // methods are all methods that this release knows.
 var methods = []string{
 	MethodHello, MethodAdmit, MethodFollow, MethodConfirm, MethodReadIndex, MethodSubmit, MethodMembership, MethodOverview,
-	MethodCheck, MethodHash, MethodDiffers, MethodRoot,
+	MethodCheck, MethodHash, MethodDiffers, MethodRoot, MethodPing,
 }
 
 // CheckMethod returns an error if this release does not know the method.

@@ -144,7 +144,7 @@ func TestNodesWithWrongClocksAndReplicasAreAlive(t *testing.T) {
 		f.settled()
 		f.mustBeAlive()
 		clocks["n1"].asleep.Store(-int64(time.Minute)) // late since the boot: only the others can tell
-		testkit.Eventually(t, "n1's clock is wrong", func() bool { _, _, wrong := n1.clocks.compare(); return wrong })
+		testkit.Eventually(t, "n1's clock is wrong", func() bool { return n1.clocks.fault() != nil })
 		f.mustBeAlive()
 		for _, machine := range clocks {
 			machine.ahead.Store(int64(day))

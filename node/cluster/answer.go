@@ -23,6 +23,8 @@ func (c *Cluster) answer(ctx context.Context, from, method string, request []byt
 		return calls.Respond(ctx, request, c.reads.onConfirm)
 	case calls.MethodFollow:
 		return calls.Respond(ctx, request, func(_ context.Context, r followRequest) (followReply, error) { return c.follower.onFollow(from, r) })
+	case calls.MethodPing:
+		return calls.Respond(ctx, request, func(_ context.Context, q pingRequest) (pingReply, error) { return c.follower.onPing(from, q), nil })
 	case calls.MethodReadIndex:
 		return calls.Respond(ctx, request, c.reads.onReadIndex)
 	case calls.MethodSubmit:

@@ -18,9 +18,10 @@ type clocks struct {
 	reports  *reports
 	standing *standing
 
-	epoch     time.Time // the moment at which instant.steady is 0
-	own       *clock.Watch
-	agreement atomic.Pointer[clockAgreement]
+	epoch      time.Time // the moment at which instant.steady is 0
+	own        *clock.Watch
+	agreement  atomic.Pointer[clockAgreement]
+	difference atomic.Pointer[clockDifference] // nil if the last comparison found none
 }
 
 func newClocks(n *core, r *reports, g *standing, own *clock.Watch) *clocks {
@@ -39,18 +40,18 @@ func (k *clocks) instant() instant {
 // compare compares this node's clock with a majority's. known is false if no majority has reported lately.
 // wrong says that the clocks differ by more than MaxClockOffset. If they do not, compare remembers that for
 // jumped.
-func (k *clocks) compare() (ahead time.Duration, known, wrong bool) {
+func (k *clocks) compare() (known, wrong bool) {
 	now := k.instant()
-	ahead, known = k.reports.clockOffset(now)
+	ahead, known := k.reports.clockOffset(now)
 	if !known {
-		return 0, false, false
+		return false, false
 	}
-	if ahead.Abs() > MaxClockOffset {
-		return ahead, true, true
+	if !k.noteOffset(now, ahead) {
+		return true, true
 	}
 	k.agreement.Store(&clockAgreement{now.skew(), ahead})
 	k.own.NoteRight()
-	return ahead, true, false
+	return true, false
 }
 
 // clockAgreement is the result of the last comparison in which this node's clock agreed with a majority's.
@@ -73,7 +74,7 @@ func (k *clocks) compareWithLeader(asked instant, leader registry.Millis) {
 	if leader == 0 || now.since(asked) > MaxClockOffset/5 { // an earlier release, or a late answer
 		return
 	}
-	if ahead := now.wall.Sub(leader.Time()); ahead.Abs() <= MaxClockOffset {
+	if k.noteOffset(now, now.wall.Sub(leader.Time())) {
 		k.own.NoteAgreesWithLeader()
 		k.own.NoteRight()
 	} else {
@@ -99,11 +100,32 @@ func (k *clocks) doubt() string {
 	return ""
 }
 
-// wrongClock says why a node whose clock is wrong proposes nothing.
-func (k *clocks) wrongClock(ahead time.Duration) error {
-	return &registry.Error{Kind: registry.Unavailable, RetryAfter: calls.RetryAfter, Detail: fmt.Sprintf(
-		"the clock of node %s is %s off the majority's: expected at most %s; it proposes nothing and hands leadership over",
-		k.cfg.Name, ahead.Round(time.Millisecond), MaxClockOffset)}
+// clockDifference is the result of a comparison that found this node's clock wrong.
+type clockDifference struct {
+	at    instant
+	ahead time.Duration
+}
+
+// noteOffset notes how far this clock is ahead of the others, and reports whether it agrees with them.
+func (k *clocks) noteOffset(now instant, ahead time.Duration) bool {
+	if ahead.Abs() <= MaxClockOffset {
+		k.difference.Store(nil)
+		return true
+	}
+	k.difference.Store(&clockDifference{now, ahead})
+	return false
+}
+
+// fault returns why this clock must not date an entry: it is doubted, or differed from the others' lately.
+func (k *clocks) fault() error {
+	if err := k.doubted(false); err != nil || k.cfg.Replica {
+		return err
+	}
+	d := k.difference.Load()
+	if d == nil || time.Since(k.epoch)-d.at.steady > recoverySpan {
+		return nil
+	}
+	return calls.Unavailable("the clock of node %s is %s off the majority's: expected at most %s", k.cfg.Name, d.ahead.Round(time.Millisecond), MaxClockOffset)
 }
 
 // TimeAhead is Cluster.TimeAhead.

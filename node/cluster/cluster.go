@@ -17,6 +17,8 @@ type Cluster struct {
 	*core
 	entrance   *entrance
 	leadership *leadership
+	fitness    *fitness
+	stepDown   *stepDown
 	writes     *writes
 	reads      *reads
 	follower   *follower
@@ -100,8 +102,8 @@ func (c *Cluster) Remove(ctx context.Context, name string) error {
 	return c.membership.Remove(ctx, name)
 }
 
-// TransferLeadership hands leadership to the voter whose name is in to. If to is empty, Raft chooses the
-// voter with the longest log.
+// TransferLeadership hands leadership to the voter whose name is in to. If to is empty, it takes the
+// fittest. The error's kind is Unavailable if that voter is silent, behind, or less fit than the leader.
 func (c *Cluster) TransferLeadership(ctx context.Context, to string) error {
 	return c.membership.TransferLeadership(ctx, to)
 }

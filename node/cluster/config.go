@@ -97,8 +97,8 @@ type Config struct {
 	// itself gives a transfer one HeartbeatTimeout.
 	TransferStall time.Duration
 
-	// ReportWait is how long an elected leader waits for the reports of a majority. Then it assumes that the
-	// others cannot call it. Default: ten times HeartbeatTimeout, and long enough for ten reports.
+	// ReportWait is how long a voter may be out of touch with a majority before it counts as unable
+	// to lead. Default: ten times HeartbeatTimeout, and long enough for ten reports.
 	ReportWait time.Duration
 
 	// FoundingWait is how long a node that could found a cluster waits for a greeting from an existing one.
@@ -164,6 +164,9 @@ type Config struct {
 	// same. The default returns false: an operator has to confirm the clock (Cluster.ConfirmClock).
 	ClockRight func(doubt string) bool
 
+	// Disk measures and probes the file system of Dir. Default: that of this machine.
+	Disk Disk
+
 	// OpenLog opens the file of the Raft log, and the one that takes its place when erased bytes are removed.
 	// Default: boltlog.Open.
 	OpenLog func(path string) (raftlog.File, error)
@@ -208,6 +211,9 @@ func (c Config) withDefaults() Config {
 	}
 	if c.StartRaft == nil {
 		c.StartRaft = StartRaft
+	}
+	if c.Disk == nil {
+		c.Disk = machineDisk{}
 	}
 	if c.Clock == nil {
 		c.Clock = clock.Machine{}

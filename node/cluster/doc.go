@@ -9,8 +9,13 @@
 //	proposer     proposer.go    puts many commands into one Raft entry; keeps several entries under way
 //	reads        reads.go       say when the state shows all that was acknowledged (confirm.go)
 //	follower     follower.go    keeps up with the leader, and knows how old the state is (follow.go)
-//	leadership   leadership.go  lets this node propose when it leads. Hands leadership over if its clock is
-//	                            wrong or doubted, or if the others cannot call this node (handover.go)
+//	leadership   leadership.go  lets this node propose when it leads. Hands leadership over (handover.go)
+//	                            to a voter that it has just asked (survey.go)
+//	fitness      fitness.go     judges whether this node can lead, by what storage.go, contacts.go, signer.go,
+//	                            witnessprobe.go and the clocks find
+//	stepDown     stepdown.go    makes a sick leader give way to a fitter voter
+//	candidacy    candidacy.go   holds a sick node back from elections
+//	replication  replication.go watches what Raft sends as a leader, and lets a leader fall silent
 //	clocks       clocks.go      judge this node's clock, by itself and against the others
 //	membership   membership.go  changes the members: join, remove, admit, transfer (admission.go, autopilot.go)
 //	upkeep       upkeep.go      looks after the files: flushes, cuts the log, removes erased data (scrub.go)

@@ -32,6 +32,8 @@ type followRequest struct {
 
 	Fitness    wire.Fitness    `cbor:"14,keyasint,omitempty"` // empty: an earlier release
 	Sicknesses []wire.Sickness `cbor:"15,keyasint,omitempty"`
+	Healed     bool            `cbor:"16,keyasint,omitempty"` // it has sicknesses, and all have just ended
+	Suspected  []wire.Ability  `cbor:"17,keyasint,omitempty"` // fitness.suspected
 }
 
 type followReply struct {
@@ -69,11 +71,23 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 func (f *follower) ownReport() followRequest {
 	durable, _ := f.data.State.DurableIndex()
 	last, lastTerm := f.data.LogEnd()
+	j := f.leadership.fitness.judge()
 	return followRequest{
 		Term: f.raft.CurrentTerm(), Applied: f.machine.Applied(), Durable: durable, Last: last, LastTerm: lastTerm,
 		Clock: f.clocks.now(), MaxLevel: state.MaxLevel, Version: f.cfg.Version, Replica: f.cfg.Replica, Reach: f.data.OwnReach(), Process: f.others.Process, Doubt: f.clocks.doubt(),
 		Unlogged: f.data.State.Unlogged(),
+		Fitness:  j.all().grade(), Sicknesses: j.all(), Healed: len(j.present) == 0 && len(j.healing) > 0, Suspected: f.leadership.fitness.suspected(),
 	}
+}
+
+// onPing answers another voter's ping.
+func (f *follower) onPing(from string, q pingRequest) pingReply {
+	f.leadership.fitness.contacts.pinged(from, q)
+	r := pingReply{Witnesses: f.leadership.fitness.witnesses.reached.Load()}
+	if q.WantReport {
+		r.Report = new(f.ownReport())
+	}
+	return r
 }
 
 // onFollow takes a follower's report. A node that does not lead refuses it. A new leader that may not propose
@@ -86,6 +100,7 @@ func (f *follower) onFollow(from string, r followRequest) (followReply, error) {
 	if f.twins.isTwin(from, r.Process) {
 		return followReply{}, calls.ErrTwin
 	}
+	f.leadership.fitness.contacts.heard(from)
 	now := f.clocks.instant()
 	f.reports.note(from, heardReport{followRequest: r, at: time.Now(), ahead: time.Duration(r.Clock-registry.MillisOf(now.wall)) * time.Millisecond, skew: now.skew()})
 	t := f.leadership.leading()

@@ -21,8 +21,8 @@ type follower struct {
 	standing   *standing
 	reports    *reports
 	twins      *twins
-
-	fresh freshness
+	candidacy  *candidacy
+	fresh      *freshness
 
 	paused, leaderChanges atomic.Uint64 // Status.Pauses and Status.LeaderChanges
 }
@@ -108,6 +108,9 @@ func (f *follower) follow() {
 			}
 		}
 		leader := f.leader()
+		if leader != "" {
+			f.candidacy.noteLeader(now)
+		}
 		if led.changed(leader, f.raft.CurrentTerm()) {
 			f.leaderChanges.Add(1)
 		}

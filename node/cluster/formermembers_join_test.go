@@ -47,7 +47,7 @@ func TestWhoIsJoinedToARecoveredNodeIsNotTakenByThoseOfBefore(t *testing.T) {
 		testkit.Eventually(t, "n2 hears of those of before", func() bool { return refused.Load() || n2.err() != nil })
 		for range 3 { // several elections, each with messages to n2
 			old := f.leader("n1", "n2")
-			_ = old.leadership.handOver("")
+			_ = old.leadership.handOver(t.Context(), anyVoter)
 			q, op := create()
 			f.write("n1", op) // needs n2's help
 			if n2.err() != nil {

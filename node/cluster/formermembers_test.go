@@ -172,7 +172,7 @@ func TestARecoveredNodeIsNotTakenOver(t *testing.T) {
 			return
 		}
 		for range 5 { // several elections, each with messages to n1
-			_ = f.leader("n1").leadership.handOver("")
+			_ = f.leader("n1").leadership.handOver(t.Context(), anyVoter)
 			_, op := create()
 			f.write("n1", op)
 		}

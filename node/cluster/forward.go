@@ -26,8 +26,11 @@ func (w *writes) forward(ctx context.Context, leader string, s submission) (stat
 		deadline = time.Now().Add(w.cfg.ProposeTimeout)
 	}
 	w.forwarded.Add(1)
+	call, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer time.AfterFunc(w.cfg.LeaderWait, func() { w.cancelIfDeposed(call, cancel, leader) }).Stop()
 	var answer result
-	err := w.others.Call(ctx, leader, calls.MethodSubmit, submitRequest{Kind: s.kind, Bytes: s.bytes(), Left: time.Until(deadline)}, &answer)
+	err := w.others.Call(call, leader, calls.MethodSubmit, submitRequest{Kind: s.kind, Bytes: s.bytes(), Left: time.Until(deadline)}, &answer)
 	if err != nil {
 		return state.Result{}, w.forwardError(err)
 	}
@@ -36,6 +39,18 @@ func (w *writes) forward(ctx context.Context, leader string, s submission) (stat
 		w.waitForOwnWrite(ctx, r.Index)
 	}
 	return r, r.Err
+}
+
+// cancelIfDeposed ends a call that is late once another node leads: the former leader may never answer.
+func (w *writes) cancelIfDeposed(call context.Context, cancel func(), leader string) {
+	defer cancel()
+	for now := w.leader(); now == leader || now == ""; now = w.leader() {
+		select {
+		case <-time.After(followEvery):
+		case <-call.Done():
+			return
+		}
+	}
 }
 
 // ownWriteWait is how long a forwarded write waits at most until this node shows it too.

@@ -194,7 +194,7 @@ func TestAReplicaOfBeforeARestoreEnds(t *testing.T) {
 		data := f.backup()
 		before := f.settled()
 		testkit.Eventually(t, "another leads", func() bool {
-			_ = before.leadership.handOver("")
+			_ = before.leadership.handOver(t.Context(), anyVoter)
 			return f.leader().cfg.Name != before.cfg.Name
 		})
 		lost := f.fill("n1", 10)

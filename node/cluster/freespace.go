@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/node/clock"
-	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -17,6 +16,7 @@ const fullRetryAfter = 10 * time.Second
 // freeSpace keeps a reserve on the file system of the Raft log, so that there is room to flush what was
 // accepted. It asks the file system at most once a second.
 type freeSpace struct {
+	disk    Disk
 	dir     string
 	reserve uint64
 	asked   atomic.Int64 // ns of clock.Steady
@@ -24,8 +24,8 @@ type freeSpace struct {
 }
 
 // watch sets the directory and the reserve, and asks the file system for the first time.
-func (f *freeSpace) watch(dir string, reserve uint64) {
-	f.dir, f.reserve = dir, reserve
+func (f *freeSpace) watch(disk Disk, dir string, reserve uint64) {
+	f.disk, f.dir, f.reserve = disk, dir, reserve
 	f.free.Store(f.measure())
 }
 
@@ -52,7 +52,7 @@ func (w *writes) Space() error { return w.space.check() }
 // measure returns how many bytes an unprivileged process may still use. If the file system does not say, it
 // returns the maximum, and a write finds out by itself.
 func (f *freeSpace) measure() uint64 {
-	free, err := files.Free(f.dir)
+	free, err := f.disk.Free(f.dir)
 	if err != nil {
 		return math.MaxUint64
 	}

@@ -13,7 +13,7 @@ import (
 func TestFreeSpaceIsKnownFromTheBeginning(t *testing.T) {
 	t.Parallel()
 	var f freeSpace
-	f.watch(t.TempDir(), 1)
+	f.watch(machineDisk{}, t.TempDir(), 1)
 	f.asked.Store(int64(clock.Steady())) // as if another caller were measuring
 	if err := f.check(); err != nil {
 		t.Error(err)

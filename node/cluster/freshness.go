@@ -1,6 +1,10 @@
 package cluster
 
-import "sync/atomic"
+import (
+	"fmt"
+	"sync/atomic"
+	"time"
+)
 
 // freshness says how old this node's state is: everything that was acknowledged up to asOf is in it.
 type freshness struct {
@@ -9,7 +13,7 @@ type freshness struct {
 	mu ctxMutex
 	// Everything that was acknowledged until the moment at has an index of at most commit. That index is not
 	// applied yet. If at is nil, there is no such note.
-	at     *instant
+	at     atomic.Pointer[instant] // may be read without mu
 	commit uint64
 }
 
@@ -33,20 +37,31 @@ func (f *freshness) noteCommit(t instant, commit, applied uint64) {
 	}
 	f.mu.wait()
 	defer f.mu.unlock()
-	if f.at == nil {
-		f.at, f.commit = &t, commit
+	if f.at.Load() == nil {
+		f.at.Store(&t)
+		f.commit = commit
 	}
 }
 
 // noteApplied compares the note of noteCommit with the applied index. follow calls it at each tick.
 func (f *freshness) noteApplied(applied uint64) {
 	f.mu.wait()
-	at, reached := f.at, f.at != nil && f.commit <= applied
+	at := f.at.Load()
+	reached := at != nil && f.commit <= applied
 	if reached {
-		f.at, f.commit = nil, 0
+		f.at.Store(nil)
 	}
 	f.mu.unlock()
 	if reached {
 		f.noteFresh(*at)
 	}
+}
+
+// backlog returns an error if an entry that the leader has long committed is not applied here, whatever the cause.
+// now is an instant.steady.
+func (f *freshness) backlog(now time.Duration) error {
+	if at := f.at.Load(); at != nil && now-at.steady > MaxContactAge {
+		return fmt.Errorf("this node lacks entries that were committed %s ago", (now - at.steady).Round(time.Second))
+	}
+	return nil
 }

@@ -170,6 +170,7 @@ func TestATransferThatHangsEnds(t *testing.T) {
 			return nil
 		}
 		f := startClusterOn(t, 3, network, inMemory, func(_ string, c *Config) {
+			rewire(c, unfiltered) // the filter would give up on the answer
 			if off {
 				c.TransferStall = time.Hour
 			}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"strings"
 	"time"
 
@@ -13,68 +12,81 @@ import (
 	"github.com/dcann/dcann/node/calls"
 )
 
-// stepDownForClock stops a leader whose clock is wrong or doubted from proposing. If a majority has reported
-// its clocks, it also hands leadership over. If no other node can lead, writers are told why nothing is
-// written. While this node leads, lead tries again.
-func (l *leadership) stepDownForClock(why error) {
-	l.current.Store(nil)
-	if to, known := l.successor(); known && (to == "" || l.handOver(to) != nil) {
-		l.clockFault.Store(&why)
+// errNotNamed is how a suits function passes over a voter that the operator did not name.
+var errNotNamed = errors.New("another node was named")
+
+// anyVoter suits a leader that is about to leave.
+func anyVoter(candidate) error { return nil }
+
+// handOver hands leadership to the fittest voter that has caught up and that suits accepts.
+func (l *leadership) handOver(ctx context.Context, suits func(candidate) error) error {
+	to, err := l.successor(ctx, suits)
+	if err != nil {
+		return err
 	}
+	return l.transferTo(to)
 }
 
-// successor is the voter to which leadership can go: its clock agrees with a majority's and is not doubted,
-// and its log is the longest among these voters. A voter with a wrong clock would hand leadership back. name
-// is empty if there is none. known is false if no majority has reported its clocks lately.
-func (l *leadership) successor() (name string, known bool) {
-	now := l.clocks.instant()
-	ahead, known := l.reports.clockOffset(now)
-	reports, _ := l.reports.clocksHeard(now)
-	last := uint64(0)
-	for of, h := range reports {
-		if of != l.cfg.Name && h.Doubt == "" && (h.ahead+ahead).Abs() <= MaxClockOffset && h.Last >= last {
-			name, last = of, h.Last
+// handOverAsTold is handOver for an operator. to may be empty. It refuses a voter that would hand leadership back.
+func (l *leadership) handOverAsTold(ctx context.Context, to string) error {
+	own := l.fitness.judge().all().rank()
+	return l.handOver(ctx, func(c candidate) error {
+		if to != "" && c.name != to {
+			return errNotNamed
+		}
+		if !c.healed && c.sick.rank() > own {
+			return fmt.Errorf("node %s is less fit (%s)", c.name, c.sick)
+		}
+		return nil
+	})
+}
+
+// successor names the next leader. It gives a voter that suits Config.LeaderWait to catch up; writes go on meanwhile.
+func (l *leadership) successor(ctx context.Context, suits func(candidate) error) (string, error) {
+	index, began := l.raft.CommitIndex(), time.Now()
+	for l.raft.State() == raft.Leader {
+		to, behind, why := l.survey(ctx, index, suits).choose(suits)
+		if to != "" {
+			return to, nil
+		}
+		if !behind || time.Since(began) > l.cfg.LeaderWait {
+			return "", calls.Unavailable("%s, so %s leads on: see dcann cluster status --config FILE, and try again", why, l.cfg.Name)
+		}
+		time.Sleep(2 * leaderPoll)
+	}
+	return "", calls.ErrNoLeader
+}
+
+// choose returns the next leader, or else why there is none, and whether a voter only has to catch up.
+func (s survey) choose(suits func(candidate) error) (to string, behind bool, why string) {
+	var reasons []string
+	for _, c := range s.answered {
+		switch err := suits(c); {
+		case err == nil && c.caughtUp:
+			return c.name, false, ""
+		case err == nil:
+			behind, reasons = true, append(reasons, fmt.Sprintf("node %s has not caught up", c.name))
+		case !errors.Is(err, errNotNamed):
+			reasons = append(reasons, err.Error())
 		}
 	}
-	return name, known
+	for _, c := range s.silent {
+		if suits(c) == nil {
+			reasons = append(reasons, fmt.Sprintf("node %s does not answer (%v)", c.name, c.silence))
+		}
+	}
+	if len(reasons) == 0 {
+		return "", false, "no other node votes"
+	}
+	return "", behind, strings.Join(reasons, ", and ")
 }
 
-// stepDownUnheard hands over the leadership of a node that the others cannot call. They may know it at a
-// wrong address, or something between them lets messages pass in one direction only. Its heartbeats arrive,
-// so no other node stands for election. But no report reaches the leader, and no forwarded write.
-//
-// If every other voter has failed to take over, stepDownUnheard ends the node, so that the others elect a
-// leader. It does not let Raft choose the next leader: Raft would always choose the same node, which may have
-// the same problem.
-func (l *leadership) stepDownUnheard() {
-	silent, others := l.reports.unheardVoters()
-	what := fmt.Sprintf("node %s was elected %s ago and hears nothing from %s, of whom a majority must report: expected them to reach it at %s",
-		l.cfg.Name, l.cfg.ReportWait, strings.Join(silent, ", "), l.cfg.Address)
-	if len(others) == 0 || l.failedHandOvers > len(others) {
-		l.fail(fmt.Errorf("%s; and leadership could not be handed over", what))
-		return
-	}
-	l.cfg.OnChange(what + "; it hands leadership over")
-	if l.failedHandOvers == 0 {
-		l.firstSuccessor = rand.IntN(len(others))
-	}
-	if l.handOver(others[(l.firstSuccessor+l.failedHandOvers)%len(others)]) != nil {
-		l.failedHandOvers++
-	}
-}
-
-// handOver hands leadership to the node whose name is in to. If to is empty, Raft chooses the node.
-func (l *leadership) handOver(to string) error {
+// transferTo has Raft transfer leadership. Raft never chooses the node: it would take a dead one too.
+func (l *leadership) transferTo(to string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 4*l.cfg.HeartbeatTimeout)
 	defer cancel()
-	f := l.raft.LeadershipTransfer
-	if to != "" {
-		address, _ := l.others.AddressOf(to)
-		f = func() raft.Future {
-			return l.raft.LeadershipTransferToServer(raft.ServerID(to), raft.ServerAddress(address))
-		}
-	}
-	err := l.await(ctx, f())
+	address, _ := l.others.AddressOf(to)
+	err := l.await(ctx, l.raft.LeadershipTransferToServer(raft.ServerID(to), raft.ServerAddress(address)))
 	if ctx.Err() == nil && !errors.Is(err, raft.ErrLeadershipTransferInProgress) {
 		l.newTransfer.Store(true)
 	}

@@ -26,7 +26,7 @@ func TestFailedTransfersDoNotEndTheLeader(t *testing.T) {
 		lost.Store(true)
 		began := time.Now()
 		testkit.Eventually(t, "transfers have failed for longer than one may hang", func() bool {
-			_ = leader.leadership.handOver("")
+			_ = leader.leadership.handOver(t.Context(), anyVoter)
 			return time.Since(began) > 2*leader.cfg.TransferStall
 		})
 		if err := leader.Err(); err != nil {
@@ -43,5 +43,71 @@ func TestLeadershipIsNotOfferedToANodeThatIsDown(t *testing.T) {
 			err := f.leader().TransferLeadership(inTime(t), s.name)
 			return err != nil && strings.Contains(err.Error(), s.name+" does not answer")
 		})
+	})
+}
+
+// Former bug: a second transfer to a node that takes no entries hung in Raft, and ended the leader.
+func TestRepeatedTransfersToANodeThatIsBehindStopNothing(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		n1 := f.makeLeader("n1")
+		f.server("n3").node().disk.full.Store(true)
+		f.fill("n1", 1)
+		time.Sleep(13 * time.Second)
+		for range 3 {
+			if err := n1.TransferLeadership(inTime(t), "n3"); err == nil || !strings.Contains(err.Error(), "so n1 leads on") {
+				t.Errorf("the transfer: %v: expected that Raft is not asked", err)
+			}
+			_, op := create()
+			n1.mustSubmit(t, op)
+		}
+	})
+}
+
+// Former bug: Raft paused for up to 10 s before it sent entries to a node that had been away.
+func TestANodeThatHasJustReturnedTakesOver(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		n1 := f.makeLeader("n1")
+		f.server("n3").halt()
+		f.fill("n1", 1)
+		time.Sleep(13 * time.Second)
+		f.server("n3").start()
+		time.Sleep(leaderPoll)
+		if err := n1.TransferLeadership(inTime(t), "n3"); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// Former bug: Raft chose by the length of the log, and so the first node, dead or not.
+func TestATransferWithoutATargetPassesOverADeadNode(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startCluster(t, 3, nil)
+		n3 := f.makeLeader("n3")
+		f.net.isolate("n1")
+		if err := n3.TransferLeadership(inTime(t), ""); err != nil || f.leader().cfg.Name != "n2" {
+			t.Errorf("%s leads: %v", f.leader().cfg.Name, err)
+		}
+	})
+}
+
+// The transport waits for an answer for longer than a transfer may hang.
+func TestASuccessorThatFallsSilentDoesNotEndTheLeader(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		network := newNet()
+		network.onRPC = func(_, _, rpc string) error {
+			if rpc != "TimeoutNow" {
+				return nil
+			}
+			time.Sleep(5 * time.Second)
+			return errors.New("i/o timeout")
+		}
+		leader := startClusterOn(t, 3, network, inMemory, nil).settled()
+		if leader.TransferLeadership(inTime(t), "") == nil {
+			t.Fatal("a transfer without an answer has succeeded")
+		}
+		_, op := create()
+		leader.mustSubmit(t, op)
 	})
 }

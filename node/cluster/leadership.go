@@ -23,21 +23,20 @@ type leaderTerm struct{ term uint64 }
 // leadership decides whether this node may propose, and hands leadership over when the node should not lead.
 type leadership struct {
 	*core
-	clocks   *clocks
-	reports  *reports
-	standing *standing
+	clocks      *clocks
+	reports     *reports
+	standing    *standing
+	fitness     *fitness
+	replication *replication
 
 	current       atomic.Pointer[leaderTerm] // set while this node leads and may propose
 	hasLed        atomic.Bool                // current was set at least once since Open
 	compareClocks chan struct{}              // makes lead compare the clocks again
-	clockFault    atomic.Pointer[error]      // the clock error because of which this leader writes nothing
+	clockFault    lastError                  // the clock error because of which this leader writes nothing
 
 	// A leadership transfer may hang: Raft refused a write because of it, or did not end it in time.
 	transferring atomic.Bool
 	newTransfer  atomic.Bool // Raft has begun a transfer, so the one before does not hang
-
-	// stepDownUnheard's failed hand-overs in a row, and whom it tried first. Only lead uses them.
-	failedHandOvers, firstSuccessor int
 }
 
 // lead calls takeLeadership whenever Raft makes this node leader. It tries again while this node leads and
@@ -148,29 +147,17 @@ func (l *leadership) beginIncarnation(ctx context.Context) bool {
 
 // clocksAgree waits for the clocks of a majority. It reports whether this node's clock agrees with them and
 // is not doubted (DESIGN 6, rule 5). If the clock is wrong or doubted, or no majority reports, this node
-// proposes nothing, and tries to hand leadership over.
+// proposes nothing, and stepDown looks for a fitter voter.
 func (l *leadership) clocksAgree(term uint64) bool {
-	var wait stopwatch
 	for l.raft.State() == raft.Leader && l.raft.CurrentTerm() == term {
-		if err := l.clocks.doubted(true); err != nil {
-			l.stepDownForClock(err)
+		if l.clocks.doubted(true) != nil {
 			return false
 		}
-		ahead, known, wrong := l.clocks.compare()
-		if wrong {
-			err := l.clocks.wrongClock(ahead)
-			l.cfg.OnChange(err.Error())
-			l.stepDownForClock(err)
+		if known, wrong := l.clocks.compare(); wrong {
 			return false
-		}
-		if known {
-			l.clockFault.Store(nil)
-			l.failedHandOvers = 0
+		} else if known {
+			l.clockFault.set(nil)
 			return true
-		}
-		if wait.lap(time.Now(), 2*l.cfg.HeartbeatTimeout) > l.cfg.ReportWait {
-			l.stepDownUnheard()
-			return false
 		}
 		select {
 		case <-time.After(tickEvery / 5):
@@ -248,13 +235,13 @@ func (l *leadership) watchLeaderClock() {
 		ahead = l.clocks.reportTimeAhead(ahead)
 		leads := l.raft.State() == raft.Leader
 		if !leads {
-			l.clockFault.Store(nil) // the next leadership begins with a comparison of its own
+			l.clockFault.set(nil) // the next leadership begins with a comparison of its own
 		}
 		doubt := l.clocks.doubted(leads)
 		if l.leading() == nil {
 			return
 		}
-		if _, _, wrong := l.clocks.compare(); wrong || doubt != nil || l.clocks.jumped(l.clocks.instant()) {
+		if _, wrong := l.clocks.compare(); wrong || doubt != nil || l.clocks.jumped(l.clocks.instant()) {
 			l.stopProposing()
 		}
 	})
@@ -290,8 +277,8 @@ func (l *leadership) explain(err error) error {
 	case l.data.Log.Full():
 		return errDisk
 	case errors.Is(err, calls.ErrNoLeader) && l.raft.State() == raft.Leader: // else clockFault is outdated
-		if why := l.clockFault.Load(); why != nil {
-			return *why
+		if why := l.clockFault.get(); why != nil {
+			return why
 		}
 		if begin.SoleVoter(l.members(), l.cfg.Name) { // no other node can lead
 			if doubt := l.clocks.doubted(true); doubt != nil {

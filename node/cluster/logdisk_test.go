@@ -31,8 +31,13 @@ func (f quickFile) StoreLogs(logs []*raft.Log) error {
 	return f.File.StoreLogs(logs)
 }
 
+// quickDisk spares the machine's disk the probes.
+type quickDisk struct{ machineDisk }
+
+func (quickDisk) Probe(string) error { return nil }
+
 // onRealDisk gives a node the log of production, which is synced.
-func onRealDisk(c *Config) { c.OpenLog = nil }
+func onRealDisk(c *Config) { c.OpenLog, c.Disk = nil, machineDisk{} }
 
 // logDisk is the disk of a Raft log, whose faults the test chooses.
 type logDisk struct {
@@ -45,6 +50,9 @@ type logDisk struct {
 
 // attach makes a node keep its log on this disk.
 func (d *logDisk) attach(c *Config) {
+	if c.Disk == nil {
+		c.Disk = quickDisk{}
+	}
 	open := c.withDefaults().OpenLog
 	c.OpenLog = func(path string) (raftlog.File, error) {
 		f, err := open(path)

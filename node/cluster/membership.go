@@ -256,7 +256,7 @@ func (m *membership) removeMember(ctx context.Context, name string) error {
 			"without %s there would be %d voters of which %d are alive: expected a majority; bring others back, or join new ones, first", name, voters, alive)
 	}
 	if name == m.cfg.Name {
-		if err := m.leadership.handOver(""); err != nil {
+		if err := m.leadership.handOver(ctx, anyVoter); err != nil {
 			return err
 		}
 		return calls.ErrNoLeader // the caller asks again, and the next leader removes this node
@@ -304,25 +304,15 @@ func (m *membership) awaitChange(ctx context.Context, f raft.IndexFuture) error 
 	return nil
 }
 
-// transfer first asks whether the next leader is there: Raft refuses writes while it waits for that node.
+// transfer hands leadership to the named voter or, if to is empty, to the fittest.
 func (m *membership) transfer(ctx context.Context, to string) error {
-	if to == "" || to == m.cfg.Name {
-		if to != "" {
-			return nil
-		}
-		return m.leadership.handOver("")
+	if to == m.cfg.Name {
+		return nil
 	}
-	for _, s := range m.members().Servers {
-		if s.ID != raft.ServerID(to) || s.Suffrage != raft.Voter {
-			continue
-		}
-		if err := m.twins.greet(ctx, calls.Peer{Name: to}).Err; err != nil {
-			return calls.Unavailable("node %s does not answer, so %s leads on: start it, or name another: %v", to,
-				m.cfg.Name, err)
-		}
-		return m.leadership.handOver(to)
+	if to != "" && !slices.Contains(begin.VotersAmong(m.members()), to) {
+		return registry.Errorf(registry.Invalid, "node %s is no voter of this cluster: expected one that is, to lead it", to)
 	}
-	return registry.Errorf(registry.Invalid, "node %s is no voter of this cluster: expected one that is, to lead it", to)
+	return m.leadership.handOverAsTold(ctx, to)
 }
 
 // leftBehind reports whether a recovery left the named node behind and the node has not joined again since.

@@ -14,14 +14,16 @@ type messageFilter struct {
 	raft.Transport
 	*core
 	participation *participation
+	candidacy     *candidacy
+	replication   *replication
 	accepted      chan raft.RPC
 	// refuse answers a message that Raft must not receive, and returns true. nil: Raft may receive all.
 	refuse func(raft.RPC) bool
 }
 
 // filterMessages wraps the transport with a filter for messages Raft must not receive.
-func filterMessages(n *core, trans raft.Transport, p *participation) (*messageFilter, error) {
-	h := &messageFilter{Transport: trans, core: n, participation: p, accepted: make(chan raft.RPC)}
+func filterMessages(n *core, trans raft.Transport, p *participation, c *candidacy, r *replication) (*messageFilter, error) {
+	h := &messageFilter{Transport: trans, core: n, participation: p, candidacy: c, replication: r, accepted: make(chan raft.RPC)}
 	w, err := newFormerMembersFilter(n)
 	if w != nil {
 		h.refuse = w.refuse
@@ -89,7 +91,7 @@ func (f *messageFilter) deliver(rpc raft.RPC) {
 // state, Raft refuses the message, and the leader sends its state, again and again. So passes compares the
 // last entry that the state holds, and tells Raft that there is nothing left to compare.
 func (f *messageFilter) passes(rpc raft.RPC) bool {
-	if f.refuse != nil && f.refuse(rpc) {
+	if f.refuse != nil && f.refuse(rpc) || f.candidacy.refuses(rpc) {
 		return false
 	}
 	// Raft would refuse it too, but read it in its main loop first, where nothing notices that the sender stands still.
@@ -146,8 +148,8 @@ func (f *messageFilter) changesNothing(rpc raft.RPC) bool {
 	return ok && f.raft.State() == raft.Follower && f.raft.CurrentTerm() == q.Term
 }
 
-// RequestPreVote implements raft.WithPreVote. It fails as long as this node does not take part in Raft, so
-// that the node does not stand for election.
+// RequestPreVote implements raft.WithPreVote. It fails as long as this node does not take part in Raft, or
+// is held back as sick, so that the node does not stand for election.
 func (f *messageFilter) RequestPreVote(id raft.ServerID, target raft.ServerAddress, q *raft.RequestPreVoteRequest, a *raft.RequestPreVoteResponse) error {
 	t, ok := f.Transport.(raft.WithPreVote)
 	if !ok {
@@ -155,6 +157,9 @@ func (f *messageFilter) RequestPreVote(id raft.ServerID, target raft.ServerAddre
 	}
 	if !f.participation.started() {
 		return calls.Unavailable("node %s does not stand for election yet: it asks the others first how far its data reached", f.cfg.Name)
+	}
+	if err := f.candidacy.mayStand(); err != nil {
+		return err
 	}
 	return t.RequestPreVote(id, target, q, a)
 }

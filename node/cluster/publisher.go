@@ -2,10 +2,7 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -29,7 +26,6 @@ type publisher struct {
 	signing    atomic.Bool // sign is running
 
 	reported time.Time // when the operator was last told that nothing is published; zero if that has ended
-	warned   bool      // warnOfKey has told the operator
 }
 
 // publish publishes the newest seal, if that is still to do. It returns false if it should be tried again
@@ -58,7 +54,7 @@ func (p *publisher) signAndPropose(ctx context.Context, t *leaderTerm, c proof.C
 	if err != nil {
 		return err
 	}
-	if err := p.checkKey(key); err != nil {
+	if err := p.leadership.fitness.signer.checkKey(key); err != nil {
 		return err
 	}
 	if err := p.agree(ctx, c); err != nil {
@@ -91,42 +87,8 @@ func (p *publisher) sign(t *leaderTerm, c proof.Checkpoint) (string, error) {
 	if p.leadership.leading() != t {
 		return "", calls.ErrNoLeader
 	}
-	return p.cfg.Notary.SignAmong(c, p.data.State.Log(), members)
+	return p.leadership.fitness.signer.sign(c, members)
 }
-
-// checkKey refuses a key that clients would not accept. Only a policy can change the key or the host of a
-// log. So a voter with wrong settings does not replace good checkpoints by useless ones.
-func (p *publisher) checkKey(key string) error {
-	allowed := p.data.State.Policy().Checkpoint
-	if last := p.data.State.Log().Published(); len(allowed) == 0 && last != nil {
-		allowed = []string{last.Key}
-	}
-	if len(allowed) > 0 && !slices.Contains(allowed, key) {
-		return fmt.Errorf("this node would sign as %s: expected one of %v: mend checkpoint-key and log-host, "+
-			"or allow the key with dcann policy next --checkpoint", key, allowed)
-	}
-	return nil
-}
-
-// warnOfKey tells the operator once if this node could not sign as a leader. A follower calls it, so that
-// wrong settings show before they stop the log.
-func (p *publisher) warnOfKey() {
-	last := p.data.State.Log().Published()
-	if last == nil || p.cfg.Replica || p.warned {
-		return
-	}
-	err := errNoKey
-	if n := p.cfg.Notary; n != nil {
-		_, log, _ := strings.Cut(last.Origin, "/")
-		key, _ := notary.VerifierKey(n.Host+"/"+log, n.Key.Public())
-		err = p.checkKey(key)
-	}
-	if p.warned = err != nil; p.warned {
-		p.cfg.OnChange("the log will not be published while this node leads: " + err.Error())
-	}
-}
-
-var errNoKey = errors.New("this node has no checkpoint-key: give it the key and the log-host of the other voters")
 
 // reportEvery is how often the operator is told that nothing is published.
 const reportEvery = time.Minute

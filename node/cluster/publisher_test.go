@@ -169,7 +169,7 @@ func TestAFollowerWarnsOfItsKey(t *testing.T) {
 		})
 		testkit.Eventually(t, "n3 warns", func() bool {
 			f.makeLeader("n1")
-			return said.count("will not be published", "no checkpoint-key") > 0
+			return said.count("n3 is impaired", "no checkpoint-key") > 0
 		})
 		if said.count("would sign as") > 0 {
 			t.Error("a node with the right key warns")

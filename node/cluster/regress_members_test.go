@@ -308,14 +308,14 @@ func TestALeaderThatWasDeposedMeanwhileLetsNobodyIn(t *testing.T) {
 		<-waits
 		before := n1.leadership.leading()
 		testkit.Eventually(t, "n2 leads", func() bool {
-			_ = n1.leadership.handOver("n2")
+			_ = n1.leadership.transferTo("n2")
 			return f.server("n2").node().leadership.leading() != nil
 		})
 		testkit.Eventually(t, "n1 leads again", func() bool {
 			if n1.leadership.leading() != nil {
 				return true
 			}
-			_ = f.server("n2").node().leadership.handOver("n1")
+			_ = f.server("n2").node().leadership.transferTo("n1")
 			return false
 		})
 		n1.membership.changing.unlock()

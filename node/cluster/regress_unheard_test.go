@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"errors"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -50,7 +49,7 @@ func startUnheardLeader(t *testing.T, successors bool, change func(name string, 
 func (f *fleet) offerLeadership(to *node) {
 	for _, name := range f.followers(to) {
 		if n := f.server(name).node(); n != nil && n.leadership.leading() != nil {
-			_ = n.leadership.handOver(to.cfg.Name)
+			_ = n.leadership.transferTo(to.cfg.Name)
 		}
 	}
 }
@@ -79,15 +78,15 @@ func TestALeaderThatNobodyCanCallLetsGo(t *testing.T) {
 	})
 }
 
-// A leader that the others cannot call, and that cannot hand over either, ends itself.
-func TestALeaderThatNobodyCanCallNorReplaceIsGivenUp(t *testing.T) {
+// A leader that the others cannot call, and that cannot hand over either, falls silent.
+func TestALeaderThatNobodyCanCallNorReplaceFallsSilent(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		f, n1 := startUnheardLeader(t, false, func(_ string, c *Config) { c.TransferStall, c.ReportWait = time.Hour, 2*time.Second })
-		testkit.Eventually(t, "n1 ends", func() bool { return n1.Err() != nil })
-		if !strings.Contains(n1.Err().Error(), "n1:7500") {
-			t.Errorf("it ended with %v: expected where the others cannot reach it", n1.Err())
-		}
+		var said operatorMessages
+		f, n1 := startUnheardLeader(t, false, func(_ string, c *Config) { c.OnChange = said.add })
 		_, op := create()
 		f.write(f.leader("n1").cfg.Name, op)
+		if n1.Err() != nil || said.count("n1 falls silent", "n1:7500") != 1 || n1.Status().FitnessHandovers != 1 {
+			t.Errorf("n1 has ended with %v: expected that it runs, and has said and counted that it fell silent", n1.Err())
+		}
 	})
 }

@@ -108,26 +108,13 @@ func (r *reports) clockOffset(now instant) (ahead time.Duration, known bool) {
 	if len(offsets) == 0 || len(offsets) < voters/2+1 {
 		return 0, false
 	}
-	slices.Sort(offsets)
-	median := (offsets[(len(offsets)-1)/2] + offsets[len(offsets)/2]) / 2
-	return -median, true
+	return -median(offsets), true
 }
 
-// unheardVoters returns the other voters that have not reported lately, and all other voters.
-func (r *reports) unheardVoters() (silent, others []string) {
-	reports := r.all()
-	for _, s := range r.members().Servers {
-		name := string(s.ID)
-		if s.Suffrage != raft.Voter || name == r.cfg.Name {
-			continue
-		}
-		others = append(others, name)
-		if time.Since(reports[name].at) > clockReportAge {
-			silent = append(silent, name)
-		}
-	}
-	slices.Sort(silent)
-	return silent, others
+// median sorts offsets, of which there is at least one.
+func median(offsets []time.Duration) time.Duration {
+	slices.Sort(offsets)
+	return (offsets[(len(offsets)-1)/2] + offsets[len(offsets)/2]) / 2
 }
 
 // checkLevelKnown refuses a level that some member's release does not know, or may not know. That node would

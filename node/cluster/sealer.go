@@ -62,9 +62,7 @@ func (s *sealer) seal(ctx context.Context) (pause time.Duration, early bool) {
 		return s.follow(), s.data.State.NextPosition() == 0
 	}
 	t := s.leadership.leading()
-	if t == nil {
-		s.publisher.warnOfKey()
-	}
+	s.leadership.fitness.signer.probe(t != nil)
 	if s.writes.checkWritable(t) != nil || s.data.State.Damage() != nil {
 		return sealerPause, false
 	}

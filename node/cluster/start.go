@@ -112,7 +112,7 @@ func run(life *lifetime, cfg Config, start begin.Ready, watch *clock.Watch, log 
 	n := &core{lifetime: life, cfg: cfg, data: start.Data, others: start.Others, started: make(chan struct{})}
 	n.machine = fsm.New(n.data.State, n.data.StateDir, owner{n})
 	c := newCluster(n, watch, trans, log)
-	filter, err := filterMessages(n, trans.trans, c.entrance.participation)
+	filter, err := filterMessages(n, trans.trans, c.entrance.participation, c.follower.candidacy, c.leadership.replication)
 	if err != nil {
 		return nil, err
 	}
@@ -123,12 +123,13 @@ func run(life *lifetime, cfg Config, start begin.Ready, watch *clock.Watch, log 
 	c.others.Enter(c.members, c.answer)
 	loops := []func(){
 		c.entrance.disconnectFailed, filter.forward, c.leadership.lead, c.leadership.watchLeaderClock, c.writes.proposer.run, c.upkeep.maintain, c.upkeep.watchLogStall, c.follower.follow, c.sealer.run,
-		c.upkeep.watchLogSize,
+		c.upkeep.watchLogSize, c.fitness.watch, c.fitness.storage.probe,
 		func() { c.reads.serveRounds(&c.reads.leaderReads, c.reads.readIndex) },
 		func() { c.reads.serveRounds(&c.reads.followerReads, c.reads.askLeader) },
 	}
 	if !c.others.Alone() {
 		loops = append(loops, c.leadership.watchTransfers, c.membership.runAutopilot, c.search.lookForLeader, c.search.greetUnheard, c.follower.saveReaches, c.comparison.compareStates)
+		loops = append(loops, c.stepDown.run, c.fitness.witnesses.run, func() { c.fitness.contacts.probe(c.entrance.participation) })
 	}
 	for _, loop := range loops {
 		c.loops.Go(loop)
@@ -151,10 +152,15 @@ func newCluster(n *core, watch *clock.Watch, trans transport, log hclog.Logger) 
 	c.standing = &standing{core: n, twins: c.twins}
 	c.reports = &reports{core: n}
 	c.clocks = newClocks(n, c.reports, c.standing, watch)
-	c.leadership = &leadership{core: n, clocks: c.clocks, reports: c.reports, standing: c.standing, compareClocks: make(chan struct{}, 1)}
+	c.fitness = newFitness(c.clocks)
+	c.leadership = &leadership{
+		core: n, clocks: c.clocks, reports: c.reports, standing: c.standing, fitness: c.fitness,
+		replication: &replication{core: n, to: make(map[raft.ServerID]*flow)}, compareClocks: make(chan struct{}, 1),
+	}
+	c.stepDown = &stepDown{core: n, leadership: c.leadership}
 	c.reads = newReads(c.leadership)
 	c.follower = &follower{core: n, leadership: c.leadership, reads: c.reads, clocks: c.clocks, standing: c.standing, reports: c.reports, twins: c.twins}
-	c.follower.fresh.mu = make(ctxMutex, 1)
+	c.follower.fresh, c.follower.candidacy = c.fitness.fresh, &candidacy{core: n, fitness: c.fitness}
 	c.writes = newWrites(c.leadership, c.reads)
 	c.membership = &membership{
 		core: n, leadership: c.leadership, reads: c.reads, reports: c.reports, standing: c.standing, twins: c.twins,
@@ -193,7 +199,7 @@ func (c *Cluster) Close() error {
 func (c *Cluster) shutdown() error {
 	c.writes.proposer.close()
 	if c.raft.State() == raft.Leader && !c.others.Alone() && c.Err() == nil && !c.leadership.standing.soleVoter.Load() {
-		_ = c.leadership.handOver("")
+		_ = c.leadership.handOver(c.ctx, anyVoter)
 	}
 	close(c.quit)
 	c.cancel()

@@ -53,10 +53,15 @@ type Status struct {
 	ClockOffset time.Duration
 	ClockKnown  bool
 
+	// Sicknesses says why this node is not fit to lead.
+	Sicknesses []wire.Sickness
+
 	// All that follows is counted from the start of this Cluster.
 
 	// LeaderChanges counts each new leader after the first, and each new term of the same leader.
 	LeaderChanges uint64
+	// FitnessHandovers counts the terms in which this node gave way, or tried to, because it was sick.
+	FitnessHandovers uint64
 	// Unwitnessed counts the checkpoints that waited in vain for a quorum of witnesses.
 	Unwitnessed uint64
 	// Forwarded counts the writes sent to the leader. ForwardErrors counts those whose outcome is unknown, or
@@ -99,6 +104,7 @@ func (c *Cluster) Status() Status {
 		s.ClockOffset, s.ClockKnown = c.leadership.reports.clockOffset(c.clocks.instant())
 	}
 	s.LeaderChanges, s.Pauses = c.follower.leaderChanges.Load(), c.follower.paused.Load()
+	s.Sicknesses, s.FitnessHandovers = c.fitness.judge().all(), c.stepDown.count.Load()
 	s.Forwarded, s.ForwardErrors = c.writes.forwarded.Load(), c.writes.forwardErrors.Load()
 	s.StatesSent, s.LogWrites = c.machine.Snapshots().Sent(), c.data.Log.Writes()
 	for _, m := range c.raft.GetConfiguration().Configuration().Servers {
@@ -129,19 +135,35 @@ func (c *Cluster) Known() wire.Overview {
 	return o
 }
 
-// readyStall divides Config.LogStall: a node is not ready when a log write has hung for that part of it. So
-// it is unready before it is given up.
-const readyStall = 2
+// Warnings returns one sentence for each sickness of this node. It never waits.
+func (c *Cluster) Warnings() (all []string) {
+	for _, s := range c.fitness.judge().all() {
+		all = append(all, "this node is "+describe(s))
+	}
+	return all
+}
 
 // Ready returns nil when this node may be sent requests. Then it has caught up: within MaxContactAge, it has
 // applied all that the leader had committed. And its log is written in time. Otherwise the error says what is
 // wrong.
 //
 // A node is not ready when it has just started, is cut off, applies too slowly, doubts its clock, has a
-// damaged file or is no longer a member. A disk that is nearly full does not matter: the node still answers
-// reads, and refuses writes with the reason. If it were not ready, its clients would lose the reads as well.
-// Status.Free shows the space.
+// damaged file or is no longer a member. The error then names its sicknesses too. A sick node whose reads are
+// good stays ready, or its clients would lose the reads as well: see Warnings.
 func (c *Cluster) Ready() error {
+	err := c.servesReads()
+	if err == nil || c.Err() != nil || c.standing.notMember.Load() {
+		return err
+	}
+	for _, s := range c.fitness.judge().present {
+		if s.Reason != err.Error() {
+			err = fmt.Errorf("%w; and this node is %s", err, describe(s))
+		}
+	}
+	return err
+}
+
+func (c *Cluster) servesReads() error {
 	if err := c.Err(); err != nil {
 		return err
 	}
@@ -164,8 +186,5 @@ func (c *Cluster) Ready() error {
 	if err := c.Bounded(); err != nil {
 		return err
 	}
-	if d := c.data.Log.Stalled(); d > c.cfg.LogStall/readyStall {
-		return fmt.Errorf("a write to the Raft log has taken %s so far: expected less than %s", d.Round(time.Millisecond), c.cfg.LogStall/readyStall)
-	}
-	return nil
+	return c.fitness.storage.hang()
 }

@@ -26,7 +26,7 @@ func TestReadyMeansCaughtUp(t *testing.T) {
 		defer st.Close()
 		disk := new(logDisk)
 		log := newLog(t, disk)
-		c := newCluster(&core{cfg: Config{LogStall: 20 * time.Millisecond, Clock: ownClock{}}, data: &begin.Data{State: st, Log: log}, lifetime: newLifetime()}, nil, transport{}, nil)
+		c := newCluster(&core{cfg: Config{Disk: quickDisk{}, LogStall: 20 * time.Millisecond, Clock: ownClock{}}, data: &begin.Data{State: st, Log: log}, lifetime: newLifetime()}, nil, transport{}, nil)
 		c.clocks.epoch = began
 		if c.clocks.own, err = clock.NewWatch(t.TempDir(), "n1", ownClock{}, func() registry.Millis { return 0 }); err != nil {
 			t.Fatal(err)

@@ -5,13 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"time"
 
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/calls"
-	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 )
@@ -218,13 +216,10 @@ func (u *upkeep) Alive(ctx context.Context) error {
 // aliveEvery is how often Alive checks whether a busy loop has made progress.
 const aliveEvery = 100 * time.Millisecond
 
-// aliveFile is the name of an empty file beside the Raft log, which touchDisk writes.
-const aliveFile = "alive"
-
 // touchDisk writes to the disk of the Raft log. It returns when the disk has taken or refused the write.
 func (u *upkeep) touchDisk() {
 	if done, err := u.acquireState(); err == nil {
 		defer done()
-		_ = files.Replace(filepath.Join(u.cfg.Dir, aliveFile), nil, 0o600)
+		_ = u.cfg.Disk.Probe(u.cfg.Dir)
 	}
 }

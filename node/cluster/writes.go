@@ -22,15 +22,13 @@ type writes struct {
 	clocks     *clocks
 
 	proposer *proposer
-	space    freeSpace
+	space    *freeSpace
 
 	forwarded, forwardErrors atomic.Uint64 // Status.Forwarded and Status.ForwardErrors
 }
 
 func newWrites(l *leadership, r *reads) *writes {
-	w := &writes{core: l.core, leadership: l, reads: r, clocks: l.clocks, proposer: newProposer(l)}
-	w.space.watch(w.cfg.Dir, w.cfg.MinFree)
-	return w
+	return &writes{core: l.core, leadership: l, reads: r, clocks: l.clocks, proposer: newProposer(l), space: &l.fitness.storage.space}
 }
 
 // Submit is Cluster.Submit.

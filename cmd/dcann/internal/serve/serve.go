@@ -192,7 +192,13 @@ func run(ctx context.Context, a *cli.Session, config node.Config, readyFile stri
 	defer close(closed)
 	defer func() { err = errors.Join(err, n.Close()) }()
 	manager.Send("STATUS=waiting until the registry can be read and written")
-	go endBroken(closed, a, n, config.ShutdownGrace, log)
+	go func() {
+		if hangs(closed, n.Broken(), ctx.Done(), config.ShutdownGrace) { // all that it has acknowledged is on disk
+			log.Error("the node does not end, its disk hangs: the process is ended")
+			a.AtEnd()
+			os.Exit(cli.ExitUnavailable)
+		}
+	}()
 	var announced error
 	work.Go(func() { reloadOn(ctx, hangups, n) })
 	work.Go(func() { manager.Live(ctx, n.Alive) })
@@ -229,19 +235,24 @@ func reloadOn(ctx context.Context, signals <-chan os.Signal, n *node.Node) {
 	}
 }
 
-// brokenGrace is how much longer than ShutdownGrace a broken node may take to end.
-const brokenGrace = 10 * time.Second
+// How much longer than ShutdownGrace a node may take to end: if it is broken, and if it is stopped and flushes.
+const (
+	brokenGrace = 10 * time.Second
+	stopGrace   = 35 * time.Second
+)
 
-// endBroken ends the process when a broken node does not end by itself, because its disk hangs. No write is
-// lost by that: a broken node acknowledges nothing.
-func endBroken(closed <-chan struct{}, a *cli.Session, n *node.Node, grace time.Duration, log *slog.Logger) {
+// hangs waits until a node is closed. It returns true if that takes too long after the node broke or was stopped.
+func hangs(closed, broken, stopped <-chan struct{}, grace time.Duration) bool {
 	select {
-	case <-n.Broken():
-	case <-closed:
-		return
+	case <-broken:
+		grace += brokenGrace
+	case <-stopped:
+		grace += stopGrace
 	}
-	time.Sleep(grace + brokenGrace)
-	log.Error("the node does not end, its disk hangs: the process is ended")
-	a.AtEnd()
-	os.Exit(cli.ExitUnavailable)
+	select {
+	case <-time.After(grace):
+		return true
+	case <-closed:
+		return false
+	}
 }

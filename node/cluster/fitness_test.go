@@ -1,0 +1,122 @@
+package cluster
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// sickenUntilKnown gives a host a fault, and waits until its node knows of it.
+func (f *sickFleet) sickenUntilKnown(name string, fault *lastingFault) *node {
+	f.sicken(name, fault)
+	n := f.server(name).node()
+	testkit.Eventually(f.t, name+" knows that it is sick", func() bool { return n.fitness.judge().present.has(fault.ability) })
+	return n
+}
+
+func TestASickFollowerStaysReadyAndIsNotMadeLeader(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startSickFleet(t, 3, 1, false, nil)
+		n1 := f.makeLeader("n1")
+		time.Sleep(n1.cfg.ReportWait) // n2 forgets that it was asked for its report
+		n2 := f.sickenUntilKnown("n2", diskLow)
+		if w := n2.Warnings(); n2.Ready() != nil || len(w) != 1 || !strings.Contains(w[0], "unable to lead: this node's disk is nearly full") {
+			t.Errorf("ready: %v, with the warnings %q", n2.Ready(), w)
+		}
+		if err := n1.leadership.transferTo("n2"); err == nil || !strings.Contains(err.Error(), "n2 is unable to lead") {
+			t.Errorf("a transfer as an earlier release makes it: %v", err)
+		}
+		if err := n1.TransferLeadership(inTime(t), "n2"); err == nil || !strings.Contains(err.Error(), "n2 is less fit") {
+			t.Errorf("an operator's transfer: %v", err)
+		}
+		for range 6 {
+			f.restart(f.settled().cfg.Name, true)
+			if f.leader() == n2 {
+				t.Fatal("the sick node was elected beside fit ones")
+			}
+		}
+		f.heal()
+		time.Sleep(2 * probeEvery)
+		if grade := n2.follower.ownReport().Fitness; grade != wire.Impaired {
+			t.Errorf("right after its healing the node is %s", grade)
+		}
+	})
+}
+
+// Only the sick node can win the election. It passes its entries on, and then the leadership.
+func TestASickNodeWithTheLongestLogIsElected(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startSickFleet(t, 3, 1, false, nil)
+		f.makeLeader("n1")
+		f.sickenUntilKnown("n2", diskLow)
+		f.server("n3").halt()
+		written := f.fill("n1", 1)
+		f.server("n1").crash(vfs.CrashCloneCfg{})
+		f.server("n3").start()
+		f.fill("n3", 1)
+		f.mustHold("n3", written...)
+	})
+}
+
+// withoutPings is the network of a release that neither sends nor answers pings.
+type withoutPings struct{ calls.Network }
+
+func (n withoutPings) Connect(address func(string) (string, bool), answer calls.Answer) (calls.Links, error) {
+	other := func(ctx context.Context, links calls.Links, _ calls.Answer, name, method string, request []byte) ([]byte, error) {
+		if method == calls.MethodPing {
+			return nil, calls.UnknownMethod(method)
+		}
+		return links.Call(ctx, name, method, request)
+	}
+	return faultyNet{Network: n.Network, call: other}.Connect(address, func(ctx context.Context, from, method string, request []byte) ([]byte, error) {
+		if method == calls.MethodPing {
+			return nil, calls.UnknownMethod(method)
+		}
+		return answer(ctx, from, method, request)
+	})
+}
+
+func TestAnEarlierReleaseRanksBetweenFitAndImpaired(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startSickFleet(t, 5, 1, false, func(name string, c *Config) {
+			if name > "n2" {
+				c.Net = withoutPings{c.Net}
+			}
+		})
+		time.Sleep(2 * f.makeLeader("n1").cfg.ReportWait)
+		f.sicken("n1", keyWrong)
+		if next := f.leader("n1").cfg.Name; next != "n2" {
+			t.Fatalf("%s leads: expected the node that is known to be fit", next)
+		}
+		f.sicken("n2", keyWrong)
+		f.leader("n1", "n2")
+	})
+}
+
+// A busy machine is slow for seconds at a time, and not for long on end.
+func TestBoutsOfSlownessAreNoSickness(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		var said operatorMessages
+		f := startSickFleet(t, 3, 1, false, func(_ string, c *Config) { c.OnChange = said.add })
+		n1 := f.makeLeader("n1")
+		for range 4 {
+			f.sicken("n1", diskSlow)
+			f.fill("n1", 1)
+			time.Sleep(4 * time.Second)
+			f.heal()
+			time.Sleep(3 * time.Second)
+			f.fill("n1", 1)
+			time.Sleep(time.Second)
+		}
+		if f.leader() != n1 || said.count("n1 is ") > 0 {
+			t.Errorf("%s leads, and n1 was called sick %d times", f.leader().cfg.Name, said.count("n1 is "))
+		}
+	})
+}

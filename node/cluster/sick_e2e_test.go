@@ -1,0 +1,14 @@
+//go:build e2e
+
+package cluster
+
+import (
+	"testing"
+	"time"
+)
+
+// TestASickNodeStopsOnlyItself with the whole table, more mixes, and a longer rest.
+func TestASickNodeStopsOnlyItselfAtLength(t *testing.T) {
+	t.Parallel()
+	playSick(t, sickHistories(*sickSeed+1, allCrossings, 60, 6*time.Second))
+}

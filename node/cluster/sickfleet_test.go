@@ -1,0 +1,169 @@
+package cluster
+
+import (
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+// sickFleet is a fleet that signs its log, and whose hosts can get lasting faults.
+type sickFleet struct {
+	*fleet
+	rng   *rand.Rand
+	hosts map[string]*host
+	trust *proof.Trust
+}
+
+// startSickFleet returns when the first checkpoint is published. change may be nil.
+func startSickFleet(t *testing.T, voters int, seed uint64, witnessed bool, change func(string, *Config)) *sickFleet {
+	f := &sickFleet{rng: rand.New(rand.NewPCG(seed, 0)), hosts: map[string]*host{}}
+	var witnesses *neighbours
+	var key jws.Signer = testkit.Key()
+	if witnessed {
+		witnesses = newNeighbours(t, 1, 1)
+		key, f.trust = witnesses.Signer, witnesses.trust
+	} else {
+		line := rogue.Must(notary.VerifierKey(proof.Origin("registry.example", "zz", 0), key.Public()))
+		f.trust = rogue.Must(proof.ParseTrust([]byte("log " + line + "\nquorum none\n")))
+	}
+	f.fleet = newFleet(t, voters, newNet(), func(name string, c *Config) {
+		f.hosts[name].plug(c)
+		if change != nil {
+			change(name, c)
+		}
+	})
+	f.net.timeout = 5 * time.Second // as in package node
+	for _, s := range f.servers {
+		h := &host{key: key, otherKey: testkit.Key(), witnesses: witnesses, guard: filepath.Join(s.dir, "signed")}
+		f.hosts[s.name] = h
+		t.Cleanup(func() { h.stopping.Store(true) })
+	}
+	f.net.setAdmits(func(at, from string) bool { return !f.hosts[at].has(notCallable) && !f.hosts[from].has(cannotCall) })
+	for _, s := range f.servers {
+		s.start()
+	}
+	f.prepare()
+	f.mustPublish()
+	return f
+}
+
+// sicken gives a host a fault.
+func (f *sickFleet) sicken(name string, fault *lastingFault) {
+	f.log.note("%s FALLS SICK: %s", name, fault.name)
+	h := f.hosts[name]
+	h.fault.Store(fault)
+	switch fault {
+	case clockWrong:
+		h.clock.ahead.Store(int64(time.Hour) * (2*f.rng.Int64N(2) - 1))
+	case keyMissing: // settings are read at the start
+		led := f.server(name).node().leadership.leading() != nil
+		f.restart(name, false)
+		if led {
+			f.forceLeader(name)
+		}
+	case guardDamaged:
+		if err := os.WriteFile(h.guard, []byte("damaged"), 0o600); err != nil {
+			f.t.Fatal(err)
+		}
+	case notCallable, cannotCall:
+		f.net.mu.Lock()
+		f.net.breakPipes(name)
+		f.net.mu.Unlock()
+	case packetsLost:
+		ends, i := []string{name, "*"}, f.rng.IntN(2)
+		f.net.cutOneWay(ends[i], ends[1-i])
+	case oneLink:
+		for _, other := range f.others(name)[1:] {
+			f.net.cut(name, other)
+		}
+	}
+}
+
+// forceLeader makes a node lead however fit it is, as a leader of an earlier release does.
+func (f *sickFleet) forceLeader(name string) {
+	testkit.Eventually(f.t, name+" leads", func() bool {
+		leader := f.settled()
+		if leader.cfg.Name != name {
+			_ = leader.leadership.transferTo(name)
+		}
+		return leader.cfg.Name == name
+	})
+}
+
+// others returns the names of all other servers, shuffled.
+func (f *sickFleet) others(name string) (names []string) {
+	for _, i := range f.rng.Perm(len(f.servers)) {
+		names = append(names, f.servers[i].name)
+	}
+	return slices.DeleteFunc(names, func(other string) bool { return other == name })
+}
+
+func (f *sickFleet) restart(name string, crash bool) {
+	s, h := f.server(name), f.hosts[name]
+	h.stopping.Store(true)
+	if crash {
+		s.crash(vfs.CrashCloneCfg{})
+	} else {
+		s.halt()
+	}
+	h.stopping.Store(false)
+	s.start()
+}
+
+// heal takes all faults away. It restarts only the nodes that need it.
+func (f *sickFleet) heal() {
+	f.log.note("ALL ARE HEALED")
+	f.net.calm()
+	var restart []string
+	for _, s := range f.servers {
+		h := f.hosts[s.name]
+		h.clock.ahead.Store(0)
+		switch fault := h.fault.Swap(nil); {
+		case fault == guardDamaged:
+			_ = os.Remove(h.guard)
+		case fault == keyMissing, fault != nil && fault.fatal && s.node() == nil:
+			restart = append(restart, s.name)
+		}
+	}
+	for _, name := range restart {
+		f.restart(name, false)
+	}
+}
+
+// term returns the newest term of all running nodes.
+func (f *fleet) term() (term uint64) {
+	for _, s := range f.servers {
+		if n := s.node(); n != nil {
+			term = max(term, n.raft.CurrentTerm())
+		}
+	}
+	return term
+}
+
+// proves reports whether a node has a proof of the passport that a client accepts.
+func (f *sickFleet) proves(name string, p *passport, position uint64) (proved bool) {
+	if n := f.server(name).node(); n != nil {
+		n.use(func() {
+			if last := n.st.Log().Published(); last == nil || uint64(last.Size) <= position {
+				return
+			}
+			b, err := n.st.Log().Bundle(f.t.Context(), p.id, proof.Query{}, func() error { return nil })
+			if err == nil {
+				_, err = proof.Verify(b, f.trust, nil, time.Now())
+			}
+			proved = err == nil
+		})
+	}
+	return proved
+}

@@ -1,0 +1,182 @@
+package cluster
+
+import (
+	"errors"
+	"net/http"
+	"os"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/node/raftlog"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// lastingFault is a sickness that a test gives a host. It outlasts a restart.
+type lastingFault struct {
+	name    string
+	ability wire.Ability
+	silent  bool // it gives no error, so writes may pause for longer
+	fatal   bool // the node may end
+	latent  bool // a follower need not know of it
+}
+
+var (
+	diskLow       = &lastingFault{name: "disk nearly full", ability: wire.AbilityStore}
+	diskFull      = &lastingFault{name: "disk full", ability: wire.AbilityStore}
+	diskReadOnly  = &lastingFault{name: "disk read-only", ability: wire.AbilityStore, fatal: true}
+	diskSlow      = &lastingFault{name: "disk slow", ability: wire.AbilityStore, silent: true}
+	diskHangs     = &lastingFault{name: "disk hangs", ability: wire.AbilityStore, silent: true, fatal: true}
+	stateHangs    = &lastingFault{name: "state hangs", ability: wire.AbilityStore, silent: true}
+	noDescriptors = &lastingFault{name: "no file descriptors", ability: wire.AbilityStore}
+	clockWrong    = &lastingFault{name: "wrong clock", ability: wire.AbilityClock}
+	keyMissing    = &lastingFault{name: "missing key", ability: wire.AbilitySign}
+	keyWrong      = &lastingFault{name: "wrong key", ability: wire.AbilitySign}
+	keyFails      = &lastingFault{name: "key module fails", ability: wire.AbilitySign}
+	keyHangs      = &lastingFault{name: "key module hangs", ability: wire.AbilitySign, latent: true}
+	guardDamaged  = &lastingFault{name: "damaged guard file", ability: wire.AbilitySign, latent: true}
+	noWitnesses   = &lastingFault{name: "witnesses out of reach", ability: wire.AbilityPublish, latent: true}
+	notCallable   = &lastingFault{name: "cannot be called", ability: wire.AbilityNetwork}
+	cannotCall    = &lastingFault{name: "cannot call", ability: wire.AbilityNetwork}
+	packetsLost   = &lastingFault{name: "packets pass one way", ability: wire.AbilityNetwork, silent: true}
+	oneLink       = &lastingFault{name: "reaches only one node", ability: wire.AbilityNetwork, silent: true}
+
+	lastingFaults = []*lastingFault{
+		diskLow, diskFull, diskReadOnly, diskSlow, diskHangs, stateHangs, noDescriptors, clockWrong, keyMissing, keyWrong,
+		keyFails, keyHangs, guardDamaged, noWitnesses, notCallable, cannotCall, packetsLost, oneLink,
+	}
+)
+
+// host has the disk, the clock, the key and the way to the witnesses of one server.
+type host struct {
+	fault    atomic.Pointer[lastingFault]
+	stopping atomic.Bool // ends what hangs, as the end of a process does
+	clock    setClock
+	guard    string
+
+	key, otherKey jws.Signer
+	witnesses     *neighbours // may be nil
+}
+
+func (h *host) has(f *lastingFault) bool { return h.fault.Load() == f }
+
+func (h *host) hangIf(f *lastingFault) {
+	for h.has(f) && !h.stopping.Load() {
+		time.Sleep(250 * time.Millisecond)
+	}
+}
+
+func (h *host) plug(c *Config) {
+	c.Disk, c.Clock, c.MinFree = h, &h.clock, DefaultMinFree
+	c.OpenLog = func(path string) (raftlog.File, error) {
+		if h.has(diskReadOnly) {
+			return nil, syscall.EROFS
+		}
+		f, err := openQuickLog(path)
+		return hostLog{f, h}, err
+	}
+	rewire(c, func(w *wiring) { w.machine = hostMachine{w.machine.(raft.BatchingFSM), h} })
+	if !h.has(keyMissing) {
+		c.Notary = &notary.Notary{Host: "registry.example", Key: hostKey{h.key, h}, Guard: h.guard}
+	}
+	if h.witnesses != nil {
+		c.Witnesses = func(registry.Country) (*proof.Trust, http.RoundTripper) { return h.witnesses.trust, h }
+	}
+}
+
+func (h *host) Free(string) (uint64, error) {
+	switch h.fault.Load() {
+	case diskLow:
+		return DefaultMinFree / 2, nil
+	case diskFull:
+		return 0, nil
+	}
+	return 2 * DefaultMinFree, nil
+}
+
+func (h *host) Probe(string) error {
+	if h.has(noDescriptors) {
+		return syscall.EMFILE
+	}
+	return h.overwrite()
+}
+
+// overwrite is a write that needs no new space.
+func (h *host) overwrite() error {
+	switch h.fault.Load() {
+	case diskReadOnly:
+		return syscall.EROFS
+	case diskSlow:
+		time.Sleep(1500 * time.Millisecond)
+	}
+	h.hangIf(diskHangs)
+	return nil
+}
+
+func (h *host) RoundTrip(r *http.Request) (*http.Response, error) {
+	if h.has(noWitnesses) {
+		<-r.Context().Done()
+		return nil, r.Context().Err()
+	}
+	return h.witnesses.RoundTrip(r)
+}
+
+type hostLog struct {
+	raftlog.File
+	host *host
+}
+
+func (f hostLog) StoreLogs(logs []*raft.Log) error {
+	if f.host.has(diskFull) {
+		return &os.PathError{Op: "write", Path: raftlog.FileName, Err: syscall.ENOSPC}
+	}
+	if err := f.host.overwrite(); err != nil {
+		return err
+	}
+	return f.File.StoreLogs(logs)
+}
+
+func (f hostLog) Set(key, value []byte) error {
+	if err := f.host.overwrite(); err != nil {
+		return err
+	}
+	return f.File.Set(key, value)
+}
+
+type hostMachine struct {
+	raft.BatchingFSM
+	host *host
+}
+
+func (m hostMachine) ApplyBatch(logs []*raft.Log) []any {
+	m.host.hangIf(stateHangs)
+	return m.BatchingFSM.ApplyBatch(logs)
+}
+
+type hostKey struct {
+	jws.Signer
+	host *host
+}
+
+func (k hostKey) present() jws.Signer {
+	if k.host.has(keyWrong) {
+		return k.host.otherKey
+	}
+	return k.Signer
+}
+
+func (k hostKey) Public() jws.PublicKey { return k.present().Public() }
+
+func (k hostKey) Sign(text []byte) ([]byte, error) {
+	if k.host.has(keyFails) || k.host.has(noDescriptors) {
+		return nil, errors.New("no connection to the module")
+	}
+	k.host.hangIf(keyHangs)
+	return k.present().Sign(text)
+}
