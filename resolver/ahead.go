@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/merkle"
@@ -153,8 +154,12 @@ func (r *readAhead) reach(at place, home Registry, fresh bool) (own *group) {
 	}
 	g := &group{from: next, to: next + size, node: home.Nodes[r.firstOf(q.country, home.Nodes)], signers: home.Signers,
 		fetched: now, done: make(chan struct{})}
+	wait := r.options.Timeout / 4 // leaves a caller the time for a second node
+	if len(home.Nodes) > 1 {
+		wait = min(wait, silence.Patience)
+	}
 	var ended func()
-	g.waiting, ended = context.WithTimeout(r.life, r.options.Timeout/4) // leaves a caller the time for a second node
+	g.waiting, ended = context.WithTimeout(r.life, wait)
 	q.groups, q.credit, r.queues[q] = append(q.groups, g), q.credit-size, true
 	r.running.Go(func() {
 		defer ended()

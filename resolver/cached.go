@@ -57,7 +57,7 @@ func (c *answerCache) at(ctx context.Context, country registry.Country, id regis
 	}
 	cacheable := c.options.Refresh > 0 && !q.Fresh && !q.past()
 	if cacheable {
-		if a := c.recent(c.store.shelves(country, q.Stamp), id, home, within); a != nil {
+		if a := c.recent(c.store.shelves(country, q.Stamp), id, home, within, q.byHash); a != nil {
 			return a.under(home), nil
 		}
 	}
@@ -80,15 +80,21 @@ func (c *answerCache) at(ctx context.Context, country registry.Country, id regis
 	return nil, failure
 }
 
+// absenceLife is how long a proved absence is used. A node that is a moment behind proves the absence of a new
+// passport, whose holder is waiting.
+const absenceLife = 2 * time.Second
+
 // recent returns the stored answer, unless it is too old, or anything that was learned since speaks against it.
-func (c *answerCache) recent(s shelves, id registry.ID, home Registry, within time.Duration) *answer {
+func (c *answerCache) recent(s shelves, id registry.ID, home Registry, within time.Duration, search bool) *answer {
 	a, log := s.answer(id, home.Signers)
 	if a == nil || a.outdated() || !bytes.Equal(a.mark, markOf(id, home.Signers)) || log.Origin != a.Proof.Origin ||
 		c.fetcher.compareZones(s.country, home.Zone) != nil {
 		return nil
 	}
-	if a.Status == "" {
+	if a.Status == "" && search { // nearly all countries say so, and searches have a budget
 		within = min(within, DefaultRefresh)
+	} else if a.Status == "" {
+		within = min(within, absenceLife)
 	}
 	good := a.goodFor(within, c.options.MaxAge)
 	if _, all, err := a.sumCounts(s.entries); err != nil || all != a.counts || !good.has(c.options.Now()) {
@@ -100,8 +106,14 @@ func (c *answerCache) recent(s shelves, id registry.ID, home Registry, within ti
 
 // hasRecent guesses whether recent would return an answer. It reads only when that was fetched.
 func (c *answerCache) hasRecent(country registry.Country, id registry.ID) bool {
-	raw := c.store.shelves(country, nil).rawAnswer(id)
-	return len(raw) > markSize && c.options.Now().Sub(fetchedOf(raw)) < c.options.Refresh
+	s, within := c.store.shelves(country, nil), c.options.Refresh
+	key := s.answerKey(id)
+	raw, _ := s.Get(Answers, key)
+	if raw == nil {
+		raw, _ = c.store.absent.Get(Answers, key)
+		within = min(within, absenceLife)
+	}
+	return len(raw) > markSize && c.options.Now().Sub(fetchedOf(raw)) < within
 }
 
 // standIn returns the stored answer, marked as stale, if it may stand in during an outage. It outlasts what is
@@ -255,20 +267,19 @@ func (c *answerCache) bundle(ctx context.Context, country registry.Country, id r
 			return nil, err
 		}
 	}
-	var lost bool
 	keep := c.keeper(id, home, c.store.forgettings.turn(id))
-	_, failure := c.fetcher.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) (err error) {
+	found, failure := c.fetcher.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) (err error) {
 		l.keep = keep
-		pages, err = l.wholeBundle(ctx, id, version, q.Fresh)
-		lost = len(l.lost) > 0
+		l.found.pages, err = l.wholeBundle(ctx, id, version, q.Fresh)
+		l.found.lost = len(l.lost) > 0
 		return err
 	})
-	if failure == nil && lost { // no failure of the record: its answer stays, with the strand withheld
+	if failure == nil && found.lost { // no failure of the record: its answer stays, with the strand withheld
 		return nil, errorf(Unverifiable, "the bundle of %s would show a strand or its provider without a change that was proved: "+
 			"a restore has lost it; that ends when its author signs it again", id)
 	}
 	if failure == nil {
-		return pages, nil
+		return found.pages, nil
 	}
 	if failure.Kind == Unverifiable {
 		_ = c.store.shelves(country, nil).dropAnswer(id) // the failure says more

@@ -7,8 +7,10 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/audit"
 	"github.com/dcann/dcann/registry/client"
@@ -31,14 +33,16 @@ type fetcher struct {
 
 // fetch asks the nodes of a country for a record. keep also gets an answer whose providers an outage has left unproved.
 func (f *fetcher) fetch(ctx context.Context, country registry.Country, id registry.ID, home Registry, q Query,
-	keep keeper) (a *answer, _ *Error) {
-	var ahead part
+	keep keeper) (*answer, *Error) {
+	var ahead atomic.Pointer[part] // only for the first try
 	if q.Batch != nil && !q.byHash && !q.past() {
-		ahead = q.Batch.ahead.take(ctx, country, id, home, q.Fresh)
+		ahead.Store(new(q.Batch.ahead.take(ctx, country, id, home, q.Fresh)))
 	}
-	refused, failure := f.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) (err error) {
-		l.keep, l.ahead, ahead = keep, ahead, part{} // only for the first try
-		if a, err = l.resolve(ctx, id, q); a != nil && (err == nil || classify(err).Kind.outage()) {
+	found, failure := f.askGuarded(ctx, country, id, home, func(ctx context.Context, l *lookup) error {
+		l.keep, l.ahead = keep, *cmp.Or(ahead.Swap(nil), new(part))
+		a, err := l.resolve(ctx, id, q)
+		l.found.answer = a
+		if a != nil && (err == nil || classify(err).Kind.outage()) {
 			return cmp.Or(err, l.settle(a, true))
 		}
 		return err
@@ -46,13 +50,13 @@ func (f *fetcher) fetch(ctx context.Context, country registry.Country, id regist
 	if failure != nil {
 		return nil, failure
 	}
-	a.Refused = refused
-	return a, nil
+	found.answer.Refused = found.refused
+	return found.answer, nil
 }
 
 // askGuarded is ask behind the bulkhead and the breaker of the country. q is about the record id.
 func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id registry.ID, home Registry,
-	q question) (refused []error, _ *Error) {
+	q question) (*findings, *Error) {
 	g := f.guardOf(country)
 	defer g.queued.Add(-1)
 	if g.queued.Add(1) > fetchesQueued {
@@ -70,7 +74,7 @@ func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id r
 		return nil, failure
 	}
 	began := f.store.forgettings.turn(id)
-	refused, failure := f.ask(ctx, country, home, q)
+	found, failure := f.ask(ctx, country, home, q)
 	if failure != nil && failure.Kind == Unreachable && ctx.Err() == context.Canceled { // the caller has gone, which says nothing
 		return nil, failure
 	}
@@ -80,33 +84,78 @@ func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id r
 	if f.options.OnFetch != nil {
 		f.options.OnFetch(country, failure)
 	}
-	return refused, failure
+	return found, failure
 }
 
 // gravity orders the failures of nodes after which the next node is asked.
 var gravity = map[Kind]int{Unreachable: 1, Stale: 2, Unverifiable: 3}
 
-// question is what is asked of one node.
+// question is what is asked of one node. It may run for several nodes at once, so it puts its results into
+// lookup.found.
 type question func(context.Context, *lookup) error
 
-// ask puts a question to one node after the other. refused has the wrong answers before the good one.
-func (f *fetcher) ask(ctx context.Context, country registry.Country, home Registry, q question) (refused []error, worst *Error) {
-	first := f.firstOf(country, home.Nodes)
-	worst = errorf(Unreachable, "no node of country %s is known", country)
-	for i, url := range slices.Concat(home.Nodes[first:], home.Nodes[:first]) {
-		l := &lookup{fetcher: f, country: country, url: url, cache: f.store.shelves(country, nil), signers: home.Signers, zone: home.Zone,
-			transport: cmp.Or(home.Transport, f.options.Transport), due: map[merkle.Key]count{}, counts: map[merkle.Key]readCount{}}
-		err := l.askNode(ctx, q)
-		if err == nil {
-			f.first.Store(country, url)
-			return refused, nil
+// findings are the results of a question. Each question sets those that its caller reads.
+type findings struct {
+	answer *answer
+	pages  []byte // of a bundle
+	lost   bool   // the pages lack a change that a restore has lost
+	proof  Proof
+	zone   registry.ZoneVersion
+
+	refused []error // the wrong answers of other nodes
+}
+
+// ask puts a question to one node after the other, as silence.Hedge does.
+func (f *fetcher) ask(ctx context.Context, country registry.Country, home Registry, q question) (*findings, *Error) {
+	first, n := f.firstOf(country, home.Nodes), len(home.Nodes)
+	found, failures := make([]*findings, n), make([]*Error, n)
+	winner := silence.Hedge(ctx, n, first, func(try context.Context, i int, _ func()) bool {
+		if i != first { // callers with little time then get past several silent nodes
+			f.first.Store(country, home.Nodes[i])
 		}
-		if ctx.Err() == nil { // the caller may have no time left for a node that works
-			f.passOver(country, home.Nodes, first+i)
+		l := &lookup{fetcher: f, country: country, url: home.Nodes[i], cache: f.store.shelves(country, nil), signers: home.Signers,
+			zone: home.Zone, transport: cmp.Or(home.Transport, f.options.Transport), due: map[merkle.Key]count{},
+			counts: map[merkle.Key]readCount{}}
+		err := l.askNode(try, q)
+		if err == nil {
+			found[i] = &l.found
+			return true
 		}
 		e := classify(err)
-		if e.Lie != nil && e.Lie.Evidence.Claim != audit.Clock || gravity[e.Kind] == 0 {
-			return nil, e
+		if try.Err() == nil { // the caller may have no time left for a node that works
+			f.passOver(country, home.Nodes, i)
+		} else if ctx.Err() == nil && e.Lie == nil { // another node was faster
+			return false
+		}
+		if failures[i] == nil || decisive(e) || gravity[e.Kind] >= gravity[failures[i].Kind] {
+			failures[i] = e
+		}
+		return decisive(e)
+	})
+	if i := slices.IndexFunc(failures, decisive); i >= 0 {
+		return nil, failures[i]
+	}
+	refused, worst := weigh(home.Nodes, failures, first)
+	if winner < 0 {
+		return nil, cmp.Or(worst, errorf(Unreachable, "no node of country %s is known", country))
+	}
+	f.first.Store(country, home.Nodes[winner])
+	found[winner].refused = refused
+	return found[winner], nil
+}
+
+// decisive reports whether no other node's answer can make up for a failure, which may be nil.
+func decisive(e *Error) bool {
+	return e != nil && (e.Lie != nil && e.Lie.Evidence.Claim != audit.Clock || gravity[e.Kind] == 0)
+}
+
+// weigh names the node in each failure. It returns the wrong answers in the order of asking, and the gravest failure.
+func weigh(nodes []string, failures []*Error, first int) (refused []error, worst *Error) {
+	for turn := range nodes {
+		i := (first + turn) % len(nodes)
+		url, e := nodes[i], failures[i]
+		if e == nil {
+			continue
 		}
 		if !strings.Contains(e.Detail, url) {
 			e.Detail = "node " + url + ": " + e.Detail
@@ -114,11 +163,11 @@ func (f *fetcher) ask(ctx context.Context, country registry.Country, home Regist
 		if e.Kind == Unverifiable {
 			refused = append(refused, e)
 		}
-		if gravity[e.Kind] >= gravity[worst.Kind] {
+		if worst == nil || gravity[e.Kind] >= gravity[worst.Kind] {
 			worst = e
 		}
 	}
-	return nil, worst
+	return refused, worst
 }
 
 // firstOf returns the index of the node to ask first.

@@ -188,7 +188,7 @@ func TestCallersWithLittleTimeGetPastNodesThatHang(t *testing.T) {
 	serving(t, func(w *world, _ *http.Handler, _ *atomic.Int64) {
 		w.resolver.answers.trust = rogue.Must(Pinned([]byte("log "+w.Key()+"\nquorum none"), "http://xa/1", "http://xa/2", "http://xz"))
 		for _, want := range []error{Unreachable, nil} {
-			ctx, cancel := context.WithTimeout(w.Context(), DefaultTimeout*3/2)
+			ctx, cancel := context.WithTimeout(w.Context(), 3*time.Second)
 			defer cancel()
 			if _, err := w.resolver.Find(ctx, string(w.Alice), Query{Fresh: true}); !errors.Is(err, want) {
 				w.Errorf("%v: expected %v", err, want)

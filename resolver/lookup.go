@@ -27,6 +27,7 @@ type lookup struct {
 	url       string // of the node
 	node      *client.Client
 	restarted string // see Proof.Restarted
+	found     findings
 
 	histories map[merkle.Key]*proof.Subject // fetched or continued in this lookup, all of one log
 	epoch     uint64                        // of that log

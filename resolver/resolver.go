@@ -21,7 +21,7 @@ type Options struct {
 	MaxAge time.Duration
 
 	// Refresh is how long an answer is used without asking again. Default 1 minute. If it is negative, no
-	// answer is cached; checkpoints and counts still are.
+	// answer is cached; checkpoints and counts still are. An absence is used for at most 2 s.
 	Refresh time.Duration
 
 	// MaxStale is the greatest age of a result during an outage of its country: while asking it fails with
@@ -37,7 +37,8 @@ type Options struct {
 	// nil, and must not block.
 	OnFetch func(country registry.Country, failure *Error)
 
-	// Timeout is how long one node may take for one Resolve, with all its requests. Default 10 s.
+	// Timeout is how long one node may take for one Resolve, with all its requests. Default 10 s. After 2 s the
+	// next node is asked too, and the first proved answer counts.
 	Timeout time.Duration
 
 	// Transport makes the requests to nodes and witnesses. Default: that of client.NewTransport.

@@ -166,16 +166,16 @@ func (r *Resolver) Inspect(ctx context.Context, country registry.Country) (p Pro
 	if err != nil {
 		return p, z, classify(err)
 	}
-	_, failure := r.fetcher.ask(ctx, country, home, func(ctx context.Context, l *lookup) error {
+	found, failure := r.fetcher.ask(ctx, country, home, func(ctx context.Context, l *lookup) error {
 		a, err := l.askZone(ctx)
 		if err != nil {
 			return err
 		}
-		p, z = l.proofOf(a), a.Zone
+		l.found.proof, l.found.zone = l.proofOf(a), a.Zone
 		return l.cache.keepEvidence(l.askWitnesses(ctx, a.Checkpoint), l.signers)
 	})
 	if failure != nil {
 		return Proof{}, registry.ZoneVersion{}, failure
 	}
-	return p, z, nil
+	return found.proof, found.zone, nil
 }

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
@@ -23,11 +24,9 @@ func (s *Server) Recipients(ctx context.Context, c Country) (ids []registry.ID, 
 		defer own.CloseIdleConnections()
 		c.transport = own
 	}
-	for _, url := range c.Nodes {
-		if ids, err = s.recipientsAt(ctx, url, c.transport); err == nil {
-			break
-		}
-	}
+	ids, err = silence.First(ctx, c.Nodes, func(ctx context.Context, url string) ([]registry.ID, error) {
+		return s.recipientsAt(ctx, url, c.transport)
+	})
 	return slices.DeleteFunc(ids, func(id registry.ID) bool { return id.Country() != c.Code }), err
 }
 

@@ -1,13 +1,17 @@
 package client
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"sync/atomic"
 
 	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -34,41 +38,79 @@ func parseBases(list string) ([]string, error) {
 
 func (b *bases) current() string { return b.urls[b.good.Load()] }
 
-// turns records which nodes one call has tried. If several calls fail at the same node at the same time, they
-// all move on to the next node. Otherwise each of them would skip one more.
+// turns records which nodes one call has tried.
 type turns struct {
 	*bases
-	from   uint32
-	failed int // tries in a row
-	// told is the last error that came from a node itself, and not from its connection. Each pause clears it.
-	told error
+	last   int  // the node whose answer was taken last
+	served bool // the last ask has ended without an error
+	broken int  // answers in a row that have failed after that
 }
 
-// begin notes which node is asked. It is called before each try.
-func (t *turns) begin() { t.from = t.good.Load() }
+// ask makes a request at one node after the other, as silence.Hedge does, until one gives the registry's answer.
+// That may be a refusal.
+func (t *turns) ask(ctx context.Context, r call, try func(context.Context, call) (answer, error)) (answer, error) {
+	first := int(t.good.Load())
+	answers, errs := make([]answer, len(t.urls)), make([]error, len(t.urls))
+	winner := silence.Hedge(ctx, len(t.urls), first, func(ctx context.Context, i int, alive func()) bool {
+		r := r
+		r.base, r.alive = t.urls[i], alive
+		answers[i], errs[i] = try(ctx, r)
+		return errs[i] == nil || ctx.Err() == nil && !ofOneNode(errs[i])
+	})
+	for i, a := range answers {
+		if i != winner && a.Response != nil {
+			a.Body.Close()
+		}
+	}
+	t.served = winner >= 0 && errs[winner] == nil
+	if winner < 0 {
+		return answer{}, reason(slices.Concat(errs[first:], errs[:first]))
+	}
+	t.last = winner
+	t.good.CompareAndSwap(uint32(first), uint32(winner))
+	return answers[winner], errs[winner]
+}
 
-// next moves on to the next node if err says that this one cannot answer now. It returns true if this call
-// has not asked that node since it last paused. Then there is no reason to pause.
+// ofOneNode reports whether another node may do better.
+func ofOneNode(err error) bool {
+	return errors.Is(err, registry.Unavailable) || errors.Is(err, ErrNoRegistry)
+}
+
+// next moves on if the answer that ask has taken has failed later, as a stream can. It returns true unless that has
+// happened once for each node. If several calls leave a node at the same time, they all go to the next one.
 func (t *turns) next(err error) (again bool) {
-	if len(t.urls) == 1 || !errors.Is(err, registry.Unavailable) {
+	if !t.served || !ofOneNode(err) {
 		return false
 	}
-	t.good.CompareAndSwap(t.from, (t.from+1)%uint32(len(t.urls)))
-	if t.failed%len(t.urls) == 0 {
-		t.told = nil
-	}
-	if _, unheard := errors.AsType[noAnswer](err); !unheard {
-		t.told = err
-	}
-	t.failed++
-	return t.failed%len(t.urls) != 0
+	t.good.CompareAndSwap(uint32(t.last), uint32((t.last+1)%len(t.urls)))
+	t.broken++
+	return t.broken%len(t.urls) != 0
 }
 
-// reason returns err, the error of the last node. If that node did not answer but an earlier one did, the
-// earlier error comes first: that there is no leader matters more than that another node is down.
-func (t *turns) reason(err error) error {
-	if _, unheard := errors.AsType[noAnswer](err); unheard && t.told != nil {
-		return fmt.Errorf("%w (and %v)", t.told, err)
+// reason makes one error of those of all nodes, which are nil for a node that was not asked. A node's own word comes
+// first: that there is no leader matters more than that another node is down. A failure that may pass comes next,
+// so that the call is repeated.
+func reason(errs []error) error {
+	var told, unheard, foreign, last error
+	for _, err := range errs {
+		_, silent := errors.AsType[noAnswer](err)
+		switch {
+		case err == nil:
+			continue
+		case errors.Is(err, context.Canceled):
+			return err
+		case silent:
+			unheard = err
+		case errors.Is(err, ErrNoRegistry):
+			foreign = err
+		default:
+			told = err
+		}
+		last = err
 	}
-	return err
+	chief, other := cmp.Or(told, unheard, foreign), cmp.Or(foreign, last)
+	if chief == other {
+		return chief
+	}
+	return fmt.Errorf("%w (and %v)", chief, other)
 }

@@ -27,12 +27,12 @@ func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, seal
 			}
 			defer done()
 		}
-		body, err := c.fetch(ctx, c.read(wire.BundlePath(id, q, sealed && joined == nil)).disclosing(q.Disclosures),
-			proof.MaxBundle)
+		r := c.read(wire.BundlePath(id, q, sealed && joined == nil)).disclosing(q.Disclosures)
+		a, err := c.fetch(ctx, r.expecting(formBundle, proof.MaxBundle))
 		if err != nil {
 			return nil, nil, err
 		}
-		page, err := parseBundle(body)
+		page, err := proof.ParseBundle(a.body)
 		if err == nil && (page.Record == nil || page.Record.ID != id || !showsVersion(page, q.Version)) {
 			err = registry.Errorf(registry.Unverifiable, "asked for the proof of %s: the registry answered about something else", id)
 		}
@@ -42,7 +42,7 @@ func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, seal
 		if err != nil {
 			return nil, nil, err
 		}
-		joined, text = page, append(append(text, body...), '\n')
+		joined, text = page, append(append(text, a.body...), '\n')
 		from, more := joined.Next()
 		if !more {
 			return joined, text, nil
@@ -68,12 +68,12 @@ func (c *Client) Bundles(ctx context.Context, ids []registry.ID, policyFrom uint
 	if r.body, err = wire.Encode(ids); err != nil {
 		return nil, nil, err
 	}
-	body, err := c.fetch(ctx, r, wire.MaxPageBytes)
+	a, err := c.fetch(ctx, r.expecting(formBundle, wire.MaxPageBytes))
 	if err != nil {
 		return nil, nil, err
 	}
-	first, rest, _ := bytes.Cut(body, []byte{'\n'})
-	if head, err = parseBundle(first); err != nil {
+	first, rest, _ := bytes.Cut(a.body, []byte{'\n'})
+	if head, err = proof.ParseBundle(first); err != nil {
 		return nil, nil, err
 	}
 	for line := range bytes.Lines(rest) {
@@ -83,15 +83,6 @@ func (c *Client) Bundles(ctx context.Context, ids []registry.ID, policyFrom uint
 		parts = append(parts, line)
 	}
 	return head, parts, nil
-}
-
-// parseBundle tells a wrong bundle from the JSON of another server, which has no version.
-func parseBundle(body []byte) (*proof.Bundle, error) {
-	b, err := proof.ParseBundle(body)
-	if err != nil && !bytes.Contains(body, []byte(`"v"`)) {
-		return nil, noRegistryf("expected a bundle, and got %.60q: this is a proxy or another web server, not a registry", body)
-	}
-	return b, err
 }
 
 // disclosing puts disclosures into the body of a request for a bundle. In its address, proxies would log
@@ -118,11 +109,11 @@ func showsVersion(page *proof.Bundle, version registry.OpID) bool {
 // sealed and the errors are as for Bundle.
 func (c *Client) SubjectBundle(ctx context.Context, subject merkle.Key, sealed bool) (*proof.Bundle, error) {
 	path := fmt.Sprintf("%s%x%s?%s=%t", wire.PathSubjects, subject, wire.SuffixBundle, wire.ParamSealed, sealed)
-	body, err := c.fetch(ctx, c.read(path), proof.MaxBundle)
+	a, err := c.fetch(ctx, c.read(path).expecting(formBundle, proof.MaxBundle))
 	if err != nil {
 		return nil, err
 	}
-	return parseBundle(body)
+	return proof.ParseBundle(a.body)
 }
 
 // ErrNoLog says that a registry has published no checkpoint. Its kind is Unavailable.
@@ -132,12 +123,10 @@ var ErrNoLog error = registry.Errorf(registry.Unavailable, "this registry publis
 // ErrNoLog, or one that every read can have.
 func (c *Client) CheckpointKey(ctx context.Context) (string, error) {
 	var who wire.Registry
-	err := c.retry(ctx, func() error {
-		r := get(wire.PathRegistry)
-		r.base = c.Base()
-		body, res, err := c.once(ctx, r, maxAnswer)
+	err := c.retry(ctx, func(nodes *turns) error {
+		a, err := nodes.ask(ctx, describe(), c.once)
 		if err == nil {
-			err = misread(r, res, wire.Decode(body, &who))
+			err = wire.Decode(a.body, &who)
 		}
 		if err == nil && who.CheckpointKey == "" {
 			return ErrNoLog
@@ -145,17 +134,4 @@ func (c *Client) CheckpointKey(ctx context.Context) (string, error) {
 		return err
 	})
 	return who.CheckpointKey, err
-}
-
-// fetch is like do, but returns the answer as it came.
-func (c *Client) fetch(ctx context.Context, r call, limit int64) (body []byte, err error) {
-	err = c.retry(ctx, func() (err error) {
-		r.base = c.Base()
-		var res *http.Response
-		if body, res, err = c.once(ctx, r, limit); err == nil && !wire.IsMediaType(res.Header.Get("Content-Type"), r.accept) {
-			return noRegistryf("%s", notARegistry(r, res, nil))
-		}
-		return err
-	})
-	return body, err
 }

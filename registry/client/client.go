@@ -1,16 +1,12 @@
 package client
 
 import (
-	"bytes"
 	"context"
-	"io"
 	"net/http"
-	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/dcann/dcann/internal/plumbing/outbound"
-	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -31,8 +27,8 @@ type Options struct {
 
 	// Retry is how long a call is repeated if the registry is unavailable or a quota is used up. The pauses
 	// between tries grow, and are at least as long as Retry-After says. Repeating is safe: operations and
-	// statements are idempotent. Default 0: no node is asked twice. If all fail, the error is that of the
-	// last node that answered.
+	// statements are idempotent. Default 0: no node is asked twice, except while another one is silent. If all
+	// fail, the error is that of the last node that answered.
 	Retry time.Duration
 
 	// Consistency is the consistency of reads. Default: the registry's default, bounded.
@@ -72,8 +68,8 @@ type Client struct {
 // opens no connection. The error's kind is Invalid.
 //
 // baseURL may name several nodes of one registry, separated by commas. If a node cannot be reached, or says
-// that it cannot answer now, the client asks the next node at once. Later calls begin with the node that
-// answered.
+// that it cannot answer now, the client asks the next node at once. If a node is silent for 2 s, the client asks
+// the next one too, and takes the first answer. Later calls begin with the node that answered.
 //
 // Reads see what this client wrote, whichever node answers. If the registry was restored from a backup
 // without these writes, the next read fails with an error of kind Conflict, once.
@@ -124,130 +120,6 @@ func (c *Client) Close() {
 	if c.options.Abroad != nil {
 		(&http.Client{Transport: c.options.Abroad}).CloseIdleConnections()
 	}
-}
-
-// call describes one request, which may be made several times.
-type call struct {
-	base   string // set for each try
-	method string
-	path   string // with query
-	body   []byte
-	typ    string // media type of body
-	accept string
-	tries  *int         // counts the tries; may be nil
-	writes bool         // later reads wait for the Dcann-Index of the answer
-	waits  *wire.Cursor // the min_index in path; nil: none
-	plain  bool         // the answer is mostly hashes and signatures: compressing it takes more time than it saves
-	live   bool         // the stream has heartbeats
-	opened func()       // called when a stream begins, before its first line; may be nil
-}
-
-func get(path string) call { return call{method: http.MethodGet, path: path, accept: wire.TypeJSON} }
-
-func post(path, typ string, body []byte) call {
-	return call{method: http.MethodPost, path: path, typ: typ, body: body, accept: wire.TypeJSON}
-}
-
-// read returns a GET request with the consistency that the options ask for. If this client has written, the
-// request waits until the node shows these writes.
-func (c *Client) read(path string) call {
-	sep := "?"
-	if strings.Contains(path, "?") {
-		sep = "&"
-	}
-	if c.options.Consistency != "" {
-		path, sep = path+sep+wire.ParamConsistency+"="+string(c.options.Consistency), "&"
-	}
-	index := c.index.Load()
-	if index != nil {
-		path += sep + wire.ParamMinIndex + "=" + index.String()
-	}
-	r := get(path)
-	r.waits = index
-	return r
-}
-
-// open makes the request once. It returns only answers with status 2xx. The caller closes the body.
-func (c *Client) open(ctx context.Context, r call) (*http.Response, error) {
-	res, err := c.send(ctx, r)
-	if err != nil {
-		return nil, err
-	}
-	if res.StatusCode >= 200 && res.StatusCode < 300 {
-		return res, nil
-	}
-	defer res.Body.Close()
-	body, _ := io.ReadAll(io.LimitReader(res.Body, maxProblem))
-	return nil, c.refused(r, res, body)
-}
-
-func (c *Client) send(ctx context.Context, r call) (*http.Response, error) {
-	req, err := http.NewRequestWithContext(ctx, r.method, r.base+r.path, bytes.NewReader(r.body))
-	if err != nil {
-		return nil, registry.Errorf(registry.Invalid, "request: %s", outbound.Redact(err.Error()))
-	}
-	if r.body == nil {
-		req.Body, req.ContentLength = nil, 0
-	}
-	if r.typ != "" {
-		req.Header.Set("Content-Type", r.typ)
-	}
-	if r.plain {
-		req.Header.Set("Accept-Encoding", "identity")
-	}
-	req.Header.Set("Accept", r.accept)
-	req.Header.Set("User-Agent", c.options.UserAgent)
-	res, err := c.http.Do(req)
-	if err != nil {
-		return nil, unreachable(r.base, err)
-	}
-	return res, nil
-}
-
-// once makes the request and reads the whole answer, which may have at most limit bytes.
-func (c *Client) once(ctx context.Context, r call, limit int64) ([]byte, *http.Response, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
-	defer cancel()
-	res, err := c.open(ctx, r)
-	if err != nil {
-		return nil, nil, err
-	}
-	defer res.Body.Close()
-	read := bytes.NewBuffer(make([]byte, 0, min(max(res.ContentLength, 0), limit, maxAnswer)+bytes.MinRead))
-	_, err = read.ReadFrom(io.LimitReader(res.Body, limit+1))
-	body := read.Bytes()
-	switch {
-	case err != nil:
-		return nil, nil, unreachable(r.base, err)
-	case int64(len(body)) > limit && !wire.IsMediaType(res.Header.Get("Content-Type"), r.accept):
-		return nil, nil, noRegistryf("%s, and its answer is longer than %d bytes", notARegistry(r, res, nil), limit)
-	case int64(len(body)) > limit:
-		return nil, nil, registry.Errorf(registry.Unverifiable, "the registry's answer is longer than %d bytes", limit)
-	}
-	return body, res, nil
-}
-
-// do makes the request, repeats it as Options.Retry says, and decodes the answer into v.
-func (c *Client) do(ctx context.Context, r call, limit int64, v any) (*http.Response, error) {
-	var res *http.Response
-	err := c.retry(ctx, func() error {
-		r.base = c.Base()
-		if r.tries != nil {
-			*r.tries++
-		}
-		body, answered, err := c.once(ctx, r, limit)
-		if err != nil {
-			return err
-		}
-		res = answered
-		noteFreshness(ctx, res.Header)
-		if bytes.HasPrefix(bytes.TrimSpace(body), []byte("<")) && wire.IsMediaType(res.Header.Get("Content-Type"), r.accept) {
-			return noRegistryf("registry %s answered with a page: this is a proxy or another web server, not a registry",
-				outbound.Shown(r.base))
-		}
-		return misread(r, res, wire.Decode(body, v))
-	})
-	return res, err
 }
 
 // wrote returns the index from which a write is visible, and makes later reads of this client wait for it. It

@@ -296,7 +296,7 @@ func TestBatchIsSentInParts(t *testing.T) {
 func TestBatchThatIsCutShort(t *testing.T) {
 	t.Parallel()
 	c := fake(t, Options{}, func(w http.ResponseWriter, r *http.Request) {
-		io.WriteString(w, `{"status":201}`+"\n")
+		io.WriteString(w, `{"status":201,"op":"a"}`+"\n")
 	})
 	ops := slices.Values([][]byte{[]byte("a"), []byte("b")})
 	if err := c.SubmitBatch(t.Context(), ops, func(wire.BatchLine) error { return nil }); !errors.Is(err, registry.Unavailable) {

@@ -6,5 +6,5 @@
 // concurrent use.
 //
 // Start at New in client.go. The calls are in write.go, read.go and events.go. bases.go chooses the node to
-// ask. refused.go turns answers that do not hold what was asked for into errors.
+// ask, and request.go asks it. form.go decides whether an answer is the registry's, and refused.go makes the errors.
 package client

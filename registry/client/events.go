@@ -50,7 +50,6 @@ func (c *Client) Events(ctx context.Context, f Follow, each func(wire.Event) err
 	*r.fresh = Freshness{}
 	r.advance(f.After)
 	for {
-		r.nodes.begin()
 		err := r.read(ctx)
 		stop, stops := errors.AsType[stopped](err)
 		switch {
@@ -94,7 +93,7 @@ func (r *reader) read(ctx context.Context) error {
 	ask := r.client.read(path(r.After, 0, r.Live))
 	ask.accept, ask.live, r.waits = wire.TypeNDJSON, r.Live, ask.waits != nil
 	ask.opened = func() { r.begun = true }
-	err := r.client.stream(ctx, ask, r.event)
+	err := r.client.stream(ctx, &r.nodes, ask, formEvent, r.event)
 	// A Cursor without an incarnation means the registry's incarnation at the time of the request.
 	if r.After.Next > 0 && r.After.Incarnation == 0 {
 		r.After.Incarnation = r.fresh.Index.Incarnation
@@ -123,7 +122,7 @@ func (r *reader) event(line []byte) error {
 
 // advance notes that everything up to a Cursor was read. The pauses and the deadline begin anew.
 func (r *reader) advance(to wire.Cursor) {
-	r.After, r.pause, r.nodes.failed = to, firstPause, 0
+	r.After, r.pause, r.nodes.broken = to, firstPause, 0
 	r.deadline = now().Add(r.client.options.Retry)
 }
 
@@ -149,7 +148,7 @@ func (r *reader) resume(ctx context.Context, err error) error {
 	again := r.nodes.next(err) || lost
 	wait := max(jitter(r.pause), min(retryAfter(err), lastPause))
 	if patient := r.begun && r.Live || now().Add(wait).Before(r.deadline); !again && !(passing(err) && patient) {
-		return r.nodes.reason(err)
+		return err
 	}
 	if r.Disconnected != nil && r.Live && (r.begun || lost) {
 		r.Disconnected(err)

@@ -8,65 +8,107 @@ import (
 	"log"
 	"net/http"
 	"net/http/httptest"
+	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
 	"github.com/dcann/dcann/registry/wire"
 )
+
+func errorOf[T any](_ T, err error) error { return err }
+
+func ignore[T any](T) error { return nil }
+
+// everyCall has a call of each method of Client that takes a context. A method that is missing fails the test.
+func everyCall(t *testing.T) map[string]func(*Client) error {
+	ctx, op, ids := t.Context(), []byte("op~"), []registry.ID{someID}
+	var older, newer proof.Checkpoint
+	older.Size, newer.Size = 3, 7
+	calls := map[string]func(*Client) error{
+		"Bundle":         func(c *Client) error { _, _, err := c.Bundle(ctx, someID, proof.Query{}, false); return err },
+		"Bundles":        func(c *Client) error { _, _, err := c.Bundles(ctx, ids, 0); return err },
+		"CheckGrowth":    func(c *Client) error { return c.CheckGrowth(ctx, older, newer) },
+		"Checkpoint":     func(c *Client) error { return errorOf(c.Checkpoint(ctx)) },
+		"CheckpointKey":  func(c *Client) error { return errorOf(c.CheckpointKey(ctx)) },
+		"Events":         func(c *Client) error { return c.Events(ctx, Follow{}, ignore) },
+		"History":        func(c *Client) error { return errorOf(c.History(ctx, someID, nil, 0)) },
+		"Home":           func(c *Client) error { return errorOf(c.Home(ctx, someID)) },
+		"Leaves":         func(c *Client) error { return errorOf(c.Leaves(ctx, newer, 0)) },
+		"Organisations":  func(c *Client) error { return errorOf(c.Organisations(ctx, wire.OrganisationQuery{})) },
+		"PostAcceptance": func(c *Client) error { return errorOf(c.PostAcceptance(ctx, "a.b.c")) },
+		"PostStatus":     func(c *Client) error { return errorOf(c.PostStatus(ctx, "a.b.c")) },
+		"Private":        func(c *Client) error { return errorOf(c.Private(ctx, someID, "xz", testkit.Key())) },
+		"Record":         func(c *Client) error { return errorOf(c.Record(ctx, someID)) },
+		"Registry":       func(c *Client) error { return errorOf(c.Registry(ctx)) },
+		"Replay":         func(c *Client) error { _, _, err := c.Replay(ctx, someID); return err },
+		"Resolve":        func(c *Client) error { return c.Resolve(ctx, ids, ignore) },
+		"ResolveDID":     func(c *Client) error { return errorOf(c.ResolveDID(ctx, string(someID))) },
+		"SubjectBundle":  func(c *Client) error { return errorOf(c.SubjectBundle(ctx, merkle.Key{}, false)) },
+		"Submit":         func(c *Client) error { return errorOf(c.Submit(ctx, op)) },
+		"SubmitBatch":    func(c *Client) error { return c.SubmitBatch(ctx, slices.Values([][]byte{op}), ignore) },
+		"SubmitWith":     func(c *Client) error { return errorOf(c.SubmitWith(ctx, wire.PathArrivals, "a.b.c", []byte("{}"))) },
+		"Tiles":          func(c *Client) error { return errorOf(c.Tiles(ctx, newer).Tile(merkle.Tile{})) },
+		"Operations": func(c *Client) (err error) {
+			for _, failure := range c.Operations(ctx, someID) {
+				err = failure
+			}
+			return err
+		},
+	}
+	for m := range reflect.TypeFor[*Client]().Methods() {
+		if m.Type.NumIn() > 1 && m.Type.In(1) == reflect.TypeFor[context.Context]() && calls[m.Name] == nil {
+			t.Fatalf("everyCall lacks Client.%s", m.Name)
+		}
+	}
+	return calls
+}
+
+func page(status int, typ, body string) http.HandlerFunc {
+	return func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", typ)
+		w.WriteHeader(status)
+		_, _ = io.WriteString(w, body)
+	}
+}
 
 // TestAnotherServerIsNoRegistry: the answer of a proxy or a web server is not taken for the registry's. It
 // counts neither as a refusal, nor as a success, nor as a reason to try again.
 func TestAnotherServerIsNoRegistry(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		calls := map[string]func(context.Context, *Client) error{
-			"record": func(ctx context.Context, c *Client) error { _, err := c.Record(ctx, someID); return err },
-			"submit": func(ctx context.Context, c *Client) error { _, err := c.Submit(ctx, []byte("op~")); return err },
-			"who":    func(ctx context.Context, c *Client) error { _, err := c.Registry(ctx); return err },
-			"did":    func(ctx context.Context, c *Client) error { _, err := c.ResolveDID(ctx, string(someID)); return err },
-			"events": func(ctx context.Context, c *Client) error {
-				return c.Events(ctx, Follow{}, func(wire.Event) error { return nil })
-			},
-			"resolve": func(ctx context.Context, c *Client) error {
-				return c.Resolve(ctx, []registry.ID{someID}, func(wire.ResolveLine) error { return nil })
-			},
-		}
-		page := func(status int, typ, body string) http.HandlerFunc {
-			return func(w http.ResponseWriter, _ *http.Request) {
-				w.Header().Set("Content-Type", typ)
-				w.WriteHeader(status)
-				_, _ = io.WriteString(w, body)
-			}
-		}
-		for name, tt := range map[string]struct {
+		for i, tt := range []struct {
 			answer http.HandlerFunc
 			want   string
 		}{
-			"a page that is not there": {page(404, "text/html", "<h1>Not Found</h1>"),
-				`answered 404 Not Found with "text/html": expected application/problem+json`},
-			"a log-in page": {page(200, "text/html; charset=utf-8", "<h1>Log in</h1>\n"),
-				`answered 200 OK with "text/html": expected `},
-			"a redirect": {func(w http.ResponseWriter, r *http.Request) {
-				http.Redirect(w, r, "https://registry.example/", http.StatusMovedPermanently)
-			}, `it leads to "https://registry.example/"`},
-			"plain words": {page(400, "text/plain", "This port is for printers.\n"),
-				`it says "This port is for printers."`},
+			{page(404, "text/html", "<h1>Not Found</h1>"), `answered 404 Not Found with "text/html": expected application/problem+json`},
+			{page(404, wire.TypeJSON, `{"message":"no route"}`), "answered 404"},
+			{page(404, wire.TypeProblem, `{"type":"about:blank","title":"No route"}`), "No route"},
+			{page(401, "text/html", "<h1>Log in</h1>"), "answered 401"},
+			{page(410, "", ""), "answered 410"},
+			{page(400, "text/plain", "This port is for printers.\n"), `it says "This port is for printers."`},
+			{http.RedirectHandler("https://registry.example/", 301).ServeHTTP, `it leads to "https://registry.example/"`},
+			{page(200, "text/html; charset=utf-8", "<h1>Log in</h1>\n"), `answered 200 OK with "text/html": expected `},
+			{page(200, "text/plain; charset=utf-8", "Back soon"), "a proxy"},
+			{page(200, "application/octet-stream", "Back soon"), "a proxy"},
+			{page(200, wire.TypeJSON, `{"status":200}`+"\n"), "a proxy"},
+			{page(200, wire.TypeJSON, "null"), "a proxy"},
+			{page(200, wire.TypeJSON, ""), "a proxy"},
+			{page(200, "text/plain", ""), "a proxy"},
+			{page(204, "", ""), "a proxy"},
 		} {
-			c := fake(t, Options{Retry: time.Minute}, tt.answer)
-			for call, do := range calls {
-				err := do(t.Context(), c)
-				if !errors.Is(err, registry.Unverifiable) || !strings.Contains(err.Error(), tt.want) || !strings.Contains(err.Error(), c.Base()) {
-					t.Errorf("%s, %s: got %v: expected unverifiable, with %q", name, call, err, tt.want)
+			c, began := fake(t, Options{Retry: time.Minute}, tt.answer), time.Now()
+			for name, call := range everyCall(t) {
+				err := call(c)
+				if !errors.Is(err, ErrNoRegistry) || registry.KindOf(err) != registry.Unverifiable || time.Since(began) > 0 ||
+					!strings.Contains(err.Error(), tt.want) || tt.want != "No route" && !strings.Contains(err.Error(), c.Base()) {
+					t.Errorf("answer %d, %s: got %v: expected unverifiable, with %q", i, name, err, tt.want)
 				}
-			}
-		}
-		c := fake(t, Options{}, page(200, wire.TypeJSON, `{"status":"ok"}`))
-		for _, call := range []string{"record", "submit", "who"} {
-			if err := calls[call](t.Context(), c); !errors.Is(err, registry.Unverifiable) {
-				t.Errorf("%s, other JSON: got %v: expected unverifiable", call, err)
 			}
 		}
 	})

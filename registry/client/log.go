@@ -15,8 +15,8 @@ import (
 func (c *Client) Checkpoint(ctx context.Context) (string, error) {
 	r := c.read(wire.PathCheckpoint)
 	r.accept = wire.TypeCheckpoint
-	text, err := c.fetch(ctx, r, proof.MaxCheckpoint)
-	return string(text), err
+	a, err := c.fetch(ctx, r.expecting(formCheckpoint, proof.MaxCheckpoint))
+	return string(a.body), err
 }
 
 // CheckGrowth checks that the log of a verified checkpoint begins with all entries of an older one. It
@@ -58,7 +58,8 @@ func (c *Client) tile(ctx context.Context, of proof.Checkpoint, t merkle.Tile, i
 	t.Width = int(min(256, of.Size>>(8*max(t.Level, 0))-256*t.Index))
 	r := get(fmt.Sprintf("/%s?%s=%d&%s=true", t.Path(), wire.ParamEpoch, of.Epoch, wire.ParamPending))
 	r.accept = wire.TypeTile
-	raw, err := c.fetch(ctx, r, int64(t.Width*item))
+	a, err := c.fetch(ctx, r.expecting(nil, int64(t.Width*item)))
+	raw := a.body
 	if err == nil && len(raw) != t.Width*item {
 		err = registry.Errorf(registry.Unverifiable, "%s has %d bytes: expected %d", t.Path(), len(raw), t.Width*item)
 	}

@@ -28,7 +28,7 @@ import (
 // node whose release lacks this read, the kind is Forbidden and the error also wraps errors.ErrUnsupported.
 func (c *Client) Private(ctx context.Context, id registry.ID, country registry.Country, rotation jws.Signer) (*wire.Record, error) {
 	var about wire.Registry
-	res, err := c.do(ctx, get(wire.PathRegistry), maxAnswer, &about)
+	res, err := c.do(ctx, describe(), &about)
 	if err != nil {
 		return nil, err
 	}
@@ -41,19 +41,18 @@ func (c *Client) Private(ctx context.Context, id registry.ID, country registry.C
 		ahead = time.Until(date)
 	}
 	record := new(wire.Record)
-	err = c.retry(ctx, func() error { // signs anew, since a pause can outlast a text
+	err = c.retry(ctx, func(nodes *turns) error { // signs anew, since a pause can outlast a text
 		ask, err := registry.AskContent{Iss: id, Aud: country, Iat: time.Now().Add(ahead).Unix()}.Sign(rotation)
 		if err != nil {
 			return err
 		}
 		r := c.read(wire.RecordPath(id) + wire.SuffixPrivate)
-		r.base, r.method, r.typ, r.body = c.Base(), http.MethodPost, wire.TypeStatement, []byte(ask.Compact())
-		body, res, err := c.once(ctx, r, maxAnswer)
+		r.method, r.typ, r.body = http.MethodPost, wire.TypeStatement, []byte(ask.Compact())
+		a, err := nodes.ask(ctx, r.expecting(formRecord, maxAnswer), c.once)
 		if err != nil {
 			return err
 		}
-		noteFreshness(ctx, res.Header)
-		return misread(r, res, wire.Decode(body, record))
+		return a.decode(ctx, record)
 	})
 	if n, ok := errors.AsType[noRegistry](err); ok && n.noRoute {
 		return nil, unsupported{registry.Errorf(registry.Forbidden,

@@ -3,12 +3,10 @@ package client
 import (
 	"context"
 	"errors"
-	"io"
 	"iter"
 	"net/http"
 	"strings"
 
-	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -18,7 +16,7 @@ import (
 // Internal, or Conflict (see New).
 func (c *Client) Record(ctx context.Context, id registry.ID) (wire.Record, error) {
 	var r wire.Record
-	if _, err := c.do(ctx, c.read(wire.RecordPath(id)), maxAnswer, &r); err != nil {
+	if _, err := c.do(ctx, c.read(wire.RecordPath(id)).expecting(formRecord, maxAnswer), &r); err != nil {
 		if next := c.Follow(err); next != nil {
 			return next.Record(ctx, id)
 		}
@@ -39,7 +37,7 @@ func (c *Client) Record(ctx context.Context, id registry.ID) (wire.Record, error
 // default. The page begins after the operation with seq *after, or with the first one if after is nil.
 func (c *Client) History(ctx context.Context, id registry.ID, after *uint64, limit int) (wire.History, error) {
 	var h wire.History
-	_, err := c.do(ctx, c.read(wire.HistoryPath(id, after, limit)), maxPage, &h)
+	_, err := c.do(ctx, c.read(wire.HistoryPath(id, after, limit)).expecting(formHistory, maxPage), &h)
 	return h, err
 }
 
@@ -74,20 +72,18 @@ func (c *Client) Operations(ctx context.Context, id registry.ID) iter.Seq2[wire.
 // Organisations fetches one page of the organisations that q selects.
 func (c *Client) Organisations(ctx context.Context, q wire.OrganisationQuery) (wire.OrganisationPage, error) {
 	var page wire.OrganisationPage
-	_, err := c.do(ctx, c.read(q.Path()), maxPage, &page)
+	_, err := c.do(ctx, c.read(q.Path()).expecting(formOrganisations, maxPage), &page)
 	return page, err
 }
 
 // Registry fetches the registry's description of itself.
 func (c *Client) Registry(ctx context.Context) (wire.Registry, error) {
 	var r wire.Registry
-	_, err := c.do(ctx, get(wire.PathRegistry), maxAnswer, &r)
-	if err == nil && r.Country == "" {
-		return r, registry.Errorf(registry.Unverifiable, "%s%s names no country: expected a registry's answer",
-			outbound.Shown(c.Base()), wire.PathRegistry)
-	}
+	_, err := c.do(ctx, describe(), &r)
 	return r, err
 }
+
+func describe() call { return get(wire.PathRegistry).expecting(formRegistry, maxAnswer) }
 
 // Resolve resolves any number of identifiers, up to wire.MaxResolve in one request. It calls each with every
 // answer, in the order of ids. A refused identifier is an answer, not an error. Resolve ends at the first
@@ -104,14 +100,14 @@ func (c *Client) Resolve(ctx context.Context, ids []registry.ID, each func(wire.
 }
 
 func (c *Client) resolve(ctx context.Context, ids []registry.ID, each func(wire.ResolveLine) error) error {
-	err := c.retry(ctx, func() error {
+	err := c.retry(ctx, func(nodes *turns) error {
 		body, err := wire.Encode(ids)
 		if err != nil {
 			return err
 		}
 		r := c.read(wire.PathResolve)
 		r.method, r.typ, r.body, r.accept = http.MethodPost, wire.TypeJSON, body, wire.TypeNDJSON
-		err = c.stream(ctx, r, func(line []byte) error {
+		err = c.stream(ctx, nodes, r, formRecord, func(line []byte) error {
 			var answer wire.ResolveLine
 			if err := wire.Decode(line, &answer); err != nil {
 				return err
@@ -147,10 +143,9 @@ func answers(l wire.ResolveLine, id string) bool {
 // or Internal.
 func (c *Client) ResolveDID(ctx context.Context, did string) (wire.Resolution, error) {
 	var result wire.Resolution
-	err := c.retry(ctx, func() error {
-		result = wire.Resolution{}
-		return c.resolveDID(ctx, did, &result)
-	})
+	r := c.read(wire.PathIdentifiers+did).expecting(formResolution, maxAnswer)
+	r.accept = wire.TypeResolution
+	_, err := c.do(ctx, r, &result)
 	if next := c.Follow(err); next != nil {
 		return next.ResolveDID(ctx, did)
 	}
@@ -158,30 +153,6 @@ func (c *Client) ResolveDID(ctx context.Context, did string) (wire.Resolution, e
 		return result, resolutionError(result.Metadata.Error)
 	}
 	return result, err
-}
-
-func (c *Client) resolveDID(ctx context.Context, did string, result *wire.Resolution) error {
-	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
-	defer cancel()
-	r := c.read(wire.PathIdentifiers + did)
-	r.base = c.Base()
-	r.accept = wire.TypeResolution
-	res, err := c.send(ctx, r)
-	if err != nil {
-		return err
-	}
-	defer res.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(res.Body, maxAnswer+1))
-	switch {
-	case err != nil:
-		return unreachable(r.base, err)
-	case len(body) > maxAnswer:
-		return registry.Errorf(registry.Unverifiable, "the registry's answer is longer than %d bytes", maxAnswer)
-	case !wire.IsMediaType(res.Header.Get("Content-Type"), wire.TypeResolution):
-		return c.refused(r, res, body)
-	}
-	noteFreshness(ctx, res.Header)
-	return wire.Decode(body, result)
 }
 
 func resolutionError(e *wire.ResolutionError) error {

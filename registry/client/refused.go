@@ -51,15 +51,6 @@ func noRegistryf(format string, args ...any) error {
 	return noRegistry{cause: registry.Errorf(registry.Unverifiable, format, args...)}
 }
 
-// misread returns the error for a successful answer whose body could not be decoded. Mostly the address is
-// that of another kind of server.
-func misread(r call, res *http.Response, err error) error {
-	if err == nil || wire.IsMediaType(res.Header.Get("Content-Type"), r.accept) {
-		return err
-	}
-	return noRegistryf("%s", notARegistry(r, res, nil))
-}
-
 // notARegistry describes the server that answered instead of a registry, with what helps to find the right
 // address.
 func notARegistry(r call, res *http.Response, body []byte) string {

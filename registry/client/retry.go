@@ -17,20 +17,17 @@ const (
 
 // retry calls try until it succeeds, fails with an error that trying again cannot help, or Options.Retry is
 // over. If a node is unavailable, it asks all others before it pauses.
-func (c *Client) retry(ctx context.Context, try func() error) error {
+func (c *Client) retry(ctx context.Context, try func(*turns) error) error {
 	deadline := time.Now().Add(c.options.Retry)
 	nodes := turns{bases: &c.bases}
 	for pause := firstPause; ; pause = min(2*pause, lastPause) {
-		nodes.begin()
-		err := try()
+		err := try(&nodes)
 		for err != nil && ctx.Err() == nil && nodes.next(err) {
-			nodes.begin()
-			err = try()
+			err = try(&nodes)
 		}
 		if err == nil || !passing(err) {
 			return err
 		}
-		err = nodes.reason(err)
 		wait := max(jitter(pause), retryAfter(err))
 		if time.Now().Add(wait).After(deadline) {
 			return err

@@ -8,30 +8,23 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// silence is the error of a stream that was given up because nothing came for this long.
-type silence time.Duration
-
-func (s silence) Error() string { return "silent for " + time.Duration(s).String() }
-
 // stream makes the request once and calls each with every line of the answer that is not empty. It gives up a
 // stream that is silent for longer than Options.Timeout. A live one may be silent for at least two
 // heartbeats.
-func (c *Client) stream(ctx context.Context, r call, each func(line []byte) error) error {
+func (c *Client) stream(ctx context.Context, nodes *turns, r call, f form, each func(line []byte) error) error {
 	ctx, giveUp := context.WithCancelCause(ctx)
 	defer giveUp(nil)
-	bound := func(d time.Duration) *time.Timer { return time.AfterFunc(d, func() { giveUp(silence(d)) }) }
-
-	r.base = c.Base()
-	opening := bound(c.options.Timeout)
-	res, err := c.open(ctx, r)
-	opening.Stop()
+	res, err := nodes.ask(ctx, r, func(try context.Context, r call) (answer, error) { return c.openStream(ctx, try, r) })
 	if err != nil {
-		return givenUp(ctx, r, err)
+		return err
 	}
+	r.base, r.form = nodes.urls[nodes.last], f
 	defer res.Body.Close()
 	if r.writes {
 		c.wrote(res.Header)
@@ -45,18 +38,42 @@ func (c *Client) stream(ctx context.Context, r call, each func(line []byte) erro
 		patience = max(patience, 2*wire.Heartbeat)
 	}
 	lines := bufio.NewReaderSize(res.Body, 64<<10)
-	return givenUp(ctx, r, eachLine(r, res, func() ([]byte, error) {
-		defer bound(patience).Stop() // the time that each takes does not count
+	return givenUp(ctx, r, eachLine(r, res.Response, func() ([]byte, error) {
+		defer bound(patience, giveUp).Stop() // the time that each takes does not count
 		return lines.ReadSlice('\n')
 	}, each))
+}
+
+// openStream opens a stream that lasts until ctx ends. The end of try only stops the wait for its beginning.
+func (c *Client) openStream(ctx, try context.Context, r call) (answer, error) {
+	ctx, giveUp := context.WithCancelCause(ctx)
+	defer bound(c.options.Timeout, giveUp).Stop()
+	detach := context.AfterFunc(try, func() { giveUp(try.Err()) })
+	res, err := c.open(ctx, r)
+	if !detach() && err == nil {
+		res.Body.Close()
+		return answer{}, unreachable(r.base, try.Err())
+	}
+	return answer{Response: res}, givenUp(ctx, r, err)
+}
+
+func bound(d time.Duration, giveUp context.CancelCauseFunc) *time.Timer {
+	return time.AfterFunc(d, func() { giveUp(silence.Error(d)) })
 }
 
 // eachLine calls each with every line of an answer that is not empty. next reads a line, or as much of it as
 // fits into the buffer.
 func eachLine(r call, res *http.Response, next func() ([]byte, error), each func(line []byte) error) error {
 	var long []byte // the beginning of a line that is longer than the buffer
+	checked := false
 	for {
 		part, err := next()
+		if !checked && (len(trimLine(part)) > 0 || errors.Is(err, io.EOF)) {
+			if err := r.checkForm(res, part); err != nil {
+				return err
+			}
+			checked = true
+		}
 		if len(long)+len(part) > maxLine {
 			return registry.Errorf(registry.Unverifiable, "a line of the registry's answer is longer than %d bytes", maxLine)
 		}
@@ -66,7 +83,7 @@ func eachLine(r call, res *http.Response, next func() ([]byte, error), each func
 			continue
 		case errors.Is(err, io.EOF):
 			if len(long)+len(part) > 0 {
-				return registry.Errorf(registry.Unavailable, "registry %s: the answer ended in the middle of a line", r.base)
+				return registry.Errorf(registry.Unavailable, "registry %s: the answer ended in the middle of a line", outbound.Shown(r.base))
 			}
 			return nil
 		case err != nil:
@@ -80,9 +97,6 @@ func eachLine(r call, res *http.Response, next func() ([]byte, error), each func
 		if line = trimLine(line); len(line) == 0 {
 			continue
 		}
-		if line[0] != '{' && !wire.IsMediaType(res.Header.Get("Content-Type"), r.accept) {
-			return noRegistryf("%s", notARegistry(r, res, nil))
-		}
 		if err := each(line); err != nil {
 			return err
 		}
@@ -92,8 +106,8 @@ func eachLine(r call, res *http.Response, next func() ([]byte, error), each func
 // givenUp returns err. If the stream was given up because it was silent, it returns an error that says so
 // instead.
 func givenUp(ctx context.Context, r call, err error) error {
-	if silent, ok := errors.AsType[silence](context.Cause(ctx)); ok && err != nil {
-		return noAnswer{registry.Errorf(registry.Unavailable, "registry %s: %v", r.base, silent)}
+	if silent, ok := errors.AsType[silence.Error](context.Cause(ctx)); ok && err != nil {
+		return noAnswer{registry.Errorf(registry.Unavailable, "registry %s: %v", outbound.Shown(r.base), silent)}
 	}
 	return err
 }

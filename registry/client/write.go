@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"net/http"
+	"sync/atomic"
 
 	"github.com/go-json-experiment/json/jsontext"
 
@@ -36,12 +37,9 @@ func (c *Client) Submit(ctx context.Context, object []byte) (Result, error) {
 
 func (c *Client) submit(ctx context.Context, r call) (Result, error) {
 	var done Result
-	r.tries = &done.Tries
-	res, err := c.do(ctx, r, maxAnswer, &done.Submitted)
-	if err == nil && (done.ID == "" || done.Op == "") { // any JSON object decodes as a result
-		err = noRegistryf("the answer to %s names neither record nor object: this is a proxy or another web server, not a registry",
-			r.path)
-	}
+	r.tries = new(atomic.Int32)
+	res, err := c.do(ctx, r.expecting(formSubmitted, maxAnswer), &done.Submitted)
+	done.Tries = int(r.tries.Load())
 	if err != nil {
 		return Result{Tries: done.Tries}, err
 	}
@@ -71,7 +69,7 @@ func (c *Client) SubmitBatch(ctx context.Context, operations iter.Seq[[]byte], e
 			return nil
 		}
 		err := c.sendBatch(ctx, body, lines, each)
-		body, lines = body[:0], 0
+		body, lines = nil, 0 // a request that was given up may still read the old buffer
 		return err
 	}
 	for op := range operations {
@@ -94,14 +92,14 @@ func (c *Client) SubmitBatch(ctx context.Context, operations iter.Seq[[]byte], e
 // result.
 func (c *Client) sendBatch(ctx context.Context, body []byte, lines int, each func(wire.BatchLine) error) error {
 	answered := 0
-	err := c.retry(ctx, func() error {
+	err := c.retry(ctx, func(nodes *turns) error {
 		rest := body
 		for range answered {
 			rest = rest[bytes.IndexByte(rest, '\n')+1:]
 		}
 		r := post(wire.PathBatch, wire.TypeNDJSON, rest)
-		r.accept, r.writes = wire.TypeNDJSON, true
-		err := c.stream(ctx, r, func(line []byte) error {
+		r.accept = wire.TypeNDJSON
+		err := c.stream(ctx, nodes, r, formBatchLine, func(line []byte) error {
 			var result wire.BatchLine
 			if err := wire.Decode(line, &result); err != nil {
 				return err

@@ -21,6 +21,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/input"
 	"github.com/dcann/dcann/internal/plumbing/newer"
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/internal/protocols/compare"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -182,14 +183,10 @@ func health(s coalition.Status) (warnings []string, notReady error) {
 func providers(ctx context.Context, r *server.Registries) (all []registry.ID, failed error) {
 	for _, country := range r.Countries() {
 		home, err := r.Trust.Registry(ctx, country)
-		for _, node := range home.Nodes {
-			var some []registry.ID
-			if some, err = providersAt(ctx, node, cmp.Or(home.Transport, r.Options.Transport)); err == nil {
-				all = append(all, some...)
-				break
-			}
-		}
-		failed = errors.Join(failed, err)
+		some, unlisted := silence.First(ctx, home.Nodes, func(ctx context.Context, node string) ([]registry.ID, error) {
+			return providersAt(ctx, node, cmp.Or(home.Transport, r.Options.Transport))
+		})
+		all, failed = append(all, some...), errors.Join(failed, err, unlisted)
 	}
 	return all, failed
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/node/api"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
@@ -110,9 +111,10 @@ const sealWait = 3 * time.Second
 // on a timeout.
 func (p *Prover) awaitSeal(ctx context.Context, country registry.Country) bool {
 	wait, _ := p.Waited.LoadOrStore(country, sync.OnceValue(func() bool {
-		ctx, cancel := context.WithTimeout(ctx, sealWait)
-		defer cancel()
 		home, _ := p.trust.Registry(ctx, country)
+		minority := time.Duration(len(home.Nodes) / 2) // so many nodes may be silent
+		ctx, cancel := context.WithTimeout(ctx, sealWait+minority*silence.Patience)
+		defer cancel()
 		transport, _ := p.session.Network().Transport()
 		if c, err := client.New(strings.Join(home.Nodes, ","),
 			client.Options{Transport: cmp.Or(home.Transport, transport), Consistency: wire.Linearizable}); err == nil {

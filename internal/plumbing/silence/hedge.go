@@ -1,0 +1,88 @@
+// Package silence limits the wait for a party that does not answer, without failing one that is only slow. Hedge
+// is for a question that any of several nodes can answer. Watch and Transport are for a call that may take any time.
+package silence
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+)
+
+// Patience is how long a node may be silent before Hedge asks the next one too.
+const Patience = 2 * time.Second
+
+// Try asks one node, and reports whether its answer settles the question. It returns soon after ctx ends. Each call
+// of alive gives the node a new Patience; alive is safe for concurrent use.
+type Try func(ctx context.Context, node int, alive func()) (settled bool)
+
+// Hedge asks the nodes 0 to n-1 in turn, beginning with first. It returns the node that has settled the question,
+// or -1. After a failure it asks the next node at once. After a silence it asks the next node too, and the silent
+// one can still win. While it waits for a silent node, it asks the failed ones again, once in each Patience: they
+// may be electing its successor.
+//
+// Tries of different nodes can run at the same time, those of one node cannot. All have ended when Hedge returns.
+// Unless a node is silent, they run on the caller's goroutine.
+func Hedge(ctx context.Context, n, first int, try Try) int {
+	order := make([]int, n)
+	for i := range order {
+		order[i] = (first + i) % n
+	}
+	return try.inTurn(ctx, order, nil)
+}
+
+// First is Hedge for a question that any success settles. If all nodes fail, the error is that of the first.
+func First[T any](ctx context.Context, nodes []string, ask func(ctx context.Context, node string) (T, error)) (none T, _ error) {
+	answers, errs := make([]T, len(nodes)), make([]error, len(nodes))
+	winner := Hedge(ctx, len(nodes), 0, func(ctx context.Context, i int, _ func()) bool {
+		answers[i], errs[i] = ask(ctx, nodes[i])
+		return errs[i] == nil
+	})
+	if winner < 0 {
+		return none, cmp.Or(errs...)
+	}
+	return answers[winner], nil
+}
+
+// inTurn asks the nodes of order. failed has the nodes that were asked before.
+func (try Try) inTurn(ctx context.Context, order, failed []int) int {
+	for i, node := range order {
+		winner, hedged := try.one(ctx, node, order[i+1:], slices.Concat(failed, order[:i]))
+		if winner >= 0 || hedged || ctx.Err() != nil {
+			return winner
+		}
+	}
+	return -1
+}
+
+// one asks a node. If that is silent, it also asks the others, and hedged is true.
+func (try Try) one(ctx context.Context, node int, rest, failed []int) (winner int, hedged bool) {
+	if len(rest)+len(failed) == 0 {
+		if try(ctx, node, func() {}) {
+			return node, false
+		}
+		return -1, false
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	ended, other := make(chan struct{}), -1
+	backup := after(Patience, func() {
+		other = try.inTurn(ctx, rest, failed)
+		for other < 0 && sleep(ended, Patience) && ctx.Err() == nil {
+			other = try.inTurn(ctx, slices.Concat(rest, failed), nil)
+		}
+		if other >= 0 {
+			cancel()
+		}
+	})
+	settled := try(ctx, node, backup.postpone)
+	close(ended)
+	if settled {
+		cancel()
+	}
+	hedged = backup.stop()
+	if settled {
+		return node, hedged
+	}
+	return other, hedged
+}

@@ -1,0 +1,60 @@
+package silence
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/memnet"
+)
+
+func TestACallLastsWhileItsServerLives(t *testing.T) {
+	t.Parallel()
+	const limit, step = 30 * time.Second, 5 * time.Minute // the server takes a step before each of two bytes
+	for _, freezes := range []time.Duration{0, step / 2, 3 * step / 2, time.Hour} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			server := memnet.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				for range 2 {
+					if r.URL.Path == "/long" {
+						sleep(r.Context().Done(), step)
+					}
+					if time.Since(began) >= freezes {
+						<-r.Context().Done()
+					}
+					_, _ = io.WriteString(w, "x")
+					w.(http.Flusher).Flush()
+				}
+			}))
+			res, err := (&http.Client{Transport: Transport{memnet.Transport(), limit}}).Get(server.URL + "/long")
+			if err == nil {
+				_, err = io.ReadAll(res.Body)
+				res.Body.Close()
+			}
+			took := time.Since(began)
+			if freezes > 2*step && err != nil || freezes < 2*step && (!Is(err) || took > freezes+limit || took < freezes+limit/2) {
+				t.Errorf("frozen after %s: %v after %s", freezes, err, took)
+			}
+		})
+	}
+}
+
+func TestThePanicOfALaterTryReachesTheCaller(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		defer func() {
+			if p := recover(); p != "defect" {
+				t.Errorf("recovered %v", p)
+			}
+		}()
+		Hedge(t.Context(), 2, 0, func(ctx context.Context, node int, _ func()) bool {
+			if node == 1 {
+				panic("defect")
+			}
+			return sleep(ctx.Done(), time.Minute)
+		})
+	})
+}

@@ -1,0 +1,187 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"net/http"
+	"strings"
+	"sync/atomic"
+
+	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/plumbing/silence"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// call describes one request, which may be made several times.
+type call struct {
+	base   string // set for each try
+	alive  func() // set for each try: see silence.Try
+	method string
+	path   string // with query
+	body   []byte
+	typ    string // media type of body
+	accept string
+	form   form
+	limit  int64         // of the answer, in bytes; 0 for a stream
+	tries  *atomic.Int32 // counts the tries; may be nil
+	writes bool          // the request changes the registry
+	waits  *wire.Cursor  // the min_index in path; nil: none
+	plain  bool          // the answer is mostly hashes and signatures: compressing it takes more time than it saves
+	live   bool          // the stream has heartbeats
+	opened func()        // called when a stream begins, before its first line; may be nil
+}
+
+func get(path string) call { return call{method: http.MethodGet, path: path, accept: wire.TypeJSON} }
+
+func post(path, typ string, body []byte) call {
+	return call{method: http.MethodPost, path: path, typ: typ, body: body, accept: wire.TypeJSON, writes: true}
+}
+
+// expecting sets the form of the answer, and its greatest size.
+func (r call) expecting(f form, limit int64) call {
+	r.form, r.limit = f, limit
+	return r
+}
+
+// read returns a GET request with the consistency that the options ask for. If this client has written, the
+// request waits until the node shows these writes.
+func (c *Client) read(path string) call {
+	sep := "?"
+	if strings.Contains(path, "?") {
+		sep = "&"
+	}
+	if c.options.Consistency != "" {
+		path, sep = path+sep+wire.ParamConsistency+"="+string(c.options.Consistency), "&"
+	}
+	index := c.index.Load()
+	if index != nil {
+		path += sep + wire.ParamMinIndex + "=" + index.String()
+	}
+	r := get(path)
+	r.waits = index
+	return r
+}
+
+// open makes the request once. It returns only answers that have succeeded. The caller closes the body.
+func (c *Client) open(ctx context.Context, r call) (*http.Response, error) {
+	if r.tries != nil {
+		r.tries.Add(1)
+	}
+	if r.writes && len(c.bases.urls) > 1 {
+		defer c.ping(ctx, r.base, r.alive)()
+	}
+	res, err := c.send(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	if r.succeeded(res) {
+		return res, nil
+	}
+	defer res.Body.Close()
+	body, _ := io.ReadAll(io.LimitReader(res.Body, maxProblem))
+	return nil, c.refused(r, res, body)
+}
+
+// ping calls alive for as long as a node says that it lives. A slow write then stays with that node: all nodes
+// pass their writes to one leader, and a copy would only add to its load.
+func (c *Client) ping(ctx context.Context, base string, alive func()) (stop func()) {
+	return silence.Every(ctx, silence.Patience/4, func(ctx context.Context) {
+		res, err := c.send(ctx, call{base: base, method: http.MethodGet, path: wire.PathLive, accept: "*/*"})
+		if err != nil {
+			return
+		}
+		defer res.Body.Close()
+		_, _ = io.CopyN(io.Discard, res.Body, maxProblem) // so that the connection is used again
+		if res.StatusCode == http.StatusOK {
+			alive()
+		}
+	})
+}
+
+func (c *Client) send(ctx context.Context, r call) (*http.Response, error) {
+	req, err := http.NewRequestWithContext(ctx, r.method, r.base+r.path, bytes.NewReader(r.body))
+	if err != nil {
+		return nil, registry.Errorf(registry.Invalid, "request: %s", outbound.Redact(err.Error()))
+	}
+	if r.body == nil {
+		req.Body, req.ContentLength = nil, 0
+	}
+	if r.typ != "" {
+		req.Header.Set("Content-Type", r.typ)
+	}
+	if r.plain {
+		req.Header.Set("Accept-Encoding", "identity")
+	}
+	req.Header.Set("Accept", r.accept)
+	req.Header.Set("User-Agent", c.options.UserAgent)
+	res, err := c.http.Do(req)
+	if err != nil {
+		return nil, unreachable(r.base, err)
+	}
+	return res, nil
+}
+
+// answer is what one node has said.
+type answer struct {
+	*http.Response
+	body []byte // nil for a stream, whose Body is still open
+}
+
+// once makes the request at one node, and reads the whole answer.
+func (c *Client) once(ctx context.Context, r call) (answer, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
+	defer cancel()
+	res, err := c.open(ctx, r)
+	if err != nil {
+		return answer{}, err
+	}
+	defer res.Body.Close()
+	read := bytes.NewBuffer(make([]byte, 0, min(max(res.ContentLength, 0), r.limit, maxAnswer)+bytes.MinRead))
+	_, err = read.ReadFrom(io.LimitReader(progress{res.Body, r.alive}, r.limit+1))
+	body := read.Bytes()
+	switch {
+	case err != nil:
+		return answer{}, unreachable(r.base, err)
+	case int64(len(body)) > r.limit && !r.typed(res):
+		return answer{}, noRegistryf("%s, and its answer is longer than %d bytes", notARegistry(r, res, nil), r.limit)
+	case int64(len(body)) > r.limit:
+		return answer{}, registry.Errorf(registry.Unverifiable, "the registry's answer is longer than %d bytes", r.limit)
+	}
+	return answer{res, body}, r.checkForm(res, body)
+}
+
+// progress calls alive after each read.
+type progress struct {
+	io.Reader
+	alive func()
+}
+
+func (p progress) Read(b []byte) (int, error) {
+	defer p.alive()
+	return p.Reader.Read(b)
+}
+
+// fetch makes the request, and repeats it as Options.Retry says.
+func (c *Client) fetch(ctx context.Context, r call) (a answer, err error) {
+	err = c.retry(ctx, func(nodes *turns) (err error) {
+		a, err = nodes.ask(ctx, r, c.once)
+		return err
+	})
+	return a, err
+}
+
+// do is fetch, and decodes the answer into v.
+func (c *Client) do(ctx context.Context, r call, v any) (*http.Response, error) {
+	a, err := c.fetch(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	return a.Response, a.decode(ctx, v)
+}
+
+func (a answer) decode(ctx context.Context, v any) error {
+	noteFreshness(ctx, a.Header)
+	return wire.Decode(a.body, v)
+}

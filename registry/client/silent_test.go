@@ -1,0 +1,120 @@
+package client
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// delayed answers each request after d.
+func delayed(d time.Duration, then http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		_, _ = io.Copy(io.Discard, r.Body)
+		select {
+		case <-time.After(d):
+			then(w, r)
+		case <-r.Context().Done():
+		}
+	}
+}
+
+func TestASilentNodeIsLeftAndASlowOneIsNot(t *testing.T) {
+	t.Parallel()
+	const s = time.Second
+	word, down := refuses(registry.Forbidden), refuses(registry.Unavailable) // each call takes a refusal as its answer
+	silent, slow := delayed(time.Hour, word), delayed(21*s, word)
+	var began atomic.Pointer[time.Time]
+	electing := func(w http.ResponseWriter, r *http.Request) {
+		map[bool]http.HandlerFunc{true: down, false: word}[time.Since(*began.Load()) < 5*s](w, r)
+	}
+	for scene, tt := range map[string]struct {
+		nodes       [3]http.HandlerFunc
+		kind        registry.Kind
+		first, next time.Duration
+	}{
+		"one is silent":        {[3]http.HandlerFunc{silent, word, word}, registry.Forbidden, 2 * s, 0},
+		"two are silent":       {[3]http.HandlerFunc{silent, silent, word}, registry.Forbidden, 4 * s, 0},
+		"all are silent":       {[3]http.HandlerFunc{silent, silent, silent}, registry.Unavailable, 34 * s, 34 * s},
+		"all are slow":         {[3]http.HandlerFunc{slow, slow, slow}, registry.Forbidden, 21 * s, 21 * s},
+		"only a slow one":      {[3]http.HandlerFunc{down, slow, hangsUp}, registry.Forbidden, 21 * s, 21 * s},
+		"the leader is silent": {[3]http.HandlerFunc{electing, electing, silent}, registry.Forbidden, 6 * s, 0},
+		"a proxy has lost one": {[3]http.HandlerFunc{http.NotFound, word, word}, registry.Forbidden, 0, 0},
+	} {
+		testkit.Virtual(t, func(t *testing.T) {
+			for name, call := range everyCall(t) {
+				all, c := nodes(t, 3, Options{})
+				for i, n := range all {
+					n.does(tt.nodes[i])
+				}
+				began.Store(new(time.Now()))
+				for _, want := range []time.Duration{tt.first, tt.next} {
+					asked := time.Now()
+					if err := call(c); !errors.Is(err, tt.kind) || time.Since(asked) != want {
+						t.Errorf("%s, %s: %v after %s: expected %s after %s", scene, name, err, time.Since(asked), tt.kind, want)
+					}
+				}
+			}
+		})
+	}
+}
+
+func TestANodeThatShowsLifeKeepsItsRequest(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		all, c := nodes(t, 2, Options{})
+		var stalls atomic.Bool
+		all[0].does(func(w http.ResponseWriter, r *http.Request) {
+			switch {
+			case r.URL.Path == wire.PathLive:
+			case r.Method == http.MethodPost:
+				time.Sleep(10 * time.Second)
+				accept(w, r)
+			default:
+				for _, b := range []byte(`{"country":"xa"}`) {
+					_, _ = w.Write([]byte{b})
+					w.(http.Flusher).Flush()
+					time.Sleep(time.Second)
+					if stalls.Load() {
+						<-r.Context().Done()
+						return
+					}
+				}
+			}
+		})
+		all[1].does(page(200, wire.TypeJSON, `{"country":"xb"}`))
+		if done, err := c.Submit(t.Context(), []byte("op~")); err != nil || done.Tries != 1 {
+			t.Errorf("a slow write: %+v, %v", done, err)
+		}
+		if who, err := c.Registry(t.Context()); err != nil || who.Country != "xa" || all[1].calls.Load() > 0 {
+			t.Errorf("a slow answer: %s, %v, calls %v", who.Country, err, called(all))
+		}
+		stalls.Store(true)
+		began := time.Now()
+		if who, err := c.Registry(t.Context()); err != nil || who.Country != "xb" || time.Since(began) != 2*time.Second {
+			t.Errorf("an answer that stands still: %s, %v after %s", who.Country, err, time.Since(began))
+		}
+	})
+}
+
+func TestAStreamOutlastsTheChoiceOfItsNode(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		all, c := nodes(t, 2, Options{})
+		all[0].does(delayed(time.Hour, restored))
+		all[1].does(func(w http.ResponseWriter, r *http.Request) {
+			w.(http.Flusher).Flush()
+			delayed(10*time.Second, restored)(w, r)
+		})
+		events := 0
+		if err := c.Events(t.Context(), Follow{}, func(wire.Event) error { events++; return nil }); err != nil || events != 4 {
+			t.Errorf("%d events, %v", events, err)
+		}
+	})
+}
