@@ -9,6 +9,7 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
+	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/proof"
 )
@@ -179,15 +180,40 @@ func Decode(data []byte, v any) error {
 }
 
 // Ask calls method on the named node, and reads its reply into reply, which may be nil. If there is no
-// answer, the error is an Unreached.
+// answer, the error is an Unreached. A call may take as long as ctx allows, unless the node is silent for 20 s.
 func Ask(ctx context.Context, links Links, name, method string, request, reply any) error {
 	data, err := Encode(request)
 	if err != nil {
 		return err
 	}
-	answer, err := links.Call(ctx, name, method, data)
+	answer, err := callWhileAlive(ctx, links, name, method, data)
 	if err != nil {
 		return &Unreached{name: name, Cause: err}
 	}
 	return Open(answer, reply)
+}
+
+// maxSilence is how long a node may answer no ping during a call.
+const maxSilence = 20 * time.Second
+
+func callWhileAlive(ctx context.Context, links Links, name, method string, request []byte) ([]byte, error) {
+	if end, ok := ctx.Deadline(); ok && time.Until(end) <= maxSilence {
+		return links.Call(ctx, name, method, request)
+	}
+	ctx, watcher := silence.Watch(ctx, maxSilence, func(ctx context.Context) error { return Ping(ctx, links, name) })
+	defer watcher.Stop()
+	answer, err := links.Call(ctx, name, method, request)
+	if errors.Is(err, ErrNotSent) {
+		return nil, err
+	}
+	return answer, watcher.Explain(err)
+}
+
+// Ping returns nil if the named node answers, even with a refusal.
+func Ping(ctx context.Context, links Links, name string) error {
+	request, err := Encode(None{})
+	if err == nil {
+		_, err = links.Call(ctx, name, MethodConfirm, request)
+	}
+	return err
 }

@@ -74,8 +74,8 @@ func (f *follower) Staleness() (age time.Duration, known bool) {
 }
 
 // follow keeps freshness up to date. A leader asks the other voters whether it still leads, and any other
-// node asks its leader. follow also notices pauses of this process, changes of leader, a state that stopped
-// arriving, and whether this node is the only voter or no member any more.
+// node asks its leader. follow also notices pauses of this process, changes of leader, and
+// whether this node is the only voter or no member any more.
 func (f *follower) follow() {
 	ctx, cancel := f.untilQuit()
 	defer cancel()
@@ -101,12 +101,6 @@ func (f *follower) follow() {
 		f.standing.soleVoter.Store(f.leadership.hasLed.Load() && begin.SoleVoter(f.members(), f.cfg.Name))
 		f.standing.notMember.Store(f.standing.removedByOthers.Load() || f.leader() == "" && f.data.RemovedByOwnState())
 		f.fresh.noteApplied(f.machine.Applied())
-		if f.machine.Snapshots().SenderSilent() {
-			f.cfg.OnChange("nothing comes any more of the state that is being received: it will be sent anew")
-			if links, ok := f.others.Links.(calls.Interrupter); ok {
-				links.Interrupt()
-			}
-		}
 		leader := f.leader()
 		if leader != "" {
 			f.candidacy.noteLeader(now)

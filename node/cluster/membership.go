@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
@@ -60,6 +61,13 @@ func (m *membership) Join(ctx context.Context, p calls.Peer, replica bool) error
 	if err := m.reads.ReadIndex(ctx); err != nil { // this node may still have the old members
 		return err
 	}
+	ctx, watcher := silence.Watch(ctx, joinSilence, func(ctx context.Context) error {
+		if p.Name == m.cfg.Name {
+			return nil
+		}
+		return calls.Ping(ctx, m.others.Links, p.Name)
+	})
+	defer watcher.Stop()
 	for seen := false; ctx.Err() == nil; {
 		there := false
 		members, _ := m.data.CommittedMembers() // Raft also lists changes that are not committed
@@ -80,8 +88,14 @@ func (m *membership) Join(ctx context.Context, p calls.Peer, replica bool) error
 			return errClosing
 		}
 	}
+	if cause := context.Cause(ctx); silence.Is(cause) {
+		return calls.Unavailable("node %s is a member without a vote, and has been %v: start it, and type this command again", p.Name, cause)
+	}
 	return calls.Unavailable("node %s is a member and has not caught up yet: it votes as soon as it has; see dcann cluster status --config FILE", p.Name)
 }
+
+// joinSilence is how long Join waits for a node that does not answer. A node is silent while it opens a received state.
+const joinSilence = time.Minute
 
 // Remove is Cluster.Remove.
 func (m *membership) Remove(ctx context.Context, name string) error {

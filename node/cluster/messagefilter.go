@@ -39,6 +39,9 @@ func (f *messageFilter) forward() {
 	for {
 		select {
 		case rpc := <-f.Transport.Consumer():
+			if rpc.Reader != nil {
+				rpc.Reader = watchState(f.core, rpc.Reader)
+			}
 			if f.passes(rpc) {
 				f.deliver(rpc)
 				f.followSender(rpc)
@@ -94,7 +97,7 @@ func (f *messageFilter) passes(rpc raft.RPC) bool {
 	if f.refuse != nil && f.refuse(rpc) || f.candidacy.refuses(rpc) {
 		return false
 	}
-	// Raft would refuse it too, but read it in its main loop first, where nothing notices that the sender stands still.
+	// Raft would refuse it too, but read it in its main loop first.
 	if q, ok := rpc.Command.(*raft.InstallSnapshotRequest); ok && q.Term < f.raft.CurrentTerm() {
 		refuseState(rpc, f.raft.CurrentTerm(), nil)
 		return false

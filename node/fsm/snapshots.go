@@ -129,6 +129,8 @@ const stallAfter = 5 * time.Second
 
 // SenderSilent reports whether another node's state is being received and nothing has come for longer than
 // stallAfter. It reports each silence once.
+//
+// Deprecated: It misses a state that Raft refuses or cannot store. Watch the Reader of the raft.RPC instead.
 func (s *Snapshots) SenderSilent() bool {
 	if !s.stalledAt(clock.Steady()) {
 		return false

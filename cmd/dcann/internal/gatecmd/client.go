@@ -15,6 +15,7 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -53,7 +54,11 @@ func (o *operator) send(ctx context.Context, path string, in call) (*answerBody,
 	if err != nil {
 		return nil, err
 	}
-	answer, err := (&http.Transport{DisableKeepAlives: true, DialContext: o.dial}).RoundTrip(r)
+	transport := silence.Transport{Next: &http.Transport{DisableKeepAlives: true, DialContext: o.dial}}
+	if o.Timeout > 0 {
+		transport.Limit = o.Timeout + o.Retry
+	}
+	answer, err := transport.RoundTrip(r)
 	if err != nil {
 		return nil, registry.Errorf(registry.Unavailable,
 			"no gate answers at its operator's socket: %v: does it run, and as this user?", err)
@@ -83,7 +88,7 @@ func (o *operator) call(ctx context.Context, path string, in call, out any) erro
 	return o.longCall(ctx, path, in, out)
 }
 
-// longCall is call without a timeout.
+// longCall is a call that may take any time while the gate is alive.
 func (o *operator) longCall(ctx context.Context, path string, in call, out any) error {
 	body, err := o.send(ctx, path, in)
 	if err != nil {

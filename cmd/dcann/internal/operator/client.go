@@ -19,6 +19,7 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -94,22 +95,28 @@ type admin struct {
 	repeated bool // a call was sent more than once, so an earlier try may have done its work
 }
 
-// dial makes a client of an operator's address. timeout limits each call; 0 means no limit.
+// dial makes a client of an operator's address. timeout limits each call. With 0, a call lasts until the node has
+// been silent for --timeout.
 func dial(a *cli.Session, address nodeAddress, timeout time.Duration) *admin {
 	network, where := "tcp", address.where
 	if socket, ok := strings.CutPrefix(where, "unix:"); ok {
 		network, where = "unix", socket
 	}
-	return &admin{app: a, address: address, http: http.Client{Timeout: timeout, Transport: &http.Transport{
+	transport := &http.Transport{
 		DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return outbound.Dial(new(net.Dialer), ctx, network, where)
 		},
-	}}}
+	}
+	client := http.Client{Timeout: timeout, Transport: transport}
+	if timeout == 0 {
+		client.Transport = silence.Transport{Next: transport, Limit: a.Timeout}
+	}
+	return &admin{app: a, address: address, http: client}
 }
 
 // long returns the time limit of calls that copy or compare a whole registry: --timeout if it was given,
-// otherwise no limit.
+// otherwise 0.
 func long(a *cli.Session, c *cobra.Command) time.Duration {
 	if c.Flags().Changed("timeout") {
 		return a.Timeout

@@ -15,12 +15,14 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/service"
+	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/registry"
 )
 
 // Operator calls a running server at its operator's socket.
 type Operator struct {
 	retry        time.Duration
+	timeout      time.Duration // how long the server may be silent
 	name, socket string
 }
 
@@ -32,7 +34,7 @@ func (k Kind) Operating(a *cli.Session, c *cobra.Command, run func(context.Conte
 		if err != nil {
 			return err
 		}
-		return run(c.Context(), &Operator{a.Retry, k.Name, socket}, args)
+		return run(c.Context(), &Operator{a.Retry, a.Timeout, k.Name, socket}, args)
 	}
 	return c
 }
@@ -87,7 +89,7 @@ func (o *Operator) call(ctx context.Context, path string) (io.ReadCloser, error)
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return outbound.Dial(new(net.Dialer), ctx, "unix", o.socket)
 	}
-	answer, err := (&http.Transport{DisableKeepAlives: true, DialContext: dial}).RoundTrip(r)
+	answer, err := silence.Transport{Next: &http.Transport{DisableKeepAlives: true, DialContext: dial}, Limit: o.timeout}.RoundTrip(r)
 	if err != nil {
 		return nil, registry.Errorf(registry.Unavailable,
 			"no %s answers at its operator's socket: %v: does it run, as this user and with this --data?", o.name, err)

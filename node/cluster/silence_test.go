@@ -1,0 +1,80 @@
+package cluster
+
+import (
+	"bytes"
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/calls"
+)
+
+// Raft reads the rest of a state that it refuses or cannot store. Former bug: nothing limited that wait.
+func TestAStateThatStandsStillFreesItsReceiver(t *testing.T) {
+	t.Parallel()
+	for name, version := range map[string]raft.SnapshotVersion{"not stored": raft.SnapshotVersionMax, "refused": 99} {
+		runInBubble(t, name, func(t *testing.T) {
+			f, still := startWithStalledSender(t, inPart)
+			leader := f.allUp()
+			from, to := leader.cfg.Name, f.followers(leader)[0]
+			state := &raft.InstallSnapshotRequest{Term: leader.raft.CurrentTerm(), Size: 2 * inPart, SnapshotVersion: version,
+				Configuration: raft.EncodeConfiguration(leader.members()),
+				RPCHeader:     raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(from), Addr: []byte(addressOf(from))}}
+			go func() {
+				_ = leader.entrance.trans.trans.InstallSnapshot(raft.ServerID(to), raft.ServerAddress(addressOf(to)), state,
+					new(raft.InstallSnapshotResponse), bytes.NewReader(make([]byte, state.Size)))
+			}()
+			f.wait(still, to)
+			f.mustHold(to, f.fill(from, 1)...)
+		})
+	}
+}
+
+func TestACheckWaitsForASlowNodeAndNotForASilentOne(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		network := newNet()
+		network.timeout = time.Hour
+		f := startClusterOn(t, 3, network, inMemory, nil)
+		leader := f.allUp()
+		name := f.followers(leader)[0]
+		scanning := f.server(name).node().comparison.scanning
+		scanning.wait()
+		time.AfterFunc(time.Minute, scanning.unlock)
+		if report, err := leader.Check(t.Context(), true); err != nil || !report.Equal {
+			t.Errorf("a scan of a minute: %+v, %v", report, err)
+		}
+
+		scanning.wait()
+		defer time.AfterFunc(time.Minute, scanning.unlock).Stop()
+		time.AfterFunc(time.Second, func() { f.net.isolate(name) })
+		report, err := leader.Check(inTime(t), true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, n := range report.Nodes {
+			if strings.Contains(n.Problem, "silent for 20s") != (n.Name == name) {
+				t.Errorf("%s is cut off during its scan: %+v", name, n)
+			}
+		}
+	})
+}
+
+func TestAJoinEndsWhenTheNewNodeFallsSilent(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		f := startClusterOn(t, 1, newNet(), inMemory, nil)
+		leader, s := f.allUp(), f.add("n2", false)
+		s.start()
+		f.net.holdRaft("n1", s.name)
+		time.Sleep(time.Second)
+		time.AfterFunc(time.Second, func() { f.net.isolate(s.name) })
+		ctx, cancel := context.WithTimeout(t.Context(), 2*joinSilence)
+		defer cancel()
+		err := leader.Join(ctx, calls.Peer{Name: s.name, Address: s.address}, false)
+		if err == nil || !strings.Contains(err.Error(), "has been silent") {
+			t.Errorf("got %v: expected to be told of the silence", err)
+		}
+	})
+}
