@@ -26,7 +26,7 @@ type act struct {
 	counter int64  // of the holder's account; of two acts on one thing, the greater counter wins
 	subject string // the alias of a place, a passport, a customer or an invitation
 	name    string // the alias of a file's name; empty for the place itself
-	version string // the blob of a file that was deleted or brought back; byProvider for a place that the provider has removed
+	version string // the blob of a file that was deleted, purged or brought back; byProvider if the provider has removed a place
 }
 
 type actKind string
@@ -36,6 +36,7 @@ const (
 	actDelete   actKind = "delete"   // a file or a place
 	actUndelete actKind = "undelete" // a version of a file, or a place
 	actRemove   actKind = "remove"   // all versions of a file, for good
+	actPurge    actKind = "purge"    // one version of a file, or a place, for good
 	actBlock    actKind = "block"
 	actUnblock  actKind = "unblock"
 	actErase    actKind = "erase"  // a customer
@@ -62,7 +63,7 @@ var errNewerAct = errors.New("is from a newer release: upgrade dcann")
 
 // parseAct reads the fields of an act's text.
 func parseAct(f []string) (act, error) {
-	switch kinds := []actKind{actDelete, actUndelete, actRemove, actBlock, actUnblock, actErase, actCancel}; {
+	switch kinds := []actKind{actDelete, actUndelete, actRemove, actPurge, actBlock, actUnblock, actErase, actCancel}; {
 	case len(f) == 1:
 		return act{ending: ending{Grant: grant.Name(f[0])}}, nil
 	case len(f) == 3:

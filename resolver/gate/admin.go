@@ -45,6 +45,7 @@ func (g *Gate) MapPlace(ctx context.Context, passport registry.ID, id, folder st
 		} else if !found {
 			p.Warning = "the upstream has no folder with this name, so the customer will find the place empty: check its spelling"
 		}
+		g.upstream.note(ctx, target{holder: passport, path: p.Path}, true)
 	}
 	return p, err
 }
@@ -82,9 +83,15 @@ func (g *Gate) DamagedFiles(ctx context.Context, fn func(DamagedFile) error) err
 // DamagedCount returns the number of those files as of the last minute. It does no I/O.
 func (g *Gate) DamagedCount() int64 { return g.damages.count.Load() }
 
+// Orphans returns the orphans that can be traced to a passport, or all if that is empty. It lists all blobs, and changes
+// nothing. The error is errors.ErrUnsupported if Blobs is no storage.Lister, or if the upstream has no listings.
+func (g *Gate) Orphans(ctx context.Context, passport registry.ID) ([]Orphan, error) {
+	return g.orphans.of(ctx, passport)
+}
+
 // HasPlaces reports whether the rows of a gate have a place of a customer. It changes nothing.
 func HasPlaces(ctx context.Context, r storage.Rows) (found bool, _ error) {
-	err := newStore(r).view(ctx, func(t *rows) error { found = len(scan[anyValue](t, places, "", 1)) > 0; return nil })
+	err := newStore(r).view(ctx, func(t *rows) error { found = t.hasPlaces(); return nil })
 	return found, err
 }
 
@@ -96,12 +103,14 @@ func (g *Gate) Sweep(ctx context.Context) error { return g.upkeep.sweep(ctx) }
 // without an upstream, it also has the content of all files. A backup has personal data, and no secret of
 // the gate. A damaged file stops no backup: Restored.Damaged counts those files.
 func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
-	format, err := g.store.format(ctx)
-	if err != nil {
+	var own gateRow
+	if _, err := g.store.read(ctx, keyGate, &own); err != nil {
 		return err
+	} else if own.id() != g.guard.stamps.storeID {
+		return errStoreReplaced
 	}
 	_ = g.meter.save(ctx) // a full store must stop no backup
-	header := backupHeader{Format: format, Provider: g.config.Provider, Time: g.now().Unix(),
-		Files: withFiles && g.config.Blobs != nil, ReadOnly: g.config.ReadOnly}
+	header := backupHeader{Format: own.Format, Provider: g.config.Provider, Time: g.now().Unix(),
+		Files: withFiles && g.config.Blobs != nil, ReadOnly: g.config.ReadOnly, Written: max(g.guard.stamps.written.Load(), longAgo)}
 	return writeBackup(ctx, w, g.damages, header)
 }

@@ -31,7 +31,8 @@ type backupHeader struct {
 	Provider registry.ID
 	Time     int64
 	Files    bool
-	ReadOnly bool `cbor:",omitempty"`
+	ReadOnly bool  `cbor:",omitempty"`
+	Written  int64 `cbor:",omitempty"` // as in seenFile; earlier releases have only Time
 }
 
 // writeBackup writes a snapshot of the rows. If h.Files is set, it then writes the blobs that those rows name.

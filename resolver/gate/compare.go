@@ -115,12 +115,18 @@ func (gd *guard) compare(ctx context.Context) error {
 			t.get(keyRollbacks, &past)
 			t.get(reached+gd.journal.id, &offset)
 			stopped = t.stoppedGates()
+			gd.stamps.noteCustomers(t)
 			return nil
 		})
+		if err != nil {
+			return err
+		}
+		gd.replaced.Store(own.id() != gd.stamps.storeID)
 		_, waited := past.Waiting[gd.journal.id]
 		switch {
-		case err != nil:
-			return err
+		case gd.replaced.Load():
+			gd.doubts.Add(1)
+			return errStoreReplaced
 		case behind:
 			gd.doubts.Add(1)
 			err = gd.wentBack(ctx, seen, known)
@@ -163,8 +169,8 @@ func (gd *guard) wentBack(ctx context.Context, seen []int64, known int64) error 
 	var first bool
 	err := gd.stamps.store.update(ctx, keyGate, func(t *rows) error {
 		past := rollbacks{Waiting: map[string]int64{}}
-		if t.get(keyRollbacks, &past); !t.get(keyGate, &own) || own.Restoring {
-			return errors.New("the store was emptied, or is being restored: start the gate again afterwards")
+		if t.get(keyRollbacks, &past); !t.get(keyGate, &own) || own.id() != gd.stamps.storeID {
+			return errStoreReplaced
 		}
 		if first = own.Restored <= known; first { // otherwise a sibling or a restore has noted it already
 			own.Restored = max(gd.now().Unix(), known+1)

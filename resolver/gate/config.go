@@ -54,6 +54,10 @@ type Config struct {
 	// Without a journal, the gate does not notice a store that has gone back, and Restore pauses all grants.
 	Revocations string
 
+	// AcceptLoss lets the gate serve although its stores lack data from before this time: see ErrWrongStore. It deletes
+	// nothing, and later data is guarded as before. The store remembers it. It must not be in the future.
+	AcceptLoss time.Time
+
 	// Invitations lets only passports with an invitation get their first place.
 	Invitations bool
 
@@ -180,6 +184,9 @@ func (c *Config) complete() error {
 	}
 	if r.Now == nil {
 		r.Now = time.Now
+	}
+	if c.AcceptLoss.After(r.Now()) {
+		return fmt.Errorf("accept-loss is in the future: expected a time up to %s", r.Now().UTC().Format(time.RFC3339))
 	}
 	return c.Limits.complete()
 }

@@ -17,8 +17,12 @@ type Customer struct {
 	Passport registry.ID `json:"passport"`
 	Alias    string      `json:"alias"` // stands for the passport in the log
 	Profile
-	Status string    `json:"status"` // active, blocked, removed or erasing
+	Status string    `json:"status"` // active, left, blocked, removed or erasing
 	Since  time.Time `json:"since,omitzero"`
+	Away   []Absence `json:"away,omitzero"` // oldest first
+
+	// Unchecked says that Each could not prove her passport, so she may have left unnoticed.
+	Unchecked bool `json:"unchecked,omitzero"`
 
 	Places       int64 `json:"places"`
 	Grants       int64 `json:"grants"` // live or paused
@@ -27,6 +31,20 @@ type Customer struct {
 	DeletedBytes int64 `json:"deletedBytes"` // of what she can still bring back
 
 	Months []Usage `json:"months"` // oldest first; a month without traffic and without data is absent
+}
+
+// StatusIn returns the status for the bill of a month, such as 2026-07. An active customer, or one who has left, counts as
+// left if she was away for that whole month, and as active otherwise.
+func (c Customer) StatusIn(month string) string {
+	if c.Status != "active" && c.Status != "left" {
+		return c.Status
+	}
+	for _, away := range c.Away {
+		if away.From.UTC().Format(monthLayout) < month && (away.To.IsZero() || month < away.To.UTC().Format(monthLayout)) {
+			return "left"
+		}
+	}
+	return "active"
 }
 
 // Customers has a provider's operations on its customers. A refusal is a *grant.Error with a reason of package vault.
@@ -39,6 +57,7 @@ type Customers struct {
 	grants      *grantSet
 	trash       *trash
 	contents    contents
+	orphans     *orphanSet
 	now         func() time.Time
 	readOnly    readOnly
 	sweep       func(context.Context) error
@@ -67,9 +86,10 @@ func errNoCustomer(passport registry.ID) error {
 }
 
 // Each calls fn for each customer in the order of passports, and stops at the first error. The traffic of sibling
-// gates is up to a minute old.
+// gates is up to a minute old. It first asks the registries which customers have closed their passports or moved away.
 func (cs *Customers) Each(ctx context.Context, fn func(Customer) error) error {
-	if err := cs.meter.save(ctx); err != nil {
+	unchecked, err := findDepartures(ctx, cs.store, cs.parties)
+	if err := errors.Join(err, cs.meter.save(ctx)); err != nil {
 		return err
 	}
 	return each(ctx, cs.store, accounts, func(id string, a account) error {
@@ -82,11 +102,12 @@ func (cs *Customers) Each(ctx context.Context, fn func(Customer) error) error {
 		} else if err != nil {
 			return err
 		}
+		_, c.Unchecked = unchecked.Load(c.Passport)
 		return fn(c)
 	})
 }
 
-// Get returns one customer, as Each would.
+// Get returns one customer, as Each would, but asks no registry.
 func (cs *Customers) Get(ctx context.Context, passport registry.ID) (Customer, error) {
 	if err := cs.meter.save(ctx); err != nil {
 		return Customer{}, err
@@ -110,11 +131,14 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 			c.Status = "blocked"
 		case a.Removed:
 			c.Status = "removed"
+		case a.Live.Places == 0 || row.away():
+			c.Status = "left"
 		}
 		for _, e := range scan[Usage](t, usageOf+string(passport)+"/", "", page) {
 			e.value.Month = strings.Clone(e.key)
 			c.Months = append(c.Months, e.value)
 		}
+		c.Away = row.absences(a, c.Months)
 		return nil
 	})
 	return c, err
@@ -160,7 +184,7 @@ func (cs *Customers) block(ctx context.Context, passport registry.ID, blocked bo
 }
 
 // Purge removes for good what a customer has deleted or overwritten until now, which frees her quota. No route does
-// this, because a thief with her device could then destroy her data.
+// this, because a thief with her device could then destroy her data. A restore with the journal purges the same versions again.
 func (cs *Customers) Purge(ctx context.Context, passport registry.ID) error {
 	if _, err := cs.read(ctx, passport); cmp.Or(cs.readOnly.check(), err) != nil {
 		return cmp.Or(cs.readOnly.check(), err)
@@ -170,7 +194,7 @@ func (cs *Customers) Purge(ctx context.Context, passport registry.ID) error {
 		if id >= began {
 			return nil
 		}
-		return cs.trash.purge(ctx, string(passport)+"/"+id)
+		return cs.trash.purge(ctx, string(passport)+"/"+id, true)
 	})
 	if errors.Is(err, errAwaited) {
 		return grant.Errorf(vault.Conflict, "the store has gone back, and may lack that she has brought a file back: "+
@@ -180,10 +204,10 @@ func (cs *Customers) Purge(ctx context.Context, passport registry.ID) error {
 }
 
 // Erase ends a customer's grants, and removes her places, files, deleted versions, grants, receipts, profile and usage for
-// good. It deletes her folders at an upstream. A restore with the journal erases her again. After a failure she stays
+// good. It deletes her orphans, and her folders at an upstream. A restore with the journal erases her again. After a failure she stays
 // blocked, and Sweep finishes the erase.
 //
-// Each gate has its own cache of records. So call Erase at every gate: known is false if the store had nothing of her.
+// Each gate has its own cache of records. So call Erase at every gate: known is false if the stores had nothing of her.
 func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known bool, _ error) {
 	err := cs.update(ctx, passport, func(t *rows, a account) error {
 		if a.Erasing {
@@ -202,7 +226,12 @@ func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known boo
 	if known = err == nil; !known && !errors.Is(err, vault.NotFound) {
 		return false, err
 	}
-	if err := cs.finishErase(ctx, passport); err != nil {
+	if known {
+		err = cs.finishErase(ctx, passport)
+	} else { // she may have joined in a time that the store has lost
+		known, err = cs.orphans.erase(ctx, Alias(passport))
+	}
+	if err != nil {
 		return known, err
 	}
 	return known, errors.Join(cs.parties.forget(passport), cs.sweep(ctx))
@@ -227,7 +256,7 @@ func (cs *Customers) finishErase(ctx context.Context, passport registry.ID) erro
 			return err
 		}
 	}
-	if err := (erasure{cs.store, cs.trash, cs.now, passport}).run(ctx); err != nil {
+	if err := (erasure{cs.store, cs.trash, cs.now, passport, false}).run(ctx); err != nil {
 		return err
 	}
 	return cs.parties.forget(passport)

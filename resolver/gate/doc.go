@@ -9,6 +9,7 @@
 // its own line and on later lines. TestCallsGoDownwards checks the code against this list.
 //
 //	gate.go admin.go                    Gate: the exported methods
+//	claim.go                            the checks that the stores are the gate's own
 //	health.go                           storeHealth: warnings about database, bucket and upstream
 //	router.go                           router: routes, rate limit and refusals
 //	handlers.go token.go                handlers: parse and reply, for the routes below dcann/
@@ -23,11 +24,14 @@
 //	accept.go                           acceptor: acceptances of public strands
 //	files.go                            fileSet: finds files, and appends under a grant
 //	contents.go stored.go proxied.go spelling.go shapes.go    contents: its own files or an upstream's, and what shapes show
+//	orphans.go                          orphanSet: blobs and folders that no row names
+//	folders.go origin.go                upstreamFolders: notices a wrong upstream; origin: names that trace to a customer
 //	damage.go                           damages: checks of blobs, and the list of damaged files
 //	upload.go watcher.go                uploads: limits and checks during a transfer
 //	replay.go replay_file.go            replay: applies a journal to a store
 //	erase.go retention.go               erasure: removes a customer's rows; retention: removes old grants
 //	trash.go                            trash: what was deleted and can be brought back
+//	departures.go                       when a customer has left
 //	invitations.go                      invitationSet: invitations, and who may get a place
 //	meter.go                            meter: counts each customer's traffic
 //	quota.go                            a customer's profile and quota
@@ -44,7 +48,7 @@
 //	guard.go compare.go stopped.go      guard: journals each act, and notices a store that has gone back
 //	endings.go                          how an ending changes rows
 //	subscriptions.go                    how a change of a file marks the grants that show it
-//	journal.go acts.go stamps.go        journal: the file of acts; stamps: what the gate has seen committed
+//	journal.go acts.go stamps.go seen.go    journal: the file of acts; stamps: what the gate has seen committed
 //	rows.go target.go work.go           row keys, row types and their queries
 //	store.go decoded.go checksum.go     store: typed views and updates
 //	tasks.go                            tasks: gathered background work

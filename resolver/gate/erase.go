@@ -26,6 +26,8 @@ type erasure struct {
 	trash  *trash
 	now    func() time.Time
 	holder registry.ID
+
+	replayed bool // she may have joined again since, and her orphans of that time must stay
 }
 
 func (e erasure) run(ctx context.Context) error {
@@ -129,6 +131,11 @@ func (e erasure) stripGrant(t *rows, name grant.Name) {
 
 func (e erasure) dropAccount(t *rows, work []string) {
 	her := string(e.holder)
+	orphans := Alias(e.holder)
+	if e.replayed {
+		orphans += " " + t.customer(e.holder).alias(e.holder)
+	}
+	t.schedule(e.now(), workOrphans, orphans)
 	t.lock(usageOf)
 	t.deleteSome(usageOf + her + "/")
 	if !t.isGrantee(e.holder) {

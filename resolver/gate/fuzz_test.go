@@ -49,7 +49,7 @@ func FuzzRestore(f *testing.F) {
 		return rows
 	}
 	g, to := &Gate{meter: &meter{now: time.Now}, store: newStore(open()), now: func() time.Time { return time.Unix(1, 0) }}, open()
-	g.damages = &damages{store: g.store}
+	g.damages, g.guard = &damages{store: g.store}, &guard{stamps: &stamps{storeID: gateRow{}.id()}}
 	var backup bytes.Buffer
 	err := g.store.update(f.Context(), "", func(t *rows) error { t.put(grants+"a", grantRow{}); return nil })
 	if err != nil || g.Backup(f.Context(), &backup, false) != nil {

@@ -2,9 +2,7 @@ package gate
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"sync"
@@ -30,6 +28,8 @@ type Gate struct {
 	provider  *provider
 	files     *fileSet
 	damages   *damages
+	upstream  upstreamFolders
+	orphans   *orphanSet
 	customers *Customers
 	meter     *meter
 	places    *placeSet
@@ -44,28 +44,17 @@ type Gate struct {
 
 // New returns a gate, and begins its background work. It asks no registry: until the provider's record is
 // proved for the first time, the gate answers 503. Call Close.
+//
+// The error is ErrWrongStore if the stores lack the data that the gate had.
 func New(ctx context.Context, c Config) (*Gate, error) {
 	if err := c.complete(); err != nil {
 		return nil, err
 	}
 	g := &Gate{config: c, now: c.Resolver.Now, store: newStore(c.Rows)}
 	g.store.decoded.log = c.Log
-	own, last, err := claimStore(ctx, g.store, c.Provider)
+	last, err := g.openStore(ctx)
 	if err != nil {
 		return nil, err
-	}
-	g.secret = own.Secret
-	if g.guard, err = newGuard(g.store, c, own); err != nil {
-		return nil, err
-	}
-	g.store.Rows = g.guard
-	g.guard.replay = func(ctx context.Context, s store, lines io.Reader) (int, error) {
-		r := newReplay(s, g.now)
-		err := r.run(ctx, lines)
-		return r.endings + r.rest, err
-	}
-	if _, err := g.guard.check(ctx); err != nil { // as with a full store; no company is served before the replay
-		c.Log.Error("the gate is not ready", "error", err)
 	}
 	if g.store.counting = newTasks(); !c.NoNotices {
 		g.store.noticing = newTasks()
@@ -77,6 +66,9 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 	ctx, g.stop = context.WithCancel(context.WithoutCancel(ctx))
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.Sweep) })
 	g.startNews(ctx)
+	if c.Upstream != nil {
+		g.stopped.Go(func() { g.upstream.noteFirst(ctx) })
+	}
 	g.stopped.Go(func() { g.guard.stamps.keepSaved(ctx) })
 	g.stopped.Go(func() { // Ready reports a failure
 		g.every(ctx, time.Second, func(ctx context.Context) error { _, _ = g.guard.check(ctx); return nil })
@@ -109,29 +101,38 @@ func (g *Gate) startNews(ctx context.Context) {
 	})
 }
 
-// claimStore checks that the store belongs to the provider, and initialises an empty store. It returns the gate's
-// row, and the identity that was last stored, which may be zero.
-func claimStore(ctx context.Context, s store, provider registry.ID) (own gateRow, last identity, _ error) {
-	err := s.update(ctx, keyGate, func(t *rows) error {
-		own = gateRow{Format: formatFirst, Provider: provider}
-		t.get(keyGate, &own)
-		if err := checkFormat("the gate's store", own.Format, formatShapes); err != nil {
-			return err
-		}
-		if own.Provider != provider {
-			return fmt.Errorf("the gate's store belongs to the provider %s: expected %s", own.Provider, provider)
-		}
-		if own.Restoring {
-			return errors.New("the restore into the gate's store did not finish: restore again")
-		}
-		if own.Secret == nil {
-			own.Secret = []byte(rand.Text() + rand.Text())
-			t.put(keyGate, own)
-		}
-		t.get(keyIdentity, &last)
-		return nil
-	})
-	return own, last, err
+// openStore opens the journal, checks that the stores are the gate's own, and replays what the store lacks. It returns
+// the identity that was last stored.
+func (g *Gate) openStore(ctx context.Context) (identity, error) {
+	c := g.config
+	j, err := openJournal(c.Revocations, c.Log)
+	if err != nil {
+		return identity{}, err
+	}
+	seen, err := j.seen()
+	if err != nil {
+		c.Log.Warn("the file beside the journal cannot be read: the gate may not notice a wrong or older store", "error", err)
+	}
+	own, last, err := claimStore(ctx, g.store, c, seen)
+	if err == nil {
+		g.guard, err = newGuard(ctx, g.store, c, j, own, seen)
+	}
+	if err != nil {
+		return last, errors.Join(err, j.close())
+	}
+	g.secret, g.store.Rows = own.Secret, g.guard
+	g.guard.replay = func(ctx context.Context, s store, lines io.Reader) (int, error) {
+		r := newReplay(s, g.now)
+		err := r.run(ctx, lines)
+		return r.endings + r.rest, err
+	}
+	if _, err := g.guard.check(ctx); err != nil { // as with a full store; no company is served before the replay
+		c.Log.Error("the gate is not ready", "error", err)
+	}
+	if err := checkFiles(ctx, g.store, c); err != nil { // after the replay, which drops the rows of files that are gone for good
+		return last, errors.Join(err, g.guard.close())
+	}
+	return last, nil
 }
 
 // assemble builds the parts from the bottom up. Each part gets only parts that were built before it.
@@ -152,22 +153,26 @@ func (g *Gate) assemble() {
 	trash := &trash{store: s, now: now, byInvitation: c.Invitations}
 	uploads := &uploads{limits: c.Limits, hasRoom: c.HasRoom}
 	g.damages = &damages{store: s, blobs: c.Blobs, now: now, log: c.Log}
-	var contents contents = &stored{store: s, blobs: c.Blobs, damages: g.damages, trash: trash, now: now, limits: c.Limits}
+	g.upstream = upstreamFolders{c.Upstream, s, now}
+	g.health.upstream = g.upstream
+	g.orphans = &orphanSet{store: s, blobs: c.Blobs, upstream: g.upstream, provider: c.Provider}
+	var contents contents = &stored{store: s, blobs: c.Blobs, damages: g.damages, trash: trash, now: now, limits: c.Limits,
+		provider: c.Provider}
 	if c.Upstream != nil {
-		contents = proxied{c.Upstream, s}
+		contents = proxied{g.upstream}
 	}
 	g.files = &fileSet{store: s, contents: contents, access: access, now: now, limits: c.Limits}
 
 	invitations := &invitationSet{store: s, now: now, required: c.Invitations}
 	g.meter = &meter{store: s, now: now, unsaved: map[registry.ID]traffic{}}
 	g.customers = &Customers{store: s, invitations: invitations, meter: g.meter, parties: g.parties, provider: g.provider,
-		grants: grants, trash: trash, contents: contents, now: now, readOnly: readOnly(c.ReadOnly), sweep: g.Sweep}
+		grants: grants, trash: trash, contents: contents, orphans: g.orphans, now: now, readOnly: readOnly(c.ReadOnly), sweep: g.Sweep}
 	acceptor := &acceptor{provider: g.provider, trust: c.Trust, transport: c.Resolver.Transport, now: now, log: c.Log}
 	moves := &moveSet{store: s, limits: c.Limits, now: now, upstream: c.Upstream != nil}
 	g.places = &placeSet{store: s, parties: g.parties, provider: g.provider, grants: grants, trash: trash, contents: contents,
 		acceptor: acceptor, invitations: invitations, moves: moves, now: now, limits: c.Limits}
 	g.upkeep = &upkeep{store: s, blobs: c.Blobs, journal: g.guard.journal, provider: g.provider, grants: grants, trash: trash,
-		places: g.places, customers: g.customers, meter: g.meter,
+		places: g.places, customers: g.customers, meter: g.meter, orphans: g.orphans,
 		retention: &retention{store: s, now: now, keep: c.KeepGrants}, now: now}
 	g.upkeep.wiper, _ = c.Rows.(storage.Wiper)
 

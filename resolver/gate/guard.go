@@ -25,6 +25,7 @@ type guard struct {
 	replay    func(context.Context, store, io.Reader) (changed int, _ error)
 	now       func() time.Time
 	log       *slog.Logger
+	readOnly  bool
 
 	// The store is believed while settled has reached doubts plus the store's connections.
 	doubts, settled atomic.Uint64
@@ -32,6 +33,8 @@ type guard struct {
 	state atomic.Pointer[restoreState] // replaced whenever what was read before may be wrong
 	held  sync.Map                     // grant.Name to ending: in the journal, but the store has not taken it
 	dirty atomic.Bool                  // something was written, or failed to be, since the last note
+
+	replaced atomic.Bool // the last comparison has found another store
 
 	mu     sync.Mutex
 	copied []string // the rows of workJournal whose acts are in the journal
@@ -51,24 +54,36 @@ type restoreState struct {
 	paused   int64 // a grant is paused unless its receipts know of this restore
 }
 
-func newGuard(s store, c Config, own gateRow) (*guard, error) {
-	j, err := openJournal(c.Revocations, c.Log)
-	if err != nil {
-		return nil, err
-	}
+// newGuard takes over the journal. last is what the gate has seen in its last run, maybe on another store.
+func newGuard(ctx context.Context, s store, c Config, j *journal, own gateRow, last seenFile) (*guard, error) {
 	gd := &guard{Rows: s.Rows, journal: j, now: c.Resolver.Now, log: c.Log, turn: make(chan struct{}, 1), unreplayed: j.file != nil,
+		readOnly: c.ReadOnly,
 		stamps: &stamps{store: s, journal: j.id, now: c.Resolver.Now, changed: make(chan struct{}, 1), seen: []int64{0},
-			storeID: alias(string(own.Secret)), restored: own.Restored}}
+			storeID: own.id(), restored: own.Restored}}
 	gd.reconnect, _ = c.Rows.(storage.Reconnector)
 	gd.state.Store(&restoreState{restored: own.Restored})
 	gd.doubts.Store(1)
-	if j.file != nil {
-		found, err := gd.stamps.load(c.Revocations + seenSuffix)
-		if gd.unstamped = !found; err == errOtherStore {
-			c.Log.Warn("the gate last ran on another store: unless this one is restored or meant to be new, check the setting store")
-		} else if err != nil {
-			c.Log.Warn("after a restart, the gate may not notice that its store has lost files", "error", err)
-		}
+	if j.file == nil {
+		return gd, nil
+	}
+	var used bool
+	if err := s.view(ctx, func(t *rows) error { used = t.hasPlaces(); return nil }); err != nil {
+		return nil, err
+	}
+	switch {
+	case last.store == own.id():
+		gd.stamps.resume(last.stamps)
+		gd.stamps.restored = last.restored
+	case !used:
+		gd.unstamped, last.written = true, 0
+	case last.missingFrom(own): // the provider has chosen an older store. It lacks these stamps, so holders learn of the loss
+		gd.stamps.resume(last.stamps)
+	default:
+		gd.unstamped = true
+	}
+	gd.stamps.written.Store(last.written)
+	if err := gd.stamps.open(c.Revocations + seenSuffix); err != nil {
+		c.Log.Warn("the file beside the journal cannot be written: the next start may not notice a wrong or older store", "error", err)
 	}
 	return gd, nil
 }
@@ -164,6 +179,14 @@ func (gd *guard) hold(how ending) bool {
 	return err == nil
 }
 
+// View is that of the store, unless another store has taken its place.
+func (gd *guard) View(ctx context.Context, fn func(storage.Reader) error) error {
+	if gd.replaced.Load() {
+		return errStoreReplaced
+	}
+	return gd.Rows.View(ctx, fn)
+}
+
 var errDoubt = errors.New("the store must be compared first")
 
 // Update is that of the store. It runs fn only on a store that has been compared, and appends fn's acts afterwards.
@@ -197,6 +220,9 @@ func (gd *guard) updateOnce(ctx context.Context, fn func(storage.Tx) error) erro
 	defer gd.stamps.release(slot)
 	var done *stampedTx
 	err := gd.stamps.update(ctx, slot, func(tx *stampedTx) error { done = tx; return believed(tx) })
+	if err == nil && done.data && !gd.readOnly {
+		gd.stamps.noteWrite()
+	}
 	if err != nil || len(done.acts) == 0 {
 		return err
 	}

@@ -18,6 +18,8 @@ const (
 
 // storeHealth knows the warnings about the servers of the stores.
 type storeHealth struct {
+	upstream upstreamFolders
+
 	mu       sync.Mutex // held during a check, so that callers share it
 	at       time.Time
 	warnings []string
@@ -30,7 +32,7 @@ func (h *storeHealth) check(ctx context.Context, c Config, now time.Time) []stri
 		h.at, h.warnings = now, slices.Concat(
 			checkStore(ctx, c.Rows, c.Log, "the database does not say whether it has standbys"),
 			checkStore(ctx, c.Blobs, c.Log, "the bucket does not serve: files cannot be read or stored"),
-			checkStore(ctx, pinged{c.Upstream}, c.Log, "the upstream does not serve: files cannot be read or stored"))
+			checkStore(ctx, h.upstream, c.Log, "the upstream does not serve: files cannot be read or stored"))
 	}
 	return h.warnings
 }

@@ -25,6 +25,8 @@ type party struct {
 	seq     uint64
 	asOf    time.Time     // zero without a proof
 	finalAt time.Time     // until then, a recovery can undo the newest operation
+	updated time.Time     // of the newest operation
+	closed  bool          // deactivated or erased
 	strands []wire.Strand // the public ones
 	stamp   resolver.Stamp
 }
@@ -39,6 +41,10 @@ func (p *party) aged(most time.Duration, now time.Time) grant.Party {
 
 // gone reports whether the record is proved to be absent, deactivated or erased.
 func (p *party) gone() bool { return p.Record == nil && p.Unproved == nil && !p.Moving }
+
+func (p *party) unreachable() bool {
+	return p.Unproved != nil && p.Unproved.Reason == grant.CountryUnreachable
+}
 
 // settled reports whether no recovery can change the record.
 func (p *party) settled(now time.Time) bool { return now.After(p.finalAt) }
@@ -124,7 +130,7 @@ func (ps *parties) get(ctx context.Context, id registry.ID) *party {
 // afresh asks the registry. If the registry is unreachable, it falls back to the last proof.
 func (ps *parties) afresh(ctx context.Context, id registry.ID) *party {
 	p := ps.find(ctx, id, true)
-	if p.Unproved == nil || p.Unproved.Reason != grant.CountryUnreachable {
+	if !p.unreachable() {
 		return p
 	}
 	return ps.get(ctx, id)
@@ -163,6 +169,7 @@ func (ps *parties) find(ctx context.Context, id registry.ID, afresh bool) *party
 		p.seq, p.asOf, p.strands = r.Seq, r.Proof.AsOf.Millis().Time(), r.Strands
 		p.home, _ = proof.SplitOrigin(r.Proof.Origin)
 		p.finalAt = r.FinalAt.Millis().Time()
+		p.updated, p.closed = r.Updated.Millis().Time(), r.Status == registry.Deactivated || r.Status == registry.Erased
 		if r.Status == registry.Erased { // its history is gone, and nothing follows
 			p.seq = 1 << 62
 		}

@@ -10,10 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-const (
-	placePrefix    = "s" // the first segment of each path that the gate chooses
-	maxDisclosures = 64  // of a place
-)
+const maxDisclosures = 64 // of a place
 
 // placeSet keeps the places and their disclosures. A place is the folder of one strand.
 type placeSet struct {
@@ -51,6 +48,9 @@ func (ps *placeSet) create(ctx context.Context, holder *party, id string,
 				return ps.moves.asked(t, &p, r)
 			}
 		}
+		if ps.moves.upstream { // an erase must find her folder even if this row is lost
+			p.Path = placePrefix + "/" + t.origin(ps.provider.id, holder.id).newName()
+		}
 		a := t.account(holder.id)
 		if err := ps.invitations.admit(t, holder.id, a, r.Invitation); err != nil {
 			return err
@@ -68,6 +68,7 @@ func (ps *placeSet) create(ctx context.Context, holder *party, id string,
 func (ps *placeSet) add(t *rows, a account, p place) error {
 	now := ps.now()
 	p.Usage, p.Created = usage{Places: 1}, now.Unix()
+	p.Act = a.Counter // so no replay applies the acts on an earlier place at this path
 	if a.Erasing {
 		return errBlocked
 	}
@@ -78,6 +79,7 @@ func (ps *placeSet) add(t *rows, a account, p place) error {
 		c.Since = now.UnixMicro()
 		t.put(customerOf+string(p.Holder), c)
 	}
+	t.noteAway(p.Holder, false, now)
 	a.Customer, a.Removed = true, false
 	a.Live.add(1, p.Usage)
 	a.Held.add(1, p.Usage)
@@ -207,6 +209,7 @@ func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 		now, ok := t.placeOf(p.Holder, p.Path)
 		if ok && !now.Used && now.From == nil && now.Usage.Files == 0 && len(now.Strands) == len(p.Strands) && !t.hasDeleted(now) {
 			ps.trash.dropPlace(t, now)
+			t.notePlaceGone(p.Holder, ps.now())
 		}
 		return nil
 	})

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -17,23 +16,7 @@ import (
 )
 
 // proxied are the contents of a vault that exists behind the gate.
-type proxied struct {
-	vault *upstream.Vault
-	store store
-}
-
-// failed marks an error of the vault behind the gate. A refusal stays as it is.
-func failed(err error) error {
-	switch refusal, refused := errors.AsType[*grant.Error](err); {
-	case err == nil:
-		return nil
-	case refused:
-		return refusal
-	case errors.Is(err, upstream.ErrPath):
-		return grant.Errorf(vault.Invalid, "this vault cannot keep a file with that name: choose another")
-	}
-	return fmt.Errorf("%w: %w", vault.UpstreamFailed, err)
-}
+type proxied struct{ upstreamFolders }
 
 // behind returns a target with the path that its place has at the upstream.
 func (p proxied) behind(ctx context.Context, at target) (_ target, err error) {
@@ -45,21 +28,40 @@ func (p proxied) behind(ctx context.Context, at target) (_ target, err error) {
 
 // listAll lists a folder.
 func (p proxied) listAll(ctx context.Context, at target) ([]upstream.Item, error) {
-	at, err := p.behind(ctx, at)
+	there, err := p.behind(ctx, at)
 	if err != nil {
 		return nil, err
 	}
-	items, err := p.vault.ListAll(ctx, at.route())
-	return items, failed(err)
+	items, err := p.vault.ListAll(ctx, there.route())
+	if err != nil {
+		return nil, failed(err)
+	}
+	if len(items) == 0 {
+		return nil, p.verify(ctx)
+	}
+	p.note(ctx, at, true)
+	return items, nil
+}
+
+// forWrite is behind, at an upstream that is the right one.
+func (p proxied) forWrite(ctx context.Context, at target) (target, error) {
+	if err := p.verify(ctx); err != nil {
+		return at, err
+	}
+	return p.behind(ctx, at)
 }
 
 // delete deletes a file. check may be nil.
 func (p proxied) delete(ctx context.Context, at target, check func(*upstream.File) error) error {
-	at, err := p.behind(ctx, at)
+	there, err := p.forWrite(ctx, at)
 	if err != nil {
 		return err
 	}
-	return failed(p.vault.Delete(ctx, at.path+"/", at.name, check))
+	if err := p.vault.Delete(ctx, there.path+"/", there.name, check); err != nil {
+		return failed(err)
+	}
+	p.note(context.WithoutCancel(ctx), at, false) // a server on a bucket drops a folder with its last file
+	return nil
 }
 
 // forward proxies a request. It returns an error if the transfer breaks off; w knows whether a part was sent.
@@ -74,7 +76,27 @@ func (p proxied) forward(w http.ResponseWriter, r *http.Request, at target) (err
 	if at, err = p.behind(r.Context(), at); err != nil {
 		return err
 	}
-	return failed(p.vault.Forward(w, r, at.route()))
+	checked := &checkedAbsence{ResponseWriter: w, verify: func() error { return p.verify(r.Context()) }}
+	if err := p.vault.Forward(checked, r, at.route()); err != nil {
+		return failed(err)
+	}
+	return checked.err
+}
+
+// checkedAbsence passes a 404 or 410 on only if verify succeeds. Forward sends no body with those.
+type checkedAbsence struct {
+	http.ResponseWriter
+	verify func() error
+	err    error
+}
+
+func (c *checkedAbsence) WriteHeader(status int) {
+	if status == http.StatusNotFound || status == http.StatusGone {
+		c.err = c.verify()
+	}
+	if c.err == nil {
+		c.ResponseWriter.WriteHeader(status)
+	}
 }
 
 // read forwards a request for a file, or for a listing in a format of the upstream, such as Turtle. It answers
@@ -115,6 +137,9 @@ func (p proxied) exact(ctx context.Context, at target) (bool, error) {
 		return false, err
 	}
 	found, err := p.vault.Has(ctx, at.path+"/", at.name)
+	if err == nil && !found {
+		return false, p.verify(ctx)
+	}
 	return found, failed(err)
 }
 
@@ -162,12 +187,15 @@ func conditions(h http.Header) func(*upstream.File) error {
 
 func (p proxied) put(ctx context.Context, at target, body *upload,
 	check func(*upstream.File) error) (_ upstream.File, created bool, _ error) {
-	at, err := p.behind(ctx, at)
+	there, err := p.forWrite(ctx, at)
 	if err != nil {
 		return upstream.File{}, false, err
 	}
-	f, created, err := p.vault.Put(ctx, at.path+"/", at.name,
+	f, created, err := p.vault.Put(ctx, there.path+"/", there.name,
 		upstream.Upload{Body: awaited{body}, Size: body.announced, Type: body.mediaType, Check: check})
+	if err == nil {
+		p.note(ctx, at, true)
+	}
 	return f, created, failed(err)
 }
 
@@ -201,7 +229,10 @@ func (p proxied) remove(ctx context.Context, at target) error {
 }
 
 func (p proxied) clear(ctx context.Context, path string) error {
-	at, err := p.behind(ctx, target{path: path})
+	at, err := p.forWrite(ctx, target{path: path})
+	if err == nil {
+		err = p.store.deleteAll(ctx, []string{folderSeen + path})
+	}
 	if err != nil {
 		return err
 	}
@@ -209,19 +240,9 @@ func (p proxied) clear(ctx context.Context, path string) error {
 }
 
 func (p proxied) isEmpty(ctx context.Context, at place) (bool, error) {
-	items, err := p.listAll(ctx, target{path: at.Path})
+	items, err := p.listAll(ctx, target{holder: at.Holder, path: at.Path})
 	if errors.Is(err, errors.ErrUnsupported) { // an upstream without listings may have files there
 		return false, nil
 	}
 	return len(items) == 0, err
-}
-
-// pinged lets storeHealth check the upstream, if there is one.
-type pinged struct{ vault *upstream.Vault }
-
-func (p pinged) Check(ctx context.Context) ([]string, error) {
-	if p.vault == nil {
-		return nil, nil
-	}
-	return nil, p.vault.Ping(ctx)
 }

@@ -38,6 +38,8 @@ func (p Profile) check() error {
 type customerRow struct {
 	Profile Profile
 	Since   int64 // when she became a customer, in microseconds; 0 if that was under an earlier release
+
+	Away [][2]int64 `cbor:",omitempty"` // when she left and came back, oldest first; the last may end in 0
 }
 
 // failClosed leaves her the gate's quota.

@@ -81,10 +81,14 @@ func (r *replay) flush(ctx context.Context) error {
 		for _, a := range r.batch[p.alias()] {
 			byName[a.name] = append(byName[a.name], a)
 		}
-		if acts := byName[""]; acts != nil {
-			if err := r.place(ctx, p, acts[0]); err != nil {
+		acts := byName[""]
+		if i := slices.IndexFunc(acts, func(a act) bool { return a.kind != actPurge }); i >= 0 {
+			if err := r.place(ctx, p, acts[i]); err != nil {
 				return err
 			}
+		}
+		if len(acts) > 0 && acts[0].kind == actPurge && p.Act < acts[0].counter {
+			return r.purgePlace(ctx, p, acts[0])
 		}
 		if delete(byName, ""); len(byName) == 0 {
 			return nil
@@ -122,7 +126,7 @@ func (r *replay) erase(ctx context.Context, passport registry.ID) error {
 		return err
 	}
 	r.rest++
-	return erasure{r.store, r.trash, r.trash.now, passport}.run(ctx)
+	return erasure{r.store, r.trash, r.trash.now, passport, true}.run(ctx)
 }
 
 // cancel removes the invitations that were cancelled, or whose customer was erased.
@@ -143,6 +147,7 @@ func (r *replay) place(ctx context.Context, p place, last act) error {
 		if !t.get(places+p.Path, &now) || now.alias() != last.subject || now.Act >= last.counter {
 			return nil
 		}
+		t.delete(folderSeen + p.Path) // the deletion has removed the folder at an upstream
 		switch now.Act = last.counter; {
 		case last.kind == actDelete && now.Deleted == "":
 			r.trash.deletePlace(t, now)
@@ -157,6 +162,38 @@ func (r *replay) place(ctx context.Context, p place, last act) error {
 		r.rest++
 		return nil
 	})
+}
+
+// purgePlace removes a place for good, with its deleted files. The place goes last, so that another replay finishes the work.
+func (r *replay) purgePlace(ctx context.Context, p place, purge act) error {
+	r.rest++
+	prefix := deletedOf + string(p.Holder) + "/"
+	err := eachReadable(ctx, r.store, prefix, func(id string, d deleted) error {
+		if d.Path != p.Path || d.Name == "" {
+			return nil
+		}
+		return r.store.update(ctx, p.Holder, func(t *rows) error {
+			if t.get(prefix+id, &d) {
+				t.delete(prefix + id)
+				r.trash.dropFile(t, p.Holder, d.File)
+			}
+			return nil
+		})
+	})
+	for done := false; !done && err == nil; {
+		err = r.store.update(ctx, p.Holder, func(t *rows) error {
+			var now place
+			if done = !t.get(places+p.Path, &now) || now.alias() != purge.subject; done {
+				return nil
+			}
+			if done = r.trash.dropPlace(t, now); done {
+				t.delete(prefix + now.Deleted)
+				t.notePlaceGone(p.Holder, time.UnixMicro(purge.counter))
+			}
+			return nil
+		})
+	}
+	return err
 }
 
 // files replays the acts on the files of a place. byName has them by the alias of the file's name.
@@ -191,12 +228,12 @@ func (r *replay) files(ctx context.Context, p place, byName map[string][]act) er
 
 // file replays the acts on one name, which come newest first. versions are its keys in the trash.
 func (r *replay) file(t *rows, at target, versions []string, acts []act) {
-	if i := slices.IndexFunc(acts, func(a act) bool { return a.kind == actRemove }); i >= 0 && r.remove(t, at, versions, acts[i]) {
+	if r.remove(t, at, versions, acts) {
 		r.rest++
 	}
 	h := readHistory(t, at, versions)
 	for _, a := range acts {
-		if a.kind != actRemove {
+		if a.kind == actDelete || a.kind == actUndelete {
 			h.apply(a)
 		}
 	}
@@ -205,12 +242,18 @@ func (r *replay) file(t *rows, at target, versions []string, acts []act) {
 	}
 }
 
-func (r *replay) remove(t *rows, at target, versions []string, a act) (changed bool) {
-	if live := t.file(at); live != nil && live.stored() < a.counter {
-		versions = append(slices.Clip(versions), r.trash.swap(t, at, nil, usage{}, a.counter))
+// remove drops the versions that an act has removed or purged.
+func (r *replay) remove(t *rows, at target, versions []string, acts []act) (changed bool) {
+	gone := func(f file) bool {
+		return slices.ContainsFunc(acts, func(a act) bool {
+			return a.kind == actRemove && f.stored() < a.counter || a.kind == actPurge && a.version == f.Blob
+		})
+	}
+	if live := t.file(at); live != nil && gone(*live) {
+		versions = append(slices.Clip(versions), r.trash.swap(t, at, nil, usage{}, 0))
 	}
 	for _, key := range versions {
-		if d := (deleted{}); t.get(key, &d) && d.File.stored() < a.counter {
+		if d := (deleted{}); t.get(key, &d) && gone(d.File) {
 			t.delete(key)
 			r.trash.dropFile(t, at.holder, d.File)
 			changed = true

@@ -2,9 +2,11 @@ package gate
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"io"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -32,6 +34,9 @@ type Restored struct {
 
 	// Damaged is the number of files that were damaged or missing when the backup was made.
 	Damaged int `json:"damaged,omitzero"`
+
+	// Customers is the number of customers in the backup.
+	Customers int `json:"customers"`
 }
 
 // Restore fills empty rows from a backup. No gate may use them meanwhile. blobs may be nil if the backup has no
@@ -48,8 +53,28 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows, blobs stora
 // Migrate is Restore for a single gate that changes its stores. That gate has been read-only since before the backup, so
 // holders are not told of lost writes. The gate must start on the new stores with the same journal, which has what was
 // revoked meanwhile. Migrate refuses a backup that was not made read-only, or that knows of another journal.
+// If the gate has taken writes since the backup, New refuses the new store. MigrateJournal finds that out first.
 func Migrate(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, journal io.Reader) (Restored, error) {
 	return (&restore{store: newStore(to), blobs: blobs, in: frames.NewReader(backup), migrating: true}).run(ctx, []io.Reader{journal})
+}
+
+// MigrateJournal is Migrate with the path of the journal. It also refuses a backup that is older than the gate's last write.
+func MigrateJournal(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, path string) (Restored, error) {
+	journal, err := os.Open(path)
+	if err != nil {
+		return Restored{}, err
+	}
+	defer journal.Close()
+	id, err := readJournalHeader(bufio.NewReader(io.NewSectionReader(journal, 0, 1<<10)))
+	if err != nil {
+		return Restored{}, err
+	}
+	seen, err := readSeen(path, id)
+	if err != nil {
+		return Restored{}, err
+	}
+	r := &restore{store: newStore(to), blobs: blobs, in: frames.NewReader(backup), migrating: true, written: seen.written}
+	return r.run(ctx, []io.Reader{journal})
 }
 
 func (r *restore) run(ctx context.Context, revocations []io.Reader) (Restored, error) {
@@ -84,6 +109,8 @@ type restore struct {
 	format int // of the backup
 
 	migrating bool
+	written   int64 // the last write of the gate that migrates, if that is known
+	migrated  int64 // the last write that its backup has
 
 	in *frames.Reader
 
@@ -119,7 +146,10 @@ func (r *restore) begin(ctx context.Context) error {
 	if err := checkFormat("the backup", h.Format, formatShapes); err != nil {
 		return err
 	}
-	if r.migrating && !h.ReadOnly {
+	if r.migrating {
+		r.migrated = cmp.Or(h.Written, (h.Time+1)*1e6)
+	}
+	if r.migrating && (!h.ReadOnly || r.written > r.migrated) {
 		return errors.New("the gate took writes after this backup: start it with read-only, and make a new backup")
 	}
 	r.format = h.Format
@@ -147,7 +177,7 @@ func (r *restore) begin(ctx context.Context) error {
 
 // mark writes the gate's row. No gate starts on the store while that row says restoring.
 func (r *restore) mark(ctx context.Context, restoring bool) error {
-	own := gateRow{Format: r.format, Provider: r.done.Provider, Restored: time.Now().Unix(), Restoring: restoring}
+	own := gateRow{Format: r.format, Provider: r.done.Provider, Restored: time.Now().Unix(), Restoring: restoring, Migrated: r.migrated}
 	r.changes = append(r.changes, func(t *rows) { t.put(keyGate, own) })
 	return r.change(ctx, nil)
 }
@@ -176,8 +206,11 @@ func (r *restore) copy(ctx context.Context) error {
 	}
 }
 
-// copyRow restores one row, and notes if that marks a blob as damaged.
+// copyRow restores one row. It counts customers, and notes if the row marks a blob as damaged.
 func (r *restore) copyRow(ctx context.Context, key string, value []byte) error {
+	if a := (account{}); strings.HasPrefix(key, accounts) && (decodeRow(key, value, &a) != nil || a.Customer) {
+		r.done.Customers++
+	}
 	if m := (mark{}); strings.HasPrefix(key, marks) && cbor.Unmarshal(value, &m) == nil {
 		r.done.Damaged++
 		r.damaged = m.Blob

@@ -1,9 +1,7 @@
 package gate_test
 
 import (
-	"bytes"
 	"errors"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -55,23 +53,6 @@ func TestAnUndeleteOfALostVersionKeepsTheOlderOne(t *testing.T) {
 		goBack(true)
 		s.compared()
 		s.equal(s.fileNames(), "a.txt overwritten")
-	})
-}
-
-func TestAStartOnAnotherStoreIsNoRollback(t *testing.T) {
-	gatetest.Bubble(t, func(t *testing.T) {
-		s := newJournalled(t, nil)
-		s.is("", s.vault.Gate.Close())
-		var log bytes.Buffer
-		wrong := s.vault.Config
-		wrong.Rows, wrong.Log = nil, slog.New(slog.NewTextHandler(&log, nil))
-		s.Stores(&wrong)
-		s.Pass(time.Minute)
-		s.is("", must(gate.New(t.Context(), wrong)).Close())
-		s.start("a")
-		s.compared()
-		s.equal(len(s.lost()), 0)
-		s.equal(strings.Contains(log.String(), "last ran on another store"), true)
 	})
 }
 

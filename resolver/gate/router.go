@@ -151,7 +151,7 @@ func (rt *router) refusalOf(c *call, err error) *grant.Error {
 	switch {
 	case errors.Is(err, storage.ErrFull):
 		return errFull
-	case errors.Is(err, storage.ErrUnavailable):
+	case errors.Is(err, storage.ErrUnavailable), errors.Is(err, errStoreReplaced):
 		return &grant.Error{Reason: vault.Unavailable, Detail: "the vault cannot reach its storage; try again later",
 			RetryAfter: 5 * time.Second}
 	case errors.Is(err, vault.UpstreamFailed):

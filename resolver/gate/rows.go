@@ -25,6 +25,7 @@ const (
 const (
 	keyGate      = "!gate"      // gateRow; sorts first
 	keyIdentity  = "!identity"  // identity
+	keyLoss      = "!loss"      // the latest Config.AcceptLoss
 	keyMonth     = "!month"     // the last month whose usage was begun
 	keyScrub     = "!scrub"     // scrubRow
 	keyRollbacks = "!rollbacks" // rollbacks
@@ -57,6 +58,7 @@ const (
 	stripped        = "y/"  // + name of an erased customer's grant: when retention next looks at it
 	folderOf        = "z/"  // + path: the place's folder, if that cannot be a path
 	folders         = "zf/" // + such a folder: the path
+	folderSeen      = "zs/" // + path: when the gate saw that the upstream has the place's folder
 )
 
 // scrubRow is the position of the scrub in the background. Sibling gates share it.
@@ -71,7 +73,14 @@ type gateRow struct {
 	Secret    []byte
 	Restored  int64
 	Restoring bool
+	Migrated  int64 `cbor:",omitempty"` // if Migrate has filled the store: the last write that it has, as in seenFile.written
 }
+
+// id names the store. A restore renews it.
+func (r gateRow) id() string { return alias(string(r.Secret)) }
+
+// unused reports whether neither a gate nor a restore has written to the store.
+func (r gateRow) unused() bool { return r.Secret == nil && r.Restored == 0 }
 
 func checkFormat(what string, found, newest int) error {
 	if found > newest {
@@ -260,6 +269,8 @@ func (t *rows) account(id registry.ID) (a account) {
 }
 
 func (t *rows) putAccount(id registry.ID, a account) { t.put(accounts+string(id), a) }
+
+func (t *rows) hasPlaces() bool { return len(scan[anyValue](t, places, "", 1)) > 0 }
 
 // placeOf returns the place at a path, if it is this passport's and is not deleted.
 func (t *rows) placeOf(holder registry.ID, path string) (p place, ok bool) {

@@ -3,15 +3,17 @@ package gate
 import (
 	"context"
 	"errors"
-	"fmt"
-	"io"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/dcann/dcann/internal/plumbing/owner"
+	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -21,17 +23,15 @@ import (
 // One stamp would make all updates wait for one row. So there is a stamp for each update that runs at the same time,
 // in numbered slots. Slot 0 belongs to the guard.
 //
-// A file beside the journal keeps the stamps across restarts. It is one line, which is overwritten and not synced:
-// an old line only detects less.
-//
-//	1 <journal's id> <store's id> <the last restore that the gate knows of> <stamp>... <CRC-32 of that>
+// A seenFile keeps the stamps across restarts.
 type stamps struct {
 	store   store  // unguarded
 	journal string // its id
-	storeID string // a hash of the store's secret, which a restore renews
+	storeID string // gateRow.id
 	now     func() time.Time
 	file    *os.File      // nil if there is none
 	changed chan struct{} // tells keepSaved
+	written atomic.Int64  // as in seenFile
 
 	mu       sync.Mutex
 	seen     []int64 // by slot
@@ -39,34 +39,21 @@ type stamps struct {
 	restored int64
 }
 
-// seenSuffix makes the name of the file of stamps from that of the journal.
-const seenSuffix = ".seen"
+// resume takes over the stamps of the last run.
+func (s *stamps) resume(last []int64) {
+	s.seen = last
+	for slot := 1; slot < len(last); slot++ {
+		s.free = append(s.free, slot)
+	}
+}
 
-var errOtherStore = errors.New("the stamps are those of another store")
-
-// load opens the file of stamps. It reports whether that had the stamps of this journal and this store.
-func (s *stamps) load(path string) (found bool, err error) {
+// open opens the seenFile, and makes it durable that the gate has this store.
+func (s *stamps) open(path string) (err error) {
 	if s.file, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600); err != nil {
-		return false, err
+		return err
 	}
-	text, err := io.ReadAll(io.LimitReader(s.file, 1<<20))
-	line, _, _ := strings.Cut(string(text), "\n")
-	f := strings.Fields(line)
-	end := len(f) - 1
-	if end < 5 || f[0] != "1" || f[1] != s.journal || f[end] != checksum(strings.Join(f[:end], " ")) {
-		return false, err
-	}
-	if f[2] != s.storeID {
-		return false, errOtherStore
-	}
-	s.restored, _ = strconv.ParseInt(f[3], 10, 64)
-	s.seen = make([]int64, end-4)
-	for slot := range s.seen {
-		if s.seen[slot], _ = strconv.ParseInt(f[4+slot], 10, 64); slot > 0 {
-			s.free = append(s.free, slot)
-		}
-	}
-	return true, nil
+	owner.Give(path)
+	return errors.Join(s.save(), s.file.Sync(), durable.SyncDir(filepath.Dir(path)))
 }
 
 func (s *stamps) save() error {
@@ -74,9 +61,21 @@ func (s *stamps) save() error {
 		return nil
 	}
 	seen, restored := s.snapshot()
-	line := fmt.Sprintf("1 %s %s %d %s", s.journal, s.storeID, restored, strings.Trim(fmt.Sprint(seen), "[]"))
-	_, err := s.file.WriteAt([]byte(line+" "+checksum(line)+"\n"), 0)
+	_, err := s.file.WriteAt(seenFile{s.storeID, restored, seen, s.written.Load()}.encode(s.journal), 0)
 	return err
+}
+
+// noteWrite raises written.
+func (s *stamps) noteWrite() {
+	now := s.now().UnixMicro()
+	s.change(func() { s.written.Store(max(s.written.Load()+1, now)) })
+}
+
+// noteCustomers notes that the store has something to lose, even if only other gates have written it.
+func (s *stamps) noteCustomers(t *rows) {
+	if s.written.Load() == 0 && t.hasPlaces() {
+		s.change(func() { s.written.CompareAndSwap(0, longAgo) })
+	}
 }
 
 // keepSaved writes the file after each change, so that no request waits for the journal's disk.
@@ -195,11 +194,16 @@ func (s *stamps) update(ctx context.Context, slot int, fn func(*stampedTx) error
 type stampedTx struct {
 	storage.Tx
 	wrote bool
+	data  bool     // it has written a row below customerData
 	acts  []string // to append after the commit
 	work  []string // the rows that make Sweep append them
 }
 
+// customerData are the rows whose loss a customer, a company or the provider would notice.
+var customerData = []string{files, places, receiptsOf, customerOf, invitations}
+
 func (tx *stampedTx) Put(key string, value []byte) error {
+	tx.data = tx.data || slices.ContainsFunc(customerData, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 	tx.wrote = true
 	return tx.Tx.Put(key, value)
 }

@@ -184,6 +184,16 @@ func each[V any](ctx context.Context, s store, prefix string, fn func(key string
 	}
 }
 
+// errEnough ends a loop over rows, acts or blobs early.
+var errEnough = errors.New("enough")
+
+func unlessEnough(err error) error {
+	if err == errEnough {
+		return nil
+	}
+	return err
+}
+
 // eachReadable is each, but skips damaged rows. Those serve nobody, and must not keep work from the others.
 func eachReadable[V any](ctx context.Context, s store, prefix string, fn func(key string, value V) error) error {
 	return each(ctx, s, prefix, func(key string, value anyValue) error {

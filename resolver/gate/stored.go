@@ -9,20 +9,22 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
 // stored are the contents of a gate that is a whole vault. A file is a row that names a blob. A blob never
-// changes and has a random name, so no name of a customer ever reaches a disk or a bucket.
+// changes and is named by its origin, so no name of a customer ever reaches a disk or a bucket.
 type stored struct {
-	store   store
-	blobs   storage.Blobs
-	damages *damages
-	trash   *trash
-	now     func() time.Time
-	limits  Limits
+	store    store
+	blobs    storage.Blobs
+	damages  *damages
+	trash    *trash
+	now      func() time.Time
+	limits   Limits
+	provider registry.ID
 }
 
 func (f file) etag() string { return `"` + f.Blob + `"` }
@@ -194,7 +196,7 @@ func (s *stored) add(ctx context.Context, at target, body *upload, commit func(*
 // a crash leaves nothing behind. given and commit may be nil.
 func (s *stored) put(ctx context.Context, at target, body *upload, given *int64, check func(old *file) error,
 	commit func(*rows) error) (file, error) {
-	f, began := file{Blob: randomName(), Type: body.mediaType, Size: max(body.announced, 0), Given: given}, s.now()
+	f, began := file{Type: body.mediaType, Size: max(body.announced, 0), Given: given}, s.now()
 	var cleanup string
 	var full error
 	err := s.store.update(ctx, at.holder, func(t *rows) error {
@@ -202,6 +204,7 @@ func (s *stored) put(ctx context.Context, at target, body *upload, given *int64,
 		if err != nil {
 			return err
 		}
+		f.Blob = t.origin(s.provider, at.holder).newName()
 		cleanup = t.schedule(began.Add(day), workBlob, f.Blob)
 		full = grant.Errorf(vault.Quota, "the file is larger than the %d bytes that the passport has left", room)
 		return body.limit(room, full)

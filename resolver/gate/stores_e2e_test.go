@@ -31,7 +31,7 @@ func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 	endpoint, database := storagetest.S3(t), storagetest.Postgres(t)
 	connect := func(t *testing.T, c *gate.Config, url string) {
 		rows := must(postgres.Open(t.Context(), url))
-		blobs := must(bucket.Open(t.Context(), "s3://vault/files", bucket.Options{Endpoint: endpoint}))
+		blobs := must(bucket.Open(t.Context(), "s3://vault/"+t.Name(), bucket.Options{Endpoint: endpoint}))
 		t.Cleanup(func() { storagetest.Must(t, errors.Join(rows.Close(), blobs.Close())) })
 		c.Rows, c.Blobs = rows, blobs
 	}
@@ -47,6 +47,22 @@ func TestTwoGatesOnPostgresAndABucket(t *testing.T) {
 			gates := [2]*gate.Gate{s.vault.Gate, s.vault.Sibling()}
 			s.takeTurns(gates)
 			test(s, gates)
+		})
+	}
+	for name, rule := range storeRules {
+		t.Run(name, func(t *testing.T) {
+			rule(hostedIn(gatetest.New(t), func(c *gate.Config) {
+				if c.Rows == nil {
+					rows := must(postgres.Open(t.Context(), database(t)))
+					t.Cleanup(func() { rows.Close() })
+					c.Rows = rows
+				}
+				if c.Blobs == nil {
+					blobs := must(bucket.Open(t.Context(), "s3://vault/"+storagetest.Name(), bucket.Options{Endpoint: endpoint}))
+					t.Cleanup(func() { blobs.Close() })
+					c.Blobs = blobs
+				}
+			}))
 		})
 	}
 	t.Run("move", func(t *testing.T) {

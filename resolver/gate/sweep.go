@@ -23,6 +23,7 @@ type upkeep struct {
 	places    *placeSet
 	customers *Customers
 	meter     *meter
+	orphans   *orphanSet
 	retention *retention
 	wiper     storage.Wiper // may be nil
 	now       func() time.Time
@@ -79,13 +80,16 @@ func (up *upkeep) do(ctx context.Context, kind work, subject string) error {
 	case workJournal:
 		return up.journal.append(subject)
 	case workPurge:
-		return up.trash.purge(ctx, subject)
+		return up.trash.purge(ctx, subject, false)
 	case workUnused:
 		return up.places.dropUnused(ctx, subject)
 	case workAccept:
 		return up.places.acceptAt(ctx, subject)
 	case workErase:
 		return up.customers.finishErase(ctx, registry.ID(subject))
+	case workOrphans:
+		_, err := up.orphans.erase(ctx, subject)
+		return err
 	case workWipe:
 		if up.wiper == nil {
 			return nil

@@ -45,6 +45,9 @@ func pathsIn(route string) iter.Seq[string] {
 	}
 }
 
+// placePrefix is the first segment of each path that the gate chooses.
+const placePrefix = "s"
+
 // mappedPrefix begins the path of a place whose folder has a name that cannot be a path, such as anna@example.org.
 const mappedPrefix = "s/~"
 

@@ -75,6 +75,7 @@ func (tr *trash) deletePlace(t *rows, p place) {
 	p.Deleted, p.Frozen = tr.keep(t, p, "", file{Size: p.Usage.Bytes}), false
 	t.putAccount(p.Holder, a)
 	t.put(places+p.Path, p)
+	t.notePlaceGone(p.Holder, time.UnixMicro(p.Act))
 }
 
 // dismiss marks a customer as removed if she has no place left. She then needs a new invitation.
@@ -93,6 +94,7 @@ func (tr *trash) undeletePlace(t *rows, p place) {
 	p.Deleted, a.Removed = "", false
 	t.putAccount(p.Holder, a)
 	t.put(places+p.Path, p)
+	t.noteAway(p.Holder, false, time.UnixMicro(p.Act))
 }
 
 // list returns a page of what a holder can bring back.
@@ -156,7 +158,9 @@ var errAwaited = errors.New("the store waits for a journal")
 
 // purge removes an item from the trash for good. key is passport + "/" + id. It returns errAwaited while the store may
 // lack an act that has brought the item back.
-func (tr *trash) purge(ctx context.Context, key string) error {
+//
+// Only a purge on request goes into the journal. A version that has merely expired may be the best that a backup has.
+func (tr *trash) purge(ctx context.Context, key string, requested bool) error {
 	passport, _, _ := strings.Cut(key, "/")
 	holder := registry.ID(passport)
 	for done := false; !done; {
@@ -168,10 +172,17 @@ func (tr *trash) purge(ctx context.Context, key string) error {
 				return nil
 			case tr.now().Before(time.Unix(t.rollbacks().holdsSince(), 0).Add(KeepDeleted)):
 				return errAwaited
-			case d.Name != "":
+			}
+			hers := t.get(places+d.Path, &p) && p.Holder == holder // an unfinished erase may have freed the path
+			if d.Name != "" {
 				tr.dropFile(t, holder, d.File)
-			case t.get(places+d.Path, &p) && p.Holder == holder: // an unfinished erase may have freed the path
+			} else if hers {
 				done = tr.dropPlace(t, p)
+			}
+			if done && hers && requested {
+				gone := p.act(actPurge, d.Name)
+				gone.version = d.File.Blob
+				t.record(holder, tr.now(), gone)
 			}
 			if done {
 				t.delete(deletedOf + key)
@@ -217,6 +228,7 @@ func (tr *trash) dropPlace(t *rows, p place) (done bool) {
 		t.delete(folders + folder)
 	}
 	t.delete(placesOf + string(p.Holder) + "/" + p.Path)
+	t.delete(folderSeen + p.Path)
 	t.delete(places + p.Path)
 	return true
 }

@@ -46,6 +46,10 @@ func TestUpstreamContract(t *testing.T) {
 					t.Errorf("the container: %s %v\n%s", answer.Status, answer.Header, listing)
 				}
 			}
+			s.is("", whole.RemoveAll(t.Context(), "vault/s/"))
+			s.Refresh()
+			servesNoFiles(s)
+			s.Refresh()
 			s.is("", whole.RemoveAll(t.Context(), "vault/"))
 			hasAnOutage(s)
 			s.equal(len(must(whole.ListAll(t.Context(), "vault/"))), 0)

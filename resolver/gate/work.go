@@ -17,6 +17,7 @@ const (
 	workJournal work = "journal" // append an act to the journal: its text
 	workReceipt work = "receipt" // sign the last receipt of a grant that a replay has ended: its name
 	workErase   work = "erase"   // finish the erase of a customer: her passport
+	workOrphans work = "orphans" // delete an erased customer's orphans: origin.customer, and after a replay " " + origin.period
 	workWipe    work = "wipe"    // overwrite what deleted rows have left in the store's file: none
 )
 

@@ -94,6 +94,13 @@ type Blobs interface {
 	Delete(ctx context.Context, name string) error
 }
 
+// Lister is a Blobs that can list its blobs. Without it, a gate cannot find blobs that no row names.
+type Lister interface {
+	// List calls fn for each blob in any order, and returns fn's first error as it is. It may miss a blob that is put
+	// or deleted meanwhile. It skips all that is no blob.
+	List(ctx context.Context, fn func(name string) error) error
+}
+
 // CheckKey accepts any 1 to MaxKey bytes.
 func CheckKey(key string) error {
 	if len(key) == 0 || len(key) > MaxKey {

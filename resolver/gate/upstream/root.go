@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"strings"
 )
 
 var (
@@ -47,6 +48,23 @@ func (v *Vault) root(ctx context.Context) error {
 		return unexpected(http.MethodHead, status)
 	}
 	return nil
+}
+
+// HasFolder reports whether a folder exists. It needs no rights above that folder. A plain HTTP store has no folders.
+func (v *Vault) HasFolder(ctx context.Context, dir string) (bool, error) {
+	dir = strings.TrimSuffix(dir, "/") + "/"
+	if err := CheckPath(dir); err != nil {
+		return false, err
+	}
+	f, err := v.open(ctx, dir, false)
+	if err != nil || f.dav {
+		return f.dav, err
+	}
+	status, err := v.status(ctx, request{method: http.MethodHead, path: dir})
+	if err == nil && failure(status) {
+		err = unexpected(http.MethodHead, status)
+	}
+	return done(status), err
 }
 
 // lookAt returns the WebDAV request for the properties of one file or folder.

@@ -36,6 +36,7 @@ const (
 	pathBlock       = "/v1/block"
 	pathRemoveFile  = "/v1/files/remove"
 	pathDamaged     = "/v1/files/damaged" // answers with an array of gate.DamagedFile
+	pathOrphans     = "/v1/files/orphans"
 	pathUpgrade     = "/v1/upgrade"
 	pathBackup      = "/v1/backup"
 )
@@ -102,6 +103,7 @@ func adminHandler(g *gate.Gate) http.Handler {
 		}
 		return addedPlace{c.Passport, c.ID, p.Path, p.Folder, p.Warning}, err
 	})
+	reply(pathOrphans, func(ctx context.Context, c call) (any, error) { return g.Orphans(ctx, c.Passport) })
 	change(pathRemovePlace, func(ctx context.Context, c call) error { return g.RemovePlace(ctx, c.Path) })
 	change(pathBlock, func(ctx context.Context, c call) error { return g.Block(ctx, c.Passport, c.Blocked) })
 	change(pathRemoveFile, func(ctx context.Context, c call) error { return g.RemoveFile(ctx, c.Path) })
@@ -163,7 +165,7 @@ func findCustomers(ctx context.Context, cs *gate.Customers, c call) (all []gate.
 		if one.Since.Format("2006-01") > c.Month { // a bill by plan must not have her yet
 			return nil
 		}
-		one.Months = []gate.Usage{usageIn(one, c.Month)}
+		one.Months, one.Status = []gate.Usage{usageIn(one, c.Month)}, one.StatusIn(c.Month)
 		all = append(all, one)
 		return nil
 	})

@@ -106,7 +106,8 @@ the backup knows of a journal that is missing, all grants are paused until their
 them. Accesses since the backup are forgotten, so the frequencies of grants count anew.
 
 --migrate moves a single gate to other stores. Make the backup while the gate runs with --read-only,
-and leave it so until it starts on the new stores, with the same journal. No write is lost then.`,
+and leave it so until it starts on the new stores, with the same journal. No write is lost then.
+The command refuses a backup that is older than the gate's last write.`,
 		Example: `  dcann gate restore --config gate.yaml vault-2026-07-01.backup
   dcann gate restore --data ./new --replay ./old/revocations vault-2026-07-01.backup`,
 		Args: cli.Exactly("BACKUP"),
@@ -132,7 +133,7 @@ and leave it so until it starts on the new stores, with the same journal. No wri
 			a.Say("WARNING: a journal is missing, so %d grants are paused until their holders confirm them; "+
 				"its deletions, removals and blocks are undone", done.Paused)
 		}
-		if done.Damaged > 0 {
+		if done.Damaged > 0 || done.Customers == 0 {
 			a.Say("%s", verdict(done))
 		}
 		if !done.Files && r.stores.upstream == "" {
@@ -183,7 +184,7 @@ func (r *role) restore(ctx context.Context, s *server.Settings, path string, rep
 	}
 	defer func() { err = errors.Join(err, to.close()) }()
 	if migrate {
-		return gate.Migrate(ctx, inputs[0], to.rows, to.blobs, inputs[1])
+		return gate.MigrateJournal(ctx, inputs[0], to.rows, to.blobs, r.revocationsPath(s))
 	}
 	return gate.Restore(ctx, inputs[0], to.rows, to.blobs, inputs[1:]...)
 }

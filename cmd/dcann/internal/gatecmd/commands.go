@@ -172,9 +172,9 @@ of the place, a slash, and the name of the file. Backups that have the file keep
 	}, func(ctx context.Context, o *operator, args []string) error {
 		return o.change(ctx, pathRemoveFile, call{Path: args[0]}, "removed %s", args[0])
 	})
-	c := cli.Group("file", "list damaged files, and remove a customer's file",
+	c := cli.Group("file", "list damaged and orphaned files, and remove a customer's file",
 		"A disk may damage a file. A provider may have to remove one, for example by an order of a court.",
-		newDamagedCommand(a), remove)
+		newDamagedCommand(a), newOrphansCommand(a), remove)
 	c.Example = remove.Example
 	return c
 }

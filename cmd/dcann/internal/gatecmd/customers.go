@@ -60,7 +60,8 @@ var customerColumns = []string{"passport", "label", "plan", "status", "since", "
 
 func customerCells(c gate.Customer, u gate.Usage) []string {
 	n := func(v int64) string { return strconv.FormatInt(v, 10) }
-	return []string{string(c.Passport), c.Label, c.Plan, c.Status, date(c.Since), unlessZero(c.QuotaBytes), unlessZero(c.QuotaFiles),
+	return []string{string(c.Passport), c.Label, c.Plan, c.StatusIn(u.Month), date(c.Since),
+		unlessZero(c.QuotaBytes), unlessZero(c.QuotaFiles),
 		n(c.Places), n(c.Grants), n(c.Files), n(c.Bytes), n(c.DeletedBytes), u.Month, n(u.Peak), n(u.Sent), n(u.Received)}
 }
 
@@ -97,7 +98,8 @@ most that the gate has kept, with deleted versions, and the bytes that it has se
 The traffic of other gates on the same store is up to a minute old. With --upstream, the gate knows
 only the traffic. -o csv and -o json give exact numbers.
 
-It leaves out those who became customers after that month.`,
+The list leaves out customers who joined after that month. The status is "left" if a customer moved
+away or closed her passport before that month. To find out, the gate looks up each customer's passport.`,
 		Example:     "  dcann gate customer list --config gate.yaml --month 2026-07 -o csv > july.csv",
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{cli.PrintsCSV: "yes"},
@@ -110,12 +112,16 @@ It leaves out those who became customers after that month.`,
 		if err := o.longCall(ctx, pathCustomers, in, &all); err != nil {
 			return err
 		}
+		if i := slices.IndexFunc(all, func(c gate.Customer) bool { return c.Unchecked }); i >= 0 {
+			a.Say("WARNING: the gate could not look up some passports, such as %s. Those customers may have left: "+
+				"run the command again before you bill them", all[i].Passport)
+		}
 		csv := [][]string{customerColumns}
 		text := [][]string{{"PASSPORT", "LABEL", "PLAN", "STATUS", "KEPT", "DELETED", "PEAK " + in.Month, "SENT", "RECEIVED"}}
 		for _, c := range all {
 			u := usageIn(c, in.Month)
 			csv = append(csv, customerCells(c, u))
-			text = append(text, append([]string{string(c.Passport), c.Label, c.Plan, c.Status},
+			text = append(text, append([]string{string(c.Passport), c.Label, c.Plan, describeStatus(c)},
 				byteCounts(c.Bytes, c.DeletedBytes, u.Peak, u.Sent, u.Received)...))
 		}
 		if a.Output == "csv" {
@@ -123,6 +129,15 @@ It leaves out those who became customers after that month.`,
 		}
 		return a.Show(all, func(w io.Writer) { cli.PrintTable(w, text) })
 	})
+}
+
+// describeStatus adds the day on which a customer has left.
+func describeStatus(c gate.Customer) string {
+	word := map[string]string{"active": " until ", "left": " on "}[c.Status]
+	if last := len(c.Away) - 1; word != "" && last >= 0 && c.Away[last].To.IsZero() && !c.Away[last].From.IsZero() {
+		return c.Status + word + date(c.Away[last].From)
+	}
+	return c.Status
 }
 
 func byteCounts(sizes ...int64) (cells []string) {
@@ -161,7 +176,7 @@ func showCustomer(a *cli.Session, c gate.Customer) error {
 	}
 	return a.Show(c, func(w io.Writer) {
 		cli.PrintNamed(w, 10, slices.DeleteFunc([][]string{{"passport", string(c.Passport)}, {"in the log", c.Alias}, {"label", c.Label},
-			{"plan", c.Plan}, {"status", c.Status}, {"since", date(c.Since)},
+			{"plan", c.Plan}, {"status", describeStatus(c)}, {"since", date(c.Since)},
 			{"quota", describeQuota(c.Profile)}, {"keeps", describeData(c)},
 		}, func(row []string) bool { return row[1] == "" }))
 		fmt.Fprintln(w)
@@ -201,6 +216,9 @@ func confirmFlag(a *cli.Session, c *cobra.Command) func(ctx context.Context, of 
 	c.Flags().BoolVarP(&prompt.Yes, "yes", "y", false, "do not ask: needed without a terminal")
 	return func(ctx context.Context, of gate.Customer, question string) error {
 		lines := []string{fmt.Sprintf("%s %q has %s", of.Passport, of.Label, describeData(of))}
+		if of.Status == "" {
+			lines = []string{fmt.Sprintf("the store has no customer %s, but orphaned files of hers remain: %d", of.Passport, of.Files)}
+		}
 		if of.Places > 0 && of.Files == 0 {
 			lines = append(lines, "files at an upstream are not counted")
 		}
@@ -217,7 +235,8 @@ func newPurgeCommand(a *cli.Session) *cobra.Command {
 		Use:   "purge PASSPORT",
 		Short: "remove a customer's deleted and overwritten versions now, at her request",
 		Long: `A gate keeps what a customer deletes or overwrites for four days, and that can fill her quota. This
-removes it at once, so that she can no longer bring it back. Her current files stay.
+removes it at once, so that she can no longer bring it back. Her current files stay. A restore with
+the journal purges the same versions again.
 
 Check by your own means that the request is hers. Her device cannot purge, because a thief who has
 it could then destroy her data for good.`,
@@ -251,6 +270,7 @@ func newEraseCommand(a *cli.Session) *cobra.Command {
 		Long: `Revokes the customer's grants, and removes her places, files, deleted versions, grants, receipts, label
 and usage. With --upstream, it deletes her folders there. Nothing can be brought back, so save her
 usage for your last bill first. A restore that has the gate's journal erases her again.
+The command also deletes her orphaned files: see dcann gate file orphans.
 
 With several gates, run it at each: every gate has its own cache of passports. It can be repeated.`,
 	}
@@ -259,6 +279,13 @@ With several gates, run it at each: every gate has its own cache of passports. I
 		var found []gate.Customer
 		if err := o.call(ctx, pathCustomers, call{Passport: id}, &found); err != nil {
 			return err
+		}
+		if len(found) == 0 {
+			var hers []gate.Orphan
+			_ = o.longCall(ctx, pathOrphans, call{Passport: id}, &hers) // the erase reports a failure to list
+			if len(hers) > 0 {
+				found = []gate.Customer{{Passport: id, Files: int64(len(hers))}}
+			}
 		}
 		if len(found) > 0 {
 			if err := confirm(ctx, found[0], "Erase this customer for good?"); err != nil {
@@ -269,6 +296,7 @@ With several gates, run it at each: every gate has its own cache of passports. I
 		if err := o.longCall(ctx, pathErase, call{Passport: id}, &done); err != nil {
 			return fmt.Errorf("the erase has not finished, so run it again: %w", err)
 		}
+		o.warnOfOrphans(ctx)
 		if !done.Known {
 			a.Say("WARNING: unless you have erased her before, or at another gate, this is the wrong passport: " +
 				`find hers with "dcann gate customer list"`)

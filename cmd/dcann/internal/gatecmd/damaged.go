@@ -30,6 +30,9 @@ The gate checks it again within an hour. With --upstream, the gate knows of no d
 		if err := o.longCall(ctx, pathDamaged, call{Scrub: *scrub}, &all); err != nil {
 			return err
 		}
+		if *scrub {
+			o.warnOfOrphans(ctx)
+		}
 		return a.Show(all, func(w io.Writer) {
 			if len(all) == 0 {
 				a.Say("the gate knows of no damaged file")

@@ -72,7 +72,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 		Trust: env.Registries.Trust, Resolver: env.Registries.Options, Outage: r.outage,
 		Invitations: r.invitations, Price: r.price, Terms: r.terms,
 		Limits: r.limits, NoNotices: r.noNotices, NoticeTransport: guarded,
-		KeepGrants: r.keepGrants, ReadOnly: r.readOnly,
+		KeepGrants: r.keepGrants, ReadOnly: r.readOnly, AcceptLoss: r.acceptLoss.at,
 		TrustedProxies: env.Service.TrustedProxies, LimitLoopback: env.Service.LimitLoopback,
 		Log: env.Log, OnAnswer: m.count,
 		HasRoom: func() bool {

@@ -2,6 +2,7 @@ package gatecmd
 
 import (
 	"cmp"
+	"errors"
 	"path/filepath"
 	"strings"
 	"time"
@@ -29,6 +30,7 @@ type role struct {
 	readOnly    bool
 	keepGrants  time.Duration
 	minFree     uint64
+	acceptLoss  timeFlag
 	outage      time.Duration
 }
 
@@ -47,7 +49,28 @@ func (r *role) Add(s *server.Settings) {
 	f.BoolVar(&r.readOnly, "read-only", false, "take no writes, while you move to another store: holders can still read and revoke")
 	f.DurationVar(&r.keepGrants, "keep-grants", 0,
 		"remove a grant and its receipts this long after its expiry, such as 8760h for a year (default: keep them for good)")
+	f.Var(&r.acceptLoss, "accept-loss",
+		"serve although the stores lack data from before this time, such as 2026-07-01T12:00:00Z; the gate's error gives the value")
 	process.Mark(f, process.IsPath, "revocations")
+}
+
+// timeFlag is a time by RFC 3339, or empty.
+type timeFlag struct{ at time.Time }
+
+func (*timeFlag) Type() string { return "time" }
+
+func (f *timeFlag) String() string {
+	if f.at.IsZero() {
+		return ""
+	}
+	return f.at.Format(time.RFC3339)
+}
+
+func (f *timeFlag) Set(text string) (err error) {
+	if f.at, err = time.Parse(time.RFC3339, text); err != nil && text != "" || f.at.After(time.Now()) {
+		return errors.New("expected a time that has passed, such as 2026-07-01T12:00:00Z")
+	}
+	return nil
 }
 
 func (r *role) addLimits(f *pflag.FlagSet) {

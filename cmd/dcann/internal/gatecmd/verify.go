@@ -21,6 +21,9 @@ func verify(ctx context.Context, backup io.Reader) (gate.Restored, error) {
 
 // verdict says what the check of a whole backup has found.
 func verdict(r gate.Restored) string {
+	if r.Customers == 0 {
+		return "WARNING: the backup has no customers. If you have some, keep your earlier backups, and check that the gate's disk is mounted"
+	}
 	if r.Damaged == 0 {
 		return "verified"
 	}
@@ -59,5 +62,6 @@ func ShowBackup(ctx context.Context, a *cli.Session, backup io.Reader) error {
 		return err
 	}
 	return a.Show(map[string]any{"kind": "gate", "provider": got.Provider, "created": got.Time, "files": got.Files,
-		"damaged": got.Damaged}, func(w io.Writer) { _ = cli.PrintLine(w, "a gate's %s, %s", describe(got), verdict(got)) })
+		"damaged": got.Damaged, "customers": got.Customers},
+		func(w io.Writer) { _ = cli.PrintLine(w, "a gate's %s, %s", describe(got), verdict(got)) })
 }

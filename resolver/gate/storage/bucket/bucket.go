@@ -178,6 +178,22 @@ func (s *Store) Delete(ctx context.Context, name string) error {
 	return err
 }
 
+// List implements storage.Lister. It leaves out what lies below a longer prefix.
+func (s *Store) List(ctx context.Context, fn func(name string) error) error {
+	prefix := strings.TrimPrefix(s.prefix+"/", "/")
+	for object := range s.client.ListObjectsIter(ctx, s.bucket, minio.ListObjectsOptions{Prefix: prefix}) {
+		if object.Err != nil {
+			return describe("list", "names", object.Err)
+		}
+		if name := strings.TrimPrefix(object.Key, prefix); storage.CheckName(name) == nil {
+			if err := fn(name); err != nil {
+				return err
+			}
+		}
+	}
+	return ctx.Err() // the listing ends without an error when ctx does
+}
+
 // Close closes the idle connections.
 func (s *Store) Close() error {
 	s.transport.CloseIdleConnections()

@@ -247,6 +247,41 @@ func (s *Store) Delete(_ context.Context, name string) error {
 	return nil
 }
 
+// List implements storage.Lister.
+func (s *Store) List(ctx context.Context, fn func(name string) error) error {
+	for first := range strings.SplitSeq(alphabet, "") {
+		if err := s.listFolder(ctx, first, fn); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Store) listFolder(ctx context.Context, first string, fn func(name string) error) error {
+	folder, err := s.folders[first].Open(".")
+	if err != nil {
+		return fmt.Errorf("list blobs: %w", err)
+	}
+	defer folder.Close()
+	for ctx.Err() == nil {
+		names, err := folder.Readdirnames(1000)
+		if err == io.EOF {
+			return nil
+		} else if err != nil {
+			return fmt.Errorf("list blobs: %w", err)
+		}
+		for _, name := range names {
+			if storage.CheckName(name) != nil || name[:1] != first {
+				continue
+			}
+			if err := fn(name); err != nil {
+				return err
+			}
+		}
+	}
+	return ctx.Err()
+}
+
 // Close releases the directory.
 func (s *Store) Close() (err error) {
 	for _, folder := range s.folders {

@@ -1,0 +1,64 @@
+package gatecmd
+
+import (
+	"context"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/resolver/gate"
+)
+
+func newOrphansCommand(a *cli.Session) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "orphans",
+		Short: "list the stored files that the gate's store does not know",
+		Long: `After a restore or a failover, the bucket or DATA/files can have files that the store has forgotten.
+With --upstream, they are folders. Such an orphan may be a customer's only copy, so the gate keeps it.
+
+Erasing a customer deletes her traceable orphans. An untraceable orphan was stored by an earlier
+release or by another program: look at its content, and return or delete it yourself.`,
+		Example: "  dcann gate file orphans --config gate.yaml",
+		Args:    cli.Exactly(),
+	}
+	passport := c.Flags().String("passport", "", "only the orphans of this passport")
+	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) (err error) {
+		var in call
+		if c.Flags().Changed("passport") {
+			if in.Passport, err = cli.ParseID(*passport); err != nil {
+				return err
+			}
+		}
+		var all []gate.Orphan
+		if err := o.longCall(ctx, pathOrphans, in, &all); err != nil {
+			return err
+		}
+		return a.Show(all, func(w io.Writer) {
+			if len(all) == 0 {
+				a.Say("the gate has found no orphaned file")
+			}
+			for _, f := range all {
+				_ = cli.PrintLine(w, "%s  %s", f.Name, map[bool]string{true: "traceable", false: "untraceable"}[f.Traceable])
+			}
+		})
+	})
+}
+
+// warnOfOrphans says how many orphans the gate keeps, if it has any.
+func (o *operator) warnOfOrphans(ctx context.Context) {
+	var all []gate.Orphan
+	if err := o.longCall(ctx, pathOrphans, call{}, &all); err != nil {
+		o.Say("WARNING: the gate could not search for orphaned files: %v", err)
+	}
+	untraceable := 0
+	for _, f := range all {
+		if !f.Traceable {
+			untraceable++
+		}
+	}
+	if len(all) > 0 {
+		o.Say(`WARNING: the gate keeps orphaned files: %d, of which %d cannot be traced to a customer. `+
+			`"dcann gate file orphans" lists them`, len(all), untraceable)
+	}
+}

@@ -1,0 +1,138 @@
+package gate
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// This file keeps a gate from starting on other stores than it had (DESIGN 7). It compares data and not addresses, so a
+// provider can move a store. folders.go checks an upstream while the gate runs.
+
+// claimStore checks that the store is this gate's, and initialises an empty store. It returns the gate's row, and the
+// identity that was last stored, which may be zero. It writes nothing to a store that it refuses, so a restore can fill that.
+func claimStore(ctx context.Context, s store, c Config, seen seenFile) (own gateRow, last identity, _ error) {
+	if err := checkNewStore(ctx, s, c); err != nil {
+		return own, last, err
+	}
+	err := s.update(ctx, keyGate, func(t *rows) error {
+		own = gateRow{Format: formatFirst, Provider: c.Provider}
+		t.get(keyGate, &own)
+		if err := checkStoreRow(own, c, seen); err != nil {
+			return err
+		}
+		if own.Secret == nil {
+			own.Secret = []byte(rand.Text() + rand.Text())
+			t.put(keyGate, own)
+		}
+		if c.AcceptLoss.Unix() > t.acceptedLoss() {
+			t.put(keyLoss, c.AcceptLoss.Unix())
+		}
+		t.get(keyIdentity, &last)
+		return nil
+	})
+	return own, last, err
+}
+
+func checkStoreRow(own gateRow, c Config, seen seenFile) error {
+	if err := checkFormat("the gate's store", own.Format, formatShapes); err != nil {
+		return err
+	}
+	switch {
+	case own.Provider != c.Provider:
+		return fmt.Errorf("the gate's store belongs to the provider %s, not to %s: check the settings provider, data and store",
+			own.Provider, c.Provider)
+	case own.Restoring:
+		return errors.New("the restore into the gate's store did not finish: restore again")
+	case !seen.missingFrom(own) || seen.written/1e6 <= c.AcceptLoss.Unix():
+		return nil
+	case own.Secret == nil && own.Restored != 0 && own.Migrated == 0: // the first start after a restore
+		return nil
+	case own.unused():
+		return wrongStore(c.Resolver.Now(), "the store is empty, but the gate with the journal %s had customers. "+findStore, c.Revocations)
+	}
+	return wrongStore(c.Resolver.Now(), "the gate with the journal %s last ran on another store, and this one lacks its latest writes. "+
+		findStore, c.Revocations)
+}
+
+const findStore = `Mount the data disk, correct the setting data or store, or run "dcann gate restore" with the newest backup`
+
+// maxProbes bounds the blobs that a start looks at.
+const maxProbes = 100
+
+// checkNewStore refuses an empty store beside blobs of this provider. That finds a missing disk which has the journal too.
+func checkNewStore(ctx context.Context, s store, c Config) error {
+	lister, ok := c.Blobs.(storage.Lister)
+	if used, err := s.read(ctx, keyGate, new(anyValue)); used || err != nil || !ok || !c.AcceptLoss.IsZero() {
+		return err
+	}
+	probes := 0
+	return unlessEnough(lister.List(ctx, func(name string) error {
+		if (origin{provider: c.Provider}).made(name) {
+			return wrongStore(c.Resolver.Now(), "the store is empty, but the bucket or the files directory has this gate's files. "+findStore)
+		}
+		if probes++; probes == maxProbes {
+			return errEnough
+		}
+		return nil
+	}))
+}
+
+// checkFiles refuses a directory, a bucket or an upstream that would hide all files of the store. Single missing files
+// are damage, which stops no gate.
+func checkFiles(ctx context.Context, s store, c Config) error {
+	now := c.Resolver.Now()
+	if folders, err := s.knownFolders(ctx); err != nil {
+		return err
+	} else if len(folders) > 0 && c.Upstream == nil {
+		return wrongStore(now, "the customers' files are at an upstream, but the setting upstream is empty. Set it again")
+	}
+	var verdict error
+	err := sampleFiles(ctx, s, func(f file) error {
+		if c.Blobs == nil {
+			return wrongStore(now, "the gate has files in its directory or bucket, and the setting upstream would hide them. Remove that setting")
+		}
+		content, err := c.Blobs.Open(ctx, f.Blob)
+		switch {
+		case errors.Is(err, storage.ErrNotFound):
+			verdict = wrongStore(now, "the customers' files are not in the bucket or the files directory. "+
+				"Mount their disk, correct the setting bucket or data, or copy the files there")
+			return nil
+		case errors.Is(err, storage.ErrUnavailable):
+			return err
+		case err == nil:
+			_ = content.Close() // nothing was read
+		}
+		verdict = nil
+		return errEnough
+	})
+	if err != nil {
+		return err
+	}
+	return verdict
+}
+
+// sampleFiles calls fn for the first files of the store, and then for one of each page, so that the sample has several
+// customers. It leaves out files that are known to be damaged, or whose loss the provider has accepted.
+func sampleFiles(ctx context.Context, s store, fn func(file) error) error {
+	var accepted int64
+	if _, err := s.read(ctx, keyLoss, &accepted); err != nil {
+		return err
+	}
+	passed, probes := 0, 0
+	return unlessEnough(eachReadable(ctx, s, files, func(route string, f file) error {
+		if passed++; f.Modified <= accepted || storage.CheckName(f.Blob) != nil || probes >= maxProbes/2 && passed%page != 0 {
+			return nil
+		}
+		if damaged, err := s.read(ctx, marks+files+route, new(anyValue)); damaged || err != nil {
+			return err
+		}
+		if probes++; probes > maxProbes {
+			return errEnough
+		}
+		return fn(f)
+	}))
+}

@@ -1,0 +1,130 @@
+package gate
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dcann/dcann/registry"
+)
+
+// Absence is a time in which a customer had left: she had no place here, her passport named none of her places, or it was closed.
+type Absence struct {
+	From time.Time `json:"from"`
+	To   time.Time `json:"to,omitzero"` // zero unless she has come back
+}
+
+// maxAbsences is how many of a customer's latest absences the store keeps.
+const maxAbsences = 24
+
+func (c customerRow) away() bool { return len(c.Away) > 0 && c.Away[len(c.Away)-1][1] == 0 }
+
+// noteAway notes that a customer has left at a time, or has come back, unless her row says so already.
+func (t *rows) noteAway(holder registry.ID, away bool, at time.Time) {
+	c := t.customer(holder)
+	switch last := len(c.Away) - 1; {
+	case c.away() == away:
+		return
+	case away:
+		c.Away = append(c.Away[max(0, len(c.Away)+1-maxAbsences):], [2]int64{at.Unix(), 0})
+	default:
+		c.Away[last][1] = max(at.Unix(), c.Away[last][0])
+	}
+	t.put(customerOf+string(holder), c)
+}
+
+// notePlaceGone notes that a customer has left, if that was her last place.
+func (t *rows) notePlaceGone(holder registry.ID, at time.Time) {
+	if t.account(holder).Live.Places == 0 {
+		t.noteAway(holder, true, at)
+	}
+}
+
+// absences returns the times in which a customer had left. An earlier release did not note when her last place went. That
+// counts as the start of her last month with any usage.
+func (c customerRow) absences(a account, months []Usage) (all []Absence) {
+	for _, span := range c.Away {
+		all = append(all, Absence{timeOrZero(span[0]), timeOrZero(span[1])})
+	}
+	if a.Live.Places > 0 || c.away() {
+		return all
+	}
+	from := c.Since / 1e6
+	if len(months) > 0 {
+		last, _ := time.Parse(monthLayout, months[len(months)-1].Month)
+		from = max(from, last.Unix())
+	}
+	return append(all, Absence{From: timeOrZero(from)})
+}
+
+// findDepartures resolves the customers who have places. A holder can close her passport or move a strand without a word to
+// this gate. It returns the passports that could not be proved, whose customers stay as they are.
+func findDepartures(ctx context.Context, s store, ps *parties) (unchecked *sync.Map, _ error) {
+	var lookups errgroup.Group
+	var unreachable sync.Map // of countries
+	unchecked = new(sync.Map)
+	lookups.SetLimit(16)
+	err := each(ctx, s, accounts, func(key string, a account) error {
+		id := registry.ID(key)
+		if a.Live.Places == 0 || a.Erasing {
+			return nil
+		}
+		if _, skip := unreachable.Load(id.Country()); skip {
+			unchecked.Store(id, true)
+			return nil
+		}
+		lookups.Go(func() error {
+			holder := ps.findPatiently(ctx, id)
+			if holder.Record != nil || holder.closed {
+				return noteRecord(ctx, s, holder, ps.now())
+			}
+			if holder.Unproved != nil {
+				unchecked.Store(id, true)
+			}
+			if holder.unreachable() {
+				unreachable.Store(id.Country(), true)
+			}
+			return nil
+		})
+		return nil
+	})
+	return unchecked, errors.Join(err, lookups.Wait())
+}
+
+// findPatiently asks a registry up to three times, because many lookups can meet its rate limit.
+func (ps *parties) findPatiently(ctx context.Context, id registry.ID) *party {
+	for try := 1; ; try++ {
+		p := ps.find(ctx, id, true)
+		if !p.unreachable() || try == 3 || !sleep(ctx, min(p.Unproved.RetryAfter, 3*time.Second)) {
+			return p
+		}
+	}
+}
+
+// noteRecord notes whether a customer's proved record still leads to this vault. A place without a strand yet counts as in use.
+func noteRecord(ctx context.Context, s store, holder *party, now time.Time) error {
+	var away, changed bool
+	at := holder.updated
+	if at.Unix() <= 0 { // an erased passport has no history
+		at = now
+	}
+	judge := func(t *rows) error {
+		away = holder.closed || !slices.ContainsFunc(t.placesOf(holder.id), func(p place) bool {
+			return p.Deleted == "" && (len(p.Strands) == 0 || p.Created > at.Unix() || p.inRecord(holder.Record) != nil)
+		})
+		a := t.account(holder.id)
+		changed = a.Live.Places > 0 && holder.seq >= a.Seq && away != t.customer(holder.id).away()
+		if changed && t.tx != nil {
+			t.noteAway(holder.id, away, at)
+		}
+		return nil
+	}
+	if err := s.view(ctx, judge); err != nil || !changed { // a damaged place must not stop the bill of the others
+		return ctx.Err()
+	}
+	return s.update(ctx, holder.id, judge)
+}

@@ -1,0 +1,132 @@
+package gate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/upstream"
+)
+
+// upstreamFolders tells an upstream without its disk from an upstream without files. The store notes each place whose
+// folder the gate has seen. An upstream that has none of those folders is not the one that the gate had.
+type upstreamFolders struct {
+	vault *upstream.Vault
+	store store
+	now   func() time.Time
+}
+
+// maxFolders bounds the folders that one check asks for. It usually ends at the first.
+const maxFolders = 16
+
+// knownFolders returns some folders that the upstream should have.
+func (s store) knownFolders(ctx context.Context) (some []string, _ error) {
+	err := s.view(ctx, func(t *rows) error {
+		accepted := t.acceptedLoss()
+		for after := ""; len(some) < maxFolders; {
+			next := scan[int64](t, folderSeen, after, maxFolders-len(some))
+			if len(next) == 0 {
+				break
+			}
+			for _, e := range next {
+				// An earlier release deletes a place, and leaves this row.
+				if after = e.key; e.value > accepted && t.get(places+e.key, new(anyValue)) {
+					some = append(some, t.folder(e.key))
+				}
+			}
+		}
+		return nil
+	})
+	return some, err
+}
+
+// verify returns ErrWrongStore if the upstream has lost the folders. Call it before a write, and before the gate believes
+// that something is absent.
+func (u upstreamFolders) verify(ctx context.Context) error {
+	for {
+		known, err := u.store.knownFolders(ctx)
+		if err != nil || len(known) == 0 {
+			return err
+		}
+		for _, folder := range known {
+			if found, err := u.vault.HasFolder(ctx, folder); found || err != nil {
+				return failed(err)
+			}
+		}
+		if still, err := u.store.knownFolders(ctx); err != nil {
+			return err
+		} else if slices.Equal(still, known) { // or else a place was deleted meanwhile
+			return failed(wrongStore(u.now(), lostFolders))
+		}
+	}
+}
+
+const lostFolders = "the upstream lacks the customers' folders. Mount its disk, or correct the setting upstream"
+
+// note brings the row of a place up to date, unless that already says what the caller expects. It ignores failures: the
+// next request tries again.
+func (u upstreamFolders) note(ctx context.Context, at target, expected bool) {
+	var known bool
+	var folder string
+	err := u.store.view(ctx, func(t *rows) error {
+		var seen int64
+		known, folder = t.get(folderSeen+at.path, &seen) && seen > t.acceptedLoss(), t.folder(at.path)
+		return nil
+	})
+	if err != nil || known == expected {
+		return
+	}
+	found, err := u.vault.HasFolder(ctx, folder)
+	if err != nil || found == known {
+		return
+	}
+	_ = u.store.update(ctx, at.holder, func(t *rows) error {
+		if _, live := t.placeOf(at.holder, at.path); !found {
+			t.delete(folderSeen + at.path)
+		} else if live && !t.account(at.holder).Erasing {
+			t.put(folderSeen+at.path, max(u.now().Unix(), t.acceptedLoss()+1))
+		}
+		return nil
+	})
+}
+
+// noteFirst looks for the folders of the first places, which an earlier release has not noted.
+func (u upstreamFolders) noteFirst(ctx context.Context) {
+	var first []entry[place]
+	_ = u.store.view(ctx, func(t *rows) error { first = scan[place](t, places, "", maxFolders); return nil }) // as in note
+	for _, e := range first {
+		u.note(ctx, target{holder: e.value.Holder, path: e.value.Path}, true)
+	}
+}
+
+// Check implements storage.Checker, also for a gate without an upstream.
+func (u upstreamFolders) Check(ctx context.Context) ([]string, error) {
+	if u.vault == nil {
+		return nil, nil
+	}
+	if err := u.vault.Ping(ctx); err != nil {
+		return nil, err
+	}
+	err := u.verify(ctx)
+	if errors.Is(err, ErrWrongStore) {
+		return []string{lostFolders + `. If the folders are lost, see --accept-loss in "dcann gate --help"`}, nil
+	}
+	return nil, err
+}
+
+// failed marks an error of the vault behind the gate. A refusal stays as it is.
+func failed(err error) error {
+	switch refusal, refused := errors.AsType[*grant.Error](err); {
+	case err == nil:
+		return nil
+	case refused:
+		return refusal
+	case errors.Is(err, upstream.ErrPath):
+		return grant.Errorf(vault.Invalid, "this vault cannot keep a file with that name: choose another")
+	}
+	return fmt.Errorf("%w: %w", vault.UpstreamFailed, err)
+}

@@ -1,0 +1,129 @@
+package gate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate/storage"
+)
+
+// Orphan is a blob, or a place's folder at an upstream, that no row names. A restore or a failover leaves orphans of what
+// was stored in the lost time, so an orphan may be somebody's only copy.
+type Orphan struct {
+	Name string `json:"name"` // of the blob, or the path of the folder
+
+	// Traceable says that a gate of this provider has put its customer into the name, so that her erase removes it.
+	Traceable bool `json:"traceable"`
+}
+
+// orphanSet finds orphans, and deletes those of an erased customer.
+type orphanSet struct {
+	store    store
+	blobs    storage.Blobs // nil with an upstream
+	upstream upstreamFolders
+	provider registry.ID
+}
+
+// list calls fn for all that could be an orphan. The error is errors.ErrUnsupported if there is no listing.
+func (o *orphanSet) list(ctx context.Context, fn func(name string)) error {
+	if lister, ok := o.blobs.(storage.Lister); ok {
+		return lister.List(ctx, func(name string) error { fn(name); return nil })
+	} else if o.blobs != nil {
+		return fmt.Errorf("%w: the store of the files cannot list them", errors.ErrUnsupported)
+	}
+	if err := o.upstream.verify(ctx); err != nil {
+		return err
+	}
+	items, err := o.upstream.vault.List(ctx, placePrefix)
+	for _, item := range items {
+		if name, folder := strings.CutSuffix(item.Name, "/"); folder && storage.CheckName(name) == nil {
+			fn(placePrefix + "/" + name)
+		}
+	}
+	return failed(err)
+}
+
+// named returns a test for the blobs and folders that the rows name now. It keeps 8 bytes for each.
+func (o *orphanSet) named(ctx context.Context) (func(name string) bool, error) {
+	var hashes []uint64
+	seed := maphash.MakeSeed()
+	add := func(key string, value []byte) bool {
+		name := path.Base(key) // of scheduled work, such as the blob of an upload under way
+		if v, ok := versionIn(key, value); ok {
+			name = v.File.Blob
+		} else if rest, ok := strings.CutPrefix(key, places+placePrefix+"/"); ok {
+			name, _, _ = strings.Cut(rest, "/")
+		}
+		hashes = append(hashes, maphash.String(seed, name))
+		return true
+	}
+	err := o.store.Snapshot(ctx, func(r storage.Reader) error { // a blob moves between these rows
+		return errors.Join(r.Scan(due, "", add), r.Scan(files, "", add), r.Scan(places, "", add), r.Scan(deletedOf, "", add))
+	})
+	slices.Sort(hashes)
+	return func(name string) bool {
+		_, found := slices.BinarySearch(hashes, maphash.String(seed, path.Base(name)))
+		return found
+	}, err
+}
+
+// find returns the orphans among the names that keep chooses, sorted. It reads the rows after the listing, because a row
+// is written before its blob or folder.
+func (o *orphanSet) find(ctx context.Context, keep func(name string) bool) (found []Orphan, _ error) {
+	var names []string
+	err := o.list(ctx, func(name string) {
+		if keep(path.Base(name)) {
+			names = append(names, name)
+		}
+	})
+	if err != nil || len(names) == 0 {
+		return nil, err
+	}
+	named, err := o.named(ctx)
+	if err != nil {
+		return nil, err
+	}
+	slices.Sort(names)
+	for _, name := range slices.DeleteFunc(names, named) {
+		found = append(found, Orphan{name, origin{provider: o.provider}.made(path.Base(name))})
+	}
+	return found, nil
+}
+
+// of returns the orphans of a passport, or all if that is empty.
+func (o *orphanSet) of(ctx context.Context, passport registry.ID) ([]Orphan, error) {
+	if passport != "" {
+		return o.find(ctx, origin{provider: o.provider, customer: Alias(passport)}.made)
+	}
+	named, err := o.named(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return o.find(ctx, func(name string) bool { return !named(name) })
+}
+
+// erase deletes the orphans of a customer, and reports whether she had any. subject is that of workOrphans.
+func (o *orphanSet) erase(ctx context.Context, subject string) (had bool, _ error) {
+	customer, period, replayed := strings.Cut(subject, " ")
+	if customer == "" || replayed && o.blobs == nil { // a replay never touches an upstream
+		return false, nil
+	}
+	hers, err := o.find(ctx, origin{o.provider, customer, period}.made)
+	if errors.Is(err, errors.ErrUnsupported) {
+		return false, nil
+	}
+	for i := 0; i < len(hers) && err == nil; i++ {
+		if o.blobs != nil {
+			err = o.blobs.Delete(ctx, hers[i].Name)
+		} else {
+			err = failed(o.upstream.vault.RemoveAll(ctx, hers[i].Name))
+		}
+	}
+	return len(hers) > 0, err
+}
