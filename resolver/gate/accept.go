@@ -43,9 +43,9 @@ func (ar *acceptor) accept(ctx context.Context, holder *party, p *place) error {
 			return err
 		}
 		if err := ar.submit(ctx, holder, s.Digest); err != nil {
-			ar.log.Warn("an acceptance was not taken", "country", holder.home, "error", err)
+			ar.log.Warn("the registry did not store the provider's acceptance of a strand", "country", holder.home, "error", err)
 			return &grant.Error{Reason: vault.Unavailable, RetryAfter: 5 * time.Second,
-				Detail: "the disclosure is kept, but the registry has not taken the provider's acceptance: send it again"}
+				Detail: "the vault has stored the strand, but could not confirm it to the registry: try again"}
 		}
 	}
 	return nil
@@ -86,7 +86,7 @@ func (ar *acceptor) registryOf(ctx context.Context, country registry.Country) (*
 		return nil, err
 	}
 	if len(r.Nodes) == 0 {
-		return nil, errors.New("no node of the country is known")
+		return nil, errors.New("the gate knows no registry address for this country: check the settings trust and registry")
 	}
 	transport := cmp.Or(r.Transport, ar.transport)
 	return registryclient.New(strings.Join(r.Nodes, ","), registryclient.Options{Transport: transport})

@@ -58,7 +58,7 @@ func (c *call) body(mediaType string, most int) ([]byte, error) {
 	}
 	text, err := io.ReadAll(io.LimitReader(c.r.Body, int64(most)+1))
 	if err != nil {
-		return nil, grant.Errorf(vault.Invalid, "the body broke off")
+		return nil, grant.Errorf(vault.Invalid, "the connection closed before the request body was complete: send it again")
 	}
 	if len(text) > most {
 		return nil, grant.Errorf(vault.TooLarge, "the body is too large: expected at most %d bytes", most)

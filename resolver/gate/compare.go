@@ -195,7 +195,7 @@ func (gd *guard) wentBack(ctx context.Context, seen []int64, known int64) error 
 		return err
 	}
 	if gd.stamps.forget(seen, own.Restored); first {
-		gd.log.Error("the store has gone back: it counts as restored, and frequencies count anew", "lost_since", time.Unix(from, 0).UTC())
+		gd.log.Error("the store has gone back to an earlier state: recent writes are lost, and the access counts of grants are reset", "lost_since", time.Unix(from, 0).UTC())
 	}
 	return nil
 }
@@ -208,19 +208,19 @@ func (gd *guard) catchUp(ctx context.Context, offset int64, waited bool) error {
 	}
 	short, noted := size < offset, offset > 0
 	if short {
-		offset, gd.trouble = 0, "the journal is older than the store: make a backup now, since older ones lack its lost acts"
+		offset, gd.trouble = 0, "the journal is older than the store: make a backup now, because restoring an earlier one could undo revocations"
 	}
 	changed, err := gd.replay(ctx, gd.own(), gd.journal.after(offset))
 	gd.state.Store(new(*gd.state.Load()))
 	unread, damaged := errors.AsType[*lineError](err)
 	if damaged {
 		gd.trouble = "the journal has a line that cannot be read: make a backup now, and then start with a new journal"
-		gd.log.Error("the journal was replayed without a line", "after_byte", offset, "error", unread)
+		gd.log.Error("the replay has skipped an unreadable line of the journal", "after_byte", offset, "error", unread)
 	} else if err != nil {
 		return err
 	}
 	if changed > 0 {
-		gd.log.Warn("the store lacked acts of the journal, which were replayed", "acts", changed)
+		gd.log.Warn("the gate has replayed journal entries that the store lacked", "acts", changed)
 	}
 	// With stamps, these would be known to be endings that the store never took. Earlier releases left such endings
 	// too, and noted no offset.

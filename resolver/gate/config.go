@@ -145,7 +145,7 @@ func (r readOnly) check() error {
 		return nil
 	}
 	return &grant.Error{Reason: vault.Unavailable, RetryAfter: time.Minute,
-		Detail: "the vault is read-only during maintenance: holders can read and revoke. Try all else again later"}
+		Detail: "the vault is read-only during maintenance: holders can only read and revoke. Try again later"}
 }
 
 // complete checks c, and fills in the defaults.
@@ -160,7 +160,7 @@ func (c *Config) complete() error {
 	case (c.Blobs == nil) == (c.Upstream == nil):
 		return errors.New("a gate needs either Blobs or Upstream")
 	case c.KeepGrants != 0 && c.KeepGrants < day:
-		return fmt.Errorf("grants are kept for %s: expected at least %s, or 0 to keep them for good", c.KeepGrants, day)
+		return fmt.Errorf("KeepGrants is %s: expected at least %s, or 0 to keep them for good", c.KeepGrants, day)
 	case c.Outage < fresh || c.Outage > maxOutage:
 		return fmt.Errorf("outage is %s: expected %s to %s", c.Outage, fresh, maxOutage)
 	}

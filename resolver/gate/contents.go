@@ -43,7 +43,7 @@ type contents interface {
 func cursorOf(r *http.Request) (string, error) {
 	after := r.URL.Query().Get("after")
 	if len(after) > vault.MaxSegment+1 {
-		return "", grant.Errorf(vault.Invalid, "after: expected the value that came with the page before")
+		return "", grant.Errorf(vault.Invalid, "after: expected the value of next from the previous page")
 	}
 	return after, nil
 }
@@ -104,5 +104,5 @@ func failureOf(status int) error {
 	if reason == "" || reason == vault.Unauthorised {
 		return fmt.Errorf("%w: it answered %d", vault.UpstreamFailed, status)
 	}
-	return grant.Errorf(reason, "the vault answers for this file: %s", http.StatusText(status))
+	return grant.Errorf(reason, "the vault's storage refused the request for this file: %s", http.StatusText(status))
 }

@@ -169,7 +169,7 @@ func (cs *Customers) update(ctx context.Context, passport registry.ID, fn func(*
 func (cs *Customers) block(ctx context.Context, passport registry.ID, blocked bool) error {
 	return cs.update(ctx, passport, func(t *rows, a account) error {
 		if a.Erasing {
-			return grant.Errorf(vault.Conflict, "this customer is being erased")
+			return grant.Errorf(vault.Conflict, "this customer is being erased, so her block cannot be changed")
 		}
 		kind := actUnblock
 		if blocked {
@@ -197,7 +197,7 @@ func (cs *Customers) Purge(ctx context.Context, passport registry.ID) error {
 		return cs.trash.purge(ctx, string(passport)+"/"+id, true)
 	})
 	if errors.Is(err, errAwaited) {
-		return grant.Errorf(vault.Conflict, "the store has gone back, and may lack that she has brought a file back: "+
+		return grant.Errorf(vault.Conflict, "the store was rolled back, so a purge could destroy a file that she has undeleted since: "+
 			"replay the missing journal, wait four days, or raise her quota")
 	}
 	return err

@@ -76,7 +76,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		return w.result(h.contents.read(w, c.r, at))
 	case at.folder() || method == http.MethodPost:
 		c.w.Header().Set("Allow", "GET, HEAD")
-		return grant.Errorf(vault.WrongMethod, "a holder writes with PUT and DELETE, to the name of a file")
+		return grant.Errorf(vault.WrongMethod, "a holder cannot make this request: send PUT or DELETE to the URL of a file")
 	case method == http.MethodDelete:
 		return w.result(h.contents.write(w, c.r, at, nil))
 	case who.account.Blocked:

@@ -25,7 +25,7 @@ type decodedRows struct {
 func (d *decodedRows) damaged(key string, err error) {
 	if d != nil && d.log != nil {
 		parts := strings.SplitN(key, "/", 3) // the rest may be the name of a file
-		d.log.Error("a row of the store is damaged, and allows nothing",
+		d.log.Error("a row of the store is damaged: the gate denies all access that depends on it",
 			"row", strings.Join(parts[:min(len(parts), 2)], "/"), "error", err)
 	}
 }

@@ -227,7 +227,7 @@ func (gd *guard) updateOnce(ctx context.Context, fn func(storage.Tx) error) erro
 		return err
 	}
 	if err := gd.journal.append(done.acts...); err != nil {
-		gd.log.Error("an act could not be written to the journal, and is tried again", "error", err)
+		gd.log.Error("the journal could not be written: the gate will retry", "error", err)
 		return nil
 	}
 	gd.mu.Lock()

@@ -35,7 +35,7 @@ func (h *handlers) metadata(c *call) error {
 	_, _ = h.provider.record(c.r.Context()) // follows the endpoint; an inactive provider's gate is still found
 	self := h.provider.identity()
 	if strings.TrimSuffix(c.r.URL.Path, "/")+"/" != vault.WellKnown+self.Base {
-		return grant.Errorf(vault.NotFound, "the issuer here is %s", self.Issuer)
+		return grant.Errorf(vault.NotFound, "this is not the vault's URL: use %s", self.Issuer)
 	}
 	features := h.features
 	if offered, _ := h.format.offersShapes(c.r.Context()); offered { // while the store is down, no deposit works anyway

@@ -30,7 +30,7 @@ func (h *storeHealth) check(ctx context.Context, c Config, now time.Time) []stri
 	defer h.mu.Unlock()
 	if now.Sub(h.at).Abs() >= checkEvery {
 		h.at, h.warnings = now, slices.Concat(
-			checkStore(ctx, c.Rows, c.Log, "the database does not say whether it has standbys"),
+			checkStore(ctx, c.Rows, c.Log, "the gate cannot check the database's replication: its log says why"),
 			checkStore(ctx, c.Blobs, c.Log, "the bucket does not serve: files cannot be read or stored"),
 			checkStore(ctx, h.upstream, c.Log, "the upstream does not serve: files cannot be read or stored"))
 	}

@@ -43,7 +43,7 @@ func openJournal(path string, log *slog.Logger) (*journal, error) {
 	}
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		if err := durable.Create(path, fmt.Appendf(nil, journalHeader, formatFirst, randomName()), 0o600); err != nil {
-			return nil, fmt.Errorf("begin the journal: %w", err)
+			return nil, fmt.Errorf("create the journal: %w", err)
 		}
 	}
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_APPEND, 0)
@@ -71,7 +71,7 @@ func readJournalHeader(r *bufio.Reader) (id string, _ error) {
 	var version int
 	line, _ := r.ReadSlice('\n')
 	if _, err := fmt.Sscanf(string(line), journalHeader, &version, &id); err != nil {
-		return "", errors.New("this is not a gate's file of revocations")
+		return "", errors.New("this is not a gate's file of revocations: check the path of the journal")
 	}
 	return id, checkFormat("the journal", version, formatFirst)
 }

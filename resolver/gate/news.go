@@ -25,7 +25,7 @@ type newsFeed struct {
 // countMarked is the task for a row of uncounted. After a failure the row stays for the next round of countAll.
 func (nf *newsFeed) countMarked(ctx context.Context, key string, _ <-chan struct{}) {
 	if err := nf.count(ctx, key); err != nil && ctx.Err() == nil {
-		nf.log.Error("a change could not be counted, and is tried again", "error", err)
+		nf.log.Error("a file change could not be recorded for its subscribers: the gate will retry", "error", err)
 	}
 	sleep(ctx, noticeGap) // gathers the files of an import
 }
@@ -86,7 +86,7 @@ var newsCursorPattern = regexp.MustCompile(`^([0-9a-f]{14})?(?:\.([0-9a-f]{14})?
 func parseNewsCursor(text string) (newsCursor, error) {
 	m := newsCursorPattern.FindStringSubmatch(text)
 	if m == nil {
-		return newsCursor{}, grant.Errorf(vault.Invalid, "after: expected the value of next in the page before")
+		return newsCursor{}, grant.Errorf(vault.Invalid, "after: expected the value of next from the previous page")
 	}
 	return newsCursor{m[1], m[2], m[3]}, nil
 }

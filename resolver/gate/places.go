@@ -134,7 +134,7 @@ func (ps *placeSet) addDisclosure(t *rows, p *place, holder *party, strand grant
 		kept = append(kept, s)
 	}
 	if p.Strands = kept; len(kept) > maxDisclosures {
-		return grant.Errorf(vault.Quota, "a place may have %d disclosures: earlier ones go after four days", maxDisclosures)
+		return grant.Errorf(vault.Quota, "the vault keeps at most %d versions of a strand's description: edit it again in four days", maxDisclosures)
 	}
 	t.put(places+p.Path, p)
 	return nil

@@ -77,7 +77,7 @@ func (ps *placeSet) each(ctx context.Context, filter PlaceFilter, fn func(PlaceI
 			p.Deleted != "", a.Blocked})
 	})
 	if err == nil && unproved != nil {
-		return grant.Errorf(grant.ReasonOf(unproved), "the list may lack places: %v", unproved)
+		return grant.Errorf(grant.ReasonOf(unproved), "the list may be incomplete, because a passport could not be looked up: %v", unproved)
 	}
 	return err
 }
@@ -108,7 +108,7 @@ func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, folder 
 			}
 		}
 		if t.overlaps(places, folder) || t.overlaps(folders, folder) {
-			return grant.Errorf(vault.Conflict, "another place is at %s, contains it or lies in it", folder)
+			return grant.Errorf(vault.Conflict, "the path %s overlaps with another place: choose another path", folder)
 		}
 		if !registry.ValidPath(folder) { // companies see the path, so it does not spell the name
 			path = mappedPrefix + randomName()
@@ -125,9 +125,9 @@ func checkFolder(folder string) error {
 	switch {
 	case strings.Count(folder, "/") > 3 || vault.CheckStoredName(folder) != nil ||
 		!registry.ValidPath(folder) && upstream.CheckPath(folder) != nil:
-		return grant.Errorf(vault.Invalid, "path %.80q: expected 1 to 4 names of folders, none of only dots", folder)
+		return grant.Errorf(vault.Invalid, "path %.80q: expected 1 to 4 folder names, such as accounts/4711", folder)
 	case folder == placePrefix || first+"/" == vault.PathReserved || first == ".well-known":
-		return grant.Errorf(vault.Conflict, "the gate reserves the path %s", first)
+		return grant.Errorf(vault.Conflict, "the gate reserves the path %s: choose another", first)
 	}
 	return nil
 }
@@ -154,7 +154,7 @@ func (ps *placeSet) removeAt(ctx context.Context, path string) error {
 		return err
 	}
 	if !found {
-		return grant.Errorf(vault.NotFound, "there is no place at %.80q", path)
+		return grant.Errorf(vault.NotFound, `there is no place at %.80q: "dcann gate place list" shows the paths`, path)
 	}
 	if err := ps.provider.requireIdentity(ctx); err != nil { // receipts need the id of the gate's key
 		return err

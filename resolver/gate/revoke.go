@@ -97,7 +97,7 @@ func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, how ending) (
 		if errors.Is(err, storage.ErrFull) {
 			reason = vault.Full
 		}
-		return "", grant.Errorf(reason, "the vault has noted that the grant has ended, but cannot store the receipt now: ask again later")
+		return "", grant.Errorf(reason, "the vault has noted that the grant has ended, but cannot store the receipt now: try again later")
 	}
 	return signed.Ended, err
 }

@@ -75,7 +75,7 @@ func (rt *router) route(c *call) error {
 		return c.take("grants", func(c *call) error { return rt.handlers.deleteGrant(c, name) }, http.MethodDelete)
 	}
 	if wait := rt.requests.Take(c.from, 1, rt.now()); wait > 0 {
-		return &grant.Error{Reason: vault.RateLimited, Detail: "too many requests from this address", RetryAfter: wait}
+		return &grant.Error{Reason: vault.RateLimited, Detail: "too many requests from this address: try again later", RetryAfter: wait}
 	}
 	if rt.readOnly && c.r.Method != http.MethodGet && c.r.Method != http.MethodHead && route != vault.PathToken {
 		return rt.readOnly.check()
@@ -84,7 +84,7 @@ func (rt *router) route(c *call) error {
 	case strings.HasPrefix(c.r.URL.Path, vault.WellKnown):
 		return c.take("metadata", rt.handlers.metadata, http.MethodGet, http.MethodHead)
 	case !below:
-		return grant.Errorf(vault.NotFound, "this vault answers below %s", c.self.Issuer)
+		return grant.Errorf(vault.NotFound, "this URL is outside the vault: its URLs begin with %s", c.self.Issuer)
 	case !strings.HasPrefix(route, vault.PathReserved):
 		return c.take("data", func(c *call) error { return rt.data.serve(c, route) },
 			http.MethodGet, http.MethodHead, http.MethodPut, http.MethodPost, http.MethodDelete)
@@ -124,7 +124,7 @@ func (c *call) take(route string, handle func(*call) error, methods ...string) e
 	}
 	allowed := strings.Join(methods, ", ")
 	c.w.Header().Set("Allow", allowed)
-	return grant.Errorf(vault.WrongMethod, "this route takes %s", allowed)
+	return grant.Errorf(vault.WrongMethod, "this route does not allow that method: use %s", allowed)
 }
 
 func (c *call) preflight() error {
@@ -145,7 +145,7 @@ func (rt *router) refusalOf(c *call, err error) *grant.Error {
 		return &grant.Error{Reason: grant.Reason(kind), Detail: err.Error()}
 	}
 	if c.r.Context().Err() != nil || errors.Is(err, errClientGone) {
-		return grant.Errorf(vault.Invalid, "the request broke off")
+		return grant.Errorf(vault.Invalid, "the connection closed before the request was complete: send it again")
 	}
 	rt.log.Error("a request failed", "route", c.route, "error", err)
 	switch {

@@ -107,7 +107,7 @@ func (t *rows) decode(key string, value []byte, v any) bool {
 		t.decoded.damaged(key, err)
 		row.failClosed()
 	} else if err != nil && t.err == nil {
-		t.err = fmt.Errorf("a row below %.2s is damaged: %w", key, err)
+		t.err = fmt.Errorf("a row of the store with the key prefix %.2s is damaged: %w", key, err)
 	}
 	return t.err == nil
 }

@@ -221,7 +221,7 @@ func (s *stored) put(ctx context.Context, at target, body *upload, given *int64,
 	f.Size, f.Modified, f.SHA256 = body.size, s.now().Unix(), body.hash.Sum(nil)
 	err = s.store.update(ctx, at.holder, func(t *rows) error {
 		if s.now().Sub(began) > day/2 { // well before Sweep deletes the blob
-			return grant.Errorf(vault.Invalid, "the upload took more than twelve hours")
+			return grant.Errorf(vault.Invalid, "the upload took more than twelve hours, and was not stored: send it again")
 		}
 		if _, err := s.admit(t, at, f, check); err != nil {
 			return err

@@ -33,7 +33,7 @@ func parseTokenRequest(c *call, now time.Time) (vault.Scope, *grant.Assertion, e
 	}
 	form, err := url.ParseQuery(strings.TrimSpace(string(body)))
 	if err != nil {
-		return "", nil, grant.Errorf(vault.Invalid, "the body is not a form")
+		return "", nil, grant.Errorf(vault.Invalid, "the request body is malformed: expected application/x-www-form-urlencoded")
 	}
 	for name, values := range form {
 		if len(values) > 1 {

@@ -141,7 +141,7 @@ func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.
 				key, err = verify(tk.parties.atLeast(ctx, a.Client, known.Seq))
 			}
 			if err != nil && !strings.HasPrefix(string(scope), vault.ScopePrefix) {
-				return "", &grant.Error{Reason: vault.RateLimited, Detail: "too many sign-ins from this address", RetryAfter: wait}
+				return "", &grant.Error{Reason: vault.RateLimited, Detail: "too many sign-ins from this address: try again later", RetryAfter: wait}
 			}
 		}
 	}
@@ -156,7 +156,7 @@ func notAuthenticated(err error, scope vault.Scope) error {
 	_, isGrant := bearer{scope: scope}.grant()
 	switch {
 	case isGrant && vault.Temporary(err):
-		return &grant.Error{Reason: vault.Unavailable, Detail: "the client's keys cannot be proved now", RetryAfter: 5 * time.Second}
+		return &grant.Error{Reason: vault.Unavailable, Detail: "the vault cannot verify the client's keys with the registry now: try again later", RetryAfter: 5 * time.Second}
 	case isGrant:
 		return errNotGrantee
 	case errors.Is(err, grant.KeyGone) || grant.ReasonOf(err) == "":

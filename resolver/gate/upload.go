@@ -75,7 +75,7 @@ func (us *uploads) begin(r *http.Request, connection *http.ResponseController, c
 		return nil, grant.Errorf(vault.Invalid, "Content-Type: expected a media type of at most 255 bytes")
 	}
 	if h.Get("Content-Range") != "" || cmp.Or(h.Get("Content-Encoding"), "identity") != "identity" {
-		return nil, grant.Errorf(vault.Invalid, "expected the whole file as it is, without Content-Range or Content-Encoding")
+		return nil, grant.Errorf(vault.Invalid, "partial or encoded uploads are not supported: send the file without Content-Range or Content-Encoding")
 	}
 	if !us.hasRoom() {
 		return nil, errFull
@@ -89,7 +89,7 @@ func (us *uploads) begin(r *http.Request, connection *http.ResponseController, c
 		defer u.mu.Unlock()
 		u.err = cmp.Or(u.err, errClientGone)
 	}
-	if err := u.limit(most, grant.Errorf(vault.TooLarge, "a file may have %d bytes here", most)); err != nil {
+	if err := u.limit(most, grant.Errorf(vault.TooLarge, "the file is too large: this vault's limit is %d bytes", most)); err != nil {
 		return nil, err
 	}
 	u.hash = sha256.New()
@@ -106,7 +106,7 @@ func (us *uploads) begin(r *http.Request, connection *http.ResponseController, c
 		return connection.SetReadDeadline(deadline)
 	}
 	if !us.add(client, 1) {
-		return nil, &grant.Error{Reason: vault.RateLimited, Detail: "this client has too many uploads under way", RetryAfter: time.Second}
+		return nil, &grant.Error{Reason: vault.RateLimited, Detail: "too many uploads at once: wait for one to finish", RetryAfter: time.Second}
 	}
 	return u, nil
 }

@@ -13,7 +13,7 @@ const (
 	partTime  = time.Minute            // for one part
 )
 
-var errClientGone = errors.New("the client has gone")
+var errClientGone = errors.New("the client has disconnected")
 
 // watcher aborts a transfer that is no longer allowed.
 type watcher struct {

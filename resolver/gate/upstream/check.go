@@ -48,7 +48,7 @@ func (v *Vault) Check(ctx context.Context) (findings []Finding) {
 	}
 	last := Finding{Test: "removing a folder"}
 	if err := v.remove(ctx, f.dir); err != nil {
-		last.Err = fmt.Errorf("%s is left: %w", f.dir, err)
+		last.Err = fmt.Errorf("the test folder %s could not be deleted: %w", f.dir, err)
 	}
 	return append(findings, last)
 }
@@ -77,7 +77,7 @@ func (f folder) checkContent(ctx context.Context) (string, error) {
 	defer discard(resp)
 	back, err := io.ReadAll(io.LimitReader(resp.Body, int64(len(content))+1))
 	if err != nil || !bytes.Equal(back, content) {
-		return "", errors.Join(errors.New("a file came back changed"), err)
+		return "", errors.Join(errors.New("the test file was read back with other content"), err)
 	}
 	return habitIf(resp.Header.Get("Content-Encoding") != "", "it labels .gz files as encoded; the gate drops the label"), nil
 }
@@ -88,7 +88,7 @@ func (f folder) checkListing(ctx context.Context) (string, error) {
 	case errors.Is(err, errors.ErrUnsupported):
 		return "it lists no folders, so holders can neither list nor move their files", nil
 	case err == nil && (len(items) != 1 || items[0].Name != "file.gz"):
-		return "", errors.New("a folder with one file is not listed so")
+		return "", errors.New("the listing of the test folder does not show exactly its one file")
 	}
 	return "", err
 }

@@ -58,7 +58,7 @@ func (f folder) kindOf(ctx context.Context, path string) (kind, error) {
 	case status == http.StatusMultiStatus:
 		entries, err := parseMultistatus(io.LimitReader(resp.Body, 1<<20))
 		if err != nil || len(entries) == 0 {
-			return nothing, errors.Join(errors.New("the upstream's answer to PROPFIND describes nothing"), err)
+			return nothing, errors.Join(errors.New("the upstream's answer to PROPFIND is empty or malformed"), err)
 		}
 		if entries[0].folder {
 			return aFolder, nil
@@ -119,7 +119,7 @@ func (v *Vault) describe(ctx context.Context, path string) (*File, error) {
 func (v *Vault) verify(ctx context.Context, path string, size int64) (*File, error) {
 	file, err := v.describe(ctx, path)
 	if err == nil && file.Size != size {
-		return nil, fmt.Errorf("the upstream took %d bytes, and has stored %d: see dcann gate check", size, file.Size)
+		return nil, fmt.Errorf("the upstream was sent %d bytes, but has stored %d: run dcann gate check", size, file.Size)
 	}
 	return file, err
 }

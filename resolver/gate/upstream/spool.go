@@ -36,7 +36,7 @@ func spool(dir string, body io.Reader) (_ io.ReadCloser, size int64, err error) 
 	if errors.Is(err, syscall.ENOSPC) {
 		err = fmt.Errorf("%w: %w", storage.ErrFull, err)
 	}
-	return nil, 0, fmt.Errorf("keep the upload until it is whole: %w", err)
+	return nil, 0, fmt.Errorf("buffer the upload on disk: %w", err)
 }
 
 type spooled struct{ *os.File }

@@ -188,7 +188,7 @@ func (c call) logged(route string) call {
 func answer(w http.ResponseWriter, r *http.Request, do func(context.Context, call, io.Writer) error) {
 	var c call
 	if err := json.UnmarshalRead(io.LimitReader(r.Body, 64<<10), &c, json.RejectUnknownMembers(true)); err != nil {
-		server.Text(w, http.StatusBadRequest, "the gate does not understand this call: use the dcann that runs it: "+err.Error())
+		server.Text(w, http.StatusBadRequest, "the gate does not understand this call: use the same version of dcann as the gate: "+err.Error())
 		return
 	}
 	arguments, _ := json.Marshal(c.logged(r.URL.Path)) // it was decoded from JSON

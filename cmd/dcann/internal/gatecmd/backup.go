@@ -59,7 +59,7 @@ deletions and blocks: a restore takes them from the gate's journal, the file of 
 		}
 		a.Say("%s, %s, %s", describe(got), cli.ByteCount(size), verdict(got))
 		if got.Damaged > 0 { // a timer that saw success would rotate the good backups away
-			return grant.Errorf(vault.Damaged, "the backup has all other files: keep it, and keep your earlier backups too")
+			return grant.Errorf(vault.Damaged, "the backup was written, but some files are damaged: keep it, and keep your earlier backups too")
 		}
 		return nil
 	})
@@ -117,13 +117,13 @@ The command refuses a backup that is older than the gate's last write.`,
 	r := s.Role.(*role)
 	replay := c.Flags().StringArray("replay", nil, "another gate's journal; can be repeated")
 	migrate := c.Flags().Bool("migrate", false,
-		"the gate has been read-only since before the backup, so tell no holder of lost writes")
+		"move to other stores without loss: the gate must have been read-only since before the backup")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if err := cmp.Or(s.Configure(), r.stores.check()); err != nil {
 			return err
 		}
 		if s.Service.Data == "" {
-			return cli.Usagef("expected --config or --data: where the gate will run")
+			return cli.Usagef("the restore needs the gate's data directory: give --config or --data")
 		}
 		done, err := r.restore(c.Context(), s, args[0], *replay, *migrate)
 		if err != nil {
@@ -140,7 +140,7 @@ The command refuses a backup that is older than the gate's last write.`,
 			a.Say("WARNING: the gate can serve files only if its bucket or its directory of files still has them")
 		}
 		if !*migrate {
-			a.Say("frequencies count anew: a company may repeat the accesses that it has made since the backup")
+			a.Say("the access counts of grants are reset: a company may repeat the accesses that it has made since the backup")
 		}
 		return a.Did(done, "restored the %s; later revocations replayed: %d; other acts: %d", describe(done), done.Revoked,
 			done.Replayed)
@@ -156,7 +156,7 @@ func (r *role) restore(ctx context.Context, s *server.Settings, path string, rep
 	}
 	if _, err := os.Stat(r.revocationsPath(s)); migrate && (err != nil || len(replay) > 0) {
 		return gate.Restored{}, cli.Usagef("--migrate takes no --replay, and needs the gate's journal at %s: "+
-			"set revocations to the file that the read-only gate uses, and keep it so", r.revocationsPath(s))
+			"set revocations to the file that the read-only gate uses", r.revocationsPath(s))
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		replay = append(replay, r.revocationsPath(s))
 	}

@@ -136,7 +136,7 @@ func tryRows(ctx context.Context, rows storage.Rows) error {
 			return err
 		}
 		if back, err := tx.Get(key); err != nil || string(back) != key {
-			return cmp.Or(err, errors.New("a row came back changed"))
+			return cmp.Or(err, errors.New("the test row was read back with other content"))
 		}
 		return tx.Delete(key)
 	})
@@ -156,7 +156,7 @@ func tryBlobs(ctx context.Context, blobs storage.Blobs) (err error) {
 	}
 	defer blob.Close()
 	if back, err := io.ReadAll(blob); err != nil || !bytes.Equal(back, content) {
-		return cmp.Or(err, errors.New("a file came back changed"))
+		return cmp.Or(err, errors.New("the test file was read back with other content"))
 	}
 	return nil
 }

@@ -300,7 +300,7 @@ With several gates, run it at each: every gate has its own cache of passports. I
 		if !done.Known {
 			a.Say("WARNING: unless you have erased her before, or at another gate, this is the wrong passport: " +
 				`find hers with "dcann gate customer list"`)
-			return a.Did(done, "nothing was erased: the store has no customer %s; this gate's cache does not have it either", id)
+			return a.Did(done, "nothing was erased: the store has no customer %s. The gate has dropped any cached copy of that passport", id)
 		}
 		return a.Did(done, "erased %s; earlier backups still have her data, so keep the journal while you keep them", id)
 	})

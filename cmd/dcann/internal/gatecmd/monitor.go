@@ -98,7 +98,7 @@ func (m *monitor) look(ctx context.Context, g *gate.Gate, log *slog.Logger) {
 	m.health.Store(h)
 	for _, warning := range h.warnings {
 		if !slices.Contains(old.warnings, warning) {
-			log.Warn("the gate cannot do all its work", "why", warning)
+			log.Warn("the gate is degraded", "why", warning)
 		}
 	}
 }
