@@ -113,7 +113,7 @@ func TestGateBackupAndRestore(t *testing.T) {
 		s.says(cli.ExitRefused, "not the backup of a gate", "restore", s.config)
 		s.says(cli.ExitRefused, "damaged or cut off", "restore", s.file("cut"))
 		s.says(cli.ExitRefused, "did not finish")
-		s.says(cli.ExitOK, "frequencies count anew", "restore", "--data", s.file("trial"), backup)
+		s.says(cli.ExitOK, "access counts of grants are reset", "restore", "--data", s.file("trial"), backup)
 		s.says(cli.ExitOK, "later revocations replayed: 1", "restore", backup)
 		s.start()
 		testkit.Eventually(t, "the gate warns that its journal is on the disk of its store", func() bool { // its log has a queue

@@ -142,7 +142,7 @@ func TestGateProviderCommands(t *testing.T) {
 		}
 		return nil
 	})
-	s.says(cli.ExitUsage, "expected more than 0", "invite", "--valid", "0s")
+	s.says(cli.ExitUsage, "a positive duration", "invite", "--valid", "0s")
 	code, _, _ := strings.Cut(s.says(cli.ExitOK, "good for one passport", "invite"), "\n")
 	c := s.settle(code)
 	if err := c.put("large", strings.Repeat("x", 1025)); !errors.Is(err, vault.TooLarge) {

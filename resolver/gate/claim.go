@@ -9,7 +9,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// This file keeps a gate from starting on other stores than it had (DESIGN 7). It compares data and not addresses, so a
+// This file keeps a gate from starting on other stores than it had (DESIGN.md). It compares data and not addresses, so a
 // provider can move a store. folders.go checks an upstream while the gate runs.
 
 // claimStore checks that the store is this gate's, and initialises an empty store. It returns the gate's row, and the

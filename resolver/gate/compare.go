@@ -195,7 +195,8 @@ func (gd *guard) wentBack(ctx context.Context, seen []int64, known int64) error 
 		return err
 	}
 	if gd.stamps.forget(seen, own.Restored); first {
-		gd.log.Error("the store has gone back to an earlier state: recent writes are lost, and the access counts of grants are reset", "lost_since", time.Unix(from, 0).UTC())
+		gd.log.Error("the store has gone back to an earlier state: recent writes are lost, and the access counts of grants are reset",
+			"lost_since", time.Unix(from, 0).UTC())
 	}
 	return nil
 }

@@ -73,7 +73,8 @@ func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder 
 	case key.Retired != nil:
 		return d, nil, grant.Errorf(grant.KeyGone, "the passport has retired its key %s: sign with another", key.ID)
 	case given.Iat > now.Add(grant.ClockSkew).Unix():
-		return d, nil, grant.Errorf(vault.Invalid, "the grant's iat is in the future: check your clock, the vault's time is %s", now.UTC().Format(time.RFC3339))
+		return d, nil, grant.Errorf(vault.Invalid, "the grant's iat is in the future: check your clock; the time here is %s",
+			now.UTC().Format(time.RFC3339))
 	}
 	var all []place
 	err = gs.store.view(ctx, func(t *rows) error {
@@ -86,7 +87,8 @@ func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder 
 		for _, path := range given.Paths {
 			p, ok := t.placeOf(holder.id, path)
 			if !ok || p.inRecord(holder.Record) == nil {
-				return grant.Errorf(grant.NotYours, `this vault has no folder at %s for a strand of this passport: add one with "dcann vault add"`, path)
+				return grant.Errorf(grant.NotYours,
+					`this vault has no folder at %s for a strand of this passport: add one with "dcann vault add"`, path)
 			}
 			all = append(all, p)
 		}

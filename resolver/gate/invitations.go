@@ -90,7 +90,8 @@ type invitationSet struct {
 
 func (is *invitationSet) add(ctx context.Context, valid time.Duration, profile Profile) (code string, _ Invitation, _ error) {
 	if valid <= 0 {
-		return "", Invitation{}, grant.Errorf(vault.Invalid, "the invitation would be valid for %s: expected a positive duration, such as 48h", valid)
+		return "", Invitation{}, grant.Errorf(vault.Invalid,
+			"the invitation would be valid for %s: expected a positive duration, such as 48h", valid)
 	}
 	if err := profile.check(); err != nil {
 		return "", Invitation{}, err

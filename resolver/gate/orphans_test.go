@@ -75,7 +75,7 @@ func erasesOrphans(s hosted) {
 	s.store(s.alice, "alice-place")
 	s.store(bob, "bob-later")
 	s.store(carol, "carol") // the restored store has never heard of her
-	if random := strings.Repeat("a", 26); c.Blobs != nil {
+	if random := strings.Repeat("2", 26); c.Blobs != nil {
 		s.is("", c.Blobs.Put(ctx, random, strings.NewReader("unknown")))
 	} else {
 		s.is("", c.Upstream.Create(ctx, "s/"+random+"/unknown", "", strings.NewReader("x")))

@@ -161,7 +161,7 @@ func (p *place) strands() []grant.Strand {
 	return all
 }
 
-var errNotYours = grant.Errorf(grant.NotYours, "this vault has no folder at that path for your passport: \"dcann vault ls\" lists your strands")
+var errNotYours = grant.Errorf(grant.NotYours, "this vault has no folder at that path for your passport")
 
 type disclosed struct {
 	grant.Strand

@@ -156,7 +156,8 @@ func notAuthenticated(err error, scope vault.Scope) error {
 	_, isGrant := bearer{scope: scope}.grant()
 	switch {
 	case isGrant && vault.Temporary(err):
-		return &grant.Error{Reason: vault.Unavailable, Detail: "the vault cannot verify the client's keys with the registry now: try again later", RetryAfter: 5 * time.Second}
+		return &grant.Error{Reason: vault.Unavailable, Detail: "the vault cannot verify the client's keys with the registry now: try again later",
+			RetryAfter: 5 * time.Second}
 	case isGrant:
 		return errNotGrantee
 	case errors.Is(err, grant.KeyGone) || grant.ReasonOf(err) == "":

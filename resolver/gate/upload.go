@@ -75,7 +75,8 @@ func (us *uploads) begin(r *http.Request, connection *http.ResponseController, c
 		return nil, grant.Errorf(vault.Invalid, "Content-Type: expected a media type of at most 255 bytes")
 	}
 	if h.Get("Content-Range") != "" || cmp.Or(h.Get("Content-Encoding"), "identity") != "identity" {
-		return nil, grant.Errorf(vault.Invalid, "partial or encoded uploads are not supported: send the file without Content-Range or Content-Encoding")
+		return nil, grant.Errorf(vault.Invalid,
+			"partial or encoded uploads are not supported: send the whole file, without Content-Range or Content-Encoding")
 	}
 	if !us.hasRoom() {
 		return nil, errFull
