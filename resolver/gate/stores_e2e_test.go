@@ -109,7 +109,7 @@ func revocationAtTheSibling(s *scene, gates [2]*gate.Gate) {
 				late = answered.Load()
 				w, r := httptest.NewRecorder(), httptest.NewRequest("GET", s.vault.URL+s.path+"/a.txt", nil)
 				r.Header.Set("Authorization", "Bearer "+token)
-				gates[i%2].ServeHTTP(w, r)
+				serveOrAbort(gates[i%2], w, r)
 				if first && w.Body.String() != "hello" || late && !errors.Is(vault.Refusal(w.Result()), grant.Revoked) {
 					s.Errorf("gate %d answers %d %s; after the revocation: %v", i%2, w.Code, w.Body, late)
 				}
@@ -125,6 +125,16 @@ func revocationAtTheSibling(s *scene, gates [2]*gate.Gate) {
 	clients.Wait()
 	s.is("", err)
 	s.equal(s.events(s.holder()), "granted read revoked")
+}
+
+// serveOrAbort lets a handler abort its answer, as a server does. A revocation aborts a slow read.
+func serveOrAbort(h http.Handler, w http.ResponseWriter, r *http.Request) {
+	defer func() {
+		if cause := recover(); cause != nil && cause != http.ErrAbortHandler {
+			panic(cause)
+		}
+	}()
+	h.ServeHTTP(w, r)
 }
 
 // backupIntoAFile moves the provider from the servers to a file and a directory.
