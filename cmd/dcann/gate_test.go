@@ -60,7 +60,7 @@ func TestAProviderBillsAndErasesACustomer(t *testing.T) {
 		s.says(cli.ExitOK, "nothing was erased", "customer", "erase", alice)
 		s.says(cli.ExitRefused, "was erased", "customer", "show", alice)
 		c.shopGets(name, grant.Revoked)
-		s.says(cli.ExitOK, "verified", "backup", "--to", s.file("backup"))
+		s.says(cli.ExitOK, "has no customers", "backup", "--to", s.file("backup"))
 		s.stop(syscall.SIGTERM)
 		writeText(t, s.file("log"), s.log())
 		for _, root := range []string{"data", "revocations", "log", "backup"} {
