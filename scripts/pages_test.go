@@ -110,3 +110,23 @@ func TestFirstPagesAreShort(t *testing.T) {
 		}
 	}
 }
+
+// TestPagesNameNoCommits keeps the history of releases out of the pages that describe today's product.
+func TestPagesNameNoCommits(t *testing.T) {
+	t.Parallel()
+	releases := regexp.MustCompile(`(?m)^[0-9a-f]{7}`).FindAllString(readDocument(t, "scripts/released/commits"), -1)
+	if len(releases) == 0 {
+		t.Fatal("scripts/released/commits lists no release")
+	}
+	for _, page := range manual(t) {
+		if page == "docs/upgrading.md" || page == "docs/performance.md" {
+			continue
+		}
+		text := readDocument(t, page)
+		for _, commit := range releases {
+			if strings.Contains(text, commit) {
+				t.Errorf("%s names the release %s: move that to docs/upgrading.md or CHANGELOG.md", page, commit)
+			}
+		}
+	}
+}
