@@ -102,7 +102,7 @@ func (cl *Closing) places(ctx context.Context) (places []source, silent error) {
 	providers = unique(providers)
 	for i, most := 0, len(providers)+maxFormer; i < min(len(providers), most); i++ {
 		listed, err := cl.gates.holder(ctx, providers[i])
-		if errors.Is(err, vault.WrongGate) { // a provider need not run a gate
+		if errors.Is(err, vault.ErrNoGate) || errors.Is(err, vault.WrongGate) { // a provider need not run a gate
 			err = fmt.Errorf("only the provider can delete what it keeps: %w", err)
 		}
 		if err == nil {

@@ -1,0 +1,59 @@
+//go:build e2e && linux
+
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+)
+
+// The first tier has the writers, the judge and a sample, in replace_test.go.
+
+func TestNothingGoodIsReplacedBehindAProxy(t *testing.T) {
+	virtuallyAlone(t, func(t *testing.T) {
+		w := newFileWorld(t, t.TempDir())
+		for _, row := range writers {
+			if row.asks == "" {
+				continue
+			}
+			tr, hits := w.rehearse(row), 0
+			for i := range tr.requests {
+				for _, fault := range fileFaults {
+					if tr.withFault(fault, i) {
+						hits++
+					}
+				}
+			}
+			if t.Logf("%d faults: dcann %s", hits, row.line); hits == 0 {
+				t.Error("expected at least one")
+			}
+		}
+	})
+}
+
+// The disk gets more room after each failure, so that the writer fails at different writes.
+func TestNothingGoodIsReplacedOnAFullDisk(t *testing.T) {
+	disk := smallDisk(t, 2)
+	virtuallyAlone(t, func(t *testing.T) {
+		w := newFileWorld(t, filepath.Join(disk, "dir"))
+		for _, row := range writers {
+			tr := w.rehearse(row)
+			for free := int64(0); free < 1<<20; free = 2*free + int64(os.Getpagesize()) {
+				code := tr.run(fmt.Sprintf("%d free bytes", free), tr.start, func() func() {
+					filler := fillDisk(t, disk, free)
+					return func() { w.check(os.Remove(filler)) }
+				})
+				if code == cli.ExitOK && free == 0 {
+					t.Errorf("dcann %s succeeds on a full disk", row.line)
+				}
+				if code == cli.ExitOK || row.slow {
+					break
+				}
+			}
+		}
+	})
+}

@@ -1,0 +1,126 @@
+package main
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// writer is a command line that writes the file $out, or files in the directory $dir. fileWorld has the other variables.
+type writer struct {
+	line     string
+	before   string // command lines that make what it needs in $dir, with semicolons between them
+	asks     string // the server before which the proxy fails: gate, registry or operator
+	replaces bool   // it may replace a file with a whole one; otherwise no file ever changes
+	check    string // a command line that accepts only a whole $out
+	exact    bool   // a whole file has the same bytes each time
+	slow     bool   // only the second tier runs it
+}
+
+const (
+	anOffer = "offer add --file $out --key $shopKey --title Bicycles --tag bicycle --purpose Marketing --class " + purchases +
+		" --trust $trust --life P90D --redirect-uri https://shop.example/back $shop --id "
+	aZone       = "zone init --test --member m=$key --threshold 1 --online-key $otherKey --out "
+	aSignedZone = aZone + "$dir/p; zone sign --instead --key $key $dir/p"
+	zonePublish = "zone publish --dir $dir/zone --key $otherKey $dir/p"
+	aCluster    = "cluster init --dir $dir/D --country xa --node n1=127.0.0.1:7501,127.0.0.1:7401"
+	aCountry    = "country init --dir $dir/D --country fr --domain fr.example --operator Registre --contact ops@fr.example " +
+		"--member a=$key --member b=$otherKey --member c=$shopKey"
+	aConnector = "connector init --trust $trust --name Shop --url https://shop.example --redirect-uri https://shop.example/back " +
+		"--scope profile,purchases --dir "
+	sealKey = "key seal --passphrase-file $passphrase $out"
+)
+
+var writers = []writer{
+	{line: "vault get purchases/large --out $out", asks: "gate", replaces: true, exact: true},
+	{line: "vault get purchases --out $dir", asks: "gate", replaces: true, exact: true},
+	{line: "vault export $out", asks: "gate", replaces: true},
+	{line: "passport close --wallet $leaver --yes --out $out", before: "vault export --wallet $leaver $out", asks: "gate",
+		replaces: true},
+	{line: "wallet export --no-passphrase $out", check: "wallet import --wallet $fresh $out"},
+	{line: "wallet init --wallet $fresh --sheet $out"},
+	{line: "backup --admin $nodeAdmin --to $out", asks: "operator", check: "backup show $out"},
+	{line: "gate backup --admin $gateAdmin --to $out", asks: "operator", check: "backup show $out"},
+	{line: "connector backup --admin $connectorAdmin --to $out", asks: "operator", check: "connector restore --data $fresh $out"},
+	{line: "connector export --api $connectorAPI --secret-file $secret purchase $dir/all.csv", asks: "operator", exact: true},
+	{line: "resolve $alice $shop -o csv --out $out", asks: "registry", replaces: true, exact: true},
+	{line: "strand accept --key $vaultKey --provider $vault --id open $bob -o csv --out $out", asks: "registry", replaces: true},
+	{line: "strand withdraw --key $vaultKey --provider $vault --id open $bob -o csv --out $out", asks: "registry", replaces: true},
+	{line: anOffer + "second", before: anOffer + "first", asks: "registry", replaces: true, check: "offer list --file $out"},
+	{line: "offer renew --trust $trust --key $shopKey --file $out", before: anOffer + "first", asks: "registry", replaces: true},
+	{line: "offer withdraw --file $out first", before: anOffer + "first;" + anOffer + "second", replaces: true, exact: true},
+	{line: "key new --out $out"},
+	{line: sealKey, before: "key new --out $out", replaces: true, slow: true},
+	{line: "key unseal --passphrase-file $passphrase $out", before: "key new --out $out;" + sealKey, replaces: true, slow: true},
+	{line: "org accredit --unsigned $out $applicant", asks: "registry"},
+	{line: "org deactivate --unsigned $out $shop", asks: "registry"},
+	{line: "org update --unsigned $out --sign-key $otherKey $shop", asks: "registry"},
+	{line: "passport deactivate --unsigned $out $bob", asks: "registry"},
+	{line: "passport erase --unsigned $out $gone", asks: "registry"},
+	{line: "passport recover --unsigned $out --undo $ending --rotation $key $gone", asks: "registry"},
+	{line: "passport rotate --unsigned $out --rotation $otherKey $bob", asks: "registry"},
+	{line: "passport update --unsigned $out --auth-key $otherKey $bob", asks: "registry"},
+	{line: "sign --key $key --yes --out $out $dir/change", before: "passport deactivate --unsigned $dir/change $bob"},
+	{line: "policy new --country fr --key $key --out $out"},
+	{line: "policy next --key $accreditation --accreditation $accreditation,$key --out $out", asks: "registry"},
+	{line: "zone key --out $out"},
+	{line: aZone + "$out"},
+	{line: "zone sign --instead --key $key $out", before: aZone + "$out", replaces: true},
+	{line: zonePublish, before: aSignedZone, replaces: true},
+	{line: "zone propose --dir $dir/zone --member n=$shopKey --threshold 2 --out $out", before: aSignedZone + ";" + zonePublish},
+	{line: aCluster},
+	{line: "cluster renew --dir $dir/D", before: aCluster, replaces: true},
+	{line: aCountry},
+	{line: "country pack --dir $dir/D", replaces: true, before: aCountry + "; zone sign --instead --key $key $dir/D/proposal.json" +
+		"; zone sign --instead --key $otherKey $dir/D/proposal.json; zone sign --instead --key $shopKey $dir/D/proposal.json" +
+		"; country pack --dir $dir/D"},
+	{line: aConnector + "$dir/c"},
+}
+
+// notWriters has the commands that take a path which looks like an output, and says why they have no row.
+var notWriters = map[string]string{
+	"only reads it": "backup show, config check, evidence, fetch append, link add, offer check, offer list, offer take, " +
+		"policy show, key show, request, shape check, submit, vault put, wallet import, " +
+		"bench batch, bench gap, bench resolve, bench visible",
+	"a store of its own, with tests of its own": "watch, zone keep",
+	"scratch files of a measurement":            "bench fill, bench write",
+}
+
+var (
+	pathArgument = regexp.MustCompile(`\b(FILE|OUT|DIR|KEY|PROPOSAL)\b`)
+	flagInUse    = regexp.MustCompile(`--[a-z-]+ [A-Z]\S*`)
+	outputName   = regexp.MustCompile(`^(out|dir|file|ids|state|unsigned)$`)
+	outputUsage  = regexp.MustCompile("(?i)new `?(file|dir)|(file|directory)`? to (write|save)|(write|save) .* to .*(file|directory)")
+)
+
+// mayWrite reports whether a command takes a path as an argument, or has a flag that looks like an output.
+func mayWrite(c *cobra.Command) (found bool) {
+	c.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
+		found = found || outputName.MatchString(f.Name) || outputUsage.MatchString(f.Usage)
+	})
+	return found || pathArgument.MatchString(flagInUse.ReplaceAllString(c.Use, ""))
+}
+
+func TestEachCommandThatWritesAFileHasARow(t *testing.T) {
+	t.Parallel()
+	commands := documented()
+	var known []string
+	for _, list := range notWriters {
+		known = append(known, strings.Split(list, ", ")...)
+	}
+	for _, w := range writers {
+		c, _, _ := commands[0].Find(strings.Fields(w.line))
+		if known = append(known, strings.TrimPrefix(c.CommandPath(), "dcann ")); !mayWrite(c) {
+			t.Errorf("mayWrite overlooks %s", c.CommandPath())
+		}
+	}
+	for _, c := range commands[1:] {
+		if mayWrite(c) && !slices.Contains(known, strings.TrimPrefix(c.CommandPath(), "dcann ")) {
+			t.Errorf("%s may write a file that exists: add it to writers, or to notWriters", c.CommandPath())
+		}
+	}
+}

@@ -1,0 +1,206 @@
+package main
+
+import (
+	"archive/zip"
+	"fmt"
+	"io/fs"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit/faultproxy"
+)
+
+// TestNothingGoodIsReplaced runs each command that writes a file: over the file of an earlier run, and with faults of a
+// proxy. Afterwards each old file is as it was, or a whole one has replaced it. This is a sample: the second tier has each
+// fault at each request, and a full disk.
+func TestNothingGoodIsReplaced(t *testing.T) {
+	virtuallyAlone(t, func(t *testing.T) {
+		w, dice, turn := newFileWorld(t, t.TempDir()), rand.New(rand.NewPCG(1, 1)), 0
+		for _, row := range writers {
+			if row.slow {
+				continue
+			}
+			tr := w.rehearse(row)
+			for i, request := range tr.requests {
+				if download.MatchString(request) {
+					tr.withFault(shortened, i)
+				}
+			}
+			if tr.requests != nil {
+				tr.withFault(fileFaults[turn%len(fileFaults)], dice.IntN(len(tr.requests)))
+				turn++
+			}
+		}
+	})
+}
+
+var (
+	fileFaults = append(slices.Clone(faultproxy.Faults), brokenOff, shortened)
+	download   = regexp.MustCompile(`/(large|2026.json|backup)$`)
+	sideFile   = regexp.MustCompile(`\.(lock|partial|resume|progress)$`) // lets the next run go on
+)
+
+// tree has the content of each file below $dir, by its path.
+type tree map[string]string
+
+func (w *fileWorld) readTree() tree {
+	files := tree{}
+	w.check(filepath.WalkDir(w.vars["dir"], func(path string, e fs.DirEntry, err error) error {
+		if err != nil || e.IsDir() {
+			return err
+		}
+		content, err := os.ReadFile(path)
+		files[path] = string(content)
+		return err
+	}))
+	return files
+}
+
+func (w *fileWorld) writeTree(files tree) {
+	w.check(os.RemoveAll(w.vars["dir"]))
+	w.check(os.Mkdir(w.vars["dir"], 0o700))
+	for path, content := range files {
+		w.check(os.MkdirAll(filepath.Dir(path), 0o700))
+		w.check(os.WriteFile(path, []byte(content), 0o600))
+	}
+}
+
+// writerTrial is a writer with what it does when nothing fails.
+type writerTrial struct {
+	*fileWorld
+	row         writer
+	start, good tree // before and after
+	requests    []string
+}
+
+// rehearse runs a writer without a fault. If it never replaces a file, it then runs over its own result.
+func (w *fileWorld) rehearse(row writer) *writerTrial {
+	tr := &writerTrial{fileWorld: w, row: row}
+	tr.prepare()
+	time.Sleep(time.Second) // so that a file with a time in it changes
+	w.proxies[row.asks].Clear()
+	code, said := w.try(row.line)
+	tr.requests, _ = w.proxies[row.asks].Clear()
+	if tr.good = w.readTree(); code != cli.ExitOK || maps.Equal(tr.start, tr.good) || row.asks != "" && tr.requests == nil {
+		w.t.Errorf("dcann %s: exit code %d, %s: expected that it writes a file, and asks %q", row.line, code, said, row.asks)
+		tr.requests = nil
+	}
+	tr.replaceLeaver()
+	switch {
+	case !row.replaces:
+		tr.run("a file in the way", tr.good, func() func() { return func() {} })
+	case row.before == "": // each fault meets the result of an earlier run
+		for path, content := range tr.good {
+			if tr.start[path] = content; row.exact {
+				tr.start[path] += "of an earlier run\n"
+			}
+		}
+	}
+	return tr
+}
+
+func (tr *writerTrial) prepare() {
+	tr.writeTree(nil)
+	tr.must(tr.row.before)
+	tr.start = tr.readTree()
+}
+
+// replaceLeaver takes another holder, once the writer has deleted the place of the last.
+func (tr *writerTrial) replaceLeaver() {
+	if !strings.Contains(tr.row.line, "$leaver") {
+		return
+	}
+	if code, _ := tr.try("vault get --wallet $leaver purchases/2026.json"); code != cli.ExitOK {
+		tr.vars["leaver"] = ""
+		tr.prepare()
+	} else {
+		tr.must("strand move --wallet $leaver --cancel purchases") // so that the next run makes the same requests
+	}
+}
+
+// withFault runs the writer while the request with an index meets a fault. It reports whether the writer got that far.
+func (tr *writerTrial) withFault(fault faultproxy.Fault, index int) (hit bool) {
+	proxy := tr.proxies[tr.row.asks]
+	tr.run(fmt.Sprintf("%q at request %d, %s", fault.Name, index, tr.requests[index]), tr.start, func() func() {
+		proxy.Set(faultproxy.Rule{Fault: fault, Skip: index})
+		return func() { _, hit = proxy.Clear() }
+	})
+	return hit
+}
+
+// run runs the writer on some files while a fault lasts, and judges what it leaves.
+func (tr *writerTrial) run(fault string, old tree, begin func() (end func())) (code int) {
+	tr.writeTree(old)
+	end := begin()
+	code, said := tr.try(tr.row.line)
+	end()
+	now, all := tr.readTree(), maps.Clone(old)
+	maps.Copy(all, now)
+	maps.Copy(all, tr.good)
+	for path := range all {
+		if wrong := tr.judge(path, old, now, code == cli.ExitOK); wrong != "" {
+			tr.t.Errorf("dcann %s, with %s: %s %s. Exit code %d: %s", tr.row.line, fault, filepath.Base(path), wrong, code, said)
+		}
+	}
+	tr.replaceLeaver()
+	return code
+}
+
+// judge says what is wrong with a file, or returns "".
+func (tr *writerTrial) judge(path string, old, now tree, succeeded bool) string {
+	was, existed := old[path]
+	content, exists := now[path]
+	_, expected := tr.good[path]
+	_, unfinished := now[path+".progress"]
+	switch {
+	case sideFile.MatchString(path):
+	case !exists && (existed || expected && succeeded):
+		return "is missing"
+	case !exists, existed && content == was && !succeeded:
+	case existed && content != was && !tr.row.replaces:
+		return "is written over"
+	case strings.Contains(path, ".new") || strings.Contains(path, cli.PartialBackup):
+		return "is left behind"
+	case !expected, unfinished && !existed && !succeeded:
+	case !tr.whole(path, content):
+		return fmt.Sprintf("is not whole: %.80q", content)
+	}
+	return ""
+}
+
+// whole compares a file with the one that the writer makes when nothing fails. Keys, signatures and times may differ.
+func (tr *writerTrial) whole(path, content string) bool {
+	good := tr.good[path]
+	switch {
+	case tr.row.exact:
+		return content == good
+	case tr.row.check != "":
+		code, _ := tr.try(tr.row.check)
+		return code == cli.ExitOK && content != ""
+	case strings.HasPrefix(good, "PK\x03\x04"):
+		return maps.Equal(checksums(content), checksums(good))
+	}
+	return len(content) >= len(good)*9/10 && !strings.Contains(content, faultproxy.Page)
+}
+
+// checksums returns those of the entries of her copy, apart from its index.
+func checksums(content string) map[string]uint32 {
+	archive, err := zip.NewReader(strings.NewReader(content), int64(len(content)))
+	if err != nil {
+		return nil
+	}
+	sums := map[string]uint32{}
+	for _, e := range archive.File {
+		sums[e.Name] = e.CRC32
+	}
+	delete(sums, "dcann.copy/index.json")
+	return sums
+}
