@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"context"
 	"strings"
 	"testing"
 	"time"
@@ -196,33 +195,27 @@ func TestATransferThatHangsEnds(t *testing.T) {
 func TestALeaderWithAWrongClockStepsAside(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, off bool) {
 		const ahead = 5 * time.Minute
-		said := make(chan string, 1000)
+		var said operatorMessages
 		f := startCluster(t, 3, func(name string, c *Config) {
 			if name == "n1" {
 				c.Clock = wrongBy(ahead)
-				c.OnChange = func(what string) { said <- what }
+				c.OnChange = said.add
 			}
 			if off {
 				clockTrusted(c)
 			}
 		})
-		f.settled()
-		if off {
-			f.makeLeader("n1")
-		} else {
-			f.leader("n1")
-			testkit.Eventually(t, "n1 says that its clock is wrong", func() bool {
-				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-				defer cancel()
-				_ = f.leader("n1").TransferLeadership(ctx, "n1")
-				for len(said) > 0 {
-					if strings.Contains(<-said, "clock") {
-						return true
-					}
-				}
-				return false
-			})
-		}
+		testkit.Eventually(t, "n1 has led", func() bool {
+			if leader := f.settled(); leader.cfg.Name != "n1" {
+				leader.leadership.ask(inTime(t), "n1", 0) // or n1 would refuse
+				_ = leader.leadership.transferTo("n1")
+			}
+			time.Sleep(time.Second)
+			if off {
+				return f.leader().cfg.Name == "n1"
+			}
+			return said.count("n1 hands leadership over", "clock") > 0
+		})
 		var jumped bool
 		for _, s := range f.servers {
 			p, op := create()

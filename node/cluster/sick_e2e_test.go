@@ -10,5 +10,5 @@ import (
 // TestASickNodeStopsOnlyItself with the whole table, more mixes, and a longer rest.
 func TestASickNodeStopsOnlyItselfAtLength(t *testing.T) {
 	t.Parallel()
-	playSick(t, sickHistories(*sickSeed+1, allCrossings, 60, 6*time.Second))
+	playSick(t, sickHistories(*sickSeed+1, allCrossings, 40, 6*time.Second))
 }

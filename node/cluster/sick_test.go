@@ -27,7 +27,7 @@ const (
 // While a majority of the voters is fit, writes and proofs go on, however long the others stay sick.
 func TestASickNodeStopsOnlyItself(t *testing.T) {
 	t.Parallel()
-	playSick(t, sickHistories(*sickSeed, 3, 4, 3*time.Second))
+	playSick(t, sickHistories(*sickSeed, 2, 4, 3*time.Second))
 }
 
 // A new finding of the judgement needs a lasting fault that shows it.

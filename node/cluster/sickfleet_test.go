@@ -125,15 +125,23 @@ func (f *sickFleet) restart(name string, crash bool) {
 func (f *sickFleet) heal() {
 	f.log.note("ALL ARE HEALED")
 	f.net.calm()
-	var restart []string
+	var restart, mayEnd []string
 	for _, s := range f.servers {
 		h := f.hosts[s.name]
 		h.clock.ahead.Store(0)
 		switch fault := h.fault.Swap(nil); {
 		case fault == guardDamaged:
 			_ = os.Remove(h.guard)
-		case fault == keyMissing, fault != nil && fault.fatal && s.node() == nil:
+		case fault != nil && fault.fatal:
+			mayEnd = append(mayEnd, s.name)
+		case fault == keyMissing:
 			restart = append(restart, s.name)
+		}
+	}
+	for _, name := range mayEnd {
+		time.Sleep(lookEvery) // a write that still hangs may end the node yet
+		if f.server(name).node() == nil {
+			restart = append(restart, name)
 		}
 	}
 	for _, name := range restart {

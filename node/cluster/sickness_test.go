@@ -29,7 +29,7 @@ type lastingFault struct {
 
 var (
 	diskLow       = &lastingFault{name: "disk nearly full", ability: wire.AbilityStore}
-	diskFull      = &lastingFault{name: "disk full", ability: wire.AbilityStore}
+	diskFull      = &lastingFault{name: "disk full", ability: wire.AbilityStore, fatal: true}
 	diskReadOnly  = &lastingFault{name: "disk read-only", ability: wire.AbilityStore, fatal: true}
 	diskSlow      = &lastingFault{name: "disk slow", ability: wire.AbilityStore, silent: true}
 	diskHangs     = &lastingFault{name: "disk hangs", ability: wire.AbilityStore, silent: true, fatal: true}

@@ -127,7 +127,7 @@ func newClusterTransferCommand(a *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "transfer --config FILE",
 		Short: "let another node lead, before the one that leads is stopped",
-		Long: `Lets another member lead: the one named by --to, or whichever has most. Done before the leader
+		Long: `Lets another member lead: the one named by --to, or else the fittest. Done before the leader
 is stopped, writes pause for less than an election takes. A node that is stopped in good
 order does this by itself.`,
 		Example: `  dcann cluster transfer --config D/n1/node.yaml
