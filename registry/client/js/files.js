@@ -1,5 +1,6 @@
 // The files of one place at a gate.
-import { utf8 } from './bytes.js'
+import { forms } from './answer.js'
+import { toHex, utf8 } from './bytes.js'
 import { hashedAtOnce, sha256Of } from './digest.js'
 import { demand, isPath, plain, quote, Refusal } from './form.js'
 
@@ -88,7 +89,7 @@ export class Files {
   async get(name, { most } = {}) {
     const call = most ? { headers: { range: `bytes=0-${most - 1}` }, most: 8 * most } : { most: Infinity }
     try {
-      const { headers, body } = await this.#session.send(this.#route(name), call)
+      const { headers, body } = await this.#session.send(this.#route(name), { ...call, form: forms.file })
       await checkDigest(name, headers, body)
       const version = headers.get('etag')?.replace(/^W\//, '') // Apache calls an ETag weak for a second after a write
       return { content: body.slice(0, most, headers.get('content-type') ?? ''), etag: strongTag(headers), version }
@@ -100,7 +101,8 @@ export class Files {
   /** A deleted version of a file, also of a deleted place. The gate needs the feature moves. It is checked as in get.
    * @param {{id: string, name?: string}} deleted */
   async getDeleted({ id, name = '' }) {
-    const { headers, body } = await this.#session.send(`dcann/deleted/${encodeURIComponent(id)}`, { most: Infinity })
+    const call = { most: Infinity, form: forms.file }
+    const { headers, body } = await this.#session.send(`dcann/deleted/${encodeURIComponent(id)}`, call)
     await checkDigest(name, headers, body)
     const time = Date.parse(headers.get('dcann-modified') ?? headers.get('last-modified') ?? '')
     return { content: body.slice(0, undefined, headers.get('content-type') ?? ''), modified: time ? new Date(time) : undefined }
@@ -108,7 +110,7 @@ export class Files {
 
   /** A file's ETag, if that changes with its content. @param {string} name */
   async etag(name) {
-    return strongTag((await this.#session.send(this.#route(name), { method: 'HEAD' })).headers)
+    return strongTag((await this.#session.send(this.#route(name), { method: 'HEAD', form: forms.file })).headers)
   }
 
   /** Stores a file, whole or not at all. With isNew, a file that exists is refused with the reason precondition.
@@ -126,7 +128,19 @@ export class Files {
       ...(!exact && anySpelling),
       ...(modified && { 'dcann-modified': modified.toISOString() }),
     }
-    await this.#session.send(this.#route(name), { method: 'PUT', headers, body: content })
+    await this.#session.act(this.#route(name), { method: 'PUT', headers, body: content }, async () => {
+      const file = await this.#find(name, exact)
+      if (file?.size !== content.size) return false
+      return (file.sha256 ?? toHex(await sha256Of((await this.get(file.name)).content))) === toHex(await sha256Of(content))
+    })
+  }
+
+  /** The listed file that a write to a name means. @param {string} name @param {boolean} exact as for put */
+  async #find(name, exact) {
+    const prefix = name.replace(/.?[^ -~].*/su, '') // of all its spellings
+    const { files } = await this.list(prefix)
+      .catch((error) => (error.reason === 'not-found' ? { files: [] } : Promise.reject(error)))
+    return files.find((file) => file.name === name) ?? files.find((file) => !exact && file.name.normalize() === name.normalize())
   }
 
   /** Adds a file under a grant. The gate chooses its name. A grant with shapes needs the shape and month of the records.
@@ -134,13 +148,13 @@ export class Files {
   append(content, records) {
     const query = records ? `?${new URLSearchParams({ shape: records.shape, month: records.month })}` : ''
     const headers = { 'content-type': content.type || 'application/octet-stream' }
-    return this.#session.json(`${this.#path}/${query}`, { method: 'POST', headers, body: content })
+    return this.#session.json(`${this.#path}/${query}`, { method: 'POST', headers, body: content }, 'receipt')
   }
 
   /** @param {string} name @param {{ifMatch?: string}} [options] as for put */
   async delete(name, { ifMatch } = {}) {
     const headers = { ...anySpelling, ...(ifMatch && { 'if-match': ifMatch }) }
-    await this.#session.send(this.#route(name), { method: 'DELETE', headers })
+    await this.#session.act(this.#route(name), { method: 'DELETE', headers }, async () => !(await this.#find(name, false)))
   }
 }
 

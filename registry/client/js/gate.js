@@ -1,6 +1,7 @@
 // A provider's gate: where it is, its clock, its tokens, and one request to it (the gate's openapi.yaml).
+import { hasGateHeaders, isFromGate, objectIn, proxyRefusal, refusalIn } from './answer.js'
 import { toBase64 } from './bytes.js'
-import { day, isLabel, isPath, matches, plain, quote, Refusal } from './form.js'
+import { day, isPath, matches, quote, Refusal } from './form.js'
 import { signText } from './jws.js'
 
 /**
@@ -13,23 +14,12 @@ import { signText } from './jws.js'
  * @property {number} [retryFor] for how many ms a request is repeated as Retry-After says; default 0. After a 503, patience
  *   bounds that too.
  *
- * @typedef {{method?: string, headers?: Record<string, string>, body?: string | Blob, most?: number}} Call
- *   most is the largest answer in bytes; default 8 MiB
+ * @typedef {{method?: string, headers?: Record<string, string>, body?: string | Blob, most?: number,
+ *   form?: (answer: import('./answer.js').Answer) => boolean}} Call
+ *   most is the largest answer in bytes; default 8 MiB. form tells the success of a gate without the mark from a proxy's
  * @typedef {{access_token: string, expires_in: number, grant?: string,
  *   authorization_details?: {actions: string[], locations: string[]}[]}} Token
  */
-
-/** @type {Record<number, string>} What a status means at any web server. */
-const reasons = {
-  400: 'invalid',
-  401: 'unauthorised',
-  404: 'not-found',
-  409: 'conflict',
-  412: 'precondition',
-  413: 'too-large',
-  429: 'rate',
-  507: 'full',
-}
 
 const slowestUpload = 10 // bytes in a ms; fetch does not tell how far an upload has come
 
@@ -39,6 +29,7 @@ export class Gate {
   #noun
   /** @type {unknown[]} */
   #features = []
+  #strict = false // the gate's headers reach this client, so an answer without them is not the gate's
   #refusedAt = 0 // the gate's time at its last 401
   #ahead = 0 // how far the gate's clock is ahead of ours, in seconds
 
@@ -61,9 +52,7 @@ export class Gate {
     const issuer = record?.endpoints?.[0]?.url
     if (!issuer) throw new Refusal('provider-inactive', `${id} is not a provider with an endpoint`)
     const gate = new Gate(id, issuer, options)
-    const said = await gate.metadata().catch((error) => {
-      throw error.reason === 'not-found' ? gate.wrong('does not exist') : error
-    })
+    const said = await gate.metadata()
     if (said.dcann_provider !== id || said.issuer !== issuer)
       throw gate.wrong(`is that of ${quote(said.dcann_provider)}, not of ${id}`)
     return gate
@@ -73,9 +62,10 @@ export class Gate {
   async metadata() {
     const { origin, pathname } = new URL(this.issuer)
     const answer = await this.send(`${origin}/.well-known/oauth-authorization-server${pathname.slice(0, -1)}`)
+    const said = await this.json(answer, 'issuer')
+    this.#strict ||= hasGateHeaders(answer)
     const ahead = Date.parse(answer.headers.get('date') ?? '') / 1000 - this.#options.now()
     if (Math.abs(ahead) > 15) this.#ahead = ahead
-    const said = await this.json(answer)
     this.#features = Array.isArray(said.dcann_features) ? said.dcann_features : []
     return said
   }
@@ -120,8 +110,9 @@ export class Gate {
     const assertion = await clientAssertion(by, this.issuer, iat)
     const form = new URLSearchParams({ grant_type: 'client_credentials', scope, ...assertion })
     const headers = { 'content-type': 'application/x-www-form-urlencoded' }
+    const answer = await this.send(`${this.issuer}dcann/token`, { method: 'POST', headers, body: String(form) })
     /** @type {Token} */
-    const token = await this.json(await this.send(`${this.issuer}dcann/token`, { method: 'POST', headers, body: String(form) }))
+    const token = await this.json(answer, 'access_token')
     if (!matches(/^[\w.~+/=-]+$/)(token.access_token)) throw this.wrong('gave no bearer token')
     const stray = token.authorization_details?.flatMap((detail) => detail.locations).find((location) => !this.pathOf(location))
     if (stray !== undefined) throw this.wrong(`names the location ${quote(stray)}, which is not below it`)
@@ -134,7 +125,8 @@ export class Gate {
     return location === `${this.issuer}${path}/` && isPath(path) ? path : undefined
   }
 
-  /** Makes one request, and reads all of the answer. Unless the status is 2xx, it throws a Refusal.
+  /** Makes one request, and reads all of the answer. Unless the status is 2xx, it throws a Refusal. Its reason is
+   * unreachable if the answer is not the gate's: the request may then have taken effect or not.
    * @param {string} address @param {Call} [call] @returns {Promise<{headers: Headers, body: Blob}>} */
   async send(address, call = {}) {
     const { retryFor, patience } = this.#options
@@ -151,7 +143,7 @@ export class Gate {
   }
 
   /** @param {string} address @param {Call} call */
-  async #sendOnce(address, { most = 8 << 20, ...init }) {
+  async #sendOnce(address, { most = 8 << 20, form, ...init }) {
     const { fetch, patience } = this.#options
     const stop = new AbortController()
     let timer = setTimeout(() => stop.abort(), patience + (init.body instanceof Blob ? init.body.size / slowestUpload : 0))
@@ -179,15 +171,20 @@ export class Gate {
     } finally {
       clearTimeout(timer)
     }
+    const answer = { status: response.status, headers: response.headers, body }
+    if (this.#noun === 'vault' && !(await isFromGate(answer, { ...init, form }, this.#strict))) // an attestor has no mark
+      throw proxyRefusal(answer, this.issuer)
     if (response.status === 401) this.#refusedAt = Date.parse(response.headers.get('date') ?? '') / 1000
-    if (!response.ok) throw await refusalIn(response, body, this.#noun)
-    return { headers: response.headers, body }
+    if (!response.ok) throw await refusalIn(answer, this.#noun)
+    return answer
   }
 
-  /** The JSON object in an answer. @param {{body: Blob}} answer @returns {Promise<any>} */
-  async json({ body }) {
+  /** The JSON object in an answer. @param {{body: Blob}} answer @param {string} [member] one that the gate always sends
+   * @returns {Promise<any>} */
+  async json({ body }, member) {
     const value = await objectIn(body)
-    if (!value) throw new Refusal('unreachable', `the answer from ${this.issuer} is not that of a gate`)
+    if (!value || (member && !(member in value)))
+      throw new Refusal('unreachable', `the answer from ${this.issuer} is not that of a gate`)
     return value
   }
 
@@ -205,31 +202,4 @@ export async function clientAssertion(by, aud, iat) {
     client_assertion_type: 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer',
     client_assertion: (await signText(by.key, 'JWT', claims, `${by.id}#${by.keyId}`)).jws,
   }
-}
-
-/** @param {Blob} body */
-async function objectIn(body) {
-  try {
-    const value = JSON.parse(await body.text())
-    return typeof value === 'object' ? value : undefined
-  } catch {
-    return undefined // a proxy's page
-  }
-}
-
-/** The seconds that Retry-After names, as a number or as a date (RFC 9110, 10.2.3). @param {Headers} headers */
-function retryAfterIn(headers) {
-  const text = headers.get('retry-after') ?? ''
-  if (/^\d{1,9}$/.test(text)) return Number(text)
-  const seconds = Math.ceil((Date.parse(text) - (Date.parse(headers.get('date') ?? '') || Date.now())) / 1000)
-  return seconds > 0 ? seconds : undefined
-}
-
-/** @param {Response} response @param {Blob} body @param {string} noun */
-async function refusalIn({ status, headers }, body, noun) {
-  const problem = (await objectIn(body)) ?? {}
-  const said = [problem.detail, problem.error_description].find((text) => typeof text === 'string')
-  const reason = isLabel(problem.reason) ? problem.reason : (reasons[status] ?? 'unreachable')
-  const retryAfter = Number.isSafeInteger(problem.retryAfter) ? problem.retryAfter : retryAfterIn(headers)
-  return new Refusal(reason, plain(said?.slice(0, 600) ?? `the ${noun} answered with status ${status}`), { status, retryAfter })
 }

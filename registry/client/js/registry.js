@@ -47,11 +47,13 @@ export class Registry {
     return Math.floor((Date.now() + this.#ahead) / 1000)
   }
 
+  /** member is one that the registry's JSON always has. Any answer but the registry's own has the kind unavailable. */
   async #fetch(
     path,
     {
       query = {},
       accept = 'application/json',
+      member,
       patience = short,
       signal = AbortSignal.timeout(patience),
       ...init
@@ -62,14 +64,17 @@ export class Registry {
       if (value !== undefined) url.searchParams.set(name, value)
     const response = await fetch(url, { ...init, signal, headers: { accept, ...init.headers } })
     const type = (response.headers.get('content-type') ?? '').split(';')[0].trim().toLowerCase()
-    if ((response.ok && type === accept) || type === 'application/did-resolution') return response
+    const expected = (response.ok && type === accept) || type === 'application/did-resolution'
+    if (expected && !member) return response
     const text = await response.text()
-    if (type !== 'application/problem+json') {
+    const problem = parseOrNull(text)
+    if (expected && problem?.[member] !== undefined) return new Response(text, response)
+    if (type !== 'application/problem+json' || !String(problem?.type).startsWith(problems)) {
       throw new RegistryError(response.status, {
+        type: problems + 'unavailable',
         detail: `${url} answered ${response.status} with ${type || 'no media type'}: this is no registry`,
       })
     }
-    const problem = JSON.parse(text)
     if (problem.minIndex) this.#written = undefined // a restore lost what was written
     throw new RegistryError(response.status, problem)
   }
@@ -91,7 +96,7 @@ export class Registry {
 
   /** Country, policy, keys and limits. */
   async info({ signal } = {}) {
-    const response = await this.#fetch('/.well-known/dcann-registry', { signal, cache: 'no-store' })
+    const response = await this.#fetch('/.well-known/dcann-registry', { signal, cache: 'no-store', member: 'country' })
     const date = Date.parse(response.headers.get('date'))
     if (date) this.#ahead = date - Date.now()
     return response.json()
@@ -101,7 +106,7 @@ export class Registry {
   async submit({ path, type, text }, { signal } = {}) {
     if (!path)
       throw new Error('a policy is put in force by the operator of the registry: dcann policy submit')
-    return (await this.#write(path, type, text, { signal })).json()
+    return (await this.#write(path, type, text, { signal, member: 'op' })).json()
   }
 
   /**
@@ -120,7 +125,7 @@ export class Registry {
 
   /** The record as the registry shows it. All reads have the options consistency, minIndex and signal. */
   async record(id, options) {
-    return (await this.#read(`/v1/records/${id}`, options)).json()
+    return (await this.#read(`/v1/records/${id}`, { ...options, member: 'id' })).json()
   }
 
   /**
@@ -133,7 +138,7 @@ export class Registry {
     const info = await this.info(options)
     if (info.country !== country) throw new Error(`this is the registry of ${info.country}: expected that of ${country}`)
     const { jws } = await signText(key, 'dcann-ask+jwt', { v: 1, iss: id, aud: country, iat: this.now() })
-    const ask = { method: 'POST', headers: { 'content-type': 'application/jwt' }, body: jws }
+    const ask = { method: 'POST', headers: { 'content-type': 'application/jwt' }, body: jws, member: 'id' }
     const read = async (query) => (await this.#read(`/v1/records/${id}/private`, { ...options, ...ask, query })).json()
     const shown = await read({ earlier }).catch((error) => (earlier && error.kind === 'invalid' ? read() : Promise.reject(error)))
     const texts = [...(shown.strands ?? []).map((s) => s.disclosure), ...(shown.earlier ?? [])]
@@ -149,7 +154,7 @@ export class Registry {
     const post = disclosures.length > 0 && { method: 'POST', headers: { 'content-type': 'application/json' }, body }
     const pages = []
     for (let query = { sealed: true }; pages.length < maxPages; ) {
-      pages.push(await (await this.#read(`/v1/records/${id}/bundle`, { ...options, ...post, query })).text())
+      pages.push(await (await this.#read(`/v1/records/${id}/bundle`, { ...options, ...post, query, member: 'record' })).text())
       const { from = 0, entries = [], more } = JSON.parse(pages.at(-1)).record
       if (!more) return pages
       query = { from: from + entries.length + entries.filter((e) => e.standing).length }
@@ -162,7 +167,8 @@ export class Registry {
    * result is the proof of what its map says of the record, as text.
    */
   async published(id, options) {
-    return (await this.#read(`/v1/subjects/${await subjectOf(id)}/bundle`, { ...options, query: { sealed: true } })).text()
+    const path = `/v1/subjects/${await subjectOf(id)}/bundle`
+    return (await this.#read(path, { ...options, query: { sealed: true }, member: 'seal' })).text()
   }
 
   /** Many records: for each identifier {id, status, record}, or problem instead of record. */
@@ -193,7 +199,7 @@ export class Registry {
 
   async *#pages(path, member, query, options) {
     for (let after = query.after; ;) {
-      const page = await (await this.#read(path, { ...options, query: { ...query, after } })).json()
+      const page = await (await this.#read(path, { ...options, member, query: { ...query, after } })).json()
       yield* page[member]
       if (page.next === undefined) return
       after = page.next
@@ -331,6 +337,14 @@ async function* lines(body, watch) {
     const whole = (rest + value).split('\n')
     rest = whole.pop()
     yield* whole.filter(Boolean)
+  }
+}
+
+function parseOrNull(text) {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return null
   }
 }
 

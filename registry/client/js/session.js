@@ -1,4 +1,5 @@
 // The calls of one client in one scope at a gate: places, grants and receipts. files.js has those for files.
+import { forms, hasGateHeaders } from './answer.js'
 import { shownName } from './files.js'
 import { isPath, quote, Refusal } from './form.js'
 import { ends, readReceipt } from './receipts.js'
@@ -62,9 +63,17 @@ export class GateSession {
     }
   }
 
-  /** @param {string} route @param {Call} [call] */
-  async json(route, call = {}) {
-    return this.gate.json(await this.send(route, { ...call, headers: { accept: 'application/json', ...call.headers } }))
+  /** @param {string} route @param {Call} [call] @param {string} [member] as for Gate.json */
+  async json(route, call = {}, member = undefined) {
+    const answer = await this.send(route, { ...call, headers: { accept: 'application/json', ...call.headers } })
+    return this.gate.json(answer, member)
+  }
+
+  /** Makes a request whose answer has no body. If a proxy strips the gate's headers, nothing tells who has answered.
+   * @param {string} route @param {Call} call @param {() => Promise<boolean>} holds then reads back whether it was done */
+  async act(route, call, holds) {
+    if (!hasGateHeaders(await this.send(route, { ...call, form: forms.done })) && !(await holds()))
+      throw new Refusal('unreachable', `the vault at ${this.gate.issuer} does not show the change that its address has confirmed`)
   }
 
   /** All pages of a list. member is the array of objects in each. @param {string} route @param {string} member
@@ -72,7 +81,7 @@ export class GateSession {
   async pages(route, member, onPart) {
     const pages = []
     for (let after = ''; ;) {
-      const page = await this.json(`${route}${route.includes('?') ? '&' : '?'}${new URLSearchParams({ after })}`)
+      const page = await this.json(`${route}${route.includes('?') ? '&' : '?'}${new URLSearchParams({ after })}`, {}, member)
       if (!Array.isArray(page[member]) || page[member].includes(null)) throw this.gate.wrong(`sends a page without ${member}`)
       pages.push(page)
       if (!page.next) return pages
@@ -90,7 +99,7 @@ export class GateSession {
    */
   async place(id, shown = {}) {
     const call = { method: 'PUT', headers: { 'content-type': 'application/json' }, body: JSON.stringify(shown) }
-    const place = await this.json(`dcann/places/${encodeURIComponent(id)}`, call)
+    const place = await this.json(`dcann/places/${encodeURIComponent(id)}`, call, 'path')
     if (!isPath(place.path)) throw this.gate.wrong(`gave the path ${quote(place.path)}, which no strand can have`)
     return place
   }
@@ -98,7 +107,8 @@ export class GateSession {
   /** Revokes the grants of a place, and deletes it with its files. It can be repeated.
    * @param {{id: string, path: string}} place */
   async deletePlace({ id, path }) {
-    await this.send(`dcann/places/${encodeURIComponent(id)}?${new URLSearchParams({ path })}`, { method: 'DELETE' })
+    await this.act(`dcann/places/${encodeURIComponent(id)}?${new URLSearchParams({ path })}`, { method: 'DELETE' },
+      async () => !(await this.places()).some((place) => place.path === path))
   }
 
   /** The holder's places and all her grants. Nothing in it is verified. lost has the spans of time whose files may be lost.
@@ -112,7 +122,7 @@ export class GateSession {
 
   /** The holder's places, without her grants. @returns {Promise<Place[]>} */
   async places() {
-    const { places } = await this.json('dcann/holder?after=z') // no grant's name comes after z
+    const { places } = await this.json('dcann/holder?after=z', {}, 'grants') // no grant's name comes after z
     return Array.isArray(places) ? places.filter((place) => isPath(place?.path)) : []
   }
 
@@ -122,9 +132,11 @@ export class GateSession {
     return all.map((item) => (typeof item.name === 'string' ? { ...item, name: shownName(item.name) } : item))
   }
 
-  /** Brings a file or a place back. A file that has the name now is deleted in turn. @param {string} id of a Deleted */
+  /** Brings a file or a place back. A file that has the name now is deleted in turn. To repeat it, pass the same id:
+   * if that is back already, the reason is not-found. @param {string} id of a Deleted */
   async undelete(id) {
-    await this.send(`dcann/deleted/${encodeURIComponent(id)}`, { method: 'POST' })
+    await this.act(`dcann/deleted/${encodeURIComponent(id)}`, { method: 'POST' },
+      async () => !(await this.deleted()).some((item) => item.id === id))
   }
 
   /** Hands a grant to the gate, and returns the receipt. It can be repeated, and that confirms a paused grant.
@@ -132,8 +144,8 @@ export class GateSession {
   async deposit({ name, text, content }) {
     if (content?.shapes) await this.gate.requireShapes()
     if (content?.actions?.includes('subscribe')) await this.gate.requireSubscribe()
-    const answer = await this.json('dcann/grants', { method: 'POST', headers: { 'content-type': 'application/jwt' }, body: text })
-    return this.#receiptIn(answer, name, (event) => event === 'granted')
+    const call = { method: 'POST', headers: { 'content-type': 'application/jwt' }, body: text }
+    return this.#receipted('dcann/grants', call, name, (event) => event === 'granted')
   }
 
   /** Ends a grant for good, and returns the receipt. It can be repeated. With a successor that the holder has deposited, the
@@ -141,11 +153,12 @@ export class GateSession {
    * @param {string} name @param {{name: string, content: {aud: string}}} [successor] */
   async revoke(name, successor) {
     const query = successor ? `?${new URLSearchParams({ provider: successor.content.aud, successor: successor.name })}` : ''
-    return this.#receiptIn(await this.json(`dcann/grants/${encodeURIComponent(name)}${query}`, { method: 'DELETE' }), name, ends)
+    return this.#receipted(`dcann/grants/${encodeURIComponent(name)}${query}`, { method: 'DELETE' }, name, ends)
   }
 
-  /** @param {{receipt: string}} answer @param {string} grant @param {(event: string) => boolean} expected */
-  async #receiptIn(answer, grant, expected) {
+  /** @param {string} route @param {Call} call @param {string} grant @param {(event: string) => boolean} expected */
+  async #receipted(route, call, grant, expected) {
+    const answer = await this.json(route, call, 'receipt')
     const receipt = await readReceipt(answer.receipt).catch(() => undefined)
     if (receipt?.content.grant === grant && expected(receipt.content.event)) return receipt
     throw this.gate.wrong('answered without a receipt for what it was asked')
@@ -181,7 +194,7 @@ export class GateSession {
 
   /** @param {Record<string, string>} query @returns {Promise<ReceiptLine[]>} */
   async #lines(query) {
-    const text = await (await this.send(`dcann/receipts?${new URLSearchParams(query)}`)).body.text()
+    const text = await (await this.send(`dcann/receipts?${new URLSearchParams(query)}`, { form: forms.lines })).body.text()
     try {
       const lines = text
         .split('\n')

@@ -170,7 +170,7 @@ test('a slow upload is refused, Retry-After is waited for, and an upstream is re
     status = await endUpload();
     await route.continue();
   }, { times: 1 });
-  const headers = { 'retry-after': '1', 'access-control-allow-origin': '*', 'access-control-expose-headers': '*' };
+  const headers = { 'retry-after': '1', 'access-control-allow-origin': '*', 'access-control-expose-headers': '*', 'dcann-gate': '1' };
   await p.page.route(`${world.vault2.url}/s/*/a.txt`, (route) => route.fulfill({ status: 429, headers }), { times: 1 });
   await p.page.route(`${world.vault2.url}/s/*/b.txt`, (route) => route.fulfill({ status: 201, headers }), { times: 1 }); // lost
   await press(p, 'Move now');

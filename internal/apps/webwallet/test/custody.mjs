@@ -23,6 +23,7 @@ function placeWith(texts, features = ['moves', 'deleted', 'digests']) {
   const files = {
     list: async () => ({ files: Object.entries(texts).map(item), omitted: 0 }),
     put: async (name, content) => (texts[name] = await content.text()),
+    delete: async (name) => delete texts[name],
     async get(name) {
       if (texts[name] === null) throw new Refusal('internal', 'the gate has failed', { status: 500 })
       return { content: new Blob([texts[name]]) }
@@ -57,6 +58,13 @@ for (const [late, choice, asked, has, removed] of [
   same(target.texts, { good: 'g', lost: 'l' })
   await rejects(copierOf(placeWith({ a: null, b: null }, []), placeWith({})).pass(), { status: 500 }) // its storage is down
   await rejects(copierOf(placeWith({ a: null, b: 'b' }), placeWith({})).pass(), { status: 500 }) // this gate names damage
+}
+
+{
+  // An upstream that lists nothing may not be mounted. The copy stays, under a name that does not claim to be her last version.
+  const target = placeWith({ a: 'copied' })
+  await copierOf(placeWith({}, ['moves']), target, { onlyCopies: true }).untilEqual()
+  same(target.texts, { [`a.conflict-${sha256('copied').slice(0, 8)}`]: 'copied' })
 }
 
 {

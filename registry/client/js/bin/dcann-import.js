@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // The wallet's import as a command. It writes a folder for each shape, which "dcann vault put" takes.
 import { openAsBlob } from 'node:fs'
-import { mkdir, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { readCurrency } from '../import/amounts.js'
@@ -226,8 +226,12 @@ const codeOf = (ids) => Buffer.from(digest([...ids.values()].flatMap((some) => [
 async function replace(out, path, text) {
   await mkdir(dirname(path), { recursive: true, mode: 0o700 })
   const draft = join(out, `.import-${process.pid}`)
-  await writeFile(draft, text, { mode: 0o600, flush: true })
-  await rename(draft, path)
+  try {
+    await writeFile(draft, text, { mode: 0o600, flush: true })
+    await rename(draft, path)
+  } finally {
+    await rm(draft, { force: true })
+  }
 }
 
 /** Deletes the lines of these records. A file stays if it becomes empty, so that it can replace the vault's.

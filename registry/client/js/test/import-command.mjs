@@ -31,6 +31,17 @@ test('an export and a bank file go into one folder', async () => {
     'transaction', 'transaction/2026-04.bank-visa.ndjson'])
 })
 
+test('an import that cannot write leaves the folder as it was', () => {
+  write('some', amazon(orders.slice(0, 1)))
+  write('more', samples.amazonNewer)
+  run('some --out full', 0, /added 1 /)
+  const state = () => [list('full'), readFileSync(join(dir, 'full/purchase/2026-01.amazon.ndjson'), 'utf8')]
+  const before = state()
+  const limited = ['-c', 'ulimit -f 0; exec "$@"', 'sh', process.execPath, command, 'more', '--out', 'full']
+  assert.equal(spawnSync('sh', limited, { cwd: dir }).status, 1)
+  assert.deepEqual(state(), before)
+})
+
 test('a second import adds what is new, and keeps every line', () => {
   write('first', amazon(orders.slice(0, 1)))
   write('second', samples.amazonNewer)

@@ -6,6 +6,7 @@ import { checkLink, inLinkWords, linkStrand } from './links.js'
 import { activeGateOf, currentParty, gateOf } from './parties.js'
 import { allGrants, day, give, grantsAt } from './permissions.js'
 import { Problem } from './problem.js'
+import { confirmYes, isEnding, keyOf, noteYes, settle } from './unsettled.js'
 import { addStrand, editStrand, revokeGrantsOf, samePlace, strandOf } from './vaults.js'
 
 /** @import { GrantRequest, Strand } from '../../../../../registry/client/js/index.js' */
@@ -44,9 +45,6 @@ export async function emptyStrand(session, request, name, { provider, invitation
   }
 }
 
-// The browser notes at which vault a yes was begun, under a part of the request's signature.
-const noteOf = (/** @type {GrantRequest} */ request) => request.text.slice(-22)
-
 /** A coalition's offer comes with questions, which another screen asks. @param {Offer} offer */
 export const hasQuestions = (offer) => Boolean(offer.permission.terms?.uri.endsWith('/.well-known/dcann-questions'))
 
@@ -62,19 +60,19 @@ export const accepts = ({ ended, end, status, content }, company, id) =>
  * @param {string} [provider]
  */
 export async function earlierYes(session, request, provider) {
-  const noted = new Map(session.store.get('answers')).get(noteOf(request))
+  const noted = new Map(session.store.get('answers')).get(keyOf(request)) // the vault at which a yes was begun
   if (request instanceof Offer) {
     const { grants, unreached } = await allGrants(session)
     // New questions of a coalition need a new grant, also under the same id.
-    const found = grants.find((grant) => accepts(grant, request.company, request.id) &&
+    const found = grants.find((grant) => accepts(grant, request.company, request.id) && !isEnding(session, grant.name) &&
       (!hasQuestions(request) || grant.content.terms?.s256 === request.permission.terms?.s256))
     const silent = unreached.find((vault) => [noted, provider].includes(vault.provider))
     if (!found && silent) throw silent.error
     return found
   }
   for (const at of new Set([noted, provider].filter(Boolean))) {
-    const found = (await grantsAt(session, at)).find(({ ended, content }) =>
-      !ended && content.grantee.id === request.company && content.nonce === request.nonce)
+    const found = (await grantsAt(session, at)).find(({ name, ended, content }) =>
+      !ended && !isEnding(session, name) && content.grantee.id === request.company && content.nonce === request.nonce)
     if (found) return found
   }
   return undefined
@@ -91,8 +89,10 @@ export const sayYes = (session, request, { signer, strands, days, since, links =
   session.exclusive('grant', async () => {
     const provider = (strands[0] ?? linkStrand(session))?.provider
     if (!provider) throw new Problem('error.folder.changed')
+    await settle(session, (note) => note.provider === provider && note.company === request.company)
     const earlier = await earlierYes(session, request, provider)
     if (earlier) {
+      confirmYes(session, earlier)
       await supersede(session, wider)
       return { grant: earlier, earlier }
     }
@@ -100,9 +100,10 @@ export const sayYes = (session, request, { signer, strands, days, since, links =
     const [company, { gate }] = await Promise.all([checkRequest(session, request), activeGateOf(session, provider)])
     for (const { attestation } of links) await checkLink(session, attestation).catch(inLinkWords)
     const paths = strands.map((strand) => strand.path)
-    session.store.set('answers', [...(session.store.get('answers') ?? []).slice(-20), [noteOf(request), provider]])
+    session.store.set('answers', [...(session.store.get('answers') ?? []).slice(-20), [keyOf(request), provider]])
     const draft = request.approve({ provider, paths, days, since, links, epoch: company.organisation.epoch, now: gate.now() })
-    const grant = await give(session, signer, draft)
+    const grant = await give(session, signer, draft, (signed) => noteYes(session, request, signed))
+    confirmYes(session, grant)
     const asked = request.permission.since
     if (asked) session.store.set('asked', [...(session.store.get('asked') ?? []).slice(-499), [grant.name, asked]])
     await supersede(session, wider)

@@ -6,6 +6,7 @@ import { keptGrants } from './endings.js'
 import { Listing } from './listing.js'
 import { day, grantsAt, revoke } from './permissions.js'
 import { Problem } from './problem.js'
+import { isEnding, settle, takeBack } from './unsettled.js'
 
 /** @import { Grant } from '../../../../../registry/client/js/grants.js' */
 /** @import { GrantRequest } from '../../../../../registry/client/js/index.js' */
@@ -52,9 +53,9 @@ const noteWithdrawal = (session, company, withdrawal) =>
  * @returns {boolean} */
 export function isWithdrawn(session, { name, content, replaced }) {
   const noted = withdrawals(session)[content.grantee.id]
-  if (!noted) return false
-  const earlier = content.iat < noted.time && !noted.done.includes(content.aud)
-  return earlier || noted.names.includes(name) || (replaced !== undefined && isWithdrawn(session, replaced))
+  const earlier = noted && content.iat < noted.time && !noted.done.includes(content.aud)
+  if (earlier || noted?.names.includes(name) || isEnding(session, name)) return true
+  return replaced !== undefined && isWithdrawn(session, replaced)
 }
 
 /**
@@ -76,7 +77,7 @@ export async function endAll(session, company, noted) {
     const meant = grants.filter((g) => !g.ended && g.content.grantee.id === company && (!noted || isWithdrawn(session, g)))
     for (let at = 0; at < meant.length; at += atOnce)
       await Promise.all(meant.slice(at, at + atOnce).filter(({ content }) => !silent.has(content.aud)).map((grant) =>
-        revoke(session, grant).catch((failure) => {
+        (isEnding(session, grant.name) ? takeBack : revoke)(session, grant).catch((failure) => {
           error ??= failure
           if (failure instanceof Refusal && failure.temporary) silent.add(grant.content.aud)
         })))
@@ -99,9 +100,11 @@ export async function endAll(session, company, noted) {
   return { left, count: open.length - left.length, error, unreached }
 }
 
-/** Tries each withdrawal again. @param {Session} session */
-export const retryWithdrawals = (session) =>
-  Promise.allSettled(Object.entries(withdrawals(session)).map(([company, noted]) => endAll(session, company, noted)))
+/** Tries each withdrawal again, and each end of a single grant. @param {Session} session */
+export const retryWithdrawals = (session) => Promise.allSettled([
+  settle(session),
+  ...Object.entries(withdrawals(session)).map(([company, noted]) => endAll(session, company, noted)),
+])
 
 /**
  * @typedef {object} Yes what a grant is about to give
@@ -149,7 +152,7 @@ export async function supersede(session, wider) {
     for (const old of wider) {
       // Its receipt will say only that it was revoked.
       session.store.set('superseded', [...(session.store.get('superseded') ?? []).slice(-199), old.name])
-      await revoke(session, old)
+      await takeBack(session, old)
     }
   } catch (cause) {
     throw new Problem('error.company.twin', {}, { cause })

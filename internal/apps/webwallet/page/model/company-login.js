@@ -4,6 +4,7 @@ import { askedSince, checkRequest, fitting } from './answer.js'
 import { isWithdrawn } from './companies.js'
 import { checkLink } from './links.js'
 import { allGrants, belongsTo, describe } from './permissions.js'
+import { confirmYes } from './unsettled.js'
 
 /** @import { Grant } from '../../../../../registry/client/js/grants.js' */
 /** @import { GrantRequest } from '../../../../../registry/client/js/index.js' */
@@ -79,6 +80,7 @@ export async function withoutConsent(session, request) {
  * @param {Session} session @param {GrantRequest} request @param {Signer} signer @param {Grant} [grant] */
 export async function signedIn(session, request, signer, grant) {
   await checkRequest(session, request)
+  if (grant) confirmYes(session, grant)
   return request.signedIn(await signSignIn(signer, request, { grant, now: session.now() }))
 }
 

@@ -1,11 +1,10 @@
 // Gives one place the files of another (FORMAT.md, "Moving a strand"). internal/holder/move_files.go has the same in Go.
 import { sha256, toHex } from '../../../../../registry/client/js/bytes.js'
-import { digestOf, refusedAs } from './place.js'
+import { digestOf, Place, refusedAs } from './place.js'
 import { Problem } from './problem.js'
 
 /** @import { Item } from '../../../../../registry/client/js/files.js' */
 /** @import { Deleted } from '../../../../../registry/client/js/session.js' */
-/** @import { Place } from './place.js' */
 
 /**
  * @typedef {Pick<Place, 'list' | 'lossy' | 'read' | 'digest' | 'lacksOnly'>} Source a place, or a strand in her copy
@@ -142,18 +141,69 @@ export class Copier {
 
   /** Deletes the copies of files that she has deleted at the source since. @param {Item[]} files */
   async #dropStale(files) {
-    const listed = new Set(files.map((file) => file.name))
     let changed = false
-    for (const name of [...this.#have.keys()].filter((name) => !listed.has(name))) {
-      if (!this.onlyCopies && !(await this.#noted(name, await this.#there(name)))) continue
-      if (this.#lossy) {
-        this.#found('spared', name)
-        continue
+    const staying = []
+    for (const name of this.#unlisted(files)) {
+      const spared = this.#findings.spared.has(`${this.target.strand.id}/${name}`)
+      if (this.#lossy || spared || !(await this.#isCopy(name))) staying.push(name)
+      else changed = await this.#drop(name)
+    }
+    return (await this.#updateStaying(staying)) || changed
+  }
+
+  /** Before a cancelled move offers her the files that only the target has: makes each her last version. */
+  async updateLeftovers() {
+    await this.#updateStaying(this.#unlisted(await this.#list()))
+  }
+
+  /** The target's files that the source does not list. @param {Item[]} files */
+  #unlisted(files) {
+    const listed = new Set(files.map((file) => file.name))
+    return [...this.#have.keys()].filter((name) => !listed.has(name))
+  }
+
+  /** @param {string} name */
+  async #isCopy(name) {
+    return this.onlyCopies || this.#noted(name, await this.#there(name))
+  }
+
+  /** @param {string} name */
+  async #drop(name) {
+    await this.target.files.delete(name)
+    this.copied.delete(name)
+    this.#sent.delete(name)
+    return true
+  }
+
+  /**
+   * She may have changed a file between its copying and its deletion. So a copy that stays becomes her last version. If the
+   * source cannot give that, the copy gets a second name, and does not pass for it. It returns whether anything has changed.
+   * @param {string[]} names
+   */
+  async #updateStaying(names) {
+    const { source } = this
+    if (names.length === 0 || !(source instanceof Place)) return false
+    const deleted = await source.deletedFiles()
+    const byName = Map.groupBy(deleted ?? [], (d) => d.name)
+    let changed = false
+    for (const name of names) {
+      const [there, isCopy, versions = []] = [await this.#there(name), await this.#isCopy(name), byName.get(name)]
+      const last = versions[versions.length - 1]
+      const outdated = versions.some((d) => d.sha256 === there) && last.sha256 !== there
+      const newer = outdated &&
+        (await source.files.getDeleted(last).catch((error) => (refusedAs(error, 'damaged') ? undefined : Promise.reject(error))))
+      const doubtful = !newer && (outdated || (!deleted && isCopy)) &&
+        there !== unreadable && !name.endsWith(conflictName('', there))
+      const kept = doubtful ? conflictName(name, there) : name
+      if (newer) {
+        await this.target.store(name, newer.content, { isNew: false, modified: newer.modified })
+        this.copied.set(name, { sha256: last.sha256 })
+        changed = true
+      } else if (doubtful) {
+        await this.#transfer(this.target, /** @type {Item} */ (this.#have.get(name)), kept)
+        changed = await this.#drop(name)
       }
-      await this.target.files.delete(name)
-      this.copied.delete(name)
-      this.#sent.delete(name)
-      changed = true
+      if (isCopy) this.#found('spared', kept)
     }
     return changed
   }

@@ -3,7 +3,7 @@ import { Refusal } from '../../../../../registry/client/js/index.js'
 import { keptGrants } from './endings.js'
 import { nameOf } from './parties.js'
 import { allGrants, belongsTo, describe } from './permissions.js'
-import { digestOf, Place } from './place.js'
+import { digestOf, fingerprint, Place } from './place.js'
 import { Ledger } from './receipts.js'
 import { ZipWriter } from './zip-writer.js'
 
@@ -12,7 +12,8 @@ import { ZipWriter } from './zip-writer.js'
 /** @import { Session } from './session.js' */
 
 /**
- * @typedef {{ name: string, entry: string, size: number, sha256: string, modified?: string, type?: string }} CopiedFile
+ * @typedef {{ name: string, entry: string, size: number, sha256: string, modified?: string, stored?: string,
+ *   type?: string }} CopiedFile
  * @typedef {Strand & { files: CopiedFile[], missing?: string[], incomplete?: string }} CopiedStrand
  * @typedef {{ v: 1, passport: string, made: string, grants: string[], strands: CopiedStrand[] }} Index
  */
@@ -30,6 +31,7 @@ export async function makeCopy(session, strands, progress) {
   if (lists.every(({ error }) => error)) throw lists[0].error
   const [zip, entries, silent] = [new ZipWriter(), new EntryNames(), new Set()]
   const count = lists.reduce((sum, { files }) => sum + files.length, 0)
+  const prints = { ...session.store.get('fingerprints') } // by strand, for closing the passport
   let at = 0
   /** @type {CopiedStrand[]} */
   const copied = []
@@ -49,10 +51,12 @@ export async function makeCopy(session, strands, progress) {
         continue
       }
       failures = 0
-      const [entry, { name, modified }] = [entries.take(strand.id, file.name), file]
+      const [entry, { name, modified, stored }] = [entries.take(strand.id, file.name), file]
       await zip.add(entry, content, modified ? new Date(modified) : made)
-      done.push({ name, entry, size: content.size, sha256: await digestOf(content), modified, type: content.type || undefined })
+      const sha256 = await digestOf(content)
+      done.push({ name, entry, size: content.size, sha256, modified, stored, type: content.type || undefined })
     }
+    prints[strand.id] = missing.length === 0 && !error ? await fingerprint(files) : (prints[strand.id] ?? '')
     const incomplete =
       error ? 'the vault did not list the files' : omitted ? `the vault cannot pass on ${omitted} names` : undefined
     copied.push({ ...strand, files: done, missing: missing.length > 0 ? missing : undefined, incomplete })
@@ -65,6 +69,7 @@ export async function makeCopy(session, strands, progress) {
     { v: 1, passport: session.id, made: made.toISOString().replace('.000', ''), grants: [...files.keys()], strands: copied }
   await zip.add('dcann.copy/index.json', json(index), made)
   for (const { provider } of unreached) if (strands.some((strand) => strand.provider === provider)) silent.add(provider)
+  session.store.set('fingerprints', prints)
   if (all && silent.size === 0) session.store.set('lastCopy', made.getTime())
   return {
     content: zip.finish(),

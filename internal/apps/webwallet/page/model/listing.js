@@ -47,8 +47,11 @@ export class Listing {
     const listing = new Listing(session, results, unreached)
     listing.former = former
     listing.lost = results.flatMap(({ lost = [], provider }) => lost.map(({ from, to }) => ({ from, to, provider })))
-    listing.moving = results.some(({ places, provider }) => places.some(({ path, from, arrived, to }) =>
-      (to || (from && !arrived)) && session.strands.some(({ strand }) => strand.provider === provider && strand.path === path)))
+    const inForce = results.flatMap(({ places, provider }) => places.map((place) => ({ ...place, provider })))
+      .filter(({ provider, path }) => session.strands.some(({ strand }) => strand.provider === provider && strand.path === path))
+    listing.moving = inForce.some(({ provider, from, arrived, to }) => (to && to.provider !== provider) || (from && !arrived))
+    // A device has frozen a place to close the passport. This one then offers to go on, or to keep the passport.
+    if (inForce.some(({ provider, to }) => to?.provider === provider)) session.steps.begin('leave')
     return listing
   }
 

@@ -70,7 +70,9 @@ async function dropOther(session, here, { other: end }, ask, findings) {
   const other = await Place.open(session, { ...here.strand, ...end })
   const guard = () => stillAt(session, here.strand)
   const lossy = await here.lossy(await here.list()) // the copies may then be all that is left
-  if (lossy || !(await hasOnlyCopies(session, here, other))) {
+  const onlyCopies = await hasOnlyCopies(session, here, other)
+  if (lossy || !onlyCopies) {
+    if (onlyCopies) await Object.assign(new Copier(here, other, { guard }), { onlyCopies }).updateLeftovers()
     const back = Object.assign(new Copier(other, here, { guard, findings }), { swapped: true })
     const names = await back.differences()
     const final = other.keepsNoDeleted

@@ -175,9 +175,18 @@ async function thaw(session, legs) {
 /** Ends the old place, and returns whether it is gone. @param {Leg} leg @param {{ agree: Agree, offer: Offer }} ask */
 async function leave({ source, copier }, ask) {
   const place = await source.state()
-  if (place) return drain(source, Object.assign(copier, { swapped: true, unchanged: Boolean(place.frozen) }), ask)
+  if (place || (await reopenAfterLoss(source, copier.target)))
+    return drain(source, Object.assign(copier, { swapped: true, unchanged: !place || Boolean(place.frozen) }), ask)
   if (source.keepsNoDeleted) await source.remove() // the gate may have deleted the place, and its upstream not yet the files
   return true
+}
+
+/** Brings a deleted old place back if the new vault has gone back in time since, and may have lost its copies.
+ * @param {Place} source @param {Place} target */
+async function reopenAfterLoss(source, target) {
+  const { places, lost = [] } = await target.gate.holder()
+  if (lost.length === 0 || places.some(({ path, arrived }) => path === target.strand.path && arrived)) return false
+  return source.reopen(({ deleted }) => lost.some(({ to }) => Date.parse(to) >= Date.parse(deleted)))
 }
 
 /** Deletes a place once the target has all its files, and returns whether it has.
@@ -202,7 +211,7 @@ export async function drain(source, copier, { agree, offer }) {
     }
     await source.remove()
     // An earlier gate cannot freeze a place, so an upload can end between comparison and deletion. An upstream's size is 0.
-    if (source.keepsMoves || !(await source.reopen((size) => size !== 0 && size !== copier.bytes))) return true
+    if (source.keepsMoves || !(await source.reopen(({ size }) => size !== 0 && size !== copier.bytes))) return true
   }
   throw new Problem('error.move.restless')
 }

@@ -1,6 +1,6 @@
 // Companies and providers as the host's resolver proves them, and her sessions at their gates.
 import { Gate, GateSession, isActive, Refusal, verifyReceipt } from '../../../../../registry/client/js/index.js'
-import { Problem } from './problem.js'
+import { isOutage, Problem } from './problem.js'
 
 /** @import { Party } from '../../../../../registry/client/js/permission.js' */
 /** @import { KeySpan, Receipt } from '../../../../../registry/client/js/receipts.js' */
@@ -43,7 +43,7 @@ export const party = (session, id) =>
       const shown = /** @type {any} */ (await session.host.resolver.record(id))
       return shown.kind === 'organisation' ? { ...shown, stale: shown.proof?.stale } : { id }
     } catch (error) {
-      if ([404, 410].includes(/** @type {any} */ (error).status)) return { id }
+      if (!isOutage(error) && [404, 410].includes(/** @type {any} */ (error).status)) return { id }
       throw error
     }
   })

@@ -195,9 +195,11 @@ export async function listGrants(session) {
  * @param {Session} session
  * @param {Signer} signer
  * @param {Draft} draft
+ * @param {(grant: Grant) => void} [note] gets it before it is sent
  */
-export async function give(session, signer, draft) {
+export async function give(session, signer, draft, note) {
   const grant = await signGrant(signer, draft)
+  note?.(grant)
   await (await gateOf(session, draft.aud)).deposit(grant)
   keepGrants(session, [grant])
   noteCoalitions(session, [grant])

@@ -8,7 +8,7 @@ import { keepsNoDeleted } from './vaults.js'
 
 /** @import { Item } from '../../../../../registry/client/js/files.js' */
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
-/** @import { GateSession, PlaceRequest } from '../../../../../registry/client/js/session.js' */
+/** @import { Deleted, GateSession, PlaceRequest } from '../../../../../registry/client/js/session.js' */
 /** @import { Session } from './session.js' */
 
 /** @type {(error: unknown, reason: string) => boolean} */
@@ -19,6 +19,10 @@ const isInternal = (error) => error instanceof Refusal && error.status === 500
 
 /** The SHA-256 as listings have it. @param {Blob} content @returns {Promise<string>} */
 export const digestOf = async (content) => toHex(await sha256Of(content))
+
+/** Tells later whether a place still has the same files. @param {Item[]} files */
+export const fingerprint = (files) => digestOf(new Blob(
+  files.map(({ name, size, sha256, modified }) => JSON.stringify([name, size, sha256 ?? modified])).sort()))
 
 /** What a vault needs for some files. @param {Item[]} files */
 export const roomFor = (files) => ({
@@ -61,10 +65,18 @@ export class Place {
     return files
   }
 
-  /** Whether the gate says that it may have lost files: one of these is damaged, or its store has gone back.
+  /** Whether the gate says that it may have lost files: one of these is damaged, or its store has gone back. An upstream
+   * without any file may not be mounted.
    * @param {Item[]} files */
   async lossy(files) {
+    if (this.keepsNoDeleted && files.length === 0) return true
     return files.some((file) => file.damaged) || Boolean((await this.gate.holder()).lost?.length)
+  }
+
+  /** Its deleted files, oldest first. It is undefined if the gate does not keep or serve them. */
+  async deletedFiles() {
+    if (!this.keepsMoves || this.keepsNoDeleted) return undefined
+    return (await this.gate.deleted()).filter(({ name, path }) => name && path === this.strand.path)
   }
 
   /** A listed file. One that is shorter than listed is damaged, which an earlier gate lets pass. @param {Item} file */
@@ -102,10 +114,10 @@ export class Place {
   }
 
   /** Brings the place back if it is deleted, and returns whether it has.
-   * @param {(size: number) => boolean} [only] decides by the size that it had */
+   * @param {(gone: Deleted) => boolean} [only] */
   async reopen(only = () => true) {
     const gone = (await this.gate.deleted()).findLast(({ name, path }) => !name && path === this.strand.path)
-    if (!gone || !only(gone.size)) return false
+    if (!gone || !only(gone)) return false
     await this.gate.undelete(gone.id)
     return true
   }

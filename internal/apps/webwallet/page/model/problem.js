@@ -21,5 +21,6 @@ export class Problem extends Error {
  */
 export const isOutage = (error) =>
   (error instanceof TypeError && /fetch|network|load failed/i.test(error.message)) || // browsers tell no more than this
+  error?.kind === 'unavailable' || // also a proxy's answer, whatever its status
   error?.name === 'TimeoutError' ||
   (error?.status >= 500 && error.kind !== 'unverifiable')

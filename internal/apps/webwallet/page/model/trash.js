@@ -2,7 +2,7 @@
 import { arrivals, atEachVault, gateOf, nameOf } from './parties.js'
 import { Place, refusedAs } from './place.js'
 import { Problem } from './problem.js'
-import { keepsNoDeleted, lastSigned, placesBefore, revokeGrantsOf, samePlace, setStrands, strandOf } from './vaults.js'
+import { filesOf, keepsNoDeleted, lastSigned, placesBefore, revokeGrantsOf, samePlace, setStrands, strandOf } from './vaults.js'
 
 /** @import { Strand } from '../../../../../registry/client/js/index.js' */
 /** @import { Deleted } from '../../../../../registry/client/js/session.js' */
@@ -51,7 +51,7 @@ export async function bringBack(session, gone) {
   const present = strandOf(session, gone.place)
   if (gone.name && present && !samePlace(present, gone)) return fetchLeft(session, present, /** @type {Gone & Deleted} */ (gone))
   const gate = await gateOf(session, gone.provider)
-  if (gone.id) await gate.undelete(gone.id)
+  if (gone.id) await undelete(session, gone, gone.id)
   if (gone.name) return
   const strand = await lastSigned(session, gone, (await gate.places()).find((place) => place.path === gone.path)?.disclosure)
   if (!strand) throw new Problem('error.folder.unknown')
@@ -59,6 +59,35 @@ export async function bringBack(session, gone) {
   await setStrands(session, [strand], (old) => {
     if (old && !samePlace(old, strand)) throw new Problem('error.folder.taken')
   })
+}
+
+/** It can be repeated after a lost answer. @param {Session} session @param {Gone} gone @param {string} id */
+async function undelete(session, gone, id) {
+  if (gone.name) session.store.set('undeleting', gone)
+  await (await gateOf(session, gone.provider)).undelete(id).catch(async (error) => {
+    if (!refusedAs(error, 'not-found') || !(await isBack(session, gone))) throw error
+  })
+  session.store.remove('undeleting')
+}
+
+/** Whether the vault has a deleted place or version in force. @param {Session} session @param {Gone} gone */
+async function isBack(session, { provider, path, name, size, sha256 }) {
+  if (!name) return (await (await gateOf(session, provider)).places()).some((place) => place.path === path)
+  const { files } = await (await filesOf(session, { provider, path })).list(name)
+  return files.some((file) => file.name === name && file.size === size && (!sha256 || file.sha256 === sha256))
+}
+
+/**
+ * The file that came back although she got an error. Under its name, the list now has the version that it has replaced, so she
+ * must be told before she tries again.
+ * @param {Session} session @param {Gone[]} listed @returns {Promise<Gone | undefined>}
+ */
+export async function cameBack(session, listed) {
+  const noted = session.store.get('undeleting')
+  const versions = listed.filter((gone) => noted && samePlace(gone, noted) && gone.name === noted.name)
+  const inForce = session.strands.some(({ strand }) => noted && samePlace(strand, noted))
+  if (!inForce || versions.length === 0 || versions.some(({ id }) => id === noted.id)) return undefined
+  return (await isBack(session, noted)) ? noted : undefined
 }
 
 /** Copies a deleted version from a place that the strand has left.

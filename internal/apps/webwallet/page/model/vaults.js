@@ -1,7 +1,7 @@
 // Her strands and their places at vaults. The screens call a strand a folder.
 import { disclose, Files, Gate, isOpen, readDisclosure } from '../../../../../registry/client/js/index.js'
-import { activeGateOf, atEachVault, gateOf, nameOf } from './parties.js'
-import { belongsTo, grantsAt, linkStrandId, revokeAll } from './permissions.js'
+import { activeGateOf, gateOf, nameOf } from './parties.js'
+import { belongsTo, grantsAt, revokeAll } from './permissions.js'
 import { Problem } from './problem.js'
 
 /** @import { Disclosure, Strand } from '../../../../../registry/client/js/index.js' */
@@ -167,23 +167,6 @@ export const takeOut = (session, places) =>
   session.change(async (draft) => {
     for (const d of session.strands) if (places.some((place) => samePlace(place, d.strand))) await draft.removeStrand(d.digest)
   })
-
-/**
- * Revokes all grants and deletes all places at her vaults, also at those that she has left. It leaves the passport as it is,
- * and can be repeated.
- * @param {Session} session
- */
-export async function deleteAll(session) {
-  const { unreached, former } = await atEachVault(session, async (provider) => {
-    const gate = await gateOf(session, provider)
-    const { places } = await gate.holder()
-    if (places.some(({ id }) => id === linkStrandId)) // no place's deletion ends a grant for links alone
-      await revokeAll(session, (await grantsAt(session, provider)).filter(({ content }) => content.paths.length === 0))
-    for (const place of places) await gate.deletePlace(place)
-  })
-  const [failed] = [...unreached, ...former]
-  if (failed) throw new Problem('error.vault.undeleted', { vault: failed.name })
-}
 
 /** Whether a gate says that a deletion is final. An earlier gate does not say. @param {GateSession} session */
 export const keepsNoDeleted = ({ gate }) => gate.has('moves') && !gate.has('deleted')

@@ -3,8 +3,9 @@ import { Refusal } from '../../../../../registry/client/js/index.js'
 import { endAll, heldBy, withdrawals } from '../model/companies.js'
 import { Listing } from '../model/listing.js'
 import { nameOf } from '../model/parties.js'
-import { describe, revoke } from '../model/permissions.js'
+import { describe } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
+import { takeBack, unconfirmedEnds } from '../model/unsettled.js'
 import { samePlace } from '../model/vaults.js'
 import { actions, button } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
@@ -42,16 +43,20 @@ export default async function company({ session, params: [id], signal }) {
 }
 
 /**
- * Notices that name the vaults which have not confirmed that she has taken all back. The screen is drawn anew once they have.
+ * Notices that name the vaults which have not confirmed what she has taken back. The screen is drawn anew once they have.
  * @param {Session} session @param {AbortSignal} signal
  * @param {string} [only] one company
  */
 export function unconfirmed(session, signal, only) {
-  const waiting = Object.entries(withdrawals(session)).filter(([id]) => id === (only ?? id))
+  const pending = () => [
+    ...Object.entries(withdrawals(session)).map(([id, { vaults }]) => ({ id, vaults, text: 'company.unconfirmed' })),
+    ...unconfirmedEnds(session).map(({ company, provider }) => ({ id: company, vaults: [provider], text: 'grant.unconfirmed' })),
+  ].filter(({ id }) => id === (only ?? id))
+  const waiting = pending()
   session.retrying?.then(() => {
-    if (!signal.aborted && waiting.some(([id]) => !withdrawals(session)[id])) redraw()
+    if (!signal.aborted && pending().length < waiting.length) redraw()
   })
-  return Promise.all(waiting.map(async ([id, { vaults }]) => notice('warning', t('company.unconfirmed', {
+  return Promise.all(waiting.map(async ({ id, vaults, text }) => notice('warning', t(text, {
     company: companyName(id, id === 'anyone' ? id : await nameOf(session, id)),
     vaults: listOf(await Promise.all(vaults.map((vault) => nameOf(session, vault)))),
   }))))
@@ -86,7 +91,7 @@ async function takenOut(session, grants, error) {
 /** Revokes a grant, and says what its company still has. @param {Session} session @param {Permit} grant */
 export async function stop(session, grant) {
   try {
-    await revoke(session, grant)
+    await takeBack(session, grant)
   } catch (error) {
     if (await takenOut(session, [grant], error)) return
     throw error instanceof Refusal && error.temporary ? new Problem('error.grant.silent') : error

@@ -3,8 +3,10 @@ import { Refusal } from '../../../../../registry/client/js/index.js'
 import { earlierYes, sayYes } from '../model/answer.js'
 import { signedIn } from '../model/company-login.js'
 import { party } from '../model/parties.js'
-import { revoke } from '../model/permissions.js'
+import { usePasskey } from '../model/passkey.js'
 import { Problem } from '../model/problem.js'
+import { Store } from '../model/store.js'
+import { keyOf, noteNo, settle, takeBack } from '../model/unsettled.js'
 import { actions, button, form, link } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
 import { explain } from '../ui/errors.js'
@@ -12,6 +14,7 @@ import { badge, field, list, note, notice, page, row, select } from '../ui/parts
 import { leaveFor, redraw, show } from '../ui/router.js'
 import { countryName, hasText, t } from '../ui/text.js'
 import { days, kindName, labelOf, linkName, listOf, terms } from '../ui/words.js'
+import { openSession } from './sign-in.js'
 
 /** @import { Grant } from '../../../../../registry/client/js/grants.js' */
 /** @import { GrantRequest } from '../../../../../registry/client/js/index.js' */
@@ -33,16 +36,16 @@ const companyRow = ({ id, record: { name, domain } }) =>
 /**
  * A screen with nothing to choose.
  * @param {GrantRequest} request @param {Company} company
- * @param {{ lead: string, go: Parameters<typeof button>[1], below?: Child }} parts
+ * @param {{ lead: string, go: Parameters<typeof button>[1], no: () => unknown, below?: Child }} parts
  */
-export const shortScreen = (request, company, { lead, go, below }) =>
+export const shortScreen = (request, company, { lead, go, no, below }) =>
   page({ title: t(request.signIn ? 'login.title' : 'request.title', { company: company.record.name }), lead },
     companyRow(company),
     request.signIn && note(t('login.same')),
     actions(
       button(t(request.signIn ? 'login.yes' : 'welcome.open'), go, { kind: 'primary' }),
-      // An earlier try may have said yes to this request, so only an open wallet can say no to it.
-      request.signIn && button(t('cancel'), () => leaveFor(request.denied()), { kind: 'quiet' })),
+      // Only an open wallet can tell whether an earlier try has said yes to any other request.
+      request.signIn && button(t('cancel'), no, { kind: 'quiet' })),
     below)
 
 /**
@@ -109,13 +112,30 @@ export const linksAsked = ({ links }) =>
 /** Whether the request itself is at fault. @param {unknown} error @returns {error is Refusal} */
 export const isFault = (error) => error instanceof Refusal && !error.status && hasText(`error.request.${error.reason}`)
 
-/** Says no, unless an earlier try has said yes. The grant of a sign-in that never reached the company is revoked instead.
- * @param {Session} session @param {GrantRequest} request @param {string} company @param {Decision} decision */
-export async function decline(session, request, company, decision) {
+/** Ends the grants of her tries whose answer was lost. For that, a locked wallet is opened.
+ * @param {import('../model/host.js').Host} host @param {GrantRequest} request @param {Session} [session] */
+async function endTries(host, request, session) {
+  if (!noteNo(session?.store ?? new Store(new Store('settings').get('passport')), request)) return
+  try {
+    await settle(session ?? (await openSession(host, await usePasskey())), (note) => note.request === keyOf(request))
+  } catch (cause) {
+    throw new Problem('error.request.unsettled', { why: explain(cause) }, { cause })
+  }
+}
+
+/** Says no where the wallet is locked, or there is nothing to choose. @type {typeof endTries} */
+export async function cancel(host, request, session) {
+  await endTries(host, request, session)
+  return leaveFor(request.denied())
+}
+
+/** Says no. The grant of an earlier yes to this request is revoked first.
+ * @param {Session} session @param {GrantRequest} request @param {Decision} decision */
+export async function decline(session, request, decision) {
+  await endTries(session.host, request, session)
   const earlier = await earlierYes(session, request)
+  if (earlier) await takeBack(session, earlier, request)
   decision.forget()
-  if (earlier && !request.signIn) return show(answered(request, company, earlier))
-  if (earlier) await revoke(session, earlier)
   return leaveFor(request.denied())
 }
 

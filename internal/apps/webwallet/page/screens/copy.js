@@ -19,12 +19,14 @@ import { namesOf, someOf } from './move-parts.js'
  */
 export async function saveCopy(session, strands, name, say) {
   const { content, missing, omitted, silent } = await makeCopy(session, strands, (at, of) => say(t('file.progress', { at, of })))
-  download(`${name}.zip`, content)
   const gaps = [
     missing.length > 0 && t('copy.missing', { names: someOf(missing) }),
     silent.length > 0 && t('copy.silent', { vaults: listOf(silent) }),
     omitted > 0 && t('folder.omitted', { count: omitted }),
   ].filter(Boolean)
+  // Some browsers save over a file of the same name. Her older copy may have what this one lacks.
+  const made = new Date(session.now() * 1000).toISOString().slice(0, 19).replaceAll(':', '')
+  download(`${gaps.length > 0 ? t('copy.partial', { name }) : name} ${made}Z.zip`, content)
   if (gaps.length > 0) throw new Problem('error.copy.gaps', { gaps: gaps.join(' ') })
 }
 

@@ -29,11 +29,14 @@ export default async function data({ session, signal }) {
   const titles = groups.map(([strand]) => h('span', null, entrance(strand).title))
   const losses = h('div', { class: 'stack', role: 'status', hidden: true })
   whenShown(signal, async () => {
+    const closing = session.steps.get('leave')
     const listing = await Listing.open(session)
     replace(losses, await Promise.all(listing.lost.map(async ({ provider, from, to }) => notice('warning', t('data.lost',
       { vault: await nameOf(session, provider), from: dateTime(Date.parse(from)), to: dateTime(Date.parse(to)) })))))
     if (listing.moving && !session.steps.get('move-vault'))
       losses.append(notice('info', t('unfinished.move-vault'), ' ', h('a', { href: '#/move-vault' }, t('continue'))))
+    if (!closing && session.steps.get('leave'))
+      losses.append(notice('info', t('unfinished.leave'), ' ', h('a', { href: '#/leave' }, t('continue'))))
     losses.hidden = !losses.firstChild
     const grants = await listing.all(signal)
     if (!signal.aborted) groups.forEach((group, i) => {

@@ -1,7 +1,7 @@
 // What she has deleted or taken out, and can bring back.
 import { isLinkStrand } from '../model/permissions.js'
 import { Problem } from '../model/problem.js'
-import { bringBack, listGone, versionsAt } from '../model/trash.js'
+import { bringBack, cameBack, listGone, versionsAt } from '../model/trash.js'
 import { strandOf } from '../model/vaults.js'
 import { button, form } from '../ui/actions.js'
 import { confirm, toast } from '../ui/dialog.js'
@@ -19,6 +19,7 @@ import { someOf } from './move-parts.js'
 /** @param {import('../ui/router.js').Context} context */
 export default async function deleted({ session }) {
   const { gone, unreached, former, final } = await listGone(session)
+  const back = await cameBack(session, gone)
   const rows = (/** @type {typeof gone} */ some) => some.map((item) => {
     const title = item.name ? fileName(String(item.name)) : folderName(item.place)
     const until = Date.parse(item.until ?? '')
@@ -38,6 +39,7 @@ export default async function deleted({ session }) {
     !isLinkStrand(strand) && gone.some(({ name, place }) => name && place === strand.id))
   return page({ title: t('deleted.title'), lead: t('deleted.lead'), back: '#/data' },
     missing(unreached, 'deleted.unreached'),
+    back && notice('info', t('deleted.cameBack', { name: fileName(String(back.name)) })),
     final.map((vault) => notice('warning', t('deleted.final', { vault }))),
     folders.length > 0 && h('details', null, h('summary', null, t('deleted.at')), note(t('deleted.at.note')),
       form({ text: t('deleted.at.look'), kind: 'secondary' }, (data, say) => backToTime(session, data, say),

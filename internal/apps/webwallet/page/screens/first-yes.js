@@ -11,10 +11,10 @@ import { activeVaults } from '../model/vaults.js'
 import { actions, button, link } from '../ui/actions.js'
 import { h, replace } from '../ui/dom.js'
 import { card, note, notice } from '../ui/parts.js'
-import { enter, leaveFor } from '../ui/router.js'
+import { enter } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { kindName, listOf, purposeName, recordsIn } from '../ui/words.js'
-import { answerYes, consentPage, daysChoice, decisionForm, decline, folderFor, inWords } from './consent.js'
+import { answerYes, cancel, consentPage, daysChoice, decisionForm, decline, folderFor, inWords } from './consent.js'
 import { detailField, tidy } from './details.js'
 import { exportChoice, homeChoice } from './first-choices.js'
 import { newPassport } from './new-passport.js'
@@ -53,7 +53,7 @@ export async function firstYes(context, request, company, { open, ways }) {
   const no = () => {
     tabDraft.clear()
     decision.forget()
-    leaveFor(request.denied())
+    return cancel(host, request)
   }
   if (impossible || links.length > 0) {
     return consentPage(host, request, company, decision, { above: top, answer: [
@@ -85,7 +85,7 @@ export async function firstYes(context, request, company, { open, ways }) {
     })
     const imported = new Set(parts.map(({ shape }) => shape))
     await steps.run(data, say, { typed, parts, filled: [...filled, ...imported], days, since }, picked.keep)
-  }, () => (steps.session ? decline(steps.session, request, company.record.name, decision).finally(tabDraft.clear) : no()))
+  }, () => (steps.session ? decline(steps.session, request, decision).finally(tabDraft.clear) : no()))
   // For a sign-in alone, the main button asks for a passkey that she has.
   if (signInAlone) for (const control of form.querySelectorAll('.decision .button')) control.className = 'button secondary'
   form.addEventListener('input', ({ target }) => {

@@ -1,5 +1,5 @@
 // Ends the passport. The state of the passport says which page is shown.
-import { closePassport, deleteData, erasePassport } from '../model/leaving.js'
+import { closePassport, deleteData, erasePassport, keepPassport } from '../model/leaving.js'
 import { finalAt } from '../model/passport.js'
 import { Problem } from '../model/problem.js'
 import { actions, button, link } from '../ui/actions.js'
@@ -9,6 +9,7 @@ import { explain } from '../ui/errors.js'
 import { card, notice, page, points } from '../ui/parts.js'
 import { exit, redraw } from '../ui/router.js'
 import { span, t } from '../ui/text.js'
+import { folderName, listOf } from '../ui/words.js'
 
 /** @import { Session } from '../model/session.js' */
 
@@ -19,8 +20,8 @@ export default async function leave({ session, signal }) {
   if (session.state !== 'active') throw new Problem(`error.${session.state}`)
   const wait = span(session.passport.recoveryWindowSeconds * 1000)
   const begun = session.steps.get('leave')
-  const stay = () => {
-    session.steps.end('leave')
+  const stay = async () => {
+    await keepPassport(session)
     return redraw()
   }
   return page({ title: t('leave.title'), lead: t('leave.lead'), back: '#/safety' },
@@ -37,13 +38,19 @@ export default async function leave({ session, signal }) {
       begun && button(t('leave.stay'), stay)))
 }
 
+/** @type {import('../model/leaving.js').Agree} */
+const confirmChanged = (strands) => confirm({
+  title: t('leave.changed'), body: t('leave.changed.body', { folders: listOf(strands.map((id) => folderName(id))) }),
+  yes: t('leave.changed.yes'), danger: true,
+})
+
 /** @type {(session: Session, say: import('../ui/actions.js').Say) => Promise<void>} */
 async function close(session, say) {
   if (!(await confirm({ title: t('leave.confirm'), body: t('leave.confirm.body'), yes: t('leave.close'), danger: true }))) return
   await session.askPasskey()
   say(t('leave.deleting'))
   try {
-    await deleteData(session)
+    if (!(await deleteData(session, confirmChanged))) return redraw()
   } catch (error) {
     if (!session.steps.get('leave') || (error instanceof Problem && error.key === 'error.otherTab')) throw error
     const body = [h('p', null, explain(error)), h('p', null, t('leave.anyway.body'))]

@@ -7,7 +7,7 @@ import { button } from '../ui/actions.js'
 import { h, renew } from '../ui/dom.js'
 import { grantRow, summary } from '../ui/grants.js'
 import { firstRows, missing, paged } from '../ui/lists.js'
-import { empty, list, page, row, section } from '../ui/parts.js'
+import { empty, list, note, page, row, section } from '../ui/parts.js'
 import { whenShown } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { granteeName } from '../ui/words.js'
@@ -25,11 +25,12 @@ export default async function permissions({ session, signal }) {
   const waiting = unconfirmed(session, signal)
   const first = await Promise.race([listing, part])
   const whole = async () => {
-    const [{ unreached }, grants] = await Promise.all([listing, listing.then((found) => found.all(signal))])
+    const [{ unreached, former }, grants] = await Promise.all([listing, listing.then((found) => found.all(signal))])
     return !signal.aborted && [
       silentVaults(session, unreached),
       await overview(session, grants, true, signal, await keptAt(session, unreached)),
       grants.length + unreached.length === 0 && empty('key', h('p', null, t('permissions.none'))),
+      former.map(({ name }) => note(t('permissions.unreached', { vault: name }))),
     ]
   }
   const body = h('div', { class: 'stack' },

@@ -8,7 +8,7 @@ import { actions, button, link } from '../ui/actions.js'
 import { h } from '../ui/dom.js'
 import { enter, leaveFor, waitingRequest } from '../ui/router.js'
 import { t } from '../ui/text.js'
-import { refusedScreen, shortScreen } from './consent.js'
+import { cancel, refusedScreen, shortScreen } from './consent.js'
 import { firstYes } from './first-yes.js'
 import { localWarning, openSession, waysWithSheet } from './sign-in.js'
 
@@ -48,5 +48,6 @@ export default async function lockedScreen(context) {
   const below = h('details', null, h('summary', null, t('login.other')), h('div', { class: 'stack' }, ways))
   if (!known || tabDraft.get(company.id)?.passport) return firstYes(context, request, company, { open: go, ways: below })
   const lead = t(request.signInAlone ? 'login.alone' : request.signIn ? 'login.maybe' : 'welcome.request')
-  return shortScreen(request, company, { lead, go, below: [below, !host.testOnly && localWarning(host)] })
+  const no = () => cancel(host, request)
+  return shortScreen(request, company, { lead, go, no, below: [below, !host.testOnly && localWarning(host)] })
 }

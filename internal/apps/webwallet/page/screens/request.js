@@ -20,7 +20,7 @@ import { leaveFor, redraw, whenShown } from '../ui/router.js'
 import { t } from '../ui/text.js'
 import { dotted, folderName, kindName, listOf } from '../ui/words.js'
 import {
-  answered, answerYes, consentPage, daysChoice, decisionForm, decline, folderFor, inWords, refusedScreen, sheetLine,
+  answered, answerYes, cancel, consentPage, daysChoice, decisionForm, decline, folderFor, inWords, refusedScreen, sheetLine,
   shortScreen,
 } from './consent.js'
 import { linkChoices } from './link-choices.js'
@@ -46,7 +46,8 @@ export default async function question({ session, host, signal }) {
   const found = await withoutConsent(session, request)
   if (found) {
     const lead = t(found.grant ? 'login.covered' : 'login.alone')
-    return shortScreen(request, company, { lead, go: () => signIn(session, request, found.grant) })
+    const no = () => cancel(host, request, session)
+    return shortScreen(request, company, { lead, go: () => signIn(session, request, found.grant), no })
   }
   const earlier = !request.signIn && (await earlierYes(session, request))
   if (earlier) return answered(request, name, earlier)
@@ -85,7 +86,7 @@ export async function answerForm(session, request, company, decision, signal) {
     linkChoices(session, decision),
     request.permission.class.length > 0 ? folderChoices(session, request, decision, signal) : undefined,
   ])
-  const no = () => decline(session, request, company, decision)
+  const no = () => decline(session, request, decision)
   /** @type {(why: Child, remedy: Child) => HTMLElement} */
   const onlyNo = (why, remedy) => h('div', { class: 'answer stack' }, h('h2', null, t('request.answer')), why,
     h('div', { class: 'decision' }, actions(remedy, button(t('request.no'), no, { kind: 'primary' }))))

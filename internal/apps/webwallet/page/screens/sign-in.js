@@ -26,7 +26,8 @@ const askComplete = (strands) =>
  */
 export async function openSession(host, device) {
   const session = await Session.open(host, device, askComplete)
-  if (Object.keys(session.store.get('withdrawals') ?? {}).length > 0) // her screens do not wait for a silent vault
+  // Her screens do not wait for a silent vault.
+  if (session.store.get('unsettled') || Object.keys(session.store.get('withdrawals') ?? {}).length > 0)
     session.retrying = import('../model/companies.js').then(({ retryWithdrawals }) => retryWithdrawals(session))
   return session
 }

@@ -460,6 +460,7 @@ export default {
   'deleted.folder': 'Ordner bei {vault}',
   'deleted.until': 'aufbewahrt bis {time}',
   'deleted.back': 'Zurückholen',
+  'deleted.cameBack': 'Ihr letzter Versuch hat geklappt: „{name}“ ist zurück. Diese Liste zeigt nur noch die anderen Fassungen.',
   'deleted.done': '„{name}“ ist zurück',
   'deleted.unreached': 'Was Sie bei {vault} gelöscht haben, fehlt hier.',
   'deleted.final':
@@ -727,7 +728,7 @@ export default {
   'error.gate.country-suspended':
     'Das Register eines Landes ist gesperrt; das lässt sich gerade nicht prüfen. Versuchen Sie es später noch einmal.',
   'error.gate.moving':
-    'Dieser Ordner zieht in einen anderen Tresor um und lässt sich nicht ändern. Schließen Sie den Umzug unter Meine Daten ' +
-    'ab, oder brechen Sie ihn dort ab.',
+    'Dieser Ordner lässt sich nicht ändern, solange er in einen anderen Tresor umzieht oder Ihr Pass geschlossen wird. ' +
+    'Beenden Sie das unter Meine Daten, oder brechen Sie es dort ab.',
   'error.gate.passport-moving': 'Ihr Pass ist zwischen zwei Ländern. Versuchen Sie es nach seiner Ankunft noch einmal.',
 }

@@ -422,6 +422,7 @@ export default {
   'deleted.folder': 'Folder at {vault}',
   'deleted.until': 'kept until {time}',
   'deleted.back': 'Bring back',
+  'deleted.cameBack': 'Your last try has worked: “{name}” is back. This list now has only its other versions.',
   'deleted.done': '“{name}” is back',
   'deleted.unreached': 'What you deleted at {vault} is missing here.',
   'deleted.final': '{vault} keeps no deleted files. What you delete or replace there cannot be brought back.',
@@ -650,6 +651,8 @@ export default {
     'The folder has a kind of data that this permission does not cover. Edit the folder, or let the company ask again.',
   'error.gate.country-unreachable': 'A country’s registry does not answer, so this cannot be checked now. Try again later.',
   'error.gate.country-suspended': 'A country’s registry is suspended, so this cannot be checked now. Try again later.',
-  'error.gate.moving': 'This folder is moving to another vault, and cannot be changed. Finish or cancel the move under My data.',
+  'error.gate.moving':
+    'This folder cannot be changed while it moves to another vault, or while your passport is being closed. Finish or cancel ' +
+    'that under My data.',
   'error.gate.passport-moving': 'Your passport is between two countries. Try again when it has arrived.',
 }

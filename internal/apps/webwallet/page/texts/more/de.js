@@ -292,6 +292,11 @@ export default {
     'Ihre Schlüssel haben keine Sicherung. Gehen sie verloren, holt nur dieses Blatt Ihren Pass zurück. Drucken Sie es aus ' +
     'oder schreiben Sie es ab: Es wird nie wieder gezeigt.',
   'addSheet.skip': 'Ohne Notfallblatt beginnen',
+  'leave.changed': 'Ihre letzte Kopie ist veraltet',
+  'leave.changed.body':
+    'In der Kopie, die Sie hier geladen haben, fehlen vielleicht Dateien aus {folders}. Um sie zu behalten, brechen Sie ab und ' +
+    'laden Sie eine neue Kopie.',
+  'leave.changed.yes': 'Trotzdem löschen',
   'leave.closes.noSheet': 'Ihr Pass wird stillgelegt. Sie haben kein Notfallblatt, deshalb kann nichts ihn zurückholen.',
   'leave.closed.noSheet':
     'Er hatte kein Notfallblatt, deshalb kann nichts ihn zurückholen. Die Wartezeit des Registers endet am {time}.',
@@ -359,6 +364,12 @@ export default {
   'company.unconfirmed':
     'Sie haben für {company} alles widerrufen, aber von {vaults} fehlt noch die Bestätigung. Die Wallet versucht es erneut, ' +
     'sooft Sie sie in diesem Browser öffnen.',
+  'grant.unconfirmed':
+    'Sie haben eine Freigabe für {company} widerrufen, aber von {vaults} fehlt noch die Bestätigung. Die Wallet versucht es ' +
+    'erneut, sooft Sie sie in diesem Browser öffnen.',
+  'error.request.unsettled':
+    'Ihr früheres Ja hat den Tresor vielleicht erreicht und ist noch nicht widerrufen. Die Wallet versucht es erneut, sooft ' +
+    'Sie sie in diesem Browser öffnen. {why}',
   'company.again': 'Die Wallet versucht es erneut, sooft Sie sie in diesem Browser öffnen.',
   'error.company.left': '{what} {why}',
   'error.company.twin':
@@ -1116,6 +1127,7 @@ export default {
     'Eine ZIP-Datei enthält Ihre Dateien, Freigaben und Belege. Mit ihr können Sie umziehen, auch wenn es Ihren Tresor nicht ' +
     'mehr gibt. Sie ist nicht verschlüsselt; bewahren Sie sie sicher auf.',
   'copy.missing': 'In der Kopie fehlen diese Dateien, die sich nicht lesen ließen: {names}.',
+  'copy.partial': '{name} (unvollständig)',
   'copy.silent': 'Von {vaults} kam nicht alles. Behalten Sie auch Ihre ältere Kopie.',
   'moveCopy.title': 'Mit meiner Kopie umziehen',
   'moveCopy.hint': 'Wenn Ihr Tresor nicht mehr antwortet',

@@ -270,6 +270,10 @@ export default {
     'Your keys have no backup, so only this sheet gets your passport back if they are lost. Print it, or copy it by ' +
     'hand: it is never shown again.',
   'addSheet.skip': 'Start without a recovery sheet',
+  'leave.changed': 'Your last copy is out of date',
+  'leave.changed.body':
+    'The copy that you downloaded here may lack files of {folders}. To keep them, cancel and download again.',
+  'leave.changed.yes': 'Delete anyway',
   'leave.closes.noSheet': 'Your passport is closed. You have no recovery sheet, so nothing can bring it back.',
   'leave.closed.noSheet': 'It had no recovery sheet, so nothing can bring it back. The registry’s waiting time ends on {time}.',
   'safety.sheet.none': 'You have none yet',
@@ -334,6 +338,12 @@ export default {
   'company.unconfirmed':
     'You have taken all back from {company}, but there is no confirmation yet from {vaults}. The wallet tries again whenever ' +
     'you open it in this browser.',
+  'grant.unconfirmed':
+    'You have taken a permission back from {company}, but there is no confirmation yet from {vaults}. The wallet tries again ' +
+    'whenever you open it in this browser.',
+  'error.request.unsettled':
+    'Your earlier yes may have reached the vault, and is not taken back yet. The wallet tries again whenever you open it in ' +
+    'this browser. {why}',
   'company.again': 'The wallet tries again whenever you open it in this browser.',
   'error.company.left': '{what} {why}',
   'error.company.twin': 'Your yes is given, but an earlier permission for the same may still hold. Say yes again to end that one.',
@@ -1043,6 +1053,7 @@ export default {
     'One ZIP file has your files, permissions and receipts. With it you can move even if your vault is gone. It is not ' +
     'encrypted, so keep it safe.',
   'copy.missing': 'The copy lacks these files, which could not be read: {names}.',
+  'copy.partial': '{name} (incomplete)',
   'copy.silent': 'Not everything came from {vaults}. Keep your older copy too.',
   'moveCopy.title': 'Move with my copy',
   'moveCopy.hint': 'If your vault no longer answers',
