@@ -41,6 +41,11 @@ func (o *orphanSet) list(ctx context.Context, fn func(name string)) error {
 		return err
 	}
 	items, err := o.upstream.vault.List(ctx, placePrefix)
+	if err != nil { // a gate may have rights only in the folders of its customers
+		if visible, failure := o.upstream.vault.HasFolder(ctx, placePrefix); !visible && failure == nil {
+			return fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
+		}
+	}
 	for _, item := range items {
 		if name, folder := strings.CutSuffix(item.Name, "/"); folder && storage.CheckName(name) == nil {
 			fn(placePrefix + "/" + name)

@@ -3,11 +3,14 @@ package gate_test
 import (
 	"errors"
 	"io"
+	"net/http"
 	"slices"
 	"strings"
+	"testing"
 
 	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/resolver/gate"
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
@@ -106,4 +109,24 @@ func erasesOrphansAgain(s hosted) {
 	}
 	s.restore(backup, s.with(noRows))
 	s.equal(s.kept(), "again")
+}
+
+func TestAnEraseNeedsNoRightsAboveHerFolder(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		root := t.TempDir()
+		dav := webDAV(root)
+		s := sceneBefore(t, dav)
+		cs := s.restart(func(c *gate.Config) {
+			c.Upstream = upstreamOf(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if !strings.HasPrefix(r.URL.Path, "/"+s.path) {
+					w.WriteHeader(http.StatusForbidden)
+					return
+				}
+				dav.ServeHTTP(w, r)
+			}))
+		})
+		s.is("", second(cs.Erase(t.Context(), s.alice.ID)))
+		s.equal(filesWith(root, "hello"), "")
+		s.equal(errors.Is(second(s.vault.Gate.Orphans(t.Context(), "")), errors.ErrUnsupported), true)
+	})
 }
