@@ -158,7 +158,7 @@ func TestAMoveGoesOnPastAFileThatAnEarlierGateCannotRead(t *testing.T) {
 			d.old.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
 				if r.Method == http.MethodGet && strings.Contains(r.URL.Path, name) {
 					w.WriteHeader(http.StatusInternalServerError)
-					_, _ = w.Write([]byte(`{"reason":"internal"}`))
+					_, _ = w.Write([]byte(`{"type":"https://dcann.org/problems/internal","reason":"internal"}`))
 					return
 				}
 				pass.ServeHTTP(w, r)

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/holder"
+	"github.com/dcann/dcann/node"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/dpv"
 	"github.com/dcann/dcann/registry/grant"
@@ -42,7 +43,7 @@ type market struct {
 
 func newMarket(t *testing.T) *market {
 	m := &market{t: t, vaults: map[registry.ID]*testVault{}}
-	m.address, m.accreditation = devNode(t)
+	m.address, m.accreditation = devNode(t, func(c *node.Config) { c.CreationsPerHour = -1 })
 	m.office = newPerson(t, m.address)
 	m.shop = m.organisation("Corner Shop", "--role", "recipient", "--domain", "shop.example", "--use", "Marketing:"+purchases)
 	return m

@@ -31,14 +31,15 @@ func (a Answer) Yes() bool { return a.Grant != nil || a.SignedIn }
 
 // Consent gives grants: it shows her a request, asks her, and signs.
 type Consent struct {
-	device  *Device
-	record  *record
-	parties *parties
-	gates   *gates
-	store   *grantStore
-	grants  *Grants
-	links   *Links
-	vaults  *Vaults
+	device   *Device
+	record   *record
+	parties  *parties
+	gates    *gates
+	store    *grantStore
+	grants   *Grants
+	links    *Links
+	vaults   *Vaults
+	deposits *deposits
 }
 
 // check returns the company that has signed a request, if the request may be shown to her.
@@ -54,10 +55,26 @@ func (cs *Consent) check(ctx context.Context, r *grant.Request) (grant.Party, er
 	return company, err
 }
 
-// Deny says no to a request.
+// question returns what all grants that answer a request have in common.
+func question(r *grant.Request) *grant.Content {
+	return &grant.Content{Grantee: grant.Grantee{ID: r.Company}, Nonce: r.Nonce}
+}
+
+// Deny says no to a request. It takes back an unanswered yes, even if the request has expired, and warns of any other.
 func (cs *Consent) Deny(ctx context.Context, r *grant.Request) (Answer, error) {
+	if err := cs.deposits.withdraw(ctx, question(r)); err != nil {
+		return Answer{}, err
+	}
 	if _, err := cs.check(ctx, r); err != nil {
 		return Answer{}, err
+	}
+	brief, cancel := context.WithTimeout(ctx, formerPatience)
+	defer cancel()
+	given, _ := cs.grants.List(brief) // a no needs no vault
+	for _, g := range given {
+		if g.toRevoke() && sameQuestion(&g.grant.Content, question(r)) {
+			cs.device.say("WARNING: you have said yes to this request before: grant %s stays until you revoke it", g.Name)
+		}
 	}
 	return Answer{Link: r.Denied()}, nil
 }
@@ -65,6 +82,19 @@ func (cs *Consent) Deny(ctx context.Context, r *grant.Request) (Answer, error) {
 // Approve shows a request, and grants it if she says yes. Without names, it picks all strands that the request covers.
 // A life of 0 and an empty since are those that were asked for. A sign-in gets no new grant if a live one covers it.
 func (cs *Consent) Approve(ctx context.Context, r *grant.Request, names []string, life registry.Days, since string,
+	showing Showing) (Answer, error) {
+	answer, err := cs.ask(ctx, r, names, life, since, showing)
+	if err != nil {
+		return answer, err
+	}
+	if !answer.Yes() {
+		return answer, cs.deposits.withdraw(ctx, question(r))
+	}
+	cs.deposits.told(answer.Grant)
+	return answer, nil
+}
+
+func (cs *Consent) ask(ctx context.Context, r *grant.Request, names []string, life registry.Days, since string,
 	showing Showing) (Answer, error) {
 	company, err := cs.check(ctx, r)
 	if err != nil {
@@ -262,7 +292,11 @@ func (cs *Consent) Publish(ctx context.Context, names []string, licence string, 
 		return nil, err
 	}
 	lines := inWords("An open grant", strands.names, cs.parties.nameOf(ctx, c.Aud), c.Words(), false)
-	if err := cs.device.agree(append(lines, gives...), "Do you grant this?"); err != nil {
+	err = cs.device.agree(append(lines, gives...), "Do you grant this?")
+	if errors.Is(err, ErrDeclined) {
+		return nil, cmp.Or(cs.deposits.withdraw(ctx, &c), err)
+	}
+	if err != nil {
 		return nil, err
 	}
 	return cs.deposit(ctx, c)
@@ -280,30 +314,26 @@ func (cs *Consent) sign(c grant.Content) (*Grant, error) {
 	return cs.store.parse(g.Text())
 }
 
-// deposit signs a grant and hands it to its gate. If the gate has the same one from a command whose answer was lost,
-// deposit returns that.
+// deposit signs a grant and hands it to its gate, as deposits.give does.
 func (cs *Consent) deposit(ctx context.Context, c grant.Content) (*Grant, error) {
-	all, err := cs.grants.at(ctx, c.Aud)
-	if err != nil {
-		return nil, err
-	}
-	for _, g := range all {
-		o := g.grant
-		if g.Status == vault.Live && o.Grantee == c.Grantee && o.Nonce == c.Nonce && o.Replaces == c.Replaces &&
-			slices.Equal(o.Paths, c.Paths) && slices.Equal(o.Links, c.Links) && o.Permission.Equal(c.Permission) &&
-			(o.Exp == c.Exp || o.Exp-o.Iat == c.Exp-c.Iat) {
-			return g, nil
-		}
-	}
 	g, err := cs.sign(c)
 	if err != nil {
 		return nil, err
 	}
-	return g, cs.grants.send(ctx, g)
+	return cs.deposits.give(ctx, g)
 }
 
-// Resume confirms a grant that a restored vault has paused or lost, if she agrees.
+// Resume confirms a grant that a restored vault has paused or lost, if she agrees. If another device has replaced a lost
+// grant, its successor holds, and the wallet drops it.
 func (cs *Consent) Resume(ctx context.Context, g *Grant) error {
+	if err := g.checkNotRevoking(); err != nil {
+		return err
+	}
+	if g.Status == lifecycle.Unknown {
+		if _, err := cs.grants.at(ctx, g.Provider); err != nil {
+			return err
+		}
+	}
 	if g.Status != string(grant.Paused) && g.Status != lifecycle.Missing {
 		return registry.Errorf(registry.Conflict, "grant %s is %s: only one that is paused or missing needs to be confirmed",
 			g.Name, g.Status)
@@ -311,7 +341,21 @@ func (cs *Consent) Resume(ctx context.Context, g *Grant) error {
 	if err := cs.device.agree(g.Lines(), "Does this grant still hold?"); err != nil {
 		return err
 	}
-	return cs.grants.send(ctx, g)
+	refusal := cs.grants.send(ctx, g)
+	switch {
+	case g.Status != lifecycle.Missing || !vault.Refused(refusal):
+	case errors.Is(refusal, grant.Revoked):
+		return errors.Join(refusal, cs.grants.drop(ctx, g, refusal))
+	case errors.Is(refusal, grant.Replaced), errors.Is(refusal, grant.NotYours) && cs.grants.heirOf(g) != nil:
+		if err := cs.grants.drop(ctx, g, refusal); err != nil {
+			return err
+		}
+		if len(cs.store.successors[g.Name]) == 0 {
+			cs.device.say("WARNING: no vault of yours lists its successor: confirm that on the device that gave it")
+		}
+		return nil
+	}
+	return refusal
 }
 
 // AcceptOffer is Approve for an offer. If she says no, there is nothing to tell the company, and the error is ErrDeclined.
@@ -319,16 +363,20 @@ func (cs *Consent) Resume(ctx context.Context, g *Grant) error {
 func (cs *Consent) AcceptOffer(ctx context.Context, o *grant.Offer, names []string, life registry.Days,
 	since string) (Answer, error) {
 	r := o.Request()
-	given, _ := cs.grants.List(ctx) // those of a silent vault are known from the wallet directory
+	given, unreached := cs.grants.List(ctx) // those of a silent vault are known from the wallet directory
 	for _, g := range given {
 		if !g.Ended() && g.Grantee == o.Company && g.grant.OfferID() == o.ID {
 			if _, err := cs.check(ctx, r); err != nil {
 				return Answer{}, err
 			}
+			if unreached != nil && (g.Status == lifecycle.Unknown || g.revoking) {
+				return Answer{}, unreached
+			}
 			if since > g.Since {
 				return Answer{}, registry.Errorf(registry.Conflict,
 					"you have accepted this offer already, with earlier months: revoke grant %s first", g.Name)
 			}
+			cs.deposits.told(g)
 			cs.device.say("you have accepted this offer already")
 			return Answer{Link: r.Approved(g.grant), Grant: g}, nil
 		}

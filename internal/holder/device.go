@@ -106,7 +106,7 @@ func newPassport(rec *record) *Passport {
 	p.Vaults = &Vaults{dev, rec, orgs, gs, p.Grants, p.Revocations}
 	p.Trash = &Trash{dev, rec, gs, p.Vaults}
 	p.Links = &Links{dev, rec, orgs, p.Vaults}
-	p.Consent = &Consent{dev, rec, orgs, gs, store, p.Grants, p.Links, p.Vaults}
+	p.Consent = &Consent{dev, rec, orgs, gs, store, p.Grants, p.Links, p.Vaults, &deposits{dev, store, p.Grants, p.Revocations}}
 	p.Successors = &Successors{dev, orgs, gs, store, p.Grants, p.Revocations, p.Links, p.Consent}
 	p.Moves = &Moves{dev, rec, orgs, gs, p.Receipts, p.Grants, p.Revocations, p.Vaults, p.Links, p.Successors}
 	p.Exports = &Exports{dev, rec, gs, store, p.Receipts, p.Grants, p.Trash, nil}

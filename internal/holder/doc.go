@@ -20,6 +20,8 @@
 //
 //	owner.json         the passport, its registry, and the names of this device's keys
 //	grants/NAME.json   a grant with its receipts and its company's name
+//	unanswered/        a file for each grant that was sent, until she has been told the result
+//	gates.json         the providers whose gates have answered
 //	moves/ID.json      the two places of a moving strand, and what was copied; an earlier gate notes neither
 //	wishes.json        what she looks for among offers (package wishes)
 //	passports/ID.json  the last operation that was sent for a passport, and where to (package passports)

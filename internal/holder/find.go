@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dcann/dcann/internal/holder/lifecycle"
 	"github.com/dcann/dcann/internal/plumbing/fact"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
@@ -19,6 +20,12 @@ import (
 func (gr *Grants) Find(ctx context.Context, words ...string) ([]*Grant, error) {
 	all, unreached := gr.List(ctx)
 	return find(all, unreached, words, (*Grant).toRevoke)
+}
+
+// FindToRevoke is Find with the grants whose revocation got no answer, so that the same words mean the same grants again.
+func (gr *Grants) FindToRevoke(ctx context.Context, words ...string) ([]*Grant, error) {
+	all, unreached := gr.List(ctx)
+	return find(all, unreached, words, func(g *Grant) bool { return g.toRevoke() || g.revoking })
 }
 
 // History is Find with a company's ended grants. Without words, it returns all. It also asks the vaults that she has left,
@@ -41,7 +48,11 @@ func (gr *Grants) historyAt(ctx context.Context, providers []registry.ID, words 
 	if len(words) == 0 {
 		return gr.all(ctx), unreached
 	}
-	return find(gr.all(ctx), unreached, words, func(*Grant) bool { return true })
+	found, err := find(gr.all(ctx), unreached, words, func(*Grant) bool { return true })
+	if slices.ContainsFunc(found, func(g *Grant) bool { return g.held == lifecycle.Unknown }) {
+		err = unreached
+	}
+	return found, err
 }
 
 // The limits of mergeFormer. Vaults name the ones before them without proof.

@@ -38,9 +38,9 @@ type Grant struct {
 	key      jws.Multikey // that has signed it
 	held     string       // as lifecycle.Facts.Held
 	dropped  bool
+	revoking bool             // this device has begun to revoke it, in this command or in one that got no answer
 	asked    *string          // the first month of the request that she answered, "" for all; nil if this device has not noted it
 	movable  bool             // another vault would take a successor
-	replaced *Grant           // the grant that it replaces, if that was listed with it
 	receipts []*grant.Receipt // verified, in the order of seq; unless loaded, only the endings and the new ones
 	loaded   bool
 	void     []grant.Name // of receipts that its vault has sent, and whose signatures do not count
@@ -53,7 +53,18 @@ func (g *Grant) Ended() bool {
 
 // revoked reports whether she or the company has ended the grant without a successor.
 func (g *Grant) revoked() bool {
-	return g.dropped || g.end() != nil && g.end().Event != grant.EventReplaced
+	return g.dropped || g.unsettled() || g.end() != nil && g.end().Event != grant.EventReplaced
+}
+
+// unsettled reports whether a revocation of the grant still waits for its receipt.
+func (g *Grant) unsettled() bool { return g.revoking && g.end() == nil && !g.dropped }
+
+// checkNotRevoking refuses to give new life to a grant that she has tried to revoke.
+func (g *Grant) checkNotRevoking() error {
+	if g.unsettled() {
+		return registry.Errorf(registry.Conflict, "you have begun to revoke grant %s, so it cannot go on: revoke it again", g.Name)
+	}
+	return nil
 }
 
 // atGate reports whether the vault may still allow something under the grant, now or later.

@@ -36,6 +36,7 @@ type grantFile[R any] struct {
 	Grant    string  `json:"grant"`
 	Company  string  `json:"company,omitzero"`
 	Dropped  bool    `json:"dropped,omitzero"`
+	Revoking bool    `json:"revoking,omitzero"`
 	Asked    *string `json:"asked,omitzero"` // see Grant.asked
 	Receipts R       `json:"receipts"`
 }
@@ -110,6 +111,7 @@ func (st *grantStore) open() error {
 			st.parties.noteCompany(g.Grantee, file.Company)
 		}
 		g.Company, g.dropped, g.asked, g.receipts = file.Company, file.Dropped, file.Asked, file.Receipts
+		g.revoking = file.Revoking
 		st.index(g)
 	}
 	st.opened = true
@@ -166,7 +168,7 @@ func (st *grantStore) write(g *Grant) error {
 	if err := st.loadReceipts(&whole); err != nil {
 		return err
 	}
-	file := grantFile[[]string]{V: walletfile.Version, Grant: g.Text, Dropped: g.dropped, Asked: g.asked}
+	file := grantFile[[]string]{V: walletfile.Version, Grant: g.Text, Dropped: g.dropped, Revoking: g.unsettled(), Asked: g.asked}
 	if g.Company != string(g.Grantee) {
 		file.Company = g.Company
 	}

@@ -83,9 +83,6 @@ func (gr *Grants) runsNoGate(provider registry.ID, err error) bool {
 
 // all returns the grants in the store, described and oldest first.
 func (gr *Grants) all(ctx context.Context) []*Grant {
-	for _, g := range gr.store.list {
-		g.replaced = gr.store.byName[g.Replaces]
-	}
 	return gr.describe(ctx, slices.Clone(gr.store.list))
 }
 
@@ -112,7 +109,8 @@ func onlyAt(provider registry.ID, grants []*Grant) []*Grant {
 	return slices.DeleteFunc(slices.Clone(grants), func(g *Grant) bool { return g.Provider != provider })
 }
 
-// merge adds what a vault lists to the store. It ends each grant again that is alive there after its end.
+// merge adds what a vault lists to the store. It ends each grant again that is alive there after its end, and
+// finishes the revocations that got no answer.
 func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 	if err := gr.store.open(); err != nil {
 		return err
@@ -159,7 +157,7 @@ func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 		}
 	}
 	gr.confirmEnds(ctx, provider, unproved)
-	return nil
+	return gr.settle(ctx, provider)
 }
 
 // heldEnded stands for every status that a vault states beside live and paused.

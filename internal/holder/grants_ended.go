@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/dcann/dcann/internal/holder/lifecycle"
 	"github.com/dcann/dcann/internal/plumbing/fact"
@@ -37,6 +38,41 @@ func (gr *Grants) confirmEnds(ctx context.Context, provider registry.ID, grants 
 			g.held = lifecycle.Unconfirmed
 		}
 	}
+}
+
+// settle finishes the revocations that a vault has not answered. The vault has just listed its grants.
+func (gr *Grants) settle(ctx context.Context, provider registry.ID) error {
+	for _, g := range onlyAt(provider, gr.store.list) {
+		if !g.unsettled() || g.held != vault.Live && g.held != string(grant.Paused) {
+			continue
+		}
+		if err := gr.repeatEnding(ctx, g); err != nil {
+			return fmt.Errorf("%w. Grant %s is still NOT revoked", err, g.Name)
+		}
+		gr.device.say("your earlier revocation of grant %s to %s is finished now", g.Name, g.Company)
+	}
+	return nil
+}
+
+// drop gives up a grant that its vault has lost and refuses to take again. It first lists the vault of a successor.
+func (gr *Grants) drop(ctx context.Context, g *Grant, refusal error) error {
+	if e, ok := errors.AsType[*grant.Error](refusal); ok {
+		if err := gr.mergeOnce(ctx, e.Provider); err != nil {
+			return err
+		}
+	}
+	gr.device.say("%s says that it has lost grant %s, and does not take it again, so there is no receipt of its end: %v",
+		g.Vault, g.Name, refusal)
+	g.dropped, g.held, g.Status = true, lifecycle.Missing, lifecycle.Dropped
+	return gr.store.write(g)
+}
+
+// mergeOnce lists a vault where she has a strand, unless it has answered during this command.
+func (gr *Grants) mergeOnce(ctx context.Context, provider registry.ID) error {
+	if gr.listed[provider] || !slices.Contains(gr.record.providers(), provider) {
+		return nil
+	}
+	return gr.merge(ctx, provider)
 }
 
 // endAgain repeats the ending of a grant that its vault lists as alive, as after the restore of a snapshot. It asks her

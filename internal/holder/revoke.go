@@ -27,11 +27,11 @@ type Revocations struct {
 // has left in force. It returns those that have ended.
 func (rv *Revocations) Revoke(ctx context.Context, g *Grant) (ended []*Grant, failed error) {
 	ended, failed = rv.revokeLine(ctx, g)
-	for old := g.replaced; old != nil; old = old.replaced {
+	for old := rv.store.byName[g.Replaces]; old != nil; old = rv.store.byName[old.Replaces] {
 		if !old.atGate() {
 			continue
 		}
-		err := rv.revokeOne(ctx, old)
+		err := rv.revokeOne(ctx, rv.grants.describe(ctx, []*Grant{old})[0])
 		if failed = errors.Join(failed, err); err == nil {
 			ended = append(ended, old)
 		}
@@ -66,6 +66,11 @@ func (rv *Revocations) revokeLine(ctx context.Context, g *Grant) (ended []*Grant
 func (rv *Revocations) successors(ctx context.Context, g *Grant) ([]*Grant, error) {
 	err := rv.store.open()
 	end := g.end()
+	if err == nil && end != nil { // only its vault knows what an interrupted renewal has left
+		if err = rv.grants.mergeOnce(ctx, g.Provider); err != nil {
+			err = fmt.Errorf("grant %s has ended, but a renewal of it may be in force: %w", g.Name, err)
+		}
+	}
 	found := func() bool {
 		return slices.ContainsFunc(rv.store.successors[g.Name], func(k *Grant) bool { return k.Name == end.Successor })
 	}
@@ -78,10 +83,12 @@ func (rv *Revocations) successors(ctx context.Context, g *Grant) ([]*Grant, erro
 	return rv.grants.describe(ctx, slices.Clone(rv.store.successors[g.Name])), err
 }
 
-// revokeOne ends a grant, and leaves its successors.
+// revokeOne ends a grant, and leaves its successors. If no answer comes, the next listing of the vault finishes it.
 func (rv *Revocations) revokeOne(ctx context.Context, g *Grant) error {
 	var err error
 	if g.end() == nil && !g.dropped || g.atGate() {
+		g.revoking = true
+		_ = rv.store.write(g) // a full disk must not stop a revocation
 		err = rv.endAtGate(ctx, g, func(s *vault.Session) (*grant.Receipt, error) { return s.Revoke(ctx, g.Name) })
 	}
 	if vault.Temporary(err) && rv.grants.former.behind(g) {
@@ -91,7 +98,7 @@ func (rv *Revocations) revokeOne(ctx context.Context, g *Grant) error {
 		return rv.store.write(g)
 	}
 	if vault.Temporary(err) {
-		return fact.NotRevoked.Of(fmt.Errorf("%w. Grant %s is NOT revoked", err, g.Name), g.Strands[0])
+		return fact.NotRevoked.Of(fmt.Errorf("%w. Grant %s is NOT revoked until its vault confirms that", err, g.Name), g.Strands[0])
 	}
 	if err == nil {
 		rv.device.say("%s: grant %s to %s", g.Status, g.Name, g.Company)
@@ -114,23 +121,14 @@ func (rv *Revocations) endAtGate(ctx context.Context, g *Grant, end func(*vault.
 		switch err = rv.grants.send(ctx, g); {
 		case err == nil:
 			r, err = end(s)
-		case refusedForGood(err):
-			rv.device.say("%s says that it has lost grant %s, and does not take it again, so there is no receipt of its end: %v",
-				g.Vault, g.Name, err)
-			g.dropped, g.held, g.Status = true, lifecycle.Missing, lifecycle.Dropped
-			return rv.store.write(g)
+		case vault.Refused(err):
+			return rv.grants.drop(ctx, g, err)
 		}
 	}
 	if err != nil {
 		return err
 	}
 	return rv.grants.answered(ctx, g, string(r.Event), r)
-}
-
-// refusedForGood reports whether a gate has judged a grant, and said no.
-func refusedForGood(err error) bool {
-	reason := grant.ReasonOf(err)
-	return reason != "" && reason != vault.Unauthorised && reason != vault.WrongGate && !vault.Temporary(err)
 }
 
 // OfStrand revokes the grants of the strand in force that pick accepts, if there is one. That comes before the

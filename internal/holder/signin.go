@@ -35,7 +35,7 @@ func (cs *Consent) covering(ctx context.Context, r *grant.Request, company grant
 	for _, g := range all {
 		switch {
 		case g.grant.Grantee != grant.Grantee{ID: r.Company, Epoch: company.Epoch} || g.Ended() || !cs.covers(ctx, g, r.Ask):
-		case g.Status == lifecycle.Unknown:
+		case g.Status == lifecycle.Unknown || g.revoking:
 			unknown = unreached
 		case g.Status == vault.Live && (best == nil || better(g)):
 			best = g

@@ -30,6 +30,9 @@ func (su *Successors) Renew(ctx context.Context, old *Grant, life registry.Days)
 	if old.end() != nil || old.Status == lifecycle.Dropped {
 		return nil, fact.NoGrant.Of(registry.Errorf(registry.Conflict, "grant %s is %s, which is final", old.Name, old.Status))
 	}
+	if err := old.checkNotRevoking(); err != nil {
+		return nil, err
+	}
 	s, err := su.gates.active(ctx, old.Provider)
 	if err != nil {
 		return nil, err
@@ -119,6 +122,9 @@ func (su *Successors) replace(ctx context.Context, old *Grant, want grant.Conten
 	if step == lifecycle.Deposit {
 		if g, err = su.consent.sign(want); err == nil {
 			err = su.grants.send(ctx, g)
+		}
+		if g != nil && vault.Temporary(err) {
+			err = fmt.Errorf("%w. The successor %s may be in force", err, g.Name)
 		}
 		if err != nil {
 			return nil, err

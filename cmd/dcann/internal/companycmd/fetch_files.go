@@ -168,8 +168,8 @@ func newFetchAppendCommand(s *cli.Session) *cobra.Command {
 		Use:   "append --key FILE GRANT FILE",
 		Short: "add a file or records to a person's strand; prints the name that her vault gave it",
 		Long: `Adds a file under a grant with the action append; - is standard input. The vault's receipt is
-verified, with the SHA-256 of the content. Each call adds a file, so after a time-out look at
-dcann fetch receipts before you try again.
+verified, with the SHA-256 of the content. Each call adds a file. If no answer comes, a note stays
+beside GRANT, and the same command again adds the file only if the vault has no receipt of it.
 
 With --shape, FILE has one record on each line, and the grant must name that shape. If all
 records are valid, they are signed with your key, and added as one file for each month. Each
@@ -207,13 +207,18 @@ func runFetchAppend(ctx context.Context, opts *fetchAppendOptions) error {
 		}
 		u.Body = file
 	}
-	return opts.withAccess(ctx, func(access *company.Access) (err error) {
-		if opts.location == "" {
-			if opts.location, err = onlyLocation(access, "name one with --location"); err != nil {
+	return opts.withGrant(ctx, func(c *company.Company, g *grant.Grant) error {
+		access, err := c.Resume(ctx, g)
+		if err != nil {
+			return err
+		}
+		location := opts.location
+		if location == "" {
+			if location, err = onlyLocation(access, "name one with --location"); err != nil {
 				return err
 			}
 		}
-		r, err := access.Append(ctx, opts.location, u)
+		r, err := appendOnce(ctx, opts, c, access, location, u)
 		if err != nil {
 			return err
 		}

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -59,9 +60,17 @@ func (o *operator) send(ctx context.Context, path string, in call) (*answerBody,
 		transport.Limit = o.Timeout + o.Retry
 	}
 	answer, err := transport.RoundTrip(r)
-	if err != nil {
+	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" {
 		return nil, registry.Errorf(registry.Unavailable,
 			"no gate answers at its operator's socket: %v: does it run, and as this user?", err)
+	}
+	if err == nil && !fromGate(answer) {
+		answer.Body.Close()
+		err = fmt.Errorf("another server sent status %d", answer.StatusCode)
+	}
+	if err != nil {
+		return nil, registry.Errorf(registry.Unavailable,
+			"no gate answers at its operator's socket: %v. The call may have taken effect", err)
 	}
 	if answer.StatusCode == http.StatusOK {
 		return &answerBody{answer: answer}, nil
@@ -76,6 +85,15 @@ func (o *operator) send(ctx context.Context, path string, in call) (*answerBody,
 		return nil, registry.Errorf(registry.Unavailable, "%v", refusal)
 	}
 	return nil, refusal
+}
+
+// fromGate reports whether an answer has the form that gates of all releases give it. The socket may be a forwarded one.
+func fromGate(answer *http.Response) bool {
+	if answer.StatusCode == http.StatusOK {
+		_, announced := answer.Trailer[trailerError]
+		return announced
+	}
+	return answer.StatusCode >= http.StatusBadRequest && strings.HasPrefix(answer.Header.Get("Content-Type"), "text/plain")
 }
 
 // call makes a short call, and decodes its answer into out.

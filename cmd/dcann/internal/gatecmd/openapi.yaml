@@ -13,6 +13,9 @@ info:
     An error is a problem document (RFC 9457) with a `reason`. The token endpoint answers as RFC 6749 says, and adds
     `reason`. Clients ignore members that they do not know.
 
+    With the feature `mark`, each answer has the header `Dcann-Gate: 1`, except those of the probes and of this file.
+    An answer without it may be a proxy's, whatever its status: see "Whose answer it is" in FORMAT.md.
+
     With `--upstream`, the vault behind the gate decides the media types of files, and the form of listings.
 servers:
   - url: "{issuer}"

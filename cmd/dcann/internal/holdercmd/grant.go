@@ -156,7 +156,8 @@ func newGrantDenyCommand(s *cli.Session) *cobra.Command {
 		Use:   "deny LINK",
 		Short: "say no to a company's request; prints the link that takes the answer back",
 		Long: `Prints the link that tells the company that your answer is no. It says nothing about you.
-You need not answer a request at all.`,
+You need not answer a request at all. If your vault has not answered an earlier yes to this
+request, that grant is revoked.`,
 		Example: `  dcann grant deny 'https://wallet.example/#request=eyJ…'`,
 		Args:    cli.AtLeast("LINK"),
 		RunE: func(c *cobra.Command, args []string) error {

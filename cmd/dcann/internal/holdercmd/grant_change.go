@@ -16,9 +16,9 @@ import (
 
 // eachGrant does something with each grant that words name, and lists the results. One that fails does not keep it from
 // the others. Each function of then gets all results before they are listed.
-func eachGrant(ctx context.Context, s *cli.Session, p *holder.Passport, words []string,
+func eachGrant(ctx context.Context, s *cli.Session, find func(context.Context, ...string) ([]*holder.Grant, error), words []string,
 	do func(context.Context, *holder.Grant) ([]*holder.Grant, error), then ...func([]*holder.Grant)) error {
-	found, failed := p.Grants.Find(ctx, words...)
+	found, failed := find(ctx, words...)
 	var done []*holder.Grant
 	for _, g := range found {
 		if slices.Contains(done, g) {
@@ -48,6 +48,7 @@ func newGrantRevokeCommand(s *cli.Session) *cobra.Command {
 		Short: "take grants back, at once and for good",
 		Long: `Ends grants. Once your vault has answered, it lets no read through, and your wallet keeps its
 signed receipt of that. What the company has read before, it keeps as long as it has promised.
+If no answer comes, the exit code is 3, and the next command that lists your grants finishes it.
 
 The successors that a renewal or a move has given a grant end with it. A grant that a restored
 vault has lost, and does not take again, is dropped without a receipt.
@@ -67,7 +68,7 @@ ends all of them.`,
 }
 
 func runGrantRevoke(ctx context.Context, opts *grantRevokeOptions, p *holder.Passport) error {
-	return eachGrant(ctx, opts.session, p, opts.grants, p.Revocations.Revoke, func(ended []*holder.Grant) {
+	return eachGrant(ctx, opts.session, p.Grants.FindToRevoke, opts.grants, p.Revocations.Revoke, func(ended []*holder.Grant) {
 		remaining := map[registry.ID][]grant.Name{}
 		for _, g := range ended {
 			if _, known := remaining[g.Grantee]; !known {
@@ -124,7 +125,7 @@ func runGrantRenew(ctx context.Context, opts *grantRenewOptions, p *holder.Passp
 	if err != nil {
 		return err
 	}
-	return eachGrant(ctx, opts.session, p, opts.grants, func(ctx context.Context, g *holder.Grant) ([]*holder.Grant, error) {
+	return eachGrant(ctx, opts.session, p.Grants.Find, opts.grants, func(ctx context.Context, g *holder.Grant) ([]*holder.Grant, error) {
 		next, err := p.Successors.Renew(ctx, g, life)
 		if next == nil {
 			return nil, err
@@ -144,7 +145,8 @@ func newGrantConfirmCommand(s *cli.Session) *cobra.Command {
 		Use:   "confirm GRANT…",
 		Short: "let grants go on that a restored vault has paused or lost",
 		Long: `A vault that was restored from a backup may not know what you have revoked since, so it
-pauses your grants. Confirm those that still hold, and revoke the others.`,
+pauses your grants. Confirm those that still hold, and revoke the others. A lost grant that
+another device has replaced is dropped, and its successor holds.`,
 		Example: `  dcann grant confirm bciqk3v5xa2m`,
 		Args:    cli.AtLeast("GRANT"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -157,7 +159,7 @@ pauses your grants. Confirm those that still hold, and revoke the others.`,
 }
 
 func runGrantConfirm(ctx context.Context, opts *grantConfirmOptions, p *holder.Passport) error {
-	return eachGrant(ctx, opts.session, p, opts.grants, func(ctx context.Context, g *holder.Grant) ([]*holder.Grant, error) {
+	return eachGrant(ctx, opts.session, p.Grants.Find, opts.grants, func(ctx context.Context, g *holder.Grant) ([]*holder.Grant, error) {
 		if err := p.Consent.Resume(ctx, g); err != nil {
 			return nil, err
 		}

@@ -1,0 +1,136 @@
+package main
+
+import (
+	"bytes"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit/faultproxy"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate"
+)
+
+// meets puts a proxy in front of a vault. The first request that matches meets the fault.
+func (v *testVault) meets(fault string, match func(*http.Request) bool) {
+	p := new(faultproxy.Proxy)
+	p.Set(faultproxy.Rule{Fault: faultproxy.Named(fault), Match: match})
+	v.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) { p.Handler(pass).ServeHTTP(w, r) })
+}
+
+func isDelete(r *http.Request) bool { return r.Method == http.MethodDelete }
+
+func TestHerLastAnswerHoldsAfterAnUnansweredYes(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		v := m.vault("Vault")
+		for _, c := range []struct{ then, wants []string }{
+			{[]string{"deny"}, []string{"revoked"}},
+			{[]string{"approve", "--yes"}, []string{"live"}},
+			{[]string{"approve", "--yes", "--days", "7"}, []string{"live", "revoked"}},
+		} {
+			p, _ := m.alice(v)
+			link, held := m.request(), make(chan *http.Request, 1)
+			v.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+				if !isDeposit(r) {
+					pass.ServeHTTP(w, r)
+					return
+				}
+				body, _ := io.ReadAll(r.Body)
+				late := r.Clone(t.Context())
+				late.Body = io.NopCloser(bytes.NewReader(body))
+				held <- late
+				w.WriteHeader(http.StatusGatewayTimeout)
+			})
+			p.fails(cli.ExitUnavailable, "may be in force", "grant", "approve", "--yes", link)
+			v.disturb(nil)
+			p.must(append(append([]string{"grant"}, c.then...), link)...)
+			v.gate.Load().ServeHTTP(httptest.NewRecorder(), <-held) // her first yes arrives only now
+			p.hasGrants(c.wants...)
+		}
+	})
+}
+
+func TestAnUnansweredRevocationIsFinished(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.old.meets("404", isDelete)
+		d.laptop.fails(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", "Corner Shop")
+		d.laptop.fails(cli.ExitOK, "is finished now", "grant", "list")
+		d.reads(d.grant, "revoked")
+
+		link := d.request()
+		d.phone.must("grant", "approve", "--yes", link)
+		d.laptop.fails(cli.ExitOK, "stays until you revoke it", "grant", "deny", link)
+		d.old.meets("lost", isDelete)
+		d.laptop.fails(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", "Corner Shop")
+		d.laptop.must("grant", "revoke", "Corner Shop")
+
+		renewed := string(d.approve(d.laptop).name)
+		d.old.meets("lost", isDeposit)
+		d.laptop.fails(cli.ExitUnavailable, "may be in force", "grant", "renew", "--yes", renewed)
+		d.old.meets("page", func(r *http.Request) bool { return r.URL.Path == "/"+vault.PathHolder })
+		d.laptop.must("grant", "revoke", renewed)
+		d.phone.hasGrants("revoked", "revoked", "revoked", "revoked")
+	})
+}
+
+func TestAnEarlierGateMayAnswerBesideOneThatMarks(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		v := m.vault("Vault")
+		v.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+			if r.URL.Path != vault.WellKnown {
+				pass = asEarlierGate(pass)
+			}
+			pass.ServeHTTP(w, r)
+		})
+		p, _ := m.alice(v)
+		p.prints("shoes", "vault", "get", "purchases/2026.json")
+		p.fails(cli.ExitRefused, "not-found", "vault", "get", "purchases/none")
+	})
+}
+
+func TestOnlyAProviderThatNeverHadAGateIsSkipped(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		v, plain := m.vault("Vault"), m.vault("Plain Host")
+		p, id := m.alice(v)
+		p.must("strand", "add", "--id", "blog", "--provider", plain.id, "--path", "alice/blog", "--class", "Interest", id)
+		plain.meets("404", nil)
+		p.fails(cli.ExitOK, "Plain Host runs no gate", "grant", "list")
+		p.must("grant", "list") // now it has one
+		plain.meets("404", nil)
+		p.fails(cli.ExitUnavailable, "404", "grant", "list")
+		m.check(os.Remove(p.file("wallet/gates.json"))) // as on a new device
+		v.meets("404", nil)
+		p.fails(cli.ExitUnavailable, "404", "grant", "list")
+	})
+}
+
+func TestALostGrantThatAnotherDeviceHasReplaced(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		old, next := m.vault("Old Vault"), m.vault("Next Vault")
+		m.restart(old, func(c *gate.Config) { c.Revocations = filepath.Join(t.TempDir(), "journal") })
+		laptop, _ := m.alice(old)
+		phone := laptop.secondDevice(m)
+		var backup bytes.Buffer
+		m.check(old.gate.Load().Backup(t.Context(), &backup, true))
+		kept, ended := m.approve(laptop), m.approve(laptop)
+		phone.must("strand", "move", "purchases", "--to", next.id, "--yes")
+		m.check(old.gate.Load().Close())
+		m.restart(old, func(c *gate.Config) {
+			_, err := gate.Restore(t.Context(), &backup, c.Rows, c.Blobs, bytes.NewBufferString(textOf(c.Revocations)))
+			m.check(err)
+		})
+		laptop.hasGrants("live", "live", "missing", "missing")
+		laptop.fails(cli.ExitOK, "the grant was replaced", "grant", "confirm", "--yes", string(kept.name))
+		laptop.must("grant", "revoke", string(ended.name))
+		laptop.hasGrants("dropped", "dropped", "live", "revoked")
+	})
+}

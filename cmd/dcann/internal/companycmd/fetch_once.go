@@ -1,0 +1,105 @@
+package companycmd
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/durable"
+	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/company"
+)
+
+// appendNote lies beside the grant's file from before an append until its result is known.
+type appendNote struct {
+	Provider registry.ID `json:"provider"`
+	Grant    grant.Name  `json:"grant"`
+	Location string      `json:"location"`
+	Sent     time.Time   `json:"sent"`
+}
+
+// appendOnce appends a file, unless the vault's receipts show that an earlier command without an answer has done so.
+func appendOnce(ctx context.Context, opts *fetchAppendOptions, c *company.Company, access *company.Access, location string,
+	u vault.Upload) (*grant.Receipt, error) {
+	digest, err := digestOf(&u)
+	if err != nil {
+		return nil, err
+	}
+	path := fmt.Sprintf("%s.%.8x.unanswered", opts.grantFile, sha256.Sum256([]byte(opts.location+" "+string(digest))))
+	r, found, err := settleAppend(ctx, c, path, digest)
+	if err != nil {
+		return nil, fmt.Errorf("an earlier command may have added this file: %w. To add it anyway, delete %s", err, path)
+	}
+	if found {
+		opts.session.Say("an earlier command has added this file already")
+		_ = os.Remove(path) // the file is added all the same
+		return r, nil
+	}
+	note, err := json.Marshal(appendNote{access.Grant().Aud, access.Grant().Name, location, time.Now().UTC()})
+	if err != nil {
+		return nil, err
+	}
+	advice := "look at dcann fetch receipts before you try again"
+	if digest != "" && durable.Replace(path, note, 0o600) == nil { // the grant may come from a pipe, or a read-only directory
+		advice = "the same command again adds it only if it is missing"
+	}
+	r, err = access.Append(ctx, location, u)
+	if err != nil && !vault.Refused(err) {
+		return nil, fmt.Errorf("%w. The file may have been added: %s", err, advice)
+	}
+	_ = os.Remove(path) // there may be none
+	return r, err
+}
+
+// settleAppend looks for the receipt of the append that is noted at path, if one is.
+func settleAppend(ctx context.Context, c *company.Company, path string, digest registry.Digest) (_ *grant.Receipt, found bool, _ error) {
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, false, nil
+	}
+	var note appendNote
+	if err == nil {
+		err = json.Unmarshal(text, &note)
+	}
+	if err != nil {
+		return nil, false, err
+	}
+	since := note.Sent.Add(-grant.ClockSkew).Unix()
+	for r, err := range c.Receipts(ctx, note.Provider, "") {
+		if err != nil {
+			return nil, false, err
+		}
+		if r.Event == grant.EventAppended && r.Grant == note.Grant && r.S256 == digest && r.Iat >= since && !r.Void &&
+			strings.HasSuffix(note.Location, "/"+r.Path+"/") {
+			return r.Receipt, true, nil
+		}
+	}
+	return nil, false, nil
+}
+
+// digestOf returns the digest of an upload, and leaves its body readable. It is empty for a stream of more than maxAppended.
+func digestOf(u *vault.Upload) (registry.Digest, error) {
+	if file, ok := u.Body.(io.ReaderAt); ok && u.Size >= 0 {
+		hash := sha256.New()
+		_, err := io.Copy(hash, io.NewSectionReader(file, 0, u.Size))
+		return registry.DigestOf([sha256.Size]byte(hash.Sum(nil))), err
+	}
+	head, err := io.ReadAll(io.LimitReader(u.Body, maxAppended+1))
+	if len(head) > maxAppended {
+		u.Body = io.MultiReader(bytes.NewReader(head), u.Body)
+		return "", err
+	}
+	u.Body = bytes.NewReader(head)
+	return registry.DigestOf(sha256.Sum256(head)), err
+}
