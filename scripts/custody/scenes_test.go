@@ -33,7 +33,8 @@ func (r *run) scenes() []scene {
 	}
 	for _, v := range r.vaults {
 		lose := scene{"the store of " + v.name + " goes back", func() { r.goBack(v) }, []string{"a read refused after its revocation",
-			"put in a lost span", "append in a lost span", "delete in a lost span", "grant in a lost span", "revoke in a lost span"}}
+			"put in a lost span", "append in a lost span", "delete in a lost span", "grant in a lost span", "revoke in a lost span",
+			"a grant of one device that the other replaces in a lost span"}}
 		if v.blobs != nil {
 			lose.strikes = append(lose.strikes, "a file lost in a reported span at "+v.name)
 			all = append(all, scene{"blobs rot at " + v.name, func() { r.rot(v) },
@@ -213,13 +214,14 @@ func (r *run) mend(s *strand) {
 // writeDuringMove holds a move after it has copied the files, just before it freezes the old place.
 func (r *run) writeDuringMove() {
 	s := r.furnish(pick(r, r.strands))
-	overwritten, ended := r.putNew(s, small), r.grant(s)
+	overwritten, deleted, ended := r.putNew(s, small), r.putNew(s, small), r.grant(s)
 	r.onlyDevice = "laptop"
 	hold := &ambush{moment: arrived, wants: func(body []byte) bool { return bytes.Contains(body, []byte(`"freeze":true`)) },
 		strike: func(*proc.Process, *gate, string) bool {
 			r.note("HOLD the move")
 			r.onlyDevice = "phone"
-			r.delete(s)
+			r.putAs(s, deleted, small)
+			r.deleteFile(s, deleted)
 			r.putAs(s, overwritten, r.anySize())
 			r.putNew(s, r.anySize())
 			r.revoke(ended)
@@ -244,6 +246,10 @@ func (r *run) writeDuringMove() {
 func (r *run) goBack(v *vault) {
 	s := r.furnish(r.strandAt(v))
 	old, ended := r.putNew(s, small), r.grant(s)
+	leaving := pick(r, slices.DeleteFunc(slices.Clone(r.strands), func(o *strand) bool { return o == s }))
+	if leaving.at != v {
+		r.move(leaving, v)
+	}
 	lose := r.snapshot(v)
 	v.doomed = true
 	steps := []func(){
@@ -255,9 +261,7 @@ func (r *run) goBack(v *vault) {
 		func() {
 			r.putAs(s, pick(r, slices.DeleteFunc(s.names(), func(name string) bool { return name == old })), small)
 		},
-	}
-	if other := slices.IndexFunc(r.strands, func(o *strand) bool { return o != s && o.at == v }); other >= 0 {
-		steps = append(steps, func() { r.moveAway(r.strands[other]) })
+		func() { r.moveAway(leaving) },
 	}
 	if r.coin() {
 		steps = append(steps, func() { r.stopGate(pick(r, v.gates), os.Kill); r.startGates(v) })
@@ -290,12 +294,15 @@ func (r *run) goBack(v *vault) {
 }
 
 // moveAway moves a strand from a vault that is going to lose a span. The companies follow at once: a vault that has lost
-// a grant cannot name its successor. For the same reason one device gives the grant and moves it. Another one would
-// list it as missing, and could not confirm it.
+// a grant cannot name its successor. One device gives a grant, and the other replaces it.
 func (r *run) moveAway(s *strand) {
-	r.onlyDevice = r.device()
+	devices := pick(r, [][2]string{{"laptop", "phone"}, {"phone", "laptop"}})
+	r.onlyDevice = devices[0]
+	r.grant(s)
+	r.onlyDevice = devices[1]
 	r.move(r.furnish(s), r.elsewhere(s))
 	r.onlyDevice = ""
+	r.struck("a grant of one device that the other replaces in a lost span")
 	for _, p := range r.grants {
 		if p.strand == s && !p.asked {
 			r.do(p.company.name, "fetch ls --key %s.pem %s", p.company.name, p.file)
