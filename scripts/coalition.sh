@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Measures how long a coalition takes to read its members from four gates, and its memory (docs/performance.md).
+# Measures how long a coalition takes to read its members from four gates, and its memory (scripts/bench/README.md).
 set -euo pipefail
 shopt -s inherit_errexit
 

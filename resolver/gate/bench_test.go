@@ -31,7 +31,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
-// These benchmarks count for themselves: run them with -benchtime 1x. docs/performance.md has their results.
+// These benchmarks count for themselves: run them with -benchtime 1x. scripts/bench/README.md has their results.
 // Clients and servers share the process, and speak HTTP over loopback.
 
 const (

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2034 # it shares its variables with bench.sh
-# The rows of a gate against nginx. Read by table.sh.
+# The rows of a gate against nginx and MinIO. Read by table.sh.
 
 # typed COMMAND …: a command of dcann whose messages matter only if it fails
 typed() { "$bin/dcann" "$@" 2>>"$base/typed.log" || die "dcann $1 $2 has failed: $(tail -n 3 "$base/typed.log")"; }
@@ -56,28 +56,44 @@ END
   curl -sf --retry 20 --retry-connrefused --retry-delay 1 -o /dev/null "${nginx_url}small" || die "nginx does not answer: $(cat nginx.log)"
 }
 
-# reads URL CONNECTIONS TOKEN: prints requests a second; ends the run if any request failed
+# start_minio: one server on one directory. Sets minio_host
+start_minio() {
+  next_port
+  minio_host=127.0.0.1:$port
+  export MINIO_ROOT_USER=benchmark MINIO_ROOT_PASSWORD=benchmark
+  MINIO_BROWSER=off MINIO_UPDATE=off minio server --quiet --certs-dir certs --address "$minio_host" objects >minio.log 2>&1 &
+  pids[minio]=$!
+  curl -sf --retry 120 --retry-all-errors --retry-delay 1 -o /dev/null "http://$minio_host/minio/health/cluster" ||
+    die "MinIO does not answer: $(cat minio.log)"
+}
+
+# reads URL CONNECTIONS [TOKEN]: prints requests a second; ends the run if any request failed
 reads() {
-  wrk -t1 -c"$2" -d"${duration}s" --timeout 30s -H "Authorization: Bearer $3" "$1" >"$base/report"
+  wrk -t1 -c"$2" -d"${duration}s" --timeout 30s ${3:+-H "Authorization: Bearer $3"} "$1" >"$base/report"
   ! grep -qE 'Non-2xx|Socket errors' "$base/report" || die "not every answer was a success: $(cat "$base/report")"
   awk '/^Requests\/sec/ {print $2}' "$base/report"
 }
 
 # gate_row FILE CONNECTIONS WHAT TARGET
 gate_row() {
-  local ours=() theirs=() token i
+  local ours=() theirs=() signed=() presigned token i
+  presigned=$("$bin/presign" "$minio_host" "www/$1")
   for i in $(seq "$rounds"); do
     token=$(typed token --key shop-sign.pem shop.grant)
     ours+=("$(reads "${location/localhost/127.0.0.1}$1" "$2" "$token")")
     theirs+=("$(reads "$nginx_url$1" "$2" "$token")")
-    say "  round $i: ${ours[-1]}/s, nginx ${theirs[-1]}/s"
+    signed+=("$(reads "$presigned" "$2")")
+    say "  round $i: ${ours[-1]}/s, nginx ${theirs[-1]}/s, MinIO ${signed[-1]}/s"
   done
   row "reads of $3 under a grant against nginx, $2 connections" "≥ $4" "$(paired ours theirs)" \
     "$(middle "${ours[@]}")/s of $(middle "${theirs[@]}")/s"
+  row "the same against MinIO's presigned reads" '≥ 1.0' "$(paired ours signed)" "$(middle "${ours[@]}")/s of $(middle "${signed[@]}")/s"
 }
 
 measure_gate() {
   command -v nginx >/dev/null || die 'the row gate needs nginx: apt install nginx'
+  command -v minio >/dev/null || die 'the row gate needs MinIO: put minio on PATH'
+  build ./scripts/bench/presign
   rm -rf "$base/gate"
   mkdir -p "$base/gate/www"
   cd "$base/gate" || exit
@@ -85,12 +101,14 @@ measure_gate() {
   head -c 10000000 /dev/urandom >www/large
   start_gate
   start_nginx
+  start_minio
   gate_row small 32 '1 KB' 0.6
   gate_row large 4 '10 MB' 0.95
   end nginx
+  end minio KILL
   end gate
   stop_node TERM
-  unset DCANN_REGISTRY DCANN_WALLET DCANN_RETRY DCANN_TRUST
+  unset DCANN_REGISTRY DCANN_WALLET DCANN_RETRY DCANN_TRUST MINIO_ROOT_USER MINIO_ROOT_PASSWORD
   cd "$OLDPWD" || exit
   rm -rf "$base/gate"
 }
