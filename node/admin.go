@@ -108,6 +108,8 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 	mux.Handle("GET "+wire.PathCluster, n.operator(func(s *session, w http.ResponseWriter, r *http.Request) {
 		o, err := s.cluster.Overview(r.Context())
 		o.Warnings, o.SilentWitnesses = n.warnings(s), silent(n.cosigners(s.store.Log()))
+		o.Survival = n.survival(r.Context(), s, o)
+		o.Warnings = append(o.Warnings, n.config.outgrown(o)...)
 		n.answer(w, r, o, err)
 	}))
 	mux.Handle("POST "+wire.PathJoin, n.adminCall(func(s *session, r *http.Request) error {

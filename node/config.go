@@ -59,8 +59,9 @@ type Config struct {
 	NodeAddress string
 
 	// Nodes are the founding members of the registry, including this node if it is one. The list must be the
-	// same on all of them and at every start. They begin the registry together and may start in any order. A
-	// node that is not in the list waits until it is joined (dcann cluster join), and asks the listed nodes.
+	// same on all of them. They begin the registry together and may start in any order. A node that is not in
+	// the list waits until it is joined (dcann cluster join). Once the registry runs, list its present voters:
+	// these addresses win over the stored ones, and a restore begins with these nodes.
 	// With NodeListen, at least one is required.
 	Nodes []calls.Peer
 
@@ -179,6 +180,10 @@ type Parts struct {
 
 	// CheckpointSigner stands in for Config.CheckpointKey, for a key in a hardware module. It may be nil.
 	CheckpointSigner jws.Signer
+
+	// MarkDir is a directory outside Config.Data. The node notes there that its registry was founded, if it cannot write
+	// beside its key. It may be empty. dcann serve takes systemd's STATE_DIRECTORY.
+	MarkDir string
 
 	// Wire changes how the node's part in the cluster is put together. It may be nil.
 	Wire func(*cluster.Config)

@@ -121,6 +121,9 @@ func (n *Node) open(ctx context.Context) (err error) {
 	if err := n.openSigners(ctx); err != nil {
 		return err
 	}
+	if marks := n.foundingMarks().existing(); len(marks) > 0 && !begun && !n.config.clustered() {
+		return invalid("%s holds no data, but this registry was founded before: %s", data, marks.advice())
+	}
 	if n.config.TLSCert != "" {
 		if n.cert, err = service.OpenCertificate(n.config.TLSCert, n.config.TLSKey); err != nil {
 			return err

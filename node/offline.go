@@ -32,7 +32,9 @@ func Restore(ctx context.Context, config Config, r io.Reader, progress func(done
 	if config.clustered() {
 		members = config.Nodes
 		if !slices.ContainsFunc(members, func(p calls.Peer) bool { return p.Name == config.Name }) {
-			return archive.Header{}, errors.Join(release(), invalid("node %s is not among the founding members %v: it gets its state by being joined (dcann cluster join --config FILE), not by a restore", config.Name, members))
+			return archive.Header{}, errors.Join(release(), invalid("node %s is not among the founding members %v. If the registry "+
+				"still runs, start this node empty and join it (dcann cluster join --config FILE). To restore the whole registry, first list "+
+				"its present voters in the setting node of each", config.Name, members))
 		}
 	}
 	fit := func(h archive.Header) error {

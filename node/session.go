@@ -121,9 +121,13 @@ func (n *Node) clusterConfig() cluster.Config {
 	if n.zone != nil {
 		c.Zone = n.zone.followed
 	}
+	log := n.log
+	if marks := n.foundingMarks().existing(); len(marks) > 0 {
+		c.Founded, log = true, log.With("if_no_member_is_left", marks.advice())
+	}
 	c.OnWait = func(what string) {
 		n.waiting.Store(&what)
-		n.log.Info("waiting to begin", "for", what)
+		log.Info("waiting to begin", "for", what)
 	}
 	c.OnChange = func(what string) { n.log.Warn("cluster", "what", what) }
 	if n.config.Dev {
@@ -188,6 +192,9 @@ func (n *Node) runSessions(ctx context.Context) error {
 			}
 		} else if !announced {
 			announced = true
+			if err := n.foundingMarks().write(); err != nil {
+				n.log.Info("the founding cannot be noted outside the data directory: never start all founders on empty disks", "reason", err)
+			}
 			n.log.Info("ready", "http", n.URL(), "admin", n.Admin(), "country", n.Country())
 			close(n.ready)
 		}

@@ -88,7 +88,7 @@ func (l *listener) all() map[uint64]wire.Event {
 // on at another one.
 func TestEventsAreFollowedOnAnyNode(t *testing.T) {
 	t.Parallel()
-	d := found(t)
+	d := grown(t)
 	replica := d.open("Adding a read replica")
 	for range 4 {
 		replica.run("")

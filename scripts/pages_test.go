@@ -36,21 +36,28 @@ func manual(t *testing.T) []string {
 }
 
 // TestFirstDayIsShort counts the commands of the first day. A line is one command, which may run through ssh or fill a
-// variable. It must hide no other: no list, pipe, loop, script or here-document.
+// variable. It must hide no other: no list, pipe, script or here-document. A loop may repeat it for servers or members.
 func TestFirstDayIsShort(t *testing.T) {
 	t.Parallel()
 	var (
 		assigned = regexp.MustCompile(`^\w+=\$\((.*)\)$`)
+		loop     = regexp.MustCompile(`^(for (n|member) in [\w ]+; do|done)$`)
 		single   = regexp.MustCompile("^(ssh \\S+ )?(dcann|apt-get|scp|tar|tee|systemctl|promtool) [^;&|`(]*$")
 	)
 	count := 0
 	for _, block := range shellBlock.FindAllStringSubmatch(readDocument(t, firstDay), -1) {
 		for line := range strings.Lines(strings.ReplaceAll(block[1], "\\\n", "")) {
 			command := assigned.ReplaceAllString(strings.TrimSpace(line), "$1")
+			if loop.MatchString(command) {
+				continue
+			}
 			if count++; !single.MatchString(command) || strings.Contains(strings.ReplaceAll(command, "<<<", ""), "<<") {
 				t.Errorf("this is not one plain command: %s", line)
 			}
 		}
+	}
+	if size := len(readDocument(t, firstDay)); size > 8000 {
+		t.Errorf("%s has %d bytes: expected at most 8000", firstDay, size)
 	}
 	if count != 20 {
 		t.Errorf("%s has %d commands: it promises twenty, and must not have more", firstDay, count)

@@ -10,21 +10,23 @@ import (
 )
 
 func procedureBackup(t *testing.T) {
-	d := found(t)
+	d := grown(t)
 	w := d.write("7401", "7402", "7403")
 	d.holds(w.acknowledged(), "7402")
 	before := w.acknowledged()
 	d.holds(before, "7402") // n2 makes the backup; after this read it has everything
-	if out := d.open("Backup").run("dcann backup"); !strings.Contains(out, "verified") {
+	g := d.open("Backup")
+	if out := g.run("dcann backup"); !strings.Contains(out, "verified") {
 		t.Errorf("backup says\n%s", out)
 	}
+	g.all()
 	w.more(5)
 	w.end()
 	for _, name := range []string{"n1", "n2", "n3"} {
 		d.stop("D/" + name + "/node.yaml")
 	}
 
-	g := d.open("Restoring to a single node")
+	g = d.open("Restoring to a single node")
 	g.run("printf")
 	d.damaged("single.yaml", "S/data")
 	g.upTo("until curl")
@@ -32,15 +34,21 @@ func procedureBackup(t *testing.T) {
 	d.holds(before, "7408")
 
 	g = d.open("Restoring a registry")
+	g.left = g.left[1:] // new machines have no old data; procedureClock restores in place
+	restore := g.next("dcann restore")
+	g.next("systemctl start")
 	g.run("dcann cluster init")
-	g.run("dcann restore")
-	d.refused("dcann restore --config E/n1/node.yaml xa.backup", "expected no data")
-	g.upTo("until curl")
-	if out := g.run("dcann cluster check"); !strings.Contains(out, "equal: hashes and all rows of 3 nodes") {
+	for _, node := range []string{"E/n1", "E/n2", "E/n3"} {
+		line := strings.Replace(restore, "D/n1", node, 1)
+		g.do(line)
+		d.refused(line, "expected no data")
+		d.start(node + "/node.yaml")
+	}
+	d.awaitHealthy("E/n1", 3)
+	if out := d.typed("dcann cluster check --config E/n1/node.yaml --full"); !strings.Contains(out, "equal: hashes and all rows of 3 nodes") {
 		t.Errorf("the nodes are not equal:\n%s", out)
 	}
 	g.end()
-	d.awaitHealthy("E/n1", 3)
 	d.holds(before, "7411", "7412", "7413")
 
 	// The log of a restored registry does not reach back to its beginning. So a wiped node is sent the whole

@@ -39,7 +39,7 @@ func (d *desk) thief(from, to, address string) (answers func() bool) {
 }
 
 func procedureCertificate(t *testing.T) {
-	d := found(t)
+	d := grown(t)
 	w := d.write("7401", "7402", "7403")
 	reloads := map[string]int{}
 	// taken waits until nodes have taken up their changed files, and then for more writes.
@@ -88,7 +88,6 @@ func procedureCertificate(t *testing.T) {
 	if answers() {
 		t.Error("a connection that was made with a stolen key is still answered")
 	}
-	g.upTo("dcann cluster status")
 	g.end()
 	// No node was restarted until here. A restarted node has to find the others with the new certificates
 	// alone.

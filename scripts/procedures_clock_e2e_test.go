@@ -25,7 +25,7 @@ func procedureClock(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	d.found()
+	d.grow()
 	w := d.write("7401", "7402", "7403")
 	before := w.end()
 	d.holds(before, "7402")
@@ -54,12 +54,17 @@ func procedureClock(t *testing.T) {
 	if out := r.Stdout; r.Code == 0 || strings.Count(out, "  create  subject ") != len(wrong) || !strings.Contains(out, "entries of the journal are dated later") {
 		t.Errorf("check ended with %d, and does not list %d entries that are dated too late:\n%s", r.Code, len(wrong), out)
 	}
-	g.upTo("until curl")
-	if out := g.run("dcann cluster check"); !strings.Contains(out, "equal: ") || strings.Contains(out, "ahead") {
+	for _, name := range []string{"n1", "n2", "n3"} {
+		d.stop("D/" + name + "/node.yaml")
+	}
+	d.refused("dcann restore --config D/n1/node.yaml xa.backup", "list its present voters in the setting node")
+	d.open("Listing the voters").all()
+	d.open("Restoring a registry").onEach("systemctl start", "n1", "n2", "n3")
+	d.awaitHealthy("D/n1", 3)
+	if out := d.typed("dcann cluster check --config D/n1/node.yaml"); !strings.Contains(out, "equal: ") || strings.Contains(out, "ahead") {
 		t.Errorf("registry time is still ahead, or the nodes differ:\n%s", out)
 	}
 	g.end()
-	d.awaitHealthy("D/n1", 3)
 	d.holds(before, "7401", "7402", "7403")
 	d.holds(d.write("7401").end(), "7403")
 }

@@ -58,21 +58,35 @@ func newDesk(t *testing.T, tags ...string) *desk {
 	return d
 }
 
-// found makes a desk with the registry of three nodes that the guide founds first. All three are ready.
-func found(t *testing.T) *desk {
+// grown makes a desk with a registry that has a past: see grow.
+func grown(t *testing.T) *desk {
 	t.Helper()
 	d := newDesk(t)
-	d.found()
+	d.grow()
 	return d
 }
 
-func (d *desk) found() {
+// grow founds a registry on the single node n0, joins n1, n2 and n3, and loses n0 for good. All settings still list only n0.
+func (d *desk) grow() {
 	d.t.Helper()
-	g := d.open("Founding a registry")
-	for range 6 {
-		g.run("")
-	}
+	d.growTo(1, 2, 3)
+	d.kill("n0")
+	d.await("n0 is removed", func() bool { // the removal is refused while a voter is too slow to answer
+		r := d.shell("dcann cluster remove --config D/n1/node.yaml n0")
+		return r.Code == 0 || strings.Contains(r.Stdout, "there is no node n0")
+	})
+	d.typed("rm -r D/n0")
 	d.awaitHealthy("D/n1", 3)
+}
+
+func (d *desk) growTo(numbers ...int) {
+	d.t.Helper()
+	d.typed("dcann cluster init --dir D --country xa --log-host registry.example --node n0=127.0.0.1:7500,127.0.0.1:7400")
+	d.start("D/n0/node.yaml")
+	for _, i := range numbers {
+		d.open("Replacing a machine by one with a new name").with("n1", "n0", "n4", fmt.Sprint("n", i),
+			":7505", fmt.Sprint(":750", i), ":7405", fmt.Sprint(":740", i)).upTo("dcann cluster join")
+	}
 }
 
 var guidePort = regexp.MustCompile(`127\.0\.0\.1:7[45]\d\d`)

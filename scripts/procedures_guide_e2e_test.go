@@ -26,6 +26,31 @@ func (d *desk) open(title string) *guide {
 	return &guide{d, title, lines}
 }
 
+// with returns the remaining commands with texts replaced: old, new, and so on.
+func (g *guide) with(pairs ...string) *guide {
+	return &guide{g.desk, g.title, strings.Split(strings.NewReplacer(pairs...).Replace(strings.Join(g.left, "\n")), "\n")}
+}
+
+// onEach types the commands up to the one that begins with prefix, once for each of these nodes in place of n1.
+func (g *guide) onEach(prefix string, nodes ...string) {
+	g.t.Helper()
+	left := 0
+	for _, name := range nodes {
+		other := g.with("n1", name, ":7401", ":740"+name[1:], ":7501", ":750"+name[1:])
+		other.upTo(prefix)
+		left = len(other.left)
+	}
+	g.left = g.left[len(g.left)-left:]
+}
+
+// all types the remaining commands.
+func (g *guide) all() {
+	g.t.Helper()
+	for len(g.left) > 0 {
+		g.run("")
+	}
+}
+
 // end ends a procedure. It fails if commands are left.
 func (g *guide) end() {
 	g.t.Helper()
@@ -97,6 +122,7 @@ var procedures = map[string]func(*testing.T){
 	"Replacing a machine by one with a new name": procedureNewName,
 	"Taking a node out":                          procedureTakingOut,
 	"Moving a node to another address":           procedureMoving,
+	"Listing the voters":                         procedureListing,
 	"Losing a minority":                          procedureMinority,
 	"Losing the majority":                        procedureMajority,
 	"Backup":                                     procedureBackup,
@@ -110,7 +136,8 @@ var procedures = map[string]func(*testing.T){
 	"A new authority":                            nil, // with the certificate
 }
 
-// TestProcedures runs every procedure of the runbook, command by command, on real nodes.
+// TestProcedures runs every procedure of the runbook, command by command, on real nodes. Except for the founding, their
+// registry has grown from one node and has lost it.
 func TestProcedures(t *testing.T) {
 	t.Parallel()
 	for title := range sections(t) {

@@ -40,16 +40,16 @@ func (d *desk) statusWithLeader(line string) (out string) {
 }
 
 func procedureMinority(t *testing.T) {
-	d := found(t)
+	d := grown(t)
 	d.lead("n3")
 	w := d.write("7401", "7402", "7403")
 	g := d.open("Losing a minority")
 	d.kill("n3")
 	w.more(5)
 	g.run("dcann cluster status")
+	d.awaitStatus("n1", "no healthy majority of the voters is left (not healthy: n3)")
 	d.await("the leader misses n3", func() bool { return d.metric(leads(d), `dcann_member_healthy{member="n3"}`, "0") == nil })
 	g.run("systemctl start")
-	g.run("until curl")
 	g.end()
 	d.awaitHealthy("D/n1", 3)
 	d.holds(w.end(), "7401", "7402", "7403")
@@ -113,34 +113,47 @@ func (n notYet) Error() string { return string(n) }
 // procedureDeadDisk types the section for n2, and right after its end for n3. By then n2 must have its vote
 // back, since n1 alone is no majority.
 func procedureDeadDisk(t *testing.T) {
-	d := found(t)
+	d := grown(t)
 	w := d.write("7401", "7402", "7403")
 	d.kill("n2")
 	w.more(5)
 	g := d.open("Replacing a dead disk")
 	g.run("rm -rf")
 	g.run("systemctl start")
-	g.run("until curl")
 	if out := g.run("dcann cluster join"); !strings.Contains(out, "n2 is a member that votes") {
 		t.Errorf("the guide goes on before n2 votes:\n%s", out)
 	}
-	g.run("dcann cluster status")
 	g.end()
 	if said := d.nodes["D/n1/node.yaml"].Log() + d.nodes["D/n3/node.yaml"].Log(); !strings.Contains(said, "node n2 has lost its data") {
 		t.Error("nobody took the vote of a node that has lost its data")
 	}
 
 	d.kill("n3")
-	forN3 := strings.NewReplacer("n2", "n3", "7402", "7403", "7502", "7503")
-	for _, line := range d.open("Replacing a dead disk").left {
-		g.do(forN3.Replace(line))
-	}
+	d.open("Replacing a dead disk").with("n2", "n3", "7502", "7503").all()
 	d.awaitHealthy("D/n1", 3)
 	d.holds(w.end(), "7402", "7403")
 }
 
+// Former bug: the single founder of a grown registry got an empty disk while the others were away, and founded a second registry.
+func TestTheFoundersDiskIsReplaced(t *testing.T) {
+	t.Parallel()
+	d := newDesk(t)
+	d.growTo(1, 2)
+	ids := d.write("7400").end()
+	for _, name := range []string{"n0", "n1", "n2"} {
+		d.kill(name)
+	}
+	g := d.open("Replacing a dead disk").with("n2", "n0", "7502", "7500")
+	g.upTo("systemctl start")
+	d.awaitUnready("founds no second registry", "7400")
+	d.start("D/n1/node.yaml")
+	d.start("D/n2/node.yaml")
+	g.all()
+	d.holds(ids, "7400")
+}
+
 func procedureNewName(t *testing.T) {
-	d := found(t)
+	d := grown(t)
 	w := d.write("7401", "7402", "7403")
 	d.kill("n3")
 	w.more(5)
@@ -149,7 +162,6 @@ func procedureNewName(t *testing.T) {
 	g.run("systemctl start")
 	g.run("dcann cluster join")
 	g.run("dcann cluster remove")
-	g.run("dcann cluster status")
 	g.end()
 	o := d.awaitHealthy("D/n1", 3)
 	for _, n := range o.Nodes {
@@ -164,7 +176,7 @@ func procedureNewName(t *testing.T) {
 }
 
 func procedureTakingOut(t *testing.T) {
-	d := found(t)
+	d := grown(t)
 	g := d.open("Taking a node out")
 	remove := g.next("dcann cluster remove")
 	d.kill("n2")
@@ -187,7 +199,7 @@ func procedureTakingOut(t *testing.T) {
 }
 
 func procedureMajority(t *testing.T) {
-	d := found(t)
+	d := grown(t)
 	ids := d.write("7401", "7402", "7403").end()
 	d.holds(ids, "7403") // n3 has everything
 	d.kill("n1")
@@ -222,8 +234,7 @@ func procedureMajority(t *testing.T) {
 	g.run("until curl")
 	d.holds(ids, "7403")
 	w := d.write("7403")
-	g.upTo("dcann cluster join")
-	g.upTo("dcann cluster join")
+	g.onEach("dcann cluster join", "n1", "n2")
 	if out := g.run("dcann cluster check"); !strings.Contains(out, "equal: hashes of 3 nodes") {
 		t.Errorf("the nodes are not equal:\n%s", out)
 	}

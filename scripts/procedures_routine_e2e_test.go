@@ -31,6 +31,7 @@ func procedureFounding(t *testing.T) {
 	if out := d.statusWithLeader(g.next("dcann cluster status")); strings.Count(out, " voter ") != 2 || strings.Count(out, " leader ") != 1 {
 		t.Errorf("expected a leader and two that vote:\n%s", out)
 	}
+	d.awaitStatus("n1", "survives the loss of any one machine: no: without the machine of n1 and n2 and n3,")
 	if out := g.run("dcann cluster check"); !strings.Contains(out, "equal: hashes of 3 nodes") {
 		t.Errorf("the nodes are not equal:\n%s", out)
 	}
@@ -44,7 +45,7 @@ func procedureFounding(t *testing.T) {
 }
 
 func procedureReplica(t *testing.T) {
-	d := found(t)
+	d := grown(t)
 	ids := d.write("7401", "7402", "7403").end()
 	g := d.open("Adding a read replica")
 	g.run("dcann cluster init")
@@ -53,7 +54,7 @@ func procedureReplica(t *testing.T) {
 	g.run("dcann cluster join")
 	g.run("until curl")
 	d.awaitHealthy("D/r1", 4)
-	if out := d.statusWithLeader(g.next("dcann cluster status")); strings.Count(out, " replica ") != 1 || strings.Count(out, " voter ") != 2 {
+	if out := d.statusWithLeader("dcann cluster status --config D/n1/node.yaml"); strings.Count(out, " replica ") != 1 || strings.Count(out, " voter ") != 2 {
 		t.Errorf("expected three that vote, and a replica:\n%s", out)
 	}
 	g.end()
@@ -64,15 +65,19 @@ func procedureReplica(t *testing.T) {
 }
 
 func procedurePromotion(t *testing.T) {
-	d := found(t)
+	d := grown(t)
 	join := d.open("Adding a read replica")
 	for range 4 {
 		join.run("")
 	}
 	w := d.write("7401", "7402", "7403")
 	g := d.open("Making a read replica vote")
+	g.run("sed -i")
+	g.do("systemctl restart dcann # on r1")
+	d.refused(g.left[len(g.left)-1], "r1 gets no vote: it lacks the checkpoint-key and log-host")
+	d.awaitStatus("n1", "r1 gets no vote")
 	g.upTo("dcann cluster join")
-	if out := d.statusWithLeader(g.next("dcann cluster status")); strings.Count(out, " voter ") != 3 || strings.Contains(out, " replica ") {
+	if out := d.statusWithLeader("dcann cluster status --config D/n1/node.yaml"); strings.Count(out, " voter ") != 3 || strings.Contains(out, " replica ") {
 		t.Errorf("expected a leader and three that vote:\n%s", out)
 	}
 	g.end()
@@ -81,10 +86,28 @@ func procedurePromotion(t *testing.T) {
 	d.kill("n2")
 	w.more(5)
 	d.holds(w.end(), "7401", "7404")
+	d.typed("dcann cluster transfer --config D/n1/node.yaml --to r1")
+	d.proves("7404", "D/trust.txt")
+}
+
+// proves creates a passport at a node, and verifies its proof against a trust file.
+func (d *desk) proves(address, trust string) {
+	d.t.Helper()
+	dcann := "dcann --registry http://127.0.0.1:" + address
+	d.typed("dcann key new --out holder.pem")
+	d.typed(dcann + " prove $(" + dcann + " passport create --rotation holder.pem) | dcann verify --trust " + trust + " -")
+}
+
+// awaitStatus waits until dcann cluster status prints a text.
+func (d *desk) awaitStatus(node, text string) {
+	d.t.Helper()
+	d.await("status says "+text, func() bool {
+		return strings.Contains(d.typed("dcann cluster status --config D/"+node+"/node.yaml"), text)
+	})
 }
 
 func procedurePolicy(t *testing.T) {
-	d := found(t)
+	d := grown(t)
 	w := d.write("7401", "7402", "7403")
 	g := d.open("Changing the policy")
 	key := strings.Fields(g.run("dcann key new"))
@@ -111,11 +134,10 @@ func procedurePolicy(t *testing.T) {
 }
 
 func procedureCheckpointKey(t *testing.T) {
-	d := found(t)
+	d := grown(t)
 	g := d.open("Changing the checkpoint key")
-	for _, step := range []string{"dcann key new", "dcann trust", "dcann trust", "dcann policy next", "dcann policy submit", "install", "install", "install"} {
-		g.run(step)
-	}
+	g.upTo("dcann policy submit")
+	g.onEach("install", "n1", "n2", "n3")
 	g.end()
 	for _, name := range []string{"n1", "n2", "n3"} {
 		d.stop("D/" + name + "/node.yaml")
@@ -123,20 +145,15 @@ func procedureCheckpointKey(t *testing.T) {
 	}
 	d.awaitHealthy("D/n1", 3)
 	d.typed("dcann trust --key next-key.pem --origin registry.example/xa > next.txt")
-	const dcann = "dcann --retry 2m --registry http://127.0.0.1:7402 "
-	d.typed(dcann + "prove $(" + dcann + "passport create --rotation next-key.pem) | dcann verify --trust next.txt -")
+	d.proves("7402", "next.txt")
 }
 
 func procedureRollingRestart(t *testing.T) {
-	d := found(t)
+	d := grown(t)
 	w := d.write("7401", "7402", "7403")
 	g := d.open("Rolling restart")
-	for range 3 {
-		g.run("systemctl restart")
-		g.run("until curl")
-		w.more(5)
-	}
-	g.run("dcann cluster status")
+	g.onEach("until curl", "n1", "n2", "n3")
+	w.more(5)
 	d.awaitHealthy("D/n1", 3)
 	d.transfer(g.next("dcann cluster transfer"), "n1")
 	w.more(5)
@@ -146,16 +163,15 @@ func procedureRollingRestart(t *testing.T) {
 
 func procedureRollingUpgrade(t *testing.T) {
 	const release = "v9.9.9"
-	d := found(t)
+	d := grown(t)
 	if err := proc.Build(t.Context(), filepath.Join(d.dir, "dcann-new"), "", "-ldflags=-w -X main.version="+release); err != nil {
 		t.Fatal(err)
 	}
 	w := d.write("7401", "7402", "7403")
 	g := d.open("Rolling upgrade")
+	g.run("install") // the nodes share one file
 	for _, name := range []string{"n1", "n2", "n3"} {
-		g.run("install")
-		g.run("systemctl restart")
-		g.run("until curl")
+		d.open("Rolling restart").onEach("until curl", name)
 		w.more(5)
 		o := d.awaitHealthy("D/n1", 3)
 		for _, n := range o.Nodes {
@@ -164,7 +180,6 @@ func procedureRollingUpgrade(t *testing.T) {
 			}
 		}
 	}
-	g.run("dcann cluster status")
 	// Both releases know the same level. So there is nothing to raise, which is no error.
 	if out := g.run("dcann cluster upgrade"); !strings.Contains(out, "the state has level") || !strings.Contains(out, "all members know no higher one") {
 		t.Errorf("upgrade says\n%s", out)
@@ -177,7 +192,9 @@ func procedureRollingUpgrade(t *testing.T) {
 }
 
 func procedureMoving(t *testing.T) {
-	d := found(t)
+	d := grown(t)
+	d.open("Listing the voters").all()
+	d.open("Rolling restart").onEach("until curl", "n1", "n2", "n3")
 	join := d.open("Replacing a machine by one with a new name")
 	for range 3 {
 		join.run("")
@@ -196,9 +213,33 @@ func procedureMoving(t *testing.T) {
 		}
 	}
 	at("n4", "127.0.0.1:7506")
-	g.upTo("dcann cluster status")
-	g.end()
+	d.refused("dcann cluster join --config D/n1/node.yaml n3=127.0.0.1:7507", "change node in the settings of all nodes")
+	g.all()
+	d.open("Rolling restart").onEach("until curl", "n1", "n2")
+	g.do("systemctl restart dcann # on n4")
 	w.more(5)
 	at("n3", "127.0.0.1:7507")
 	d.holds(w.end(), "7401", "7402", "7403", "7405")
+}
+
+// procedureListing moves all voters at once. They find each other only when the settings list them, as the refusal advises.
+func procedureListing(t *testing.T) {
+	d := grown(t)
+	ids := d.write("7401", "7402", "7403").end()
+	d.awaitStatus("n1", "the setting node lists only n0")
+	restartAll := func() {
+		for _, step := range []func(string){d.stop, d.start} {
+			for _, name := range []string{"n1", "n2", "n3"} {
+				step("D/" + name + "/node.yaml")
+			}
+		}
+	}
+	for _, i := range []string{"1", "2", "3"} {
+		d.typed("sed -i s/127.0.0.1:750" + i + "/127.0.0.1:752" + i + "/ D/*/node.yaml")
+	}
+	restartAll()
+	d.refused("dcann cluster join --config D/n1/node.yaml n2=127.0.0.1:7522", "List all voters with their new addresses in the setting node")
+	d.open("Listing the voters").with(":750", ":752").all()
+	restartAll()
+	d.holds(ids, "7401", "7402", "7403")
 }

@@ -22,6 +22,7 @@ type Config struct {
 
 	Nodes   []calls.Peer
 	Replica bool
+	Founded bool
 	Net     calls.Network
 
 	HeartbeatTimeout, FoundingWait time.Duration

@@ -28,7 +28,8 @@ const Poll = 300 * time.Millisecond
 // have acknowledged entries on which a majority now depends. By voting again it could undo them. So a node
 // without data asks all others first (DESIGN 9, "bootstrap-expect"):
 //   - If all founding members answer, none has data, and for a while no member of an existing cluster greets
-//     them (node/cluster/search.go), they found a cluster. All of them write the same first entry.
+//     them (node/cluster/search.go), they found a cluster. All of them write the same first entry. A node that
+//     knows of an earlier founding (Config.Founded) waits instead.
 //   - If any node has data, there is a cluster already. Its leader takes this node's vote away before this
 //     node runs Raft. It gives the vote back when the node has caught up, as it does for every newcomer.
 //   - Otherwise this node waits.
@@ -61,6 +62,9 @@ func (b *beginning) foundOrJoin(ctx context.Context) (takesPart bool, err error)
 		what, found, err := b.findCluster(ctx)
 		if found && !empty {
 			what, found = "a node that has data: this node has an older copy, and the others have none", false
+		}
+		if found && b.cfg.Founded {
+			what, found = "a member of its registry: this node has run before and has no data now, so it founds no second registry", false
 		}
 		if lasted := quiet.observe(found, time.Now()); found && lasted < b.cfg.FoundingWait {
 			what, found = "a few seconds, in case this registry exists already: if no node of it calls, this one founds it", false
@@ -155,6 +159,8 @@ func (b *beginning) findCluster(ctx context.Context) (what string, found bool, e
 		return fmt.Sprintf("a leader of the cluster that %s belongs to", begun), false, nil
 	case others != "":
 		return others, false, nil
+	case len(missing) > 0 && !b.isFounder():
+		return "dcann cluster join on a member, or the other nodes: " + strings.Join(missing, ", "), false, nil
 	case len(missing) > 0:
 		return "the other nodes: " + strings.Join(missing, ", "), false, nil
 	case !b.isFounder():

@@ -8,6 +8,8 @@ import (
 
 	"github.com/hashicorp/raft"
 	autopilot "github.com/hashicorp/raft-autopilot"
+
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // When a member is fit to vote, and how often the autopilot checks that.
@@ -25,6 +27,7 @@ type autopilotDelegate struct {
 	autopilot.StablePromoter
 	*core
 	reports *reports
+	mayVote func(heardReport) (bool, wire.Sickness)
 
 	mu     sync.Mutex
 	since  time.Time // see listeningSince
@@ -53,7 +56,7 @@ func (m *membership) runAutopilot() {
 		}
 		switch leads := m.leadership.leading() != nil; {
 		case leads && running == nil:
-			p := &autopilotDelegate{core: m.core, reports: m.reports}
+			p := &autopilotDelegate{core: m.core, reports: m.reports, mayVote: m.mayVote}
 			running = autopilot.New(promoter{m.raft, m.data.CommittedMembers}, p, autopilot.WithPromoter(p), autopilot.WithLogger(m.hclog.Named("autopilot")),
 				autopilot.WithUpdateInterval(autopilotEvery), autopilot.WithReconcileInterval(autopilotEvery))
 			running.Start(ctx)
@@ -150,7 +153,7 @@ func (p *autopilotDelegate) CalculatePromotionsAndDemotions(cfg *autopilot.Confi
 	heard := p.reports.all()
 	var fit []raft.ServerID
 	for _, id := range changes.Promotions {
-		if h, ok := heard[string(id)]; ok && !h.Replica && p.reports.known(string(id)) >= stabilization {
+		if may, _ := p.mayVote(heard[string(id)]); may && p.reports.known(string(id)) >= stabilization {
 			fit = append(fit, id)
 		}
 	}

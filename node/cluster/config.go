@@ -106,6 +106,10 @@ type Config struct {
 	// a second attempt to connect.
 	FoundingWait time.Duration
 
+	// Founded says that the registry is known to exist. A node with Net and without data then waits to be
+	// admitted, and never founds a cluster.
+	Founded bool
+
 	// LeaderWait is how long a write, a linearizable read, a change of members, a check or a backup waits for
 	// a leader before it returns Unavailable. A dial that is under way may take longer.
 	LeaderWait time.Duration
@@ -225,7 +229,7 @@ func (c Config) withDefaults() Config {
 func (c Config) begin() begin.Config {
 	return begin.Config{
 		Dir: c.Dir, Name: c.Name, Address: c.Address, Version: c.Version, Nodes: c.Nodes, Replica: c.Replica, Net: c.Net,
-		HeartbeatTimeout: c.HeartbeatTimeout, FoundingWait: c.FoundingWait, Clock: c.Clock,
+		HeartbeatTimeout: c.HeartbeatTimeout, FoundingWait: c.FoundingWait, Founded: c.Founded, Clock: c.Clock,
 		OnWait: c.OnWait, OpenLog: c.OpenLog,
 	}
 }

@@ -34,6 +34,8 @@ type followRequest struct {
 	Sicknesses []wire.Sickness `cbor:"15,keyasint,omitempty"`
 	Healed     bool            `cbor:"16,keyasint,omitempty"` // it has sicknesses, and all have just ended
 	Suspected  []wire.Ability  `cbor:"17,keyasint,omitempty"` // fitness.suspected
+
+	Settings []string `cbor:"20,keyasint"` // see core.leaderSettings; nil: an earlier release
 }
 
 type followReply struct {
@@ -71,12 +73,13 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 func (f *follower) ownReport() followRequest {
 	durable, _ := f.data.State.DurableIndex()
 	last, lastTerm := f.data.LogEnd()
+	applied := f.machine.Applied() // first: mayVote relies on a judgement of at least this state
 	j := f.leadership.fitness.judge()
 	return followRequest{
-		Term: f.raft.CurrentTerm(), Applied: f.machine.Applied(), Durable: durable, Last: last, LastTerm: lastTerm,
+		Term: f.raft.CurrentTerm(), Applied: applied, Durable: durable, Last: last, LastTerm: lastTerm,
 		Clock: f.clocks.now(), MaxLevel: state.MaxLevel, Version: f.cfg.Version, Replica: f.cfg.Replica, Reach: f.data.OwnReach(), Process: f.others.Process, Doubt: f.clocks.doubt(),
-		Unlogged: f.data.State.Unlogged(),
-		Fitness:  j.all().grade(), Sicknesses: j.all(), Healed: len(j.present) == 0 && len(j.healing) > 0, Suspected: f.leadership.fitness.suspected(),
+		Fitness: j.all().grade(), Sicknesses: j.all(), Healed: len(j.present) == 0 && len(j.healing) > 0, Suspected: f.leadership.fitness.suspected(),
+		Unlogged: f.data.State.Unlogged(), Settings: f.leaderSettings(),
 	}
 }
 

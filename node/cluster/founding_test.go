@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -49,6 +50,32 @@ func TestAWipedFounderFoundsNoSecondRegistry(t *testing.T) {
 		f.mustHold("n1", all...)
 		f.mustAgree()
 		testkit.Eventually(t, "n1 votes again", func() bool { return f.leader().votes("n1") })
+	})
+}
+
+// The same, but no member reaches n1 for a long time. Only its own memory of the founding keeps it from another.
+func TestAFounderThatRemembersWaitsForItsMembers(t *testing.T) {
+	withAndWithoutGuard(t, func(t *testing.T, off bool) {
+		var founded atomic.Bool
+		f := startCluster(t, 1, func(_ string, c *Config) { c.Founded = founded.Load() })
+		for _, name := range []string{"n2", "n3"} {
+			f.add(name, false).start()
+			f.leader().mustJoin(t, calls.Peer{Name: name, Address: addressOf(name)}, false)
+		}
+		held := f.fill("n1", 3)
+		f.settled()
+		f.halt()
+		founded.Store(!off)
+		f.server("n1").wipe()
+		f.server("n1").start()
+		if f.founds("n1") != off {
+			t.Fatalf("n1 founds a registry: %t", !off)
+		}
+		if !off {
+			f.server("n2").start()
+			f.server("n3").start()
+			f.mustHold("n1", held...)
+		}
 	})
 }
 

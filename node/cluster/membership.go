@@ -5,15 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
 )
 
 // The values of membershipRequest.Change.
@@ -43,6 +42,9 @@ type membership struct {
 	standing   *standing
 	twins      *twins
 
+	ownReport func() followRequest
+	overview  func(context.Context) (wire.Overview, error) // the leader's
+
 	changing ctxMutex // held while the members are changed
 	hclog    hclog.Logger
 }
@@ -55,47 +57,17 @@ func (m *membership) Join(ctx context.Context, p calls.Peer, replica bool) error
 	if err := m.checkAddress(p.Name, p.Address); err != nil {
 		return err
 	}
+	if err := m.checkMovable(ctx, p); err != nil {
+		return err
+	}
 	if err := m.sendToLeader(ctx, membershipRequest{Change: changeJoin, Name: p.Name, Address: p.Address, Replica: replica}); err != nil || replica {
 		return err
 	}
 	if err := m.reads.ReadIndex(ctx); err != nil { // this node may still have the old members
 		return err
 	}
-	ctx, watcher := silence.Watch(ctx, joinSilence, func(ctx context.Context) error {
-		if p.Name == m.cfg.Name {
-			return nil
-		}
-		return calls.Ping(ctx, m.others.Links, p.Name)
-	})
-	defer watcher.Stop()
-	for seen := false; ctx.Err() == nil; {
-		there := false
-		members, _ := m.data.CommittedMembers() // Raft also lists changes that are not committed
-		for _, s := range members {
-			if s.ID == raft.ServerID(p.Name) && s.Suffrage == raft.Voter {
-				return nil
-			}
-			there = there || s.ID == raft.ServerID(p.Name)
-		}
-		if seen && !there {
-			return registry.Errorf(registry.Conflict, "node %s was removed again before it had caught up", p.Name)
-		}
-		seen = there
-		select {
-		case <-time.After(leaderPoll):
-		case <-ctx.Done():
-		case <-m.quit:
-			return errClosing
-		}
-	}
-	if cause := context.Cause(ctx); silence.Is(cause) {
-		return calls.Unavailable("node %s is a member without a vote, and has been %v: start it, and type this command again", p.Name, cause)
-	}
-	return calls.Unavailable("node %s is a member and has not caught up yet: it votes as soon as it has; see dcann cluster status --config FILE", p.Name)
+	return m.awaitVote(ctx, p.Name)
 }
-
-// joinSilence is how long Join waits for a node that does not answer. A node is silent while it opens a received state.
-const joinSilence = time.Minute
 
 // Remove is Cluster.Remove.
 func (m *membership) Remove(ctx context.Context, name string) error {
@@ -210,6 +182,20 @@ func (m *membership) checkAddress(name, address string) error {
 	}
 	return registry.Errorf(registry.Invalid,
 		"node %s is at %s by the settings of node %s, which win over %s: nothing was changed. To move it, change node in the settings of all nodes and restart them one by one", name, m.cfg.Nodes[i].Address, m.cfg.Name, address)
+}
+
+// checkMovable refuses to move a member while no majority answers at the known addresses. Only a leader can store the new
+// address, and none is elected before the nodes find each other.
+func (m *membership) checkMovable(ctx context.Context, p calls.Peer) error {
+	known, ok := m.others.AddressOf(p.Name)
+	if !ok || known == p.Address || m.others.Alone() || m.leader() != "" {
+		return nil
+	}
+	if voters, alive := m.countAlive(ctx, m.members(), ""); alive <= voters/2 {
+		return registry.Errorf(registry.Conflict, "only %d of %d voters answer at their known addresses, so no leader can move node %s. "+
+			"List all voters with their new addresses in the setting node of each, and restart them", alive, voters, p.Name)
+	}
+	return nil
 }
 
 func (m *membership) joinMember(ctx context.Context, r membershipRequest) error {

@@ -20,6 +20,10 @@ func (c *Cluster) Overview(ctx context.Context) (wire.Overview, error) {
 		return wire.Overview{}, err
 	}
 	defer done()
+	return c.leadersOverview(ctx)
+}
+
+func (c *Cluster) leadersOverview(ctx context.Context) (wire.Overview, error) {
 	if leader := c.leader(); leader != "" && leader != c.cfg.Name && !c.others.Alone() {
 		var o wire.Overview
 		if err := c.others.Call(ctx, leader, calls.MethodOverview, calls.None{}, &o); err == nil {
@@ -58,6 +62,9 @@ func (c *Cluster) onOverview() (wire.Overview, error) {
 			}
 			n.Lag = o.Commit - min(r.Applied, o.Commit)
 			n.Healthy = o.Leader != "" && time.Since(at) <= maxSilence && n.Lag <= maxTrailing && len(r.Sicknesses) == 0
+		}
+		if h, ok := heard[n.Name]; ok && !n.Voter {
+			_, n.Lacks = c.membership.mayVote(h)
 		}
 		o.Nodes = append(o.Nodes, n)
 	}

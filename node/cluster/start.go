@@ -164,7 +164,7 @@ func newCluster(n *core, watch *clock.Watch, trans transport, log hclog.Logger) 
 	c.writes = newWrites(c.leadership, c.reads)
 	c.membership = &membership{
 		core: n, leadership: c.leadership, reads: c.reads, reports: c.reports, standing: c.standing, twins: c.twins,
-		changing: make(ctxMutex, 1), hclog: log,
+		ownReport: c.follower.ownReport, overview: c.leadersOverview, changing: make(ctxMutex, 1), hclog: log,
 	}
 	c.upkeep = &upkeep{core: n, leadership: c.leadership, writes: c.writes, clocks: c.clocks, compacting: make(ctxMutex, 1)}
 	c.sealer = &sealer{core: n, leadership: c.leadership, writes: c.writes, clocks: c.clocks, standing: c.standing}

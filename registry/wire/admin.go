@@ -65,6 +65,15 @@ type Overview struct {
 	// SilentWitnesses names those whose cosignature its published checkpoint lacks.
 	Warnings        []string `json:"warnings,omitempty"`
 	SilentWitnesses []string `json:"silentWitnesses,omitempty"`
+
+	// Survival is absent from the answer of an earlier release.
+	Survival *Survival `json:"survival,omitempty"`
+}
+
+// Survival says whether clients could still write and get proofs after the loss of any one machine.
+type Survival struct {
+	Survives bool   `json:"survives"`
+	Detail   string `json:"detail,omitempty"` // why not; or else what could not be checked
 }
 
 // NodeStatus is one member of the cluster. Fields that the member has not reported are zero.
@@ -91,6 +100,9 @@ type NodeStatus struct {
 	// ClockDoubt says why its clock may be wrong. The node then writes nothing. If it leads, it hands
 	// leadership over, unless no other voter can take it. ClockDoubt is empty if there is no doubt.
 	ClockDoubt string `json:"clockDoubt,omitempty"`
+
+	// Lacks is why a joining member gets no vote although it has caught up.
+	Lacks Sickness `json:"lacks,omitzero"`
 
 	MaxLevel uint32 `json:"maxLevel"` // newest level that its release knows (DESIGN 8)
 	Version  string `json:"version"`  // version of its software

@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
-# Types the commands of docs/first-day.md under a real systemd, and checks the country. check.sh runs it in a machine of
-# machine.sh, whose /root has the release first and the docs. That machine is both the laptop and the server.
-# TestFirstDayIsShort counts the commands.
+# Types the commands of docs/first-day.md on a laptop and three servers, each a machine of machine.sh, and checks the country.
+# TestFirstDayIsShort counts the commands. There is no internet, so Debian's packages are installed beforehand.
+#
+#   check-first-day.sh prepare      on the system of which check.sh then makes the four machines
+#   check-first-day.sh first_day    on the laptop, whose /root has the release first; it calls the other steps through ssh
 set -Eeuo pipefail
-[[ $(systemd-detect-virt --container) = systemd-nspawn && -d /root/first ]] ||
+[[ $(systemd-detect-virt --container) = systemd-nspawn && -d /root/docs ]] ||
   { echo 'run scripts/release/check.sh instead' >&2 && exit 2; }
 exec 3>&2
 trap '{ echo "failed in line $LINENO: $BASH_COMMAND"; tail -n 30 /run/printed
@@ -14,16 +16,15 @@ page=/root/docs/first-day.md typed=/root/typed-first-day
 export DEBIAN_FRONTEND=noninteractive
 export DCANN_PROOF_WAIT=2m # zone status needs the first checkpoint, for which only org create waits
 
-# prepare gives the machine what the page asks for. The address counts as public, and exists only on this loopback.
+# prepare gives the machines what the page asks for. Their addresses count as public, and exist only between them.
 prepare() {
-  ip address add 1.2.3.4/32 dev lo
-  echo 1.2.3.4 {registry,zone,witness,auditor,vault,wallet}.fr.example >>/etc/hosts
+  printf '1.2.3.11 %s.fr.example\n' n1 zone witness vault wallet >>/etc/hosts
+  printf '%s\n' '1.2.3.12 n2.fr.example' '1.2.3.13 n3.fr.example' >>/etc/hosts
   : >/etc/apt/sources.list
   mkdir -p /media/{anna,ben,cleo} /root/.ssh
   ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519
   cp /root/.ssh/{id_ed25519.pub,authorized_keys}
-  echo "registry.fr.example $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >/root/.ssh/known_hosts
-  systemctl start ssh
+  echo "*.fr.example $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >/root/.ssh/known_hosts
 
   # No public authority can be reached. Caddy signs with one that this machine trusts, and all else stays as the page has it.
   local authority=/usr/local/share/ca-certificates/test.crt
@@ -41,8 +42,10 @@ prepare() {
   printf '%s\n' '[Service]' 'TimeoutStartSec=5min' \
     'ExecStartPost=+curl -sSf --retry 240 --retry-delay 1 --retry-all-errors http://127.0.0.1:9090/-/ready' \
     >/etc/systemd/system/prometheus.service.d/test.conf
-  systemctl daemon-reload
-}
+} >/run/printed 2>&1
+
+# on SERVER COMMAND...
+on() { ssh -n "root@$1.fr.example" "${@:2}"; }
 
 # One slow write of the node keeps DcannDiskSlow pending for five minutes, and is_quiet needs another.
 eventually() {
@@ -58,16 +61,18 @@ query() { promtool query instant http://127.0.0.1:9090 "$1"; }
 # is EXPRESSION VALUE
 is() { [[ $(query "$1" | tee /dev/stderr) == "{} => $2 @"* ]]; }
 
+# On a busy machine, nodes pause and leaders change.
+alerts='alertname!="DcannLeaderChanges"'
+
 # is_quiet reports whether no alert was pending or firing in the last minute.
-is_quiet() { query 'count_over_time(ALERTS[1m])' && is 'absent(count_over_time(ALERTS[1m]))' 1; }
+is_quiet() { query 'count_over_time(ALERTS[1m])' && is "absent(count_over_time(ALERTS{$alerts}[1m]))" 1; }
 
 check_holder() {
   local passport invitation
-  export DCANN_WALLET=/root/holder DCANN_REGISTRY=https://registry.fr.example
-  export DCANN_ZONE=https://zone.fr.example/zone DCANN_ZONE_ROOT=$PWD/D/zone/1.root.json
-  eventually dcann health http://127.0.0.1:7431
+  export DCANN_WALLET=/root/holder
+  eventually on n1 dcann health http://127.0.0.1:7431
   passport=$(dcann wallet init --sheet /root/sheet.txt 2>/run/printed)
-  invitation=$(dcann gate invite --config /etc/dcann/gate.yaml 2>/run/printed)
+  invitation=$(on n1 dcann gate invite --config /etc/dcann/gate.yaml 2>/run/printed)
   echo '{"shoes":38}' >size.json
   # The gate is ready before it has seen its accreditation.
   # shellcheck disable=SC2154 # the page sets provider
@@ -76,16 +81,16 @@ check_holder() {
     dcann vault put purchases size.json
     dcann vault get purchases/size.json | cmp - size.json
     DCANN_WALLET=/root/stranger dcann resolve "$passport" | grep 'cosigned by the quorum "zone"'
-    curl -sSf "http://127.0.0.1:7420/v1/records/$passport"
+    on n2 curl -sSf "http://127.0.0.1:7420/v1/records/$passport"
     curl -sSf "https://wallet.fr.example/v1/records/$passport"
     curl -sSf https://wallet.fr.example/ | grep -i '<html'
     curl -sSf https://witness.fr.example/readyz
   } >/run/printed 2>&1
 }
 
-# check_keys holds the page's tables against the server.
+# check_keys holds the page's tables against a server. Its argument matches the keys that the server must have.
 check_keys() {
-  diff - <(cd /etc/dcann && grep -l PRIVATE -- * | xargs stat -c '%n %U %a') <<END
+  grep -E "^($1)" <<END | diff - <(cd /etc/dcann && grep -l PRIVATE -- * | xargs stat -c '%n %U %a')
 audit-key.pem dcann-audit 600
 checkpoint-key.pem dcann 600
 gate-key.pem dcann-gate 600
@@ -96,15 +101,16 @@ END
   dcann config check /etc/dcann/*.yaml >/run/printed 2>&1
 }
 
+# check_prometheus SERVICES
 check_prometheus() {
-  eventually is 'count(up{job=~"dcann.*"} == 1)' 7
-  eventually is 'count(dcann_ready == 1 or dcann_node_ready == 1)' 7
+  eventually is 'count(up{job=~"dcann.*"} == 1)' "$1"
+  eventually is 'count(dcann_ready == 1 or dcann_node_ready == 1)' "$1"
   diff <(grep -c -- '- alert:' /usr/share/dcann/rules.yaml) \
     <(curl -sSf http://127.0.0.1:9090/api/v1/rules | grep -o '"type":"alerting"' | wc -l)
   # Each rule must have seen the servers as they are now, in four rounds.
   eventually is 'min(min_over_time(dcann_ready[1m]) * (count_over_time(dcann_ready[1m]) >= bool 4))' 1
   eventually is_quiet
-  is 'absent(count_over_time(ALERTS{alertstate="firing"}[1h]))' 1 2>/run/printed
+  is "absent(count_over_time(ALERTS{$alerts,alertstate='firing'}[1h]))" 1 2>/run/printed
 }
 
 # check_root has root publish a decision, and leave a lock that the keeper cannot open.
@@ -114,7 +120,7 @@ check_root() {
   rm $zone/.lock
   {
     dcann zone propose --dir $zone --renew --out renew.json
-    for member in ben cleo; do dcann zone sign --dir $zone --zone-root D/zone/1.root.json --key /media/$member/board.pem renew.json; done
+    for member in ben cleo; do dcann zone sign --dir $zone --zone-root /etc/dcann/zone-root.json --key /media/$member/board.pem renew.json; done
     (umask 077 && dcann zone publish --dir $zone --key /etc/dcann/zone-key.pem renew.json)
     systemctl start dcann-zone
   } >/run/printed 2>&1
@@ -127,14 +133,76 @@ check_root() {
   eventually dcann health https://zone.fr.example
 }
 
-prepare >/run/printed 2>&1
-cd /root/first
-while read -r -u 4 heading; do
-  block "$heading" </dev/null
-done 4< <(awk '/^## / { heading = substr($0, 4) } /^```sh$/ { print heading }' $page)
-[ "$(sort -u $typed | wc -l)" = "$(grep -c '^```sh$' $page)" ]
-for check in holder keys prometheus root; do
-  echo "-- $check"
-  check_$check
-done
-echo 'the first day ends with a country that works'
+# survives SERVER ANSWER
+survives() {
+  local status
+  status=$(on "$1" dcann cluster status --config /etc/dcann/node.yaml)
+  echo "$status"
+  grep -q "^survives the loss of any one machine: $2" <<<"$status"
+}
+
+# check_loss LOST OTHER pulls the cable of a server while it leads. Clients that have never seen the country then take its
+# endpoints from the zone, create a passport, and resolve it with the zone's quorum.
+check_loss() {
+  local endpoints passport began
+  eventually survives "$2" 'yes$'
+  eventually on "$2" dcann cluster transfer --config /etc/dcann/node.yaml --to "$1"
+  ip link set "$1" down
+  began=$SECONDS
+  export DCANN_WALLET=/root/without-$1
+  eventually dcann zone status -o json
+  endpoints=$(tr -d ' \n"' </run/printed | sed -E 's/.*endpoints:\[([^]]*)\].*/\1/')
+  dcann key new --out "$DCANN_WALLET.pem" >/run/printed 2>&1
+  passport=$(dcann --registry "$endpoints" --retry 5m passport create --rotation "$DCANN_WALLET.pem" 2>/run/printed)
+  eventually env -u DCANN_REGISTRY DCANN_WALLET="$DCANN_WALLET-stranger" dcann resolve "$passport"
+  grep -q 'cosigned by the quorum "zone"' /run/printed
+  eventually on "$2" curl -sSf "http://127.0.0.1:7420/v1/records/$passport"
+  eventually survives "$2" "no: .*not healthy: $1"
+  echo "-- without $1, a passport was created and resolved in $((SECONDS - began)) s"
+  ip link set "$1" up
+}
+
+# check_line takes away what clients need beside the nodes, and expects cluster status to say so.
+check_line() {
+  eventually survives n1 'yes$'
+  on n2 systemctl stop dcann-audit
+  on n3 systemctl stop dcann-audit
+  dcann --retry 5m passport create --rotation /media/anna/board.pem >/run/printed 2>&1 # for a new checkpoint
+  eventually survives n1 'no: without the machine of auditor:auditor.n1.fr.example,'
+  on n2 systemctl stop caddy
+  on n3 systemctl stop caddy
+  eventually survives n1 'no: without the machine of https://n1.fr.example,'
+}
+
+first_day() {
+  local heading setting server
+  for server in n1 n2 n3; do eventually on $server true; done
+  cd /root/first
+  while read -r -u 4 heading; do
+    block "$heading" </dev/null
+  done 4< <(awk '/^## / { heading = substr($0, 4) } /^```sh$/ { print heading }' $page)
+  [ "$(sort -u $typed | wc -l)" = "$(grep -c '^```sh$' $page)" ]
+  cp D/zone/1.root.json .
+  while read -r setting; do export "${setting?}"; done < <(grep '^DCANN_' $page)
+
+  echo '-- a holder'
+  check_holder
+  echo '-- keys and alerts'
+  on n1 ./check-first-day.sh check_keys .
+  on n1 ./check-first-day.sh check_prometheus 7
+  for server in n2 n3; do
+    on $server ./check-first-day.sh check_keys "'audit|checkpoint|key'"
+    on $server ./check-first-day.sh check_prometheus 3
+    on $server ls '/var/lib/dcann-founded/founded-fr-*' >/run/printed
+  done
+  echo '-- a decision of the board'
+  scp -qr /media root@n1.fr.example:/
+  on n1 ./check-first-day.sh check_root
+  check_loss n1 n2
+  check_loss n2 n3
+  check_loss n3 n1
+  check_line
+  echo 'the first day ends with a country that works'
+}
+
+"$@"

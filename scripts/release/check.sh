@@ -52,7 +52,13 @@ done
 echo '-- the first day'
 cp -a "$first_day" "$work/country"
 cp -r "$work/first" "$work/other clone/docs" scripts/release/{blocks,check-first-day}.sh "$work/country/root/"
-scripts/release/machine.sh run "$work/country" ./check-first-day.sh
+scripts/release/machine.sh run "$work/country" ./check-first-day.sh prepare
+for server in n1 n2 n3; do
+  mkdir "$work/country-$server"
+  cp -al "$work/country/usr" "$work/country-$server/" # large, and dpkg changes no file in place
+  tar -c -C "$work/country" --numeric-owner --exclude ./usr --exclude ./root/first . | tar -x -C "$work/country-$server"
+done
+PEERS='n1 n2 n3' scripts/release/machine.sh run "$work/country" ./check-first-day.sh first_day
 
 echo '-- lintian'
 wait $lintian || { cat "$work/lintian" && false; }

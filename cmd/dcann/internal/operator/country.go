@@ -1,14 +1,12 @@
 package operator
 
 import (
-	_ "embed"
 	"fmt"
 	"io"
 	"path/filepath"
 	"strings"
 	"time"
 
-	"github.com/rogpeppe/go-internal/txtar"
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
@@ -22,37 +20,27 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// serverSettings has the files of a country's server, but for the node's, under their paths on that server.
-//
-//go:embed country.tmpl
-var serverSettings string
-
 // What a country's directory has beside the files of a cluster directory and those of serverSettings.
 const (
-	firstNode    = "n1"
 	proposalFile = "proposal.json"
 	providerKey  = "provider-key.pem"
-	settingsDir  = "etc/dcann/"
 )
-
-// keyUsers are the servers with a key of their own, NAME-key.pem. The packages run each as the user dcann-NAME.
-var keyUsers = []string{"zone", "witness", "audit", "gate"}
-
-func keyOf(server string) string { return settingsDir + server + "-key.pem" }
 
 // NewCountryCommand returns dcann country. nodeKind checks the node's settings.
 func NewCountryCommand(s *cli.Session, nodeKind process.Kind) *cobra.Command {
 	return cli.Group("country", "set up the first country of a network, with all its servers",
-		`Sets up one server with a registry, a new root zone, a witness, an auditor, a resolver, a gate
+		`Sets up the servers of a registry, with a new root zone, auditors, resolvers, a witness, a gate
 and a wallet's host, for the units of the package. The manual's first-day.md has all steps.
-For several nodes, or to join a zone that exists, see dcann cluster init.`,
+To join a zone that exists, see dcann cluster init.`,
 		newCountryInitCommand(s), newCountryPackCommand(s, nodeKind))
 }
 
 // countryInit holds the flags of dcann country init.
 type countryInit struct {
 	dir, code, domain, operator, contact string
-	members                              []string
+	members, nodes                       []string
+
+	servers []countryServer // what nodes says
 }
 
 func newCountryInitCommand(s *cli.Session) *cobra.Command {
@@ -60,16 +48,25 @@ func newCountryInitCommand(s *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "init --dir DIR --country CC --domain DOMAIN --operator NAME --contact ADDRESS --member NAME=KEY…",
 		Short: "write the keys and settings of all servers, and the proposal that founds the zone",
-		Long: `Writes a directory as dcann cluster init does for one node, n1, and adds:
+		Long: `Writes a directory as dcann cluster init does, and adds:
 
-  DIR/etc/               the settings and keys of the other servers, of Caddy and of Prometheus
+  DIR/NAME/etc/          the other settings and keys of that node's server, with Caddy's and Prometheus's
   DIR/proposal.json      founds the root zone with this country; the board signs it
   DIR/provider-key.pem   for dcann org create: it owns the record of the vault's provider
 
-The servers answer at registry, zone, witness, auditor, vault and wallet.DOMAIN. More than half
-of the board decides. The quorum is one auditor, and one witness once there is a second country.
+Give --node three times, and the registry survives the loss of any one server. Each server runs
+a node, an auditor and a resolver, and the zone leads clients to https://NAME.DOMAIN. The first
+also answers at zone, witness, vault and wallet.DOMAIN. The nodes reach each other at ADDRESS
+(default NAME.DOMAIN:7500), and Caddy reaches its node at HTTP (default 127.0.0.1:7400).
+
+Without --node there is one server, for a rehearsal. Its settings are in DIR/n1 and DIR/etc, and
+its node and auditor answer at registry and auditor.DOMAIN.
+
+More than half of the board decides. The quorum is one auditor, and one witness once there is a
+second country.
 A country such as xa makes the zone that of a test network. It needs no network.`,
 		Example: `  dcann country init --dir D --country fr --domain fr.example --operator "Registre national" \
+      --node n1 --node n2 --node n3 \
       --contact ops@fr.example --member anna=z6Mk… --member ben=z6Mk… --member cleo=z6Mk…`,
 		Args: cli.Exactly(),
 		RunE: func(*cobra.Command, []string) error { return i.run(s) },
@@ -81,6 +78,7 @@ A country such as xa makes the zone that of a test network. It needs no network.
 	f.StringVar(&i.operator, "operator", "", "who runs the registry")
 	f.StringVar(&i.contact, "contact", "", "how the operator is reached")
 	f.StringArrayVar(&i.members, "member", nil, "a member of the board, with the key of dcann zone key: `NAME=KEY`; at least three")
+	f.StringArrayVar(&i.nodes, "node", nil, "a server with a node, `NAME[=ADDRESS[,HTTP]]`; once for each")
 	cli.Required(c, "dir", "country", "domain", "operator", "contact", "member")
 	return c
 }
@@ -101,9 +99,15 @@ func (i *countryInit) run(s *cli.Session) error {
 	if notary.CheckHost(i.domain) != nil || !strings.Contains(i.domain, ".") {
 		return cli.Usagef("--domain %q: expected a domain name alone, such as fr.example", i.domain)
 	}
-	plan := []plannedNode{{Name: firstNode, Address: "127.0.0.1:7500", HTTP: "127.0.0.1:7400"}}
+	if i.servers, err = parseServers(i.nodes, i.domain); err != nil {
+		return err
+	}
+	if len(i.servers) < 3 {
+		s.Say("this country stops when one server does: beyond a rehearsal, give --node three times")
+	}
+	plan := nodesOf(i.servers)
 	d := newClusterDir(layout{Dir: dir, Founders: founders(plan), LogHost: "registry." + i.domain})
-	entry := federation.Country{Code: code, Operator: i.operator, Contact: i.contact, Endpoints: []string{"https://" + d.LogHost}}
+	entry := federation.Country{Code: code, Operator: i.operator, Contact: i.contact}
 	err = d.found(s, string(code), "", func(p *registry.Policy) error { entry.Accreditation = p.Accreditation; return nil })
 	if err != nil {
 		return err
@@ -137,16 +141,21 @@ func (i *countryInit) run(s *cli.Session) error {
 
 // addServers adds the settings and keys of all servers to d, and returns the keys by their paths.
 func (i *countryInit) addServers(d *clusterDir) (map[string]jws.PrivateKey, error) {
-	zone := "http://127.0.0.1:7412/zone,https://zone." + i.domain + "/zone" // the first needs no certificate
-	d.extras.settings = map[string]string{"data": "/var/lib/dcann", "trusted-proxies": "127.0.0.1", "zone": zone,
+	d.extras.settings = map[string]string{"data": "/var/lib/dcann", "trusted-proxies": "127.0.0.1", "zone": i.servers[0].Zone(),
 		"zone-root": extraFiles["zone-root"]}
 	d.more = map[string][]byte{}
-	for _, f := range txtar.Parse([]byte(strings.NewReplacer("{domain}", i.domain, "{zone}", zone).Replace(serverSettings))).Files {
-		d.more[f.Name] = f.Data
-	}
 	paths, keys := []string{providerKey}, map[string]jws.PrivateKey{}
-	for _, server := range keyUsers {
-		paths = append(paths, keyOf(server))
+	for _, server := range i.servers {
+		files, err := server.settings()
+		if err != nil {
+			return nil, err
+		}
+		for _, f := range files {
+			d.more[server.path(f.Name)] = f.Data
+		}
+		for _, service := range server.keyUsers() {
+			paths = append(paths, server.path(keyOf(service)))
+		}
 	}
 	for _, path := range paths {
 		key, err := jws.GenerateKey(jws.Ed25519)
@@ -161,11 +170,11 @@ func (i *countryInit) addServers(d *clusterDir) (map[string]jws.PrivateKey, erro
 	return keys, nil
 }
 
-// propose returns the first proposal of a zone with this country, its witness and its auditor.
+// propose returns the first proposal of a zone with this country, its witness and its auditors.
 func (i *countryInit) propose(s *cli.Session, entry federation.Country, keys map[string]jws.PrivateKey) (_ *board.Proposal, err error) {
-	p := board.Propose(nil, s.Now())
+	p, first := board.Propose(nil, s.Now()), i.servers[0]
 	p.Board = &board.Board{Members: map[string]jws.Multikey{}, Threshold: len(i.members)/2 + 1,
-		Online: keys[keyOf("zone")].Public().Multikey()}
+		Online: keys[first.path(keyOf("zone"))].Public().Multikey()}
 	for _, member := range i.members {
 		name, key, _ := strings.Cut(member, "=")
 		if p.Board.Members[name], _, err = s.Keyring().PublicKey(key); err != nil {
@@ -176,23 +185,27 @@ func (i *countryInit) propose(s *cli.Session, entry federation.Country, keys map
 		return nil, fmt.Errorf("--member names %d different members: expected at least three, each once, so that the board "+
 			"outlasts a lost key", len(p.Board.Members))
 	}
-	auditor, err := cosigner("auditor."+i.domain, keys[keyOf("audit")])
-	if err != nil {
+	for _, server := range i.servers {
+		auditor, err := cosigner(server.Auditor(), server.auditorURL(), keys[server.path(keyOf("audit"))])
+		if err != nil {
+			return nil, err
+		}
+		p.Countries.Auditors = append(p.Countries.Auditors, auditor)
+		entry.Endpoints = append(entry.Endpoints, "https://"+server.Host())
+	}
+	if entry.Cosigner, err = cosigner("witness."+i.domain, "https://witness."+i.domain, keys[first.path(keyOf("witness"))]); err != nil {
 		return nil, err
 	}
-	if entry.Cosigner, err = cosigner("witness."+i.domain, keys[keyOf("witness")]); err != nil {
-		return nil, err
-	}
-	p.Countries.Test, p.Countries.Auditors = entry.Code.UserAssigned(), []federation.Cosigner{auditor}
+	p.Countries.Test = entry.Code.UserAssigned()
 	p.Countries.Quorum = federation.Quorum{Witnesses: 1, Auditors: 1} // the least that a real zone may have
 	p.SetCountry(entry, federation.Period{Since: s.Now().UTC().Truncate(time.Second), Decision: "founding", Reason: "the first country"})
 	return p, p.Check(nil, s.Now())
 }
 
-func cosigner(host string, key jws.PrivateKey) (federation.Cosigner, error) {
-	c, err := witness.NewCosigner(host, key)
+func cosigner(name, url string, key jws.PrivateKey) (federation.Cosigner, error) {
+	c, err := witness.NewCosigner(name, key)
 	if err != nil {
 		return federation.Cosigner{}, err
 	}
-	return federation.Cosigner{Key: c.Key(), URL: "https://" + host}, nil
+	return federation.Cosigner{Key: c.Key(), URL: url}, nil
 }

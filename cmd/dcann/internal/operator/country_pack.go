@@ -7,9 +7,9 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
-	"github.com/rogpeppe/go-internal/txtar"
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
@@ -22,44 +22,65 @@ import (
 func newCountryPackCommand(s *cli.Session, nodeKind process.Kind) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "pack --dir DIR",
-		Short: "publish the signed zone, and put all that the server needs into one archive",
-		Long: `Publishes DIR/proposal.json to DIR/zone, as dcann zone publish does, and writes DIR/server.tar.
-It has the zone, and the settings and keys of the servers. No key of the board, of accreditation,
-of the nodes' authority or of the provider's record is in it. It needs no network.
+		Short: "publish the signed zone, and write an archive for each server",
+		Long: `Publishes DIR/proposal.json to DIR/zone, as dcann zone publish does, and writes DIR/NAME.tar for
+each --node of dcann country init, or DIR/server.tar if there was none. An archive has the settings
+and keys of one server; the first server's also has the zone. No key of the board, of accreditation,
+of the nodes' authority or of the provider's record is in any. It needs no network.
 
-Unpack it once, as root, in / of a new server that has the package: each key then belongs to
+Unpack each once, as root, in / of a new server that has the package: each key then belongs to
 the user of its unit. It replaces the settings of Caddy and Prometheus.`,
 		Example: `  dcann country pack --dir D
-  ssh root@registry.fr.example tar -x -C / < D/server.tar`,
+  ssh root@n1.fr.example tar -x -C / < D/n1.tar`,
 		Args: cli.Exactly(),
 	}
 	dir := c.Flags().String("dir", "", "the directory of dcann country init")
-	c.RunE = func(*cobra.Command, []string) error {
-		if err := publishFirst(s, *dir); err != nil {
-			return cli.ConfigError(err)
-		}
-		if c := process.Check(s, []process.Kind{nodeKind}, filepath.Join(*dir, firstNode, nodeFile)); len(c.Problems) > 0 {
-			return cli.Usagef("%s: %s", c.File, strings.Join(c.Problems, "; "))
-		}
-		archive, err := packServer(s, *dir)
-		if err != nil {
-			return cli.Usage(err)
-		}
-		path, root := filepath.Join(*dir, "server.tar"), filepath.Join(*dir, publishedDir, federation.RoleFile("root", 1))
-		if err := replaceFile(path, archive, 0o600); err != nil {
-			return err
-		}
-		return s.Did(map[string]string{"archive": path, "root": root},
-			"%s has the files of the server, with its keys. Everybody pins %s", path, root)
-	}
+	c.RunE = func(*cobra.Command, []string) error { return packCountry(s, nodeKind, *dir) }
 	cli.Required(c, "dir")
 	return c
 }
 
+// packCountry writes the archives. It writes none if the files of any server are wrong.
+func packCountry(s *cli.Session, nodeKind process.Kind, dir string) error {
+	servers := findServers(dir)
+	first := slices.IndexFunc(servers, func(server countryServer) bool { return server.First })
+	if first < 0 {
+		return cli.Usagef("no server in %s has %szone.env: put the first server's directory back", dir, settingsDir)
+	}
+	if err := publishFirst(s, dir, servers[first]); err != nil {
+		return cli.ConfigError(err)
+	}
+	rootFile := filepath.Join(dir, publishedDir, federation.RoleFile("root", 1))
+	root, err := os.ReadFile(rootFile)
+	if err != nil {
+		return err
+	}
+	paths, archives := make([]string, len(servers)), make([][]byte, len(servers))
+	for i, server := range servers {
+		if err := replaceFile(filepath.Join(dir, server.Name, extraFiles["zone-root"]), root, 0o644); err != nil {
+			return err
+		}
+		if c := process.Check(s, []process.Kind{nodeKind}, filepath.Join(dir, server.Name, nodeFile)); len(c.Problems) > 0 {
+			return cli.Usagef("%s: %s", c.File, strings.Join(c.Problems, "; "))
+		}
+		paths[i] = filepath.Join(dir, server.archive())
+		if archives[i], err = packServer(s, dir, server); err != nil {
+			return cli.Usage(err)
+		}
+	}
+	for i, path := range paths {
+		if err := replaceFile(path, archives[i], 0o600); err != nil {
+			return err
+		}
+	}
+	return s.Did(map[string]any{"archive": paths[first], "archives": paths, "root": rootFile},
+		"The files and keys of each server are in %s. Everybody pins %s", strings.Join(paths, ", "), rootFile)
+}
+
 const publishedDir = "zone"
 
-// publishFirst publishes the first proposal unless that is done, and gives the node the zone's root.
-func publishFirst(s *cli.Session, dir string) error {
+// publishFirst publishes the first proposal with the online key of the first server, unless that is done.
+func publishFirst(s *cli.Session, dir string, first countryServer) error {
 	text, err := cli.ReadJSON(filepath.Join(dir, proposalFile), board.MaxProposal)
 	if err != nil {
 		return cli.Usagef("%w: expected a directory that dcann country init made", err)
@@ -68,7 +89,7 @@ func publishFirst(s *cli.Session, dir string) error {
 	if err != nil {
 		return err
 	}
-	online, err := s.Keyring().Key(filepath.Join(dir, keyOf("zone")))
+	online, err := s.Keyring().Key(filepath.Join(dir, first.path(keyOf("zone"))))
 	if err != nil {
 		return err
 	}
@@ -76,21 +97,14 @@ func publishFirst(s *cli.Session, dir string) error {
 	if _, err = board.Published(zone, nil); errors.Is(err, board.ErrNoZone) {
 		err = board.Publish(zone, p, online, s.Now())
 	}
-	if err != nil {
-		return err
-	}
-	root, err := os.ReadFile(filepath.Join(string(zone), federation.RoleFile("root", 1)))
-	if err != nil {
-		return err
-	}
-	return replaceFile(filepath.Join(dir, firstNode, extraFiles["zone-root"]), root, 0o644)
+	return err
 }
 
 // packServer returns the archive. It names the users, whose numbers differ from machine to machine. It has no entries for
 // directories, so that those of the packages keep their owners and modes.
-func packServer(s *cli.Session, dir string) ([]byte, error) {
+func packServer(s *cli.Session, dir string, server countryServer) ([]byte, error) {
 	var archive bytes.Buffer
-	var failure error
+	settings, failure := server.settings()
 	w := tar.NewWriter(&archive)
 	add := func(from, to, user string, mode int64) {
 		content, err := os.ReadFile(filepath.Join(dir, from))
@@ -102,21 +116,21 @@ func packServer(s *cli.Session, dir string) ([]byte, error) {
 		}
 		failure = cmp.Or(failure, err)
 	}
-	for _, f := range txtar.Parse([]byte(serverSettings)).Files {
-		add(f.Name, f.Name, "root", 0o644)
+	for _, f := range settings {
+		add(server.path(f.Name), f.Name, "root", 0o644)
 	}
-	for _, server := range keyUsers {
-		add(keyOf(server), keyOf(server), "dcann-"+server, 0o600)
+	for _, service := range server.keyUsers() {
+		add(server.path(keyOf(service)), keyOf(service), "dcann-"+service, 0o600)
 	}
 	for _, name := range []string{nodeKeyFile, node.CheckpointKeyFile} {
-		add(filepath.Join(firstNode, name), settingsDir+name, "dcann", 0o600)
+		add(filepath.Join(server.Name, name), settingsDir+name, "dcann", 0o600)
 	}
 	for _, name := range []string{nodeFile, nodeCertFile, nodeCAFile, nodePolicyFile, extraFiles["zone-root"]} {
-		add(filepath.Join(firstNode, name), settingsDir+name, "root", 0o644)
+		add(filepath.Join(server.Name, name), settingsDir+name, "root", 0o644)
 	}
 	published, err := os.ReadDir(filepath.Join(dir, publishedDir))
 	for _, f := range published {
-		if !strings.HasPrefix(f.Name(), ".") {
+		if server.First && !strings.HasPrefix(f.Name(), ".") {
 			add(filepath.Join(publishedDir, f.Name()), "var/lib/dcann-zone-public/"+f.Name(), "dcann-zone", 0o644)
 		}
 	}

@@ -292,7 +292,9 @@ func addNodes(a *cli.Session, dir string, more []plannedNode, flags extraFlags) 
 		d.extras.files["tls-cert"] == nil {
 		a.Say("WARNING: the members speak HTTPS, and what is added has no certificate: set tls-cert and tls-key in its node.yaml")
 	}
-	return showPlan(a, d, more)
+	// A founder may have left, and its directory with it.
+	asked := max(0, slices.IndexFunc(members, func(m member) bool { return d.founder(m.Name) }))
+	return showPlan(a, d, more, members[asked].file)
 }
 
 // writeTree creates a directory with these files, named by their paths in it. Secret files get mode 0600, the

@@ -158,7 +158,7 @@ func (i *clusterInit) foundDir(a *cli.Session, f *pflag.FlagSet, plan []plannedN
 	if err := d.write(plan, a.Now()); err != nil {
 		return err
 	}
-	return showPlan(a, d, plan)
+	return showPlan(a, d, plan, d.path(d.Founders[0].Name, nodeFile))
 }
 
 func parsePlan(nodes, replicas []string) ([]plannedNode, error) {
@@ -234,8 +234,8 @@ func (d *clusterDir) found(a *cli.Session, country, policyFile string, change fu
 	return err
 }
 
-// showPlan prints what was written, and the commands to type next.
-func showPlan(a *cli.Session, d clusterDir, plan []plannedNode) error {
+// showPlan prints what was written, and the commands to type next. These ask the member with the settings in asked.
+func showPlan(a *cli.Session, d clusterDir, plan []plannedNode, asked string) error {
 	type written struct {
 		Name    string `json:"name"`
 		Config  string `json:"config"`
@@ -255,19 +255,19 @@ func showPlan(a *cli.Session, d clusterDir, plan []plannedNode) error {
 		file := d.path(n.Name, nodeFile)
 		result.Nodes = append(result.Nodes, written{n.Name, file, n.Address, n.HTTP, n.Replica})
 		fmt.Fprintf(&starts, "  dcann serve --config %s\n", file)
-		switch first := d.path(d.Founders[0].Name, nodeFile); {
+		switch {
 		case n.Replica:
-			fmt.Fprintf(&joins, "  dcann cluster join --config %s --replica %s=%s\n", first, n.Name, n.Address)
+			fmt.Fprintf(&joins, "  dcann cluster join --config %s --replica %s=%s\n", asked, n.Name, n.Address)
 		case !d.founder(n.Name):
-			fmt.Fprintf(&joins, "  dcann cluster join --config %s %s=%s\n", first, n.Name, n.Address)
+			fmt.Fprintf(&joins, "  dcann cluster join --config %s %s=%s\n", asked, n.Name, n.Address)
 		}
 	}
 	return a.Show(result, func(w io.Writer) {
 		fmt.Fprintf(w, "The nodes of country %s are written to %s: %s.\nStart each, in any order, every time with the same command:\n\n%s", d.Country, d.Dir, strings.Join(names, ", "), &starts)
 		if joins.Len() > 0 {
-			fmt.Fprintf(w, "\nOnce the founding members run, make the others members too:\n\n%s", &joins)
+			fmt.Fprintf(w, "\nOnce the registry runs, join the new nodes. --config can name any member that runs:\n\n%s", &joins)
 		}
-		fmt.Fprintf(w, "\nThen look: dcann cluster status --config %s\n", d.path(d.Founders[0].Name, nodeFile))
+		fmt.Fprintf(w, "\nThen look: dcann cluster status --config %s\n", asked)
 		fmt.Fprintf(w, "Every node's directory is all that its machine needs; keep %s away from them all.\n", d.secrets())
 	})
 }

@@ -27,6 +27,7 @@ const (
 type plannedNode struct {
 	Name    string
 	Address string // host:port for the other nodes
+	Listen  string // where it listens for them; empty: at Address
 	HTTP    string // host:port of the public listener
 	Replica bool
 }

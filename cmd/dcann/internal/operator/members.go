@@ -28,6 +28,9 @@ interrupted, the node goes on to catch up, and the same command can be given aga
 at that address it changes nothing, and ends when it votes: what one waits for after its
 data was lost, before anything is done to another node.
 
+A node gets no vote while it lacks something that the voters have for leading, such as the
+checkpoint key. The command then fails, and names what is missing.
+
 --config and --admin name a node that is a member already. HOST:PORT is where the members
 reach the new node (its node-address or node-listen). For a founding node it is what the settings of
 all nodes say; another is refused, since these win.`,
@@ -84,7 +87,7 @@ func (op *admin) tellJoin(ctx context.Context, name string) {
 			continue
 		}
 		for _, n := range o.Nodes {
-			if n.Name == name && !n.Voter {
+			if n.Name == name && !n.Voter && n.Lacks.Reason == "" {
 				op.app.Say("%s is a member, has applied %d of %d entries, and votes when it has caught up, whether this command waits for that or not", name, n.Applied, o.Commit)
 			}
 		}

@@ -24,21 +24,24 @@ func newClusterStatusCommand(a *cli.Session) *cobra.Command {
 		Long: `Shows the members of a cluster as its leader sees them; if nobody leads, what the node that
 is asked knows.
 
-  role      leader, voter, replica (never votes), joining (not yet caught up), or nonvoter (one of these)
+  role      leader, voter, replica (never votes), joining (no vote yet), or nonvoter (one of these)
   last      the last entry of the member's log; while nobody leads, with its term: TERM/ENTRY
   applied   how far into the log the member's state is
   lag       how many entries that is behind what is committed
   heard     how long ago the leader heard from it; "not yet" if it has not since it leads
   level     the newest level that its release knows; the cluster's own is above the table
-  healthy   heard from lately, and caught up
+  healthy   heard from lately, caught up, and fit
 
 What nobody has told is shown as -. While nobody leads a node knows of itself only, so ask each.
 To choose which one to recover (dcann cluster recover), take the highest term in the column
 last, and among equal terms the highest entry.
 
-Below the table is said which nodes doubt their clocks, and why (dcann cluster confirm-clock).
-Then come the witnesses that have not cosigned the published checkpoint, and the warnings of the
-node that is asked, such as why foreign resolvers refuse the registry.`,
+The line below the table says whether clients could still write and get proofs after the loss
+of any one machine. It counts healthy voters, the root zone's endpoints that answer, and the
+witnesses and auditors that cosign. Servers with the same IP address count as one machine.
+
+Further lines say why a node is not fit or gets no vote, which witnesses have not cosigned the
+published checkpoint, and what else the asked node warns of.`,
 		Example: `  dcann cluster status --config D/n1/node.yaml
   dcann cluster status --admin unix:/var/lib/dcann/admin.sock -o json`,
 		Args: cli.Exactly(),
@@ -93,8 +96,32 @@ func writeOverview(w io.Writer, o wire.Overview) {
 			last, applied, lag, heard, known(uint64(n.MaxLevel)), orDash(cli.Visible(n.Version)), healthy)
 	}
 	_ = t.Flush()
+	writeFindings(w, o)
+}
+
+// writeFindings writes the lines below the table.
+func writeFindings(w io.Writer, o wire.Overview) {
+	if s := o.Survival; s != nil {
+		answer := "no: " + s.Detail
+		if s.Survives {
+			answer = strings.TrimSuffix("yes, "+s.Detail, ", ")
+		}
+		_ = cli.PrintLine(w, "survives the loss of any one machine: %s", cli.Visible(answer))
+	}
 	for _, n := range o.Nodes {
-		if n.ClockDoubt != "" {
+		if n.Lacks.Reason != "" {
+			_ = cli.PrintLine(w, "%s", cli.Visible(n.Name+" gets no vote: "+n.Lacks.Reason))
+		}
+		for _, s := range o.Sicknesses[n.Name] {
+			grade := string(s.Fitness)
+			if s.Fitness == wire.Unable {
+				grade = "unable to lead"
+			}
+			if s != n.Lacks {
+				_ = cli.PrintLine(w, "%s", cli.Visible(n.Name+" is "+grade+": "+s.Reason))
+			}
+		}
+		if n.ClockDoubt != "" && n.Fitness == "" { // otherwise it is among the sicknesses
 			_ = cli.PrintLine(w, "%s", cli.Visible(n.ClockDoubt))
 		}
 	}

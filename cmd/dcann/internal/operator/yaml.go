@@ -57,10 +57,10 @@ log-host: {{printf "%q" .LogHost}}
 
 # Where this node listens for the other nodes, with mutual TLS. If they reach it by another address than it
 # listens on, such as behind 0.0.0.0, say that in node-address: HOST:PORT.
-node-listen: {{printf "%q" .Node.Address}}
+node-listen: {{printf "%q" (or .Node.Listen .Node.Address)}}
 
-# The nodes that found the registry: the same list on each of them, at every start. A node that comes or goes
-# later is told to the running cluster, by dcann cluster join and dcann cluster remove.
+# The nodes that found the registry: the same list on each of them. Later, dcann cluster join and dcann cluster
+# remove change the members. Then list the present voters here.
 node:
 {{- range .Founders}}
   - {{printf "%q" (printf "%s=%s" .Name .Address)}}

@@ -24,6 +24,9 @@ func Configure(a *cli.Session, flags *pflag.FlagSet) error {
 		if err == nil && f.Name != "help" {
 			err = a.FromEnv(f)
 		}
+		if err == nil {
+			err = checkGiven(f)
+		}
 	})
 	if err != nil {
 		return err
@@ -74,7 +77,7 @@ func SetFromYAML(flags *pflag.FlagSet, text io.Reader, path string) error {
 			*tree, f.Changed = Tree{node: node, dir: filepath.Dir(path)}, true
 			continue
 		}
-		if err := cli.Set(f, located(f, filepath.Dir(path), value)); err != nil {
+		if err := setFrom(f, filepath.Dir(path), value); err != nil {
 			return cli.Usagef("%s: %s: %q: %v (line %d)", path, name, value, err, line)
 		}
 	}
@@ -82,57 +85,6 @@ func SetFromYAML(flags *pflag.FlagSet, text io.Reader, path string) error {
 }
 
 func isNoSetting(flag string) bool { return flag == "config" || flag == "help" }
-
-// IsPath marks a flag whose value is a path. IsSocket marks a flag whose value may be unix:PATH, and IsKey
-// one whose value is [ID=]PATH.
-const (
-	IsPath   = "dcann_path"
-	IsSocket = "dcann_socket"
-	IsKey    = "dcann_key"
-)
-
-// Mark annotates the flags with these names.
-func Mark(flags *pflag.FlagSet, as string, names ...string) {
-	for _, name := range names {
-		if err := flags.SetAnnotation(name, as, nil); err != nil {
-			panic(err) // there is no such flag
-		}
-	}
-}
-
-// located returns a flag's value from a file in dir, with a relative path resolved from dir.
-func located(f *pflag.Flag, dir, value string) string {
-	if _, ok := f.Annotations[IsPath]; ok {
-		return pathFrom(dir, value)
-	}
-	if _, ok := f.Annotations[IsKey]; ok {
-		if id, path, named := strings.Cut(value, "="); named {
-			return id + "=" + pathFrom(dir, path)
-		}
-		return pathFrom(dir, value)
-	}
-	if f.Name == "zone" { // URLs and directories
-		places := strings.Split(value, ",")
-		for i, place := range places {
-			if !strings.Contains(place, "://") {
-				places[i] = pathFrom(dir, place)
-			}
-		}
-		return strings.Join(places, ",")
-	}
-	socket, ok := strings.CutPrefix(value, "unix:")
-	if _, may := f.Annotations[IsSocket]; may && ok {
-		return "unix:" + pathFrom(dir, socket)
-	}
-	return value
-}
-
-func pathFrom(dir, path string) string {
-	if path == "" || filepath.IsAbs(path) {
-		return path
-	}
-	return filepath.Join(dir, path)
-}
 
 // warnOfUnknown warns of DCANN_ variables that no command reads, and suggests a similar name. A server that does not
 // read DCANN_CONFIG looks only at the variables with its own prefix.

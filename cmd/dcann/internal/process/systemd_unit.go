@@ -28,6 +28,7 @@ type Unit struct {
 	Watchdog time.Duration
 	Grace    time.Duration // how long its requests may take to end at a stop
 	Waits    bool          // it reports its start only when other servers answer
+	Founds   bool          // it notes outside its data directory that its registry was founded
 	Secrets  string        // a file with variables, or ""
 }
 
@@ -154,7 +155,9 @@ UMask=0077
 
 ProtectSystem=strict
 ReadWritePaths={{.Writes}}
-{{if .Runtime}}RuntimeDirectory={{.Runtime}}
+{{if .Unit.Founds}}# The node notes here that its registry exists, so that it founds no second one on an empty disk.
+StateDirectory={{.User}}-founded
+{{end}}{{if .Runtime}}RuntimeDirectory={{.Runtime}}
 # Other services may use it too.
 RuntimeDirectoryPreserve=yes
 {{end}}# The usual files of other servers. A user for each server protects them better.

@@ -97,7 +97,7 @@ func (t *Tree) Apply(flags *pflag.FlagSet) error {
 			continue
 		}
 		for _, value := range values {
-			if err := cli.Set(f, located(f, t.dir, value)); err != nil {
+			if err := setFrom(f, t.dir, value); err != nil {
 				return fmt.Errorf("%s: %v (line %d)", e.Name, err, e.Line)
 			}
 		}

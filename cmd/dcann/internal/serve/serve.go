@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/signal"
 	"runtime"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -116,6 +117,7 @@ Several nodes are one registry: dcann cluster init writes what each needs into a
 		if err := readCheckpointKey(a, &config); err != nil {
 			return err
 		}
+		config.MarkDir, _, _ = strings.Cut(a.Env["STATE_DIRECTORY"], ":")
 		log, err := s.Logger(lines)
 		if err != nil {
 			return err

@@ -1,0 +1,66 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
+)
+
+// Former bug: data: ~/registry made a directory named ~, and the node founded a second registry in it.
+func TestNoServerTakesAnUnexpandedPath(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "settings.yaml")
+	forms := []string{"~/d", "$HOME/d", "/srv/x${USER}/d", "~dcann/d", "/srv/$USER"}
+	tried := 0
+	try := func(words []string, f *pflag.Flag, prefix string) {
+		tried++
+		value, text, env := prefix+forms[tried%len(forms)], "", []string(nil)
+		args := slices.Concat(words, []string{"--config", file})
+		switch tried % 3 {
+		case 0:
+			args = append(args, "--"+f.Name+"="+value)
+		case 1:
+			env = []string{cli.VariablesOf(f)[0] + "=" + value}
+		default:
+			text = fmt.Sprintf("%s: %q\n", f.Name, value)
+		}
+		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		var said strings.Builder
+		code := run(t.Context(), args, strings.NewReader(""), io.Discard, &said, env)
+		if code != cli.ExitUsage || !strings.Contains(said.String(), "is not expanded") {
+			t.Errorf("%v with %s %s: exit code %d, %s", words, f.Name, value, code, &said)
+		}
+	}
+	var visit func(c *cobra.Command)
+	visit = func(c *cobra.Command) {
+		for _, below := range c.Commands() {
+			visit(below)
+		}
+		if c.Flags().Lookup("shutdown-grace") == nil { // no server
+			return
+		}
+		c.Flags().VisitAll(func(f *pflag.Flag) {
+			for mark, prefix := range map[string]string{process.IsPath: "", process.IsKey: "sign-1=", process.IsSocket: "unix:"} {
+				if _, marked := f.Annotations[mark]; marked {
+					try(strings.Fields(c.CommandPath())[1:], f, prefix)
+				}
+			}
+		})
+	}
+	visit(rootFor(&cli.Session{}))
+	if tried < 70 {
+		t.Errorf("found %d settings with paths: expected those of ten servers", tried)
+	}
+}

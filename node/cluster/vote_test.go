@@ -1,0 +1,57 @@
+package cluster
+
+import (
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/registry"
+)
+
+// Former bug: a replica got a vote without the checkpoint key, and nothing was proved once it led.
+func TestNoVoteWithoutWhatTheVotersHave(t *testing.T) {
+	for named, spoil := range map[string]func(*Config){
+		"lacks the checkpoint-key": func(c *Config) { c.Notary = nil },
+		"would sign as":            func(c *Config) { c.Notary.Key = testkit.Key() },
+	} {
+		t.Run(named, func(t *testing.T) {
+			inBubble(t, func(t *testing.T) {
+				var fixed atomic.Bool
+				key := &module{Signer: testkit.Key()}
+				f := startCluster(t, 3, func(name string, c *Config) {
+					key.plug(name, c)
+					if name == "n4" && !fixed.Load() {
+						spoil(c)
+					}
+				})
+				f.makeLeader("n1")
+				n4, peer, follower := f.add("n4", true), calls.Peer{Name: "n4", Address: addressOf("n4")}, f.server("n2").node()
+				n4.start()
+				follower.mustJoin(t, peer, true)
+				f.mustPublish()
+				time.Sleep(2 * stabilization)
+				n4.halt()
+				n4.replica = false
+				n4.start()
+
+				err := follower.Join(inTime(t), peer, false)
+				if registry.KindOf(err) != registry.Conflict || !strings.Contains(err.Error(), named) {
+					t.Fatalf("join: %v: expected a refusal with %q", err, named)
+				}
+				if f.leader().votes("n4") {
+					t.Fatal("n4 votes after the refusal")
+				}
+				n4.halt()
+				fixed.Store(true)
+				n4.start()
+				follower.mustJoin(t, peer, false)
+				f.makeLeader("n4")
+				f.fill("n4", 1)
+				f.mustPublish()
+			})
+		})
+	}
+}

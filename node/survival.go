@@ -1,0 +1,177 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// survivalWait limits the lookups and requests for one group of servers.
+const survivalWait = 2 * time.Second
+
+// survival judges whether clients could write and get proofs after the loss of any one machine. They need a majority of
+// healthy voters, an endpoint of the root zone, and a quorum of cosigners.
+func (n *Node) survival(ctx context.Context, s *session, o wire.Overview) *wire.Survival {
+	if o.Leader == "" {
+		return &wire.Survival{Detail: "nobody leads"}
+	}
+	groups := []serverGroup{voterGroup(o)}
+	if urls := n.zone.endpoints(n.Country()); len(urls) > 0 {
+		groups = append(groups, endpointGroup(urls, n.zone.Transport()))
+	}
+	if trust, _ := n.witnessesOf(n.Country()); trust != nil {
+		cosigned := n.cosigners(s.store.Log())
+		g := serverGroup{needed: "quorum of witnesses and auditors", failing: "not cosigning", hosts: map[string]string{},
+			enough: trust.IsQuorum, works: func(_ context.Context, name string) bool { return cosigned[name] }}
+		for _, w := range trust.Witnesses(n.config.logHost()) {
+			g.hosts[w.Name] = hostOf(w.URL)
+		}
+		groups = append(groups, g)
+	}
+	for _, g := range groups {
+		if why := g.weakness(ctx); why != "" {
+			return &wire.Survival{Detail: why}
+		}
+	}
+	if err := n.whyRefused(s); err != nil {
+		return &wire.Survival{Detail: "resolvers refuse this registry already"}
+	}
+	if n.zone == nil {
+		return &wire.Survival{Survives: true, Detail: "if clients know the addresses of several nodes"}
+	}
+	return &wire.Survival{Survives: true}
+}
+
+// serverGroup is a set of servers of which clients need some.
+type serverGroup struct {
+	needed, failing string            // for the message: what clients need, and what a server that does not work is
+	hosts           map[string]string // by the server's name
+	works           func(ctx context.Context, name string) bool
+	enough          func(working map[string]bool) bool
+}
+
+func voterGroup(o wire.Overview) serverGroup {
+	hosts, healthy := map[string]string{}, map[string]bool{}
+	for _, n := range o.Nodes {
+		if n.Voter {
+			hosts[n.Name], healthy[n.Name] = hostOf("//"+n.Address), n.Healthy && !n.Differs
+		}
+	}
+	return serverGroup{needed: "healthy majority of the voters", failing: "not healthy", hosts: hosts,
+		works:  func(_ context.Context, name string) bool { return healthy[name] },
+		enough: func(working map[string]bool) bool { return len(working) > len(hosts)/2 }}
+}
+
+func endpointGroup(urls []string, transport http.RoundTripper) serverGroup {
+	g := serverGroup{needed: "endpoint in the root zone", failing: "not ready", hosts: map[string]string{},
+		enough: func(working map[string]bool) bool { return len(working) > 0 }}
+	for _, u := range urls {
+		g.hosts[u] = hostOf(u)
+	}
+	g.works = func(ctx context.Context, base string) bool {
+		r, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(base, "/")+wire.PathReady, nil)
+		if err != nil {
+			return false
+		}
+		answer, err := transport.RoundTrip(r)
+		if err != nil {
+			return false
+		}
+		defer answer.Body.Close()
+		return answer.StatusCode == http.StatusOK
+	}
+	return g
+}
+
+// weakness says which machine the group cannot lose. It is empty if there is none.
+func (g serverGroup) weakness(ctx context.Context) string {
+	machines, failing := g.inspect(ctx)
+	note := ""
+	if len(failing) > 0 {
+		note = fmt.Sprintf(" (%s: %s)", g.failing, strings.Join(failing, ", "))
+	}
+	without := func(lost []string) map[string]bool {
+		working := map[string]bool{}
+		for name := range g.hosts {
+			if !slices.Contains(failing, name) && !slices.Contains(lost, name) {
+				working[name] = true
+			}
+		}
+		return working
+	}
+	if !g.enough(without(nil)) {
+		return fmt.Sprintf("there is no %s even now%s", g.needed, note)
+	}
+	for _, lost := range machines {
+		if !g.enough(without(lost)) {
+			return fmt.Sprintf("without the machine of %s, no %s is left%s", strings.Join(lost, " and "), g.needed, note)
+		}
+	}
+	return ""
+}
+
+// inspect returns the working servers of each machine, and the servers that do not work. All lists are sorted.
+func (g serverGroup) inspect(ctx context.Context) (machines [][]string, failing []string) {
+	ctx, cancel := context.WithTimeout(ctx, survivalWait)
+	defer cancel()
+	var asking sync.WaitGroup
+	var mu sync.Mutex
+	on := map[string][]string{}
+	for name, host := range g.hosts {
+		asking.Go(func() {
+			works := g.works(ctx, name)
+			if works && len(g.hosts) > 1 {
+				host = machineOf(ctx, host)
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			if works {
+				on[host] = append(on[host], name)
+			} else {
+				failing = append(failing, name)
+			}
+		})
+	}
+	asking.Wait()
+	for _, names := range on {
+		slices.Sort(names)
+		machines = append(machines, names)
+	}
+	slices.SortFunc(machines, slices.Compare)
+	slices.Sort(failing)
+	return machines, failing
+}
+
+// machineOf returns a text that is the same for the names of one machine: its lowest address. A name that cannot be looked
+// up counts as a machine of its own.
+func machineOf(ctx context.Context, host string) string {
+	ip, err := netip.ParseAddr(host)
+	if err != nil && host != "localhost" {
+		found, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
+		if len(found) == 0 {
+			return host
+		}
+		ip = slices.MinFunc(found, netip.Addr.Compare)
+	}
+	if host == "localhost" || ip.IsLoopback() {
+		return "localhost"
+	}
+	return ip.Unmap().String()
+}
+
+func hostOf(address string) string {
+	u, err := url.Parse(address)
+	if err != nil {
+		return address
+	}
+	return u.Hostname()
+}

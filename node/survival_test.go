@@ -1,0 +1,62 @@
+package node
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func TestWhichMachineTheVotersCannotLose(t *testing.T) {
+	t.Parallel()
+	// Each word is the host of a member. ! marks one that is not healthy, and + a replica.
+	for members, want := range map[string]string{
+		"10.0.0.1 10.0.0.2 10.0.0.3":                    "",
+		"10.0.0.1 10.0.0.2 10.0.0.3 10.0.0.4 !10.0.0.5": "",
+		"10.0.0.1 10.0.0.1 10.0.0.2 10.0.0.2 10.0.0.3":  "",
+		"10.0.0.1":                     "without the machine of n1, no healthy majority",
+		"10.0.0.1 10.0.0.2 +10.0.0.3":  "without the machine of n1,",
+		"!10.0.0.1 10.0.0.2 10.0.0.3":  "is left (not healthy: n1)",
+		"10.0.0.1 !10.0.0.2 !10.0.0.3": "even now (not healthy: n2, n3)",
+		"10.0.0.1 10.0.0.2 10.0.0.2":   "the machine of n2 and n3,",
+		"127.0.0.2 localhost [::1]":    "the machine of n1 and n2 and n3,",
+	} {
+		var o wire.Overview
+		for i, word := range strings.Fields(members) {
+			o.Nodes = append(o.Nodes, wire.NodeStatus{Name: fmt.Sprint("n", i+1), Address: strings.TrimLeft(word, "!+") + ":7500",
+				Voter: word[0] != '+', Healthy: word[0] != '!'})
+		}
+		if got := voterGroup(o).weakness(t.Context()); (got == "") != (want == "") || !strings.Contains(got, want) {
+			t.Errorf("%s: %q: expected %q", members, got, want)
+		}
+	}
+}
+
+// readyHosts answers each request in memory, with 200 for the hosts that it has.
+type readyHosts map[string]bool
+
+func (h readyHosts) RoundTrip(r *http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	if !h[r.URL.Hostname()] || r.URL.Path != wire.PathReady {
+		w.WriteHeader(http.StatusBadGateway)
+	}
+	return w.Result(), nil
+}
+
+func TestWhichEndpointClientsCannotLose(t *testing.T) {
+	t.Parallel()
+	for urls, want := range map[string]string{
+		"https://10.0.0.1 https://10.0.0.2/ https://10.0.0.3": "",
+		"https://10.0.0.1":                       "without the machine of https://10.0.0.1, no endpoint in the root zone is left",
+		"https://10.0.0.1 https://10.0.0.1:8443": "no endpoint",
+		"https://10.0.0.1 https://10.0.0.3":      "(not ready: https://10.0.0.3)",
+	} {
+		g := endpointGroup(strings.Fields(urls), readyHosts{"10.0.0.1": true, "10.0.0.2": true})
+		if got := g.weakness(t.Context()); (got == "") != (want == "") || !strings.Contains(got, want) {
+			t.Errorf("%s: %q: expected %q", urls, got, want)
+		}
+	}
+}
