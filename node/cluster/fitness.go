@@ -20,22 +20,23 @@ const (
 // It waits for no disk, no other node and no loop of Raft. Safe for concurrent use.
 type fitness struct {
 	*core
-	clocks    *clocks
-	fresh     *freshness
-	storage   *storage
-	contacts  *contacts
-	signer    *signer
-	witnesses *witnessProbe
+	clocks      *clocks
+	fresh       *freshness
+	storage     *storage
+	contacts    *contacts
+	signer      *signer
+	witnesses   *witnessProbe
+	replication *replication
 
 	mu   sync.Mutex
 	last map[wire.Ability]pastFault
 }
 
-func newFitness(k *clocks) *fitness {
+func newFitness(k *clocks, r *replication) *fitness {
 	n := k.core
 	c := &contacts{core: n}
 	f := &fitness{
-		core: n, clocks: k, fresh: &freshness{mu: make(ctxMutex, 1)}, storage: &storage{core: n}, contacts: c,
+		core: n, clocks: k, fresh: &freshness{mu: make(ctxMutex, 1)}, storage: &storage{core: n}, contacts: c, replication: r,
 		signer: &signer{core: n, contacts: c}, witnesses: &witnessProbe{core: n, contacts: c}, last: make(map[wire.Ability]pastFault),
 	}
 	f.storage.space.watch(n.cfg.Disk, n.cfg.Dir, n.cfg.MinFree)
@@ -60,6 +61,7 @@ type finding struct {
 func (f *fitness) findings() []finding {
 	return []finding{
 		{wire.AbilityNetwork, wire.Unable, f.contacts.fault.get(), true},
+		{wire.AbilityNetwork, wire.Unable, f.replication.fault.get(), true},
 		{wire.AbilityClock, wire.Unable, f.clocks.fault(), false},
 		{wire.AbilityStore, wire.Unable, f.storage.failure(), true},
 		{wire.AbilityStore, wire.Unable, f.fresh.backlog(time.Since(f.clocks.epoch)), false},
@@ -115,6 +117,7 @@ func (f *fitness) watch() {
 	var told sicknesses
 	f.repeat(lookEvery, func() {
 		f.storage.look()
+		f.replication.fault.set(f.replication.check())
 		now := f.judge().all()
 		if f.clocks.doubted(false) != nil && !told.has(wire.AbilityClock) { // clock.Watch tells of a doubt
 			now = slices.DeleteFunc(now, func(s wire.Sickness) bool { return s.Ability == wire.AbilityClock })

@@ -90,6 +90,15 @@ func (t *memTransport) hook(id raft.ServerID, rpc string) error {
 	return t.links.net.onRPC(t.links.name, string(id), rpc)
 }
 
+// AppendEntries implements raft.Transport.
+func (t *memTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
+	if n := t.links.net; len(q.Entries) > 0 && n.dropsEntries != nil && n.dropsEntries(t.links.name) {
+		time.Sleep(n.timeout)
+		return context.DeadlineExceeded
+	}
+	return t.NetworkTransport.AppendEntries(id, target, q, a)
+}
+
 // AppendEntriesPipeline implements raft.Transport.
 func (t *memTransport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
 	p, err := t.NetworkTransport.AppendEntriesPipeline(id, target)

@@ -48,6 +48,8 @@ type memNet struct {
 
 	pipelines []raft.AppendPipeline
 
+	dropsEntries func(from string) bool // may be nil; set before a node starts
+
 	admits func(at, from string) bool // whether node at accepts calls and connections of node from
 }
 

@@ -3,6 +3,7 @@ package cluster
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,6 +17,7 @@ import (
 type replication struct {
 	*core
 	silent atomic.Uint64 // the term in which this leader has fallen silent
+	fault  lastError     // of the last check
 
 	mu sync.Mutex
 	to map[raft.ServerID]*flow
@@ -27,6 +29,7 @@ type flow struct {
 	heartbeats atomic.Uint64             // answered
 	sent       atomic.Pointer[time.Time] // when the entries under way were sent; nil if there are none
 	failed     atomic.Bool               // the last entries were lost or rejected, so Raft backs off
+	lost       atomic.Pointer[time.Time] // since when all entries have gone unanswered; nil if the last were answered
 }
 
 func (r *replication) flow(id raft.ServerID, term uint64) *flow {
@@ -49,6 +52,25 @@ func (r *replication) flows(name string, term uint64) bool {
 	f := r.flow(raft.ServerID(name), term)
 	since := f.sent.Load()
 	return !f.failed.Load() && (since == nil || time.Since(*since) < r.cfg.HeartbeatTimeout)
+}
+
+// check returns an error if this node leads, and its entries have reached no majority for Config.LogStall. Heartbeats
+// and pings may pass all the same, as on a link that drops large packets.
+func (r *replication) check() error {
+	if r.raft.State() != raft.Leader {
+		return nil
+	}
+	voters, term := begin.VotersAmong(r.members()), r.raft.CurrentTerm()
+	var missed []string
+	for _, name := range voters {
+		if since := r.flow(raft.ServerID(name), term).lost.Load(); since != nil && time.Since(*since) > r.cfg.LogStall {
+			missed = append(missed, name)
+		}
+	}
+	if len(missed) <= (len(voters)-1)/2 {
+		return nil
+	}
+	return fmt.Errorf("the entries of node %s get no answer from %s: check their disks, and the MTU of the links", r.cfg.Name, strings.Join(missed, ", "))
 }
 
 // awaitReturn waits until a node answers a heartbeat, or needs no entries from this one. Raft doubles its pause
@@ -85,10 +107,13 @@ func (f *messageFilter) AppendEntries(id raft.ServerID, target raft.ServerAddres
 	to.sent.Store(new(time.Now()))
 	err := f.Transport.AppendEntries(id, target, q, a)
 	to.failed.Store(err != nil || !a.Success)
-	to.sent.Store(nil)
-	if err != nil {
-		f.replication.awaitReturn(id, to)
+	sent := to.sent.Swap(nil)
+	if err == nil {
+		to.lost.Store(nil)
+		return nil
 	}
+	to.lost.CompareAndSwap(nil, sent)
+	f.replication.awaitReturn(id, to)
 	return err
 }
 

@@ -30,6 +30,15 @@ func TestASickNodeStopsOnlyItself(t *testing.T) {
 	playSick(t, sickHistories(*sickSeed, 2, 4, 3*time.Second))
 }
 
+// Heartbeats, pings and reports pass, so only the entries show the fault.
+func TestALeaderWhoseEntriesAreLostGivesWay(t *testing.T) {
+	t.Parallel()
+	faults := []*lastingFault{largeLost}
+	playSick(t, []sickHistory{
+		{voters: 3, faults: faults, who: "leader"}, {voters: 5, faults: faults, who: "leader"}, {voters: 3, faults: faults, who: "all"},
+	})
+}
+
 // A new finding of the judgement needs a lasting fault that shows it.
 func TestEachAbilityHasALastingFault(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
@@ -185,7 +194,7 @@ func (j *sickJudge) playShared() {
 	}
 	j.mustRest(term, time.Now(), 15*time.Second+j.rest)
 	// These show only in a node that leads, or make Raft or the test itself change the leader.
-	moves := []*lastingFault{guardDamaged, keyMissing, diskFull, diskReadOnly, diskHangs, oneLink}
+	moves := []*lastingFault{guardDamaged, keyMissing, diskFull, diskReadOnly, diskHangs, oneLink, largeLost}
 	if j.term() != term && !slices.Contains(moves, fault) {
 		j.t.Errorf("a sickness that all share has moved the term from %d to %d", term, j.term())
 	}

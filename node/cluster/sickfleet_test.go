@@ -49,6 +49,7 @@ func startSickFleet(t *testing.T, voters int, seed uint64, witnessed bool, chang
 		f.hosts[s.name] = h
 		t.Cleanup(func() { h.stopping.Store(true) })
 	}
+	f.net.dropsEntries = func(from string) bool { return f.hosts[from].has(largeLost) }
 	f.net.setAdmits(func(at, from string) bool { return !f.hosts[at].has(notCallable) && !f.hosts[from].has(cannotCall) })
 	for _, s := range f.servers {
 		s.start()

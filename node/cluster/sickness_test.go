@@ -46,6 +46,7 @@ var (
 	cannotCall    = &lastingFault{name: "cannot call", ability: wire.AbilityNetwork}
 	packetsLost   = &lastingFault{name: "packets pass one way", ability: wire.AbilityNetwork, silent: true}
 	oneLink       = &lastingFault{name: "reaches only one node", ability: wire.AbilityNetwork, silent: true}
+	largeLost     = &lastingFault{name: "large packets are lost", ability: wire.AbilityNetwork, silent: true, latent: true}
 
 	lastingFaults = []*lastingFault{
 		diskLow, diskFull, diskReadOnly, diskSlow, diskHangs, stateHangs, noDescriptors, clockWrong, keyMissing, keyWrong,

@@ -152,10 +152,10 @@ func newCluster(n *core, watch *clock.Watch, trans transport, log hclog.Logger) 
 	c.standing = &standing{core: n, twins: c.twins}
 	c.reports = &reports{core: n}
 	c.clocks = newClocks(n, c.reports, c.standing, watch)
-	c.fitness = newFitness(c.clocks)
+	c.fitness = newFitness(c.clocks, &replication{core: n, to: make(map[raft.ServerID]*flow)})
 	c.leadership = &leadership{
 		core: n, clocks: c.clocks, reports: c.reports, standing: c.standing, fitness: c.fitness,
-		replication: &replication{core: n, to: make(map[raft.ServerID]*flow)}, compareClocks: make(chan struct{}, 1),
+		replication: c.fitness.replication, compareClocks: make(chan struct{}, 1),
 	}
 	c.stepDown = &stepDown{core: n, leadership: c.leadership}
 	c.reads = newReads(c.leadership)

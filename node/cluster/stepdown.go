@@ -31,6 +31,7 @@ type stepDown struct {
 	due      time.Time // when to give way; zero while no voter is fitter
 	next     time.Time // no survey before this time
 	gambled  bool      // during this sickness, the node has fallen silent without knowing of a fitter voter
+	awaited  uint64    // the commit index that must be reached before the node again falls silent for want of a successor
 	lastTerm uint64    // the last one that count has counted
 }
 
@@ -67,7 +68,7 @@ func (d *stepDown) look() {
 		d.due, d.next = time.Time{}, time.Now().Add(lookEvery)
 	case time.Now().Before(d.due) && !sick.has(wire.AbilityClock): // the survey itself has measured the clocks
 	case known:
-		d.handOver(term, sick, fitter)
+		d.handOver(term, sick, fitter, s.fitMajority())
 	default:
 		d.gambled = true
 		d.fallSilent(term, sick)
@@ -77,9 +78,14 @@ func (d *stepDown) look() {
 	}
 }
 
-func (d *stepDown) handOver(term uint64, sick sicknesses, fitter func(candidate) error) {
+func (d *stepDown) handOver(term uint64, sick sicknesses, fitter func(candidate) error, fitMajority bool) {
 	to, err := d.leadership.successor(d.ctx, fitter)
-	if err != nil {
+	if err != nil { // the sickness itself may keep the others from catching up
+		commit := d.raft.CommitIndex()
+		if fitMajority && sick.grade() == wire.Unable && d.raft.State() == raft.Leader && commit >= d.awaited {
+			d.awaited = commit + 1
+			d.fallSilent(term, sick)
+		}
 		return
 	}
 	d.tell(term, fmt.Sprintf("node %s hands leadership over to the fitter node %s: %s", d.cfg.Name, to, sick))

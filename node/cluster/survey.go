@@ -30,6 +30,7 @@ type survey struct {
 	answered []candidate // the fittest first
 	silent   []candidate
 	majority bool // has answered, with this node
+	voters   int  // with this node
 }
 
 // survey asks the other voters for their reports. The last ones that they sent would not do: a node may have died
@@ -39,7 +40,8 @@ func (l *leadership) survey(ctx context.Context, index uint64, suits func(candid
 	ctx, cancel := context.WithTimeout(ctx, 4*l.cfg.HeartbeatTimeout)
 	defer cancel()
 	voters := begin.VotersAmong(l.members())
-	needed := len(voters) / 2
+	s.voters = len(voters)
+	needed := s.voters / 2
 	others := slices.DeleteFunc(voters, func(name string) bool { return name == l.cfg.Name })
 	answers := make(chan candidate, len(others))
 	for _, name := range others {
@@ -62,6 +64,11 @@ func (l *leadership) survey(ctx context.Context, index uint64, suits func(candid
 	markWrongClocks(s.answered)
 	slices.SortStableFunc(s.answered, func(a, b candidate) int { return cmp.Compare(a.rank(), b.rank()) })
 	return s
+}
+
+// fitMajority reports whether the voters without a known sickness can elect a leader among themselves.
+func (s survey) fitMajority() bool {
+	return len(s.answered) > s.voters/2 && s.answered[s.voters/2].rank() <= rankUnknown
 }
 
 func (l *leadership) ask(ctx context.Context, name string, index uint64) candidate {
