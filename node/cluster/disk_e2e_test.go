@@ -13,7 +13,6 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/boltlog"
-	"github.com/dcann/dcann/node/files"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry"
 )
@@ -40,7 +39,7 @@ func smallDisk(t *testing.T, size string) string {
 // fillDisk leaves about left bytes free. The returned function frees the space again.
 func fillDisk(t *testing.T, dir string, left uint64) func() {
 	t.Helper()
-	space := freeSpace{dir: dir}
+	space := freeSpace{disk: machineDisk{}, dir: dir}
 	f, err := os.Create(filepath.Join(dir, "ballast"))
 	if err != nil {
 		t.Fatal(err)
@@ -234,10 +233,13 @@ func TestStartedOnAFullDiskItWaits(t *testing.T) {
 // A node that has nothing to write also notices that its disk hangs.
 func TestAnIdleNodeIsNotAliveWhileItsDiskHangs(t *testing.T) {
 	t.Parallel() // not in a bubble, whose clock stops during a system call
-	n := start(t, t.TempDir(), nil)
+	n := start(t, t.TempDir(), onRealDisk)
 	n.becomesIdle(t)
 	// Opening a pipe for writing blocks until the pipe has a reader.
-	pipe := filepath.Join(n.cfg.Dir, aliveFile+files.TemporarySuffix)
+	pipe := filepath.Join(n.cfg.Dir, aliveFile)
+	if err := os.RemoveAll(pipe); err != nil {
+		t.Fatal(err)
+	}
 	if err := unix.Mkfifo(pipe, 0o600); err != nil {
 		t.Fatal(err)
 	}
