@@ -19,6 +19,7 @@ import (
 
 	"github.com/dcann/dcann/federation/fetch"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
+	"github.com/dcann/dcann/internal/plumbing/silence"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver"
@@ -106,12 +107,39 @@ const otherSources = 3
 // Refresh asks all sources. If none has a zone with a fresh timestamp, it also asks some of the zone's
 // registries. It returns nil if any of them had a good zone, unless another shows ErrSplit. The Follower
 // always keeps its last good zone.
-func (f *Follower) Refresh(ctx context.Context) error {
-	var errs []error
-	before, outdated := f.Zone(), f.outdated.Swap(false)
-	for _, place := range f.config.Sources {
-		errs = append(errs, f.RefreshFrom(ctx, SourceAt(place, f.open)))
+func (f *Follower) Refresh(ctx context.Context) error { return f.refresh(ctx, false) }
+
+// RefreshQuickly is Refresh for somebody who waits. It gives up a source after 2 s if another has a fresh zone.
+func (f *Follower) RefreshQuickly(ctx context.Context) error { return f.refresh(ctx, true) }
+
+// askSources asks the configured sources in turn, and returns their results. After 2 s it asks the next one too.
+func (f *Follower) askSources(ctx context.Context, quickly bool) []error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	errs, ended := make([]error, len(f.config.Sources)), make(chan error, len(f.config.Sources))
+	for i, place := range f.config.Sources {
+		done := make(chan struct{})
+		go func() {
+			errs[i] = f.RefreshFrom(ctx, SourceAt(place, f.open))
+			close(done)
+			ended <- errs[i]
+		}()
+		select {
+		case <-done:
+		case <-time.After(silence.Patience):
+		}
 	}
+	for range errs {
+		if isGood(<-ended) && quickly && f.Zone().Timestamp().Warning(f.config.Now()) == "" {
+			cancel()
+		}
+	}
+	return errs
+}
+
+func (f *Follower) refresh(ctx context.Context, quickly bool) error {
+	before, outdated := f.Zone(), f.outdated.Swap(false)
+	errs := f.askSources(ctx, quickly)
 	z := f.Zone()
 	outdated = outdated && before != nil && before.Version == z.Version
 	if z != nil && (outdated || !slices.ContainsFunc(errs, isGood) || z.Timestamp().Warning(f.config.Now()) != "") {

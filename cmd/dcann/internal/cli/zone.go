@@ -88,7 +88,7 @@ func (z *ZoneFlags) Follow(ctx context.Context, s *Session) (*federation.Followe
 	if err != nil {
 		return nil, Usagef("--zone-root: %w", err)
 	}
-	if err = f.Refresh(ctx); f.Zone() == nil {
+	if err = f.RefreshQuickly(ctx); f.Zone() == nil {
 		return nil, ConfigError(err)
 	}
 	if errors.Is(err, federation.ErrNotStored) {
