@@ -92,6 +92,8 @@ func TestUsage(t *testing.T) {
 		{"-h", 0, "one-way-loss"},
 		{"-d 0s", 2, "see -h"},
 		{"-faults lightning", 2, `"lightning": expected some of kill-leader`},
+		{"-netns -sick flu", 2, `"flu": expected all, busy, or some of low-disk`},
+		{"-sick frozen/leader", 2, "expected -netns"},
 		{"-no-such-flag", 2, "flag provided but not defined"},
 	} {
 		var out, told bytes.Buffer

@@ -45,8 +45,14 @@ registry did anything wrong, or if too little was tried to tell.
   scripts/chaos.sh -d 3m                         on loopback: processes, members, data and clocks, not cables and disks
   sudo scripts/chaos.sh -d 1h -netns             all faults, each node with a network and a disk of its own
   scripts/chaos.sh -d 2m -guards-off confirm -expect-violation    a seeded bug, which must be found
+  sudo scripts/chaos.sh -netns -sick all         lasting faults, one at a time, with the longest pause for each
 
 Kinds of faults: %s.
+
+Sicknesses: %s.
+Each strikes the leader and then a follower; NAME/leader or NAME/follower plays one of the two. It is
+healed only after the registry has made and proved a write. In the scene busy, healthy nodes work
+under full load beside busy loops, and no leader may hand over for its fitness.
 
 `
 
@@ -62,6 +68,8 @@ type options struct {
 	rate        float64
 	desks       int
 	kinds       []nemesis.Kind
+	scenes      []scene
+	hold        time.Duration
 	goOn        bool
 	minWrites   int
 	minFaults   int
@@ -96,11 +104,11 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 
 func parse(args []string, stderr io.Writer) (options, error) {
 	var o options
-	var kinds string
+	var kinds, sick string
 	f := flag.NewFlagSet("chaos", flag.ContinueOnError)
 	f.SetOutput(stderr)
 	f.Usage = func() {
-		fmt.Fprintf(stderr, usage, strings.Join(names(nemesis.Kinds()), ", "))
+		fmt.Fprintf(stderr, usage, strings.Join(names(nemesis.Kinds()), ", "), sicknessNames())
 		f.PrintDefaults()
 	}
 	f.DurationVar(&o.duration, "d", time.Minute, "how long faults are injected; up to three minutes more while a kind of fault is missing")
@@ -113,6 +121,8 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	f.Float64Var(&o.rate, "rate", 400, "calls of all clients a second")
 	f.IntVar(&o.desks, "desks", 32, "passports that are worked on at a time, each by three clients")
 	f.StringVar(&kinds, "faults", "", "kinds of faults, by commas, with - for spaces; all that are possible if empty")
+	f.StringVar(&sick, "sick", "", "play these sicknesses, by commas, or all, in place of -d and -faults; needs -netns")
+	f.DurationVar(&o.hold, "hold", 20*time.Second, "how long each scene of -sick lasts at least")
 	f.BoolVar(&o.goOn, "go-on", false, "go on after the first violation")
 	f.IntVar(&o.minWrites, "min-writes", -1, "acknowledged writes below which the run proves nothing; -1: five for each second")
 	f.IntVar(&o.minFaults, "min-faults", 1, "faults of each kind below which the run proves nothing")
@@ -121,6 +131,16 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	}
 	if f.NArg() > 0 || o.duration <= 0 || o.rate <= 0 || o.desks < 1 {
 		return o, errors.New("expected flags only, -d, -rate and -desks above 0: see -h")
+	}
+	var err error
+	if o.scenes, err = parseScenes(sick); err != nil {
+		return o, err
+	}
+	if o.scenes != nil {
+		if !o.netns || kinds != "" {
+			return o, errors.New("-sick: expected -netns, and no -faults")
+		}
+		o.kinds, o.minWrites = []nemesis.Kind{}, max(o.minWrites, 0) // each scene demands its own write
 	}
 	if o.minWrites < 0 {
 		o.minWrites = int(5 * o.duration.Seconds())

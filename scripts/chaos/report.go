@@ -32,7 +32,9 @@ func (t *trial) report() error {
 		row("fault: "+string(kind), "%d", done[kind])
 		faults += done[kind]
 	}
-	row("faults", "%d", faults)
+	if t.scenes == nil {
+		row("faults", "%d", faults)
+	}
 	for _, n := range t.fleet.Nodes() {
 		for how, times := range n.Exits() {
 			row("ended by itself: "+n.Name, "%d, %s", times, how)

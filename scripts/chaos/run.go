@@ -54,7 +54,7 @@ func chaos(ctx context.Context, o options) (err error) {
 	}
 	defer log.Close()
 	t.log = slog.New(slog.NewTextHandler(log, nil))
-	fmt.Fprintf(o.err, "chaos: seed %d, %v, in %s\n", o.seed, o.duration, t.dir)
+	fmt.Fprintf(o.err, "chaos: seed %d, in %s\n", o.seed, t.dir)
 	failed := true
 	defer func() { err = errors.Join(err, t.tidy(failed)) }()
 	if err := t.build(ctx); err != nil {
@@ -144,18 +144,14 @@ func (t *trial) torment(ctx context.Context) error {
 
 	working, rest := context.WithCancel(context.WithoutCancel(ctx))
 	defer rest()
-	striking, done := context.WithTimeout(stop, t.duration+overtime)
-	defer done()
 	var all sync.WaitGroup
-	all.Go(func() { t.awaitEnoughFaults(striking); done() })
 	var loadErr error
 	all.Go(func() { loadErr = t.load.Run(working) })
 	all.Go(func() { t.watch(working) })
 	for _, n := range t.fleet.Nodes() {
 		all.Go(func() { t.checkpoints.collect(working, n.URL()) })
 	}
-	err := t.nemesis.Run(striking)
-	done()
+	err := t.strike(stop)
 	t.lasted = time.Since(t.began)
 	if err == nil {
 		err = t.fleet.Heal(context.WithoutCancel(ctx))
@@ -173,6 +169,19 @@ func (t *trial) torment(ctx context.Context) error {
 	all.Wait()
 	t.court.adjourn()
 	return errors.Join(err, loadErr, ctx.Err())
+}
+
+// strike plays the scenes of -sick, or else injects faults for the duration.
+func (t *trial) strike(ctx context.Context) error {
+	if t.scenes != nil {
+		return t.playScenes(ctx)
+	}
+	ctx, done := context.WithTimeout(ctx, t.duration+overtime)
+	var counting sync.WaitGroup
+	defer counting.Wait()
+	defer done()
+	counting.Go(func() { t.awaitEnoughFaults(ctx); done() })
+	return t.nemesis.Run(ctx)
 }
 
 // overtime is how much longer than its duration a run may take, to have every kind of fault.

@@ -54,6 +54,10 @@ func ask(ctx context.Context, socket, method, path string, question, answer any)
 	case answer == nil:
 		return nil
 	}
+	if raw, ok := answer.(*[]byte); ok {
+		*raw = text
+		return nil
+	}
 	return wire.Decode(text, answer)
 }
 

@@ -30,6 +30,15 @@ func newHolder(country registry.Country) (*holder, error) {
 	return h, nil
 }
 
+// NewCreate signs the create of a passport that no desk works on.
+func NewCreate(country registry.Country) (*registry.Operation, error) {
+	h, err := newHolder(country)
+	if err != nil {
+		return nil, err
+	}
+	return h.create, nil
+}
+
 // update signs a change on top of the operation prev, whose seq is seq. Every change has new decoys, so no
 // two are the same.
 func (h *holder) update(prev registry.OpID, seq uint64) (*registry.Operation, error) {

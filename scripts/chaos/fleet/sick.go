@@ -1,0 +1,91 @@
+package fleet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// AbortDisk makes the node's file system refuse all writes, as the kernel does after an error. PowerCut ends that.
+func (n *Node) AbortDisk() error {
+	if _, err := run("mount", "-o", "remount,abort", n.dir); err != nil {
+		return err
+	}
+	if os.WriteFile(filepath.Join(n.dir, "probe"), nil, 0o600) == nil {
+		return fmt.Errorf("the disk of %s still takes writes", n.Name)
+	}
+	return nil
+}
+
+// StarveOfDescriptors keeps the present process from opening any file or connection, or lets it again.
+func (n *Node) StarveOfDescriptors(starve bool) error {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.process == nil {
+		return nil
+	}
+	var limit unix.Rlimit
+	err := unix.Prlimit(n.process.Pid(), unix.RLIMIT_NOFILE, nil, &limit)
+	if err == nil {
+		limit.Cur = limit.Max
+		if starve {
+			limit.Cur = 0
+		}
+		err = unix.Prlimit(n.process.Pid(), unix.RLIMIT_NOFILE, &limit, nil)
+	}
+	if errors.Is(err, unix.ESRCH) { // it has just ended
+		return nil
+	}
+	return err
+}
+
+// BlockPort loses all that the node sends from its port for other nodes, as a firewall does. The node can still call
+// the others. It needs Config.Wires.
+func (n *Node) BlockPort() (undo func() error, _ error) {
+	spaces, ok := n.fleet.wires.(*namespaces)
+	if !ok {
+		return nil, errors.New("loopback: nothing to block")
+	}
+	_, port, _ := strings.Cut(n.Address, ":")
+	rule := func(verb string) error {
+		_, err := run("ip", "-n", spaces.name(n.number), "rule", verb, "ipproto", "tcp", "sport", port, "blackhole")
+		return err
+	}
+	return func() error { return rule("del") }, rule("add")
+}
+
+// RestartWith restarts the node with another content in a file of its settings. undo restarts it with the old one.
+func (n *Node) RestartWith(file string, edit func(old []byte) []byte) (undo func() error, _ error) {
+	path := n.fleet.path(filepath.Join("d", n.Name, file))
+	old, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	restart := func(content []byte) error {
+		n.Kill()
+		return errors.Join(os.WriteFile(path, content, 0o600), n.Start())
+	}
+	return func() error { return restart(old) }, restart(edit(old))
+}
+
+// Metric returns the value of a metric without labels.
+func (n *Node) Metric(ctx context.Context, name string) (float64, error) {
+	var text []byte
+	if err := n.ask(ctx, "GET", wire.PathMetrics, nil, &text); err != nil {
+		return 0, err
+	}
+	found := regexp.MustCompile(`(?m)^` + name + ` (\S+)$`).FindSubmatch(text)
+	if found == nil {
+		return 0, fmt.Errorf("%s has no metric %s", n.Name, name)
+	}
+	return strconv.ParseFloat(string(found[1]), 64)
+}
