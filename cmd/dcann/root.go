@@ -42,8 +42,8 @@ func rootOf(s *cli.Session, whole bool) *cobra.Command {
 A data passport is an identifier that a person owns. It says in which vaults the
 person's data lives and which keys sign the person's permissions.
 
-"dcann demo" runs all parties on this machine, and shows what a grant does.`)
-	root.Example = `  dcann demo                 see a shop ask, read, and be refused
+"dcann demo" runs all parties on this machine, and shows a passport and a grant.`)
+	root.Example = `  dcann demo                 see a passport resolved, and a shop ask, read, and be refused
   dcann help holders         get a passport, store your data, and answer a company
   dcann help companies       register, ask a person for her data, and read it
   dcann help providers       run a vault for your customers

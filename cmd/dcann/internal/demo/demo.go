@@ -1,7 +1,7 @@
 // Package demo is dcann demo: real servers on this machine, and a story told on them that verifies what it says.
 //
-// The short story, in grants.go, is that of a grant: two registries, two gates and a shop. The long one, in story.go, is
-// that of a passport on a registry of three nodes. It speaks plain HTTP, like the curl commands that it prints. Both
+// The short story, in grants.go, is that of a passport and a grant: two registries, two gates and a shop. The long one, in
+// story.go, is that of a registry under faults. It speaks plain HTTP, like the curl commands that it prints. Both
 // manage their servers with the commands that an operator types.
 package demo
 
@@ -36,23 +36,26 @@ func NewCommand(s *cli.Session, dcann Dcann) *cobra.Command {
 	var data, http, app string
 	c := &cobra.Command{
 		Use:   "demo",
-		Short: "run registries, vaults and a shop on this machine, and show what a permission does",
-		Long: `Starts the registries of two countries, two vaults and a shop on this machine. The shop asks
-for Alice's purchases, she says yes, and it reads them from a vault abroad. It is refused her
-health data, after she has revoked, and after it was sold. She changes her vault, and sees who
-read what. She also accepts an offer, shows a confirmed phone number, and compares herself with
-made-up people. Every step verifies what it says.
+		Short: "run registries, vaults and a shop on this machine, and show a passport and a permission",
+		Long: `Starts the registries of two countries, one on three nodes, two vaults and a shop on this
+machine. A provider registers its endpoint. A company resolves Alice's passport, and sees her
+vault and her keys. The leading node is killed, and her next change is still made and proved.
+The shop asks for her purchases, she says yes, and it reads them from a vault abroad. It is
+refused her health data, after she has revoked, and after it was sold. She changes her vault,
+and sees who read what. Every step verifies what it says.
 
 Then all keeps running until you interrupt it, and you can be a holder yourself. It prints links
 to the shop, the wallet and the explorer for your browser. It also prints the issuer, the client and
 the secret of a connector, for your own web application at --app. The file env in its directory
 has the settings for your shell. --no-story gets there in a few seconds: it skips Alice's story,
-and starts no attestor and no coalition.
+and starts one node for each country and no attestor.
 
 --full tells the story of the registry instead, on three nodes, with the curl command for each
 step: a vault provider is accredited, a person makes a passport, the node that leads is killed,
 a key is stolen and the passport taken back, a node is caught with an altered store. Then a
 board admits a second country, which is cut off and suspended, and a passport moves away from it.
+At last Alice accepts an offer, shows a confirmed phone number, and compares herself with
+made-up people.
 
 Nothing leaves this machine; without --data nothing stays.`,
 		Example: `  dcann demo
@@ -62,7 +65,7 @@ Nothing leaves this machine; without --data nothing stays.`,
 		Args: cli.Exactly(),
 	}
 	c.Flags().BoolVar(&once, "once", false, "end after the story; the exit code says whether it went well")
-	c.Flags().BoolVar(&full, "full", false, "tell the long story of the registry: failures, theft, proofs, federation")
+	c.Flags().BoolVar(&full, "full", false, "tell the long story: failures, theft, proofs, federation, offers, links, comparison")
 	c.Flags().BoolVar(&noStory, "no-story", false, "only start the registries, the vaults, the shop and the wallet")
 	c.Flags().StringVar(&data, "data", "", "directory to keep the registry and the keys in (default: a temporary one)")
 	c.Flags().StringVar(&http, "http", "", "address of the first node (default "+node.DefaultHTTP+", or a free port)")
@@ -117,10 +120,11 @@ func (d *demo) run(ctx context.Context, http string) error {
 	if http == "" {
 		http = freeOr(node.DefaultHTTP)
 	}
+	tell := d.runGrants
 	if d.full {
-		return d.runFull(ctx, http)
+		tell = d.runFull
 	}
-	if err := d.runGrants(ctx, http); ctx.Err() == nil {
+	if err := tell(ctx, http); ctx.Err() == nil {
 		return err
 	}
 	return nil // interrupted: the reader has seen enough
@@ -148,21 +152,41 @@ func newDir(data, name string) (string, error) {
 
 // runFull starts three nodes, and tells the long story.
 func (d *demo) runFull(ctx context.Context, http string) error {
+	uses, err := d.newGrantStory()
+	if err != nil {
+		return err
+	}
 	nodes, err := d.openFleet(ctx, http)
 	if err != nil {
 		return err
 	}
 	defer nodes.stop()
 	if err := start(ctx, nodes.nodes...); err != nil {
-		if ctx.Err() != nil {
-			return nil // interrupted before it began
-		}
 		return err
 	}
-	if err := d.tellStory(ctx, nodes); err != nil || d.once {
+	s, err := newStory(d.Session, nodes, d.data)
+	if err != nil {
 		return err
 	}
-	return nodes.watch(ctx)
+	if err := d.tellStory(ctx, s); err != nil {
+		return err
+	}
+	fmt.Fprint(d.Stdout, "\nThe last steps need vaults that run, and a shop. They start now, in a network of their own.\n\n")
+	stop, err := uses.open(ctx, "127.0.0.1:0", 1)
+	if err != nil {
+		return err
+	}
+	defer stop()
+	if err := uses.playUses(ctx, s.number+1); err != nil {
+		return err
+	}
+	if d.once {
+		d.sayEnded()
+		return nil
+	}
+	s.farewell()
+	uses.fleet.nodes = append(uses.fleet.nodes, nodes.nodes...) // so that the end of any node is reported
+	return uses.handOver(ctx, filepath.Join(d.data, envFile))
 }
 
 // freeOr returns address, or an address with any free port if another program uses it.
@@ -177,36 +201,28 @@ func freeOr(address string) string {
 	return address
 }
 
-func (d *demo) tellStory(ctx context.Context, nodes *fleet) error {
-	s, err := newStory(d.Session, nodes, d.data)
-	if err != nil {
-		return err
-	}
+func (d *demo) tellStory(ctx context.Context, s *story) error {
 	until := ""
 	if d.temporary {
 		until = ",\nuntil it ends"
 	}
 	fmt.Fprintf(d.Stdout, "A registry of country %s runs on three nodes, each a process of its own:\n", s.country)
-	for _, n := range nodes.nodes {
+	for _, n := range s.fleet.nodes {
 		fmt.Fprintf(d.Stdout, "  %s at %s\n", n.name, n.url)
 	}
 	fmt.Fprintf(d.Stdout, "The keys and signed operations of this story are in %s%s.\nAny node can be asked; min_index says which write it must have seen before it answers.\n", s.dir, until)
 	if err := s.play(ctx); err != nil {
-		if ctx.Err() != nil {
-			return nil // interrupted: the reader has seen enough
-		}
 		return fmt.Errorf("step %d, %s: %w", s.number, s.title, err)
 	}
-	if d.once {
-		fmt.Fprint(d.Stdout, "\nThat is the whole story, and every step was verified. The registry has ended")
-		if d.temporary {
-			fmt.Fprint(d.Stdout, ", and its\nkeys are gone: without --once it keeps running, and --data DIR keeps the keys")
-		}
-		fmt.Fprint(d.Stdout, ".\n")
-		return nil
-	}
-	s.farewell()
 	return nil
+}
+
+func (d *demo) sayEnded() {
+	fmt.Fprint(d.Stdout, "\nThat is the whole story, and every step was verified. The registry has ended")
+	if d.temporary {
+		fmt.Fprint(d.Stdout, ", and its\nkeys are gone: without --once it keeps running, and --data DIR keeps the keys")
+	}
+	fmt.Fprint(d.Stdout, ".\n")
 }
 
 // farewell prints what to try next.
@@ -224,7 +240,5 @@ its nodes can be asked. Try, in another terminal:
   dcann key new --out me.pem && dcann passport create --rotation me.pem
   dcann cluster status --config %s
   dcann cluster transfer --config %s
-
-Interrupt with Ctrl-C to end it.
 `, first.url, s.provider, s.passport, s.resolver.url, s.bob, first.config, first.config)
 }

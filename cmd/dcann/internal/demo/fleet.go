@@ -87,6 +87,9 @@ func (c *fleet) init(ctx context.Context) error {
 func (c *fleet) ask(ctx context.Context, n *process, limit time.Duration, answer any, args ...string) error {
 	var out bytes.Buffer
 	args = append(args, "--config", n.config, "--timeout", limit.String(), "--output", "json")
+	if n.operator != "" {
+		args = append(args, "--admin", n.operator)
+	}
 	if err := c.dcann(ctx, &out, args...); out.Len() == 0 {
 		return err
 	}

@@ -14,8 +14,6 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/go-json-experiment/json"
-
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/apps/shop"
 	"github.com/dcann/dcann/node"
@@ -24,7 +22,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// grantStory is the short story: a shop asks, Alice says yes, and her vault lets exactly that through.
+// grantStory is the short story: Alice's passport leads to her vault, a shop asks, she says yes, and her vault lets
+// exactly that through. The long story ends with further scenes of it.
 type grantStory struct {
 	out     io.Writer
 	fleet   *fleet            // nodes has the two registries, others the gates, the wallet and the explorer
@@ -36,9 +35,7 @@ type grantStory struct {
 	purchases []shop.Purchase // of the made-up export
 }
 
-const health = `{"allergy":"nuts"}`
-
-// runGrants starts the parties, the first registry at the address listen, and tells the story of a grant.
+// runGrants tells the short story, with the first node at the address listen.
 func (d *demo) runGrants(ctx context.Context, listen string) error {
 	if _, _, err := net.SplitHostPort(listen); err != nil {
 		return cli.Usagef("--http %q: expected host:port", listen)
@@ -47,43 +44,55 @@ func (d *demo) runGrants(ctx context.Context, listen string) error {
 	if err != nil {
 		return err
 	}
-	s.vars["app"] = d.app
+	nodes, begin := 1, s.startVaults
 	if d.noStory {
 		fmt.Fprint(s.out, "Two countries start on this machine. You and Corner Shop are in xz, two vaults are in xy.\n")
 	} else {
 		fmt.Fprint(s.out, "Two countries start on this machine. Alice and Corner Shop are in xz, two vaults are in xy.\n"+
-			"Registries and vaults are processes of their own. Each step below is done now, and verified.\n\n")
+			"The registry of xz has three nodes, each a process. Each step below is done now, and verified.\n\n")
+		nodes, begin = 3, s.playShort
 	}
-	if err := s.writeExport(); err != nil {
-		return err
-	}
-	defer s.fleet.stop()
-	if err := s.startCountries(ctx, listen); err != nil {
-		return err
-	}
-	if err := s.startVaults(ctx); err != nil {
-		return err
-	}
-	stopShop, err := s.startShop(ctx)
+	stop, err := s.open(ctx, listen, nodes)
 	if err != nil {
 		return err
 	}
-	defer stopShop()
-	if !d.noStory {
-		stopJoining, err := s.startCoalition(ctx)
-		if err != nil {
-			return err
-		}
-		defer stopJoining()
-		if err := s.play(ctx); err != nil {
-			return err
-		}
+	defer stop()
+	if err := begin(ctx); err != nil {
+		return err
 	}
 	if d.once {
-		fmt.Fprint(s.out, "\nAll has ended. Without --once it keeps running for you. --full tells the registry's story.\n")
+		fmt.Fprint(s.out, "\nAll has ended. Without --once it keeps running for you. --full tells the long story.\n")
 		return nil
 	}
+	if !d.noStory {
+		if err := s.startAttestor(ctx); err != nil {
+			return err
+		}
+	}
 	return s.handOver(ctx, filepath.Join(d.data, envFile))
+}
+
+// open starts the countries, that of Alice on so many nodes, and the shop. stop ends all servers of the story.
+func (s *grantStory) open(ctx context.Context, listen string, nodes int) (stop func(), err error) {
+	defer func() {
+		if err != nil {
+			s.fleet.stop()
+		}
+	}()
+	if err := s.writeExport(); err != nil {
+		return nil, err
+	}
+	if err := s.startCountries(ctx, listen, nodes); err != nil {
+		return nil, err
+	}
+	stopShop, err := s.startShop(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return func() {
+		stopShop()
+		s.fleet.stop()
+	}, nil
 }
 
 // newGrantStory begins in a new directory under the data, where earlier stories may have theirs.
@@ -108,7 +117,7 @@ func (d *demo) newGrantStory() (*grantStory, error) {
 	jar, err := cookiejar.New(nil)
 	zone := filepath.Join(dir, "zone")
 	return &grantStory{out: d.Stdout, fleet: &fleet{Session: d.Session, dcann: d.dcann}, env: d.childEnv(),
-		vars: map[string]string{"dir": dir, "zone": zone, "root": filepath.Join(zone, "1.root.json"),
+		vars: map[string]string{"dir": dir, "app": d.app, "zone": zone, "root": filepath.Join(zone, "1.root.json"),
 			"operator": filepath.Join(dir, home, node.AccreditationFile)},
 		browser: http.Client{Jar: jar, Timeout: patience, CheckRedirect: stay}}, err
 }
@@ -118,50 +127,54 @@ func stay(*http.Request, []*http.Request) error {
 	return http.ErrUseLastResponse
 }
 
-func (s *grantStory) play(ctx context.Context) error {
-	for i, scene := range []struct {
-		title string
-		play  func(context.Context) error
-	}{
-		{"Alice gets a passport. She imports three years of made-up orders, and stores health data too.", s.aliceFillsVault},
-		{"The shop asks for one year of her purchases. She says yes, and it reads them across the border.", s.shopReads},
-		{"The shop tries its token on an older month, and on her health data. The vault refuses.", s.restIsRefused},
-		{"She changes her vault. The shop reads on, and need not ask again.", s.aliceMoves},
-		{"She takes her permission back. The next read is refused.", s.aliceRevokes},
-		{"She sees who read what. Her vaults have signed each line.", s.aliceReadsReceipts},
-		{"She wishes for coffee. Her own machine finds an offer, and the shop owes her money.", s.aliceAcceptsOffer},
-		{"She says yes once more. Then the shop is sold, and her permission does not pass to the buyer.", s.shopIsSold},
-		{"Her telephone company confirms her number, after a made-up login. The shop asks for it.", s.aliceShowsHerNumber},
-		{"She compares her savings with those of " + madeUpPeople + " made-up people. The table has noise.", s.aliceCompares},
-	} {
-		fmt.Fprintf(s.out, "%d. %s\n", i+1, scene.title)
-		if err := scene.play(ctx); err != nil {
-			return fmt.Errorf("step %d: %w", i+1, err)
+// step is one numbered step of a grantStory.
+type step struct {
+	title string
+	play  func(context.Context) error
+}
+
+// play numbers the steps from first on.
+func (s *grantStory) play(ctx context.Context, first int, steps []step) error {
+	for i, step := range steps {
+		fmt.Fprintf(s.out, "%d. %s\n", first+i, step.title)
+		if err := step.play(ctx); err != nil {
+			return fmt.Errorf("step %d: %w", first+i, err)
 		}
 	}
 	return nil
 }
 
-func (s *grantStory) aliceFillsVault(ctx context.Context) error {
-	if err := errors.Join(s.importExport(ctx), os.WriteFile(s.path("allergies.json"), []byte(health), 0o600)); err != nil {
+func (s *grantStory) playShort(ctx context.Context) error {
+	return s.play(ctx, 1, []step{
+		{"A provider registers the endpoint of its vault, and its registry accredits it.", s.providerRegisters},
+		{"Alice gets a passport. She imports three years of made-up orders into that vault.", s.aliceFillsVault},
+		{"A company resolves her passport. Its DID document names her vault and her keys.", s.companyResolves},
+		{"The node that leads her registry is killed. Her next change is still made, and proved.", s.leaderIsKilled},
+		{"The shop asks for one year of her purchases. She says yes, and it reads them across the border.", s.shopReads},
+		{"The shop tries its token on an older month, and on her health data. The vault refuses.", s.restIsRefused},
+		{"She changes her vault. The shop reads on, and need not ask again.", s.aliceMoves},
+		{"She takes her permission back. The next read is refused.", s.aliceRevokes},
+		{"She sees who read what. Her vaults have signed each line.", s.aliceReadsReceipts},
+		{"She says yes once more. Then the shop is sold, and her permission does not pass to the buyer.", s.shopIsSold},
+	})
+}
+
+// playUses ends the long story with offers, links and comparison.
+func (s *grantStory) playUses(ctx context.Context, first int) error {
+	if err := s.startVaults(ctx); err != nil {
 		return err
 	}
-	if err := s.alice(ctx, "wallet init --sheet $dir/sheet.txt", "vault add purchases --class "+shop.Class+" --provider $vault",
-		"vault put purchases $records/purchase"); err != nil {
-		return err
-	}
-	added, err := s.run(ctx, "vault add health --class Health -o json"+asAlice)
+	stopJoining, err := s.startCoalition(ctx)
 	if err != nil {
 		return err
 	}
-	var strand struct {
-		Path string `json:"path"`
-	}
-	if err := json.Unmarshal([]byte(added), &strand); err != nil || strand.Path == "" {
-		return fmt.Errorf("expected a strand with its path, got %s", added)
-	}
-	s.vars["health"] = s.vars["vault_url"] + strand.Path + "/allergies.json"
-	return s.runAll(ctx, "vault put health $dir/allergies.json"+asAlice)
+	defer stopJoining()
+	return s.play(ctx, first, []step{
+		{"Alice gets a new passport. She imports three years of made-up orders into her vault.", s.aliceFillsVault},
+		{"She wishes for coffee. Her own machine finds an offer, and the shop owes her money.", s.aliceAcceptsOffer},
+		{"Her telephone company confirms her number, after a made-up login. The shop asks for it.", s.aliceShowsHerNumber},
+		{"She compares her savings with those of " + madeUpPeople + " made-up people. The table has noise.", s.aliceCompares},
+	})
 }
 
 // approve fetches a request from the shop, and grants it. It sets $link and $back.

@@ -56,7 +56,7 @@ func (s *grantStory) invite(file string) error {
 	var text strings.Builder
 	text.WriteString(envHead)
 	for _, v := range [][2]string{
-		{"export DCANN_REGISTRY", "$xz"}, {"export DCANN_WALLET", "$dir/you"}, {"export DCANN_ZONE", "$zone"},
+		{"export DCANN_REGISTRY", "$registry"}, {"export DCANN_WALLET", "$dir/you"}, {"export DCANN_ZONE", "$zone"},
 		{"export DCANN_ZONE_ROOT", "$root"}, {"vault", "$vault"}, {"vault2", "$vault2"}, {"shop", "$shop"}, {"site", "$site"},
 		{"jar", "$dir/cookies"}, {"telecom", "$telecom"}, {"operator", "$operator"}, {"vault_key", "$dir/vault-sign.pem"},
 		{"www", "$www"}, {"domain", "$domain"}, {"orders", "$orders"},

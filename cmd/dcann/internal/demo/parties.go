@@ -2,6 +2,7 @@ package demo
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -27,29 +28,20 @@ import (
 // home is the country of Alice and the shop. The vaults are abroad.
 const home = string(node.DefaultDevCountry)
 
-// startCountries starts a registry of one node for each country, that of home at the address listen. It sets $xz and
-// $xy to their URLs.
-func (s *grantStory) startCountries(ctx context.Context, listen string) error {
-	free, err := freeAddresses(4)
+// startCountries starts the registry of home on so many nodes, the first at the address listen, and that of abroad on
+// one. It sets $registry to the URL of the first node.
+func (s *grantStory) startCountries(ctx context.Context, listen string, nodes int) error {
+	free, err := freeAddresses(addressesOfNode * (nodes + 1))
 	if err != nil {
 		return err
 	}
+	here, there := free[addressesOfNode:], free[:addressesOfNode]
 	if _, port, _ := net.SplitHostPort(listen); port == "0" {
-		listen = free[1]
+		listen = here[1]
 	}
-	for i, c := range []struct{ code, listen string }{{home, listen}, {abroad, free[3]}} {
-		s.vars[c.code] = urlOf(c.listen)
-		if err := s.runAll(ctx,
-			fmt.Sprintf("cluster init --dir $dir/%s --country %[1]s --log-host %[1]s.localhost --node n1=%s,%s",
-				c.code, free[2*i], free[2*i+1]),
-			fmt.Sprintf("zone entry --cluster $dir/%s --operator Registry-%[1]s --contact ops@example.org --endpoint $%[1]s "+
-				"> $dir/%[1]s.json", c.code),
-		); err != nil {
-			return err
-		}
-		n := s.newProcess(c.code, "--http", c.listen)
-		n.config = s.path(c.code, "n1", nodeFile)
-		s.fleet.nodes = append(s.fleet.nodes, n)
+	s.vars["registry"] = urlOf(listen)
+	if err := errors.Join(s.initCountry(ctx, home, listen, here), s.initCountry(ctx, abroad, there[1], there)); err != nil {
+		return err
 	}
 	if err := s.foundZone(ctx); err != nil {
 		return err
@@ -57,12 +49,39 @@ func (s *grantStory) startCountries(ctx context.Context, listen string) error {
 	if err := start(ctx, s.fleet.nodes...); err != nil {
 		return err
 	}
-	for _, code := range []string{home, abroad} { // a node names another country only once it follows the zone
-		if _, err := s.await(ctx, s.vars[code]+wire.PathZone+federation.TimestampFile, http.StatusOK); err != nil {
+	for url := range strings.SplitSeq(s.expand("$xz,$xy"), ",") { // a node names another country only once it follows the zone
+		if _, err := s.await(ctx, url+wire.PathZone+federation.TimestampFile, http.StatusOK); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// addressesOfNode counts the addresses at which a node answers: other nodes, clients and its operator.
+const addressesOfNode = 3
+
+// initCountry writes the settings of a country's nodes, and its entry for the zone. The first node answers clients at
+// listen. It sets the variable code to the URLs of all nodes.
+func (s *grantStory) initCountry(ctx context.Context, code, listen string, free []string) error {
+	found := fmt.Sprintf("cluster init --dir $dir/%s --country %[1]s --log-host %[1]s.localhost", code)
+	var urls []string
+	for at := range slices.Chunk(free, addressesOfNode) {
+		name := fmt.Sprintf("n%d", len(urls)+1)
+		if len(urls) > 0 {
+			listen = at[1]
+		}
+		found, urls = fmt.Sprintf("%s --node %s=%s,%s", found, name, at[0], at[1]), append(urls, urlOf(listen))
+		n := s.newProcess(code+"-"+name, "--http", listen)
+		n.config = s.path(code, name, nodeFile)
+		if len(free) > addressesOfNode { // the story asks who leads, and the path of the data may be too long for a socket
+			n.name, n.operator, n.args = name, at[2], append(n.args, "--admin", at[2])
+		}
+		s.fleet.nodes = append(s.fleet.nodes, n)
+	}
+	s.vars[code] = strings.Join(urls, ",")
+	return s.runAll(ctx, found, fmt.Sprintf(
+		"zone entry --cluster $dir/%s --operator Registry-%[1]s --contact ops@example.org --endpoint %s > $dir/%[1]s.json",
+		code, strings.Join(urls, " --endpoint ")))
 }
 
 // urlOf returns the URL at which this machine reaches a listener.

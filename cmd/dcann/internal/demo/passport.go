@@ -1,0 +1,145 @@
+package demo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/internal/apps/shop"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// The short story begins with the registry's main job: a passport leads to a vault, also when a node fails.
+
+func (s *grantStory) providerRegisters(ctx context.Context) error {
+	if err := s.startVaults(ctx); err != nil {
+		return err
+	}
+	s.print(`$ vault=$(dcann org create --rotation $dir/vault.pem --sign-key $dir/vault-sign.pem \` + "\n" +
+		`    --name "Vault One" --role provider --endpoint ` + s.vars["vault_url"] + ")\n" +
+		"$ dcann org status --accreditation-key $dir/xy/accreditation.pem --status active $vault")
+	return nil
+}
+
+func (s *grantStory) aliceFillsVault(ctx context.Context) (err error) {
+	if err := s.importExport(ctx); err != nil {
+		return err
+	}
+	const line = "wallet init --sheet $dir/sheet.txt"
+	s.print("$ alice=$(dcann " + line + ")")
+	if s.vars["alice"], err = s.run(ctx, line+asAlice); err != nil {
+		return err
+	}
+	s.vars["class"] = shop.Class
+	return s.alice(ctx, "vault add purchases --class $class --provider $vault --visibility public --yes",
+		"vault put purchases $records/purchase")
+}
+
+// resolveAlice asks the company's resolver until ok accepts its proved answer.
+func (s *grantStory) resolveAlice(ctx context.Context, ok func(resolution) bool) (resolution, error) {
+	s.print("$ curl -s $resolver" + wire.PathIdentifiers + "$alice")
+	for end := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
+		var r resolution
+		text, err := s.await(ctx, urlOf(s.vars["explorer"])+wire.PathIdentifiers+s.vars["alice"], http.StatusOK)
+		if err == nil {
+			err = json.Unmarshal([]byte(text), &r)
+		}
+		if err != nil || r.Metadata.Proved != nil && ok(r) {
+			return r, err
+		}
+		if time.Now().After(end) {
+			return r, fmt.Errorf("expected her last change with its proof, got %s", text)
+		}
+	}
+}
+
+type resolution struct {
+	Document wire.Document         `json:"didDocument"`
+	Metadata wire.DocumentMetadata `json:"didDocumentMetadata"`
+}
+
+func (r resolution) proof() string {
+	return fmt.Sprintf("proved   version %.12s…, by the log %s at size %d", r.Metadata.VersionID, r.Metadata.Proved.Origin,
+		r.Metadata.Proved.Size)
+}
+
+func (s *grantStory) companyResolves(ctx context.Context) error {
+	if err := s.startSites(ctx, "explorer"); err != nil {
+		return err
+	}
+	r, err := s.resolveAlice(ctx, func(r resolution) bool { return len(r.Document.Service) > 0 })
+	if err != nil {
+		return err
+	}
+	endpoint := strings.Join(r.Document.Service[0].Endpoint, " ")
+	if !strings.HasPrefix(endpoint, s.vars["vault_url"]) || len(r.Document.VerificationMethod) == 0 {
+		return fmt.Errorf("expected her keys and a place at Vault One, got %+v", r.Document)
+	}
+	s.print("vault    " + endpoint)
+	for _, key := range r.Document.VerificationMethod {
+		s.print("key      " + key.PublicKeyMultibase)
+	}
+	s.print(r.proof())
+	s.vars["version"] = string(r.Metadata.VersionID)
+	return nil
+}
+
+// leaderIsKilled starts the node again only after the other two have made and proved her change.
+func (s *grantStory) leaderIsKilled(ctx context.Context) error {
+	cluster := *s.fleet
+	cluster.nodes = slices.DeleteFunc(slices.Clone(cluster.nodes), func(n *process) bool { return n.operator == "" })
+	killed, err := cluster.leader(ctx)
+	if err != nil {
+		return err
+	}
+	s.print(fmt.Sprintf("$ kill -KILL %d", killed.cmd.Process.Pid))
+	if err := killed.kill(); err != nil {
+		return err
+	}
+	if err := s.aliceAddsHealth(ctx); err != nil {
+		return err
+	}
+	r, err := s.resolveAlice(ctx, func(r resolution) bool { return string(r.Metadata.VersionID) != s.vars["version"] })
+	if err != nil {
+		return err
+	}
+	if len(r.Document.Service) > 1 {
+		return errors.New("expected that her health data are not shown")
+	}
+	next, err := cluster.leader(ctx)
+	if err != nil {
+		return err
+	}
+	s.print(fmt.Sprintf("%s\n%s leads in place of %s, which is now started again.", r.proof(), next.name, killed.name))
+	return start(ctx, killed)
+}
+
+const health = `{"allergy":"nuts"}`
+
+// aliceAddsHealth sets $health to the URL of a file in a strand that is not public.
+func (s *grantStory) aliceAddsHealth(ctx context.Context) error {
+	const line = "vault add health --class Health"
+	s.print("$ dcann " + line)
+	added, err := s.run(ctx, line+" -o json"+asAlice)
+	if err != nil {
+		return err
+	}
+	var strand struct {
+		Path string `json:"path"`
+	}
+	if err := json.Unmarshal([]byte(added), &strand); err != nil || strand.Path == "" {
+		return fmt.Errorf("expected a strand with its path, got %s", added)
+	}
+	s.vars["health"] = s.vars["vault_url"] + strand.Path + "/allergies.json"
+	if err := os.WriteFile(s.path("allergies.json"), []byte(health), 0o600); err != nil {
+		return err
+	}
+	return s.runAll(ctx, "vault put health $dir/allergies.json"+asAlice)
+}
