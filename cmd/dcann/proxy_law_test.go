@@ -140,7 +140,7 @@ func (w *proxied) playAct(name string, prepare func(*proxied) act, choose schedu
 		// If no write has reached the gate, the act is ready for the next rule, which is then its repeat.
 		spent = got.code != cli.ExitUnavailable || slices.ContainsFunc(passed, isWrite) || i == len(rules)-1
 		switch {
-		case got.code == cli.ExitOK && (!done(got) || got.hit && len(got.requests) == 1):
+		case got.code == cli.ExitOK && (!done(got) || got.hit && len(clean.requests) == 1):
 			fail("a false success", got)
 		case got.code != cli.ExitOK && got.code != cli.ExitUnavailable:
 			fail("a refusal that is not the gate's", got)

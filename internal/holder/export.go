@@ -178,6 +178,7 @@ func (ex *Exports) addStrand(ctx context.Context, e *export, from source) error 
 	for _, f := range files {
 		total += f.Size
 	}
+	var failed error // the first failure that a repeat may not meet
 	var silent error // the vault has stopped answering
 	for _, f := range files {
 		unread := silent
@@ -191,7 +192,7 @@ func (ex *Exports) addStrand(ctx context.Context, e *export, from source) error 
 			ex.device.say("WARNING: %s/%s is left out: %v", s.ID, f.Name, unread)
 		}
 		if silent == nil && unread != nil && !place.lost(ctx, unread, f, files) {
-			e.failed = cmp.Or(e.failed, unread)
+			e.failed, failed = cmp.Or(e.failed, unread), cmp.Or(failed, unread)
 			_, _, silent = place.place(ctx)
 		}
 		if copied += f.Size; ex.Progress != nil {
@@ -199,7 +200,7 @@ func (ex *Exports) addStrand(ctx context.Context, e *export, from source) error 
 		}
 	}
 	if s.Missing != nil {
-		e.gaps = errors.Join(e.gaps, fmt.Errorf("%s lacks %s", s.ID, someOf(s.Missing)), silent)
+		e.gaps = errors.Join(e.gaps, fmt.Errorf("%s lacks %s", s.ID, someOf(s.Missing)), cmp.Or(silent, failed))
 	}
 	return nil
 }
