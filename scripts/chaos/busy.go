@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -26,7 +25,7 @@ func (t *trial) playBusy(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	busy, stop := context.WithTimeout(ctx, t.hold)
+	busy, stop := context.WithCancel(ctx)
 	var work sync.WaitGroup
 	defer work.Wait()
 	defer stop()
@@ -35,12 +34,19 @@ func (t *trial) playBusy(ctx context.Context) error {
 	}
 	work.Go(func() {
 		for busy.Err() == nil { // an election can end the command, which then goes on where it was
-			out, _ := t.fleet.Command(busy, "bench", "fill", "-n", "10000000", "--ids", t.filled(), "--registry", t.fleet.Nodes()[0].URL())
+			out, _ := t.fleet.Command(busy, "bench", "fill", "-n", "10000000", "--batch", "50", "--conns", "16",
+				"--ids", t.filled(), "--registry", t.fleet.Nodes()[0].URL())
 			t.log.Info("fill", "output", out)
 		}
 	})
-	for busy.Err() == nil { // often, since a node counts anew after it has received a state
-		time.Sleep(500 * time.Millisecond)
+	if err := testkit.Poll(ctx, sickPatience, testkit.Condition("dcann bench fill makes passports", func() bool {
+		ids, err := os.Stat(t.filled())
+		return err == nil && ids.Size() > 0
+	})); err != nil {
+		return err
+	}
+	for end := time.Now().Add(t.hold); time.Now().Before(end); {
+		time.Sleep(500 * time.Millisecond) // often, since a node counts anew after it has received a state
 		now, err := t.handovers(ctx)
 		if err != nil {
 			return err
@@ -51,9 +57,6 @@ func (t *trial) playBusy(ctx context.Context) error {
 			}
 		}
 		before = now
-	}
-	if ids, err := os.Stat(t.filled()); err != nil || ids.Size() == 0 {
-		return fmt.Errorf("too little to tell: dcann bench fill has made no passport in %v", t.hold)
 	}
 	return nil
 }
