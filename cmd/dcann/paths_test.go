@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/process"
+	processflags "github.com/dcann/dcann/cmd/dcann/internal/process"
 )
 
 // Former bug: data: ~/registry made a directory named ~, and the node founded a second registry in it.
@@ -52,7 +52,7 @@ func TestNoServerTakesAnUnexpandedPath(t *testing.T) {
 			return
 		}
 		c.Flags().VisitAll(func(f *pflag.Flag) {
-			for mark, prefix := range map[string]string{process.IsPath: "", process.IsKey: "sign-1=", process.IsSocket: "unix:"} {
+			for mark, prefix := range map[string]string{processflags.IsPath: "", processflags.IsKey: "sign-1=", processflags.IsSocket: "unix:"} {
 				if _, marked := f.Annotations[mark]; marked {
 					try(strings.Fields(c.CommandPath())[1:], f, prefix)
 				}
