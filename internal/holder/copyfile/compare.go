@@ -3,6 +3,8 @@ package copyfile
 import (
 	"cmp"
 	"slices"
+
+	"github.com/dcann/dcann/registry"
 )
 
 // Lack is something that an older copy has and a new one lacks. The zero value is nothing.
@@ -22,9 +24,10 @@ func (l Lack) worse(other Lack) Lack {
 // Lacks compares a new copy with an older one (FORMAT.md, "Her copy"). deleted reports whether she is known to have deleted
 // or overwritten a file of the older copy. A strand always counts: she may have taken it out because its vault is dead.
 func (x *Index) Lacks(older *Index, deleted func(*Strand, File) bool) (lack Lack) {
+	retimed := x.retimedVaults(older)
 	for _, old := range older.Strands {
 		if now := x.Strand(old.ID); now != nil {
-			lack = lack.worse(now.lacks(old, deleted))
+			lack = lack.worse(now.lacks(old, retimed[now.Provider], deleted))
 		} else if len(old.Files) > 0 {
 			return Lack{"strand " + old.ID, true}
 		}
@@ -38,19 +41,47 @@ func (x *Index) Lacks(older *Index, deleted func(*Strand, File) bool) (lack Lack
 	return lack
 }
 
-func (s *Strand) lacks(old *Strand, deleted func(*Strand, File) bool) (lack Lack) {
-	files, missing := make(map[string]File, len(s.Files)), setOf(s.Missing)
+// retimedVaults returns the providers whose upstream has given an unchanged file a later time. A restore can do that to all
+// files without the gate's knowledge, so a later time there does not prove a later version.
+func (x *Index) retimedVaults(older *Index) map[registry.ID]bool {
+	retimed := map[registry.ID]bool{}
+	for _, old := range older.Strands {
+		s := x.Strand(old.ID)
+		if s == nil || !s.samePlace(old) {
+			continue
+		}
+		files := s.filesByName()
+		for _, was := range old.Files {
+			if now := files[was.Name]; now.SHA256 == was.SHA256 && now.Stored.IsZero() && compareAge(now, was) > 0 {
+				retimed[s.Provider] = true
+			}
+		}
+	}
+	return retimed
+}
+
+func (s *Strand) samePlace(other *Strand) bool {
+	return s.Provider == other.Provider && s.Path == other.Path
+}
+
+func (s *Strand) filesByName() map[string]File {
+	files := make(map[string]File, len(s.Files))
 	for _, f := range s.Files {
 		files[f.Name] = f
 	}
-	samePlace := s.Provider == old.Provider && s.Path == old.Path // the times of two places cannot be compared
+	return files
+}
+
+func (s *Strand) lacks(old *Strand, retimed bool, deleted func(*Strand, File) bool) (lack Lack) {
+	files, missing := s.filesByName(), setOf(s.Missing)
+	samePlace := s.samePlace(old) // the times of two places cannot be compared
 	for _, was := range old.Files {
 		name := old.ID + "/" + was.Name
 		switch now, present := files[was.Name]; {
 		case now.SHA256 == was.SHA256:
 		case !present && (missing[was.Name] || s.Incomplete != ""):
 			return Lack{name, true}
-		case present && samePlace && !s.Lossy && compareAge(now, was) > 0, deleted(old, was):
+		case present && samePlace && !s.Lossy && !retimed && compareAge(now, was) > 0, deleted(old, was):
 		case !present:
 			lack = lack.worse(Lack{name, s.Lossy || len(files) == 0})
 		case samePlace && compareAge(now, was) < 0:
