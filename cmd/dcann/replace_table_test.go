@@ -14,10 +14,12 @@ import (
 type writer struct {
 	line     string
 	before   string // command lines that make what it needs in $dir, with semicolons between them
+	has      string // the variable whose value $out has at first
 	asks     string // the server before which the proxy fails: gate, registry or operator
 	replaces bool   // it may replace a file with a whole one; otherwise no file ever changes
 	check    string // a command line that accepts only a whole $out
 	exact    bool   // a whole file has the same bytes each time
+	optional bool   // if it cannot write, it warns and succeeds
 	slow     bool   // only the second tier runs it
 }
 
@@ -53,6 +55,8 @@ var writers = []writer{
 	{line: anOffer + "second", before: anOffer + "first", asks: "registry", replaces: true, check: "offer list --file $out"},
 	{line: "offer renew --trust $trust --key $shopKey --file $out", before: anOffer + "first", asks: "registry", replaces: true},
 	{line: "offer withdraw --file $out first", before: anOffer + "first;" + anOffer + "second", replaces: true, exact: true},
+	{line: "fetch ls --trust $trust --key $shopKey $out", has: "replacedGrant", asks: "gate", replaces: true, exact: true,
+		optional: true},
 	{line: "key new --out $out"},
 	{line: sealKey, before: "key new --out $out", replaces: true, slow: true},
 	{line: "key unseal --passphrase-file $passphrase $out", before: "key new --out $out;" + sealKey, replaces: true, slow: true},
@@ -72,6 +76,8 @@ var writers = []writer{
 	{line: "zone sign --instead --key $key $out", before: aZone + "$out", replaces: true},
 	{line: zonePublish, before: aSignedZone, replaces: true},
 	{line: "zone propose --dir $dir/zone --member n=$shopKey --threshold 2 --out $out", before: aSignedZone + ";" + zonePublish},
+	{line: "zone keep --once --dir $dir/zone --data $fresh --key $otherKey", before: aSignedZone + ";" + zonePublish, replaces: true},
+	{line: "bench write --presign 1 --provider $vault --sample $out", asks: "registry", replaces: true},
 	{line: aCluster},
 	{line: "cluster renew --dir $dir/D", before: aCluster, replaces: true},
 	{line: aCountry},
@@ -83,11 +89,12 @@ var writers = []writer{
 
 // notWriters has the commands that take a path which looks like an output, and says why they have no row.
 var notWriters = map[string]string{
-	"only reads it": "backup show, config check, evidence, fetch append, link add, offer check, offer list, offer take, " +
+	"only reads it": "backup show, config check, evidence, link add, offer check, offer list, offer take, " +
 		"policy show, key show, request, shape check, submit, vault put, wallet import, " +
 		"bench batch, bench gap, bench resolve, bench visible",
-	"a store of its own, with tests of its own": "watch, zone keep",
-	"scratch files of a measurement":            "bench fill, bench write",
+	"adds to its own file in place, and refuses any other": "watch, bench fill",
+	"extends the grant's file with the code of fetch ls": "fetch append, fetch get, fetch give-up, fetch receipts, " +
+		"fetch records, fetch successor, token",
 }
 
 var (
@@ -102,7 +109,8 @@ func mayWrite(c *cobra.Command) (found bool) {
 	c.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
 		found = found || outputName.MatchString(f.Name) || outputUsage.MatchString(f.Usage)
 	})
-	return found || pathArgument.MatchString(flagInUse.ReplaceAllString(c.Use, ""))
+	withGrantFile := strings.Contains(c.Use, "--key FILE") && slices.Contains(strings.Fields(c.Use), "GRANT")
+	return found || withGrantFile || pathArgument.MatchString(flagInUse.ReplaceAllString(c.Use, ""))
 }
 
 func TestEachCommandThatWritesAFileHasARow(t *testing.T) {

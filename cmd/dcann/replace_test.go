@@ -87,7 +87,12 @@ func (w *fileWorld) rehearse(row writer) *writerTrial {
 	tr.prepare()
 	time.Sleep(time.Second) // so that a file with a time in it changes
 	w.proxies[row.asks].Clear()
+	shared := filepath.Join(w.vars["dir"], ".new") // durable.WriteFile takes this name, which is safe only under a lock
+	w.check(os.WriteFile(shared, nil, 0o600))
 	code, said := w.try(row.line)
+	if os.Remove(shared) != nil {
+		w.t.Errorf("dcann %s shares a temporary file with other commands in its directory", row.line)
+	}
 	tr.requests, _ = w.proxies[row.asks].Clear()
 	if tr.good = w.readTree(); code != cli.ExitOK || maps.Equal(tr.start, tr.good) || row.asks != "" && tr.requests == nil {
 		w.t.Errorf("dcann %s: exit code %d, %s: expected that it writes a file, and asks %q", row.line, code, said, row.asks)
@@ -97,7 +102,7 @@ func (w *fileWorld) rehearse(row writer) *writerTrial {
 	switch {
 	case !row.replaces:
 		tr.run("a file in the way", tr.good, func() func() { return func() {} })
-	case row.before == "": // each fault meets the result of an earlier run
+	case row.before+row.has == "": // each fault meets the result of an earlier run
 		for path, content := range tr.good {
 			if tr.start[path] = content; row.exact {
 				tr.start[path] += "of an earlier run\n"
@@ -109,6 +114,9 @@ func (w *fileWorld) rehearse(row writer) *writerTrial {
 
 func (tr *writerTrial) prepare() {
 	tr.writeTree(nil)
+	if tr.row.has != "" {
+		tr.writeTree(tree{tr.vars["out"]: tr.vars[tr.row.has]})
+	}
 	tr.must(tr.row.before)
 	tr.start = tr.readTree()
 }
@@ -145,8 +153,9 @@ func (tr *writerTrial) run(fault string, old tree, begin func() (end func())) (c
 	now, all := tr.readTree(), maps.Clone(old)
 	maps.Copy(all, now)
 	maps.Copy(all, tr.good)
+	warned := tr.row.optional && strings.Contains(said, "WARNING")
 	for path := range all {
-		if wrong := tr.judge(path, old, now, code == cli.ExitOK); wrong != "" {
+		if wrong := tr.judge(path, old, now, code == cli.ExitOK && !warned); wrong != "" {
 			tr.t.Errorf("dcann %s, with %s: %s %s. Exit code %d: %s", tr.row.line, fault, filepath.Base(path), wrong, code, said)
 		}
 	}

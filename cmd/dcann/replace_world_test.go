@@ -61,8 +61,19 @@ func newFileWorld(t *testing.T, dir string) *fileWorld {
 	history := w.must("passport deactivate --yes --key $otherKey $gone; passport history $gone")
 	operations := regexp.MustCompile(`\sbciq\w+`).FindAllString(history, -1)
 	w.vars["ending"] = strings.TrimSpace(operations[len(operations)-1])
+	w.vars["replacedGrant"] = w.replacedGrant()
 	w.startServers()
 	return w
+}
+
+// replacedGrant returns the shop's file of a grant that another holder has renewed since.
+func (w *fileWorld) replacedGrant() string {
+	holder, _ := w.market.alice(w.gate)
+	link := w.request()
+	answer := holder.must("grant", "approve", "--yes", link)
+	text := w.alice.must(append(w.expand("fetch grant --trust $trust --key $shopKey"), link, answer)...)
+	holder.must("grant", "renew", "--yes", "Corner Shop")
+	return text + "\n"
 }
 
 // startServers starts a node, a gate and a connector with sockets for their operators.

@@ -21,5 +21,5 @@ func Rewrite(file, text string) error {
 	if file, err = filepath.EvalSymlinks(file); err != nil {
 		return err
 	}
-	return durable.WriteFile(file, []byte(text), info.Mode().Perm())
+	return durable.Replace(file, []byte(text), info.Mode().Perm())
 }

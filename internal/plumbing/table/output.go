@@ -148,7 +148,7 @@ func (o *Output) Save(rows []Row, counts map[string]int) (err error) {
 	if err != nil {
 		return err
 	}
-	return durable.WriteFile(o.path+".resume", text, 0o600)
+	return durable.WriteVia(o.path+".resume.new", o.path+".resume", bytes.NewReader(text), 0o600)
 }
 
 // Close ends the run. If the results are whole, they take the place of the file at path.

@@ -68,7 +68,7 @@ func EditFile(path string, edit func(*File) error) (*File, error) {
 	defer unlock()
 	f, write := &File{Path: path}, input.Rewrite
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		write = func(path, text string) error { return durable.WriteFile(path, []byte(text), 0o644) }
+		write = func(path, text string) error { return durable.Replace(path, []byte(text), 0o644) }
 	} else if f, err = ReadFile(path); err != nil {
 		return nil, err
 	}

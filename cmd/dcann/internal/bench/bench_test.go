@@ -185,7 +185,7 @@ func TestLoadKeepsItsSchedule(t *testing.T) {
 func TestFillResumesBeforeAGap(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "ids")
-	line := strings.Repeat("a", lineLen-1) + "\n"
+	line := string(testProvider) + "\n"
 	if err := os.WriteFile(path, []byte(line+line+strings.Repeat("\x00", lineLen)+line), 0o600); err != nil {
 		t.Fatal(err)
 	}

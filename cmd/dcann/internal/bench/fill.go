@@ -113,7 +113,7 @@ func (f *fill) run(ctx context.Context, conns, accept int) error {
 }
 
 // resume returns how many identifiers the file holds before its first gap. A killed run may have left a gap
-// of zero bytes.
+// of zero bytes. It refuses any other file, because the fill would write into it.
 func (f *fill) resume() (int64, error) {
 	info, err := f.file.Stat()
 	if err != nil {
@@ -125,11 +125,21 @@ func (f *fill) resume() (int64, error) {
 		if err != nil && err != io.EOF {
 			return 0, err
 		}
+		if at == 0 && !beginsLikeIDs(block[:n]) {
+			return 0, cli.Usagef("%s is not a file of identifiers, so it stays as it is: give --ids another file", f.file.Name())
+		}
 		if gap := bytes.IndexByte(block[:n], 0); gap >= 0 {
 			return (at + int64(gap)) / lineLen, nil
 		}
 	}
 	return info.Size() / lineLen, nil
+}
+
+// beginsLikeIDs reports whether the first line is an identifier, or a gap.
+func beginsLikeIDs(text []byte) bool {
+	line := text[:min(len(text), lineLen)]
+	_, err := registry.ParseID(string(bytes.TrimSuffix(line, []byte("\n"))))
+	return err == nil || len(bytes.Trim(line, "\x00")) == 0
 }
 
 // createAll creates the passports over several connections, each of which takes the next batch until none is

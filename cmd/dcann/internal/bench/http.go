@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/outbound"
 )
 
 // host is one node under load: its base URL, parsed once.
@@ -65,7 +66,7 @@ func (c *connection) dial(ctx context.Context) error {
 	if c.target.tls != nil {
 		c.conn, err = (&tls.Dialer{NetDialer: &d, Config: c.target.tls}).DialContext(ctx, "tcp", c.target.address)
 	} else {
-		c.conn, err = d.DialContext(ctx, "tcp", c.target.address)
+		c.conn, err = outbound.Dial(&d, ctx, "tcp", c.target.address)
 	}
 	if err != nil {
 		c.conn = nil

@@ -2,15 +2,18 @@ package bench
 
 import (
 	"crypto/rand"
+	"fmt"
 	"os"
 	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/go-json-experiment/json/jsontext"
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry/durable"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -109,7 +112,14 @@ func (q *writeQueue) keepSample(c *cobra.Command, target host, path string) erro
 	if status != 201 {
 		return cli.Usagef("the node answered %s: expected 201", problemOf(status, conn.body))
 	}
-	return os.WriteFile(path, append(conn.head, conn.body...), 0o644)
+	if !jsontext.Value(conn.body).IsValid() {
+		return fmt.Errorf("the response is not complete JSON, so %s was not written: try again", path)
+	}
+	write := durable.Replace
+	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() { // such as /dev/stdout
+		write = os.WriteFile
+	}
+	return write(path, append(conn.head, conn.body...), 0o644)
 }
 
 // loadFlags are the flags of write, spread, resolve and batch.

@@ -119,7 +119,7 @@ func rewriteKeys(s *cli.Session, keys []cli.KeyFile, did string, content func(*c
 		}
 		before, err := os.Stat(file)
 		if err == nil {
-			err = durable.WriteFile(file, text, 0o600)
+			err = durable.Replace(file, text, 0o600)
 		}
 		if err != nil {
 			return err

@@ -77,7 +77,7 @@ func (o *output) resume(c Config, path string) (err error) {
 	text, err := os.ReadFile(path)
 	switch _, absent := os.Lstat(c.File); {
 	case errors.Is(absent, fs.ErrNotExist):
-		text, err = []byte(what), durable.WriteFile(path, []byte(what), 0o600)
+		text, err = []byte(what), durable.Replace(path, []byte(what), 0o600)
 	case errors.Is(err, fs.ErrNotExist):
 		return registry.Errorf(registry.Invalid, "%s exists, and is no unfinished export: name another file, or remove it", c.File)
 	}
