@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -108,6 +109,7 @@ func writeFindings(w io.Writer, o wire.Overview) {
 		}
 		_ = cli.PrintLine(w, "survives the loss of any one machine: %s", cli.Visible(answer))
 	}
+	warnings := slices.Clone(o.Warnings) // the asked node also warns of its own sicknesses
 	for _, n := range o.Nodes {
 		if n.Lacks.Reason != "" {
 			_ = cli.PrintLine(w, "%s", cli.Visible(n.Name+" gets no vote: "+n.Lacks.Reason))
@@ -117,6 +119,7 @@ func writeFindings(w io.Writer, o wire.Overview) {
 			if s.Fitness == wire.Unable {
 				grade = "unable to lead"
 			}
+			warnings = slices.DeleteFunc(warnings, func(text string) bool { return text == "this node is "+grade+": "+s.Reason })
 			if s != n.Lacks {
 				_ = cli.PrintLine(w, "%s", cli.Visible(n.Name+" is "+grade+": "+s.Reason))
 			}
@@ -128,7 +131,7 @@ func writeFindings(w io.Writer, o wire.Overview) {
 	if len(o.SilentWitnesses) > 0 {
 		_ = cli.PrintLine(w, "silent witnesses: %s", cli.Visible(strings.Join(o.SilentWitnesses, ", ")))
 	}
-	for _, warning := range o.Warnings {
+	for _, warning := range warnings {
 		_ = cli.PrintLine(w, "WARNING: %s", cli.Visible(warning))
 	}
 }
