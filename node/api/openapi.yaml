@@ -1061,11 +1061,11 @@ paths:
       summary: Whether this node may be sent requests
       description: |
         It may when it answers bounded reads, so once it has caught up, and has a policy in force. Otherwise the
-        problem's detail says what it lacks. A node whose clock may be wrong is not ready. Reads come first: a disk
-        nearly full refuses writes and changes nothing here.
+        problem's detail says what it lacks. A node whose clock may be wrong is not ready. A sick node whose reads are good stays
+        ready, such as one with a nearly full disk.
       responses:
         "200":
-          description: It may. The text warns if registry time is ahead, or if the log is not published or not witnessed
+          description: It may. The text names each sickness, and warns if registry time is ahead, or if the log is not published or not witnessed
           headers:
             Cache-Control: {$ref: "#/components/headers/CacheControl"}
           content:

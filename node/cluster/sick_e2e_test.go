@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// TestASickNodeStopsOnlyItself with the whole table, more mixes, and a longer rest.
+// TestASickNodeStopsOnlyItself with another seed, more mixes, and a longer rest.
 func TestASickNodeStopsOnlyItselfAtLength(t *testing.T) {
 	t.Parallel()
-	playSick(t, sickHistories(*sickSeed+1, allCrossings, 40, 6*time.Second))
+	playSick(t, sickHistories(*sickSeed+1, 40, 6*time.Second))
 }

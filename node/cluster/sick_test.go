@@ -27,7 +27,7 @@ const (
 // While a majority of the voters is fit, writes and proofs go on, however long the others stay sick.
 func TestASickNodeStopsOnlyItself(t *testing.T) {
 	t.Parallel()
-	playSick(t, sickHistories(*sickSeed, 2, 4, 3*time.Second))
+	playSick(t, sickHistories(*sickSeed, 10, 3*time.Second))
 }
 
 // Heartbeats, pings and reports pass, so only the entries show the fault.
@@ -71,15 +71,15 @@ func (h sickHistory) String() string {
 // allCrossings counts the histories of one fault beside its plain one: shared by all, and by role, size and event.
 const allCrossings = 1 + 2*2*2
 
-// sickHistories gives each fault to a leader, draws so many of its crossings, and adds histories that mix faults.
-func sickHistories(seed uint64, crossings, mixed int, rest time.Duration) (all []sickHistory) {
+// sickHistories gives each fault to a leader, plays all its crossings, and adds histories that mix faults.
+func sickHistories(seed uint64, mixed int, rest time.Duration) (all []sickHistory) {
 	rng, roles, events := rand.New(rand.NewPCG(seed, 1)), []string{"leader", "follower"}, []string{"restart", "election"}
 	add := func(voters int, who string, meanwhile []string, faults ...*lastingFault) {
 		all = append(all, sickHistory{rng.Uint64N(1e6), voters, faults, who, meanwhile, rest})
 	}
 	for _, fault := range lastingFaults {
 		add(3, "leader", nil, fault)
-		for _, i := range rng.Perm(allCrossings)[:crossings] {
+		for i := range allCrossings {
 			if i == allCrossings-1 {
 				add(3, "all", nil, fault)
 			} else {
