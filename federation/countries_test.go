@@ -58,7 +58,7 @@ func TestRulesForAZone(t *testing.T) {
 		"each once":                        func(_ P, de, fr C) { fr.Code = de.Code },
 		`witnessedBy "fr"`:                 func(_ P, _, fr C) { fr.WitnessedBy = []registry.Country{"fr"} },
 		"at least the quorum":              func(_ P, _, fr C) { fr.WitnessedBy = []registry.Country{"de", "de"} },
-		"no time in the future":            func(_ P, _, fr C) { fr.Status.Since = w.now.AddDate(9, 0, 0) },
+		"must not be in the future":        func(_ P, _, fr C) { fr.Status.Since = w.now.AddDate(9, 0, 0) },
 		"user-assigned":                    func(p P, _, _ C) { p.SetCountry(country("aa"), w.period("")) },
 		"1 of its 3 witnesses":             func(p P, _, _ C) { p.Countries.Quorum.Witnesses = 1 },
 		"at least one of each":             func(p P, _, _ C) { p.Countries.Quorum.Auditors = 0 },

@@ -40,17 +40,17 @@ func TestABadZoneIsRefusedAndTheGoodOneStays(t *testing.T) {
 		attack func(*world)
 		want   string
 	}{
-		"targets with one signature too few": {targets(2, "anna", "online"), "got 1, want 2"},
-		"one signature twice":                {targets(2, "anna", "anna"), "multiple signatures"},
-		"an absurd version of targets":       {targets(1<<50, "anna", "ben"), "absurd version"},
-		"an absurd version of the timestamp": {timestamp(func(t *metadata.TimestampType) { t.Version = 1 << 50 }), "absurd version"},
-		"a timestamp for a year":             {timestamp(func(t *metadata.TimestampType) { t.Expires = t.Expires.AddDate(1, 0, 0) }), "at most 24 hours"},
-		"a timestamp without a snapshot":     {timestamp(func(t *metadata.TimestampType) { clear(t.Meta) }), "lacks a member"},
-		"a rolled-back timestamp":            {timestamp(func(t *metadata.TimestampType) { t.Version-- }), "timestamp was rolled back"},
-		"a frozen timestamp":                 {func(w *world) { w.now = w.now.Add(25 * time.Hour) }, "timestamp expired at"},
-		"an expired root":                    {func(w *world) { w.now = w.now.AddDate(0, 0, 366) }, "root expired at"},
-		"an oversized file":                  {func(w *world) { w.write(federation.TimestampFile, make([]byte, 1<<20)) }, "too long"},
-		"old targets under a new timestamp":  {func(w *world) { suspend(w); w.forgeSnapshot(1) }, "rolled back to root 1 and targets 1"},
+		"targets with one signature too few":      {targets(2, "anna", "online"), "got 1, want 2"},
+		"one signature twice":                     {targets(2, "anna", "anna"), "multiple signatures"},
+		"an implausible version of targets":       {targets(1<<50, "anna", "ben"), "implausible version"},
+		"an implausible version of the timestamp": {timestamp(func(t *metadata.TimestampType) { t.Version = 1 << 50 }), "implausible version"},
+		"a timestamp for a year":                  {timestamp(func(t *metadata.TimestampType) { t.Expires = t.Expires.AddDate(1, 0, 0) }), "at most 24 hours"},
+		"a timestamp without a snapshot":          {timestamp(func(t *metadata.TimestampType) { clear(t.Meta) }), "lacks a required field"},
+		"a rolled-back timestamp":                 {timestamp(func(t *metadata.TimestampType) { t.Version-- }), "timestamp was rolled back"},
+		"a frozen timestamp":                      {func(w *world) { w.now = w.now.Add(25 * time.Hour) }, "timestamp expired at"},
+		"an expired root":                         {func(w *world) { w.now = w.now.AddDate(0, 0, 366) }, "root expired at"},
+		"an oversized file":                       {func(w *world) { w.write(federation.TimestampFile, make([]byte, 1<<20)) }, "too long"},
+		"old targets under a new timestamp":       {func(w *world) { suspend(w); w.forgeSnapshot(1) }, "rolled back to root 1 and targets 1"},
 		"a root with one signature too few": {func(w *world) {
 			forge(w, "1.root.json", "2.root.json", func(r *metadata.RootType) { r.Version, r.Roles["root"].Threshold = 2, 1 }, "anna")
 		}, "got 1, want 2"},

@@ -73,13 +73,14 @@ func (v validator) words(c *Country) error {
 		return err
 	}
 	if c.Code.UserAssigned() != v.Test {
-		return errors.New("expected user-assigned codes, such as xa, in the zone of a test network, and only there")
+		return errors.New("a test network's zone must use user-assigned codes, such as xa, and other zones must not")
 	}
 	err := cmp.Or(checkText("operator", c.Operator), checkText("contact", c.Contact))
 	var since time.Time
 	for _, p := range append(slices.Clip(c.History), c.Status) {
 		if !slices.Contains([]Status{Active, Suspended, Leaving, Left}, p.Status) || p.Since.IsZero() || p.Since.Before(since) {
-			return fmt.Errorf("status %.20q: expected active, suspended, leaving or left, with a start that is not before the last",
+			return fmt.Errorf("status %.20q: expected active, suspended, leaving or left, "+
+				"starting no earlier than the previous status",
 				p.Status)
 		}
 		since, err = p.Since, cmp.Or(err, checkText("reason", p.Reason), checkText("decision", p.Decision))
@@ -109,7 +110,7 @@ func (v validator) address(address string) error {
 	u, err := url.Parse(address)
 	if err != nil || !isWord(address) || strings.ContainsAny(address, ",?#@") || u.Host == "" ||
 		u.Scheme != "https" && (u.Scheme != "http" || !v.Test) {
-		return fmt.Errorf("address %.80q: expected https://HOST and perhaps a path", address)
+		return fmt.Errorf("address %.80q: expected https://HOST with an optional path", address)
 	}
 	return nil
 }
@@ -197,17 +198,17 @@ func (v validator) quorum(c *Country) error {
 // is Invalid.
 func (cs Countries) CheckFollows(earlier Countries) error {
 	if cs.Test != earlier.Test {
-		return invalid("a zone cannot begin or cease to be that of a test network")
+		return invalid("a zone cannot change to or from a test network")
 	}
 	for _, old := range earlier.Countries {
 		c := cs.Find(old.Code)
 		if c == nil {
-			return invalid("country %s is missing: a country that goes stays in the zone, with the status left", old.Code)
+			return invalid("country %s is missing: a country that leaves must stay in the zone, with the status left", old.Code)
 		}
 		was, is := append(slices.Clip(old.History), old.Status), append(slices.Clip(c.History), c.Status)
 		if len(is) < len(was) || !slices.EqualFunc(was, is[:len(was)],
 			func(a, b Period) bool { a.Since, b.Since = a.Since.UTC(), b.Since.UTC(); return a == b }) {
-			return invalid("country %s: its history was rewritten: expected only new periods at its end", old.Code)
+			return invalid("country %s: its history was rewritten: periods may only be appended", old.Code)
 		}
 	}
 	return nil

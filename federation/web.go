@@ -34,7 +34,7 @@ func (w web) String() string { return outbound.Shown(w.url) }
 // The answers that some hosts give for a missing file.
 var (
 	errForbidden = errors.New("status 403: the host lacks the file, or does not let everybody read it")
-	errPage      = errors.New("the host or a proxy has answered with a page of its own, not with the file")
+	errPage      = errors.New("the host or a proxy has answered with a page of its own instead of the file")
 )
 
 // isAbsent reports whether a source seems to lack a file. A bucket that may not be listed answers 403, and the host of

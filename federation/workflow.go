@@ -114,7 +114,7 @@ func (u *update) checkRollback(z *Zone) error {
 	}
 	for i, f := range u.held.files { // a crash while one is replaced would leave no zone
 		if f.Name != TimestampFile && f.Name == z.files[i].Name && !bytes.Equal(f.Text, z.files[i].Text) {
-			return refused("%s has changed: expected a new version", f.Name)
+			return refused("%s has changed without a new version number", f.Name)
 		}
 	}
 	return nil
@@ -150,7 +150,7 @@ func newReading(root []byte, from Source) (_ *reading, err error) {
 		return nil, err
 	}
 	if !t.Root.Signed.ConsistentSnapshot { // 5.3.12
-		return nil, refused("root %d turns consistent snapshots off: expected a zone whose files have their versions in their names",
+		return nil, refused("root %d turns consistent snapshots off: the zone's file names must include their versions",
 			t.Root.Signed.Version)
 	}
 	t.RefTime = time.Time{}

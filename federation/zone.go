@@ -169,7 +169,7 @@ func (d Dir) HasRoot(root []byte) bool {
 // malformed turns a panic into an error. go-tuf follows null members of a file without a check.
 func malformed(err *error) {
 	if p := recover(); p != nil {
-		*err = refused("a file of the zone lacks a member: %v", p)
+		*err = refused("a file of the zone lacks a required field: %v", p)
 	}
 }
 
@@ -221,7 +221,7 @@ func (z *Zone) CheckTime(now time.Time) error {
 			return refused("the zone's %s is valid until %s: expected at most %s from now; is a clock wrong?",
 				r.Name, r.Expires.Format(time.RFC3339), Countdown(r.Validity))
 		case r.Version < 1 || r.Version > now.Add(clockSlack).Unix():
-			return refused("the zone's %s has the absurd version %d: expected at most the seconds since 1970", r.Name, r.Version)
+			return refused("the zone's %s has the implausible version %d: it must not exceed the current Unix time", r.Name, r.Version)
 		case r.Expires.Sub(time.Unix(r.Version, 0)) < r.Validity-clockSlack: // a stolen online key must not end the zone at once
 			return refused("the zone's %s expires at %s: expected it to be valid for %s",
 				r.Name, r.Expires.Format(time.RFC3339), Countdown(r.Validity))

@@ -195,7 +195,8 @@ func (n *Node) backup(s *session, w http.ResponseWriter, r *http.Request) {
 	}
 	h := copied.Header()
 	if h.AsOf != nil {
-		n.log.Warn("backup done, which may lack what other nodes acknowledged", "index", h.Index, "bytes", sent, "as_of", *h.AsOf)
+		n.log.Warn("backup done, but it may lack writes that other nodes acknowledged",
+			"index", h.Index, "bytes", sent, "as_of", *h.AsOf)
 		return
 	}
 	n.log.Info("backup done", "index", h.Index, "bytes", sent, "took", time.Since(began))

@@ -33,7 +33,8 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 			return nil
 		case zone == nil:
 			return registry.Errorf(registry.Unavailable,
-				"policy %d changes keys, and this node has not fetched the root zone yet, which must have them: see /readyz", next.Version)
+				"policy %d changes keys, and this node has not fetched the root zone yet, which must list them: see /readyz",
+				next.Version)
 		case zone.Find(next.Country) == nil: // it has not been admitted yet
 			return nil
 		}
@@ -74,7 +75,7 @@ func checkAdmitted(c *federation.Country, p *registry.Policy, origin string) err
 		return !l.Ended && slices.Contains(p.Checkpoint, l.Key) && (origin == "" || strings.HasPrefix(l.Key, origin+"+"))
 	}
 	if len(p.Checkpoint) > 0 && !slices.ContainsFunc(c.Logs, signs) {
-		return fmt.Errorf("policy %d lists no checkpoint key with which the root zone lets the present log sign: "+
+		return fmt.Errorf("policy %d lists no checkpoint key that the root zone allows for the current log: "+
 			"add one to the policy, or ask the board to put one of its keys among the logs of country %s", p.Version, c.Code)
 	}
 	return nil

@@ -36,10 +36,12 @@ func (c Config) validateLog() error {
 		return notary.CheckHost(c.logHost())
 	}
 	if c.Witnesses != "" {
-		return invalid("witnesses is %q without checkpoint-key: expected the key file that signs the log (dcann key new)", c.Witnesses)
+		return invalid("witnesses is %q without checkpoint-key: "+
+			"set checkpoint-key to the key file that signs the log (dcann key new)", c.Witnesses)
 	}
 	if c.LogHost != "" {
-		return invalid("log-host is %q without checkpoint-key: expected the key file that signs the log (dcann key new)", c.LogHost)
+		return invalid("log-host is %q without checkpoint-key: set checkpoint-key to the key file that signs the log (dcann key new)",
+			c.LogHost)
 	}
 	return nil
 }

@@ -260,7 +260,7 @@ func (c Config) Validate() error {
 		return invalid("data: expected the directory to keep the registry in")
 	}
 	if !calls.IsName(c.Name) {
-		return invalid("name %q: expected 1 to 63 of a-z, 0-9, . and -, first and last neither . nor -", c.Name)
+		return invalid("name %q: expected 1 to 63 of a-z, 0-9, . and -, starting and ending with a letter or digit", c.Name)
 	}
 	if err := c.listener().Validate(); err != nil {
 		return err
@@ -275,20 +275,22 @@ func (c Config) Validate() error {
 	}
 	switch {
 	case c.ScrubEvery < 0:
-		return invalid("scrub-every is %v: expected not to be negative", c.ScrubEvery)
+		return invalid("scrub-every is %v: it must not be negative", c.ScrubEvery)
 	case c.LogBytes != 0 && c.LogBytes < 256<<10:
 		return invalid("log-bytes is %d: expected at least %d", c.LogBytes, 256<<10)
 	case c.ShutdownGrace < 0:
-		return invalid("shutdown-grace is %v: expected not to be negative", c.ShutdownGrace)
+		return invalid("shutdown-grace is %v: it must not be negative", c.ShutdownGrace)
 	case c.CacheBytes != 0 && c.CacheBytes < minCacheBytes:
 		return invalid("cache-bytes is %d: expected at least %d", c.CacheBytes, minCacheBytes)
 	case c.ElectionTimeout < minElectionTimeout:
 		return invalid("election-timeout is %v: expected %v to %v", c.ElectionTimeout, minElectionTimeout, maxElectionTimeout)
 	case c.ElectionTimeout > maxElectionTimeout:
-		return invalid("election-timeout is %v and bounded reads are at most %v old: expected at most %v, with more no node is ever sure that what it shows is recent enough",
+		return invalid("election-timeout is %v and bounded reads are at most %v old: expected at most %v, "+
+			"or no node can confirm that its data is recent enough",
 			c.ElectionTimeout, cluster.MaxContactAge, maxElectionTimeout)
 	case c.RemoveDeadAfter >= 0 && c.RemoveDeadAfter < minRemoveDeadAfter:
-		return invalid("remove-dead-after is %v: expected at least %v, which a restart takes, or to be negative for never", c.RemoveDeadAfter, minRemoveDeadAfter)
+		return invalid("remove-dead-after is %v: expected at least %v, to allow for a restart, or a negative value for never",
+			c.RemoveDeadAfter, minRemoveDeadAfter)
 	}
 	if err := c.validateNodes(); err != nil {
 		return err
@@ -312,7 +314,7 @@ func (c Config) validateNodes() error {
 		for name, given := range map[string]bool{"node": len(c.Nodes) > 0, "node-address": c.NodeAddress != "", "node-cert": c.NodeCert != "",
 			"node-key": c.NodeKey != "", "node-ca": c.NodeCA != "", "replica": c.Replica} {
 			if given {
-				return invalid("%s without node-listen: expected the address where the nodes talk to each other", name)
+				return invalid("%s without node-listen: set node-listen to the address where the nodes talk to each other", name)
 			}
 		}
 		return nil
@@ -328,7 +330,8 @@ func (c Config) validateNodes() error {
 		}
 	}
 	if c.Dev {
-		return invalid("dev with node-listen %s: a test registry of several nodes is made by dcann cluster init", c.NodeListen)
+		return invalid("dev cannot be used with node-listen %s: create a multi-node test registry with dcann cluster init",
+			c.NodeListen)
 	}
 	if err := c.validateMembers(); err != nil {
 		return err
@@ -343,7 +346,8 @@ func (c Config) validateNodes() error {
 func (c Config) validateMembers() error {
 	host, _, _ := net.SplitHostPort(c.NodeAddress)
 	if ip, err := netip.ParseAddr(host); c.NodeAddress != c.NodeListen && (host == "" || err == nil && ip.IsUnspecified()) {
-		return invalid("node-address %q: expected an address at which others reach this node, which may listen on all", c.NodeAddress)
+		return invalid("node-address %q: expected an address at which others reach this node; "+
+			"only node-listen may be a wildcard address", c.NodeAddress)
 	}
 	if err := cluster.CheckNodes(c.Nodes, c.Name, c.Replica); err != nil {
 		return invalid("node-listen is %s, and %v", c.NodeListen, err)
@@ -354,11 +358,12 @@ func (c Config) validateMembers() error {
 func (c Config) validateDev() error {
 	switch {
 	case !c.Dev && c.RecoveryWindow != 0:
-		return invalid("recovery-window is %v without dev: outside test registries the signed policy states it", c.RecoveryWindow)
+		return invalid("recovery-window is %v without dev: outside test registries the signed policy sets it", c.RecoveryWindow)
 	case c.Dev && c.Policy != "":
 		return invalid("dev signs its own first policy, and policy is %q: expected only one of them", c.Policy)
 	case c.Dev && c.Country != "" && !c.Country.UserAssigned():
-		return invalid("dev with country %s: expected a user-assigned one (aa, qm-qz, xa-xz but xk, zz), such as %s", c.Country, DefaultDevCountry)
+		return invalid("dev with country %s: expected a user-assigned code (aa, qm-qz, xa-xz but xk, zz), such as %s",
+			c.Country, DefaultDevCountry)
 	case c.RecoveryWindow%time.Second != 0 || c.RecoveryWindow < 0 || c.RecoveryWindow > 30*24*time.Hour:
 		return invalid("recovery-window is %v: expected whole seconds, at most 720h", c.RecoveryWindow)
 	}
@@ -380,7 +385,7 @@ func (c Config) validateAdmin() error {
 		return invalid("admin %q: expected unix:<path>, host:port or %q", c.Admin, AdminOff)
 	}
 	if ip, err := netip.ParseAddr(host); host != "localhost" && (err != nil || !ip.IsLoopback()) {
-		return invalid("admin %q: expected a loopback address, since its calls may do everything", c.Admin)
+		return invalid("admin %q: expected a loopback address, since it gives full control of the node", c.Admin)
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ import (
 // error's kind is Invalid.
 func checkData(data string) (begun bool, err error) {
 	if cluster.RestoreInterrupted(data) {
-		return false, invalid("a restore into %s did not end: run dcann restore again, which begins anew", data)
+		return false, invalid("a restore into %s did not finish: run dcann restore again", data)
 	}
 	_, err = os.Stat(filepath.Join(data, raftDir))
 	if err == nil || !errors.Is(err, fs.ErrNotExist) {
@@ -32,7 +32,8 @@ func checkData(data string) (begun bool, err error) {
 	case err != nil:
 		return false, err
 	case held:
-		return false, invalid("%s holds a state, and the Raft log beside it, %s, is missing: put it back, or restore both from one backup, or wipe both to begin anew", data, filepath.Join(data, raftDir))
+		return false, invalid("%s holds a state, and the Raft log beside it, %s, is missing: put it back, "+
+			"or restore both from one backup, or wipe both to start again", data, filepath.Join(data, raftDir))
 	}
 	return false, nil
 }

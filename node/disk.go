@@ -37,7 +37,7 @@ func (d *diskLog) check(free uint64, log *slog.Logger) {
 	case low && !d.low:
 		log.Error("disk nearly full, refusing writes", "free_bytes", free, "min_free_bytes", d.min)
 	case d.low && !low:
-		log.Info("disk has space again, taking writes", "free_bytes", free)
+		log.Info("disk has space again, accepting writes", "free_bytes", free)
 	}
 	d.low = free < d.min
 }

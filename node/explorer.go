@@ -71,7 +71,7 @@ func (o ownLog) RoundTrip(r *http.Request) (_ *http.Response, err error) {
 	w := &recorder{header: http.Header{}, status: http.StatusOK}
 	defer func() {
 		if cut := recover(); cut != nil { // as an http.Server does
-			err = fmt.Errorf("the node has cut its answer off: %v", cut)
+			err = fmt.Errorf("the node aborted its response: %v", cut)
 		}
 	}()
 	o.session.api.Handler().ServeHTTP(w, r)

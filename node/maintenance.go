@@ -29,7 +29,7 @@ func (n *Node) maintain(ctx context.Context) {
 		case <-certificates.C:
 			n.followCertificates(&public, &own)
 		case <-n.reload:
-			n.log.Info("asked to reload: looking for new certificates")
+			n.log.Info("reload requested: checking for new certificates")
 			public, own = service.ReloadLog{}, service.ReloadLog{}
 			n.followCertificates(&public, &own)
 		case <-scrubs.C:

@@ -121,7 +121,7 @@ func (m *mesh) Connect(address func(string) (string, bool), answer calls.Answer)
 	}
 	mux.HandleFunc("POST /call/{method}", func(w http.ResponseWriter, r *http.Request) {
 		if !l.answering.Run(func() { answerCall(w, r, answer) }) {
-			http.Error(w, "this node is closing", http.StatusServiceUnavailable)
+			http.Error(w, "this node is shutting down", http.StatusServiceUnavailable)
 		}
 	})
 	calls := m.peer.Calls()

@@ -365,7 +365,7 @@ func TestDiskLog(t *testing.T) {
 	for _, free := range []uint64{20, 5, 4, 30, 30} {
 		d.check(free, log)
 	}
-	if lines := strings.Count(out.String(), "\n"); lines != 2 || !strings.Contains(out.String(), "refusing writes") || !strings.Contains(out.String(), "taking writes") {
+	if lines := strings.Count(out.String(), "\n"); lines != 2 || !strings.Contains(out.String(), "refusing writes") || !strings.Contains(out.String(), "accepting writes") {
 		t.Errorf("logged %d lines: expected one when it got low and one when it was well again:\n%s", lines, &out)
 	}
 }

@@ -39,7 +39,7 @@ func Restore(ctx context.Context, config Config, r io.Reader, progress func(done
 	}
 	fit := func(h archive.Header) error {
 		if config.Country != "" && h.Country != "" && string(config.Country) != h.Country {
-			return invalid("the archive is of the registry of country %s, and the settings say %s", h.Country, config.Country)
+			return invalid("the archive is from the registry of country %s, but the settings say %s", h.Country, config.Country)
 		}
 		return nil
 	}
@@ -59,7 +59,8 @@ func Recover(ctx context.Context, config Config, force bool) (cluster.Recovery, 
 	case err != nil:
 		return cluster.Recovery{}, errors.Join(err, release())
 	case !begun:
-		return cluster.Recovery{}, errors.Join(invalid("there is no registry under %s: expected the data of a node that ran", config.Data), release())
+		return cluster.Recovery{}, errors.Join(invalid("there is no registry under %s: "+
+			"name the data directory of a node that has run", config.Data), release())
 	}
 	done, err := recoverOffline(ctx, config, force)
 	return done, errors.Join(err, release())
@@ -77,7 +78,7 @@ func recoverOffline(ctx context.Context, config Config, force bool) (done cluste
 			Admit: func(string) bool { return false },
 		})
 		if err != nil {
-			return done, invalid("the other nodes cannot be asked whether they are lost: %v", err)
+			return done, invalid("cannot check whether the other nodes are lost: %v", err)
 		}
 		defer func() { err = errors.Join(err, m.Close()) }()
 		links = &mesh{peer: m, log: slog.New(slog.DiscardHandler)}

@@ -91,11 +91,12 @@ func firstPolicy(c Config) ([]byte, error) {
 			return nil, err
 		}
 		if c.Country != "" && c.Country != p.Country {
-			return nil, invalid("country is %s, and policy %s is of country %s: expected the same", c.Country, c.Policy, p.Country)
+			return nil, invalid("country is %s, but policy %s is for country %s: they must match", c.Country, c.Policy, p.Country)
 		}
 		return raw, nil
 	}
-	return nil, invalid("the registry under %s has no policy yet: give the signed first policy with --policy (made by dcann policy new), or --dev to try things on", c.Data)
+	return nil, invalid("the registry under %s has no policy yet: "+
+		"give the signed first policy with --policy (made by dcann policy new), or --dev for a test registry", c.Data)
 }
 
 // agreeCountry returns an error if the data belong to the registry of another country.
@@ -134,7 +135,8 @@ func agree(c Config, p *registry.Policy) error {
 // policy would not name the new one.
 func agreeDev(c Config, p *registry.Policy) error {
 	if !p.Country.UserAssigned() {
-		return invalid("dev, and the registry under %s is of country %s: dev is for user-assigned countries", c.Data, p.Country)
+		return invalid("dev is set, but the registry under %s belongs to country %s: dev is for user-assigned countries",
+			c.Data, p.Country)
 	}
 	path := filepath.Join(c.Data, AccreditationFile)
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {

@@ -39,7 +39,7 @@ func (n *Node) whyRefused(s *session) error {
 		return err
 	}
 	if err := n.self.outside.Load(); err != nil && *err != nil {
-		return fmt.Errorf("asked at the addresses in the root zone: %w", *err)
+		return fmt.Errorf("query the addresses in the root zone: %w", *err)
 	}
 	return nil
 }

@@ -64,7 +64,7 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 	// Create the log's directory first: checkData takes a state without a log for a lost log.
 	for _, dir := range []string{filepath.Join(data, raftDir), stateDir.Path()} {
 		if err := closeDir(dir); err != nil {
-			return fmt.Errorf("keep others out of the data: %w", err)
+			return fmt.Errorf("restrict access to the data: %w", err)
 		}
 	}
 	s.store, err = stateDir.Open(state.Options{
@@ -132,7 +132,7 @@ func (n *Node) clusterConfig() cluster.Config {
 	c.OnChange = func(what string) { n.log.Warn("cluster", "what", what) }
 	if n.config.Dev {
 		c.ClockRight = func(doubt string) bool {
-			n.log.Warn("the clock is taken to be right, since this registry is one to try things on", "doubt", doubt)
+			n.log.Warn("assuming that the clock is right, since this is a test registry", "doubt", doubt)
 			return true
 		}
 	}
@@ -193,7 +193,8 @@ func (n *Node) runSessions(ctx context.Context) error {
 		} else if !announced {
 			announced = true
 			if err := n.foundingMarks().write(); err != nil {
-				n.log.Info("the founding cannot be noted outside the data directory: never start all founders on empty disks", "reason", err)
+				n.log.Info("cannot record outside the data directory that this registry was founded: "+
+					"never start all founding nodes on empty disks", "reason", err)
 			}
 			n.log.Info("ready", "http", n.URL(), "admin", n.Admin(), "country", n.Country())
 			close(n.ready)
@@ -208,10 +209,10 @@ func (n *Node) runSessions(ctx context.Context) error {
 			n.installed.Add(1)
 			n.log.Info("another node's state was installed, opening it")
 		case errors.Is(err, cluster.ErrForgot):
-			n.log.Info("opening the data again, to be admitted by the leader")
+			n.log.Info("reopening the data so that the leader can admit this node")
 		default:
 			close(n.broken)
-			return fmt.Errorf("the node cannot go on: %w", err)
+			return fmt.Errorf("the node cannot continue: %w", err)
 		}
 		ended := time.Now()
 		n.sessionEnded.Store(&ended)

@@ -75,7 +75,7 @@ func (a *Ask) Check(country Country, now Millis, inForce *Record) error {
 	case a.Iat < now.Unix()-skew || a.Iat > now.Unix()+skew:
 		return invalid("iat is %d: expected at most %d s from the registry's time, %d: check your clock", a.Iat, skew, now.Unix())
 	case !inForce.Entitled(a.Signer):
-		return Errorf(Forbidden, "header.kid %s: expected a rotation key in force of %s", a.Signer, a.Iss)
+		return Errorf(Forbidden, "header.kid %s: expected a current rotation key of %s", a.Signer, a.Iss)
 	}
 	return nil
 }

@@ -23,7 +23,7 @@ var (
 
 func (r *Record) checkEndpoints() error {
 	if r.HasRole(RoleProvider) != (len(r.Endpoints) > 0) {
-		return invalid("record.endpoints: expected at least one of a provider and none of others")
+		return invalid("record.endpoints: a provider must have at least one, and other organisations none")
 	}
 	if len(r.Endpoints) > MaxEndpoints {
 		return invalid("record.endpoints has %d entries: expected at most %d", len(r.Endpoints), MaxEndpoints)
@@ -71,9 +71,9 @@ func checkEndpointURL(s string) error {
 	case (u.Scheme != "https" || u.Hostname() == "") && (u.Scheme != "http" || !isLocalhost(u.Host)):
 		return invalid("expected https://host/…, or in a test country http://localhost:PORT/… with a port other than 80 and 443")
 	case u.User != nil || strings.ContainsAny(s, "?#"):
-		return invalid("expected no userinfo, query or fragment")
+		return invalid("the URL must not have userinfo, a query or a fragment")
 	case !strings.HasSuffix(s, "/") || u.Path == "":
-		return invalid("expected a path that ends in /")
+		return invalid("the URL's path must end in /")
 	}
 	if err := checkHost(u); err != nil {
 		return err
@@ -85,7 +85,7 @@ func checkEndpointURL(s string) error {
 	for i, seg := range segments[1 : len(segments)-1] {
 		plain, err := url.PathUnescape(seg)
 		if err != nil || seg == "" || plain == "." || plain == ".." || strings.ContainsFunc(plain, separates) {
-			return invalid("path segment %d: expected no empty one, dot segment or encoded separator", i+1)
+			return invalid("path segment %d: must not be empty or a dot segment, or contain an encoded separator", i+1)
 		}
 	}
 	return nil

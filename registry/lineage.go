@@ -261,7 +261,8 @@ func takeOff(stack []Standing, op *Operation, env Env) (rest, undone []Standing,
 	}
 	rank := base.Rank(op.Signer)
 	if rank == len(base.Rotation) {
-		return nil, nil, nil, Errorf(Forbidden, "recover is signed by %s: expected a key of the rotation below the operation that it undoes", op.Signer)
+		return nil, nil, nil, Errorf(Forbidden, "recover is signed by %s: "+
+			"expected a key of the rotation as it was before the operation that it undoes", op.Signer)
 	}
 	for _, s := range undone {
 		if base.Rank(s.Signer) <= rank {
@@ -276,9 +277,9 @@ func (l *Lineage) checkErase(op *Operation, env Env) error {
 	final := l.Updated.Add(env.Policy.Window())
 	switch {
 	case l.Kind != Passport:
-		return Errorf(Forbidden, "erase: an organisation's record is public and stays")
+		return Errorf(Forbidden, "erase: an organisation's record is public and cannot be erased")
 	case l.Status != Deactivated:
-		return Errorf(Forbidden, "erase: expected a record that is deactivated")
+		return Errorf(Forbidden, "erase: the record must be deactivated first")
 	case !env.InForce.Entitled(op.Signer):
 		return Errorf(Forbidden, "erase is signed by %s: expected a key of the last rotation", op.Signer)
 	case env.Now <= final:
@@ -327,7 +328,7 @@ func (op *Operation) checkAgainstState(l *Lineage, base *Record, env Env) error 
 		return nil
 	}
 	if op.Record.Kind != l.Kind {
-		return invalid("record.kind is %s: expected %s, it never changes", op.Record.Kind, l.Kind)
+		return invalid("record.kind is %s: expected %s, since a record's kind cannot change", op.Record.Kind, l.Kind)
 	}
 	if err := op.Record.checkRetired(base, env.Now); err != nil {
 		return err
@@ -358,7 +359,8 @@ func (op *Operation) checkAgainstState(l *Lineage, base *Record, env Env) error 
 func (r *Record) checkRetired(before *Record, now Millis) error {
 	for i, k := range r.Keys {
 		if k.Retired != nil && *k.Retired > now.Unix() {
-			return invalid("record.keys[%d].retired is %d: expected no time after %d, the registry's", i, *k.Retired, now.Unix())
+			return invalid("record.keys[%d].retired is %d: expected no time after %d, the registry's current time",
+				i, *k.Retired, now.Unix())
 		}
 		if before == nil {
 			continue

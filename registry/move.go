@@ -80,9 +80,9 @@ func (l *Lineage) movesAfter(op *Operation, here Country) ([]Move, error) {
 	case l.Kind != Passport:
 		return nil, Errorf(Forbidden, "transfer: only passports move")
 	case op.To == here:
-		return nil, invalid("payload.to is %s, where the passport lives: expected another country", op.To)
+		return nil, invalid("payload.to is %s, the passport's current country: expected another country", op.To)
 	case len(moves) == MaxMoves:
-		return nil, Errorf(Forbidden, "transfer: the passport has moved %d times, and resolvers follow it no further", MaxMoves)
+		return nil, Errorf(Forbidden, "transfer: the passport has moved %d times, which is the most that resolvers follow", MaxMoves)
 	default:
 		return append(moves, Move{Seq: op.Seq, To: op.To}), nil
 	}
@@ -175,7 +175,7 @@ func (l *Lineage) Arrive(a *Arrival, env Env) (Lineage, error) {
 	case l == nil || l.ID != a.Sub:
 		return Lineage{}, invalid("the arrival is about %s: expected the history of that passport", a.Sub)
 	case l.Leaving():
-		return Lineage{}, Errorf(Conflict, "the transfer of %s can still be undone: wait until the donor has closed it", l.ID)
+		return Lineage{}, Errorf(Conflict, "the transfer of %s can still be undone: wait until the old registry has closed it", l.ID)
 	case l.Status != Moved:
 		return Lineage{}, Errorf(Conflict, "the donor has not closed %s: expected a transfer there first", l.ID)
 	}

@@ -182,15 +182,15 @@ func (op *Operation) decodePayload() error {
 	case p.Seq == nil:
 		return invalid("payload.seq is missing")
 	case want.to != (p.To != nil):
-		return invalid("payload.to: a transfer has it, no other act")
+		return invalid("payload.to: required in a transfer, and not allowed in other acts")
 	case want.country != (p.Country != nil):
-		return invalid("payload.country: a create has it, no other act")
+		return invalid("payload.country: required in a create, and not allowed in other acts")
 	case want.id != (p.ID != nil) || want.id != (p.Prev != nil):
-		return invalid("payload.id, payload.prev: every act has them but create")
+		return invalid("payload.id, payload.prev: not allowed in a create, and required in other acts")
 	case want.undo != (p.Undo != nil):
-		return invalid("payload.undo: a recover has it, no other act")
+		return invalid("payload.undo: required in a recover, and not allowed in other acts")
 	case want.record != (p.Record != nil):
-		return invalid("payload.record: create, update, recover and transfer have it, no other act")
+		return invalid("payload.record: required in create, update, recover and transfer, and not allowed in other acts")
 	case want.country != (*p.Seq == 0):
 		return invalid("payload.seq is %d: expected 0 in a create, more in others", *p.Seq)
 	}
@@ -242,7 +242,7 @@ func readRecord(j recordJSON) (*Record, error) {
 	r := &Record{Kind: j.Kind, Rotation: j.Rotation, Keys: make([]Key, len(j.Keys))}
 	for i, k := range j.Keys {
 		if k.ID == "" || k.Key == "" || k.Use == nil {
-			return nil, invalid("record.keys[%d].id, .key, .use: expected all three", i)
+			return nil, invalid("record.keys[%d].id, .key, .use: all three are required", i)
 		}
 		r.Keys[i] = Key(k)
 	}
@@ -254,7 +254,7 @@ func readRecord(j recordJSON) (*Record, error) {
 
 func (r *Record) readPassport(j recordJSON) error {
 	if j.Name != nil || j.LEI != nil || j.Jurisdiction != nil || j.Roles != nil || j.Domain != nil || j.Endpoints != nil || j.Uses != nil {
-		return invalid("record: a passport has kind, rotation, keys and strands, nothing else")
+		return invalid("record: a passport may have only kind, rotation, keys and strands")
 	}
 	if j.Strands == nil {
 		return invalid("record.strands is missing")
@@ -271,11 +271,11 @@ func (r *Record) readPassport(j recordJSON) error {
 func (r *Record) readOrganisation(j recordJSON) (err error) {
 	switch {
 	case j.Strands != nil:
-		return invalid("record.strands: an organisation has none")
+		return invalid("record.strands: an organisation must not have strands")
 	case j.Name == nil || j.Jurisdiction == nil || j.Roles == nil:
-		return invalid("record.name, record.jurisdiction, record.roles: an organisation has all three")
+		return invalid("record.name, record.jurisdiction, record.roles: an organisation must have all three")
 	case j.LEI != nil && *j.LEI == "" || j.Domain != nil && *j.Domain == "":
-		return invalid("record.lei, record.domain: expected a value, or to be absent")
+		return invalid("record.lei, record.domain: must not be empty if present")
 	}
 	r.Name, r.Roles = *j.Name, j.Roles
 	if r.Jurisdiction, err = ParseCountry(*j.Jurisdiction); err != nil {
@@ -289,7 +289,7 @@ func (r *Record) readOrganisation(j recordJSON) (err error) {
 	}
 	for i, e := range j.Endpoints {
 		if e.Protocol == "" || e.URL == "" {
-			return invalid("record.endpoints[%d].url, .protocol: expected both", i)
+			return invalid("record.endpoints[%d].url, .protocol: both are required", i)
 		}
 	}
 	r.Endpoints = j.Endpoints

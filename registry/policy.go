@@ -144,10 +144,12 @@ func (p *Policy) follows(current *Policy, signer jws.Multikey) error {
 		return Errorf(Conflict, "policy.version is %d: expected %d", p.Version, current.Version+1)
 	}
 	if p.RecoveryWindow < current.RecoveryWindow {
-		return Errorf(Forbidden, "policy.recoveryWindowSeconds is %d: expected at least %d, what holders were promised is not shortened", p.RecoveryWindow, current.RecoveryWindow)
+		return Errorf(Forbidden, "policy.recoveryWindowSeconds is %d: expected at least %d, since the window cannot be shortened",
+			p.RecoveryWindow, current.RecoveryWindow)
 	}
 	if p.Country != current.Country {
-		return Errorf(Forbidden, "policy.country is %s: expected %s, a registry does not change its country", p.Country, current.Country)
+		return Errorf(Forbidden, "policy.country is %s: expected %s, since a registry cannot change its country",
+			p.Country, current.Country)
 	}
 	if !slices.Contains(current.Accreditation, signer) {
 		return Errorf(Forbidden, "policy is signed by %s: expected an accreditation key of the policy in force", signer)

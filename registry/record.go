@@ -147,7 +147,7 @@ func (r *Record) checkKeys() error {
 	seen := make(map[string]bool, len(r.Rotation)+2*len(r.Keys))
 	for i, k := range r.Rotation {
 		if seen[string(k)] {
-			return invalid("record.rotation[%d]: key %s stands in the record twice", i, k)
+			return invalid("record.rotation[%d]: key %s appears in the record twice", i, k)
 		}
 		seen[string(k)] = true
 	}
@@ -156,10 +156,10 @@ func (r *Record) checkKeys() error {
 			return invalid("record.keys[%d].id %.40q: expected [a-z][a-z0-9-]{0,31}", i, k.ID)
 		}
 		if seen[k.ID] {
-			return invalid("record.keys[%d].id %q stands in the record twice", i, k.ID)
+			return invalid("record.keys[%d].id %q appears in the record twice", i, k.ID)
 		}
 		if seen[string(k.Key)] {
-			return invalid("record.keys[%d].key %s stands in the record twice", i, k.Key)
+			return invalid("record.keys[%d].key %s appears in the record twice", i, k.Key)
 		}
 		seen[k.ID], seen[string(k.Key)] = true, true
 		if err := r.checkUses(i, k); err != nil {
@@ -211,7 +211,7 @@ func (r *Record) checkOrganisation() error {
 		return invalid("record.name %.40q: expected 1 to %d bytes without control characters or outer spaces", r.Name, MaxName)
 	}
 	if r.LEI != "" && !validLEI(r.LEI) {
-		return invalid("record.lei %.24q: expected 20 characters of ISO 17442 with a right checksum", r.LEI)
+		return invalid("record.lei %.24q: expected 20 characters of ISO 17442 with a valid checksum", r.LEI)
 	}
 	if r.Domain != "" && !isLocalhost(r.Domain) && (len(r.Domain) > 253 || !domainPattern.MatchString(r.Domain)) {
 		return invalid("record.domain %.64q: expected a host name in lower case with a dot, such as vault.example, "+
@@ -264,7 +264,8 @@ func (r *Record) checkPurposes() error {
 		}
 		for j, p := range u.Purpose {
 			if _, ok := dpv.Purpose(p); !ok || slices.Contains(u.Purpose[:j], p) {
-				return invalid("record.uses[%d].purpose[%d] %.80q: expected a purpose of the bundled vocabulary, once", i, j, p)
+				return invalid("record.uses[%d].purpose[%d] %.80q: expected a purpose of the bundled vocabulary, without duplicates",
+					i, j, p)
 			}
 		}
 		if n := len(u.Class); n == 0 {
@@ -288,7 +289,7 @@ func checkClasses(classes []string) (special bool, err error) {
 	for i, c := range classes {
 		term, ok := dpv.PersonalData(c)
 		if !ok || slices.Contains(classes[:i], c) {
-			return false, invalid("class[%d] %.80q: expected a class of the bundled vocabulary, once", i, c)
+			return false, invalid("class[%d] %.80q: expected a class of the bundled vocabulary, without duplicates", i, c)
 		}
 		special = special || term.Special
 	}

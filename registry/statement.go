@@ -185,7 +185,8 @@ func (s *AcceptanceState) Check(a *Acceptance, env AcceptanceEnv) (AcceptanceSta
 	byProvider := entitled == nil && env.Signature == nil && strand != nil && strand.Provider == a.Iss
 	switch {
 	case strand == nil || strand.Visibility != Public && !byProvider:
-		return AcceptanceState{}, Errorf(NotFound, "%s has no disclosed strand with digest %s that this provider may speak of", a.Sub, a.Strand)
+		return AcceptanceState{}, Errorf(NotFound, "%s has no disclosed strand with digest %s that this provider may make a "+
+			"statement about", a.Sub, a.Strand)
 	case env.Provider == nil:
 		return AcceptanceState{}, entitled
 	case s != nil && a.Iat < s.Iat:
@@ -193,7 +194,8 @@ func (s *AcceptanceState) Check(a *Acceptance, env AcceptanceEnv) (AcceptanceSta
 	case entitled != nil:
 		return AcceptanceState{}, entitled
 	case strand.Provider != a.Iss:
-		return AcceptanceState{}, Errorf(Forbidden, "the strand is placed with %s: expected its statement, not that of %s", strand.Provider, a.Iss)
+		return AcceptanceState{}, Errorf(Forbidden, "the strand is placed with %s: the statement must come from that provider, "+
+			"not from %s", strand.Provider, a.Iss)
 	case env.Signature != nil:
 		return AcceptanceState{}, env.Signature
 	}

@@ -170,7 +170,7 @@ func (s Strand) check() error {
 	case s.Visibility != Public && s.Visibility != Granted:
 		return invalid("strand.visibility %.16q: expected public or granted", s.Visibility)
 	case s.Visibility == Public && len(s.Class) == 0:
-		return invalid("strand.class is empty: a public strand names at least one")
+		return invalid("strand.class is empty: a public strand needs at least one class")
 	case s.Visibility == Public && special:
 		return invalid("strand.class: a public strand may not hold a special category of personal data")
 	}
@@ -183,7 +183,7 @@ func (s Strand) checkTags() error {
 	}
 	for i, tag := range s.Tags {
 		if !tagPattern.MatchString(tag) || slices.Contains(s.Tags[:i], tag) {
-			return invalid("strand.tags[%d] %.40q: expected [a-z0-9-]{1,32}, once", i, tag)
+			return invalid("strand.tags[%d] %.40q: expected [a-z0-9-]{1,32}, without duplicates", i, tag)
 		}
 	}
 	return nil

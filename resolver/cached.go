@@ -181,7 +181,7 @@ func (c *answerCache) fetchOnce(ctx context.Context, country registry.Country, i
 	flight := c.flights.DoChan(name, func() (_ any, err error) {
 		defer func() {
 			if p := recover(); p != nil { // no caller could recover it, so it would end the process
-				err = errorf(Unverifiable, "a defect of this resolver, while it read an answer of country %s: %v", country, p)
+				err = errorf(Unverifiable, "internal error in this resolver while reading an answer from country %s: %v", country, p)
 			}
 		}()
 		growStack()
@@ -275,8 +275,8 @@ func (c *answerCache) bundle(ctx context.Context, country registry.Country, id r
 		return err
 	})
 	if failure == nil && found.lost { // no failure of the record: its answer stays, with the strand withheld
-		return nil, errorf(Unverifiable, "the bundle of %s would show a strand or its provider without a change that was proved: "+
-			"a restore has lost it; that ends when its author signs it again", id)
+		return nil, errorf(Unverifiable, "the bundle of %s lacks a previously proved change to a strand or its provider: "+
+			"a restore has lost it; its author must sign it again", id)
 	}
 	if failure == nil {
 		return found.pages, nil

@@ -110,7 +110,8 @@ func (l *lookup) askWitnesses(ctx context.Context, c proof.Checkpoint) error {
 	// A witness need not have a page. If one says so, the quorum's cosignatures are all that there is to compare.
 	cosigned := slices.Contains(errs, nil) && !l.signers.IsQuorum(nil)
 	if err := cmp.Or(errs...); err != nil && cmp.Or(seen...).Size == 0 && !cosigned {
-		return errorf(Unreachable, "the first checkpoint of the log %s must be compared with that of a witness, and none shows one: %v", c.Origin, err)
+		return errorf(Unreachable, "the first checkpoint of the log %s must be compared with that of a witness, "+
+			"and no witness has one: %v", c.Origin, err)
 	}
 	for i, w := range all {
 		if err := l.sameLog(ctx, seen[i], c, "witness "+w.Name); err != nil {
@@ -156,7 +157,7 @@ func (l *lookup) explain(ctx context.Context, s proof.Sealed, refusal error) err
 		return err
 	}
 	if _, epoch := proof.SplitOrigin(c.Origin); epoch != 0 && errors.Is(refusal, proof.ErrFewer) {
-		return fmt.Errorf("%w, or has lost it in a restore; that ends when its author signs it again", refusal)
+		return fmt.Errorf("%w, or has lost it in a restore; its author must sign it again", refusal)
 	}
 	return cmp.Or(audit.CompareClocks(l.signers, s), refusal)
 }
@@ -213,7 +214,7 @@ func (s shelves) enterLog(ctx context.Context, c proof.Checkpoint, signers *proo
 			return p.Restarted, err
 		case p.Origin == c.Origin: // of a key that is no longer trusted
 		case p.Epoch > c.Epoch && signers.Names(p.Origin):
-			return "", errorf(Stale, "the answer is from the log %s, which has ended: %s has followed it", c.Origin, p.Origin)
+			return "", errorf(Stale, "the answer is from the log %s, which has ended: %s has replaced it", c.Origin, p.Origin)
 		case p.Epoch != c.Epoch:
 			next.Restarted = p.Origin
 		}

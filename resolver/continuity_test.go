@@ -148,9 +148,9 @@ func TestTheFirstCheckpointIsAskedOfTheWitnesses(t *testing.T) {
 	_, two := w.addWitness("two")
 	one.Fail(registry.Unavailable)
 	two.Show(says(wire.TypeCheckpoint, rogue.New().Seal().Note)) // it cannot frame the log
-	w.fails(w.Alice, Unreachable, "none shows one")
+	w.fails(w.Alice, Unreachable, "no witness has one")
 	two.Fail(registry.NotFound) // it is in league with the registry
-	w.fails(w.Alice, Unreachable, "none shows one")
+	w.fails(w.Alice, Unreachable, "no witness has one")
 
 	public := w.Fork()
 	one.Show(says(wire.TypeCheckpoint, w.Seal().Note))
@@ -188,7 +188,7 @@ func TestWitnessesWithoutPagesAndOneThatIsDown(t *testing.T) {
 
 	page.Close()
 	w.restart()
-	w.fails(w.Alice, Unreachable, "none shows one")
+	w.fails(w.Alice, Unreachable, "no witness has one")
 }
 
 // Two resolvers share a cache while an honest registry changes. Neither accuses it, and no count falls.

@@ -60,7 +60,7 @@ func (f *fetcher) askGuarded(ctx context.Context, country registry.Country, id r
 	g := f.guardOf(country)
 	defer g.queued.Add(-1)
 	if g.queued.Add(1) > fetchesQueued {
-		return nil, errorf(Unreachable, "more than %d requests wait for country %s", fetchesQueued, country)
+		return nil, errorf(Unreachable, "more than %d requests are waiting for country %s", fetchesQueued, country)
 	}
 	select {
 	case g.slots <- struct{}{}:

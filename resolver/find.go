@@ -115,7 +115,7 @@ func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, within t
 			return a, r.keepHome(id, country)
 		}
 	}
-	return nil, errorf(Unverifiable, "%s is said to have moved more than %d times", id, registry.MaxMoves)
+	return nil, errorf(Unverifiable, "%s has reportedly moved more than %d times", id, registry.MaxMoves)
 }
 
 // home returns the country in which a record was last proved to live, or else that of its identifier.
@@ -148,7 +148,8 @@ func (r *Resolver) misled(donors []*answer) error {
 			r.answers.doubt(d.country, d.ID)
 		}
 	}
-	return mismatch{errorf(Unverifiable, "%s has moved, and is not where a node of its old country says", donors[0].ID)}
+	return mismatch{errorf(Unverifiable, "%s has moved, but was not found in the country that its old registry points to",
+		donors[0].ID)}
 }
 
 // inCircle returns the error for donors that refer to each other. The one with the longest history has closed
@@ -178,7 +179,7 @@ func (a *answer) continues(donors []*answer) error {
 		case has == closed:
 		case has.Count == closed.Count && restored > 0: // its backup had only the transfer, so it has closed again
 		case has.Count != closed.Count && has.Count > 0:
-			return mismatch{errorf(Stale, "countries %s and %s show %s at different points of its moves", d.country,
+			return mismatch{errorf(Stale, "countries %s and %s disagree on how far %s has got in its moves", d.country,
 				a.country, a.ID)}
 		default:
 			return mismatch{errorf(Unverifiable, "country %s has another history of %s than %s has closed", a.country, a.ID,

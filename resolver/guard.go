@@ -111,7 +111,7 @@ func (g *guard) note(id registry.ID, signers *proof.Trust, failure *Error, now t
 		g.unreached, g.country = 0, outage{}
 	} else if _, again := g.records[id]; !again { // one record that always fails must not stop its country
 		if g.unreached++; g.unreached >= breakAfter { // the text goes to other callers, so it names no record
-			g.country = g.country.prolonged(*errorf(Unreachable, "no node of this country has answered with a proof lately"), now)
+			g.country = g.country.prolonged(*errorf(Unreachable, "no node of this country has returned a proof recently"), now)
 		}
 	}
 	if failure == nil || gravity[failure.Kind] == 0 {

@@ -91,7 +91,7 @@ func TestACountryThatHangsHoldsUpNoOther(t *testing.T) {
 		}
 		synctest.Wait()
 		began := time.Now()
-		w.fails(nobody("xa", -1), Unreachable, "requests wait")
+		w.fails(nobody("xa", -1), Unreachable, "requests are waiting")
 		if w.leadsTo(endpoint); asked.Load() != fetchesAtOnce+2 || time.Since(began) > time.Second {
 			w.Errorf("%d requests, after %s", asked.Load(), time.Since(began))
 		}

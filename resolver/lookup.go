@@ -46,7 +46,7 @@ type lookup struct {
 }
 
 // errBehind says that an answer is genuine, and older than what is known.
-var errBehind = fmt.Errorf("it shows less than was proved before: %w", proof.ErrStale)
+var errBehind = fmt.Errorf("the answer shows less than was proved before: %w", proof.ErrStale)
 
 // errArrived says that a passport is in the log of a country. A node that has denied that is behind.
 var errArrived = fmt.Errorf("it has the passport after all: %w", errBehind)
@@ -285,7 +285,7 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 		return nil, err
 	}
 	if age := now.Sub(a.Time); age > l.options.MaxAge {
-		return nil, errorf(Stale, "the answer is %s old: expected a seal of the last %s", age.Round(time.Second), l.options.MaxAge)
+		return nil, errorf(Stale, "the answer is %s old: expected a seal from the last %s", age.Round(time.Second), l.options.MaxAge)
 	}
 	if s := a.Record(id); s != nil && s.Standing() != "" {
 		l.histories[s.Key] = s

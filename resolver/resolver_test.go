@@ -68,7 +68,7 @@ func TestTheCacheKeepsItsBounds(t *testing.T) {
 		w.publish()
 		w.resolves(w.Alice)
 		w.pass(31 * time.Second)
-		w.fails(w.Alice, Stale, "of the last 30s")
+		w.fails(w.Alice, Stale, "from the last 30s")
 	})
 }
 

@@ -44,7 +44,7 @@ func (l *lookup) proveSubject(ctx context.Context, k merkle.Key) (*proof.Answer,
 	}
 	a, err := l.verify(ctx, b)
 	if err == nil && (a.Subject(k) == nil || k == merkle.PolicyKey(string(l.country)) && a.Subject(k).Policy() == nil) {
-		return nil, errorf(Unverifiable, "asked for the subject %x: the node answered about something else", k)
+		return nil, errorf(Unverifiable, "proof of the subject %x: the node answered about something else", k)
 	}
 	return a, err
 }

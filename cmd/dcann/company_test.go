@@ -134,7 +134,7 @@ func TestMistakesOfAShop(t *testing.T) {
 		}
 		shop.fails(cli.ExitRefused, "use-not-accredited", m.asks("--class", "Health")...)
 		shop.fails(cli.ExitRefused, "accredited domain", m.asks("--redirect-uri", "https://other.example/")...)
-		shop.fails(cli.ExitRefused, "is not a sign key", m.asks("--key", shop.file("Corner Shop"))...)
+		shop.fails(cli.ExitRefused, "is not a current sign key", m.asks("--key", shop.file("Corner Shop"))...)
 
 		link := shop.must(m.asks()...)
 		shop.fails(cli.ExitUsage, "expected the whole URL", m.fetch("grant", link, "https://shop.example/back")...)

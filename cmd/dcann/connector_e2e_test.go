@@ -46,7 +46,7 @@ func TestConnectorMovesToPostgres(t *testing.T) {
 	restore := "connector restore" + config + w.file("own.backup") + " --store " + database + " --data "
 	expectOutput(t, nil, restore+w.file("own"), cli.ExitUsage, "connector.db exists")
 	expectOutput(t, nil, restore+w.file("a"), cli.ExitOK, "restored the backup")
-	expectOutput(t, nil, restore+w.file("a"), cli.ExitRefused, "this store was used")
+	expectOutput(t, nil, restore+w.file("a"), cli.ExitRefused, "this store has been used")
 	for _, name := range []string{"a", "b"} {
 		if got, _ := start(name, "--store "+database); got != keys {
 			t.Errorf("connector %s publishes %s: expected the keys of the backup, %s", name, got, keys)

@@ -43,7 +43,7 @@ func TestConnectorInit(t *testing.T) {
 		good := string(saved)
 		id := regexp.MustCompile(`did:\S+`).FindString(good)
 		w.must("org", "status", "--accreditation-key", w.accreditation, "--status", "active", id)
-		expectOutput(t, env, first, cli.ExitOK, "stays as it is", id+" is active$", "has accredited")
+		expectOutput(t, env, first, cli.ExitOK, "was not changed", id+" is active$", "has accredited")
 		expectOutput(t, nil, "config check "+file, cli.ExitOK, "good for a connector$")
 
 		// A new scope needs a use, and that needs the rotation key.
@@ -61,10 +61,10 @@ func TestConnectorInit(t *testing.T) {
 
 		for _, c := range []struct{ old, new, complaint string }{
 			{"  profile: {}", "  profile: {monhts: 1}", `scopes: profile: there is no setting "monhts" \(line \d+\).*months`},
-			{"  profile: {}", "  profile: {}\n  profile: {}", "stands twice"},
+			{"  profile: {}", "  profile: {}\n  profile: {}", "appears twice"},
 			{"  profile: {}", "  profile: {}\n  other: {}", "asks for nothing"},
 			{"  profile: {}", "  profile: {since: 2026-01}", `no setting "since"`},
-			{"  life: P365D\n", "", "expected purpose and life"},
+			{"  life: P365D\n", "", "purpose and life must be set"},
 			{"  app: # its", "  - app: # its", "YAML|yaml|leading"},
 			{"secret-file: app.secret", "secret: short", "at least 24 characters"},
 			{"secret-file: app.secret", `secret: "abcdefghijklmnopqrstuvwxyz\nshort"`, "at least 24 characters"},

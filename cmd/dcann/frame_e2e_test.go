@@ -104,7 +104,7 @@ func (s framed) checkSettings(t *testing.T) {
 		expectOutput(t, []string{cli.Variable(s.name+"-"+name) + "=nowhere"}, line, cli.ExitUsage, `"nowhere": expected host:port`)
 	}
 	writeText(t, s.file("both.yaml"), "http: :1\nlisten: :2\n")
-	expectOutput(t, nil, s.command+" --config "+s.file("both.yaml"), cli.ExitUsage, "is another name of")
+	expectOutput(t, nil, s.command+" --config "+s.file("both.yaml"), cli.ExitUsage, "is an alias of")
 }
 
 func (s framed) checkUnit(t *testing.T) {

@@ -50,7 +50,7 @@ func TestAProviderBillsAndErasesACustomer(t *testing.T) {
 		s.says(cli.ExitUsage, "--yes", "customer", "purge", alice)
 		s.says(cli.ExitOK, "deleted versions: 0 bytes", "customer", "purge", "--yes", alice)
 		s.check(c.put("a.txt", "third"))
-		s.says(cli.ExitUsage, "expected --label", "customer", "set", alice)
+		s.says(cli.ExitUsage, "give --label", "customer", "set", alice)
 		s.says(cli.ExitOK, "=Anna Berg", "customer", "set", "--quota", "0", alice)
 		s.check(c.put("a.txt", "beyond her earlier quota"))
 		s.says(cli.ExitOK, "leads to the folder anna@example.org", "place", "add", alice, "mail", "anna@example.org")
@@ -148,7 +148,7 @@ func TestAGateOnAnEmptyDisk(t *testing.T) {
 
 		s.check(os.Remove(s.dataFile("gate.db")))
 		hint := regexp.MustCompile(`--accept-loss (\S+)`).FindStringSubmatch(s.says(cli.ExitRefused, "the store is empty"))
-		s.says(cli.ExitUsage, "a time that has passed", "--accept-loss", "2999-01-01T00:00:00Z")
+		s.says(cli.ExitUsage, "a time in the past", "--accept-loss", "2999-01-01T00:00:00Z")
 		s.start("--accept-loss", hint[1])
 		said := s.says(cli.ExitOK, "has no customers", "backup", "--to", s.file("backup")) + s.must("backup", "show", s.file("backup"))
 		if strings.Contains(said, "verified") {

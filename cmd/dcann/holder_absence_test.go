@@ -115,7 +115,7 @@ func TestClosingLosesNoWriteOfHerOtherDevice(t *testing.T) {
 			d.old.disturb(nil)
 			d.phone.fails(cli.ExitRefused, "is being closed", put...)
 			d.phone.prints("", "strand", "move", "--list")
-			d.phone.fails(cli.ExitOK, "takes writes again", "strand", "move", "--cancel", "purchases")
+			d.phone.fails(cli.ExitOK, "accepts writes again", "strand", "move", "--cancel", "purchases")
 			d.phone.must(put...)
 		}
 		d.laptop.must(closing...)

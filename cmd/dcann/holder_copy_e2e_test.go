@@ -20,7 +20,7 @@ func TestARevocationAfterTheCopyEndsTheSuccessor(t *testing.T) {
 		move := d.fromCopy(d.export(), "--grant", string(d.grant.name))
 		d.phone.must("grant", "revoke", string(d.grant.name))
 		d.old.disturb(silent)
-		d.phone.fails(cli.ExitRefused, "cannot go along: it is revoked", move...)
+		d.phone.fails(cli.ExitRefused, "cannot be transferred: it is revoked", move...)
 		d.laptop.must("strand", "remove", "--id", "purchases") // as advised for a silent vault
 		successor := d.told(d.laptop, move...)
 		d.reads(successor, "shoes")
@@ -39,7 +39,7 @@ func TestSheRevokesAfterAMoveFromACopy(t *testing.T) {
 		successor := d.told(d.laptop, d.fromCopy(path, "--grant", "Corner Shop")...)
 		d.laptop.fails(cli.ExitOK, "keeps trying", "grant", "revoke", "Corner Shop")
 		d.reads(successor, "revoked")
-		d.laptop.fails(cli.ExitRefused, "cannot go along", d.fromCopy(path, "--grant", string(d.grant.name))...)
+		d.laptop.fails(cli.ExitRefused, "cannot be transferred", d.fromCopy(path, "--grant", string(d.grant.name))...)
 		d.old.disturb(nil)
 		d.laptop.hasGrants("revoked", "revoked")
 	})

@@ -157,7 +157,7 @@ func TestABadCopyChangesNothing(t *testing.T) {
 		stranger.must("wallet", "init")
 		stranger.fails(cli.ExitUsage, "a copy of another passport", d.fromCopy(path)...)
 		stranger.fails(cli.ExitUsage, "not written over", "vault", "export", path)
-		d.laptop.fails(cli.ExitUsage, "no ZIP file", d.fromCopy(d.laptop.file("sheet"))...)
+		d.laptop.fails(cli.ExitUsage, "not a ZIP file", d.fromCopy(d.laptop.file("sheet"))...)
 		d.laptop.fails(cli.ExitRefused, "you have no grant", d.fromCopy(path, "--grant", "Other Shop")...)
 		d.laptop.fails(cli.ExitRefused, "of the copy is damaged", d.fromCopy(d.rezip(path, func(entries map[string]string) {
 			name := "dcann.copy/grants/" + string(d.grant.name) + ".json"
@@ -178,7 +178,7 @@ func TestABadCopyChangesNothing(t *testing.T) {
 		d.laptop.fails(cli.ExitRefused, "does not keep this file", d.fromCopy(damaged, "--abandon")...)
 		d.laptop.shows("Old Vault", "vault", "ls")
 		d.next.disturb(nil)
-		d.laptop.fails(cli.ExitOK, "the copy's becomes 2026.json.conflict-", d.fromCopy(damaged, "--abandon")...)
+		d.laptop.fails(cli.ExitOK, "the file from the copy is saved as 2026.json.conflict-", d.fromCopy(damaged, "--abandon")...)
 	})
 }
 
@@ -191,7 +191,7 @@ func TestClosingStrandsNothing(t *testing.T) {
 		closing := []string{"passport", "close", "--out", path, "--yes"}
 		d.phone.fails(cli.ExitUsage, "It deletes purchases at Next Vault", closing[:4]...)
 		d.next.disturb(silent)
-		d.phone.fails(cli.ExitUnavailable, "Next Vault may keep files of yours", closing...)
+		d.phone.fails(cli.ExitUnavailable, "Next Vault may still have your files", closing...)
 		d.reads(d.grant, "shoes")
 		d.next.disturb(nil)
 		d.old.before(http.MethodGet, "/z", func() {

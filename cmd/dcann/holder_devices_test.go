@@ -86,7 +86,7 @@ func TestNoSuccessorOutlivesARevocation(t *testing.T) {
 		},
 		"her phone revokes during a renewal": func(d *twoDevices) {
 			d.beforeDeposit(d.old, "grant", "revoke", string(d.grant.name))
-			d.laptop.fails(cli.ExitRefused, "gets no successor", "grant", "renew", "--yes", "--days", "30", string(d.grant.name))
+			d.laptop.fails(cli.ExitRefused, "was not reissued", "grant", "renew", "--yes", "--days", "30", string(d.grant.name))
 		},
 		"her phone revokes while a move is interrupted": func(d *twoDevices) {
 			d.interrupted(d.move()...)
@@ -123,7 +123,7 @@ func TestTwoDevicesRenewAtOnce(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)
 		d.beforeDeposit(d.old, "grant", "renew", "--yes", "--days", "7", string(d.grant.name))
-		d.laptop.fails(cli.ExitRefused, "gets no successor", "grant", "renew", "--yes", "--days", "30", string(d.grant.name))
+		d.laptop.fails(cli.ExitRefused, "was not reissued", "grant", "renew", "--yes", "--days", "30", string(d.grant.name))
 		d.laptop.hasGrants("live", "replaced", "revoked")
 		d.reads(d.grant, "shoes")
 	})

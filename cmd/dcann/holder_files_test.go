@@ -104,7 +104,7 @@ func TestATransferThatStandsStill(t *testing.T) {
 			{"vault", "put", "purchases/2026.json", p.file("upload")},
 			{"strand", "move", "purchases", "--to", next.id, "--yes"},
 		} {
-			p.fails(cli.ExitUnavailable, "no byte has passed for 3s", append(args, "--timeout", "3s", "--retry", "1m")...)
+			p.fails(cli.ExitUnavailable, "no data was transferred for 3s", append(args, "--timeout", "3s", "--retry", "1m")...)
 		}
 		if _, err := os.Stat(p.file("out")); err == nil {
 			t.Error("a part of the file was written")

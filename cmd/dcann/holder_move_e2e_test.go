@@ -48,7 +48,7 @@ func TestSheCancelsAFrozenMoveToADeadVault(t *testing.T) {
 			}
 			pass.ServeHTTP(w, r)
 		})
-		d.laptop.fails(cli.ExitUnavailable, "takes no writes until", d.move()...)
+		d.laptop.fails(cli.ExitUnavailable, "is read-only until", d.move()...)
 		d.old.disturb(nil)
 		d.phone.fails(cli.ExitRefused, "is moving", "vault", "rm", "purchases/2026.json")
 		d.phone.fails(cli.ExitUnavailable, "--abandon", "strand", "move", "purchases", "--cancel")

@@ -218,7 +218,7 @@ func TestADamagedFileStopsNoMoveAndIsNotDeleted(t *testing.T) {
 		p.fails(cli.ExitRefused, "damaged at First Vault: 0-flipped, 1-large, 2-missing.", move...)
 		m.reads(g, "shoes")
 		m.change(root, "flapped", "flipped") // the provider restores one
-		p.fails(cli.ExitOK, "given up: 1-large, 2-missing", append(move, "--abandon")...)
+		p.fails(cli.ExitOK, "abandoned: 1-large, 2-missing", append(move, "--abandon")...)
 		p.prints("flipped", "vault", "get", "purchases/0-flipped")
 		p.fails(cli.ExitRefused, "no such file", "vault", "get", "purchases/1-large")
 	})
@@ -245,7 +245,7 @@ func TestSheBringsAStrandBackToATime(t *testing.T) {
 		p.must("vault", "rm", "purchases/deleted")
 		p.fails(cli.ExitUsage, "with its zone", "vault", "undelete", "purchases", "--at", "yesterday")
 		p.fails(cli.ExitOK, "purchases/planted was stored after", "vault", "undelete", "purchases", "--at", at)
-		p.fails(cli.ExitOK, "no file of purchases had another version", "vault", "undelete", "purchases", "--at", at)
+		p.fails(cli.ExitOK, "no file of purchases had a different version", "vault", "undelete", "purchases", "--at", at)
 		for name, want := range map[string]string{"2026.json": "shoes", "deleted": "hers", "untouched": "hers"} {
 			p.prints(want, "vault", "get", "purchases/"+name)
 		}

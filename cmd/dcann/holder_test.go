@@ -211,7 +211,7 @@ func TestGrantsFollowTheirStrand(t *testing.T) {
 		p, _ := m.alice(v)
 		p.must("vault", "add", "returns", "--class", purchases)
 		both := m.approve(p)
-		p.fails(cli.ExitUsage, "also for strand returns", "strand", "move", "purchases", "--to", other.id, "--yes")
+		p.fails(cli.ExitUsage, "also covers strand returns", "strand", "move", "purchases", "--to", other.id, "--yes")
 		p.must("grant", "revoke", string(both.name[:holder.ShortName]))
 
 		g := m.approve(p, "--strand", "purchases")

@@ -56,7 +56,7 @@ func TestLinksOfAHolder(t *testing.T) {
 		m.office.fails(cli.ExitUsage, "once for each", desk(id, "--claim", "given_name=Eve")...)
 		m.office.fails(1, "identifier of a company", desk(string(bar.ID))...)
 		alice.fails(1, "and not about "+id, "link", "add", saved(m.office.must(desk(bobs)...)))
-		alice.fails(1, "none that fits", "grant", "approve", "--yes", request())
+		alice.fails(1, "none that matches", "grant", "approve", "--yes", request())
 		first := m.office.must(desk(id, "--claim", "birthdate=1990-12-31", "--days", "5")...)
 		alice.fails(cli.ExitUsage, "does not end in ~", "link", "add", saved(first[:len(first)-9]))
 		alice.must("link", "add", saved("\ufeff\""+first[:70]+"\r\n  "+first[70:]+"\"\r\n"))

@@ -105,7 +105,7 @@ func TestListsThatAreNone(t *testing.T) {
 		p.fails(cli.ExitUsage, "book.xlsx: it is a workbook", "resolve", p.saves("book.xlsx", "PK\x03\x04\x14\x00"))
 		p.fails(cli.ExitUsage, "lost.csv: no such file", "resolve", p.file("lost.csv"))
 		p.fails(cli.ExitUsage, "is the list itself", "resolve", empty, "--out", empty)
-		p.fails(cli.ExitUsage, "the rows of one list", "resolve", empty, empty, "-o", "csv")
+		p.fails(cli.ExitUsage, "works on a single list", "resolve", empty, empty, "-o", "csv")
 		p.fails(cli.ExitUsage, "expected text or json", "version", "-o", "csv")
 	})
 }

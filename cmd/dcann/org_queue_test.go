@@ -136,9 +136,9 @@ func TestDecisionsAreSignedOffline(t *testing.T) {
 		a.status(ids[3], "suspended")
 
 		a.expect(cli.ExitUsage, "is not signed", "submit", unsigned)
-		a.expect(cli.ExitUsage, "no accreditation key", "sign", "--key", a.file("org.pem"), unsigned)
+		a.expect(cli.ExitUsage, "not an accreditation key", "sign", "--key", a.file("org.pem"), unsigned)
 		text, _ := os.ReadFile(unsigned)
-		a.expect(cli.ExitUsage, "not a whole file", "sign", "--key", a.key, a.save("cut.json", string(text[:len(text)/2])))
+		a.expect(cli.ExitUsage, "not a complete file", "sign", "--key", a.key, a.save("cut.json", string(text[:len(text)/2])))
 		early := a.must("sign", "--key", a.key, "--send-in", "2h",
 			a.save("mailed.json", "\ufeff"+strings.ReplaceAll(string(text), "\n", "\r\n")))
 		a.expect(cli.ExitRefused, "refused +Stays .*too early", "submit", a.save("early.json", early))
@@ -280,8 +280,8 @@ func TestDesk(t *testing.T) {
 		open := func(id, verdict, note string) (string, url.Values) { return fillIn(t, link, id, verdict, note) }
 
 		page, form := open(firm, "approved", "seen")
-		browse(t, "http://"+address+"/", nil, 403, "whole link")
-		browse(t, "http://"+address+"/"+strings.Repeat("A", 26)+"/application?id="+firm, form, 403, "whole link")
+		browse(t, "http://"+address+"/", nil, 403, "full link")
+		browse(t, "http://"+address+"/"+strings.Repeat("A", 26)+"/application?id="+firm, form, 403, "full link")
 		browse(t, link, nil, 403, "loopback", "Host", "rebound.example")
 		browse(t, page, form, 403, "", "Sec-Fetch-Site", "same-site")
 		browse(t, page, form, 403, "", "Origin", "https://other.example")

@@ -185,7 +185,7 @@ func signsOffline(t *testing.T, h keyHolder) {
 		return h.file("saved")
 	}
 	h.fails(cli.ExitRefused, "format version 2", sign("safe", save(strings.Replace(string(text), `"v": 1`, `"v": 2`, 1)))...)
-	h.fails(cli.ExitUsage, "not the whole of one", sign("safe", save(string(text[:len(text)/2])))...)
+	h.fails(cli.ExitUsage, "not a prepared change, or is incomplete", sign("safe", save(string(text[:len(text)/2])))...)
 	forged := regexp.MustCompile(`("operation": "[^"]*\.)[\w-]{8}`).ReplaceAllString(string(text), "${1}AAAAAAAA")
 	h.fails(cli.ExitRefused, "unverifiable", sign("safe", save(forged))...)
 	h.fails(cli.ExitRefused, "it is too early", "submit", save(h.must(sign("safe", change, "--send-in", time.Hour.String())...)))

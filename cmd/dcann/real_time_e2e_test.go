@@ -143,7 +143,7 @@ func TestGateProviderCommands(t *testing.T) {
 		return nil
 	})
 	s.says(cli.ExitUsage, "a positive duration", "invite", "--valid", "0s")
-	code, _, _ := strings.Cut(s.says(cli.ExitOK, "good for one passport", "invite"), "\n")
+	code, _, _ := strings.Cut(s.says(cli.ExitOK, "valid for one passport", "invite"), "\n")
 	c := s.settle(code)
 	if err := c.put("large", strings.Repeat("x", 1025)); !errors.Is(err, vault.TooLarge) {
 		t.Errorf("a file above --max-file-bytes: %v", err)
@@ -159,7 +159,7 @@ func TestGateProviderCommands(t *testing.T) {
 	c.shopGets(name, grant.StrandGone)
 	s.says(cli.ExitOK, "unblocked", "unblock", alice)
 	c.shopGets(name, "")
-	s.says(cli.ExitRefused, "never had a place", "block", string(s.shop))
+	s.says(cli.ExitRefused, "never had a folder", "block", string(s.shop))
 
 	s.says(cli.ExitOK, "removed", "file", "remove", s.path+"/a.txt")
 	c.shopGets(name, vault.NotFound)

@@ -21,7 +21,7 @@ func walletHostCommands(*cli.Session) []*cobra.Command { return absent(walletHos
 // absent returns commands that say where they can be had, whatever their arguments are.
 func absent(names string) (commands []*cobra.Command) {
 	refuse := func(c *cobra.Command, _ []string) error {
-		return cli.Usagef("%s is not in the program for Windows, which has the commands of holders and companies: "+
+		return cli.Usagef("%s is not in the Windows build, which has only the commands for holders and companies: "+
 			"run it on Linux, in WSL or on macOS", c.CommandPath())
 	}
 	for name := range strings.FieldsSeq(names) {

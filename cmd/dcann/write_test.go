@@ -60,7 +60,7 @@ func TestAWriteWithItsKeyInAReadOnlyDirectory(t *testing.T) {
 		}
 
 		id, stderr := p.homeless(create...)
-		if !strings.Contains(stderr, "WARNING: what is signed cannot be kept") {
+		if !strings.Contains(stderr, "WARNING: the signed change cannot be saved") {
 			t.Errorf("without a wallet directory: %s: expected a warning", stderr)
 		}
 		p.must("passport", "show", id)
@@ -84,7 +84,7 @@ func TestAGrantedStrandWithoutHome(t *testing.T) {
 			t.Errorf("exit code %d, %s: expected a wallet directory that was asked for to be needed", code, stderr)
 		}
 		digest, stderr := p.homeless(add...)
-		if !strings.Contains(stderr, "WARNING: strand health is not kept") || !strings.Contains(stderr, "Note its digest, "+digest) {
+		if !strings.Contains(stderr, "WARNING: strand health was not saved") || !strings.Contains(stderr, "Note its digest, "+digest) {
 			t.Errorf("%s: expected a warning with the digest", stderr)
 		}
 		p.homeless("strand", "remove", "--key", p.file("alice"), "--strand="+digest, alice)

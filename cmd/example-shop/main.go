@@ -36,7 +36,7 @@ func run() error {
 	data := flag.String("data", "", "directory for a copy of the zone")
 	flag.Parse()
 	if *id == "" || *keyFile == "" || *site == "" || *source == "" || *rootFile == "" || *data == "" {
-		return errors.New("expected -id, -key, -url, -zone, -zone-root and -data: see -h")
+		return errors.New("-id, -key, -url, -zone, -zone-root and -data are required: see -h")
 	}
 	self, badID := registry.ParseID(*id)
 	key, badKey := wallet.ReadKey(*keyFile)

@@ -57,7 +57,7 @@ func (b *Board) check(test bool) error {
 		case !memberName.MatchString(name):
 			return invalid("member %.80q: expected a name of a-z, 0-9, . and -", name)
 		case owners[key] != "":
-			return invalid("member %s and %s have the same key: expected one for each", name, owners[key])
+			return invalid("members %s and %s have the same key: each needs its own", name, owners[key])
 		}
 		owners[key] = "member " + name
 	}

@@ -66,7 +66,7 @@ func ParseProposal(text []byte) (*Proposal, error) {
 	}
 	p := new(Proposal)
 	if err := json.Unmarshal(text, p, json.RejectUnknownMembers(true)); err != nil {
-		return nil, invalid("expected a proposal, as dcann zone propose writes it: %v", err)
+		return nil, invalid("the file is not a proposal from dcann zone propose: %v", err)
 	}
 	return p, nil
 }
@@ -130,7 +130,7 @@ func (p *Proposal) Check(base *federation.Zone, now time.Time) error {
 	}
 	for _, c := range p.Countries.Countries {
 		if c.Status.Since.After(now.Add(time.Hour)) { // no status could follow it
-			return invalid("the status of country %.8q begins at %s: expected no time in the future",
+			return invalid("the status of country %.8q begins at %s: it must not be in the future",
 				c.Code, c.Status.Since.Format(time.RFC3339))
 		}
 	}
@@ -210,7 +210,7 @@ func (p *Proposal) Sign(base *federation.Zone, key jws.Signer, now time.Time) (e
 	}
 	public := key.Public().Multikey()
 	if !p.isMember(base, public) {
-		return registry.Errorf(registry.Forbidden, "the key %s is that of no member of the board", public)
+		return registry.Errorf(registry.Forbidden, "the key %s belongs to no member of the board", public)
 	}
 	var s Signatures
 	d, _ := p.drafts(base)

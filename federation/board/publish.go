@@ -76,7 +76,8 @@ func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) er
 		case bytes.HasSuffix(old, f.Text[bytes.Index(f.Text, []byte(`"signed":`)):]): // the same, maybe by other members
 			signed[i].Text = old
 		default:
-			return registry.Errorf(registry.Conflict, "%s has another %s already, which followers may have: publish its proposal again",
+			return registry.Errorf(registry.Conflict, "%s has a different %s already, which followers may have fetched: "+
+				"publish its proposal again",
 				d, f.Name)
 		}
 	}
@@ -113,7 +114,7 @@ func vouch(base *federation.Zone, b *Board, targets []byte, version int64, onlin
 func signedFile[T metadata.Roles](name string, m *metadata.Metadata[T], key jws.Signer) (federation.File, error) {
 	signature, err := key.Sign(canonical(m))
 	if err == nil && !attach(m, key.Public().Multikey(), signature) {
-		err = errors.New("the online key has made a wrong signature")
+		err = errors.New("the online key produced an invalid signature")
 	}
 	return fileOf(name, m), err
 }

@@ -95,7 +95,7 @@ func (r route) tunnel(ctx context.Context, proxy *url.URL, target string) (net.C
 	case "https":
 		dial, port = (&tls.Dialer{NetDialer: outbound.NewDialer(), Config: r.config}).DialContext, "443"
 	default:
-		return nil, fmt.Errorf("its scheme is %s: expected http or https", proxy.Scheme)
+		return nil, fmt.Errorf("the proxy's scheme is %s: expected http or https", proxy.Scheme)
 	}
 	conn, err := dial(ctx, "tcp", net.JoinHostPort(proxy.Hostname(), cmp.Or(proxy.Port(), port)))
 	if err != nil {
@@ -127,7 +127,7 @@ func connect(conn net.Conn, user *url.Userinfo, target string) error {
 		return err
 	}
 	if res.StatusCode/100 != 2 {
-		return fmt.Errorf("it refuses CONNECT %s with status %d", target, res.StatusCode)
+		return fmt.Errorf("the proxy refuses CONNECT %s with status %d", target, res.StatusCode)
 	}
 	return nil
 }

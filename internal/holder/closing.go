@@ -79,7 +79,7 @@ func (cl *Closing) tolerate(gaps error, abandon bool) error {
 	if gaps != nil && !abandon {
 		return fact.ClosingGaps.Of(gaps)
 	} else if gaps != nil {
-		cl.device.say("WARNING: this is given up: %v", gaps)
+		cl.device.say("WARNING: continuing despite this error: %v", gaps)
 	}
 	return nil
 }
@@ -109,7 +109,7 @@ func (cl *Closing) places(ctx context.Context) (places []source, silent error) {
 			err = cl.grants.merge(ctx, providers[i])
 		}
 		if err != nil {
-			silent = errors.Join(silent, fmt.Errorf("%s may keep files of yours: %w", cl.parties.nameOf(ctx, providers[i]), err))
+			silent = errors.Join(silent, fmt.Errorf("%s may still have your files: %w", cl.parties.nameOf(ctx, providers[i]), err))
 		}
 		for _, p := range listed.Places {
 			places = append(places, cl.sourceOf(registry.Strand{ID: p.ID, Provider: providers[i], Path: p.Path}, places))
@@ -185,7 +185,8 @@ func (cl *Closing) delete(ctx context.Context, place source, saved *copyfile.Str
 			was, ok := copied[now.Name]
 			same := ok && (now.SHA256 == was.SHA256 || now.SHA256 == "" && now.Modified.Equal(was.Modified))
 			if !same && !slices.Contains(saved.Missing, now.Name) {
-				return registry.Errorf(registry.Unavailable, "%s/%s has changed since the copy, so its place stays", place.ID,
+				return registry.Errorf(registry.Unavailable, "%s/%s has changed since the copy, so its vault folder was not deleted",
+					place.ID,
 					now.Name)
 			}
 		}
@@ -198,7 +199,7 @@ func (cl *Closing) delete(ctx context.Context, place source, saved *copyfile.Str
 	if late, err := f.reopenIfWritten(ctx, size); err != nil {
 		return err
 	} else if late {
-		return registry.Errorf(registry.Unavailable, "%s has changed since the copy, so its place stays", place.ID)
+		return registry.Errorf(registry.Unavailable, "%s has changed since the copy, so its vault folder was not deleted", place.ID)
 	}
 	cl.device.say("deleted %s at %s", place.ID, f.vault)
 	return nil

@@ -73,7 +73,7 @@ func (cs *Consent) Deny(ctx context.Context, r *grant.Request) (Answer, error) {
 	given, _ := cs.grants.List(brief) // a no needs no vault
 	for _, g := range given {
 		if g.toRevoke() && sameQuestion(&g.grant.Content, question(r)) {
-			cs.device.say("WARNING: you have said yes to this request before: grant %s stays until you revoke it", g.Name)
+			cs.device.say("WARNING: you have approved this request before: grant %s stays until you revoke it", g.Name)
 		}
 	}
 	return Answer{Link: r.Denied()}, nil
@@ -223,7 +223,7 @@ func (cs *Consent) pickFor(ask grant.Ask, names []string) (picked, error) {
 		return cs.pick(names, ask.Permission)
 	}
 	if names != nil {
-		return picked{}, invalid("the request asks for links alone, so you cannot grant a strand")
+		return picked{}, invalid("the request asks only for links, so you cannot grant a strand")
 	}
 	d, err := cs.record.strand(LinksStrand)
 	return picked{provider: d.Strand.Provider, names: []string{LinksStrand}}, err
@@ -240,7 +240,7 @@ func (cs *Consent) pick(names []string, p grant.Permission) (out picked, err err
 	classes := strings.ReplaceAll(strings.Join(p.Class, ", "), dpv.PersonalDataPrefix, "")
 	if names == nil {
 		return out, fact.NoFittingStrand.Of(registry.Errorf(registry.NotFound,
-			"the request is for %s, and you have no strand with only such data", classes))
+			"the request is for %s, and you have no strand that holds only such data", classes))
 	}
 	out.names = unique(names)
 	for _, name := range out.names {
@@ -251,7 +251,7 @@ func (cs *Consent) pick(names []string, p grant.Permission) (out picked, err err
 		case !p.Covers(d.Strand.Class):
 			return out, invalid("strand %s has no class, or one beyond those of the grant: %s", name, classes)
 		case out.provider != "" && out.provider != d.Strand.Provider:
-			return out, invalid("the strands %s are in several vaults, and a grant is for one: choose among them",
+			return out, invalid("the strands %s are in several vaults, but a grant covers only one vault: choose among them",
 				strings.Join(out.names, ", "))
 		}
 		out.provider, out.paths = d.Strand.Provider, append(out.paths, d.Strand.Path)
@@ -269,7 +269,7 @@ func (cs *Consent) Publish(ctx context.Context, names []string, licence string, 
 			return nil, err
 		}
 		if d.Strand.Visibility != registry.Public {
-			return nil, fact.StrandNotPublic.Of(invalid("strand %s is not public, as an open grant demands", name), name)
+			return nil, fact.StrandNotPublic.Of(invalid("strand %s is not public, which an open grant requires", name), name)
 		}
 		p.Class = unique(append(p.Class, d.Strand.Class...))
 	}

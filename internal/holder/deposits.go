@@ -82,7 +82,7 @@ func (ds *deposits) unanswered(ctx context.Context, c *grant.Content) (list []*G
 			continue
 		}
 		if _, err := ds.grants.at(ctx, g.Provider); err != nil {
-			return nil, fmt.Errorf("%w. Your earlier yes, grant %s, may be in force", err, g.Name)
+			return nil, fmt.Errorf("%w. Grant %s, which you approved earlier, may be in force", err, g.Name)
 		}
 		switch known := ds.store.byName[g.Name]; {
 		case known != nil && known.toRevoke():
@@ -107,7 +107,7 @@ func (ds *deposits) withdraw(ctx context.Context, c *grant.Content) error {
 
 func (ds *deposits) revoke(ctx context.Context, earlier []*Grant) error {
 	for _, g := range ds.grants.describe(ctx, earlier) {
-		ds.device.say("your earlier yes got no answer from %s, so it is taken back", g.Vault)
+		ds.device.say("%s never confirmed the grant that you approved earlier, so that grant is withdrawn", g.Vault)
 		if _, err := ds.revocations.Revoke(ctx, g); err != nil {
 			return err
 		}
@@ -150,7 +150,7 @@ func (ds *deposits) give(ctx context.Context, g *Grant) (*Grant, error) {
 func (ds *deposits) send(ctx context.Context, g *Grant) error {
 	note := depositNote{walletfile.Version, g.Text, ds.device.Wallet.Now().UTC()}
 	if err := walletfile.Write(ds.path(string(g.Name)+".json"), note); err != nil {
-		ds.device.say("WARNING: grant %s is not noted on this machine: %v", g.Name, err)
+		ds.device.say("WARNING: grant %s was not saved on this machine: %v", g.Name, err)
 	}
 	return ds.grants.send(ctx, g)
 }

@@ -170,7 +170,7 @@ func (dev *Device) keptOperations(id registry.ID, cause error) (all []registry.A
 		all = append(all, registry.Accepted{Operation: op, Time: e.Time})
 	}
 	if all != nil {
-		dev.say("WARNING: going on with what was proved of %s before: %v", id, cause)
+		dev.say("WARNING: using the cached proof of %s: %v", id, cause)
 	}
 	return all
 }

@@ -113,7 +113,7 @@ func (ex *Exports) Export(ctx context.Context, path string) (*Copy, error) {
 	if e.gaps != nil {
 		return made, fmt.Errorf("the copy is not whole: %w", e.gaps)
 	} else if e.path != path {
-		return made, registry.Errorf(registry.Conflict, "%s is not replaced. If you no longer need it, delete it", path)
+		return made, registry.Errorf(registry.Conflict, "%s was not replaced. If you no longer need it, delete it", path)
 	}
 	return made, nil
 }
@@ -157,7 +157,7 @@ func (ex *Exports) write(ctx context.Context, e *export, sources []source) (*Cop
 	if last := note.Last; made.Whole || last == nil || !last.Whole || last.File == made.File {
 		note.V, note.Last = walletfile.Version, made
 		if err := walletfile.Write(copyNotePath(ex.device.Wallet.Dir), note); err != nil {
-			ex.device.say("WARNING: the wallet has not noted this copy: %v", err)
+			ex.device.say("WARNING: the wallet could not record this copy: %v", err)
 		}
 	}
 	return made, nil
@@ -251,7 +251,7 @@ func (ex *Exports) addGrants(ctx context.Context, e *export) error {
 		unreached = errors.Join(unreached, ex.receipts.fetch(ctx, provider, grants))
 	}
 	if unreached != nil {
-		e.gaps = errors.Join(e.gaps, fmt.Errorf("grants or receipts may be left out: %w", unreached))
+		e.gaps = errors.Join(e.gaps, fmt.Errorf("grants or receipts may be missing from the copy: %w", unreached))
 	}
 	for _, g := range grants {
 		if err := ex.store.loadReceipts(g); err != nil {

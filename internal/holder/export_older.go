@@ -29,7 +29,7 @@ func (ex *Exports) openOlder(path string) (*copyfile.Reader, error) {
 	} else if err == nil {
 		r.Close()
 	}
-	return nil, invalid("%s exists, and is no readable copy of your passport, so it is not written over: name another file", path)
+	return nil, invalid("%s exists and is not a readable copy of your passport, so it is not written over: name another file", path)
 }
 
 // commit gives the copy its name. An older copy stays if it has something that she is not known to have deleted. It also
@@ -56,10 +56,10 @@ func (ex *Exports) commit(ctx context.Context, e *export) error {
 	switch {
 	case err != nil:
 	case lack.Lost:
-		ex.device.say("WARNING: %s stays as it is, since it has %s, which the new copy lacks", e.path, lack.What)
+		ex.device.say("WARNING: %s was not replaced, since it has %s, which the new copy lacks", e.path, lack.What)
 		e.path = dated
 	case lack.What != "":
-		ex.device.say("WARNING: the older copy stays as %s, since it has %s, which the new copy lacks. "+
+		ex.device.say("WARNING: the older copy was kept as %s, since it has %s, which the new copy lacks. "+
 			"If you no longer need that, delete the older copy", dated, lack.What)
 	}
 	return err

@@ -73,7 +73,7 @@ func (gr *Grants) mergeFormer(ctx context.Context, asked []registry.ID) {
 		asked = append(asked, left[0])
 		brief, cancel := context.WithTimeout(ctx, formerPatience)
 		if err := gr.merge(brief, left[0]); vault.Temporary(err) {
-			gr.device.say("WARNING: of a vault that you have left, only what this wallet keeps is shown: %v", err)
+			gr.device.say("WARNING: showing only this wallet's saved data for a vault that you have left: %v", err)
 		}
 		cancel()
 	}
@@ -99,7 +99,7 @@ func find(all []*Grant, unreached error, words []string, counts func(*Grant) boo
 			return nil, cmp.Or(unreached,
 				fact.NoGrant.Of(registry.Errorf(registry.NotFound, "you have no grant %.80q", word)))
 		case len(named) > 1 && !company:
-			return nil, invalid("the names of %d grants begin with %s: type more of it", len(named), word)
+			return nil, invalid("the names of %d grants begin with %s: type more of the name", len(named), word)
 		case company:
 			incomplete = unreached
 		}

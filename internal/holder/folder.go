@@ -126,7 +126,7 @@ func (f folder) open(ctx context.Context, file vault.Item) (*http.Response, erro
 	answer, err := f.Get(ctx, f.path, file.Name)
 	if err == nil && file.SHA256 == "" && answer.ContentLength >= 0 && answer.ContentLength < file.Size {
 		answer.Body.Close()
-		return nil, grant.Errorf(vault.Damaged, "it has %d bytes: expected %d", answer.ContentLength, file.Size)
+		return nil, grant.Errorf(vault.Damaged, "the file has %d bytes: expected %d", answer.ContentLength, file.Size)
 	}
 	return answer, err
 }
@@ -186,7 +186,7 @@ func (f folder) store(ctx context.Context, name string, from *http.Response, u v
 	case unread != nil:
 		return "", unread
 	case errors.Is(err, vault.Damaged):
-		return "", grant.Errorf(vault.Unreachable, "the file has changed on its way to %s", f.vault)
+		return "", grant.Errorf(vault.Unreachable, "the file changed in transit to %s", f.vault)
 	case err != nil:
 		return "", err
 	}

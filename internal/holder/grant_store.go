@@ -157,7 +157,7 @@ func (st *grantStore) loadReceipts(g *Grant) error {
 // keep writes a grant to the wallet directory. The vault has it too, so a failure is only reported.
 func (st *grantStore) keep(g *Grant) {
 	if err := st.write(g); err != nil {
-		st.device.say("WARNING: grant %s and its receipts are not kept on this machine: %v", g.Name, err)
+		st.device.say("WARNING: grant %s and its receipts were not saved on this machine: %v", g.Name, err)
 	}
 }
 

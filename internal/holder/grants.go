@@ -137,7 +137,7 @@ func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 		g, known := byText[held.Grant]
 		if !known {
 			if g, err = gr.store.parse(held.Grant); err != nil || g.Provider != provider {
-				gr.device.say("WARNING: %s lists a grant that you have not given there: it is left out", provider)
+				gr.device.say("WARNING: %s lists a grant that you have not given there: it is ignored", provider)
 				continue
 			}
 			byText[g.Text] = g

@@ -69,7 +69,7 @@ func (gr *Grants) mergeLeft(ctx context.Context, providers []registry.ID) {
 	for _, provider := range providers {
 		brief, cancel := context.WithTimeout(ctx, formerPatience)
 		if err := gr.merge(brief, provider); err != nil {
-			gr.device.say("WARNING: the old grants at %s have not ended yet, but have no strand there: %v",
+			gr.device.say("WARNING: the old grants at %s have not ended yet, but no longer give access to any strand there: %v",
 				gr.parties.nameOf(ctx, provider), err)
 		}
 		cancel()

@@ -42,7 +42,7 @@ func (dev *Device) Init(ctx context.Context, keep func(sheet.Sheet) error) error
 		if d.Record.Rotation[0] == strongest {
 			return nil, errDone
 		}
-		dev.say("an interrupted attempt has made the passport: it gets a new recovery key, so destroy any earlier sheet")
+		dev.say("an interrupted attempt already created the passport: it gets a new recovery key, so destroy any earlier sheet")
 		d.Record.Rotation = []jws.Multikey{strongest, own.rotation.Public().Multikey()}
 		return d, nil
 	})
@@ -77,7 +77,7 @@ func (dev *Device) create(ctx context.Context, country registry.Country, stronge
 	}, func(id registry.ID) error {
 		// Another Init may have been faster. Its sheet must stay that of this wallet.
 		if o, err := ReadOwner(dev.Wallet.Dir); err != nil || o.Passport != "" || o.NewKeys != dev.Owner.NewKeys {
-			return invalid("another process is making a passport in %s", dev.Wallet.Dir)
+			return invalid("another process is creating a passport in %s", dev.Wallet.Dir)
 		}
 		dev.Owner.Passport = id
 		return dev.Owner.Write(dev.Wallet.Dir)

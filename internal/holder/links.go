@@ -92,7 +92,7 @@ func (ls *Links) List(ctx context.Context) (list []*Link, err error) {
 		}
 		a, err := grant.ParseAttestation(strings.TrimSpace(string(text)))
 		if err != nil {
-			ls.device.say("WARNING: %s/%s is no link that this release can read: %v", LinksStrand, f.Name, err)
+			ls.device.say("WARNING: %s/%s is not a link that this release can read: %v", LinksStrand, f.Name, err)
 			continue
 		}
 		l := ls.judge(ctx, a)
@@ -128,8 +128,8 @@ func (ls *Links) linksStrand(ctx context.Context, at LinkPlace) error {
 		_, err = ls.vaults.Add(ctx, registry.Strand{ID: LinksStrand, Provider: at.Provider, Visibility: registry.Granted},
 			at.Invitation)
 	case len(d.Strand.Class) > 0:
-		err = fact.LinksHaveClass.Of(invalid("your strand %s has a class, so a grant could give away all that is in it: "+
-			"take its classes off", LinksStrand), LinksStrand)
+		err = fact.LinksHaveClass.Of(invalid("your strand %s has a class, so a grant could expose everything in it: "+
+			"remove its classes", LinksStrand), LinksStrand)
 	case at.Provider != "" && at.Provider != d.Strand.Provider:
 		err = fact.LinksElsewhere.Of(invalid("your links are at another vault"), LinksStrand)
 	}
@@ -152,7 +152,7 @@ func (ls *Links) Add(ctx context.Context, a *grant.Attestation, at LinkPlace) (*
 	for _, k := range kept {
 		if k.Name == l.Name && k.refusal == nil && (k.Iat > l.Iat || k.Iat == l.Iat && len(k.Claims) > len(l.Claims)) {
 			return nil, fact.LinkSuperseded.Of(
-				registry.Errorf(registry.Conflict, "you have a newer or fuller %s link of %s", l.Kind, l.By), l.Name)
+				registry.Errorf(registry.Conflict, "you have a newer or more complete %s link from %s", l.Kind, l.By), l.Name)
 		}
 	}
 	s, path, err := ls.vaults.Place(ctx, LinksStrand)
@@ -196,14 +196,14 @@ func (ls *Links) Get(ctx context.Context, id registry.ID, kind grant.LinkKind, a
 		return nil, err
 	}
 	waiting, cancel := context.WithTimeoutCause(ctx, wait,
-		registry.Errorf(registry.Unavailable, "nobody has logged in within %s", wait))
+		registry.Errorf(registry.Unavailable, "the login timed out after %s", wait))
 	defer cancel()
 	a, err := attestor.LogIn(waiting, by, kind, func(url string) { open(p.Record.Name, url) })
 	if err != nil {
 		return nil, err
 	}
 	if a.Iss != id || a.Kind != kind {
-		return nil, registry.Errorf(registry.Forbidden, "%s gave a %s link of %s, which was not asked for",
+		return nil, registry.Errorf(registry.Forbidden, "%s gave a %s link from %s, which was not asked for",
 			p.Record.Name, a.Kind, a.Iss)
 	}
 	return ls.Add(ctx, a, at)

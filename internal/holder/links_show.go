@@ -75,7 +75,7 @@ func (showing Showing) choose(kept []*Link, want grant.LinkAsk) (*Link, error) {
 		why += fmt.Sprintf(". The link of %s does not fit: %v", l.By, unfit)
 	}
 	return nil, fact.NoFittingLink.Of(registry.Errorf(registry.NotFound,
-		"the request asks for a link of the kind %s, and you have none that fits%s", want.Kind, why))
+		"the request asks for a link of the kind %s, and you have none that matches%s", want.Kind, why))
 }
 
 func (ls *Links) agreedClaims(l *Link, want grant.LinkAsk, showing Showing) (claims []string, err error) {
@@ -112,7 +112,7 @@ func (ls *Links) presentLinks(ctx context.Context, old *Grant) (texts []string, 
 		l, why := presentLink(kept, shown)
 		if l == nil {
 			return nil, fact.LinkLapsed.Of(registry.Errorf(registry.Conflict,
-				"grant %s to %s can have no successor: the %s link that it shows %s", old.Name, old.Company, shown.Kind, why),
+				"grant %s to %s cannot be reissued: the %s link that it shows %s", old.Name, old.Company, shown.Kind, why),
 				old.Name)
 		}
 		texts = append(texts, l.attestation.Show(slices.Collect(maps.Keys(shown.Claims))...))

@@ -158,7 +158,7 @@ func (ms *Moves) plan(ctx context.Context, name string, o MoveOptions) (*move, e
 		m.room, err = m.source.room(ctx)
 	}
 	if err == nil && from.Provider != to.Provider && keepsNoDeleted(m.source.Session) {
-		ms.device.say("WARNING: %s keeps no deleted files: the old place of %s cannot be brought back", m.source.vault, name)
+		ms.device.say("WARNING: %s keeps no deleted files: the old folder of %s cannot be brought back", m.source.vault, name)
 	}
 	return m, err
 }
@@ -211,7 +211,8 @@ func (ms *Moves) begin(ctx context.Context, m *move, invitation string) (err err
 	if m.target.keepsMoves() {
 		ask.From, ask.Room = endOf(m.from), m.room
 	} else {
-		ms.device.say("%s runs an earlier gate: it checks no room in advance, and gives the files new times", m.target.vault)
+		ms.device.say("%s runs an older gate: it does not check free space in advance, and resets the files' timestamps",
+			m.target.vault)
 	}
 	place, err := m.target.Move(ctx, m.to.ID, ask)
 	if err != nil {
@@ -240,7 +241,8 @@ func (ms *Moves) onlyCopies(ctx context.Context, m *move) (bool, error) {
 }
 
 // errElsewhere says that the passport has changed during a move.
-var errElsewhere = registry.Errorf(registry.Conflict, "another device has moved the strand meanwhile: repeat this to go on")
+var errElsewhere = registry.Errorf(registry.Conflict, "another device has moved the strand meanwhile: "+
+	"run the command again to continue")
 
 // stillAt checks that the passport's newest record has the strand at this place.
 func (rec *record) stillAt(ctx context.Context, s registry.Strand) error {
@@ -271,7 +273,7 @@ func (ms *Moves) suspend(ctx context.Context, moves []*move, cause error) error 
 			continue
 		}
 		if m.frozen && m.announce(ctx, false) != nil {
-			ms.device.say("WARNING: %s takes no writes until you finish or cancel its move", m.from.ID)
+			ms.device.say("WARNING: %s is read-only until you finish or cancel its move", m.from.ID)
 		}
 		ms.device.say("%v", Unfinished{Strand: m.to.ID, Stage: Copying, Other: m.to.Provider, Vault: m.target.vault}.Problem())
 	}

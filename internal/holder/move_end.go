@@ -62,23 +62,24 @@ func (m *move) drain(ctx context.Context, o MoveOptions) (kept bool, _ error) {
 		}
 		switch names := strings.Join(m.damaged, ", "); {
 		case names != "" && !o.Abandon:
-			return false, fact.MoveDamaged.Of(registry.Errorf(registry.Conflict, "%s has the other files of %s now, but these are "+
-				"damaged at %s: %s. The old place stays: ask its provider to restore them, and repeat this",
+			return false, fact.MoveDamaged.Of(registry.Errorf(registry.Conflict, "%s has the other files of %s now, "+
+				"but these are damaged at %s: %s. The old folder was kept: ask its provider to restore them, "+
+				"and run the command again",
 				m.target.vault, m.to.ID, m.source.vault, names))
 		case names != "":
-			m.device.say("WARNING: these damaged files of %s are given up: %s", m.to.ID, names)
+			m.device.say("WARNING: these damaged files of %s are abandoned: %s", m.to.ID, names)
 		}
 		switch names := strings.Join(m.withheld, ", "); {
 		case names != "" && !o.KeepDeleted:
 			return false, fact.MoveWithheld.Of(registry.Errorf(registry.Conflict,
-				"%s no longer has these files of %s, so the old place at %s stays: %s",
+				"%s no longer has these files of %s, so the old folder at %s was kept: %s",
 				m.target.vault, m.to.ID, m.source.vault, names))
 		case names != "":
 			m.device.say("these files of %s are not copied again: %s", m.to.ID, names)
 		}
 		if keepsNoDeleted(m.source.Session) && !o.Final {
 			m.device.say("WARNING: %v", fact.MoveFinal.Of(fmt.Errorf(
-				"the old place of %s stays at %s, since its deletion cannot be undone", m.to.ID, m.source.vault),
+				"the old folder of %s was kept at %s, since its deletion cannot be undone", m.to.ID, m.source.vault),
 				m.to.ID, m.to.Provider))
 			return true, nil
 		}
@@ -161,7 +162,7 @@ func (ms *Moves) cancel(ctx context.Context, s registry.Strand, u Unfinished, o 
 	switch {
 	case err != nil:
 	case u.unreached != nil && o.Abandon:
-		ms.device.say("WARNING: the files of %s at %s stay as they are: %v", s.ID, u.Vault, u.unreached)
+		ms.device.say("WARNING: the files of %s at %s were left unchanged: %v", s.ID, u.Vault, u.unreached)
 	case u.unreached != nil:
 		err = fact.OtherEndSilent.Of(fmt.Errorf("%s takes writes, but its files at %s are not deleted: %w",
 			s.ID, u.Vault, u.unreached))

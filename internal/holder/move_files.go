@@ -58,8 +58,8 @@ func (c *copier) errRestless() error {
 }
 
 func (c *copier) errNotKept() error {
-	return registry.Errorf(registry.Conflict, "%s does not keep this file as it was sent. It may take names that differ only "+
-		"in case for the same: rename the file, or choose another vault", c.target.vault)
+	return registry.Errorf(registry.Conflict, "%s does not keep this file as it was sent. It may ignore case in file names: "+
+		"rename the file, or choose another vault", c.target.vault)
 }
 
 // list lists both places, and returns the source's files.
@@ -134,7 +134,7 @@ func (c *copier) before(ctx context.Context, f vault.Item) (changed bool, _ erro
 	case there == unreadable, !c.lossy && (c.onlyCopies || there == c.copied[f.Name].SHA256 || c.sent[f.Name] != ""):
 	case c.have[conflictName(f.Name, there)] == nil:
 		other := conflictName(f.Name, there)
-		c.device.say("WARNING: %s has another %s/%s: it becomes %s", c.target.vault, c.target.strand, f.Name, other)
+		c.device.say("WARNING: %s has a different %s/%s: it is saved as %s", c.target.vault, c.target.strand, f.Name, other)
 		if _, err := c.transfer(ctx, c.target, *c.have[f.Name], other); err != nil {
 			return false, err
 		}
@@ -167,7 +167,7 @@ func (c *copier) after(ctx context.Context, f vault.Item) (changed bool, _ error
 	if there, err = c.there(ctx, other); err != nil || there == want {
 		return false, err
 	}
-	c.device.say("WARNING: %s/%s has changed at both vaults: the version of %s becomes %s", c.source.strand, f.Name,
+	c.device.say("WARNING: %s/%s has changed at both vaults: the version from %s is saved as %s", c.source.strand, f.Name,
 		c.source.vault, other)
 	return true, c.copy(ctx, f, other)
 }

@@ -31,9 +31,8 @@ func (ms *Moves) grantsToMove(ctx context.Context, moves []*move) (keep []*Grant
 			}
 			for _, d := range ms.record.strands() {
 				if g.names(d.Strand) && !slices.ContainsFunc(moves, func(m *move) bool { return m.from.ID == d.Strand.ID }) {
-					return nil, invalid("grant %s to %s is also for strand %s, and a grant has one vault: "+
-						"move both with one command, "+
-						"or revoke it", g.Name, g.Company, d.Strand.ID)
+					return nil, invalid("grant %s to %s also covers strand %s, and a grant cannot span vaults: "+
+						"move both with one command, or revoke it", g.Name, g.Company, d.Strand.ID)
 				}
 			}
 			_ = ms.grants.CheckCompanies(ctx, []*Grant{g})          // the new gate does so too, and has the last word
@@ -49,7 +48,7 @@ func (ms *Moves) grantsToMove(ctx context.Context, moves []*move) (keep []*Grant
 				continue
 			}
 			if err := ms.gates.requireFeatures(ctx, moves[0].to.Provider, g.grant.Permission); err != nil {
-				return nil, fmt.Errorf("grant %s to %s cannot go on at the new vault, so revoke it or stay: %w",
+				return nil, fmt.Errorf("grant %s to %s cannot be transferred to the new vault, so revoke it or do not move: %w",
 					g.Name, g.Company, err)
 			}
 			keep = append(keep, g)

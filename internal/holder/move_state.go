@@ -43,7 +43,7 @@ func (u Unfinished) Problem() error {
 	switch u.Stage {
 	case Leaving:
 		if u.inferred {
-			return fact.MoveLeft.Of(registry.Errorf(registry.Conflict, "%s still has an old place of %s", u.Vault, u.Strand),
+			return fact.MoveLeft.Of(registry.Errorf(registry.Conflict, "%s still has an old folder of %s", u.Vault, u.Strand),
 				u.Strand, u.provider)
 		}
 		return fact.MoveUnfinished.Of(registry.Errorf(registry.Conflict, "the move of %s away from %s is not finished",
@@ -161,8 +161,8 @@ func (ms *Moves) cancellable(ctx context.Context, s registry.Strand, at registry
 		case u.Stage != Leaving && (at == "" || at == u.Other):
 			open = append(open, u)
 		case u.Stage == Leaving && (at == "" && (u.unreached == nil || !u.inferred) || at == u.Other || at == s.Provider):
-			swapped = fact.MoveUnfinished.Of(registry.Errorf(registry.Conflict, "your passport has the new place of %s already, "+
-				"so the move cannot be cancelled: finish it, and then move back", s.ID), s.ID, s.Provider)
+			swapped = fact.MoveUnfinished.Of(registry.Errorf(registry.Conflict, "your passport already points to the new "+
+				"location of %s, so the move cannot be cancelled: finish it, and then move back", s.ID), s.ID, s.Provider)
 		}
 	}
 	if open != nil || swapped != nil || at == "" || at == s.Provider {

@@ -80,7 +80,7 @@ func (dev *Device) readKeys(n KeyNames) (k keys, err error) {
 		if *key, err = dev.ReadKey(file); errors.Is(err, keyfile.ErrPassphrase) || errors.Is(err, keyfile.ErrSealed) {
 			return k, invalid("%v", err)
 		} else if err != nil {
-			return k, fact.KeyUnreadable.Of(invalid("%v: put back a copy", err))
+			return k, fact.KeyUnreadable.Of(invalid("%v: restore the file from a backup", err))
 		}
 	}
 	return k, nil

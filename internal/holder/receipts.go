@@ -108,7 +108,7 @@ func (rc *Receipts) fetch(ctx context.Context, provider registry.ID, grants []*G
 		r, err := grant.ParseReceipt(line.Receipt)
 		if err != nil {
 			faults = errors.Join(faults,
-				registry.Errorf(registry.Unverifiable, "%s has sent something that is no receipt: %v", provider, err))
+				registry.Errorf(registry.Unverifiable, "%s sent an invalid receipt: %v", provider, err))
 			continue
 		}
 		if g := byName[r.Grant]; g != nil {
@@ -136,7 +136,7 @@ func (rc *Receipts) add(g *Grant, r *grant.Receipt) (added bool, err error) {
 		return false, nil
 	}
 	if err = r.VerifyAt(rc.parties.proved[g.Provider].Keyring); err == nil && r.Iss != g.Provider {
-		err = fmt.Errorf("it is one of %s", r.Iss)
+		err = fmt.Errorf("the receipt was issued by %s", r.Iss)
 	}
 	if err != nil {
 		g.void = append(g.void, r.Name)

@@ -92,7 +92,7 @@ func (rec *record) closed() error {
 	if rec.status != registry.Deactivated && rec.status != registry.Erased {
 		return nil
 	}
-	return fact.PassportClosed.Of(grant.Errorf(grant.PassportInactive, "your passport is closed, so no vault lets it in"))
+	return fact.PassportClosed.Of(grant.Errorf(grant.PassportInactive, "your passport is closed, so no vault accepts it"))
 }
 
 func mayLack(cause error) error {
@@ -113,7 +113,7 @@ func (rec *record) findStrands(ctx context.Context) error {
 		}
 		if rec.known = append(rec.known, d); d.Strand.Visibility == registry.Granted {
 			if err := rec.device.Wallet.Dir.KeepStrand(rec.device.Owner.Passport, d); err != nil {
-				rec.device.say("WARNING: strand %s is not kept on this machine: %v", d.Strand.ID, err)
+				rec.device.say("WARNING: strand %s was not saved on this machine: %v", d.Strand.ID, err)
 			}
 		}
 	}

@@ -65,7 +65,7 @@ type Recovery struct {
 // Recovery.Review next: it signs in at each vault, which makes the vault forget the removed keys.
 func (dev *Device) Recover(ctx context.Context, r Claim) (*Passport, Recovered, error) {
 	if dev.Owner.Passport != "" && dev.Owner.Passport != r.Passport {
-		return nil, Recovered{}, fact.DirectoryTaken.Of(invalid("the wallet directory %s is that of another passport, %s",
+		return nil, Recovered{}, fact.DirectoryTaken.Of(invalid("the wallet directory %s belongs to another passport, %s",
 			dev.Wallet.Dir, dev.Owner.Passport))
 	}
 	dev.Owner.Passport = r.Passport
@@ -141,7 +141,7 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 	rank := d.Record.Rank(key.Public().Multikey())
 	if rank == len(d.Record.Rotation) {
 		return nil, fact.SheetOutdated.Of(registry.Errorf(registry.Forbidden,
-			"this key was taken out of the passport, and that is not undone: use a newer sheet"), r.Passport)
+			"this key was removed from the passport, and the removal is not being undone: use a newer sheet"), r.Passport)
 	}
 	if !r.KeepKeys {
 		d.Record.Rotation = d.Record.Rotation[:rank+1]

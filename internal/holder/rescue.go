@@ -215,7 +215,8 @@ func (rs *Rescues) swap(ctx context.Context, from *copyfile.Reader, all []rescue
 		if r.target.keepsMoves() {
 			ask.From, ask.Room = endOf(r.from), r.room
 		} else {
-			rs.device.say("%s runs an earlier gate: it checks no room in advance, and gives the files new times", r.target.vault)
+			rs.device.say("%s runs an older gate: it does not check free space in advance, and resets the files' timestamps",
+				r.target.vault)
 		}
 		place, err := r.target.Move(ctx, r.to.ID, ask)
 		if err != nil {

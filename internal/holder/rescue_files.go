@@ -68,7 +68,7 @@ func (r rescue) lacking(ctx context.Context, f copyfile.File) (as string, _ erro
 			return as, nil
 		}
 	}
-	return "", registry.Errorf(registry.Conflict, "%s has other files with its name and with %s", r.target.vault,
+	return "", registry.Errorf(registry.Conflict, "%s already has different files under this file's name and under %s", r.target.vault,
 		conflictName(f.Name, f.SHA256))
 }
 
@@ -88,7 +88,7 @@ func (r rescue) store(ctx context.Context, from *copyfile.Reader, f copyfile.Fil
 		return err
 	}
 	if r.sent[as] = f.SHA256; as != f.Name {
-		r.device.say("WARNING: %s has another %s/%s: the copy's becomes %s", r.target.vault, r.to.ID, f.Name, as)
+		r.device.say("WARNING: %s has a different %s/%s: the file from the copy is saved as %s", r.target.vault, r.to.ID, f.Name, as)
 	}
 	r.device.say("copied %s/%s", r.to.ID, as)
 	return nil

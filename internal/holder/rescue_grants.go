@@ -46,7 +46,7 @@ func (rs *Rescues) take(ctx context.Context, g *Grant, receipts []string) (void 
 	for _, text := range receipts {
 		r, err := grant.ParseReceipt(text)
 		if err == nil && r.Grant != g.Name {
-			err = errors.New("it has a receipt of another grant")
+			err = errors.New("the entry has a receipt for another grant")
 		} else if err == nil {
 			_, err = rs.receipts.add(g, r)
 		}
@@ -70,7 +70,7 @@ func (rs *Rescues) choose(ctx context.Context, old []*Grant, moves []*move, o Re
 		case carried(g):
 			yes = true
 		case yes && why != "":
-			return nil, registry.Errorf(registry.Conflict, "grant %s to %s cannot go along: %s", g.Name, g.Company, why)
+			return nil, registry.Errorf(registry.Conflict, "grant %s to %s cannot be transferred: %s", g.Name, g.Company, why)
 		case why == "" && o.Ask && len(o.Grants) == 0:
 			yes, err = rs.device.Confirm(g.Lines(),
 				"You may have revoked this grant after the copy. Does it go on at the new vault?")
@@ -151,7 +151,7 @@ func (rs *Rescues) endOld(ctx context.Context, moves []*move, successors []*Gran
 	}
 	for _, m := range moves {
 		if rs.grants.listed[m.from.Provider] {
-			rs.device.say("WARNING: %v", fact.MoveLeft.Of(fmt.Errorf("%s answers, and may have newer files of %s",
+			rs.device.say("WARNING: %v", fact.MoveLeft.Of(fmt.Errorf("%s is reachable, and may have newer files of %s",
 				rs.parties.nameOf(ctx, m.from.Provider), m.to.ID), m.to.ID, m.to.Provider))
 		}
 	}

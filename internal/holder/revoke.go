@@ -77,7 +77,7 @@ func (rv *Revocations) successors(ctx context.Context, g *Grant) ([]*Grant, erro
 	if err == nil && end != nil && end.Event == grant.EventReplaced && !found() {
 		if err = rv.grants.merge(ctx, end.Provider); !found() {
 			err = fmt.Errorf("grant %s has a successor, %s at %s, which is NOT revoked: %w", g.Name, end.Successor, end.Provider,
-				cmp.Or(err, fact.NoGrant.Of(registry.Errorf(registry.NotFound, "that vault does not list it"))))
+				cmp.Or(err, fact.NoGrant.Of(registry.Errorf(registry.NotFound, "that vault does not list the grant"))))
 		}
 	}
 	return rv.grants.describe(ctx, slices.Clone(rv.store.successors[g.Name])), err
@@ -92,8 +92,8 @@ func (rv *Revocations) revokeOne(ctx context.Context, g *Grant) error {
 		err = rv.endAtGate(ctx, g, func(s *vault.Session) (*grant.Receipt, error) { return s.Revoke(ctx, g.Name) })
 	}
 	if vault.Temporary(err) && rv.grants.former.behind(g) {
-		rv.device.say("WARNING: %s does not answer, so there is no receipt of the end of grant %s. It has no strand there, and "+
-			"this wallet keeps trying to end it", g.Vault, g.Name)
+		rv.device.say("WARNING: %s does not answer, so there is no receipt for revoking grant %s. The grant has no strand there, "+
+			"and this wallet keeps trying to revoke it", g.Vault, g.Name)
 		g.dropped, g.Status = true, lifecycle.Dropped
 		return rv.store.write(g)
 	}

@@ -78,14 +78,14 @@ func (cs *Consent) propose(r *grant.Request, covering *Grant) (names []string, s
 		return namesAt(kept, fullest(kept)), since
 	}
 	if cs.asksEarlier(last, r.Ask) {
-		cs.device.say("they ask for earlier months than at your last yes, so you are asked again")
+		cs.device.say("the company asks for earlier months than you last approved, so you are asked again")
 	}
 	at, added := last.Provider, cs.added(last, r.Ask)
 	if added != nil {
 		if namesAt(added, at) == nil { // a grant is for one vault
 			at = fullest(added)
 		}
-		cs.device.say("you have added %s since your last yes, so you are asked again", strings.Join(namesAt(added, at), ", "))
+		cs.device.say("you have added %s since your last approval, so you are asked again", strings.Join(namesAt(added, at), ", "))
 	}
 	return namesAt(kept, at), since
 }

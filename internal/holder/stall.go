@@ -21,7 +21,7 @@ type stallGuard struct {
 
 func (g stallGuard) RoundTrip(r *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(r.Context())
-	stalled := func() { cancel(fmt.Errorf("no byte has passed for %v (%s)", g.limit, g.setting)) }
+	stalled := func() { cancel(fmt.Errorf("no data was transferred for %v (%s)", g.limit, g.setting)) }
 	sending := time.AfterFunc(g.limit, stalled)
 	if r = r.WithContext(ctx); r.Body != nil && r.Body != http.NoBody {
 		r.Body = upload{r.Body, sending, g.limit}
@@ -64,7 +64,7 @@ func (d download) Read(p []byte) (int, error) {
 	defer d.timer.Stop()
 	n, err := d.body.Read(p)
 	if err != nil && err != io.EOF {
-		err = grant.Errorf(vault.Unreachable, "the answer of the vault at %s broke off: %v", d.host, err)
+		err = grant.Errorf(vault.Unreachable, "the response from the vault at %s was cut off: %v", d.host, err)
 	}
 	return n, err
 }

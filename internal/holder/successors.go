@@ -63,7 +63,8 @@ func (su *Successors) firstLife(g *Grant) registry.Days {
 }
 
 // errOvertaken says that a grant gets no successor, because she has ended it or its successor on another device.
-var errOvertaken = registry.Errorf(registry.Conflict, "it was revoked or renewed elsewhere in the meantime, and that holds")
+var errOvertaken = registry.Errorf(registry.Conflict, "the grant was revoked or renewed elsewhere in the meantime, "+
+	"and that change stays in effect")
 
 // succeed gives a grant a successor with the same end, for these paths at a provider.
 func (su *Successors) succeed(ctx context.Context, old *Grant, provider registry.ID, paths []string) (*Grant, error) {
@@ -100,7 +101,7 @@ func (su *Successors) moved(ctx context.Context, old *Grant, provider registry.I
 	c, left := old.grant.Successor(s.Gate.Now()), false
 	c.Aud, c.Paths = provider, paths
 	if c.Exp, left = lifecycle.Expiry(&old.grant.Content, c.Iat, 0); !left {
-		return c, grant.Errorf(grant.Expired, "grant %s to %s gets no successor: it has expired", old.Name, old.Company)
+		return c, grant.Errorf(grant.Expired, "grant %s to %s was not reissued: it has expired", old.Name, old.Company)
 	}
 	c.Links, err = su.links.presentLinks(ctx, old)
 	return c, err
@@ -149,7 +150,7 @@ func (su *Successors) replace(ctx context.Context, old *Grant, want grant.Conten
 		return g, err
 	}
 	if step == lifecycle.Stop {
-		return nil, fmt.Errorf("grant %s to %s gets no successor: %w", old.Name, old.Company, errOvertaken)
+		return nil, fmt.Errorf("grant %s to %s was not reissued: %w", old.Name, old.Company, errOvertaken)
 	}
 	su.device.say("grant %s to %s has a successor, %s", old.Name, old.Company, g.Name)
 	return g, nil

@@ -32,8 +32,8 @@ func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel Selection,
 	// A copy counts as stored at its move, and the old vault does not list the files of a deleted place.
 	moved := !inUse && len(tr.placesLeft(ctx, s)) > 0
 	if moved {
-		tr.device.say("WARNING: %s may have moved since that time, and a copy has the time of its move. So each file that has "+
-			"no version of that time gets its oldest version, even if it is new since then", s.ID)
+		tr.device.say("WARNING: %s may have moved since that time, and moved files carry the time of the move. "+
+			"So each file that has no version from that time gets its oldest version, even if it was created later", s.ID)
 	}
 	var chosen []Deleted
 	names := slices.AppendSeq(slices.Collect(maps.Keys(live)), maps.Keys(versions))
@@ -53,7 +53,8 @@ func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel Selection,
 			}
 		case moved:
 		case present:
-			tr.device.say("WARNING: %s/%s was stored after that time and has no version of that time: it stays", s.ID, name)
+			tr.device.say("WARNING: %s/%s was stored after that time and has no version from that time: it was left unchanged",
+				s.ID, name)
 		default:
 			tr.device.say("WARNING: %s/%s was stored and deleted after that time: it stays deleted", s.ID, name)
 		}

@@ -33,7 +33,7 @@ func (tr *Trash) leftBehind(ctx context.Context, s registry.Strand, asked []regi
 		}
 		all, err := tr.at(ctx, end.Provider)
 		if err != nil {
-			tr.device.say("WARNING: a vault that %s has moved from may keep deleted files of it: %v", s.ID, err)
+			tr.device.say("WARNING: a previous vault of %s may still have its deleted files: %v", s.ID, err)
 		}
 		list = append(list, slices.DeleteFunc(all, func(d Deleted) bool { return d.Path != end.Path || d.Name == "" })...)
 	}
@@ -76,8 +76,8 @@ func (tr *Trash) fetch(ctx context.Context, s registry.Strand, here folder, end 
 			final := !here.Gate.Has(vault.FeatureDeleted) // an earlier gate does not say whether it has an upstream
 			_, err = here.store(ctx, d.Name, answer, vault.Upload{Modified: timeOf(answer), New: final})
 			if errors.Is(err, vault.Precondition) {
-				return registry.Errorf(registry.Conflict, "%s does not promise to keep the present file if it is replaced: "+
-					"delete that first, after you have saved a copy", here.vault)
+				return registry.Errorf(registry.Conflict, "%s may not keep the current file if it is replaced: "+
+					"save a copy of it, then delete it first", here.vault)
 			}
 			return err
 		})

@@ -74,7 +74,8 @@ func (vs *Vaults) Place(ctx context.Context, name string) (s *vault.Session, pat
 func (vs *Vaults) Add(ctx context.Context, want registry.Strand, invitation string) (Strand, error) {
 	if want.Provider == "" {
 		if len(vs.record.providers()) != 1 {
-			return Strand{}, fact.ProviderNeeded.Of(invalid("a new strand needs a vault, and your strands have none or several"))
+			return Strand{}, fact.ProviderNeeded.Of(invalid("a new strand needs a vault, " +
+				"and there is no default because your strands use none or several"))
 		}
 		want.Provider = vs.record.providers()[0]
 	}
@@ -135,7 +136,7 @@ func (vs *Vaults) Edit(ctx context.Context, name string, edit func(*registry.Str
 	grants, err := vs.grants.at(ctx, d.Strand.Provider)
 	for _, g := range grants {
 		if g.names(d.Strand) && (g.Status == string(grant.ClassChanged) || g.Status == string(grant.StrandGone)) {
-			vs.device.say("WARNING: grant %s to %s does not cover the strand as it is now, so it allows nothing with it", g.Name,
+			vs.device.say("WARNING: grant %s to %s does not cover the strand as it is now, so it gives no access to it", g.Name,
 				g.Company)
 		}
 	}
@@ -165,8 +166,8 @@ func (vs *Vaults) setStrands(ctx context.Context, want ...registry.Strand) ([]St
 }
 
 func changedMeanwhile(strand string) error {
-	return registry.Errorf(registry.Conflict, "another device has changed strand %s in the meantime, and that holds: "+
-		"look at the strand, and try again", strand)
+	return registry.Errorf(registry.Conflict, "another device has changed strand %s in the meantime: check the strand and try again",
+		strand)
 }
 
 // update puts the strands that decide returns into the passport with one operation, each in the place of the one with its

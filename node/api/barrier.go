@@ -31,7 +31,8 @@ func takeFreshness(q url.Values) (freshness, error) {
 		text := q.Get(wire.ParamMinIndex)
 		var err error
 		if f.minIndex, err = parseCursor(text); err != nil || text == wire.CursorStart {
-			return f, invalid("min_index %.60q: expected an index as Dcann-Index told it, <incarnation>.<number> or a number alone", text)
+			return f, invalid("min_index %.60q: expected an index from the Dcann-Index header, "+
+				"<incarnation>.<number> or a number alone", text)
 		}
 	}
 	delete(q, wire.ParamConsistency)
@@ -166,7 +167,7 @@ func readQuery(r *http.Request, allowed ...string) (url.Values, freshness, error
 func parseUint(q url.Values, name string) (uint64, error) {
 	n, err := strconv.ParseInt(q.Get(name), 10, 64)
 	if err != nil || n < 0 {
-		return 0, invalid("%s %.24q: expected an integer from 0 to 2^63-1, as 17", name, q.Get(name))
+		return 0, invalid("%s %.24q: expected an integer from 0 to 2^63-1, such as 17", name, q.Get(name))
 	}
 	return uint64(n), nil
 }

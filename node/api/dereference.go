@@ -100,7 +100,7 @@ func locate(endpoint, ref, fragment string) (string, error) {
 	}
 	if target.Scheme != base.Scheme || target.Host != base.Host || target.User != nil ||
 		!inside(base.EscapedPath(), target.EscapedPath()) {
-		return "", invalid("relativeRef %s leads out of the service's endpoint", quoted(ref))
+		return "", invalid("relativeRef %s points outside the service's endpoint", quoted(ref))
 	}
 	return target.String(), nil
 }
@@ -116,7 +116,7 @@ func parseReference(ref, fragment string) (*url.URL, error) {
 		return nil, invalid("relativeRef %s: expected a path, without scheme or host", quoted(ref))
 	}
 	if fragment != "" && strings.Contains(ref, "#") {
-		return nil, invalid("relativeRef %s and the DID URL have a fragment each: expected one", quoted(ref))
+		return nil, invalid("relativeRef %s and the DID URL both have a fragment: only one may", quoted(ref))
 	}
 	return rel, nil
 }

@@ -35,7 +35,7 @@ func (u didURL) check() *resolutionError {
 		return refused(wire.InvalidDIDURL, fmt.Sprintf("the DID URL is longer than %d bytes", wire.MaxDIDURL))
 	case !consists(u.path, pchar), !consists(u.query, pchar+"?"), !consists(u.fragment, pchar+"?"):
 		return refused(wire.InvalidDIDURL,
-			"the DID URL has characters that RFC 3986 does not allow: expected them as %XX")
+			"the DID URL has characters that RFC 3986 does not allow: encode them as %XX")
 	case strings.HasSuffix(u.whole, "#"):
 		return refused(wire.InvalidDIDURL, "the DID URL has an empty fragment: expected a name after #")
 	case method != "dcann":

@@ -168,7 +168,7 @@ func (s *frame) problem(err error) wire.Problem {
 		return he.problem
 	}
 	if _, ok := errors.AsType[*registry.Error](err); !ok && (errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)) {
-		err = registry.Errorf(registry.Unavailable, "no answer within the time of a request")
+		err = registry.Errorf(registry.Unavailable, "the request timed out")
 	}
 	p := wire.ProblemOf(err)
 	if p.Status == http.StatusMisdirectedRequest && s.config.Endpoints != nil {
@@ -204,7 +204,7 @@ func failure(requestID string, err error) []any {
 func (s *frame) lineProblem(requestID string, err error) wire.Problem {
 	problem := s.problem(err)
 	if problem.Status == http.StatusInternalServerError {
-		s.log.Error("line of a batch failed", failure(requestID, err)...)
+		s.log.Error("a line of a batch failed", failure(requestID, err)...)
 		problem.Instance = instance(requestID)
 	}
 	return problem

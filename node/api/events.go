@@ -205,14 +205,14 @@ func (s *eventHandlers) follow(r *http.Request, w *stream, want eventQuery) erro
 // say that this was all.
 func (s *eventHandlers) cutShort(w *stream, want eventQuery) error {
 	if !want.follow {
-		return registry.Errorf(registry.Unavailable, "this node is being stopped, or the reader went away")
+		return registry.Errorf(registry.Unavailable, "this node is being stopped, or the client disconnected")
 	}
 	_ = w.flush()
 	return nil
 }
 
 // errParted means that the journal no longer holds what the reader was told.
-var errParted = errors.New("the journal has other entries now")
+var errParted = errors.New("the journal's entries have been replaced")
 
 // awaitTurn waits for a turn to render events (eventHandlers.telling), and sends heartbeats meanwhile. If over is
 // true, the stream must end, and no turn was taken.

@@ -223,7 +223,8 @@ func (s proofHandlers) bundle(c echo.Context, q url.Values, fresh freshness, pro
 		if s.state.Log().Published() == nil {
 			return state.ErrUnpublished
 		}
-		return registry.Errorf(registry.Unavailable, "no published checkpoint covers the newest entries yet: try again; if this lasts, the leader's log says why")
+		return registry.Errorf(registry.Unavailable, "no published checkpoint covers the newest entries yet: try again; "+
+			"if this persists, the leader's log says why")
 	}
 	at.sealed = s.sealedValue()
 	switch body, err := s.shortBundle(c.Request().Context(), prove); {
@@ -249,7 +250,7 @@ func (s proofHandlers) bundle(c echo.Context, q url.Values, fresh freshness, pro
 	})
 }
 
-var errLongBundle = errors.New("the bundle is too long to be made at once")
+var errLongBundle = errors.New("the bundle is too long to be built immediately")
 
 // shortBundle makes a bundle that takes one step of a page at most. For any other, it returns errLongBundle.
 func (s proofHandlers) shortBundle(ctx context.Context, prove prover) ([]byte, error) {

@@ -263,7 +263,7 @@ func (r *resolution) takeVersion(o url.Values) *resolutionError {
 	id, at := o.Get("versionId"), o.Get("versionTime")
 	switch {
 	case id != "" && at != "":
-		return refused(wire.InvalidOptions, "versionId and versionTime: expected one of them")
+		return refused(wire.InvalidOptions, "versionId and versionTime cannot be used together")
 	case id != "":
 		op, err := registry.ParseOpID(id)
 		if err != nil {

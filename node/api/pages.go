@@ -56,7 +56,8 @@ func (s *frame) rendered(ctx context.Context, p *page, render func(context.Conte
 	select {
 	case s.paging <- struct{}{}:
 	case <-time.After(wire.MaxWait):
-		return registry.Errorf(registry.Unavailable, "too many pages of histories, proofs and organisations are asked for: ask again, or ask another node")
+		return registry.Errorf(registry.Unavailable, "too many requests for pages of histories, proofs and organisations: retry, "+
+			"or use another node")
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -274,7 +275,7 @@ func organisationQuery(q url.Values) (state.OrganisationQuery, error) {
 	}
 	for name := range q {
 		if q.Get(name) == "" {
-			return want, invalid("query parameter %s is empty: expected a value, or to be absent", name)
+			return want, invalid("query parameter %s is empty: give it a value or omit it", name)
 		}
 	}
 	switch want.Role {

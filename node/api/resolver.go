@@ -88,7 +88,7 @@ func (p *provedRecords) ready(c echo.Context) error {
 
 func (p *provedRecords) readBarrier(_ context.Context, f freshness) (asOf, error) {
 	if f.minIndex != (wire.Cursor{}) {
-		return asOf{}, invalid("min_index: a resolver has no index: ask with consistency=linearizable, which passes its cache")
+		return asOf{}, invalid("min_index: a resolver has no index: ask with consistency=linearizable, which bypasses its cache")
 	}
 	return asOf{}, nil
 }

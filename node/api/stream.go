@@ -9,7 +9,7 @@ import (
 )
 
 // errGone means that the reader went away or stopped reading.
-var errGone = errors.New("the reader went away")
+var errGone = errors.New("the client disconnected")
 
 // leastRate is how fast a reader must take a long answer on average, in bytes a second. The time-out for one
 // piece is added to that time. Only the time of the writes counts, not the time in which the node compresses.

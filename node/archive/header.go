@@ -90,7 +90,7 @@ func (h *Header) check() error {
 	for i, f := range h.Files {
 		switch {
 		case !validName(f.Name):
-			return fmt.Errorf("file name %.200q: neither . nor .. are names, and others have 1 to %d of A-Z a-z 0-9 . _ -", f.Name, MaxName)
+			return fmt.Errorf("file name %.200q: it must not be . or .., and must have 1 to %d of A-Z a-z 0-9 . _ -", f.Name, MaxName)
 		case i > 0 && f.Name == h.Files[i-1].Name:
 			return fmt.Errorf("two files named %s", f.Name)
 		case i > 0 && f.Name < h.Files[i-1].Name:
@@ -98,7 +98,7 @@ func (h *Header) check() error {
 		case f.Size < 0:
 			return fmt.Errorf("file %s has %d bytes", f.Name, f.Size)
 		case f.Size > maxContent-sum:
-			return fmt.Errorf("file %s: all together have more than %d bytes", f.Name, maxContent)
+			return fmt.Errorf("file %s: the files total more than %d bytes", f.Name, maxContent)
 		}
 		sum += f.Size
 	}
@@ -187,7 +187,7 @@ func decodeHeader(text, sum []byte) (Header, error) {
 	if err == nil {
 		var again []byte
 		if again, err = h.json(); err == nil && !bytes.Equal(again, text) {
-			err = errors.New("it is not spelled as this release would")
+			err = errors.New("the header is not in canonical form")
 		}
 	}
 	if err != nil {

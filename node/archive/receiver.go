@@ -94,7 +94,7 @@ func NewReceiver(fs vfs.FS, dir string, limit Limits, progress func(done, total 
 // unpacked, and all further calls return it.
 func (r *Receiver) Write(p []byte) (n int, err error) {
 	if r.closed {
-		return 0, errors.New("receive an archive: it is finished")
+		return 0, errors.New("receive an archive: the transfer has already finished")
 	}
 	for r.err == nil && n < len(p) {
 		m, err := r.take(p[n:])
@@ -280,7 +280,7 @@ func (r *Receiver) disk(err error) error {
 // Finish ends the archive. When it returns nil, dir is complete and synced. It may be called once.
 func (r *Receiver) Finish() (Header, error) {
 	if r.closed {
-		return Header{}, errors.New("receive an archive: it is finished")
+		return Header{}, errors.New("receive an archive: the transfer has already finished")
 	}
 	r.closed = true
 	if r.err == nil && (r.need > 0 || r.left > 0) {
@@ -347,7 +347,7 @@ func (r *Receiver) remove() (err error) {
 	if r.made {
 		r.made = false
 		if err = r.fs.RemoveAll(r.part); err != nil {
-			err = fmt.Errorf("and %s stays: %w", r.part, err)
+			err = fmt.Errorf("and %s could not be removed: %w", r.part, err)
 		}
 	}
 	return err

@@ -159,7 +159,7 @@ func (a *Auditor) Audit(ctx context.Context, signed string) error {
 		return registry.Errorf(registry.Unverifiable, "%v", err)
 	}
 	if c.Epoch < a.epoch.Load() { // anybody can send it, and would have the whole old log loaded
-		return registry.Errorf(registry.Unverifiable, "the log %s has ended: the registry serves a later one", c.Origin)
+		return registry.Errorf(registry.Unverifiable, "the log %s has ended: the registry now serves a newer log", c.Origin)
 	}
 	select {
 	case a.turn <- struct{}{}:
@@ -212,7 +212,7 @@ func (a *Auditor) checkSeal(l *ledger, c proof.Checkpoint, seen time.Time) error
 	if err := audit.CompareClocks(a.registry.Load().trust, sealed); err != nil {
 		return err
 	}
-	return registry.Errorf(registry.Unverifiable, "the seal of the log %s at size %d is dated %s, and the auditor's clock says %s: "+
-		"expected at most %s between them; a clock is wrong, or the log stands still",
+	return registry.Errorf(registry.Unverifiable, "the seal of the log %s at size %d is dated %s, "+
+		"and the auditor's clock says %s: expected at most %s between them; a clock is wrong, or the log has stalled",
 		c.Origin, c.Size, wire.Time(sealed.Seal.Time), wire.Time(registry.MillisOf(seen)), proof.MaxSkew)
 }

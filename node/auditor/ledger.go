@@ -55,10 +55,10 @@ func (l *ledger) open(ctx context.Context, trust *proof.Trust) (err error) {
 		return nil
 	}
 	if l.file.Close(); ctx.Err() != nil {
-		return registry.Errorf(registry.Unavailable, "the auditor reads its own leaves: try again")
+		return registry.Errorf(registry.Unavailable, "the auditor is still loading its stored leaves: try again")
 	}
-	return registry.Errorf(registry.Invalid, "the auditor's files are damaged, of a newer release, or of a key that the "+
-		"trust file lacks: %v: to audit from the first leaf again, delete %s", err, l.dir.File(auditedFile))
+	return registry.Errorf(registry.Invalid, "the auditor's files are damaged, from a newer release, "+
+		"or for a key that the trust file lacks: %v: to audit from the first leaf again, delete %s", err, l.dir.File(auditedFile))
 }
 
 func (l *ledger) load(ctx context.Context, audited string, trust *proof.Trust) (err error) {
@@ -80,7 +80,7 @@ func (l *ledger) load(ctx context.Context, audited string, trust *proof.Trust) (
 		return ctx.Err()
 	})
 	if err == nil && l.log.Root().String() != root {
-		err = fmt.Errorf("%s has other leaves than were audited", l.file.Name())
+		err = fmt.Errorf("%s has leaves that differ from the audited ones", l.file.Name())
 	}
 	return err
 }

@@ -152,7 +152,9 @@ func (b *beginning) checkReplicaHasNoVote() error {
 		return err
 	}
 	return registry.Errorf(registry.Invalid,
-		"node %s votes, as its data say, and its settings say replica: take replica out of its settings; or remove it (dcann cluster remove --config FILE %s), empty its data directory, start it and join it as a replica (dcann cluster join --config FILE --replica)", b.cfg.Name, b.cfg.Name)
+		"node %s is a voter according to its data, but its settings say replica: take replica out of its settings; "+
+			"or remove it (dcann cluster remove --config FILE %s), empty its data directory, "+
+			"start it and join it as a replica (dcann cluster join --config FILE --replica)", b.cfg.Name, b.cfg.Name)
 }
 
 // errNoOtherNodes is the error for a member whose settings name no other nodes. It could neither lead nor

@@ -190,7 +190,8 @@ func readScrubbed(dir string) (uint64, error) {
 	case err != nil:
 		return 0, err
 	case len(data) != 8:
-		return 0, fmt.Errorf("%s has %d bytes: expected 8; remove the file, and the node erases once more what it has erased", filepath.Join(dir, scrubbedFile), len(data))
+		return 0, fmt.Errorf("%s has %d bytes: expected 8; remove the file, and the node repeats its earlier erasures",
+			filepath.Join(dir, scrubbedFile), len(data))
 	}
 	return binary.BigEndian.Uint64(data), nil
 }

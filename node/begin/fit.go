@@ -53,7 +53,7 @@ func CheckFit(dir string, stateDir *fsm.Dir) error {
 		return err
 	}
 	if name, why, _ := strings.Cut(string(text), "\n"); name == stateDir.Name() {
-		return fmt.Errorf("these data were found to be wrong before: %s (to start on them all the same, remove %s)", why, path)
+		return fmt.Errorf("an earlier run marked this node's data as invalid: %s (to start with it anyway, remove %s)", why, path)
 	}
 	return os.Remove(path)
 }

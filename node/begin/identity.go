@@ -49,7 +49,7 @@ func (d *Data) writeIdentity(id identity) error {
 		err = d.Log.Set(keyIdentity, data)
 	}
 	if err != nil {
-		return fmt.Errorf("stamp the data with this node's name: %w", err)
+		return fmt.Errorf("record this node's name in its data: %w", err)
 	}
 	return nil
 }
@@ -87,6 +87,7 @@ func (d *Data) foreignData(other string) error {
 		registryOf = fmt.Sprintf(" of the registry of country %s", p.Country)
 	}
 	return registry.Errorf(registry.Invalid,
-		"%s holds the data of node %s%s, and this node is %s: give each node its own data directory back; if the data of %s are lost, start it with an empty directory, and the others give it theirs",
+		"%s holds the data of node %s%s, and this node is %s: give each node its own data directory back; "+
+			"if the data of %s are lost, start it with an empty directory, and it gets the state from its peers",
 		d.dir, other, registryOf, d.node, d.node)
 }

@@ -57,6 +57,8 @@ func (b *beginning) checkMajorityLost(ctx context.Context) (err error) {
 	}
 	slices.Sort(begun)
 	return registry.Errorf(registry.Conflict,
-		"the majority is not lost: %s answered and have data; %s. Beside them, node %s alone would be a second registry of the same country. Nothing was changed. Start node %s, and it goes on with them; if it is not to, take it out (dcann cluster remove --config FILE %s) and empty its data directory",
+		"the majority is not lost: %s answered and have data; %s. "+
+			"Recovering node %s alone would create a second registry of the same country. Nothing was changed. Start node %s, "+
+			"and it rejoins them; otherwise remove it (dcann cluster remove --config FILE %s) and empty its data directory",
 		strings.Join(begun, ", "), what, b.cfg.Name, b.cfg.Name, b.cfg.Name)
 }

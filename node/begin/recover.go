@@ -31,13 +31,14 @@ func Recover(ctx context.Context, cfg Config, stateDir *fsm.Dir, force bool) (Re
 	}
 	defer func() { _ = d.Log.Close() }()
 	if empty, err := d.empty(); err != nil || empty {
-		return Recovery{}, errors.Join(err, fmt.Errorf("there is no data of a cluster in %s", cfg.Dir))
+		return Recovery{}, errors.Join(err, fmt.Errorf("there is no cluster data in %s", cfg.Dir))
 	}
 	if err := d.fitLogToInstalled(); err != nil {
 		return Recovery{}, err
 	}
 	if members := d.Members(); len(members.Servers) > 0 && !IsMember(members, cfg.Name) {
-		return Recovery{}, fmt.Errorf("node %s was removed from its registry, as its own data says: it must not go on with them; empty its data directory and join it", cfg.Name)
+		return Recovery{}, fmt.Errorf("node %s was removed from its registry, according to its own data, "+
+			"which it must not reuse: empty its data directory and join it", cfg.Name)
 	}
 	if err := d.checkLogFitsState(); err != nil {
 		return Recovery{}, err

@@ -32,7 +32,7 @@ func checkFile(path string) (r *record, current bool, err error) {
 	defer recoverDamage(path, &err)()
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true, Timeout: time.Second})
 	if errors.Is(err, berrors.ErrTimeout) {
-		return nil, false, fmt.Errorf("%s is in use, is another node running on it?: %w", path, err)
+		return nil, false, fmt.Errorf("%s is in use, possibly by another node: %w", path, err)
 	}
 	if errors.Is(err, fs.ErrPermission) {
 		return nil, false, err
@@ -64,7 +64,7 @@ func readRecord(tx *bbolt.Tx, hasFreelist bool) (r *record, current bool, err er
 	case logs == nil && values == nil && tx.ID() <= 1: // Bolt has just made the file
 		return new(record), false, nil
 	case logs == nil || values == nil:
-		return nil, false, errors.New("the entries, or the values beside them, are missing")
+		return nil, false, errors.New("the Raft log's entries or metadata are missing")
 	}
 	// If a flipped bit hides the record's key, the copies of the values are whole, and take its place.
 	if b := values.Get([]byte(keyRecord)); b != nil {

@@ -40,7 +40,7 @@ func earlierRecord(tx *bbolt.Tx) (*record, error) {
 	}
 	account, ok := withoutChecksum(account)
 	if !ok || len(account) != accountSize {
-		return nil, errors.New("what it says of itself has a checksum that does not fit")
+		return nil, errors.New("the checksum of the file's metadata does not match")
 	}
 	number := binary.BigEndian.Uint64
 	if number(account) != uint64(tx.ID()) { // a release without accounts has written since

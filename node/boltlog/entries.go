@@ -16,7 +16,7 @@ type bounds struct{ first, last uint64 }
 
 func (b bounds) expect(want bounds) error {
 	if b != want {
-		return fmt.Errorf("it holds entries %d to %d: expected %d to %d", b.first, b.last, want.first, want.last)
+		return fmt.Errorf("the file holds entries %d to %d: expected %d to %d", b.first, b.last, want.first, want.last)
 	}
 	return nil
 }
@@ -45,7 +45,7 @@ func (f *File) checkEnds() error {
 	for _, index := range []uint64{b.first, b.last} {
 		var l raft.Log
 		if f.store.GetLog(index, &l) == nil && l.Index != index {
-			return damaged(f.path, fmt.Errorf("entry %d says that it is entry %d", index, l.Index))
+			return damaged(f.path, fmt.Errorf("entry %d has the wrong index %d", index, l.Index))
 		}
 	}
 	return nil
@@ -122,7 +122,7 @@ func (f *File) StoreLogs(logs []*raft.Log) error {
 func (f *File) StoreLog(l *raft.Log) error { return f.StoreLogs([]*raft.Log{l}) }
 
 // ErrAltered is the error for an entry that arrives with a wrong checksum.
-var ErrAltered = errors.New("what was sent for the Raft log is not what its sender wrote, and was not stored")
+var ErrAltered = errors.New("entries for the Raft log were corrupted in transit, and were not stored")
 
 // DeleteRange deletes the entries from first to last, both included.
 func (f *File) DeleteRange(first, last uint64) error {
@@ -140,7 +140,7 @@ func sealOf(l *raft.Log) []byte {
 
 func checkSeal(l *raft.Log, index uint64) error {
 	if l.Index != index || !bytes.Equal(l.Extensions, sealOf(l)) {
-		return errors.New("its checksum does not fit")
+		return errors.New("the entry's checksum does not match")
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ func decodeRecord(b []byte) (*record, error) {
 	return r, cbor.Unmarshal(b[1:], r)
 }
 
-var errValues = errors.New("the term, the vote or another value beside the entries has changed: their checksum does not fit")
+var errValues = errors.New("the stored term, vote or other metadata has changed: the checksum does not match")
 
 // withoutChecksum returns what precedes the CRC-32C at the end of b. ok is false if that is nothing, or if the
 // checksum does not fit.

@@ -49,7 +49,7 @@ func TestANodeWhoseStateDiffersIsFoundAndEnds(t *testing.T) {
 		s.halt()
 		s.start()
 		testkit.Eventually(t, s.name+" does not start again", func() bool { return s.err() != nil })
-		if err := s.err().Error(); !strings.Contains(err, "found to be wrong before") || !strings.Contains(err, filepath.Join(s.dir, "raft", "unfit")) {
+		if err := s.err().Error(); !strings.Contains(err, "data as invalid") || !strings.Contains(err, filepath.Join(s.dir, "raft", "unfit")) {
 			t.Errorf("started again it says %s", err)
 		}
 		s.wipe()

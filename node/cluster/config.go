@@ -260,11 +260,11 @@ func (c Config) Validate() error {
 	case c.LeaseTimeout < 5*time.Millisecond:
 		return fmt.Errorf("cluster: LeaseTimeout %s: expected at least 5ms", c.LeaseTimeout)
 	case c.Net == nil && len(c.Nodes) > 0:
-		return fmt.Errorf("cluster: Nodes without Net: expected a way to reach them")
+		return fmt.Errorf("cluster: Nodes is set without Net, which is needed to reach them")
 	case c.Net == nil && c.Replica:
-		return fmt.Errorf("cluster: a replica without Net: expected a way to reach the voters")
+		return fmt.Errorf("cluster: a replica needs Net to reach the voters")
 	case c.FlushBytes < 0 || c.TrailingBytes < 0 || c.FlushInterval < 0 || c.ProposeTimeout < 0 || c.LogStall < 0 || c.CompareEvery < 0:
-		return fmt.Errorf("cluster: a negative duration or size")
+		return fmt.Errorf("cluster: durations and sizes must not be negative")
 	}
 	return c.validateNodes()
 }
@@ -286,7 +286,7 @@ func (c Config) validateNodes() error {
 // CheckNodes refuses a list of founding members (Config.Nodes) that cannot be right for the node called name.
 func CheckNodes(nodes []calls.Peer, name string, replica bool) error {
 	if len(nodes) == 0 {
-		return errors.New("node is empty: expected the founding members, NAME=HOST:PORT, or members to ask")
+		return errors.New("the setting node is empty: list the founding members, NAME=HOST:PORT, or members to ask")
 	}
 	names, addresses := map[string]bool{}, map[string]string{}
 	for _, p := range nodes {
@@ -297,7 +297,7 @@ func CheckNodes(nodes []calls.Peer, name string, replica bool) error {
 			return fmt.Errorf("node: %s is named twice", p.Name)
 		}
 		if other := addresses[p.Address]; other != "" {
-			return fmt.Errorf("node: %s and %s are both at %s: expected an address of its own for each", other, p.Name, p.Address)
+			return fmt.Errorf("node: %s and %s are both at %s: each needs its own address", other, p.Name, p.Address)
 		}
 		names[p.Name], addresses[p.Address] = true, p.Name
 	}

@@ -20,7 +20,7 @@ import (
 // ErrForgot is the error of a Cluster that ended because its data are an older copy of its own. The caller
 // closes it and its Store, and opens both again at once. The leader then admits the node, which gets what it
 // lacks.
-var ErrForgot = errors.New("the data are an older copy: this node acknowledged more than they hold")
+var ErrForgot = errors.New("the data are an older copy: they lack entries that this node has acknowledged")
 
 // entrance lets this node take part in Raft, once a majority was asked whether its data are an older copy.
 type entrance struct {
@@ -99,7 +99,9 @@ func (e *entrance) askReach(ctx context.Context, wait time.Duration) ([]begin.An
 		}
 		if begin.SoleVoter(e.members(), e.cfg.Name) { // no other node can admit it
 			return nil, registry.Errorf(registry.Invalid,
-				"the data of node %s are an older copy: node %s knows that they reached entry %d, and they end before. Put the newer data back; if they are lost, go on without what they held by dcann cluster recover --config FILE, then empty the data directories of the other nodes and start them",
+				"the data of node %s are an older copy: node %s knows that they reached entry %d, but they end earlier. "+
+					"Put the newer data back; if they are lost, accept the loss with dcann cluster recover --config FILE, "+
+					"then empty the data directories of the other nodes and start them",
 				e.cfg.Name, m.Peer.Name, m.Hello.Reached.Index)
 		}
 		e.cfg.OnChange(fmt.Sprintf("the data of node %s are an older copy: node %s knows that they reached entry %d, and they end before; it votes again when a leader has admitted it and it has caught up",

@@ -55,7 +55,8 @@ func (f *formerMembersFilter) refuse(rpc raft.RPC) bool {
 		}
 	}
 	f.reportOnce(name)
-	f.respond(rpc, fmt.Errorf("the registry of node %s was recovered without node %s and goes on by itself: %s", f.cfg.Name, name, f.adviceOnSides()))
+	f.respond(rpc, fmt.Errorf("the registry of node %s was recovered without node %s and now runs independently: %s",
+		f.cfg.Name, name, f.adviceOnSides()))
 	return true
 }
 

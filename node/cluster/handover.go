@@ -13,7 +13,7 @@ import (
 )
 
 // errNotNamed is how a suits function passes over a voter that the operator did not name.
-var errNotNamed = errors.New("another node was named")
+var errNotNamed = errors.New("another node was chosen")
 
 // anyVoter suits a leader that is about to leave.
 func anyVoter(candidate) error { return nil }
@@ -35,7 +35,7 @@ func (l *leadership) handOverAsTold(ctx context.Context, to string) error {
 			return errNotNamed
 		}
 		if !c.healed && c.sick.rank() > own {
-			return fmt.Errorf("node %s is less fit (%s)", c.name, c.sick)
+			return fmt.Errorf("node %s is less fit to lead (%s)", c.name, c.sick)
 		}
 		return nil
 	})
@@ -125,7 +125,8 @@ func (l *leadership) watchTransfers() {
 			refused = stopwatch{}
 		}
 		if stuck := refused.lap(time.Now(), 2*l.cfg.HeartbeatTimeout); stuck > l.cfg.TransferStall {
-			l.fail(fmt.Errorf("a leadership transfer has not ended for %s, and Raft refuses writes meanwhile: the node must be started anew", stuck.Round(time.Millisecond)))
+			l.fail(fmt.Errorf("a leadership transfer has not ended for %s, and Raft refuses writes meanwhile: "+
+				"the node must be restarted", stuck.Round(time.Millisecond)))
 			return
 		}
 	}

@@ -221,7 +221,7 @@ func TestAnInstallationOverATailOfThePast(t *testing.T) {
 				err := f.server("n1").err()
 				return err != nil && !errors.Is(err, fsm.ErrReplaced)
 			})
-			if err := f.server("n1").err(); !strings.Contains(err.Error(), "of different histories") {
+			if err := f.server("n1").err(); !strings.Contains(err.Error(), "from different histories") {
 				t.Errorf("n1 ended with %v", err)
 			}
 			return

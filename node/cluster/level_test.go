@@ -54,7 +54,7 @@ func TestAReleaseThatDoesNotKnowTheLevelIsNotJoined(t *testing.T) {
 		})
 		leader := f.settled()
 		err := leader.Join(inTime(t), calls.Peer{Name: "n4", Address: addressOf("n4")}, false)
-		if !errors.Is(err, registry.Conflict) || !strings.Contains(err.Error(), fmt.Sprintf("version of old, which knows levels up to 0, and this registry is at level %d", state.MaxLevel)) {
+		if !errors.Is(err, registry.Conflict) || !strings.Contains(err.Error(), fmt.Sprintf("version of old, which supports levels up to 0, and this registry is at level %d", state.MaxLevel)) {
 			t.Errorf("joined a node of an old release: %v: expected a conflict that names both levels", err)
 		}
 		if begin.IsMember(leader.members(), "n4") {

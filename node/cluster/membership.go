@@ -125,7 +125,8 @@ func (m *membership) sendToLeader(ctx context.Context, r membershipRequest) erro
 
 func (m *membership) askMembership(ctx context.Context, r membershipRequest) error {
 	if m.others.Alone() {
-		return registry.Errorf(registry.Invalid, "this node is alone: start it with node-listen to have others (dcann cluster init)")
+		return registry.Errorf(registry.Invalid, "this node is standalone: "+
+			"start it with node-listen to add members (dcann cluster init)")
 	}
 	if m.standing.notMember.Load() {
 		return m.standing.removedError()
@@ -181,7 +182,8 @@ func (m *membership) checkAddress(name, address string) error {
 		return nil
 	}
 	return registry.Errorf(registry.Invalid,
-		"node %s is at %s by the settings of node %s, which win over %s: nothing was changed. To move it, change node in the settings of all nodes and restart them one by one", name, m.cfg.Nodes[i].Address, m.cfg.Name, address)
+		"node %s is at %s in the settings of node %s, which override %s: nothing was changed. To move it, "+
+			"change node in the settings of all nodes and restart them one by one", name, m.cfg.Nodes[i].Address, m.cfg.Name, address)
 }
 
 // checkMovable refuses to move a member while no majority answers at the known addresses. Only a leader can store the new
@@ -206,14 +208,14 @@ func (m *membership) joinMember(ctx context.Context, r membershipRequest) error 
 	for _, s := range m.members().Servers {
 		switch {
 		case s.ID != id && s.Address == address:
-			return registry.Errorf(registry.Invalid, "node %s is at %s already: expected another address for %s", s.ID, address, id)
+			return registry.Errorf(registry.Invalid, "node %s is at %s already: choose another address for %s", s.ID, address, id)
 		case s.ID == id && s.Address == address && (s.Suffrage == raft.Voter) == !r.Replica:
 			if r.Replica {
 				return nil
 			}
 			return m.checkVoterAnswers(ctx, r.Name)
 		case s.ID == id && s.Suffrage == raft.Voter && r.Replica:
-			return registry.Errorf(registry.Invalid, "node %s votes: remove it before it is joined as a replica", id)
+			return registry.Errorf(registry.Invalid, "node %s is a voter: remove it before it is joined as a replica", id)
 		case s.ID == id && s.Suffrage == raft.Voter:
 			if err := m.probe(ctx, r); err != nil {
 				return err
@@ -253,7 +255,8 @@ func (m *membership) removeMember(ctx context.Context, name string) error {
 	voters, alive := m.countAlive(ctx, members, name)
 	if alive < voters/2+1 {
 		return registry.Errorf(registry.Conflict,
-			"without %s there would be %d voters of which %d are alive: expected a majority; bring others back, or join new ones, first", name, voters, alive)
+			"without %s there would be %d voters of which %d are alive: expected a majority; "+
+				"first restart the others or join new ones", name, voters, alive)
 	}
 	if name == m.cfg.Name {
 		if err := m.leadership.handOver(ctx, anyVoter); err != nil {
@@ -310,7 +313,7 @@ func (m *membership) transfer(ctx context.Context, to string) error {
 		return nil
 	}
 	if to != "" && !slices.Contains(begin.VotersAmong(m.members()), to) {
-		return registry.Errorf(registry.Invalid, "node %s is no voter of this cluster: expected one that is, to lead it", to)
+		return registry.Errorf(registry.Invalid, "node %s is not a voter of this cluster: only a voter can lead", to)
 	}
 	return m.leadership.handOverAsTold(ctx, to)
 }

@@ -290,7 +290,7 @@ func TestALevelThatSomeMemberMayNotKnowIsRefused(t *testing.T) {
 		refused("n3 was never heard", state.MaxLevel, "node n3 has not been heard from lately")
 		// The report counts for as long as the test takes.
 		leader.reports.note("n3", heardReport{followRequest: followRequest{Version: "of old"}, at: time.Now().Add(time.Hour)})
-		refused("n3 is of old", state.MaxLevel, "node n3 runs version of old, which knows levels up to 0:")
+		refused("n3 is of old", state.MaxLevel, "node n3 runs version of old, which supports levels up to 0:")
 	})
 }
 

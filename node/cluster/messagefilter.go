@@ -156,7 +156,7 @@ func (f *messageFilter) changesNothing(rpc raft.RPC) bool {
 func (f *messageFilter) RequestPreVote(id raft.ServerID, target raft.ServerAddress, q *raft.RequestPreVoteRequest, a *raft.RequestPreVoteResponse) error {
 	t, ok := f.Transport.(raft.WithPreVote)
 	if !ok {
-		return fmt.Errorf("node %s cannot be asked before an election", id)
+		return fmt.Errorf("node %s does not support pre-vote requests", id)
 	}
 	if !f.participation.started() {
 		return calls.Unavailable("node %s does not stand for election yet: it asks the others first how far its data reached", f.cfg.Name)

@@ -26,7 +26,7 @@ func (p promoter) AddVoter(id raft.ServerID, _ raft.ServerAddress, _ uint64, tim
 		switch {
 		case s.ID != id:
 		case s.Suffrage == raft.Voter:
-			return failedChange{fmt.Errorf("node %s votes already: it is not promoted again", id)}
+			return failedChange{fmt.Errorf("node %s is already a voter: it is not promoted again", id)}
 		default:
 			return p.Raft.AddVoter(id, s.Address, index, timeout)
 		}

@@ -67,7 +67,7 @@ func TestRemovedIsNotPromoted(t *testing.T) {
 			}
 			time.Sleep(time.Millisecond)
 		}
-		if err := (promoter{r, func() ([]raft.Server, uint64) { return r.GetConfiguration().Configuration().Servers, 0 }}).AddVoter("n3", "where n3 was before", 0, time.Minute).Error(); err == nil || !strings.Contains(err.Error(), "votes already") {
+		if err := (promoter{r, func() ([]raft.Server, uint64) { return r.GetConfiguration().Configuration().Servers, 0 }}).AddVoter("n3", "where n3 was before", 0, time.Minute).Error(); err == nil || !strings.Contains(err.Error(), "already a voter") {
 			t.Errorf("a node that votes is promoted again, by a decision that was made before: %v", err)
 		}
 	})

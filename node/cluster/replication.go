@@ -70,7 +70,8 @@ func (r *replication) check() error {
 	if len(missed) <= (len(voters)-1)/2 {
 		return nil
 	}
-	return fmt.Errorf("the entries of node %s get no answer from %s: check their disks, and the MTU of the links", r.cfg.Name, strings.Join(missed, ", "))
+	return fmt.Errorf("node %s gets no response to its Raft entries from %s: check their disks, and the MTU of the links",
+		r.cfg.Name, strings.Join(missed, ", "))
 }
 
 // awaitReturn waits until a node answers a heartbeat, or needs no entries from this one. Raft doubles its pause

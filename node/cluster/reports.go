@@ -134,7 +134,8 @@ func (r *reports) checkLevelKnown(level uint32) error {
 		case !ok || time.Since(h.at) > clockReportAge:
 			return registry.Errorf(registry.Conflict, "level %d: node %s has not been heard from lately, so it is not known what its release supports: bring it back, or remove it", level, s.ID)
 		case h.MaxLevel < level:
-			return registry.Errorf(registry.Conflict, "level %d: node %s runs version %s, which knows levels up to %d: upgrade it first", level, s.ID, h.Version, h.MaxLevel)
+			return registry.Errorf(registry.Conflict, "level %d: node %s runs version %s, which supports levels up to %d: "+
+				"upgrade it first", level, s.ID, h.Version, h.MaxLevel)
 		}
 		if err := checkLogged(level, string(s.ID), heard[string(s.ID)].Unlogged); err != nil {
 			return err

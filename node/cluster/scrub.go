@@ -31,7 +31,7 @@ func (u *upkeep) Scrub(ctx context.Context) error {
 		return fmt.Errorf("the erasure at %d: %w", erased, err)
 	}
 	if err := u.data.Log.Rewrite(); err != nil {
-		return fmt.Errorf("write the Raft log anew: %w", err)
+		return fmt.Errorf("rewrite the Raft log: %w", err)
 	}
 	if err := u.data.State.CompactErased(ctx); err != nil {
 		return err
@@ -72,6 +72,7 @@ func (u *upkeep) scanLog(ctx context.Context) error {
 		return fmt.Errorf("entry %d of the Raft log is damaged and cannot be cut off: %w: check again in a minute; if that does not help, %s",
 			bad, err, boltlog.Wipe)
 	}
-	return fmt.Errorf("entry %d of the Raft log was damaged: the node has cut it off, since its state holds what the entry did. "+
-		"Nothing is lost, and the next check does not find it. Look at the disk: it may damage more", bad)
+	return fmt.Errorf("entry %d of the Raft log was damaged: the node has cut it off, "+
+		"since its state already includes the entry. Nothing is lost, and the next check does not find it. Check the disk, "+
+		"which may be failing", bad)
 }

@@ -123,7 +123,7 @@ func (s *signer) checkKey(key string) error {
 		allowed = []string{last.Key}
 	}
 	if len(allowed) > 0 && !slices.Contains(allowed, key) {
-		return fmt.Errorf("this node would sign as %s: expected one of %v: mend checkpoint-key and log-host, "+
+		return fmt.Errorf("this node would sign as %s: expected one of %v: fix checkpoint-key and log-host, "+
 			"or allow the key with dcann policy next --checkpoint", key, allowed)
 	}
 	return nil

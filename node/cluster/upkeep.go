@@ -75,7 +75,9 @@ func (u *upkeep) checkFilesExist() error {
 		return nil
 	}
 	return registry.Errorf(registry.Invalid,
-		"%s is gone, which node %s was using: was a disk unmounted, or a directory removed? Put the data back before you start the node again; if they are lost, %s", path, u.cfg.Name, boltlog.Wipe)
+		"%s is gone, although node %s was using it: was a disk unmounted, "+
+			"or a directory removed? Put the data back before you start the node again; if they are lost, %s",
+		path, u.cfg.Name, boltlog.Wipe)
 }
 
 // While a state is being sent, the log may hold keptAtMost times as much as Config.TrailingBytes says.
@@ -176,7 +178,7 @@ func (w *stallWatch) hangs(now time.Time, taken time.Duration) bool {
 // index durably. The caller holds compacting.
 func (u *upkeep) cutPast(index uint64) error {
 	if err := u.cutLog(max(u.raft.LastIndex(), index+1) - index); err != nil {
-		return fmt.Errorf("cut the Raft log after entry %d: %w", index, err)
+		return fmt.Errorf("truncate the Raft log after entry %d: %w", index, err)
 	}
 	first, err := u.data.Log.FirstIndex()
 	if err == nil && first <= index {

@@ -50,7 +50,8 @@ func (w *witnessProbe) probe() bool {
 		return trust != nil
 	}
 	if other != "" && w.ctx.Err() == nil {
-		w.fault.set(fmt.Errorf("this node reaches no quorum of the witnesses, and node %s does: check its DNS, firewall and proxy", other))
+		w.fault.set(fmt.Errorf("this node cannot reach a quorum of the witnesses, but node %s can: check its DNS, firewall and proxy",
+			other))
 	}
 	return false
 }

@@ -68,7 +68,7 @@ func OpenDir(fs vfs.FS, dir string) (*Dir, error) {
 			return nil, fmt.Errorf("%s: %q: expected the name of a state, its index and term: %s", fs.PathJoin(dir, pointerFile), text, boltlog.Wipe)
 		}
 		if _, err := fs.Stat(d.Path()); err != nil {
-			return nil, fmt.Errorf("the state in force is missing: %w: put it back, or %s", err, boltlog.Wipe)
+			return nil, fmt.Errorf("the current state is missing: %w: put it back, or %s", err, boltlog.Wipe)
 		}
 	}
 	return d, d.removeStale()
@@ -92,7 +92,8 @@ func (d *Dir) checkPointer() error {
 	}
 	for _, name := range names {
 		if ownName.MatchString(name) && strings.HasPrefix(name, statePrefix) && !strings.HasSuffix(name, partial) {
-			return fmt.Errorf("%s holds %s, and %s, which says whether it is in force, is missing: put it back, or %s", d.dir, name, pointerFile, boltlog.Wipe)
+			return fmt.Errorf("%s holds %s, and %s, which says whether it is current, is missing: put it back, or %s",
+				d.dir, name, pointerFile, boltlog.Wipe)
 		}
 	}
 	return nil

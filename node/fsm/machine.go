@@ -142,7 +142,7 @@ func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
 // state any more, and the node ends, to be opened again on the new one.
 func (m *Machine) Restore(r io.ReadCloser) error {
 	if err := errors.Join(m.snaps.install(unwrap(r)), r.Close()); err != nil {
-		return fmt.Errorf("put another node's state in force: %w", err)
+		return fmt.Errorf("install another node's state: %w", err)
 	}
 	m.failed = ErrReplaced
 	m.node.Replaced()
@@ -151,7 +151,7 @@ func (m *Machine) Restore(r io.ReadCloser) error {
 
 // ErrReplaced is the error of a Cluster that ended because another node's state was put in force. The caller
 // closes it and its Store, and opens both again at once.
-var ErrReplaced = errors.New("the state was replaced by that of another node")
+var ErrReplaced = errors.New("the state was replaced by another node's state")
 
 // unwrap returns the reader that Snapshots.Open returned. Raft wraps it to count the bytes read.
 func unwrap(r io.ReadCloser) io.ReadCloser {
@@ -178,7 +178,7 @@ func (f *flushSnapshot) Persist(sink raft.SnapshotSink) error {
 		return err
 	}
 	if durable < f.index {
-		return fmt.Errorf("the state is durable up to %d only after a flush: expected %d", durable, f.index)
+		return fmt.Errorf("the state is durable only up to %d after a flush: expected %d", durable, f.index)
 	}
 	return sink.Close()
 }

@@ -161,4 +161,5 @@ func (s *Snapshots) install(r io.ReadCloser) error {
 	return err
 }
 
-var ErrNoDir = errors.New("this node cannot send its state or install another's: it was opened without a place for that")
+var ErrNoDir = errors.New("this node cannot send its state or install another's: " +
+	"it was opened without a directory for state transfers")

@@ -68,8 +68,8 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 		if lacks, err := q.lacks(*c); err != nil {
 			return err
 		} else if lacks {
-			return fmt.Errorf("%w, of size %d: were the nodes' files put back from a copy? "+
-				"Go on with dcann backup and dcann restore, which begin a new log", ErrAhead, c.Size)
+			return fmt.Errorf("%w, of size %d: were the nodes' files restored from a copy? Recover with dcann backup and dcann "+
+				"restore, which begin a new log", ErrAhead, c.Size)
 		}
 	}
 	if !ws.trust.IsQuorum(agree) {
@@ -141,7 +141,7 @@ func (ws *Witnesses) checkPage(ctx context.Context, w proof.Witness, q Consultat
 			}
 		}
 	}
-	return cmp.Or(unread, fmt.Errorf("it shows another log, of size %d", c.Size))
+	return cmp.Or(unread, fmt.Errorf("the witness shows a different log, of size %d", c.Size))
 }
 
 // shown returns the checkpoint on the monitoring page of a witness, if there is one. It checks no signature.
@@ -170,7 +170,7 @@ func (ws *Witnesses) askSize(ctx context.Context, w proof.Witness, q Consultatio
 	switch {
 	case told && (int64(size) > q.Inherited || size > 0 && q.Sealed != nil && !q.Sealed(int64(size))):
 		ws.object(w, q.Next.Origin, int64(size), false)
-		return fmt.Errorf("it has cosigned size %d, which this log has not signed", size)
+		return fmt.Errorf("the witness has cosigned size %d, which this log has not signed", size)
 	case told:
 		return nil
 	case errors.Is(err, registry.Unverifiable): // an auditor that has cosigned nothing refuses an old seal

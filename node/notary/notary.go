@@ -80,14 +80,14 @@ func (n *Notary) SignAmong(c proof.Checkpoint, log Log, members uint64) (string,
 		return "", err
 	} else if err != nil {
 		return "", fmt.Errorf("%s forbids signing: %w: empty this node's data directory, and let it get the state of the others; "+
-			"if it is alone, go on with dcann backup and dcann restore, which begin a new log", n.Guard, err)
+			"if it is the only node, recover with dcann backup and dcann restore, which begin a new log", n.Guard, err)
 	}
 	guard := fmt.Appendf(nil, guardFormat, c.Epoch, c.Size, c.Root)
 	if members > 0 {
 		guard = fmt.Appendf(guard, membersFormat, 1, members)
 	}
 	if err := files.Replace(n.Guard, guard, 0o600); err != nil {
-		return "", fmt.Errorf("note the checkpoint before signing: %w", err)
+		return "", fmt.Errorf("record the checkpoint before signing: %w", err)
 	}
 	signed, err := note.Sign(&note.Note{Text: c.Text()}, signer)
 	return string(signed), err
@@ -174,7 +174,7 @@ func (n *Notary) checkGuard(c proof.Checkpoint, log Log) error {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
 	case err != nil:
-		return fmt.Errorf("it cannot be read: %w", err)
+		return fmt.Errorf("the file cannot be read: %w", err)
 	case c.Epoch > last.Epoch:
 		return nil
 	case c.Epoch < last.Epoch:

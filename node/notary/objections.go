@@ -139,7 +139,7 @@ func (s *Objections) Add(more ...Objection) error {
 		err = files.Replace(s.path, append(text, '\n'), 0o600)
 	}
 	if err != nil {
-		return fmt.Errorf("keep the objections of witnesses: %w", err)
+		return fmt.Errorf("save the objections of witnesses: %w", err)
 	}
 	s.unstored = false
 	return nil
@@ -150,12 +150,12 @@ func (s *Objections) Add(more ...Objection) error {
 func (s *Objections) Overrule(origin, witness string) error {
 	all := slices.DeleteFunc(s.Of(origin), func(o Objection) bool { return o.Witness != witness || o.Ended })
 	if len(all) == 0 {
-		return registry.Errorf(registry.NotFound, "this node knows no objection by a witness %.80q: "+
-			"give the command to a voter, with a name that dcann cluster status shows", witness)
+		return registry.Errorf(registry.NotFound, "this node has no objection from the witness %.80q: "+
+			"run the command on a voter, with a name that dcann cluster status shows", witness)
 	}
 	for i, o := range all {
 		if o.Proved {
-			return registry.Errorf(registry.Conflict, "a proved objection cannot be overruled: %v", o)
+			return registry.Errorf(registry.Conflict, "the witness's objection is backed by a proof, so it cannot be overruled: %v", o)
 		}
 		all[i].Overruled = true
 	}

@@ -209,7 +209,7 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 	line, _, _ := w.Cosignature(c.Note + lines)
 	var ok bool
 	if s.line, s.at, ok = w.Cosignature(c.Note + line); !ok {
-		return s, errors.New("its answer has no cosignature of this checkpoint by its key in the trust file")
+		return s, errors.New("the witness's answer has no cosignature of this checkpoint by its key in the trust file")
 	}
 	a.size, a.ours = c.Size, true
 	ws.mu.Lock()

@@ -78,7 +78,7 @@ func (m *Mesh) welcome(l *link) {
 	case <-to.done:
 	case <-m.done:
 	case <-timeout.C:
-		m.refuse(l.RemoteAddr(), name, fmt.Errorf("nobody took the %s connection within %s", to.kind, m.config.HandshakeTimeout))
+		m.refuse(l.RemoteAddr(), name, fmt.Errorf("the %s connection was not accepted within %s", to.kind, m.config.HandshakeTimeout))
 	}
 	l.Close()
 }
@@ -91,12 +91,12 @@ func (m *Mesh) handshake(l *link, conn *tls.Conn) (name string, to *layer, err e
 	}
 	name = NameOf(conn)
 	if err := checkName(name); err != nil {
-		return name, nil, fmt.Errorf("the certificate's first DNS name is not a node's: %w", err)
+		return name, nil, fmt.Errorf("the certificate's first DNS name is not a valid node name: %w", err)
 	}
 	m.remember(l, conn, x509.ExtKeyUsageClientAuth)
 	var first [1]byte
 	if _, err := io.ReadFull(conn, first[:]); err != nil {
-		return name, nil, fmt.Errorf("expected a first byte within %s: %w", m.config.HandshakeTimeout, err)
+		return name, nil, fmt.Errorf("the peer sent no data within %s: %w", m.config.HandshakeTimeout, err)
 	}
 	if to, err = m.judge(l, name, kind(first[0])); err != nil {
 		// The error does not matter: if the reason does not arrive, the closed connection says enough.

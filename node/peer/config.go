@@ -102,7 +102,8 @@ func (c *Config) validate() error {
 		return err
 	}
 	if c.HandshakeTimeout < 0 || c.DialTimeout < 0 || c.OpenWait < 0 {
-		return fmt.Errorf("handshake timeout %s, wait until open %s, dial timeout %s: expected more than 0", c.HandshakeTimeout, c.OpenWait, c.DialTimeout)
+		return fmt.Errorf("handshake timeout %s, wait until open %s, dial timeout %s: each must be more than 0",
+			c.HandshakeTimeout, c.OpenWait, c.DialTimeout)
 	}
 	if c.MaxConns < 0 || c.MaxHandshakes < 0 {
 		return fmt.Errorf("at most %d connections and %d handshakes: expected more than 0", c.MaxConns, c.MaxHandshakes)

@@ -92,22 +92,22 @@ func (m *Mesh) introduce(ctx context.Context, l *link, name string, k kind) (*tl
 func readAnswer(conn io.Reader) error {
 	var answer [1]byte
 	if _, err := io.ReadFull(conn, answer[:]); err != nil {
-		return fmt.Errorf("it did not let this node in: %w", err)
+		return fmt.Errorf("the peer did not accept this node: %w", err)
 	}
 	switch answer[0] {
 	case answerYes:
 		return nil
 	case answerNo:
 		if _, err := io.ReadFull(conn, answer[:]); err != nil {
-			return fmt.Errorf("it refused, and did not say why: %w", err)
+			return fmt.Errorf("the peer refused the connection without a reason: %w", err)
 		}
 		reason := make([]byte, answer[0])
 		if _, err := io.ReadFull(conn, reason); err != nil {
-			return fmt.Errorf("it refused, and did not say why: %w", err)
+			return fmt.Errorf("the peer refused the connection without a reason: %w", err)
 		}
 		return fmt.Errorf("it refused: %q", reason)
 	}
-	return fmt.Errorf("it answered with byte 0x%02x, expected '+' or '-'", answer[0])
+	return fmt.Errorf("the peer answered with byte 0x%02x, expected '+' or '-'", answer[0])
 }
 
 // RoundTripper returns a RoundTripper for calls to other nodes. The host of a URL is the node's name, as in
@@ -138,7 +138,7 @@ func (m *Mesh) RoundTripper(address func(name string) (hostport string, ok bool)
 			return conn, nil
 		},
 		DialTLSContext: func(context.Context, string, string) (net.Conn, error) {
-			return nil, errors.New("calls between nodes have URLs of the form http://NAME/path")
+			return nil, errors.New("calls between nodes must use URLs of the form http://NAME/path")
 		},
 		MaxConnsPerHost:        CallsPerNode,
 		MaxIdleConnsPerHost:    CallsPerNode,

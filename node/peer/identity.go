@@ -50,7 +50,8 @@ func (c *Config) check(pair *tls.Certificate, pool *x509.CertPool, now time.Time
 		return fmt.Errorf("node-cert %s is for %s, expected %q", c.Cert, quoted(leaf.DNSNames), c.Name)
 	}
 	if leaf.DNSNames[0] != c.Name {
-		return fmt.Errorf("node-cert %s is for %s: other nodes would take this one for %q, expected %q as the first name", c.Cert, quoted(leaf.DNSNames), leaf.DNSNames[0], c.Name)
+		return fmt.Errorf("node-cert %s is for %s: other nodes would identify this one as %q, expected %q as the first name",
+			c.Cert, quoted(leaf.DNSNames), leaf.DNSNames[0], c.Name)
 	}
 	if now.After(leaf.NotAfter) {
 		return fmt.Errorf("node-cert %s expired on %s", c.Cert, leaf.NotAfter.UTC().Format(time.RFC3339))

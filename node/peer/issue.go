@@ -65,7 +65,7 @@ func LoadAuthority(certsPEM, keyPEM []byte) (*Authority, error) {
 			continue
 		}
 		if !cert.IsCA {
-			return nil, fmt.Errorf("certificate authority: the certificate of %q is not one of an authority", cert.Subject.CommonName)
+			return nil, fmt.Errorf("certificate authority: the certificate of %q is not a CA certificate", cert.Subject.CommonName)
 		}
 		key, ok := pair.PrivateKey.(*ecdsa.PrivateKey)
 		if !ok {
@@ -73,7 +73,7 @@ func LoadAuthority(certsPEM, keyPEM []byte) (*Authority, error) {
 		}
 		return &Authority{cert: cert, key: key}, nil
 	}
-	return nil, fmt.Errorf("certificate authority: no certificate of %d is of its key: %w", len(certs), err)
+	return nil, fmt.Errorf("certificate authority: none of the %d certificates matches its key: %w", len(certs), err)
 }
 
 // Issued reports whether the authority signed the first certificate of certPEM.
@@ -103,7 +103,7 @@ func parseCerts(text []byte) ([]*x509.Certificate, error) {
 		certs = append(certs, cert)
 	}
 	if len(certs) == 0 {
-		return nil, errors.New("no certificate: expected one as PEM")
+		return nil, errors.New("no certificate found: expected PEM")
 	}
 	return certs, nil
 }
@@ -134,7 +134,8 @@ func (a *Authority) Issue(name string, hosts []string, now time.Time, validity t
 		notAfter = a.cert.NotAfter
 	}
 	if !notAfter.After(now) {
-		return nil, nil, fmt.Errorf("certificate for %s would end on %s, before it begins (authority's own: %s)", name, notAfter.UTC().Format(time.RFC3339), a.cert.NotAfter.UTC().Format(time.RFC3339))
+		return nil, nil, fmt.Errorf("certificate for %s would expire on %s, before it becomes valid (authority's own: %s)",
+			name, notAfter.UTC().Format(time.RFC3339), a.cert.NotAfter.UTC().Format(time.RFC3339))
 	}
 	template := &x509.Certificate{
 		Subject:     pkix.Name{CommonName: name},

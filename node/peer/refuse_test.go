@@ -62,7 +62,7 @@ func TestStrangers(t *testing.T) {
 		{"silent", func(_ *testing.T, _ *testAuthority, addr string) (net.Conn, error) { return send(addr, "") }, "i/o timeout", ""},
 		{"silent after the handshake", func(t *testing.T, h *testAuthority, addr string) (net.Conn, error) {
 			return handshake(addr, clientConfig(t, h.issue(t, "n2")), "")
-		}, "expected a first byte within", ""},
+		}, "the peer sent no data within", ""},
 		{"gone", func(t *testing.T, h *testAuthority, addr string) (net.Conn, error) {
 			conn, err := send(addr, "\x16")
 			if err == nil {
@@ -298,7 +298,7 @@ func TestNobodyAccepts(t *testing.T) {
 		}
 		expectEnd(t, conn)
 		testkit.Eventually(t, "an empty list and a line", func() bool {
-			return m1.listed() == 0 && strings.Contains(log.String(), "nobody took")
+			return m1.listed() == 0 && strings.Contains(log.String(), "was not accepted within")
 		})
 	})
 }

@@ -115,7 +115,7 @@ func (m *Mesh) Strangers() (waiting int, gaveWay uint64) {
 	return len(m.strangers.waiting), m.strangers.gaveWay
 }
 
-var errGaveWay = errors.New("it gave way to a newer connection: too many have not shown that they are a member's")
+var errGaveWay = errors.New("the connection was dropped for a newer one: too many connections are unauthenticated")
 
 // IP returns the IP address of a TCP address, and the zero Addr for any other.
 func IP(a net.Addr) netip.Addr {

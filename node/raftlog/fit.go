@@ -28,7 +28,8 @@ func (l *Log) CheckFits(durable, term uint64) error {
 	if current, err := l.GetUint64(KeyCurrentTerm); err != nil && !errors.Is(err, boltlog.ErrNoValue) {
 		return err
 	} else if current < term {
-		return fmt.Errorf("the state has applied an entry of term %d but the Raft log's file knows terms up to %d only: the file was lost or is an older copy: %s", term, current, boltlog.Wipe)
+		return fmt.Errorf("the state has applied an entry of term %d but the Raft log's file has terms only up to %d: "+
+			"the file was lost or is an older copy: %s", term, current, boltlog.Wipe)
 	}
 	var entry raft.Log
 	if first > 0 && first <= durable && durable <= last {
@@ -36,12 +37,13 @@ func (l *Log) CheckFits(durable, term uint64) error {
 			return fmt.Errorf("entry %d of the Raft log, the last that the state holds: %w", durable, err)
 		}
 		if entry.Term != term {
-			return fmt.Errorf("entry %d has term %d in the Raft log and %d in the state: they are of different histories: %s", durable, entry.Term, term, boltlog.Wipe)
+			return fmt.Errorf("entry %d has term %d in the Raft log and %d in the state: they come from different histories: %s",
+				durable, entry.Term, term, boltlog.Wipe)
 		}
 	}
 	for index := durable + 1; index <= last; index++ {
 		if err := l.GetLog(index, &entry); err != nil {
-			return fmt.Errorf("what the state needs of the Raft log, from entry %d on: %w", durable+1, err)
+			return fmt.Errorf("read the Raft log entries that the state needs, from entry %d on: %w", durable+1, err)
 		}
 	}
 	return nil
@@ -67,7 +69,7 @@ func (l *Log) FitTo(index, term uint64) error {
 			return err
 		case entry.Term != term:
 			if err := l.deleteTail(index, last); err != nil {
-				return fmt.Errorf("delete the entries that the installed state overrules, from %d: %w", index, err)
+				return fmt.Errorf("delete the entries that the installed state supersedes, from %d: %w", index, err)
 			}
 		}
 	}

@@ -86,7 +86,7 @@ func checkRoomToOpen(dir, path string) error {
 	}
 	if free, err := files.Free(dir); err == nil && free < need {
 		return registry.Errorf(registry.Unavailable,
-			"the disk of %s is full: it has %d KiB free, and opening the cache takes %d KiB: make room", dir, free>>10, need>>10)
+			"the disk of %s is full: it has %d KiB free, and opening the cache needs %d KiB: free some space", dir, free>>10, need>>10)
 	}
 	return nil
 }

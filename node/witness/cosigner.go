@@ -42,7 +42,7 @@ func NewCosigner(name string, key jws.Signer) (*Cosigner, error) {
 	}
 	if err != nil || !namePattern.MatchString(name) {
 		return nil, registry.Errorf(registry.Invalid,
-			"name %.80q: expected a host name in lower case and perhaps a path, such as witness.example/1", name)
+			"name %.80q: expected a host name in lower case with an optional path, such as witness.example/1", name)
 	}
 	return c, nil
 }

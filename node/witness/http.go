@@ -74,10 +74,10 @@ func (w *Witness) addCheckpoint(out http.ResponseWriter, r *http.Request) (strin
 	_ = connection.SetReadDeadline(time.Now().Add(bodyWait)) // only a recorder in a test has no deadlines
 	body, err := io.ReadAll(http.MaxBytesReader(out, r.Body, wire.MaxAddCheckpoint))
 	if _, long := errors.AsType[*http.MaxBytesError](err); long {
-		return "", registry.Errorf(registry.TooLarge, "expected a body of at most %d bytes", wire.MaxAddCheckpoint)
+		return "", registry.Errorf(registry.TooLarge, "the request body must be at most %d bytes", wire.MaxAddCheckpoint)
 	}
 	if err != nil {
-		return "", registry.Errorf(registry.Invalid, "expected the whole body within %s", bodyWait)
+		return "", registry.Errorf(registry.Invalid, "the request body did not arrive within %s", bodyWait)
 	}
 	_ = connection.SetReadDeadline(time.Time{}) // or it would cancel the request
 	a, err := wire.ParseAddCheckpoint(body)

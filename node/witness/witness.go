@@ -134,8 +134,8 @@ func (w *Witness) read(path, origin string) (*proof.Checkpoint, error) {
 		_, err = c.Unmarshal(text)
 	}
 	if err != nil || c.Origin != origin {
-		return nil, registry.Errorf(registry.Invalid, "%s is no checkpoint of %s that this key has cosigned under this name: "+
-			"use the key and the name of before; if the file is damaged, begin again with a new key and an empty directory", path, origin)
+		return nil, registry.Errorf(registry.Invalid, "%s is not a checkpoint of %s that this key has cosigned under this name: "+
+			"use the previous key and name; if the file is damaged, begin again with a new key and an empty directory", path, origin)
 	}
 	return &proof.Checkpoint{Origin: origin, Size: int64(c.Size), Root: merkle.Hash(c.Hash), Note: string(text)}, nil
 }
@@ -179,7 +179,7 @@ func (w *Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error)
 func checkGrowth(last, c proof.Checkpoint, a wire.AddCheckpoint) error {
 	switch {
 	case a.Old > c.Size:
-		return registry.Errorf(registry.Invalid, "the old size is %d: expected at most that of the checkpoint, %d", a.Old, c.Size)
+		return registry.Errorf(registry.Invalid, "the old size is %d: expected at most the checkpoint's size, %d", a.Old, c.Size)
 	case a.Old != last.Size:
 		return wire.WitnessSize(last.Size)
 	case a.Old == c.Size && c.Root != last.Root:
@@ -216,7 +216,7 @@ func (w *Witness) suspect(l *witnessed, last, c proof.Checkpoint, a wire.AddChec
 	claimed := proof.Prefix{Size: last.Size, Root: merkle.GrownFrom(a.Growth, c.Size, last.Size), Growth: a.Growth}
 	if lie, ok := errors.AsType[*audit.Lie](audit.ComparePrefix(last, c, claimed)); ok {
 		path, err := l.dir.Keep(lie.Evidence)
-		w.config.Log.Error("a log has lied", "lie", lie, "evidence", path, "error", err)
+		w.config.Log.Error("a log has signed conflicting checkpoints", "lie", lie, "evidence", path, "error", err)
 		return
 	}
 	l.mu.Lock()
@@ -225,6 +225,6 @@ func (w *Witness) suspect(l *witnessed, last, c proof.Checkpoint, a wire.AddChec
 		l.unproved = now
 		path := l.dir.File("unproved")
 		err := files.Replace(path, audit.Evidence{Claim: audit.Fork, Checkpoints: []string{last.Note, c.Note}}.Line(), 0o600)
-		w.config.Log.Warn("a checkpoint came with a wrong proof", "origin", c.Origin, "size", c.Size, "kept", path, "error", err)
+		w.config.Log.Warn("a checkpoint came with an invalid proof", "origin", c.Origin, "size", c.Size, "kept", path, "error", err)
 	}
 }

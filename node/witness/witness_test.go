@@ -87,7 +87,7 @@ func TestEveryStatus(t *testing.T) {
 		"old is too large":       {next.Request(next.Size).Bytes(), 409, ""},
 		"an older checkpoint":    {older.Request(older.Size).Bytes(), 409, ""},
 		"an endless body":        {[]byte(good + strings.Repeat(" ", 1<<20)), 413, ""},
-		"a wrong proof":          {changed("\n", "\n"+hash), 422, "unproved"},
+		"an invalid proof":       {changed("\n", "\n"+hash), 422, "unproved"},
 		"another root":           {twin.Request(first.Size).Bytes(), 422, "fork.evidence"},
 		"another root, old is 0": {twin.Request(0).Bytes(), 409, "fork.evidence"},
 		"a longer branch":        {longer.Request(first.Size).Bytes(), 422, "fork.evidence"},

@@ -61,7 +61,7 @@ func TestEachRule(t *testing.T) {
 		"a gap in operations":    {func(r R) { r.Append(merkle.TypeUpdate, of(r.Vault), 3, "") }, "seq is 3: expected 1"},
 		"a standing twice":       {func(r R) { r.Append(merkle.TypeSuspended, of(r.Vault), 1, "") }, "seq is 1: expected 2"},
 		"a strand begun again":   {func(r R) { r.Append(merkle.TypeAccepted, merkle.StrandKey(string(r.Alice), r.Strand.Text), 0, "") }, "expected 1"},
-		"a record as a strand":   {func(r R) { r.Append(merkle.TypeWithdrawn, of(r.Alice), 1, "") }, "another sort"},
+		"a record as a strand":   {func(r R) { r.Append(merkle.TypeWithdrawn, of(r.Alice), 1, "") }, "a different kind"},
 		"a foreign policy":       {func(r R) { r.Append(merkle.TypePolicy, merkle.PolicyKey("xa"), 0, "") }, "not the policy"},
 		"the old origin":         {func(r R) { r.Epoch++ }, "under its old origin"},
 		"another epoch's origin": {func(r R) { r.Origin += "/5" }, "a seal of epoch 1"},

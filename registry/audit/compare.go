@@ -47,7 +47,7 @@ func ComparePrefix(small, large proof.Checkpoint, p proof.Prefix) error {
 	return nil
 }
 
-var errTwoLogs = registry.Errorf(registry.Unverifiable, "the checkpoints are of different logs")
+var errTwoLogs = registry.Errorf(registry.Unverifiable, "the checkpoints are from different logs")
 
 func (e Evidence) proves(c proof.Checkpoint, format string, args ...any) *Lie {
 	return &Lie{c.Origin, "the log " + c.Origin + " " + fmt.Sprintf(format, args...), e}

@@ -91,7 +91,7 @@ func Check(file io.Reader, trust *proof.Trust) (*Lie, error) {
 		return lie, nil
 	}
 	if err == nil {
-		err = errors.New("an honest log could have signed all of it")
+		err = errors.New("everything in it is consistent with a correct log")
 	}
 	return nil, registry.Errorf(registry.Unverifiable, "the evidence proves nothing: %v", err)
 }
@@ -114,7 +114,7 @@ func (e Evidence) rule(trust *proof.Trust, leaves io.Reader) error {
 		return err
 	}
 	if !c.BeginsWith(e.Prefix) {
-		return errors.New("the prefix is not one of the signed log")
+		return errors.New("the prefix does not match the signed log")
 	}
 	if !slices.ContainsFunc(trust.Logs(), func(l proof.Log) bool { return l.Origin == c.Origin && l.Country != "" }) {
 		return fmt.Errorf("%s is not the log of a registry", c.Origin)
@@ -137,7 +137,7 @@ func (e Evidence) rule(trust *proof.Trust, leaves io.Reader) error {
 	case err != nil:
 		return err
 	case log.Root() != e.Prefix.Root:
-		return errors.New("the leaves are not those of the signed log")
+		return errors.New("the leaves do not match the signed log")
 	case broken == nil || errors.Is(broken, ErrUnknownType):
 		return broken
 	}

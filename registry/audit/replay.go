@@ -135,7 +135,7 @@ func (r *Replay) each(leaves []merkle.Leaf, add func(merkle.Leaf) error) error {
 
 func (r *Replay) addWithRoot(l merkle.Leaf) error {
 	if root, _, ok := l.Seal(); ok && root != r.subjects.Root() {
-		return fmt.Errorf("leaf %d of the log %s seals a wrong map: it names the root %s, and the leaves before it come to %s",
+		return fmt.Errorf("leaf %d of the log %s seals a wrong map: it names the root %s, and the leaves before it hash to %s",
 			r.size, r.origin, root, r.subjects.Root())
 	}
 	return r.add(l)
@@ -189,7 +189,7 @@ func (r *Replay) addEntry(l merkle.Leaf) error {
 	var err error
 	switch {
 	case p.class != classOf(l.Type()):
-		err = errors.New("its subject has leaves of another sort")
+		err = errors.New("its subject already has leaves of a different kind")
 	case p.class == record:
 		err = r.judgeRecord(l, *opening, p)
 	case p.class == policy && l.Subject() != merkle.PolicyKey(string(r.country)):
@@ -230,13 +230,13 @@ func (r *Replay) judgeRecord(l merkle.Leaf, o merkle.Opening, p *past) error {
 	case t == merkle.TypeMoved || t == merkle.TypeArrived || status == merkle.Moved:
 		return r.judgeMove(l, o, p)
 	case p.leaving && t != merkle.TypeRecover:
-		return errors.New("it follows a transfer: expected a recover, or that the passport is closed")
+		return errors.New("it follows a transfer: expected a recover, or the closing of the passport")
 	case t == merkle.TypeTransfer && standing != 0:
 		return errors.New("it transfers an organisation")
 	case (t == merkle.TypeCreate) != (o.Count == 0):
-		return fmt.Errorf("its record has %d leaves before it: expected a create as the first, and only there", o.Count)
+		return fmt.Errorf("its record has %d leaves before it: expected a create in the first leaf, and only there", o.Count)
 	case t >= merkle.TypeActive && t != merkle.TypeRevoked && standing == merkle.OrgRevoked:
-		return errors.New("it changes the standing of a revoked organisation, which is final")
+		return errors.New("it changes the status of a revoked organisation, but revocation is final")
 	case t >= merkle.TypeActive:
 		return checkSeq(l, o.Count-uint64(p.next)) // standings are counted apart from operations
 	case t == merkle.TypeErase && standing != 0:
@@ -259,14 +259,14 @@ func (r *Replay) judgeMove(l merkle.Leaf, o merkle.Opening, p *past) error {
 	arrives, away := l.Type() == merkle.TypeArrived, o.Count == 0 || o.Standing == merkle.Moved
 	switch {
 	case arrives && !away:
-		return errors.New("a record arrives that is here already")
+		return errors.New("it records the arrival of a record that is here already")
 	case arrives && (l.Seq() < max(1, uint64(p.next)) || l.Seq() >= math.MaxUint32):
-		return fmt.Errorf("its seq is %d: expected that of a transfer abroad", l.Seq())
+		return fmt.Errorf("its seq is %d: expected the seq of a transfer in another country", l.Seq())
 	case arrives:
 		p.next = uint32(l.Seq()) + 1
 		return nil
 	case away:
-		return errors.New("its record does not live here: expected an arrival")
+		return errors.New("its record is not in this registry: expected an arrival")
 	case !p.leaving:
 		return errors.New("it closes a record without a transfer")
 	case l.Time()-p.changed <= r.window.Milliseconds():

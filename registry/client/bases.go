@@ -28,7 +28,8 @@ func parseBases(list string) ([]string, error) {
 		base = strings.TrimSpace(base)
 		u, err := url.Parse(base)
 		if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.RawQuery != "" || u.Fragment != "" {
-			return nil, registry.Errorf(registry.Invalid, "registry %q: expected http://host or https://host, without query; or several with commas between",
+			return nil, registry.Errorf(registry.Invalid, "registry %q: expected http://host or https://host, without query; "+
+				"or several separated by commas",
 				outbound.Shown(base))
 		}
 		urls = append(urls, strings.TrimSuffix(base, "/"))

@@ -117,7 +117,8 @@ func (c *Client) SubjectBundle(ctx context.Context, subject merkle.Key, sealed b
 }
 
 // ErrNoLog says that a registry has published no checkpoint. Its kind is Unavailable.
-var ErrNoLog error = registry.Errorf(registry.Unavailable, "this registry publishes no log, or not yet, so it can prove nothing")
+var ErrNoLog error = registry.Errorf(registry.Unavailable, "this registry publishes no log, or not yet, "+
+	"so it cannot prove its answers")
 
 // CheckpointKey returns the note verifier key of the log, as the registry itself states it. The error is
 // ErrNoLog, or one that every read can have.

@@ -122,7 +122,8 @@ func (c *Client) resolve(ctx context.Context, ids []registry.ID, each func(wire.
 			return nil
 		})
 		if err == nil && len(ids) > 0 {
-			return registry.Errorf(registry.Unavailable, "batch: the registry ended before it answered %d of the identifiers", len(ids))
+			return registry.Errorf(registry.Unavailable, "batch: the registry's response ended before it answered %d of "+
+				"the identifiers", len(ids))
 		}
 		return err
 	})

@@ -35,7 +35,7 @@ func (c *Client) refused(r call, res *http.Response, body []byte) error {
 // ErrNoRegistry is wrapped by errors of kind Unverifiable if the answer was not that of a registry: the page of a
 // proxy, a redirect, another protocol, or a certificate that is not trusted. Such an answer says nothing against
 // the registry.
-var ErrNoRegistry = errors.New("the answer is not that of a registry")
+var ErrNoRegistry = errors.New("the response did not come from a registry")
 
 // noRegistry adds ErrNoRegistry to an error, and leaves its text as it is.
 type noRegistry struct {

@@ -106,7 +106,7 @@ func (c *Client) sendBatch(ctx context.Context, body []byte, lines int, each fun
 			}
 			answered++
 			if answered > lines {
-				return registry.Errorf(registry.Unverifiable, "batch of %d operations: the registry answered more", lines)
+				return registry.Errorf(registry.Unverifiable, "batch of %d operations: the registry returned too many results", lines)
 			}
 			if err := each(result); err != nil {
 				return stopped{err}
@@ -114,7 +114,9 @@ func (c *Client) sendBatch(ctx context.Context, body []byte, lines int, each fun
 			return nil
 		})
 		if err == nil && answered < lines {
-			return registry.Errorf(registry.Unavailable, "batch of %d operations: the registry answered %d and ended; the rest is unknown and safe to send again", lines, answered)
+			return registry.Errorf(registry.Unavailable, "batch of %d operations: "+
+				"the registry answered %d and ended the response; the rest have unknown results and are safe to send again",
+				lines, answered)
 		}
 		return err
 	})

@@ -80,5 +80,5 @@ func (a *Assertion) Verify(client *registry.Record, use registry.Use) (jws.Multi
 			}
 		}
 	}
-	return "", Errorf(KeyGone, "the assertion has no kid, and no %s key that %s has in use fits its signature", use, a.Client)
+	return "", Errorf(KeyGone, "the assertion has no kid, and no %s key that %s has in use matches its signature", use, a.Client)
 }

@@ -78,7 +78,7 @@ func (a Attested) Sign(by Signer) (*Attestation, error) {
 		rand.Read(salt[:])
 		plain, err := json.Marshal([]any{jws.EncodeBase64(salt[:]), claim, value}, json.Deterministic(true))
 		if err != nil {
-			return nil, invalid("the claim %.40q has no form in JSON", claim)
+			return nil, invalid("the claim %.40q cannot be encoded as JSON", claim)
 		}
 		disclosure := jws.EncodeBase64(plain)
 		p.Digests, tail = append(p.Digests, digestOf(disclosure)), tail+disclosure+"~"
@@ -142,7 +142,7 @@ func (p *attestationPayload) check() error {
 	}
 	for i, d := range p.Digests {
 		if _, err := registry.ParseDigest(string(d)); err != nil || i > 0 && d <= p.Digests[i-1] {
-			return invalid("_sd[%d]: expected a digest above the one before it", i)
+			return invalid("_sd[%d]: digests must be in strictly ascending order", i)
 		}
 	}
 	_, err := ParseAssurance(string(p.Assurance))
@@ -212,7 +212,7 @@ func (a *Attestation) Verify(attestor Party, passport registry.ID, now time.Time
 
 // verifyKey takes no stolen key, because its thief can choose iat.
 func (a *Attestation) verifyKey(ring registry.Keyring) error {
-	refusal := Errorf(KeyGone, "the attestation is of %s, and %s had no key %s in use then, or has declared it stolen",
+	refusal := Errorf(KeyGone, "the attestation is dated %s, and %s had no key %s in use then, or has declared it stolen",
 		date(a.Iat), a.Iss, a.KeyID)
 	for _, k := range ring.At(time.Unix(a.Iat, 0)) {
 		if k.ID != a.KeyID || k.Stolen {

@@ -144,9 +144,9 @@ func Check(g *Content, f *Facts) error {
 func CheckScope(g *Content, f *Facts) error {
 	switch d := f.Deposit; {
 	case d.Stopped == Revoked:
-		return Errorf(Revoked, "the grant was revoked; only a new one from the holder helps")
+		return Errorf(Revoked, "the grant was revoked; ask the holder for a new one")
 	case d.Stopped == Replaced:
-		e := Errorf(Replaced, "the grant was replaced: go on with %s at %s", d.Successor, d.Provider)
+		e := Errorf(Replaced, "the grant was replaced: continue with %s at %s", d.Successor, d.Provider)
 		e.Provider, e.Successor = d.Provider, d.Successor
 		return e
 	case d.Stopped == Expired || f.Now.Unix() >= g.Exp:
@@ -154,9 +154,9 @@ func CheckScope(g *Content, f *Facts) error {
 	case d.Stopped != "":
 		return Errorf(Paused, "the vault was restored from a backup; the grant is paused until its holder confirms it")
 	case !slices.Contains(g.Paths, f.Path) && !(g.LinksAlone() && f.Path == "" && f.Action == ""):
-		return Errorf(OutsideGrant, "the grant does not have this path: use the locations that came with the token")
+		return Errorf(OutsideGrant, "the grant does not cover this path: use the locations that came with the token")
 	case f.Action != "" && !g.Allows(f.Action):
-		return Errorf(OutsideGrant, "the grant allows %v, and nothing else", g.Actions)
+		return Errorf(OutsideGrant, "the grant allows only %v", g.Actions)
 	}
 	return nil
 }
@@ -184,7 +184,7 @@ func checkParties(g *Content, f *Facts) error {
 	}
 	switch {
 	case f.Holder.Moving:
-		return Errorf(PassportMoving, "the passport is between two countries; try again later")
+		return Errorf(PassportMoving, "the passport is moving between two countries; try again later")
 	case f.Holder.Record == nil:
 		return Errorf(PassportInactive, "the passport was deactivated or erased")
 	}
@@ -199,7 +199,7 @@ func checkKeys(g *Content, f *Facts) error {
 	case key.Retired != nil && *key.Retired < f.Deposit.Time:
 		return Errorf(KeyGone, "the key that signed the grant was retired before the grant was deposited")
 	case f.TokenKey != "" && !f.Grantee.Lists(f.TokenKey, registry.UseSign):
-		return Errorf(KeyGone, "%s has retired or removed the key that got this token: get one with another key", g.Grantee.ID)
+		return Errorf(KeyGone, "%s has retired or removed the key used to obtain this token: get one with another key", g.Grantee.ID)
 	}
 	return nil
 }
@@ -211,7 +211,7 @@ func checkStrand(g *Content, f *Facts) error {
 			continue
 		}
 		if g.Open() && !s.Public {
-			return Errorf(StrandGone, "the strand at %s is not public, as an open grant demands", f.Path)
+			return Errorf(StrandGone, "the strand at %s is not public, which an open grant requires", f.Path)
 		}
 		ready, covered = true, covered && g.Covers(s.Class)
 	}
@@ -222,7 +222,7 @@ func checkStrand(g *Content, f *Facts) error {
 	case !ready:
 		return Errorf(StrandGone, "the passport has no strand at %s now", f.Path)
 	case !covered:
-		return Errorf(ClassChanged, "the strand at %s has no class, or one that the grant lacks", f.Path)
+		return Errorf(ClassChanged, "the strand at %s has no class, or a class that the grant does not cover", f.Path)
 	}
 	return nil
 }
@@ -236,7 +236,7 @@ func checkFrequency(g *Content, f *Facts) error {
 	if f.Now.Unix() >= free {
 		return nil
 	}
-	e := Errorf(TooFrequent, "the grant allows %s, and that is used up until %s", often(limit), date(free))
+	e := Errorf(TooFrequent, "the grant allows %s, and that limit is used up until %s", often(limit), date(free))
 	e.RetryAfter = time.Duration(free-f.Now.Unix()) * time.Second
 	return e
 }

@@ -38,7 +38,7 @@ var linkKinds = map[LinkKind]struct {
 func ParseLinkKind(s string) (LinkKind, error) {
 	k := LinkKind(strings.TrimPrefix(s, vctPrefix))
 	if _, ok := linkKinds[k]; !ok {
-		return "", invalid("%.40q is no kind of link: expected passport, mobile, broadband or bank", s)
+		return "", invalid("%.40q is not a kind of link: expected passport, mobile, broadband or bank", s)
 	}
 	return k, nil
 }

@@ -109,9 +109,9 @@ func (c *Content) Succeeds(name Name, old *Content) error {
 	case c.Iss != old.Iss:
 		return invalid("the successor is a grant of %s: expected one of %s", c.Iss, old.Iss)
 	case c.Grantee != old.Grantee || c.Nonce != old.Nonce:
-		return invalid("the successor has another grantee, epoch or nonce than %s", name)
+		return invalid("the successor has a different grantee, epoch or nonce than %s", name)
 	case old.Shapes != nil && (len(c.Shapes) == 0 || !subset(c.Shapes, old.Shapes)) || c.Since < old.Since:
-		return invalid("the successor shows more shapes or earlier months than %s", name)
+		return invalid("the successor covers more shapes or earlier months than %s", name)
 	}
 	return nil
 }
@@ -146,7 +146,7 @@ func (c *Content) check() error {
 	}
 	for i, path := range c.Paths {
 		if !registry.ValidPath(path) || slices.Contains(c.Paths[:i], path) {
-			return invalid("paths[%d] %.80q: expected the path of a strand, once", i, path)
+			return invalid("paths[%d] %.80q: expected the path of a strand, without duplicates", i, path)
 		}
 	}
 	return c.Permission.check(c.Open())

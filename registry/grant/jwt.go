@@ -43,7 +43,7 @@ type audience string
 func (a *audience) UnmarshalJSON(data []byte) error {
 	var one [1]string
 	if json.Unmarshal(data, &one) != nil && json.Unmarshal(data, &one[0]) != nil {
-		return invalid("expected a text, alone or in an array of one")
+		return invalid("expected a string, or an array of one string")
 	}
 	*a = audience(one[0])
 	return nil
@@ -54,11 +54,11 @@ const lastTime = 1 << 36 // seconds; a larger time is in milliseconds by mistake
 // parseJWT decodes a text. It decodes the payload into claims, too. Unknown members are ignored.
 func parseJWT(text string, claims any) (t jwt, _ error) {
 	if len(text) > MaxText {
-		return t, registry.Errorf(registry.TooLarge, "the text has %d bytes: expected at most %d", len(text), MaxText)
+		return t, registry.Errorf(registry.TooLarge, "the JWT has %d bytes: expected at most %d", len(text), MaxText)
 	}
 	parts := strings.Split(text, ".")
 	if len(parts) != 3 {
-		return t, invalid("the text has %d parts: expected a JWS, header.payload.signature", len(parts))
+		return t, invalid("the JWT has %d parts: expected a JWS, header.payload.signature", len(parts))
 	}
 	var decoded [3][]byte
 	for i, part := range []string{"header", "payload", "signature"} {
@@ -80,7 +80,7 @@ func parseJWT(text string, claims any) (t jwt, _ error) {
 }
 
 // errNoKid says that only the kid is missing, which an assertion does not need.
-var errNoKid = invalid("header.kid is missing: expected the id of the key that has signed")
+var errNoKid = invalid("header.kid is missing: expected the id of the signing key")
 
 func (t *jwt) check() (err error) {
 	h := &t.header
@@ -113,11 +113,12 @@ func (t *jwt) checkTime(now, life int64) error {
 	iat, nbf, exp := int64(t.Iat), int64(t.Nbf), int64(t.Exp)
 	switch {
 	case now >= exp+skew:
-		return invalid("it expired at %s, and the time here is %s", date(exp), date(now))
+		return invalid("the JWT expired at %s, and the time here is %s", date(exp), date(now))
 	case max(iat, nbf) > now+skew:
-		return invalid("it is not valid before %s, and the time here is %s", date(max(iat, nbf)), date(now))
+		return invalid("the JWT is not valid before %s, and the time here is %s", date(max(iat, nbf)), date(now))
 	case iat != 0 && exp-iat > life, exp > now+skew+life:
-		return invalid("it is valid until %s, and the time here is %s: expected a life of at most %d s", date(exp), date(now), life)
+		return invalid("the JWT is valid until %s, and the time here is %s: expected a lifetime of at most %d s",
+			date(exp), date(now), life)
 	}
 	return nil
 }

@@ -44,7 +44,7 @@ func readLinkDetail(text jsontext.Value) (LinkAsk, error) {
 	case d.Type != LinkDetailType:
 		return LinkAsk{}, invalid("type %.40q: expected %s", d.Type, LinkDetailType)
 	case empty(d.Claims) || empty(d.Optional):
-		return LinkAsk{}, invalid("claims or optional is empty: leave it out")
+		return LinkAsk{}, invalid("the field claims or optional is empty: leave it out")
 	}
 	kind, err := kindOf(d.VCT)
 	return LinkAsk{kind, d.Claims, d.Optional, d.Assurance}, err
@@ -133,9 +133,9 @@ func (c *Content) Shown() (all []*Attestation) {
 func (c *Content) checkLinks() error {
 	switch {
 	case empty(c.Links) || c.Links != nil && empty(c.Paths):
-		return invalid("links or paths is empty: leave it out")
+		return invalid("the field links or paths is empty: leave it out")
 	case c.Links != nil && c.Open():
-		return invalid("an open grant has no links")
+		return invalid("an open grant must not have links")
 	}
 	var kinds []LinkKind
 	for i, text := range c.Links {

@@ -60,7 +60,7 @@ type offerClaims struct {
 // of ParseOffer.
 func (l Listing) Sign(by Signer, now time.Time, valid time.Duration) (*Offer, error) {
 	if l.State != "" || l.Nonce != "" {
-		return nil, invalid("an offer is for anybody, so it has no state and no nonce")
+		return nil, invalid("an offer is for anybody, so it must not have a state or a nonce")
 	}
 	details, err := l.details()
 	if err != nil {
@@ -155,7 +155,8 @@ func (o *Offer) VerifyAt(ring registry.Keyring) error {
 			return nil
 		}
 	}
-	return registry.Errorf(registry.BadSignature, "the offer %s is not signed with a key that %s had then", o.ID, o.Company)
+	return registry.Errorf(registry.BadSignature, "the offer %s is not signed with a key that %s had at the time of signing",
+		o.ID, o.Company)
 }
 
 // Request returns the question that the offer puts to one person. It has a new random nonce, which names the offer,
@@ -218,7 +219,7 @@ func CheckOffers(file []byte, id registry.ID, company Party, now time.Time) []Of
 		switch l.Offer, l.Err = ParseOffer(string(text)); {
 		case l.Err != nil:
 		case l.Offer.Company != id:
-			l.Err = registry.Errorf(registry.Forbidden, "the offer %s is one of %s, and not of %s", l.Offer.ID, l.Offer.Company, id)
+			l.Err = registry.Errorf(registry.Forbidden, "the offer %s belongs to %s, not to %s", l.Offer.ID, l.Offer.Company, id)
 		case seen[l.Offer.ID]:
 			l.Err = invalid("an earlier line has an offer with the id %s", l.Offer.ID)
 		default:

@@ -138,7 +138,7 @@ func (p Permission) check(open bool) error {
 	}
 	for i, a := range p.Actions {
 		if a != Read && a != Append && a != Subscribe || slices.Contains(p.Actions[:i], a) {
-			return invalid("actions[%d] %.16q: expected read, append or subscribe, once", i, a)
+			return invalid("actions[%d] %.16q: expected read, append or subscribe, without duplicates", i, a)
 		}
 	}
 	if p.Allows(Subscribe) && !p.Allows(Read) {
@@ -208,7 +208,7 @@ func (c *Consideration) check() error {
 	switch c.Kind {
 	case "discount":
 		if c.Percent < 1 || c.Percent > 100 || *c != (Consideration{Kind: c.Kind, Percent: c.Percent}) {
-			return invalid("consideration: a discount has only percent, from 1 to 100")
+			return invalid("consideration: a discount must have only percent, from 1 to 100")
 		}
 	case "money":
 		if !amountPattern.MatchString(c.Amount) || !currencyPattern.MatchString(c.Currency) || c.Percent != 0 {

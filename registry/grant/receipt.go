@@ -94,7 +94,7 @@ func (r *Receipt) Verify(provider *registry.Record) error {
 		return err
 	}
 	if key.Retired != nil && r.Iat > *key.Retired {
-		return Errorf(KeyGone, "the receipt is of %s, and %s retired its key %s before that", date(r.Iat), r.Iss, r.KeyID)
+		return Errorf(KeyGone, "the receipt is dated %s, and %s retired its key %s before that", date(r.Iat), r.Iss, r.KeyID)
 	}
 	return r.message.Verify(public)
 }
@@ -102,7 +102,7 @@ func (r *Receipt) Verify(provider *registry.Record) error {
 // VerifyAt checks the signature with the keys that the provider had at the receipt's time. ring is that of its
 // proved history. The error is KeyGone, or of kind BadSignature.
 func (r *Receipt) VerifyAt(ring registry.Keyring) error {
-	var err error = Errorf(KeyGone, "the receipt is of %s, and %s had no key %s in use then, or has declared it stolen",
+	var err error = Errorf(KeyGone, "the receipt is dated %s, and %s had no key %s in use then, or has declared it stolen",
 		date(r.Iat), r.Iss, r.KeyID)
 	for _, k := range ring.At(time.Unix(r.Iat, 0)) {
 		if k.ID != r.KeyID {

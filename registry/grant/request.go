@@ -299,9 +299,10 @@ func (a Ask) AnsweredBy(g *Content, company registry.ID) error {
 	case g.Nonce != a.Nonce:
 		return invalid("the grant has the nonce of another request")
 	case !g.Permission.Equal(a.Permission):
-		return invalid("the grant has other actions, classes, purpose or terms than the request, or other shapes or an earlier month")
+		return invalid("the grant differs from the request in its actions, classes, purpose, terms or shapes, " +
+			"or has an earlier month")
 	case g.Exp-g.Iat > seconds(a.Life):
-		return invalid("the grant lives longer than the %d days of the request", a.Life)
+		return invalid("the grant lasts longer than the %d days of the request", a.Life)
 	}
 	return g.Answers(a.Links)
 }

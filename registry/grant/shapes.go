@@ -54,7 +54,7 @@ func (p Permission) checkShapes() error {
 	case !ValidMonth(p.Since):
 		return invalid("since %.16q: expected a month such as 2026-01", p.Since)
 	case p.Shapes == nil:
-		return invalid("since needs shapes: only files of records have a month")
+		return invalid("the field since requires the field shapes: only files of records have a month")
 	}
 	return nil
 }

@@ -55,7 +55,7 @@ func (a *Ask) takeSignIn(details []jsontext.Value) (others []jsontext.Value, _ e
 			continue
 		}
 		if a.SignIn || jws.DecodeJSON(text, &d) != nil {
-			return nil, invalid("authorization_details[%d]: expected %s once, with no member but type", i, SignInDetailType)
+			return nil, invalid("authorization_details[%d]: expected %s once, with type as its only field", i, SignInDetailType)
 		}
 		a.SignIn = true
 	}
@@ -176,9 +176,9 @@ func (a Ask) CoveredBy(g *Content) error {
 	case slices.ContainsFunc(a.Actions, lacks) || !subset(a.Class, g.Class):
 		return invalid("the grant lacks an action or a class of the request")
 	case !subset(a.Shapes, g.Shapes) || len(a.Shapes) == 0 && len(g.Shapes) > 0:
-		return invalid("the grant has other shapes than the request")
+		return invalid("the grant's shapes differ from those requested")
 	case !promised.Equal(g.Permission):
-		return invalid("the grant has another purpose, frequency, promise or terms than the request")
+		return invalid("the grant has a different purpose, frequency, promise or terms than the request")
 	}
 	_, err := a.LinksIn(g)
 	return err

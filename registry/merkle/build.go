@@ -53,7 +53,7 @@ func (l *loader) advance() error {
 	}
 	var ok bool
 	if l.at, ok = prefixOf(name); !ok || h == (Hash{}) {
-		return errorf(Damaged, "bucket %x with the hash %x: no map has it", name, h[:])
+		return errorf(Damaged, "bucket %x with the hash %x: not valid in any map", name, h[:])
 	}
 	return nil
 }

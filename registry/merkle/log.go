@@ -104,7 +104,7 @@ func (l Log) Append(leaves ...Leaf) (Log, []Piece) {
 // if there is no such leaf, and Damaged if the tiles do not fit the root.
 func (l Log) ProveLeaf(index int64, tiles Tiles) ([]Hash, error) {
 	if index < 0 || index >= l.size {
-		return nil, errorf(Invalid, "leaf %d of a log of %d leaves", index, l.size)
+		return nil, errorf(Invalid, "leaf %d is out of range for a log of %d leaves", index, l.size)
 	}
 	r := reader{tiles}
 	proof, err := tlog.ProveRecord(l.size, index, r)

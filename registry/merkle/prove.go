@@ -73,7 +73,7 @@ func CheckSubject(proof []byte, root Hash, k Key) (Opening, error) {
 	switch {
 	case form == proofEmpty && len(rest) == 0:
 		if root != (Hash{}) {
-			return Opening{}, errorf(Unproven, "the proof is that of an empty map, and this map is not empty")
+			return Opening{}, errorf(Unproven, "the proof is for an empty map, but this map is not empty")
 		}
 		return Opening{}, nil
 	case form == proofPresent && len(rest) >= openingSize:
@@ -92,7 +92,7 @@ func CheckSubject(proof []byte, root Hash, k Key) (Opening, error) {
 		}
 		return Opening{}, checkPath(rest[len(k)+len(root):], root, k, other, value)
 	}
-	return Opening{}, errorf(Invalid, "proof from the map: %d bytes of form %d, which is none", len(proof), form)
+	return Opening{}, errorf(Invalid, "proof from the map: %d bytes of form %d, which is invalid", len(proof), form)
 }
 
 // checkPath checks that steps lead from the root to the subject end with this value, and that the path to k
@@ -107,11 +107,11 @@ func checkPath(steps []byte, root Hash, k, end Key, value Hash) error {
 		bit, aside := int(step[0]), Hash(step[1:])
 		switch {
 		case bit >= below:
-			return errorf(Invalid, "proof from the map: bit %d before bit %d, expected rising bits", bit, below)
+			return errorf(Invalid, "proof from the map: bit %d before bit %d, expected ascending bits", bit, below)
 		case aside == Hash{}:
 			return errorf(Invalid, "proof from the map: nothing aside at bit %d", bit)
 		case k.bit(bit) != end.bit(bit):
-			return errorf(Unproven, "the proof of absence is for another subject: the path parts at bit %d", bit)
+			return errorf(Unproven, "the proof of absence is for another subject: the path diverges at bit %d", bit)
 		}
 		if below = bit; end.bit(bit) == 0 {
 			h = inner(bit, &h, &aside)

@@ -53,7 +53,7 @@ func Check(name string) error {
 		at += len(runes) + 1
 	}
 	if !named {
-		return fmt.Errorf("no letter and no digit is in it: expected a name")
+		return fmt.Errorf("the name must contain a letter or a digit")
 	}
 	return nil
 }

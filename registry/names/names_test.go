@@ -52,7 +52,7 @@ func TestNamesThatDeceiveAreRefused(t *testing.T) {
 		{"two spaces", "Pay  Pal", "character 5, U+0020, is a space too many"},
 		{"an outer space", "PayPal ", "character 7, U+0020"},
 		{"nothing but a space", " ", "U+0020"},
-		{"punctuation alone", "-", "no letter and no digit"},
+		{"punctuation alone", "-", "must contain a letter or a digit"},
 		{"a Cyrillic letter among Latin ones", "Pаypal", "character 2, U+0430, is Cyrillic, and character 1, U+0050, is Latin: write each word in one script"},
 		{"in the second word", "The Pаypal", "character 6, U+0430, is Cyrillic, and character 5, U+0050, is Latin"},
 		{"a Latin letter among Cyrillic ones", "Сбeрбанк", "U+0065, is Latin"},

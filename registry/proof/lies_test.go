@@ -133,7 +133,7 @@ var lies = map[string]struct {
 		m := q.b.Record.Map
 		step := len(m) - 33
 		q.b.Record.Map = append(append(m[:step:step], m[step-33:step]...), m[step:]...)
-	}, "expected rising bits"},
+	}, "expected ascending bits"},
 
 	// the history
 	"a history without its end": {func(q *question) { q.b.Record.Entries = q.b.Record.Entries[:3] }, "4 entries in the map, and 3 in the bundle"},
@@ -168,7 +168,7 @@ var lies = map[string]struct {
 	"an erasure without a deactivation, with its entries": {func(q *question) {
 		q.forge(key("safe"), q.draft(registry.Erase, q.alice, nil))
 		q.again()
-	}, "entry 4: erase: expected a record that is deactivated"},
+	}, "entry 4: erase: the record must be deactivated"},
 	"a hidden status": {func(q *question) {
 		check(q, q.submitStatus(registry.StatusContent{Sub: q.vault, Head: q.records[q.vault].Lineage().Head, Status: registry.OrgRevoked, Epoch: 1}, "desk"))
 		q.publish()

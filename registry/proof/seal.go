@@ -94,7 +94,7 @@ func openCheckpoint(text string, trust *Trust) (*opened, error) {
 	name, _, _ := strings.Cut(text, "\n")
 	o := trust.logs[name]
 	if o == nil {
-		return nil, wrong("the checkpoint is of the log %.80q, which the trust file does not name", name)
+		return nil, wrong("the checkpoint is from the log %.80q, which the trust file does not name", name)
 	}
 	if len(text) > MaxCheckpoint { // it would be of no use as evidence
 		return nil, wrong("the checkpoint of %s has %d bytes: expected at most %d", name, len(text), MaxCheckpoint)
@@ -142,7 +142,7 @@ func (c *opened) checkTime(seal time.Time, trust *Trust, now time.Time) error {
 		c.Time = complete
 	}
 	if age := now.Sub(c.Time); age > MaxAge {
-		return because{wrong("the answer is %s old: expected a seal of the last %s", age.Round(time.Second), MaxAge), ErrStale}
+		return because{wrong("the answer is %s old: expected a seal from the last %s", age.Round(time.Second), MaxAge), ErrStale}
 	}
 	return nil
 }

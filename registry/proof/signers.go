@@ -57,7 +57,7 @@ func (t *Trust) Open(signed string) (Checkpoint, error) {
 	}
 	if !t.Names(name) {
 		return Checkpoint{}, registry.Errorf(registry.NotFound,
-			"the checkpoint is of the log %.80q, which the trust file does not name", name)
+			"the checkpoint is from the log %.80q, which the trust file does not name", name)
 	}
 	n, err := note.Open([]byte(signed), note.VerifierList(t.logs[name].logs...))
 	if err != nil {

@@ -63,7 +63,7 @@ func withBundle[T registry.Signed, C any](row commandRow, parse func([]byte) (T,
 		}
 		c := &Command{Type: row.command}
 		if c.Bytes, err = encodeRow(content); len(c.Bytes) > MaxBatchBytes {
-			err = registry.Errorf(registry.TooLarge, "the %s comes to %d bytes: expected at most %d; bring fewer strands",
+			err = registry.Errorf(registry.TooLarge, "the %s has %d bytes: expected at most %d; include fewer strands",
 				row.name, len(c.Bytes), MaxBatchBytes)
 		}
 		return verdict{instead: c}, err
@@ -100,7 +100,7 @@ func (o *attached) prove(g grounds, country registry.Country, id registry.ID) (*
 	if by, _ := proof.SplitOrigin(o.answer.Origin); by != country || s == nil ||
 		o.bundle.Record != nil && o.bundle.Record.ID != id {
 		return nil, registry.Errorf(registry.Invalid,
-			"bundle: expected what country %s proves of %s, not of another record", country, id)
+			"bundle: expected the proof from country %s for %s, not for another record", country, id)
 	}
 	return s, nil
 }
@@ -119,7 +119,7 @@ func checkForeignAcceptance(g grounds, acc *registry.Acceptance, o *attached) (*
 	country := g.home.Of(acc.Iss)
 	if country == g.policy.Country {
 		return nil, nil, registry.Errorf(registry.Invalid,
-			"provider %s lives here: expected its statement without a bundle", acc.Iss)
+			"provider %s is registered here: send its statement without a bundle", acc.Iss)
 	}
 	s, err := o.prove(g, country, acc.Iss)
 	if err != nil {

@@ -173,7 +173,7 @@ func unpack(history *registry.Replay, b *proof.Bundle) (pieces []piece, last *ar
 			move := &moveRow{MovedSalt: e.Salt}
 			if move.Closing, err = json.Marshal(&closings[step.Move]); err != nil || len(move.Closing) > proof.MaxClosing {
 				return nil, nil, registry.Errorf(registry.TooLarge,
-					"checkpoint and policies of a donor: expected at most %d bytes", proof.MaxClosing)
+					"checkpoint and policies of the passport's old registry: expected at most %d bytes", proof.MaxClosing)
 			}
 			pieces = append(pieces, piece{N: uint64(step.Move), Move: move})
 		case registry.EntryArrived:
@@ -296,7 +296,7 @@ type incoming struct {
 
 func (last *arrived) read(id registry.ID) (in *incoming, err error) {
 	if last.Transfer.Op == nil || len(last.Moves) == 0 {
-		return nil, errors.New("it has no transfer")
+		return nil, errors.New("the history has no transfer")
 	}
 	transfer, err := last.Transfer.Op.operation()
 	if err != nil || transfer.Record == nil {

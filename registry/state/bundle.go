@@ -17,8 +17,8 @@ import (
 // ErrUnpublished says that there is no checkpoint under which anything can be proved. Its kind is
 // Unavailable.
 var ErrUnpublished = registry.Errorf(registry.Unavailable,
-	"this registry has published no checkpoint of its log yet: try again; if this lasts, its operator must "+
-		"see that its witnesses answer, or set checkpoint-key on all voters and run dcann cluster upgrade")
+	"this registry has published no checkpoint of its log yet: try again; if this persists, "+
+		"its operator must check that its witnesses answer, or set checkpoint-key on all voters and run dcann cluster upgrade")
 
 // Bundle returns one page of the proof of a record, or of its absence, as of the published seal (DESIGN 13).
 // It shows public strands, and q.Disclosures. step is called for each entry and strand, and its error ends

@@ -91,7 +91,7 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 func (s *Store) LevelProposal(level uint32) (Proposal, error) {
 	switch now := s.Level(); {
 	case level > MaxLevel:
-		return Proposal{}, registry.Errorf(registry.Invalid, "level %d: this release knows levels up to %d", level, MaxLevel)
+		return Proposal{}, registry.Errorf(registry.Invalid, "level %d: this release supports levels up to %d", level, MaxLevel)
 	case level <= now:
 		return Proposal{}, registry.Errorf(registry.Conflict, "level %d: the level is %d already", level, now)
 	}

@@ -66,7 +66,7 @@ func checkTransfer(g grounds, op *registry.Operation, rec *record) error {
 		}
 		if size += len(m.Compact()); size > proof.MaxClosing/2 {
 			return registry.Errorf(registry.Forbidden,
-				"transfer: the policies of this registry have more than %d bytes, and no other takes that",
+				"transfer: the policies of this registry have more than %d bytes, which no other registry accepts",
 				proof.MaxClosing/2)
 		}
 	}
@@ -78,7 +78,7 @@ func checkTransfer(g grounds, op *registry.Operation, rec *record) error {
 		}
 		if size += len(row.Message.message().Compact()); size > registry.MaxMovingBytes {
 			return registry.Errorf(registry.Forbidden,
-				"transfer: the history has more than %d bytes, and no registry takes that", registry.MaxMovingBytes)
+				"transfer: the history has more than %d bytes, which no registry accepts", registry.MaxMovingBytes)
 		}
 	}
 	return nil
@@ -126,7 +126,7 @@ func (c *departure) departed(r reader) (*record, Result, error) {
 	case rec == nil:
 		return nil, Result{}, notFound(c.ID)
 	case rec.lineage.Status != registry.Moved || c.Seq != 0 && c.Seq != rec.lineage.Seq:
-		return nil, Result{}, registry.Errorf(registry.Conflict, "%s is not closed here", c.ID)
+		return nil, Result{}, registry.Errorf(registry.Conflict, "%s has not been closed for a move in this registry", c.ID)
 	}
 	away, err := loadAway(r, rec.ref)
 	return rec, Result{ID: c.ID, Op: c.Name, Seq: rec.lineage.Seq, Position: rec.Position, Known: rec.Op == nil ||

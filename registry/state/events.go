@@ -101,18 +101,18 @@ func (j *journalRow) join(r reader) error {
 		var row statementRow
 		space, found := spaceOfEntry(j.entry.Type)
 		if !found {
-			return fmt.Errorf("journal entry of type %d: no statement makes it", j.entry.Type)
+			return fmt.Errorf("journal entry of type %d: no statement produces this type", j.entry.Type)
 		}
 		found, err := r.view(o.ref.under(space, be64(o.seq)), func(v []byte) error { return decodeRow(v, &row) })
 		if err == nil && !found {
-			err = fmt.Errorf("statement %d of %s: there is no row", o.seq, j.entry.ID)
+			err = fmt.Errorf("statement %d of %s: the row is missing", o.seq, j.entry.ID)
 		}
 		j.entry.Object = []byte(row.Message.message().Compact())
 		return err
 	}
 	rec, err := loadRecord(r, j.entry.ID)
 	if err == nil && rec == nil {
-		err = fmt.Errorf("%s: there is no row", j.entry.ID)
+		err = fmt.Errorf("%s: the row is missing", j.entry.ID)
 	}
 	if err != nil {
 		return err

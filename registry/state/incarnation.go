@@ -72,12 +72,13 @@ func IncarnationProposal(position, index uint64) Proposal {
 
 func (a *applier) incarnation(c *Command) (Result, error) {
 	if len(c.Bytes) != 16 {
-		return Result{}, c.unreadable(fmt.Errorf("it has %d bytes: expected 16", len(c.Bytes)))
+		return Result{}, c.unreadable(fmt.Errorf("the incarnation has %d bytes: expected 16", len(c.Bytes)))
 	}
 	position, index := binary.BigEndian.Uint64(c.Bytes), binary.BigEndian.Uint64(c.Bytes[8:])
 	if next, now := a.counters.NextPosition, a.w.applied.Index; position > next || index >= now {
 		return Result{}, registry.Errorf(registry.Invalid,
-			"incarnation: it parts at position %d and index %d: expected at most position %d and an index before %d", position, index, next, now)
+			"incarnation: it diverges at position %d and index %d: expected at most position %d and an index before %d",
+			position, index, next, now)
 	}
 	return a.begin(position, index)
 }

@@ -51,7 +51,7 @@ func SealProposal() Proposal { return Proposal{Command{Type: SealCommand}} }
 // differs in its state hash, and stops when the nodes are compared.
 func (a *applier) seal(c *Command) (Result, error) {
 	if len(c.Bytes) > 0 {
-		return Result{}, c.unreadable(fmt.Errorf("it has %d bytes: expected none", len(c.Bytes)))
+		return Result{}, c.unreadable(fmt.Errorf("the command has %d bytes: expected none", len(c.Bytes)))
 	}
 	if a.w.trees != nil {
 		return Result{}, registry.Errorf(registry.Conflict, "this entry has sealed the journal already")

@@ -70,7 +70,7 @@ func (a *applier) checkpoint(c *Command) (Result, error) {
 	// that applies the entry again after a crash would find the log ahead, and would refuse what the others
 	// took.
 	if len(a.batch.Commands) != 1 {
-		return Result{}, registry.Errorf(registry.Invalid, "a checkpoint must be alone in its entry")
+		return Result{}, registry.Errorf(registry.Invalid, "a checkpoint must be the only command in its Raft entry")
 	}
 	t := *a.shown.trees
 	if !a.shown.sealed() || p.Size != t.Log.Size() {
@@ -129,7 +129,7 @@ func (s *Store) loadPublications(into *shown) error {
 	t.Kept = p.Size
 	m, err := t.KeptMap(s.db, since)
 	if err == nil && m.Root() != merkle.Hash(p.seal.Root) {
-		err = errors.New("its rows make another root than the seal names")
+		err = errors.New("the map's rows do not match the root in the seal")
 	}
 	if err != nil {
 		return fmt.Errorf("read the published map: %w", err)
@@ -234,7 +234,7 @@ func (l Log) proveSeal(size int64, root merkle.Hash) (seal merkle.Leaf, hashes [
 		seal, err = readLeaf(l.s.db, size-1)
 	}
 	if err == nil && (seal.Type() != merkle.TypeSeal || merkle.CheckLeaf(hashes, size, root, size-1, seal) != nil) {
-		err = fmt.Errorf("it has the root %s: expected %s, and a seal at the end", log.Root(), root)
+		err = fmt.Errorf("the log has the root %s: expected %s, and a seal at the end", log.Root(), root)
 	}
 	if err != nil {
 		return seal, nil, fmt.Errorf("the stored log at size %d: %w", size, err)

@@ -149,9 +149,9 @@ func (rec *record) check() error {
 	case rec.Op == nil:
 		return fmt.Errorf("there is no operation")
 	case (l.Kind == registry.Organisation) != (rec.Standing != nil):
-		return fmt.Errorf("a %s with or without accreditation", l.Kind)
+		return fmt.Errorf("the accreditation data does not match the record's kind, %s", l.Kind)
 	case rec.Op.Record[1] == 0:
-		return fmt.Errorf("the operation in force carries no record")
+		return fmt.Errorf("the current operation contains no record")
 	}
 	return rec.Op.check()
 }

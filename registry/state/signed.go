@@ -127,7 +127,7 @@ func loadIssuer(r reader, o registry.Signed) (*record, error) {
 // checkPinned checks that the proposer of a statement has pinned the record that lists the signing key.
 func checkPinned(o registry.Signed, c *Command) error {
 	if id := issuerOf(o); id != "" && (len(c.Pins) != 1 || c.Pins[0].ID != id) {
-		return errors.New("expected its issuer to be pinned")
+		return errors.New("the signed object's issuer is not pinned")
 	}
 	return nil
 }

@@ -52,7 +52,7 @@ func judgeZone(r reader, policy *registry.Policy, z registry.ZoneVersion) (count
 func loadZone(r reader, seq uint64) (row zoneRow, err error) {
 	found, err := r.view(zoneKey(seq), func(v []byte) error { return decodeRow(v, &row) })
 	if err == nil && !found {
-		err = fmt.Errorf("zone entry %d: there is no row", seq)
+		err = fmt.Errorf("zone entry %d: the row is missing", seq)
 	}
 	return row, err
 }

@@ -21,7 +21,7 @@ const HeaderGate = "Dcann-Gate"
 
 // ErrNoGate is in the error of Discover, beside Unreachable, if a server that is not a gate answers 404. The provider may
 // run no gate, or its proxy may have lost the route.
-var ErrNoGate = errors.New("the provider seems to run no gate")
+var ErrNoGate = errors.New("the provider does not seem to run a gate")
 
 type noGateError struct{ error }
 

@@ -82,8 +82,9 @@ func (b *checkedBody) Read(p []byte) (int, error) {
 	b.hash.Write(p[:n])
 	b.left -= int64(n)
 	if (b.left == 0 || err == io.EOF) && !bytes.Equal(b.hash.Sum(nil), b.want) {
-		return 0, grant.Errorf(Damaged, "the file %q is damaged: what came does not have the digest with which it was stored. "+
-			"If that happens again, tell the vault's provider", b.name)
+		return 0, grant.Errorf(Damaged, "the file %q is damaged: "+
+			"the download does not match the digest with which it was stored. If that happens again, tell the vault's provider",
+			b.name)
 	}
 	return n, err
 }

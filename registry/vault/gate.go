@@ -65,7 +65,7 @@ func Discover(ctx context.Context, provider registry.ID, record *registry.Record
 		return nil, err
 	}
 	if m.Provider != provider || m.Issuer != g.Issuer {
-		return nil, grant.Errorf(WrongGate, "%s has registered %s, but the gate there is that of %.80q at %.120q", provider,
+		return nil, grant.Errorf(WrongGate, "%s has registered %s, but the gate there belongs to %.80q at %.120q", provider,
 			g.Issuer, m.Provider, m.Issuer)
 	}
 	if m.Features != nil {

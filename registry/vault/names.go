@@ -20,7 +20,8 @@ const (
 // behind a gate, or the disk of whoever copies the file, could read as another path. The reason is Invalid.
 func CheckName(name string) error {
 	if strings.Contains(name, "%") && encodedDots.MatchString(name) {
-		return grant.Errorf(Invalid, "file name %.80q: expected no part of %%2e alone, which some servers would decode again", name)
+		return grant.Errorf(Invalid, "file name %.80q: a path segment must not consist only of %%2e, "+
+			"which some servers would decode again", name)
 	}
 	return CheckStoredName(StoredName(name))
 }
@@ -34,7 +35,7 @@ func CheckStoredName(name string) error {
 	case len(name) > MaxName:
 		return refuse("expected at most 1024 bytes")
 	case !utf8.ValidString(name) || strings.ContainsFunc(name, unsafe) || strings.Contains(name, `\`):
-		return refuse("expected UTF-8 without control characters or backslashes")
+		return refuse("the name must be UTF-8 without control characters or backslashes")
 	case StoredName(name) != name:
 		return refuse("expected no % before two hexadecimal digits, which some servers would decode again")
 	}
@@ -44,7 +45,7 @@ func CheckStoredName(name string) error {
 			return refuse("expected at most 255 bytes between two slashes, where a % may count as three")
 		}
 		if strings.Trim(beforeParameters, ". ") == "" {
-			return refuse("expected no part that is empty, or only dots and spaces")
+			return refuse("no part of the name may be empty, or only dots and spaces")
 		}
 	}
 	return nil

@@ -65,12 +65,13 @@ func (s *Session) News(ctx context.Context, after string) (n News, err error) {
 		return News{}, err
 	}
 	if len(n.Next) > maxCursor || n.Next == after && !n.Reset && (n.More || len(n.Receipts)+len(n.Changed) > 0) {
-		return News{}, grant.Errorf(WrongGate, "the gate at %s gave news without a new cursor of at most %d bytes",
+		return News{}, grant.Errorf(WrongGate, "the gate at %s returned changes without a new cursor of at most %d bytes",
 			s.Gate.Issuer, maxCursor)
 	}
 	for _, c := range n.Changed {
 		if _, err := grant.ParseName(string(c.Grant)); err != nil {
-			return News{}, grant.Errorf(WrongGate, "the gate at %s lists a change of %.80q, which is no grant", s.Gate.Issuer, c.Grant)
+			return News{}, grant.Errorf(WrongGate, "the gate at %s lists a change of %.80q, which is not a grant",
+				s.Gate.Issuer, c.Grant)
 		}
 	}
 	return n, nil

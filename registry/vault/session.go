@@ -116,7 +116,7 @@ func (s *Session) pages(get func(query string) (next string, err error)) error {
 			return err
 		}
 		if next <= after {
-			return grant.Errorf(WrongGate, "the pages of the gate at %s go in a circle", s.Gate.Issuer)
+			return grant.Errorf(WrongGate, "the pagination of the gate at %s is stuck in a loop", s.Gate.Issuer)
 		}
 		after = next
 	}
@@ -245,7 +245,7 @@ func (s *Session) receipts(ctx context.Context, after string) (lines []ReceiptLi
 		lines, after = append(lines, line), line.Cursor
 	}
 	if err := text.Err(); err != nil {
-		return nil, grant.Errorf(Unreachable, "the receipts from %s broke off: %v", s.Gate.Issuer, err)
+		return nil, grant.Errorf(Unreachable, "the receipts from %s were cut off: %v", s.Gate.Issuer, err)
 	}
 	return lines, nil
 }

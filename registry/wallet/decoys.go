@@ -53,7 +53,8 @@ func (d decoys) place(digests []registry.Digest, strand registry.Digest) ([]regi
 		return placed, nil
 	}
 	if len(placed) == registry.MaxStrands {
-		return nil, registry.Errorf(registry.Invalid, "the passport has %d digests, the most there can be, and none that this key knows for a decoy: sign with the key that made the list, or remove a strand", registry.MaxStrands)
+		return nil, registry.Errorf(registry.Invalid, "the passport has %d digests, the maximum, "+
+			"and this key recognises none as a decoy: sign with the key that made the list, or remove a strand", registry.MaxStrands)
 	}
 	return d.pad(append(placed, strand)), nil
 }

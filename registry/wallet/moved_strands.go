@@ -24,7 +24,7 @@ func (m *mover) fetchClosing(ctx context.Context) (Closing, error) {
 	case errors.Is(err, registry.Unavailable), errors.Is(err, registry.Quota), errors.Is(err, registry.Internal), ctx.Err() != nil:
 		return bare, errors.Join(err, ctx.Err())
 	case err != nil: // a registry of an earlier release
-		m.say("WARNING: the old registry does not show the granted strands, so only those of this wallet travel (%d): %v",
+		m.say("WARNING: the old registry does not show the granted strands, so only those known to this wallet are moved (%d): %v",
 			len(m.granted), err)
 	default:
 		for _, s := range record.Strands {

@@ -61,11 +61,11 @@ func (w *Wallet) Move(ctx context.Context, move Move) (none client.Result, err e
 		return none, err
 	}
 	if err := m.keepArrival(ctx); err != nil {
-		w.say("WARNING: it has arrived, but no proof of that is kept: %v", err)
+		w.say("WARNING: the passport has arrived, but no proof of that was saved: %v", err)
 	}
 	result, err := m.Donor.SubmitWith(ctx, wire.PathDepartures, arrival, there.JSON())
 	if err != nil {
-		return none, fmt.Errorf("it has arrived, but country %s does not know that yet: %w", from.Country, err)
+		return none, fmt.Errorf("the passport has arrived, but country %s does not know that yet: %w", from.Country, err)
 	}
 	return result, nil
 }

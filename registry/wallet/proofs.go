@@ -83,10 +83,11 @@ func (d Dir) Kept(id registry.ID) (Kept, error) {
 		return k, err
 	}
 	if k.Proof, err = proof.ParsePages(pages); err == nil && (k.Proof.Record == nil || k.Proof.Record.ID != id) {
-		err = errors.New("it is about another record")
+		err = errors.New("the proof is about another record")
 	}
 	if err != nil {
-		return Kept{}, registry.Errorf(registry.Invalid, "the kept proof %s is damaged: %v: put back a copy, or delete it", path, err)
+		return Kept{}, registry.Errorf(registry.Invalid, "the saved proof %s is damaged: %v: restore it from a backup, or delete it",
+			path, err)
 	}
 	return k, nil
 }

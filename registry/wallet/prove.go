@@ -36,7 +36,7 @@ func (w *Wallet) Accept(t Proved) error {
 func (w *Wallet) KeepKnown(t Proved) error {
 	switch w.sayNews(t); {
 	case t.News.Erasure:
-		return fact.ErasedElsewhere.Of(registry.Errorf(registry.Gone, "the record was erased without this wallet"))
+		return fact.ErasedElsewhere.Of(registry.Errorf(registry.Gone, "the record was erased, but not by this wallet"))
 	case len(t.News.Operations) > 0:
 		return fact.ChangedElsewhere.Of(registry.Errorf(registry.Conflict, "the record was changed without this wallet"),
 			t.Bundle.Record.ID)
@@ -59,7 +59,7 @@ func (w *Wallet) sayNews(t Proved) {
 			wire.Time(o.Time), op.Signer)
 	}
 	if t.News.Erasure {
-		w.say("%s: new to this wallet: its erasure, which cannot be undone", id)
+		w.say("%s: new to this wallet: the record was erased, which cannot be undone", id)
 	}
 }
 
@@ -104,7 +104,7 @@ func (w *Wallet) withEvidence(id registry.ID, err error) error {
 		return err
 	}
 	file, _ := w.Dir.ProofFiles(id)
-	return fact.HistoryRewritten.Of(fmt.Errorf("%w. Keep %s as evidence. To go on with what the registry has now, "+
+	return fact.HistoryRewritten.Of(fmt.Errorf("%w. Keep %s as evidence. To continue with what the registry has now, "+
 		"move that file away", err, file), id)
 }
 
@@ -158,7 +158,7 @@ func (w *Wallet) keepProof(ctx context.Context, c *client.Client, l Letter) {
 	case ctx.Err() != nil && w.ProofWait > 0:
 		w.say("%s: accepted, but %v", l.ID, fact.ProofLate.Of(errors.New("no proof came in time"), l.ID))
 	default:
-		w.say("%s: accepted, but no proof is kept: %v", l.ID, err)
+		w.say("%s: accepted, but no proof was saved: %v", l.ID, err)
 	}
 }
 

@@ -70,7 +70,7 @@ func (w *Wallet) Send(ctx context.Context, c *client.Client, s Submission) (Lett
 		case known && registry.KindOf(err) != registry.Conflict, !known && !isFinal(err, again, result.Tries):
 			return l, result, Unanswered{err, l}
 		case known && l.IsStatement():
-			w.say("%s: %v: signing anew", l.ID, err)
+			w.say("%s: %v: signing again", l.ID, err)
 		case known || !again && w.now().Unix()-iat < int64(registry.DefaultClockSkew.Seconds()):
 			s.Outbox.Empty()
 			if registry.KindOf(err) == registry.Conflict && !l.IsStatement() {
@@ -109,7 +109,7 @@ func (w *Wallet) prepare(ctx context.Context, s Submission, iat int64) (l Letter
 	if err := s.Outbox.Put(l); err != nil {
 		return l, false, err
 	}
-	w.say("%s: sending what was signed, which is kept in %s until it is answered", l.ID, s.Outbox.path)
+	w.say("%s: sending the signed change, which is kept in %s until it is answered", l.ID, s.Outbox.path)
 	return s.Outbox.letter, false, nil
 }
 
@@ -152,7 +152,7 @@ func (w *Wallet) later(ctx context.Context, iat int64) int64 {
 // if the object is an operation that was undone since, or a statement that a newer one may have replaced.
 func (w *Wallet) stillHolds(ctx context.Context, c *client.Client, l Letter, taken client.Result) error {
 	outdated := func(why string) error {
-		return registry.Errorf(registry.Conflict, "the registry took %s before, and %s", l.Op, why)
+		return registry.Errorf(registry.Conflict, "the registry already accepted %s, and %s", l.Op, why)
 	}
 	if l.IsStatement() {
 		// A record does not show whether the provider of a granted strand accepts it. So the record's
@@ -176,7 +176,7 @@ func (w *Wallet) stillHolds(ctx context.Context, c *client.Client, l Letter, tak
 	case len(page.Operations) > 0 && page.Operations[0].Undone:
 		return outdated("it was undone since")
 	case len(page.Operations) > 1:
-		w.say("%s: the registry took %s before, and other operations since: see the history", l.ID, l.Op)
+		w.say("%s: the registry already accepted %s, and other operations since: see the history", l.ID, l.Op)
 	}
 	return nil
 }

@@ -61,7 +61,7 @@ func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.
 		}
 	}
 	if conn.usable == nil && !g.LinksAlone() {
-		return nil, grant.Errorf(vault.WrongGate, "the gate at %s names no location of the grant", gate.Issuer)
+		return nil, grant.Errorf(vault.WrongGate, "the gate at %s returned no location for the grant", gate.Issuer)
 	}
 	return conn, nil
 }
@@ -107,7 +107,7 @@ func (c *Company) inForce(ctx context.Context, g *grant.Grant) error {
 	case now.Unix() >= g.Exp:
 		return grant.Errorf(grant.Expired, "the grant %s has expired, although %s still honours it", g.Name, g.Aud)
 	case g.Iat > now.Add(25*time.Hour).Unix(): // a wallet follows a gate's clock for a day
-		return grant.Errorf(vault.WrongGate, "%s gave a grant that is dated in the future", g.Aud)
+		return grant.Errorf(vault.WrongGate, "%s returned a grant that is dated in the future", g.Aud)
 	case err == nil && own.Organisation != nil && own.Organisation.Epoch > g.Grantee.Epoch:
 		return grant.Errorf(grant.EpochChanged, "the grant %s is from before this company was sold or merged: ask again", g.Name)
 	}
@@ -123,14 +123,14 @@ func (c *Company) verify(ctx context.Context, provider registry.ID, name grant.N
 	case err != nil:
 		return nil, grant.Errorf(vault.WrongGate, "the grant from %s: %v", provider, err)
 	case g.Name != name:
-		return nil, grant.Errorf(vault.WrongGate, "%s was asked for the grant %s, and gave %s", provider, name, g.Name)
+		return nil, grant.Errorf(vault.WrongGate, "%s was asked for the grant %s, but returned %s", provider, name, g.Name)
 	case g.Aud != provider || g.Grantee.ID != c.by.ID:
-		return nil, grant.Errorf(vault.WrongGate, "%s gave a grant that is for %s at %s", provider, g.Grantee.ID, g.Aud)
+		return nil, grant.Errorf(vault.WrongGate, "%s returned a grant that is for %s at %s", provider, g.Grantee.ID, g.Aud)
 	}
 	return g, c.withParty(ctx, g.Iss, func(holder grant.Party) error {
 		switch {
 		case holder.Moving:
-			return grant.Errorf(grant.PassportMoving, "%s is between two countries; try again later", g.Iss)
+			return grant.Errorf(grant.PassportMoving, "%s is moving between two countries; try again later", g.Iss)
 		case holder.Record == nil:
 			return grant.Errorf(grant.PassportInactive, "%s does not exist, or was deactivated or erased", g.Iss)
 		}
@@ -139,7 +139,7 @@ func (c *Company) verify(ctx context.Context, provider registry.ID, name grant.N
 		case errors.Is(err, grant.KeyGone):
 			return err
 		case err != nil:
-			return grant.Errorf(vault.WrongGate, "%s gave a grant that %s has not signed", provider, g.Iss)
+			return grant.Errorf(vault.WrongGate, "%s returned a grant that %s has not signed", provider, g.Iss)
 		case key.Retired != nil && *key.Retired < g.Iat-int64(grant.ClockSkew/time.Second):
 			return grant.Errorf(grant.KeyGone, "%s had retired its key %s when the grant was signed", g.Iss, g.KeyID)
 		}
@@ -175,7 +175,8 @@ func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connec
 			return conn, err
 		}
 		if n == maxSuccessors {
-			return nil, grant.Errorf(FalseSuccessor, "the gates name more than %d successors of the grant %s", n, old.Name)
+			return nil, grant.Errorf(FalseSuccessor, "the gates returned a chain of more than %d successors for the grant %s",
+				n, old.Name)
 		}
 		conn, err = c.successor(ctx, old, last, replaced)
 		if last = replaced.Successor; err == nil && c.options.OnReplaced != nil {
@@ -188,7 +189,7 @@ func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connec
 func (c *Company) successor(ctx context.Context, old *grant.Grant, last grant.Name, said *grant.Error) (*connection, error) {
 	_, badProvider := registry.ParseID(string(said.Provider))
 	if _, badName := grant.ParseName(string(said.Successor)); badProvider != nil || badName != nil {
-		return nil, grant.Errorf(FalseSuccessor, "the gate says that the grant %s was replaced, and not by which", last)
+		return nil, grant.Errorf(FalseSuccessor, "the gate says that the grant %s was replaced, but names no successor", last)
 	}
 	conn, err := c.reconnect(ctx, said.Provider, said.Successor, nil)
 	if err != nil {
@@ -200,7 +201,7 @@ func (c *Company) successor(ctx context.Context, old *grant.Grant, last grant.Na
 	before := old.Permission
 	before.Since = conn.grant.Since // Succeeds has refused an earlier month
 	if !conn.grant.Permission.Equal(before) {
-		return nil, grant.Errorf(FalseSuccessor, "the successor of %s has other actions, classes, purpose or terms", old.Name)
+		return nil, grant.Errorf(FalseSuccessor, "the successor of %s has different actions, classes, purpose or terms", old.Name)
 	}
 	return conn, nil
 }

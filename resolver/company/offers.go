@@ -58,7 +58,7 @@ func (c *Company) AcceptOffer(ctx context.Context, offers []*grant.Offer, answer
 	}
 	id := conn.grant.OfferID()
 	if id == "" {
-		return nil, nil, grant.Errorf(WrongAnswer, "the grant answers a request, and accepts no offer")
+		return nil, nil, grant.Errorf(WrongAnswer, "the grant was issued for a request, not for an offer")
 	}
 	err = grant.Errorf(OfferEnded, "the offer %s was withdrawn, or has expired", id)
 	for _, o := range offers {

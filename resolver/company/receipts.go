@@ -83,7 +83,7 @@ func (l *receiptList) check(ctx context.Context, line vault.ReceiptLine) (Receip
 		return Receipt{}, grant.Errorf(vault.WrongGate, "a receipt from %s: %v", l.provider, err)
 	}
 	if r.Iss != l.provider {
-		return Receipt{}, grant.Errorf(vault.WrongGate, "%s gave a receipt of %s", l.provider, r.Iss)
+		return Receipt{}, grant.Errorf(vault.WrongGate, "%s returned a receipt that belongs to %s", l.provider, r.Iss)
 	}
 	unsigned := r.VerifyAt(l.keys)
 	if unsigned != nil && !l.proved[r.KeyID] { // the provider may have taken up a new key
@@ -122,7 +122,7 @@ func (c *Company) keysOf(ctx context.Context, provider registry.ID, r *grant.Rec
 	err := c.withParty(ctx, provider, func(p grant.Party) error {
 		keys = p.Keyring
 		if r.Iss != provider {
-			return grant.Errorf(vault.WrongGate, "%s gave a receipt of %s", provider, r.Iss)
+			return grant.Errorf(vault.WrongGate, "%s returned a receipt that belongs to %s", provider, r.Iss)
 		}
 		if err := r.VerifyAt(p.Keyring); err != nil {
 			return grant.Errorf(vault.WrongGate, "receipt %d of the grant %s: %v", r.Seq, r.Grant, err)
@@ -149,7 +149,7 @@ func (c *Company) GiveUp(ctx context.Context, g *grant.Grant) (*grant.Receipt, e
 		}
 		g = conn.grant
 	}
-	return nil, grant.Errorf(FalseSuccessor, "the gates name successors of the grant %s without end", g.Name)
+	return nil, grant.Errorf(FalseSuccessor, "the gates name too many successors of the grant %s", g.Name)
 }
 
 // revoke ends one grant at its vault, and returns its verified last receipt.

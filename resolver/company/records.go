@@ -36,7 +36,7 @@ func (m Months) Check() error {
 		}
 	}
 	if m.To != "" && m.From > m.To {
-		return grant.Errorf(vault.Invalid, "the months are from %s to %s: expected the earlier one first", m.From, m.To)
+		return grant.Errorf(vault.Invalid, "the months are from %s to %s: the earlier month must come first", m.From, m.To)
 	}
 	return nil
 }
@@ -163,7 +163,7 @@ func (a *Access) recordFiles(ctx context.Context, sh shape.Shape, locations []st
 		m = Months{}
 	}
 	if m.To != "" && m.From > m.To {
-		return nil, grant.Errorf(grant.OutsideGrant, "the months end with %s, and the grant begins with %s", m.To, m.From)
+		return nil, grant.Errorf(grant.OutsideGrant, "the requested months end with %s, but the grant begins with %s", m.To, m.From)
 	}
 	for _, location := range locations {
 		var items []vault.Item
@@ -197,7 +197,7 @@ func (a *Access) readRecordFile(ctx context.Context, location, name string) ([]b
 		_, err = content.ReadFrom(io.LimitReader(answer.Body, MaxRecordFile+1))
 		switch {
 		case err != nil && grant.ReasonOf(err) == "":
-			return grant.Errorf(vault.Unreachable, "no whole answer came from the vault: %v", err)
+			return grant.Errorf(vault.Unreachable, "the vault's response is incomplete: %v", err)
 		case content.Len() > MaxRecordFile:
 			return grant.Errorf(vault.TooLarge, "the file has more than %d MiB, and is left out", MaxRecordFile>>20)
 		}

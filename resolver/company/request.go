@@ -74,7 +74,7 @@ func checkAnswer(request *grant.Request, answer url.Values) error {
 	}
 	switch {
 	case subtle.ConstantTimeCompare([]byte(answer.Get("state")), []byte(request.State)) != 1:
-		return grant.Errorf(WrongAnswer, "the answer does not have the state of this request")
+		return grant.Errorf(WrongAnswer, "the state parameter of the answer does not match this request")
 	case answer.Get("error") == "access_denied":
 		return grant.Errorf(Denied, "the person said no")
 	case answer.Has("error"):

@@ -34,7 +34,7 @@ type SignIn struct {
 // grant.GranteeInactive, grant.EpochChanged, one for a record that cannot be proved, or one that Accept gives.
 func (c *Company) SignIn(ctx context.Context, request *grant.Request, answer url.Values) (*SignIn, error) {
 	if !request.SignIn || request.Company != c.by.ID {
-		return nil, registry.Errorf(registry.Invalid, "the request is not one of %s for a sign-in: set Ask.SignIn", c.by.ID)
+		return nil, registry.Errorf(registry.Invalid, "the request is not a sign-in request from %s: set Ask.SignIn", c.by.ID)
 	}
 	now := time.Now()
 	text, err := readSignIn(request, answer, now)
@@ -70,7 +70,7 @@ func readSignIn(request *grant.Request, answer url.Values, now time.Time) (*gran
 		return nil, err
 	}
 	if !answer.Has("signin") {
-		return nil, grant.Errorf(WrongAnswer, "the answer has no sign-in, and a grant alone does not prove who is there")
+		return nil, grant.Errorf(WrongAnswer, "the answer has no sign-in, and a grant alone does not prove the person's identity")
 	}
 	text, err := grant.ParseSignIn(answer.Get("signin"))
 	if err == nil {
@@ -82,7 +82,7 @@ func readSignIn(request *grant.Request, answer url.Values, now time.Time) (*gran
 	case err != nil:
 		return nil, grant.Errorf(WrongAnswer, "signin in the answer: %v", err)
 	case answer.Get("provider") != string(text.Provider) || answer.Get("grant") != string(text.Grant):
-		return nil, grant.Errorf(WrongAnswer, "the answer names another grant than its sign-in")
+		return nil, grant.Errorf(WrongAnswer, "the answer names a different grant than its sign-in")
 	}
 	return text, nil
 }
@@ -93,9 +93,9 @@ func signerOf(text *grant.SignIn, holder grant.Party) (jws.Multikey, error) {
 	case holder.Unproved != nil:
 		return "", holder.Unproved
 	case holder.Moving:
-		return "", grant.Errorf(grant.PassportMoving, "%s is between two countries; try again later", text.Iss)
+		return "", grant.Errorf(grant.PassportMoving, "%s is moving between two countries; try again later", text.Iss)
 	case holder.Record == nil || holder.Record.Kind != registry.Passport:
-		return "", grant.Errorf(grant.PassportInactive, "%s is no passport, or was deactivated or erased", text.Iss)
+		return "", grant.Errorf(grant.PassportInactive, "%s is not a passport, or was deactivated or erased", text.Iss)
 	}
 	key, err := text.Verify(holder.Record)
 	if err != nil && !errors.Is(err, grant.KeyGone) {

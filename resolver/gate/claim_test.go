@@ -210,7 +210,7 @@ func refusesAStaleMigration(s hosted) {
 		s.is("", migrate(backup, early))
 		s.start(writable)
 		write()
-		if err := migrate(backup, s.with(noRows)); err == nil || !strings.Contains(err.Error(), "took writes") {
+		if err := migrate(backup, s.with(noRows)); err == nil || !strings.Contains(err.Error(), "accepted writes") {
 			s.Fatalf("got %v: expected a refusal of the older backup", err)
 		}
 		s.refuses(early, "lacks its latest writes")

@@ -160,7 +160,7 @@ func (c *Config) complete() error {
 	case (c.Blobs == nil) == (c.Upstream == nil):
 		return errors.New("a gate needs either Blobs or Upstream")
 	case c.KeepGrants != 0 && c.KeepGrants < day:
-		return fmt.Errorf("KeepGrants is %s: expected at least %s, or 0 to keep them for good", c.KeepGrants, day)
+		return fmt.Errorf("KeepGrants is %s: expected at least %s, or 0 to keep them forever", c.KeepGrants, day)
 	case c.Outage < fresh || c.Outage > maxOutage:
 		return fmt.Errorf("outage is %s: expected %s to %s", c.Outage, fresh, maxOutage)
 	}

@@ -82,7 +82,7 @@ func (cs *Customers) Cancel(ctx context.Context, id string) error {
 }
 
 func errNoCustomer(passport registry.ID) error {
-	return grant.Errorf(vault.NotFound, "%.80s has never had a place here, or was erased", passport)
+	return grant.Errorf(vault.NotFound, "%.80s has never had a folder at this vault, or was erased", passport)
 }
 
 // Each calls fn for each customer in the order of passports, and stops at the first error. The traffic of sibling
@@ -169,7 +169,7 @@ func (cs *Customers) update(ctx context.Context, passport registry.ID, fn func(*
 func (cs *Customers) block(ctx context.Context, passport registry.ID, blocked bool) error {
 	return cs.update(ctx, passport, func(t *rows, a account) error {
 		if a.Erasing {
-			return grant.Errorf(vault.Conflict, "this customer is being erased, so her block cannot be changed")
+			return grant.Errorf(vault.Conflict, "this customer is being erased, so the block cannot be changed")
 		}
 		kind := actUnblock
 		if blocked {
@@ -197,8 +197,9 @@ func (cs *Customers) Purge(ctx context.Context, passport registry.ID) error {
 		return cs.trash.purge(ctx, string(passport)+"/"+id, true)
 	})
 	if errors.Is(err, errAwaited) {
-		return grant.Errorf(vault.Conflict, "the store was rolled back, so a purge could destroy a file that she has undeleted since: "+
-			"replay the missing journal, wait four days, or raise her quota")
+		return grant.Errorf(vault.Conflict, "the store was rolled back, "+
+			"so a purge could destroy a file that the customer has undeleted since: replay the missing journal, wait four days, "+
+			"or raise the quota")
 	}
 	return err
 }

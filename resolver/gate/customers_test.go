@@ -245,7 +245,7 @@ func movesWithoutLoss(s *journalled, rows storage.Rows) {
 		s.is("", second(s.holder().Revoke(ctx, map[bool]*grant.Grant{false: kept, true: early}[s.vault.Config.ReadOnly].Name)))
 		return gate.Migrate(ctx, &backup, rows, nil, bytes.NewReader(must(os.ReadFile(s.vault.Config.Revocations))))
 	}
-	if _, err := migrate(); err == nil || !strings.Contains(err.Error(), "took writes") {
+	if _, err := migrate(); err == nil || !strings.Contains(err.Error(), "accepted writes") {
 		s.Fatalf("a backup of a gate that takes writes: %v", err)
 	}
 	kept = s.give(func(c *grant.Content) { c.Nonce = "k" })

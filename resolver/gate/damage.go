@@ -184,7 +184,7 @@ func (d *damages) note(ctx context.Context, key, blob string, why flaw) (current
 		return nil
 	})
 	if err != nil {
-		d.log.Error("a damaged file could not be put on the list", "blob", blob, "error", err)
+		d.log.Error("a damaged file could not be added to the list of damaged files", "blob", blob, "error", err)
 	} else if known.Why == "" {
 		d.count.Add(1)
 	}

@@ -111,7 +111,7 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 		return err
 	}
 	if !keeps || d.Name == "" {
-		return grant.Errorf(vault.NotFound, "no deleted file has this id: it was brought back already, or is over four days old")
+		return grant.Errorf(vault.NotFound, "no deleted file has this id: it was restored already, or is over four days old")
 	}
 	w := &transfer{call: c}
 	w.watch(nil, func() error {

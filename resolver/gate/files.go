@@ -37,7 +37,7 @@ func (fs *fileSet) locate(ctx context.Context, holder registry.ID, route string)
 // share one update under the holder's lock.
 func (fs *fileSet) append(ctx context.Context, a *allowed, name string, body *upload) (at target, receipt string, _ error) {
 	l := fs.limits
-	usedUp := grant.Errorf(vault.Quota, "a grant may add %d files with %d bytes in all", l.AppendFiles, l.AppendBytes)
+	usedUp := grant.Errorf(vault.Quota, "a grant may add at most %d files with %d bytes in total", l.AppendFiles, l.AppendBytes)
 	if a.row.Appended.Files >= l.AppendFiles {
 		return at, "", usedUp
 	}
@@ -92,7 +92,8 @@ func (fs *fileSet) remove(ctx context.Context, route string) error {
 		return err
 	}
 	if at.folder() {
-		return grant.Errorf(vault.NotFound, "%.120q is not a file in a place: expected the place's path, a slash and a name", route)
+		return grant.Errorf(vault.NotFound, "%.120q is not a file in a strand's folder: expected the folder's path, "+
+			"a slash and a file name", route)
 	}
 	if at, err = spell(ctx, fs.contents, at); err != nil {
 		return err

@@ -126,7 +126,7 @@ func failed(err error) error {
 	case refused:
 		return refusal
 	case errors.Is(err, upstream.ErrPath):
-		return grant.Errorf(vault.Invalid, "this vault cannot keep a file with that name: choose another")
+		return grant.Errorf(vault.Invalid, "this vault cannot store a file with that name: choose another")
 	}
 	return fmt.Errorf("%w: %w", vault.UpstreamFailed, err)
 }

@@ -225,7 +225,7 @@ func (g *Gate) Close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), turnTime)
 	defer cancel()
 	if err := g.meter.save(ctx); err != nil {
-		g.config.Log.Error("the traffic of the last minute could not be stored", "error", err)
+		g.config.Log.Error("the traffic counts for the last minute could not be stored", "error", err)
 	}
 	g.parties.close()
 	return g.guard.close()

@@ -132,11 +132,11 @@ func (gs *grantSet) add(t *rows, given *grant.Grant, d grant.Deposit, holder, gr
 	case given.LinksAlone() && len(t.placesOf(holder.id)) == 0: // she was erased since the check
 		return "", errNotYours
 	case t.get(texts+name, new(anyValue)): // its row is lost, and may have said that it has ended
-		return "", grant.Errorf(grant.Revoked, "this vault has lost the state of the grant: give a new one")
+		return "", grant.Errorf(grant.Revoked, "this vault has lost the state of the grant: issue a new one")
 	case a.Grants > l.Grants && !gs.replacesLive(t, given, a):
-		return "", grant.Errorf(vault.Quota, "a passport may have %d live grants here: revoke some", l.Grants)
+		return "", grant.Errorf(vault.Quota, "a passport may have at most %d live grants here: revoke some", l.Grants)
 	case a.Deposits > l.Deposits:
-		return "", grant.Errorf(vault.Quota, "a passport may deposit %d grants a day here: try again tomorrow", l.Deposits)
+		return "", grant.Errorf(vault.Quota, "a passport may deposit at most %d grants a day here: try again tomorrow", l.Deposits)
 	}
 	for _, path := range given.Paths {
 		p, ok := t.placeOf(holder.id, path)
@@ -151,7 +151,7 @@ func (gs *grantSet) add(t *rows, given *grant.Grant, d grant.Deposit, holder, gr
 			continue
 		}
 		if len(scan[anyValue](t, openGrants+path+" ", "", maxOpenGrants)) == maxOpenGrants {
-			return "", grant.Errorf(vault.Quota, "a strand may have %d open grants: revoke one", maxOpenGrants)
+			return "", grant.Errorf(vault.Quota, "a strand may have at most %d open grants: revoke one", maxOpenGrants)
 		}
 		t.put(openGrants+path+" "+name, true)
 	}

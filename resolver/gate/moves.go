@@ -38,9 +38,9 @@ func checkMove(r vault.PlaceRequest) error {
 	}
 	switch {
 	case steps > 1:
-		return grant.Errorf(vault.Invalid, "expected at most one of disclosure, from, to, cancel and arrived")
+		return grant.Errorf(vault.Invalid, "only one of disclosure, from, to, cancel and arrived may be set")
 	case r.Freeze && r.To == none, r.Room != vault.Room{} && r.From == none:
-		return grant.Errorf(vault.Invalid, "expected freeze only with to, and room only with from")
+		return grant.Errorf(vault.Invalid, "freeze is allowed only with to, and room only with from")
 	case (r.To != none || r.Cancel || r.Arrived) != registry.ValidPath(r.Path):
 		return grant.Errorf(vault.Invalid, "path: expected the place's path with to, cancel and arrived, and not otherwise")
 	case min(r.Room.Files, r.Room.Bytes, r.Room.Largest) < 0 || max(r.Room.Files, r.Room.Bytes) > 1<<60:
@@ -73,7 +73,7 @@ func (ms *moveSet) asked(t *rows, p *place, r vault.PlaceRequest) error {
 // checkRoom checks that a place can grow to the size of room. It reserves nothing.
 func (ms *moveSet) checkRoom(t *rows, p place, room vault.Room) error {
 	if room.Largest > ms.limits.FileBytes {
-		return grant.Errorf(vault.TooLarge, "a file may have %d bytes here, and the move brings one of %d",
+		return grant.Errorf(vault.TooLarge, "a file may have at most %d bytes here, but the move includes one of %d",
 			ms.limits.FileBytes, room.Largest)
 	}
 	if ms.upstream {

@@ -69,7 +69,7 @@ func (n *notifier) deliver(ctx context.Context, company string, news <-chan stru
 			return
 		}
 		if n.now().After(until) {
-			n.log.Info("a company has taken no notice for a day", "company", company, "error", err)
+			n.log.Info("a company has not accepted any notification for a day", "company", company, "error", err)
 			return
 		}
 		least := min(max(asked, time.Second), longestRetry)

@@ -35,7 +35,7 @@ func (o *orphanSet) list(ctx context.Context, fn func(name string)) error {
 	if lister, ok := o.blobs.(storage.Lister); ok {
 		return lister.List(ctx, func(name string) error { fn(name); return nil })
 	} else if o.blobs != nil {
-		return fmt.Errorf("%w: the store of the files cannot list them", errors.ErrUnsupported)
+		return fmt.Errorf("%w: the file store does not support listing", errors.ErrUnsupported)
 	}
 	if err := o.upstream.verify(ctx); err != nil {
 		return err

@@ -68,7 +68,7 @@ func refusalFor(p grant.Party) error {
 	case p.Unproved != nil:
 		return p.Unproved
 	case p.Moving:
-		return grant.Errorf(grant.PassportMoving, "the passport is between two countries; try again when it has arrived")
+		return grant.Errorf(grant.PassportMoving, "the passport is moving between two countries; try again when it has arrived")
 	}
 	return nil
 }
@@ -157,7 +157,8 @@ func (ps *parties) find(ctx context.Context, id registry.ID, afresh bool) *party
 	r, err := ps.resolver.Find(asking, string(id), resolver.Query{Fresh: afresh, RecordOnly: true, Stamp: &p.stamp})
 	if p.Party = resolver.Party(r, err); p.Unproved != nil {
 		if _, first := ps.warned.SetIfAbsent(id.Country(), true); first && ctx.Err() == nil {
-			ps.log.Warn("a record cannot be proved", slog.String("country", string(id.Country())), slog.Any("error", err))
+			ps.log.Warn("cannot get a registry proof of a record",
+				slog.String("country", string(id.Country())), slog.Any("error", err))
 		}
 		p.Unproved = unproved(p.Unproved.Reason, id, p.Unproved.RetryAfter)
 		return p

@@ -108,7 +108,7 @@ func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, folder 
 			}
 		}
 		if t.overlaps(places, folder) || t.overlaps(folders, folder) {
-			return grant.Errorf(vault.Conflict, "the path %s overlaps with another place: choose another path", folder)
+			return grant.Errorf(vault.Conflict, "the path %s overlaps with another strand's folder: choose another path", folder)
 		}
 		if !registry.ValidPath(folder) { // companies see the path, so it does not spell the name
 			path = mappedPrefix + randomName()

@@ -68,7 +68,7 @@ func (p proxied) delete(ctx context.Context, at target, check func(*upstream.Fil
 func (p proxied) forward(w http.ResponseWriter, r *http.Request, at target) (err error) {
 	defer func() {
 		if cause := recover(); cause == http.ErrAbortHandler {
-			err = failed(errors.New("the transfer broke off"))
+			err = failed(errors.New("the transfer was interrupted"))
 		} else if cause != nil {
 			panic(cause)
 		}

@@ -29,7 +29,7 @@ func (p Profile) check() error {
 		}
 	}
 	if min(p.QuotaBytes, p.QuotaFiles) < 0 || max(p.QuotaBytes, p.QuotaFiles) > 1<<60 {
-		return grant.Errorf(vault.Invalid, "quota: expected 1 to 2^60, or 0 for that of the gate")
+		return grant.Errorf(vault.Invalid, "quota: expected 1 to 2^60, or 0 for the gate's default")
 	}
 	return nil
 }
@@ -80,7 +80,8 @@ func (q quota) admit(t *rows, a account, growth usage) error {
 			continue
 		}
 		if l.live+l.added > l.most {
-			return grant.Errorf(vault.Quota, "a passport may have %d %s here, and this one has %d: delete some", l.most, l.what, l.live)
+			return grant.Errorf(vault.Quota, "a passport may have at most %d %s here, and this one has %d: delete some",
+				l.most, l.what, l.live)
 		}
 		*l.over = l.held + l.added - 2*l.most
 	}

@@ -150,7 +150,7 @@ func (r *restore) begin(ctx context.Context) error {
 		r.migrated = cmp.Or(h.Written, (h.Time+1)*1e6)
 	}
 	if r.migrating && (!h.ReadOnly || r.written > r.migrated) {
-		return errors.New("the gate took writes after this backup: start it with read-only, and make a new backup")
+		return errors.New("the gate accepted writes after this backup: start it with read-only, and make a new backup")
 	}
 	r.format = h.Format
 	r.done = Restored{Provider: h.Provider, Time: time.Unix(h.Time, 0).UTC(), Files: h.Files}
@@ -310,7 +310,8 @@ func (r *restore) pauseUnless(ctx context.Context, ids []string) error {
 		return err
 	}
 	if r.migrating {
-		return errors.New("another journal was in use within the hour before the backup: set revocations to that of the read-only gate")
+		return errors.New("another journal was in use within the hour before the backup: " +
+			"set revocations to the journal of the read-only gate")
 	}
 	r.changes = append(r.changes, func(t *rows) {
 		past := t.rollbacks()

@@ -92,12 +92,13 @@ func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, how ending) (
 		return err
 	})
 	if err != nil && live && gs.guard.hold(how) {
-		gs.log.Error("the store did not take a revocation; it is in the journal, and holds at this gate", "error", err)
+		gs.log.Error("the store failed to save a revocation; it is in the journal, and is enforced at this gate", "error", err)
 		reason := vault.Unavailable
 		if errors.Is(err, storage.ErrFull) {
 			reason = vault.Full
 		}
-		return "", grant.Errorf(reason, "the vault has noted that the grant has ended, but cannot store the receipt now: try again later")
+		return "", grant.Errorf(reason, "the vault has recorded that the grant has ended, but cannot store the receipt now: "+
+			"try again later")
 	}
 	return signed.Ended, err
 }

@@ -89,7 +89,7 @@ func (f seenFile) missingFrom(own gateRow) bool {
 var ErrWrongStore = errors.New("the gate's data is missing")
 
 func wrongStore(now time.Time, format string, args ...any) error {
-	return fmt.Errorf("%w: %s. To go on without that data, start the gate once with --accept-loss %s", ErrWrongStore,
+	return fmt.Errorf("%w: %s. To continue without that data, start the gate once with --accept-loss %s", ErrWrongStore,
 		fmt.Sprintf(format, args...), now.UTC().Format(time.RFC3339))
 }
 

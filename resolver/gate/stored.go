@@ -206,7 +206,7 @@ func (s *stored) put(ctx context.Context, at target, body *upload, given *int64,
 		}
 		f.Blob = t.origin(s.provider, at.holder).newName()
 		cleanup = t.schedule(began.Add(day), workBlob, f.Blob)
-		full = grant.Errorf(vault.Quota, "the file is larger than the %d bytes that the passport has left", room)
+		full = grant.Errorf(vault.Quota, "the file is larger than the %d bytes left in the passport's quota", room)
 		return body.limit(room, full)
 	})
 	if err != nil {

@@ -131,7 +131,7 @@ func (tr *trash) undelete(ctx context.Context, who *client, id string) error {
 		var p place
 		key := deletedOf + string(who.id) + "/" + id
 		if !t.get(key, &d) || !t.get(places+d.Path, &p) || p.Holder != who.id {
-			return grant.Errorf(vault.NotFound, "no deleted item has this id: it was brought back already, or is over four days old")
+			return grant.Errorf(vault.NotFound, "no deleted item has this id: it was restored already, or is over four days old")
 		}
 		t.delete(key)
 		if d.Name == "" {
@@ -154,7 +154,7 @@ func (tr *trash) undelete(ctx context.Context, who *client, id string) error {
 	})
 }
 
-var errAwaited = errors.New("the store waits for a journal")
+var errAwaited = errors.New("the store is waiting for a journal to be replayed")
 
 // purge removes an item from the trash for good. key is passport + "/" + id. It returns errAwaited while the store may
 // lack an act that has brought the item back.

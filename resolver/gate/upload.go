@@ -149,7 +149,7 @@ func (u *upload) Read(b []byte) (n int, err error) {
 	}
 	u.hash.Write(b[:n])
 	if u.err == io.EOF && u.promised != nil && !bytes.Equal(u.hash.Sum(nil), u.promised) {
-		n, u.err = 0, grant.Errorf(vault.Damaged, "the upload does not have the digest that it announced, and was not stored")
+		n, u.err = 0, grant.Errorf(vault.Damaged, "the upload does not match its declared digest, and was not stored")
 	}
 	return n, u.err
 }

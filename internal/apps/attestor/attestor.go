@@ -98,7 +98,7 @@ func (a *Attestor) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if a.NotReady() != nil {
-		http.Error(w, "This attestor cannot work now. Please try again later.", http.StatusServiceUnavailable)
+		http.Error(w, "This attestor is unavailable. Please try again later.", http.StatusServiceUnavailable)
 		return
 	}
 	a.mux.ServeHTTP(w, r)

@@ -16,7 +16,7 @@ import (
 // refusedStatus matches the error of go-oidc for an answer that refuses the access token. That error has no type.
 var refusedStatus = regexp.MustCompile(`^40[013]\b`)
 
-var errUserInfoRefused = errors.New("userinfo refuses the access token")
+var errUserInfoRefused = errors.New("the userinfo endpoint refuses the access token")
 
 // addUserInfo adds the claims that many providers keep out of the ID token. AD FS and Entra ID can refuse their own access
 // token there: the error is then errUserInfoRefused. An outage is another error, since it would give her half a link.
@@ -31,7 +31,7 @@ func (l *login) addUserInfo(ctx context.Context, token *oauth2.Token, account st
 	case err != nil:
 		return fmt.Errorf("userinfo: %.300s", err)
 	case info.Subject != account:
-		return errors.New("userinfo is about another account than the ID token")
+		return errors.New("userinfo describes a different account than the ID token")
 	}
 	var more map[string]any
 	if err := info.Claims(&more); err != nil {

@@ -35,13 +35,13 @@ func TestWhichNumberIsAttested(t *testing.T) {
 			info: claims{"msisdn": other}, want: nothing},
 		{name: "userinfo verifies another number", token: verified, info: claims{"msisdn": other, "msisdn_verified": true},
 			want: other},
-		{name: "userinfo refuses", token: verified, status: 401, want: number, logged: "ID token alone"},
+		{name: "userinfo endpoint refuses", token: verified, status: 401, want: number, logged: "only from the ID token"},
 		{name: "userinfo forbids", token: verified, status: 403, info: claims{"msisdn": other}, want: number},
-		{name: "userinfo refuses, and had the number", token: claims{"msisdn": nil}, status: 401, want: failed,
+		{name: "userinfo endpoint refuses, and had the number", token: claims{"msisdn": nil}, status: 401, want: failed,
 			logged: "status 401"},
 		{name: "userinfo is down", token: verified, status: 503, want: failed, logged: "userinfo: 503"},
-		{name: "userinfo of another", token: verified, info: claims{"sub": "other"}, want: failed, logged: "another account"},
-		{name: "no auth_time", token: claims{"auth_time": nil}, want: "(auth_time)", logged: `ERROR msg="nobody can get a link`},
+		{name: "userinfo of another", token: verified, info: claims{"sub": "other"}, want: failed, logged: "a different account"},
+		{name: "no auth_time", token: claims{"auth_time": nil}, want: "(auth_time)", logged: `ERROR msg="this OpenID Connect provider cannot be used`},
 	} {
 		log.Reset()
 		s.provider.mu.Lock()

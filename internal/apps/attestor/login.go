@@ -53,7 +53,8 @@ func (a *Attestor) authorize(w http.ResponseWriter, r *http.Request) {
 	case p.State == "" || len(p.State) > grant.MaxNonce ||
 		strings.ContainsFunc(p.State, func(c rune) bool { return c < ' ' || c > '~' }):
 		a.OnLogin("invalid_request")
-		http.Error(w, "Your wallet has sent a wrong state: expected 1 to 256 printable ASCII characters.", http.StatusBadRequest)
+		http.Error(w, "Your wallet sent an invalid state parameter: expected 1 to 256 printable ASCII characters.",
+			http.StatusBadRequest)
 		return
 	}
 	if no := a.complete(&p, q); no != nil {
@@ -63,7 +64,7 @@ func (a *Attestor) authorize(w http.ResponseWriter, r *http.Request) {
 	s := a.state.Load()
 	address, err := s.login.address(r.Context(), s.origin, p, a.Now())
 	if err != nil {
-		a.Log.Warn("the provider did not take a pushed authorization request", "error", err)
+		a.Log.Warn("the provider did not accept a pushed authorization request", "error", err)
 		a.back(w, r, p, "", refuse("server_error", "the attestor could not begin your login: try again, or tell its staff"))
 		return
 	}
@@ -161,7 +162,7 @@ func (a *Attestor) refusalFor(err error) *refusal {
 		return no
 	}
 	if errors.Is(err, errNoAuthTime) {
-		a.Log.Error("nobody can get a link with this provider", "error", err)
+		a.Log.Error("this OpenID Connect provider cannot be used to issue identity links", "error", err)
 		return refuse("server_error", "the attestor's login does not say when you logged in (auth_time), so it cannot give links. "+
 			"Trying again does not help: tell its staff")
 	}
@@ -173,7 +174,7 @@ func (a *Attestor) refusalFor(err error) *refusal {
 func (a *Attestor) claimsOf(her *person, kind grant.LinkKind) (map[string]any, *refusal) {
 	claims, wrong := attest.Claims(kind, her.claims, a.Now())
 	if wrong != nil {
-		a.Log.Warn("the provider gave claims of a wrong form, which are left out", "error", wrong)
+		a.Log.Warn("the provider sent malformed claims, which are left out", "error", wrong)
 	}
 	unflagged := slices.DeleteFunc(her.unflagged, func(name string) bool { return !slices.Contains(kind.Claims(), name) })
 	if len(unflagged) > 0 {
@@ -182,7 +183,7 @@ func (a *Attestor) claimsOf(her *person, kind grant.LinkKind) (map[string]any, *
 	switch {
 	case len(claims) > 0:
 		if her.noInfo != nil {
-			a.noInfo.Do(func() { a.Log.Warn("claims are taken from the ID token alone", "error", her.noInfo) })
+			a.noInfo.Do(func() { a.Log.Warn("claims are read only from the ID token", "error", her.noInfo) })
 		}
 		return claims, nil
 	case her.noInfo != nil:

@@ -166,7 +166,7 @@ func (l *login) exchange(ctx context.Context, origin string, p pending, code str
 	return l.config(origin, p.Kind).Exchange(ctx, code, options...)
 }
 
-var errNoAuthTime = errors.New("the ID token has no auth_time in seconds, so nothing shows that the person has logged in anew: " +
+var errNoAuthTime = errors.New("the ID token has no auth_time in seconds, so nothing shows that the person has logged in again: " +
 	"add that claim to the ID tokens of this client, or use a provider that honours max_age")
 
 // clockSkew is how far the provider's clock may be behind.
@@ -179,7 +179,8 @@ func checkAuthTime(claims map[string]any, begun time.Time) error {
 	case !ok:
 		return errNoAuthTime
 	case seconds < float64(begun.Add(-clockSkew).Unix()):
-		return fmt.Errorf("auth_time is %.0f s before the login began: the provider has not asked anew, or a clock is wrong",
+		return fmt.Errorf("auth_time is %.0f s before the login began: the provider did not prompt for a new login, "+
+			"or a clock is wrong",
 			float64(begun.Unix())-seconds)
 	}
 	return nil

@@ -50,7 +50,7 @@ func (c *codes) add(i issued) (string, *refusal) {
 	}
 	delete(c.byCode, c.byAccount[i.account])
 	if len(c.byCode) >= maxCodes {
-		return "", refuse(unavailable, "too many people log in now: try again in some minutes")
+		return "", refuse(unavailable, "too many logins are in progress: try again in a few minutes")
 	}
 	code := rand.Text()
 	c.byCode[code], c.byAccount[i.account] = i, code
@@ -112,8 +112,8 @@ func (a *Attestor) token(w http.ResponseWriter, r *http.Request) {
 	}
 	no, told := errors.AsType[*refusal](err)
 	if !told {
-		a.Log.Error("an attestation was not made", "error", err)
-		no = refuse(unavailable, "the attestor cannot work now: try again later")
+		a.Log.Error("an attestation could not be issued", "error", err)
+		no = refuse(unavailable, "the attestor is unavailable: try again later")
 	}
 	status := http.StatusBadRequest
 	switch no.code {

@@ -106,8 +106,8 @@ func New(ctx context.Context, config Config) (*Coalition, error) {
 	}
 	c.marker.Store(m)
 	if len(c.Listing.Links) > 0 && c.Questions.Every != "month" {
-		c.Log.Warn("a period can be longer than an identity link lives, so members who answer early in it will not count: "+
-			"publish every month", "every", c.Questions.Every, "link_days", int(grant.MaxAttestationLife))
+		c.Log.Warn("identity links can expire within a period, so members who answer early may not be counted: publish every month",
+			"every", c.Questions.Every, "link_days", int(grant.MaxAttestationLife))
 	}
 	c.status.Problem = "the coalition is starting"
 	return c, c.load(ctx)
@@ -140,7 +140,7 @@ func (c *Coalition) prepare(ctx context.Context) (err error) {
 	case self.Unproved != nil:
 		return registry.Errorf(registry.Unavailable, "the coalition's own record: %v", self.Unproved)
 	case self.Record == nil || self.Record.Domain == "":
-		return fmt.Errorf("%s is no active organisation with a domain", c.Signer.ID)
+		return fmt.Errorf("%s is not an active organisation with a domain", c.Signer.ID)
 	}
 	listing := complete(c.Listing, c.Questions, self.Record.Domain)
 	if _, err := c.Company.Offer(ctx, listing, time.Hour); err != nil {

@@ -35,7 +35,7 @@ func (c *Coalition) Run(ctx context.Context) {
 			return
 		}
 		if err != nil {
-			c.Log.Warn("the coalition cannot do all its work", "why", err)
+			c.Log.Warn("a background task of the coalition failed", "why", err)
 		}
 		wait := c.Poll
 		if s := c.Status(); s.Problem != "" {
@@ -76,7 +76,7 @@ func (c *Coalition) Step(ctx context.Context) error {
 		case last != nil && last.Period == period.Name && len(n.crowded) > 0: // that count has made all the room that it can
 			return noRoom(period)
 		case last != nil && last.Period == period.Name && now.Sub(last.Ended) < recountAfter:
-			return fmt.Errorf("the table of %s waits for another count", period.Name)
+			return fmt.Errorf("the table of %s is delayed until the members are counted again", period.Name)
 		}
 		_, err = c.publish(ctx, period, n, lacking{away: !now.Before(c.tryingAt.Add(c.Wait))})
 		return err

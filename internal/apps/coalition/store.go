@@ -96,7 +96,7 @@ func (s store) open(ctx context.Context, id registry.ID, now time.Time) (time.Ti
 	})
 	switch {
 	case err == nil && h.Coalition != id:
-		err = registry.Errorf(registry.Invalid, "the data is that of the coalition %s: name another directory", h.Coalition)
+		err = registry.Errorf(registry.Invalid, "the data belongs to the coalition %s: name another directory", h.Coalition)
 	case err == nil && !found:
 		err = s.rows.Update(ctx, func(t storage.Tx) error { return put(t, keyHead, h) })
 	}
@@ -161,7 +161,7 @@ func (s store) has(ctx context.Context, m member) (found bool, _ error) {
 }
 
 // errCrowded says that a gate has more members than are taken.
-var errCrowded = errors.New("it has more members than --max-members allows")
+var errCrowded = errors.New("the vault has more members than --max-members allows")
 
 // apply makes changes to the members of one gate, and moves its cursor unless that is empty. A gate with most members
 // gets no more: the other changes are made, and the error is errCrowded.

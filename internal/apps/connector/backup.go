@@ -137,7 +137,7 @@ func empty(ctx context.Context, rows storage.Rows) error {
 				return err
 			}
 			if _, err := t.Get(keyRestoring); errors.Is(err, storage.ErrNotFound) && found > 0 {
-				return errors.New("this store was used: restore into a new directory or an empty database")
+				return errors.New("this store has been used before: restore into a new directory or an empty database")
 			} else if err != nil && !errors.Is(err, storage.ErrNotFound) {
 				return err
 			}
@@ -161,7 +161,7 @@ func checkRestored(ctx context.Context, rows storage.Rows) error {
 		_, err := r.Get(keyRestoring)
 		switch {
 		case err == nil:
-			return errors.New("a restore into this store has not ended: run dcann connector restore again")
+			return errors.New("a restore into this store did not finish: run dcann connector restore again")
 		case errors.Is(err, storage.ErrNotFound):
 			return nil
 		}

@@ -50,7 +50,7 @@ type visit struct {
 	access  *company.Access
 }
 
-var errNoVisit = grant.Errorf(company.WrongAnswer, "nothing of this browser is waiting here: open /ask, and keep its cookie")
+var errNoVisit = grant.Errorf(company.WrongAnswer, "this browser has no pending request: open /ask, and keep its cookie")
 
 // Handler returns the site.
 func (s *Shop) Handler() http.Handler {

@@ -30,7 +30,7 @@ func (h *Host) publishOffers(list offers.List) {
 // listOffers gives every visitor the same answer. It refuses a query, so that no client comes to send one.
 func (h *Host) listOffers(w http.ResponseWriter, r *http.Request) error {
 	if r.URL.RawQuery != "" {
-		return registry.Errorf(registry.Invalid, "%s takes no query: fetch the whole list, and match it yourself", offers.Path)
+		return registry.Errorf(registry.Invalid, "%s accepts no query: fetch the whole list, and filter it yourself", offers.Path)
 	}
 	h.offers.Load().serve(patientWriter{w}, r)
 	return nil

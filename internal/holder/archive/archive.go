@@ -93,7 +93,7 @@ func CheckEmpty(dir wallet.Dir) error {
 	entries, err := os.ReadDir(string(dir))
 	switch {
 	case len(entries) > 0:
-		return fact.DirectoryTaken.Of(invalid("the wallet directory %s is not empty, and an import writes over nothing", dir))
+		return fact.DirectoryTaken.Of(invalid("the wallet directory %s is not empty, and an import never overwrites files", dir))
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
 	}
@@ -162,7 +162,7 @@ func unpack(archive []byte, into string) (files int, err error) {
 		case err != nil || files < 0 && h.Name != archiveMark:
 			return 0, errNoExport
 		case h.Typeflag != tar.TypeReg || !filepath.IsLocal(h.Name):
-			return 0, broken(fmt.Errorf("%.80q is no file of a wallet directory", h.Name))
+			return 0, broken(fmt.Errorf("%.80q does not belong in a wallet directory", h.Name))
 		}
 		if size += min(h.Size, MaxExport); size >= MaxExport || files >= maxExportFiles {
 			return 0, errTooLarge
@@ -181,7 +181,7 @@ func unpack(archive []byte, into string) (files int, err error) {
 		}
 	}
 	if _, err := io.CopyN(io.Discard, packed, 1<<20); err != io.EOF { // gzip compares its checksum at the end
-		return 0, broken(cmp.Or(err, errors.New("it goes on after its end")))
+		return 0, broken(cmp.Or(err, errors.New("the archive has trailing data")))
 	}
 	return files, nil
 }

@@ -38,14 +38,14 @@ func TestAnImportIsWholeOrNothing(t *testing.T) {
 	flipped := bytes.Clone(good)
 	flipped[len(flipped)-6]++ // in the checksum
 	for want, archive := range map[string][]byte{
-		"no export":                     []byte("hello"),
-		"no export of a wallet":         packed(t, "keys/a.pem", "key"),
-		"cut short":                     good[:len(good)-12],
-		"checksum":                      flipped,
-		"export has format version 2":   packed(t, archiveMark, `{"v":2}`, "keys/a.pem", "key"),
-		"json has format version 2":     packed(t, archiveMark, mark, "owner.json", `{"v":2}`),
-		"no file of a wallet directory": packed(t, archiveMark, mark, "keys/a.pem", "key", "../outside", "x"),
-		"exists":                        packed(t, archiveMark, mark, "a", "1", "a", "2"),
+		"no export":                             []byte("hello"),
+		"no export of a wallet":                 packed(t, "keys/a.pem", "key"),
+		"cut short":                             good[:len(good)-12],
+		"checksum":                              flipped,
+		"export has format version 2":           packed(t, archiveMark, `{"v":2}`, "keys/a.pem", "key"),
+		"json has format version 2":             packed(t, archiveMark, mark, "owner.json", `{"v":2}`),
+		"does not belong in a wallet directory": packed(t, archiveMark, mark, "keys/a.pem", "key", "../outside", "x"),
+		"exists":                                packed(t, archiveMark, mark, "a", "1", "a", "2"),
 	} {
 		parent := t.TempDir()
 		_, err := Import(wallet.Dir(filepath.Join(parent, "wallet")), archive)

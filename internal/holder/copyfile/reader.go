@@ -74,7 +74,7 @@ func (r *Reader) open() error {
 	}
 	archive, err := zip.NewReader(r.file, info.Size())
 	if err != nil && !errors.Is(err, zip.ErrInsecurePath) { // list names that entry
-		return fmt.Errorf("it is no ZIP file, or it is cut short or damaged (%v)", err)
+		return fmt.Errorf("the file is not a ZIP file, or is cut short or damaged (%v)", err)
 	}
 	if err := r.list(archive.File, uint64(info.Size())); err != nil {
 		return err
@@ -89,7 +89,7 @@ func (r *Reader) open() error {
 	top := slices.MinFunc(indexes, func(a, b string) int { return len(a) - len(b) })
 	r.root = strings.TrimSuffix(top, indexEntry)
 	if slices.ContainsFunc(indexes, func(name string) bool { return !strings.HasPrefix(name, r.root) }) {
-		return errors.New("it has several copies: pack only one")
+		return errors.New("the archive has several copies: pack only one")
 	}
 	if err := r.readJSON(indexEntry, maxIndex+maxIndexPerFile*uint64(len(r.entries)), &r.Index, &r.V); err != nil {
 		return err
@@ -105,17 +105,17 @@ func (r *Reader) list(all []*zip.File, room uint64) error {
 		name := strings.TrimPrefix(strings.ReplaceAll(e.Name, `\`, "/"), "./")
 		switch {
 		case absolute.MatchString(name) || slices.Contains(strings.Split(name, "/"), ".."):
-			return fmt.Errorf("entry %.80q leads out of the archive", e.Name)
+			return fmt.Errorf("entry %.80q points outside the archive", e.Name)
 		case e.Mode()&fs.ModeType&^fs.ModeDir != 0:
 			return fmt.Errorf("entry %.80q is a link or a special file", e.Name)
 		case e.Flags&flagEncrypted != 0:
-			return errors.New("it has a password: unpack it, and pack it again without one")
+			return errors.New("the archive has a password: unpack it, and pack it again without one")
 		case e.Mode().IsDir() || strings.HasSuffix(name, "/") || strings.HasPrefix(name, "__MACOSX/"):
 			continue
 		case r.entries[name] != nil:
 			return fmt.Errorf("entry %.80q occurs twice", e.Name)
 		case e.CompressedSize64 > room:
-			return errors.New("its entries overlap, or are larger than the file")
+			return errors.New("the archive's entries overlap, or are larger than the file")
 		case e.Method != zip.Store && e.Method != zip.Deflate:
 			return fmt.Errorf("entry %.80q is compressed by method %d: unpack it, and pack it again with Deflate", e.Name,
 				e.Method)
@@ -140,7 +140,7 @@ func (r *Reader) readJSON(name string, limit uint64, into any, v *int) error {
 	}
 	switch {
 	case *v > version:
-		return fmt.Errorf("it has format version %d, and this release reads %d: upgrade dcann", *v, version)
+		return fmt.Errorf("the copy has format version %d, and this release reads %d: upgrade dcann", *v, version)
 	case err != nil:
 		return fmt.Errorf("%.100q is damaged: %v", name, err)
 	case *v != version:
@@ -153,15 +153,15 @@ var hexDigest = regexp.MustCompile(`^[0-9a-f]{64}$`)
 
 func (r *Reader) checkIndex() error {
 	if _, err := registry.ParseID(string(r.Passport)); err != nil {
-		return fmt.Errorf("its index names no passport: %v", err)
+		return fmt.Errorf("the copy's index names no passport: %v", err)
 	}
 	if slices.Contains(r.Strands, nil) {
-		return errors.New("its index has an empty strand")
+		return errors.New("the copy's index has an empty strand")
 	}
 	strands := map[string]bool{}
 	for _, s := range r.Strands {
 		if strands[s.ID] {
-			return fmt.Errorf("its index has strand %.40q twice", s.ID)
+			return fmt.Errorf("the copy's index has strand %.40q twice", s.ID)
 		}
 		strands[s.ID] = true
 		names := make(map[string]bool, len(s.Files))
@@ -170,7 +170,7 @@ func (r *Reader) checkIndex() error {
 				return err
 			}
 			if names[f.Name] || f.Size < 0 || !hexDigest.MatchString(f.SHA256) {
-				return fmt.Errorf("its index has %.80q twice, or without a size and a digest", f.Name)
+				return fmt.Errorf("the copy's index has %.80q twice, or without a size and a digest", f.Name)
 			}
 			names[f.Name] = true
 		}
@@ -181,8 +181,8 @@ func (r *Reader) checkIndex() error {
 // inferIndex makes an index for an archive of an earlier browser. Another tool may have changed names and folders, which
 // nothing would show without an index. So it takes only the form that those browsers wrote.
 func (r *Reader) inferIndex(all []*zip.File) error {
-	errNoIndex := fmt.Errorf("it has no %s, and is not as a wallet has saved it. "+
-		"To store its files, unpack it and put them into a vault", indexEntry)
+	errNoIndex := fmt.Errorf("the archive has no %s, and is not an unmodified copy from a wallet. To store its files, "+
+		"unpack it and put them into a vault", indexEntry)
 	if len(all) == 0 || len(all) != len(r.entries) {
 		return errNoIndex
 	}

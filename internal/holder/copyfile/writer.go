@@ -119,7 +119,7 @@ func (w *Writer) Commit(ctx context.Context, decide func(*Reader) (outfile.Verdi
 			err = r.verify(ctx)
 		}
 		if err != nil {
-			return outfile.Verdict{}, fmt.Errorf("the copy does not read back as it was written: %w", err)
+			return outfile.Verdict{}, fmt.Errorf("the copy failed verification after it was written: %w", err)
 		}
 		r.Index = w.Index // with the members that are not stored
 		return decide(r)

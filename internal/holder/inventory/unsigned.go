@@ -70,7 +70,7 @@ func ParseUnsigned(name string, text []byte) (u Unsigned, err error) {
 	}
 	var f unsignedFile
 	if err := json.Unmarshal(text, &f); err != nil || f.V != walletfile.Version || f.Draft == "" {
-		return u, fact.NoUnsignedFile.Of(registry.Errorf(registry.Invalid, "%s is no prepared change, or not the whole of one",
+		return u, fact.NoUnsignedFile.Of(registry.Errorf(registry.Invalid, "%s is not a prepared change, or is incomplete",
 			name))
 	}
 	op, err := registry.ParseOperation([]byte(f.Draft))

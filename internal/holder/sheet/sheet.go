@@ -127,11 +127,11 @@ func Parse(text []byte) (s Sheet, err error) {
 		case notNumber == nil:
 			next = number
 		case next < 1 || next > sheetWords || words[next] != "":
-			return s, invalid("the sheet has one word too many, as number %d: expected the identifier and %d words, "+
+			return s, invalid("the sheet has one word too many, at position %d: expected the identifier and %d words, "+
 				"and # before any other text", next, sheetWords)
 		default:
 			if words[next] = listed(token); words[next] == "" {
-				return s, invalid("word %d, %.20q, is not one that a sheet can have: look at it again", next, token)
+				return s, invalid("word %d, %.20q, is not in the word list: check it against the sheet", next, token)
 			}
 			next++
 		}
@@ -184,7 +184,7 @@ func (s Sheet) Key(among []jws.Multikey) (jws.PrivateKey, error) {
 	if _, err := keyOf(s.Words); err != nil {
 		return jws.PrivateKey{}, invalid("more than one word is wrong, or their order is: compare each with the sheet")
 	}
-	return jws.PrivateKey{}, invalid("the words are not those of %s: are they from another sheet?", s.Passport)
+	return jws.PrivateKey{}, invalid("the words do not belong to %s: are they from another sheet?", s.Passport)
 }
 
 func invalid(format string, args ...any) error {

@@ -89,17 +89,17 @@ func TestTheFaultOfASheetIsNamed(t *testing.T) {
 	}
 	other.Passport = example.Passport
 	for want, saved := range map[string]string{
-		`word 3, "tanck", is not one`:    with(" 3 thank", " 3 tanck"),
-		`word 3, "tank", is wrong`:       with(" 3 thank", " 3 tank"),
-		"words 1 and 2 are swapped":      with(" 1 legal", " 1 winner", " 2 winner", " 2 legal"),
-		"more than one word is wrong":    with(" 3 thank", " 3 tank", " 5 wave", " 5 wage"),
-		"has 23 words, and no word 5":    with(" 5 wave", ""),
-		"one word too many, as number 2": text + "zoo",
-		"has no identifier":              strings.Join(example.Words, " "),
-		"identifier on the sheet is mis": with(":xz:b", ":xz:"),
-		"dcann-recovery-2: this program": with("recovery-1", "recovery-2"),
-		"it is a PDF":                    "%PDF-1.7\n",
-		"from another sheet":             other.line(),
+		`word 3, "tanck", is not in the word list`: with(" 3 thank", " 3 tanck"),
+		`word 3, "tank", is wrong`:                 with(" 3 thank", " 3 tank"),
+		"words 1 and 2 are swapped":                with(" 1 legal", " 1 winner", " 2 winner", " 2 legal"),
+		"more than one word is wrong":              with(" 3 thank", " 3 tank", " 5 wave", " 5 wage"),
+		"has 23 words, and no word 5":              with(" 5 wave", ""),
+		"one word too many, at position 2":         text + "zoo",
+		"has no identifier":                        strings.Join(example.Words, " "),
+		"identifier on the sheet is mis":           with(":xz:b", ":xz:"),
+		"dcann-recovery-2: this program":           with("recovery-1", "recovery-2"),
+		"it is a PDF":                              "%PDF-1.7\n",
+		"from another sheet":                       other.line(),
 	} {
 		s, err := Parse([]byte(saved))
 		if err == nil {

@@ -50,7 +50,7 @@ func Stream(path string, into any, version *int) error {
 
 // Damaged returns the error for a file that cannot be understood. Its kind is Invalid.
 func Damaged(path string, cause error) error {
-	return registry.Errorf(registry.Invalid, "%s is damaged: %v: put back a copy, or move it away", path, cause)
+	return registry.Errorf(registry.Invalid, "%s is damaged: %v: restore it from a backup, or move it away", path, cause)
 }
 
 // Write replaces a file atomically, and makes its directory if that is missing.

@@ -80,7 +80,7 @@ func Size(typed string) (int64, error) {
 	}
 	unit := sizeUnits[lower(m[2])]
 	if unit == 0 && sizeUnits[lower(m[2])+"ib"] != 0 {
-		return 0, fmt.Errorf("programs differ on what %s is: expected %s%[3]sB or %[2]s%[3]siB", m[2], m[1], strings.ToUpper(m[2]))
+		return 0, fmt.Errorf("the size %s is ambiguous: expected %s%[3]sB or %[2]s%[3]siB", m[2], m[1], strings.ToUpper(m[2]))
 	}
 	n, fits := whole(times(m[1], unit))
 	if !fits || unit == 0 || unit == 1 && strings.Contains(m[1], ".") {

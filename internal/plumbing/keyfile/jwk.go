@@ -23,7 +23,7 @@ type jwk struct {
 	Keys  []jwk  `json:"keys"`
 }
 
-var errDamagedJWK = errors.New("its JWK is damaged: expected JSON in which x, y and d are 32 bytes of base64url, of one key")
+var errDamagedJWK = errors.New("the JWK is damaged: expected JSON in which x, y and d are 32 bytes of base64url, of one key")
 
 func parseJWK(text []byte) (Key, error) {
 	var k jwk
@@ -50,7 +50,7 @@ func parseJWK(text []byte) (Key, error) {
 			private, err = ecdsa.ParseRawPrivateKey(elliptic.P256(), d)
 		}
 	default:
-		return Key{}, fmt.Errorf("it is JSON with kty %.12q and crv %.12q: %s", k.Type, k.Curve, expectedKind)
+		return Key{}, fmt.Errorf("the file is JSON with kty %.12q and crv %.12q: %s", k.Type, k.Curve, expectedKind)
 	}
 	if err != nil || x == nil || d == nil && k.D != "" {
 		return Key{}, errDamagedJWK

@@ -31,7 +31,7 @@ type Key struct {
 }
 
 // ErrSealed is the error of Parse for a key that needs a passphrase: see Unseal.
-var ErrSealed = errors.New("it is sealed with a passphrase")
+var ErrSealed = errors.New("the key is sealed with a passphrase")
 
 const expectedKind = "expected Ed25519 or ECDSA P-256 (dcann key new makes one)"
 
@@ -49,20 +49,20 @@ func Parse(file []byte) (Key, error) {
 	}
 	switch text = bytes.TrimSpace(input.PlainSpaces(text)); {
 	case len(text) == 0:
-		return Key{}, errors.New("it is empty: expected a key")
+		return Key{}, errors.New("the file is empty: expected a key")
 	case text[0] == '{':
 		return parseJWK(text)
 	case bytes.Contains(text, []byte("-----BEGIN ")):
 		return parsePEM(input.PEM(text))
 	case bytes.HasPrefix(text, []byte("PuTTY-User-Key")), bytes.HasPrefix(text, []byte("---- BEGIN SSH2")):
-		return Key{}, errors.New("it is a key of PuTTY: export it as an OpenSSH key")
+		return Key{}, errors.New("the key is in PuTTY format: export it as an OpenSSH key")
 	}
 	if public, err := ParseMultikey(string(text)); err == nil {
 		return Key{Public: public}, nil
 	}
 	public, _, _, rest, err := ssh.ParseAuthorizedKey(text)
 	if err != nil {
-		return Key{}, errors.New("expected a key as PEM (-----BEGIN PRIVATE KEY-----), DER, JWK or in the format of OpenSSH")
+		return Key{}, errors.New("unknown key format: expected PEM (-----BEGIN PRIVATE KEY-----), DER, JWK or OpenSSH")
 	}
 	if _, _, _, _, err := ssh.ParseAuthorizedKey(rest); err == nil {
 		return Key{}, errSeveral
@@ -75,7 +75,7 @@ func ParseMultikey(typed string) (jws.PublicKey, error) {
 	return jws.ParseMultikey(strings.TrimPrefix(input.Token(typed), "did:key:"))
 }
 
-var errSeveral = errors.New("it has several keys: expected one; give each a file of its own")
+var errSeveral = errors.New("the file has several keys: expected one; give each a file of its own")
 
 // parsePEM takes the one key among the blocks. OpenSSL writes the curve before it, and certificates beside it.
 func parsePEM(text []byte) (Key, error) {
@@ -88,13 +88,13 @@ func parsePEM(text []byte) (Key, error) {
 	}
 	switch {
 	case other == "":
-		return Key{}, errors.New("its PEM is damaged or cut short: expected base64 between the lines -----BEGIN and -----END")
+		return Key{}, errors.New("the PEM is damaged or cut short: expected base64 between the lines -----BEGIN and -----END")
 	case len(keys) == 0:
-		return Key{}, fmt.Errorf("it has a PEM block %.40q: expected a key", other)
+		return Key{}, fmt.Errorf("the file has a PEM block %.40q: expected a key", other)
 	case len(keys) > 1:
 		return Key{}, errSeveral
 	case keys[0].Type == "ENCRYPTED PRIVATE KEY", keys[0].Headers["DEK-Info"] != "":
-		return Key{}, errors.New("it is encrypted by OpenSSL: decrypt it with openssl pkey, and seal it with dcann key seal")
+		return Key{}, errors.New("the key is encrypted by OpenSSL: decrypt it with openssl pkey, and seal it with dcann key seal")
 	case keys[0].Type == openSSHType:
 		key, err := ssh.ParseRawPrivateKey(pem.EncodeToMemory(keys[0]))
 		if sealed, ok := errors.AsType[*ssh.PassphraseMissingError](err); ok {
@@ -104,7 +104,7 @@ func parsePEM(text []byte) (Key, error) {
 			}
 			return public, err
 		} else if err != nil {
-			return Key{}, errors.New("it is a key of OpenSSH that is damaged, or of another kind: " + expectedKind)
+			return Key{}, errors.New("the OpenSSH key is damaged or of an unsupported type: " + expectedKind)
 		}
 		return fromPrivate(key)
 	}
@@ -113,7 +113,7 @@ func parsePEM(text []byte) (Key, error) {
 
 const openSSHType = "OPENSSH PRIVATE KEY"
 
-var errNotDER = errors.New("it is damaged, or a key of another kind: " + expectedKind)
+var errNotDER = errors.New("the key is damaged or of an unsupported type: " + expectedKind)
 
 func parseDER(der []byte) (Key, error) {
 	if key, err := x509.ParsePKCS8PrivateKey(der); err == nil {
@@ -131,7 +131,7 @@ func parseDER(der []byte) (Key, error) {
 	return Key{}, errNotDER
 }
 
-var errRSA = errors.New("it is an RSA key: " + expectedKind)
+var errRSA = errors.New("the file holds an RSA key: " + expectedKind)
 
 // fromPrivate passes a key of the standard library through the strict parser.
 func fromPrivate(key any) (Key, error) {
@@ -164,7 +164,7 @@ func fromPublic(key any) (Key, error) {
 func fromSSH(key ssh.PublicKey) (Key, error) {
 	public, ok := key.(ssh.CryptoPublicKey)
 	if !ok || strings.HasPrefix(key.Type(), "sk-") {
-		return Key{}, errors.New("it is a certificate of OpenSSH, or the key of a security token: " + expectedKind)
+		return Key{}, errors.New("the file holds an OpenSSH certificate, or the key of a security token: " + expectedKind)
 	}
 	return fromPublic(public.CryptoPublicKey())
 }

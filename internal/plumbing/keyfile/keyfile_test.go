@@ -94,7 +94,7 @@ func TestRefusalsNameTheCause(t *testing.T) {
 	mixed["x"] = public["x"]
 	p384 := must(x509.MarshalPKCS8PrivateKey(must(ecdsa.GenerateKey(elliptic.P384(), rand.Reader))))
 	for file, want := range map[string]string{
-		"": "empty", "hello": "expected a key as PEM", one["PKCS#8"][:60]: "cut short", one["PKCS#8"] + other["PKCS#8"]: "several",
+		"": "empty", "hello": "unknown key format: expected PEM", one["PKCS#8"][:60]: "cut short", one["PKCS#8"] + other["PKCS#8"]: "several",
 		one["public OpenSSH"] + other["public OpenSSH"]: "several", block("CERTIFICATE", nil): `"CERTIFICATE"`,
 		block("ENCRYPTED PRIVATE KEY", nil): "openssl pkey", `{"kty":"RSA"}`: "RSA", string(p384): "P-256",
 		string(must(json.Marshal(mixed))): "of one key", "PuTTY-User-Key-File-3": "PuTTY",
@@ -138,7 +138,7 @@ func TestUnseal(t *testing.T) {
 	}
 	toKey, _ := sealedTo(must(age.GenerateX25519Identity()).Recipient(), plain)
 	for file, want := range map[string]string{
-		binary[:len(binary)-1]: "damaged", strings.Replace(binary, "/v1", "/v2", 1): "newer", toKey: "a key of age",
+		binary[:len(binary)-1]: "damaged", strings.Replace(binary, "/v1", "/v2", 1): "newer", toKey: "an age key",
 		strings.Replace(binary, " 1\n", " 30\n", 1): "work factor",
 	} {
 		if _, err := Unseal([]byte(file), "right "); err == nil || !strings.Contains(err.Error(), want) {

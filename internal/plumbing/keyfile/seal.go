@@ -55,7 +55,8 @@ func Unseal(file []byte, passphrase string) ([]byte, error) {
 	plain, err := age.Decrypt(sealed, identity)
 	if wrong, ok := errors.AsType[*age.NoIdentityMatchError](err); ok {
 		if len(wrong.StanzaTypes) != 1 || wrong.StanzaTypes[0] != "scrypt" {
-			return nil, errors.New("it is encrypted to a key of age: expected a passphrase; give it as <(age -d -i IDENTITY FILE)")
+			return nil, errors.New("the file is encrypted to an age key, not with a passphrase: " +
+				"give it as <(age -d -i IDENTITY FILE)")
 		}
 		return nil, ErrPassphrase
 	}
@@ -63,7 +64,7 @@ func Unseal(file []byte, passphrase string) ([]byte, error) {
 		file, err = io.ReadAll(plain)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("its seal is damaged, or of a newer release: %w", err)
+		return nil, fmt.Errorf("the sealed file is damaged, or from a newer release: %w", err)
 	}
 	return file, nil
 }
@@ -73,7 +74,7 @@ func unsealSSH(text []byte, passphrase string) ([]byte, error) {
 	if errors.Is(err, x509.IncorrectPasswordError) || passphrase == "" {
 		return nil, ErrPassphrase
 	} else if err != nil {
-		return nil, fmt.Errorf("its encryption cannot be read: %w", err)
+		return nil, fmt.Errorf("the file's encryption cannot be read: %w", err)
 	}
 	key, err := fromPrivate(raw)
 	if err != nil {

@@ -59,7 +59,7 @@ func Borrow(lock string) (giveBack func() error) {
 	_ = os.Lchown(lock, 0, 0) // some file systems have no owners
 	return func() error {
 		if err := giveTree(dir, to, since.Add(-2*time.Second), filepath.Base(lock)); err != nil { // file times can be coarse
-			return fmt.Errorf("give the new files in %s to %s: %w", dir, Name(to.uid), err)
+			return fmt.Errorf("change the owner of the new files in %s to %s: %w", dir, Name(to.uid), err)
 		}
 		Give(lock)
 		return nil
@@ -101,9 +101,9 @@ func Explain(path string, err error) error {
 	}
 	switch uid := idsOf(parent).uid; {
 	case uid == 0:
-		return fmt.Errorf("%w: the directory belongs to root: expected one of the user %s", err, Name(os.Geteuid()))
+		return fmt.Errorf("%w: the directory belongs to root: it must belong to the user %s", err, Name(os.Geteuid()))
 	case absent == nil && idsOf(file).uid == 0:
-		return fmt.Errorf("%w: root has run a command in this directory. When that has ended, type as root: chown -R %s: %s",
+		return fmt.Errorf("%w: root has run a command in this directory. When that has finished, run as root: chown -R %s: %s",
 			err, Name(uid), dir)
 	}
 	return err

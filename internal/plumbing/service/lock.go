@@ -63,10 +63,11 @@ func checkOwn(dir string, log *slog.Logger) error {
 	if uid := owner.Of(info); uid != self && uid != 0 {
 		theirs, own := owner.Name(uid), owner.Name(self)
 		if self != 0 {
-			return invalid("data directory %s belongs to user %s, and this process runs as %s: run it as %s, or make the directory %s's (chown -R %s %s)",
+			return invalid("data directory %s belongs to user %s, and this process runs as %s: run it as %s, "+
+				"or change its owner to %s (chown -R %s %s)",
 				dir, theirs, own, theirs, own, own, dir)
 		}
-		log.Warn("the data directory belongs to another user, who gets the new files in it when this process ends",
+		log.Warn("the data directory belongs to another user, who will own the new files in it when this process exits",
 			"dir", dir, "owner", theirs, "process_runs_as", own)
 	}
 	mode := info.Mode().Perm()
@@ -78,20 +79,20 @@ func checkOwn(dir string, log *slog.Logger) error {
 	case err != nil:
 		return fmt.Errorf("data directory: %w", err)
 	case shared:
-		return invalid("other users use the directory %s too (mode %s): expected a data directory of the server's own, such as %s",
+		return invalid("other users use the directory %s too (mode %s): the server needs its own data directory, such as %s",
 			dir, shown, filepath.Join(dir, "dcann"))
 	}
 	if err := os.Chmod(dir, info.Mode()&^0o022); err == nil {
-		log.Warn("other users could exchange the files in the data directory: took their permission to write away",
+		log.Warn("other users could replace the files in the data directory: removed their write permission",
 			"dir", dir, "mode", shown)
 		return nil
 	}
 	if mode&0o002 != 0 {
-		return invalid("data directory %s has mode %s, so every user can exchange the files in it, and this process may not change that: "+
-			"expected 0755 or less (chmod go-w %s, as its owner or root)", dir, shown, dir)
+		return invalid("data directory %s has mode %s, so every user can replace the files in it, "+
+			"and this process may not change that: expected 0755 or less (chmod go-w %s, as its owner or root)", dir, shown, dir)
 	}
-	log.Warn("the group of the data directory can exchange the files in it, and this process may not change that: "+
-		"let nobody else into the group",
+	log.Warn("the group of the data directory can replace the files in it, and this process may not change that: "+
+		"make sure that the group has no other members",
 		"dir", dir, "mode", shown)
 	return nil
 }

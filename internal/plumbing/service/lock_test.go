@@ -74,7 +74,7 @@ func refusesShared(t *testing.T, dir string, mode os.FileMode) {
 	if err := os.Chmod(dir, mode); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := LockDir(dir, slog.New(slog.DiscardHandler)); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "of the server's own") {
+	if _, err := LockDir(dir, slog.New(slog.DiscardHandler)); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "needs its own data directory") {
 		t.Errorf("mode %v: got %v", mode, err)
 	}
 	if info, err := os.Stat(dir); err != nil || info.Mode() != os.ModeDir|mode {

@@ -56,7 +56,7 @@ func (c Config) Validate() error {
 		}
 	}
 	if (c.TLSCert == "") != (c.TLSKey == "") {
-		return invalid("tls-cert is %q and tls-key is %q: expected both or neither", c.TLSCert, c.TLSKey)
+		return invalid("tls-cert is %q and tls-key is %q: set both or neither", c.TLSCert, c.TLSKey)
 	}
 	return nil
 }

@@ -46,7 +46,7 @@ const progressVersion = 1
 // run has results, Create takes their rows from next, and checks that task and rows are the same.
 func Create(path, task string, now time.Time, next func() (Row, error)) (*Output, error) {
 	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
-		return nil, fmt.Errorf("%s is not a plain file: expected the name of one", path)
+		return nil, fmt.Errorf("%s is not a regular file", path)
 	}
 	lock := flock.New(path+lockSuffix(), flock.SetFlag(os.O_RDWR|os.O_CREATE))
 	if locked, err := lock.TryLock(); !locked && err == nil { // an error may mean a file system without locks
@@ -110,7 +110,7 @@ func (o *Output) skip(text []byte, size int64, next func() (Row, error)) error {
 		return err
 	}
 	if json.Unmarshal(text, &o.Progress) != nil || o.Bytes > size {
-		return fmt.Errorf("the results in %[1]s.partial do not fit %[1]s.resume: delete both to begin anew", o.path)
+		return fmt.Errorf("the results in %[1]s.partial do not match %[1]s.resume: delete both to start again", o.path)
 	}
 	for range o.Rows {
 		row, err := next()
@@ -122,8 +122,8 @@ func (o *Output) skip(text []byte, size int64, next func() (Row, error)) error {
 		o.add(row)
 	}
 	if !bytes.Equal(o.sum.Sum(nil), o.Sum) {
-		return fmt.Errorf("%s.partial has the results of another list, or of other flags: "+
-			"type that command again to finish it, or delete the file to begin anew", o.path)
+		return fmt.Errorf("%s.partial has the results of another list, or of other flags: type that command again to finish it, "+
+			"or delete the file to start again", o.path)
 	}
 	return nil
 }

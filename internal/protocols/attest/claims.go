@@ -52,7 +52,7 @@ func cause(name string, value any) error {
 	case name != "iban":
 		return nil
 	case ibanForm.MatchString(text):
-		return errors.New("the claim iban: the check digits do not fit, so a character is wrong or missing")
+		return errors.New("the claim iban: the check digits do not match, so a character is wrong or missing")
 	}
 	return errors.New("the claim iban: expected two letters, two check digits, and 11 to 30 letters or digits")
 }

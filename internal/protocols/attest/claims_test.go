@@ -51,7 +51,7 @@ func TestWrongClaimsSayWhy(t *testing.T) {
 	}{
 		{grant.LinkPassport, "birthdate", "2085-04-03", "in the future"},
 		{grant.LinkPassport, "birthdate", "31.12.1990", "such as 1990-12-31"},
-		{grant.LinkBank, "iban", "gb83 west 1234 5698 7654 32", "check digits do not fit"},
+		{grant.LinkBank, "iban", "gb83 west 1234 5698 7654 32", "check digits do not match"},
 		{grant.LinkBank, "iban", "12345678", "expected two letters"},
 	} {
 		claims, err := attest.Claims(c.kind, map[string]any{c.name: c.value}, time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC))

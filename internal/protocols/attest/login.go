@@ -75,7 +75,7 @@ func (a *Attestor) call(ctx context.Context, path string, form url.Values, into 
 	}
 	defer answer.Body.Close()
 	if answer.StatusCode >= 500 || answer.StatusCode == http.StatusTooManyRequests {
-		return nil, registry.Errorf(registry.Unavailable, "the attestor at %s cannot work now: status %d",
+		return nil, registry.Errorf(registry.Unavailable, "the attestor at %s is unavailable: status %d",
 			a.origin, answer.StatusCode)
 	}
 	_ = json.UnmarshalRead(io.LimitReader(answer.Body, 64<<10), into) // the caller misses what it needs
@@ -109,7 +109,7 @@ func (l *Login) Finish(ctx context.Context, answer url.Values, by grant.Signer) 
 	a := l.attestor
 	switch {
 	case !l.owns(answer) || answer.Get("iss") != a.origin+PathIssuer:
-		return nil, registry.Errorf(registry.Forbidden, "the browser came back from another login, or from another attestor")
+		return nil, registry.Errorf(registry.Forbidden, "the login callback belongs to a different login or attestor")
 	case answer.Has("error"):
 		return nil, registry.Errorf(registry.Forbidden, "the login has failed: %.300q",
 			cmp.Or(answer.Get("error_description"), answer.Get("error")))
@@ -128,11 +128,12 @@ func (l *Login) Finish(ctx context.Context, answer url.Values, by grant.Signer) 
 	case got.Reason == AccountLinked:
 		return nil, grant.Errorf(AccountLinked, "the attestor refuses: %.400q", got.Description)
 	case got.Attestation == "":
-		return nil, registry.Errorf(registry.Forbidden, "the attestor gives no link: %.400q", cmp.Or(got.Description, got.Error))
+		return nil, registry.Errorf(registry.Forbidden, "the attestor did not issue a link: %.400q",
+			cmp.Or(got.Description, got.Error))
 	}
 	attestation, err := grant.ParseAttestation(got.Attestation)
 	if err != nil {
-		return nil, registry.Errorf(registry.Forbidden, "the attestor gave a link of a wrong form: %v", err)
+		return nil, registry.Errorf(registry.Forbidden, "the attestor sent a malformed link: %v", err)
 	}
 	return attestation, nil
 }
@@ -148,7 +149,7 @@ func (a *Attestor) LogIn(ctx context.Context, by grant.Signer, kind grant.LinkKi
 	l, answers := a.Begin(by.ID, kind, "http://"+listener.Addr().String()+"/"), make(chan url.Values, 1)
 	server := &http.Server{ReadTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !l.owns(r.URL.Query()) { // any page can send the browser here
-			http.Error(w, "This is not the login that dcann waits for.", http.StatusBadRequest)
+			http.Error(w, "This login does not match the one that dcann started.", http.StatusBadRequest)
 			return
 		}
 		fmt.Fprintln(w, "You can close this page. dcann tells the result in your terminal.")

@@ -31,10 +31,10 @@ func (q *Questions) ParseAnswer(text []byte) (Answer, error) {
 	var members map[string]jsontext.Value
 	var digest registry.Digest
 	if len(text) > MaxAnswer || jws.DecodeJSON(bytes.TrimPrefix(text, []byte("\ufeff")), &members) != nil {
-		return nil, invalid("the answer is no JSON object of at most %d bytes", MaxAnswer)
+		return nil, invalid("the answer is not a JSON object of at most %d bytes", MaxAnswer)
 	}
 	if json.Unmarshal(members["questions"], &digest) != nil || digest != q.Digest || len(members) != len(q.By)+2 {
-		return nil, invalid("the answer is not one to the questions of %s", q.ID)
+		return nil, invalid("the answer does not match the questions of %s", q.ID)
 	}
 	a := Answer{}
 	for _, name := range q.Names() {

@@ -26,7 +26,7 @@ type Coalition struct {
 // the company is no coalition.
 func Fetch(ctx context.Context, transport http.RoundTripper, id registry.ID, company grant.Party) (*Coalition, error) {
 	if company.Record == nil || company.Record.Domain == "" {
-		return nil, registry.Errorf(registry.NotFound, "%s is no active company with a domain", id)
+		return nil, registry.Errorf(registry.NotFound, "%s is not an active company with a domain", id)
 	}
 	c, domain := &Coalition{ID: id, Party: company, transport: transport}, company.Record.Domain
 	file, err := offers.Fetch(ctx, transport, domain)
@@ -63,7 +63,7 @@ func (c *Coalition) Table(ctx context.Context) (*Table, error) {
 		return nil, err
 	}
 	if len(text) == 0 {
-		return nil, registry.Errorf(registry.NotFound, "%s has published no table yet: it does after the end of each %s",
+		return nil, registry.Errorf(registry.NotFound, "%s has published no table yet: it publishes one after the end of each %s",
 			c.Party.Record.Name, c.Questions.Every)
 	}
 	return c.Questions.VerifyTable(string(text), c.ID, c.Party.Record)

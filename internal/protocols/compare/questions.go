@@ -104,11 +104,11 @@ func (q *Questions) check() error {
 	case monthsOf[q.Every] == 0:
 		return invalid("every %.20q: expected month, quarter or year", q.Every)
 	case len(q.By) == 0 || len(q.By) > MaxBy:
-		return invalid("by has %d questions: expected 1 to %d", len(q.By), MaxBy)
+		return invalid("the field by has %d questions: expected 1 to %d", len(q.By), MaxBy)
 	}
 	for name := range q.By {
 		if !registry.ValidLabel(name) || name == Value || name == "questions" || name == "title" {
-			return invalid("by has the name %.40q: expected a-z, 0-9 and -, and none of value, questions and title", name)
+			return invalid("the field by has the name %.40q: expected a-z, 0-9 and -, other than value, questions and title", name)
 		}
 	}
 	for _, name := range q.Names() {
@@ -132,7 +132,7 @@ var languagePattern = regexp.MustCompile(`^[a-z]{2,3}$`)
 
 func (q *Questions) checkTexts() error {
 	if q.Texts["en"] == nil {
-		return invalid("texts has no en: wallets fall back on it")
+		return invalid("texts has no entry for en, which wallets use as the fallback")
 	}
 	want := append(q.Names(), "title")
 	for language, texts := range q.Texts {

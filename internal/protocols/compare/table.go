@@ -121,5 +121,5 @@ func (q *Questions) VerifyTable(text string, coalition registry.ID, record *regi
 			return t, nil
 		}
 	}
-	return nil, registry.Errorf(registry.BadSignature, "%s has not signed the table with a key that counts", coalition)
+	return nil, registry.Errorf(registry.BadSignature, "%s has not signed the table with a valid key", coalition)
 }

@@ -129,7 +129,7 @@ func (c *Collector) follow(ctx context.Context, country registry.Country) {
 		if err == nil {
 			c.keepOnly(country, ids)
 		} else if next = time.After(min(c.refresh, retryAfter)); !failing && ctx.Err() == nil {
-			c.log.Warn("a country does not list its companies", "country", country, "error", err)
+			c.log.Warn("a country's companies could not be listed", "country", country, "error", err)
 		}
 		failing = err != nil
 		for _, id := range ids {

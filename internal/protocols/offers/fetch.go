@@ -38,7 +38,7 @@ func Get(ctx context.Context, transport http.RoundTripper, url string, most int)
 	case status == http.StatusNotFound || status == http.StatusGone:
 		return nil, registry.Errorf(registry.NotFound, "%s has no offers: it answers %d", url, status)
 	case status/100 == 3:
-		return nil, registry.Errorf(registry.Invalid, "%s redirects: expected the file at this very address", url)
+		return nil, registry.Errorf(registry.Invalid, "%s redirects: the file must be served without a redirect", url)
 	case status != http.StatusOK:
 		return nil, registry.Errorf(registry.Unavailable, "%s answers %d", url, status)
 	}

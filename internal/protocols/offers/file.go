@@ -50,7 +50,7 @@ func ReadFile(path string) (*File, error) {
 		l := fileLine{text: strings.TrimSpace(line)}
 		if l.text != "" && l.text[0] != '#' {
 			if l.offer, err = grant.ParseOffer(l.text); err != nil {
-				return nil, fileErrorf("%s, line %d, is no offer: %v", path, len(f.lines)+1, err)
+				return nil, fileErrorf("%s, line %d, is not a valid offer: %v", path, len(f.lines)+1, err)
 			}
 		}
 		f.lines = append(f.lines, l)

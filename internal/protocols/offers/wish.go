@@ -34,7 +34,7 @@ func NewWish(text, until string, today time.Time) (Wish, error) {
 		w.Text, until = strings.TrimSuffix(what, ","), when
 	}
 	if len(Words(w.Text)) == 0 || utf8.RuneCountInString(w.Text) > MaxWish {
-		return w, registry.Errorf(registry.Invalid, "expected the thing that you look for, in at most %d characters", MaxWish)
+		return w, registry.Errorf(registry.Invalid, "describe what you are looking for in at most %d characters", MaxWish)
 	}
 	if err := names.CheckText(w.Text); err != nil {
 		return w, registry.Errorf(registry.Invalid, "the wish: %v", err)
@@ -46,7 +46,7 @@ func NewWish(text, until string, today time.Time) (Wish, error) {
 	case w.Until == "":
 		return w, registry.Errorf(registry.Invalid, "until %.40q: expected a day such as 2027-03-15, or a month such as March", until)
 	case w.Over(today):
-		return w, registry.Errorf(registry.Invalid, "until %s: that is over", w.Until)
+		return w, registry.Errorf(registry.Invalid, "until %s: the date is in the past", w.Until)
 	}
 	return w, nil
 }

@@ -14,7 +14,7 @@ func TestALargeMapLoadsOrSaysWhatIsDamaged(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, damage := range []struct{ name, hash, says string }{
-		{"\x00", strings.Repeat("h", 32), "no map has it"},
+		{"\x00", strings.Repeat("h", 32), "not valid in any map"},
 		{"\xff\xff\x80", "short", "has a hash of 5 bytes"},
 	} {
 		batch := db.NewIndexedBatch()

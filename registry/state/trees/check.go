@@ -55,7 +55,7 @@ func checkPiece(r pebble.Reader, p merkle.Piece) error {
 	}
 	from := p.At * len(merkle.Hash{})
 	if len(hashes) < from+len(p.Hashes) || !bytes.Equal(hashes[from:][:len(p.Hashes)], p.Hashes) {
-		return fmt.Errorf("%s of the log does not fit the journal", tile.Path())
+		return fmt.Errorf("%s of the log does not match the journal", tile.Path())
 	}
 	return nil
 }
@@ -82,9 +82,9 @@ func (t Trees) checkMap(ctx context.Context, r pebble.Reader, last merkle.Leaf) 
 	again, err := merkle.BuildMap(t.Map.Size(), stoppable{rows, ctx}, nil)
 	switch {
 	case err != nil:
-		return fmt.Errorf("make the map anew: %w", err)
+		return fmt.Errorf("rebuild the map: %w", err)
 	case again.Root() != t.Map.Root():
-		return fmt.Errorf("the map at size %d has the root %s, but its rows make %s", t.Map.Size(), t.Map.Root(), again.Root())
+		return fmt.Errorf("the map at size %d has the root %s, but its rows hash to %s", t.Map.Size(), t.Map.Root(), again.Root())
 	case t.Log.Size() > 0 && last.Type() == merkle.TypeSeal && merkle.Hash(last.Subject()) != again.Root():
 		return fmt.Errorf("the map at size %d has the root %s, but the seal names %s", t.Map.Size(), again.Root(), merkle.Hash(last.Subject()))
 	}

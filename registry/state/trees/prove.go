@@ -91,7 +91,7 @@ func (t Trees) checkLinks(ctx context.Context, r pebble.Reader) error {
 }
 
 func (t Trees) checkLink(r pebble.Reader, key, link []byte) error {
-	damaged := fmt.Errorf("link %x does not fit the map", key[2:])
+	damaged := fmt.Errorf("link %x does not match the map", key[2:])
 	if len(link) != linkSize || len(key) < 8 {
 		return damaged
 	}

@@ -27,7 +27,7 @@ func (r Tiles) Tile(t merkle.Tile) ([]byte, error) {
 	var hashes []byte
 	for ok := it.First(); ok && err == nil; ok = it.Next() {
 		if at := int(it.Key()[len(from)]); at*len(merkle.Hash{}) != len(hashes) {
-			err = fmt.Errorf("it has %d bytes before hash %d", len(hashes), at)
+			err = fmt.Errorf("the tile has %d bytes before hash %d", len(hashes), at)
 		}
 		hashes = append(hashes, it.Value()...)
 	}

@@ -60,13 +60,15 @@ func Load(r pebble.Reader) (Trees, error) {
 		return Trees{}, err
 	}
 	if t.Log.Root() != logRoot {
-		return Trees{}, fmt.Errorf("read the log: its tiles make the root %s at size %d, but its head says %s", t.Log.Root(), size, logRoot)
+		return Trees{}, fmt.Errorf("read the log: its tiles hash to the root %s at size %d, but its head says %s",
+			t.Log.Root(), size, logRoot)
 	}
 	if t.Map, err = loadMap(r, size); err != nil {
 		return Trees{}, fmt.Errorf("read the map: %w", err)
 	}
 	if t.Map.Root() != mapRoot {
-		return Trees{}, fmt.Errorf("read the map: its buckets make the root %s at size %d, but the head of the log says %s", t.Map.Root(), size, mapRoot)
+		return Trees{}, fmt.Errorf("read the map: its buckets hash to the root %s at size %d, but the head of the log says %s",
+			t.Map.Root(), size, mapRoot)
 	}
 	return t, nil
 }

@@ -116,7 +116,7 @@ func CheckName(name string) error {
 		ok = 'a' <= name[i] && name[i] <= 'z' || '2' <= name[i] && name[i] <= '7'
 	}
 	if !ok {
-		return fmt.Errorf("%.40q is not the name of a blob: that has 26 characters of a-z and 2-7", name)
+		return fmt.Errorf("%.40q is not the name of a blob: a name has 26 characters of a-z and 2-7", name)
 	}
 	return nil
 }

@@ -77,7 +77,7 @@ func (f folder) checkContent(ctx context.Context) (string, error) {
 	defer discard(resp)
 	back, err := io.ReadAll(io.LimitReader(resp.Body, int64(len(content))+1))
 	if err != nil || !bytes.Equal(back, content) {
-		return "", errors.Join(errors.New("the test file was read back with other content"), err)
+		return "", errors.Join(errors.New("the test file was read back with different content"), err)
 	}
 	return habitIf(resp.Header.Get("Content-Encoding") != "", "it labels .gz files as encoded; the gate drops the label"), nil
 }

@@ -104,7 +104,7 @@ func (v *Vault) read(resp *http.Response, dir string, parse func(io.Reader) ([]e
 	body := &io.LimitedReader{R: resp.Body, N: maxListing}
 	entries, err := parse(body)
 	if body.N == 0 {
-		err = fmt.Errorf("it has more than %d MiB: spread the files over several folders", maxListing>>20)
+		err = fmt.Errorf("the listing has more than %d MiB: spread the files over several folders", maxListing>>20)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errListing, err)

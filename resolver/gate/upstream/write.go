@@ -100,7 +100,7 @@ func checkFile(dir, name string) error {
 	}
 	for part := range strings.SplitSeq(name, "/") {
 		if scratchNames.MatchString(part) {
-			return fmt.Errorf("%w: the gate uses names like %q itself", ErrPath, part)
+			return fmt.Errorf("%w: the gate reserves names like %q", ErrPath, part)
 		}
 	}
 	return CheckPath(dir + name)
@@ -130,7 +130,7 @@ func (v *Vault) write(ctx context.Context, r request) error {
 	case absent(status):
 		return errVanished
 	case status == http.StatusRequestEntityTooLarge:
-		return grant.Errorf(vault.TooLarge, "the server behind this vault takes no file of this size")
+		return grant.Errorf(vault.TooLarge, "the server behind this vault does not accept files of this size")
 	case status == http.StatusBadRequest && r.body != nil, status == http.StatusUnsupportedMediaType,
 		status == http.StatusUnprocessableEntity:
 		return grant.Errorf(vault.Invalid, "the server behind this vault refuses this content or its media type")

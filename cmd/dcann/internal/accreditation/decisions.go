@@ -104,13 +104,13 @@ func NewFile(policy registry.Policy, decisions []Decision) (*File, error) {
 		switch {
 		case err != nil:
 		case head.Record == nil || head.Record.Kind != registry.Organisation:
-			err = fmt.Errorf("%s is no organisation", head.ID)
+			err = fmt.Errorf("%s is not an organisation", head.ID)
 		case !d.Verdict.Known():
 			err = fmt.Errorf("verdict %q: expected %s, %s or %s", d.Verdict, Approved, Declined, PapersAsked)
 		case len(d.Warnings) > maxWarnings:
-			err = fmt.Errorf("it has %d warnings: expected at most %d", len(d.Warnings), maxWarnings)
+			err = fmt.Errorf("the decision has %d warnings: expected at most %d", len(d.Warnings), maxWarnings)
 		case len(d.Changes) > maxChanges:
-			err = fmt.Errorf("it has %d changes: expected at most %d", len(d.Changes), maxChanges)
+			err = fmt.Errorf("the decision has %d changes: expected at most %d", len(d.Changes), maxChanges)
 		case d.Verdict == Approved:
 			err = CheckName(head.Record.Name)
 		}
@@ -136,7 +136,7 @@ func ParseFile(name string, text []byte) (*File, error) {
 		f, err = NewFile(f.Policy, f.Decisions)
 	}
 	if err != nil {
-		return nil, cli.Usagef("%s is not a whole file of decisions, so save or copy it again: %v", name, err)
+		return nil, cli.Usagef("%s is not a complete file of decisions, so save or copy it again: %v", name, err)
 	}
 	return f, nil
 }
@@ -229,7 +229,7 @@ func (d Decision) warnings() []string {
 // Sign gives each approval its status, with this time of signing.
 func (f *File) Sign(key jws.PrivateKey, at time.Time) error {
 	if signer := key.Public().Multikey(); !slices.Contains(f.Policy.Accreditation, signer) {
-		return cli.Usagef("the key %s is no accreditation key of country %s: expected one of %v", signer, f.Policy.Country,
+		return cli.Usagef("the key %s is not an accreditation key of country %s: expected one of %v", signer, f.Policy.Country,
 			f.Policy.Accreditation)
 	}
 	for i, d := range f.Decisions {

@@ -159,7 +159,7 @@ func fetchDomainFile(ctx context.Context, opts *Domains, id registry.ID, url str
 	defer res.Body.Close()
 	switch to, _, _ := strings.Cut(res.Header.Get("Location"), "?"); {
 	case res.StatusCode/100 == 3 && to != "":
-		return nil, fmt.Errorf("it redirects to %.200q: the file must be at this very address", to)
+		return nil, fmt.Errorf("it redirects to %.200q: the file must be served without a redirect", to)
 	case res.StatusCode/100 == 5 || res.StatusCode == http.StatusTooManyRequests:
 		return nil, registry.Errorf(registry.Unavailable, "status %d", res.StatusCode)
 	case res.StatusCode != http.StatusOK:

@@ -53,7 +53,7 @@ func (f *File) Send(ctx context.Context, c *client.Client, explain func(iat int6
 		}
 		status, err := registry.ParseStatus([]byte(d.Status))
 		if err != nil || status.Sub != f.heads[i].ID || status.Head != f.heads[i].Name || status.Status != registry.OrgActive {
-			return nil, cli.Usagef("decision %d is not signed: expected what dcann sign has made of the file", i+1)
+			return nil, cli.Usagef("decision %d is not signed: first sign the file with dcann sign", i+1)
 		}
 		statuses[i] = status
 	}
@@ -88,12 +88,13 @@ func (d Decision) send(ctx context.Context, c *client.Client, status *registry.S
 	case err != nil:
 		return "", err
 	case now.Head != status.Head || standing == nil:
-		return "", errors.New("it has changed since it was read, so nothing is sent: read it again")
+		return "", errors.New("the record has changed since it was read, so nothing is sent: read it again")
 	case standing.Status == registry.OrgActive && standing.Epoch == status.Epoch && standing.Reason == status.Reason &&
 		len(now.AccreditedUses) == len(render.Shown(now).Uses):
 		return Already, nil
 	case *standing != d.Standing:
-		return "", fmt.Errorf("its status has changed since it was read, so nothing is sent: it is %s now", standing.Status)
+		return "", fmt.Errorf("the organisation's status has changed since it was read, so nothing is sent: it is %s now",
+			standing.Status)
 	}
 	sent, err := c.Submit(ctx, []byte(d.Status))
 	if sent.Known && sent.Tries == 1 {
@@ -115,7 +116,7 @@ func ShowOutcomes(s *cli.Session, outcomes []Outcome) error {
 	case err != nil:
 		return err
 	case counts[Unanswered] > 0:
-		return registry.Errorf(registry.Unavailable, "%d of %d got no answer: type the same command again, which does nothing twice",
+		return registry.Errorf(registry.Unavailable, "%d of %d got no answer: type the same command again (repeating it is safe)",
 			counts[Unanswered], len(outcomes))
 	case counts[Refused] > 0:
 		return fmt.Errorf("%d of %d refused: the list says why", counts[Refused], len(outcomes))

@@ -114,7 +114,7 @@ func (r *role) Add(s *server.Settings) {
 func (r *role) Check(*server.Settings) (err error) {
 	c := &r.config
 	if len(r.kinds) == 0 || c.Provider.Issuer == "" || c.Provider.ClientID == "" {
-		return cli.Usagef("expected --kind, --oidc-issuer and --oidc-client-id: see dcann attestor --help")
+		return cli.Usagef("--kind, --oidc-issuer and --oidc-client-id are required: see dcann attestor --help")
 	}
 	for _, typed := range r.kinds {
 		kind, err := grant.ParseLinkKind(strings.ToLower(input.Trim(typed)))
@@ -223,7 +223,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	admin.Handle("POST "+pathRelease, server.Answer(func(call *http.Request) ([]attestor.Link, error) {
 		links, err := c.Accounts.Release(call.FormValue("who"))
 		if err == nil && links == nil {
-			err = fmt.Errorf("%.80q is no account or passport with a link here", call.FormValue("who"))
+			err = fmt.Errorf("%.80q is not an account or passport that has a link at this attestor", call.FormValue("who"))
 		}
 		service.NoteCall(call, "released", len(links))
 		return links, err

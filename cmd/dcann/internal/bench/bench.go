@@ -29,7 +29,7 @@ func show(a *cli.Session, r *result) error {
 		return err
 	}
 	if r.Requests == 0 {
-		return registry.Errorf(registry.Unavailable, "bench: not one request was answered")
+		return registry.Errorf(registry.Unavailable, "bench: no request was answered")
 	}
 	return nil
 }

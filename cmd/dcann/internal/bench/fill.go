@@ -65,7 +65,7 @@ With --accept K the provider accepts the strands of the first K passports; that 
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			if f.n < 1 || f.batch < 1 || f.batch > wire.MaxBatch || conns < 1 || accept > f.n {
-				return cli.Usagef("expected -n and --conns of at least 1, --batch from 1 to %d, and --accept of at most -n", wire.MaxBatch)
+				return cli.Usagef("-n and --conns must be at least 1, --batch from 1 to %d, and --accept at most -n", wire.MaxBatch)
 			}
 			f.app = a
 			if f.target, err = parseHost(a, a.Registry); err != nil {

@@ -77,7 +77,7 @@ time without an acknowledged write was. An interrupt ends it early, with its rep
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			if g.writers < 1 || g.duration <= 0 || g.readRate <= 0 || g.writeRate < 0 {
-				return cli.Usagef("expected --conns of at least 1, --duration and --read-rate above 0, --rate of 0 or more")
+				return cli.Usagef("--conns must be at least 1, --duration and --read-rate above 0, and --rate 0 or more")
 			}
 			if g.writeTo, err = newTargets(a, nodes); err != nil {
 				return err

@@ -149,7 +149,7 @@ func (c *connection) read() (int, error) {
 	case length > 0:
 		err = c.take(length)
 	case length < 0 && status != 204 && status != 304:
-		err = errors.New("answer has neither a length nor chunks")
+		err = errors.New("the response has neither Content-Length nor chunked encoding")
 	}
 	if closing {
 		c.close()

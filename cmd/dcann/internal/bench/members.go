@@ -43,7 +43,7 @@ no identity link.`,
 	cli.Required(c, "provider")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if *n < 1 || len(*providers) == 0 {
-			return cli.Usagef("expected a --count of at least 1, and a --provider")
+			return cli.Usagef("--provider is required, and --count must be at least 1")
 		}
 		m, err := newMembers(c.Context(), a, args[0], *providers)
 		if err != nil {
@@ -87,7 +87,8 @@ func newMembers(ctx context.Context, a *cli.Session, coalition string, providers
 			return nil, err
 		}
 		if !id.Country().UserAssigned() || !m.country.UserAssigned() {
-			return nil, cli.Usagef("%s or the registry is of a real country: made-up people belong in test countries", id)
+			return nil, cli.Usagef("%s or the registry belongs to a real country: made-up people are allowed only in test countries",
+				id)
 		}
 		party, err := m.party(ctx, id)
 		if err != nil {
@@ -121,7 +122,7 @@ func (m *members) party(ctx context.Context, id registry.ID) (grant.Party, error
 		return grant.Party{}, err
 	}
 	if shown.Organisation == nil || shown.Record == nil {
-		return grant.Party{}, cli.Usagef("%s is no active organisation", id)
+		return grant.Party{}, cli.Usagef("%s is not an active organisation", id)
 	}
 	record, err := registry.ReplayRecord(shown.Record)
 	return grant.Party{Record: record, Standing: shown.Organisation.Status, Epoch: shown.Organisation.Epoch,

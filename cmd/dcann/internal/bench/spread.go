@@ -30,7 +30,7 @@ and the operations in one queue for all. The figures are of all nodes together.`
 				return err
 			}
 			if f.conns < len(targets) {
-				return cli.Usagef("--conns %d: expected one for each of %d nodes at least", f.conns, len(targets))
+				return cli.Usagef("--conns %d is too low: each of the %d nodes needs a connection", f.conns, len(targets))
 			}
 			if !c.Flags().Changed("seed") {
 				p.seed = rand.Text()
@@ -58,7 +58,7 @@ and the operations in one queue for all. The figures are of all nodes together.`
 // newTargets parses the base URLs of one or more nodes.
 func newTargets(a *cli.Session, urls []string) ([]host, error) {
 	if len(urls) == 0 {
-		return nil, cli.Usagef("expected the base URL of one node at least")
+		return nil, cli.Usagef("the base URL of at least one node is required")
 	}
 	targets := make([]host, len(urls))
 	for i, url := range urls {

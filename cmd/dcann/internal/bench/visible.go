@@ -97,7 +97,7 @@ provider accepted, until it shows the endpoint no more, or again.`,
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			if count < 1 || v.patience <= 0 {
-				return cli.Usagef("expected --count of at least 1 and --patience above 0")
+				return cli.Usagef("--count must be at least 1, and --patience above 0")
 			}
 			if v.nodes, err = newTargets(a, nodes); err != nil {
 				return err
@@ -235,7 +235,8 @@ func (v *visibility) await(ctx context.Context, node host, shown bool) error {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			return registry.Errorf(registry.Unavailable, "%s does not show what was stated (last answer: %d %.200s)", node.address, status, conn.body)
+			return registry.Errorf(registry.Unavailable, "%s does not show the submitted statement (last answer: %d %.200s)",
+				node.address, status, conn.body)
 		}
 	}
 }

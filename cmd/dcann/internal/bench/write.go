@@ -137,7 +137,7 @@ func (f *loadFlags) add(c *cobra.Command) {
 
 func (f *loadFlags) target(a *cli.Session) (host, error) {
 	if f.conns < 1 || f.duration <= 0 || f.rate < 0 {
-		return host{}, cli.Usagef("expected --conns of at least 1, a --duration above 0 and a --rate of 0 or more")
+		return host{}, cli.Usagef("--conns must be at least 1, --duration above 0, and --rate 0 or more")
 	}
 	return parseHost(a, a.Registry)
 }

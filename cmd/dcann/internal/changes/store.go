@@ -42,7 +42,7 @@ func Open(path string) (*Store, error) {
 			return newer.Check(path, stored, version)
 		}
 		if other, _ := tx.Cursor().First(); other != nil {
-			return fmt.Errorf("%s has other data than the state of dcann watch", path)
+			return fmt.Errorf("%s is not a state file of dcann watch", path)
 		}
 		b, err := tx.CreateBucket(bucket)
 		if err != nil {
@@ -78,7 +78,7 @@ func (s *Store) Update(answers []Seen, tell func(i int, first bool, changes []Ch
 	for i, seen := range answers {
 		var was Facts
 		if text := b.Get([]byte(seen.ID)); text != nil && json.Unmarshal(text, &was) != nil {
-			return fmt.Errorf("%s is damaged: delete it, and the next answers count as the first", s.db.Path())
+			return fmt.Errorf("%s is damaged: delete it to start again with the next answers as the baseline", s.db.Path())
 		}
 		changes, keep := Compare(was, seen.Facts)
 		if was == nil || changes != nil {

@@ -45,7 +45,7 @@ func (s *Session) Ask(ctx context.Context, question string) (yes bool, err error
 	for {
 		fmt.Fprintf(s.Stderr, "%s [yes/no] ", Visible(question))
 		if more, err := unlessDone(ctx, func() (bool, error) { return s.answers.Scan(), nil }); !more {
-			return false, cmp.Or(err, Usagef("the question was not answered"))
+			return false, cmp.Or(err, Usagef("no answer was typed at the prompt"))
 		}
 		switch strings.ToLower(strings.TrimSpace(s.answers.Text())) {
 		case "y", "yes":

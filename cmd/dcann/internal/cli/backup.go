@@ -23,7 +23,7 @@ func (s *Session) WriteBackup(to string, write func(io.Writer) error) (err error
 		return write(s.Stdout)
 	}
 	if _, err := os.Lstat(to); !errors.Is(err, fs.ErrNotExist) {
-		return Usagef("--to: %s exists: expected a new file's name", to)
+		return Usagef("--to: %s exists: choose a new file name", to)
 	}
 	dir := filepath.Dir(to)
 	tmp, err := os.CreateTemp(dir, filepath.Base(to)+PartialBackup+"*") // mode 0600
@@ -47,7 +47,7 @@ func clearPartial(a *Session, dir string) {
 		lock := partialLock(path)
 		// After an error it is probably another user's file.
 		if locked, _ := lock.TryLock(); locked && os.Remove(path) == nil {
-			a.Say("removed %s: a backup that was killed had left it", path)
+			a.Say("removed %s: it was left over from a killed backup", path)
 		}
 		_ = lock.Close()
 	}

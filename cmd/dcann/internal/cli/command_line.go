@@ -43,7 +43,7 @@ func checkEmpty(s *Session, c *cobra.Command) (err error) {
 	typed.AddFlagSet(c.Flags())
 	_ = typed.ParseAll(s.Args, func(f *pflag.Flag, value string) error {
 		if value == "" && neverEmpty.MatchString(f.Name) {
-			err = Usagef("--%s is empty: is a variable of the shell not set?", f.Name)
+			err = Usagef("--%s is empty: check for an unset shell variable", f.Name)
 		}
 		return err
 	})

@@ -51,7 +51,7 @@ func (t gateTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		t.network.refused.Store(true)
 	}
 	if c := t.network.session.Command; guarded && c != nil && c.Flags().Lookup("allow-private") != nil {
-		err = fmt.Errorf("%w: only public https addresses are reached. If you trust this one, add --allow-private", err)
+		err = fmt.Errorf("%w: only public https addresses are allowed. If you trust this one, add --allow-private", err)
 	}
 	return answer, err
 }

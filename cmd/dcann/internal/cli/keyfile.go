@@ -92,7 +92,7 @@ func (ring *Keyring) ReadKey(path string) (jws.PrivateKey, error) {
 	case err != nil:
 		return jws.PrivateKey{}, err
 	case k.Private == nil:
-		return jws.PrivateKey{}, fmt.Errorf("key file %s has only a public key: expected the private key, to sign with", path)
+		return jws.PrivateKey{}, fmt.Errorf("key file %s has only a public key: signing needs the private key", path)
 	}
 	return *k.Private, nil
 }

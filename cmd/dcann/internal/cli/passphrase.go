@@ -81,7 +81,7 @@ func readPassphrase(path string) (string, error) {
 	text, err := ReadLimited(input.NewReader(f), "it", keyfile.MaxBytes)
 	line, _, _ := strings.Cut(string(text), "\n")
 	if err == nil && line == "" {
-		err = errors.New("its first line is empty")
+		err = errors.New("the file's first line is empty")
 	}
 	if err != nil {
 		return "", fmt.Errorf("the passphrase in %s: %w", path, err)
@@ -101,7 +101,7 @@ func (ring *Keyring) NewPassphrase(file string, ask bool) (passphrase string, er
 		passphrase, err = ring.askTwice()
 	}
 	if ask && errors.Is(err, errNoPassphrase) {
-		err = errors.New("it is sealed already: to change its passphrase, give --new-passphrase-file")
+		err = errors.New("the key is sealed already: to change its passphrase, give --new-passphrase-file")
 	}
 	if err != nil {
 		return "", Usage(err)

@@ -75,14 +75,14 @@ func Begin(s *Session, c *cobra.Command) error {
 		return err
 	}
 	if s.Insecure && s.CA != "" {
-		return Usagef("--ca is %q, and --insecure checks no certificate: leave one of them out, "+
+		return Usagef("--ca is %q, but --insecure skips certificate checks: leave one of them out, "+
 			"or unset DCANN_CA or DCANN_INSECURE", s.CA)
 	}
 	if s.ProofWait < 0 {
 		return Usagef("--proof-wait is %v: expected 0 or more", s.ProofWait)
 	}
 	if s.Timeout < 0 || s.Retry < 0 {
-		return Usagef("--timeout is %v, --retry is %v: expected neither to be negative", s.Timeout, s.Retry)
+		return Usagef("--timeout is %v, --retry is %v: neither may be negative", s.Timeout, s.Retry)
 	}
 	return nil
 }

@@ -92,7 +92,7 @@ func WrongDashes(c *cobra.Command, args []string) error {
 		if dashes := typed[:len(typed)-len(name)]; arg == "--" {
 			break
 		} else if dashes != "" && dashes != "--" && c.Flags().Lookup(name) != nil {
-			return Usagef("%s is no flag: did you mean --%s, with two hyphens?", typed, name)
+			return Usagef("%s is not a flag: did you mean --%s, with two hyphens?", typed, name)
 		}
 	}
 	return nil

@@ -21,7 +21,7 @@ func (n *Network) TLS() (*tls.Config, error) {
 	config := &tls.Config{InsecureSkipVerify: n.session.Insecure}
 	if n.session.Insecure {
 		n.session.Say("WARNING: --insecure: the registry's certificate is not checked. " +
-			"Anybody on the way can answer in its place. For trials only.")
+			"Anybody on the network path can impersonate the registry. For trials only.")
 	}
 	if n.session.CA != "" {
 		text, err := pemfile.Read(n.session.CA)

@@ -6,8 +6,8 @@ import (
 )
 
 // ErrNoTrust says that a command has no trust file.
-var ErrNoTrust = Usagef("there is no trust file: get the one that the registry's operator publishes, and name it with " +
-	"--trust. For a trial, dcann trust > trust.txt takes the registry's own word")
+var ErrNoTrust = Usagef("there is no trust file: get the one that the registry's operator publishes, and name it with --trust. " +
+	"For a trial, dcann trust > trust.txt fetches it from the registry, unverified")
 
 // TrustText returns the file of --trust, or else the wallet's trust file, without parsing it.
 func TrustText(s *Session) (text []byte, path string, err error) {

@@ -39,7 +39,7 @@ func (z *ZoneFlags) set() *pflag.FlagSet {
 }
 
 // ErrNoZone says that neither flag is set.
-var ErrNoZone = Usagef("expected --zone and --zone-root: where the root zone is, and the root that you trust")
+var ErrNoZone = Usagef("expected --zone and --zone-root, which give the root zone's location and the root that you trust")
 
 // Config returns what the flags and the environment say, without a Dir. Its errors are usage errors.
 func (z *ZoneFlags) Config(s *Session) (c federation.Config, err error) {
@@ -49,7 +49,7 @@ func (z *ZoneFlags) Config(s *Session) (c federation.Config, err error) {
 	case len(z.places) == 0 && z.root == "":
 		return c, ErrNoZone
 	case len(z.places) == 0 || z.root == "":
-		return c, Usagef("--zone is %q and --zone-root is %q: expected both", shown(z.places), z.root)
+		return c, Usagef("--zone is %q and --zone-root is %q: both must be set", shown(z.places), z.root)
 	}
 	c.Sources, c.Now, c.Timeout = z.places, s.Now, min(s.Timeout, federation.DefaultTimeout)
 	c.ProxyAll, c.ProxyByName = s.ProxyAll, s.ProxyByName
@@ -94,7 +94,7 @@ func (z *ZoneFlags) Follow(ctx context.Context, s *Session) (*federation.Followe
 	if errors.Is(err, federation.ErrNotStored) {
 		s.Say("WARNING: %v", err)
 	} else if err != nil {
-		s.Say("WARNING: going on with the root zone that was fetched before: %v", err)
+		s.Say("WARNING: using the cached root zone: %v", err)
 	}
 	return f, nil
 }

@@ -68,7 +68,7 @@ func (r *role) Add(s *server.Settings) {
 func (r *role) Check(*server.Settings) (err error) {
 	switch {
 	case r.questions == "" || len(r.classes) == 0:
-		return errors.New("expected --questions and --class: see dcann coalition --help")
+		return errors.New("--questions and --class are required: see dcann coalition --help")
 	case r.days < 1 || r.days > int(grant.MaxLife):
 		return fmt.Errorf("days is %d: expected 1 to %d", r.days, int(grant.MaxLife))
 	case r.config.MaxMembers < 1:

@@ -80,7 +80,7 @@ func (r *askFlags) ask() (grant.Ask, error) {
 			ask.Actions = append(ask.Actions, grant.Action(action))
 		}
 	case ask.Links == nil || f.Changed("action") || f.Changed("frequency"):
-		return ask, cli.Usagef("this needs --class or --shape, unless you ask for links alone: see --help")
+		return ask, cli.Usagef("the request needs --class or --shape, unless you ask only for links: see --help")
 	}
 	for name, value := range map[string]encoding.TextUnmarshaler{"life": &ask.Life, "frequency": &ask.Frequency,
 		"retention": &ask.Retention} {
@@ -92,7 +92,7 @@ func (r *askFlags) ask() (grant.Ask, error) {
 	}
 	switch pay := strings.Split(r.pay, "/"); {
 	case f.Changed("pay") && f.Changed("discount"):
-		return ask, cli.Usagef("expected --pay or --discount, not both")
+		return ask, cli.Usagef("use either --pay or --discount, not both")
 	case f.Changed("pay") && len(pay) != 3:
 		return ask, cli.Usagef("--pay %q: expected AMOUNT/CURRENCY/PER, such as 2.50/EUR/P30D", r.pay)
 	case f.Changed("pay"):
@@ -103,7 +103,7 @@ func (r *askFlags) ask() (grant.Ask, error) {
 	}
 	switch {
 	case f.Changed("terms") != f.Changed("terms-file"):
-		return ask, cli.Usagef("expected --terms and --terms-file together")
+		return ask, cli.Usagef("--terms and --terms-file must be used together")
 	case f.Changed("terms"):
 		text, err := cli.ReadAtMost(r.termsFile, 32<<20)
 		ask.Terms = &grant.Terms{URI: r.terms, S256: registry.DigestOf(sha256.Sum256(text))}
@@ -115,7 +115,7 @@ func (r *askFlags) ask() (grant.Ask, error) {
 // readLinkAsks reads the values of dcann request --link, such as passport:age_over_18,given_name?. Signing checks the claims.
 func readLinkAsks(values []string, least string) (links []grant.LinkAsk, _ error) {
 	if least != "" && len(values) == 0 {
-		return nil, cli.Usagef("--assurance applies to links: expected --link too")
+		return nil, cli.Usagef("--assurance applies to links: add --link")
 	}
 	for _, value := range values {
 		name, claims, _ := strings.Cut(strings.ToLower(strings.Join(strings.Fields(value), "")), ":") // input.Token would drop a last ?

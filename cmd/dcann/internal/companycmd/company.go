@@ -87,12 +87,12 @@ func (a *grantOptions) withGrant(ctx context.Context, run func(*company.Company,
 	text := string(saved)
 	all := signedText.FindAllString(text, -1)
 	if all == nil {
-		return cli.Usagef("%s has no grant: expected what dcann fetch grant has printed", file)
+		return cli.Usagef("%s has no grant: expected the output of dcann fetch grant", file)
 	}
 	g, err := grant.Parse(all[len(all)-1])
 	switch {
 	case err != nil:
-		return cli.Usagef("%s: expected what dcann fetch grant has printed: %v", file, err)
+		return cli.Usagef("%s: expected the output of dcann fetch grant: %v", file, err)
 	case g.Open():
 		return cli.Usagef("%s is an open grant: read its strands with any HTTP client, without a token", file)
 	}
@@ -100,7 +100,7 @@ func (a *grantOptions) withGrant(ctx context.Context, run func(*company.Company,
 		text = strings.TrimSpace(text) + "\n" + successor.Text() + "\n"
 		a.session.Say("the grant was replaced by %s at %s", successor.Name, successor.Aud)
 		if err := input.Rewrite(file, text); err != nil {
-			a.session.Say("WARNING: %v. Keep this successor in its place, since the old vault may close: %s", err, successor.Text())
+			a.session.Say("WARNING: %v. Save this successor grant instead, since the old vault may close: %s", err, successor.Text())
 		}
 	}
 	return a.withCompany(ctx, g.Grantee.ID, replaced, func(c *company.Company) error { return run(c, g) })

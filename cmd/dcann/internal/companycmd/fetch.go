@@ -79,7 +79,7 @@ func runFetchGrant(ctx context.Context, opts *fetchGrantOptions) error {
 			return err
 		}
 		if since := access.Grant().Since; since > request.Since {
-			opts.session.Say("she has chosen a later month than you asked for: the grant begins with %s", since)
+			opts.session.Say("the holder chose a later month than you asked for: the grant begins with %s", since)
 		}
 		return showGranted(opts.session, access, request.Links)
 	})
@@ -88,7 +88,7 @@ func runFetchGrant(ctx context.Context, opts *fetchGrantOptions) error {
 func answerIn(link string) (url.Values, error) {
 	answer, err := url.Parse(input.Link(link))
 	if err != nil || answer.RawQuery == "" {
-		return nil, cli.Usagef("ANSWER: expected the whole URL at which the person came back, in quotes")
+		return nil, cli.Usagef("ANSWER: expected the whole URL that the person was redirected to, in quotes")
 	}
 	return answer.Query(), nil
 }

@@ -28,7 +28,7 @@ func fileURL(location, name string) string { return location + (&url.URL{Path: n
 func onlyLocation(access *company.Access, instead string) (string, error) {
 	all := access.Locations()
 	if access.Grant().LinksAlone() {
-		return "", cli.Usagef("the grant shows identity links, and has no strand")
+		return "", cli.Usagef("the grant covers only identity links, so it has no strand to read")
 	}
 	if len(access.Grant().Paths) > 1 {
 		return "", cli.Usagef("the grant has several strands, so %s: %s", instead, strings.Join(all, " "))
@@ -119,7 +119,7 @@ func printFile(ctx context.Context, s *cli.Session, access *company.Access, addr
 	if err != nil {
 		return cli.Usage(err)
 	}
-	silence := time.AfterFunc(s.Timeout, func() { cancel(fmt.Errorf("it was silent for %s (--timeout)", s.Timeout)) })
+	silence := time.AfterFunc(s.Timeout, func() { cancel(fmt.Errorf("the vault was silent for %s (--timeout)", s.Timeout)) })
 	defer silence.Stop()
 	answer, err := access.Client().Transport.RoundTrip(r) // the client would put the URL into each error
 	if err != nil {
@@ -154,7 +154,7 @@ func unreached(err error) error {
 	if grant.ReasonOf(err) != "" {
 		return err
 	}
-	return grant.Errorf(vault.Unreachable, "no whole answer came from the vault: %v", err)
+	return grant.Errorf(vault.Unreachable, "the vault's response is incomplete: %v", err)
 }
 
 type fetchAppendOptions struct {

@@ -78,7 +78,7 @@ func runFetchRecords(ctx context.Context, opts *fetchRecordsOptions) error {
 			records, bad, repeated = records+len(f.Records), bad+f.Bad, repeated+f.Repeated
 			switch f.Signature() {
 			case "void":
-				s.Say("WARNING: nobody vouches for %s: %v", f.Name, f.Fault)
+				s.Say("WARNING: no valid signature covers %s: %v", f.Name, f.Fault)
 			case "unchecked":
 				unchecked = fmt.Errorf("the signature of %s is not checked: %w", f.Name, f.Fault)
 			}

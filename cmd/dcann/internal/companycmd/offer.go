@@ -35,7 +35,7 @@ func addValidFlag(c *cobra.Command, valid *time.Duration) {
 
 func checkOfferLife(valid time.Duration) error {
 	if valid < time.Second || valid > grant.MaxOfferLife {
-		return cli.Usagef("--valid %s: expected 1s to 30d; dcann offer renew lets an offer go on", valid)
+		return cli.Usagef("--valid %s: expected 1s to 30d; dcann offer renew extends an offer", valid)
 	}
 	return nil
 }

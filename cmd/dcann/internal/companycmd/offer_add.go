@@ -64,7 +64,7 @@ func runOfferAdd(ctx context.Context, opts *offerAddOptions) error {
 		return err
 	}
 	if !opts.flags.Changed("class") && !opts.flags.Changed("shape") {
-		return cli.Usagef("this needs --class or --shape: see --help")
+		return cli.Usagef("an offer needs --class or --shape: see --help")
 	}
 	if l.Ask, err = opts.ask(); err != nil {
 		return err

@@ -54,7 +54,7 @@ func runOfferCheck(ctx context.Context, opts *offerCheckOptions) error {
 	var refused error
 	for _, l := range lines {
 		if l.Err != nil {
-			refused = errors.Join(refused, registry.Errorf(registry.Forbidden, "line %d is left out: %v", l.Number, l.Err))
+			refused = errors.Join(refused, registry.Errorf(registry.Forbidden, "line %d was skipped: %v", l.Number, l.Err))
 		}
 	}
 	if lines == nil {

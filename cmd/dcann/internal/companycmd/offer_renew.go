@@ -81,7 +81,7 @@ func renewOffers(ctx context.Context, opts *offerRenewOptions, f *offers.File, d
 				err = f.Put(o, opts.session.Now())
 			}
 			if err != nil {
-				refused = errors.Join(refused, fmt.Errorf("%s is not renewed: %w", id, err))
+				refused = errors.Join(refused, fmt.Errorf("%s was not renewed: %w", id, err))
 			}
 		}
 		return nil

@@ -56,7 +56,7 @@ func runVocabulary(opts *vocabularyOptions) error {
 		}
 	}
 	if found == nil {
-		return registry.Errorf(registry.NotFound, "no class and no purpose has %q%s", typed, input.DidYouMean(typed, names))
+		return registry.Errorf(registry.NotFound, "no class or purpose matches %q%s", typed, input.DidYouMean(typed, names))
 	}
 	return s.Show(found, func(w io.Writer) { printTerms(w, found) })
 }

@@ -62,7 +62,7 @@ their data, and neither your sign key nor your settings.`,
 			_, err = io.Copy(io.MultiWriter(w, into), body)
 			_ = into.Close()
 			if wrong := <-verified; err == nil && wrong != nil {
-				return errors.New("the connector has not sent a whole backup: its log says why")
+				return errors.New("the connector sent an incomplete backup: see its log")
 			}
 			return err
 		})
@@ -106,7 +106,7 @@ whom you have forgotten since is back too: forget her again.`,
 		if err != nil {
 			return cli.ConfigError(err)
 		}
-		a.Say("customers whom you have forgotten since the backup are back: forget them again")
+		a.Say("the restore brought back any customers that you removed after the backup was made: remove them again")
 		return a.Did(done, "restored the %s", describeBackup(done))
 	}
 	return c

@@ -62,7 +62,7 @@ func (o *exportOptions) complete(ctx context.Context) (err error) {
 		return cli.Usagef("--from and --to: %v", err)
 	}
 	if c.File == "-" {
-		return cli.Usagef("OUT is -: expected a file, since an export must be able to go on")
+		return cli.Usagef("OUT is -: expected a file, so that the export can be resumed")
 	}
 	c.CSV = strings.EqualFold(filepath.Ext(c.File), ".csv")
 	if c.API = strings.TrimSuffix(strings.TrimRight(input.Trim(c.API), "/"), "/v1"); !strings.Contains(c.API, "://") {
@@ -97,7 +97,7 @@ func runExport(ctx context.Context, opts *exportOptions) error {
 	result, err := export.Run(ctx, opts.config)
 	progress.End()
 	if ctx.Err() != nil && !result.Finished {
-		return grant.Errorf(vault.Unavailable, "the export was interrupted: the same command goes on with %s", file)
+		return grant.Errorf(vault.Unavailable, "the export was interrupted: run the same command to resume %s", file)
 	}
 	if err != nil {
 		return cli.ConfigError(err)
@@ -113,6 +113,7 @@ func runExport(ctx context.Context, opts *exportOptions) error {
 		return err
 	}
 	failed := slices.DeleteFunc(result.Unread, func(u export.Unread) bool { return !u.Again })
-	return grant.Errorf(vault.Unavailable, "%s lacks %d of the customers, whose vaults have failed: the same command adds them later",
+	return grant.Errorf(vault.Unavailable, "%s lacks %d of the customers, whose vaults have failed: "+
+		"run the same command later to add them",
 		file, len(failed))
 }

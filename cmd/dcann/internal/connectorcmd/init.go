@@ -90,7 +90,7 @@ func (o *initOptions) run(ctx context.Context) error {
 	if isNew {
 		text, err = o.draft(ctx)
 	} else if slices.ContainsFunc(o.first.names, o.flags.Changed) {
-		o.session.Say("%s exists, and stays as it is: to change a setting, edit it", o.path(settingsFile))
+		o.session.Say("%s exists and was not changed: to change a setting, edit it", o.path(settingsFile))
 	}
 	if err != nil {
 		return err
@@ -209,7 +209,7 @@ func (o *initOptions) record(ctx context.Context, id registry.ID) (wire.Record, 
 	defer c.Close()
 	r, err := c.Record(ctx, id)
 	if err == nil && (r.Organisation == nil || !slices.Contains(render.Shown(r).Roles, string(registry.RoleRecipient))) {
-		err = cli.Usagef("%s is no organisation with the role recipient: see dcann org update --help", id)
+		err = cli.Usagef("%s is not an organisation with the role recipient: see dcann org update --help", id)
 	}
 	return r, err
 }
@@ -231,7 +231,8 @@ func (o *initOptions) complete(ctx context.Context, id registry.ID, uses []regis
 		return r, err
 	}
 	if _, err := os.Stat(o.rotation); err != nil {
-		return r, cli.Usagef("the scopes need uses that the company's record lacks: give its rotation key with --key")
+		return r, cli.Usagef("the company's record lacks data uses that the scopes need: to add them, " +
+			"give its rotation key with --key")
 	}
 	change := signing.NewChange(o.session)
 	change.Record, change.KeyFile = string(id), o.rotation

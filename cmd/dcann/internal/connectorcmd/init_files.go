@@ -73,10 +73,10 @@ func (o *initOptions) draft(ctx context.Context) (_ []byte, err error) {
 	s := &o.first
 	switch {
 	case s.URL == "" || len(s.RedirectURIs) == 0 || (o.name == "") == (s.Company == ""):
-		return nil, cli.Usagef("%s does not exist yet: expected --url, --redirect-uri, and either --name or --company",
+		return nil, cli.Usagef("%s does not exist yet: to create it, give --url, --redirect-uri, and either --name or --company",
 			o.path(settingsFile))
 	case (s.Company == "") != (s.SignKey == ""):
-		return nil, cli.Usagef("expected --company and --sign-key together")
+		return nil, cli.Usagef("--company and --sign-key must be used together")
 	}
 	if err := s.derive(); err != nil {
 		return nil, err
@@ -133,7 +133,7 @@ func (s *firstSettings) derive() (err error) {
 		}
 	}
 	if len(s.Scopes) == 0 {
-		return cli.Usagef("--scope: expected at least one, since a company is accredited for a use of data")
+		return cli.Usagef("at least one --scope is required, since a company is accredited for a use of data")
 	}
 	for _, typed := range s.wallets {
 		u, err := url.Parse(input.Trim(typed))

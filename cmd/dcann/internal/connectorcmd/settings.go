@@ -101,7 +101,7 @@ func (r *role) readTrees() error {
 		}
 	}
 	if len(r.settings.Applications) == 0 {
-		return errors.New("expected at least one entry under applications: dcann connector init writes one")
+		return errors.New("the setting applications needs at least one entry: dcann connector init writes one")
 	}
 	return nil
 }
@@ -126,9 +126,9 @@ func (r *role) addScope(e process.Entry) error {
 	}
 	switch {
 	case !f.Changed("shape") && !f.Changed("class") && !f.Changed("link"):
-		return fmt.Errorf("it asks for nothing: expected shape, class or link (line %d)", e.Line)
+		return fmt.Errorf("the scope asks for nothing: expected shape, class or link (line %d)", e.Line)
 	case !f.Changed("purpose") || !f.Changed("life"):
-		return fmt.Errorf("expected purpose and life, here or under scope-defaults (line %d)", e.Line)
+		return fmt.Errorf("purpose and life must be set, here or under scope-defaults (line %d)", e.Line)
 	}
 	ask, err := read()
 	if err != nil { // it names flags
@@ -178,7 +178,7 @@ func addSecret(f *pflag.FlagSet, name string) func() ([]string, error) {
 	process.Mark(f, process.IsPath, name+"-file")
 	return func() ([]string, error) {
 		if *file != "" && *text != "" {
-			return nil, fmt.Errorf("expected %s or %[1]s-file, not both", name)
+			return nil, fmt.Errorf("set either %s or %[1]s-file, not both", name)
 		}
 		if *file != "" {
 			saved, err := cli.ReadText(*file, 4<<10)
@@ -191,7 +191,7 @@ func addSecret(f *pflag.FlagSet, name string) func() ([]string, error) {
 		for line := range strings.Lines(*text) {
 			secret := strings.TrimSpace(line)
 			if strings.ContainsFunc(secret, func(c rune) bool { return c <= ' ' || c > '~' }) {
-				return nil, fmt.Errorf("%s: expected the secret alone, in ASCII and without spaces", name)
+				return nil, fmt.Errorf("%s: expected only the secret, in ASCII and without spaces", name)
 			}
 			if secret != "" {
 				secrets = append(secrets, secret)

@@ -72,7 +72,7 @@ Nothing leaves this machine; without --data nothing stays.`,
 	c.Flags().StringVar(&app, "app", defaultApp, "`URL` of your own web application, which may use /callback and /webhook below it")
 	c.RunE = func(c *cobra.Command, _ []string) (err error) {
 		if noStory && (once || full) {
-			return cli.Usagef("--once and --full are about a story: leave them out, or leave out --no-story")
+			return cli.Usagef("--once and --full cannot be used with --no-story")
 		}
 		app = strings.TrimSuffix(strings.TrimSpace(app), "/")
 		u, err := url.Parse(app)
@@ -115,7 +115,8 @@ type demo struct {
 // run tells one of the stories, with its first node at the address http.
 func (d *demo) run(ctx context.Context, http string) error {
 	if _, err := os.Lstat(filepath.Join(d.data, "raft")); err == nil {
-		return cli.Usagef("--data: %s holds a registry of one node: expected a new directory, or one of an earlier dcann demo", d.data)
+		return cli.Usagef("--data: %s holds a registry of one node: expected a new directory, or one from an earlier dcann demo",
+			d.data)
 	}
 	if http == "" {
 		http = freeOr(node.DefaultHTTP)

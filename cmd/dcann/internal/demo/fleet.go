@@ -55,7 +55,7 @@ func (d *demo) openFleet(ctx context.Context, http string) (*fleet, error) {
 		return nil, err
 	}
 	if len(configs) == 0 {
-		return nil, cli.Usagef("--data: %s holds no node: expected a new directory, or one of an earlier dcann demo", c.dir)
+		return nil, cli.Usagef("--data: %s holds no node: expected a new directory, or one from an earlier dcann demo", c.dir)
 	}
 	env := d.childEnv()
 	for i, config := range configs {
@@ -170,7 +170,7 @@ func (c *fleet) watch(ctx context.Context) error {
 				strings.Join(n.args, " "))
 		}
 	}
-	return errors.New("all nodes have ended")
+	return errors.New("all nodes have exited")
 }
 
 // leader waits until a node leads, and returns it.
@@ -193,7 +193,7 @@ func (c *fleet) leader(ctx context.Context) (*process, error) {
 		}
 		select {
 		case <-ctx.Done():
-			return nil, registry.Errorf(registry.Unavailable, "no node leads: %v", ctx.Err())
+			return nil, registry.Errorf(registry.Unavailable, "the cluster has no leader: %v", ctx.Err())
 		case <-time.After(20 * time.Millisecond):
 		}
 	}

@@ -253,7 +253,7 @@ func (s *grantStory) startSites(ctx context.Context, names ...string) error {
 	}
 	for _, name := range names {
 		if _, err := s.await(ctx, urlOf(s.vars[name])+wire.PathReady, http.StatusOK); err != nil {
-			return fmt.Errorf("the %s does not start: %w", name, err)
+			return fmt.Errorf("the %s failed to start: %w", name, err)
 		}
 	}
 	return nil

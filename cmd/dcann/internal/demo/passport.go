@@ -111,7 +111,7 @@ func (s *grantStory) leaderIsKilled(ctx context.Context) error {
 		return err
 	}
 	if len(r.Document.Service) > 1 {
-		return errors.New("expected that her health data are not shown")
+		return errors.New("her health data was shown: expected it to be hidden")
 	}
 	next, err := cluster.leader(ctx)
 	if err != nil {

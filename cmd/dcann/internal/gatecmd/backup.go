@@ -155,7 +155,7 @@ func (r *role) restore(ctx context.Context, s *server.Settings, path string, rep
 		return gate.Restored{}, err
 	}
 	if _, err := os.Stat(r.revocationsPath(s)); migrate && (err != nil || len(replay) > 0) {
-		return gate.Restored{}, cli.Usagef("--migrate takes no --replay, and needs the gate's journal at %s: "+
+		return gate.Restored{}, cli.Usagef("--migrate cannot be used with --replay, and needs the gate's journal at %s: "+
 			"set revocations to the file that the read-only gate uses", r.revocationsPath(s))
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		replay = append(replay, r.revocationsPath(s))

@@ -42,7 +42,7 @@ The exit code is 1 if a test has failed.`,
 			return cli.Usage(err)
 		}
 		if stores.store+stores.bucket+stores.upstream == "" {
-			return cli.Usagef("there is no server to check: expected --store, --bucket or --upstream, or a --config that has one")
+			return cli.Usagef("there is no server to check: give --store, --bucket or --upstream, or a --config that has one")
 		}
 		r := stores.try(c.Context())
 		if err := a.Show(r, r.print); err != nil {
@@ -136,7 +136,7 @@ func tryRows(ctx context.Context, rows storage.Rows) error {
 			return err
 		}
 		if back, err := tx.Get(key); err != nil || string(back) != key {
-			return cmp.Or(err, errors.New("the test row was read back with other content"))
+			return cmp.Or(err, errors.New("the test row was read back with different content"))
 		}
 		return tx.Delete(key)
 	})
@@ -156,7 +156,7 @@ func tryBlobs(ctx context.Context, blobs storage.Blobs) (err error) {
 	}
 	defer blob.Close()
 	if back, err := io.ReadAll(blob); err != nil || !bytes.Equal(back, content) {
-		return cmp.Or(err, errors.New("the test file was read back with other content"))
+		return cmp.Or(err, errors.New("the test file was read back with different content"))
 	}
 	return nil
 }

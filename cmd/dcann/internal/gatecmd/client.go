@@ -62,7 +62,7 @@ func (o *operator) send(ctx context.Context, path string, in call) (*answerBody,
 	answer, err := transport.RoundTrip(r)
 	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" {
 		return nil, registry.Errorf(registry.Unavailable,
-			"no gate answers at its operator's socket: %v: does it run, and as this user?", err)
+			"no gate answers at its operator's socket: %v: check that the gate is running as this user", err)
 	}
 	if err == nil && !fromGate(answer) {
 		answer.Body.Close()
@@ -130,7 +130,7 @@ func (b *answerBody) Read(p []byte) (int, error) {
 	switch {
 	case err == nil:
 	case err != io.EOF:
-		b.failure = registry.Errorf(registry.Unavailable, "the answer of the gate broke off: %v", err)
+		b.failure = registry.Errorf(registry.Unavailable, "the gate's response was cut off: %v", err)
 	case b.answer.Trailer.Get(trailerError) != "":
 		b.failure = errors.New(b.answer.Trailer.Get(trailerError))
 	}

@@ -201,7 +201,7 @@ keeps deletes nothing: she can add no file until she is below it.`,
 	return ofCustomer(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
 		in, changed := call{Passport: id, Profile: profile()}, gate.Customer{}
 		if in.Profile == (profileChanges{}) {
-			return cli.Usagef("expected --label, --plan, --quota or --quota-files")
+			return cli.Usagef("nothing to change: give --label, --plan, --quota or --quota-files")
 		}
 		if err := o.call(ctx, pathSetCustomer, in, &changed); err != nil {
 			return err
@@ -298,7 +298,7 @@ With several gates, run it at each: every gate has its own cache of passports. I
 		}
 		o.warnOfOrphans(ctx)
 		if !done.Known {
-			a.Say("WARNING: unless you have erased her before, or at another gate, this is the wrong passport: " +
+			a.Say("WARNING: unless you have erased this customer before, or at another gate, this is the wrong passport: " +
 				`find hers with "dcann gate customer list"`)
 			return a.Did(done, "nothing was erased: the store has no customer %s. The gate has dropped any cached copy of that passport", id)
 		}

@@ -35,7 +35,7 @@ The gate checks it again within an hour. With --upstream, the gate knows of no d
 		}
 		return a.Show(all, func(w io.Writer) {
 			if len(all) == 0 {
-				a.Say("the gate knows of no damaged file")
+				a.Say("the gate has found no damaged files")
 			}
 			for _, f := range all {
 				if f.Deleted {

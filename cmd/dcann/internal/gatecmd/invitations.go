@@ -87,7 +87,7 @@ its label, plan and quota.`,
 			return err
 		}
 		return a.Show(i, func(w io.Writer) {
-			a.Say("good for one passport, until %s; its id is %s", i.Until.Format(time.RFC3339), i.ID)
+			a.Say("the invitation is valid for one passport, until %s; its id is %s", i.Until.Format(time.RFC3339), i.ID)
 			fmt.Fprintln(w, i.Code)
 		})
 	})

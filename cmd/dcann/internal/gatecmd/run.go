@@ -59,7 +59,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 		return nil, errors.Join(err, stores.close())
 	}
 	if r.stores.store != "" && r.stores.bucket == "" && r.stores.upstream == "" {
-		env.Log.Warn("the files are under --data, so no second gate may use --store: give several gates --bucket or --upstream")
+		env.Log.Warn("the files are under --data, so only one gate may use --store: to run several gates, use --bucket or --upstream")
 	}
 	if r.stores.store == "" && sameDisk(data, filepath.Dir(r.revocationsPath(env.Settings))) {
 		env.Log.Warn("the journal and the store share a disk, so a snapshot or a failure of it can undo revocations: " +

@@ -68,7 +68,7 @@ func (f *timeFlag) String() string {
 
 func (f *timeFlag) Set(text string) (err error) {
 	if f.at, err = time.Parse(time.RFC3339, text); err != nil && text != "" || f.at.After(time.Now()) {
-		return errors.New("expected a time that has passed, such as 2026-07-01T12:00:00Z")
+		return errors.New("expected a time in the past, such as 2026-07-01T12:00:00Z")
 	}
 	return nil
 }
@@ -95,7 +95,7 @@ func (r *role) Check(s *server.Settings) error {
 		return cli.Usagef("%v", err)
 	}
 	if r.keepGrants != 0 && r.keepGrants < 24*time.Hour {
-		return cli.Usagef("keep-grants is %s: expected at least 24h, or 0 to keep grants for good", r.keepGrants)
+		return cli.Usagef("keep-grants is %s: expected at least 24h, or 0 to keep grants forever", r.keepGrants)
 	}
 	return cmp.Or(checkLimits(s.Flags), r.stores.check(), server.Between("outage", r.outage, proof.MaxAge, 12*time.Hour))
 }

@@ -62,7 +62,7 @@ func (s *storeSettings) add(f *pflag.FlagSet) {
 func (s *storeSettings) check() error {
 	switch {
 	case s.bucket != "" && s.upstream != "":
-		return cli.Usagef("both --bucket and --upstream are set: expected one place for the files")
+		return cli.Usagef("both --bucket and --upstream are set: choose one place for the files")
 	case s.bucket == "" && s.bucketOptions != bucket.Options{}:
 		return cli.Usagef("--bucket-endpoint, --bucket-region and --bucket-instance-role need --bucket")
 	case s.upstream == "" && s.upstreamAuth != "":

@@ -105,7 +105,7 @@ func typedRanges(q *compare.Questions, names, args []string) (compare.Group, err
 		name, typed, ok := strings.Cut(arg, "=")
 		name = strings.ToLower(input.Trim(name))
 		if _, twice := all[name]; !ok || twice || !slices.Contains(names, name) {
-			return nil, cli.Usagef("%.40q: expected NAME=NUMBER, once for a name. The names are %s", arg,
+			return nil, cli.Usagef("%.40q: expected NAME=NUMBER, with each name only once. The names are %s", arg,
 				strings.Join(names, ", "))
 		}
 		from, to, isSpan := strings.Cut(typed, "..")
@@ -184,8 +184,8 @@ func runCompareAnswer(ctx context.Context, opts *compareAnswerOptions, p *holder
 		return err
 	}
 	if len(c.Offer.Links) > 0 {
-		opts.session.Say("you count only in tables that are made before your identity link ends: then get a new link, " +
-			"and answer again")
+		opts.session.Say("your answer counts only in tables that are made before your identity link expires: after that, " +
+			"get a new link, and answer again")
 	}
 	return opts.session.Did(map[string]any{"answer": answer, "grant": g.Name}, "your answer counts from the next table on")
 }

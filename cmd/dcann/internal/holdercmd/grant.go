@@ -135,7 +135,7 @@ func runGrantApprove(ctx context.Context, opts *grantApproveOptions, p *holder.P
 
 func showAnswer(s *cli.Session, answer holder.Answer) error {
 	if g := answer.Grant; g != nil {
-		s.Say("granted. To take it back: dcann grant revoke %s", short(g))
+		s.Say("granted. To revoke it: dcann grant revoke %s", short(g))
 	}
 	if answer.SignedIn {
 		s.Say("to sign in, open this link within 5 minutes, in the browser where you began. Give it to nobody:")

@@ -88,7 +88,7 @@ func sayRemaining(s *cli.Session, held []*holder.Grant) (names []grant.Name) {
 	for _, line := range holder.Briefs(held) {
 		s.Say("%s", line)
 	}
-	s.Say("to end all: dcann grant revoke %s", held[0].Grantee)
+	s.Say("to revoke them all: dcann grant revoke %s", held[0].Grantee)
 	for _, g := range held {
 		names = append(names, g.Name)
 	}

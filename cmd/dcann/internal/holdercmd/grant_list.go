@@ -63,7 +63,7 @@ func runGrantList(ctx context.Context, opts *grantListOptions, p *holder.Passpor
 	switch {
 	case len(list) > 0 || unreached != nil:
 	case opts.all:
-		opts.session.Say("you have given no grant")
+		opts.session.Say("you have not given any grants")
 	default:
 		opts.session.Say("you have no grant in force: --all also lists those that have ended")
 	}

@@ -122,7 +122,7 @@ func runLinkAdd(ctx context.Context, opts *linkAddOptions, p *holder.Passport) e
 	}
 	attestation, err := grant.ParseAttestation(attestationText.FindString(input.Token(string(text))))
 	if err != nil {
-		return cli.Usagef("%s: expected all that dcann attest has printed: %v", opts.file, err)
+		return cli.Usagef("%s: expected the complete output of dcann attest: %v", opts.file, err)
 	}
 	l, err := p.Links.Add(ctx, attestation, opts.at)
 	if err != nil {

@@ -129,7 +129,7 @@ func runOfferFind(ctx context.Context, opts *offerFindOptions, p *holder.Passpor
 			break
 		}
 		if err := r.Check(opts.session.Now()); err != nil {
-			opts.session.Say("WARNING: an offer of %s is left out: %v", r.Company, err)
+			opts.session.Say("WARNING: an offer of %s was skipped: %v", r.Company, err)
 			continue
 		}
 		list = append(list, foundOfferOf(r))

@@ -64,7 +64,7 @@ func (a *Access) withDevice(ctx context.Context, run func(*holder.Device) error)
 	err = run(dev)
 	switch {
 	case err != nil && ctx.Err() != nil:
-		return registry.Errorf(registry.Unavailable, "interrupted: type the same command again to go on")
+		return registry.Errorf(registry.Unavailable, "interrupted: type the same command again to resume")
 	case retryHelps(err) && !a.session.Network().Refused():
 		return fmt.Errorf("%w (it is safe to type the same command again)", err)
 	case errors.Is(err, vault.InvitationNeeded):

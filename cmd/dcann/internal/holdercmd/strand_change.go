@@ -42,7 +42,7 @@ grants go on. A grant stops for a strand that gets a class which the grant lacks
 func runStrandEdit(ctx context.Context, opts *strandEditOptions, p *holder.Passport) error {
 	given := opts.session.Command.Flags().Changed
 	if !given("class") && !given("tag") && !given("visibility") {
-		return cli.Usagef("nothing to change: expected --class, --tag or --visibility")
+		return cli.Usagef("nothing to change: give --class, --tag or --visibility")
 	}
 	edited, err := p.Vaults.Edit(ctx, opts.strand, func(strand *registry.Strand) {
 		if given("class") {
@@ -73,7 +73,7 @@ func (a *Access) RevokeStrand(ctx context.Context, passport string, which strand
 			func(d registry.Disclosure) bool { return d.Strand.ID == which.ID || string(d.Digest) == which.Digest })
 	})
 	if err != nil {
-		s.Say("WARNING: the strand's grants are not revoked: %v. They stop with the strand, but would come back with it: "+
-			"revoke them when you can (dcann grant list)", err)
+		s.Say("WARNING: the strand's grants are not revoked: %v. They stop working without the strand, "+
+			"but would work again if it were restored: revoke them when you can (dcann grant list)", err)
 	}
 }

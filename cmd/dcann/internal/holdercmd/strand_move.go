@@ -87,13 +87,13 @@ func (opts *strandMoveOptions) choose(c *cobra.Command) (_ func(context.Context,
 	rescue := c.Flags().Changed("from-copy")
 	switch {
 	case rescue && (opts.list || opts.cancel || opts.move.Finish || opts.move.KeepDeleted):
-		return nil, cli.Usagef("--from-copy begins a move: expected no --list, --cancel, --finish or --keep-deleted with it")
+		return nil, cli.Usagef("--from-copy cannot be used with --list, --cancel, --finish or --keep-deleted")
 	case !rescue && opts.grants != nil:
-		return nil, cli.Usagef("--grant needs --from-copy: another move asks you about each grant")
+		return nil, cli.Usagef("--grant needs --from-copy: a normal move prompts for each grant")
 	case opts.list && (named || opts.cancel || opts.move.Abandon):
-		return nil, cli.Usagef("--list changes nothing: expected no --to, --cancel or --abandon with it")
+		return nil, cli.Usagef("--list cannot be used with --to, --cancel or --abandon")
 	case opts.move.Finish && (opts.list || opts.cancel):
-		return nil, cli.Usagef("--finish ends a move at its new vault: expected no --list or --cancel with it")
+		return nil, cli.Usagef("--finish cannot be used with --list or --cancel")
 	case opts.list:
 		return runListMoves, err
 	case opts.cancel:

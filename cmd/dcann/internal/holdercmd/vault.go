@@ -247,7 +247,7 @@ func runVaultUndelete(ctx context.Context, opts *vaultUndeleteOptions, p *holder
 	case err != nil:
 		return err
 	case back == nil && !sel.At.IsZero():
-		opts.session.Say("no file of %s had another version at that time", strand)
+		opts.session.Say("no file of %s had a different version at that time", strand)
 	case back == nil:
 		opts.session.Say("no file of %s was missing", strand)
 	}

@@ -36,7 +36,7 @@ seems to have lost files, the new copy gets its time instead, and the command fa
 		Args:    cli.Exactly("FILE"),
 		RunE: func(c *cobra.Command, args []string) error {
 			if opts.file = args[0]; opts.file == "-" || opts.file == "" {
-				return cli.Usagef("a copy is read back before it counts: expected the name of a file")
+				return cli.Usagef("the copy must be written to a file, so that it can be read back and verified")
 			}
 			return withPassport(c.Context(), opts, runVaultExport)
 		},

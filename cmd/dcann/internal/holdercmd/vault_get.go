@@ -61,7 +61,7 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 	strand, name := inVault(opts.path)
 	folder := name == "" || strings.HasSuffix(name, "/")
 	if folder && opts.out == "" {
-		return cli.Usagef("expected STRAND/NAME, or --out for a folder: dcann vault ls %s lists the files", strand)
+		return cli.Usagef("give STRAND/NAME, or --out for a folder: dcann vault ls %s lists the files", strand)
 	}
 	s, place, err := p.Vaults.Place(ctx, strand)
 	if err != nil {
@@ -88,7 +88,7 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 	if info, err := os.Stat(opts.out); err == nil && info.IsDir() {
 		opts.out = filepath.Join(opts.out, path.Base(name))
 	} else if err == nil && !info.Mode().IsRegular() {
-		return cli.Usagef("--out %s is not a regular file: leave --out out, and redirect the output", opts.out)
+		return cli.Usagef("--out %s is not a regular file: omit --out and redirect the output", opts.out)
 	}
 	progress := opts.session.Progress(name)
 	err = outfile.Save(opts.out, progress.Reader(file.Body, file.ContentLength), outfile.Replace)
@@ -116,7 +116,7 @@ func (d *downloads) getFolder(ctx context.Context, strand, folder, out string) e
 		if strings.HasPrefix(norm.NFC.String(item.Name), folder) {
 			below := strings.SplitN(item.Name, "/", depth+1)[depth]
 			if !filepath.IsLocal(below) {
-				d.leaveOut(strand+"/"+item.Name, errors.New("no file on this machine can have that name"))
+				d.leaveOut(strand+"/"+item.Name, errors.New("the file name is not valid on this machine"))
 				continue
 			}
 			view := fileView{Strand: strand, Name: item.Name, File: filepath.Join(out, below)}
@@ -167,7 +167,8 @@ func (d *downloads) dropClashes(out string) error {
 		}
 		other, clash := first[key]
 		if clash {
-			d.leaveOut(t.Strand+"/"+t.Name, fmt.Errorf("this disk takes it for %s: fetch it alone, with --out", other))
+			d.leaveOut(t.Strand+"/"+t.Name, fmt.Errorf("on this file system the name collides with %s: fetch it alone, with --out",
+				other))
 		} else {
 			first[key] = t.Name
 		}
@@ -185,7 +186,8 @@ func (d *downloads) get(ctx context.Context, t *transfer) error {
 	if absent == nil && !old.Mode().IsRegular() {
 		return fileError{fmt.Errorf("%s is not a regular file", t.File)}
 	} else if absent != nil && !errors.Is(absent, fs.ErrNotExist) {
-		return fileError{fmt.Errorf("the way to %s has a link that leaves --out, or cannot be followed: %w", t.File, absent)}
+		return fileError{fmt.Errorf("the path to %s has a symbolic link that points outside --out, or cannot be followed: %w",
+			t.File, absent)}
 	}
 	if absent == nil && old.Size() == t.size && t.there.SHA256 != "" {
 		sum, err := digestOf(t.File)

@@ -132,7 +132,7 @@ func (u *uploads) planFolder(name, folder string) error {
 		if e.IsDir() {
 			fault = u.planFolder(t.Name, t.File)
 		} else if info, fault = os.Stat(t.File); fault == nil && !info.Mode().IsRegular() {
-			fault = errors.New("it is a link to a folder, or a special file")
+			fault = errors.New("the path is a link to a folder, or a special file")
 		} else if fault == nil {
 			t.size = info.Size()
 			fault = u.add(t)
@@ -147,7 +147,8 @@ func (u *uploads) planFolder(name, folder string) error {
 func (u *uploads) add(t *transfer) error {
 	key := norm.NFC.String(t.Name)
 	if u.taken[key] {
-		return cli.Usagef("two files would be %s/%s: name a folder, with a slash at its end, and files with different names",
+		return cli.Usagef("two files would both be stored as %s/%s: name a folder, with a slash at its end, "+
+			"and files with different names",
 			t.Strand, t.Name)
 	}
 	if err := vault.CheckName(t.Name); err != nil {
@@ -164,7 +165,7 @@ func (u *uploads) list(ctx context.Context) error {
 		return nil
 	}
 	if !u.vault.Gate.Has(vault.FeatureDigests) {
-		u.say("this vault knows no digests of its files, so none is skipped")
+		u.say("this vault reports no file digests, so unchanged files cannot be skipped")
 		return nil
 	}
 	listed, there := map[string]bool{}, map[string]vault.Item{}

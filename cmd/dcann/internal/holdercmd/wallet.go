@@ -73,14 +73,14 @@ func showSheet(session *cli.Session, s sheet.Sheet, file string) error {
 	}{ID: s.Passport, File: file}
 	if file == "" {
 		v.Sheet = text
-		session.Say("your passport exists. Print or write down its recovery sheet now: it is never shown again")
+		session.Say("your passport was created. Print or write down its recovery sheet now: it is never shown again")
 		return session.Show(v, func(w io.Writer) { fmt.Fprint(w, text) })
 	}
 	if err := durable.Create(file, []byte(text), 0o600); err != nil {
 		return fmt.Errorf("the passport exists, but its sheet was not written: %w: "+
 			"type the command again with another --sheet", err)
 	}
-	session.Say("your passport exists. Print its recovery sheet, %s, and then delete that file: "+
-		"whoever has it can take the passport", file)
+	session.Say("your passport was created. Print its recovery sheet, %s, and then delete that file: "+
+		"whoever has it can take over the passport", file)
 	return session.Show(v, func(w io.Writer) { _ = cli.PrintLine(w, "%s", v.ID) })
 }

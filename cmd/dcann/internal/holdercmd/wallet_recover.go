@@ -85,7 +85,8 @@ func readRecovery(ctx context.Context, s *cli.Session, r *holder.Claim, arg, key
 		}
 		text, err = s.ReadStdin(ctx, "the sheet", sheet.MaxBytes)
 	} else if text, err = cli.ReadAtMost(arg, sheet.MaxBytes); errors.Is(err, fs.ErrNotExist) && strings.Contains(arg, " ") {
-		err = cli.Usagef("there is no such file. To type the words, leave the argument out: your shell's history keeps it")
+		err = cli.Usagef("there is no such file. To type the words, omit the argument, " +
+			"since arguments are saved in your shell's history")
 	}
 	if err != nil {
 		return err
@@ -113,8 +114,8 @@ func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holde
 	at := slices.IndexFunc(changes, func(c holder.Change) bool { return string(c.Op) == undo || undo == "" && c.Suspect })
 	switch {
 	case undo == "" && !opts.prompt.Yes && !asks:
-		return "", cli.Usagef("there is no terminal to ask at: name the first of these changes that was not yours with --undo, " +
-			"or add --undo none, or --yes")
+		return "", cli.Usagef("there is no terminal for a prompt: " +
+			"name the first of these changes that was not yours with --undo, or add --undo none, or --yes")
 	case asks || undo == "none" || undo == "" && at < 0:
 		return "", nil
 	case at < 0:
@@ -140,7 +141,7 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 	}
 	for _, g := range done.Grants {
 		if g.Status == string(grant.KeyGone) {
-			s.Say("the grant of %s to %s has stopped. To keep it: dcann grant renew %s", g.Issued.Format(time.RFC3339),
+			s.Say("the grant of %s to %s has stopped working. To keep it: dcann grant renew %s", g.Issued.Format(time.RFC3339),
 				g.Company, short(g))
 		}
 	}

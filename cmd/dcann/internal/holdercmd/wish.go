@@ -54,7 +54,7 @@ func runWishAdd(opts *wishAddOptions) error {
 	return changeWishes(opts.session, func(all []offers.Wish) ([]offers.Wish, error) {
 		all = slices.DeleteFunc(all, func(old offers.Wish) bool { return strings.EqualFold(old.Text, wish.Text) })
 		if len(all) >= offers.MaxWishes {
-			return nil, cli.Usagef("you can have %d wishes: remove one with dcann wish rm", offers.MaxWishes)
+			return nil, cli.Usagef("you can have at most %d wishes: remove one with dcann wish rm", offers.MaxWishes)
 		}
 		return append(all, wish), nil
 	})

@@ -67,7 +67,7 @@ func runNew(opts *newOptions) error {
 	if err != nil {
 		return cli.Usage(err)
 	}
-	s.Say("wrote the private key to %s: keep it, nobody can give it back to you", file)
+	s.Say("wrote the private key to %s: keep it safe, since it cannot be recovered", file)
 	return showKey(s, cli.KeyFile{Key: keyfile.Key{Public: key.Public()}, Path: file, Sealed: opts.seal})
 }
 

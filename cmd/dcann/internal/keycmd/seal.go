@@ -89,7 +89,7 @@ func openToRewrite(s *cli.Session, names []string) (keys []cli.KeyFile, sealed b
 		}
 		k, err := cli.PeekKey(file)
 		if err == nil && k.Sealed && k.Public.Multikey() != "" {
-			return nil, false, fmt.Errorf("%s has a passphrase of OpenSSH: change it with ssh-keygen -p", file)
+			return nil, false, fmt.Errorf("%s has an OpenSSH passphrase: change it with ssh-keygen -p", file)
 		} else if err == nil {
 			k, err = s.Keyring().Unsealed(k)
 		}
@@ -97,7 +97,7 @@ func openToRewrite(s *cli.Session, names []string) (keys []cli.KeyFile, sealed b
 			return nil, false, err
 		}
 		if k.Private == nil {
-			return nil, false, fmt.Errorf("%s has only a public key, which is no secret", file)
+			return nil, false, fmt.Errorf("%s has only a public key, which needs no passphrase", file)
 		}
 		keys, sealed = append(keys, k), sealed || k.Sealed
 	}
@@ -125,7 +125,7 @@ func rewriteKeys(s *cli.Session, keys []cli.KeyFile, did string, content func(*c
 			return err
 		}
 		if err := keepOwner(file, before); err != nil {
-			s.Say("WARNING: %s belongs to you now: %v", file, err)
+			s.Say("WARNING: %s is now owned by your user: %v", file, err)
 		}
 		s.Say("%s %s", did, k.Path)
 		views = append(views, viewOf(k))

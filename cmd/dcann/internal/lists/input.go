@@ -101,7 +101,7 @@ func Open(s *cli.Session, args []string, flags Flags) (*Reader, error) {
 			return nil, cli.Usagef("%s: %w", arg, errors.Unwrap(err))
 		}
 		if out, err := os.Stat(flags.Out); err == nil && os.SameFile(info, out) {
-			return nil, cli.Usagef("--out %s is the list itself: expected another file", flags.Out)
+			return nil, cli.Usagef("--out %s is the list itself: choose another file", flags.Out)
 		}
 	}
 	if IsList(args[0]) {

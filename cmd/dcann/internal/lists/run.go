@@ -84,7 +84,7 @@ func Run(ctx context.Context, s *cli.Session, l *Reader, out string, job Job) er
 func (r *listing) begin(out string) (err error) {
 	header, separator := []string{"passport"}, ""
 	if t := r.list.Table; r.session.Output == "csv" && (t != nil && len(r.list.Args) > 0 || slices.ContainsFunc(r.list.Args, IsList)) {
-		return errors.New("-o csv gives the rows of one list back: expected one file, or only identifiers")
+		return errors.New("-o csv works on a single list: give one file, or only identifiers")
 	} else if t != nil {
 		header, separator = t.Names("passport"), t.Separator()
 	}
@@ -100,7 +100,7 @@ func (r *listing) begin(out string) (err error) {
 		r.out.Reset(r.file)
 		maps.Copy(r.failed, r.file.Counts)
 		if r.answered = r.file.Rows; r.answered > 0 {
-			r.session.Say("going on after the %s of the run that began at %s", render.Counted(r.answered, "answer", "answers"),
+			r.session.Say("resuming after the %s of the run that began at %s", render.Counted(r.answered, "answer", "answers"),
 				wire.Time(registry.MillisOf(r.file.Began)))
 		}
 	}

@@ -89,9 +89,9 @@ func warnOfStale(a *cli.Session, h archive.Header) {
 	switch {
 	case h.AsOf == nil:
 	case h.AsOf.IsZero():
-		a.Say("WARNING: stale: node %s had heard from no leader: it may lack anything that was acknowledged elsewhere", h.Node)
+		a.Say("WARNING: stale: node %s had heard from no leader: the backup may lack writes that were acknowledged elsewhere", h.Node)
 	default:
-		a.Say("WARNING: stale, as of %s, %s before it was made: it may lack what was acknowledged since",
+		a.Say("WARNING: stale, as of %s, %s before it was made: the backup may lack writes acknowledged since",
 			h.AsOf.Format(time.RFC3339), h.Created.Sub(*h.AsOf).Round(time.Second))
 	}
 }
@@ -185,7 +185,7 @@ joined.`,
 		p.End()
 		switch {
 		case errors.Is(err, context.Canceled):
-			return registry.Errorf(registry.Unavailable, "interrupted: nothing was restored, and %s is as empty as before", config.Data)
+			return registry.Errorf(registry.Unavailable, "interrupted: nothing was restored, and %s is still empty", config.Data)
 		case err != nil:
 			return cli.ConfigError(err)
 		}
@@ -195,7 +195,8 @@ joined.`,
 			a.Say("the backup has %d published entries of the log %s; that log ends, and the registry signs under a new origin: "+
 				"its witnesses, its users and the board of its root zone need the new log line, from the leader's log or dcann trust", last.Size, last.Origin)
 		}
-		a.Say("the registry goes on by this machine's clock, which says %s: set it before the node starts if that is wrong", a.Now().UTC().Format(time.RFC3339))
+		a.Say("the registry will use this machine's clock, which says %s: if that is wrong, set the clock before you start the node",
+			a.Now().UTC().Format(time.RFC3339))
 		return nil
 	}
 	cli.Required(c, "config")

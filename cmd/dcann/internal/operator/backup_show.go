@@ -55,7 +55,7 @@ func showBackup(ctx context.Context, a *cli.Session, in *bufio.Reader, size int6
 	case strings.HasPrefix(string(start), "dcann-gate-backup"):
 		return ofGate(ctx, a, in)
 	case strings.HasPrefix(string(start), "age-encryption.org/"), strings.HasPrefix(string(start), "-----BEGIN AGE"):
-		return cli.Usagef("it is encrypted: type age -d … FILE | dcann backup show -")
+		return cli.Usagef("the backup is encrypted: run age -d … FILE | dcann backup show -")
 	}
 	p := a.Progress("verify")
 	h, err := archive.Verify(p.Reader(in, size))

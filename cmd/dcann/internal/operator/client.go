@@ -67,7 +67,7 @@ func (o *nodeFlags) address(a *cli.Session, c *cobra.Command) (at nodeAddress, e
 	switch {
 	case at.where != "":
 	case config.Admin == node.AdminOff:
-		return at, cli.Usagef("%s: admin is %q: expected a node that has an operator's address", o.file, config.Admin)
+		return at, cli.Usagef("%s: admin is %q: this command needs a node with an admin address", o.file, config.Admin)
 	case config.Admin == "":
 		at.where = "unix:" + filepath.Join(config.Data, "admin.sock")
 	default:
@@ -218,7 +218,7 @@ func (o *admin) json(ctx context.Context, method, path string, question, answer 
 	defer res.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(res.Body, maxAnswer))
 	if err != nil {
-		return registry.Errorf(registry.Unavailable, "operator's address %s: the answer broke off: %v", o.address.where, err)
+		return registry.Errorf(registry.Unavailable, "operator's address %s: the response was cut off: %v", o.address.where, err)
 	}
 	if answer == nil {
 		return nil

@@ -103,7 +103,7 @@ func (i *countryInit) run(s *cli.Session) error {
 		return err
 	}
 	if len(i.servers) < 3 {
-		s.Say("this country stops when one server does: beyond a rehearsal, give --node three times")
+		s.Say("one failed server would stop this country's registry: for production, give --node three times")
 	}
 	plan := nodesOf(i.servers)
 	d := newClusterDir(layout{Dir: dir, Founders: founders(plan), LogHost: "registry." + i.domain})
@@ -182,8 +182,8 @@ func (i *countryInit) propose(s *cli.Session, entry federation.Country, keys map
 		}
 	}
 	if len(p.Board.Members) < max(3, len(i.members)) {
-		return nil, fmt.Errorf("--member names %d different members: expected at least three, each once, so that the board "+
-			"outlasts a lost key", len(p.Board.Members))
+		return nil, fmt.Errorf("--member names %d different members: expected at least three, each once, "+
+			"so that the board survives a lost key", len(p.Board.Members))
 	}
 	for _, server := range i.servers {
 		auditor, err := cosigner(server.Auditor(), server.auditorURL(), keys[server.path(keyOf("audit"))])

@@ -48,7 +48,7 @@ func newClusterDir(l layout) clusterDir {
 // logKey returns the key of the registry's first log, as trust files write it.
 func (d clusterDir) logKey() (string, error) {
 	if d.LogHost == "" {
-		return "", errors.New("the registry signs no log: give --log-host your host name")
+		return "", errors.New("the registry signs no log: set --log-host to your host name")
 	}
 	key, err := keyfile.Parse(d.checkpointKey)
 	if err != nil {
@@ -166,7 +166,8 @@ func openClusterDir(a *cli.Session, dir string) (clusterDir, []member, error) {
 	}
 	key, err := wallet.ReadSecret(filepath.Join(dir, authorityKeyFile))
 	if errors.Is(err, fs.ErrNotExist) {
-		return d, nil, cli.Usagef("%v: without the key of the authority no certificate can be made; put it back for as long as that takes", err)
+		return d, nil, cli.Usagef("%v: certificates cannot be issued without the certificate authority's key; "+
+			"put the key back temporarily", err)
 	}
 	if err != nil {
 		return d, nil, err
@@ -208,7 +209,8 @@ func (d *clusterDir) agree(members []member) error {
 			{"node", peerList(first.config.Nodes), peerList(m.config.Nodes)},
 		} {
 			if said.first != said.here {
-				return cli.Usagef("%s is %q in %s and %q in %s: expected the same in all nodes' files", said.name, said.first, first.file, said.here, m.file)
+				return cli.Usagef("%s is %q in %s and %q in %s: it must be the same in all nodes' files",
+					said.name, said.first, first.file, said.here, m.file)
 			}
 		}
 		if m.config.Policy == "" {
@@ -221,11 +223,12 @@ func (d *clusterDir) agree(members []member) error {
 		case policy == "":
 			policy, d.policy = m.config.Policy, text
 		case !bytes.Equal(d.policy, text):
-			return cli.Usagef("policy is %s and %s, and they differ: expected the same first policy for all nodes", policy, m.config.Policy)
+			return cli.Usagef("policy is %s and %s, and they differ: all nodes must have the same first policy",
+				policy, m.config.Policy)
 		}
 	}
 	if policy == "" {
-		return cli.Usagef("no %s in %s names a policy: expected the signed first policy of the registry in one of them", nodeFile, d.Dir)
+		return cli.Usagef("no %s in %s names a policy: one of them must name the registry's signed first policy", nodeFile, d.Dir)
 	}
 	return nil
 }
@@ -277,7 +280,7 @@ func addNodes(a *cli.Session, dir string, more []plannedNode, flags extraFlags) 
 	all := map[string]map[string][]byte{}
 	for _, n := range more {
 		if _, err := os.Lstat(filepath.Join(dir, n.Name)); err == nil {
-			return cli.Usagef("%s exists: expected a name that is not taken", filepath.Join(dir, n.Name))
+			return cli.Usagef("%s exists: choose another name", filepath.Join(dir, n.Name))
 		}
 		if all[n.Name], err = d.filesOf(n, a.Now()); err != nil {
 			return err
@@ -290,7 +293,7 @@ func addNodes(a *cli.Session, dir string, more []plannedNode, flags extraFlags) 
 	}
 	if _, set := d.extras.settings["tls-cert"]; members[0].config.TLSCert != "" && !set && flags.cert[0] == "" &&
 		d.extras.files["tls-cert"] == nil {
-		a.Say("WARNING: the members speak HTTPS, and what is added has no certificate: set tls-cert and tls-key in its node.yaml")
+		a.Say("WARNING: the members use HTTPS, but the new node has no certificate: set tls-cert and tls-key in its node.yaml")
 	}
 	// A founder may have left, and its directory with it.
 	asked := max(0, slices.IndexFunc(members, func(m member) bool { return d.founder(m.Name) }))

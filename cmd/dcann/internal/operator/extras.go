@@ -56,7 +56,7 @@ func (e *extraFlags) add(f *pflag.FlagSet) {
 // read adds what the flags say to d.extras. d has its checkpoint key, if it is to have one.
 func (e *extraFlags) read(d *clusterDir) (err error) {
 	if (e.cert[0] == "") != (e.cert[1] == "") {
-		return cli.Usagef("--tls-cert is %q and --tls-key is %q: expected both or neither", e.cert[0], e.cert[1])
+		return cli.Usagef("--tls-cert is %q and --tls-key is %q: set both or neither", e.cert[0], e.cert[1])
 	}
 	x := &d.extras
 	if x.cert = e.cert; len(e.zone) > 0 {
@@ -87,7 +87,7 @@ func (e *extraFlags) read(d *clusterDir) (err error) {
 			return cli.Usagef("--set: expected NAME=VALUE, such as trusted-proxies=10.0.0.0/8")
 		}
 		if slices.Contains([]string{"name", "node", "country", "http", "log-host", "replica"}, name) {
-			return cli.Usagef("--set %s: --node, --replica, --country and --log-host say that", name)
+			return cli.Usagef("--set %s: use --node, --replica, --country or --log-host for this setting", name)
 		}
 		x.settings[name] = strings.TrimSpace(value)
 	}

@@ -41,7 +41,8 @@ func parsePlannedNode(text string, replica bool) (plannedNode, error) {
 	name, addresses, _ := strings.Cut(text, "=")
 	address, http, ok := strings.Cut(addresses, ",")
 	if !ok {
-		return plannedNode{}, cli.Usagef("node %q: expected NAME=HOST:PORT,HOST:PORT, the address for other nodes and the one for everybody, such as n1=10.0.0.1:7500,10.0.0.1:7400", text)
+		return plannedNode{}, cli.Usagef("node %q: expected NAME=HOST:PORT,HOST:PORT, "+
+			"the address for other nodes and the public address, such as n1=10.0.0.1:7500,10.0.0.1:7400", text)
 	}
 	if !nodeName.MatchString(name) {
 		return plannedNode{}, cli.Usagef("node %q: the name is %q: expected 1 to 63 of a-z, 0-9 and -", text, name)
@@ -72,7 +73,8 @@ func checkPlan(nodes []plannedNode) error {
 			}
 			place := n.place(address)
 			if other, ok := addresses[place]; ok {
-				return cli.Usagef("address %s is of node %s, and of node %s: expected one for each, and two for each node", address, other, n.Name)
+				return cli.Usagef("address %s is used by both node %s and node %s: each node needs two addresses of its own",
+					address, other, n.Name)
 			}
 			addresses[place] = n.Name
 		}

@@ -88,7 +88,8 @@ func (op *admin) tellJoin(ctx context.Context, name string) {
 		}
 		for _, n := range o.Nodes {
 			if n.Name == name && !n.Voter && n.Lacks.Reason == "" {
-				op.app.Say("%s is a member, has applied %d of %d entries, and votes when it has caught up, whether this command waits for that or not", name, n.Applied, o.Commit)
+				op.app.Say("%s is a member, has applied %d of %d entries, and will vote when it has caught up, "+
+					"even if you stop this command", name, n.Applied, o.Commit)
 			}
 		}
 	}
@@ -145,7 +146,7 @@ order does this by itself.`,
 			return err
 		}
 		if to == "" && c.Flags().Changed("to") {
-			return cli.Usagef("--to is empty: expected the name of a member, or no --to for any")
+			return cli.Usagef("--to is empty: name a member, or omit --to to allow any member")
 		}
 		op := dial(a, address, a.Timeout)
 		if err := op.json(c.Context(), http.MethodPost, wire.PathTransfer, wire.Transfer{To: to}, nil); err != nil {

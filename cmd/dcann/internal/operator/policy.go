@@ -196,7 +196,7 @@ place of all accreditation keys: name the keys that stay, too.`,
 func writeNew(path string, content []byte, mode fs.FileMode) error {
 	err := files.Create(path, content, mode)
 	if errors.Is(err, fs.ErrExist) {
-		return cli.Usagef("%s exists: expected a new file's name", path)
+		return cli.Usagef("%s exists: choose a new file name", path)
 	}
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
 		return cli.Usage(err)

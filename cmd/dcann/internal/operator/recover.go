@@ -48,7 +48,7 @@ this node instead. --force does not ask.`,
 		}
 		done, err := node.Recover(c.Context(), config, force)
 		if errors.Is(err, registry.Conflict) {
-			return fmt.Errorf("%w; --force goes on all the same", err)
+			return fmt.Errorf("%w; add --force to continue anyway", err)
 		}
 		if err != nil {
 			return cli.ConfigError(err)
@@ -57,7 +57,8 @@ this node instead. --force does not ask.`,
 		if len(done.Without) > 0 {
 			without = "without " + strings.Join(done.Without, ", ")
 		}
-		a.Say("%s goes on alone, %s, from index %d: start it, then join others to it with empty data directories", config.Name, without, done.Last)
+		a.Say("%s is now the only member, %s, from index %d: start it, then join others to it with empty data directories",
+			config.Name, without, done.Last)
 		a.Say("the registry will sign its log under a new origin: its witnesses, its users and the board of its root zone need the new log line, " +
 			"from the leader's log or dcann trust")
 		return nil

@@ -45,10 +45,12 @@ func newClusterRenewCommand(a *cli.Session) *cobra.Command {
 	c.Flags().BoolVar(&drop, "drop-authorities", false, "let all nodes trust the newest authority alone, and make no certificates")
 	c.RunE = func(c *cobra.Command, names []string) error {
 		if add && drop {
-			return cli.Usagef("--add-authority with --drop-authorities: expected only one of them, for the nodes need new certificates between them")
+			return cli.Usagef("--add-authority with --drop-authorities: expected only one of them, " +
+				"since the nodes need new certificates between the two steps")
 		}
 		if (add || drop) && len(names) > 0 {
-			return cli.Usagef("%s with --add-authority or --drop-authorities: expected no name, since all nodes trust the same", names[0])
+			return cli.Usagef("%s with --add-authority or --drop-authorities: omit the node name, "+
+				"since these flags apply to all nodes", names[0])
 		}
 		if (add || drop) && c.Flags().Changed("days") {
 			return cli.Usagef("--days with --add-authority or --drop-authorities: expected only one of them, since they make no certificates")
@@ -106,7 +108,8 @@ func renew(a *cli.Session, d clusterDir, members []member, names []string, valid
 		if err := replaceFile(d.path(n.Name, nodeCertFile), cert, 0o644); err != nil {
 			return err
 		}
-		a.Say("%s and %s are new, until %s", d.path(n.Name, nodeCertFile), nodeKeyFile, until.UTC().Format(time.DateOnly))
+		a.Say("%s and %s were renewed, and are valid until %s",
+			d.path(n.Name, nodeCertFile), nodeKeyFile, until.UTC().Format(time.DateOnly))
 	}
 	return nil
 }
@@ -128,7 +131,8 @@ func addAuthority(a *cli.Session, d clusterDir, members []member) error {
 	if err := replaceFile(filepath.Join(d.Dir, authorityKeyFile), key, 0o600); err != nil {
 		return err
 	}
-	a.Say("all nodes in %s trust a further authority, which ends on %s: take every node's %s to its machine, then renew the certificates",
+	a.Say("all nodes in %s trust an additional certificate authority, which expires on %s: copy every node's %s to its machine, "+
+		"then renew the certificates",
 		d.Dir, next.Expires().UTC().Format(time.DateOnly), nodeCAFile)
 	return nil
 }
@@ -147,7 +151,8 @@ func dropAuthorities(a *cli.Session, d clusterDir, members []member) error {
 			return cli.Usagef("%s: %v", path, err)
 		}
 		if !issued {
-			return cli.Usagef("%s is of an older authority: expected one of the newest, or the others would not talk to node %s any more (dcann cluster renew --dir %s)", path, n.Name, d.Dir)
+			return cli.Usagef("%s was issued by an older authority: renew it first, "+
+				"or the others would reject node %s (dcann cluster renew --dir %s)", path, n.Name, d.Dir)
 		}
 	}
 	cert, _, err := d.authority.PEM()
@@ -157,7 +162,7 @@ func dropAuthorities(a *cli.Session, d clusterDir, members []member) error {
 	if err := d.trust(members, cert); err != nil {
 		return err
 	}
-	a.Say("all nodes in %s trust the newest authority alone: take every node's %s to its machine", d.Dir, nodeCAFile)
+	a.Say("all nodes in %s trust only the newest authority: copy every node's %s to its machine", d.Dir, nodeCAFile)
 	return nil
 }
 

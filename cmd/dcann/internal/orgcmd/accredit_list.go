@@ -73,11 +73,11 @@ func (a *applicant) fetch(ctx context.Context, x *examiner) (err error) {
 	a.entry = a.asked.Entry()
 	switch a.Name = a.entry.Name; {
 	case a.entry.Standing.Status == registry.OrgSuspended:
-		a.Fail(errors.New("it is suspended: to end that, accredit it alone"))
+		a.Fail(errors.New("the organisation is suspended: to lift the suspension, accredit it individually"))
 	case a.entry.Waits == "":
 		a.Result = accreditation.Already
 	case a.head != "" && a.head != string(a.entry.Head):
-		a.Fail(errors.New("it has changed since the list was made: read it again"))
+		a.Fail(errors.New("the record has changed since the list was made: read it again"))
 	}
 	return nil
 }

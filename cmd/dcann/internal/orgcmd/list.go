@@ -103,7 +103,7 @@ func runList(ctx context.Context, opts *listOptions) error {
 			_ = cli.PrintLine(w, "%s", line)
 		}
 		if found.Next != "" {
-			s.Say("more: dcann org list --after %s …", found.Next)
+			s.Say("for more: dcann org list --after %s …", found.Next)
 		}
 	})
 }

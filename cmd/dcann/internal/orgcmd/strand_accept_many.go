@@ -114,7 +114,7 @@ func (s *accepting) findColumn(l *lists.Reader, told string) (err error) {
 	return nil
 }
 
-var errNoProvider = cli.Usagef("a digest does not say whose the strand is: add --provider")
+var errNoProvider = cli.Usagef("a digest does not identify the strand's provider: add --provider")
 
 // answer makes the statement for one item. Its error ends the list: a refusal is an answer.
 func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.Answer, error) {

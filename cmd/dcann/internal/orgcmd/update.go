@@ -60,7 +60,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 	changes := []string{"rotation", "replace", "retire", "stolen", "remove",
 		"name", "jurisdiction", "role", "domain", "lei", "endpoint", "use", "sign-key"}
 	if !slices.ContainsFunc(changes, opts.flags.Changed) {
-		return cli.Usagef("nothing to change: expected one of --%s", strings.Join(changes, ", --"))
+		return cli.Usagef("nothing to change: give one of --%s", strings.Join(changes, ", --"))
 	}
 	keys, _, err := s.Keyring().Rotation(opts.rotation)
 	if err != nil {

@@ -64,6 +64,6 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 	if err != nil {
 		return err
 	}
-	s.Say("the passport exists; whoever holds its keys owns it")
+	s.Say("the passport was created; whoever holds its keys owns it")
 	return signing.ShowResult(s, result, string(result.ID))
 }

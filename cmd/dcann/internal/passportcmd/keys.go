@@ -64,7 +64,7 @@ takes all that it signed with it.`,
 
 func runUpdate(ctx context.Context, opts *updateOptions) error {
 	if len(opts.keys.grant)+len(opts.keys.auth)+len(opts.keys.remove)+len(opts.retire) == 0 {
-		return cli.Usagef("nothing to change: expected --grant-key, --auth-key, --retire or --remove")
+		return cli.Usagef("nothing to change: give --grant-key, --auth-key, --retire or --remove")
 	}
 	s, edit := opts.change.Session, opts.keys.edit()
 	return opts.change.Update(ctx, registry.Passport, func(_ signing.Context, _ *registry.Replay, r *registry.Record) error {
@@ -147,6 +147,6 @@ func sayWhichStay(s *cli.Session, before []registry.Key, r *registry.Record) {
 	if r.Kind == registry.Organisation {
 		command = "dcann org update"
 	}
-	s.Say("these keys stay listed: %s. If a lost device or a thief has one, take it off: %s --remove ID",
+	s.Say("these keys stay listed: %s. If a lost device or a thief has one, remove it: %s --remove ID",
 		strings.Join(ids, ", "), command)
 }

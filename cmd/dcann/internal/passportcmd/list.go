@@ -36,7 +36,7 @@ func runList(s *cli.Session) error {
 		p.Registry = outbound.Redact(p.Registry)
 	}
 	if len(list) == 0 && damage == nil {
-		s.Say("the wallet directory %s knows no passport: see dcann wallet init, or dcann wallet recover", s.Wallet)
+		s.Say("the wallet directory %s has no passport: see dcann wallet init, or dcann wallet recover", s.Wallet)
 	}
 	return cmp.Or(s.Show(list, func(w io.Writer) { writePassports(w, list) }), damage)
 }

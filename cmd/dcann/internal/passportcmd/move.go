@@ -63,7 +63,7 @@ exit code is 3. A passport can move four times.`,
 			err = registry.Errorf(registry.Unavailable, "interrupted")
 		}
 		if _, advised := errors.AsType[cli.Unanswered](err); !advised && errors.Is(err, registry.Unavailable) {
-			err = fmt.Errorf("%w: type the same command again to go on", err)
+			err = fmt.Errorf("%w: type the same command again to resume", err)
 		}
 		return err
 	})
@@ -95,7 +95,7 @@ func runMove(ctx context.Context, opts *moveOptions) (err error) {
 		return err
 	}
 	if from.Country == m.To {
-		return cli.Usagef("--registry is that of country %s, and so is --to: expected the registry that the passport leaves", m.To)
+		return cli.Usagef("--registry and --to are both country %s: --registry must be the registry that the passport leaves", m.To)
 	}
 	if m.Recipient, err = findRecipient(ctx, s, m.Donor, m.To, opts.toRegistry); err != nil {
 		return err
@@ -150,9 +150,9 @@ func checkRecipient(ctx context.Context, recipient *client.Client, to registry.C
 	case err != nil:
 		return err
 	case who.Country != to:
-		return cli.Usagef("%s is the registry of country %s: expected that of %s", recipient.Base(), who.Country, to)
+		return cli.Usagef("%s is the registry of country %s: expected the registry of %s", recipient.Base(), who.Country, to)
 	case !who.Federated:
-		return registry.Errorf(registry.Forbidden, "the registry of country %s takes no passports now: "+
+		return registry.Errorf(registry.Forbidden, "the registry of country %s accepts no passports now: "+
 			"it is not an active member of a root zone, or has to be upgraded", to)
 	}
 	return nil

@@ -104,8 +104,9 @@ func undoable(change *signing.Change, at signing.Context) ([]registry.Standing, 
 func onlyUndoable(inv *inventory.Inventory, able []registry.Standing) (registry.OpID, error) {
 	switch len(able) {
 	case 0:
-		return "", registry.Errorf(registry.Forbidden, "there is nothing in the last %v that this key can undo: it must stand in "+
-			"the rotation before the key that signed the change. To replace a lost key, use dcann passport rotate",
+		return "", registry.Errorf(registry.Forbidden, "there is nothing in the last %v that this key can undo: "+
+			"a key can only undo changes signed by keys listed after it in the rotation. To replace a lost key, "+
+			"use dcann passport rotate",
 			inv.History.Window())
 	case 1:
 		return able[0].Op, nil
@@ -115,8 +116,8 @@ func onlyUndoable(inv *inventory.Inventory, able []registry.Standing) (registry.
 		lines = append(lines, fmt.Sprintf("  %s  %s  %-10s by %s", s.Op, s.Time.Time().Format(time.RFC3339), s.Act, s.Signer),
 			"      "+cli.Visible(signing.InOneLine(inv.Did(s.Seq))))
 	}
-	return "", cli.Usagef("several operations can be undone; choose the first that is wrong with --undo, it takes off those "+
-		"after it too. If all are yours, use dcann passport rotate:\n%s", strings.Join(lines, "\n"))
+	return "", cli.Usagef("several operations can be undone; choose the first that is wrong with --undo, "+
+		"which also undoes all later ones. If all are yours, use dcann passport rotate:\n%s", strings.Join(lines, "\n"))
 }
 
 // explainRecovery lists the operations that will be undone. It warns if a key that signed one stays in the
@@ -125,13 +126,14 @@ func explainRecovery(session *cli.Session, inv *inventory.Inventory, d *wallet.D
 	stack := inv.History.Lineage().Stack
 	at := slices.IndexFunc(stack, func(s registry.Standing) bool { return s.Op == d.Undo })
 	for _, s := range stack[at:] {
-		session.Say("to be taken off: the %s of %s, signed by %s: %s", s.Act, s.Time.Time().Format(time.RFC3339), s.Signer,
+		session.Say("to be undone: the %s of %s, signed by %s: %s", s.Act, s.Time.Time().Format(time.RFC3339), s.Signer,
 			signing.InOneLine(inv.Did(s.Seq)))
 		if slices.Contains(d.Record.Rotation, s.Signer) {
-			session.Say("  note: that key stays in the rotation; if it was stolen, recover with --rotation and without it")
+			session.Say("  note: that key stays in the rotation; if it was stolen, recover with --rotation and omit that key")
 		}
 	}
 	if d.Record.Kind == registry.Passport {
-		session.Say("if all that was yours, and a key is only lost, dcann passport rotate replaces the key and undoes nothing")
+		session.Say("if you made all these changes and have only lost a key, " +
+			"dcann passport rotate replaces the key and undoes nothing")
 	}
 }

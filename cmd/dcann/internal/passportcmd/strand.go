@@ -88,7 +88,7 @@ func runStrandAdd(ctx context.Context, opts *strandAddOptions) error {
 		return err
 	}
 	added := op.Disclosures[0]
-	s.Say("added; now the provider accepts it: dcann strand accept --key FILE --provider %s --strand=%s %s",
+	s.Say("added; now the provider must accept it: dcann strand accept --key FILE --provider %s --strand=%s %s",
 		opts.strand.Provider, added.Digest, opts.change.Record)
 	v := strandResult{result, added.Digest, added.Text}
 	return s.Show(v, func(w io.Writer) { _ = cli.PrintLine(w, "%s", v.Digest) })

@@ -46,7 +46,7 @@ func runStrandList(ctx context.Context, opts *showOptions) error {
 	case err != nil:
 		return err
 	case r.Status != registry.Active:
-		s.Say("the passport is %s, so no strand leads anywhere", r.Status)
+		s.Say("the passport is %s, so none of its strands resolves", r.Status)
 	case !inv.Fetched():
 		if _, tried := signing.KeyAmong(s, inv.History.InForce().Rotation); !tried && opts.keyFile == "" {
 			s.Say("granted strands that this device has not seen are missing: name a rotation key with --key")

@@ -46,7 +46,7 @@ func parseSigned(file string, text []byte) (*registry.Operation, error) {
 			Operation string `json:"operation"`
 		}
 		if wire.Decode(text, &signed) != nil || signed.Operation == "" {
-			return nil, cli.Usagef("%s is not signed: expected what dcann sign has made of it", file)
+			return nil, cli.Usagef("%s is not signed: first sign it with dcann sign", file)
 		}
 		text = []byte(signed.Operation)
 	}
@@ -91,14 +91,14 @@ func runSubmit(ctx context.Context, s *cli.Session, file string) error {
 	signed := false
 	sign := func(context.Context, time.Time) (wallet.Letter, error) {
 		if signed {
-			return wallet.Letter{}, registry.Errorf(registry.Conflict, "nothing was changed: prepare and sign the change anew")
+			return wallet.Letter{}, registry.Errorf(registry.Conflict, "nothing was changed: prepare and sign the change again")
 		}
 		signed = true
 		return wallet.Letter{ID: op.ID, Op: op.Name, Object: string(op.Bytes())}, nil
 	}
 	l, result, err := signing.Wallet(s).Send(ctx, c, wallet.Submission{Sign: sign})
 	if _, unknown := errors.AsType[wallet.Unanswered](err); unknown {
-		return fmt.Errorf("%w. It may have taken effect: type the same command again, which does nothing twice", err)
+		return fmt.Errorf("%w. It may have taken effect: type the same command again (repeating it is safe)", err)
 	}
 	if err != nil {
 		if about, unknown := c.Registry(ctx); unknown == nil {
@@ -119,10 +119,10 @@ func explainSubmission(ctx context.Context, s *cli.Session, c *client.Client, op
 	case err != nil:
 		return err
 	case slices.ContainsFunc(history.Operations(), func(o registry.Accepted) bool { return o.Operation.Name == op.Name }):
-		s.Say("the registry has taken this operation before")
+		s.Say("the registry has already accepted this operation")
 	case op.Prev != history.Lineage().Head:
 		return registry.Errorf(registry.Conflict, "%s has changed since this was prepared, so nothing is sent: "+
-			"see dcann passport history, and prepare and sign the change anew", op.ID)
+			"see dcann passport history, and prepare and sign the change again", op.ID)
 	default:
 		s.Say("to be sent: %s", signing.InOneLine(signing.Inventory(ctx, s, c, history).Would(op.Content, op.Disclosures...)))
 	}
@@ -137,8 +137,8 @@ func explainTime(s *cli.Session, iat int64, policy registry.Policy, refusal erro
 		return registry.Errorf(registry.Invalid, "it is too early: send it between %s and %s. If you have not asked for that, "+
 			"the clock of the machine that signed is wrong", from.Format(time.RFC3339), until.Format(time.RFC3339))
 	case s.Now().After(until):
-		return registry.Errorf(registry.Invalid, "it had to be sent by %s: sign the same file again, with --send-in for the "+
-			"time that the way takes, and look at the clock of that machine", until.Format(time.RFC3339))
+		return registry.Errorf(registry.Invalid, "the operation had to be sent by %s: sign the same file again, "+
+			"with --send-in set to the delay that you need, and check the signing machine's clock", until.Format(time.RFC3339))
 	}
 	return refusal
 }

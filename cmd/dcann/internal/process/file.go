@@ -61,11 +61,11 @@ func SetFromYAML(flags *pflag.FlagSet, text io.Reader, path string) error {
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		f, value, line := lookUp(flags, name), values[name].text, values[name].line
 		if f == nil || isNoSetting(name) {
-			return cli.Usagef("%s: there is no setting %q (line %d): the names are those of the command's flags%s",
+			return cli.Usagef("%s: there is no setting %q (line %d): settings are named like the command's flags%s",
 				path, name, line, input.DidYouMean(name, slices.DeleteFunc(cli.FlagNames(flags), isNoSetting)))
 		}
 		if other, both := values[f.Name]; both && f.Name != name {
-			return cli.Usagef("%s: %s (line %d) is another name of %s (line %d): remove one of them", path, name, line, f.Name, other.line)
+			return cli.Usagef("%s: %s (line %d) is an alias of %s (line %d): remove one of them", path, name, line, f.Name, other.line)
 		}
 		tree, nests := f.Value.(*Tree)
 		switch node := values[name].tree; {

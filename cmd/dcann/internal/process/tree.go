@@ -55,7 +55,7 @@ func (t *Tree) Entries() (all []Entry, _ error) {
 	for pair := range slices.Chunk(node.Content, 2) {
 		name, value := pair[0], pair[1]
 		if slices.ContainsFunc(all, func(e Entry) bool { return e.Name == name.Value }) {
-			return nil, fmt.Errorf("%.40q stands twice (line %d): remove one", name.Value, name.Line)
+			return nil, fmt.Errorf("%.40q appears twice (line %d): remove one", name.Value, name.Line)
 		}
 		if value.Alias != nil {
 			value = value.Alias

@@ -74,7 +74,7 @@ func readConfig(text io.Reader, path string) (map[string]setting, error) {
 func syntaxError(text []byte, path string, err error) error {
 	line := func(at []int) int { return 1 + bytes.Count(text[:at[0]], []byte("\n")) }
 	if at := indentedTab.FindIndex(text); at != nil {
-		return cli.Usagef("--config %s: line %d is indented with a tab: YAML takes only spaces", path, line(at))
+		return cli.Usagef("--config %s: line %d is indented with a tab: YAML allows only spaces", path, line(at))
 	}
 	if at := unspaced.FindIndex(text); at != nil {
 		return cli.Usagef("--config %s: line %d: expected a name, a colon, a space and the value", path, line(at))

@@ -40,7 +40,7 @@ func SignKeyOf(own *resolver.Result, key cli.Signer) (grant.Signer, error) {
 		}
 	}
 	return grant.Signer{}, registry.Errorf(registry.Forbidden,
-		"%s is not a sign key that %s has in use: name one that is, or list it with dcann org update --sign-key",
+		"%s is not a current sign key of %s: use a current key, or add this one with dcann org update --sign-key",
 		key.File, own.ID)
 }
 
@@ -152,7 +152,7 @@ func (p *Prover) resolveIn(ctx context.Context, batch *resolver.Batch, id regist
 		p.saying.Lock()
 		defer p.saying.Unlock()
 		for _, refusal := range r.Refused {
-			p.session.Say("WARNING: another node was asked, because an answer was wrong: %v", refusal)
+			p.session.Say("WARNING: a node gave an invalid answer, so another node was asked: %v", refusal)
 		}
 	}
 	switch {

@@ -52,7 +52,7 @@ func BindChange(c *cobra.Command, change *signing.Change, form Form, run func(co
 func completeChange(c *cobra.Command, args []string, change *signing.Change, form Form) (err error) {
 	s, hasKey, unsigned := change.Session, c.Flags().Changed("key"), c.Flags().Changed("unsigned")
 	if unsigned && (hasKey || change.Unsigned == "") {
-		return cli.Usagef("expected either --key, or --unsigned with the name of a new file: dcann sign takes the key then")
+		return cli.Usagef("give either --key, or --unsigned with the name of a new file: you then sign that file with dcann sign")
 	}
 	if err := cli.CheckNewFile(change.Unsigned); unsigned && err != nil {
 		return cli.Usagef("--unsigned: %w", err)

@@ -161,7 +161,7 @@ func (k *checker) claim(t *wallet.Proved) error {
 func (k *checker) sayNews(ctx context.Context, c *client.Client, t wallet.Proved) {
 	var inv *inventory.Inventory
 	if t.News.Erasure {
-		k.session.Say("%s: new to this wallet: its erasure, which cannot be undone", k.id)
+		k.session.Say("%s: new to this wallet: the record was erased, which cannot be undone", k.id)
 	} else {
 		inv = signing.Inventory(ctx, k.session, c, t.Answer.Record(k.id).History(), publicStrands(t)...)
 		_ = signing.FetchGranted(ctx, k.session, c, inv, "") // fails only for --key

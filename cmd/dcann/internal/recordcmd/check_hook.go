@@ -49,7 +49,7 @@ func (k *checker) checkAndTell(ctx context.Context) error {
 // findHook returns the function that runs the program of --hook.
 func (k *checker) findHook(ctx context.Context) (func(monitor.Notice) error, error) {
 	if k.hook == "" {
-		return nil, cli.Usagef("expected --hook with the program that tells you")
+		return nil, cli.Usagef("--hook is required: name the program that notifies you")
 	}
 	program, err := exec.LookPath(k.hook)
 	if err != nil {
@@ -83,7 +83,7 @@ func (k *checker) runHook(ctx context.Context, program string, n monitor.Notice)
 	hook.Stdin, hook.Stdout, hook.Stderr = strings.NewReader(message.String()), k.session.Stderr, k.session.Stderr
 	hook.WaitDelay = 5 * time.Second // a mailer may leave a child behind that holds the pipes
 	if err := hook.Run(); err != nil && (hook.ProcessState == nil || !hook.ProcessState.Success()) {
-		return fmt.Errorf("the hook %s has failed, so you were not told: %w", program, err)
+		return fmt.Errorf("the hook %s has failed, so you were not notified: %w", program, err)
 	}
 	return nil
 }

@@ -98,7 +98,7 @@ func checkFiles(a *cli.Session, kinds []process.Kind, files []string) error {
 	case err != nil || wrong == 0:
 		return err
 	case wrong == 1:
-		return cli.Usagef("1 file is wrong")
+		return cli.Usagef("1 file is invalid")
 	}
 	return cli.Usagef("%d files are wrong", wrong)
 }

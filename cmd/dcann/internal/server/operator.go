@@ -50,7 +50,7 @@ func (s *Settings) Socket() (string, error) {
 	case err != nil:
 		return "", err
 	case s.socket() == "":
-		return "", cli.Usagef("admin is off: expected a server that has an operator's socket")
+		return "", cli.Usagef("admin is off: this command needs the server's admin socket")
 	}
 	return s.socket(), nil
 }
@@ -92,7 +92,7 @@ func (o *Operator) call(ctx context.Context, path string) (io.ReadCloser, error)
 	answer, err := silence.Transport{Next: &http.Transport{DisableKeepAlives: true, DialContext: dial}, Limit: o.timeout}.RoundTrip(r)
 	if err != nil {
 		return nil, registry.Errorf(registry.Unavailable,
-			"no %s answers at its operator's socket: %v: does it run, as this user and with this --data?", o.name, err)
+			"no %s answers at its operator's socket: %v: check that it is running as this user and with this --data", o.name, err)
 	}
 	if answer.StatusCode == http.StatusOK {
 		return answer.Body, nil

@@ -99,7 +99,7 @@ func (s *Settings) AddNetwork() {
 func (s *Settings) Require(names ...string) error {
 	for _, name := range names {
 		if f := s.Flags.Lookup(name); f.Value.String() == "" {
-			return cli.Usagef("expected --%s (%s): see dcann %s --help", name, f.Usage, cmp.Or(s.kind.Words, s.kind.Name))
+			return cli.Usagef("missing --%s (%s): see dcann %s --help", name, f.Usage, cmp.Or(s.kind.Words, s.kind.Name))
 		}
 	}
 	return nil

@@ -138,7 +138,7 @@ func checkFile(s *cli.Session, named, file string) (checkedFile, error) {
 		}
 	}
 	if form := text.Form(); form != "" {
-		s.Say("WARNING: %s %s. Readers of a vault take only UTF-8 with LF or CRLF: save it so before you store it", file, form)
+		s.Say("WARNING: %s %s. Readers of a vault accept only UTF-8 with LF or CRLF: convert the file before you store it", file, form)
 	}
 	return c, nil
 }

@@ -29,7 +29,7 @@ func Create(ctx context.Context, s *cli.Session, record *registry.Record, rotate
 		}
 		strongest = &key
 	case strongest == nil:
-		return client.Result{}, cli.Usagef("no key to sign with: expected a key file in --rotation, or --key")
+		return client.Result{}, cli.Usagef("no key to sign with: give a key file in --rotation, or --key")
 	}
 	sign := func(ctx context.Context, at Context) (wallet.Letter, error) {
 		for _, d := range disclosures {
@@ -65,14 +65,14 @@ func CheckProvider(ctx context.Context, s *cli.Session, at Context, id registry.
 	r, err := at.Record(ctx, id)
 	switch {
 	case registry.KindOf(err) == registry.Misdirected:
-		s.Say("provider %s is of another country: this registry does not know whether it exists, and cannot lead to it yet", id)
+		s.Say("provider %s is in another country: this registry does not know whether it exists, and cannot resolve it yet", id)
 	case registry.KindOf(err) == registry.NotFound:
-		s.Say("WARNING: --provider %s is not known to the registry, so the strand leads nowhere: "+
+		s.Say("WARNING: --provider %s is not known to the registry, so the strand will not resolve: "+
 			"see dcann org list --role provider", id)
 	case err != nil:
 		return fmt.Errorf("--provider: %w", err)
 	case !slices.Contains(render.Shown(r).Roles, string(registry.RoleProvider)):
-		s.Say("WARNING: --provider %s is no organisation with the role provider, so the strand leads nowhere: "+
+		s.Say("WARNING: --provider %s is not an organisation with the role provider, so the strand will not resolve: "+
 			"see dcann org list --role provider", id)
 	}
 	return nil

@@ -25,10 +25,10 @@ func openOutbox(ctx context.Context, s *cli.Session, sub Submission) (*wallet.Ou
 	case err != nil && ctx.Err() != nil:
 		return nil, ctx.Err()
 	case err != nil && s.OutboxDir != "":
-		return nil, cli.Usagef("keep what is signed until it is answered: %w: name another directory with --outbox", err)
+		return nil, cli.Usagef("cannot save the signed change for retries: %w: name another directory with --outbox", err)
 	case err != nil:
-		s.Say("WARNING: what is signed cannot be kept until it is answered (%v). If no answer comes, look at the record "+
-			"before you type this again. Next time, name a directory with --outbox", err)
+		s.Say("WARNING: the signed change cannot be saved for retries (%v). If no answer comes, "+
+			"check the record before you run this again. Next time, name a directory with --outbox", err)
 		return nil, nil
 	}
 	if l, full := b.Letter(); full && l.Same != sub.Same {
@@ -69,7 +69,7 @@ func CloseOutbox(s *cli.Session, done bool) {
 		s.Outbox.Empty()
 	}
 	if err := s.Outbox.Close(); err != nil {
-		s.Say("%v: delete the file, or the same command will find what this one sent", err)
+		s.Say("%v: delete the file, or the same command will find this change still in the outbox", err)
 	}
 	s.Outbox = nil
 }

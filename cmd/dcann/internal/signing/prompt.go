@@ -50,7 +50,7 @@ func (p *Prompt) Agree(ctx context.Context) error {
 	yes, err := p.Session.Ask(ctx, "Do you want that?")
 	switch {
 	case errors.Is(err, context.Canceled):
-		return cli.Usagef("the question was not answered, so nothing was done")
+		return cli.Usagef("no answer was typed at the prompt, so nothing was done")
 	case err == nil && !yes:
 		return holder.ErrDeclined
 	}

@@ -99,7 +99,7 @@ func unkept(s *cli.Session, d registry.Disclosure, cause error) error {
 		return cli.Usagef("nothing is sent, because strand %s cannot be kept: %w: name another directory with --wallet",
 			d.Strand.ID, cause)
 	}
-	s.Say("WARNING: strand %s is not kept on this machine (%v). Note its digest, %s: you need it to remove the strand. "+
+	s.Say("WARNING: strand %s was not saved on this machine (%v). Note its digest, %s: you need it to remove the strand. "+
 		"Next time, name a wallet directory with --wallet", d.Strand.ID, cause, d.Digest)
 	return nil
 }

@@ -96,7 +96,8 @@ func (e *editor) makeRoom(retired []registry.Key) {
 	for _, k := range retired {
 		if i := e.index(k.Key); i >= 0 && len(e.Keys) > registry.MaxKeys {
 			e.Keys = slices.Delete(e.Keys, i, i+1)
-			e.note("the retired key %s leaves the list to make room; what it has signed in time stays", k.ID)
+			e.note("the retired key %s is removed from the list to make room; "+
+				"signatures that it made before it was retired stay valid", k.ID)
 		}
 	}
 }
@@ -107,9 +108,9 @@ func (e *editor) index(key jws.Multikey) int {
 
 func (e *editor) remove(id string) error {
 	if k, ok := e.Key(id); ok && k.Retired == nil {
-		e.note("%s was not retired, so nothing that it has signed counts any more: %s", id, e.remedy())
+		e.note("%s was not retired, so all its signatures are now invalid: %s", id, e.remedy())
 	} else if ok {
-		e.note("%s was retired, so what it has signed in time stays. If it was stolen, go on with --stolen %[1]s", id)
+		e.note("%s was retired, so signatures that it made before then stay valid. If it was stolen, continue with --stolen %[1]s", id)
 	}
 	return wallet.RemoveKey(e.Record, id)
 }
@@ -155,7 +156,7 @@ func (e *editor) replace(next Key) error {
 	old := next.ID
 	switch {
 	case len(others) == 0:
-		return invalid("--replace: no other key is in use, so there is nothing to replace; --sign-key lists a key")
+		return invalid("--replace: no other key is in use, so there is nothing to replace; add a key with --sign-key")
 	case old == "" && len(others) == 1:
 		old = others[0]
 	case !slices.Contains(others, old):
@@ -164,7 +165,7 @@ func (e *editor) replace(next Key) error {
 	if err := wallet.RetireKey(e.Record, old, e.iat); err != nil {
 		return err
 	}
-	e.note("%s is to be retired: what it has signed stays, and it signs nothing new", old)
+	e.note("%s will be retired: its existing signatures stay valid, but it cannot sign anything new", old)
 	return e.add(Key{Key: next.Key})
 }
 
@@ -181,7 +182,7 @@ func (e *editor) declareStolen(t Theft) error {
 	for _, was := range slices.Backward(e.ring) {
 		if !listed && was.ID == t.ID {
 			if !was.InUse() && t.Since > was.Until.Unix() {
-				return invalid("--stolen %s: by then the key had ended, so nothing that it signed since counts", t.ID)
+				return invalid("--stolen %s: by then the key had ended, so its later signatures are already invalid", t.ID)
 			}
 			e.Keys, listed = append(e.Keys, registry.Key{ID: t.ID, Key: was.Key, Use: []registry.Use{registry.UseSign}}), true
 		}
@@ -189,6 +190,6 @@ func (e *editor) declareStolen(t Theft) error {
 	if err := wallet.RetireKey(e.Record, t.ID, t.Since); err != nil {
 		return err
 	}
-	e.note("what %s has signed since its theft counts no more: %s", t.ID, e.remedy())
+	e.note("signatures that %s made after its theft are no longer valid: %s", t.ID, e.remedy())
 	return nil
 }

@@ -96,7 +96,7 @@ func askServer(ctx context.Context, client *http.Client, u url.URL) (string, err
 }
 
 // errWantsToken is how a gate answers /readyz: it takes the path for that of a file.
-var errWantsToken = errors.New("answers 401: it expects a token")
+var errWantsToken = errors.New("the server answers 401: it requires a token")
 
 func askHealth(ctx context.Context, client *http.Client, u *url.URL) (string, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)

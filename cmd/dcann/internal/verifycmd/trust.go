@@ -80,7 +80,7 @@ func logKey(ctx context.Context, s *cli.Session, keyArg, origin string) (string,
 	defer c.Close()
 	key, err := c.CheckpointKey(ctx)
 	if err == nil {
-		s.Say("this key is the registry's own word: compare it with the one that its operator has published")
+		s.Say("this key comes from the registry itself and is unverified: compare it with the one that its operator has published")
 	}
 	return key, err
 }

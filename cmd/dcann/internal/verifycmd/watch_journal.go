@@ -30,8 +30,8 @@ func watchJournal(ctx context.Context, opts *watchOptions) error {
 	}
 	defer reg.Close()
 	if len(known) > 0 && s.Output == "text" {
-		s.Say("these are only the record's own entries in one registry: " +
-			"add --answers to hear of vaults, providers and other countries")
+		s.Say("watching only the record's own entries in one registry: add --answers to also watch vaults, " +
+			"providers and other countries")
 	}
 	follow := client.Follow{
 		After: from, Live: !opts.untilNow, Seals: opts.seals,
@@ -56,7 +56,7 @@ func watchJournal(ctx context.Context, opts *watchOptions) error {
 
 // parted reports that the changes printed after last are no longer in the journal.
 func parted(s *cli.Session, last wire.Cursor, why error) {
-	s.Say("forget the changes after %s: the registry has lost them, and what follows is in their place (%v)", last, why)
+	s.Say("discard the changes after %s: the registry has lost them, and the following changes replace them (%v)", last, why)
 	if s.Output == "json" {
 		_ = cli.PrintLine(s.Stdout, `{"forgetAfter":"%s"}`, last) // if this write fails, so does the next
 	}

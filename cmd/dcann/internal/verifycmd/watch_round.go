@@ -89,7 +89,7 @@ func (w *watching) print(found lists.Answer, changed []changes.Change) error {
 func (w *watching) tellOfOutages(missing map[string]int, example map[string]string) {
 	for _, kind := range slices.Sorted(maps.Keys(missing)) {
 		if w.missing[kind] == 0 {
-			w.session.Say("WARNING: no new answer for %d of %d identifiers, so their last answers stand: %s: %s", missing[kind],
+			w.session.Say("WARNING: no new answer for %d of %d identifiers, so their last answers are kept: %s: %s", missing[kind],
 				len(w.items), kind, example[kind])
 		}
 	}

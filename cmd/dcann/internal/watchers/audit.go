@@ -78,7 +78,8 @@ func (r *auditorRole) Check(s *server.Settings) error {
 	case (r.key == "") != (r.name == "") || r.key == "" && listens:
 		return cli.Usagef("to cosign, dcann audit needs both --key and --name")
 	case r.once && r.key != "":
-		return cli.Usagef("--once ends at once, and --key waits for the registry to ask: leave one of them out")
+		return cli.Usagef("--once exits after one pass, but --key keeps running to answer the registry's cosigning requests: " +
+			"use only one of them")
 	case len(s.Args) > 1 || r.urls == "" && (r.key == "" || len(s.Args) == 1):
 		return errWhatToAudit
 	case r.key == "":

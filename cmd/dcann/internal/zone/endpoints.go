@@ -77,7 +77,7 @@ func tryEndpoints(ctx context.Context, s *cli.Session, entry federation.Country)
 		}
 	}
 	if slices.ContainsFunc(errs, func(err error) bool { return err != nil }) {
-		s.Say("mend that, or name other addresses with --endpoint, before you send the entry: a change takes another decision of the board")
+		s.Say("fix that, or name other addresses with --endpoint, before you send the entry: a change needs another board decision")
 	}
 	return nil
 }
@@ -86,23 +86,23 @@ func tryEndpoint(ctx context.Context, s *cli.Session, entry federation.Country, 
 	who, err := describe(ctx, s, url)
 	if rest, plain := strings.CutPrefix(url, "http://"); err != nil && plain {
 		if _, err := describe(ctx, s, "https://"+rest); err == nil {
-			return fmt.Errorf("it speaks HTTPS: expected https://%s", rest)
+			return fmt.Errorf("the endpoint uses HTTPS: expected https://%s", rest)
 		}
 	}
 	switch {
 	case err != nil:
-		return fmt.Errorf("no registry answers there now: %w", err)
+		return fmt.Errorf("no registry answers at this endpoint: %w", err)
 	case who.Country != entry.Code:
-		return fmt.Errorf("it answers for country %.8q: expected %s", who.Country, entry.Code)
+		return fmt.Errorf("the endpoint answers for country %.8q: expected %s", who.Country, entry.Code)
 	case who.CheckpointKey != "" && who.CheckpointKey != entry.Logs[0].Key:
 		return fmt.Errorf("its log has the key %.200q, and the entry has %q", who.CheckpointKey, entry.Logs[0].Key)
 	case slices.ContainsFunc(entry.Accreditation, func(k jws.Multikey) bool { return !slices.Contains(who.AccreditationKeys, string(k)) }) &&
 		entry.Logs[0].Successor == "":
 		return fmt.Errorf("its policy has the accreditation keys %.400q, and the entry has %s", who.AccreditationKeys, entry.Accreditation)
 	case !entry.Code.UserAssigned() && !strings.HasPrefix(url, "https://"):
-		return fmt.Errorf("the root zone takes only https for country %s", entry.Code)
+		return fmt.Errorf("the root zone allows only https for country %s", entry.Code)
 	case !entry.Code.UserAssigned() && isGuarded(ctx, url):
-		return errors.New("it is at a private address, to which other countries and resolvers do not connect")
+		return errors.New("the endpoint has a private address, to which other countries and resolvers do not connect")
 	}
 	return nil
 }

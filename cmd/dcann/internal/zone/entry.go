@@ -93,7 +93,7 @@ func readCluster(entry *federation.Country, dir string, read ReadNode) (voter No
 		}
 	}
 	if voter.CheckpointKey == "" {
-		return voter, errors.New("expected a node in it with a checkpoint key")
+		return voter, errors.New("no node in the directory has a checkpoint key")
 	}
 	return voter, nil
 }
@@ -104,12 +104,12 @@ func addKeys(ctx context.Context, s *cli.Session, entry *federation.Country, vot
 	var log federation.Log
 	var epoch uint64
 	if successor == "" && voter.Policy == "" {
-		return cli.Usagef("node %s has no setting policy: if you take the country over, add --successor", voter.Name)
+		return cli.Usagef("node %s has no policy setting: if you take the country over, add --successor", voter.Name)
 	} else if successor == "" {
 		text, err := cli.ReadStatement(voter.Policy)
 		policy, wrong := registry.ParsePolicy(text, nil)
 		if err = cmp.Or(err, wrong); err != nil {
-			return fmt.Errorf("the setting policy of node %s: %w", voter.Name, err)
+			return fmt.Errorf("the policy setting of node %s: %w", voter.Name, err)
 		}
 		entry.Code, entry.Accreditation = policy.Country, policy.Accreditation
 	} else {
@@ -119,7 +119,7 @@ func addKeys(ctx context.Context, s *cli.Session, entry *federation.Country, vot
 			return err
 		}
 		if who.Incarnation == nil || len(who.FormerCheckpoints) == 0 {
-			return cli.Usagef("--successor: expected a --registry that was restored from a backup")
+			return cli.Usagef("--successor needs a --registry that was restored from a backup")
 		}
 		entry.Code, entry.Accreditation, log.Successor, epoch = who.Country, []jws.Multikey{key}, key, who.Incarnation.Number
 	}

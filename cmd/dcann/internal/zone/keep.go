@@ -121,7 +121,8 @@ func (k *keeper) Check(s *server.Settings) (err error) {
 		}
 	}
 	if strings.HasPrefix(filepath.Join(s.Service.Data, followedDir)+"/", k.dir+"/") {
-		return cli.Usagef("--data %s is in --dir: expected a directory that is not restored together with it", s.Service.Data)
+		return cli.Usagef("--data %s is in --dir: choose a separate directory, so that the two are not restored together",
+			s.Service.Data)
 	}
 	if k.once {
 		s.Service.HTTP = ""
@@ -136,7 +137,7 @@ func (k *keeper) Load(s *server.Settings) (err error) {
 		return err
 	}
 	if k.root, err = federation.Read(context.Background(), federation.Dir(k.dir), federation.RoleFile("root", 1)); err != nil {
-		return cli.Usagef("--dir: %v: expected what dcann zone publish has written", err)
+		return cli.Usagef("--dir: %v: expected a directory written by dcann zone publish", err)
 	}
 	return nil
 }

@@ -177,7 +177,7 @@ func (c *changes) changeAuditors(cs *federation.Countries) error {
 	}
 	for _, name := range c.dropped {
 		if !drop(name) {
-			return fmt.Errorf("--remove-auditor %q: the zone has none of this name", name)
+			return fmt.Errorf("--remove-auditor %q: the zone has no auditor with this name", name)
 		}
 	}
 	for _, text := range c.auditors {

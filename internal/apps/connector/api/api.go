@@ -126,5 +126,5 @@ func noRoute(c *call, mux *http.ServeMux) error {
 		return grant.Errorf(vault.NotFound, "the API has no such path: see /v1/openapi.yaml")
 	}
 	c.w.Header().Set("Allow", strings.Join(allowed, ", "))
-	return grant.Errorf(vault.WrongMethod, "this path takes %s", strings.Join(allowed, " or "))
+	return grant.Errorf(vault.WrongMethod, "this path allows only %s", strings.Join(allowed, " or "))
 }

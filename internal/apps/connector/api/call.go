@@ -80,7 +80,7 @@ func (c *call) takes(names ...string) error {
 	}
 	for name, values := range c.query {
 		if !slices.Contains(names, name) || len(values) > 1 {
-			return grant.Errorf(vault.Invalid, "parameter %.40q: this route takes %s", name,
+			return grant.Errorf(vault.Invalid, "parameter %.40q: this route accepts %s", name,
 				cmp.Or(strings.Join(names, ", "), "none")+", and none twice")
 		}
 	}
@@ -115,12 +115,12 @@ const maxBody = 16 << 20
 
 func (c *call) body() ([]byte, error) {
 	if cmp.Or(c.r.Header.Get("Content-Encoding"), "identity") != "identity" {
-		return nil, grant.Errorf(vault.Invalid, "expected the body without a Content-Encoding")
+		return nil, grant.Errorf(vault.Invalid, "the request body must not have a Content-Encoding")
 	}
 	body, err := io.ReadAll(io.LimitReader(c, maxBody+1))
 	switch {
 	case err != nil:
-		return nil, grant.Errorf(vault.Invalid, "the body did not arrive whole")
+		return nil, grant.Errorf(vault.Invalid, "the request body is incomplete")
 	case len(body) > maxBody:
 		return nil, grant.Errorf(vault.TooLarge, "the body has more than %d MiB: append it in parts", maxBody>>20)
 	}

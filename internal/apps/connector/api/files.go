@@ -57,7 +57,7 @@ func (c *call) strands(customer *customers.Customer, what string, met need) (fou
 		}
 	}
 	if found == nil {
-		return nil, grant.Errorf(grant.StrandGone, "the permission has no such strand now: list her files again")
+		return nil, grant.Errorf(grant.StrandGone, "the permission has no such strand now: list the customer's files again")
 	}
 	return found, nil
 }
@@ -137,7 +137,7 @@ func getFile(c *call) error {
 			return err
 		}
 	}
-	return grant.Errorf(vault.NotFound, "the application's scopes show no file of this name")
+	return grant.Errorf(vault.NotFound, "the application's scopes give access to no file with this name")
 }
 
 var (
@@ -159,7 +159,7 @@ func copyHeaders(to, from http.Header, names []string) {
 func (c *call) pass(s strand, name string) error {
 	r, err := http.NewRequestWithContext(c.ctx(), c.r.Method, s.location+(&url.URL{Path: name}).EscapedPath(), nil)
 	if err != nil {
-		return grant.Errorf(vault.Invalid, "the file's name makes no URL")
+		return grant.Errorf(vault.Invalid, "the file name cannot be used in a URL")
 	}
 	copyHeaders(r.Header, c.r.Header, toVault)
 	r.Header.Set("Accept-Encoding", "identity")
@@ -205,7 +205,7 @@ func appendFile(c *call) error {
 		}
 		s := strands[0]
 		if i := slices.IndexFunc(strands, func(other strand) bool { return other.id != s.id }); i >= 0 {
-			return answer, grant.Errorf(vault.Invalid, "several strands take files: name one with strand=, such as %s or %s",
+			return answer, grant.Errorf(vault.Invalid, "several strands accept files: name one with strand=, such as %s or %s",
 				s.id, strands[i].id)
 		}
 		sum := sha256.Sum256(t.body)
@@ -229,8 +229,8 @@ func appendFile(c *call) error {
 // appendOnce appends the attempt's body, unless an earlier try has stored it and lost the answer.
 func (s strand) appendOnce(ctx context.Context, c *call, t *attempt, u vault.Upload) (name string, _ error) {
 	if t.Sent {
-		unknown := grant.Errorf(OutcomeUnknown, "an earlier try may have stored the file, and the vault does not show whether "+
-			"it has. To append it at the risk of a double, use a new Idempotency-Key")
+		unknown := grant.Errorf(OutcomeUnknown, "an earlier attempt may have stored the file, "+
+			"and the vault does not show whether it has. To append it at the risk of a duplicate, use a new Idempotency-Key")
 		if !s.access.Grant().Allows(grant.Read) {
 			return "", unknown
 		}

@@ -66,7 +66,7 @@ func (t *attempt) sent(err error) { t.Sent = t.Sent || !slices.Contains(refusals
 func (c *call) once(do func(context.Context, *attempt) (appended, error)) error {
 	key := strings.Trim(c.r.Header.Get("Idempotency-Key"), `"`)
 	if key == "" || len(key) > 255 {
-		return grant.Errorf(vault.Invalid, "expected the header Idempotency-Key with up to 255 bytes, such as a new UUID")
+		return grant.Errorf(vault.Invalid, "the Idempotency-Key header is required: use up to 255 bytes, such as a new UUID")
 	}
 	body, err := c.body()
 	if err != nil {

@@ -128,7 +128,8 @@ func appendRecords(c *call) error {
 		}
 		a, answer := usable[0], appended{Permission: usable[0].ID}
 		if first < a.since() {
-			return answer, grant.Errorf(grant.OutsideGrant, "a record is of %s, and the permission begins with %s", first, a.since())
+			return answer, grant.Errorf(grant.OutsideGrant, "a record is dated %s, but the permission begins with %s",
+				first, a.since())
 		}
 		for _, month := range records { // a repetition is safe, since readers take a signed line once
 			err := c.patiently(ctx, func() error {

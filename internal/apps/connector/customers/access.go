@@ -26,9 +26,10 @@ func (s *Store) Access(ctx context.Context, application string, passport registr
 	case p == nil:
 		return nil, ErrNotFound
 	case p.State == Revoked:
-		return nil, grant.Errorf(grant.Revoked, "the permission was revoked at %s: ask her again", p.Ended.Format(time.RFC3339))
+		return nil, grant.Errorf(grant.Revoked, "the permission was revoked at %s: ask the customer again",
+			p.Ended.Format(time.RFC3339))
 	case p.State == Expired:
-		return nil, grant.Errorf(grant.Expired, "the permission expired at %s: ask her again", p.Ended.Format(time.RFC3339))
+		return nil, grant.Errorf(grant.Expired, "the permission expired at %s: ask the customer again", p.Ended.Format(time.RFC3339))
 	case p.State == Suspended:
 		return s.connect(ctx, p, nil)
 	default:

@@ -50,7 +50,7 @@ type EventData struct {
 // The errors of Store.Events.
 var (
 	ErrBadCursor = errors.New("after: expected the id of an event")
-	ErrOldCursor = errors.New("events after this one were removed for their age: list the customers, and go on without a cursor")
+	ErrOldCursor = errors.New("events after this one have expired: list the customers, and continue without a cursor")
 )
 
 const idPrefix = "evt_"

@@ -197,7 +197,7 @@ func (c *account) admit(a Admission) (id string) {
 		p.Scopes, p.Offer, p.Subscribed = nil, a.Offer, false
 		defer c.raise(EventGranted, p) // with the scopes
 	case p.State == Revoked:
-		c.t.fail(grant.Errorf(grant.Revoked, "the grant was revoked; only a new one from the holder helps"))
+		c.t.fail(grant.Errorf(grant.Revoked, "the grant was revoked; ask the holder for a new one"))
 	default:
 		c.saw(p, a.Grant)
 	}
@@ -214,7 +214,7 @@ func (c *account) makeRoom() {
 	if i := slices.IndexFunc(c.Permissions, func(p Permission) bool { return p.State.Ended() }); i >= 0 {
 		c.Permissions = slices.Delete(c.Permissions, i, i+1)
 	} else {
-		c.t.fail(grant.Errorf(company.WrongAnswer, "the application has %d permissions of hers: she must revoke one first",
+		c.t.fail(grant.Errorf(company.WrongAnswer, "the application has %d permissions from this customer, who must revoke one first",
 			maxPermissions))
 	}
 }

@@ -45,7 +45,7 @@ type Store struct {
 func Open(ctx context.Context, rows storage.Rows, c *company.Company, o Options) (*Store, error) {
 	for i, a := range o.Applications {
 		if !registry.ValidLabel(a.ID) || slices.ContainsFunc(o.Applications[:i], func(b Application) bool { return a.ID == b.ID }) {
-			return nil, fmt.Errorf("application %.40q: expected an id of its own, of small letters, digits and hyphens", a.ID)
+			return nil, fmt.Errorf("application %.40q: expected a unique id of lower-case letters, digits and hyphens", a.ID)
 		}
 	}
 	if o.Keep = cmp.Or(o.Keep, DefaultKeep); o.Now == nil {
@@ -111,7 +111,7 @@ type Admission struct {
 // grant that the application has already raises no event. The reason is grant.Revoked if the grant is known as revoked.
 func (s *Store) Admit(ctx context.Context, a Admission) (permission string, _ error) {
 	if a.Grant != nil && a.Grant.Iss != a.Passport {
-		return "", grant.Errorf(company.WrongAnswer, "the grant is another passport's")
+		return "", grant.Errorf(company.WrongAnswer, "the grant belongs to another passport")
 	}
 	if _, ok := s.db.application(a.Application); !ok {
 		return "", fmt.Errorf("there is no application %.40q", a.Application)

@@ -59,7 +59,8 @@ func (r *run) get(ctx context.Context, path, mediaType string, query url.Values,
 }
 
 func (r *run) gone(err error) error {
-	return grant.Errorf(vault.Unreachable, "no whole answer came from the connector at %s: %v. Run the export again once it is up",
+	return grant.Errorf(vault.Unreachable, "no complete response came from the connector at %s: %v. "+
+		"Run the export again once it is up",
 		r.API, err)
 }
 
@@ -84,7 +85,7 @@ func (r *run) list(ctx context.Context) (map[registry.ID][]registry.ID, error) {
 				return r.gone(err)
 			}
 			if page.Customers == nil {
-				return r.gone(errors.New("it has no list of customers"))
+				return r.gone(errors.New("the response has no list of customers"))
 			}
 			return nil
 		})
@@ -126,7 +127,7 @@ func (r *run) read(ctx context.Context, id registry.ID, w io.Writer) (got readin
 			line := lines.Bytes()
 			if problem, failed := bytes.CutPrefix(line, []byte(api.ErrorLine)); failed {
 				if got.refusal = new(api.Problem); json.Unmarshal(bytes.TrimSuffix(problem, []byte("}")), got.refusal) != nil {
-					return r.gone(errors.New("its last line is cut"))
+					return r.gone(errors.New("the last line of the response is truncated"))
 				}
 				return nil
 			}

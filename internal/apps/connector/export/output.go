@@ -53,9 +53,9 @@ func open(c Config) (*output, error) {
 	o := &output{lock: flock.New(path + ".lock"), earlier: map[registry.ID]bool{}, sum: crc32.NewIEEE(), saved: time.Now()}
 	switch locked, err := o.lock.TryLock(); {
 	case err != nil:
-		return nil, registry.Errorf(registry.Invalid, "cannot write beside %s: %v", c.File, err)
+		return nil, registry.Errorf(registry.Invalid, "cannot write in the directory of %s: %v", c.File, err)
 	case !locked:
-		return nil, registry.Errorf(registry.Conflict, "another export is writing %s: wait until it has ended", c.File)
+		return nil, registry.Errorf(registry.Conflict, "another export is writing %s: wait until it finishes", c.File)
 	}
 	if err := o.resume(c, path); err != nil {
 		o.release()
@@ -79,7 +79,7 @@ func (o *output) resume(c Config, path string) (err error) {
 	case errors.Is(absent, fs.ErrNotExist):
 		text, err = []byte(what), durable.Replace(path, []byte(what), 0o600)
 	case errors.Is(err, fs.ErrNotExist):
-		return registry.Errorf(registry.Invalid, "%s exists, and is no unfinished export: name another file, or remove it", c.File)
+		return registry.Errorf(registry.Invalid, "%s exists and is not an unfinished export: name another file, or remove it", c.File)
 	}
 	if err != nil {
 		return err
@@ -88,7 +88,8 @@ func (o *output) resume(c Config, path string) (err error) {
 	lines, same := strings.CutPrefix(string(text), what)
 	if !same {
 		first, _, _ := strings.Cut(string(text), "\n")
-		return registry.Errorf(registry.Invalid, "%s is another export (%.200s): use its secret, shape and months to go on. %s",
+		return registry.Errorf(registry.Invalid, "%s belongs to another export (%.200s): use its secret, "+
+			"shape and months to resume. %s",
 			c.File, first, anew)
 	}
 	var sum uint32

@@ -181,7 +181,7 @@ func (p *Provider) request(ctx context.Context, l *login, state string) (*grant.
 		err = p.checkEpoch(ctx, false)
 	}
 	if err != nil && (grant.ReasonOf(err) == "" || !customers.Passing(err)) {
-		p.config.Log.Warn("the company may not ask for this login", "application", l.Application, "error", err)
+		p.config.Log.Warn("the request for this login could not be created", "application", l.Application, "error", err)
 		return nil, oidc.ErrUnauthorizedClient().WithDescription("%v", err)
 	}
 	return request, err
@@ -195,7 +195,7 @@ func (p *Provider) checkEpoch(ctx context.Context, fresh bool) error {
 		return self.Unproved
 	case self.Epoch != p.config.Epoch:
 		return grant.Errorf(grant.EpochChanged, "the company is in epoch %d, and the connector's settings have epoch %d: "+
-			"after a sale or a merger, the new owner sets the new one", self.Epoch, p.config.Epoch)
+			"after a sale or a merger, the new owner must update the setting", self.Epoch, p.config.Epoch)
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ func (c *Config) validate() error {
 		return errors.New("login.Config needs Company, Resolver, Store and Rows")
 	}
 	if !issuerForm.MatchString(c.Issuer) {
-		return fmt.Errorf("url %.80q: expected https://host or https://host/path, with the host in small letters", c.Issuer)
+		return fmt.Errorf("url %.80q: expected https://host or https://host/path, with the host in lower case", c.Issuer)
 	}
 	for _, w := range c.Wallets {
 		if _, ok := c.walletURL(w.URL); !ok || w.Name == "" {
@@ -93,7 +93,7 @@ func (c *Config) validateScopes() error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Scopes)) {
 		if !scopeName.MatchString(name) || name == "openid" || name == "offline_access" {
-			return fmt.Errorf("scope %.40q: expected letters, digits and ._:/-, and not openid and offline_access", name)
+			return fmt.Errorf("scope %.40q: expected letters, digits and ._:/-, other than openid and offline_access", name)
 		}
 		ask, err := c.Scopes.Ask([]string{name}, time.Now())
 		if err != nil {

@@ -132,9 +132,9 @@ func (v *vaults) fetch(ctx context.Context, provider registry.ID) (more bool, er
 	}
 	switch changed := v.failing.set(string(provider), err != nil && used); {
 	case changed && err != nil && used:
-		v.config.Log.Warn("cannot read the news of a vault", "provider", provider, why(err))
+		v.config.Log.Warn("cannot read a vault's change feed", "provider", provider, why(err))
 	case changed && err == nil:
-		v.config.Log.Info("the news of a vault can be read again", "provider", provider)
+		v.config.Log.Info("a vault's change feed can be read again", "provider", provider)
 	}
 	if row.Standing == "" {
 		v.stand(ctx, provider)

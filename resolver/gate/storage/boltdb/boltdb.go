@@ -110,10 +110,11 @@ func checkFormat(tx *bolt.Tx) error {
 		found, _ = strconv.Atoi(string(meta.Get(formatKey)))
 	}
 	if found > format {
-		return fmt.Errorf("it has format %d, from a newer release, and this release reads format %d: upgrade dcann", found, format)
+		return fmt.Errorf("the store has format %d, from a newer release, and this release reads format %d: upgrade dcann",
+			found, format)
 	}
 	if found != format || tx.Bucket(rowsBucket) == nil {
-		return errors.New("it is not the store of a gate")
+		return errors.New("the file is not the store of a gate")
 	}
 	return nil
 }

@@ -141,7 +141,7 @@ func (s *Store) expiresVersions(r lifecycle.Rule) bool {
 func (s *Store) exists(ctx context.Context) error {
 	exists, err := s.client.BucketExists(ctx, s.bucket)
 	if err == nil && !exists {
-		return errors.New("it does not exist: create it first")
+		return errors.New("the bucket does not exist: create it first")
 	}
 	return err
 }

@@ -49,7 +49,7 @@ type folder struct {
 	file *os.File
 }
 
-var errNotRegular = errors.New("it is not a regular file")
+var errNotRegular = errors.New("the path is not a regular file")
 
 // Open opens the directory, creates it if need be, and removes what crashed uploads have left.
 func Open(dir string) (*Store, error) {
@@ -99,7 +99,8 @@ func (s *Store) open(dir string) (err error) {
 func checkFormat(text string) error {
 	found, _ := strconv.Atoi(strings.TrimSpace(text))
 	if found > format {
-		return fmt.Errorf("it has format %d, from a newer release, and this release reads format %d: upgrade dcann", found, format)
+		return fmt.Errorf("the store has format %d, from a newer release, and this release reads format %d: upgrade dcann",
+			found, format)
 	}
 	if found != format {
 		return errors.New(`its file "format" was not written by a gate: name another directory`)
@@ -116,7 +117,7 @@ func (s *Store) openFolder(name string) error {
 		return err
 	}
 	if !info.IsDir() {
-		return fmt.Errorf("%q in it must be a directory, and not a link to one", name)
+		return fmt.Errorf("%q in the blob directory must be a directory, and not a link to one", name)
 	}
 	root, err := s.root.OpenRoot(name)
 	if err != nil {

@@ -72,7 +72,8 @@ func prepare(s *session) error {
 		return fmt.Errorf("read the table dcann_gate_format: %w", err)
 	}
 	if found > format {
-		return fmt.Errorf("it has format %d, from a newer release, and this release reads format %d: upgrade dcann", found, format)
+		return fmt.Errorf("the store has format %d, from a newer release, and this release reads format %d: upgrade dcann",
+			found, format)
 	}
 	return nil
 }
