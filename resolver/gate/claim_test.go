@@ -151,7 +151,9 @@ func refusesWrongFiles(s hosted) {
 
 	// A vault that she has emptied is the right one still.
 	s.is("", s.holder().DeletePlace(ctx, "purchases", s.path))
+	s.is("", s.vault.Gate.NoteFolder(ctx, s.path))
 	s.start(right)
+	s.equal(len(must(s.vault.Gate.Ready(ctx))), 0)
 	s.alice.AddStrand(s.vault, "next", registry.Granted)
 }
 

@@ -28,6 +28,11 @@ func (g *Gate) StopBackground(ctx context.Context) error {
 	return g.store.update(ctx, keyScrub, func(t *rows) error { t.delete(keyScrub); return nil })
 }
 
+// NoteFolder puts back the row that an earlier release leaves when it deletes a place.
+func (g *Gate) NoteFolder(ctx context.Context, path string) error {
+	return g.store.update(ctx, "", func(t *rows) error { t.put(folderSeen+path, g.now().Unix()); return nil })
+}
+
 // ReadsAsLive reports whether the gate would take these bytes for the row of a grant that is live or can be confirmed.
 func ReadsAsLive(key string, value []byte) bool {
 	var row grantRow

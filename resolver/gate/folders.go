@@ -34,7 +34,8 @@ func (s store) knownFolders(ctx context.Context) (some []string, _ error) {
 			}
 			for _, e := range next {
 				// An earlier release deletes a place, and leaves this row.
-				if after = e.key; e.value > accepted && t.get(places+e.key, new(anyValue)) {
+				var p place
+				if after = e.key; e.value > accepted && t.get(places+e.key, &p) && p.Deleted == "" {
 					some = append(some, t.folder(e.key))
 				}
 			}

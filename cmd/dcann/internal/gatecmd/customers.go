@@ -217,7 +217,7 @@ func confirmFlag(a *cli.Session, c *cobra.Command) func(ctx context.Context, of 
 	return func(ctx context.Context, of gate.Customer, question string) error {
 		lines := []string{fmt.Sprintf("%s %q has %s", of.Passport, of.Label, describeData(of))}
 		if of.Status == "" {
-			lines = []string{fmt.Sprintf("the store has no customer %s, but orphaned files of hers remain: %d", of.Passport, of.Files)}
+			lines = []string{fmt.Sprintf("the store has no customer %s, but her orphaned files may remain (%d found)", of.Passport, of.Files)}
 		}
 		if of.Places > 0 && of.Files == 0 {
 			lines = append(lines, "files at an upstream are not counted")
@@ -282,8 +282,8 @@ With several gates, run it at each: every gate has its own cache of passports. I
 		}
 		if len(found) == 0 {
 			var hers []gate.Orphan
-			_ = o.longCall(ctx, pathOrphans, call{Passport: id}, &hers) // the erase reports a failure to list
-			if len(hers) > 0 {
+			// If this listing fails, that of the erase may still find files and delete them.
+			if err := o.longCall(ctx, pathOrphans, call{Passport: id}, &hers); err != nil || len(hers) > 0 {
 				found = []gate.Customer{{Passport: id, Files: int64(len(hers))}}
 			}
 		}
