@@ -41,7 +41,7 @@ type Config struct {
 	TLSKey  string
 
 	// Admin is the address for the operator's calls: "unix:<path>", or host:port on a loopback address, or
-	// "off" for none. These calls may do everything. The socket has mode 0600. Calls to host:port need a
+	// "off" for none. These calls give full control. The socket has mode 0600. Calls to host:port need a
 	// token: Authorization: Bearer TOKEN. The node writes a new token to <Data>/admin.token, mode 0600, at
 	// each start. Default unix:<Data>/admin.sock.
 	Admin string
@@ -51,18 +51,19 @@ type Config struct {
 	Country registry.Country
 
 	// NodeListen is the address, host:port, where this node listens for the registry's other nodes. They use
-	// mutual TLS. Empty: the node is alone.
+	// mutual TLS. Leave it empty for a registry of one node.
 	NodeListen string
 
 	// NodeAddress is the address, host:port, where the other nodes reach this one. Default: the address of
 	// this node in Nodes, or else NodeListen.
 	NodeAddress string
 
-	// Nodes are the founding members of the registry, including this node if it is one. The list must be the
-	// same on all of them. They begin the registry together and may start in any order. A node that is not in
-	// the list waits until it is joined (dcann cluster join). Once the registry runs, list its present voters:
-	// these addresses win over the stored ones, and a restore begins with these nodes.
-	// With NodeListen, at least one is required.
+	// Nodes lists the registry's voting nodes and their addresses. At least one is required with NodeListen.
+	// To found a registry, give every founding node the same complete list, and start them in any order.
+	// A node that is not in the list waits until you add it with dcann cluster join.
+	//
+	// Update the list whenever the voters change. Its addresses override the addresses that the cluster has
+	// stored, and a registry that is restored from a backup starts with the listed nodes as its voters.
 	Nodes []calls.Peer
 
 	// NodeCert, NodeKey and NodeCA are PEM files: the certificate of this node with Name as its DNS name, its
@@ -72,7 +73,7 @@ type Config struct {
 	NodeCert, NodeKey, NodeCA string
 
 	// Replica makes this node a read replica, which answers reads and never votes. A node that already votes
-	// refuses to start with it: first remove the node from the registry and empty Data.
+	// refuses to start with this setting: first remove the node from the registry and empty Data.
 	Replica bool
 
 	// RemoveDeadAfter is how long a member may be silent before it is removed from the registry. It is
@@ -89,26 +90,28 @@ type Config struct {
 	Policy string
 
 	// CheckpointKey is a file with the Ed25519 key that signs the checkpoints of the log (dcann key new),
-	// mode 0600. All voters need the same key, and replicas none. While a node without it leads, nothing new
-	// can be proved. With Dev, the default is a key that the node creates under Data.
+	// mode 0600. All voters need the same key, and replicas none. If the leader lacks the key, new changes
+	// get no proofs. With Dev, the default is a key that the node creates under Data.
 	CheckpointKey string
 
-	// LogHost is the host name of the registry's operator, such as registry.example. The log's origin is this
-	// name and the country, and clients pin it. It is the same on all voters. Required with CheckpointKey.
+	// LogHost is the host name of the registry's operator, such as registry.example. With the country it forms the
+	// log's name (its origin), which clients pin. It must be the same on all voters. Required with CheckpointKey.
 	LogHost string
 
-	// Witnesses is a trust file (C2SP tlog-policy), usually the one that the operator publishes. The leader
-	// asks its witnesses and auditors to cosign each checkpoint, at the addresses in their lines, and
-	// publishes the checkpoint when its quorum has, or after 30 s. A new leader signs only after a quorum has
-	// said what it saw last. Writes never wait for them. The file is the same on all voters. Default: none,
-	// and /readyz warns.
+	// Witnesses is a trust file (C2SP tlog-policy) that lists witnesses and auditors with their addresses. Give all
+	// voters the same file, usually the one that you publish. Default: none, and /readyz warns.
+	//
+	// The leader publishes each checkpoint when a quorum of the witnesses and auditors has cosigned it, or after
+	// 30 s. A new leader signs only after a quorum has reported the last checkpoint that it saw. Writes never
+	// wait for witnesses.
 	Witnesses string
 
-	// Zone are the URLs or absolute directories of the root zone, and ZoneRoot is a file with a root of it
-	// that the operator trusts, such as 1.root.json. The node follows the zone, logs each version, and serves
-	// all its files at /zone/. Without Witnesses, it asks the witnesses and auditors that the zone has for
-	// its country. The first checkpoint of a log waits until the zone was fetched once. Nothing else depends
-	// on it. Default: none.
+	// Zone lists the URLs or absolute directories of the root zone. ZoneRoot is a trusted root file of that
+	// zone, such as 1.root.json. Default: none.
+	//
+	// The node fetches the root zone regularly, logs each version, and serves the files at /zone/. Without
+	// Witnesses, it uses the witnesses and auditors that the zone lists for its country. Only a log's first
+	// checkpoint has to wait until the zone has been fetched.
 	Zone     []string
 	ZoneRoot string
 
@@ -123,26 +126,26 @@ type Config struct {
 	// still be a public address. Default: only the addresses in Zone and Witnesses are reached through the proxy.
 	ProxyAll bool
 
-	// ProxyByName is ProxyAll for a machine without DNS. The proxy is asked for names, and must refuse those that lead
-	// to private addresses.
+	// ProxyByName is ProxyAll for a machine without DNS. The node passes host names to the proxy, which must refuse
+	// names that resolve to private addresses.
 	ProxyByName bool
 
 	// Dev makes a registry for tests. The first start creates an accreditation key under Data
-	// (accreditation.pem, mode 0600) and signs a first policy with it. Only user-assigned countries are
+	// (accreditation.pem, mode 0600) and signs a first policy with it. Only test country codes such as xz are
 	// allowed (DESIGN 3), because anyone who controls the machine can accredit any organisation.
 	Dev bool
 
-	// RecoveryWindow is how long a stronger key can undo what weaker keys did, in whole seconds, from 1 s to
-	// 30 days. Only with Dev: in other registries the signed policy sets it. Default 72 h.
+	// RecoveryWindow is how long a record's higher-ranked key can undo a change by a lower-ranked key, in whole seconds,
+	// from 1 s to 30 days. Only with Dev: in other registries the signed policy sets it. Default 72 h.
 	RecoveryWindow time.Duration
 
 	// MinFree is the free space under Data, in bytes, below which the node refuses writes. Clients then get
-	// status 503, and nothing is damaged. Writes go on when there is space again. It must be enough for
-	// what the node writes in a second, and for a flush of its memory. Default 256 MiB.
+	// status 503, and nothing is damaged. Writes resume when there is space again. The value must cover
+	// one second of writes, plus a flush of the node's memory to disk. Default 256 MiB.
 	MinFree uint64
 
-	// LogBytes is how much of the Raft log is kept, in bytes, for nodes that were away. A node that was away
-	// for longer receives the whole state instead. During that time and for half a minute after, up to eight
+	// LogBytes is how many bytes of the Raft log are kept, so that a node can catch up after an outage. A node that
+	// is further behind receives the whole state instead. During that transfer and for 30 s after, up to eight
 	// times as much of the log is kept. Default 256 MiB, at least 256 KiB.
 	LogBytes int64
 
@@ -157,15 +160,15 @@ type Config struct {
 	CacheBytes int64
 
 	// RequestsPerSecond and CreationsPerHour limit the requests and the new records of one network address.
-	// Each node counts for itself. An IPv6 address counts as its /64, and a /48 may have 8 times as much.
-	// Default 1000 and 100, also for 0; negative: no limit.
+	// Each node counts separately. An IPv6 /64 counts as one address, and a /48 gets 8 times the limit.
+	// Default 1000 and 100; 0 means the default, and a negative value means no limit.
 	RequestsPerSecond, CreationsPerHour int
 
 	// LimitLoopback applies the limits per address also to programs on this machine. By default they are
 	// exempt. Web pages in a browser on this machine and clients of a proxy on it are never exempt.
 	LimitLoopback bool
 
-	// TrustedProxies are networks whose header X-Forwarded-For is trusted. Default: none. All clients of any
+	// TrustedProxies lists the networks whose X-Forwarded-For header is trusted. Default: none. All clients of any
 	// other proxy share the limits of one address. For a proxy on this machine, give 127.0.0.1/32.
 	TrustedProxies []netip.Prefix
 
