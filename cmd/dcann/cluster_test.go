@@ -251,3 +251,11 @@ func TestRestoreInterrupted(t *testing.T) {
 		t.Errorf("it leaves %v (%v)", left, err)
 	}
 }
+
+func TestStatusOfASilentNodeAdvisesAnother(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		stopped := newServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
+		defer stopped.Close()
+		expectOutput(t, nil, "cluster status --admin "+stopped.Listener.Addr().String(), cli.ExitUnavailable, "ask another node")
+	})
+}

@@ -81,6 +81,23 @@ func TestHerCopyOutlastsARestoreAndADeadVault(t *testing.T) {
 	})
 }
 
+func TestAnIncompleteCopyStaysOnlyIfItAddsSomething(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.laptop.put("purchases/other", "other")
+		path := d.export()
+		d.old.disturb(silent)
+		d.exports(cli.ExitUnavailable, "shoes")
+		d.old.failsAt(http.MethodGet, "/other")
+		d.exports(cli.ExitUnavailable, "shoes")
+
+		damaged := d.rezip(path, func(entries map[string]string) { entries["purchases/2026.json"] = "sh0es" })
+		d.laptop.fails(cli.ExitUnavailable, "has 1 file of", "vault", "export", damaged)
+		d.laptop.put("purchases/2026.json", "boots")
+		d.exports(cli.ExitUnavailable, "shoes", "boots")
+	})
+}
+
 func TestHerCopyAtAVaultThatKeepsNoDeletedFiles(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		d := newTwoDevices(t)

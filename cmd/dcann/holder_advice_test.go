@@ -1,6 +1,8 @@
 package main
 
 import (
+	"net/http"
+	"os"
 	"strings"
 	"testing"
 
@@ -35,6 +37,47 @@ func TestARetryIsAdvisedOnlyWhereItCanHelp(t *testing.T) {
 				strings.Contains(stderr, "safe to type") != c.retry {
 				t.Errorf("exit code %d, %s: expected %q, and advice to retry: %v", code, stderr, c.says, c.retry)
 			}
+		}
+	})
+}
+
+func TestBothWaysBackFromAVaultThatLostEverything(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		path := d.export()
+		loses := func(v *testVault) {
+			d.newStores(v)
+			d.start(v)
+			d.laptop.fails(cli.ExitRefused, "may have lost your files", "vault", "put", "purchases", path)
+		}
+		loses(d.old)
+		d.laptop.must(d.fromCopy(path)...)
+		d.laptop.prints("shoes", "vault", "get", "purchases/2026.json")
+		loses(d.next)
+		d.laptop.must("vault", "add", "purchases", "--class", purchases)
+		d.laptop.put("purchases/2026.json", "shoes")
+	})
+}
+
+func TestInitSaysThatThereIsNoSheetYet(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		address, _ := devNode(t)
+		p := newPerson(t, address)
+		noProofs := newServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.Method == http.MethodGet && strings.Contains(r.URL.Path, "did:") {
+				w.WriteHeader(http.StatusServiceUnavailable)
+				return
+			}
+			p.line.Config.Handler.ServeHTTP(w, r)
+		}))
+		defer noProofs.Close()
+		for range 2 {
+			p.fails(cli.ExitUnavailable, "no recovery sheet yet. Repeating the command writes it: dcann wallet init",
+				"wallet", "init", "--sheet", p.file("sheet"), "--registry", noProofs.URL)
+		}
+		p.must("wallet", "init", "--sheet", p.file("sheet"))
+		if _, err := os.Stat(p.file("sheet")); err != nil {
+			t.Error(err)
 		}
 	})
 }

@@ -105,6 +105,7 @@ func TestAWorseCopyReplacesNoBetterOne(t *testing.T) {
 		p.must("vault", "rm", "purchases/deleted")
 		p.must("vault", "export", path)
 
+		p.put("purchases/2026.json", "boots") // so the worse copies are worth keeping
 		m.change(root, large, "L"+large[1:])
 		second.disturb(silent)
 		for _, named := range []string{"purchases/1-large is left out", "files of health are left out"} {
@@ -114,7 +115,7 @@ func TestAWorseCopyReplacesNoBetterOne(t *testing.T) {
 		if all, _ := os.ReadDir(folder); len(worse) != 2 || len(all) != 3 {
 			t.Fatalf("the folder has %v", all)
 		}
-		if entries := m.unzip(worse[0]); entries["purchases/2026.json"] != "shoes" || len(entries) != 2 {
+		if entries := m.unzip(worse[0]); entries["purchases/2026.json"] != "boots" || len(entries) != 2 {
 			t.Errorf("the worse copy has %d entries, and %q", len(entries), entries["purchases/2026.json"])
 		}
 		p.fails(cli.ExitRefused, "the copy may lack files of health", "strand", "move", "health", "--to", first.id, "--from-copy",

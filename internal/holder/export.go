@@ -92,16 +92,20 @@ type export struct {
 	gaps error // why the copy is not whole
 
 	failed error // the first of those gaps that another attempt may not have
+
+	optional bool // no later step needs the copy
 }
 
 // Export writes a copy of all strands to path. A dead vault or a damaged file stops none of the others. If the copy at path
 // has something that a vault seems to have lost, the new one gets another name. Both are errors that come with a result.
+// There is no result if the new copy is not whole, and has only a part of the one at path.
 func (ex *Exports) Export(ctx context.Context, path string) (*Copy, error) {
 	e, err := ex.begin(path)
 	if err != nil {
 		return nil, err
 	}
 	defer e.Close()
+	e.optional = true
 	var sources []source
 	for _, d := range ex.record.strands() {
 		sources = append(sources, source{d.Strand, d.Strand.ID})

@@ -33,7 +33,7 @@ func (ex *Exports) openOlder(path string) (*copyfile.Reader, error) {
 }
 
 // commit gives the copy its name. An older copy stays if it has something that she is not known to have deleted. It also
-// keeps its name if there is a sign of a loss, and e.path changes.
+// keeps its name if there is a sign of a loss, and e.path changes. An optional copy with gaps that adds nothing is an error.
 func (ex *Exports) commit(ctx context.Context, e *export) error {
 	var lack copyfile.Lack
 	dated, err := e.Commit(ctx, func(written *copyfile.Reader) (outfile.Verdict, error) {
@@ -46,6 +46,9 @@ func (ex *Exports) commit(ctx context.Context, e *export) error {
 		defer older.Close()
 		lack = written.Lacks(older, ex.deletedSince(ctx, older.Made, &e.Index))
 		switch {
+		case e.optional && e.gaps != nil && lack.What != "" && older.Contains(ctx, written):
+			return outfile.Verdict{}, fmt.Errorf("%s was not replaced, and the new copy was discarded, since it adds nothing: "+
+				"the copy is not whole: %w", e.path, e.gaps)
 		case lack.Lost:
 			return outfile.Verdict{Existing: outfile.Keep, Time: e.Made}, nil
 		case lack.What != "":

@@ -2,6 +2,7 @@ package holder
 
 import (
 	"context"
+	"errors"
 
 	"github.com/dcann/dcann/internal/holder/sheet"
 	"github.com/dcann/dcann/internal/plumbing/fact"
@@ -9,6 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wallet"
 )
+
+var errNoSheet = errors.New("your passport exists, but has no recovery sheet yet. Repeating the command writes it")
 
 // Init makes the wallet's keys, a passport and its recovery key, and hands the sheet to keep.
 //
@@ -47,6 +50,7 @@ func (dev *Device) Init(ctx context.Context, keep func(sheet.Sheet) error) error
 		return d, nil
 	})
 	if err != nil {
+		dev.say("WARNING: %v", fact.Unfinished.Of(errNoSheet, "init"))
 		return err
 	}
 	paper.Passport = dev.Owner.Passport

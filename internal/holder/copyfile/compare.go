@@ -2,6 +2,7 @@ package copyfile
 
 import (
 	"cmp"
+	"context"
 	"slices"
 
 	"github.com/dcann/dcann/registry"
@@ -119,6 +120,17 @@ func (r *Reader) Lacks(older *Reader, deleted func(*Strand, File) bool) Lack {
 		}
 	}
 	return Lack{}
+}
+
+// Contains reports whether r is undamaged, and has each file, grant and receipt of another copy. It may read all of r.
+func (r *Reader) Contains(ctx context.Context, other *Reader) bool {
+	for _, s := range other.Strands {
+		files := cmp.Or(r.Strand(s.ID), new(Strand)).filesByName()
+		if slices.ContainsFunc(s.Files, func(f File) bool { return files[f.Name].SHA256 != f.SHA256 }) {
+			return false // Lacks would accept a later version
+		}
+	}
+	return r.Lacks(other, func(*Strand, File) bool { return false }) == Lack{} && r.verify(ctx) == nil
 }
 
 func setOf[T comparable](list []T) map[T]bool {

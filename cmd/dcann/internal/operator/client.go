@@ -162,6 +162,7 @@ func (o *admin) askOnce(ctx context.Context, method, path string, body []byte) (
 		detail := fmt.Sprintf("operator's address %s: %v: is the node running?", o.address.where, err)
 		if timeout, ok := errors.AsType[net.Error](err); ctx.Err() != nil || ok && timeout.Timeout() {
 			detail = fmt.Sprintf("operator's address %s has not answered yet, and is not waited for any longer: the node may be doing it still, see dcann cluster status --config FILE", o.address.where)
+			detail += ". If this node stays silent, ask another node: run that command there, with its settings"
 		}
 		return nil, registry.Errorf(registry.Unavailable, "%s", detail)
 	}

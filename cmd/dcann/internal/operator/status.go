@@ -128,12 +128,21 @@ func writeFindings(w io.Writer, o wire.Overview) {
 			_ = cli.PrintLine(w, "%s", cli.Visible(n.ClockDoubt))
 		}
 	}
+	if slices.ContainsFunc(o.Sicknesses[o.Leader], holdsUpProofs) {
+		_ = cli.PrintLine(w, "proofs of new writes have stopped or are late, until %s recovers or a fit node takes over",
+			cli.Visible(o.Leader))
+	}
 	if len(o.SilentWitnesses) > 0 {
 		_ = cli.PrintLine(w, "silent witnesses: %s", cli.Visible(strings.Join(o.SilentWitnesses, ", ")))
 	}
 	for _, warning := range warnings {
 		_ = cli.PrintLine(w, "WARNING: %s", cli.Visible(warning))
 	}
+}
+
+// holdsUpProofs reports whether a leader with this sickness publishes checkpoints late, or not at all.
+func holdsUpProofs(s wire.Sickness) bool {
+	return s.Ability == wire.AbilitySign || s.Ability == wire.AbilityPublish
 }
 
 func role(n wire.NodeStatus) string {

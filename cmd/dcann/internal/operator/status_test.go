@@ -46,3 +46,15 @@ n2    a:2      voter   -     -        -    not yet  -      -        no
 		t.Errorf("status is\n%s\nexpected\n%s", &out, want)
 	}
 }
+
+func TestStatusSaysThatProofsHaveStopped(t *testing.T) {
+	t.Parallel()
+	sick := map[string][]wire.Sickness{"n1": {{Ability: wire.AbilitySign}}, "n2": {{Ability: wire.AbilityStore}}}
+	for leader, stopped := range map[string]bool{"n1": true, "n2": false, "n3": false} {
+		var out strings.Builder
+		writeOverview(&out, wire.Overview{Leader: leader, Sicknesses: sick})
+		if strings.Contains(out.String(), "proofs of new writes have stopped") != stopped {
+			t.Errorf("status is\n%s\nexpected that proofs have stopped: %v", &out, stopped)
+		}
+	}
+}
