@@ -44,17 +44,18 @@ type World struct {
 
 	TrustFile, Node string // the content and the URL from which another process makes the same Trust
 
-	registry *rogue.Registry
 	ahead    atomic.Int64
 	underWay underWay
 	inBubble bool
 	readings atomic.Int64 // of the clock
 	vaults   sync.Map     // from localhost:PORT to the address of the listener
 
-	mu      sync.Mutex
-	view    rogue.View
-	faults  map[registry.ID]http.HandlerFunc
-	lookups map[registry.ID]int
+	mu       sync.Mutex
+	registry *rogue.Registry
+	sealed   time.Time // when view was made
+	view     rogue.View
+	faults   map[registry.ID]http.HandlerFunc
+	lookups  map[registry.ID]int
 }
 
 // New returns a world on loopback that ends with the test.
@@ -83,7 +84,7 @@ func newWorld(t testing.TB, inBubble bool) *World {
 	t.Cleanup(w.Transport.CloseIdleConnections)
 	w.TrustFile, w.Node = "log "+w.registry.Key()+"\nquorum none\n", node.URL
 	w.Trust = rogue.Must(resolver.Pinned([]byte(w.TrustFile), w.Node))
-	w.publish()
+	w.seal()
 	return w
 }
 
@@ -120,6 +121,9 @@ func (w *World) answer(to http.ResponseWriter, r *http.Request) {
 	}
 	w.mu.Lock()
 	w.lookups[registry.ID(id)]++
+	if !w.inBubble && time.Since(w.sealed) > time.Minute { // as a real registry does, or a slow test gets stale proofs
+		w.seal()
+	}
 	view, fault := w.view, w.faults[registry.ID(id)]
 	w.mu.Unlock()
 	if fault != nil {
@@ -129,12 +133,15 @@ func (w *World) answer(to http.ResponseWriter, r *http.Request) {
 	view.ServeHTTP(to, r)
 }
 
-func (w *World) publish() {
-	view := w.registry.Seal()
+// publish changes the registry, and seals it.
+func (w *World) publish(change func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.view = view
+	change()
+	w.seal()
 }
+
+func (w *World) seal() { w.view, w.sealed = w.registry.Seal(), time.Now() }
 
 // Now is the clock of the registry and of all gates.
 func (w *World) Now() time.Time {
@@ -149,8 +156,7 @@ func (w *World) Now() time.Time {
 func (w *World) Pass(d time.Duration) {
 	w.settle()
 	w.check(w.underWay.between(func() {
-		w.registry.Skew = time.Duration(w.ahead.Add(int64(d)))
-		w.publish()
+		w.publish(func() { w.registry.Skew = time.Duration(w.ahead.Add(int64(d))) })
 	}))
 }
 
@@ -200,27 +206,23 @@ type Record struct {
 func (w *World) create(content registry.Record, keyID string, use registry.Use) (*Record, grant.Signer) {
 	r, key := &Record{Record: content, w: w}, testkit.Key()
 	r.Keys = []registry.Key{{ID: keyID, Key: key.Public().Multikey(), Use: []registry.Use{use}}}
-	r.ID = w.registry.Create(&r.Record)
-	w.publish()
+	w.publish(func() { r.ID = w.registry.Create(&r.Record) })
 	return r, grant.Signer{ID: r.ID, KeyID: keyID, Key: key}
 }
 
 // Update publishes the record as it is now.
 func (r *Record) Update() {
-	r.w.registry.Change(r.ID, &r.Record)
-	r.w.publish()
+	r.w.publish(func() { r.w.registry.Change(r.ID, &r.Record) })
 }
 
 // Deactivate deactivates the record.
 func (r *Record) Deactivate() {
-	r.w.registry.Change(r.ID, nil)
-	r.w.publish()
+	r.w.publish(func() { r.w.registry.Change(r.ID, nil) })
 }
 
 // Accredit gives an organisation a status.
 func (r *Record) Accredit(status registry.OrgStatus, epoch uint64) {
-	r.w.registry.Accredit(r.ID, status, epoch)
-	r.w.publish()
+	r.w.publish(func() { r.w.registry.Accredit(r.ID, status, epoch) })
 }
 
 // AddKey lists a new key, and publishes that.
