@@ -204,7 +204,7 @@ func TestAPublishThatIsCutOff(t *testing.T) {
 		}
 		if other := w.propose(); len(unwritten) < 2 {
 			other.Countries.Quorum.Witnesses++
-			w.refuses(w.publish(other, "anna", "ben"), registry.Conflict, "another 2.targets.json")
+			w.refuses(w.publish(other, "anna", "ben"), registry.Conflict, "a different 2.targets.json")
 		}
 		w.must(cmp.Or(w.publish(p, "anna", "cleo"), w.keep(), w.refresh()))
 		w.refuses(w.publish(p), registry.Conflict, "the next is 3")

@@ -32,9 +32,9 @@ test('an export and a bank file go into one folder', async () => {
 })
 
 test('an import that cannot write leaves the folder as it was', () => {
-  write('some', amazon(orders.slice(0, 1)))
+  write('few', amazon(orders.slice(0, 1)))
   write('more', samples.amazonNewer)
-  run('some --out full', 0, /added 1 /)
+  run('few --out full', 0, /added 1 /)
   const state = () => [list('full'), readFileSync(join(dir, 'full/purchase/2026-01.amazon.ndjson'), 'utf8')]
   const before = state()
   const limited = ['-c', 'ulimit -f 0; exec "$@"', 'sh', process.execPath, command, 'more', '--out', 'full']
