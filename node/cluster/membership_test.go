@@ -80,7 +80,7 @@ func TestAVoterIsNoReplica(t *testing.T) {
 		s.replica = true
 		s.start()
 		testkit.Eventually(t, "n2 does not start", func() bool { return s.err() != nil })
-		if err := s.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "node n2 votes") || !strings.Contains(err.Error(), "dcann cluster remove --config FILE n2") {
+		if err := s.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "node n2 is a voter") || !strings.Contains(err.Error(), "dcann cluster remove --config FILE n2") {
 			t.Errorf("n2 ended with %v: expected that it is told what to do", err)
 		}
 		s.replica = false

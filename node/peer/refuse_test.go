@@ -235,7 +235,7 @@ func TestMaxConns(t *testing.T) {
 			calls = append(calls, conn)
 		}
 		_, err := dial(kindCalls)
-		mention(t, err, "too many connections", "node n1 has 2 for calls")
+		mention(t, err, "too many connections", "node n1 has 2 connections for calls")
 		raft, err := dial(kindRaft)
 		if err != nil {
 			t.Fatalf("calls keep Raft out: %v", err)

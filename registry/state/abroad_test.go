@@ -186,7 +186,7 @@ func TestWhatAForeignAcceptanceMustProve(t *testing.T) {
 	n.refuses(registry.BadSignature, "")(send(&thief, good))
 	n.refuses(registry.Forbidden, "placed with")(send(other, pagesOf(n.xb, other.id)))
 	n.refuses(registry.Invalid, "another record")(send(vault, pagesOf(n.xb, other.id)))
-	n.refuses(registry.Invalid, "what country xb proves")(send(vault, pagesOf(n.xc, third.id)))
+	n.refuses(registry.Invalid, "the proof from country xb")(send(vault, pagesOf(n.xc, third.id)))
 	n.refuses(registry.Invalid, "page 1")(send(vault, nil))
 	n.refuses(registry.Invalid, "at most 1024 pages")(send(vault, bytes.Repeat([]byte("1\n"), 5000)))
 	n.refuses(registry.TooLarge, "")(send(vault, bytes.Repeat([]byte("1"), proof.MaxAttached)))
