@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
@@ -56,6 +57,7 @@ func TestSilentStrangersKeepNobodyOut(t *testing.T) {
 				testkit.Eventually(t, "strangers that give way", func() bool { _, gaveWay := m1.Strangers(); return gaveWay > 0 })
 				for range 10 {
 					time.Sleep(300 * time.Millisecond) // strangers come again meanwhile
+					synctest.Wait()                    // a whole wave in no time could displace the member before its first byte
 					conn, err := m2.dial(t.Context(), "n1", m1.Addr(), kindRaft, nil)
 					if err != nil {
 						t.Fatal(err)
