@@ -92,7 +92,7 @@ func TestAnotherServerIsNoRegistry(t *testing.T) {
 			{page(401, "text/html", "<h1>Log in</h1>"), "answered 401"},
 			{page(410, "", ""), "answered 410"},
 			{page(400, "text/plain", "This port is for printers.\n"), `it says "This port is for printers."`},
-			{http.RedirectHandler("https://registry.example/", 301).ServeHTTP, `it leads to "https://registry.example/"`},
+			{http.RedirectHandler("https://registry.example/", http.StatusMovedPermanently).ServeHTTP, `it leads to "https://registry.example/"`},
 			{page(200, "text/html; charset=utf-8", "<h1>Log in</h1>\n"), `answered 200 OK with "text/html": expected `},
 			{page(200, "text/plain; charset=utf-8", "Back soon"), "a proxy"},
 			{page(200, "application/octet-stream", "Back soon"), "a proxy"},
