@@ -20,10 +20,8 @@ import (
 // comments are the manual; `dcann serve --help` is a short form of them. A new setting also needs a flag in
 // cmd/dcann/internal/serve. If it is for the cluster, Config.cluster passes it on (mesh.go).
 type Config struct {
-	// Data is the directory for everything that the node must not lose: the Raft log, the state and, with
-	// Dev, the accreditation key. It should be on a disk of its own. Only one process at a time can use it.
-	// If it does not exist, the node creates it with mode 0700. The node removes the permission of other
-	// users to write to it, and refuses a directory that everyone can still write to. Required.
+	// Data is the directory for everything that the node must not lose. It should be on a disk of its own.
+	// The node creates it if necessary, with mode 0700. Required.
 	Data string
 
 	// Name is the name of this node, different from those of the registry's other nodes. It can never change
@@ -35,19 +33,17 @@ type Config struct {
 	HTTP string
 
 	// TLSCert and TLSKey are PEM files. With them the public listener speaks only HTTPS. Changed files are
-	// loaded within 2 s, without a restart. If the new certificate and key do not belong together, the node
-	// logs an error and keeps the old pair. It refuses a key that users outside its owner and group can read.
+	// loaded within 2 s, if certificate and key match. The key must not be world-readable.
 	TLSCert string
 	TLSKey  string
 
-	// Admin is the address for the operator's calls: "unix:<path>", or host:port on a loopback address, or
-	// "off" for none. These calls give full control. The socket has mode 0600. Calls to host:port need a
-	// token: Authorization: Bearer TOKEN. The node writes a new token to <Data>/admin.token, mode 0600, at
-	// each start. Default unix:<Data>/admin.sock.
+	// Admin is the address for the operator's commands, which give full control: "unix:<path>", a loopback
+	// host:port, or "off". Default unix:<Data>/admin.sock. Calls to host:port need the bearer token that
+	// the node writes to <Data>/admin.token at each start.
 	Admin string
 
-	// Country is the country of the registry, two lower-case letters. The first policy fixes it, and a later
-	// setting must agree. Default: the country of the policy, or xz at a first start with Dev.
+	// Country is the country of the registry, two lower-case letters. It can never change.
+	// Default: the country in Policy, or xz with Dev.
 	Country registry.Country
 
 	// NodeListen is the address, host:port, where this node listens for the registry's other nodes. They use
@@ -67,9 +63,7 @@ type Config struct {
 	Nodes []calls.Peer
 
 	// NodeCert, NodeKey and NodeCA are PEM files: the certificate of this node with Name as its DNS name, its
-	// key, and the authorities that sign the certificates of all nodes. Anyone with a certificate of these
-	// authorities for the name of a member can act as that member. Changed files are loaded within 2 s,
-	// without a restart. If an authority is removed, connections with its certificates are closed.
+	// key, and the authorities that sign the certificates of all nodes. Changed files are loaded within 2 s.
 	NodeCert, NodeKey, NodeCA string
 
 	// Replica makes this node a read replica, which answers reads and never votes. A node that already votes
@@ -81,8 +75,7 @@ type Config struct {
 	RemoveDeadAfter time.Duration
 
 	// ElectionTimeout is how long a node waits for its leader before it stands for election. If the nodes are
-	// far apart, set it to ten times the round trip or more. Default 500 ms, at most 2.5 s: bounded reads
-	// need data at most 5 s old, and with a longer timeout no node could be sure of that.
+	// far apart, set it to ten times the round trip or more. Default 500 ms, at most 2.5 s.
 	ElectionTimeout time.Duration
 
 	// Policy is a file with the signed first policy (dcann policy new). A first start needs it, unless Dev is
@@ -101,17 +94,15 @@ type Config struct {
 	// Witnesses is a trust file (C2SP tlog-policy) that lists witnesses and auditors with their addresses. Give all
 	// voters the same file, usually the one that you publish. Default: none, and /readyz warns.
 	//
-	// The leader publishes each checkpoint when a quorum of the witnesses and auditors has cosigned it, or after
-	// 30 s. A new leader signs only after a quorum has reported the last checkpoint that it saw. Writes never
-	// wait for witnesses.
+	// The leader waits up to 30 s for a quorum of witnesses to cosign a checkpoint, and then publishes it anyway.
+	// Writes never wait for witnesses.
 	Witnesses string
 
 	// Zone lists the URLs or absolute directories of the root zone. ZoneRoot is a trusted root file of that
 	// zone, such as 1.root.json. Default: none.
 	//
-	// The node fetches the root zone regularly, logs each version, and serves the files at /zone/. Without
-	// Witnesses, it uses the witnesses and auditors that the zone lists for its country. Only a log's first
-	// checkpoint has to wait until the zone has been fetched.
+	// The node fetches the root zone regularly, and serves a copy at /zone/. A new registry publishes no
+	// proofs until the first fetch has succeeded.
 	Zone     []string
 	ZoneRoot string
 
@@ -122,8 +113,8 @@ type Config struct {
 	// of witnesses. The system's authorities count too. Default: none.
 	CA string
 
-	// ProxyAll makes the node use the proxy of HTTPS_PROXY also for the addresses that the zone names. Each must
-	// still be a public address. Default: only the addresses in Zone and Witnesses are reached through the proxy.
+	// ProxyAll makes the node use HTTPS_PROXY also for the countries and witnesses that the root zone lists.
+	// By default it uses the proxy only for the addresses in Zone and Witnesses.
 	ProxyAll bool
 
 	// ProxyByName is ProxyAll for a machine without DNS. The node passes host names to the proxy, which must refuse
@@ -132,15 +123,14 @@ type Config struct {
 
 	// Dev makes a registry for tests. The first start creates an accreditation key under Data
 	// (accreditation.pem, mode 0600) and signs a first policy with it. Only test country codes such as xz are
-	// allowed (DESIGN 3), because anyone who controls the machine can accredit any organisation.
+	// allowed, because anyone who controls the machine can accredit any organisation.
 	Dev bool
 
 	// RecoveryWindow is how long a record's higher-ranked key can undo a change by a lower-ranked key, in whole seconds,
 	// from 1 s to 30 days. Only with Dev: in other registries the signed policy sets it. Default 72 h.
 	RecoveryWindow time.Duration
 
-	// MinFree is the free space under Data, in bytes, below which the node refuses writes. Clients then get
-	// status 503, and nothing is damaged. Writes resume when there is space again. The value must cover
+	// MinFree is the free space under Data, in bytes, below which the node refuses writes. The value must cover
 	// one second of writes, plus a flush of the node's memory to disk. Default 256 MiB.
 	MinFree uint64
 
@@ -149,8 +139,7 @@ type Config struct {
 	// times as much of the log is kept. Default 256 MiB, at least 256 KiB.
 	LogBytes int64
 
-	// ScrubEvery is how often erased data is removed from the files. If anything was erased since the last
-	// time, the files that held it are rewritten. Default 1 h.
+	// ScrubEvery is how often the node rewrites the files that still hold erased data. Default 1 h.
 	ScrubEvery time.Duration
 
 	// ShutdownGrace is how long running requests may take to end when the node stops. Default 10 s.
@@ -164,8 +153,8 @@ type Config struct {
 	// Default 1000 and 100; 0 means the default, and a negative value means no limit.
 	RequestsPerSecond, CreationsPerHour int
 
-	// LimitLoopback applies the limits per address also to programs on this machine. By default they are
-	// exempt. Web pages in a browser on this machine and clients of a proxy on it are never exempt.
+	// LimitLoopback applies the rate limits also to programs on this machine, which are exempt by default.
+	// Requests from web pages or through a local proxy are always limited.
 	LimitLoopback bool
 
 	// TrustedProxies lists the networks whose X-Forwarded-For header is trusted. Default: none. All clients of any
@@ -192,7 +181,7 @@ type Parts struct {
 	Wire func(*cluster.Config)
 }
 
-// Limits of ElectionTimeout.
+// Limits of ElectionTimeout. Bounded reads need data at most 5 s old, and with a longer timeout no node could be sure of that.
 const (
 	minElectionTimeout = 50 * time.Millisecond
 	maxElectionTimeout = cluster.MaxLeaseTimeout * 5 / 4
