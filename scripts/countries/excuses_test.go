@@ -89,6 +89,28 @@ func TestOnlyItsProvidersCountryExcusesAWithheldStrand(t *testing.T) {
 	}
 }
 
+func TestOnlyAChangeOrAnArrivalExcusesAHalfProvedAnswer(t *testing.T) {
+	t.Parallel()
+	strands := []wire.Strand{{Provider: registry.NewID("xb", registry.OpIDOf([32]byte{})), Withheld: registry.CountryUnreachable}}
+	from := func(origin string, seq uint64, stale bool) answer {
+		return answer{stale: stale, record: wire.Record{Seq: seq, Strands: strands, Proof: &wire.Proof{Origin: origin}}}
+	}
+	for name, c := range map[string]struct {
+		whole, got answer
+		want       bool
+	}{
+		"no change":                    {from("h/xb", 1, false), from("h/xb", 1, true), false},
+		"an update":                    {from("h/xb", 1, false), from("h/xb", 2, true), true},
+		"an arrival":                   {from("h/xa", 1, false), from("h/xb", 1, true), true},
+		"an arrival without an outage": {from("h/xa", 1, false), from("h/xb", 1, false), false},
+		"an arrival elsewhere":         {from("h/xa", 1, false), from("h/xc", 1, true), false},
+	} {
+		if got := after().excusesWithholding(c.got, c.whole); got != c.want {
+			t.Errorf("%s: excused: %t", name, got)
+		}
+	}
+}
+
 func TestOnlyTheDesignsReasonsExcuseARefusedRead(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
