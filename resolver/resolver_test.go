@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"reflect"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -189,19 +190,23 @@ func TestHostileNodes(t *testing.T) {
 }
 
 func TestOneHonestNodeIsEnough(t *testing.T) {
-	t.Parallel()
-	w, liar, down := newWorld(t, nil), newNode(t), newNode(t)
-	liar.Show(rogue.New().Seal())
-	w.restart(liar.URL, down.URL)
-	if r := w.resolves(w.Alice); len(r.Refused) != 1 || !strings.Contains(r.Refused[0].Error(), liar.URL) {
-		t.Errorf("refused: %v", r.Refused)
-	}
-	if r := w.resolves(w.Vault); len(r.Refused) > 0 {
-		t.Errorf("the liar was asked first again: %v", r.Refused)
-	}
-	w.pass(DefaultRefresh)
-	w.node.Close()
-	w.fails(w.Alice, Unverifiable, liar.URL)
+	serving(t, func(w *world, honest *http.Handler, _ *atomic.Int64) {
+		const liar = "http://liar"
+		nodes := map[string]http.Handler{"liar": rogue.New().Seal(), "honest": *honest,
+			"down": http.HandlerFunc(func(out http.ResponseWriter, _ *http.Request) { rogue.Refuse(out, registry.Unavailable) })}
+		trust := rogue.Must(Pinned([]byte("log "+w.Key()+"\nquorum none"), liar, "http://down", "http://honest"))
+		w.resolver = New(trust, Options{Transport: inProcess(func(r *http.Request) http.Handler { return nodes[r.URL.Host] })})
+		defer w.resolver.Close()
+		if r := w.resolves(w.Alice); len(r.Refused) != 1 || !strings.Contains(r.Refused[0].Error(), liar) {
+			w.Errorf("refused: %v", r.Refused)
+		}
+		if r := w.resolves(w.Vault); len(r.Refused) > 0 {
+			w.Errorf("the liar was asked first again: %v", r.Refused)
+		}
+		time.Sleep(DefaultRefresh)
+		delete(nodes, "honest")
+		w.fails(w.Alice, Unverifiable, liar)
+	})
 }
 
 func TestOnlyAQuorumCounts(t *testing.T) {

@@ -46,7 +46,7 @@ func withEachCache(t *testing.T, test func(*world)) {
 }
 
 func newNode(t *testing.T) *rogue.Node {
-	n := rogue.NewNode()
+	n := rogue.NewNodeAt(testkit.Address(t))
 	t.Cleanup(n.Close)
 	return n
 }

@@ -94,27 +94,29 @@ func TestNextNode(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			all, c := nodes(t, 3, Options{})
-			if c.Base() != all[0].URL {
-				t.Errorf("the first asked is %s", c.Base())
-			}
-			if tt.first == nil {
-				all[0].Server.Close()
-			} else {
-				all[0].does(tt.first)
-			}
-			for range 2 {
-				done, err := c.Submit(t.Context(), []byte("op~"))
-				if tt.kind == "" && (err != nil || done.Position != 7) || tt.kind != "" && !errors.Is(err, tt.kind) {
-					t.Errorf("got %+v, %v: expected kind %q", done, err, tt.kind)
+			testkit.Virtual(t, func(t *testing.T) {
+				all, c := nodes(t, 3, Options{})
+				if c.Base() != all[0].URL {
+					t.Errorf("the first asked is %s", c.Base())
 				}
-			}
-			if got := called(all); !slices.Equal(got, tt.calls) {
-				t.Errorf("calls %v: expected %v", got, tt.calls)
-			}
-			if tt.kind == "" && c.Base() != all[1].URL {
-				t.Errorf("asked from now on: %s, expected %s", c.Base(), all[1].URL)
-			}
+				if tt.first == nil {
+					all[0].Server.Close()
+				} else {
+					all[0].does(tt.first)
+				}
+				for range 2 {
+					done, err := c.Submit(t.Context(), []byte("op~"))
+					if tt.kind == "" && (err != nil || done.Position != 7) || tt.kind != "" && !errors.Is(err, tt.kind) {
+						t.Errorf("got %+v, %v: expected kind %q", done, err, tt.kind)
+					}
+				}
+				if got := called(all); !slices.Equal(got, tt.calls) {
+					t.Errorf("calls %v: expected %v", got, tt.calls)
+				}
+				if tt.kind == "" && c.Base() != all[1].URL {
+					t.Errorf("asked from now on: %s, expected %s", c.Base(), all[1].URL)
+				}
+			})
 		})
 	}
 }
@@ -185,74 +187,78 @@ func TestGivenUpMeansNoOtherNode(t *testing.T) {
 // and do not skip it.
 func TestManyLeaveANodeTogether(t *testing.T) {
 	t.Parallel()
-	const many = 16
-	all, c := nodes(t, 3, Options{})
-	var arrived sync.WaitGroup
-	arrived.Add(many)
-	all[0].does(func(w http.ResponseWriter, r *http.Request) {
-		arrived.Done()
-		arrived.Wait()
-		problem(w, &registry.Error{Kind: registry.Unavailable})
-	})
-	var calls sync.WaitGroup
-	for range many {
-		calls.Go(func() {
-			if _, err := c.Submit(t.Context(), []byte("op~")); err != nil {
-				t.Error(err)
-			}
+	testkit.Virtual(t, func(t *testing.T) {
+		const many = 16
+		all, c := nodes(t, 3, Options{})
+		var arrived sync.WaitGroup
+		arrived.Add(many)
+		all[0].does(func(w http.ResponseWriter, r *http.Request) {
+			arrived.Done()
+			arrived.Wait()
+			problem(w, &registry.Error{Kind: registry.Unavailable})
 		})
-	}
-	calls.Wait()
-	if got := called(all); !slices.Equal(got, []int32{many, many, 0}) {
-		t.Errorf("calls %v: expected %v", got, []int32{many, many, 0})
-	}
+		var calls sync.WaitGroup
+		for range many {
+			calls.Go(func() {
+				if _, err := c.Submit(t.Context(), []byte("op~")); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		calls.Wait()
+		if got := called(all); !slices.Equal(got, []int32{many, many, 0}) {
+			t.Errorf("calls %v: expected %v", got, []int32{many, many, 0})
+		}
+	})
 }
 
 // TestBatchGoesOnElsewhere: if a node answers only the beginning of a batch, only the rest is sent to the
 // next node.
 func TestBatchGoesOnElsewhere(t *testing.T) {
 	t.Parallel()
-	all, c := nodes(t, 2, Options{})
-	answer := func(most int) http.HandlerFunc {
-		return func(w http.ResponseWriter, r *http.Request) {
-			w.Header().Set(wire.HeaderIndex, "7.42")
-			in := bufio.NewScanner(r.Body)
-			for n := 0; in.Scan(); n++ {
-				if n == most {
-					panic(http.ErrAbortHandler)
+	testkit.Virtual(t, func(t *testing.T) {
+		all, c := nodes(t, 2, Options{})
+		answer := func(most int) http.HandlerFunc {
+			return func(w http.ResponseWriter, r *http.Request) {
+				w.Header().Set(wire.HeaderIndex, "7.42")
+				in := bufio.NewScanner(r.Body)
+				for n := 0; in.Scan(); n++ {
+					if n == most {
+						panic(http.ErrAbortHandler)
+					}
+					fmt.Fprintf(w, `{"status":201,"op":%s,"index":%d}`+"\n", in.Text(), 40+n)
+					w.(http.Flusher).Flush()
 				}
-				fmt.Fprintf(w, `{"status":201,"op":%s,"index":%d}`+"\n", in.Text(), 40+n)
-				w.(http.Flusher).Flush()
 			}
 		}
-	}
-	all[0].does(answer(3))
-	all[1].does(answer(99))
-	sent := []string{"a", "b", "c", "d", "e"}
-	var got []string
-	operations := func(yield func([]byte) bool) {
-		for _, op := range sent {
-			if !yield([]byte(op)) {
-				return
+		all[0].does(answer(3))
+		all[1].does(answer(99))
+		sent := []string{"a", "b", "c", "d", "e"}
+		var got []string
+		operations := func(yield func([]byte) bool) {
+			for _, op := range sent {
+				if !yield([]byte(op)) {
+					return
+				}
 			}
 		}
-	}
-	err := c.SubmitBatch(t.Context(), operations, func(l wire.BatchLine) error {
-		got = append(got, string(l.Op))
-		return nil
-	})
-	if err != nil || !slices.Equal(got, sent) {
-		t.Errorf("got %v, %v", got, err)
-	}
-	all[1].does(func(w http.ResponseWriter, r *http.Request) {
-		if index := r.URL.Query().Get(wire.ParamMinIndex); index != "7.42" {
-			t.Errorf("the read waits for %q: expected 7.42", index)
+		err := c.SubmitBatch(t.Context(), operations, func(l wire.BatchLine) error {
+			got = append(got, string(l.Op))
+			return nil
+		})
+		if err != nil || !slices.Equal(got, sent) {
+			t.Errorf("got %v, %v", got, err)
 		}
-		io.WriteString(w, `{"id":"`+string(someID)+`"}`)
+		all[1].does(func(w http.ResponseWriter, r *http.Request) {
+			if index := r.URL.Query().Get(wire.ParamMinIndex); index != "7.42" {
+				t.Errorf("the read waits for %q: expected 7.42", index)
+			}
+			io.WriteString(w, `{"id":"`+string(someID)+`"}`)
+		})
+		if _, err := c.Record(t.Context(), someID); err != nil {
+			t.Error(err)
+		}
 	})
-	if _, err := c.Record(t.Context(), someID); err != nil {
-		t.Error(err)
-	}
 }
 
 // TestEventsGoOnElsewhere: a live stream that breaks is resumed at another node. It also begins there if the

@@ -89,7 +89,10 @@ func (p *Process) Stop(signal os.Signal) int {
 	return p.Wait()
 }
 
-// Await repeats ready until it returns nil. It gives up when the process or ctx ends, or after testkit.Patience.
+// awaitPatience only ends a hang. On a busy machine, an interpreter can take minutes to load a server.
+const awaitPatience = 8 * time.Minute
+
+// Await repeats ready until it returns nil. It gives up when the process or ctx ends, or after 8 minutes.
 // The error then has the end of the log.
 func (p *Process) Await(ctx context.Context, ready func() error) error {
 	ctx, cancel := context.WithCancel(ctx)
@@ -103,7 +106,7 @@ func (p *Process) Await(ctx context.Context, ready func() error) error {
 	}()
 	var last error
 	// The last try sees what a process did just before it ended.
-	if testkit.Poll(ctx, testkit.Patience, ready) != nil {
+	if testkit.Poll(ctx, awaitPatience, ready) != nil {
 		last = ready()
 	}
 	if last != nil {

@@ -3,6 +3,7 @@ package rogue
 import (
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strconv"
@@ -75,13 +76,18 @@ type Node struct {
 }
 
 // NewNode starts a Node that is unavailable until the first Show. The caller closes it.
-func NewNode() *Node {
+func NewNode() *Node { return NewNodeAt("127.0.0.1:0") }
+
+// NewNodeAt is NewNode at an address. At one from testkit.Address, no other test's server answers after Close.
+func NewNodeAt(address string) *Node {
 	n := new(Node)
 	n.Fail(registry.Unavailable)
-	n.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	n.Server = &httptest.Server{Listener: Must(net.Listen("tcp", address)), Config: new(http.Server)}
+	n.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		n.Requests.Add(1)
 		(*n.shown.Load()).ServeHTTP(w, r)
-	}))
+	})
+	n.Start()
 	return n
 }
 
