@@ -306,17 +306,8 @@ func (l *memLinks) Call(ctx context.Context, name, method string, request []byte
 		err   error
 	}
 	answered := make(chan outcome, 1)
-	go func() {
+	go func() { // its context ends when Call returns, and so when either node goes down
 		defer other.answering.Done()
-		ctx, cancel := context.WithCancel(ctx)
-		defer cancel()
-		go func() {
-			select {
-			case <-other.down:
-				cancel()
-			case <-ctx.Done():
-			}
-		}()
 		reply, err := other.answer(ctx, l.name, method, slices.Clone(request))
 		answered <- outcome{slices.Clone(reply), err}
 	}()
@@ -337,8 +328,6 @@ func (l *memLinks) Call(ctx context.Context, name, method string, request []byte
 // link loses the message.
 func (l *memLinks) pass(ctx context.Context, from, to string) error {
 	n := l.net
-	stop := context.AfterFunc(ctx, func() { n.mu.Lock(); n.moved.Broadcast(); n.mu.Unlock() })
-	defer stop()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	k := n.link(from, to)
@@ -352,6 +341,10 @@ func (l *memLinks) pass(ctx context.Context, from, to string) error {
 		case <-ctx.Done():
 		}
 		n.mu.Lock()
+	}
+	if k.cut {
+		stop := context.AfterFunc(ctx, func() { n.mu.Lock(); n.moved.Broadcast(); n.mu.Unlock() })
+		defer stop()
 	}
 	for from != to && k.cut && ctx.Err() == nil && n.nodes[l.name] == l {
 		n.moved.Wait()

@@ -15,7 +15,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-var sickSeed = flag.Uint64("sick.seed", 1, "the seed of the histories with sick nodes")
+var (
+	sickSeed  = flag.Uint64("sick.seed", 1, "the seed of the histories with sick nodes")
+	sickEvery = flag.Int("sick.every", 1, "play only every `n`th of these histories in the first tier")
+)
 
 // How long a country may pause, from the last thing that happens to it.
 const (
@@ -27,7 +30,11 @@ const (
 // While a majority of the voters is fit, writes and proofs go on, however long the others stay sick.
 func TestASickNodeStopsOnlyItself(t *testing.T) {
 	t.Parallel()
-	playSick(t, sickHistories(*sickSeed, 10, 3*time.Second))
+	var histories []sickHistory
+	for some := range slices.Chunk(sickHistories(*sickSeed, 10, 3*time.Second), *sickEvery) {
+		histories = append(histories, some[0])
+	}
+	playSick(t, histories)
 }
 
 // Heartbeats, pings and reports pass, so only the entries show the fault.
