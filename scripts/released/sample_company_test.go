@@ -144,21 +144,25 @@ func (s *site) openConnector() {
 	}
 }
 
-// logsInAsBefore checks that the stored application begins a login with PKCE, and with nothing less.
+// logsInAsBefore checks that the stored application begins a login with what its settings require, and with nothing less.
 func (s *site) logsInAsBefore() {
 	s.t.Helper()
 	authorize := "http://" + localhost(s.text("connector address")) + "/authorize?" + url.Values{
 		"client_id": {"app"}, "redirect_uri": {"http://" + localhost(s.text("application")) + "/callback"},
-		"response_type": {"code"}, "scope": {"openid purchases"}, "state": {"1"}, "nonce": {"2"},
+		"response_type": {"code"}, "scope": {"openid purchases"}, "state": {"1"},
 	}.Encode()
-	if _, back := s.visit(nil, authorize, nil); !strings.Contains(back, "PKCE+is+required") {
-		s.t.Errorf("a login without PKCE leads to %q: expected its refusal", back)
+	tooLittle := "&nonce=2"
+	enough := "&nonce=2&code_challenge_method=S256&code_challenge=" + oauth2.S256ChallengeFromVerifier(oauth2.GenerateVerifier())
+	if s.since("c7dd9ab") { // its init writes "require: nonce"
+		tooLittle, enough = "", "&nonce=2"
+	}
+	if _, back := s.visit(nil, authorize+tooLittle, nil); !strings.Contains(back, "PKCE+is+required") {
+		s.t.Errorf("a login with too little leads to %q: expected its refusal", back)
 	}
 	s.await(func() error { // the accreditation may not be proved yet
-		page, back := s.visit(nil, authorize+"&code_challenge_method=S256&code_challenge="+
-			oauth2.S256ChallengeFromVerifier(oauth2.GenerateVerifier()), nil)
+		page, back := s.visit(nil, authorize+enough, nil)
 		if !strings.Contains(page, `name="login"`) {
-			return fmt.Errorf("a login with PKCE leads to %q: expected the choice of wallets", back)
+			return fmt.Errorf("a login with %s leads to %q: expected the choice of wallets", enough, back)
 		}
 		return nil
 	})
