@@ -47,9 +47,9 @@ test('her no and her revocation hold, whatever the proxy does', async () => {
   const late = await failedYes(p, page(504));
   await press(p, 'No, decline');
   assert.equal((await sentBack(p)).get('error'), 'access_denied');
-  assert.ok((await fetch(`${world.vault.url}/dcann/grants`, late.init)).ok);
+  await fetch(`${world.vault.url}/dcann/grants`, late.init);
+  await assert.rejects(filesUnder(late.name), { reason: 'revoked' });
   await reopen(p);
-  await ends(late.name);
 
   // A reload locks the wallet before she cancels a sign-in.
   const login = await failedYes(p, lost, { links: [{ type: 'urn:dcann:signin' }] });
@@ -61,6 +61,10 @@ test('her no and her revocation hold, whatever the proxy does', async () => {
   await reopen(p);
   const name = await grantOne(p);
   await visit(p, `#/permissions/${name}`, 'Corner Shop');
+  await p.page.route('**/dcann/grants', page(504), { times: 1 });
+  await press(p, 'Renew');
+  const [renewal] = await Promise.all([p.page.waitForRequest('**/dcann/grants'), answer(p, 'Renew')]);
+  await complains(p, 'The vault does not answer');
   await p.page.route('**/dcann/grants/*', page(404));
   await press(p, 'Take this permission back');
   await answer(p, 'Cancel');
@@ -69,6 +73,7 @@ test('her no and her revocation hold, whatever the proxy does', async () => {
   await says(p, 'no confirmation yet from Vault One');
   await reopen(p);
   await ends(name);
+  await ends((await readGrant(renewal.postData())).name); // so it cannot come alive if it arrives late
 });
 
 test('no file is lost to a page, a repeat, a move or the closing of her passport', async () => {

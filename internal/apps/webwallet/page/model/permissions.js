@@ -206,6 +206,37 @@ export async function give(session, signer, draft, note) {
   return grant
 }
 
+export const longestWay = 86400 // seconds for which a deposit counts as on its way; a gate's clock may differ
+
+/** Repeats an unanswered deposit, since a gate can end only a grant that it has. The gate's final refusal is no error.
+ * @param {Session} session @param {string} text */
+export async function depositAgain(session, text) {
+  const grant = await readGrant(text)
+  await (await gateOf(session, grant.content.aud)).deposit(grant).catch((error) => {
+    if (!(error.status < 500) || ['unreachable', 'unauthorised', 'rate-limited'].includes(error.reason)) throw error
+  })
+}
+
+/** Notes the successor that is about to be deposited. Without one, it forgets the note.
+ * @param {Session} session @param {Permit} old @param {Grant} [next] */
+function noteRenewal({ store }, old, next) {
+  const notes = { ...store.get('renewals'), [old.name]: next && { name: next.name, text: next.text, iat: next.content.iat } }
+  if (Object.values(notes).some(Boolean)) store.set('renewals', notes)
+  else store.remove('renewals')
+}
+
+/** Adds an unanswered renewal to the successors of a grant, so that it cannot arrive after the grant's end.
+ * @param {Session} session @param {Permit} old */
+async function settleRenewal(session, old) {
+  const note = session.store.get('renewals')?.[old.name]
+  if (!note) return
+  if (!old.successors.some(({ name }) => name === note.name)) {
+    if (session.now() < note.iat + longestWay) await depositAgain(session, note.text)
+    old.successors.push(...(await grantsAt(session, old.content.aud)).filter(({ name }) => name === note.name))
+  }
+  noteRenewal(session, old)
+}
+
 /** Confirms a grant that a restored vault has paused. @param {Session} session @param {Permit} grant */
 export const confirmGrant = async (session, grant) => (await gateOf(session, grant.content.aud)).deposit(grant)
 
@@ -237,6 +268,7 @@ export async function revoke(session, grant) {
 /** Ends a grant, and all that have succeeded it. @param {Session} session @param {Permit} grant */
 async function revokeLine(session, grant) {
   const { provider, successor } = grant.ended && grant.end ? grant.end : await end(session, grant)
+  await settleRenewal(session, grant)
   let next = grant.successors
   if (provider && !next.some((g) => g.name === successor)) // another tab or device has signed it since
     next = [...next, ...(await grantsAt(session, provider)).filter((g) => g.content.replaces === grant.name)]
@@ -289,11 +321,14 @@ export async function succeed(session, old, signer, { life, ...changes } = {}) {
   const { exp, ok } = expiry(old.content, draft.iat, life)
   if (!ok) throw new Refusal('expired', `grant ${old.name} has expired`)
   draft.exp = exp
+  await settleRenewal(session, old)
   const next = () => nextStep(old.end, draft, successorsOf(old))
   const first = next()
   let { name } = first // none after stop, so that the old grant is revoked
   if (first.step === 'deposit') {
-    const given = { ...(await give(session, signer, draft)), key: signer.key.multikey, held: 'live' }
+    const note = (/** @type {Grant} */ signed) => draft.aud === old.content.aud && noteRenewal(session, old, signed)
+    const given = { ...(await give(session, signer, draft, note)), key: signer.key.multikey, held: 'live' }
+    noteRenewal(session, old)
     old.successors.push({ ...given, ended: false, status: 'live', movable: true, company: '', successors: [] })
     name = given.name
   }

@@ -1,5 +1,5 @@
 // Grants whose deposit or end has no receipt yet. Each act is noted before it is sent, so a lost answer loses no decision.
-import { allGrants, grantsAt, link, revoke } from './permissions.js'
+import { allGrants, depositAgain, grantsAt, link, longestWay, revoke } from './permissions.js'
 
 /** @import { Grant } from '../../../../../registry/client/js/grants.js' */
 /** @import { GrantRequest } from '../../../../../registry/client/js/index.js' */
@@ -15,11 +15,10 @@ import { allGrants, grantsAt, link, revoke } from './permissions.js'
  * @property {number} iat
  * @property {number} exp
  * @property {string} [request] the key of the request that she was answering
+ * @property {string} [text] the grant, if its deposit has had no answer
  * @property {boolean} [ending] she has decided that it ends
- * @property {boolean} [absent] the vault does not have it, but the deposit may still be on its way
+ * @property {boolean} [absent] the vault does not have it and has not taken it again, but the deposit may still be on its way
  */
-
-const longestWay = 86400 // seconds for which a deposit counts as on its way; a gate's clock may differ
 
 /** Names a request in this browser's notes, by a part of its signature. @param {GrantRequest} request */
 export const keyOf = (request) => request.text.slice(-22)
@@ -38,7 +37,8 @@ function write(store, name, note) {
 const noteOf = ({ name, content: { aud, grantee, iat, exp } }) => ({ name, provider: aud, company: grantee.id, iat, exp })
 
 /** Notes a grant that is about to be deposited. @param {Session} session @param {GrantRequest} request @param {Grant} grant */
-export const noteYes = ({ store }, request, grant) => write(store, grant.name, { ...noteOf(grant), request: keyOf(request) })
+export const noteYes = ({ store }, request, grant) =>
+  write(store, grant.name, { ...noteOf(grant), text: grant.text, request: keyOf(request) })
 
 /** Forgets a deposit, since she goes on with its grant. @param {Session} session @param {Grant} grant */
 export function confirmYes(session, { name }) {
@@ -78,10 +78,15 @@ export async function settle(session, only = () => true) {
 
 /** @param {Session} session @param {Unsettled} note */
 async function settleOne(session, note) {
-  const here = await grantsAt(session, note.provider)
+  const recent = session.now() < note.iat + longestWay
+  let here = await grantsAt(session, note.provider)
+  if (note.text && recent && !here.some(({ name }) => name === note.name)) {
+    await depositAgain(session, note.text)
+    here = await grantsAt(session, note.provider)
+  }
   const elsewhere = note.request ? [] : (await allGrants(session)).grants // an interrupted move may have left a successor
   const grant = link([...elsewhere, ...here]).find(({ name }) => name === note.name)
   if (grant) await revoke(session, grant)
-  const mayCome = !grant && note.request && session.now() < note.iat + longestWay
+  const mayCome = !grant && note.request && recent
   write(session.store, note.name, mayCome ? { ...note, absent: true } : undefined)
 }
