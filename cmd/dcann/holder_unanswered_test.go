@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/testkit/faultproxy"
@@ -24,6 +25,45 @@ func (v *testVault) meets(fault string, match func(*http.Request) bool) {
 
 func isDelete(r *http.Request) bool { return r.Method == http.MethodDelete }
 
+// delaysDeposit lets a deposit time out at a proxy. It reaches the gate when arrive is called.
+func (v *testVault) delaysDeposit(t *testing.T) (arrive func()) {
+	held := make(chan *http.Request, 1)
+	v.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+		if !isDeposit(r) {
+			pass.ServeHTTP(w, r)
+			return
+		}
+		body, _ := io.ReadAll(r.Body)
+		late := r.Clone(t.Context())
+		late.Body = io.NopCloser(bytes.NewReader(body))
+		held <- late
+		w.WriteHeader(http.StatusGatewayTimeout)
+	})
+	return func() { v.gate.Load().ServeHTTP(httptest.NewRecorder(), <-held) }
+}
+
+func TestHerLastAnswerHoldsAfterAnUnansweredRenewal(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		v := m.vault("Vault")
+		for _, c := range []struct{ then, wants []string }{
+			{[]string{"revoke"}, []string{"revoked", "revoked"}},
+			{[]string{"renew", "--yes"}, []string{"live", "replaced"}},
+			{[]string{"renew", "--yes", "--days", "7"}, []string{"live", "replaced", "revoked"}},
+		} {
+			p, _ := m.alice(v)
+			phone, name := p.secondDevice(m), string(m.approve(p).name)
+			arrive := v.delaysDeposit(t)
+			p.fails(cli.ExitUnavailable, "may be in force", "grant", "renew", "--yes", name)
+			v.disturb(nil)
+			time.Sleep(2 * time.Second) // a grant that is signed now has another name
+			p.must(append(append([]string{"grant"}, c.then...), name)...)
+			arrive()
+			phone.hasGrants(c.wants...)
+		}
+	})
+}
+
 func TestHerLastAnswerHoldsAfterAnUnansweredYes(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
@@ -34,22 +74,11 @@ func TestHerLastAnswerHoldsAfterAnUnansweredYes(t *testing.T) {
 			{[]string{"approve", "--yes", "--days", "7"}, []string{"live", "revoked"}},
 		} {
 			p, _ := m.alice(v)
-			link, held := m.request(), make(chan *http.Request, 1)
-			v.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-				if !isDeposit(r) {
-					pass.ServeHTTP(w, r)
-					return
-				}
-				body, _ := io.ReadAll(r.Body)
-				late := r.Clone(t.Context())
-				late.Body = io.NopCloser(bytes.NewReader(body))
-				held <- late
-				w.WriteHeader(http.StatusGatewayTimeout)
-			})
+			link, arrive := m.request(), v.delaysDeposit(t)
 			p.fails(cli.ExitUnavailable, "may be in force", "grant", "approve", "--yes", link)
 			v.disturb(nil)
 			p.must(append(append([]string{"grant"}, c.then...), link)...)
-			v.gate.Load().ServeHTTP(httptest.NewRecorder(), <-held) // her first yes arrives only now
+			arrive()
 			p.hasGrants(c.wants...)
 		}
 	})

@@ -39,6 +39,7 @@ type Grant struct {
 	held     string       // as lifecycle.Facts.Held
 	dropped  bool
 	revoking bool             // this device has begun to revoke it, in this command or in one that got no answer
+	renewals []depositNote    // successors that this device has sent to the same vault
 	asked    *string          // the first month of the request that she answered, "" for all; nil if this device has not noted it
 	movable  bool             // another vault would take a successor
 	receipts []*grant.Receipt // verified, in the order of seq; unless loaded, only the endings and the new ones

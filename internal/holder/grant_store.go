@@ -32,13 +32,14 @@ type grantStore struct {
 
 // grantFile is the content of grants/NAME.json.
 type grantFile[R any] struct {
-	V        int     `json:"v"`
-	Grant    string  `json:"grant"`
-	Company  string  `json:"company,omitzero"`
-	Dropped  bool    `json:"dropped,omitzero"`
-	Revoking bool    `json:"revoking,omitzero"`
-	Asked    *string `json:"asked,omitzero"` // see Grant.asked
-	Receipts R       `json:"receipts"`
+	V        int           `json:"v"`
+	Grant    string        `json:"grant"`
+	Company  string        `json:"company,omitzero"`
+	Dropped  bool          `json:"dropped,omitzero"`
+	Revoking bool          `json:"revoking,omitzero"`
+	Asked    *string       `json:"asked,omitzero"` // see Grant.asked
+	Renewals []depositNote `json:"renewals,omitempty"`
+	Receipts R             `json:"receipts"`
 }
 
 // endings decodes a list of receipts as a stream, and keeps only those that end a grant.
@@ -111,7 +112,7 @@ func (st *grantStore) open() error {
 			st.parties.noteCompany(g.Grantee, file.Company)
 		}
 		g.Company, g.dropped, g.asked, g.receipts = file.Company, file.Dropped, file.Asked, file.Receipts
-		g.revoking = file.Revoking
+		g.revoking, g.renewals = file.Revoking, file.Renewals
 		st.index(g)
 	}
 	st.opened = true
@@ -169,6 +170,9 @@ func (st *grantStore) write(g *Grant) error {
 		return err
 	}
 	file := grantFile[[]string]{V: walletfile.Version, Grant: g.Text, Dropped: g.dropped, Revoking: g.unsettled(), Asked: g.asked}
+	for note := range st.renewalsInFlight(g) {
+		file.Renewals = append(file.Renewals, note)
+	}
 	if g.Company != string(g.Grantee) {
 		file.Company = g.Company
 	}

@@ -47,6 +47,8 @@ type Recovered struct {
 	Undone  registry.OpID `json:"undone,omitzero"` // the first operation that was taken off
 	Strands []Strand      `json:"strands"`
 	Grants  []*Grant      `json:"grants"` // that have not ended
+
+	Incomplete bool `json:"incomplete,omitzero"` // the review has failed, so Grants may lack some
 }
 
 // Recovery takes a passport over, and reviews the grants that its removed keys have signed.

@@ -80,6 +80,7 @@ func (rv *Revocations) successors(ctx context.Context, g *Grant) ([]*Grant, erro
 				cmp.Or(err, fact.NoGrant.Of(registry.Errorf(registry.NotFound, "that vault does not list the grant"))))
 		}
 	}
+	rv.store.cancelRenewals(g)
 	return rv.grants.describe(ctx, slices.Clone(rv.store.successors[g.Name])), err
 }
 
@@ -151,4 +152,22 @@ func (rv *Revocations) OfStrand(ctx context.Context, pick func(registry.Disclosu
 		}
 	}
 	return nil
+}
+
+// Postpone notes the revocations that OfStrand has not finished, so that the next listing of the vault does. It returns
+// their grants, as far as this wallet knows them.
+func (rv *Revocations) Postpone(ctx context.Context, pick func(registry.Disclosure) bool) (left []*Grant) {
+	strands := rv.record.strands()
+	at := slices.IndexFunc(strands, pick)
+	if at < 0 {
+		return nil
+	}
+	for _, g := range rv.grants.all(ctx) {
+		if g.names(strands[at].Strand) && g.toRevoke() {
+			g.revoking = true
+			rv.store.keep(g)
+			left = append(left, g)
+		}
+	}
+	return left
 }

@@ -122,7 +122,7 @@ func (su *Successors) replace(ctx context.Context, old *Grant, want grant.Conten
 	step, g := next()
 	if step == lifecycle.Deposit {
 		if g, err = su.consent.sign(want); err == nil {
-			err = su.grants.send(ctx, g)
+			g, err = su.send(ctx, old, g)
 		}
 		if g != nil && vault.Temporary(err) {
 			err = fmt.Errorf("%w. The successor %s may be in force", err, g.Name)
@@ -146,6 +146,7 @@ func (su *Successors) replace(ctx context.Context, old *Grant, want grant.Conten
 	if step == lifecycle.Stop && old.end() == nil {
 		err = su.revocations.revokeOne(ctx, old)
 	}
+	there = append(there, su.grants.describe(ctx, su.store.cancelRenewals(old))...)
 	if err := errors.Join(err, su.revocations.revokeStrays(ctx, old, there)); err != nil {
 		return g, err
 	}

@@ -1,6 +1,7 @@
 package holdercmd
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/spf13/cobra"
@@ -62,18 +63,28 @@ func runStrandEdit(ctx context.Context, opts *strandEditOptions, p *holder.Passp
 }
 
 // RevokeStrand revokes the grants of a strand of the wallet's own passport, before dcann strand remove takes it out.
-// That goes on without the vault: it is what she can do when the vault is silent.
+// The registry enforces the removal, which is her remedy against a silent vault. So a failure here is only a warning.
 func (a *Access) RevokeStrand(ctx context.Context, passport string, which strands.Which) {
 	s := a.session
 	if o, err := holder.ReadOwner(s.Wallet); err != nil || !o.Ready() || string(o.Passport) != passport {
 		return
 	}
+	pick := func(d registry.Disclosure) bool { return d.Strand.ID == which.ID || string(d.Digest) == which.Digest }
+	var left []*holder.Grant
+	var unrevoked error // not returned, since withPassport would advise her to repeat the removal
 	err := withPassport(ctx, a, func(ctx context.Context, _ *Access, p *holder.Passport) error {
-		return p.Revocations.OfStrand(ctx,
-			func(d registry.Disclosure) bool { return d.Strand.ID == which.ID || string(d.Digest) == which.Digest })
+		if unrevoked = p.Revocations.OfStrand(ctx, pick); unrevoked != nil {
+			left = p.Revocations.Postpone(ctx, pick)
+		}
+		return nil
 	})
-	if err != nil {
-		s.Say("WARNING: the strand's grants are not revoked: %v. They stop working without the strand, "+
-			"but would work again if it were restored: revoke them when you can (dcann grant list)", err)
+	if err = cmp.Or(err, unrevoked); err == nil {
+		return
 	}
+	s.Say("WARNING: the strand's grants are not revoked: %v", err)
+	for _, g := range left {
+		s.Say("grant %s to %s may still be in force: this wallet will retry its revocation", g.Name, g.Company)
+	}
+	s.Say("the strand's grants, including those of your other devices, work until the vault sees the removal in the registry, " +
+		"and again if the strand is restored. When the vault answers, run dcann grant list, and revoke any that remain")
 }

@@ -42,7 +42,10 @@ undone, with all after it; the others become final. With --yes, that is the firs
 than add or remove strands.
 
 The grants that the removed keys have signed stop. At a terminal you keep or revoke each. With
---yes they wait for dcann grant renew or dcann grant revoke, since a thief may have signed them.`,
+--yes they wait for dcann grant renew or dcann grant revoke, since a thief may have signed them.
+
+A silent vault does not stop the recovery: the exit code is 0, a warning names the vault, and
+-o json has "incomplete": true.`,
 		Example: `  dcann wallet recover --registry https://registry.example sheet.txt
   dcann wallet recover --keep-keys                             a second device; type the sheet
   dcann wallet recover --keep-keys --key safe.pem did:dcann:xz:b…   a passport that has no sheet`,
@@ -134,10 +137,19 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 		s.Say("undone: operation %s, and all after it. To see whether files were deleted: dcann vault ls --deleted", done.Undone)
 	}
 	s.Say("this wallet has the passport now, with %s", render.Counted(len(done.Strands), "strand", "strands"))
-	moves, _ := p.Moves.Unfinished(ctx)
+	// The registry enforces the recovery, and a repeat would replace the keys again. So a silent vault is only a warning.
+	moves, err := p.Moves.Unfinished(ctx)
+	if err != nil {
+		s.Say("WARNING: not all your vaults were checked for unfinished moves: %v", err)
+	}
 	warnOfMoves(s, moves)
 	if done.Grants, err = p.Recovery.Review(ctx, opts.prompt.Asks()); err != nil {
 		s.Say("WARNING: not all your grants were looked at: %v. Go on with dcann grant list", err)
+		done.Incomplete = true
+		if !opts.claim.KeepKeys || done.Undone != "" {
+			s.Say("a vault that has not answered may accept the removed keys, and the grants that they signed, " +
+				"until it sees the recovery in the registry")
+		}
 	}
 	for _, g := range done.Grants {
 		if g.Status == string(grant.KeyGone) {
