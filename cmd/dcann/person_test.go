@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"io"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -61,6 +62,8 @@ type person struct {
 	env  []string // more for each command
 	line *httptest.Server
 	post atomic.Pointer[func(w http.ResponseWriter, r *http.Request, pass http.Handler)] // nil: writes pass
+
+	watcher io.Writer // also gets standard output, while a command runs; may be nil
 }
 
 func newPerson(t *testing.T, registryURL string, keys ...string) *person {
@@ -94,7 +97,11 @@ func (p *person) types(ctx context.Context, args ...string) (code int, stdout, s
 	}
 	var out, log bytes.Buffer
 	env := []string{"DCANN_REGISTRY=" + p.line.URL, "DCANN_WALLET=" + p.file("wallet"), "DCANN_PROOF_WAIT=0"}
-	code = run(ctx, args, strings.NewReader(""), &out, &log, append(env, p.env...))
+	var to io.Writer = &out
+	if p.watcher != nil {
+		to = io.MultiWriter(to, p.watcher)
+	}
+	code = run(ctx, args, strings.NewReader(""), to, &log, append(env, p.env...))
 	return code, strings.TrimSpace(out.String()), strings.TrimSpace(log.String())
 }
 

@@ -168,14 +168,7 @@ var holderActs = acts{
 			return err == nil && place.State == vault.Ready && slices.Contains(d.Strand.Tags, "boots")
 		})
 	},
-	"strand remove": func(w *proxied) act { // it is her remedy against a silent vault, so it goes on with a warning
-		c := w.newCustomer()
-		name, _ := c.grants()
-		return c.act("strand", "remove", "--id", "purchases").
-			saying(func(_, stderr string) bool {
-				return strings.Contains(stderr, "grants are not revoked") || c.hasEnded(name)()
-			})
-	},
+	"strand remove": removesStrand,
 	"strand move": func(w *proxied) act {
 		c := w.newCustomer()
 		c.grants()
@@ -192,13 +185,12 @@ var holderActs = acts{
 			return left.Places+left.Grants == 0 && zipHas(c.file("copy.zip"), "shoes")
 		})
 	},
-	"wallet recover": func(w *proxied) act { // the registry enforces it, so it goes on with a warning
+	"wallet recover": recovers,
+	"link get": func(w *proxied) act {
 		c := w.newCustomer()
-		name, _ := c.grants()
-		return newPerson(w.t, w.address).act("wallet", "recover", "--keep-keys", "--undo", "none", "-o", "json", c.file("sheet")).
-			saying(func(stdout, stderr string) bool {
-				return strings.Contains(stdout, name) || strings.Contains(stderr, "not all your grants were looked at")
-			})
+		a := c.act("link", "get", w.telecom()).so(func() bool { return len(c.files(w.first, holder.LinksStrand)) == 1 })
+		a.browser = loginBrowser{w.t, w.name()}
+		return a
 	},
 	"link add": func(w *proxied) act {
 		c := w.newCustomer()
@@ -294,6 +286,13 @@ func (c *club) accept() []string {
 }
 
 var coalitionActs = acts{
+	"bench members": func(w *proxied) act { // each run makes up new people, so a failed one may leave a member too
+		club, before := w.coalition(), w.members()
+		a := w.office.act("bench", "members", club.id, "--provider", w.second.id, "-n", "1").
+			so(func() bool { return w.members() > before })
+		a.patient = true
+		return a
+	},
 	"offer accept": func(w *proxied) act { return w.newCustomer().gives(w.coalition().accept()...) },
 	"offer take": func(w *proxied) act {
 		answer := w.newCustomer().must(w.coalition().accept()...)

@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
@@ -20,9 +21,27 @@ import (
 )
 
 var (
-	allFaults   = flag.Bool("all-faults", false, "give each request of each command each fault of a proxy, which takes minutes")
+	allFaults   = flag.Bool("all-faults", false, "give each request of each command all nine faults of a proxy")
 	gateProgram = flag.String("gate-program", "", "the dcann that runs the gates behind nginx (default: this one)")
 )
+
+// A schedule chooses the rules for a command, from the requests that it makes without a fault.
+type schedule func(requests []string) []faultproxy.Rule
+
+// oneFault takes the faults in turn, each for one of a command's writes, or else for its last request.
+func oneFault() schedule {
+	dice, turn := rand.New(rand.NewPCG(1, 2)), 0
+	return func(requests []string) []faultproxy.Rule {
+		turn++
+		rule := faultproxy.Rule{Fault: faultproxy.Faults[turn%len(faultproxy.Faults)], Skip: len(requests) - 1, Lasting: turn%2 == 0}
+		for _, i := range dice.Perm(len(requests)) {
+			if isWrite(requests[i]) {
+				rule.Skip = i
+			}
+		}
+		return []faultproxy.Rule{rule}
+	}
+}
 
 // everyFault gives each request each fault. Every other one begins an outage.
 func everyFault(requests []string) (rules []faultproxy.Rule) {
@@ -34,14 +53,66 @@ func everyFault(requests []string) (rules []faultproxy.Rule) {
 	return rules
 }
 
-// everyRequest is everyFault up to a command's first write. From then on each fault needs a new scene, so a request gets
-// one of the proxy's own answers in turn, and a write also loses its answer.
+// everyRequest gives each request six faults, and one of the other three in turn.
 func everyRequest(requests []string) []faultproxy.Rule {
-	own := slices.DeleteFunc(slices.Clone(faultproxy.Faults), func(f faultproxy.Fault) bool { return f.Lost })
+	others := []string{"204", "json", "cut"}
 	return slices.DeleteFunc(everyFault(requests), func(r faultproxy.Rule) bool {
-		chosen := r.Fault == own[(len(requests)+r.Skip)%len(own)] || r.Fault.Name == "lost" && isWrite(requests[r.Skip])
-		return !*allFaults && !chosen && slices.ContainsFunc(requests[:r.Skip], isWrite)
+		return !*allFaults && slices.Contains(others, r.Fault.Name) && r.Fault.Name != others[(len(requests)+r.Skip)%len(others)]
 	})
+}
+
+func (w *proxied) play(choose schedule, tables ...acts) {
+	for _, table := range tables {
+		for _, name := range slices.Sorted(maps.Keys(table)) {
+			w.playAct(name, table[name], choose)
+		}
+	}
+}
+
+// playAct plays the rules of a schedule. Preparing an act costs more than a try, so the repeat of a failed try meets the
+// next rule. The act is prepared anew when it is done, when a write has lost its answer, or when a repeat skips the request.
+func (w *proxied) playAct(name string, prepare func(*proxied) act, choose schedule) {
+	tr := actTrial{w: w, name: name, act: prepare(w)}
+	tr.clean = w.try(tr.act, faultproxy.Rule{})
+	tr.judge(tr.clean)
+	if len(tr.clean.requests) == 0 {
+		w.t.Errorf("%s asks no gate", name)
+		return
+	}
+	rules, scenes := choose(tr.clean.requests), 0
+	for _, rule := range rules {
+		var got outcome
+		if tr.failed != nil {
+			got = tr.repeatWith(rule)
+			tr.judge(got)
+		}
+		if !got.hit {
+			scenes++
+			tr.reset(prepare)
+			got = w.try(tr.act, rule)
+			tr.judge(got)
+		}
+		if !got.hit && isVirtual() { // in real time, the first run may have had to repeat a request
+			w.t.Errorf("%s has not made request %d of %q, only %q", name, rule.Skip, tr.clean.requests, got.requests)
+		}
+		if rule.Fault.Lost && isWrite(tr.clean.requests[rule.Skip]) {
+			tr.finish()
+		}
+	}
+	tr.finish()
+	w.t.Logf("%s: %d requests, %d faults, %d scenes", name, len(tr.clean.requests), len(rules), scenes)
+}
+
+// repeatWith applies a rule, whose Skip counts the requests of the clean try, to the same request of a repeat.
+func (tr *actTrial) repeatWith(rule faultproxy.Rule) outcome {
+	site, earlier := tr.clean.sites[rule.Skip], tr.clean.sites[:rule.Skip]
+	rule.Skip = 0
+	for _, other := range earlier {
+		if other == site {
+			rule.Skip++
+		}
+	}
+	return tr.w.tryAt(tr.act, rule, &site)
 }
 
 func TestDoneIsTheGatesWordAtEveryRequest(t *testing.T) {

@@ -1,11 +1,15 @@
 package main
 
 import (
+	"fmt"
+	"io"
 	"maps"
-	"math/rand/v2"
 	"net/http"
+	"net/http/httptrace"
+	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
@@ -24,7 +28,10 @@ type act struct {
 	// prints without a fault.
 	holds func(stdout, stderr string) bool
 	// already is in the refusal that a repeat gets if the first try has taken effect. If it is empty, a repeat must succeed.
-	already string
+	already     string
+	needsNoGate bool      // it must succeed despite any fault
+	patient     bool      // it retries for minutes, which is costly, so no fault lasts
+	browser     io.Writer // gets standard output while the command runs; may be nil
 }
 
 // acts has, for each command, a function that prepares an act. A comma in a key begins the name of a variant.
@@ -42,7 +49,6 @@ var withoutActs = map[string]string{
 	"org desk":          "asks only the applicant's domain",
 	"org queue":         "asks only the applicant's domain",
 	"org recheck":       "asks only the applicant's domain",
-	"link get":          "needs a login in a browser, and then does what link add does",
 }
 
 func TestEveryCommandAtAGateHasAnAct(t *testing.T) {
@@ -70,103 +76,143 @@ func TestEveryCommandAtAGateHasAnAct(t *testing.T) {
 	}
 }
 
-// TestDoneIsTheGatesWord gives each command one fault. The second tier disturbs each request.
+// TestDoneIsTheGatesWord gives each command one fault: at its first write, or else at its last request. The second tier
+// disturbs each request.
 func TestDoneIsTheGatesWord(t *testing.T) {
 	virtuallyAlone(t, func(t *testing.T) {
-		newProxied(t, "", nil).play(oneFault(), holderActs, companyActs, coalitionActs, providerActs)
+		w, turn := newProxied(t, "", nil), 0
+		for _, table := range []acts{holderActs, companyActs, coalitionActs, providerActs} {
+			for _, name := range slices.Sorted(maps.Keys(table)) {
+				turn++
+				fault := faultproxy.Faults[turn%len(faultproxy.Faults)]
+				w.sample(name, table[name], faultproxy.Rule{Fault: fault, Lasting: turn%2 == 0})
+			}
+		}
 	})
 }
 
-// A schedule chooses the rules for a command, from the requests that it makes without a fault.
-type schedule func(requests []string) []faultproxy.Rule
-
-// oneFault takes the faults in turn, each for one of a command's writes, or else for its last request.
-func oneFault() schedule {
-	dice, turn := rand.New(rand.NewPCG(1, 2)), 0
-	return func(requests []string) []faultproxy.Rule {
-		turn++
-		rule := faultproxy.Rule{Fault: faultproxy.Faults[turn%len(faultproxy.Faults)], Skip: len(requests) - 1, Lasting: turn%2 == 0}
-		for _, i := range dice.Perm(len(requests)) {
-			if isWrite(requests[i]) {
-				rule.Skip = i
-			}
-		}
-		return []faultproxy.Rule{rule}
+func (w *proxied) sample(name string, prepare func(*proxied) act, rule faultproxy.Rule) {
+	tr := actTrial{w: w, name: name, act: prepare(w)}
+	atWrite := rule
+	atWrite.Match = func(r *http.Request) bool { return tr.holds != nil && isWrite(r.Method+" "+r.URL.Path) }
+	got := w.try(tr.act, atWrite)
+	if !got.hit {
+		tr.clean = got
+		tr.judge(got)
+		tr.reset(prepare)
+		rule.Skip = len(got.requests) - 1
+		got = w.try(tr.act, rule)
 	}
+	if !got.hit {
+		w.t.Errorf("%s has met no fault", name)
+	}
+	tr.judge(got)
+	tr.finish()
 }
 
 func isWrite(request string) bool {
 	return !strings.HasPrefix(request, http.MethodGet) && !strings.HasSuffix(request, vault.PathToken)
 }
 
-func (w *proxied) play(choose schedule, tables ...acts) {
-	for _, table := range tables {
-		for _, name := range slices.Sorted(maps.Keys(table)) {
-			w.playAct(name, table[name], choose)
-		}
+// An actTrial judges the tries of one act.
+type actTrial struct {
+	act
+	w      *proxied
+	name   string
+	clean  outcome  // of a try without a fault
+	failed []string // the tries since the act was prepared, while it awaits a repeat
+}
+
+// reset prepares the act anew, unless it only reads.
+func (tr *actTrial) reset(prepare func(*proxied) act) {
+	if tr.holds != nil {
+		tr.act = prepare(tr.w)
 	}
 }
 
-func (w *proxied) playAct(name string, prepare func(*proxied) act, choose schedule) {
-	a := prepare(w)
-	clean := w.try(a, faultproxy.Rule{})
-	done := func(got outcome) bool {
-		if a.holds == nil {
-			return got.stdout == clean.stdout
-		}
-		return a.holds(got.stdout, got.stderr)
+func (tr *actTrial) done(got outcome) bool {
+	if tr.holds == nil {
+		return got.stdout == tr.clean.stdout
 	}
-	if clean.code != cli.ExitOK || len(clean.requests) == 0 || !done(clean) {
-		w.t.Errorf("%s fails without a fault: %+v", name, clean)
-		return
+	return tr.holds(got.stdout, got.stderr)
+}
+
+func (tr *actTrial) judge(got outcome) {
+	already := tr.failed != nil && tr.already != "" && strings.Contains(got.stderr, tr.already)
+	tries, wrong := append(tr.failed, got.String()), ""
+	tr.failed = nil
+	switch {
+	case got.code == cli.ExitUnavailable && got.hit && !tr.needsNoGate:
+		tr.failed = tries
+	case got.code != cli.ExitOK && !already:
+		wrong = "the wrong exit code"
+	case !tr.done(got) || got.hit && len(got.requests) == 1 && !tr.needsNoGate:
+		wrong = "a false success"
 	}
-	rules, spent, hits := choose(clean.requests), true, 0
-	for i, rule := range rules {
-		if spent && a.holds != nil {
-			a = prepare(w)
-		}
-		got := w.try(a, rule)
-		if got.hit {
-			hits++
-		}
-		fail := func(what string, last outcome) {
-			w.t.Errorf("%s, with %q at request %d (lasting: %v) of %q: %s: exit code %d\n%s\n%s", name, rule.Fault.Name, rule.Skip,
-				rule.Lasting, got.requests, what, last.code, last.stdout, last.stderr)
-		}
-		passed := slices.Clone(got.requests)
-		if got.hit && !rule.Fault.Lost {
-			passed = slices.Delete(passed, rule.Skip, rule.Skip+1)
-		}
-		// If no write has reached the gate, the act is ready for the next rule, which is then its repeat.
-		spent = got.code != cli.ExitUnavailable || slices.ContainsFunc(passed, isWrite) || i == len(rules)-1
-		switch {
-		case got.code == cli.ExitOK && (!done(got) || got.hit && len(clean.requests) == 1):
-			fail("a false success", got)
-		case got.code != cli.ExitOK && got.code != cli.ExitUnavailable:
-			fail("a refusal that is not the gate's", got)
-		case got.code != cli.ExitOK && spent:
-			again := w.try(a, faultproxy.Rule{})
-			if again.code != cli.ExitOK && (a.already == "" || !strings.Contains(again.stderr, a.already)) || !done(again) {
-				fail("the repeat does not end in what was meant", again)
-			}
-		}
+	if wrong != "" {
+		tr.w.t.Errorf("%s ends with %s:\n%s\n%q\n%s\n%s", tr.name, wrong, strings.Join(tries, "\n"),
+			got.requests, got.stdout, got.stderr)
 	}
-	if hits == 0 && isVirtual() { // in real time, the first run may have had to repeat a request
-		w.t.Errorf("%s has met no fault", name)
+}
+
+// finish repeats an act that has failed, without a fault.
+func (tr *actTrial) finish() {
+	if tr.failed != nil {
+		tr.judge(tr.w.try(tr.act, faultproxy.Rule{}))
 	}
-	w.t.Logf("%s: %d requests, %d faults", name, len(clean.requests), hits)
 }
 
 type outcome struct {
 	code           int
 	stdout, stderr string
 	requests       []string
+	sites          []callSite // of the requests
+	rule           faultproxy.Rule
 	hit            bool
 }
 
-func (w *proxied) try(a act, rule faultproxy.Rule) (got outcome) {
+func (o outcome) String() string {
+	return fmt.Sprintf("fault %q (lasting: %v, met: %v): exit code %d after %d requests", o.rule.Fault.Name, o.rule.Lasting,
+		o.hit, o.code, len(o.requests))
+}
+
+// A callSite is the stack that sends a request. It identifies the request in a repeat, which may skip earlier ones.
+type callSite [64]uintptr
+
+func (w *proxied) try(a act, rule faultproxy.Rule) outcome { return w.tryAt(a, rule, nil) }
+
+// tryAt applies the rule only to the requests from one site, unless that is nil.
+func (w *proxied) tryAt(a act, rule faultproxy.Rule, only *callSite) outcome {
+	var mu sync.Mutex
+	var site callSite
+	rule.Lasting = rule.Lasting && !a.patient
+	got := outcome{rule: rule}
+	ctx := httptrace.WithClientTrace(w.t.Context(), &httptrace.ClientTrace{GetConn: func(string) {
+		mu.Lock()
+		defer mu.Unlock()
+		site = currentSite()
+	}})
+	rule.Match = func(r *http.Request) bool {
+		mu.Lock()
+		defer mu.Unlock()
+		got.requests, got.sites = append(got.requests, r.Method+" "+r.URL.Path), append(got.sites, site)
+		return (only == nil || *only == site) && (got.rule.Match == nil || got.rule.Match(r))
+	}
 	w.proxy.Set(rule)
-	got.code, got.stdout, got.stderr = a.by.types(w.t.Context(), a.args...)
-	got.requests, got.hit = w.proxy.Clear()
+	a.by.watcher = a.browser
+	got.code, got.stdout, got.stderr = a.by.types(ctx, a.args...)
+	_, got.hit = w.proxy.Clear()
 	return got
+}
+
+// currentSite leaves out the frames of the test, which differ between tries.
+func currentSite() (site callSite) {
+	n := runtime.Callers(0, site[:])
+	for i, pc := range site[:n] {
+		if strings.Contains(runtime.FuncForPC(pc).Name(), "cobra.") {
+			clear(site[i:])
+			break
+		}
+	}
+	return site
 }

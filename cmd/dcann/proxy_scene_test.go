@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/cookiejar"
 	"net/http/httputil"
 	"net/url"
 	"os"
@@ -38,6 +39,7 @@ type proxied struct {
 	trust, sockets string // a file and a directory
 	attestor       registry.ID
 	club           *club
+	telecomID      string
 	regular        *customer
 	names, uses    int
 }
@@ -157,6 +159,65 @@ func (w *proxied) coalition() *club {
 		return nil
 	})
 	return w.club
+}
+
+// members counts the customers of the second gate who have a file and a grant.
+func (w *proxied) members() (n int) {
+	var customers []gate.Customer
+	w.check(json.Unmarshal([]byte(w.office.must(w.second.operates("customer", "list", "-o", "json")...)), &customers))
+	for _, c := range customers {
+		if c.Files == 1 && c.Grants == 1 {
+			n++
+		}
+	}
+	return n
+}
+
+// telecom returns an attestor that runs before the demo's login.
+func (w *proxied) telecom() string {
+	if w.telecomID != "" {
+		return w.telecomID
+	}
+	address, login := freeAddress(w.t), freeAddress(w.t)
+	if !isVirtual() { // only 127.0.0.1 has a domain name
+		address, login = "127.0.0.1:"+testkit.Port(w.t), "127.0.0.1:"+testkit.Port(w.t)
+	}
+	w.telecomID = string(w.organisation("Telecom", "--role", "attestor", "--domain", onLocalhost(address)).ID)
+	startCommand(w.t, nil, "demo", "login", "--http", login)
+	testkit.Until(w.t, func() error {
+		answer, err := http.Get("http://" + login)
+		if err == nil {
+			answer.Body.Close()
+		}
+		return err
+	})
+	w.serve("", "attestor", "--attestor", w.telecomID, "--sign-key", w.office.file("Telecom sign"), "--kind", "mobile",
+		"--http", address, "--oidc-issuer", "http://"+login, "--oidc-client-id", "dcann")
+	return w.telecomID
+}
+
+// loginBrowser logs in at each address that is written to it.
+type loginBrowser struct {
+	t       *testing.T
+	account string
+}
+
+func (b loginBrowser) Write(line []byte) (int, error) {
+	if address := strings.TrimSpace(string(line)); strings.HasPrefix(address, "http://") {
+		jar, _ := cookiejar.New(nil)
+		browser := &http.Client{Jar: jar}
+		form, err := browser.Get(address)
+		if err != nil {
+			b.t.Fatal(err)
+		}
+		form.Body.Close()
+		back, err := browser.PostForm(form.Request.URL.String(), url.Values{"account": {b.account}})
+		if err != nil {
+			b.t.Fatal(err)
+		}
+		back.Body.Close()
+	}
+	return len(line), nil
 }
 
 func (w *proxied) download(address, token string) string {

@@ -7,7 +7,6 @@ import (
 	"crypto/subtle"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/url"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"golang.org/x/oauth2"
 
+	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
@@ -142,7 +142,7 @@ func (l *Login) Finish(ctx context.Context, answer url.Values, by grant.Signer) 
 // until that has come back or ctx is done. The errors are those of Finish, and the cause of ctx.
 func (a *Attestor) LogIn(ctx context.Context, by grant.Signer, kind grant.LinkKind,
 	open func(url string)) (*grant.Attestation, error) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := service.ListenTCP("127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}

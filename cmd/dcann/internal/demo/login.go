@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/internal/protocols/attest"
 	"github.com/dcann/dcann/registry/jws"
 )
@@ -58,7 +59,7 @@ func serveLogin(ctx context.Context, address string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	listener, err := net.Listen("tcp", address)
+	listener, err := service.ListenTCP(address)
 	if err != nil {
 		return "", err
 	}
