@@ -6,12 +6,14 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/faultproxy"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
@@ -161,5 +163,23 @@ func TestAGateOnAnEmptyDisk(t *testing.T) {
 		s.says(cli.ExitUsage, "--yes", "customer", "erase", alice)
 		s.says(cli.ExitOK, "orphaned files: 1, of which 1 cannot be traced", "customer", "erase", "--yes", alice)
 		s.says(cli.ExitOK, unknown+"  untraceable", "file", "orphans")
+	})
+}
+
+// The listing of the erase itself may succeed, and then deletes her orphaned files.
+func TestAnErasePromptsIfOrphansCannotBeListed(t *testing.T) {
+	virtuallyAlone(t, func(t *testing.T) {
+		w := newFileWorld(t, t.TempDir())
+		const erase = "gate customer erase --admin $gateAdmin $bob"
+		proxy := w.proxies["operator"]
+		proxy.Clear()
+		w.must(erase) // with nothing to delete, it does not prompt
+		requests, _ := proxy.Clear()
+		listing := slices.IndexFunc(requests, func(r string) bool { return strings.HasSuffix(r, "/orphans") })
+		proxy.Set(faultproxy.Rule{Fault: shortened, Skip: listing})
+		code, said := w.try(erase)
+		if sent, _ := proxy.Clear(); code != cli.ExitUsage || !strings.Contains(said, "--yes") || len(sent) != listing+1 {
+			t.Errorf("exit code %d after %v, %s: expected a prompt before the erase", code, sent, said)
+		}
 	})
 }

@@ -47,7 +47,7 @@ func TestNothingGoodIsReplacedOnAFullDisk(t *testing.T) {
 					filler := fillDisk(t, disk, free)
 					return func() { w.check(os.Remove(filler)) }
 				})
-				if code == cli.ExitOK && free == 0 && !row.optional {
+				if code == cli.ExitOK && free == 0 && !row.optional && row.keeps == nil { // a file may have room inside
 					t.Errorf("dcann %s succeeds on a full disk", row.line)
 				}
 				if code == cli.ExitOK || row.slow {

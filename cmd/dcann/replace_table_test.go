@@ -8,6 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/changes"
+	"github.com/dcann/dcann/registry"
 )
 
 // writer is a command line that writes the file $out, or files in the directory $dir. fileWorld has the other variables.
@@ -21,6 +24,9 @@ type writer struct {
 	exact    bool   // a whole file has the same bytes each time
 	optional bool   // if it cannot write, it warns and succeeds
 	slow     bool   // only the second tier runs it
+
+	// keeps is for a command that adds to $out in place. It reports whether $out still has all that it had.
+	keeps func(w *fileWorld, was, now string) bool
 }
 
 const (
@@ -35,7 +41,31 @@ const (
 	aConnector = "connector init --trust $trust --name Shop --url https://shop.example --redirect-uri https://shop.example/back " +
 		"--scope profile,purchases --dir "
 	sealKey = "key seal --passphrase-file $passphrase $out"
+	aWatch  = "watch --until-now --trust $trust --state $out $alice"
+	aFill   = "bench fill --provider $vault --conns 1 --batch 50 --ids $out -n "
 )
+
+// followsGrant is a company's command that adds a successor to the file of a grant.
+func followsGrant(line string) writer {
+	return writer{line: line + " --trust $trust --key $shopKey", has: "replacedGrant", asks: "gate", replaces: true, exact: true,
+		optional: true}
+}
+
+func keepsLines(_ *fileWorld, was, now string) bool {
+	return strings.HasPrefix(now, was) && strings.HasSuffix(now, "\n")
+}
+
+func keepsAnswer(w *fileWorld, _, now string) bool {
+	state, err := changes.Open(w.alice.saves("state", now))
+	if err != nil {
+		return false
+	}
+	defer state.Close()
+	known := true
+	err = state.Update([]changes.Seen{{ID: registry.ID(w.vars["alice"]), Facts: changes.Facts{}}},
+		func(_ int, first bool, _ []changes.Change) error { known = !first; return nil })
+	return known && err == nil
+}
 
 var writers = []writer{
 	{line: "vault get purchases/large --out $out", asks: "gate", replaces: true, exact: true},
@@ -55,8 +85,15 @@ var writers = []writer{
 	{line: anOffer + "second", before: anOffer + "first", asks: "registry", replaces: true, check: "offer list --file $out"},
 	{line: "offer renew --trust $trust --key $shopKey --file $out", before: anOffer + "first", asks: "registry", replaces: true},
 	{line: "offer withdraw --file $out first", before: anOffer + "first;" + anOffer + "second", replaces: true, exact: true},
-	{line: "fetch ls --trust $trust --key $shopKey $out", has: "replacedGrant", asks: "gate", replaces: true, exact: true,
-		optional: true},
+	followsGrant("fetch ls $out"),
+	followsGrant("fetch get $out 2026.json"),
+	followsGrant("fetch records $out purchase"),
+	followsGrant("fetch append $out $trust"),
+	followsGrant("fetch successor $out $successor $vault"),
+	followsGrant("token $out"),
+	followsGrant("fetch give-up $out"), // the last, since it ends the grant
+	{line: aWatch + " $bob", before: aWatch, asks: "registry", replaces: true, keeps: keepsAnswer},
+	{line: aFill + "70", before: aFill + "2", asks: "registry", replaces: true, keeps: keepsLines}, // grows past a disk block
 	{line: "key new --out $out"},
 	{line: sealKey, before: "key new --out $out", replaces: true, slow: true},
 	{line: "key unseal --passphrase-file $passphrase $out", before: "key new --out $out;" + sealKey, replaces: true, slow: true},
@@ -91,10 +128,7 @@ var writers = []writer{
 var notWriters = map[string]string{
 	"only reads it": "backup show, config check, evidence, link add, offer check, offer list, offer take, " +
 		"policy show, key show, request, shape check, submit, vault put, wallet import, " +
-		"bench batch, bench gap, bench resolve, bench visible",
-	"adds to its own file in place, and refuses any other": "watch, bench fill",
-	"extends the grant's file with the code of fetch ls": "fetch append, fetch get, fetch give-up, fetch receipts, " +
-		"fetch records, fetch successor, token",
+		"fetch receipts, bench batch, bench gap, bench resolve, bench visible",
 }
 
 var (

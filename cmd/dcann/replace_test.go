@@ -45,7 +45,7 @@ func TestNothingGoodIsReplaced(t *testing.T) {
 var (
 	fileFaults = append(slices.Clone(faultproxy.Faults), brokenOff, shortened)
 	download   = regexp.MustCompile(`/(large|2026.json|backup)$`)
-	sideFile   = regexp.MustCompile(`\.(lock|partial|resume|progress)$`) // lets the next run go on
+	sideFile   = regexp.MustCompile(`\.(lock|partial|resume|progress|unanswered)$`) // lets the next run go on
 )
 
 // tree has the content of each file below $dir, by its path.
@@ -100,6 +100,12 @@ func (w *fileWorld) rehearse(row writer) *writerTrial {
 	}
 	tr.replaceLeaver()
 	switch {
+	case row.keeps != nil:
+		other := tree{w.vars["out"]: "her notes\n"}
+		w.writeTree(other)
+		if code, _ := w.try(row.line); code == cli.ExitOK || !maps.Equal(w.readTree(), other) {
+			w.t.Errorf("dcann %s does not refuse a file that is not its own", row.line)
+		}
 	case !row.replaces:
 		tr.run("a file in the way", tr.good, func() func() { return func() {} })
 	case row.before+row.has == "": // each fault meets the result of an earlier run
@@ -178,7 +184,9 @@ func (tr *writerTrial) judge(path string, old, now tree, succeeded bool) string 
 		return "is written over"
 	case strings.Contains(path, ".new") || strings.Contains(path, cli.PartialBackup):
 		return "is left behind"
-	case !expected, unfinished && !existed && !succeeded:
+	case existed && tr.row.keeps != nil && !tr.row.keeps(tr.fileWorld, was, content):
+		return "has lost what it had"
+	case !expected, tr.row.keeps != nil && !succeeded, unfinished && !existed && !succeeded:
 	case !tr.whole(path, content):
 		return fmt.Sprintf("is not whole: %.80q", content)
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/faultproxy"
 	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/registry/grant"
 )
 
 // fileWorld has what the writers need: a registry, gates and a connector, each behind a proxy.
@@ -69,10 +70,13 @@ func newFileWorld(t *testing.T, dir string) *fileWorld {
 // replacedGrant returns the shop's file of a grant that another holder has renewed since.
 func (w *fileWorld) replacedGrant() string {
 	holder, _ := w.market.alice(w.gate)
-	link := w.request()
+	link := w.request(func(a *grant.Ask, _ *grant.Signer) { a.Actions = []grant.Action{grant.Read, grant.Append} })
 	answer := holder.must("grant", "approve", "--yes", link)
 	text := w.alice.must(append(w.expand("fetch grant --trust $trust --key $shopKey"), link, answer)...)
 	holder.must("grant", "renew", "--yes", "Corner Shop")
+	w.alice.saves("grant", text)
+	_, said := w.try("fetch ls --trust $trust --key $shopKey $home/grant")
+	w.vars["successor"] = regexp.MustCompile(`bciq\w+`).FindString(said)
 	return text + "\n"
 }
 
