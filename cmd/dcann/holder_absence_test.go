@@ -42,7 +42,7 @@ func (d *twoDevices) exports(code int, named string, beside ...string) {
 	if got := d.unzip(d.laptop.file("copy.zip"))[entry]; got != named {
 		d.t.Fatalf("her copy has %q: expected %q", got, named)
 	}
-	others, _ := filepath.Glob(d.laptop.file("copy.2*.zip"))
+	others, _ := filepath.Glob(d.laptop.file("copy.*.zip"))
 	if len(others) != len(beside) {
 		d.t.Fatalf("beside her copy are %v: expected %d files", others, len(beside))
 	}
@@ -113,6 +113,67 @@ func TestHerCopyAtAVaultThatKeepsNoDeletedFiles(t *testing.T) {
 		d.laptop.put("purchases/other", "other")
 		d.exports(cli.ExitOK, "", "boots")
 		d.exports(cli.ExitOK, "")
+	})
+}
+
+// backdate makes the files of an upstream an hour older, so that the next change gives them a later time.
+func (m *market) backdate(root string) {
+	paths, _ := filepath.Glob(filepath.Join(root, "s", "*", "*"))
+	for _, path := range paths {
+		info, err := os.Stat(path)
+		m.check(err)
+		m.check(os.Chtimes(path, time.Time{}, info.ModTime().Add(-time.Hour)))
+	}
+}
+
+func TestHerCopyOutlastsARestoredUpstream(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		root := d.beforeUpstream(d.next)
+		d.laptop.must(d.move()...)
+		d.phone.put("purchases/2026.json", "boots")
+		d.backdate(root)
+		d.exports(cli.ExitOK, "boots")
+		d.change(root, "boots", "shoes")
+		d.exports(cli.ExitOK, "shoes", "boots")
+		d.exports(cli.ExitOK, "shoes")
+
+		d.phone.put("purchases/2026.json", "clogs")
+		d.exports(cli.ExitOK, "clogs", "shoes")
+		d.phone.put("purchases/2026.json", "socks")
+		d.laptop.put("purchases/2026.json", "laces")
+		d.exports(cli.ExitOK, "laces") // changes through the gate leave nothing behind
+
+		d.phone.put("purchases/2026.json", "soles") // the restore undoes this write too
+		d.change(root, "soles", "clogs")
+		d.exports(cli.ExitOK, "clogs", "laces")
+
+		d.phone.put("purchases/2026.json", "heels")
+		d.exports(cli.ExitOK, "heels", "clogs")
+		d.change(root, "heels", "old clogs")
+		d.phone.put("purchases/2026.json", "old clogs, edited") // she has not noticed the restore
+		d.exports(cli.ExitOK, "old clogs, edited", "heels")
+	})
+}
+
+func TestAnEditAtTheUpstreamCostsNoWholeCopy(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		root := d.beforeUpstream(d.next)
+		d.laptop.must(d.move()...)
+		d.laptop.put("purchases/other", "other")
+		path := d.export()
+		damaged := d.rezip(path, func(entries map[string]string) { entries["purchases/2026.json"] = "sh0es" })
+		d.change(root, "shoes", "boots")
+		d.laptop.fails(cli.ExitOK, "copy.replaced.", "vault", "export", path)
+		kept, _ := filepath.Glob(d.laptop.file("copy.replaced.*.zip"))
+		if len(kept) != 1 {
+			t.Fatalf("beside her copy are %v", kept)
+		}
+		if entries := d.unzip(kept[0]); entries["purchases/2026.json"] != "shoes" || entries["purchases/other"] != "" {
+			t.Errorf("the replaced files are %.40q", entries)
+		}
+		d.laptop.fails(cli.ExitOK, "the older copy was kept as", "vault", "export", damaged)
 	})
 }
 

@@ -232,7 +232,7 @@ func (ex *Exports) addFile(ctx context.Context, e *export, s *copyfile.Strand, f
 	defer answer.Body.Close()
 	body := &failedReader{Reader: answer.Body}
 	err = e.AddFile(s, copyfile.File{Name: f.Name, Modified: f.Modified, Stored: f.Stored,
-		Type: answer.Header.Get("Content-Type")}, body)
+		Type: answer.Header.Get("Content-Type"), Revision: vault.RevisionIn(answer.Header)}, body)
 	if unread = body.failure(); unread != nil {
 		return unread, nil
 	}

@@ -32,10 +32,11 @@ func (ex *Exports) openOlder(path string) (*copyfile.Reader, error) {
 	return nil, invalid("%s exists and is not a readable copy of your passport, so it is not written over: name another file", path)
 }
 
-// commit gives the copy its name. An older copy stays if it has something that she is not known to have deleted. It also
-// keeps its name if there is a sign of a loss, and e.path changes. An optional copy with gaps that adds nothing is an error.
+// commit gives the copy its name. What an older copy has stays, unless she is known to have deleted or overwritten it. If there
+// is a sign of a loss, the older copy keeps its name, and e.path changes. An optional copy with gaps must add something.
 func (ex *Exports) commit(ctx context.Context, e *export) error {
 	var lack copyfile.Lack
+	var replaced string // the file with all that the new copy lacks
 	dated, err := e.Commit(ctx, func(written *copyfile.Reader) (outfile.Verdict, error) {
 		older, err := ex.openOlder(e.path) // anew, since another export may have ended meanwhile
 		if errors.Is(err, fs.ErrNotExist) {
@@ -44,7 +45,8 @@ func (ex *Exports) commit(ctx context.Context, e *export) error {
 			return outfile.Verdict{}, err
 		}
 		defer older.Close()
-		lack = written.Lacks(older, ex.deletedSince(ctx, older.Made, &e.Index))
+		deleted := ex.deletedSince(ctx, older.Made, &e.Index)
+		lack = written.Lacks(older, deleted)
 		switch {
 		case e.optional && e.gaps != nil && lack.What != "" && older.Contains(ctx, written):
 			return outfile.Verdict{}, fmt.Errorf("%s was not replaced, and the new copy was discarded, since it adds nothing: "+
@@ -52,6 +54,12 @@ func (ex *Exports) commit(ctx context.Context, e *export) error {
 		case lack.Lost:
 			return outfile.Verdict{Existing: outfile.Keep, Time: e.Made}, nil
 		case lack.What != "":
+			if some := written.Replaced(older, deleted); some != nil {
+				if saved, err := older.SaveReplaced(ctx, e.path, some); err == nil { // or else the whole copy stays
+					replaced = saved
+					break
+				}
+			}
 			return outfile.Verdict{Existing: outfile.SetAside, Time: older.Made}, nil
 		}
 		return outfile.Verdict{Existing: outfile.Replace}, nil
@@ -61,6 +69,10 @@ func (ex *Exports) commit(ctx context.Context, e *export) error {
 	case lack.Lost:
 		ex.device.say("WARNING: %s was not replaced, since it has %s, which the new copy lacks", e.path, lack.What)
 		e.path = dated
+	case replaced != "":
+		ex.device.say("WARNING: the older copy had %s, and there is no record that you changed or deleted it. All such files were "+
+			"saved in %s. If you made those changes, delete that archive. If not, store its files in your vault again",
+			lack.What, replaced)
 	case lack.What != "":
 		ex.device.say("WARNING: the older copy was kept as %s, since it has %s, which the new copy lacks. "+
 			"If you no longer need that, delete the older copy", dated, lack.What)

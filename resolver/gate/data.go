@@ -73,6 +73,9 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	w.watch(nil, stillHers)
 	switch method := c.r.Method; {
 	case reading:
+		if h.moves.upstream {
+			h.files.store.showRevision(c.r.Context(), at, c.w.Header())
+		}
 		return w.result(h.contents.read(w, c.r, at))
 	case at.folder() || method == http.MethodPost:
 		c.w.Header().Set("Allow", "GET, HEAD")

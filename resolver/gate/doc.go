@@ -24,6 +24,7 @@
 //	accept.go                           acceptor: acceptances of public strands
 //	files.go                            fileSet: finds files, and appends under a grant
 //	contents.go stored.go proxied.go spelling.go shapes.go    contents: its own files or an upstream's, and what shapes show
+//	revisions.go                        the order of the versions that the gate has written to an upstream
 //	orphans.go                          orphanSet: blobs and folders that no row names
 //	folders.go origin.go                upstreamFolders: notices a wrong upstream; origin: names that trace to a customer
 //	damage.go                           damages: checks of blobs, and the list of damaged files

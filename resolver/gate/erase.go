@@ -149,15 +149,6 @@ func (e erasure) dropAccount(t *rows, work []string) {
 	t.schedule(e.now(), workWipe, "")
 }
 
-// deleteSome deletes a page of the rows with a prefix, and reports whether there were any.
-func (t *rows) deleteSome(prefix string) bool {
-	some := scan[anyValue](t, prefix, "", page)
-	for _, e := range some {
-		t.delete(prefix + e.key)
-	}
-	return len(some) > 0
-}
-
 // rewindScrub takes the scrub back to the start of its kind of rows, if its position has this prefix.
 func (t *rows) rewindScrub(prefix string) {
 	if at := (scrubRow{}); t.get(keyScrub, &at) && strings.HasPrefix(at.After, prefix) {

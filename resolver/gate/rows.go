@@ -58,6 +58,7 @@ const (
 	stripped        = "y/"  // + name of an erased customer's grant: when retention next looks at it
 	folderOf        = "z/"  // + path: the place's folder, if that cannot be a path
 	folders         = "zf/" // + such a folder: the path
+	revisions       = "zr/" // + path + " " + hash of the name: revisionRow
 	folderSeen      = "zs/" // + path: when the gate saw that the upstream has the place's folder
 )
 

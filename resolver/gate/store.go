@@ -127,6 +127,15 @@ func (t *rows) delete(key string) {
 	}
 }
 
+// deleteSome deletes a page of the rows with a prefix, and reports whether there were any.
+func (t *rows) deleteSome(prefix string) bool {
+	some := scan[anyValue](t, prefix, "", page)
+	for _, e := range some {
+		t.delete(prefix + e.key)
+	}
+	return len(some) > 0
+}
+
 // entry is a row, with its key relative to the scanned prefix.
 type entry[V any] struct {
 	key   string

@@ -53,7 +53,7 @@ func guardsAnUpstream(w *gatetest.World, behind *upstream.Vault) *scene {
 	s.is("", s.holder().DeletePlace(t.Context(), "other", other.Path))
 	s.equal(len(must(behind.List(t.Context(), other.Path))), 0)
 	for _, step := range []func(*scene){
-		keepsOrRefusesNames, passesBytesUnchanged, keepsTheOldVersion, keepsPreconditions, tellsFilesFromFolders,
+		keepsOrRefusesNames, passesBytesUnchanged, keepsTheOldVersion, keepsPreconditions, tellsFilesFromFolders, countsRevisions,
 	} {
 		s.Refresh() // on a busy machine, Solid takes longer than a proof is fresh
 		step(s)

@@ -206,6 +206,9 @@ func (tr *trash) dropFile(t *rows, holder registry.ID, f file) {
 
 // dropPlace removes a page of a place's files for good. After the last it removes the place, and returns true.
 func (tr *trash) dropPlace(t *rows, p place) (done bool) {
+	if prefix := revisions + p.Path + " "; t.deleteSome(prefix) && len(scan[anyValue](t, prefix, "", 1)) > 0 {
+		return false
+	}
 	some := scan[file](t, files+p.Path+"/", "", page)
 	var dropped, change usage
 	for _, e := range some {

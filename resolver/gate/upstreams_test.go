@@ -153,6 +153,33 @@ func tellsFilesFromFolders(s *scene) {
 }
 
 // hasAnOutage expects that the gate believes no 404.
+func (s *scene) revision(as *vault.Session, name string) vault.Revision {
+	answer := must(as.Get(s.Context(), s.path, name))
+	defer answer.Body.Close()
+	return vault.RevisionIn(answer.Header)
+}
+
+func countsRevisions(s *scene) {
+	s.is("", s.put("revised.txt", "first"))
+	first := s.revision(s.holder(), "revised.txt")
+	s.is("", s.put("revised.txt", "second"))
+	s.equal(s.revision(s.holder(), "revised.txt"),
+		vault.Revision{Series: first.Series, Number: 2, SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte("second")))})
+	s.is("", s.holder().Delete(s.Context(), s.path, "revised.txt"))
+	s.equal(rowsWith(s.vault.Config.Rows, first.Series), "")
+}
+
+func TestOnlyTheHolderGetsARevisionAndAnEraseRemovesIt(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		s := sceneBefore(t, webDAV(t.TempDir()))
+		hers := s.revision(s.holder(), "a.txt")
+		s.equal(hers.Number == 1 && rowsWith(s.vault.Config.Rows, hers.Series) != "", true)
+		s.equal(s.revision(s.under(s.give(nil)), "a.txt"), vault.Revision{})
+		must(s.vault.Gate.Customers().Erase(t.Context(), s.alice.ID))
+		s.equal(rowsWith(s.vault.Config.Rows, hers.Series), "")
+	})
+}
+
 func hasAnOutage(s *scene) {
 	holder := s.holder()
 	s.is(vault.UpstreamFailed, second(holder.List(s.Context(), s.path, "")))

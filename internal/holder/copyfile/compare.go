@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-
-	"github.com/dcann/dcann/registry"
 )
 
 // Lack is something that an older copy has and a new one lacks. The zero value is nothing.
@@ -25,10 +23,9 @@ func (l Lack) worse(other Lack) Lack {
 // Lacks compares a new copy with an older one (FORMAT.md, "Her copy"). deleted reports whether she is known to have deleted
 // or overwritten a file of the older copy. A strand always counts: she may have taken it out because its vault is dead.
 func (x *Index) Lacks(older *Index, deleted func(*Strand, File) bool) (lack Lack) {
-	retimed := x.retimedVaults(older)
 	for _, old := range older.Strands {
 		if now := x.Strand(old.ID); now != nil {
-			lack = lack.worse(now.lacks(old, retimed[now.Provider], deleted))
+			lack = lack.worse(now.lacks(old, deleted))
 		} else if len(old.Files) > 0 {
 			return Lack{"strand " + old.ID, true}
 		}
@@ -40,25 +37,6 @@ func (x *Index) Lacks(older *Index, deleted func(*Strand, File) bool) (lack Lack
 		}
 	}
 	return lack
-}
-
-// retimedVaults returns the providers whose upstream has given an unchanged file a later time. A restore can do that to all
-// files without the gate's knowledge, so a later time there does not prove a later version.
-func (x *Index) retimedVaults(older *Index) map[registry.ID]bool {
-	retimed := map[registry.ID]bool{}
-	for _, old := range older.Strands {
-		s := x.Strand(old.ID)
-		if s == nil || !s.samePlace(old) {
-			continue
-		}
-		files := s.filesByName()
-		for _, was := range old.Files {
-			if now := files[was.Name]; now.SHA256 == was.SHA256 && now.Stored.IsZero() && compareAge(now, was) > 0 {
-				retimed[s.Provider] = true
-			}
-		}
-	}
-	return retimed
 }
 
 func (s *Strand) samePlace(other *Strand) bool {
@@ -73,7 +51,7 @@ func (s *Strand) filesByName() map[string]File {
 	return files
 }
 
-func (s *Strand) lacks(old *Strand, retimed bool, deleted func(*Strand, File) bool) (lack Lack) {
+func (s *Strand) lacks(old *Strand, deleted func(*Strand, File) bool) (lack Lack) {
 	files, missing := s.filesByName(), setOf(s.Missing)
 	samePlace := s.samePlace(old) // the times of two places cannot be compared
 	for _, was := range old.Files {
@@ -82,7 +60,7 @@ func (s *Strand) lacks(old *Strand, retimed bool, deleted func(*Strand, File) bo
 		case now.SHA256 == was.SHA256:
 		case !present && (missing[was.Name] || s.Incomplete != ""):
 			return Lack{name, true}
-		case present && samePlace && !s.Lossy && !retimed && compareAge(now, was) > 0, deleted(old, was):
+		case present && samePlace && !s.Lossy && now.succeeds(was), deleted(old, was):
 		case !present:
 			lack = lack.worse(Lack{name, s.Lossy || len(files) == 0})
 		case samePlace && compareAge(now, was) < 0:
@@ -92,6 +70,15 @@ func (s *Strand) lacks(old *Strand, retimed bool, deleted func(*Strand, File) bo
 		}
 	}
 	return lack
+}
+
+// succeeds reports whether a gate has written f after another version. An upstream's time is no evidence: a restore renews it.
+func (f File) succeeds(was File) bool {
+	if !was.Stored.IsZero() {
+		return f.Stored.After(was.Stored)
+	}
+	a, b := f.Revision, was.Revision
+	return a.SHA256 == f.SHA256 && b.SHA256 == was.SHA256 && a.Series == b.Series && a.Number > b.Number
 }
 
 // compareAge is positive if a was stored after b, negative if before, and 0 if that is unknown. A vault that does not list

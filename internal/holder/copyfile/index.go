@@ -8,6 +8,7 @@ import (
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/grant"
+	"github.com/dcann/dcann/registry/vault"
 )
 
 const (
@@ -46,6 +47,8 @@ type File struct {
 	Modified time.Time `json:"modified,omitzero"`
 	Stored   time.Time `json:"stored,omitzero"` // when the gate got this version, if it says so
 	Type     string    `json:"type,omitzero"`
+
+	Revision vault.Revision `json:"revision,omitzero"` // at an upstream
 }
 
 // Grant is a grant with its receipts, as signed texts.

@@ -273,7 +273,7 @@ paths:
       description: >-
         Ranges and conditions are as in RFC 9110. Under a grant, the receipt is stored before the first byte leaves.
         An open grant needs no token, and has no receipts of reads. A file that a grant with `shapes` does not show is
-        `not-found`.
+        `not-found`. At an upstream, the holder also gets `Dcann-Revision`, which orders the versions that the gate has written.
       security: [{token: [holder]}, {token: ["grant:<name>"]}, {}]
       responses:
         "200": {$ref: "#/components/responses/File"}

@@ -29,9 +29,13 @@ receipts. It has no keys, and is not encrypted. With it, dcann strand move --fro
 away from a vault that is dead.
 
 The copy is read back before it gets its name. A damaged file or a silent vault is named, the
-rest is saved, and the command fails. An older copy at FILE stays if it has something that the
-new one lacks, unless you are known to have deleted that. It gets its time in its name. If a vault
-seems to have lost files, the new copy gets its time instead, and the command fails.`,
+rest is saved, and the command fails. Such an incomplete copy is discarded if it adds nothing to
+the copy at FILE.
+
+What an older copy at FILE has is kept, unless you are known to have deleted or overwritten it.
+Files that changed without a record, as in your provider's own web app, go to NAME.replaced.TIME.zip.
+If more is missing, the whole older copy stays as NAME.TIME.zip. If a vault seems to have lost
+files, the new copy gets that name instead, and the command fails.`,
 		Example: `  dcann vault export copy.zip`,
 		Args:    cli.Exactly("FILE"),
 		RunE: func(c *cobra.Command, args []string) error {

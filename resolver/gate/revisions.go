@@ -1,0 +1,65 @@
+package gate
+
+import (
+	"context"
+	"encoding/hex"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate/upstream"
+)
+
+// revisionRow is the gate's last write of a file at an upstream. A missing or stale row only makes her wallet keep an old
+// version needlessly, so no failure in this file fails a request.
+type revisionRow struct {
+	Revision  vault.Revision
+	Validator string // see validatorOf
+}
+
+func revisionKey(at target) string { return revisions + at.path + " " + alias(at.path, at.name) }
+
+// validatorOf changes when anybody writes the file. Apache calls an ETag weak for a second after the write.
+func validatorOf(f upstream.File) string {
+	return alias(strings.TrimPrefix(f.ETag, "W/"), strconv.FormatInt(f.Size, 10), strconv.FormatInt(f.Modified.Unix(), 10))
+}
+
+// validatorBefore returns the validator of the file that a write will replace, or "" if that can continue no series.
+// there is the same file as at, with its path at the upstream.
+func (u upstreamFolders) validatorBefore(ctx context.Context, at, there target) string {
+	if found, _ := u.store.read(ctx, revisionKey(at), new(anyValue)); !found {
+		return ""
+	}
+	f, err := u.vault.Stat(ctx, there.route())
+	if err != nil || f.ETag == "" && f.Modified.IsZero() {
+		return ""
+	}
+	return validatorOf(*f)
+}
+
+// noteRevision records a write. It begins a new series unless the replaced file was the gate's last write.
+func (s store) noteRevision(ctx context.Context, at target, replaced string, written upstream.File, sum []byte) {
+	_ = s.update(ctx, at.holder, func(t *rows) error {
+		if _, live := t.placeOf(at.holder, at.path); !live || t.account(at.holder).Erasing {
+			return nil
+		}
+		next := vault.Revision{Series: randomName(), Number: 1, SHA256: hex.EncodeToString(sum)}
+		if last := (revisionRow{}); t.get(revisionKey(at), &last) && last.Validator == replaced {
+			next.Series, next.Number = last.Revision.Series, last.Revision.Number+1
+		}
+		t.put(revisionKey(at), revisionRow{next, validatorOf(written)})
+		return nil
+	})
+}
+
+func (s store) dropRevision(ctx context.Context, at target) {
+	_ = s.update(ctx, at.holder, func(t *rows) error { t.delete(revisionKey(at)); return nil })
+}
+
+func (s store) showRevision(ctx context.Context, at target, h http.Header) {
+	var last revisionRow
+	if found, _ := s.read(ctx, revisionKey(at), &last); found {
+		h.Set(vault.HeaderRevision, last.Revision.String())
+	}
+}
