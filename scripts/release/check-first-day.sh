@@ -14,7 +14,6 @@ page=/root/docs/first-day.md typed=/root/typed-first-day
 # shellcheck source=scripts/release/blocks.sh
 . /root/blocks.sh
 export DEBIAN_FRONTEND=noninteractive
-export DCANN_PROOF_WAIT=2m # zone status needs the first checkpoint, for which only org create waits
 
 # prepare gives the machines what the page asks for. Their addresses count as public, and exist only between them.
 prepare() {

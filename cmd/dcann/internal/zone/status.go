@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/proving"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
@@ -109,9 +110,11 @@ func inspect(ctx context.Context, s *cli.Session, zone *federation.Follower) map
 		}
 		turns <- struct{}{}
 		work.Go(func() {
-			p, followed, err := r.Inspect(ctx, c.Code)
-			f := finding{Detail: fmt.Sprintf("%s has size %d and the quorum %q; it follows version %d of the zone",
-				p.Origin, p.Size, p.Quorum, followed.Targets.Version)}
+			f, err := proving.RetryUnreachable(ctx, s.Retry, func() (finding, error) {
+				p, followed, err := r.Inspect(ctx, c.Code)
+				return finding{Detail: fmt.Sprintf("%s has size %d and the quorum %q; it follows version %d of the zone",
+					p.Origin, p.Size, p.Quorum, followed.Targets.Version)}, err
+			})
 			if e, failed := errors.AsType[*resolver.Error](err); failed {
 				if f.Kind, f.Detail = e.Kind, e.Detail; e.Lie != nil {
 					f.Evidence = s.ResolverDir().Path(resolver.Evidence, resolver.EvidenceKey(e.Lie.Origin, e.Lie.Evidence.Claim))
