@@ -5,11 +5,13 @@
 #
 #   check.sh SYSTEM FIRST-DAY-SYSTEM
 set -euo pipefail
+[ "${DCANN_OWN_MOUNTS:-}" ] || DCANN_OWN_MOUNTS=1 exec unshare --mount "$0" "$@"
 system=$(realpath -e "$1") first_day=$(realpath -e "$2")
 cd "$(dirname "$0")/../.."
 one_user=443de071f0cef60520578c6b53efa23b473af93b # the last release whose servers all have the user dcann
 work=$(mktemp -d)
-trap 'wait; rm -rf "$work"' EXIT
+mount -t tmpfs tmpfs "$work" # under 2 GB
+trap 'wait; umount --lazy "$work"; rmdir "$work"' EXIT
 
 scripts/release.sh --out "$work/first" linux/amd64
 lintian --allow-root --fail-on error "$work"/first/*.deb >"$work/lintian" 2>&1 &
@@ -35,14 +37,21 @@ scripts/release.sh --out "$work/later" --version v1.999.0 linux/amd64 >/dev/null
 unshare --mount --net --pid --fork --kill-child --mount-proc \
   scripts/release/check-install.sh "$work/first" "$work/typed" "$work/other clone"
 
+# overlay LAYER[:LAYER] DIR gives DIR the files of a system without copying them. What is written goes to DIR.changes.
+overlay() {
+  mkdir "$2"{,.changes,.work}
+  mount -t overlay -o "lowerdir=$1,upperdir=$2.changes,workdir=$2.work" overlay "$2"
+}
+
 # on_new_machine FORMAT STEP... boots one machine for each step of check-packages.sh.
 on_new_machine() {
   local step machine=$work/machine
-  cp -a "$system" "$machine"
+  overlay "$system" "$machine"
   cp -r "$work"/{earlier,first,later} "$work/other clone/docs" scripts/release/{blocks,check-packages}.sh "$machine/root/"
   for step in "${@:2}"; do scripts/release/machine.sh run "$machine" ./check-packages.sh "$step" "$1"; done
   cat "$machine/root/typed" >>"$work/typed"
-  rm -rf "$machine"
+  umount "$machine"
+  rm -rf "$machine"{,.changes,.work}
 }
 for format in deb rpm; do
   on_new_machine $format new
@@ -50,14 +59,12 @@ for format in deb rpm; do
 done
 
 echo '-- the first day'
-cp -a "$first_day" "$work/country"
-cp -r "$work/first" "$work/other clone/docs" scripts/release/{blocks,check-first-day}.sh "$work/country/root/"
-scripts/release/machine.sh run "$work/country" ./check-first-day.sh prepare
-for server in n1 n2 n3; do
-  mkdir "$work/country-$server"
-  cp -al "$work/country/usr" "$work/country-$server/" # large, and dpkg changes no file in place
-  tar -c -C "$work/country" --numeric-owner --exclude ./usr --exclude ./root/first . | tar -x -C "$work/country-$server"
-done
+overlay "$first_day" "$work/prepared"
+cp -r "$work/other clone/docs" scripts/release/{blocks,check-first-day}.sh "$work/prepared/root/"
+scripts/release/machine.sh run "$work/prepared" ./check-first-day.sh prepare
+umount "$work/prepared"
+for host in country{,-n1,-n2,-n3}; do overlay "$work/prepared.changes:$first_day" "$work/$host"; done
+cp -r "$work/first" "$work/country/root/"
 PEERS='n1 n2 n3' scripts/release/machine.sh run "$work/country" ./check-first-day.sh first_day
 
 echo '-- lintian'
