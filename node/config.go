@@ -92,7 +92,7 @@ type Config struct {
 	LogHost string
 
 	// Witnesses is a trust file (C2SP tlog-policy) that lists witnesses and auditors with their addresses. Give all
-	// voters the same file, usually the one that you publish. Default: none, and /readyz warns.
+	// voters the same file, usually the one that you publish. Default: those of the root zone. With neither, /readyz warns.
 	//
 	// The leader waits up to 30 s for a quorum of witnesses to cosign a checkpoint, and then publishes it anyway.
 	// Writes never wait for witnesses.
