@@ -19,10 +19,10 @@ import (
 
 // ErrNotStored says that a zone is good and is followed, but that the directory is full or read-only. A later
 // process begins with the older copy. Its kind is Unavailable.
-var ErrNotStored error = registry.Errorf(registry.Unavailable, "the zone is in use, but cannot be stored")
+var ErrNotStored error = registry.Errorf(registry.Unavailable, "the fetched root zone is in use, but cannot be stored on disk")
 
 // errOvertaken says that another refresh has brought something new meanwhile.
-var errOvertaken error = registry.Errorf(registry.Unavailable, "the zone changes faster than it can be fetched")
+var errOvertaken error = registry.Errorf(registry.Unavailable, "the root zone changes faster than it can be fetched")
 
 // Load reads the zone that was followed before, if there is one. It asks nobody.
 func (f *Follower) Load() error { return f.locked(func(error) error { return nil }) }
@@ -42,7 +42,7 @@ func (f *Follower) locked(do func(unwritable error) error) error {
 	if err := f.load(); err != nil {
 		f.trouble.Store(true)
 		if errors.Is(err, errLaterSpec) {
-			return invalid("the copy of the zone in %s: %v", f.config.Dir, err)
+			return invalid("cannot use the copy of the root zone in %s: %v", f.config.Dir, err)
 		}
 		return invalid("the copy of the zone in %s is damaged, or does not match the pinned root: %v: move it away to begin again",
 			f.config.Dir, err)

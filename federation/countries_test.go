@@ -55,12 +55,12 @@ func TestRulesForAZone(t *testing.T) {
 		"0 endpoints":                      func(_ P, _, fr C) { fr.Endpoints = nil },
 		"expected a line":                  func(_ P, _, fr C) { fr.Operator = "\x1b[2K" },
 		`status "gone"`:                    func(_ P, _, fr C) { fr.Status.Status = "gone" },
-		"each once":                        func(_ P, de, fr C) { fr.Code = de.Code },
+		"each country once":                func(_ P, de, fr C) { fr.Code = de.Code },
 		`witnessedBy "fr"`:                 func(_ P, _, fr C) { fr.WitnessedBy = []registry.Country{"fr"} },
 		"at least the quorum":              func(_ P, _, fr C) { fr.WitnessedBy = []registry.Country{"de", "de"} },
 		"must not be in the future":        func(_ P, _, fr C) { fr.Status.Since = w.now.AddDate(9, 0, 0) },
 		"user-assigned":                    func(p P, _, _ C) { p.SetCountry(country("aa"), w.period("")) },
-		"1 of its 3 witnesses":             func(p P, _, _ C) { p.Countries.Quorum.Witnesses = 1 },
+		"1 of the country's 3 witnesses":   func(p P, _, _ C) { p.Countries.Quorum.Witnesses = 1 },
 		"at least one of each":             func(p P, _, _ C) { p.Countries.Quorum.Auditors = 0 },
 		"1 of 3 members":                   func(p P, _, _ C) { p.Board.Threshold = 1 },
 		"3 of 3 members":                   func(p P, _, _ C) { p.Board.Threshold = 3 },
@@ -130,7 +130,7 @@ func TestNoRequestReachesAPrivateAddress(t *testing.T) {
 	_, _, err := resolver.New(f, resolver.Options{Timeout: time.Minute}).Inspect(t.Context(), "fr")
 	w.refuses(err, resolver.Unreachable, "prohibited IP")
 	if _, err := (&http.Client{Transport: f.Transport()}).Get(w.node.URL); err == nil ||
-		!strings.Contains(err.Error(), "expected an https") {
+		!strings.Contains(err.Error(), "must begin with https") {
 		t.Error(err)
 	}
 }

@@ -162,7 +162,7 @@ func (f *Follower) refresh(ctx context.Context, quickly bool) error {
 	if i := slices.IndexFunc(errs, isGood); i >= 0 {
 		return errs[i]
 	}
-	return cmp.Or(append(errs, invalid("no source of the zone is known"))...)
+	return cmp.Or(append(errs, invalid("no address is known from which to fetch the root zone"))...)
 }
 
 // RefreshFrom asks one source. The error's kind is Unavailable or Unverifiable, or Invalid if the Follower's
@@ -175,7 +175,7 @@ func (f *Follower) RefreshFrom(ctx context.Context, from Source) error {
 		err = f.refreshOnce(ctx, from)
 	}
 	if err != nil {
-		return fmt.Errorf("the zone at %v: %w", from, err)
+		return fmt.Errorf("cannot use the root zone at %v: %w", from, err)
 	}
 	return nil
 }

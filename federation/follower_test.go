@@ -50,7 +50,7 @@ func TestABadZoneIsRefusedAndTheGoodOneStays(t *testing.T) {
 		"a frozen timestamp":                      {func(w *world) { w.now = w.now.Add(25 * time.Hour) }, "timestamp expired at"},
 		"an expired root":                         {func(w *world) { w.now = w.now.AddDate(0, 0, 366) }, "root expired at"},
 		"an oversized file":                       {func(w *world) { w.write(federation.TimestampFile, make([]byte, 1<<20)) }, "too long"},
-		"old targets under a new timestamp":       {func(w *world) { suspend(w); w.forgeSnapshot(1) }, "rolled back to root 1 and targets 1"},
+		"old targets under a new timestamp":       {func(w *world) { suspend(w); w.forgeSnapshot(1) }, "rolled back to root version 1 and targets version 1"},
 		"a root with one signature too few": {func(w *world) {
 			forge(w, "1.root.json", "2.root.json", func(r *metadata.RootType) { r.Version, r.Roles["root"].Threshold = 2, 1 }, "anna")
 		}, "got 1, want 2"},
@@ -65,7 +65,7 @@ func TestABadZoneIsRefusedAndTheGoodOneStays(t *testing.T) {
 		"targets without the countries": {func(w *world) { // TUF 5.7.2
 			forge(w, "1.targets.json", "2.targets.json", func(t *metadata.TargetsType) { t.Version = 2; clear(t.Targets) }, "anna", "ben")
 			w.forgeSnapshot(2)
-		}, "have no countries.json"},
+		}, "does not list countries.json"},
 		"a timestamp for a minute":        {timestamp(func(t *metadata.TimestampType) { t.Expires = time.Unix(t.Version+60, 0).UTC() }), "valid for 24 hours"},
 		"the same targets in other bytes": {targets(1, "ben", "cleo"), "1.targets.json has changed"},
 		"a root that is left out": {func(w *world) {

@@ -49,7 +49,7 @@ func TestResolvingUnderAZone(t *testing.T) {
 	if !rogue.Must(resolve(time.Minute)).Proof.Stale {
 		t.Error("the country follows a later zone, and its last answer is not marked")
 	}
-	w.refuses(failure(resolve(proof.MaxAge)), resolver.Stale, "targets 4 of the root zone, and this resolver has only 1 and 3")
+	w.refuses(failure(resolve(proof.MaxAge)), resolver.Stale, "targets version 4 of the root zone, and this resolver has only 1 and 3")
 	w.must(w.follower.Refresh(t.Context()))
 	if rogue.Must(resolve(0)).Proof.ZoneStale || !rogue.Must(resolve(25*time.Hour)).Proof.ZoneStale {
 		t.Error("expected the mark only after the timestamp has expired")

@@ -36,7 +36,8 @@ func (cs Countries) Validate() error {
 	case cs.V != 1:
 		return invalid("countries.json has version %d: expected 1", cs.V)
 	case q.Witnesses < 0 || q.Auditors < 0 || q.Auditors > len(cs.Auditors) || len(cs.Auditors) > maxAuditors:
-		return invalid("the quorum is %d countries and %d of %d auditors: expected no more auditors than there are, and at most %d",
+		return invalid("the quorum is %d countries and %d of %d auditors: "+
+			"the numbers must not be negative or exceed the listed auditors, and a zone lists at most %d auditors",
 			q.Witnesses, q.Auditors, len(cs.Auditors), maxAuditors)
 	case !cs.Test && len(cs.Countries) > 0 && (q.Witnesses == 0 || q.Auditors == 0):
 		return invalid("the quorum is %d countries and %d auditors: expected at least one of each outside test networks",
@@ -51,7 +52,8 @@ func (cs Countries) Validate() error {
 	for i := range cs.Countries {
 		c := &cs.Countries[i]
 		if i > 0 && c.Code <= cs.Countries[i-1].Code {
-			return invalid("country %.8q follows %s: expected each once, by ascending code", c.Code, cs.Countries[i-1].Code)
+			return invalid("country %.8q follows %s in the zone: list each country once, sorted by code",
+				c.Code, cs.Countries[i-1].Code)
 		}
 		if err := cmp.Or(v.words(c), v.keys(c), v.quorum(c)); err != nil {
 			return invalid("country %.8q: %v", c.Code, err)
@@ -118,7 +120,8 @@ func (v validator) address(address string) error {
 func (v validator) keys(c *Country) error {
 	present := slices.DeleteFunc(slices.Clone(c.Logs), func(l Log) bool { return l.Ended })
 	if n, m, k := len(c.Endpoints), len(present), len(c.Accreditation); min(n, m, k) < 1 || max(n, m, k) > maxList {
-		return fmt.Errorf("%d endpoints, %d logs and %d accreditationKeys: expected 1 to %d of each", n, m, k, maxList)
+		return fmt.Errorf("the country's entry has %d endpoints, %d logs and %d accreditationKeys: expected 1 to %d of each",
+			n, m, k, maxList)
 	}
 	owner := "country " + string(c.Code)
 	for _, l := range c.Logs {
@@ -127,7 +130,7 @@ func (v validator) keys(c *Country) error {
 			return fmt.Errorf("log %.80q: expected a key whose origin is HOST/%s, as dcann trust prints it", l.Key, c.Code)
 		}
 		if l.Successor != "" && !isWord(string(l.Successor)) {
-			return fmt.Errorf("log %.80q: successor: expected a Multikey", origin)
+			return fmt.Errorf("log %.80q: the field successor must be a public key in Multikey form", origin)
 		}
 		if err := cmp.Or(checkText("decision", l.Decision), v.noteKey(l.Key, owner, "log")); err != nil {
 			return fmt.Errorf("log %.80q: %w", origin, err)
@@ -189,7 +192,8 @@ func (v validator) quorum(c *Country) error {
 		return fmt.Errorf("witnessedBy has %d countries: expected at least the quorum, %d", n, v.Quorum.Witnesses)
 	}
 	if n, k := len(v.Witnesses(c)), v.Quorum.Witnesses; n > maxWitnesses || c.Serves() && k > 0 && 2*k <= n {
-		return fmt.Errorf("the quorum is %d of its %d witnesses: expected more than half, of at most %d: raise the quorum, or name fewer in witnessedBy", k, n, maxWitnesses)
+		return fmt.Errorf("the quorum is %d of the country's %d witnesses: expected more than half, and at most %d witnesses: "+
+			"raise the quorum, or name fewer in witnessedBy", k, n, maxWitnesses)
 	}
 	return nil
 }
@@ -208,7 +212,7 @@ func (cs Countries) CheckFollows(earlier Countries) error {
 		was, is := append(slices.Clip(old.History), old.Status), append(slices.Clip(c.History), c.Status)
 		if len(is) < len(was) || !slices.EqualFunc(was, is[:len(was)],
 			func(a, b Period) bool { a.Since, b.Since = a.Since.UTC(), b.Since.UTC(); return a == b }) {
-			return invalid("country %s: its history was rewritten: periods may only be appended", old.Code)
+			return invalid("country %s: its status history was rewritten: periods may only be appended", old.Code)
 		}
 	}
 	return nil

@@ -150,7 +150,8 @@ func newReading(root []byte, from Source) (_ *reading, err error) {
 		return nil, err
 	}
 	if !t.Root.Signed.ConsistentSnapshot { // 5.3.12
-		return nil, refused("root %d turns consistent snapshots off: the zone's file names must include their versions",
+		return nil, refused("the zone's root file %d turns consistent snapshots off: "+
+			"the zone's file names must include their versions",
 			t.Root.Signed.Version)
 	}
 	t.RefTime = time.Time{}
@@ -198,7 +199,7 @@ func (r *reading) updateSnapshot(ctx context.Context) error {
 func (r *reading) updateTargets(ctx context.Context) error {
 	stated := r.trusted.Snapshot.Signed.Meta["targets.json"]
 	if stated == nil { // 5.5.5
-		return refused("the snapshot does not list targets.json")
+		return refused("the root zone's snapshot file does not list targets.json")
 	}
 	name := RoleFile(metadata.TARGETS, stated.Version)
 	if err := r.take(ctx, name, stated.Length, func(b []byte) error { _, err := r.trusted.UpdateTargets(b); return err }); err != nil {
@@ -209,7 +210,9 @@ func (r *reading) updateTargets(ctx context.Context) error {
 		return err
 	}
 	if targets.UnrecognizedFields[RootMember] != Digest(r.trusted.Root.Signed) {
-		return refused("%s was not signed for root %d: a root is missing, or a new one is being published", name, r.root().Version)
+		return refused("%s was not signed for the zone's root file version %d: a root is missing, "+
+			"or a new one is being published",
+			name, r.root().Version)
 	}
 	return nil
 }
@@ -218,7 +221,7 @@ func (r *reading) updateTargets(ctx context.Context) error {
 func (r *reading) fetchTarget(ctx context.Context) (c Countries, err error) {
 	stated := r.trusted.Targets[metadata.TARGETS].Signed.Targets[Target]
 	if stated == nil || len(stated.Hashes["sha256"]) == 0 { // 5.7.2
-		return c, refused("the targets have no %s with a SHA-256", Target)
+		return c, refused("the root zone's targets.json does not list %s with a SHA-256", Target)
 	}
 	err = r.take(ctx, TargetFile(stated.Hashes["sha256"]), stated.Length, func(b []byte) (err error) {
 		if err = stated.VerifyLengthHashes(b); err == nil {

@@ -129,7 +129,7 @@ func rootsUpTo(ctx context.Context, trusted []byte, from Source, most int) (chai
 	defer malformed(&err)
 	t, err := trustedmetadata.New(trusted)
 	if err != nil {
-		return nil, invalid("expected a root of the zone, such as 1.root.json, signed by its own board: %v", err)
+		return nil, invalid("expected a root file of the zone, such as 1.root.json, signed by its own board: %v", err)
 	}
 	if err := checkSpec("the trusted root", t.Root.Signed.SpecVersion); err != nil {
 		return nil, invalid("%v", err)
@@ -231,7 +231,7 @@ func (z *Zone) CheckTime(now time.Time) error {
 }
 
 // ErrSplit says that there are two zones of one version. Its kind is Unverifiable.
-var ErrSplit = refused("the zone is split")
+var ErrSplit = refused("the zone is split into conflicting versions")
 
 // CheckBoardFollows refuses a zone in which the board's files are older than in an earlier one, or contradict
 // it. earlier can be nil. The error's kind is Unverifiable.
@@ -242,7 +242,7 @@ func (z *Zone) CheckBoardFollows(earlier *Zone) error {
 	case z.Version.Contradicts(earlier.Version):
 		return fmt.Errorf("%w: the board has signed both %s and %s", ErrSplit, earlier.Version.Text(), z.Version.Text())
 	case !z.Version.After(earlier.Version):
-		return refused("the zone was rolled back to root %d and targets %d: expected at least %d and %d",
+		return refused("the zone was rolled back to root version %d and targets version %d: expected at least %d and %d",
 			z.Version.Root.Version, z.Version.Targets.Version, earlier.Version.Root.Version, earlier.Version.Targets.Version)
 	}
 	if err := z.CheckFollows(earlier.Countries); err != nil {

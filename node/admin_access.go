@@ -33,7 +33,7 @@ func (n *Node) adminAccess(next http.Handler) http.Handler {
 		switch {
 		case api.FromPage(r), n.adminToken != "" && !api.NamesLoopback(r.Host):
 			service.NoteStranger(r)
-			n.refuse(w, registry.Errorf(registry.Forbidden, "the operator's calls are not for web pages: "+
+			n.refuse(w, registry.Errorf(registry.Forbidden, "the node's admin routes are not for web pages: "+
 				"expected a request without Origin and Sec-Fetch-Site, to localhost or a loopback address"))
 		case n.adminToken != "" && subtle.ConstantTimeCompare([]byte(token), []byte(n.adminToken)) != 1:
 			service.NoteStranger(r)

@@ -33,14 +33,17 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 			return nil
 		case zone == nil:
 			return registry.Errorf(registry.Unavailable,
-				"policy %d changes keys, and this node has not fetched the root zone yet, which must list them: see /readyz",
+				"policy %d changes keys, which must be listed in the root zone, "+
+					"but this node has not fetched the root zone yet: "+
+					"see /readyz",
 				next.Version)
 		case zone.Find(next.Country) == nil: // it has not been admitted yet
 			return nil
 		}
 		if err := checkAdmitted(zone.Find(next.Country), next, origin); err != nil {
 			return registry.Errorf(registry.Forbidden,
-				"resolvers would refuse the whole country: %v; send the policy again when the board has published that", err)
+				"with this policy, resolvers would refuse the whole country: %v; "+
+					"send the policy again when the board has published that change", err)
 		}
 		return nil
 	}
@@ -76,7 +79,7 @@ func checkAdmitted(c *federation.Country, p *registry.Policy, origin string) err
 	}
 	if len(p.Checkpoint) > 0 && !slices.ContainsFunc(c.Logs, signs) {
 		return fmt.Errorf("policy %d lists no checkpoint key that the root zone allows for the current log: "+
-			"add one to the policy, or ask the board to put one of its keys among the logs of country %s", p.Version, c.Code)
+			"add one to the policy, or ask the board to list one of the policy's keys for country %s", p.Version, c.Code)
 	}
 	return nil
 }

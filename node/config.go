@@ -277,8 +277,7 @@ func (c Config) Validate() error {
 	case c.ElectionTimeout < minElectionTimeout:
 		return invalid("election-timeout is %v: expected %v to %v", c.ElectionTimeout, minElectionTimeout, maxElectionTimeout)
 	case c.ElectionTimeout > maxElectionTimeout:
-		return invalid("election-timeout is %v and bounded reads are at most %v old: expected at most %v, "+
-			"or no node can confirm that its data is recent enough",
+		return invalid("election-timeout is %v, too long for bounded reads, whose data is at most %v old: expected at most %v",
 			c.ElectionTimeout, cluster.MaxContactAge, maxElectionTimeout)
 	case c.RemoveDeadAfter >= 0 && c.RemoveDeadAfter < minRemoveDeadAfter:
 		return invalid("remove-dead-after is %v: expected at least %v, to allow for a restart, or a negative value for never",
@@ -306,7 +305,8 @@ func (c Config) validateNodes() error {
 		for name, given := range map[string]bool{"node": len(c.Nodes) > 0, "node-address": c.NodeAddress != "", "node-cert": c.NodeCert != "",
 			"node-key": c.NodeKey != "", "node-ca": c.NodeCA != "", "replica": c.Replica} {
 			if given {
-				return invalid("%s without node-listen: set node-listen to the address where the nodes talk to each other", name)
+				return invalid("%s is set without node-listen: set node-listen to the address where the nodes talk to each other",
+					name)
 			}
 		}
 		return nil
@@ -350,11 +350,13 @@ func (c Config) validateMembers() error {
 func (c Config) validateDev() error {
 	switch {
 	case !c.Dev && c.RecoveryWindow != 0:
-		return invalid("recovery-window is %v without dev: outside test registries the signed policy sets it", c.RecoveryWindow)
+		return invalid("recovery-window is %v without dev: only a test registry can set it; otherwise the signed policy does",
+			c.RecoveryWindow)
 	case c.Dev && c.Policy != "":
-		return invalid("dev signs its own first policy, and policy is %q: expected only one of them", c.Policy)
+		return invalid("dev signs its own first policy, but policy is %q: set only one of the settings dev and policy", c.Policy)
 	case c.Dev && c.Country != "" && !c.Country.UserAssigned():
-		return invalid("dev with country %s: expected a user-assigned code (aa, qm-qz, xa-xz but xk, zz), such as %s",
+		return invalid("dev cannot be used with country %s: expected a user-assigned code (aa, qm-qz, xa-xz but xk, "+
+			"zz), such as %s",
 			c.Country, DefaultDevCountry)
 	case c.RecoveryWindow%time.Second != 0 || c.RecoveryWindow < 0 || c.RecoveryWindow > 30*24*time.Hour:
 		return invalid("recovery-window is %v: expected whole seconds, at most 720h", c.RecoveryWindow)

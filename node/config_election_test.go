@@ -31,8 +31,8 @@ func TestAnElectionTimeoutWithWhichNobodyIsReadyIsRefused(t *testing.T) {
 		want []string
 	}{
 		{minElectionTimeout - 1, []string{"election-timeout is 49.999999ms", "50ms to 2.5s"}},
-		{maxElectionTimeout + 1, []string{"election-timeout is 2.500000001s", "at most 5s old", "at most 2.5s,"}},
-		{4 * time.Second, []string{"election-timeout is 4s", "at most 5s old", "at most 2.5s,"}},
+		{maxElectionTimeout + 1, []string{"election-timeout is 2.500000001s", "at most 5s old", "expected at most 2.5s"}},
+		{4 * time.Second, []string{"election-timeout is 4s", "at most 5s old", "expected at most 2.5s"}},
 	} {
 		err := of(tt.d).Validate()
 		if !errors.Is(err, registry.Invalid) {

@@ -49,7 +49,7 @@ func TestConfigValidate(t *testing.T) {
 		{"a member twice", several(Config{Nodes: []calls.Peer{{Name: "n1", Address: "a:1"}, {Name: "n1", Address: "a:2"}}}), []string{"node: n1 is named twice"}},
 		{"two at an address", several(Config{Nodes: []calls.Peer{{Name: "n1", Address: "a:1"}, {Name: "n2", Address: "a:1"}}}), []string{"node: n1 and n2 are both at a:1"}},
 		{"a member of a bad name", several(Config{Nodes: []calls.Peer{{Name: "n1", Address: "a:1"}, {Name: "N2", Address: "a:2"}}}), []string{`node N2=a:2: the name is "N2"`}},
-		{"a replica that founds", several(Config{Replica: true}), []string{"replica, and n1 is among"}},
+		{"a replica that founds", several(Config{Replica: true}), []string{"replica, but n1 is among"}},
 		{"negative grace", Config{ShutdownGrace: -1}, []string{"shutdown-grace", "negative"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -32,7 +32,7 @@ func checkData(data string) (begun bool, err error) {
 	case err != nil:
 		return false, err
 	case held:
-		return false, invalid("%s holds a state, and the Raft log beside it, %s, is missing: put it back, "+
+		return false, invalid("%s holds a state database, but its Raft log, %s, is missing: put it back, "+
 			"or restore both from one backup, or wipe both to start again", data, filepath.Join(data, raftDir))
 	}
 	return false, nil

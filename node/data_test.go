@@ -132,7 +132,7 @@ func TestRaftLogIsMissing(t *testing.T) {
 		}
 	}
 	for _, c.Dev = range []bool{true, false} {
-		if _, err := openNode(t, c); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "Raft log beside it") {
+		if _, err := openNode(t, c); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), "but its Raft log") {
 			t.Errorf("dev %v: got %v: expected to be told that the Raft log is missing", c.Dev, err)
 		}
 	}

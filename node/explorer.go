@@ -44,7 +44,8 @@ const ownHost = "this-node.invalid"
 func (o ownLog) Registry(ctx context.Context, country registry.Country) (resolver.Registry, error) {
 	p := o.session.store.Log().Published()
 	if p == nil {
-		return resolver.Registry{}, &resolver.Error{Kind: resolver.Unreachable, Detail: "no checkpoint is published"}
+		return resolver.Registry{}, &resolver.Error{Kind: resolver.Unreachable, Detail: "the registry has published no " +
+			"checkpoint of its log"}
 	}
 	pinned, err := resolver.Pinned([]byte("log "+p.Key+"\nquorum none\n"), "http://"+ownHost)
 	if err != nil {
@@ -71,7 +72,7 @@ func (o ownLog) RoundTrip(r *http.Request) (_ *http.Response, err error) {
 	w := &recorder{header: http.Header{}, status: http.StatusOK}
 	defer func() {
 		if cut := recover(); cut != nil { // as an http.Server does
-			err = fmt.Errorf("the node aborted its response: %v", cut)
+			err = fmt.Errorf("the node aborted its response to the explorer: %v", cut)
 		}
 	}()
 	o.session.api.Handler().ServeHTTP(w, r)

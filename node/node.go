@@ -288,7 +288,7 @@ func (n *Node) drain(servers []*http.Server) {
 	defer cancel()
 	for _, s := range servers {
 		if err := s.Shutdown(ctx); err != nil {
-			n.log.Warn("requests cut off at shutdown", "grace", n.config.ShutdownGrace, "error", err)
+			n.log.Warn("some requests were cut off at shutdown", "grace", n.config.ShutdownGrace, "error", err)
 			_ = s.Close()
 		}
 	}

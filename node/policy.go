@@ -74,7 +74,8 @@ func devKey(dir string) (jws.PrivateKey, error) {
 		return jws.PrivateKey{}, err
 	}
 	if begun, err := checkData(dir); begun || err != nil {
-		return jws.PrivateKey{}, errors.Join(err, invalid("the accreditation key %s is missing, and a registry is there already, which would not know another: put the file back, or set data to an empty directory", path))
+		return jws.PrivateKey{}, errors.Join(err, invalid("the accreditation key %s is missing, "+
+			"and the existing registry would not accept a new key: put the file back, or set data to an empty directory", path))
 	}
 	return createKey(path)
 }
@@ -121,7 +122,9 @@ func agree(c Config, p *registry.Policy) error {
 		case err != nil:
 			return err
 		case given.Country != p.Country || given.Version == p.Version && !reflect.DeepEqual(given, p):
-			return invalid("the data under %s are of another registry than policy %s: there the policy in force is %s, and the file says %s. Give this node its own data directory back or, if the data are right, take policy out of its settings",
+			return invalid("the data under %s belong to another registry than policy %s: their policy in force is %s, "+
+				"but the file says %s. Give this node its own data directory back or, if the data are right, "+
+				"remove the setting policy",
 				c.Data, c.Policy, describe(p), describe(given))
 		}
 	}
@@ -135,7 +138,8 @@ func agree(c Config, p *registry.Policy) error {
 // policy would not name the new one.
 func agreeDev(c Config, p *registry.Policy) error {
 	if !p.Country.UserAssigned() {
-		return invalid("dev is set, but the registry under %s belongs to country %s: dev is for user-assigned countries",
+		return invalid("dev is set, but the registry under %s belongs to country %s: "+
+			"dev is only for test countries with user-assigned codes, such as xa",
 			c.Data, p.Country)
 	}
 	path := filepath.Join(c.Data, AccreditationFile)
@@ -182,9 +186,10 @@ func (n *Node) establish(ctx context.Context, s *session) error {
 	}
 	p, err := n.propose(ctx, s, first)
 	if err != nil {
-		return fmt.Errorf("propose the first policy: %w", err)
+		return fmt.Errorf("cannot propose the first policy: %w", err)
 	}
-	n.log.Info("first policy in force", slog.String("country", string(p.Country)), slog.Duration("recovery_window", p.Window()))
+	n.log.Info("the registry's first policy is in force",
+		slog.String("country", string(p.Country)), slog.Duration("recovery_window", p.Window()))
 	return agree(n.config, p)
 }
 

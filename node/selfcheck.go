@@ -39,7 +39,7 @@ func (n *Node) whyRefused(s *session) error {
 		return err
 	}
 	if err := n.self.outside.Load(); err != nil && *err != nil {
-		return fmt.Errorf("query the addresses in the root zone: %w", *err)
+		return fmt.Errorf("cannot query the addresses in the root zone: %w", *err)
 	}
 	return nil
 }
@@ -52,7 +52,7 @@ func (n *Node) checkProof(s *session) error {
 		return nil
 	}
 	if policy == nil || published == nil {
-		return errors.New("no checkpoint is published")
+		return errors.New("the registry has published no checkpoint of its log")
 	}
 	if n.zone != nil {
 		r, err := n.zone.Registry(context.Background(), policy.Country)

@@ -59,12 +59,12 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 	data := n.config.Data
 	stateDir, err := fsm.OpenDir(vfs.Default, data)
 	if err != nil {
-		return fmt.Errorf("open the state under %s: %w", data, err)
+		return fmt.Errorf("cannot open the state under %s: %w", data, err)
 	}
 	// Create the log's directory first: checkData takes a state without a log for a lost log.
 	for _, dir := range []string{filepath.Join(data, raftDir), stateDir.Path()} {
 		if err := closeDir(dir); err != nil {
-			return fmt.Errorf("restrict access to the data: %w", err)
+			return fmt.Errorf("cannot restrict access to the data: %w", err)
 		}
 	}
 	s.store, err = stateDir.Open(state.Options{
@@ -87,7 +87,7 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 	}
 	s.cluster, err = cluster.Open(ctx, n.clusterConfig(), s.store, stateDir, n.log)
 	if err != nil {
-		return fmt.Errorf("open the Raft log under %s: %w", data, err)
+		return fmt.Errorf("cannot open the Raft log under %s: %w", data, err)
 	}
 	n.registerMetrics(s)
 	s.api, err = api.New(n.apiConfig(s), s.cluster, s.store, n.log)
@@ -193,7 +193,7 @@ func (n *Node) runSessions(ctx context.Context) error {
 		} else if !announced {
 			announced = true
 			if err := n.foundingMarks().write(); err != nil {
-				n.log.Info("cannot record outside the data directory that this registry was founded: "+
+				n.log.Info("cannot write the marker that prevents founding this registry twice: "+
 					"never start all founding nodes on empty disks", "reason", err)
 			}
 			n.log.Info("ready", "http", n.URL(), "admin", n.Admin(), "country", n.Country())
@@ -209,7 +209,7 @@ func (n *Node) runSessions(ctx context.Context) error {
 			n.installed.Add(1)
 			n.log.Info("another node's state was installed, opening it")
 		case errors.Is(err, cluster.ErrForgot):
-			n.log.Info("reopening the data so that the leader can admit this node")
+			n.log.Info("reopening this node's data, so that it can ask the leader to rejoin the cluster")
 		default:
 			close(n.broken)
 			return fmt.Errorf("the node cannot continue: %w", err)

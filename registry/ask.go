@@ -52,7 +52,7 @@ func ParseAsk(raw []byte) (*Ask, error) {
 	case a.V != 1:
 		return nil, invalid("v: expected 1")
 	case a.Iat <= 0:
-		return nil, invalid("iat: expected seconds since 1970")
+		return nil, invalid("invalid signing time iat: expected seconds since 1970")
 	}
 	a.Signer = jws.Multikey(a.message.Header().Kid)
 	key, err := parseMultikey(a.Signer)
@@ -71,9 +71,11 @@ func (a *Ask) Check(country Country, now Millis, inForce *Record) error {
 	skew := int64(askSkew / time.Second)
 	switch {
 	case a.Aud != country:
-		return invalid("aud is %s: this is the registry of %s", a.Aud, country)
+		return invalid("the request is addressed (aud) to %s, but this is the registry of %s", a.Aud, country)
 	case a.Iat < now.Unix()-skew || a.Iat > now.Unix()+skew:
-		return invalid("iat is %d: expected at most %d s from the registry's time, %d: check your clock", a.Iat, skew, now.Unix())
+		return invalid("the request's signing time iat is %d: expected at most %d s from the registry's time, %d: "+
+			"check your clock",
+			a.Iat, skew, now.Unix())
 	case !inForce.Entitled(a.Signer):
 		return Errorf(Forbidden, "header.kid %s: expected a current rotation key of %s", a.Signer, a.Iss)
 	}

@@ -47,7 +47,7 @@ func (c Content) encode() ([]byte, error) {
 	}
 	if want.record {
 		if c.Record == nil {
-			return nil, invalid("%s carries a record", c.Act)
+			return nil, invalid("the operation %s needs a record, but none was given", c.Act)
 		}
 		p.Record = &signedRecord{recordJSON: c.Record.form()}
 	}

@@ -62,7 +62,7 @@ func isLocalhost(host string) bool {
 // a strand's path that is appended to it stays below it. checkForm checks who may use http://localhost.
 func checkEndpointURL(s string) error {
 	if len(s) > MaxURL {
-		return invalid("longer than %d bytes", MaxURL)
+		return invalid("the URL is longer than %d bytes", MaxURL)
 	}
 	u, err := url.Parse(s)
 	switch {
@@ -79,7 +79,7 @@ func checkEndpointURL(s string) error {
 		return err
 	}
 	if normal := u.Scheme + "://" + u.Host + u.EscapedPath(); normal != s {
-		return invalid("expected the normal form %.80q", normal)
+		return invalid("the URL must be written in its normal form %.80q", normal)
 	}
 	segments := strings.Split(u.EscapedPath(), "/")
 	for i, seg := range segments[1 : len(segments)-1] {

@@ -143,7 +143,7 @@ func (op *Operation) Hopeless() error {
 	case op.Act != Create:
 		return nil
 	case !op.Record.Entitled(op.Signer):
-		return Errorf(Forbidden, "create is signed by %s: expected a key of its own rotation", op.Signer)
+		return Errorf(Forbidden, "the create operation is signed by %s: expected a key of its own rotation key list", op.Signer)
 	}
 	return op.signature
 }
@@ -179,15 +179,16 @@ func (l *Lineage) checkPlace(op *Operation) error {
 	case l.Status == Erased:
 		return Errorf(Gone, "%s was erased", op.ID)
 	case l.Status == Deactivated && op.Act != Recover && op.Act != Erase:
-		return Errorf(Gone, "%s is deactivated: expected recover or erase, not %s", op.ID, op.Act)
+		return Errorf(Gone, "%s is deactivated: expected recover or erase as its next operation, not %s", op.ID, op.Act)
 	case l.Status == Moved:
-		return Errorf(NotFound, "%s has not arrived here yet", op.ID)
+		return Errorf(NotFound, "%s has not arrived here yet from its previous country's registry", op.ID)
 	case op.Prev != l.Head:
 		return &Error{Kind: Conflict, Head: l.Head, Detail: fmt.Sprintf("prev %s is not the head: the head is %s", op.Prev, l.Head)}
 	case op.Seq != l.Seq+1:
-		return invalid("payload.seq is %d: expected %d after the head", op.Seq, l.Seq+1)
+		return invalid("payload.seq is %d: expected %d after the head, the record's latest operation", op.Seq, l.Seq+1)
 	case l.Leaving() && op.Act != Recover:
-		return Errorf(Forbidden, "%s is moving to %s: expected a recover, or this %s there once it has arrived", op.ID,
+		return Errorf(Forbidden, "%s is moving to %s: undo the move with a recover operation, "+
+			"or send this %s to that country once the passport has arrived", op.ID,
 			l.LastMove().To, op.Act)
 	}
 	return nil
@@ -220,7 +221,8 @@ func (l *Lineage) extend(op *Operation, env Env) (v Verified, base *Record, err 
 		pushed.Base = v.undone[0].Base
 		next.Status = Active
 	} else if !base.Entitled(op.Signer) {
-		return Verified{}, nil, Errorf(Forbidden, "%s is signed by %s: expected a key of the record's rotation", op.Act, op.Signer)
+		return Verified{}, nil, Errorf(Forbidden, "%s is signed by %s: expected a key of the record's rotation key list",
+			op.Act, op.Signer)
 	}
 	if next.Moves, err = l.movesAfter(op, env.Policy.Country); err != nil {
 		return Verified{}, nil, err
@@ -253,7 +255,8 @@ func (l *Lineage) undoable(env Env) []Standing {
 func takeOff(stack []Standing, op *Operation, env Env) (rest, undone []Standing, base *Record, err error) {
 	at := slices.IndexFunc(stack, func(s Standing) bool { return s.Op == op.Undo })
 	if at < 0 {
-		return nil, nil, nil, Errorf(Forbidden, "undo %s: expected an operation that stands, is not the create, and is at most %v old", op.Undo, env.Policy.Window())
+		return nil, nil, nil, Errorf(Forbidden, "cannot undo %s: expected an operation that still stands (was not undone), "+
+			"is not the create, and is at most %v old", op.Undo, env.Policy.Window())
 	}
 	rest, undone = stack[:at:at], stack[at:]
 	if base, err = env.RecordAt(undone[0].Base); err != nil {
@@ -261,12 +264,13 @@ func takeOff(stack []Standing, op *Operation, env Env) (rest, undone []Standing,
 	}
 	rank := base.Rank(op.Signer)
 	if rank == len(base.Rotation) {
-		return nil, nil, nil, Errorf(Forbidden, "recover is signed by %s: "+
-			"expected a key of the rotation as it was before the operation that it undoes", op.Signer)
+		return nil, nil, nil, Errorf(Forbidden, "the recover operation is signed by %s: "+
+			"expected a key of the rotation key list as it was before the operation that it undoes", op.Signer)
 	}
 	for _, s := range undone {
 		if base.Rank(s.Signer) <= rank {
-			return nil, nil, nil, Errorf(Forbidden, "recover is signed by key %d of the rotation: expected one stronger than that of %s, which it takes off", rank+1, s.Op)
+			return nil, nil, nil, Errorf(Forbidden, "the recover operation is signed by key %d of the rotation: "+
+				"expected one stronger (listed earlier) than the key that signed %s, the operation to undo", rank+1, s.Op)
 		}
 	}
 	return rest, undone, base, nil
@@ -281,7 +285,8 @@ func (l *Lineage) checkErase(op *Operation, env Env) error {
 	case l.Status != Deactivated:
 		return Errorf(Forbidden, "erase: the record must be deactivated first")
 	case !env.InForce.Entitled(op.Signer):
-		return Errorf(Forbidden, "erase is signed by %s: expected a key of the last rotation", op.Signer)
+		return Errorf(Forbidden, "the erase operation is signed by %s: expected one of the record's last rotation keys",
+			op.Signer)
 	case env.Now <= final:
 		return Errorf(Forbidden, "erase: expected more than %s since the deactivation: wait until %s", env.Policy.Window(), final.Time().Format(time.RFC3339))
 	}
@@ -370,7 +375,8 @@ func (r *Record) checkRetired(before *Record, now Millis) error {
 			continue
 		}
 		if k.Retired == nil || *k.Retired != *before.Keys[at].Retired {
-			return invalid("record.keys[%d].retired: expected %d, it never changes while the key is listed", i, *before.Keys[at].Retired)
+			return invalid("record.keys[%d].retired: expected %d, since a retirement time never changes while the key is listed",
+				i, *before.Keys[at].Retired)
 		}
 	}
 	return nil

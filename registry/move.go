@@ -78,7 +78,7 @@ func (l *Lineage) movesAfter(op *Operation, here Country) ([]Move, error) {
 	case op.Act != Transfer:
 		return moves, nil
 	case l.Kind != Passport:
-		return nil, Errorf(Forbidden, "transfer: only passports move")
+		return nil, Errorf(Forbidden, "transfer: only passports move to another country")
 	case op.To == here:
 		return nil, invalid("payload.to is %s, the passport's current country: expected another country", op.To)
 	case len(moves) == MaxMoves:
@@ -91,11 +91,12 @@ func (l *Lineage) movesAfter(op *Operation, here Country) ([]Move, error) {
 // Close returns the lineage after the donor has closed the passport at now. The error's kind is Conflict.
 func (l *Lineage) Close(now Millis, window time.Duration) (Lineage, error) {
 	if !l.Leaving() {
-		return Lineage{}, Errorf(Conflict, "the passport is closed without a transfer")
+		return Lineage{}, Errorf(Conflict, "the passport cannot be closed as moved abroad without a transfer operation")
 	}
 	if now <= l.Updated.Add(window) {
 		return Lineage{}, Errorf(Conflict,
-			"the passport is closed while its transfer can be undone: expected more than %s after it", window)
+			"the passport cannot be closed as moved abroad while its transfer can be undone: expected more than %s after it",
+			window)
 	}
 	next := *l
 	next.Status, next.Stack, next.Recent, next.Moves = Moved, nil, nil, slices.Clone(l.Moves)
@@ -136,7 +137,7 @@ func ParseArrival(raw []byte) (a *Arrival, err error) {
 		return nil, err
 	}
 	if a.V != 1 || a.Iat <= 0 {
-		return nil, invalid("v, iat: expected 1, and seconds since 1970")
+		return nil, invalid("the statement's version or signing time is invalid: v must be 1, and iat seconds since 1970")
 	}
 	if _, err := ParseID(string(a.Sub)); err != nil {
 		return nil, invalid("sub: %v", err)
@@ -159,7 +160,8 @@ func ParseArrival(raw []byte) (a *Arrival, err error) {
 // CheckSigner checks that a key of this rotation has signed. The error's kind is Forbidden or BadSignature.
 func (a *Arrival) CheckSigner(rotation []jws.Multikey) error {
 	if !slices.Contains(rotation, a.Signer) {
-		return Errorf(Forbidden, "the arrival is signed by %s: expected a key of the rotation in the transfer", a.Signer)
+		return Errorf(Forbidden, "the passport's arrival statement is signed by %s: "+
+			"expected a rotation key listed in its transfer operation", a.Signer)
 	}
 	return a.signature
 }
@@ -173,15 +175,17 @@ func (a *Arrival) CheckSigner(rotation []jws.Multikey) error {
 func (l *Lineage) Arrive(a *Arrival, env Env) (Lineage, error) {
 	switch {
 	case l == nil || l.ID != a.Sub:
-		return Lineage{}, invalid("the arrival is about %s: expected the history of that passport", a.Sub)
+		return Lineage{}, invalid("the arrival is about %s: expected the history of that passport in the attached proof", a.Sub)
 	case l.Leaving():
 		return Lineage{}, Errorf(Conflict, "the transfer of %s can still be undone: wait until the old registry has closed it", l.ID)
 	case l.Status != Moved:
-		return Lineage{}, Errorf(Conflict, "the donor has not closed %s: expected a transfer there first", l.ID)
+		return Lineage{}, Errorf(Conflict, "the passport's old registry has not closed %s for a move: "+
+			"send it a transfer operation first", l.ID)
 	}
 	n := len(l.Moves) - 1
 	if from := l.Donor(n); a.From != from {
-		return Lineage{}, invalid("from is %s: expected %s, which has closed the passport", a.From, from)
+		return Lineage{}, invalid("the arrival statement says that the passport comes from %s: expected %s, "+
+			"the country that released it", a.From, from)
 	}
 	if err := cmp.Or(env.Home.After(l).Check(l.ID, env.Policy.Country), a.CheckSigner(env.InForce.Rotation),
 		checkIat(a.Iat, env.Clock, env.Now, env.Policy)); err != nil {

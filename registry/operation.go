@@ -132,7 +132,7 @@ func (op *Operation) ReplayDisclosures(rest []byte) error {
 	}
 	texts := strings.Split(string(rest[:len(rest)-1]), "~")
 	if op.Record == nil || op.Record.Kind != Passport || len(texts) > len(op.Record.Strands) {
-		return invalid("operation has %d disclosures: more than its record has digests", len(texts))
+		return invalid("operation has %d strand descriptions (disclosures): more than its record has strand digests", len(texts))
 	}
 	op.Disclosures = make([]Disclosure, 0, len(texts))
 	for i, text := range texts {
@@ -162,7 +162,7 @@ func (op *Operation) checkForm(keys parseKey) (signer jws.PublicKey, err error) 
 	}
 	if c := op.ID.Country(); op.Record.OnLocalhost() && !c.UserAssigned() {
 		return signer, invalid("record.domain, record.endpoints: expected no localhost:PORT and no http in country %s: "+
-			"only test countries, such as xa, have them", c)
+			"only test countries, such as xa, may use them", c)
 	}
 	if err := op.Record.checkKeyPoints(op.Signer, keys); err != nil {
 		return signer, err

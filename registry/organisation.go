@@ -73,7 +73,9 @@ func (a Accreditation) Check(s *StatusStatement, env StatusEnv) (Accreditation, 
 	case s.Iat < a.Iat:
 		return a, conflict(env.Lineage, "iat is %d: expected no older than %d, of the status in force", s.Iat, a.Iat)
 	case !slices.Contains(env.Policy.Accreditation, s.Signer):
-		return a, Errorf(Forbidden, "status is signed by %s: expected an accreditation key of this registry", s.Signer)
+		return a, Errorf(Forbidden,
+			"the organisation's new status is signed by %s: expected an accreditation key of this registry",
+			s.Signer)
 	case s.signature != nil:
 		return a, s.signature
 	}

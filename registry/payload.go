@@ -182,17 +182,17 @@ func (op *Operation) decodePayload() error {
 	case p.Seq == nil:
 		return invalid("payload.seq is missing")
 	case want.to != (p.To != nil):
-		return invalid("payload.to: required in a transfer, and not allowed in other acts")
+		return invalid("payload.to: required in a transfer, and not allowed in other operations")
 	case want.country != (p.Country != nil):
-		return invalid("payload.country: required in a create, and not allowed in other acts")
+		return invalid("payload.country: required in a create, and not allowed in other operations")
 	case want.id != (p.ID != nil) || want.id != (p.Prev != nil):
-		return invalid("payload.id, payload.prev: not allowed in a create, and required in other acts")
+		return invalid("payload.id, payload.prev: not allowed in a create, and required in other operations")
 	case want.undo != (p.Undo != nil):
-		return invalid("payload.undo: required in a recover, and not allowed in other acts")
+		return invalid("payload.undo: required in a recover, and not allowed in other operations")
 	case want.record != (p.Record != nil):
-		return invalid("payload.record: required in create, update, recover and transfer, and not allowed in other acts")
+		return invalid("payload.record: required in create, update, recover and transfer, and not allowed in other operations")
 	case want.country != (*p.Seq == 0):
-		return invalid("payload.seq is %d: expected 0 in a create, more in others", *p.Seq)
+		return invalid("payload.seq is %d: expected 0 in a create operation, and more than 0 in any other", *p.Seq)
 	}
 	op.Act, op.Seq, op.Iat = p.Act, *p.Seq, p.Iat
 	return op.decodeNames(p)

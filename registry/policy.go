@@ -117,7 +117,8 @@ func (p *SignedPolicy) CheckSuccession(current *Policy) error {
 // another version.
 func (p *SignedPolicy) CheckAgain(inForce uint64) error {
 	if p.signature == nil && p.Version != inForce {
-		return Errorf(Conflict, "policy.version is %d: it was in force once, and version %d is now: expected %d", p.Version, inForce, inForce+1)
+		return Errorf(Conflict, "policy.version is %d: that version is outdated, and version %d is now in force: expected %d",
+			p.Version, inForce, inForce+1)
 	}
 	return p.signature
 }
@@ -175,7 +176,7 @@ func (p *Policy) check() error {
 	case p.MaxClockSkew < 1 || p.MaxClockSkew > 3600:
 		return invalid("policy.maxClockSkewSeconds is %d: expected 1 to 3600", p.MaxClockSkew)
 	case p.RecoveryWindow*int64(p.PerDay) > MaxUndoable*86400:
-		return invalid("policy: expected operationsPerDay times the days of recoveryWindowSeconds to be at most %d", MaxUndoable)
+		return invalid("policy: operationsPerDay multiplied by the recovery window in days must be at most %d", MaxUndoable)
 	case p.PerHour < 1 || p.PerDay < p.PerHour || p.Deactivations < 1 || p.PerDay > MaxPerDay:
 		return invalid("policy: expected 1 <= operationsPerHour <= operationsPerDay <= %d and deactivationsPerDay >= 1", MaxPerDay)
 	}

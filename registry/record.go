@@ -197,7 +197,7 @@ func (r *Record) checkStrands() error {
 	}
 	for i, d := range r.Strands {
 		if i > 0 && compareDigests(r.Strands[i-1], d) >= 0 {
-			return invalid("record.strands[%d]: digests must rise strictly", i)
+			return invalid("record.strands[%d]: digests must rise strictly, so sort them and remove duplicates", i)
 		}
 	}
 	return nil
@@ -253,7 +253,7 @@ func isSpace(c rune) bool {
 
 func (r *Record) checkPurposes() error {
 	if len(r.Uses) > 0 && !r.HasRole(RoleRecipient) {
-		return invalid("record.uses: expected none unless the organisation is a recipient")
+		return invalid("record.uses: allowed only if the organisation is a recipient")
 	}
 	if len(r.Uses) > MaxUses {
 		return invalid("record.uses has %d entries: expected at most %d", len(r.Uses), MaxUses)

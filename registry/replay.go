@@ -198,7 +198,7 @@ func (r *Replay) heldAt(now Millis) map[Digest]Disclosure {
 // has seq 0, and seqs have no gaps. The error's kind is NotFound.
 func (r *Replay) RecordAt(seq uint64) (*Record, error) {
 	if seq >= uint64(len(r.operations)) {
-		return nil, Errorf(NotFound, "there is no operation %d", seq)
+		return nil, Errorf(NotFound, "there is no operation %d in the record's history", seq)
 	}
 	return r.operations[seq].Operation.Record, nil
 }

@@ -66,7 +66,7 @@ func (s *Statement) listedKey(iss ID) (id string, err error) {
 	case !ok || !idPattern.MatchString(id):
 		return "", invalid("header.kid %.110q: expected <DID>#<key id>", kid)
 	case ID(did) != iss:
-		return "", invalid("header.kid names %.80q: expected iss, %s", did, iss)
+		return "", invalid("header.kid names %.80q: expected the issuer (iss), %s", did, iss)
 	}
 	return id, nil
 }

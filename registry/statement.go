@@ -90,11 +90,11 @@ func ReplayStatus(raw []byte) (*StatusStatement, error) {
 	case s.Status != OrgActive && s.Status != OrgSuspended && s.Status != OrgRevoked:
 		return nil, invalid("status %.16q: expected active, suspended or revoked", s.Status)
 	case s.Epoch < 1:
-		return nil, invalid("epoch: expected 1 or more")
+		return nil, invalid("the statement's field epoch: expected 1 or more")
 	case s.Iat <= 0:
-		return nil, invalid("iat: expected seconds since 1970")
+		return nil, invalid("invalid signing time iat: expected seconds since 1970")
 	case len(s.Reason) > MaxReason || strings.ContainsFunc(s.Reason, isControl):
-		return nil, invalid("reason: expected at most %d bytes without control characters", MaxReason)
+		return nil, invalid("the statement's field reason: expected at most %d bytes without control characters", MaxReason)
 	}
 	return s, nil
 }
@@ -122,9 +122,9 @@ func ParseAcceptance(raw []byte) (*Acceptance, error) {
 	case a.V != 1:
 		return nil, invalid("v: expected 1")
 	case a.AcceptanceContent.Accepted == nil:
-		return nil, invalid("accepted is missing: expected true or false")
+		return nil, invalid("the statement's field accepted is missing: expected true or false")
 	case a.Iat <= 0:
-		return nil, invalid("iat: expected seconds since 1970")
+		return nil, invalid("invalid signing time iat: expected seconds since 1970")
 	}
 	a.Accepted = *a.AcceptanceContent.Accepted
 	return a, nil
@@ -141,7 +141,7 @@ func (c StatusContent) Sign(signer jws.Signer) (jws.Message, error) {
 func (c AcceptanceContent) Sign(signer jws.Signer, keyID string) (jws.Message, error) {
 	c.V = 1
 	if c.Accepted == nil {
-		return jws.Message{}, invalid("accepted is missing: expected true or false")
+		return jws.Message{}, invalid("the statement's field accepted is missing: expected true or false")
 	}
 	return signStatement(signer, string(c.Iss)+"#"+keyID, TypAcceptance, c)
 }
@@ -185,8 +185,8 @@ func (s *AcceptanceState) Check(a *Acceptance, env AcceptanceEnv) (AcceptanceSta
 	byProvider := entitled == nil && env.Signature == nil && strand != nil && strand.Provider == a.Iss
 	switch {
 	case strand == nil || strand.Visibility != Public && !byProvider:
-		return AcceptanceState{}, Errorf(NotFound, "%s has no disclosed strand with digest %s that this provider may make a "+
-			"statement about", a.Sub, a.Strand)
+		return AcceptanceState{}, Errorf(NotFound, "%s has no disclosed strand with digest %s that this provider may "+
+			"accept or withdraw", a.Sub, a.Strand)
 	case env.Provider == nil:
 		return AcceptanceState{}, entitled
 	case s != nil && a.Iat < s.Iat:
@@ -194,8 +194,8 @@ func (s *AcceptanceState) Check(a *Acceptance, env AcceptanceEnv) (AcceptanceSta
 	case entitled != nil:
 		return AcceptanceState{}, entitled
 	case strand.Provider != a.Iss:
-		return AcceptanceState{}, Errorf(Forbidden, "the strand is placed with %s: the statement must come from that provider, "+
-			"not from %s", strand.Provider, a.Iss)
+		return AcceptanceState{}, Errorf(Forbidden, "the strand is placed with %s as its provider: "+
+			"the statement must come from that provider, not from %s", strand.Provider, a.Iss)
 	case env.Signature != nil:
 		return AcceptanceState{}, env.Signature
 	}

@@ -46,7 +46,8 @@ const saltLength = 22 // 16 bytes in base64url
 // Invalid or TooLarge.
 func ParseDisclosure(text string) (Disclosure, error) {
 	if len(text) > MaxOperation {
-		return Disclosure{}, Errorf(TooLarge, "disclosure has %d bytes: expected at most %d", len(text), MaxOperation)
+		return Disclosure{}, Errorf(TooLarge, "the strand's description (disclosure) has %d bytes: expected at most %d",
+			len(text), MaxOperation)
 	}
 	d, err := ReplayDisclosure(text)
 	if err != nil {
@@ -72,7 +73,8 @@ func ReplayDisclosure(text string) (Disclosure, error) {
 		}
 	}
 	if _, err := jws.DecodeBase64(j.salt); err != nil || len(j.salt) != saltLength {
-		return Disclosure{}, invalid("disclosure salt: expected 16 bytes in base64url, %d characters", saltLength)
+		return Disclosure{}, invalid("the strand's disclosure salt is malformed: expected 16 bytes in base64url, %d characters",
+			saltLength)
 	}
 	return Disclosure{Text: text, Digest: digestOfText(text), Strand: j.strand}, nil
 }
@@ -90,7 +92,7 @@ func (d *disclosureJSON) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	}
 	for _, part := range []any{&d.salt, &d.strand} {
 		if dec.PeekKind() == ']' {
-			return invalid("expected two elements, [salt, strand]")
+			return invalid("the strand's description is malformed: expected two elements, [salt, strand]")
 		}
 		if err := json.UnmarshalDecode(dec, part); err != nil {
 			return err

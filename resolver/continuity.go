@@ -110,7 +110,7 @@ func (l *lookup) askWitnesses(ctx context.Context, c proof.Checkpoint) error {
 	// A witness need not have a page. If one says so, the quorum's cosignatures are all that there is to compare.
 	cosigned := slices.Contains(errs, nil) && !l.signers.IsQuorum(nil)
 	if err := cmp.Or(errs...); err != nil && cmp.Or(seen...).Size == 0 && !cosigned {
-		return errorf(Unreachable, "the first checkpoint of the log %s must be compared with that of a witness, "+
+		return errorf(Unreachable, "cannot trust the log %s yet: its first checkpoint must be compared with that of a witness, "+
 			"and no witness has one: %v", c.Origin, err)
 	}
 	for i, w := range all {
@@ -157,7 +157,7 @@ func (l *lookup) explain(ctx context.Context, s proof.Sealed, refusal error) err
 		return err
 	}
 	if _, epoch := proof.SplitOrigin(c.Origin); epoch != 0 && errors.Is(refusal, proof.ErrFewer) {
-		return fmt.Errorf("%w, or has lost it in a restore; its author must sign it again", refusal)
+		return fmt.Errorf("%w, or has lost it in a restore; the change's author must sign it again", refusal)
 	}
 	return cmp.Or(audit.CompareClocks(l.signers, s), refusal)
 }

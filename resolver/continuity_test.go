@@ -135,7 +135,7 @@ func TestANodeThatIsBehindIsNoLiar(t *testing.T) {
 		})
 		w.pass(DefaultRefresh)
 		w.resolves(w.Vault)
-		w.failsAfresh(w.Alice, Stale, "less than was proved")
+		w.failsAfresh(w.Alice, Stale, "older than one that was proved")
 		catchesUp.Store(true)
 		w.resolves(w.Alice)
 	})

@@ -19,8 +19,8 @@ import (
 // This file finds damaged values in a Cache. The resolver never drops or replaces one, unless it is an answer: the value
 // may be all that would show a rollback, so the operator decides.
 
-var errDamaged = errors.New("the file is damaged: move it away to continue; the resolver then forgets what was proved in it, " +
-	"and cannot notice a rollback of that")
+var errDamaged = errors.New("the file is damaged: move it away to continue; the resolver then forgets the proofs that it held, " +
+	"and cannot detect a rollback of those records")
 
 // checksumMember is the last member of a value on the shelf Logs. Earlier releases do not write it, and skip it.
 // Without it, a changed digit in a stored checkpoint would be taken for a fault of the registry.

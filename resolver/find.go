@@ -179,10 +179,11 @@ func (a *answer) continues(donors []*answer) error {
 		case has == closed:
 		case has.Count == closed.Count && restored > 0: // its backup had only the transfer, so it has closed again
 		case has.Count != closed.Count && has.Count > 0:
-			return mismatch{errorf(Stale, "countries %s and %s disagree on how far %s has got in its moves", d.country,
+			return mismatch{errorf(Stale, "countries %s and %s disagree on how far the move of %s has got", d.country,
 				a.country, a.ID)}
 		default:
-			return mismatch{errorf(Unverifiable, "country %s has another history of %s than %s has closed", a.country, a.ID,
+			return mismatch{errorf(Unverifiable, "country %s shows a history of %s that differs from the one with which the "+
+				"passport left %s", a.country, a.ID,
 				d.country)}
 		}
 	}

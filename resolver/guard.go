@@ -56,7 +56,8 @@ func (g *guard) takeLong(ctx context.Context) (done func(), _ error) {
 	case g.long <- struct{}{}:
 		return func() { <-g.long }, nil
 	case <-ctx.Done():
-		return nil, registry.Errorf(registry.Unavailable, "another long history of this country is being fetched")
+		return nil, registry.Errorf(registry.Unavailable, "the resolver is busy fetching another long record history "+
+			"from this country")
 	}
 }
 

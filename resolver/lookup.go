@@ -46,10 +46,10 @@ type lookup struct {
 }
 
 // errBehind says that an answer is genuine, and older than what is known.
-var errBehind = fmt.Errorf("the answer shows less than was proved before: %w", proof.ErrStale)
+var errBehind = fmt.Errorf("the registry's answer is older than one that was proved before: %w", proof.ErrStale)
 
 // errArrived says that a passport is in the log of a country. A node that has denied that is behind.
-var errArrived = fmt.Errorf("it has the passport after all: %w", errBehind)
+var errArrived = fmt.Errorf("a node denied having the passport, but its country's log contains it: %w", errBehind)
 
 // resolve proves a record, and the providers of its strands. If only a provider fails, the error comes with the
 // answer as far as it is proved.
@@ -96,7 +96,7 @@ func (l *lookup) withProviders(ctx context.Context, b *proof.Bundle, a *proof.An
 		if errors.Is(err, errRemovedKey) {
 			l.lost[a.Record(provider).Key] = a.Record(provider).Opening.Count
 		} else if err != nil {
-			return a, fmt.Errorf("its provider %s: %w", provider, err)
+			return a, fmt.Errorf("cannot verify the record of the passport's vault provider %s: %w", provider, err)
 		}
 	}
 	whole, err := l.verify(ctx, b)
@@ -241,7 +241,7 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 		return nil, err
 	}
 	if country, _ := proof.SplitOrigin(claimed.Origin); country != l.country {
-		return nil, errorf(Unverifiable, "the bundle is from the log %.80q: expected one of country %s", claimed.Origin, l.country)
+		return nil, errorf(Unverifiable, "the proof is from the log %.80q: expected one of country %s", claimed.Origin, l.country)
 	}
 	common := l.commonOf(b)
 	if _, err := common.honest.run(l, func() (struct{}, error) {
@@ -285,7 +285,8 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 		return nil, err
 	}
 	if age := now.Sub(a.Time); age > l.options.MaxAge {
-		return nil, errorf(Stale, "the answer is %s old: expected a seal from the last %s", age.Round(time.Second), l.options.MaxAge)
+		return nil, errorf(Stale, "the answer is %s old: expected a seal (the registry's signed timestamp) from the last %s",
+			age.Round(time.Second), l.options.MaxAge)
 	}
 	if s := a.Record(id); s != nil && s.Standing() != "" {
 		l.histories[s.Key] = s

@@ -30,8 +30,9 @@ func (r removals) checkFormat() error { return newer.Check("it", r.V, removalsFo
 // removedKeys has the time of each key's removal.
 type removedKeys map[jws.Multikey]registry.Millis
 
-var errRemovedKey = registry.Errorf(registry.Unverifiable, "its status is signed by an accreditation key that a proved "+
-	"policy had removed, and a restore has lost that policy: the operator must submit the policy again")
+var errRemovedKey = registry.Errorf(registry.Unverifiable,
+	"the organisation's status is signed by an accreditation key that was "+
+		"removed by a policy, which a restore has lost: the operator must submit the policy again")
 
 // checkStatuses refuses a verified bundle if the status of its record rests on a removed key, and adds such
 // providers to l.lost. A refused history is never held, so the entries of the bundle are enough.

@@ -135,7 +135,7 @@ func TestARestoreBringsNoRemovedKeyBack(t *testing.T) {
 		w.publish()
 		for range 2 { // with the history that is held, and without
 			w.leadsTo(string(registry.CountryUnverifiable))
-			w.fails(w.Vault, Unverifiable, "had removed")
+			w.fails(w.Vault, Unverifiable, "was removed by a policy")
 			w.pass(DefaultRefresh)
 			w.restart()
 		}

@@ -44,7 +44,7 @@ func (l *lookup) proveSubject(ctx context.Context, k merkle.Key) (*proof.Answer,
 	}
 	a, err := l.verify(ctx, b)
 	if err == nil && (a.Subject(k) == nil || k == merkle.PolicyKey(string(l.country)) && a.Subject(k).Policy() == nil) {
-		return nil, errorf(Unverifiable, "proof of the subject %x: the node answered about something else", k)
+		return nil, errorf(Unverifiable, "asked for the proof of the log item %x: the node answered about something else", k)
 	}
 	return a, err
 }
@@ -88,7 +88,7 @@ func (l *lookup) explainKeys(ctx context.Context, node string, refusal error) er
 	if l.zone.IsNewest == nil || l.zone.IsNewest(ctx, node, key, l.zone.Version) {
 		return refusal
 	}
-	return errorf(Stale, "this resolver's root zone may be behind: %v", refusal)
+	return errorf(Stale, "this resolver's root zone may be out of date: %v", refusal)
 }
 
 // unknownKeyIn names the key of a checkpoint in b that no known key has signed, or returns "". The checkpoints are
@@ -150,11 +150,13 @@ func (f *fetcher) compareZones(country registry.Country, ours *Zone) error {
 	case theirs == ours.Version || ours.Version.After(theirs):
 		return nil
 	case theirs.Contradicts(ours.Version):
-		return errorf(Unverifiable, "the root zone is split: country %s has logged %s, and this resolver has %s",
+		return errorf(Unverifiable, "the root zone is split into conflicting versions: country %s has logged %s, "+
+			"and this resolver has %s",
 			country, theirs.Text(), ours.Version.Text())
 	default:
 		ours.Behind()
-		return errorf(Stale, "country %s follows root %d and targets %d of the root zone, and this resolver has only %d and %d",
+		return errorf(Stale, "country %s follows root version %d and targets version %d of the root zone, "+
+			"and this resolver has only %d and %d",
 			country, theirs.Root.Version, theirs.Targets.Version, ours.Version.Root.Version, ours.Version.Targets.Version)
 	}
 }

@@ -25,7 +25,7 @@ func TestARevocationAfterTheCopyEndsTheSuccessor(t *testing.T) {
 		successor := d.told(d.laptop, move...)
 		d.reads(successor, "shoes")
 		d.old.disturb(nil)
-		d.laptop.fails(cli.ExitOK, "so its successor ends too", "grant", "list")
+		d.laptop.fails(cli.ExitOK, "so the grant that replaced it ends too", "grant", "list")
 		d.reads(successor, "revoked")
 	})
 }

@@ -64,7 +64,7 @@ func (d *twoDevices) fromCopy(path string, more ...string) []string {
 func (d *twoDevices) told(p *person, args ...string) given {
 	d.t.Helper()
 	code, _, said := p.types(d.t.Context(), args...)
-	name := regexp.MustCompile(`Corner Shop cannot learn .* Tell the company: grant (\w+) at`).FindStringSubmatch(said)
+	name := regexp.MustCompile(`Corner Shop cannot discover .* Tell the company: grant (\w+) at`).FindStringSubmatch(said)
 	if code != cli.ExitOK || name == nil {
 		d.t.Fatalf("exit code %d: %s", code, said)
 	}

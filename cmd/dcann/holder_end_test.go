@@ -53,7 +53,7 @@ func TestRevokingEndsTheSuccessors(t *testing.T) {
 
 		halfMoved := m.approve(p)
 		first.disturb(silentAt(http.MethodDelete, vault.PathGrants))
-		p.fails(cli.ExitUnavailable, "has a live successor", "strand", "move", "purchases", "--to", second.id, "--yes")
+		p.fails(cli.ExitUnavailable, "but the old grant may not have ended yet", "strand", "move", "purchases", "--to", second.id, "--yes")
 		first.disturb(nil)
 		p.must("grant", "revoke", string(halfMoved.name))
 		p.hasGrants("replaced", "revoked", "revoked", "revoked")

@@ -90,7 +90,7 @@ func TestSheMovesOnFromAnUnfinishedMove(t *testing.T) {
 		d.interrupted(d.move()...)
 		on := []string{"strand", "move", "purchases", "--to", d.vault("Third Vault").id, "--yes"}
 		d.laptop.fails(cli.ExitRefused, "add --abandon", on...)
-		d.laptop.fails(cli.ExitOK, "stays as it is at Old Vault", append(on, "--abandon")...)
+		d.laptop.fails(cli.ExitOK, "was left unchanged at Old Vault", append(on, "--abandon")...)
 		d.phone.prints("shoes", "vault", "get", "purchases/2026.json")
 		if d.places(d.old) != 1 {
 			t.Error("the abandoned place is deleted")

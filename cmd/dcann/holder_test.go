@@ -187,7 +187,7 @@ func TestRequestsThatAreRefused(t *testing.T) {
 		p.fails(cli.ExitUsage, "Corner Shop (shop.example", "grant", "approve", m.request())
 		p.fails(cli.ExitUsage, "you can give fewer", "grant", "approve", "--yes", "--days", "91", m.request())
 		p.must("vault", "add", "health", "--class", "Health")
-		p.fails(cli.ExitUsage, "strand health has no class, or one beyond", "grant", "approve", "--yes", "--strand", "health",
+		p.fails(cli.ExitUsage, "strand health has no class, or a data class", "grant", "approve", "--yes", "--strand", "health",
 			m.request())
 		p.prints("https://shop.example/back?state=s&error=access_denied", "grant", "deny", m.request())
 		wrapped := m.request()

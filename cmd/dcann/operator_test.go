@@ -80,7 +80,7 @@ func TestClusterCheckSaysWhatIsWrong(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		for _, tt := range []struct{ nodes, prints, says string }{
 			{`{"name":"n2","hash":"bb","problem":"differs from n1: do this"}`,
-				"n2           bb  differs from n1: do this\nNOT IN ORDER at index 7: n2\n", "something is wrong with n2"},
+				"n2           bb  differs from n1: do this\nNOT IN ORDER at index 7: n2\n", "found a problem on n2"},
 			{`{"name":"n2","problem":"it is down"}`,
 				"n2           no answer  it is down\nequal: hashes of 1 of 2 nodes at index 7; no answer from n2\n", "start it and check again"},
 		} {

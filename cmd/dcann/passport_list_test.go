@@ -144,7 +144,7 @@ func keepsAWithheldStrand(t *testing.T, h keyHolder) {
 		h.writes(withoutStrand(t, "purchases"))
 		h.must(h.elsewhere(h.adding(fmt.Sprint("s", n), "safe")...)...)
 	}
-	h.fails(cli.ExitOK, "the registry lacks one of your strands", h.adding("health", "safe")...)
+	h.fails(cli.ExitOK, "does not have the details of one of your strands", h.adding("health", "safe")...)
 	h.says(`\npurchases .*unknown-to-the-registry`, "strand", "list", "--key", h.file("safe"), h.id)
 	h.writes(nil)
 	h.says(`among 16 digests\n +granted +5 strands`, "passport", "show", "--key", h.file("safe"), h.id)

@@ -16,7 +16,7 @@ func TestSlipsInTheEnvironment(t *testing.T) {
 		root := newRootCommand(s)
 		root.SetArgs([]string{"coalition", "status"})
 		err := root.ExecuteContext(t.Context())
-		if !strings.Contains(fmt.Sprint(err), "expected --config") || strings.Contains(said.String(), "sets nothing") != warns {
+		if !strings.Contains(fmt.Sprint(err), "give the --config") || strings.Contains(said.String(), "matches no setting") != warns {
 			t.Errorf("%s: got %q, and %v", name, &said, err)
 		}
 	}

@@ -30,7 +30,7 @@ func exportsHerWallet(t *testing.T, h keyHolder) {
 	h.fails(cli.ExitUsage, "never written over", "wallet", "export", sealing, export)
 	h.fails(cli.ExitUsage, "is not empty", "wallet", "import", sealing, export)
 	h.fails(cli.ExitUsage, "no terminal to ask for the passphrase", "wallet", "import", there, export)
-	h.fails(cli.ExitUsage, "no export of a wallet", "wallet", "import", there, h.file("safe"))
+	h.fails(cli.ExitUsage, "not a wallet export", "wallet", "import", there, h.file("safe"))
 	h.must("wallet", "import", there, sealing, export)
 	h.says(h.id+` +active .* purchases`, "passport", "list", there)
 	if copied, err := os.ReadFile(h.file("there/large")); err != nil || !bytes.Equal(copied, large) {

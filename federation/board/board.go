@@ -49,7 +49,8 @@ var memberName = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{0,63}$`)
 func (b *Board) check(test bool) error {
 	// With half, two groups could sign two zones. With all, one lost key would end the zone.
 	if n := len(b.Members); n > maxMembers || b.Threshold > n || 2*b.Threshold <= n || !test && b.Threshold == n {
-		return invalid("the threshold is %d of %d members: expected more than half and, outside test networks, not all; such as 3 of 5", b.Threshold, n)
+		return invalid("the board's signing threshold is %d of %d members: expected more than half, such as 3 of 5; "+
+			"only a test network may require all", b.Threshold, n)
 	}
 	owners := map[jws.Multikey]string{b.Online: "the online key"}
 	for name, key := range b.Members {

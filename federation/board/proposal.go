@@ -126,7 +126,8 @@ func (p *Proposal) Check(base *federation.Zone, now time.Time) error {
 		return invalid("the proposal expires at %s: expected 6 to 12 months from now; is this machine's clock right?",
 			p.Expires.Format(time.RFC3339))
 	case p.Board == nil && (base == nil || !base.Roles[0].Expires.After(now)):
-		return invalid("the proposal has no board, and there is no root that is still valid: propose with --renew")
+		return invalid("the proposal does not list the board's members, and the zone has no valid signed root file that does: " +
+			"propose with --renew")
 	}
 	for _, c := range p.Countries.Countries {
 		if c.Status.Since.After(now.Add(time.Hour)) { // no status could follow it

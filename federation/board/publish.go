@@ -76,8 +76,8 @@ func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) er
 		case bytes.HasSuffix(old, f.Text[bytes.Index(f.Text, []byte(`"signed":`)):]): // the same, maybe by other members
 			signed[i].Text = old
 		default:
-			return registry.Errorf(registry.Conflict, "%s has a different %s already, which followers may have fetched: "+
-				"publish its proposal again",
+			return registry.Errorf(registry.Conflict, "%s has a different %s already, "+
+				"which nodes and resolvers may have fetched: publish the proposal that produced that file again",
 				d, f.Name)
 		}
 	}

@@ -48,7 +48,7 @@ func newDialer() *net.Dialer {
 }
 
 // ErrNotHTTPS is how a transport of this package refuses another scheme.
-var ErrNotHTTPS = errors.New("expected an https address")
+var ErrNotHTTPS = errors.New("the address must begin with https://")
 
 type httpsOnly struct{ *http.Transport }
 

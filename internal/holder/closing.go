@@ -185,7 +185,8 @@ func (cl *Closing) delete(ctx context.Context, place source, saved *copyfile.Str
 			was, ok := copied[now.Name]
 			same := ok && (now.SHA256 == was.SHA256 || now.SHA256 == "" && now.Modified.Equal(was.Modified))
 			if !same && !slices.Contains(saved.Missing, now.Name) {
-				return registry.Errorf(registry.Unavailable, "%s/%s has changed since the copy, so its vault folder was not deleted",
+				return registry.Errorf(registry.Unavailable, "%s/%s has changed since the copy was exported, "+
+					"so its vault folder was not deleted",
 					place.ID,
 					now.Name)
 			}
@@ -199,7 +200,8 @@ func (cl *Closing) delete(ctx context.Context, place source, saved *copyfile.Str
 	if late, err := f.reopenIfWritten(ctx, size); err != nil {
 		return err
 	} else if late {
-		return registry.Errorf(registry.Unavailable, "%s has changed since the copy, so its vault folder was not deleted", place.ID)
+		return registry.Errorf(registry.Unavailable, "%s has changed since the copy was exported, "+
+			"so its vault folder was not deleted", place.ID)
 	}
 	cl.device.say("deleted %s at %s", place.ID, f.vault)
 	return nil

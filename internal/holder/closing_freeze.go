@@ -36,7 +36,7 @@ func (cl *Closing) freeze(ctx context.Context, places []source, frozen frozenPla
 		}
 		frozen[endOf(s.Strand)] = undo // also if the answer is lost
 		if _, err := f.Move(ctx, s.ID, vault.PlaceRequest{Path: s.Path, To: to, Freeze: true}); err != nil {
-			return fmt.Errorf("stop the writes to %s at %s: %w", s.ID, f.vault, err)
+			return fmt.Errorf("cannot stop the writes to %s at %s: %w", s.ID, f.vault, err)
 		}
 	}
 	return nil

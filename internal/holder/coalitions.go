@@ -74,8 +74,8 @@ func (co *Coalitions) Answer(ctx context.Context, c *compare.Coalition, a compar
 	}
 	answer, err := co.consent.Approve(ctx, c.Offer.Request(), []string{want.ID}, 0, "", Showing{})
 	if err == nil && answer.Grant == nil {
-		co.device.say("%v", fact.AnswerUngranted.Of(errors.New("your answer stays in your vault, where the coalition "+
-			"cannot read it")))
+		co.device.say("%v", fact.AnswerUngranted.Of(errors.New("your comparison answer stays in your vault, "+
+			"where the coalition cannot read it")))
 		err = ErrDeclined
 	}
 	return answer.Grant, err
@@ -129,7 +129,7 @@ func (co *Coalitions) Answered(ctx context.Context, c *compare.Coalition) (_ com
 
 // Withdraw revokes and deletes her answers to a coalition. It does not ask the coalition, which may be gone.
 func (co *Coalitions) Withdraw(ctx context.Context, coalition registry.ID) error {
-	var err error = registry.Errorf(registry.NotFound, "you have no answer for %s", coalition)
+	var err error = registry.Errorf(registry.NotFound, "you have given no comparison answer to %s", coalition)
 	for _, d := range co.record.strands() {
 		if compare.IsStrandID(d.Strand.ID, coalition) {
 			if err = co.vaults.Remove(ctx, d.Strand.ID); err != nil {

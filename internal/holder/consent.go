@@ -193,9 +193,9 @@ func (cs *Consent) grantAnew(ctx context.Context, r *grant.Request, ask grant.As
 func narrowed(ask grant.Ask, company string, life registry.Days, since string) (grant.Ask, error) {
 	switch {
 	case life > ask.Life:
-		return ask, invalid("%s asks for %d days: you can give fewer, not %d", company, ask.Life, life)
+		return ask, invalid("%s asks for %d days of access: you can give fewer days, but not %d", company, ask.Life, life)
 	case since != "" && len(ask.Shapes) == 0:
-		return ask, invalid("%s asks for no records of a shape, so you cannot choose a first month", company)
+		return ask, invalid("%s asks for no dated records, so you cannot choose a first month", company)
 	case since != "" && since < ask.Since:
 		return ask, invalid("%s asks for records since %s: you can choose a later month, not %s", company, ask.Since, since)
 	}
@@ -223,7 +223,7 @@ func (cs *Consent) pickFor(ask grant.Ask, names []string) (picked, error) {
 		return cs.pick(names, ask.Permission)
 	}
 	if names != nil {
-		return picked{}, invalid("the request asks only for links, so you cannot grant a strand")
+		return picked{}, invalid("the request asks only for identity links, so you cannot grant a strand")
 	}
 	d, err := cs.record.strand(LinksStrand)
 	return picked{provider: d.Strand.Provider, names: []string{LinksStrand}}, err
@@ -249,7 +249,7 @@ func (cs *Consent) pick(names []string, p grant.Permission) (out picked, err err
 		case err != nil:
 			return out, err
 		case !p.Covers(d.Strand.Class):
-			return out, invalid("strand %s has no class, or one beyond those of the grant: %s", name, classes)
+			return out, invalid("strand %s has no class, or a data class that the grant does not cover: %s", name, classes)
 		case out.provider != "" && out.provider != d.Strand.Provider:
 			return out, invalid("the strands %s are in several vaults, but a grant covers only one vault: choose among them",
 				strings.Join(out.names, ", "))
@@ -351,7 +351,8 @@ func (cs *Consent) Resume(ctx context.Context, g *Grant) error {
 			return err
 		}
 		if len(cs.store.successors[g.Name]) == 0 {
-			cs.device.say("WARNING: no vault of yours lists its successor: confirm that on the device that gave it")
+			cs.device.say("WARNING: no vault of yours lists the grant that replaces this one: " +
+				"confirm the new grant on the device that gave it")
 		}
 		return nil
 	}
@@ -374,7 +375,8 @@ func (cs *Consent) AcceptOffer(ctx context.Context, o *grant.Offer, names []stri
 			}
 			if since > g.Since {
 				return Answer{}, registry.Errorf(registry.Conflict,
-					"you have accepted this offer already, with earlier months: revoke grant %s first", g.Name)
+					"you have accepted this offer already, with earlier months than you choose now: revoke grant %s first",
+					g.Name)
 			}
 			cs.deposits.told(g)
 			cs.device.say("you have accepted this offer already")

@@ -161,7 +161,7 @@ func (ex *Exports) write(ctx context.Context, e *export, sources []source) (*Cop
 	if last := note.Last; made.Whole || last == nil || !last.Whole || last.File == made.File {
 		note.V, note.Last = walletfile.Version, made
 		if err := walletfile.Write(copyNotePath(ex.device.Wallet.Dir), note); err != nil {
-			ex.device.say("WARNING: the wallet could not record this copy: %v", err)
+			ex.device.say("WARNING: the wallet could not record that this copy was exported: %v", err)
 		}
 	}
 	return made, nil

@@ -64,7 +64,7 @@ func (g *Grant) unsettled() bool { return g.revoking && g.end() == nil && !g.dro
 func (g *Grant) checkNotRevoking() error {
 	if g.unsettled() {
 		return registry.Errorf(registry.Conflict, "the revocation of grant %s was started but not finished, "+
-			"so the grant cannot be continued: revoke it again", g.Name)
+			"so the grant cannot be reissued: revoke it again", g.Name)
 	}
 	return nil
 }

@@ -50,7 +50,8 @@ func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked 
 				continue
 			}
 			if err := gr.merge(ctx, provider); gr.runsNoGate(provider, err) {
-				gr.device.say("%s runs no gate, so it has no grants of yours", gr.parties.nameOf(ctx, provider))
+				gr.device.say("%s runs no gate (the server that enforces grants), so it has no grants of yours",
+					gr.parties.nameOf(ctx, provider))
 			} else {
 				unreached = errors.Join(unreached, err)
 			}

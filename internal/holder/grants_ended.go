@@ -61,7 +61,8 @@ func (gr *Grants) drop(ctx context.Context, g *Grant, refusal error) error {
 			return err
 		}
 	}
-	gr.device.say("%s says that it has lost grant %s, and does not accept it again, so there is no receipt for its revocation: %v",
+	gr.device.say("%s says that it has lost grant %s, and refuses to store it again, "+
+		"so there is no receipt for its revocation: %v",
 		g.Vault, g.Name, refusal)
 	g.dropped, g.held, g.Status = true, lifecycle.Missing, lifecycle.Dropped
 	return gr.store.write(g)
@@ -84,7 +85,7 @@ func (gr *Grants) endAgain(ctx context.Context, g *Grant) {
 	}
 	found := fmt.Sprintf("grant %s was %s, but %s lists it as %s", g.Name, event, gr.parties.nameOf(ctx, g.Provider), g.held)
 	if err := gr.repeatEnding(ctx, g); err != nil {
-		gr.device.say("WARNING: %v", fact.GrantDisputed.Of(fmt.Errorf("%s, and has not ended the grant again: %w",
+		gr.device.say("WARNING: %v", fact.GrantDisputed.Of(fmt.Errorf("%s, and a new attempt to end the grant failed: %w",
 			found, err), g.Name))
 		return
 	}

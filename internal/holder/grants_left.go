@@ -162,7 +162,8 @@ func (gr *Grants) endFor(ctx context.Context, g, successor *Grant) error {
 // endStray revokes a successor that must not outlive the ending of its old grant, and all that have succeeded it.
 func (gr *Grants) endStray(ctx context.Context, g *Grant) (err error) {
 	if g.end() == nil && (g.held == vault.Live || g.held == string(grant.Paused)) {
-		gr.device.say("WARNING: grant %s to %s had ended at your old vault, so its successor ends too", g.Replaces, g.Company)
+		gr.device.say("WARNING: grant %s to %s had ended at your old vault, so the grant that replaced it ends too",
+			g.Replaces, g.Company)
 		err = gr.endFor(ctx, g, nil)
 	}
 	for _, next := range gr.store.successors[g.Name] {

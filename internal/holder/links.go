@@ -79,7 +79,8 @@ func (ls *Links) List(ctx context.Context) (list []*Link, err error) {
 	}
 	items = slices.DeleteFunc(items, func(f vault.Item) bool { return !strings.HasSuffix(f.Name, linkEnding) })
 	if len(items) > maxLinks {
-		ls.device.say("WARNING: %s has %d links, and only the first %d are read: remove some", LinksStrand, len(items), maxLinks)
+		ls.device.say("WARNING: %s has %d identity links, and only the first %d are read: remove some",
+			LinksStrand, len(items), maxLinks)
 	}
 	for _, f := range items[:min(len(items), maxLinks)] {
 		answer, err := s.Get(ctx, path, f.Name)
@@ -92,7 +93,7 @@ func (ls *Links) List(ctx context.Context) (list []*Link, err error) {
 		}
 		a, err := grant.ParseAttestation(strings.TrimSpace(string(text)))
 		if err != nil {
-			ls.device.say("WARNING: %s/%s is not a link that this release can read: %v", LinksStrand, f.Name, err)
+			ls.device.say("WARNING: %s/%s is not an identity link that this release can read: %v", LinksStrand, f.Name, err)
 			continue
 		}
 		l := ls.judge(ctx, a)
@@ -128,10 +129,10 @@ func (ls *Links) linksStrand(ctx context.Context, at LinkPlace) error {
 		_, err = ls.vaults.Add(ctx, registry.Strand{ID: LinksStrand, Provider: at.Provider, Visibility: registry.Granted},
 			at.Invitation)
 	case len(d.Strand.Class) > 0:
-		err = fact.LinksHaveClass.Of(invalid("your strand %s has a class, so a grant could expose everything in it: "+
+		err = fact.LinksHaveClass.Of(invalid("your strand %s has a data class, so a grant could expose everything in it: "+
 			"remove its classes", LinksStrand), LinksStrand)
 	case at.Provider != "" && at.Provider != d.Strand.Provider:
-		err = fact.LinksElsewhere.Of(invalid("your links are at another vault"), LinksStrand)
+		err = fact.LinksElsewhere.Of(invalid("your identity links are at another vault"), LinksStrand)
 	}
 	return err
 }
@@ -152,7 +153,8 @@ func (ls *Links) Add(ctx context.Context, a *grant.Attestation, at LinkPlace) (*
 	for _, k := range kept {
 		if k.Name == l.Name && k.refusal == nil && (k.Iat > l.Iat || k.Iat == l.Iat && len(k.Claims) > len(l.Claims)) {
 			return nil, fact.LinkSuperseded.Of(
-				registry.Errorf(registry.Conflict, "you have a newer or more complete %s link from %s", l.Kind, l.By), l.Name)
+				registry.Errorf(registry.Conflict, "you already have a newer or more complete %s link from %s",
+					l.Kind, l.By), l.Name)
 		}
 	}
 	s, path, err := ls.vaults.Place(ctx, LinksStrand)
@@ -190,7 +192,8 @@ func (ls *Links) Get(ctx context.Context, id registry.ID, kind grant.LinkKind, a
 		kind = attestor.Kinds[0]
 	}
 	if !slices.Contains(attestor.Kinds, kind) {
-		return nil, fact.KindNeeded.Of(invalid("%s confirms %v: name one of these", p.Record.Name, attestor.Kinds))
+		return nil, fact.KindNeeded.Of(invalid("%s issues identity links of the kinds %v: name one of these",
+			p.Record.Name, attestor.Kinds))
 	}
 	if err := ls.linksStrand(ctx, at); err != nil { // before she logs in for nothing
 		return nil, err
@@ -219,7 +222,7 @@ func (ls *Links) Remove(ctx context.Context, word string) (*Link, error) {
 	case len(list) == 0:
 		return nil, errNoLink(word)
 	case len(list) > 1:
-		return nil, fact.NoLink.Of(invalid("you have %d links of the kind %s, so type the name of one", len(list), word))
+		return nil, fact.NoLink.Of(invalid("you have %d identity links of the kind %s, so type the name of one", len(list), word))
 	}
 	s, path, err := ls.vaults.Place(ctx, LinksStrand)
 	if err != nil {

@@ -75,7 +75,7 @@ func (showing Showing) choose(kept []*Link, want grant.LinkAsk) (*Link, error) {
 		why += fmt.Sprintf(". The link of %s does not fit: %v", l.By, unfit)
 	}
 	return nil, fact.NoFittingLink.Of(registry.Errorf(registry.NotFound,
-		"the request asks for a link of the kind %s, and you have none that matches%s", want.Kind, why))
+		"the request asks for an identity link of the kind %s, and you have none that matches%s", want.Kind, why))
 }
 
 func (ls *Links) agreedClaims(l *Link, want grant.LinkAsk, showing Showing) (claims []string, err error) {

@@ -128,7 +128,7 @@ func (ms *Moves) plan(ctx context.Context, name string, o MoveOptions) (*move, e
 			ms.device.say("WARNING: %v", u.Problem())
 		case u.Stage != Leaving:
 		case u.unreached != nil && o.Abandon:
-			ms.device.say("WARNING: the old place of %s stays as it is at %s: %v", name, u.Vault, u.unreached)
+			ms.device.say("WARNING: the old folder of %s was left unchanged at %s: %v", name, u.Vault, u.unreached)
 			err = ms.finished(ctx, d.Strand)
 		case u.unreached != nil && u.inferred && !(arrived && o.Finish):
 			ms.device.say("WARNING: %s does not say whether it still has files of %s: %v", u.Vault, name, u.unreached)
@@ -140,7 +140,7 @@ func (ms *Moves) plan(ctx context.Context, name string, o MoveOptions) (*move, e
 			from = placed(from, u.end)
 		case u.gone:
 		case o.Abandon:
-			ms.device.say("WARNING: the old place of %s stays as it is at %s", name, u.Vault)
+			ms.device.say("WARNING: the old folder of %s was left unchanged at %s", name, u.Vault)
 			err = ms.finished(ctx, d.Strand)
 		default:
 			err = fact.MoveBlocked.Of(registry.Errorf(registry.Conflict, "the move of %s away from %s is not finished",
@@ -211,7 +211,7 @@ func (ms *Moves) begin(ctx context.Context, m *move, invitation string) (err err
 	if m.target.keepsMoves() {
 		ask.From, ask.Room = endOf(m.from), m.room
 	} else {
-		ms.device.say("%s runs an older gate: it does not check free space in advance, and resets the files' timestamps",
+		ms.device.say("%s runs an older gate release: it does not check free space in advance, and resets the files' timestamps",
 			m.target.vault)
 	}
 	place, err := m.target.Move(ctx, m.to.ID, ask)

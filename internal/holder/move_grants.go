@@ -67,7 +67,7 @@ func (ms *Moves) carry(ctx context.Context, grants []*Grant, moves []*move, to r
 			ms.device.say("WARNING: %v", err)
 		case g == nil && old.end() == nil: // the answer to the deposit may have been lost
 			return successors, fact.SuccessorUnconfirmed.Of(fmt.Errorf(
-				"the new vault has not confirmed a successor of grant %s to %s: %w", old.Name, old.Company, err), old.Name)
+				"the new vault has not confirmed the replacement for grant %s to %s: %w", old.Name, old.Company, err), old.Name)
 		default:
 			return successors, err
 		}

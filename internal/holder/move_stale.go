@@ -72,7 +72,8 @@ func (c *copier) spare(ctx context.Context, name, there string, isCopy bool, ver
 	}
 	if !unsure || there == unreadable || strings.HasSuffix(name, conflictName("", there)) {
 		c.spared[name] = true
-		c.device.say("WARNING: %s may have lost %s/%s, so its copy was kept", c.source.vault, c.source.strand, name)
+		c.device.say("WARNING: %s may have lost %s/%s, so the copy at the new vault was kept",
+			c.source.vault, c.source.strand, name)
 		return changed, nil
 	}
 	other := conflictName(name, there)
@@ -80,7 +81,8 @@ func (c *copier) spare(ctx context.Context, name, there string, isCopy bool, ver
 		return false, err
 	}
 	c.spared[other] = true
-	c.device.say("WARNING: %s may have lost %s/%s, so its copy was kept. It may not be your last version, and is saved as %s",
+	c.device.say("WARNING: %s may have lost %s/%s, so the copy at the new vault was kept. It may not be your last version, "+
+		"and is saved as %s",
 		c.source.vault, c.source.strand, name, other)
 	return true, c.drop(ctx, name)
 }

@@ -52,8 +52,8 @@ func (u Unfinished) Problem() error {
 		return fact.MoveUndone.Of(registry.Errorf(registry.Conflict, "the move of %s to %s was undone, and that vault may have "+
 			"newer files", u.Strand, u.Vault), u.Strand)
 	}
-	return fact.MoveBegun.Of(registry.Errorf(registry.Conflict, "the move of %s to %s is not finished, and that vault keeps "+
-		"the copies", u.Strand, u.Vault), u.Strand, u.Other)
+	return fact.MoveBegun.Of(registry.Errorf(registry.Conflict, "the move of %s to %s is not finished, "+
+		"and that vault keeps the files copied so far", u.Strand, u.Vault), u.Strand, u.Other)
 }
 
 // Unfinished returns the unfinished moves of these strands, or of all. The error tells of vaults that were not reached.

@@ -36,7 +36,7 @@ func (ps *parties) party(ctx context.Context, id registry.ID) (grant.Party, erro
 			return p, err
 		}
 		p = grant.Party{Record: records[len(records)-1], Keyring: registry.KeyringOf(kept),
-			Unproved: grant.Errorf(grant.CountryUnreachable, "%s cannot be proved now: %v", id, err)}
+			Unproved: grant.Errorf(grant.CountryUnreachable, "%s cannot be verified with its registry now: %v", id, err)}
 	}
 	ps.proved[id] = p
 	return p, nil

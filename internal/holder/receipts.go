@@ -136,7 +136,7 @@ func (rc *Receipts) add(g *Grant, r *grant.Receipt) (added bool, err error) {
 		return false, nil
 	}
 	if err = r.VerifyAt(rc.parties.proved[g.Provider].Keyring); err == nil && r.Iss != g.Provider {
-		err = fmt.Errorf("the receipt was issued by %s", r.Iss)
+		err = fmt.Errorf("the receipt was issued by %s, not by the provider of the grant's vault", r.Iss)
 	}
 	if err != nil {
 		g.void = append(g.void, r.Name)

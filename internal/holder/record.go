@@ -178,7 +178,7 @@ func (rec *record) strand(name string) (registry.Disclosure, error) {
 }
 
 // errDone is how the function that makes a draft says that the record is as it should be.
-var errDone = errors.New("nothing is left to change")
+var errDone = errors.New("the passport already has the requested change")
 
 // change sends the operation that next makes, and returns when it is published, so that gates can see it. next
 // returns errDone if the change is made already, perhaps by the operation that an interrupted command has left.

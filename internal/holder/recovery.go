@@ -113,7 +113,7 @@ func (re *Recovery) claim(ctx context.Context, r Claim) (done Recovered, err err
 		_ = (&wallet.Wallet{Dir: re.device.Wallet.Dir}).Accept(t) // she has just reviewed the history
 	}
 	if err := re.record.findStrands(ctx); err != nil {
-		return done, fact.RecoveryPartial.Of(fmt.Errorf("the passport is yours again, but its strands were not found: %w", err))
+		return done, fact.RecoveryPartial.Of(fmt.Errorf("the passport is recovered, but its strands were not found: %w", err))
 	}
 	if err := re.device.finish(); err != nil {
 		return done, err
@@ -143,7 +143,8 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 	rank := d.Record.Rank(key.Public().Multikey())
 	if rank == len(d.Record.Rotation) {
 		return nil, fact.SheetOutdated.Of(registry.Errorf(registry.Forbidden,
-			"this key was removed from the passport, and the removal is not being undone: use a newer sheet"), r.Passport)
+			"this recovery sheet's key was removed from the passport, and this recovery does not undo that: "+
+				"use a newer sheet"), r.Passport)
 	}
 	if !r.KeepKeys {
 		d.Record.Rotation = d.Record.Rotation[:rank+1]

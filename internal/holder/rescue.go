@@ -104,7 +104,7 @@ func (rs *Rescues) plan(ctx context.Context, from *copyfile.Reader, name string,
 		for _, s := range from.Strands {
 			has = append(has, fmt.Sprintf("%.40q", s.ID))
 		}
-		return r, invalid("the copy has no strand %.40q: it has [%s]", name, someOf(has))
+		return r, invalid("the exported copy has no strand %.40q: it has [%s]", name, someOf(has))
 	}
 	if r.move, err = rs.ends(ctx, name, o.To); err != nil {
 		return r, err
@@ -121,7 +121,8 @@ func (rs *Rescues) plan(ctx context.Context, from *copyfile.Reader, name string,
 		gaps = fmt.Errorf("these files of %s are damaged or absent in the copy: %s", name, someOf(damaged))
 	}
 	if s.Missing != nil {
-		gaps = errors.Join(gaps, fmt.Errorf("the copy was made without these files of %s: %.1000q", name, someOf(s.Missing)))
+		gaps = errors.Join(gaps, fmt.Errorf("the exported copy was made without these files of %s: %.1000q",
+			name, someOf(s.Missing)))
 	}
 	if s.Incomplete != "" {
 		gaps = errors.Join(gaps, fmt.Errorf("the copy may lack files of %s: %.200q", name, s.Incomplete))
@@ -215,7 +216,8 @@ func (rs *Rescues) swap(ctx context.Context, from *copyfile.Reader, all []rescue
 		if r.target.keepsMoves() {
 			ask.From, ask.Room = endOf(r.from), r.room
 		} else {
-			rs.device.say("%s runs an older gate: it does not check free space in advance, and resets the files' timestamps",
+			rs.device.say("%s runs an older gate release: it does not check free space in advance, "+
+				"and resets the files' timestamps",
 				r.target.vault)
 		}
 		place, err := r.target.Move(ctx, r.to.ID, ask)

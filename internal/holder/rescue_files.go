@@ -68,7 +68,8 @@ func (r rescue) lacking(ctx context.Context, f copyfile.File) (as string, _ erro
 			return as, nil
 		}
 	}
-	return "", registry.Errorf(registry.Conflict, "%s already has different files under this file's name and under %s", r.target.vault,
+	return "", registry.Errorf(registry.Conflict, "%s already has a different file with this name, "+
+		"and another with the fallback name %s", r.target.vault,
 		conflictName(f.Name, f.SHA256))
 }
 

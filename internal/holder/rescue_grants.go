@@ -46,7 +46,7 @@ func (rs *Rescues) take(ctx context.Context, g *Grant, receipts []string) (void 
 	for _, text := range receipts {
 		r, err := grant.ParseReceipt(text)
 		if err == nil && r.Grant != g.Name {
-			err = errors.New("the entry has a receipt for another grant")
+			err = errors.New("the grant's entry in the exported copy has a receipt for another grant")
 		} else if err == nil {
 			_, err = rs.receipts.add(g, r)
 		}
@@ -122,7 +122,8 @@ func (rs *Rescues) carry(ctx context.Context, grants []*Grant, moves []*move,
 		}
 		next, err := rs.successors.deposit(ctx, old, to, newPaths(old, moves))
 		if err != nil {
-			failed = errors.Join(failed, fmt.Errorf("grant %s to %s has no successor yet: %w", old.Name, old.Company, err))
+			failed = errors.Join(failed, fmt.Errorf("grant %s to %s has not been reissued at the new vault yet: %w",
+				old.Name, old.Company, err))
 			continue
 		}
 		successors = append(successors, next)
@@ -144,8 +145,8 @@ func (rs *Rescues) endOld(ctx context.Context, moves []*move, successors []*Gran
 	for _, next := range successors {
 		if old := rs.store.byName[next.Replaces]; old.end() == nil && !next.revoked() {
 			untold = append(untold, next)
-			rs.device.say("WARNING: %v", fact.SuccessorUntold.Of(fmt.Errorf("%s cannot learn of its new grant while %s does not "+
-				"answer. Tell the company: grant %s at provider %s", old.Company, old.Vault, next.Name, next.Provider),
+			rs.device.say("WARNING: %v", fact.SuccessorUntold.Of(fmt.Errorf("%s cannot discover its new grant while %s is "+
+				"unreachable. Tell the company: grant %s at provider %s", old.Company, old.Vault, next.Name, next.Provider),
 				next.Name, next.Provider))
 		}
 	}

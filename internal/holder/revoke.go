@@ -93,8 +93,8 @@ func (rv *Revocations) revokeOne(ctx context.Context, g *Grant) error {
 		err = rv.endAtGate(ctx, g, func(s *vault.Session) (*grant.Receipt, error) { return s.Revoke(ctx, g.Name) })
 	}
 	if vault.Temporary(err) && rv.grants.former.behind(g) {
-		rv.device.say("WARNING: %s does not answer, so there is no receipt for revoking grant %s. The grant has no strand there, "+
-			"and this wallet keeps trying to revoke it", g.Vault, g.Name)
+		rv.device.say("WARNING: %s does not answer, so there is no receipt for revoking grant %s. "+
+			"The grant no longer gives access to any strand there, and this wallet keeps trying to revoke it", g.Vault, g.Name)
 		g.dropped, g.Status = true, lifecycle.Dropped
 		return rv.store.write(g)
 	}

@@ -78,7 +78,7 @@ func (cs *Consent) propose(r *grant.Request, covering *Grant) (names []string, s
 		return namesAt(kept, fullest(kept)), since
 	}
 	if cs.asksEarlier(last, r.Ask) {
-		cs.device.say("the company asks for earlier months than you last approved, so you are asked again")
+		cs.device.say("the company asks for records from earlier months than you last approved, so you are asked again")
 	}
 	at, added := last.Provider, cs.added(last, r.Ask)
 	if added != nil {

@@ -40,7 +40,8 @@ func (su *Successors) Renew(ctx context.Context, old *Grant, life registry.Days)
 	c := old.grant.Successor(s.Gate.Now())
 	longest := su.firstLife(old)
 	if life > longest { // the company may not have asked for more
-		return nil, invalid("grant %s was given for %d days: its successor can have fewer, not %d", old.Name, longest, life)
+		return nil, invalid("grant %s was given for %d days: the grant that replaces it can have fewer days, not %d",
+			old.Name, longest, life)
 	}
 	c.Exp, _ = lifecycle.Expiry(&old.grant.Content, c.Iat, int64(cmp.Or(life, longest))*day)
 	if c.Links, err = su.links.presentLinks(ctx, old); err != nil {
@@ -125,7 +126,7 @@ func (su *Successors) replace(ctx context.Context, old *Grant, want grant.Conten
 			g, err = su.send(ctx, old, g)
 		}
 		if g != nil && vault.Temporary(err) {
-			err = fmt.Errorf("%w. The successor %s may be in force", err, g.Name)
+			err = fmt.Errorf("%w. The replacement grant %s may be in force", err, g.Name)
 		}
 		if err != nil {
 			return nil, err
@@ -136,7 +137,8 @@ func (su *Successors) replace(ctx context.Context, old *Grant, want grant.Conten
 		err := su.revocations.endAtGate(ctx, old,
 			func(s *vault.Session) (*grant.Receipt, error) { return s.Replace(ctx, old.Name, g.grant) })
 		if err != nil {
-			return g, fact.BothLive.Of(fmt.Errorf("grant %s to %s has a live successor, %s, but may not have ended yet: %w",
+			return g, fact.BothLive.Of(fmt.Errorf("grant %s to %s was replaced by grant %s, "+
+				"but the old grant may not have ended yet: %w",
 				old.Name, old.Company, g.Name, err), old.Name)
 		}
 		if old.end() != nil { // a vault that has lost the old grant signs no ending

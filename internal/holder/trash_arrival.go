@@ -83,7 +83,8 @@ func (tr *Trash) returnTo(ctx context.Context, s registry.Strand, here folder, e
 		err = reopen(ctx, old, s)
 	}
 	if errors.Is(err, fact.MoveUnfinished) {
-		err = registry.Errorf(registry.NotFound, "%s has lost the folder of %s, and %s no longer keeps the old one",
+		err = registry.Errorf(registry.NotFound, "%s has lost the folder of %s, "+
+			"and %s no longer keeps the old one from before the move",
 			here.vault, s.ID, old.vault)
 	}
 	if err == nil {
@@ -92,10 +93,11 @@ func (tr *Trash) returnTo(ctx context.Context, s registry.Strand, here folder, e
 	if err != nil {
 		return nil, err
 	}
-	tr.device.say("WARNING: %s has lost the folder of %s, so the strand is at %s again, as it was when it moved. "+
-		"Companies must ask you again", here.vault, s.ID, old.vault)
+	tr.device.say("WARNING: %s has lost the folder of %s, so the strand is at %s again, "+
+		"with the files that it had before the move. Companies must ask you for access again", here.vault, s.ID, old.vault)
 	if exists {
-		tr.device.say("WARNING: what you have stored in %s since the loss is still at %s. To fetch it, cancel the move to %s",
+		tr.device.say("WARNING: what you have stored in %s since its folder was lost is still at %s. To fetch it, "+
+			"cancel the move to %s",
 			s.ID, here.vault, here.Gate.Provider)
 	}
 	return []Deleted{{vault.Deleted{Place: s.ID, Path: s.Path}, s.Provider}}, nil

@@ -32,8 +32,9 @@ func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel Selection,
 	// A copy counts as stored at its move, and the old vault does not list the files of a deleted place.
 	moved := !inUse && len(tr.placesLeft(ctx, s)) > 0
 	if moved {
-		tr.device.say("WARNING: %s may have moved since that time, and moved files carry the time of the move. "+
-			"So each file that has no version from that time gets its oldest version, even if it was created later", s.ID)
+		tr.device.say("WARNING: %s may have moved to this vault after the requested time, "+
+			"and moved files carry the time of the move. "+
+			"So a file without a version from that time is restored to its oldest version, even if it was created later", s.ID)
 	}
 	var chosen []Deleted
 	names := slices.AppendSeq(slices.Collect(maps.Keys(live)), maps.Keys(versions))
@@ -53,10 +54,10 @@ func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel Selection,
 			}
 		case moved:
 		case present:
-			tr.device.say("WARNING: %s/%s was stored after that time and has no version from that time: it was left unchanged",
+			tr.device.say("WARNING: %s/%s was stored after the requested time and has no earlier version: it was left unchanged",
 				s.ID, name)
 		default:
-			tr.device.say("WARNING: %s/%s was stored and deleted after that time: it stays deleted", s.ID, name)
+			tr.device.say("WARNING: %s/%s was stored and deleted after the requested time: it stays deleted", s.ID, name)
 		}
 	}
 	return chosen

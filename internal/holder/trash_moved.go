@@ -77,7 +77,7 @@ func (tr *Trash) fetch(ctx context.Context, s registry.Strand, here folder, end 
 			_, err = here.store(ctx, d.Name, answer, vault.Upload{Modified: timeOf(answer), New: final})
 			if errors.Is(err, vault.Precondition) {
 				return registry.Errorf(registry.Conflict, "%s may not keep the current file if it is replaced: "+
-					"save a copy of it, then delete it first", here.vault)
+					"save a copy of it, delete it, and try again", here.vault)
 			}
 			return err
 		})

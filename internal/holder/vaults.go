@@ -75,7 +75,7 @@ func (vs *Vaults) Add(ctx context.Context, want registry.Strand, invitation stri
 	if want.Provider == "" {
 		if len(vs.record.providers()) != 1 {
 			return Strand{}, fact.ProviderNeeded.Of(invalid("a new strand needs a vault, " +
-				"and there is no default because your strands use none or several"))
+				"and there is no default because your strands are in several vaults, or you have none yet"))
 		}
 		want.Provider = vs.record.providers()[0]
 	}
@@ -136,7 +136,8 @@ func (vs *Vaults) Edit(ctx context.Context, name string, edit func(*registry.Str
 	grants, err := vs.grants.at(ctx, d.Strand.Provider)
 	for _, g := range grants {
 		if g.names(d.Strand) && (g.Status == string(grant.ClassChanged) || g.Status == string(grant.StrandGone)) {
-			vs.device.say("WARNING: grant %s to %s does not cover the strand as it is now, so it gives no access to it", g.Name,
+			vs.device.say("WARNING: grant %s to %s does not cover the strand after this change, so it gives no access to it",
+				g.Name,
 				g.Company)
 		}
 	}

@@ -114,7 +114,7 @@ func waited(err error, what string) error {
 	if registry.KindOf(err) != registry.Internal {
 		return err
 	}
-	return registry.Errorf(registry.Unavailable, "waited for %s, at most %v: %v", what, wire.MaxWait, err)
+	return registry.Errorf(registry.Unavailable, "waited for %s, but gave up (the limit is %v): %v", what, wire.MaxWait, err)
 }
 
 // query parses a query strictly. It refuses parameters that are not in allowed, or that are given twice. The

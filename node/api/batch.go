@@ -54,7 +54,8 @@ func (s *writeHandlers) operationBatch(c echo.Context) error {
 		return err
 	}
 	if r.ContentLength > wire.MaxBatchBytes {
-		return registry.Errorf(registry.TooLarge, "body has %d bytes: expected at most %d", r.ContentLength, wire.MaxBatchBytes)
+		return registry.Errorf(registry.TooLarge, "the request body has %d bytes: expected at most %d",
+			r.ContentLength, wire.MaxBatchBytes)
 	}
 	if err := untagged(r); err != nil {
 		return err
@@ -124,7 +125,7 @@ func (s *writeHandlers) takeIn(c echo.Context, results *limit.Hold) ([]*batchIte
 			return nil, err
 		}
 		if len(items) == wire.MaxBatch {
-			return nil, registry.Errorf(registry.TooLarge, "body has more than %d lines", wire.MaxBatch)
+			return nil, registry.Errorf(registry.TooLarge, "the request body has more than %d lines", wire.MaxBatch)
 		}
 		if len(items)%resultStep == 0 {
 			if err := results.Resize((len(items) + resultStep) * resultBytes); err != nil {
@@ -160,7 +161,7 @@ func (s *writeHandlers) takeIn(c echo.Context, results *limit.Hold) ([]*batchIte
 func batchLine(text []byte) (raw []byte, id registry.ID, err error) {
 	var operation string
 	if err := jws.DecodeJSON(text, &operation); err != nil {
-		return nil, "", invalid("line: %v: expected a JSON string of an operation", err)
+		return nil, "", invalid("a line of the batch is invalid: %v: expected a JSON string of an operation", err)
 	}
 	raw = []byte(operation)
 	op, err := registry.ReplayOperation(raw)
@@ -242,7 +243,7 @@ func (l *lines) next() ([]byte, error) {
 		line, err := l.in.ReadSlice('\n')
 		l.number++
 		if l.left -= int64(len(line)); l.left < 0 {
-			return nil, registry.Errorf(registry.TooLarge, "body has more than %d bytes", wire.MaxBatchBytes)
+			return nil, registry.Errorf(registry.TooLarge, "the request body has more than %d bytes", wire.MaxBatchBytes)
 		}
 		switch {
 		case errors.Is(err, bufio.ErrBufferFull), len(bytes.TrimRight(line, "\r\n")) > wire.MaxBatchLine:

@@ -96,7 +96,8 @@ func (b *sentBody) Read(p []byte) (int, error) {
 func (s *frame) readBody(c echo.Context, most int, memory *limit.Hold) ([]byte, error) {
 	r := c.Request()
 	if r.ContentLength > int64(most) {
-		return nil, registry.Errorf(registry.TooLarge, "body has %d bytes: expected at most %d", r.ContentLength, most)
+		return nil, registry.Errorf(registry.TooLarge, "the request body has %d bytes: expected at most %d",
+			r.ContentLength, most)
 	}
 	var buf bytes.Buffer
 	if r.ContentLength > 0 {
@@ -107,7 +108,7 @@ func (s *frame) readBody(c echo.Context, most int, memory *limit.Hold) ([]byte, 
 	n, err := buf.ReadFrom(io.LimitReader(body, int64(most)+1))
 	switch {
 	case n > int64(most):
-		return nil, registry.Errorf(registry.TooLarge, "body has more than %d bytes", most)
+		return nil, registry.Errorf(registry.TooLarge, "the request body has more than %d bytes", most)
 	case err != nil:
 		return nil, unread(err)
 	}
@@ -125,9 +126,9 @@ func unread(err error) error {
 		return err
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) {
-		return invalid("body ends before its announced length")
+		return invalid("the request body ends before its announced length")
 	}
-	return invalid("body could not be read: the connection failed")
+	return invalid("the request body could not be read: the connection failed")
 }
 
 // quoted returns the beginning of a client's text for a message, with unusual characters escaped.

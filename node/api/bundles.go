@@ -16,7 +16,7 @@ import (
 // usualPart is about how many bytes the line of a passport with one strand has.
 const usualPart = 5 << 10
 
-var errPageFull = errors.New("the page is full")
+var errPageFull = errors.New("the response page has reached its size limit")
 
 // bundles answers POST /v1/bundles. The answer is a page: it waits for its turn, and rests on a busy machine.
 func (s proofHandlers) bundles(c echo.Context) error {
@@ -57,7 +57,8 @@ func parseBundleIDs(body []byte) ([]registry.ID, error) {
 		return nil, err
 	}
 	if len(texts) > wire.MaxBundles {
-		return nil, registry.Errorf(registry.TooLarge, "body has %d identifiers: expected at most %d", len(texts), wire.MaxBundles)
+		return nil, registry.Errorf(registry.TooLarge, "the request body has %d identifiers: expected at most %d",
+			len(texts), wire.MaxBundles)
 	}
 	ids := make([]registry.ID, len(texts))
 	for i, text := range texts {

@@ -204,7 +204,7 @@ func failure(requestID string, err error) []any {
 func (s *frame) lineProblem(requestID string, err error) wire.Problem {
 	problem := s.problem(err)
 	if problem.Status == http.StatusInternalServerError {
-		s.log.Error("a line of a batch failed", failure(requestID, err)...)
+		s.log.Error("an operation in a batch request failed", failure(requestID, err)...)
 		problem.Instance = instance(requestID)
 	}
 	return problem

@@ -150,7 +150,7 @@ func (s *eventHandlers) appendEvents(buf *[]byte, want *eventQuery, page *eventP
 func appendEvent(dst []byte, e *state.JournalEntry, sse bool) ([]byte, error) {
 	kind := e.Type.String()
 	if kind == "" {
-		return dst, registry.Errorf(registry.Internal, "journal entry %d has type %d, which has no name", e.Position, e.Type)
+		return dst, registry.Errorf(registry.Internal, "journal entry %d has the unknown type %d", e.Position, e.Type)
 	}
 	cursor := wire.CursorAt(e.Incarnation, e.Position)
 	if sse {

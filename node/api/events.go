@@ -212,7 +212,7 @@ func (s *eventHandlers) cutShort(w *stream, want eventQuery) error {
 }
 
 // errParted means that the journal no longer holds what the reader was told.
-var errParted = errors.New("the journal's entries have been replaced")
+var errParted = errors.New("the journal's entries have been replaced since this client read them")
 
 // awaitTurn waits for a turn to render events (eventHandlers.telling), and sends heartbeats meanwhile. If over is
 // true, the stream must end, and no turn was taken.

@@ -111,7 +111,8 @@ func (s proofHandlers) tile(c echo.Context) error {
 			keep = valueNoStore // no majority has confirmed these hashes yet
 		}
 		if present := s.state.Incarnations().Present().Number; epoch != 0 && epoch != present {
-			return registry.Errorf(registry.NotFound, "epoch %d: this registry serves only the log of epoch %d", epoch, present)
+			return registry.Errorf(registry.NotFound, "the log of epoch %d is not available: "+
+				"this registry serves only the log of epoch %d", epoch, present)
 		}
 		return cmp.Or(checkPrefix(prefix, s.state.Log().Published()), err)
 	})
@@ -250,7 +251,7 @@ func (s proofHandlers) bundle(c echo.Context, q url.Values, fresh freshness, pro
 	})
 }
 
-var errLongBundle = errors.New("the bundle is too long to be built immediately")
+var errLongBundle = errors.New("the proof bundle is too long to be built without queueing")
 
 // shortBundle makes a bundle that takes one step of a page at most. For any other, it returns errLongBundle.
 func (s proofHandlers) shortBundle(ctx context.Context, prove prover) ([]byte, error) {

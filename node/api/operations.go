@@ -90,7 +90,8 @@ func (s *writeHandlers) takeWithBundle(c echo.Context, how wire.Submission) (sta
 		case s.proving <- struct{}{}:
 			defer func() { <-s.proving }()
 		case <-time.After(wire.MaxWait):
-			return state.Result{}, registry.Errorf(registry.Unavailable, "other long bundles are being verified: try again")
+			return state.Result{}, registry.Errorf(registry.Unavailable,
+				"other large proof bundles are being verified: try again")
 		}
 	}
 	return s.parseAndSubmit(c.Request(), withBundle[how.Path], body)

@@ -31,7 +31,7 @@ func (s recordHandlers) private(c echo.Context) error {
 		return err
 	}
 	if ask.Iss != id {
-		return invalid("iss is %s: expected the identifier in the path, %s", ask.Iss, id)
+		return invalid("the signed request's issuer (iss) is %s: expected the identifier in the path, %s", ask.Iss, id)
 	}
 	at, err := s.readBarrier(c.Request().Context(), fresh)
 	if err != nil {

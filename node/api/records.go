@@ -82,7 +82,7 @@ func didParam(c echo.Context) (string, error) {
 	}
 	plain, err := url.PathUnescape(did)
 	if err != nil {
-		return "", invalid("identifier in the path: %.80v", err)
+		return "", invalid("invalid identifier in the path: %.80v", err)
 	}
 	return plain, nil
 }

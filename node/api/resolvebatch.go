@@ -111,11 +111,12 @@ func parseIdentifiers(body []byte) ([]string, error) {
 	if !ok {
 		ids = nil
 		if err := jws.DecodeJSON(body, &ids); err != nil {
-			return nil, invalid("body: %v: expected an array of identifiers", err)
+			return nil, invalid("request body: %v: expected an array of identifiers", err)
 		}
 	}
 	if len(ids) > wire.MaxResolve {
-		return nil, registry.Errorf(registry.TooLarge, "body has %d identifiers: expected at most %d", len(ids), wire.MaxResolve)
+		return nil, registry.Errorf(registry.TooLarge, "the request body has %d identifiers: expected at most %d",
+			len(ids), wire.MaxResolve)
 	}
 	return ids, nil
 }

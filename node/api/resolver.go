@@ -59,8 +59,8 @@ func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, e
 	s.route([]string{http.MethodGet, http.MethodHead}, wire.PathRecords+":did"+wire.SuffixBundle, p.bundle).vary = valueVaryCoding
 	for _, path := range []string{"/v1/*", wire.PathRecords + ":did/*"} {
 		s.echo.RouteNotFound(path, func(echo.Context) error {
-			return &httpError{problem: wire.BlankProblem(http.StatusNotFound, "a resolver has only the paths that /openapi.yaml "+
-				"marks with x-dcann-resolver: ask a node for histories, searches and writes")}
+			return &httpError{problem: wire.BlankProblem(http.StatusNotFound, "a resolver serves only the paths that "+
+				"/openapi.yaml marks with x-dcann-resolver: ask a node for histories, searches and writes")}
 		})
 	}
 	return s, nil
@@ -88,7 +88,8 @@ func (p *provedRecords) ready(c echo.Context) error {
 
 func (p *provedRecords) readBarrier(_ context.Context, f freshness) (asOf, error) {
 	if f.minIndex != (wire.Cursor{}) {
-		return asOf{}, invalid("min_index: a resolver has no index: ask with consistency=linearizable, which bypasses its cache")
+		return asOf{}, invalid("min_index: a resolver has no Raft index to wait for: ask with consistency=linearizable, " +
+			"which bypasses its cache")
 	}
 	return asOf{}, nil
 }

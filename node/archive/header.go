@@ -84,7 +84,7 @@ func (h *Header) frame(encoded int) int64 {
 // check returns an error if the header breaks a rule of the format. Writers and readers call it.
 func (h *Header) check() error {
 	if len(h.Kind) > MaxKind {
-		return fmt.Errorf("the kind has %d bytes: expected at most %d", len(h.Kind), MaxKind)
+		return fmt.Errorf("the field kind in the archive's header has %d bytes: expected at most %d", len(h.Kind), MaxKind)
 	}
 	sum := int64(0)
 	for i, f := range h.Files {
@@ -92,11 +92,12 @@ func (h *Header) check() error {
 		case !validName(f.Name):
 			return fmt.Errorf("file name %.200q: it must not be . or .., and must have 1 to %d of A-Z a-z 0-9 . _ -", f.Name, MaxName)
 		case i > 0 && f.Name == h.Files[i-1].Name:
-			return fmt.Errorf("two files named %s", f.Name)
+			return fmt.Errorf("the archive has two files named %s", f.Name)
 		case i > 0 && f.Name < h.Files[i-1].Name:
-			return fmt.Errorf("file %s comes after %s: expected the order of names", f.Name, h.Files[i-1].Name)
+			return fmt.Errorf("file %s comes after %s: the archive's files must be in the order of their names",
+				f.Name, h.Files[i-1].Name)
 		case f.Size < 0:
-			return fmt.Errorf("file %s has %d bytes", f.Name, f.Size)
+			return fmt.Errorf("the archive's header gives file %s a negative size, %d bytes", f.Name, f.Size)
 		case f.Size > maxContent-sum:
 			return fmt.Errorf("file %s: the files total more than %d bytes", f.Name, maxContent)
 		}
@@ -128,7 +129,8 @@ func (h *Header) encode() ([]byte, error) {
 		return nil, err
 	}
 	if len(text) > MaxHeader {
-		return nil, fmt.Errorf("the header of %d files has %d bytes: expected at most %d", len(h.Files), len(text), MaxHeader)
+		return nil, fmt.Errorf("the archive's header of %d files has %d bytes: expected at most %d",
+			len(h.Files), len(text), MaxHeader)
 	}
 	b := make([]byte, 0, prefixLen+len(text)+sumLen)
 	b = append(b, magic...)
@@ -147,7 +149,7 @@ func (h *Header) json() ([]byte, error) {
 	}
 	text, err := json.Marshal(&canonical)
 	if err != nil {
-		return nil, fmt.Errorf("encode the header: %w", err)
+		return nil, fmt.Errorf("cannot encode the archive's header: %w", err)
 	}
 	return text, nil
 }
@@ -187,7 +189,7 @@ func decodeHeader(text, sum []byte) (Header, error) {
 	if err == nil {
 		var again []byte
 		if again, err = h.json(); err == nil && !bytes.Equal(again, text) {
-			err = errors.New("the header is not in canonical form")
+			err = errors.New("the archive's header is not in canonical form")
 		}
 	}
 	if err != nil {

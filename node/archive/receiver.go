@@ -36,7 +36,7 @@ func Receive(fs vfs.FS, r io.Reader, dir string, limit Limits, progress func(don
 	if err != nil {
 		rec.Abort()
 		if rec.err == nil {
-			err = fmt.Errorf("read the archive: %w", err)
+			err = fmt.Errorf("cannot read the archive: %w", err)
 		}
 		return Header{}, err
 	}
@@ -94,7 +94,7 @@ func NewReceiver(fs vfs.FS, dir string, limit Limits, progress func(done, total 
 // unpacked, and all further calls return it.
 func (r *Receiver) Write(p []byte) (n int, err error) {
 	if r.closed {
-		return 0, errors.New("receive an archive: the transfer has already finished")
+		return 0, errors.New("cannot receive an archive: the transfer has already finished")
 	}
 	for r.err == nil && n < len(p) {
 		m, err := r.take(p[n:])
@@ -198,7 +198,7 @@ func (r *Receiver) admit() error {
 	switch usage, err := r.fs.GetDiskUsage(r.fs.PathDir(r.dir)); {
 	case err != nil: // the file system cannot tell
 	case usage.AvailBytes < r.limit.Reserve || usage.AvailBytes-r.limit.Reserve < uint64(content):
-		return fmt.Errorf("receive an archive: its files have %d bytes and %d must stay free: the disk has %d free",
+		return fmt.Errorf("cannot receive an archive: its files have %d bytes and %d must stay free, but the disk has %d free",
 			content, r.limit.Reserve, usage.AvailBytes)
 	}
 	return nil
@@ -274,13 +274,13 @@ func (r *Receiver) wholeSum(sum []byte) error {
 
 // disk wraps an error of the disk.
 func (r *Receiver) disk(err error) error {
-	return fmt.Errorf("receive an archive to %s: %w", r.dir, err)
+	return fmt.Errorf("cannot receive an archive to %s: %w", r.dir, err)
 }
 
 // Finish ends the archive. When it returns nil, dir is complete and synced. It may be called once.
 func (r *Receiver) Finish() (Header, error) {
 	if r.closed {
-		return Header{}, errors.New("receive an archive: the transfer has already finished")
+		return Header{}, errors.New("cannot receive an archive: the transfer has already finished")
 	}
 	r.closed = true
 	if r.err == nil && (r.need > 0 || r.left > 0) {
@@ -347,7 +347,7 @@ func (r *Receiver) remove() (err error) {
 	if r.made {
 		r.made = false
 		if err = r.fs.RemoveAll(r.part); err != nil {
-			err = fmt.Errorf("and %s could not be removed: %w", r.part, err)
+			err = fmt.Errorf("the partial archive %s could not be removed: %w", r.part, err)
 		}
 	}
 	return err

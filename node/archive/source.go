@@ -138,7 +138,7 @@ func (r *reader) read(p []byte) (int, error) {
 func (r *reader) finish() error {
 	info, err := r.file.Stat()
 	if err == nil && info.Size() != r.src.header.Files[r.next].Size {
-		err = fmt.Errorf("the file has %d bytes now, but had %d", info.Size(), r.src.header.Files[r.next].Size)
+		err = fmt.Errorf("the file has %d bytes now, but had %d before", info.Size(), r.src.header.Files[r.next].Size)
 	}
 	if err = errors.Join(err, r.file.Close()); err != nil {
 		err = fmt.Errorf("archive %s: %w", r.name(), err)

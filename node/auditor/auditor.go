@@ -134,7 +134,7 @@ func (a *Auditor) AuditPublished(ctx context.Context) error {
 func (a *Auditor) published(ctx context.Context, node *client.Client) (c proof.Checkpoint, err error) {
 	signed, err := node.Checkpoint(ctx)
 	if err != nil { // whatever a node says, it must not end the audit
-		return c, registry.Errorf(registry.Unavailable, "fetch the checkpoint: %v", err)
+		return c, registry.Errorf(registry.Unavailable, "cannot fetch the checkpoint: %v", err)
 	}
 	if c, err = a.registry.Load().trust.Open(signed); err != nil {
 		return c, registry.Errorf(registry.Unverifiable, "node %s: %v", outbound.Shown(node.Base()), err)
@@ -166,7 +166,8 @@ func (a *Auditor) Audit(ctx context.Context, signed string) error {
 		defer func() { <-a.turn }()
 	case <-ctx.Done():
 		p := a.Progress()
-		return registry.Errorf(registry.Unavailable, "the auditor is at leaf %d of %d: try again", p.Audited, p.Size)
+		return registry.Errorf(registry.Unavailable, "the auditor has checked only %d of the log's %d entries: try again",
+			p.Audited, p.Size)
 	}
 	l, err := a.ledger(ctx, c.Origin)
 	if err != nil {
@@ -212,7 +213,7 @@ func (a *Auditor) checkSeal(l *ledger, c proof.Checkpoint, seen time.Time) error
 	if err := audit.CompareClocks(a.registry.Load().trust, sealed); err != nil {
 		return err
 	}
-	return registry.Errorf(registry.Unverifiable, "the seal of the log %s at size %d is dated %s, "+
+	return registry.Errorf(registry.Unverifiable, "the newest timestamp (seal) of the log %s at size %d is dated %s, "+
 		"and the auditor's clock says %s: expected at most %s between them; a clock is wrong, or the log has stalled",
 		c.Origin, c.Size, wire.Time(sealed.Seal.Time), wire.Time(registry.MillisOf(seen)), proof.MaxSkew)
 }

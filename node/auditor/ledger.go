@@ -55,10 +55,11 @@ func (l *ledger) open(ctx context.Context, trust *proof.Trust) (err error) {
 		return nil
 	}
 	if l.file.Close(); ctx.Err() != nil {
-		return registry.Errorf(registry.Unavailable, "the auditor is still loading its stored leaves: try again")
+		return registry.Errorf(registry.Unavailable, "the auditor is still loading its stored log entries: try again")
 	}
 	return registry.Errorf(registry.Invalid, "the auditor's files are damaged, from a newer release, "+
-		"or for a key that the trust file lacks: %v: to audit from the first leaf again, delete %s", err, l.dir.File(auditedFile))
+		"or for a key that the trust file lacks: %v: to audit from the first log entry again, delete %s",
+		err, l.dir.File(auditedFile))
 }
 
 func (l *ledger) load(ctx context.Context, audited string, trust *proof.Trust) (err error) {
@@ -80,7 +81,7 @@ func (l *ledger) load(ctx context.Context, audited string, trust *proof.Trust) (
 		return ctx.Err()
 	})
 	if err == nil && l.log.Root().String() != root {
-		err = fmt.Errorf("%s has leaves that differ from the audited ones", l.file.Name())
+		err = fmt.Errorf("%s has log entries that differ from the audited ones", l.file.Name())
 	}
 	return err
 }
@@ -104,7 +105,7 @@ func (l *ledger) show() {
 func (l *ledger) extend(leaves []merkle.Leaf, p proof.Prefix, policies []proof.Entry) error {
 	log, pieces := l.log.Append(leaves...)
 	if log.Root() != p.Root {
-		return unserved(fmt.Errorf("the leaves from %d to %d do not fit its checkpoint", l.log.Size(), p.Size))
+		return unserved(fmt.Errorf("the log entries from %d to %d do not fit the log's signed checkpoint", l.log.Size(), p.Size))
 	}
 	raw := make([]byte, 0, len(leaves)*merkle.LeafSize)
 	for _, leaf := range leaves {
@@ -191,7 +192,8 @@ func (l *ledger) sealed(c proof.Checkpoint) (s proof.Sealed, err error) {
 	err = audit.ReadLeaves(l.section(c.Size-1, 1), 1, func(last []merkle.Leaf) error {
 		root, epoch, ok := last[0].Seal()
 		if !ok || c.Epoch != 0 && epoch != c.Epoch {
-			return registry.Errorf(registry.Unverifiable, "the checkpoint of the log %s at size %d does not end in a seal of its epoch",
+			return registry.Errorf(registry.Unverifiable, "the checkpoint of the log %s at size %d does not end in a seal "+
+				"(closing entry) that belongs to this log",
 				c.Origin, c.Size)
 		}
 		s.Log, s.Seal = c.SealProof(hashes), proof.Seal{Root: proof.Bytes32(root), Epoch: epoch, Time: registry.Millis(last[0].Time())}

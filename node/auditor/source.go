@@ -73,7 +73,8 @@ func unserved(err error) error {
 	if _, lied := errors.AsType[*audit.Lie](err); lied {
 		return err
 	}
-	return registry.Errorf(registry.Unavailable, "the source does not serve the log that the registry has signed: %v", err)
+	return registry.Errorf(registry.Unavailable, "the audited server does not serve the log that the registry has signed: %v",
+		err)
 }
 
 // fetch returns the leaves of c from one index up to another, without the latter.

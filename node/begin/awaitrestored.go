@@ -77,9 +77,9 @@ func (b *beginning) othersRestored(ctx context.Context, mine *restoreRecord) (wi
 
 func restoredAlone(other, name string) error {
 	return registry.Errorf(registry.Invalid,
-		"node %s is running with data that are not from the backup from which node %s was restored, or without it: "+
-			"what %s may have acknowledged since that backup is missing here. "+
-			"To give a member of a running registry its data back, empty its data directory and start it; to restore a registry, "+
+		"node %s is running, and was not restored from the same backup as node %s: "+
+			"writes that %s acknowledged since that backup are missing here. To repair one member of a running registry, "+
+			"empty its data directory and start it. To restore a whole registry, "+
 			"stop all of its nodes and restore the same backup on each",
 		other, name, name)
 }

@@ -82,7 +82,7 @@ func (b *beginning) begin(ctx context.Context) (_ Ready, err error) {
 	}
 	takesPart, err := b.foundOrJoin(ctx)
 	if err != nil {
-		return Ready{}, fmt.Errorf("begin a new Raft log: %w", err)
+		return Ready{}, fmt.Errorf("cannot begin a new Raft log: %w", err)
 	}
 	if err := b.data.stampIfNew(); err != nil {
 		return Ready{}, err
@@ -165,7 +165,9 @@ func errNoOtherNodes(c raft.Configuration) error {
 		names = append(names, string(s.ID))
 	}
 	return registry.Errorf(registry.Invalid,
-		"these data are of a registry of the nodes %s, and this node is told of no others: expected node-listen, node and the certificates in its settings, as before (dcann cluster recover --config FILE makes a node the only one)", strings.Join(names, ", "))
+		"this node's data belong to a registry of the nodes %s, but its settings name no other nodes: put node-listen, "+
+			"node and the certificates back into its settings, or make it the only node with dcann cluster recover --config FILE",
+		strings.Join(names, ", "))
 }
 
 var errNotMember = errors.New("this node's name is not in the Raft configuration of its data: was it renamed?")

@@ -190,7 +190,7 @@ func readScrubbed(dir string) (uint64, error) {
 	case err != nil:
 		return 0, err
 	case len(data) != 8:
-		return 0, fmt.Errorf("%s has %d bytes: expected 8; remove the file, and the node repeats its earlier erasures",
+		return 0, fmt.Errorf("%s has %d bytes: expected 8; remove the file, which only makes the node wipe erased data again",
 			filepath.Join(dir, scrubbedFile), len(data))
 	}
 	return binary.BigEndian.Uint64(data), nil
@@ -198,7 +198,9 @@ func readScrubbed(dir string) (uint64, error) {
 
 // CopyError is the error with which this process ends because it runs on a copy of the data.
 func (d *Data) CopyError() error {
-	return fmt.Errorf("%w, %s, at the address that the others know: the data in %s are a copy of its data. Stop this one for good, or give it a name, a certificate and an empty directory of its own and join it (dcann cluster join --config FILE)",
+	return fmt.Errorf("%w, %s, at the address that its peers know: the data in %s are a copy of its data. "+
+		"Stop this process for good, or give it its own name, certificate and empty directory, "+
+		"and join it (dcann cluster join --config FILE)",
 		calls.ErrTwin, d.node, d.dir)
 }
 

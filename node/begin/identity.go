@@ -49,7 +49,7 @@ func (d *Data) writeIdentity(id identity) error {
 		err = d.Log.Set(keyIdentity, data)
 	}
 	if err != nil {
-		return fmt.Errorf("record this node's name in its data: %w", err)
+		return fmt.Errorf("cannot record this node's name in its data: %w", err)
 	}
 	return nil
 }

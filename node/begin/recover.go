@@ -37,8 +37,8 @@ func Recover(ctx context.Context, cfg Config, stateDir *fsm.Dir, force bool) (Re
 		return Recovery{}, err
 	}
 	if members := d.Members(); len(members.Servers) > 0 && !IsMember(members, cfg.Name) {
-		return Recovery{}, fmt.Errorf("node %s was removed from its registry, according to its own data, "+
-			"which it must not reuse: empty its data directory and join it", cfg.Name)
+		return Recovery{}, fmt.Errorf("node %s was removed from its registry, so its old data cannot be used: "+
+			"empty its data directory and join it again", cfg.Name)
 	}
 	if err := d.checkLogFitsState(); err != nil {
 		return Recovery{}, err

@@ -40,7 +40,7 @@ func earlierRecord(tx *bbolt.Tx) (*record, error) {
 	}
 	account, ok := withoutChecksum(account)
 	if !ok || len(account) != accountSize {
-		return nil, errors.New("the checksum of the file's metadata does not match")
+		return nil, errors.New("the checksum of the Raft log file's metadata does not match")
 	}
 	number := binary.BigEndian.Uint64
 	if number(account) != uint64(tx.ID()) { // a release without accounts has written since

@@ -145,7 +145,7 @@ func TestALogOfANewerReleaseIsRefused(t *testing.T) {
 	})
 	before := contentOf(t, path)
 	_, err := Open(path, Options(0))
-	if err == nil || IsDamage(err) || !strings.Contains(err.Error(), path+": a newer release of dcann wrote it, in format 2") {
+	if err == nil || IsDamage(err) || !strings.Contains(err.Error(), path+": a newer release of dcann wrote the Raft log, in format 2") {
 		t.Errorf("got %v: expected the file, its format and the newer release, and no damage", err)
 	}
 	if !slices.Equal(contentOf(t, path), before) {

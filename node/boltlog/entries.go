@@ -16,7 +16,7 @@ type bounds struct{ first, last uint64 }
 
 func (b bounds) expect(want bounds) error {
 	if b != want {
-		return fmt.Errorf("the file holds entries %d to %d: expected %d to %d", b.first, b.last, want.first, want.last)
+		return fmt.Errorf("the Raft log's file holds entries %d to %d: expected %d to %d", b.first, b.last, want.first, want.last)
 	}
 	return nil
 }
@@ -45,7 +45,7 @@ func (f *File) checkEnds() error {
 	for _, index := range []uint64{b.first, b.last} {
 		var l raft.Log
 		if f.store.GetLog(index, &l) == nil && l.Index != index {
-			return damaged(f.path, fmt.Errorf("entry %d has the wrong index %d", index, l.Index))
+			return damaged(f.path, fmt.Errorf("Raft log entry %d has the wrong index %d", index, l.Index))
 		}
 	}
 	return nil
@@ -102,7 +102,7 @@ func (f *File) spans(index uint64) bool {
 
 // errMissing is the error for an entry that is missing between others. It wraps raft.ErrLogNotFound, because
 // for a while that is no damage: when a state was installed past the log's end, the log has a gap.
-var errMissing = fmt.Errorf("it is missing: %w", raft.ErrLogNotFound)
+var errMissing = fmt.Errorf("the Raft log should have this entry, but it is missing: %w", raft.ErrLogNotFound)
 
 // StoreLogs durably writes entries to the log. An entry without a checksum gets one: it is new, or comes from
 // a leader of an earlier release. If the checksum of an entry is wrong, StoreLogs writes nothing and returns
@@ -140,7 +140,7 @@ func sealOf(l *raft.Log) []byte {
 
 func checkSeal(l *raft.Log, index uint64) error {
 	if l.Index != index || !bytes.Equal(l.Extensions, sealOf(l)) {
-		return errors.New("the entry's checksum does not match")
+		return errors.New("the Raft log entry's checksum does not match")
 	}
 	return nil
 }

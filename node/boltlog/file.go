@@ -36,7 +36,7 @@ func Options(mapped int64) *bbolt.Options {
 func Open(path string, o *bbolt.Options) (f *File, err error) {
 	r, current, err := checkFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("open the Raft log: %w", err)
+		return nil, fmt.Errorf("cannot open the Raft log: %w", err)
 	}
 	if o == nil {
 		o = bbolt.DefaultOptions
@@ -49,7 +49,7 @@ func Open(path string, o *bbolt.Options) (f *File, err error) {
 		f, err = open(path, *o, r)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open the Raft log %s: %w", path, err)
+		return nil, fmt.Errorf("cannot open the Raft log %s: %w", path, err)
 	}
 	return f, nil
 }

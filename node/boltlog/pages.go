@@ -67,7 +67,7 @@ func checkPages(path string) (hasFreelist bool, err error) {
 		head = second
 	}
 	if uint64(info.Size())/head.pageSize < head.pages {
-		return false, fmt.Errorf("the file has %d bytes: expected at least %d", info.Size(), head.pages*head.pageSize)
+		return false, fmt.Errorf("the Raft log's file has %d bytes: expected at least %d", info.Size(), head.pages*head.pageSize)
 	}
 	p := &pages{file: f, size: head.pageSize, seen: make([]bool, head.pages)}
 	if err := p.tree(head.root, nil, nil); err != nil || head.freelist == noFreelist {
@@ -89,17 +89,17 @@ func (p *pages) freelist(number uint64) error {
 		count, list = native.Uint64(list), list[8:]
 	}
 	if kind != freelistPage || count > uint64(len(list)/8) {
-		return fmt.Errorf("page %d is not the list of free pages", number)
+		return fmt.Errorf("page %d of the Raft log's file should hold the list of free pages, but does not", number)
 	}
 	for i := range count {
 		free := native.Uint64(list[8*i:])
 		if free < 2 || free >= uint64(len(p.seen)) || p.seen[free] {
-			return fmt.Errorf("page %d is listed as free, but is in use or does not exist", free)
+			return fmt.Errorf("page %d of the Raft log's file is listed as free, but is in use or does not exist", free)
 		}
 		p.seen[free] = true
 	}
 	if lost := slices.Index(p.seen[2:], false); lost >= 0 {
-		return fmt.Errorf("page %d is neither in use nor free", 2+lost)
+		return fmt.Errorf("page %d of the Raft log's file is neither in use nor free", 2+lost)
 	}
 	return nil
 }
@@ -120,7 +120,8 @@ func readHead(f io.ReaderAt, at int64) (h logHead, err error) {
 	sum := fnv.New64a()
 	_, _ = sum.Write(b[:summed])
 	if native.Uint64(b[summed:]) != sum.Sum64() {
-		return h, errors.New("the checksum of one of the file's first pages does not match, and the last write may be missing")
+		return h, errors.New("the checksum of one of the Raft log file's header pages does not match, " +
+			"and the last write may be missing")
 	}
 	number := native.Uint64
 	return logHead{uint64(native.Uint32(b[8:])), number(b[16:]), number(b[32:]), number(b[40:]), number(b[48:])}, nil
@@ -140,7 +141,7 @@ func (p *pages) tree(number uint64, from, to []byte) error {
 		err = p.page(b, from, to)
 	}
 	if err != nil && from == nil && to == nil {
-		return fmt.Errorf("page %d or one below it: %w", number, err)
+		return fmt.Errorf("page %d of the Raft log's file, or one of its child pages: %w", number, err)
 	}
 	return err
 }
@@ -150,7 +151,7 @@ func (p *pages) tree(number uint64, from, to []byte) error {
 func (p *pages) read(number uint64, b []byte) ([]byte, error) {
 	end := uint64(len(p.seen))
 	if number < 2 || number >= end {
-		return nil, fmt.Errorf("there is no page %d", number)
+		return nil, fmt.Errorf("there is no page %d in the Raft log's file", number)
 	}
 	b = b[:p.size]
 	if _, err := p.file.ReadAt(b, int64(number*p.size)); err != nil {
@@ -158,11 +159,11 @@ func (p *pages) read(number uint64, b []byte) ([]byte, error) {
 	}
 	more := uint64(native.Uint32(b[12:]))
 	if native.Uint64(b) != number || number+more >= end {
-		return nil, fmt.Errorf("page %d has the wrong page number in its header", number)
+		return nil, fmt.Errorf("page %d of the Raft log's file has the wrong page number in its header", number)
 	}
 	for i := number; i <= number+more; i++ {
 		if p.seen[i] {
-			return nil, fmt.Errorf("page %d is referred to twice", i)
+			return nil, fmt.Errorf("page %d of the Raft log's file is referred to twice", i)
 		}
 		p.seen[i] = true
 	}
@@ -174,7 +175,7 @@ func (p *pages) read(number uint64, b []byte) ([]byte, error) {
 	return b, err
 }
 
-var errElements = errors.New("the page has invalid key or value offsets")
+var errElements = errors.New("a page of the Raft log's file has invalid key or value offsets")
 
 const elementSize = 16
 
@@ -186,14 +187,14 @@ func (p *pages) page(b, from, to []byte) error {
 	kind, count := native.Uint16(b[8:]), int(native.Uint16(b[10:]))
 	at := pageHeader + count*elementSize
 	if kind != branchPage && kind != leafPage || kind == branchPage && count == 0 {
-		return fmt.Errorf("the page has type %d with %d elements", kind, count)
+		return fmt.Errorf("a page of the Raft log's file is invalid: it has type %d with %d elements", kind, count)
 	}
 	if at > len(b) {
 		return errElements
 	}
 	// The position of the first key confirms every count but 0. Bolt leaves the rest of a page zero.
 	if count == 0 && len(bytes.Trim(b[at:min(at+elementSize, len(b))], "\x00")) > 0 {
-		return errors.New("the page has elements, but its count is zero")
+		return errors.New("a page of the Raft log's file has elements, but its count is zero")
 	}
 	before := from
 	for i := range count {
@@ -208,7 +209,7 @@ func (p *pages) page(b, from, to []byte) error {
 		}
 		k := b[at : at+int(key)]
 		if order := bytes.Compare(before, k); order > 0 || order == 0 && i > 0 || to != nil && bytes.Compare(k, to) >= 0 {
-			return errors.New("the page's keys are out of order")
+			return errors.New("the keys in a page of the Raft log's file are out of order")
 		}
 		before, at = k, at+int(key)+int(value)
 		if kind == leafPage && native.Uint32(e) != 0 {

@@ -29,7 +29,7 @@ const (
 	version   = 1
 )
 
-var errNewer = errors.New("a newer release of dcann wrote it")
+var errNewer = errors.New("a newer release of dcann wrote the Raft log")
 
 func (r *record) encode() ([]byte, error) {
 	body, err := cbor.Marshal(r)

@@ -34,7 +34,7 @@ func (e *Unreached) Unwrap() []error {
 var (
 	// ErrTwin is the answer to a process when another process answers under its name, at the address where
 	// the others know that node.
-	ErrTwin error = registry.Errorf(registry.Forbidden, "another process runs under the name of this node")
+	ErrTwin error = registry.Errorf(registry.Forbidden, "another process is running under the name of this node")
 
 	ErrCallerNotMember = &registry.Error{Kind: registry.Unavailable, Detail: "the node that was asked is not a member of the registry any more: ask another", RetryAfter: RetryAfter}
 	// ErrNoLeader says that nothing was done, and that another try may succeed.

@@ -160,10 +160,10 @@ var modes = func() callModes {
 func Encode(v any) ([]byte, error) {
 	data, err := modes.enc.Marshal(v)
 	if err != nil {
-		return nil, fmt.Errorf("encode a call: %w", err)
+		return nil, fmt.Errorf("cannot encode a call to another node: %w", err)
 	}
 	if len(data) > MaxCall {
-		return nil, fmt.Errorf("a call has %d bytes: expected at most %d", len(data), MaxCall)
+		return nil, fmt.Errorf("a call between nodes has %d bytes: expected at most %d", len(data), MaxCall)
 	}
 	return data, nil
 }
@@ -171,7 +171,7 @@ func Encode(v any) ([]byte, error) {
 // Decode reads what Encode wrote. Unknown fields are skipped.
 func Decode(data []byte, v any) error {
 	if len(data) > MaxCall {
-		return fmt.Errorf("a call has %d bytes: expected at most %d", len(data), MaxCall)
+		return fmt.Errorf("a call between nodes has %d bytes: expected at most %d", len(data), MaxCall)
 	}
 	if err := modes.dec.Unmarshal(data, v); err != nil {
 		return Unavailable("a call between nodes cannot be read: %v", err)

@@ -92,7 +92,7 @@ func NewWatch(dir, node string, clocks Clocks, last func() registry.Millis) (*Wa
 		err = json.Unmarshal(text, &w.memory)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read this node's clock state: %s: %w: remove the file if it is damaged", path, err)
+		return nil, fmt.Errorf("cannot read this node's clock state: %s: %w: remove the file if it is damaged", path, err)
 	}
 	if w.boot == "" || w.memory.Boot != w.boot {
 		w.memory.Offset = nil // the machine has booted: the time since boot began anew
@@ -258,7 +258,7 @@ func (w *Watch) Save() error {
 		w.mu.Lock()
 		w.unsaved = true
 		w.mu.Unlock()
-		return fmt.Errorf("save this node's clock state: %w", err)
+		return fmt.Errorf("cannot save this node's clock state: %w", err)
 	}
 	return nil
 }

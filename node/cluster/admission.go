@@ -64,7 +64,8 @@ func (m *membership) refuseTwin(ctx context.Context, name string, process uint64
 	}
 	address, _ := m.others.AddressOf(name)
 	return registry.Errorf(registry.Forbidden,
-		"node %s is at %s, and has its data: a second node uses its name and certificate; stop one of them", name, address)
+		"node %s is already running at %s with its data: a second node uses its name and certificate; stop one of them",
+		name, address)
 }
 
 // admission returns the reply that admits a node in leadership t. It returns an error if t is over, even if

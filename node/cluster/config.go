@@ -286,7 +286,8 @@ func (c Config) validateNodes() error {
 // CheckNodes refuses a list of founding members (Config.Nodes) that cannot be right for the node called name.
 func CheckNodes(nodes []calls.Peer, name string, replica bool) error {
 	if len(nodes) == 0 {
-		return errors.New("the setting node is empty: list the founding members, NAME=HOST:PORT, or members to ask")
+		return errors.New("the setting node is empty: list the founding members as NAME=HOST:PORT or, " +
+			"on a node that joins later, some current members")
 	}
 	names, addresses := map[string]bool{}, map[string]string{}
 	for _, p := range nodes {
@@ -302,7 +303,8 @@ func CheckNodes(nodes []calls.Peer, name string, replica bool) error {
 		names[p.Name], addresses[p.Address] = true, p.Name
 	}
 	if replica && names[name] {
-		return fmt.Errorf("replica, and %s is among the founding members that node lists: expected it to be joined later", name)
+		return fmt.Errorf("this node is set to be a replica, but %s is among the founding members in the setting node: "+
+			"take it out of that list, and join it later", name)
 	}
 	return nil
 }

@@ -72,7 +72,8 @@ func (g *cosigning) consult(ctx context.Context, t *leaderTerm, c proof.Checkpoi
 	log := g.data.State.Log()
 	if g.cfg.Zone != nil && log.Published() == nil { // it may have lost its disk, and only witnesses can tell
 		if zone, _ := g.cfg.Zone(key); zone == (registry.ZoneVersion{}) {
-			return errors.New("the new log is waiting for the root zone, which lists its witnesses")
+			return errors.New("the new log cannot be cosigned yet: this node is waiting for the root zone, " +
+				"which lists its witnesses")
 		}
 	}
 	if err := g.objections.check(ctx, t, c.Origin, g.heard(t)); err != nil { // before update drops them
@@ -158,7 +159,8 @@ func (g *cosigning) gather(ctx context.Context, t *leaderTerm, c proof.Checkpoin
 		return "", err
 	}
 	if !quorum && !errors.Is(waiting.Err(), context.DeadlineExceeded) {
-		return "", registry.Errorf(registry.Unavailable, "the checkpoint was abandoned before a quorum had cosigned it")
+		return "", registry.Errorf(registry.Unavailable,
+			"the checkpoint was abandoned before a quorum of witnesses had cosigned it")
 	}
 	_ = g.witnesses.EndOverrulings(g.objections.kept, c.Origin) // the next check reports the error
 	if g.since = (time.Time{}); !quorum {

@@ -20,7 +20,7 @@ import (
 // ErrForgot is the error of a Cluster that ended because its data are an older copy of its own. The caller
 // closes it and its Store, and opens both again at once. The leader then admits the node, which gets what it
 // lacks.
-var ErrForgot = errors.New("the data are an older copy: they lack entries that this node has acknowledged")
+var ErrForgot = errors.New("this node's data are an older copy: they lack entries that this node has acknowledged")
 
 // entrance lets this node take part in Raft, once a majority was asked whether its data are an older copy.
 type entrance struct {

@@ -33,7 +33,7 @@ func TestASickFollowerStaysReadyAndIsNotMadeLeader(t *testing.T) {
 		if err := n1.leadership.transferTo("n2"); err == nil || !strings.Contains(err.Error(), "n2 is unable to lead") {
 			t.Errorf("a transfer as an earlier release makes it: %v", err)
 		}
-		if err := n1.TransferLeadership(inTime(t), "n2"); err == nil || !strings.Contains(err.Error(), "n2 is less fit") {
+		if err := n1.TransferLeadership(inTime(t), "n2"); err == nil || !strings.Contains(err.Error(), "n2 is less healthy") {
 			t.Errorf("an operator's transfer: %v", err)
 		}
 		for range 6 {

@@ -241,7 +241,7 @@ func TestAReplicaOfBeforeARestoreEnds(t *testing.T) {
 		// This fails if r1 has ended already.
 		_ = f.leader().Join(inTime(t), calls.Peer{Name: "r1", Address: addressOf("r1")}, true)
 		testkit.Eventually(t, "r1 ends", func() bool { return r1.err() != nil })
-		if err := r1.err(); !strings.Contains(err.Error(), "another history of this registry") {
+		if err := r1.err(); !strings.Contains(err.Error(), "different histories of this registry") {
 			t.Errorf("r1 ended with %q: expected it to say that the leader is of another history", err)
 		}
 		if n := r1.node(); n != nil {

@@ -13,7 +13,7 @@ import (
 )
 
 // errNotNamed is how a suits function passes over a voter that the operator did not name.
-var errNotNamed = errors.New("another node was chosen")
+var errNotNamed = errors.New("another node was chosen to become the leader")
 
 // anyVoter suits a leader that is about to leave.
 func anyVoter(candidate) error { return nil }
@@ -35,7 +35,7 @@ func (l *leadership) handOverAsTold(ctx context.Context, to string) error {
 			return errNotNamed
 		}
 		if !c.healed && c.sick.rank() > own {
-			return fmt.Errorf("node %s is less fit to lead (%s)", c.name, c.sick)
+			return fmt.Errorf("node %s is less healthy, so it should not become the leader (%s)", c.name, c.sick)
 		}
 		return nil
 	})

@@ -195,7 +195,7 @@ func (l *leadership) appendOwn(ctx context.Context, p state.Proposal) (index uin
 	_, _ = rand.Read(b.Seed[:])
 	data, err := b.Encode()
 	if err != nil {
-		return 0, fmt.Errorf("encode this node's own entry: %w", err)
+		return 0, fmt.Errorf("cannot encode this node's own Raft entry: %w", err)
 	}
 	f := l.raft.Apply(data, l.cfg.ProposeTimeout)
 	if err := l.await(ctx, f); err != nil {

@@ -77,7 +77,7 @@ func TestAReleaseThatDoesNotKnowTheLevelDoesNotBegin(t *testing.T) {
 		n4 := f.add("n4", true)
 		n4.start()
 		testkit.Eventually(t, "n4 begins or gives up", func() bool { return n4.node() != nil || n4.err() != nil })
-		if err := n4.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), fmt.Sprintf("version to come, is at level %d", state.MaxLevel+1)) {
+		if err := n4.err(); !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), fmt.Sprintf("to come, is at feature level %d", state.MaxLevel+1)) {
 			t.Errorf("n4: %v: expected to be told both levels", err)
 		}
 	})

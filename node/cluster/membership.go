@@ -182,7 +182,7 @@ func (m *membership) checkAddress(name, address string) error {
 		return nil
 	}
 	return registry.Errorf(registry.Invalid,
-		"node %s is at %s in the settings of node %s, which override %s: nothing was changed. To move it, "+
+		"node %s is at %s in the settings of node %s, which override the new address %s: nothing was changed. To move it, "+
 			"change node in the settings of all nodes and restart them one by one", name, m.cfg.Nodes[i].Address, m.cfg.Name, address)
 }
 
@@ -194,7 +194,8 @@ func (m *membership) checkMovable(ctx context.Context, p calls.Peer) error {
 		return nil
 	}
 	if voters, alive := m.countAlive(ctx, m.members(), ""); alive <= voters/2 {
-		return registry.Errorf(registry.Conflict, "only %d of %d voters answer at their known addresses, so no leader can move node %s. "+
+		return registry.Errorf(registry.Conflict, "only %d of %d voters answer at their known addresses, "+
+			"so no leader can change the address of node %s. "+
 			"List all voters with their new addresses in the setting node of each, and restart them", alive, voters, p.Name)
 	}
 	return nil
@@ -255,7 +256,7 @@ func (m *membership) removeMember(ctx context.Context, name string) error {
 	voters, alive := m.countAlive(ctx, members, name)
 	if alive < voters/2+1 {
 		return registry.Errorf(registry.Conflict,
-			"without %s there would be %d voters of which %d are alive: expected a majority; "+
+			"without %s there would be %d voters of which %d are alive: expected a majority to be alive; "+
 				"first restart the others or join new ones", name, voters, alive)
 	}
 	if name == m.cfg.Name {

@@ -92,7 +92,7 @@ func (c *Cluster) Overrule(witness string) error {
 	defer done()
 	o := c.sealer.publisher.cosigning.objections
 	if o.kept == nil {
-		return registry.Errorf(registry.NotFound, "this node signs no log: run the command on a voter")
+		return registry.Errorf(registry.NotFound, "this node does not sign the registry's log: run the command on a voter")
 	}
 	return o.kept.Overrule(o.origin(), witness)
 }

@@ -21,15 +21,16 @@ func (m *membership) probe(ctx context.Context, r membershipRequest) error {
 	case err != nil:
 		return calls.Unavailable("node %s does not answer at %s: %v; nothing was changed: start it first, or say where it is", r.Name, r.Address, err)
 	case answer.Begun && m.leftBehind(r.Name):
-		return registry.Errorf(registry.Invalid, "node %s runs with data from before this registry was recovered without it: "+
-			"stop it, empty its data directory, start it and join it", r.Name)
+		return registry.Errorf(registry.Invalid, "node %s still has its data from before a recovery that left it out: stop it, "+
+			"empty its data directory, start it and join it", r.Name)
 	case answer.MaxLevel < m.data.State.Level():
 		return registry.Errorf(registry.Conflict, "node %s runs version %s, which supports levels up to %d, "+
 			"and this registry is at level %d: upgrade it first", r.Name, answer.Version, answer.MaxLevel, m.data.State.Level())
 	case answer.Replica && !r.Replica:
 		return registry.Errorf(registry.Invalid, "node %s is a replica by its own settings: join it as one (--replica), or change its settings", r.Name)
 	case r.Replica && !answer.Replica:
-		return registry.Errorf(registry.Invalid, "node %s is no replica by its own settings: expected replica: true there, or that it is joined to vote", r.Name)
+		return registry.Errorf(registry.Invalid, "node %s is not configured as a replica: set replica: true in its settings, "+
+			"or join it as a voter, without --replica", r.Name)
 	}
 	return nil
 }

@@ -142,7 +142,7 @@ func (p *proposer) send(carried []proposal) (rest []proposal) {
 	data, err := p.data.State.Encode(&b)
 	if err != nil {
 		<-p.slots
-		sendOutcome(sent, outcome{err: fmt.Errorf("encode a batch of %d commands: %w", len(sent), err)})
+		sendOutcome(sent, outcome{err: fmt.Errorf("cannot encode a batch of %d commands: %w", len(sent), err)})
 		return rest
 	}
 	p.batches.Add(1)

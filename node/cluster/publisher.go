@@ -182,6 +182,6 @@ func (p *publisher) agree(ctx context.Context, c proof.Checkpoint) error {
 		}
 		return nil
 	}
-	return fmt.Errorf("%d of %d voters confirm the root at size %d: expected a majority; "+
+	return fmt.Errorf("%d of %d voters confirm the log's root hash at size %d: expected a majority; "+
 		"dcann cluster check --full shows which nodes are silent or differ", votes[c.Root], len(voters), c.Size)
 }

@@ -90,7 +90,7 @@ func (r *replication) awaitReturn(id raft.ServerID, f *flow) {
 	}
 }
 
-var errSilent = errors.New("this leader has fallen silent")
+var errSilent = errors.New("this leader is unhealthy, and has stopped sending Raft messages so that another node takes over")
 
 // AppendEntries implements raft.Transport.
 func (f *messageFilter) AppendEntries(id raft.ServerID, target raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {

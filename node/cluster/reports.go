@@ -132,10 +132,11 @@ func (r *reports) checkLevelKnown(level uint32) error {
 		}
 		switch h, ok := heard[string(s.ID)]; {
 		case !ok || time.Since(h.at) > clockReportAge:
-			return registry.Errorf(registry.Conflict, "level %d: node %s has not been heard from lately, so it is not known what its release supports: bring it back, or remove it", level, s.ID)
+			return registry.Errorf(registry.Conflict, "cannot upgrade to level %d: node %s has not been heard from lately, "+
+				"so it is not known what its release supports: bring it back, or remove it", level, s.ID)
 		case h.MaxLevel < level:
-			return registry.Errorf(registry.Conflict, "level %d: node %s runs version %s, which supports levels up to %d: "+
-				"upgrade it first", level, s.ID, h.Version, h.MaxLevel)
+			return registry.Errorf(registry.Conflict, "cannot upgrade to level %d: node %s runs version %s, "+
+				"which supports levels up to %d: upgrade it first", level, s.ID, h.Version, h.MaxLevel)
 		}
 		if err := checkLogged(level, string(s.ID), heard[string(s.ID)].Unlogged); err != nil {
 			return err

@@ -28,10 +28,10 @@ func (u *upkeep) Scrub(ctx context.Context) error {
 		return err
 	}
 	if err := u.cutPast(erased); err != nil {
-		return fmt.Errorf("the erasure at %d: %w", erased, err)
+		return fmt.Errorf("cannot remove erased data from the Raft log up to entry %d: %w", erased, err)
 	}
 	if err := u.data.Log.Rewrite(); err != nil {
-		return fmt.Errorf("rewrite the Raft log: %w", err)
+		return fmt.Errorf("cannot rewrite the Raft log: %w", err)
 	}
 	if err := u.data.State.CompactErased(ctx); err != nil {
 		return err

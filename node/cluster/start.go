@@ -212,6 +212,6 @@ func (c *Cluster) shutdown() error {
 	c.loops.Wait()
 	c.reads.confirmations.end()
 	c.writes.proposer.outcomes.Wait()
-	c.data.Log.Refuse(errors.New("the log is closed"))
+	c.data.Log.Refuse(errors.New("the Raft log is closed"))
 	return err
 }

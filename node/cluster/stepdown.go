@@ -20,7 +20,7 @@ const (
 	handOverPause = 5 * time.Second
 )
 
-var errNotFitter = errors.New("the other node is not healthier than this one")
+var errNotFitter = errors.New("leadership was not transferred: the other node is not healthier than this one")
 
 // stepDown makes a sick leader give way to a fitter voter. Only run's goroutine uses it, except for count.
 type stepDown struct {

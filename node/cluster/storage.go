@@ -100,13 +100,13 @@ func (s *storage) failure() error {
 		return errors.New("the disk has no room for the Raft log")
 	}
 	if err := s.data.State.DiskError(); err != nil {
-		return fmt.Errorf("the state cannot be written: %w", withoutPath(err))
+		return fmt.Errorf("the state database cannot be written: %w", withoutPath(err))
 	}
 	if err := s.probed.get(); err != nil {
 		return fmt.Errorf("no file can be written in the data directory: %w", withoutPath(err))
 	}
 	if d := time.Duration(s.stuck.Load()) * lookEvery; d > s.cfg.LogStall {
-		return fmt.Errorf("the state has made no progress with an entry for %s", d)
+		return fmt.Errorf("this node has made no progress in applying a Raft entry for %s", d)
 	}
 	return nil
 }

@@ -178,7 +178,7 @@ func (w *stallWatch) hangs(now time.Time, taken time.Duration) bool {
 // index durably. The caller holds compacting.
 func (u *upkeep) cutPast(index uint64) error {
 	if err := u.cutLog(max(u.raft.LastIndex(), index+1) - index); err != nil {
-		return fmt.Errorf("truncate the Raft log after entry %d: %w", index, err)
+		return fmt.Errorf("cannot truncate the Raft log after entry %d: %w", index, err)
 	}
 	first, err := u.data.Log.FirstIndex()
 	if err == nil && first <= index {

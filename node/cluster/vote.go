@@ -132,5 +132,6 @@ func refuseVote(name string, lacks wire.Sickness, lasted time.Duration) error {
 	if lasted < patience {
 		return nil
 	}
-	return registry.Errorf(kind, "node %s gets no vote: %s. It stays a member, and votes once that is fixed", name, lacks.Reason)
+	return registry.Errorf(kind, "node %s gets no vote: %s. It stays a non-voting member, and is promoted once that is fixed",
+		name, lacks.Reason)
 }

@@ -112,7 +112,7 @@ func RemoveTemporary(dir string) error {
 func Free(dir string) (uint64, error) {
 	disk, err := vfs.Default.GetDiskUsage(dir)
 	if err != nil {
-		return 0, fmt.Errorf("free space of %s: %w", dir, err)
+		return 0, fmt.Errorf("cannot read the free space of %s: %w", dir, err)
 	}
 	return disk.AvailBytes, nil
 }

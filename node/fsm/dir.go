@@ -65,10 +65,11 @@ func OpenDir(fs vfs.FS, dir string) (*Dir, error) {
 	default:
 		n, err := fmt.Sscanf(text, "%s %d %d\n", &d.current, &d.index, &d.term)
 		if err != nil || n != pointerWords || !strings.HasPrefix(d.current, statePrefix) || strings.ContainsAny(d.current, `/\`) {
-			return nil, fmt.Errorf("%s: %q: expected the name of a state, its index and term: %s", fs.PathJoin(dir, pointerFile), text, boltlog.Wipe)
+			return nil, fmt.Errorf("%s has the invalid content %q: expected the name of a state directory, "+
+				"its Raft index and term: %s", fs.PathJoin(dir, pointerFile), text, boltlog.Wipe)
 		}
 		if _, err := fs.Stat(d.Path()); err != nil {
-			return nil, fmt.Errorf("the current state is missing: %w: put it back, or %s", err, boltlog.Wipe)
+			return nil, fmt.Errorf("the current state database is missing: %w: put it back, or %s", err, boltlog.Wipe)
 		}
 	}
 	return d, d.removeStale()
@@ -92,7 +93,8 @@ func (d *Dir) checkPointer() error {
 	}
 	for _, name := range names {
 		if ownName.MatchString(name) && strings.HasPrefix(name, statePrefix) && !strings.HasSuffix(name, partial) {
-			return fmt.Errorf("%s holds %s, and %s, which says whether it is current, is missing: put it back, or %s",
+			return fmt.Errorf("%s holds the state database %s, but the file %s, which names the current one, is missing: "+
+				"put it back, or %s",
 				d.dir, name, pointerFile, boltlog.Wipe)
 		}
 	}
@@ -113,7 +115,7 @@ func (d *Dir) removeStale() error {
 			continue
 		}
 		if err := d.fs.RemoveAll(d.fs.PathJoin(d.dir, name)); err != nil {
-			return fmt.Errorf("remove what is left of an earlier run: %w", err)
+			return fmt.Errorf("cannot remove what is left of an earlier run: %w", err)
 		}
 	}
 	return nil

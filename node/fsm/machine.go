@@ -114,10 +114,11 @@ func (m *Machine) apply(logs []*raft.Log) ([][]state.Result, error) {
 	}
 	results, err := m.st.ApplyBatch(entries)
 	if err == nil && len(results) != len(logs) {
-		err = fmt.Errorf("%d results for %d entries", len(results), len(logs))
+		err = fmt.Errorf("the state machine returned %d results for %d Raft entries: expected one for each",
+			len(results), len(logs))
 	}
 	if err != nil {
-		m.failed = fmt.Errorf("apply entries %d to %d: %w", logs[0].Index, logs[len(logs)-1].Index, err)
+		m.failed = fmt.Errorf("cannot apply entries %d to %d: %w", logs[0].Index, logs[len(logs)-1].Index, err)
 		m.node.Fail(m.failed)
 		return nil, m.failed
 	}
@@ -142,7 +143,7 @@ func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
 // state any more, and the node ends, to be opened again on the new one.
 func (m *Machine) Restore(r io.ReadCloser) error {
 	if err := errors.Join(m.snaps.install(unwrap(r)), r.Close()); err != nil {
-		return fmt.Errorf("install another node's state: %w", err)
+		return fmt.Errorf("cannot install another node's state: %w", err)
 	}
 	m.failed = ErrReplaced
 	m.node.Replaced()
@@ -151,7 +152,7 @@ func (m *Machine) Restore(r io.ReadCloser) error {
 
 // ErrReplaced is the error of a Cluster that ended because another node's state was put in force. The caller
 // closes it and its Store, and opens both again at once.
-var ErrReplaced = errors.New("the state was replaced by another node's state")
+var ErrReplaced = errors.New("this node's state was replaced by another node's state")
 
 // unwrap returns the reader that Snapshots.Open returned. Raft wraps it to count the bytes read.
 func unwrap(r io.ReadCloser) io.ReadCloser {
@@ -171,14 +172,14 @@ type flushSnapshot struct {
 // when everything applied up to the snapshot is durable (DESIGN 9, rule 2).
 func (f *flushSnapshot) Persist(sink raft.SnapshotSink) error {
 	if err := f.st.Flush(); err != nil {
-		return fmt.Errorf("flush the state: %w", err)
+		return fmt.Errorf("cannot flush the state: %w", err)
 	}
 	durable, err := f.st.DurableIndex()
 	if err != nil {
 		return err
 	}
 	if durable < f.index {
-		return fmt.Errorf("the state is durable only up to %d after a flush: expected %d", durable, f.index)
+		return fmt.Errorf("the state is on disk only up to Raft entry %d after a flush: expected %d", durable, f.index)
 	}
 	return sink.Close()
 }

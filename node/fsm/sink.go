@@ -41,7 +41,8 @@ func (s *sink) Write(p []byte) (int, error) {
 		// comes from a deposed leader that has since caught up with its successor. This node would then hold
 		// a state of a term that it does not know.
 		if term, err := s.snaps.node.Term(); err != nil || s.term > term {
-			return 0, errors.Join(err, fmt.Errorf("a leader of term %d or before sends its state as of term %d: expected the new leader's", term, s.term))
+			return 0, errors.Join(err, fmt.Errorf("a leader of term %d or earlier sent a snapshot from the later term %d: "+
+				"this node accepts it only from the newer leader", term, s.term))
 		}
 		s.name = d.newName(s.index, s.term)
 		s.receiver = archive.NewReceiver(d.fs, d.fs.PathJoin(d.dir, s.name), archive.Limits{Reserve: receiveReserve}, nil)
@@ -80,7 +81,7 @@ func (s *sink) Close() error {
 		return nil // the same, or the state has applied a newer one since
 	}
 	if err := s.snaps.st.SetConfiguration(s.configuration, s.at); err != nil {
-		return fmt.Errorf("persist the Raft configuration: %w", err)
+		return fmt.Errorf("cannot persist the Raft configuration: %w", err)
 	}
 	return s.snaps.st.Flush()
 }
@@ -93,7 +94,8 @@ func (s *sink) take() error {
 	}
 	d := s.snaps.dir
 	if h.Index != s.index || h.Term != s.term {
-		return errors.Join(fmt.Errorf("the state that was received is as of index %d of term %d: expected %d of %d", h.Index, h.Term, s.index, s.term),
+		return errors.Join(fmt.Errorf("the received snapshot is at index %d of term %d: expected index %d of term %d",
+			h.Index, h.Term, s.index, s.term),
 			d.fs.RemoveAll(d.fs.PathJoin(d.dir, s.name)))
 	}
 	s.snaps.mu.Lock()

@@ -102,7 +102,7 @@ func (s *Snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	stream, err := OpenCheckpoint(s.st, s.dir, archive.Header{Kind: "checkpoint"}, nil)
 	if err != nil {
 		s.sending.Add(-1)
-		return nil, nil, fmt.Errorf("make a checkpoint for another node: %w", err)
+		return nil, nil, fmt.Errorf("cannot make a snapshot of the state for another node: %w", err)
 	}
 	s.sent.Add(1)
 	h := stream.Header()

@@ -73,7 +73,8 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 		}
 	}
 	if !ws.trust.IsQuorum(agree) {
-		return fmt.Errorf("too few witnesses have confirmed that they saw no more than %d entries%s", q.Next.Size, failures)
+		return fmt.Errorf("too few witnesses have confirmed that they saw no more than %d entries of this log%s",
+			q.Next.Size, failures)
 	}
 	return nil
 }
@@ -104,7 +105,7 @@ func (q Consultation) lacks(c proof.Checkpoint) (bool, error) {
 	if err == nil || errors.Is(err, proof.ErrOtherRoot) {
 		return err != nil, nil
 	}
-	return false, fmt.Errorf("compare the checkpoint of a witness with this node's log: %w", err)
+	return false, fmt.Errorf("cannot compare the checkpoint of a witness with this node's log: %w", err)
 }
 
 // consult asks one witness for its size. Its monitoring page is optional and may lag, so the page can only
@@ -141,7 +142,8 @@ func (ws *Witnesses) checkPage(ctx context.Context, w proof.Witness, q Consultat
 			}
 		}
 	}
-	return cmp.Or(unread, fmt.Errorf("the witness shows a different log, of size %d", c.Size))
+	return cmp.Or(unread, fmt.Errorf("the witness shows a different log, of size %d, which conflicts with this node's log",
+		c.Size))
 }
 
 // shown returns the checkpoint on the monitoring page of a witness, if there is one. It checks no signature.
@@ -170,7 +172,7 @@ func (ws *Witnesses) askSize(ctx context.Context, w proof.Witness, q Consultatio
 	switch {
 	case told && (int64(size) > q.Inherited || size > 0 && q.Sealed != nil && !q.Sealed(int64(size))):
 		ws.object(w, q.Next.Origin, int64(size), false)
-		return fmt.Errorf("the witness has cosigned size %d, which this log has not signed", size)
+		return fmt.Errorf("the witness has cosigned a checkpoint of size %d, which this log has not signed", size)
 	case told:
 		return nil
 	case errors.Is(err, registry.Unverifiable): // an auditor that has cosigned nothing refuses an old seal

@@ -79,15 +79,16 @@ func (n *Notary) SignAmong(c proof.Checkpoint, log Log, members uint64) (string,
 	if err := n.checkGuard(c, log); errors.As(err, new(newerGuard)) {
 		return "", err
 	} else if err != nil {
-		return "", fmt.Errorf("%s forbids signing: %w: empty this node's data directory, and let it get the state of the others; "+
-			"if it is the only node, recover with dcann backup and dcann restore, which begin a new log", n.Guard, err)
+		return "", fmt.Errorf("%s, the record of earlier signatures, forbids signing: %w. Empty this node's data directory, "+
+			"so that it copies the state from the others. If it is the only node, recover with dcann backup and dcann restore, "+
+			"which begin a new log", n.Guard, err)
 	}
 	guard := fmt.Appendf(nil, guardFormat, c.Epoch, c.Size, c.Root)
 	if members > 0 {
 		guard = fmt.Appendf(guard, membersFormat, 1, members)
 	}
 	if err := files.Replace(n.Guard, guard, 0o600); err != nil {
-		return "", fmt.Errorf("record the checkpoint before signing: %w", err)
+		return "", fmt.Errorf("cannot record the checkpoint before signing: %w", err)
 	}
 	signed, err := note.Sign(&note.Note{Text: c.Text()}, signer)
 	return string(signed), err
@@ -178,12 +179,12 @@ func (n *Notary) checkGuard(c proof.Checkpoint, log Log) error {
 	case c.Epoch > last.Epoch:
 		return nil
 	case c.Epoch < last.Epoch:
-		return fmt.Errorf("this node has signed for the later epoch %d", last.Epoch)
+		return fmt.Errorf("this node has already signed a checkpoint for a newer log, of epoch %d", last.Epoch)
 	case c.Size < last.Size:
-		return fmt.Errorf("this node has signed %d entries, and the log is shorter now", last.Size)
+		return fmt.Errorf("this node has signed a checkpoint of %d entries, and the log is shorter now", last.Size)
 	}
 	if err := log.Holds(last.Size, last.Root); err != nil {
-		return fmt.Errorf("this node has signed other entries: %w", err)
+		return fmt.Errorf("the log's entries differ from those that this node signed earlier: %w", err)
 	}
 	return nil
 }

@@ -139,7 +139,7 @@ func (s *Objections) Add(more ...Objection) error {
 		err = files.Replace(s.path, append(text, '\n'), 0o600)
 	}
 	if err != nil {
-		return fmt.Errorf("save the objections of witnesses: %w", err)
+		return fmt.Errorf("cannot save the objections of witnesses: %w", err)
 	}
 	s.unstored = false
 	return nil

@@ -69,8 +69,8 @@ func CheckWitnesses(trust *proof.Trust, host string) error {
 		names[w.Name] = true
 	}
 	if len(names) == 0 || len(names) > maxWitnesses || !trust.IsQuorum(names) {
-		return registry.Errorf(registry.Invalid, "%d witnesses count for this log: expected 1 to %d, and enough for the quorum; "+
-			"one whose name begins with the log's own host, %s, does not count", len(names), maxWitnesses, host)
+		return registry.Errorf(registry.Invalid, "%d witnesses count for this log: expected 1 to %d, and enough for the quorum. "+
+			"A witness whose name begins with the log's own host, %s, does not count", len(names), maxWitnesses, host)
 	}
 	return nil
 }
@@ -117,7 +117,7 @@ func (ws *Witnesses) add(ctx context.Context, w proof.Witness, request wire.AddC
 
 func (a *asked) checkPause() error {
 	if end := a.pauseEnd.Load(); end != nil && time.Now().Before(*end) {
-		return registry.Errorf(registry.Unavailable, "it has asked for a pause until %s", end.UTC().Format(time.RFC3339))
+		return registry.Errorf(registry.Unavailable, "the witness has asked for a pause until %s", end.UTC().Format(time.RFC3339))
 	}
 	return nil
 }

@@ -119,7 +119,7 @@ func (m *Mesh) judge(l *link, name string, k kind) (*layer, error) {
 	}
 	m.locate(l, name)
 	if k != kindRaft && k != kindCalls {
-		return nil, fmt.Errorf("first byte 0x%02x, expected 'R' for Raft or 'C' for calls", byte(k))
+		return nil, fmt.Errorf("the peer sent the first byte 0x%02x, expected 'R' for Raft or 'C' for calls", byte(k))
 	}
 	return m.await(l, k)
 }

@@ -102,11 +102,12 @@ func (c *Config) validate() error {
 		return err
 	}
 	if c.HandshakeTimeout < 0 || c.DialTimeout < 0 || c.OpenWait < 0 {
-		return fmt.Errorf("handshake timeout %s, wait until open %s, dial timeout %s: each must be more than 0",
+		return fmt.Errorf("the handshake timeout (%s), "+
+			"the wait until open (%s) and the dial timeout (%s) must each be more than 0",
 			c.HandshakeTimeout, c.OpenWait, c.DialTimeout)
 	}
 	if c.MaxConns < 0 || c.MaxHandshakes < 0 {
-		return fmt.Errorf("at most %d connections and %d handshakes: expected more than 0", c.MaxConns, c.MaxHandshakes)
+		return fmt.Errorf("the limits of %d connections and %d handshakes must both be more than 0", c.MaxConns, c.MaxHandshakes)
 	}
 	return nil
 }
@@ -114,7 +115,7 @@ func (c *Config) validate() error {
 // checkName returns an error for a name that is no DNS name, or that does not fit in a Target.
 func checkName(name string) error {
 	if len(name) < 1 || len(name) > 253 {
-		return fmt.Errorf("node name of %d bytes: expected 1 to 253", len(name))
+		return fmt.Errorf("the node name has %d bytes: expected 1 to 253", len(name))
 	}
 	for _, c := range []byte(name) {
 		if !('a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '-' || c == '_' || c == '.') {

@@ -69,7 +69,7 @@ func (m *Mesh) introduce(ctx context.Context, l *link, name string, k kind) (*tl
 	// The library also accepts a wildcard certificate, which would fit any node.
 	config.VerifyConnection = func(state tls.ConnectionState) error {
 		if names := state.PeerCertificates[0].DNSNames; !slices.Contains(names, name) {
-			return fmt.Errorf("certificate is for %s", quoted(names))
+			return fmt.Errorf("the peer's certificate is for %s, not for the node that was dialled", quoted(names))
 		}
 		return nil
 	}
@@ -107,7 +107,7 @@ func readAnswer(conn io.Reader) error {
 		}
 		return fmt.Errorf("it refused: %q", reason)
 	}
-	return fmt.Errorf("the peer answered with byte 0x%02x, expected '+' or '-'", answer[0])
+	return fmt.Errorf("the peer answered with byte 0x%02x, expected '+' (accepted) or '-' (refused)", answer[0])
 }
 
 // RoundTripper returns a RoundTripper for calls to other nodes. The host of a URL is the node's name, as in

@@ -67,7 +67,8 @@ func (c *Config) check(pair *tls.Certificate, pool *x509.CertPool, now time.Time
 	}
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
 		if err := verify(chain, pool, usage, now); err != nil {
-			return fmt.Errorf("node-cert %s, expected one signed by %s, for servers and clients: %w", c.Cert, c.CA, err)
+			return fmt.Errorf("node-cert %s is not valid: expected one signed by %s, for servers and clients: %w",
+				c.Cert, c.CA, err)
 		}
 	}
 	return nil

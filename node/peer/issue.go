@@ -134,7 +134,8 @@ func (a *Authority) Issue(name string, hosts []string, now time.Time, validity t
 		notAfter = a.cert.NotAfter
 	}
 	if !notAfter.After(now) {
-		return nil, nil, fmt.Errorf("certificate for %s would expire on %s, before it becomes valid (authority's own: %s)",
+		return nil, nil, fmt.Errorf("certificate for %s would expire on %s, "+
+			"before it becomes valid (the authority's certificate expires on %s)",
 			name, notAfter.UTC().Format(time.RFC3339), a.cert.NotAfter.UTC().Format(time.RFC3339))
 	}
 	template := &x509.Certificate{

@@ -34,7 +34,7 @@ func (l *Log) CheckFits(durable, term uint64) error {
 	var entry raft.Log
 	if first > 0 && first <= durable && durable <= last {
 		if err := l.GetLog(durable, &entry); err != nil {
-			return fmt.Errorf("entry %d of the Raft log, the last that the state holds: %w", durable, err)
+			return fmt.Errorf("cannot read entry %d of the Raft log, the last that the state holds: %w", durable, err)
 		}
 		if entry.Term != term {
 			return fmt.Errorf("entry %d has term %d in the Raft log and %d in the state: they come from different histories: %s",
@@ -43,7 +43,7 @@ func (l *Log) CheckFits(durable, term uint64) error {
 	}
 	for index := durable + 1; index <= last; index++ {
 		if err := l.GetLog(index, &entry); err != nil {
-			return fmt.Errorf("read the Raft log entries that the state needs, from entry %d on: %w", durable+1, err)
+			return fmt.Errorf("cannot read the Raft log entries that the state needs, from entry %d on: %w", durable+1, err)
 		}
 	}
 	return nil
@@ -69,13 +69,14 @@ func (l *Log) FitTo(index, term uint64) error {
 			return err
 		case entry.Term != term:
 			if err := l.deleteTail(index, last); err != nil {
-				return fmt.Errorf("delete the entries that the installed state supersedes, from %d: %w", index, err)
+				return fmt.Errorf("cannot delete the Raft log entries that the installed snapshot replaces, from %d: %w",
+					index, err)
 			}
 		}
 	}
 	if last > 0 && first <= upTo {
 		if err := l.deletePrefix(first, upTo); err != nil {
-			return fmt.Errorf("delete the entries that the installed state holds, up to %d: %w", upTo, err)
+			return fmt.Errorf("cannot delete the Raft log entries that the installed snapshot includes, up to %d: %w", upTo, err)
 		}
 	}
 	return l.measure()

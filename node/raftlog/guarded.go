@@ -76,7 +76,7 @@ func (g *Guarded) StoreLogs(entries []*raft.Log) error {
 	case g.overruledDeleted:
 		g.end(err, fmt.Errorf("write the replacements for deleted conflicting entries to the Raft log: %w", err))
 	case !isFull(err) && !errors.Is(err, boltlog.ErrAltered): // ErrAltered: the entries arrived damaged
-		g.end(err, fmt.Errorf("write to the Raft log: %w", err))
+		g.end(err, fmt.Errorf("cannot write to the Raft log: %w", err))
 	}
 	return err
 }
@@ -122,7 +122,7 @@ func (g *Guarded) DeleteRange(from, to uint64) error {
 	}
 	durable, err := g.node.DurableIndex()
 	if err != nil {
-		return fmt.Errorf("find which entries the state still needs: %w", err)
+		return fmt.Errorf("cannot determine which Raft log entries are still needed: %w", err)
 	}
 	return g.Log.DeleteRange(from, min(to, durable))
 }
@@ -134,9 +134,9 @@ func (g *Guarded) refuseOverruling(from uint64) error {
 	if from > applied {
 		return nil
 	}
-	err := fmt.Errorf("a leader overrules entry %d, and this node has applied the entries up to %d: "+
-		"that leader has another history of this registry, and one of the two has lost writes that it acknowledged. "+
-		"On the node that is wrong, %s", from, applied, boltlog.Wipe)
+	err := fmt.Errorf("a leader overrules entry %d, but this node has applied the entries up to %d: "+
+		"the two have different histories of this registry, so one has lost acknowledged writes. On the node that is wrong, %s",
+		from, applied, boltlog.Wipe)
 	g.end(err, err)
 	return err
 }

@@ -61,7 +61,7 @@ func (l *Log) replace(file File, path string) error {
 	l.file = file
 	if err := l.syncDir(filepath.Dir(l.path)); err != nil {
 		// A crash may undo the rename. Anything written to the new file would then be lost.
-		l.end(err, fmt.Errorf("put the Raft log's new file in place: %w", err))
+		l.end(err, fmt.Errorf("cannot put the Raft log's new file in place: %w", err))
 		return errors.Join(err, old.Close())
 	}
 	return old.Close()
@@ -91,7 +91,7 @@ func (l *Log) copyAhead(dst File) error {
 		}
 		ahead += n
 	}
-	return errors.New("entries are appended faster than they are copied")
+	return errors.New("the Raft log cannot be rewritten: entries are appended faster than they are copied")
 }
 
 // copySome copies the next entries. It returns their size in bytes and how many entries are left.

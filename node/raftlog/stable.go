@@ -39,7 +39,7 @@ func (s stable) Set(key, value []byte) error {
 			return nil
 		}
 		if !isFull(err) {
-			s.fail(fmt.Errorf("save the term or vote: %w", err))
+			s.fail(fmt.Errorf("cannot save the term or vote: %w", err))
 			runtime.Goexit()
 		}
 		select {

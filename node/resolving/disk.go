@@ -34,7 +34,7 @@ func (b *background) fail(err error) {
 	b.failed = time.Now()
 	if time.Since(b.told) > time.Minute {
 		b.told = b.failed
-		b.log.Error("the cache has failed", "error", err)
+		b.log.Error("the resolver's cache has failed", "error", err)
 	}
 	b.mu.Unlock()
 	select {

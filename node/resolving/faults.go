@@ -47,7 +47,7 @@ func (s *store) checkReadable() error {
 			err = closer.Close()
 		}
 		if err != nil && !errors.Is(err, pebble.ErrNotFound) {
-			return fmt.Errorf("records/ cannot be read: %w", err)
+			return fmt.Errorf("the cache directory records/ cannot be read: %w", err)
 		}
 		s.faults.unread.CompareAndSwap(key, nil)
 	}

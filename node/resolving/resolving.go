@@ -159,7 +159,7 @@ func (s *Server) Run(ctx context.Context) {
 			return
 		}
 		if err != nil {
-			s.log.Error("the cache has failed", "error", err)
+			s.log.Error("the resolver's cache has failed", "error", err)
 		}
 	}
 }
@@ -189,7 +189,7 @@ func (s *Server) fetched(country registry.Country, e *resolver.Error) {
 	result, level, args := string(e.Kind), slog.LevelWarn, []any{"country", country, "kind", string(e.Kind)}
 	message := "a country gives no proved answer"
 	if e.Kind == resolver.CacheFailed {
-		message, level = "the cache has failed", slog.LevelError
+		message, level = "the resolver's cache has failed", slog.LevelError
 	}
 	if e.Lie != nil {
 		result, level = "lie", slog.LevelError

@@ -200,7 +200,7 @@ type pebbleLog struct{ log *slog.Logger }
 
 func (pebbleLog) Infof(string, ...any) {}
 func (p pebbleLog) Errorf(format string, args ...any) {
-	p.log.Error("the cache has failed", "error", fmt.Sprintf(format, args...))
+	p.log.Error("the resolver's cache has failed", "error", fmt.Sprintf(format, args...))
 }
 func (pebbleLog) Fatalf(format string, args ...any) {
 	panic(fmt.Sprintf("the resolver's cache has failed: "+format, args...))

@@ -93,7 +93,8 @@ func (w *Witness) latest(_ http.ResponseWriter, r *http.Request) (string, error)
 	if l := w.duty.Load().logs[r.PathValue("log")]; l != nil && l.last.Load().Note != "" {
 		return l.last.Load().Note, nil
 	}
-	return "", registry.Errorf(registry.NotFound, "this witness has cosigned no log whose origin has this SHA-256")
+	return "", registry.Errorf(registry.NotFound, "this witness has cosigned no log whose origin (log name) has the "+
+		"requested SHA-256")
 }
 
 // overview tells people and health checks whose witness this is, and what it has cosigned.

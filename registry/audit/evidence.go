@@ -73,7 +73,7 @@ func Check(file io.Reader, trust *proof.Trust) (*Lie, error) {
 	err := jws.DecodeJSON(bytes.TrimSpace(line), &e)
 	if err != nil {
 		return nil, registry.Errorf(registry.Unverifiable,
-			"expected evidence, which begins with a line of JSON; this file begins with %.40q", line)
+			"expected evidence from an auditor, which begins with a line of JSON; this file begins with %.40q", line)
 	}
 	switch checkpoints, seals := len(e.Checkpoints), len(e.Seals); {
 	case e.Claim == Fork && checkpoints == 2:
@@ -85,13 +85,14 @@ func Check(file io.Reader, trust *proof.Trust) (*Lie, error) {
 	case e.Claim == Rule && checkpoints == 1:
 		err = e.rule(trust, in)
 	default:
-		err = fmt.Errorf("there is no claim %.40q with %d checkpoints and %d seals", e.Claim, checkpoints, seals)
+		err = fmt.Errorf("the evidence file has an unknown form: the claim %.40q with %d checkpoints and %d seals",
+			e.Claim, checkpoints, seals)
 	}
 	if lie, ok := errors.AsType[*Lie](err); ok {
 		return lie, nil
 	}
 	if err == nil {
-		err = errors.New("everything in it is consistent with a correct log")
+		err = errors.New("everything in the evidence is consistent with a correct log")
 	}
 	return nil, registry.Errorf(registry.Unverifiable, "the evidence proves nothing: %v", err)
 }
@@ -114,7 +115,7 @@ func (e Evidence) rule(trust *proof.Trust, leaves io.Reader) error {
 		return err
 	}
 	if !c.BeginsWith(e.Prefix) {
-		return errors.New("the prefix does not match the signed log")
+		return errors.New("the start of the log given in the evidence does not match the signed log")
 	}
 	if !slices.ContainsFunc(trust.Logs(), func(l proof.Log) bool { return l.Origin == c.Origin && l.Country != "" }) {
 		return fmt.Errorf("%s is not the log of a registry", c.Origin)
@@ -137,7 +138,7 @@ func (e Evidence) rule(trust *proof.Trust, leaves io.Reader) error {
 	case err != nil:
 		return err
 	case log.Root() != e.Prefix.Root:
-		return errors.New("the leaves do not match the signed log")
+		return errors.New("the log entries in the evidence do not match the signed log")
 	case broken == nil || errors.Is(broken, ErrUnknownType):
 		return broken
 	}

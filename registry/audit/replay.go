@@ -67,7 +67,7 @@ func classOf(t merkle.Type) class {
 }
 
 // ErrUnknownType says that a leaf cannot be judged. That is no lie: the registry may run a later release.
-var ErrUnknownType = errors.New("this release has no rules for its type: upgrade the auditor")
+var ErrUnknownType = errors.New("this release has no rules for this type of log entry: upgrade the auditor")
 
 // NewReplay returns the Replay of an empty log. origin is <host>/<country> or <host>/<country>/<epoch>.
 func NewReplay(origin string) *Replay {
@@ -135,7 +135,8 @@ func (r *Replay) each(leaves []merkle.Leaf, add func(merkle.Leaf) error) error {
 
 func (r *Replay) addWithRoot(l merkle.Leaf) error {
 	if root, _, ok := l.Seal(); ok && root != r.subjects.Root() {
-		return fmt.Errorf("leaf %d of the log %s seals a wrong map: it names the root %s, and the leaves before it hash to %s",
+		return fmt.Errorf("leaf %d of the log %s seals a wrong map: it records the Merkle root %s, "+
+			"but replaying the entries before it gives %s",
 			r.size, r.origin, root, r.subjects.Root())
 	}
 	return r.add(l)
@@ -144,7 +145,7 @@ func (r *Replay) addWithRoot(l merkle.Leaf) error {
 func (r *Replay) add(l merkle.Leaf) (err error) {
 	switch {
 	case l.Time() < r.last.Time():
-		err = fmt.Errorf("its time is %d ms before that of the leaf before", r.last.Time()-l.Time())
+		err = fmt.Errorf("the log entry's time is %d ms before that of the previous entry", r.last.Time()-l.Time())
 	case l.Type() == merkle.TypeSeal:
 		err = r.addSeal(l)
 	case classOf(l.Type()) == unknown:
@@ -164,9 +165,12 @@ func (r *Replay) add(l merkle.Leaf) (err error) {
 func (r *Replay) End() error {
 	switch _, epoch, ok := r.last.Seal(); {
 	case !ok:
-		return fmt.Errorf("the checkpoint of the log %s at size %d does not end in a seal", r.origin, r.size)
+		return fmt.Errorf("the checkpoint of the log %s at size %d does not end in a seal, "+
+			"the entry that must close each checkpoint",
+			r.origin, r.size)
 	case r.epoch != 0 && epoch != r.epoch:
-		return fmt.Errorf("the checkpoint of the log %s at size %d ends in a seal of epoch %d", r.origin, r.size, epoch)
+		return fmt.Errorf("the checkpoint of the log %s at size %d ends in a seal of epoch %d, "+
+			"so its closing entry belongs to another log", r.origin, r.size, epoch)
 	}
 	return nil
 }
@@ -175,7 +179,8 @@ func (r *Replay) End() error {
 func (r *Replay) addSeal(l merkle.Leaf) error {
 	_, epoch, _ := l.Seal()
 	if _, before, ok := r.seal.Seal(); ok && epoch != before && (epoch < before || epoch > r.epoch) {
-		return fmt.Errorf("a seal of epoch %d follows one of epoch %d: the log was restarted under its old origin", epoch, before)
+		return fmt.Errorf("a seal of epoch %d follows one of epoch %d: the log was restarted under its old origin (log name), "+
+			"but a restarted log needs a new one", epoch, before)
 	}
 	r.seal = l
 	return nil
@@ -189,13 +194,13 @@ func (r *Replay) addEntry(l merkle.Leaf) error {
 	var err error
 	switch {
 	case p.class != classOf(l.Type()):
-		err = errors.New("its subject already has leaves of a different kind")
+		err = errors.New("the log entry is about an item that already has entries of a different kind")
 	case p.class == record:
 		err = r.judgeRecord(l, *opening, p)
 	case p.class == policy && l.Subject() != merkle.PolicyKey(string(r.country)):
-		err = fmt.Errorf("its subject is not the policy of country %s", r.country)
+		err = fmt.Errorf("the log entry records a policy, but is not filed under the policy of country %s", r.country)
 	case p.class == zone && l.Subject() != merkle.ZoneKey():
-		err = errors.New("its subject is not the root zone")
+		err = errors.New("the log entry records a zone version, but is not filed under the root zone")
 	case p.class == policy:
 		r.policies = append(r.policies, l.Commitment())
 		r.learn(len(r.policies) - 1)
@@ -216,7 +221,7 @@ func (p *past) count(l merkle.Leaf) error {
 
 func checkSeq(l merkle.Leaf, want uint64) error {
 	if l.Seq() != want {
-		return fmt.Errorf("its seq is %d: expected %d", l.Seq(), want)
+		return fmt.Errorf("the log entry has the sequence number %d: expected %d", l.Seq(), want)
 	}
 	return nil
 }
@@ -226,28 +231,30 @@ func (r *Replay) judgeRecord(l merkle.Leaf, o merkle.Opening, p *past) error {
 	t, status, standing := l.Type(), o.Standing.Record(), o.Standing.Organisation()
 	switch {
 	case status == merkle.Erased:
-		return errors.New("it follows an erase, which is final")
+		return errors.New("the log entry follows an erase of its record, which is final")
 	case t == merkle.TypeMoved || t == merkle.TypeArrived || status == merkle.Moved:
 		return r.judgeMove(l, o, p)
 	case p.leaving && t != merkle.TypeRecover:
-		return errors.New("it follows a transfer: expected a recover, or the closing of the passport")
+		return errors.New("the log entry follows a transfer of the passport to another country: " +
+			"only a recovery or the closing of the passport may follow")
 	case t == merkle.TypeTransfer && standing != 0:
-		return errors.New("it transfers an organisation")
+		return errors.New("the log entry transfers an organisation to another country, but only passports can move")
 	case (t == merkle.TypeCreate) != (o.Count == 0):
-		return fmt.Errorf("its record has %d leaves before it: expected a create in the first leaf, and only there", o.Count)
+		return fmt.Errorf("the log entry follows %d earlier entries of its record: a record's first entry must be a create, "+
+			"and no later one may be", o.Count)
 	case t >= merkle.TypeActive && t != merkle.TypeRevoked && standing == merkle.OrgRevoked:
-		return errors.New("it changes the status of a revoked organisation, but revocation is final")
+		return errors.New("the log entry changes the status of a revoked organisation, but revocation is final")
 	case t >= merkle.TypeActive:
 		return checkSeq(l, o.Count-uint64(p.next)) // standings are counted apart from operations
 	case t == merkle.TypeErase && standing != 0:
-		return errors.New("it erases an organisation")
+		return errors.New("the log entry erases an organisation, but only passports can be erased")
 	case t == merkle.TypeErase && status != merkle.Deactivated:
-		return errors.New("it erases a record that was not deactivated")
+		return errors.New("the log entry erases a record that was not deactivated")
 	case t == merkle.TypeErase && l.Time()-p.changed <= r.window.Milliseconds():
-		return fmt.Errorf("it erases a record %s after its deactivation, which is final only after %s",
+		return fmt.Errorf("the log entry erases a record %s after its deactivation, but a deactivation is final only after %s",
 			time.Duration(l.Time()-p.changed)*time.Millisecond, r.window)
 	case status == merkle.Deactivated && t != merkle.TypeErase && t != merkle.TypeRecover:
-		return errors.New("it follows a deactivation: expected a recover or an erase")
+		return errors.New("the log entry follows a deactivation of its record: only a recovery or an erasure may follow")
 	}
 	p.changed, p.leaving = l.Time(), t == merkle.TypeTransfer
 	return p.count(l)
@@ -259,18 +266,21 @@ func (r *Replay) judgeMove(l merkle.Leaf, o merkle.Opening, p *past) error {
 	arrives, away := l.Type() == merkle.TypeArrived, o.Count == 0 || o.Standing == merkle.Moved
 	switch {
 	case arrives && !away:
-		return errors.New("it records the arrival of a record that is here already")
+		return errors.New("the log entry records a passport's arrival from another country, but the passport is here already")
 	case arrives && (l.Seq() < max(1, uint64(p.next)) || l.Seq() >= math.MaxUint32):
-		return fmt.Errorf("its seq is %d: expected the seq of a transfer in another country", l.Seq())
+		return fmt.Errorf("the log entry for an arriving passport has the impossible sequence number %d: "+
+			"expected that of its transfer operation in the old country", l.Seq())
 	case arrives:
 		p.next = uint32(l.Seq()) + 1
 		return nil
 	case away:
-		return errors.New("its record is not in this registry: expected an arrival")
+		return errors.New("the log entry is about a record that is not in this registry: " +
+			"the record must first arrive from its other country")
 	case !p.leaving:
-		return errors.New("it closes a record without a transfer")
+		return errors.New("the log entry closes a record as moved abroad, without a transfer operation before it")
 	case l.Time()-p.changed <= r.window.Milliseconds():
-		return fmt.Errorf("it closes a passport %s after its transfer, which is final only after %s",
+		return fmt.Errorf("the log entry closes a passport as moved abroad %s after its transfer, "+
+			"but a transfer is final only after %s",
 			time.Duration(l.Time()-p.changed)*time.Millisecond, r.window)
 	}
 	p.leaving = false

@@ -48,13 +48,15 @@ func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, seal
 			return joined, text, nil
 		}
 		if from <= q.From {
-			return nil, nil, registry.Errorf(registry.Unverifiable, "proof of %s: the page after %d entries repeats an earlier one", id, q.From)
+			return nil, nil, registry.Errorf(registry.Unverifiable, "the registry's paging of the proof of %s is stuck: "+
+				"the page after %d entries repeats an earlier one", id, q.From)
 		}
 		if q.From = from; len(text) > proof.MaxPagesBytes {
 			break
 		}
 	}
-	return nil, nil, registry.Errorf(registry.Unverifiable, "proof of %s: expected at most %d pages and %d bytes", id, proof.MaxPages, proof.MaxPagesBytes)
+	return nil, nil, registry.Errorf(registry.Unverifiable, "the proof of %s is too long: expected at most %d pages and %d bytes",
+		id, proof.MaxPages, proof.MaxPagesBytes)
 }
 
 // Bundles fetches the proofs of up to wire.MaxBundles records in one request, under one seal. head is the bundle of

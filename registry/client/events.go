@@ -108,7 +108,8 @@ func (r *reader) event(line []byte) error {
 		return err
 	}
 	if e.Position < r.After.Next {
-		return registry.Errorf(registry.Unverifiable, "events: position %d came after %d", e.Position, r.After.Number())
+		return registry.Errorf(registry.Unverifiable, "the registry sent events out of order: position %d came after %d",
+			e.Position, r.After.Number())
 	}
 	if e.Cursor.Next != e.Position+1 { // a release without incarnations sends no Cursor
 		e.Cursor = wire.CursorAt(0, e.Position)

@@ -47,7 +47,8 @@ func (c *Client) Leaves(ctx context.Context, of proof.Checkpoint, index int64) (
 	}
 	leaves, err := merkle.ParseEntries(raw)
 	if err != nil {
-		return nil, registry.Errorf(registry.Unverifiable, "the leaves from %d on: %v: does the registry run a later release?",
+		return nil, registry.Errorf(registry.Unverifiable, "cannot read the log entries from %d on: %v: "+
+			"does the registry run a later release?",
 			256*index, err)
 	}
 	return leaves, nil

@@ -56,13 +56,14 @@ func (c *Client) Private(ctx context.Context, id registry.ID, country registry.C
 	})
 	if n, ok := errors.AsType[noRegistry](err); ok && n.noRoute {
 		return nil, unsupported{registry.Errorf(registry.Forbidden,
-			"the registry runs an older release, which cannot show granted strands: ask its operator to upgrade")}
+			"the registry runs an older release, which cannot show granted strands (the non-public ones): "+
+				"ask its operator to upgrade")}
 	}
 	if err != nil {
 		return nil, err
 	}
 	if err := checkPrivate(id, record); err != nil {
-		return nil, registry.Errorf(registry.Unverifiable, "the registry's strands of %s: %v", id, err)
+		return nil, registry.Errorf(registry.Unverifiable, "cannot verify the registry's strands of %s: %v", id, err)
 	}
 	return record, nil
 }
@@ -75,7 +76,7 @@ func (u unsupported) Unwrap() []error { return []error{u.error, errors.ErrUnsupp
 // checkPrivate checks that each strand says what its disclosure says.
 func checkPrivate(id registry.ID, r *wire.Record) error {
 	if r.ID != id {
-		return fmt.Errorf("the answer is about %.80q", r.ID)
+		return fmt.Errorf("the registry answered about another passport, %.80q", r.ID)
 	}
 	for _, s := range r.Strands {
 		d, err := registry.ParseDisclosure(s.Disclosure)
@@ -84,7 +85,7 @@ func checkPrivate(id registry.ID, r *wire.Record) error {
 		}
 		if t := d.Strand; d.Digest != s.Digest || t.ID != s.ID || t.Provider != s.Provider || t.Path != s.Path ||
 			t.Visibility != s.Visibility || !slices.Equal(t.Class, s.Class) || !slices.Equal(t.Tags, s.Tags) {
-			return fmt.Errorf("strand %.40q differs from its disclosure", s.ID)
+			return fmt.Errorf("strand %.40q differs from its encoded description (disclosure) in the same answer", s.ID)
 		}
 	}
 	return nil

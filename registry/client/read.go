@@ -61,7 +61,8 @@ func (c *Client) Operations(ctx context.Context, id registry.ID) iter.Seq2[wire.
 				return
 			}
 			if after != nil && *page.Next <= *after {
-				yield(wire.HistoryEntry{}, registry.Errorf(registry.Unverifiable, "history of %s: the page after seq %d leads to seq %d", id, *after, *page.Next))
+				yield(wire.HistoryEntry{}, registry.Errorf(registry.Unverifiable, "history of %s: the registry's paging is "+
+					"inconsistent: the page after operation %d points to operation %d", id, *after, *page.Next))
 				return
 			}
 			after = page.Next

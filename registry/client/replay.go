@@ -31,7 +31,8 @@ func (c *Client) Replay(ctx context.Context, id registry.ID) (history *registry.
 			return nil, nil, registry.Errorf(registry.Gone, "%s was erased", id)
 		}
 		if size > proof.MaxPagesBytes {
-			return nil, nil, registry.Errorf(registry.Unverifiable, "history of %s: expected at most %d bytes", id,
+			return nil, nil, registry.Errorf(registry.Unverifiable, "the history of %s is too long: expected at most %d bytes",
+				id,
 				proof.MaxPagesBytes)
 		}
 		entries, size = append(entries, entry), size+len(entry.Operation)+len(entry.Arrival)+256
@@ -55,7 +56,9 @@ func ReplayEntries(id registry.ID, policy registry.Policy, entries []wire.Histor
 			err = arrive(history, entry, policyOfStay(policy, history.Lineage().LastMove().To, entries[i+1:]))
 		}
 		if err != nil {
-			return nil, registry.Errorf(registry.Unverifiable, "the registry's history of %s does not hold at seq %d: %v", id, entry.Seq, err)
+			return nil, registry.Errorf(registry.Unverifiable,
+				"the registry's history of %s fails verification at operation %d: %v",
+				id, entry.Seq, err)
 		}
 	}
 	if history.Lineage() == nil {
@@ -71,11 +74,13 @@ func replay(history *registry.Replay, id registry.ID, entry wire.HistoryEntry) e
 		return err
 	}
 	if op.ID != id || op.Name != entry.Op {
-		return registry.Errorf(registry.Unverifiable, "operation %s of %s stands for %s of %s", op.Name, op.ID, entry.Op, id)
+		return registry.Errorf(registry.Unverifiable,
+			"the history contains operation %s of %s, but labels it as operation %s of %s",
+			op.Name, op.ID, entry.Op, id)
 	}
 	done, err := history.Apply(op, entry.Time.Millis())
 	if err == nil && done.Known {
-		return registry.Errorf(registry.Unverifiable, "operation %s is there twice", op.Name)
+		return registry.Errorf(registry.Unverifiable, "operation %s appears twice in the history", op.Name)
 	}
 	return err
 }

@@ -114,7 +114,7 @@ func TestWalletBelievesNoLie(t *testing.T) {
 			h.page.Operations = nil
 			h.add(registrys, registry.Content{Act: registry.Create, Record: passportOf(registrys)})
 			h.id = id
-		}, "stands for"},
+		}, "but labels it as"},
 		{"a broken signature", func(h *history) {
 			// This changes a character well before the end: the last one holds only two bits of the
 			// signature.

@@ -80,7 +80,7 @@ func (c *Client) SubmitBatch(ctx context.Context, operations iter.Seq[[]byte], e
 		}
 		quoted, err := jsontext.AppendQuote(body, op)
 		if err != nil {
-			return registry.Errorf(registry.Invalid, "batch: operation is not text: %v", err)
+			return registry.Errorf(registry.Invalid, "an operation in the batch is not valid text: %v", err)
 		}
 		body = append(quoted, '\n')
 		lines++

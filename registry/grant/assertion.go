@@ -42,13 +42,14 @@ func ParseAssertion(text, issuer string, now time.Time) (*Assertion, error) {
 	t, err := parseJWT(text, &claims)
 	switch typ := t.header.Typ; {
 	case strings.HasPrefix(typ, "dcann") || typ == TypRequest:
-		return nil, invalid("header.typ %.40q: such a text is never an assertion", typ)
+		return nil, invalid("header.typ %.40q: a JWT of this type is never an assertion for client authentication", typ)
 	case err != nil && err != errNoKid:
 		return nil, err
 	case claims.Sub != t.Iss:
-		return nil, invalid("sub %.80q: expected the same as iss", claims.Sub)
+		return nil, invalid("the client assertion has the wrong sub %.80q: expected the same as iss", claims.Sub)
 	case string(t.Aud) != issuer:
-		return nil, invalid("aud %.120q: expected the issuer %s, and not the token URL", t.Aud, issuer)
+		return nil, invalid("the client assertion has the wrong aud %.120q: expected the issuer %s, and not the token URL",
+			t.Aud, issuer)
 	}
 	if err := checkNonce("jti", claims.Jti); err != nil {
 		return nil, err
@@ -80,5 +81,6 @@ func (a *Assertion) Verify(client *registry.Record, use registry.Use) (jws.Multi
 			}
 		}
 	}
-	return "", Errorf(KeyGone, "the assertion has no kid, and no %s key that %s has in use matches its signature", use, a.Client)
+	return "", Errorf(KeyGone, "the client assertion has no kid, and no %s key that %s has in use matches its signature",
+		use, a.Client)
 }

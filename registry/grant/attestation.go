@@ -99,7 +99,7 @@ func ParseAttestation(text string) (*Attestation, error) {
 	}
 	parts := strings.Split(text, "~")
 	if len(parts) < 2 || parts[len(parts)-1] != "" {
-		return nil, invalid("the text does not end in ~: expected a whole attestation, without key binding")
+		return nil, invalid("the attestation does not end in ~: expected a whole attestation, without key binding")
 	}
 	var p attestationPayload
 	m, err := parseStrict(parts[0], TypAttestation, &p)
@@ -118,7 +118,7 @@ func ParseAttestation(text string) (*Attestation, error) {
 	}
 	for _, disclosure := range parts[1 : len(parts)-1] {
 		if !slices.Contains(p.Digests, digestOf(disclosure)) {
-			return nil, invalid("a disclosure is altered, or belongs to another attestation")
+			return nil, invalid("a disclosed claim was altered, or belongs to another attestation")
 		}
 		if err := a.disclose(disclosure); err != nil {
 			return nil, err
@@ -133,16 +133,17 @@ func (p *attestationPayload) check() error {
 	}
 	switch n := len(p.Digests); {
 	case p.Iat <= 0 || p.Exp <= p.Iat || p.Exp > lastTime || p.Exp-p.Iat > seconds(MaxAttestationLife):
-		return invalid("iat is %d and exp %d: expected seconds since 1970, and a life of at most %d days", p.Iat, p.Exp,
+		return invalid("the issue time (iat) is %d and the expiry (exp) %d: expected seconds since 1970, "+
+			"and a life of at most %d days", p.Iat, p.Exp,
 			MaxAttestationLife)
 	case p.Alg != "sha-256":
-		return invalid("_sd_alg %.16q: expected sha-256", p.Alg)
+		return invalid("the attestation's hash algorithm _sd_alg %.16q: expected sha-256", p.Alg)
 	case n == 0 || n > maxDigests:
-		return invalid("_sd has %d digests: expected 1 to %d", n, maxDigests)
+		return invalid("the attestation's claim list _sd has %d digests: expected 1 to %d", n, maxDigests)
 	}
 	for i, d := range p.Digests {
 		if _, err := registry.ParseDigest(string(d)); err != nil || i > 0 && d <= p.Digests[i-1] {
-			return invalid("_sd[%d]: digests must be in strictly ascending order", i)
+			return invalid("the digests in the attestation's claim list are not in strictly ascending order, at _sd[%d]", i)
 		}
 	}
 	_, err := ParseAssurance(string(p.Assurance))
@@ -154,11 +155,11 @@ func (a *Attestation) disclose(text string) error {
 	var parts []any
 	plain, err := jws.DecodeBase64(text)
 	if err != nil || jws.DecodeJSON(plain, &parts) != nil || len(parts) != 3 {
-		return invalid("a disclosure: expected [salt, claim, value] in base64url")
+		return invalid("a disclosed claim of the attestation is malformed: expected [salt, claim, value] in base64url")
 	}
 	salt, _ := parts[0].(string)
 	if random, err := jws.DecodeBase64(salt); err != nil || len(random) != 16 {
-		return invalid("the salt of a disclosure: expected 16 bytes in base64url")
+		return invalid("the salt of a disclosed claim is malformed: expected 16 bytes in base64url")
 	}
 	claim, _ := parts[1].(string)
 	if err := a.Kind.CheckClaim(claim, parts[2]); err != nil {
@@ -212,7 +213,7 @@ func (a *Attestation) Verify(attestor Party, passport registry.ID, now time.Time
 
 // verifyKey takes no stolen key, because its thief can choose iat.
 func (a *Attestation) verifyKey(ring registry.Keyring) error {
-	refusal := Errorf(KeyGone, "the attestation is dated %s, and %s had no key %s in use then, or has declared it stolen",
+	refusal := Errorf(KeyGone, "the attestation is dated %s, but %s had no key %s in use then, or has declared it stolen",
 		date(a.Iat), a.Iss, a.KeyID)
 	for _, k := range ring.At(time.Unix(a.Iat, 0)) {
 		if k.ID != a.KeyID || k.Stolen {

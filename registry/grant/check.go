@@ -156,7 +156,7 @@ func CheckScope(g *Content, f *Facts) error {
 	case !slices.Contains(g.Paths, f.Path) && !(g.LinksAlone() && f.Path == "" && f.Action == ""):
 		return Errorf(OutsideGrant, "the grant does not cover this path: use the locations that came with the token")
 	case f.Action != "" && !g.Allows(f.Action):
-		return Errorf(OutsideGrant, "the grant allows only %v", g.Actions)
+		return Errorf(OutsideGrant, "the grant allows only the actions %v", g.Actions)
 	}
 	return nil
 }
@@ -177,7 +177,8 @@ func checkParties(g *Content, f *Facts) error {
 	case !f.Grantee.active(registry.RoleRecipient):
 		return f.Grantee.notARecipient(g.Grantee.ID)
 	case f.Grantee.Epoch != g.Grantee.Epoch:
-		return Errorf(EpochChanged, "the grant is for epoch %d of %s, which is in epoch %d now: after a sale or a merger, ask again",
+		return Errorf(EpochChanged, "the grant is for ownership epoch %d of %s, which is in epoch %d now: "+
+			"after a sale or a merger, ask the holder for a new grant",
 			g.Grantee.Epoch, g.Grantee.ID, f.Grantee.Epoch)
 	case !needs.within(f.Grantee.Uses, g.Exp-g.Iat):
 		return needs.notAccredited(g.Grantee.ID, f.Grantee.Uses, g.Exp-g.Iat)
@@ -197,7 +198,7 @@ func checkKeys(g *Content, f *Facts) error {
 	case !ok:
 		return Errorf(KeyGone, "the passport no longer lists the key that signed the grant")
 	case key.Retired != nil && *key.Retired < f.Deposit.Time:
-		return Errorf(KeyGone, "the key that signed the grant was retired before the grant was deposited")
+		return Errorf(KeyGone, "the key that signed the grant was retired before the grant was deposited at the vault")
 	case f.TokenKey != "" && !f.Grantee.Lists(f.TokenKey, registry.UseSign):
 		return Errorf(KeyGone, "%s has retired or removed the key used to obtain this token: get one with another key", g.Grantee.ID)
 	}
@@ -222,7 +223,7 @@ func checkStrand(g *Content, f *Facts) error {
 	case !ready:
 		return Errorf(StrandGone, "the passport has no strand at %s now", f.Path)
 	case !covered:
-		return Errorf(ClassChanged, "the strand at %s has no class, or a class that the grant does not cover", f.Path)
+		return Errorf(ClassChanged, "the strand at %s has no class, or a data class that the grant does not cover", f.Path)
 	}
 	return nil
 }

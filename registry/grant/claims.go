@@ -38,7 +38,7 @@ var linkKinds = map[LinkKind]struct {
 func ParseLinkKind(s string) (LinkKind, error) {
 	k := LinkKind(strings.TrimPrefix(s, vctPrefix))
 	if _, ok := linkKinds[k]; !ok {
-		return "", invalid("%.40q is not a kind of link: expected passport, mobile, broadband or bank", s)
+		return "", invalid("%.40q is not a kind of identity link: expected passport, mobile, broadband or bank", s)
 	}
 	return k, nil
 }
@@ -47,7 +47,8 @@ func ParseLinkKind(s string) (LinkKind, error) {
 func kindOf(vct string) (LinkKind, error) {
 	k, err := ParseLinkKind(vct)
 	if err != nil || k.VCT() != vct {
-		return "", invalid("vct %.40q: expected %s and passport, mobile, broadband or bank", vct, vctPrefix)
+		return "", invalid("the attestation's type vct %.40q: expected %s followed by passport, mobile, broadband or bank",
+			vct, vctPrefix)
 	}
 	return k, nil
 }
@@ -60,7 +61,7 @@ func (k LinkKind) Claims() []string { return slices.Clone(linkKinds[k].claims) }
 
 func (k LinkKind) checkName(claim string) error {
 	if all := linkKinds[k].claims; !slices.Contains(all, claim) {
-		return invalid("a link of the kind %s has no claim %.40q: expected %s", k, claim, strings.Join(all, ", "))
+		return invalid("an identity link of the kind %s has no claim %.40q: expected %s", k, claim, strings.Join(all, ", "))
 	}
 	return nil
 }

@@ -105,20 +105,20 @@ func (g *Grant) Successor(now time.Time) Content {
 func (c *Content) Succeeds(name Name, old *Content) error {
 	switch {
 	case c.Replaces != name:
-		return invalid("the successor does not say that it replaces %s", name)
+		return invalid("the successor grant does not say that it replaces %s", name)
 	case c.Iss != old.Iss:
-		return invalid("the successor is a grant of %s: expected one of %s", c.Iss, old.Iss)
+		return invalid("the successor grant was issued by %s: expected one issued by %s", c.Iss, old.Iss)
 	case c.Grantee != old.Grantee || c.Nonce != old.Nonce:
-		return invalid("the successor has a different grantee, epoch or nonce than %s", name)
+		return invalid("the successor grant must have the same grantee, epoch and nonce as the grant that it replaces, %s", name)
 	case old.Shapes != nil && (len(c.Shapes) == 0 || !subset(c.Shapes, old.Shapes)) || c.Since < old.Since:
-		return invalid("the successor covers more shapes or earlier months than %s", name)
+		return invalid("the successor grant covers more record shapes or earlier months than %s", name)
 	}
 	return nil
 }
 
 func (c *Content) check() error {
 	if c.V != 1 {
-		return invalid("v is %d: expected 1", c.V)
+		return invalid("the format version v is %d: expected 1", c.V)
 	}
 	if _, err := registry.ParseID(string(c.Aud)); err != nil {
 		return invalid("aud: %v", err)
@@ -127,10 +127,11 @@ func (c *Content) check() error {
 		return err
 	}
 	if random, err := jws.DecodeBase64(c.Jti); err != nil || len(random) != 16 {
-		return invalid("jti: expected 128 random bits in base64url, 22 characters")
+		return invalid("invalid unique id jti: expected 128 random bits in base64url, 22 characters")
 	}
 	if c.Iat <= 0 || c.Exp <= c.Iat || c.Exp-c.Iat > seconds(MaxLife) {
-		return invalid("iat is %d and exp %d: expected seconds since 1970, and a life of at most %d days", c.Iat, c.Exp, MaxLife)
+		return invalid("the issue time (iat) is %d and the expiry (exp) %d: expected seconds since 1970, "+
+			"and a life of at most %d days", c.Iat, c.Exp, MaxLife)
 	}
 	if _, err := ParseName(string(c.Replaces)); err != nil && c.Replaces != "" {
 		return invalid("replaces: %v", err)
@@ -142,7 +143,7 @@ func (c *Content) check() error {
 		return c.Permission.checkAlone()
 	}
 	if n := len(c.Paths); n == 0 || n > registry.MaxStrands {
-		return invalid("paths has %d entries: expected 1 to %d", n, registry.MaxStrands)
+		return invalid("the grant's field paths has %d entries: expected 1 to %d", n, registry.MaxStrands)
 	}
 	for i, path := range c.Paths {
 		if !registry.ValidPath(path) || slices.Contains(c.Paths[:i], path) {
@@ -155,7 +156,7 @@ func (c *Content) check() error {
 func (c *Content) checkGrantee() error {
 	if c.Open() {
 		if c.Grantee.Epoch != 0 || c.Nonce != "" {
-			return invalid("an open grant has no epoch and no nonce")
+			return invalid("an open grant is for everybody, so it must have no epoch and no nonce")
 		}
 		return nil
 	}
@@ -163,7 +164,7 @@ func (c *Content) checkGrantee() error {
 		return invalid("grantee.id: %v", err)
 	}
 	if c.Grantee.Epoch == 0 {
-		return invalid("grantee.epoch: expected the company's epoch, 1 or more")
+		return invalid("grantee.epoch: expected the company's ownership epoch, 1 or more")
 	}
 	return checkNonce("nonce", c.Nonce)
 }

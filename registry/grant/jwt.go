@@ -43,7 +43,7 @@ type audience string
 func (a *audience) UnmarshalJSON(data []byte) error {
 	var one [1]string
 	if json.Unmarshal(data, &one) != nil && json.Unmarshal(data, &one[0]) != nil {
-		return invalid("expected a string, or an array of one string")
+		return invalid("the JWT's audience (aud) must be a string, or an array of one string")
 	}
 	*a = audience(one[0])
 	return nil
@@ -91,11 +91,11 @@ func (t *jwt) check() (err error) {
 	case h.Alg != string(jws.Ed25519) && h.Alg != string(jws.ES256):
 		return invalid("header.alg %.16q: expected Ed25519, EdDSA or ES256", h.Alg)
 	case h.Crit != nil:
-		return invalid("header.crit: expected none, as no extension is understood")
+		return invalid("header.crit: must be absent, since no extensions are supported")
 	case len(t.signature) != jws.SignatureLen:
 		return invalid("the signature has %d bytes: expected %d", len(t.signature), jws.SignatureLen)
 	case t.Exp <= 0 || min(t.Iat, t.Nbf) < 0 || max(t.Exp, t.Iat, t.Nbf) > lastTime:
-		return invalid("exp, iat and nbf: expected seconds since 1970; exp is required")
+		return invalid("the JWT's times exp, iat and nbf: expected seconds since 1970; exp is required")
 	}
 	kid := h.Kid
 	if _, err := registry.ParseID(string(t.Iss)); kid == "" && err == nil {

@@ -42,9 +42,9 @@ func readLinkDetail(text jsontext.Value) (LinkAsk, error) {
 	case err != nil:
 		return LinkAsk{}, err
 	case d.Type != LinkDetailType:
-		return LinkAsk{}, invalid("type %.40q: expected %s", d.Type, LinkDetailType)
+		return LinkAsk{}, invalid("the identity link request has the type %.40q: expected %s", d.Type, LinkDetailType)
 	case empty(d.Claims) || empty(d.Optional):
-		return LinkAsk{}, invalid("the field claims or optional is empty: leave it out")
+		return LinkAsk{}, invalid("the field 'claims' or 'optional' is empty: leave it out")
 	}
 	kind, err := kindOf(d.VCT)
 	return LinkAsk{kind, d.Claims, d.Optional, d.Assurance}, err
@@ -56,7 +56,7 @@ func empty[T any](s []T) bool { return s != nil && len(s) == 0 }
 func checkLinkAsks(links []LinkAsk) error {
 	for i, l := range links {
 		if slices.ContainsFunc(links[:i], func(o LinkAsk) bool { return o.Kind == l.Kind }) {
-			return invalid("the link of the kind %s is asked for twice", l.Kind)
+			return invalid("the identity link of the kind %s is asked for twice", l.Kind)
 		}
 		if _, err := ParseAssurance(string(l.Assurance)); err != nil && l.Assurance != "" {
 			return err
@@ -81,7 +81,7 @@ func (l LinkAsk) all() []string { return slices.Concat(l.Claims, l.Optional) }
 func (l LinkAsk) Fits(a *Attestation) error {
 	switch {
 	case a.Kind != l.Kind:
-		return invalid("the link is of the kind %s: expected %s", a.Kind, l.Kind)
+		return invalid("the identity link is of the kind %s: expected %s", a.Kind, l.Kind)
 	case a.Assurance.rank() < l.Assurance.rank():
 		return invalid("the %s link has the assurance %s: expected at least %s", a.Kind, a.Assurance, l.Assurance)
 	}
@@ -133,9 +133,9 @@ func (c *Content) Shown() (all []*Attestation) {
 func (c *Content) checkLinks() error {
 	switch {
 	case empty(c.Links) || c.Links != nil && empty(c.Paths):
-		return invalid("the field links or paths is empty: leave it out")
+		return invalid("the grant's field 'links' or 'paths' is empty: leave it out")
 	case c.Links != nil && c.Open():
-		return invalid("an open grant must not have links")
+		return invalid("an open grant must not include identity links")
 	}
 	var kinds []LinkKind
 	for i, text := range c.Links {
@@ -162,11 +162,11 @@ func (c *Content) Answers(asked []LinkAsk) error {
 	}
 	for i, l := range asked {
 		if !subset(shown[i].claimNames(), l.all()) {
-			return invalid("the %s link shows a claim that was not asked for", l.Kind)
+			return invalid("the %s identity link reveals a claim that was not asked for", l.Kind)
 		}
 	}
 	if len(c.Links) != len(asked) {
-		return invalid("the grant shows a link that was not asked for")
+		return invalid("the grant includes an identity link that was not asked for")
 	}
 	return nil
 }

@@ -111,15 +111,16 @@ var tagPattern = regexp.MustCompile(`^[a-z0-9-]{1,32}$`)
 func (c *offerClaims) check() error {
 	switch n := utf8.RuneCountInString(c.Title); {
 	case c.V != 1:
-		return invalid("v is %d: expected 1; a later release may know it", c.V)
+		return invalid("the format version v is %d: expected 1; a newer release of dcann may be able to read it", c.V)
 	case !registry.ValidLabel(c.ID):
-		return invalid("id %.40q: expected a letter, and up to 31 more of a-z, 0-9 and -", c.ID)
+		return invalid("the offer's id %.40q: expected a letter, and up to 31 more of a-z, 0-9 and -", c.ID)
 	case c.Iat <= 0 || c.Exp <= c.Iat || c.Exp-c.Iat > int64(MaxOfferLife/time.Second):
-		return invalid("iat is %d and exp %d: expected seconds since 1970, at most 30 days apart", c.Iat, c.Exp)
+		return invalid("the offer's issue time (iat) is %d and its expiry (exp) %d: expected seconds since 1970, "+
+			"at most 30 days apart", c.Iat, c.Exp)
 	case n == 0 || n > MaxTitle:
-		return invalid("title has %d characters: expected 1 to %d", n, MaxTitle)
+		return invalid("the offer's title has %d characters: expected 1 to %d", n, MaxTitle)
 	case len(c.Tags) == 0 || len(c.Tags) > registry.MaxTags:
-		return invalid("tags has %d entries: expected 1 to %d", len(c.Tags), registry.MaxTags)
+		return invalid("the offer's field tags has %d entries: expected 1 to %d", len(c.Tags), registry.MaxTags)
 	}
 	if err := names.CheckText(c.Title); err != nil {
 		return invalid("title: %v", err)
@@ -178,7 +179,7 @@ func (c *Content) OfferID() string {
 // AcceptedBy checks that a grant accepts this offer, with its terms. The error's kind is Invalid.
 func (o *Offer) AcceptedBy(g *Content) error {
 	if g.OfferID() != o.ID {
-		return invalid("the grant does not accept the offer %s", o.ID)
+		return invalid("the grant was not given in response to the offer %s", o.ID)
 	}
 	asked := o.Ask
 	asked.Nonce = g.Nonce

@@ -134,7 +134,7 @@ func subset(some, all []string) bool {
 // check makes the checks of form.
 func (p Permission) check(open bool) error {
 	if len(p.Actions) == 0 {
-		return invalid("actions is empty: expected read, append or both")
+		return invalid("the permission's field actions is empty: expected read, append or both")
 	}
 	for i, a := range p.Actions {
 		if a != Read && a != Append && a != Subscribe || slices.Contains(p.Actions[:i], a) {
@@ -142,10 +142,10 @@ func (p Permission) check(open bool) error {
 		}
 	}
 	if p.Allows(Subscribe) && !p.Allows(Read) {
-		return invalid("actions has subscribe: expected read too")
+		return invalid("the permission's actions include subscribe: expected read too")
 	}
 	if n := len(p.Class); n == 0 || n > registry.MaxClasses {
-		return invalid("class has %d terms: expected 1 to %d", n, registry.MaxClasses)
+		return invalid("the permission's field class has %d terms: expected 1 to %d", n, registry.MaxClasses)
 	}
 	for i, c := range p.Class {
 		if _, ok := dpv.PersonalData(c); !ok || slices.Contains(p.Class[:i], c) {
@@ -161,7 +161,7 @@ func (p Permission) check(open bool) error {
 // checkAlone is check for links alone.
 func (p Permission) checkAlone() error {
 	if p.Actions != nil || p.Class != nil || !p.Frequency.IsZero() || p.Shapes != nil || p.Since != "" {
-		return invalid("links alone go with no actions, class or frequency, and no shapes")
+		return invalid("a permission for identity links alone must have no actions, class or frequency, and no shapes")
 	}
 	return p.checkPromises(false)
 }
@@ -175,7 +175,7 @@ func (p Permission) checkPromises(open bool) error {
 	if open {
 		if p.Terms == nil || !p.Equal(Permission{Actions: []Action{Read}, Class: p.Class, Terms: p.Terms,
 			Shapes: p.Shapes, Since: p.Since}) {
-			return invalid("an open grant has the action read, classes, and a licence in terms, and promises nothing else")
+			return invalid("an open grant must have only the action read, data classes, and a licence in the field terms")
 		}
 		return nil
 	}
@@ -183,7 +183,7 @@ func (p Permission) checkPromises(open bool) error {
 		return invalid("purpose %.80q: expected a purpose that FORMAT.md lists under Terms", p.Purpose)
 	}
 	if p.Onward != "" && p.Onward != OnwardNone && p.Onward != OnwardProcessors {
-		return invalid("onward %.16q: expected none or processors", p.Onward)
+		return invalid("the permission's field onward %.16q: expected none or processors", p.Onward)
 	}
 	if p.Consideration != nil {
 		return p.Consideration.check()
@@ -229,7 +229,7 @@ func webURL(s string) (*url.URL, error) {
 	u, err := url.Parse(s)
 	switch {
 	case len(s) > MaxURL:
-		return nil, invalid("longer than %d bytes", MaxURL)
+		return nil, invalid("the URL is longer than %d bytes", MaxURL)
 	case err != nil || !printable(s) || strings.ContainsAny(s, ` \<>"`):
 		return nil, invalid("expected a URL in ASCII, without spaces, quotes, angle brackets or backslashes")
 	case u.Hostname() == "" || u.User != nil || u.Scheme != "https" && (u.Scheme != "http" || u.Hostname() != "localhost"):

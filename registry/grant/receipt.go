@@ -94,7 +94,7 @@ func (r *Receipt) Verify(provider *registry.Record) error {
 		return err
 	}
 	if key.Retired != nil && r.Iat > *key.Retired {
-		return Errorf(KeyGone, "the receipt is dated %s, and %s retired its key %s before that", date(r.Iat), r.Iss, r.KeyID)
+		return Errorf(KeyGone, "the receipt is dated %s, but %s retired its key %s before that", date(r.Iat), r.Iss, r.KeyID)
 	}
 	return r.message.Verify(public)
 }
@@ -102,7 +102,7 @@ func (r *Receipt) Verify(provider *registry.Record) error {
 // VerifyAt checks the signature with the keys that the provider had at the receipt's time. ring is that of its
 // proved history. The error is KeyGone, or of kind BadSignature.
 func (r *Receipt) VerifyAt(ring registry.Keyring) error {
-	var err error = Errorf(KeyGone, "the receipt is dated %s, and %s had no key %s in use then, or has declared it stolen",
+	var err error = Errorf(KeyGone, "the receipt is dated %s, but %s had no key %s in use then, or has declared it stolen",
 		date(r.Iat), r.Iss, r.KeyID)
 	for _, k := range ring.At(time.Unix(r.Iat, 0)) {
 		if k.ID != r.KeyID {
@@ -122,13 +122,14 @@ func (c *ReceiptContent) check() error {
 	isName := func(n Name) bool { _, err := ParseName(string(n)); return err == nil }
 	switch {
 	case c.V != 1:
-		return invalid("v is %d: expected 1", c.V)
+		return invalid("the format version v is %d: expected 1", c.V)
 	case !isName(c.Grant):
-		return invalid("grant %.64q: expected the name of a grant", c.Grant)
+		return invalid("the receipt's field grant %.64q: expected the name of a grant", c.Grant)
 	case c.Iat <= 0:
-		return invalid("iat: expected seconds since 1970")
+		return invalid("invalid signing time iat: expected seconds since 1970")
 	case (c.Seq == 0) != (c.Event == EventGranted), c.Seq == 0 && c.Prev != "", c.Seq > 0 && !isName(c.Prev):
-		return invalid("seq is %d: expected 0 and no prev for the event granted, and the name of a receipt in prev for any other", c.Seq)
+		return invalid("the receipt's number (seq) is %d, which does not fit its event: only a 'granted' receipt has number 0, "+
+			"and every other names the previous receipt in prev", c.Seq)
 	}
 	rest, ok := *c, true
 	switch c.Event {
@@ -143,10 +144,11 @@ func (c *ReceiptContent) check() error {
 		_, err := registry.ParseID(string(c.Provider))
 		ok, rest.Provider, rest.Successor = err == nil && isName(c.Successor), "", ""
 	default:
-		return invalid("event %.16q: expected granted, read, appended, revoked, replaced or restored", c.Event)
+		return invalid("the receipt's event %.16q: expected granted, read, appended, revoked, replaced or restored", c.Event)
 	}
 	if !ok || rest.Path+rest.File+string(rest.S256)+string(rest.Provider)+string(rest.Successor) != "" {
-		return invalid("event %s: expected path with read; path, file and s256 with appended; provider and successor with replaced", c.Event)
+		return invalid("the receipt has the wrong fields for the event %s: read needs path; appended needs path, file and s256; "+
+			"replaced needs provider and successor", c.Event)
 	}
 	return nil
 }
@@ -180,7 +182,8 @@ func (c Chains) Add(r *Receipt) error {
 	case r.Seq > last.Seq+1:
 		return registry.Errorf(registry.Unverifiable, "grant %s: the receipts between %d and %d are missing", r.Grant, last.Seq, r.Seq)
 	case r.Seq != last.Seq+1 || r.Prev != last.Name || r.Iss != last.Iss:
-		return registry.Errorf(registry.Unverifiable, "grant %s: receipt %d does not follow receipt %d, so %s has two histories of it",
+		return registry.Errorf(registry.Unverifiable, "grant %s: receipt %d does not follow receipt %d, "+
+			"so %s has two histories of this grant",
 			r.Grant, r.Seq, last.Seq, r.Iss)
 	}
 	return nil

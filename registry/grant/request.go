@@ -110,11 +110,11 @@ func ParseRequest(text string) (*Request, error) {
 	case err != nil:
 		return nil, err
 	case c.ClientID != t.Iss:
-		return nil, invalid("client_id %.80q: expected the same as iss", c.ClientID)
+		return nil, invalid("the request's client_id %.80q: expected the same as iss", c.ClientID)
 	case t.Aud != WalletAudience:
-		return nil, invalid("aud %.80q: expected %s", t.Aud, WalletAudience)
+		return nil, invalid("the request has the wrong aud %.80q: expected %s", t.Aud, WalletAudience)
 	case c.ResponseType != "none":
-		return nil, invalid("response_type %.16q: expected none", c.ResponseType)
+		return nil, invalid("the request's response_type %.16q: expected none", c.ResponseType)
 	}
 	r := &Request{Ask{RedirectURI: c.RedirectURI, State: c.State, Nonce: c.Nonce}, t.Iss, time.Unix(int64(t.Exp), 0), t}
 	if err := r.readDetails(c.Details); err != nil {
@@ -170,7 +170,7 @@ func (a *Ask) readDetails(details []jsontext.Value) error {
 	for i, text := range details[1:] {
 		l, err := readLinkDetail(text)
 		if err != nil {
-			return invalid("authorization_details[%d], which can only ask for a link: %v", i+1, err)
+			return invalid("authorization_details[%d] is not a valid request for an identity link: %v", i+1, err)
 		}
 		a.Links = append(a.Links, l)
 	}
@@ -178,7 +178,7 @@ func (a *Ask) readDetails(details []jsontext.Value) error {
 		return invalid("authorization_details[0].type %.40q: expected %s", d.Type, a.detailType())
 	}
 	if a.Life < 1 || a.Life > MaxLife {
-		return invalid("life: expected P1D to %s", MaxLife)
+		return invalid("the requested grant's life (duration) is out of range: expected P1D to %s", MaxLife)
 	}
 	return nil
 }
@@ -189,7 +189,7 @@ func (a Ask) check() error {
 		return invalid("redirect_uri %.80q: %v", a.RedirectURI, err)
 	}
 	if strings.Contains(a.RedirectURI, "#") {
-		return invalid("redirect_uri %.80q: expected no fragment", a.RedirectURI)
+		return invalid("redirect_uri %.80q: must not have a fragment", a.RedirectURI)
 	}
 	if err := checkNonce("state", a.State); err != nil {
 		return err
@@ -297,10 +297,10 @@ func (a Ask) AnsweredBy(g *Content, company registry.ID) error {
 	case g.Grantee.ID != company:
 		return invalid("the grant is for %s: expected one for %s", g.Grantee.ID, company)
 	case g.Nonce != a.Nonce:
-		return invalid("the grant has the nonce of another request")
+		return invalid("the grant has the nonce of another request, so it does not answer this one")
 	case !g.Permission.Equal(a.Permission):
 		return invalid("the grant differs from the request in its actions, classes, purpose, terms or shapes, " +
-			"or has an earlier month")
+			"or starts in an earlier month")
 	case g.Exp-g.Iat > seconds(a.Life):
 		return invalid("the grant lasts longer than the %d days of the request", a.Life)
 	}

@@ -115,13 +115,15 @@ func (c *SignInContent) check() error {
 	_, badGrant := ParseName(string(c.Grant))
 	switch {
 	case c.V != 1:
-		return invalid("v is %d: expected 1", c.V)
+		return invalid("the format version v is %d: expected 1", c.V)
 	case badAud != nil:
 		return invalid("aud: %v", badAud)
 	case c.Iat <= 0 || c.Exp <= c.Iat || c.Exp-c.Iat > int64(MaxSignInLife/time.Second) || c.Exp > lastTime:
-		return invalid("iat is %d and exp %d: expected seconds since 1970, at most 5 minutes apart", c.Iat, c.Exp)
+		return invalid("the sign-in's issue time (iat) is %d and its expiry (exp) %d: expected seconds since 1970, "+
+			"at most 5 minutes apart", c.Iat, c.Exp)
 	case (c.Provider != "" || c.Grant != "") && cmp.Or(badProvider, badGrant) != nil:
-		return invalid("provider and grant: expected a provider's identifier and the name of a grant, or neither")
+		return invalid("the sign-in's fields provider and grant: expected a provider's identifier and the name of a grant, " +
+			"or neither")
 	}
 	return checkNonce("nonce", c.Nonce)
 }
@@ -139,11 +141,11 @@ func (c *SignInContent) Answers(r *Request, now time.Time) error {
 	case c.Aud != r.Company:
 		return invalid("the sign-in is for %s: expected one for %s", c.Aud, r.Company)
 	case c.Nonce != r.Nonce:
-		return invalid("the sign-in has the nonce of another request")
+		return invalid("the sign-in has the nonce of another request, so it does not answer this one")
 	case c.Grant == "" && !r.SignInAlone():
-		return invalid("the sign-in names no grant, and the request asks for one")
+		return invalid("the sign-in names no grant, but the company's request asks for one")
 	case c.Grant != "" && r.SignInAlone():
-		return invalid("the sign-in names a grant, and the request asks for none")
+		return invalid("the sign-in names a grant, but the company's request asks for none")
 	case !now.Before(c.Until()):
 		return Errorf(Expired, "the sign-in expired at %s, and the time here is %s: sign in again", date(c.Exp), date(now.Unix()))
 	case c.Iat > now.Unix()+skew:
@@ -174,7 +176,7 @@ func (a Ask) CoveredBy(g *Content) error {
 	lacks := func(action Action) bool { return !g.Allows(action) }
 	switch {
 	case slices.ContainsFunc(a.Actions, lacks) || !subset(a.Class, g.Class):
-		return invalid("the grant lacks an action or a class of the request")
+		return invalid("the grant lacks an action or a class of data that the request asks for")
 	case !subset(a.Shapes, g.Shapes) || len(a.Shapes) == 0 && len(g.Shapes) > 0:
 		return invalid("the grant's shapes differ from those requested")
 	case !promised.Equal(g.Permission):

@@ -37,14 +37,15 @@ func appendBase64(dst, src []byte) ([]byte, error) {
 	if errors.As(err, &at) && int(at) < len(src) {
 		switch c := src[at]; {
 		case c == '=':
-			return nil, invalid("padding at byte %d, expected base64url without padding", int(at))
+			return nil, invalid("the text has padding at byte %d, expected base64url without padding", int(at))
 		case c == '+' || c == '/':
-			return nil, invalid("%q at byte %d, expected base64url, which writes - and _", c, int(at))
+			return nil, invalid("the text has %q at byte %d, expected base64url, which writes - and _", c, int(at))
 		case !base64Byte(c):
-			return nil, invalid("byte 0x%02x at %d, expected base64url", c, int(at))
+			return nil, invalid("the text has byte 0x%02x at %d, expected base64url", c, int(at))
 		}
 	}
-	return nil, invalid("not a whole number of bytes, or trailing bits that are not zero; expected canonical base64url")
+	return nil, invalid("the encoded text has an impossible length, or trailing bits that are not zero; " +
+		"expected canonical base64url")
 }
 
 func base64Byte(c byte) bool {

@@ -152,7 +152,7 @@ func jsonError(err error) *Error {
 		case semantic.Err != nil:
 			return invalid("%s%v", at, semantic.Err)
 		}
-		return invalid("%snot a value of the expected form", at)
+		return invalid("%sthe JSON value is not of the expected form", at)
 	}
 	var syntactic *jsontext.SyntacticError
 	if errors.As(err, &syntactic) {

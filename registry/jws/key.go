@@ -71,7 +71,7 @@ func ParseMultikey(s string) (PublicKey, error) {
 		return PublicKey{}, invalid("key %s: expected base58btc after the z", quoted(s))
 	}
 	if len(raw) < 2 {
-		return PublicKey{}, invalid("key %s: no multicodec, expected ed25519-pub or p256-pub", quoted(s))
+		return PublicKey{}, invalid("key %s: no multicodec prefix for the key type, expected ed25519-pub or p256-pub", quoted(s))
 	}
 	var k PublicKey
 	switch codec, body := string(raw[:2]), raw[2:]; codec {
@@ -125,19 +125,20 @@ func NewPublicKey(key crypto.PublicKey) (PublicKey, error) {
 
 func newEd25519(b []byte) (PublicKey, error) {
 	if len(b) != ed25519.PublicKeySize {
-		return PublicKey{}, invalid("%d bytes, expected %d for Ed25519", len(b), ed25519.PublicKeySize)
+		return PublicKey{}, invalid("the public key has %d bytes, expected %d for Ed25519", len(b), ed25519.PublicKeySize)
 	}
 	p, err := new(edwards25519.Point).SetBytes(b)
 	if err != nil {
-		return PublicKey{}, invalid("not a point of the Ed25519 curve")
+		return PublicKey{}, invalid("the public key is not a point of the Ed25519 curve")
 	}
 	// SetBytes accepts y ≥ p, as the standard library does when it verifies. It also accepts a sign bit with
 	// x = 0, but these points have order 1 or 2, and the subgroup check refuses them.
 	if !belowFieldPrime(b) {
-		return PublicKey{}, invalid("not the canonical encoding of its Ed25519 point: y is not below 2^255-19")
+		return PublicKey{}, invalid("the public key is not the canonical encoding of its Ed25519 point: y is not below 2^255-19")
 	}
 	if !inPrimeOrderSubgroup(p) {
-		return PublicKey{}, invalid("an Ed25519 point of small or mixed order, expected one of the prime-order subgroup")
+		return PublicKey{}, invalid("the public key is an Ed25519 point of small or mixed order, " +
+			"expected one of the prime-order subgroup")
 	}
 	return PublicKey{alg: Ed25519, ed: bytes.Clone(b)}, nil
 }
@@ -158,11 +159,11 @@ func belowFieldPrime(b []byte) bool {
 
 func newP256(b []byte) (PublicKey, error) {
 	if len(b) != 33 || b[0] != 2 && b[0] != 3 {
-		return PublicKey{}, invalid("%d bytes, expected 33 for a compressed P-256 point", len(b))
+		return PublicKey{}, invalid("the public key has %d bytes, expected 33 for a compressed P-256 point", len(b))
 	}
 	x, y := elliptic.UnmarshalCompressed(elliptic.P256(), b)
 	if x == nil {
-		return PublicKey{}, invalid("not a point of P-256")
+		return PublicKey{}, invalid("the public key is not a point of P-256")
 	}
 	point := make([]byte, 65)
 	point[0] = 4
@@ -170,7 +171,7 @@ func newP256(b []byte) (PublicKey, error) {
 	y.FillBytes(point[33:])
 	key, err := ecdsa.ParseUncompressedPublicKey(elliptic.P256(), point)
 	if err != nil {
-		return PublicKey{}, invalid("not a point of P-256")
+		return PublicKey{}, invalid("the public key is not a point of P-256")
 	}
 	return PublicKey{alg: ES256, p256: key}, nil
 }
@@ -208,7 +209,7 @@ func (k PublicKey) Verify(signingInput, sig []byte) error {
 		ok = ecdsa.Verify(k.p256, digest[:], r, s)
 	}
 	if !ok {
-		return badSignature("the signature is not by the key %s over this content", k.text)
+		return badSignature("the signature does not match the key %s and this content", k.text)
 	}
 	return nil
 }
@@ -216,14 +217,14 @@ func (k PublicKey) Verify(signingInput, sig []byte) error {
 // checkForm makes the checks of a signature that do not need the signed content.
 func (k PublicKey) checkForm(sig []byte) error {
 	if k.IsZero() {
-		return badSignature("no key to verify with")
+		return badSignature("there is no key to verify the signature with")
 	}
 	if len(sig) != SignatureLen {
 		return badSignature("signature of %d bytes, expected %d", len(sig), SignatureLen)
 	}
 	// If s verifies, then n-s does too. Accepting both would let anyone make a second signature from a first.
 	if k.alg == ES256 && bytes.Compare(sig[32:], halfOrder) > 0 {
-		return badSignature("P-256 signature with a high s, expected the low one, n-s")
+		return badSignature("the P-256 signature is not canonical: it has a high s value, expected the low one, n-s")
 	}
 	return nil
 }

@@ -153,7 +153,7 @@ func (m Message) Name() string { return NameOf(m.SigningInput()) }
 // BadSignature, also if the header's algorithm is not that of the key.
 func (m Message) Verify(key PublicKey) error {
 	if key.IsZero() {
-		return badSignature("no key to verify with")
+		return badSignature("there is no key to verify the signature with")
 	}
 	if m.header.Alg != key.alg {
 		return badSignature("the header's alg is %s, but the key %s is for %s", quoted(string(m.header.Alg)), key.text, key.alg)
@@ -169,10 +169,10 @@ func (m Message) Verify(key PublicKey) error {
 func Sign(s Signer, kid, typ string, payload []byte) (Message, error) {
 	key := s.Public()
 	if key.IsZero() {
-		return Message{}, invalid("sign: the signer has no key")
+		return Message{}, invalid("cannot sign: the signer has no key")
 	}
 	if kid == "" || typ == "" || len(payload) == 0 {
-		return Message{}, invalid("sign: kid, typ or payload is empty")
+		return Message{}, invalid("cannot sign: the key id (kid), the type (typ) or the payload is empty")
 	}
 	header := []byte(`{"alg":"` + key.Algorithm() + `","kid":`)
 	header, err := jsontext.AppendQuote(header, kid)
@@ -189,7 +189,7 @@ func Sign(s Signer, kid, typ string, payload []byte) (Message, error) {
 		return Message{}, err
 	}
 	if err := key.checkForm(sig); err != nil {
-		return Message{}, invalid("sign: the signer gave a %v", err)
+		return Message{}, invalid("cannot sign: the signer returned a malformed signature: %v", err)
 	}
 	return FromParts(header, payload, sig), nil
 }

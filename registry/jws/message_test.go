@@ -93,7 +93,7 @@ func TestParseForm(t *testing.T) {
 		"stray bits, header":   {stray(h4) + "." + p + "." + s, "trailing bits"},
 		"stray bits, payload":  {h + "." + stray("e30") + "." + s, "trailing bits"},
 		"stray bits":           {stray(good), "trailing bits"},
-		"one character over":   {h + ".e30AA." + s, "whole number"},
+		"one character over":   {h + ".e30AA." + s, "impossible length"},
 		"newline at the end":   {good + "\n", "line end"},
 		"newline at the start": {"\n" + good, "line end"},
 		"newline inside":       {h[:8] + "\n" + h[8:] + "." + p + "." + s, "line end at byte 8"},

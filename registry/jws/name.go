@@ -38,7 +38,7 @@ func FormatName(digest [32]byte) string {
 func ParseName(s string) ([32]byte, error) {
 	var hash [multihashLen]byte
 	if len(s) != NameLen || s[0] != 'b' {
-		return [32]byte{}, invalid("name %s: expected b and %d characters of base32", quoted(s), NameLen-1)
+		return [32]byte{}, invalid("hash name %s: expected the letter b and %d characters of base32", quoted(s), NameLen-1)
 	}
 	// This does not use encoding/base32, which skips line ends and ignores trailing bits.
 	var bits uint32
@@ -51,7 +51,7 @@ func ParseName(s string) ([32]byte, error) {
 		case '2' <= c && c <= '7':
 			v = c - '2' + 26
 		default:
-			return [32]byte{}, invalid("name %s: byte 0x%02x at %d, expected lower-case base32", quoted(s), c, i)
+			return [32]byte{}, invalid("hash name %s: byte 0x%02x at %d, expected lower-case base32", quoted(s), c, i)
 		}
 		bits = bits<<5 | uint32(v)
 		if held += 5; held >= 8 {
@@ -61,11 +61,11 @@ func ParseName(s string) ([32]byte, error) {
 		}
 	}
 	if bits&(1<<held-1) != 0 {
-		return [32]byte{}, invalid("name %s: trailing bits are not zero", quoted(s))
+		return [32]byte{}, invalid("hash name %s: the trailing bits of its base32 are not zero", quoted(s))
 	}
 	decoded, err := multihash.Decode(hash[:])
 	if err != nil || decoded.Code != multihash.SHA2_256 || decoded.Length != sha256.Size {
-		return [32]byte{}, invalid("name %s: not a sha2-256 multihash, expected it to begin with bciq", quoted(s))
+		return [32]byte{}, invalid("hash name %s: not a sha2-256 multihash, expected it to begin with bciq", quoted(s))
 	}
 	return [32]byte(decoded.Digest), nil
 }

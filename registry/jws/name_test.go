@@ -58,12 +58,12 @@ func TestNameForm(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, c := range map[string]struct{ text, message string }{
-		"empty":                {"", "expected b"},
-		"too short":            {good[:NameLen-1], "expected b"},
-		"too long":             {good + "a", "expected b"},
-		"padded":               {good + "=", "expected b"},
-		"very long":            {strings.Repeat("b", 1<<20), "expected b"},
-		"upper-case multibase": {"B" + good[1:], "expected b"},
+		"empty":                {"", "expected the letter b"},
+		"too short":            {good[:NameLen-1], "expected the letter b"},
+		"too long":             {good + "a", "expected the letter b"},
+		"padded":               {good + "=", "expected the letter b"},
+		"very long":            {strings.Repeat("b", 1<<20), "expected the letter b"},
+		"upper-case multibase": {"B" + good[1:], "expected the letter b"},
 		"upper case":           {"b" + strings.ToUpper(good[1:]), "lower-case base32"},
 		"one upper case":       {good[:20] + strings.ToUpper(good[20:21]) + good[21:], "lower-case base32"},
 		"digit 1":              {good[:20] + "1" + good[21:], "byte 0x31 at 20"},

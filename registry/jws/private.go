@@ -49,17 +49,17 @@ func GenerateKey(alg Algorithm) (PrivateKey, error) {
 	case Ed25519:
 		_, key, err := ed25519.GenerateKey(rand.Reader)
 		if err != nil {
-			return PrivateKey{}, fmt.Errorf("generate an Ed25519 key: %w", err)
+			return PrivateKey{}, fmt.Errorf("cannot generate an Ed25519 key: %w", err)
 		}
 		return newPrivateKey(key)
 	case ES256:
 		key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 		if err != nil {
-			return PrivateKey{}, fmt.Errorf("generate a P-256 key: %w", err)
+			return PrivateKey{}, fmt.Errorf("cannot generate a P-256 key: %w", err)
 		}
 		return newPrivateKey(key)
 	}
-	return PrivateKey{}, invalid("generate a key: algorithm %s, expected Ed25519 or ES256", quoted(string(alg)))
+	return PrivateKey{}, invalid("cannot generate a key for algorithm %s, expected Ed25519 or ES256", quoted(string(alg)))
 }
 
 // ParsePrivateKey parses a PKCS#8 key in PEM (RFC 5958, RFC 7468) of at most 4 KiB. It must be exactly one
@@ -89,7 +89,7 @@ func ParsePrivateKey(pemBytes []byte) (PrivateKey, error) {
 	}
 	key, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 	if err != nil {
-		return PrivateKey{}, invalid("private key: not PKCS#8 of a key this program knows, expected Ed25519 or P-256")
+		return PrivateKey{}, invalid("private key: not PKCS#8, or of an unsupported type; expected Ed25519 or P-256")
 	}
 	return newPrivateKey(key)
 }
@@ -105,7 +105,7 @@ func newPrivateKey(key any) (PrivateKey, error) {
 		k.secret = func() secret { return secret{p256: key} }
 		k.public, err = NewPublicKey(&key.PublicKey)
 	default:
-		err = invalid("%T, expected Ed25519 or P-256", key)
+		err = invalid("the key has the type %T, expected Ed25519 or P-256", key)
 	}
 	if err != nil {
 		return PrivateKey{}, invalid("private key: %v", err)
@@ -125,10 +125,10 @@ func (k PrivateKey) PEM() ([]byte, error) {
 	case ES256:
 		der, err = x509.MarshalPKCS8PrivateKey(k.secret().p256)
 	default:
-		return nil, invalid("private key: none to write")
+		return nil, invalid("there is no private key to write")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("write the private key of %s: %w", k.public, err)
+		return nil, fmt.Errorf("cannot write the private key of %s: %w", k.public, err)
 	}
 	return pem.EncodeToMemory(&pem.Block{Type: pemType, Bytes: der}), nil
 }
@@ -150,7 +150,7 @@ func (k PrivateKey) Sign(signingInput []byte) ([]byte, error) {
 		}
 		return lowS(r, s), nil
 	}
-	return nil, invalid("sign: no private key")
+	return nil, invalid("cannot sign: no private key")
 }
 
 // lowS returns r‖s with the lower of s and n-s, which is the only one that verifiers accept.

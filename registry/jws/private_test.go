@@ -49,7 +49,7 @@ func TestPrivateKeyPEM(t *testing.T) {
 	// The zero value returns errors when it is asked to sign, or to write itself.
 	var zero PrivateKey
 	_, err = zero.PEM()
-	wantError(t, err, Invalid, "none")
+	wantError(t, err, Invalid, "no private key")
 	_, err = zero.Sign([]byte("x"))
 	wantError(t, err, Invalid, "no private key")
 	_, err = Sign(zero, "k", "t", []byte("{}"))

@@ -41,8 +41,8 @@ func TestVerifyOtherAlgorithm(t *testing.T) {
 
 	// A signature by another key, and one of another message.
 	other, k := message(t, Ed25519)
-	wantError(t, m.Verify(other.Public()), BadSignature, "not by the key")
-	wantError(t, FromParts(m.rawHeader, k.payload, m.sig).Verify(ed.Public()), BadSignature, "not by the key")
+	wantError(t, m.Verify(other.Public()), BadSignature, "does not match the key")
+	wantError(t, FromParts(m.rawHeader, k.payload, m.sig).Verify(ed.Public()), BadSignature, "does not match the key")
 }
 
 func TestVerifyP256Signatures(t *testing.T) {
@@ -62,14 +62,14 @@ func TestVerifyP256Signatures(t *testing.T) {
 	}{
 		"high s":            {negateS(m.sig), "high s"},
 		"lowest high s":     {slices.Concat(r, number(new(big.Int).Add(new(big.Int).SetBytes(halfOrder), big.NewInt(1)))), "high s"},
-		"highest low s":     {slices.Concat(r, halfOrder), "not by the key"},
-		"r zero":            {slices.Concat(zero, s), "not by the key"},
-		"s zero":            {slices.Concat(r, zero), "not by the key"},
-		"both zero":         {slices.Concat(zero, zero), "not by the key"},
-		"both one":          {slices.Concat(one, one), "not by the key"},
-		"r is n":            {slices.Concat(number(order), s), "not by the key"},
+		"highest low s":     {slices.Concat(r, halfOrder), "does not match the key"},
+		"r zero":            {slices.Concat(zero, s), "does not match the key"},
+		"s zero":            {slices.Concat(r, zero), "does not match the key"},
+		"both zero":         {slices.Concat(zero, zero), "does not match the key"},
+		"both one":          {slices.Concat(one, one), "does not match the key"},
+		"r is n":            {slices.Concat(number(order), s), "does not match the key"},
 		"s is n":            {slices.Concat(r, number(order)), "high s"},
-		"r is s":            {slices.Concat(s, s), "not by the key"},
+		"r is s":            {slices.Concat(s, s), "does not match the key"},
 		"swapped":           {slices.Concat(s, r), ""},
 		"all ones":          {bytes.Repeat([]byte{0xff}, 64), "high s"},
 		"DER":               {der, "expected 64"},

@@ -26,7 +26,7 @@ func LoadMap(size int64, next func() (name []byte, h Hash, err error)) (Map, err
 	}
 	top, err := l.load(prefix{})
 	if err == nil && !l.end {
-		err = errorf(Damaged, "bucket %x overlaps the one before, or is out of order", l.at.name())
+		err = errorf(Damaged, "the Merkle map's bucket %x overlaps the one before, or is out of order", l.at.name())
 	}
 	if err != nil {
 		return Map{}, err
@@ -53,7 +53,7 @@ func (l *loader) advance() error {
 	}
 	var ok bool
 	if l.at, ok = prefixOf(name); !ok || h == (Hash{}) {
-		return errorf(Damaged, "bucket %x with the hash %x: not valid in any map", name, h[:])
+		return errorf(Damaged, "the stored Merkle map is damaged: bucket %x has the impossible hash %x", name, h[:])
 	}
 	return nil
 }

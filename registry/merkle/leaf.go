@@ -76,7 +76,9 @@ type Leaf struct{ b [LeafSize]byte }
 // 1970. commitment is SHA-256(salt ‖ compact JWS). The error's kind is Invalid.
 func NewLeaf(t Type, subject Key, seq uint64, time int64, commitment [32]byte) (Leaf, error) {
 	if t == TypeSeal {
-		return Leaf{}, errorf(Invalid, "leaf of type %d: expected a type that has a subject", t)
+		return Leaf{}, errorf(Invalid,
+			"the log entry has type %d: expected a type that records a change to a record or another item",
+			t)
 	}
 	return newLeaf(t, subject, seq, time, commitment)
 }
@@ -99,20 +101,20 @@ func newLeaf(t Type, subject Key, seq uint64, time int64, commitment [32]byte) (
 // ParseLeaf reads the 82 bytes of a leaf. The error's kind is Invalid.
 func ParseLeaf(b []byte) (Leaf, error) {
 	if len(b) != LeafSize {
-		return Leaf{}, errorf(Invalid, "leaf of %d bytes: expected %d", len(b), LeafSize)
+		return Leaf{}, errorf(Invalid, "the log entry has %d bytes: expected %d", len(b), LeafSize)
 	}
 	l := Leaf{[LeafSize]byte(b)}
 	switch {
 	case b[0] > leafVersion:
 		return Leaf{}, errorf(Invalid, "%v", newer.Check("the leaf", int(b[0]), leafVersion))
 	case b[0] != leafVersion:
-		return Leaf{}, errorf(Invalid, "leaf of version %d: expected %d", b[0], leafVersion)
+		return Leaf{}, errorf(Invalid, "the log entry has format version %d: expected %d", b[0], leafVersion)
 	case !l.Type().known():
-		return Leaf{}, errorf(Invalid, "leaf of type %d, which is not known", l.Type())
+		return Leaf{}, errorf(Invalid, "the log entry has type %d, which is not known", l.Type())
 	case binary.BigEndian.Uint64(b[atTime:]) > math.MaxInt64:
-		return Leaf{}, errorf(Invalid, "leaf with a time of 2^63 ms or more after 1970")
+		return Leaf{}, errorf(Invalid, "the log entry's time is out of range: 2^63 ms or more after 1970")
 	case l.Type() == TypeSeal && l.Commitment() != [32]byte{}:
-		return Leaf{}, errorf(Invalid, "seal that does not end in 32 zero bytes")
+		return Leaf{}, errorf(Invalid, "the log's seal entry is malformed: it must end in 32 zero bytes")
 	}
 	return l, nil
 }

@@ -37,7 +37,7 @@ type Piece struct {
 // kind is Invalid for a size that no log has, and Damaged if a tile is too short.
 func OpenLog(size int64, tiles Tiles) (Log, error) {
 	if size < 0 || size > maxSize {
-		return Log{}, errorf(Invalid, "log of size %d", size)
+		return Log{}, errorf(Invalid, "a log of size %d is out of range", size)
 	}
 	l := Log{size: size}
 	_, err := tlog.TreeHash(size, tlog.HashReaderFunc(func(indexes []int64) (_ []Hash, err error) {
@@ -45,7 +45,7 @@ func OpenLog(size int64, tiles Tiles) (Log, error) {
 		return l.edge, err
 	}))
 	if err != nil {
-		return Log{}, fmt.Errorf("open the log at size %d: %w", size, err)
+		return Log{}, fmt.Errorf("cannot open the log at size %d: %w", size, err)
 	}
 	return l, nil
 }
@@ -109,14 +109,15 @@ func (l Log) ProveLeaf(index int64, tiles Tiles) ([]Hash, error) {
 	r := reader{tiles}
 	proof, err := tlog.ProveRecord(l.size, index, r)
 	if err != nil {
-		return nil, fmt.Errorf("prove leaf %d: %w", index, err)
+		return nil, fmt.Errorf("cannot build the proof for log entry %d: %w", index, err)
 	}
 	leaf, err := r.ReadHashes([]int64{tlog.StoredHashIndex(0, index)})
 	if err != nil {
-		return nil, fmt.Errorf("prove leaf %d: %w", index, err)
+		return nil, fmt.Errorf("cannot build the proof for log entry %d: %w", index, err)
 	}
 	if tlog.CheckRecord(proof, l.size, l.Root(), index, leaf[0]) != nil {
-		return nil, errorf(Damaged, "the tiles do not fit the root of the log at size %d: leaf %d cannot be proved", l.size, index)
+		return nil, errorf(Damaged, "the stored hash tiles do not fit the root of the log at size %d: leaf %d cannot be proved",
+			l.size, index)
 	}
 	return proof, nil
 }
@@ -126,7 +127,8 @@ func (l Log) ProveLeaf(index int64, tiles Tiles) ([]Hash, error) {
 // if the tiles do not fit the root.
 func (l Log) ProveGrowth(size int64, tiles Tiles) ([]Hash, error) {
 	if size < 1 || size > l.size {
-		return nil, errorf(Invalid, "growth from size %d to %d: expected to begin at 1 to %d", size, l.size, l.size)
+		return nil, errorf(Invalid, "cannot prove that the log grew from size %d to %d: the old size must be 1 to %d",
+			size, l.size, l.size)
 	}
 	old, err := OpenLog(size, tiles)
 	if err != nil {
@@ -134,10 +136,11 @@ func (l Log) ProveGrowth(size int64, tiles Tiles) ([]Hash, error) {
 	}
 	proof, err := tlog.ProveTree(l.size, size, reader{tiles})
 	if err != nil {
-		return nil, fmt.Errorf("prove growth from size %d: %w", size, err)
+		return nil, fmt.Errorf("cannot prove that the log grew from size %d: %w", size, err)
 	}
 	if tlog.CheckTree(proof, l.size, l.Root(), size, old.Root()) != nil {
-		return nil, errorf(Damaged, "the tiles do not fit the root of the log at size %d: growth from %d cannot be proved", l.size, size)
+		return nil, errorf(Damaged, "the stored hash tiles do not fit the root of the log at size %d: "+
+			"growth from %d cannot be proved", l.size, size)
 	}
 	return proof, nil
 }

@@ -61,7 +61,8 @@ func (m Map) Root() Hash { return m.top.hash }
 func (m Map) Update(size int64, changes []Change, rows Rows, save SaveBucket) (Map, error) {
 	for i := 1; i < len(changes); i++ {
 		if compare(&changes[i-1].Key, &changes[i].Key) >= 0 {
-			return Map{}, errorf(Invalid, "change %d: its key is not greater than the one before", i)
+			return Map{}, errorf(Invalid, "change %d to the Merkle map is out of order: "+
+				"its key must be greater than the previous one", i)
 		}
 	}
 	b := builder{source: source{rows: rows, size: m.size}, save: save}

@@ -67,19 +67,19 @@ func (s *subject) end(k Key) []byte {
 // The error's kind is Invalid for bytes that are no proof, and Unproven for the proof of something else.
 func CheckSubject(proof []byte, root Hash, k Key) (Opening, error) {
 	if len(proof) == 0 {
-		return Opening{}, errorf(Invalid, "proof from the map: it is empty")
+		return Opening{}, errorf(Invalid, "the Merkle map proof is empty")
 	}
 	form, rest := proof[0], proof[1:]
 	switch {
 	case form == proofEmpty && len(rest) == 0:
 		if root != (Hash{}) {
-			return Opening{}, errorf(Unproven, "the proof is for an empty map, but this map is not empty")
+			return Opening{}, errorf(Unproven, "the proof is for an empty Merkle map, but the registry's map is not empty")
 		}
 		return Opening{}, nil
 	case form == proofPresent && len(rest) >= openingSize:
 		o := openingOf(rest)
 		if o.Count == 0 {
-			return Opening{}, errorf(Invalid, "proof from the map: a subject without leaves")
+			return Opening{}, errorf(Invalid, "the Merkle map proof is invalid: it shows an item that has no log entries")
 		}
 		if err := checkPath(rest[openingSize:], root, k, k, o.Value()); err != nil {
 			return Opening{}, err
@@ -88,18 +88,20 @@ func CheckSubject(proof []byte, root Hash, k Key) (Opening, error) {
 	case form == proofAbsent && len(rest) >= len(k)+len(root):
 		other, value := Key(rest), Hash(rest[len(k):])
 		if other == k {
-			return Opening{}, errorf(Unproven, "the proof of absence shows that the subject is in the map")
+			return Opening{}, errorf(Unproven, "the Merkle proof of absence is invalid: it shows that the item is in the map")
 		}
 		return Opening{}, checkPath(rest[len(k)+len(root):], root, k, other, value)
 	}
-	return Opening{}, errorf(Invalid, "proof from the map: %d bytes of form %d, which is invalid", len(proof), form)
+	return Opening{}, errorf(Invalid, "the Merkle map proof is malformed: its length of %d bytes does not fit its type code %d",
+		len(proof), form)
 }
 
 // checkPath checks that steps lead from the root to the subject end with this value, and that the path to k
 // is the same. If k were in the map beside end, there would be a step at the first bit in which they differ.
 func checkPath(steps []byte, root Hash, k, end Key, value Hash) error {
 	if len(steps)%stepSize != 0 {
-		return errorf(Invalid, "proof from the map: a path of %d bytes, expected a multiple of %d", len(steps), stepSize)
+		return errorf(Invalid, "the Merkle map proof is malformed: its path has %d bytes, expected a multiple of %d",
+			len(steps), stepSize)
 	}
 	h, below := leafOf(&end, &value), 8*len(k)
 	for ; len(steps) > 0; steps = steps[:len(steps)-stepSize] {
@@ -107,11 +109,14 @@ func checkPath(steps []byte, root Hash, k, end Key, value Hash) error {
 		bit, aside := int(step[0]), Hash(step[1:])
 		switch {
 		case bit >= below:
-			return errorf(Invalid, "proof from the map: bit %d before bit %d, expected ascending bits", bit, below)
+			return errorf(Invalid,
+				"the Merkle map proof is out of order: its path has bit %d before bit %d, expected ascending bits",
+				bit, below)
 		case aside == Hash{}:
-			return errorf(Invalid, "proof from the map: nothing aside at bit %d", bit)
+			return errorf(Invalid, "the Merkle map proof is invalid: the sibling hash at bit %d of its path is empty", bit)
 		case k.bit(bit) != end.bit(bit):
-			return errorf(Unproven, "the proof of absence is for another subject: the path diverges at bit %d", bit)
+			return errorf(Unproven, "the Merkle proof of absence is for another item than the one requested: "+
+				"the path diverges at bit %d", bit)
 		}
 		if below = bit; end.bit(bit) == 0 {
 			h = inner(bit, &h, &aside)
@@ -120,7 +125,7 @@ func checkPath(steps []byte, root Hash, k, end Key, value Hash) error {
 		}
 	}
 	if h != root {
-		return errorf(Unproven, "the proof is not from the map with this root, or for another subject")
+		return errorf(Unproven, "the Merkle map proof does not match the expected root hash, or is for another item")
 	}
 	return nil
 }

@@ -43,7 +43,8 @@ func (r Row) With(size int64, o Opening, kept ...int64) Row {
 // check returns an error if the row is empty, or does not consist of whole versions.
 func (r Row) check(k Key) error {
 	if len(r) == 0 || len(r)%versionSize != 0 {
-		return errorf(Damaged, "row of %x: %d bytes, expected a multiple of %d", k, len(r), versionSize)
+		return errorf(Damaged, "the Merkle map's stored row for %x has %d bytes, expected a multiple of %d",
+			k, len(r), versionSize)
 	}
 	return nil
 }

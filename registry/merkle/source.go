@@ -37,7 +37,8 @@ func (s *source) read(p prefix, hash Hash) error {
 	}
 	s.buffer = s.next
 	if err == nil && hashOf(s.next) != hash {
-		return errorf(Damaged, "bucket %x of the map at size %d: its rows have a different hash", p.name(), s.size)
+		return errorf(Damaged, "the stored Merkle map is damaged: "+
+			"the rows of bucket %x at log size %d do not match their recorded hash", p.name(), s.size)
 	}
 	return err
 }

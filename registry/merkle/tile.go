@@ -62,17 +62,18 @@ func ParseEntries(bundle []byte) ([]Leaf, error) {
 	const size = 2 + LeafSize
 	n := len(bundle) / size
 	if len(bundle)%size != 0 || n < 1 || n > tileWidth {
-		return nil, errorf(Invalid, "entry bundle of %d bytes: expected 1 to %d times %d", len(bundle), tileWidth, size)
+		return nil, errorf(Invalid, "the bundle of log entries has %d bytes: expected 1 to %d entries of %d bytes",
+			len(bundle), tileWidth, size)
 	}
 	leaves := make([]Leaf, n)
 	for i := range leaves {
 		entry := bundle[i*size:][:size]
 		if got := binary.BigEndian.Uint16(entry); got != LeafSize {
-			return nil, errorf(Invalid, "entry %d of the bundle has %d bytes: expected %d", i, got, LeafSize)
+			return nil, errorf(Invalid, "log entry %d of the bundle has %d bytes: expected %d", i, got, LeafSize)
 		}
 		var err error
 		if leaves[i], err = ParseLeaf(entry[2:]); err != nil {
-			return nil, errorf(Invalid, "entry %d of the bundle: %v", i, err)
+			return nil, errorf(Invalid, "log entry %d of the bundle: %v", i, err)
 		}
 	}
 	return leaves, nil

@@ -29,7 +29,8 @@ func Attach(statement string, pages []byte) []byte {
 // Detach reads what Attach returns. It proves nothing. The error's kind is TooLarge or Invalid.
 func Detach(raw []byte) (statement []byte, b *Bundle, err error) {
 	if len(raw) > MaxAttached {
-		return nil, nil, registry.Errorf(registry.TooLarge, "statement and bundle have %d bytes: expected at most %d",
+		return nil, nil, registry.Errorf(registry.TooLarge,
+			"the statement and its proof bundle have %d bytes: expected at most %d",
 			len(raw), MaxAttached)
 	}
 	var a attached

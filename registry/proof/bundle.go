@@ -253,7 +253,7 @@ func (b Bytes32) MarshalText() ([]byte, error) { return Bytes(b[:]).MarshalText(
 func (b *Bytes32) UnmarshalText(text []byte) error {
 	plain, err := jws.DecodeBase64(text)
 	if err == nil && len(plain) != len(b) {
-		err = registry.Errorf(registry.Invalid, "%d bytes, expected %d", len(plain), len(b))
+		err = registry.Errorf(registry.Invalid, "a value in the proof has %d bytes, expected %d", len(plain), len(b))
 	}
 	if err == nil {
 		*b = Bytes32(plain)

@@ -120,7 +120,7 @@ var lies = map[string]struct {
 	// the map
 	"swapped proofs": {func(q *question) {
 		q.b.Record.Map, q.b.Policy.Map = q.b.Policy.Map, q.b.Record.Map
-	}, "the policy: the proof is not from the map with this root, or for another subject"},
+	}, "the policy: the Merkle map proof does not match the expected root hash"},
 	"a proof of absence for a record that is there": {func(q *question) {
 		nobody := registry.NewID("fr", registry.OpIDOf([32]byte{1}))
 		q.b = q.bundle(q.alice, 0)
@@ -128,7 +128,7 @@ var lies = map[string]struct {
 	}, "absence"},
 	"a record for an identifier that is not its own": {func(q *question) {
 		q.b.Record.ID = q.vault
-	}, "is not from the map with this root, or for another subject"},
+	}, "does not match the expected root hash"},
 	"bits that do not rise": {func(q *question) {
 		m := q.b.Record.Map
 		step := len(m) - 33
@@ -143,7 +143,7 @@ var lies = map[string]struct {
 	"no history": {func(q *question) { q.b.Record.Entries = nil }, "has 4 entries in the map: the bundle has none of them"},
 	"a missing recovery": {func(q *question) {
 		q.b.Record.Entries = append(q.b.Record.Entries[:3:3], q.b.Record.Entries[2])
-	}, "is there twice"},
+	}, "appears twice"},
 	"a wrong salt":          {func(q *question) { q.b.Record.Entries[0].Salt[0] ^= 1 }, "a salt or a text of its entries is not the one in the log"},
 	"a time that falls":     {func(q *question) { q.b.Record.Entries[2].Time = start }, "its time 1794900000000 is not between"},
 	"a time after the seal": {func(q *question) { q.b.Record.Entries[3].Time = q.seal.Time + 1 }, "and of the seal"},
@@ -265,7 +265,7 @@ var lies = map[string]struct {
 		q.at(k).entries = append(q.at(k).entries, Entry{Time: q.world.now, JWS: msg.Compact(), Salt: salt})
 		q.again()
 		q.b.Providers[0] = *q.history(q.vault, 0)
-	}, "strand purchases: the signature is not by the key"},
+	}, "strand purchases: the signature does not match the key"},
 	"no acceptance":             {func(q *question) { q.b.Strands[0].Last = nil }, "the last statement of its provider is missing"},
 	"a strand of somebody else": {func(q *question) { q.b.Strands[0].Disclosure = disclosure(q, q.vault, "other").Text }, "is not in the record"},
 	"a strand twice":            {func(q *question) { q.b.Strands = append(q.b.Strands, q.b.Strands[0]) }, "strand purchases is in the bundle twice"},

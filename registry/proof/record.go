@@ -102,7 +102,7 @@ func (v *verifier) apply(s *Subject, id registry.ID, e *Entry) error {
 	if o, err := s.history.Apply(op, e.Time); err != nil {
 		return err
 	} else if o.Known {
-		return wrong("operation %s is there twice", op.Name)
+		return wrong("operation %s appears twice in the history", op.Name)
 	}
 	if err := s.add(actTypes[op.Act], op.Seq, e, e.Salt); err != nil {
 		return err

@@ -142,7 +142,8 @@ func (c *opened) checkTime(seal time.Time, trust *Trust, now time.Time) error {
 		c.Time = complete
 	}
 	if age := now.Sub(c.Time); age > MaxAge {
-		return because{wrong("the answer is %s old: expected a seal from the last %s", age.Round(time.Second), MaxAge), ErrStale}
+		return because{wrong("the answer is %s old: expected a seal (the registry's signed timestamp) from the last %s",
+			age.Round(time.Second), MaxAge), ErrStale}
 	}
 	return nil
 }
@@ -193,14 +194,17 @@ func wrong(format string, args ...any) error {
 
 // Some errors of kind Unverifiable also wrap one of these reasons.
 var (
-	ErrStale = errors.New("the seal is too old")           // signed and cosigned, but more than MaxAge ago
-	ErrFewer = errors.New("a subject has too few entries") // fewer than were proved before
+	// ErrStale says that the seal was signed and cosigned, but more than MaxAge ago.
+	ErrStale = errors.New("the registry's signed timestamp (seal) is too old")
+
+	// ErrFewer says that a proof has fewer entries than were proved before.
+	ErrFewer = errors.New("the proof has too few log entries for an item: an earlier proof showed more")
 
 	// ErrNoQuorum says that the checkpoint lacks cosignatures, and that nothing else is wrong with the bundle.
-	ErrNoQuorum = errors.New("the checkpoint lacks cosignatures")
+	ErrNoQuorum = errors.New("the checkpoint lacks cosignatures from witnesses")
 
 	// ErrNotAdmitted says that the policy in force has a key which the verifier's root zone lacks.
-	ErrNotAdmitted = errors.New("the policy has a key that the root zone lacks")
+	ErrNotAdmitted = errors.New("the registry's policy has a key that the root zone lacks")
 )
 
 // because adds a reason to an error, and leaves its text as it is.

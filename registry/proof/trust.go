@@ -59,7 +59,7 @@ func ParseLogs(text []byte) (*Trust, error) { return parseTrust(text, true) }
 
 func parseTrust(text []byte, anyLog bool) (*Trust, error) {
 	if len(text) > MaxTrust && !anyLog {
-		return nil, registry.Errorf(registry.Invalid, "trust file of %d bytes: expected at most %d", len(text), MaxTrust)
+		return nil, registry.Errorf(registry.Invalid, "the trust file has %d bytes: expected at most %d", len(text), MaxTrust)
 	}
 	p := trustParser{
 		Trust: Trust{logs: map[string]*origin{}, groups: map[string]group{}, sum: sha256.Sum256(text),
@@ -92,7 +92,7 @@ func parseTrust(text []byte, anyLog bool) (*Trust, error) {
 func TrustOnly(key string) ([]byte, error) {
 	text := []byte("log " + key + "\nquorum " + none + "\n")
 	if strings.ContainsAny(key, " \t\n") {
-		return nil, bad("key of a log %.80q: expected one word", key)
+		return nil, bad("the log key %.80q must be one word, without spaces", key)
 	}
 	_, err := ParseTrust(text)
 	return text, err
@@ -126,20 +126,20 @@ func (p *trustParser) line(line string) error {
 		if n == 1 || n == 2 {
 			return p.log(words[1], words[2:])
 		}
-		return bad("expected: log <key> [<url>]")
+		return bad("malformed log line, expected: log <key> [<url>]")
 	case "witness":
 		if n == 2 || n == 3 {
 			return p.witness(words[1], words[2], strings.Join(words[3:], ""))
 		}
-		return bad("expected: witness <name> <key> [<url>]")
+		return bad("malformed witness line, expected: witness <name> <key> [<url>]")
 	case "group":
 		if n >= 3 {
 			return p.group(words[1], words[2], words[3:])
 		}
-		return bad("expected: group <name> all|any|<number> <name>…")
+		return bad("malformed group line, expected: group <name> all|any|<number> <name>…")
 	case "quorum":
 		if n != 1 || p.quorum != "" {
-			return bad("expected one line: quorum <name>")
+			return bad("malformed or repeated quorum line, expected one line: quorum <name>")
 		}
 		p.quorum = words[1]
 		if !p.defined(p.quorum) && p.quorum != none {
@@ -212,12 +212,13 @@ func (p *trustParser) first(key, log string) error {
 	hash, encoded, _ := strings.Cut(rest, "+")
 	public, _ := base64.StdEncoding.DecodeString(encoded)
 	if sum := sha256.Sum256([]byte(name + "\n" + string(public))); hex.EncodeToString(sum[:4]) != hash {
-		return bad("key %.80q: its hash is %x: the key is not complete, or has a typing error", key, sum[:4])
+		return bad("key %.80q: its hash is %x, which does not match the hash written in it: the key is not complete, "+
+			"or has a typing error", key, sum[:4])
 	}
 	public = public[1:] // without the type
 	again := p.logs[name] != nil && slices.Contains(p.logs[name].keys, key)
 	if owner, known := p.keys[string(public)]; known && (log == "" || log != owner || again) {
-		return bad("the public key of %.80q stands in a line above, maybe under another name", key)
+		return bad("the public key of %.80q already appears in a line above, maybe under another name", key)
 	}
 	p.keys[string(public)] = log
 	return nil
@@ -255,7 +256,7 @@ func (p *trustParser) defined(name string) bool {
 
 func (p *trustParser) define(name string) error {
 	if name == none || p.defined(name) {
-		return bad("the name %q is taken", name)
+		return bad("the name %q is taken: each witness and group needs its own", name)
 	}
 	return nil
 }

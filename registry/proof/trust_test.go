@@ -21,7 +21,7 @@ func TestParseTrust(t *testing.T) {
 		"two keys of one log":         {log + "\nlog " + vkey(originFR, 1, key("new")) + "\nquorum none", ""},
 		"a log after a restore":       {"log " + vkey(originFR+"/17", 1, key("x")) + "\nquorum none", ""},
 		"no quorum":                   {log, "expected a line such as: quorum none"},
-		"two quorums":                 {log + "\nquorum none\nquorum none", "line 3: expected one line"},
+		"two quorums":                 {log + "\nquorum none\nquorum none", "line 3: malformed or repeated quorum line"},
 		"no log":                      {"quorum none", "expected at least one line: log <key>"},
 		"a quorum of nobody":          {log + "\nquorum one\n" + one, "line 2: quorum \"one\": expected a witness or group of a line above"},
 		"a group of nobody":           {log + "\ngroup g any one\n" + one, "line 2: group g: \"one\""},
@@ -42,7 +42,7 @@ func TestParseTrust(t *testing.T) {
 		"a typing error in a log":     {strings.Replace(log, "example", "exemple", 1), "line 1: log"},
 		"a typing error in a witness": {log + "\n" + strings.Replace(one, "w.example", "v.example", 1), "the key is not complete, or has a typing error"},
 		"another word":                {log + "\nwitnes w", "line 2: \"witnes\": expected log, witness, group or quorum"},
-		"too few words":               {"log", "line 1: expected: log <key>"},
+		"too few words":               {"log", "line 1: malformed log line, expected: log <key>"},
 		"a carriage return":           {log + "\r\nquorum none", "line 1: control character"},
 		"a large file":                {strings.Repeat("#", MaxTrust+1), "expected at most 65536"},
 	} {

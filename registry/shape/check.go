@@ -108,7 +108,7 @@ func decode(line []byte) (map[string]any, error) {
 	d.UseNumber()
 	err := d.Decode(&record)
 	if _, end := d.Token(); err != nil || record == nil || end != io.EOF {
-		return nil, errors.New("expected a JSON object, whole and alone on its line")
+		return nil, errors.New("the line must hold exactly one complete JSON object")
 	}
 	for member, value := range record {
 		if n, ok := value.(json.Number); ok { // the validator would compute 1e999999 exactly

@@ -38,7 +38,7 @@ func (s Shape) Lines(r io.Reader, month string) iter.Seq2[Line, error] {
 			}
 			if line.Record != nil {
 				if records++; records > 1 && !s.Dated {
-					line = Line{Bad: errors.New("a file of this shape may have only one record")}
+					line = Line{Bad: errors.New("a file of this record type (shape) may have only one record")}
 				}
 			}
 			if line.Number = number; (line.Record != nil || line.Bad != nil) && !yield(line, nil) {
@@ -65,7 +65,7 @@ func (s Shape) judge(text []byte, month string) Line {
 	case err != nil:
 		return Line{Bad: err}
 	case month != "" && its != month:
-		return Line{Bad: fmt.Errorf("%s is in %s, but the file is for %s", s.date, its, month)}
+		return Line{Bad: fmt.Errorf("the record's %s is in %s, but the file is for %s", s.date, its, month)}
 	}
 	return Line{Record: bytes.Clone(trimmed)}
 }

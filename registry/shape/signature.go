@@ -103,7 +103,9 @@ func parseSignature(text []byte) (_ *Signature, err error) {
 	header := s.message.Header()
 	keyID, ok := strings.CutPrefix(header.Kid, string(s.Iss)+"#")
 	if !ok || !registry.ValidLabel(keyID) || header.Typ != TypSignature || s.V != 1 || s.Epoch == 0 || s.Iat <= 0 {
-		return nil, fmt.Errorf("expected typ %s, a key of iss in kid, v 1, an epoch and a time", TypSignature)
+		return nil, fmt.Errorf("the records' signature must have the type (typ) %s, a key id (kid) of its issuer, "+
+			"version (v) 1, "+
+			"an epoch and a time", TypSignature)
 	}
 	s.keyID = keyID
 	return s, nil
@@ -116,11 +118,12 @@ func (s *Signature) Verify(signer grant.Party) error {
 	case signer.Unproved != nil:
 		return signer.Unproved
 	case !s.signedBy(signer.Keyring):
-		return grant.Errorf(FalseSignature, "the records are not signed with a key of %s that counts", s.Iss)
+		return grant.Errorf(FalseSignature, "the records are not signed with a valid key of %s", s.Iss)
 	case signer.Record == nil || signer.Standing != registry.OrgActive || !signer.Record.HasRole(registry.RoleRecipient):
-		return grant.Errorf(SignerInactive, "%s has signed, and is not an active, accredited recipient now", s.Iss)
+		return grant.Errorf(SignerInactive, "%s has signed the records, but is not an active, accredited recipient now", s.Iss)
 	case signer.Epoch != s.Epoch:
-		return grant.Errorf(grant.EpochChanged, "%s has signed in epoch %d, and is in epoch %d now, as after a sale",
+		return grant.Errorf(grant.EpochChanged, "%s has signed the records in ownership epoch %d, but is in epoch %d now, "+
+			"as after a sale of the company",
 			s.Iss, s.Epoch, signer.Epoch)
 	}
 	return nil

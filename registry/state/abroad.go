@@ -92,7 +92,8 @@ func (o *attached) prove(g grounds, country registry.Country, id registry.ID) (*
 	if o.trust != trust {
 		answer, err := proof.Verify(o.bundle, trust, nil, g.clock.Time())
 		if err != nil {
-			return nil, registry.Errorf(registry.Invalid, "bundle: expected a fresh proof of country %s: %v", country, err)
+			return nil, registry.Errorf(registry.Invalid, "the attached proof bundle was rejected: "+
+				"expected a fresh proof of country %s: %v", country, err)
 		}
 		o.trust, o.answer = trust, answer
 	}
@@ -100,7 +101,7 @@ func (o *attached) prove(g grounds, country registry.Country, id registry.ID) (*
 	if by, _ := proof.SplitOrigin(o.answer.Origin); by != country || s == nil ||
 		o.bundle.Record != nil && o.bundle.Record.ID != id {
 		return nil, registry.Errorf(registry.Invalid,
-			"bundle: expected the proof from country %s for %s, not for another record", country, id)
+			"the attached proof bundle is about another record: expected the proof from country %s for %s", country, id)
 	}
 	return s, nil
 }
@@ -119,7 +120,7 @@ func checkForeignAcceptance(g grounds, acc *registry.Acceptance, o *attached) (*
 	country := g.home.Of(acc.Iss)
 	if country == g.policy.Country {
 		return nil, nil, registry.Errorf(registry.Invalid,
-			"provider %s is registered here: send its statement without a bundle", acc.Iss)
+			"provider %s is registered here: send its statement without a proof bundle", acc.Iss)
 	}
 	s, err := o.prove(g, country, acc.Iss)
 	if err != nil {
@@ -127,7 +128,7 @@ func checkForeignAcceptance(g grounds, acc *registry.Acceptance, o *attached) (*
 	}
 	provider := s.History()
 	if provider == nil {
-		return nil, nil, registry.Errorf(registry.NotFound, "the bundle has no history of provider %s", acc.Iss)
+		return nil, nil, registry.Errorf(registry.NotFound, "the attached proof bundle has no history of provider %s", acc.Iss)
 	}
 	v, err := judgeAcceptanceBy(g, acc, provider.Lineage(), provider.InForce())
 	key, _ := provider.InForce().Key(acc.KeyID)

@@ -160,7 +160,7 @@ func TestAStrandAcrossTheBorder(t *testing.T) {
 		}
 	}
 	shows(registry.NotAccepted)
-	n.refuses(registry.NotFound, "sends its bundle")(n.xa.acceptance(vault, alice.id, d.Digest, true))
+	n.refuses(registry.NotFound, "must attach its bundle")(n.xa.acceptance(vault, alice.id, d.Digest, true))
 	n.xa.ok(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, true))
 	shows(registry.ProviderForeign)
 	if !n.xa.ok(n.xa.acceptFrom(n.xb, vault, alice.id, d.Digest, true)).Known {

@@ -22,7 +22,8 @@ func judgeAcceptance(g grounds, acc *registry.Acceptance) (verdict, error) {
 	}
 	v, err := judgeAcceptanceBy(g, acc, nil, nil)
 	if errors.Is(err, registry.NotFound) && g.home.Of(acc.Iss) != g.policy.Country {
-		err = fmt.Errorf("%w; a provider of another country sends its bundle with the statement", err)
+		err = fmt.Errorf("%w; a provider of another country must attach its bundle (the proof of its record) to the statement",
+			err)
 	}
 	return v, err
 }

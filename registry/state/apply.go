@@ -23,7 +23,7 @@ import (
 // When the disk is full, ApplyBatch goes on in memory. It blocks once that is full too.
 func (s *Store) ApplyBatch(entries []Entry) ([][]Result, error) {
 	if s.readOnly {
-		return nil, errors.New("apply: the state is open for reading only")
+		return nil, errors.New("cannot apply Raft entries: the state is open for reading only")
 	}
 	s.applying.Lock()
 	defer s.applying.Unlock()
@@ -35,14 +35,14 @@ func (s *Store) ApplyBatch(entries []Entry) ([][]Result, error) {
 		var err error
 		if results[i], err = a.entry(e); err != nil {
 			a.w.reset()
-			return nil, errors.Join(fmt.Errorf("apply entry %d: %w", e.Index, err), s.load())
+			return nil, errors.Join(fmt.Errorf("cannot apply entry %d: %w", e.Index, err), s.load())
 		}
 		a.hashes = append(a.hashes, a.w.hashed())
 		// The next seal reads the rows that this one wrote, so they must be committed. A checkpoint must
 		// be committed before the next seal drops the versions of the map that was published before.
 		if a.w.size > a.w.limit || a.w.trees != nil || a.w.published || i == len(entries)-1 {
 			if err := a.commit(); err != nil {
-				return nil, fmt.Errorf("apply up to entry %d: %w", e.Index, err)
+				return nil, fmt.Errorf("cannot apply up to entry %d: %w", e.Index, err)
 			}
 		}
 	}
@@ -111,7 +111,9 @@ func skipped(e *Entry) ([]Result, error) {
 	results := make([]Result, len(batch.Commands))
 	for i := range results {
 		results[i].Index = e.Index
-		results[i].Err = registry.Errorf(registry.Unavailable, "the entry was applied before: ask again")
+		results[i].Err = registry.Errorf(registry.Unavailable,
+			"this Raft entry was applied before, and its result is not known: "+
+				"repeat the request")
 	}
 	return results, nil
 }
@@ -137,7 +139,8 @@ func (a *applier) apply(c *Command) (Result, error) {
 	return res, nil
 }
 
-var errMoved = registry.Errorf(registry.Unavailable, "a record that the check relied on has changed since: check again")
+var errMoved = registry.Errorf(registry.Unavailable, "a record has changed since the request was checked against it: "+
+	"the request must be checked again")
 
 // moved reports whether the head of a pinned record has changed since the proposer's check.
 func (a *applier) moved(pins []Pin) (bool, error) {

@@ -539,7 +539,7 @@ func TestKnownPolicy(t *testing.T) {
 	check(registry.BadSignature, forged, "")
 	next, _ := signed(third)
 	w.ok(w.submit(checkPolicy(w.s, next)))
-	check(registry.Conflict, text, "policy.version is 2: it was in force once, and version 3 is now")
+	check(registry.Conflict, text, "policy.version is 2: that version is outdated, and version 3 is now")
 	check(registry.BadSignature, forged, "")
 }
 

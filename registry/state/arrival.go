@@ -73,19 +73,21 @@ func (c *arrivalPage) welcome(r grounds) (rec *record, away awayRow, known *Resu
 	}
 	switch {
 	case rec == nil && r.home.Of(c.ID) == r.policy.Country: // it could still be created, beside the staged rows
-		return nil, away, nil, registry.Errorf(registry.Conflict, "%s has never left this registry, so it cannot come back", c.ID)
+		return nil, away, nil, registry.Errorf(registry.Conflict, "%s has never left this registry, so it cannot move back to it",
+			c.ID)
 	case rec == nil:
 	case rec.lineage.Status == registry.Erased:
 		return nil, away, nil, registry.Errorf(registry.Gone, "%s was erased", c.ID)
 	case rec.lineage.Status != registry.Moved || c.Move < len(rec.lineage.Moves):
 		if known, err = knownArrival(r, rec, c.Name); known == nil && err == nil {
-			err = registry.Errorf(registry.Conflict, "%s has arrived before", c.ID)
+			err = registry.Errorf(registry.Conflict, "%s has arrived before: the passport's move to this registry is done", c.ID)
 		}
 		return nil, away, known, err
 	}
 	of, _ := refOf(c.ID)
 	if away, err = loadAway(r, of); away.Chain != (merkle.Hash{}) && away.Chain != c.Chain {
-		err = registry.Errorf(registry.Conflict, "another history of %s is arriving: its donor has closed it twice", c.ID)
+		err = registry.Errorf(registry.Conflict, "another history of %s is already being moved here: "+
+			"its old registry has released two different versions of the passport", c.ID)
 	}
 	return rec, away, nil, err
 }
@@ -133,9 +135,12 @@ func checkArrival(g grounds, arrival *registry.Arrival, o *attached) (*arrivalPa
 		return nil, nil, err
 	case s.History() == nil || o.bundle.Record == nil:
 		return nil, nil, registry.Errorf(registry.Conflict,
-			"the bundle has no history of %s: expected that of a closed passport", arrival.Sub)
+			"the attached proof has no history of %s: "+
+				"expected the history of a passport that its old registry has closed for a move",
+			arrival.Sub)
 	case arrival.Seal != registry.DigestOf(o.bundle.Seal.Root):
-		return nil, nil, registry.Errorf(registry.Invalid, "seal is %s: expected seal.root of the bundle's last page",
+		return nil, nil, registry.Errorf(registry.Invalid, "the arrival statement's field seal is %s: "+
+			"it must match seal.root on the last page of the attached proof",
 			arrival.Seal)
 	}
 	l := s.History().Lineage()
@@ -148,7 +153,8 @@ func checkArrival(g grounds, arrival *registry.Arrival, o *attached) (*arrivalPa
 		return nil, known, err
 	}
 	if rec != nil && (rec.lineage.Seq > l.Seq || s.History().Operations()[rec.lineage.Seq].Operation.Name != rec.lineage.Head) {
-		return nil, nil, registry.Errorf(registry.Conflict, "the history of %s is not the one that was closed here", l.ID)
+		return nil, nil, registry.Errorf(registry.Conflict, "the history of %s is not the one that this registry had when the "+
+			"passport moved abroad", l.ID)
 	}
 	pieces, last, err := unpack(s.History(), o.bundle)
 	if err == nil {
@@ -173,7 +179,8 @@ func unpack(history *registry.Replay, b *proof.Bundle) (pieces []piece, last *ar
 			move := &moveRow{MovedSalt: e.Salt}
 			if move.Closing, err = json.Marshal(&closings[step.Move]); err != nil || len(move.Closing) > proof.MaxClosing {
 				return nil, nil, registry.Errorf(registry.TooLarge,
-					"checkpoint and policies of the passport's old registry: expected at most %d bytes", proof.MaxClosing)
+					"the checkpoint and policies of the passport's old registry are too large: expected at most %d bytes",
+					proof.MaxClosing)
 			}
 			pieces = append(pieces, piece{N: uint64(step.Move), Move: move})
 		case registry.EntryArrived:
@@ -201,7 +208,8 @@ func bring(g grounds, in *registry.Record, proved []proof.Strand) (all []brought
 		}
 		s := proved[i]
 		if _, taken := in.Key(s.Strand.ID); taken || ids[s.Strand.ID] {
-			return nil, registry.Errorf(registry.Invalid, "bundle: strand id %q is also that of a key or another strand",
+			return nil, registry.Errorf(registry.Invalid, "the attached proof's strand id %q is already used by a key "+
+				"or another strand",
 				s.Strand.ID)
 		}
 		ids[s.Strand.ID] = true
@@ -239,7 +247,8 @@ func (c *arrivalPage) fill(pieces []piece, last *arrived, staged uint64) error {
 }
 
 // errStaged is the result of each page but the last.
-var errStaged = registry.Errorf(registry.Unavailable, "a part of the history has arrived: send the arrival again")
+var errStaged = registry.Errorf(registry.Unavailable, "the registry has stored only a part of the moving passport's history so "+
+	"far: send the same request again to continue")
 
 // arrivalPage applies a page. A refusal comes before the first write.
 func (a *applier) arrivalPage(c *arrivalPage) (Result, error) {
@@ -296,11 +305,11 @@ type incoming struct {
 
 func (last *arrived) read(id registry.ID) (in *incoming, err error) {
 	if last.Transfer.Op == nil || len(last.Moves) == 0 {
-		return nil, errors.New("the history has no transfer")
+		return nil, errors.New("the moving passport's history has no transfer operation")
 	}
 	transfer, err := last.Transfer.Op.operation()
 	if err != nil || transfer.Record == nil {
-		return nil, fmt.Errorf("expected a transfer: %v", err)
+		return nil, fmt.Errorf("the moving passport's history does not end in a valid transfer operation: %v", err)
 	}
 	in, last.Lineage.Moves = &incoming{record: transfer.Record}, last.Moves
 	if in.lineage, err = last.Lineage.lineage(id); err != nil {

@@ -165,21 +165,22 @@ const maxTime registry.Millis = 1 << 48
 
 func (b *Batch) check() error {
 	if n := len(b.Commands); n < 1 || n > MaxCommands {
-		return fmt.Errorf("%d commands: expected 1 to %d", n, MaxCommands)
+		return fmt.Errorf("the batch has %d commands: expected 1 to %d", n, MaxCommands)
 	}
 	if b.Time < 0 || b.Time > maxTime {
-		return fmt.Errorf("time %d: expected milliseconds since 1970, up to %d", b.Time, maxTime)
+		return fmt.Errorf("the batch has the time %d: expected milliseconds since 1970, up to %d", b.Time, maxTime)
 	}
 	size := 0
 	for i := range b.Commands {
 		c := &b.Commands[i]
 		if len(c.Pins) > MaxPins {
-			return fmt.Errorf("command %d has %d pins: expected at most %d", i, len(c.Pins), MaxPins)
+			return fmt.Errorf("command %d has %d pins (record versions that it depends on): expected at most %d",
+				i, len(c.Pins), MaxPins)
 		}
 		size += c.Size()
 	}
 	if size > MaxBatchBytes {
-		return fmt.Errorf("commands of %d bytes: expected at most %d", size, MaxBatchBytes)
+		return fmt.Errorf("the batch's commands have %d bytes: expected at most %d", size, MaxBatchBytes)
 	}
 	return nil
 }

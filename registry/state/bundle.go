@@ -87,7 +87,7 @@ func (l Log) prove(ctx context.Context, fill func(*prover) error) (*proof.Bundle
 }
 
 // errOvertaken says that the rows have a newer checkpoint already, and may have dropped the older map.
-var errOvertaken = errors.New("another checkpoint was published")
+var errOvertaken = errors.New("a newer checkpoint was published while the proof was being built")
 
 func (l Log) proveUnder(under *Publication, fill func(*prover) error) (*proof.Bundle, error) {
 	snap := l.s.snapshot()
@@ -127,7 +127,7 @@ func (p *prover) journal(position uint64) (row journalRow, err error) {
 func (p *prover) entry(position uint64, compact string) (proof.Entry, error) {
 	row, err := p.journal(position)
 	if err == nil && row.entry.Salt == nil {
-		err = fmt.Errorf("journal entry %d has no salt", position)
+		err = fmt.Errorf("journal entry %d has no stored salt, which its proof needs", position)
 	}
 	if err != nil {
 		return proof.Entry{}, err
@@ -154,9 +154,10 @@ func (p *prover) record(id registry.ID, q proof.Query) error {
 	case err != nil:
 		return err
 	case rec == nil:
-		return errors.New("a record of the map has no row")
+		return errors.New("the database is inconsistent: a record is in its Merkle map, but is not stored")
 	case rec.lineage.Status == registry.Erased:
-		return registry.Errorf(registry.Unavailable, "%s was erased after the published checkpoint: try again", id)
+		return registry.Errorf(registry.Unavailable, "%s was erased after the newest published checkpoint, "+
+			"so there is no proof of that yet: try again", id)
 	case len(rec.lineage.Moves) > 0:
 		return p.moved(rec, opening, q)
 	case q.From > opening.Count:
@@ -188,7 +189,8 @@ func (p *prover) contents(rec *record, seq uint64, opening merkle.Opening, q pro
 
 func unknownEntries(parameter string, from, count uint64) error {
 	return registry.Errorf(registry.Conflict,
-		"%s is %d, and the published log has %d such entries: this node may be behind; ask with consistency=linearizable, or without %[1]s", parameter, from, count)
+		"the parameter %s is %d, but the published log has only %d such entries: this node may be behind; "+
+			"ask with consistency=linearizable, or without %[1]s", parameter, from, count)
 }
 
 // version names an operation as the version that the bundle shows, and returns its seq.
@@ -253,7 +255,8 @@ func (p *prover) history(rec *record, from, count uint64) error {
 		case before >= from:
 			p.add(e)
 		case w.leaves() > from:
-			return registry.Errorf(registry.Conflict, "from is %d, between the two leaves of one operation: expected a count that a bundle has proved", from)
+			return registry.Errorf(registry.Conflict, "the parameter from is %d, "+
+				"which splits the two log entries of one operation: use the entry count of an earlier proof bundle", from)
 		}
 	}
 	return nil
@@ -295,7 +298,7 @@ func (w *walk) next(p *prover, rec *record) (e proof.Entry, err error) {
 		}
 	}
 	if op == nil {
-		return e, errors.New("the map counts more entries of a record than the state has")
+		return e, errors.New("the database is inconsistent: its Merkle map counts more log entries for a record than are stored")
 	}
 	own := objectRef{ref: rec.ref, seq: w.operations}
 	w.operations++

@@ -28,7 +28,8 @@ func (p *prover) moved(rec *record, sealed merkle.Opening, q proof.Query) error 
 	}
 	switch {
 	case rec.Op == nil && h.To == "":
-		return registry.Errorf(registry.Unavailable, "%s has moved after the published checkpoint: try again", rec.id)
+		return registry.Errorf(registry.Unavailable, "%s has moved after the newest published checkpoint, "+
+			"so there is no proof of that yet: try again", rec.id)
 	case rec.Op == nil || h.To != "" && last.Move < rec.arrivals(): // purged, or back since the seal
 		return nil
 	case q.From > all:

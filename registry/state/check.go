@@ -27,7 +27,7 @@ func (p *shown) dated(r reader, known *Result, err error) (*Result, error) {
 	}
 	var row appliedRow
 	if _, err := r.view(keyApplied, func(v []byte) error { return decodeRow(v, &row) }); err != nil {
-		return nil, fmt.Errorf("read the applied index: %w", err)
+		return nil, fmt.Errorf("cannot read the applied index: %w", err)
 	}
 	known.Index, known.Incarnation = row.Index, p.incarnations.Present().Number
 	return known, nil
@@ -46,7 +46,9 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 	row := rowOf(CommandFor(o))
 	switch {
 	case row == nil:
-		return Proposal{}, nil, registry.Errorf(registry.Invalid, "header.typ %.40q: no registry accepts it", o.Message().Header().Typ)
+		return Proposal{}, nil, registry.Errorf(registry.Invalid,
+			"header.typ %.40q: no registry accepts this type of signed message",
+			o.Message().Header().Typ)
 	case p.policy == nil && row.command != PolicyCommand:
 		return Proposal{}, nil, noPolicy()
 	case row.level > p.counters.Level:
@@ -91,9 +93,11 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 func (s *Store) LevelProposal(level uint32) (Proposal, error) {
 	switch now := s.Level(); {
 	case level > MaxLevel:
-		return Proposal{}, registry.Errorf(registry.Invalid, "level %d: this release supports levels up to %d", level, MaxLevel)
+		return Proposal{}, registry.Errorf(registry.Invalid, "cannot upgrade to feature level %d: "+
+			"this release supports levels up to %d", level, MaxLevel)
 	case level <= now:
-		return Proposal{}, registry.Errorf(registry.Conflict, "level %d: the level is %d already", level, now)
+		return Proposal{}, registry.Errorf(registry.Conflict, "cannot upgrade to feature level %d: the level is %d already",
+			level, now)
 	}
 	return Proposal{Command{Type: LevelCommand, Bytes: levelBytes(level)}}, nil
 }

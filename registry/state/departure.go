@@ -66,7 +66,8 @@ func checkTransfer(g grounds, op *registry.Operation, rec *record) error {
 		}
 		if size += len(m.Compact()); size > proof.MaxClosing/2 {
 			return registry.Errorf(registry.Forbidden,
-				"transfer: the policies of this registry have more than %d bytes, which no other registry accepts",
+				"the passport cannot move: the policies of this registry have more than %d bytes, "+
+					"which no other registry accepts",
 				proof.MaxClosing/2)
 		}
 	}
@@ -78,7 +79,8 @@ func checkTransfer(g grounds, op *registry.Operation, rec *record) error {
 		}
 		if size += len(row.Message.message().Compact()); size > registry.MaxMovingBytes {
 			return registry.Errorf(registry.Forbidden,
-				"transfer: the history has more than %d bytes, which no registry accepts", registry.MaxMovingBytes)
+				"the passport cannot move: its history has more than %d bytes, which no registry accepts",
+				registry.MaxMovingBytes)
 		}
 	}
 	return nil
@@ -126,7 +128,8 @@ func (c *departure) departed(r reader) (*record, Result, error) {
 	case rec == nil:
 		return nil, Result{}, notFound(c.ID)
 	case rec.lineage.Status != registry.Moved || c.Seq != 0 && c.Seq != rec.lineage.Seq:
-		return nil, Result{}, registry.Errorf(registry.Conflict, "%s has not been closed for a move in this registry", c.ID)
+		return nil, Result{}, registry.Errorf(registry.Conflict, "%s has not been closed in this registry for a move to "+
+			"another country", c.ID)
 	}
 	away, err := loadAway(r, rec.ref)
 	return rec, Result{ID: c.ID, Op: c.Name, Seq: rec.lineage.Seq, Position: rec.Position, Known: rec.Op == nil ||
@@ -150,7 +153,7 @@ func checkDeparture(g grounds, arrival *registry.Arrival, o *attached) (*departu
 	}
 	there, err := o.prove(g, to, c.ID)
 	if err == nil && there.Opening.Count <= before {
-		err = registry.Errorf(registry.Conflict, "the bundle proves that %s has not arrived in %s", c.ID, to)
+		err = registry.Errorf(registry.Conflict, "the attached proof shows that %s has not arrived in %s", c.ID, to)
 	}
 	c.Seq = res.Seq
 	return c, nil, err

@@ -26,7 +26,7 @@ func (s *Store) Journal(from uint64, limit int) ([]JournalEntry, error) {
 	defer snap.close()
 	it, err := snap.NewIter(&pebble.IterOptions{LowerBound: journalKey(from), UpperBound: journalKey(p.counters.NextPosition)})
 	if err != nil {
-		return nil, fmt.Errorf("read the journal: %w", err)
+		return nil, fmt.Errorf("cannot read the journal: %w", err)
 	}
 	r := committed{snap.Snapshot}
 	var entries []JournalEntry
@@ -44,7 +44,7 @@ func (s *Store) Journal(from uint64, limit int) ([]JournalEntry, error) {
 		entries = append(entries, row.entry)
 	}
 	if err := errors.Join(err, plain(it.Close())); err != nil {
-		return nil, fmt.Errorf("read the journal: %w", err)
+		return nil, fmt.Errorf("cannot read the journal: %w", err)
 	}
 	return entries, nil
 }
@@ -54,14 +54,14 @@ func (s *Store) Journal(from uint64, limit int) ([]JournalEntry, error) {
 func checkJournalEnd(r pebble.Reader, next uint64) error {
 	it, err := r.NewIter(&pebble.IterOptions{LowerBound: []byte{spaceJournal}, UpperBound: after([]byte{spaceJournal})})
 	if err != nil {
-		return fmt.Errorf("read the end of the journal: %w", err)
+		return fmt.Errorf("cannot read the end of the journal: %w", err)
 	}
 	var end uint64
 	if it.Last() {
 		end = binary.BigEndian.Uint64(it.Key()[1:]) + 1
 	}
 	if err := plain(it.Close()); err != nil {
-		return fmt.Errorf("read the end of the journal: %w", err)
+		return fmt.Errorf("cannot read the end of the journal: %w", err)
 	}
 	if end != next {
 		return fmt.Errorf("the journal has %d entries, but the state counts %d", end, next)
@@ -101,18 +101,18 @@ func (j *journalRow) join(r reader) error {
 		var row statementRow
 		space, found := spaceOfEntry(j.entry.Type)
 		if !found {
-			return fmt.Errorf("journal entry of type %d: no statement produces this type", j.entry.Type)
+			return fmt.Errorf("the journal entry has type %d, which is not the type of any signed statement", j.entry.Type)
 		}
 		found, err := r.view(o.ref.under(space, be64(o.seq)), func(v []byte) error { return decodeRow(v, &row) })
 		if err == nil && !found {
-			err = fmt.Errorf("statement %d of %s: the row is missing", o.seq, j.entry.ID)
+			err = fmt.Errorf("statement %d of %s: the database row is missing", o.seq, j.entry.ID)
 		}
 		j.entry.Object = []byte(row.Message.message().Compact())
 		return err
 	}
 	rec, err := loadRecord(r, j.entry.ID)
 	if err == nil && rec == nil {
-		err = fmt.Errorf("%s: the row is missing", j.entry.ID)
+		err = fmt.Errorf("%s: the database row is missing", j.entry.ID)
 	}
 	if err != nil {
 		return err

@@ -87,7 +87,7 @@ func keptStrands(r committed, rec *record) (kept []*keptRow, err error) {
 	prefix := rec.ref.under(spaceDisclosure)
 	it, err := r.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: after(prefix)})
 	if err != nil {
-		return nil, fmt.Errorf("read disclosures of %s: %w", rec.id, err)
+		return nil, fmt.Errorf("cannot read disclosures of %s: %w", rec.id, err)
 	}
 	for it.First(); it.Valid() && err == nil; it.Next() {
 		row := new(keptRow)
@@ -95,7 +95,7 @@ func keptStrands(r committed, rec *record) (kept []*keptRow, err error) {
 		kept = append(kept, row)
 	}
 	if err := errors.Join(err, plain(it.Close())); err != nil {
-		return nil, fmt.Errorf("read disclosures of %s: %w", rec.id, err)
+		return nil, fmt.Errorf("cannot read disclosures of %s: %w", rec.id, err)
 	}
 	return kept, nil
 }

@@ -72,12 +72,14 @@ func IncarnationProposal(position, index uint64) Proposal {
 
 func (a *applier) incarnation(c *Command) (Result, error) {
 	if len(c.Bytes) != 16 {
-		return Result{}, c.unreadable(fmt.Errorf("the incarnation has %d bytes: expected 16", len(c.Bytes)))
+		return Result{}, c.unreadable(fmt.Errorf("the id of this restore or recovery (incarnation) has %d bytes: expected 16",
+			len(c.Bytes)))
 	}
 	position, index := binary.BigEndian.Uint64(c.Bytes), binary.BigEndian.Uint64(c.Bytes[8:])
 	if next, now := a.counters.NextPosition, a.w.applied.Index; position > next || index >= now {
 		return Result{}, registry.Errorf(registry.Invalid,
-			"incarnation: it diverges at position %d and index %d: expected at most position %d and an index before %d",
+			"the restore point, journal position %d and Raft index %d, is beyond this state: "+
+				"expected at most position %d and an index before %d",
 			position, index, next, now)
 	}
 	return a.begin(position, index)
@@ -107,7 +109,7 @@ func loadIncarnations(db *pebble.DB) (l Incarnations, err error) {
 	prefix := keyIncarnation
 	it, err := db.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: after(prefix)})
 	if err != nil {
-		return nil, fmt.Errorf("read the incarnations: %w", err)
+		return nil, fmt.Errorf("cannot read the registry's list of restores and recoveries (incarnations): %w", err)
 	}
 	for ok := it.First(); ok && err == nil; ok = it.Next() {
 		var row incarnationRow
@@ -116,7 +118,7 @@ func loadIncarnations(db *pebble.DB) (l Incarnations, err error) {
 			Name: row.Name, Position: row.Position, Index: row.Index, Began: row.Began})
 	}
 	if err := errors.Join(err, plain(it.Close())); err != nil {
-		return nil, fmt.Errorf("read the incarnations: %w", err)
+		return nil, fmt.Errorf("cannot read the registry's list of restores and recoveries (incarnations): %w", err)
 	}
 	return l, nil
 }

@@ -97,7 +97,8 @@ func (j *journalRow) encode() []byte {
 func decodeJournal(position uint64, b []byte) (journalRow, error) {
 	j := journalRow{entry: JournalEntry{Position: position}}
 	if len(b) < journalFixed || b[0] != rowVersion || b[1]&^(flagSalt|flagOrganisation|flagStatement) != 0 {
-		return j, fmt.Errorf("journal row %d: %d bytes do not match the format of version %d", position, len(b), rowVersion)
+		return j, fmt.Errorf("journal row %d is damaged: its %d bytes do not match the format of version %d",
+			position, len(b), rowVersion)
 	}
 	flags := b[1]
 	j.entry.Type = registry.EntryType(b[2])
@@ -113,7 +114,8 @@ func decodeJournal(position uint64, b []byte) (journalRow, error) {
 		want += 32
 	}
 	if len(rest) != want || flags&(flagOrganisation|flagStatement) == flagStatement {
-		return j, fmt.Errorf("journal row %d: %d bytes and flags %d are inconsistent", position, len(b), flags)
+		return j, fmt.Errorf("journal row %d is damaged: its length of %d bytes does not fit its flags %d",
+			position, len(b), flags)
 	}
 	if flags&flagSalt != 0 {
 		salt := [32]byte(rest)

@@ -117,7 +117,7 @@ func operationAt(r reader, rec *record, seq uint64) (*operationRow, error) {
 	row := new(operationRow)
 	found, err := r.view(rec.ref.operation(seq), func(v []byte) error { return decodeRow(v, row) })
 	if err == nil && !found {
-		err = fmt.Errorf("the row is missing")
+		err = fmt.Errorf("the database row is missing")
 	}
 	if err == nil {
 		err = row.check()

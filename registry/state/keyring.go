@@ -81,7 +81,7 @@ func (s *Store) standing(passport *record, strand *strandRow, provider *organisa
 	}
 	a, err := registry.ParseAcceptance([]byte(row.Message.message().Compact()))
 	if err != nil {
-		return nil, fmt.Errorf("stored acceptance of %s: %v", passport.id, err) // %v: it is no refusal
+		return nil, fmt.Errorf("cannot read the provider's stored acceptance of %s: %v", passport.id, err) // %v: it is no refusal
 	}
 	if !provider.keys.ring.Counts(a, passport.lineage.Logged(a, s.Policy().Country, last.Time)) {
 		return nil, nil

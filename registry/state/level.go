@@ -136,5 +136,6 @@ func allow(all []addition, object any, level uint32) error {
 // Invalid, the same as from a release that does not know the thing.
 func notYet(what string, belongs, level uint32) error {
 	return registry.Errorf(registry.Invalid,
-		"%s: expected none, as this registry is at level %d and it belongs to level %d: its operator raises the level when all nodes run a release that knows it (dcann cluster upgrade)", what, level, belongs)
+		"%s: not available yet, as this registry is at level %d and the feature needs level %d: "+
+			"its operator can raise the level once all nodes are upgraded (dcann cluster upgrade)", what, level, belongs)
 }

@@ -42,7 +42,7 @@ func TestACommandThatCannotBeReadStopsTheNode(t *testing.T) {
 		{"too long an operation", Command{Type: OperationCommand, Bytes: []byte(strings.Repeat("A", 40_000))}, "expected at most"},
 		{"a status of a newer release", Command{Type: StatusCommand, Bytes: []byte(sign(registry.TypStatus, `{"v":2}`))}, "(status)"},
 		{"an acceptance of a newer release", Command{Type: AcceptanceCommand, Bytes: []byte(sign(registry.TypAcceptance, `{"v":1,"until":7}`))}, "unknown member"},
-		{"an acceptance whose provider is not pinned", Command{Type: AcceptanceCommand, Bytes: []byte(acceptance)}, "issuer is not pinned"},
+		{"an acceptance whose provider is not pinned", Command{Type: AcceptanceCommand, Bytes: []byte(acceptance)}, "which version of the signer's record"},
 		{"a policy of a newer release", Command{Type: PolicyCommand, Bytes: []byte(sign(registry.TypPolicy, `{"v":1,"fees":1}`))}, "unknown member"},
 		{"a level of another length", Command{Type: LevelCommand, Bytes: []byte{1}}, "expected 4"},
 		{"an incarnation of another length", Command{Type: IncarnationCommand, Bytes: []byte{1}}, "expected 16"},

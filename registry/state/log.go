@@ -51,10 +51,10 @@ func SealProposal() Proposal { return Proposal{Command{Type: SealCommand}} }
 // differs in its state hash, and stops when the nodes are compared.
 func (a *applier) seal(c *Command) (Result, error) {
 	if len(c.Bytes) > 0 {
-		return Result{}, c.unreadable(fmt.Errorf("the command has %d bytes: expected none", len(c.Bytes)))
+		return Result{}, c.unreadable(fmt.Errorf("the Raft command has %d bytes: expected none", len(c.Bytes)))
 	}
 	if a.w.trees != nil {
-		return Result{}, registry.Errorf(registry.Conflict, "this entry has sealed the journal already")
+		return Result{}, registry.Errorf(registry.Conflict, "a Raft entry can seal the journal for a checkpoint only once")
 	}
 	leaves, err := a.unsealed()
 	if err != nil {
@@ -64,7 +64,7 @@ func (a *applier) seal(c *Command) (Result, error) {
 	a.w.trees = a.db.NewBatch()
 	next, seal, err := a.shown.trees.Seal(a.db, a.w.trees, leaves, epoch, int64(a.now))
 	if err != nil {
-		return Result{}, fmt.Errorf("seal the journal: %w", err)
+		return Result{}, fmt.Errorf("cannot seal the journal for a checkpoint: %w", err)
 	}
 	a.shown.trees, a.shown.lastLeaf = &next, seal
 	position := a.append(journalRow{entry: JournalEntry{
@@ -116,7 +116,7 @@ func (s *Store) followFrom(p *shown) (more bool, err error) {
 		err = s.showTrees(p.trees, next, batch)
 	}
 	if err := errors.Join(err, batch.Close()); err != nil && !s.outdated(p) {
-		return false, fmt.Errorf("follow the journal: %w", err)
+		return false, fmt.Errorf("cannot add the journal's new entries to the Merkle log: %w", err)
 	}
 	return true, nil
 }
@@ -194,7 +194,8 @@ func (s *Store) loadLog(p *shown) error {
 	}
 	p.trees = &t
 	if size := uint64(t.Log.Size()); size > p.counters.NextPosition {
-		return fmt.Errorf("the log has %d leaves, but the journal %d entries", size, p.counters.NextPosition)
+		return fmt.Errorf("the log has %d leaves, but the journal %d entries: the counts must match",
+			size, p.counters.NextPosition)
 	} else if size > 0 {
 		if p.lastLeaf, err = readLeaf(s.db, t.Log.Size()-1); err != nil {
 			return err
@@ -218,7 +219,7 @@ func readLeaves(r pebble.Reader, from, end uint64) ([]merkle.Leaf, error) {
 	}
 	it, err := r.NewIter(&pebble.IterOptions{LowerBound: journalKey(from), UpperBound: journalKey(end)})
 	if err != nil {
-		return nil, fmt.Errorf("read the journal: %w", err)
+		return nil, fmt.Errorf("cannot read the journal: %w", err)
 	}
 	leaves := make([]merkle.Leaf, 0, end-from)
 	for ok := it.First(); ok && err == nil; ok = it.Next() {
@@ -227,10 +228,10 @@ func readLeaves(r pebble.Reader, from, end uint64) ([]merkle.Leaf, error) {
 		leaves = append(leaves, leaf)
 	}
 	if err := errors.Join(err, plain(it.Close())); err != nil {
-		return nil, fmt.Errorf("read the journal: %w", err)
+		return nil, fmt.Errorf("cannot read the journal: %w", err)
 	}
 	if uint64(len(leaves)) != end-from {
-		return nil, fmt.Errorf("read the journal: %d entries from position %d to %d", len(leaves), from, end)
+		return nil, fmt.Errorf("the journal is inconsistent: it has %d entries from position %d to %d", len(leaves), from, end)
 	}
 	return leaves, nil
 }

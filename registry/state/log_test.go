@@ -285,11 +285,11 @@ func TestVerifyContentFindsDamageOfTheLog(t *testing.T) {
 		says  string
 	}{
 		{'H', []int{0, 7, 8, 39}, "the log"},
-		{'H', []int{40, 71}, "the map"},
+		{'H', []int{40, 71}, "Merkle map"},
 		{'L', []int{0, 31}, "the log"},
 		// Bytes 0 to 7 of a row say since when the rest holds. An earlier time changes nothing.
-		{'M', []int{8, 15, 16, 17, 48}, "the map"},
-		{'B', []int{0, 31}, "the map"},
+		{'M', []int{8, 15, 16, 17, 48}, "Merkle map"},
+		{'B', []int{0, 31}, "Merkle map"},
 	} {
 		keys, err := w.s.writer.under([]byte{'l', c.space}, 1000)
 		must(t, err)

@@ -252,7 +252,7 @@ func TestALongHistoryArrivesInPages(t *testing.T) {
 	twin.now = from.now
 
 	n.refuses(registry.Unavailable, "a part")(to.once(ArrivalCommand, from.arrivalOf(alice, alice.id)))
-	n.refuses(registry.Conflict, "closed it twice")(to.once(ArrivalCommand, twin.arrivalOf(&double, alice.id)))
+	n.refuses(registry.Conflict, "two different versions")(to.once(ArrivalCommand, twin.arrivalOf(&double, alice.id)))
 	if n.pass(stagedFor - time.Hour); to.traces(alice) == 0 {
 		t.Error("nothing is staged")
 	}

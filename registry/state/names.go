@@ -51,7 +51,8 @@ func checkStatusTexts(level uint32, st *registry.StatusStatement, org *record) e
 		return err
 	}
 	if err := names.Check(record.Name); err != nil {
-		return refusedText("status active: the organisation has to change its name first: record.name", record.Name, err)
+		return refusedText("the organisation has to change its name first, before it can become active: record.name",
+			record.Name, err)
 	}
 	return nil
 }
@@ -87,7 +88,7 @@ func (a *applier) refold(due []byte, r ref, budget int) (int, error) {
 		}
 		rec, err := loadRecord(a.w, r.id())
 		if err == nil && rec == nil {
-			err = fmt.Errorf("%s is in the index and has no record", r.id())
+			err = fmt.Errorf("%s is in the index of organisation names and has no record", r.id())
 		}
 		if err != nil {
 			return 0, err

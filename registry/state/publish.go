@@ -74,7 +74,9 @@ func (a *applier) checkpoint(c *Command) (Result, error) {
 	}
 	t := *a.shown.trees
 	if !a.shown.sealed() || p.Size != t.Log.Size() {
-		return Result{}, registry.Errorf(registry.Conflict, "the checkpoint of size %d does not end in the newest seal", p.Size)
+		return Result{}, registry.Errorf(registry.Conflict,
+			"the checkpoint of size %d does not end in the log's newest seal entry",
+			p.Size)
 	}
 	if p.Root != t.Log.Root() {
 		return Result{}, fmt.Errorf("the log of this node has the root %s at size %d, but a majority has %s: %s", t.Log.Root(), p.Size, p.Root, IfRootDiffers)
@@ -112,7 +114,7 @@ func (s *Store) loadPublications(into *shown) error {
 			into.publication, err = parsePublication(row.Command)
 		}
 		if err != nil {
-			return fmt.Errorf("read the published checkpoint: %w", err)
+			return fmt.Errorf("cannot read the published checkpoint: %w", err)
 		}
 	}
 	p, t := into.publication, into.trees
@@ -129,10 +131,10 @@ func (s *Store) loadPublications(into *shown) error {
 	t.Kept = p.Size
 	m, err := t.KeptMap(s.db, since)
 	if err == nil && m.Root() != merkle.Hash(p.seal.Root) {
-		err = errors.New("the map's rows do not match the root in the seal")
+		err = errors.New("the Merkle map's stored rows do not match the root hash recorded in the log")
 	}
 	if err != nil {
-		return fmt.Errorf("read the published map: %w", err)
+		return fmt.Errorf("cannot read the published Merkle map: %w", err)
 	}
 	p.subjects = &m
 	return nil
@@ -234,10 +236,10 @@ func (l Log) proveSeal(size int64, root merkle.Hash) (seal merkle.Leaf, hashes [
 		seal, err = readLeaf(l.s.db, size-1)
 	}
 	if err == nil && (seal.Type() != merkle.TypeSeal || merkle.CheckLeaf(hashes, size, root, size-1, seal) != nil) {
-		err = fmt.Errorf("the log has the root %s: expected %s, and a seal at the end", log.Root(), root)
+		err = fmt.Errorf("the log has the root hash %s: expected %s, and a closing (seal) entry at the end", log.Root(), root)
 	}
 	if err != nil {
-		return seal, nil, fmt.Errorf("the stored log at size %d: %w", size, err)
+		return seal, nil, fmt.Errorf("cannot use the stored log at size %d: %w", size, err)
 	}
 	return seal, hashes, nil
 }
@@ -246,7 +248,8 @@ func (l Log) proveSeal(size int64, root merkle.Hash) (seal merkle.Leaf, hashes [
 // is NotFound if the published log does not have the whole tile.
 func (l Log) Tile(t merkle.Tile) ([]byte, error) {
 	if p := l.Published(); p == nil || !t.In(p.Size) {
-		return nil, registry.Errorf(registry.NotFound, "%s is beyond the published log: /checkpoint says how long that is", t.Path())
+		return nil, registry.Errorf(registry.NotFound, "%s is beyond the published log: /checkpoint gives the log's current size",
+			t.Path())
 	}
 	return l.PendingTile(t)
 }
@@ -255,7 +258,8 @@ func (l Log) Tile(t merkle.Tile) ([]byte, error) {
 // before it cosigns them.
 func (l Log) PendingTile(t merkle.Tile) ([]byte, error) {
 	if p := l.s.shown.Load(); !p.sealed() || !t.In(p.trees.Log.Size()) {
-		return nil, registry.Errorf(registry.NotFound, "%s is beyond the newest seal of the log", t.Path())
+		return nil, registry.Errorf(registry.NotFound, "%s is beyond the part of the log that is ready for a checkpoint",
+			t.Path())
 	}
 	if t.Level == merkle.Entries {
 		from := uint64(t.Index) * 256
@@ -269,7 +273,7 @@ func (l Log) PendingTile(t merkle.Tile) ([]byte, error) {
 	hashes, err := trees.Tiles{Reader: l.s.db}.Tile(t)
 	size := t.Width * len(merkle.Hash{})
 	if err == nil && len(hashes) < size {
-		err = fmt.Errorf("read %s: it has %d bytes", t.Path(), len(hashes))
+		err = fmt.Errorf("read %s: the stored value has the wrong length, %d bytes", t.Path(), len(hashes))
 	}
 	if err != nil {
 		return nil, err

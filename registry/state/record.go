@@ -24,7 +24,7 @@ func codeOf[T comparable](codes []T, v T) uint8 { return uint8(max(0, slices.Ind
 
 func ofCode[T comparable](codes []T, c uint8) (v T, err error) {
 	if c == 0 || int(c) >= len(codes) {
-		return v, fmt.Errorf("code %d of %T is not known", c, v)
+		return v, fmt.Errorf("a database row has the unknown code %d for the type %T", c, v)
 	}
 	return codes[c], nil
 }
@@ -36,7 +36,7 @@ func digestBytes(op registry.OpID) []byte {
 
 func opIDOf(b []byte) (registry.OpID, error) {
 	if len(b) != 32 {
-		return "", fmt.Errorf("name has %d bytes: expected 32", len(b))
+		return "", fmt.Errorf("a stored hash name has %d bytes: expected 32", len(b))
 	}
 	return registry.OpIDOf([32]byte(b)), nil
 }
@@ -122,7 +122,7 @@ func decodeRecord(r ref, value []byte) (*record, error) {
 		err = rec.check()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("record row of %s: %w", rec.id, err)
+		return nil, fmt.Errorf("cannot read the stored record of %s: %w", rec.id, err)
 	}
 	return rec, nil
 }
@@ -135,7 +135,7 @@ func (rec *record) checkHome(given registry.Home, id registry.ID, here registry.
 	}
 	err := given.After(rec.lineage).Check(id, here)
 	if err != nil && rec.lineage.Status == registry.Moved {
-		err = fmt.Errorf("%w; it can be changed there once its holder has finished the move", err)
+		err = fmt.Errorf("%w; the passport can be changed there once its holder has finished the move", err)
 	}
 	return err
 }
@@ -147,7 +147,7 @@ func (rec *record) check() error {
 	case l.Status == registry.Erased, l.Status == registry.Moved && rec.Op == nil:
 		return nil
 	case rec.Op == nil:
-		return fmt.Errorf("there is no operation")
+		return fmt.Errorf("the stored record has no operation")
 	case (l.Kind == registry.Organisation) != (rec.Standing != nil):
 		return fmt.Errorf("the accreditation data does not match the record's kind, %s", l.Kind)
 	case rec.Op.Record[1] == 0:
@@ -158,7 +158,8 @@ func (rec *record) check() error {
 
 func (o *operationRow) check() error {
 	if from, to := o.Record[0], o.Record[1]; from > to || int(to) > len(o.Message.Payload) {
-		return fmt.Errorf("the record is at %d to %d of a payload of %d bytes", from, to, len(o.Message.Payload))
+		return fmt.Errorf("the stored operation has invalid offsets: the record is at %d to %d of a payload of %d bytes",
+			from, to, len(o.Message.Payload))
 	}
 	return nil
 }

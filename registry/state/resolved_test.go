@@ -215,7 +215,7 @@ func TestADonorThatShowsMovedToOneAndActiveToAnother(t *testing.T) {
 		t.Errorf("the evidence does not hold: %v", err)
 	}
 	n.close(&double, branch, n.xb)
-	if _, e := n.resolves(n.resolver(), alice, resolver.Unverifiable); !strings.Contains(e.Detail, "another history") {
+	if _, e := n.resolves(n.resolver(), alice, resolver.Unverifiable); !strings.Contains(e.Detail, "differs from the one") {
 		t.Errorf("closed a second time: %v", e)
 	}
 }

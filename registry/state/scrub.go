@@ -28,7 +28,7 @@ func (s *Store) CompactErased(ctx context.Context) error {
 	// Flushes and compactions keep everything that an open snapshot can read. So first wait until the
 	// snapshots that can read the erased data are closed.
 	if err := waitGroup(ctx, s.snaps.older()); err != nil {
-		return fmt.Errorf("compact erased data: wait for readers: %w", err)
+		return fmt.Errorf("cannot compact erased data while waiting for readers to finish: %w", err)
 	}
 	keys := make([][]byte, len(rows))
 	for i, row := range rows {
@@ -44,11 +44,11 @@ func (s *Store) CompactErased(ctx context.Context) error {
 	}
 	for _, span := range spansOf(keys) {
 		if err := s.db.Compact(ctx, span[0], span[1], false); err != nil {
-			return fmt.Errorf("compact erased data: %w", plain(err))
+			return fmt.Errorf("cannot compact erased data: %w", plain(err))
 		}
 	}
 	if err := s.waitDeleted(ctx); err != nil {
-		return fmt.Errorf("compact erased data: wait for old files: %w", err)
+		return fmt.Errorf("cannot compact erased data while waiting for old files to be deleted: %w", err)
 	}
 	return s.forget(rows)
 }
@@ -58,7 +58,7 @@ func (s *Store) scrubs() ([][]byte, error) {
 	prefix := []byte{spaceScrub}
 	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: after(prefix)})
 	if err != nil {
-		return nil, fmt.Errorf("read the scrub queue: %w", err)
+		return nil, fmt.Errorf("cannot read the queue of erased data to wipe: %w", err)
 	}
 	defer it.Close()
 	var rows [][]byte
@@ -79,7 +79,7 @@ func (s *Store) rewrite(ctx context.Context, keys [][]byte) error {
 			return err
 		}
 		if err := s.rewriteChunk(chunk); err != nil {
-			return fmt.Errorf("rewrite erased data: %w", err)
+			return fmt.Errorf("cannot rewrite erased data: %w", err)
 		}
 	}
 	return nil
@@ -113,7 +113,7 @@ func (s *Store) forget(rows [][]byte) error {
 		}
 	}
 	if err := batch.Commit(pebble.NoSync); err != nil {
-		return fmt.Errorf("clear the scrub queue: %w", err)
+		return fmt.Errorf("cannot clear the queue of erased data to wipe: %w", err)
 	}
 	return nil
 }

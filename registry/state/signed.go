@@ -101,7 +101,7 @@ func (a *applier) carryOut(v verdict, refusal error) (Result, error) {
 func Parse(t CommandType, raw []byte) (registry.Signed, error) {
 	row := rowOf(t)
 	if row == nil || row.parse == nil {
-		return nil, registry.Errorf(registry.Invalid, "%s: this release knows no signed object of this kind", t)
+		return nil, registry.Errorf(registry.Invalid, "%s: this type of signed message is unknown to this release", t)
 	}
 	return row.parse(raw)
 }
@@ -127,7 +127,7 @@ func loadIssuer(r reader, o registry.Signed) (*record, error) {
 // checkPinned checks that the proposer of a statement has pinned the record that lists the signing key.
 func checkPinned(o registry.Signed, c *Command) error {
 	if id := issuerOf(o); id != "" && (len(c.Pins) != 1 || c.Pins[0].ID != id) {
-		return errors.New("the signed object's issuer is not pinned")
+		return errors.New("the Raft command does not say which version of the signer's record its signature was checked against")
 	}
 	return nil
 }

@@ -69,14 +69,14 @@ func Open(dir string, o Options) (*Store, error) {
 	db, err := pebble.Open(dir, popts)
 	if err != nil {
 		d.close()
-		return nil, fmt.Errorf("open the state in %s: %w", dir, plain(err))
+		return nil, fmt.Errorf("cannot open the state in %s: %w", dir, plain(err))
 	}
 	s := &Store{db: db, disk: d, readOnly: o.ReadOnly, versions: newVersionTable(), orgs: newOrganisationCache(), chunk: logChunk}
 	s.home, s.foreign, s.abroad = o.Home, o.Foreign, o.Zone
 	s.growth.tell(true, true, true)
 	if err := s.load(); err != nil {
 		d.close()
-		return nil, errors.Join(fmt.Errorf("open the state in %s: %w", dir, err), db.Close())
+		return nil, errors.Join(fmt.Errorf("cannot open the state in %s: %w", dir, err), db.Close())
 	}
 	return s, nil
 }
@@ -130,7 +130,7 @@ func (s *Store) Close() error {
 	err := s.Flush()
 	s.disk.close()
 	if e := s.db.Close(); e != nil {
-		err = errors.Join(err, fmt.Errorf("close the state: %w", e))
+		err = errors.Join(err, fmt.Errorf("cannot close the state: %w", e))
 	}
 	return err
 }
@@ -147,14 +147,14 @@ func (s *Store) DurableIndex() (uint64, error) {
 	it, err := s.db.NewIter(&pebble.IterOptions{OnlyReadGuaranteedDurable: true,
 		LowerBound: keyApplied, UpperBound: after(keyApplied)})
 	if err != nil {
-		return 0, fmt.Errorf("read the durable index: %w", err)
+		return 0, fmt.Errorf("cannot read the last Raft index that is stored on disk: %w", err)
 	}
 	var row appliedRow
 	if it.First() {
 		err = decodeRow(it.Value(), &row)
 	}
 	if err := errors.Join(err, plain(it.Close())); err != nil {
-		return 0, fmt.Errorf("read the durable index: %w", err)
+		return 0, fmt.Errorf("cannot read the last Raft index that is stored on disk: %w", err)
 	}
 	return row.Index, nil
 }
@@ -168,7 +168,7 @@ func (s *Store) Flush() error {
 	failing, _ := s.disk.state()
 	done, err := s.db.AsyncFlush()
 	if err != nil {
-		return fmt.Errorf("flush the state: %w", err)
+		return fmt.Errorf("cannot flush the state: %w", err)
 	}
 	select {
 	case <-done:
@@ -217,7 +217,7 @@ func (s *Store) SetConfiguration(data []byte, index uint64) error {
 		err = s.db.Set(keyConfiguration, value, pebble.NoSync)
 	}
 	if err != nil {
-		return fmt.Errorf("set the Raft configuration: %w", err)
+		return fmt.Errorf("cannot set the Raft configuration: %w", err)
 	}
 	s.shown.Store(&p)
 	return nil
@@ -266,7 +266,7 @@ func (s *Store) Checkpoint(dir string) error {
 		return err
 	}
 	if err := s.db.Checkpoint(dir); err != nil {
-		return fmt.Errorf("checkpoint the state to %s: %w", dir, plain(err))
+		return fmt.Errorf("cannot checkpoint the state to %s: %w", dir, plain(err))
 	}
 	return nil
 }

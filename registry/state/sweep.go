@@ -84,7 +84,7 @@ func (a *applier) doDue(key []byte, budget int) (int, error) {
 	until, what, ref, strand, ok := dueParts(key)
 	switch {
 	case !ok:
-		return 0, fmt.Errorf("unknown row %x among the due tasks", key)
+		return 0, fmt.Errorf("the database's list of scheduled tasks has the unknown row %x", key)
 	case what == purgeErased:
 		n, _, err := a.purge(key, ref, erasedSpaces(), budget)
 		return n, err
@@ -202,7 +202,7 @@ func firstDue(r pebble.Reader) (registry.Millis, error) {
 	prefix := []byte{spaceDue}
 	it, err := r.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: after(prefix)})
 	if err != nil {
-		return 0, fmt.Errorf("read the due tasks: %w", err)
+		return 0, fmt.Errorf("cannot read the scheduled tasks: %w", err)
 	}
 	defer it.Close()
 	if !it.First() {
@@ -210,7 +210,7 @@ func firstDue(r pebble.Reader) (registry.Millis, error) {
 	}
 	t, _, _, _, ok := dueParts(bytes.Clone(it.Key()))
 	if !ok {
-		return 0, fmt.Errorf("read the due tasks: row %x is not known", it.Key())
+		return 0, fmt.Errorf("cannot read the scheduled tasks: row %x is not known", it.Key())
 	}
 	return t, nil
 }

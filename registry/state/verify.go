@@ -19,7 +19,7 @@ func (s *Store) Scan(ctx context.Context, f func(key, value []byte) error) error
 func scan(ctx context.Context, r pebble.Reader, f func(key, value []byte) error) error {
 	it, err := r.NewIter(nil)
 	if err != nil {
-		return fmt.Errorf("scan the state: %w", err)
+		return fmt.Errorf("cannot scan the state: %w", err)
 	}
 	n := 0
 	for it.First(); it.Valid() && err == nil; it.Next() {
@@ -31,7 +31,7 @@ func scan(ctx context.Context, r pebble.Reader, f func(key, value []byte) error)
 		}
 	}
 	if err := errors.Join(err, plain(it.Close())); err != nil {
-		return fmt.Errorf("scan the state: %w", err)
+		return fmt.Errorf("cannot scan the state: %w", err)
 	}
 	return nil
 }
@@ -59,7 +59,7 @@ func (s *Store) VerifyContent(ctx context.Context) error {
 		return err
 	}
 	if sum.bytes() != applied.Content {
-		return fmt.Errorf("verify the state at index %d: the rows sum up to %x, but the state says %x",
+		return fmt.Errorf("verify the state at index %d: the checksum of the rows is %x, but the state says %x",
 			applied.Index, sum.bytes(), applied.Content)
 	}
 	if err := verifyLog(ctx, snap.Snapshot); err != nil {

@@ -199,7 +199,7 @@ func (s *Store) RecordAtVersion(id registry.ID, op registry.OpID) (*View, error)
 func (s *Store) RecordAtTime(id registry.ID, t registry.Millis) (*View, error) {
 	return s.at(id, func(r reader, rec *record) (uint64, error) {
 		if t < rec.lineage.Created {
-			return 0, registry.Errorf(registry.NotFound, "%s did not exist yet", id)
+			return 0, registry.Errorf(registry.NotFound, "%s did not exist yet at the requested time", id)
 		}
 		if t >= rec.lineage.Updated {
 			return rec.lineage.Seq, nil

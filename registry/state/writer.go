@@ -28,7 +28,7 @@ func (c committed) view(key []byte, f func([]byte) error) (bool, error) {
 		return false, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("read the state: %w", plain(err))
+		return false, fmt.Errorf("cannot read the state: %w", plain(err))
 	}
 	err = f(value)
 	return true, errors.Join(err, closer.Close())
@@ -46,18 +46,18 @@ type prober struct {
 func (p *prober) view(key []byte, f func([]byte) error) (found bool, err error) {
 	if p.it == nil {
 		if p.it, err = p.db.NewIter(&pebble.IterOptions{UseL6Filters: true}); err != nil {
-			return false, fmt.Errorf("read the state: %w", plain(err))
+			return false, fmt.Errorf("cannot read the state: %w", plain(err))
 		}
 	}
 	if !p.it.SeekPrefixGE(key) {
 		if err := p.it.Error(); err != nil {
-			return false, fmt.Errorf("read the state: %w", plain(err))
+			return false, fmt.Errorf("cannot read the state: %w", plain(err))
 		}
 		return false, nil
 	}
 	value, err := p.it.ValueAndErr()
 	if err != nil {
-		return false, fmt.Errorf("read the state: %w", plain(err))
+		return false, fmt.Errorf("cannot read the state: %w", plain(err))
 	}
 	return true, f(value)
 }

@@ -44,7 +44,8 @@ func judgeZone(r reader, policy *registry.Policy, z registry.ZoneVersion) (count
 		return 0, last, err
 	}
 	if before, _ := registry.ParseZoneVersion(last.Text); !z.After(before) {
-		err = registry.Errorf(registry.Conflict, "the registry has logged the zone %s: expected a higher version", last.Text)
+		err = registry.Errorf(registry.Conflict, "the registry has already logged the root zone version %s: "+
+			"expected a higher version", last.Text)
 	}
 	return count, last, err
 }
@@ -52,7 +53,7 @@ func judgeZone(r reader, policy *registry.Policy, z registry.ZoneVersion) (count
 func loadZone(r reader, seq uint64) (row zoneRow, err error) {
 	found, err := r.view(zoneKey(seq), func(v []byte) error { return decodeRow(v, &row) })
 	if err == nil && !found {
-		err = fmt.Errorf("zone entry %d: the row is missing", seq)
+		err = fmt.Errorf("root zone entry %d: the database row is missing", seq)
 	}
 	return row, err
 }

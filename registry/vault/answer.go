@@ -21,7 +21,7 @@ const HeaderGate = "Dcann-Gate"
 
 // ErrNoGate is in the error of Discover, beside Unreachable, if a server that is not a gate answers 404. The provider may
 // run no gate, or its proxy may have lost the route.
-var ErrNoGate = errors.New("the provider does not seem to run a gate")
+var ErrNoGate = errors.New("the provider does not seem to run a gate (the server in front of its vault)")
 
 type noGateError struct{ error }
 
@@ -144,7 +144,7 @@ func (g *Gate) hasForm(r *http.Request, answer *http.Response) bool {
 func (g *Gate) decode(answer *http.Response, v any) error {
 	defer answer.Body.Close()
 	if err := json.UnmarshalRead(io.LimitReader(answer.Body, maxAnswer), v); err != nil {
-		return grant.Errorf(Unreachable, "the answer from %s is not that of a gate: %s", g.Issuer, plain(err.Error()))
+		return grant.Errorf(Unreachable, "the answer from %s did not come from a gate: %s", g.Issuer, plain(err.Error()))
 	}
 	if !marked(answer.Header) && !complete(v) {
 		return foreign("the vault at "+g.Issuer, answer)

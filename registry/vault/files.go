@@ -190,7 +190,8 @@ func (s *Session) list(ctx context.Context, path, folder, prefix string) (all Li
 		}
 		for _, item := range page.Items {
 			if name := strings.TrimSuffix(item.Name, "/"); CheckStoredName(name) != nil || strings.Contains(name, "/") {
-				return "", grant.Errorf(WrongGate, "the vault at %s lists %.80q, which is no name of a file", s.Gate.Issuer, item.Name)
+				return "", grant.Errorf(WrongGate, "the vault at %s lists %.80q, which is not a valid file name",
+					s.Gate.Issuer, item.Name)
 			}
 			if item.Name = ShownName(item.Name); strings.HasPrefix(item.Name, prefix) { // an earlier gate lists the whole folder
 				all.Items = append(all.Items, item)

@@ -65,7 +65,8 @@ func Discover(ctx context.Context, provider registry.ID, record *registry.Record
 		return nil, err
 	}
 	if m.Provider != provider || m.Issuer != g.Issuer {
-		return nil, grant.Errorf(WrongGate, "%s has registered %s, but the gate there belongs to %.80q at %.120q", provider,
+		return nil, grant.Errorf(WrongGate, "%s has registered the endpoint %s, but the gate there belongs to %.80q at %.120q",
+			provider,
 			g.Issuer, m.Provider, m.Issuer)
 	}
 	if m.Features != nil {
@@ -124,7 +125,9 @@ func (g *Gate) Token(ctx context.Context, by grant.Signer, scope Scope) (*Token,
 	for _, d := range t.Details {
 		for _, location := range d.Locations {
 			if _, ok := g.PathOf(location); !ok {
-				return nil, grant.Errorf(WrongGate, "the gate at %s names the location %.120q, which is not below it", g.Issuer, location)
+				return nil, grant.Errorf(WrongGate,
+					"the gate at %s names the location %.120q, which is outside the gate's own URL",
+					g.Issuer, location)
 			}
 		}
 	}

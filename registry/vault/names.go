@@ -33,16 +33,17 @@ func CheckStoredName(name string) error {
 	refuse := func(what string) error { return grant.Errorf(Invalid, "file name %.80q: %s", ShownName(name), what) }
 	switch {
 	case len(name) > MaxName:
-		return refuse("expected at most 1024 bytes")
+		return refuse("the name is too long: expected at most 1024 bytes")
 	case !utf8.ValidString(name) || strings.ContainsFunc(name, unsafe) || strings.Contains(name, `\`):
 		return refuse("the name must be UTF-8 without control characters or backslashes")
 	case StoredName(name) != name:
-		return refuse("expected no % before two hexadecimal digits, which some servers would decode again")
+		return refuse("the name must have no % before two hexadecimal digits, which some servers would decode again")
 	}
 	for segment := range strings.SplitSeq(name, "/") {
 		beforeParameters, _, _ := strings.Cut(segment, ";")
 		if len(segment) > MaxSegment {
-			return refuse("expected at most 255 bytes between two slashes, where a % may count as three")
+			return refuse("a part of the name is too long: expected at most 255 bytes between two slashes, " +
+				"where a % may count as three")
 		}
 		if strings.Trim(beforeParameters, ". ") == "" {
 			return refuse("no part of the name may be empty, or only dots and spaces")

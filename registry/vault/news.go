@@ -70,7 +70,7 @@ func (s *Session) News(ctx context.Context, after string) (n News, err error) {
 	}
 	for _, c := range n.Changed {
 		if _, err := grant.ParseName(string(c.Grant)); err != nil {
-			return News{}, grant.Errorf(WrongGate, "the gate at %s lists a change of %.80q, which is not a grant",
+			return News{}, grant.Errorf(WrongGate, "the gate at %s lists a change of %.80q, which is not the name of a grant",
 				s.Gate.Issuer, c.Grant)
 		}
 	}

@@ -143,7 +143,8 @@ func (s *Session) putPlace(ctx context.Context, id string, r PlaceRequest) (p Pl
 		return p, err
 	}
 	if !registry.ValidPath(p.Path) {
-		return p, grant.Errorf(WrongGate, "the gate at %s gave the path %.80q, which no strand can have", s.Gate.Issuer, p.Path)
+		return p, grant.Errorf(WrongGate, "the gate at %s gave the path %.80q, which is not a valid strand path",
+			s.Gate.Issuer, p.Path)
 	}
 	return p, nil
 }
@@ -202,7 +203,7 @@ func (s *Session) end(ctx context.Context, name grant.Name, query string) (*gran
 func (s *Session) receiptOf(answer Receipted, name grant.Name, expected func(grant.Event) bool) (*grant.Receipt, error) {
 	r, err := grant.ParseReceipt(answer.Receipt)
 	if err != nil || r.Iss != s.Gate.Provider || name != "" && r.Grant != name || !expected(r.Event) {
-		return nil, grant.Errorf(WrongGate, "the gate at %s answered without a receipt for what it was asked", s.Gate.Issuer)
+		return nil, grant.Errorf(WrongGate, "the gate at %s answered without a receipt for the request", s.Gate.Issuer)
 	}
 	return r, nil
 }
@@ -240,7 +241,7 @@ func (s *Session) receipts(ctx context.Context, after string) (lines []ReceiptLi
 	for text.Scan() {
 		var line ReceiptLine
 		if json.Unmarshal(text.Bytes(), &line) != nil || line.Cursor <= after {
-			return nil, grant.Errorf(Unreachable, "the answer from %s is not a whole list of receipts in their order", s.Gate.Issuer)
+			return nil, grant.Errorf(Unreachable, "the answer from %s is not a complete, ordered list of receipts", s.Gate.Issuer)
 		}
 		lines, after = append(lines, line), line.Cursor
 	}

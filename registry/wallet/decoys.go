@@ -53,8 +53,9 @@ func (d decoys) place(digests []registry.Digest, strand registry.Digest) ([]regi
 		return placed, nil
 	}
 	if len(placed) == registry.MaxStrands {
-		return nil, registry.Errorf(registry.Invalid, "the passport has %d digests, the maximum, "+
-			"and this key recognises none as a decoy: sign with the key that made the list, or remove a strand", registry.MaxStrands)
+		return nil, registry.Errorf(registry.Invalid, "the passport has %d digests (strand slots), the maximum, "+
+			"and this key cannot tell which are unused: sign with the key that last changed the strands, or remove a strand",
+			registry.MaxStrands)
 	}
 	return d.pad(append(placed, strand)), nil
 }
@@ -63,7 +64,7 @@ func (d decoys) place(digests []registry.Digest, strand registry.Digest) ([]regi
 func (d decoys) remove(digests []registry.Digest, strand registry.Digest) ([]registry.Digest, error) {
 	at := slices.Index(digests, strand)
 	if at < 0 {
-		return nil, registry.Errorf(registry.Invalid, "the passport has no digest %s", strand)
+		return nil, registry.Errorf(registry.Invalid, "the passport has no strand with the digest %s", strand)
 	}
 	left := slices.Clone(digests)
 	left[at] = d.make()

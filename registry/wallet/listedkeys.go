@@ -20,7 +20,7 @@ func AddKey(r *registry.Record, use registry.Use, id string, key jws.Multikey) e
 		}
 		r.Keys = append(r.Keys, registry.Key{ID: id, Key: key, Use: []registry.Use{use}})
 	case id != "" && r.Keys[at].ID != id:
-		return registry.Errorf(registry.Invalid, "key %s is listed as %q already: expected that id, not %q", key, r.Keys[at].ID, id)
+		return registry.Errorf(registry.Invalid, "key %s is listed as %q already: use that id, not %q", key, r.Keys[at].ID, id)
 	case !r.Keys[at].Has(use):
 		r.Keys[at].Use = append(slices.Clone(r.Keys[at].Use), use)
 	}

@@ -24,7 +24,8 @@ func (m *mover) fetchClosing(ctx context.Context) (Closing, error) {
 	case errors.Is(err, registry.Unavailable), errors.Is(err, registry.Quota), errors.Is(err, registry.Internal), ctx.Err() != nil:
 		return bare, errors.Join(err, ctx.Err())
 	case err != nil: // a registry of an earlier release
-		m.say("WARNING: the old registry does not show the granted strands, so only those known to this wallet are moved (%d): %v",
+		m.say("WARNING: the old registry does not show the granted (non-public) strands, "+
+			"so only those known to this wallet are moved (%d): %v",
 			len(m.granted), err)
 	default:
 		for _, s := range record.Strands {
@@ -65,7 +66,7 @@ func (m *mover) checkStrands(ctx context.Context, closing Closing) {
 	}
 	there, err := m.Recipient.Private(ctx, m.ID, m.To, m.Key)
 	if err != nil {
-		m.say("WARNING: it is not known whether the granted strands have arrived: %v", err)
+		m.say("WARNING: it is not known whether the non-public strands have arrived in the new country: %v", err)
 		return
 	}
 	for _, d := range granted {

@@ -61,11 +61,12 @@ func (w *Wallet) Move(ctx context.Context, move Move) (none client.Result, err e
 		return none, err
 	}
 	if err := m.keepArrival(ctx); err != nil {
-		w.say("WARNING: the passport has arrived, but no proof of that was saved: %v", err)
+		w.say("WARNING: the passport has arrived in its new country, but no proof of that was saved: %v", err)
 	}
 	result, err := m.Donor.SubmitWith(ctx, wire.PathDepartures, arrival, there.JSON())
 	if err != nil {
-		return none, fmt.Errorf("the passport has arrived, but country %s does not know that yet: %w", from.Country, err)
+		return none, fmt.Errorf("the passport has arrived in its new country, but country %s does not know that yet: %w",
+			from.Country, err)
 	}
 	return result, nil
 }
@@ -86,14 +87,16 @@ func (m *mover) leave(ctx context.Context) error {
 		left := final.Time().Sub(m.now())
 		switch {
 		case !l.Leaving() && (signed || waiting):
-			return fact.TransferUndone.Of(registry.Errorf(registry.Conflict, "the transfer was undone"), m.ID)
+			return fact.TransferUndone.Of(registry.Errorf(registry.Conflict,
+				"the passport's transfer to another country was undone"), m.ID)
 		case !l.Leaving():
 			signed, err = true, m.Transfer(ctx)
 		case l.LastMove().To != m.To:
 			to := l.LastMove().To
 			return fact.TransferPending.Of(registry.Errorf(registry.Conflict, "%s is moving to %s already", m.ID, to), to)
 		case left > m.Wait || -left > m.Overdue:
-			return registry.Errorf(registry.Unavailable, "step 1 of 4 is done, and the passport is closed after %s",
+			return registry.Errorf(registry.Unavailable,
+				"step 1 of 4 is done, and the old registry releases the passport after %s",
 				wire.Time(final))
 		case !waiting:
 			waiting = true

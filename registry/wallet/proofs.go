@@ -192,7 +192,8 @@ func Compare(kept, today *proof.Bundle) error {
 	case now == before:
 		return nil
 	case before.Standing.Record() == merkle.Erased:
-		return registry.Errorf(registry.Unverifiable, "%s was proved to be erased, which is final, and has other entries now", id)
+		return registry.Errorf(registry.Unverifiable, "%s was proved to be erased, which is final, "+
+			"but the registry now shows other entries for it", id)
 	case now.Standing.Record() == merkle.Erased:
 		return nil
 	}

@@ -38,7 +38,7 @@ func (w *Wallet) KeepKnown(t Proved) error {
 	case t.News.Erasure:
 		return fact.ErasedElsewhere.Of(registry.Errorf(registry.Gone, "the record was erased, but not by this wallet"))
 	case len(t.News.Operations) > 0:
-		return fact.ChangedElsewhere.Of(registry.Errorf(registry.Conflict, "the record was changed without this wallet"),
+		return fact.ChangedElsewhere.Of(registry.Errorf(registry.Conflict, "the record was changed, but not by this wallet"),
 			t.Bundle.Record.ID)
 	}
 	return w.keep(t)
@@ -154,11 +154,12 @@ func (w *Wallet) keepProof(ctx context.Context, c *client.Client, l Letter) {
 	case err == nil:
 		w.say("%s: the registry has published it; the proof is in %s", l.ID, file)
 	case errors.Is(err, registry.Unverifiable) || errors.Is(err, registry.Conflict):
-		w.say("WARNING: %s: accepted, but %v", l.ID, err)
+		w.say("WARNING: %s: the registry accepted the change, but %v", l.ID, err)
 	case ctx.Err() != nil && w.ProofWait > 0:
-		w.say("%s: accepted, but %v", l.ID, fact.ProofLate.Of(errors.New("no proof came in time"), l.ID))
+		w.say("%s: the registry accepted the change, but %v",
+			l.ID, fact.ProofLate.Of(errors.New("the registry sent no proof in time"), l.ID))
 	default:
-		w.say("%s: accepted, but no proof was saved: %v", l.ID, err)
+		w.say("%s: the registry accepted the change, but no proof was saved: %v", l.ID, err)
 	}
 }
 

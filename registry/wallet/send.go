@@ -74,12 +74,14 @@ func (w *Wallet) Send(ctx context.Context, c *client.Client, s Submission) (Lett
 		case known || !again && w.now().Unix()-iat < int64(registry.DefaultClockSkew.Seconds()):
 			s.Outbox.Empty()
 			if registry.KindOf(err) == registry.Conflict && !l.IsStatement() {
-				err = fmt.Errorf("%w (somebody changed the record meanwhile: run the command again to build on the new head)",
+				err = fmt.Errorf("%w (somebody changed the record meanwhile: "+
+					"run the command again to build on its latest version)",
 					err)
 			}
 			return l, result, err
 		default:
-			w.say("%s: the registry has not taken %s, and will not (%v): signing anew", l.ID, l.Op, err)
+			w.say("%s: the registry has not accepted the earlier attempt %s, and will not (%v): signing the change again",
+				l.ID, l.Op, err)
 		}
 		s.Outbox.Empty()
 	}
@@ -92,7 +94,7 @@ func (w *Wallet) prepare(ctx context.Context, s Submission, iat int64) (l Letter
 		if err := w.keepStrands(l); err != nil {
 			return l, true, Unanswered{err, l}
 		}
-		w.say("%s: sending again what the same command signed before, which is kept in %s until it is answered", l.ID,
+		w.say("%s: resending the change that the same command signed before, which is kept in %s until it is answered", l.ID,
 			s.Outbox.path)
 		return l, true, nil
 	}

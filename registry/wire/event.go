@@ -52,7 +52,7 @@ func (s Subject) MarshalText() ([]byte, error) { return hex.AppendEncode(nil, s[
 // UnmarshalText accepts 64 hexadecimal digits.
 func (s *Subject) UnmarshalText(text []byte) error {
 	if len(text) != 2*len(s) {
-		return fmt.Errorf("subject has %d characters: expected %d hexadecimal digits", len(text), 2*len(s))
+		return fmt.Errorf("the event's subject has %d characters: expected %d hexadecimal digits", len(text), 2*len(s))
 	}
 	_, err := hex.Decode(s[:], text)
 	return err

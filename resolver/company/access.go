@@ -87,7 +87,7 @@ func (a *Access) current(ctx context.Context, refused *state) (*state, error) {
 	case a.renewing <- struct{}{}:
 		defer func() { <-a.renewing }()
 	case <-ctx.Done():
-		return nil, grant.Errorf(vault.Unreachable, "waiting for a token: %v", ctx.Err())
+		return nil, grant.Errorf(vault.Unreachable, "stopped waiting for the vault's access token: %v", ctx.Err())
 	}
 	s := a.state.Load()
 	if good(s) {

@@ -114,5 +114,5 @@ func (s *state) target(u *url.URL) (*url.URL, error) {
 }
 
 func outside(address string) error {
-	return grant.Errorf(grant.OutsideGrant, "%.200q is not in a strand of the grant: use its locations", address)
+	return grant.Errorf(grant.OutsideGrant, "%.200q is not in a strand of the grant: use one of the grant's strand URLs", address)
 }

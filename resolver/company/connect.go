@@ -61,7 +61,7 @@ func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.
 		}
 	}
 	if conn.usable == nil && !g.LinksAlone() {
-		return nil, grant.Errorf(vault.WrongGate, "the gate at %s returned no location for the grant", gate.Issuer)
+		return nil, grant.Errorf(vault.WrongGate, "the gate at %s returned no strand URL for the grant", gate.Issuer)
 	}
 	return conn, nil
 }
@@ -109,7 +109,9 @@ func (c *Company) inForce(ctx context.Context, g *grant.Grant) error {
 	case g.Iat > now.Add(25*time.Hour).Unix(): // a wallet follows a gate's clock for a day
 		return grant.Errorf(vault.WrongGate, "%s returned a grant that is dated in the future", g.Aud)
 	case err == nil && own.Organisation != nil && own.Organisation.Epoch > g.Grantee.Epoch:
-		return grant.Errorf(grant.EpochChanged, "the grant %s is from before this company was sold or merged: ask again", g.Name)
+		return grant.Errorf(grant.EpochChanged,
+			"the grant %s is from before this company was sold or merged: ask the holder again",
+			g.Name)
 	}
 	return nil
 }
@@ -125,7 +127,8 @@ func (c *Company) verify(ctx context.Context, provider registry.ID, name grant.N
 	case g.Name != name:
 		return nil, grant.Errorf(vault.WrongGate, "%s was asked for the grant %s, but returned %s", provider, name, g.Name)
 	case g.Aud != provider || g.Grantee.ID != c.by.ID:
-		return nil, grant.Errorf(vault.WrongGate, "%s returned a grant that is for %s at %s", provider, g.Grantee.ID, g.Aud)
+		return nil, grant.Errorf(vault.WrongGate, "%s returned a grant for another company or vault: it is for %s at %s",
+			provider, g.Grantee.ID, g.Aud)
 	}
 	return g, c.withParty(ctx, g.Iss, func(holder grant.Party) error {
 		switch {
@@ -175,7 +178,9 @@ func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connec
 			return conn, err
 		}
 		if n == maxSuccessors {
-			return nil, grant.Errorf(FalseSuccessor, "the gates returned a chain of more than %d successors for the grant %s",
+			return nil, grant.Errorf(FalseSuccessor,
+				"the gates returned a chain of more than %d successors (replacement grants) "+
+					"for the grant %s",
 				n, old.Name)
 		}
 		conn, err = c.successor(ctx, old, last, replaced)
@@ -201,7 +206,8 @@ func (c *Company) successor(ctx context.Context, old *grant.Grant, last grant.Na
 	before := old.Permission
 	before.Since = conn.grant.Since // Succeeds has refused an earlier month
 	if !conn.grant.Permission.Equal(before) {
-		return nil, grant.Errorf(FalseSuccessor, "the successor of %s has different actions, classes, purpose or terms", old.Name)
+		return nil, grant.Errorf(FalseSuccessor, "the grant that replaces %s has different actions, classes, purpose or terms",
+			old.Name)
 	}
 	return conn, nil
 }

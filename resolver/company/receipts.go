@@ -149,7 +149,7 @@ func (c *Company) GiveUp(ctx context.Context, g *grant.Grant) (*grant.Receipt, e
 		}
 		g = conn.grant
 	}
-	return nil, grant.Errorf(FalseSuccessor, "the gates name too many successors of the grant %s", g.Name)
+	return nil, grant.Errorf(FalseSuccessor, "the gates name too many successors (replacement grants) of the grant %s", g.Name)
 }
 
 // revoke ends one grant at its vault, and returns its verified last receipt.

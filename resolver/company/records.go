@@ -134,7 +134,8 @@ func (a *Access) locationsOf(ctx context.Context, shapeName string) (_ shape.Sha
 		return sh, nil, grant.Errorf(vault.Invalid, "there is no shape %.40q", shapeName)
 	}
 	if g := a.Grant(); !slices.Contains(g.Class, sh.Class) || g.Shapes != nil && !slices.Contains(g.Shapes, sh.Name) {
-		return sh, nil, grant.Errorf(grant.OutsideGrant, "the grant does not have the shape %s: ask for it", sh.Name)
+		return sh, nil, grant.Errorf(grant.OutsideGrant, "the grant does not cover records of the shape %s: "+
+			"request a grant that does", sh.Name)
 	}
 	s, err := a.current(ctx, nil)
 	if err != nil {
@@ -146,7 +147,7 @@ func (a *Access) locationsOf(ctx context.Context, shapeName string) (_ shape.Sha
 		}
 	}
 	if locations == nil {
-		return sh, nil, grant.Errorf(grant.StrandGone, "the grant has no strand for the shape %s now", sh.Name)
+		return sh, nil, grant.Errorf(grant.StrandGone, "the grant has no strand for records of the shape %s now", sh.Name)
 	}
 	return sh, locations, nil
 }
@@ -163,7 +164,9 @@ func (a *Access) recordFiles(ctx context.Context, sh shape.Shape, locations []st
 		m = Months{}
 	}
 	if m.To != "" && m.From > m.To {
-		return nil, grant.Errorf(grant.OutsideGrant, "the requested months end with %s, but the grant begins with %s", m.To, m.From)
+		return nil, grant.Errorf(grant.OutsideGrant,
+			"the requested months end with %s, but the grant covers only records from %s on",
+			m.To, m.From)
 	}
 	for _, location := range locations {
 		var items []vault.Item

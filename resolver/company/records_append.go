@@ -51,9 +51,10 @@ func (a *Access) AppendRecords(ctx context.Context, shapeName string, records ..
 func signedFiles(by grant.Signer, g *grant.Grant, sh shape.Shape, records [][]byte) (map[string][]byte, error) {
 	switch {
 	case !sh.Dated:
-		return nil, grant.Errorf(grant.OutsideGrant, "only the holder may write the shape %s", sh.Name)
+		return nil, grant.Errorf(grant.OutsideGrant, "only the holder may write records of the shape %s", sh.Name)
 	case !slices.Contains(g.Shapes, sh.Name):
-		return nil, grant.Errorf(grant.OutsideGrant, "the grant names no shapes: to append records, ask for the shape %s", sh.Name)
+		return nil, grant.Errorf(grant.OutsideGrant, "the grant names no shapes (record types): to append records, "+
+			"ask for the shape %s", sh.Name)
 	}
 	files := map[string][]byte{}
 	for i, record := range records {
@@ -66,7 +67,8 @@ func signedFiles(by grant.Signer, g *grant.Grant, sh shape.Shape, records [][]by
 			return nil, grant.Errorf(vault.Invalid, "record %d: %v", i+1, err)
 		}
 		if month < g.Since {
-			return nil, grant.Errorf(grant.OutsideGrant, "record %d is dated %s, but the grant begins with %s", i+1, month, g.Since)
+			return nil, grant.Errorf(grant.OutsideGrant, "record %d is dated %s, but the grant covers only records from %s",
+				i+1, month, g.Since)
 		}
 		files[month] = append(append(files[month], line...), '\n')
 	}

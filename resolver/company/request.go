@@ -54,7 +54,7 @@ func (c *Company) Accept(ctx context.Context, request *grant.Request, answer url
 	}
 	conn, err := c.connect(ctx, provider, name, nil)
 	if errors.Is(err, grant.Replaced) {
-		return nil, grant.Errorf(grant.Replaced, "the grant was replaced before it was fetched: ask again")
+		return nil, grant.Errorf(grant.Replaced, "the grant was replaced before it was fetched: ask the holder again")
 	}
 	if err != nil {
 		return nil, err
@@ -69,12 +69,12 @@ func (c *Company) Accept(ctx context.Context, request *grant.Request, answer url
 func checkAnswer(request *grant.Request, answer url.Values) error {
 	for _, name := range []string{"state", "error", "provider", "grant", "signin"} {
 		if len(answer[name]) > 1 {
-			return grant.Errorf(WrongAnswer, "the answer has %s twice", name)
+			return grant.Errorf(WrongAnswer, "the wallet's answer has the parameter %s twice", name)
 		}
 	}
 	switch {
 	case subtle.ConstantTimeCompare([]byte(answer.Get("state")), []byte(request.State)) != 1:
-		return grant.Errorf(WrongAnswer, "the state parameter of the answer does not match this request")
+		return grant.Errorf(WrongAnswer, "the state parameter of the wallet's answer does not match this request")
 	case answer.Get("error") == "access_denied":
 		return grant.Errorf(Denied, "the person said no")
 	case answer.Has("error"):
@@ -89,11 +89,11 @@ func readAnswer(request *grant.Request, answer url.Values) (registry.ID, grant.N
 	}
 	provider, err := registry.ParseID(answer.Get("provider"))
 	if err != nil {
-		return "", "", grant.Errorf(WrongAnswer, "provider in the answer: %v", err)
+		return "", "", grant.Errorf(WrongAnswer, "the parameter provider in the wallet's answer is invalid: %v", err)
 	}
 	name, err := grant.ParseName(answer.Get("grant"))
 	if err != nil {
-		return "", "", grant.Errorf(WrongAnswer, "grant in the answer: %v", err)
+		return "", "", grant.Errorf(WrongAnswer, "the parameter grant in the wallet's answer is invalid: %v", err)
 	}
 	return provider, name, nil
 }

@@ -70,7 +70,8 @@ func readSignIn(request *grant.Request, answer url.Values, now time.Time) (*gran
 		return nil, err
 	}
 	if !answer.Has("signin") {
-		return nil, grant.Errorf(WrongAnswer, "the answer has no sign-in, and a grant alone does not prove the person's identity")
+		return nil, grant.Errorf(WrongAnswer, "the wallet's answer has no sign-in, "+
+			"and a grant alone does not prove the person's identity")
 	}
 	text, err := grant.ParseSignIn(answer.Get("signin"))
 	if err == nil {
@@ -80,9 +81,9 @@ func readSignIn(request *grant.Request, answer url.Values, now time.Time) (*gran
 	case errors.Is(err, grant.Expired):
 		return nil, err
 	case err != nil:
-		return nil, grant.Errorf(WrongAnswer, "signin in the answer: %v", err)
+		return nil, grant.Errorf(WrongAnswer, "the parameter signin in the wallet's answer is invalid: %v", err)
 	case answer.Get("provider") != string(text.Provider) || answer.Get("grant") != string(text.Grant):
-		return nil, grant.Errorf(WrongAnswer, "the answer names a different grant than its sign-in")
+		return nil, grant.Errorf(WrongAnswer, "the wallet's answer names a different grant than its sign-in")
 	}
 	return text, nil
 }
@@ -118,7 +119,9 @@ func (c *Company) covering(ctx context.Context, ask grant.Ask, text *grant.SignI
 	case g.Iss != text.Iss:
 		return nil, grant.Errorf(WrongAnswer, "the sign-in names a grant of another passport")
 	case g.Grantee.Epoch != epoch:
-		return nil, grant.Errorf(grant.EpochChanged, "the grant is for epoch %d of this company, which is in epoch %d: ask again",
+		return nil, grant.Errorf(grant.EpochChanged,
+			"the grant is for ownership epoch %d of this company, which is in epoch %d: "+
+				"ask the holder for a new grant",
 			g.Grantee.Epoch, epoch)
 	case err != nil:
 		return nil, grant.Errorf(WrongAnswer, "%v", err)

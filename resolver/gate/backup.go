@@ -114,7 +114,7 @@ func backUpBlobs(ctx context.Context, d *damages, out *frames.Writer, names io.R
 		}), next.File, part)
 		why, damaged := errors.AsType[flaw](err)
 		if err != nil && !damaged {
-			return fmt.Errorf("back up the blob %s: %w", name, err)
+			return fmt.Errorf("cannot back up the blob %s: %w", name, err)
 		}
 		if damaged && (d.note(ctx, key, name, why) || why != flawMissing) { // or else it was removed since the snapshot
 			value, _ := cbor.Marshal(mark{name, why, d.now().Unix()}) // texts and numbers always encode

@@ -123,7 +123,7 @@ func TestADamagedBackupStartsNoGate(t *testing.T) {
 			{strings.Replace(string(s.backup), "Format\x01", "Format\x03", 1), string(s.revocations), "newer release"},
 			{string(s.backup), strings.Replace(string(s.revocations), "\nbciq", "\nbcir", 1), "line 3"},
 			{string(s.backup), "dcann-revocations 2 x\n", "newer release"},
-			{string(s.backup), "dcann-revocations 1 x\nlater 1 a - - 00000000 ;\n", "line 2 of the journal is damaged"},
+			{string(s.backup), "dcann-revocations 1 x\nlater 1 a - - 00000000 ;\n", "line 2 of the journal: the entry is damaged"},
 			{string(s.backup), "dcann-revocations 1 x\nlater 1 a - - 9bca9577 ;\n", "newer release"},
 			{string(s.backup), "", "not a gate's file"},
 		} {

@@ -62,7 +62,7 @@ func decodeRow(key string, value []byte, v any) error {
 			return errors.New("a required field is missing")
 		}
 	case binary.BigEndian.Uint32(value[end:]) != rowSum(key, value[:end]):
-		return errors.New("its checksum is wrong")
+		return errors.New("the stored row's checksum is wrong")
 	}
 	return nil
 }

@@ -97,7 +97,7 @@ func (tk *tokens) verify(ctx context.Context, from limit.Source, n need, b beare
 	case keys.Record == nil:
 		return nil, grant.Errorf(grant.GranteeInactive, "the organisation was deactivated")
 	case !keys.Lists(b.key, use):
-		return nil, grant.Errorf(grant.KeyGone, "%s has retired or removed the key that got this token", b.client)
+		return nil, grant.Errorf(grant.KeyGone, "%s has retired or removed the key used to obtain this token", b.client)
 	}
 	return who, nil
 }

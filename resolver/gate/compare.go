@@ -91,7 +91,7 @@ func (gd *guard) check(ctx context.Context) (warnings []string, _ error) {
 		return gd.note(ctx, nil)
 	})
 	if err != nil {
-		return nil, fmt.Errorf("no revocation can be stored: %w", err)
+		return nil, fmt.Errorf("the gate cannot store revocations: %w", err)
 	}
 	if gd.journal.failing.Load() {
 		warnings = append(warnings, "the journal cannot be written: a restore now would miss revocations and deletions")
@@ -140,7 +140,7 @@ func (gd *guard) compare(ctx context.Context) error {
 			return nil
 		}
 		if err != nil && !errors.Is(err, errWentBack) {
-			return fmt.Errorf("replay the journal: %w", err)
+			return fmt.Errorf("cannot replay the revocation journal: %w", err)
 		}
 	}
 }
@@ -156,7 +156,8 @@ func (gd *guard) follow(restored int64, past rollbacks) {
 	}
 	gd.state.Store(&state)
 	if state.paused > old.paused {
-		gd.log.Warn("grants are paused until these journals are replayed, or their holders confirm them",
+		gd.log.Warn("revocation journals are missing: grants are paused until the journals are replayed, "+
+			"or their holders confirm them",
 			"journals", slices.Sorted(maps.Keys(past.Waiting)))
 	}
 }
@@ -216,7 +217,7 @@ func (gd *guard) catchUp(ctx context.Context, offset int64, waited bool) error {
 	unread, damaged := errors.AsType[*lineError](err)
 	if damaged {
 		gd.trouble = "the journal has a line that cannot be read: make a backup now, and then start with a new journal"
-		gd.log.Error("the replay has skipped an unreadable line of the journal", "after_byte", offset, "error", unread)
+		gd.log.Error("the replay has skipped an unreadable line of the revocation journal", "after_byte", offset, "error", unread)
 	} else if err != nil {
 		return err
 	}

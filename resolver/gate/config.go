@@ -156,13 +156,13 @@ func (c *Config) complete() error {
 	c.Outage = cmp.Or(c.Outage, DefaultOutage)
 	switch {
 	case c.Key == nil || c.Trust == nil || c.Rows == nil:
-		return errors.New("a gate needs Key, Trust and Rows")
+		return errors.New("gate.Config needs the fields Key, Trust and Rows")
 	case (c.Blobs == nil) == (c.Upstream == nil):
-		return errors.New("a gate needs either Blobs or Upstream")
+		return errors.New("gate.Config needs either the field Blobs or Upstream")
 	case c.KeepGrants != 0 && c.KeepGrants < day:
 		return fmt.Errorf("KeepGrants is %s: expected at least %s, or 0 to keep them forever", c.KeepGrants, day)
 	case c.Outage < fresh || c.Outage > maxOutage:
-		return fmt.Errorf("outage is %s: expected %s to %s", c.Outage, fresh, maxOutage)
+		return fmt.Errorf("the setting outage is %s: expected %s to %s", c.Outage, fresh, maxOutage)
 	}
 	if err := CheckOffer(c.Price, c.Terms); err != nil {
 		return err
@@ -186,7 +186,8 @@ func (c *Config) complete() error {
 		r.Now = time.Now
 	}
 	if c.AcceptLoss.After(r.Now()) {
-		return fmt.Errorf("accept-loss is in the future: expected a time up to %s", r.Now().UTC().Format(time.RFC3339))
+		return fmt.Errorf("the time in accept-loss is in the future: expected a time up to %s",
+			r.Now().UTC().Format(time.RFC3339))
 	}
 	return c.Limits.complete()
 }
@@ -202,7 +203,7 @@ func CheckOffer(price, terms string) error {
 	case !priceForm.MatchString(price):
 		return fmt.Errorf(`price is %q: expected free, or such as "2.50 EUR/month" or "20 EUR/year"`, price)
 	case !termsForm.MatchString(terms):
-		return fmt.Errorf("terms is %q: expected a URL such as https://vault.example/terms", terms)
+		return fmt.Errorf("the setting terms is %q: expected a URL such as https://vault.example/terms", terms)
 	}
 	return nil
 }
@@ -216,7 +217,7 @@ func (l *Limits) complete() error {
 	all := []int64{l.Places, l.Files, l.Bytes, l.Grants, l.Deposits, l.FileBytes, l.AppendFiles, l.AppendBytes}
 	for _, n := range all {
 		if n < 0 || n > 1<<60 {
-			return fmt.Errorf("a limit is %d: expected 1 to 2^60", n)
+			return fmt.Errorf("a limit in the gate's settings is %d: expected 1 to 2^60", n)
 		}
 	}
 	return nil

@@ -43,7 +43,7 @@ type contents interface {
 func cursorOf(r *http.Request) (string, error) {
 	after := r.URL.Query().Get("after")
 	if len(after) > vault.MaxSegment+1 {
-		return "", grant.Errorf(vault.Invalid, "after: expected the value of next from the previous page")
+		return "", grant.Errorf(vault.Invalid, "query parameter after: expected the value of next from the previous page")
 	}
 	return after, nil
 }
@@ -61,7 +61,8 @@ func (q selection) has(name string) bool {
 
 func selectionOf(r *http.Request) (q selection, err error) {
 	if q.prefix = r.URL.Query().Get("prefix"); len(q.prefix) > vault.MaxSegment || strings.Contains(q.prefix, "/") {
-		return q, grant.Errorf(vault.Invalid, "prefix: expected the beginning of names in this folder, without a slash")
+		return q, grant.Errorf(vault.Invalid,
+			"query parameter prefix: expected the first characters of a file name, without a slash")
 	}
 	q.after, err = cursorOf(r)
 	return q, err
@@ -102,7 +103,7 @@ func failureOf(status int) error {
 		reason = cmp.Or(reason, vault.Invalid)
 	}
 	if reason == "" || reason == vault.Unauthorised {
-		return fmt.Errorf("%w: it answered %d", vault.UpstreamFailed, status)
+		return fmt.Errorf("%w: the server behind the gate answered %d", vault.UpstreamFailed, status)
 	}
 	return grant.Errorf(reason, "the vault's storage refused the request for this file: %s", http.StatusText(status))
 }

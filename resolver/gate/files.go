@@ -70,7 +70,8 @@ func (fs *fileSet) append(ctx context.Context, a *allowed, name string, body *up
 	if grant.ReasonOf(err) == vault.Quota && err != error(usedUp) { // the grantee must not learn how much the holder stores
 		err = grant.Errorf(vault.Quota, "the holder's vault is full")
 	} else if grant.ReasonOf(err) == vault.Conflict { // nor the names of her other files
-		err = grant.Errorf(vault.Conflict, "the vault cannot create the folder for these records: the holder must free its name first")
+		err = grant.Errorf(vault.Conflict, "the vault cannot create the folder for these records: a file has the same name, "+
+			"and the holder must rename or delete it")
 	}
 	return at, receipt, err
 }

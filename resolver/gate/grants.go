@@ -73,7 +73,8 @@ func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder 
 	case key.Retired != nil:
 		return d, nil, grant.Errorf(grant.KeyGone, "the passport has retired its key %s: sign with another", key.ID)
 	case given.Iat > now.Add(grant.ClockSkew).Unix():
-		return d, nil, grant.Errorf(vault.Invalid, "the grant's iat is in the future: check your clock; the time here is %s",
+		return d, nil, grant.Errorf(vault.Invalid, "the grant's issue time (iat) is in the future: check your clock; "+
+			"the time here is %s",
 			now.UTC().Format(time.RFC3339))
 	}
 	var all []place

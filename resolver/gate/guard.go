@@ -83,7 +83,8 @@ func newGuard(ctx context.Context, s store, c Config, j *journal, own gateRow, l
 	}
 	gd.stamps.written.Store(last.written)
 	if err := gd.stamps.open(c.Revocations + seenSuffix); err != nil {
-		c.Log.Warn("the file beside the journal cannot be written: the next start may not notice a wrong or older store", "error", err)
+		c.Log.Warn("the gate's marker file beside the revocation journal cannot be written: "+
+			"the next start may not notice a wrong or older store", "error", err)
 	}
 	return gd, nil
 }
@@ -187,7 +188,7 @@ func (gd *guard) View(ctx context.Context, fn func(storage.Reader) error) error 
 	return gd.Rows.View(ctx, fn)
 }
 
-var errDoubt = errors.New("the store must be checked for a rollback first")
+var errDoubt = errors.New("the gate's store must be checked for a rollback first")
 
 // Update is that of the store. It runs fn only on a store that has been compared, and appends fn's acts afterwards.
 func (gd *guard) Update(ctx context.Context, fn func(storage.Tx) error) error {
@@ -227,7 +228,7 @@ func (gd *guard) updateOnce(ctx context.Context, fn func(storage.Tx) error) erro
 		return err
 	}
 	if err := gd.journal.append(done.acts...); err != nil {
-		gd.log.Error("the journal could not be written: the gate will retry", "error", err)
+		gd.log.Error("the revocation journal could not be written: the gate will retry", "error", err)
 		return nil
 	}
 	gd.mu.Lock()

@@ -117,7 +117,8 @@ func (h *handlers) disclose(c *call, id, text string) error {
 		return err
 	}
 	if d.Strand.Provider != h.provider.id {
-		return grant.Errorf(grant.NotYours, "the disclosure names the provider %s: expected %s", d.Strand.Provider, h.provider.id)
+		return grant.Errorf(grant.NotYours, "the strand in this request names the provider %s: expected %s, "+
+			"the provider of this vault", d.Strand.Provider, h.provider.id)
 	}
 	who, err := h.tokens.client(c.r.Context(), c.caller(), newProof, vault.ScopeHolder)
 	if err != nil {
@@ -137,7 +138,8 @@ func (h *handlers) deletePlace(c *call, id string) error {
 	}
 	path := c.r.URL.Query().Get("path")
 	if !registry.ValidPath(path) {
-		return grant.Errorf(vault.Invalid, "path: expected the place's path, so that a repeated request cannot delete a newer one")
+		return grant.Errorf(vault.Invalid, "the request must name the path of the strand's folder, "+
+			"so that repeating it cannot delete a newer folder")
 	}
 	if err := h.places.delete(c.r.Context(), who.id, id, path); err != nil {
 		return err
@@ -219,11 +221,12 @@ func (h *handlers) listReceipts(c *call) error {
 	query := c.r.URL.Query()
 	limit, err := strconv.Atoi(cmp.Or(query.Get("limit"), strconv.Itoa(page)))
 	if err != nil || limit < 1 || limit > page {
-		return grant.Errorf(vault.Invalid, "limit: expected 1 to %d", page)
+		return grant.Errorf(vault.Invalid, "query parameter limit: expected 1 to %d", page)
 	}
 	before, err := strconv.ParseUint(cmp.Or(query.Get("before"), afterAllTimes), 16, 56)
 	if err != nil || query.Has("before") && after != "" {
-		return grant.Errorf(vault.Invalid, "before: expected an empty value or a receipt's cursor, and no parameter after")
+		return grant.Errorf(vault.Invalid, "query parameter 'before' must be empty or a receipt's cursor, "+
+			"and cannot be combined with 'after'")
 	}
 	some, err := h.receipts.list(c.r.Context(), who.id,
 		receiptQuery{after: after, backwards: query.Has("before"), before: int64(before), limit: limit})

@@ -43,12 +43,12 @@ func openJournal(path string, log *slog.Logger) (*journal, error) {
 	}
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		if err := durable.Create(path, fmt.Appendf(nil, journalHeader, formatFirst, randomName()), 0o600); err != nil {
-			return nil, fmt.Errorf("create the journal: %w", err)
+			return nil, fmt.Errorf("cannot create the revocation journal: %w", err)
 		}
 	}
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_APPEND, 0)
 	if err != nil {
-		return nil, fmt.Errorf("open the journal: %w", owner.Explain(path, err))
+		return nil, fmt.Errorf("cannot open the revocation journal: %w", owner.Explain(path, err))
 	}
 	id, err := readJournalHeader(bufio.NewReader(f))
 	if err != nil {
@@ -57,7 +57,7 @@ func openJournal(path string, log *slog.Logger) (*journal, error) {
 	// The lock has a file of its own, because on Windows it would keep others from reading the journal.
 	lock := flock.New(path+".lock", flock.SetFlag(owner.LockFlags))
 	if locked, err := lock.TryLock(); err != nil {
-		log.Warn("the journal cannot be locked: make sure that no other gate uses it", "error", err)
+		log.Warn("the revocation journal cannot be locked: make sure that no other gate uses it", "error", err)
 	} else if !locked {
 		return nil, errors.Join(fmt.Errorf("the journal %s is in use by another gate: stop that gate, or set revocations to another file",
 			path), f.Close())
@@ -108,7 +108,7 @@ func (j *journal) append(acts ...string) (err error) {
 // appendTime is how long the journal can hold up an act.
 const appendTime = 5 * time.Second
 
-var errSlowJournal = errors.New("the disk of the journal does not answer")
+var errSlowJournal = errors.New("the disk of the revocation journal does not answer")
 
 func checksum(text string) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(text))) }
 
@@ -143,9 +143,9 @@ type lineError struct {
 	why  error
 }
 
-func (e *lineError) Error() string { return fmt.Sprintf("line %d of the journal %v", e.line, e.why) }
+func (e *lineError) Error() string { return fmt.Sprintf("line %d of the journal: %v", e.line, e.why) }
 
-var errDamagedAct = errors.New("is damaged: use another copy, or restore without it")
+var errDamagedAct = errors.New("the entry is damaged: use another copy of the journal, or restore without it")
 
 // readActs calls fn for each line after the header. It skips lines that it cannot read, and at the end returns a
 // *lineError for the first.
@@ -154,7 +154,7 @@ func readActs(r io.Reader, fn func(act) error) (unread error) {
 	for n, last := 2, false; !last; n++ {
 		line, err := lines.ReadString('\n')
 		if last = err == io.EOF; err != nil && !last {
-			return fmt.Errorf("read the journal: %w", err)
+			return fmt.Errorf("cannot read the journal: %w", err)
 		}
 		line, whole := strings.CutSuffix(strings.TrimSpace(line), ";")
 		var a act

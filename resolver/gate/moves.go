@@ -22,7 +22,8 @@ type moveSet struct {
 
 func checkEnd(member string, e vault.End) error {
 	if _, err := registry.ParseID(string(e.Provider)); err != nil || !registry.ValidPath(e.Path) {
-		return grant.Errorf(vault.Invalid, "%s: expected a provider's identifier and the path of a place there", member)
+		return grant.Errorf(vault.Invalid, "%s: expected a provider's identifier and the path of a folder at that provider",
+			member)
 	}
 	return nil
 }
@@ -38,13 +39,16 @@ func checkMove(r vault.PlaceRequest) error {
 	}
 	switch {
 	case steps > 1:
-		return grant.Errorf(vault.Invalid, "only one of disclosure, from, to, cancel and arrived may be set")
+		return grant.Errorf(vault.Invalid, "the request may set only one of the fields 'disclosure', 'from', 'to', "+
+			"'cancel' and 'arrived'")
 	case r.Freeze && r.To == none, r.Room != vault.Room{} && r.From == none:
-		return grant.Errorf(vault.Invalid, "freeze is allowed only with to, and room only with from")
+		return grant.Errorf(vault.Invalid, "in a request to move a strand, the field 'freeze' needs 'to', "+
+			"and the field 'room' needs 'from'")
 	case (r.To != none || r.Cancel || r.Arrived) != registry.ValidPath(r.Path):
-		return grant.Errorf(vault.Invalid, "path: expected the place's path with to, cancel and arrived, and not otherwise")
+		return grant.Errorf(vault.Invalid, "in a request to move a strand, the field 'path' is required with 'to', "+
+			"'cancel' or 'arrived', and not allowed otherwise")
 	case min(r.Room.Files, r.Room.Bytes, r.Room.Largest) < 0 || max(r.Room.Files, r.Room.Bytes) > 1<<60:
-		return grant.Errorf(vault.Invalid, "room: expected numbers from 0 to 2^60")
+		return grant.Errorf(vault.Invalid, "the field 'room', the space that a move needs, must have numbers from 0 to 2^60")
 	case r.From != none:
 		return checkEnd("from", r.From)
 	case r.To != none:

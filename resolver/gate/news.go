@@ -86,7 +86,8 @@ var newsCursorPattern = regexp.MustCompile(`^([0-9a-f]{14})?(?:\.([0-9a-f]{14})?
 func parseNewsCursor(text string) (newsCursor, error) {
 	m := newsCursorPattern.FindStringSubmatch(text)
 	if m == nil {
-		return newsCursor{}, grant.Errorf(vault.Invalid, "after: expected the value of next from the previous page")
+		return newsCursor{}, grant.Errorf(vault.Invalid,
+			"query parameter after: expected the value of next from the previous page")
 	}
 	return newsCursor{m[1], m[2], m[3]}, nil
 }

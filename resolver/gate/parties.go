@@ -157,7 +157,7 @@ func (ps *parties) find(ctx context.Context, id registry.ID, afresh bool) *party
 	r, err := ps.resolver.Find(asking, string(id), resolver.Query{Fresh: afresh, RecordOnly: true, Stamp: &p.stamp})
 	if p.Party = resolver.Party(r, err); p.Unproved != nil {
 		if _, first := ps.warned.SetIfAbsent(id.Country(), true); first && ctx.Err() == nil {
-			ps.log.Warn("cannot get a registry proof of a record",
+			ps.log.Warn("the gate cannot verify a passport or company with its registry",
 				slog.String("country", string(id.Country())), slog.Any("error", err))
 		}
 		p.Unproved = unproved(p.Unproved.Reason, id, p.Unproved.RetryAfter)
@@ -175,7 +175,7 @@ func (ps *parties) find(ctx context.Context, id registry.ID, afresh bool) *party
 			p.seq = 1 << 62
 		}
 		if err := ps.remember(ctx, p); err != nil && ctx.Err() == nil {
-			ps.log.Error("the keys of a record could not be stored", "error", err)
+			ps.log.Error("the public keys of a passport or company could not be stored", "error", err)
 		}
 	}
 	if p.Record != nil {

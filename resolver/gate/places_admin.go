@@ -104,7 +104,8 @@ func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, folder 
 				path = p.Path
 				return nil
 			} else if p.ID == id && p.Deleted == "" {
-				return grant.Errorf(vault.Conflict, "the passport has the place %s at %s: choose another id", id, t.folder(p.Path))
+				return grant.Errorf(vault.Conflict, "the passport already has the folder %s at %s: choose another id",
+					id, t.folder(p.Path))
 			}
 		}
 		if t.overlaps(places, folder) || t.overlaps(folders, folder) {

@@ -97,7 +97,7 @@ func (pv *provider) follow(ctx context.Context, p *party) error {
 	self := &identity{Issuer: issuer, Base: u.Path, Key: key, KeyID: keyID}
 	pv.self.Store(self)
 	if err := pv.store.update(ctx, keyGate, func(t *rows) error { t.put(keyIdentity, self); return nil }); err != nil {
-		pv.log.Error("the gate's issuer could not be stored", "error", err)
+		pv.log.Error("the gate's own URL and identity could not be stored", "error", err)
 	}
 	return nil
 }

@@ -253,7 +253,7 @@ func (b *blobFrames) reader(ctx context.Context) io.Reader {
 			return 0, err
 		}
 		b.kept = true
-		return 0, errors.Join(errors.New("the stored blob is kept"), there.Close())
+		return 0, errors.Join(errors.New("the store has this file's content, so it is kept and not overwritten"), there.Close())
 	})
 }
 
@@ -310,7 +310,7 @@ func (r *restore) pauseUnless(ctx context.Context, ids []string) error {
 		return err
 	}
 	if r.migrating {
-		return errors.New("another journal was in use within the hour before the backup: " +
+		return errors.New("the gate used another revocation journal in the hour before the backup: " +
 			"set revocations to the journal of the read-only gate")
 	}
 	r.changes = append(r.changes, func(t *rows) {

@@ -24,7 +24,7 @@ type retention struct {
 // retentionBatch bounds the grants of one round. A round reads the lists of all their holders and grantees once.
 const retentionBatch = 20_000
 
-var errBatchFull = errors.New("the batch is full")
+var errBatchFull = errors.New("the clean-up of old grants has reached its batch limit")
 
 // daily makes a pass if the last one is a day ago.
 func (rt *retention) daily(ctx context.Context) error {

@@ -32,7 +32,7 @@ func (gs *grantSet) revoke(ctx context.Context, who *client, how ending, replace
 // checkSuccessor checks a successor as far as this gate can. The grantee checks a successor at another vault.
 func (gs *grantSet) checkSuccessor(ctx context.Context, who *client, how ending, old *grantRow) error {
 	if !who.holder {
-		return grant.Errorf(vault.WrongScope, "only the holder can name a successor")
+		return grant.Errorf(vault.WrongScope, "only the holder can name a grant that replaces this one")
 	}
 	if _, err := registry.ParseID(string(how.Provider)); err != nil {
 		return grant.Errorf(vault.Invalid, "provider: %v", err)

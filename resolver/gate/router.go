@@ -114,7 +114,7 @@ func (rt *router) route(c *call) error {
 			return rt.handlers.undelete(c, id)
 		}, http.MethodGet, http.MethodPost)
 	}
-	return grant.Errorf(vault.NotFound, "a gate has no such route")
+	return grant.Errorf(vault.NotFound, "the gate has no such route")
 }
 
 // take passes the call to the handler of a route, if it has one of the methods.

@@ -91,7 +91,8 @@ func recordsName(query url.Values, p grant.Permission) (string, error) {
 	case len(p.Shapes) > 0 && !slices.Contains(p.Shapes, shape):
 		return "", grant.Errorf(grant.OutsideGrant, "the grant is for the shapes %v, and not for %s", p.Shapes, shape)
 	case !p.Shows(name):
-		return "", grant.Errorf(grant.OutsideGrant, "the grant begins with the month %s, and %s is earlier", p.Since, month)
+		return "", grant.Errorf(grant.OutsideGrant, "the grant covers records from the month %s on, and %s is earlier",
+			p.Since, month)
 	}
 	return name, nil
 }

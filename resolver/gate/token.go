@@ -58,7 +58,8 @@ func parseTokenRequest(c *call, now time.Time) (vault.Scope, *grant.Assertion, e
 	case err != nil:
 		return "", nil, grant.Errorf(vault.Unauthorised, "client_assertion: %v", err)
 	case id != "" && id != string(a.Client):
-		return "", nil, grant.Errorf(vault.Unauthorised, "client_id: expected the same as iss in the assertion")
+		return "", nil, grant.Errorf(vault.Unauthorised,
+			"client_id: expected the same as the issuer (iss) of the client assertion")
 	}
 	return scope, a, nil
 }

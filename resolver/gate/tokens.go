@@ -28,7 +28,7 @@ type tokens struct {
 // errNotGrantee is the only answer to a client that fails to prove that it is the grantee. It does not reveal
 // whether the grant exists.
 var errNotGrantee = grant.Errorf(vault.Unauthorised,
-	"this vault has no such grant for this client, or the assertion is not signed with a sign key that the client has in use")
+	"this vault has no such grant for this client, or the assertion is not signed with a current sign key of the client")
 
 // tokenRequest is a request for a token. Its assertion is well formed, but its signature is not yet checked.
 type tokenRequest struct {
@@ -172,11 +172,13 @@ func (tk *tokens) spend(ctx context.Context, a *grant.Assertion) error {
 	key := assertions + jws.EncodeBase64(sum[:18])
 	return tk.store.update(ctx, registry.ID(key), func(t *rows) error {
 		if a.Issued.Unix() < tk.guard.state.Load().restored { // the store may have lost that it was used
-			return grant.Errorf(vault.Unauthorised, "the assertion is from before the vault was restored; the time here is %s",
+			return grant.Errorf(vault.Unauthorised, "the client assertion was signed before the vault was restored; "+
+				"the time here is %s",
 				tk.now().UTC().Format(time.RFC3339))
 		}
 		if t.get(key, new(int64)) {
-			return grant.Errorf(vault.Unauthorised, "the assertion was used before: make one with a new jti for each token")
+			return grant.Errorf(vault.Unauthorised,
+				"the client assertion was used before: make one with a new jti for each token")
 		}
 		t.put(key, a.Until.Unix())
 		return nil

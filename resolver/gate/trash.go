@@ -154,7 +154,7 @@ func (tr *trash) undelete(ctx context.Context, who *client, id string) error {
 	})
 }
 
-var errAwaited = errors.New("the store is waiting for a journal to be replayed")
+var errAwaited = errors.New("the store is waiting for a revocation journal to be replayed")
 
 // purge removes an item from the trash for good. key is passport + "/" + id. It returns errAwaited while the store may
 // lack an act that has brought the item back.

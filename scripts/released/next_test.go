@@ -121,7 +121,8 @@ func TestTwoReleasesThatDifferInAMember(t *testing.T) {
 
 	motto := newcomerWith(t, "Motto")
 	for i, says := range []string{
-		fmt.Sprintf("record.Motto: expected none, as this registry is at level %d and it belongs to level %d", state.MaxLevel, state.MaxLevel+1),
+		fmt.Sprintf("record.Motto: not available yet, as this registry is at level %d and the feature needs level %d",
+			state.MaxLevel, state.MaxLevel+1),
 		"record.Motto", // n2 forwards it to n1
 		"unknown member",
 	} {

@@ -116,7 +116,8 @@ func (a *Attestor) Refresh(ctx context.Context) {
 	case !self.ActiveAttestor() || self.Record.Domain == "":
 		next.notReady = fmt.Errorf("%s is not an active, accredited attestor with a domain", a.Signer.ID)
 	case !self.Lists(a.Signer.Key.Public().Multikey(), registry.UseSign):
-		next.notReady = fmt.Errorf("%s has retired or removed this server's key: start it with another", a.Signer.ID)
+		next.notReady = fmt.Errorf("%s has retired or removed this server's key: start the server with a current key",
+			a.Signer.ID)
 	case next.login == nil:
 		next.origin = attest.Origin(self.Record.Domain)
 		next.login, next.notReady = a.Provider.discover(ctx)
@@ -134,7 +135,7 @@ func (a *Attestor) Run(ctx context.Context) {
 		if time.Since(swept) > time.Hour {
 			swept = time.Now()
 			if err := a.Accounts.sweep(a.Now()); err != nil {
-				a.Log.Error("expired accounts were not deleted", "error", err)
+				a.Log.Error("the attestor could not delete its expired accounts", "error", err)
 			}
 		}
 		pause := 30 * time.Second

@@ -64,7 +64,7 @@ func (a *Attestor) authorize(w http.ResponseWriter, r *http.Request) {
 	s := a.state.Load()
 	address, err := s.login.address(r.Context(), s.origin, p, a.Now())
 	if err != nil {
-		a.Log.Warn("the provider did not accept a pushed authorization request", "error", err)
+		a.Log.Warn("the login provider did not accept a pushed authorization request", "error", err)
 		a.back(w, r, p, "", refuse("server_error", "the attestor could not begin your login: try again, or tell its staff"))
 		return
 	}
@@ -166,7 +166,7 @@ func (a *Attestor) refusalFor(err error) *refusal {
 		return refuse("server_error", "the attestor's login does not say when you logged in (auth_time), so it cannot give links. "+
 			"Trying again does not help: tell its staff")
 	}
-	a.Log.Warn("the provider's answer was refused", "error", err)
+	a.Log.Warn("the attestor rejected the login provider's answer", "error", err)
 	return refuse("server_error", "the attestor could not verify your login: try again, or tell its staff")
 }
 
@@ -174,11 +174,12 @@ func (a *Attestor) refusalFor(err error) *refusal {
 func (a *Attestor) claimsOf(her *person, kind grant.LinkKind) (map[string]any, *refusal) {
 	claims, wrong := attest.Claims(kind, her.claims, a.Now())
 	if wrong != nil {
-		a.Log.Warn("the provider sent malformed claims, which are left out", "error", wrong)
+		a.Log.Warn("the login provider sent malformed claims, which are left out", "error", wrong)
 	}
 	unflagged := slices.DeleteFunc(her.unflagged, func(name string) bool { return !slices.Contains(kind.Claims(), name) })
 	if len(unflagged) > 0 {
-		a.Log.Warn("the provider gave claims without NAME_verified: true, which are left out", "claims", unflagged)
+		a.Log.Warn("the login provider did not mark some claims as verified (NAME_verified: true), so they are left out",
+			"claims", unflagged)
 	}
 	switch {
 	case len(claims) > 0:

@@ -60,7 +60,7 @@ func (p Provider) discover(ctx context.Context) (*login, error) {
 	switch algorithms := l.offers.Algorithms; {
 	case err != nil:
 	case l.Push && l.offers.PushURL == "":
-		err = errors.New("its metadata has no pushed_authorization_request_endpoint, which oidc-push needs")
+		err = errors.New("the login provider's metadata has no pushed_authorization_request_endpoint, which oidc-push needs")
 	case l.Key != nil && len(algorithms) > 0 && !slices.Contains(algorithms, string(l.algorithm())):
 		err = fmt.Errorf("oidc-client-key is a key for %s: expected one for %s", l.algorithm(), strings.Join(algorithms, ", "))
 	}
@@ -117,16 +117,16 @@ type person struct {
 func (l *login) finish(ctx context.Context, origin string, p pending, answer url.Values, now func() time.Time) (*person, error) {
 	switch {
 	case answer.Has("iss") && answer.Get("iss") != l.Issuer:
-		return nil, fmt.Errorf("the answer is from the issuer %.120q", answer.Get("iss"))
+		return nil, fmt.Errorf("the login response names an unexpected issuer, %.120q", answer.Get("iss"))
 	case answer.Get("error") == "access_denied":
 		return nil, refuse("access_denied", "you did not log in")
 	case answer.Has("error"):
-		return nil, fmt.Errorf("the provider says %.60q: %.200q", answer.Get("error"), answer.Get("error_description"))
+		return nil, fmt.Errorf("the login provider says %.60q: %.200q", answer.Get("error"), answer.Get("error_description"))
 	}
 	ctx = oidc.ClientContext(ctx, l.Client)
 	token, err := l.exchange(ctx, origin, p, answer.Get("code"), now())
 	if err != nil {
-		return nil, fmt.Errorf("redeem the code: %.300s", err)
+		return nil, fmt.Errorf("cannot exchange the login's authorization code for a token: %.300s", err)
 	}
 	text, _ := token.Extra("id_token").(string)
 	id, err := l.oidc.Verifier(&oidc.Config{ClientID: l.ClientID, Now: now}).Verify(ctx, text)
@@ -134,7 +134,7 @@ func (l *login) finish(ctx context.Context, origin string, p pending, answer url
 	case err != nil:
 		return nil, err
 	case id.Nonce != p.Nonce || id.Subject == "":
-		return nil, errors.New("the ID token has the nonce of another login, or no sub")
+		return nil, errors.New("the ID token has the nonce of another login, or lacks the claim sub")
 	}
 	var claims map[string]any
 	if err := id.Claims(&claims); err != nil {

@@ -181,7 +181,7 @@ func (a *Attestor) authenticate(ctx context.Context, form url.Values, passport r
 	}
 	holder := a.party(ctx, passport)
 	if holder.Unproved != nil || holder.Moving {
-		return refuse(unavailable, "the passport cannot be proved now: try again later")
+		return refuse(unavailable, "the passport cannot be verified with its registry now: try again later")
 	}
 	if _, err := assertion.Verify(holder.Record, registry.UseAuth); err != nil {
 		return refuse("invalid_client", "client_assertion: %v", err)

@@ -106,7 +106,8 @@ func New(ctx context.Context, config Config) (*Coalition, error) {
 	}
 	c.marker.Store(m)
 	if len(c.Listing.Links) > 0 && c.Questions.Every != "month" {
-		c.Log.Warn("identity links can expire within a period, so members who answer early may not be counted: publish every month",
+		c.Log.Warn("identity links can expire before a period's comparison table is made, "+
+			"so members who answer early may not be counted: publish every month",
 			"every", c.Questions.Every, "link_days", int(grant.MaxAttestationLife))
 	}
 	c.status.Problem = "the coalition is starting"
@@ -138,13 +139,13 @@ func (c *Coalition) prepare(ctx context.Context) (err error) {
 	self := resolver.Party(c.Resolver.Find(ctx, string(c.Signer.ID), resolver.Query{RecordOnly: true, Fresh: true}))
 	switch {
 	case self.Unproved != nil:
-		return registry.Errorf(registry.Unavailable, "the coalition's own record: %v", self.Unproved)
+		return registry.Errorf(registry.Unavailable, "cannot verify the coalition's own record: %v", self.Unproved)
 	case self.Record == nil || self.Record.Domain == "":
 		return fmt.Errorf("%s is not an active organisation with a domain", c.Signer.ID)
 	}
 	listing := complete(c.Listing, c.Questions, self.Record.Domain)
 	if _, err := c.Company.Offer(ctx, listing, time.Hour); err != nil {
-		return fmt.Errorf("the coalition's offer: %w", err)
+		return fmt.Errorf("cannot create the coalition's offer: %w", err)
 	}
 	if old := c.offer.Load(); old == nil || old.domain != self.Record.Domain {
 		offers, err := c.Company.Publish(listing)

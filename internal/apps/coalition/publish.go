@@ -71,12 +71,13 @@ func (c *Coalition) Step(ctx context.Context) error {
 		}
 		switch {
 		case period.Start.Before(c.marker.Load().Since):
-			return fmt.Errorf("the table of %s waits for the operator: the data directory is newer than the period, which may "+
-				"have a table already. If it has none, run dcann coalition publish", period.Name)
+			return fmt.Errorf("the table of %s waits for the operator: an earlier installation may have published it, "+
+				"since the data directory is newer than the period's start. If none did, run dcann coalition publish",
+				period.Name)
 		case last != nil && last.Period == period.Name && len(n.crowded) > 0: // that count has made all the room that it can
 			return noRoom(period)
 		case last != nil && last.Period == period.Name && now.Sub(last.Ended) < recountAfter:
-			return fmt.Errorf("the table of %s is delayed until the members are counted again", period.Name)
+			return fmt.Errorf("the comparison table for %s is delayed until the members are counted again", period.Name)
 		}
 		_, err = c.publish(ctx, period, n, lacking{away: !now.Before(c.tryingAt.Add(c.Wait))})
 		return err
@@ -134,7 +135,7 @@ func whole(period compare.Period, n news, unread int) error {
 	default:
 		return nil
 	}
-	return registry.Errorf(registry.Unavailable, "the table of %s is not published yet: %s", period.Name, why)
+	return registry.Errorf(registry.Unavailable, "the comparison table of %s is not published yet: %s", period.Name, why)
 }
 
 // lacking says whose answers a table may lack.

@@ -112,7 +112,7 @@ func (s store) release(ctx context.Context, start time.Time, r release) error {
 			return err
 		}
 		if last.End.After(start) {
-			return fmt.Errorf("the table of %s is published already", last.Period)
+			return fmt.Errorf("the comparison table for %s is published already", last.Period)
 		}
 		return put(t, keyNewest, r)
 	})

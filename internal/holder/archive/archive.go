@@ -186,7 +186,7 @@ func unpack(archive []byte, into string) (files int, err error) {
 	return files, nil
 }
 
-var errNoExport = fact.NoExport.Of(invalid("the file is no export of a wallet"))
+var errNoExport = fact.NoExport.Of(invalid("the file is not a wallet export"))
 
 func invalid(format string, args ...any) error {
 	return registry.Errorf(registry.Invalid, format, args...)

@@ -38,8 +38,8 @@ func TestAnImportIsWholeOrNothing(t *testing.T) {
 	flipped := bytes.Clone(good)
 	flipped[len(flipped)-6]++ // in the checksum
 	for want, archive := range map[string][]byte{
-		"no export":                             []byte("hello"),
-		"no export of a wallet":                 packed(t, "keys/a.pem", "key"),
+		"is not a wallet export":                []byte("hello"),
+		"not a wallet export":                   packed(t, "keys/a.pem", "key"),
 		"cut short":                             good[:len(good)-12],
 		"checksum":                              flipped,
 		"export has format version 2":           packed(t, archiveMark, `{"v":2}`, "keys/a.pem", "key"),

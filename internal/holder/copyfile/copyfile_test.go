@@ -150,7 +150,7 @@ func TestACopyThatWasPackedAgain(t *testing.T) {
 		"changed":         {edited("s/a/b", func(e *entry) { e.content = "BBBBBB" }), "damaged: [a/b]"},
 		"a flipped index": {edited(indexEntry, func(e *entry) { e.CRC32 = 1 }), "is damaged"},
 		"two copies": {slices.Concat(renamed(func(name string) string { return "1/" + name }),
-			renamed(func(name string) string { return "2/" + name })), "several copies"},
+			renamed(func(name string) string { return "2/" + name })), "several exported copies"},
 		"no index":            {clean[:3], "has no dcann.copy/index.json"},
 		"a later release":     {index(`"v":1`, `"v":2`), "upgrade"},
 		"a name with ..":      {index(`"name":"a/b"`, `"name":"../b"`), "only dots"},

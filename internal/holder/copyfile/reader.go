@@ -49,7 +49,9 @@ func Open(path string) (*Reader, error) {
 	if info, err := os.Stat(path); err != nil {
 		return nil, registry.Errorf(registry.Invalid, "%v", err)
 	} else if !info.Mode().IsRegular() {
-		return nil, registry.Errorf(registry.Invalid, "%s is a folder or a special file: expected the ZIP file of a copy", path)
+		return nil, registry.Errorf(registry.Invalid,
+			"%s is a folder or a special file: expected the ZIP file of an exported copy",
+			path)
 	}
 	file, err := os.Open(path)
 	if err != nil {
@@ -59,7 +61,7 @@ func Open(path string) (*Reader, error) {
 		found: map[string]*zip.File{}}
 	if err := r.open(); err != nil {
 		file.Close()
-		return nil, registry.Errorf(registry.Invalid, "%s cannot be used as a copy: %v", path, err)
+		return nil, registry.Errorf(registry.Invalid, "%s cannot be used as an exported copy of your data: %v", path, err)
 	}
 	return r, nil
 }
@@ -89,7 +91,7 @@ func (r *Reader) open() error {
 	top := slices.MinFunc(indexes, func(a, b string) int { return len(a) - len(b) })
 	r.root = strings.TrimSuffix(top, indexEntry)
 	if slices.ContainsFunc(indexes, func(name string) bool { return !strings.HasPrefix(name, r.root) }) {
-		return errors.New("the archive has several copies: pack only one")
+		return errors.New("the archive has several exported copies: pack only one")
 	}
 	if err := r.readJSON(indexEntry, maxIndex+maxIndexPerFile*uint64(len(r.entries)), &r.Index, &r.V); err != nil {
 		return err
@@ -153,15 +155,15 @@ var hexDigest = regexp.MustCompile(`^[0-9a-f]{64}$`)
 
 func (r *Reader) checkIndex() error {
 	if _, err := registry.ParseID(string(r.Passport)); err != nil {
-		return fmt.Errorf("the copy's index names no passport: %v", err)
+		return fmt.Errorf("the index of the exported copy names no passport: %v", err)
 	}
 	if slices.Contains(r.Strands, nil) {
-		return errors.New("the copy's index has an empty strand")
+		return errors.New("the index of the exported copy has an empty strand")
 	}
 	strands := map[string]bool{}
 	for _, s := range r.Strands {
 		if strands[s.ID] {
-			return fmt.Errorf("the copy's index has strand %.40q twice", s.ID)
+			return fmt.Errorf("the index of the exported copy lists strand %.40q twice", s.ID)
 		}
 		strands[s.ID] = true
 		names := make(map[string]bool, len(s.Files))
@@ -170,7 +172,7 @@ func (r *Reader) checkIndex() error {
 				return err
 			}
 			if names[f.Name] || f.Size < 0 || !hexDigest.MatchString(f.SHA256) {
-				return fmt.Errorf("the copy's index has %.80q twice, or without a size and a digest", f.Name)
+				return fmt.Errorf("the index of the exported copy lists %.80q twice, or without a size and a digest", f.Name)
 			}
 			names[f.Name] = true
 		}
@@ -181,7 +183,7 @@ func (r *Reader) checkIndex() error {
 // inferIndex makes an index for an archive of an earlier browser. Another tool may have changed names and folders, which
 // nothing would show without an index. So it takes only the form that those browsers wrote.
 func (r *Reader) inferIndex(all []*zip.File) error {
-	errNoIndex := fmt.Errorf("the archive has no %s, and is not an unmodified copy from a wallet. To store its files, "+
+	errNoIndex := fmt.Errorf("the archive has no %s, so it is not an unmodified export from a wallet. To store its files, "+
 		"unpack it and put them into a vault", indexEntry)
 	if len(all) == 0 || len(all) != len(r.entries) {
 		return errNoIndex

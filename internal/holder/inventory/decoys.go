@@ -64,11 +64,12 @@ func (p Placer) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]regist
 	case errors.Is(err, registry.Unavailable), ctx.Err() != nil:
 		return nil, errors.Join(err, ctx.Err())
 	case err != nil:
-		p.Say("WARNING: the decoys of other keys were kept, since the registry does not show your strands: %v", err)
+		p.Say("WARNING: the decoys (dummy entries) that other keys added were kept, "+
+			"since the registry does not show your strands: %v", err)
 		return nil, nil
 	case !inv.Complete():
-		p.Say("WARNING: the decoys of other keys were kept, since %v",
-			fact.StrandWithheld.Of(errors.New("the registry lacks one of your strands")))
+		p.Say("WARNING: the decoys (dummy entries) that other keys added were kept, since %v",
+			fact.StrandWithheld.Of(errors.New("the registry does not have the details of one of your strands")))
 		return nil, nil
 	}
 	path, kept := walletfile.Path(inv.dir, "decoys", string(draft.ID.Create())+".json"), knownDecoys{}

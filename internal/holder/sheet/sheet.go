@@ -118,7 +118,7 @@ func Parse(text []byte) (s Sheet, err error) {
 	for _, token := range sheetToken.FindAllString(strings.ToLower(string(sheetNote.ReplaceAll(plain, nil))), -1) {
 		switch number, notNumber := strconv.Atoi(token); {
 		case strings.HasPrefix(token, sheetMark) && token != sheetMark+"1":
-			return s, invalid("the sheet says %.30s: this program reads version 1; use a newer release", token)
+			return s, invalid("the recovery sheet says %.30s: this program reads version 1; use a newer release", token)
 		case strings.HasPrefix(token, "did:"):
 			if s.Passport, err = registry.ParseID(token); err != nil {
 				return s, invalid("the identifier on the sheet is mistyped: %v", err)
@@ -141,7 +141,7 @@ func Parse(text []byte) (s Sheet, err error) {
 	}
 	for i := 1; i <= sheetWords; i++ {
 		if s.Words = append(s.Words, words[i]); words[i] == "" {
-			return Sheet{}, invalid("the sheet has %d words, and no word %d: expected %d", len(words), i, sheetWords)
+			return Sheet{}, invalid("the sheet has %d words, and word %d is missing: expected %d", len(words), i, sheetWords)
 		}
 	}
 	return s, nil
@@ -182,7 +182,8 @@ func (s Sheet) Key(among []jws.Multikey) (jws.PrivateKey, error) {
 		}
 	}
 	if _, err := keyOf(s.Words); err != nil {
-		return jws.PrivateKey{}, invalid("more than one word is wrong, or their order is: compare each with the sheet")
+		return jws.PrivateKey{}, invalid("more than one word is wrong, or the words are out of order: " +
+			"compare each with the sheet")
 	}
 	return jws.PrivateKey{}, invalid("the words do not belong to %s: are they from another sheet?", s.Passport)
 }

@@ -93,7 +93,7 @@ func TestTheFaultOfASheetIsNamed(t *testing.T) {
 		`word 3, "tank", is wrong`:                 with(" 3 thank", " 3 tank"),
 		"words 1 and 2 are swapped":                with(" 1 legal", " 1 winner", " 2 winner", " 2 legal"),
 		"more than one word is wrong":              with(" 3 thank", " 3 tank", " 5 wave", " 5 wage"),
-		"has 23 words, and no word 5":              with(" 5 wave", ""),
+		"has 23 words, and word 5 is missing":      with(" 5 wave", ""),
 		"one word too many, at position 2":         text + "zoo",
 		"has no identifier":                        strings.Join(example.Words, " "),
 		"identifier on the sheet is mis":           with(":xz:b", ":xz:"),

@@ -42,7 +42,7 @@ func JSON(text []byte) ([]byte, error) {
 		return plainSpace(r)
 	}, text)
 	if len(bytes.TrimSpace(text)) == 0 {
-		return nil, errors.New("it is empty: expected JSON")
+		return nil, errors.New("the input is empty: expected JSON")
 	}
 	for values := jsontext.NewDecoder(bytes.NewBuffer(text)); ; {
 		if _, err := values.ReadValue(); err == io.EOF {

@@ -96,7 +96,7 @@ func TestJSONErrorsNameLineAndCause(t *testing.T) {
 		t.Errorf("%q, %v: expected the string as it is", signed, err)
 	}
 	for text, want := range map[string]string{
-		" ":                         "it is empty",
+		" ":                         "the input is empty",
 		"{\n“operator”: 1}":         "line 2: expected JSON: the typographic quote “ (U+201C)",
 		"{\n\"urls\": [\"a\", ]}":   "line 2: expected JSON: no comma follows the last item",
 		"{\n\n// ours\n}":           "line 3: expected JSON: it has no comments",

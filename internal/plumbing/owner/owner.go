@@ -59,7 +59,7 @@ func Borrow(lock string) (giveBack func() error) {
 	_ = os.Lchown(lock, 0, 0) // some file systems have no owners
 	return func() error {
 		if err := giveTree(dir, to, since.Add(-2*time.Second), filepath.Base(lock)); err != nil { // file times can be coarse
-			return fmt.Errorf("change the owner of the new files in %s to %s: %w", dir, Name(to.uid), err)
+			return fmt.Errorf("cannot change the owner of the new files in %s to %s: %w", dir, Name(to.uid), err)
 		}
 		Give(lock)
 		return nil

@@ -81,4 +81,4 @@ func LoadPair(cert, key string) (tls.Certificate, error) {
 
 // ErrMismatch is the error for a certificate and a key that do not belong together. That happens for a moment
 // while the two files of a renewal are copied.
-var ErrMismatch = errors.New("expected a pair: the certificate and key do not match, so check that both were renewed")
+var ErrMismatch = errors.New("the certificate and key do not match: check that both were renewed")

@@ -13,7 +13,7 @@ const MinDescriptors = 512
 func CountDescriptors() (int, error) {
 	limit, err := descriptorLimit()
 	if err != nil {
-		return 0, fmt.Errorf("read this process's open file limit: %w", err)
+		return 0, fmt.Errorf("cannot read this process's open file limit: %w", err)
 	}
 	if limit < MinDescriptors-1 { // Go may leave it one below the hard limit
 		return 0, invalid("this process may open %d files and connections: expected at least %d; raise the hard limit "+

@@ -16,7 +16,8 @@ func invalid(format string, args ...any) error {
 
 // ErrAddressInUse is the error when another program uses an address of the configuration. Its kind is
 // Unavailable, because that program may end.
-var ErrAddressInUse = registry.Errorf(registry.Unavailable, "in use by another program: stop that, or name another address, with port 0 for a free one")
+var ErrAddressInUse = registry.Errorf(registry.Unavailable, "in use by another program: stop that program, "+
+	"or name another address (port 0 picks a free port)")
 
 // Unopened explains why something that the configuration names could not be opened. The error's kind is
 // Invalid, or Unavailable if the cause may go away by itself.

@@ -33,7 +33,8 @@ type Attestor struct {
 // Discover returns the server on the domain in an attestor's proved record. The attestor has chosen the address, so
 // transport should be guarded. No redirect is ever followed. The error's kind is NotFound or Unavailable.
 func Discover(ctx context.Context, id registry.ID, domain string, transport http.RoundTripper) (*Attestor, error) {
-	none := registry.Errorf(registry.NotFound, "%s has no login for links at its domain %q: ask it for a link as a file", id, domain)
+	none := registry.Errorf(registry.NotFound, "%s offers no online login for identity links at its domain %q: "+
+		"ask that attestor to send you the link as a file", id, domain)
 	if domain == "" {
 		return nil, none
 	}
@@ -128,12 +129,12 @@ func (l *Login) Finish(ctx context.Context, answer url.Values, by grant.Signer) 
 	case got.Reason == AccountLinked:
 		return nil, grant.Errorf(AccountLinked, "the attestor refuses: %.400q", got.Description)
 	case got.Attestation == "":
-		return nil, registry.Errorf(registry.Forbidden, "the attestor did not issue a link: %.400q",
+		return nil, registry.Errorf(registry.Forbidden, "the attestor did not issue an identity link: %.400q",
 			cmp.Or(got.Description, got.Error))
 	}
 	attestation, err := grant.ParseAttestation(got.Attestation)
 	if err != nil {
-		return nil, registry.Errorf(registry.Forbidden, "the attestor sent a malformed link: %v", err)
+		return nil, registry.Errorf(registry.Forbidden, "the attestor sent a malformed identity link: %v", err)
 	}
 	return attestation, nil
 }

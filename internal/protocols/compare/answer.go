@@ -31,16 +31,17 @@ func (q *Questions) ParseAnswer(text []byte) (Answer, error) {
 	var members map[string]jsontext.Value
 	var digest registry.Digest
 	if len(text) > MaxAnswer || jws.DecodeJSON(bytes.TrimPrefix(text, []byte("\ufeff")), &members) != nil {
-		return nil, invalid("the answer is not a JSON object of at most %d bytes", MaxAnswer)
+		return nil, invalid("the comparison answer is not a JSON object of at most %d bytes", MaxAnswer)
 	}
 	if json.Unmarshal(members["questions"], &digest) != nil || digest != q.Digest || len(members) != len(q.By)+2 {
-		return nil, invalid("the answer does not match the questions of %s", q.ID)
+		return nil, invalid("the comparison answer does not match the questions of %s", q.ID)
 	}
 	a := Answer{}
 	for _, name := range q.Names() {
 		i, err := strconv.Atoi(string(members[name]))
 		if a[name] = i; err != nil || i < 0 || i >= len(q.EdgesOf(name)) {
-			return nil, invalid("%s: expected the index of a range, 0 to %d", name, len(q.EdgesOf(name))-1)
+			return nil, invalid("%s: expected the index of a range that the question offers, 0 to %d",
+				name, len(q.EdgesOf(name))-1)
 		}
 	}
 	return a, nil

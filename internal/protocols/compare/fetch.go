@@ -33,7 +33,8 @@ func Fetch(ctx context.Context, transport http.RoundTripper, id registry.ID, com
 	if err != nil {
 		return nil, err
 	}
-	var refusal error = registry.Errorf(registry.NotFound, "%s has no offer to compare its members", company.Record.Name)
+	var refusal error = registry.Errorf(registry.NotFound, "%s is not a coalition that offers comparisons among its members",
+		company.Record.Name)
 	for _, line := range grant.CheckOffers(file, id, company, time.Now()) {
 		if o := line.Offer; o == nil || o.Terms == nil || o.Terms.URI != URL(domain, PathQuestions) {
 			continue
@@ -51,7 +52,8 @@ func Fetch(ctx context.Context, transport http.RoundTripper, id registry.ID, com
 		return nil, err
 	}
 	if c.Questions, err = ParseQuestions(text); err == nil && c.Questions.Digest != c.Offer.Terms.S256 {
-		err = registry.Errorf(registry.Unverifiable, "%s serves other questions than its offer names", company.Record.Name)
+		err = registry.Errorf(registry.Unverifiable, "%s serves comparison questions that differ from those named in its offer",
+			company.Record.Name)
 	}
 	return c, err
 }
@@ -63,7 +65,8 @@ func (c *Coalition) Table(ctx context.Context) (*Table, error) {
 		return nil, err
 	}
 	if len(text) == 0 {
-		return nil, registry.Errorf(registry.NotFound, "%s has published no table yet: it publishes one after the end of each %s",
+		return nil, registry.Errorf(registry.NotFound, "%s has published no comparison table yet: "+
+			"it publishes one after the end of each %s",
 			c.Party.Record.Name, c.Questions.Every)
 	}
 	return c.Questions.VerifyTable(string(text), c.ID, c.Party.Record)

@@ -76,7 +76,7 @@ type Questions struct {
 // ParseQuestions checks the size and form of questions. The error's kind is TooLarge or Invalid.
 func ParseQuestions(text []byte) (*Questions, error) {
 	if len(text) > MaxQuestions {
-		return nil, registry.Errorf(registry.TooLarge, "the questions have more than %d bytes", MaxQuestions)
+		return nil, registry.Errorf(registry.TooLarge, "the file of comparison questions has more than %d bytes", MaxQuestions)
 	}
 	if err := newer.CheckJSON("the file of questions", text, 1); err != nil {
 		return nil, invalid("%v", err)
@@ -98,32 +98,34 @@ func (q *Questions) Canonical() ([]byte, error) { return json.Marshal(q, json.De
 func (q *Questions) check() error {
 	switch {
 	case q.V != 1:
-		return invalid("v is %d: expected 1", q.V)
+		return invalid("the format version v is %d: expected 1", q.V)
 	case !registry.ValidLabel(q.ID) || len(q.ID) > 24:
 		return invalid("id %.40q: expected a letter, and up to 23 more of a-z, 0-9 and -", q.ID)
 	case monthsOf[q.Every] == 0:
-		return invalid("every %.20q: expected month, quarter or year", q.Every)
+		return invalid("the field 'every' is %.20q: expected month, quarter or year", q.Every)
 	case len(q.By) == 0 || len(q.By) > MaxBy:
-		return invalid("the field by has %d questions: expected 1 to %d", len(q.By), MaxBy)
+		return invalid("the field 'by', which groups the members, has %d questions: expected 1 to %d", len(q.By), MaxBy)
 	}
 	for name := range q.By {
 		if !registry.ValidLabel(name) || name == Value || name == "questions" || name == "title" {
-			return invalid("the field by has the name %.40q: expected a-z, 0-9 and -, other than value, questions and title", name)
+			return invalid("the field 'by' has the name %.40q: expected a-z, 0-9 and -, other than value, questions and title",
+				name)
 		}
 	}
 	for _, name := range q.Names() {
 		e := q.EdgesOf(name)
 		if len(e) < 2 || len(e) > MaxRanges {
-			return invalid("%s has %d edges: expected 2 to %d", name, len(e), MaxRanges)
+			return invalid("%s has %d edges (range boundaries): expected 2 to %d", name, len(e), MaxRanges)
 		}
 		for i, n := range e {
 			if n < -maxEdge || n > maxEdge || i > 0 && n <= e[i-1] {
-				return invalid("%s has the edge %d: expected ascending numbers of at most 15 digits", name, n)
+				return invalid("%s has the edge (range boundary) %d: expected ascending numbers of at most 15 digits", name, n)
 			}
 		}
 	}
 	if q.Cells() > MaxCells {
-		return invalid("the table would have %d cells: expected at most %d, so ask with fewer ranges", q.Cells(), MaxCells)
+		return invalid("the comparison table would have %d cells: expected at most %d, so ask with fewer ranges",
+			q.Cells(), MaxCells)
 	}
 	return nil
 }
@@ -132,7 +134,7 @@ var languagePattern = regexp.MustCompile(`^[a-z]{2,3}$`)
 
 func (q *Questions) checkTexts() error {
 	if q.Texts["en"] == nil {
-		return invalid("texts has no entry for en, which wallets use as the fallback")
+		return invalid("the field texts has no entry for en, which wallets use as the fallback")
 	}
 	want := append(q.Names(), "title")
 	for language, texts := range q.Texts {

@@ -106,12 +106,13 @@ func (q *Questions) VerifyTable(text string, coalition registry.ID, record *regi
 	t := &Table{Questions: q, Period: c.Period, Iat: c.Iat}
 	switch {
 	case m.Header().Typ != TypTable || c.V != 1 || c.Epsilon != epsilon || c.Iat <= 0 || !periodPattern.MatchString(c.Period):
-		return nil, invalid("expected a table with typ %s, v 1, epsilon %s, iat and a period", TypTable, epsilon)
+		return nil, invalid("the comparison table is malformed: expected the fields typ %s, v 1, epsilon %s, iat and a period",
+			TypTable, epsilon)
 	case c.Iss != coalition || c.ID != q.ID || c.Questions != q.Digest || !slices.Equal(c.Edges, q.Edges) ||
 		!maps.EqualFunc(c.By, q.By, slices.Equal):
-		return nil, invalid("the table is of another coalition, or for other questions")
+		return nil, invalid("the comparison table is from another coalition, or for other questions")
 	case !t.flatten(c.Counts, q.Names()):
-		return nil, invalid("counts: expected a whole number for each of the %d cells", q.Cells())
+		return nil, invalid("the comparison table's field counts: expected a whole number for each of the %d cells", q.Cells())
 	}
 	for _, k := range record.Keys {
 		if m.Header().Kid != string(coalition)+"#"+k.ID || !k.Has(registry.UseSign) || k.Retired != nil && *k.Retired <= c.Iat {
@@ -121,5 +122,5 @@ func (q *Questions) VerifyTable(text string, coalition registry.ID, record *regi
 			return t, nil
 		}
 	}
-	return nil, registry.Errorf(registry.BadSignature, "%s has not signed the table with a valid key", coalition)
+	return nil, registry.Errorf(registry.BadSignature, "%s has not signed the comparison table with a valid key", coalition)
 }

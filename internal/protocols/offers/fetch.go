@@ -36,7 +36,7 @@ func Get(ctx context.Context, transport http.RoundTripper, url string, most int)
 	defer answer.Body.Close()
 	switch status := answer.StatusCode; {
 	case status == http.StatusNotFound || status == http.StatusGone:
-		return nil, registry.Errorf(registry.NotFound, "%s has no offers: it answers %d", url, status)
+		return nil, registry.Errorf(registry.NotFound, "%s has no offers: it answers with status %d", url, status)
 	case status/100 == 3:
 		return nil, registry.Errorf(registry.Invalid, "%s redirects: the file must be served without a redirect", url)
 	case status != http.StatusOK:

@@ -48,7 +48,7 @@ func readBuckets(r pebble.Reader, to chan<- []bucket) (err error) {
 		for ; it.Valid() && len(some) < bucketsAtOnce; it.Next() {
 			name, hash := it.Key()[2:], it.Value()
 			if len(hash) != len(merkle.Hash{}) {
-				return fmt.Errorf("bucket %x has a hash of %d bytes", name, len(hash))
+				return fmt.Errorf("the stored Merkle map is invalid: bucket %x has a hash of %d bytes", name, len(hash))
 			}
 			names = append(names, name...)
 			some = append(some, bucket{names[len(names)-len(name):], merkle.Hash(hash)})

@@ -14,7 +14,7 @@ func TestALargeMapLoadsOrSaysWhatIsDamaged(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, damage := range []struct{ name, hash, says string }{
-		{"\x00", strings.Repeat("h", 32), "not valid in any map"},
+		{"\x00", strings.Repeat("h", 32), "impossible hash"},
 		{"\xff\xff\x80", "short", "has a hash of 5 bytes"},
 	} {
 		batch := db.NewIndexedBatch()

@@ -30,7 +30,8 @@ func Check(ctx context.Context, r pebble.Reader, journal func(from int64) ([]mer
 		}
 		leaves = leaves[:min(int64(len(leaves)), stored.Log.Size()-again.Size())]
 		if len(leaves) == 0 {
-			return fmt.Errorf("the log has %d leaves, and the journal %d entries", stored.Log.Size(), again.Size())
+			return fmt.Errorf("the log has %d leaves, and the journal %d entries: the counts must match",
+				stored.Log.Size(), again.Size())
 		}
 		var pieces []merkle.Piece
 		again, pieces = again.Append(leaves...)
@@ -82,11 +83,13 @@ func (t Trees) checkMap(ctx context.Context, r pebble.Reader, last merkle.Leaf) 
 	again, err := merkle.BuildMap(t.Map.Size(), stoppable{rows, ctx}, nil)
 	switch {
 	case err != nil:
-		return fmt.Errorf("rebuild the map: %w", err)
+		return fmt.Errorf("cannot rebuild the Merkle map: %w", err)
 	case again.Root() != t.Map.Root():
-		return fmt.Errorf("the map at size %d has the root %s, but its rows hash to %s", t.Map.Size(), t.Map.Root(), again.Root())
+		return fmt.Errorf("the Merkle map at log size %d has the root %s, but its rows hash to %s",
+			t.Map.Size(), t.Map.Root(), again.Root())
 	case t.Log.Size() > 0 && last.Type() == merkle.TypeSeal && merkle.Hash(last.Subject()) != again.Root():
-		return fmt.Errorf("the map at size %d has the root %s, but the seal names %s", t.Map.Size(), again.Root(), merkle.Hash(last.Subject()))
+		return fmt.Errorf("the Merkle map at log size %d has the root %s, but the log records %s",
+			t.Map.Size(), again.Root(), merkle.Hash(last.Subject()))
 	}
 	return nil
 }

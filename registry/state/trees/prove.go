@@ -22,7 +22,7 @@ func Prove(r pebble.Reader, m merkle.Map, subject merkle.Key) (merkle.Opening, [
 	}
 	proof, err := m.Prove(subject, rows)
 	if err := errors.Join(err, rows.close()); err != nil {
-		return merkle.Opening{}, nil, fmt.Errorf("prove a subject: %w", err)
+		return merkle.Opening{}, nil, fmt.Errorf("cannot build a proof from the Merkle map: %w", err)
 	}
 	opening, err := merkle.CheckSubject(proof, m.Root(), subject)
 	return opening, proof, err
@@ -70,7 +70,7 @@ func Chain(r pebble.Reader, strand merkle.Key, count uint64) (chain merkle.Hash,
 	}
 	link, closer, err := r.Get(linkKey(strand, count))
 	if err != nil {
-		return chain, fmt.Errorf("read link %d of a strand: %w", count, err)
+		return chain, fmt.Errorf("cannot read link %d of a strand's hash chain: %w", count, err)
 	}
 	copy(chain[:], link)
 	return chain, closer.Close()
@@ -91,7 +91,7 @@ func (t Trees) checkLinks(ctx context.Context, r pebble.Reader) error {
 }
 
 func (t Trees) checkLink(r pebble.Reader, key, link []byte) error {
-	damaged := fmt.Errorf("link %x does not match the map", key[2:])
+	damaged := fmt.Errorf("the stored hash chain link %x does not match the Merkle map", key[2:])
 	if len(link) != linkSize || len(key) < 8 {
 		return damaged
 	}

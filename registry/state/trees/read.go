@@ -27,7 +27,7 @@ func (r Tiles) Tile(t merkle.Tile) ([]byte, error) {
 	var hashes []byte
 	for ok := it.First(); ok && err == nil; ok = it.Next() {
 		if at := int(it.Key()[len(from)]); at*len(merkle.Hash{}) != len(hashes) {
-			err = fmt.Errorf("the tile has %d bytes before hash %d", len(hashes), at)
+			err = fmt.Errorf("a stored block of log hashes (tile) has the wrong length: %d bytes before hash %d", len(hashes), at)
 		}
 		hashes = append(hashes, it.Value()...)
 	}
@@ -60,7 +60,7 @@ func (r rows) row(ok bool) (k merkle.Key, row merkle.Row, err error) {
 		return k, nil, r.it.Error()
 	}
 	if copy(k[:], r.it.Key()[2:]) != len(k) || len(r.it.Key()) != 2+len(k) {
-		return k, nil, fmt.Errorf("row of the map with a key of %d bytes", len(r.it.Key()))
+		return k, nil, fmt.Errorf("a stored row of the Merkle map has a key of the wrong length, %d bytes", len(r.it.Key()))
 	}
 	return k, r.it.Value(), nil
 }

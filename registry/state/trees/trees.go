@@ -45,14 +45,15 @@ func Load(r pebble.Reader) (Trees, error) {
 		return Trees{}, nil
 	}
 	if err != nil {
-		return Trees{}, fmt.Errorf("read the log: %w", err)
+		return Trees{}, fmt.Errorf("cannot read the log: %w", err)
 	}
 	head := slices.Clone(value)
 	if err := closer.Close(); err != nil {
-		return Trees{}, fmt.Errorf("read the log: %w", err)
+		return Trees{}, fmt.Errorf("cannot read the log: %w", err)
 	}
 	if len(head) != headSize {
-		return Trees{}, fmt.Errorf("read the log: its head has %d bytes: expected %d", len(head), headSize)
+		return Trees{}, fmt.Errorf("the stored Merkle log is damaged: its head row has %d bytes: expected %d",
+			len(head), headSize)
 	}
 	size, logRoot, mapRoot := int64(binary.BigEndian.Uint64(head)), merkle.Hash(head[8:]), merkle.Hash(head[8+32:])
 	var t Trees
@@ -60,14 +61,16 @@ func Load(r pebble.Reader) (Trees, error) {
 		return Trees{}, err
 	}
 	if t.Log.Root() != logRoot {
-		return Trees{}, fmt.Errorf("read the log: its tiles hash to the root %s at size %d, but its head says %s",
+		return Trees{}, fmt.Errorf("the stored Merkle log is inconsistent: its hashes give the root %s at size %d, "+
+			"but the recorded root is %s",
 			t.Log.Root(), size, logRoot)
 	}
 	if t.Map, err = loadMap(r, size); err != nil {
-		return Trees{}, fmt.Errorf("read the map: %w", err)
+		return Trees{}, fmt.Errorf("cannot read the Merkle map: %w", err)
 	}
 	if t.Map.Root() != mapRoot {
-		return Trees{}, fmt.Errorf("read the map: its buckets hash to the root %s at size %d, but the head of the log says %s",
+		return Trees{}, fmt.Errorf("the stored Merkle map is inconsistent: its buckets hash to the root %s at size %d, "+
+			"but the recorded root is %s",
 			t.Map.Root(), size, mapRoot)
 	}
 	return t, nil
@@ -105,11 +108,11 @@ func (t Trees) Seal(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, epoc
 func (t Trees) add(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, size int64) (Trees, error) {
 	changes, err := t.changes(r, b, leaves, size)
 	if err != nil {
-		return Trees{}, fmt.Errorf("update the map: %w", err)
+		return Trees{}, fmt.Errorf("cannot update the Merkle map: %w", err)
 	}
 	rows, err := openRows(r)
 	if err != nil {
-		return Trees{}, fmt.Errorf("update the map: %w", err)
+		return Trees{}, fmt.Errorf("cannot update the Merkle map: %w", err)
 	}
 	t.Map, err = t.Map.Update(size, changes, rows, func(name []byte, h merkle.Hash) error {
 		key := append([]byte{local, spaceBucket}, name...)
@@ -119,7 +122,7 @@ func (t Trees) add(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, size 
 		return b.Set(key, h[:], nil)
 	})
 	if err := errors.Join(err, rows.close()); err != nil {
-		return Trees{}, fmt.Errorf("update the map: %w", err)
+		return Trees{}, fmt.Errorf("cannot update the Merkle map: %w", err)
 	}
 	return t, t.extend(b, leaves...)
 }
@@ -172,7 +175,7 @@ func (t *Trees) extend(b *pebble.Batch, leaves ...merkle.Leaf) error {
 	t.Log, pieces = t.Log.Append(leaves...)
 	for _, p := range pieces {
 		if err := b.Set(append(tileKey(p.Level, p.Index), byte(p.At)), p.Hashes, nil); err != nil {
-			return fmt.Errorf("extend the log: %w", err)
+			return fmt.Errorf("cannot extend the log: %w", err)
 		}
 	}
 	return nil

@@ -163,7 +163,7 @@ func (f folder) checkNames(ctx context.Context) (string, error) {
 		if _, ok := errors.AsType[*grant.Error](err); ok {
 			refused = append(refused, fmt.Sprintf("%+q", name))
 		} else if err != nil {
-			return "", fmt.Errorf("the name %+q: %w", name, err)
+			return "", fmt.Errorf("the test of the file name %+q failed: %w", name, err)
 		}
 	}
 	return habitIf(len(refused) > 0, "it hides, changes or merges names such as "+strings.Join(refused, ", ")+

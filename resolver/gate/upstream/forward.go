@@ -106,7 +106,7 @@ func stream(w http.ResponseWriter, resp *http.Response) error {
 	// A vault that fails before its first byte still gets a proper answer, and costs the grantee no access.
 	n, err := resp.Body.Read(buf[:])
 	if err != nil && err != io.EOF {
-		return fmt.Errorf("read from the upstream: %w", err)
+		return fmt.Errorf("cannot read from the upstream: %w", err)
 	}
 	header := w.Header()
 	header["Content-Type"] = []string{unknownType} // or else net/http would guess one from the content

@@ -26,7 +26,7 @@ type Item struct {
 }
 
 // errListing says that the vault has sent a listing that cannot be parsed.
-var errListing = errors.New("read the upstream's listing")
+var errListing = errors.New("cannot read the upstream server's folder listing")
 
 // entry is an item as the vault lists it: Name is a URL, which may be relative.
 type entry struct {
@@ -122,7 +122,8 @@ func children(folder *url.URL, entries []entry) ([]Item, error) {
 		}
 		name, inside := strings.CutPrefix(strings.TrimSuffix(u.Path, "/")+"/", folder.Path)
 		if !inside {
-			return nil, fmt.Errorf("the upstream lists %.80q in another folder: give the gate the URL that the vault itself uses", u.Path)
+			return nil, fmt.Errorf("the upstream lists %.80q in another folder than the one requested: "+
+				"set upstream to the URL that the storage server uses for itself", u.Path)
 		}
 		if strings.Count(name, "/") != 1 {
 			continue // the folder itself, or what lies deeper

@@ -12,7 +12,7 @@ var (
 	// server whose directory is gone.
 	errNoRoot = errors.New("the upstream answers 404 for its own root: check that it runs, and that the gate has its right URL")
 	// errNoFolders says that the vault is a plain HTTP store, which has files but no root.
-	errNoFolders = errors.New("the upstream has no folders")
+	errNoFolders = errors.New("the upstream storage server has no folders")
 )
 
 // Ping returns an error unless the vault answers, takes the gate's credential, and has its root.

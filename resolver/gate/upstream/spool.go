@@ -20,7 +20,7 @@ func spool(dir string, body io.Reader) (_ io.ReadCloser, size int64, err error) 
 	if size, err = io.CopyN(&head, body, inMemory+1); err == io.EOF {
 		return io.NopCloser(&head), size, nil
 	} else if err != nil {
-		return nil, 0, fmt.Errorf("read the upload: %w", err)
+		return nil, 0, fmt.Errorf("cannot read the upload: %w", err)
 	}
 	f, err := os.CreateTemp(dir, "upload")
 	if err == nil {
@@ -36,7 +36,7 @@ func spool(dir string, body io.Reader) (_ io.ReadCloser, size int64, err error) 
 	if errors.Is(err, syscall.ENOSPC) {
 		err = fmt.Errorf("%w: %w", storage.ErrFull, err)
 	}
-	return nil, 0, fmt.Errorf("buffer the upload on disk: %w", err)
+	return nil, 0, fmt.Errorf("cannot buffer the upload on disk: %w", err)
 }
 
 type spooled struct{ *os.File }

@@ -90,7 +90,7 @@ func (v *Vault) Create(ctx context.Context, path, contentType string, body io.Re
 
 var (
 	errFolderName = fmt.Errorf("%w: a file's name cannot end in a slash", ErrPath)
-	errVanished   = errors.New("the upstream answered a write with 404")
+	errVanished   = errors.New("the upstream storage server answered a write with 404")
 	errOvertaken  = grant.Errorf(vault.Precondition, "another upload has written this file meanwhile")
 )
 
@@ -167,9 +167,9 @@ func (f folder) stage(ctx context.Context, path string, u Upload) error {
 	}
 	// The body's last Read may still refuse it, as for a wrong digest.
 	if n, err := io.CopyN(io.Discard, u.Body, 1); n > 0 {
-		return errors.New("the upstream answered before it had the whole file")
+		return errors.New("the upstream storage server answered before it had the whole file")
 	} else if err != io.EOF {
-		return fmt.Errorf("read the upload: %w", err)
+		return fmt.Errorf("cannot read the upload: %w", err)
 	}
 	_, err := f.verify(ctx, path, u.Size)
 	return err

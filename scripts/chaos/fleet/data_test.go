@@ -67,7 +67,7 @@ func TestRollBack(t *testing.T) {
 // TestVerdict: the last error that a process prints is its verdict. A process that was killed has none.
 func TestVerdict(t *testing.T) {
 	t.Parallel()
-	const said = "dcann: DCANN_X in the environment sets nothing\ntime=1 msg=\"node n9\"\ndcann: usage: the data of node n1\nsecond line\n"
+	const said = "dcann: DCANN_X in the environment matches no setting\ntime=1 msg=\"node n9\"\ndcann: usage: the data of node n1\nsecond line\n"
 	if got, want := (End{ExitUsage, said}).Verdict(), "dcann: usage: the data of node n1\nsecond line"; got != want {
 		t.Errorf("got %q: expected %q", got, want)
 	}

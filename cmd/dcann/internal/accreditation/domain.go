@@ -159,18 +159,19 @@ func fetchDomainFile(ctx context.Context, opts *Domains, id registry.ID, url str
 	defer res.Body.Close()
 	switch to, _, _ := strings.Cut(res.Header.Get("Location"), "?"); {
 	case res.StatusCode/100 == 3 && to != "":
-		return nil, fmt.Errorf("it redirects to %.200q: the file must be served without a redirect", to)
+		return nil, fmt.Errorf("the organisation's domain redirects to %.200q: the file must be served without a redirect", to)
 	case res.StatusCode/100 == 5 || res.StatusCode == http.StatusTooManyRequests:
 		return nil, registry.Errorf(registry.Unavailable, "status %d", res.StatusCode)
 	case res.StatusCode != http.StatusOK:
-		return nil, fmt.Errorf("status %d: expected a text file with the identifier on a line", res.StatusCode)
+		return nil, fmt.Errorf("the domain answered with status %d: "+
+			"expected a text file with the organisation's identifier on a line", res.StatusCode)
 	}
 	saved, err := io.ReadAll(io.LimitReader(res.Body, MaxDomainFile+1))
 	switch {
 	case err != nil:
 		return nil, registry.Errorf(registry.Unavailable, "%v", err)
 	case len(saved) > MaxDomainFile:
-		return nil, fmt.Errorf("the file is too long: expected at most %d bytes", MaxDomainFile)
+		return nil, fmt.Errorf("the domain's verification file is too long: expected at most %d bytes", MaxDomainFile)
 	}
 	return saved, nil
 }

@@ -32,7 +32,8 @@ func parseDomainFile(saved []byte) (domainFile, error) {
 		return f, err
 	}
 	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("<")) && !bytes.HasPrefix(bytes.TrimSpace(text), []byte("<did:")) {
-		return f, errors.New("the host has answered with a web page: expected a text file with the identifier on a line")
+		return f, errors.New("the host has answered with a web page: " +
+			"expected a text file with the organisation's identifier on a line")
 	}
 	for i, line := range strings.Split(string(text), "\n") {
 		if line, _, _ = strings.Cut(line, "#"); strings.TrimSpace(line) == "" {

@@ -109,7 +109,8 @@ func List(ctx context.Context, c *client.Client) (all []*Entry, _ error) {
 				Uses         []registry.Purpose `json:"uses"`
 			}
 			if err := wire.Decode(shown.Record, &r); err != nil || shown.Organisation == nil {
-				return nil, registry.Errorf(registry.Unverifiable, "the registry lists %s without the record of an organisation", shown.ID)
+				return nil, registry.Errorf(registry.Unverifiable, "the registry lists %s as an organisation, "+
+					"but sent no organisation record for it", shown.ID)
 			}
 			all = append(all, newEntry(shown, &registry.Record{Name: r.Name, LEI: r.LEI, Jurisdiction: r.Jurisdiction,
 				Roles: r.Roles, Domain: r.Domain, Uses: r.Uses}))

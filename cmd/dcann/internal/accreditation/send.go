@@ -88,7 +88,7 @@ func (d Decision) send(ctx context.Context, c *client.Client, status *registry.S
 	case err != nil:
 		return "", err
 	case now.Head != status.Head || standing == nil:
-		return "", errors.New("the record has changed since it was read, so nothing is sent: read it again")
+		return "", errors.New("the organisation's record has changed since it was read, so nothing is sent: review it again")
 	case standing.Status == registry.OrgActive && standing.Epoch == status.Epoch && standing.Reason == status.Reason &&
 		len(now.AccreditedUses) == len(render.Shown(now).Uses):
 		return Already, nil
@@ -116,10 +116,12 @@ func ShowOutcomes(s *cli.Session, outcomes []Outcome) error {
 	case err != nil:
 		return err
 	case counts[Unanswered] > 0:
-		return registry.Errorf(registry.Unavailable, "%d of %d got no answer: type the same command again (repeating it is safe)",
+		return registry.Errorf(registry.Unavailable, "%d of %d decisions got no answer: "+
+			"type the same command again (repeating it is safe)",
 			counts[Unanswered], len(outcomes))
 	case counts[Refused] > 0:
-		return fmt.Errorf("%d of %d refused: the list says why", counts[Refused], len(outcomes))
+		return fmt.Errorf("%d of %d decisions were refused: the printed list gives the reason for each",
+			counts[Refused], len(outcomes))
 	}
 	return nil
 }

@@ -156,7 +156,8 @@ func (r *role) checkProvider() error {
 		ours, theirs, _ := strings.Cut(input.Token(pair), "=")
 		has := func(k grant.LinkKind) bool { return slices.Contains(k.Claims(), ours) }
 		if p.Names[ours] = theirs; theirs == "" || !slices.ContainsFunc(r.config.Kinds, has) {
-			return cli.Usagef("oidc-claim is %q: expected OURS=THEIRS, where OURS is a claim of a kind in --kind", pair)
+			return cli.Usagef("oidc-claim is %q: expected OURS=THEIRS, where OURS is a claim of an identity link in --kind, "+
+				"and THEIRS is the login provider's name for it", pair)
 		}
 	}
 	return nil
@@ -206,7 +207,8 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	env.Metrics.MustRegister(logins)
 	c := r.config
 	if slices.Contains(c.Kinds, grant.LinkMobile) && !c.Provider.RequireVerified {
-		env.Log.Warn("a number is attested although the provider may not have verified it: set oidc-require-verified")
+		env.Log.Warn("a mobile number is attested although the login provider may not have verified it: " +
+			"set oidc-require-verified")
 	}
 	c.Provider.Client = &http.Client{Transport: transport, Timeout: 10 * time.Second}
 	c.Signer, c.Resolver, c.Log, c.Now = env.Signer, env.Resolver, env.Log, time.Now
@@ -223,7 +225,8 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	admin.Handle("POST "+pathRelease, server.Answer(func(call *http.Request) ([]attestor.Link, error) {
 		links, err := c.Accounts.Release(call.FormValue("who"))
 		if err == nil && links == nil {
-			err = fmt.Errorf("%.80q is not an account or passport that has a link at this attestor", call.FormValue("who"))
+			err = fmt.Errorf("%.80q is not an account or passport that has an identity link at this attestor",
+				call.FormValue("who"))
 		}
 		service.NoteCall(call, "released", len(links))
 		return links, err

@@ -201,7 +201,7 @@ func (f *fill) drive(ctx context.Context, taken *int64) error {
 		}
 		request = f.target.appendPost(request[:0], wire.PathBatch, wire.TypeNDJSON, body)
 		if err := f.send(ctx, conn, request, int(to-from)); err != nil {
-			return fmt.Errorf("passports %d to %d: %w", from, to-1, err)
+			return fmt.Errorf("cannot create passports %d to %d: %w", from, to-1, err)
 		}
 		if _, err := f.file.WriteAt(lines, from*lineLen); err != nil {
 			return err
@@ -230,7 +230,7 @@ func (f *fill) send(ctx context.Context, conn *connection, request []byte, n int
 		switch {
 		case err != nil:
 		case status == 200:
-			err = fmt.Errorf("%d of %d were refused; the first: %s", n-created-known, n, firstRefusal(conn.body))
+			err = fmt.Errorf("%d of %d passports were refused; the first error: %s", n-created-known, n, firstRefusal(conn.body))
 		default:
 			err = errors.New(problemOf(status, conn.body))
 		}
@@ -270,7 +270,7 @@ func (f *fill) watchProgress(ctx context.Context) (stop func()) {
 			done := f.done.Load()
 			rate := float64(done-from) / time.Since(start).Seconds()
 			left := time.Duration(float64(int64(f.n)-done) / max(rate, 1) * float64(time.Second)).Round(time.Second)
-			f.app.Say("%d of %d passports, %.0f a second, %v left", done, f.n, rate, left)
+			f.app.Say("%d of %d passports created, %.0f a second, %v left", done, f.n, rate, left)
 		}
 	})
 	return func() { cancel(); gone.Wait() }

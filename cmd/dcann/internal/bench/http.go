@@ -118,7 +118,7 @@ func (c *connection) read() (int, error) {
 		return 0, err
 	}
 	if len(line) < 12 || !bytes.HasPrefix(line, []byte("HTTP/1.")) {
-		return 0, fmt.Errorf("answer begins with %.40q: expected HTTP/1.1", line)
+		return 0, fmt.Errorf("the server's answer begins with %.40q: expected HTTP/1.1", line)
 	}
 	status, err := strconv.Atoi(string(line[9:12]))
 	if err != nil {

@@ -21,7 +21,7 @@ type passports []byte
 func readBenchIDs(path string) (passports, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
-		return nil, cli.Usage(fmt.Errorf("file of identifiers: %w", err))
+		return nil, cli.Usage(fmt.Errorf("cannot use the file of identifiers: %w", err))
 	}
 	if len(b) == 0 || len(b)%lineLen != 0 {
 		return nil, cli.Usagef("%s: expected lines of %d characters, as dcann bench fill writes them", path, lineLen-1)

@@ -101,7 +101,7 @@ func (f *peopleFlags) findProvider(ctx context.Context, a *cli.Session, c *clien
 	}
 	done, err := c.Submit(ctx, op.Bytes())
 	if err != nil {
-		return "", fmt.Errorf("make a provider: %w", err)
+		return "", fmt.Errorf("cannot create a test provider: %w", err)
 	}
 	return done.ID, f.accredit(ctx, a, c, done.ID, done.Op, false)
 }
@@ -165,7 +165,7 @@ func (f *fill) acceptAll(ctx context.Context, n int) (int, error) {
 			for i := next.Add(1) - 1; i < int64(n) && ctx.Err() == nil; i = next.Add(1) - 1 {
 				id := registry.ID(passports(ids).at(int(i)))
 				if err := f.accept(ctx, c, signer, id, uint64(i)); err != nil {
-					cancel(fmt.Errorf("accept the strand of %s: %w", id, err))
+					cancel(fmt.Errorf("cannot accept the strand of %s: %w", id, err))
 				}
 			}
 		})

@@ -78,7 +78,8 @@ func (s *Store) Update(answers []Seen, tell func(i int, first bool, changes []Ch
 	for i, seen := range answers {
 		var was Facts
 		if text := b.Get([]byte(seen.ID)); text != nil && json.Unmarshal(text, &was) != nil {
-			return fmt.Errorf("%s is damaged: delete it to start again with the next answers as the baseline", s.db.Path())
+			return fmt.Errorf("%s is damaged: delete it to start again; changes are then reported from the next lookup on",
+				s.db.Path())
 		}
 		changes, keep := Compare(was, seen.Facts)
 		if was == nil || changes != nil {

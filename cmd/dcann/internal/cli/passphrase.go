@@ -101,7 +101,7 @@ func (ring *Keyring) NewPassphrase(file string, ask bool) (passphrase string, er
 		passphrase, err = ring.askTwice()
 	}
 	if ask && errors.Is(err, errNoPassphrase) {
-		err = errors.New("the key is sealed already: to change its passphrase, give --new-passphrase-file")
+		err = errors.New("the key is sealed already (encrypted): to change its passphrase, give --new-passphrase-file")
 	}
 	if err != nil {
 		return "", Usage(err)

@@ -67,7 +67,7 @@ func (f *ShapeFlags) Read() (names, classes []string, since string, _ error) {
 		}
 	}
 	if f.since != "" && !dated {
-		return nil, nil, "", Usagef("--since needs --shape with a shape whose records have dates, such as purchase")
+		return nil, nil, "", Usagef("--since needs --shape with a record type that has dates, such as purchase")
 	}
 	return names, classes, string(f.since), nil
 }

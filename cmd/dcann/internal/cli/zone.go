@@ -39,7 +39,7 @@ func (z *ZoneFlags) set() *pflag.FlagSet {
 }
 
 // ErrNoZone says that neither flag is set.
-var ErrNoZone = Usagef("expected --zone and --zone-root, which give the root zone's location and the root that you trust")
+var ErrNoZone = Usagef("a root zone is needed: give its location with --zone, and its trusted root file with --zone-root")
 
 // Config returns what the flags and the environment say, without a Dir. Its errors are usage errors.
 func (z *ZoneFlags) Config(s *Session) (c federation.Config, err error) {
@@ -94,7 +94,7 @@ func (z *ZoneFlags) Follow(ctx context.Context, s *Session) (*federation.Followe
 	if errors.Is(err, federation.ErrNotStored) {
 		s.Say("WARNING: %v", err)
 	} else if err != nil {
-		s.Say("WARNING: using the cached root zone: %v", err)
+		s.Say("WARNING: using the cached root zone, since it could not be refreshed: %v", err)
 	}
 	return f, nil
 }

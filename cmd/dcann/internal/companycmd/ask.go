@@ -115,7 +115,7 @@ func (r *askFlags) ask() (grant.Ask, error) {
 // readLinkAsks reads the values of dcann request --link, such as passport:age_over_18,given_name?. Signing checks the claims.
 func readLinkAsks(values []string, least string) (links []grant.LinkAsk, _ error) {
 	if least != "" && len(values) == 0 {
-		return nil, cli.Usagef("--assurance applies to links: add --link")
+		return nil, cli.Usagef("--assurance applies only to identity links: add --link")
 	}
 	for _, value := range values {
 		name, claims, _ := strings.Cut(strings.ToLower(strings.Join(strings.Fields(value), "")), ":") // input.Token would drop a last ?

@@ -94,13 +94,14 @@ func (a *grantOptions) withGrant(ctx context.Context, run func(*company.Company,
 	case err != nil:
 		return cli.Usagef("%s: expected the output of dcann fetch grant: %v", file, err)
 	case g.Open():
-		return cli.Usagef("%s is an open grant: read its strands with any HTTP client, without a token", file)
+		return cli.Usagef("%s is an open grant, for everybody: read its strands with any HTTP client, without a token", file)
 	}
 	replaced := func(_, successor *grant.Grant) {
 		text = strings.TrimSpace(text) + "\n" + successor.Text() + "\n"
 		a.session.Say("the grant was replaced by %s at %s", successor.Name, successor.Aud)
 		if err := input.Rewrite(file, text); err != nil {
-			a.session.Say("WARNING: %v. Save this successor grant instead, since the old vault may close: %s", err, successor.Text())
+			a.session.Say("WARNING: %v. Save this replacement grant instead, since the old vault may close: %s",
+				err, successor.Text())
 		}
 	}
 	return a.withCompany(ctx, g.Grantee.ID, replaced, func(c *company.Company) error { return run(c, g) })

@@ -79,7 +79,7 @@ func runFetchGrant(ctx context.Context, opts *fetchGrantOptions) error {
 			return err
 		}
 		if since := access.Grant().Since; since > request.Since {
-			opts.session.Say("the holder chose a later month than you asked for: the grant begins with %s", since)
+			opts.session.Say("the holder chose a later month than you asked for: the grant covers records from %s", since)
 		}
 		return showGranted(opts.session, access, request.Links)
 	})
@@ -106,7 +106,7 @@ func showSignIn(s *cli.Session, in *company.SignIn, asks []grant.LinkAsk) error 
 func showGranted(s *cli.Session, access *company.Access, asks []grant.LinkAsk) error {
 	g := access.Grant()
 	expires := time.Unix(g.Exp, 0).UTC()
-	s.Say("granted by %s until %s", g.Iss, expires.Format(time.RFC3339))
+	s.Say("access granted by %s until %s", g.Iss, expires.Format(time.RFC3339))
 	var links []grant.Attested
 	for _, asked := range asks {
 		l := access.Link(asked.Kind).Attested

@@ -64,7 +64,7 @@ func runFetchRecords(ctx context.Context, opts *fetchRecordsOptions) error {
 	return opts.withAccess(ctx, func(access *company.Access) error {
 		since, m := access.Grant().Since, opts.months
 		if sh.Dated && m != (company.Months{}) && m.From < since && (m.To == "" || m.To >= since) {
-			s.Say("the grant begins with %s, so earlier months are left out", since)
+			s.Say("the grant covers only records from %s on, so earlier months are left out", since)
 		}
 		var records, bad, repeated int
 		var unchecked, failed error

@@ -100,7 +100,7 @@ func editOffers(s *cli.Session, path string, edit func(*offers.File) error) erro
 	f, err := offers.EditFile(path, edit)
 	switch _, unusable := errors.AsType[offers.FileError](err); {
 	case errors.Is(err, offers.ErrFull):
-		return cli.Usagef("%w: make room with dcann offer withdraw", err)
+		return cli.Usagef("%w: remove an offer first, with dcann offer withdraw", err)
 	case unusable:
 		return cli.Usagef("--file: %w", err)
 	case err != nil:

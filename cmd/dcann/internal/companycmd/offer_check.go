@@ -74,7 +74,8 @@ func servedOffers(ctx context.Context, s *cli.Session, id registry.ID, path stri
 		return party, file, err
 	}
 	if party.Record == nil || party.Record.Domain == "" {
-		return party, nil, registry.Errorf(registry.NotFound, "%s has no domain, so no host looks for its offers", id)
+		return party, nil, registry.Errorf(registry.NotFound, "%s has no domain in its record, so wallets cannot find its offers",
+			id)
 	}
 	transport, err := s.Network().GateTransport(id, id, private)
 	if err != nil {

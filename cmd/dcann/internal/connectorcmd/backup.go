@@ -100,7 +100,7 @@ whom you have forgotten since is back too: forget her again.`,
 			return err
 		}
 		if s.Service.Data == "" {
-			return cli.Usagef("expected --config or --data: where the connector will run")
+			return cli.Usagef("--config or --data is required to locate the connector's data")
 		}
 		done, err := restore(c.Context(), s, args[0])
 		if err != nil {

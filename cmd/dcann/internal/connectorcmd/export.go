@@ -62,7 +62,7 @@ func (o *exportOptions) complete(ctx context.Context) (err error) {
 		return cli.Usagef("--from and --to: %v", err)
 	}
 	if c.File == "-" {
-		return cli.Usagef("OUT is -: expected a file, so that the export can be resumed")
+		return cli.Usagef("the argument OUT is - (standard output): expected a file, so that the export can be resumed")
 	}
 	c.CSV = strings.EqualFold(filepath.Ext(c.File), ".csv")
 	if c.API = strings.TrimSuffix(strings.TrimRight(input.Trim(c.API), "/"), "/v1"); !strings.Contains(c.API, "://") {
@@ -113,7 +113,7 @@ func runExport(ctx context.Context, opts *exportOptions) error {
 		return err
 	}
 	failed := slices.DeleteFunc(result.Unread, func(u export.Unread) bool { return !u.Again })
-	return grant.Errorf(vault.Unavailable, "%s lacks %d of the customers, whose vaults have failed: "+
+	return grant.Errorf(vault.Unavailable, "%s lacks %d of the customers, whose vaults could not be read: "+
 		"run the same command later to add them",
 		file, len(failed))
 }

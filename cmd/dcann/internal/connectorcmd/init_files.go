@@ -133,7 +133,8 @@ func (s *firstSettings) derive() (err error) {
 		}
 	}
 	if len(s.Scopes) == 0 {
-		return cli.Usagef("at least one --scope is required, since a company is accredited for a use of data")
+		return cli.Usagef("at least one --scope is required, " +
+			"since a company is accredited only for the data uses that it declares")
 	}
 	for _, typed := range s.wallets {
 		u, err := url.Parse(input.Trim(typed))

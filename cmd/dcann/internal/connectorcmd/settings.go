@@ -63,7 +63,8 @@ func (r *role) Check(s *server.Settings) error {
 		return fmt.Errorf("api is %q: expected host:port", r.api)
 	}
 	if r.settings.Epoch == 0 {
-		return errors.New("epoch is 0: expected 1, or the epoch that dcann org show prints")
+		return errors.New("the setting epoch is 0: expected the company's ownership epoch, " +
+			"which starts at 1 (dcann org show prints it)")
 	}
 	return cmp.Or(s.Require("url"), server.Between("poll", r.settings.Poll, time.Second, 24*time.Hour))
 }
@@ -128,7 +129,7 @@ func (r *role) addScope(e process.Entry) error {
 	case !f.Changed("shape") && !f.Changed("class") && !f.Changed("link"):
 		return fmt.Errorf("the scope asks for nothing: expected shape, class or link (line %d)", e.Line)
 	case !f.Changed("purpose") || !f.Changed("life"):
-		return fmt.Errorf("purpose and life must be set, here or under scope-defaults (line %d)", e.Line)
+		return fmt.Errorf("the scope's settings purpose and life must be set, here or under scope-defaults (line %d)", e.Line)
 	}
 	ask, err := read()
 	if err != nil { // it names flags

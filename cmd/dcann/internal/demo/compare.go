@@ -75,7 +75,7 @@ func (s *grantStory) aliceCompares(ctx context.Context) error {
 	}
 	rank := chart[strings.LastIndex(chart, "\n")+1:]
 	if s.print(rank); !strings.Contains(rank, "have less than you") {
-		return fmt.Errorf("expected the holder's rank, got %s", chart)
+		return fmt.Errorf("the comparison should show the holder's rank among her peers, but it printed %s", chart)
 	}
 	return nil
 }

@@ -213,7 +213,7 @@ func (d *demo) tellStory(ctx context.Context, s *story) error {
 	}
 	fmt.Fprintf(d.Stdout, "The keys and signed operations of this story are in %s%s.\nAny node can be asked; min_index says which write it must have seen before it answers.\n", s.dir, until)
 	if err := s.play(ctx); err != nil {
-		return fmt.Errorf("step %d, %s: %w", s.number, s.title, err)
+		return fmt.Errorf("demo step %d (%s) failed: %w", s.number, s.title, err)
 	}
 	return nil
 }

@@ -88,7 +88,7 @@ func (s *grantStory) importExport(ctx context.Context) error {
 	importer := s.path("js", "bin", "dcann-import.js")
 	said, err := exec.CommandContext(ctx, "node", importer, s.vars["orders"], "--out", s.vars["records"]).CombinedOutput()
 	if err != nil {
-		return fmt.Errorf("the importer: %w: %s", err, said)
+		return fmt.Errorf("the importer failed: %w: %s", err, said)
 	}
 	first, _, _ := strings.Cut(string(said), "\n")
 	s.print(path.Base(first)) // the line begins with the file's path in the ZIP

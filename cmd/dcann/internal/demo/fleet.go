@@ -55,7 +55,8 @@ func (d *demo) openFleet(ctx context.Context, http string) (*fleet, error) {
 		return nil, err
 	}
 	if len(configs) == 0 {
-		return nil, cli.Usagef("--data: %s holds no node: expected a new directory, or one from an earlier dcann demo", c.dir)
+		return nil, cli.Usagef("--data: %s holds no node's data: expected a new directory, or one from an earlier dcann demo",
+			c.dir)
 	}
 	env := d.childEnv()
 	for i, config := range configs {
@@ -166,7 +167,7 @@ func (c *fleet) watch(ctx context.Context) error {
 			if ctx.Err() != nil {
 				return nil
 			}
-			c.Say("node %s has ended; start it again with: dcann serve --config %s %s", n.name, n.config,
+			c.Say("node %s has exited; start it again with: dcann serve --config %s %s", n.name, n.config,
 				strings.Join(n.args, " "))
 		}
 	}

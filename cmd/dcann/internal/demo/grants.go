@@ -197,7 +197,7 @@ func (s *grantStory) visit(ctx context.Context, fetch fetcher, url string, statu
 	line, _, _ := strings.Cut(text, "\n")
 	s.print(line)
 	if !strings.HasSuffix(line, want) {
-		return fmt.Errorf("expected %q; the shop answered %s", want, text)
+		return fmt.Errorf("the demo expected %q, but the shop answered %s", want, text)
 	}
 	return nil
 }
@@ -247,7 +247,7 @@ func (s *grantStory) refused(ctx context.Context, url, token string, want grant.
 	refusal := vault.Refusal(answer)
 	s.print(fmt.Sprintf("%s: %s", answer.Status, grant.ReasonOf(refusal)))
 	if answer.StatusCode != vault.StatusOf(want) || !errors.Is(refusal, want) {
-		return fmt.Errorf("expected the refusal %s, got %s: %v", want, answer.Status, refusal)
+		return fmt.Errorf("the demo expected the refusal %s, got %s: %v", want, answer.Status, refusal)
 	}
 	return nil
 }
@@ -276,7 +276,7 @@ func (s *grantStory) aliceReadsReceipts(ctx context.Context) error {
 	s.print(table)
 	for event, want := range map[string]int{"granted": 2, "read": 2, "replaced": 1, "revoked": 1} {
 		if got := len(regexp.MustCompile(` `+event+` +`+shop.Name+` `).FindAllString(table, -1)); got != want {
-			return fmt.Errorf("expected %d receipts that say %s, got %d", want, event, got)
+			return fmt.Errorf("the demo expected %d receipts that say %s, got %d", want, event, got)
 		}
 	}
 	return nil

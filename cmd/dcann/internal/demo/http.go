@@ -151,7 +151,7 @@ func (s *story) expect(ok bool, what string) error {
 	if ok {
 		return nil
 	}
-	return fmt.Errorf("expected %s; the registry answered %s", what, bytes.TrimSpace(s.last))
+	return fmt.Errorf("the demo expected %s, but the registry answered %s", what, bytes.TrimSpace(s.last))
 }
 
 // show prints the status and the picked members of the last answer. Long strings are shortened.

@@ -25,7 +25,7 @@ func (s *grantStory) aliceAcceptsOffer(ctx context.Context) (err error) {
 	var found string
 	for end := time.Now().Add(patience); !strings.Contains(found, s.vars["offer"]); time.Sleep(100 * time.Millisecond) {
 		if time.Now().After(end) {
-			return fmt.Errorf("expected the offer %s, got %q", s.vars["offer"], found)
+			return fmt.Errorf("the demo expected the offer %s, got %q", s.vars["offer"], found)
 		}
 		if found, err = s.run(ctx, "offer find"+asVisitor); err != nil {
 			return err

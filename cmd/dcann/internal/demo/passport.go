@@ -55,7 +55,7 @@ func (s *grantStory) resolveAlice(ctx context.Context, ok func(resolution) bool)
 			return r, err
 		}
 		if time.Now().After(end) {
-			return r, fmt.Errorf("expected her last change with its proof, got %s", text)
+			return r, fmt.Errorf("the demo expected the holder's last change with its proof, got %s", text)
 		}
 	}
 }
@@ -80,7 +80,7 @@ func (s *grantStory) companyResolves(ctx context.Context) error {
 	}
 	endpoint := strings.Join(r.Document.Service[0].Endpoint, " ")
 	if !strings.HasPrefix(endpoint, s.vars["vault_url"]) || len(r.Document.VerificationMethod) == 0 {
-		return fmt.Errorf("expected her keys and a place at Vault One, got %+v", r.Document)
+		return fmt.Errorf("the demo expected the holder's keys and a folder at Vault One, got %+v", r.Document)
 	}
 	s.print("vault    " + endpoint)
 	for _, key := range r.Document.VerificationMethod {
@@ -111,7 +111,7 @@ func (s *grantStory) leaderIsKilled(ctx context.Context) error {
 		return err
 	}
 	if len(r.Document.Service) > 1 {
-		return errors.New("her health data was shown: expected it to be hidden")
+		return errors.New("the demo holder's health data was shown: expected it to be hidden")
 	}
 	next, err := cluster.leader(ctx)
 	if err != nil {
@@ -135,7 +135,7 @@ func (s *grantStory) aliceAddsHealth(ctx context.Context) error {
 		Path string `json:"path"`
 	}
 	if err := json.Unmarshal([]byte(added), &strand); err != nil || strand.Path == "" {
-		return fmt.Errorf("expected a strand with its path, got %s", added)
+		return fmt.Errorf("the demo expected a strand with its path, got %s", added)
 	}
 	s.vars["health"] = s.vars["vault_url"] + strand.Path + "/allergies.json"
 	if err := os.WriteFile(s.path("allergies.json"), []byte(health), 0o600); err != nil {

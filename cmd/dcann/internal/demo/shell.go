@@ -90,7 +90,7 @@ func (s *grantStory) fetch(ctx context.Context, url string, want int) (string, e
 	body, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswer))
 	text := strings.TrimSpace(string(body))
 	if err == nil && answer.StatusCode != want {
-		err = fmt.Errorf("expected HTTP status %d, got %s: %.300s", want, answer.Status, text)
+		err = fmt.Errorf("the demo expected HTTP status %d, got %s: %.300s", want, answer.Status, text)
 	}
 	return text, err
 }

@@ -53,7 +53,7 @@ func openNotes(path string) (notes, error) {
 func notesIn(tx *bolt.Tx, id registry.ID) (all []note, _ error) {
 	if row := tx.Bucket(bucket).Get([]byte(id)); row != nil {
 		if err := json.Unmarshal(row, &all); err != nil {
-			return nil, fmt.Errorf("read the notes on %s: %w", id, err)
+			return nil, fmt.Errorf("cannot read the notes on %s: %w", id, err)
 		}
 	}
 	return all, nil

@@ -86,7 +86,7 @@ type countingWriter struct {
 func (c *countingWriter) Write(p []byte) (int, error) {
 	n, err := c.w.Write(p)
 	if c.done += int64(n); err != nil {
-		c.err = fmt.Errorf("write the backup: %w", err)
+		c.err = fmt.Errorf("cannot write the backup: %w", err)
 	}
 	c.progress.At(c.done, 0)
 	return n, err
@@ -130,8 +130,8 @@ The command refuses a backup that is older than the gate's last write.`,
 			return cli.ConfigError(err)
 		}
 		if done.Paused > 0 {
-			a.Say("WARNING: a journal is missing, so %d grants are paused until their holders confirm them; "+
-				"its deletions, removals and blocks are undone", done.Paused)
+			a.Say("WARNING: a revocation journal is missing, so %d grants are paused until their holders confirm them; "+
+				"the deletions, removals and blocks that it recorded are undone", done.Paused)
 		}
 		if done.Damaged > 0 || done.Customers == 0 {
 			a.Say("%s", verdict(done))

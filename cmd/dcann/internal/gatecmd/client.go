@@ -66,7 +66,7 @@ func (o *operator) send(ctx context.Context, path string, in call) (*answerBody,
 	}
 	if err == nil && !fromGate(answer) {
 		answer.Body.Close()
-		err = fmt.Errorf("another server sent status %d", answer.StatusCode)
+		err = fmt.Errorf("a server that is not a gate sent status %d", answer.StatusCode)
 	}
 	if err != nil {
 		return nil, registry.Errorf(registry.Unavailable,

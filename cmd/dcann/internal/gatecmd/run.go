@@ -63,7 +63,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	}
 	if r.stores.store == "" && sameDisk(data, filepath.Dir(r.revocationsPath(env.Settings))) {
 		env.Log.Warn("the journal and the store share a disk, so a snapshot or a failure of it can undo revocations: " +
-			"put --revocations on another")
+			"put --revocations on another disk")
 	}
 	m := newMonitor(env)
 	g, err := gate.New(ctx, gate.Config{

@@ -119,7 +119,8 @@ func typedRanges(q *compare.Questions, names, args []string) (compare.Group, err
 			case err != nil:
 				return nil, cli.Usagef("%.40q: expected a number without a unit, such as 850 or 850.50", arg)
 			case span[i] < 0:
-				return nil, cli.Usagef("%.40q: the lowest range begins at %d", arg, q.EdgesOf(name)[0])
+				return nil, cli.Usagef("%.40q is too low: the lowest range of this question begins at %d",
+					arg, q.EdgesOf(name)[0])
 			case span[i] < span[0]:
 				return nil, cli.Usagef("%.40q: expected the lower number first", arg)
 			}
@@ -184,8 +185,8 @@ func runCompareAnswer(ctx context.Context, opts *compareAnswerOptions, p *holder
 		return err
 	}
 	if len(c.Offer.Links) > 0 {
-		opts.session.Say("your answer counts only in tables that are made before your identity link expires: after that, " +
-			"get a new link, and answer again")
+		opts.session.Say("your answer counts only in comparison tables that are made before your identity link expires: " +
+			"after that, get a new link, and answer again")
 	}
 	return opts.session.Did(map[string]any{"answer": answer, "grant": g.Name}, "your answer counts from the next table on")
 }

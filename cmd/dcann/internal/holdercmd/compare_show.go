@@ -73,7 +73,7 @@ func runCompareShow(ctx context.Context, opts *compareShowOptions, p *holder.Pas
 	}
 	if s.Answer = answer; answer != nil {
 		if s.Rank = s.Distribution.Rank(answer[compare.Value]); !counts {
-			opts.session.Say("your answer cannot be counted now: give it access with dcann compare answer")
+			opts.session.Say("your answer cannot be counted now: give the coalition access to it with dcann compare answer")
 		}
 	}
 	return opts.session.Show(s, func(w io.Writer) { s.print(w, c) })

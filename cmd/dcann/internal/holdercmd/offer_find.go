@@ -125,7 +125,7 @@ func runOfferFind(ctx context.Context, opts *offerFindOptions, p *holder.Passpor
 			continue
 		}
 		if opts.limit > 0 && len(list) == opts.limit {
-			opts.session.Say("there are more than %d: --limit 0 lists them all", opts.limit)
+			opts.session.Say("there are more than %d offers: --limit 0 lists them all", opts.limit)
 			break
 		}
 		if err := r.Check(opts.session.Now()); err != nil {
@@ -137,7 +137,7 @@ func runOfferFind(ctx context.Context, opts *offerFindOptions, p *holder.Passpor
 	if list == nil && !opts.all && listed != nil {
 		opts.session.Say("no offer fits your wishes or tags: --all lists all %d", len(listed))
 	} else if list == nil {
-		opts.session.Say("the host has no offers")
+		opts.session.Say("the wallet host has no offers")
 	}
 	return render.ShowTable(opts.session, list, "OFFER\tFROM\tYOU GET\tFITS\tTITLE", func(o foundOffer) []string {
 		return []string{o.Name, o.Company, o.Gives, strings.Join(slices.Concat(o.Wishes, o.Tags), ", "), o.Title}

@@ -52,7 +52,8 @@ func runReceipts(ctx context.Context, opts *receiptsOptions, p *holder.Passport)
 	}
 	all, faults := p.Receipts.Check(ctx, grants)
 	if faults == nil {
-		opts.session.Say("verified %s, and their chains", render.Counted(len(all.Receipts), "receipt", "receipts"))
+		opts.session.Say("verified %s, and the hash chains that link them",
+			render.Counted(len(all.Receipts), "receipt", "receipts"))
 	}
 	shown := opts.session.Show(all, func(w io.Writer) {
 		render.WriteTable(w, all.Receipts, "TIME\tEVENT\tWHO\tWHAT\tGRANT", func(r holder.Receipt) []string {

@@ -137,7 +137,7 @@ func runCancelMove(ctx context.Context, opts *strandMoveOptions, p *holder.Passp
 			return err
 		}
 		if all = append(all, cancelled...); cancelled == nil {
-			opts.session.Say("no move of %s was found. If another vault has copies, name it with --to", name)
+			opts.session.Say("no move of %s was found. If another vault has copies of its files, name it with --to", name)
 		}
 	}
 	return opts.session.Did(all, "cancelled %s", render.Counted(len(all), "move", "moves"))

@@ -232,7 +232,8 @@ func runVaultUndelete(ctx context.Context, opts *vaultUndeleteOptions, p *holder
 			return cli.Usagef("--at %.40q: expected a time with its zone, such as 2026-03-01T12:00:00Z, and no --version", opts.at)
 		}
 		if time.Since(sel.At) > 4*24*time.Hour {
-			opts.session.Say("WARNING: a vault keeps versions for four days, so those that were replaced before then are gone")
+			opts.session.Say("WARNING: a vault keeps versions for four days, " +
+				"so those that were replaced before the requested time are gone")
 		}
 	}
 	back, err := p.Trash.Undelete(ctx, strand, sel)
@@ -247,9 +248,9 @@ func runVaultUndelete(ctx context.Context, opts *vaultUndeleteOptions, p *holder
 	case err != nil:
 		return err
 	case back == nil && !sel.At.IsZero():
-		opts.session.Say("no file of %s had a different version at that time", strand)
+		opts.session.Say("no file of %s had a different version at the time given with --at", strand)
 	case back == nil:
-		opts.session.Say("no file of %s was missing", strand)
+		opts.session.Say("no file of %s was missing, so nothing was restored", strand)
 	}
 	return opts.session.Show(back, func(io.Writer) {})
 }

@@ -40,7 +40,7 @@ files, the new copy gets that name instead, and the command fails.`,
 		Args:    cli.Exactly("FILE"),
 		RunE: func(c *cobra.Command, args []string) error {
 			if opts.file = args[0]; opts.file == "-" || opts.file == "" {
-				return cli.Usagef("the copy must be written to a file, so that it can be read back and verified")
+				return cli.Usagef("the exported copy must be written to a file, so that it can be read back and verified")
 			}
 			return withPassport(c.Context(), opts, runVaultExport)
 		},

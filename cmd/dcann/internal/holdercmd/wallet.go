@@ -77,7 +77,7 @@ func showSheet(session *cli.Session, s sheet.Sheet, file string) error {
 		return session.Show(v, func(w io.Writer) { fmt.Fprint(w, text) })
 	}
 	if err := durable.Create(file, []byte(text), 0o600); err != nil {
-		return fmt.Errorf("the passport exists, but its sheet was not written: %w: "+
+		return fmt.Errorf("the passport exists, but its recovery sheet was not written: %w: "+
 			"type the command again with another --sheet", err)
 	}
 	session.Say("your passport was created. Print its recovery sheet, %s, and then delete that file: "+

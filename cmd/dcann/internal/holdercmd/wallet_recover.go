@@ -84,7 +84,7 @@ func readRecovery(ctx context.Context, s *cli.Session, r *holder.Claim, arg, key
 	var text []byte
 	if arg == "" || arg == "-" {
 		if s.Interactive() {
-			s.Say("type the identifier and the 24 words of your sheet, then Enter and Ctrl-D")
+			s.Say("type the identifier and the 24 words of your recovery sheet, then Enter and Ctrl-D")
 		}
 		text, err = s.ReadStdin(ctx, "the sheet", sheet.MaxBytes)
 	} else if text, err = cli.ReadAtMost(arg, sheet.MaxBytes); errors.Is(err, fs.ErrNotExist) && strings.Contains(arg, " ") {
@@ -144,7 +144,7 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 	}
 	warnOfMoves(s, moves)
 	if done.Grants, err = p.Recovery.Review(ctx, opts.prompt.Asks()); err != nil {
-		s.Say("WARNING: not all your grants were looked at: %v. Go on with dcann grant list", err)
+		s.Say("WARNING: not all your grants could be checked: %v. Check them with dcann grant list", err)
 		done.Incomplete = true
 		if !opts.claim.KeepKeys || done.Undone != "" {
 			s.Say("a vault that has not answered may accept the removed keys, and the grants that they signed, " +

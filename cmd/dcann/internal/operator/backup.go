@@ -89,9 +89,12 @@ func warnOfStale(a *cli.Session, h archive.Header) {
 	switch {
 	case h.AsOf == nil:
 	case h.AsOf.IsZero():
-		a.Say("WARNING: stale: node %s had heard from no leader: the backup may lack writes that were acknowledged elsewhere", h.Node)
+		a.Say("WARNING: the backup is stale: node %s had heard from no leader, "+
+			"so it may lack writes that other nodes acknowledged",
+			h.Node)
 	default:
-		a.Say("WARNING: stale, as of %s, %s before it was made: the backup may lack writes acknowledged since",
+		a.Say("WARNING: the backup is stale: its data is from %s, %s before the backup was made, "+
+			"and may lack writes acknowledged since",
 			h.AsOf.Format(time.RFC3339), h.Created.Sub(*h.AsOf).Round(time.Second))
 	}
 }
@@ -115,11 +118,11 @@ func (o *admin) backup(ctx context.Context, w io.Writer, stale bool) (archive.He
 	var damaged *archive.DamagedError
 	switch {
 	case out.err != nil:
-		return h, fmt.Errorf("write the backup: %w", out.err)
+		return h, fmt.Errorf("cannot write the backup: %w", out.err)
 	case errors.As(err, &damaged):
-		return h, fmt.Errorf("backup of the node at %s: %w", o.address.where, err)
+		return h, fmt.Errorf("the backup of the node at %s failed: %w", o.address.where, err)
 	case err != nil:
-		return h, registry.Errorf(registry.Unavailable, "backup of the node at %s: %v", o.address.where, err)
+		return h, registry.Errorf(registry.Unavailable, "the backup of the node at %s failed: %v", o.address.where, err)
 	}
 	return h, nil
 }
@@ -189,11 +192,12 @@ joined.`,
 		case err != nil:
 			return cli.ConfigError(err)
 		}
-		a.Say("%s, is in %s", describeArchive(h), config.Data)
+		a.Say("%s, was restored into %s", describeArchive(h), config.Data)
 		warnOfStale(a, h)
 		if last, err := proof.ParseCheckpoint(h.Published); err == nil {
-			a.Say("the backup has %d published entries of the log %s; that log ends, and the registry signs under a new origin: "+
-				"its witnesses, its users and the board of its root zone need the new log line, from the leader's log or dcann trust", last.Size, last.Origin)
+			a.Say("the backup has %d published entries of the log %s. "+
+				"The restore ends that log and starts one under a new origin (log name). Get the new log line with dcann trust, "+
+				"and send it to the registry's witnesses, its users and the board of its root zone", last.Size, last.Origin)
 		}
 		a.Say("the registry will use this machine's clock, which says %s: if that is wrong, set the clock before you start the node",
 			a.Now().UTC().Format(time.RFC3339))

@@ -112,9 +112,11 @@ func faults(r wire.CheckReport) (wrong, silent []string) {
 func unequal(r wire.CheckReport) error {
 	switch wrong, silent := faults(r); {
 	case len(wrong) > 0:
-		return fmt.Errorf("something is wrong with %s: see the problem and its fix beside the name", strings.Join(wrong, " and "))
+		return fmt.Errorf("the check found a problem on %s: the line of each node shows the problem and its fix",
+			strings.Join(wrong, " and "))
 	case len(silent) > 0:
-		return fmt.Errorf("%s did not answer, so it is not known whether all nodes are equal: start it and check again", strings.Join(silent, " and "))
+		return fmt.Errorf("%s did not answer, so it is not known whether all nodes have the same state: start it and check again",
+			strings.Join(silent, " and "))
 	}
 	return nil
 }

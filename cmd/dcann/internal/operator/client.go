@@ -186,9 +186,12 @@ func (at nodeAddress) authorise(req *http.Request) error {
 	token, err := os.ReadFile(at.token)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return registry.Errorf(registry.Unavailable, "the token for operator's address %s is missing: %v: has the node been started with these settings?", at.where, err)
+		return registry.Errorf(registry.Unavailable, "the token for the admin address %s is missing: %v: "+
+			"has the node been started with these settings?", at.where, err)
 	case err != nil:
-		return cli.Usage(fmt.Errorf("the token for operator's address %s: %w: run this as the user that the node runs as", at.where, err))
+		return cli.Usage(fmt.Errorf("cannot read the token for the admin address %s: %w: "+
+			"run this as the user that the node runs as",
+			at.where, err))
 	}
 	req.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(token)))
 	return nil
@@ -219,7 +222,8 @@ func (o *admin) json(ctx context.Context, method, path string, question, answer 
 	defer res.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(res.Body, maxAnswer))
 	if err != nil {
-		return registry.Errorf(registry.Unavailable, "operator's address %s: the response was cut off: %v", o.address.where, err)
+		return registry.Errorf(registry.Unavailable, "the response from the node's admin address %s was cut off: %v",
+			o.address.where, err)
 	}
 	if answer == nil {
 		return nil

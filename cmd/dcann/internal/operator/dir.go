@@ -48,7 +48,7 @@ func newClusterDir(l layout) clusterDir {
 // logKey returns the key of the registry's first log, as trust files write it.
 func (d clusterDir) logKey() (string, error) {
 	if d.LogHost == "" {
-		return "", errors.New("the registry signs no log: set --log-host to your host name")
+		return "", errors.New("the registry signs no log, so it cannot prove its answers: set --log-host to your host name")
 	}
 	key, err := keyfile.Parse(d.checkpointKey)
 	if err != nil {
@@ -223,7 +223,8 @@ func (d *clusterDir) agree(members []member) error {
 		case policy == "":
 			policy, d.policy = m.config.Policy, text
 		case !bytes.Equal(d.policy, text):
-			return cli.Usagef("policy is %s and %s, and they differ: all nodes must have the same first policy",
+			return cli.Usagef("the nodes' settings name the policy files %s and %s, and they differ: "+
+				"all nodes must have the same first policy",
 				policy, m.config.Policy)
 		}
 	}

@@ -115,12 +115,12 @@ func (i *clusterInit) adds() bool { return len(i.add)+len(i.addReplicas) > 0 }
 func (i *clusterInit) check(f *pflag.FlagSet) error {
 	for _, name := range append([]string{"node", "replica", "country", "policy", "log-host"}, i.parts.names()...) {
 		if i.adds() && f.Changed(name) {
-			return cli.Usagef("--%s with --add or --add-replica: expected only one of them, since the registry already exists", name)
+			return cli.Usagef("--%s cannot be used with --add or --add-replica, since the registry already exists", name)
 		}
 	}
 	for _, name := range append([]string{"country"}, i.parts.names()...) {
 		if i.policyFile != "" && f.Changed(name) {
-			return cli.Usagef("--%s with --policy: expected only one of them, since the signed policy sets that value", name)
+			return cli.Usagef("--%s cannot be used with --policy, since the signed policy sets that value", name)
 		}
 	}
 	return nil
@@ -133,7 +133,7 @@ func (i *clusterInit) foundDir(a *cli.Session, f *pflag.FlagSet, plan []plannedN
 		return cli.Usage(err)
 	}
 	if n := len(d.Founders); n%2 == 0 {
-		a.Say("%d voters tolerate the loss of %d, the same as %d: an odd number of voters is better", n, n/2-1, n-1)
+		a.Say("%d voters tolerate the loss of %d, the same as %d voters do: an odd number of voters is better", n, n/2-1, n-1)
 	}
 	err := d.found(a, i.country, i.policyFile, func(p *registry.Policy) error {
 		more, _, err := a.Keyring().Rotation(i.parts.accreditation)

@@ -64,7 +64,7 @@ func checkPlan(nodes []plannedNode) error {
 	names, addresses := map[string]bool{}, map[string]string{}
 	for _, n := range nodes {
 		if names[n.Name] {
-			return cli.Usagef("node %s is there twice: expected a name of its own for each", n.Name)
+			return cli.Usagef("node %s is named twice: give each node its own name", n.Name)
 		}
 		names[n.Name] = true
 		for _, address := range []string{n.Address, n.HTTP} {

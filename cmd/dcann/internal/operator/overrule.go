@@ -34,7 +34,8 @@ overruled.`,
 			if err := dial(a, address, a.Timeout).json(c.Context(), http.MethodPost, wire.PathOverrule, q, nil); err != nil {
 				return err
 			}
-			a.Say("the objection of witness %s is overruled", cli.Visible(q.Witness))
+			a.Say("the objection of witness %s is overruled, and no longer stops the signing of checkpoints",
+				cli.Visible(q.Witness))
 			return nil
 		},
 	}

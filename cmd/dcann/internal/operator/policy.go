@@ -57,7 +57,8 @@ func (o *policyFlags) apply(a *cli.Session, p *registry.Policy, f *pflag.FlagSet
 	}
 	for _, key := range o.checkpoint {
 		if _, err := proof.TrustOnly(key); err != nil {
-			return cli.Usagef("--checkpoint %.80q: expected a key as dcann trust prints it after the word log", key)
+			return cli.Usagef("--checkpoint %.80q: expected a log's public key, as in the 'log' line that dcann trust prints",
+				key)
 		}
 	}
 	if f.Changed("service") {

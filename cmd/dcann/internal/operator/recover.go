@@ -59,8 +59,8 @@ this node instead. --force does not ask.`,
 		}
 		a.Say("%s is now the only member, %s, from index %d: start it, then join others to it with empty data directories",
 			config.Name, without, done.Last)
-		a.Say("the registry will sign its log under a new origin: its witnesses, its users and the board of its root zone need the new log line, " +
-			"from the leader's log or dcann trust")
+		a.Say("the registry will sign its log under a new origin (log name). Get the new log line with dcann trust, " +
+			"and send it to the registry's witnesses, its users and the board of its root zone")
 		return nil
 	}
 	cli.Required(c, "config")

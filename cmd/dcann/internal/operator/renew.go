@@ -45,7 +45,7 @@ func newClusterRenewCommand(a *cli.Session) *cobra.Command {
 	c.Flags().BoolVar(&drop, "drop-authorities", false, "let all nodes trust the newest authority alone, and make no certificates")
 	c.RunE = func(c *cobra.Command, names []string) error {
 		if add && drop {
-			return cli.Usagef("--add-authority with --drop-authorities: expected only one of them, " +
+			return cli.Usagef("--add-authority cannot be used with --drop-authorities, " +
 				"since the nodes need new certificates between the two steps")
 		}
 		if (add || drop) && len(names) > 0 {
@@ -53,7 +53,8 @@ func newClusterRenewCommand(a *cli.Session) *cobra.Command {
 				"since these flags apply to all nodes", names[0])
 		}
 		if (add || drop) && c.Flags().Changed("days") {
-			return cli.Usagef("--days with --add-authority or --drop-authorities: expected only one of them, since they make no certificates")
+			return cli.Usagef("--days cannot be used with --add-authority or --drop-authorities, " +
+				"which issue no node certificates")
 		}
 		if days < 1 || days > maxCertificateDays {
 			return cli.Usagef("--days %d: expected 1 to %d", days, maxCertificateDays)

@@ -82,7 +82,8 @@ func (o *admin) level(ctx context.Context) (seen wire.Overview, level uint32, li
 // not heard from a member lately.
 func levelFor(o wire.Overview) (level uint32, limit string, err error) {
 	if o.Leader == "" || len(o.Nodes) == 0 {
-		return 0, "", registry.Errorf(registry.Unavailable, "nobody leads, as node %s knows: expected a majority of the voters to run", o.Node)
+		return 0, "", registry.Errorf(registry.Unavailable, "node %s knows of no leader: start a majority of the voters, "+
+			"so that they can elect one", o.Node)
 	}
 	var least, newest uint32
 	var holding, silent []string
@@ -101,7 +102,9 @@ func levelFor(o wire.Overview) (level uint32, limit string, err error) {
 		newest = max(newest, n.MaxLevel)
 	}
 	if len(silent) > 0 {
-		return 0, "", registry.Errorf(registry.Unavailable, "not heard lately: %s. So it is not known which level their releases know, and the state stays at level %d: start them, or remove each node that does not come back (dcann cluster remove --config FILE %s)",
+		return 0, "", registry.Errorf(registry.Unavailable, "some nodes were not heard from lately: %s. "+
+			"Their releases are unknown, so the cluster stays at feature level %d. Start them, "+
+			"or remove each node that does not come back (dcann cluster remove --config FILE %s)",
 			strings.Join(silent, ", "), o.Level, silent[0])
 	}
 	limit = "all members know no higher one"

@@ -26,12 +26,12 @@ func TestLevelFor(t *testing.T) {
 			2, "level 3 waits for a newer release on n2 (release v2)", false},
 		"it does not fall": {wire.Overview{Leader: "n1", Level: 3, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 2, Heard: millis(0)}}},
 			3, "n2", false},
-		"never heard":     {wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3}}}, 0, "not heard lately: n2", true},
+		"never heard":     {wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3}}}, 0, "not heard from lately: n2", true},
 		"not heard again": {wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3, Heard: millis(time.Hour)}}}, 0, "remove --config FILE n2", true},
 		"down since a moment": {wire.Overview{Leader: "n1", Level: 3, Nodes: []wire.NodeStatus{leader, {Name: "n2", MaxLevel: 3, Heard: millis(5 * time.Second)}, {Name: "n3", MaxLevel: 3}}},
-			0, "not heard lately: n2, n3", true},
-		"heard, not told": {wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", Heard: millis(0)}}}, 0, "not heard lately: n2", true},
-		"nobody leads":    {wire.Overview{Node: "n2", Level: 1, Nodes: []wire.NodeStatus{{Name: "n2", MaxLevel: 3}}}, 0, "nobody leads, as node n2 knows", true},
+			0, "not heard from lately: n2, n3", true},
+		"heard, not told": {wire.Overview{Leader: "n1", Level: 1, Nodes: []wire.NodeStatus{leader, {Name: "n2", Heard: millis(0)}}}, 0, "not heard from lately: n2", true},
+		"nobody leads":    {wire.Overview{Node: "n2", Level: 1, Nodes: []wire.NodeStatus{{Name: "n2", MaxLevel: 3}}}, 0, "node n2 knows of no leader", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

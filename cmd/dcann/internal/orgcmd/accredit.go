@@ -41,7 +41,7 @@ func (x *examiner) open(s *cli.Session) (err error) {
 func (x *examiner) check(ctx context.Context, entries ...*accreditation.Entry) error {
 	all, err := accreditation.List(ctx, x.client)
 	if err != nil {
-		return fmt.Errorf("look for look-alike names: %w", err)
+		return fmt.Errorf("cannot check for look-alike names: %w", err)
 	}
 	index := accreditation.NewIndex(all)
 	for _, e := range entries {
@@ -167,7 +167,7 @@ func (o *accreditOptions) approve(asked *accreditation.Application, e *accredita
 			"use dcann org desk or dcann org status --status active", err)
 	}
 	if e.Domain != "" {
-		s.Say("%s lists this identifier", accreditation.DomainFileURL(e.Domain))
+		s.Say("the domain is confirmed: %s lists this identifier", accreditation.DomainFileURL(e.Domain))
 	}
 	for _, warning := range e.Warnings() {
 		s.Say("WARNING: %s", warning)

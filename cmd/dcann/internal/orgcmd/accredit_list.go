@@ -38,8 +38,8 @@ func readApplicants(s *cli.Session, args []string, flags lists.Flags) (all []*ap
 		columns = l.Table.Header.Cells
 	}
 	if slices.Contains(columns, accreditation.DecisionColumn) { // it also has undecided rows, and does not tell of a sale
-		return nil, cli.Usagef("the list has the column %q, as the spreadsheet of dcann org desk does: "+
-			"save the decisions on that page, and sign them with dcann sign", accreditation.DecisionColumn)
+		return nil, cli.Usagef("the list has the column %q, so it looks like a spreadsheet from dcann org desk: "+
+			"save the decisions on that page instead, and sign them with dcann sign", accreditation.DecisionColumn)
 	}
 	seen := map[registry.ID]bool{}
 	for {
@@ -77,7 +77,7 @@ func (a *applicant) fetch(ctx context.Context, x *examiner) (err error) {
 	case a.entry.Waits == "":
 		a.Result = accreditation.Already
 	case a.head != "" && a.head != string(a.entry.Head):
-		a.Fail(errors.New("the record has changed since the list was made: read it again"))
+		a.Fail(errors.New("the organisation's record has changed since the list was made: read it again"))
 	}
 	return nil
 }

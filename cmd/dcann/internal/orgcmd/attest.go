@@ -103,7 +103,7 @@ func readClaims(kind grant.LinkKind, pairs []string, now time.Time) (map[string]
 		case !slices.Contains(kind.Claims(), name):
 			return nil, kind.CheckClaim(name, nil)
 		case inParts && (name != "address" || !slices.Contains(attest.AddressParts, part)):
-			return nil, cli.Usagef("--claim %s.%.40s: only an address has parts: %s", name, part,
+			return nil, cli.Usagef("--claim %s.%.40s: only the claim address has sub-fields: %s", name, part,
 				strings.Join(attest.AddressParts, ", "))
 		case into[key] != nil || strings.TrimSpace(value) == "":
 			return nil, cli.Usagef("--claim %s: expected NAME=VALUE, once for each name", name)
@@ -161,7 +161,7 @@ func signAttestation(ctx context.Context, s *cli.Session, content grant.Attested
 	if err := attestation.Verify(resolver.Party(own, nil), content.Sub, s.Now()); err != nil {
 		return err
 	}
-	s.Say("confirmed until %s: %s", render.When(time.Unix(content.Exp, 0)), attest.InWords(content))
+	s.Say("identity link confirmed until %s: %s", render.When(time.Unix(content.Exp, 0)), attest.InWords(content))
 	return s.Show(struct {
 		grant.Attested
 		Text string `json:"attestation"`

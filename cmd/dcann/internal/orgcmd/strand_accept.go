@@ -158,7 +158,7 @@ func (o *acceptOptions) sign(ctx context.Context, at signing.Context, passport r
 		}
 	}
 	if provider == "" {
-		return wallet.Letter{}, cli.Usagef("--strand needs --provider: a digest does not name its provider")
+		return wallet.Letter{}, cli.Usagef("--strand needs --provider: a strand's digest does not name its provider")
 	}
 	kid := o.kid
 	if kid == "" {

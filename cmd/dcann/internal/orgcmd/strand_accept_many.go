@@ -52,7 +52,7 @@ type accepting struct {
 func acceptMany(ctx context.Context, opts *acceptOptions) error {
 	session, column := opts.session, opts.strandColumn
 	if opts.Digest != "" || opts.ID != "" && column != "" {
-		return cli.Usagef("for a list, name the strands either by --id or in a column; --strand is the digest of one strand")
+		return cli.Usagef("--strand names only one strand: for a list, name the strands either by --id or in a column")
 	}
 	key, err := session.Keyring().Key(opts.keyFile)
 	if err != nil {

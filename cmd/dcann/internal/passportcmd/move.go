@@ -138,7 +138,8 @@ func findRecipient(ctx context.Context, s *cli.Session, donor *client.Client, to
 	}
 	if err == nil || errors.Is(err, registry.Misdirected) {
 		err = registry.Errorf(registry.Forbidden,
-			"%s knows no active country %s: it follows no root zone, or the zone has none", donor.Base(), to)
+			"%s knows no active country %s: that registry follows no root zone, or the zone does not list the country as active",
+			donor.Base(), to)
 	}
 	return nil, err
 }
@@ -152,7 +153,7 @@ func checkRecipient(ctx context.Context, recipient *client.Client, to registry.C
 	case who.Country != to:
 		return cli.Usagef("%s is the registry of country %s: expected the registry of %s", recipient.Base(), who.Country, to)
 	case !who.Federated:
-		return registry.Errorf(registry.Forbidden, "the registry of country %s accepts no passports now: "+
+		return registry.Errorf(registry.Forbidden, "the registry of country %s accepts no passports from other countries now: "+
 			"it is not an active member of a root zone, or has to be upgraded", to)
 	}
 	return nil

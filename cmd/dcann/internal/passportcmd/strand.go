@@ -88,7 +88,7 @@ func runStrandAdd(ctx context.Context, opts *strandAddOptions) error {
 		return err
 	}
 	added := op.Disclosures[0]
-	s.Say("added; now the provider must accept it: dcann strand accept --key FILE --provider %s --strand=%s %s",
+	s.Say("strand added; now the provider must accept it: dcann strand accept --key FILE --provider %s --strand=%s %s",
 		opts.strand.Provider, added.Digest, opts.change.Record)
 	v := strandResult{result, added.Digest, added.Text}
 	return s.Show(v, func(w io.Writer) { _ = cli.PrintLine(w, "%s", v.Digest) })
@@ -153,7 +153,7 @@ func runStrandRemove(ctx context.Context, opts *strandRemoveOptions) error {
 	if err != nil {
 		return err
 	}
-	s.Say("removed: the registry forgets it once the change can no longer be undone")
+	s.Say("strand removed: the registry forgets it once the change can no longer be undone")
 	v := strandResult{result, sent.Strand, ""}
 	return s.Show(v, func(w io.Writer) { _ = cli.PrintLine(w, "%s", v.Op) })
 }
@@ -167,7 +167,8 @@ func digestOf(ctx context.Context, at signing.Context, w strands.Which) (registr
 	named := func(d registry.Disclosure) bool { return d.Strand.ID == w.ID }
 	if !slices.ContainsFunc(inv.InForce(), named) {
 		if err := inv.Fetch(ctx, at.Client, at.Key); err != nil {
-			return "", fmt.Errorf("this device knows no strand %.40q, and the registry does not show the granted ones: %w", w.ID, err)
+			return "", fmt.Errorf("this device knows no strand %.40q, "+
+				"and the registry does not show the non-public (granted) ones: %w", w.ID, err)
 		}
 	}
 	var names []string

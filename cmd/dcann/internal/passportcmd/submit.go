@@ -134,8 +134,9 @@ func explainTime(s *cli.Session, iat int64, policy registry.Policy, refusal erro
 	switch from, until := sendingTime(iat, policy); {
 	case !errors.Is(refusal, registry.Invalid):
 	case s.Now().Before(from):
-		return registry.Errorf(registry.Invalid, "it is too early: send it between %s and %s. If you have not asked for that, "+
-			"the clock of the machine that signed is wrong", from.Format(time.RFC3339), until.Format(time.RFC3339))
+		return registry.Errorf(registry.Invalid, "it is too early: send the signed change between %s and %s. "+
+			"If you did not ask for a delay with --send-in, check the signing machine's clock",
+			from.Format(time.RFC3339), until.Format(time.RFC3339))
 	case s.Now().After(until):
 		return registry.Errorf(registry.Invalid, "the operation had to be sent by %s: sign the same file again, "+
 			"with --send-in set to the delay that you need, and check the signing machine's clock", until.Format(time.RFC3339))

@@ -108,6 +108,6 @@ func warnOfUnknown(a *cli.Session, flags *pflag.FlagSet) {
 		for i := range near {
 			near[i] = cli.VariablePrefix + near[i]
 		}
-		a.Say("dcann: %s in the environment sets nothing%s", name, input.Suggest(near))
+		a.Say("dcann: %s in the environment matches no setting%s", name, input.Suggest(near))
 	}
 }

@@ -147,7 +147,8 @@ func (k *checker) claim(t *wallet.Proved) error {
 		named := func(o registry.Accepted) bool { return o.Operation.Name == name }
 		at := slices.IndexFunc(all, named)
 		if at < 0 {
-			return cli.Usagef("--mine %.80q: expected an operation of the record: see dcann %s history", typed, k.of)
+			return cli.Usagef("--mine %.80q: expected the id of an operation in the record's history: see dcann %s history",
+				typed, k.of)
 		}
 		if err := k.session.Wallet.NoteMade(all[at].Operation); err != nil {
 			return err

@@ -60,7 +60,7 @@ func (r *resolverRole) Check(s *server.Settings) error {
 	c := &r.config
 	c.Data, c.HTTP.TrustedProxies = s.Service.Data, s.Service.TrustedProxies
 	if r.trust == "" && s.Require("zone-root") != nil {
-		return cli.Usagef("expected --zone and --zone-root, or --trust: they say which registries the resolver trusts")
+		return cli.Usagef("the resolver needs --zone and --zone-root, or --trust: they say which registries the resolver trusts")
 	}
 	return cmp.Or(server.Between("zone-refresh", c.ZoneRefresh, time.Second, time.Hour),
 		server.Between("refresh", c.Refresh, time.Second, proof.MaxAge),

@@ -196,7 +196,7 @@ func run(ctx context.Context, a *cli.Session, config node.Config, readyFile stri
 	manager.Send("STATUS=waiting until the registry can be read and written")
 	go func() {
 		if hangs(closed, n.Broken(), ctx.Done(), config.ShutdownGrace) { // all that it has acknowledged is on disk
-			log.Error("the node does not end, its disk hangs: the process is ended")
+			log.Error("the node cannot shut down because its disk hangs: the process is ended")
 			a.AtEnd()
 			os.Exit(cli.ExitUnavailable)
 		}

@@ -100,7 +100,7 @@ func checkFiles(a *cli.Session, kinds []process.Kind, files []string) error {
 	case wrong == 1:
 		return cli.Usagef("1 file is invalid")
 	}
-	return cli.Usagef("%d files are wrong", wrong)
+	return cli.Usagef("%d files are invalid", wrong)
 }
 
 // forKind returns " for a gate" and the like, or "" for no name.

@@ -46,11 +46,12 @@ func (s *Settings) Socket() (string, error) {
 	}
 	switch err := s.checkSocket(); {
 	case s.org.admin == "" && s.Service.Data == "":
-		return "", cli.Usagef("expected --config, --data or --admin, as the %s was started with", s.kind.Name)
+		return "", cli.Usagef("cannot tell which server to contact: give the --config, "+
+			"--data or --admin that the %s was started with", s.kind.Name)
 	case err != nil:
 		return "", err
 	case s.socket() == "":
-		return "", cli.Usagef("admin is off: this command needs the server's admin socket")
+		return "", cli.Usagef("the setting admin is off: this command needs the server's admin socket")
 	}
 	return s.socket(), nil
 }

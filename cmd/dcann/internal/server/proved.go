@@ -155,7 +155,7 @@ func (p *proved) run(ctx context.Context, env *Env) error {
 func (p *proved) proveKey(ctx context.Context, env *Env) bool {
 	by := &env.Signer
 	self := resolver.Party(env.Resolver.Find(ctx, string(by.ID), resolver.Query{RecordOnly: true, Fresh: true}))
-	var why error = grant.Errorf(grant.KeyGone, "%s has no sign key in use that is the one of --sign-key", by.ID)
+	var why error = grant.Errorf(grant.KeyGone, "the key in --sign-key is not a current sign key of %s", by.ID)
 	if self.Unproved != nil {
 		why = self.Unproved
 	}

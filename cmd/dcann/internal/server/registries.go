@@ -142,7 +142,7 @@ func (s *registrySettings) openTrust(a *cli.Session, data string, r *Registries)
 	zone, err := s.zone.Config(a)
 	switch {
 	case errors.Is(err, cli.ErrNoZone) && s.trust == "":
-		return nil, cli.Usagef("expected --trust, or --zone and --zone-root: they say which registries the server trusts")
+		return nil, cli.Usagef("the server needs --trust, or --zone and --zone-root: they say which registries the server trusts")
 	case errors.Is(err, cli.ErrNoZone):
 		nodes := s.nodes
 		if len(nodes) == 0 && !slices.ContainsFunc(signers.Logs(), func(l proof.Log) bool { return len(l.URLs) > 0 }) {

@@ -152,7 +152,7 @@ func (c *Change) writeUnsigned(ctx context.Context, next Next) error {
 // Expect returns a usage error if the record is of another kind.
 func Expect(history *registry.Replay, kind registry.RecordKind) error {
 	if l := history.Lineage(); l.Kind != kind {
-		return cli.Usagef("%s is of kind %s: expected %s", l.ID, l.Kind, kind)
+		return cli.Usagef("the record %s is of kind %s: expected %s", l.ID, l.Kind, kind)
 	}
 	return nil
 }

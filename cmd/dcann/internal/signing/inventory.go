@@ -43,7 +43,7 @@ func FetchGranted(ctx context.Context, s *cli.Session, c *client.Client, inv *in
 	}
 	err := inv.Fetch(ctx, c, key)
 	if err != nil && (keyFile == "" || errors.Is(err, errors.ErrUnsupported)) {
-		s.Say("WARNING: the granted strands of your other devices are not known: %v", err)
+		s.Say("WARNING: the non-public strands that your other devices added could not be fetched: %v", err)
 		return nil
 	}
 	return err

@@ -51,7 +51,8 @@ type Addition struct {
 func EditKeys(s *cli.Session, r *registry.Record, e KeyEdit) error {
 	for _, id := range e.Remove {
 		if slices.Contains(e.Retire, id) {
-			return cli.Usagef("--retire and --remove both name %q: a retired key stays listed, a removed one does not", id)
+			return cli.Usagef("--retire and --remove both name %q: choose one; a retired key stays listed in the record, "+
+				"a removed one does not", id)
 		}
 		if err := wallet.RemoveKey(r, id); err != nil {
 			return err

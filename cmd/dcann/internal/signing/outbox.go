@@ -69,7 +69,7 @@ func CloseOutbox(s *cli.Session, done bool) {
 		s.Outbox.Empty()
 	}
 	if err := s.Outbox.Close(); err != nil {
-		s.Say("%v: delete the file, or the same command will find this change still in the outbox", err)
+		s.Say("%v: delete that outbox file, or repeating the command will treat this change as still unsent", err)
 	}
 	s.Outbox = nil
 }

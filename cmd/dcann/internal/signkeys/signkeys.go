@@ -68,7 +68,8 @@ func each[T any](list []T, do func(T) error) error {
 
 func (e *editor) apply(c Change) error {
 	if i := slices.IndexFunc(c.Remove, func(id string) bool { return slices.Contains(c.Retire, id) }); i >= 0 {
-		return invalid("--retire and --remove both name %q: a retired key stays listed, a removed one does not", c.Remove[i])
+		return invalid("--retire and --remove both name %q: choose one; a retired key stays listed in the record, "+
+			"a removed one does not", c.Remove[i])
 	}
 	// Only keys that were retired before can make room. A key that leaves the list as it is retired counts as stolen.
 	retired := slices.DeleteFunc(slices.Clone(e.Keys), func(k registry.Key) bool { return k.Retired == nil })
@@ -145,7 +146,8 @@ func (e *editor) newID() string {
 // replace retires a key and lists its successor, which may be listed already.
 func (e *editor) replace(next Key) error {
 	if i := slices.IndexFunc(e.ring, func(k registry.KeySpan) bool { return k.Key == next.Key && !k.InUse() }); i >= 0 {
-		return invalid("--replace: that key was %s, which has ended: expected a new one (dcann key new)", e.ring[i].ID)
+		return invalid("--replace: that key was listed before as %s, and is no longer in use: make a new one (dcann key new)",
+			e.ring[i].ID)
 	}
 	var others []string
 	for _, k := range e.Keys {
@@ -176,13 +178,15 @@ func (e *editor) declareStolen(t Theft) error {
 	}
 	k, listed := e.Key(t.ID)
 	if k.Retired != nil {
-		return invalid("--stolen: %s is retired, and that time cannot change while it is listed: "+
-			"first --remove %[1]s, then declare it stolen with a second command", t.ID)
+		return invalid("--stolen: %s is retired, and its retirement time cannot change while it is listed: "+
+			"first --remove %[1]s, "+
+			"then declare it stolen with a second command", t.ID)
 	}
 	for _, was := range slices.Backward(e.ring) {
 		if !listed && was.ID == t.ID {
 			if !was.InUse() && t.Since > was.Until.Unix() {
-				return invalid("--stolen %s: by then the key had ended, so its later signatures are already invalid", t.ID)
+				return invalid("--stolen %s: the key was already out of use at that time, "+
+					"so its later signatures are already invalid", t.ID)
 			}
 			e.Keys, listed = append(e.Keys, registry.Key{ID: t.ID, Key: was.Key, Use: []registry.Use{registry.UseSign}}), true
 		}

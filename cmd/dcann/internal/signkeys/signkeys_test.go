@@ -53,12 +53,12 @@ func TestAHundredReplacements(t *testing.T) {
 		}
 	}
 	for says, flags := range map[string]Change{
-		"which has ended":    {Replace: []Key{{Key: first}}},
+		"no longer in use":   {Replace: []Key{{Key: first}}},
 		"keys in use":        {Replace: []Key{{"sign-99", h.newKey()}}},
 		"nothing to replace": {Replace: []Key{{Key: ring[100].Key}}},
 		"first --remove":     {Stolen: []Theft{{ID: "sign-100"}}},
 		"time in the past":   {Stolen: []Theft{{"sign-101", 4102444800}}},
-		"the key had ended":  {Stolen: []Theft{{"sign-1", ring[50].From.Unix()}}},
+		"already out of use": {Stolen: []Theft{{"sign-1", ring[50].From.Unix()}}},
 		`no key "sign-1000"`: {Stolen: []Theft{{ID: "sign-1000"}}},
 		"both name":          {Remove: []string{"sign-101"}, Retire: []string{"sign-101"}},
 	} {

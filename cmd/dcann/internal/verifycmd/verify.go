@@ -57,9 +57,9 @@ func runVerify(opts *verifyOptions) error {
 	s := opts.session
 	switch {
 	case len(opts.files) == 0:
-		return cli.Usagef("dcann verify expects the file of a bundle, or - for standard input: dcann prove DID fetches one")
+		return cli.Usagef("dcann verify expects the file of a proof bundle, or - for standard input: dcann prove DID fetches one")
 	case opts.at != "now" && opts.at != "seal":
-		return cli.Usagef("--at %q: expected now or seal", opts.at)
+		return cli.Usagef("--at %q: expected now or seal (the time at which the proof was signed)", opts.at)
 	}
 	var earlier []verified
 	var all []render.ProvedView
@@ -102,7 +102,7 @@ func verifyFile(s *cli.Session, file string, earlier []verified, atSeal bool) (v
 		answer, err = proof.Verify(b, trust.Trust, knownFrom(older), now)
 	}
 	if err != nil && now.Sub(sealed) > proof.MaxAge {
-		err = fmt.Errorf("%w (--at seal checks an old bundle as of its own time)", err)
+		err = fmt.Errorf("%w (--at seal checks an old proof bundle as of the time when it was signed)", err)
 	}
 	v := verified{answer, b}
 	for _, e := range earlier {

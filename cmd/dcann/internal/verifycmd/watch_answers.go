@@ -69,7 +69,7 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	case !errors.Is(err, cli.ErrNoTrust):
 		return err
 	case !opts.unverified:
-		return fmt.Errorf("%w, and so does --unverified", err)
+		return fmt.Errorf("%w; --unverified does the same", err)
 	default:
 		node, err := s.Network().Client()
 		if err != nil {
@@ -132,7 +132,7 @@ func watched(s *cli.Session, args []string, flags lists.Flags) (items []lists.It
 			return nil, cli.Usagef("there is no identifier to watch")
 		case err == io.EOF:
 			if wrong > warnings {
-				s.Say("WARNING: %d lines in all are not watched: dcann resolve says why", wrong)
+				s.Say("WARNING: %d lines in all are not watched: run dcann resolve on the list to see why", wrong)
 			}
 			return items, nil
 		case err != nil:
@@ -154,7 +154,7 @@ func watched(s *cli.Session, args []string, flags lists.Flags) (items []lists.It
 func (w *watching) openStore(opts *watchOptions) (err error) {
 	path := opts.state
 	if path == "" && w.session.Wallet == "" {
-		return errors.New("there is no wallet directory to keep the last answers in")
+		return errors.New("there is no wallet directory in which to save the last lookup results")
 	}
 	if path == "" {
 		name := sha256.New()

@@ -108,5 +108,5 @@ func (w *watching) failure() error {
 	} else if w.missing[string(registry.Unverifiable)] > 0 {
 		kind = registry.Unverifiable
 	}
-	return registry.Errorf(kind, "%d of %d identifiers have no new answer: %s", total, len(w.items), text)
+	return registry.Errorf(kind, "%d of %d identifiers could not be resolved this time: %s", total, len(w.items), text)
 }

@@ -185,7 +185,7 @@ func (p *cosigning) cosign(w *witness.Witness, logs []byte) (err error) {
 		if trust, err = proof.ParseLogs(logs); err != nil {
 			return err
 		}
-		p.Log.Info("cosigning for the root zone", "logs", len(trust.Logs()))
+		p.Log.Info("cosigning the logs that the root zone lists", "logs", len(trust.Logs()))
 	}
 	if err = w.SetTrust(trust); err == nil {
 		p.readiness.setLogs(trust)

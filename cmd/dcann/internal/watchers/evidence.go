@@ -40,7 +40,7 @@ The exit code is 0 if the lie is proved, and 1 if the file proves nothing.`,
 			}
 			defer f.Close()
 			if info, err := f.Stat(); err == nil && info.Size() > 100<<20 {
-				s.Say("replaying %s of leaves", cli.ByteCount(info.Size()))
+				s.Say("replaying %s of log entries", cli.ByteCount(info.Size()))
 			}
 			lie, err := audit.Check(asWritten(f), trust)
 			if err != nil {

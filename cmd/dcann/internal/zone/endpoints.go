@@ -73,11 +73,12 @@ func tryEndpoints(ctx context.Context, s *cli.Session, entry federation.Country)
 		if errs[i] != nil {
 			s.Say("WARNING: %s: %v", url, errs[i])
 		} else {
-			s.Say("%s answers for country %s, with this log", url, entry.Code)
+			s.Say("%s answers for country %s, with the expected log", url, entry.Code)
 		}
 	}
 	if slices.ContainsFunc(errs, func(err error) bool { return err != nil }) {
-		s.Say("fix that, or name other addresses with --endpoint, before you send the entry: a change needs another board decision")
+		s.Say("fix the endpoint problems above, or name other addresses with --endpoint, " +
+			"before you send the country's entry to the board: changing it later needs another board decision")
 	}
 	return nil
 }
@@ -95,10 +96,12 @@ func tryEndpoint(ctx context.Context, s *cli.Session, entry federation.Country, 
 	case who.Country != entry.Code:
 		return fmt.Errorf("the endpoint answers for country %.8q: expected %s", who.Country, entry.Code)
 	case who.CheckpointKey != "" && who.CheckpointKey != entry.Logs[0].Key:
-		return fmt.Errorf("its log has the key %.200q, and the entry has %q", who.CheckpointKey, entry.Logs[0].Key)
+		return fmt.Errorf("the endpoint differs from the country's entry: its log has the key %.200q, and the entry has %q",
+			who.CheckpointKey, entry.Logs[0].Key)
 	case slices.ContainsFunc(entry.Accreditation, func(k jws.Multikey) bool { return !slices.Contains(who.AccreditationKeys, string(k)) }) &&
 		entry.Logs[0].Successor == "":
-		return fmt.Errorf("its policy has the accreditation keys %.400q, and the entry has %s", who.AccreditationKeys, entry.Accreditation)
+		return fmt.Errorf("the endpoint's policy has the accreditation keys %.400q, and the entry has %s",
+			who.AccreditationKeys, entry.Accreditation)
 	case !entry.Code.UserAssigned() && !strings.HasPrefix(url, "https://"):
 		return fmt.Errorf("the root zone allows only https for country %s", entry.Code)
 	case !entry.Code.UserAssigned() && isGuarded(ctx, url):

@@ -104,7 +104,9 @@ func addKeys(ctx context.Context, s *cli.Session, entry *federation.Country, vot
 	var log federation.Log
 	var epoch uint64
 	if successor == "" && voter.Policy == "" {
-		return cli.Usagef("node %s has no policy setting: if you take the country over, add --successor", voter.Name)
+		return cli.Usagef("node %s has no policy setting: if you are taking over the country from another operator, "+
+			"add --successor",
+			voter.Name)
 	} else if successor == "" {
 		text, err := cli.ReadStatement(voter.Policy)
 		policy, wrong := registry.ParsePolicy(text, nil)

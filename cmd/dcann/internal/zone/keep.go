@@ -188,14 +188,14 @@ func (k *keeper) sign(ctx context.Context, log *slog.Logger) error {
 			log.Warn("root zone", "what", warning)
 		}
 	case !k.once && (before == nil || *before == nil):
-		log.Error("the zone cannot be signed", "error", err)
+		log.Error("the root zone cannot be signed", "error", err)
 	}
 	return err
 }
 
 func (k *keeper) ready() (warnings []string, notReady error) {
 	if *k.failure.Load() != nil {
-		return nil, errors.New("the zone cannot be signed: the keeper's log says why")
+		return nil, errors.New("the root zone cannot be signed: see the log of dcann zone keep")
 	}
 	return k.memory.Zone().Warnings(k.now()), nil
 }

@@ -134,9 +134,9 @@ func (st status) failure() (err error) {
 	for _, code := range slices.Sorted(maps.Keys(st.Inspected)) {
 		switch kind := st.Inspected[code].Kind; {
 		case kind == resolver.Unverifiable:
-			return registry.Errorf(registry.Unverifiable, "country %s has given a wrong answer", code)
+			return registry.Errorf(registry.Unverifiable, "country %s returned an invalid answer", code)
 		case kind != "":
-			err = registry.Errorf(registry.Unavailable, "country %s is %s", code, kind)
+			err = registry.Errorf(registry.Unavailable, "the registry of country %s is %s", code, kind)
 		}
 	}
 	return err

@@ -94,7 +94,8 @@ func (c *call) customer(parameters ...string) (*customers.Customer, error) {
 	}
 	passport, err := registry.ParseID(c.r.PathValue("did"))
 	if err != nil {
-		return nil, grant.Errorf(vault.Invalid, "expected a passport in the path, as in the claim sub: %v", err)
+		return nil, grant.Errorf(vault.Invalid, "expected the customer's passport identifier (the ID token's claim sub) in "+
+			"the URL path: %v", err)
 	}
 	return c.Store.Customer(c.ctx(), c.application.ID, passport)
 }
@@ -105,7 +106,7 @@ const MaxPage = 1000
 func (c *call) page() (after string, limit int, _ error) {
 	limit, err := strconv.Atoi(cmp.Or(c.query.Get("limit"), "100"))
 	if err != nil || limit < 1 || limit > MaxPage {
-		return "", 0, grant.Errorf(vault.Invalid, "limit: expected 1 to %d", MaxPage)
+		return "", 0, grant.Errorf(vault.Invalid, "query parameter limit: expected 1 to %d", MaxPage)
 	}
 	return c.query.Get("after"), limit, c.takes("after", "limit")
 }

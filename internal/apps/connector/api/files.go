@@ -57,7 +57,7 @@ func (c *call) strands(customer *customers.Customer, what string, met need) (fou
 		}
 	}
 	if found == nil {
-		return nil, grant.Errorf(grant.StrandGone, "the permission has no such strand now: list the customer's files again")
+		return nil, grant.Errorf(grant.StrandGone, "the permission no longer covers that strand: list the customer's files again")
 	}
 	return found, nil
 }

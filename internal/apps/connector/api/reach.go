@@ -79,8 +79,8 @@ func (c *call) reaches(customer *customers.Customer, what string, met need) (fou
 		}
 	}
 	if found == nil {
-		return nil, grant.Errorf(NoPermission, "no scope that the customer has allowed lets the application %s: "+
-			"request one in a login", what)
+		return nil, grant.Errorf(NoPermission, "the customer has allowed no scope that lets the application %s: "+
+			"request such a scope in a login", what)
 	}
 	newest := found[0]
 	if found = slices.DeleteFunc(found, func(r reach) bool { return r.State.Ended() }); len(found) == 0 {

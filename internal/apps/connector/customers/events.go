@@ -49,8 +49,8 @@ type EventData struct {
 
 // The errors of Store.Events.
 var (
-	ErrBadCursor = errors.New("after: expected the id of an event")
-	ErrOldCursor = errors.New("events after this one have expired: list the customers, and continue without a cursor")
+	ErrBadCursor = errors.New("query parameter after: expected the id of an event")
+	ErrOldCursor = errors.New("events after the given cursor have expired: list the customers, and continue without a cursor")
 )
 
 const idPrefix = "evt_"

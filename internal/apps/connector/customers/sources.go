@@ -87,7 +87,7 @@ type News struct {
 }
 
 // ErrOvertaken says that another connector has stored the page.
-var ErrOvertaken = errors.New("the cursor has moved")
+var ErrOvertaken = errors.New("another connector instance has already stored this page of changes")
 
 // Apply stores a page of a vault's news. What needs a request becomes a job.
 func (s Sources) Apply(ctx context.Context, provider registry.ID, n News) error {

@@ -85,7 +85,7 @@ func (r *run) list(ctx context.Context) (map[registry.ID][]registry.ID, error) {
 				return r.gone(err)
 			}
 			if page.Customers == nil {
-				return r.gone(errors.New("the response has no list of customers"))
+				return r.gone(errors.New("the connector's response has no list of customers"))
 			}
 			return nil
 		})
@@ -93,7 +93,7 @@ func (r *run) list(ctx context.Context) (map[registry.ID][]registry.ID, error) {
 		case err != nil:
 			return nil, err
 		case refusal != nil:
-			return nil, grant.Errorf(refusal.Reason, "list the customers: %s", refusal.Detail)
+			return nil, grant.Errorf(refusal.Reason, "cannot list the customers: %s", refusal.Detail)
 		}
 		for _, c := range page.Customers {
 			provider := r.vaultOf(c)

@@ -88,8 +88,8 @@ func (o *output) resume(c Config, path string) (err error) {
 	lines, same := strings.CutPrefix(string(text), what)
 	if !same {
 		first, _, _ := strings.Cut(string(text), "\n")
-		return registry.Errorf(registry.Invalid, "%s belongs to another export (%.200s): use its secret, "+
-			"shape and months to resume. %s",
+		return registry.Errorf(registry.Invalid, "%s belongs to another export (%.200s): to resume it, use the same secret, "+
+			"shape and months. %s",
 			c.File, first, anew)
 	}
 	var sum uint32

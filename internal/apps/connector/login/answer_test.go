@@ -106,7 +106,7 @@ func TestASoldCompanySignsNobodyIn(t *testing.T) {
 	s := newScene(t)
 	b := s.browser()
 	old := s.give(s.alice, b.begin("openid email"))
-	s.signsNobodyIn(registry.OrgActive, 2, "is in epoch 2")
+	s.signsNobodyIn(registry.OrgActive, 2, "is in ownership epoch 2")
 
 	s.config.Epoch = 2 // the new owner's connector
 	s.restart()

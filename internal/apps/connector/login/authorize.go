@@ -194,8 +194,9 @@ func (p *Provider) checkEpoch(ctx context.Context, fresh bool) error {
 	case self.Unproved != nil:
 		return self.Unproved
 	case self.Epoch != p.config.Epoch:
-		return grant.Errorf(grant.EpochChanged, "the company is in epoch %d, and the connector's settings have epoch %d: "+
-			"after a sale or a merger, the new owner must update the setting", self.Epoch, p.config.Epoch)
+		return grant.Errorf(grant.EpochChanged, "the company is in ownership epoch %d, "+
+			"and the connector's settings have epoch %d: after a sale or a merger, the new owner must update the setting",
+			self.Epoch, p.config.Epoch)
 	}
 	return nil
 }

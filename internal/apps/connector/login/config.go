@@ -66,11 +66,12 @@ func (c *Config) validate() error {
 	}
 	for _, a := range c.Store.Applications() {
 		if !slices.Contains([]customers.Binding{"", customers.BindPKCE, customers.BindNonce, customers.BindState}, a.Require) {
-			return fmt.Errorf("application %s has require: %.40q: expected pkce, nonce or state", a.ID, a.Require)
+			return fmt.Errorf("application %s: the setting require is %.40q: expected pkce, nonce or state", a.ID, a.Require)
 		}
 		for _, name := range a.Scopes {
 			if _, ok := c.Scopes[name]; !ok && name != "openid" {
-				return fmt.Errorf("application %s has the scope %.40q: define that under scopes", a.ID, name)
+				return fmt.Errorf("application %s has the scope %.40q, which is not defined: add it to the setting scopes",
+					a.ID, name)
 			}
 		}
 		for _, address := range a.RedirectURIs {

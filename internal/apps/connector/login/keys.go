@@ -77,7 +77,7 @@ func (k *keyring) current(ctx context.Context) (*keySet, error) {
 				found, err = k.create(ctx, n, period-1)
 			}
 			if err != nil {
-				return nil, fmt.Errorf("load the login keys: %w", err)
+				return nil, fmt.Errorf("cannot load the login keys: %w", err)
 			}
 			s.keys = append(s.keys, found)
 		}

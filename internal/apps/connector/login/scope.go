@@ -70,7 +70,7 @@ func (s Scopes) Ask(names []string, now time.Time) (ask grant.Ask, _ error) {
 			case i < 0:
 				ask.Links = append(ask.Links, link)
 			case !reflect.DeepEqual(ask.Links[i], link):
-				return ask, fmt.Errorf("the scopes ask for the link %s with conflicting requirements: "+
+				return ask, fmt.Errorf("the scopes ask for the identity link %s with conflicting requirements: "+
 					"ask for them in separate logins", link.Kind)
 			}
 		}
@@ -102,7 +102,7 @@ func (s Scopes) complete(name string) (Scope, error) {
 	case len(scope.Class) == 0 && len(scope.Links) == 0:
 		return scope, errors.New("the scope asks for nothing: give it shapes, classes or links")
 	case scope.Life == 0:
-		return scope, errors.New("life is missing: say how long a permission lasts, such as P90D")
+		return scope, errors.New("the setting life is missing: say how long a permission lasts, such as P90D")
 	case scope.Months < 0 || scope.Months > 1200:
 		return scope, fmt.Errorf("the scope goes back %d months: expected at most 1200, or 0 for all", scope.Months)
 	case len(scope.Class) > 0 && len(scope.Actions) == 0:

@@ -36,7 +36,7 @@ func newOffers(c Config, n *notices) (*offers, error) {
 	base := strings.TrimSuffix(c.URL, "/")
 	address, err := url.Parse(base)
 	if err != nil {
-		return nil, fmt.Errorf("the connector's address: %w", err)
+		return nil, fmt.Errorf("cannot use the connector's address: %w", err)
 	}
 	o := &offers{config: c, notices: n, byID: map[string]Offer{}, path: address.EscapedPath()}
 	var listings []grant.Listing

@@ -148,7 +148,7 @@ func (v *vaults) page(ctx context.Context, provider registry.ID, after string) (
 		return customers.News{}, false, err
 	}
 	if page.Forged != nil {
-		v.config.Log.Warn("a vault lists a receipt that its provider has not signed", "provider", provider)
+		v.config.Log.Warn("a vault lists a receipt without a valid signature of its provider", "provider", provider)
 	}
 	news := customers.News{After: after, Next: page.Next, Changed: page.Changed, Reset: page.Reset, Origins: page.Origins}
 	for _, r := range page.Receipts {

@@ -164,7 +164,8 @@ func (e *endpoint) deliver(ctx context.Context, id string) (done bool, wait time
 	if err != nil && ctx.Err() == nil {
 		e.failed.Add(1)
 		if now, last := time.Now().Unix(), e.warned.Load(); now-last >= 60 && e.warned.CompareAndSwap(last, now) {
-			e.log.Warn("a webhook was not taken, and will be sent again", "application", e.application, "event", id, "error", err)
+			e.log.Warn("a webhook was not accepted by the application, and will be sent again",
+				"application", e.application, "event", id, "error", err)
 		}
 	}
 	return err == nil, wait

@@ -86,7 +86,7 @@ func (s *Store) commitIfLast() {
 		return
 	}
 	s.committing.Store(g)
-	g.err = errors.New("the commit was interrupted") // stays if bbolt panics on a damaged file
+	g.err = errors.New("the database commit was interrupted") // stays if bbolt panics on a damaged file
 	defer func() { _ = tx.Rollback() }()
 	g.err = tx.Commit()
 }

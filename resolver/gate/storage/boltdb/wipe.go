@@ -19,7 +19,7 @@ const wipePages = 1024
 func (s *Store) Wipe(ctx context.Context) error {
 	f, err := os.OpenFile(s.db.Path(), os.O_RDWR, 0)
 	if err != nil {
-		return fmt.Errorf("wipe free pages: %w", err)
+		return fmt.Errorf("cannot wipe the database's free pages: %w", err)
 	}
 	for first := 0; err == nil; first += wipePages {
 		err = s.wipeFrom(ctx, f, first)
@@ -28,7 +28,7 @@ func (s *Store) Wipe(ctx context.Context) error {
 		err = f.Sync()
 	}
 	if err := errors.Join(err, f.Close()); err != nil {
-		return fmt.Errorf("wipe free pages: %w", err)
+		return fmt.Errorf("cannot wipe the database's free pages: %w", err)
 	}
 	return nil
 }

@@ -70,10 +70,10 @@ func Open(ctx context.Context, location string, o Options) (*Store, error) {
 	}
 	s := newStore(u.Host, path.Clean("/" + u.Path)[1:], o.TempDir)
 	if err := s.connect(o); err != nil {
-		return nil, fmt.Errorf("open bucket %s: %w", s.bucket, err)
+		return nil, fmt.Errorf("cannot open bucket %s: %w", s.bucket, err)
 	}
 	if err := s.exists(ctx); err != nil {
-		return nil, errors.Join(fmt.Errorf("open bucket %s at %s: %w", s.bucket, s.client.EndpointURL(), err), s.Close())
+		return nil, errors.Join(fmt.Errorf("cannot open bucket %s at %s: %w", s.bucket, s.client.EndpointURL(), err), s.Close())
 	}
 	return s, nil
 }

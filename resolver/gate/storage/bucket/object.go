@@ -50,7 +50,7 @@ func (o *object) Seek(offset int64, whence int) (int64, error) {
 		offset += o.size
 	}
 	if offset < 0 {
-		return 0, errors.New("seek before the start of a blob")
+		return 0, errors.New("cannot seek before the start of a blob")
 	}
 	o.at = offset
 	return offset, nil

@@ -36,21 +36,21 @@ func (s *Store) Put(ctx context.Context, name string, r io.Reader) (err error) {
 	}
 	head, err := io.ReadAll(io.LimitReader(r, small))
 	if err != nil {
-		return fmt.Errorf("write blob %s: %w", name, err)
+		return fmt.Errorf("cannot write blob %s: %w", name, err)
 	}
 	b := &buffer{}
 	if len(head) < small {
 		b.memory, r = make([]byte, 0, len(head)), bytes.NewReader(head)
 	} else {
 		if b, err = s.takeBuffer(); err != nil {
-			return fmt.Errorf("write blob %s: %w", name, err)
+			return fmt.Errorf("cannot write blob %s: %w", name, err)
 		}
 		defer func() { s.returnBuffer(b, err == nil) }()
 		r = io.MultiReader(bytes.NewReader(head), r)
 	}
 	first, err := b.fill(r)
 	if err != nil {
-		return fmt.Errorf("write blob %s: %w", name, err)
+		return fmt.Errorf("cannot write blob %s: %w", name, err)
 	}
 	if first.Size() == partSize {
 		return s.putParts(ctx, name, first, func() (part, error) { return b.fill(r) })
@@ -83,7 +83,7 @@ func (s *Store) putParts(ctx context.Context, name string, p part, next func() (
 		}
 		sent = append(sent, minio.CompletePart{PartNumber: len(sent) + 1, ETag: stored.ETag})
 		if p, err = next(); err != nil {
-			return fmt.Errorf("write blob %s: %w", name, err)
+			return fmt.Errorf("cannot write blob %s: %w", name, err)
 		}
 	}
 	_, err = s.client.CompleteMultipartUpload(ctx, s.bucket, key, id, sent, minio.PutObjectOptions{})

@@ -162,11 +162,11 @@ func (s *Store) Put(ctx context.Context, name string, r io.Reader) error {
 		return err
 	}
 	if err := s.write(ctx, name[:1]+"/"+name, r); err != nil {
-		return fmt.Errorf("write blob %s: %w", name, markFull(err))
+		return fmt.Errorf("cannot write blob %s: %w", name, markFull(err))
 	}
 	folder := s.folders[name[:1]]
 	if err := syncDir(folder.Open(".")); err != nil {
-		return errors.Join(fmt.Errorf("write blob %s: %w", name, markFull(err)), folder.Remove(name))
+		return errors.Join(fmt.Errorf("cannot write blob %s: %w", name, markFull(err)), folder.Remove(name))
 	}
 	return nil
 }
@@ -227,7 +227,7 @@ func (s *Store) Open(_ context.Context, name string) (io.ReadSeekCloser, error) 
 		err = storage.ErrNotFound
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open blob %s: %w", name, err)
+		return nil, fmt.Errorf("cannot open blob %s: %w", name, err)
 	}
 	return f, nil
 }
@@ -243,7 +243,7 @@ func (s *Store) Delete(_ context.Context, name string) error {
 		err = syncDir(folder.Open("."))
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("delete blob %s: %w", name, err)
+		return fmt.Errorf("cannot delete blob %s: %w", name, err)
 	}
 	return nil
 }

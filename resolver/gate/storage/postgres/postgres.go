@@ -69,7 +69,7 @@ func prepare(s *session) error {
 	}
 	var found int
 	if err := s.selectOne(`select max(format) from dcann_gate_format`, &found); err != nil {
-		return fmt.Errorf("read the table dcann_gate_format: %w", err)
+		return fmt.Errorf("cannot read the table dcann_gate_format: %w", err)
 	}
 	if found > format {
 		return fmt.Errorf("the store has format %d, from a newer release, and this release reads format %d: upgrade dcann",

@@ -122,7 +122,8 @@ func applyRest(c *pgconn.Config) error {
 	}
 	for name := range strings.FieldsSeq("sslcrl sslcrldir requirepeer") {
 		if take(c, name) != "" {
-			return badParameter(name, "a gate cannot make that check, so remove the parameter")
+			return badParameter(name,
+				"a gate cannot make the check that this PostgreSQL parameter asks for, so remove the parameter")
 		}
 	}
 	return nil
