@@ -61,6 +61,22 @@ func TestHerLastAnswerHoldsAfterAnUnansweredRenewal(t *testing.T) {
 			arrive()
 			phone.hasGrants(c.wants...)
 		}
+		for _, silent := range []bool{false, true} {
+			p, id := m.alice(v)
+			p.must("strand", "add", "--id", "notes", "--provider", v.id, "--path", "notes/"+id[len(id)-8:], id) // keeps the vault
+			name, arrive := string(m.approve(p).name), v.delaysDeposit(t)
+			p.fails(cli.ExitUnavailable, "may be in force", "grant", "renew", "--yes", name)
+			v.disturb(nil)
+			if silent {
+				v.meets("404", nil)
+				arrive()
+			}
+			p.must("strand", "remove", "--id", "purchases")
+			if !silent {
+				arrive()
+			}
+			p.hasGrants("revoked", "revoked")
+		}
 	})
 }
 

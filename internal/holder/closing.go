@@ -154,7 +154,7 @@ func (cl *Closing) inWords(ctx context.Context, places []source, path string) []
 // revokeAll revokes the grants at the vaults that have answered.
 func (cl *Closing) revokeAll(ctx context.Context) error {
 	for _, g := range cl.grants.all(ctx) {
-		if g.atGate() {
+		if g.atGate() || cl.grants.listed[g.Provider] && (g.unsettled() || cl.grants.store.renewing(g)) {
 			if err := cl.revocations.revokeOne(ctx, g); err != nil {
 				return err
 			}

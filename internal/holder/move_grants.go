@@ -94,7 +94,7 @@ func (ms *Moves) endGrants(ctx context.Context, m *move) error {
 		return err
 	}
 	for _, g := range grants {
-		if g.names(m.from) && g.toRevoke() {
+		if g.names(m.from) && ms.grants.store.toRevoke(g) {
 			if err := ms.revocations.revokeOne(ctx, g); err != nil {
 				return err
 			}

@@ -48,7 +48,7 @@ type Recovered struct {
 	Strands []Strand      `json:"strands"`
 	Grants  []*Grant      `json:"grants"` // that have not ended
 
-	Incomplete bool `json:"incomplete,omitzero"` // the review has failed, so Grants may lack some
+	Incomplete bool `json:"incomplete,omitzero"` // a check has failed, so grants or unfinished moves may be missing
 }
 
 // Recovery takes a passport over, and reviews the grants that its removed keys have signed.

@@ -24,6 +24,17 @@ func (st *grantStore) renewalsInFlight(old *Grant) iter.Seq2[depositNote, *Grant
 	}
 }
 
+// renewing reports whether a renewal of g is in flight. It may arrive even after g has ended.
+func (st *grantStore) renewing(g *Grant) bool {
+	for range st.renewalsInFlight(g) {
+		return true
+	}
+	return false
+}
+
+// toRevoke reports whether revoking g with its renewals in flight would change anything.
+func (st *grantStore) toRevoke(g *Grant) bool { return g.toRevoke() || st.renewing(g) }
+
 // cancelRenewals adds the renewals in flight to the store as grants to revoke, and returns them.
 func (st *grantStore) cancelRenewals(old *Grant) (cancelled []*Grant) {
 	for _, g := range st.renewalsInFlight(old) {

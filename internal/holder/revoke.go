@@ -28,7 +28,7 @@ type Revocations struct {
 func (rv *Revocations) Revoke(ctx context.Context, g *Grant) (ended []*Grant, failed error) {
 	ended, failed = rv.revokeLine(ctx, g)
 	for old := rv.store.byName[g.Replaces]; old != nil; old = rv.store.byName[old.Replaces] {
-		if !old.atGate() {
+		if !old.atGate() && !rv.store.renewing(old) {
 			continue
 		}
 		err := rv.revokeOne(ctx, rv.grants.describe(ctx, []*Grant{old})[0])
@@ -52,7 +52,7 @@ func (rv *Revocations) revokeStrays(ctx context.Context, old *Grant, list []*Gra
 // revokeLine ends a grant, and all that have succeeded it.
 func (rv *Revocations) revokeLine(ctx context.Context, g *Grant) (ended []*Grant, failed error) {
 	for line := []*Grant{g}; len(line) > 0; line = line[1:] {
-		err := rv.revokeOne(ctx, line[0])
+		err := rv.end(ctx, line[0]) // successors has its renewals in flight
 		if err == nil {
 			ended = append(ended, line[0])
 		}
@@ -84,8 +84,22 @@ func (rv *Revocations) successors(ctx context.Context, g *Grant) ([]*Grant, erro
 	return rv.grants.describe(ctx, slices.Clone(rv.store.successors[g.Name])), err
 }
 
-// revokeOne ends a grant, and leaves its successors. If no answer comes, the next listing of the vault finishes it.
+// revokeOne ends a grant and its renewals in flight. It leaves the successors that a vault has confirmed.
 func (rv *Revocations) revokeOne(ctx context.Context, g *Grant) error {
+	renewals := rv.store.cancelRenewals(g)
+	if err := rv.end(ctx, g); err != nil {
+		return err
+	}
+	for _, renewal := range renewals {
+		if err := rv.end(ctx, rv.grants.describe(ctx, []*Grant{renewal})[0]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// end is the step of revokeOne and revokeLine for a single grant. If no answer comes, the next listing of the vault finishes it.
+func (rv *Revocations) end(ctx context.Context, g *Grant) error {
 	var err error
 	if g.end() == nil && !g.dropped || g.atGate() {
 		g.revoking = true
@@ -145,7 +159,7 @@ func (rv *Revocations) OfStrand(ctx context.Context, pick func(registry.Disclosu
 		return err
 	}
 	for _, g := range grants {
-		if g.names(strands[at].Strand) && g.toRevoke() {
+		if g.names(strands[at].Strand) && rv.store.toRevoke(g) {
 			if err := rv.revokeOne(ctx, g); err != nil {
 				return err
 			}
@@ -163,10 +177,11 @@ func (rv *Revocations) Postpone(ctx context.Context, pick func(registry.Disclosu
 		return nil
 	}
 	for _, g := range rv.grants.all(ctx) {
-		if g.names(strands[at].Strand) && g.toRevoke() {
+		if g.names(strands[at].Strand) && rv.store.toRevoke(g) {
 			g.revoking = true
 			rv.store.keep(g)
 			left = append(left, g)
+			left = append(left, rv.grants.describe(ctx, rv.store.cancelRenewals(g))...)
 		}
 	}
 	return left

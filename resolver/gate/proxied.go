@@ -61,7 +61,7 @@ func (p proxied) delete(ctx context.Context, at target, check func(*upstream.Fil
 		return failed(err)
 	}
 	p.note(context.WithoutCancel(ctx), at, false) // a server on a bucket drops a folder with its last file
-	p.store.dropRevision(ctx, at)
+	p.store.dropRevision(context.WithoutCancel(ctx), at)
 	return nil
 }
 
@@ -192,12 +192,12 @@ func (p proxied) put(ctx context.Context, at target, body *upload,
 	if err != nil {
 		return upstream.File{}, false, err
 	}
-	replaced := p.validatorBefore(ctx, at, there)
-	f, created, err := p.vault.Put(ctx, there.path+"/", there.name,
-		upstream.Upload{Body: awaited{body}, Size: body.announced, Type: body.mediaType, Check: check})
+	var replaced upstream.File
+	f, created, err := p.vault.Put(ctx, there.path+"/", there.name, upstream.Upload{Body: awaited{body}, Size: body.announced,
+		Type: body.mediaType, Check: check, Replacing: func(old upstream.File) { replaced = old }})
 	if err == nil {
 		p.note(ctx, at, true)
-		p.store.noteRevision(ctx, at, replaced, f, body.hash.Sum(nil))
+		p.store.noteRevision(context.WithoutCancel(ctx), at, replaced, f, body.hash.Sum(nil))
 	}
 	return f, created, failed(err)
 }

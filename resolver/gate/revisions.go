@@ -20,35 +20,32 @@ type revisionRow struct {
 
 func revisionKey(at target) string { return revisions + at.path + " " + alias(at.path, at.name) }
 
-// validatorOf changes when anybody writes the file. Apache calls an ETag weak for a second after the write.
-func validatorOf(f upstream.File) string {
-	return alias(strings.TrimPrefix(f.ETag, "W/"), strconv.FormatInt(f.Size, 10), strconv.FormatInt(f.Modified.Unix(), 10))
-}
-
-// validatorBefore returns the validator of the file that a write will replace, or "" if that can continue no series.
-// there is the same file as at, with its path at the upstream.
-func (u upstreamFolders) validatorBefore(ctx context.Context, at, there target) string {
-	if found, _ := u.store.read(ctx, revisionKey(at), new(anyValue)); !found {
+// validatorOf changes when anybody writes the file, and when the store is restored or rolled back: the lost writes may have
+// used the next numbers of the series. It is empty if the upstream says too little.
+func (t *rows) validatorOf(f upstream.File) string {
+	if f.ETag == "" && f.Modified.IsZero() {
 		return ""
 	}
-	f, err := u.vault.Stat(ctx, there.route())
-	if err != nil || f.ETag == "" && f.Modified.IsZero() {
-		return ""
-	}
-	return validatorOf(*f)
+	var own gateRow
+	var past anyValue
+	t.get(keyGate, &own)
+	t.get(keyRollbacks, &past)
+	tag := strings.TrimPrefix(f.ETag, "W/") // Apache calls an ETag weak for a second after the write
+	return alias(own.id(), string(past), tag, strconv.FormatInt(f.Size, 10), strconv.FormatInt(f.Modified.Unix(), 10))
 }
 
 // noteRevision records a write. It begins a new series unless the replaced file was the gate's last write.
-func (s store) noteRevision(ctx context.Context, at target, replaced string, written upstream.File, sum []byte) {
+func (s store) noteRevision(ctx context.Context, at target, replaced, written upstream.File, sum []byte) {
 	_ = s.update(ctx, at.holder, func(t *rows) error {
 		if _, live := t.placeOf(at.holder, at.path); !live || t.account(at.holder).Erasing {
 			return nil
 		}
 		next := vault.Revision{Series: randomName(), Number: 1, SHA256: hex.EncodeToString(sum)}
-		if last := (revisionRow{}); t.get(revisionKey(at), &last) && last.Validator == replaced {
+		var last revisionRow
+		if t.get(revisionKey(at), &last) && last.Validator != "" && last.Validator == t.validatorOf(replaced) {
 			next.Series, next.Number = last.Revision.Series, last.Revision.Number+1
 		}
-		t.put(revisionKey(at), revisionRow{next, validatorOf(written)})
+		t.put(revisionKey(at), revisionRow{next, t.validatorOf(written)})
 		return nil
 	})
 }

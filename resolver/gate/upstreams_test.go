@@ -11,6 +11,8 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -22,6 +24,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/gatetest"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/resolver/gate"
 )
 
 // files returns the content of each file below a folder.
@@ -177,6 +180,39 @@ func TestOnlyTheHolderGetsARevisionAndAnEraseRemovesIt(t *testing.T) {
 		s.equal(s.revision(s.under(s.give(nil)), "a.txt"), vault.Revision{})
 		must(s.vault.Gate.Customers().Erase(t.Context(), s.alice.ID))
 		s.equal(rowsWith(s.vault.Config.Rows, hers.Series), "")
+	})
+}
+
+func TestAnEditDuringAnUploadOrARestoreBeginsANewSeries(t *testing.T) {
+	gatetest.Bubble(t, func(t *testing.T) {
+		root, edits := t.TempDir(), make(chan string, 1)
+		server := webDAV(root)
+		s := sceneBefore(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.Method == http.MethodPut && len(edits) > 0 {
+				if err := os.WriteFile(<-edits, []byte("edited at the upstream"), 0o600); err != nil {
+					t.Error(err)
+				}
+			}
+			server.ServeHTTP(w, r)
+		}))
+		overwrite := func() int64 {
+			s.is("", s.put("a.txt", "new"))
+			return s.revision(s.holder(), "a.txt").Number
+		}
+		edits <- filepath.Join(root, s.path, "a.txt")
+		s.equal(overwrite(), int64(1))
+		s.equal(overwrite(), int64(2))
+
+		var backup bytes.Buffer
+		s.is("", s.vault.Gate.Backup(t.Context(), &backup, false))
+		s.restart(func(c *gate.Config) {
+			empty := gate.Config{}
+			s.Stores(&empty)
+			c.Rows = empty.Rows
+			must(gate.Restore(t.Context(), &backup, c.Rows, c.Blobs))
+		})
+		s.equal(overwrite(), int64(1))
+		s.equal(overwrite(), int64(2))
 	})
 }
 

@@ -91,14 +91,6 @@ type File struct {
 	Modified time.Time
 }
 
-// Stat describes the file at path. An absent file is an error.
-func (v *Vault) Stat(ctx context.Context, path string) (*File, error) {
-	if err := CheckPath(path); err != nil {
-		return nil, err
-	}
-	return v.describe(ctx, path)
-}
-
 // describe asks by HEAD, which gives the ETag that readers get. It counts the bytes if that gives no length.
 func (v *Vault) describe(ctx context.Context, path string) (*File, error) {
 	for method := http.MethodHead; ; method = http.MethodGet {

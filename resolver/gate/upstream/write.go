@@ -24,6 +24,10 @@ type Upload struct {
 	// Check is the write's precondition, and may be nil. old is nil if there is no such file. No other Put or Delete
 	// of this Vault comes between its last call and the write. Its error is returned as it is.
 	Check func(old *File) error
+
+	// Replacing gets the old file right before it is overwritten, if the server describes it. Unlike Check, it does not
+	// make the write conditional. It may be nil.
+	Replacing func(old File)
 }
 
 // Put stores a file under a name in the folder dir, and checks its stored size. dir ends in a slash.
@@ -226,6 +230,13 @@ func (f folder) commit(ctx context.Context, name string, u Upload, staged string
 		return File{}, false, err
 	}
 	created = len(at.missing) > 0
+	if !created && u.Replacing != nil {
+		if old != nil {
+			u.Replacing(*old)
+		} else if described, err := f.describe(ctx, path); err == nil {
+			u.Replacing(*described)
+		}
+	}
 	r := put(path, u.Type, u.Body, u.Size)
 	switch { // the conditions keep another gate out, at a server that obeys them
 	case staged != "":

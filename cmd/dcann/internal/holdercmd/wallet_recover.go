@@ -141,6 +141,7 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 	moves, err := p.Moves.Unfinished(ctx)
 	if err != nil {
 		s.Say("WARNING: not all your vaults were checked for unfinished moves: %v", err)
+		done.Incomplete = true
 	}
 	warnOfMoves(s, moves)
 	if done.Grants, err = p.Recovery.Review(ctx, opts.prompt.Asks()); err != nil {

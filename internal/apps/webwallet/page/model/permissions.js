@@ -208,12 +208,15 @@ export async function give(session, signer, draft, note) {
 
 export const longestWay = 86400 // seconds for which a deposit counts as on its way; a gate's clock may differ
 
+/** Whether an error is a gate's final refusal. @param {{ status: number, reason: string }} error */
+const isRefused = ({ status, reason }) => status < 500 && !['unreachable', 'unauthorised', 'rate-limited'].includes(reason)
+
 /** Repeats an unanswered deposit, since a gate can end only a grant that it has. The gate's final refusal is no error.
  * @param {Session} session @param {string} text */
 export async function depositAgain(session, text) {
   const grant = await readGrant(text)
   await (await gateOf(session, grant.content.aud)).deposit(grant).catch((error) => {
-    if (!(error.status < 500) || ['unreachable', 'unauthorised', 'rate-limited'].includes(error.reason)) throw error
+    if (!isRefused(error)) throw error
   })
 }
 
@@ -225,16 +228,17 @@ function noteRenewal({ store }, old, next) {
   else store.remove('renewals')
 }
 
-/** Adds an unanswered renewal to the successors of a grant, so that it cannot arrive after the grant's end.
- * @param {Session} session @param {Permit} old */
+/** Adds an unanswered renewal to the successors of a grant, so that it cannot arrive after the grant's end. It returns
+ * that renewal, if the gate has it. @param {Session} session @param {Permit} old */
 async function settleRenewal(session, old) {
   const note = session.store.get('renewals')?.[old.name]
-  if (!note) return
+  if (!note) return undefined
   if (!old.successors.some(({ name }) => name === note.name)) {
     if (session.now() < note.iat + longestWay) await depositAgain(session, note.text)
     old.successors.push(...(await grantsAt(session, old.content.aud)).filter(({ name }) => name === note.name))
   }
   noteRenewal(session, old)
+  return old.successors.find(({ name }) => name === note.name)
 }
 
 /** Confirms a grant that a restored vault has paused. @param {Session} session @param {Permit} grant */
@@ -262,7 +266,7 @@ async function end(session, grant, successor) {
  */
 export async function revoke(session, grant) {
   await revokeLine(session, grant)
-  for (let old = grant.replaced; old; old = old.replaced) if (!old.ended) await end(session, old)
+  for (let old = grant.replaced; old; old = old.replaced) await revokeAll(session, [old])
 }
 
 /** Ends a grant, and all that have succeeded it. @param {Session} session @param {Permit} grant */
@@ -281,13 +285,18 @@ const successorsOf = (old) =>
 
 /** Revokes the successors that the ending of a grant does not name. @param {Session} session @param {Permit} old */
 export async function revokeStrays(session, old) {
+  await settleRenewal(session, old)
   const names = strays(old.end, successorsOf(old))
   for (const grant of old.successors) if (names.includes(grant.name)) await revokeLine(session, grant)
 }
 
-/** Ends the grants that have not ended, but not their successors. @param {Session} session @param {Permit[]} grants */
+/** Ends grants and their unanswered renewals, but no other successors. @param {Session} session @param {Permit[]} grants */
 export async function revokeAll(session, grants) {
-  for (const grant of grants) if (!grant.ended) await end(session, grant)
+  for (const grant of grants) {
+    if (!grant.ended) await end(session, grant)
+    const renewal = await settleRenewal(session, grant)
+    if (renewal && !renewal.ended && renewal.name !== grant.end?.successor) await end(session, renewal)
+  }
 }
 
 /**
@@ -327,7 +336,11 @@ export async function succeed(session, old, signer, { life, ...changes } = {}) {
   let { name } = first // none after stop, so that the old grant is revoked
   if (first.step === 'deposit') {
     const note = (/** @type {Grant} */ signed) => draft.aud === old.content.aud && noteRenewal(session, old, signed)
-    const given = { ...(await give(session, signer, draft, note)), key: signer.key.multikey, held: 'live' }
+    const deposited = await give(session, signer, draft, note).catch((error) => {
+      if (isRefused(error)) noteRenewal(session, old)
+      throw error
+    })
+    const given = { ...deposited, key: signer.key.multikey, held: 'live' }
     noteRenewal(session, old)
     old.successors.push({ ...given, ended: false, status: 'live', movable: true, company: '', successors: [] })
     name = given.name
