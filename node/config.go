@@ -79,7 +79,7 @@ type Config struct {
 	ElectionTimeout time.Duration
 
 	// Policy is a file with the signed first policy (dcann policy new). A first start needs it, unless Dev is
-	// set. Later starts do not, but if it is given, it must agree with the policy in force.
+	// set. Later starts only check that it belongs to this registry.
 	Policy string
 
 	// CheckpointKey is a file with the Ed25519 key that signs the checkpoints of the log (dcann key new),
@@ -92,7 +92,7 @@ type Config struct {
 	LogHost string
 
 	// Witnesses is a trust file (C2SP tlog-policy) that lists witnesses and auditors with their addresses. Give all
-	// voters the same file, usually the one that you publish. Default: those of the root zone. With neither, /readyz warns.
+	// voters the same file, usually the one that you publish. Default: the root zone's list. /readyz warns if there is none.
 	//
 	// The leader waits up to 30 s for a quorum of witnesses to cosign a checkpoint, and then publishes it anyway.
 	// Writes never wait for witnesses.
@@ -117,8 +117,8 @@ type Config struct {
 	// By default it uses the proxy only for the addresses in Zone and Witnesses.
 	ProxyAll bool
 
-	// ProxyByName is ProxyAll for a machine without DNS. The node passes host names to the proxy, which must refuse
-	// names that resolve to private addresses.
+	// ProxyByName lets a node without DNS reach other countries and witnesses through HTTPS_PROXY. The proxy
+	// resolves their names, and must refuse private addresses.
 	ProxyByName bool
 
 	// Dev makes a registry for tests. The first start creates an accreditation key under Data
