@@ -53,7 +53,7 @@ func TestATrustFileThatNobodyCouldReadIsRefused(t *testing.T) {
 	}
 	p := public(w, codes...)
 	p.Countries.Quorum.Witnesses, p.Countries.Auditors = 13, make([]federation.Cosigner, 8)
-	for path, refusal := range map[string]string{"": "", "/" + strings.Repeat("w", 150): "name fewer in witnessedBy"} {
+	for path, refusal := range map[string]string{"": "", "/" + strings.Repeat("w", 150): "name fewer countries"} {
 		for _, code := range codes {
 			p.Countries.Find(code).Cosigner, _ = mldsaCosigner(string(code) + ".example" + path)
 		}

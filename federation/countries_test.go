@@ -56,7 +56,7 @@ func TestRulesForAZone(t *testing.T) {
 		"expected a line":                  func(_ P, _, fr C) { fr.Operator = "\x1b[2K" },
 		`status "gone"`:                    func(_ P, _, fr C) { fr.Status.Status = "gone" },
 		"each country once":                func(_ P, de, fr C) { fr.Code = de.Code },
-		`witnessedBy "fr"`:                 func(_ P, _, fr C) { fr.WitnessedBy = []registry.Country{"fr"} },
+		`'witnessedBy' lists "fr"`:         func(_ P, _, fr C) { fr.WitnessedBy = []registry.Country{"fr"} },
 		"at least the quorum":              func(_ P, _, fr C) { fr.WitnessedBy = []registry.Country{"de", "de"} },
 		"must not be in the future":        func(_ P, _, fr C) { fr.Status.Since = w.now.AddDate(9, 0, 0) },
 		"user-assigned":                    func(p P, _, _ C) { p.SetCountry(country("aa"), w.period("")) },

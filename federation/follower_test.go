@@ -72,7 +72,7 @@ func TestABadZoneIsRefusedAndTheGoodOneStays(t *testing.T) {
 			p := w.propose()
 			p.Board = board.Of(w.published())
 			w.must(cmp.Or(w.publish(p, "anna", "ben"), os.Remove(filepath.Join(string(w.dir), "2.root.json"))))
-		}, "a root is missing"},
+		}, "a root file is missing"},
 		"two zones of one version": {func(w *world) {
 			restore := w.backup()
 			suspend(w)
@@ -207,7 +207,7 @@ func TestAPublishThatIsCutOff(t *testing.T) {
 			w.refuses(w.publish(other, "anna", "ben"), registry.Conflict, "a different 2.targets.json")
 		}
 		w.must(cmp.Or(w.publish(p, "anna", "cleo"), w.keep(), w.refresh()))
-		w.refuses(w.publish(p), registry.Conflict, "the next is 3")
+		w.refuses(w.publish(p), registry.Conflict, "next version is 3")
 	}
 }
 

@@ -34,7 +34,7 @@ func TestHostsOfStaticFiles(t *testing.T) {
 		"a private bucket":  {forbidden, true, "timestamp.json is unavailable: status 403"},
 		"a web application": {page, false, ""},
 		"a captive portal":  {page, true, "a page of its own"},
-		"a host that moved": {http.RedirectHandler("/new?token=s3cr3t", http.StatusFound).ServeHTTP, true, `redirects to "/new"`},
+		"a host that moved": {http.RedirectHandler("/new?token=s3cr3t", http.StatusFound).ServeHTTP, true, `redirect to "/new"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -36,11 +36,13 @@ func (cs Countries) Validate() error {
 	case cs.V != 1:
 		return invalid("countries.json has version %d: expected 1", cs.V)
 	case q.Witnesses < 0 || q.Auditors < 0 || q.Auditors > len(cs.Auditors) || len(cs.Auditors) > maxAuditors:
-		return invalid("the quorum is %d countries and %d of %d auditors: "+
-			"the numbers must not be negative or exceed the listed auditors, and a zone lists at most %d auditors",
+		return invalid("the zone's quorum is %d countries and %d of %d auditors, which is invalid. "+
+			"Neither number can be negative, the quorum cannot need more auditors than are listed, "+
+			"and a zone lists at most %d auditors",
 			q.Witnesses, q.Auditors, len(cs.Auditors), maxAuditors)
 	case !cs.Test && len(cs.Countries) > 0 && (q.Witnesses == 0 || q.Auditors == 0):
-		return invalid("the quorum is %d countries and %d auditors: expected at least one of each outside test networks",
+		return invalid("the zone's quorum is %d countries and %d auditors: expected at least one of each, "+
+			"unless the zone is a test network",
 			q.Witnesses, q.Auditors)
 	}
 	v := validator{cs, map[string]string{}}
@@ -59,7 +61,8 @@ func (cs Countries) Validate() error {
 			return invalid("country %.8q: %v", c.Code, err)
 		}
 		if n := len(cs.TrustFile(c)); n > proof.MaxTrust && c.Serves() { // keys of ML-DSA-44 are long
-			return invalid("country %s: its trust file has %d bytes: expected at most %d: name fewer in witnessedBy", c.Code, n, proof.MaxTrust)
+			return invalid("country %s: its trust file has %d bytes: expected at most %d: "+
+				"name fewer countries in the field 'witnessedBy'", c.Code, n, proof.MaxTrust)
 		}
 	}
 	return nil
@@ -75,14 +78,15 @@ func (v validator) words(c *Country) error {
 		return err
 	}
 	if c.Code.UserAssigned() != v.Test {
-		return errors.New("a test network's zone must use user-assigned codes, such as xa, and other zones must not")
+		return errors.New("the country code does not suit this zone: a test network must use ISO 3166 user-assigned codes, " +
+			"such as xa, and other zones must not use them")
 	}
 	err := cmp.Or(checkText("operator", c.Operator), checkText("contact", c.Contact))
 	var since time.Time
 	for _, p := range append(slices.Clip(c.History), c.Status) {
 		if !slices.Contains([]Status{Active, Suspended, Leaving, Left}, p.Status) || p.Since.IsZero() || p.Since.Before(since) {
-			return fmt.Errorf("status %.20q: expected active, suspended, leaving or left, "+
-				"starting no earlier than the previous status",
+			return fmt.Errorf("the country's status %.20q is unknown or has an invalid start time: expected 'active', "+
+				"'suspended', 'leaving' or 'left', starting no earlier than the previous status",
 				p.Status)
 		}
 		since, err = p.Since, cmp.Or(err, checkText("reason", p.Reason), checkText("decision", p.Decision))
@@ -130,7 +134,7 @@ func (v validator) keys(c *Country) error {
 			return fmt.Errorf("log %.80q: expected a key whose origin is HOST/%s, as dcann trust prints it", l.Key, c.Code)
 		}
 		if l.Successor != "" && !isWord(string(l.Successor)) {
-			return fmt.Errorf("log %.80q: the field successor must be a public key in Multikey form", origin)
+			return fmt.Errorf("log %.80q: the field 'successor' must be a public key in Multikey form", origin)
 		}
 		if err := cmp.Or(checkText("decision", l.Decision), v.noteKey(l.Key, owner, "log")); err != nil {
 			return fmt.Errorf("log %.80q: %w", origin, err)
@@ -176,7 +180,7 @@ func MultikeyOf(key ed25519.PublicKey) jws.Multikey {
 
 func (v validator) claim(what, name, owner string) error {
 	if other, taken := v.owners[name]; taken && other != owner {
-		return fmt.Errorf("the %s %.80s belongs to %s already", what, name, other)
+		return fmt.Errorf("the %s %.80s belongs to %s already, and cannot be shared with another entry of the zone", what, name, other)
 	}
 	v.owners[name] = owner
 	return nil
@@ -185,15 +189,17 @@ func (v validator) claim(what, name, owner string) error {
 func (v validator) quorum(c *Country) error {
 	for _, code := range c.WitnessedBy {
 		if w := v.Find(code); w == nil || w == c || w.Cosigner.Key == "" {
-			return fmt.Errorf("witnessedBy %.8q: expected another country of the zone that has a cosigner", code)
+			return fmt.Errorf("the field 'witnessedBy' lists %.8q: expected another country of the zone that has a cosigner", code)
 		}
 	}
 	if n := len(slices.Compact(slices.Sorted(slices.Values(c.WitnessedBy)))); n > 0 && n < v.Quorum.Witnesses && c.Serves() {
-		return fmt.Errorf("witnessedBy has %d countries: expected at least the quorum, %d", n, v.Quorum.Witnesses)
+		return fmt.Errorf("the field 'witnessedBy' has only %d countries: "+
+			"expected at least the quorum of witnesses that the zone requires, which is %d", n, v.Quorum.Witnesses)
 	}
 	if n, k := len(v.Witnesses(c)), v.Quorum.Witnesses; n > maxWitnesses || c.Serves() && k > 0 && 2*k <= n {
-		return fmt.Errorf("the quorum is %d of the country's %d witnesses: expected more than half, and at most %d witnesses: "+
-			"raise the quorum, or name fewer in witnessedBy", k, n, maxWitnesses)
+		return fmt.Errorf("the quorum is %d of the country's %d witnesses: expected more than half of them, "+
+			"and a country can have at most %d witnesses. Raise the quorum, or name fewer countries in the field 'witnessedBy'",
+			k, n, maxWitnesses)
 	}
 	return nil
 }
@@ -207,7 +213,8 @@ func (cs Countries) CheckFollows(earlier Countries) error {
 	for _, old := range earlier.Countries {
 		c := cs.Find(old.Code)
 		if c == nil {
-			return invalid("country %s is missing: a country that leaves must stay in the zone, with the status left", old.Code)
+			return invalid("country %s is missing from the new zone: a country that leaves must stay in the zone, "+
+				"with the status 'left'", old.Code)
 		}
 		was, is := append(slices.Clip(old.History), old.Status), append(slices.Clip(c.History), c.Status)
 		if len(is) < len(was) || !slices.EqualFunc(was, is[:len(was)],

@@ -76,7 +76,8 @@ func refusalOf(res *http.Response, body *bufio.Reader) error {
 		return errForbidden
 	case res.StatusCode/100 == 3 && to != "":
 		to, _, _ = strings.Cut(outbound.Shown(to), "?") // a query may hold a token
-		return fmt.Errorf("status %d, which redirects to %.200q: redirects are not followed, so name the final address",
+		return fmt.Errorf("the server answered with status %d, a redirect to %.200q: redirects are not followed, "+
+			"so use the final address directly",
 			res.StatusCode, to)
 	case res.StatusCode != http.StatusOK:
 		return fmt.Errorf("status %d", res.StatusCode)

@@ -114,7 +114,7 @@ func (u *update) checkRollback(z *Zone) error {
 	}
 	for i, f := range u.held.files { // a crash while one is replaced would leave no zone
 		if f.Name != TimestampFile && f.Name == z.files[i].Name && !bytes.Equal(f.Text, z.files[i].Text) {
-			return refused("%s has changed without a new version number", f.Name)
+			return refused("the zone's %s has changed without a new version number, so it is rejected", f.Name)
 		}
 	}
 	return nil
@@ -210,8 +210,8 @@ func (r *reading) updateTargets(ctx context.Context) error {
 		return err
 	}
 	if targets.UnrecognizedFields[RootMember] != Digest(r.trusted.Root.Signed) {
-		return refused("%s was not signed for the zone's root file version %d: a root is missing, "+
-			"or a new one is being published",
+		return refused("%s was not signed for the zone's root file version %d: either a root file is missing from the source, "+
+			"or a new one is still being published",
 			name, r.root().Version)
 	}
 	return nil

@@ -218,12 +218,13 @@ func (z *Zone) CheckTime(now time.Time) error {
 		case !r.Expires.After(now):
 			return refused("%s", r.Warning(now))
 		case r.Expires.Sub(now) > r.Validity+clockSlack:
-			return refused("the zone's %s is valid until %s: expected at most %s from now; is a clock wrong?",
+			return refused("the zone's %s is valid until %s, which is too far ahead: expected at most %s from now; "+
+				"check the clocks of this machine and of the signer",
 				r.Name, r.Expires.Format(time.RFC3339), Countdown(r.Validity))
 		case r.Version < 1 || r.Version > now.Add(clockSlack).Unix():
 			return refused("the zone's %s has the implausible version %d: it must not exceed the current Unix time", r.Name, r.Version)
 		case r.Expires.Sub(time.Unix(r.Version, 0)) < r.Validity-clockSlack: // a stolen online key must not end the zone at once
-			return refused("the zone's %s expires at %s: expected it to be valid for %s",
+			return refused("the zone's %s expires at %s, too soon after it was signed: expected it to be valid for %s",
 				r.Name, r.Expires.Format(time.RFC3339), Countdown(r.Validity))
 		}
 	}

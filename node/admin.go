@@ -96,7 +96,7 @@ func (n *Node) adminWrites(mux *http.ServeMux) {
 		}
 		level, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 32)
 		if err != nil {
-			return invalid("parameter level: %v: expected a number", err)
+			return invalid("the parameter 'level' is invalid: %v: expected a number", err)
 		}
 		service.NoteCall(r, "state_level", level)
 		_, err = s.cluster.SubmitLevel(r.Context(), uint32(level))
@@ -210,7 +210,7 @@ func staleAsked(r *http.Request) (bool, error) {
 	}
 	stale, err := strconv.ParseBool(given)
 	if err != nil {
-		return false, invalid("parameter stale %.20q: expected true or false", given)
+		return false, invalid("the parameter 'stale' is %.20q: expected true or false", given)
 	}
 	return stale, nil
 }

@@ -38,8 +38,9 @@ func (n *Node) adminAccess(next http.Handler) http.Handler {
 		case n.adminToken != "" && subtle.ConstantTimeCompare([]byte(token), []byte(n.adminToken)) != 1:
 			service.NoteStranger(r)
 			w.Header().Set("WWW-Authenticate", "Bearer")
-			n.refuse(w, registry.Errorf(registry.Unauthorised, "expected the token in the file %s of the node's data directory, as Authorization: Bearer TOKEN; "+
-				"dcann finds it by --config, the file that the node was started with", AdminTokenFile))
+			n.refuse(w, registry.Errorf(registry.Unauthorised, "the admin token is missing or wrong: "+
+				"send the token in the file %s of the node's data directory, as Authorization: Bearer TOKEN; with dcann, "+
+				"pass the node's settings file as --config", AdminTokenFile))
 		default:
 			next.ServeHTTP(w, r)
 		}

@@ -42,8 +42,9 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 		}
 		if err := checkAdmitted(zone.Find(next.Country), next, origin); err != nil {
 			return registry.Errorf(registry.Forbidden,
-				"with this policy, resolvers would refuse the whole country: %v; "+
-					"send the policy again when the board has published that change", err)
+				"the policy was not applied, "+
+					"since it disagrees with the root zone and resolvers would reject all answers of this registry: %v; "+
+					"send the policy again when the board has published the updated root zone", err)
 		}
 		return nil
 	}

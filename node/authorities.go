@@ -21,7 +21,7 @@ func (c Config) clientTLS() (*tls.Config, error) {
 		pool = x509.NewCertPool() // a system may have none
 	}
 	if !pool.AppendCertsFromPEM(text) {
-		return nil, invalid("ca %s holds no certificate: expected PEM, which begins with -----BEGIN CERTIFICATE-----", c.CA)
+		return nil, invalid("the CA file %s holds no certificate: expected PEM, which begins with -----BEGIN CERTIFICATE-----", c.CA)
 	}
 	return &tls.Config{RootCAs: pool}, nil
 }

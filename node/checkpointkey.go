@@ -36,11 +36,12 @@ func (c Config) validateLog() error {
 		return notary.CheckHost(c.logHost())
 	}
 	if c.Witnesses != "" {
-		return invalid("witnesses is %q without checkpoint-key: "+
+		return invalid("the setting 'witnesses' is %q without checkpoint-key: "+
 			"set checkpoint-key to the key file that signs the log (dcann key new)", c.Witnesses)
 	}
 	if c.LogHost != "" {
-		return invalid("log-host is %q without checkpoint-key: set checkpoint-key to the key file that signs the log (dcann key new)",
+		return invalid("the setting 'log-host' is %q, but 'checkpoint-key' is missing: "+
+			"set checkpoint-key to the key file that signs the log (dcann key new)",
 			c.LogHost)
 	}
 	return nil

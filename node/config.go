@@ -249,10 +249,11 @@ func (c Config) withDefaults() Config {
 func (c Config) Validate() error {
 	c = c.withDefaults()
 	if c.Data == "" {
-		return invalid("data: expected the directory to keep the registry in")
+		return invalid("the setting 'data' is empty: expected the directory to keep the registry in")
 	}
 	if !calls.IsName(c.Name) {
-		return invalid("name %q: expected 1 to 63 of a-z, 0-9, . and -, starting and ending with a letter or digit", c.Name)
+		return invalid("invalid node name %q: expected 1 to 63 of a-z, 0-9, . and -, starting and ending with a letter or digit",
+			c.Name)
 	}
 	if err := c.listener().Validate(); err != nil {
 		return err
@@ -267,17 +268,19 @@ func (c Config) Validate() error {
 	}
 	switch {
 	case c.ScrubEvery < 0:
-		return invalid("scrub-every is %v: it must not be negative", c.ScrubEvery)
+		return invalid("the setting 'scrub-every' is %v: it must not be negative", c.ScrubEvery)
 	case c.LogBytes != 0 && c.LogBytes < 256<<10:
-		return invalid("log-bytes is %d: expected at least %d", c.LogBytes, 256<<10)
+		return invalid("the setting 'log-bytes' is %d: expected at least %d", c.LogBytes, 256<<10)
 	case c.ShutdownGrace < 0:
-		return invalid("shutdown-grace is %v: it must not be negative", c.ShutdownGrace)
+		return invalid("the setting 'shutdown-grace' is %v: it must not be negative", c.ShutdownGrace)
 	case c.CacheBytes != 0 && c.CacheBytes < minCacheBytes:
 		return invalid("cache-bytes is %d: expected at least %d", c.CacheBytes, minCacheBytes)
 	case c.ElectionTimeout < minElectionTimeout:
-		return invalid("election-timeout is %v: expected %v to %v", c.ElectionTimeout, minElectionTimeout, maxElectionTimeout)
+		return invalid("the setting 'election-timeout' is %v: expected %v to %v",
+			c.ElectionTimeout, minElectionTimeout, maxElectionTimeout)
 	case c.ElectionTimeout > maxElectionTimeout:
-		return invalid("election-timeout is %v, too long for bounded reads, whose data is at most %v old: expected at most %v",
+		return invalid("election-timeout is %v, which is too long, "+
+			"since reads with consistency=bounded must return data at most %v old: expected at most %v",
 			c.ElectionTimeout, cluster.MaxContactAge, maxElectionTimeout)
 	case c.RemoveDeadAfter >= 0 && c.RemoveDeadAfter < minRemoveDeadAfter:
 		return invalid("remove-dead-after is %v: expected at least %v, to allow for a restart, or a negative value for never",
@@ -318,11 +321,12 @@ func (c Config) validateNodes() error {
 	}
 	for name, file := range map[string]string{"node-cert": c.NodeCert, "node-key": c.NodeKey, "node-ca": c.NodeCA} {
 		if file == "" {
-			return invalid("node-listen is %s and %s is empty: expected a PEM file (dcann cluster init makes them)", c.NodeListen, name)
+			return invalid("node-listen is %s, but the required setting %s is empty: "+
+				"expected a PEM file (dcann cluster init creates these files)", c.NodeListen, name)
 		}
 	}
 	if c.Dev {
-		return invalid("dev cannot be used with node-listen %s: create a multi-node test registry with dcann cluster init",
+		return invalid("--dev cannot be used with --node-listen %s: create a multi-node test registry with dcann cluster init",
 			c.NodeListen)
 	}
 	if err := c.validateMembers(); err != nil {
@@ -342,7 +346,8 @@ func (c Config) validateMembers() error {
 			"only node-listen may be a wildcard address", c.NodeAddress)
 	}
 	if err := cluster.CheckNodes(c.Nodes, c.Name, c.Replica); err != nil {
-		return invalid("node-listen is %s, and %v", c.NodeListen, err)
+		return invalid("this node is set up for a cluster (node-listen is %s), but its list of members is invalid: %v",
+			c.NodeListen, err)
 	}
 	return nil
 }
@@ -350,13 +355,14 @@ func (c Config) validateMembers() error {
 func (c Config) validateDev() error {
 	switch {
 	case !c.Dev && c.RecoveryWindow != 0:
-		return invalid("recovery-window is %v without dev: only a test registry can set it; otherwise the signed policy does",
+		return invalid("--recovery-window is %v without --dev: only a test registry can set it; "+
+			"other registries take the value from their signed policy",
 			c.RecoveryWindow)
 	case c.Dev && c.Policy != "":
-		return invalid("dev signs its own first policy, but policy is %q: set only one of the settings dev and policy", c.Policy)
+		return invalid("with --dev the node signs its own first policy, but --policy is %q: set only one of the two", c.Policy)
 	case c.Dev && c.Country != "" && !c.Country.UserAssigned():
-		return invalid("dev cannot be used with country %s: expected a user-assigned code (aa, qm-qz, xa-xz but xk, "+
-			"zz), such as %s",
+		return invalid("--dev cannot be used with country %s: expected a user-assigned code (aa, qm-qz, zz, or xa-xz except xk), "+
+			"such as %s",
 			c.Country, DefaultDevCountry)
 	case c.RecoveryWindow%time.Second != 0 || c.RecoveryWindow < 0 || c.RecoveryWindow > 30*24*time.Hour:
 		return invalid("recovery-window is %v: expected whole seconds, at most 720h", c.RecoveryWindow)
@@ -370,16 +376,18 @@ func (c Config) validateAdmin() error {
 	}
 	if path, ok := strings.CutPrefix(c.Admin, "unix:"); ok {
 		if path == "" || len(path) > service.MaxSocketPath {
-			return invalid("admin %q: a socket's path has 1 to %d bytes; name a shorter one with admin, or %q", c.Admin, service.MaxSocketPath, AdminOff)
+			return invalid("the setting 'admin' is %q, but a socket's path must have 1 to %d bytes: choose another path, "+
+				"or set it to %q", c.Admin, service.MaxSocketPath, AdminOff)
 		}
 		return nil
 	}
 	host, _, err := net.SplitHostPort(c.Admin)
 	if err != nil {
-		return invalid("admin %q: expected unix:<path>, host:port or %q", c.Admin, AdminOff)
+		return invalid("the setting 'admin' is %q: expected unix:<path>, host:port or %q", c.Admin, AdminOff)
 	}
 	if ip, err := netip.ParseAddr(host); host != "localhost" && (err != nil || !ip.IsLoopback()) {
-		return invalid("admin %q: expected a loopback address, since it gives full control of the node", c.Admin)
+		return invalid("the setting 'admin' is %q: expected a loopback address, since the admin API gives full control of the node",
+			c.Admin)
 	}
 	return nil
 }

@@ -30,7 +30,7 @@ func TestAnElectionTimeoutWithWhichNobodyIsReadyIsRefused(t *testing.T) {
 		d    time.Duration
 		want []string
 	}{
-		{minElectionTimeout - 1, []string{"election-timeout is 49.999999ms", "50ms to 2.5s"}},
+		{minElectionTimeout - 1, []string{"'election-timeout' is 49.999999ms", "50ms to 2.5s"}},
 		{maxElectionTimeout + 1, []string{"election-timeout is 2.500000001s", "at most 5s old", "expected at most 2.5s"}},
 		{4 * time.Second, []string{"election-timeout is 4s", "at most 5s old", "expected at most 2.5s"}},
 	} {

@@ -19,7 +19,8 @@ func checkSpace(dir string, min uint64) error {
 		return err
 	}
 	if free < min {
-		return registry.Errorf(registry.Unavailable, "the disk of %s has %d bytes free: a start needs %d; nothing was touched, make space and start again", dir, free, min)
+		return registry.Errorf(registry.Unavailable, "the disk of %s has %d bytes free, but the node needs %d to start; "+
+			"nothing was touched: make space and start again", dir, free, min)
 	}
 	return nil
 }

@@ -32,9 +32,10 @@ func Restore(ctx context.Context, config Config, r io.Reader, progress func(done
 	if config.clustered() {
 		members = config.Nodes
 		if !slices.ContainsFunc(members, func(p calls.Peer) bool { return p.Name == config.Name }) {
-			return archive.Header{}, errors.Join(release(), invalid("node %s is not among the founding members %v. If the registry "+
-				"still runs, start this node empty and join it (dcann cluster join --config FILE). To restore the whole registry, first list "+
-				"its present voters in the setting node of each", config.Name, members))
+			return archive.Header{}, errors.Join(release(), invalid("node %s is not among the founding members %v. "+
+				"If the registry still runs, start this node empty and join it (dcann cluster join --config FILE). "+
+				"To restore the whole registry, first list its present voters in the setting 'node' on every voter",
+				config.Name, members))
 		}
 	}
 	fit := func(h archive.Header) error {
@@ -98,7 +99,7 @@ func takeOffline(config Config) (Config, func() error, error) {
 	}
 	lock, err := service.LockDir(config.Data, slog.Default())
 	if err != nil {
-		return config, nil, fmt.Errorf("the node must be stopped: %w", err)
+		return config, nil, fmt.Errorf("cannot lock the data directory; the node must be stopped: %w", err)
 	}
 	if err := checkSpace(config.Data, startFree); err != nil {
 		return config, nil, errors.Join(err, lock.Release())

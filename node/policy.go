@@ -75,7 +75,8 @@ func devKey(dir string) (jws.PrivateKey, error) {
 	}
 	if begun, err := checkData(dir); begun || err != nil {
 		return jws.PrivateKey{}, errors.Join(err, invalid("the accreditation key %s is missing, "+
-			"and the existing registry would not accept a new key: put the file back, or set data to an empty directory", path))
+			"and the existing registry would not accept a new key: put the file back, "+
+			"or start a new registry by giving --data an empty directory", path))
 	}
 	return createKey(path)
 }
@@ -92,18 +93,20 @@ func firstPolicy(c Config) ([]byte, error) {
 			return nil, err
 		}
 		if c.Country != "" && c.Country != p.Country {
-			return nil, invalid("country is %s, but policy %s is for country %s: they must match", c.Country, c.Policy, p.Country)
+			return nil, invalid("the setting 'country' is %s, but policy %s is for country %s: they must match",
+				c.Country, c.Policy, p.Country)
 		}
 		return raw, nil
 	}
-	return nil, invalid("the registry under %s has no policy yet: "+
+	return nil, invalid("the registry in the data directory %s has no policy yet: "+
 		"give the signed first policy with --policy (made by dcann policy new), or --dev for a test registry", c.Data)
 }
 
 // agreeCountry returns an error if the data belong to the registry of another country.
 func agreeCountry(c Config, p *registry.Policy) error {
 	if c.Country != "" && c.Country != p.Country {
-		return invalid("country is %s, and the registry under %s is of country %s: a registry does not change its country", c.Country, c.Data, p.Country)
+		return invalid("the setting 'country' is %s, but the registry in the directory %s is of country %s: "+
+			"a registry does not change its country", c.Country, c.Data, p.Country)
 	}
 	return nil
 }
@@ -114,7 +117,8 @@ func agree(c Config, p *registry.Policy) error {
 		return err
 	}
 	if c.RecoveryWindow != 0 && c.RecoveryWindow != p.Window() {
-		return invalid("recovery-window is %v, and the policy in force under %s says %v", c.RecoveryWindow, c.Data, p.Window())
+		return invalid("the setting recovery-window is %v, but the current policy of the registry in the directory %s says %v: "+
+			"change or remove the setting", c.RecoveryWindow, c.Data, p.Window())
 	}
 	if c.Policy != "" {
 		_, given, err := readPolicy(c.Policy)
@@ -122,9 +126,9 @@ func agree(c Config, p *registry.Policy) error {
 		case err != nil:
 			return err
 		case given.Country != p.Country || given.Version == p.Version && !reflect.DeepEqual(given, p):
-			return invalid("the data under %s belong to another registry than policy %s: their policy in force is %s, "+
-				"but the file says %s. Give this node its own data directory back or, if the data are right, "+
-				"remove the setting policy",
+			return invalid("the data under %s belong to another registry than the policy file %s: the stored policy is %s, "+
+				"but the file says %s. Point this node at the right data directory or, if the data are right, "+
+				"remove the setting 'policy'",
 				c.Data, c.Policy, describe(p), describe(given))
 		}
 	}
@@ -138,8 +142,8 @@ func agree(c Config, p *registry.Policy) error {
 // policy would not name the new one.
 func agreeDev(c Config, p *registry.Policy) error {
 	if !p.Country.UserAssigned() {
-		return invalid("dev is set, but the registry under %s belongs to country %s: "+
-			"dev is only for test countries with user-assigned codes, such as xa",
+		return invalid("--dev is set, but the registry under %s belongs to country %s: "+
+			"--dev is only for test countries with user-assigned codes, such as xa",
 			c.Data, p.Country)
 	}
 	path := filepath.Join(c.Data, AccreditationFile)
@@ -151,7 +155,8 @@ func agreeDev(c Config, p *registry.Policy) error {
 		return err
 	}
 	if mine := key.Public().Multikey(); !slices.Contains(p.Accreditation, mine) {
-		return invalid("%s is the key %s, and the policy in force names %v: put back the file that belongs to this registry", path, mine, p.Accreditation)
+		return invalid("the file %s holds the accreditation key %s, but the registry's policy accepts only the keys %v: "+
+			"put back the file that belongs to this registry", path, mine, p.Accreditation)
 	}
 	return nil
 }

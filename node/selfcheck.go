@@ -39,7 +39,7 @@ func (n *Node) whyRefused(s *session) error {
 		return err
 	}
 	if err := n.self.outside.Load(); err != nil && *err != nil {
-		return fmt.Errorf("cannot query the addresses in the root zone: %w", *err)
+		return fmt.Errorf("cannot query this registry at the addresses that the root zone lists for it: %w", *err)
 	}
 	return nil
 }
@@ -60,7 +60,8 @@ func (n *Node) checkProof(s *session) error {
 			return err
 		}
 		if trust = r.Signers; !trust.HasKey(published.Key) {
-			return fmt.Errorf("the root zone lacks the key of the log: ask the board to add %s to the logs of country %s",
+			return fmt.Errorf("the root zone lacks the key that signs this registry's log: "+
+				"ask the board to add %s to the logs of country %s",
 				published.Key, policy.Country)
 		}
 		if err := checkAdmitted(n.zone.Zone().Find(policy.Country), policy, published.Origin); err != nil {

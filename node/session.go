@@ -107,7 +107,7 @@ func (n *Node) onStateBroken(err error) {
 	if s == nil { // still being opened: nothing else would notice
 		panic(err)
 	}
-	s.cluster.Fail(fmt.Errorf("the files of the state cannot be written any more: %w", err))
+	s.cluster.Fail(fmt.Errorf("the files of the state database cannot be written any more: %w", err))
 }
 
 // clusterConfig returns Config.cluster with the parts that need the running node.
@@ -193,8 +193,8 @@ func (n *Node) runSessions(ctx context.Context) error {
 		} else if !announced {
 			announced = true
 			if err := n.foundingMarks().write(); err != nil {
-				n.log.Info("cannot write the marker that prevents founding this registry twice: "+
-					"never start all founding nodes on empty disks", "reason", err)
+				n.log.Info("cannot write the marker file which records that this registry was founded. The node keeps running. "+
+					"Never start all founding nodes on empty disks: they would create a second registry", "reason", err)
 			}
 			n.log.Info("ready", "http", n.URL(), "admin", n.Admin(), "country", n.Country())
 			close(n.ready)
@@ -207,7 +207,7 @@ func (n *Node) runSessions(ctx context.Context) error {
 		switch err := s.cluster.Err(); {
 		case errors.Is(err, fsm.ErrReplaced):
 			n.installed.Add(1)
-			n.log.Info("another node's state was installed, opening it")
+			n.log.Info("this node has installed a copy of another node's state, and is opening it")
 		case errors.Is(err, cluster.ErrForgot):
 			n.log.Info("reopening this node's data, so that it can ask the leader to rejoin the cluster")
 		default:

@@ -77,7 +77,8 @@ func (a *Ask) Check(country Country, now Millis, inForce *Record) error {
 			"check your clock",
 			a.Iat, skew, now.Unix())
 	case !inForce.Entitled(a.Signer):
-		return Errorf(Forbidden, "header.kid %s: expected a current rotation key of %s", a.Signer, a.Iss)
+		return Errorf(Forbidden, "the request is signed with the wrong key, header.kid %s: expected a current rotation key of %s",
+			a.Signer, a.Iss)
 	}
 	return nil
 }

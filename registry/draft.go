@@ -47,7 +47,8 @@ func (c Content) encode() ([]byte, error) {
 	}
 	if want.record {
 		if c.Record == nil {
-			return nil, invalid("the operation %s needs a record, but none was given", c.Act)
+			return nil, invalid("the operation %s needs a record (the new contents of the passport or organisation), "+
+				"but none was given", c.Act)
 		}
 		p.Record = &signedRecord{recordJSON: c.Record.form()}
 	}

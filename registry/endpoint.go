@@ -23,7 +23,7 @@ var (
 
 func (r *Record) checkEndpoints() error {
 	if r.HasRole(RoleProvider) != (len(r.Endpoints) > 0) {
-		return invalid("record.endpoints: a provider must have at least one, and other organisations none")
+		return invalid("record.endpoints: a provider must have at least one endpoint, and other organisations must have none")
 	}
 	if len(r.Endpoints) > MaxEndpoints {
 		return invalid("record.endpoints has %d entries: expected at most %d", len(r.Endpoints), MaxEndpoints)
@@ -101,7 +101,7 @@ func checkHost(u *url.URL) error {
 	if port != "" || strings.HasSuffix(u.Host, ":") {
 		n, err := strconv.ParseUint(port, 10, 16)
 		if err != nil || n == 0 || n == 443 || strconv.FormatUint(n, 10) != port {
-			return invalid("port %.8q: expected 1 to 65535, and none when it is 443", port)
+			return invalid("port %.8q: expected 1 to 65535; leave the default port 443 out of the URL", port)
 		}
 	}
 	addr, err := netip.ParseAddr(host)

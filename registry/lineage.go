@@ -175,20 +175,20 @@ func (l *Lineage) checkCreate(op *Operation, env Env) (Verified, error) {
 func (l *Lineage) checkPlace(op *Operation) error {
 	switch {
 	case l == nil:
-		return Errorf(NotFound, "%s is not known here", op.ID)
+		return Errorf(NotFound, "%s is not known here: this registry has no such record", op.ID)
 	case l.Status == Erased:
 		return Errorf(Gone, "%s was erased", op.ID)
 	case l.Status == Deactivated && op.Act != Recover && op.Act != Erase:
-		return Errorf(Gone, "%s is deactivated: expected recover or erase as its next operation, not %s", op.ID, op.Act)
+		return Errorf(Gone, "%s is deactivated: its next operation must be 'recover' or 'erase', not '%s'", op.ID, op.Act)
 	case l.Status == Moved:
 		return Errorf(NotFound, "%s has not arrived here yet from its previous country's registry", op.ID)
 	case op.Prev != l.Head:
 		return &Error{Kind: Conflict, Head: l.Head, Detail: fmt.Sprintf("prev %s is not the head: the head is %s", op.Prev, l.Head)}
 	case op.Seq != l.Seq+1:
-		return invalid("payload.seq is %d: expected %d after the head, the record's latest operation", op.Seq, l.Seq+1)
+		return invalid("payload.seq is %d: expected %d, one more than in the record's latest operation", op.Seq, l.Seq+1)
 	case l.Leaving() && op.Act != Recover:
 		return Errorf(Forbidden, "%s is moving to %s: undo the move with a recover operation, "+
-			"or send this %s to that country once the passport has arrived", op.ID,
+			"or send this %s operation to that country's registry once the passport has arrived", op.ID,
 			l.LastMove().To, op.Act)
 	}
 	return nil
@@ -255,8 +255,8 @@ func (l *Lineage) undoable(env Env) []Standing {
 func takeOff(stack []Standing, op *Operation, env Env) (rest, undone []Standing, base *Record, err error) {
 	at := slices.IndexFunc(stack, func(s Standing) bool { return s.Op == op.Undo })
 	if at < 0 {
-		return nil, nil, nil, Errorf(Forbidden, "cannot undo %s: expected an operation that still stands (was not undone), "+
-			"is not the create, and is at most %v old", op.Undo, env.Policy.Window())
+		return nil, nil, nil, Errorf(Forbidden, "cannot undo %s: an operation can be undone only if it still stands (was not "+
+			"undone), is not the create operation, and is at most %v old", op.Undo, env.Policy.Window())
 	}
 	rest, undone = stack[:at:at], stack[at:]
 	if base, err = env.RecordAt(undone[0].Base); err != nil {
@@ -264,13 +264,14 @@ func takeOff(stack []Standing, op *Operation, env Env) (rest, undone []Standing,
 	}
 	rank := base.Rank(op.Signer)
 	if rank == len(base.Rotation) {
-		return nil, nil, nil, Errorf(Forbidden, "the recover operation is signed by %s: "+
-			"expected a key of the rotation key list as it was before the operation that it undoes", op.Signer)
+		return nil, nil, nil, Errorf(Forbidden, "the recover operation is signed by the wrong key, %s: "+
+			"use a rotation key that the record had just before the operation being undone", op.Signer)
 	}
 	for _, s := range undone {
 		if base.Rank(s.Signer) <= rank {
-			return nil, nil, nil, Errorf(Forbidden, "the recover operation is signed by key %d of the rotation: "+
-				"expected one stronger (listed earlier) than the key that signed %s, the operation to undo", rank+1, s.Op)
+			return nil, nil, nil, Errorf(Forbidden, "the recover operation is signed by key %d of the rotation key list, "+
+				"which is too weak: expected one stronger (listed earlier) than the key that signed %s, the operation to undo",
+				rank+1, s.Op)
 		}
 	}
 	return rest, undone, base, nil
@@ -288,7 +289,8 @@ func (l *Lineage) checkErase(op *Operation, env Env) error {
 		return Errorf(Forbidden, "the erase operation is signed by %s: expected one of the record's last rotation keys",
 			op.Signer)
 	case env.Now <= final:
-		return Errorf(Forbidden, "erase: expected more than %s since the deactivation: wait until %s", env.Policy.Window(), final.Time().Format(time.RFC3339))
+		return Errorf(Forbidden, "erase: too early, as the record must have been deactivated for more than %s: wait until %s",
+			env.Policy.Window(), final.Time().Format(time.RFC3339))
 	}
 	return nil
 }
@@ -364,7 +366,7 @@ func (op *Operation) checkAgainstState(l *Lineage, base *Record, env Env) error 
 func (r *Record) checkRetired(before *Record, now Millis) error {
 	for i, k := range r.Keys {
 		if k.Retired != nil && *k.Retired > now.Unix() {
-			return invalid("record.keys[%d].retired is %d: expected no time after %d, the registry's current time",
+			return invalid("record.keys[%d].retired is %d, which is in the future: the registry's current time is %d",
 				i, *k.Retired, now.Unix())
 		}
 		if before == nil {
@@ -389,7 +391,8 @@ func checkIat(iat int64, clock, now Millis, p *Policy) error {
 		clock = now
 	}
 	if d := iat - clock.Unix(); d > p.MaxClockSkew || -d > p.MaxClockSkew {
-		return invalid("payload.iat is %d: expected at most %d s from the registry's clock, %d", iat, p.MaxClockSkew, clock.Unix())
+		return invalid("payload.iat is %d, but this signing time must be within %d s of the registry's clock, which reads %d: "+
+			"check your clock and sign again", iat, p.MaxClockSkew, clock.Unix())
 	}
 	return nil
 }

@@ -82,7 +82,7 @@ func (l *Lineage) movesAfter(op *Operation, here Country) ([]Move, error) {
 	case op.To == here:
 		return nil, invalid("payload.to is %s, the passport's current country: expected another country", op.To)
 	case len(moves) == MaxMoves:
-		return nil, Errorf(Forbidden, "transfer: the passport has moved %d times, which is the most that resolvers follow", MaxMoves)
+		return nil, Errorf(Forbidden, "transfer: the passport has moved %d times, which is the limit, and cannot move again", MaxMoves)
 	default:
 		return append(moves, Move{Seq: op.Seq, To: op.To}), nil
 	}
@@ -91,11 +91,12 @@ func (l *Lineage) movesAfter(op *Operation, here Country) ([]Move, error) {
 // Close returns the lineage after the donor has closed the passport at now. The error's kind is Conflict.
 func (l *Lineage) Close(now Millis, window time.Duration) (Lineage, error) {
 	if !l.Leaving() {
-		return Lineage{}, Errorf(Conflict, "the passport cannot be closed as moved abroad without a transfer operation")
+		return Lineage{}, Errorf(Conflict, "the passport is not moving to another country: without a transfer operation, "+
+			"it cannot be marked as moved")
 	}
 	if now <= l.Updated.Add(window) {
 		return Lineage{}, Errorf(Conflict,
-			"the passport cannot be closed as moved abroad while its transfer can be undone: expected more than %s after it",
+			"the passport cannot be closed as moved abroad yet, because its transfer is not final: a transfer can be undone for %s",
 			window)
 	}
 	next := *l
@@ -137,7 +138,8 @@ func ParseArrival(raw []byte) (a *Arrival, err error) {
 		return nil, err
 	}
 	if a.V != 1 || a.Iat <= 0 {
-		return nil, invalid("the statement's version or signing time is invalid: v must be 1, and iat seconds since 1970")
+		return nil, invalid("the statement's version or signing time is invalid: the field 'v' must be 1, " +
+			"and the field 'iat' must be a time in seconds since 1970")
 	}
 	if _, err := ParseID(string(a.Sub)); err != nil {
 		return nil, invalid("sub: %v", err)
@@ -175,12 +177,14 @@ func (a *Arrival) CheckSigner(rotation []jws.Multikey) error {
 func (l *Lineage) Arrive(a *Arrival, env Env) (Lineage, error) {
 	switch {
 	case l == nil || l.ID != a.Sub:
-		return Lineage{}, invalid("the arrival is about %s: expected the history of that passport in the attached proof", a.Sub)
+		return Lineage{}, invalid("the arrival statement is about passport %s, "+
+			"but the attached proof does not contain that passport's history", a.Sub)
 	case l.Leaving():
-		return Lineage{}, Errorf(Conflict, "the transfer of %s can still be undone: wait until the old registry has closed it", l.ID)
+		return Lineage{}, Errorf(Conflict, "the transfer of %s can still be undone: "+
+			"wait until the recovery window has ended and the old registry has released the passport", l.ID)
 	case l.Status != Moved:
 		return Lineage{}, Errorf(Conflict, "the passport's old registry has not closed %s for a move: "+
-			"send it a transfer operation first", l.ID)
+			"first send a transfer operation to that registry", l.ID)
 	}
 	n := len(l.Moves) - 1
 	if from := l.Donor(n); a.From != from {

@@ -111,7 +111,7 @@ func payloadSize(compact []byte) int {
 
 func build(msg jws.Message, disclosures []byte) (*Operation, error) {
 	if typ := msg.Header().Typ; typ != TypOperation {
-		return nil, invalid("header.typ %.40q: expected %s", typ, TypOperation)
+		return nil, invalid("the request has the wrong JWT type in header.typ %.40q: expected %s", typ, TypOperation)
 	}
 	op := &Operation{message: msg, Name: OpID(msg.Name()), Signer: jws.Multikey(msg.Header().Kid)}
 	if err := op.decodePayload(); err != nil {
@@ -161,8 +161,8 @@ func (op *Operation) checkForm(keys parseKey) (signer jws.PublicKey, err error) 
 		return signer, err
 	}
 	if c := op.ID.Country(); op.Record.OnLocalhost() && !c.UserAssigned() {
-		return signer, invalid("record.domain, record.endpoints: expected no localhost:PORT and no http in country %s: "+
-			"only test countries, such as xa, may use them", c)
+		return signer, invalid("record.domain or record.endpoints uses localhost:PORT or plain http, "+
+			"which is not allowed in country %s: only test countries, such as xa, may use them", c)
 	}
 	if err := op.Record.checkKeyPoints(op.Signer, keys); err != nil {
 		return signer, err

@@ -67,7 +67,8 @@ func (a Accreditation) Check(s *StatusStatement, env StatusEnv) (Accreditation, 
 	}
 	switch {
 	case a.Status == OrgRevoked:
-		return a, conflict(env.Lineage, "%s is revoked, which is final", s.Sub)
+		return a, conflict(env.Lineage, "the accreditation of %s is revoked, which is final: "+
+			"the organisation cannot be accredited again", s.Sub)
 	case s.Epoch < a.Epoch:
 		return a, conflict(env.Lineage, "epoch is %d: expected at least %d, it never falls", s.Epoch, a.Epoch)
 	case s.Iat < a.Iat:

@@ -188,7 +188,7 @@ func (op *Operation) decodePayload() error {
 	case want.id != (p.ID != nil) || want.id != (p.Prev != nil):
 		return invalid("payload.id, payload.prev: not allowed in a create, and required in other operations")
 	case want.undo != (p.Undo != nil):
-		return invalid("payload.undo: required in a recover, and not allowed in other operations")
+		return invalid("payload.undo: this field is required in a 'recover' operation, and not allowed in other operations")
 	case want.record != (p.Record != nil):
 		return invalid("payload.record: required in create, update, recover and transfer, and not allowed in other operations")
 	case want.country != (*p.Seq == 0):
@@ -295,7 +295,7 @@ func (r *Record) readOrganisation(j recordJSON) (err error) {
 	r.Endpoints = j.Endpoints
 	for i, u := range j.Uses {
 		if u.Purpose == nil || u.Class == nil {
-			return invalid("record.uses[%d]: expected purpose and class", i)
+			return invalid("record.uses[%d] is incomplete: the fields 'purpose' and 'class' are both required", i)
 		}
 		r.Uses = append(r.Uses, u)
 	}

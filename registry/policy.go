@@ -117,7 +117,8 @@ func (p *SignedPolicy) CheckSuccession(current *Policy) error {
 // another version.
 func (p *SignedPolicy) CheckAgain(inForce uint64) error {
 	if p.signature == nil && p.Version != inForce {
-		return Errorf(Conflict, "policy.version is %d: that version is outdated, and version %d is now in force: expected %d",
+		return Errorf(Conflict, "policy.version is %d: that version is outdated, and version %d is now in force; "+
+			"a new policy must have version %d",
 			p.Version, inForce, inForce+1)
 	}
 	return p.signature
@@ -153,7 +154,8 @@ func (p *Policy) follows(current *Policy, signer jws.Multikey) error {
 			p.Country, current.Country)
 	}
 	if !slices.Contains(current.Accreditation, signer) {
-		return Errorf(Forbidden, "policy is signed by %s: expected an accreditation key of the policy in force", signer)
+		return Errorf(Forbidden, "the new policy is signed by the key %s: "+
+			"expected an accreditation key that the current policy lists", signer)
 	}
 	return nil
 }
@@ -168,7 +170,8 @@ func (p *Policy) check() error {
 	case p.Version < 1:
 		return invalid("policy.version: expected 1 or more")
 	case len(p.Accreditation) < 1 || len(p.Accreditation) > MaxPolicyKeys || len(p.Service) > MaxPolicyKeys || len(p.Checkpoint) > MaxPolicyKeys:
-		return invalid("policy.accreditation has %d keys: expected 1 to %d, and as many service and checkpoint keys at most", len(p.Accreditation), MaxPolicyKeys)
+		return invalid("the policy has too few or too many keys: policy.accreditation has %d keys and needs 1 to %d; "+
+			"the same maximum applies to policy.service and policy.checkpoint", len(p.Accreditation), MaxPolicyKeys)
 	case p.RecoveryWindow < 1 || p.RecoveryWindow > 30*86400:
 		return invalid("policy.recoveryWindowSeconds is %d: expected 1 to %d", p.RecoveryWindow, 30*86400)
 	case p.RecoveryWindow < int64(DefaultRecoveryWindow/time.Second) && !p.Country.UserAssigned():
@@ -178,7 +181,8 @@ func (p *Policy) check() error {
 	case p.RecoveryWindow*int64(p.PerDay) > MaxUndoable*86400:
 		return invalid("policy: operationsPerDay multiplied by the recovery window in days must be at most %d", MaxUndoable)
 	case p.PerHour < 1 || p.PerDay < p.PerHour || p.Deactivations < 1 || p.PerDay > MaxPerDay:
-		return invalid("policy: expected 1 <= operationsPerHour <= operationsPerDay <= %d and deactivationsPerDay >= 1", MaxPerDay)
+		return invalid("the policy's quotas are invalid: operationsPerDay must be between operationsPerHour and %d; "+
+			"operationsPerHour and deactivationsPerDay must be at least 1", MaxPerDay)
 	}
 	for _, k := range slices.Concat(p.Accreditation, p.Service) {
 		if _, err := jws.ParseMultikey(string(k)); err != nil {

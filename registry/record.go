@@ -179,7 +179,8 @@ func (r *Record) checkUses(i int, k Key) error {
 			ok = u == UseSign
 		}
 		if !ok {
-			return invalid("record.keys[%d].use[%d] %.16q: expected grant or auth in a passport, sign in an organisation", i, j, u)
+			return invalid("record.keys[%d].use[%d] %.16q: expected 'grant' or 'auth' for a passport's key, "+
+				"or 'sign' for an organisation's key", i, j, u)
 		}
 		if slices.Contains(k.Use[:j], u) {
 			return invalid("record.keys[%d].use names %q twice", i, u)
@@ -197,7 +198,8 @@ func (r *Record) checkStrands() error {
 	}
 	for i, d := range r.Strands {
 		if i > 0 && compareDigests(r.Strands[i-1], d) >= 0 {
-			return invalid("record.strands[%d]: digests must rise strictly, so sort them and remove duplicates", i)
+			return invalid("record.strands[%d] is out of order: sort the digests and remove duplicates, "+
+				"so that their values rise strictly", i)
 		}
 	}
 	return nil
@@ -275,7 +277,7 @@ func (r *Record) checkPurposes() error {
 			return invalid("record.uses[%d].%v", i, err)
 		}
 		if u.Max != nil && *u.Max == (Bounds{}) {
-			return invalid("record.uses[%d].max is empty: expected life, frequency or retention", i)
+			return invalid("record.uses[%d].max is empty: expected at least one of the fields 'life', 'frequency' and 'retention'", i)
 		}
 	}
 	return nil

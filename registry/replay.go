@@ -136,7 +136,7 @@ func (r *Replay) Check(op *Operation, now Millis) error {
 
 func (r *Replay) check(op *Operation, now Millis) (v Verified, held map[Digest]Disclosure, err error) {
 	if r.lineage != nil && op.ID != r.lineage.ID {
-		return v, nil, invalid("%s is about %s: expected an operation on %s", op.Name, op.ID, r.lineage.ID)
+		return v, nil, invalid("operation %s belongs to the record %s: expected an operation on %s", op.Name, op.ID, r.lineage.ID)
 	}
 	held = r.heldAt(now)
 	v, err = r.lineage.Check(op, Env{ // a past history can arrive in a registry of any level, so it has the oldest counts

@@ -30,7 +30,7 @@ func (r *Replay) remember(o Outcome) Outcome {
 func (r *Replay) named(name OpID) (uint64, *Record, error) {
 	i := slices.IndexFunc(r.operations, func(a Accepted) bool { return a.Operation.Name == name })
 	if i < 0 {
-		return 0, nil, Errorf(NotFound, "%s has no operation %s", r.lineage.ID, name)
+		return 0, nil, Errorf(NotFound, "the history of %s has no operation %s", r.lineage.ID, name)
 	}
 	return uint64(i), r.operations[i].Operation.Record, nil
 }

@@ -36,7 +36,7 @@ func parseStatement(raw []byte, typ string, content any) (Statement, error) {
 		return Statement{}, err
 	}
 	if got := msg.Header().Typ; got != typ {
-		return Statement{}, invalid("header.typ %.40q: expected %s", got, typ)
+		return Statement{}, invalid("the request has the wrong JWT type in header.typ %.40q: expected %s", got, typ)
 	}
 	if typ == TypPolicy { // operators keep policies as files
 		if err := newer.CheckJSON("the policy", msg.Payload(), 1); err != nil {
@@ -79,7 +79,7 @@ func (s *Statement) verify(iss ID, record *Record, id string) error {
 		key, _ = record.Key(id)
 	}
 	if key.Key == "" {
-		return Errorf(Forbidden, "header.kid #%s: expected a key that %s lists", id, iss)
+		return Errorf(Forbidden, "header.kid #%s: the signing key is not listed in the record of %s", id, iss)
 	}
 	public, err := jws.ParseMultikey(string(key.Key))
 	if err != nil {

@@ -90,11 +90,11 @@ func ReplayStatus(raw []byte) (*StatusStatement, error) {
 	case s.Status != OrgActive && s.Status != OrgSuspended && s.Status != OrgRevoked:
 		return nil, invalid("status %.16q: expected active, suspended or revoked", s.Status)
 	case s.Epoch < 1:
-		return nil, invalid("the statement's field epoch: expected 1 or more")
+		return nil, invalid("the statement's field 'epoch' must be 1 or more")
 	case s.Iat <= 0:
 		return nil, invalid("invalid signing time iat: expected seconds since 1970")
 	case len(s.Reason) > MaxReason || strings.ContainsFunc(s.Reason, isControl):
-		return nil, invalid("the statement's field reason: expected at most %d bytes without control characters", MaxReason)
+		return nil, invalid("the statement's field 'reason' must have at most %d bytes, without control characters", MaxReason)
 	}
 	return s, nil
 }
@@ -122,7 +122,7 @@ func ParseAcceptance(raw []byte) (*Acceptance, error) {
 	case a.V != 1:
 		return nil, invalid("v: expected 1")
 	case a.AcceptanceContent.Accepted == nil:
-		return nil, invalid("the statement's field accepted is missing: expected true or false")
+		return nil, invalid("the statement's field 'accepted' is missing: expected true or false")
 	case a.Iat <= 0:
 		return nil, invalid("invalid signing time iat: expected seconds since 1970")
 	}
@@ -141,7 +141,7 @@ func (c StatusContent) Sign(signer jws.Signer) (jws.Message, error) {
 func (c AcceptanceContent) Sign(signer jws.Signer, keyID string) (jws.Message, error) {
 	c.V = 1
 	if c.Accepted == nil {
-		return jws.Message{}, invalid("the statement's field accepted is missing: expected true or false")
+		return jws.Message{}, invalid("the statement's field 'accepted' is missing: expected true or false")
 	}
 	return signStatement(signer, string(c.Iss)+"#"+keyID, TypAcceptance, c)
 }
@@ -185,8 +185,8 @@ func (s *AcceptanceState) Check(a *Acceptance, env AcceptanceEnv) (AcceptanceSta
 	byProvider := entitled == nil && env.Signature == nil && strand != nil && strand.Provider == a.Iss
 	switch {
 	case strand == nil || strand.Visibility != Public && !byProvider:
-		return AcceptanceState{}, Errorf(NotFound, "%s has no disclosed strand with digest %s that this provider may "+
-			"accept or withdraw", a.Sub, a.Strand)
+		return AcceptanceState{}, Errorf(NotFound, "the passport %s has no disclosed strand with digest %s, "+
+			"or this provider is not allowed to accept or withdraw that strand", a.Sub, a.Strand)
 	case env.Provider == nil:
 		return AcceptanceState{}, entitled
 	case s != nil && a.Iat < s.Iat:
@@ -220,7 +220,7 @@ func (a *Acceptance) checkPassport(env AcceptanceEnv) error {
 	}
 	switch {
 	case env.Passport == nil:
-		return Errorf(NotFound, "%s is not known here", a.Sub)
+		return Errorf(NotFound, "%s is not known here: this registry has no such record", a.Sub)
 	case env.Passport.Status != Active:
 		return Errorf(Gone, "%s is %s", a.Sub, env.Passport.Status)
 	}
@@ -234,11 +234,13 @@ func (a *Acceptance) checkSigner(env AcceptanceEnv) error {
 	case env.Provider == nil:
 		return Errorf(NotFound, "provider %s is not known here", a.Iss)
 	case env.Provider.Status != Active || env.Provider.Kind != Organisation:
-		return Errorf(Forbidden, "provider %s is not an active record of an organisation", a.Iss)
+		return Errorf(Forbidden, "provider %s cannot sign this statement: its registry entry is not an active record, "+
+			"or is not an organisation's", a.Iss)
 	}
 	key, ok := env.ProviderRecord.Key(a.KeyID)
 	if !ok || !key.Has(UseSign) || key.Retired != nil {
-		return Errorf(Forbidden, "header.kid #%s: expected a listed sign key of the provider that is not retired", a.KeyID)
+		return Errorf(Forbidden, "header.kid #%s: this key cannot sign for the provider: "+
+			"choose a key from the provider's record that is listed for signing ('sign') and is not retired", a.KeyID)
 	}
 	return nil
 }

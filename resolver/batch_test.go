@@ -88,7 +88,7 @@ func TestABatchGivesTheVerdictsOfSingleResolves(t *testing.T) {
 		"an old seal":        {func(w *world, _ *rogue.Registry) { w.pass(proof.MaxAge) }, `"stale":true`},
 		"a rollback":         {func(w *world, backup *rogue.Registry) { w.TakeMap(backup); w.publish() }, "hides a change"},
 		"a fork":             {func(w *world, backup *rogue.Registry) { backup.Grow(9); w.node.Show(backup.Seal()) }, "lie=true"},
-		"a replayed consent": {func(w *world, _ *rogue.Registry) { w.RepeatAcceptance(); w.publish() }, "logged it again"},
+		"a replayed consent": {func(w *world, _ *rogue.Registry) { w.RepeatAcceptance(); w.publish() }, "logged an outdated statement again"},
 		"a revoked provider": {func(w *world, _ *rogue.Registry) {
 			w.SetStatus(merkle.TypeRevoked, registry.OrgRevoked)
 			w.publish()

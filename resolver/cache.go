@@ -105,7 +105,8 @@ func (s shelves) swap(ctx context.Context, shelf Shelf, k Key, before []byte, v 
 		select {
 		case busy <- struct{}{}:
 		case <-ctx.Done():
-			return false, errorf(Unreachable, "the resolver's cache has not stored what country %s has proved in time", s.country)
+			return false, errorf(Unreachable, "the resolver's cache is busy: "+
+				"timed out waiting to store a verified answer from country %s", s.country)
 		}
 	}
 	defer func() { <-busy }()

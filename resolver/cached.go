@@ -275,8 +275,9 @@ func (c *answerCache) bundle(ctx context.Context, country registry.Country, id r
 		return err
 	})
 	if failure == nil && found.lost { // no failure of the record: its answer stays, with the strand withheld
-		return nil, errorf(Unverifiable, "the proof of %s lacks a previously proved change to a strand or its provider: "+
-			"a restore has lost it, so its author must sign it again", id)
+		return nil, errorf(Unverifiable, "the proof of %s is incomplete: "+
+			"a change to a strand or its provider was lost when the registry was restored. "+
+			"Whoever made that change must sign it again", id)
 	}
 	if failure == nil {
 		return found.pages, nil

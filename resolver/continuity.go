@@ -128,7 +128,7 @@ func (l *lookup) askWitness(ctx context.Context, w proof.Witness, origin string)
 		return c, err
 	}
 	if !strings.HasPrefix(signed, origin+"\n") {
-		return c, fmt.Errorf("%s shows no checkpoint of this log", w.URL)
+		return c, fmt.Errorf("the witness at %s answered with something other than a checkpoint of this log", w.URL)
 	}
 	return l.signers.Open(signed)
 }

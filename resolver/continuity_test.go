@@ -90,7 +90,7 @@ func TestAProvedWithdrawalStays(t *testing.T) {
 		w.TakeMap(withdrawn)
 		w.RepeatAcceptance()
 		w.publish()
-		w.fails(w.Alice, Unverifiable, "logged it again")
+		w.fails(w.Alice, Unverifiable, "logged an outdated statement again")
 
 		backup.Origin, backup.Epoch = w.Origin+"/2", 2
 		w.node.Show(backup.Seal())

@@ -152,8 +152,8 @@ func (c count) after(proved count) (count, error) {
 	case proved.Count < c.Count:
 		return c, errBehind
 	case proved.iat != 0 && proved.iat < c.iat: // DESIGN 6; an auditor cannot see that in a leaf
-		return c, errorf(Unverifiable, "a provider's statement about a strand is %d s older than one that was proved before: "+
-			"the registry has logged it again, although it is outdated", c.iat-proved.iat)
+		return c, errorf(Unverifiable, "the registry has logged an outdated statement again: "+
+			"the provider's statement about a strand is %d s older than one that was proved before", c.iat-proved.iat)
 	}
 	proved.iat = max(proved.iat, c.iat)
 	return proved, nil

@@ -115,7 +115,8 @@ func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, within t
 			return a, r.keepHome(id, country)
 		}
 	}
-	return nil, errorf(Unverifiable, "%s has reportedly moved more than %d times", id, registry.MaxMoves)
+	return nil, errorf(Unverifiable, "the passport %s cannot be resolved: "+
+		"the registries say that it has moved more than %d times, which is over the limit", id, registry.MaxMoves)
 }
 
 // home returns the country in which a record was last proved to live, or else that of its identifier.
@@ -179,11 +180,13 @@ func (a *answer) continues(donors []*answer) error {
 		case has == closed:
 		case has.Count == closed.Count && restored > 0: // its backup had only the transfer, so it has closed again
 		case has.Count != closed.Count && has.Count > 0:
-			return mismatch{errorf(Stale, "countries %s and %s disagree on how far the move of %s has got", d.country,
+			return mismatch{errorf(Stale, "the registries of countries %s and %s show different stages of the move of passport "+
+				"%s: one of them may be behind, so try again later", d.country,
 				a.country, a.ID)}
 		default:
-			return mismatch{errorf(Unverifiable, "country %s shows a history of %s that differs from the one with which the "+
-				"passport left %s", a.country, a.ID,
+			return mismatch{errorf(Unverifiable, "two registries disagree: "+
+				"country %s shows a history of %s that differs from the one that the passport had when it left country %s",
+				a.country, a.ID,
 				d.country)}
 		}
 	}

@@ -168,7 +168,7 @@ func TestAnotherCountrysBundleAndAnOlderPolicy(t *testing.T) {
 		w.fails(w.Alice, Unverifiable, "the policy has 1 entries in the map, and 2 were proved before")
 		w.Origin = "other.example/xa"
 		*node = w.Seal()
-		w.fails(nobody("xz", 1), Unverifiable, "expected one of country xz")
+		w.fails(nobody("xz", 1), Unverifiable, "not a log of country xz")
 	})
 }
 

@@ -241,7 +241,8 @@ func (l *lookup) verify(ctx context.Context, b *proof.Bundle) (*proof.Answer, er
 		return nil, err
 	}
 	if country, _ := proof.SplitOrigin(claimed.Origin); country != l.country {
-		return nil, errorf(Unverifiable, "the proof is from the log %.80q: expected one of country %s", claimed.Origin, l.country)
+		return nil, errorf(Unverifiable, "the proof is from the log %.80q, which is not a log of country %s",
+			claimed.Origin, l.country)
 	}
 	common := l.commonOf(b)
 	if _, err := common.honest.run(l, func() (struct{}, error) {

@@ -10,7 +10,8 @@ import (
 // result like any other, unless that does not say which uses are accredited.
 func Party(r *Result, err error) grant.Party {
 	if err == nil && r.usesUnknown {
-		err = errorf(Unreachable, "country %s cannot be reached, and the cached answer about %s does not say which uses are accredited",
+		err = errorf(Unreachable, "country %s cannot be reached, "+
+			"and the cached answer about the organisation %s does not say which uses of data it is accredited for",
 			r.ID.Country(), r.ID)
 	}
 	if err == nil {

@@ -31,8 +31,8 @@ func (r removals) checkFormat() error { return newer.Check("it", r.V, removalsFo
 type removedKeys map[jws.Multikey]registry.Millis
 
 var errRemovedKey = registry.Errorf(registry.Unverifiable,
-	"the organisation's status is signed by an accreditation key that was "+
-		"removed by a policy, which a restore has lost: the operator must submit the policy again")
+	"the organisation's status is signed by an accreditation key that was removed by a policy. "+
+		"That policy was lost when the registry was restored: the operator must submit the policy again")
 
 // checkStatuses refuses a verified bundle if the status of its record rests on a removed key, and adds such
 // providers to l.lost. A refused history is never held, so the entries of the bundle are enough.

@@ -126,7 +126,8 @@ func (s *search) ask(ctx context.Context, country registry.Country, budgeted boo
 // failureOf returns what the failure of one country means for the search. A wrong answer counts as one only if
 // the country has proved that it has the passport's hash. Any other may have nothing to do with the passport.
 func (s *search) failureOf(country registry.Country, e *Error) error {
-	failure := errorf(Unreachable, "country %s has left the network, and %s may have moved to country %s: %v",
+	failure := errorf(Unreachable, "country %s has left the network, and %s may have moved to country %s, "+
+		"but the look-up there failed: %v",
 		s.left, s.id, country, e)
 	failure.RetryAfter = e.RetryAfter
 	if e.Kind == Unverifiable {

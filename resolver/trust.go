@@ -72,7 +72,8 @@ func Pinned(trustFile []byte, nodes ...string) (Trust, error) {
 	}
 	for country, r := range p {
 		if len(r.Nodes) == 0 {
-			return nil, errorf(Invalid, "no node of country %s is known: name one, or end its line in the trust file with an address",
+			return nil, errorf(Invalid, "no node of country %s is known: give a node's URL, "+
+				"or add it to the end of that country's log line in the trust file",
 				country)
 		}
 	}

@@ -44,7 +44,8 @@ func (l *lookup) proveSubject(ctx context.Context, k merkle.Key) (*proof.Answer,
 	}
 	a, err := l.verify(ctx, b)
 	if err == nil && (a.Subject(k) == nil || k == merkle.PolicyKey(string(l.country)) && a.Subject(k).Policy() == nil) {
-		return nil, errorf(Unverifiable, "asked for the proof of the log item %x: the node answered about something else", k)
+		return nil, errorf(Unverifiable, "the resolver asked for the proof of the log item %x, "+
+			"but the node answered about something else", k)
 	}
 	return a, err
 }
@@ -155,8 +156,8 @@ func (f *fetcher) compareZones(country registry.Country, ours *Zone) error {
 			country, theirs.Text(), ours.Version.Text())
 	default:
 		ours.Behind()
-		return errorf(Stale, "country %s follows root version %d and targets version %d of the root zone, "+
-			"and this resolver has only %d and %d",
+		return errorf(Stale, "this resolver's root zone is out of date: "+
+			"country %s follows root version %d and targets version %d of the root zone, and this resolver has only %d and %d",
 			country, theirs.Root.Version, theirs.Targets.Version, ours.Version.Root.Version, ours.Version.Targets.Version)
 	}
 }

@@ -57,7 +57,7 @@ func procedureClock(t *testing.T) {
 	for _, name := range []string{"n1", "n2", "n3"} {
 		d.stop("D/" + name + "/node.yaml")
 	}
-	d.refused("dcann restore --config D/n1/node.yaml xa.backup", "list its present voters in the setting node")
+	d.refused("dcann restore --config D/n1/node.yaml xa.backup", "list its present voters in the setting 'node'")
 	d.open("Listing the voters").all()
 	d.open("Restoring a registry").onEach("systemctl start", "n1", "n2", "n3")
 	d.awaitHealthy("D/n1", 3)

@@ -213,7 +213,7 @@ func procedureMoving(t *testing.T) {
 		}
 	}
 	at("n4", "127.0.0.1:7506")
-	d.refused("dcann cluster join --config D/n1/node.yaml n3=127.0.0.1:7507", "change node in the settings of all nodes")
+	d.refused("dcann cluster join --config D/n1/node.yaml n3=127.0.0.1:7507", "change its address in the setting 'node' on all nodes")
 	g.all()
 	d.open("Rolling restart").onEach("until curl", "n1", "n2")
 	g.do("systemctl restart dcann # on n4")
@@ -238,7 +238,7 @@ func procedureListing(t *testing.T) {
 		d.typed("sed -i s/127.0.0.1:750" + i + "/127.0.0.1:752" + i + "/ D/*/node.yaml")
 	}
 	restartAll()
-	d.refused("dcann cluster join --config D/n1/node.yaml n2=127.0.0.1:7522", "List all voters with their new addresses in the setting node")
+	d.refused("dcann cluster join --config D/n1/node.yaml n2=127.0.0.1:7522", "list all voters with their new addresses in the setting 'node'")
 	d.open("Listing the voters").with(":750", ":752").all()
 	restartAll()
 	d.holds(ids, "7401", "7402", "7403")

@@ -30,7 +30,7 @@ func TestAReplayedBundleHidesNothing(t *testing.T) {
 				p.types(t.Context(), "--retry", "2m", "passport", "check", id)
 			}
 			code, _, said := p.types(t.Context(), "--registry", replaying.URL, "passport", "check", id)
-			if code != cli.ExitRefused || !strings.Contains(said, op+"] before, and this proof lacks it") {
+			if code != cli.ExitRefused || !strings.Contains(said, op+"], which the registry has acknowledged or proved before") {
 				t.Errorf("%s: exit code %d: %s", wallet, code, said)
 			}
 		}

@@ -39,7 +39,7 @@ func TestAShopAppendsAndFetchesRecords(t *testing.T) {
 		alice.fails(cli.ExitOK, "  1 purchase since March 2026", "grant", "approve", "--yes", "--since", "2026-03", link)
 		link = shop.must(m.asks("--shape", "purchase", "--since", "2026-01")...)
 		take := m.fetch("grant", link, alice.must("grant", "approve", "--yes", "--since", "2026-03", link))
-		shop.fails(cli.ExitOK, "a later month than you asked for: the grant covers records from 2026-03", take...)
+		shop.fails(cli.ExitOK, "a later start month than you asked for: the grant covers records from 2026-03", take...)
 		m.check(os.WriteFile(file, []byte(shop.must(take...)), 0o600))
 		shop.fails(cli.ExitRefused, "outside-grant", m.fetch("records", "--from", "2026-02", "--to", "2026-02", file, "purchase")...)
 		shop.fails(cli.ExitOK, "earlier months are left out", m.fetch("records", "--from", "2026-02", file, "purchase")...)

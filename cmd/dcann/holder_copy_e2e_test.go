@@ -118,7 +118,7 @@ func TestAWorseCopyReplacesNoBetterOne(t *testing.T) {
 		if entries := m.unzip(worse[0]); entries["purchases/2026.json"] != "boots" || len(entries) != 2 {
 			t.Errorf("the worse copy has %d entries, and %q", len(entries), entries["purchases/2026.json"])
 		}
-		p.fails(cli.ExitRefused, "the copy may lack files of health", "strand", "move", "health", "--to", first.id, "--from-copy",
+		p.fails(cli.ExitRefused, "copy may lack files of health", "strand", "move", "health", "--to", first.id, "--from-copy",
 			worse[0])
 		p.must("vault", "rm", "purchases/1-large")
 		p.must("strand", "remove", "--id", "health")

@@ -64,7 +64,7 @@ func (d *twoDevices) fromCopy(path string, more ...string) []string {
 func (d *twoDevices) told(p *person, args ...string) given {
 	d.t.Helper()
 	code, _, said := p.types(d.t.Context(), args...)
-	name := regexp.MustCompile(`Corner Shop cannot discover .* Tell the company: grant (\w+) at`).FindStringSubmatch(said)
+	name := regexp.MustCompile(`Corner Shop cannot discover .* Tell the company to use grant (\w+) at`).FindStringSubmatch(said)
 	if code != cli.ExitOK || name == nil {
 		d.t.Fatalf("exit code %d: %s", code, said)
 	}
@@ -131,7 +131,7 @@ func TestTheShopAndHerFilesFollowAMoveFromACopy(t *testing.T) {
 
 		damaged := d.rezip(good, func(entries map[string]string) { entries["purchases/other"] = "0ther" })
 		successor := d.told(d.laptop, d.fromCopy(damaged, "--abandon", "--grant", string(stored.Name))...)
-		for _, says := range []string{"purchases lacks these files of the copy: other. ", "dcann vault put purchases/NAME",
+		for _, says := range []string{"purchases lacks these files of the exported copy: other. ", "dcann vault put purchases/NAME",
 			"dcann fetch successor --key FILE GRANT " + string(successor.name) + " " + d.next.id} {
 			d.laptop.fails(cli.ExitOK, says, d.fromCopy(good)...)
 		}

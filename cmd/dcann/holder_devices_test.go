@@ -197,7 +197,7 @@ func TestAWalletRepeatsItsEndings(t *testing.T) {
 			}
 			alive(w, r, pass)
 		})
-		d.phone.fails(cli.ExitOK, "This wallet has ended it again", "grant", "list")
+		d.phone.fails(cli.ExitOK, "This wallet has ended the grant again", "grant", "list")
 		want := []string{string(d.grant.name) + "false", string(renewed.name) + "true"}
 		if slices.Sort(ended); !slices.Equal(ended, slices.Sorted(slices.Values(want))) {
 			t.Errorf("the vault was asked to end %v: expected %v", ended, want)

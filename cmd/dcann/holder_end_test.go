@@ -112,7 +112,7 @@ func TestAfterTheRestoreOfAVault(t *testing.T) {
 		<-nextSecond // a second deposit then has another receipt
 
 		p.hasGrants("missing", "missing", "missing", "paused", "revoked")
-		p.fails(cli.ExitOK, "between 0 and 2 are not known", "receipts")
+		p.fails(cli.ExitOK, "between numbers 0 and 2 are missing", "receipts")
 		m.reads(kept, "paused")
 		p.fails(cli.ExitRefused, "is revoked", "grant", "confirm", "--yes", string(revoked.name))
 		p.must("grant", "confirm", "--yes", string(kept.name), string(later.name))

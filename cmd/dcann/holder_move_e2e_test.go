@@ -82,7 +82,7 @@ func TestAMoveComparesBeforeTheSwapAndBeforeTheDeletion(t *testing.T) {
 			d.change(root, "shoes", "sh0es")
 			pass.ServeHTTP(w, r)
 		})
-		d.laptop.fails(cli.ExitRefused, "purchases/2026.json: Next Vault does not keep this file", d.move()...)
+		d.laptop.fails(cli.ExitRefused, "purchases/2026.json: the vault Next Vault does not keep this file", d.move()...)
 		d.phone.shows("Old Vault", "vault", "ls")
 		d.phone.put("purchases/new", "new")
 

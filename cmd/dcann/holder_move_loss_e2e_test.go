@@ -61,7 +61,7 @@ func TestAStrandReturnsFromAVaultThatWentBackIntoItsMove(t *testing.T) {
 		restore()
 		d.phone.put("purchases/since", "since")
 
-		d.phone.fails(cli.ExitOK, "the strand is at Old Vault again", "vault", "undelete", "purchases")
+		d.phone.fails(cli.ExitOK, "points back to the old vault, Old Vault", "vault", "undelete", "purchases")
 		d.phone.prints("z", "vault", "get", "purchases/z")
 		d.phone.must(append(d.move(), "--cancel")...)
 		d.laptop.must(d.move()...)
@@ -213,7 +213,7 @@ func TestAMoveFromAnEmptyUpstreamKeepsItsCopies(t *testing.T) {
 		p.copiesOnly(second)
 		m.change(root, "boots", "")
 		m.change(root, "z", "")
-		p.fails(cli.ExitOK, "may not be your last version", "strand", "move", "purchases", "--to", second.id, "--yes")
+		p.fails(cli.ExitOK, "might be out of date", "strand", "move", "purchases", "--to", second.id, "--yes")
 		p.prints("boots", "vault", "get", "purchases/2026.json.conflict-40cafc18")
 	})
 }

@@ -218,7 +218,7 @@ func TestADamagedFileStopsNoMoveAndIsNotDeleted(t *testing.T) {
 		p.fails(cli.ExitRefused, "damaged at First Vault: 0-flipped, 1-large, 2-missing.", move...)
 		m.reads(g, "shoes")
 		m.change(root, "flapped", "flipped") // the provider restores one
-		p.fails(cli.ExitOK, "abandoned: 1-large, 2-missing", append(move, "--abandon")...)
+		p.fails(cli.ExitOK, "left out of the move: 1-large, 2-missing", append(move, "--abandon")...)
 		p.prints("flipped", "vault", "get", "purchases/0-flipped")
 		p.fails(cli.ExitRefused, "no such file", "vault", "get", "purchases/1-large")
 	})

@@ -183,7 +183,7 @@ func TestRequestsThatAreRefused(t *testing.T) {
 			p.fails(cli.ExitRefused, reason, "grant", "approve", "--yes", m.request(change))
 			p.fails(cli.ExitRefused, reason, "grant", "deny", m.request(change))
 		}
-		p.fails(cli.ExitUsage, "copy all of it", "grant", "approve", "https://wallet.example/")
+		p.fails(cli.ExitUsage, "copy the whole link", "grant", "approve", "https://wallet.example/")
 		p.fails(cli.ExitUsage, "Corner Shop (shop.example", "grant", "approve", m.request())
 		p.fails(cli.ExitUsage, "you can give fewer", "grant", "approve", "--yes", "--days", "91", m.request())
 		p.must("vault", "add", "health", "--class", "Health")

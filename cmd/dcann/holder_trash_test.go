@@ -16,7 +16,7 @@ func TestUndeleteReplacesNoFileAtAnEarlierGate(t *testing.T) {
 		d.next.earlier.Store(true)
 		d.laptop.put("purchases/2026.json", "boots")
 		d.laptop.must(d.move()...)
-		d.laptop.fails(cli.ExitRefused, "delete it, and try again", "vault", "undelete", "purchases/2026.json")
+		d.laptop.fails(cli.ExitRefused, "delete it from the vault, and try again", "vault", "undelete", "purchases/2026.json")
 		d.laptop.prints("boots", "vault", "get", "purchases/2026.json")
 		d.laptop.must("vault", "rm", "purchases/2026.json")
 		d.laptop.must("vault", "undelete", "purchases/2026.json")

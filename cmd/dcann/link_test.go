@@ -61,7 +61,7 @@ func TestLinksOfAHolder(t *testing.T) {
 		alice.fails(cli.ExitUsage, "does not end in ~", "link", "add", saved(first[:len(first)-9]))
 		alice.must("link", "add", saved("\ufeff\""+first[:70]+"\r\n  "+first[70:]+"\"\r\n"))
 		alice.put("identity-links/broken.sd-jwt", "no link")
-		alice.fails(cli.ExitOK, "WARNING: your passport link of State ends on", "link", "list")
+		alice.fails(cli.ExitOK, "WARNING: your passport link from the attestor State ends on", "link", "list")
 
 		alice.fails(cli.ExitUsage, "does not ask for the claim", "grant", "approve", "--yes", "--show", "birthdate", request())
 		shows("given_name=Alice; age_over_18=yes", "grant", "approve", "--show", "given_name", request())

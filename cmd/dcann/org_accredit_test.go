@@ -53,7 +53,7 @@ func TestAccredit(t *testing.T) {
 		accredit(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(503) }, "--yes", cli.ExitUnavailable, "pending", "status 503")
 		accredit(serves("\n"), "--yes", cli.ExitRefused, "pending", "does not list")
 		accredit(serves(id+strings.Repeat("\n", accreditation.MaxDomainFile)), "--yes", cli.ExitRefused, "pending", "too long")
-		accredit(serves(id), "", cli.ExitUsage, "pending", "never been accredited", `Accredit "Shop"? If so, add --yes`)
+		accredit(serves(id), "", cli.ExitUsage, "pending", "never been accredited", `Accredit "Shop"? To answer yes, add --yes`)
 		accredit(serves(id), "--yes", cli.ExitOK, "active, epoch 1", "lists this identifier", "use           Marketing:Age\n")
 
 		// What changes after it was shown is not confirmed.

@@ -121,7 +121,7 @@ func TestQueue(t *testing.T) {
 		a.expect(cli.ExitRefused, `(?s)1 confirmed, 1 not confirmed.*not-confirmed +Settled`, "org", "recheck")
 		a.expect(cli.ExitRefused, `refused +Firm l .*does not list`, "org", "accredit", "--accreditation-key", a.key, "--yes", twin, used)
 		a.update(twin, "--domain", localDomain(t, neverAnswers))
-		a.expect(cli.ExitOK, `(?s)1 of 1 are unchecked.*Firm l .*unchecked`, "org", "queue", "--wait", "1ms")
+		a.expect(cli.ExitOK, `(?s)1 of 1 organisations are still unchecked.*Firm l .*unchecked`, "org", "queue", "--wait", "1ms")
 	})
 }
 

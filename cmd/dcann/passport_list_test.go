@@ -198,5 +198,5 @@ func signsOffline(t *testing.T, h keyHolder) {
 	signed, _ := os.ReadFile(h.file("signed"))
 	op := h.must("submit", save("\uFEFF"+string(signed[:76])+"\r\n"+string(signed[76:])))
 	h.says(`recover +`+op+` +by `+safe, "passport", "history", h.id)
-	h.fails(cli.ExitRefused, "has changed since this was prepared", "submit", save(outdated))
+	h.fails(cli.ExitRefused, "has changed since this change was prepared", "submit", save(outdated))
 }

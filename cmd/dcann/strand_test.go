@@ -47,7 +47,7 @@ func TestARegistryCannotSwapStrands(t *testing.T) {
 				"--visibility", "public", "--class", "Interest", alice)
 		}
 		_, _, stderr := p.types(t.Context(), "strand", "accept", "--key", p.file("sign"), "--id", "one", alice)
-		if !strings.Contains(stderr, "accepted: strand "+digests["one"]) {
+		if !strings.Contains(stderr, "has accepted strand "+digests["one"]) {
 			t.Errorf("%s: expected to accept %s", stderr, digests["one"])
 		}
 	})

@@ -50,7 +50,7 @@ func (b *Board) check(test bool) error {
 	// With half, two groups could sign two zones. With all, one lost key would end the zone.
 	if n := len(b.Members); n > maxMembers || b.Threshold > n || 2*b.Threshold <= n || !test && b.Threshold == n {
 		return invalid("the board's signing threshold is %d of %d members: expected more than half, such as 3 of 5; "+
-			"only a test network may require all", b.Threshold, n)
+			"only a test network may require all members to sign", b.Threshold, n)
 	}
 	owners := map[jws.Multikey]string{b.Online: "the online key"}
 	for name, key := range b.Members {

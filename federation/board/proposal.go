@@ -120,14 +120,14 @@ func (p *Proposal) SetStatus(code registry.Country, next federation.Period) erro
 func (p *Proposal) Check(base *federation.Zone, now time.Time) error {
 	switch next, left := Propose(base, now).Version, p.Expires.Sub(now); {
 	case p.Version != next:
-		return registry.Errorf(registry.Conflict, "the proposal is for version %d of the zone, and the next is %d: "+
-			"get the newest files of the zone, or propose again", p.Version, next)
+		return registry.Errorf(registry.Conflict, "the proposal is for version %d of the zone, "+
+			"but the zone's next version is %d: get the newest files of the zone, or make a new proposal", p.Version, next)
 	case left < federation.BoardValidity/2 || left > federation.BoardValidity+time.Hour:
 		return invalid("the proposal expires at %s: expected 6 to 12 months from now; is this machine's clock right?",
 			p.Expires.Format(time.RFC3339))
 	case p.Board == nil && (base == nil || !base.Roles[0].Expires.After(now)):
-		return invalid("the proposal does not list the board's members, and the zone has no valid signed root file that does: " +
-			"propose with --renew")
+		return invalid("the board's members are unknown: " +
+			"neither the proposal nor a valid signed root file of the zone lists them; propose with --renew")
 	}
 	for _, c := range p.Countries.Countries {
 		if c.Status.Since.After(now.Add(time.Hour)) { // no status could follow it

@@ -39,7 +39,8 @@ func Published(d federation.Dir, root []byte) (_ *federation.Zone, err error) {
 }
 
 // ErrNoZone says that a directory has no zone. Its kind is Invalid.
-var ErrNoZone = invalid("there is no timestamp.json: copy it back from the keeper or from any node; dcann zone init begins a new zone")
+var ErrNoZone = invalid("the zone's directory has no timestamp.json: copy it back from the server that runs dcann zone keep, " +
+	"or from any node. To begin a new zone, use dcann zone init")
 
 // Publish writes a proposal that has enough signatures, and has the online key vouch for it. If it is cut
 // off, call it again. The error is one of Proposal.Check, or of kind Forbidden for too few signatures or
@@ -76,8 +77,9 @@ func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) er
 		case bytes.HasSuffix(old, f.Text[bytes.Index(f.Text, []byte(`"signed":`)):]): // the same, maybe by other members
 			signed[i].Text = old
 		default:
-			return registry.Errorf(registry.Conflict, "%s has a different %s already, "+
-				"which nodes and resolvers may have fetched: publish the proposal that produced that file again",
+			return registry.Errorf(registry.Conflict, "the directory %s has a different %s already, "+
+				"which nodes and resolvers may have fetched, so it cannot be replaced: "+
+				"rerun dcann zone publish with the proposal that produced that file",
 				d, f.Name)
 		}
 	}
@@ -91,7 +93,8 @@ func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) er
 // vouch returns a new snapshot and a new timestamp for a version of targets.
 func vouch(base *federation.Zone, b *Board, targets []byte, version int64, online jws.Signer, now time.Time) ([]federation.File, error) {
 	if key := online.Public().Multikey(); key != b.Online {
-		return nil, registry.Errorf(registry.Forbidden, "the key is %s: expected the zone's online key, %s", key, b.Online)
+		return nil, registry.Errorf(registry.Forbidden, "the given signing key is %s: expected the zone's online key, %s",
+			key, b.Online)
 	}
 	now = now.UTC().Truncate(time.Second)
 	next := now.Unix()

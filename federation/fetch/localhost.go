@@ -21,7 +21,7 @@ func WithLocalhost(next http.RoundTripper) http.RoundTripper {
 // onlyLoopback refuses other addresses, which a name server can give for localhost.
 func onlyLoopback(_, address string, _ syscall.RawConn) error {
 	if to, err := netip.ParseAddrPort(address); err != nil || !to.Addr().IsLoopback() {
-		return fmt.Errorf("localhost is %s here: expected a loopback address", address)
+		return fmt.Errorf("localhost resolves to %s on this machine: expected a loopback address", address)
 	}
 	return nil
 }

@@ -62,7 +62,8 @@ func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) 
 	}
 	all, err := r.direct.Resolver.LookupNetIP(ctx, "ip", host)
 	if err != nil {
-		return nil, fmt.Errorf("%w (--proxy-all looks the name up here, to check the address; --proxy-by-name leaves that to the proxy)", err)
+		return nil, fmt.Errorf("%w (with --proxy-all, this machine resolves the host name to check its address; "+
+			"use --proxy-by-name to let the proxy resolve it)", err)
 	}
 	var first error
 	for _, ip := range all {
@@ -77,7 +78,7 @@ func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) 
 		}
 		first = cmp.Or(first, fmt.Errorf("the proxy %s: %w", proxy.Host, err))
 	}
-	return nil, cmp.Or(first, fmt.Errorf("%s has no address", host))
+	return nil, cmp.Or(first, fmt.Errorf("the host name %s has no address in DNS", host))
 }
 
 func networkOf(ip netip.Addr) string {

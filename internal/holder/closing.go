@@ -62,7 +62,8 @@ func (cl *Closing) Close(ctx context.Context, path string, abandon bool) (*Copy,
 		err = cl.tolerate(e.gaps, abandon)
 	}
 	if err != nil {
-		return made, fmt.Errorf("your grants are revoked, but nothing is deleted, since the copy is not whole: %w", err)
+		return made, fmt.Errorf("your grants are revoked, but nothing is deleted, "+
+			"since the exported copy of your data is incomplete: %w", err)
 	}
 	for _, place := range slices.Backward(places) { // a repeat may know a later vault only from the place at an earlier one
 		if err := cl.delete(ctx, place, e.Strand(place.as), frozen); err != nil {
@@ -103,7 +104,7 @@ func (cl *Closing) places(ctx context.Context) (places []source, silent error) {
 	for i, most := 0, len(providers)+maxFormer; i < min(len(providers), most); i++ {
 		listed, err := cl.gates.holder(ctx, providers[i])
 		if errors.Is(err, vault.ErrNoGate) || errors.Is(err, vault.WrongGate) { // a provider need not run a gate
-			err = fmt.Errorf("only the provider can delete what it keeps: %w", err)
+			err = fmt.Errorf("this wallet cannot delete your files at this vault, so ask the provider to delete them: %w", err)
 		}
 		if err == nil {
 			err = cl.grants.merge(ctx, providers[i])

@@ -56,7 +56,8 @@ func (cl *Closing) unfreeze(ctx context.Context, places []source, frozen frozenP
 }
 
 func (cl *Closing) warnOfFreeze(s source) {
-	cl.device.say("WARNING: %v", fact.ClosingFrozen.Of(fmt.Errorf("%s may now be read-only", s.ID), s.ID))
+	cl.device.say("WARNING: %v", fact.ClosingFrozen.Of(fmt.Errorf("strand %s may now be read-only, "+
+		"because closing your passport was started but not finished", s.ID), s.ID))
 }
 
 // cancelClosing ends the freeze that an interrupted closing has left on a strand.
@@ -71,6 +72,6 @@ func (ms *Moves) cancelClosing(ctx context.Context, s registry.Strand) error {
 	if _, err := here.Move(ctx, s.ID, vault.PlaceRequest{Path: s.Path, Cancel: true}); err != nil {
 		return err
 	}
-	ms.device.say("%s was frozen to close your passport, and accepts writes again", s.ID)
+	ms.device.say("strand %s accepts writes again: an attempt to close your passport had made it read-only", s.ID)
 	return nil
 }

@@ -73,7 +73,8 @@ func (cs *Consent) Deny(ctx context.Context, r *grant.Request) (Answer, error) {
 	given, _ := cs.grants.List(brief) // a no needs no vault
 	for _, g := range given {
 		if g.toRevoke() && sameQuestion(&g.grant.Content, question(r)) {
-			cs.device.say("WARNING: you have approved this request before: grant %s stays until you revoke it", g.Name)
+			cs.device.say("WARNING: you have approved this request before, and declining now does not undo that: "+
+				"grant %s stays until you revoke it", g.Name)
 		}
 	}
 	return Answer{Link: r.Denied()}, nil
@@ -195,9 +196,10 @@ func narrowed(ask grant.Ask, company string, life registry.Days, since string) (
 	case life > ask.Life:
 		return ask, invalid("%s asks for %d days of access: you can give fewer days, but not %d", company, ask.Life, life)
 	case since != "" && len(ask.Shapes) == 0:
-		return ask, invalid("%s asks for no dated records, so you cannot choose a first month", company)
+		return ask, invalid("you cannot choose a first month, because the company %s does not ask for dated records", company)
 	case since != "" && since < ask.Since:
-		return ask, invalid("%s asks for records since %s: you can choose a later month, not %s", company, ask.Since, since)
+		return ask, invalid("%s asks for records since %s: you can choose a later month, but %s is an earlier one",
+			company, ask.Since, since)
 	}
 	ask.Life, ask.Since = cmp.Or(life, ask.Life), cmp.Or(since, ask.Since)
 	return ask, nil
@@ -249,7 +251,8 @@ func (cs *Consent) pick(names []string, p grant.Permission) (out picked, err err
 		case err != nil:
 			return out, err
 		case !p.Covers(d.Strand.Class):
-			return out, invalid("strand %s has no class, or a data class that the grant does not cover: %s", name, classes)
+			return out, invalid("strand %s has no class, or a data class that the grant does not cover. The grant covers only: %s",
+				name, classes)
 		case out.provider != "" && out.provider != d.Strand.Provider:
 			return out, invalid("the strands %s are in several vaults, but a grant covers only one vault: choose among them",
 				strings.Join(out.names, ", "))
@@ -351,8 +354,8 @@ func (cs *Consent) Resume(ctx context.Context, g *Grant) error {
 			return err
 		}
 		if len(cs.store.successors[g.Name]) == 0 {
-			cs.device.say("WARNING: no vault of yours lists the grant that replaces this one: " +
-				"confirm the new grant on the device that gave it")
+			cs.device.say("WARNING: this grant was replaced, but none of your vaults lists the new grant: " +
+				"confirm the new grant on the device where you signed it")
 		}
 		return nil
 	}
@@ -375,7 +378,8 @@ func (cs *Consent) AcceptOffer(ctx context.Context, o *grant.Offer, names []stri
 			}
 			if since > g.Since {
 				return Answer{}, registry.Errorf(registry.Conflict,
-					"you have accepted this offer already, with earlier months than you choose now: revoke grant %s first",
+					"you have accepted this offer already, and shared records from earlier months than you chose now: "+
+						"to share less, revoke grant %s first",
 					g.Name)
 			}
 			cs.deposits.told(g)

@@ -140,7 +140,7 @@ func (dev *Device) history(ctx context.Context) (*registry.Replay, error) {
 	}
 	dev.Client.Close()
 	dev.Client, dev.Owner.Registry = home, home.Base()
-	dev.say("your passport is in country %s now, so this wallet uses %s", inventory.Country(history), home.Base())
+	dev.say("your passport is in country %s now, so this wallet uses the registry at %s", inventory.Country(history), home.Base())
 	if dev.Owner.Ready() {
 		_ = dev.Owner.Write(dev.Wallet.Dir) // otherwise the next command follows again
 	}

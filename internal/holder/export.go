@@ -117,7 +117,8 @@ func (ex *Exports) Export(ctx context.Context, path string) (*Copy, error) {
 	if e.gaps != nil {
 		return made, fmt.Errorf("the copy is not whole: %w", e.gaps)
 	} else if e.path != path {
-		return made, registry.Errorf(registry.Conflict, "%s was not replaced. If you no longer need it, delete it", path)
+		return made, registry.Errorf(registry.Conflict, "the older copy %s was not replaced, "+
+			"and the new copy was saved under another name. Delete the older copy if you no longer need it", path)
 	}
 	return made, nil
 }
@@ -173,7 +174,7 @@ func (ex *Exports) addStrand(ctx context.Context, e *export, from source) error 
 	s.ID, e.Strands = from.as, append(e.Strands, s)
 	place, files, omitted, err := ex.list(ctx, from.Strand, s)
 	if e.failed = cmp.Or(e.failed, err); omitted > 0 {
-		err = fmt.Errorf("%s cannot pass on the names of %d files or folders", place.vault, omitted)
+		err = fmt.Errorf("the vault %s cannot list %d files or folders, because their names are not supported", place.vault, omitted)
 	}
 	if err != nil {
 		s.Incomplete, e.gaps = err.Error(), errors.Join(e.gaps, fmt.Errorf("files of %s are left out: %w", s.ID, err))

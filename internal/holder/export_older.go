@@ -49,8 +49,8 @@ func (ex *Exports) commit(ctx context.Context, e *export) error {
 		lack = written.Lacks(older, deleted)
 		switch {
 		case e.optional && e.gaps != nil && lack.What != "" && older.Contains(ctx, written):
-			return outfile.Verdict{}, fmt.Errorf("%s was not replaced, and the new copy was discarded, since it adds nothing: "+
-				"the copy is not whole: %w", e.path, e.gaps)
+			return outfile.Verdict{}, fmt.Errorf("the existing copy %s was not replaced. The new copy was discarded, "+
+				"since it adds nothing and is incomplete: %w", e.path, e.gaps)
 		case lack.Lost:
 			return outfile.Verdict{Existing: outfile.Keep, Time: e.Made}, nil
 		case lack.What != "":
@@ -70,8 +70,9 @@ func (ex *Exports) commit(ctx context.Context, e *export) error {
 		ex.device.say("WARNING: %s was not replaced, since it has %s, which the new copy lacks", e.path, lack.What)
 		e.path = dated
 	case replaced != "":
-		ex.device.say("WARNING: the older copy had %s, and there is no record that you changed or deleted it. All such files were "+
-			"saved in %s. If you made those changes, delete that archive. If not, store its files in your vault again",
+		ex.device.say("WARNING: the older copy had %s, and there is no record that you changed or deleted it. "+
+			"The older versions of all such files were saved in %s. If you changed or deleted them yourself, "+
+			"delete that archive. If not, store its files in your vault again",
 			lack.What, replaced)
 	case lack.What != "":
 		ex.device.say("WARNING: the older copy was kept as %s, since it has %s, which the new copy lacks. "+

@@ -73,7 +73,8 @@ func (gr *Grants) mergeFormer(ctx context.Context, asked []registry.ID) {
 		asked = append(asked, left[0])
 		brief, cancel := context.WithTimeout(ctx, formerPatience)
 		if err := gr.merge(brief, left[0]); vault.Temporary(err) {
-			gr.device.say("WARNING: showing only this wallet's saved data for a vault that you have left: %v", err)
+			gr.device.say("WARNING: a vault that you have left is unavailable, "+
+				"so your grants there are shown as this wallet last saved them: %v", err)
 		}
 		cancel()
 	}

@@ -88,8 +88,9 @@ func (f folder) reopenIfWritten(ctx context.Context, compared int64) (late bool,
 func (f folder) files(ctx context.Context) ([]vault.Item, error) {
 	files, omitted, err := f.Walk(ctx, f.path)
 	if err == nil && omitted > 0 {
-		err = registry.Errorf(registry.Conflict, "%s cannot pass on the names of %d of the files or folders in %s, so a move "+
-			"would lose them: rename or delete them with that vault's own tools, or ask its provider to, and move again",
+		err = registry.Errorf(registry.Conflict, "the vault %s cannot list %d of the files or folders in strand %s because their "+
+			"names are not supported, so a move would lose them: rename or delete them with that vault's own tools, "+
+			"or ask its provider to, and move again",
 			f.vault, omitted, f.strand)
 	}
 	return files, err
@@ -126,7 +127,8 @@ func (f folder) open(ctx context.Context, file vault.Item) (*http.Response, erro
 	answer, err := f.Get(ctx, f.path, file.Name)
 	if err == nil && file.SHA256 == "" && answer.ContentLength >= 0 && answer.ContentLength < file.Size {
 		answer.Body.Close()
-		return nil, grant.Errorf(vault.Damaged, "the file has %d bytes: expected %d", answer.ContentLength, file.Size)
+		return nil, grant.Errorf(vault.Damaged, "the file at the vault is truncated: it has %d bytes, but is listed with %d",
+			answer.ContentLength, file.Size)
 	}
 	return answer, err
 }

@@ -63,8 +63,8 @@ func (g *Grant) unsettled() bool { return g.revoking && g.end() == nil && !g.dro
 // checkNotRevoking refuses to give new life to a grant that she has tried to revoke.
 func (g *Grant) checkNotRevoking() error {
 	if g.unsettled() {
-		return registry.Errorf(registry.Conflict, "the revocation of grant %s was started but not finished, "+
-			"so the grant cannot be reissued: revoke it again", g.Name)
+		return registry.Errorf(registry.Conflict, "grant %s cannot be reissued, because you started to revoke it: "+
+			"repeat the revocation to finish it", g.Name)
 	}
 	return nil
 }

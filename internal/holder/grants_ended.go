@@ -89,7 +89,7 @@ func (gr *Grants) endAgain(ctx context.Context, g *Grant) {
 			found, err), g.Name))
 		return
 	}
-	gr.device.say("WARNING: %s. This wallet has ended it again; the company may have read in the meantime", found)
+	gr.device.say("WARNING: %s. This wallet has ended the grant again; the company may have read your data in the meantime", found)
 }
 
 func (gr *Grants) repeatEnding(ctx context.Context, g *Grant) error {

@@ -69,7 +69,8 @@ func (gr *Grants) mergeLeft(ctx context.Context, providers []registry.ID) {
 	for _, provider := range providers {
 		brief, cancel := context.WithTimeout(ctx, formerPatience)
 		if err := gr.merge(brief, provider); err != nil {
-			gr.device.say("WARNING: the old grants at %s have not ended yet, but no longer give access to any strand there: %v",
+			gr.device.say("WARNING: the old grants at your previous vault %s could not be checked. They have not ended yet, "+
+				"but no longer give access to any strand there. The error was: %v",
 				gr.parties.nameOf(ctx, provider), err)
 		}
 		cancel()
@@ -83,7 +84,8 @@ func (gr *Grants) endLeft(ctx context.Context) {
 			continue
 		}
 		if err := gr.endOld(ctx, g); err != nil {
-			gr.device.say("WARNING: grant %s to %s, or its successor, has not ended yet: %v", g.Name, g.Company, err)
+			gr.device.say("WARNING: the old grant %s to %s (or the grant that replaced it) has not ended yet, "+
+				"because the attempt to end it failed: %v", g.Name, g.Company, err)
 		}
 	}
 }
@@ -122,7 +124,8 @@ func (gr *Grants) beforeReturn(ctx context.Context, s registry.Strand) error {
 	}
 	for _, g := range gr.describe(ctx, left) {
 		if err := gr.endOld(ctx, g); err != nil {
-			return fmt.Errorf("grant %s to %s must end before %s returns to its vault: %w", g.Name, g.Company, s.ID, err)
+			return fmt.Errorf("grant %s to %s must end before strand %s can move back to that grant's vault, "+
+				"and ending the grant failed: %w", g.Name, g.Company, s.ID, err)
 		}
 	}
 	return nil

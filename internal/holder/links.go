@@ -110,7 +110,7 @@ func (ls *Links) WarnOfEnd(l *Link) {
 		verb = "has ended"
 	}
 	if left < linkWarning {
-		ls.device.say("WARNING: %v", fact.LinkEnds.Of(fmt.Errorf("your %s link of %s %s on %s", l.Kind, l.By, verb,
+		ls.device.say("WARNING: %v", fact.LinkEnds.Of(fmt.Errorf("your %s link from the attestor %s %s on %s", l.Kind, l.By, verb,
 			l.Expires.Format("2 January 2006")), l.Kind, l.Iss))
 	}
 }
@@ -132,7 +132,8 @@ func (ls *Links) linksStrand(ctx context.Context, at LinkPlace) error {
 		err = fact.LinksHaveClass.Of(invalid("your strand %s has a data class, so a grant could expose everything in it: "+
 			"remove its classes", LinksStrand), LinksStrand)
 	case at.Provider != "" && at.Provider != d.Strand.Provider:
-		err = fact.LinksElsewhere.Of(invalid("your identity links are at another vault"), LinksStrand)
+		err = fact.LinksElsewhere.Of(invalid("your identity links are at another vault: all links must be in the same vault, "+
+			"so the one that you named cannot be used"), LinksStrand)
 	}
 	return err
 }
@@ -206,7 +207,8 @@ func (ls *Links) Get(ctx context.Context, id registry.ID, kind grant.LinkKind, a
 		return nil, err
 	}
 	if a.Iss != id || a.Kind != kind {
-		return nil, registry.Errorf(registry.Forbidden, "%s gave a %s link from %s, which was not asked for",
+		return nil, registry.Errorf(registry.Forbidden, "the identity link was not saved, "+
+			"because its kind or issuer is not the one you asked for: the attestor %s returned a %s link issued by %s",
 			p.Record.Name, a.Kind, a.Iss)
 	}
 	return ls.Add(ctx, a, at)

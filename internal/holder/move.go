@@ -131,7 +131,8 @@ func (ms *Moves) plan(ctx context.Context, name string, o MoveOptions) (*move, e
 			ms.device.say("WARNING: the old folder of %s was left unchanged at %s: %v", name, u.Vault, u.unreached)
 			err = ms.finished(ctx, d.Strand)
 		case u.unreached != nil && u.inferred && !(arrived && o.Finish):
-			ms.device.say("WARNING: %s does not say whether it still has files of %s: %v", u.Vault, name, u.unreached)
+			ms.device.say("WARNING: could not check whether the old vault %s still has files of strand %s: %v",
+				u.Vault, name, u.unreached)
 		case u.unreached != nil:
 			err = fact.OtherEndSilent.Of(fmt.Errorf("%s may still have files of %s: %w", u.Vault, name, u.unreached))
 		case u.inferred && !(arrived && o.Finish): // she may have left that place on purpose
@@ -158,7 +159,8 @@ func (ms *Moves) plan(ctx context.Context, name string, o MoveOptions) (*move, e
 		m.room, err = m.source.room(ctx)
 	}
 	if err == nil && from.Provider != to.Provider && keepsNoDeleted(m.source.Session) {
-		ms.device.say("WARNING: %s keeps no deleted files: the old folder of %s cannot be brought back", m.source.vault, name)
+		ms.device.say("WARNING: %s keeps no deleted files: once the old folder of strand %s is deleted there, "+
+			"it cannot be brought back", m.source.vault, name)
 	}
 	return m, err
 }

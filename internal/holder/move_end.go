@@ -62,24 +62,25 @@ func (m *move) drain(ctx context.Context, o MoveOptions) (kept bool, _ error) {
 		}
 		switch names := strings.Join(m.damaged, ", "); {
 		case names != "" && !o.Abandon:
-			return false, fact.MoveDamaged.Of(registry.Errorf(registry.Conflict, "%s has the other files of %s now, "+
-				"but these are damaged at %s: %s. The old folder was kept: ask its provider to restore them, "+
-				"and run the command again",
+			return false, fact.MoveDamaged.Of(registry.Errorf(registry.Conflict, "the move is not finished: "+
+				"%s has the undamaged files of strand %s now, but these are damaged at %s: %s. The old folder was kept: "+
+				"ask its provider to restore them, and run the command again",
 				m.target.vault, m.to.ID, m.source.vault, names))
 		case names != "":
-			m.device.say("WARNING: these damaged files of %s are abandoned: %s", m.to.ID, names)
+			m.device.say("WARNING: these damaged files of strand %s are left out of the move: %s", m.to.ID, names)
 		}
 		switch names := strings.Join(m.withheld, ", "); {
 		case names != "" && !o.KeepDeleted:
 			return false, fact.MoveWithheld.Of(registry.Errorf(registry.Conflict,
-				"%s no longer has these files of %s, so the old folder at %s was kept: %s",
+				"the new vault %s no longer has some files of strand %s, so the old folder at %s was kept. The files are: %s",
 				m.target.vault, m.to.ID, m.source.vault, names))
 		case names != "":
-			m.device.say("these files of %s are not copied again: %s", m.to.ID, names)
+			m.device.say("these files of strand %s are no longer at the new vault, "+
+				"and are treated as deleted and not copied again: %s", m.to.ID, names)
 		}
 		if keepsNoDeleted(m.source.Session) && !o.Final {
 			m.device.say("WARNING: %v", fact.MoveFinal.Of(fmt.Errorf(
-				"the old folder of %s was kept at %s, since its deletion cannot be undone", m.to.ID, m.source.vault),
+				"the old folder of %s was kept at %s, since that vault cannot restore deleted files", m.to.ID, m.source.vault),
 				m.to.ID, m.to.Provider))
 			return true, nil
 		}
@@ -164,7 +165,7 @@ func (ms *Moves) cancel(ctx context.Context, s registry.Strand, u Unfinished, o 
 	case u.unreached != nil && o.Abandon:
 		ms.device.say("WARNING: the files of %s at %s were left unchanged: %v", s.ID, u.Vault, u.unreached)
 	case u.unreached != nil:
-		err = fact.OtherEndSilent.Of(fmt.Errorf("%s takes writes, but its files at %s are not deleted: %w",
+		err = fact.OtherEndSilent.Of(fmt.Errorf("strand %s accepts writes, but its leftover files at %s could not be deleted: %w",
 			s.ID, u.Vault, u.unreached))
 	case !u.gone:
 		err = ms.dropOther(ctx, s, placed(s, u.end), o)

@@ -54,12 +54,13 @@ func (c *copier) untilEqual(ctx context.Context) error {
 }
 
 func (c *copier) errRestless() error {
-	return registry.Errorf(registry.Unavailable, "the files of %s keep changing at %s", c.source.strand, c.source.vault)
+	return registry.Errorf(registry.Unavailable, "the copy cannot finish, "+
+		"because the files of strand %s keep changing at the vault %s", c.source.strand, c.source.vault)
 }
 
 func (c *copier) errNotKept() error {
-	return registry.Errorf(registry.Conflict, "%s does not keep this file as it was sent. It may ignore case in file names: "+
-		"rename the file, or choose another vault", c.target.vault)
+	return registry.Errorf(registry.Conflict, "the vault %s does not keep this file as it was sent. "+
+		"It might treat upper and lower case in file names as the same: rename the file, or choose another vault", c.target.vault)
 }
 
 // list lists both places, and returns the source's files.
@@ -134,7 +135,8 @@ func (c *copier) before(ctx context.Context, f vault.Item) (changed bool, _ erro
 	case there == unreadable, !c.lossy && (c.onlyCopies || there == c.copied[f.Name].SHA256 || c.sent[f.Name] != ""):
 	case c.have[conflictName(f.Name, there)] == nil:
 		other := conflictName(f.Name, there)
-		c.device.say("WARNING: %s has a different %s/%s: it is saved as %s", c.target.vault, c.target.strand, f.Name, other)
+		c.device.say("WARNING: %s already has a different version of %s/%s: that version is saved as %s",
+			c.target.vault, c.target.strand, f.Name, other)
 		if _, err := c.transfer(ctx, c.target, *c.have[f.Name], other); err != nil {
 			return false, err
 		}
@@ -217,7 +219,7 @@ const unreadable = "unreadable"
 const neverCopied = "none"
 
 // errVanished says that the source no longer has a file that it has listed.
-var errVanished = errors.New("the file is gone")
+var errVanished = errors.New("the file was listed at the old vault, but is no longer there")
 
 func vanished(err error) error {
 	if errors.Is(err, vault.NotFound) {

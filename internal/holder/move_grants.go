@@ -37,7 +37,8 @@ func (ms *Moves) grantsToMove(ctx context.Context, moves []*move) (keep []*Grant
 			}
 			_ = ms.grants.CheckCompanies(ctx, []*Grant{g})          // the new gate does so too, and has the last word
 			if !g.movable && g.Status != string(grant.StrandGone) { // after the swap, its strands are gone from the old vault
-				ms.device.say("WARNING: grant %s to %s is %s: it ends with the move", g.Name, g.Company, g.Status)
+				ms.device.say("WARNING: grant %s to %s is %s, so it cannot continue at the new vault: it ends with the move",
+					g.Name, g.Company, g.Status)
 				continue
 			}
 			yes, err := ms.device.Confirm(g.Lines(), "Does this grant go on at the new vault?")

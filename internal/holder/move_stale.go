@@ -72,7 +72,7 @@ func (c *copier) spare(ctx context.Context, name, there string, isCopy bool, ver
 	}
 	if !unsure || there == unreadable || strings.HasSuffix(name, conflictName("", there)) {
 		c.spared[name] = true
-		c.device.say("WARNING: %s may have lost %s/%s, so the copy at the new vault was kept",
+		c.device.say("WARNING: the old vault %s may have lost the file %s/%s, so the copy at the new vault was kept",
 			c.source.vault, c.source.strand, name)
 		return changed, nil
 	}
@@ -81,7 +81,7 @@ func (c *copier) spare(ctx context.Context, name, there string, isCopy bool, ver
 		return false, err
 	}
 	c.spared[other] = true
-	c.device.say("WARNING: %s may have lost %s/%s, so the copy at the new vault was kept. It may not be your last version, "+
+	c.device.say("WARNING: %s may have lost %s/%s, so the copy at the new vault was kept. That copy might be out of date, "+
 		"and is saved as %s",
 		c.source.vault, c.source.strand, name, other)
 	return true, c.drop(ctx, name)

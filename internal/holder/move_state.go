@@ -49,8 +49,8 @@ func (u Unfinished) Problem() error {
 		return fact.MoveUnfinished.Of(registry.Errorf(registry.Conflict, "the move of %s away from %s is not finished",
 			u.Strand, u.Vault), u.Strand, u.provider)
 	case Undone:
-		return fact.MoveUndone.Of(registry.Errorf(registry.Conflict, "the move of %s to %s was undone, and that vault may have "+
-			"newer files", u.Strand, u.Vault), u.Strand)
+		return fact.MoveUndone.Of(registry.Errorf(registry.Conflict, "the move of %s to %s was undone, "+
+			"but files that you stored after the move might still be at that vault", u.Strand, u.Vault), u.Strand)
 	}
 	return fact.MoveBegun.Of(registry.Errorf(registry.Conflict, "the move of %s to %s is not finished, "+
 		"and that vault keeps the files copied so far", u.Strand, u.Vault), u.Strand, u.Other)

@@ -121,8 +121,8 @@ func (rc *Receipts) fetch(ctx context.Context, provider registry.ID, grants []*G
 	for _, g := range grants { // a vault may forget a grant that has ended, but no part of one
 		hidden := slices.IndexFunc(g.receipts, func(r *grant.Receipt) bool { return !shown[r.Name] })
 		if g.Provider == provider && g.held != lifecycle.Missing && hidden >= 0 {
-			rc.device.say("WARNING: %s no longer shows receipt %d of grant %s: it was restored from a backup, or hides it. "+
-				"This wallet keeps it",
+			rc.device.say("WARNING: %s no longer shows receipt %d of grant %s: the vault was restored from a backup, "+
+				"or is hiding the receipt. This wallet keeps its own copy",
 				rc.parties.nameOf(ctx, provider), g.receipts[hidden].Seq, g.Name)
 		}
 	}

@@ -26,14 +26,15 @@ func (rc *Receipts) checkChain(g *Grant) (faults error) {
 				chain[g.Name], last = r, r
 			}
 			if last == nil && r.Seq > 0 && unlisted { // another device has given the grant
-				rc.device.say("WARNING: grant %s: the receipts before %d are not known: its vault lost them, or was not reached",
+				rc.device.say("WARNING: grant %s: the receipts before number %d are missing: the vault lost them, "+
+					"or could not be reached",
 					g.Name, r.Seq)
 				chain[g.Name] = r
 			}
 			gap := last != nil && !last.Event.Ends() && r.Seq > last.Seq+1 && r.Event != grant.EventRestored
 			if gap && (unlisted || lostInRestore(run, last, r)) {
-				rc.device.say("WARNING: grant %s: the receipts between %d and %d are not known: its vault lost them, or "+
-					"was not reached",
+				rc.device.say("WARNING: grant %s: the receipts between numbers %d and %d are missing: the vault lost them, "+
+					"or could not be reached",
 					g.Name, last.Seq, r.Seq)
 				chain[g.Name] = r
 			}

@@ -125,7 +125,8 @@ func (rs *Rescues) plan(ctx context.Context, from *copyfile.Reader, name string,
 			name, someOf(s.Missing)))
 	}
 	if s.Incomplete != "" {
-		gaps = errors.Join(gaps, fmt.Errorf("the copy may lack files of %s: %.200q", name, s.Incomplete))
+		gaps = errors.Join(gaps, fmt.Errorf("the exported copy may lack files of %s, because the export reported this error: %.200q",
+			name, s.Incomplete))
 	}
 	r.files = s.Files
 	for _, f := range r.files {
@@ -173,7 +174,8 @@ func (rs *Rescues) ends(ctx context.Context, name string, to registry.ID) (*move
 		m.from = placed(d.Strand, place.From)
 	}
 	if err == nil && m.from.Provider == to {
-		err = invalid("%s is at %s already: to store the copy's files there, unpack it and put them into the vault", name,
+		err = invalid("strand %s is at %s already, so there is nothing to move: to store the exported copy's files there, "+
+			"unpack the copy and upload them", name,
 			m.target.vault)
 	}
 	return m, err

@@ -43,8 +43,8 @@ func (r rescue) warnOfAbsent(ctx context.Context, files []copyfile.File) error {
 		}
 	}
 	if absent != nil {
-		r.device.say("WARNING: %v", fact.CopyHasMore.Of(fmt.Errorf("%s lacks these files of the copy: %s. "+
-			"They are not stored, since you may have deleted them", r.to.ID, someOf(absent)), r.to.ID))
+		r.device.say("WARNING: %v", fact.CopyHasMore.Of(fmt.Errorf("strand %s lacks these files of the exported copy: %s. "+
+			"They were not uploaded, since you may have deleted them on purpose", r.to.ID, someOf(absent)), r.to.ID))
 	}
 	return nil
 }
@@ -68,8 +68,8 @@ func (r rescue) lacking(ctx context.Context, f copyfile.File) (as string, _ erro
 			return as, nil
 		}
 	}
-	return "", registry.Errorf(registry.Conflict, "%s already has a different file with this name, "+
-		"and another with the fallback name %s", r.target.vault,
+	return "", registry.Errorf(registry.Conflict, "the file was not stored: %s already has a different file with this name, "+
+		"and the fallback name %s is taken too", r.target.vault,
 		conflictName(f.Name, f.SHA256))
 }
 
@@ -89,7 +89,8 @@ func (r rescue) store(ctx context.Context, from *copyfile.Reader, f copyfile.Fil
 		return err
 	}
 	if r.sent[as] = f.SHA256; as != f.Name {
-		r.device.say("WARNING: %s has a different %s/%s: the file from the copy is saved as %s", r.target.vault, r.to.ID, f.Name, as)
+		r.device.say("WARNING: %s already has a different version of %s/%s: the file from the copy is saved as %s",
+			r.target.vault, r.to.ID, f.Name, as)
 	}
 	r.device.say("copied %s/%s", r.to.ID, as)
 	return nil

@@ -145,14 +145,16 @@ func (rs *Rescues) endOld(ctx context.Context, moves []*move, successors []*Gran
 	for _, next := range successors {
 		if old := rs.store.byName[next.Replaces]; old.end() == nil && !next.revoked() {
 			untold = append(untold, next)
-			rs.device.say("WARNING: %v", fact.SuccessorUntold.Of(fmt.Errorf("%s cannot discover its new grant while %s is "+
-				"unreachable. Tell the company: grant %s at provider %s", old.Company, old.Vault, next.Name, next.Provider),
+			rs.device.say("WARNING: %v", fact.SuccessorUntold.Of(fmt.Errorf("the company %s cannot discover its new grant while "+
+				"your old vault, %s, is unreachable. Tell the company to use grant %s at provider %s",
+				old.Company, old.Vault, next.Name, next.Provider),
 				next.Name, next.Provider))
 		}
 	}
 	for _, m := range moves {
 		if rs.grants.listed[m.from.Provider] {
-			rs.device.say("WARNING: %v", fact.MoveLeft.Of(fmt.Errorf("%s is reachable, and may have newer files of %s",
+			rs.device.say("WARNING: %v", fact.MoveLeft.Of(fmt.Errorf("your old vault %s is reachable, "+
+				"and may have newer files of %s than the exported copy has",
 				rs.parties.nameOf(ctx, m.from.Provider), m.to.ID), m.to.ID, m.to.Provider))
 		}
 	}

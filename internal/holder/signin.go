@@ -111,7 +111,8 @@ func (g *Grant) checkKept(names []string, life registry.Days, since string) erro
 	more := names != nil && slices.ContainsFunc(g.Strands, func(name string) bool { return !slices.Contains(names, name) })
 	if more || since > g.Since || life != 0 && int64(life)*day < g.grant.Exp-g.grant.Iat {
 		return registry.Errorf(registry.Conflict,
-			"you have granted this already, with more strands, months or days than you choose now: revoke grant %s first", g.Name)
+			"you have granted this already, with more strands, earlier records or a longer duration than you chose now: "+
+				"to grant less, revoke grant %s first", g.Name)
 	}
 	return nil
 }

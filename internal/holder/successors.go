@@ -28,7 +28,8 @@ type Successors struct {
 // Renew gives a grant a successor from now on, if she agrees. A life of 0 is the one that she gave at first.
 func (su *Successors) Renew(ctx context.Context, old *Grant, life registry.Days) (*Grant, error) {
 	if old.end() != nil || old.Status == lifecycle.Dropped {
-		return nil, fact.NoGrant.Of(registry.Errorf(registry.Conflict, "grant %s is %s, which is final", old.Name, old.Status))
+		return nil, fact.NoGrant.Of(registry.Errorf(registry.Conflict, "grant %s is %s, which is final, so it cannot be renewed",
+			old.Name, old.Status))
 	}
 	if err := old.checkNotRevoking(); err != nil {
 		return nil, err
@@ -40,7 +41,8 @@ func (su *Successors) Renew(ctx context.Context, old *Grant, life registry.Days)
 	c := old.grant.Successor(s.Gate.Now())
 	longest := su.firstLife(old)
 	if life > longest { // the company may not have asked for more
-		return nil, invalid("grant %s was given for %d days: the grant that replaces it can have fewer days, not %d",
+		return nil, invalid("grant %s was given for %d days, and the grant that replaces it cannot be given for longer: "+
+			"you asked for %d days",
 			old.Name, longest, life)
 	}
 	c.Exp, _ = lifecycle.Expiry(&old.grant.Content, c.Iat, int64(cmp.Or(life, longest))*day)
@@ -65,7 +67,7 @@ func (su *Successors) firstLife(g *Grant) registry.Days {
 
 // errOvertaken says that a grant gets no successor, because she has ended it or its successor on another device.
 var errOvertaken = registry.Errorf(registry.Conflict, "the grant was revoked or renewed elsewhere in the meantime, "+
-	"and that change stays in effect")
+	"so this wallet has not replaced it")
 
 // succeed gives a grant a successor with the same end, for these paths at a provider.
 func (su *Successors) succeed(ctx context.Context, old *Grant, provider registry.ID, paths []string) (*Grant, error) {
@@ -89,7 +91,7 @@ func (su *Successors) deposit(ctx context.Context, old *Grant, provider registry
 	if err != nil {
 		return nil, err
 	}
-	su.device.say("grant %s to %s has a successor, %s", old.Name, old.Company, g.Name)
+	su.device.say("grant %s to %s was replaced by the new grant %s", old.Name, old.Company, g.Name)
 	return g, nil
 }
 
@@ -155,6 +157,6 @@ func (su *Successors) replace(ctx context.Context, old *Grant, want grant.Conten
 	if step == lifecycle.Stop {
 		return nil, fmt.Errorf("grant %s to %s was not reissued: %w", old.Name, old.Company, errOvertaken)
 	}
-	su.device.say("grant %s to %s has a successor, %s", old.Name, old.Company, g.Name)
+	su.device.say("grant %s to %s was replaced by the new grant %s", old.Name, old.Company, g.Name)
 	return g, nil
 }

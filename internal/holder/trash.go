@@ -143,7 +143,8 @@ func (tr *Trash) Undelete(ctx context.Context, name string, sel Selection) (back
 	switch {
 	case err != nil || done != nil:
 	case keepsNoDeleted(here.Session):
-		err = registry.Errorf(registry.NotFound, "%s keeps no deleted files, so no file of %s can be restored", here.vault, name)
+		err = registry.Errorf(registry.NotFound, "the vault %s keeps no deleted files, so nothing in %s can be restored",
+			here.vault, name)
 	case sel.single():
 		err = fact.NoVersion.Of(registry.Errorf(registry.NotFound, "the vault has no such earlier version"), name)
 	}

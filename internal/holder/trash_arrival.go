@@ -67,7 +67,8 @@ func (tr *Trash) oldPlace(ctx context.Context, from registry.Strand, here folder
 		_, kept, err = old.place(ctx)
 	}
 	if err != nil {
-		err = fmt.Errorf("%s may have files of %s that %s has lost: %w", old.vault, from.ID, here.vault, err)
+		err = fmt.Errorf("cannot check whether the previous vault %s still has files of strand %s that %s has lost: %w",
+			old.vault, from.ID, here.vault, err)
 	}
 	return old, kept, err
 }
@@ -83,8 +84,8 @@ func (tr *Trash) returnTo(ctx context.Context, s registry.Strand, here folder, e
 		err = reopen(ctx, old, s)
 	}
 	if errors.Is(err, fact.MoveUnfinished) {
-		err = registry.Errorf(registry.NotFound, "%s has lost the folder of %s, "+
-			"and %s no longer keeps the old one from before the move",
+		err = registry.Errorf(registry.NotFound, "the folder cannot be restored: the vault %s has lost the folder of strand %s, "+
+			"and your previous vault %s no longer keeps its copy",
 			here.vault, s.ID, old.vault)
 	}
 	if err == nil {
@@ -93,11 +94,11 @@ func (tr *Trash) returnTo(ctx context.Context, s registry.Strand, here folder, e
 	if err != nil {
 		return nil, err
 	}
-	tr.device.say("WARNING: %s has lost the folder of %s, so the strand is at %s again, "+
-		"with the files that it had before the move. Companies must ask you for access again", here.vault, s.ID, old.vault)
+	tr.device.say("WARNING: the vault %s has lost the folder of %s, so the strand now points back to the old vault, %s, "+
+		"with the files from before the move. Companies must ask you for access again", here.vault, s.ID, old.vault)
 	if exists {
-		tr.device.say("WARNING: what you have stored in %s since its folder was lost is still at %s. To fetch it, "+
-			"cancel the move to %s",
+		tr.device.say("WARNING: the files that you stored in strand %s after its folder was lost are still at the vault %s. "+
+			"To fetch them, cancel the move to %s",
 			s.ID, here.vault, here.Gate.Provider)
 	}
 	return []Deleted{{vault.Deleted{Place: s.ID, Path: s.Path}, s.Provider}}, nil

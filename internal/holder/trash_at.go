@@ -32,9 +32,9 @@ func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel Selection,
 	// A copy counts as stored at its move, and the old vault does not list the files of a deleted place.
 	moved := !inUse && len(tr.placesLeft(ctx, s)) > 0
 	if moved {
-		tr.device.say("WARNING: %s may have moved to this vault after the requested time, "+
-			"and moved files carry the time of the move. "+
-			"So a file without a version from that time is restored to its oldest version, even if it was created later", s.ID)
+		tr.device.say("WARNING: files that were created after the requested time may be restored too, "+
+			"each in its oldest version. Strand %s may have moved to this vault after that time, "+
+			"and the vault knows only when the files were moved, not when they were created", s.ID)
 	}
 	var chosen []Deleted
 	names := slices.AppendSeq(slices.Collect(maps.Keys(live)), maps.Keys(versions))

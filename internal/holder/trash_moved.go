@@ -76,8 +76,9 @@ func (tr *Trash) fetch(ctx context.Context, s registry.Strand, here folder, end 
 			final := !here.Gate.Has(vault.FeatureDeleted) // an earlier gate does not say whether it has an upstream
 			_, err = here.store(ctx, d.Name, answer, vault.Upload{Modified: timeOf(answer), New: final})
 			if errors.Is(err, vault.Precondition) {
-				return registry.Errorf(registry.Conflict, "%s may not keep the current file if it is replaced: "+
-					"save a copy of it, delete it, and try again", here.vault)
+				return registry.Errorf(registry.Conflict, "the file was not restored, "+
+					"since the vault %s might permanently overwrite the current version: download the current file, "+
+					"delete it from the vault, and try again", here.vault)
 			}
 			return err
 		})

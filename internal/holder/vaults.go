@@ -248,7 +248,8 @@ func (vs *Vaults) awaitReady(ctx context.Context, d registry.Disclosure) error {
 			return err
 		}
 		if time.Now().Add(pause).After(end) {
-			return registry.Errorf(registry.Unavailable, "strand %s is in your passport, but its vault does not see that yet",
+			return registry.Errorf(registry.Unavailable, "strand %s is in your passport, but its vault does not see that yet: "+
+				"try again in a moment",
 				d.Strand.ID)
 		}
 		select {

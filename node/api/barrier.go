@@ -24,7 +24,7 @@ func takeFreshness(q url.Values) (freshness, error) {
 	if q.Has(wire.ParamConsistency) {
 		f.level = wire.Consistency(q.Get(wire.ParamConsistency))
 		if len(q[wire.ParamConsistency]) != 1 || f.level != wire.Bounded && f.level != wire.Linearizable && f.level != wire.Stale {
-			return f, invalid("consistency %.20q: expected bounded, linearizable or stale", f.level)
+			return f, invalid("invalid query parameter consistency %.20q: expected bounded, linearizable or stale", f.level)
 		}
 	}
 	if q.Has(wire.ParamMinIndex) {

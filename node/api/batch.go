@@ -188,7 +188,8 @@ func (s *writeHandlers) submitItem(r *http.Request, item, before *batchItem, raw
 	if before != nil {
 		<-before.done
 		if before.err != nil {
-			item.err = registry.Errorf(registry.Conflict, "an earlier line of this batch for %s failed", op.ID)
+			item.err = registry.Errorf(registry.Conflict, "this line was skipped, "+
+				"because an earlier line of this batch for %s failed", op.ID)
 			item.result = state.Result{ID: op.ID, Op: op.Name}
 			return
 		}

@@ -116,7 +116,8 @@ func parseReference(ref, fragment string) (*url.URL, error) {
 		return nil, invalid("relativeRef %s: expected a path, without scheme or host", quoted(ref))
 	}
 	if fragment != "" && strings.Contains(ref, "#") {
-		return nil, invalid("relativeRef %s and the DID URL both have a fragment: only one may", quoted(ref))
+		return nil, invalid("the parameter 'relativeRef' (%s) and the DID URL both have a fragment (#...): "+
+			"remove one of the two fragments", quoted(ref))
 	}
 	return rel, nil
 }

@@ -47,7 +47,8 @@ func (s *writeHandlers) submission(how wire.Submission) echo.HandlerFunc {
 		}
 		if sealed && !s.awaitPublished(c.Request().Context(), result.Position+1) {
 			return registry.Errorf(registry.Unavailable,
-				"%s was accepted at position %d, but no published checkpoint covers it yet: send it again to keep waiting",
+				"the change %s was accepted at position %d, but no published checkpoint covers it yet: to wait longer, "+
+					"send the same request again",
 				result.Op, result.Position)
 		}
 		return s.submitted(c, result)

@@ -309,5 +309,5 @@ func (r *resolution) takeAccept(accept []string) *resolutionError {
 	for i, as := range offers {
 		types[i] = representations[as].contentType[0]
 	}
-	return refused(wire.RepresentationNotSupported, "accept: expected one of "+strings.Join(types, ", "))
+	return refused(wire.RepresentationNotSupported, "the option 'accept' names no supported media type: expected one of "+strings.Join(types, ", "))
 }

@@ -289,7 +289,7 @@ func organisationQuery(q url.Values) (state.OrganisationQuery, error) {
 		return want, invalid("status %.20q: expected pending, active, suspended or revoked", want.Status)
 	}
 	if len(want.Name) > registry.MaxName {
-		return want, invalid("name has %d bytes: expected at most %d", len(want.Name), registry.MaxName)
+		return want, invalid("the query parameter 'name' has %d bytes: expected at most %d", len(want.Name), registry.MaxName)
 	}
 	var err error
 	want.Limit, err = limitOf(q, wire.DefaultPage, wire.MaxPage)

@@ -61,6 +61,6 @@ func pageFrom(pages []byte, from uint64) (*proof.Bundle, error) {
 			return b, nil
 		}
 	}
-	return nil, registry.Errorf(registry.Conflict, "query parameter from is %d: a resolver expects 0, "+
+	return nil, registry.Errorf(registry.Conflict, "query parameter 'from' is %d: a resolver expects 0, "+
 		"or the entry count at the end of the previous page", from)
 }

@@ -50,7 +50,7 @@ func TestAMoveFromASecondDeviceSaysWhatItMayHaveLost(t *testing.T) {
 			{"the recipient shows no strands", people[0], "", registry.Unavailable, nil, "it is not known whether"},
 			{"both show them", people[0], "", "", nil, ""},
 			{"the donor is of an earlier release", people[1], registry.NotFound, "", nil, "only those known to this wallet are moved (0)"},
-			{"the passport has arrived without its strand", people[1], "", "", nil, "is not in country xb"},
+			{"the passport has arrived without its strand", people[1], "", "", nil, "did not arrive in country xb"},
 		} {
 			at := func(f *fixture, kind registry.Kind) *client.Client {
 				return rogue.Must(client.New(f.url,

@@ -23,7 +23,8 @@ func (s statusHandlers) zoneFile(c echo.Context) error {
 	defer s.limits.pages.Give(from, 1)
 	f, err := s.config.ZoneFile(r.Context(), c.Param("file"))
 	if errors.Is(err, fs.ErrNotExist) {
-		return registry.Errorf(registry.NotFound, "this node has no such file of the root zone, or follows none")
+		return registry.Errorf(registry.NotFound, "this node has no such file of the root zone, "+
+			"or is not configured to fetch a root zone")
 	}
 	if err != nil {
 		return err

@@ -84,7 +84,7 @@ func (h *Header) frame(encoded int) int64 {
 // check returns an error if the header breaks a rule of the format. Writers and readers call it.
 func (h *Header) check() error {
 	if len(h.Kind) > MaxKind {
-		return fmt.Errorf("the field kind in the archive's header has %d bytes: expected at most %d", len(h.Kind), MaxKind)
+		return fmt.Errorf("the field 'kind' in the archive's header has %d bytes: expected at most %d", len(h.Kind), MaxKind)
 	}
 	sum := int64(0)
 	for i, f := range h.Files {
@@ -99,7 +99,7 @@ func (h *Header) check() error {
 		case f.Size < 0:
 			return fmt.Errorf("the archive's header gives file %s a negative size, %d bytes", f.Name, f.Size)
 		case f.Size > maxContent-sum:
-			return fmt.Errorf("file %s: the files total more than %d bytes", f.Name, maxContent)
+			return fmt.Errorf("the archive is too large: with file %s, the files total more than %d bytes", f.Name, maxContent)
 		}
 		sum += f.Size
 	}

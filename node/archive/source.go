@@ -127,7 +127,7 @@ func (r *reader) read(p []byte) (int, error) {
 	r.left -= int64(n)
 	switch {
 	case err == io.EOF && r.left > 0:
-		return n, fmt.Errorf("archive %s: the file shrank by %d bytes", r.name(), r.left)
+		return n, fmt.Errorf("cannot archive %s: the file shrank by %d bytes while the archive was being written", r.name(), r.left)
 	case err != nil && err != io.EOF:
 		return n, fmt.Errorf("archive %s: %w", r.name(), err)
 	}
@@ -138,7 +138,8 @@ func (r *reader) read(p []byte) (int, error) {
 func (r *reader) finish() error {
 	info, err := r.file.Stat()
 	if err == nil && info.Size() != r.src.header.Files[r.next].Size {
-		err = fmt.Errorf("the file has %d bytes now, but had %d before", info.Size(), r.src.header.Files[r.next].Size)
+		err = fmt.Errorf("the file changed while it was being archived: it has %d bytes now, but had %d before",
+			info.Size(), r.src.header.Files[r.next].Size)
 	}
 	if err = errors.Join(err, r.file.Close()); err != nil {
 		err = fmt.Errorf("archive %s: %w", r.name(), err)

@@ -81,7 +81,8 @@ func (l *ledger) load(ctx context.Context, audited string, trust *proof.Trust) (
 		return ctx.Err()
 	})
 	if err == nil && l.log.Root().String() != root {
-		err = fmt.Errorf("%s has log entries that differ from the audited ones", l.file.Name())
+		err = fmt.Errorf("the auditor's file %s is damaged or was replaced: its log entries differ from the audited ones",
+			l.file.Name())
 	}
 	return err
 }

@@ -73,7 +73,8 @@ func unserved(err error) error {
 	if _, lied := errors.AsType[*audit.Lie](err); lied {
 		return err
 	}
-	return registry.Errorf(registry.Unavailable, "the audited server does not serve the log that the registry has signed: %v",
+	return registry.Errorf(registry.Unavailable, "the audited server does not serve the log correctly: its answer is missing, "+
+		"or does not match what the registry has signed: %v",
 		err)
 }
 

@@ -152,9 +152,10 @@ func (b *beginning) checkReplicaHasNoVote() error {
 		return err
 	}
 	return registry.Errorf(registry.Invalid,
-		"node %s is a voter according to its data, but its settings say replica: take replica out of its settings; "+
-			"or remove it (dcann cluster remove --config FILE %s), empty its data directory, "+
-			"start it and join it as a replica (dcann cluster join --config FILE --replica)", b.cfg.Name, b.cfg.Name)
+		"node %s is a voter according to its data, but its settings say replica. To keep it a voter, "+
+			"delete the setting 'replica'. Otherwise remove the node (dcann cluster remove --config FILE %s), "+
+			"empty its data directory, start it and join it as a replica (dcann cluster join --config FILE --replica)",
+		b.cfg.Name, b.cfg.Name)
 }
 
 // errNoOtherNodes is the error for a member whose settings name no other nodes. It could neither lead nor
@@ -165,9 +166,9 @@ func errNoOtherNodes(c raft.Configuration) error {
 		names = append(names, string(s.ID))
 	}
 	return registry.Errorf(registry.Invalid,
-		"this node's data belong to a registry of the nodes %s, but its settings name no other nodes: put node-listen, "+
-			"node and the certificates back into its settings, or make it the only node with dcann cluster recover --config FILE",
+		"this node's data belong to a registry of the nodes %s, but its settings name no other nodes: put 'node-listen', "+
+			"'node' and the certificates back into its settings, or make it the only node with dcann cluster recover --config FILE",
 		strings.Join(names, ", "))
 }
 
-var errNotMember = errors.New("this node's name is not in the Raft configuration of its data: was it renamed?")
+var errNotMember = errors.New("this node's name is not in the list of cluster members stored in its data directory: was it renamed?")

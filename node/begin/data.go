@@ -190,7 +190,8 @@ func readScrubbed(dir string) (uint64, error) {
 	case err != nil:
 		return 0, err
 	case len(data) != 8:
-		return 0, fmt.Errorf("%s has %d bytes: expected 8; remove the file, which only makes the node wipe erased data again",
+		return 0, fmt.Errorf("the damaged file %s has %d bytes: expected 8; remove the file. That is safe: "+
+			"the node only repeats its clean-up of erased data",
 			filepath.Join(dir, scrubbedFile), len(data))
 	}
 	return binary.BigEndian.Uint64(data), nil
@@ -198,8 +199,8 @@ func readScrubbed(dir string) (uint64, error) {
 
 // CopyError is the error with which this process ends because it runs on a copy of the data.
 func (d *Data) CopyError() error {
-	return fmt.Errorf("%w, %s, at the address that its peers know: the data in %s are a copy of its data. "+
-		"Stop this process for good, or give it its own name, certificate and empty directory, "+
+	return fmt.Errorf("%w, %s, at the address that its peers know: the data in %s are a copy of that node's data. "+
+		"Either stop this process for good, or make it a separate node: give it its own name, certificate and empty directory, "+
 		"and join it (dcann cluster join --config FILE)",
 		calls.ErrTwin, d.node, d.dir)
 }

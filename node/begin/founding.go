@@ -141,8 +141,8 @@ func (b *beginning) findCluster(ctx context.Context) (what string, found bool, e
 			missing = append(missing, fmt.Sprintf("%s at %s (%v)", m.Peer.Name, m.Peer.Address, m.Err))
 		case m.Hello.Begun && m.Hello.Level > state.MaxLevel:
 			return "", false, registry.Errorf(registry.Invalid,
-				"node %s, which runs version %s, is at feature level %d, and this node's version %s supports levels up to %d: "+
-					"upgrade it first",
+				"node %s, which runs version %s, is at feature level %d, but this node's version %s supports levels up to %d: "+
+					"upgrade this node first",
 				m.Peer.Name, m.Hello.Version, m.Hello.Level, b.cfg.Version, state.MaxLevel)
 		case m.Hello.Begun:
 			begun = m.Peer.Name

@@ -87,7 +87,7 @@ func (d *Data) foreignData(other string) error {
 		registryOf = fmt.Sprintf(" of the registry of country %s", p.Country)
 	}
 	return registry.Errorf(registry.Invalid,
-		"%s holds the data of node %s%s, and this node is %s: give each node its own data directory back; "+
-			"if the data of %s are lost, start it with an empty directory, and it gets the state from its peers",
+		"the directory %s holds the data of node %s%s, but this node is %s: point each node at its own data directory. "+
+			"If the data of node %s are lost, start that node with an empty directory; it then gets the state from its peers",
 		d.dir, other, registryOf, d.node, d.node)
 }

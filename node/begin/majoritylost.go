@@ -58,7 +58,8 @@ func (b *beginning) checkMajorityLost(ctx context.Context) (err error) {
 	slices.Sort(begun)
 	return registry.Errorf(registry.Conflict,
 		"the majority is not lost: %s answered and have data; %s. "+
-			"Recovering node %s alone would create a second registry of the same country. Nothing was changed. Start node %s, "+
-			"and it rejoins them; otherwise remove it (dcann cluster remove --config FILE %s) and empty its data directory",
+			"Recovering node %s alone would create a second registry of the same country. Nothing was changed. "+
+			"Start node %s normally, so that it rejoins the cluster. If that fails, "+
+			"remove it (dcann cluster remove --config FILE %s) and empty its data directory",
 		strings.Join(begun, ", "), what, b.cfg.Name, b.cfg.Name, b.cfg.Name)
 }

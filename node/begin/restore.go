@@ -26,15 +26,16 @@ func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members [
 		return archive.Header{}, err
 	}
 	if _, err := os.Stat(filepath.Join(cfg.Dir, raftlog.FileName)); err == nil {
-		return archive.Header{}, fmt.Errorf("%s holds a Raft log: expected no data in the directory to restore into; "+
-			"move it away first", cfg.Dir)
+		return archive.Header{}, fmt.Errorf("cannot restore into %s, because it holds a Raft log: expected no data there, "+
+			"so move it away first", cfg.Dir)
 	}
 	stateDir, err := fsm.OpenDir(vfs.Default, dir)
 	if err != nil {
 		return archive.Header{}, err
 	}
 	if held, err := stateDir.Holds(); err != nil || held {
-		return archive.Header{}, errors.Join(err, fmt.Errorf("%s holds a state database: expected no data; move it away first",
+		return archive.Header{}, errors.Join(err, fmt.Errorf("the directory %s holds a state database: "+
+			"expected no data in the directory to restore into; move it away first",
 			dir))
 	}
 	if err := files.Replace(filepath.Join(dir, restoringFile), nil, 0o600); err != nil {

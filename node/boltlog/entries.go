@@ -16,7 +16,8 @@ type bounds struct{ first, last uint64 }
 
 func (b bounds) expect(want bounds) error {
 	if b != want {
-		return fmt.Errorf("the Raft log's file holds entries %d to %d: expected %d to %d", b.first, b.last, want.first, want.last)
+		return fmt.Errorf("the Raft log's file holds entries %d to %d: expected %d to %d, so the file is inconsistent",
+			b.first, b.last, want.first, want.last)
 	}
 	return nil
 }
@@ -45,7 +46,7 @@ func (f *File) checkEnds() error {
 	for _, index := range []uint64{b.first, b.last} {
 		var l raft.Log
 		if f.store.GetLog(index, &l) == nil && l.Index != index {
-			return damaged(f.path, fmt.Errorf("Raft log entry %d has the wrong index %d", index, l.Index))
+			return damaged(f.path, fmt.Errorf("the Raft log entry stored under index %d says that its index is %d", index, l.Index))
 		}
 	}
 	return nil

@@ -151,7 +151,7 @@ func (p *pages) tree(number uint64, from, to []byte) error {
 func (p *pages) read(number uint64, b []byte) ([]byte, error) {
 	end := uint64(len(p.seen))
 	if number < 2 || number >= end {
-		return nil, fmt.Errorf("there is no page %d in the Raft log's file", number)
+		return nil, fmt.Errorf("the Raft log's file refers to page %d, which is out of range", number)
 	}
 	b = b[:p.size]
 	if _, err := p.file.ReadAt(b, int64(number*p.size)); err != nil {
@@ -194,7 +194,7 @@ func (p *pages) page(b, from, to []byte) error {
 	}
 	// The position of the first key confirms every count but 0. Bolt leaves the rest of a page zero.
 	if count == 0 && len(bytes.Trim(b[at:min(at+elementSize, len(b))], "\x00")) > 0 {
-		return errors.New("a page of the Raft log's file has elements, but its count is zero")
+		return errors.New("a page of the Raft log's file is damaged: it has elements, but its count is zero")
 	}
 	before := from
 	for i := range count {

@@ -82,7 +82,7 @@ func (f *File) Get(key []byte) ([]byte, error) {
 func (f *File) GetUint64(key []byte) (uint64, error) {
 	value, err := f.Get(key)
 	if err == nil && len(value) != 8 {
-		err = damaged(f.path, fmt.Errorf("%s has %d bytes: expected 8", key, len(value)))
+		err = damaged(f.path, fmt.Errorf("the stored Raft value %s has %d bytes: expected 8", key, len(value)))
 	}
 	if err != nil {
 		return 0, err
@@ -93,7 +93,7 @@ func (f *File) GetUint64(key []byte) (uint64, error) {
 // Set durably writes a value. The key "dcann-record" is reserved.
 func (f *File) Set(key, value []byte) error {
 	if string(key) == keyRecord {
-		return fmt.Errorf("the key %s is reserved: choose another", key)
+		return fmt.Errorf("cannot store a value in the Raft log's file: the key %s is reserved (this is a bug in dcann)", key)
 	}
 	return f.write(func() error {
 		if err := f.store.Set(key, value); err != nil {

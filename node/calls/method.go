@@ -48,7 +48,8 @@ func CheckMethod(method string) error {
 
 // UnknownMethod is the error for a method that this release does not know.
 func UnknownMethod(method string) error {
-	return fmt.Errorf("call %.40q: this release does not know it", method)
+	return fmt.Errorf("another node sent the call %.40q: this release does not know it; "+
+		"check whether the nodes run different releases", method)
 }
 
 // MaxCall is the greatest size of a request or reply, in bytes. The longest is a forwarded arrival.

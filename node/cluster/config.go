@@ -262,7 +262,7 @@ func (c Config) Validate() error {
 	case c.Net == nil && len(c.Nodes) > 0:
 		return fmt.Errorf("cluster: Nodes is set without Net, which is needed to reach them")
 	case c.Net == nil && c.Replica:
-		return fmt.Errorf("cluster: a replica needs Net to reach the voters")
+		return fmt.Errorf("cluster: Config.Net is not set, but a replica needs it to reach the voters")
 	case c.FlushBytes < 0 || c.TrailingBytes < 0 || c.FlushInterval < 0 || c.ProposeTimeout < 0 || c.LogStall < 0 || c.CompareEvery < 0:
 		return fmt.Errorf("cluster: durations and sizes must not be negative")
 	}
@@ -286,7 +286,7 @@ func (c Config) validateNodes() error {
 // CheckNodes refuses a list of founding members (Config.Nodes) that cannot be right for the node called name.
 func CheckNodes(nodes []calls.Peer, name string, replica bool) error {
 	if len(nodes) == 0 {
-		return errors.New("the setting node is empty: list the founding members as NAME=HOST:PORT or, " +
+		return errors.New("the setting 'node' is empty: list the founding members as NAME=HOST:PORT or, " +
 			"on a node that joins later, some current members")
 	}
 	names, addresses := map[string]bool{}, map[string]string{}
@@ -295,15 +295,16 @@ func CheckNodes(nodes []calls.Peer, name string, replica bool) error {
 			return err
 		}
 		if names[p.Name] {
-			return fmt.Errorf("node: %s is named twice", p.Name)
+			return fmt.Errorf("in the setting 'node', the member %s is named twice", p.Name)
 		}
 		if other := addresses[p.Address]; other != "" {
-			return fmt.Errorf("node: %s and %s are both at %s: each needs its own address", other, p.Name, p.Address)
+			return fmt.Errorf("in the setting 'node', the members %s and %s are both at %s: each needs its own address",
+				other, p.Name, p.Address)
 		}
 		names[p.Name], addresses[p.Address] = true, p.Name
 	}
 	if replica && names[name] {
-		return fmt.Errorf("this node is set to be a replica, but %s is among the founding members in the setting node: "+
+		return fmt.Errorf("this node is set to be a replica, but %s is among the founding members in the setting 'node': "+
 			"take it out of that list, and join it later", name)
 	}
 	return nil

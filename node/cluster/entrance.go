@@ -99,9 +99,10 @@ func (e *entrance) askReach(ctx context.Context, wait time.Duration) ([]begin.An
 		}
 		if begin.SoleVoter(e.members(), e.cfg.Name) { // no other node can admit it
 			return nil, registry.Errorf(registry.Invalid,
-				"the data of node %s are an older copy: node %s knows that they reached entry %d, but they end earlier. "+
-					"Put the newer data back; if they are lost, accept the loss with dcann cluster recover --config FILE, "+
-					"then empty the data directories of the other nodes and start them",
+				"the data of node %s are an older copy: node %s saw this node reach Raft entry %d, "+
+					"but this copy ends before that entry. Put the newer data back. If that is impossible, "+
+					"accept the loss with dcann cluster recover --config FILE, "+
+					"then start the other nodes with empty data directories",
 				e.cfg.Name, m.Peer.Name, m.Hello.Reached.Index)
 		}
 		e.cfg.OnChange(fmt.Sprintf("the data of node %s are an older copy: node %s knows that they reached entry %d, and they end before; it votes again when a leader has admitted it and it has caught up",

@@ -139,7 +139,7 @@ func TestANodeWhoseAppliedEntriesAreOverruledStops(t *testing.T) {
 		n1 := f.server("n1")
 		if !off {
 			testkit.Eventually(t, "n1 stops", func() bool { return n1.err() != nil && n1.node() == nil })
-			if err := n1.err(); errors.Is(err, fsm.ErrReplaced) || !strings.Contains(err.Error(), "overrules entry") {
+			if err := n1.err(); errors.Is(err, fsm.ErrReplaced) || !strings.Contains(err.Error(), "tried to overwrite entry") {
 				t.Errorf("n1 ended with %v, expected that it was overruled", err)
 			}
 			return

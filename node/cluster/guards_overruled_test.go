@@ -59,7 +59,7 @@ func TestAFullDiskWhileEntriesAreOverruledIsSurvived(t *testing.T) {
 			return
 		}
 		testkit.Eventually(t, "n1 ends", func() bool { return s.node() == nil && s.err() != nil })
-		if !strings.Contains(s.err().Error(), "replacements for deleted conflicting entries") {
+		if !strings.Contains(s.err().Error(), "cannot write their replacements") {
 			t.Errorf("n1 ended with %v", s.err())
 		}
 		s.halt()

@@ -125,8 +125,8 @@ func (l *leadership) watchTransfers() {
 			refused = stopwatch{}
 		}
 		if stuck := refused.lap(time.Now(), 2*l.cfg.HeartbeatTimeout); stuck > l.cfg.TransferStall {
-			l.fail(fmt.Errorf("a leadership transfer has not ended for %s, and Raft refuses writes meanwhile: "+
-				"the node must be restarted", stuck.Round(time.Millisecond)))
+			l.fail(fmt.Errorf("a leadership transfer has not ended after %s, and is blocking all writes: the node must be restarted",
+				stuck.Round(time.Millisecond)))
 			return
 		}
 	}

@@ -125,8 +125,8 @@ func (m *membership) sendToLeader(ctx context.Context, r membershipRequest) erro
 
 func (m *membership) askMembership(ctx context.Context, r membershipRequest) error {
 	if m.others.Alone() {
-		return registry.Errorf(registry.Invalid, "this node is standalone: "+
-			"start it with node-listen to add members (dcann cluster init)")
+		return registry.Errorf(registry.Invalid, "this node is standalone: to add members, "+
+			"start it with --node-listen (dcann cluster init creates the settings for a cluster)")
 	}
 	if m.standing.notMember.Load() {
 		return m.standing.removedError()
@@ -171,7 +171,7 @@ func (m *membership) onMembership(ctx context.Context, r membershipRequest) erro
 	case changeTransfer:
 		return m.transfer(ctx, r.Name)
 	}
-	return registry.Errorf(registry.Invalid, "change %.20q: this release does not know it", r.Change)
+	return registry.Errorf(registry.Invalid, "cannot make the membership change %.20q: this release does not know it", r.Change)
 }
 
 // checkAddress refuses an address that differs from the one in this node's settings. The settings would win
@@ -182,8 +182,9 @@ func (m *membership) checkAddress(name, address string) error {
 		return nil
 	}
 	return registry.Errorf(registry.Invalid,
-		"node %s is at %s in the settings of node %s, which override the new address %s: nothing was changed. To move it, "+
-			"change node in the settings of all nodes and restart them one by one", name, m.cfg.Nodes[i].Address, m.cfg.Name, address)
+		"node %s is at %s in the settings of node %s, which override the new address %s: nothing was changed. To move the node, "+
+			"change its address in the setting 'node' on all nodes and restart them one by one",
+		name, m.cfg.Nodes[i].Address, m.cfg.Name, address)
 }
 
 // checkMovable refuses to move a member while no majority answers at the known addresses. Only a leader can store the new
@@ -195,8 +196,8 @@ func (m *membership) checkMovable(ctx context.Context, p calls.Peer) error {
 	}
 	if voters, alive := m.countAlive(ctx, m.members(), ""); alive <= voters/2 {
 		return registry.Errorf(registry.Conflict, "only %d of %d voters answer at their known addresses, "+
-			"so no leader can change the address of node %s. "+
-			"List all voters with their new addresses in the setting node of each, and restart them", alive, voters, p.Name)
+			"so no leader can change the address of node %s. On each voter, "+
+			"list all voters with their new addresses in the setting 'node', then restart it", alive, voters, p.Name)
 	}
 	return nil
 }
@@ -209,14 +210,16 @@ func (m *membership) joinMember(ctx context.Context, r membershipRequest) error 
 	for _, s := range m.members().Servers {
 		switch {
 		case s.ID != id && s.Address == address:
-			return registry.Errorf(registry.Invalid, "node %s is at %s already: choose another address for %s", s.ID, address, id)
+			return registry.Errorf(registry.Invalid, "node %s already uses the address %s: choose another address for node %s",
+				s.ID, address, id)
 		case s.ID == id && s.Address == address && (s.Suffrage == raft.Voter) == !r.Replica:
 			if r.Replica {
 				return nil
 			}
 			return m.checkVoterAnswers(ctx, r.Name)
 		case s.ID == id && s.Suffrage == raft.Voter && r.Replica:
-			return registry.Errorf(registry.Invalid, "node %s is a voter: remove it before it is joined as a replica", id)
+			return registry.Errorf(registry.Invalid, "node %s is a voter: remove it from the cluster first, "+
+				"then join it as a replica", id)
 		case s.ID == id && s.Suffrage == raft.Voter:
 			if err := m.probe(ctx, r); err != nil {
 				return err
@@ -256,8 +259,8 @@ func (m *membership) removeMember(ctx context.Context, name string) error {
 	voters, alive := m.countAlive(ctx, members, name)
 	if alive < voters/2+1 {
 		return registry.Errorf(registry.Conflict,
-			"without %s there would be %d voters of which %d are alive: expected a majority to be alive; "+
-				"first restart the others or join new ones", name, voters, alive)
+			"the node was not removed: without %s there would be %d voters of which %d are alive: "+
+				"expected a majority to be alive; first restart the others or join new ones", name, voters, alive)
 	}
 	if name == m.cfg.Name {
 		if err := m.leadership.handOver(ctx, anyVoter); err != nil {

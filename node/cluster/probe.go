@@ -21,8 +21,8 @@ func (m *membership) probe(ctx context.Context, r membershipRequest) error {
 	case err != nil:
 		return calls.Unavailable("node %s does not answer at %s: %v; nothing was changed: start it first, or say where it is", r.Name, r.Address, err)
 	case answer.Begun && m.leftBehind(r.Name):
-		return registry.Errorf(registry.Invalid, "node %s still has its data from before a recovery that left it out: stop it, "+
-			"empty its data directory, start it and join it", r.Name)
+		return registry.Errorf(registry.Invalid, "node %s was left out when the cluster was recovered, "+
+			"and still has its old data: stop it, empty its data directory, start it and join it", r.Name)
 	case answer.MaxLevel < m.data.State.Level():
 		return registry.Errorf(registry.Conflict, "node %s runs version %s, which supports levels up to %d, "+
 			"and this registry is at level %d: upgrade it first", r.Name, answer.Version, answer.MaxLevel, m.data.State.Level())

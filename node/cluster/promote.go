@@ -26,12 +26,12 @@ func (p promoter) AddVoter(id raft.ServerID, _ raft.ServerAddress, _ uint64, tim
 		switch {
 		case s.ID != id:
 		case s.Suffrage == raft.Voter:
-			return failedChange{fmt.Errorf("node %s is already a voter: it is not promoted again", id)}
+			return failedChange{fmt.Errorf("cannot promote node %s: it is already a voter", id)}
 		default:
 			return p.Raft.AddVoter(id, s.Address, index, timeout)
 		}
 	}
-	return failedChange{fmt.Errorf("node %s is not a member any more: it is not promoted", id)}
+	return failedChange{fmt.Errorf("cannot promote node %s to voter: it is not a member any more", id)}
 }
 
 // failedChange is the future of a change that was not begun.

@@ -176,7 +176,8 @@ func (p *publisher) agree(ctx context.Context, c proof.Checkpoint) error {
 			continue
 		}
 		if r.Root != c.Root {
-			p.endUnfit(fmt.Errorf("the log of node %s has the root %s at size %d, but a majority has %s, so nothing was signed: %s",
+			p.endUnfit(fmt.Errorf("the log of node %s has the root hash %s at size %d, but a majority of the voters has %s, "+
+				"so nothing was signed: %s",
 				p.cfg.Name, c.Root, c.Size, merkle.Hash(r.Root), state.IfRootDiffers))
 			return errStopped
 		}

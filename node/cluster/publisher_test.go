@@ -148,7 +148,7 @@ func TestANodeWithAnotherRootEnds(t *testing.T) {
 			f.fill("n3", 1)
 			n1 := f.server("n1")
 			testkit.Eventually(t, "n1 ends", func() bool { return n1.err() != nil })
-			root := regexp.MustCompile(`has the root (\S+) at size .*` + state.IfRootDiffers).FindStringSubmatch(n1.err().Error())
+			root := regexp.MustCompile(`has the root hash (\S+) at size .*` + state.IfRootDiffers).FindStringSubmatch(n1.err().Error())
 			if root == nil || m.signed.count(root[1]) > 0 {
 				t.Errorf("n1 ended with %q: expected a root that was never signed, and what to do", n1.err())
 			}

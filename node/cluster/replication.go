@@ -70,7 +70,8 @@ func (r *replication) check() error {
 	if len(missed) <= (len(voters)-1)/2 {
 		return nil
 	}
-	return fmt.Errorf("node %s gets no response to its Raft entries from %s: check their disks, and the MTU of the links",
+	return fmt.Errorf("node %s gets no response to its Raft entries from the voters %s: check the disks of those voters, "+
+		"and the MTU of the network between the nodes",
 		r.cfg.Name, strings.Join(missed, ", "))
 }
 

@@ -73,6 +73,6 @@ func (u *upkeep) scanLog(ctx context.Context) error {
 			bad, err, boltlog.Wipe)
 	}
 	return fmt.Errorf("entry %d of the Raft log was damaged: the node has cut it off, "+
-		"since its state already includes the entry. Nothing is lost, and the next check does not find it. Check the disk, "+
-		"which may be failing", bad)
+		"since its state already includes the entry. Nothing is lost, and later checks will not report this damage. "+
+		"Check the disk, which may be failing", bad)
 }

@@ -16,7 +16,8 @@ import (
 // signProbeEvery is how often a key is tried while nothing is wrong. It may be in a module that counts signatures.
 const signProbeEvery = 10 * time.Second
 
-var errNoKey = errors.New("this node has no checkpoint-key: give it the key and the log-host of the other voters")
+var errNoKey = errors.New("this node has no checkpoint-key: " +
+	"give it the same 'checkpoint-key' and 'log-host' settings as the other voters")
 
 // signer signs with this node's key, and knows whether that works. Only the sealer's goroutine signs and probes.
 type signer struct {
@@ -123,8 +124,8 @@ func (s *signer) checkKey(key string) error {
 		allowed = []string{last.Key}
 	}
 	if len(allowed) > 0 && !slices.Contains(allowed, key) {
-		return fmt.Errorf("this node would sign as %s: expected one of %v: fix checkpoint-key and log-host, "+
-			"or allow the key with dcann policy next --checkpoint", key, allowed)
+		return fmt.Errorf("the checkpoint key is not allowed: this node would sign as %s, but the registry allows only %v. "+
+			"Fix the settings 'checkpoint-key' and 'log-host', or allow the key with dcann policy next --checkpoint", key, allowed)
 	}
 	return nil
 }

@@ -182,7 +182,8 @@ func (u *upkeep) cutPast(index uint64) error {
 	}
 	first, err := u.data.Log.FirstIndex()
 	if err == nil && first <= index {
-		err = fmt.Errorf("the Raft log still begins at entry %d: expected it to begin after %d", first, index)
+		err = fmt.Errorf("old entries were not removed: the Raft log still begins at entry %d, but should begin after entry %d",
+			first, index)
 	}
 	return err
 }

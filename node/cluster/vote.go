@@ -86,7 +86,8 @@ func (m *membership) awaitVote(ctx context.Context, name string) error {
 		}
 		there := begin.IsMember(members, name)
 		if seen && !there {
-			return registry.Errorf(registry.Conflict, "node %s was removed again before it had caught up", name)
+			return registry.Errorf(registry.Conflict, "the join did not finish: "+
+				"node %s was removed from the cluster before it had caught up", name)
 		}
 		seen = there
 		if time.Since(asked) >= followEvery {

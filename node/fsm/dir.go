@@ -93,8 +93,8 @@ func (d *Dir) checkPointer() error {
 	}
 	for _, name := range names {
 		if ownName.MatchString(name) && strings.HasPrefix(name, statePrefix) && !strings.HasSuffix(name, partial) {
-			return fmt.Errorf("%s holds the state database %s, but the file %s, which names the current one, is missing: "+
-				"put it back, or %s",
+			return fmt.Errorf("%s holds the state database %s, but the file %s is missing. "+
+				"That file says which database is in use: put it back, or %s",
 				d.dir, name, pointerFile, boltlog.Wipe)
 		}
 	}

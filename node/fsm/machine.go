@@ -114,7 +114,7 @@ func (m *Machine) apply(logs []*raft.Log) ([][]state.Result, error) {
 	}
 	results, err := m.st.ApplyBatch(entries)
 	if err == nil && len(results) != len(logs) {
-		err = fmt.Errorf("the state machine returned %d results for %d Raft entries: expected one for each",
+		err = fmt.Errorf("the state machine returned %d results for %d Raft entries: expected one for each (this is a bug in dcann)",
 			len(results), len(logs))
 	}
 	if err != nil {
@@ -179,7 +179,8 @@ func (f *flushSnapshot) Persist(sink raft.SnapshotSink) error {
 		return err
 	}
 	if durable < f.index {
-		return fmt.Errorf("the state is on disk only up to Raft entry %d after a flush: expected %d", durable, f.index)
+		return fmt.Errorf("cannot save a snapshot: the state is on disk only up to Raft entry %d after a flush: expected %d",
+			durable, f.index)
 	}
 	return sink.Close()
 }

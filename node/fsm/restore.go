@@ -49,8 +49,8 @@ func (d *Dir) adopt(path string, h archive.Header, configuration []byte) error {
 	}
 	index, hash := st.StateHash()
 	if hex.EncodeToString(hash[:]) != h.StateHash || index != h.Index {
-		return errors.Join(st.Close(), fmt.Errorf("the state in the archive is as of index %d with hash %x: expected %d with %s, "+
-			"as the archive declares", index, hash, h.Index, h.StateHash))
+		return errors.Join(st.Close(), fmt.Errorf("the archive is inconsistent: its state is as of index %d with hash %x, "+
+			"but its header declares index %d with hash %s", index, hash, h.Index, h.StateHash))
 	}
 	if old, _ := st.Configuration(); !bytes.Equal(old, configuration) {
 		err = st.SetConfiguration(configuration, h.Index)

@@ -35,7 +35,8 @@ func (s *sink) Write(p []byte) (int, error) {
 			return 0, ErrNoDir
 		}
 		if index, _ := s.snaps.st.Applied(); s.index < index {
-			return 0, fmt.Errorf("another node sends its state as of index %d: this node has applied %d already", s.index, index)
+			return 0, fmt.Errorf("refused an outdated snapshot: another node sends its state as of index %d, "+
+				"but this node has applied %d already", s.index, index)
 		}
 		// By now Raft knows a term at least as high as the sender's. A state with an entry of a higher term
 		// comes from a deposed leader that has since caught up with its successor. This node would then hold
@@ -94,7 +95,8 @@ func (s *sink) take() error {
 	}
 	d := s.snaps.dir
 	if h.Index != s.index || h.Term != s.term {
-		return errors.Join(fmt.Errorf("the received snapshot is at index %d of term %d: expected index %d of term %d",
+		return errors.Join(fmt.Errorf("the received snapshot is at index %d of term %d, "+
+			"but the sender announced index %d of term %d, so it was discarded",
 			h.Index, h.Term, s.index, s.term),
 			d.fs.RemoveAll(d.fs.PathJoin(d.dir, s.name)))
 	}

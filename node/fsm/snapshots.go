@@ -161,5 +161,4 @@ func (s *Snapshots) install(r io.ReadCloser) error {
 	return err
 }
 
-var ErrNoDir = errors.New("this node cannot send its state or install another's: " +
-	"it was opened without a directory for state transfers")
+var ErrNoDir = errors.New("this node cannot send or receive snapshots: its state was opened without a directory for state transfers")

@@ -68,12 +68,13 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 		if lacks, err := q.lacks(*c); err != nil {
 			return err
 		} else if lacks {
-			return fmt.Errorf("%w, of size %d: were the nodes' files restored from a copy? Recover with dcann backup and dcann "+
-				"restore, which begin a new log", ErrAhead, c.Size)
+			return fmt.Errorf("%w, of size %d. This can happen if the nodes' files were restored from a copy. "+
+				"Recover with dcann backup and dcann restore, which begin a new log", ErrAhead, c.Size)
 		}
 	}
 	if !ws.trust.IsQuorum(agree) {
-		return fmt.Errorf("too few witnesses have confirmed that they saw no more than %d entries of this log%s",
+		return fmt.Errorf("this node's log might be an old copy: it has %d entries, "+
+			"and too few witnesses have confirmed that they never saw a longer log%s",
 			q.Next.Size, failures)
 	}
 	return nil

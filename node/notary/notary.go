@@ -79,9 +79,10 @@ func (n *Notary) SignAmong(c proof.Checkpoint, log Log, members uint64) (string,
 	if err := n.checkGuard(c, log); errors.As(err, new(newerGuard)) {
 		return "", err
 	} else if err != nil {
-		return "", fmt.Errorf("%s, the record of earlier signatures, forbids signing: %w. Empty this node's data directory, "+
-			"so that it copies the state from the others. If it is the only node, recover with dcann backup and dcann restore, "+
-			"which begin a new log", n.Guard, err)
+		return "", fmt.Errorf("the checkpoint was not signed, "+
+			"because the check against this node's record of earlier signatures, %s, failed: %w. "+
+			"Empty this node's data directory, so that it copies the state from the others. If it is the only node, "+
+			"recover with dcann backup and dcann restore, which begin a new log", n.Guard, err)
 	}
 	guard := fmt.Appendf(nil, guardFormat, c.Epoch, c.Size, c.Root)
 	if members > 0 {

@@ -98,8 +98,9 @@ func (n *Notary) OpenObjections() *Objections {
 		err = json.Unmarshal(text, &f)
 	}
 	if s.all = f.Objections; err != nil {
-		s.unread = fmt.Errorf("the objections of witnesses in %s cannot be read: %w: if no node's files were put back "+
-			"from a copy, remove that file and restart the node", s.path, err)
+		s.unread = fmt.Errorf("the objections of witnesses in %s cannot be read: %w. "+
+			"If no node's files were restored from a copy, remove that file and restart this node; otherwise keep the file",
+			s.path, err)
 	}
 	return s
 }

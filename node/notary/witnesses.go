@@ -69,8 +69,9 @@ func CheckWitnesses(trust *proof.Trust, host string) error {
 		names[w.Name] = true
 	}
 	if len(names) == 0 || len(names) > maxWitnesses || !trust.IsQuorum(names) {
-		return registry.Errorf(registry.Invalid, "%d witnesses count for this log: expected 1 to %d, and enough for the quorum. "+
-			"A witness whose name begins with the log's own host, %s, does not count", len(names), maxWitnesses, host)
+		return registry.Errorf(registry.Invalid, "%d witnesses count for this log: expected 1 to %d, "+
+			"and enough for the quorum in the trust file. Witnesses must be independent, "+
+			"so one whose name begins with the log's own host, %s, does not count", len(names), maxWitnesses, host)
 	}
 	return nil
 }
@@ -209,7 +210,8 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 	line, _, _ := w.Cosignature(c.Note + lines)
 	var ok bool
 	if s.line, s.at, ok = w.Cosignature(c.Note + line); !ok {
-		return s, errors.New("the witness's answer has no cosignature of this checkpoint by its key in the trust file")
+		return s, errors.New("the witness's answer has no cosignature of this checkpoint that matches the witness's key " +
+			"in the trust file")
 	}
 	a.size, a.ours = c.Size, true
 	ws.mu.Lock()

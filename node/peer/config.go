@@ -103,7 +103,7 @@ func (c *Config) validate() error {
 	}
 	if c.HandshakeTimeout < 0 || c.DialTimeout < 0 || c.OpenWait < 0 {
 		return fmt.Errorf("the handshake timeout (%s), "+
-			"the wait until open (%s) and the dial timeout (%s) must each be more than 0",
+			"the time that a connection waits for this node to be ready (%s) and the dial timeout (%s) must each be more than 0",
 			c.HandshakeTimeout, c.OpenWait, c.DialTimeout)
 	}
 	if c.MaxConns < 0 || c.MaxHandshakes < 0 {

@@ -75,7 +75,8 @@ func (m *Mesh) introduce(ctx context.Context, l *link, name string, k kind) (*tl
 	}
 	conn := tls.Client(l, config)
 	if err := conn.HandshakeContext(ctx); err != nil {
-		return nil, fmt.Errorf("expected TLS 1.3 with a certificate for %q signed by %s: %w", name, m.config.CA, err)
+		return nil, fmt.Errorf("the TLS handshake failed (expected TLS 1.3 with a certificate for %q signed by %s): %w",
+			name, m.config.CA, err)
 	}
 	m.remember(l, conn, x509.ExtKeyUsageServerAuth)
 	if _, err := conn.Write([]byte{byte(k)}); err != nil {

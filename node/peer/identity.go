@@ -47,10 +47,11 @@ func (c *Config) load(now time.Time) (*identity, error) {
 func (c *Config) check(pair *tls.Certificate, pool *x509.CertPool, now time.Time) error {
 	leaf := pair.Leaf
 	if !slices.Contains(leaf.DNSNames, c.Name) {
-		return fmt.Errorf("node-cert %s is for %s, expected %q", c.Cert, quoted(leaf.DNSNames), c.Name)
+		return fmt.Errorf("node-cert %s is for %s, expected %q, the name of this node", c.Cert, quoted(leaf.DNSNames), c.Name)
 	}
 	if leaf.DNSNames[0] != c.Name {
-		return fmt.Errorf("node-cert %s is for %s: other nodes would identify this one as %q, expected %q as the first name",
+		return fmt.Errorf("node-cert %s is for %s, but other nodes use only the first name, %q: expected %q as the first name, "+
+			"since that is this node's name",
 			c.Cert, quoted(leaf.DNSNames), leaf.DNSNames[0], c.Name)
 	}
 	if now.After(leaf.NotAfter) {
@@ -67,7 +68,8 @@ func (c *Config) check(pair *tls.Certificate, pool *x509.CertPool, now time.Time
 	}
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
 		if err := verify(chain, pool, usage, now); err != nil {
-			return fmt.Errorf("node-cert %s is not valid: expected one signed by %s, for servers and clients: %w",
+			return fmt.Errorf("node-cert %s is not valid: expected a certificate that is signed by the CA in %s, "+
+				"and allows both server and client authentication: %w",
 				c.Cert, c.CA, err)
 		}
 	}
@@ -127,7 +129,7 @@ func (m *Mesh) Reload() (changed bool, err error) {
 func (m *Mesh) reload() (changed bool, err error) {
 	fresh, err := m.seen.Changed(m.config.Cert, m.config.Key, m.config.CA)
 	if err != nil {
-		return false, fmt.Errorf("node-cert, node-key or node-ca: %w", err)
+		return false, fmt.Errorf("cannot read the file given as node-cert, node-key or node-ca: %w", err)
 	}
 	if !fresh && !m.refused {
 		return false, nil

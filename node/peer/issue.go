@@ -73,7 +73,8 @@ func LoadAuthority(certsPEM, keyPEM []byte) (*Authority, error) {
 		}
 		return &Authority{cert: cert, key: key}, nil
 	}
-	return nil, fmt.Errorf("certificate authority: none of the %d certificates matches its key: %w", len(certs), err)
+	return nil, fmt.Errorf("certificate authority: none of the %d certificates matches the authority's private key: %w",
+		len(certs), err)
 }
 
 // Issued reports whether the authority signed the first certificate of certPEM.

@@ -23,13 +23,15 @@ func (l *Log) CheckFits(durable, term uint64) error {
 		return err
 	}
 	if first > durable+1 {
-		return fmt.Errorf("the Raft log begins at %d but the state ends at %d: expected the log to begin at %d or before, the entries between are lost: %s", first, durable, durable+1, boltlog.Wipe)
+		return fmt.Errorf("the Raft log begins at %d but the state ends at %d, "+
+			"so the entries between are lost on this node (expected the log to begin at %d or before): %s",
+			first, durable, durable+1, boltlog.Wipe)
 	}
 	if current, err := l.GetUint64(KeyCurrentTerm); err != nil && !errors.Is(err, boltlog.ErrNoValue) {
 		return err
 	} else if current < term {
-		return fmt.Errorf("the state has applied an entry of term %d but the Raft log's file has terms only up to %d: "+
-			"the file was lost or is an older copy: %s", term, current, boltlog.Wipe)
+		return fmt.Errorf("the Raft log's file was lost or is an older copy (the state database has reached term %d, "+
+			"but the log only term %d): %s", term, current, boltlog.Wipe)
 	}
 	var entry raft.Log
 	if first > 0 && first <= durable && durable <= last {

@@ -74,7 +74,8 @@ func (g *Guarded) StoreLogs(entries []*raft.Log) error {
 	case err == nil:
 		g.overruledDeleted = false
 	case g.overruledDeleted:
-		g.end(err, fmt.Errorf("write the replacements for deleted conflicting entries to the Raft log: %w", err))
+		g.end(err, fmt.Errorf("this node deleted Raft log entries that conflicted with the leader's, "+
+			"and cannot write their replacements: %w", err))
 	case !isFull(err) && !errors.Is(err, boltlog.ErrAltered): // ErrAltered: the entries arrived damaged
 		g.end(err, fmt.Errorf("cannot write to the Raft log: %w", err))
 	}
@@ -134,7 +135,7 @@ func (g *Guarded) refuseOverruling(from uint64) error {
 	if from > applied {
 		return nil
 	}
-	err := fmt.Errorf("a leader overrules entry %d, but this node has applied the entries up to %d: "+
+	err := fmt.Errorf("a leader tried to overwrite entry %d, but this node has applied the entries up to %d: "+
 		"the two have different histories of this registry, so one has lost acknowledged writes. On the node that is wrong, %s",
 		from, applied, boltlog.Wipe)
 	g.end(err, err)

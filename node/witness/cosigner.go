@@ -30,7 +30,8 @@ type Cosigner struct {
 func NewCosigner(name string, key jws.Signer) (*Cosigner, error) {
 	public := key.Public().Ed25519()
 	if public == nil {
-		return nil, registry.Errorf(registry.Invalid, "the key is for %s: expected Ed25519 (dcann key new)", key.Public().Algorithm())
+		return nil, registry.Errorf(registry.Invalid, "the signing key is for %s: expected Ed25519; "+
+			"create such a key with dcann key new", key.Public().Algorithm())
 	}
 	c := &Cosigner{key: key}
 	plain, err := note.NewEd25519VerifierKey(name, public)
@@ -78,8 +79,9 @@ func (c *Cosigner) checkOnlyName(trust *proof.Trust) error {
 		parts := strings.SplitN(key, "+", 3)
 		raw, _ := base64.StdEncoding.DecodeString(parts[2])
 		if parts[0] != c.verifier.Name() && bytes.Equal(raw[1:], c.key.Public().Ed25519()) {
-			return registry.Errorf(registry.Invalid, "the trust file knows this key as %s, not as %s: "+
-				"each witness and each auditor needs a key of its own (dcann key new)", parts[0], c.verifier.Name())
+			return registry.Errorf(registry.Invalid, "the trust file already knows this key as %s, "+
+				"so the key cannot also be used for %s: each witness and each auditor needs a key of its own (dcann key new)",
+				parts[0], c.verifier.Name())
 		}
 	}
 	return nil

@@ -64,7 +64,8 @@ func (w *Witness) handle(answer func(http.ResponseWriter, *http.Request) (string
 			http.Error(out, err.Error(), status)
 		default:
 			w.config.Log.Error("cannot cosign", "error", err)
-			http.Error(out, "the witness has failed: its log says why", http.StatusInternalServerError)
+			http.Error(out, "the witness has failed with an internal error: its operator can find the cause in the server's log",
+				http.StatusInternalServerError)
 		}
 	}
 }

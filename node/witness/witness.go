@@ -134,8 +134,9 @@ func (w *Witness) read(path, origin string) (*proof.Checkpoint, error) {
 		_, err = c.Unmarshal(text)
 	}
 	if err != nil || c.Origin != origin {
-		return nil, registry.Errorf(registry.Invalid, "%s is not a checkpoint of %s cosigned with this witness's key and name: "+
-			"use the previous key and name; if the file is damaged, begin again with a new key and an empty directory", path, origin)
+		return nil, registry.Errorf(registry.Invalid, "the file %s is not a checkpoint of %s cosigned with this witness's key "+
+			"and name: if you changed either, use the previous key and name; if the file is damaged, "+
+			"begin again with a new key and an empty directory", path, origin)
 	}
 	return &proof.Checkpoint{Origin: origin, Size: int64(c.Size), Root: merkle.Hash(c.Hash), Note: string(text)}, nil
 }
@@ -184,7 +185,8 @@ func checkGrowth(last, c proof.Checkpoint, a wire.AddCheckpoint) error {
 	case a.Old != last.Size:
 		return wire.WitnessSize(last.Size)
 	case a.Old == c.Size && c.Root != last.Root:
-		return registry.Errorf(registry.Unverifiable, "the log's root hash at size %d is %s: expected %s",
+		return registry.Errorf(registry.Unverifiable, "the checkpoint conflicts with what this witness knows of the log: "+
+			"the log's root hash at size %d is %s: expected %s",
 			c.Size, c.Root, last.Root)
 	case a.Old == 0 && len(a.Growth) == 0, c.BeginsWith(proof.Prefix{Size: a.Old, Root: last.Root, Growth: a.Growth}):
 		return nil

@@ -53,7 +53,7 @@ func TestEachRule(t *testing.T) {
 		"a wrong map":            {func(r R) { f := r.Fork(); r.Update(); r.TakeMap(f) }, "seals a wrong map"},
 		"an erase of the active": {R.Erase, "was not deactivated"},
 		"an early erase":         {func(r R) { erase(r, 71*time.Hour) }, "final only after 72h"},
-		"life after an erase":    {func(r R) { erase(r, 73*time.Hour); r.Update() }, "follows an erase"},
+		"life after an erase":    {func(r R) { erase(r, 73*time.Hour); r.Update() }, "was already erased"},
 		"an erased organisation": {func(r R) { r.Append(merkle.TypeErase, of(r.Vault), 1, "") }, "erases an organisation"},
 		"an update of the ended": {func(r R) { r.Deactivate(); r.Update() }, "follows a deactivation"},
 		"a second create":        {func(r R) { r.Append(merkle.TypeCreate, of(r.Alice), 1, "") }, "follows 1 earlier entries"},

@@ -39,7 +39,8 @@ func ComparePrefix(small, large proof.Checkpoint, p proof.Prefix) error {
 	case small.Size == large.Size:
 		return e.proves(small, "has forked: it has signed the roots %s and %s for size %d", small.Root, large.Root, small.Size)
 	case p.Size != small.Size || !large.BeginsWith(p):
-		return registry.Errorf(registry.Unverifiable, "no consistency proof leads from size %d to %d of the log",
+		return registry.Errorf(registry.Unverifiable, "the checkpoints at log sizes %d and %d cannot be compared: "+
+			"the consistency proof is missing or invalid",
 			small.Size, large.Size)
 	case p.Root != small.Root:
 		e.Prefix = p

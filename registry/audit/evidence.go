@@ -85,7 +85,8 @@ func Check(file io.Reader, trust *proof.Trust) (*Lie, error) {
 	case e.Claim == Rule && checkpoints == 1:
 		err = e.rule(trust, in)
 	default:
-		err = fmt.Errorf("the evidence file has an unknown form: the claim %.40q with %d checkpoints and %d seals",
+		err = fmt.Errorf("the evidence file cannot be checked: its claim %.40q is unknown, "+
+			"or cannot be proved with %d checkpoints and %d seals",
 			e.Claim, checkpoints, seals)
 	}
 	if lie, ok := errors.AsType[*Lie](err); ok {

@@ -169,8 +169,8 @@ func (r *Replay) End() error {
 			"the entry that must close each checkpoint",
 			r.origin, r.size)
 	case r.epoch != 0 && epoch != r.epoch:
-		return fmt.Errorf("the checkpoint of the log %s at size %d ends in a seal of epoch %d, "+
-			"so its closing entry belongs to another log", r.origin, r.size, epoch)
+		return fmt.Errorf("the checkpoint of the log %s at size %d is invalid: it ends in a seal of epoch %d, "+
+			"which is not this log's epoch", r.origin, r.size, epoch)
 	}
 	return nil
 }
@@ -194,7 +194,8 @@ func (r *Replay) addEntry(l merkle.Leaf) error {
 	var err error
 	switch {
 	case p.class != classOf(l.Type()):
-		err = errors.New("the log entry is about an item that already has entries of a different kind")
+		err = errors.New("the log entry is invalid: its subject (a record, " +
+			"a strand or the policy) has earlier entries of a different kind")
 	case p.class == record:
 		err = r.judgeRecord(l, *opening, p)
 	case p.class == policy && l.Subject() != merkle.PolicyKey(string(r.country)):
@@ -231,7 +232,7 @@ func (r *Replay) judgeRecord(l merkle.Leaf, o merkle.Opening, p *past) error {
 	t, status, standing := l.Type(), o.Standing.Record(), o.Standing.Organisation()
 	switch {
 	case status == merkle.Erased:
-		return errors.New("the log entry follows an erase of its record, which is final")
+		return errors.New("the log entry is about a record that was already erased, but no entry may follow an erasure")
 	case t == merkle.TypeMoved || t == merkle.TypeArrived || status == merkle.Moved:
 		return r.judgeMove(l, o, p)
 	case p.leaving && t != merkle.TypeRecover:
@@ -240,8 +241,8 @@ func (r *Replay) judgeRecord(l merkle.Leaf, o merkle.Opening, p *past) error {
 	case t == merkle.TypeTransfer && standing != 0:
 		return errors.New("the log entry transfers an organisation to another country, but only passports can move")
 	case (t == merkle.TypeCreate) != (o.Count == 0):
-		return fmt.Errorf("the log entry follows %d earlier entries of its record: a record's first entry must be a create, "+
-			"and no later one may be", o.Count)
+		return fmt.Errorf("the log entry is out of order: it follows %d earlier entries of its record, "+
+			"but a 'create' entry must come first, and only once", o.Count)
 	case t >= merkle.TypeActive && t != merkle.TypeRevoked && standing == merkle.OrgRevoked:
 		return errors.New("the log entry changes the status of a revoked organisation, but revocation is final")
 	case t >= merkle.TypeActive:
@@ -275,11 +276,11 @@ func (r *Replay) judgeMove(l merkle.Leaf, o merkle.Opening, p *past) error {
 		return nil
 	case away:
 		return errors.New("the log entry is about a record that is not in this registry: " +
-			"the record must first arrive from its other country")
+			"an entry for the record's arrival from another country must come first")
 	case !p.leaving:
 		return errors.New("the log entry closes a record as moved abroad, without a transfer operation before it")
 	case l.Time()-p.changed <= r.window.Milliseconds():
-		return fmt.Errorf("the log entry closes a passport as moved abroad %s after its transfer, "+
+		return fmt.Errorf("the log entry closes a passport as moved abroad too early: %s after its transfer, "+
 			"but a transfer is final only after %s",
 			time.Duration(l.Time()-p.changed)*time.Millisecond, r.window)
 	}

@@ -34,7 +34,8 @@ func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, seal
 		}
 		page, err := proof.ParseBundle(a.body)
 		if err == nil && (page.Record == nil || page.Record.ID != id || !showsVersion(page, q.Version)) {
-			err = registry.Errorf(registry.Unverifiable, "asked for the proof of %s: the registry answered about something else", id)
+			err = registry.Errorf(registry.Unverifiable, "asked for the proof of %s, "+
+				"but the registry answered about something else: the answer was rejected", id)
 		}
 		if err == nil && joined != nil {
 			page, err = proof.Join(joined, page)

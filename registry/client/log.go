@@ -62,7 +62,8 @@ func (c *Client) tile(ctx context.Context, of proof.Checkpoint, t merkle.Tile, i
 	a, err := c.fetch(ctx, r.expecting(nil, int64(t.Width*item)))
 	raw := a.body
 	if err == nil && len(raw) != t.Width*item {
-		err = registry.Errorf(registry.Unverifiable, "%s has %d bytes: expected %d", t.Path(), len(raw), t.Width*item)
+		err = registry.Errorf(registry.Unverifiable, "the registry sent a part of its log with the wrong size: %s has %d bytes: "+
+			"expected %d", t.Path(), len(raw), t.Width*item)
 	}
 	if err != nil {
 		return nil, err

@@ -85,7 +85,7 @@ func checkPrivate(id registry.ID, r *wire.Record) error {
 		}
 		if t := d.Strand; d.Digest != s.Digest || t.ID != s.ID || t.Provider != s.Provider || t.Path != s.Path ||
 			t.Visibility != s.Visibility || !slices.Equal(t.Class, s.Class) || !slices.Equal(t.Tags, s.Tags) {
-			return fmt.Errorf("strand %.40q differs from its encoded description (disclosure) in the same answer", s.ID)
+			return fmt.Errorf("the answer contradicts itself: strand %.40q differs from its encoded description (disclosure)", s.ID)
 		}
 	}
 	return nil

@@ -23,7 +23,8 @@ func (c *Client) Record(ctx context.Context, id registry.ID) (wire.Record, error
 		return wire.Record{}, err
 	}
 	if r.ID != id {
-		return wire.Record{}, registry.Errorf(registry.Unverifiable, "asked for %s: the registry answered with %.80q", id, r.ID)
+		return wire.Record{}, registry.Errorf(registry.Unverifiable, "the registry returned the wrong record: asked for %s, "+
+			"but it answered with %.80q", id, r.ID)
 	}
 	if r.Status == registry.Moved && c.options.Abroad != nil {
 		if home, err := c.Home(ctx, id); home != c && !errors.Is(err, registry.Misdirected) {
@@ -114,7 +115,8 @@ func (c *Client) resolve(ctx context.Context, ids []registry.ID, each func(wire.
 				return err
 			}
 			if len(ids) == 0 || !answers(answer, string(ids[0])) {
-				return registry.Errorf(registry.Unverifiable, "batch: the registry answered with %.80q out of order", answer.ID)
+				return registry.Errorf(registry.Unverifiable, "the registry's answer to a batch look-up is invalid: "+
+					"the identifier %.80q is out of order or was not asked for", answer.ID)
 			}
 			ids = ids[1:] // answered: not to be asked again
 			if err := each(c.followed(ctx, answer)); err != nil {

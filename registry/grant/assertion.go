@@ -42,7 +42,8 @@ func ParseAssertion(text, issuer string, now time.Time) (*Assertion, error) {
 	t, err := parseJWT(text, &claims)
 	switch typ := t.header.Typ; {
 	case strings.HasPrefix(typ, "dcann") || typ == TypRequest:
-		return nil, invalid("header.typ %.40q: a JWT of this type is never an assertion for client authentication", typ)
+		return nil, invalid("the JWT has the wrong type, header.typ %.40q: a JWT of this type is never an assertion, "+
+			"so it cannot authenticate a client", typ)
 	case err != nil && err != errNoKid:
 		return nil, err
 	case claims.Sub != t.Iss:
@@ -81,6 +82,7 @@ func (a *Assertion) Verify(client *registry.Record, use registry.Use) (jws.Multi
 			}
 		}
 	}
-	return "", Errorf(KeyGone, "the client assertion has no kid, and no %s key that %s has in use matches its signature",
+	return "", Errorf(KeyGone, "the client assertion has no kid (key id), "+
+		"and its signature matches no %s key that the client %s currently uses",
 		use, a.Client)
 }

@@ -69,7 +69,7 @@ func digestOf(disclosure string) registry.Digest {
 // The errors are those of ParseAttestation.
 func (a Attested) Sign(by Signer) (*Attestation, error) {
 	if len(a.Claims) == 0 {
-		return nil, invalid("the attestation has no claim: expected some of %s", strings.Join(a.Kind.Claims(), ", "))
+		return nil, invalid("the attestation has no claims: expected at least one of %s", strings.Join(a.Kind.Claims(), ", "))
 	}
 	p := attestationPayload{by.ID, a.Sub, a.Kind.VCT(), a.Assurance, a.Iat, a.Exp, "sha-256", nil}
 	tail := "~"
@@ -99,7 +99,8 @@ func ParseAttestation(text string) (*Attestation, error) {
 	}
 	parts := strings.Split(text, "~")
 	if len(parts) < 2 || parts[len(parts)-1] != "" {
-		return nil, invalid("the attestation does not end in ~: expected a whole attestation, without key binding")
+		return nil, invalid("the attestation does not end in ~, so it is cut off or has text appended: " +
+			"expected a whole attestation, without key binding")
 	}
 	var p attestationPayload
 	m, err := parseStrict(parts[0], TypAttestation, &p)
@@ -193,7 +194,7 @@ func (a *Attestation) Show(claims ...string) string {
 func (a *Attestation) Verify(attestor Party, passport registry.ID, now time.Time) error {
 	switch {
 	case a.Sub != passport:
-		return Errorf(NotYours, "the attestation is about %s, and not about %s", a.Sub, passport)
+		return Errorf(NotYours, "the attestation belongs to another passport: it is about %s, and not about %s", a.Sub, passport)
 	case attestor.Unproved != nil:
 		return attestor.Unproved
 	case !attestor.ActiveAttestor():
@@ -213,7 +214,8 @@ func (a *Attestation) Verify(attestor Party, passport registry.ID, now time.Time
 
 // verifyKey takes no stolen key, because its thief can choose iat.
 func (a *Attestation) verifyKey(ring registry.Keyring) error {
-	refusal := Errorf(KeyGone, "the attestation is dated %s, but %s had no key %s in use then, or has declared it stolen",
+	refusal := Errorf(KeyGone, "the attestation is dated %s, but the attestor %s either had no key %s in use at that time, "+
+		"or has declared that key stolen",
 		date(a.Iat), a.Iss, a.KeyID)
 	for _, k := range ring.At(time.Unix(a.Iat, 0)) {
 		if k.ID != a.KeyID || k.Stolen {

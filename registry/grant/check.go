@@ -33,7 +33,8 @@ func (p *Party) active(role registry.Role) bool {
 
 func (p *Party) notARecipient(id registry.ID) error {
 	if p.Record != nil && p.Standing != "" && p.Standing != registry.OrgActive {
-		return Errorf(GranteeInactive, "%s is %s: only its registry's operator can make it an active recipient", id, p.Standing)
+		return Errorf(GranteeInactive, "the organisation %s is %s: only its registry's operator can make it an active recipient",
+			id, p.Standing)
 	}
 	return Errorf(GranteeInactive, "%s is not an active, accredited recipient", id)
 }
@@ -146,7 +147,7 @@ func CheckScope(g *Content, f *Facts) error {
 	case d.Stopped == Revoked:
 		return Errorf(Revoked, "the grant was revoked; ask the holder for a new one")
 	case d.Stopped == Replaced:
-		e := Errorf(Replaced, "the grant was replaced: continue with %s at %s", d.Successor, d.Provider)
+		e := Errorf(Replaced, "the grant was replaced: continue with the grant %s at the provider %s", d.Successor, d.Provider)
 		e.Provider, e.Successor = d.Provider, d.Successor
 		return e
 	case d.Stopped == Expired || f.Now.Unix() >= g.Exp:
@@ -200,7 +201,8 @@ func checkKeys(g *Content, f *Facts) error {
 	case key.Retired != nil && *key.Retired < f.Deposit.Time:
 		return Errorf(KeyGone, "the key that signed the grant was retired before the grant was deposited at the vault")
 	case f.TokenKey != "" && !f.Grantee.Lists(f.TokenKey, registry.UseSign):
-		return Errorf(KeyGone, "%s has retired or removed the key used to obtain this token: get one with another key", g.Grantee.ID)
+		return Errorf(KeyGone, "the company %s has retired or removed the key used to obtain this token: "+
+			"get a new token with a current key", g.Grantee.ID)
 	}
 	return nil
 }
@@ -212,7 +214,8 @@ func checkStrand(g *Content, f *Facts) error {
 			continue
 		}
 		if g.Open() && !s.Public {
-			return Errorf(StrandGone, "the strand at %s is not public, which an open grant requires", f.Path)
+			return Errorf(StrandGone, "the strand at %s is not public, "+
+				"and an open grant (one for everybody) covers only public strands", f.Path)
 		}
 		ready, covered = true, covered && g.Covers(s.Class)
 	}
@@ -221,7 +224,7 @@ func checkStrand(g *Content, f *Facts) error {
 		return Errorf(StrandGone, "the passport has no strand at this vault now")
 	case g.LinksAlone():
 	case !ready:
-		return Errorf(StrandGone, "the passport has no strand at %s now", f.Path)
+		return Errorf(StrandGone, "the passport currently has no strand at the path %s", f.Path)
 	case !covered:
 		return Errorf(ClassChanged, "the strand at %s has no class, or a data class that the grant does not cover", f.Path)
 	}

@@ -47,7 +47,8 @@ func ParseLinkKind(s string) (LinkKind, error) {
 func kindOf(vct string) (LinkKind, error) {
 	k, err := ParseLinkKind(vct)
 	if err != nil || k.VCT() != vct {
-		return "", invalid("the attestation's type vct %.40q: expected %s followed by passport, mobile, broadband or bank",
+		return "", invalid("the attestation's type (the field 'vct') is %.40q: expected %s followed by passport, mobile, "+
+			"broadband or bank",
 			vct, vctPrefix)
 	}
 	return k, nil
@@ -73,7 +74,7 @@ func (k LinkKind) CheckClaim(claim string, value any) error {
 		return err
 	}
 	if c := linkClaims[claim]; !c.valid(value) {
-		return invalid("the claim %s: expected %s", claim, c.form)
+		return invalid("invalid value for the claim %s: expected %s", claim, c.form)
 	}
 	return nil
 }

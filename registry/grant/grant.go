@@ -111,7 +111,8 @@ func (c *Content) Succeeds(name Name, old *Content) error {
 	case c.Grantee != old.Grantee || c.Nonce != old.Nonce:
 		return invalid("the successor grant must have the same grantee, epoch and nonce as the grant that it replaces, %s", name)
 	case old.Shapes != nil && (len(c.Shapes) == 0 || !subset(c.Shapes, old.Shapes)) || c.Since < old.Since:
-		return invalid("the successor grant covers more record shapes or earlier months than %s", name)
+		return invalid("the successor grant covers more record shapes or earlier months than the grant %s that it replaces, "+
+			"which is not allowed", name)
 	}
 	return nil
 }
@@ -143,7 +144,7 @@ func (c *Content) check() error {
 		return c.Permission.checkAlone()
 	}
 	if n := len(c.Paths); n == 0 || n > registry.MaxStrands {
-		return invalid("the grant's field paths has %d entries: expected 1 to %d", n, registry.MaxStrands)
+		return invalid("the grant's field 'paths' has %d entries: expected 1 to %d", n, registry.MaxStrands)
 	}
 	for i, path := range c.Paths {
 		if !registry.ValidPath(path) || slices.Contains(c.Paths[:i], path) {
@@ -156,7 +157,7 @@ func (c *Content) check() error {
 func (c *Content) checkGrantee() error {
 	if c.Open() {
 		if c.Grantee.Epoch != 0 || c.Nonce != "" {
-			return invalid("an open grant is for everybody, so it must have no epoch and no nonce")
+			return invalid("an open grant is for everybody, so it must not set the field 'grantee.epoch' or 'nonce'")
 		}
 		return nil
 	}
@@ -164,7 +165,7 @@ func (c *Content) checkGrantee() error {
 		return invalid("grantee.id: %v", err)
 	}
 	if c.Grantee.Epoch == 0 {
-		return invalid("grantee.epoch: expected the company's ownership epoch, 1 or more")
+		return invalid("grantee.epoch is missing or 0: expected the company's ownership epoch, 1 or more")
 	}
 	return checkNonce("nonce", c.Nonce)
 }

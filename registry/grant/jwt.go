@@ -95,7 +95,7 @@ func (t *jwt) check() (err error) {
 	case len(t.signature) != jws.SignatureLen:
 		return invalid("the signature has %d bytes: expected %d", len(t.signature), jws.SignatureLen)
 	case t.Exp <= 0 || min(t.Iat, t.Nbf) < 0 || max(t.Exp, t.Iat, t.Nbf) > lastTime:
-		return invalid("the JWT's times exp, iat and nbf: expected seconds since 1970; exp is required")
+		return invalid("one of the JWT's times exp, iat and nbf is invalid: expected seconds since 1970; exp is required")
 	}
 	kid := h.Kid
 	if _, err := registry.ParseID(string(t.Iss)); kid == "" && err == nil {
@@ -117,7 +117,7 @@ func (t *jwt) checkTime(now, life int64) error {
 	case max(iat, nbf) > now+skew:
 		return invalid("the JWT is not valid before %s, and the time here is %s", date(max(iat, nbf)), date(now))
 	case iat != 0 && exp-iat > life, exp > now+skew+life:
-		return invalid("the JWT is valid until %s, and the time here is %s: expected a lifetime of at most %d s",
+		return invalid("the JWT is valid for too long (until %s, and the time here is %s): expected a lifetime of at most %d s",
 			date(exp), date(now), life)
 	}
 	return nil

@@ -83,7 +83,8 @@ func (l LinkAsk) Fits(a *Attestation) error {
 	case a.Kind != l.Kind:
 		return invalid("the identity link is of the kind %s: expected %s", a.Kind, l.Kind)
 	case a.Assurance.rank() < l.Assurance.rank():
-		return invalid("the %s link has the assurance %s: expected at least %s", a.Kind, a.Assurance, l.Assurance)
+		return invalid("the %s identity link has too low an assurance level, %s: expected at least %s",
+			a.Kind, a.Assurance, l.Assurance)
 	}
 	for _, claim := range l.Claims {
 		if _, ok := a.Claims[claim]; !ok {
@@ -143,7 +144,7 @@ func (c *Content) checkLinks() error {
 		case err != nil:
 			return invalid("links[%d]: %v", i, err)
 		case a.Sub != c.Iss:
-			return invalid("links[%d] is about %s: expected an attestation of %s", i, a.Sub, c.Iss)
+			return invalid("the grant's links[%d] is about another passport, %s: expected an attestation of %s", i, a.Sub, c.Iss)
 		case slices.Contains(kinds, a.Kind):
 			return invalid("links[%d]: expected at most one link of the kind %s", i, a.Kind)
 		default:

@@ -146,8 +146,8 @@ func TestAskingForLinks(t *testing.T) {
 		"has no claim":                 func(a *grant.Ask) { a.Links[0].Claims = []string{"phone_number"} },
 		"vct":                          func(a *grant.Ask) { a.Links[0].Kind = "email" },
 		"assurance":                    func(a *grant.Ask) { a.Links[0].Assurance = "total" },
-		"no actions, class":            func(a *grant.Ask) { a.Class = []string{purchases} },
-		"actions is empty":             func(a *grant.Ask) { a.Links = nil },
+		"'actions', 'class'":           func(a *grant.Ask) { a.Class = []string{purchases} },
+		"'actions' is empty":           func(a *grant.Ask) { a.Links = nil },
 	} {
 		a := askAlone()
 		edit(&a)
@@ -170,7 +170,7 @@ func TestAGrantShowsWhatWasAskedFor(t *testing.T) {
 		{"<nil>", []string{a.Show("iban")}},
 		{"<nil>", []string{a.Text()}},
 		{"lacks the claim iban", []string{a.Show("name")}},
-		{"no link of the kind bank", []string{mobile}},
+		{"no identity link of the kind bank", []string{mobile}},
 		{"link that was not asked for", []string{a.Text(), mobile}},
 		{"at most one", []string{a.Text(), a.Text()}},
 		{"at least substantial", []string{signed(func(a *grant.Attested) { a.Assurance = grant.AssuranceLow })}},

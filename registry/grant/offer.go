@@ -60,7 +60,8 @@ type offerClaims struct {
 // of ParseOffer.
 func (l Listing) Sign(by Signer, now time.Time, valid time.Duration) (*Offer, error) {
 	if l.State != "" || l.Nonce != "" {
-		return nil, invalid("an offer is for anybody, so it must not have a state or a nonce")
+		return nil, invalid("an offer is for anybody, so it must not have the field 'state' or 'nonce', " +
+			"which belong in a request to one person")
 	}
 	details, err := l.details()
 	if err != nil {
@@ -120,7 +121,7 @@ func (c *offerClaims) check() error {
 	case n == 0 || n > MaxTitle:
 		return invalid("the offer's title has %d characters: expected 1 to %d", n, MaxTitle)
 	case len(c.Tags) == 0 || len(c.Tags) > registry.MaxTags:
-		return invalid("the offer's field tags has %d entries: expected 1 to %d", len(c.Tags), registry.MaxTags)
+		return invalid("the offer's field 'tags' has %d entries: expected 1 to %d", len(c.Tags), registry.MaxTags)
 	}
 	if err := names.CheckText(c.Title); err != nil {
 		return invalid("title: %v", err)

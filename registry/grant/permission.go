@@ -114,7 +114,8 @@ func mostIn(f registry.Frequency, window registry.Days) int { return f.N * int((
 func (p Permission) notAccredited(company registry.ID, uses []registry.Purpose, life int64) error {
 	for _, u := range uses {
 		if slices.Contains(u.Purpose, p.Purpose) && subset(p.Class, u.Class) {
-			return Errorf(UseNotAccredited, "%s is accredited for this use only with %s", company, p.beyond(u.Max, life))
+			return Errorf(UseNotAccredited, "the permission exceeds the company's limits: %s is accredited for this use only with %s",
+				company, p.beyond(u.Max, life))
 		}
 	}
 	use := p.Purpose
@@ -134,7 +135,7 @@ func subset(some, all []string) bool {
 // check makes the checks of form.
 func (p Permission) check(open bool) error {
 	if len(p.Actions) == 0 {
-		return invalid("the permission's field actions is empty: expected read, append or both")
+		return invalid("the permission's field 'actions' is empty: expected read, append or both")
 	}
 	for i, a := range p.Actions {
 		if a != Read && a != Append && a != Subscribe || slices.Contains(p.Actions[:i], a) {
@@ -142,14 +143,16 @@ func (p Permission) check(open bool) error {
 		}
 	}
 	if p.Allows(Subscribe) && !p.Allows(Read) {
-		return invalid("the permission's actions include subscribe: expected read too")
+		return invalid("the permission's actions include 'subscribe' but not 'read': expected read too, " +
+			"since subscribing requires it")
 	}
 	if n := len(p.Class); n == 0 || n > registry.MaxClasses {
-		return invalid("the permission's field class has %d terms: expected 1 to %d", n, registry.MaxClasses)
+		return invalid("the permission's field 'class' has %d terms: expected 1 to %d", n, registry.MaxClasses)
 	}
 	for i, c := range p.Class {
 		if _, ok := dpv.PersonalData(c); !ok || slices.Contains(p.Class[:i], c) {
-			return invalid("class[%d] %.80q: expected a class that FORMAT.md lists under Terms, and none twice", i, c)
+			return invalid("the permission's class[%d] %.80q is unknown or repeated: "+
+				"expected a class that FORMAT.md lists under Terms", i, c)
 		}
 	}
 	if err := p.checkShapes(); err != nil {
@@ -161,7 +164,8 @@ func (p Permission) check(open bool) error {
 // checkAlone is check for links alone.
 func (p Permission) checkAlone() error {
 	if p.Actions != nil || p.Class != nil || !p.Frequency.IsZero() || p.Shapes != nil || p.Since != "" {
-		return invalid("a permission for identity links alone must have no actions, class or frequency, and no shapes")
+		return invalid("a permission for identity links alone must not have the fields 'actions', 'class', 'frequency', " +
+			"'shapes' or 'since'")
 	}
 	return p.checkPromises(false)
 }
@@ -175,7 +179,9 @@ func (p Permission) checkPromises(open bool) error {
 	if open {
 		if p.Terms == nil || !p.Equal(Permission{Actions: []Action{Read}, Class: p.Class, Terms: p.Terms,
 			Shapes: p.Shapes, Since: p.Since}) {
-			return invalid("an open grant must have only the action read, data classes, and a licence in the field terms")
+			return invalid("an open grant must have 'read' as its only action, " +
+				"and needs the fields 'class' and 'terms' (a licence); " +
+				"the only other fields allowed in its permission are 'shapes' and 'since'")
 		}
 		return nil
 	}
@@ -183,7 +189,7 @@ func (p Permission) checkPromises(open bool) error {
 		return invalid("purpose %.80q: expected a purpose that FORMAT.md lists under Terms", p.Purpose)
 	}
 	if p.Onward != "" && p.Onward != OnwardNone && p.Onward != OnwardProcessors {
-		return invalid("the permission's field onward %.16q: expected none or processors", p.Onward)
+		return invalid("the permission's field 'onward' is %.16q: expected 'none' or 'processors'", p.Onward)
 	}
 	if p.Consideration != nil {
 		return p.Consideration.check()
@@ -208,7 +214,8 @@ func (c *Consideration) check() error {
 	switch c.Kind {
 	case "discount":
 		if c.Percent < 1 || c.Percent > 100 || *c != (Consideration{Kind: c.Kind, Percent: c.Percent}) {
-			return invalid("consideration: a discount must have only percent, from 1 to 100")
+			return invalid("invalid field 'consideration': a discount must have 'percent', from 1 to 100, " +
+				"and no other field except 'kind'")
 		}
 	case "money":
 		if !amountPattern.MatchString(c.Amount) || !currencyPattern.MatchString(c.Currency) || c.Percent != 0 {

@@ -102,7 +102,8 @@ func (r *Receipt) Verify(provider *registry.Record) error {
 // VerifyAt checks the signature with the keys that the provider had at the receipt's time. ring is that of its
 // proved history. The error is KeyGone, or of kind BadSignature.
 func (r *Receipt) VerifyAt(ring registry.Keyring) error {
-	var err error = Errorf(KeyGone, "the receipt is dated %s, but %s had no key %s in use then, or has declared it stolen",
+	var err error = Errorf(KeyGone, "the receipt is dated %s, but the provider %s was not using the key %s at that time, "+
+		"or has since declared the key stolen",
 		date(r.Iat), r.Iss, r.KeyID)
 	for _, k := range ring.At(time.Unix(r.Iat, 0)) {
 		if k.ID != r.KeyID {
@@ -124,12 +125,13 @@ func (c *ReceiptContent) check() error {
 	case c.V != 1:
 		return invalid("the format version v is %d: expected 1", c.V)
 	case !isName(c.Grant):
-		return invalid("the receipt's field grant %.64q: expected the name of a grant", c.Grant)
+		return invalid("the receipt's field 'grant' is %.64q: expected the name of a grant", c.Grant)
 	case c.Iat <= 0:
 		return invalid("invalid signing time iat: expected seconds since 1970")
 	case (c.Seq == 0) != (c.Event == EventGranted), c.Seq == 0 && c.Prev != "", c.Seq > 0 && !isName(c.Prev):
-		return invalid("the receipt's number (seq) is %d, which does not fit its event: only a 'granted' receipt has number 0, "+
-			"and every other names the previous receipt in prev", c.Seq)
+		return invalid("the receipt's number (seq) is %d, which does not fit its event or its field 'prev': "+
+			"a 'granted' receipt has number 0 and no 'prev'; every other has a higher number, "+
+			"and names the previous receipt in 'prev'", c.Seq)
 	}
 	rest, ok := *c, true
 	switch c.Event {
@@ -147,8 +149,8 @@ func (c *ReceiptContent) check() error {
 		return invalid("the receipt's event %.16q: expected granted, read, appended, revoked, replaced or restored", c.Event)
 	}
 	if !ok || rest.Path+rest.File+string(rest.S256)+string(rest.Provider)+string(rest.Successor) != "" {
-		return invalid("the receipt has the wrong fields for the event %s: read needs path; appended needs path, file and s256; "+
-			"replaced needs provider and successor", c.Event)
+		return invalid("the receipt has the wrong fields for the event %s: 'read' needs the field path; 'appended' needs path, "+
+			"file and s256; 'replaced' needs provider and successor", c.Event)
 	}
 	return nil
 }
@@ -168,7 +170,8 @@ func (c Chains) Add(r *Receipt) error {
 			return nil
 		}
 		return registry.Errorf(registry.Unverifiable,
-			"receipt %d of grant %s says %s, although receipt %d says %s: keep both, as signed evidence against %s",
+			"the receipts contradict each other: receipt %d of grant %s says %s, although receipt %d says %s: keep both, "+
+				"as signed evidence against %s",
 			r.Seq, r.Grant, r.Event, last.Seq, last.Event, r.Iss)
 	}
 	c[r.Grant] = r

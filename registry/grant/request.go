@@ -92,7 +92,7 @@ func ParseLink(link string) (*Request, error) {
 		text = values.Get("request")
 	}
 	if text == "" || strings.Contains(text, "/") {
-		return nil, invalid("the link has no request: copy all of it, with the part after #request=")
+		return nil, invalid("the link has no request: copy the whole link, including the part after #request=")
 	}
 	if parts := strings.Split(text, "."); len(parts) < 3 || len(parts[2]) < len(jws.EncodeBase64(make([]byte, jws.SignatureLen))) {
 		return nil, invalid("the link is cut off: copy all of it again")
@@ -106,15 +106,15 @@ func ParseRequest(text string) (*Request, error) {
 	t, err := parseJWT(text, &c)
 	switch typ := t.header.Typ; {
 	case typ != "" && typ != "jwt" && typ != TypRequest:
-		return nil, invalid("header.typ %.40q: expected %s", typ, TypRequest)
+		return nil, invalid("the request has the wrong JWT type in header.typ %.40q: expected %s", typ, TypRequest)
 	case err != nil:
 		return nil, err
 	case c.ClientID != t.Iss:
-		return nil, invalid("the request's client_id %.80q: expected the same as iss", c.ClientID)
+		return nil, invalid("the request has the wrong client_id %.80q: expected the same as iss, the request's issuer", c.ClientID)
 	case t.Aud != WalletAudience:
 		return nil, invalid("the request has the wrong aud %.80q: expected %s", t.Aud, WalletAudience)
 	case c.ResponseType != "none":
-		return nil, invalid("the request's response_type %.16q: expected none", c.ResponseType)
+		return nil, invalid("the request has the wrong response_type %.16q: expected the value 'none'", c.ResponseType)
 	}
 	r := &Request{Ask{RedirectURI: c.RedirectURI, State: c.State, Nonce: c.Nonce}, t.Iss, time.Unix(int64(t.Exp), 0), t}
 	if err := r.readDetails(c.Details); err != nil {
@@ -295,7 +295,7 @@ func (a Ask) AnsweredBy(g *Content, company registry.ID) error {
 	a.Since = max(a.Since, g.Since) // she may choose a later month
 	switch {
 	case g.Grantee.ID != company:
-		return invalid("the grant is for %s: expected one for %s", g.Grantee.ID, company)
+		return invalid("the grant is for %s, but the request came from another company, %s", g.Grantee.ID, company)
 	case g.Nonce != a.Nonce:
 		return invalid("the grant has the nonce of another request, so it does not answer this one")
 	case !g.Permission.Equal(a.Permission):

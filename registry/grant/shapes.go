@@ -42,17 +42,18 @@ func (p Permission) Shows(name string) bool {
 
 func (p Permission) checkShapes() error {
 	if n := len(p.Shapes); p.Shapes != nil && n == 0 || n > MaxShapes {
-		return invalid("the permission's field shapes has %d entries: expected 1 to %d", n, MaxShapes)
+		return invalid("the permission's field 'shapes' has %d entries: expected 1 to %d", n, MaxShapes)
 	}
 	for i, s := range p.Shapes {
 		if !registry.ValidLabel(s) || slices.Contains(p.Shapes[:i], s) {
-			return invalid("shapes[%d] %.40q: expected the name of a shape, such as purchase, and none twice", i, s)
+			return invalid("shapes[%d] %.40q is invalid or repeated: expected the name of a shape (record type), such as purchase",
+				i, s)
 		}
 	}
 	switch {
 	case p.Since == "":
 	case !ValidMonth(p.Since):
-		return invalid("the permission's field since %.16q: expected a month such as 2026-01", p.Since)
+		return invalid("the permission's field 'since' is %.16q: expected a month such as 2026-01", p.Since)
 	case p.Shapes == nil:
 		return invalid("the field 'since' requires the field 'shapes': only files of records have a month")
 	}

@@ -55,7 +55,8 @@ func (a *Ask) takeSignIn(details []jsontext.Value) (others []jsontext.Value, _ e
 			continue
 		}
 		if a.SignIn || jws.DecodeJSON(text, &d) != nil {
-			return nil, invalid("authorization_details[%d]: expected %s once, with type as its only field", i, SignInDetailType)
+			return nil, invalid("authorization_details[%d]: the sign-in entry is repeated or malformed: expected %s once, "+
+				"with 'type' as its only field", i, SignInDetailType)
 		}
 		a.SignIn = true
 	}
@@ -122,8 +123,8 @@ func (c *SignInContent) check() error {
 		return invalid("the sign-in's issue time (iat) is %d and its expiry (exp) %d: expected seconds since 1970, "+
 			"at most 5 minutes apart", c.Iat, c.Exp)
 	case (c.Provider != "" || c.Grant != "") && cmp.Or(badProvider, badGrant) != nil:
-		return invalid("the sign-in's fields provider and grant: expected a provider's identifier and the name of a grant, " +
-			"or neither")
+		return invalid("the sign-in's field 'provider' or 'grant' is missing or invalid: " +
+			"expected a provider's identifier and the name of a grant, or neither")
 	}
 	return checkNonce("nonce", c.Nonce)
 }
@@ -139,7 +140,7 @@ func (c *SignInContent) Until() time.Time { return time.Unix(c.Exp+skew, 0) }
 func (c *SignInContent) Answers(r *Request, now time.Time) error {
 	switch {
 	case c.Aud != r.Company:
-		return invalid("the sign-in is for %s: expected one for %s", c.Aud, r.Company)
+		return invalid("the sign-in is for %s, but the request came from another company, %s", c.Aud, r.Company)
 	case c.Nonce != r.Nonce:
 		return invalid("the sign-in has the nonce of another request, so it does not answer this one")
 	case c.Grant == "" && !r.SignInAlone():
@@ -192,7 +193,7 @@ func (a Ask) LinksIn(g *Content) (links []*Attestation, _ error) {
 	for _, l := range a.Links {
 		i := slices.IndexFunc(shown, func(s *Attestation) bool { return s.Kind == l.Kind })
 		if i < 0 {
-			return nil, invalid("the grant shows no link of the kind %s", l.Kind)
+			return nil, invalid("the grant shows no identity link of the kind %s, but the request asks for one", l.Kind)
 		}
 		if err := l.Fits(shown[i]); err != nil {
 			return nil, err

@@ -27,7 +27,7 @@ func DecodeBase64[T ~string | ~[]byte](s T) ([]byte, error) {
 // appendBase64 decodes src and appends the result to dst.
 func appendBase64(dst, src []byte) ([]byte, error) {
 	if bytes.IndexByte(src, '\n') >= 0 || bytes.IndexByte(src, '\r') >= 0 { // many times faster than IndexAny
-		return nil, invalid("line end at byte %d, expected base64url without white space", bytes.IndexAny(src, "\r\n"))
+		return nil, invalid("the text has a line end at byte %d, expected base64url without white space", bytes.IndexAny(src, "\r\n"))
 	}
 	out, err := strictBase64.AppendDecode(dst, src)
 	if err == nil {
@@ -41,7 +41,7 @@ func appendBase64(dst, src []byte) ([]byte, error) {
 		case c == '+' || c == '/':
 			return nil, invalid("the text has %q at byte %d, expected base64url, which writes - and _", c, int(at))
 		case !base64Byte(c):
-			return nil, invalid("the text has byte 0x%02x at %d, expected base64url", c, int(at))
+			return nil, invalid("the text has the invalid byte 0x%02x at position %d, expected base64url", c, int(at))
 		}
 	}
 	return nil, invalid("the encoded text has an impossible length, or trailing bits that are not zero; " +

@@ -22,8 +22,8 @@ func TestBase64(t *testing.T) {
 	for text, message := range map[string]string{
 		"A": "impossible length", "AB": "trailing bits", "AAB": "trailing bits", "AA==": "padding at byte 2",
 		"AA=": "padding", "=": "padding", "AA\n": "line end at byte 2", "\r\nAA": "line end at byte 0",
-		"A+AA": `'+' at byte 1`, "AA/A": `'/' at byte 2`, "AA AA": "byte 0x20 at 2", "AAAA.": "byte 0x2e at 4",
-		"AAAAA": "impossible length", "é": "byte 0xc3 at 0", "AA\x00A": "byte 0x00 at 2",
+		"A+AA": `'+' at byte 1`, "AA/A": `'/' at byte 2`, "AA AA": "byte 0x20 at position 2", "AAAA.": "byte 0x2e at position 4",
+		"AAAAA": "impossible length", "é": "byte 0xc3 at position 0", "AA\x00A": "byte 0x00 at position 2",
 	} {
 		_, err := DecodeBase64(text)
 		if err == nil {

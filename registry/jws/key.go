@@ -163,7 +163,7 @@ func newP256(b []byte) (PublicKey, error) {
 	}
 	x, y := elliptic.UnmarshalCompressed(elliptic.P256(), b)
 	if x == nil {
-		return PublicKey{}, invalid("the public key is not a point of P-256")
+		return PublicKey{}, invalid("the public key is invalid: it is not a point of P-256, the curve that it claims to use")
 	}
 	point := make([]byte, 65)
 	point[0] = 4
@@ -171,7 +171,7 @@ func newP256(b []byte) (PublicKey, error) {
 	y.FillBytes(point[33:])
 	key, err := ecdsa.ParseUncompressedPublicKey(elliptic.P256(), point)
 	if err != nil {
-		return PublicKey{}, invalid("the public key is not a point of P-256")
+		return PublicKey{}, invalid("the public key is invalid: it is not a point of P-256, the curve that it claims to use")
 	}
 	return PublicKey{alg: ES256, p256: key}, nil
 }
@@ -220,11 +220,12 @@ func (k PublicKey) checkForm(sig []byte) error {
 		return badSignature("there is no key to verify the signature with")
 	}
 	if len(sig) != SignatureLen {
-		return badSignature("signature of %d bytes, expected %d", len(sig), SignatureLen)
+		return badSignature("the signature has %d bytes, expected %d", len(sig), SignatureLen)
 	}
 	// If s verifies, then n-s does too. Accepting both would let anyone make a second signature from a first.
 	if k.alg == ES256 && bytes.Compare(sig[32:], halfOrder) > 0 {
-		return badSignature("the P-256 signature is not canonical: it has a high s value, expected the low one, n-s")
+		return badSignature("the P-256 signature is not canonical: it has a high s value, " +
+			"which the signing software must replace with n-s (n is the curve's order)")
 	}
 	return nil
 }

@@ -51,7 +51,8 @@ func ParseName(s string) ([32]byte, error) {
 		case '2' <= c && c <= '7':
 			v = c - '2' + 26
 		default:
-			return [32]byte{}, invalid("hash name %s: byte 0x%02x at %d, expected lower-case base32", quoted(s), c, i)
+			return [32]byte{}, invalid("hash name %s has the invalid byte 0x%02x at position %d, expected lower-case base32",
+				quoted(s), c, i)
 		}
 		bits = bits<<5 | uint32(v)
 		if held += 5; held >= 8 {

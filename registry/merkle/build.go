@@ -26,7 +26,7 @@ func LoadMap(size int64, next func() (name []byte, h Hash, err error)) (Map, err
 	}
 	top, err := l.load(prefix{})
 	if err == nil && !l.end {
-		err = errorf(Damaged, "the Merkle map's bucket %x overlaps the one before, or is out of order", l.at.name())
+		err = errorf(Damaged, "the stored Merkle map is damaged: bucket %x overlaps the one before, or is out of order", l.at.name())
 	}
 	if err != nil {
 		return Map{}, err

@@ -77,7 +77,7 @@ type Leaf struct{ b [LeafSize]byte }
 func NewLeaf(t Type, subject Key, seq uint64, time int64, commitment [32]byte) (Leaf, error) {
 	if t == TypeSeal {
 		return Leaf{}, errorf(Invalid,
-			"the log entry has type %d: expected a type that records a change to a record or another item",
+			"internal error: the log entry has type %d, which is reserved for seals and cannot record a change",
 			t)
 	}
 	return newLeaf(t, subject, seq, time, commitment)

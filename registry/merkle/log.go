@@ -37,7 +37,7 @@ type Piece struct {
 // kind is Invalid for a size that no log has, and Damaged if a tile is too short.
 func OpenLog(size int64, tiles Tiles) (Log, error) {
 	if size < 0 || size > maxSize {
-		return Log{}, errorf(Invalid, "a log of size %d is out of range", size)
+		return Log{}, errorf(Invalid, "the log size %d is out of range: it is negative or too large", size)
 	}
 	l := Log{size: size}
 	_, err := tlog.TreeHash(size, tlog.HashReaderFunc(func(indexes []int64) (_ []Hash, err error) {
@@ -116,7 +116,8 @@ func (l Log) ProveLeaf(index int64, tiles Tiles) ([]Hash, error) {
 		return nil, fmt.Errorf("cannot build the proof for log entry %d: %w", index, err)
 	}
 	if tlog.CheckRecord(proof, l.size, l.Root(), index, leaf[0]) != nil {
-		return nil, errorf(Damaged, "the stored hash tiles do not fit the root of the log at size %d: leaf %d cannot be proved",
+		return nil, errorf(Damaged, "the stored log is damaged: its hashes do not match its root hash at size %d, "+
+			"so leaf %d cannot be proved",
 			l.size, index)
 	}
 	return proof, nil
@@ -139,8 +140,8 @@ func (l Log) ProveGrowth(size int64, tiles Tiles) ([]Hash, error) {
 		return nil, fmt.Errorf("cannot prove that the log grew from size %d: %w", size, err)
 	}
 	if tlog.CheckTree(proof, l.size, l.Root(), size, old.Root()) != nil {
-		return nil, errorf(Damaged, "the stored hash tiles do not fit the root of the log at size %d: "+
-			"growth from %d cannot be proved", l.size, size)
+		return nil, errorf(Damaged, "the stored log is damaged: its hashes do not match its root hash at size %d, "+
+			"so its growth from size %d cannot be proved", l.size, size)
 	}
 	return proof, nil
 }
@@ -149,7 +150,7 @@ func (l Log) ProveGrowth(size int64, tiles Tiles) ([]Hash, error) {
 // Unproven.
 func CheckLeaf(proof []Hash, size int64, root Hash, index int64, leaf Leaf) error {
 	if size > maxSize || tlog.CheckRecord(proof, size, root, index, leaf.Hash()) != nil {
-		return errorf(Unproven, "the proof does not show leaf %d in the log of size %d", index, size)
+		return errorf(Unproven, "the Merkle proof is invalid: it does not prove that entry %d is in the log of size %d", index, size)
 	}
 	return nil
 }
@@ -159,7 +160,8 @@ func CheckLeaf(proof []Hash, size int64, root Hash, index int64, leaf Leaf) erro
 // begins with the empty one, so this needs no proof.
 func CheckGrowth(proof []Hash, size int64, root Hash, oldSize int64, oldRoot Hash) error {
 	if size > maxSize || tlog.CheckTree(proof, size, root, oldSize, oldRoot) != nil {
-		return errorf(Unproven, "the proof does not show that the log of size %d grew to %d", oldSize, size)
+		return errorf(Unproven, "the consistency proof is invalid: "+
+			"it does not show that the log of size %d is the beginning of the log of size %d", oldSize, size)
 	}
 	return nil
 }

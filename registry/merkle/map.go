@@ -61,7 +61,7 @@ func (m Map) Root() Hash { return m.top.hash }
 func (m Map) Update(size int64, changes []Change, rows Rows, save SaveBucket) (Map, error) {
 	for i := 1; i < len(changes); i++ {
 		if compare(&changes[i-1].Key, &changes[i].Key) >= 0 {
-			return Map{}, errorf(Invalid, "change %d to the Merkle map is out of order: "+
+			return Map{}, errorf(Invalid, "internal error: change %d to the Merkle map is out of order: "+
 				"its key must be greater than the previous one", i)
 		}
 	}

@@ -73,7 +73,7 @@ func ParseEntries(bundle []byte) ([]Leaf, error) {
 		}
 		var err error
 		if leaves[i], err = ParseLeaf(entry[2:]); err != nil {
-			return nil, errorf(Invalid, "log entry %d of the bundle: %v", i, err)
+			return nil, errorf(Invalid, "log entry %d of the bundle is invalid: %v", i, err)
 		}
 	}
 	return leaves, nil

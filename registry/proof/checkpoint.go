@@ -68,7 +68,7 @@ func (b *Bundle) Checkpoint() (Checkpoint, error) {
 }
 
 // ErrOtherRoot says that a stored log is intact, and has another root at some size than was asked for.
-var ErrOtherRoot = errors.New("the log has another root")
+var ErrOtherRoot = errors.New("the stored log has another root hash than expected")
 
 // Extends checks that the log of c begins with all leaves of an older checkpoint of the same origin. tiles
 // are those of c, and need not be trusted. The error's kind is Unverifiable, or the error is that of tiles.

@@ -198,7 +198,7 @@ var (
 	ErrStale = errors.New("the registry's signed timestamp (seal) is too old")
 
 	// ErrFewer says that a proof has fewer entries than were proved before.
-	ErrFewer = errors.New("the proof has too few log entries for an item: an earlier proof showed more")
+	ErrFewer = errors.New("the proof shows fewer log entries for the same item than an earlier proof did")
 
 	// ErrNoQuorum says that the checkpoint lacks cosignatures, and that nothing else is wrong with the bundle.
 	ErrNoQuorum = errors.New("the checkpoint lacks cosignatures from witnesses")

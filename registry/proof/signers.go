@@ -61,7 +61,7 @@ func (t *Trust) Open(signed string) (Checkpoint, error) {
 	}
 	n, err := note.Open([]byte(signed), note.VerifierList(t.logs[name].logs...))
 	if err != nil {
-		return Checkpoint{}, registry.Errorf(registry.Forbidden, "checkpoint of %s: expected the signature of a trusted key: %v",
+		return Checkpoint{}, registry.Errorf(registry.Forbidden, "checkpoint of %s: it has no valid signature of a trusted key: %v",
 			name, err)
 	}
 	text := n.Text + "\n"

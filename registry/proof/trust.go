@@ -73,7 +73,8 @@ func parseTrust(text []byte, anyLog bool) (*Trust, error) {
 	}
 	switch {
 	case p.quorum == "" && !anyLog:
-		return nil, registry.Errorf(registry.Invalid, "trust file: expected a line such as: quorum %s", none)
+		return nil, registry.Errorf(registry.Invalid, "trust file: the quorum line is missing: expected a line such as: quorum %s",
+			none)
 	case len(p.logs) == 0:
 		return nil, registry.Errorf(registry.Invalid, "trust file: expected at least one line: log <key>")
 	}
@@ -143,11 +144,11 @@ func (p *trustParser) line(line string) error {
 		}
 		p.quorum = words[1]
 		if !p.defined(p.quorum) && p.quorum != none {
-			return bad("quorum %q: expected a witness or group of a line above, or %s", p.quorum, none)
+			return bad("quorum %q: expected a witness or group defined on an earlier line, or the word '%s'", p.quorum, none)
 		}
 		return nil
 	}
-	return bad("%.40q: expected log, witness, group or quorum", words[0])
+	return bad("the line begins with the unknown keyword %.40q: expected log, witness, group or quorum", words[0])
 }
 
 func (p *trustParser) log(key string, urls []string) error {
@@ -232,14 +233,15 @@ func (p *trustParser) group(name, need string, members []string) error {
 	case need == "all":
 		n = len(members)
 	case err != nil || strconv.Itoa(n) != need || n < 1 || n > len(members):
-		return bad("group %s needs %.20q of %d members: expected all, any or a number from 1 to %d", name, need, len(members), len(members))
+		return bad("group %s has the invalid threshold %.20q for its %d members: expected 'all', 'any' or a number from 1 to %d",
+			name, need, len(members), len(members))
 	}
 	for _, m := range members {
 		if !p.defined(m) {
-			return bad("group %s: %q: expected a witness or group of a line above", name, m)
+			return bad("group %s: %q is unknown: expected a witness or group defined on an earlier line", name, m)
 		}
 		if p.used[m] {
-			return bad("group %s: %q is a member already: a witness counts once", name, m)
+			return bad("group %s: %q is a member already, of this group or another: list each member only once", name, m)
 		}
 		p.used[m] = true
 	}

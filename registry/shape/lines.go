@@ -65,7 +65,7 @@ func (s Shape) judge(text []byte, month string) Line {
 	case err != nil:
 		return Line{Bad: err}
 	case month != "" && its != month:
-		return Line{Bad: fmt.Errorf("the record's %s is in %s, but the file is for %s", s.date, its, month)}
+		return Line{Bad: fmt.Errorf("the record's field '%s' is in the month %s, but the file is for %s", s.date, its, month)}
 	}
 	return Line{Record: bytes.Clone(trimmed)}
 }

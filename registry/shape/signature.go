@@ -80,7 +80,7 @@ func (s Shape) CutSignature(file []byte, passport registry.ID) (lines []byte, _ 
 	case sig.Sub != passport:
 		err = grant.Errorf(FalseSignature, "the signature was made for another passport")
 	case sig.Shape != s.Name:
-		err = grant.Errorf(FalseSignature, "the signature was made for another shape")
+		err = grant.Errorf(FalseSignature, "the signature was made for another shape (record type)")
 	case sig.S256 != registry.DigestOf(sha256.Sum256(lines)):
 		err = grant.Errorf(FalseSignature, "the lines were changed after they were signed")
 	default:
@@ -103,9 +103,8 @@ func parseSignature(text []byte) (_ *Signature, err error) {
 	header := s.message.Header()
 	keyID, ok := strings.CutPrefix(header.Kid, string(s.Iss)+"#")
 	if !ok || !registry.ValidLabel(keyID) || header.Typ != TypSignature || s.V != 1 || s.Epoch == 0 || s.Iat <= 0 {
-		return nil, fmt.Errorf("the records' signature must have the type (typ) %s, a key id (kid) of its issuer, "+
-			"version (v) 1, "+
-			"an epoch and a time", TypSignature)
+		return nil, fmt.Errorf("the records' signature has an invalid field: 'typ' must be %s, "+
+			"'kid' must name a key of the issuer, 'v' must be 1, and 'epoch' and 'iat' must be positive", TypSignature)
 	}
 	s.keyID = keyID
 	return s, nil

@@ -15,7 +15,8 @@ import (
 type Zone func(registry.Country) (*proof.Trust, error)
 
 func noZone(country registry.Country) (*proof.Trust, error) {
-	return nil, registry.Errorf(registry.Forbidden, "this registry follows no root zone, so it knows no country %s", country)
+	return nil, registry.Errorf(registry.Forbidden, "this registry follows no root zone (the list of all registries), "+
+		"so it cannot verify proofs from country %s", country)
 }
 
 // Federated reports whether the registry takes arrivals and statements of foreign providers now.

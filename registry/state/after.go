@@ -35,7 +35,7 @@ func (s *Store) writtenAt(position uint64) (at registry.Millis, err error) {
 		return err
 	})
 	if err == nil && !found {
-		err = fmt.Errorf("the database row is missing")
+		err = fmt.Errorf("the database is inconsistent: a row is missing")
 	}
 	if err != nil {
 		return 0, fmt.Errorf("journal entry %d: %w", position, err)

@@ -112,8 +112,7 @@ func skipped(e *Entry) ([]Result, error) {
 	for i := range results {
 		results[i].Index = e.Index
 		results[i].Err = registry.Errorf(registry.Unavailable,
-			"this Raft entry was applied before, and its result is not known: "+
-				"repeat the request")
+			"the request was already processed, but this node no longer has its result: repeat the request")
 	}
 	return results, nil
 }
@@ -139,8 +138,8 @@ func (a *applier) apply(c *Command) (Result, error) {
 	return res, nil
 }
 
-var errMoved = registry.Errorf(registry.Unavailable, "a record has changed since the request was checked against it: "+
-	"the request must be checked again")
+var errMoved = registry.Errorf(registry.Unavailable, "the request was not applied, "+
+	"because a record has changed since the request was checked: send the request again")
 
 // moved reports whether the head of a pinned record has changed since the proposer's check.
 func (a *applier) moved(pins []Pin) (bool, error) {

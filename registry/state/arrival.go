@@ -80,7 +80,8 @@ func (c *arrivalPage) welcome(r grounds) (rec *record, away awayRow, known *Resu
 		return nil, away, nil, registry.Errorf(registry.Gone, "%s was erased", c.ID)
 	case rec.lineage.Status != registry.Moved || c.Move < len(rec.lineage.Moves):
 		if known, err = knownArrival(r, rec, c.Name); known == nil && err == nil {
-			err = registry.Errorf(registry.Conflict, "%s has arrived before: the passport's move to this registry is done", c.ID)
+			err = registry.Errorf(registry.Conflict, "the passport %s has arrived at this registry already, "+
+				"so this move cannot be repeated", c.ID)
 		}
 		return nil, away, known, err
 	}
@@ -139,7 +140,7 @@ func checkArrival(g grounds, arrival *registry.Arrival, o *attached) (*arrivalPa
 				"expected the history of a passport that its old registry has closed for a move",
 			arrival.Sub)
 	case arrival.Seal != registry.DigestOf(o.bundle.Seal.Root):
-		return nil, nil, registry.Errorf(registry.Invalid, "the arrival statement's field seal is %s: "+
+		return nil, nil, registry.Errorf(registry.Invalid, "the arrival statement's field 'seal' is %s: "+
 			"it must match seal.root on the last page of the attached proof",
 			arrival.Seal)
 	}
@@ -208,8 +209,8 @@ func bring(g grounds, in *registry.Record, proved []proof.Strand) (all []brought
 		}
 		s := proved[i]
 		if _, taken := in.Key(s.Strand.ID); taken || ids[s.Strand.ID] {
-			return nil, registry.Errorf(registry.Invalid, "the attached proof's strand id %q is already used by a key "+
-				"or another strand",
+			return nil, registry.Errorf(registry.Invalid, "the attached proof has a strand with the id %q, "+
+				"which is already used by a key or another strand of the passport",
 				s.Strand.ID)
 		}
 		ids[s.Strand.ID] = true

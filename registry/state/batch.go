@@ -139,18 +139,18 @@ func (c *Command) unreadable(why error) error { return &UnreadableError{c.Type, 
 func DecodeBatch(data []byte) (*Batch, error) {
 	switch {
 	case len(data) == 0:
-		return nil, fmt.Errorf("decode batch: it is empty")
+		return nil, fmt.Errorf("decode batch: the Raft entry is damaged: it is empty")
 	case data[0] != batchVersion:
 		return nil, fmt.Errorf("decode batch: %w", &UnknownVersionError{"entry version", uint64(data[0]), batchVersion})
 	case len(data) > maxEncoded:
-		return nil, fmt.Errorf("decode batch: it has %d bytes: expected at most %d", len(data), maxEncoded)
+		return nil, fmt.Errorf("decode batch: the Raft entry is damaged: it has %d bytes: expected at most %d", len(data), maxEncoded)
 	}
 	var body batchBody
 	if err := modes.dec.Unmarshal(data[1:], &body); err != nil {
 		return nil, fmt.Errorf("decode batch: %w", err)
 	}
 	if len(body.Seed) != 32 {
-		return nil, fmt.Errorf("decode batch: the seed has %d bytes: expected 32", len(body.Seed))
+		return nil, fmt.Errorf("decode batch: the Raft entry is damaged: the seed has %d bytes: expected 32", len(body.Seed))
 	}
 	b := &Batch{Time: body.Time, Seed: [32]byte(body.Seed), Commands: body.Commands}
 	if err := b.check(); err != nil {
@@ -168,7 +168,8 @@ func (b *Batch) check() error {
 		return fmt.Errorf("the batch has %d commands: expected 1 to %d", n, MaxCommands)
 	}
 	if b.Time < 0 || b.Time > maxTime {
-		return fmt.Errorf("the batch has the time %d: expected milliseconds since 1970, up to %d", b.Time, maxTime)
+		return fmt.Errorf("the batch of Raft commands has the invalid time %d: expected milliseconds since 1970, up to %d",
+			b.Time, maxTime)
 	}
 	size := 0
 	for i := range b.Commands {

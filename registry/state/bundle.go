@@ -118,7 +118,7 @@ func (p *prover) journal(position uint64) (row journalRow, err error) {
 		return err
 	})
 	if err == nil && !found {
-		err = fmt.Errorf("journal entry %d is missing", position)
+		err = fmt.Errorf("the database is inconsistent: journal entry %d is missing", position)
 	}
 	return row, err
 }
@@ -189,7 +189,7 @@ func (p *prover) contents(rec *record, seq uint64, opening merkle.Opening, q pro
 
 func unknownEntries(parameter string, from, count uint64) error {
 	return registry.Errorf(registry.Conflict,
-		"the parameter %s is %d, but the published log has only %d such entries: this node may be behind; "+
+		"the parameter '%s' is %d, but the published log has only %d entries for the requested item: this node may be behind; "+
 			"ask with consistency=linearizable, or without %[1]s", parameter, from, count)
 }
 
@@ -255,7 +255,7 @@ func (p *prover) history(rec *record, from, count uint64) error {
 		case before >= from:
 			p.add(e)
 		case w.leaves() > from:
-			return registry.Errorf(registry.Conflict, "the parameter from is %d, "+
+			return registry.Errorf(registry.Conflict, "the parameter 'from' is %d, "+
 				"which splits the two log entries of one operation: use the entry count of an earlier proof bundle", from)
 		}
 	}

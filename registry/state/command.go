@@ -58,7 +58,8 @@ func CommandFor(o registry.Signed) CommandType {
 // level applies a command that raises the level.
 func (a *applier) level(c *Command) (Result, error) {
 	if len(c.Bytes) != 4 {
-		return Result{}, c.unreadable(fmt.Errorf("the Raft command has %d bytes: expected 4", len(c.Bytes)))
+		return Result{}, c.unreadable(fmt.Errorf("the Raft command to raise the feature level is malformed: it has %d bytes: "+
+			"expected 4", len(c.Bytes)))
 	}
 	level := binary.BigEndian.Uint32(c.Bytes)
 	switch {
@@ -94,7 +95,8 @@ func (a *applier) level(c *Command) (Result, error) {
 // tick applies a command without content. The entry itself makes Apply do the work that is due.
 func (a *applier) tick(c *Command) (Result, error) {
 	if len(c.Bytes) > 0 {
-		return Result{}, c.unreadable(fmt.Errorf("the Raft command has %d bytes: expected none", len(c.Bytes)))
+		return Result{}, c.unreadable(fmt.Errorf("the Raft command is malformed: it has %d bytes of content: expected none",
+			len(c.Bytes)))
 	}
 	return Result{}, nil
 }

@@ -66,8 +66,8 @@ func checkTransfer(g grounds, op *registry.Operation, rec *record) error {
 		}
 		if size += len(m.Compact()); size > proof.MaxClosing/2 {
 			return registry.Errorf(registry.Forbidden,
-				"the passport cannot move: the policies of this registry have more than %d bytes, "+
-					"which no other registry accepts",
+				"the passport cannot move: its proof must include all versions of this registry's policy, "+
+					"and together they exceed the %d bytes that other registries accept",
 				proof.MaxClosing/2)
 		}
 	}

@@ -64,7 +64,7 @@ func checkJournalEnd(r pebble.Reader, next uint64) error {
 		return fmt.Errorf("cannot read the end of the journal: %w", err)
 	}
 	if end != next {
-		return fmt.Errorf("the journal has %d entries, but the state counts %d", end, next)
+		return fmt.Errorf("the database is inconsistent: the journal has %d entries, but the state counts %d", end, next)
 	}
 	return nil
 }
@@ -101,18 +101,19 @@ func (j *journalRow) join(r reader) error {
 		var row statementRow
 		space, found := spaceOfEntry(j.entry.Type)
 		if !found {
-			return fmt.Errorf("the journal entry has type %d, which is not the type of any signed statement", j.entry.Type)
+			return fmt.Errorf("the database is inconsistent: a signed statement's journal entry has type %d, "+
+				"which is not a type of statement", j.entry.Type)
 		}
 		found, err := r.view(o.ref.under(space, be64(o.seq)), func(v []byte) error { return decodeRow(v, &row) })
 		if err == nil && !found {
-			err = fmt.Errorf("statement %d of %s: the database row is missing", o.seq, j.entry.ID)
+			err = fmt.Errorf("the database is inconsistent: statement %d of the record %s is missing", o.seq, j.entry.ID)
 		}
 		j.entry.Object = []byte(row.Message.message().Compact())
 		return err
 	}
 	rec, err := loadRecord(r, j.entry.ID)
 	if err == nil && rec == nil {
-		err = fmt.Errorf("%s: the database row is missing", j.entry.ID)
+		err = fmt.Errorf("the database is inconsistent: the journal refers to the record %s, but its row is missing", j.entry.ID)
 	}
 	if err != nil {
 		return err

@@ -78,7 +78,7 @@ func (a *applier) incarnation(c *Command) (Result, error) {
 	position, index := binary.BigEndian.Uint64(c.Bytes), binary.BigEndian.Uint64(c.Bytes[8:])
 	if next, now := a.counters.NextPosition, a.w.applied.Index; position > next || index >= now {
 		return Result{}, registry.Errorf(registry.Invalid,
-			"the restore point, journal position %d and Raft index %d, is beyond this state: "+
+			"the restore point (journal position %d, Raft index %d) is ahead of this node's data: "+
 				"expected at most position %d and an index before %d",
 			position, index, next, now)
 	}

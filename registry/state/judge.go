@@ -117,7 +117,7 @@ func operationAt(r reader, rec *record, seq uint64) (*operationRow, error) {
 	row := new(operationRow)
 	found, err := r.view(rec.ref.operation(seq), func(v []byte) error { return decodeRow(v, row) })
 	if err == nil && !found {
-		err = fmt.Errorf("the database row is missing")
+		err = fmt.Errorf("the database is inconsistent: a row is missing")
 	}
 	if err == nil {
 		err = row.check()
@@ -144,7 +144,8 @@ func recordAt(r reader, rec *record, seq uint64) (*registry.Record, error) {
 		return nil, fmt.Errorf("operation %d of %s: %w", seq, rec.id, err)
 	}
 	if op.Record == nil {
-		return nil, fmt.Errorf("operation %d of %s carries no record", seq, rec.id)
+		return nil, fmt.Errorf("the database is inconsistent: operation %d of %s should contain a version of the record, "+
+			"but does not", seq, rec.id)
 	}
 	return op.Record, nil
 }

@@ -51,10 +51,12 @@ func SealProposal() Proposal { return Proposal{Command{Type: SealCommand}} }
 // differs in its state hash, and stops when the nodes are compared.
 func (a *applier) seal(c *Command) (Result, error) {
 	if len(c.Bytes) > 0 {
-		return Result{}, c.unreadable(fmt.Errorf("the Raft command has %d bytes: expected none", len(c.Bytes)))
+		return Result{}, c.unreadable(fmt.Errorf("the Raft command is malformed: it has %d bytes of content: expected none",
+			len(c.Bytes)))
 	}
 	if a.w.trees != nil {
-		return Result{}, registry.Errorf(registry.Conflict, "a Raft entry can seal the journal for a checkpoint only once")
+		return Result{}, registry.Errorf(registry.Conflict, "internal error: one Raft entry contains more than one command to "+
+			"seal the journal for a checkpoint")
 	}
 	leaves, err := a.unsealed()
 	if err != nil {
@@ -194,7 +196,7 @@ func (s *Store) loadLog(p *shown) error {
 	}
 	p.trees = &t
 	if size := uint64(t.Log.Size()); size > p.counters.NextPosition {
-		return fmt.Errorf("the log has %d leaves, but the journal %d entries: the counts must match",
+		return fmt.Errorf("the database is inconsistent: the log has %d leaves, but the journal has only %d entries",
 			size, p.counters.NextPosition)
 	} else if size > 0 {
 		if p.lastLeaf, err = readLeaf(s.db, t.Log.Size()-1); err != nil {
@@ -231,7 +233,8 @@ func readLeaves(r pebble.Reader, from, end uint64) ([]merkle.Leaf, error) {
 		return nil, fmt.Errorf("cannot read the journal: %w", err)
 	}
 	if uint64(len(leaves)) != end-from {
-		return nil, fmt.Errorf("the journal is inconsistent: it has %d entries from position %d to %d", len(leaves), from, end)
+		return nil, fmt.Errorf("the journal is inconsistent: it has %d entries from position %d to %d, "+
+			"instead of one for each position", len(leaves), from, end)
 	}
 	return leaves, nil
 }

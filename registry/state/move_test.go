@@ -224,9 +224,9 @@ func TestWhatAnArrivalMustProve(t *testing.T) {
 	if again := to.ok(arrive(good)); !again.Known || again.Position != first.Position {
 		t.Errorf("the same arrival again: %+v, and first %+v", again, first)
 	}
-	n.refuses(registry.Conflict, "arrived before")(arrive(from.arrivalOf(alice, alice.id)))
+	n.refuses(registry.Conflict, "arrived at this registry already")(arrive(from.arrivalOf(alice, alice.id)))
 	n.move(alice, to, n.xc)
-	n.refuses(registry.Conflict, "arrived before")(arrive(from.arrivalOf(alice, alice.id))) // that would be a second home
+	n.refuses(registry.Conflict, "arrived at this registry already")(arrive(from.arrivalOf(alice, alice.id))) // that would be a second home
 	n.livesIn(alice, n.xc)
 	n.xc.do(alice, n.xc.op(alice, registry.Deactivate, 0, "", nil))
 	n.pass(untilFinal)
@@ -354,7 +354,7 @@ func TestLiesAboutAMove(t *testing.T) {
 		"transfer can be undone":       func(h *proof.History) { h.Entries[2].Time = h.Entries[1].Time + 1 },
 		"transfer names another":       func(h *proof.History) { h.To = "xa" },
 		"expected another country in":  func(h *proof.History) { h.To = "" },
-		"the arrival is about": func(h *proof.History) {
+		"the arrival statement is about": func(h *proof.History) {
 			h.Entries[3].JWS = n.xa.signArrival(bob, &proof.Bundle{Seal: h.Closings[0].Seal})
 			h.Entries[3].Time = n.xa.now
 		},

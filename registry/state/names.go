@@ -88,7 +88,7 @@ func (a *applier) refold(due []byte, r ref, budget int) (int, error) {
 		}
 		rec, err := loadRecord(a.w, r.id())
 		if err == nil && rec == nil {
-			err = fmt.Errorf("%s is in the index of organisation names and has no record", r.id())
+			err = fmt.Errorf("the database is inconsistent: %s is in the index of organisation names but has no record", r.id())
 		}
 		if err != nil {
 			return 0, err

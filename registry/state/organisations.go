@@ -61,8 +61,8 @@ func (s *Store) Organisations(q OrganisationQuery) (views []*View, next string, 
 	from := prefix
 	if q.After != "" {
 		if from, err = jws.DecodeBase64(q.After); err != nil || !bytes.HasPrefix(from, prefix) {
-			return nil, "", registry.Errorf(registry.Invalid, "query parameter after: "+
-				"expected the value of next from the previous page, with the same query")
+			return nil, "", registry.Errorf(registry.Invalid, "query parameter 'after' is invalid: "+
+				"use the value of the field 'next' from the previous page, with the same query")
 		}
 		from = append(from, 0)
 	}
@@ -116,7 +116,7 @@ func (s *Store) selected(r reader, key []byte, q *OrganisationQuery) (*View, err
 	stamp := s.stamp(ref)
 	rec, err := loadRecord(r, ref.id())
 	if err == nil && rec == nil {
-		err = fmt.Errorf("%s: the database row is missing", ref.id())
+		err = fmt.Errorf("the database is inconsistent: the journal refers to the record %s, but its row is missing", ref.id())
 	}
 	if err != nil {
 		return nil, err

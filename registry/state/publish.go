@@ -70,16 +70,17 @@ func (a *applier) checkpoint(c *Command) (Result, error) {
 	// that applies the entry again after a crash would find the log ahead, and would refuse what the others
 	// took.
 	if len(a.batch.Commands) != 1 {
-		return Result{}, registry.Errorf(registry.Invalid, "a checkpoint must be the only command in its Raft entry")
+		return Result{}, registry.Errorf(registry.Invalid, "internal error: a checkpoint must be the only command in its Raft entry")
 	}
 	t := *a.shown.trees
 	if !a.shown.sealed() || p.Size != t.Log.Size() {
 		return Result{}, registry.Errorf(registry.Conflict,
-			"the checkpoint of size %d does not end in the log's newest seal entry",
+			"the checkpoint of size %d was not published: it does not end in the log's newest seal entry",
 			p.Size)
 	}
 	if p.Root != t.Log.Root() {
-		return Result{}, fmt.Errorf("the log of this node has the root %s at size %d, but a majority has %s: %s", t.Log.Root(), p.Size, p.Root, IfRootDiffers)
+		return Result{}, fmt.Errorf("the log of this node has the root hash %s at size %d, but a majority of the voters has %s: %s",
+			t.Log.Root(), p.Size, p.Root, IfRootDiffers)
 	}
 	if err := a.complete(p); err != nil {
 		return Result{}, err
@@ -236,7 +237,8 @@ func (l Log) proveSeal(size int64, root merkle.Hash) (seal merkle.Leaf, hashes [
 		seal, err = readLeaf(l.s.db, size-1)
 	}
 	if err == nil && (seal.Type() != merkle.TypeSeal || merkle.CheckLeaf(hashes, size, root, size-1, seal) != nil) {
-		err = fmt.Errorf("the log has the root hash %s: expected %s, and a closing (seal) entry at the end", log.Root(), root)
+		err = fmt.Errorf("the log has the root hash %s: either that is not the expected hash %s, "+
+			"or the log's last entry is not a valid seal", log.Root(), root)
 	}
 	if err != nil {
 		return seal, nil, fmt.Errorf("cannot use the stored log at size %d: %w", size, err)
@@ -258,7 +260,8 @@ func (l Log) Tile(t merkle.Tile) ([]byte, error) {
 // before it cosigns them.
 func (l Log) PendingTile(t merkle.Tile) ([]byte, error) {
 	if p := l.s.shown.Load(); !p.sealed() || !t.In(p.trees.Log.Size()) {
-		return nil, registry.Errorf(registry.NotFound, "%s is beyond the part of the log that is ready for a checkpoint",
+		return nil, registry.Errorf(registry.NotFound, "%s is not available yet: "+
+			"that part of the log has not been sealed for a checkpoint",
 			t.Path())
 	}
 	if t.Level == merkle.Entries {

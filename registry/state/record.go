@@ -24,7 +24,7 @@ func codeOf[T comparable](codes []T, v T) uint8 { return uint8(max(0, slices.Ind
 
 func ofCode[T comparable](codes []T, c uint8) (v T, err error) {
 	if c == 0 || int(c) >= len(codes) {
-		return v, fmt.Errorf("a database row has the unknown code %d for the type %T", c, v)
+		return v, fmt.Errorf("a database row is damaged: it has the unknown code %d for a value of type %T", c, v)
 	}
 	return codes[c], nil
 }
@@ -36,7 +36,7 @@ func digestBytes(op registry.OpID) []byte {
 
 func opIDOf(b []byte) (registry.OpID, error) {
 	if len(b) != 32 {
-		return "", fmt.Errorf("a stored hash name has %d bytes: expected 32", len(b))
+		return "", fmt.Errorf("a database row is damaged: a stored hash name has %d bytes: expected 32", len(b))
 	}
 	return registry.OpIDOf([32]byte(b)), nil
 }
@@ -135,7 +135,7 @@ func (rec *record) checkHome(given registry.Home, id registry.ID, here registry.
 	}
 	err := given.After(rec.lineage).Check(id, here)
 	if err != nil && rec.lineage.Status == registry.Moved {
-		err = fmt.Errorf("%w; the passport can be changed there once its holder has finished the move", err)
+		err = fmt.Errorf("%w; the passport can be changed in its new country once its holder has finished the move", err)
 	}
 	return err
 }
@@ -147,18 +147,19 @@ func (rec *record) check() error {
 	case l.Status == registry.Erased, l.Status == registry.Moved && rec.Op == nil:
 		return nil
 	case rec.Op == nil:
-		return fmt.Errorf("the stored record has no operation")
+		return fmt.Errorf("the stored record is damaged: it has no operation")
 	case (l.Kind == registry.Organisation) != (rec.Standing != nil):
-		return fmt.Errorf("the accreditation data does not match the record's kind, %s", l.Kind)
+		return fmt.Errorf("the stored record is damaged: the accreditation data does not match the record's kind, %s", l.Kind)
 	case rec.Op.Record[1] == 0:
-		return fmt.Errorf("the current operation contains no record")
+		return fmt.Errorf("the stored record is damaged: its content is missing from its current operation")
 	}
 	return rec.Op.check()
 }
 
 func (o *operationRow) check() error {
 	if from, to := o.Record[0], o.Record[1]; from > to || int(to) > len(o.Message.Payload) {
-		return fmt.Errorf("the stored operation has invalid offsets: the record is at %d to %d of a payload of %d bytes",
+		return fmt.Errorf("the stored operation is damaged: "+
+			"it places the record at the invalid offsets %d to %d of a payload of %d bytes",
 			from, to, len(o.Message.Payload))
 	}
 	return nil

@@ -264,7 +264,7 @@ func encodeRow(row any) ([]byte, error) {
 func decodeRow(value []byte, row any) error {
 	switch rec, _ := row.(*recordRow); {
 	case len(value) == 0 || len(value) > maxRow:
-		return fmt.Errorf("a database row has %d bytes: expected 1 to %d", len(value), maxRow)
+		return fmt.Errorf("a database row is damaged: the row has %d bytes: expected 1 to %d", len(value), maxRow)
 	case value[0] == movedVersion && rec != nil:
 		moved := movedRow{Record: rec}
 		err := modes.dec.Unmarshal(value[1:], &moved)
@@ -284,7 +284,7 @@ func decodeRow(value []byte, row any) error {
 func mustRead(r reader, key []byte, row any) error {
 	found, err := r.view(key, func(v []byte) error { return decodeRow(v, row) })
 	if err == nil && !found {
-		err = fmt.Errorf("a database row with the key prefix %c is missing", key[0])
+		err = fmt.Errorf("the database is inconsistent: a row with the key prefix %c is missing", key[0])
 	}
 	return err
 }

@@ -79,7 +79,7 @@ func (s *Store) rewrite(ctx context.Context, keys [][]byte) error {
 			return err
 		}
 		if err := s.rewriteChunk(chunk); err != nil {
-			return fmt.Errorf("cannot rewrite erased data: %w", err)
+			return fmt.Errorf("cannot remove erased data from the database files: %w", err)
 		}
 	}
 	return nil
@@ -113,7 +113,7 @@ func (s *Store) forget(rows [][]byte) error {
 		}
 	}
 	if err := batch.Commit(pebble.NoSync); err != nil {
-		return fmt.Errorf("cannot clear the queue of erased data to wipe: %w", err)
+		return fmt.Errorf("cannot update the list of erased data that is waiting to be wiped from disk: %w", err)
 	}
 	return nil
 }

@@ -127,7 +127,8 @@ func loadIssuer(r reader, o registry.Signed) (*record, error) {
 // checkPinned checks that the proposer of a statement has pinned the record that lists the signing key.
 func checkPinned(o registry.Signed, c *Command) error {
 	if id := issuerOf(o); id != "" && (len(c.Pins) != 1 || c.Pins[0].ID != id) {
-		return errors.New("the Raft command does not say which version of the signer's record its signature was checked against")
+		return errors.New("internal error: the Raft command does not say which version of the signer's record was used to " +
+			"check the signature")
 	}
 	return nil
 }

@@ -49,7 +49,7 @@ func namedRecord(r reader, org *record, op registry.OpID) (uint64, *registry.Rec
 		return 0, nil, err
 	}
 	if !found {
-		return 0, nil, registry.Errorf(registry.NotFound, "%s has no operation %s", org.id, op)
+		return 0, nil, registry.Errorf(registry.NotFound, "the history of %s has no operation %s", org.id, op)
 	}
 	row, err := operationAt(r, org, seq)
 	if err != nil || row.recordJSON() == nil {

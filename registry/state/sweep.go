@@ -210,7 +210,7 @@ func firstDue(r pebble.Reader) (registry.Millis, error) {
 	}
 	t, _, _, _, ok := dueParts(bytes.Clone(it.Key()))
 	if !ok {
-		return 0, fmt.Errorf("cannot read the scheduled tasks: row %x is not known", it.Key())
+		return 0, fmt.Errorf("cannot read the scheduled tasks: the database row %x has an unknown format", it.Key())
 	}
 	return t, nil
 }

@@ -59,7 +59,8 @@ func (s *Store) VerifyContent(ctx context.Context) error {
 		return err
 	}
 	if sum.bytes() != applied.Content {
-		return fmt.Errorf("verify the state at index %d: the checksum of the rows is %x, but the state says %x",
+		return fmt.Errorf("verify the state at index %d: the database is damaged: the checksum of the rows is %x, "+
+			"but the recorded checksum is %x",
 			applied.Index, sum.bytes(), applied.Content)
 	}
 	if err := verifyLog(ctx, snap.Snapshot); err != nil {

@@ -102,7 +102,7 @@ func (s *Store) stamp(r ref) Stamp {
 }
 
 func notFound(id registry.ID) error {
-	return registry.Errorf(registry.NotFound, "%s is not known here", id)
+	return registry.Errorf(registry.NotFound, "%s is not known here: this registry has no such record", id)
 }
 
 // view renders the record as it is now.
@@ -188,7 +188,7 @@ func (s *Store) RecordAtVersion(id registry.ID, op registry.OpID) (*View, error)
 	return s.at(id, func(r reader, rec *record) (uint64, error) {
 		seq, found, err := findOperation(r, rec, op)
 		if err == nil && !found {
-			err = registry.Errorf(registry.NotFound, "%s has no operation %s", id, op)
+			err = registry.Errorf(registry.NotFound, "the history of %s has no operation %s", id, op)
 		}
 		return seq, err
 	})

@@ -53,7 +53,7 @@ func judgeZone(r reader, policy *registry.Policy, z registry.ZoneVersion) (count
 func loadZone(r reader, seq uint64) (row zoneRow, err error) {
 	found, err := r.view(zoneKey(seq), func(v []byte) error { return decodeRow(v, &row) })
 	if err == nil && !found {
-		err = fmt.Errorf("root zone entry %d: the database row is missing", seq)
+		err = fmt.Errorf("the database is inconsistent: root zone entry %d is missing", seq)
 	}
 	return row, err
 }

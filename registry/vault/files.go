@@ -64,7 +64,7 @@ func (u Upload) request() (http.Header, error) {
 // route returns the route of a file in the place at path. An empty name is the place itself.
 func route(path, name string, folder bool) (string, error) {
 	if !registry.ValidPath(path) {
-		return "", grant.Errorf(Invalid, "path %.80q: expected the path of a strand", path)
+		return "", grant.Errorf(Invalid, "path %.80q is invalid: expected the path of a strand, such as s/8f3c", path)
 	}
 	if !folder {
 		return path + "/" + escape(StoredName(name)), CheckName(name)
@@ -91,7 +91,8 @@ func (s *Session) Get(ctx context.Context, path, name string) (*http.Response, e
 
 func (s *Session) upload(ctx context.Context, method, route string, u Upload) (*http.Response, error) {
 	if s.Gate.closed {
-		return nil, grant.Errorf(grant.ProviderInactive, "%s has closed its record: move to another vault", s.Gate.Provider)
+		return nil, grant.Errorf(grant.ProviderInactive, "cannot upload, because the provider %s has closed its record in the "+
+			"registry: move to another vault", s.Gate.Provider)
 	}
 	header, err := u.request()
 	if err != nil {

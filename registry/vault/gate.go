@@ -43,7 +43,8 @@ func (g *Gate) Has(f Feature) bool { return g.features != nil && slices.Contains
 // is ever followed.
 func Discover(ctx context.Context, provider registry.ID, record *registry.Record, transport http.RoundTripper) (*Gate, error) {
 	if record == nil || len(record.Endpoints) == 0 {
-		return nil, grant.Errorf(grant.ProviderInactive, "%s is not a provider with an endpoint", provider)
+		return nil, grant.Errorf(grant.ProviderInactive, "cannot find the gate: "+
+			"%s is not a provider with an endpoint (a URL) in its registry record", provider)
 	}
 	g := &Gate{Provider: provider, Issuer: record.Endpoints[0].URL, transport: transport}
 	u, err := url.Parse(g.Issuer)
@@ -55,7 +56,7 @@ func Discover(ctx context.Context, provider registry.ID, record *registry.Record
 	address := u.Scheme + "://" + u.Host + WellKnown + strings.TrimSuffix(u.EscapedPath(), "/")
 	answer, err := g.send(ctx, http.MethodGet, address, nil, nil)
 	if errors.Is(err, NotFound) {
-		return nil, grant.Errorf(WrongGate, "%s runs no gate at %s", provider, g.Issuer)
+		return nil, grant.Errorf(WrongGate, "the provider %s runs no gate at %s, its registered endpoint", provider, g.Issuer)
 	}
 	if err != nil {
 		return nil, err

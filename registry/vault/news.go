@@ -65,12 +65,13 @@ func (s *Session) News(ctx context.Context, after string) (n News, err error) {
 		return News{}, err
 	}
 	if len(n.Next) > maxCursor || n.Next == after && !n.Reset && (n.More || len(n.Receipts)+len(n.Changed) > 0) {
-		return News{}, grant.Errorf(WrongGate, "the gate at %s returned changes without a new cursor of at most %d bytes",
+		return News{}, grant.Errorf(WrongGate, "the gate at %s returned an invalid list of changes: the cursor did not advance, "+
+			"or is longer than %d bytes",
 			s.Gate.Issuer, maxCursor)
 	}
 	for _, c := range n.Changed {
 		if _, err := grant.ParseName(string(c.Grant)); err != nil {
-			return News{}, grant.Errorf(WrongGate, "the gate at %s lists a change of %.80q, which is not the name of a grant",
+			return News{}, grant.Errorf(WrongGate, "the gate at %s sent an invalid list of changes: %.80q is not the name of a grant",
 				s.Gate.Issuer, c.Grant)
 		}
 	}

@@ -53,8 +53,9 @@ func (d decoys) place(digests []registry.Digest, strand registry.Digest) ([]regi
 		return placed, nil
 	}
 	if len(placed) == registry.MaxStrands {
-		return nil, registry.Errorf(registry.Invalid, "the passport has %d digests (strand slots), the maximum, "+
-			"and this key cannot tell which are unused: sign with the key that last changed the strands, or remove a strand",
+		return nil, registry.Errorf(registry.Invalid, "cannot add the strand: the passport has %d digests (strand slots), "+
+			"the maximum, and the signing key cannot tell which are unused. Sign with the key that last changed the strands, "+
+			"or remove a strand",
 			registry.MaxStrands)
 	}
 	return d.pad(append(placed, strand)), nil

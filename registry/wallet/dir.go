@@ -87,7 +87,8 @@ func (d Dir) CreateKey(name string, key jws.PrivateKey) (path string, err error)
 }
 
 func badName(name string) error {
-	return registry.Errorf(registry.Invalid, "key name %.80q: expected up to 64 letters, digits, - and _, and a wallet directory", name)
+	return registry.Errorf(registry.Invalid, "key name %.80q: either the name is invalid (expected up to 64 letters, digits, "+
+		"- and _), or no wallet directory is set", name)
 }
 
 // Keys returns the names of all keys, in order.

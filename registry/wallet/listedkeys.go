@@ -60,7 +60,7 @@ func RetireKey(r *registry.Record, id string, at int64) error {
 func find(r *registry.Record, id string) (int, error) {
 	at := slices.IndexFunc(r.Keys, func(k registry.Key) bool { return k.ID == id })
 	if at < 0 {
-		return at, registry.Errorf(registry.Invalid, "no key %q is listed: there are %s", id, KeyIDs(r))
+		return at, registry.Errorf(registry.Invalid, "no key %q is listed in the record; the listed keys are: %s", id, KeyIDs(r))
 	}
 	return at, nil
 }

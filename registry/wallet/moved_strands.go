@@ -71,7 +71,8 @@ func (m *mover) checkStrands(ctx context.Context, closing Closing) {
 	}
 	for _, d := range granted {
 		if !slices.ContainsFunc(there.Strands, func(s wire.Strand) bool { return s.Digest == d.Digest }) {
-			m.say("WARNING: the granted strand %q is not in country %s: remove it, add it again, and have its provider accept it",
+			m.say("WARNING: the granted strand %q did not arrive in country %s with the passport: remove the strand, "+
+				"add it again, and have its provider accept it",
 				d.Strand.ID, m.To)
 		}
 	}

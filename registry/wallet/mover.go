@@ -93,10 +93,11 @@ func (m *mover) leave(ctx context.Context) error {
 			signed, err = true, m.Transfer(ctx)
 		case l.LastMove().To != m.To:
 			to := l.LastMove().To
-			return fact.TransferPending.Of(registry.Errorf(registry.Conflict, "%s is moving to %s already", m.ID, to), to)
+			return fact.TransferPending.Of(registry.Errorf(registry.Conflict, "the passport %s is moving to %s already, "+
+				"so it cannot start a move to a different country", m.ID, to), to)
 		case left > m.Wait || -left > m.Overdue:
 			return registry.Errorf(registry.Unavailable,
-				"step 1 of 4 is done, and the old registry releases the passport after %s",
+				"step 1 of 4 is done, but the move cannot continue until the old registry releases the passport, after %s",
 				wire.Time(final))
 		case !waiting:
 			waiting = true
@@ -134,7 +135,7 @@ func (m *mover) arrive(ctx context.Context, from registry.Country) (string, erro
 		m.checkStrands(ctx, closing)
 	}
 	if err == nil {
-		m.say("3/4: it has arrived in country %s", m.To)
+		m.say("3/4: the passport has arrived in country %s", m.To)
 	}
 	return arrival, err
 }

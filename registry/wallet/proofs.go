@@ -170,7 +170,8 @@ func (k Kept) Review(today *proof.Bundle, record *proof.Subject) (news News, err
 		}
 	}
 	if len(missing) > 0 {
-		return news, registry.Errorf(registry.Unverifiable, "the registry has acknowledged or proved %v before, and this proof lacks it", slices.Sorted(maps.Keys(missing)))
+		return news, registry.Errorf(registry.Unverifiable, "the registry's new proof lacks the changes %v, "+
+			"which the registry has acknowledged or proved before", slices.Sorted(maps.Keys(missing)))
 	}
 	return news, nil
 }
@@ -188,7 +189,8 @@ func Compare(kept, today *proof.Bundle) error {
 	case err != nil:
 		return err
 	case now.Count < before.Count && kept.Country() == today.Country(): // after a move, the entries are compared
-		return registry.Errorf(registry.Unverifiable, "%s has %d entries in the log, and %d were proved before: the registry has lost or hides a change", id, now.Count, before.Count)
+		return registry.Errorf(registry.Unverifiable, "the record %s has %d entries in the log, and %d were proved before: "+
+			"either the registry has lost data, or it hides a change", id, now.Count, before.Count)
 	case now == before:
 		return nil
 	case before.Standing.Record() == merkle.Erased:

@@ -55,11 +55,12 @@ func (w *Wallet) sayNews(t Proved) {
 	id := t.Bundle.Record.ID
 	for _, o := range t.News.Operations {
 		op := o.Operation
-		w.say("%s: new to this wallet: operation %d (%s) %s of %s, signed by %s", id, op.Seq, op.Act, op.Name,
+		w.say("%s has a change that is new to this wallet: operation %d (%s) %s, made at %s, signed by %s",
+			id, op.Seq, op.Act, op.Name,
 			wire.Time(o.Time), op.Signer)
 	}
 	if t.News.Erasure {
-		w.say("%s: new to this wallet: the record was erased, which cannot be undone", id)
+		w.say("%s has a change that is new to this wallet: the record was erased, which cannot be undone", id)
 	}
 }
 
@@ -152,7 +153,7 @@ func (w *Wallet) keepProof(ctx context.Context, c *client.Client, l Letter) {
 	}
 	switch file, _ := w.Dir.ProofFiles(l.ID); {
 	case err == nil:
-		w.say("%s: the registry has published it; the proof is in %s", l.ID, file)
+		w.say("%s: the registry has published the change; the proof is in %s", l.ID, file)
 	case errors.Is(err, registry.Unverifiable) || errors.Is(err, registry.Conflict):
 		w.say("WARNING: %s: the registry accepted the change, but %v", l.ID, err)
 	case ctx.Err() != nil && w.ProofWait > 0:
@@ -178,7 +179,8 @@ func (w *Wallet) proveWrite(ctx context.Context, c *client.Client, op *registry.
 			func(o registry.Accepted) bool { return o.Operation.Name == op.Name })
 	}
 	if !shown {
-		return registry.Errorf(registry.Unverifiable, "the published log lacks operation %s", op.Name)
+		return registry.Errorf(registry.Unverifiable, "operation %s cannot be verified: "+
+			"it is missing from the registry's published log", op.Name)
 	}
 	return w.KeepKnown(t)
 }

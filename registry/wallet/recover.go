@@ -23,8 +23,8 @@ func Recover(history *registry.Replay, undo registry.OpID) (*Draft, error) {
 		d.Undo, d.Record = undo, base.Clone()
 		return d, nil
 	}
-	return nil, registry.Errorf(registry.Forbidden, "cannot undo %s: expected an operation that is still in effect and can "+
-		"still be undone", undo)
+	return nil, registry.Errorf(registry.Forbidden, "cannot undo %s: it is not an operation of this record, was undone already, "+
+		"or can no longer be undone", undo)
 }
 
 // Undoable returns the operations that key can undo now, oldest first. Undoing one undoes those after it,

@@ -55,7 +55,9 @@ func (w *Wallet) Send(ctx context.Context, c *client.Client, s Submission) (Lett
 		}
 		result, err := s.Submit(c, ctx, []byte(l.Object))
 		if err == nil && result.Op != l.Op {
-			err = registry.Errorf(registry.Unverifiable, "sent %s: the registry answered about %.80q", l.Op, result.Op)
+			err = registry.Errorf(registry.Unverifiable, "the wallet sent the change %s, "+
+				"but the registry answered about a different one, %.80q: it is not known whether the change took effect",
+				l.Op, result.Op)
 		}
 		known := err == nil && result.Known
 		if known {
@@ -70,7 +72,7 @@ func (w *Wallet) Send(ctx context.Context, c *client.Client, s Submission) (Lett
 		case known && registry.KindOf(err) != registry.Conflict, !known && !isFinal(err, again, result.Tries):
 			return l, result, Unanswered{err, l}
 		case known && l.IsStatement():
-			w.say("%s: %v: signing again", l.ID, err)
+			w.say("%s: the registry refused the statement (%v): signing again", l.ID, err)
 		case known || !again && w.now().Unix()-iat < int64(registry.DefaultClockSkew.Seconds()):
 			s.Outbox.Empty()
 			if registry.KindOf(err) == registry.Conflict && !l.IsStatement() {
@@ -80,7 +82,7 @@ func (w *Wallet) Send(ctx context.Context, c *client.Client, s Submission) (Lett
 			}
 			return l, result, err
 		default:
-			w.say("%s: the registry has not accepted the earlier attempt %s, and will not (%v): signing the change again",
+			w.say("%s: the registry has not accepted the earlier attempt %s, and now rejects it (%v): signing the change again",
 				l.ID, l.Op, err)
 		}
 		s.Outbox.Empty()
@@ -94,7 +96,8 @@ func (w *Wallet) prepare(ctx context.Context, s Submission, iat int64) (l Letter
 		if err := w.keepStrands(l); err != nil {
 			return l, true, Unanswered{err, l}
 		}
-		w.say("%s: resending the change that the same command signed before, which is kept in %s until it is answered", l.ID,
+		w.say("%s: resending the change that an earlier run of this command signed. "+
+			"It is kept in the file %s until the registry answers", l.ID,
 			s.Outbox.path)
 		return l, true, nil
 	}
@@ -111,7 +114,7 @@ func (w *Wallet) prepare(ctx context.Context, s Submission, iat int64) (l Letter
 	if err := s.Outbox.Put(l); err != nil {
 		return l, false, err
 	}
-	w.say("%s: sending the signed change, which is kept in %s until it is answered", l.ID, s.Outbox.path)
+	w.say("%s: sending the signed change, which is kept in %s until the registry answers", l.ID, s.Outbox.path)
 	return s.Outbox.letter, false, nil
 }
 
@@ -178,7 +181,8 @@ func (w *Wallet) stillHolds(ctx context.Context, c *client.Client, l Letter, tak
 	case len(page.Operations) > 0 && page.Operations[0].Undone:
 		return outdated("it was undone since")
 	case len(page.Operations) > 1:
-		w.say("%s: the registry already accepted %s, and other operations since: see the history", l.ID, l.Op)
+		w.say("%s: the registry already accepted operation %s, and the record has changed again since then: see its history",
+			l.ID, l.Op)
 	}
 	return nil
 }

@@ -80,7 +80,8 @@ func parseNumber(s string) (uint64, bool) {
 }
 
 func badCursor(text string) error {
-	return fmt.Errorf("%.60q: expected <incarnation>.<number>, a position as the registry returned it, a number alone, or %s",
+	return fmt.Errorf("%.60q is not a valid journal position: expected <incarnation>.<number> (as the registry returned it), "+
+		"a single number, or the word %s",
 		text, CursorStart)
 }
 

@@ -105,9 +105,9 @@ func (c *Company) inForce(ctx context.Context, g *grant.Grant) error {
 	}
 	switch {
 	case now.Unix() >= g.Exp:
-		return grant.Errorf(grant.Expired, "the grant %s has expired, although %s still honours it", g.Name, g.Aud)
+		return grant.Errorf(grant.Expired, "the grant %s has expired, although the provider %s still honours it", g.Name, g.Aud)
 	case g.Iat > now.Add(25*time.Hour).Unix(): // a wallet follows a gate's clock for a day
-		return grant.Errorf(vault.WrongGate, "%s returned a grant that is dated in the future", g.Aud)
+		return grant.Errorf(vault.WrongGate, "the provider %s returned a grant that is dated in the future", g.Aud)
 	case err == nil && own.Organisation != nil && own.Organisation.Epoch > g.Grantee.Epoch:
 		return grant.Errorf(grant.EpochChanged,
 			"the grant %s is from before this company was sold or merged: ask the holder again",
@@ -123,9 +123,10 @@ func (c *Company) verify(ctx context.Context, provider registry.ID, name grant.N
 	g, err := grant.Parse(text)
 	switch {
 	case err != nil:
-		return nil, grant.Errorf(vault.WrongGate, "the grant from %s: %v", provider, err)
+		return nil, grant.Errorf(vault.WrongGate, "the provider %s returned an invalid grant: %v", provider, err)
 	case g.Name != name:
-		return nil, grant.Errorf(vault.WrongGate, "%s was asked for the grant %s, but returned %s", provider, name, g.Name)
+		return nil, grant.Errorf(vault.WrongGate, "the provider %s was asked for the grant %s, but returned %s, a different grant",
+			provider, name, g.Name)
 	case g.Aud != provider || g.Grantee.ID != c.by.ID:
 		return nil, grant.Errorf(vault.WrongGate, "%s returned a grant for another company or vault: it is for %s at %s",
 			provider, g.Grantee.ID, g.Aud)
@@ -142,9 +143,10 @@ func (c *Company) verify(ctx context.Context, provider registry.ID, name grant.N
 		case errors.Is(err, grant.KeyGone):
 			return err
 		case err != nil:
-			return grant.Errorf(vault.WrongGate, "%s returned a grant that %s has not signed", provider, g.Iss)
+			return grant.Errorf(vault.WrongGate, "the provider %s returned a grant that the holder %s has not signed", provider, g.Iss)
 		case key.Retired != nil && *key.Retired < g.Iat-int64(grant.ClockSkew/time.Second):
-			return grant.Errorf(grant.KeyGone, "%s had retired its key %s when the grant was signed", g.Iss, g.KeyID)
+			return grant.Errorf(grant.KeyGone, "the grant is invalid: the holder %s had already retired the key %s that signed it",
+				g.Iss, g.KeyID)
 		}
 		return nil
 	})

@@ -87,7 +87,7 @@ type Offers struct {
 // rest. The error's kind is Invalid or TooLarge.
 func (c *Company) Publish(listings ...grant.Listing) (*Offers, error) {
 	if len(listings) > grant.MaxOffers {
-		return nil, registry.Errorf(registry.TooLarge, "there are %d offers: wallets read at most %d",
+		return nil, registry.Errorf(registry.TooLarge, "cannot publish %d offers: wallets read at most %d",
 			len(listings), grant.MaxOffers)
 	}
 	p := &Offers{company: c}

@@ -83,7 +83,8 @@ func (l *receiptList) check(ctx context.Context, line vault.ReceiptLine) (Receip
 		return Receipt{}, grant.Errorf(vault.WrongGate, "a receipt from %s: %v", l.provider, err)
 	}
 	if r.Iss != l.provider {
-		return Receipt{}, grant.Errorf(vault.WrongGate, "%s returned a receipt that belongs to %s", l.provider, r.Iss)
+		return Receipt{}, grant.Errorf(vault.WrongGate, "the provider %s returned a receipt that names another provider, %s, "+
+			"as its issuer", l.provider, r.Iss)
 	}
 	unsigned := r.VerifyAt(l.keys)
 	if unsigned != nil && !l.proved[r.KeyID] { // the provider may have taken up a new key
@@ -122,7 +123,8 @@ func (c *Company) keysOf(ctx context.Context, provider registry.ID, r *grant.Rec
 	err := c.withParty(ctx, provider, func(p grant.Party) error {
 		keys = p.Keyring
 		if r.Iss != provider {
-			return grant.Errorf(vault.WrongGate, "%s returned a receipt that belongs to %s", provider, r.Iss)
+			return grant.Errorf(vault.WrongGate, "the provider %s returned a receipt that names another provider, %s, as its issuer",
+				provider, r.Iss)
 		}
 		if err := r.VerifyAt(p.Keyring); err != nil {
 			return grant.Errorf(vault.WrongGate, "receipt %d of the grant %s: %v", r.Seq, r.Grant, err)

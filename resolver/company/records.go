@@ -36,7 +36,8 @@ func (m Months) Check() error {
 		}
 	}
 	if m.To != "" && m.From > m.To {
-		return grant.Errorf(vault.Invalid, "the months are from %s to %s: the earlier month must come first", m.From, m.To)
+		return grant.Errorf(vault.Invalid, "the range of months from %s to %s is reversed: the earlier month must come first",
+			m.From, m.To)
 	}
 	return nil
 }
@@ -131,7 +132,8 @@ func (a *Access) records(ctx context.Context, shapeName string, months Months, y
 func (a *Access) locationsOf(ctx context.Context, shapeName string) (_ shape.Shape, locations []string, _ error) {
 	sh, ok := shape.Find(shapeName)
 	if !ok {
-		return sh, nil, grant.Errorf(vault.Invalid, "there is no shape %.40q", shapeName)
+		return sh, nil, grant.Errorf(vault.Invalid, "there is no shape %.40q: "+
+			"dcann shape list shows the known shapes (record formats)", shapeName)
 	}
 	if g := a.Grant(); !slices.Contains(g.Class, sh.Class) || g.Shapes != nil && !slices.Contains(g.Shapes, sh.Name) {
 		return sh, nil, grant.Errorf(grant.OutsideGrant, "the grant does not cover records of the shape %s: "+
@@ -147,7 +149,7 @@ func (a *Access) locationsOf(ctx context.Context, shapeName string) (_ shape.Sha
 		}
 	}
 	if locations == nil {
-		return sh, nil, grant.Errorf(grant.StrandGone, "the grant has no strand for records of the shape %s now", sh.Name)
+		return sh, nil, grant.Errorf(grant.StrandGone, "the grant currently covers no strand for records of the shape %s", sh.Name)
 	}
 	return sh, locations, nil
 }
@@ -202,7 +204,7 @@ func (a *Access) readRecordFile(ctx context.Context, location, name string) ([]b
 		case err != nil && grant.ReasonOf(err) == "":
 			return grant.Errorf(vault.Unreachable, "the vault's response is incomplete: %v", err)
 		case content.Len() > MaxRecordFile:
-			return grant.Errorf(vault.TooLarge, "the file has more than %d MiB, and is left out", MaxRecordFile>>20)
+			return grant.Errorf(vault.TooLarge, "the file was skipped because it has more than %d MiB", MaxRecordFile>>20)
 		}
 		return err
 	}

@@ -67,7 +67,7 @@ func signedFiles(by grant.Signer, g *grant.Grant, sh shape.Shape, records [][]by
 			return nil, grant.Errorf(vault.Invalid, "record %d: %v", i+1, err)
 		}
 		if month < g.Since {
-			return nil, grant.Errorf(grant.OutsideGrant, "record %d is dated %s, but the grant covers only records from %s",
+			return nil, grant.Errorf(grant.OutsideGrant, "record %d is dated %s, but the grant covers only records from %s onwards",
 				i+1, month, g.Since)
 		}
 		files[month] = append(append(files[month], line...), '\n')
@@ -79,7 +79,7 @@ func signedFiles(by grant.Signer, g *grant.Grant, sh shape.Shape, records [][]by
 			return nil, err
 		}
 		if len(file) > MaxRecordFile {
-			return nil, grant.Errorf(vault.TooLarge, "the records of %s have more than %d MiB: append them in parts",
+			return nil, grant.Errorf(vault.TooLarge, "the records for the month %s have more than %d MiB: append them in parts",
 				month, MaxRecordFile>>20)
 		}
 		files[month] = file

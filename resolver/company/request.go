@@ -20,7 +20,7 @@ import (
 // refused here, before anybody sees it. The errors are those of grant.Ask.Sign and grant.Request.Check.
 func (c *Company) Request(ctx context.Context, ask grant.Ask, valid time.Duration) (*grant.Request, error) {
 	if valid < time.Second || valid > grant.MaxRequestLife {
-		return nil, registry.Errorf(registry.Invalid, "the request is valid for %s: expected 1s to %s",
+		return nil, registry.Errorf(registry.Invalid, "the request's validity period is %s: expected 1s to %s",
 			valid, grant.MaxRequestLife)
 	}
 	ask.State, ask.Nonce = cmp.Or(ask.State, rand.Text()), cmp.Or(ask.Nonce, rand.Text())
@@ -89,11 +89,11 @@ func readAnswer(request *grant.Request, answer url.Values) (registry.ID, grant.N
 	}
 	provider, err := registry.ParseID(answer.Get("provider"))
 	if err != nil {
-		return "", "", grant.Errorf(WrongAnswer, "the parameter provider in the wallet's answer is invalid: %v", err)
+		return "", "", grant.Errorf(WrongAnswer, "the parameter 'provider' in the wallet's answer is invalid: %v", err)
 	}
 	name, err := grant.ParseName(answer.Get("grant"))
 	if err != nil {
-		return "", "", grant.Errorf(WrongAnswer, "the parameter grant in the wallet's answer is invalid: %v", err)
+		return "", "", grant.Errorf(WrongAnswer, "the parameter 'grant' in the wallet's answer is invalid: %v", err)
 	}
 	return provider, name, nil
 }

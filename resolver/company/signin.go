@@ -81,9 +81,10 @@ func readSignIn(request *grant.Request, answer url.Values, now time.Time) (*gran
 	case errors.Is(err, grant.Expired):
 		return nil, err
 	case err != nil:
-		return nil, grant.Errorf(WrongAnswer, "the parameter signin in the wallet's answer is invalid: %v", err)
+		return nil, grant.Errorf(WrongAnswer, "the parameter 'signin' in the wallet's answer is invalid: %v", err)
 	case answer.Get("provider") != string(text.Provider) || answer.Get("grant") != string(text.Grant):
-		return nil, grant.Errorf(WrongAnswer, "the wallet's answer names a different grant than its sign-in")
+		return nil, grant.Errorf(WrongAnswer, "the wallet's answer is inconsistent: "+
+			"its parameter 'grant' or 'provider' differs from the value signed in 'signin'")
 	}
 	return text, nil
 }
@@ -100,7 +101,7 @@ func signerOf(text *grant.SignIn, holder grant.Party) (jws.Multikey, error) {
 	}
 	key, err := text.Verify(holder.Record)
 	if err != nil && !errors.Is(err, grant.KeyGone) {
-		return "", grant.Errorf(WrongAnswer, "%s has not signed this sign-in", text.Iss)
+		return "", grant.Errorf(WrongAnswer, "the sign-in has no valid signature of the passport %s", text.Iss)
 	}
 	return key, err
 }
@@ -120,8 +121,8 @@ func (c *Company) covering(ctx context.Context, ask grant.Ask, text *grant.SignI
 		return nil, grant.Errorf(WrongAnswer, "the sign-in names a grant of another passport")
 	case g.Grantee.Epoch != epoch:
 		return nil, grant.Errorf(grant.EpochChanged,
-			"the grant is for ownership epoch %d of this company, which is in epoch %d: "+
-				"ask the holder for a new grant",
+			"the grant is for ownership epoch %d of this company, "+
+				"but the company is in epoch %d (a sale or merger starts a new epoch): ask the holder for a new grant",
 			g.Grantee.Epoch, epoch)
 	case err != nil:
 		return nil, grant.Errorf(WrongAnswer, "%v", err)

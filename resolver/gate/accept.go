@@ -86,7 +86,7 @@ func (ar *acceptor) registryOf(ctx context.Context, country registry.Country) (*
 		return nil, err
 	}
 	if len(r.Nodes) == 0 {
-		return nil, errors.New("the gate knows no registry address for this country: check the settings trust and registry")
+		return nil, errors.New("the gate knows no registry address for this country: check the settings 'trust' and 'registry'")
 	}
 	transport := cmp.Or(r.Transport, ar.transport)
 	return registryclient.New(strings.Join(r.Nodes, ","), registryclient.Options{Transport: transport})

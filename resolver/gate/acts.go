@@ -59,7 +59,7 @@ func (a act) String() string {
 	return fmt.Sprintf("%s %d %s %s %s", a.kind, a.counter, a.subject, cmp.Or(a.name, "-"), cmp.Or(a.version, "-"))
 }
 
-var errNewerAct = errors.New("the entry is from a newer release: upgrade dcann")
+var errNewerAct = errors.New("the revocation journal's entry is from a newer release: upgrade dcann")
 
 // parseAct reads the fields of an act's text.
 func parseAct(f []string) (act, error) {

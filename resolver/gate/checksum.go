@@ -59,7 +59,7 @@ func decodeRow(key string, value []byte, v any) error {
 		return err
 	case !hasChecksum(value):
 		if !row.validUnchecked(value) {
-			return errors.New("a required field is missing")
+			return errors.New("the stored row has no checksum, and a required field is missing")
 		}
 	case binary.BigEndian.Uint32(value[end:]) != rowSum(key, value[:end]):
 		return errors.New("the stored row's checksum is wrong")

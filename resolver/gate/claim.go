@@ -43,7 +43,7 @@ func checkStoreRow(own gateRow, c Config, seen seenFile) error {
 	}
 	switch {
 	case own.Provider != c.Provider:
-		return fmt.Errorf("the gate's store belongs to the provider %s, not to %s: check the settings provider, data and store",
+		return fmt.Errorf("the gate's store belongs to the provider %s, not to %s: check the settings 'provider', 'data' and 'store'",
 			own.Provider, c.Provider)
 	case own.Restoring:
 		return errors.New("the restore into the gate's store did not finish: restore again")

@@ -156,8 +156,8 @@ func (gd *guard) follow(restored int64, past rollbacks) {
 	}
 	gd.state.Store(&state)
 	if state.paused > old.paused {
-		gd.log.Warn("revocation journals are missing: grants are paused until the journals are replayed, "+
-			"or their holders confirm them",
+		gd.log.Warn("revocation journals are missing: "+
+			"each grant is paused until the journals are replayed or the grant's holder confirms it",
 			"journals", slices.Sorted(maps.Keys(past.Waiting)))
 	}
 }

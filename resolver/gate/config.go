@@ -160,9 +160,9 @@ func (c *Config) complete() error {
 	case (c.Blobs == nil) == (c.Upstream == nil):
 		return errors.New("gate.Config needs either the field Blobs or Upstream")
 	case c.KeepGrants != 0 && c.KeepGrants < day:
-		return fmt.Errorf("KeepGrants is %s: expected at least %s, or 0 to keep them forever", c.KeepGrants, day)
+		return fmt.Errorf("gate.Config.KeepGrants is %s: expected at least %s, or 0 to keep grants forever", c.KeepGrants, day)
 	case c.Outage < fresh || c.Outage > maxOutage:
-		return fmt.Errorf("the setting outage is %s: expected %s to %s", c.Outage, fresh, maxOutage)
+		return fmt.Errorf("the setting 'outage' is %s: expected %s to %s", c.Outage, fresh, maxOutage)
 	}
 	if err := CheckOffer(c.Price, c.Terms); err != nil {
 		return err
@@ -186,7 +186,7 @@ func (c *Config) complete() error {
 		r.Now = time.Now
 	}
 	if c.AcceptLoss.After(r.Now()) {
-		return fmt.Errorf("the time in accept-loss is in the future: expected a time up to %s",
+		return fmt.Errorf("the time in --accept-loss is in the future: expected a time up to %s",
 			r.Now().UTC().Format(time.RFC3339))
 	}
 	return c.Limits.complete()
@@ -203,7 +203,7 @@ func CheckOffer(price, terms string) error {
 	case !priceForm.MatchString(price):
 		return fmt.Errorf(`price is %q: expected free, or such as "2.50 EUR/month" or "20 EUR/year"`, price)
 	case !termsForm.MatchString(terms):
-		return fmt.Errorf("the setting terms is %q: expected a URL such as https://vault.example/terms", terms)
+		return fmt.Errorf("the setting 'terms' is %q: expected a URL such as https://vault.example/terms", terms)
 	}
 	return nil
 }

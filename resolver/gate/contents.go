@@ -43,7 +43,8 @@ type contents interface {
 func cursorOf(r *http.Request) (string, error) {
 	after := r.URL.Query().Get("after")
 	if len(after) > vault.MaxSegment+1 {
-		return "", grant.Errorf(vault.Invalid, "query parameter after: expected the value of next from the previous page")
+		return "", grant.Errorf(vault.Invalid, "the query parameter 'after' is invalid: "+
+			"expected the value of the field 'next' from the previous page")
 	}
 	return after, nil
 }
@@ -62,7 +63,7 @@ func (q selection) has(name string) bool {
 func selectionOf(r *http.Request) (q selection, err error) {
 	if q.prefix = r.URL.Query().Get("prefix"); len(q.prefix) > vault.MaxSegment || strings.Contains(q.prefix, "/") {
 		return q, grant.Errorf(vault.Invalid,
-			"query parameter prefix: expected the first characters of a file name, without a slash")
+			"query parameter 'prefix' is invalid: expected the first characters of a file name, without a slash")
 	}
 	q.after, err = cursorOf(r)
 	return q, err

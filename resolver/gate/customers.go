@@ -169,7 +169,7 @@ func (cs *Customers) update(ctx context.Context, passport registry.ID, fn func(*
 func (cs *Customers) block(ctx context.Context, passport registry.ID, blocked bool) error {
 	return cs.update(ctx, passport, func(t *rows, a account) error {
 		if a.Erasing {
-			return grant.Errorf(vault.Conflict, "this customer is being erased, so the block cannot be changed")
+			return grant.Errorf(vault.Conflict, "this customer is being erased, and cannot be blocked or unblocked")
 		}
 		kind := actUnblock
 		if blocked {
@@ -197,9 +197,9 @@ func (cs *Customers) Purge(ctx context.Context, passport registry.ID) error {
 		return cs.trash.purge(ctx, string(passport)+"/"+id, true)
 	})
 	if errors.Is(err, errAwaited) {
-		return grant.Errorf(vault.Conflict, "the store was rolled back, "+
-			"so a purge could destroy a file that the customer has undeleted since: replay the missing journal, wait four days, "+
-			"or raise the quota")
+		return grant.Errorf(vault.Conflict, "the purge was stopped, "+
+			"because the gate's store was rolled back and may list files as deleted that the customer has restored. "+
+			"Replay the missing journal or wait four days; to make room now, raise the quota")
 	}
 	return err
 }

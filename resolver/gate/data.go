@@ -79,7 +79,8 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		return w.result(h.contents.read(w, c.r, at))
 	case at.folder() || method == http.MethodPost:
 		c.w.Header().Set("Allow", "GET, HEAD")
-		return grant.Errorf(vault.WrongMethod, "a holder cannot make this request: send PUT or DELETE to the URL of a file")
+		return grant.Errorf(vault.WrongMethod, "a holder cannot use POST here, or write to a folder's URL: "+
+			"send PUT or DELETE to the URL of a file")
 	case method == http.MethodDelete:
 		return w.result(h.contents.write(w, c.r, at, nil))
 	case who.account.Blocked:
@@ -179,7 +180,8 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 		return err
 	}
 	if route != a.facts.Path+"/" {
-		return grant.Errorf(grant.OutsideGrant, "post to the strand's location itself: the vault chooses the file's name")
+		return grant.Errorf(grant.OutsideGrant, "cannot POST to a path inside a strand: post to the strand's location itself, "+
+			"and the vault chooses the file's name")
 	}
 	file, err := recordsName(c.r.URL.Query(), a.row.Content.Permission)
 	if err != nil {

@@ -133,7 +133,8 @@ func (gs *grantSet) add(t *rows, given *grant.Grant, d grant.Deposit, holder, gr
 	case given.LinksAlone() && len(t.placesOf(holder.id)) == 0: // she was erased since the check
 		return "", errNotYours
 	case t.get(texts+name, new(anyValue)): // its row is lost, and may have said that it has ended
-		return "", grant.Errorf(grant.Revoked, "this vault has lost the state of the grant: issue a new one")
+		return "", grant.Errorf(grant.Revoked, "this vault has lost the state of the grant, "+
+			"and cannot tell whether it was revoked: issue a new grant")
 	case a.Grants > l.Grants && !gs.replacesLive(t, given, a):
 		return "", grant.Errorf(vault.Quota, "a passport may have at most %d live grants here: revoke some", l.Grants)
 	case a.Deposits > l.Deposits:

@@ -188,7 +188,7 @@ func (gd *guard) View(ctx context.Context, fn func(storage.Reader) error) error 
 	return gd.Rows.View(ctx, fn)
 }
 
-var errDoubt = errors.New("the gate's store must be checked for a rollback first")
+var errDoubt = errors.New("the gate cannot use its store until it has checked the store for a rollback")
 
 // Update is that of the store. It runs fn only on a store that has been compared, and appends fn's acts afterwards.
 func (gd *guard) Update(ctx context.Context, fn func(storage.Tx) error) error {

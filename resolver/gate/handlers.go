@@ -138,8 +138,8 @@ func (h *handlers) deletePlace(c *call, id string) error {
 	}
 	path := c.r.URL.Query().Get("path")
 	if !registry.ValidPath(path) {
-		return grant.Errorf(vault.Invalid, "the request must name the path of the strand's folder, "+
-			"so that repeating it cannot delete a newer folder")
+		return grant.Errorf(vault.Invalid, "the query parameter 'path' is missing or invalid: "+
+			"expected the path of the strand's folder to delete")
 	}
 	if err := h.places.delete(c.r.Context(), who.id, id, path); err != nil {
 		return err
@@ -221,7 +221,7 @@ func (h *handlers) listReceipts(c *call) error {
 	query := c.r.URL.Query()
 	limit, err := strconv.Atoi(cmp.Or(query.Get("limit"), strconv.Itoa(page)))
 	if err != nil || limit < 1 || limit > page {
-		return grant.Errorf(vault.Invalid, "query parameter limit: expected 1 to %d", page)
+		return grant.Errorf(vault.Invalid, "the query parameter 'limit' is invalid: expected 1 to %d", page)
 	}
 	before, err := strconv.ParseUint(cmp.Or(query.Get("before"), afterAllTimes), 16, 56)
 	if err != nil || query.Has("before") && after != "" {

@@ -128,7 +128,8 @@ func (is *invitationSet) cancel(ctx context.Context, id string) error {
 		}
 		return is.store.update(ctx, registry.ID(invitations+hash), func(t *rows) error {
 			if t.get(invitationNotes+hash, &row); row.By != "" {
-				return grant.Errorf(vault.Conflict, "%s has redeemed this invitation: block or erase that customer", row.By)
+				return grant.Errorf(vault.Conflict, "the customer %s has redeemed this invitation, so it cannot be withdrawn: "+
+					"block or erase that customer instead", row.By)
 			}
 			t.dropInvitation(hash, is.now())
 			return nil
@@ -137,7 +138,7 @@ func (is *invitationSet) cancel(ctx context.Context, id string) error {
 	return grant.Errorf(vault.NotFound, `no invitation has this id: "dcann gate invitation list" shows the ids`)
 }
 
-var errRemoved = grant.Errorf(vault.InvitationNeeded, "the provider has removed this customer: ask it for a new invitation")
+var errRemoved = grant.Errorf(vault.InvitationNeeded, "the provider has removed this customer: ask the provider for a new invitation")
 
 // admit checks that a passport may get a new place. A new or removed customer redeems an invitation, and gets its profile.
 // A gate that requires no invitation ignores a code that is not valid.

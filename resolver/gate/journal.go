@@ -59,7 +59,8 @@ func openJournal(path string, log *slog.Logger) (*journal, error) {
 	if locked, err := lock.TryLock(); err != nil {
 		log.Warn("the revocation journal cannot be locked: make sure that no other gate uses it", "error", err)
 	} else if !locked {
-		return nil, errors.Join(fmt.Errorf("the journal %s is in use by another gate: stop that gate, or set revocations to another file",
+		return nil, errors.Join(fmt.Errorf("the journal %s is in use by another gate: stop that gate, "+
+			"or name another file in the setting 'revocations'",
 			path), f.Close())
 	}
 	owner.Give(path)

@@ -22,7 +22,8 @@ type moveSet struct {
 
 func checkEnd(member string, e vault.End) error {
 	if _, err := registry.ParseID(string(e.Provider)); err != nil || !registry.ValidPath(e.Path) {
-		return grant.Errorf(vault.Invalid, "%s: expected a provider's identifier and the path of a folder at that provider",
+		return grant.Errorf(vault.Invalid, "the field '%s' is invalid: "+
+			"expected a provider's identifier and the path of a folder at that provider",
 			member)
 	}
 	return nil

@@ -87,7 +87,7 @@ func parseNewsCursor(text string) (newsCursor, error) {
 	m := newsCursorPattern.FindStringSubmatch(text)
 	if m == nil {
 		return newsCursor{}, grant.Errorf(vault.Invalid,
-			"query parameter after: expected the value of next from the previous page")
+			"the query parameter 'after' is invalid: expected the value of the field 'next' from the previous page")
 	}
 	return newsCursor{m[1], m[2], m[3]}, nil
 }

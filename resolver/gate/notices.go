@@ -109,7 +109,8 @@ func (n *notifier) send(ctx context.Context, company registry.ID) (retryAfter ti
 	case answer.StatusCode == http.StatusNotFound:
 		n.resting.Set(address, n.now().Add(day))
 	case answer.StatusCode/100 != 2:
-		return vault.RetryAfter(answer.Header), fmt.Errorf("%s answers with status %d", address, answer.StatusCode)
+		return vault.RetryAfter(answer.Header), fmt.Errorf("the notice was not delivered: %s answered with HTTP status %d",
+			address, answer.StatusCode)
 	}
 	return 0, nil
 }

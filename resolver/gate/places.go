@@ -134,7 +134,8 @@ func (ps *placeSet) addDisclosure(t *rows, p *place, holder *party, strand grant
 		kept = append(kept, s)
 	}
 	if p.Strands = kept; len(kept) > maxDisclosures {
-		return grant.Errorf(vault.Quota, "the vault keeps at most %d versions of a strand's description: edit it again in four days",
+		return grant.Errorf(vault.Quota, "the strand was edited too often: "+
+			"the vault keeps at most %d versions of a strand's description. Try again in four days",
 			maxDisclosures)
 	}
 	t.put(places+p.Path, p)

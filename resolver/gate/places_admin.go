@@ -104,7 +104,8 @@ func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, folder 
 				path = p.Path
 				return nil
 			} else if p.ID == id && p.Deleted == "" {
-				return grant.Errorf(vault.Conflict, "the passport already has the folder %s at %s: choose another id",
+				return grant.Errorf(vault.Conflict, "the passport already has a folder with the id %s, at the path %s: "+
+					"choose another id",
 					id, t.folder(p.Path))
 			}
 		}

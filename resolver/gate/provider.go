@@ -46,7 +46,7 @@ func (pv *provider) record(ctx context.Context) (*party, error) {
 	}
 	err := pv.follow(ctx, p)
 	if err == nil && !p.ActiveProvider() {
-		err = grant.Errorf(grant.ProviderInactive, "the vault's provider %s is %s, and not active", p.id, p.Standing)
+		err = grant.Errorf(grant.ProviderInactive, "the vault's provider %s is not active: its status is %s", p.id, p.Standing)
 	}
 	if err != nil {
 		return &party{id: p.id}, err

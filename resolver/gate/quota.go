@@ -25,11 +25,11 @@ type Profile struct {
 func (p Profile) check() error {
 	for _, text := range []string{p.Label, p.Plan} {
 		if !utf8.ValidString(text) || utf8.RuneCountInString(text) > 200 || strings.ContainsFunc(text, unicode.IsControl) {
-			return grant.Errorf(vault.Invalid, "label or plan: expected one line of at most 200 characters")
+			return grant.Errorf(vault.Invalid, "the customer's label or plan is invalid: expected one line of at most 200 characters")
 		}
 	}
 	if min(p.QuotaBytes, p.QuotaFiles) < 0 || max(p.QuotaBytes, p.QuotaFiles) > 1<<60 {
-		return grant.Errorf(vault.Invalid, "quota: expected 1 to 2^60, or 0 for the gate's default")
+		return grant.Errorf(vault.Invalid, "the quota is out of range: expected 1 to 2^60, or 0 for the gate's default")
 	}
 	return nil
 }
@@ -89,8 +89,9 @@ func (q quota) admit(t *rows, a account, growth usage) error {
 		return nil
 	}
 	when := t.freedAt(q.holder, over, q.now)
-	refusal := grant.Errorf(vault.Quota, "deleted and overwritten versions fill the vault, since it keeps each for four days. "+
-		"There is room again from %s. For room sooner, ask the provider to purge them", when.Format("2006-01-02 15:04 MST"))
+	refusal := grant.Errorf(vault.Quota, "the vault is full because it keeps deleted and overwritten versions of files for four "+
+		"days. There is room again from %s. To free the space sooner, ask the provider to purge those versions",
+		when.Format("2006-01-02 15:04 MST"))
 	refusal.RetryAfter = when.Sub(q.now)
 	return refusal
 }

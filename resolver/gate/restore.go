@@ -150,18 +150,20 @@ func (r *restore) begin(ctx context.Context) error {
 		r.migrated = cmp.Or(h.Written, (h.Time+1)*1e6)
 	}
 	if r.migrating && (!h.ReadOnly || r.written > r.migrated) {
-		return errors.New("the gate accepted writes after this backup: start it with read-only, and make a new backup")
+		return errors.New("this backup cannot be used for a migration, because the old gate was not read-only during the backup, " +
+			"or accepted writes afterwards: start that gate with --read-only, and make a new backup")
 	}
 	r.format = h.Format
 	r.done = Restored{Provider: h.Provider, Time: time.Unix(h.Time, 0).UTC(), Files: h.Files}
 	if h.Files && r.blobs == nil {
-		return errors.New("the backup has files: restore it into a directory or a bucket")
+		return errors.New("the backup has files, but this gate has no file store of its own: restore it into a directory or a bucket")
 	}
 	var own gateRow
 	if found, err := r.store.read(ctx, keyGate, &own); err != nil {
 		return err
 	} else if found && !own.Restoring {
-		return errors.New("a gate has used this store: restore into a new directory or an empty database")
+		return errors.New("cannot restore here, because a gate has used this store: " +
+			"restore into a new directory or an empty database")
 	}
 	if err := r.mark(ctx, true); err != nil {
 		return err
@@ -253,7 +255,7 @@ func (b *blobFrames) reader(ctx context.Context) io.Reader {
 			return 0, err
 		}
 		b.kept = true
-		return 0, errors.Join(errors.New("the store has this file's content, so it is kept and not overwritten"), there.Close())
+		return 0, errors.Join(errors.New("the store already has this file's content, so the restore does not overwrite it"), there.Close())
 	})
 }
 
@@ -311,7 +313,7 @@ func (r *restore) pauseUnless(ctx context.Context, ids []string) error {
 	}
 	if r.migrating {
 		return errors.New("the gate used another revocation journal in the hour before the backup: " +
-			"set revocations to the journal of the read-only gate")
+			"point the setting 'revocations' to the journal of the old, read-only gate")
 	}
 	r.changes = append(r.changes, func(t *rows) {
 		past := t.rollbacks()

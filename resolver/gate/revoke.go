@@ -19,7 +19,7 @@ func (gs *grantSet) revoke(ctx context.Context, who *client, how ending, replace
 		return "", err
 	}
 	if row.Content.Iss != who.id && row.Content.Grantee.ID != who.id {
-		return "", grant.Errorf(vault.NotFound, "this vault has no such grant of %s", who.id)
+		return "", grant.Errorf(vault.NotFound, "this vault has no such grant issued by or to %s", who.id)
 	}
 	if replace {
 		if err := gs.checkSuccessor(ctx, who, how, &row); err != nil {
@@ -48,7 +48,8 @@ func (gs *grantSet) checkSuccessor(ctx context.Context, who *client, how ending,
 		return err
 	}
 	if next.Content.Succeeds(how.Grant, &old.Content) != nil {
-		return grant.Errorf(vault.Conflict, "this vault has no grant %s that replaces this one: deposit it first", how.Successor)
+		return grant.Errorf(vault.Conflict, "this vault has no grant %s that replaces this one: deposit the replacement grant first",
+			how.Successor)
 	}
 	return nil
 }

@@ -85,7 +85,8 @@ func (r gateRow) unused() bool { return r.Secret == nil && r.Restored == 0 }
 
 func checkFormat(what string, found, newest int) error {
 	if found > newest {
-		return fmt.Errorf("%s has version %d, and this release reads up to %d: it is from a newer release", what, found, newest)
+		return fmt.Errorf("%s has version %d, so it is from a newer release of dcann; this release reads up to %d",
+			what, found, newest)
 	}
 	return nil
 }
@@ -116,7 +117,7 @@ func (a *account) failClosed() {
 }
 
 var errBlocked = grant.Errorf(vault.Blocked,
-	"the provider has blocked this passport: it can still read and delete its data, and revoke its grants")
+	"the provider has blocked this passport: its holder can still read and delete their data, and revoke their grants")
 
 type usage struct {
 	_                    struct{} `cbor:",toarray"`

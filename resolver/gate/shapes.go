@@ -86,7 +86,8 @@ func recordsName(query url.Values, p grant.Permission) (string, error) {
 	case len(p.Shapes) == 0 && !query.Has("shape") && !query.Has("month"):
 		return "", nil
 	case !registry.ValidLabel(shape) || !grant.ValidMonth(month):
-		return "", grant.Errorf(vault.Invalid, "shape %.40q and month %.16q: expected a query such as ?shape=purchase&month=2026-03",
+		return "", grant.Errorf(vault.Invalid, "the query parameter 'shape' (%.40q) or 'month' (%.16q) is missing or invalid: "+
+			"expected a query such as ?shape=purchase&month=2026-03",
 			shape, month)
 	case len(p.Shapes) > 0 && !slices.Contains(p.Shapes, shape):
 		return "", grant.Errorf(grant.OutsideGrant, "the grant is for the shapes %v, and not for %s", p.Shapes, shape)

@@ -161,7 +161,7 @@ func (s *stamps) forget(seen []int64, restored int64) {
 }
 
 // errWentBack says that an update found a lower stamp. It has not run.
-var errWentBack = errors.New("the store has gone back")
+var errWentBack = errors.New("the gate's store has gone back to an earlier state, so the write was not made")
 
 // update runs fn, and raises the stamp of a slot if fn writes.
 func (s *stamps) update(ctx context.Context, slot int, fn func(*stampedTx) error) error {

@@ -113,7 +113,7 @@ func (up *upkeep) do(ctx context.Context, kind work, subject string) error {
 		_, err := up.grants.end(ctx, how)
 		return err
 	}
-	return errors.New("a newer release has scheduled this task: upgrade this gate")
+	return errors.New("this gate cannot run a background task that a newer release has scheduled: upgrade this gate")
 }
 
 // dropExpired deletes the rows with a prefix whose value is a time that has passed at every gate.

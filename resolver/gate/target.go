@@ -68,9 +68,9 @@ func (t *rows) file(at target) *file {
 	return nil
 }
 
-var errMoving = grant.Errorf(vault.Moving, "this strand is moving to another vault, or its passport is being closed, "+
-	"so it takes no writes until its holder finishes or cancels. In an older wallet, "+
-	"cancel by editing the strand or adding it again")
+var errMoving = grant.Errorf(vault.Moving, "this strand is moving to another vault, or its passport is being closed. "+
+	"Writes are refused until the holder finishes or cancels the move or closure. To cancel in an older wallet, "+
+	"edit the strand or add it again")
 
 // writable checks that the place of a target exists, and that no move has frozen it.
 func (t *rows) writable(at target) error {

@@ -48,9 +48,10 @@ func parseTokenRequest(c *call, now time.Time) (vault.Scope, *grant.Assertion, e
 	case form.Get("grant_type") != "client_credentials":
 		return "", nil, grant.Errorf(wrongGrantType, "grant_type: expected client_credentials")
 	case !isGrant && scope != vault.ScopeHolder && scope != vault.ScopeGrantee:
-		return "", nil, grant.Errorf(unknownScope, "scope: expected one of grant:<name>, grantee and holder")
+		return "", nil, grant.Errorf(unknownScope, "the parameter 'scope' is invalid: expected 'grant:<name>', 'grantee' or 'holder'")
 	case form.Get("client_assertion_type") != vault.AssertionType:
-		return "", nil, grant.Errorf(vault.Unauthorised, "client_assertion_type: expected %s; a gate accepts no secrets",
+		return "", nil, grant.Errorf(vault.Unauthorised, "the parameter 'client_assertion_type' must be %s: "+
+			"a gate accepts no secrets, only signed client assertions",
 			vault.AssertionType)
 	}
 	a, err := grant.ParseAssertion(form.Get("client_assertion"), c.self.Issuer, now)

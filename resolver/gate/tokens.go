@@ -172,8 +172,8 @@ func (tk *tokens) spend(ctx context.Context, a *grant.Assertion) error {
 	key := assertions + jws.EncodeBase64(sum[:18])
 	return tk.store.update(ctx, registry.ID(key), func(t *rows) error {
 		if a.Issued.Unix() < tk.guard.state.Load().restored { // the store may have lost that it was used
-			return grant.Errorf(vault.Unauthorised, "the client assertion was signed before the vault was restored; "+
-				"the time here is %s",
+			return grant.Errorf(vault.Unauthorised, "the client assertion was signed before the vault was restored: "+
+				"sign a new one; the time here is %s",
 				tk.now().UTC().Format(time.RFC3339))
 		}
 		if t.get(key, new(int64)) {

@@ -147,7 +147,7 @@ async function withAttestor(flags, work) {
     await ended
     console.error(log)
   }
-  strictEqual(log.includes('set oidc-require-verified'), !flags.includes('--oidc-require-verified'), 'it warns without the setting')
+  strictEqual(log.includes('set --oidc-require-verified'), !flags.includes('--oidc-require-verified'), 'it warns without the setting')
 }
 
 /** Logs in at providers that demand private_key_jwt or pushed requests. */

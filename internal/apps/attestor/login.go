@@ -184,7 +184,10 @@ func (a *Attestor) claimsOf(her *person, kind grant.LinkKind) (map[string]any, *
 	switch {
 	case len(claims) > 0:
 		if her.noInfo != nil {
-			a.noInfo.Do(func() { a.Log.Warn("claims are read only from the ID token", "error", her.noInfo) })
+			a.noInfo.Do(func() {
+				a.Log.Warn("the login provider's userinfo endpoint cannot be used, "+
+					"so claims are read only from the ID token", "error", her.noInfo)
+			})
 		}
 		return claims, nil
 	case her.noInfo != nil:

@@ -60,9 +60,11 @@ func (p Provider) discover(ctx context.Context) (*login, error) {
 	switch algorithms := l.offers.Algorithms; {
 	case err != nil:
 	case l.Push && l.offers.PushURL == "":
-		err = errors.New("the login provider's metadata has no pushed_authorization_request_endpoint, which oidc-push needs")
+		err = errors.New("the login provider's metadata has no pushed_authorization_request_endpoint, " +
+			"which the setting 'oidc-push' needs")
 	case l.Key != nil && len(algorithms) > 0 && !slices.Contains(algorithms, string(l.algorithm())):
-		err = fmt.Errorf("oidc-client-key is a key for %s: expected one for %s", l.algorithm(), strings.Join(algorithms, ", "))
+		err = fmt.Errorf("the key in the setting 'oidc-client-key' is for the algorithm %s, but the login provider accepts only %s",
+			l.algorithm(), strings.Join(algorithms, ", "))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("the OpenID Connect provider at %s: %.300s", p.Issuer, err)
@@ -134,7 +136,7 @@ func (l *login) finish(ctx context.Context, origin string, p pending, answer url
 	case err != nil:
 		return nil, err
 	case id.Nonce != p.Nonce || id.Subject == "":
-		return nil, errors.New("the ID token has the nonce of another login, or lacks the claim sub")
+		return nil, errors.New("the login provider's ID token has the nonce of another login, or lacks the claim 'sub'")
 	}
 	var claims map[string]any
 	if err := id.Claims(&claims); err != nil {
@@ -166,8 +168,9 @@ func (l *login) exchange(ctx context.Context, origin string, p pending, code str
 	return l.config(origin, p.Kind).Exchange(ctx, code, options...)
 }
 
-var errNoAuthTime = errors.New("the ID token has no auth_time in seconds, so nothing shows that the person has logged in again: " +
-	"add that claim to the ID tokens of this client, or use a provider that honours max_age")
+var errNoAuthTime = errors.New("the ID token has no auth_time claim (in seconds), " +
+	"so the attestor cannot confirm that the login is fresh: configure the login provider to add that claim for this client, " +
+	"or use a provider that honours max_age")
 
 // clockSkew is how far the provider's clock may be behind.
 const clockSkew = time.Minute
@@ -179,8 +182,8 @@ func checkAuthTime(claims map[string]any, begun time.Time) error {
 	case !ok:
 		return errNoAuthTime
 	case seconds < float64(begun.Add(-clockSkew).Unix()):
-		return fmt.Errorf("auth_time is %.0f s before the login began: the provider did not prompt for a new login, "+
-			"or a clock is wrong",
+		return fmt.Errorf("the ID token's auth_time is %.0f s before the login began: "+
+			"the login provider did not prompt for a new login, or a clock is wrong",
 			float64(begun.Unix())-seconds)
 	}
 	return nil

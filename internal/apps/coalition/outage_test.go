@@ -165,7 +165,7 @@ func TestNoTableWhileAMemberDisplacesAnother(t *testing.T) {
 		s.now = s.Status().Due
 		counted := s.now
 		for range 3 {
-			if err := s.Step(t.Context()); err == nil || !strings.Contains(err.Error(), "raise max-members") || s.Status().Published != "" {
+			if err := s.Step(t.Context()); err == nil || !strings.Contains(err.Error(), "raise --max-members") || s.Status().Published != "" {
 				t.Fatalf("got %v, and the table %q: expected none", err, s.Status().Published)
 			}
 			s.now = s.now.Add(s.Wait)

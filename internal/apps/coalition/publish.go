@@ -71,8 +71,9 @@ func (c *Coalition) Step(ctx context.Context) error {
 		}
 		switch {
 		case period.Start.Before(c.marker.Load().Since):
-			return fmt.Errorf("the table of %s waits for the operator: an earlier installation may have published it, "+
-				"since the data directory is newer than the period's start. If none did, run dcann coalition publish",
+			return fmt.Errorf("the comparison table for %s waits for the operator to publish it: "+
+				"the data directory was created after the period began, "+
+				"so an earlier installation may have published the table already. If none did, run dcann coalition publish",
 				period.Name)
 		case last != nil && last.Period == period.Name && len(n.crowded) > 0: // that count has made all the room that it can
 			return noRoom(period)
@@ -94,8 +95,9 @@ func (c *Coalition) Publish(ctx context.Context, partial bool) (count *Count, _ 
 		}
 		period := c.next()
 		if period.Start.After(c.Now()) {
-			return registry.Errorf(registry.Conflict, "the table of %s is published, and a period has only one: the next can be "+
-				"published from %s on", c.marker.Load().Period, period.Start.Format(time.DateOnly))
+			return registry.Errorf(registry.Conflict, "the comparison table for %s is published, "+
+				"and a period has only one table: the next can be published from %s on",
+				c.marker.Load().Period, period.Start.Format(time.DateOnly))
 		}
 		n, err := c.poll(ctx)
 		if err == nil {
@@ -147,8 +149,9 @@ type lacking struct {
 // noRoom says why a crowded gate holds up a table. Each member there keeps another out, so her answer would change two
 // counts, and the noise covers one (DESIGN 16.3).
 func noRoom(period compare.Period) error {
-	return registry.Errorf(registry.Unavailable, "the table of %s is not published yet: a vault has more members than there is room "+
-		"for: raise max-members, or leave that vault out with dcann coalition publish --partial", period.Name)
+	return registry.Errorf(registry.Unavailable, "the comparison table for %s is not published yet, "+
+		"because a vault has too many members: raise --max-members, or leave that vault out with dcann coalition publish --partial",
+		period.Name)
 }
 
 // publish counts, draws the noise, and stores the table. n is from the poll just before. Members see each count, so none

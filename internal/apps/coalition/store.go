@@ -96,7 +96,8 @@ func (s store) open(ctx context.Context, id registry.ID, now time.Time) (time.Ti
 	})
 	switch {
 	case err == nil && h.Coalition != id:
-		err = registry.Errorf(registry.Invalid, "the data belongs to the coalition %s: name another directory", h.Coalition)
+		err = registry.Errorf(registry.Invalid, "the stored data belongs to the coalition %s, not to this one: use another directory",
+			h.Coalition)
 	case err == nil && !found:
 		err = s.rows.Update(ctx, func(t storage.Tx) error { return put(t, keyHead, h) })
 	}

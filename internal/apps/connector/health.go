@@ -49,7 +49,7 @@ func (h *health) store(ctx context.Context) (warnings []string, _ error) {
 	defer cancel()
 	err := h.config.Rows.View(ctx, func(r storage.Reader) error { _, err := r.Get(keyFormat); return err })
 	if errors.Is(err, storage.ErrNotFound) {
-		return nil, errors.New("the store has lost its rows: restore it from a backup")
+		return nil, errors.New("the connector's store has lost its data: restore it from a backup")
 	}
 	if server, ok := h.config.Rows.(storage.Checker); ok && err == nil {
 		return server.Check(ctx)

@@ -80,7 +80,7 @@ func sample(ctx context.Context, node *client.Client, c proof.Checkpoint) (point
 			}
 		}
 		if int(index%leavesPerTile) >= len(leaves) {
-			return nil, errors.New("a tile (a block of the registry's log) is too short")
+			return nil, errors.New("the registry sent an incomplete tile (a block of its log)")
 		}
 		points = append(points, point{time.UnixMilli(leaves[index%leavesPerTile].Time()), index + 1})
 	}

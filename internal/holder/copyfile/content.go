@@ -65,7 +65,7 @@ func (r *Reader) digest(ctx context.Context, e *zip.File) string {
 func (r *Reader) Content(f File) (io.ReadCloser, error) {
 	e := r.found[f.SHA256]
 	if e == nil {
-		return nil, fmt.Errorf("%s in the exported copy has not been verified", f.Name)
+		return nil, fmt.Errorf("cannot read the file %s from the exported copy: it has not passed the checksum check", f.Name)
 	}
 	return e.Open()
 }

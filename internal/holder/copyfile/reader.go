@@ -119,7 +119,8 @@ func (r *Reader) list(all []*zip.File, room uint64) error {
 		case e.CompressedSize64 > room:
 			return errors.New("the archive's entries overlap, or are larger than the file")
 		case e.Method != zip.Store && e.Method != zip.Deflate:
-			return fmt.Errorf("entry %.80q is compressed by method %d: unpack it, and pack it again with Deflate", e.Name,
+			return fmt.Errorf("entry %.80q is compressed by method %d, which is not supported: unpack the archive, "+
+				"and pack it again as an ordinary ZIP file (Deflate)", e.Name,
 				e.Method)
 		}
 		r.entries[name], room = e, room-e.CompressedSize64
@@ -158,7 +159,7 @@ func (r *Reader) checkIndex() error {
 		return fmt.Errorf("the index of the exported copy names no passport: %v", err)
 	}
 	if slices.Contains(r.Strands, nil) {
-		return errors.New("the index of the exported copy has an empty strand")
+		return errors.New("the index of the exported copy is damaged: it has an empty strand entry")
 	}
 	strands := map[string]bool{}
 	for _, s := range r.Strands {

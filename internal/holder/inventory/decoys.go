@@ -64,8 +64,8 @@ func (p Placer) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]regist
 	case errors.Is(err, registry.Unavailable), ctx.Err() != nil:
 		return nil, errors.Join(err, ctx.Err())
 	case err != nil:
-		p.Say("WARNING: the decoys (dummy entries) that other keys added were kept, "+
-			"since the registry does not show your strands: %v", err)
+		p.Say("WARNING: your passport still has the decoys (dummy entries) that other keys added. "+
+			"They cannot be told apart from real strands, since the registry does not show your strands: %v", err)
 		return nil, nil
 	case !inv.Complete():
 		p.Say("WARNING: the decoys (dummy entries) that other keys added were kept, since %v",

@@ -108,7 +108,7 @@ func (u Unsigned) Sign(key jws.Signer, at time.Time) (*registry.Operation, error
 	history := u.Inventory.History
 	if last := history.Lineage().Updated.Time(); at.Unix()+u.Policy.MaxClockSkew < last.Unix() {
 		return nil, registry.Errorf(registry.Invalid,
-			"this machine's clock says %s, and the record was last changed at %s: set the clock",
+			"this machine's clock says %s, which is before the record's last change at %s: set the clock to the correct time",
 			stamp(at), stamp(last))
 	}
 	op, err := u.Draft.Sign(key, at)

@@ -118,7 +118,7 @@ func Parse(text []byte) (s Sheet, err error) {
 	for _, token := range sheetToken.FindAllString(strings.ToLower(string(sheetNote.ReplaceAll(plain, nil))), -1) {
 		switch number, notNumber := strconv.Atoi(token); {
 		case strings.HasPrefix(token, sheetMark) && token != sheetMark+"1":
-			return s, invalid("the recovery sheet says %.30s: this program reads version 1; use a newer release", token)
+			return s, invalid("the recovery sheet has the format %.30s, but this program reads version 1; use a newer release", token)
 		case strings.HasPrefix(token, "did:"):
 			if s.Passport, err = registry.ParseID(token); err != nil {
 				return s, invalid("the identifier on the sheet is mistyped: %v", err)
@@ -127,8 +127,8 @@ func Parse(text []byte) (s Sheet, err error) {
 		case notNumber == nil:
 			next = number
 		case next < 1 || next > sheetWords || words[next] != "":
-			return s, invalid("the sheet has one word too many, at position %d: expected the identifier and %d words, "+
-				"and # before any other text", next, sheetWords)
+			return s, invalid("the sheet has one word too many, at position %d: expected the identifier and %d words. "+
+				"Put # before any other text to mark it as a comment", next, sheetWords)
 		default:
 			if words[next] = listed(token); words[next] == "" {
 				return s, invalid("word %d, %.20q, is not in the word list: check it against the sheet", next, token)
@@ -185,7 +185,7 @@ func (s Sheet) Key(among []jws.Multikey) (jws.PrivateKey, error) {
 		return jws.PrivateKey{}, invalid("more than one word is wrong, or the words are out of order: " +
 			"compare each with the sheet")
 	}
-	return jws.PrivateKey{}, invalid("the words do not belong to %s: are they from another sheet?", s.Passport)
+	return jws.PrivateKey{}, invalid("the words do not belong to the passport %s: they may be from another sheet", s.Passport)
 }
 
 func invalid(format string, args ...any) error {

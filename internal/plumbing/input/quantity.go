@@ -48,7 +48,7 @@ func Duration(typed string) (time.Duration, error) {
 		case m == nil:
 			return 0, errDuration
 		case m[2] == "M":
-			return 0, fmt.Errorf("the unit M may be minutes or months: %w", errDuration)
+			return 0, fmt.Errorf("the unit M is ambiguous, as it could mean minutes or months: %w", errDuration)
 		case m[2] == "":
 			return 0, fmt.Errorf("%s has no unit: %w", m[1], errDuration)
 		case timeUnits[lower(m[2])] == 0:

@@ -23,7 +23,8 @@ type jwk struct {
 	Keys  []jwk  `json:"keys"`
 }
 
-var errDamagedJWK = errors.New("the JWK is damaged: expected JSON in which x, y and d are 32 bytes of base64url, of one key")
+var errDamagedJWK = errors.New("the JWK is damaged: expected JSON whose fields 'x', 'y' and 'd' belong to the same key, " +
+	"and each hold 32 bytes in base64url")
 
 func parseJWK(text []byte) (Key, error) {
 	var k jwk
@@ -50,7 +51,8 @@ func parseJWK(text []byte) (Key, error) {
 			private, err = ecdsa.ParseRawPrivateKey(elliptic.P256(), d)
 		}
 	default:
-		return Key{}, fmt.Errorf("the file is JSON with kty %.12q and crv %.12q: %s", k.Type, k.Curve, expectedKind)
+		return Key{}, fmt.Errorf("the JSON file is not a supported key (JWK), as it has kty %.12q and crv %.12q: %s",
+			k.Type, k.Curve, expectedKind)
 	}
 	if err != nil || x == nil || d == nil && k.D != "" {
 		return Key{}, errDamagedJWK

@@ -92,7 +92,7 @@ func giveTree(dir string, to ids, since time.Time, except string) error {
 func Explain(path string, err error) error {
 	file, absent := os.Lstat(path)
 	if absent == nil && file.Mode()&fs.ModeSymlink != 0 && errors.Is(err, syscall.ELOOP) {
-		return fmt.Errorf("%w: expected a plain file: remove the link", err)
+		return fmt.Errorf("%w: the path is a symbolic link: expected a plain file: remove the link", err)
 	}
 	dir := filepath.Dir(path)
 	parent, missing := os.Stat(dir)
@@ -103,7 +103,8 @@ func Explain(path string, err error) error {
 	case uid == 0:
 		return fmt.Errorf("%w: the directory belongs to root: it must belong to the user %s", err, Name(os.Geteuid()))
 	case absent == nil && idsOf(file).uid == 0:
-		return fmt.Errorf("%w: root has run a command in this directory. When that has finished, run as root: chown -R %s: %s",
+		return fmt.Errorf("%w: the file belongs to root, because root has run a command in this directory. "+
+			"Once that command has finished, run as root: chown -R %s: %s",
 			err, Name(uid), dir)
 	}
 	return err

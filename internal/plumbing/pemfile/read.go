@@ -30,7 +30,7 @@ func readCapped(f *os.File) ([]byte, error) {
 		return nil, err
 	}
 	if n > MaxBytes {
-		return nil, fmt.Errorf("%s: expected at most %d bytes", f.Name(), MaxBytes)
+		return nil, fmt.Errorf("the file %s is too large: expected at most %d bytes", f.Name(), MaxBytes)
 	}
 	return input.Certificates(b.Bytes(), f.Name())
 }

@@ -70,7 +70,8 @@ func LoadPair(cert, key string) (tls.Certificate, error) {
 	pair, err := tls.X509KeyPair(certPEM, keyPEM)
 	switch {
 	case err != nil && bytes.Contains(keyPEM, []byte("ENCRYPTED")):
-		return tls.Certificate{}, fmt.Errorf("key: %s has a passphrase: expected a key without one, since it is reloaded unattended", key)
+		return tls.Certificate{}, fmt.Errorf("key: %s has a passphrase: use a key without one, "+
+			"because the server must reload the key without a prompt", key)
 	case err != nil && bytes.Contains(certPEM, []byte("-----END CERTIFICATE-----")) && bytes.Contains(keyPEM, []byte("PRIVATE KEY-----")):
 		return tls.Certificate{}, fmt.Errorf("cert %s and key %s: %w: %w", cert, key, ErrMismatch, err)
 	case err != nil:

@@ -37,7 +37,8 @@ func LockDir(dir string, log *slog.Logger) (*DirLock, error) {
 	case err != nil:
 		return nil, fmt.Errorf("data directory: lock %s: %w", dir, owner.Explain(lock.Path(), err))
 	case !locked:
-		return nil, registry.Errorf(registry.Unavailable, "data directory %s is in use by %s: stop it, or set data to another directory",
+		return nil, registry.Errorf(registry.Unavailable, "data directory %s is in use by %s: stop it, "+
+			"or choose another directory in the setting 'data'",
 			dir, holder(lock.Path()))
 	}
 	giveBack := owner.Borrow(lock.Path())
@@ -67,7 +68,8 @@ func checkOwn(dir string, log *slog.Logger) error {
 				"or change its owner to %s (chown -R %s %s)",
 				dir, theirs, own, theirs, own, own, dir)
 		}
-		log.Warn("the data directory belongs to another user, who will own the new files in it when this process exits",
+		log.Warn("the data directory belongs to another user: when this process exits, "+
+			"it will make that user the owner of the files that it created there",
 			"dir", dir, "owner", theirs, "process_runs_as", own)
 	}
 	mode := info.Mode().Perm()
@@ -89,10 +91,10 @@ func checkOwn(dir string, log *slog.Logger) error {
 	}
 	if mode&0o002 != 0 {
 		return invalid("data directory %s has mode %s, so every user can replace the files in it, "+
-			"and this process may not change that: expected 0755 or less (chmod go-w %s, as its owner or root)", dir, shown, dir)
+			"and this process cannot change the mode: expected 0755 or less (chmod go-w %s, as its owner or root)", dir, shown, dir)
 	}
-	log.Warn("the group of the data directory can replace the files in it, and this process may not change that: "+
-		"make sure that the group has no other members",
+	log.Warn("the group of the data directory can replace the files in it, "+
+		"and this process cannot remove the group's write permission: make sure that the group has no other members",
 		"dir", dir, "mode", shown)
 	return nil
 }

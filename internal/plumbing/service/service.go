@@ -50,9 +50,9 @@ type Config struct {
 func (c Config) Validate() error {
 	if c.HTTP != "" {
 		if _, port, err := net.SplitHostPort(c.HTTP); err != nil {
-			return invalid("http %q: expected host:port", c.HTTP)
+			return invalid("the setting 'http' is %q: expected host:port", c.HTTP)
 		} else if _, err := net.LookupPort("tcp", port); err != nil {
-			return invalid("http %q: expected a port of 0 to 65535, or the name of one", c.HTTP)
+			return invalid("invalid setting http %q: expected a port of 0 to 65535, or a service name such as https", c.HTTP)
 		}
 	}
 	if (c.TLSCert == "") != (c.TLSKey == "") {
@@ -69,7 +69,7 @@ const serviceConnections = 1024
 // belong together.
 func Open(c Config, log *slog.Logger) (s *Service, err error) {
 	if c.Data == "" {
-		return nil, invalid("data: expected the directory for the server's files")
+		return nil, invalid("the setting 'data' is empty: expected the directory for the server's files")
 	}
 	descriptors, err := CountDescriptors()
 	if err = cmp.Or(c.Validate(), err); err != nil {

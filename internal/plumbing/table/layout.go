@@ -104,7 +104,8 @@ func locate(sample []Row, key Column, list bool) (column int, header Row, err er
 		}
 	}
 	if len(headers) == 0 {
-		return 0, Row{}, fmt.Errorf("no column has %s up to line %d: name one with %s", key.What, sample[len(sample)-1].Line, key.Flag)
+		return 0, Row{}, fmt.Errorf("no column has %s up to line %d: choose the column with %s",
+			key.What, sample[len(sample)-1].Line, key.Flag)
 	}
 	column, err = key.choose(headers)
 	return column, headers[column], err
@@ -185,7 +186,8 @@ func (c Column) choose(headers map[int]Row) (int, error) {
 		}
 	}
 	if len(equal) > 1 {
-		return 0, fmt.Errorf("%s may be in the columns %s: name one with %s", c.What, some(equal), c.Flag)
+		return 0, fmt.Errorf("cannot tell which column holds %s: the candidates are %s. Choose one with %s",
+			c.What, some(equal), c.Flag)
 	}
 	return best, nil
 }

@@ -122,8 +122,8 @@ func (o *Output) skip(text []byte, size int64, next func() (Row, error)) error {
 		o.add(row)
 	}
 	if !bytes.Equal(o.sum.Sum(nil), o.Sum) {
-		return fmt.Errorf("%s.partial has the results of another list, or of other flags: type that command again to finish it, "+
-			"or delete the file to start again", o.path)
+		return fmt.Errorf("%s.partial has the results of another list, or of a run with other flags: "+
+			"repeat the earlier command to finish that run, or delete the file to start again", o.path)
 	}
 	return nil
 }

@@ -79,7 +79,7 @@ func TestLayouts(t *testing.T) {
 func TestRefusals(t *testing.T) {
 	for name, tt := range map[string]struct{ text, told, want string }{
 		"a workbook":       {"PK\x03\x04\x14\x00", "", "it is a workbook"},
-		"two columns":      {"buyer,seller\n$A,$B\n", "", "may be in the columns 1 (buyer), 2 (seller): name one with --column"},
+		"two columns":      {"buyer,seller\n$A,$B\n", "", "the candidates are 1 (buyer), 2 (seller). Choose one with --column"},
 		"no column":        {"a,b\n1,2\n", "", "no column has identifiers up to line 2"},
 		"an unknown name":  {"a,who\n1,$A\n", "whom", "expected one of 1 (a), 2 (who)"},
 		"too far right":    {"a,who\n1,$A\n", "3", "there is no such column"},

@@ -100,7 +100,7 @@ func (q *Questions) check() error {
 	case q.V != 1:
 		return invalid("the format version v is %d: expected 1", q.V)
 	case !registry.ValidLabel(q.ID) || len(q.ID) > 24:
-		return invalid("id %.40q: expected a letter, and up to 23 more of a-z, 0-9 and -", q.ID)
+		return invalid("the field 'id' is %.40q: expected 1 to 24 characters of a-z, 0-9 and -, starting with a letter", q.ID)
 	case monthsOf[q.Every] == 0:
 		return invalid("the field 'every' is %.20q: expected month, quarter or year", q.Every)
 	case len(q.By) == 0 || len(q.By) > MaxBy:
@@ -108,7 +108,8 @@ func (q *Questions) check() error {
 	}
 	for name := range q.By {
 		if !registry.ValidLabel(name) || name == Value || name == "questions" || name == "title" {
-			return invalid("the field 'by' has the name %.40q: expected a-z, 0-9 and -, other than value, questions and title",
+			return invalid("the field 'by' has the invalid question name %.40q: use only a-z, 0-9 and -; the names 'value', "+
+				"'questions' and 'title' are reserved",
 				name)
 		}
 	}
@@ -119,7 +120,8 @@ func (q *Questions) check() error {
 		}
 		for i, n := range e {
 			if n < -maxEdge || n > maxEdge || i > 0 && n <= e[i-1] {
-				return invalid("%s has the edge (range boundary) %d: expected ascending numbers of at most 15 digits", name, n)
+				return invalid("the question %s has an invalid edge (range boundary), %d: "+
+					"expected ascending numbers of at most 15 digits", name, n)
 			}
 		}
 	}
@@ -134,12 +136,13 @@ var languagePattern = regexp.MustCompile(`^[a-z]{2,3}$`)
 
 func (q *Questions) checkTexts() error {
 	if q.Texts["en"] == nil {
-		return invalid("the field texts has no entry for en, which wallets use as the fallback")
+		return invalid("the field 'texts' has no entry for the language 'en', which wallets use as the fallback")
 	}
 	want := append(q.Names(), "title")
 	for language, texts := range q.Texts {
 		if !languagePattern.MatchString(language) || len(texts) != len(want) {
-			return invalid("texts %.20q: expected the code of a language, with texts for %s", language, strings.Join(want, ", "))
+			return invalid("the field 'texts' has the invalid entry %.20q: expected the code of a language, with texts for %s",
+				language, strings.Join(want, ", "))
 		}
 		for _, name := range want {
 			if n := utf8.RuneCountInString(texts[name]); n == 0 || n > maxWords {

@@ -112,7 +112,8 @@ func (q *Questions) VerifyTable(text string, coalition registry.ID, record *regi
 		!maps.EqualFunc(c.By, q.By, slices.Equal):
 		return nil, invalid("the comparison table is from another coalition, or for other questions")
 	case !t.flatten(c.Counts, q.Names()):
-		return nil, invalid("the comparison table's field counts: expected a whole number for each of the %d cells", q.Cells())
+		return nil, invalid("the comparison table's field 'counts' is invalid: expected a whole number for each of the %d cells",
+			q.Cells())
 	}
 	for _, k := range record.Keys {
 		if m.Header().Kid != string(coalition)+"#"+k.ID || !k.Has(registry.UseSign) || k.Retired != nil && *k.Retired <= c.Iat {

@@ -36,7 +36,7 @@ func (e FileError) Unwrap() error { return e.error }
 func fileErrorf(format string, args ...any) error { return FileError{fmt.Errorf(format, args...)} }
 
 // ErrFull says that a file has no room for another offer.
-var ErrFull = fmt.Errorf("wallets read only %d offers of a company", grant.MaxOffers)
+var ErrFull = fmt.Errorf("there is no room for another offer: wallets read only %d offers of a company", grant.MaxOffers)
 
 // ReadFile reads a file of offers. It refuses a line that is neither an offer nor a comment, so that EditFile never
 // rewrites another kind of file. The error is a FileError.
@@ -122,7 +122,7 @@ func (f *File) Named(ids []string) (named []*grant.Offer, _ error) {
 func (f *File) Put(o *grant.Offer, now time.Time) error {
 	all := f.Offers()
 	if i := slices.IndexFunc(all, func(old *grant.Offer) bool { return old.Company != o.Company }); i >= 0 {
-		return fileErrorf("%s has offers of %s: expected one file for each company", f.Path, all[i].Company)
+		return fileErrorf("the file %s has offers of another company, %s: expected one file for each company", f.Path, all[i].Company)
 	}
 	if i := slices.IndexFunc(f.lines, func(l fileLine) bool { return l.offer != nil && l.offer.ID == o.ID }); i >= 0 {
 		f.lines[i] = fileLine{o.Text(), o}

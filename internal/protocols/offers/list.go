@@ -53,10 +53,12 @@ func (l Listed) Check(now time.Time) error { return l.Offer.Check(*l.Party, now)
 func ParseList(body []byte, now time.Time) (all []Listed, _ error) {
 	var list List
 	if err := json.Unmarshal(body, &list); err != nil || list.V < 1 {
-		return nil, registry.Errorf(registry.Invalid, "the answer is not a list of offers: expected the URL of a wallet's host")
+		return nil, registry.Errorf(registry.Invalid, "the answer is not a list of offers: "+
+			"check that the URL is that of a server that hosts the browser wallet")
 	}
 	if list.V > 1 {
-		return nil, registry.Errorf(registry.Invalid, "the list of offers has version %d: a newer release can read it", list.V)
+		return nil, registry.Errorf(registry.Invalid, "the list of offers has version %d, which only a newer release can read: "+
+			"upgrade dcann", list.V)
 	}
 	for _, c := range list.Companies {
 		record, err := registry.ReplayRecord(c.Record)

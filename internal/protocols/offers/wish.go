@@ -44,9 +44,10 @@ func NewWish(text, until string, today time.Time) (Wish, error) {
 	}
 	switch w.Until = lastDay(until, today); {
 	case w.Until == "":
-		return w, registry.Errorf(registry.Invalid, "until %.40q: expected a day such as 2027-03-15, or a month such as March", until)
+		return w, registry.Errorf(registry.Invalid, "invalid end date %.40q: expected a day such as 2027-03-15, "+
+			"or a month such as March", until)
 	case w.Over(today):
-		return w, registry.Errorf(registry.Invalid, "until %s: the date is in the past", w.Until)
+		return w, registry.Errorf(registry.Invalid, "invalid end date %s: the date is in the past", w.Until)
 	}
 	return w, nil
 }

@@ -30,7 +30,7 @@ func Check(ctx context.Context, r pebble.Reader, journal func(from int64) ([]mer
 		}
 		leaves = leaves[:min(int64(len(leaves)), stored.Log.Size()-again.Size())]
 		if len(leaves) == 0 {
-			return fmt.Errorf("the log has %d leaves, and the journal %d entries: the counts must match",
+			return fmt.Errorf("the database is inconsistent: the log has %d leaves, but the journal has only %d entries",
 				stored.Log.Size(), again.Size())
 		}
 		var pieces []merkle.Piece
@@ -56,7 +56,7 @@ func checkPiece(r pebble.Reader, p merkle.Piece) error {
 	}
 	from := p.At * len(merkle.Hash{})
 	if len(hashes) < from+len(p.Hashes) || !bytes.Equal(hashes[from:][:len(p.Hashes)], p.Hashes) {
-		return fmt.Errorf("%s of the log does not match the journal", tile.Path())
+		return fmt.Errorf("the database is inconsistent: the hash block %s of the log does not match the journal", tile.Path())
 	}
 	return nil
 }
@@ -85,10 +85,10 @@ func (t Trees) checkMap(ctx context.Context, r pebble.Reader, last merkle.Leaf) 
 	case err != nil:
 		return fmt.Errorf("cannot rebuild the Merkle map: %w", err)
 	case again.Root() != t.Map.Root():
-		return fmt.Errorf("the Merkle map at log size %d has the root %s, but its rows hash to %s",
+		return fmt.Errorf("the database is inconsistent: the Merkle map at log size %d has the root %s, but its rows hash to %s",
 			t.Map.Size(), t.Map.Root(), again.Root())
 	case t.Log.Size() > 0 && last.Type() == merkle.TypeSeal && merkle.Hash(last.Subject()) != again.Root():
-		return fmt.Errorf("the Merkle map at log size %d has the root %s, but the log records %s",
+		return fmt.Errorf("the database is inconsistent: the Merkle map at log size %d has the root %s, but the log records %s",
 			t.Map.Size(), again.Root(), merkle.Hash(last.Subject()))
 	}
 	return nil

@@ -91,7 +91,7 @@ func (t Trees) checkLinks(ctx context.Context, r pebble.Reader) error {
 }
 
 func (t Trees) checkLink(r pebble.Reader, key, link []byte) error {
-	damaged := fmt.Errorf("the stored hash chain link %x does not match the Merkle map", key[2:])
+	damaged := fmt.Errorf("the database is inconsistent: the stored hash chain link %x does not match the Merkle map", key[2:])
 	if len(link) != linkSize || len(key) < 8 {
 		return damaged
 	}

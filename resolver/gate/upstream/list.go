@@ -122,8 +122,8 @@ func children(folder *url.URL, entries []entry) ([]Item, error) {
 		}
 		name, inside := strings.CutPrefix(strings.TrimSuffix(u.Path, "/")+"/", folder.Path)
 		if !inside {
-			return nil, fmt.Errorf("the upstream lists %.80q in another folder than the one requested: "+
-				"set upstream to the URL that the storage server uses for itself", u.Path)
+			return nil, fmt.Errorf("the upstream storage server listed %.80q, which is outside the requested folder: "+
+				"change the setting 'upstream' to the URL that the storage server uses for itself", u.Path)
 		}
 		if strings.Count(name, "/") != 1 {
 			continue // the folder itself, or what lies deeper

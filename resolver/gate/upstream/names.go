@@ -77,7 +77,8 @@ func (f folder) find(ctx context.Context, name string) (at found, _ error) {
 			return at, err
 		case spelling != part && spelling != "":
 			return at, grant.Errorf(vault.Conflict,
-				"the server behind this vault treats %.80q as %.80q, which exists: rename one of them", part, spelling)
+				"the server behind this vault cannot tell the name %.80q from the existing name %.80q: rename one of them",
+				part, spelling)
 		case last && kind == aFolder:
 			return at, grant.Errorf(vault.Conflict, "there is a folder with this name")
 		case !last && kind == aFile:

@@ -10,9 +10,10 @@ import (
 var (
 	// errNoRoot says that a 404 cannot be believed: a proxy answers so for a server that is down, and so does a
 	// server whose directory is gone.
-	errNoRoot = errors.New("the upstream answers 404 for its own root: check that it runs, and that the gate has its right URL")
+	errNoRoot = errors.New("the upstream answers 404 for its own root: check that the storage server is running, " +
+		"and that the setting 'upstream' has the right URL")
 	// errNoFolders says that the vault is a plain HTTP store, which has files but no root.
-	errNoFolders = errors.New("the upstream storage server has no folders")
+	errNoFolders = errors.New("the upstream storage server does not support folders")
 )
 
 // Ping returns an error unless the vault answers, takes the gate's credential, and has its root.

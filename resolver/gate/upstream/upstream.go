@@ -64,7 +64,8 @@ type Vault struct {
 func New(base string, o Options) (*Vault, error) {
 	u, err := url.Parse(strings.TrimSpace(base))
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || strings.ContainsAny(base, "?#") {
-		return nil, errors.New("write the upstream as https://HOST/PATH/, without user, password, query or fragment")
+		return nil, errors.New("the upstream URL is invalid: write the upstream as https://HOST/PATH/, without user, password, " +
+			"query or fragment")
 	}
 	if !strings.HasSuffix(u.Path, "/") {
 		u = u.JoinPath("/")
@@ -195,9 +196,9 @@ func unexpected(method string, status int) error {
 	case status == http.StatusInsufficientStorage:
 		return fmt.Errorf("%w: %w", storage.ErrFull, err)
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
-		return fmt.Errorf("%w: check the gate's credential and its rights there", err)
+		return fmt.Errorf("%w: check the gate's credential for the upstream storage server, and the permissions of that account", err)
 	case status/100 == 3:
-		return fmt.Errorf("%w: the gate follows no redirect, so give it the vault's final URL", err)
+		return fmt.Errorf("%w: the gate follows no redirect, so put the storage server's final URL in the setting 'upstream'", err)
 	}
 	return err
 }

@@ -243,7 +243,7 @@ func TestListings(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		`{"contains":"../other/a"}`: "another folder", `<html></html>`: "multistatus", `{"contains":[`: "EOF",
+		`{"contains":"../other/a"}`: "outside the requested folder", `<html></html>`: "multistatus", `{"contains":[`: "EOF",
 		`"` + strings.Repeat("x", maxListing): "more than 32 MiB",
 	} {
 		if got, err := parseListing(text); err == nil || !strings.Contains(err.Error(), want) {

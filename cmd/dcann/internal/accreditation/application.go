@@ -44,9 +44,10 @@ func FetchApplication(ctx context.Context, c *client.Client, id registry.ID) (*A
 	case err != nil:
 		return nil, err
 	case head.Record == nil || shown.Organisation == nil || shown.Status != registry.Active:
-		return nil, registry.Errorf(registry.Gone, "%s is %s, so it cannot be accredited", id, shown.Status)
+		return nil, registry.Errorf(registry.Gone, "the record of organisation %s is %s, so it cannot be accredited", id, shown.Status)
 	case shown.Organisation.Status == registry.OrgRevoked:
-		return nil, registry.Errorf(registry.Conflict, "%s is revoked, which is final", id)
+		return nil, registry.Errorf(registry.Conflict, "the accreditation of %s is revoked, which is final: "+
+			"the organisation cannot be accredited again", id)
 	}
 	asked := &Application{Head: head, Standing: *shown.Organisation, uses: shown.AccreditedUses}
 	if asked.Standing.Epoch > 0 {

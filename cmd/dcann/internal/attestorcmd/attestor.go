@@ -124,7 +124,7 @@ func (r *role) Check(*server.Settings) (err error) {
 		c.Kinds = append(c.Kinds, kind)
 	}
 	if c.Life = registry.Days(r.days); r.days < 1 || r.days > int(grant.MaxAttestationLife) {
-		return cli.Usagef("days is %d: expected 1 to 90", r.days)
+		return cli.Usagef("--days is %d: expected 1 to 90", r.days)
 	}
 	if c.Assurance, err = grant.ParseAssurance(strings.ToLower(input.Trim(r.assurance))); err != nil {
 		return cli.Usage(err)
@@ -147,7 +147,7 @@ func (r *role) checkProvider() error {
 		return err
 	}
 	if r.keyFile != "" && r.secretFile != "" {
-		return cli.Usagef("oidc-client-key and oidc-client-secret-file are both set: expected one of them")
+		return cli.Usagef("--oidc-client-key and --oidc-client-secret-file are both set: expected one of them")
 	}
 	if r.keyFile == "" && p.KeyID != "" {
 		return cli.Usagef("oidc-client-key-id needs oidc-client-key")
@@ -156,8 +156,9 @@ func (r *role) checkProvider() error {
 		ours, theirs, _ := strings.Cut(input.Token(pair), "=")
 		has := func(k grant.LinkKind) bool { return slices.Contains(k.Claims(), ours) }
 		if p.Names[ours] = theirs; theirs == "" || !slices.ContainsFunc(r.config.Kinds, has) {
-			return cli.Usagef("oidc-claim is %q: expected OURS=THEIRS, where OURS is a claim of an identity link in --kind, "+
-				"and THEIRS is the login provider's name for it", pair)
+			return cli.Usagef("--oidc-claim is %q: expected OURS=THEIRS, "+
+				"where OURS is a claim that this attestor confirms (these depend on --kind), "+
+				"and THEIRS is the login provider's name for that claim", pair)
 		}
 	}
 	return nil
@@ -207,8 +208,8 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	env.Metrics.MustRegister(logins)
 	c := r.config
 	if slices.Contains(c.Kinds, grant.LinkMobile) && !c.Provider.RequireVerified {
-		env.Log.Warn("a mobile number is attested although the login provider may not have verified it: " +
-			"set oidc-require-verified")
+		env.Log.Warn("this attestor confirms mobile numbers even if the login provider has not verified them: to prevent this, " +
+			"set --oidc-require-verified")
 	}
 	c.Provider.Client = &http.Client{Transport: transport, Timeout: 10 * time.Second}
 	c.Signer, c.Resolver, c.Log, c.Now = env.Signer, env.Resolver, env.Log, time.Now

@@ -65,7 +65,8 @@ With --accept K the provider accepts the strands of the first K passports; that 
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			if f.n < 1 || f.batch < 1 || f.batch > wire.MaxBatch || conns < 1 || accept > f.n {
-				return cli.Usagef("-n and --conns must be at least 1, --batch from 1 to %d, and --accept at most -n", wire.MaxBatch)
+				return cli.Usagef("a flag is out of range: -n and --conns must be at least 1, --batch must be from 1 to %d, "+
+					"and --accept must not exceed -n", wire.MaxBatch)
 			}
 			f.app = a
 			if f.target, err = parseHost(a, a.Registry); err != nil {
@@ -126,7 +127,7 @@ func (f *fill) resume() (int64, error) {
 			return 0, err
 		}
 		if at == 0 && !beginsLikeIDs(block[:n]) {
-			return 0, cli.Usagef("%s is not a file of identifiers, so it stays as it is: give --ids another file", f.file.Name())
+			return 0, cli.Usagef("%s is not a file of identifiers, and was not changed: choose another file for --ids", f.file.Name())
 		}
 		if gap := bytes.IndexByte(block[:n], 0); gap >= 0 {
 			return (at + int64(gap)) / lineLen, nil

@@ -77,7 +77,8 @@ time without an acknowledged write was. An interrupt ends it early, with its rep
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			if g.writers < 1 || g.duration <= 0 || g.readRate <= 0 || g.writeRate < 0 {
-				return cli.Usagef("--conns must be at least 1, --duration and --read-rate above 0, and --rate 0 or more")
+				return cli.Usagef("a flag is out of range: --conns must be at least 1, " +
+					"--duration and --read-rate must be above 0, and --rate must not be negative")
 			}
 			if g.writeTo, err = newTargets(a, nodes); err != nil {
 				return err

@@ -87,7 +87,8 @@ func newMembers(ctx context.Context, a *cli.Session, coalition string, providers
 			return nil, err
 		}
 		if !id.Country().UserAssigned() || !m.country.UserAssigned() {
-			return nil, cli.Usagef("%s or the registry belongs to a real country: made-up people are allowed only in test countries",
+			return nil, cli.Usagef("the organisation %s or the registry belongs to a real country: "+
+				"made-up people are allowed only in test countries",
 				id)
 		}
 		party, err := m.party(ctx, id)

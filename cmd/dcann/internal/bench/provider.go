@@ -165,7 +165,7 @@ func (f *fill) acceptAll(ctx context.Context, n int) (int, error) {
 			for i := next.Add(1) - 1; i < int64(n) && ctx.Err() == nil; i = next.Add(1) - 1 {
 				id := registry.ID(passports(ids).at(int(i)))
 				if err := f.accept(ctx, c, signer, id, uint64(i)); err != nil {
-					cancel(fmt.Errorf("cannot accept the strand of %s: %w", id, err))
+					cancel(fmt.Errorf("the test provider cannot accept the strand of passport %s: %w", id, err))
 				}
 			}
 		})

@@ -235,7 +235,8 @@ func (v *visibility) await(ctx context.Context, node host, shown bool) error {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			return registry.Errorf(registry.Unavailable, "%s does not show the submitted statement (last answer: %d %.200s)",
+			return registry.Errorf(registry.Unavailable, "gave up waiting: the node %s does not show the submitted statement yet "+
+				"(last answer: %d %.200s)",
 				node.address, status, conn.body)
 		}
 	}

@@ -137,7 +137,8 @@ func (f *loadFlags) add(c *cobra.Command) {
 
 func (f *loadFlags) target(a *cli.Session) (host, error) {
 	if f.conns < 1 || f.duration <= 0 || f.rate < 0 {
-		return host{}, cli.Usagef("--conns must be at least 1, --duration above 0, and --rate 0 or more")
+		return host{}, cli.Usagef("a flag is out of range: --conns must be at least 1, --duration must be above 0, " +
+			"and --rate must not be negative")
 	}
 	return parseHost(a, a.Registry)
 }

@@ -78,7 +78,8 @@ func (s *Store) Update(answers []Seen, tell func(i int, first bool, changes []Ch
 	for i, seen := range answers {
 		var was Facts
 		if text := b.Get([]byte(seen.ID)); text != nil && json.Unmarshal(text, &was) != nil {
-			return fmt.Errorf("%s is damaged: delete it to start again; changes are then reported from the next lookup on",
+			return fmt.Errorf("the state file %s is damaged: delete it to start again; "+
+				"changes made before the next lookup will not be reported",
 				s.db.Path())
 		}
 		changes, keep := Compare(was, seen.Facts)

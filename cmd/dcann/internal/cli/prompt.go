@@ -24,7 +24,7 @@ func (p *Prompt) Confirm(ctx context.Context, lines []string, question string) (
 	case p.Yes:
 		return true, nil
 	case !p.Asks():
-		return false, Usagef("there is no terminal for a prompt. %s If so, add --yes", question)
+		return false, Usagef("there is no terminal for a prompt. %s To answer yes, add --yes", question)
 	}
 	return p.Session.Ask(ctx, question)
 }

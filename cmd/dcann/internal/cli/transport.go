@@ -30,9 +30,8 @@ func (n *Network) TLS() (*tls.Config, error) {
 		}
 		config.RootCAs = x509.NewCertPool()
 		if !config.RootCAs.AppendCertsFromPEM(text) {
-			return nil, Usagef("--ca %s holds no certificate: expected PEM, which begins with "+
-				"-----BEGIN CERTIFICATE-----: ask the registry's operator for the certificate of the authority "+
-				"that signed the registry's", n.session.CA)
+			return nil, Usagef("--ca %s holds no certificate: expected PEM, which begins with -----BEGIN CERTIFICATE-----: "+
+				"ask the registry's operator for the CA certificate", n.session.CA)
 		}
 	}
 	n.tls = config

@@ -91,8 +91,8 @@ func membersIn(s coalition.Status) (all int) {
 // warnIfFew warns if a table of n members is of no use, and reports whether it has.
 func warnIfFew(a *cli.Session, n int) bool {
 	if n < compare.MinGroup {
-		a.Say("WARNING: a group needs %d members to be compared, and the table has only %d in all. "+
-			"Only one table can be published per period.",
+		a.Say("WARNING: a group needs %d members to be compared, and the table has only %d in all. Once this table is published, "+
+			"no larger one can replace it in the same period.",
 			compare.MinGroup, n)
 	}
 	return n < compare.MinGroup

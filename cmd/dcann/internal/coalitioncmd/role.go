@@ -70,9 +70,9 @@ func (r *role) Check(*server.Settings) (err error) {
 	case r.questions == "" || len(r.classes) == 0:
 		return errors.New("--questions and --class are required: see dcann coalition --help")
 	case r.days < 1 || r.days > int(grant.MaxLife):
-		return fmt.Errorf("days is %d: expected 1 to %d", r.days, int(grant.MaxLife))
+		return fmt.Errorf("--days is %d: expected 1 to %d", r.days, int(grant.MaxLife))
 	case r.config.MaxMembers < 1:
-		return fmt.Errorf("max-members is %d: expected at least 1", r.config.MaxMembers)
+		return fmt.Errorf("--max-members is %d: expected at least 1", r.config.MaxMembers)
 	}
 	l := grant.Listing{Tags: r.tags, Ask: grant.Ask{Life: registry.Days(r.days),
 		Permission: grant.Permission{Retention: 1, Onward: grant.OnwardNone}}}

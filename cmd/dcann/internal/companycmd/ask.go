@@ -80,7 +80,7 @@ func (r *askFlags) ask() (grant.Ask, error) {
 			ask.Actions = append(ask.Actions, grant.Action(action))
 		}
 	case ask.Links == nil || f.Changed("action") || f.Changed("frequency"):
-		return ask, cli.Usagef("the request needs --class or --shape, unless you ask only for links: see --help")
+		return ask, cli.Usagef("the request needs --class or --shape, unless you ask only for identity links: see --help")
 	}
 	for name, value := range map[string]encoding.TextUnmarshaler{"life": &ask.Life, "frequency": &ask.Frequency,
 		"retention": &ask.Retention} {

@@ -92,15 +92,16 @@ func (a *grantOptions) withGrant(ctx context.Context, run func(*company.Company,
 	g, err := grant.Parse(all[len(all)-1])
 	switch {
 	case err != nil:
-		return cli.Usagef("%s: expected the output of dcann fetch grant: %v", file, err)
+		return cli.Usagef("the file %s contains an invalid grant (expected the output of dcann fetch grant): %v", file, err)
 	case g.Open():
 		return cli.Usagef("%s is an open grant, for everybody: read its strands with any HTTP client, without a token", file)
 	}
 	replaced := func(_, successor *grant.Grant) {
 		text = strings.TrimSpace(text) + "\n" + successor.Text() + "\n"
-		a.session.Say("the grant was replaced by %s at %s", successor.Name, successor.Aud)
+		a.session.Say("the grant was replaced by %s at the vault %s", successor.Name, successor.Aud)
 		if err := input.Rewrite(file, text); err != nil {
-			a.session.Say("WARNING: %v. Save this replacement grant instead, since the old vault may close: %s",
+			a.session.Say("WARNING: the grant file could not be updated: %v. Save this replacement grant yourself, "+
+				"since the old vault may close: %s",
 				err, successor.Text())
 		}
 	}

@@ -79,7 +79,7 @@ func runFetchGrant(ctx context.Context, opts *fetchGrantOptions) error {
 			return err
 		}
 		if since := access.Grant().Since; since > request.Since {
-			opts.session.Say("the holder chose a later month than you asked for: the grant covers records from %s", since)
+			opts.session.Say("the holder chose a later start month than you asked for: the grant covers records from %s on", since)
 		}
 		return showGranted(opts.session, access, request.Links)
 	})
@@ -111,7 +111,8 @@ func showGranted(s *cli.Session, access *company.Access, asks []grant.LinkAsk) e
 	for _, asked := range asks {
 		l := access.Link(asked.Kind).Attested
 		links = append(links, l)
-		s.Say("verified: %s link of %s, assurance %s%s", l.Kind, l.Iss, l.Assurance, render.After(": ", attest.InWords(l)))
+		s.Say("verified: %s link issued by the attestor %s, assurance %s%s",
+			l.Kind, l.Iss, l.Assurance, render.After(": ", attest.InWords(l)))
 	}
 	return s.Show(struct {
 		Name      grant.Name       `json:"name"`

@@ -80,7 +80,7 @@ func runFetchRecords(ctx context.Context, opts *fetchRecordsOptions) error {
 			case "void":
 				s.Say("WARNING: no valid signature covers %s: %v", f.Name, f.Fault)
 			case "unchecked":
-				unchecked = fmt.Errorf("the signature of %s is not checked: %w", f.Name, f.Fault)
+				unchecked = fmt.Errorf("the signature of %s could not be checked: %w", f.Name, f.Fault)
 			}
 		}
 		if failed == nil {
@@ -99,7 +99,8 @@ const maxAppended = 64 << 20
 // appendRecords is dcann fetch append with --shape.
 func appendRecords(ctx context.Context, opts *fetchAppendOptions) error {
 	if opts.location != "" || opts.mediaType != "" {
-		return cli.Usagef("--shape chooses the strand and the media type: leave out --location and --type")
+		return cli.Usagef("--location and --type cannot be used with --shape, " +
+			"since the shape determines the strand and the media type")
 	}
 	sh, err := cli.ParseShape(opts.shape)
 	if err != nil {

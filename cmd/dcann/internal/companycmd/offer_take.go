@@ -46,7 +46,7 @@ func runOfferTake(ctx context.Context, opts *offerTakeOptions) error {
 	}
 	all := f.Offers()
 	if all == nil {
-		return registry.Errorf(registry.NotFound, "%s has no offer", f.Path)
+		return registry.Errorf(registry.NotFound, "the file %s has no offer", f.Path)
 	}
 	answer, err := answerIn(opts.answer)
 	if err != nil {
@@ -64,7 +64,7 @@ func runOfferTake(ctx context.Context, opts *offerTakeOptions) error {
 		if err != nil {
 			return err
 		}
-		s.Say("the offer %s is accepted", o.ID)
+		s.Say("the offer %s is accepted by the holder", o.ID)
 		return showGranted(s, access, o.Links)
 	})
 }

@@ -113,7 +113,7 @@ func runExport(ctx context.Context, opts *exportOptions) error {
 		return err
 	}
 	failed := slices.DeleteFunc(result.Unread, func(u export.Unread) bool { return !u.Again })
-	return grant.Errorf(vault.Unavailable, "%s lacks %d of the customers, whose vaults could not be read: "+
+	return grant.Errorf(vault.Unavailable, "the export %s lacks %d of the customers, whose vaults could not be read: "+
 		"run the same command later to add them",
 		file, len(failed))
 }

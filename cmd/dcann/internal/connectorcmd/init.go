@@ -109,7 +109,8 @@ func (o *initOptions) run(ctx context.Context) error {
 			return err
 		}
 		if !isNew {
-			return cli.Usagef("add this line to %s: company: %s", o.path(settingsFile), id)
+			return cli.Usagef("the company is registered, but the settings do not name it yet; add this line to %s: company: %s",
+				o.path(settingsFile), id)
 		}
 		text = bytes.Replace(text, []byte(noCompany), []byte("company: "+id), 1)
 	}
@@ -231,8 +232,8 @@ func (o *initOptions) complete(ctx context.Context, id registry.ID, uses []regis
 		return r, err
 	}
 	if _, err := os.Stat(o.rotation); err != nil {
-		return r, cli.Usagef("the company's record lacks data uses that the scopes need: to add them, " +
-			"give its rotation key with --key")
+		return r, cli.Usagef("the company's record lacks data uses that the scopes need: to add those uses, " +
+			"give the company's rotation key with --key")
 	}
 	change := signing.NewChange(o.session)
 	change.Record, change.KeyFile = string(id), o.rotation
@@ -255,7 +256,8 @@ func (o *initOptions) report(r wire.Record, s connector.Settings, uses []registr
 		return err
 	}
 	if host := issuer.Hostname(); issuer.Host != has.Domain && !strings.HasSuffix("."+host, "."+has.Domain) {
-		return cli.Usagef("url %s is not on the company's domain %q: change it in %s", s.URL, has.Domain, o.path(settingsFile))
+		return cli.Usagef("the connector's URL %s is not on the company's domain %q: change the setting 'url' in %s",
+			s.URL, has.Domain, o.path(settingsFile))
 	}
 	root := issuer.Scheme + "://" + has.Domain
 	paths := []string{s.URL + "/*", root + accreditation.WellKnownOrganisation, root + "/.well-known/dcann-notices"}

@@ -102,8 +102,9 @@ func openRows(ctx context.Context, store, data string) (storage.Rows, error) {
 		return rows, nil
 	}
 	if _, err := os.Stat(path); err == nil { // all its customers would seem to be gone
-		return nil, cli.Usagef("--store is set, but %s exists. To migrate its customers, run the connector without --store, "+
-			"make a backup, move that file away, and restore with --store. To begin without them, just move it away", path)
+		return nil, cli.Usagef("--store is set, but the local database %s exists. To migrate its customers, "+
+			"run the connector without --store, make a backup, move the database file away, and restore with --store. "+
+			"To start with no customers, just move the file away", path)
 	}
 	rows, err := postgres.Open(ctx, store)
 	if _, malformed := errors.AsType[storage.SettingError](err); malformed {

@@ -60,10 +60,10 @@ func (r *role) Add(s *server.Settings) {
 func (r *role) Check(s *server.Settings) error {
 	r.settings.URL = strings.TrimSuffix(input.Trim(r.settings.URL), "/")
 	if _, _, err := net.SplitHostPort(r.api); err != nil {
-		return fmt.Errorf("api is %q: expected host:port", r.api)
+		return fmt.Errorf("--api is %q: expected host:port", r.api)
 	}
 	if r.settings.Epoch == 0 {
-		return errors.New("the setting epoch is 0: expected the company's ownership epoch, " +
+		return errors.New("the setting 'epoch' is 0: expected the company's ownership epoch, " +
 			"which starts at 1 (dcann org show prints it)")
 	}
 	return cmp.Or(s.Require("url"), server.Between("poll", r.settings.Poll, time.Second, 24*time.Hour))
@@ -102,7 +102,7 @@ func (r *role) readTrees() error {
 		}
 	}
 	if len(r.settings.Applications) == 0 {
-		return errors.New("the setting applications needs at least one entry: dcann connector init writes one")
+		return errors.New("the setting 'applications' needs at least one entry: dcann connector init writes one")
 	}
 	return nil
 }
@@ -127,9 +127,9 @@ func (r *role) addScope(e process.Entry) error {
 	}
 	switch {
 	case !f.Changed("shape") && !f.Changed("class") && !f.Changed("link"):
-		return fmt.Errorf("the scope asks for nothing: expected shape, class or link (line %d)", e.Line)
+		return fmt.Errorf("the scope asks for nothing: expected the setting 'shape', 'class' or 'link' (line %d)", e.Line)
 	case !f.Changed("purpose") || !f.Changed("life"):
-		return fmt.Errorf("the scope's settings purpose and life must be set, here or under scope-defaults (line %d)", e.Line)
+		return fmt.Errorf("the settings 'purpose' and 'life' must be set, in the scope or under 'scope-defaults' (line %d)", e.Line)
 	}
 	ask, err := read()
 	if err != nil { // it names flags
@@ -162,7 +162,8 @@ func (r *role) addApplication(e process.Entry) error {
 	case secrets == nil || slices.ContainsFunc(secrets, func(s string) bool { return len(s) < minSecret }):
 		return fmt.Errorf(`expected a secret of at least %d characters, such as that of "openssl rand -hex 32"`, minSecret)
 	case slices.ContainsFunc(r.settings.Applications, shared):
-		return errors.New("another application has the same secret: give each its own, since the API tells them apart by it")
+		return errors.New("another application has the same secret: give each its own, " +
+			"since the API identifies an application by its secret")
 	}
 	a.Secret, a.WebhookSecret = secrets[0], strings.Join(webhookSecrets, " ")
 	if len(secrets) == 2 {
@@ -199,7 +200,8 @@ func addSecret(f *pflag.FlagSet, name string) func() ([]string, error) {
 			}
 		}
 		if len(secrets) > 2 {
-			return nil, fmt.Errorf("%s: there are %d lines: expected one secret, or two during a change", name, len(secrets))
+			return nil, fmt.Errorf("%s: there are %d lines: expected one secret, "+
+				"or two while you replace an old secret with a new one", name, len(secrets))
 		}
 		return secrets, nil
 	}

@@ -115,7 +115,8 @@ type demo struct {
 // run tells one of the stories, with its first node at the address http.
 func (d *demo) run(ctx context.Context, http string) error {
 	if _, err := os.Lstat(filepath.Join(d.data, "raft")); err == nil {
-		return cli.Usagef("--data: %s holds a registry of one node: expected a new directory, or one from an earlier dcann demo",
+		return cli.Usagef("--data: %s holds a registry of one node, which the demo cannot use: expected a new directory, "+
+			"or one from an earlier dcann demo",
 			d.data)
 	}
 	if http == "" {

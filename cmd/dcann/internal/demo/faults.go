@@ -61,7 +61,7 @@ func (s *story) nodeComesBack(ctx context.Context) error {
 		fmt.Fprintf(s.out, "   %s %.20s…%s\n", n.Name, n.Hash, n.Problem)
 	}
 	if !report.Equal {
-		return fmt.Errorf("the nodes' states differ: %+v", report)
+		return fmt.Errorf("the demo's nodes should all have the same state, but their states differ: %+v", report)
 	}
 	for i := range s.fleet.nodes {
 		if s.fleet.nodes[i] == n {

@@ -104,7 +104,8 @@ func (d *demo) newGrantStory() (*grantStory, error) {
 	switch old, err := cli.ReadAtMost(env, maxAnswer); {
 	case errors.Is(err, fs.ErrNotExist):
 	case err != nil || !strings.HasPrefix(string(old), envHead):
-		return nil, cli.Usagef("--data: %s is not a file of dcann demo: expected a new directory, or one from an earlier dcann demo",
+		return nil, cli.Usagef("--data: the file %s was not written by dcann demo: expected a new directory, "+
+			"or one from an earlier dcann demo",
 			env)
 	default: // a demonstration that was killed has left it
 		if err := os.Remove(env); err != nil {

@@ -90,7 +90,7 @@ func (s *grantStory) logIn(ctx context.Context, address string) error {
 	}
 	defer answer.Body.Close()
 	if text, _ := io.ReadAll(io.LimitReader(answer.Body, maxAnswer)); answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("the login ended with %s: %s", answer.Status, text)
+		return fmt.Errorf("the demo's login failed with HTTP status %s: %s", answer.Status, text)
 	}
 	return nil
 }

@@ -109,7 +109,8 @@ var loginPage = template.Must(template.New("login").Parse(loginText))
 func (l madeUpLogin) authorize(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	if !attest.OnLoopback(q.Get("redirect_uri")) {
-		http.Error(w, "This made-up login serves only attestors on this machine.", http.StatusBadRequest)
+		http.Error(w, "This demo login page serves only attestors on this machine: redirect_uri must be a loopback address.",
+			http.StatusBadRequest)
 		return
 	}
 	if r.Method != http.MethodPost {

@@ -110,7 +110,8 @@ func (d *Desk) handler() http.Handler {
 		case !IsLoopback((&url.URL{Host: r.Host}).Hostname()): // DNS rebinding
 			http.Error(w, "This page answers only at a loopback address, such as 127.0.0.1.", http.StatusForbidden)
 		case subtle.ConstantTimeCompare([]byte(token), []byte(d.token)) != 1:
-			http.Error(w, "Open this page with the full link. Ask the person who started it.", http.StatusForbidden)
+			http.Error(w, "The link's access token is missing or wrong. Ask the person who started dcann org desk for the full link.",
+				http.StatusForbidden)
 		case !below:
 			http.Redirect(w, r, "/"+d.token+"/", http.StatusFound)
 		default:

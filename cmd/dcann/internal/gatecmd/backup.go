@@ -59,7 +59,8 @@ deletions and blocks: a restore takes them from the gate's journal, the file of 
 		}
 		a.Say("%s, %s, %s", describe(got), cli.ByteCount(size), verdict(got))
 		if got.Damaged > 0 { // a timer that saw success would rotate the good backups away
-			return grant.Errorf(vault.Damaged, "the backup was written, but some files are damaged: keep it, and keep your earlier backups too")
+			return grant.Errorf(vault.Damaged, "the backup was written, but some files are damaged: keep this backup, "+
+				"and keep your earlier backups too, since they may have intact copies")
 		}
 		return nil
 	})
@@ -130,14 +131,15 @@ The command refuses a backup that is older than the gate's last write.`,
 			return cli.ConfigError(err)
 		}
 		if done.Paused > 0 {
-			a.Say("WARNING: a revocation journal is missing, so %d grants are paused until their holders confirm them; "+
-				"the deletions, removals and blocks that it recorded are undone", done.Paused)
+			a.Say("WARNING: a revocation journal is missing, so %d grants are paused until their holders confirm them. "+
+				"Any deletions, removals and blocks that only the missing journal recorded are undone", done.Paused)
 		}
 		if done.Damaged > 0 || done.Customers == 0 {
 			a.Say("%s", verdict(done))
 		}
 		if !done.Files && r.stores.upstream == "" {
-			a.Say("WARNING: the gate can serve files only if its bucket or its directory of files still has them")
+			a.Say("WARNING: this backup does not include the customers' files: " +
+				"the gate can serve files only if its bucket or its directory of files still has them")
 		}
 		if !*migrate {
 			a.Say("the access counts of grants are reset: a company may repeat the accesses that it has made since the backup")
@@ -156,7 +158,7 @@ func (r *role) restore(ctx context.Context, s *server.Settings, path string, rep
 	}
 	if _, err := os.Stat(r.revocationsPath(s)); migrate && (err != nil || len(replay) > 0) {
 		return gate.Restored{}, cli.Usagef("--migrate cannot be used with --replay, and needs the gate's journal at %s: "+
-			"set revocations to the file that the read-only gate uses", r.revocationsPath(s))
+			"set --revocations to the journal file of the old, read-only gate", r.revocationsPath(s))
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		replay = append(replay, r.revocationsPath(s))
 	}

@@ -66,11 +66,12 @@ func (o *operator) send(ctx context.Context, path string, in call) (*answerBody,
 	}
 	if err == nil && !fromGate(answer) {
 		answer.Body.Close()
-		err = fmt.Errorf("a server that is not a gate sent status %d", answer.StatusCode)
+		err = fmt.Errorf("the response (HTTP status %d) came from a server that is not a gate", answer.StatusCode)
 	}
 	if err != nil {
 		return nil, registry.Errorf(registry.Unavailable,
-			"no gate answers at its operator's socket: %v. The call may have taken effect", err)
+			"no gate answers at its operator's socket: %v. The request may have taken effect anyway, so check before you repeat it",
+			err)
 	}
 	if answer.StatusCode == http.StatusOK {
 		return &answerBody{answer: answer}, nil

@@ -298,7 +298,8 @@ With several gates, run it at each: every gate has its own cache of passports. I
 		}
 		o.warnOfOrphans(ctx)
 		if !done.Known {
-			a.Say("WARNING: unless you have erased this customer before, or at another gate, this is the wrong passport: " +
+			a.Say("WARNING: this gate does not know the passport. Unless you have erased this customer before, " +
+				"here or at another gate, this is the wrong passport: " +
 				`find hers with "dcann gate customer list"`)
 			return a.Did(done, "nothing was erased: the store has no customer %s. The gate has dropped any cached copy of that passport", id)
 		}

@@ -95,7 +95,7 @@ func (r *role) Check(s *server.Settings) error {
 		return cli.Usagef("%v", err)
 	}
 	if r.keepGrants != 0 && r.keepGrants < 24*time.Hour {
-		return cli.Usagef("keep-grants is %s: expected at least 24h, or 0 to keep grants forever", r.keepGrants)
+		return cli.Usagef("--keep-grants is %s: expected at least 24h, or 0 to keep grants forever", r.keepGrants)
 	}
 	return cmp.Or(checkLimits(s.Flags), r.stores.check(), server.Between("outage", r.outage, proof.MaxAge, 12*time.Hour))
 }

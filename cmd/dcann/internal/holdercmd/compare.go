@@ -39,8 +39,8 @@ func fetchCoalition(ctx context.Context, p *holder.Passport, typed string) (*com
 func coalitionID(typed string) (registry.ID, error) {
 	id, err := cli.ParseID(typed)
 	if err != nil && !strings.Contains(strings.ToLower(typed), "did:") {
-		err = cli.Usagef("%.60q: expected the coalition's identifier, which begins with did:dcann:. "+
-			"dcann org list shows it beside the name", typed)
+		err = cli.Usagef("%.60q: expected the coalition's identifier, which begins with did:dcann: (to find it, run dcann org list)",
+			typed)
 	}
 	return id, err
 }
@@ -174,7 +174,8 @@ func runCompareAnswer(ctx context.Context, opts *compareAnswerOptions, p *holder
 	for _, name := range q.Names() {
 		span, ok := typed[name]
 		if answer[name] = span[0]; !ok || span[0] != span[1] {
-			return cli.Usagef("expected %s=NUMBER (%s), with one number", name, q.Texts["en"][name])
+			return cli.Usagef("an answer is missing or is a range: expected %s=NUMBER (%s), with one number",
+				name, q.Texts["en"][name])
 		}
 	}
 	for _, name := range q.Names() {

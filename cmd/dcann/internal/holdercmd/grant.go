@@ -140,7 +140,7 @@ func showAnswer(s *cli.Session, answer holder.Answer) error {
 	if answer.SignedIn {
 		s.Say("to sign in, open this link within 5 minutes, in the browser where you began. Give it to nobody:")
 	} else {
-		s.Say("to tell the company, open this link:")
+		s.Say("to tell the company your answer, open this link:")
 	}
 	return s.Show(answer, func(w io.Writer) { _ = cli.PrintLine(w, "%s", answer.Link) })
 }

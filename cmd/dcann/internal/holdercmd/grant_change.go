@@ -84,7 +84,7 @@ func sayRemaining(s *cli.Session, held []*holder.Grant) (names []grant.Name) {
 	if len(held) == 0 {
 		return nil
 	}
-	s.Say("%s still has %s:", held[0].Company, render.Counted(len(held), "grant", "grants"))
+	s.Say("the company %s still has %s:", held[0].Company, render.Counted(len(held), "grant", "grants"))
 	for _, line := range holder.Briefs(held) {
 		s.Say("%s", line)
 	}

@@ -158,7 +158,7 @@ func runLinkList(ctx context.Context, opts *linkListOptions, p *holder.Passport)
 		return err
 	}
 	if list == nil {
-		opts.session.Say("you have no link: see dcann link --help")
+		opts.session.Say("you have no links that confirm your identity: see dcann link --help")
 	}
 	for _, l := range list {
 		p.Links.WarnOfEnd(l)

@@ -39,7 +39,8 @@ func namedOffer(ctx context.Context, s *cli.Session, typed string) (offers.Liste
 		return listed[0], listed[0].Check(s.Now())
 	}
 	return offers.Listed{}, cli.Usagef(
-		"%d companies have the offer %s: type ID@DID, with the companyId of dcann offer find -o json",
+		"%d companies have the offer %s: choose one by typing ID@DID, "+
+			"where DID is the field 'companyId' in the output of dcann offer find -o json",
 		len(listed), name)
 }
 

@@ -70,9 +70,10 @@ func (a *Access) withDevice(ctx context.Context, run func(*holder.Device) error)
 	case errors.Is(err, vault.InvitationNeeded):
 		return fmt.Errorf("%w, and give it with --invitation", err)
 	case errors.Is(err, grant.NotYours) && a.session.Command.Parent().Name() == "vault": // elsewhere it may be about a link
-		return fmt.Errorf("%w. The vault may have lost your files: ask its provider. To restore them from your copy, "+
-			"repeat the strand's dcann vault add, unpack the copy, and store its files with dcann vault put. "+
-			"Or go to another vault: dcann strand move STRAND --to PROVIDER --from-copy FILE", err)
+		return fmt.Errorf("%w. The vault may have lost your files: ask its provider. To restore them from an exported copy, "+
+			"repeat the dcann vault add command that created the strand, unpack the copy, "+
+			"and store its files with dcann vault put. Or go to another vault: "+
+			"dcann strand move STRAND --to PROVIDER --from-copy FILE", err)
 	case errors.Is(err, vault.Invalid):
 		return cli.Usage(err)
 	}

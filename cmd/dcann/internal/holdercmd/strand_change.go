@@ -85,6 +85,7 @@ func (a *Access) RevokeStrand(ctx context.Context, passport string, which strand
 	for _, g := range left {
 		s.Say("grant %s to %s may still be in force: this wallet will retry its revocation", g.Name, g.Company)
 	}
-	s.Say("the strand's grants, including those of your other devices, work until the vault sees the removal in the registry, " +
-		"and again if the strand is restored. When the vault answers, run dcann grant list, and revoke any that remain")
+	s.Say("the strand's grants, including those of your other devices, work until the vault sees the removal in the registry. " +
+		"They will work again if the strand is restored. When the vault is reachable, run dcann grant list, " +
+		"and revoke any that remain")
 }

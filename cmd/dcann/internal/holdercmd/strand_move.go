@@ -137,7 +137,8 @@ func runCancelMove(ctx context.Context, opts *strandMoveOptions, p *holder.Passp
 			return err
 		}
 		if all = append(all, cancelled...); cancelled == nil {
-			opts.session.Say("no move of %s was found. If another vault has copies of its files, name it with --to", name)
+			opts.session.Say("no move of %s was found, so nothing was cancelled. "+
+				"If an unfinished move left copies of the strand's files at another vault, name that vault's provider with --to", name)
 		}
 	}
 	return opts.session.Did(all, "cancelled %s", render.Counted(len(all), "move", "moves"))

@@ -229,11 +229,12 @@ func runVaultUndelete(ctx context.Context, opts *vaultUndeleteOptions, p *holder
 	if opts.session.Command.Flags().Changed("at") {
 		var err error
 		if sel.At, err = time.Parse(time.RFC3339, strings.ToUpper(strings.TrimSpace(opts.at))); err != nil || opts.version != "" {
-			return cli.Usagef("--at %.40q: expected a time with its zone, such as 2026-03-01T12:00:00Z, and no --version", opts.at)
+			return cli.Usagef("--at %.40q: expected a time with its zone, such as 2026-03-01T12:00:00Z; also, "+
+				"--at cannot be used with --version", opts.at)
 		}
 		if time.Since(sel.At) > 4*24*time.Hour {
-			opts.session.Say("WARNING: a vault keeps versions for four days, " +
-				"so those that were replaced before the requested time are gone")
+			opts.session.Say("WARNING: a vault keeps versions for four days, and --at is further back than that, " +
+				"so some versions from that time may be gone")
 		}
 	}
 	back, err := p.Trash.Undelete(ctx, strand, sel)
@@ -248,7 +249,7 @@ func runVaultUndelete(ctx context.Context, opts *vaultUndeleteOptions, p *holder
 	case err != nil:
 		return err
 	case back == nil && !sel.At.IsZero():
-		opts.session.Say("no file of %s had a different version at the time given with --at", strand)
+		opts.session.Say("nothing was restored: no file of %s had a different version at the time given with --at", strand)
 	case back == nil:
 		opts.session.Say("no file of %s was missing, so nothing was restored", strand)
 	}

@@ -61,7 +61,8 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 	strand, name := inVault(opts.path)
 	folder := name == "" || strings.HasSuffix(name, "/")
 	if folder && opts.out == "" {
-		return cli.Usagef("give STRAND/NAME, or --out for a folder: dcann vault ls %s lists the files", strand)
+		return cli.Usagef("to get one file, give STRAND/NAME; to get a whole folder, add --out: dcann vault ls %s lists the files",
+			strand)
 	}
 	s, place, err := p.Vaults.Place(ctx, strand)
 	if err != nil {
@@ -140,7 +141,8 @@ func (d *downloads) getFolder(ctx context.Context, strand, folder, out string) e
 		return err
 	}
 	if err = d.finish("wrote"); omitted > 0 {
-		err = errors.Join(err, fmt.Errorf("the vault cannot pass on the names of %d of the files in %s: ask its provider", omitted,
+		err = errors.Join(err, fmt.Errorf("the vault cannot list the names of %d of the files in %s, "+
+			"so they were not downloaded: ask the vault's provider", omitted,
 			strand))
 	}
 	return err
@@ -167,7 +169,8 @@ func (d *downloads) dropClashes(out string) error {
 		}
 		other, clash := first[key]
 		if clash {
-			d.leaveOut(t.Strand+"/"+t.Name, fmt.Errorf("on this file system the name collides with %s: fetch it alone, with --out",
+			d.leaveOut(t.Strand+"/"+t.Name, fmt.Errorf("on this file system the name collides with %s: "+
+				"download this file separately, and give it another name with --out",
 				other))
 		} else {
 			first[key] = t.Name

@@ -95,7 +95,7 @@ type uploads struct {
 func (u *uploads) plan(name, file string) error {
 	if name == "" || strings.HasSuffix(name, "/") {
 		if file == "-" {
-			return cli.Usagef("standard input needs a name: expected %s/%sNAME", u.strand, name)
+			return cli.Usagef("a file read from standard input needs a name: expected %s/%sNAME", u.strand, name)
 		}
 		if base := filepath.Base(file); base != "." && base != ".." && base != string(filepath.Separator) {
 			name += base
@@ -132,7 +132,7 @@ func (u *uploads) planFolder(name, folder string) error {
 		if e.IsDir() {
 			fault = u.planFolder(t.Name, t.File)
 		} else if info, fault = os.Stat(t.File); fault == nil && !info.Mode().IsRegular() {
-			fault = errors.New("the path is a link to a folder, or a special file")
+			fault = errors.New("the path is a link to a folder, or a special file: only regular files can be stored")
 		} else if fault == nil {
 			t.size = info.Size()
 			fault = u.add(t)
@@ -147,8 +147,8 @@ func (u *uploads) planFolder(name, folder string) error {
 func (u *uploads) add(t *transfer) error {
 	key := norm.NFC.String(t.Name)
 	if u.taken[key] {
-		return cli.Usagef("two files would both be stored as %s/%s: name a folder, with a slash at its end, "+
-			"and files with different names",
+		return cli.Usagef("two files would both be stored as %s/%s: to store several files, end the destination with a slash, "+
+			"and make sure that their names differ",
 			t.Strand, t.Name)
 	}
 	if err := vault.CheckName(t.Name); err != nil {

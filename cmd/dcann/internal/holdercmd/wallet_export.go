@@ -160,7 +160,8 @@ func readExport(file string) (content []byte, sealed bool, _ error) {
 		}
 	}
 	if info, err := f.Stat(); err == nil && info.Size() > limit {
-		return nil, false, cli.Usagef("%s has %s: the limit for a wallet export is %s", file, cli.ByteCount(info.Size()),
+		return nil, false, cli.Usagef("the file %s is too large (%s): the limit for a wallet export is %s",
+			file, cli.ByteCount(info.Size()),
 			cli.ByteCount(limit))
 	}
 	content, err = cli.ReadLimited(r, file, limit)

@@ -88,8 +88,8 @@ func readRecovery(ctx context.Context, s *cli.Session, r *holder.Claim, arg, key
 		}
 		text, err = s.ReadStdin(ctx, "the sheet", sheet.MaxBytes)
 	} else if text, err = cli.ReadAtMost(arg, sheet.MaxBytes); errors.Is(err, fs.ErrNotExist) && strings.Contains(arg, " ") {
-		err = cli.Usagef("there is no such file. To type the words, omit the argument, " +
-			"since arguments are saved in your shell's history")
+		err = cli.Usagef("there is no such file. To type the words of your recovery sheet, " +
+			"omit the argument and enter them at the prompt, since arguments are saved in your shell's history")
 	}
 	if err != nil {
 		return err
@@ -117,12 +117,13 @@ func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holde
 	at := slices.IndexFunc(changes, func(c holder.Change) bool { return string(c.Op) == undo || undo == "" && c.Suspect })
 	switch {
 	case undo == "" && !opts.prompt.Yes && !asks:
-		return "", cli.Usagef("there is no terminal for a prompt: " +
-			"name the first of these changes that was not yours with --undo, or add --undo none, or --yes")
+		return "", cli.Usagef("there is no terminal for a prompt: use --undo to name the first listed change that was not yours. " +
+			"Or add --undo none to keep all the changes, " +
+			"or --yes to undo everything from the first change that did more than add or remove strands")
 	case asks || undo == "none" || undo == "" && at < 0:
 		return "", nil
 	case at < 0:
-		return "", cli.Usagef("--undo %.80q: expected one of these operations, or none", undo)
+		return "", cli.Usagef("--undo %.80q: expected one of the operations listed above, or the word 'none'", undo)
 	}
 	return changes[at].Op, nil
 }
@@ -134,7 +135,8 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 		return err
 	}
 	if done.Undone != "" {
-		s.Say("undone: operation %s, and all after it. To see whether files were deleted: dcann vault ls --deleted", done.Undone)
+		s.Say("operation %s and all later operations were undone. To see whether files were deleted, run dcann vault ls --deleted",
+			done.Undone)
 	}
 	s.Say("this wallet has the passport now, with %s", render.Counted(len(done.Strands), "strand", "strands"))
 	// The registry enforces the recovery, and a repeat would replace the keys again. So a silent vault is only a warning.
@@ -154,7 +156,8 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 	}
 	for _, g := range done.Grants {
 		if g.Status == string(grant.KeyGone) {
-			s.Say("the grant of %s to %s has stopped working. To keep it: dcann grant renew %s", g.Issued.Format(time.RFC3339),
+			s.Say("the grant that you gave on %s to %s has stopped working. To keep it: dcann grant renew %s",
+				g.Issued.Format(time.RFC3339),
 				g.Company, short(g))
 		}
 	}

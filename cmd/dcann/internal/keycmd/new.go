@@ -50,7 +50,8 @@ func runNew(opts *newOptions) error {
 		return cli.Usagef("--alg %q: expected Ed25519 or ES256", opts.alg)
 	}
 	if (opts.out == "") == (opts.name == "") {
-		return cli.Usagef("dcann key new needs either --out FILE or --name NAME, for a key in your wallet directory, not both")
+		return cli.Usagef("dcann key new needs either --out FILE or --name NAME, but not both; " +
+			"--name saves the key in your wallet directory")
 	}
 	key, err := jws.GenerateKey(jws.Algorithm(opts.alg))
 	if err != nil {

@@ -125,7 +125,7 @@ func rewriteKeys(s *cli.Session, keys []cli.KeyFile, did string, content func(*c
 			return err
 		}
 		if err := keepOwner(file, before); err != nil {
-			s.Say("WARNING: %s is now owned by your user: %v", file, err)
+			s.Say("WARNING: %s is now owned by your user, since its previous owner could not be kept: %v", file, err)
 		}
 		s.Say("%s %s", did, k.Path)
 		views = append(views, viewOf(k))

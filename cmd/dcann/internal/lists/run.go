@@ -100,7 +100,7 @@ func (r *listing) begin(out string) (err error) {
 		r.out.Reset(r.file)
 		maps.Copy(r.failed, r.file.Counts)
 		if r.answered = r.file.Rows; r.answered > 0 {
-			r.session.Say("resuming after the %s of the run that began at %s", render.Counted(r.answered, "answer", "answers"),
+			r.session.Say("resuming after the %s saved by the run that began at %s", render.Counted(r.answered, "answer", "answers"),
 				wire.Time(registry.MillisOf(r.file.Began)))
 		}
 	}
@@ -143,7 +143,7 @@ func (r *listing) answerAll(ctx context.Context) error {
 		}
 		switch {
 		case err != nil && len(rows) < len(items):
-			return fmt.Errorf("line %d and those after it have no answer: %w", items[len(rows)].Line, err)
+			return fmt.Errorf("stopped early, so line %d and those after it have no answer: %w", items[len(rows)].Line, err)
 		case err != nil || unread == io.EOF:
 			return err
 		case unread != nil:

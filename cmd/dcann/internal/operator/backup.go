@@ -89,8 +89,8 @@ func warnOfStale(a *cli.Session, h archive.Header) {
 	switch {
 	case h.AsOf == nil:
 	case h.AsOf.IsZero():
-		a.Say("WARNING: the backup is stale: node %s had heard from no leader, "+
-			"so it may lack writes that other nodes acknowledged",
+		a.Say("WARNING: the backup is stale: node %s had no contact with a leader, "+
+			"so the backup may lack writes that other nodes acknowledged",
 			h.Node)
 	default:
 		a.Say("WARNING: the backup is stale: its data is from %s, %s before the backup was made, "+
@@ -196,8 +196,9 @@ joined.`,
 		warnOfStale(a, h)
 		if last, err := proof.ParseCheckpoint(h.Published); err == nil {
 			a.Say("the backup has %d published entries of the log %s. "+
-				"The restore ends that log and starts one under a new origin (log name). Get the new log line with dcann trust, "+
-				"and send it to the registry's witnesses, its users and the board of its root zone", last.Size, last.Origin)
+				"The restore ends that log and starts one under a new origin (log name). Run dcann trust, "+
+				"and send the line that begins with 'log' to the registry's witnesses, its users and the board of its root zone",
+				last.Size, last.Origin)
 		}
 		a.Say("the registry will use this machine's clock, which says %s: if that is wrong, set the clock before you start the node",
 			a.Now().UTC().Format(time.RFC3339))

@@ -57,7 +57,8 @@ func (o *nodeFlags) address(a *cli.Session, c *cobra.Command) (at nodeAddress, e
 		}
 	}
 	if o.file == "" {
-		return at, cli.Usagef("%s needs --config, the file that a node was started with, or --admin: see %s --help", c.CommandPath(), c.CommandPath())
+		return at, cli.Usagef("%s needs --config (the settings file that a node was started with) or --admin: see %s --help",
+			c.CommandPath(), c.CommandPath())
 	}
 	config, err := serve.ConfigOf(a, o.file)
 	if err != nil {
@@ -67,7 +68,7 @@ func (o *nodeFlags) address(a *cli.Session, c *cobra.Command) (at nodeAddress, e
 	switch {
 	case at.where != "":
 	case config.Admin == node.AdminOff:
-		return at, cli.Usagef("%s: admin is %q: this command needs a node with an admin address", o.file, config.Admin)
+		return at, cli.Usagef("%s: the setting 'admin' is %q: this command needs a node with an admin address", o.file, config.Admin)
 	case config.Admin == "":
 		at.where = "unix:" + filepath.Join(config.Data, "admin.sock")
 	default:

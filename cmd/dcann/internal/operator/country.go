@@ -182,8 +182,8 @@ func (i *countryInit) propose(s *cli.Session, entry federation.Country, keys map
 		}
 	}
 	if len(p.Board.Members) < max(3, len(i.members)) {
-		return nil, fmt.Errorf("--member names %d different members: expected at least three, each once, "+
-			"so that the board survives a lost key", len(p.Board.Members))
+		return nil, fmt.Errorf("--member names %d different members: expected at least three, with no name repeated, "+
+			"so that the board can still sign if one key is lost", len(p.Board.Members))
 	}
 	for _, server := range i.servers {
 		auditor, err := cosigner(server.Auditor(), server.auditorURL(), keys[server.path(keyOf("audit"))])

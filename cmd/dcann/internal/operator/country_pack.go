@@ -45,7 +45,8 @@ func packCountry(s *cli.Session, nodeKind process.Kind, dir string) error {
 	servers := findServers(dir)
 	first := slices.IndexFunc(servers, func(server countryServer) bool { return server.First })
 	if first < 0 {
-		return cli.Usagef("no server in %s has %szone.env: put the first server's directory back", dir, settingsDir)
+		return cli.Usagef("no server in %s has %szone.env, a file that dcann country init writes for the first server: "+
+			"put the first server's directory back", dir, settingsDir)
 	}
 	if err := publishFirst(s, dir, servers[first]); err != nil {
 		return cli.ConfigError(err)

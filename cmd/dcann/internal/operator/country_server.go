@@ -55,7 +55,7 @@ func parseServers(nodes []string, domain string) (servers []countryServer, _ err
 			return nil, err
 		}
 		if slices.Contains([]string{"etc", "zone", "witness", "vault", "wallet"}, n.Name) {
-			return nil, cli.Usagef("--node %s: the country uses that name for something else: choose another, such as n%d", n.Name, i+1)
+			return nil, cli.Usagef("--node %s: that name is reserved: choose another, such as n%d", n.Name, i+1)
 		}
 		// On the server itself, its name may lead to loopback or to a router's address.
 		if host, port, _ := net.SplitHostPort(n.Address); net.ParseIP(host) == nil && host != "localhost" {

@@ -87,7 +87,8 @@ func (d clusterDir) secrets() string {
 func (d clusterDir) write(plan []plannedNode, now time.Time) error {
 	switch held, err := os.ReadDir(d.Dir); {
 	case err == nil && len(held) > 0:
-		return cli.Usagef("%s holds %s: expected a new or empty directory, or --add to add a node to this registry", d.Dir, held[0].Name())
+		return cli.Usagef("the directory %s holds %s: expected a new or empty directory. To add a node to an existing registry, "+
+			"use --add", d.Dir, held[0].Name())
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return cli.Usage(err)
 	}
@@ -209,7 +210,7 @@ func (d *clusterDir) agree(members []member) error {
 			{"node", peerList(first.config.Nodes), peerList(m.config.Nodes)},
 		} {
 			if said.first != said.here {
-				return cli.Usagef("%s is %q in %s and %q in %s: it must be the same in all nodes' files",
+				return cli.Usagef("the setting '%s' is %q in %s and %q in %s: it must be the same in all nodes' files",
 					said.name, said.first, first.file, said.here, m.file)
 			}
 		}
@@ -229,7 +230,8 @@ func (d *clusterDir) agree(members []member) error {
 		}
 	}
 	if policy == "" {
-		return cli.Usagef("no %s in %s names a policy: one of them must name the registry's signed first policy", nodeFile, d.Dir)
+		return cli.Usagef("the setting 'policy' is missing from every %s in %s: in one of these files, "+
+			"set it to the path of the registry's signed first policy", nodeFile, d.Dir)
 	}
 	return nil
 }

@@ -87,7 +87,7 @@ func (e *extraFlags) read(d *clusterDir) (err error) {
 			return cli.Usagef("--set: expected NAME=VALUE, such as trusted-proxies=10.0.0.0/8")
 		}
 		if slices.Contains([]string{"name", "node", "country", "http", "log-host", "replica"}, name) {
-			return cli.Usagef("--set %s: use --node, --replica, --country or --log-host for this setting", name)
+			return cli.Usagef("--set %s is not allowed: use --node, --replica, --country or --log-host for this setting", name)
 		}
 		x.settings[name] = strings.TrimSpace(value)
 	}

@@ -133,7 +133,8 @@ func (i *clusterInit) foundDir(a *cli.Session, f *pflag.FlagSet, plan []plannedN
 		return cli.Usage(err)
 	}
 	if n := len(d.Founders); n%2 == 0 {
-		a.Say("%d voters tolerate the loss of %d, the same as %d voters do: an odd number of voters is better", n, n/2-1, n-1)
+		a.Say("a cluster of %d voters survives the loss of %d, and so does a cluster of only %d: an odd number of voters is better",
+			n, n/2-1, n-1)
 	}
 	err := d.found(a, i.country, i.policyFile, func(p *registry.Policy) error {
 		more, _, err := a.Keyring().Rotation(i.parts.accreditation)

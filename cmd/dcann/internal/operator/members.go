@@ -88,8 +88,8 @@ func (op *admin) tellJoin(ctx context.Context, name string) {
 		}
 		for _, n := range o.Nodes {
 			if n.Name == name && !n.Voter && n.Lacks.Reason == "" {
-				op.app.Say("%s is a member, has applied %d of %d entries, and will vote when it has caught up, "+
-					"even if you stop this command", name, n.Applied, o.Commit)
+				op.app.Say("node %s has joined the cluster and has applied %d of %d log entries. "+
+					"It will vote when it has caught up, even if you stop this command", name, n.Applied, o.Commit)
 			}
 		}
 	}

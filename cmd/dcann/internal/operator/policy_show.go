@@ -33,8 +33,9 @@ the registry's to say.`,
 				return fmt.Errorf("%s: %w", args[0], err)
 			}
 			if !slices.Contains(p.Accreditation, signer) {
-				a.Say("WARNING: the signer %s is not among the accreditation keys that the policy lists: "+
-					"it must be a key from policy %d", signer, p.Version-1)
+				a.Say("WARNING: the signer %s is not among the accreditation keys that the policy lists. "+
+					"The registry will accept the policy only if that key is listed in the previous version, policy %d",
+					signer, p.Version-1)
 			}
 			return a.Show(shownPolicy{p, signer}, func(w io.Writer) { writePolicy(w, p, signer) })
 		},

@@ -57,7 +57,8 @@ this node instead. --force does not ask.`,
 		if len(done.Without) > 0 {
 			without = "without " + strings.Join(done.Without, ", ")
 		}
-		a.Say("%s is now the only member, %s, from index %d: start it, then join others to it with empty data directories",
+		a.Say("node %s is now the only member of the cluster (%s), from Raft log index %d. Start it, "+
+			"then join other nodes to it with empty data directories",
 			config.Name, without, done.Last)
 		a.Say("the registry will sign its log under a new origin (log name). Get the new log line with dcann trust, " +
 			"and send it to the registry's witnesses, its users and the board of its root zone")

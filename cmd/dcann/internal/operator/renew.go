@@ -49,7 +49,7 @@ func newClusterRenewCommand(a *cli.Session) *cobra.Command {
 				"since the nodes need new certificates between the two steps")
 		}
 		if (add || drop) && len(names) > 0 {
-			return cli.Usagef("%s with --add-authority or --drop-authorities: omit the node name, "+
+			return cli.Usagef("a node name (%s) cannot be used with --add-authority or --drop-authorities: omit the node name, "+
 				"since these flags apply to all nodes", names[0])
 		}
 		if (add || drop) && c.Flags().Changed("days") {
@@ -152,8 +152,8 @@ func dropAuthorities(a *cli.Session, d clusterDir, members []member) error {
 			return cli.Usagef("%s: %v", path, err)
 		}
 		if !issued {
-			return cli.Usagef("%s was issued by an older authority: renew it first, "+
-				"or the others would reject node %s (dcann cluster renew --dir %s)", path, n.Name, d.Dir)
+			return cli.Usagef("the certificate %s was issued by an older authority, so the other nodes would reject node %s: "+
+				"renew it first with dcann cluster renew --dir %s", path, n.Name, d.Dir)
 		}
 	}
 	cert, _, err := d.authority.PEM()

@@ -77,7 +77,8 @@ func (a *applicant) fetch(ctx context.Context, x *examiner) (err error) {
 	case a.entry.Waits == "":
 		a.Result = accreditation.Already
 	case a.head != "" && a.head != string(a.entry.Head):
-		a.Fail(errors.New("the organisation's record has changed since the list was made: read it again"))
+		a.Fail(errors.New("the organisation's record has changed since the list was made: " +
+			"review the current record before you accredit it"))
 	}
 	return nil
 }

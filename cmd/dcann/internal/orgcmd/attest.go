@@ -103,7 +103,8 @@ func readClaims(kind grant.LinkKind, pairs []string, now time.Time) (map[string]
 		case !slices.Contains(kind.Claims(), name):
 			return nil, kind.CheckClaim(name, nil)
 		case inParts && (name != "address" || !slices.Contains(attest.AddressParts, part)):
-			return nil, cli.Usagef("--claim %s.%.40s: only the claim address has sub-fields: %s", name, part,
+			return nil, cli.Usagef("--claim %s.%.40s: there is no such sub-field. Only the claim 'address' has sub-fields: %s",
+				name, part,
 				strings.Join(attest.AddressParts, ", "))
 		case into[key] != nil || strings.TrimSpace(value) == "":
 			return nil, cli.Usagef("--claim %s: expected NAME=VALUE, once for each name", name)

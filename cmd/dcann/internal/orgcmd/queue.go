@@ -68,7 +68,7 @@ func runQueue(ctx context.Context, s *cli.Session, o *queueOptions) error {
 				string(e.ID)}
 		})
 	if n := count(queue, accreditation.Unchecked); n > 0 {
-		s.Say("%d of %d are unchecked: to wait longer for their domains, add --wait 5m", n, len(queue))
+		s.Say("the domains of %d of %d organisations are still unchecked: to wait longer for the checks, add --wait 5m", n, len(queue))
 	} else if len(queue) == 0 {
 		s.Say("nothing waits")
 	}

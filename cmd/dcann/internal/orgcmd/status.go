@@ -100,7 +100,7 @@ func (o *statusOptions) send(ctx context.Context, key cli.Signer, id registry.ID
 	if err != nil {
 		return err
 	}
-	s.Say("%s: the registry says now that it is %s", id, o.status)
+	s.Say("the status of organisation %s is now %s", id, o.status)
 	return signing.ShowResult(s, result, string(result.Op))
 }
 
@@ -123,10 +123,10 @@ func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statu
 	if err := accreditation.CheckName(r.Name); err != nil && o.status == string(registry.OrgActive) {
 		return wallet.Letter{}, err
 	}
-	s.Say("signing %q for %q, jurisdiction %s, roles %v, domain %s, LEI %s",
+	s.Say("signing the status %q for the organisation %q, jurisdiction %s, roles %v, domain %s, LEI %s",
 		o.status, r.Name, r.Jurisdiction, r.Roles, cmp.Or(r.Domain, "none"), cmp.Or(r.LEI, "none"))
 	for _, u := range r.Uses {
-		s.Say("with the use %s", render.FormatUse(u))
+		s.Say("the organisation declares this use of data: %s", render.FormatUse(u))
 	}
 	return o.sign(at, id, history.Lineage().Head)
 }

@@ -42,7 +42,7 @@ func findStrand(s *cli.Session, history *registry.Replay, w strands.Which) (regi
 			names = append(names, d.Strand.ID)
 		}
 	}
-	return registry.Disclosure{}, registry.Errorf(registry.NotFound, "%s shows no strand %s%s", passport, w.ID,
+	return registry.Disclosure{}, registry.Errorf(registry.NotFound, "passport %s shows no strand %s%s", passport, w.ID,
 		cmp.Or(input.DidYouMean(w.ID, names), ": name a granted one by its digest, --strand"))
 }
 
@@ -136,7 +136,7 @@ func runAccept(ctx context.Context, opts *acceptOptions) error {
 	if err != nil {
 		return err
 	}
-	s.Say("%s: strand %s of %s", opts.word(), sent.Strand, passport)
+	s.Say("the provider has %s strand %s of passport %s", opts.word(), sent.Strand, passport)
 	return signing.ShowResult(s, result, string(result.Op))
 }
 
@@ -185,7 +185,7 @@ func keyIDOf(ctx context.Context, c *client.Client, organisation registry.ID, ke
 	r := history.InForce()
 	at := slices.IndexFunc(r.Keys, func(k registry.Key) bool { return k.Key == key })
 	if at < 0 {
-		return "", cli.Usagef("%s does not list the key %s: it has %s", organisation, key, wallet.KeyIDs(r))
+		return "", cli.Usagef("the record of organisation %s does not list the key %s: it has %s", organisation, key, wallet.KeyIDs(r))
 	}
 	return r.Keys[at].ID, nil
 }

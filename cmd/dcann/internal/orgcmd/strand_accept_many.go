@@ -52,7 +52,8 @@ type accepting struct {
 func acceptMany(ctx context.Context, opts *acceptOptions) error {
 	session, column := opts.session, opts.strandColumn
 	if opts.Digest != "" || opts.ID != "" && column != "" {
-		return cli.Usagef("--strand names only one strand: for a list, name the strands either by --id or in a column")
+		return cli.Usagef("for a list of passports, name the strands either by --id or by --strand-column, not both; " +
+			"--strand works only with a single passport")
 	}
 	key, err := session.Keyring().Key(opts.keyFile)
 	if err != nil {
@@ -99,7 +100,7 @@ func (s *accepting) findColumn(l *lists.Reader, told string) (err error) {
 		return nil
 	}
 	if l.Table == nil || len(l.Args) > 0 {
-		return cli.Usagef("name the strands by --id, or give one list that has them in a column")
+		return cli.Usagef("no strands are named: give --id, or give a single list file that has a column of strands")
 	}
 	if l.Table.Empty() {
 		return nil
@@ -108,13 +109,14 @@ func (s *accepting) findColumn(l *lists.Reader, told string) (err error) {
 		return cli.Usagef("%s: %v", l.Name, err)
 	}
 	if s.column < 0 {
-		return cli.Usagef("%s has no column with strands: name one with --strand-column, or the strand of all rows with --id", l.Name)
+		return cli.Usagef("%s has no column with strands: name the column with --strand-column, "+
+			"or use --id to name the same strand for all rows", l.Name)
 	}
 	s.session.Say("%s: the strands are in column %s", l.Name, table.Describe(l.Table.Header, s.column))
 	return nil
 }
 
-var errNoProvider = cli.Usagef("a digest does not identify the strand's provider: add --provider")
+var errNoProvider = cli.Usagef("the strand is given by its digest, which does not say who its provider is: add --provider")
 
 // answer makes the statement for one item. Its error ends the list: a refusal is an answer.
 func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.Answer, error) {
@@ -178,7 +180,7 @@ func (s *accepting) strandOf(ctx context.Context, it lists.Item, published bool)
 	digest, err := registry.ParseDigest(name)
 	switch isDigest := err == nil && s.column >= 0; {
 	case name == "":
-		return "", "", registry.Errorf(registry.Invalid, "there is no strand: the cell is empty")
+		return "", "", registry.Errorf(registry.Invalid, "this row names no strand: the cell is empty")
 	case isDigest && s.provider == "":
 		return "", "", errNoProvider
 	case isDigest:

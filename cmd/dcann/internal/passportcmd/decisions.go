@@ -27,7 +27,7 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 		s.Say("%s", line)
 	}
 	if f.Count(accreditation.Approved) == 0 {
-		return cli.Usagef("%s has no approval, so there is nothing to sign", opts.file)
+		return cli.Usagef("the decisions file %s approves no organisation, so there is nothing to sign", opts.file)
 	}
 	if err := opts.prompt.Agree(ctx); err != nil {
 		return err

@@ -127,7 +127,8 @@ func runRotate(ctx context.Context, opts *rotateOptions) error {
 func sayWhatBecomesFinal(change *signing.Change, at signing.Context) {
 	able, _ := undoable(change, at) // signing the draft reports a bad key
 	for _, op := range able {
-		change.Session.Say("note: the change of %s stays: %s. If that was not you, use dcann passport recover instead",
+		change.Session.Say("note: this command does not undo the change made at %s: %s. If you did not make that change, "+
+			"use dcann passport recover instead",
 			op.Time.Time().Format(time.RFC3339), signing.InOneLine(at.Inventory.Did(op.Seq)))
 	}
 }

@@ -138,7 +138,8 @@ func findRecipient(ctx context.Context, s *cli.Session, donor *client.Client, to
 	}
 	if err == nil || errors.Is(err, registry.Misdirected) {
 		err = registry.Errorf(registry.Forbidden,
-			"%s knows no active country %s: that registry follows no root zone, or the zone does not list the country as active",
+			"the registry at %s knows no active country %s: either it follows no root zone, "+
+				"or its root zone does not list the country as active",
 			donor.Base(), to)
 	}
 	return nil, err

@@ -126,10 +126,11 @@ func explainRecovery(session *cli.Session, inv *inventory.Inventory, d *wallet.D
 	stack := inv.History.Lineage().Stack
 	at := slices.IndexFunc(stack, func(s registry.Standing) bool { return s.Op == d.Undo })
 	for _, s := range stack[at:] {
-		session.Say("to be undone: the %s of %s, signed by %s: %s", s.Act, s.Time.Time().Format(time.RFC3339), s.Signer,
+		session.Say("to be undone: the %s operation made at %s, signed by %s: %s", s.Act, s.Time.Time().Format(time.RFC3339), s.Signer,
 			signing.InOneLine(inv.Did(s.Seq)))
 		if slices.Contains(d.Record.Rotation, s.Signer) {
-			session.Say("  note: that key stays in the rotation; if it was stolen, recover with --rotation and omit that key")
+			session.Say("  note: the key that signed this operation stays in the rotation; if it was stolen, " +
+				"recover with --rotation and list only the keys to keep")
 		}
 	}
 	if d.Record.Kind == registry.Passport {

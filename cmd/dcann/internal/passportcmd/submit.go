@@ -121,7 +121,7 @@ func explainSubmission(ctx context.Context, s *cli.Session, c *client.Client, op
 	case slices.ContainsFunc(history.Operations(), func(o registry.Accepted) bool { return o.Operation.Name == op.Name }):
 		s.Say("the registry has already accepted this operation")
 	case op.Prev != history.Lineage().Head:
-		return registry.Errorf(registry.Conflict, "%s has changed since this was prepared, so nothing is sent: "+
+		return registry.Errorf(registry.Conflict, "the record %s has changed since this change was prepared, so nothing is sent: "+
 			"see dcann passport history, and prepare and sign the change again", op.ID)
 	default:
 		s.Say("to be sent: %s", signing.InOneLine(signing.Inventory(ctx, s, c, history).Would(op.Content, op.Disclosures...)))
@@ -138,8 +138,9 @@ func explainTime(s *cli.Session, iat int64, policy registry.Policy, refusal erro
 			"If you did not ask for a delay with --send-in, check the signing machine's clock",
 			from.Format(time.RFC3339), until.Format(time.RFC3339))
 	case s.Now().After(until):
-		return registry.Errorf(registry.Invalid, "the operation had to be sent by %s: sign the same file again, "+
-			"with --send-in set to the delay that you need, and check the signing machine's clock", until.Format(time.RFC3339))
+		return registry.Errorf(registry.Invalid, "it is too late: the operation had to be sent by %s. "+
+			"Check the signing machine's clock, then sign the same file again, with --send-in set to the delay that you need",
+			until.Format(time.RFC3339))
 	}
 	return refusal
 }

@@ -106,7 +106,7 @@ func CheckCertificate(cert, key string, now time.Time) error {
 		return err
 	}
 	if leaf := c.Leaf(); now.Before(leaf.NotBefore) || now.After(leaf.NotAfter) {
-		return fmt.Errorf("tls-cert %s is valid only from %s to %s: clients refuse it",
+		return fmt.Errorf("the certificate in the setting 'tls-cert', %s, is valid only from %s to %s, so clients will refuse it now",
 			cert, leaf.NotBefore.Format(time.RFC3339), leaf.NotAfter.Format(time.RFC3339))
 	}
 	return nil

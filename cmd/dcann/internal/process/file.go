@@ -78,7 +78,7 @@ func SetFromYAML(flags *pflag.FlagSet, text io.Reader, path string) error {
 			continue
 		}
 		if err := setFrom(f, filepath.Dir(path), value); err != nil {
-			return cli.Usagef("%s: %s: %q: %v (line %d)", path, name, value, err, line)
+			return cli.Usagef("%s: the setting '%s' has the invalid value %q: %v (line %d)", path, name, value, err, line)
 		}
 	}
 	return nil

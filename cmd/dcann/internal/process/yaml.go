@@ -47,8 +47,8 @@ func readConfig(text io.Reader, path string) (map[string]setting, error) {
 		return nil, syntaxError(all, path, err)
 	}
 	if err := documents.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
-		return nil, cli.Usagef("--config %s: a second YAML document begins after a line ---: expected one; "+
-			"put all settings above that line, and remove it", path)
+		return nil, cli.Usagef("--config %s: a second YAML document begins after a '---' line, but only one is allowed: "+
+			"move all settings above that line, and remove the line", path)
 	}
 	values := make(map[string]setting, len(nodes))
 	for name, n := range nodes {

@@ -97,7 +97,8 @@ func Record(s *cli.Session, args []string) (string, error) {
 		return "", cli.ConfigError(err)
 	}
 	if !o.Ready() {
-		return "", cli.Usagef("%s expects DID, since your wallet has no passport: see %[1]s --help, or dcann wallet init",
+		return "", cli.Usagef("%s expects a DID as its argument, since your wallet has no passport: see %[1]s --help, "+
+			"or create a passport with dcann wallet init",
 			s.Command.CommandPath())
 	}
 	signing.UseRegistryOf(s, o)

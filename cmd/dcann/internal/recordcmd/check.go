@@ -162,14 +162,15 @@ func (k *checker) claim(t *wallet.Proved) error {
 func (k *checker) sayNews(ctx context.Context, c *client.Client, t wallet.Proved) {
 	var inv *inventory.Inventory
 	if t.News.Erasure {
-		k.session.Say("%s: new to this wallet: the record was erased, which cannot be undone", k.id)
+		k.session.Say("%s has a change that is new to this wallet: the record was erased, which cannot be undone", k.id)
 	} else {
 		inv = signing.Inventory(ctx, k.session, c, t.Answer.Record(k.id).History(), publicStrands(t)...)
 		_ = signing.FetchGranted(ctx, k.session, c, inv, "") // fails only for --key
 	}
 	for _, o := range t.News.Operations {
 		op := o.Operation
-		k.session.Say("%s: new to this wallet: operation %d (%s) %s of %s, signed by %s", k.id, op.Seq, op.Act, op.Name,
+		k.session.Say("%s has a change that is new to this wallet: operation %d (%s) %s, made at %s, signed by %s",
+			k.id, op.Seq, op.Act, op.Name,
 			wire.Time(o.Time), op.Signer)
 		lines, _ := monitor.Explain(inv, o, k.session.Now())
 		for _, line := range lines {

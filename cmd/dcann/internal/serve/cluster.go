@@ -47,8 +47,8 @@ func CheckAddress(address string) error {
 		return fmt.Errorf("address %q: expected a port of 1 to 65535", address)
 	}
 	if ip := net.ParseIP(host); ip != nil && ip.IsUnspecified() {
-		return fmt.Errorf("address %q is a wildcard, which only node-listen may be: "+
-			"set node-address to an address at which other nodes reach this one", address)
+		return fmt.Errorf("address %q is a wildcard, which is allowed only in the setting 'node-listen': "+
+			"set 'node-address' to an address at which other nodes reach this one", address)
 	}
 	return nil
 }

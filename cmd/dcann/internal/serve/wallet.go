@@ -55,15 +55,17 @@ func (r *walletRole) Check(s *server.Settings) error {
 		return err
 	}
 	if d := r.offersRefresh; d != 0 && (d < time.Second || d > 24*time.Hour) {
-		return cli.Usagef("offers-refresh is %s: expected 1s to 24h, or 0 for no offers", d)
+		return cli.Usagef("the setting 'offers-refresh' is %s: expected 1s to 24h, or 0 for no offers", d)
 	}
 	if r.suggestVault = strings.TrimSpace(r.suggestVault); r.suggestVault != "" {
 		if _, err := registry.ParseID(r.suggestVault); err != nil {
-			return cli.Usagef("suggest-vault is %q: expected a provider's identifier, which begins with did:dcann:", r.suggestVault)
+			return cli.Usagef("the setting 'suggest-vault' is %q: expected a provider's identifier, which begins with did:dcann:",
+				r.suggestVault)
 		}
 	}
 	if r.name = strings.ToLower(strings.TrimSpace(r.name)); !domainName.MatchString(r.name) {
-		return cli.Usagef("host-name is %q: expected a domain name such as wallet.example, without scheme or port", r.name)
+		return cli.Usagef("the setting 'host-name' is %q: expected a domain name such as wallet.example, without scheme or port",
+			r.name)
 	}
 	return nil
 }

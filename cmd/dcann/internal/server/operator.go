@@ -51,7 +51,7 @@ func (s *Settings) Socket() (string, error) {
 	case err != nil:
 		return "", err
 	case s.socket() == "":
-		return "", cli.Usagef("the setting admin is off: this command needs the server's admin socket")
+		return "", cli.Usagef("this command needs the server's admin socket, but the setting 'admin' is off")
 	}
 	return s.socket(), nil
 }

@@ -54,7 +54,7 @@ func (o *organisation) check(s *Settings) error {
 	}
 	o.id = string(id)
 	if _, _, err := net.SplitHostPort(o.monitor); o.monitor != "" && err != nil {
-		return cli.Usagef("monitor is %q: expected host:port", o.monitor)
+		return cli.Usagef("the setting 'monitor' is %q: expected host:port", o.monitor)
 	}
 	return cmp.Or(s.checkSocket(), o.registries.check())
 }
@@ -99,7 +99,7 @@ func (s *Settings) checkSocket() error {
 	admin := s.org.admin
 	switch path, unix := strings.CutPrefix(admin, "unix:"); {
 	case admin != "" && admin != service.AdminOff && (!unix || path == ""):
-		return cli.Usagef("admin is %q: expected unix:PATH or off", admin)
+		return cli.Usagef("the setting 'admin' is %q: expected unix:PATH or off", admin)
 	case len(s.socket()) > service.MaxSocketPath:
 		return cli.Usagef("the path of the operator's socket, %s, has more than %d bytes: name a shorter one with --admin unix:PATH",
 			s.socket(), service.MaxSocketPath)

@@ -42,7 +42,7 @@ func (p *proved) Add(s *Settings) {
 
 func (p *proved) Check(s *Settings) error {
 	if p.rate == 0 || math.IsNaN(p.rate) || math.IsInf(p.rate, 1) {
-		return cli.Usagef("requests-per-second is %v: expected a number above 0, or -1 for no limit", p.rate)
+		return cli.Usagef("the setting 'requests-per-second' is %v: expected a number above 0, or -1 for no limit", p.rate)
 	}
 	return p.Role.Check(s)
 }

@@ -72,7 +72,8 @@ func runCheck(s *cli.Session, named string, paths []string) error {
 	if err := errors.Join(s.Show(all, func(w io.Writer) { printChecked(w, all) }), unread); err != nil || bad == 0 {
 		return err
 	}
-	return fmt.Errorf("readers would skip %s: dcann shape show has an example of each shape",
+	return fmt.Errorf("the check found %s, which programs that read the vault would skip: "+
+		"see dcann shape show for an example of each record format (shape)",
 		render.Counted(bad, "bad line", "bad lines"))
 }
 
@@ -106,7 +107,8 @@ func shapeOf(named, file string) (sh shape.Shape, month string, err error) {
 	}
 	name, ok := shape.ParseName(folder + "/" + filepath.Base(file))
 	if !ok && named == "" {
-		return sh, "", cli.Usagef("%s is not named like purchase/2026-03.amazon.ndjson or name/current.ndjson: give --shape", file)
+		return sh, "", cli.Usagef("cannot tell the record format (shape) of %s, "+
+			"since it is not named like purchase/2026-03.amazon.ndjson or name/current.ndjson: give --shape", file)
 	}
 	sh, _ = shape.Find(folder)
 	return sh, name.Month, nil

@@ -65,7 +65,8 @@ func CheckProvider(ctx context.Context, s *cli.Session, at Context, id registry.
 	r, err := at.Record(ctx, id)
 	switch {
 	case registry.KindOf(err) == registry.Misdirected:
-		s.Say("provider %s is in another country: this registry does not know whether it exists, and cannot resolve it yet", id)
+		s.Say("provider %s is in another country, which this registry cannot look up yet, "+
+			"so it was not checked whether the provider exists", id)
 	case registry.KindOf(err) == registry.NotFound:
 		s.Say("WARNING: --provider %s is not known to the registry, so the strand will not resolve: "+
 			"see dcann org list --role provider", id)

@@ -96,7 +96,8 @@ func Wallet(s *cli.Session) *wallet.Wallet {
 // Otherwise the strand is sent, with a warning.
 func unkept(s *cli.Session, d registry.Disclosure, cause error) error {
 	if s.Command.Flags().Changed("wallet") {
-		return cli.Usagef("nothing is sent, because strand %s cannot be kept: %w: name another directory with --wallet",
+		return cli.Usagef("nothing is sent, because strand %s cannot be saved in the wallet directory: %w: "+
+			"name another directory with --wallet",
 			d.Strand.ID, cause)
 	}
 	s.Say("WARNING: strand %s was not saved on this machine (%v). Note its digest, %s: you need it to remove the strand. "+

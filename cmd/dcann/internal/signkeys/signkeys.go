@@ -109,9 +109,10 @@ func (e *editor) index(key jws.Multikey) int {
 
 func (e *editor) remove(id string) error {
 	if k, ok := e.Key(id); ok && k.Retired == nil {
-		e.note("%s was not retired, so all its signatures are now invalid: %s", id, e.remedy())
+		e.note("key %s is removed without having been retired, so all its signatures are now invalid: %s", id, e.remedy())
 	} else if ok {
-		e.note("%s was retired, so signatures that it made before then stay valid. If it was stolen, continue with --stolen %[1]s", id)
+		e.note("the removed key %s was retired earlier, so signatures that it made before its retirement stay valid. "+
+			"If it was stolen, run a second command with --stolen %[1]s", id)
 	}
 	return wallet.RemoveKey(e.Record, id)
 }
@@ -162,7 +163,7 @@ func (e *editor) replace(next Key) error {
 	case old == "" && len(others) == 1:
 		old = others[0]
 	case !slices.Contains(others, old):
-		return invalid("--replace: expected OLD-ID=KEY with one of the keys in use: %s", strings.Join(others, ", "))
+		return invalid("--replace: expected OLD-ID=KEY, where OLD-ID names one of the keys in use: %s", strings.Join(others, ", "))
 	}
 	if err := wallet.RetireKey(e.Record, old, e.iat); err != nil {
 		return err

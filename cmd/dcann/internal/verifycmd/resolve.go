@@ -112,7 +112,8 @@ func runResolve(ctx context.Context, opts *resolveOptions) error {
 	one := lists.IsOne(s, args, opts.Flags)
 	switch {
 	case opts.document && !one:
-		return cli.Usagef("--document resolves one identifier, and prints JSON to standard output")
+		return cli.Usagef("--document resolves one identifier only, and prints JSON to standard output: " +
+			"it cannot be used with a list, --out or CSV output")
 	case opts.document && !strings.HasPrefix(strings.ToLower(input.Token(args[0])), "did:"):
 		return cli.Usagef("--document %q: expected an identifier, did:…", args[0])
 	}

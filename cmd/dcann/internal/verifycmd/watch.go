@@ -81,7 +81,8 @@ func runWatch(ctx context.Context, opts *watchOptions) error {
 	case !opts.answers && !slices.ContainsFunc(opts.args, lists.IsList) && !slices.ContainsFunc(forAnswers, opts.given):
 		return watchJournal(ctx, opts)
 	case len(opts.args) == 0 || opts.given("after") || opts.seals:
-		return cli.Usagef("to watch answers, dcann watch expects identifiers or a list, without --after or --seals")
+		return cli.Usagef("to watch look-up results, dcann watch expects identifiers or a file that lists them; " +
+			"--after and --seals cannot be used in this mode")
 	}
 	return watchAnswers(ctx, opts)
 }

@@ -69,7 +69,7 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	case !errors.Is(err, cli.ErrNoTrust):
 		return err
 	case !opts.unverified:
-		return fmt.Errorf("%w; --unverified does the same", err)
+		return fmt.Errorf("%w; or add --unverified to watch without verifying the answers", err)
 	default:
 		node, err := s.Network().Client()
 		if err != nil {
@@ -132,7 +132,7 @@ func watched(s *cli.Session, args []string, flags lists.Flags) (items []lists.It
 			return nil, cli.Usagef("there is no identifier to watch")
 		case err == io.EOF:
 			if wrong > warnings {
-				s.Say("WARNING: %d lines in all are not watched: run dcann resolve on the list to see why", wrong)
+				s.Say("WARNING: a total of %d lines of the list are not watched: run dcann resolve on the list to see why", wrong)
 			}
 			return items, nil
 		case err != nil:

@@ -56,7 +56,8 @@ func watchJournal(ctx context.Context, opts *watchOptions) error {
 
 // parted reports that the changes printed after last are no longer in the journal.
 func parted(s *cli.Session, last wire.Cursor, why error) {
-	s.Say("discard the changes after %s: the registry has lost them, and the following changes replace them (%v)", last, why)
+	s.Say("discard the changes printed after journal position %s: the registry has lost them, "+
+		"and the changes printed next replace them (%v)", last, why)
 	if s.Output == "json" {
 		_ = cli.PrintLine(s.Stdout, `{"forgetAfter":"%s"}`, last) // if this write fails, so does the next
 	}

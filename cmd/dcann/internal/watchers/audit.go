@@ -182,7 +182,8 @@ func (a *auditing) follow(ctx context.Context) error {
 		err := a.auditor.AuditPublished(ctx)
 		finding, found := errors.AsType[*auditor.Finding](err)
 		if found && finding.Evidence != "" {
-			err = fmt.Errorf("%w. Anybody with the trust file can check that: dcann evidence %s", err, finding.Evidence)
+			err = fmt.Errorf("%w. Anybody with the trust file can verify this finding by running: dcann evidence %s",
+				err, finding.Evidence)
 		}
 		final := found && finding.Final || errors.Is(err, audit.ErrUnknownType) || errors.Is(err, registry.Invalid)
 		if a.once || ctx.Err() != nil || final && a.country == "" { // a country may get a new log

@@ -100,10 +100,12 @@ func tryEndpoint(ctx context.Context, s *cli.Session, entry federation.Country, 
 			who.CheckpointKey, entry.Logs[0].Key)
 	case slices.ContainsFunc(entry.Accreditation, func(k jws.Multikey) bool { return !slices.Contains(who.AccreditationKeys, string(k)) }) &&
 		entry.Logs[0].Successor == "":
-		return fmt.Errorf("the endpoint's policy has the accreditation keys %.400q, and the entry has %s",
+		return fmt.Errorf("the endpoint differs from the country's entry: "+
+			"the endpoint's policy has the accreditation keys %.400q, but the entry has %s",
 			who.AccreditationKeys, entry.Accreditation)
 	case !entry.Code.UserAssigned() && !strings.HasPrefix(url, "https://"):
-		return fmt.Errorf("the root zone allows only https for country %s", entry.Code)
+		return fmt.Errorf("the endpoint's URL must begin with https://: the root zone allows only https for country %s, "+
+			"which is not a test country", entry.Code)
 	case !entry.Code.UserAssigned() && isGuarded(ctx, url):
 		return errors.New("the endpoint has a private address, to which other countries and resolvers do not connect")
 	}

@@ -104,14 +104,14 @@ func addKeys(ctx context.Context, s *cli.Session, entry *federation.Country, vot
 	var log federation.Log
 	var epoch uint64
 	if successor == "" && voter.Policy == "" {
-		return cli.Usagef("node %s has no policy setting: if you are taking over the country from another operator, "+
-			"add --successor",
+		return cli.Usagef("the configuration of node %s lacks the setting 'policy': "+
+			"if you are taking over the country from another operator, add --successor",
 			voter.Name)
 	} else if successor == "" {
 		text, err := cli.ReadStatement(voter.Policy)
 		policy, wrong := registry.ParsePolicy(text, nil)
 		if err = cmp.Or(err, wrong); err != nil {
-			return fmt.Errorf("the policy setting of node %s: %w", voter.Name, err)
+			return fmt.Errorf("the setting 'policy' of node %s: %w", voter.Name, err)
 		}
 		entry.Code, entry.Accreditation = policy.Country, policy.Accreditation
 	} else {
@@ -121,7 +121,8 @@ func addKeys(ctx context.Context, s *cli.Session, entry *federation.Country, vot
 			return err
 		}
 		if who.Incarnation == nil || len(who.FormerCheckpoints) == 0 {
-			return cli.Usagef("--successor needs a --registry that was restored from a backup")
+			return cli.Usagef("--successor is only for a registry that was restored from a backup, " +
+				"but the registry at --registry reports no log from before a restore")
 		}
 		entry.Code, entry.Accreditation, log.Successor, epoch = who.Country, []jws.Multikey{key}, key, who.Incarnation.Number
 	}

@@ -78,7 +78,8 @@ func printUnit(s *cli.Session, c *cobra.Command) (err error) {
 	value := func(name string) string { return c.Flag(name).Value.String() }
 	for name := range strings.FieldsSeq("config tls-cert tls-key ready-file log-format log-level shutdown-grace trusted-proxies") {
 		if c.Flag(name).Changed {
-			return cli.Usagef("--systemd-unit would leave out --%s: use dcann zone keep systemd-unit --config FILE", name)
+			return cli.Usagef("--systemd-unit cannot be used with --%s: put the settings in a file, "+
+				"and use dcann zone keep systemd-unit --config FILE", name)
 		}
 	}
 	dir, data, address := value("dir"), value("data"), value("http")
@@ -121,7 +122,8 @@ func (k *keeper) Check(s *server.Settings) (err error) {
 		}
 	}
 	if strings.HasPrefix(filepath.Join(s.Service.Data, followedDir)+"/", k.dir+"/") {
-		return cli.Usagef("--data %s is in --dir: choose a separate directory, so that the two are not restored together",
+		return cli.Usagef("--data %s is inside --dir: choose a separate directory, "+
+			"so that restoring --dir from a backup does not also roll back --data",
 			s.Service.Data)
 	}
 	if k.once {
@@ -207,7 +209,7 @@ func (k *keeper) handler() http.Handler {
 		case errors.Is(err, fs.ErrNotExist):
 			http.NotFound(w, r)
 		case err != nil:
-			http.Error(w, "the file cannot be read", http.StatusInternalServerError)
+			http.Error(w, "the server cannot read this file of the root zone from its disk", http.StatusInternalServerError)
 		default:
 			defer f.Close()
 			w.Header().Set("Content-Type", wire.TypeJSON)

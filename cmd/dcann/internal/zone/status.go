@@ -136,7 +136,7 @@ func (st status) failure() (err error) {
 		case kind == resolver.Unverifiable:
 			return registry.Errorf(registry.Unverifiable, "country %s returned an invalid answer", code)
 		case kind != "":
-			err = registry.Errorf(registry.Unavailable, "the registry of country %s is %s", code, kind)
+			err = registry.Errorf(registry.Unavailable, "the check of the registry of country %s failed: %s", code, kind)
 		}
 	}
 	return err

@@ -137,12 +137,12 @@ func sign(s *cli.Session, p *board.Proposal, base *federation.Zone, keyName, pat
 	last, _ := os.ReadFile(note)
 	_, _ = fmt.Sscan(string(last), &version, &digest) // a new key has no note
 	if p.Version < version || p.Version == version && p.Digest(base) != digest && !instead {
-		return registry.Errorf(registry.Conflict, "%s says that you have signed another proposal, for version %d, "+
-			"and this is for version %d: get the newest files of the zone; "+
-			"if that proposal was abandoned and will never be published, add --instead", note, version, p.Version)
+		return registry.Errorf(registry.Conflict, "the file %s says that you have signed another proposal, for version %d, "+
+			"and this proposal is for version %d. Get the newest files of the zone; or, "+
+			"if the other proposal was abandoned and will never be published, add --instead", note, version, p.Version)
 	}
 	if err := files.Replace(note, fmt.Appendln(nil, p.Version, p.Digest(base)), 0o600); err != nil {
-		s.Say("WARNING: keep your own record that you have signed version %d: %v", p.Version, err)
+		s.Say("WARNING: cannot save the note that you have signed version %d, so keep your own record of it: %v", p.Version, err)
 	}
 	text, err := p.JSON()
 	if err != nil {

@@ -80,7 +80,7 @@ func (c *call) takes(names ...string) error {
 	}
 	for name, values := range c.query {
 		if !slices.Contains(names, name) || len(values) > 1 {
-			return grant.Errorf(vault.Invalid, "parameter %.40q: this route accepts %s", name,
+			return grant.Errorf(vault.Invalid, "query parameter %.40q is unknown or repeated: this route accepts %s", name,
 				cmp.Or(strings.Join(names, ", "), "none")+", and none twice")
 		}
 	}
@@ -106,7 +106,7 @@ const MaxPage = 1000
 func (c *call) page() (after string, limit int, _ error) {
 	limit, err := strconv.Atoi(cmp.Or(c.query.Get("limit"), "100"))
 	if err != nil || limit < 1 || limit > MaxPage {
-		return "", 0, grant.Errorf(vault.Invalid, "query parameter limit: expected 1 to %d", MaxPage)
+		return "", 0, grant.Errorf(vault.Invalid, "the query parameter 'limit' is invalid: expected 1 to %d", MaxPage)
 	}
 	return c.query.Get("after"), limit, c.takes("after", "limit")
 }

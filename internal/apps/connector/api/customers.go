@@ -82,7 +82,8 @@ func listCustomers(c *call) error {
 		return err
 	}
 	if _, err := registry.ParseID(after); err != nil && after != "" {
-		return grant.Errorf(vault.Invalid, "query parameter after: expected the value of next from the previous page")
+		return grant.Errorf(vault.Invalid, "the query parameter 'after' is invalid: "+
+			"expected the value of the field 'next' from the previous page")
 	}
 	some, err := c.Store.List(c.ctx(), c.application.ID, registry.ID(after), limit+1)
 	if err != nil {

@@ -205,7 +205,8 @@ func appendFile(c *call) error {
 		}
 		s := strands[0]
 		if i := slices.IndexFunc(strands, func(other strand) bool { return other.id != s.id }); i >= 0 {
-			return answer, grant.Errorf(vault.Invalid, "several strands accept files: name one with strand=, such as %s or %s",
+			return answer, grant.Errorf(vault.Invalid, "several strands accept files: name one in the query parameter 'strand', "+
+				"such as %s or %s",
 				s.id, strands[i].id)
 		}
 		sum := sha256.Sum256(t.body)

@@ -64,7 +64,7 @@ func (c *call) problem(err error) Problem {
 	case c.ctx().Err() != nil, errors.Is(err, context.DeadlineExceeded):
 		p.Reason, p.Detail = vault.Unreachable, "no answer came in time: try again later"
 	case errors.Is(err, storage.ErrUnavailable), errors.Is(err, storage.ErrFull):
-		c.Log.Warn("the store is unavailable to the API", "route", c.r.Pattern, "error", err)
+		c.Log.Warn("an API request failed, because the connector's store is full or unavailable", "route", c.r.Pattern, "error", err)
 		p.Reason, p.Detail = vault.Unavailable, "the connector's store is full or does not answer: try again later"
 	default:
 		c.Log.Error("a request to the API failed", "route", c.r.Pattern, "application", c.application.ID, "error", err)

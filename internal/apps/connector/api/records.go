@@ -50,7 +50,7 @@ func (c *call) recordFormat(sh shape.Shape) (mediaType string, write func(*compa
 	case format == "ndjson", format == "":
 		return wire.TypeNDJSON, recordtext.NDJSON(c), nil
 	}
-	return "", nil, grant.Errorf(vault.Invalid, "query parameter format: expected ndjson or csv")
+	return "", nil, grant.Errorf(vault.Invalid, "the query parameter 'format' is invalid: expected ndjson or csv")
 }
 
 func getRecords(c *call) error {
@@ -129,7 +129,7 @@ func appendRecords(c *call) error {
 		a, answer := usable[0], appended{Permission: usable[0].ID}
 		if first < a.since() {
 			return answer, grant.Errorf(grant.OutsideGrant,
-				"a record is dated %s, but the permission covers only records from %s",
+				"a record is dated %s, but the permission covers only records from %s onwards",
 				first, a.since())
 		}
 		for _, month := range records { // a repetition is safe, since readers take a signed line once

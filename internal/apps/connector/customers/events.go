@@ -49,7 +49,7 @@ type EventData struct {
 
 // The errors of Store.Events.
 var (
-	ErrBadCursor = errors.New("query parameter after: expected the id of an event")
+	ErrBadCursor = errors.New("the query parameter 'after' is invalid: expected the id of an event")
 	ErrOldCursor = errors.New("events after the given cursor have expired: list the customers, and continue without a cursor")
 )
 

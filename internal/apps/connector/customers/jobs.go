@@ -148,7 +148,7 @@ func (q Jobs) Do(ctx context.Context, j Job) error {
 	case Timer:
 		return q.editSubject(ctx, j, (*account).age)
 	}
-	return errors.New("this release does not know this kind of job")
+	return errors.New("this release does not know this kind of job: a newer release of the connector may have queued it")
 }
 
 func (q Jobs) editSubject(ctx context.Context, j Job, fn func(*account)) error {

@@ -214,7 +214,8 @@ func (c *account) makeRoom() {
 	if i := slices.IndexFunc(c.Permissions, func(p Permission) bool { return p.State.Ended() }); i >= 0 {
 		c.Permissions = slices.Delete(c.Permissions, i, i+1)
 	} else {
-		c.t.fail(grant.Errorf(company.WrongAnswer, "the application has %d permissions from this customer, who must revoke one first",
+		c.t.fail(grant.Errorf(company.WrongAnswer, "the application has %d permissions from this customer, which is the limit: "+
+			"the customer must revoke one first",
 			maxPermissions))
 	}
 }

@@ -49,8 +49,9 @@ func (r *run) get(ctx context.Context, path, mediaType string, query url.Values,
 	}
 	p := new(api.Problem)
 	if json.UnmarshalRead(io.LimitReader(answer.Body, 64<<10), p) != nil || p.Reason == "" {
-		return nil, grant.Errorf(vault.Unreachable, "%s answers with status %d, and not as a connector's API. "+
-			"Give the address of the API, not of the issuer, or run the export again once it is up", r.API, answer.StatusCode)
+		return nil, grant.Errorf(vault.Unreachable, "the response from %s (status %d) is not from a connector's API. "+
+			"Give the address of the API, not of the login issuer. If the address is right, "+
+			"run the export again once the connector is up", r.API, answer.StatusCode)
 	}
 	if p.Reason == api.WrongSecret {
 		return nil, grant.Errorf(p.Reason, "the connector at %s has no application with this secret", r.API)

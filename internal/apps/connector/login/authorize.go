@@ -116,7 +116,7 @@ func (p *Provider) dropUnknownScopes(l *login, app customers.Application) {
 	}
 	l.Scopes = known
 	if unknown != nil {
-		p.config.Log.Warn("a login asks for scopes that its application does not have, and they are ignored",
+		p.config.Log.Warn("ignoring scopes in a login request that are not configured for the application",
 			"application", app.ID, "scopes", describe(strings.Join(unknown, " ")))
 	}
 }

@@ -95,7 +95,7 @@ func TestSettingsAreChecked(t *testing.T) {
 		"which is not defined":          func(c *login.Config) { c.Scopes = nil },
 		"no shape":                      func(c *login.Config) { c.Scopes = login.Scopes{"x": scope("purchases")} },
 		"asks for nothing":              func(c *login.Config) { c.Scopes = login.Scopes{"x": scope()} },
-		"scope email: the setting life": func(c *login.Config) { c.Scopes = login.Scopes{"email": {Permission: scope().Permission}} },
+		"scope email: the setting 'life'": func(c *login.Config) { c.Scopes = login.Scopes{"email": {Permission: scope().Permission}} },
 		"redirect URI": func(*login.Config) {
 			s.list(customers.Application{ID: "shop", RedirectURIs: []string{"http://shop.example/back"}})
 		},

@@ -51,14 +51,14 @@ var (
 // validate does no I/O, so it does not know what the company is accredited for.
 func (c *Config) validate() error {
 	if c.Company == nil || c.Resolver == nil || c.Store == nil || c.Rows == nil {
-		return errors.New("login.Config needs Company, Resolver, Store and Rows")
+		return errors.New("bug in the calling code: login.Config needs Company, Resolver, Store and Rows")
 	}
 	if !issuerForm.MatchString(c.Issuer) {
 		return fmt.Errorf("url %.80q: expected https://host or https://host/path, with the host in lower case", c.Issuer)
 	}
 	for _, w := range c.Wallets {
 		if _, ok := c.walletURL(w.URL); !ok || w.Name == "" {
-			return fmt.Errorf("wallet %.80q: expected a name and an https URL", w.URL)
+			return fmt.Errorf("the wallet %.80q in the settings is invalid: expected a name and an https URL", w.URL)
 		}
 	}
 	if err := c.validateScopes(); err != nil {
@@ -66,11 +66,11 @@ func (c *Config) validate() error {
 	}
 	for _, a := range c.Store.Applications() {
 		if !slices.Contains([]customers.Binding{"", customers.BindPKCE, customers.BindNonce, customers.BindState}, a.Require) {
-			return fmt.Errorf("application %s: the setting require is %.40q: expected pkce, nonce or state", a.ID, a.Require)
+			return fmt.Errorf("application %s: the setting 'require' is %.40q: expected pkce, nonce or state", a.ID, a.Require)
 		}
 		for _, name := range a.Scopes {
 			if _, ok := c.Scopes[name]; !ok && name != "openid" {
-				return fmt.Errorf("application %s has the scope %.40q, which is not defined: add it to the setting scopes",
+				return fmt.Errorf("application %s has the scope %.40q, which is not defined: add it to the setting 'scopes'",
 					a.ID, name)
 			}
 		}
@@ -94,7 +94,8 @@ func (c *Config) validateScopes() error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Scopes)) {
 		if !scopeName.MatchString(name) || name == "openid" || name == "offline_access" {
-			return fmt.Errorf("scope %.40q: expected letters, digits and ._:/-, other than openid and offline_access", name)
+			return fmt.Errorf("scope %.40q has an invalid name: expected letters, "+
+				"digits and ._:/- (the names openid and offline_access are reserved)", name)
 		}
 		ask, err := c.Scopes.Ask([]string{name}, time.Now())
 		if err != nil {

@@ -94,7 +94,7 @@ func (s Scopes) complete(name string) (Scope, error) {
 	for _, name := range scope.Shapes {
 		sh, ok := shape.Find(name)
 		if !ok {
-			return scope, fmt.Errorf("there is no shape %.40q", name)
+			return scope, fmt.Errorf("there is no shape %.40q: dcann shape list shows the known shapes (record formats)", name)
 		}
 		scope.Class = union(scope.Class, []string{sh.Class})
 	}
@@ -102,9 +102,9 @@ func (s Scopes) complete(name string) (Scope, error) {
 	case len(scope.Class) == 0 && len(scope.Links) == 0:
 		return scope, errors.New("the scope asks for nothing: give it shapes, classes or links")
 	case scope.Life == 0:
-		return scope, errors.New("the setting life is missing: say how long a permission lasts, such as P90D")
+		return scope, errors.New("the setting 'life' is missing: say how long a permission lasts, such as P90D for 90 days")
 	case scope.Months < 0 || scope.Months > 1200:
-		return scope, fmt.Errorf("the scope goes back %d months: expected at most 1200, or 0 for all", scope.Months)
+		return scope, fmt.Errorf("the scope's setting 'months' is %d: expected 1 to 1200, or 0 for all months", scope.Months)
 	case len(scope.Class) > 0 && len(scope.Actions) == 0:
 		scope.Actions = []grant.Action{grant.Read}
 	}

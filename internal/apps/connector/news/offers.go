@@ -45,7 +45,8 @@ func newOffers(c Config, n *notices) (*offers, error) {
 			return nil, fmt.Errorf("offer %s: there is no application %.40q", offer.ID, offer.Application)
 		}
 		if u, err := url.Parse(offer.RedirectURI); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
-			return nil, fmt.Errorf("offer %s: expected the URL of the page that the customer sees after accepting it", offer.ID)
+			return nil, fmt.Errorf("offer %s has no valid redirect URI: "+
+				"expected the URL of the page that the customer sees after accepting the offer", offer.ID)
 		}
 		o.byID[offer.ID] = offer
 		offer.RedirectURI = base + pathAccepted + offer.ID

@@ -134,7 +134,7 @@ func (v *vaults) fetch(ctx context.Context, provider registry.ID) (more bool, er
 	case changed && err != nil && used:
 		v.config.Log.Warn("cannot read a vault's change feed", "provider", provider, why(err))
 	case changed && err == nil:
-		v.config.Log.Info("a vault's change feed can be read again", "provider", provider)
+		v.config.Log.Info("a vault's change feed is readable again after a failure", "provider", provider)
 	}
 	if row.Standing == "" {
 		v.stand(ctx, provider)

@@ -50,7 +50,7 @@ func Open(path string) (*Store, error) {
 		db, err = bolt.Open(path, 0o600, options)
 	}
 	if errors.Is(err, bolterrors.ErrTimeout) {
-		return nil, fmt.Errorf("%s is in use by another process: stop that first", path)
+		return nil, fmt.Errorf("%s is in use by another process: stop that process first", path)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", path, markFull(err))

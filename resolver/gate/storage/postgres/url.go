@@ -123,7 +123,7 @@ func applyRest(c *pgconn.Config) error {
 	for name := range strings.FieldsSeq("sslcrl sslcrldir requirepeer") {
 		if take(c, name) != "" {
 			return badParameter(name,
-				"a gate cannot make the check that this PostgreSQL parameter asks for, so remove the parameter")
+				"the gate does not support this PostgreSQL parameter: remove it")
 		}
 	}
 	return nil
