@@ -150,8 +150,8 @@ func newReading(root []byte, from Source) (_ *reading, err error) {
 		return nil, err
 	}
 	if !t.Root.Signed.ConsistentSnapshot { // 5.3.12
-		return nil, refused("the zone's root file %d turns consistent snapshots off: "+
-			"the zone's file names must include their versions",
+		return nil, refused("version %d of the zone's root file turns consistent snapshots off: "+
+			"its TUF field 'consistent_snapshot' must be true",
 			t.Root.Signed.Version)
 	}
 	t.RefTime = time.Time{}

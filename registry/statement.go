@@ -240,7 +240,7 @@ func (a *Acceptance) checkSigner(env AcceptanceEnv) error {
 	key, ok := env.ProviderRecord.Key(a.KeyID)
 	if !ok || !key.Has(UseSign) || key.Retired != nil {
 		return Errorf(Forbidden, "header.kid #%s: this key cannot sign for the provider: "+
-			"choose a key from the provider's record that is listed for signing ('sign') and is not retired", a.KeyID)
+			"choose a sign key that the provider's record lists, and that is not retired", a.KeyID)
 	}
 	return nil
 }

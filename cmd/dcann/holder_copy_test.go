@@ -101,7 +101,7 @@ func TestSheMovesAwayFromADeadVault(t *testing.T) {
 		d.phone.shows("2001-09-09T01:46:40Z", "vault", "ls", "purchases/a:b")
 		d.phone.shows(" read ", "receipts")
 		for _, p := range []*person{d.phone, d.laptop} {
-			p.fails(cli.ExitOK, "old grants at Old Vault have not ended yet", "grant", "list")
+			p.fails(cli.ExitOK, "Old Vault could not be checked. They have not ended yet", "grant", "list")
 			p.hasGrants("live", "strand-gone", "strand-gone")
 		}
 

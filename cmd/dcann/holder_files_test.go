@@ -76,7 +76,7 @@ func TestAMoveThatWouldLoseUnlistedFiles(t *testing.T) {
 			rewriting(r.URL.Path[1:], func(list string) string { return strings.Replace(list, "{", `{"omitted":2,`, 1) })(w, r, pass)
 		})
 		second.disturb(silentAt(http.MethodPut, vault.PathPlaces)) // the refusal comes before the new place
-		p.fails(cli.ExitRefused, "names of 2 of the files", "strand", "move", "purchases", "--to", second.id, "--yes")
+		p.fails(cli.ExitRefused, "cannot list 2 of the files", "strand", "move", "purchases", "--to", second.id, "--yes")
 		p.shows("First Vault", "vault", "ls")
 		p.prints("shoes", "vault", "get", "purchases/2026.json")
 	})

@@ -64,7 +64,7 @@ func TestFoldersGoToAVaultAndBack(t *testing.T) {
 func TestAHugeWrongFileIsNotImported(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		p := newPerson(t, "http://127.0.0.1:1")
-		for start, want := range map[string]string{"a film": "is not a wallet export", "age-encryption.org/v1\n": "has 4 GiB"} {
+		for start, want := range map[string]string{"a film": "is not a wallet export", "age-encryption.org/v1\n": "too large (4 GiB)"} {
 			if err := os.Truncate(p.saves("huge", start), 4<<30); err != nil {
 				t.Fatal(err)
 			}

@@ -134,7 +134,8 @@ func (ms *Moves) plan(ctx context.Context, name string, o MoveOptions) (*move, e
 			ms.device.say("WARNING: could not check whether the old vault %s still has files of strand %s: %v",
 				u.Vault, name, u.unreached)
 		case u.unreached != nil:
-			err = fact.OtherEndSilent.Of(fmt.Errorf("%s may still have files of %s: %w", u.Vault, name, u.unreached))
+			err = fact.OtherEndSilent.Of(fmt.Errorf("the vault %s may still have files of strand %s: %w",
+				u.Vault, name, u.unreached))
 		case u.inferred && !(arrived && o.Finish): // she may have left that place on purpose
 			ms.device.say("WARNING: %v", u.Problem())
 		case arrived:

@@ -144,7 +144,7 @@ func (c *Content) check() error {
 		return c.Permission.checkAlone()
 	}
 	if n := len(c.Paths); n == 0 || n > registry.MaxStrands {
-		return invalid("the grant's field 'paths' has %d entries: expected 1 to %d", n, registry.MaxStrands)
+		return invalid("the grant's list of paths has %d entries: expected 1 to %d", n, registry.MaxStrands)
 	}
 	for i, path := range c.Paths {
 		if !registry.ValidPath(path) || slices.Contains(c.Paths[:i], path) {

@@ -41,7 +41,7 @@ func TestParseTrust(t *testing.T) {
 		"a log with a cosigner's key": {"log " + vkey(originFR, 4, key("x")), "line 1: log"},
 		"a typing error in a log":     {strings.Replace(log, "example", "exemple", 1), "line 1: log"},
 		"a typing error in a witness": {log + "\n" + strings.Replace(one, "w.example", "v.example", 1), "the key is not complete, or has a typing error"},
-		"another word":                {log + "\nwitnes w", "line 2: \"witnes\": expected log, witness, group or quorum"},
+		"another word":                {log + "\nwitnes w", "line 2: the line begins with the unknown keyword \"witnes\""},
 		"too few words":               {"log", "line 1: malformed log line, expected: log <key>"},
 		"a carriage return":           {log + "\r\nquorum none", "line 1: control character"},
 		"a large file":                {strings.Repeat("#", MaxTrust+1), "expected at most 65536"},

@@ -191,7 +191,7 @@ func TestWhatAForeignAcceptanceMustProve(t *testing.T) {
 	n.refuses(registry.Invalid, "at most 1024 pages")(send(vault, bytes.Repeat([]byte("1\n"), 5000)))
 	n.refuses(registry.TooLarge, "")(send(vault, bytes.Repeat([]byte("1"), proof.MaxAttached)))
 	thief.id = registry.NewID("xd", vault.id.Create())
-	n.refuses(registry.Forbidden, "no country xd")(send(&thief, good))
+	n.refuses(registry.Forbidden, "cannot verify proofs from country xd")(send(&thief, good))
 	n.pass(proof.MaxAge + time.Second)
 	n.refuses(registry.Invalid, "old")(send(vault, good))
 	n.xb.do(&vault.person, n.xb.op(&vault.person, registry.Deactivate, 0, "", nil))

@@ -45,7 +45,7 @@ func TestNoTransferWhoseClosingWouldBeTooLong(t *testing.T) {
 		p.Version++
 		n.xa.ok(n.xa.policy(p, n.xa.acc))
 	}
-	n.refuses(registry.Forbidden, "policies")(n.xa.operation(n.xa.transferOf(n.xa.create(), "xb")))
+	n.refuses(registry.Forbidden, "all versions of this registry's policy")(n.xa.operation(n.xa.transferOf(n.xa.create(), "xb")))
 }
 
 func TestAStrandOutlivesItsStatementOfAnEarlierStay(t *testing.T) {

@@ -175,7 +175,7 @@ func TestWhatATransferMayNotDo(t *testing.T) {
 	alice, vault := w.create(), w.provider("Coffre")
 	n.refuses(registry.Forbidden, "only passports")(w.operation(w.transferOf(&vault.person, "xb")))
 	n.refuses(registry.Invalid, "another country")(w.operation(w.transferOf(alice, "xa")))
-	n.refuses(registry.Forbidden, "no country xd")(w.operation(w.transferOf(alice, "xd")))
+	n.refuses(registry.Forbidden, "cannot verify proofs from country xd")(w.operation(w.transferOf(alice, "xd")))
 	w.do(alice, w.transferOf(alice, "xb"))
 	n.refuses(registry.Forbidden, "is moving")(w.operation(w.op(alice, registry.Update, 0, "", alice.record())))
 	n.refuses(registry.Forbidden, "is moving")(w.operation(w.transferOf(alice, "xc")))

@@ -61,8 +61,8 @@ func TestWhichNumberIsAttested(t *testing.T) {
 func TestSettingsThatTheProviderCannotServe(t *testing.T) {
 	s := newScene(t)
 	for want, change := range map[string]func(*attestor.Provider){
-		"no pushed_authorization_request_endpoint": func(p *attestor.Provider) { p.Push = true },
-		"ES256, but the login provider accepts only PS256":  func(p *attestor.Provider) { p.Key = newKey() },
+		"no pushed_authorization_request_endpoint":         func(p *attestor.Provider) { p.Push = true },
+		"ES256, but the login provider accepts only PS256": func(p *attestor.Provider) { p.Key = newKey() },
 	} {
 		c := s.server.Config
 		change(&c.Provider)

@@ -97,7 +97,7 @@ func TestTheFaultOfASheetIsNamed(t *testing.T) {
 		"one word too many, at position 2":         text + "zoo",
 		"has no identifier":                        strings.Join(example.Words, " "),
 		"identifier on the sheet is mis":           with(":xz:b", ":xz:"),
-		"dcann-recovery-2, but this program":           with("recovery-1", "recovery-2"),
+		"dcann-recovery-2, but this program":       with("recovery-1", "recovery-2"),
 		"it is a PDF":                              "%PDF-1.7\n",
 		"from another sheet":                       other.line(),
 	} {

@@ -97,7 +97,7 @@ func TestRefusalsNameTheCause(t *testing.T) {
 		"": "empty", "hello": "unknown key format: expected PEM", one["PKCS#8"][:60]: "cut short", one["PKCS#8"] + other["PKCS#8"]: "several",
 		one["public OpenSSH"] + other["public OpenSSH"]: "several", block("CERTIFICATE", nil): `"CERTIFICATE"`,
 		block("ENCRYPTED PRIVATE KEY", nil): "openssl pkey", `{"kty":"RSA"}`: "RSA", string(p384): "P-256",
-		string(must(json.Marshal(mixed))): "of one key", "PuTTY-User-Key-File-3": "PuTTY",
+		string(must(json.Marshal(mixed))): "the same key", "PuTTY-User-Key-File-3": "PuTTY",
 	} {
 		if _, err := Parse([]byte(file)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.40q: %v: expected %s", file, err, want)

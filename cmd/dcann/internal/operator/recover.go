@@ -60,7 +60,7 @@ this node instead. --force does not ask.`,
 		a.Say("node %s is now the only member of the cluster (%s), from Raft log index %d. Start it, "+
 			"then join other nodes to it with empty data directories",
 			config.Name, without, done.Last)
-		a.Say("the registry will sign its log under a new origin (log name). Get the new log line with dcann trust, " +
+		a.Say("the registry will sign its log under a new origin (log name). Print its new trust file with dcann trust, " +
 			"and send it to the registry's witnesses, its users and the board of its root zone")
 		return nil
 	}

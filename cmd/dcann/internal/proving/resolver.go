@@ -131,16 +131,6 @@ func (p *Prover) Resolve(ctx context.Context, id registry.ID, retry time.Duratio
 	return p.resolveIn(ctx, nil, id, retry)
 }
 
-// RetryUnreachable repeats a lookup while its country is unreachable, until limit has passed.
-func RetryUnreachable[T any](ctx context.Context, limit time.Duration, lookup func() (T, error)) (T, error) {
-	found, err := lookup()
-	for end := time.Now().Add(limit); errors.Is(err, resolver.Unreachable) && ctx.Err() == nil && time.Now().Before(end); {
-		time.Sleep(200 * time.Millisecond)
-		found, err = lookup()
-	}
-	return found, err
-}
-
 // resolveIn is Resolve for an identifier of a batch, which can be nil.
 func (p *Prover) resolveIn(ctx context.Context, batch *resolver.Batch, id registry.ID,
 	retry time.Duration) (*resolver.Result, error) {
@@ -149,7 +139,7 @@ func (p *Prover) resolveIn(ctx context.Context, batch *resolver.Batch, id regist
 		current = p.awaitSeal(ctx, country)
 		return nil
 	}}
-	r, err := RetryUnreachable(ctx, retry, func() (*resolver.Result, error) { return p.Resolver.Find(ctx, string(id), q) })
+	r, err := cli.RetryUnreachable(ctx, retry, func() (*resolver.Result, error) { return p.Resolver.Find(ctx, string(id), q) })
 	e, failed := errors.AsType[*resolver.Error](err)
 	if failed {
 		r = e.Result

@@ -15,7 +15,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/cmd/dcann/internal/proving"
 	"github.com/dcann/dcann/federation"
 	"github.com/dcann/dcann/federation/board"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
@@ -110,7 +109,7 @@ func inspect(ctx context.Context, s *cli.Session, zone *federation.Follower) map
 		}
 		turns <- struct{}{}
 		work.Go(func() {
-			f, err := proving.RetryUnreachable(ctx, s.Retry, func() (finding, error) {
+			f, err := cli.RetryUnreachable(ctx, s.Retry, func() (finding, error) {
 				p, followed, err := r.Inspect(ctx, c.Code)
 				return finding{Detail: fmt.Sprintf("%s has size %d and the quorum %q; it follows version %d of the zone",
 					p.Origin, p.Size, p.Quorum, followed.Targets.Version)}, err

@@ -90,11 +90,11 @@ func TestSettingsAreChecked(t *testing.T) {
 	s := newScene(t)
 	good := s.config
 	for want, edit := range map[string]func(*login.Config){
-		"url":                           func(c *login.Config) { c.Issuer = "http://shop.example" },
-		"wallet":                        func(c *login.Config) { c.Wallets = []login.Wallet{{Name: "Plain", URL: "http://wallet.example"}} },
-		"which is not defined":          func(c *login.Config) { c.Scopes = nil },
-		"no shape":                      func(c *login.Config) { c.Scopes = login.Scopes{"x": scope("purchases")} },
-		"asks for nothing":              func(c *login.Config) { c.Scopes = login.Scopes{"x": scope()} },
+		"url":                             func(c *login.Config) { c.Issuer = "http://shop.example" },
+		"wallet":                          func(c *login.Config) { c.Wallets = []login.Wallet{{Name: "Plain", URL: "http://wallet.example"}} },
+		"which is not defined":            func(c *login.Config) { c.Scopes = nil },
+		"no shape":                        func(c *login.Config) { c.Scopes = login.Scopes{"x": scope("purchases")} },
+		"asks for nothing":                func(c *login.Config) { c.Scopes = login.Scopes{"x": scope()} },
 		"scope email: the setting 'life'": func(c *login.Config) { c.Scopes = login.Scopes{"email": {Permission: scope().Permission}} },
 		"redirect URI": func(*login.Config) {
 			s.list(customers.Application{ID: "shop", RedirectURIs: []string{"http://shop.example/back"}})
