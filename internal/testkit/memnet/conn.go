@@ -112,7 +112,8 @@ func (c *conn) Write(b []byte) (n int, err error) {
 		if p.reader.closed && (time.Since(p.reader.closedAt) >= resetDelay || p.buffer.Len() == bufferBytes) {
 			return n, c.failed("write", syscall.EPIPE)
 		}
-		if fits := min(len(b)-n, bufferBytes-p.buffer.Len()); fits > 0 {
+		fits := min(len(b)-n, bufferBytes-p.buffer.Len())
+		if fits > 0 {
 			p.buffer.Write(b[n : n+fits])
 			n += fits
 			p.changed.Broadcast()
@@ -120,7 +121,9 @@ func (c *conn) Write(b []byte) (n int, err error) {
 		if n == len(b) {
 			return n, nil
 		}
-		p.changed.Wait()
+		if fits == 0 { // otherwise check again first: a closed reader wakes nobody
+			p.changed.Wait()
+		}
 	}
 }
 

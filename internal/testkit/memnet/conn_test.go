@@ -33,3 +33,13 @@ func TestAWriterLearnsOfTheCloseLater(t *testing.T) {
 		}
 	})
 }
+
+func TestAWriteThatFillsTheBufferAfterTheCloseFails(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &conn{out: newPipe()}
+		c.out.close(&c.out.reader)
+		if _, err := c.Write(make([]byte, bufferBytes+1)); !errors.Is(err, syscall.EPIPE) {
+			t.Errorf("got %v: expected a broken pipe", err)
+		}
+	})
+}
