@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
@@ -44,7 +43,7 @@ func TestPages(t *testing.T) {
 			t.Run(strings.TrimSuffix(filepath.Base(page), ".md"), func(t *testing.T) {
 				t.Parallel()
 				if strings.Contains(text, "dcann coalition publish") {
-					avoidMonthsEnd()
+					testkit.AvoidMonthEnd(scriptPatience) // a coalition publishes by itself then
 				}
 				typePage(t, text)
 			})
@@ -52,14 +51,6 @@ func TestPages(t *testing.T) {
 	}
 	if typed < 8 {
 		t.Errorf("%d pages have shell blocks: expected the README and all guides", typed)
-	}
-}
-
-// avoidMonthsEnd waits for the next month, if that may begin while a page is typed. A coalition publishes by itself then.
-func avoidMonthsEnd() {
-	year, month, _ := time.Now().UTC().Date()
-	if left := time.Until(time.Date(year, month+1, 1, 0, 0, 0, 0, time.UTC)); left < scriptPatience {
-		time.Sleep(left)
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
@@ -145,6 +146,7 @@ func (s *site) awaitMember() {
 
 func TestCoalitionOpens(t *testing.T) {
 	withLast(t, func(t *testing.T, s *site) {
+		testkit.AvoidMonthEnd(5 * patience) // a new quarter would allow a second table
 		s.startGate()
 		address := s.addressOn("127.0.0.1")
 		club := s.newCompany(address, "--role recipient --use NonCommercialResearch:AgeRange+FinancialStatus")

@@ -113,7 +113,8 @@ export class Phone {
  */
 export async function phone({ prf = true, synced = false, program = 'chromium-headless-shell', ...options } = {}) {
   const browser = await (browsers[program] ??= launch(program));
-  const context = await browser.newContext({ viewport: phoneSize, locale: 'en-GB', reducedMotion: 'reduce', ...options });
+  const context = await browser.newContext(
+    { viewport: phoneSize, locale: 'en-GB', timezoneId: 'UTC', reducedMotion: 'reduce', ...options });
   context.setDefaultTimeout(Number(process.env.JOURNEY_WAIT ?? 0) * 1000 || patience);
   const page = await context.newPage();
   const made = new Phone(context, page, await context.newCDPSession(page));

@@ -2,14 +2,12 @@
 import assert from 'node:assert/strict';
 import { readGrant } from '../../../registry/client/js/index.js';
 import { shapes } from '../../../registry/client/js/shapes.js';
-import { check, phone, register, test, until } from '../lib/index.mjs';
+import { check, month, monthName, phone, register, test, until } from '../lib/index.mjs';
 import { freePorts } from '../lib/world.mjs';
 import { addFolder, attestation, requestLink, says } from './steps-grants.mjs';
 import { comeBack, follow, press, readSheet, shows, typeWordsBack, visit } from './steps-passport.mjs';
 
 const question = 'Wine Shop asks for your data';
-const month = new Date().toISOString().slice(0, 7);
-const monthName = new Date(`${month}-15`).toLocaleDateString('en-GB', { month: 'long', year: 'numeric' });
 
 /** Registers the company. ask returns a link for some shapes; yes presses a button, and returns the grant that it has signed. */
 async function setUp(p) {
@@ -76,9 +74,9 @@ test('each choice on the consent screen is signed as she made it, after each det
       signed: (grant) => daysOf(grant) === 7,
     },
     months: {
-      make: () => p.page.getByLabel('First month to share').selectOption(month),
-      seen: () => says(p, `Purchases since ${monthName}`),
-      signed: ({ content }) => content.since === month,
+      make: () => p.page.getByLabel('First month to share').selectOption(month(0)),
+      seen: () => says(p, `Purchases since ${monthName(0)}`),
+      signed: ({ content }) => content.since === month(0),
     },
     strands: {
       make: () => p.page.locator('[value=records-name]').uncheck(),
@@ -195,15 +193,15 @@ test('a sign-in asks once for earlier months and for new data at another vault, 
 
   await login('2025-01');
   await press(p, 'Sign in');
-  await p.page.getByLabel('First month to share').selectOption(month);
+  await p.page.getByLabel('First month to share').selectOption(month(0));
   await press(p, 'Yes, allow');
-  assert.equal((await yes('End it, and allow less')).content.since, month);
-  assert.equal(await askedAgain(undefined), month);
+  assert.equal((await yes('End it, and allow less')).content.since, month(0));
+  assert.equal(await askedAgain(undefined), month(0));
 
   await p.open();
   await comeBack(p);
   await addFolder(p, 'Mail', { kind: 'Email address', vault: 'Vault Two' });
-  assert.equal(await askedAgain(undefined), month);
+  assert.equal(await askedAgain(undefined), month(0));
 });
 
 test('a sign-in does not pass off the grant of a failed try as her new choice', async () => {

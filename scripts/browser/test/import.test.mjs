@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { checkRecord, shapes } from '../../../registry/client/js/shapes.js';
-import { check, phone, register, test, world } from '../lib/index.mjs';
+import { check, month, monthName, phone, register, test, world } from '../lib/index.mjs';
 import { choose, filesUnder, openLink, requestLink, says, sentBack } from './steps-grants.mjs';
 import { answer, begin, comeBack, complains, follow, press, shows, visit } from './steps-passport.mjs';
 
@@ -15,10 +15,6 @@ const hidden = {
   street: '12 Quiet Lane', card: 'Visa-4711', gift: 'For-you-Ida', iban: 'DE02120300000000202051', file: 'my-own-file',
 };
 
-let now = new Date();
-const firstOf = (ago) => new Date(Date.UTC(now.getUTCFullYear(), now.getUTCMonth() - ago, 1));
-const month = (ago) => firstOf(ago).toISOString().slice(0, 7);
-const monthName = (ago) => firstOf(ago).toLocaleDateString('en-GB', { month: 'long', year: 'numeric', timeZone: 'UTC' });
 const range = (from, to) => Array.from({ length: from - to + 1 }, (_, i) => from - i);
 
 /** An export of Amazon with one order of 10 euros in each of some months, counted back from this one. */
@@ -109,7 +105,6 @@ test('she imports an export, sees her chart, and the shop gets the last year and
   const p = await phone();
   const sent = await watch(p);
   await begin(p);
-  now = new Date(); // the shop counts from its own month, which may have turned during the earlier journeys
   await follow(p, /Import an export/);
   await shows(p, 'Import an export');
   assert.deepEqual((await sent()).filter(({ url }) => url.includes('/js/import/')), []);

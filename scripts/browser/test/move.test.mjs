@@ -112,7 +112,7 @@ test('each of her devices finds, cancels and finishes a move of the other, and a
 });
 
 test('after a theft she is offered the files of an undone move, and takes her folder back to a time', async () => {
-  const p = await phone({ timezoneId: 'UTC' });
+  const p = await phone();
   const { id, terminal, put, files } = await withTerminal(p, 'thief');
   await put('a.txt', 'hers');
   await put('b.txt', 'hers too');

@@ -2,13 +2,11 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { signText } from '../../../registry/client/js/jws.js';
-import { check, phone, secret, test, until, world } from '../lib/index.mjs';
+import { check, month, phone, secret, test, until, world } from '../lib/index.mjs';
 import { addFolder, says, signerOf } from './steps-grants.mjs';
 import { answer, begin, complains, follow, press, shows, visit } from './steps-passport.mjs';
 
 const markup = '<img src=x onerror=alert(1)>';
-let today = new Date();
-const month = (ago) => new Date(Date.UTC(today.getUTCFullYear(), today.getUTCMonth() - ago, 15)).toISOString().slice(0, 7);
 const lines = (records) => records.map((record) => `${JSON.stringify(record)}\n`).join('');
 const purchase = (id, ago, name, price, more) =>
   ({ id, orderDate: `${month(ago)}-01`, seller: 'Amazon', name, orderQuantity: 1, price, priceCurrency: 'EUR', ...more });
@@ -154,7 +152,6 @@ test('she keeps her addresses, searches her records, sees her spending, confirms
   const { id } = await begin(p);
   secret('ada@example.org', 'bohnen');
   await editsDetails(p);
-  today = new Date(); // tags count from the wallet's own month, which may have turned during the earlier journeys
   const purchases = await strandFor(p, 'purchase', 'Purchases and spending', 'Purchases');
   for (let ago = 1; ago < 12; ago++) {
     const beans = [1, 2].map((n) => purchase(`c${ago}-${n}`, ago, 'Kaffeebohnen', `${ago % 7 + n - 1}.10`));

@@ -1,0 +1,23 @@
+package testkit
+
+import (
+	"testing"
+	"time"
+)
+
+func TestAvoidMonthEndWaitsOnlyNearTheEnd(t *testing.T) {
+	Virtual(t, func(t *testing.T) {
+		newYear := time.Date(2051, time.January, 1, 0, 0, 0, 0, time.UTC)
+		for _, c := range []struct{ from, want time.Time }{
+			{newYear.Add(-61 * time.Minute), newYear.Add(-61 * time.Minute)},
+			{newYear.Add(-time.Hour), newYear},
+			{newYear, newYear},
+		} {
+			time.Sleep(time.Until(c.from))
+			AvoidMonthEnd(time.Hour)
+			if !time.Now().Equal(c.want) {
+				t.Errorf("from %v it has waited until %v: expected %v", c.from, time.Now().UTC(), c.want)
+			}
+		}
+	})
+}
