@@ -68,10 +68,13 @@ func Sabre(t testing.TB) (base string) {
 		$server->setBaseUri('/');
 		$server->exec();`)
 	config := d.file("fpm.conf", "error_log = DIR/error.log\n[dav]\nlisten = DIR/fpm.sock\npm = static\npm.max_children = 4\n")
-	start(t, d.command(fpm, "--nodaemonize", "--fpm-config", config), syscall.SIGTERM, func(context.Context) error {
+	p := start(t, d.command(fpm, "--nodaemonize", "--fpm-config", config), syscall.SIGTERM, func(context.Context) error {
 		_, err := os.Stat(filepath.Join(d.dir, "fpm.sock"))
 		return err
 	})
+	cancel, err := proc.AtExit("/bin/sh", "-c", fmt.Sprint("kill ", p.Pid())) // PHP-FPM leaves its process group
+	Must(t, err)
+	t.Cleanup(cancel)
 	return d.nginx("", `include /etc/nginx/fastcgi_params; fastcgi_param SCRIPT_FILENAME DIR/dav.php;
 		fastcgi_request_buffering off; fastcgi_pass unix:DIR/fpm.sock;`)
 }
