@@ -118,7 +118,7 @@ type Config struct {
 	ProxyAll bool
 
 	// ProxyByName lets a node without DNS reach other countries and witnesses through HTTPS_PROXY. The proxy
-	// resolves their names, and must refuse private addresses.
+	// resolves their names, and must refuse private addresses. It implies ProxyAll.
 	ProxyByName bool
 
 	// Dev makes a registry for tests. The first start creates an accreditation key under Data

@@ -36,7 +36,7 @@ func (r *Record) checkEndpoints() error {
 			return invalid("record.endpoints[%d].url %.80q: %v", i, e.URL, err)
 		}
 		if slices.Contains(r.Endpoints[:i], e) {
-			return invalid("record.endpoints[%d] stands twice", i)
+			return invalid("record.endpoints[%d] appears twice", i)
 		}
 	}
 	return nil

@@ -1443,7 +1443,7 @@ components:
                   type: {const: "https://dcann.org/problems/invalid"}
                   status: {const: 400}
     Forbidden:
-      description: "forbidden: not entitled; bad-signature: the signature does not fit"
+      description: "forbidden: not entitled; bad-signature: the signature is invalid"
       headers:
         Cache-Control: {$ref: "#/components/headers/CacheControl"}
       content:
@@ -1853,7 +1853,7 @@ components:
           organisation: "#/components/schemas/OrganisationRecord"
     Rotation:
       type: array
-      description: The keys that sign operations, strongest first. No key stands twice in a record
+      description: The keys that sign operations, strongest first. No key appears twice in a record
       minItems: 1
       maxItems: 5
       uniqueItems: true

@@ -32,7 +32,7 @@ var kinds = []struct {
 	{registry.Invalid, http.StatusBadRequest, "The request is not of the required form"},
 	{registry.Unauthorised, http.StatusUnauthorized, "The request does not prove who asks"},
 	{registry.Forbidden, http.StatusForbidden, "The signer is not entitled to this"},
-	{registry.BadSignature, http.StatusForbidden, "The signature does not fit"},
+	{registry.BadSignature, http.StatusForbidden, "The signature is invalid"},
 	{registry.NotFound, http.StatusNotFound, "There is no such thing here"},
 	{registry.Conflict, http.StatusConflict, "What this rests on has changed"},
 	{registry.Gone, http.StatusGone, "The record was deactivated or erased"},

@@ -150,7 +150,7 @@ func report(f *fleet.Fleet, o options, done deeds, alone, beside figures, terms 
 		return err
 	}
 	if terms > 0 {
-		bad("the leader lost its office")
+		bad("the leader lost its leadership")
 	}
 	if n := done.Taken; n > 0 {
 		bad("%d forged operations were acknowledged", n)

@@ -80,7 +80,7 @@ func (a *Attestor) complete(p *pending, q url.Values) *refusal {
 	challenge, _ := jws.DecodeBase64(p.Challenge)
 	switch {
 	case repeated(q):
-		return refuse("invalid_request", "a parameter stands twice")
+		return refuse("invalid_request", "a parameter appears twice")
 	case q.Get("response_type") != "code":
 		return refuse("unsupported_response_type", "response_type: expected code")
 	case !slices.Contains([]string{"", "query", "fragment"}, q.Get("response_mode")):

@@ -52,7 +52,7 @@ function checkContent(c) {
     `iat and exp: expected seconds since 1970, and a life of at most ${maxLifeDays} days`,
   )
   demand(c._sd_alg === 'sha-256', `_sd_alg ${quote(c._sd_alg)}: expected sha-256`)
-  demand(isSet(c._sd, 16, isDigest) && c._sd.join() === c._sd.toSorted().join(), '_sd: expected 1 to 16 digests that rise')
+  demand(isSet(c._sd, 16, isDigest) && c._sd.join() === c._sd.toSorted().join(), '_sd: expected 1 to 16 digests in ascending order')
   return kindOf(c.vct)
 }
 
@@ -86,7 +86,7 @@ export async function verifyAttestation(attestation, { passport, attestor, keyri
     throw new Refusal('attestor-inactive', `${iss} is not an active, accredited attestor`)
   const safe = keyring.filter(({ key }) => !keyring.some((k) => k.key === key && k.stolen)) // a thief can choose iat
   if (!(await isSignedInTime(attestation, safe)))
-    throw new Refusal('false-link', `the attestation is not signed with a key of ${iss} that counts`)
+    throw new Refusal('false-link', `the attestation is not signed with a valid key of ${iss}`)
   if (iat > now + skew) throw new Refusal('not-yet-valid', `the attestation is valid from ${date(iat)}, and it is ${date(now)}`)
   if (now >= exp) throw new Refusal('link-expired', `the attestation expired at ${date(exp)}: get a new one`)
 }

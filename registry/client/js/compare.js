@@ -42,7 +42,7 @@ function parse(text) {
 /** Checks the form of questions. The reason of an error is invalid. @param {Uint8Array} bytes @returns {Promise<Questions>} */
 export async function readQuestions(bytes) {
   const q = parse(new TextDecoder().decode(bytes))
-  demand(q?.v === 1, `the questions have the version ${quote(q?.v)}: expected 1; a later release may know it`)
+  demand(q?.v === 1, `the questions have the version ${quote(q?.v)}: expected 1; upgrade this library`)
   demandOnly(q, 'the questions', ['v', 'id', 'every', 'by', 'edges', 'texts'])
   demand(isLabel(q.id) && q.id.length <= 24, `id ${quote(q.id)}: expected a label of at most 24 characters`)
   demand(['month', 'quarter', 'year'].includes(q.every), `every ${quote(q.every)}: expected month, quarter or year`)

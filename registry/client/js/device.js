@@ -48,7 +48,7 @@ export const isIdentifier = (text) => /^did:dcann:[a-z]{2}:bciq[a-p][a-z2-7]{50}
  * @param {Uint8Array} [random] 16 bytes
  */
 export function userHandle(id, random = crypto.getRandomValues(new Uint8Array(16))) {
-  if (!isIdentifier(id)) throw new Error(`${id.slice(0, 80)} is no identifier: expected did:dcann:…`)
+  if (!isIdentifier(id)) throw new Error(`${id.slice(0, 80)} is not an identifier: expected did:dcann:…`)
   const [, , country, name] = id.split(':')
   return concat([1], utf8(country), fromBase32(name.slice(1)).subarray(2), random)
 }

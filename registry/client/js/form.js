@@ -72,7 +72,7 @@ function readObject(part) {
   demand(value && typeof value === 'object' && !Array.isArray(value), 'expected a JSON object')
   const members = (/** @type {string} */ json) => [...json.matchAll(/"(?:[^"\\]|\\.)*"\s*(:)?/g)].filter((m) => m[1]).length
   const again = JSON.stringify(value)
-  demand(again === text || members(again) === members(text), 'a member stands twice')
+  demand(again === text || members(again) === members(text), 'a JSON member appears twice')
   return value
 }
 
@@ -102,7 +102,7 @@ export function keyIdIn(kid, iss) {
  * @param {string} text @param {string} typ @param {number} [most] bytes @returns {Promise<SignedText & {content: any}>} */
 export async function readStrictly(text, typ, most) {
   const signed = await readSigned(text, typ, most)
-  demand(signed.content.v === 1, `v is ${quote(signed.content.v)}: expected 1; a later release may know it`)
+  demand(signed.content.v === 1, `unknown version ${quote(signed.content.v)}: expected v 1; upgrade this library`)
   return signed
 }
 

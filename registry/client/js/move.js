@@ -42,7 +42,7 @@ async function locate(id, registries, country, options) {
       country = elsewhere
     }
   }
-  throw new Error(`${id}: the registries send it on more than ${maxMoves} times`)
+  throw new Error(`${id}: the registries redirect to another country more than ${maxMoves} times`)
 }
 
 /**
@@ -82,7 +82,7 @@ export async function findPassport(id, registries, { country: first = id.split('
   ])
   const proved = await verifyHistory(id, history, policy)
   if (proved.country !== country || (closed && !proved.to))
-    throw new Error(`${id}: country ${country} says that it is ${status} there, which its holder has not signed`)
+    throw new Error(`${id}: country ${country} reports the passport as ${status}, but its holder has signed no such move`)
   return { ...proved, closed, recoveryWindowSeconds: policy.recoveryWindowSeconds }
 }
 

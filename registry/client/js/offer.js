@@ -20,7 +20,7 @@ export class Offer extends GrantRequest {
     super(text, checkEnvelope)
     demand(!this.signIn, 'an offer is for anybody, so it cannot ask for a sign-in')
     const { header, payload, signature } = split(text)
-    demand(header.alg !== 'ES256' || String(lowS(signature)) === String(signature), 'the signature has the larger s')
+    demand(header.alg !== 'ES256' || String(lowS(signature)) === String(signature), 'the ES256 signature needs a low s')
     /** The company's name for it, which a renewal keeps. */
     this.id = /** @type {string} */ (payload.id)
     /** The company's own text: never show it as markup, or as the company's name. */
@@ -48,7 +48,7 @@ function checkEnvelope(header, claims) {
   demand(header.typ === 'dcann-offer+jwt', `header.typ ${quote(header.typ)}: expected dcann-offer+jwt`)
   demand(header.alg === 'Ed25519' || header.alg === 'ES256', `header.alg ${quote(header.alg)}: expected Ed25519 or ES256`)
   keyIdIn(header.kid, iss)
-  demand(v === 1, `v is ${quote(v)}: expected 1; a later release may know it`)
+  demand(v === 1, `unknown version ${quote(v)}: expected v 1; upgrade this library`)
   demandOnly(claims, 'the offer', members)
   demand(isLabel(id), `id ${quote(id)}: expected a letter, and up to 31 more of a-z, 0-9 and -`)
   demand(isTime(iat) && isTime(exp) && exp > iat && exp - iat <= 30 * day, 'iat and exp: expected times, at most 30 days apart')

@@ -82,7 +82,7 @@ export function checkPermission(p, open, linksAlone = false) {
     demand(isSet(p.class, 16, matches(/^https:\/\/w3id\.org\/dpv\/pd#\w+$/)), 'class: expected 1 to 16 classes, none twice')
   }
   demand(p.shapes === undefined || (!linksAlone && isSet(p.shapes, 16, isLabel)), 'shapes: expected 1 to 16 names, none twice')
-  demand([undefined, ''].includes(p.since) || (p.shapes && isMonth(p.since)), `since ${quote(p.since)}: expected shapes and a month`)
+  demand([undefined, ''].includes(p.since) || (p.shapes && isMonth(p.since)), `since ${quote(p.since)}: expected YYYY-MM, only with shapes`)
   if (p.terms !== undefined) {
     demandOnly(p.terms, 'terms', ['uri', 's256'])
     webURL(p.terms.uri, 'terms.uri')

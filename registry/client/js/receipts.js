@@ -45,7 +45,7 @@ export async function readReceipt(text) {
   const receipt = await readStrictly(text, 'dcann-receipt+jwt')
   const c = receipt.content
   const own = typeof c.event === 'string' && Object.hasOwn(events, c.event) && events[c.event]
-  demand(own, `event ${quote(c.event)}: a later release may know it`)
+  demand(own, `the receipt has the unknown event ${quote(c.event)}: upgrade this library`)
   demandOnly(c, `a receipt of the event ${c.event}`, ['v', 'iss', 'grant', 'seq', 'prev', 'event', 'iat', ...Object.keys(own)])
   for (const [member, good] of Object.entries(own)) demand(good(c[member]), `${member} ${quote(c[member])} has the wrong form`)
   demand(isName(c.grant) && isTime(c.iat), 'expected the name of a grant, and a time')

@@ -36,7 +36,7 @@ export async function readSignature(file, { passport, shape }) {
     return signature
   } catch (error) {
     if (!(error instanceof Refusal)) throw error
-    throw new Refusal('false-signature', `the signature does not count: ${error.message}`)
+    throw new Refusal('false-signature', `the records' signature is invalid: ${error.message}`)
   }
 }
 
@@ -51,9 +51,9 @@ export async function verifySignature(signature, { company, keyring }) {
   const { iss, epoch } = signature.content
   const safe = keyring.filter((key) => !key.stolen) // a thief can choose iat
   if (company.id !== iss || !(await isSignedInTime(signature, safe)))
-    throw new Refusal('false-signature', `the records are not signed with a key of ${iss} that counts`)
+    throw new Refusal('false-signature', `the records are not signed with a valid key of ${iss}`)
   if (!isActive(company, 'recipient'))
     throw new Refusal('signer-inactive', `${iss} has signed, and is not an active, accredited recipient now`)
   if (company.organisation?.epoch !== epoch)
-    throw new Refusal('epoch-changed', `${iss} has signed in epoch ${epoch}, and is in another now, as after a sale`)
+    throw new Refusal('epoch-changed', `the legal identity of ${iss} has changed since it signed in epoch ${epoch}`)
 }

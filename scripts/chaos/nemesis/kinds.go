@@ -73,7 +73,7 @@ var lanes = []struct {
 	{"logs", 3000, 7000, []fault{
 		{StalledLog, nil, stalledLog},
 	}},
-	{"office", 3000, 8000, []fault{
+	{"leadership", 3000, 8000, []fault{
 		{Transfer, nil, transfer},
 	}},
 }

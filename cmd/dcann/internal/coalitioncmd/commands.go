@@ -117,7 +117,7 @@ func newPublishCommand(a *cli.Session) *cobra.Command {
 		Short: "read all answers now, and publish the table of this period",
 		Long: `Publishes the next table now, and does not wait for the end of its period. A period has only
 one table, so people who answer later count in the next one. Below 200 members no group can be
-compared: it then warns, and a terminal is asked first.
+compared: it then warns, and prompts first in a terminal.
 
 If a vault is away, nothing is published and the exit code is 3.`,
 		Example: "  dcann coalition publish --config coalition.yaml",

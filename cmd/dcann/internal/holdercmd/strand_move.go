@@ -72,7 +72,7 @@ the copy. Nothing is deleted, and your wallet keeps trying to end the old grants
 		"when you finish a move: do not copy again what you have deleted at the new vault")
 	f.StringVar(&opts.fromCopy, "from-copy", "", "take the files and grants from this copy, not from the old vault")
 	f.StringArrayVar(&opts.grants, "grant", nil,
-		"with --from-copy: a grant that goes along, or a company for all its grants (default: a terminal asks, --yes takes none)")
+		"with --from-copy: a grant that goes along, or a company for all its grants (default: prompt in a terminal; none with --yes)")
 	return c
 }
 

@@ -34,7 +34,7 @@ func newWishAddCommand(s *cli.Session) *cobra.Command {
 	opts := &wishAddOptions{session: s}
 	c := &cobra.Command{
 		Use:     "add WORDS…",
-		Short:   "add a wish, or give it another end",
+		Short:   "add a wish, or change its expiry",
 		Example: `  dcann wish add a bicycle --until March`,
 		Args:    cli.AtLeast("WORDS"),
 		RunE: func(_ *cobra.Command, args []string) error {

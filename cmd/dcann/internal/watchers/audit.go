@@ -44,7 +44,7 @@ disk for each leaf, and 140 bytes of memory for each record and strand.
 
 If the registry breaks a rule, the auditor keeps a file for dcann evidence, and ends with
 exit code 1, now and at every later start. A registry that is down, or whose clock is wrong,
-gets no cosignature, and is asked again.
+gets no cosignature, and is retried.
 
 With --zone and --zone-root instead of URL, it is an auditor that the root zone recognises. It
 then needs a key, audits every country, and goes on with the others when one has lied.`,
