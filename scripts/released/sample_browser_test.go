@@ -44,7 +44,7 @@ const vault = { async send(route, { method, body }) {
   if (method === 'PUT') writeFileSync(file, new Uint8Array(await new Response(body).arrayBuffer()));
   if (!existsSync(file)) throw Object.assign(new Error('no file ' + route), { status: 404 });
   return { headers: new Headers(), body: new Blob([readFileSync(file)]) };
-} };
+}, act: (route, call) => vault.send(route, call) };
 const session = { device, strands: [{ strand: { id: 'sealed-wishes', provider: 'vault', path: 's/1' } }], exclusive: (name, task) => task() };
 (await import(model + 'parties.js')).remember(session, 'gate vault', Infinity, async () => vault);
 const { changeWishes, readWishes } = await import(model + 'wishes.js');

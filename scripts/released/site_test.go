@@ -45,7 +45,7 @@ type site struct {
 var (
 	first      = released.All()[0]
 	digestless = released.All()[position("0c226d3")] // the last whose gate has no digests
-	last       = released.All()[position("895a4e1")] // the last that the changelog has a heading for
+	last       = released.All()[position("895a4e1")] // the last without a gate's mark and a node's fitness
 )
 
 // with runs test once for each of the releases, at a site of its own.
