@@ -22,7 +22,8 @@ import (
 var ErrNotStored error = registry.Errorf(registry.Unavailable, "the fetched root zone is in use, but cannot be stored on disk")
 
 // errOvertaken says that another refresh has brought something new meanwhile.
-var errOvertaken error = registry.Errorf(registry.Unavailable, "the root zone changes faster than it can be fetched")
+var errOvertaken error = registry.Errorf(registry.Unavailable, "timed out fetching the root zone, "+
+	"because concurrent refreshes kept updating the local copy")
 
 // Load reads the zone that was followed before, if there is one. It asks nobody.
 func (f *Follower) Load() error { return f.locked(func(error) error { return nil }) }

@@ -34,7 +34,7 @@ func (n *Node) adminAccess(next http.Handler) http.Handler {
 		case api.FromPage(r), n.adminToken != "" && !api.NamesLoopback(r.Host):
 			service.NoteStranger(r)
 			n.refuse(w, registry.Errorf(registry.Forbidden, "the node's admin routes are not for web pages: "+
-				"expected a request without Origin and Sec-Fetch-Site, to localhost or a loopback address"))
+				"expected a request without Origin and Sec-Fetch-Site headers, whose Host is localhost or a loopback address"))
 		case n.adminToken != "" && subtle.ConstantTimeCompare([]byte(token), []byte(n.adminToken)) != 1:
 			service.NoteStranger(r)
 			w.Header().Set("WWW-Authenticate", "Bearer")

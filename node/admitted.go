@@ -72,7 +72,8 @@ func checkAdmitted(c *federation.Country, p *registry.Policy, origin string) err
 		}
 	}
 	if asks != nil {
-		return fmt.Errorf("policy %d has keys that the root zone lacks: ask the board to add %s, in the entry of country %s",
+		return fmt.Errorf("policy %d has keys that the root zone lacks: "+
+			"ask the board to add %s, in the entry of country %s in the root zone",
 			p.Version, strings.Join(asks, " and "), c.Code)
 	}
 	signs := func(l federation.Log) bool {

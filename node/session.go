@@ -64,7 +64,7 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 	// Create the log's directory first: checkData takes a state without a log for a lost log.
 	for _, dir := range []string{filepath.Join(data, raftDir), stateDir.Path()} {
 		if err := closeDir(dir); err != nil {
-			return fmt.Errorf("cannot restrict access to the data: %w", err)
+			return fmt.Errorf("cannot restrict access to the data directory: %w", err)
 		}
 	}
 	s.store, err = stateDir.Open(state.Options{

@@ -262,7 +262,7 @@ func (r *Record) checkPurposes() error {
 	}
 	for i, u := range r.Uses {
 		if n := len(u.Purpose); n == 0 || n > MaxClasses {
-			return invalid("record.uses[%d].purpose has %d terms: expected 1 to %d", i, n, MaxClasses)
+			return invalid("record.uses[%d].purpose has %d entries: expected 1 to %d", i, n, MaxClasses)
 		}
 		for j, p := range u.Purpose {
 			if _, ok := dpv.Purpose(p); !ok || slices.Contains(u.Purpose[:j], p) {
@@ -286,7 +286,7 @@ func (r *Record) checkPurposes() error {
 // checkClasses checks classes of personal data, and reports whether one of them is a special category.
 func checkClasses(classes []string) (special bool, err error) {
 	if len(classes) > MaxClasses {
-		return false, invalid("class has %d terms: expected at most %d", len(classes), MaxClasses)
+		return false, invalid("class has %d entries: expected at most %d", len(classes), MaxClasses)
 	}
 	for i, c := range classes {
 		term, ok := dpv.PersonalData(c)

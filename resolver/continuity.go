@@ -168,7 +168,8 @@ func (l *lookup) unknownSigner(s proof.Sealed, refusal error) error {
 	if l.zone != nil {
 		l.zone.Behind()
 	}
-	refusal = fmt.Errorf("%w (after a restore or a new key, get the new trust file from the operator)", refusal)
+	refusal = fmt.Errorf("%w (if the registry was restored from a backup or has a new signing key, "+
+		"get the new trust file from the operator)", refusal)
 	c, _ := (&proof.Bundle{Log: s.Log}).Checkpoint() // verify has parsed it
 	host, _, _ := strings.Cut(c.Origin, "/")
 	_, epoch := proof.SplitOrigin(c.Origin)

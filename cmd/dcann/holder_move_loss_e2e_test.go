@@ -171,7 +171,7 @@ func TestAMoveGoesOnPastAFileThatAnEarlierGateCannotRead(t *testing.T) {
 		d.old.disturb(nil)
 		d.laptop.put("purchases/2026.json", "shoes")
 		failsAt("0-missing")
-		d.laptop.fails(cli.ExitRefused, "damaged at Old Vault: 0-missing.", d.move()...)
+		d.laptop.fails(cli.ExitRefused, "damaged at the old vault Old Vault: 0-missing.", d.move()...)
 		d.reads(d.grant, "shoes")
 		d.old.disturb(nil) // the provider restores it
 		d.laptop.must(d.move()...)

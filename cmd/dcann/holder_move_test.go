@@ -215,7 +215,7 @@ func TestADamagedFileStopsNoMoveAndIsNotDeleted(t *testing.T) {
 		m.change(root, large, "L"+large[1:])
 		m.change(root, "missing", "")
 		move := []string{"strand", "move", "purchases", "--to", second.id, "--yes"}
-		p.fails(cli.ExitRefused, "damaged at First Vault: 0-flipped, 1-large, 2-missing.", move...)
+		p.fails(cli.ExitRefused, "damaged at the old vault First Vault: 0-flipped, 1-large, 2-missing.", move...)
 		m.reads(g, "shoes")
 		m.change(root, "flapped", "flipped") // the provider restores one
 		p.fails(cli.ExitOK, "left out of the move: 1-large, 2-missing", append(move, "--abandon")...)

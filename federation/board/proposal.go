@@ -127,7 +127,7 @@ func (p *Proposal) Check(base *federation.Zone, now time.Time) error {
 			p.Expires.Format(time.RFC3339))
 	case p.Board == nil && (base == nil || !base.Roles[0].Expires.After(now)):
 		return invalid("the board's members are unknown: " +
-			"neither the proposal nor a valid signed root file of the zone lists them; propose with --renew")
+			"the proposal does not list them, and the zone's root file is missing or has expired; propose with --renew")
 	}
 	for _, c := range p.Countries.Countries {
 		if c.Status.Since.After(now.Add(time.Hour)) { // no status could follow it

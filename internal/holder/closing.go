@@ -216,7 +216,8 @@ func (cl *Closing) deactivate(ctx context.Context) error {
 			return nil, errDone
 		}
 		if !slices.Equal(history.InForce().Strands, before) {
-			return nil, registry.Errorf(registry.Unavailable, "another device has changed your strands meanwhile")
+			return nil, registry.Errorf(registry.Unavailable, "another device has changed your strands meanwhile, "+
+				"so your passport was not deactivated")
 		}
 		return wallet.Deactivate(history), nil
 	})

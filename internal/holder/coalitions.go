@@ -75,7 +75,7 @@ func (co *Coalitions) Answer(ctx context.Context, c *compare.Coalition, a compar
 	answer, err := co.consent.Approve(ctx, c.Offer.Request(), []string{want.ID}, 0, "", Showing{})
 	if err == nil && answer.Grant == nil {
 		co.device.say("%v", fact.AnswerUngranted.Of(errors.New("your comparison answer stays in your vault, "+
-			"where the coalition cannot read it")))
+			"but the coalition cannot read it, because you did not approve the grant")))
 		err = ErrDeclined
 	}
 	return answer.Grant, err

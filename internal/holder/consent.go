@@ -196,7 +196,8 @@ func narrowed(ask grant.Ask, company string, life registry.Days, since string) (
 	case life > ask.Life:
 		return ask, invalid("%s asks for %d days of access: you can give fewer days, but not %d", company, ask.Life, life)
 	case since != "" && len(ask.Shapes) == 0:
-		return ask, invalid("you cannot choose a first month, because the company %s does not ask for dated records", company)
+		return ask, invalid("you cannot limit the grant to records since a given month, "+
+			"because the company %s does not ask for dated records", company)
 	case since != "" && since < ask.Since:
 		return ask, invalid("%s asks for records since %s: you can choose a later month, but %s is an earlier one",
 			company, ask.Since, since)
@@ -272,7 +273,8 @@ func (cs *Consent) Publish(ctx context.Context, names []string, licence string, 
 			return nil, err
 		}
 		if d.Strand.Visibility != registry.Public {
-			return nil, fact.StrandNotPublic.Of(invalid("strand %s is not public, which an open grant requires", name), name)
+			return nil, fact.StrandNotPublic.Of(invalid("strand %s is not public, "+
+				"and an open grant (one that lets anyone read) can cover only public strands", name), name)
 		}
 		p.Class = unique(append(p.Class, d.Strand.Class...))
 	}

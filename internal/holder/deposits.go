@@ -141,7 +141,8 @@ func (ds *deposits) give(ctx context.Context, g *Grant) (*Grant, error) {
 		err = ds.send(ctx, g)
 	}
 	if err != nil && !vault.Refused(err) {
-		return nil, fmt.Errorf("%w. Grant %s may be in force", err, g.Name)
+		return nil, fmt.Errorf("%w. Grant %s may be in force despite this error, "+
+			"since the vault may have received it", err, g.Name)
 	}
 	ds.told(g)
 	return g, err

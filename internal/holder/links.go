@@ -129,7 +129,8 @@ func (ls *Links) linksStrand(ctx context.Context, at LinkPlace) error {
 		_, err = ls.vaults.Add(ctx, registry.Strand{ID: LinksStrand, Provider: at.Provider, Visibility: registry.Granted},
 			at.Invitation)
 	case len(d.Strand.Class) > 0:
-		err = fact.LinksHaveClass.Of(invalid("your strand %s has a data class, so a grant could expose everything in it: "+
+		err = fact.LinksHaveClass.Of(invalid("your strand %s has a data class, "+
+			"so a grant for that class could expose all your identity links: "+
 			"remove its classes", LinksStrand), LinksStrand)
 	case at.Provider != "" && at.Provider != d.Strand.Provider:
 		err = fact.LinksElsewhere.Of(invalid("your identity links are at another vault: all links must be in the same vault, "+
@@ -224,7 +225,8 @@ func (ls *Links) Remove(ctx context.Context, word string) (*Link, error) {
 	case len(list) == 0:
 		return nil, errNoLink(word)
 	case len(list) > 1:
-		return nil, fact.NoLink.Of(invalid("you have %d identity links of the kind %s, so type the name of one", len(list), word))
+		return nil, fact.NoLink.Of(invalid("you have %d identity links of the kind %s, "+
+			"so type the name (bciq…) of the one to remove", len(list), word))
 	}
 	s, path, err := ls.vaults.Place(ctx, LinksStrand)
 	if err != nil {

@@ -63,7 +63,8 @@ func (m *move) drain(ctx context.Context, o MoveOptions) (kept bool, _ error) {
 		switch names := strings.Join(m.damaged, ", "); {
 		case names != "" && !o.Abandon:
 			return false, fact.MoveDamaged.Of(registry.Errorf(registry.Conflict, "the move is not finished: "+
-				"%s has the undamaged files of strand %s now, but these are damaged at %s: %s. The old folder was kept: "+
+				"%s has the undamaged files of strand %s now, "+
+				"but the following files are damaged at the old vault %s: %s. The old folder was kept: "+
 				"ask its provider to restore them, and run the command again",
 				m.target.vault, m.to.ID, m.source.vault, names))
 		case names != "":
@@ -165,7 +166,8 @@ func (ms *Moves) cancel(ctx context.Context, s registry.Strand, u Unfinished, o 
 	case u.unreached != nil && o.Abandon:
 		ms.device.say("WARNING: the files of %s at %s were left unchanged: %v", s.ID, u.Vault, u.unreached)
 	case u.unreached != nil:
-		err = fact.OtherEndSilent.Of(fmt.Errorf("strand %s accepts writes, but its leftover files at %s could not be deleted: %w",
+		err = fact.OtherEndSilent.Of(fmt.Errorf("the move of strand %s is cancelled and the strand accepts writes, "+
+			"but its leftover files at %s could not be deleted: %w",
 			s.ID, u.Vault, u.unreached))
 	case !u.gone:
 		err = ms.dropOther(ctx, s, placed(s, u.end), o)

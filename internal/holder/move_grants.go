@@ -49,7 +49,8 @@ func (ms *Moves) grantsToMove(ctx context.Context, moves []*move) (keep []*Grant
 				continue
 			}
 			if err := ms.gates.requireFeatures(ctx, moves[0].to.Provider, g.grant.Permission); err != nil {
-				return nil, fmt.Errorf("grant %s to %s cannot be transferred to the new vault, so revoke it or do not move: %w",
+				return nil, fmt.Errorf("grant %s to %s cannot be transferred to the new vault, "+
+					"so revoke it or do not move the strand: %w",
 					g.Name, g.Company, err)
 			}
 			keep = append(keep, g)

@@ -43,7 +43,8 @@ func (u Unfinished) Problem() error {
 	switch u.Stage {
 	case Leaving:
 		if u.inferred {
-			return fact.MoveLeft.Of(registry.Errorf(registry.Conflict, "%s still has an old folder of %s", u.Vault, u.Strand),
+			return fact.MoveLeft.Of(registry.Errorf(registry.Conflict, "the vault %s still has an old folder of "+
+				"strand %s", u.Vault, u.Strand),
 				u.Strand, u.provider)
 		}
 		return fact.MoveUnfinished.Of(registry.Errorf(registry.Conflict, "the move of %s away from %s is not finished",

@@ -68,7 +68,8 @@ func (rv *Revocations) successors(ctx context.Context, g *Grant) ([]*Grant, erro
 	end := g.end()
 	if err == nil && end != nil { // only its vault knows what an interrupted renewal has left
 		if err = rv.grants.mergeOnce(ctx, g.Provider); err != nil {
-			err = fmt.Errorf("grant %s has ended, but a renewal of it may be in force: %w", g.Name, err)
+			err = fmt.Errorf("grant %s has ended, but a renewal of it may be in force, "+
+				"and that could not be checked at its vault: %w", g.Name, err)
 		}
 	}
 	found := func() bool {

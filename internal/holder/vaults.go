@@ -75,7 +75,7 @@ func (vs *Vaults) Add(ctx context.Context, want registry.Strand, invitation stri
 	if want.Provider == "" {
 		if len(vs.record.providers()) != 1 {
 			return Strand{}, fact.ProviderNeeded.Of(invalid("a new strand needs a vault, " +
-				"and there is no default because your strands are in several vaults, or you have none yet"))
+				"and there is no default unless you already have strands and they are all in one vault"))
 		}
 		want.Provider = vs.record.providers()[0]
 	}

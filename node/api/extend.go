@@ -22,7 +22,7 @@ func (s *Server) Handle(path string, handle func(http.ResponseWriter, *http.Requ
 func (s *Server) Find(r *http.Request, id registry.ID, fresh bool) (*resolver.Result, error) {
 	p, ok := s.resolves.records.(*provedRecords)
 	if !ok {
-		return nil, errors.New("this server is a registry node: only a resolver can serve proved records")
+		return nil, errors.New("this server is a registry node: only a resolver can look up records and verify their proofs")
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), p.Deadline)
 	defer cancel()

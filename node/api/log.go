@@ -225,7 +225,7 @@ func (s proofHandlers) bundle(c echo.Context, q url.Values, fresh freshness, pro
 			return state.ErrUnpublished
 		}
 		return registry.Errorf(registry.Unavailable, "no published checkpoint covers the newest entries yet: try again; "+
-			"if this persists, the leader's log says why")
+			"if this persists, the leader's log output says why")
 	}
 	at.sealed = s.sealedValue()
 	switch body, err := s.shortBundle(c.Request().Context(), prove); {

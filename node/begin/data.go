@@ -199,7 +199,8 @@ func readScrubbed(dir string) (uint64, error) {
 
 // CopyError is the error with which this process ends because it runs on a copy of the data.
 func (d *Data) CopyError() error {
-	return fmt.Errorf("%w, %s, at the address that its peers know: the data in %s are a copy of that node's data. "+
+	return fmt.Errorf("%w, %s, at the address that its peers know: "+
+		"the data in %s are a copy of that other process's data. "+
 		"Either stop this process for good, or make it a separate node: give it its own name, certificate and empty directory, "+
 		"and join it (dcann cluster join --config FILE)",
 		calls.ErrTwin, d.node, d.dir)

@@ -55,7 +55,8 @@ func (f *formerMembersFilter) refuse(rpc raft.RPC) bool {
 		}
 	}
 	f.reportOnce(name)
-	f.respond(rpc, fmt.Errorf("the registry of node %s was recovered without node %s and now runs independently: %s",
+	f.respond(rpc, fmt.Errorf("the registry of node %s was recovered without node %s "+
+		"and now runs independently, as a separate cluster: %s",
 		f.cfg.Name, name, f.adviceOnSides()))
 	return true
 }

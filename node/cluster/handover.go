@@ -35,7 +35,8 @@ func (l *leadership) handOverAsTold(ctx context.Context, to string) error {
 			return errNotNamed
 		}
 		if !c.healed && c.sick.rank() > own {
-			return fmt.Errorf("node %s is less healthy, so it should not become the leader (%s)", c.name, c.sick)
+			return fmt.Errorf("node %s is less healthy than the current leader, "+
+				"so it should not become the leader (%s)", c.name, c.sick)
 		}
 		return nil
 	})

@@ -25,7 +25,8 @@ func (m *membership) probe(ctx context.Context, r membershipRequest) error {
 			"and still has its old data: stop it, empty its data directory, start it and join it", r.Name)
 	case answer.MaxLevel < m.data.State.Level():
 		return registry.Errorf(registry.Conflict, "node %s runs version %s, which supports levels up to %d, "+
-			"and this registry is at level %d: upgrade it first", r.Name, answer.Version, answer.MaxLevel, m.data.State.Level())
+			"and this registry is at level %d (its cluster version): "+
+			"upgrade that node first", r.Name, answer.Version, answer.MaxLevel, m.data.State.Level())
 	case answer.Replica && !r.Replica:
 		return registry.Errorf(registry.Invalid, "node %s is a replica by its own settings: join it as one (--replica), or change its settings", r.Name)
 	case r.Replica && !answer.Replica:

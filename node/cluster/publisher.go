@@ -184,5 +184,5 @@ func (p *publisher) agree(ctx context.Context, c proof.Checkpoint) error {
 		return nil
 	}
 	return fmt.Errorf("%d of %d voters confirm the log's root hash at size %d: expected a majority; "+
-		"dcann cluster check --full shows which nodes are silent or differ", votes[c.Root], len(voters), c.Size)
+		"dcann cluster check --full shows which nodes do not answer or have another hash", votes[c.Root], len(voters), c.Size)
 }

@@ -69,10 +69,11 @@ func (u *upkeep) scanLog(ctx context.Context) error {
 	u.compacting.wait()
 	defer u.compacting.unlock()
 	if err := u.cutPast(bad); err != nil {
-		return fmt.Errorf("entry %d of the Raft log is damaged and cannot be cut off: %w: check again in a minute; if that does not help, %s",
+		return fmt.Errorf("entry %d of the Raft log is damaged and cannot be cut off (by truncating the log): %w: "+
+			"check again in a minute; if that does not help, %s",
 			bad, err, boltlog.Wipe)
 	}
-	return fmt.Errorf("entry %d of the Raft log was damaged: the node has cut it off, "+
+	return fmt.Errorf("entry %d of the Raft log was damaged: the node has cut it off the log with all earlier entries, "+
 		"since its state already includes the entry. Nothing is lost, and later checks will not report this damage. "+
 		"Check the disk, which may be failing", bad)
 }

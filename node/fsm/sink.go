@@ -42,7 +42,8 @@ func (s *sink) Write(p []byte) (int, error) {
 		// comes from a deposed leader that has since caught up with its successor. This node would then hold
 		// a state of a term that it does not know.
 		if term, err := s.snaps.node.Term(); err != nil || s.term > term {
-			return 0, errors.Join(err, fmt.Errorf("a leader of term %d or earlier sent a snapshot from the later term %d: "+
+			return 0, errors.Join(err, fmt.Errorf("refused a snapshot: a former leader, of term %d or earlier, "+
+				"sent a snapshot from the later term %d: "+
 				"this node accepts it only from the newer leader", term, s.term))
 		}
 		s.name = d.newName(s.index, s.term)

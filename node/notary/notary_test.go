@@ -59,7 +59,7 @@ func TestOnlyWhatExtendsTheLastCheckpointIsSigned(t *testing.T) {
 		"shorter":            {7, 4, 4, honest, nil, "shorter now"},
 		"another root":       {7, 5, 15, forked, nil, "entries differ"},
 		"a longer fork":      {7, 6, 16, forked, nil, "entries differ"},
-		"an earlier log":     {6, 6, 6, honest, nil, "newer log, of epoch 7"},
+		"an earlier log":     {6, 6, 6, honest, nil, "newer log, of restore epoch 7"},
 		"not what is stored": {7, 6, 16, honest, nil, "another root"},
 		"a damaged guard":    {7, 6, 6, honest, func(g string) error { return os.Truncate(g, 30) }, "cannot be read"},
 		"no disk":            {7, 6, 6, honest, func(g string) error { return os.RemoveAll(filepath.Dir(g)) }, "before signing"},

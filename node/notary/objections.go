@@ -98,7 +98,7 @@ func (n *Notary) OpenObjections() *Objections {
 		err = json.Unmarshal(text, &f)
 	}
 	if s.all = f.Objections; err != nil {
-		s.unread = fmt.Errorf("the objections of witnesses in %s cannot be read: %w. "+
+		s.unread = fmt.Errorf("the objections of witnesses (their reports of a conflicting log) in %s cannot be read: %w. "+
 			"If no node's files were restored from a copy, remove that file and restart this node; otherwise keep the file",
 			s.path, err)
 	}
@@ -140,7 +140,7 @@ func (s *Objections) Add(more ...Objection) error {
 		err = files.Replace(s.path, append(text, '\n'), 0o600)
 	}
 	if err != nil {
-		return fmt.Errorf("cannot save the objections of witnesses: %w", err)
+		return fmt.Errorf("cannot save the objections of witnesses (their reports of a conflicting log): %w", err)
 	}
 	s.unstored = false
 	return nil

@@ -69,7 +69,7 @@ func CheckWitnesses(trust *proof.Trust, host string) error {
 		names[w.Name] = true
 	}
 	if len(names) == 0 || len(names) > maxWitnesses || !trust.IsQuorum(names) {
-		return registry.Errorf(registry.Invalid, "%d witnesses count for this log: expected 1 to %d, "+
+		return registry.Errorf(registry.Invalid, "the trust file lists %d witnesses that count for this log: expected 1 to %d, "+
 			"and enough for the quorum in the trust file. Witnesses must be independent, "+
 			"so one whose name begins with the log's own host, %s, does not count", len(names), maxWitnesses, host)
 	}

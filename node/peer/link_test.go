@@ -105,7 +105,7 @@ func TestRaft(t *testing.T) {
 
 		t2.CloseStreams()
 		_, err := t2.AppendEntriesPipeline("n1", raftTarget(m1))
-		mention(t, err, "node n1 at "+m1.Addr(), "node n1 takes no Raft connections")
+		mention(t, err, "node n1 at "+m1.Addr(), "node n1 is not accepting connections for Raft")
 	})
 }
 
@@ -211,7 +211,7 @@ func TestCalls(t *testing.T) {
 		// One server is closed. Then the next one serves on the same mesh.
 		s2.Close()
 		_, err = call(t.Context(), c1, "http://N2.registry.example/")
-		mention(t, err, "N2.registry.example", "takes no calls")
+		mention(t, err, "N2.registry.example", "not accepting connections for calls")
 		serveCalls(t, m2)
 		if _, err := call(t.Context(), c1, "http://N2.registry.example/"); err != nil {
 			t.Error(err)

@@ -211,7 +211,7 @@ func (m *Mesh) enrol(l *link, k kind) (to *layer, opened <-chan struct{}, err er
 	}
 	switch {
 	case to == nil:
-		return nil, m.opened, fmt.Errorf("node %s takes no %s connections at the moment", m.config.Name, k)
+		return nil, m.opened, fmt.Errorf("node %s is not accepting connections for %s at the moment", m.config.Name, k)
 	case m.count[k] >= m.config.MaxConns:
 		return nil, nil, fmt.Errorf("%w: node %s has %d connections for %s, which is its limit", errFull, m.config.Name, m.count[k], k)
 	}

@@ -52,7 +52,7 @@ func TestStrangers(t *testing.T) {
 		}, "first byte 0x00", "first byte 0x00"},
 		{"no server for calls", func(t *testing.T, h *testAuthority, addr string) (net.Conn, error) {
 			return handshake(addr, clientConfig(t, h.issue(t, "n2")), "C")
-		}, "takes no calls", "takes no calls"},
+		}, "not accepting connections for calls", "not accepting connections for calls"},
 		{"garbage", func(_ *testing.T, _ *testAuthority, addr string) (net.Conn, error) {
 			return send(addr, strings.Repeat("\xff\x00\x16\x03", 50))
 		}, "TLS", ""},

@@ -23,7 +23,7 @@ func (l *Log) CheckFits(durable, term uint64) error {
 		return err
 	}
 	if first > durable+1 {
-		return fmt.Errorf("the Raft log begins at %d but the state ends at %d, "+
+		return fmt.Errorf("the Raft log begins at %d but the state database has applied entries only up to %d, "+
 			"so the entries between are lost on this node (expected the log to begin at %d or before): %s",
 			first, durable, durable+1, boltlog.Wipe)
 	}
@@ -36,7 +36,7 @@ func (l *Log) CheckFits(durable, term uint64) error {
 	var entry raft.Log
 	if first > 0 && first <= durable && durable <= last {
 		if err := l.GetLog(durable, &entry); err != nil {
-			return fmt.Errorf("cannot read entry %d of the Raft log, the last that the state holds: %w", durable, err)
+			return fmt.Errorf("cannot read entry %d of the Raft log, the last one applied to the state: %w", durable, err)
 		}
 		if entry.Term != term {
 			return fmt.Errorf("entry %d has term %d in the Raft log and %d in the state: they come from different histories: %s",

@@ -116,7 +116,7 @@ func (e Evidence) rule(trust *proof.Trust, leaves io.Reader) error {
 		return err
 	}
 	if !c.BeginsWith(e.Prefix) {
-		return errors.New("the start of the log given in the evidence does not match the signed log")
+		return errors.New("the log prefix given in the evidence does not match the signed log")
 	}
 	if !slices.ContainsFunc(trust.Logs(), func(l proof.Log) bool { return l.Origin == c.Origin && l.Country != "" }) {
 		return fmt.Errorf("%s is not the log of a registry", c.Origin)

@@ -135,7 +135,8 @@ func (r *Replay) each(leaves []merkle.Leaf, add func(merkle.Leaf) error) error {
 
 func (r *Replay) addWithRoot(l merkle.Leaf) error {
 	if root, _, ok := l.Seal(); ok && root != r.subjects.Root() {
-		return fmt.Errorf("leaf %d of the log %s seals a wrong map: it records the Merkle root %s, "+
+		return fmt.Errorf("leaf %d of the log %s seals a wrong map (the index of each record's latest change): "+
+			"it records the Merkle root %s, "+
 			"but replaying the entries before it gives %s",
 			r.size, r.origin, root, r.subjects.Root())
 	}
@@ -170,7 +171,7 @@ func (r *Replay) End() error {
 			r.origin, r.size)
 	case r.epoch != 0 && epoch != r.epoch:
 		return fmt.Errorf("the checkpoint of the log %s at size %d is invalid: it ends in a seal of epoch %d, "+
-			"which is not this log's epoch", r.origin, r.size, epoch)
+			"which is not this log's epoch (the restore number in the log's name)", r.origin, r.size, epoch)
 	}
 	return nil
 }
@@ -179,7 +180,8 @@ func (r *Replay) End() error {
 func (r *Replay) addSeal(l merkle.Leaf) error {
 	_, epoch, _ := l.Seal()
 	if _, before, ok := r.seal.Seal(); ok && epoch != before && (epoch < before || epoch > r.epoch) {
-		return fmt.Errorf("a seal of epoch %d follows one of epoch %d: the log was restarted under its old origin (log name), "+
+		return fmt.Errorf("a seal (map-root entry) of restore epoch %d follows one of epoch %d: "+
+			"the log was restarted under its old origin (log name), "+
 			"but a restarted log needs a new one", epoch, before)
 	}
 	r.seal = l
@@ -201,7 +203,7 @@ func (r *Replay) addEntry(l merkle.Leaf) error {
 	case p.class == policy && l.Subject() != merkle.PolicyKey(string(r.country)):
 		err = fmt.Errorf("the log entry records a policy, but is not filed under the policy of country %s", r.country)
 	case p.class == zone && l.Subject() != merkle.ZoneKey():
-		err = errors.New("the log entry records a zone version, but is not filed under the root zone")
+		err = errors.New("the log entry records a zone version, but its subject (map key) is not the root zone")
 	case p.class == policy:
 		r.policies = append(r.policies, l.Commitment())
 		r.learn(len(r.policies) - 1)
@@ -237,7 +239,7 @@ func (r *Replay) judgeRecord(l merkle.Leaf, o merkle.Opening, p *past) error {
 		return r.judgeMove(l, o, p)
 	case p.leaving && t != merkle.TypeRecover:
 		return errors.New("the log entry follows a transfer of the passport to another country: " +
-			"only a recovery or the closing of the passport may follow")
+			"only a recovery or the entry that marks the passport as moved may follow")
 	case t == merkle.TypeTransfer && standing != 0:
 		return errors.New("the log entry transfers an organisation to another country, but only passports can move")
 	case (t == merkle.TypeCreate) != (o.Count == 0):
@@ -278,9 +280,9 @@ func (r *Replay) judgeMove(l merkle.Leaf, o merkle.Opening, p *past) error {
 		return errors.New("the log entry is about a record that is not in this registry: " +
 			"an entry for the record's arrival from another country must come first")
 	case !p.leaving:
-		return errors.New("the log entry closes a record as moved abroad, without a transfer operation before it")
+		return errors.New("the log entry marks a record as moved abroad, without a transfer operation before it")
 	case l.Time()-p.changed <= r.window.Milliseconds():
-		return fmt.Errorf("the log entry closes a passport as moved abroad too early: %s after its transfer, "+
+		return fmt.Errorf("the log entry marks a passport as moved abroad too early: %s after its transfer, "+
 			"but a transfer is final only after %s",
 			time.Duration(l.Time()-p.changed)*time.Millisecond, r.window)
 	}

@@ -100,7 +100,7 @@ func ParseAttestation(text string) (*Attestation, error) {
 	parts := strings.Split(text, "~")
 	if len(parts) < 2 || parts[len(parts)-1] != "" {
 		return nil, invalid("the attestation does not end in ~, so it is cut off or has text appended: " +
-			"expected a whole attestation, without key binding")
+			"expected a whole attestation (an SD-JWT), without a key binding JWT after the last ~")
 	}
 	var p attestationPayload
 	m, err := parseStrict(parts[0], TypAttestation, &p)

@@ -155,7 +155,7 @@ func CheckScope(g *Content, f *Facts) error {
 	case d.Stopped != "":
 		return Errorf(Paused, "the vault was restored from a backup; the grant is paused until its holder confirms it")
 	case !slices.Contains(g.Paths, f.Path) && !(g.LinksAlone() && f.Path == "" && f.Action == ""):
-		return Errorf(OutsideGrant, "the grant does not cover this path: use the locations that came with the token")
+		return Errorf(OutsideGrant, "the grant does not cover this path: use the locations listed in the token response")
 	case f.Action != "" && !g.Allows(f.Action):
 		return Errorf(OutsideGrant, "the grant allows only the actions %v", g.Actions)
 	}

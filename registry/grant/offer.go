@@ -144,7 +144,8 @@ func (o *Offer) Check(company Party, now time.Time) error {
 	case !now.Before(o.Expires):
 		return Errorf(Expired, "the offer %s expired at %s", o.ID, date(o.Expires.Unix()))
 	case o.Issued.After(now.Add(ClockSkew)):
-		return invalid("the offer %s is dated %s, and the time here is %s", o.ID, date(o.Issued.Unix()), date(now.Unix()))
+		return invalid("the offer %s is dated %s, which is in the future: the time here is %s",
+			o.ID, date(o.Issued.Unix()), date(now.Unix()))
 	}
 	return o.Request().Check(company, now)
 }

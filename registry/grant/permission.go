@@ -147,7 +147,7 @@ func (p Permission) check(open bool) error {
 			"since subscribing requires it")
 	}
 	if n := len(p.Class); n == 0 || n > registry.MaxClasses {
-		return invalid("the permission's field 'class' has %d terms: expected 1 to %d", n, registry.MaxClasses)
+		return invalid("the permission's field 'class' has %d entries: expected 1 to %d", n, registry.MaxClasses)
 	}
 	for i, c := range p.Class {
 		if _, ok := dpv.PersonalData(c); !ok || slices.Contains(p.Class[:i], c) {
@@ -164,8 +164,8 @@ func (p Permission) check(open bool) error {
 // checkAlone is check for links alone.
 func (p Permission) checkAlone() error {
 	if p.Actions != nil || p.Class != nil || !p.Frequency.IsZero() || p.Shapes != nil || p.Since != "" {
-		return invalid("a permission for identity links alone must not have the fields 'actions', 'class', 'frequency', " +
-			"'shapes' or 'since'")
+		return invalid("a permission for identity links alone (confirmed identity, no vault data) " +
+			"must not have the fields 'actions', 'class', 'frequency', 'shapes' or 'since'")
 	}
 	return p.checkPromises(false)
 }
@@ -219,7 +219,8 @@ func (c *Consideration) check() error {
 		}
 	case "money":
 		if !amountPattern.MatchString(c.Amount) || !currencyPattern.MatchString(c.Currency) || c.Percent != 0 {
-			return invalid(`consideration: money has an amount such as "2.50", a currency such as "EUR", and per`)
+			return invalid(`invalid field 'consideration': the kind 'money' needs an amount such as "2.50", ` +
+				`a currency such as "EUR" and the field 'per', and must not have 'percent'`)
 		}
 		if _, err := registry.ParseDays(c.Per); err != nil && c.Per != "once" && c.Per != "access" {
 			return invalid("consideration.per %.16q: expected once, access, or days such as P30D", c.Per)

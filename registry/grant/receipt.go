@@ -186,7 +186,7 @@ func (c Chains) Add(r *Receipt) error {
 		return registry.Errorf(registry.Unverifiable, "grant %s: the receipts between %d and %d are missing", r.Grant, last.Seq, r.Seq)
 	case r.Seq != last.Seq+1 || r.Prev != last.Name || r.Iss != last.Iss:
 		return registry.Errorf(registry.Unverifiable, "grant %s: receipt %d does not follow receipt %d, "+
-			"so %s has two histories of this grant",
+			"so the provider %s has two histories of this grant that contradict each other",
 			r.Grant, r.Seq, last.Seq, r.Iss)
 	}
 	return nil

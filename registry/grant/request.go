@@ -302,7 +302,7 @@ func (a Ask) AnsweredBy(g *Content, company registry.ID) error {
 		return invalid("the grant differs from the request in its actions, classes, purpose, terms or shapes, " +
 			"or starts in an earlier month")
 	case g.Exp-g.Iat > seconds(a.Life):
-		return invalid("the grant lasts longer than the %d days of the request", a.Life)
+		return invalid("the grant lasts longer than the %d days that the request asks for", a.Life)
 	}
 	return g.Answers(a.Links)
 }

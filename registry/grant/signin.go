@@ -179,9 +179,10 @@ func (a Ask) CoveredBy(g *Content) error {
 	case slices.ContainsFunc(a.Actions, lacks) || !subset(a.Class, g.Class):
 		return invalid("the grant lacks an action or a class of data that the request asks for")
 	case !subset(a.Shapes, g.Shapes) || len(a.Shapes) == 0 && len(g.Shapes) > 0:
-		return invalid("the grant's shapes differ from those requested")
+		return invalid("the grant's shapes (record types) differ from those requested")
 	case !promised.Equal(g.Permission):
-		return invalid("the grant has a different purpose, frequency, promise or terms than the request")
+		return invalid("the grant has a different purpose, frequency, retention, onward sharing, " +
+			"consideration (payment or discount) or terms than the request")
 	}
 	_, err := a.LinksIn(g)
 	return err

@@ -39,7 +39,8 @@ func appendBase64(dst, src []byte) ([]byte, error) {
 		case c == '=':
 			return nil, invalid("the text has padding at byte %d, expected base64url without padding", int(at))
 		case c == '+' || c == '/':
-			return nil, invalid("the text has %q at byte %d, expected base64url, which writes - and _", c, int(at))
+			return nil, invalid("the text has %q at byte %d, expected base64url, "+
+				"with - and _ in place of + and /", c, int(at))
 		case !base64Byte(c):
 			return nil, invalid("the text has the invalid byte 0x%02x at position %d, expected base64url", c, int(at))
 		}

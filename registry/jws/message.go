@@ -97,7 +97,7 @@ func parseHeader(raw []byte) (Header, error) {
 	case h.Alg != Ed25519 && h.Alg != ES256:
 		return Header{}, invalid("JWS header: alg is %s, expected Ed25519 or ES256", quoted(string(h.Alg)))
 	case h.Kid == "":
-		return Header{}, invalid("JWS header: kid is missing or empty, expected the signer's key")
+		return Header{}, invalid("JWS header: kid is missing or empty, expected the id of the signer's key")
 	case h.Typ == "":
 		return Header{}, invalid("JWS header: typ is missing or empty, expected the kind of message")
 	}

@@ -128,7 +128,7 @@ func (c *departure) departed(r reader) (*record, Result, error) {
 	case rec == nil:
 		return nil, Result{}, notFound(c.ID)
 	case rec.lineage.Status != registry.Moved || c.Seq != 0 && c.Seq != rec.lineage.Seq:
-		return nil, Result{}, registry.Errorf(registry.Conflict, "%s has not been closed in this registry for a move to "+
+		return nil, Result{}, registry.Errorf(registry.Conflict, "%s has not been released by this registry for a move to "+
 			"another country", c.ID)
 	}
 	away, err := loadAway(r, rec.ref)

@@ -238,7 +238,7 @@ func (l Log) proveSeal(size int64, root merkle.Hash) (seal merkle.Leaf, hashes [
 	}
 	if err == nil && (seal.Type() != merkle.TypeSeal || merkle.CheckLeaf(hashes, size, root, size-1, seal) != nil) {
 		err = fmt.Errorf("the log has the root hash %s: either that is not the expected hash %s, "+
-			"or the log's last entry is not a valid seal", log.Root(), root)
+			"or the log's last entry is not a valid seal (the entry that holds the Merkle map's root)", log.Root(), root)
 	}
 	if err != nil {
 		return seal, nil, fmt.Errorf("cannot use the stored log at size %d: %w", size, err)

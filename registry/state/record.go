@@ -36,7 +36,7 @@ func digestBytes(op registry.OpID) []byte {
 
 func opIDOf(b []byte) (registry.OpID, error) {
 	if len(b) != 32 {
-		return "", fmt.Errorf("a database row is damaged: a stored hash name has %d bytes: expected 32", len(b))
+		return "", fmt.Errorf("a database row is damaged: a stored operation hash has %d bytes: expected 32", len(b))
 	}
 	return registry.OpIDOf([32]byte(b)), nil
 }

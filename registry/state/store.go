@@ -266,7 +266,7 @@ func (s *Store) Checkpoint(dir string) error {
 		return err
 	}
 	if err := s.db.Checkpoint(dir); err != nil {
-		return fmt.Errorf("cannot checkpoint the state to %s: %w", dir, plain(err))
+		return fmt.Errorf("cannot write a snapshot of the state database to %s: %w", dir, plain(err))
 	}
 	return nil
 }

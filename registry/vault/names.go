@@ -43,7 +43,7 @@ func CheckStoredName(name string) error {
 		beforeParameters, _, _ := strings.Cut(segment, ";")
 		if len(segment) > MaxSegment {
 			return refuse("a part of the name is too long: expected at most 255 bytes between two slashes, " +
-				"where a % may count as three")
+				"where a % may count as three bytes (%25)")
 		}
 		if strings.Trim(beforeParameters, ". ") == "" {
 			return refuse("no part of the name may be empty, or only dots and spaces")

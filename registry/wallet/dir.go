@@ -122,7 +122,7 @@ type keptStrand struct {
 // sent. The disclosure stays when the strand is removed, because a recovery can bring the strand back.
 func (d Dir) KeepStrand(passport registry.ID, strand registry.Disclosure) error {
 	if d == "" {
-		return registry.Errorf(registry.Invalid, "there is no wallet directory")
+		return registry.Errorf(registry.Invalid, "cannot save the strand's disclosure: there is no wallet directory")
 	}
 	text, err := json.Marshal(keptStrand{passport, strand.Digest, strand.Strand, strand.Text}, jsontext.WithIndent("  "))
 	if err != nil {

@@ -164,7 +164,7 @@ func (w *Wallet) stillHolds(ctx context.Context, c *client.Client, l Letter, tak
 		// position never matches, and the statement is always signed again.
 		record, err := c.Record(ctx, l.ID)
 		if err == nil && record.Position != taken.Position {
-			err = outdated("may have newer word since")
+			err = outdated("a newer statement may have replaced it since")
 		}
 		return err
 	}

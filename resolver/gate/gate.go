@@ -111,7 +111,7 @@ func (g *Gate) openStore(ctx context.Context) (identity, error) {
 	}
 	seen, err := j.seen()
 	if err != nil {
-		c.Log.Warn("the gate's marker file beside the revocation journal cannot be read: "+
+		c.Log.Warn("the gate's marker file (*.seen) beside the revocation journal cannot be read: "+
 			"the gate may not notice a wrong or older store", "error", err)
 	}
 	own, last, err := claimStore(ctx, g.store, c, seen)

@@ -153,7 +153,8 @@ func (gs *grantSet) add(t *rows, given *grant.Grant, d grant.Deposit, holder, gr
 			continue
 		}
 		if len(scan[anyValue](t, openGrants+path+" ", "", maxOpenGrants)) == maxOpenGrants {
-			return "", grant.Errorf(vault.Quota, "a strand may have at most %d open grants: revoke one", maxOpenGrants)
+			return "", grant.Errorf(vault.Quota, "a strand may have at most %d open grants (that let anyone read): "+
+				"revoke one", maxOpenGrants)
 		}
 		t.put(openGrants+path+" "+name, true)
 	}

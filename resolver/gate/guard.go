@@ -83,7 +83,7 @@ func newGuard(ctx context.Context, s store, c Config, j *journal, own gateRow, l
 	}
 	gd.stamps.written.Store(last.written)
 	if err := gd.stamps.open(c.Revocations + seenSuffix); err != nil {
-		c.Log.Warn("the gate's marker file beside the revocation journal cannot be written: "+
+		c.Log.Warn("the gate's marker file (*.seen) beside the revocation journal cannot be written: "+
 			"the next start may not notice a wrong or older store", "error", err)
 	}
 	return gd, nil

@@ -109,7 +109,7 @@ func (j *journal) append(acts ...string) (err error) {
 // appendTime is how long the journal can hold up an act.
 const appendTime = 5 * time.Second
 
-var errSlowJournal = errors.New("the disk of the revocation journal does not answer")
+var errSlowJournal = errors.New("the write to the revocation journal timed out: its disk does not answer")
 
 func checksum(text string) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(text))) }
 

@@ -255,7 +255,8 @@ func (b *blobFrames) reader(ctx context.Context) io.Reader {
 			return 0, err
 		}
 		b.kept = true
-		return 0, errors.Join(errors.New("the store already has this file's content, so the restore does not overwrite it"), there.Close())
+		return 0, errors.Join(errors.New("the backup's copy of this file is damaged, and the store already has a copy, "+
+			"so the restore does not overwrite it"), there.Close())
 	})
 }
 

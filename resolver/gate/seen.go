@@ -94,7 +94,7 @@ func wrongStore(now time.Time, format string, args ...any) error {
 }
 
 var errStoreReplaced = fmt.Errorf("%w: the store was emptied or replaced while the gate ran. "+
-	"Bring it back or finish the restore, and then restart the gate", ErrWrongStore)
+	"Put the original store back or finish the restore, and then restart the gate", ErrWrongStore)
 
 // acceptedLoss returns the latest Config.AcceptLoss of any gate on this store, or 0.
 func (t *rows) acceptedLoss() (until int64) {

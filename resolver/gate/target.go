@@ -69,7 +69,7 @@ func (t *rows) file(at target) *file {
 }
 
 var errMoving = grant.Errorf(vault.Moving, "this strand is moving to another vault, or its passport is being closed. "+
-	"Writes are refused until the holder finishes or cancels the move or closure. To cancel in an older wallet, "+
+	"Writes are refused until the holder finishes or cancels the move or closure. If the wallet is too old to cancel it, "+
 	"edit the strand or add it again")
 
 // writable checks that the place of a target exists, and that no move has frozen it.

@@ -48,7 +48,7 @@ func (a *Attestor) authorize(w http.ResponseWriter, r *http.Request) {
 	case len(q["redirect_uri"]) != 1 || !slices.Contains(a.Wallets, p.Redirect) && !attest.OnLoopback(p.Redirect):
 		a.OnLogin("unlisted_wallet")
 		http.Error(w, "This attestor does not know your wallet, so it does not log you in. Use a wallet that it lists, "+
-			"or dcann link get.", http.StatusBadRequest)
+			"or run the command dcann link get.", http.StatusBadRequest)
 		return
 	case p.State == "" || len(p.State) > grant.MaxNonce ||
 		strings.ContainsFunc(p.State, func(c rune) bool { return c < ' ' || c > '~' }):

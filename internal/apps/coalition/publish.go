@@ -78,7 +78,8 @@ func (c *Coalition) Step(ctx context.Context) error {
 		case last != nil && last.Period == period.Name && len(n.crowded) > 0: // that count has made all the room that it can
 			return noRoom(period)
 		case last != nil && last.Period == period.Name && now.Sub(last.Ended) < recountAfter:
-			return fmt.Errorf("the comparison table for %s is delayed until the members are counted again", period.Name)
+			return fmt.Errorf("the comparison table for %s is delayed: the last count of the members did not produce it, "+
+				"and will be retried later", period.Name)
 		}
 		_, err = c.publish(ctx, period, n, lacking{away: !now.Before(c.tryingAt.Add(c.Wait))})
 		return err
@@ -129,7 +130,7 @@ func whole(period compare.Period, n news, unread int) error {
 	var why string
 	switch {
 	case n.away > 0:
-		why = fmt.Sprintf("%d vaults are away, which dcann coalition status names", n.away)
+		why = fmt.Sprintf("%d vaults are unavailable: dcann coalition status lists them", n.away)
 	case n.unlisted != nil:
 		why = fmt.Sprintf("not all vaults can be listed: %v", n.unlisted)
 	case unread > 0:

@@ -56,7 +56,7 @@ func Unseal(file []byte, passphrase string) ([]byte, error) {
 	if wrong, ok := errors.AsType[*age.NoIdentityMatchError](err); ok {
 		if len(wrong.StanzaTypes) != 1 || wrong.StanzaTypes[0] != "scrypt" {
 			return nil, errors.New("the file is encrypted to an age key, not with a passphrase: " +
-				"give it as <(age -d -i IDENTITY FILE)")
+				"decrypt it with age, by passing <(age -d -i IDENTITY FILE) in place of the file name")
 		}
 		return nil, ErrPassphrase
 	}

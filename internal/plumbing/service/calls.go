@@ -135,7 +135,8 @@ func (l *callLog) mayLogStranger() bool {
 	count, until := l.strangers, l.period.Add(strangerPeriod)
 	l.mu.Unlock()
 	if count == strangerLines+1 {
-		l.log.Warn("many unauthorised calls were refused at the operator's address: for a while, further ones are not logged",
+		l.log.Warn("many unauthorised calls were refused at the operator's (admin) address: "+
+			"for a while, further ones are not logged",
 			"until", until)
 	}
 	return count <= strangerLines

@@ -126,7 +126,8 @@ func (q *Questions) check() error {
 		}
 	}
 	if q.Cells() > MaxCells {
-		return invalid("the comparison table would have %d cells: expected at most %d, so ask with fewer ranges",
+		return invalid("the comparison table would have %d cells: expected at most %d, "+
+			"so give the questions fewer ranges",
 			q.Cells(), MaxCells)
 	}
 	return nil
@@ -141,7 +142,8 @@ func (q *Questions) checkTexts() error {
 	want := append(q.Names(), "title")
 	for language, texts := range q.Texts {
 		if !languagePattern.MatchString(language) || len(texts) != len(want) {
-			return invalid("the field 'texts' has the invalid entry %.20q: expected the code of a language, with texts for %s",
+			return invalid("the field 'texts' has the invalid entry %.20q: expected a language code such as en, "+
+				"with a text for each of %s",
 				language, strings.Join(want, ", "))
 		}
 		for _, name := range want {

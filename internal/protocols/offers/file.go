@@ -130,7 +130,8 @@ func (f *File) Put(o *grant.Offer, now time.Time) error {
 	}
 	if len(all) >= grant.MaxOffers {
 		expired := slices.DeleteFunc(all, func(o *grant.Offer) bool { return now.Before(o.Expires) })
-		return fileErrorf("%w, and %d offers in %s have expired", ErrFull, len(expired), f.Path)
+		return fileErrorf("%w; %d offers in %s have expired, and expired offers count towards the limit "+
+			"until they are removed", ErrFull, len(expired), f.Path)
 	}
 	f.lines = append(f.lines, fileLine{o.Text(), o})
 	return nil

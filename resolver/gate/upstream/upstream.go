@@ -36,7 +36,7 @@ var (
 	// ErrExists says that Create found a file.
 	ErrExists = errors.New("the file exists")
 	// ErrTimeout says that the vault was silent for too long.
-	ErrTimeout = errors.New("the vault does not answer")
+	ErrTimeout = errors.New("the vault does not answer: its upstream storage server timed out")
 )
 
 // Options may be empty.

@@ -150,7 +150,7 @@ func (r *role) checkProvider() error {
 		return cli.Usagef("--oidc-client-key and --oidc-client-secret-file are both set: expected one of them")
 	}
 	if r.keyFile == "" && p.KeyID != "" {
-		return cli.Usagef("oidc-client-key-id needs oidc-client-key")
+		return cli.Usagef("--oidc-client-key-id needs --oidc-client-key")
 	}
 	for _, pair := range r.names {
 		ours, theirs, _ := strings.Cut(input.Token(pair), "=")

@@ -74,7 +74,7 @@ func (z *ZoneFlags) Follow(ctx context.Context, s *Session) (*federation.Followe
 		return nil, err
 	}
 	if s.Wallet == "" {
-		return nil, Usagef("there is no wallet directory to keep the root zone in: name one with --wallet")
+		return nil, Usagef("there is no wallet directory in which to cache the root zone: name one with --wallet")
 	}
 	zones := filepath.Join(string(s.Wallet), "zones")
 	c.Dir = federation.Dir(filepath.Join(zones, fmt.Sprintf("%.16x", sha256.Sum256(c.Root))))

@@ -88,7 +88,7 @@ func runFetchGrant(ctx context.Context, opts *fetchGrantOptions) error {
 func answerIn(link string) (url.Values, error) {
 	answer, err := url.Parse(input.Link(link))
 	if err != nil || answer.RawQuery == "" {
-		return nil, cli.Usagef("ANSWER: expected the whole URL that the person was redirected to, in quotes")
+		return nil, cli.Usagef("argument ANSWER: expected the whole URL that the person was redirected to, in quotes")
 	}
 	return answer.Query(), nil
 }

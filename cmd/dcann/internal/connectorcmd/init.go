@@ -232,7 +232,8 @@ func (o *initOptions) complete(ctx context.Context, id registry.ID, uses []regis
 		return r, err
 	}
 	if _, err := os.Stat(o.rotation); err != nil {
-		return r, cli.Usagef("the company's record lacks data uses that the scopes need: to add those uses, " +
+		return r, cli.Usagef("the scopes ask for purposes or data classes that the company's record lacks: " +
+			"to add them to the record, " +
 			"give the company's rotation key with --key")
 	}
 	change := signing.NewChange(o.session)

@@ -119,7 +119,7 @@ func typedRanges(q *compare.Questions, names, args []string) (compare.Group, err
 			case err != nil:
 				return nil, cli.Usagef("%.40q: expected a number without a unit, such as 850 or 850.50", arg)
 			case span[i] < 0:
-				return nil, cli.Usagef("%.40q is too low: the lowest range of this question begins at %d",
+				return nil, cli.Usagef("%.40q is too low: the lowest answer that this question allows is %d",
 					arg, q.EdgesOf(name)[0])
 			case span[i] < span[0]:
 				return nil, cli.Usagef("%.40q: expected the lower number first", arg)

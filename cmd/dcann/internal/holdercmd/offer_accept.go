@@ -33,7 +33,7 @@ func namedOffer(ctx context.Context, s *cli.Session, typed string) (offers.Liste
 	})
 	switch len(listed) {
 	case 0:
-		return offers.Listed{}, registry.Errorf(registry.NotFound, "the host lists no offer %.120q%s", name,
+		return offers.Listed{}, registry.Errorf(registry.NotFound, "the wallet host lists no offer %.120q%s", name,
 			cmp.Or(input.Suggest(nearOffers(name, all)), ": it may have ended"))
 	case 1:
 		return listed[0], listed[0].Check(s.Now())

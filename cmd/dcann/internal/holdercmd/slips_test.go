@@ -16,7 +16,7 @@ func TestSlipsInAnswers(t *testing.T) {
 	q := &compare.Questions{Edges: compare.Edges{-10, 0, 851, 2000}}
 	for typed, want := range map[string]string{
 		"850.50": "[1 1]", "850,99": "[1 1]", "1.234,50": "[2 2]", "2,000": "[3 3]", "-0.5": "[0 0]", "0.5..851.0": "[1 2]",
-		"1.234.50": "expected a number", "850 EUR": "without a unit", "-11": "begins at -10", "900..1": "lower number first",
+		"1.234.50": "expected a number", "850 EUR": "without a unit", "-11": "allows is -10", "900..1": "lower number first",
 	} {
 		group, err := typedRanges(q, []string{compare.Value}, []string{compare.Value + "=" + typed})
 		if got := fmt.Sprint(group, err); !strings.Contains(got, want) {

@@ -61,7 +61,7 @@ func Run(ctx context.Context, s *cli.Session, l *Reader, out string, job Job) er
 			if cli.ExitCode(err) == cli.ExitUnavailable {
 				advice = "type the same command again to go on"
 			}
-			err = fmt.Errorf("%w\nThe answers so far are kept in %s.partial: %s", err, out, advice)
+			err = fmt.Errorf("%w\nThe results so far are kept in %s.partial: %s", err, out, advice)
 		}
 		err = errors.Join(err, r.file.Close(err == nil))
 	}

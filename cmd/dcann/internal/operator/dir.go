@@ -225,7 +225,7 @@ func (d *clusterDir) agree(members []member) error {
 			policy, d.policy = m.config.Policy, text
 		case !bytes.Equal(d.policy, text):
 			return cli.Usagef("the nodes' settings name the policy files %s and %s, and they differ: "+
-				"all nodes must have the same first policy",
+				"all nodes must have the same initial policy",
 				policy, m.config.Policy)
 		}
 	}

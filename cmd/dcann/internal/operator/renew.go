@@ -46,7 +46,8 @@ func newClusterRenewCommand(a *cli.Session) *cobra.Command {
 	c.RunE = func(c *cobra.Command, names []string) error {
 		if add && drop {
 			return cli.Usagef("--add-authority cannot be used with --drop-authorities, " +
-				"since the nodes need new certificates between the two steps")
+				"since you must add the new certificate authority and renew the nodes' certificates " +
+				"before you drop the old authorities")
 		}
 		if (add || drop) && len(names) > 0 {
 			return cli.Usagef("a node name (%s) cannot be used with --add-authority or --drop-authorities: omit the node name, "+

@@ -43,7 +43,7 @@ func findStrand(s *cli.Session, history *registry.Replay, w strands.Which) (regi
 		}
 	}
 	return registry.Disclosure{}, registry.Errorf(registry.NotFound, "passport %s shows no strand %s%s", passport, w.ID,
-		cmp.Or(input.DidYouMean(w.ID, names), ": name a granted one by its digest, --strand"))
+		cmp.Or(input.DidYouMean(w.ID, names), ": if the strand is not public, give its digest with --strand"))
 }
 
 // NewStrandAcceptCommand returns dcann strand accept.

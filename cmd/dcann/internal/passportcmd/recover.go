@@ -105,7 +105,7 @@ func onlyUndoable(inv *inventory.Inventory, able []registry.Standing) (registry.
 	switch len(able) {
 	case 0:
 		return "", registry.Errorf(registry.Forbidden, "there is nothing in the last %v that this key can undo: "+
-			"a key can only undo changes signed by keys listed after it in the rotation. To replace a lost key, "+
+			"a key can only undo changes signed by weaker rotation keys (those listed after it). To replace a lost key, "+
 			"use dcann passport rotate",
 			inv.History.Window())
 	case 1:

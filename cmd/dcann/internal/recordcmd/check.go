@@ -91,7 +91,7 @@ func runCheck(ctx context.Context, opts *checkOptions) (err error) {
 		return err
 	}
 	if opts.session.Wallet == "" {
-		return cli.Usagef("there is no wallet directory to compare with: name one with --wallet")
+		return cli.Usagef("there is no wallet directory to compare the registry's record with: name one with --wallet")
 	}
 	if opts.withHook {
 		return k.checkAndTell(ctx)

@@ -127,7 +127,7 @@ func (c *changes) propose(base *federation.Zone) error {
 	}
 	if err := p.Check(base, c.Now()); err != nil {
 		if p.Countries.Test = true; base == nil && p.Check(base, c.Now()) == nil {
-			return cli.Usagef("%w: for a trial, add --test", err)
+			return cli.Usagef("%w: to create a test network, add --test", err)
 		}
 		return cli.Usagef("%w: see dcann zone propose --help", err)
 	}

@@ -81,7 +81,7 @@ func (c *call) takes(names ...string) error {
 	for name, values := range c.query {
 		if !slices.Contains(names, name) || len(values) > 1 {
 			return grant.Errorf(vault.Invalid, "query parameter %.40q is unknown or repeated: this route accepts %s", name,
-				cmp.Or(strings.Join(names, ", "), "none")+", and none twice")
+				cmp.Or(strings.Join(names, ", "), "none")+" (a parameter may appear only once)")
 		}
 	}
 	return nil

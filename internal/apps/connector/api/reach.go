@@ -79,7 +79,7 @@ func (c *call) reaches(customer *customers.Customer, what string, met need) (fou
 		}
 	}
 	if found == nil {
-		return nil, grant.Errorf(NoPermission, "the customer has allowed no scope that lets the application %s: "+
+		return nil, grant.Errorf(NoPermission, "the customer has not granted any scope that lets the application %s: "+
 			"request such a scope in a login", what)
 	}
 	newest := found[0]

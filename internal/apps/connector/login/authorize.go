@@ -181,7 +181,8 @@ func (p *Provider) request(ctx context.Context, l *login, state string) (*grant.
 		err = p.checkEpoch(ctx, false)
 	}
 	if err != nil && (grant.ReasonOf(err) == "" || !customers.Passing(err)) {
-		p.config.Log.Warn("the request for this login could not be created", "application", l.Application, "error", err)
+		p.config.Log.Warn("the request to the customer's wallet "+
+			"could not be created for this login", "application", l.Application, "error", err)
 		return nil, oidc.ErrUnauthorizedClient().WithDescription("%v", err)
 	}
 	return request, err

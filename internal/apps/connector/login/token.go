@@ -97,7 +97,7 @@ func (p *Provider) takeSecret(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Has("client_secret") {
 			p.config.Log.Warn("a client_secret in the token request's URL is deprecated, since proxies log it: " +
-				"send it in the body or with Basic, and change the secret")
+				"send it in the body or with HTTP Basic authentication, and change the secret")
 		}
 		if id, raw, ok := r.BasicAuth(); ok {
 			app, _ := p.config.Store.Application(id)
