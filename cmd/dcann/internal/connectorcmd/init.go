@@ -278,7 +278,7 @@ func (o *initOptions) report(r wire.Record, s connector.Settings, uses []registr
 		"unaccredited": waiting}
 	return o.session.Show(result, func(w io.Writer) {
 		fmt.Fprintf(w, "company %s is %s\n\n1. Start the connector:\n   dcann connector --config %s\n", r.ID, status, file)
-		fmt.Fprintf(w, "2. Let these addresses reach its setting http:\n   %s\n", strings.Join(paths, "\n   "))
+		fmt.Fprintf(w, "2. Forward these URLs to the connector:\n   %s\n", strings.Join(paths, "\n   "))
 		if status == registry.OrgActive && len(waiting) == 0 {
 			fmt.Fprint(w, "3. The registry's operator has accredited the company, and the uses of all its scopes.\n")
 		} else {
