@@ -5,7 +5,8 @@
 #
 #   check.sh SYSTEM FIRST-DAY-SYSTEM
 set -euo pipefail
-[ "${DCANN_OWN_MOUNTS:-}" ] || DCANN_OWN_MOUNTS=1 exec unshare --mount "$0" "$@"
+# The mounts and the machines end with this script, also after SIGKILL.
+[ $$ = 1 ] || exec unshare --mount --pid --fork --kill-child --mount-proc "$0" "$@"
 system=$(realpath -e "$1") first_day=$(realpath -e "$2")
 cd "$(dirname "$0")/../.."
 one_user=443de071f0cef60520578c6b53efa23b473af93b # the last release whose servers all have the user dcann

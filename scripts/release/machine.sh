@@ -35,7 +35,7 @@ cgroups() {
 boot() {
   local group
   for group in $(cgroups "$1"); do
-    mkdir "$group"
+    mkdir -p "$group" # a killed run leaves it
     echo $BASHPID >"$group/cgroup.procs"
   done
   exec systemd-nspawn --quiet --boot --directory "${dirs[$1]}" --machine "dcann-$$-$1" --register=no --keep-unit --private-network \
