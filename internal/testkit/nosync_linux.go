@@ -1,0 +1,46 @@
+//go:build !e2e
+
+package testkit
+
+import (
+	"os"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// The first tier does not wait for the machine's disk. The second tier, benchmarks and other programs do.
+func init() {
+	benchmarks := slices.ContainsFunc(os.Args, func(arg string) bool { return strings.Contains(arg, "-test.bench") })
+	if testing.Testing() && !benchmarks {
+		_ = skipSyncs() // without seccomp the tests just take longer
+	}
+}
+
+// skipSyncs makes fsync and fdatasync succeed at once, in this process and its children. Only a power failure could
+// show the difference.
+func skipSyncs() error {
+	const isCall, result = unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, unix.BPF_RET | unix.BPF_K
+	filter := []unix.SockFilter{
+		{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS}, // the number of the system call
+		{Code: isCall, K: unix.SYS_FSYNC, Jt: 2},
+		{Code: isCall, K: unix.SYS_FDATASYNC, Jt: 1},
+		{Code: result, K: unix.SECCOMP_RET_ALLOW},
+		{Code: result, K: unix.SECCOMP_RET_ERRNO}, // with the error 0
+	}
+	runtime.LockOSThread() // both calls must come from one thread
+	defer runtime.UnlockOSThread()
+	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
+		return err
+	}
+	const flags = unix.SECCOMP_FILTER_FLAG_TSYNC | unix.SECCOMP_FILTER_FLAG_SPEC_ALLOW // all threads, at full speed
+	program := &unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}
+	if _, _, err := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, flags, uintptr(unsafe.Pointer(program))); err != 0 {
+		return err
+	}
+	return nil
+}
