@@ -17,7 +17,7 @@ import (
 
 var (
 	sickSeed  = flag.Uint64("sick.seed", 1, "the seed of the histories with sick nodes")
-	sickEvery = flag.Int("sick.every", 1, "play only every `n`th of these histories in the first tier")
+	sickEvery = flag.Int("sick.every", 7, "play only every `n`th of these histories in the first tier")
 )
 
 // How long a country may pause, from the last thing that happens to it.
@@ -28,6 +28,7 @@ const (
 )
 
 // While a majority of the voters is fit, writes and proofs go on, however long the others stay sick.
+// Every seventh history still has each fault and each crossing. The second tier plays them all.
 func TestASickNodeStopsOnlyItself(t *testing.T) {
 	t.Parallel()
 	var histories []sickHistory
