@@ -54,10 +54,13 @@ on_new_machine() {
   umount "$machine"
   rm -rf "$machine"{,.changes,.work}
 }
+
+# Beside the first day, since both mostly wait.
 for format in deb rpm; do
   on_new_machine $format new
   on_new_machine $format upgraded rebooted
-done
+done >"$work/packages" 2>&1 &
+packages=$!
 
 echo '-- the first day'
 overlay "$first_day" "$work/prepared"
@@ -67,6 +70,9 @@ umount "$work/prepared"
 for host in country{,-n1,-n2,-n3}; do overlay "$work/prepared.changes:$first_day" "$work/$host"; done
 cp -r "$work/first" "$work/country/root/"
 PEERS='n1 n2 n3' scripts/release/machine.sh run "$work/country" ./check-first-day.sh first_day
+
+echo '-- the packages'
+wait $packages || { cat "$work/packages" && false; }
 
 echo '-- lintian'
 wait $lintian || { cat "$work/lintian" && false; }
