@@ -43,7 +43,7 @@ func gateTemplate(path string) string {
 // TestGateContract gets every successful answer that the OpenAPI file has from a real gate. The scene compares
 // the answers of all tests with the file.
 func TestGateContract(t *testing.T) {
-	virtuallyAlone(t, func(t *testing.T) {
+	virtually(t, func(t *testing.T) {
 		s := newGateScene(t, "")
 		s.start()
 		ctx, c := t.Context(), s.settle("")

@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -20,6 +21,7 @@ import (
 	"golang.org/x/net/webdav"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/testkit/faultproxy"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 	"github.com/dcann/dcann/registry/grant"
@@ -180,4 +182,51 @@ func TestGateKeepsItsSecrets(t *testing.T) {
 	if s.stop(syscall.SIGTERM); !errors.Is(err, vault.UpstreamFailed) || strings.Contains(err.Error()+s.log(), secret) {
 		t.Errorf("%v: expected a failure of the upstream, without the credential here or in the log", err)
 	}
+}
+
+// The listing of the erase itself may succeed, and then deletes her orphaned files.
+func TestAnErasePromptsIfOrphansCannotBeListed(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		w := newFileWorld(t, t.TempDir())
+		const erase = "gate customer erase --admin $gateAdmin $bob"
+		proxy := w.proxies["operator"]
+		proxy.Clear()
+		w.must(erase) // with nothing to delete, it does not prompt
+		requests, _ := proxy.Clear()
+		listing := slices.IndexFunc(requests, func(r string) bool { return strings.HasSuffix(r, "/orphans") })
+		proxy.Set(faultproxy.Rule{Fault: shortened, Skip: listing})
+		code, said := w.try(erase)
+		if sent, _ := proxy.Clear(); code != cli.ExitUsage || !strings.Contains(said, "--yes") || len(sent) != listing+1 {
+			t.Errorf("exit code %d after %v, %s: expected a prompt before the erase", code, sent, said)
+		}
+	})
+}
+
+func TestAGateOnAnEmptyDisk(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		s := newGateScene(t, "")
+		alice := string(s.alice)
+		s.start()
+		c := s.settle("")
+		s.check(c.DeletePlace(t.Context(), "purchases", s.path))
+		s.says(cli.ExitOK, "active until ", "customer", "list")
+		s.says(cli.ExitOK, ",left,", "customer", "list", "--month", "2099-01", "-o", "csv")
+		s.stop(syscall.SIGTERM)
+
+		s.check(os.Remove(s.dataFile("gate.db")))
+		hint := regexp.MustCompile(`--accept-loss (\S+)`).FindStringSubmatch(s.says(cli.ExitRefused, "the store is empty"))
+		s.says(cli.ExitUsage, "a time in the past", "--accept-loss", "2999-01-01T00:00:00Z")
+		s.start("--accept-loss", hint[1])
+		said := s.says(cli.ExitOK, "has no customers", "backup", "--to", s.file("backup")) + s.must("backup", "show", s.file("backup"))
+		if strings.Contains(said, "verified") {
+			t.Errorf("the backup of an empty store: %s", said)
+		}
+
+		unknown := strings.Repeat("a", 26)
+		writeText(t, s.dataFile("files/a/"+unknown), "of an earlier release")
+		s.says(cli.ExitOK, " traceable", "file", "orphans", "--passport", alice)
+		s.says(cli.ExitUsage, "--yes", "customer", "erase", alice)
+		s.says(cli.ExitOK, "orphaned files: 1, of which 1 cannot be traced", "customer", "erase", "--yes", alice)
+		s.says(cli.ExitOK, unknown+"  untraceable", "file", "orphans")
+	})
 }

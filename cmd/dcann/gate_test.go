@@ -6,20 +6,18 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/internal/testkit/faultproxy"
 	"github.com/dcann/dcann/registry/grant"
 	"github.com/dcann/dcann/registry/vault"
 )
 
 func TestAProviderBillsAndErasesACustomer(t *testing.T) {
-	virtuallyAlone(t, func(t *testing.T) {
+	virtually(t, func(t *testing.T) {
 		s := newGateScene(t, "")
 		alice := string(s.alice)
 		s.says(cli.ExitUsage, "expected at least 24h", "--keep-grants", "1h")
@@ -80,7 +78,7 @@ func TestAProviderBillsAndErasesACustomer(t *testing.T) {
 }
 
 func TestGateBackupAndRestore(t *testing.T) {
-	virtuallyAlone(t, func(t *testing.T) {
+	virtually(t, func(t *testing.T) {
 		s := newGateScene(t, "")
 		s.start()
 		c, backup := s.settle(""), s.file("backup")
@@ -134,52 +132,5 @@ func TestGateBackupAndRestore(t *testing.T) {
 		c.shopGets(kept, grant.Paused)
 		s.check(c.confirm(kept))
 		c.shopGets(kept, "")
-	})
-}
-
-func TestAGateOnAnEmptyDisk(t *testing.T) {
-	virtuallyAlone(t, func(t *testing.T) {
-		s := newGateScene(t, "")
-		alice := string(s.alice)
-		s.start()
-		c := s.settle("")
-		s.check(c.DeletePlace(t.Context(), "purchases", s.path))
-		s.says(cli.ExitOK, "active until ", "customer", "list")
-		s.says(cli.ExitOK, ",left,", "customer", "list", "--month", "2099-01", "-o", "csv")
-		s.stop(syscall.SIGTERM)
-
-		s.check(os.Remove(s.dataFile("gate.db")))
-		hint := regexp.MustCompile(`--accept-loss (\S+)`).FindStringSubmatch(s.says(cli.ExitRefused, "the store is empty"))
-		s.says(cli.ExitUsage, "a time in the past", "--accept-loss", "2999-01-01T00:00:00Z")
-		s.start("--accept-loss", hint[1])
-		said := s.says(cli.ExitOK, "has no customers", "backup", "--to", s.file("backup")) + s.must("backup", "show", s.file("backup"))
-		if strings.Contains(said, "verified") {
-			t.Errorf("the backup of an empty store: %s", said)
-		}
-
-		unknown := strings.Repeat("a", 26)
-		writeText(t, s.dataFile("files/a/"+unknown), "of an earlier release")
-		s.says(cli.ExitOK, " traceable", "file", "orphans", "--passport", alice)
-		s.says(cli.ExitUsage, "--yes", "customer", "erase", alice)
-		s.says(cli.ExitOK, "orphaned files: 1, of which 1 cannot be traced", "customer", "erase", "--yes", alice)
-		s.says(cli.ExitOK, unknown+"  untraceable", "file", "orphans")
-	})
-}
-
-// The listing of the erase itself may succeed, and then deletes her orphaned files.
-func TestAnErasePromptsIfOrphansCannotBeListed(t *testing.T) {
-	virtuallyAlone(t, func(t *testing.T) {
-		w := newFileWorld(t, t.TempDir())
-		const erase = "gate customer erase --admin $gateAdmin $bob"
-		proxy := w.proxies["operator"]
-		proxy.Clear()
-		w.must(erase) // with nothing to delete, it does not prompt
-		requests, _ := proxy.Clear()
-		listing := slices.IndexFunc(requests, func(r string) bool { return strings.HasSuffix(r, "/orphans") })
-		proxy.Set(faultproxy.Rule{Fault: shortened, Skip: listing})
-		code, said := w.try(erase)
-		if sent, _ := proxy.Clear(); code != cli.ExitUsage || !strings.Contains(said, "--yes") || len(sent) != listing+1 {
-			t.Errorf("exit code %d after %v, %s: expected a prompt before the erase", code, sent, said)
-		}
 	})
 }

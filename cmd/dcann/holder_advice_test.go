@@ -41,24 +41,6 @@ func TestARetryIsAdvisedOnlyWhereItCanHelp(t *testing.T) {
 	})
 }
 
-func TestBothWaysBackFromAVaultThatLostEverything(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		d := newTwoDevices(t)
-		path := d.export()
-		loses := func(v *testVault) {
-			d.newStores(v)
-			d.start(v)
-			d.laptop.fails(cli.ExitRefused, "may have lost your files", "vault", "put", "purchases", path)
-		}
-		loses(d.old)
-		d.laptop.must(d.fromCopy(path)...)
-		d.laptop.prints("shoes", "vault", "get", "purchases/2026.json")
-		loses(d.next)
-		d.laptop.must("vault", "add", "purchases", "--class", purchases)
-		d.laptop.put("purchases/2026.json", "shoes")
-	})
-}
-
 func TestInitSaysThatThereIsNoSheetYet(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		address, _ := devNode(t)

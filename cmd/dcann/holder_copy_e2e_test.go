@@ -6,10 +6,12 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry/grant"
 )
 
 // The first tier has a sample of these stories, in holder_copy_test.go.
@@ -150,5 +152,111 @@ func TestClosingGivesUpNoFileForAPassingFailure(t *testing.T) {
 		if saved := d.unzip(d.phone.file("last.zip")); saved["purchases/2026.json"] != "shoes" {
 			t.Errorf("her copy has %.40q", saved)
 		}
+	})
+}
+
+func TestSheLeavesAProviderThatHasClosedItsRecord(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.laptop.put("purchases/kept", "mine")
+		d.laptop.put("purchases/unwanted", "old")
+		second := d.approve(d.laptop)
+		d.office.must("org", "deactivate", "--key", d.office.file("Old Vault"), d.old.id)
+		d.office.must("prove", d.old.id)
+
+		d.phone.prints("mine", "vault", "get", "purchases/kept")
+		d.phone.fails(cli.ExitRefused, "has closed its record", "vault", "put", "purchases", d.phone.saves("new", "secret"))
+		d.phone.must("vault", "rm", "purchases/unwanted")
+		d.phone.must("grant", "revoke", string(second.name))
+		d.phone.must(d.move()...)
+		d.laptop.prints("mine", "vault", "get", "purchases/kept")
+		d.laptop.hasGrants("live", "replaced", "revoked")
+		if n := d.places(d.old); n != 0 {
+			t.Errorf("the closed vault still has %d places", n)
+		}
+	})
+}
+
+func TestTheShopAndHerFilesFollowAMoveFromACopy(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		shop, file, link := d.office, d.office.file("alice.grant"), d.office.must(d.asks()...)
+		text := shop.must(d.fetch("grant", link, d.laptop.must("grant", "approve", "--yes", link))...)
+		d.check(os.WriteFile(file, []byte(text), 0o600))
+		stored, err := grant.Parse(text)
+		d.check(err)
+		d.laptop.put("purchases/other", "other")
+		good := d.export()
+		d.old.disturb(silent)
+		d.laptop.fails(cli.ExitUnavailable, "add --from-copy FILE", d.move()...)
+
+		damaged := d.rezip(good, func(entries map[string]string) { entries["purchases/other"] = "0ther" })
+		successor := d.told(d.laptop, d.fromCopy(damaged, "--abandon", "--grant", string(stored.Name))...)
+		for _, says := range []string{"purchases lacks these files of the exported copy: other. ", "dcann vault put purchases/NAME",
+			"dcann fetch successor --key FILE GRANT " + string(successor.name) + " " + d.next.id} {
+			d.laptop.fails(cli.ExitOK, says, d.fromCopy(good)...)
+		}
+
+		unrelated := d.approve(d.laptop)
+		shop.fails(cli.ExitUsage, "NAME", d.fetch("successor", file, "none", d.next.id)...)
+		shop.fails(cli.ExitRefused, "false-successor", d.fetch("successor", file, string(unrelated.name), d.next.id)...)
+		shop.fails(cli.ExitUnavailable, "unreachable", d.fetch("get", file, "2026.json")...)
+		for range 2 {
+			shop.must(d.fetch("successor", file, string(successor.name), d.next.id)...)
+		}
+		shop.prints("shoes", d.fetch("get", file, "2026.json")...)
+	})
+}
+
+func TestBothWaysBackFromAVaultThatLostEverything(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		path := d.export()
+		loses := func(v *testVault) {
+			d.newStores(v)
+			d.start(v)
+			d.laptop.fails(cli.ExitRefused, "may have lost your files", "vault", "put", "purchases", path)
+		}
+		loses(d.old)
+		d.laptop.must(d.fromCopy(path)...)
+		d.laptop.prints("shoes", "vault", "get", "purchases/2026.json")
+		loses(d.next)
+		d.laptop.must("vault", "add", "purchases", "--class", purchases)
+		d.laptop.put("purchases/2026.json", "shoes")
+	})
+}
+
+func TestABadCopyChangesNothing(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.laptop.put("purchases/other", "other")
+		path := d.export()
+		d.old.disturb(silent)
+		stranger := newPerson(t, d.address)
+		stranger.must("wallet", "init")
+		stranger.fails(cli.ExitUsage, "a copy of another passport", d.fromCopy(path)...)
+		stranger.fails(cli.ExitUsage, "not written over", "vault", "export", path)
+		d.laptop.fails(cli.ExitUsage, "not a ZIP file", d.fromCopy(d.laptop.file("sheet"))...)
+		d.laptop.fails(cli.ExitRefused, "you have no grant", d.fromCopy(path, "--grant", "Other Shop")...)
+		d.laptop.fails(cli.ExitRefused, "of the copy is damaged", d.fromCopy(d.rezip(path, func(entries map[string]string) {
+			name := "dcann.copy/grants/" + string(d.grant.name) + ".json"
+			signature := regexp.MustCompile(`\.[\w-]{86}"`).FindAllString(entries[name], 2)
+			entries[name] = strings.Replace(entries[name], signature[0], signature[1], 1)
+		}))...)
+		damaged := d.rezip(path, func(entries map[string]string) { entries["purchases/other"] = "0ther" })
+		d.laptop.fails(cli.ExitRefused, "damaged or absent in the copy: other. Nothing has changed", d.fromCopy(damaged)...)
+		if d.places(d.next) != 0 {
+			t.Error("the new vault has a place")
+		}
+
+		root := d.beforeUpstream(d.next)
+		d.next.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+			d.change(root, "shoes", "sh0es")
+			pass.ServeHTTP(w, r)
+		})
+		d.laptop.fails(cli.ExitRefused, "does not keep this file", d.fromCopy(damaged, "--abandon")...)
+		d.laptop.shows("Old Vault", "vault", "ls")
+		d.next.disturb(nil)
+		d.laptop.fails(cli.ExitOK, "the file from the copy is saved as 2026.json.conflict-", d.fromCopy(damaged, "--abandon")...)
 	})
 }

@@ -13,56 +13,6 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-func TestFilesThatChangeDuringAMove(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		first, second := m.vault("First Vault"), m.vault("Second Vault")
-		first.earlier.Store(true) // it cannot freeze a place
-		p, _ := m.alice(first)
-		for _, name := range []string{"a-early", "both", "deleted", "hers", "z"} {
-			p.put("purchases/"+name, "first")
-		}
-		move := []string{"strand", "move", "purchases", "--to", second.id, "--yes"}
-		second.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-			if strings.HasSuffix(r.URL.Path, "/z") {
-				pass = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { silent(w, r, nil) })
-			}
-			pass.ServeHTTP(w, r)
-		})
-		p.fails(cli.ExitUnavailable, "copy purchases/z", move...)
-		p.must("vault", "rm", "purchases/a-early")
-		second.disturb(nil)
-
-		// Once all is copied, and before the passport changes, her phone writes to the old place.
-		phone := p.secondDevice(m)
-		m.approve(p)
-		p.writes(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-			if strings.HasSuffix(r.URL.Path, "/operations") {
-				p.writes(nil)
-				for _, name := range []string{"2026.json", "both", "new"} {
-					phone.put("purchases/"+name, "phone")
-				}
-				first.disturb(silent)
-			}
-			pass.ServeHTTP(w, r)
-		})
-		p.fails(cli.ExitUnavailable, "again", move...)
-		first.disturb(nil)
-		p.must("vault", "rm", "purchases/deleted")
-		p.put("purchases/hers", "laptop")
-		p.put("purchases/both", "laptop")
-		p.fails(cli.ExitOK, "purchases/both has changed at both vaults", move...)
-
-		for name, want := range map[string]string{"2026.json": "phone", "new": "phone", "hers": "laptop", "both": "laptop",
-			"both.conflict-45569da5": "phone", "z": "first"} {
-			p.prints(want, "vault", "get", "purchases/"+name)
-		}
-		if files := p.must("vault", "ls", "purchases"); strings.Contains(files, "deleted") || strings.Contains(files, "early") {
-			t.Errorf("files that she has deleted are back:\n%s", files)
-		}
-	})
-}
-
 func TestAMoveThatWouldLoseUnlistedFiles(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)

@@ -11,8 +11,10 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/holder/walletfile"
 	"github.com/dcann/dcann/registry/vault"
+	"github.com/dcann/dcann/registry/wire"
 	"github.com/dcann/dcann/resolver/gate"
 )
 
@@ -164,5 +166,157 @@ func TestSheBringsAStrandBackToATimeBeforeItsMove(t *testing.T) {
 		p.must("vault", "rm", "purchases/planted")
 		p.fails(cli.ExitOK, "purchases/planted was stored and deleted after", "vault", "undelete", "purchases", "--at", after)
 		p.fails(cli.ExitRefused, "no such file", "vault", "get", "purchases/planted")
+	})
+}
+
+func TestAFailedMoveCanBeSeenAndCancelled(t *testing.T) {
+	bothKindsOfGate(t, func(d *twoDevices) {
+		d.laptop.copiesOnly(d.next)
+		d.phone.put("purchases/z", "later")
+		cancel := []string{"strand", "move", "purchases", "--cancel"}
+		if d.old.earlier.Load() { // only the laptop knows
+			d.laptop.shows("copying", "strand", "move", "--list")
+			cancel = append(cancel, "--to", d.next.id, "--yes")
+		} else {
+			d.phone.fails(cli.ExitOK, "Next Vault is not finished", "vault", "ls", "purchases")
+		}
+		d.phone.fails(cli.ExitOK, "cancelled 1 move", cancel...)
+		if _, _, said := d.laptop.types(d.t.Context(), "vault", "ls", "purchases"); said != "" && !d.old.earlier.Load() {
+			d.t.Errorf("the laptop still says: %s", said)
+		}
+		d.laptop.prints("", "strand", "move", "--list")
+		if d.places(d.next) != 0 {
+			d.t.Error("the copies are still there")
+		}
+		d.reads(d.grant, "shoes")
+	})
+}
+
+func TestReceiptsOutliveHerLastStrandAtAVault(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.reads(d.grant, "shoes")
+		d.laptop.must("vault", "rm", "purchases", "--yes")
+		d.phone.fails(cli.ExitOK, "verified 3 receipts", "receipts")
+		d.old.disturb(silent)
+		d.laptop.shows("0.25 EUR", "receipts")
+	})
+}
+
+func TestFilesThatChangeDuringAMove(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		first, second := m.vault("First Vault"), m.vault("Second Vault")
+		first.earlier.Store(true) // it cannot freeze a place
+		p, _ := m.alice(first)
+		for _, name := range []string{"a-early", "both", "deleted", "hers", "z"} {
+			p.put("purchases/"+name, "first")
+		}
+		move := []string{"strand", "move", "purchases", "--to", second.id, "--yes"}
+		second.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+			if strings.HasSuffix(r.URL.Path, "/z") {
+				pass = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { silent(w, r, nil) })
+			}
+			pass.ServeHTTP(w, r)
+		})
+		p.fails(cli.ExitUnavailable, "copy purchases/z", move...)
+		p.must("vault", "rm", "purchases/a-early")
+		second.disturb(nil)
+
+		// Once all is copied, and before the passport changes, her phone writes to the old place.
+		phone := p.secondDevice(m)
+		m.approve(p)
+		p.writes(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+			if strings.HasSuffix(r.URL.Path, "/operations") {
+				p.writes(nil)
+				for _, name := range []string{"2026.json", "both", "new"} {
+					phone.put("purchases/"+name, "phone")
+				}
+				first.disturb(silent)
+			}
+			pass.ServeHTTP(w, r)
+		})
+		p.fails(cli.ExitUnavailable, "again", move...)
+		first.disturb(nil)
+		p.must("vault", "rm", "purchases/deleted")
+		p.put("purchases/hers", "laptop")
+		p.put("purchases/both", "laptop")
+		p.fails(cli.ExitOK, "purchases/both has changed at both vaults", move...)
+
+		for name, want := range map[string]string{"2026.json": "phone", "new": "phone", "hers": "laptop", "both": "laptop",
+			"both.conflict-45569da5": "phone", "z": "first"} {
+			p.prints(want, "vault", "get", "purchases/"+name)
+		}
+		if files := p.must("vault", "ls", "purchases"); strings.Contains(files, "deleted") || strings.Contains(files, "early") {
+			t.Errorf("files that she has deleted are back:\n%s", files)
+		}
+	})
+}
+
+func TestGrantsFollowTheirStrand(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		v, other := m.vault("Vault"), m.vault("Other Vault")
+		p, _ := m.alice(v)
+		p.must("vault", "add", "returns", "--class", purchases)
+		both := m.approve(p)
+		p.fails(cli.ExitUsage, "also covers strand returns", "strand", "move", "purchases", "--to", other.id, "--yes")
+		p.must("grant", "revoke", string(both.name[:holder.ShortName]))
+
+		g := m.approve(p, "--strand", "purchases")
+		p.writes(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+			if !strings.HasSuffix(r.URL.Path, wire.SuffixPrivate) { // the gate hears nothing once the registry has the edit
+				v.disturb(silent)
+			}
+			pass.ServeHTTP(w, r)
+		})
+		p.fails(cli.ExitUnavailable, "again", "strand", "edit", "purchases", "--tag", "shoes")
+		p.writes(nil)
+		v.disturb(nil)
+		if strands := p.must("vault", "ls", "-o", "json"); !strings.Contains(strands, `"shoes"`) {
+			t.Errorf("the edit was not made: %s", strands)
+		}
+		p.hasGrants("live", "revoked") // her sign-in makes the gate see the new record
+		m.reads(g, "shoes")
+
+		p.must("grant", "renew", "--yes", string(g.name))
+		m.reads(g, "shoes")
+		p.fails(cli.ExitUsage, "is not public", "grant", "open", "--yes", "returns", "--licence", "https://licence.example/")
+		p.must("strand", "edit", "returns", "--visibility", "public")
+		p.must("grant", "open", "--yes", "returns", "--licence", "https://licence.example/")
+		p.must("strand", "remove", "--id", "purchases")
+		p.hasGrants("live", "replaced", "revoked", "revoked")
+		v.disturb(silent)
+		p.fails(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", "anyone")
+		p.fails(cli.ExitOK, "WARNING: the strand's grants are not revoked", "strand", "remove", "--id", "returns")
+	})
+}
+
+func TestSheBringsAStrandBackToATime(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		v := m.vault("Vault")
+		var ahead atomic.Int64
+		m.restart(v, func(c *gate.Config) {
+			c.Resolver.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
+		})
+		p, _ := m.alice(v)
+		for _, name := range []string{"deleted", "untouched", "gone-before"} {
+			p.put("purchases/"+name, "hers")
+		}
+		p.must("vault", "rm", "purchases/gone-before")
+		at := time.Now().UTC().Format(time.RFC3339)
+		ahead.Store(int64(2 * time.Second))
+		for _, name := range []string{"2026.json", "2026.json", "deleted", "planted", "planted"} {
+			p.put("purchases/"+name, "thief")
+		}
+		p.must("vault", "rm", "purchases/deleted")
+		p.fails(cli.ExitUsage, "with its zone", "vault", "undelete", "purchases", "--at", "yesterday")
+		p.fails(cli.ExitOK, "purchases/planted was stored after", "vault", "undelete", "purchases", "--at", at)
+		p.fails(cli.ExitOK, "no file of purchases had a different version", "vault", "undelete", "purchases", "--at", at)
+		for name, want := range map[string]string{"2026.json": "shoes", "deleted": "hers", "untouched": "hers"} {
+			p.prints(want, "vault", "get", "purchases/"+name)
+		}
+		p.fails(cli.ExitRefused, "no such file", "vault", "get", "purchases/gone-before")
 	})
 }

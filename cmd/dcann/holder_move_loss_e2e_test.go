@@ -217,3 +217,42 @@ func TestAMoveFromAnEmptyUpstreamKeepsItsCopies(t *testing.T) {
 		p.prints("boots", "vault", "get", "purchases/2026.json.conflict-40cafc18")
 	})
 }
+
+func TestADamagedFileStopsNoMoveAndIsNotDeleted(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		first, second := m.vault("First Vault"), m.vault("Second Vault")
+		root := m.withBlobsInFolder(first)
+		p, _ := m.alice(first)
+		large := strings.Repeat("large", 1<<19)
+		for name, content := range map[string]string{"0-flipped": "flipped", "1-large": large, "2-missing": "missing"} {
+			p.put("purchases/"+name, content)
+		}
+		g := m.approve(p)
+		m.change(root, "flipped", "flapped")
+		m.change(root, large, "L"+large[1:])
+		m.change(root, "missing", "")
+		move := []string{"strand", "move", "purchases", "--to", second.id, "--yes"}
+		p.fails(cli.ExitRefused, "damaged at the old vault First Vault: 0-flipped, 1-large, 2-missing.", move...)
+		m.reads(g, "shoes")
+		m.change(root, "flapped", "flipped") // the provider restores one
+		p.fails(cli.ExitOK, "left out of the move: 1-large, 2-missing", append(move, "--abandon")...)
+		p.prints("flipped", "vault", "get", "purchases/0-flipped")
+		p.fails(cli.ExitRefused, "no such file", "vault", "get", "purchases/1-large")
+	})
+}
+
+func TestAMoveWhoseSwapFailsLeavesTheStrandWritable(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		d := newTwoDevices(t)
+		d.next.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
+			if r.ContentLength > 250 && r.Method == http.MethodPut { // the disclosure
+				silent(w, r, pass)
+				return
+			}
+			pass.ServeHTTP(w, r)
+		})
+		d.laptop.fails(cli.ExitUnavailable, "add --cancel", d.move()...)
+		d.phone.put("purchases/new", "new")
+	})
+}

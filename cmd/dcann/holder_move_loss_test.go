@@ -35,18 +35,3 @@ func TestACancelledMoveMendsADamagedFile(t *testing.T) {
 		p.prints("shoes", "vault", "get", "purchases/2026.json")
 	})
 }
-
-func TestAMoveWhoseSwapFailsLeavesTheStrandWritable(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		d := newTwoDevices(t)
-		d.next.disturb(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-			if r.ContentLength > 250 && r.Method == http.MethodPut { // the disclosure
-				silent(w, r, pass)
-				return
-			}
-			pass.ServeHTTP(w, r)
-		})
-		d.laptop.fails(cli.ExitUnavailable, "add --cancel", d.move()...)
-		d.phone.put("purchases/new", "new")
-	})
-}

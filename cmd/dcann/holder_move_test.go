@@ -10,9 +10,7 @@ import (
 	"regexp"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
-	"time"
 
 	"golang.org/x/net/webdav"
 
@@ -154,29 +152,6 @@ func TestHerOtherDeviceFinishesAMove(t *testing.T) {
 	})
 }
 
-func TestAFailedMoveCanBeSeenAndCancelled(t *testing.T) {
-	bothKindsOfGate(t, func(d *twoDevices) {
-		d.laptop.copiesOnly(d.next)
-		d.phone.put("purchases/z", "later")
-		cancel := []string{"strand", "move", "purchases", "--cancel"}
-		if d.old.earlier.Load() { // only the laptop knows
-			d.laptop.shows("copying", "strand", "move", "--list")
-			cancel = append(cancel, "--to", d.next.id, "--yes")
-		} else {
-			d.phone.fails(cli.ExitOK, "Next Vault is not finished", "vault", "ls", "purchases")
-		}
-		d.phone.fails(cli.ExitOK, "cancelled 1 move", cancel...)
-		if _, _, said := d.laptop.types(d.t.Context(), "vault", "ls", "purchases"); said != "" && !d.old.earlier.Load() {
-			d.t.Errorf("the laptop still says: %s", said)
-		}
-		d.laptop.prints("", "strand", "move", "--list")
-		if d.places(d.next) != 0 {
-			d.t.Error("the copies are still there")
-		}
-		d.reads(d.grant, "shoes")
-	})
-}
-
 func TestAVaultThatKeepsNoDeletedFiles(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
@@ -197,70 +172,6 @@ func TestAVaultThatKeepsNoDeletedFiles(t *testing.T) {
 			}
 		}
 		p.prints("shoes", "vault", "get", "purchases/2026.json")
-	})
-}
-
-func TestADamagedFileStopsNoMoveAndIsNotDeleted(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		first, second := m.vault("First Vault"), m.vault("Second Vault")
-		root := m.withBlobsInFolder(first)
-		p, _ := m.alice(first)
-		large := strings.Repeat("large", 1<<19)
-		for name, content := range map[string]string{"0-flipped": "flipped", "1-large": large, "2-missing": "missing"} {
-			p.put("purchases/"+name, content)
-		}
-		g := m.approve(p)
-		m.change(root, "flipped", "flapped")
-		m.change(root, large, "L"+large[1:])
-		m.change(root, "missing", "")
-		move := []string{"strand", "move", "purchases", "--to", second.id, "--yes"}
-		p.fails(cli.ExitRefused, "damaged at the old vault First Vault: 0-flipped, 1-large, 2-missing.", move...)
-		m.reads(g, "shoes")
-		m.change(root, "flapped", "flipped") // the provider restores one
-		p.fails(cli.ExitOK, "left out of the move: 1-large, 2-missing", append(move, "--abandon")...)
-		p.prints("flipped", "vault", "get", "purchases/0-flipped")
-		p.fails(cli.ExitRefused, "no such file", "vault", "get", "purchases/1-large")
-	})
-}
-
-func TestSheBringsAStrandBackToATime(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		v := m.vault("Vault")
-		var ahead atomic.Int64
-		m.restart(v, func(c *gate.Config) {
-			c.Resolver.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
-		})
-		p, _ := m.alice(v)
-		for _, name := range []string{"deleted", "untouched", "gone-before"} {
-			p.put("purchases/"+name, "hers")
-		}
-		p.must("vault", "rm", "purchases/gone-before")
-		at := time.Now().UTC().Format(time.RFC3339)
-		ahead.Store(int64(2 * time.Second))
-		for _, name := range []string{"2026.json", "2026.json", "deleted", "planted", "planted"} {
-			p.put("purchases/"+name, "thief")
-		}
-		p.must("vault", "rm", "purchases/deleted")
-		p.fails(cli.ExitUsage, "with its zone", "vault", "undelete", "purchases", "--at", "yesterday")
-		p.fails(cli.ExitOK, "purchases/planted was stored after", "vault", "undelete", "purchases", "--at", at)
-		p.fails(cli.ExitOK, "no file of purchases had a different version", "vault", "undelete", "purchases", "--at", at)
-		for name, want := range map[string]string{"2026.json": "shoes", "deleted": "hers", "untouched": "hers"} {
-			p.prints(want, "vault", "get", "purchases/"+name)
-		}
-		p.fails(cli.ExitRefused, "no such file", "vault", "get", "purchases/gone-before")
-	})
-}
-
-func TestReceiptsOutliveHerLastStrandAtAVault(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		d := newTwoDevices(t)
-		d.reads(d.grant, "shoes")
-		d.laptop.must("vault", "rm", "purchases", "--yes")
-		d.phone.fails(cli.ExitOK, "verified 3 receipts", "receipts")
-		d.old.disturb(silent)
-		d.laptop.shows("0.25 EUR", "receipts")
 	})
 }
 

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
-	"github.com/dcann/dcann/internal/holder"
 	"github.com/dcann/dcann/internal/holder/sheet"
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/registry"
@@ -201,45 +200,6 @@ func TestRequestsThatAreRefused(t *testing.T) {
 		if list := p.must("grant", "list", "--check"); !strings.Contains(list, "grantee-inactive") {
 			t.Errorf("her grants are\n%s", list)
 		}
-	})
-}
-
-func TestGrantsFollowTheirStrand(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		m := newMarket(t)
-		v, other := m.vault("Vault"), m.vault("Other Vault")
-		p, _ := m.alice(v)
-		p.must("vault", "add", "returns", "--class", purchases)
-		both := m.approve(p)
-		p.fails(cli.ExitUsage, "also covers strand returns", "strand", "move", "purchases", "--to", other.id, "--yes")
-		p.must("grant", "revoke", string(both.name[:holder.ShortName]))
-
-		g := m.approve(p, "--strand", "purchases")
-		p.writes(func(w http.ResponseWriter, r *http.Request, pass http.Handler) {
-			if !strings.HasSuffix(r.URL.Path, wire.SuffixPrivate) { // the gate hears nothing once the registry has the edit
-				v.disturb(silent)
-			}
-			pass.ServeHTTP(w, r)
-		})
-		p.fails(cli.ExitUnavailable, "again", "strand", "edit", "purchases", "--tag", "shoes")
-		p.writes(nil)
-		v.disturb(nil)
-		if strands := p.must("vault", "ls", "-o", "json"); !strings.Contains(strands, `"shoes"`) {
-			t.Errorf("the edit was not made: %s", strands)
-		}
-		p.hasGrants("live", "revoked") // her sign-in makes the gate see the new record
-		m.reads(g, "shoes")
-
-		p.must("grant", "renew", "--yes", string(g.name))
-		m.reads(g, "shoes")
-		p.fails(cli.ExitUsage, "is not public", "grant", "open", "--yes", "returns", "--licence", "https://licence.example/")
-		p.must("strand", "edit", "returns", "--visibility", "public")
-		p.must("grant", "open", "--yes", "returns", "--licence", "https://licence.example/")
-		p.must("strand", "remove", "--id", "purchases")
-		p.hasGrants("live", "replaced", "revoked", "revoked")
-		v.disturb(silent)
-		p.fails(cli.ExitUnavailable, "NOT revoked", "grant", "revoke", "anyone")
-		p.fails(cli.ExitOK, "WARNING: the strand's grants are not revoked", "strand", "remove", "--id", "returns")
 	})
 }
 

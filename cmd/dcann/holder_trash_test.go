@@ -9,21 +9,6 @@ import (
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 )
 
-func TestUndeleteReplacesNoFileAtAnEarlierGate(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		d := newTwoDevices(t)
-		d.beforeUpstream(d.next)
-		d.next.earlier.Store(true)
-		d.laptop.put("purchases/2026.json", "boots")
-		d.laptop.must(d.move()...)
-		d.laptop.fails(cli.ExitRefused, "delete it from the vault, and try again", "vault", "undelete", "purchases/2026.json")
-		d.laptop.prints("boots", "vault", "get", "purchases/2026.json")
-		d.laptop.must("vault", "rm", "purchases/2026.json")
-		d.laptop.must("vault", "undelete", "purchases/2026.json")
-		d.laptop.prints("shoes", "vault", "get", "purchases/2026.json")
-	})
-}
-
 func TestFilesThatSheNamesAreStoredOrFailTheCommand(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		m := newMarket(t)
@@ -65,14 +50,5 @@ func TestAFolderIsNotFetchedThroughALink(t *testing.T) {
 				t.Errorf("%s has %q: expected %q", name, got, want)
 			}
 		}
-	})
-}
-
-func TestSheRevokesByNameWhileTheRegistryCannotListHerStrands(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		d := newTwoDevices(t)
-		d.phone.writes(silent) // her strands are read with a POST
-		d.phone.must("grant", "revoke", string(d.grant.name))
-		d.reads(d.grant, "revoked")
 	})
 }

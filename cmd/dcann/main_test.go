@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"flag"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -12,6 +13,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -22,6 +24,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	serverprocess "github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/serve"
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 	"github.com/dcann/dcann/internal/plumbing/service"
@@ -48,6 +51,7 @@ func prepareTests() {
 	_ = flag.Set("test.parallel", strconv.Itoa(3*runtime.GOMAXPROCS(0)))
 
 	outbound.Dial, service.Listen = inMemory.dial, inMemory.listen
+	serverprocess.SetDefaultLog = func(*slog.Logger) {}
 	serve.Clock = steadyClocks{}
 	http.DefaultTransport = unpooled{}
 	// The first call makes the runtime's channels for signals, which must belong to no bubble.
@@ -77,13 +81,7 @@ func virtually(t *testing.T, test func(*testing.T)) {
 	inBubble(t, test)
 }
 
-// virtuallyAlone is virtually for a test that changes what the process shares. Such a test changes the working
-// directory, or runs the command of a server, which sets the default logger.
-func virtuallyAlone(t *testing.T, test func(*testing.T)) {
-	t.Setenv("GOGC", "400") // so that servers get no ballast, which this process would have to clear
-	inBubble(t, test)
-}
-
+// inBubble is virtually for a test that runs alone.
 func inBubble(t *testing.T, test func(*testing.T)) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(virtualStart))
@@ -148,6 +146,7 @@ func startCommand(t testing.TB, env []string, args ...string) background {
 		cmd.Env = append(os.Environ(), env...)
 		return proc.Start(t, cmd)
 	}
+	env = append(slices.Clip(env), "GOGC=400") // so that a server gets no ballast, which this process would have to clear
 	ctx, interrupt := context.WithCancel(context.Background())
 	g := &goroutine{interrupt: interrupt, done: make(chan struct{})}
 	go func() {

@@ -119,7 +119,7 @@ func TestDoneIsTheGatesWordAtEveryRequest(t *testing.T) {
 	for _, table := range []acts{holderActs, companyActs, coalitionActs, providerActs} {
 		for _, name := range slices.Sorted(maps.Keys(table)) {
 			t.Run(strings.ReplaceAll(name, ",", ""), func(t *testing.T) { // the name is in paths, which some flags split at commas
-				virtuallyAlone(t, func(t *testing.T) { newProxied(t, "", nil).playAct(name, table[name], everyRequest) })
+				inBubble(t, func(t *testing.T) { newProxied(t, "", nil).playAct(name, table[name], everyRequest) })
 			})
 		}
 	}
@@ -127,7 +127,7 @@ func TestDoneIsTheGatesWordAtEveryRequest(t *testing.T) {
 
 // Without the headers that tell a gate, the wallet goes by the form of an answer, and reads its writes back.
 func TestDoneIsTheGatesWordWithoutItsHeaders(t *testing.T) {
-	virtuallyAlone(t, func(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
 		w := newProxied(t, "", func(p *faultproxy.Proxy, gate http.Handler) string {
 			s := newServer(p.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				answer := httptest.NewRecorder()

@@ -79,7 +79,7 @@ func TestEveryCommandAtAGateHasAnAct(t *testing.T) {
 // TestDoneIsTheGatesWord gives each command one fault: at its first write, or else at its last request. The second tier
 // disturbs each request.
 func TestDoneIsTheGatesWord(t *testing.T) {
-	virtuallyAlone(t, func(t *testing.T) {
+	virtually(t, func(t *testing.T) {
 		w, turn := newProxied(t, "", nil), 0
 		for _, table := range []acts{holderActs, companyActs, coalitionActs, providerActs} {
 			for _, name := range slices.Sorted(maps.Keys(table)) {

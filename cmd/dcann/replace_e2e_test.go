@@ -14,7 +14,7 @@ import (
 // The first tier has the writers, the judge and a sample, in replace_test.go.
 
 func TestNothingGoodIsReplacedBehindAProxy(t *testing.T) {
-	virtuallyAlone(t, func(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
 		w := newFileWorld(t, t.TempDir())
 		for _, row := range writers {
 			if row.asks == "" {
@@ -38,7 +38,7 @@ func TestNothingGoodIsReplacedBehindAProxy(t *testing.T) {
 // The disk gets more room after each failure, so that the writer fails at different writes.
 func TestNothingGoodIsReplacedOnAFullDisk(t *testing.T) {
 	disk := smallDisk(t, 2)
-	virtuallyAlone(t, func(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
 		w := newFileWorld(t, filepath.Join(disk, "dir"))
 		for _, row := range writers {
 			tr := w.rehearse(row)

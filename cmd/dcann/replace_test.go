@@ -22,7 +22,7 @@ import (
 // proxy. Afterwards each old file is as it was, or a whole one has replaced it. This is a sample: the second tier has each
 // fault at each request, and a full disk.
 func TestNothingGoodIsReplaced(t *testing.T) {
-	virtuallyAlone(t, func(t *testing.T) {
+	virtually(t, func(t *testing.T) {
 		w, dice, turn := newFileWorld(t, t.TempDir()), rand.New(rand.NewPCG(1, 1)), 0
 		for _, row := range writers {
 			if row.slow {

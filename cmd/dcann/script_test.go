@@ -30,7 +30,7 @@ import (
 func TestScripts(t *testing.T) {
 	for name, file := range scriptsIn(t, "testdata/script") {
 		t.Run(name, func(t *testing.T) {
-			virtuallyAlone(t, func(t *testing.T) {
+			inBubble(t, func(t *testing.T) {
 				s := &virtualScript{T: t, servers: map[string]background{}}
 				params := scriptParams(file, s.execute)
 				setup := params.Setup

@@ -3,7 +3,6 @@ package connectorcmd
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"net"
 	"net/http"
 	"os"
@@ -12,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/cmd/dcann/internal/process"
 	"github.com/dcann/dcann/cmd/dcann/internal/server"
 	"github.com/dcann/dcann/internal/apps/connector"
 	"github.com/dcann/dcann/internal/apps/connector/login"
@@ -26,7 +26,7 @@ import (
 const rowsFile = "connector.db"
 
 func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err error) {
-	slog.SetDefault(login.LimitLog(env.Log)) // zitadel/oidc logs each refusal there
+	process.SetDefaultLog(login.LimitLog(env.Log)) // zitadel/oidc logs each refusal there
 	config := connector.Config{Settings: r.settings, Signer: env.Signer, Resolver: env.Resolver, Trust: env.Registries.Trust,
 		Nodes: env.Registries.Options.Transport, Log: env.Log,
 		Clients: &limit.Clients{Proxies: env.Service.TrustedProxies, LoopbackToo: env.Service.LimitLoopback}}

@@ -143,6 +143,9 @@ func (q *LogQueue) end(patience time.Duration) {
 	}
 }
 
+// SetDefaultLog gives libraries their logger. Only a TestMain replaces it, so that servers can share a process.
+var SetDefaultLog = slog.SetDefault
+
 // QueueLog sends all later output to stderr through a queue. So a node neither waits for the reader of its
 // stderr, nor ends when that reader is gone.
 func QueueLog(a *cli.Session) *LogQueue {

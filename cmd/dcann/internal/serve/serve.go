@@ -122,8 +122,8 @@ Several nodes are one registry: dcann cluster init writes what each needs into a
 		if err != nil {
 			return err
 		}
-		slog.SetDefault(log) // some libraries use it, and would block on stderr
-		defer runtime.KeepAlive(process.Ballast(64 << 20))
+		process.SetDefaultLog(log) // some libraries use it, and would block on stderr
+		defer runtime.KeepAlive(process.Ballast(a, 64<<20))
 		return run(c.Context(), a, config, s.readyFile, log)
 	}
 	return c

@@ -138,7 +138,7 @@ func (k Kind) Command(a *cli.Session, c *cobra.Command) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		slog.SetDefault(log) // some libraries use it, and would block on stderr
+		process.SetDefaultLog(log) // some libraries use it, and would block on stderr
 		return cli.ConfigError(s.run(c.Context(), log))
 	}
 	unit := func(file string) (process.Unit, error) { return k.unit(a, file) }
