@@ -15,10 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-var (
-	sickSeed  = flag.Uint64("sick.seed", 1, "the seed of the histories with sick nodes")
-	sickEvery = flag.Int("sick.every", 7, "play only every `n`th of these histories in the first tier")
-)
+var sickSeed = flag.Uint64("sick.seed", 1, "the seed of the histories with sick nodes")
 
 // How long a country may pause, from the last thing that happens to it.
 const (
@@ -28,12 +25,14 @@ const (
 )
 
 // While a majority of the voters is fit, writes and proofs go on, however long the others stay sick.
-// Every seventh history still has each fault and each crossing. The second tier plays them all.
+// This sample gives each fault to a leader, and plays one of its crossings in turn. The second tier plays them all.
 func TestASickNodeStopsOnlyItself(t *testing.T) {
 	t.Parallel()
 	var histories []sickHistory
-	for some := range slices.Chunk(sickHistories(*sickSeed, 10, 3*time.Second), *sickEvery) {
-		histories = append(histories, some[0])
+	turn := 0
+	for ofFault := range slices.Chunk(sickHistories(*sickSeed, 1+allCrossings, 3*time.Second), 1+allCrossings) { // the last are mixes
+		histories = append(histories, ofFault[0], ofFault[1+turn%allCrossings])
+		turn++
 	}
 	playSick(t, histories)
 }
