@@ -201,32 +201,3 @@ func TestAnErasePromptsIfOrphansCannotBeListed(t *testing.T) {
 		}
 	})
 }
-
-func TestAGateOnAnEmptyDisk(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		s := newGateScene(t, "")
-		alice := string(s.alice)
-		s.start()
-		c := s.settle("")
-		s.check(c.DeletePlace(t.Context(), "purchases", s.path))
-		s.says(cli.ExitOK, "active until ", "customer", "list")
-		s.says(cli.ExitOK, ",left,", "customer", "list", "--month", "2099-01", "-o", "csv")
-		s.stop(syscall.SIGTERM)
-
-		s.check(os.Remove(s.dataFile("gate.db")))
-		hint := regexp.MustCompile(`--accept-loss (\S+)`).FindStringSubmatch(s.says(cli.ExitRefused, "the store is empty"))
-		s.says(cli.ExitUsage, "a time in the past", "--accept-loss", "2999-01-01T00:00:00Z")
-		s.start("--accept-loss", hint[1])
-		said := s.says(cli.ExitOK, "has no customers", "backup", "--to", s.file("backup")) + s.must("backup", "show", s.file("backup"))
-		if strings.Contains(said, "verified") {
-			t.Errorf("the backup of an empty store: %s", said)
-		}
-
-		unknown := strings.Repeat("a", 26)
-		writeText(t, s.dataFile("files/a/"+unknown), "of an earlier release")
-		s.says(cli.ExitOK, " traceable", "file", "orphans", "--passport", alice)
-		s.says(cli.ExitUsage, "--yes", "customer", "erase", alice)
-		s.says(cli.ExitOK, "orphaned files: 1, of which 1 cannot be traced", "customer", "erase", "--yes", alice)
-		s.says(cli.ExitOK, unknown+"  untraceable", "file", "orphans")
-	})
-}

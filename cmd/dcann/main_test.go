@@ -81,7 +81,7 @@ func virtually(t *testing.T, test func(*testing.T)) {
 	inBubble(t, test)
 }
 
-// inBubble is virtually for a test that runs alone.
+// inBubble is virtually without t.Parallel.
 func inBubble(t *testing.T, test func(*testing.T)) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(virtualStart))

@@ -1,6 +1,6 @@
 // Package testkit has what the tests of many packages need: keys (Key), waiting (Eventually), free ports
 // (Address), time (Virtual, AvoidMonthEnd) and other programs (Tool). The packages below it have processes and
-// larger fixtures.
+// larger fixtures. On Linux, a test program of the first tier that imports the kit skips fsync.
 //
 // Only tests and the programs in scripts/ import the kit. Of this module, this package imports registry/jws
 // alone, so the tests inside any other package can use it without an import cycle.

@@ -15,14 +15,16 @@ import (
 
 // The first tier does not wait for the machine's disk. The second tier, benchmarks and other programs do.
 func init() {
-	benchmarks := slices.ContainsFunc(os.Args, func(arg string) bool { return strings.Contains(arg, "-test.bench") })
-	if testing.Testing() && !benchmarks {
+	if testing.Testing() && !benchmarking() {
 		_ = skipSyncs() // without seccomp the tests just take longer
 	}
 }
 
-// skipSyncs makes fsync and fdatasync succeed at once, in this process and its children. Only a power failure could
-// show the difference.
+func benchmarking() bool {
+	return slices.ContainsFunc(os.Args, func(arg string) bool { return strings.Contains(arg, "-test.bench") })
+}
+
+// skipSyncs makes fsync and fdatasync succeed at once, in this process and its children.
 func skipSyncs() error {
 	const isCall, result = unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, unix.BPF_RET | unix.BPF_K
 	filter := []unix.SockFilter{

@@ -11,6 +11,12 @@ import (
 // A real sync refuses the descriptor -1.
 func TestTheFirstTierSkipsSyncs(t *testing.T) {
 	refusal := errors.Join(syscall.Fsync(-1), syscall.Fdatasync(-1))
+	if benchmarking() {
+		if refusal == nil {
+			t.Error("benchmarks skip syncs")
+		}
+		return
+	}
 	if err := skipSyncs(); err != nil {
 		t.Skipf("this system allows no seccomp filter: %v", err)
 	}

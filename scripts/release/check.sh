@@ -59,7 +59,7 @@ on_new_machine() {
 for format in deb rpm; do
   on_new_machine $format new
   on_new_machine $format upgraded rebooted
-done >"$work/packages" 2>&1 &
+done &
 packages=$!
 
 echo '-- the first day'
@@ -71,8 +71,7 @@ for host in country{,-n1,-n2,-n3}; do overlay "$work/prepared.changes:$first_day
 cp -r "$work/first" "$work/country/root/"
 PEERS='n1 n2 n3' scripts/release/machine.sh run "$work/country" ./check-first-day.sh first_day
 
-echo '-- the packages'
-wait $packages || { cat "$work/packages" && false; }
+wait $packages
 
 echo '-- lintian'
 wait $lintian || { cat "$work/lintian" && false; }
