@@ -60,9 +60,10 @@ func (at asOf) failed(c echo.Context, err error) error {
 
 // asOf says how current this node's state is now. Call it before you look anything up, so that the answer is
 // at least as current as it says.
-func (s *localState) asOf() asOf {
-	staleness := stalenessValue(s.cluster.Staleness())
-	return asOf{index: s.indexValue(), staleness: staleness, sealed: s.sealedValue()}
+func (s *localState) asOf() asOf { return s.aged(s.cluster.Staleness()) }
+
+func (s *localState) aged(age time.Duration, known bool) asOf {
+	return asOf{index: s.indexValue(), staleness: stalenessValue(age, known), sealed: s.sealedValue()}
 }
 
 // indexHeader is the last value of Dcann-Index, ready to be used again.

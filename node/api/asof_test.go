@@ -81,8 +81,9 @@ func TestReadsTellStaleness(t *testing.T) {
 		cl.staleness = func() (time.Duration, bool) { return 0, false }
 		all("?consistency=stale", wire.StalenessUnknown)
 		told(f.get(wire.PathRegistry), wire.StalenessUnknown)
-		etag := f.get(wire.RecordPath(p.id)).Header.Get("Etag")
-		told(f.get(wire.RecordPath(p.id), "If-None-Match", etag).want(t, 304), wire.StalenessUnknown)
+		stale := wire.RecordPath(p.id) + "?consistency=stale"
+		etag := f.get(stale).Header.Get("Etag")
+		told(f.get(stale, "If-None-Match", etag).want(t, 304), wire.StalenessUnknown)
 		told(f.post(wire.PathOperations, wire.TypeOperation, p.sign(nil).Bytes()).want(t, 201), "")
 		exposed := f.get(wire.PathRegistry).Header.Get("Access-Control-Expose-Headers")
 		if !strings.Contains(exposed, "Dcann-Staleness") {
@@ -95,6 +96,25 @@ func TestReadsTellStaleness(t *testing.T) {
 		}
 		cl.staleness = nil
 		told(f.get(wire.RecordPath(p.id)), "0") // the only voter
+	})
+}
+
+// The clock may be put forward, or the process stand still, just after the cluster has allowed a bounded read.
+func TestABoundedAnswerIsNeverOlderThanItsBound(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		cl := &faulty{}
+		f := newServer(t, setting{raft: func(c Cluster) Cluster { cl.Cluster = c; return cl }})
+		p, _ := f.passport()
+		for _, path := range []string{wire.RecordPath(p.id), wire.RecordPath(p.id) + "?min_index=1", wire.PathIdentifiers + string(p.id)} {
+			cl.staleness = func() (time.Duration, bool) { return wire.MaxStaleness, true }
+			f.get(path).want(t, http.StatusOK)
+			f.get(path).want(t, http.StatusOK) // puts the answer into the cache
+			cl.staleness = func() (time.Duration, bool) { return wire.MaxStaleness + 1, true }
+			if a := f.get(path); a.StatusCode != http.StatusServiceUnavailable || a.Header.Get("Retry-After") == "" {
+				t.Errorf("%s: status %d, %v: expected 503 with Retry-After", path, a.StatusCode, a.Header)
+			}
+		}
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -54,18 +55,29 @@ func (s *localState) readBarrier(ctx context.Context, f freshness) (asOf, error)
 	case wire.Linearizable:
 		return s.confirmed(ctx)
 	case wire.Bounded:
-		if err := s.cluster.Bounded(); err != nil {
-			if !s.justStarted() {
-				return asOf{}, err
+		at, err := s.bounded()
+		if err != nil && s.justStarted() {
+			if at, unconfirmed := s.confirmed(ctx); unconfirmed == nil {
+				return at, nil
 			}
-			at, unconfirmed := s.confirmed(ctx)
-			if unconfirmed != nil {
-				return asOf{}, err
-			}
-			return at, nil
 		}
+		return at, err
 	}
 	return s.asOf(), nil
+}
+
+// bounded is asOf for a bounded read, which it may refuse. It checks the very age that the answer will state,
+// because the clock may be put forward, or the process stand still, between two readings.
+func (s *localState) bounded() (asOf, error) {
+	if err := s.cluster.Bounded(); err != nil {
+		return asOf{}, err
+	}
+	age, known := s.cluster.Staleness()
+	if !known || age > wire.MaxStaleness {
+		return asOf{}, &registry.Error{Kind: registry.Unavailable, RetryAfter: time.Second,
+			Detail: "this node's data may be too old for a bounded read: try again, or ask another node"}
+	}
+	return s.aged(age, true), nil
 }
 
 // confirmed waits until this node shows everything that was acknowledged before the call.

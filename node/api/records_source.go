@@ -60,10 +60,8 @@ func parseHint(q url.Values) (registry.Country, error) {
 type ownRecords struct{ *localState }
 
 func (o ownRecords) open() (asOf, bool) {
-	if o.cluster.Bounded() != nil {
-		return asOf{}, false
-	}
-	return o.asOf(), true
+	at, err := o.bounded()
+	return at, err == nil
 }
 
 func (o ownRecords) view(_ *http.Request, w wanted) (*state.View, error) {
