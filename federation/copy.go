@@ -53,7 +53,8 @@ func (f *Follower) locked(do func(unwritable error) error) error {
 
 // load is step 5.2 of the workflow.
 func (f *Follower) load() error {
-	ctx, d := context.Background(), f.config.Dir
+	ctx := context.Background()
+	d := f.config.Dir
 	roots, err := rootsUpTo(ctx, f.config.Root, d, math.MaxInt) // it has grown over many refreshes
 	if err != nil {
 		return err

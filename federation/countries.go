@@ -172,11 +172,13 @@ func (cs Countries) TrustFile(c *Country) []byte {
 	}
 	group := func(name string, need int, members []string) {
 		if need = min(need, len(members)); need > 0 {
-			groups, text = append(groups, name), fmt.Appendf(text, "group %s %d %s\n", name, need, strings.Join(members, " "))
+			groups = append(groups, name)
+			text = fmt.Appendf(text, "group %s %d %s\n", name, need, strings.Join(members, " "))
 		}
 	}
 	group("countries", cs.Quorum.Witnesses, countries)
-	if group("auditors", cs.Quorum.Auditors, auditors); len(groups) == 0 {
+	group("auditors", cs.Quorum.Auditors, auditors)
+	if len(groups) == 0 {
 		return append(text, "quorum none\n"...)
 	}
 	return fmt.Appendf(text, "group zone all %s\nquorum zone\n", strings.Join(groups, " "))

@@ -106,7 +106,8 @@ func TestNothingIsSignedUnseen(t *testing.T) {
 		if q, err := board.ParseProposal(changed); err == nil && q.Check(nil, w.now) == nil {
 			counts := q.Missing(nil) == nil
 			q.Signatures = nil
-			if valid++; counts || slices.Equal(q.Changes(nil), p.Changes(nil)) {
+			valid++
+			if counts || slices.Equal(q.Changes(nil), p.Changes(nil)) {
 				t.Errorf("unnoticed: …%s", changed[end[0]-30:end[1]])
 			}
 		}

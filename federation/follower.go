@@ -116,7 +116,8 @@ func (f *Follower) RefreshQuickly(ctx context.Context) error { return f.refresh(
 func (f *Follower) askSources(ctx context.Context, quickly bool) []error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	errs, ended := make([]error, len(f.config.Sources)), make(chan error, len(f.config.Sources))
+	errs := make([]error, len(f.config.Sources))
+	ended := make(chan error, len(f.config.Sources))
 	for i, place := range f.config.Sources {
 		done := make(chan struct{})
 		go func() {
@@ -138,7 +139,8 @@ func (f *Follower) askSources(ctx context.Context, quickly bool) []error {
 }
 
 func (f *Follower) refresh(ctx context.Context, quickly bool) error {
-	before, outdated := f.Zone(), f.outdated.Swap(false)
+	before := f.Zone()
+	outdated := f.outdated.Swap(false)
 	errs := f.askSources(ctx, quickly)
 	z := f.Zone()
 	outdated = outdated && before != nil && before.Version == z.Version
@@ -217,10 +219,12 @@ func (f *Follower) Run(ctx context.Context, every time.Duration, report func(err
 		if ctx.Err() != nil {
 			return
 		}
-		if report(err); f.Zone() == nil {
+		report(err)
+		if f.Zone() == nil {
 			f.Hurry()
 		}
-		due, rested := time.After(every), time.After(min(every, leastRest))
+		due := time.After(every)
+		rested := time.After(min(every, leastRest))
 		select {
 		case <-due:
 		case <-f.behind:
@@ -247,7 +251,8 @@ func (f *Follower) Hurry() {
 // Suspended for one that is suspended or has left, Stale if the zone has expired, and Unreachable if there is
 // none yet.
 func (f *Follower) Registry(_ context.Context, code registry.Country) (r resolver.Registry, err error) {
-	z, now := f.Zone(), f.config.Now()
+	z := f.Zone()
+	now := f.config.Now()
 	if z == nil {
 		return r, &resolver.Error{Kind: resolver.Unreachable, Detail: "the root zone has not been fetched yet"}
 	}

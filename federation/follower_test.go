@@ -135,7 +135,8 @@ func TestBothExpiriesWithAndWithoutTheKeeper(t *testing.T) {
 		w := newWorld(t)
 		began := w.now
 		for _, hours := range []int{11, 13, 23, 25, 4 * 24, 7*24 - 1, 7*24 + 1} { // on both sides of each limit
-			if w.now = began.Add(time.Duration(hours) * time.Hour); kept {
+			w.now = began.Add(time.Duration(hours) * time.Hour)
+			if kept {
 				w.must(w.keep())
 			}
 			refusal := w.refresh()
@@ -199,7 +200,8 @@ func TestAPublishThatIsCutOff(t *testing.T) {
 			w.must(os.Remove(filepath.Join(string(w.dir), name)))
 		}
 		_ = w.keep() // its own copy may wait for the rest
-		if _ = w.refresh(); w.follower.Zone().Version.Root.Version != 1 {
+		_ = w.refresh()
+		if w.follower.Zone().Version.Root.Version != 1 {
 			t.Error("half of a decision is followed")
 		}
 		if other := w.propose(); len(unwritten) < 2 {
@@ -223,7 +225,8 @@ func TestRegistriesStandInForTheRootHost(t *testing.T) {
 		t.Errorf("%d requests: expected no redirect to be followed", n)
 	}
 	w.node.Show(http.FileServer(http.Dir(filepath.Dir(mirror))))
-	if w.must(w.follower.Refresh(t.Context())); w.follower.Zone().Version.Targets.Version != 2 {
+	w.must(w.follower.Refresh(t.Context()))
+	if w.follower.Zone().Version.Targets.Version != 2 {
 		t.Error(w.follower.Zone().Roles)
 	}
 }

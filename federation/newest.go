@@ -25,7 +25,8 @@ type missedKeys struct {
 // isNewest implements resolver.Zone.IsNewest. It asks the node first: an honest one has the zone that admits its keys,
 // even while the sources lag.
 func (f *Follower) isNewest(ctx context.Context, node, key string, have registry.ZoneVersion) bool {
-	m, name := &f.missed, sha256.Sum256([]byte(key))
+	m := &f.missed
+	name := sha256.Sum256([]byte(key))
 	select {
 	case m.turn <- struct{}{}:
 		defer func() { <-m.turn }()

@@ -68,7 +68,8 @@ func TestOnlyVersion1OfTUFIsRead(t *testing.T) {
 				}
 				w.refuses(board.Publish(w.dir, next, w.keys["online"], w.now), registry.Unverifiable, refusal)
 				restarted := w.follow(string(w.follower.Dir()))
-				if w.must(restarted.Load()); restarted.Zone().Roles != before {
+				w.must(restarted.Load())
+				if restarted.Zone().Roles != before {
 					t.Errorf("the follower has %v: expected its last good zone, %v", restarted.Zone().Roles, before)
 				}
 			})
@@ -94,7 +95,8 @@ func TestACopyOfALaterTUFIsNotCalledDamaged(t *testing.T) {
 		sign(w, "2.0.0")
 		w.must(os.CopyFS(copied, os.DirFS(string(w.dir))))
 		err := w.follow(copied).Load()
-		if w.refuses(err, registry.Invalid, "upgrade dcann"); strings.Contains(err.Error(), "damaged") {
+		w.refuses(err, registry.Invalid, "upgrade dcann")
+		if strings.Contains(err.Error(), "damaged") {
 			t.Errorf("%s: %v", role, err)
 		}
 	}

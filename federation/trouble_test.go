@@ -54,7 +54,8 @@ func TestHostsOfStaticFiles(t *testing.T) {
 			source := federation.SourceAt(strings.Replace(host.URL, "//", "//anna:s3cr3t@", 1), host.Client().Transport)
 			err := w.follower.RefreshFrom(t.Context(), source)
 			if c.want == "" {
-				if w.must(err); w.follower.Zone().Version.Targets.Version != 2 {
+				w.must(err)
+				if w.follower.Zone().Version.Targets.Version != 2 {
 					t.Error(w.follower.Zone().Roles)
 				}
 			} else if w.refuses(err, registry.Unavailable, c.want); strings.Contains(err.Error(), "s3cr3t") {
@@ -94,7 +95,8 @@ func TestASlowSourceHoldsUpNobodyAndUndoesNothing(t *testing.T) {
 	}})
 	w.refuses(err, registry.Unverifiable, "rolled back")
 	for _, f := range []*federation.Follower{slow, w.follow(string(slow.Dir()))} {
-		if w.must(f.Load()); f.Zone().Version.Targets.Version != 2 {
+		w.must(f.Load())
+		if f.Zone().Version.Targets.Version != 2 {
 			t.Error(f.Zone().Roles)
 		}
 	}
@@ -165,7 +167,8 @@ func TestAnotherTimestampOfTheSameVersionIsDiscarded(t *testing.T) {
 	w := newWorld(t)
 	want := w.follower.Zone().Roles
 	w.forgeTimestamp(func(t *metadata.TimestampType) { t.Expires = t.Expires.Add(time.Minute) })
-	if w.must(w.refresh()); w.follower.Zone().Roles != want {
+	w.must(w.refresh())
+	if w.follower.Zone().Roles != want {
 		t.Errorf("%+v: expected %+v", w.follower.Zone().Roles, want)
 	}
 }

@@ -216,7 +216,8 @@ func (cs Countries) CheckFollows(earlier Countries) error {
 			return invalid("country %s is missing from the new zone: a country that leaves must stay in the zone, "+
 				"with the status 'left'", old.Code)
 		}
-		was, is := append(slices.Clip(old.History), old.Status), append(slices.Clip(c.History), c.Status)
+		was := append(slices.Clip(old.History), old.Status)
+		is := append(slices.Clip(c.History), c.Status)
 		if len(is) < len(was) || !slices.EqualFunc(was, is[:len(was)],
 			func(a, b Period) bool { a.Since, b.Since = a.Since.UTC(), b.Since.UTC(); return a == b }) {
 			return invalid("country %s: its status history was rewritten: periods may only be appended", old.Code)

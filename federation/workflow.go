@@ -245,7 +245,8 @@ func (r *reading) finish(ctx context.Context) (_ *Zone, err error) {
 	if err != nil {
 		return nil, err
 	}
-	t, targets := r.trusted, r.trusted.Targets[metadata.TARGETS].Signed
+	t := r.trusted
+	targets := r.trusted.Targets[metadata.TARGETS].Signed
 	z := &Zone{Countries: countries, Root: t.Root, files: r.files, signers: new(sync.Map)}
 	z.Version.Root = registry.RoleVersion{Version: t.Root.Signed.Version, SHA256: Digest(t.Root.Signed)}
 	z.Version.Targets = registry.RoleVersion{Version: targets.Version, SHA256: Digest(targets)}

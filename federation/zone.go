@@ -49,7 +49,8 @@ type Role struct {
 // Warning says in plain words that more than half of the validity is over, and what helps. Before that it is
 // "".
 func (r Role) Warning(now time.Time) string {
-	left, remedy := r.Expires.Sub(now), "dcann zone keep does not run, or its files do not get here"
+	left := r.Expires.Sub(now)
+	remedy := "dcann zone keep does not run, or its files do not get here"
 	if r.Validity == BoardValidity {
 		remedy = "the board must sign again (dcann zone propose --renew)"
 	}

@@ -118,7 +118,8 @@ func TestAdminSocketNeedsNoToken(t *testing.T) {
 		r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, "http://any/cluster", nil)
 		r.Header.Set(header, "https://page.example")
 		w := httptest.NewRecorder()
-		if n.adminServer().Handler.ServeHTTP(w, r); w.Code != want {
+		n.adminServer().Handler.ServeHTTP(w, r)
+		if w.Code != want {
 			t.Errorf("with %s: status %d: expected %d: %s", header, w.Code, want, w.Body)
 		}
 	}

@@ -23,9 +23,11 @@ func (s *session) clockReport(r wire.ClockReport) (wire.ClockReport, error) {
 	for _, e := range entries {
 		written := wire.Event{Position: e.Position, Type: e.Type.String(), Time: wire.Time(e.Time), ID: e.ID}
 		if subject := wire.Subject(e.Subject); e.Type == registry.EntrySeal {
-			written.Root, written.Epoch = subject.String(), e.Seq
+			written.Root = subject.String()
+			written.Epoch = e.Seq
 		} else {
-			written.Subject, written.Seq = subject, &e.Seq
+			written.Subject = subject
+			written.Seq = &e.Seq
 		}
 		r.Written = append(r.Written, written)
 	}

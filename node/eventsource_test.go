@@ -66,7 +66,8 @@ func (s *eventSource) read(res *http.Response) {
 		value = strings.TrimPrefix(value, " ")
 		switch {
 		case lines.Text() == "":
-			if s.lastID = id; data != "" {
+			s.lastID = id
+			if data != "" {
 				s.events <- id
 			}
 			data = ""

@@ -25,7 +25,9 @@ func (n *Node) serveExplorer(s *session) {
 		Clients:   &limit.Clients{Proxies: n.config.TrustedProxies, LoopbackToo: n.config.LimitLoopback},
 		Basis:     "this node itself, which is no protection against its operator"}
 	if n.zone != nil {
-		c.Trust, c.Zone, c.Countries = n.zone.Follower, n.zone.Zone, func() []registry.Country { return nil }
+		c.Trust = n.zone.Follower
+		c.Zone = n.zone.Zone
+		c.Countries = func() []registry.Country { return nil }
 	}
 	s.explored = resolver.New(c.Trust, resolver.Options{Cache: resolver.NewMemory(explorerAnswers), Backoff: true})
 	c.Resolver = s.explored
@@ -65,7 +67,8 @@ func (o ownLog) RoundTrip(r *http.Request) (_ *http.Response, err error) {
 		return o.node.transport.RoundTrip(r)
 	}
 	r = r.Clone(r.Context())
-	if r.RemoteAddr = "127.0.0.1:0"; r.Body == nil {
+	r.RemoteAddr = "127.0.0.1:0"
+	if r.Body == nil {
 		r.Body = http.NoBody
 	}
 	defer r.Body.Close()

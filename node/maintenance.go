@@ -30,7 +30,8 @@ func (n *Node) maintain(ctx context.Context) {
 			n.followCertificates(&public, &own)
 		case <-n.reload:
 			n.log.Info("reload requested: checking for new certificates")
-			public, own = service.ReloadLog{}, service.ReloadLog{}
+			public = service.ReloadLog{}
+			own = service.ReloadLog{}
 			n.followCertificates(&public, &own)
 		case <-scrubs.C:
 			n.withSession(func(s *session) { n.scrub(ctx, s) })

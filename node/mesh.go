@@ -33,8 +33,11 @@ func (c Config) cluster(links calls.Network) cluster.Config {
 		RemoveDeadAfter: c.RemoveDeadAfter, TrailingBytes: c.LogBytes, Clock: c.Clock,
 	}
 	if c.clustered() {
-		k.Address, k.Nodes, k.Replica = c.NodeAddress, c.Nodes, c.Replica
-		if k.Net = links; links == nil {
+		k.Address = c.NodeAddress
+		k.Nodes = c.Nodes
+		k.Replica = c.Replica
+		k.Net = links
+		if links == nil {
 			k.Net = (*mesh)(nil)
 		}
 	}

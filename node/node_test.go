@@ -150,7 +150,8 @@ func TestClientAndNode(t *testing.T) {
 			if int64(e.Position) <= last {
 				t.Errorf("position %d came after %d", e.Position, last)
 			}
-			if last = int64(e.Position); e.Type != registry.EntryPolicy.String() {
+			last = int64(e.Position)
+			if e.Type != registry.EntryPolicy.String() {
 				seen <- e
 			}
 			return nil

@@ -47,7 +47,9 @@ func (n *Node) whyRefused(s *session) error {
 // checkProof verifies this node's own proof of the policy, under the root zone or else the file of witnesses.
 // It asks nobody.
 func (n *Node) checkProof(s *session) error {
-	policy, published, trust := s.store.Policy(), s.store.Log().Published(), n.witnesses
+	policy := s.store.Policy()
+	published := s.store.Log().Published()
+	trust := n.witnesses
 	if !n.checksItself() {
 		return nil
 	}

@@ -117,7 +117,9 @@ func (n *Node) clusterConfig() cluster.Config {
 		links = &mesh{peer: n.mesh, log: n.log}
 	}
 	c := n.config.cluster(links)
-	c.Version, c.Notary, c.Witnesses = n.version, n.notary, n.witnessesOf
+	c.Version = n.version
+	c.Notary = n.notary
+	c.Witnesses = n.witnessesOf
 	if n.zone != nil {
 		c.Zone = n.zone.followed
 	}

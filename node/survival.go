@@ -60,7 +60,8 @@ type serverGroup struct {
 }
 
 func voterGroup(o wire.Overview) serverGroup {
-	hosts, healthy := map[string]string{}, map[string]bool{}
+	hosts := map[string]string{}
+	healthy := map[string]bool{}
 	for _, n := range o.Nodes {
 		if n.Voter {
 			hosts[n.Name], healthy[n.Name] = hostOf("//"+n.Address), n.Healthy && !n.Differs

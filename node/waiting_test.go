@@ -57,7 +57,8 @@ func TestANodeThatWaitsAnswersAtEveryStart(t *testing.T) {
 		}
 		for said := ""; !strings.Contains(said, "n1 at "+c.Nodes[0].Address); {
 			status, body := get(wire.PathReady)
-			if said = body; status != http.StatusServiceUnavailable || ctx.Err() != nil {
+			said = body
+			if status != http.StatusServiceUnavailable || ctx.Err() != nil {
 				t.Fatalf("%s: %d %s", wire.PathReady, status, body)
 			}
 		}

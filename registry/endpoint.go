@@ -97,7 +97,8 @@ func separates(c rune) bool { return c == '/' || c == '\\' || c == '%' || c < ' 
 // checkHost checks the host and the port of u. It accepts lower-case host names and IP addresses in their
 // usual form. It refuses names like 2130706433 and 0x7f.1, which browsers read as IP addresses.
 func checkHost(u *url.URL) error {
-	host, port := u.Hostname(), u.Port()
+	host := u.Hostname()
+	port := u.Port()
 	if port != "" || strings.HasSuffix(u.Host, ":") {
 		n, err := strconv.ParseUint(port, 10, 16)
 		if err != nil || n == 0 || n == 443 || strconv.FormatUint(n, 10) != port {

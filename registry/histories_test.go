@@ -205,7 +205,8 @@ func playFile(t *testing.T, name string, text []byte) {
 		} else {
 			o, err = st.submitStatement(h)
 		}
-		if st.compare(t, o, err); t.Failed() {
+		st.compare(t, o, err)
+		if t.Failed() {
 			t.Fatalf("step %d", i)
 		}
 		if st.Error != "" {

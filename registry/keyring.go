@@ -48,13 +48,15 @@ func KeyringOf(operations []Accepted) (ring Keyring) {
 		id  string
 		key jws.Multikey
 	}
-	ends, removed := map[jws.Multikey]keyEnd{}, map[name]bool{}
+	ends := map[jws.Multikey]keyEnd{}
+	removed := map[name]bool{}
 	var listed []Key
 	for _, o := range operations {
 		if o.Undone {
 			continue
 		}
-		keys, deactivated := listed, o.Operation.Record == nil
+		keys := listed
+		deactivated := o.Operation.Record == nil
 		if !deactivated {
 			keys = o.Operation.Record.Keys
 		}
@@ -75,7 +77,8 @@ func KeyringOf(operations []Accepted) (ring Keyring) {
 		if s := &ring[i]; removed[name{s.ID, s.Key}] {
 			s.Stolen = true
 		} else {
-			s.Until, s.Stolen = ends[s.Key].until, ends[s.Key].stolen
+			s.Until = ends[s.Key].until
+			s.Stolen = ends[s.Key].stolen
 		}
 	}
 	return ring
@@ -142,10 +145,12 @@ func (l *Lineage) Logged(a *Acceptance, here Country, t Millis) Logged {
 
 // Counts reports whether a key of the ring has signed a, and was entitled to when a was logged (DESIGN 6).
 func (ring Keyring) Counts(a *Acceptance, logged Logged) bool {
-	latest, earliest := logged.Time, logged.Time
+	latest := logged.Time
+	earliest := logged.Time
 	if logged.Carried {
 		signed := Millis(min(a.Iat, logged.Time.Unix()) * 1000)
-		latest, earliest = min(latest, signed.Add(widestSkew+time.Second)), signed.Add(-widestSkew)
+		latest = min(latest, signed.Add(widestSkew+time.Second))
+		earliest = signed.Add(-widestSkew)
 	}
 	if logged.Abroad || logged.Carried {
 		earliest = earliest.Add(-retirementLag)

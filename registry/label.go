@@ -28,7 +28,8 @@ type word struct {
 
 // newWord takes the classes from pattern, which must match "a".
 func newWord(pattern string, most int) *word {
-	w, re := &word{pattern: pattern, most: most}, regexp.MustCompile(pattern)
+	w := &word{pattern: pattern, most: most}
+	re := regexp.MustCompile(pattern)
 	for c := range byte(128) {
 		w.first[c], w.rest[c] = re.Match([]byte{c}), re.Match([]byte{'a', c})
 	}

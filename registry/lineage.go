@@ -199,7 +199,8 @@ func (l *Lineage) checkPlace(op *Operation) error {
 // undoes.
 func (l *Lineage) extend(op *Operation, env Env) (v Verified, base *Record, err error) {
 	if op.Act == Erase {
-		v.op, v.next = op, Lineage{
+		v.op = op
+		v.next = Lineage{
 			ID: l.ID, Kind: l.Kind, Status: Erased, Head: op.Name, Seq: op.Seq,
 			Created: l.Created, Updated: env.Now, RecordSeq: op.Seq,
 		}
@@ -209,7 +210,9 @@ func (l *Lineage) extend(op *Operation, env Env) (v Verified, base *Record, err 
 		return v, env.InForce, l.checkErase(op, env)
 	}
 	next := *l
-	next.Head, next.Seq, next.Updated = op.Name, op.Seq, env.Now
+	next.Head = op.Name
+	next.Seq = op.Seq
+	next.Updated = env.Now
 	next.Recent = slices.Clone(l.Recent)
 	next.Stack = l.undoable(env)
 	pushed := Standing{Op: op.Name, Act: op.Act, Seq: op.Seq, Time: env.Now, Signer: op.Signer, Base: l.RecordSeq}
@@ -236,7 +239,8 @@ func (l *Lineage) extend(op *Operation, env Env) (v Verified, base *Record, err 
 		pushed.First = base.Rotation[0]
 	}
 	next.Stack = append(next.Stack, pushed)
-	v.op, v.next = op, next
+	v.op = op
+	v.next = next
 	return v, base, nil
 }
 
@@ -258,7 +262,8 @@ func takeOff(stack []Standing, op *Operation, env Env) (rest, undone []Standing,
 		return nil, nil, nil, Errorf(Forbidden, "cannot undo %s: an operation can be undone only if it still stands (was not "+
 			"undone), is not the create operation, and is at most %v old", op.Undo, env.Policy.Window())
 	}
-	rest, undone = stack[:at:at], stack[at:]
+	rest = stack[:at:at]
+	undone = stack[at:]
 	if base, err = env.RecordAt(undone[0].Base); err != nil {
 		return nil, nil, nil, err
 	}

@@ -216,7 +216,8 @@ func AppendOperation(dst []byte, message jws.Message, disclosures []Disclosure) 
 	for _, d := range disclosures {
 		size += len(d.Text) + 1
 	}
-	if dst = append(slices.Grow(dst, size), input...); len(input) > 0 {
+	dst = append(slices.Grow(dst, size), input...)
+	if len(input) > 0 {
 		dst = base64.RawURLEncoding.AppendEncode(append(dst, '.'), signature)
 	}
 	dst = append(dst, '~')

@@ -194,7 +194,9 @@ func (op *Operation) decodePayload() error {
 	case want.country != (*p.Seq == 0):
 		return invalid("payload.seq is %d: expected 0 in a create operation, and more than 0 in any other", *p.Seq)
 	}
-	op.Act, op.Seq, op.Iat = p.Act, *p.Seq, p.Iat
+	op.Act = p.Act
+	op.Seq = *p.Seq
+	op.Iat = p.Iat
 	return op.decodeNames(p)
 }
 
@@ -277,7 +279,8 @@ func (r *Record) readOrganisation(j recordJSON) (err error) {
 	case j.LEI != nil && *j.LEI == "" || j.Domain != nil && *j.Domain == "":
 		return invalid("record.lei, record.domain: must not be empty if present")
 	}
-	r.Name, r.Roles = *j.Name, j.Roles
+	r.Name = *j.Name
+	r.Roles = j.Roles
 	if r.Jurisdiction, err = ParseCountry(*j.Jurisdiction); err != nil {
 		return invalid("record.jurisdiction: %v", err)
 	}
@@ -314,7 +317,9 @@ func (r *Record) form() recordJSON {
 		return j
 	}
 	jurisdiction := string(r.Jurisdiction)
-	j.Name, j.Jurisdiction, j.Roles = &r.Name, &jurisdiction, r.Roles
+	j.Name = &r.Name
+	j.Jurisdiction = &jurisdiction
+	j.Roles = r.Roles
 	if r.LEI != "" {
 		j.LEI = &r.LEI
 	}

@@ -30,14 +30,17 @@ func (l *Lineage) count(op *Operation, undone []Standing, env Env) error {
 		return nil
 	}
 	any := func(c Counted) bool { return c.Act != Recover && !c.Undone }
-	wait, why := l.wait(env.Now, hour, env.Policy.PerHour, any), fmt.Sprintf("%d operations an hour", env.Policy.PerHour)
+	wait := l.wait(env.Now, hour, env.Policy.PerHour, any)
+	why := fmt.Sprintf("%d operations an hour", env.Policy.PerHour)
 	if w := l.wait(env.Now, day, env.Policy.PerDay, any); w > wait {
-		wait, why = w, fmt.Sprintf("%d operations a day", env.Policy.PerDay)
+		wait = w
+		why = fmt.Sprintf("%d operations a day", env.Policy.PerDay)
 	}
 	if op.Act == Deactivate {
 		deactivations := func(c Counted) bool { return c.Act == Deactivate }
 		if w := l.wait(env.Now, day, env.Policy.Deactivations, deactivations); w > wait {
-			wait, why = w, fmt.Sprintf("%d deactivations a day", env.Policy.Deactivations)
+			wait = w
+			why = fmt.Sprintf("%d deactivations a day", env.Policy.Deactivations)
 		}
 	}
 	if wait > 0 {
@@ -80,7 +83,8 @@ func (l *Lineage) wait(now Millis, period time.Duration, limit int, counts func(
 		if !counts(c) {
 			continue
 		}
-		if seen++; seen == limit {
+		seen++
+		if seen == limit {
 			return max(0, time.Duration(c.Time.Add(period)-now)*time.Millisecond)
 		}
 	}

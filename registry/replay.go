@@ -73,7 +73,9 @@ func (r *Replay) SetHome(h Home) { r.home = h }
 func (r *Replay) SetPolicy(p *Policy) {
 	if r.past {
 		unlimited := *p
-		unlimited.PerHour, unlimited.PerDay, unlimited.Deactivations = math.MaxInt, math.MaxInt, math.MaxInt
+		unlimited.PerHour = math.MaxInt
+		unlimited.PerDay = math.MaxInt
+		unlimited.Deactivations = math.MaxInt
 		unlimited.MaxClockSkew = math.MaxInt64
 		p = &unlimited
 	}
@@ -149,7 +151,8 @@ func (r *Replay) check(op *Operation, now Millis) (v Verified, held map[Digest]D
 
 // append adds a checked operation.
 func (r *Replay) append(v Verified) Outcome {
-	op, next := v.Operation(), v.Next()
+	op := v.Operation()
+	next := v.Next()
 	r.lineage = &next
 	o := Outcome{ID: op.ID, Name: op.Name, Seq: op.Seq, Time: next.Updated}
 	if op.Act == Erase { // DESIGN 6, rule 4: only a tombstone and the name of the erase stay

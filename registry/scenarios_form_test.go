@@ -220,7 +220,8 @@ var signatureScenarios = map[string]scenario{
 			s.refuseText(Invalid, "", s.edit("a", s.draft(Create, passport(s, "a")), string(key(s, "grant-1").multikey()), bad))
 			header := fmt.Sprintf(`{"alg":"Ed25519","kid":"%s","typ":"%s"}`, bad, TypOperation)
 			payload := strings.Replace(string(must(s.draft(Create, passport(s, "a")).encode())(s)), string(good), bad, 1)
-			if s.refuseText(Invalid, "", s.signText("a", header, payload)); s.Failed() {
+			s.refuseText(Invalid, "", s.signText("a", header, payload))
+			if s.Failed() {
 				s.Fatal(name)
 			}
 		}

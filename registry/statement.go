@@ -181,7 +181,8 @@ func (s *AcceptanceState) Check(a *Acceptance, env AcceptanceEnv) (AcceptanceSta
 	if err := a.checkPassport(env); err != nil {
 		return AcceptanceState{}, err
 	}
-	strand, entitled := env.Strand, a.checkSigner(env)
+	strand := env.Strand
+	entitled := a.checkSigner(env)
 	byProvider := entitled == nil && env.Signature == nil && strand != nil && strand.Provider == a.Iss
 	switch {
 	case strand == nil || strand.Visibility != Public && !byProvider:

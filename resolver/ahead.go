@@ -78,7 +78,8 @@ type part struct {
 }
 
 func placesOf(dids []string) map[registry.ID]place {
-	places, queues := make(map[registry.ID]place, len(dids)), map[registry.Country]*queue{}
+	places := make(map[registry.ID]place, len(dids))
+	queues := map[registry.Country]*queue{}
 	for _, did := range dids {
 		id, err := registry.ParseID(did)
 		if _, twice := places[id]; err != nil || twice {
@@ -89,7 +90,8 @@ func placesOf(dids []string) map[registry.ID]place {
 			q = &queue{country: id.Country()}
 			queues[q.country] = q
 		}
-		places[id], q.ids = place{q, len(q.ids)}, append(q.ids, id)
+		places[id] = place{q, len(q.ids)}
+		q.ids = append(q.ids, id)
 	}
 	return places
 }
@@ -131,17 +133,20 @@ func (r *readAhead) take(ctx context.Context, country registry.Country, id regis
 func (r *readAhead) reach(at place, home Registry, fresh bool) (own *group) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	q, next := at.queue, at.index+1
+	q := at.queue
+	next := at.index + 1
 	q.credit += aheadPerFetch
 	for _, g := range q.groups {
 		switch {
 		case at.index < g.from:
 			return own
 		case at.index < g.to:
-			own, next = g, g.to
+			own = g
+			next = g.to
 		}
 	}
-	guard, now := r.guardOf(q.country), r.options.Now()
+	guard := r.guardOf(q.country)
+	now := r.options.Now()
 	size := min(q.credit, wire.MaxBundles, len(q.ids)-next)
 	if size < 2 || r.life.Err() != nil || q.pause.has(now) || guard.pauses(now) {
 		return own
@@ -207,7 +212,8 @@ func (r *readAhead) request(country registry.Country, g *group, home Registry, i
 	if g.head, texts, err = node.Bundles(r.life, ids, g.policyFrom); err != nil {
 		return err
 	}
-	g.common, g.parts = newCommon(g.head, g.signers), make(map[registry.ID]part, len(texts))
+	g.common = newCommon(g.head, g.signers)
+	g.parts = make(map[registry.ID]part, len(texts))
 	for i, text := range texts {
 		g.parts[ids[i]] = part{g, text, turns[i]}
 	}
@@ -238,6 +244,7 @@ func (l *lookup) fetchedAhead(id registry.ID, q proof.Query) *proof.Bundle {
 	if err != nil || b.Record.ID != id || b.Record.More || b.Record.From > 0 {
 		return nil
 	}
-	l.early, l.earlyGroup = b, p.group
+	l.early = b
+	l.earlyGroup = p.group
 	return b
 }

@@ -64,7 +64,8 @@ func (a *answer) deriveUses() {
 func (a *answer) sumCounts(of func(merkle.Key) (uint64, error)) (own, all uint64, err error) {
 	add := func(k merkle.Key) {
 		n, failed := of(k)
-		all, err = all+n, cmp.Or(err, failed)
+		all = all + n
+		err = cmp.Or(err, failed)
 	}
 	for _, k := range a.strands {
 		add(k)

@@ -269,7 +269,8 @@ func TestABatchFetchesLittleMoreThanMissAllows(t *testing.T) {
 	}))
 	allowed := 2
 	q := Query{Batch: w.resolver.NewBatch(dids), Miss: func(registry.Country) error {
-		if allowed--; allowed < 0 {
+		allowed--
+		if allowed < 0 {
 			return registry.Quota
 		}
 		return nil
@@ -278,7 +279,8 @@ func TestABatchFetchesLittleMoreThanMissAllows(t *testing.T) {
 		_, _ = w.resolver.Find(t.Context(), did, q)
 	}
 	q.Batch.ahead.running.Wait()
-	if q.Batch.Close(); ahead.Load() != 2*aheadPerFetch {
+	q.Batch.Close()
+	if ahead.Load() != 2*aheadPerFetch {
 		t.Errorf("%d bundles were fetched ahead for 2 misses", ahead.Load())
 	}
 }

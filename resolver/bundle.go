@@ -21,7 +21,8 @@ func (r *Resolver) Bundle(ctx context.Context, did string, q Query) ([]byte, err
 	q.Stamp.spoil()
 	found, err := r.Find(ctx, did, q)
 	if e, ok := errors.AsType[*Error](err); ok && e.Result != nil && e.Kind != Moved {
-		found, err = e.Result, nil
+		found = e.Result
+		err = nil
 	}
 	if err != nil {
 		return nil, err

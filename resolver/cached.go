@@ -106,7 +106,8 @@ func (c *answerCache) recent(s shelves, id registry.ID, home Registry, within ti
 
 // hasRecent guesses whether recent would return an answer. It reads only when that was fetched.
 func (c *answerCache) hasRecent(country registry.Country, id registry.ID) bool {
-	s, within := c.store.shelves(country, nil), c.options.Refresh
+	s := c.store.shelves(country, nil)
+	within := c.options.Refresh
 	key := s.answerKey(id)
 	raw, _ := s.Get(Answers, key)
 	if raw == nil {
@@ -152,7 +153,8 @@ func (c *answerCache) mayStandIn(a *answer, log present, home Registry) bool {
 // mayBeStale reports whether an answer is young enough to stand in. Beyond MaxAge, nobody is said to be suspended
 // or revoked. An absence never stands in: it is an error, which has no mark.
 func (c *answerCache) mayBeStale(a *answer) bool {
-	age, standing := c.options.MaxStale, cmp.Or(a.Organisation, new(wire.Standing)).Status
+	age := c.options.MaxStale
+	standing := cmp.Or(a.Organisation, new(wire.Standing)).Status
 	if standing == registry.OrgSuspended || standing == registry.OrgRevoked {
 		age = c.options.MaxAge
 	}
@@ -235,7 +237,8 @@ func (c *answerCache) keeper(id registry.ID, home Registry, began turn) keeper {
 		if c.options.Refresh <= 0 || !asked && a.Due == nil {
 			return
 		}
-		s, turn := c.store.shelves(a.country, nil), began
+		s := c.store.shelves(a.country, nil)
+		turn := began
 		if a.ID != id {
 			turn = c.store.forgettings.turn(a.ID)
 		}

@@ -42,7 +42,8 @@ func (c *check[T]) run(l *lookup, do func() (T, error)) (_ T, err error) {
 	p := new(passed[T])
 	l.cache.stamp = &p.stamp
 	p.result, err = do()
-	if l.cache.stamp = nil; err == nil {
+	l.cache.stamp = nil
+	if err == nil {
 		c.passed.Store(p)
 	}
 	return p.result, err

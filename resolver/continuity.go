@@ -93,7 +93,8 @@ const lateWitnesses = 2 * time.Second
 // node: only what the log has signed counts.
 func (l *lookup) askWitnesses(ctx context.Context, c proof.Checkpoint) error {
 	all := slices.DeleteFunc(l.signers.Witnesses(c.Origin), func(w proof.Witness) bool { return w.URL == "" })
-	seen, errs := make([]proof.Checkpoint, len(all)), make([]error, len(all))
+	seen := make([]proof.Checkpoint, len(all))
+	errs := make([]error, len(all))
 	asking, cancel := context.WithTimeout(ctx, l.options.Timeout/2)
 	defer cancel()
 	late := time.AfterFunc(l.options.Timeout, cancel)

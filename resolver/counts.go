@@ -77,10 +77,12 @@ func (l *lookup) subject(k, asked merkle.Key, under proof.Checkpoint) (*proof.Su
 // restore has lost a change keep their counts, and are added to l.lost. The error is errBehind if another call has
 // proved more meanwhile.
 func (l *lookup) noteCounts(id registry.ID, a *proof.Answer) error {
-	iats, providers := map[merkle.Key]uint64{}, map[merkle.Key]bool{}
+	iats := map[merkle.Key]uint64{}
+	providers := map[merkle.Key]bool{}
 	for _, strand := range strandsOf(a) {
 		key := merkle.StrandKey(string(id), strand.Text)
-		if iats[key] = 0; strand.Accepted != nil || strand.Last != nil && strand.Strand.Provider.Country() != l.country {
+		iats[key] = 0
+		if strand.Accepted != nil || strand.Last != nil && strand.Strand.Provider.Country() != l.country {
 			iats[key] = uint64(strand.Last.Iat)
 		}
 		if strand.Strand.Provider != id {
@@ -118,7 +120,8 @@ func (c count) lostIn(proved count, record bool) bool {
 		return false
 	}
 	_, refusal := c.after(proved)
-	was, is := c.Standing, proved.Standing
+	was := c.Standing
+	is := proved.Standing
 	return refusal != nil || record && (was.Record() == merkle.Erased && is.Record() != merkle.Erased ||
 		was.Organisation() == merkle.OrgRevoked && is.Organisation() != merkle.OrgRevoked)
 }

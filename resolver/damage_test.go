@@ -51,7 +51,8 @@ func TestDamageThatFailsEveryLookUpIsFoundAndKept(t *testing.T) {
 				t.Error("the damaged file was replaced")
 			}
 			rogue.Must(0, os.Rename(path, path+".damaged"))
-			if w.leadsTo(endpoint); dir.Check() != nil {
+			w.leadsTo(endpoint)
+			if dir.Check() != nil {
 				t.Errorf("after the file was moved away: %v", dir.Check())
 			}
 		})

@@ -107,8 +107,10 @@ type findings struct {
 
 // ask puts a question to one node after the other, as silence.Hedge does.
 func (f *fetcher) ask(ctx context.Context, country registry.Country, home Registry, q question) (*findings, *Error) {
-	first, n := f.firstOf(country, home.Nodes), len(home.Nodes)
-	found, failures := make([]*findings, n), make([]*Error, n)
+	first := f.firstOf(country, home.Nodes)
+	n := len(home.Nodes)
+	found := make([]*findings, n)
+	failures := make([]*Error, n)
 	winner := silence.Hedge(ctx, n, first, func(try context.Context, i int, _ func()) bool {
 		if i != first { // callers with little time then get past several silent nodes
 			f.first.Store(country, home.Nodes[i])
@@ -153,7 +155,8 @@ func decisive(e *Error) bool {
 func weigh(nodes []string, failures []*Error, first int) (refused []error, worst *Error) {
 	for turn := range nodes {
 		i := (first + turn) % len(nodes)
-		url, e := nodes[i], failures[i]
+		url := nodes[i]
+		e := failures[i]
 		if e == nil {
 			continue
 		}
@@ -190,7 +193,8 @@ func (l *lookup) askNode(ctx context.Context, q question) (err error) {
 			Consistency: how, Long: l.guardOf(l.country).takeLong}); err != nil {
 			return errorf(Invalid, "%v", err)
 		}
-		l.histories, l.lost = map[merkle.Key]*proof.Subject{}, map[merkle.Key]uint64{}
+		l.histories = map[merkle.Key]*proof.Subject{}
+		l.lost = map[merkle.Key]uint64{}
 		for err = l.writeRest(q(ctx, l)); waitedForQuota(ctx, err); {
 			err = l.writeRest(q(ctx, l))
 		}

@@ -101,7 +101,8 @@ func (r *Resolver) follow(ctx context.Context, id registry.ID, q Query, within t
 			if earlierStay || slices.ContainsFunc(donors, func(d *answer) bool { return d.country == a.To }) {
 				return nil, r.inCircle(append(donors, a))
 			}
-			donors, country = append(donors, a), a.To
+			donors = append(donors, a)
+			country = a.To
 		case donors == nil && left == "":
 			return a, nil
 		case a.Status == "" && donors != nil:

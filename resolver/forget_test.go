@@ -45,14 +45,16 @@ func TestForgetDropsAnAbsenceAndAFailure(t *testing.T) {
 	serving(t, func(w *world, node *http.Handler, asked *atomic.Int64) {
 		id, stamp := nobody("xz", 0), new(Stamp)
 		w.fails(id, Absent, "")
-		if _, _ = w.resolver.Find(w.Context(), string(id), Query{Stamp: stamp}); !w.resolver.Current(stamp) {
+		_, _ = w.resolver.Find(w.Context(), string(id), Query{Stamp: stamp})
+		if !w.resolver.Current(stamp) {
 			w.Fatal("the absence was not cached")
 		}
 		w.forget(id)
 		if w.resolver.Current(stamp) {
 			w.Error("what was rendered of the absence stays current")
 		}
-		if w.fails(id, Absent, ""); asked.Load() != 2 {
+		w.fails(id, Absent, "")
+		if asked.Load() != 2 {
 			w.Errorf("%d requests: expected one before Forget and one after it", asked.Load())
 		}
 		*node = says(wire.TypeJSON, `{"v":1}`)

@@ -87,7 +87,10 @@ func (g *guard) admit(id registry.ID, signers *proof.Trust, now time.Time) *Erro
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.signers != signers { // the board may have mended it
-		g.signers, g.unreached, g.country, g.records = signers, 0, outage{}, map[registry.ID]outage{}
+		g.signers = signers
+		g.unreached = 0
+		g.country = outage{}
+		g.records = map[registry.ID]outage{}
 	}
 	for _, o := range []outage{g.records[id], g.country} {
 		if o.pause.has(now) {
@@ -109,9 +112,11 @@ func (g *guard) note(id registry.ID, signers *proof.Trust, failure *Error, now t
 		return
 	}
 	if failure == nil || failure.Kind != Unreachable {
-		g.unreached, g.country = 0, outage{}
+		g.unreached = 0
+		g.country = outage{}
 	} else if _, again := g.records[id]; !again { // one record that always fails must not stop its country
-		if g.unreached++; g.unreached >= breakAfter { // the text goes to other callers, so it names no record
+		g.unreached++
+		if g.unreached >= breakAfter { // the text goes to other callers, so it names no record
 			g.country = g.country.prolonged(*errorf(Unreachable, "no node of this country has returned a proof recently"), now)
 		}
 	}

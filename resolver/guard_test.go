@@ -49,7 +49,8 @@ func serving(t *testing.T, test func(w *world, node *http.Handler, asked *atomic
 		trust := rogue.Must(Pinned(fmt.Appendf(nil, "log %s http://xz\nlog %s http://xa\nquorum none", w.Key(), other.Key())))
 		w.resolver = New(trust, Options{Cache: NewMemory(10), Backoff: true, MaxStale: LongestStale,
 			Transport: inProcess(func(r *http.Request) http.Handler {
-				if asked.Add(1); r.URL.Host == "xa" {
+				asked.Add(1)
+				if r.URL.Host == "xa" {
 					<-r.Context().Done()
 					return nil
 				}
@@ -77,7 +78,8 @@ func TestCallersShareOneFetch(t *testing.T) {
 			all.Go(func() { w.resolves(w.Alice).Strands[0].Endpoint[0] = "each has its own" })
 		}
 		all.Wait()
-		if w.leadsTo(endpoint); asked.Load() != 2 {
+		w.leadsTo(endpoint)
+		if asked.Load() != 2 {
 			w.Errorf("%d requests: expected one for the passport, and one for its provider", asked.Load())
 		}
 	})
@@ -92,10 +94,12 @@ func TestACountryThatHangsHoldsUpNoOther(t *testing.T) {
 		synctest.Wait()
 		began := time.Now()
 		w.fails(nobody("xa", -1), Unreachable, "requests are waiting")
-		if w.leadsTo(endpoint); asked.Load() != fetchesAtOnce+2 || time.Since(began) > time.Second {
+		w.leadsTo(endpoint)
+		if asked.Load() != fetchesAtOnce+2 || time.Since(began) > time.Second {
 			w.Errorf("%d requests, after %s", asked.Load(), time.Since(began))
 		}
-		if all.Wait(); asked.Load() > fetchesAtOnce+2+breakAfter {
+		all.Wait()
+		if asked.Load() > fetchesAtOnce+2+breakAfter {
 			w.Errorf("%d requests: the breaker has not opened", asked.Load())
 		}
 	})
@@ -107,7 +111,8 @@ func TestADayWithoutACountry(t *testing.T) {
 		w.fails(nobody("xz", 0), Absent, "")
 		*node = nil
 		for i := range int(LongestStale/time.Minute) - 1 {
-			if time.Sleep(time.Minute); !w.resolves(w.Alice).Proof.Stale {
+			time.Sleep(time.Minute)
+			if !w.resolves(w.Alice).Proof.Stale {
 				w.Fatalf("minute %d: the answer is not marked", i)
 			}
 			w.fails(nobody("xz", i), Unreachable, "")
@@ -122,7 +127,8 @@ func TestADayWithoutACountry(t *testing.T) {
 		time.Sleep(time.Minute)
 		w.fails(w.Alice, Unreachable, "")
 		time.Sleep(longestPause)
-		if *node = w.Seal(); w.resolves(w.Alice).Proof.Stale {
+		*node = w.Seal()
+		if w.resolves(w.Alice).Proof.Stale {
 			w.Error("the country is back, and the answer is stale")
 		}
 	})
@@ -148,11 +154,13 @@ func TestAFloodOfUnknownIdentifiers(t *testing.T) {
 		w.leadsTo(endpoint)
 		stored := maps.Clone(w.resolver.options.Cache.(*Memory).shelves[Counts])
 		for i := range 100 {
-			if w.fails(nobody("xz", i), Absent, ""); i < 20 {
+			w.fails(nobody("xz", i), Absent, "")
+			if i < 20 {
 				w.fails(nobody("xz", i), Absent, "")
 			}
 		}
-		if w.leadsTo(endpoint); asked.Load() != 102 || len(w.resolver.store.absent.shelves[Answers]) > 20 ||
+		w.leadsTo(endpoint)
+		if asked.Load() != 102 || len(w.resolver.store.absent.shelves[Answers]) > 20 ||
 			!reflect.DeepEqual(stored, w.resolver.options.Cache.(*Memory).shelves[Counts]) {
 			w.Errorf("%d requests, %d absences kept", asked.Load(), len(w.resolver.store.absent.shelves[Answers]))
 		}
@@ -215,7 +223,8 @@ func TestOnlyOneFetchTakesEndlessPages(t *testing.T) {
 		for i := range 4 {
 			all.Go(func() { _, _ = w.resolver.Resolve(w.Context(), string(nobody("xz", i))) })
 		}
-		if all.Wait(); asked.Load() != 4+3*2 {
+		all.Wait()
+		if asked.Load() != 4+3*2 {
 			w.Errorf("%d pages: expected four for one fetch, and two for the others", asked.Load())
 		}
 	})

@@ -34,7 +34,8 @@ func (h *held) put(s heldSubject) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.entries -= h.subjects[s.Key].From(); h.subjects == nil || h.entries > maxHeld {
-		h.subjects, h.entries = map[merkle.Key]heldSubject{}, 0
+		h.subjects = map[merkle.Key]heldSubject{}
+		h.entries = 0
 	}
 	h.subjects[s.Key], h.entries = s, h.entries+s.From()
 }

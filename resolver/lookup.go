@@ -166,7 +166,8 @@ func (l *lookup) unproved(a *proof.Answer) (providers []registry.ID) {
 
 // prove fetches and verifies the bundle of a record. It asks only for entries that are not held.
 func (l *lookup) prove(ctx context.Context, id registry.ID, version registry.OpID) (*proof.Bundle, *proof.Answer, error) {
-	record, policy := merkle.RecordKey(string(id)), merkle.PolicyKey(string(l.country))
+	record := merkle.RecordKey(string(id))
+	policy := merkle.PolicyKey(string(l.country))
 	if l.epoch == 0 {
 		l.epoch = l.held.get(policy).epoch
 	}

@@ -29,14 +29,16 @@ const (
 
 // first returns the first value, and the bucket without it.
 func (b bucket) first() (value []byte, rest bucket) {
-	n, b := binary.BigEndian.Uint32(b[keyBytes:]), b[keyBytes+4:]
+	n := binary.BigEndian.Uint32(b[keyBytes:])
+	b = b[keyBytes+4:]
 	return b[:n], b[n:]
 }
 
 // find returns a copy of the value of k, or nil, and the parts of the bucket around it.
 func (b bucket) find(k Key) (value []byte, before, after bucket) {
 	for at := b; len(at) > 0; at = after {
-		if value, after = at.first(); bytes.HasPrefix(at, k[:keyBytes]) {
+		value, after = at.first()
+		if bytes.HasPrefix(at, k[:keyBytes]) {
 			return bytes.Clone(value), b[:len(b)-len(at)], after
 		}
 	}
@@ -63,7 +65,8 @@ func (m *Memory) Update(s Shelf, k Key, change func([]byte) []byte) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	old, before, after := m.shelves[s][m.place(k)].find(k)
-	value, head := change(old), []byte(nil)
+	value := change(old)
+	head := []byte(nil)
 	if value != nil {
 		head = binary.BigEndian.AppendUint32(k[:keyBytes:keyBytes], uint32(len(value)))
 	}
@@ -88,7 +91,8 @@ func (m *Memory) set(s Shelf, place uint32, b bucket) {
 	if m.shelves[s] == nil {
 		m.shelves[s] = map[uint32]bucket{}
 	}
-	if m.shelves[s][place] = b; len(b) == 0 {
+	m.shelves[s][place] = b
+	if len(b) == 0 {
 		delete(m.shelves[s], place)
 	}
 }

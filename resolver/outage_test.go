@@ -95,7 +95,8 @@ func TestAnOutageIsNoLie(t *testing.T) {
 			c.begin(w)
 			for range 2 {
 				w.failsAfresh(w.Alice, c.kind, "")
-				if w.leadsTo(endpoint); !w.resolves(w.Alice).Proof.Stale {
+				w.leadsTo(endpoint)
+				if !w.resolves(w.Alice).Proof.Stale {
 					t.Error("the last answer is not marked")
 				}
 			}
@@ -104,7 +105,8 @@ func TestAnOutageIsNoLie(t *testing.T) {
 				t.Errorf("after MaxStale: %v", err)
 			}
 			w.node.Show(cosigned())
-			if w.restart(); w.resolves(w.Alice).Proof.Stale {
+			w.restart()
+			if w.resolves(w.Alice).Proof.Stale {
 				t.Error("the outage is over, and the answer is stale")
 			}
 		})
@@ -159,7 +161,8 @@ func TestAChangeOfItsProviderTakesNoPassportAwayInAnOutage(t *testing.T) {
 	w.node.Show(cosigned())
 	w.resolves(w.Vault)
 	w.node.Fail(registry.Unavailable)
-	if w.leadsTo(string(registry.CountryUnreachable)); !w.resolves(w.Alice).Proof.Stale {
+	w.leadsTo(string(registry.CountryUnreachable))
+	if !w.resolves(w.Alice).Proof.Stale {
 		t.Error("the answer is not marked")
 	}
 }

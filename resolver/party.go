@@ -17,7 +17,8 @@ func Party(r *Result, err error) grant.Party {
 	if err == nil {
 		p := grant.Party{Record: r.Content(), Uses: r.AccreditedUses, Keyring: r.keyring()}
 		if r.Organisation != nil {
-			p.Standing, p.Epoch = r.Organisation.Status, r.Organisation.Epoch
+			p.Standing = r.Organisation.Status
+			p.Epoch = r.Organisation.Epoch
 		}
 		return p
 	}

@@ -17,13 +17,17 @@ var withheldFor = map[Kind]registry.Withheld{
 
 // withhold takes the endpoints from a strand whose acceptance is not proved to stand.
 func withhold(s *wire.Strand, why registry.Withheld) {
-	s.Accepted, s.Endpoint, s.Withheld = false, nil, why
+	s.Accepted = false
+	s.Endpoint = nil
+	s.Withheld = why
 }
 
 // placeAbroad proves the providers of other countries, and fills in their strands. A country that fails
 // withholds only the strands with its own providers.
 func (r *Resolver) placeAbroad(ctx context.Context, a *answer, q Query) error {
-	q.Version, q.Time, q.Batch = "", 0, nil
+	q.Version = ""
+	q.Time = 0
+	q.Batch = nil
 	byCountry := map[registry.Country][]foreign{}
 	for _, said := range a.Foreign {
 		country := a.Strands[said.Strand].Provider.Country()
@@ -56,7 +60,8 @@ func (r *Resolver) placeIn(ctx context.Context, a *answer, all []foreign, q Quer
 			return err
 		}
 		said.place(s, &provider.Result)
-		a.Proof.AsOf, a.Proof.Stale = min(a.Proof.AsOf, provider.Proof.AsOf), a.Proof.Stale || provider.Proof.Stale
+		a.Proof.AsOf = min(a.Proof.AsOf, provider.Proof.AsOf)
+		a.Proof.Stale = a.Proof.Stale || provider.Proof.Stale
 	}
 	return nil
 }
@@ -81,7 +86,8 @@ func (f foreign) place(s *wire.Strand, provider *Result) {
 	}
 	view := registry.ProviderView{Reachable: true, Status: provider.Status, Endpoints: record.Endpoints}
 	if provider.Organisation != nil {
-		view.Known, view.Standing = true, provider.Organisation.Status
+		view.Known = true
+		view.Standing = provider.Organisation.Status
 	}
 	if s.Withheld = registry.Withhold(accepted, view); s.Withheld == "" {
 		for _, e := range view.Endpoints {

@@ -99,7 +99,8 @@ func TestNoBundleShowsWhatARestoreHasUndone(t *testing.T) {
 			w.Errorf("a bundle with the withdrawn acceptance: %v", err)
 		}
 		asked := w.node.Requests.Load()
-		if w.leadsTo(string(registry.CountryUnverifiable)); w.node.Requests.Load() != asked {
+		w.leadsTo(string(registry.CountryUnverifiable))
+		if w.node.Requests.Load() != asked {
 			w.Error("the refusal has dropped the passport's answer")
 		}
 		w.Accept(false)
@@ -164,7 +165,8 @@ func TestRemovedKeysCountUntilThePolicyHasCaughtUp(t *testing.T) {
 			h.Entries = append(h.Entries, proof.Entry{Time: 1, JWS: rogue.Must(p.Sign(signer)).Compact()})
 		}
 		got := slices.Sorted(maps.Keys(rogue.Must(s.keepRemovals(t.Context(), h, step.held[max(len(step.held)-1, 0):]))))
-		if slices.Sort(step.refused); !slices.Equal(got, step.refused) {
+		slices.Sort(step.refused)
+		if !slices.Equal(got, step.refused) {
 			t.Errorf("step %d: %v are refused: expected %v", i, got, step.refused)
 		}
 	}

@@ -105,7 +105,8 @@ func (l *lookup) proofOf(a *proof.Answer) Proof {
 
 // resultOf returns the record as of the operation with this name, or as it is now.
 func resultOf(id registry.ID, a *proof.Answer, version registry.OpID) Result {
-	s, asOf := a.Record(id), registry.MillisOf(a.Time)
+	s := a.Record(id)
+	asOf := registry.MillisOf(a.Time)
 	r := Result{ID: id, Status: s.Status()}
 	history := s.History()
 	if history == nil {
@@ -129,11 +130,14 @@ func resultOf(id registry.ID, a *proof.Answer, version registry.OpID) Result {
 	if l.Leaving() {
 		r.To = l.LastMove().To
 	}
-	all, seq := history.Operations(), int(l.RecordSeq)
+	all := history.Operations()
+	seq := int(l.RecordSeq)
 	if i := indexOf(all, version); i >= 0 && i < len(all)-1 {
 		r.Version = &Version{Op: version, Seq: uint64(i), Time: wire.Time(all[i].Time), Undone: all[i].Undone,
 			Next: all[i+1].Operation.Name, NextTime: wire.Time(all[i+1].Time)}
-		if seq, r.Status = i, registry.Active; all[i].Operation.Record == nil {
+		seq = i
+		r.Status = registry.Active
+		if all[i].Operation.Record == nil {
 			r.Status = registry.Deactivated
 		}
 	}

@@ -82,7 +82,8 @@ func (s *search) askAll(ctx context.Context, countries []registry.Country) {
 			break
 		}
 		work.Go(func() error {
-			if s.ask(ctx, country, true); s.found() {
+			s.ask(ctx, country, true)
+			if s.found() {
 				cancel()
 			}
 			return nil
@@ -115,7 +116,8 @@ func (s *search) ask(ctx context.Context, country registry.Country, budgeted boo
 	if errors.Is(err, Unverifiable) { // it comes before the outages of other countries
 		s.failure = err
 	}
-	if s.failure = cmp.Or(s.failure, err); err != nil || a.purged() || a.Openings[s.left].Count < max(s.proved, 1) {
+	s.failure = cmp.Or(s.failure, err)
+	if err != nil || a.purged() || a.Openings[s.left].Count < max(s.proved, 1) {
 		return
 	}
 	if s.best == nil || a.Seq > s.best.Seq || a.Seq == s.best.Seq && a.Status != registry.Moved {
@@ -136,7 +138,8 @@ func (s *search) failureOf(country registry.Country, e *Error) error {
 			return err
 		}
 		if entries > 0 {
-			failure.Kind, failure.Lie = Unverifiable, e.Lie
+			failure.Kind = Unverifiable
+			failure.Lie = e.Lie
 		}
 	}
 	return failure
@@ -154,7 +157,8 @@ func (b *budget) take(costs bool, now time.Time) time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if !b.minute.has(now) {
-		b.minute, b.spent = period{now, now.Add(time.Minute)}, 0
+		b.minute = period{now, now.Add(time.Minute)}
+		b.spent = 0
 	}
 	if !costs {
 		return 0

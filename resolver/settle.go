@@ -69,7 +69,8 @@ func (l *lookup) settle(a *answer, asked bool) error {
 	var subjects []merkle.Key
 	own, all, err := a.sumCounts(func(k merkle.Key) (uint64, error) {
 		if due, ok := l.due[k]; ok && !slices.Contains(subjects, k) {
-			if subjects = append(subjects, k); before.Count > 0 { // a first answer replaces none, and is smaller so
+			subjects = append(subjects, k)
+			if before.Count > 0 { // a first answer replaces none, and is smaller so
 				a.Due = append(a.Due, dueCount{proof.Bytes32(k), due.bytes()})
 			}
 		}
@@ -79,7 +80,8 @@ func (l *lookup) settle(a *answer, asked bool) error {
 	if err != nil {
 		return err
 	}
-	if a.partial = a.partial || all != a.counts; own == a.Own && !a.past {
+	a.partial = a.partial || all != a.counts
+	if own == a.Own && !a.past {
 		l.keep(a, asked)
 	}
 	return l.writeCounts(subjects)

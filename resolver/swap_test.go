@@ -43,7 +43,8 @@ func TestASwapThatLosesDoesNotWriteAndKeepsItsDeadline(t *testing.T) {
 			t.Errorf("past its deadline: %v", err)
 		}
 		close(disk.goOn)
-		if synctest.Wait(); won.Load() != 1 || disk.updates.Load() != 1 {
+		synctest.Wait()
+		if won.Load() != 1 || disk.updates.Load() != 1 {
 			t.Errorf("%d swaps have won, with %d updates: expected 1 and 1", won.Load(), disk.updates.Load())
 		}
 	})

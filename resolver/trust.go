@@ -56,7 +56,8 @@ func Pinned(trustFile []byte, nodes ...string) (Trust, error) {
 	}
 	p := pinned{}
 	for _, log := range signers.Logs() {
-		r, urls := Registry{Nodes: p[log.Country].Nodes, Signers: signers}, nodes
+		r := Registry{Nodes: p[log.Country].Nodes, Signers: signers}
+		urls := nodes
 		if len(urls) == 0 {
 			urls = strings.FieldsFunc(strings.Join(log.URLs, ","), func(c rune) bool { return c == ',' })
 		}
@@ -113,7 +114,8 @@ func (d demanding) Registry(ctx context.Context, country registry.Country) (Regi
 		if log.Country != country {
 			continue
 		}
-		r.Signers, r.demanded = d.in(admitted.Zone(), country), true
+		r.Signers = d.in(admitted.Zone(), country)
+		r.demanded = true
 		if slices.ContainsFunc(log.Keys, func(key string) bool { return !admitted.HasKey(key) }) {
 			return Registry{}, errorf(Untrusted, "the trust file has a key for the log %s that the root zone lacks: remove that line",
 				log.Origin)

@@ -73,7 +73,8 @@ func (l *lookup) proveZone(ctx context.Context) (*proof.Answer, error) {
 // our zone can lag. The answer is Stale and no lie, until a refresh has shown that the board has not admitted the
 // key. Any other error is returned as it is.
 func (l *lookup) explainKeys(ctx context.Context, node string, refusal error) error {
-	key, policy := l.unknownKey, errors.Is(refusal, proof.ErrNotAdmitted)
+	key := l.unknownKey
+	policy := errors.Is(refusal, proof.ErrNotAdmitted)
 	if e := classify(refusal); e.Kind != Unverifiable || e.Lie != nil || key == "" && !policy {
 		return refusal
 	}
@@ -95,7 +96,8 @@ func (l *lookup) explainKeys(ctx context.Context, node string, refusal error) er
 // unknownKeyIn names the key of a checkpoint in b that no known key has signed, or returns "". The checkpoints are
 // that of the bundle, and those of the countries that its passport has left.
 func (l *lookup) unknownKeyIn(b *proof.Bundle) string {
-	key, zone := unknownKey(b.Log, l.signers), l.signers.Zone()
+	key := unknownKey(b.Log, l.signers)
+	zone := l.signers.Zone()
 	if zone == nil || zone.Ever == nil || b.Record == nil {
 		return key
 	}
@@ -174,7 +176,8 @@ func (r *Resolver) Inspect(ctx context.Context, country registry.Country) (p Pro
 		if err != nil {
 			return err
 		}
-		l.found.proof, l.found.zone = l.proofOf(a), a.Zone
+		l.found.proof = l.proofOf(a)
+		l.found.zone = a.Zone
 		return l.cache.keepEvidence(l.askWitnesses(ctx, a.Checkpoint), l.signers)
 	})
 	if failure != nil {

@@ -51,7 +51,8 @@ func TestFirstDayIsShort(t *testing.T) {
 			if loop.MatchString(command) {
 				continue
 			}
-			if count++; !single.MatchString(command) || strings.Contains(strings.ReplaceAll(command, "<<<", ""), "<<") {
+			count++
+			if !single.MatchString(command) || strings.Contains(strings.ReplaceAll(command, "<<<", ""), "<<") {
 				t.Errorf("this is not one plain command: %s", line)
 			}
 		}

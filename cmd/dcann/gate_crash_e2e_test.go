@@ -40,7 +40,8 @@ func (c *gateClient) round(file string, size int) (r gateRound, err error) {
 	}
 	r.given = true
 	text, err := c.content(c.under(r.grant), file)
-	if r.read = text != ""; err != nil || size%2 == 0 {
+	r.read = text != ""
+	if err != nil || size%2 == 0 {
 		return r, err
 	}
 	r.revoking = true
@@ -191,7 +192,8 @@ func TestGateOnAFullDisk(t *testing.T) {
 		r := &fresh[i]
 		text, unreadable := c.content(c.under(r.grant), r.file)
 		_, err := c.Revoke(t.Context(), r.grant)
-		if r.read, r.revoking, r.revokedDone = text != "", true, err == nil; unreadable != nil || err != nil {
+		r.read, r.revoking, r.revokedDone = text != "", true, err == nil
+		if unreadable != nil || err != nil {
 			refused++
 		}
 	}

@@ -179,7 +179,8 @@ func TestGateKeepsItsSecrets(t *testing.T) {
 	c := s.settle("")
 	c.shopGets(c.mustGive(), "")
 	err = c.put("refused", "x")
-	if s.stop(syscall.SIGTERM); !errors.Is(err, vault.UpstreamFailed) || strings.Contains(err.Error()+s.log(), secret) {
+	s.stop(syscall.SIGTERM)
+	if !errors.Is(err, vault.UpstreamFailed) || strings.Contains(err.Error()+s.log(), secret) {
 		t.Errorf("%v: expected a failure of the upstream, without the credential here or in the log", err)
 	}
 }

@@ -77,7 +77,8 @@ min-free: 1MiB, refresh: 1s, requests-per-second: -1, lookups-per-second: -1, ma
 }
 
 func (s *gateScene) check(err error) {
-	if s.t.Helper(); err != nil {
+	s.t.Helper()
+	if err != nil {
 		s.t.Fatal(err)
 	}
 }

@@ -112,7 +112,8 @@ func TestAWalletRepeatsItsEndings(t *testing.T) {
 		})
 		d.phone.fails(cli.ExitOK, "This wallet has ended the grant again", "grant", "list")
 		want := []string{string(d.grant.name) + "false", string(renewed.name) + "true"}
-		if slices.Sort(ended); !slices.Equal(ended, slices.Sorted(slices.Values(want))) {
+		slices.Sort(ended)
+		if !slices.Equal(ended, slices.Sorted(slices.Values(want))) {
 			t.Errorf("the vault was asked to end %v: expected %v", ended, want)
 		}
 		d.phone.fails(cli.ExitOK, "between 2026-03-01T10:00:00Z and 2026-03-01T11:00:00Z may be lost", "grant", "list")

@@ -49,7 +49,8 @@ func TestTheRegistryIsNotToldWhomSheGrantsTo(t *testing.T) {
 		if n := lookups.Load(); n != 0 {
 			t.Errorf("the shop was looked up %d times", n)
 		}
-		if p.must("grant", "list", "--check"); lookups.Load() == 0 {
+		p.must("grant", "list", "--check")
+		if lookups.Load() == 0 {
 			t.Error("--check has not looked the shop up")
 		}
 	})

@@ -42,7 +42,8 @@ func TestATransferThatStandsStill(t *testing.T) {
 				pass.ServeHTTP(w, r)
 				return
 			}
-			if _, _ = io.Copy(io.Discard, r.Body); r.Method == http.MethodGet {
+			_, _ = io.Copy(io.Discard, r.Body)
+			if r.Method == http.MethodGet {
 				w.Header().Set(vault.HeaderGate, "1")
 				_, _ = w.Write([]byte("sho"))
 				w.(http.Flusher).Flush()

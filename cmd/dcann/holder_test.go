@@ -293,7 +293,8 @@ func TestATheftAndHerRecovery(t *testing.T) {
 		record := p.must("passport", "show")
 		for _, name := range []string{"rotation", "grant", "auth", "his", "his-auth"} {
 			key, err := wallet.Dir(thief.file("wallet")).Key(name)
-			if m.check(err); strings.Contains(record, string(key.Public().Multikey())) {
+			m.check(err)
+			if strings.Contains(record, string(key.Public().Multikey())) {
 				t.Errorf("the thief's key %s is still in\n%s", name, record)
 			}
 		}

@@ -70,7 +70,8 @@ func TestAnInterruptedListGoesOn(t *testing.T) {
 		const rows, brokenAt = lists.BatchItems + 200, lists.BatchItems + 50
 		var asked atomic.Int64
 		p := newPerson(t, listServer(t, func(n int, id string) wire.ResolveLine {
-			if asked.Store(int64(n)); n == brokenAt {
+			asked.Store(int64(n))
+			if n == brokenAt {
 				panic(http.ErrAbortHandler)
 			}
 			return found(n, id)

@@ -154,7 +154,8 @@ func startCommand(t testing.TB, env []string, args ...string) background {
 		g.code = run(ctx, args, strings.NewReader(""), g, g, env)
 	}()
 	t.Cleanup(func() {
-		if g.Stop(os.Interrupt); t.Failed() {
+		g.Stop(os.Interrupt)
+		if t.Failed() {
 			t.Logf("dcann %s:\n%s", strings.Join(args, " "), g.Log())
 		}
 	})

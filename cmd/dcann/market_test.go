@@ -83,7 +83,8 @@ type testVault struct {
 }
 
 func (v *testVault) disturb(does func(w http.ResponseWriter, r *http.Request, pass http.Handler)) {
-	if v.line.Store(nil); does != nil {
+	v.line.Store(nil)
+	if does != nil {
 		v.line.Store(&does)
 	}
 }
@@ -180,7 +181,8 @@ func (p *person) hasGrants(want ...string) {
 	for _, g := range list {
 		got = append(got, g.Status)
 	}
-	if slices.Sort(got); !slices.Equal(got, want) {
+	slices.Sort(got)
+	if !slices.Equal(got, want) {
 		p.t.Errorf("her grants are %v: expected %v. %s", got, want, stderr)
 	}
 }

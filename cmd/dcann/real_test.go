@@ -37,7 +37,8 @@ func TestRealProcesses(t *testing.T) {
 		t.Helper()
 		testkit.Until(t, func() error {
 			code, out, said := p.types(t.Context(), args...)
-			if stdout = out; code != cli.ExitOK {
+			stdout = out
+			if code != cli.ExitOK {
 				return fmt.Errorf("dcann %.80s: exit code %d: %s", args, code, said)
 			}
 			return nil

@@ -28,7 +28,8 @@ func TestNothingGoodIsReplacedBehindAProxy(t *testing.T) {
 					}
 				}
 			}
-			if t.Logf("%d faults: dcann %s", hits, row.line); hits == 0 {
+			t.Logf("%d faults: dcann %s", hits, row.line)
+			if hits == 0 {
 				t.Error("expected at least one")
 			}
 		}

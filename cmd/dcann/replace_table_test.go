@@ -156,7 +156,8 @@ func TestEachCommandThatWritesAFileHasARow(t *testing.T) {
 	}
 	for _, w := range writers {
 		c, _, _ := commands[0].Find(strings.Fields(w.line))
-		if known = append(known, strings.TrimPrefix(c.CommandPath(), "dcann ")); !mayWrite(c) {
+		known = append(known, strings.TrimPrefix(c.CommandPath(), "dcann "))
+		if !mayWrite(c) {
 			t.Errorf("mayWrite overlooks %s", c.CommandPath())
 		}
 	}

@@ -110,7 +110,8 @@ func (w *fileWorld) rehearse(row writer) *writerTrial {
 		tr.run("a file in the way", tr.good, func() func() { return func() {} })
 	case row.before+row.has == "": // each fault meets the result of an earlier run
 		for path, content := range tr.good {
-			if tr.start[path] = content; row.exact {
+			tr.start[path] = content
+			if row.exact {
 				tr.start[path] += "of an earlier run\n"
 			}
 		}

@@ -131,11 +131,13 @@ func (w *fileWorld) faulty(name string, server http.Handler) http.Handler {
 			answer := httptest.NewRecorder()
 			server.ServeHTTP(answer, r)
 			half := answer.Body.Next(answer.Body.Len() / 2)
-			if maps.Copy(to.Header(), answer.Header()); fault == shortened {
+			maps.Copy(to.Header(), answer.Header())
+			if fault == shortened {
 				to.Header().Set("Content-Length", strconv.Itoa(len(half)))
 			}
 			to.WriteHeader(answer.Code)
-			if _, _ = to.Write(half); fault == brokenOff {
+			_, _ = to.Write(half)
+			if fault == brokenOff {
 				_ = http.NewResponseController(to).Flush()
 				panic(http.ErrAbortHandler)
 			}

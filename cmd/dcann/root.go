@@ -50,7 +50,8 @@ person's data lives and which keys sign the person's permissions.
   dcann help operators       run the registry of a country
   dcann help verification    check a registry's answers
   dcann help trial           play all parties on this machine`
-	root.SilenceErrors, root.SilenceUsage = true, true
+	root.SilenceErrors = true
+	root.SilenceUsage = true
 	root.SetOut(s.Stdout)
 	root.SetErr(s.Stderr)
 	root.SetIn(s.Stdin)
@@ -77,7 +78,8 @@ person's data lives and which keys sign the person's permissions.
 	root.InitDefaultCompletionCmd()
 	for _, c := range root.Commands() {
 		if c.Name() == "completion" {
-			c.Args, c.RunE = cobra.ArbitraryArgs, cli.OnlyHolds
+			c.Args = cobra.ArbitraryArgs
+			c.RunE = cli.OnlyHolds
 		}
 	}
 	return root

@@ -115,7 +115,8 @@ func scriptField(ts *testscript.TestScript, neg bool, args []string) {
 func (execute executor) run(ts *testscript.TestScript, neg bool, args []string) {
 	arguments(ts, false, len(args) >= 1, "[!] run PROGRAM …")
 	code, show := execute(ts, args)
-	if show(); neg == (code == 0) {
+	show()
+	if neg == (code == 0) {
 		ts.Fatalf("exit code %d", code)
 	}
 }
@@ -123,7 +124,8 @@ func (execute executor) run(ts *testscript.TestScript, neg bool, args []string) 
 func (execute executor) exit(ts *testscript.TestScript, neg bool, args []string) {
 	arguments(ts, neg, len(args) >= 2, "exit CODE PROGRAM …")
 	code, show := execute(ts, args[1:])
-	if show(); strconv.Itoa(code) != args[0] {
+	show()
+	if strconv.Itoa(code) != args[0] {
 		ts.Fatalf("exit code %d: expected %s", code, args[0])
 	}
 }
@@ -276,7 +278,8 @@ func scriptMode(ts *testscript.TestScript, neg bool, args []string) {
 	arguments(ts, neg, len(args) >= 2, "mode OCTAL FILE …")
 	for _, file := range args[1:] {
 		info, err := os.Stat(ts.MkAbs(file))
-		if ts.Check(err); fmt.Sprintf("%o", info.Mode().Perm()) != args[0] {
+		ts.Check(err)
+		if fmt.Sprintf("%o", info.Mode().Perm()) != args[0] {
 			ts.Fatalf("%s has the mode %o", file, info.Mode().Perm())
 		}
 	}
@@ -285,7 +288,8 @@ func scriptMode(ts *testscript.TestScript, neg bool, args []string) {
 func scriptCount(ts *testscript.TestScript, neg bool, args []string) {
 	arguments(ts, neg, len(args) == 2, "count N PATTERN")
 	files, err := filepath.Glob(ts.MkAbs(args[1]))
-	if ts.Check(err); strconv.Itoa(len(files)) != args[0] {
+	ts.Check(err)
+	if strconv.Itoa(len(files)) != args[0] {
 		ts.Fatalf("these files match: %q", files)
 	}
 }

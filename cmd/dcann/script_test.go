@@ -106,7 +106,8 @@ func (s *virtualScript) start(ts *testscript.TestScript, neg bool, args []string
 func (s *virtualScript) halt(ts *testscript.TestScript, neg bool, args []string) {
 	arguments(ts, neg, len(args) == 1 && s.servers[args[0]] != nil, "halt NAME")
 	code := s.servers[args[0]].Stop(os.Interrupt)
-	if fmt.Fprint(ts.Stderr(), s.servers[args[0]].Log()); code != cli.ExitOK {
+	fmt.Fprint(ts.Stderr(), s.servers[args[0]].Log())
+	if code != cli.ExitOK {
 		ts.Fatalf("exit code %d", code)
 	}
 }

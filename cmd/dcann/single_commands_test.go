@@ -110,7 +110,8 @@ func TestEventsCannotControlTheTerminal(t *testing.T) {
 	node := rogue.NewNode()
 	defer node.Close()
 	node.Answer(func(w http.ResponseWriter, r *http.Request) {
-		if w.Header().Set("Content-Type", wire.TypeNDJSON); node.Requests.Load() == 1 {
+		w.Header().Set("Content-Type", wire.TypeNDJSON)
+		if node.Requests.Load() == 1 {
 			_, _ = w.Write(append(rogue.Must(wire.Encode(evil)), '\n'))
 		}
 	})

@@ -80,14 +80,16 @@ func reachStrangers(t *testing.T, flag string, hosts ...string) {
 	outside, inside := organisation("public.example"), organisation("private.example")
 	asked := make(chan string, 1000)
 	site := strangersSite(t, p.file("ca.pem"), func(w http.ResponseWriter, r *http.Request) {
-		if asked <- r.Host + r.URL.Path; r.URL.Path != "/.well-known/dcann-organisation" {
+		asked <- r.Host + r.URL.Path
+		if r.URL.Path != "/.well-known/dcann-organisation" {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 		_, _ = io.WriteString(w, outside+"\r\n"+inside+"\r\n")
 	})
 	var tunnels atomic.Int64
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if tunnels.Add(1); r.Method != http.MethodConnect || !slices.Contains(hosts, strings.TrimSuffix(r.Host, ":443")) ||
+		tunnels.Add(1)
+		if r.Method != http.MethodConnect || !slices.Contains(hosts, strings.TrimSuffix(r.Host, ":443")) ||
 			r.Header.Get("Proxy-Authorization") == "" {
 			t.Errorf("the proxy is asked %s %s: expected CONNECT to one of %s, with the password", r.Method, r.Host, hosts)
 			return
@@ -136,7 +138,8 @@ func reachStrangers(t *testing.T, flag string, hosts ...string) {
 			}
 			return len(asked) > 0
 		}))
-		if program.Close(); err != nil {
+		program.Close()
+		if err != nil {
 			t.Error(err)
 		}
 	}

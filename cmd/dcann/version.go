@@ -27,7 +27,8 @@ func buildVersion() string {
 	if v := info.Main.Version; v != "" && v != "(devel)" {
 		return v
 	}
-	revision, dirty := "devel", ""
+	revision := "devel"
+	dirty := ""
 	for _, s := range info.Settings {
 		switch s.Key {
 		case "vcs.revision":
@@ -54,7 +55,8 @@ func newVersionCommand(s *cli.Session) *cobra.Command {
 
 // addVersionFlag makes dcann --version the same as dcann version. Cobra's own flag would ignore -o json.
 func addVersionFlag(root *cobra.Command, s *cli.Session) {
-	asked, run := root.Flags().Bool("version", false, "say which version this is"), root.RunE
+	asked := root.Flags().Bool("version", false, "say which version this is")
+	run := root.RunE
 	root.RunE = func(c *cobra.Command, args []string) error {
 		if *asked {
 			return showVersion(s)

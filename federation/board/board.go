@@ -72,7 +72,8 @@ func (b *Board) check(test bool) error {
 
 // root returns version 1 of the root of a board that has passed check.
 func (b *Board) root(expires time.Time) *metadata.Metadata[metadata.RootType] {
-	root, names := metadata.Root(expires), map[string]any{}
+	root := metadata.Root(expires)
+	names := map[string]any{}
 	add := func(of jws.Multikey, threshold int, roles ...string) string {
 		_, key, id := tufKey(of)
 		for _, role := range roles {

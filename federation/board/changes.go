@@ -19,7 +19,9 @@ func (p *Proposal) Changes(base *federation.Zone) []string {
 	}
 	what := "the countries"
 	if p.Board != nil {
-		if what, after = "the board and the countries", append(p.Board.facts(), after...); base != nil {
+		what = "the board and the countries"
+		after = append(p.Board.facts(), after...)
+		if base != nil {
 			before = append(Of(base).facts(), before...)
 		}
 	}

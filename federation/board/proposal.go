@@ -46,7 +46,8 @@ func Propose(base *federation.Zone, now time.Time) *Proposal {
 	p := &Proposal{Version: 1, Expires: now.UTC().Truncate(time.Second).Add(federation.BoardValidity),
 		Countries: federation.Countries{V: 1}}
 	if base != nil {
-		p.Version, p.Countries = base.Version.Targets.Version+1, base.Countries
+		p.Version = base.Version.Targets.Version + 1
+		p.Countries = base.Countries
 		p.Countries.Countries, p.Countries.Auditors = slices.Clone(p.Countries.Countries), slices.Clone(p.Countries.Auditors)
 	}
 	return p
@@ -84,7 +85,8 @@ func encode(v any) ([]byte, error) {
 // ended.
 func (p *Proposal) SetCountry(c federation.Country, why federation.Period) {
 	all := &p.Countries.Countries
-	if why.Status = federation.Active; p.Countries.Find(c.Code) == nil {
+	why.Status = federation.Active
+	if p.Countries.Find(c.Code) == nil {
 		*all = append(*all, federation.Country{Code: c.Code, Status: why})
 		slices.SortFunc(*all, func(a, b federation.Country) int { return cmp.Compare(a.Code, b.Code) })
 	}
@@ -98,7 +100,8 @@ func (p *Proposal) SetCountry(c federation.Country, why federation.Period) {
 		}
 	}
 	for _, l := range old.Logs {
-		if l.Ended = true; !slices.ContainsFunc(c.Logs, func(o federation.Log) bool { return o.Key == l.Key }) {
+		l.Ended = true
+		if !slices.ContainsFunc(c.Logs, func(o federation.Log) bool { return o.Key == l.Key }) {
 			c.Logs = append(c.Logs, l)
 		}
 	}
@@ -166,7 +169,8 @@ func (p *Proposal) drafts(base *federation.Zone) (d drafts, signed map[jws.Multi
 	d.targets.Signed.Targets[federation.Target] = &metadata.TargetFiles{Length: int64(len(text)),
 		Hashes: metadata.Hashes{"sha256": sum[:]}}
 	if p.Board != nil {
-		if d.root = p.Board.root(expires); base != nil {
+		d.root = p.Board.root(expires)
+		if base != nil {
 			d.root.Signed.Version = base.Version.Root.Version + 1
 		}
 	}

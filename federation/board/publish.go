@@ -65,7 +65,8 @@ func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) er
 		return registry.Errorf(registry.Forbidden, "too few signatures: %s (dcann zone sign)", strings.Join(missing, "; "))
 	}
 	made, _ := p.drafts(base)
-	signed, board := []federation.File{fileOf(federation.RoleFile(metadata.TARGETS, p.Version), made.targets)}, p.Board
+	signed := []federation.File{fileOf(federation.RoleFile(metadata.TARGETS, p.Version), made.targets)}
+	board := p.Board
 	if board != nil {
 		signed = append(signed, fileOf(federation.RoleFile(metadata.ROOT, made.root.Signed.Version), made.root))
 	} else {
@@ -106,7 +107,8 @@ func vouch(base *federation.Zone, b *Board, targets []byte, version int64, onlin
 		sum := sha256.Sum256(text)
 		return &metadata.MetaFiles{Version: version, Length: int64(len(text)), Hashes: metadata.Hashes{"sha256": sum[:]}}
 	}
-	snapshot, timestamp := metadata.Snapshot(now.Add(federation.SnapshotValidity)), metadata.Timestamp(now.Add(federation.TimestampValidity))
+	snapshot := metadata.Snapshot(now.Add(federation.SnapshotValidity))
+	timestamp := metadata.Timestamp(now.Add(federation.TimestampValidity))
 	snapshot.Signed.Version, snapshot.Signed.Meta["targets.json"] = next, about(targets, version)
 	first, err := signedFile(federation.RoleFile(metadata.SNAPSHOT, next), snapshot, online)
 	timestamp.Signed.Version, timestamp.Signed.Meta["snapshot.json"] = next, about(first.Text, next)

@@ -13,7 +13,8 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s sentences
 		if !c.Serves() {
 			continue
 		}
-		witnesses, quorum := cs.Witnesses(c), cs.Quorum.Witnesses
+		witnesses := cs.Witnesses(c)
+		quorum := cs.Quorum.Witnesses
 		switch n := len(witnesses); {
 		case n == 0 && quorum > 0:
 			s.add("WARNING: %s cannot meet the quorum of %d countries, since no country witnesses it: clients will demand none", c.Code, quorum)

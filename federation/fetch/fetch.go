@@ -37,7 +37,9 @@ func NewProxiedByNameTransport(config *tls.Config) http.RoundTripper {
 
 func newTransport(r route) http.RoundTripper {
 	t := outbound.New(r.config)
-	t.Proxy, t.DialContext, t.MaxIdleConnsPerHost = nil, r.dial, 32
+	t.Proxy = nil
+	t.DialContext = r.dial
+	t.MaxIdleConnsPerHost = 32
 	return httpsOnly{t}
 }
 

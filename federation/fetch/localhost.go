@@ -12,7 +12,8 @@ import (
 // WithLocalhost returns a transport that reaches http://localhost:PORT itself, and leaves all other addresses to
 // next. Use it only for addresses from a test country, which alone has such addresses (DESIGN 5).
 func WithLocalhost(next http.RoundTripper) http.RoundTripper {
-	dialer, local := outbound.NewDialer(), outbound.New(nil)
+	dialer := outbound.NewDialer()
+	local := outbound.New(nil)
 	dialer.Control = onlyLoopback
 	local.Proxy, local.DialContext = nil, outbound.Using(dialer)
 	return withLocalhost{next, local}

@@ -90,11 +90,13 @@ func networkOf(ip netip.Addr) string {
 
 // tunnel returns a connection to target through the proxy, which may have a private address.
 func (r route) tunnel(ctx context.Context, proxy *url.URL, target string) (net.Conn, error) {
-	dial, port := outbound.NewDialer().DialContext, "80"
+	dial := outbound.NewDialer().DialContext
+	port := "80"
 	switch proxy.Scheme {
 	case "http":
 	case "https":
-		dial, port = (&tls.Dialer{NetDialer: outbound.NewDialer(), Config: r.config}).DialContext, "443"
+		dial = (&tls.Dialer{NetDialer: outbound.NewDialer(), Config: r.config}).DialContext
+		port = "443"
 	default:
 		return nil, fmt.Errorf("the proxy's scheme is %s: expected http or https", proxy.Scheme)
 	}

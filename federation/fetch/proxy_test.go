@@ -20,7 +20,8 @@ import (
 // newProxy returns a proxy that connects to server, whatever it is asked for, and tells what that was.
 func newProxy(t *testing.T, server *httptest.Server, asked chan<- string) *url.URL {
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if asked <- r.Host; r.Header.Get("Proxy-Authorization") != "Basic YW5uYTpzM2NyM3Q=" {
+		asked <- r.Host
+		if r.Header.Get("Proxy-Authorization") != "Basic YW5uYTpzM2NyM3Q=" {
 			w.WriteHeader(http.StatusProxyAuthRequired)
 			return
 		}
@@ -113,7 +114,8 @@ func TestAProxyGetsNamesOnAMachineWithoutDNS(t *testing.T) {
 			t.Parallel()
 			asked := make(chan string, 8)
 			proxy, d := newProxy(t, server, asked), newDialer()
-			if proxy.User = url.UserPassword("anna", "s3cr3t"); c.direct {
+			proxy.User = url.UserPassword("anna", "s3cr3t")
+			if c.direct {
 				proxy = nil
 			}
 			d.Resolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
@@ -128,7 +130,8 @@ func TestAProxyGetsNamesOnAMachineWithoutDNS(t *testing.T) {
 			if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
 				t.Errorf("%v: expected %q", err, c.want)
 			}
-			if close(asked); <-asked != c.asked {
+			close(asked)
+			if <-asked != c.asked {
 				t.Errorf("expected the proxy to be asked for %q", c.asked)
 			}
 		})

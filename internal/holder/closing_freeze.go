@@ -30,9 +30,11 @@ func (cl *Closing) freeze(ctx context.Context, places []source, frozen frozenPla
 		if place.Frozen {
 			continue
 		}
-		to, undo := place.To, vault.PlaceRequest{Path: s.Path, To: place.To}
+		to := place.To
+		undo := vault.PlaceRequest{Path: s.Path, To: place.To}
 		if to == (vault.End{}) {
-			to, undo.Cancel = endOf(s.Strand), true
+			to = endOf(s.Strand)
+			undo.Cancel = true
 		}
 		frozen[endOf(s.Strand)] = undo // also if the answer is lost
 		if _, err := f.Move(ctx, s.ID, vault.PlaceRequest{Path: s.Path, To: to, Freeze: true}); err != nil {

@@ -143,7 +143,8 @@ func (cs *Consent) grantAnew(ctx context.Context, r *grant.Request, ask grant.As
 	var empty registry.Strand
 	if r.SignIn && names == nil && !r.LinksAlone() && cs.record.unsure == nil && len(cs.record.providers()) > 0 {
 		empty = cs.emptyStrand(r.Ask)
-		p, err = picked{provider: empty.Provider, names: []string{empty.ID}}, nil
+		p = picked{provider: empty.Provider, names: []string{empty.ID}}
+		err = nil
 	}
 	if err != nil {
 		return Answer{}, err
@@ -175,7 +176,8 @@ func (cs *Consent) grantAnew(ctx context.Context, r *grant.Request, ask grant.As
 		p.paths = []string{added.Path}
 	}
 	c := r.Approve(p.provider, p.paths, epoch, ask.Life, s.Gate.Now())
-	c.Links, c.Since = links, ask.Since
+	c.Links = links
+	c.Since = ask.Since
 	g, err := cs.deposit(ctx, c)
 	if err != nil {
 		return Answer{}, err
@@ -258,7 +260,8 @@ func (cs *Consent) pick(names []string, p grant.Permission) (out picked, err err
 			return out, invalid("the strands %s are in several vaults, but a grant covers only one vault: choose among them",
 				strings.Join(out.names, ", "))
 		}
-		out.provider, out.paths = d.Strand.Provider, append(out.paths, d.Strand.Path)
+		out.provider = d.Strand.Provider
+		out.paths = append(out.paths, d.Strand.Path)
 	}
 	return out, nil
 }

@@ -118,7 +118,8 @@ func (ds *deposits) revoke(ctx context.Context, earlier []*Grant) error {
 
 // give deposits a grant that was just signed, and returns it. If an earlier one says the same, that takes its place.
 func (ds *deposits) give(ctx context.Context, g *Grant) (*Grant, error) {
-	want, key := &g.grant.Content, g.key
+	want := &g.grant.Content
+	key := g.key
 	listed, err := ds.grants.at(ctx, g.Provider)
 	if err != nil {
 		return nil, err

@@ -155,12 +155,14 @@ func (ex *Exports) write(ctx context.Context, e *export, sources []source) (*Cop
 	note, _ := readCopyNote(ex.device.Wallet.Dir) // a damaged note is replaced
 	for _, s := range e.Strands {
 		for _, f := range s.Files {
-			made.Files, made.Bytes = made.Files+1, made.Bytes+f.Size
+			made.Files = made.Files + 1
+			made.Bytes = made.Bytes + f.Size
 			delete(note.Deleted, fileKey(s.Strand, f.Name)) // she has stored it again
 		}
 	}
 	if last := note.Last; made.Whole || last == nil || !last.Whole || last.File == made.File {
-		note.V, note.Last = walletfile.Version, made
+		note.V = walletfile.Version
+		note.Last = made
 		if err := walletfile.Write(copyNotePath(ex.device.Wallet.Dir), note); err != nil {
 			ex.device.say("WARNING: the wallet could not record that this copy was exported: %v", err)
 		}
@@ -173,7 +175,8 @@ func (ex *Exports) addStrand(ctx context.Context, e *export, from source) error 
 	s := &copyfile.Strand{Strand: from.Strand}
 	s.ID, e.Strands = from.as, append(e.Strands, s)
 	place, files, omitted, err := ex.list(ctx, from.Strand, s)
-	if e.failed = cmp.Or(e.failed, err); omitted > 0 {
+	e.failed = cmp.Or(e.failed, err)
+	if omitted > 0 {
 		err = fmt.Errorf("the vault %s cannot list %d files or folders, because their names are not supported", place.vault, omitted)
 	}
 	if err != nil {
@@ -200,7 +203,8 @@ func (ex *Exports) addStrand(ctx context.Context, e *export, from source) error 
 			e.failed, failed = cmp.Or(e.failed, unread), cmp.Or(failed, unread)
 			_, _, silent = place.place(ctx)
 		}
-		if copied += f.Size; ex.Progress != nil {
+		copied += f.Size
+		if ex.Progress != nil {
 			ex.Progress(s.ID, copied, total)
 		}
 	}

@@ -111,8 +111,12 @@ func (st *grantStore) open() error {
 		if file.Company != "" {
 			st.parties.noteCompany(g.Grantee, file.Company)
 		}
-		g.Company, g.dropped, g.asked, g.receipts = file.Company, file.Dropped, file.Asked, file.Receipts
-		g.revoking, g.renewals = file.Revoking, file.Renewals
+		g.Company = file.Company
+		g.dropped = file.Dropped
+		g.asked = file.Asked
+		g.receipts = file.Receipts
+		g.revoking = file.Revoking
+		g.renewals = file.Renewals
 		st.index(g)
 	}
 	st.opened = true
@@ -121,10 +125,12 @@ func (st *grantStore) open() error {
 
 func (st *grantStore) index(g *Grant) {
 	if st.byName == nil {
-		st.byName, st.successors = map[grant.Name]*Grant{}, map[grant.Name][]*Grant{}
+		st.byName = map[grant.Name]*Grant{}
+		st.successors = map[grant.Name][]*Grant{}
 	}
 	if st.byName[g.Name] == nil {
-		st.list, st.byName[g.Name] = append(st.list, g), g
+		st.list = append(st.list, g)
+		st.byName[g.Name] = g
 		st.successors[g.Replaces] = append(st.successors[g.Replaces], g)
 	}
 }

@@ -46,7 +46,8 @@ func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked 
 			if slices.Contains(asked, provider) {
 				continue
 			}
-			if asked = append(asked, provider); errors.Is(unreached, grant.KeyGone) { // all vaults would say so
+			asked = append(asked, provider)
+			if errors.Is(unreached, grant.KeyGone) { // all vaults would say so
 				continue
 			}
 			if err := gr.merge(ctx, provider); gr.runsNoGate(provider, err) {
@@ -185,12 +186,14 @@ func (gr *Grants) describe(ctx context.Context, list []*Grant) []*Grant {
 				gr.store.keep(g)
 			}
 		}
-		g.Vault, g.Strands = gr.parties.nameOf(ctx, g.Provider), nil
+		g.Vault = gr.parties.nameOf(ctx, g.Provider)
+		g.Strands = nil
 		gr.assess(g)
 		for _, path := range g.grant.Paths {
 			g.Strands = append(g.Strands, gr.record.strandAt(g.Provider, path))
 		}
-		if g.Shows = gr.parties.shownLines(&g.grant.Content); g.grant.LinksAlone() {
+		g.Shows = gr.parties.shownLines(&g.grant.Content)
+		if g.grant.LinksAlone() {
 			g.Strands = []string{LinksStrand}
 		}
 	}
@@ -207,7 +210,8 @@ func (gr *Grants) assess(g *Grant) {
 		f.End = end.Event
 	}
 	standing := lifecycle.Judge(&g.grant.Content, f)
-	g.Status, g.movable = standing.Status, standing.Movable
+	g.Status = standing.Status
+	g.movable = standing.Movable
 	if g.Status == lifecycle.Unknown && gr.former.behind(g) {
 		g.Status = string(grant.StrandGone)
 	}

@@ -64,7 +64,9 @@ func (gr *Grants) drop(ctx context.Context, g *Grant, refusal error) error {
 	gr.device.say("%s says that it has lost grant %s, and refuses to store it again, "+
 		"so there is no receipt for its revocation: %v",
 		g.Vault, g.Name, refusal)
-	g.dropped, g.held, g.Status = true, lifecycle.Missing, lifecycle.Dropped
+	g.dropped = true
+	g.held = lifecycle.Missing
+	g.Status = lifecycle.Dropped
 	return gr.store.write(g)
 }
 

@@ -55,7 +55,8 @@ func (ls *Links) judge(ctx context.Context, a *grant.Attestation) *Link {
 	if attestor.Record != nil {
 		l.By = attestor.Record.Name
 	}
-	if l.refusal = err; err == nil {
+	l.refusal = err
+	if err == nil {
 		l.refusal = a.Verify(attestor, ls.device.Owner.Passport, ls.device.Wallet.Now())
 	}
 	if l.refusal != nil {
@@ -88,7 +89,8 @@ func (ls *Links) List(ctx context.Context) (list []*Link, err error) {
 			return nil, err
 		}
 		text, err := io.ReadAll(io.LimitReader(answer.Body, grant.MaxAttestation+1))
-		if answer.Body.Close(); err != nil {
+		answer.Body.Close()
+		if err != nil {
 			return nil, grant.Errorf(vault.Unreachable, "reading %s/%s: %v", LinksStrand, f.Name, err)
 		}
 		a, err := grant.ParseAttestation(strings.TrimSpace(string(text)))
@@ -105,7 +107,8 @@ func (ls *Links) List(ctx context.Context) (list []*Link, err error) {
 
 // WarnOfEnd tells her if a link has ended, or will soon.
 func (ls *Links) WarnOfEnd(l *Link) {
-	left, verb := l.Expires.Sub(ls.device.Wallet.Now()), "ends"
+	left := l.Expires.Sub(ls.device.Wallet.Now())
+	verb := "ends"
 	if left <= 0 {
 		verb = "has ended"
 	}

@@ -87,7 +87,8 @@ func (ms *Moves) Move(ctx context.Context, names []string, o MoveOptions) (done 
 		if err != nil {
 			return done, err
 		}
-		d.Strand.Provider, d.Strand.Path = m.to.Provider, m.to.Path
+		d.Strand.Provider = m.to.Provider
+		d.Strand.Path = m.to.Path
 		want = append(want, d.Strand)
 	}
 	if done.Strands, err = ms.vaults.setStrands(ctx, want...); err != nil {
@@ -112,7 +113,8 @@ func (ms *Moves) plan(ctx context.Context, name string, o MoveOptions) (*move, e
 		return nil, err
 	}
 	arrived := d.Strand.Provider == o.To
-	from, to := d.Strand, placed(d.Strand, vault.End{Provider: o.To})
+	from := d.Strand
+	to := placed(d.Strand, vault.End{Provider: o.To})
 	if arrived {
 		to = d.Strand
 	}
@@ -156,7 +158,8 @@ func (ms *Moves) plan(ctx context.Context, name string, o MoveOptions) (*move, e
 	if err != nil {
 		return nil, err
 	}
-	if m.swapped = arrived; !arrived {
+	m.swapped = arrived
+	if !arrived {
 		m.room, err = m.source.room(ctx)
 	}
 	if err == nil && from.Provider != to.Provider && keepsNoDeleted(m.source.Session) {
@@ -212,7 +215,8 @@ func (ms *Moves) prepare(ctx context.Context, moves []*move, o MoveOptions) erro
 func (ms *Moves) begin(ctx context.Context, m *move, invitation string) (err error) {
 	ask := vault.PlaceRequest{Invitation: invitation}
 	if m.target.keepsMoves() {
-		ask.From, ask.Room = endOf(m.from), m.room
+		ask.From = endOf(m.from)
+		ask.Room = m.room
 	} else {
 		ms.device.say("%s runs an older gate release: it does not check free space in advance, and resets the files' timestamps",
 			m.target.vault)

@@ -38,7 +38,9 @@ func (ms *Moves) leave(ctx context.Context, m *move, o MoveOptions) error {
 			}
 			m.late = !lossy
 		}
-		m.swapped, m.unchanged, m.sent = true, unchanged, nil
+		m.swapped = true
+		m.unchanged = unchanged
+		m.sent = nil
 		m.guard = func(ctx context.Context) error { return ms.record.stillAt(ctx, m.to) }
 		if kept, err := m.drain(ctx, o); kept || err != nil {
 			return err
@@ -226,7 +228,8 @@ func (ms *Moves) dropOther(ctx context.Context, s, other registry.Strand, o Move
 // offer asks whether she wants the files that only the source has, and whether the source may be deleted.
 func (m *move) offer(ctx context.Context) (fetch bool, _ error) {
 	names, err := m.differences(ctx)
-	if fetch = true; err == nil && names != nil {
+	fetch = true
+	if err == nil && names != nil {
 		lines := []string{fmt.Sprintf("%s has these files, which %s lacks or has with other content:", m.source.vault, m.target.vault)}
 		for _, name := range names {
 			lines = append(lines, "  "+m.to.ID+"/"+name)

@@ -65,7 +65,11 @@ func (c *copier) errNotKept() error {
 
 // list lists both places, and returns the source's files.
 func (c *copier) list(ctx context.Context) ([]vault.Item, error) {
-	c.have, c.trash, c.damaged, c.withheld, c.bytes = nil, nil, nil, nil, 0
+	c.have = nil
+	c.trash = nil
+	c.damaged = nil
+	c.withheld = nil
+	c.bytes = 0
 	files, err := c.source.files(ctx)
 	if err != nil {
 		return nil, err
@@ -106,7 +110,8 @@ func (c *copier) pass(ctx context.Context) (changed bool, _ error) {
 		c.bytes += f.Size
 		switch did, err := bring(ctx, f); {
 		case c.source.lost(ctx, err, f, files):
-			if c.damaged = append(c.damaged, f.Name); c.have[f.Name] == nil && c.copied[f.Name] == (version{}) {
+			c.damaged = append(c.damaged, f.Name)
+			if c.have[f.Name] == nil && c.copied[f.Name] == (version{}) {
 				c.copied[f.Name] = version{neverCopied}
 			}
 		case errors.Is(err, errVanished):
@@ -265,7 +270,8 @@ func (c *copier) copy(ctx context.Context, f vault.Item, as string) error {
 	if c.sent == nil {
 		c.sent = map[string]string{}
 	}
-	if c.sent[as] = sum; as == f.Name {
+	c.sent[as] = sum
+	if as == f.Name {
 		c.copied[as] = version{sum}
 	}
 	c.device.say("copied %s/%s", c.source.strand, as)

@@ -61,7 +61,8 @@ func (c *copier) spare(ctx context.Context, name, there string, isCopy bool, ver
 	if slices.ContainsFunc(versions, func(d vault.Deleted) bool { return d.SHA256 == there }) {
 		if last := versions[len(versions)-1]; last.SHA256 != there {
 			err = c.copyDeleted(ctx, last)
-			changed, unsure = err == nil, errors.Is(err, vault.Damaged)
+			changed = err == nil
+			unsure = errors.Is(err, vault.Damaged)
 		}
 	}
 	if err != nil && !unsure {

@@ -93,7 +93,9 @@ func (ms *Moves) unfinished(ctx context.Context, s registry.Strand, thorough boo
 		if err == nil {
 			_, exists, err = other.place(ctx)
 		}
-		if u.unreached, u.gone = err, err == nil && !exists; exists || !u.inferred || err != nil && !u.ended {
+		u.unreached = err
+		u.gone = err == nil && !exists
+		if exists || !u.inferred || err != nil && !u.ended {
 			list = append(list, u)
 		}
 	}
@@ -209,7 +211,8 @@ func endOf(s registry.Strand) vault.End { return vault.End{Provider: s.Provider,
 
 // placed returns s as it is at another place.
 func placed(s registry.Strand, at vault.End) registry.Strand {
-	s.Provider, s.Path = at.Provider, at.Path
+	s.Provider = at.Provider
+	s.Path = at.Path
 	return s
 }
 

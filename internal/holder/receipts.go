@@ -86,7 +86,9 @@ func (rc *Receipts) fetch(ctx context.Context, provider registry.ID, grants []*G
 	if err != nil {
 		return err
 	}
-	byName, changed, shown := map[grant.Name]*Grant{}, map[*Grant]bool{}, map[grant.Name]bool{}
+	byName := map[grant.Name]*Grant{}
+	changed := map[*Grant]bool{}
+	shown := map[grant.Name]bool{}
 	for _, g := range grants {
 		if g.Provider != provider {
 			continue
@@ -113,7 +115,9 @@ func (rc *Receipts) fetch(ctx context.Context, provider registry.ID, grants []*G
 		}
 		if g := byName[r.Grant]; g != nil {
 			added, err := rc.add(g, r)
-			if faults, shown[r.Name] = errors.Join(faults, err), true; added {
+			faults = errors.Join(faults, err)
+			shown[r.Name] = true
+			if added {
 				changed[g] = true
 			}
 		}
@@ -162,7 +166,8 @@ func (rc *Receipts) Debts(ctx context.Context, grants []*Grant) (_ debts.Stateme
 		for _, g := range grants {
 			line := debts.LineOf(g.Name, &g.grant.Content, g.receipts, rc.device.Wallet.Now())
 			begun := len(g.receipts) > 0 && g.receipts[0].Seq == 0
-			line.Company, line.Complete = g.Company, err == nil && g.held != lifecycle.Unknown && begun
+			line.Company = g.Company
+			line.Complete = err == nil && g.held != lifecycle.Unknown && begun
 			lines = append(lines, line)
 		}
 	}

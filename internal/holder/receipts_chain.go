@@ -12,7 +12,8 @@ import (
 // checkChain checks that the receipts of a grant follow each other. The wallet has more of them than a restored gate,
 // and perhaps not all that the gate has lost. Such a gap is no fault. An access after an ending receipt always is one.
 func (rc *Receipts) checkChain(g *Grant) (faults error) {
-	chain, runs := grant.Chains{}, runsOf(g.receipts)
+	chain := grant.Chains{}
+	runs := runsOf(g.receipts)
 	for i, run := range runs {
 		if last := chain[g.Name]; last != nil && !last.Event.Ends() {
 			delete(chain, g.Name)
@@ -23,7 +24,8 @@ func (rc *Receipts) checkChain(g *Grant) (faults error) {
 			last := chain[g.Name]
 			open := last == nil || !last.Event.Ends()
 			if open && slices.Contains(g.void, r.Prev) { // that one is reported already
-				chain[g.Name], last = r, r
+				chain[g.Name] = r
+				last = r
 			}
 			if last == nil && r.Seq > 0 && unlisted { // another device has given the grant
 				rc.device.say("WARNING: grant %s: the receipts before number %d are missing: the vault lost them, "+

@@ -111,7 +111,8 @@ func (rec *record) findStrands(ctx context.Context) error {
 		if _, signed := rec.lastSigned(d); err != nil || known || !signed {
 			continue
 		}
-		if rec.known = append(rec.known, d); d.Strand.Visibility == registry.Granted {
+		rec.known = append(rec.known, d)
+		if d.Strand.Visibility == registry.Granted {
 			if err := rec.device.Wallet.Dir.KeepStrand(rec.device.Owner.Passport, d); err != nil {
 				rec.device.say("WARNING: strand %s was not saved on this machine: %v", d.Strand.ID, err)
 			}

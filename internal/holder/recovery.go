@@ -129,7 +129,8 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 	if err != nil {
 		return nil, err
 	}
-	d, inv := wallet.Update(history), re.parties.inventory(ctx, history)
+	d := wallet.Update(history)
+	inv := re.parties.inventory(ctx, history)
 	if len(able) > 0 {
 		_ = inv.Fetch(ctx, re.device.Client, key) // only for the names of strands; it fails if a thief has removed the key
 		undo, err := r.Choose(changes(inv, able))

@@ -67,7 +67,8 @@ func (rs *Rescues) Move(ctx context.Context, path string, names []string, o Resc
 		if err != nil {
 			return done, err
 		}
-		all, moves = append(all, r), append(moves, r.move)
+		all = append(all, r)
+		moves = append(moves, r.move)
 	}
 	old, err := rs.oldGrants(ctx, from, moves, o)
 	if err != nil {
@@ -151,7 +152,8 @@ func (rs *Rescues) ends(ctx context.Context, name string, to registry.ID) (*move
 	if errors.Is(err, registry.NotFound) {
 		named := slices.DeleteFunc(slices.Clone(rs.record.known), func(d registry.Disclosure) bool { return d.Strand.ID != name })
 		if last, signed := rs.record.lastSigned(named...); signed && last.Strand.Provider != to {
-			d, err = last, nil
+			d = last
+			err = nil
 		}
 	}
 	if err != nil {
@@ -216,7 +218,8 @@ func (rs *Rescues) swap(ctx context.Context, from *copyfile.Reader, all []rescue
 		}
 		ask := vault.PlaceRequest{Invitation: o.Invitation}
 		if r.target.keepsMoves() {
-			ask.From, ask.Room = endOf(r.from), r.room
+			ask.From = endOf(r.from)
+			ask.Room = r.room
 		} else {
 			rs.device.say("%s runs an older gate release: it does not check free space in advance, "+
 				"and resets the files' timestamps",

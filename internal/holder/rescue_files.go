@@ -21,7 +21,8 @@ func (r rescue) fill(ctx context.Context, from *copyfile.Reader) error {
 		for _, f := range r.files {
 			as, err := r.lacking(ctx, f)
 			if err == nil && as != "" {
-				stored, err = true, r.store(ctx, from, f, as)
+				stored = true
+				err = r.store(ctx, from, f, as)
 			}
 			if err != nil {
 				return fmt.Errorf("store %s/%s: %w", r.to.ID, f.Name, err)
@@ -88,7 +89,8 @@ func (r rescue) store(ctx context.Context, from *copyfile.Reader, f copyfile.Fil
 	} else if err != nil {
 		return err
 	}
-	if r.sent[as] = f.SHA256; as != f.Name {
+	r.sent[as] = f.SHA256
+	if as != f.Name {
 		r.device.say("WARNING: %s already has a different version of %s/%s: the file from the copy is saved as %s",
 			r.target.vault, r.to.ID, f.Name, as)
 	}

@@ -65,7 +65,8 @@ func (rs *Rescues) choose(ctx context.Context, old []*Grant, moves []*move, o Re
 		return nil, err
 	}
 	for _, g := range old {
-		yes, why := slices.Contains(named, g), rs.obstacle(g, moves)
+		yes := slices.Contains(named, g)
+		why := rs.obstacle(g, moves)
 		switch {
 		case carried(g):
 			yes = true

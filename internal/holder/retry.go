@@ -24,9 +24,11 @@ func (dev *Device) Persist(ctx context.Context, try func() error) error {
 
 // waitOut waits as long as a refusal says, and reports whether the request may be repeated. began is its first attempt.
 func (dev *Device) waitOut(ctx context.Context, refusal *grant.Error, began time.Time) bool {
-	pause, limit := refusal.RetryAfter, dev.Retry
+	pause := refusal.RetryAfter
+	limit := dev.Retry
 	if refusal.Reason == vault.RateLimited {
-		pause, limit = max(pause, time.Second), max(limit, dev.StallLimit)
+		pause = max(pause, time.Second)
+		limit = max(limit, dev.StallLimit)
 	}
 	deadline, bounded := ctx.Deadline()
 	if pause <= 0 || !vault.Temporary(refusal) || time.Since(began)+pause > limit || bounded && time.Until(deadline) < pause {

@@ -32,7 +32,8 @@ func (rv *Revocations) Revoke(ctx context.Context, g *Grant) (ended []*Grant, fa
 			continue
 		}
 		err := rv.revokeOne(ctx, rv.grants.describe(ctx, []*Grant{old})[0])
-		if failed = errors.Join(failed, err); err == nil {
+		failed = errors.Join(failed, err)
+		if err == nil {
 			ended = append(ended, old)
 		}
 	}
@@ -57,7 +58,8 @@ func (rv *Revocations) revokeLine(ctx context.Context, g *Grant) (ended []*Grant
 			ended = append(ended, line[0])
 		}
 		next, unfound := rv.successors(ctx, line[0])
-		line, failed = append(line, next...), errors.Join(failed, err, unfound)
+		line = append(line, next...)
+		failed = errors.Join(failed, err, unfound)
 	}
 	return ended, failed
 }
@@ -76,7 +78,8 @@ func (rv *Revocations) successors(ctx context.Context, g *Grant) ([]*Grant, erro
 		return slices.ContainsFunc(rv.store.successors[g.Name], func(k *Grant) bool { return k.Name == end.Successor })
 	}
 	if err == nil && end != nil && end.Event == grant.EventReplaced && !found() {
-		if err = rv.grants.merge(ctx, end.Provider); !found() {
+		err = rv.grants.merge(ctx, end.Provider)
+		if !found() {
 			err = fmt.Errorf("grant %s has a successor, %s at %s, which is NOT revoked: %w", g.Name, end.Successor, end.Provider,
 				cmp.Or(err, fact.NoGrant.Of(registry.Errorf(registry.NotFound, "that vault does not list the grant"))))
 		}
@@ -110,7 +113,8 @@ func (rv *Revocations) end(ctx context.Context, g *Grant) error {
 	if vault.Temporary(err) && rv.grants.former.behind(g) {
 		rv.device.say("WARNING: %s does not answer, so there is no receipt for revoking grant %s. "+
 			"The grant no longer gives access to any strand there, and this wallet keeps trying to revoke it", g.Vault, g.Name)
-		g.dropped, g.Status = true, lifecycle.Dropped
+		g.dropped = true
+		g.Status = lifecycle.Dropped
 		return rv.store.write(g)
 	}
 	if vault.Temporary(err) {

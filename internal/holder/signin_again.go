@@ -63,7 +63,8 @@ func (cs *Consent) propose(r *grant.Request, covering *Grant) (names []string, s
 	}
 	yes := cs.yesOf(last)
 	narrowed := yes.asked != nil && last.Since > *yes.asked || yes.asked == nil && covering != nil
-	if since = r.Since; narrowed && len(r.Shapes) > 0 {
+	since = r.Since
+	if narrowed && len(r.Shapes) > 0 {
 		since = max(since, last.Since)
 	}
 	had := cs.record.strandsAt(yes.grant.Iat)
@@ -80,7 +81,8 @@ func (cs *Consent) propose(r *grant.Request, covering *Grant) (names []string, s
 	if cs.asksEarlier(last, r.Ask) {
 		cs.device.say("the company asks for records from earlier months than you last approved, so you are asked again")
 	}
-	at, added := last.Provider, cs.added(last, r.Ask)
+	at := last.Provider
+	added := cs.added(last, r.Ask)
 	if added != nil {
 		if namesAt(added, at) == nil { // a grant is for one vault
 			at = fullest(added)
@@ -105,7 +107,8 @@ func (cs *Consent) lastGrant(r *grant.Request) (last *Grant) {
 func fullest(strands []registry.Strand) (provider registry.ID) {
 	count := map[registry.ID]int{}
 	for _, s := range strands {
-		if count[s.Provider]++; count[s.Provider] > count[provider] {
+		count[s.Provider]++
+		if count[s.Provider] > count[provider] {
 			provider = s.Provider
 		}
 	}

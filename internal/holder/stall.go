@@ -27,7 +27,8 @@ func (g stallGuard) RoundTrip(r *http.Request) (*http.Response, error) {
 		r.Body = upload{r.Body, sending, g.limit}
 	}
 	answer, err := g.next.RoundTrip(r)
-	if sending.Stop(); err != nil {
+	sending.Stop()
+	if err != nil {
 		cancel(err)
 		return nil, context.Cause(ctx)
 	}

@@ -101,8 +101,10 @@ func (su *Successors) moved(ctx context.Context, old *Grant, provider registry.I
 	if err != nil {
 		return c, err
 	}
-	c, left := old.grant.Successor(s.Gate.Now()), false
-	c.Aud, c.Paths = provider, paths
+	c = old.grant.Successor(s.Gate.Now())
+	left := false
+	c.Aud = provider
+	c.Paths = paths
 	if c.Exp, left = lifecycle.Expiry(&old.grant.Content, c.Iat, 0); !left {
 		return c, grant.Errorf(grant.Expired, "grant %s to %s was not reissued: it has expired", old.Name, old.Company)
 	}
@@ -133,7 +135,8 @@ func (su *Successors) replace(ctx context.Context, old *Grant, want grant.Conten
 		if err != nil {
 			return nil, err
 		}
-		step, there = lifecycle.Replace, append(there, g)
+		step = lifecycle.Replace
+		there = append(there, g)
 	}
 	if step == lifecycle.Replace {
 		err := su.revocations.endAtGate(ctx, old,

@@ -45,7 +45,8 @@ func (tr *Trash) List(ctx context.Context, name, prefix string) (list []Deleted,
 	}
 	for _, provider := range unique(providers) {
 		all, err := tr.at(ctx, provider)
-		list, unreached = append(list, all...), errors.Join(unreached, err)
+		list = append(list, all...)
+		unreached = errors.Join(unreached, err)
 	}
 	for _, d := range tr.record.strands() {
 		if (name == "" || d.Strand.ID == name) && unreached == nil {
@@ -186,7 +187,8 @@ func (tr *Trash) choose(ctx context.Context, s registry.Strand, here folder, sel
 	}
 	for _, d := range slices.Backward(all) {
 		if !there[d.Name] {
-			there[d.Name], chosen = true, append(chosen, d)
+			there[d.Name] = true
+			chosen = append(chosen, d)
 		}
 	}
 	return chosen, nil

@@ -17,7 +17,8 @@ func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel Selection,
 	at, live := sel.At, map[string]time.Time{} // when each present file was stored
 	inUse := false                             // the present place had a file at that time
 	for _, f := range files {
-		if live[f.Name] = f.Stored; f.Stored.IsZero() {
+		live[f.Name] = f.Stored
+		if f.Stored.IsZero() {
 			live[f.Name] = f.Modified
 		}
 		inUse = inUse || !live[f.Name].After(at)
@@ -68,7 +69,8 @@ func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel Selection,
 func versionAt(at time.Time, versions []Deleted) (best Deleted, ok bool) {
 	for _, d := range versions {
 		if !d.Stored.After(at) && (!ok || d.Stored.After(best.Stored)) {
-			best, ok = d, true
+			best = d
+			ok = true
 		}
 	}
 	return best, ok

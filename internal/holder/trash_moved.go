@@ -55,7 +55,8 @@ func (tr *Trash) restore(ctx context.Context, s registry.Strand, here folder, ch
 	var failed error
 	for end, versions := range elsewhere {
 		done, err := tr.fetch(ctx, s, here, end, versions)
-		back, failed = append(back, done...), errors.Join(failed, err)
+		back = append(back, done...)
+		failed = errors.Join(failed, err)
 	}
 	return back, failed
 }

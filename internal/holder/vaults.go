@@ -105,7 +105,8 @@ func (vs *Vaults) Add(ctx context.Context, want registry.Strand, invitation stri
 // checkFree refuses a name that another strand has. The same strand may be added again, after an interruption.
 func (vs *Vaults) checkFree(want registry.Strand) error {
 	d, err := vs.record.strand(want.ID)
-	if want.Path = d.Strand.Path; err == nil && !same(want, d.Strand) {
+	want.Path = d.Strand.Path
+	if err == nil && !same(want, d.Strand) {
 		return fact.StrandExists.Of(invalid("your passport has another strand %s already: choose another name", want.ID))
 	}
 	return nil

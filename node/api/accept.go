@@ -35,7 +35,8 @@ func wishes(header []string) iter.Seq[wish] {
 						w.form = true
 					}
 				}
-				if place++; w.name != "" && !yield(w) {
+				place++
+				if w.name != "" && !yield(w) {
 					return
 				}
 			}
@@ -47,7 +48,8 @@ func wishes(header []string) iter.Seq[wish] {
 // in quoted strings.
 func splitQuoted(s string, separator byte) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		start, quoted := 0, false
+		start := 0
+		quoted := false
 		for i := 0; i < len(s); i++ {
 			switch {
 			case s[i] == '\\' && quoted:
@@ -96,20 +98,25 @@ func (w *wish) covers(mediaType string) int {
 // the one named first in the header, then the first in offers. ok is false if none is acceptable.
 func preferred(header []string, offers ...string) (best int, ok bool) {
 	var top wish
-	exactly, named := 0, false
+	exactly := 0
+	named := false
 	for i, offer := range offers {
 		var said wish
 		exact := 0
 		for w := range wishes(header) {
 			named = true
 			if e := w.covers(offer); e > exact {
-				said, exact = w, e
+				said = w
+				exact = e
 			}
 		}
 		better := said.quality > top.quality || said.quality == top.quality &&
 			(exact > exactly || exact == exactly && said.place < top.place)
 		if said.quality > 0 && (!ok || better) {
-			best, top, exactly, ok = i, said, exact, true
+			best = i
+			top = said
+			exactly = exact
+			ok = true
 		}
 	}
 	return best, ok || !named

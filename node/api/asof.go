@@ -39,7 +39,8 @@ func (s *resolveHandlers) proved(at asOf, p *state.ProofView) asOf {
 	if p == nil {
 		return at
 	}
-	if at.staleness = stalenessValue(time.Duration(s.records.now()-p.AsOf)*time.Millisecond, true); p.Stale {
+	at.staleness = stalenessValue(time.Duration(s.records.now()-p.AsOf)*time.Millisecond, true)
+	if p.Stale {
 		at.stale = []string{"true"}
 	}
 	if p.Incomplete != "" {
@@ -74,7 +75,8 @@ type indexHeader struct {
 
 // indexValue returns the applied index as a header value. Only a write changes it, so reads share the value.
 func (s *localState) indexValue() []string {
-	last, now := s.index.Load(), s.shown()
+	last := s.index.Load()
+	now := s.shown()
 	if last.index == now {
 		return last.value
 	}
@@ -91,7 +93,8 @@ type sealedHeader struct {
 
 // sealedValue returns the published size as a header value, or nil if nothing is published.
 func (s *localState) sealedValue() []string {
-	p, last := s.state.Log().Published(), s.sealed.Load()
+	p := s.state.Log().Published()
+	last := s.sealed.Load()
 	if p == nil {
 		return nil
 	}

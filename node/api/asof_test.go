@@ -340,7 +340,8 @@ func TestANodeThatHasJustStartedAsksItsLeader(t *testing.T) {
 				t.Errorf("%s: %s", path, a.body)
 			}
 			asked, heard, cl.read = 0, true, nil
-			if f.get(path).want(t, http.StatusServiceUnavailable); asked != 0 {
+			f.get(path).want(t, http.StatusServiceUnavailable)
+			if asked != 0 {
 				t.Errorf("%s: a node that was cut off asked before it refused", path)
 			}
 		}

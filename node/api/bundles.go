@@ -71,24 +71,30 @@ func parseBundleIDs(body []byte) ([]registry.ID, error) {
 
 // renderBundles writes the bundle of the policy, and a line for each record that fits into the page.
 func (s proofHandlers) renderBundles(ctx context.Context, p *page, ids []registry.ID, policyFrom uint64) error {
-	p.contentType, p.body = valueNDJSON, make([]byte, 0, len(ids)*usualPart)
-	lines, read := 0, 0
+	p.contentType = valueNDJSON
+	p.body = make([]byte, 0, len(ids)*usualPart)
+	lines := 0
+	read := 0
 	defer func() { s.limits.charge(p.memory.From, read/wire.ScanCost) }() // also if the client has gone
 	err := s.state.Log().Bundles(ctx, ids, policyFrom, pageStep, func(b *proof.Bundle) error {
 		var line []byte
 		switch {
 		case b == nil:
-			line, read = []byte("{}"), read+pageStep
+			line = []byte("{}")
+			read = read + pageStep
 		case b.Record == nil:
-			line, read = b.JSON(), read+len(b.Policy.Entries)
+			line = b.JSON()
+			read = read + len(b.Policy.Entries)
 		default:
-			line, read = b.Part(), read+max(1, len(b.Record.Entries)+len(b.Strands))
+			line = b.Part()
+			read = read + max(1, len(b.Record.Entries)+len(b.Strands))
 		}
 		if lines > 0 && len(p.body)+len(line) >= wire.MaxPageBytes {
 			return errPageFull
 		}
 		p.body = append(append(p.body, line...), '\n')
-		if lines++; lines%pageStep != 0 {
+		lines++
+		if lines%pageStep != 0 {
 			return nil
 		}
 		return p.stepped(ctx, 0)

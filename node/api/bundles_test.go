@@ -51,7 +51,8 @@ func TestManyBundlesAreTheSingleOnes(t *testing.T) {
 				continue
 			}
 			want := rogue.Must(proof.ParseBundle(b.home.get(wire.BundlePath(id, proof.Query{}, false)).body))
-			if want.Log, want.Seal.Time = got.Log, got.Seal.Time; !bytes.Equal(got.JSON(), want.JSON()) { // an idle log seals again
+			want.Log, want.Seal.Time = got.Log, got.Seal.Time
+			if !bytes.Equal(got.JSON(), want.JSON()) { // an idle log seals again
 				t.Errorf("line %d: %s\nexpected %s", i+1, got.JSON(), want.JSON())
 			}
 		}

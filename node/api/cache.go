@@ -72,7 +72,8 @@ func etagOf(body []byte, proved *state.ProofView) string {
 	if proved != nil {
 		var p wire.Proof
 		_ = wire.Decode(proved.JSON, &p) // this server has encoded it
-		p.AsOf, p.Size = 0, 0
+		p.AsOf = 0
+		p.Size = 0
 		marks, _ := wire.Encode(p)
 		// The marks count also where the body has none: a 304 cannot take a header back.
 		body = append(append(bytes.Replace(body, proved.JSON, nil, 1), marks...), proved.Incomplete...)

@@ -87,7 +87,8 @@ func TestConditions(t *testing.T) {
 			header := []string{"Content-Type", wire.TypeJSON}
 			body := []byte(nil)
 			if c.method == "POST" {
-				if body = []byte("{}"); strings.HasPrefix(c.path, wire.PathResolve) {
+				body = []byte("{}")
+				if strings.HasPrefix(c.path, wire.PathResolve) {
 					body = []byte("[]")
 				}
 			}

@@ -14,9 +14,12 @@ func cutDIDURL(whole string) didURL {
 	u := didURL{whole: whole}
 	rest, fragment, _ := strings.Cut(whole, "#")
 	rest, query, _ := strings.Cut(rest, "?")
-	u.did, u.query, u.fragment = rest, query, fragment
+	u.did = rest
+	u.query = query
+	u.fragment = fragment
 	if cut := strings.IndexByte(rest, '/'); cut >= 0 {
-		u.did, u.path = rest[:cut], rest[cut:]
+		u.did = rest[:cut]
+		u.path = rest[cut:]
 	}
 	return u
 }

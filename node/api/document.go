@@ -94,9 +94,11 @@ func appendDocumentMetadata(dst []byte, v *state.View, now registry.Millis) []by
 	if v.Head == "" { // a proof of erasure has no times
 		return closeProved(append(dst, `{"deactivated":true`...), "proved", v)
 	}
-	seq, updated := v.VersionSeq, v.VersionTime
+	seq := v.VersionSeq
+	updated := v.VersionTime
 	if v.Status == registry.Erased { // an erased record has no versions
-		seq, updated = v.Seq, v.Updated
+		seq = v.Seq
+		updated = v.Updated
 	}
 	dst = append(dst, `{"created":`...)
 	dst = appendSecond(dst, v.Created)

@@ -100,7 +100,8 @@ func (s *router) reply(c echo.Context, rt *route, err error) {
 		at = asOf{h["Dcann-Index"], h["Dcann-Staleness"], h[wire.HeaderSealed], h[wire.HeaderStale], nil}
 	}
 	if out.again != nil {
-		out, at = told{status: http.StatusOK, contentType: wire.TypeEventStream, body: out.again}, s.asOf()
+		out = told{status: http.StatusOK, contentType: wire.TypeEventStream, body: out.again}
+		at = s.asOf()
 	}
 	clear(h)
 	if rt.vary != nil {

@@ -75,7 +75,8 @@ func (p *eventPages) put(from journalState, want *eventQuery, page *eventPage) {
 		return
 	}
 	if p.pages == nil || p.from != from || len(p.pages) >= mostEventPages {
-		p.from, p.pages = from, make(map[eventKey]*eventPage)
+		p.from = from
+		p.pages = make(map[eventKey]*eventPage)
 	}
 	p.pages[want.key()] = page
 }
@@ -93,7 +94,9 @@ func (s *eventHandlers) journalState() journalState {
 // took.
 func (s *eventHandlers) renderEvents(want *eventQuery) (*eventPage, error) {
 	defer func() { <-s.telling; s.tellers.Add(-1) }()
-	began, from, end := time.Now(), s.journalState(), s.state.NextPosition()
+	began := time.Now()
+	from := s.journalState()
+	end := s.state.NextPosition()
 	if page := s.toldAlready(want); page != nil {
 		s.strain.rest(began.Add(-page.took)) // to send a page takes about as long as to render it
 		return page, nil
@@ -128,11 +131,13 @@ func (s *eventHandlers) appendEvents(buf *[]byte, want *eventQuery, page *eventP
 			if *buf, err = appendEvent(*buf, e, want.sse); err != nil {
 				return err
 			}
-			if page.told++; page.told == want.limit {
+			page.told++
+			if page.told == want.limit {
 				return nil
 			}
 			if len(*buf) >= eventBytes {
-				want.page, page.more = i+1, true
+				want.page = i + 1
+				page.more = true
 				return nil
 			}
 		}
@@ -165,9 +170,11 @@ func appendEvent(dst []byte, e *state.JournalEntry, sse bool) ([]byte, error) {
 	dst = append(cursor.Append(append(dst, `,"cursor":"`...)), '"')
 	dst = appendMember(dst, "type", kind)
 	dst = appendTime(dst, "time", e.Time)
-	subject, seq := "subject", "seq"
+	subject := "subject"
+	seq := "seq"
 	if e.Type == registry.EntrySeal {
-		subject, seq = "root", "epoch"
+		subject = "root"
+		seq = "epoch"
 	}
 	dst = append(appendName(dst, subject), '"')
 	dst = append(hex.AppendEncode(dst, e.Subject[:]), '"')

@@ -118,7 +118,9 @@ func (s *eventHandlers) openEvents(c echo.Context, want eventQuery, at asOf) *st
 }
 
 func parseEventQuery(r *http.Request, q url.Values) (want eventQuery, err error) {
-	want.sse, want.limit, want.page = acceptsEvents(r.Header["Accept"]), math.MaxInt, 8
+	want.sse = acceptsEvents(r.Header["Accept"])
+	want.limit = math.MaxInt
+	want.page = 8
 	if q.Has(wire.ParamAfter) {
 		if want.after, err = parseCursor(q.Get(wire.ParamAfter)); err != nil {
 			return want, invalid("%s %v", wire.ParamAfter, err)

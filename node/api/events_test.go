@@ -294,7 +294,8 @@ func TestStreamsEndWithTheirLife(t *testing.T) {
 		err = c.Events(t.Context(), client.Follow{
 			After: wire.CursorAt(0, f.store.NextPosition()-1), Live: true,
 			Disconnected: func(error) {
-				if ended++; ended <= lives {
+				ended++
+				if ended <= lives {
 					written = append(written, holder.update(nil).Position)
 				}
 			},
@@ -302,7 +303,8 @@ func TestStreamsEndWithTheirLife(t *testing.T) {
 			if len(written) == 0 || e.Position != written[0] {
 				t.Fatalf("event %d came, expected %d", e.Position, written)
 			}
-			if written = written[1:]; ended == lives {
+			written = written[1:]
+			if ended == lives {
 				return io.EOF
 			}
 			return nil

@@ -238,7 +238,8 @@ func (s proofHandlers) bundle(c echo.Context, q url.Values, fresh freshness, pro
 		read := 0
 		defer func() { s.limits.charge(p.memory.From, read/wire.ScanCost) }() // also if the client has gone
 		b, err := prove(ctx, func() error {
-			if read++; read%pageStep != 0 {
+			read++
+			if read%pageStep != 0 {
 				return nil
 			}
 			return p.stepped(ctx, 0)
@@ -263,7 +264,8 @@ func (s proofHandlers) shortBundle(ctx context.Context, prove prover) ([]byte, e
 	defer func() { <-s.workers }()
 	read := 0
 	b, err := prove(ctx, func() error {
-		if read++; read > pageStep {
+		read++
+		if read > pageStep {
 			return errLongBundle
 		}
 		return nil

@@ -86,7 +86,8 @@ func (s *writeHandlers) takeWithBundle(c echo.Context, how wire.Submission) (sta
 	if err != nil {
 		return state.Result{}, err
 	}
-	if s.limits.charge(memory.From, len(body)>>10); len(body) > wire.MaxOperation {
+	s.limits.charge(memory.From, len(body)>>10)
+	if len(body) > wire.MaxOperation {
 		select {
 		case s.proving <- struct{}{}:
 			defer func() { <-s.proving }()

@@ -104,7 +104,8 @@ func (r *resolution) parse(target, query string, body []byte, accept []string) *
 	if name := options.Get("accept"); name != "" {
 		accept = []string{name}
 	}
-	r.path, r.fragment = u.path, u.fragment
+	r.path = u.path
+	r.fragment = u.fragment
 	r.service, r.relativeRef = options.Get("service"), options.Get("relativeRef")
 	unacceptable := r.takeAccept(accept)
 	if rerr := u.check(); rerr != nil {
@@ -199,7 +200,8 @@ func addMembers(options url.Values, body []byte) (err error) {
 		return invalid("options: %v", err)
 	}
 	for name, raw := range members {
-		text, kind := []byte(raw), raw.Kind()
+		text := []byte(raw)
+		kind := raw.Kind()
 		if kind == '"' {
 			text, _ = jsontext.AppendUnquote(nil, raw) // DecodeJSON has checked it
 		}
@@ -260,7 +262,8 @@ func serviceFragment(did registry.ID, service string) string {
 }
 
 func (r *resolution) takeVersion(o url.Values) *resolutionError {
-	id, at := o.Get("versionId"), o.Get("versionTime")
+	id := o.Get("versionId")
+	at := o.Get("versionTime")
 	switch {
 	case id != "" && at != "":
 		return refused(wire.InvalidOptions, "versionId and versionTime cannot be used together")

@@ -62,7 +62,8 @@ func (s *frame) rendered(ctx context.Context, p *page, render func(context.Conte
 		return ctx.Err()
 	}
 	defer func() { <-s.paging }()
-	p.strain, p.began = &s.strain, time.Now()
+	p.strain = &s.strain
+	p.began = time.Now()
 	defer p.rest()
 	return render(ctx, p)
 }
@@ -109,7 +110,8 @@ func (p *page) send(c echo.Context, s *frame, at asOf) error {
 	defer w.close()
 	h := w.header()
 	common(h)
-	if h["Content-Type"] = p.contentType; p.contentType == nil {
+	h["Content-Type"] = p.contentType
+	if p.contentType == nil {
 		h["Content-Type"] = valueJSON
 	}
 	h["Cache-Control"] = valueNoStore
@@ -168,7 +170,9 @@ func historyQuery(q url.Values) (after *uint64, limit int, err error) {
 // renderHistory writes wire.History.
 func (s recordHandlers) renderHistory(ctx context.Context, p *page, id registry.ID, after *uint64) error {
 	p.body = append(p.body, `{"operations":[`...)
-	more, first, all := true, true, p.left
+	more := true
+	first := true
+	all := p.left
 	defer func() { s.limits.charge(p.memory.From, (all-p.left)/wire.ScanCost) }() // also if the client has gone
 	for more && p.next() > 0 {
 		var entries []state.HistoryEntry
@@ -233,7 +237,8 @@ func (s recordHandlers) organisations(c echo.Context) error {
 func (s recordHandlers) renderOrganisations(ctx context.Context, p *page, want state.OrganisationQuery) error {
 	p.body = append(p.body, `{"organisations":[`...)
 	now := s.now()
-	looked, first := 0, true
+	looked := 0
+	first := true
 	defer func() { s.limits.charge(p.memory.From, looked/wire.ScanCost) }() // also if the client has gone
 	for want.Limit = p.next(); want.Limit > 0 && looked < pageLook; want.Limit = p.next() {
 		views, next, err := s.state.Organisations(want)
@@ -255,7 +260,8 @@ func (s recordHandlers) renderOrganisations(ctx context.Context, p *page, want s
 		if err := p.stepped(ctx, len(views)); err != nil {
 			return err
 		}
-		if want.After = next; next == "" {
+		want.After = next
+		if next == "" {
 			break
 		}
 	}

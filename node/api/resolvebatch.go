@@ -172,7 +172,8 @@ func space(s string, i int) int {
 // the request's ID, for the log.
 func (s batchResolver) resolveAll(ctx context.Context, ids []string, w *stream, request string) error {
 	width := min(batchWidth, (len(ids)+chunkSize-1)/chunkSize)
-	work, order := make(chan *chunk), make(chan *chunk, width+chunkAhead)
+	work := make(chan *chunk)
+	order := make(chan *chunk, width+chunkAhead)
 	turns := make(chan struct{}, width+chunkAhead) // one for each chunk that may be begun now
 	for range firstAhead {
 		turns <- struct{}{}
@@ -279,7 +280,8 @@ func (s batchResolver) appendResolved(dst []byte, r *http.Request, did string, h
 	if err != nil {
 		return s.appendRefused(dst[:start], did, request, err)
 	}
-	from, now := len(dst), s.records.now()
+	from := len(dst)
+	now := s.records.now()
 	dst = appendRecord(dst, v, now)
 	if s.worthKeeping(id, asRecord) {
 		s.keep(id, asRecord, newRendered(http.StatusOK, valueJSON, nil, dst[from:], v, now))

@@ -47,7 +47,8 @@ const (
 func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, error) {
 	positive(&rc.Deadline, DefaultDeadline)
 	p := &provedRecords{frame: newFrame(config, log), ResolverConfig: rc}
-	if positive(&rc.MissesPerSecond, DefaultMissesPerSecond); rc.MissesPerSecond > 0 {
+	positive(&rc.MissesPerSecond, DefaultMissesPerSecond)
+	if rc.MissesPerSecond > 0 {
 		p.misses = limit.NewRates(float64(rc.MissesPerSecond), float64(missesAtOnce*rc.MissesPerSecond))
 	}
 	s, err := newBase(p.frame, p, p.ready)
@@ -205,8 +206,10 @@ func (p *provedRecords) lines(b batchResolver, c echo.Context, ids []string, how
 	defer closing.Wait()
 	ctx, stop := context.WithCancel(c.Request().Context())
 	defer stop()
-	r, request := c.Request().WithContext(ctx), requestID(c)
-	lines, groups := make([]line, len(ids)), map[registry.Country][]int{}
+	r := c.Request().WithContext(ctx)
+	request := requestID(c)
+	lines := make([]line, len(ids))
+	groups := map[registry.Country][]int{}
 	for i, did := range ids {
 		var country registry.Country
 		if id, err := registry.ParseID(did); err == nil {
@@ -241,7 +244,8 @@ func (p *provedRecords) lines(b batchResolver, c echo.Context, ids []string, how
 	var out []byte
 	for i := range lines {
 		w.untimed(func() {
-			if <-lines[i].done; lines[i].text == nil { // it is in the cache now
+			<-lines[i].done
+			if lines[i].text == nil { // it is in the cache now
 				out = b.appendResolved(out, r, ids[i], wanted{hint: how.hint}, request)
 			}
 		})

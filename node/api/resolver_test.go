@@ -160,7 +160,8 @@ func TestAResolverKeepsNothingRenderedThatItKnowsBetter(t *testing.T) {
 		}
 		warm()
 		vault.update(func(r *registry.Record) { r.Endpoints[0].URL += "new/" })
-		if b.ask(t, wire.RecordPath(vault.id)); !bytes.Contains(b.ask(t, path).body, []byte("/new/")) {
+		b.ask(t, wire.RecordPath(vault.id))
+		if !bytes.Contains(b.ask(t, path).body, []byte("/new/")) {
 			t.Error("it shows an endpoint that it has proved to be old")
 		}
 		for kind, want := range map[resolver.Kind]registry.Kind{resolver.Suspended: registry.Suspended,

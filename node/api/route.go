@@ -34,7 +34,8 @@ type router struct {
 
 func newRouter(f *frame, at func() asOf) *router {
 	r := &router{frame: f, echo: echo.New(), asOf: at}
-	r.echo.HideBanner, r.echo.HidePort = true, true
+	r.echo.HideBanner = true
+	r.echo.HidePort = true
 	r.echo.HTTPErrorHandler = r.fail
 	return r
 }

@@ -74,7 +74,8 @@ func (s *Server) Close() {
 // registerReads registers the routes of both nodes and resolvers (DESIGN 12). Every route with GET also has
 // HEAD.
 func (s *Server) registerReads(ready echo.HandlerFunc) {
-	get, post := []string{http.MethodGet, http.MethodHead}, []string{http.MethodPost}
+	get := []string{http.MethodGet, http.MethodHead}
+	post := []string{http.MethodPost}
 	s.route(get, wire.PathIdentifiers+"*", s.resolves.identifier).vary = valueVaryAccept
 	s.route(get, wire.PathIdentifiers[:len(wire.PathIdentifiers)-1], s.resolves.identifierMissing).vary = valueVaryAccept
 	s.route(post, wire.PathIdentifiers+"*", s.resolves.postIdentifier).vary = valueVaryAccept
@@ -86,13 +87,17 @@ func (s *Server) registerReads(ready echo.HandlerFunc) {
 	s.route(get, wire.PathLive, s.live).unlimited = true
 	s.route(get, wire.PathReady, ready).unlimited = true
 	metrics := s.route(get, wire.PathMetrics, s.serveMetrics())
-	metrics.unlimited, metrics.vary = true, valueVaryBoth
+	metrics.unlimited = true
+	metrics.vary = valueVaryBoth
 }
 
 // register registers the routes that only a node has.
 func (s *Server) register(local *localState) {
-	records, proofs, status := recordHandlers{local}, proofHandlers{local}, statusHandlers{local}
-	get, post := []string{http.MethodGet, http.MethodHead}, []string{http.MethodPost}
+	records := recordHandlers{local}
+	proofs := proofHandlers{local}
+	status := statusHandlers{local}
+	get := []string{http.MethodGet, http.MethodHead}
+	post := []string{http.MethodPost}
 	s.route(get, wire.PathRecords+":did"+wire.SuffixOperations, records.history).vary = valueVaryCoding
 	s.route(slices.Concat(get, post), wire.PathRecords+":did"+wire.SuffixBundle, proofs.recordBundle).vary = valueVaryCoding
 	s.route(post, wire.PathBundles, proofs.bundles).vary = valueVaryCoding

@@ -62,6 +62,7 @@ func (s *strain) pause(rest time.Duration) {
 
 func (s *strain) restOf(work time.Duration) time.Duration {
 	s.asked.Store(true)
-	late, others := time.Duration(s.late.Load())/usuallyLate, time.Duration(s.crowd()-1)
+	late := time.Duration(s.late.Load()) / usuallyLate
+	others := time.Duration(s.crowd() - 1)
 	return min(work*max(0, min(others, mostRest))*late, longestRest)
 }

@@ -39,7 +39,8 @@ var (
 // newPackedStream returns a stream that is compressed if the client asks for it, and if the first write is
 // long enough to be worth it. The caller calls end after the last write, and defers close.
 func (s *frame) newPackedStream(c echo.Context) *stream {
-	w, r := newStream(c, s.config.WriteTimeout), c.Request()
+	w := newStream(c, s.config.WriteTimeout)
+	r := c.Request()
 	h := w.header()
 	h["Vary"] = valueVaryCoding
 	coding := codingOf(r.Header["Accept-Encoding"])

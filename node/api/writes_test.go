@@ -200,7 +200,8 @@ func (c *faulty) see(ctx context.Context) {
 	}
 }
 func (c *faulty) Submit(ctx context.Context, o registry.Signed) (state.Result, error) {
-	if c.see(ctx); c.fault != nil {
+	c.see(ctx)
+	if c.fault != nil {
 		return state.Result{}, c.fault
 	}
 	if c.submit != nil {

@@ -249,7 +249,8 @@ func TestDiskFails(t *testing.T) {
 			if op.Kind.ReadOrWrite() != errorfs.OpIsWrite || op.Kind == errorfs.OpRemoveAll {
 				return nil
 			}
-			if n++; n == fail+1 {
+			n++
+			if n == fail+1 {
 				return syscall.ENOSPC
 			}
 			return nil

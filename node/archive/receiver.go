@@ -151,13 +151,16 @@ func (r *Receiver) take(p []byte) (int, error) {
 
 // collect makes the next n bytes a field. f gets it when it is complete.
 func (r *Receiver) collect(n int, f func(field []byte) error) {
-	r.need, r.next, r.begun = n, f, r.done
+	r.need = n
+	r.next = f
+	r.begun = r.done
 }
 
 // complete hands a complete field to the function that collect was given.
 func (r *Receiver) complete() error {
 	field := r.field
-	r.field, r.need = r.field[:0], 0
+	r.field = r.field[:0]
+	r.need = 0
 	return r.next(field)
 }
 
@@ -170,7 +173,8 @@ func (r *Receiver) prefix(b []byte) error {
 }
 
 func (r *Receiver) headerText(b []byte) error {
-	r.text, r.field = b, nil
+	r.text = b
+	r.field = nil
 	r.collect(sumLen, r.headerSum)
 	return nil
 }
@@ -242,7 +246,9 @@ func (r *Receiver) nextFile() error {
 		return r.disk(err)
 	}
 	// Sync the file while it is written. Syncing it all at the end would delay the fsyncs of the Raft log.
-	r.file, r.left, r.begun = vfs.NewSyncingFile(f, vfs.SyncingFileOptions{BytesPerSync: 1 << 20}), next.Size, r.done
+	r.file = vfs.NewSyncingFile(f, vfs.SyncingFileOptions{BytesPerSync: 1 << 20})
+	r.left = next.Size
+	r.begun = r.done
 	r.one.Reset()
 	if r.left == 0 {
 		r.collect(sumLen, r.fileSum)

@@ -90,7 +90,8 @@ func (r *reader) Read(p []byte) (n int, err error) {
 		case r.ended:
 			r.err = io.EOF
 		case r.file == nil && r.next == len(r.src.header.Files):
-			r.pending, r.ended = r.whole.Sum(nil), true
+			r.pending = r.whole.Sum(nil)
+			r.ended = true
 		case r.file == nil:
 			r.err = r.open()
 		case r.left == 0:
@@ -115,7 +116,8 @@ func (r *reader) open() error {
 	if err != nil {
 		return fmt.Errorf("archive: %w", err)
 	}
-	r.file, r.left = f, r.src.header.Files[r.next].Size
+	r.file = f
+	r.left = r.src.header.Files[r.next].Size
 	r.one.Reset()
 	return nil
 }

@@ -109,7 +109,8 @@ func (a *Auditor) Progress() Progress { return *a.progress.Load() }
 // newest checkpoint.
 func (a *Auditor) AuditPublished(ctx context.Context) error {
 	nodes := a.registry.Load().nodes
-	all, errs := make([]proof.Checkpoint, len(nodes)), make([]error, len(nodes))
+	all := make([]proof.Checkpoint, len(nodes))
+	errs := make([]error, len(nodes))
 	var work sync.WaitGroup
 	for i, node := range nodes {
 		work.Go(func() { all[i], errs[i] = a.published(ctx, node) })

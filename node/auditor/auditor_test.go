@@ -152,7 +152,8 @@ func TestOneHonestNodeIsEnough(t *testing.T) {
 		bad.Show(shown)
 		w.restart()
 		v := w.Seal()
-		if w.audits(v, nil, ""); w.Progress().Audited != v.Size {
+		w.audits(v, nil, "")
+		if w.Progress().Audited != v.Size {
 			t.Errorf("%+v: expected size %d", w.Progress(), v.Size)
 		}
 	}
@@ -197,7 +198,8 @@ func BenchmarkAudit(b *testing.B) {
 	for i := range *subjects {
 		l := rogue.Must(merkle.NewLeaf(merkle.TypeCreate, merkle.RecordKey(strconv.Itoa(i)), 0, now.UnixMilli(), [32]byte{}))
 		opening, _ := whole.Edit(l.Subject())
-		if *opening, leaves = opening.Next(l), append(leaves, l); i%1024 == 1023 || i == *subjects-1 {
+		*opening, leaves = opening.Next(l), append(leaves, l)
+		if i%1024 == 1023 || i == *subjects-1 {
 			leaves = append(leaves, rogue.Must(merkle.NewSeal(whole.Root(), 1, now.UnixMilli())))
 		}
 	}

@@ -54,7 +54,8 @@ func (l *ledger) open(ctx context.Context, trust *proof.Trust) (err error) {
 	if err = l.load(ctx, string(text), trust); err == nil {
 		return nil
 	}
-	if l.file.Close(); ctx.Err() != nil {
+	l.file.Close()
+	if ctx.Err() != nil {
 		return registry.Errorf(registry.Unavailable, "the auditor is still loading its stored log entries: try again")
 	}
 	return registry.Errorf(registry.Invalid, "the auditor's files are damaged, from a newer release, "+
@@ -121,7 +122,8 @@ func (l *ledger) extend(leaves []merkle.Leaf, p proof.Prefix, policies []proof.E
 	if err == nil && p.Size == l.target.Size {
 		err = l.replay.End()
 	}
-	if l.ended = err; errors.Is(err, audit.ErrUnknownType) {
+	l.ended = err
+	if errors.Is(err, audit.ErrUnknownType) {
 		return err
 	}
 	if err != nil {
@@ -144,14 +146,16 @@ func (l *ledger) grow(log merkle.Log, pieces []merkle.Piece) {
 
 // keep writes the evidence of a lie, and returns the Finding.
 func (l *ledger) keep(lie *audit.Lie) error {
-	e, leaves := lie.Evidence, int64(0)
+	e := lie.Evidence
+	leaves := int64(0)
 	if e.Claim == audit.Rule {
 		leaves = e.Prefix.Size
 	}
 	path, err := l.dir.Keep(e, l.section(0, leaves))
 	f := &Finding{lie.Detail, path, e.Claim != audit.Clock}
 	if err != nil {
-		f.Detail, f.Evidence = fmt.Sprintf("%s; the evidence could not be written: %v", lie, err), ""
+		f.Detail = fmt.Sprintf("%s; the evidence could not be written: %v", lie, err)
+		f.Evidence = ""
 	}
 	if f.Final {
 		l.ended = f

@@ -23,7 +23,8 @@ func (a *Auditor) catchUp(ctx context.Context, l *ledger, c proof.Checkpoint) (e
 		if err = (source{node}).catchUp(ctx, l, c); !errors.Is(err, registry.Unavailable) || ctx.Err() != nil {
 			return err
 		}
-		err, a.good = fmt.Errorf("node %s: %w", outbound.Shown(node.Base()), err), a.good+1
+		err = fmt.Errorf("node %s: %w", outbound.Shown(node.Base()), err)
+		a.good = a.good + 1
 	}
 	return err
 }
@@ -89,7 +90,8 @@ func (s source) fetch(ctx context.Context, c proof.Checkpoint, from, to int64) (
 		work.Go(func() {
 			for at := start + 256*i; at < to && ctx.Err() == nil; at += 256 * fetchers {
 				tile, err := s.node.Leaves(ctx, c, at/256)
-				if copy(leaves[at-start:], tile); err != nil {
+				copy(leaves[at-start:], tile)
+				if err != nil {
 					fail(err)
 				}
 			}

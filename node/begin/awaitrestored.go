@@ -53,7 +53,8 @@ func (b *beginning) othersRestored(ctx context.Context, mine *restoreRecord) (wi
 	}
 	var missing []string
 	for _, m := range replies {
-		name, other := m.Peer.Name, m.Hello
+		name := m.Peer.Name
+		other := m.Hello
 		switch r := other.Restored; {
 		case m.Err != nil:
 			missing = append(missing, fmt.Sprintf("%s (%v)", name, m.Err))

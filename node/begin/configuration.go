@@ -31,7 +31,8 @@ func peersOf(c raft.Configuration) []calls.Peer {
 
 // SoleVoter reports whether name is the only voter of c. Then no other node can commit anything.
 func SoleVoter(c raft.Configuration, name string) bool {
-	voters, own := 0, false
+	voters := 0
+	own := false
 	for _, s := range c.Servers {
 		if s.Suffrage == raft.Voter {
 			voters++

@@ -61,13 +61,16 @@ func (b *beginning) foundOrJoin(ctx context.Context) (takesPart bool, err error)
 	for {
 		what, found, err := b.findCluster(ctx)
 		if found && !empty {
-			what, found = "a node that has data: this node has an older copy, and the others have none", false
+			what = "a node that has data: this node has an older copy, and the others have none"
+			found = false
 		}
 		if found && b.cfg.Founded {
-			what, found = "a member of its registry: this node has run before and has no data now, so it founds no second registry", false
+			what = "a member of its registry: this node has run before and has no data now, so it founds no second registry"
+			found = false
 		}
 		if lasted := quiet.observe(found, time.Now()); found && lasted < b.cfg.FoundingWait {
-			what, found = "a few seconds, in case this registry exists already: if no node of it calls, this one founds it", false
+			what = "a few seconds, in case this registry exists already: if no node of it calls, this one founds it"
+			found = false
 		}
 		switch {
 		case err != nil:
@@ -95,7 +98,8 @@ func (b *beginning) isFounder() bool {
 
 func samePeers(a, b []calls.Peer) bool {
 	byName := func(x, y calls.Peer) int { return strings.Compare(x.Name, y.Name) }
-	a, b = slices.Clone(a), slices.Clone(b)
+	a = slices.Clone(a)
+	b = slices.Clone(b)
 	slices.SortFunc(a, byName)
 	slices.SortFunc(b, byName)
 	return slices.Equal(a, b)
@@ -131,7 +135,9 @@ func (b *beginning) findCluster(ctx context.Context) (what string, found bool, e
 		return "", false, b.storeAdmission(replies[i].in)
 	}
 	var missing []string
-	begun, forbidden, others := "", "", ""
+	begun := ""
+	forbidden := ""
+	others := ""
 	for _, m := range replies {
 		switch {
 		// Without data, this node may be a replacement and not a copy.

@@ -50,7 +50,8 @@ func (b *beginning) checkMajorityLost(ctx context.Context) (err error) {
 		voting = append(voting, b.cfg.Name)
 	}
 	what := fmt.Sprintf("with node %s, %d of the %d that vote are there", b.cfg.Name, len(voting), len(voters))
-	if slices.Sort(leading); len(leading) > 0 {
+	slices.Sort(leading)
+	if len(leading) > 0 {
 		what = strings.Join(leading, ", ")
 	} else if len(begun) == 0 || len(voting) < len(voters)/2+1 {
 		return nil

@@ -56,7 +56,8 @@ func (d *Data) recordRecovery(index, term uint64, known []calls.Peer) error {
 	if before != nil {
 		r.FormerMembers = before.FormerMembers
 		if d.State.Incarnations().Present().Began <= before.Index { // no leader since the earlier recovery
-			r.Position, r.Applied = min(r.Position, before.Position), min(r.Applied, before.Applied)
+			r.Position = min(r.Position, before.Position)
+			r.Applied = min(r.Applied, before.Applied)
 		}
 	}
 	for _, p := range known {
@@ -139,12 +140,16 @@ func (d *Data) Divergence() (position, index uint64, parted bool, err error) {
 	if r, err := d.restoreRecord(); err != nil {
 		return 0, 0, false, err
 	} else if r != nil && began <= r.Index {
-		position, index, parted = min(position, r.Position), min(index, r.Index), true
+		position = min(position, r.Position)
+		index = min(index, r.Index)
+		parted = true
 	}
 	if r, err := d.RecoveryRecord(); err != nil {
 		return 0, 0, false, err
 	} else if r != nil && began <= r.Index {
-		position, index, parted = min(position, r.Position), min(index, r.Applied), true
+		position = min(position, r.Position)
+		index = min(index, r.Applied)
+		parted = true
 	}
 	return position, index, parted, nil
 }

@@ -59,7 +59,8 @@ func checkFile(path string) (r *record, current bool, err error) {
 
 // readRecord is checkFile for a file whose pages are in order.
 func readRecord(tx *bbolt.Tx, hasFreelist bool) (r *record, current bool, err error) {
-	logs, values := tx.Bucket(bucketLogs), tx.Bucket(bucketValues)
+	logs := tx.Bucket(bucketLogs)
+	values := tx.Bucket(bucketValues)
 	switch {
 	case logs == nil && values == nil && tx.ID() <= 1: // Bolt has just made the file
 		return new(record), false, nil

@@ -16,7 +16,8 @@ import (
 
 // earlierRecord makes the record of a file that an earlier release wrote last.
 func earlierRecord(tx *bbolt.Tx) (*record, error) {
-	logs, values := tx.Bucket(bucketLogs).Cursor(), tx.Bucket(bucketValues).Cursor()
+	logs := tx.Bucket(bucketLogs).Cursor()
+	values := tx.Bucket(bucketValues).Cursor()
 	first, _ := logs.First()
 	last, _ := logs.Last()
 	held := bounds{indexOf(first), indexOf(last)}

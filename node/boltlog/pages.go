@@ -84,9 +84,12 @@ func (p *pages) freelist(number uint64) error {
 	if err != nil {
 		return err
 	}
-	kind, count, list := native.Uint16(b[8:]), uint64(native.Uint16(b[10:])), b[pageHeader:]
+	kind := native.Uint16(b[8:])
+	count := uint64(native.Uint16(b[10:]))
+	list := b[pageHeader:]
 	if count == math.MaxUint16 { // the count of a long list is its first element
-		count, list = native.Uint64(list), list[8:]
+		count = native.Uint64(list)
+		list = list[8:]
 	}
 	if kind != freelistPage || count > uint64(len(list)/8) {
 		return fmt.Errorf("page %d of the Raft log's file should hold the list of free pages, but does not", number)
@@ -184,7 +187,8 @@ func (p *pages) page(b, from, to []byte) error {
 	if len(b) < pageHeader {
 		return errElements
 	}
-	kind, count := native.Uint16(b[8:]), int(native.Uint16(b[10:]))
+	kind := native.Uint16(b[8:])
+	count := int(native.Uint16(b[10:]))
 	at := pageHeader + count*elementSize
 	if kind != branchPage && kind != leafPage || kind == branchPage && count == 0 {
 		return fmt.Errorf("a page of the Raft log's file is invalid: it has type %d with %d elements", kind, count)
@@ -200,7 +204,9 @@ func (p *pages) page(b, from, to []byte) error {
 	for i := range count {
 		start := pageHeader + i*elementSize
 		e := b[start:]
-		position, key, value := native.Uint32(e), native.Uint32(e[4:]), uint32(0)
+		position := native.Uint32(e)
+		key := native.Uint32(e[4:])
+		value := uint32(0)
 		if kind == leafPage {
 			position, key, value = key, native.Uint32(e[8:]), native.Uint32(e[12:])
 		}
@@ -211,7 +217,8 @@ func (p *pages) page(b, from, to []byte) error {
 		if order := bytes.Compare(before, k); order > 0 || order == 0 && i > 0 || to != nil && bytes.Compare(k, to) >= 0 {
 			return errors.New("the keys in a page of the Raft log's file are out of order")
 		}
-		before, at = k, at+int(key)+int(value)
+		before = k
+		at = at + int(key) + int(value)
 		if kind == leafPage && native.Uint32(e) != 0 {
 			if err := p.bucket(b[at-int(value) : at]); err != nil {
 				return err

@@ -92,7 +92,9 @@ func ProblemOf(err error) *Problem {
 	}
 	p := &Problem{Kind: registry.KindOf(err), Detail: err.Error(), NotWritten: errors.Is(err, ErrNoLeader), Stranger: errors.Is(err, ErrCallerNotMember), Twin: errors.Is(err, ErrTwin)}
 	if own, ok := errors.AsType[*registry.Error](err); ok {
-		p.Head, p.Country, p.RetryAfter = own.Head, own.Country, own.RetryAfter
+		p.Head = own.Head
+		p.Country = own.Country
+		p.RetryAfter = own.RetryAfter
 	}
 	return p
 }

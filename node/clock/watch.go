@@ -145,7 +145,8 @@ func (w *Watch) read() (now time.Time, offset time.Duration) {
 
 // judge returns the first reason to doubt the clock, and a text that says so. The caller holds mu.
 func (w *Watch) judge(now time.Time, offset time.Duration, leads bool) (doubtKind, string) {
-	m, last := &w.memory, w.last()
+	m := &w.memory
+	last := w.last()
 	entry := last.Time()
 	if m.Offset != nil {
 		if by := offset - *m.Offset; by.Abs() > MaxOffset {
@@ -215,7 +216,8 @@ func (w *Watch) NoteDiffersFromLeader() {
 	defer w.mu.Unlock()
 	now, offset := w.read()
 	if kind, _ := w.judge(now, offset, false); kind != clockSet && w.memory.Offset != nil {
-		w.memory.Offset, w.unsaved = nil, true
+		w.memory.Offset = nil
+		w.unsaved = true
 	}
 }
 
@@ -244,7 +246,8 @@ func (w *Watch) Save() error {
 	w.saving.Lock()
 	defer w.saving.Unlock()
 	w.mu.Lock()
-	memory, unsaved := w.memory, w.unsaved
+	memory := w.memory
+	unsaved := w.unsaved
 	w.unsaved = false
 	w.mu.Unlock()
 	if !unsaved {

@@ -141,7 +141,8 @@ func (p *autopilotDelegate) RemoveFailedServer(s *autopilot.Server) {
 // FilterFailedServerRemovals implements autopilot.Promoter. Only dead voters are removed, since they count
 // for the majority. A replica may come back.
 func (p *autopilotDelegate) FilterFailedServerRemovals(_ *autopilot.Config, _ *autopilot.State, failed *autopilot.FailedServers) *autopilot.FailedServers {
-	failed.FailedNonVoters, failed.StaleNonVoters = nil, nil
+	failed.FailedNonVoters = nil
+	failed.StaleNonVoters = nil
 	return failed
 }
 

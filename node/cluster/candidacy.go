@@ -28,7 +28,8 @@ type candidacy struct {
 // may have the longest log, and all others may be sick too.
 func (c *candidacy) mayStand() error {
 	<-c.started
-	sick, waits := c.fitness.judge().all(), time.Duration(0)
+	sick := c.fitness.judge().all()
+	waits := time.Duration(0)
 	switch sick.grade() {
 	case wire.Impaired:
 		waits = impairedWaits

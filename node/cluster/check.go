@@ -95,7 +95,8 @@ func (x *comparison) onCheck(ctx context.Context, r checkRequest) (wire.CheckRep
 	right, agreed := majorityHash(servers, report.Nodes)
 	whose := "the majority"
 	if !agreed {
-		right, whose = report.Nodes[indexOfMember(servers, x.cfg.Name)].Hash, "the leader, "+x.cfg.Name
+		right = report.Nodes[indexOfMember(servers, x.cfg.Name)].Hash
+		whose = "the leader, " + x.cfg.Name
 	}
 	slices.SortFunc(report.Nodes, func(a, b wire.NodeCheck) int { return strings.Compare(a.Name, b.Name) })
 	for i := range report.Nodes {
@@ -120,7 +121,8 @@ func (x *comparison) checkOne(ctx context.Context, s raft.Server, r hashRequest)
 	if err != nil {
 		answer.Problem = err.Error()
 	}
-	n.Hash, n.Problem = answer.Hash, answer.Problem
+	n.Hash = answer.Hash
+	n.Problem = answer.Problem
 	return n
 }
 

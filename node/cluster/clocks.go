@@ -191,6 +191,7 @@ func watchClock(cfg Config, st *state.Store) (*clock.Watch, error) {
 	if err != nil {
 		return nil, err
 	}
-	w.Right, w.Changed = cfg.ClockRight, cfg.OnChange
+	w.Right = cfg.ClockRight
+	w.Changed = cfg.OnChange
 	return w, nil
 }

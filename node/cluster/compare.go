@@ -83,7 +83,8 @@ func indexOfMember(servers []raft.Server, name string) int {
 
 // majorityHash returns the hash that more than half of all voters have, if there is one.
 func majorityHash(servers []raft.Server, checks []wire.NodeCheck) (hash string, found bool) {
-	voters, have := 0, make(map[string]int)
+	voters := 0
+	have := make(map[string]int)
 	for i, s := range servers {
 		if s.Suffrage == raft.Voter {
 			voters++

@@ -260,7 +260,8 @@ func TestTheOnlyVoterWithADamagedFileGoesOn(t *testing.T) {
 		if err := n.Ready(); err == nil || !strings.Contains(err.Error(), ".sst is damaged") {
 			t.Errorf("ready: %v", err)
 		}
-		if n.upkeep.endIfDamaged(); n.Err() != nil {
+		n.upkeep.endIfDamaged()
+		if n.Err() != nil {
 			t.Errorf("it ended: %v", n.Err())
 		}
 		// Former bug: the next seal was committed, and could not be applied without the damaged file. The node
@@ -269,7 +270,8 @@ func TestTheOnlyVoterWithADamagedFileGoesOn(t *testing.T) {
 			due, ok := n.st.SealDue()
 			return ok && !due.After(time.Now())
 		})
-		if n.sealer.seal(t.Context()); n.Err() != nil {
+		n.sealer.seal(t.Context())
+		if n.Err() != nil {
 			t.Errorf("it ended at a seal: %v", n.Err())
 		}
 		n.fail(errPower) // a damaged state cannot be closed in good order

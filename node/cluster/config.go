@@ -289,7 +289,8 @@ func CheckNodes(nodes []calls.Peer, name string, replica bool) error {
 		return errors.New("the setting 'node' is empty: list the founding members as NAME=HOST:PORT or, " +
 			"on a node that joins later, some current members")
 	}
-	names, addresses := map[string]bool{}, map[string]string{}
+	names := map[string]bool{}
+	addresses := map[string]string{}
 	for _, p := range nodes {
 		if err := p.Validate(); err != nil {
 			return err

@@ -42,7 +42,8 @@ func (q *reads) confirmLeadership(ctx context.Context, t *leaderTerm) error {
 			if term != t.term {
 				continue
 			}
-			if missing--; missing == 0 {
+			missing--
+			if missing == 0 {
 				return nil
 			}
 		case <-ends.C:
@@ -60,7 +61,8 @@ var errUnconfirmed = calls.Unavailable("leadership was not confirmed by a majori
 
 // votersToConfirm returns the other voters, and how many of them form a majority together with this node.
 func (q *reads) votersToConfirm() (others []string, missing int) {
-	voters, self := 0, 0
+	voters := 0
+	self := 0
 	for _, s := range q.members().Servers {
 		if s.Suffrage != raft.Voter {
 			continue

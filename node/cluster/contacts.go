@@ -100,7 +100,8 @@ func (c *contacts) refresh(name string, k *contact) {
 	r, err := c.ping(ctx, name, pingRequest{})
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	k.pinging, k.witnesses = false, r.Witnesses
+	k.pinging = false
+	k.witnesses = r.Witnesses
 	if err == nil {
 		k.unreached = 0
 	}

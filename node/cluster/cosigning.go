@@ -53,7 +53,10 @@ func (g *cosigning) update(t *leaderTerm) {
 		g.loops.Go(g.witnesses.Close)
 	}
 	before := g.witnesses
-	g.trust, g.witnesses, g.asking, g.consulted = trust, nil, nil, false
+	g.trust = trust
+	g.witnesses = nil
+	g.asking = nil
+	g.consulted = false
 	if trust != nil {
 		g.witnesses = notary.NewWitnesses(trust, transport, g.cfg.OnChange)
 		g.witnesses.Remember(before)
@@ -79,14 +82,16 @@ func (g *cosigning) consult(ctx context.Context, t *leaderTerm, c proof.Checkpoi
 	if err := g.objections.check(ctx, t, c.Origin, g.heard(t)); err != nil { // before update drops them
 		return err
 	}
-	if g.update(t); g.witnesses == nil || g.consulted {
+	g.update(t)
+	if g.witnesses == nil || g.consulted {
 		return nil
 	}
 	if g.asking != t {
 		if err := g.prepare(c, key); err != nil {
 			return err
 		}
-		g.asking, g.exact = t, false
+		g.asking = t
+		g.exact = false
 	}
 	if !g.exact {
 		var most int64
@@ -101,7 +106,8 @@ func (g *cosigning) consult(ctx context.Context, t *leaderTerm, c proof.Checkpoi
 	if err := cmp.Or(g.objections.check(ctx, t, c.Origin, g.heard(t)), unconfirmed); err != nil {
 		return err
 	}
-	g.consulted, g.since = true, time.Time{}
+	g.consulted = true
+	g.since = time.Time{}
 	return nil
 }
 
@@ -116,7 +122,8 @@ func (g *cosigning) prepare(c proof.Checkpoint, key string) (err error) {
 		last = new(state.Publication)
 	}
 	if last.Origin == c.Origin {
-		q.Published, q.Keys = last.Note, append(q.Keys, last.Key)
+		q.Published = last.Note
+		q.Keys = append(q.Keys, last.Key)
 	}
 	if last.Key != key {
 		q.Empty, err = g.cfg.Notary.SignEmpty(c.Origin)
@@ -163,7 +170,8 @@ func (g *cosigning) gather(ctx context.Context, t *leaderTerm, c proof.Checkpoin
 			"the checkpoint was abandoned before a quorum of witnesses had cosigned it")
 	}
 	_ = g.witnesses.EndOverrulings(g.objections.kept, c.Origin) // the next check reports the error
-	if g.since = (time.Time{}); !quorum {
+	g.since = time.Time{}
+	if !quorum {
 		g.unwitnessed.Add(1)
 		g.cfg.OnChange(fmt.Sprintf("no quorum of witnesses has cosigned within %s, and within %s of the seal's time: "+
 			"the checkpoint is published without one, and clients that demand it refuse all proofs", g.cfg.QuorumWait, proof.MaxSkew))

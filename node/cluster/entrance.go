@@ -125,7 +125,8 @@ func (e *entrance) majorityAnswered(replies []begin.Answer) bool {
 	_, newest := e.data.CommittedMembers()
 	for _, m := range replies {
 		if m.Err == nil && m.Hello.Begun && m.Hello.Changed > newest {
-			newest, voters = m.Hello.Changed, nil
+			newest = m.Hello.Changed
+			voters = nil
 			for _, p := range m.Hello.Voters {
 				voters = append(voters, p.Name)
 			}
@@ -146,7 +147,8 @@ func (e *entrance) majorityAnswered(replies []begin.Answer) bool {
 // ofThisRegistry returns replies without the nodes that hold data of another registry. It returns an error if
 // a majority of the voters is among these nodes: then it is this node's data that do not belong here.
 func (e *entrance) ofThisRegistry(replies []begin.Answer) ([]begin.Answer, error) {
-	own, voters := e.data.Registry(), begin.VotersAmong(e.members())
+	own := e.data.Registry()
+	voters := begin.VotersAmong(e.members())
 	var others []string
 	elsewhere := 0 // voters among them
 	replies = slices.DeleteFunc(replies, func(m begin.Answer) bool {

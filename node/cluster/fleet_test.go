@@ -49,7 +49,8 @@ func startClusterOn(t testing.TB, n int, network *memNet, fs func(name string) v
 	t.Helper()
 	f := newFleet(t, n, network, change)
 	for _, s := range f.servers {
-		if s.fs = nil; fs != nil {
+		s.fs = nil
+		if fs != nil {
 			s.fs = fs(s.name)
 		}
 		s.start()

@@ -87,7 +87,8 @@ func (f *follower) follow() {
 	// One question at a time, outside of this loop. The loop must not wait, since its ticks notice pauses.
 	var asking atomic.Bool
 	var led knownLeader
-	asked, of := instant{}, ""
+	asked := instant{}
+	of := ""
 	for {
 		select {
 		case <-tick.C:
@@ -112,7 +113,8 @@ func (f *follower) follow() {
 		if leader == "" || leader == f.cfg.Name && t == nil || leader == of && now.since(asked) < followEvery || !asking.CompareAndSwap(false, true) {
 			continue
 		}
-		asked, of = now, leader
+		asked = now
+		of = leader
 		questions.Go(func() {
 			defer asking.Store(false)
 			if t != nil {
@@ -150,7 +152,8 @@ func (r *knownLeader) changed(leader string, term uint64) bool {
 		return false
 	}
 	first := r.leader == ""
-	r.leader, r.term = leader, term
+	r.leader = leader
+	r.term = term
 	return !first
 }
 

@@ -52,7 +52,8 @@ func TestEveryKindOfWriteIsForwarded(t *testing.T) {
 			}
 			again, err := leader.Submit(inTime(t), tt.object)
 			late := again.Index >= first.Index // a seal may have been applied since
-			if first.Known, first.Index = true, again.Index; err != nil || again != first || !late {
+			first.Known, first.Index = true, again.Index
+			if err != nil || again != first || !late {
 				t.Errorf("%s: the leader says %+v, %v: expected that it has it, %+v", tt.what, again, err, first)
 			}
 		}

@@ -25,14 +25,17 @@ type freeSpace struct {
 
 // watch sets the directory and the reserve, and asks the file system for the first time.
 func (f *freeSpace) watch(disk Disk, dir string, reserve uint64) {
-	f.disk, f.dir, f.reserve = disk, dir, reserve
+	f.disk = disk
+	f.dir = dir
+	f.reserve = reserve
 	f.free.Store(f.measure())
 }
 
 // check returns an error of kind Unavailable if less than the reserve is free. Safe for concurrent use: while
 // one call asks the file system again, other calls use the previous answer.
 func (f *freeSpace) check() error {
-	now, asked := int64(clock.Steady()), f.asked.Load()
+	now := int64(clock.Steady())
+	asked := f.asked.Load()
 	if (asked == 0 || now-asked > int64(time.Second)) && f.asked.CompareAndSwap(asked, now) {
 		f.free.Store(f.measure())
 	}

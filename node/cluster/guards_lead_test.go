@@ -53,7 +53,8 @@ func (f *fleet) progress(name string) (why string) {
 func TestALeaderWhoseDiskHangsMakesRoom(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, off bool) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
-			if c.LogStall = 2 * time.Second; off {
+			c.LogStall = 2 * time.Second
+			if off {
 				c.LogStall = time.Hour
 			}
 		})
@@ -76,7 +77,8 @@ func TestALeaderWhoseDiskHangsMakesRoom(t *testing.T) {
 func TestALeaderWhoseScrubHangsMakesRoom(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, off bool) {
 		f := startCluster(t, 3, func(_ string, c *Config) {
-			if c.LogStall = 2 * time.Second; off {
+			c.LogStall = 2 * time.Second
+			if off {
 				c.LogStall = time.Hour
 			}
 		})

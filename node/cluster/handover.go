@@ -44,7 +44,8 @@ func (l *leadership) handOverAsTold(ctx context.Context, to string) error {
 
 // successor names the next leader. It gives a voter that suits Config.LeaderWait to catch up; writes go on meanwhile.
 func (l *leadership) successor(ctx context.Context, suits func(candidate) error) (string, error) {
-	index, began := l.raft.CommitIndex(), time.Now()
+	index := l.raft.CommitIndex()
+	began := time.Now()
 	for l.raft.State() == raft.Leader {
 		to, behind, why := l.survey(ctx, index, suits).choose(suits)
 		if to != "" {
@@ -66,7 +67,8 @@ func (s survey) choose(suits func(candidate) error) (to string, behind bool, why
 		case err == nil && c.caughtUp:
 			return c.name, false, ""
 		case err == nil:
-			behind, reasons = true, append(reasons, fmt.Sprintf("node %s has not caught up", c.name))
+			behind = true
+			reasons = append(reasons, fmt.Sprintf("node %s has not caught up", c.name))
 		case !errors.Is(err, errNotNamed):
 			reasons = append(reasons, err.Error())
 		}

@@ -206,7 +206,8 @@ func (m *membership) joinMember(ctx context.Context, r membershipRequest) error 
 	if err := m.checkAddress(r.Name, r.Address); err != nil {
 		return err
 	}
-	id, address := raft.ServerID(r.Name), raft.ServerAddress(r.Address)
+	id := raft.ServerID(r.Name)
+	address := raft.ServerAddress(r.Address)
 	for _, s := range m.members().Servers {
 		switch {
 		case s.ID != id && s.Address == address:

@@ -146,7 +146,8 @@ func TestLeadershipIsHandedOver(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		for _, s := range f.servers {
-			if f.makeLeader(s.name); f.leader().cfg.Name != s.name {
+			f.makeLeader(s.name)
+			if f.leader().cfg.Name != s.name {
 				t.Errorf("%s was to lead", s.name)
 			}
 		}

@@ -105,7 +105,8 @@ func (f *messageFilter) passes(rpc raft.RPC) bool {
 	if q, ok := rpc.Command.(*raft.AppendEntriesRequest); ok {
 		q.LeaderCommitIndex = min(q.LeaderCommitIndex, q.PrevLogEntry+uint64(len(q.Entries)))
 		if index, term := f.data.State.Applied(); q.PrevLogEntry == index && q.PrevLogTerm == term {
-			q.PrevLogEntry, q.PrevLogTerm = 0, 0
+			q.PrevLogEntry = 0
+			q.PrevLogTerm = 0
 		}
 	}
 	return true

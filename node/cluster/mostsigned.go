@@ -44,12 +44,14 @@ func (g *cosigning) mostSigned(ctx context.Context, epoch uint64) (size int64, k
 			replies <- r.Signed
 		})
 	}
-	all, signedSince := true, members == foundingIndex
+	all := true
+	signedSince := members == foundingIndex
 	for range cap(replies) {
 		if last := <-replies; last == nil {
 			all = false
 		} else if last.Epoch == epoch {
-			size, signedSince = max(size, last.Size), signedSince || members > 0 && last.Members == members
+			size = max(size, last.Size)
+			signedSince = signedSince || members > 0 && last.Members == members
 		}
 	}
 	_, now := g.data.CommittedMembers()

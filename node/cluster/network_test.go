@@ -75,7 +75,8 @@ func (n *memNet) change(from, to string, do func(*link)) {
 	for pair, l := range n.links {
 		if pair[0] != pair[1] && (from == "*" || from == pair[0]) && (to == "*" || to == pair[1]) {
 			before := *l
-			if do(l); *l != before {
+			do(l)
+			if *l != before {
 				n.log.note("link from %s to %s: %+v", pair[0], pair[1], *l)
 			}
 		}

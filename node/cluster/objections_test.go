@@ -75,7 +75,8 @@ func TestARolledBackNodeSignsNoFork(t *testing.T) {
 					ws.honest[0].ServeHTTP(w, r)
 				}
 			}
-			if ws.servers[0].Answer(witness); name == "away at first" {
+			ws.servers[0].Answer(witness)
+			if name == "away at first" {
 				ws.servers[0].Fail(registry.Unavailable)
 			}
 			signed := ws.signatures()
@@ -103,7 +104,8 @@ func TestNothingIsPublishedAfterARefusedProof(t *testing.T) {
 		ws.publishes(t, n)
 		ws.servers[0].Answer(withoutPage(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			honest := httptest.NewRecorder()
-			if ws.honest[0].ServeHTTP(honest, r); honest.Code != http.StatusConflict {
+			ws.honest[0].ServeHTTP(honest, r)
+			if honest.Code != http.StatusConflict {
 				honest.Code = http.StatusUnprocessableEntity
 			}
 			w.WriteHeader(honest.Code)
@@ -219,7 +221,8 @@ func TestARolledBackClusterSignsNoFork(t *testing.T) {
 
 		signed := 0
 		whileHalted(func(s *server) {
-			if s.dir = copies[s]; signed == 0 {
+			s.dir = copies[s]
+			if signed == 0 {
 				ws.servers[0].Fail(registry.Unavailable)
 				signed = ws.signatures()
 			}
@@ -272,7 +275,8 @@ func TestAnUnpublishedCheckpointIsNoObjection(t *testing.T) {
 			var cosigned atomic.Bool
 			ws.servers[0].Answer(func(w http.ResponseWriter, r *http.Request) {
 				answer := httptest.NewRecorder()
-				if ws.honest[0].ServeHTTP(answer, r); r.Method == http.MethodPost && answer.Code == http.StatusOK {
+				ws.honest[0].ServeHTTP(answer, r)
+				if r.Method == http.MethodPost && answer.Code == http.StatusOK {
 					cosigned.Store(true)
 				}
 				if cosigned.Load() {

@@ -46,16 +46,24 @@ func (c *Cluster) onOverview() (wire.Overview, error) {
 		if address, ok := c.others.AddressOf(n.Name); ok {
 			n.Address = address
 		}
-		r, at := heard[n.Name].followRequest, heard[n.Name].at
+		r := heard[n.Name].followRequest
+		at := heard[n.Name].at
 		if n.Name == c.cfg.Name {
-			r, at = c.follower.ownReport(), time.Now()
+			r = c.follower.ownReport()
+			at = time.Now()
 		}
 		if !at.IsZero() {
 			ms := time.Since(at).Milliseconds()
 			n.Heard = &ms
 			n.LastTerm = r.LastTerm
-			n.Applied, n.Durable, n.Last, n.Replica, n.MaxLevel, n.Version = r.Applied, r.Durable, r.Last, r.Replica && !n.Voter, r.MaxLevel, r.Version
-			n.ClockOffset, n.ClockDoubt = heard[n.Name].ahead.Milliseconds(), r.Doubt
+			n.Applied = r.Applied
+			n.Durable = r.Durable
+			n.Last = r.Last
+			n.Replica = r.Replica && !n.Voter
+			n.MaxLevel = r.MaxLevel
+			n.Version = r.Version
+			n.ClockOffset = heard[n.Name].ahead.Milliseconds()
+			n.ClockDoubt = r.Doubt
 			n.Fitness = r.Fitness
 			if len(r.Sicknesses) > 0 {
 				o.Sicknesses[n.Name] = r.Sicknesses

@@ -172,7 +172,8 @@ func (p *publisher) agree(ctx context.Context, c proof.Checkpoint) error {
 		if r.Size != c.Size {
 			continue
 		}
-		if votes[r.Root]++; votes[r.Root] <= len(voters)/2 {
+		votes[r.Root]++
+		if votes[r.Root] <= len(voters)/2 {
 			continue
 		}
 		if r.Root != c.Root {

@@ -138,7 +138,8 @@ func TestANodeWithAnotherRootEnds(t *testing.T) {
 			m := &module{Signer: testkit.Key()}
 			f := startCluster(t, 3, func(name string, c *Config) {
 				m.plug(name, c)
-				if c.CompareEvery = time.Hour; name == "n1" {
+				c.CompareEvery = time.Hour
+				if name == "n1" {
 					c.StartRaft = func(rc *raft.Config, fsm raft.FSM, l raft.LogStore, s raft.StableStore, n raft.SnapshotStore, t raft.Transport) (*raft.Raft, error) {
 						return StartRaft(rc, flipping{fsm.(raft.BatchingFSM)}, l, s, n, t)
 					}
@@ -163,7 +164,8 @@ func TestAFollowerWarnsOfItsKey(t *testing.T) {
 		var said operatorMessages
 		m := &module{Signer: testkit.Key()}
 		f := startCluster(t, 3, func(name string, c *Config) {
-			if c.OnChange = said.add; name != "n3" {
+			c.OnChange = said.add
+			if name != "n3" {
 				m.plug(name, c)
 			}
 		})

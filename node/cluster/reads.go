@@ -23,7 +23,8 @@ type reads struct {
 
 func newReads(l *leadership) *reads {
 	q := &reads{core: l.core, leadership: l}
-	q.leaderReads.kick, q.followerReads.kick = make(chan struct{}, 1), make(chan struct{}, 1)
+	q.leaderReads.kick = make(chan struct{}, 1)
+	q.followerReads.kick = make(chan struct{}, 1)
 	return q
 }
 

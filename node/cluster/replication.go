@@ -60,7 +60,8 @@ func (r *replication) check() error {
 	if r.raft.State() != raft.Leader {
 		return nil
 	}
-	voters, term := begin.VotersAmong(r.members()), r.raft.CurrentTerm()
+	voters := begin.VotersAmong(r.members())
+	term := r.raft.CurrentTerm()
 	var missed []string
 	for _, name := range voters {
 		if since := r.flow(raft.ServerID(name), term).lost.Load(); since != nil && time.Since(*since) > r.cfg.LogStall {

@@ -75,7 +75,8 @@ func (r *reports) all() map[string]heardReport {
 // voters. A report counts if it is recent and this node's clock was not set since. An older one compares the
 // other clock with what this node's clock showed before.
 func (r *reports) clocksHeard(now instant) (reports map[string]heardReport, voters int) {
-	all, reports := r.all(), map[string]heardReport{}
+	all := r.all()
+	reports = map[string]heardReport{}
 	for _, s := range r.members().Servers {
 		if s.Suffrage != raft.Voter {
 			continue

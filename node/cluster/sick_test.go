@@ -230,7 +230,8 @@ func (j *sickJudge) tryCreate(name string) (p *passport, position uint64) {
 	defer cancel()
 	p, op := create()
 	r, err := n.Submit(ctx, op)
-	if j.log.note("a write through %s: %v", name, err); err != nil {
+	j.log.note("a write through %s: %v", name, err)
+	if err != nil {
 		if registry.KindOf(err) != registry.Unavailable {
 			j.t.Errorf("%s refuses a good write: %v", name, err)
 		}

@@ -101,7 +101,8 @@ func (s *signer) signAgain(c proof.Checkpoint) error {
 
 // checkSettings returns an error if this node's key or host cannot continue the log.
 func (s *signer) checkSettings() error {
-	n, last := s.cfg.Notary, s.data.State.Log().Published()
+	n := s.cfg.Notary
+	last := s.data.State.Log().Published()
 	if last == nil || s.cfg.Replica {
 		return nil
 	}

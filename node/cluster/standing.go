@@ -43,7 +43,8 @@ func (g *standing) noteRemovedByOthers(by bool) {
 // majority does not know this one, it was removed.
 func (g *standing) askWhetherRemoved(ctx context.Context) {
 	voters := begin.VotersAmong(g.members())
-	strangers, friends := 0, 0
+	strangers := 0
+	friends := 0
 	for _, w := range g.others.AskViews(ctx, g.others.KnownPeers(), g.twins.greet) {
 		switch {
 		case !w.Begun || !slices.Contains(voters, w.Name):

@@ -47,9 +47,11 @@ func raftConfig(cfg Config, log hclog.Logger) *raft.Config {
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(cfg.Name)
 	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = cfg.HeartbeatTimeout, cfg.HeartbeatTimeout, cfg.LeaseTimeout
-	c.MaxAppendEntries, c.BatchApplyCh = maxAppendEntries, true
+	c.MaxAppendEntries = maxAppendEntries
+	c.BatchApplyCh = true
 	c.NoSnapshotRestoreOnStart = true
-	c.SnapshotInterval, c.SnapshotThreshold = never, 1<<62
+	c.SnapshotInterval = never
+	c.SnapshotThreshold = 1 << 62
 	c.NoLegacyTelemetry = true
 	c.Logger = log
 	c.ShutdownOnRemove = false // a removed node keeps running, to say that it was removed
@@ -160,7 +162,8 @@ func newCluster(n *core, watch *clock.Watch, trans transport, log hclog.Logger) 
 	c.stepDown = &stepDown{core: n, leadership: c.leadership}
 	c.reads = newReads(c.leadership)
 	c.follower = &follower{core: n, leadership: c.leadership, reads: c.reads, clocks: c.clocks, standing: c.standing, reports: c.reports, twins: c.twins}
-	c.follower.fresh, c.follower.candidacy = c.fitness.fresh, &candidacy{core: n, fitness: c.fitness}
+	c.follower.fresh = c.fitness.fresh
+	c.follower.candidacy = &candidacy{core: n, fitness: c.fitness}
 	c.writes = newWrites(c.leadership, c.reads)
 	c.membership = &membership{
 		core: n, leadership: c.leadership, reads: c.reads, reports: c.reports, standing: c.standing, twins: c.twins,

@@ -38,14 +38,16 @@ type stepDown struct {
 func (d *stepDown) run() { d.repeat(leadEvery, d.look) }
 
 func (d *stepDown) look() {
-	l, term := d.leadership, d.raft.CurrentTerm()
+	l := d.leadership
+	term := d.raft.CurrentTerm()
 	d.gambled = d.gambled && l.fitness.contacts.fault.get() != nil
 	var sick sicknesses
 	if d.raft.State() == raft.Leader && d.Err() == nil && l.replication.silent.Load() != term {
 		sick = l.fitness.judge().present
 	}
 	if len(sick) == 0 {
-		d.due, d.next = time.Time{}, time.Time{}
+		d.due = time.Time{}
+		d.next = time.Time{}
 		return
 	}
 	if time.Now().Before(d.next) {

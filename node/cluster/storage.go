@@ -71,7 +71,8 @@ func (s *storage) probe() {
 
 // look reads how the log and the state have got on. One goroutine calls it, every lookEvery.
 func (s *storage) look() {
-	writes, progress := s.data.Log.Writes(), s.machine.Progress()
+	writes := s.data.Log.Writes()
+	progress := s.machine.Progress()
 	if n := writes.Count - s.writes.Count; n > 0 {
 		s.appends.note((writes.Sum - s.writes.Sum) / time.Duration(n))
 	}
@@ -80,7 +81,8 @@ func (s *storage) look() {
 	} else {
 		s.stuck.Store(0)
 	}
-	s.writes, s.progress = writes, progress
+	s.writes = writes
+	s.progress = progress
 }
 
 // applyIsDue reports whether a committed command waits for the state. The state never sees a new leader's empty

@@ -165,7 +165,8 @@ func TestABatchFillsWhileAnotherIsUnderWay(t *testing.T) {
 		waits := func(when string, want time.Duration) {
 			t.Helper()
 			began := time.Now()
-			if p.awaitCommands(); time.Since(began) != want {
+			p.awaitCommands()
+			if time.Since(began) != want {
 				t.Errorf("%s: waited %v: expected %v", when, time.Since(began), want)
 			}
 		}
@@ -204,7 +205,8 @@ func TestARefusalIsConfirmedFirst(t *testing.T) {
 		stale := errors.New("refused by a state of the past")
 		calls := 0
 		_, err := n.writes.submitAsLeader(t.Context(), func(registry.Millis) (state.Proposal, *state.Result, error) {
-			if calls++; calls == 1 {
+			calls++
+			if calls == 1 {
 				return state.Proposal{}, nil, stale
 			}
 			return state.Proposal{}, &state.Result{Known: true}, nil
@@ -276,7 +278,8 @@ func TestWhatMovedIsCheckedAgain(t *testing.T) {
 		}()
 		calls := 0
 		_, err := w.submitAsLeader(t.Context(), func(registry.Millis) (state.Proposal, *state.Result, error) {
-			if calls++; calls == 1 {
+			calls++
+			if calls == 1 {
 				return state.TickProposal(), nil, nil
 			}
 			return state.Proposal{}, &state.Result{Known: true}, nil

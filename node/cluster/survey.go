@@ -76,7 +76,8 @@ func (l *leadership) ask(ctx context.Context, name string, index uint64) candida
 	if err != nil {
 		return candidate{name: name, silence: err}
 	}
-	now, term := l.clocks.instant(), l.raft.CurrentTerm()
+	now := l.clocks.instant()
+	term := l.raft.CurrentTerm()
 	c := candidate{name: name, caughtUp: l.replication.flows(name, term)}
 	r := reply.Report
 	if r != nil {
@@ -87,10 +88,12 @@ func (l *leadership) ask(ctx context.Context, name string, index uint64) candida
 		if time.Since(h.at) > clockReportAge {
 			return c
 		}
-		r, c.ahead = &h.followRequest, h.ahead-(now.skew()-h.skew)
+		r = &h.followRequest
+		c.ahead = h.ahead - (now.skew() - h.skew)
 	}
 	c.caughtUp = c.caughtUp && r.LastTerm == term && r.Last >= index
-	c.sick, c.healed = slices.Clone(r.Sicknesses), r.Healed
+	c.sick = slices.Clone(r.Sicknesses)
+	c.healed = r.Healed
 	for _, a := range r.Suspected {
 		c.handicap |= rankOf(a, wire.Impaired)
 	}
@@ -117,6 +120,7 @@ func markWrongClocks(all []candidate) {
 
 func (c *candidate) addWrongClock(reason string) {
 	if !c.sick.has(wire.AbilityClock) {
-		c.sick, c.healed = append(c.sick, sickness(wire.AbilityClock, wire.Unable, reason)), false
+		c.sick = append(c.sick, sickness(wire.AbilityClock, wire.Unable, reason))
+		c.healed = false
 	}
 }

@@ -37,7 +37,9 @@ func (t *twins) isTwin(name string, process uint64) bool {
 		return false
 	}
 	if t.at == nil {
-		t.at, t.twin, t.asking = make(map[string]uint64), make(map[string]uint64), make(map[string]bool)
+		t.at = make(map[string]uint64)
+		t.twin = make(map[string]uint64)
+		t.asking = make(map[string]bool)
 	}
 	t.asking[name] = true
 	t.loops.Go(func() { t.findProcess(name, process) })

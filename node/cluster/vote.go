@@ -78,7 +78,8 @@ func (m *membership) awaitVote(ctx context.Context, name string) error {
 		return calls.Ping(ctx, m.others.Links, name)
 	})
 	defer watcher.Stop()
-	asked, lackedNothing := time.Now(), time.Now()
+	asked := time.Now()
+	lackedNothing := time.Now()
 	for seen := false; ctx.Err() == nil; {
 		members := m.data.Members() // Raft also lists changes that are not committed
 		if slices.Contains(begin.VotersAmong(members), name) {
@@ -126,9 +127,11 @@ func (m *membership) askLacks(ctx context.Context, name string) wire.Sickness {
 
 // refuseVote returns the error for a member that has lacked something for so long, or nil if it is worth waiting.
 func refuseVote(name string, lacks wire.Sickness, lasted time.Duration) error {
-	kind, patience := registry.Unavailable, faultPatience
+	kind := registry.Unavailable
+	patience := faultPatience
 	if lacks.Ability == abilitySettings || lacks.Ability == wire.AbilitySign {
-		kind, patience = registry.Conflict, settingsPatience
+		kind = registry.Conflict
+		patience = settingsPatience
 	}
 	if lasted < patience {
 		return nil

@@ -36,7 +36,8 @@ func (w *witnessProbe) run() {
 		published := w.data.State.Log().Published()
 		_, waits := w.data.State.Log().Unpublished(w.cfg.Notary.Host)
 		overdue := waits && waited && published == before
-		before, waited = published, waits
+		before = published
+		waited = waits
 		w.reached.Store((overdue || w.fault.get() != nil) && w.probe())
 	})
 }

@@ -52,13 +52,15 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 	for _, w := range all {
 		ws.work.Go(func() { answers <- answer{w.Name, ws.consult(ctx, w, q)} })
 	}
-	agree, failures := map[string]bool{}, ""
+	agree := map[string]bool{}
+	failures := ""
 	for range all {
 		if ws.trust.IsQuorum(agree) {
 			defer time.AfterFunc(lateObjections, cancel).Stop()
 		}
 		a := <-answers
-		if agree[a.name] = a.err == nil; a.err != nil {
+		agree[a.name] = a.err == nil
+		if a.err != nil {
 			failures += fmt.Sprintf("; %s: %v", a.name, a.err)
 			ws.asked[a.name].prompt.Store(false)
 		}
@@ -137,7 +139,8 @@ func (ws *Witnesses) checkPage(ctx context.Context, w proof.Witness, q Consultat
 	for _, key := range q.Keys {
 		if v, err := note.NewVerifier(key); err == nil && c.Origin == q.Next.Origin {
 			if _, err := note.Open([]byte(c.Note), note.VerifierList(v)); err == nil {
-				if ws.ahead.Store(&c); lacks {
+				ws.ahead.Store(&c)
+				if lacks {
 					ws.object(w, c.Origin, c.Size, true)
 				}
 			}

@@ -60,7 +60,8 @@ func merge(known []Objection, more ...Objection) []Objection {
 		} else if k := &known[i]; o.Earlier > k.Earlier {
 			*k = o
 		} else if o.Earlier == k.Earlier {
-			k.Overruled, k.Ended = k.Overruled || o.Overruled, k.Ended || o.Ended
+			k.Overruled = k.Overruled || o.Overruled
+			k.Ended = k.Ended || o.Ended
 		}
 	}
 	return known
@@ -97,7 +98,8 @@ func (n *Notary) OpenObjections() *Objections {
 	if err == nil {
 		err = json.Unmarshal(text, &f)
 	}
-	if s.all = f.Objections; err != nil {
+	s.all = f.Objections
+	if err != nil {
 		s.unread = fmt.Errorf("the objections of witnesses (their reports of a conflicting log) in %s cannot be read: %w. "+
 			"If no node's files were restored from a copy, remove that file and restart this node; otherwise keep the file",
 			s.path, err)
@@ -130,7 +132,8 @@ func (s *Objections) Add(more ...Objection) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if all := merge(s.all, more...); !slices.Equal(all, s.all) {
-		s.all, s.unstored = all, true
+		s.all = all
+		s.unstored = true
 	}
 	if s.unread != nil || !s.unstored {
 		return s.unread

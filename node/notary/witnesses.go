@@ -163,7 +163,8 @@ func (ws *Witnesses) Ask(ctx context.Context, c proof.Checkpoint, log Log) *Roun
 				if err == nil || first {
 					r.answers <- s
 				}
-				if ws.report(ctx, w, err); err == nil {
+				ws.report(ctx, w, err)
+				if err == nil {
 					return
 				}
 				select {
@@ -180,7 +181,8 @@ func (ws *Witnesses) Ask(ctx context.Context, c proof.Checkpoint, log Log) *Roun
 func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkpoint, log Log) (s cosignature, err error) {
 	ctx, cancel := context.WithTimeout(ctx, QuorumWait)
 	defer cancel()
-	a, lines := ws.asked[w.Name], ""
+	a := ws.asked[w.Name]
+	lines := ""
 	s.name = w.Name
 	var request wire.AddCheckpoint
 	for range 2 {
@@ -213,7 +215,8 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 		return s, errors.New("the witness's answer has no cosignature of this checkpoint that matches the witness's key " +
 			"in the trust file")
 	}
-	a.size, a.ours = c.Size, true
+	a.size = c.Size
+	a.ours = true
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	ws.cosigned[w.Key] = c.Origin
@@ -251,7 +254,8 @@ func (ws *Witnesses) report(ctx context.Context, w proof.Witness, err error) {
 // Wait returns the checkpoint with its cosignatures once they are a quorum, or when ctx is done. A
 // cosignature that is more than proof.MaxSkew from the seal is added, and does not count. Call it once.
 func (r *Round) Wait(ctx context.Context) (cosigned string, quorum bool) {
-	cosigned, names := r.checkpoint.Note, map[string]bool{}
+	cosigned = r.checkpoint.Note
+	names := map[string]bool{}
 	var late <-chan time.Time
 	for {
 		if quorum = r.trust.IsQuorum(names); quorum && len(r.awaited) == 0 {

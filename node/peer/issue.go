@@ -127,7 +127,8 @@ func (a *Authority) Issue(name string, hosts []string, now time.Time, validity t
 	if err := checkName(name); err != nil {
 		return nil, nil, err
 	}
-	notBefore, notAfter := now.Add(-backdate), now.Add(validity)
+	notBefore := now.Add(-backdate)
+	notAfter := now.Add(validity)
 	if notBefore.Before(a.cert.NotBefore) {
 		notBefore = a.cert.NotBefore
 	}

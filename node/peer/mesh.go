@@ -89,7 +89,8 @@ func (l *link) Close() error {
 // Open checks the files, binds the port, and accepts connections from then on. The error says which setting
 // or file is wrong, and what was expected.
 func Open(c Config) (*Mesh, error) {
-	listen, dialer := net.ListenConfig{KeepAliveConfig: keepAlive()}, net.Dialer{KeepAliveConfig: keepAlive()}
+	listen := net.ListenConfig{KeepAliveConfig: keepAlive()}
+	dialer := net.Dialer{KeepAliveConfig: keepAlive()}
 	return openOn(network{listen.Listen, dialer.DialContext}, c)
 }
 

@@ -43,7 +43,8 @@ type way struct {
 // closes it.
 func (s *strangers) come(l *link) (away *link) {
 	addr := IP(l.RemoteAddr())
-	kin, from := &s.others, s.from[Network(addr)]
+	kin := &s.others
+	from := s.from[Network(addr)]
 	for _, member := range s.known {
 		if addr == member {
 			kin = &s.members

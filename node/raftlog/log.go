@@ -131,7 +131,8 @@ func (l *Log) Scan(ctx context.Context) (bad uint64, err error) {
 		case errors.Is(err, raft.ErrLogNotFound):
 			err = nil
 		case boltlog.IsDamage(err):
-			bad, err = i, nil
+			bad = i
+			err = nil
 		}
 		if err == nil {
 			err = ctx.Err()

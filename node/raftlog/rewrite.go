@@ -157,7 +157,8 @@ func copyLogs(dst, src File, first, last uint64, enough int) (upTo uint64, bytes
 		}
 		err := dst.StoreLogs(logs)
 		bytes += size
-		logs, size = nil, 0
+		logs = nil
+		size = 0
 		return err
 	}
 	upTo = first - 1

@@ -26,7 +26,9 @@ const markEvery = 256 << 10
 func (s *estimate) start(first, last uint64, size int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.marks, s.last, s.total = nil, last, 0
+	s.marks = nil
+	s.last = last
+	s.total = 0
 	if first == 0 {
 		s.marks = []mark{{index: last}}
 		return

@@ -35,7 +35,8 @@ type Country struct {
 // Countries returns the countries that are resolved now, by code. Without a root zone, these are the countries of
 // Config.Trust. There are none until the first root zone has arrived.
 func (s *Server) Countries(ctx context.Context) (all []Country) {
-	trust, operators := s.config.Pinned, map[registry.Country]string{}
+	trust := s.config.Pinned
+	operators := map[registry.Country]string{}
 	if s.zone == nil {
 		for _, log := range cmp.Or(s.config.Trust, new(proof.Trust)).Logs() {
 			operators[log.Country] = ""

@@ -46,7 +46,8 @@ func (s *Server) recipientsAt(ctx context.Context, url string, transport http.Ro
 		for _, listed := range page.Organisations {
 			ids = append(ids, listed.ID)
 		}
-		if query.After = page.Next; page.Next == "" || len(ids) >= maxRecipients {
+		query.After = page.Next
+		if page.Next == "" || len(ids) >= maxRecipients {
 			break
 		}
 	}

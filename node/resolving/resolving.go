@@ -84,7 +84,8 @@ type Server struct {
 // a damaged copy of the zone.
 func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	c.Zone.Dir, c.HTTP.Metrics = federation.Dir(filepath.Join(c.Data, "zone")), prometheus.NewRegistry()
-	if c.MaxStale = cmp.Or(c.MaxStale, resolver.LongestStale); c.Zone.Now == nil {
+	c.MaxStale = cmp.Or(c.MaxStale, resolver.LongestStale)
+	if c.Zone.Now == nil {
 		c.Zone.Now = time.Now
 	}
 	s = &Server{config: c, log: log, failing: map[registry.Country]resolver.Kind{}, told: map[string]time.Time{}}
@@ -154,7 +155,8 @@ func (s *Server) Run(ctx context.Context) {
 		case <-syncs:
 			err = s.store.sync()
 		case <-sweeps:
-			sweeps, err = time.After(time.Hour), s.store.sweep(ctx, max(s.config.MaxStale, proof.MaxAge))
+			sweeps = time.After(time.Hour)
+			err = s.store.sweep(ctx, max(s.config.MaxStale, proof.MaxAge))
 		case <-ctx.Done():
 			return
 		}
@@ -186,17 +188,22 @@ func (s *Server) fetched(country registry.Country, e *resolver.Error) {
 		delete(s.failing, country)
 		return
 	}
-	result, level, args := string(e.Kind), slog.LevelWarn, []any{"country", country, "kind", string(e.Kind)}
+	result := string(e.Kind)
+	level := slog.LevelWarn
+	args := []any{"country", country, "kind", string(e.Kind)}
 	message := "a country gives no proved answer"
 	if e.Kind == resolver.CacheFailed {
-		message, level = "the resolver's cache has failed", slog.LevelError
+		message = "the resolver's cache has failed"
+		level = slog.LevelError
 	}
 	if e.Lie != nil {
-		result, level = "lie", slog.LevelError
+		result = "lie"
+		level = slog.LevelError
 		args = append(args, "evidence", s.store.Path(resolver.Evidence, resolver.EvidenceKey(e.Lie.Origin, e.Lie.Evidence.Claim)))
 	}
 	s.fetches.WithLabelValues(string(country), result).Inc()
-	if s.failing[country] = e.Kind; time.Since(s.told[string(country)+result]) > time.Minute {
+	s.failing[country] = e.Kind
+	if time.Since(s.told[string(country)+result]) > time.Minute {
 		s.told[string(country)+result] = time.Now()
 		s.log.Log(context.Background(), level, message,
 			append(args, "error", identifiers.ReplaceAllString(e.Detail, "a record"))...)

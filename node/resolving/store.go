@@ -183,7 +183,8 @@ func (s *store) sweep(ctx context.Context, age time.Duration) error {
 	if free, err := files.Free(string(s.Dir)); err == nil && free < min(s.reserve, sweepRoom) {
 		return nil
 	}
-	space, limit := resolver.Answers[0], s.now().Add(-age).Unix()
+	space := resolver.Answers[0]
+	limit := s.now().Add(-age).Unix()
 	it, err := s.db.NewIter(nil)
 	if err != nil {
 		return err

@@ -35,7 +35,8 @@ const (
 // Handler returns the HTTP interface. Submission and monitoring have the same prefix. The collectors are
 // added to /metrics.
 func (w *Witness) Handler(more ...prometheus.Collector) http.Handler {
-	mux, metrics := http.NewServeMux(), prometheus.NewRegistry()
+	mux := http.NewServeMux()
+	metrics := prometheus.NewRegistry()
 	metrics.MustRegister(append(more, w.Metrics())...)
 	mux.Handle("GET "+wire.PathMetrics, promhttp.HandlerFor(metrics, promhttp.HandlerOpts{}))
 	mux.Handle("POST "+wire.PathAddCheckpoint, w.handle(w.addCheckpoint))
@@ -120,7 +121,8 @@ var (
 
 func (w *Witness) collect(ch chan<- prometheus.Metric) {
 	for _, l := range w.duty.Load().logs {
-		last, forked := l.last.Load(), 0.0
+		last := l.last.Load()
+		forked := 0.0
 		if _, kept := l.dir.Evidence(audit.Fork); kept {
 			forked = 1
 		}

@@ -100,7 +100,8 @@ func CompareClocks(trust *proof.Trust, s proof.Sealed) error {
 			}
 		}
 	}
-	e, by := Evidence{Claim: Clock, Seals: []proof.Sealed{s}}, strings.Join(names, " and ")
+	e := Evidence{Claim: Clock, Seals: []proof.Sealed{s}}
+	by := strings.Join(names, " and ")
 	switch {
 	case off < 0:
 		return e.proves(c, "has a clock that is fast, if that of %s is right: its seal at size %d was cosigned %s before its time",

@@ -73,7 +73,8 @@ var ErrUnknownType = errors.New("this release has no rules for this type of log 
 func NewReplay(origin string) *Replay {
 	r := &Replay{origin: origin}
 	r.country, r.epoch = proof.SplitOrigin(origin)
-	if r.window = registry.DefaultRecoveryWindow; r.country.UserAssigned() {
+	r.window = registry.DefaultRecoveryWindow
+	if r.country.UserAssigned() {
 		r.window = time.Second
 	}
 	return r
@@ -103,8 +104,10 @@ func (r *Replay) learn(i int) {
 	if err != nil {
 		return
 	}
-	if r.learned = i + 1; p.Window() > r.window {
-		r.window, r.policy = p.Window(), []proof.Entry{e}
+	r.learned = i + 1
+	if p.Window() > r.window {
+		r.window = p.Window()
+		r.policy = []proof.Entry{e}
 	}
 }
 
@@ -157,7 +160,8 @@ func (r *Replay) add(l merkle.Leaf) (err error) {
 	if err != nil {
 		return fmt.Errorf("leaf %d of the log %s, of type %d: %w", r.size, r.origin, l.Type(), err)
 	}
-	r.size, r.last = r.size+1, l
+	r.size = r.size + 1
+	r.last = l
 	return nil
 }
 
@@ -191,7 +195,8 @@ func (r *Replay) addSeal(l merkle.Leaf) error {
 func (r *Replay) addEntry(l merkle.Leaf) error {
 	opening, p := r.subjects.Edit(l.Subject())
 	if opening.Count == 0 {
-		p.class, p.early = classOf(l.Type()), len(r.policies) == 0
+		p.class = classOf(l.Type())
+		p.early = len(r.policies) == 0
 	}
 	var err error
 	switch {
@@ -231,7 +236,9 @@ func checkSeq(l merkle.Leaf, want uint64) error {
 
 // judgeRecord checks what leaves show of DESIGN 6.
 func (r *Replay) judgeRecord(l merkle.Leaf, o merkle.Opening, p *past) error {
-	t, status, standing := l.Type(), o.Standing.Record(), o.Standing.Organisation()
+	t := l.Type()
+	status := o.Standing.Record()
+	standing := o.Standing.Organisation()
 	switch {
 	case status == merkle.Erased:
 		return errors.New("the log entry is about a record that was already erased, but no entry may follow an erasure")
@@ -259,14 +266,16 @@ func (r *Replay) judgeRecord(l merkle.Leaf, o merkle.Opening, p *past) error {
 	case status == merkle.Deactivated && t != merkle.TypeErase && t != merkle.TypeRecover:
 		return errors.New("the log entry follows a deactivation of its record: only a recovery or an erasure may follow")
 	}
-	p.changed, p.leaving = l.Time(), t == merkle.TypeTransfer
+	p.changed = l.Time()
+	p.leaving = t == merkle.TypeTransfer
 	return p.count(l)
 }
 
 // judgeMove checks what leaves show of DESIGN 14. Both a closing and an arrival have the seq of their
 // transfer.
 func (r *Replay) judgeMove(l merkle.Leaf, o merkle.Opening, p *past) error {
-	arrives, away := l.Type() == merkle.TypeArrived, o.Count == 0 || o.Standing == merkle.Moved
+	arrives := l.Type() == merkle.TypeArrived
+	away := o.Count == 0 || o.Standing == merkle.Moved
 	switch {
 	case arrives && !away:
 		return errors.New("the log entry records a passport's arrival from another country, but the passport is here already")
@@ -293,7 +302,8 @@ func (r *Replay) judgeMove(l merkle.Leaf, o merkle.Opening, p *past) error {
 // ReadLeaves reads n leaves of 82 bytes, and calls each with some thousands of them at a time.
 func ReadLeaves(from io.Reader, n int64, each func([]merkle.Leaf) error) error {
 	run := min(max(n, 0), 4096)
-	raw, leaves := make([]byte, run*merkle.LeafSize), make([]merkle.Leaf, run)
+	raw := make([]byte, run*merkle.LeafSize)
+	leaves := make([]merkle.Leaf, run)
 	for ; n > 0; n -= run {
 		leaves = leaves[:min(n, run)]
 		_, err := io.ReadFull(from, raw[:len(leaves)*merkle.LeafSize])

@@ -51,10 +51,12 @@ type turns struct {
 // That may be a refusal.
 func (t *turns) ask(ctx context.Context, r call, try func(context.Context, call) (answer, error)) (answer, error) {
 	first := int(t.good.Load())
-	answers, errs := make([]answer, len(t.urls)), make([]error, len(t.urls))
+	answers := make([]answer, len(t.urls))
+	errs := make([]error, len(t.urls))
 	winner := silence.Hedge(ctx, len(t.urls), first, func(ctx context.Context, i int, alive func()) bool {
 		r := r
-		r.base, r.alive = t.urls[i], alive
+		r.base = t.urls[i]
+		r.alive = alive
 		answers[i], errs[i] = try(ctx, r)
 		return errs[i] == nil || ctx.Err() == nil && !ofOneNode(errs[i])
 	})
@@ -109,7 +111,8 @@ func reason(errs []error) error {
 		}
 		last = err
 	}
-	chief, other := cmp.Or(told, unheard, foreign), cmp.Or(foreign, last)
+	chief := cmp.Or(told, unheard, foreign)
+	other := cmp.Or(foreign, last)
 	if chief == other {
 		return chief
 	}

@@ -22,7 +22,8 @@ func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, seal
 	for range proof.MaxPages {
 		if long != nil && len(text) > proof.MaxBundle {
 			done, err := long(ctx)
-			if long = nil; err != nil {
+			long = nil
+			if err != nil {
 				return nil, nil, err
 			}
 			defer done()
@@ -43,7 +44,8 @@ func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, seal
 		if err != nil {
 			return nil, nil, err
 		}
-		joined, text = page, append(append(text, a.body...), '\n')
+		joined = page
+		text = append(append(text, a.body...), '\n')
 		from, more := joined.Next()
 		if !more {
 			return joined, text, nil
@@ -52,7 +54,8 @@ func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, seal
 			return nil, nil, registry.Errorf(registry.Unverifiable, "the registry's paging of the proof of %s is stuck: "+
 				"the page after %d entries repeats an earlier one", id, q.From)
 		}
-		if q.From = from; len(text) > proof.MaxPagesBytes {
+		q.From = from
+		if len(text) > proof.MaxPagesBytes {
 			break
 		}
 	}
@@ -67,7 +70,10 @@ func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, seal
 // The errors are those that every read can have. A node of an earlier release refuses the request.
 func (c *Client) Bundles(ctx context.Context, ids []registry.ID, policyFrom uint64) (head *proof.Bundle, parts [][]byte, err error) {
 	r := c.read(fmt.Sprintf("%s?%s=%d", wire.PathBundles, wire.ParamPolicyFrom, policyFrom))
-	r.method, r.typ, r.accept, r.plain = http.MethodPost, wire.TypeJSON, wire.TypeNDJSON, true
+	r.method = http.MethodPost
+	r.typ = wire.TypeJSON
+	r.accept = wire.TypeNDJSON
+	r.plain = true
 	if r.body, err = wire.Encode(ids); err != nil {
 		return nil, nil, err
 	}
@@ -96,7 +102,8 @@ func (r call) disclosing(all []registry.Disclosure) call {
 		body.Disclosures = append(body.Disclosures, d.Text)
 	}
 	if len(all) > 0 {
-		r.method, r.typ = http.MethodPost, wire.TypeJSON
+		r.method = http.MethodPost
+		r.typ = wire.TypeJSON
 		r.body, _ = wire.Encode(body) // they are base64url
 	}
 	return r

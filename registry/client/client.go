@@ -105,7 +105,8 @@ func NewTransport() *http.Transport {
 	t := outbound.New(nil)
 	if standard, ok := http.DefaultTransport.(*http.Transport); ok {
 		standard = standard.Clone()
-		t.Proxy, t.TLSClientConfig = standard.Proxy, standard.TLSClientConfig
+		t.Proxy = standard.Proxy
+		t.TLSClientConfig = standard.TLSClientConfig
 	}
 	return t
 }

@@ -394,7 +394,8 @@ func TestEventsWaitForTheirBeginning(t *testing.T) {
 			var got []uint64
 			enough := errors.New("enough")
 			err := c.Events(t.Context(), Follow{Live: live}, func(e wire.Event) error {
-				if got = append(got, e.Position); live && e.Position == 4 {
+				got = append(got, e.Position)
+				if live && e.Position == 4 {
 					return enough
 				}
 				return nil

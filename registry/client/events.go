@@ -91,7 +91,9 @@ func (r *reader) read(ctx context.Context) error {
 		path = wire.SealsPath
 	}
 	ask := r.client.read(path(r.After, 0, r.Live))
-	ask.accept, ask.live, r.waits = wire.TypeNDJSON, r.Live, ask.waits != nil
+	ask.accept = wire.TypeNDJSON
+	ask.live = r.Live
+	r.waits = ask.waits != nil
 	ask.opened = func() { r.begun = true }
 	err := r.client.stream(ctx, &r.nodes, ask, formEvent, r.event)
 	// A Cursor without an incarnation means the registry's incarnation at the time of the request.
@@ -123,7 +125,9 @@ func (r *reader) event(line []byte) error {
 
 // advance notes that everything up to a Cursor was read. The pauses and the deadline begin anew.
 func (r *reader) advance(to wire.Cursor) {
-	r.After, r.pause, r.nodes.broken = to, firstPause, 0
+	r.After = to
+	r.pause = firstPause
+	r.nodes.broken = 0
 	r.deadline = now().Add(r.client.options.Retry)
 }
 

@@ -40,6 +40,7 @@ func noteFreshness(ctx context.Context, h http.Header) {
 	f.Index = indexOf(h)
 	// 32 bits, since the seconds must fit into a Duration. A header that is not a number means unknown.
 	if seconds, err := strconv.ParseInt(h.Get(wire.HeaderStaleness), 10, 32); err == nil && seconds >= 0 {
-		f.Staleness, f.Known = time.Duration(seconds)*time.Second, true
+		f.Staleness = time.Duration(seconds) * time.Second
+		f.Known = true
 	}
 }

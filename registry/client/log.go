@@ -31,7 +31,8 @@ func (c *Client) CheckGrowth(ctx context.Context, older, newer proof.Checkpoint)
 func (c *Client) Tiles(ctx context.Context, of proof.Checkpoint) merkle.Tiles {
 	fetched := make(map[merkle.Tile][]byte)
 	return tiles(func(t merkle.Tile) (_ []byte, err error) {
-		if t.Width = 0; fetched[t] == nil {
+		t.Width = 0
+		if fetched[t] == nil {
 			fetched[t], err = c.tile(ctx, of, t, len(merkle.Hash{}))
 		}
 		return fetched[t], err

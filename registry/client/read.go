@@ -108,7 +108,10 @@ func (c *Client) resolve(ctx context.Context, ids []registry.ID, each func(wire.
 			return err
 		}
 		r := c.read(wire.PathResolve)
-		r.method, r.typ, r.body, r.accept = http.MethodPost, wire.TypeJSON, body, wire.TypeNDJSON
+		r.method = http.MethodPost
+		r.typ = wire.TypeJSON
+		r.body = body
+		r.accept = wire.TypeNDJSON
 		err = c.stream(ctx, nodes, r, formRecord, func(line []byte) error {
 			var answer wire.ResolveLine
 			if err := wire.Decode(line, &answer); err != nil {

@@ -58,7 +58,8 @@ func notARegistry(r call, res *http.Response, body []byte) string {
 	if res.StatusCode == http.StatusBadRequest && strings.HasPrefix(r.base, "http:") && bytes.Contains(body, []byte("HTTPS")) {
 		return "registry " + r.base + " speaks https, not http: expected https" + strings.TrimPrefix(r.base, "http")
 	}
-	expected, hint := wire.TypeProblem, ""
+	expected := wire.TypeProblem
+	hint := ""
 	if res.StatusCode < 300 {
 		expected = r.accept
 	}

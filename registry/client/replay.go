@@ -35,7 +35,8 @@ func (c *Client) Replay(ctx context.Context, id registry.ID) (history *registry.
 				id,
 				proof.MaxPagesBytes)
 		}
-		entries, size = append(entries, entry), size+len(entry.Operation)+len(entry.Arrival)+256
+		entries = append(entries, entry)
+		size = size + len(entry.Operation) + len(entry.Arrival) + 256
 	}
 	if history, err = ReplayEntries(id, about.Policy, entries); err != nil {
 		return nil, nil, err

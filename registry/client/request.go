@@ -41,7 +41,8 @@ func post(path, typ string, body []byte) call {
 
 // expecting sets the form of the answer, and its greatest size.
 func (r call) expecting(f form, limit int64) call {
-	r.form, r.limit = f, limit
+	r.form = f
+	r.limit = limit
 	return r
 }
 
@@ -53,7 +54,8 @@ func (c *Client) read(path string) call {
 		sep = "&"
 	}
 	if c.options.Consistency != "" {
-		path, sep = path+sep+wire.ParamConsistency+"="+string(c.options.Consistency), "&"
+		path = path + sep + wire.ParamConsistency + "=" + string(c.options.Consistency)
+		sep = "&"
 	}
 	index := c.index.Load()
 	if index != nil {
@@ -106,7 +108,8 @@ func (c *Client) send(ctx context.Context, r call) (*http.Response, error) {
 		return nil, registry.Errorf(registry.Invalid, "request: %s", outbound.Redact(err.Error()))
 	}
 	if r.body == nil {
-		req.Body, req.ContentLength = nil, 0
+		req.Body = nil
+		req.ContentLength = 0
 	}
 	if r.typ != "" {
 		req.Header.Set("Content-Type", r.typ)

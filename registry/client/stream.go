@@ -24,7 +24,8 @@ func (c *Client) stream(ctx context.Context, nodes *turns, r call, f form, each 
 	if err != nil {
 		return err
 	}
-	r.base, r.form = nodes.urls[nodes.last], f
+	r.base = nodes.urls[nodes.last]
+	r.form = f
 	defer res.Body.Close()
 	if r.writes {
 		c.wrote(res.Header)

@@ -58,7 +58,8 @@ func (w Witness) ask(ctx context.Context, method, path string, content []byte) (
 		defer res.Body.Close()
 		text, err = io.ReadAll(io.LimitReader(res.Body, proof.MaxCheckpoint+1))
 	}
-	kind, shown := registry.Forbidden, outbound.Shown(w.URL)
+	kind := registry.Forbidden
+	shown := outbound.Shown(w.URL)
 	switch {
 	case err != nil:
 		return 0, "", registry.Errorf(registry.Unavailable, "%s did not answer: %v", shown, err)

@@ -20,7 +20,8 @@ func TestAMissingMonitoringPageIsNoFailure(t *testing.T) {
 			http.Error(w, "<!doctype html><p>A witness", status)
 		}))
 		signed, err := client.Witness{URL: server.URL, Transport: server.Client().Transport}.Latest(t.Context(), "log.example/xa")
-		if server.Close(); !errors.Is(err, want) || err == nil && signed != "" {
+		server.Close()
+		if !errors.Is(err, want) || err == nil && signed != "" {
 			t.Errorf("status %d: %q, %v: expected %v", status, signed, err, want)
 		}
 	}

@@ -81,7 +81,8 @@ func (a Attested) Sign(by Signer) (*Attestation, error) {
 			return nil, invalid("the claim %.40q cannot be encoded as JSON", claim)
 		}
 		disclosure := jws.EncodeBase64(plain)
-		p.Digests, tail = append(p.Digests, digestOf(disclosure)), tail+disclosure+"~"
+		p.Digests = append(p.Digests, digestOf(disclosure))
+		tail = tail + disclosure + "~"
 	}
 	slices.Sort(p.Digests)
 	m, err := by.sign(TypAttestation, p)

@@ -148,7 +148,8 @@ func CheckScope(g *Content, f *Facts) error {
 		return Errorf(Revoked, "the grant was revoked; ask the holder for a new one")
 	case d.Stopped == Replaced:
 		e := Errorf(Replaced, "the grant was replaced: continue with the grant %s at the provider %s", d.Successor, d.Provider)
-		e.Provider, e.Successor = d.Provider, d.Successor
+		e.Provider = d.Provider
+		e.Successor = d.Successor
 		return e
 	case d.Stopped == Expired || f.Now.Unix() >= g.Exp:
 		return Errorf(Expired, "the grant expired at %s; ask the holder for a new one", date(g.Exp))
@@ -208,7 +209,8 @@ func checkKeys(g *Content, f *Facts) error {
 }
 
 func checkStrand(g *Content, f *Facts) error {
-	ready, covered := false, true
+	ready := false
+	covered := true
 	for _, s := range f.Strands {
 		if !s.In(f.Holder.Record) {
 			continue
@@ -217,7 +219,8 @@ func checkStrand(g *Content, f *Facts) error {
 			return Errorf(StrandGone, "the strand at %s is not public, "+
 				"and an open grant (one for everybody) covers only public strands", f.Path)
 		}
-		ready, covered = true, covered && g.Covers(s.Class)
+		ready = true
+		covered = covered && g.Covers(s.Class)
 	}
 	switch {
 	case g.LinksAlone() && !ready:
@@ -232,7 +235,8 @@ func checkStrand(g *Content, f *Facts) error {
 }
 
 func checkFrequency(g *Content, f *Facts) error {
-	limit, recent := g.Frequency, f.Accesses.Recent
+	limit := g.Frequency
+	recent := f.Accesses.Recent
 	if limit.IsZero() || f.Action == "" || f.Action == Read && f.Accesses.Reading(f.Now) || len(recent) < limit.N {
 		return nil
 	}

@@ -72,7 +72,8 @@ func given() *grant.Grant {
 func chain(events ...grant.Event) (all []*grant.Receipt) {
 	c := grant.ReceiptContent{Grant: given().Name, Iat: now.Unix()}
 	for _, e := range events {
-		if c.Event, c.Path = e, ""; e == grant.EventRead {
+		c.Event, c.Path = e, ""
+		if e == grant.EventRead {
 			c.Path = "s/8f3c"
 		}
 		r := must(c.Sign(vault))

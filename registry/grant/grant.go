@@ -48,7 +48,8 @@ func (c *Content) Open() bool { return c.Grantee.ID == Anyone }
 // Sign returns the grant. It sets V and Iss, and Jti if that is empty. by is a grant key of the passport. The
 // errors are those of Parse.
 func (c Content) Sign(by Signer) (*Grant, error) {
-	c.V, c.Iss = 1, by.ID
+	c.V = 1
+	c.Iss = by.ID
 	if c.Jti == "" {
 		var random [16]byte
 		rand.Read(random[:])

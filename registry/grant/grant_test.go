@@ -86,7 +86,8 @@ func TestFrequencyAgainstAllTimes(t *testing.T) {
 				t.Fatalf("%d in the window: %v", inWindow, err)
 			}
 			if err == nil && !goesOn {
-				if all, f.Accesses = append(all, f.Now), f.Accesses.Add(f.Action, g.Frequency, f.Now); f.Action == grant.Read {
+				all, f.Accesses = append(all, f.Now), f.Accesses.Add(f.Action, g.Frequency, f.Now)
+				if f.Action == grant.Read {
 					read = f.Now
 				}
 			}

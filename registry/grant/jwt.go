@@ -75,7 +75,8 @@ func parseJWT(text string, claims any) (t jwt, _ error) {
 			return t, invalid("payload: %.200q", err.Error())
 		}
 	}
-	t.text, t.signature = text, decoded[2]
+	t.text = text
+	t.signature = decoded[2]
 	return t, t.check()
 }
 
@@ -84,7 +85,8 @@ var errNoKid = invalid("header.kid is missing: expected the id of the signing ke
 
 func (t *jwt) check() (err error) {
 	h := &t.header
-	if h.Typ = strings.TrimPrefix(strings.ToLower(h.Typ), "application/"); h.Alg == "EdDSA" {
+	h.Typ = strings.TrimPrefix(strings.ToLower(h.Typ), "application/")
+	if h.Alg == "EdDSA" {
 		h.Alg = string(jws.Ed25519)
 	}
 	switch {
@@ -110,7 +112,9 @@ func (t *jwt) check() (err error) {
 
 // checkTime checks that the text is valid now, and lives at most so many seconds.
 func (t *jwt) checkTime(now, life int64) error {
-	iat, nbf, exp := int64(t.Iat), int64(t.Nbf), int64(t.Exp)
+	iat := int64(t.Iat)
+	nbf := int64(t.Nbf)
+	exp := int64(t.Exp)
 	switch {
 	case now >= exp+skew:
 		return invalid("the JWT expired at %s, and the time here is %s", date(exp), date(now))

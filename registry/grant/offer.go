@@ -208,7 +208,8 @@ type OfferLine struct {
 // signatures: one more entry stands for all the rest. Of offers with one id, the first counts.
 func CheckOffers(file []byte, id registry.ID, company Party, now time.Time) []OfferLine {
 	var all []OfferLine
-	number, seen := 0, map[string]bool{}
+	number := 0
+	seen := map[string]bool{}
 	for text := range bytes.Lines(bytes.TrimPrefix(file, []byte("\ufeff"))) {
 		number++
 		if text = bytes.TrimSpace(text); len(text) == 0 || text[0] == '#' {

@@ -54,7 +54,8 @@ type Receipt struct {
 
 // Sign returns the receipt. It sets V and Iss. by is a sign key of the provider. The error's kind is Invalid.
 func (c ReceiptContent) Sign(by Signer) (*Receipt, error) {
-	c.V, c.Iss = 1, by.ID
+	c.V = 1
+	c.Iss = by.ID
 	if err := c.check(); err != nil {
 		return nil, err
 	}
@@ -133,18 +134,24 @@ func (c *ReceiptContent) check() error {
 			"a 'granted' receipt has number 0 and no 'prev'; every other has a higher number, "+
 			"and names the previous receipt in 'prev'", c.Seq)
 	}
-	rest, ok := *c, true
+	rest := *c
+	ok := true
 	switch c.Event {
 	case EventGranted, EventRevoked, EventRestored:
 	case EventRead:
-		ok, rest.Path = registry.ValidPath(c.Path), ""
+		ok = registry.ValidPath(c.Path)
+		rest.Path = ""
 	case EventAppended:
 		_, err := registry.ParseDigest(string(c.S256))
 		ok = err == nil && registry.ValidPath(c.Path) && registry.ValidPath(c.File)
-		rest.Path, rest.File, rest.S256 = "", "", ""
+		rest.Path = ""
+		rest.File = ""
+		rest.S256 = ""
 	case EventReplaced:
 		_, err := registry.ParseID(string(c.Provider))
-		ok, rest.Provider, rest.Successor = err == nil && isName(c.Successor), "", ""
+		ok = err == nil && isName(c.Successor)
+		rest.Provider = ""
+		rest.Successor = ""
 	default:
 		return invalid("the receipt's event %.16q: expected granted, read, appended, revoked, replaced or restored", c.Event)
 	}

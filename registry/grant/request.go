@@ -166,7 +166,8 @@ func (a *Ask) readDetails(details []jsontext.Value) error {
 	if err := jws.DecodeJSON(details[0], &d); err != nil {
 		return invalid("authorization_details[0]: %v", err)
 	}
-	a.Permission, a.Life = d.Permission, d.Life
+	a.Permission = d.Permission
+	a.Life = d.Life
 	for i, text := range details[1:] {
 		l, err := readLinkDetail(text)
 		if err != nil {

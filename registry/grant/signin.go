@@ -74,7 +74,8 @@ func (r *Request) SignedIn(by Signer, g *Grant, now time.Time) (string, error) {
 	c := SignInContent{Aud: r.Company, Nonce: r.Nonce, Iat: now.Unix(), Exp: now.Add(MaxSignInLife).Unix()}
 	answer := ""
 	if g != nil {
-		c.Provider, c.Grant = g.Aud, g.Name
+		c.Provider = g.Aud
+		c.Grant = g.Name
 		answer = "&provider=" + url.QueryEscape(string(g.Aud)) + "&grant=" + string(g.Name)
 	}
 	s, err := c.Sign(by)
@@ -86,7 +87,8 @@ func (r *Request) SignedIn(by Signer, g *Grant, now time.Time) (string, error) {
 
 // Sign returns the sign-in. It sets V and Iss. The errors are those of ParseSignIn.
 func (c SignInContent) Sign(by Signer) (*SignIn, error) {
-	c.V, c.Iss = 1, by.ID
+	c.V = 1
+	c.Iss = by.ID
 	m, err := by.sign(TypSignIn, c)
 	if err != nil {
 		return nil, err
@@ -173,7 +175,10 @@ func (s *SignIn) Verify(passport *registry.Record) (jws.Multikey, error) {
 // CoveredBy does not check the grantee or the grant's status, and does not verify links. The error's kind is Invalid.
 func (a Ask) CoveredBy(g *Content) error {
 	promised := a.Permission
-	promised.Actions, promised.Class, promised.Shapes, promised.Since = g.Actions, g.Class, g.Shapes, g.Since
+	promised.Actions = g.Actions
+	promised.Class = g.Class
+	promised.Shapes = g.Shapes
+	promised.Since = g.Since
 	lacks := func(action Action) bool { return !g.Allows(action) }
 	switch {
 	case slices.ContainsFunc(a.Actions, lacks) || !subset(a.Class, g.Class):

@@ -63,7 +63,8 @@ func (p Permission) words(who, howLong string) (w Words) {
 	var kinds []string
 	for _, c := range p.Class {
 		term, _ := dpv.PersonalData(c)
-		if kinds = append(kinds, term.Label); term.Special {
+		kinds = append(kinds, term.Label)
+		if term.Special {
 			kinds[len(kinds)-1] += " (sensitive)"
 		}
 	}
@@ -87,7 +88,8 @@ func (p Permission) words(who, howLong string) (w Words) {
 }
 
 func (p Permission) shapesInWords() string {
-	shapes, months := strings.Join(p.Shapes, ", "), ""
+	shapes := strings.Join(p.Shapes, ", ")
+	months := ""
 	if last := strings.LastIndex(shapes, ", "); last >= 0 {
 		shapes = shapes[:last] + " and " + shapes[last+2:]
 	}

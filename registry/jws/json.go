@@ -58,7 +58,8 @@ func scanJSON(data []byte) (at int, what string) {
 		case '"':
 			i = closingQuote(data, i)
 		case '{', '[':
-			if depth++; depth > MaxDepth {
+			depth++
+			if depth > MaxDepth {
 				return i, fmt.Sprintf("nested deeper than %d", MaxDepth)
 			}
 		case '}', ']':

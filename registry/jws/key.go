@@ -205,7 +205,8 @@ func (k PublicKey) Verify(signingInput, sig []byte) error {
 		ok = ed25519.Verify(k.ed, signingInput, sig)
 	case ES256:
 		digest := sha256.Sum256(signingInput)
-		r, s := new(big.Int).SetBytes(sig[:32]), new(big.Int).SetBytes(sig[32:])
+		r := new(big.Int).SetBytes(sig[:32])
+		s := new(big.Int).SetBytes(sig[32:])
 		ok = ecdsa.Verify(k.p256, digest[:], r, s)
 	}
 	if !ok {

@@ -55,7 +55,8 @@ func TestRoundTrip(t *testing.T) {
 			if err := rebuilt.Verify(public); err != nil {
 				t.Error(err)
 			}
-			if _ = append(p.SigningInput(), 'x'); p.Compact() != m.Compact() {
+			_ = append(p.SigningInput(), 'x')
+			if p.Compact() != m.Compact() {
 				t.Error("appending to the signing input writes into the message")
 			}
 		})

@@ -42,7 +42,8 @@ func ParseName(s string) ([32]byte, error) {
 	}
 	// This does not use encoding/base32, which skips line ends and ignores trailing bits.
 	var bits uint32
-	held, n := 0, 0
+	held := 0
+	n := 0
 	for i := 1; i < len(s); i++ {
 		var v byte
 		switch c := s[i]; {

@@ -47,7 +47,8 @@ func (l *loader) advance() error {
 	if err != nil {
 		return err
 	}
-	l.end, l.hash = name == nil, h
+	l.end = name == nil
+	l.hash = h
 	if l.end {
 		return nil
 	}

@@ -158,7 +158,8 @@ func hashOf(s []subject) Hash {
 		return s[0].leaf
 	}
 	bit, at := divide(s)
-	left, right := hashOf(s[:at]), hashOf(s[at:])
+	left := hashOf(s[:at])
+	right := hashOf(s[at:])
 	return inner(bit, &left, &right)
 }
 

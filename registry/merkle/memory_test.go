@@ -94,7 +94,8 @@ func (c *cursor) Seek(k Key) (Key, Row, error) {
 
 func (c *cursor) Next() (Key, Row, error) {
 	for c.at++; c.at >= len(c.rows[c.in]); c.at = 0 {
-		if c.in++; c.in == len(c.rows) {
+		c.in++
+		if c.in == len(c.rows) {
 			c.in--
 			return Key{}, nil, nil
 		}

@@ -18,7 +18,8 @@ const stepSize = 1 + 32
 // The error's kind is Damaged if rows do not fit the map.
 func (m Map) Prove(k Key, rows Rows) ([]byte, error) {
 	var steps []byte
-	t, p := m.top, prefix{}
+	t := m.top
+	p := prefix{}
 	for t.below != nil {
 		side := k.bit(p.bits)
 		switch aside := t.below[1-side].hash; {
@@ -27,7 +28,8 @@ func (m Map) Prove(k Key, rows Rows) ([]byte, error) {
 		case aside != Hash{}:
 			steps = appendStep(steps, p.bits, aside)
 		}
-		t, p = t.below[side], p.next(side)
+		t = t.below[side]
+		p = p.next(side)
 	}
 	s := source{rows: rows, size: m.size}
 	if err := s.read(p, t.hash); err != nil {
@@ -69,7 +71,8 @@ func CheckSubject(proof []byte, root Hash, k Key) (Opening, error) {
 	if len(proof) == 0 {
 		return Opening{}, errorf(Invalid, "the Merkle map proof is empty")
 	}
-	form, rest := proof[0], proof[1:]
+	form := proof[0]
+	rest := proof[1:]
 	switch {
 	case form == proofEmpty && len(rest) == 0:
 		if root != (Hash{}) {
@@ -86,7 +89,8 @@ func CheckSubject(proof []byte, root Hash, k Key) (Opening, error) {
 		}
 		return o, nil
 	case form == proofAbsent && len(rest) >= len(k)+len(root):
-		other, value := Key(rest), Hash(rest[len(k):])
+		other := Key(rest)
+		value := Hash(rest[len(k):])
 		if other == k {
 			return Opening{}, errorf(Unproven, "the Merkle proof of absence is invalid: it shows that the item is in the map")
 		}
@@ -103,10 +107,12 @@ func checkPath(steps []byte, root Hash, k, end Key, value Hash) error {
 		return errorf(Invalid, "the Merkle map proof is malformed: its path has %d bytes, expected a multiple of %d",
 			len(steps), stepSize)
 	}
-	h, below := leafOf(&end, &value), 8*len(k)
+	h := leafOf(&end, &value)
+	below := 8 * len(k)
 	for ; len(steps) > 0; steps = steps[:len(steps)-stepSize] {
 		step := steps[len(steps)-stepSize:]
-		bit, aside := int(step[0]), Hash(step[1:])
+		bit := int(step[0])
+		aside := Hash(step[1:])
 		switch {
 		case bit >= below:
 			return errorf(Invalid,
@@ -118,7 +124,8 @@ func checkPath(steps []byte, root Hash, k, end Key, value Hash) error {
 			return errorf(Unproven, "the Merkle proof of absence is for another item than the one requested: "+
 				"the path diverges at bit %d", bit)
 		}
-		if below = bit; end.bit(bit) == 0 {
+		below = bit
+		if end.bit(bit) == 0 {
 			h = inner(bit, &h, &aside)
 		} else {
 			h = inner(bit, &aside, &h)

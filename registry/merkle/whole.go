@@ -133,8 +133,10 @@ func (m *WholeMap[T]) hash(l link) Hash {
 	}
 	b := m.nodes.at(l)
 	if !b.current {
-		left, right := m.hash(b.below[0]), m.hash(b.below[1])
-		b.hash, b.current = inner(int(b.bit), &left, &right), true
+		left := m.hash(b.below[0])
+		right := m.hash(b.below[1])
+		b.hash = inner(int(b.bit), &left, &right)
+		b.current = true
 	}
 	return b.hash
 }

@@ -40,7 +40,8 @@ func Check(name string) error {
 			}
 		}
 	}
-	at, named := 0, false
+	at := 0
+	named := false
 	for word := range strings.SplitSeq(strings.ReplaceAll(name, "-", " "), " ") { // as in "IT-Парк"
 		runes := []rune(word)
 		if err := checkWord(runes, at); err != nil {

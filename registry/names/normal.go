@@ -70,7 +70,8 @@ func (f forms) separate(dst []rune, c rune) []rune {
 // compose joins each letter with the marks after it, unless a mark of the same order stands between them.
 func (f forms) compose(apart []rune) string {
 	out := make([]rune, 0, len(apart))
-	base, last := -1, uint8(0)
+	base := -1
+	last := uint8(0)
 	for _, c := range apart {
 		order := orderOf(c)
 		if base >= 0 && (last < order || last == 0) {
@@ -79,7 +80,8 @@ func (f forms) compose(apart []rune) string {
 				continue
 			}
 		}
-		if last = order; order == 0 {
+		last = order
+		if order == 0 {
 			base = len(out)
 		}
 		out = append(out, c)

@@ -163,7 +163,8 @@ func (b *Bundle) JSON() []byte {
 // may have a later seal. What the first says of anything but the record is dropped. The error's kind is
 // Unverifiable.
 func Join(first, second *Bundle) (*Bundle, error) {
-	a, b := first.Record, second.Record
+	a := first.Record
+	b := second.Record
 	if a == nil || b == nil || a.ID != b.ID {
 		return nil, wrong("the pages are not about the same record")
 	}
@@ -173,8 +174,10 @@ func Join(first, second *Bundle) (*Bundle, error) {
 	if end := a.From + a.leaves(); b.From != end {
 		return nil, wrong("%s: the page begins after %d entries: expected %d", b.ID, b.From, end)
 	}
-	joined, record := *second, *b
-	record.From, record.Entries = a.From, append(a.Entries[:len(a.Entries):len(a.Entries)], b.Entries...)
+	joined := *second
+	record := *b
+	record.From = a.From
+	record.Entries = append(a.Entries[:len(a.Entries):len(a.Entries)], b.Entries...)
 	joined.Record = &record
 	return &joined, nil
 }

@@ -112,7 +112,8 @@ func (c Checkpoint) Prefix(size int64, tiles merkle.Tiles) (Prefix, error) {
 	if err == nil {
 		part, err = merkle.OpenLog(size, tiles)
 	}
-	if p.Root = part.Root(); errors.Is(err, merkle.Damaged) || err == nil && !c.BeginsWith(p) {
+	p.Root = part.Root()
+	if errors.Is(err, merkle.Damaged) || err == nil && !c.BeginsWith(p) {
 		return p, wrong("the tiles of the log %s do not fit its checkpoint of size %d", c.Origin, c.Size)
 	}
 	return p, err

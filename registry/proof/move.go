@@ -96,9 +96,13 @@ func (v *verifier) arrive(s *Subject, e *Entry) error {
 	case a.Seal != registry.DigestOf(v.closings[s.arrivals].root):
 		return wrong("the arrival names another seal than the proof of the closing has")
 	}
-	to, left := s.history.Lineage().LastMove().To, map[registry.Country]merkle.Opening{s.country: s.Opening}
+	to := s.history.Lineage().LastMove().To
+	left := map[registry.Country]merkle.Opening{s.country: s.Opening}
 	maps.Copy(left, s.left)
-	s.country, s.Opening, s.left, s.arrivals = to, left[to], left, s.arrivals+1
+	s.country = to
+	s.Opening = left[to]
+	s.left = left
+	s.arrivals = s.arrivals + 1
 	delete(left, to)
 	under, err := v.stay(s)
 	if err != nil {

@@ -124,7 +124,8 @@ func (s *Subject) changeStanding(e *Entry) error {
 	case !changed:
 		return nil
 	}
-	s.standing, s.standings = standing, s.standings+1
+	s.standing = standing
+	s.standings = s.standings + 1
 	return s.add(standingTypes[standing], s.standings-1, e, *e.Standing)
 }
 
@@ -149,7 +150,8 @@ func (v *verifier) applyStatus(s *Subject, id registry.ID, e *Entry) error {
 	} else if o.Known {
 		return wrong("status %s is there twice", st.Name)
 	}
-	s.standing, s.standings = st.Status, s.standings+1
+	s.standing = st.Status
+	s.standings = s.standings + 1
 	return s.add(standingTypes[st.Status], s.standings-1, e, e.Salt)
 }
 

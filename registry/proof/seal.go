@@ -137,7 +137,8 @@ func (c *opened) checkTime(seal time.Time, trust *Trust, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	c.Quorum, c.Time = trust.quorum, seal
+	c.Quorum = trust.quorum
+	c.Time = seal
 	if !complete.IsZero() && complete.Unix() < seal.Unix() { // a cosignature has whole seconds
 		c.Time = complete
 	}
@@ -177,7 +178,8 @@ func (t *Trust) complete(seal time.Time, sigs []note.Signature) (time.Time, erro
 	slices.SortStableFunc(counted, func(a, b cosignature) int { return a.time.Compare(b.time) })
 	signed := make(map[string]bool, len(counted))
 	for _, s := range counted {
-		if signed[s.witness] = true; t.has(t.quorum, signed) {
+		signed[s.witness] = true
+		if t.has(t.quorum, signed) {
 			return s.time, nil
 		}
 	}

@@ -84,7 +84,8 @@ func (v *verifier) strand(p *Placement, passport registry.ID, d registry.Disclos
 	if err != nil {
 		return s, err
 	}
-	provider, foreign := v.answer.Record(d.Strand.Provider), d.Strand.Provider.Country() != v.log.country
+	provider := v.answer.Record(d.Strand.Provider)
+	foreign := d.Strand.Provider.Country() != v.log.country
 	if foreign {
 		provider = new(Subject) // this log can prove nothing of it
 	}
@@ -133,7 +134,8 @@ func (s *Strand) hear(p *Placement, passport *registry.Lineage, here registry.Co
 	if !proved.endsIn(typ, p.Last, *p.Chain) {
 		return wrong("the statement of its provider is not the last one in the log")
 	}
-	if s.Last, s.Logged, s.How = a, p.Last.Time, passport.Logged(a, here, p.Last.Time); provider == nil {
+	s.Last, s.Logged, s.How = a, p.Last.Time, passport.Logged(a, here, p.Last.Time)
+	if provider == nil {
 		return nil
 	}
 	stands, err := signed(a, s.How, provider)

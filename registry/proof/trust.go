@@ -168,7 +168,9 @@ func (p *trustParser) log(key string, urls []string) error {
 		o = &origin{country: country}
 		p.logs[v.Name()], p.origins = o, append(p.origins, v.Name())
 	}
-	o.keys, o.logs, o.urls = append(o.keys, key), append(o.logs, v), append(o.urls, urls...)
+	o.keys = append(o.keys, key)
+	o.logs = append(o.logs, v)
+	o.urls = append(o.urls, urls...)
 	return nil
 }
 

@@ -81,7 +81,8 @@ func (under *Verifier) VerifyAt(home registry.Home, b *Bundle, known Known, now 
 	if err != nil {
 		return nil, err
 	}
-	c, trust := new(*shared), under.trust
+	c := new(*shared)
+	trust := under.trust
 	unsigned := c.checkTime(c.Time, trust, now)
 	if unsigned != nil && !errors.Is(unsigned, ErrNoQuorum) {
 		return nil, unsigned
@@ -217,7 +218,8 @@ func (v *verifier) history(h *History, k merkle.Key, apply func(*Subject, *Entry
 		}
 		return proved, nil
 	}
-	before, s := v.known(k), &Subject{Key: k, country: v.log.country}
+	before := v.known(k)
+	s := &Subject{Key: k, country: v.log.country}
 	if h.From > 0 {
 		if before.From() != h.From {
 			return nil, wrong("%s: the entries begin after %d others, and the asker knows %d", h.name(), h.From, before.From())

@@ -347,7 +347,8 @@ func (r *rows) Seek(k merkle.Key) (merkle.Key, merkle.Row, error) {
 }
 
 func (r *rows) Next() (merkle.Key, merkle.Row, error) {
-	if r.at++; r.at >= len(r.all) {
+	r.at++
+	if r.at >= len(r.all) {
 		return merkle.Key{}, nil, nil
 	}
 	return r.all[r.at].key, merkle.Row(nil).With(r.size, r.all[r.at].opening), nil

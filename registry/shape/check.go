@@ -33,7 +33,8 @@ type schema struct {
 
 // compiled returns the schemas by the names of their shapes. They are embedded, so an error is a fault of the build.
 var compiled = sync.OnceValue(func() map[string]schema {
-	byName, compiler := map[string]schema{}, jsonschema.NewCompiler()
+	byName := map[string]schema{}
+	compiler := jsonschema.NewCompiler()
 	for _, s := range all {
 		var c schema
 		id := "urn:dcann:shape:" + s.Name

@@ -21,7 +21,8 @@ type Line struct {
 // Dated. A bad line stops nothing: the only error is one of r, and it ends the sequence.
 func (s Shape) Lines(r io.Reader, month string) iter.Seq2[Line, error] {
 	return func(yield func(Line, error) bool) {
-		in, records := bufio.NewReaderSize(r, MaxLine+len("\ufeff\r\n")), 0
+		in := bufio.NewReaderSize(r, MaxLine+len("\ufeff\r\n"))
+		records := 0
 		for number, end := 1, false; !end; number++ {
 			text, err := in.ReadSlice('\n')
 			if number == 1 {
@@ -37,11 +38,13 @@ func (s Shape) Lines(r io.Reader, month string) iter.Seq2[Line, error] {
 				return
 			}
 			if line.Record != nil {
-				if records++; records > 1 && !s.Dated {
+				records++
+				if records > 1 && !s.Dated {
 					line = Line{Bad: errors.New("a file of this record type (shape) may have only one record")}
 				}
 			}
-			if line.Number = number; (line.Record != nil || line.Bad != nil) && !yield(line, nil) {
+			line.Number = number
+			if (line.Record != nil || line.Bad != nil) && !yield(line, nil) {
 				return
 			}
 		}

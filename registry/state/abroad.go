@@ -96,7 +96,8 @@ func (o *attached) prove(g grounds, country registry.Country, id registry.ID) (*
 			return nil, registry.Errorf(registry.Invalid, "the attached proof bundle was rejected: "+
 				"expected a fresh proof of country %s: %v", country, err)
 		}
-		o.trust, o.answer = trust, answer
+		o.trust = trust
+		o.answer = answer
 	}
 	s := o.answer.Record(id)
 	if by, _ := proof.SplitOrigin(o.answer.Origin); by != country || s == nil ||

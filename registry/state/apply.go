@@ -65,7 +65,8 @@ func (a *applier) entry(e *Entry) ([]Result, error) {
 	if e.Index <= a.w.applied.Index {
 		return skipped(e)
 	}
-	a.w.applied.Index, a.w.applied.Term = e.Index, e.Term
+	a.w.applied.Index = e.Index
+	a.w.applied.Term = e.Term
 	if e.Configuration {
 		a.shown.configuration = configurationRow{Index: e.Index, Data: e.Data}
 		return nil, a.w.setRow(keyConfiguration, &a.shown.configuration)
@@ -77,7 +78,8 @@ func (a *applier) entry(e *Entry) ([]Result, error) {
 	a.batch = batch
 	// All commands of a Raft entry share one registry time (DESIGN 6, rule 5). With one time per command,
 	// registry time would run ahead of the clock at more than a thousand commands a second.
-	a.now, a.budget = max(batch.Time, a.counters.LastTime+1), a.w.sweeps
+	a.now = max(batch.Time, a.counters.LastTime+1)
+	a.budget = a.w.sweeps
 	before := a.counters
 	if err := a.sweep(); err != nil { // before the commands, which should not see what is already due
 		return nil, fmt.Errorf("sweep: %w", err)
@@ -198,7 +200,8 @@ func (a *applier) append(row journalRow) (position uint64) {
 	} else {
 		a.w.grown = true
 	}
-	a.counters.NextPosition, a.counters.LastTime = position+1, a.now
+	a.counters.NextPosition = position + 1
+	a.counters.LastTime = a.now
 	return position
 }
 
@@ -229,7 +232,10 @@ func (a *applier) at() moment { return moment{now: a.now, clock: a.batch.Time} }
 // until a flush. The order matters: first the rows, then the versions, then the applied index. So a reader
 // that waited for an index never takes an older cached answer for current.
 func (a *applier) commit() error {
-	grown, sealed, published, policies := a.w.grown, a.w.sealed, a.w.published, a.w.policies
+	grown := a.w.grown
+	sealed := a.w.sealed
+	published := a.w.published
+	policies := a.w.policies
 	if err := a.w.commit(a.db); err != nil {
 		return err
 	}
@@ -252,7 +258,9 @@ func (a *applier) commit() error {
 	a.Store.hashes.add(a.hashes...) // before showing the state: HashAt must know the shown index
 	a.hashes = a.hashes[:0]
 	p := a.shown
-	p.applied, p.counters, p.firstDue = a.w.applied, a.counters, a.w.firstDue
+	p.applied = a.w.applied
+	p.counters = a.counters
+	p.firstDue = a.w.firstDue
 	a.Store.shown.Store(&p)
 	// Bump after showing the state too: a stamp taken in between has the new version, but its answer may be
 	// under the old policy.

@@ -170,7 +170,9 @@ func checkArrival(g grounds, arrival *registry.Arrival, o *attached) (*arrivalPa
 
 // unpack turns the verified bundle of a closed passport into rows.
 func unpack(history *registry.Replay, b *proof.Bundle) (pieces []piece, last *arrived, err error) {
-	l, operations, entries := history.Lineage(), history.Operations(), b.Record.Entries
+	l := history.Lineage()
+	operations := history.Operations()
+	entries := b.Record.Entries
 	closings := append(slices.Clip(b.Record.Closings),
 		proof.Closing{Log: b.Log, Seal: b.Seal, Policy: *b.Policy, Map: b.Record.Map})
 	for step := range l.Steps() {
@@ -186,14 +188,16 @@ func unpack(history *registry.Replay, b *proof.Bundle) (pieces []piece, last *ar
 			pieces = append(pieces, piece{N: uint64(step.Move), Move: move})
 		case registry.EntryArrived:
 			move := pieces[len(pieces)-1].Move
-			move.Arrival, move.ArrivedSalt = e.JWS, e.Salt
+			move.Arrival = e.JWS
+			move.ArrivedSalt = e.Salt
 		default:
 			op := newOperationRow(operations[step.Seq].Operation, carried, e.Time)
 			op.Undone = operations[step.Seq].Undone
 			pieces = append(pieces, piece{N: step.Seq, Op: op, Salt: e.Salt})
 		}
 	}
-	n, lineage := len(pieces)-2, lineageToRow(*l)
+	n := len(pieces) - 2
+	lineage := lineageToRow(*l)
 	return pieces[:n], &arrived{Lineage: lineage, Moves: lineage.Moves, Transfer: pieces[n], Move: *pieces[n+1].Move}, nil
 }
 
@@ -214,7 +218,8 @@ func bring(g grounds, in *registry.Record, proved []proof.Strand) (all []brought
 				s.Strand.ID)
 		}
 		ids[s.Strand.ID] = true
-		brought, travels := broughtStrand{Disclosure: s.Text}, s.Last != nil && s.Last.Iat <= g.clock.Unix()+g.policy.MaxClockSkew
+		brought := broughtStrand{Disclosure: s.Text}
+		travels := s.Last != nil && s.Last.Iat <= g.clock.Unix()+g.policy.MaxClockSkew
 		if travels && g.home.Of(s.Strand.Provider) == g.policy.Country {
 			var err error
 			if travels, err = stillCounts(g, s.Last, s.How); err != nil {
@@ -312,7 +317,8 @@ func (last *arrived) read(id registry.ID) (in *incoming, err error) {
 	if err != nil || transfer.Record == nil {
 		return nil, fmt.Errorf("the moving passport's history does not end in a valid transfer operation: %v", err)
 	}
-	in, last.Lineage.Moves = &incoming{record: transfer.Record}, last.Moves
+	in = &incoming{record: transfer.Record}
+	last.Lineage.Moves = last.Moves
 	if in.lineage, err = last.Lineage.lineage(id); err != nil {
 		return nil, err
 	}
@@ -325,7 +331,8 @@ func (last *arrived) read(id registry.ID) (in *incoming, err error) {
 		if err != nil {
 			return nil, err
 		}
-		in.strands, in.statements = append(in.strands, d), append(in.statements, statement)
+		in.strands = append(in.strands, d)
+		in.statements = append(in.statements, statement)
 	}
 	in.arrival, err = registry.ParseArrival([]byte(last.Move.Arrival))
 	return in, err
@@ -333,7 +340,8 @@ func (last *arrived) read(id registry.ID) (in *incoming, err error) {
 
 // arrive writes the record, its journal entry, and one more for each statement that travels.
 func (a *applier) arrive(of ref, last *arrived, in *incoming) (Result, error) {
-	l, move := in.lineage, &last.Move
+	l := in.lineage
+	move := &last.Move
 	move.ArrivedSalt = a.salt(0)
 	move.Position = a.enterMove(registry.EntryArrived, l, move.ArrivedSalt, in.arrival.Message())
 	rec := &record{ref: of, id: l.ID, lineage: l, recordRow: recordRow{Lineage: lineageToRow(*l), Position: move.Position,

@@ -71,7 +71,8 @@ type prover struct {
 // prove lets fill complete a bundle under the published checkpoint.
 func (l Log) prove(ctx context.Context, fill func(*prover) error) (*proof.Bundle, error) {
 	for {
-		next, under := l.NextPublished(), l.Published()
+		next := l.NextPublished()
+		under := l.Published()
 		if under == nil || under.subjects == nil {
 			return nil, ErrUnpublished
 		}
@@ -231,7 +232,9 @@ func (p *prover) policies(from uint64) error {
 		if err != nil {
 			return err
 		}
-		h.From, h.Entries, p.bytes = from, append(h.Entries, e), p.bytes+len(e.JWS)
+		h.From = from
+		h.Entries = append(h.Entries, e)
+		p.bytes = p.bytes + len(e.JWS)
 	}
 	return nil
 }
@@ -270,7 +273,8 @@ func (p *prover) pageEnds() bool {
 }
 
 func (p *prover) add(e proof.Entry) {
-	p.bundle.Record.Entries, p.bytes = append(p.bundle.Record.Entries, e), p.bytes+len(e.JWS)
+	p.bundle.Record.Entries = append(p.bundle.Record.Entries, e)
+	p.bytes = p.bytes + len(e.JWS)
 }
 
 // walk goes through the entries of a record in the order of the journal. It counts the leaves behind it.
@@ -372,7 +376,8 @@ func (p *prover) strand(rec *record, d registry.Disclosure) error {
 			placed.Last, placed.Chain = &last, (*proof.Bytes32)(&chain)
 		}
 	}
-	b, provider := p.bundle, d.Strand.Provider
+	b := p.bundle
+	provider := d.Strand.Provider
 	b.Strands = append(b.Strands, placed)
 	listed := provider == rec.id || slices.ContainsFunc(b.Providers, func(h proof.History) bool { return h.ID == provider })
 	if listed || p.home.Of(provider) != p.country {

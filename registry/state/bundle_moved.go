@@ -13,12 +13,15 @@ import (
 // moved completes the bundle of a passport that has a transfer. Its history has entries of other countries
 // too, so q.From does not count leaves of this log.
 func (p *prover) moved(rec *record, sealed merkle.Opening, q proof.Query) error {
-	h, l := p.bundle.Record, rec.lineage
+	h := p.bundle.Record
+	l := rec.lineage
 	var last registry.Step // under the seal
 	var all, own uint64
 	for last = range l.Steps() {
-		if all++; last.Country == p.country {
-			if own++; own == sealed.Count {
+		all++
+		if last.Country == p.country {
+			own++
+			if own == sealed.Count {
 				break
 			}
 		}
@@ -57,7 +60,8 @@ func (p *prover) steps(rec *record, from, count uint64) error {
 	p.bundle.Record.From = from
 	var n uint64
 	for step := range rec.lineage.Steps() {
-		if n++; n <= from {
+		n++
+		if n <= from {
 			continue
 		}
 		if n > count || p.pageEnds() {
@@ -82,7 +86,8 @@ func (p *prover) entryOf(rec *record, step registry.Step) (e proof.Entry, err er
 	switch {
 	case step.Type == registry.EntryMoved:
 		move, err = loadMove(p, rec.ref, step.Move)
-		e.Time, e.Salt = rec.lineage.Moves[step.Move].Closed, move.MovedSalt
+		e.Time = rec.lineage.Moves[step.Move].Closed
+		e.Salt = move.MovedSalt
 	case step.Type == registry.EntryArrived:
 		move, err = loadMove(p, rec.ref, step.Move)
 		e = proof.Entry{Time: rec.lineage.Moves[step.Move].Arrived, Salt: move.ArrivedSalt, JWS: move.Arrival}

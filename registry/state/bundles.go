@@ -15,20 +15,26 @@ import (
 // error for it. The error's kind is Unavailable, or Conflict for policyFrom.
 func (l Log) Bundles(ctx context.Context, ids []registry.ID, policyFrom uint64, steps int, each func(*proof.Bundle) error) error {
 	_, err := l.prove(ctx, func(p *prover) error {
-		p.step, p.providers = ctx.Err, map[registry.ID]proof.Bytes{}
+		p.step = ctx.Err
+		p.providers = map[registry.ID]proof.Bytes{}
 		if err := p.policies(policyFrom); err != nil {
 			return err
 		}
-		head, left := p.bundle, 0
-		p.policyApart, p.step = true, func() error {
-			if left--; left < 0 {
+		head := p.bundle
+		left := 0
+		p.policyApart = true
+		p.step = func() error {
+			left--
+			if left < 0 {
 				return registry.TooLarge
 			}
 			return nil
 		}
 		err := each(head)
 		for i := 0; i < len(ids) && err == nil; i++ {
-			p.bundle, p.bytes, left = &proof.Bundle{V: head.V, Log: head.Log, Seal: head.Seal}, 0, steps
+			p.bundle = &proof.Bundle{V: head.V, Log: head.Log, Seal: head.Seal}
+			p.bytes = 0
+			left = steps
 			if p.record(ids[i], proof.Query{}) != nil || p.bundle.Record.More {
 				p.bundle = nil
 			}

@@ -145,7 +145,8 @@ func checkDeparture(g grounds, arrival *registry.Arrival, o *attached) (*departu
 	if err := arrival.CheckSigner(rec.Rotation); err != nil {
 		return nil, nil, err
 	}
-	to, before := rec.lineage.LastMove().To, uint64(0)
+	to := rec.lineage.LastMove().To
+	before := uint64(0)
 	for step := range rec.lineage.Steps() {
 		if step.Country == to { // it may have lived there earlier
 			before++

@@ -88,7 +88,8 @@ func (d *disk) succeeded() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.err != nil && d.waiting == 0 {
-		d.err, d.failing = nil, make(chan struct{})
+		d.err = nil
+		d.failing = make(chan struct{})
 	}
 }
 

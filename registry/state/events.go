@@ -87,7 +87,8 @@ func (j *journalRow) name() {
 // public.
 func (j *journalRow) join(r reader) error {
 	o := j.object
-	if j.name(); j.entry.Type == registry.EntryPolicy {
+	j.name()
+	if j.entry.Type == registry.EntryPolicy {
 		message, err := policyMessage(r, o.seq)
 		j.entry.Object = []byte(message.Compact())
 		return err

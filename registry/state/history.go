@@ -120,7 +120,8 @@ func historyEntry(r reader, rec *record, seq uint64, strands map[registry.Digest
 	if n := slices.IndexFunc(rec.lineage.Moves, func(m registry.Move) bool { return m.Seq == seq && m.Arrived != 0 }); n >= 0 {
 		var move moveRow
 		move, err = loadMove(r, rec.ref, n)
-		e.Move, e.Arrival = rec.lineage.Moves[n], move.Arrival
+		e.Move = rec.lineage.Moves[n]
+		e.Arrival = move.Arrival
 	}
 	return e, err
 }

@@ -38,7 +38,8 @@ func (l Incarnations) Present() Incarnation {
 // and the Raft entries up to index. For the present incarnation, both are math.MaxUint64. Number 0 also means
 // the present one. known is false if the journal has no incarnation with this number.
 func (l Incarnations) Shared(number uint64) (position, index uint64, known bool) {
-	position, index = math.MaxUint64, math.MaxUint64
+	position = math.MaxUint64
+	index = math.MaxUint64
 	if number == 0 {
 		return position, index, true
 	}
@@ -46,7 +47,8 @@ func (l Incarnations) Shared(number uint64) (position, index uint64, known bool)
 		if i.Number == number {
 			return position, index, true
 		}
-		position, index = min(position, i.Position), min(index, i.Index)
+		position = min(position, i.Position)
+		index = min(index, i.Index)
 	}
 	return 0, 0, false
 }
@@ -75,7 +77,8 @@ func (a *applier) incarnation(c *Command) (Result, error) {
 		return Result{}, c.unreadable(fmt.Errorf("the id of this restore or recovery (incarnation) has %d bytes: expected 16",
 			len(c.Bytes)))
 	}
-	position, index := binary.BigEndian.Uint64(c.Bytes), binary.BigEndian.Uint64(c.Bytes[8:])
+	position := binary.BigEndian.Uint64(c.Bytes)
+	index := binary.BigEndian.Uint64(c.Bytes[8:])
 	if next, now := a.counters.NextPosition, a.w.applied.Index; position > next || index >= now {
 		return Result{}, registry.Errorf(registry.Invalid,
 			"the restore point (journal position %d, Raft index %d) is ahead of this node's data: "+

@@ -119,7 +119,8 @@ func decodeJournal(position uint64, b []byte) (journalRow, error) {
 	}
 	if flags&flagSalt != 0 {
 		salt := [32]byte(rest)
-		j.entry.Salt, rest = &salt, rest[32:]
+		j.entry.Salt = &salt
+		rest = rest[32:]
 	}
 	if flags&flagOrganisation == 0 {
 		j.entry.Subject = registry.SubjectKey(rest)

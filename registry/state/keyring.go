@@ -64,7 +64,8 @@ func operationsOf(r reader, rec *record) (all []registry.Accepted, _ error) {
 // standing returns the state of a strand if its last statement counts, as a verifier would judge it, or nil. Of a
 // foreign provider it knows no keys, so only a resolver can tell that its statement has lapsed.
 func (s *Store) standing(passport *record, strand *strandRow, provider *organisation) (*registry.AcceptanceState, error) {
-	last, r := strand.Accepted, committed{s.db}
+	last := strand.Accepted
+	r := committed{s.db}
 	if last == nil || last.outlived() {
 		return nil, nil
 	}

@@ -150,7 +150,8 @@ func be64(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 func after(prefix []byte) []byte {
 	end := append([]byte(nil), prefix...)
 	for i := len(end) - 1; i >= 0; i-- {
-		if end[i]++; end[i] != 0 {
+		end[i]++
+		if end[i] != 0 {
 			return end[:i+1]
 		}
 	}

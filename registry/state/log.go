@@ -31,7 +31,8 @@ const logChunk = 4096
 // the journal is empty, or the level is too low.
 func (s *Store) SealDue() (due time.Time, ok bool) {
 	p := s.shown.Load()
-	sealed, next := uint64(p.trees.Log.Size()), p.counters.NextPosition
+	sealed := uint64(p.trees.Log.Size())
+	next := p.counters.NextPosition
 	switch {
 	case p.counters.Level < LogLevel || next == 0:
 		return due, false
@@ -68,7 +69,8 @@ func (a *applier) seal(c *Command) (Result, error) {
 	if err != nil {
 		return Result{}, fmt.Errorf("cannot seal the journal for a checkpoint: %w", err)
 	}
-	a.shown.trees, a.shown.lastLeaf = &next, seal
+	a.shown.trees = &next
+	a.shown.lastLeaf = seal
 	position := a.append(journalRow{entry: JournalEntry{
 		Type: registry.EntrySeal, Subject: registry.SubjectKey(seal.Subject()), Seq: epoch, Time: a.now,
 	}})

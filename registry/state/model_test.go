@@ -125,7 +125,8 @@ func (m *model) hold(r *modelRecord, op *registry.Operation) {
 				until = max(until, s.Time.Add(m.policy.Window()))
 			}
 		}
-		if r.until[d] = until; until == 0 {
+		r.until[d] = until
+		if until == 0 {
 			delete(r.disclosed, d)
 			delete(r.until, d)
 		}

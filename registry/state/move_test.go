@@ -139,7 +139,8 @@ func TestAMoveWithACrashAtEachStep(t *testing.T) {
 	n.refuses(registry.Forbidden, "")(n.report(&person{id: alice.id, keys: newPerson(t).keys}, from, to))
 	from.ok(n.report(alice, from, to))
 	crash(to)
-	if n.pass(keptAfterArrival - time.Hour); n.prove(from, alice.id).Record(alice.id).History() == nil {
+	n.pass(keptAfterArrival - time.Hour)
+	if n.prove(from, alice.id).Record(alice.id).History() == nil {
 		t.Error("the donor has purged too early")
 	}
 	if v, err := from.private(alice); err != nil || v.Status != registry.Moved || len(v.Strands) != 2 || v.RecordJSON == nil {
@@ -156,7 +157,8 @@ func TestAMoveWithACrashAtEachStep(t *testing.T) {
 	}
 	to.do(alice, to.op(alice, registry.Deactivate, 0, "", nil))
 	n.pass(untilFinal)
-	if to.do(alice, to.op(alice, registry.Erase, 0, "", nil)); to.traces(alice) > 0 {
+	to.do(alice, to.op(alice, registry.Erase, 0, "", nil))
+	if to.traces(alice) > 0 {
 		t.Errorf("the erasure has left %d rows", to.traces(alice))
 	}
 	if _, err := to.private(alice); !errors.Is(err, registry.Gone) {
@@ -253,10 +255,12 @@ func TestALongHistoryArrivesInPages(t *testing.T) {
 
 	n.refuses(registry.Unavailable, "a part")(to.once(ArrivalCommand, from.arrivalOf(alice, alice.id)))
 	n.refuses(registry.Conflict, "two different versions")(to.once(ArrivalCommand, twin.arrivalOf(&double, alice.id)))
-	if n.pass(stagedFor - time.Hour); to.traces(alice) == 0 {
+	n.pass(stagedFor - time.Hour)
+	if to.traces(alice) == 0 {
 		t.Error("nothing is staged")
 	}
-	if n.pass(2 * time.Hour); to.traces(alice) > 0 {
+	n.pass(2 * time.Hour)
+	if to.traces(alice) > 0 {
 		t.Errorf("%d staged rows have outlived their day", to.traces(alice))
 	}
 	pages := 0
@@ -265,7 +269,8 @@ func TestALongHistoryArrivesInPages(t *testing.T) {
 		o, err := Parse(ArrivalCommand, from.arrivalOf(alice, alice.id))
 		must(t, err)
 		p, _, err := to.s.Check(o, to.now)
-		if must(t, err); len(p.command.Bytes) > stagedPage+256 {
+		must(t, err)
+		if len(p.command.Bytes) > stagedPage+256 {
 			t.Errorf("a page of %d bytes", len(p.command.Bytes))
 		}
 		more = to.propose(p.Command())[0].More
@@ -296,7 +301,8 @@ func moveFourTimes(t *testing.T, oneIn int) {
 				from, accepted, left := n.all()[at], dice.IntN(3) > 0, dice.IntN(4) == 0
 				at = (at + 1 + way>>hop&1) % 3
 				to := n.all()[at]
-				if from.ok(from.acceptFrom(n.xa, vault, alice.id, d.Digest, accepted)); left {
+				from.ok(from.acceptFrom(n.xa, vault, alice.id, d.Digest, accepted))
+				if left {
 					from.do(alice, from.op(alice, registry.Update, 1, "", alice.record()))
 				}
 				n.move(alice, from, to)
@@ -329,7 +335,8 @@ func moveFourTimes(t *testing.T, oneIn int) {
 			n.refuses(registry.Forbidden, "moved 4 times")(home.operation(home.transferOf(alice, n.all()[(at+1)%3].country)))
 			home.do(alice, home.op(alice, registry.Deactivate, 0, "", nil))
 			n.pass(untilFinal)
-			if home.do(alice, home.op(alice, registry.Erase, 0, "", nil)); n.fork(home).traces(alice) > 0 {
+			home.do(alice, home.op(alice, registry.Erase, 0, "", nil))
+			if n.fork(home).traces(alice) > 0 {
 				t.Errorf("the erasure has left %d rows", home.traces(alice))
 			}
 		})

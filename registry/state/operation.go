@@ -14,7 +14,8 @@ func (a *applier) operation(j judged) (Result, error) {
 	res := Result{ID: op.ID, Op: op.Name, Seq: op.Seq, Position: position}
 	a.touch(ref)
 	next := &record{ref: ref, id: op.ID}
-	next.Lineage, next.Position = lineageToRow(j.Next()), position
+	next.Lineage = lineageToRow(j.Next())
+	next.Position = position
 	var err error
 	switch op.Act {
 	case registry.Erase:
@@ -44,9 +45,11 @@ func (a *applier) operationEntry(r ref, j judged) entryOf {
 
 // deactivate keeps the record in force and stores the operation in a row of its own.
 func (a *applier) deactivate(j judged, next *record, row *operationRow) error {
-	lineage, position := next.Lineage, next.Position
+	lineage := next.Lineage
+	position := next.Position
 	next.recordRow = j.before.recordRow
-	next.Lineage, next.Position = lineage, position
+	next.Lineage = lineage
+	next.Position = position
 	if err := a.store(next, j.Next().Seq, row); err != nil {
 		return err
 	}
@@ -106,7 +109,8 @@ func (a *applier) markUndone(before *record, undone []registry.Standing) error {
 // placeStrands fills next with the disclosures of its digests. They came with the operation, or the registry
 // already holds them. A held disclosure that is not in next is kept while an undoable operation needs it.
 func (a *applier) placeStrands(j judged, next *record) error {
-	op, before := j.Operation(), j.before
+	op := j.Operation()
+	before := j.before
 	if before != nil {
 		next.Kept = before.Kept
 	}
@@ -158,7 +162,8 @@ func (a *applier) discloseAgain(rec *record, d registry.Disclosure) (*strandRow,
 	if err != nil || rec == nil {
 		return &s, err
 	}
-	key, accepted := rec.ref.strand(d.Digest.Bytes()), new(acceptedRow)
+	key := rec.ref.strand(d.Digest.Bytes())
+	accepted := new(acceptedRow)
 	found, err := a.w.view(key, func(v []byte) error { return decodeRow(v, accepted) })
 	if err != nil || !found {
 		return &s, err

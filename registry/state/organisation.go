@@ -65,7 +65,8 @@ func (a *applier) index(r ref, old, now *registry.Record) error {
 			return err
 		}
 	}
-	was, will := foldings(a.counters.Level, old.Name), foldings(a.counters.Level, now.Name)
+	was := foldings(a.counters.Level, old.Name)
+	will := foldings(a.counters.Level, now.Name)
 	if err := a.reindex(r, indexName, was, will[0]); err != nil {
 		return err
 	}

@@ -159,7 +159,8 @@ func BenchmarkOrganisations(b *testing.B) {
 		for q := (OrganisationQuery{Role: registry.RoleAttestor}); ; {
 			_, next, err := s.Organisations(q)
 			must(b, err)
-			if q.After = next; next == "" {
+			q.After = next
+			if next == "" {
 				break
 			}
 		}

@@ -84,7 +84,10 @@ func (s *Store) organisation(ref ref) (*organisation, error) {
 		if err != nil {
 			return nil, err
 		}
-		o.Known, o.Status, o.Standing, o.Endpoints = true, rec.lineage.Status, rec.Standing.Standing, r.Endpoints
+		o.Known = true
+		o.Status = rec.lineage.Status
+		o.Standing = rec.Standing.Standing
+		o.Endpoints = r.Endpoints
 		o.record = &registry.Record{Name: r.Name, Domain: r.Domain, LEI: r.LEI, Roles: r.Roles} // small parts
 		place.Store(o)
 	}

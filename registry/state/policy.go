@@ -41,8 +41,10 @@ func (a *applier) policy(p *registry.SignedPolicy) (Result, error) {
 	if err := a.w.setRow(policyKey(p.Version), &policyRow{Policy: p.Bytes(), Time: a.now}); err != nil {
 		return Result{}, err
 	}
-	a.counters.Policy, a.counters.LastTime = p.Version, a.now
-	a.shown.policy, a.shown.policyName = &p.Policy, p.Name
+	a.counters.Policy = p.Version
+	a.counters.LastTime = a.now
+	a.shown.policy = &p.Policy
+	a.shown.policyName = p.Name
 	a.w.policies = true
 	res := Result{Op: p.Name, Seq: p.Version}
 	if a.counters.Level < LogLevel {

@@ -32,7 +32,8 @@ func (s *Store) Private(ask *registry.Ask, now registry.Millis) (*View, error) {
 	if err != nil {
 		return nil, err
 	}
-	v.RecordJSON, v.Strands = rec.Op.recordJSON(), nil
+	v.RecordJSON = rec.Op.recordJSON()
+	v.Strands = nil
 	for i := range rec.Strands {
 		if err := s.addStrand(v, rec, &rec.Strands[i]); err != nil {
 			return nil, err

@@ -85,8 +85,11 @@ func (a *applier) checkpoint(c *Command) (Result, error) {
 	if err := a.complete(p); err != nil {
 		return Result{}, err
 	}
-	t.Kept, p.subjects = p.Size, &t.Map
-	a.shown.trees, a.shown.publication, a.w.published = &t, p, true
+	t.Kept = p.Size
+	p.subjects = &t.Map
+	a.shown.trees = &t
+	a.shown.publication = p
+	a.w.published = true
 	return Result{}, a.w.setRow(checkpointKey(p.Epoch), &checkpointRow{Command: c.Bytes})
 }
 
@@ -118,7 +121,8 @@ func (s *Store) loadPublications(into *shown) error {
 			return fmt.Errorf("cannot read the published checkpoint: %w", err)
 		}
 	}
-	p, t := into.publication, into.trees
+	p := into.publication
+	t := into.trees
 	if p == nil {
 		return nil
 	}
@@ -188,7 +192,8 @@ func (l Log) Former() []string { return l.s.shown.Load().former }
 // incarnation.
 func (l Log) Unpublished(host string) (c proof.Checkpoint, ok bool) {
 	p := l.s.shown.Load()
-	log, present := p.trees.Log, p.incarnations.Present()
+	log := p.trees.Log
+	present := p.incarnations.Present()
 	if !p.sealed() || p.publication != nil && p.publication.Size == log.Size() {
 		return c, false
 	}

@@ -281,5 +281,9 @@ func (s *standingRow) accreditation() registry.Accreditation {
 }
 
 func (s *standingRow) accredit(a registry.Accreditation) {
-	s.Status, s.Epoch, s.Iat, s.Reason, s.Seq = a.Status, a.Epoch, a.Iat, a.Reason, a.Seq
+	s.Status = a.Status
+	s.Epoch = a.Epoch
+	s.Iat = a.Iat
+	s.Reason = a.Reason
+	s.Seq = a.Seq
 }

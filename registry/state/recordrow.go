@@ -109,7 +109,8 @@ func (c *rowReader) skips(b byte) bool {
 
 // take returns where the next n bytes begin and end.
 func (c *rowReader) take(n uint64) (from, to int) {
-	if c.expect(n <= uint64(len(c.raw)-c.at)); c.failed {
+	c.expect(n <= uint64(len(c.raw)-c.at))
+	if c.failed {
 		return 0, 0
 	}
 	c.at += int(n)
@@ -123,14 +124,16 @@ func (c *rowReader) head(major byte, most uint64) (n uint64) {
 		return 0
 	}
 	n = uint64(c.raw[at] & 31)
-	if c.expect(c.raw[at]>>5 == major && n < 28); n >= 24 {
+	c.expect(c.raw[at]>>5 == major && n < 28)
+	if n >= 24 {
 		from, to := c.take(1 << (n - 24))
 		n = 0
 		for _, b := range c.raw[from:to] {
 			n = n<<8 | uint64(b)
 		}
 	}
-	if c.expect(n <= most); c.failed {
+	c.expect(n <= most)
+	if c.failed {
 		return 0
 	}
 	return n

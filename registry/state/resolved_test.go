@@ -139,7 +139,8 @@ func TestAResolverProvesProvidersAbroad(t *testing.T) {
 		resolver.Unverifiable: "country-unverifiable", resolver.Untrusted: "provider-foreign",
 	} {
 		n.failing["xb"] = kind
-		if shows(n.resolver(), want, false); kind == resolver.Unreachable {
+		shows(n.resolver(), want, false)
+		if kind == resolver.Unreachable {
 			want = endpoint
 		}
 		shows(old, want, want == endpoint)

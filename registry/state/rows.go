@@ -252,7 +252,8 @@ func encodeRow(row any) ([]byte, error) {
 	b.Grow(2048)
 	version := byte(rowVersion)
 	if rec, ok := row.(*recordRow); ok && len(rec.Lineage.Moves) > 0 {
-		version, row = movedVersion, &movedRow{Record: rec, Moves: rec.Lineage.Moves}
+		version = movedVersion
+		row = &movedRow{Record: rec, Moves: rec.Lineage.Moves}
 	}
 	b.WriteByte(version)
 	if err := modes.enc.MarshalToBuffer(row, &b); err != nil {

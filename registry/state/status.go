@@ -75,7 +75,8 @@ func (a *applier) status(st *registry.StatusStatement, org *record, next registr
 	row.accredit(next)
 	// The standing is now the status of the statement, also if that is active: Check has compared the values
 	// that an active status names with the values in force.
-	row.Standing, row.Count = next.Status, count+1
+	row.Standing = next.Status
+	row.Count = count + 1
 	org.Position = res.Position
 	a.touch(org.ref)
 	return res, a.w.setRow(org.ref.key(), &org.recordRow)

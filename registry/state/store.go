@@ -72,7 +72,9 @@ func Open(dir string, o Options) (*Store, error) {
 		return nil, fmt.Errorf("cannot open the state in %s: %w", dir, plain(err))
 	}
 	s := &Store{db: db, disk: d, readOnly: o.ReadOnly, versions: newVersionTable(), orgs: newOrganisationCache(), chunk: logChunk}
-	s.home, s.foreign, s.abroad = o.Home, o.Foreign, o.Zone
+	s.home = o.Home
+	s.foreign = o.Foreign
+	s.abroad = o.Zone
 	s.growth.tell(true, true, true)
 	if err := s.load(); err != nil {
 		d.close()
@@ -118,7 +120,8 @@ func (s *Store) load() error {
 	if w.firstDue, err = firstDue(s.db); err != nil {
 		return err
 	}
-	p.firstDue, s.counters = w.firstDue, p.counters
+	p.firstDue = w.firstDue
+	s.counters = p.counters
 	s.hashes.add(w.hashed())
 	s.shown.Store(p)
 	return nil

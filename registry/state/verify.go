@@ -26,7 +26,8 @@ func scan(ctx context.Context, r pebble.Reader, f func(key, value []byte) error)
 		if replicated(it.Key()[0]) {
 			err = f(it.Key(), it.Value())
 		}
-		if n++; n%1024 == 0 && err == nil {
+		n++
+		if n%1024 == 0 && err == nil {
 			err = ctx.Err()
 		}
 	}

@@ -121,7 +121,9 @@ func (s *Store) view(rec *record, stamp Stamp) (*View, error) {
 	if policy := s.Policy(); policy != nil {
 		v.FinalAt, _ = l.FinalAt(policy.Window())
 	}
-	v.Version, v.VersionSeq, v.VersionTime = l.Head, l.Seq, l.Updated
+	v.Version = l.Head
+	v.VersionSeq = l.Seq
+	v.VersionTime = l.Updated
 	v.Rotation, v.Keys, v.RecordJSON = rec.Rotation, keysOf(rec.Keys), rec.Op.recordJSON()
 	if l.Kind == registry.Organisation {
 		return v, v.organisation(committed{s.db}, rec, rec.Op)

@@ -179,7 +179,8 @@ func (w *writer) write(key []byte, o *overlayRow, value []byte) {
 		w.account(key, o.value, value)
 	}
 	w.size += len(value)
-	o.value, o.dirty = value, true
+	o.value = value
+	o.dirty = true
 }
 
 func (w *writer) account(key, before, now []byte) {
@@ -299,8 +300,12 @@ func (w *writer) commit(db *pebble.DB) error {
 func (w *writer) reset() {
 	w.db.close()
 	clear(w.rows)
-	w.size, w.touched = 0, w.touched[:0]
-	w.policies, w.grown, w.sealed, w.published = false, false, false, false
+	w.size = 0
+	w.touched = w.touched[:0]
+	w.policies = false
+	w.grown = false
+	w.sealed = false
+	w.published = false
 	if w.trees != nil {
 		_ = w.trees.Close() // it is in memory only
 		w.trees = nil

@@ -72,7 +72,8 @@ func TestHomeAndForeignProvidersComeFromOutside(t *testing.T) {
 	if v.Strands[0].Withheld != registry.ProviderSuspended || !s.Current(v.Stamp) {
 		t.Errorf("a strand at a foreign provider: %+v", v.Strands[0])
 	}
-	if s.ForeignChanged(vault.id); s.Current(v.Stamp) {
+	s.ForeignChanged(vault.id)
+	if s.Current(v.Stamp) {
 		t.Error("the answer stays current when the provider changes")
 	}
 	abroad = alice.id

@@ -121,7 +121,9 @@ func (g *Gate) hasForm(r *http.Request, answer *http.Response) bool {
 	if err != nil {
 		return false
 	}
-	route, h, status := strings.TrimPrefix(r.URL.Path, issuer.Path), answer.Header, answer.StatusCode
+	route := strings.TrimPrefix(r.URL.Path, issuer.Path)
+	h := answer.Header
+	status := answer.StatusCode
 	mediaType, _, _ := strings.Cut(h.Get("Content-Type"), ";")
 	reading := r.Method == http.MethodGet || r.Method == http.MethodHead
 	data := !strings.HasPrefix(route, PathReserved) && !strings.HasPrefix(r.URL.Path, WellKnown) ||

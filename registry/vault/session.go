@@ -162,7 +162,8 @@ func (s *Session) Holder(ctx context.Context) (all Holder, _ error) {
 	err := s.pages(func(query string) (string, error) {
 		var page Holder
 		err := s.call(ctx, http.MethodGet, PathHolder+query, "", nil, &page)
-		all.Places, all.Grants = page.Places, append(all.Grants, page.Grants...)
+		all.Places = page.Places
+		all.Grants = append(all.Grants, page.Grants...)
 		if page.Lost != nil {
 			all.Lost = page.Lost
 		}
@@ -221,7 +222,8 @@ func (s *Session) Receipts(ctx context.Context, after string) iter.Seq2[ReceiptL
 				return
 			}
 			for _, line := range lines {
-				if cursor = line.Cursor; !yield(line, nil) {
+				cursor = line.Cursor
+				if !yield(line, nil) {
 					return
 				}
 			}
@@ -243,7 +245,8 @@ func (s *Session) receipts(ctx context.Context, after string) (lines []ReceiptLi
 		if json.Unmarshal(text.Bytes(), &line) != nil || line.Cursor <= after {
 			return nil, grant.Errorf(Unreachable, "the answer from %s is not a complete, ordered list of receipts", s.Gate.Issuer)
 		}
-		lines, after = append(lines, line), line.Cursor
+		lines = append(lines, line)
+		after = line.Cursor
 	}
 	if err := text.Err(); err != nil {
 		return nil, grant.Errorf(Unreachable, "the receipts from %s were cut off: %v", s.Gate.Issuer, err)

@@ -66,7 +66,8 @@ func (d *Draft) Pad(key jws.PrivateKey, strands ...registry.Disclosure) error {
 	for _, s := range strands {
 		d.Record.Strands = append(d.Record.Strands, s.Digest)
 	}
-	d.Record.Strands, d.Disclosures = own.pad(d.Record.Strands), append(d.Disclosures, strands...)
+	d.Record.Strands = own.pad(d.Record.Strands)
+	d.Disclosures = append(d.Disclosures, strands...)
 	return nil
 }
 
@@ -81,7 +82,8 @@ func (d *Draft) AddStrand(key jws.PrivateKey, strand registry.Disclosure) error 
 	if d.Record.Strands, err = own.place(d.Record.Strands, strand.Digest); err != nil {
 		return err
 	}
-	d.Disclosures, d.strand = append(d.Disclosures, strand), strand.Digest
+	d.Disclosures = append(d.Disclosures, strand)
+	d.strand = strand.Digest
 	return nil
 }
 

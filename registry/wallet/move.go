@@ -14,7 +14,8 @@ import (
 // within the recovery window. After that, bring the passport there with FetchClosing and Closing.Arrival.
 func Transfer(history *registry.Replay, to registry.Country) *Draft {
 	d := Update(history)
-	d.Act, d.To = registry.Transfer, to
+	d.Act = registry.Transfer
+	d.To = to
 	return d
 }
 

@@ -44,7 +44,8 @@ func hasStrand(all []registry.Disclosure, d registry.Disclosure) bool {
 
 // donorOf returns the country in which a history ends, by what its holder has signed.
 func donorOf(h *proof.History) registry.Country {
-	country, to := h.ID.Country(), registry.Country("")
+	country := h.ID.Country()
+	to := registry.Country("")
 	for _, e := range h.Entries {
 		if op, err := registry.ReplayOperation([]byte(e.JWS + "~")); err == nil {
 			to = op.To

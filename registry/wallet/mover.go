@@ -90,7 +90,8 @@ func (m *mover) leave(ctx context.Context) error {
 			return fact.TransferUndone.Of(registry.Errorf(registry.Conflict,
 				"the passport's transfer to another country was undone"), m.ID)
 		case !l.Leaving():
-			signed, err = true, m.Transfer(ctx)
+			signed = true
+			err = m.Transfer(ctx)
 		case l.LastMove().To != m.To:
 			to := l.LastMove().To
 			return fact.TransferPending.Of(registry.Errorf(registry.Conflict, "the passport %s is moving to %s already, "+

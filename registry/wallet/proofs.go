@@ -54,7 +54,8 @@ func (d Dir) note(op *registry.Operation, own registry.Act) error {
 	if err := durable.MakeDir(d.since(op.ID), 0o700); err != nil {
 		return err
 	}
-	if path = filepath.Join(d.since(op.ID), string(op.Name)); own != "" {
+	path = filepath.Join(d.since(op.ID), string(op.Name))
+	if own != "" {
 		return durable.Replace(path, []byte(own), 0o600)
 	}
 	if err := durable.Create(path, nil, 0o600); !errors.Is(err, fs.ErrExist) {
@@ -159,7 +160,8 @@ func (k Kept) Review(today *proof.Bundle, record *proof.Subject) (news News, err
 		news.Erasure = len(k.Proof.Record.Entries) > 0 && !slices.Contains(slices.Collect(maps.Values(k.Since)), registry.Erase)
 		return news, nil
 	}
-	known, missing := make(map[string]bool), maps.Clone(k.Since)
+	known := make(map[string]bool)
+	missing := maps.Clone(k.Since)
 	for _, e := range k.Proof.Record.Entries {
 		known[e.JWS] = true
 	}

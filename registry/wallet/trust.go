@@ -54,7 +54,8 @@ func (w *Wallet) trustFor(ctx context.Context, c *client.Client, b *proof.Bundle
 	}
 	t, err := w.Dir.pinned(b.Record.ID)
 	if errors.Is(err, fs.ErrNotExist) {
-		t, believed = Trusted{new(proof.Trust), []byte("quorum none\n"), "the key that the registry states"}, append(believed, c)
+		t = Trusted{new(proof.Trust), []byte("quorum none\n"), "the key that the registry states"}
+		believed = append(believed, c)
 	} else if err != nil {
 		return t, err
 	}

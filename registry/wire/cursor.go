@@ -64,7 +64,8 @@ func ParseCursor(text string) (Cursor, error) {
 		if !ok || n == 0 {
 			return Cursor{}, badCursor(text)
 		}
-		c.Incarnation, number = n, rest
+		c.Incarnation = n
+		number = rest
 	}
 	n, ok := parseNumber(number)
 	if !ok {

@@ -113,8 +113,12 @@ func ProblemOf(err error) Problem {
 	switch {
 	case errors.As(err, &own) && own.Kind != registry.Internal:
 		p := problemOfKind(own.Kind)
-		p.Detail, p.Head, p.Country = err.Error(), own.Head, own.Country
-		p.After, p.MinIndex, p.Endpoints = own.After, own.MinIndex, own.Endpoints
+		p.Detail = err.Error()
+		p.Head = own.Head
+		p.Country = own.Country
+		p.After = own.After
+		p.MinIndex = own.MinIndex
+		p.Endpoints = own.Endpoints
 		if own.RetryAfter > 0 {
 			p.RetryAfter = int64((own.RetryAfter + time.Second - 1) / time.Second)
 		}

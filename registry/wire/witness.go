@@ -53,7 +53,8 @@ func ParseAddCheckpoint(body []byte) (a AddCheckpoint, err error) {
 		a.Growth = append(a.Growth, h)
 	}
 	// There is only one valid form, so this finds everything that could not be read.
-	if a.Checkpoint = checkpoint; a.Old < 0 || !bytes.Equal(a.Bytes(), body) {
+	a.Checkpoint = checkpoint
+	if a.Old < 0 || !bytes.Equal(a.Bytes(), body) {
 		return AddCheckpoint{}, registry.Errorf(registry.Invalid,
 			`expected the line "old SIZE", at most %d lines with a hash in base64, an empty line, and a checkpoint`, maxGrowth)
 	}

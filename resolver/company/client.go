@@ -63,7 +63,8 @@ func (t transport) send(s *state, r *http.Request) (*http.Response, error) {
 		return nil, unsent(r, err)
 	}
 	out := r.Clone(r.Context())
-	out.URL, out.Host = to, ""
+	out.URL = to
+	out.Host = ""
 	authorised := oauth2.Transport{Source: oauth2.StaticTokenSource(s.token), Base: t.company.transportTo(s.grant.Aud)}
 	answer, err := authorised.RoundTrip(out)
 	if err == nil {

@@ -88,7 +88,8 @@ func briefly(*vault.Gate) time.Duration { return rediscover }
 func (c *Company) discover(ctx context.Context, provider registry.ID, life func(*vault.Gate) time.Duration) (discovered, error) {
 	var record *registry.Record
 	err := c.withParty(ctx, provider, func(p grant.Party) error {
-		if record = p.Record; !p.ActiveProvider() {
+		record = p.Record
+		if !p.ActiveProvider() {
 			return grant.Errorf(grant.ProviderInactive, "%s is not an active, accredited provider", provider)
 		}
 		return nil

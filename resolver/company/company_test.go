@@ -259,7 +259,8 @@ func TestReadersShareATokenAndGetAnotherWhenItIsRefused(t *testing.T) {
 			}
 		})
 	}
-	if readers.Wait(); tokens.Load() != 1 || !first.Valid() {
+	readers.Wait()
+	if tokens.Load() != 1 || !first.Valid() {
 		t.Errorf("%d new tokens after %+v: expected 1", tokens.Load(), first.Expiry)
 	}
 }

@@ -37,7 +37,8 @@ func (c *Company) connect(ctx context.Context, provider registry.ID, name grant.
 	if err != nil {
 		return nil, err
 	}
-	asked, session := time.Now(), gate.As(c.by, vault.ScopeOf(name))
+	asked := time.Now()
+	session := gate.As(c.by, vault.ScopeOf(name))
 	t, err := session.Token(ctx)
 	if err != nil {
 		return nil, err
@@ -186,7 +187,8 @@ func (c *Company) followFrom(ctx context.Context, old *grant.Grant, conn *connec
 				n, old.Name)
 		}
 		conn, err = c.successor(ctx, old, last, replaced)
-		if last = replaced.Successor; err == nil && c.options.OnReplaced != nil {
+		last = replaced.Successor
+		if err == nil && c.options.OnReplaced != nil {
 			c.options.OnReplaced(old, conn.grant)
 		}
 	}

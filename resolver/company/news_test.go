@@ -64,7 +64,8 @@ func TestAForgedReceiptStopsNoNews(t *testing.T) {
 		return status, []byte(strings.Replace(string(body), `"receipt":"`, `"receipt":"x`, 1))
 	})
 	news := s.changes("")
-	if s.is(vault.WrongGate, news.Forged); len(news.Receipts) != 1 || news.Next == "" {
+	s.is(vault.WrongGate, news.Forged)
+	if len(news.Receipts) != 1 || news.Next == "" {
 		t.Errorf("got %+v: expected the revocation, and a cursor", news)
 	}
 	lie(s.vault, vault.PathNews, swap(`"next":`, `"more":true,"next":`))

@@ -35,7 +35,8 @@ func TestAcceptedOffers(t *testing.T) {
 	g := s.alice.Give(s.vault, s.yes())
 	answer := query(s.request.Approved(g))
 	access, offer, err := published.Accept(s.Context(), answer)
-	if s.is("", err); offer.ID != "coffee" || access.Grant().Name != g.Name {
+	s.is("", err)
+	if offer.ID != "coffee" || access.Grant().Name != g.Name {
 		t.Fatalf("got the offer %s and the grant %s", offer.ID, access.Grant().Name)
 	}
 	s.is("", read(access, access.Locations()[0]))
@@ -74,7 +75,8 @@ func TestAnOfferThatDemandsALink(t *testing.T) {
 	s.is(company.WrongAnswer, second(accept()))
 	s.is(grant.AttestorInactive, second(accept(s.shop.Attest(s.alice).Show())))
 	access, err := accept(telecom.Attest(s.alice).Show())
-	if s.is("", err); access.Link(grant.LinkMobile).Iss != telecom.ID {
+	s.is("", err)
+	if access.Link(grant.LinkMobile).Iss != telecom.ID {
 		t.Errorf("the company has %+v", access.Link(grant.LinkMobile))
 	}
 }

@@ -102,7 +102,8 @@ func (l *receiptList) check(ctx context.Context, line vault.ReceiptLine) (Receip
 		fault := registry.Errorf(registry.Unverifiable, "receipt %d of the grant %s is void: %v", r.Seq, r.Grant, unsigned)
 		return Receipt{Receipt: r, Cursor: line.Cursor, Fault: fault, Void: true}, nil
 	}
-	last, void := l.chains[r.Grant], l.void[r.Grant]
+	last := l.chains[r.Grant]
+	void := l.void[r.Grant]
 	followsVoid := void != nil && r.Prev == void.Name && (last == nil || !last.Event.Ends())
 	if followsVoid || last == nil && l.resumed {
 		l.chains[r.Grant] = r

@@ -26,7 +26,8 @@ func TestReceiptsAreVerifiedAndTheirChainsChecked(t *testing.T) {
 			if err != nil {
 				return all, words, err
 			}
-			if all, words = append(all, r), words+" "+string(r.Event); r.Fault != nil {
+			all, words = append(all, r), words+" "+string(r.Event)
+			if r.Fault != nil {
 				words += "!"
 			}
 		}
@@ -49,7 +50,8 @@ func TestReceiptsAreVerifiedAndTheirChainsChecked(t *testing.T) {
 	forger.Key = testkit.Key()
 	lie(s.vault, vault.PathReceipts, swap(all[1].Text(), rogue.Must(all[1].ReceiptContent.Sign(forger)).Text()))
 	_, words, err := list("")
-	if s.is(vault.WrongGate, err); words != " granted revoked!" {
+	s.is(vault.WrongGate, err)
+	if words != " granted revoked!" {
 		t.Errorf("%q: expected the list to go on after the forged receipt", words)
 	}
 }

@@ -162,7 +162,8 @@ type listedFile struct {
 
 // recordFiles lists the files of these months, sorted by name and so by month.
 func (a *Access) recordFiles(ctx context.Context, sh shape.Shape, locations []string, m Months) (files []listedFile, _ error) {
-	if m.From = max(m.From, a.Grant().Since); !sh.Dated {
+	m.From = max(m.From, a.Grant().Since)
+	if !sh.Dated {
 		m = Months{}
 	}
 	if m.To != "" && m.From > m.To {

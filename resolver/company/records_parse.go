@@ -42,11 +42,13 @@ func (r *recordReader) parse(ctx context.Context, f RecordFile, content []byte) 
 	if signature != nil {
 		fault = r.verify(ctx, signature)
 	}
-	if f.Fault = fault; signature != nil && fault == nil {
+	f.Fault = fault
+	if signature != nil && fault == nil {
 		f.Signer = signature.Iss
 	}
 	if r.signed == nil || r.month != f.Month {
-		r.month, r.signed = f.Month, map[signedLine]bool{}
+		r.month = f.Month
+		r.signed = map[signedLine]bool{}
 	}
 	for line := range r.shape.Lines(bytes.NewReader(lines), f.Month) {
 		switch {

@@ -54,7 +54,8 @@ func (s *scene) finds(a *company.Access, m company.Months, reason grant.Reason, 
 	var got []string
 	var failed error
 	for f, err := range a.Records(s.Context(), "purchase", m) {
-		if failed = err; err != nil {
+		failed = err
+		if err != nil {
 			continue
 		}
 		var ids []string
@@ -65,7 +66,8 @@ func (s *scene) finds(a *company.Access, m company.Months, reason grant.Reason, 
 		got = append(got, fmt.Sprintf("%s %s %s %d/%d %s:%s%s", f.Month, source, ids, f.Bad, f.Repeated, f.Signature(),
 			strings.Replace(string(f.Signer), string(s.shop.ID), "shop", 1), string(grant.ReasonOf(f.Fault))))
 	}
-	if s.is(reason, failed); !slices.Equal(got, want) {
+	s.is(reason, failed)
+	if !slices.Equal(got, want) {
 		s.Errorf("got %q: expected %q", got, want)
 	}
 }
@@ -79,7 +81,8 @@ func TestASecondCompanyVerifiesTheShopAlsoAfterAChangeOfVault(t *testing.T) {
 	receipts := rogue.Must(shop.AppendRecords(t.Context(), "purchase",
 		purchase("b", "2026-03"), purchase("a", "2026-02"), purchase("c", "2026-03")))
 	want := []string{"2026-02 added [a] 0/0 valid:shop", "2026-02 amazon [hers] 0/0 none:", "2026-03 added [b c] 0/0 valid:shop"}
-	if s.finds(reader, always, "", want...); len(receipts) != 2 {
+	s.finds(reader, always, "", want...)
+	if len(receipts) != 2 {
 		t.Errorf("got %d receipts: expected one for each month", len(receipts))
 	}
 
@@ -161,7 +164,8 @@ func TestEachShapeUsesOnlyItsStrand(t *testing.T) {
 	s.is("", second(a.AppendRecords(t.Context(), "purchase", purchase("a", "2026-01"))))
 	s.finds(a, always, "", "2026-01 added [a] 0/0 valid:shop")
 	for r, err := range s.company.Receipts(t.Context(), s.vault.ID, "") {
-		if s.is("", err); r.Path == path {
+		s.is("", err)
+		if r.Path == path {
 			t.Errorf("the strand of her address has a receipt that says %s", r.Event)
 		}
 	}

@@ -35,7 +35,8 @@ type allowed struct {
 func (ac *access) allow(ctx context.Context, name grant.Name, key jws.Multikey, action grant.Action,
 	choose func(paths []string) string) (*allowed, error) {
 	a := new(allowed)
-	f, content := &a.facts, &a.row.Content
+	f := &a.facts
+	content := &a.row.Content
 	var holder account
 	gather := func(t *rows) error {
 		*a = allowed{name: name, facts: grant.Facts{Now: ac.now(), Action: action, TokenKey: key}}
@@ -119,7 +120,8 @@ func (ac *access) allowOpen(ctx context.Context, route string) (*allowed, error)
 // recheck runs the check again, on the rows that other requests may have changed. The caller holds the holder's
 // lock, so no revocation and no other access can come between this check and the receipt.
 func (ac *access) recheck(t *rows, a *allowed) error {
-	a.row, a.facts.Accesses = grantRow{}, grant.Accesses{}
+	a.row = grantRow{}
+	a.facts.Accesses = grant.Accesses{}
 	recall(t, grants+string(a.name), &a.row)
 	t.get(a.accessesKey(), &a.facts.Accesses)
 	a.facts.Now, a.facts.Deposit = ac.now(), ac.guard.deposit(a.name, &a.row)
@@ -159,7 +161,9 @@ func (ac *access) recordRead(ctx context.Context, a *allowed) error {
 
 // watches returns the checks for a transfer under way. They read the store, so they see sibling gates' changes.
 func (ac *access) watches(ctx context.Context, a *allowed) (ended, allowed func() error) {
-	content, path, key := a.row.Content, a.facts.Path, a.facts.TokenKey
+	content := a.row.Content
+	path := a.facts.Path
+	key := a.facts.TokenKey
 	ended = func() error {
 		var row grantRow
 		return ac.guard.believe(ctx, func() error {

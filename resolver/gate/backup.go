@@ -99,7 +99,8 @@ func backUpBlobs(ctx context.Context, d *damages, out *frames.Writer, names io.R
 	if _, err := names.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
-	list, part := cbor.NewDecoder(names), make([]byte, partBytes)
+	list := cbor.NewDecoder(names)
+	part := make([]byte, partBytes)
 	for out.Err == nil {
 		var next listedFile
 		if err := list.Decode(&next); err == io.EOF {
@@ -107,7 +108,8 @@ func backUpBlobs(ctx context.Context, d *damages, out *frames.Writer, names io.R
 		} else if err != nil {
 			return err
 		}
-		key, name := string(next.Key), next.File.Blob
+		key := string(next.Key)
+		name := next.File.Blob
 		_, err := d.copy(ctx, writerFunc(func(b []byte) (int, error) {
 			out.Frame(frameBlob, name, b)
 			return len(b), cmp.Or(out.Err, ctx.Err())

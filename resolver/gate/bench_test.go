@@ -80,7 +80,8 @@ func (s *scene) fetch(address, token string) {
 	answer, buffer := must(s.Transport.RoundTrip(r)), buffers.Get().(*[64 << 10]byte)
 	defer buffers.Put(buffer)
 	defer answer.Body.Close()
-	if must(io.CopyBuffer(struct{ io.Writer }{io.Discard}, answer.Body, buffer[:])); answer.StatusCode != http.StatusOK {
+	must(io.CopyBuffer(struct{ io.Writer }{io.Discard}, answer.Body, buffer[:]))
+	if answer.StatusCode != http.StatusOK {
 		panic(answer.Status)
 	}
 }
@@ -151,7 +152,8 @@ func (s *scene) readers(n int) []reader {
 		p := s.Passport()
 		h := holder{p, p.At(s.vault), p.AddStrand(s.vault, "purchases", registry.Granted, gatetest.Purchases).Strand.Path}
 		s.is("", h.session.Put(s.Context(), h.path, "f.json", text(string(make([]byte, 1000)))))
-		if holders = append(holders, h); len(shops) < 10 {
+		holders = append(holders, h)
+		if len(shops) < 10 {
 			shops = append(shops, s.Company(nil))
 		}
 	}
@@ -201,7 +203,8 @@ func BenchmarkToken(b *testing.B) {
 		}
 		return perProcessorSecond(func(i int) {
 			w := httptest.NewRecorder()
-			if s.vault.Gate.ServeHTTP(w, requests[i]); w.Code != http.StatusOK {
+			s.vault.Gate.ServeHTTP(w, requests[i])
+			if w.Code != http.StatusOK {
 				panic(w.Body.String())
 			}
 		})

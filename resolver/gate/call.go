@@ -174,13 +174,17 @@ func oauthError(p *vault.Problem, e *grant.Error) (status int) {
 	}, e.Detail)
 	switch r := e.Reason; {
 	case r == vault.Unauthorised:
-		p.Error, p.Reason, status = "invalid_client", "", http.StatusUnauthorized
+		p.Error = "invalid_client"
+		p.Reason = ""
+		status = http.StatusUnauthorized
 	case r == wrongGrantType || r == unknownScope:
-		p.Error, p.Reason = string(r), vault.Invalid
+		p.Error = string(r)
+		p.Reason = vault.Invalid
 	case r == vault.Invalid || r == vault.TooLarge || r == vault.WrongMethod:
 		p.Error, status = "invalid_request", vault.StatusOf(r)
 	case r == vault.Internal:
-		p.Error, status = "server_error", http.StatusInternalServerError
+		p.Error = "server_error"
+		status = http.StatusInternalServerError
 	case vault.Temporary(e):
 		p.Error, status = "temporarily_unavailable", vault.StatusOf(r)
 	default:

@@ -74,7 +74,8 @@ func checkNewStore(ctx context.Context, s store, c Config) error {
 		if (origin{provider: c.Provider}).made(name) {
 			return wrongStore(c.Resolver.Now(), "the store is empty, but the bucket or the files directory has this gate's files. "+findStore)
 		}
-		if probes++; probes == maxProbes {
+		probes++
+		if probes == maxProbes {
 			return errEnough
 		}
 		return nil
@@ -122,15 +123,18 @@ func sampleFiles(ctx context.Context, s store, fn func(file) error) error {
 	if _, err := s.read(ctx, keyLoss, &accepted); err != nil {
 		return err
 	}
-	passed, probes := 0, 0
+	passed := 0
+	probes := 0
 	return unlessEnough(eachReadable(ctx, s, files, func(route string, f file) error {
-		if passed++; f.Modified <= accepted || storage.CheckName(f.Blob) != nil || probes >= maxProbes/2 && passed%page != 0 {
+		passed++
+		if f.Modified <= accepted || storage.CheckName(f.Blob) != nil || probes >= maxProbes/2 && passed%page != 0 {
 			return nil
 		}
 		if damaged, err := s.read(ctx, marks+files+route, new(anyValue)); damaged || err != nil {
 			return err
 		}
-		if probes++; probes > maxProbes {
+		probes++
+		if probes > maxProbes {
 			return errEnough
 		}
 		return fn(f)

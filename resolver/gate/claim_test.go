@@ -135,7 +135,8 @@ func refusesAWrongStore(s hosted) {
 
 func refusesWrongFiles(s hosted) {
 	right, other, ctx := s.vault.Config, s.vault.Config, s.Context()
-	if noFiles(&other); right.Blobs != nil {
+	noFiles(&other)
+	if right.Blobs != nil {
 		other.Upstream = must(upstream.New(s.vault.URL, upstream.Options{Transport: s.Transport})) // it gets no request
 		s.refuses(other, "would hide")
 		s.refuses(s.with(noFiles), "not in the bucket or the files directory")

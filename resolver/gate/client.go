@@ -82,7 +82,8 @@ func (tk *tokens) verify(ctx context.Context, from limit.Source, n need, b beare
 		who.party = tk.parties.atLeast(ctx, b.client, who.account.Seq)
 	}
 	keys := who.aged(fresh, tk.now())
-	if err = refusalFor(keys); n == lastProof {
+	err = refusalFor(keys)
+	if n == lastProof {
 		keys, err = lastKeys(who.party, who.account, tk.now())
 	}
 	use := registry.UseSign

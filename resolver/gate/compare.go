@@ -35,7 +35,9 @@ type rollbacks struct {
 // lose adds a span that ends after all others.
 func (r *rollbacks) lose(from, to int64) {
 	for last := len(r.Lost) - 1; last >= 0 && r.Lost[last][1] >= from; last-- {
-		from, to, r.Lost = min(from, r.Lost[last][0]), max(to, r.Lost[last][1]), r.Lost[:last]
+		from = min(from, r.Lost[last][0])
+		to = max(to, r.Lost[last][1])
+		r.Lost = r.Lost[:last]
 	}
 	if r.Lost = append(r.Lost, [2]int64{from, to}); len(r.Lost) > maxLost {
 		r.Lost[1][0] = r.Lost[0][0]
@@ -64,7 +66,8 @@ func (r rollbacks) holdsSince() int64 { return max(r.waitingSince(), r.Incomplet
 // gets all of them, since her places may be what was lost.
 func (r rollbacks) lostOf(hers []place, now time.Time) (all []vault.Span) {
 	for _, span := range r.Lost {
-		from, to := time.Unix(span[0], 0).UTC(), time.Unix(span[1], 0).UTC()
+		from := time.Unix(span[0], 0).UTC()
+		to := time.Unix(span[1], 0).UTC()
 		concerned := len(hers) == 0 || slices.ContainsFunc(hers, func(p place) bool { return p.Created <= span[1] })
 		if concerned && now.Sub(to) <= showLost {
 			all = append(all, vault.Span{From: from, To: to})
@@ -150,7 +153,8 @@ func (gd *guard) follow(restored int64, past rollbacks) {
 	if _, known := gd.stamps.snapshot(); known != restored {
 		gd.stamps.forget(nil, restored)
 	}
-	old, state := gd.state.Load(), restoreState{restored: restored, paused: past.waitingSince()}
+	old := gd.state.Load()
+	state := restoreState{restored: restored, paused: past.waitingSince()}
 	if state == *old {
 		return
 	}
@@ -170,7 +174,8 @@ func (gd *guard) wentBack(ctx context.Context, seen []int64, known int64) error 
 	var first bool
 	err := gd.stamps.store.update(ctx, keyGate, func(t *rows) error {
 		past := rollbacks{Waiting: map[string]int64{}}
-		if t.get(keyRollbacks, &past); !t.get(keyGate, &own) || own.id() != gd.stamps.storeID {
+		t.get(keyRollbacks, &past)
+		if !t.get(keyGate, &own) || own.id() != gd.stamps.storeID {
 			return errStoreReplaced
 		}
 		if first = own.Restored <= known; first { // otherwise a sibling or a restore has noted it already
@@ -195,7 +200,8 @@ func (gd *guard) wentBack(ctx context.Context, seen []int64, known int64) error 
 	if err != nil {
 		return err
 	}
-	if gd.stamps.forget(seen, own.Restored); first {
+	gd.stamps.forget(seen, own.Restored)
+	if first {
 		gd.log.Error("the store has gone back to an earlier state: recent writes are lost, and the access counts of grants are reset",
 			"lost_since", time.Unix(from, 0).UTC())
 	}
@@ -208,9 +214,11 @@ func (gd *guard) catchUp(ctx context.Context, offset int64, waited bool) error {
 	if err != nil {
 		return err
 	}
-	short, noted := size < offset, offset > 0
+	short := size < offset
+	noted := offset > 0
 	if short {
-		offset, gd.trouble = 0, "the journal is older than the store: make a backup now, because restoring an earlier one could undo revocations"
+		offset = 0
+		gd.trouble = "the journal is older than the store: make a backup now, because restoring an earlier one could undo revocations"
 	}
 	changed, err := gd.replay(ctx, gd.own(), gd.journal.after(offset))
 	gd.state.Store(new(*gd.state.Load()))
@@ -241,7 +249,8 @@ func (gd *guard) catchUp(ctx context.Context, offset int64, waited bool) error {
 			return err
 		}
 	}
-	gd.unreplayed, gd.unstamped = false, false
+	gd.unreplayed = false
+	gd.unstamped = false
 	return nil
 }
 
@@ -287,7 +296,8 @@ func (gd *guard) note(ctx context.Context, replayed func(*rollbacks)) error {
 			for _, key := range copied {
 				t.delete(key)
 			}
-			if t.put(journals+gd.journal.id, now.Unix()); !holding {
+			t.put(journals+gd.journal.id, now.Unix())
+			if !holding {
 				t.put(reached+gd.journal.id, size)
 			}
 			return nil
@@ -299,6 +309,7 @@ func (gd *guard) note(ctx context.Context, replayed func(*rollbacks)) error {
 	}
 	gd.mu.Lock()
 	defer gd.mu.Unlock()
-	gd.noted, gd.copied = now, gd.copied[len(copied):]
+	gd.noted = now
+	gd.copied = gd.copied[len(copied):]
 	return nil
 }

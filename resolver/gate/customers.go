@@ -117,7 +117,8 @@ func (cs *Customers) Get(ctx context.Context, passport registry.ID) (Customer, e
 
 func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer, _ error) {
 	err := cs.store.view(ctx, func(t *rows) error {
-		a, row := t.account(passport), t.customer(passport)
+		a := t.account(passport)
+		row := t.customer(passport)
 		if !a.Customer {
 			return errNoCustomer(passport)
 		}
@@ -177,7 +178,8 @@ func (cs *Customers) block(ctx context.Context, passport registry.ID, blocked bo
 		}
 		counter := t.record(passport, cs.now(), act{kind: kind, subject: alias(string(passport))})
 		a = t.account(passport)
-		a.Blocked, a.BlockAct = blocked, counter
+		a.Blocked = blocked
+		a.BlockAct = counter
 		t.putAccount(passport, a)
 		return nil
 	})
@@ -219,7 +221,10 @@ func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known boo
 			t.record(passport, now, act{kind: actUnblock, subject: alias(string(passport))})
 		}
 		counter := t.record(passport, now, act{kind: actErase, subject: t.customer(passport).alias(passport)})
-		a.Blocked, a.Erasing, a.Counter, a.BlockAct = true, true, counter, counter
+		a.Blocked = true
+		a.Erasing = true
+		a.Counter = counter
+		a.BlockAct = counter
 		t.putAccount(passport, a)
 		t.schedule(now.Add(10*time.Minute), workErase, string(passport))
 		return nil

@@ -93,7 +93,9 @@ func (t *rows) version(key, blob string) (v version, holder registry.ID, ok bool
 	}
 	for path := range pathsIn(route) {
 		if p := (place{}); t.get(places+path, &p) {
-			v.Path, v.Name, holder = path, route[len(path)+1:], p.Holder
+			v.Path = path
+			v.Name = route[len(path)+1:]
+			holder = p.Holder
 		}
 	}
 	return v, holder, true

@@ -54,7 +54,8 @@ func (s *scene) blobOf(name string) string {
 
 // setBlob gives a blob other content, or with "" none.
 func (s *scene) setBlob(blob, content string) {
-	if s.is("", s.vault.Config.Blobs.Delete(s.Context(), blob)); content != "" {
+	s.is("", s.vault.Config.Blobs.Delete(s.Context(), blob))
+	if content != "" {
 		s.is("", s.vault.Config.Blobs.Put(s.Context(), blob, strings.NewReader(content)))
 	}
 }
@@ -235,7 +236,8 @@ func TestAFlippedBitRevivesNoGrant(t *testing.T) {
 		for _, value := range [][]byte{row, asReleased(row)} {
 			for bit := range 8 * len(value) {
 				flipped := bytes.Clone(value)
-				if flipped[bit/8] ^= 1 << (bit % 8); gate.ReadsAsLive(key, flipped) {
+				flipped[bit/8] ^= 1 << (bit % 8)
+				if gate.ReadsAsLive(key, flipped) {
 					t.Fatalf("the grant is live with bit %d flipped in %q", bit, value)
 				}
 			}

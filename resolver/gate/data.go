@@ -171,7 +171,8 @@ func (h *dataHandlers) read(c *call, a *allowed, route string, begin func() erro
 
 // appendGranted answers any request under a grant that is not a read.
 func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey, route string) error {
-	ctx, action := c.r.Context(), grant.Append
+	ctx := c.r.Context()
+	action := grant.Append
 	if c.r.Method != http.MethodPost {
 		action = grant.Action(c.r.Method) // no grant allows this action, so the check refuses it
 	}
@@ -192,7 +193,8 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 		return err
 	}
 	defer body.end()
-	c.holder, c.upload = a.row.Content.Iss, body
+	c.holder = a.row.Content.Iss
+	c.upload = body
 	at, receipt, err := h.files.append(ctx, a, file, body)
 	if err != nil {
 		return err

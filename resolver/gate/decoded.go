@@ -52,7 +52,8 @@ func recall[V any](t *rows, key string, v *V) bool {
 	if !t.decode(key, value, decoded) {
 		return false
 	}
-	if *v = *decoded; len(value) <= decodedBytes {
+	*v = *decoded
+	if len(value) <= decodedBytes {
 		slot.Store(&decodedRow{string(value), decoded})
 	}
 	return true

@@ -9,8 +9,11 @@ import (
 
 // of returns the state of a grant after the ending.
 func (how ending) of(d grant.Deposit) grant.Deposit {
-	if d.Stopped = grant.Revoked; how.Successor != "" {
-		d.Stopped, d.Provider, d.Successor = grant.Replaced, how.Provider, how.Successor
+	d.Stopped = grant.Revoked
+	if how.Successor != "" {
+		d.Stopped = grant.Replaced
+		d.Provider = how.Provider
+		d.Successor = how.Successor
 	}
 	return d
 }
@@ -55,7 +58,8 @@ func replayEnding(ctx context.Context, s store, how ending) (changed bool, _ err
 			return nil
 		}
 		t.applyEnding(how, &row)
-		if t.put(key, row); known {
+		t.put(key, row)
+		if known {
 			t.schedule(time.Unix(1, 0), workReceipt, string(how.Grant))
 		}
 		return nil

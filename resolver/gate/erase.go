@@ -121,8 +121,10 @@ func (e erasure) stripGrant(t *rows, name grant.Name) {
 		t.schedule(e.now(), workReceipt, key)
 	}
 	t.deleteSome(grants + key + "/")
-	row.Content, row.Appended = grant.Content{Grantee: row.Content.Grantee, Exp: row.Content.Exp}, usage{}
-	row.Deposit.Key, row.Deposit.Time = "", 0
+	row.Content = grant.Content{Grantee: row.Content.Grantee, Exp: row.Content.Exp}
+	row.Appended = usage{}
+	row.Deposit.Key = ""
+	row.Deposit.Time = 0
 	t.put(grants+key, row)
 	t.put(texts+key, grantTexts{Ended: signed.Ended})
 	t.put(stripped+key, e.now().Add(keepEndings).Unix())

@@ -77,7 +77,8 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 				t.put(grants+names[i]+"/"+row.Content.Paths[0], accesses)
 				t.put(grantsOf+string(row.Content.Iss)+"/"+names[i], true)
 				t.schedule(time.Unix(row.Content.Exp, 0), workExpire, names[i])
-				if b.scope, b.expires = vault.ScopeOf(grant.Name(names[i])), b.expires+3600; i < sample {
+				b.scope, b.expires = vault.ScopeOf(grant.Name(names[i])), b.expires+3600
+				if i < sample {
 					tokens[i] = b.seal(g.secret)
 				}
 			}

@@ -35,7 +35,8 @@ func (s store) knownFolders(ctx context.Context) (some []string, _ error) {
 			for _, e := range next {
 				// An earlier release deletes a place, and leaves this row.
 				var p place
-				if after = e.key; e.value > accepted && t.get(places+e.key, &p) && p.Deleted == "" {
+				after = e.key
+				if e.value > accepted && t.get(places+e.key, &p) && p.Deleted == "" {
 					some = append(some, t.folder(e.key))
 				}
 			}
@@ -75,7 +76,8 @@ func (u upstreamFolders) note(ctx context.Context, at target, expected bool) {
 	var folder string
 	err := u.store.view(ctx, func(t *rows) error {
 		var seen int64
-		known, folder = t.get(folderSeen+at.path, &seen) && seen > t.acceptedLoss(), t.folder(at.path)
+		known = t.get(folderSeen+at.path, &seen) && seen > t.acceptedLoss()
+		folder = t.folder(at.path)
 		return nil
 	})
 	if err != nil || known == expected {

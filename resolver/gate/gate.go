@@ -56,7 +56,8 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 	if err != nil {
 		return nil, err
 	}
-	if g.store.counting = newTasks(); !c.NoNotices {
+	g.store.counting = newTasks()
+	if !c.NoNotices {
 		g.store.noticing = newTasks()
 	}
 	g.assemble()
@@ -121,7 +122,8 @@ func (g *Gate) openStore(ctx context.Context) (identity, error) {
 	if err != nil {
 		return last, errors.Join(err, j.close())
 	}
-	g.secret, g.store.Rows = own.Secret, g.guard
+	g.secret = own.Secret
+	g.store.Rows = g.guard
 	g.guard.replay = func(ctx context.Context, s store, lines io.Reader) (int, error) {
 		r := newReplay(s, g.now)
 		err := r.run(ctx, lines)
@@ -138,7 +140,9 @@ func (g *Gate) openStore(ctx context.Context) (identity, error) {
 
 // assemble builds the parts from the bottom up. Each part gets only parts that were built before it.
 func (g *Gate) assemble() {
-	c, s, now := g.config, g.store, g.now
+	c := g.config
+	s := g.store
+	now := g.now
 	g.parties = newParties(s, c)
 	g.provider = &provider{store: s, parties: g.parties, now: now, log: c.Log, id: c.Provider, key: c.Key, keyID: c.KeyID}
 	receipts := &receiptLog{store: s, provider: g.provider, now: now, guard: g.guard}

@@ -123,9 +123,12 @@ func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder 
 
 // add stores a grant that was checked, and returns its first receipt.
 func (gs *grantSet) add(t *rows, given *grant.Grant, d grant.Deposit, holder, grantee *party) (string, error) {
-	name, a, l := string(given.Name), t.account(holder.id), gs.limits
+	name := string(given.Name)
+	a := t.account(holder.id)
+	l := gs.limits
 	if today := d.Time / int64(day/time.Second); a.Day != today {
-		a.Day, a.Deposits = today, 0
+		a.Day = today
+		a.Deposits = 0
 	}
 	switch a.Grants, a.Deposits = a.Grants+1, a.Deposits+1; {
 	case a.Blocked:

@@ -75,7 +75,8 @@ func newGuard(ctx context.Context, s store, c Config, j *journal, own gateRow, l
 		gd.stamps.resume(last.stamps)
 		gd.stamps.restored = last.restored
 	case !used:
-		gd.unstamped, last.written = true, 0
+		gd.unstamped = true
+		last.written = 0
 	case last.missingFrom(own): // the provider has chosen an older store. It lacks these stamps, so holders learn of the loss
 		gd.stamps.resume(last.stamps)
 	default:

@@ -96,8 +96,10 @@ func (is *invitationSet) add(ctx context.Context, valid time.Duration, profile P
 	if err := profile.check(); err != nil {
 		return "", Invitation{}, err
 	}
-	code, now := randomName(), is.now()
-	hash, row := hashOfCode(code), invitationRow{Profile: profile, Created: now.Unix(), Until: now.Add(valid).Unix()}
+	code = randomName()
+	now := is.now()
+	hash := hashOfCode(code)
+	row := invitationRow{Profile: profile, Created: now.Unix(), Until: now.Add(valid).Unix()}
 	return code, row.shown(hash, now), is.store.update(ctx, invitations, func(t *rows) error {
 		t.put(invitations+hash, row.Until)
 		t.put(invitationNotes+hash, row)
@@ -127,7 +129,8 @@ func (is *invitationSet) cancel(ctx context.Context, id string) error {
 			continue
 		}
 		return is.store.update(ctx, registry.ID(invitations+hash), func(t *rows) error {
-			if t.get(invitationNotes+hash, &row); row.By != "" {
+			t.get(invitationNotes+hash, &row)
+			if row.By != "" {
 				return grant.Errorf(vault.Conflict, "the customer %s has redeemed this invitation, so it cannot be withdrawn: "+
 					"block or erase that customer instead", row.By)
 			}
@@ -150,7 +153,8 @@ func (is *invitationSet) admit(t *rows, passport registry.ID, a account, code st
 		return nil
 	}
 	var until int64
-	hash, now := hashOfCode(code), is.now()
+	hash := hashOfCode(code)
+	now := is.now()
 	if code != "" {
 		t.lock(registry.ID(invitations + hash))
 		t.get(invitations+hash, &until)

@@ -87,7 +87,8 @@ func (j *journal) append(acts ...string) (err error) {
 		lines = fmt.Appendf(lines, "\n%s %s ;\n", text, checksum(text))
 	}
 	defer func() { j.failing.Store(err != nil) }()
-	done, late := make(chan error, 1), time.After(appendTime)
+	done := make(chan error, 1)
+	late := time.After(appendTime)
 	select {
 	case j.writing <- struct{}{}:
 		go func() { // the caller waits at most appendTime: on a hung disk this write may never return
@@ -159,7 +160,8 @@ func readActs(r io.Reader, fn func(act) error) (unread error) {
 		}
 		line, whole := strings.CutSuffix(strings.TrimSpace(line), ";")
 		var a act
-		fields, why := strings.Fields(line), errDamagedAct
+		fields := strings.Fields(line)
+		why := errDamagedAct
 		if end := len(fields) - 1; end > 0 && fields[end] == checksum(strings.Join(fields[:end], " ")) {
 			a, why = parseAct(fields[:end])
 		}

@@ -210,7 +210,8 @@ func TestAStoreThatWentBackWhileTheGateWasStopped(t *testing.T) {
 			goBack := s.snapshot()
 			act()
 			s.is("", s.vault.Gate.Close())
-			if goBack(false); without != "" {
+			goBack(false)
+			if without != "" {
 				s.is("", os.Remove(filepath.Join(s.dir, without)))
 			}
 			s.Pass(gate.KeepDeleted - time.Hour)
@@ -275,7 +276,8 @@ func TestLostFilesAreReported(t *testing.T) {
 			if stopped {
 				s.is("", s.vault.Gate.Close())
 			}
-			if goBack(false); stopped {
+			goBack(false)
+			if stopped {
 				s.start("a")
 			}
 			s.compared()

@@ -68,7 +68,9 @@ func (ms *moveSet) asked(t *rows, p *place, r vault.PlaceRequest) error {
 		if p.From != nil && *p.From != r.From || p.From == nil && p.Usage.Files > 0 {
 			p.Used = true // its files may be the last copies of another place's
 		}
-		p.From, p.To, p.Arrived = &r.From, nil, false
+		p.From = &r.From
+		p.To = nil
+		p.Arrived = false
 	}
 	p.Frozen = false
 	t.put(places+p.Path, p)
@@ -105,9 +107,11 @@ func (ms *moveSet) step(ctx context.Context, holder *party, id string, r vault.P
 		case r.Arrived:
 			p.Arrived = p.From != nil
 		case r.Cancel:
-			p.To, p.Frozen = nil, false
+			p.To = nil
+			p.Frozen = false
 		default:
-			p.To, p.Frozen = &r.To, r.Freeze
+			p.To = &r.To
+			p.Frozen = r.Freeze
 		}
 		t.put(places+p.Path, p)
 		return nil

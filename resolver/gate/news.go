@@ -94,9 +94,11 @@ func parseNewsCursor(text string) (newsCursor, error) {
 
 // list returns a grantee's page after a cursor.
 func (nf *newsFeed) list(ctx context.Context, grantee registry.ID, after newsCursor) (n vault.News, _ error) {
-	receipts, changed := receiptsOf+string(grantee), changesOf+string(grantee)
+	receipts := receiptsOf + string(grantee)
+	changed := changesOf + string(grantee)
 	read := func(t *rows) error {
-		at, restored := after, strconv.FormatInt(nf.guard.state.Load().restored, 10)
+		at := after
+		restored := strconv.FormatInt(nf.guard.state.Load().restored, 10)
 		var newest int64
 		t.get(changed+"~", &newest)
 		n = vault.News{Reset: at.restored != "" && at.restored != restored || at.change > timeKey(time.UnixMicro(newest)) ||
@@ -105,15 +107,18 @@ func (nf *newsFeed) list(ctx context.Context, grantee registry.ID, after newsCur
 			at = newsCursor{}
 		}
 		for _, e := range scan[string](t, receipts+"/", at.receipt, page) {
-			n.Receipts, at.receipt = append(n.Receipts, vault.ReceiptLine{Cursor: e.key, Receipt: e.value}), e.key
+			n.Receipts = append(n.Receipts, vault.ReceiptLine{Cursor: e.key, Receipt: e.value})
+			at.receipt = e.key
 			if origin, ok := t.originOf(e.value); ok {
 				n.Origins = append(n.Origins, origin)
 			}
 		}
 		for _, e := range scan[vault.Change](t, changed+"/", at.change, page) {
-			n.Changed, at.change = append(n.Changed, e.value), e.key
+			n.Changed = append(n.Changed, e.value)
+			at.change = e.key
 		}
-		n.Next, n.More = at.receipt+"."+at.change+"."+restored, len(n.Receipts) == page || len(n.Changed) == page
+		n.Next = at.receipt + "." + at.change + "." + restored
+		n.More = len(n.Receipts) == page || len(n.Changed) == page
 		return nil
 	}
 	err := nf.guard.believe(ctx, func() error { return nf.store.view(ctx, read) })

@@ -79,7 +79,8 @@ func TestWhenNoticesAreSent(t *testing.T) {
 						ts.want(frenchShop)
 					}
 					time.Sleep(s.wait)
-					if synctest.Wait(); d.posts != s.posts {
+					synctest.Wait()
+					if d.posts != s.posts {
 						t.Fatalf("step %d: %d notices: expected %d", i, d.posts, s.posts)
 					}
 				}

@@ -155,7 +155,8 @@ func (ps *parties) find(ctx context.Context, id registry.ID, afresh bool) *party
 	defer cancel()
 	p := &party{id: id}
 	r, err := ps.resolver.Find(asking, string(id), resolver.Query{Fresh: afresh, RecordOnly: true, Stamp: &p.stamp})
-	if p.Party = resolver.Party(r, err); p.Unproved != nil {
+	p.Party = resolver.Party(r, err)
+	if p.Unproved != nil {
 		if _, first := ps.warned.SetIfAbsent(id.Country(), true); first && ctx.Err() == nil {
 			ps.log.Warn("the gate cannot verify a passport or company with its registry",
 				slog.String("country", string(id.Country())), slog.Any("error", err))
@@ -170,7 +171,8 @@ func (ps *parties) find(ctx context.Context, id registry.ID, afresh bool) *party
 		p.seq, p.asOf, p.strands = r.Seq, r.Proof.AsOf.Millis().Time(), r.Strands
 		p.home, _ = proof.SplitOrigin(r.Proof.Origin)
 		p.finalAt = r.FinalAt.Millis().Time()
-		p.updated, p.closed = r.Updated.Millis().Time(), r.Status == registry.Deactivated || r.Status == registry.Erased
+		p.updated = r.Updated.Millis().Time()
+		p.closed = r.Status == registry.Deactivated || r.Status == registry.Erased
 		if r.Status == registry.Erased { // its history is gone, and nothing follows
 			p.seq = 1 << 62
 		}

@@ -40,11 +40,13 @@ func (ps *placeSet) create(ctx context.Context, holder *party, id string,
 	if err := ps.provider.requireActive(ctx); err != nil {
 		return vault.Place{}, false, err
 	}
-	p, created := place{Holder: holder.id, ID: id, Path: placePrefix + "/" + randomName()}, true
+	p := place{Holder: holder.id, ID: id, Path: placePrefix + "/" + randomName()}
+	created = true
 	err := ps.store.update(ctx, holder.id, func(t *rows) error {
 		for _, old := range t.placesOf(holder.id) {
 			if old.ID == id && old.Deleted == "" {
-				p, created = old, false
+				p = old
+				created = false
 				return ps.moves.asked(t, &p, r)
 			}
 		}
@@ -80,7 +82,8 @@ func (ps *placeSet) add(t *rows, a account, p place) error {
 		t.put(customerOf+string(p.Holder), c)
 	}
 	t.noteAway(p.Holder, false, now)
-	a.Customer, a.Removed = true, false
+	a.Customer = true
+	a.Removed = false
 	a.Live.add(1, p.Usage)
 	a.Held.add(1, p.Usage)
 	t.putAccount(p.Holder, a)
@@ -120,11 +123,13 @@ func (ps *placeSet) addDisclosure(t *rows, p *place, holder *party, strand grant
 		p.Strands = append(p.Strands, disclosed{Strand: strand})
 		t.put(disclosures+p.Path+" "+string(strand.Digest), text)
 	}
-	now, kept := ps.now(), p.Strands[:0]
+	now := ps.now()
+	kept := p.Strands[:0]
 	for _, s := range p.Strands {
 		switch {
 		case s.In(holder.Record):
-			s.Missing, p.Used = 0, true
+			s.Missing = 0
+			p.Used = true
 		case s.Missing == 0 || s.Digest == strand.Digest:
 			s.Missing = now.Unix()
 		case now.Sub(time.Unix(s.Missing, 0)) > KeepDeleted && holder.settled(now):
@@ -133,7 +138,8 @@ func (ps *placeSet) addDisclosure(t *rows, p *place, holder *party, strand grant
 		}
 		kept = append(kept, s)
 	}
-	if p.Strands = kept; len(kept) > maxDisclosures {
+	p.Strands = kept
+	if len(kept) > maxDisclosures {
 		return grant.Errorf(vault.Quota, "the strand was edited too often: "+
 			"the vault keeps at most %d versions of a strand's description. Try again in four days",
 			maxDisclosures)
@@ -227,7 +233,8 @@ func (ps *placeSet) holdings(ctx context.Context, holder *party, after string) (
 			if p.Deleted != "" {
 				continue
 			}
-			shown, s := p.shown(holder.Party), p.inRecord(holder.Record)
+			shown := p.shown(holder.Party)
+			s := p.inRecord(holder.Record)
 			if s == nil && len(p.Strands) > 0 {
 				s = &p.Strands[len(p.Strands)-1]
 			}

@@ -86,7 +86,8 @@ func (pv *provider) follow(ctx context.Context, p *party) error {
 			"or lists it under another key id",
 			p.id, key)
 	}
-	issuer, keyID := p.Record.Endpoints[0].URL, p.Record.Keys[at].ID
+	issuer := p.Record.Endpoints[0].URL
+	keyID := p.Record.Keys[at].ID
 	if old := pv.self.Load(); old != nil && old.Issuer == issuer && old.KeyID == keyID {
 		return nil
 	}

@@ -100,10 +100,12 @@ func (u usage) positive() bool { return max(u.Places, u.Files, u.Bytes) > 0 }
 
 // freedAt returns the minute from which Sweep has purged this much of a holder's trash.
 func (t *rows) freedAt(holder registry.ID, over usage, now time.Time) time.Time {
-	last, prefix := t.rollbacks().holdsSince(), deletedOf+string(holder)+"/"
+	last := t.rollbacks().holdsSince()
+	prefix := deletedOf + string(holder) + "/"
 	for some := scan[deleted](t, prefix, "", page); len(some) > 0; some = scan[deleted](t, prefix, some[len(some)-1].key, page) {
 		for i := 0; i < len(some) && over.positive(); i++ {
-			d, p := some[i].value, place{Usage: usage{Files: 1, Bytes: some[i].value.File.Size}}
+			d := some[i].value
+			p := place{Usage: usage{Files: 1, Bytes: some[i].value.File.Size}}
 			if d.Name == "" {
 				t.get(places+d.Path, &p)
 			}
@@ -122,7 +124,8 @@ func (t *rows) freedAt(holder registry.ID, over usage, now time.Time) time.Time 
 func (t *rows) count(p place, change, held usage) {
 	a := t.account(p.Holder)
 	p.Usage.add(1, change)
-	if a.Held.add(1, held); p.Deleted == "" {
+	a.Held.add(1, held)
+	if p.Deleted == "" {
 		a.Live.add(1, change)
 	}
 	t.put(places+p.Path, p)

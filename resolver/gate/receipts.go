@@ -24,7 +24,8 @@ func (rl *receiptLog) add(t *rows, name grant.Name, row *grantRow, c grant.Recei
 	if err := rl.noteRestore(t, name, row); err != nil {
 		return "", err
 	}
-	now, receipt := rl.now(), t.signed
+	now := rl.now()
+	receipt := t.signed
 	if c = rl.next(name, row, c, now); receipt == nil || receipt.ReceiptContent != c {
 		var err error
 		if receipt, err = c.Sign(rl.provider.signer()); err != nil {
@@ -32,7 +33,8 @@ func (rl *receiptLog) add(t *rows, name grant.Name, row *grantRow, c grant.Recei
 		}
 	}
 	text := receipt.Text()
-	row.Seq, row.Prev = row.Seq+1, receipt.Name
+	row.Seq = row.Seq + 1
+	row.Prev = receipt.Name
 	t.put(grants+string(name), row)
 	if row.Content.Iss != "" { // or else the holder was erased
 		t.listReceipt(row.Content.Iss, text, now)
@@ -53,7 +55,8 @@ func (rl *receiptLog) noteRestore(t *rows, name grant.Name, row *grantRow) error
 	if row.Restored >= restored {
 		return nil
 	}
-	if row.Restored = restored; row.Seq == 0 {
+	row.Restored = restored
+	if row.Seq == 0 {
 		return nil
 	}
 	// Holder and grantee may have receipts that the store has lost. No number may be used twice.
@@ -118,7 +121,9 @@ func (t *rows) receiptsBefore(id registry.ID, end int64, n int) (found []entry[s
 			continue
 		}
 		slices.Reverse(some)
-		found, end, span = append(found, some...), start, 2*span
+		found = append(found, some...)
+		end = start
+		span = 2 * span
 	}
 	return found[:min(n, len(found))]
 }

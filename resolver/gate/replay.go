@@ -43,7 +43,8 @@ func (r *replay) run(ctx context.Context, lines io.Reader) error {
 		}
 		r.erases = r.erases || a.kind == actErase
 		r.batch[a.subject] = append(r.batch[a.subject], a)
-		if r.size++; r.size < replayBatch {
+		r.size++
+		if r.size < replayBatch {
 			return nil
 		}
 		return r.flush(ctx)
@@ -90,7 +91,8 @@ func (r *replay) flush(ctx context.Context) error {
 		if len(acts) > 0 && acts[0].kind == actPurge && p.Act < acts[0].counter {
 			return r.purgePlace(ctx, p, acts[0])
 		}
-		if delete(byName, ""); len(byName) == 0 {
+		delete(byName, "")
+		if len(byName) == 0 {
 			return nil
 		}
 		return r.files(ctx, p, byName)
@@ -100,7 +102,9 @@ func (r *replay) flush(ctx context.Context) error {
 func (r *replay) block(ctx context.Context, passport registry.ID, last act) error {
 	return r.store.update(ctx, passport, func(t *rows) error {
 		if a := t.account(passport); a.BlockAct < last.counter {
-			a.Blocked, a.BlockAct, a.Counter = last.kind == actBlock, last.counter, max(a.Counter, last.counter)
+			a.Blocked = last.kind == actBlock
+			a.BlockAct = last.counter
+			a.Counter = max(a.Counter, last.counter)
 			t.putAccount(passport, a)
 			r.rest++
 		}
@@ -198,7 +202,8 @@ func (r *replay) purgePlace(ctx context.Context, p place, purge act) error {
 
 // files replays the acts on the files of a place. byName has them by the alias of the file's name.
 func (r *replay) files(ctx context.Context, p place, byName map[string][]act) error {
-	subject, prefix := p.alias(), deletedOf+string(p.Holder)+"/"
+	subject := p.alias()
+	prefix := deletedOf + string(p.Holder) + "/"
 	found := map[string][]string{} // by name: the keys of its versions in the trash
 	err := each(ctx, r.store, files+p.Path+"/", func(name string, _ anyValue) error {
 		if byName[alias(subject, name)] != nil {

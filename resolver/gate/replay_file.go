@@ -53,7 +53,9 @@ func (h *history) apply(a act) {
 		h.lost.Undelete = max(h.lost.Undelete, a.counter)
 	case h.versions[i].counter() < a.counter:
 		v := h.versions[i]
-		v.row.File.Act, v.wanted, v.changed = a.counter, a.kind == actUndelete, true
+		v.row.File.Act = a.counter
+		v.wanted = a.kind == actUndelete
+		v.changed = true
 	}
 }
 
@@ -74,7 +76,8 @@ func (h *history) store(t *rows, at target, tr *trash) (changed bool) {
 	}
 	current := h.current()
 	if f := &current.row.File; max(h.lost.Delete, h.lost.Undelete) > current.counter() && (f.Lost == nil || *f.Lost != h.lost) {
-		f.Lost, current.changed = &h.lost, true
+		f.Lost = &h.lost
+		current.changed = true
 	}
 	for _, v := range h.versions {
 		if v.changed && v.key == "" {
@@ -91,7 +94,8 @@ func (h *history) store(t *rows, at target, tr *trash) (changed bool) {
 		tr.swap(t, at, &current.row.File, usage{}, 0)
 		return true
 	case !live && h.versions[0].key == "":
-		key, d := tr.swap(t, at, nil, usage{}, 0), deleted{}
+		key := tr.swap(t, at, nil, usage{}, 0)
+		d := deleted{}
 		if current.key == "" && current.wanted && t.get(key, &d) {
 			d.Instead = true
 			t.put(key, d)

@@ -170,7 +170,8 @@ func TestAStoppedGateIsAwaitedOnlyIfItMayHaveLostActs(t *testing.T) {
 				s.is("", b.Close())
 				s.rows.full.Store(false)
 			}
-			if goBack(true); a == nil {
+			goBack(true)
+			if a == nil {
 				a = s.start("a")
 			}
 			s.use(a)

@@ -86,7 +86,8 @@ func (r *restore) run(ctx context.Context, revocations []io.Reader) (Restored, e
 		if err != nil {
 			return Restored{}, err
 		}
-		ids, lines = append(ids, id), append(lines, rest)
+		ids = append(ids, id)
+		lines = append(lines, rest)
 	}
 	for _, step := range []func(context.Context) error{
 		r.begin,
@@ -194,7 +195,8 @@ func (r *restore) copy(ctx context.Context) error {
 			err = r.copyRow(ctx, key, value)
 		case r.in.Kind == frameBlob && r.blobs != nil:
 			parts := &blobFrames{restore: r, name: key, ended: len(value) == 0}
-			if err = r.blobs.Put(ctx, key, parts.reader(ctx)); parts.kept {
+			err = r.blobs.Put(ctx, key, parts.reader(ctx))
+			if parts.kept {
 				err = nil
 			}
 		case r.in.Kind == frames.End:
@@ -284,7 +286,8 @@ func (r *restore) replay(ctx context.Context, ids []string, inputs []io.Reader) 
 			return err
 		}
 	}
-	r.done.Revoked, r.done.Replayed = all.endings, all.rest
+	r.done.Revoked = all.endings
+	r.done.Replayed = all.rest
 	return r.store.update(ctx, keyGate, func(t *rows) error {
 		var past rollbacks
 		t.get(keyRollbacks, &past)

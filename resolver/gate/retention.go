@@ -54,7 +54,8 @@ type oldGrant struct {
 func (rt *retention) findOld(ctx context.Context, now time.Time) (map[grant.Name]oldGrant, error) {
 	old := map[grant.Name]oldGrant{}
 	add := func(name string, c *grant.Content) error {
-		if old[grant.Name(name)] = (oldGrant{c.Iss, c.Grantee.ID, c.Exp}); len(old) >= retentionBatch {
+		old[grant.Name(name)] = (oldGrant{c.Iss, c.Grantee.ID, c.Exp})
+		if len(old) >= retentionBatch {
 			return errBatchFull
 		}
 		return nil

@@ -43,7 +43,8 @@ func (s store) noteRevision(ctx context.Context, at target, replaced, written up
 		next := vault.Revision{Series: randomName(), Number: 1, SHA256: hex.EncodeToString(sum)}
 		var last revisionRow
 		if t.get(revisionKey(at), &last) && last.Validator != "" && last.Validator == t.validatorOf(replaced) {
-			next.Series, next.Number = last.Revision.Series, last.Revision.Number+1
+			next.Series = last.Revision.Series
+			next.Number = last.Revision.Number + 1
 		}
 		t.put(revisionKey(at), revisionRow{next, t.validatorOf(written)})
 		return nil

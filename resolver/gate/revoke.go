@@ -66,7 +66,8 @@ func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, how ending) (
 	var signed grantTexts
 	key := string(how.Grant)
 	err := gs.guard.believe(ctx, func() error {
-		row, signed = grantRow{}, grantTexts{}
+		row = grantRow{}
+		signed = grantTexts{}
 		return gs.store.view(ctx, func(t *rows) error {
 			t.get(grants+key, &row)
 			t.get(texts+key, &signed)
@@ -76,9 +77,11 @@ func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, how ending) (
 	if err != nil || signed.Ended != "" && (row.Content.Iss == "" || !gs.void(ctx, signed.Ended)) {
 		return signed.Ended, err
 	}
-	void, live := signed.Ended, !row.ended()
+	void := signed.Ended
+	live := !row.ended()
 	err = gs.store.update(ctx, row.Content.Iss, func(t *rows) (err error) {
-		if t.get(texts+key, &signed); signed.Ended != "" && signed.Ended != void || !t.get(grants+key, &row) {
+		t.get(texts+key, &signed)
+		if signed.Ended != "" && signed.Ended != void || !t.get(grants+key, &row) {
 			return nil
 		}
 		if !row.ended() {

@@ -27,7 +27,8 @@ func TestNoPurgeWhileAJournalIsAwaited(t *testing.T) {
 			s.Pass(gate.KeepDeleted + time.Hour)
 			goBack(false)
 			s.is("", s.start("a").Sweep(ctx))
-			if s.compared(); replayed {
+			s.compared()
+			if replayed {
 				s.start("b")
 				s.equal(must(s.get(s.holder(), "back")), "x")
 				continue

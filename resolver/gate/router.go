@@ -42,7 +42,8 @@ func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
 	unread := false
 	if err != nil {
 		refusal := rt.refusalOf(c, err)
-		if reason = refusal.Reason; !cut {
+		reason = refusal.Reason
+		if !cut {
 			unread = c.skipBody()
 			c.refuse(refusal)
 		}
@@ -119,7 +120,8 @@ func (rt *router) route(c *call) error {
 
 // take passes the call to the handler of a route, if it has one of the methods.
 func (c *call) take(route string, handle func(*call) error, methods ...string) error {
-	if c.route = route; slices.Contains(methods, c.r.Method) {
+	c.route = route
+	if slices.Contains(methods, c.r.Method) {
 		return handle(c)
 	}
 	allowed := strings.Join(methods, ", ")

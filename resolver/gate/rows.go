@@ -113,7 +113,11 @@ func (account) validUnchecked([]byte) bool { return true }
 
 // failClosed blocks the customer until the provider unblocks her. Her keys are proved anew.
 func (a *account) failClosed() {
-	a.Blocked, a.Customer, a.Keys, a.Seq, a.Proved = true, true, nil, 0, 0
+	a.Blocked = true
+	a.Customer = true
+	a.Keys = nil
+	a.Seq = 0
+	a.Proved = 0
 }
 
 var errBlocked = grant.Errorf(vault.Blocked,
@@ -125,7 +129,9 @@ type usage struct {
 }
 
 func (u *usage) add(sign int64, o usage) {
-	u.Places, u.Files, u.Bytes = u.Places+sign*o.Places, u.Files+sign*o.Files, u.Bytes+sign*o.Bytes
+	u.Places = u.Places + sign*o.Places
+	u.Files = u.Files + sign*o.Files
+	u.Bytes = u.Bytes + sign*o.Bytes
 }
 
 type place struct {
@@ -220,7 +226,8 @@ type plainGrantRow grantRow
 func (r grantRow) MarshalCBOR() ([]byte, error) {
 	s := storedGrant{plainGrantRow: plainGrantRow(r)}
 	if len(r.Content.Shapes) > 0 {
-		s.Shaped, s.Content.Actions = r.Content.Actions, nil
+		s.Shaped = r.Content.Actions
+		s.Content.Actions = nil
 	}
 	return cbor.Marshal(s)
 }
@@ -228,7 +235,8 @@ func (r grantRow) MarshalCBOR() ([]byte, error) {
 func (r *grantRow) UnmarshalCBOR(value []byte) error {
 	var s storedGrant
 	err := cbor.Unmarshal(value, &s)
-	if *r = grantRow(s.plainGrantRow); len(r.Content.Shapes) > 0 {
+	*r = grantRow(s.plainGrantRow)
+	if len(r.Content.Shapes) > 0 {
 		r.Content.Actions = s.Shaped
 	}
 	return err

@@ -38,7 +38,8 @@ func newScrub(d *damages, slow bool) *scrub {
 func (s *scrub) all(ctx context.Context) (failure error) {
 	for after := ""; ; {
 		next, err := s.page(ctx, after)
-		if failure = cmp.Or(failure, err); next == "" || next == after {
+		failure = cmp.Or(failure, err)
+		if next == "" || next == after {
 			return errors.Join(failure, s.recount(ctx))
 		}
 		after = next
@@ -63,7 +64,8 @@ func (s *scrub) resume(ctx context.Context) error {
 		if failure != nil && next == at.After {
 			return failure
 		}
-		if at.After = next; next == "" {
+		at.After = next
+		if next == "" {
 			at.Finished = s.now().Unix()
 		}
 		err = s.store.update(ctx, keyScrub, func(t *rows) error {
@@ -98,7 +100,8 @@ func (s *scrub) page(ctx context.Context, after string) (string, error) {
 			if ctx.Err() != nil {
 				return after, ctx.Err()
 			}
-			if after = prefix + e.key; err != nil {
+			after = prefix + e.key
+			if err != nil {
 				return after, fmt.Errorf("scrub: %w", err)
 			}
 		}

@@ -56,7 +56,8 @@ func readSeen(path, journal string) (seen seenFile, _ error) {
 
 func (f seenFile) encode(journal string) []byte {
 	first := fmt.Sprintf("1 %s %s %d %s", journal, f.store, f.restored, strings.Trim(fmt.Sprint(f.stamps), "[]"))
-	sum, written := checksum(first), strconv.FormatInt(f.written, 10)
+	sum := checksum(first)
+	written := strconv.FormatInt(f.written, 10)
 	return fmt.Appendf(nil, "%s %s\n%s %s\n", first, sum, written, checksum(sum+written))
 }
 

@@ -80,7 +80,8 @@ func listShapes(ctx context.Context, in contents, at target, p grant.Permission,
 // recordsName returns a new name for appended records, by the shape and month in the request's query. It returns "" if
 // neither the query nor the permission has a shape.
 func recordsName(query url.Values, p grant.Permission) (string, error) {
-	shape, month := query.Get("shape"), query.Get("month")
+	shape := query.Get("shape")
+	month := query.Get("month")
 	name := shape + "/" + month + ".added-" + randomName() + ".ndjson"
 	switch {
 	case len(p.Shapes) == 0 && !query.Has("shape") && !query.Has("month"):

@@ -119,7 +119,8 @@ func (s *stamps) take() (slot int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if last := len(s.free) - 1; last >= 0 {
-		slot, s.free = s.free[last], s.free[:last]
+		slot = s.free[last]
+		s.free = s.free[:last]
 		return slot
 	}
 	s.seen = append(s.seen, 0)
@@ -168,10 +169,12 @@ func (s *stamps) update(ctx context.Context, slot int, fn func(*stampedTx) error
 	s.mu.Lock()
 	seen := s.seen[slot]
 	s.mu.Unlock()
-	key, stamp := s.prefix()+strconv.Itoa(slot), int64(0)
+	key := s.prefix() + strconv.Itoa(slot)
+	stamp := int64(0)
 	err := s.store.Update(ctx, func(inner storage.Tx) error {
 		return (&rows{reader: inner, tx: inner}).run(func(t *rows) error {
-			if t.get(key, &stamp); t.err != nil || stamp < seen {
+			t.get(key, &stamp)
+			if t.err != nil || stamp < seen {
 				return errWentBack
 			}
 			tx := &stampedTx{Tx: inner}

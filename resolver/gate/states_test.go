@@ -172,7 +172,8 @@ func TestEveryStateAgainstEveryAction(t *testing.T) {
 				shop, began := s.under(g), s.Now()
 				must(shop.Token(ctx))
 				state.enter(s)
-				if s.Refresh(); s.Now().Sub(began) > gate.TokenLife { // otherwise the token is from before
+				s.Refresh()
+				if s.Now().Sub(began) > gate.TokenLife { // otherwise the token is from before
 					shop = s.under(g)
 				}
 				reason := func(err error) grant.Reason {

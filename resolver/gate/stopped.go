@@ -35,7 +35,8 @@ func (t *rows) stoppedGates() map[string]int64 {
 	sizes := map[string]int64{}
 	for id, s := range all {
 		var noted int64
-		if t.get(journals+id, &noted); noted == s.Time { // an earlier release starts without taking the stop back
+		t.get(journals+id, &noted)
+		if noted == s.Time { // an earlier release starts without taking the stop back
 			sizes[id] = s.Size
 		}
 	}

@@ -104,9 +104,12 @@ func (s *stored) serve(w http.ResponseWriter, r *http.Request, at target, f file
 
 // list reads only the rows from the prefix on, so its cost does not grow with the folder.
 func (s *stored) list(ctx context.Context, at target, q selection) (l vault.Listing, _ error) {
-	after, end, most := q.after, "", cmp.Or(q.most, page)
+	after := q.after
+	end := ""
+	most := cmp.Or(q.most, page)
 	if last := len(q.prefix) - 1; last >= 0 { // no name has the byte 0xff
-		after, end = max(after, q.prefix[:last]+string([]byte{q.prefix[last] - 1, 0xff})), q.prefix+"\xff"
+		after = max(after, q.prefix[:last]+string([]byte{q.prefix[last] - 1, 0xff}))
+		end = q.prefix + "\xff"
 	}
 	err := s.store.view(ctx, func(t *rows) error {
 		anyMarked := len(scan[anyValue](t, marks+files+at.route(), "", 1)) > 0
@@ -143,7 +146,8 @@ func (*stored) exact(context.Context, target) (bool, error) { return true, nil }
 func (s *stored) write(w http.ResponseWriter, r *http.Request, at target, body *upload) (err error) {
 	status := http.StatusNoContent
 	check := func(old *file) error {
-		if status = http.StatusNoContent; old == nil {
+		status = http.StatusNoContent
+		if old == nil {
 			status = http.StatusCreated
 		}
 		return preconditions(r.Header, old)
@@ -196,7 +200,8 @@ func (s *stored) add(ctx context.Context, at target, body *upload, commit func(*
 // a crash leaves nothing behind. given and commit may be nil.
 func (s *stored) put(ctx context.Context, at target, body *upload, given *int64, check func(old *file) error,
 	commit func(*rows) error) (file, error) {
-	f, began := file{Type: body.mediaType, Size: max(body.announced, 0), Given: given}, s.now()
+	f := file{Type: body.mediaType, Size: max(body.announced, 0), Given: given}
+	began := s.now()
 	var cleanup string
 	var full error
 	err := s.store.update(ctx, at.holder, func(t *rows) error {
@@ -296,7 +301,8 @@ func (s *stored) remove(ctx context.Context, at target) error {
 		if t.file(at) != nil {
 			s.trash.replace(t, at, nil, usage{})
 		}
-		prefix, found := deletedOf+string(at.holder)+"/", false
+		prefix := deletedOf + string(at.holder) + "/"
+		found := false
 		for _, e := range scan[deleted](t, prefix, "", 1<<30) {
 			if e.value.Path == at.path && e.value.Name == at.name {
 				t.delete(prefix + e.key)

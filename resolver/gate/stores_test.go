@@ -33,7 +33,8 @@ func TestBeforeAWebDAVServer(t *testing.T) {
 // habitsOf returns what dcann gate check reports of a server, which must pass.
 func habitsOf(t *testing.T, v *upstream.Vault) (habits string) {
 	for _, f := range v.Check(t.Context()) {
-		if habits += f.Test + ": " + f.Habit + "\n"; f.Err != nil {
+		habits += f.Test + ": " + f.Habit + "\n"
+		if f.Err != nil {
 			t.Fatalf("%s: %v", f.Test, f.Err)
 		}
 	}

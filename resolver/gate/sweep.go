@@ -53,11 +53,13 @@ func (up *upkeep) sweep(ctx context.Context) error {
 				awaited = true
 				return nil
 			}
-			if did = true; failed != nil {
+			did = true
+			if failed != nil {
 				failure = fmt.Errorf("%s: %w", kind, failed)
 			}
 			return up.store.update(ctx, registry.ID(due), func(t *rows) error {
-				if t.delete(due + key); failed != nil {
+				t.delete(due + key)
+				if failed != nil {
 					t.schedule(up.now().Add(10*time.Minute), work(kind), subject)
 				}
 				return nil

@@ -37,7 +37,8 @@ func pathsIn(route string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for end, segments := 0, 0; end < len(route) && segments < 4; end++ {
 			if route[end] == '/' {
-				if segments++; !yield(route[:end]) {
+				segments++
+				if !yield(route[:end]) {
 					return
 				}
 			}

@@ -100,7 +100,8 @@ func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenReques
 	if detail.Locations == nil {
 		return "", refusal
 	}
-	answer.Grant, answer.Details = signed.Grant, []vault.Detail{detail}
+	answer.Grant = signed.Grant
+	answer.Details = []vault.Detail{detail}
 	return key, nil
 }
 
@@ -129,7 +130,8 @@ func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.
 	}
 	// A holder's record is always fetched afresh, so that her sign-in after a theft locks the thief out. Another
 	// client's record is fetched only if the cached keys fail. A failure does not reveal whether the client is a customer.
-	key, err := jws.Multikey(""), error(grant.KeyGone)
+	key := jws.Multikey("")
+	err = error(grant.KeyGone)
 	if found && scope != vault.ScopeHolder {
 		key, err = verify(tk.parties.atLeast(ctx, a.Client, known.Seq))
 	}

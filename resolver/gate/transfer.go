@@ -55,7 +55,8 @@ var revalidate = []string{"private, no-cache"}
 
 // mayWrite is called before each write.
 func (t *transfer) mayWrite() bool {
-	if t.WriteHeader(http.StatusOK); t.err == nil {
+	t.WriteHeader(http.StatusOK)
+	if t.err == nil {
 		t.err = t.pass(t.renew)
 	}
 	return t.err == nil
@@ -66,7 +67,9 @@ func (t *transfer) Write(b []byte) (int, error) {
 		return 0, t.err
 	}
 	n, err := t.w.Write(b)
-	if t.passed, t.sent = t.passed+int64(n), t.sent+int64(n); err != nil {
+	t.passed = t.passed + int64(n)
+	t.sent = t.sent + int64(n)
+	if err != nil {
 		t.err = errClientGone
 	}
 	return n, err
@@ -80,9 +83,12 @@ func (t *transfer) ReadFrom(r io.Reader) (sent int64, _ error) {
 	}
 	for rest.N > 0 && t.mayWrite() {
 		n, err := io.CopyN(t.w, rest.R, min(rest.N, partBytes))
-		sent, rest.N, t.passed = sent+n, rest.N-n, t.passed+n
+		sent = sent + n
+		rest.N = rest.N - n
+		t.passed = t.passed + n
 		t.sent += n
-		if t.err = err; errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, os.ErrDeadlineExceeded) {
+		t.err = err
+		if errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, os.ErrDeadlineExceeded) {
 			t.err = errClientGone
 		}
 	}

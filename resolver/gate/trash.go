@@ -72,7 +72,8 @@ func (tr *trash) swap(t *rows, at target, f *file, held usage, counter int64) (k
 func (tr *trash) deletePlace(t *rows, p place) {
 	a := t.account(p.Holder)
 	a.Live.add(-1, p.Usage)
-	p.Deleted, p.Frozen = tr.keep(t, p, "", file{Size: p.Usage.Bytes}), false
+	p.Deleted = tr.keep(t, p, "", file{Size: p.Usage.Bytes})
+	p.Frozen = false
 	t.putAccount(p.Holder, a)
 	t.put(places+p.Path, p)
 	t.notePlaceGone(p.Holder, time.UnixMicro(p.Act))
@@ -91,7 +92,8 @@ func (tr *trash) undeletePlace(t *rows, p place) {
 	t.delete(deletedOf + string(p.Holder) + "/" + p.Deleted)
 	a := t.account(p.Holder)
 	a.Live.add(1, p.Usage)
-	p.Deleted, a.Removed = "", false
+	p.Deleted = ""
+	a.Removed = false
 	t.putAccount(p.Holder, a)
 	t.put(places+p.Path, p)
 	t.noteAway(p.Holder, false, time.UnixMicro(p.Act))
@@ -103,7 +105,8 @@ func (tr *trash) list(ctx context.Context, holder registry.ID, after string) (va
 	err := tr.store.view(ctx, func(t *rows) error {
 		held := t.rollbacks().holdsSince()
 		for i, e := range scan[deleted](t, deletedOf+string(holder)+"/", after, page) {
-			d, when := e.value, time.Unix(e.value.Time, 0).UTC()
+			d := e.value
+			when := time.Unix(e.value.Time, 0).UTC()
 			l.Items = append(l.Items, vault.Deleted{ID: e.key, Place: d.Place, Path: d.Path, Name: d.Name, Size: d.File.Size,
 				Deleted: when, Until: time.Unix(max(d.Time, held), 0).UTC().Add(KeepDeleted)})
 			if item := &l.Items[i]; d.Name != "" {
@@ -220,7 +223,8 @@ func (tr *trash) dropPlace(t *rows, p place) (done bool) {
 		dropped.Places = 1
 	}
 	change.add(-1, dropped)
-	if t.count(p, change, change); !done {
+	t.count(p, change, change)
+	if !done {
 		return false
 	}
 	for _, s := range p.Strands {
@@ -241,7 +245,8 @@ func (t *rows) hasDeleted(p place) bool {
 	for after := ""; ; {
 		some := scan[deleted](t, deletedOf+string(p.Holder)+"/", after, page)
 		for _, e := range some {
-			if after = e.key; e.value.Path == p.Path {
+			after = e.key
+			if e.value.Path == p.Path {
 				return true
 			}
 		}

@@ -115,7 +115,8 @@ func (us *uploads) begin(r *http.Request, connection *http.ResponseController, c
 // limit lowers the greatest size. It returns tooLarge at once if the request announces more.
 func (u *upload) limit(most int64, tooLarge error) error {
 	if most < u.most {
-		u.most, u.tooLarge = most, tooLarge
+		u.most = most
+		u.tooLarge = tooLarge
 	}
 	if u.announced > u.most {
 		return u.tooLarge
@@ -125,7 +126,8 @@ func (u *upload) limit(most int64, tooLarge error) error {
 
 func (u *upload) Read(b []byte) (n int, err error) {
 	u.mu.Lock()
-	failed, whole := u.err, u.passed >= partBytes
+	failed := u.err
+	whole := u.passed >= partBytes
 	u.mu.Unlock()
 	if failed != nil {
 		return 0, failed
@@ -145,11 +147,13 @@ func (u *upload) Read(b []byte) (n int, err error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.size, u.passed, u.err = u.size+int64(n), u.passed+int64(n), cmp.Or(u.err, err); u.size > u.most {
-		n, u.err = 0, u.tooLarge
+		n = 0
+		u.err = u.tooLarge
 	}
 	u.hash.Write(b[:n])
 	if u.err == io.EOF && u.promised != nil && !bytes.Equal(u.hash.Sum(nil), u.promised) {
-		n, u.err = 0, grant.Errorf(vault.Damaged, "the upload does not match its declared digest, and was not stored")
+		n = 0
+		u.err = grant.Errorf(vault.Damaged, "the upload does not match its declared digest, and was not stored")
 	}
 	return n, u.err
 }

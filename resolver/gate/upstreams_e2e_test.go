@@ -32,7 +32,8 @@ func TestUpstreamContract(t *testing.T) {
 			base := server.start(t)
 			whole := must(upstream.New(base, upstream.Options{}))
 			habits := habitsOf(t, whole)
-			if t.Log(habits); slices.ContainsFunc(server.habits, func(h string) bool { return !strings.Contains(habits, h) }) {
+			t.Log(habits)
+			if slices.ContainsFunc(server.habits, func(h string) bool { return !strings.Contains(habits, h) }) {
 				t.Errorf("expected the habits %q", server.habits)
 			}
 			storagetest.Must(t, whole.Create(t.Context(), "vault/made", "", strings.NewReader("x")))

@@ -35,7 +35,8 @@ func (w *watcher) pass(renew func(time.Time) error) error {
 	if w.passed < partBytes && now.Sub(w.checked) < partPause {
 		return nil
 	}
-	w.passed, w.checked = 0, now
+	w.passed = 0
+	w.checked = now
 	_ = renew(now.Add(partTime)) // not every server has deadlines
 	switch {
 	case now.Sub(w.rechecked) >= time.Second:

@@ -77,7 +77,8 @@ func (c *court) add(v history.Violation) {
 func (c *court) judgeAgain() {
 	c.mu.Lock()
 	subjects := c.subjects
-	c.subjects, c.undecided = nil, 0
+	c.subjects = nil
+	c.undecided = 0
 	c.mu.Unlock()
 	for _, s := range subjects {
 		if c.guilty[s] { // its violations are recorded already

@@ -143,7 +143,8 @@ func (t *trial) oneCheckpoint(ctx context.Context) (proof.Checkpoint, error) {
 		var failed error
 		for _, n := range t.fleet.Nodes() {
 			text, err := fetch(ctx, n.URL()+wire.PathCheckpoint+"?consistency=linearizable")
-			shown, failed = append(shown, string(text)), errors.Join(failed, err)
+			shown = append(shown, string(text))
+			failed = errors.Join(failed, err)
 		}
 		if shown = slices.Compact(shown); len(shown) == 1 && failed == nil {
 			return proof.ParseCheckpoint(shown[0])

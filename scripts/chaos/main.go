@@ -94,7 +94,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stderr, "chaos:", err)
 		return 2
 	}
-	o.stdout, o.err = stdout, stderr
+	o.stdout = stdout
+	o.err = stderr
 	if err := chaos(ctx, o); err != nil {
 		fmt.Fprintln(stderr, "chaos:", err)
 		return 1

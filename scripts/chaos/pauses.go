@@ -49,9 +49,11 @@ func (p *pauses) repeat(ctx context.Context, s *series, try func(context.Context
 	for s.last = time.Now(); ctx.Err() == nil; time.Sleep(50 * time.Millisecond) {
 		done, err := try(ctx)
 		p.mu.Lock()
-		s.longest, s.err = max(s.longest, time.Since(s.last)), err
+		s.longest = max(s.longest, time.Since(s.last))
+		s.err = err
 		if err == nil {
-			s.newest, s.last = done, time.Now()
+			s.newest = done
+			s.last = time.Now()
 		}
 		p.mu.Unlock()
 	}
@@ -69,7 +71,8 @@ func (p *pauses) write(ctx context.Context) (passport, error) {
 
 func (p *pauses) prove(ctx context.Context) (passport, error) {
 	p.mu.Lock()
-	made, proved := p.writes.newest, p.proofs.newest
+	made := p.writes.newest
+	proved := p.proofs.newest
 	p.mu.Unlock()
 	if made.id == proved.id {
 		return made, errors.New("no new passport")

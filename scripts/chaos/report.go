@@ -19,7 +19,8 @@ import (
 // report prints the summary. Its error says why the run failed.
 func (t *trial) report() error {
 	violations, subjects, undecided := t.court.found()
-	counts, acknowledged := t.load.Counts(), t.court.acknowledged()
+	counts := t.load.Counts()
+	acknowledged := t.court.acknowledged()
 	done := t.nemesis.Done()
 	w := tabwriter.NewWriter(t.stdout, 0, 0, 2, ' ', 0)
 	row := func(what string, format string, args ...any) {

@@ -25,8 +25,10 @@ import (
 // bench measures a resolver in front of ten countries.
 func bench(n *network, passports int, round time.Duration) {
 	ids := n.tenCountries(max(passports, 10) + singles)
-	cold, ids := ids[:singles], ids[singles:]
-	node, batch := n.countries[0].nodes[0], ids[:min(len(ids), wire.MaxResolve)]
+	cold := ids[:singles]
+	ids = ids[singles:]
+	node := n.countries[0].nodes[0]
+	batch := ids[:min(len(ids), wire.MaxResolve)]
 	row := func(what, format string, args ...any) {
 		fmt.Printf("| %s | %s |\n", what, fmt.Sprintf(format, args...))
 	}
@@ -47,8 +49,11 @@ func bench(n *network, passports int, round time.Duration) {
 	}
 	var ours, theirs, ratios []float64
 	for range 5 {
-		a, b := n.rate(n.resolver, hot, round), n.rate(node, hot, round)
-		ours, theirs, ratios = append(ours, a), append(theirs, b), append(ratios, a/b)
+		a := n.rate(n.resolver, hot, round)
+		b := n.rate(node, hot, round)
+		ours = append(ours, a)
+		theirs = append(theirs, b)
+		ratios = append(ratios, a/b)
 	}
 	row("warm resolves a second", "%.0f; at the node %.0f; ratio %.2f", median(ours), median(theirs), median(ratios))
 
@@ -56,7 +61,8 @@ func bench(n *network, passports int, round time.Duration) {
 	for range 5 {
 		upWarm, upFetched := n.besideCountry(syscall.SIGCONT, hot, round)
 		downWarm, downFetched := n.besideCountry(syscall.SIGSTOP, hot, round)
-		warm, fetched = append(warm, upWarm/downWarm), append(fetched, downFetched/upFetched)
+		warm = append(warm, upWarm/downWarm)
+		fetched = append(fetched, downFetched/upFetched)
 	}
 	row("one country hangs: time of the others' answers", "warm %.2f ×; past the cache %.2f ×", median(warm), median(fetched))
 
@@ -93,7 +99,8 @@ func (n *network) fill(count int) []registry.ID {
 		n.must(c.client.SubmitBatch(n.ctx, func(yield func([]byte) bool) {
 			for i := k; i < count; i += 10 {
 				p := newPerson(c, c.vault)
-				if ids[i] = p.id; i < singles+wire.MaxResolve {
+				ids[i] = p.id
+				if i < singles+wire.MaxResolve {
 					first = append(first, p)
 				}
 				if !yield(p.signed[0].Bytes()) {
@@ -115,7 +122,8 @@ func (n *network) fill(count int) []registry.ID {
 func (n *network) timed(at *process, did registry.ID) float64 {
 	began := time.Now()
 	res, body, err := get(at.url() + wire.PathIdentifiers + string(did))
-	if n.must(err); res.StatusCode != http.StatusOK {
+	n.must(err)
+	if res.StatusCode != http.StatusOK {
 		n.must(fmt.Errorf("%s: %s", at.name, body))
 	}
 	return time.Since(began).Seconds() * 1000
@@ -142,7 +150,8 @@ function request() i = i %% #all + 1; return all[i] end`, list[1:len(list)-1], w
 	out, err := proc.Check(n.ctx, exec.Command("wrk", "-t1", "-c32", fmt.Sprintf("-d%d", max(1, d/time.Second)), "-s",
 		n.path("wrk.lua"), at.url()))
 	found := regexp.MustCompile(`Requests/sec:\s*([0-9.]+)`).FindStringSubmatch(out)
-	if n.must(err); found == nil || strings.Contains(out, "Non-2xx") {
+	n.must(err)
+	if found == nil || strings.Contains(out, "Non-2xx") {
 		n.must(fmt.Errorf("wrk: %s", out))
 	}
 	return rogue.Must(strconv.ParseFloat(found[1], 64))

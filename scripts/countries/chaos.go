@@ -233,7 +233,8 @@ func (a *attack) watch(p *person) {
 			a.must(fmt.Errorf("WRONG ANSWER at %s: %w: %s", got.asked.Format(time.TimeOnly), err, body))
 		}
 		a.count(map[bool]string{false: "answers: fresh", true: "answers: stale, and marked"}[got.stale])
-		if last = got; got.record.Strands[0].Endpoint != nil {
+		last = got
+		if got.record.Strands[0].Endpoint != nil {
 			whole = got
 			continue
 		}

@@ -14,7 +14,8 @@ import (
 // coldBatches prints the medians of the time and the processor time of a cold batch.
 func coldBatches(n *network, passports, rounds int) {
 	ids := n.tenCountries(min(passports, wire.MaxResolve))
-	took, used := make([]float64, rounds), make([]float64, rounds)
+	took := make([]float64, rounds)
+	used := make([]float64, rounds)
 	for i := range rounds {
 		took[i], used[i] = n.coldBatch(ids)
 	}

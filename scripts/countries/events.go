@@ -132,7 +132,8 @@ func (a *attack) evidence() []string {
 
 func (a *attack) checkEvidence() {
 	a.until("evidence of the fork", func() error {
-		if a.shows(a.liar.of.vault.id); len(a.evidence()) == 0 {
+		a.shows(a.liar.of.vault.id)
+		if len(a.evidence()) == 0 {
 			return fs.ErrNotExist
 		}
 		return nil

@@ -122,7 +122,8 @@ func (s situation) excusesRefusal(e *registry.Error, proved time.Time) bool {
 
 // excusesWithholding judges an answer whose strand has no endpoint. whole is the last answer with it.
 func (s situation) excusesWithholding(got, whole answer) bool {
-	strand, proved := got.record.Strands[0], whole.asOf()
+	strand := got.record.Strands[0]
+	proved := whole.asOf()
 	provider := []registry.Country{strand.Provider.Country()}
 	switch strand.Withheld {
 	case registry.CountryUnverifiable:

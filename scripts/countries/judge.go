@@ -33,7 +33,8 @@ func (a answer) country() registry.Country {
 // judge holds an answer against what its person has signed. seen is the highest seq of the answers before.
 // cutOff is the time since which the resolver could not reach the country, or zero.
 func (a answer) judge(history []signed, endpoint string, seen uint64, cutOff time.Time) error {
-	r, asOf := a.record, a.asOf()
+	r := a.record
+	asOf := a.asOf()
 	if r.Seq >= uint64(len(history)) {
 		return errors.New("nobody has signed this")
 	}

@@ -71,7 +71,8 @@ func hideChange(b *proof.Bundle) {
 func (n *network) fork(l *liar) func(*proof.Bundle) {
 	b, err := l.of.client.SubjectBundle(n.ctx, merkle.Key{}, true)
 	n.must(err)
-	c, seal := rogue.Must(b.Checkpoint()), proof.Seal{Epoch: b.Seal.Epoch, Time: b.Seal.Time}
+	c := rogue.Must(b.Checkpoint())
+	seal := proof.Seal{Epoch: b.Seal.Epoch, Time: b.Seal.Time}
 	var p tlogproof.TLogProof
 	n.must(p.Unmarshal([]byte(b.Log)))
 	c.Root = rogue.Must(merkle.NewSeal(merkle.Hash(seal.Root), seal.Epoch, int64(seal.Time))).Hash()

@@ -52,13 +52,15 @@ func (a *attack) openMarket() {
 	_, free, err := rogue.Must(fleet.NewWires(1, false)).Addresses(0)
 	a.must(err)
 	_, port, _ := strings.Cut(free, ":")
-	url, key := "http://localhost:"+port+"/", a.newKey()
+	url := "http://localhost:" + port + "/"
+	key := a.newKey()
 	id := a.register(a.countries[0], "gate", "--sign-key %s --name Gate --role provider --endpoint %s", key, url)
 	a.shows(id, `"status":"active","epoch"`)
 	m.process = &process{name: "gate", place: onHost, address: "127.0.0.1:" + port}
 	m.process.args = strings.Fields(fmt.Sprintf("gate --provider %s --data gate --min-free 32MiB --max-deposits 100000 "+
 		"--refresh %s --http %s%s --sign-key %s", id, refresh, m.process.address, follow, key))
-	a.market, a.processes = m, append(a.processes, m.process)
+	a.market = m
+	a.processes = append(a.processes, m.process)
 	a.restartGate(func() {})
 	m.gate, err = gates.Discover(a.ctx, id, &registry.Record{Endpoints: []registry.Endpoint{{URL: url}}}, direct.Transport)
 	a.must(err)
@@ -75,7 +77,9 @@ func (a *attack) restartGate(meanwhile func()) {
 
 // rotateGate lists a new key, restarts the gate with it, and then retires the old one.
 func (a *attack) rotateGate() {
-	m, c, key := a.market, a.countries[0], a.newKey()
+	m := a.market
+	c := a.countries[0]
+	key := a.newKey()
 	id := strings.TrimSuffix(key, ".pem")
 	a.dcann("org update --key gate.pem --sign-key %s=%s %s%s", id, key, m.gate.Provider, c.writing())
 	a.recovers(c)

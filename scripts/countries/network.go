@@ -153,7 +153,8 @@ func (n *network) dcann(format string, args ...any) string {
 // try is dcann for a command that may fail.
 func (n *network) try(format string, args ...any) (string, error) {
 	cmd := exec.Command(n.path("dcann"), strings.Fields(fmt.Sprintf(format, args...))...)
-	cmd.Dir, cmd.Env = n.dir, []string{"DCANN_WALLET=wallet"}
+	cmd.Dir = n.dir
+	cmd.Env = []string{"DCANN_WALLET=wallet"}
 	out, err := proc.Check(n.ctx, cmd)
 	return strings.TrimSpace(out), err
 }
@@ -179,7 +180,9 @@ func (n *network) start(p *process) {
 		argv = n.wires.Command(p.place, argv)
 	}
 	cmd := exec.Command(argv[0], argv[1:]...)
-	cmd.Dir, cmd.Env, cmd.Stderr = n.dir, append([]string{}, n.env...), log
+	cmd.Dir = n.dir
+	cmd.Env = append([]string{}, n.env...)
+	cmd.Stderr = log
 	p.running, err = proc.Launch(cmd)
 	n.must(err)
 }

@@ -73,7 +73,8 @@ func newPerson(home *country, v vault) *person {
 	d := wallet.Create(home.code, &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{p.key.Public().Multikey()},
 		Keys: []registry.Key{{ID: "grant-1", Key: v.sign.Public().Multikey(), Use: []registry.Use{registry.UseGrant}}}})
 	op := rogue.Must(rogue.Must(d, d.Pad(p.key, p.strand)).Sign(p.key, time.Now()))
-	p.id, p.signed = op.ID, []signed{{Operation: op, in: home.code}}
+	p.id = op.ID
+	p.signed = []signed{{Operation: op, in: home.code}}
 	return p
 }
 

@@ -113,7 +113,8 @@ func (a *attack) restore(c *country) {
 	a.restoring.Lock()
 	defer a.restoring.Unlock()
 	at := slices.Index(a.countries, c)
-	unchanged, loser := a.people[at], a.people[at+3]
+	unchanged := a.people[at]
+	loser := a.people[at+3]
 	file := fmt.Sprintf("%d.backup", a.decisions)
 	a.until("a backup", func() error {
 		_, err := a.try("backup --config %s/n0/node.yaml --to %s", c.code, file)
@@ -160,7 +161,8 @@ func (a *attack) newEpoch(c *country) uint64 {
 
 // settleLeavers gives the fourth country three passports: one that will stay, another native, and one from abroad.
 func (a *attack) settleLeavers() {
-	first, fourth := a.countries[0], a.countries[3]
+	first := a.countries[0]
+	fourth := a.countries[3]
 	a.leavers = make([]*person, 3)
 	a.atOnce(3, func(i int) { a.leavers[i] = a.newResident([]*country{fourth, fourth, first}[i], first) })
 	guest := a.leavers[2]
@@ -170,7 +172,8 @@ func (a *attack) settleLeavers() {
 
 // leave suspends a country, lets two passports move out, and has it leave. A newcomer must find both without it.
 func (a *attack) leave(c *country) {
-	stays, movers := a.leavers[0], a.leavers[1:]
+	stays := a.leavers[0]
+	movers := a.leavers[1:]
 	refused := wire.ProblemBase + string(registry.Suspended)
 	end := a.excuses.begin(excuse{cause: suspended, country: c.code})
 	a.decide("--status %s=suspended", c.code)

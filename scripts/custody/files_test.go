@@ -58,7 +58,8 @@ func (r *run) act(kind string, s *strand, record func(result), who, format strin
 		res = r.insist(attempt)
 	}
 	if res.code == 0 {
-		if r.struck(kind); s.at.doomed {
+		r.struck(kind)
+		if s.at.doomed {
 			r.struck(kind + " in a lost span")
 		}
 	}

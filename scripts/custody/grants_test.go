@@ -105,7 +105,8 @@ func (r *run) readsWithToken(p *permission) (reads bool) {
 	}
 	r.await(func() error {
 		status, body, err := ask(p.token.Locations[0], p.token.Token)
-		if reads = status == http.StatusOK; err == nil && status >= 500 {
+		reads = status == http.StatusOK
+		if err == nil && status >= 500 {
 			err = fmt.Errorf("a read under %s gets %d: %s", p.file, status, body)
 		}
 		return err

@@ -171,7 +171,8 @@ func (r *run) kill(victim, act string) {
 		}
 		a.strike = func(client *proc.Process, at *gate, request string) bool {
 			r.note("KILL the %s %s: %s", victim, a.moment, request)
-			if struck = true; victim == "gate" {
+			struck = true
+			if victim == "gate" {
 				r.stopGate(at, os.Kill)
 			} else {
 				client.Close()

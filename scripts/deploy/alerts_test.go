@@ -22,7 +22,8 @@ var ports = map[string]int{"registry": 7400, "resolver": 7401, "wallet": 7402, "
 	"keeper": 7406, "attestor": 7407, "coalition": 7408, "connector": 7409}
 
 func check(t *testing.T, err error) {
-	if t.Helper(); err != nil {
+	t.Helper()
+	if err != nil {
 		t.Fatal(err)
 	}
 }

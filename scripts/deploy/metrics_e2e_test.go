@@ -192,7 +192,8 @@ func TestQueriesFitThePrograms(t *testing.T) {
 	healthy := 0
 	for _, g := range loaded.Groups {
 		for _, r := range g.Rules {
-			if healthy++; r.Health != "ok" {
+			healthy++
+			if r.Health != "ok" {
 				t.Errorf("%s is %s: %s", r.Name, r.Health, r.LastError)
 			}
 		}

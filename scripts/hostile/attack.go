@@ -80,7 +80,8 @@ func startAttack(ctx context.Context, f *fleet.Fleet, ids []registry.ID, o optio
 	if err != nil {
 		return nil, err
 	}
-	a, cmd := new(attackers), exec.CommandContext(ctx, "chrt", "--idle", "0", self, argAttack)
+	a := new(attackers)
+	cmd := exec.CommandContext(ctx, "chrt", "--idle", "0", self, argAttack)
 	cmd.Stdout = &a.output
 	if a.input, err = cmd.StdinPipe(); err != nil {
 		return nil, err
@@ -164,9 +165,12 @@ func attack(ctx context.Context, in io.Reader, out io.Writer) error {
 	defer cancel()
 	var all sync.WaitGroup
 	for i := range l.Clients {
-		address, sort := 1+i%l.Addresses, i%len(chosen)
-		act, tally := chosen[sort].act, &tallies[sort]
-		tally.name, tally.clients = chosen[sort].name, tally.clients+1
+		address := 1 + i%l.Addresses
+		sort := i % len(chosen)
+		act := chosen[sort].act
+		tally := &tallies[sort]
+		tally.name = chosen[sort].name
+		tally.clients = tally.clients + 1
 		h := &hostile{from: net.IPv4(127, 255, byte(address>>8), byte(address)), node: l.Nodes[i%len(l.Nodes)], load: l, tally: tally}
 		all.Go(func() {
 			for pause(ctx) {

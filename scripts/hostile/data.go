@@ -28,7 +28,8 @@ func fill(ctx context.Context, c *client.Client) ([]registry.ID, error) {
 		if err != nil {
 			return nil, err
 		}
-		ids, made = append(ids, op.ID), append(made, op.Bytes())
+		ids = append(ids, op.ID)
+		made = append(made, op.Bytes())
 	}
 	var refused error
 	err := c.SubmitBatch(ctx, slices.Values(made), func(l wire.BatchLine) error {

@@ -60,9 +60,14 @@ func prefer() error {
 
 // measure calls the nodes for the duration lasts, and reports its progress with say.
 func (h *honest) measure(ctx context.Context, lasts time.Duration, say func(format string, args ...any)) (figures, error) {
-	h.reads, h.writes, h.refused = nil, nil, nil
-	began, end := time.Now(), time.After(lasts)
-	read, write, tell := time.NewTicker(readEvery), time.NewTicker(writeEvery), time.NewTicker(tellEvery)
+	h.reads = nil
+	h.writes = nil
+	h.refused = nil
+	began := time.Now()
+	end := time.After(lasts)
+	read := time.NewTicker(readEvery)
+	write := time.NewTicker(writeEvery)
+	tell := time.NewTicker(tellEvery)
 	defer read.Stop()
 	defer write.Stop()
 	defer tell.Stop()
@@ -78,8 +83,11 @@ func (h *honest) measure(ctx context.Context, lasts time.Duration, say func(form
 			return figures{len(h.reads), len(h.writes), percentile(h.reads), percentile(h.writes), h.refused}, nil
 		case <-tell.C:
 			h.mu.Lock()
-			reads, writes, refused := slices.Clone(h.reads[toldReads:]), slices.Clone(h.writes[toldWrites:]), len(h.refused)
-			toldReads, toldWrites = len(h.reads), len(h.writes)
+			reads := slices.Clone(h.reads[toldReads:])
+			writes := slices.Clone(h.writes[toldWrites:])
+			refused := len(h.refused)
+			toldReads = len(h.reads)
+			toldWrites = len(h.writes)
 			h.mu.Unlock()
 			say("%6v  of late a read took %v and a write %v (99th percentile); %d refused so far",
 				time.Since(began).Round(time.Second), percentile(reads).Round(time.Microsecond), percentile(writes).Round(time.Microsecond), refused)

@@ -73,7 +73,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stderr, "hostile:", err)
 		return 2
 	}
-	o.stdout, o.stderr = stdout, stderr
+	o.stdout = stdout
+	o.stderr = stderr
 	if err := trial(ctx, o); err != nil {
 		fmt.Fprintln(stderr, "hostile:", err)
 		return 1

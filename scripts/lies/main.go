@@ -50,7 +50,8 @@ func run(ctx context.Context, dcann, dir, only string) (err error) {
 		ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 		s := &stage{ctx: ctx, dcann: dcann, dir: filepath.Join(dir, strconv.Itoa(i))}
 		s.play(l)
-		if cancel(); s.err != nil {
+		cancel()
+		if s.err != nil {
 			return fmt.Errorf("%s: %w", l.name, s.err)
 		}
 		n += min(len(l.proves), 1)
@@ -63,10 +64,12 @@ func run(ctx context.Context, dcann, dir, only string) (err error) {
 func (s *stage) play(l lie) {
 	r := rogue.New()
 	defer s.close()
-	if s.open(r); s.err != nil {
+	s.open(r)
+	if s.err != nil {
 		return
 	}
-	v, parties := l.tell(s, r), []party{witness, auditor, company, newcomer}
+	v := l.tell(s, r)
+	parties := []party{witness, auditor, company, newcomer}
 	if l.secret {
 		s.stop[auditor]() // it would see the fork at the same address
 		s.demand(newcomer, "none")
@@ -97,7 +100,8 @@ func (s *stage) prove(l lie, p party) {
 	}
 	for _, file := range files {
 		proved, err := s.run(judge, "evidence", file)
-		if s.check(err); p == l.proves[0] && !strings.Contains(proved, l.proved) {
+		s.check(err)
+		if p == l.proves[0] && !strings.Contains(proved, l.proved) {
 			s.check(fmt.Errorf("the evidence of the %s: %s: expected %q", p, proved, l.proved))
 		}
 		fmt.Printf("%13sevidence of %d bytes: %s\n%13s%s\n", "", rogue.Must(os.Stat(file)).Size(), file, "", proved)

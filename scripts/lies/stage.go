@@ -80,7 +80,9 @@ const judge party = "trust"
 
 // open starts everybody. The caller must call close.
 func (s *stage) open(r *rogue.Registry) {
-	s.node, s.urls, s.stop = rogue.NewNode(), map[party]string{}, map[party]func(){}
+	s.node = rogue.NewNode()
+	s.urls = map[party]string{}
+	s.stop = map[party]func(){}
 	s.signers = "log " + r.Key() + " " + s.node.URL + "\n"
 	s.check(os.Mkdir(s.dir, 0o700))
 	s.start(witness, "witness")

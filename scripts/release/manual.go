@@ -71,7 +71,8 @@ func readCommands(program, path, short string) ([]command, error) {
 		if err != nil {
 			return nil, err
 		}
-		c.below, all = append(c.below, [2]string{below[0].path, below[0].short}), append(all, below...)
+		c.below = append(c.below, [2]string{below[0].path, below[0].short})
+		all = append(all, below...)
 	}
 	return append([]command{c}, all...), nil
 }

@@ -44,7 +44,8 @@ func (r *release) writePackages(t target, all []file) error {
 			Description: about, DisableGlobbing: true,
 		}
 		info.Recommends = []string{"ca-certificates"}
-		info.RPM.BuildHost, info.RPM.Summary = "localhost", summary
+		info.RPM.BuildHost = "localhost"
+		info.RPM.Summary = summary
 		contents := all
 		if format == "deb" {
 			info.Depends, contents = []string{"passwd", "procps"}, r.forDebian(all) // systemctl reload runs /bin/kill

@@ -127,11 +127,13 @@ func (r *release) sbom(t target, program []byte, all []component) ([]byte, error
 	var entries []cdx.Component
 	var refs []string
 	for _, c := range all[1:] {
-		entries, refs = append(entries, c.entry()), append(refs, c.entry().BOMRef)
+		entries = append(entries, c.entry())
+		refs = append(refs, c.entry().BOMRef)
 	}
 	bom := cdx.NewBOM()
 	bom.Metadata = &cdx.Metadata{Timestamp: r.time.Format(time.RFC3339), Component: &self}
-	bom.Components, bom.Dependencies = &entries, &[]cdx.Dependency{{Ref: self.BOMRef, Dependencies: &refs}}
+	bom.Components = &entries
+	bom.Dependencies = &[]cdx.Dependency{{Ref: self.BOMRef, Dependencies: &refs}}
 	var b bytes.Buffer
 	err := cdx.NewBOMEncoder(&b, cdx.BOMFileFormatJSON).SetPretty(true).EncodeVersion(bom, cdx.SpecVersion1_6)
 	return b.Bytes(), err

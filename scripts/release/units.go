@@ -51,9 +51,11 @@ func (r *release) askForUnits(program string, commands []command) (units []unit,
 		if !strings.HasSuffix(c.path, " systemd-unit") || slices.ContainsFunc(byFlags, hasFlags) {
 			continue
 		}
-		name, config := "dcann-"+words[0], words[0]+".yaml"
+		name := "dcann-" + words[0]
+		config := words[0] + ".yaml"
 		if len(words) == 1 {
-			name, config = "dcann", "node.yaml"
+			name = "dcann"
+			config = "node.yaml"
 		}
 		printed, err := ask(program, append(words, "--config", filepath.Join(etc, config))...)
 		if err != nil {
@@ -63,7 +65,8 @@ func (r *release) askForUnits(program string, commands []command) (units []unit,
 		units = append(units, packaged(name, config, installed.Replace(printed)))
 	}
 	for _, s := range byFlags {
-		data, config := "/var/lib/dcann-"+s.name, s.name+".env"
+		data := "/var/lib/dcann-" + s.name
+		config := s.name + ".env"
 		printed, err := ask(program, "zone", "keep", "--systemd-unit", "--dir", cmp.Or(s.dir, data), "--data", data,
 			"--key", filepath.Join(etc, s.name+".pem"))
 		if err != nil {

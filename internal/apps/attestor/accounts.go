@@ -67,7 +67,8 @@ func keyOf(account string) []byte {
 // link stores want, durably. If a passport other than want's and gone has the account now, it returns that link instead.
 func (a *Accounts) link(account string, want Link, gone registry.ID, now time.Time) (other Link, err error) {
 	err = a.db.Update(func(tx *bolt.Tx) error {
-		links, old := tx.Bucket(linksBucket), Link{}
+		links := tx.Bucket(linksBucket)
+		old := Link{}
 		if text := links.Get(keyOf(account)); text != nil {
 			if err := json.Unmarshal(text, &old); err != nil {
 				return err

@@ -122,7 +122,8 @@ func (a *Attestor) Refresh(ctx context.Context) {
 		next.origin = attest.Origin(self.Record.Domain)
 		next.login, next.notReady = a.Provider.discover(ctx)
 	default:
-		next.origin, next.notReady = attest.Origin(self.Record.Domain), nil
+		next.origin = attest.Origin(self.Record.Domain)
+		next.notReady = nil
 	}
 	a.state.Store(&next)
 }

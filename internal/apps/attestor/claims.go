@@ -71,7 +71,8 @@ func (l *login) renamed(theirs map[string]any) (ours map[string]any, unflagged [
 	}
 	for name, value := range ours {
 		their := cmp.Or(l.Names[name], name)
-		flag, otherFlag := theirs[their+"_verified"], theirs[name+"_verified"]
+		flag := theirs[their+"_verified"]
+		otherFlag := theirs[name+"_verified"]
 		if theirs[name] != nil { // the flag under our name is about the provider's claim of that name
 			otherFlag = nil
 		}

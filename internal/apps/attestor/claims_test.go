@@ -67,7 +67,8 @@ func TestSettingsThatTheProviderCannotServe(t *testing.T) {
 		c := s.server.Config
 		change(&c.Provider)
 		a := rogue.Must(attestor.New(c))
-		if a.Refresh(t.Context()); !strings.Contains(fmt.Sprint(a.NotReady()), want) {
+		a.Refresh(t.Context())
+		if !strings.Contains(fmt.Sprint(a.NotReady()), want) {
 			t.Errorf("%v: expected %s", a.NotReady(), want)
 		}
 	}

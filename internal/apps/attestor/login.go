@@ -92,7 +92,8 @@ func (a *Attestor) complete(p *pending, q url.Values) *refusal {
 	case len(challenge) != 32 || q.Get("code_challenge_method") != "S256":
 		return refuse("invalid_request", "expected a code_challenge of the method S256")
 	}
-	p.Passport, p.Kind = passport, a.Kinds[kind]
+	p.Passport = passport
+	p.Kind = a.Kinds[kind]
 	return nil
 }
 

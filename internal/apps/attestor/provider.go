@@ -97,7 +97,8 @@ func (l *login) address(ctx context.Context, origin string, p pending, now time.
 	if !l.Push {
 		return config.AuthCodeURL(p.OwnState, options...), nil
 	}
-	page, separator := config.Endpoint.AuthURL, "?"
+	page := config.Endpoint.AuthURL
+	separator := "?"
 	if strings.Contains(page, "?") {
 		separator = "&"
 	}

@@ -46,7 +46,9 @@ func (c *codes) add(i issued) (string, *refusal) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.byCode == nil {
-		c.byCode, c.byAccount, c.assertions = map[string]issued{}, map[string]string{}, map[string]time.Time{}
+		c.byCode = map[string]issued{}
+		c.byAccount = map[string]string{}
+		c.assertions = map[string]time.Time{}
 	}
 	delete(c.byCode, c.byAccount[i.account])
 	if len(c.byCode) >= maxCodes {
@@ -136,7 +138,8 @@ func (a *Attestor) token(w http.ResponseWriter, r *http.Request) {
 
 func (a *Attestor) redeem(r *http.Request) (_ *grant.Attestation, err error) {
 	err = r.ParseForm()
-	form, now := r.PostForm, a.Now()
+	form := r.PostForm
+	now := a.Now()
 	switch {
 	case err != nil || repeated(form):
 		return nil, refuse("invalid_request", "expected a form of at most 16 KiB, with no parameter twice")

@@ -126,7 +126,9 @@ func CheckOffer(l grant.Listing, q *compare.Questions) error {
 
 // complete returns the offer of a coalition with this accredited domain.
 func complete(l grant.Listing, q *compare.Questions, domain string) grant.Listing {
-	l.ID, l.Title, l.Actions = q.ID, q.Texts["en"]["title"], []grant.Action{grant.Read}
+	l.ID = q.ID
+	l.Title = q.Texts["en"]["title"]
+	l.Actions = []grant.Action{grant.Read}
 	l.Terms = &grant.Terms{URI: compare.URL(domain, compare.PathQuestions), S256: q.Digest}
 	l.RedirectURI = compare.URL(domain, pathJoined)
 	return l
@@ -161,7 +163,8 @@ func (c *Coalition) prepare(ctx context.Context) (err error) {
 func (c *Coalition) Status() Status {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	s, next := c.status, c.next()
+	s := c.status
+	next := c.next()
 	s.Benchmark, s.Published, s.Next, s.Due = c.Questions.ID, c.marker.Load().Period, next.Name, next.End
 	return s
 }

@@ -39,7 +39,8 @@ func TestOnlyGoodAnswersCountAndEachPassportOnce(t *testing.T) {
 		gone, _ := s.member(s.vault, answer(0, 0))
 		gone.Deactivate()
 
-		if s.must(s.Step(t.Context())); s.served() != "" {
+		s.must(s.Step(t.Context()))
+		if s.served() != "" {
 			t.Fatal("there is a table before the end of the period")
 		}
 		s.nextPeriod(map[Outcome]int{Counted: 2, BadAnswer: 4, Doubled: 1, WrongTerms: 1, Refused: 1})
@@ -83,7 +84,8 @@ func TestRevokedAnswerIsNotInTheNextPeriod(t *testing.T) {
 
 		var once sync.Once // Bob revokes just after he was read
 		s.vault.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if s.vault.Gate.ServeHTTP(w, r); strings.HasSuffix(r.URL.Path, compare.AnswerFile) {
+			s.vault.Gate.ServeHTTP(w, r)
+			if strings.HasSuffix(r.URL.Path, compare.AnswerFile) {
 				once.Do(func() { rogue.Must(bob.At(s.vault).Revoke(t.Context(), second.Name)) })
 			}
 		}))
@@ -223,7 +225,8 @@ func TestPeriodHasOneTable(t *testing.T) {
 			}
 		}
 		s.now = s.now.AddDate(0, 0, 15)
-		if s.must(s.Step(t.Context())); s.served() != first {
+		s.must(s.Step(t.Context()))
+		if s.served() != first {
 			t.Error("the end of a period that was published early has a table of its own")
 		}
 		s.now = s.now.AddDate(0, 3, 0) // the server was off
@@ -289,7 +292,8 @@ func TestCrashNeverShowsTwoTables(t *testing.T) {
 				s.must(s.Step(t.Context()))
 			}
 			look()
-			if delete(seen, before); len(seen) != 1 || s.Status().Published != period {
+			delete(seen, before)
+			if len(seen) != 1 || s.Status().Published != period {
 				t.Fatalf("a crash at point %d: %d tables of %s were served; %+v", point, len(seen), period, s.Status())
 			}
 			if !died && point < 4 {

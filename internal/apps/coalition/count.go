@@ -212,7 +212,8 @@ func fetch(ctx context.Context, client *http.Client, address string) (text []byt
 // that was read and has found room.
 func (c *Coalition) tidy(ctx context.Context, all []reading) error {
 	moved := func(r reading) bool { return r.at != r.from && (r.outcome == Counted || r.outcome == BadAnswer) }
-	added, removed := map[registry.ID][]change{}, map[registry.ID][]change{}
+	added := map[registry.ID][]change{}
+	removed := map[registry.ID][]change{}
 	for _, r := range all {
 		if moved(r) {
 			added[r.at.provider] = append(added[r.at.provider], change{member: r.at, live: true, swap: r.at.provider == r.from.provider})
@@ -250,7 +251,8 @@ func (c *Coalition) tally(all []reading, revoked map[member]bool) (cells []int64
 	slices.SortFunc(all, func(a, b reading) int {
 		return cmp.Or(cmp.Compare(a.passport, b.passport), cmp.Compare(b.iat, a.iat), cmp.Compare(a.at.grant, b.at.grant))
 	})
-	cells, outcomes = make([]int64, c.Questions.Cells()), map[Outcome]int{}
+	cells = make([]int64, c.Questions.Cells())
+	outcomes = map[Outcome]int{}
 	var last reading
 	for _, r := range all {
 		switch {

@@ -21,23 +21,28 @@ const (
 
 // Handler returns the public routes. Everybody gets the same files, and none has a parameter.
 func (c *Coalition) Handler() http.Handler {
-	mux, joins := http.NewServeMux(), semaphore.NewWeighted(joinsAtOnce)
+	mux := http.NewServeMux()
+	joins := semaphore.NewWeighted(joinsAtOnce)
 	mux.HandleFunc("GET "+grant.PathOffers, func(w http.ResponseWriter, r *http.Request) { c.offer.Load().ServeHTTP(w, r) })
 	mux.HandleFunc("GET "+compare.PathQuestions, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		_, _ = w.Write(c.questions) // an error means that the reader has gone
 	})
 	mux.HandleFunc("GET "+pathJoined, func(w http.ResponseWriter, r *http.Request) {
-		status, text := http.StatusServiceUnavailable, "We cannot check your permission now. Your vault will tell us of it."
+		status := http.StatusServiceUnavailable
+		text := "We cannot check your permission now. Your vault will tell us of it."
 		if joins.TryAcquire(1) {
 			defer joins.Release(1)
 			switch err := c.join(r); {
 			case err == nil:
-				status, text = http.StatusOK, "Thank you. Your answer will count in the next table. See it in your wallet, under Compare."
+				status = http.StatusOK
+				text = "Thank you. Your answer will count in the next table. See it in your wallet, under Compare."
 			case errors.Is(err, company.Denied):
-				status, text = http.StatusOK, "You said no. We have got nothing from you."
+				status = http.StatusOK
+				text = "You said no. We have got nothing from you."
 			case !mayPass(err):
-				status, text = http.StatusBadRequest, "This is no permission that we can use. Answer again in your wallet, under Compare."
+				status = http.StatusBadRequest
+				text = "This is no permission that we can use. Answer again in your wallet, under Compare."
 			}
 		}
 		w.WriteHeader(status)

@@ -52,7 +52,8 @@ func (m *marker) write(path string) error {
 // serve makes a stored table public, once the marker covers it.
 func (c *Coalition) serve(r *release) error {
 	if m := *c.marker.Load(); r.End.After(m.End) {
-		m.Period, m.End = r.Period, r.End
+		m.Period = r.Period
+		m.End = r.End
 		if err := m.write(c.Marker); err != nil {
 			return errors.Join(errStore, err)
 		}

@@ -32,7 +32,8 @@ func TestRestoredStoreGivesNoSecondTable(t *testing.T) {
 		}
 		s.nextPeriod(nil)
 		restore()
-		if s.must(s.Step(t.Context())); s.served() != "" || s.Status().Next != "2027-02" {
+		s.must(s.Step(t.Context()))
+		if s.served() != "" || s.Status().Next != "2027-02" {
 			t.Fatalf("January has a second table: %+v", s.Status())
 		}
 
@@ -79,7 +80,8 @@ func TestNoTableIsServedBeforeItsMarker(t *testing.T) {
 		if _, err := s.Publish(t.Context(), false); err == nil || s.served() != "" {
 			t.Fatalf("got %v and the table %q", err, s.served())
 		}
-		if s.must(s.restart(nil)); s.served() == "" || s.Status().Published != "2027-01" {
+		s.must(s.restart(nil))
+		if s.served() == "" || s.Status().Published != "2027-01" {
 			t.Errorf("got %+v", s.Status())
 		}
 	})
@@ -243,7 +245,8 @@ func TestPeriodThatOutlastsLinksIsWarnedOf(t *testing.T) {
 		for every, want := range map[string]bool{"month": false, "quarter": true, "year": true} {
 			var log bytes.Buffer
 			s.config.Questions.Every, s.config.Log = every, slog.New(slog.NewTextHandler(&log, nil))
-			if s.must(s.restart(nil)); strings.Contains(log.String(), "identity link") != want {
+			s.must(s.restart(nil))
+			if strings.Contains(log.String(), "identity link") != want {
 				t.Errorf("%s: got the log %q", every, &log)
 			}
 		}

@@ -38,7 +38,8 @@ func (c *Coalition) poll(ctx context.Context) (news, error) {
 		return n, err
 	}
 	listed, err := c.Providers(ctx)
-	if n.unlisted = err; err != nil && ctx.Err() == nil {
+	n.unlisted = err
+	if err != nil && ctx.Err() == nil {
 		c.Log.Warn("not all vaults could be listed, so new members may be missed for now", "why", err)
 	}
 	providers := slices.Compact(slices.Sorted(slices.Values(slices.AppendSeq(listed, maps.Keys(rows)))))
@@ -57,7 +58,8 @@ func (c *Coalition) poll(ctx context.Context) (news, error) {
 			for _, m := range revoked {
 				n.revoked[m] = true
 			}
-			if problems[provider] = err; errors.Is(err, errStore) {
+			problems[provider] = err
+			if errors.Is(err, errStore) {
 				return err
 			}
 			return nil
@@ -71,7 +73,8 @@ func (c *Coalition) poll(ctx context.Context) (news, error) {
 	}
 	gates := map[registry.ID]Gate{}
 	for _, provider := range providers {
-		row, problem := rows[provider], problems[provider]
+		row := rows[provider]
+		problem := problems[provider]
 		if row.Dropped != nil {
 			n.crowded = append(n.crowded, provider)
 		}
@@ -111,7 +114,8 @@ func (c *Coalition) pollGate(ctx context.Context, provider registry.ID, cursor s
 				return revoked, errors.Join(errStore, err)
 			}
 		}
-		revoked, cursor = append(revoked, b.revoked[:min(len(b.revoked), max(0, c.MaxMembers-len(revoked)))]...), b.cursor
+		revoked = append(revoked, b.revoked[:min(len(b.revoked), max(0, c.MaxMembers-len(revoked)))]...)
+		cursor = b.cursor
 		if failure != nil {
 			return revoked, failure
 		}
@@ -155,7 +159,8 @@ func (c *Coalition) readReceipts(ctx context.Context, provider registry.ID, afte
 		case grant.EventGranted:
 			b.changes = append(b.changes, change{member: m, live: true, after: b.cursor})
 		case grant.EventRevoked:
-			b.changes, b.revoked = append(b.changes, change{member: m}), append(b.revoked, m)
+			b.changes = append(b.changes, change{member: m})
+			b.revoked = append(b.revoked, m)
 		}
 		if b.cursor, b.lines = r.Cursor, b.lines+1; b.lines == receiptsBatch {
 			break

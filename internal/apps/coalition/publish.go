@@ -39,7 +39,8 @@ func (c *Coalition) Run(ctx context.Context) {
 		}
 		wait := c.Poll
 		if s := c.Status(); s.Problem != "" {
-			wait, retry = min(wait, retry), min(2*retry, time.Minute)
+			wait = min(wait, retry)
+			retry = min(2*retry, time.Minute)
 		} else if left := s.Due.Sub(c.Now()); left > 0 {
 			wait = min(wait, left)
 		}
@@ -62,12 +63,15 @@ func (c *Coalition) Step(ctx context.Context) error {
 		if err = cmp.Or(err, c.load(ctx)); err != nil {
 			return err
 		}
-		period, now, last := c.next(), c.Now(), c.Status().Count
+		period := c.next()
+		now := c.Now()
+		last := c.Status().Count
 		if now.Before(period.End) {
 			return nil
 		}
 		if c.trying != period.Name {
-			c.trying, c.tryingAt = period.Name, now
+			c.trying = period.Name
+			c.tryingAt = now
 		}
 		switch {
 		case period.Start.Before(c.marker.Load().Since):
@@ -166,7 +170,8 @@ func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, 
 			return nil, err
 		}
 	}
-	began, table := time.Now(), &compare.Table{Questions: c.Questions, Period: period.Name, Iat: c.Now().Unix()}
+	began := time.Now()
+	table := &compare.Table{Questions: c.Questions, Period: period.Name, Iat: c.Now().Unix()}
 	all, err := c.readAll(ctx)
 	if err != nil {
 		return nil, err
@@ -214,7 +219,8 @@ func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, 
 	if err := c.serve(&r); err != nil {
 		return nil, err
 	}
-	count.Published, c.unread = true, nil
+	count.Published = true
+	c.unread = nil
 	c.Log.Info("published", "period", period.Name) // logs travel, so they get no exact numbers
 	return count, nil
 }

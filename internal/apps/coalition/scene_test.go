@@ -65,7 +65,8 @@ func (s *scene) restart(wrap func(storage.Rows) storage.Rows) (err error) {
 	}
 	rows := rogue.Must(boltdb.Open(s.file))
 	s.Cleanup(func() { rows.Close() })
-	if s.config.Rows = rows; wrap != nil {
+	s.config.Rows = rows
+	if wrap != nil {
 		s.config.Rows = wrap(rows)
 	}
 	s.Coalition, err = New(s.Context(), s.config)
@@ -73,7 +74,8 @@ func (s *scene) restart(wrap func(storage.Rows) storage.Rows) (err error) {
 }
 
 func (s *scene) must(err error) {
-	if s.Helper(); err != nil {
+	s.Helper()
+	if err != nil {
 		s.Fatal(err)
 	}
 }

@@ -85,7 +85,8 @@ func put(t storage.Tx, key string, v any) error {
 
 // open checks the format and the owner of the store, or makes it. It returns when the store was made.
 func (s store) open(ctx context.Context, id registry.ID, now time.Time) (time.Time, error) {
-	h, found := head{format, id, now}, false
+	h := head{format, id, now}
+	found := false
 	err := s.rows.View(ctx, func(r storage.Reader) (err error) {
 		text, _ := r.Get(keyHead) // get reports the error
 		if err := newer.CheckJSON("the coalition's data", text, format); err != nil {
@@ -180,7 +181,8 @@ func (s store) apply(ctx context.Context, provider registry.ID, changes []change
 			case known:
 				row.Members, err = row.Members-1, t.Delete(c.key())
 			case row.Members >= most && !c.swap:
-				if crowded = errCrowded; cursor != "" && row.Dropped == nil {
+				crowded = errCrowded
+				if cursor != "" && row.Dropped == nil {
 					row.Dropped = &c.after
 				}
 			default:

@@ -109,7 +109,8 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (Backup, er
 			format = value
 			return empty(ctx, to)
 		}
-		if waiting[key] = value; len(waiting) < batch {
+		waiting[key] = value
+		if len(waiting) < batch {
 			return nil
 		}
 		return to.Update(ctx, write)
@@ -133,7 +134,8 @@ func empty(ctx context.Context, rows storage.Rows) error {
 				}
 				return len(keys) < batch
 			}))
-			if found = len(keys); err != nil {
+			found = len(keys)
+			if err != nil {
 				return err
 			}
 			if _, err := t.Get(keyRestoring); errors.Is(err, storage.ErrNotFound) && found > 0 {

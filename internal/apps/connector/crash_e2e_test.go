@@ -66,7 +66,8 @@ func (s *scene) crash() {
 		for range n {
 			h := &holder{Passport: s.Passport()}
 			all = append(all, h)
-			if s.logIn(h); len(all)%3 == 0 {
+			s.logIn(h)
+			if len(all)%3 == 0 {
 				s.logIn(h) // she returns, which raises no event
 			} else if len(all) > 1 {
 				s.revoke(h)
@@ -208,7 +209,8 @@ func (s *scene) give(h *holder, asked *grant.Request) {
 	for _, name := range asked.Shapes {
 		sh, _ := shape.Find(name)
 		path := h.AddStrand(s.vault, name, registry.Granted, sh.Class).Strand.Path
-		if paths = append(paths, path); personal[name] != "" {
+		paths = append(paths, path)
+		if personal[name] != "" {
 			upload := vault.Upload{Body: strings.NewReader(personal[name]), Size: int64(len(personal[name]))}
 			storagetest.Must(s.T, h.At(s.vault).Put(s.Context(), path, name+"/current.ndjson", upload))
 		}

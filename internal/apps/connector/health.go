@@ -39,7 +39,8 @@ func (h *health) run(ctx context.Context) {
 			warnings = append(warnings, "nobody can sign in: "+why)
 		}
 		h.mu.Lock()
-		h.warnings, h.notReady = warnings, notReady
+		h.warnings = warnings
+		h.notReady = notReady
 		h.mu.Unlock()
 	}
 }

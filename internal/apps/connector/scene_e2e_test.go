@@ -136,7 +136,8 @@ func (s *scene) webhook(w http.ResponseWriter, r *http.Request) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.attempts = append(s.attempts, a); a.taken && s.killAtWebhook.Load() {
+	s.attempts = append(s.attempts, a)
+	if a.taken && s.killAtWebhook.Load() {
 		for _, p := range s.connectors {
 			p.kill()
 		}

@@ -70,7 +70,8 @@ const (
 // sample reads the times of entries that lie evenly over the log, so its cost does not grow with the log.
 func sample(ctx context.Context, node *client.Client, c proof.Checkpoint) (points []point, err error) {
 	var leaves []merkle.Leaf
-	n, tile := min(samples, c.Size), int64(-1)
+	n := min(samples, c.Size)
+	tile := int64(-1)
 	for i := range n {
 		index := i * (c.Size - 1) / max(n-1, 1)
 		if index/leavesPerTile != tile {

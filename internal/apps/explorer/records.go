@@ -99,7 +99,9 @@ func (e visit) lookUp(ctx context.Context, typed string) page {
 	r, err := e.config.Resolver.Find(ctx, string(id), resolver.Query{Miss: e.ask})
 	status := http.StatusOK
 	if refusal, ok := errors.AsType[*resolver.Error](err); ok && refusal.Result != nil {
-		if r, err = refusal.Result, nil; refusal.Kind == resolver.Absent {
+		r = refusal.Result
+		err = nil
+		if refusal.Kind == resolver.Absent {
 			status = http.StatusNotFound
 		}
 	}

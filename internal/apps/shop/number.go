@@ -30,7 +30,8 @@ func (s *Shop) askNumber(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	id, link := rand.Text(), request.Link(s.Wallet)
+	id := rand.Text()
+	link := request.Link(s.Wallet)
 	s.keep(id, visit{request: request})
 	http.SetCookie(w, &http.Cookie{Name: numberCookie, Value: id, Path: "/", HttpOnly: true, SameSite: http.SameSiteLaxMode,
 		Secure: strings.HasPrefix(s.URL, "https:")})

@@ -117,7 +117,8 @@ func viewOf(p Page) view {
 		}
 	}
 	for what, euros := range sums {
-		v.Spent, v.Total = append(v.Spent, spending{what, euros}), v.Total+euros
+		v.Spent = append(v.Spent, spending{what, euros})
+		v.Total = v.Total + euros
 	}
 	slices.SortFunc(v.Spent, func(a, b spending) int { return cmp.Or(cmp.Compare(b.Euros, a.Euros), cmp.Compare(a.What, b.What)) })
 	v.Spent = v.Spent[:min(len(v.Spent), 12)]

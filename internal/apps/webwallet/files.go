@@ -180,9 +180,12 @@ func (h *Host) file(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (f *File) serve(w http.ResponseWriter, r *http.Request) {
-	body, tag, header := f.text, f.SHA256, w.Header()
+	body := f.text
+	tag := f.SHA256
+	header := w.Header()
 	if acceptsGzip(r) && len(f.packed) < len(f.text) {
-		body, tag = f.packed, tag+"-gzip"
+		body = f.packed
+		tag = tag + "-gzip"
 		header.Set("Content-Encoding", "gzip")
 	}
 	header.Set("Content-Type", f.mediaType)

@@ -197,7 +197,8 @@ func preloadedAndSmall(t *testing.T, h *Host) {
 	for _, path := range named(always) {
 		size += len(h.files[path].packed)
 	}
-	if t.Logf("%d bytes", size); size > 150_000 {
+	t.Logf("%d bytes", size)
+	if size > 150_000 {
 		t.Errorf("the first load has %d bytes, compressed: expected at most 150,000", size)
 	}
 }

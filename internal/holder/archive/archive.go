@@ -38,7 +38,8 @@ const (
 func Export(dir wallet.Dir) (archive []byte, files int, err error) {
 	var out bytes.Buffer
 	packed := gzip.NewWriter(&out)
-	w, size := tar.NewWriter(packed), 0
+	w := tar.NewWriter(packed)
+	size := 0
 	add := func(name string, content []byte) error {
 		if err := w.WriteHeader(&tar.Header{Name: name, Mode: 0o600, Size: int64(len(content))}); err != nil {
 			return err
@@ -150,7 +151,8 @@ func unpack(archive []byte, into string) (files int, err error) {
 	broken := func(cause error) error {
 		return invalid("the export is damaged or cut short: %v: use another copy", cause)
 	}
-	r, size := tar.NewReader(packed), int64(0)
+	r := tar.NewReader(packed)
+	size := int64(0)
 	for files = -1; ; files++ { // the mark does not count
 		h, err := r.Next()
 		if err == io.EOF && files >= 0 {

@@ -52,7 +52,8 @@ func (s *Strand) filesByName() map[string]File {
 }
 
 func (s *Strand) lacks(old *Strand, deleted func(*Strand, File) bool) (lack Lack) {
-	files, missing := s.filesByName(), setOf(s.Missing)
+	files := s.filesByName()
+	missing := setOf(s.Missing)
 	samePlace := s.samePlace(old) // the times of two places cannot be compared
 	for _, was := range old.Files {
 		name := old.ID + "/" + was.Name
@@ -77,7 +78,8 @@ func (f File) succeeds(was File) bool {
 	if !was.Stored.IsZero() {
 		return f.Stored.After(was.Stored)
 	}
-	a, b := f.Revision, was.Revision
+	a := f.Revision
+	b := was.Revision
 	return a.SHA256 == f.SHA256 && b.SHA256 == was.SHA256 && a.Series == b.Series && a.Number > b.Number
 }
 

@@ -123,7 +123,8 @@ func (r *Reader) list(all []*zip.File, room uint64) error {
 				"and pack it again as an ordinary ZIP file (Deflate)", e.Name,
 				e.Method)
 		}
-		r.entries[name], room = e, room-e.CompressedSize64
+		r.entries[name] = e
+		room = room - e.CompressedSize64
 		r.bySize[int64(e.UncompressedSize64)] = append(r.bySize[int64(e.UncompressedSize64)], e)
 	}
 	return nil

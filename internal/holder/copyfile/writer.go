@@ -102,7 +102,8 @@ func (w *Writer) addJSON(name string, v any) error {
 
 // AddGrant adds a grant.
 func (w *Writer) AddGrant(name grant.Name, g Grant) error {
-	g.V, w.Grants = version, append(w.Grants, name)
+	g.V = version
+	w.Grants = append(w.Grants, name)
 	return w.addJSON(grantsFolder+string(name)+".json", g)
 }
 

@@ -91,10 +91,12 @@ func AddUp(lines []Line) Statement {
 		i := slices.IndexFunc(totals,
 			func(t Total) bool { return t.CompanyID == l.CompanyID && t.Currency == l.Promise.Currency })
 		if i < 0 {
-			i, totals = len(totals), append(totals, Total{l.Company, l.CompanyID, "", l.Promise.Currency, true, new(big.Int)})
+			i = len(totals)
+			totals = append(totals, Total{l.Company, l.CompanyID, "", l.Promise.Currency, true, new(big.Int)})
 		}
 		t := &totals[i]
-		t.Owed, t.Complete = decimal(t.owed.Add(t.owed, l.owed)), t.Complete && l.Complete
+		t.Owed = decimal(t.owed.Add(t.owed, l.owed))
+		t.Complete = t.Complete && l.Complete
 	}
 	return Statement{lines, totals}
 }
@@ -105,7 +107,8 @@ func (d Statement) CSV() string {
 	table.WriteString("\ufeff" + csvLine("company", "company_id", "grant", "offer", "from", "until", "days", "accesses", "amount",
 		"currency", "per", "discount_percent", "owed", "receipts"))
 	for _, l := range d.Lines {
-		percent, receipts := "", "incomplete"
+		percent := ""
+		receipts := "incomplete"
 		if l.Promise.Percent > 0 {
 			percent = fmt.Sprint(l.Promise.Percent)
 		}

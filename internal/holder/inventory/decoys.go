@@ -72,7 +72,8 @@ func (p Placer) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]regist
 			fact.StrandWithheld.Of(errors.New("the registry does not have the details of one of your strands")))
 		return nil, nil
 	}
-	path, kept := walletfile.Path(inv.dir, "decoys", string(draft.ID.Create())+".json"), knownDecoys{}
+	path := walletfile.Path(inv.dir, "decoys", string(draft.ID.Create())+".json")
+	kept := knownDecoys{}
 	if inv.dir != "" {
 		if err := walletfile.Read(path, &kept); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
@@ -107,7 +108,8 @@ func (p Placer) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]regist
 // likeliestDecoy picks one of the digests that came into the passport with the most others. Those are padding, whereas
 // a digest that came alone may be a strand that the registry has lost.
 func (inv *Inventory) likeliestDecoy(digests []registry.Digest) registry.Digest {
-	company, seen := map[registry.Digest]int{}, map[registry.Digest]bool{}
+	company := map[registry.Digest]int{}
+	seen := map[registry.Digest]bool{}
 	for _, r := range Records(inv.History.Operations()) {
 		came := slices.DeleteFunc(slices.Clone(r.Strands), func(d registry.Digest) bool { return seen[d] })
 		for _, d := range came {

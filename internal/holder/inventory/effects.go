@@ -104,7 +104,8 @@ func without[T comparable](a, b []T) []T {
 }
 
 func (e *Effects) rotation(before, after []jws.Multikey) {
-	gone, added := without(before, after), without(after, before)
+	gone := without(before, after)
+	added := without(after, before)
 	for _, key := range gone {
 		e.add(true, "rotation key %s removed", key)
 	}
@@ -150,8 +151,10 @@ func (e *Effects) listed(before, after []registry.Key) {
 }
 
 func (inv *Inventory) strandEffects(before []registry.Digest, op registry.Content, complete bool) (e Effects) {
-	left, came := without(before, op.Record.Strands), without(op.Record.Strands, before)
-	removed, added := inv.among(left), inv.among(came)
+	left := without(before, op.Record.Strands)
+	came := without(op.Record.Strands, before)
+	removed := inv.among(left)
+	added := inv.among(came)
 	named := func(list []registry.Disclosure, id string) int {
 		return slices.IndexFunc(list, func(d registry.Disclosure) bool { return d.Strand.ID == id })
 	}
@@ -172,7 +175,8 @@ func (inv *Inventory) strandEffects(before []registry.Digest, op registry.Conten
 		}
 	}
 	// A strand takes the place of one digest, or brings padding along. Other changes are those of unknown strands.
-	explained, mayLose := len(removed)+len(added), len(left) > len(removed) && !complete
+	explained := len(removed) + len(added)
+	mayLose := len(left) > len(removed) && !complete
 	switch {
 	case op.Act == registry.Create, len(left)+len(came) == 0:
 	case explained == 0 || min(len(left), len(came)) > explained:

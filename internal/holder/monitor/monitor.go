@@ -38,7 +38,8 @@ func NoticeOfNews(id registry.ID, news wallet.News, inv *inventory.Inventory, no
 	advice func(ops []string) []string) Notice {
 	n := Notice{Event: EventChanged, Subject: "Your data passport was changed"}
 	if news.Erasure {
-		n.Subject, n.about = "Your data passport was erased", []string{"erasure"}
+		n.Subject = "Your data passport was erased"
+		n.about = []string{"erasure"}
 		n.Lines = []string{string(id) + " was erased. That cannot be undone."}
 		return n
 	}
@@ -134,7 +135,8 @@ func (m Monitor) tell(s *checkState, n Notice) error {
 	if err := m.Tell(n); err != nil {
 		return err
 	}
-	s.Told, s.ToldAt = n.about, m.Now
+	s.Told = n.about
+	s.ToldAt = m.Now
 	return nil
 }
 

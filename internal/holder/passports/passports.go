@@ -67,7 +67,8 @@ func (all byID) of(id registry.ID) *Passport {
 
 func (all byID) saw(op *registry.Operation) {
 	p := all.of(op.ID)
-	if p.known = append(p.known, op.Disclosures...); p.last == nil || op.Seq > p.last.Seq {
+	p.known = append(p.known, op.Disclosures...)
+	if p.last == nil || op.Seq > p.last.Seq {
 		p.last, p.record = op, cmp.Or(op.Record, p.record)
 	}
 }
@@ -85,12 +86,14 @@ func List(dir wallet.Dir) (list []*Passport, damage error) {
 		damage = errors.Join(damage, all.readSent(path))
 	}
 	owner, err := holder.ReadOwner(dir)
-	if damage = errors.Join(damage, err); owner.Ready() {
+	damage = errors.Join(damage, err)
+	if owner.Ready() {
 		all.of(owner.Passport).Own, all.of(owner.Passport).Registry = true, owner.Registry
 	}
 	for _, id := range slices.Sorted(maps.Keys(all)) {
 		if p := all[id]; p.record == nil || p.record.Kind == registry.Passport {
-			list, damage = append(list, p), errors.Join(damage, p.complete(dir))
+			list = append(list, p)
+			damage = errors.Join(damage, p.complete(dir))
 		}
 	}
 	return list, damage
@@ -150,7 +153,8 @@ func (p *Passport) complete(dir wallet.Dir) error {
 		return nil
 	}
 	ended := map[registry.Act]registry.Status{registry.Deactivate: registry.Deactivated, registry.Erase: registry.Erased}
-	p.Status, p.To = cmp.Or(ended[p.last.Act], registry.Active), p.last.To
+	p.Status = cmp.Or(ended[p.last.Act], registry.Active)
+	p.To = p.last.To
 	p.Changed = wire.Time(p.last.Iat * 1000)
 	if p.record == nil || p.last.Act == registry.Erase {
 		return nil

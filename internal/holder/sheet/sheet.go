@@ -114,7 +114,8 @@ func Parse(text []byte) (s Sheet, err error) {
 	if err != nil {
 		return s, invalid("%v", err)
 	}
-	words, next := map[int]string{}, 1
+	words := map[int]string{}
+	next := 1
 	for _, token := range sheetToken.FindAllString(strings.ToLower(string(sheetNote.ReplaceAll(plain, nil))), -1) {
 		switch number, notNumber := strconv.Atoi(token); {
 		case strings.HasPrefix(token, sheetMark) && token != sheetMark+"1":
@@ -140,7 +141,8 @@ func Parse(text []byte) (s Sheet, err error) {
 		return s, invalid("the sheet has no identifier: expected did:dcann:… and %d words", sheetWords)
 	}
 	for i := 1; i <= sheetWords; i++ {
-		if s.Words = append(s.Words, words[i]); words[i] == "" {
+		s.Words = append(s.Words, words[i])
+		if words[i] == "" {
 			return Sheet{}, invalid("the sheet has %d words, and word %d is missing: expected %d", len(words), i, sheetWords)
 		}
 	}
@@ -170,7 +172,8 @@ func (s Sheet) Key(among []jws.Multikey) (jws.PrivateKey, error) {
 	for i, typed := range s.Words {
 		words := slices.Clone(s.Words)
 		if i > 0 {
-			if words[i-1], words[i] = words[i], words[i-1]; fits(words) {
+			words[i-1], words[i] = words[i], words[i-1]
+			if fits(words) {
 				return jws.PrivateKey{}, invalid("words %d and %d are swapped: look at the sheet again", i, i+1)
 			}
 			words[i-1] = s.Words[i-1]

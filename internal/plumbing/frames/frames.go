@@ -41,7 +41,8 @@ func NewWriter(w io.Writer, magic string) *Writer {
 // Frame writes one frame.
 func (f *Writer) Frame(kind byte, key string, value []byte) {
 	for _, part := range [][]byte{head(kind, key, value), value} {
-		if f.sum.Write(part); f.Err == nil {
+		f.sum.Write(part)
+		if f.Err == nil {
 			_, f.Err = f.w.Write(part)
 		}
 	}
@@ -53,7 +54,8 @@ func head(kind byte, key string, value []byte) []byte {
 
 // End writes the last frame, and returns the first error of all.
 func (f *Writer) End() error {
-	if f.Frame(End, "", f.sum.Sum(nil)); f.Err != nil {
+	f.Frame(End, "", f.sum.Sum(nil))
+	if f.Err != nil {
 		return f.Err
 	}
 	return f.w.Flush()

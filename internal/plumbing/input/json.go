@@ -36,7 +36,8 @@ func JSON(text []byte) ([]byte, error) {
 		if r == '"' && !escaped {
 			inString = !inString
 		}
-		if escaped = inString && !escaped && r == '\\'; inString {
+		escaped = inString && !escaped && r == '\\'
+		if inString {
 			return r
 		}
 		return plainSpace(r)
@@ -71,7 +72,8 @@ func Unmarshal(text []byte, v any) error {
 	if !ok {
 		return explain(text, err)
 	}
-	line, member := lineAt(text, wrong.ByteOffset), strings.TrimPrefix(string(wrong.JSONPointer), "/")
+	line := lineAt(text, wrong.ByteOffset)
+	member := strings.TrimPrefix(string(wrong.JSONPointer), "/")
 	switch {
 	case errors.Is(err, json.ErrUnknownName):
 		return fmt.Errorf("line %d: unknown member %.60q%s", line, member,

@@ -52,7 +52,8 @@ func Nearest(typed string, valid []string) (near []string) {
 	const begins, contains = 3, 5 // ranks between those of one, two and three slips, which count twice
 	best := 7
 	for _, v := range valid {
-		name, rank := fold(v), best+1
+		name := fold(v)
+		rank := best + 1
 		if slips := distance(word, name); slips <= max(1, len(word)/3) && slips < len(word) {
 			rank = 2 * slips
 		}
@@ -62,7 +63,8 @@ func Nearest(typed string, valid []string) (near []string) {
 			rank = min(rank, contains)
 		}
 		if rank < best {
-			best, near = rank, nil
+			best = rank
+			near = nil
 		}
 		if rank == best {
 			near = append(near, v)
@@ -75,7 +77,9 @@ func Nearest(typed string, valid []string) (near []string) {
 
 // distance returns how many bytes must be inserted, removed, replaced or swapped with a neighbour to turn a into b.
 func distance(a, b string) int {
-	before, above, row := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
+	before := make([]int, len(b)+1)
+	above := make([]int, len(b)+1)
+	row := make([]int, len(b)+1)
 	for j := range row {
 		row[j] = j
 	}

@@ -77,7 +77,8 @@ func (r *Reader) begin() error {
 		}
 	}
 	if wide := wideEncoding(start); wide != nil {
-		r.source, r.wide = transform.NewReader(r.source, wide.NewDecoder()), true
+		r.source = transform.NewReader(r.source, wide.NewDecoder())
+		r.wide = true
 	}
 	r.text = transform.NewReader(r.source, &r.lines)
 	return nil
@@ -134,13 +135,15 @@ func (l *lines) Transform(dst, src []byte, atEOF bool) (written, read int, err e
 		if len(dst)-written < utf8.UTFMax {
 			return written, read, transform.ErrShortDst
 		}
-		r, size := rune(src[read]), 1
+		r := rune(src[read])
+		size := 1
 		if r >= utf8.RuneSelf {
 			if !atEOF && !utf8.FullRune(src[read:]) {
 				return written, read, transform.ErrShortSrc
 			}
 			if r, size = utf8.DecodeRune(src[read:]); size == 1 {
-				if r = charmap.Windows1252.DecodeByte(src[read]); l.guessed == 0 {
+				r = charmap.Windows1252.DecodeByte(src[read])
+				if l.guessed == 0 {
 					l.guessed = l.ended + 1
 				}
 			}
@@ -151,13 +154,16 @@ func (l *lines) Transform(dst, src []byte, atEOF bool) (written, read int, err e
 		case r == '\n' && l.afterCR, r == '\ufeff' && !l.within:
 		case r == '\n', r == '\r':
 			dst[written] = '\n'
-			written, l.ended, l.within = written+1, l.ended+1, false
+			written = written + 1
+			l.ended = l.ended + 1
+			l.within = false
 		default:
 			written += utf8.EncodeRune(dst[written:], r)
 			l.within = true
 		}
 		l.loneCR = l.loneCR || l.afterCR && r != '\n' && r != '\r'
-		read, l.afterCR = read+size, r == '\r'
+		read = read + size
+		l.afterCR = r == '\r'
 	}
 	return written, read, nil
 }

@@ -35,7 +35,8 @@ func (r *Reader) ReadAll(name string, limit int) ([]byte, error) {
 	trimmed := text[:0]
 	for line := range bytes.Lines(text) {
 		content, ended := bytes.CutSuffix(line, []byte("\n"))
-		if trimmed = append(trimmed, bytes.TrimRightFunc(content, isBlank)...); ended {
+		trimmed = append(trimmed, bytes.TrimRightFunc(content, isBlank)...)
+		if ended {
 			trimmed = append(trimmed, '\n')
 		}
 	}

@@ -36,14 +36,17 @@ func parseJWK(text []byte) (Key, error) {
 	} else if len(k.Keys) == 1 {
 		k = k.Keys[0]
 	}
-	x, y, d := coordinate(k.X), coordinate(k.Y), coordinate(k.D)
+	x := coordinate(k.X)
+	y := coordinate(k.Y)
+	d := coordinate(k.D)
 	var public, private any
 	var err error
 	switch {
 	case k.Type == "RSA":
 		return Key{}, errRSA
 	case k.Type == "OKP" && k.Curve == "Ed25519":
-		if public = ed25519.PublicKey(x); d != nil {
+		public = ed25519.PublicKey(x)
+		if d != nil {
 			private = ed25519.NewKeyFromSeed(d)
 		}
 	case k.Type == "EC" && k.Curve == "P-256":

@@ -82,7 +82,8 @@ func parsePEM(text []byte) (Key, error) {
 	var keys []*pem.Block
 	other := ""
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
-		if other = block.Type; strings.HasSuffix(block.Type, " KEY") {
+		other = block.Type
+		if strings.HasSuffix(block.Type, " KEY") {
 			keys = append(keys, block)
 		}
 	}

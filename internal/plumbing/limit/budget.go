@@ -51,7 +51,8 @@ func (b *Budget) takeOf(total int64, from Source, n int64) error {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	address, site := b.held[from.Address]+n, b.held[from.Site]+n
+	address := b.held[from.Address] + n
+	site := b.held[from.Site] + n
 	if address <= min(b.Share, free/4) && (!from.Site.IsValid() || site <= min(b.Share*wire.SiteShares, free/2)) {
 		b.add(from, n)
 		return nil

@@ -118,7 +118,8 @@ func (b *Buckets[K]) fill(s *bucketShard[K], a K, now time.Time) bucket {
 
 func (b *Buckets[K]) refill(e bucket, now time.Time) bucket {
 	if passed := now.Sub(e.at); passed > 0 {
-		e.tokens, e.at = min(e.tokens+passed.Seconds()*b.rate, b.burst), now
+		e.tokens = min(e.tokens+passed.Seconds()*b.rate, b.burst)
+		e.at = now
 	}
 	return e
 }
@@ -128,12 +129,15 @@ func (b *Buckets[K]) refill(e bucket, now time.Time) bucket {
 // appear.
 func (b *Buckets[K]) forget(s *bucketShard[K], now time.Time) {
 	var victim K
-	most, looked := -b.burst-1, 0
+	most := -b.burst - 1
+	looked := 0
 	for a, e := range s.entries {
 		if t := b.refill(e, now).tokens; t > most {
-			victim, most = a, t
+			victim = a
+			most = t
 		}
-		if looked++; looked == 16 || most >= b.burst {
+		looked++
+		if looked == 16 || most >= b.burst {
 			break
 		}
 	}

@@ -56,7 +56,8 @@ func TestASilentConnectionIsReplaced(t *testing.T) {
 		if err := get(); err != nil {
 			t.Fatal(err)
 		}
-		if lost.Store(true); get() == nil {
+		lost.Store(true)
+		if get() == nil {
 			t.Fatal("a request has passed the firewall")
 		}
 		time.Sleep(pingAfter + pingTimeout)

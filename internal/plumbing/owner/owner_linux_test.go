@@ -24,7 +24,8 @@ const nobody = 65534
 var quiet = slog.New(slog.DiscardHandler)
 
 func must(t *testing.T, err error) {
-	if t.Helper(); err != nil {
+	t.Helper()
+	if err != nil {
 		t.Fatal(err)
 	}
 }

@@ -47,7 +47,8 @@ func stampOf(path string) (stamp, error) {
 		return stamp{}, err
 	}
 	defer f.Close()
-	now, sum := stamp{mode: info.Mode().Perm()}, sha256.New()
+	now := stamp{mode: info.Mode().Perm()}
+	sum := sha256.New()
 	if _, err := io.Copy(sum, io.LimitReader(f, MaxBytes+1)); err != nil {
 		return stamp{}, err
 	}

@@ -107,7 +107,9 @@ type callLog struct {
 }
 
 func (l *callLog) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	c, began, returned := &call{ResponseWriter: w, status: http.StatusOK}, time.Now(), false
+	c := &call{ResponseWriter: w, status: http.StatusOK}
+	began := time.Now()
+	returned := false
 	defer func() {
 		if c.stranger && !l.mayLogStranger() || !c.stranger && r.Method == http.MethodGet && slices.Contains(polled, r.URL.Path) {
 			return
@@ -129,10 +131,12 @@ func (l *callLog) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (l *callLog) mayLogStranger() bool {
 	l.mu.Lock()
 	if time.Since(l.period) >= strangerPeriod {
-		l.period, l.strangers = time.Now(), 0
+		l.period = time.Now()
+		l.strangers = 0
 	}
 	l.strangers++
-	count, until := l.strangers, l.period.Add(strangerPeriod)
+	count := l.strangers
+	until := l.period.Add(strangerPeriod)
 	l.mu.Unlock()
 	if count == strangerLines+1 {
 		l.log.Warn("many unauthorised calls were refused at the operator's (admin) address: "+

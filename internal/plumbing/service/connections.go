@@ -90,7 +90,8 @@ func (c *Connections) Accept() (net.Conn, error) {
 func (c *Connections) admit(conn tcpConn) (n, away *connection) {
 	addr := conn.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap().WithZone("")
 	n = &connection{tcpConn: conn, of: c}
-	n.reads.apply, n.writes.apply = conn.SetReadDeadline, conn.SetWriteDeadline
+	n.reads.apply = conn.SetReadDeadline
+	n.writes.apply = conn.SetWriteDeadline
 	if !c.exempt(addr) {
 		n.from = origins(addr)
 	}
@@ -171,7 +172,8 @@ func longestWaiting(all map[*connection]struct{}) (longest *connection) {
 		if longest == nil || n.waits.Load() < longest.waits.Load() {
 			longest = n
 		}
-		if looked++; looked == enoughWaiting {
+		looked++
+		if looked == enoughWaiting {
 			break
 		}
 	}

@@ -62,7 +62,8 @@ func checkOwn(dir string, log *slog.Logger) error {
 	}
 	self := os.Geteuid()
 	if uid := owner.Of(info); uid != self && uid != 0 {
-		theirs, own := owner.Name(uid), owner.Name(self)
+		theirs := owner.Name(uid)
+		own := owner.Name(self)
 		if self != 0 {
 			return invalid("data directory %s belongs to user %s, and this process runs as %s: run it as %s, "+
 				"or change its owner to %s (chown -R %s %s)",

@@ -121,9 +121,11 @@ func (s *Service) Serve(ctx context.Context, h http.Handler) error {
 	if !s.config.Public {
 		server.HTTP2.MaxConcurrentStreams = 2
 	}
-	listener, reload := net.Listener(s.connections), (<-chan time.Time)(nil)
+	listener := net.Listener(s.connections)
+	reload := (<-chan time.Time)(nil)
 	if s.cert != nil {
-		listener, reload = tls.NewListener(listener, s.cert.TLSConfig()), time.Tick(CertificateEvery)
+		listener = tls.NewListener(listener, s.cert.TLSConfig())
+		reload = time.Tick(CertificateEvery)
 	}
 	served := make(chan error)
 	go func() { served <- Serve(server, listener) }()

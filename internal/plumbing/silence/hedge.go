@@ -33,7 +33,8 @@ func Hedge(ctx context.Context, n, first int, try Try) int {
 
 // First is Hedge for a question that any success settles. If all nodes fail, the error is that of the first.
 func First[T any](ctx context.Context, nodes []string, ask func(ctx context.Context, node string) (T, error)) (none T, _ error) {
-	answers, errs := make([]T, len(nodes)), make([]error, len(nodes))
+	answers := make([]T, len(nodes))
+	errs := make([]error, len(nodes))
 	winner := Hedge(ctx, len(nodes), 0, func(ctx context.Context, i int, _ func()) bool {
 		answers[i], errs[i] = ask(ctx, nodes[i])
 		return errs[i] == nil
@@ -65,7 +66,8 @@ func (try Try) one(ctx context.Context, node int, rest, failed []int) (winner in
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	ended, other := make(chan struct{}), -1
+	ended := make(chan struct{})
+	other := -1
 	backup := after(Patience, func() {
 		other = try.inTurn(ctx, rest, failed)
 		for other < 0 && sleep(ended, Patience) && ctx.Err() == nil {

@@ -58,14 +58,17 @@ func (s sampler) separator(key Column) string {
 				alone++
 			}
 			if len(row.Cells) > 1 {
-				split, cells = split+1, cells+len(row.Cells)
+				split = split + 1
+				cells = cells + len(row.Cells)
 			}
 		}
 		if slices.ContainsFunc(sample, Row.several) && held >= alone && held > mostHeld && (separator != " " || best == "") {
-			best, mostHeld = separator, held
+			best = separator
+			mostHeld = held
 		}
 		if separator != " " && held+alone == 0 && 2*split > len(sample) && cells > mostCells {
-			widest, mostCells = separator, cells
+			widest = separator
+			mostCells = cells
 		}
 	}
 	return cmp.Or(best, widest)
@@ -132,7 +135,8 @@ func (c Column) header(rows []Row, column int, list bool) (best Row) {
 	data := rows[len(rows)-1]
 	named := func(r Row) bool { return c.rank(r.Cell(column)) < len(c.Names) }
 	for _, row := range rows {
-		cell, numbers := row.Cell(column), false
+		cell := row.Cell(column)
+		numbers := false
 		for i := range row.Cells {
 			numbers = numbers || number.MatchString(row.Cell(i)) && number.MatchString(data.Cell(i))
 		}
@@ -200,7 +204,9 @@ func (c Column) told(sample []Row) (column int, header Row, err error) {
 		is := func(cell string) bool { return strings.EqualFold(input.Trim(cell), told) }
 		at := slices.IndexFunc(row.Cells, is)
 		if at >= 0 && header.filled() < 2 && !number.MatchString(told) && !isLetter(told) {
-			if column, header = at, row; slices.ContainsFunc(row.Cells[at+1:], is) {
+			column = at
+			header = row
+			if slices.ContainsFunc(row.Cells[at+1:], is) {
 				return 0, Row{}, fmt.Errorf("%s %q: several columns have this name: give the number of one", c.Flag, c.Told)
 			}
 		}

@@ -13,7 +13,8 @@ import (
 func rowsOf(cells ...string) func() (Row, error) {
 	line := 0
 	return func() (Row, error) {
-		if line++; line > len(cells) {
+		line++
+		if line > len(cells) {
 			return Row{}, io.EOF
 		}
 		return Row{line, cells[line-1 : line]}, nil

@@ -77,7 +77,8 @@ func (r *rows) read() (Row, error) {
 		return Row{r.line, []string{text}}, err
 	}
 	rest, cut, err := r.readLine(maxRow)
-	row, room := Row{Line: r.line}, maxRow-len(rest)
+	row := Row{Line: r.line}
+	room := maxRow - len(rest)
 	if cut {
 		err = fmt.Errorf("line %d is too long: expected at most %d bytes in a row", row.Line, maxRow)
 	}
@@ -149,7 +150,8 @@ func (r *rows) readLine(limit int) (text string, cut bool, err error) {
 			return "", false, err
 		}
 		fits := min(len(part), limit-len(line))
-		line, cut = append(line, part[:fits]...), cut || fits < len(part)
+		line = append(line, part[:fits]...)
+		cut = cut || fits < len(part)
 		if err != bufio.ErrBufferFull {
 			r.line++
 			return string(line), cut, nil

@@ -30,7 +30,8 @@ func Reporter(f *federation.Follower, log *slog.Logger) func(error) {
 			version = f.Zone().Version
 			log.Info("following the root zone", "root", version.Root.Version, "targets", version.Targets.Version)
 		}
-		failure, copyFails = err != nil, f.CopyFails()
+		failure = err != nil
+		copyFails = f.CopyFails()
 		if f.Zone() != nil && Warning(f) != "" && time.Since(warned) > time.Hour {
 			warned = time.Now()
 			log.Warn("root zone", "what", Warning(f))

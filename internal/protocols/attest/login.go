@@ -147,7 +147,8 @@ func (a *Attestor) LogIn(ctx context.Context, by grant.Signer, kind grant.LinkKi
 	if err != nil {
 		return nil, err
 	}
-	l, answers := a.Begin(by.ID, kind, "http://"+listener.Addr().String()+"/"), make(chan url.Values, 1)
+	l := a.Begin(by.ID, kind, "http://"+listener.Addr().String()+"/")
+	answers := make(chan url.Values, 1)
 	server := &http.Server{ReadTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !l.owns(r.URL.Query()) { // any page can send the browser here
 			http.Error(w, "This login does not match the one that dcann started.", http.StatusBadRequest)
@@ -164,7 +165,8 @@ func (a *Attestor) LogIn(ctx context.Context, by grant.Signer, kind grant.LinkKi
 	defer func() {
 		grace, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
-		_, _ = server.Shutdown(grace), server.Close()
+		_ = server.Shutdown(grace)
+		_ = server.Close()
 		<-served
 	}()
 	open(l.URL)

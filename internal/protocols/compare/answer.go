@@ -39,7 +39,8 @@ func (q *Questions) ParseAnswer(text []byte) (Answer, error) {
 	a := Answer{}
 	for _, name := range q.Names() {
 		i, err := strconv.Atoi(string(members[name]))
-		if a[name] = i; err != nil || i < 0 || i >= len(q.EdgesOf(name)) {
+		a[name] = i
+		if err != nil || i < 0 || i >= len(q.EdgesOf(name)) {
 			return nil, invalid("invalid answer to the question %s: expected the index of a range that the question offers, 0 to %d",
 				name, len(q.EdgesOf(name))-1)
 		}

@@ -52,7 +52,8 @@ func TestVectors(t *testing.T) {
 	v, table := load(t)
 	for _, g := range v.Groups {
 		d := table.Distribution(g.Group)
-		if g.Distribution.rows = d.rows; !reflect.DeepEqual(d, g.Distribution) {
+		g.Distribution.rows = d.rows
+		if !reflect.DeepEqual(d, g.Distribution) {
 			t.Errorf("%v: got %+v, expected %+v", g.Group, d, g.Distribution)
 		}
 		for value, want := range g.Ranks {

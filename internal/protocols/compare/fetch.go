@@ -28,7 +28,8 @@ func Fetch(ctx context.Context, transport http.RoundTripper, id registry.ID, com
 	if company.Record == nil || company.Record.Domain == "" {
 		return nil, registry.Errorf(registry.NotFound, "%s is not an active company with a domain", id)
 	}
-	c, domain := &Coalition{ID: id, Party: company, transport: transport}, company.Record.Domain
+	c := &Coalition{ID: id, Party: company, transport: transport}
+	domain := company.Record.Domain
 	file, err := offers.Fetch(ctx, transport, domain)
 	if err != nil {
 		return nil, err

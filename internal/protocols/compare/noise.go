@@ -25,7 +25,8 @@ func AddNoise(counts []int64, coins io.ByteReader) error {
 func tails(coins io.ByteReader) (n int64, _ error) {
 	for {
 		flips, err := coins.ReadByte()
-		if n += int64(bits.TrailingZeros8(flips)); flips != 0 || err != nil {
+		n += int64(bits.TrailingZeros8(flips))
+		if flips != 0 || err != nil {
 			return n, err
 		}
 	}

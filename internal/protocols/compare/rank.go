@@ -21,7 +21,8 @@ type Distribution struct {
 
 // Distribution adds the cells of a group.
 func (t *Table) Distribution(g Group) Distribution {
-	d, by := Distribution{Counts: make([]int64, len(t.Edges))}, t.Names()[:len(t.By)]
+	d := Distribution{Counts: make([]int64, len(t.Edges))}
+	by := t.Names()[:len(t.By)]
 rows:
 	for row := range len(t.Counts) / len(t.Edges) {
 		for i, rest := len(by)-1, row; i >= 0; i-- {
@@ -73,7 +74,9 @@ func (d Distribution) share(k int) (percent, deviation float64) {
 	for _, n := range d.Counts[:k] {
 		below += n
 	}
-	size, less, more := float64(d.Size), float64(below), float64(d.Size-below)
+	size := float64(d.Size)
+	less := float64(below)
+	more := float64(d.Size - below)
 	spread := float64(float64(k)*more*more) + float64(float64(len(d.Counts)-k)*less*less)
 	return 100 * less / size, 400 * math.Sqrt(float64(d.rows)*spread) / size / size
 }

@@ -169,7 +169,8 @@ func (c *Collector) announce() {
 // ask renews what is held of a company, unless that is under way.
 func (c *Collector) ask(ctx context.Context, id registry.ID) {
 	c.mu.Lock()
-	old, busy := c.held[id], c.busy[id]
+	old := c.held[id]
+	busy := c.busy[id]
 	c.busy[id] = true
 	c.mu.Unlock()
 	if busy {
@@ -219,7 +220,8 @@ func (c *Collector) fetch(ctx context.Context, id registry.ID, old *held) (_ *he
 	case errors.Is(err, registry.Unavailable) && old == nil:
 		return nil, "unreachable"
 	case errors.Is(err, registry.Unavailable): // the last good ones are checked again, with the present record
-		h.fetched, result = old.fetched, "unreachable"
+		h.fetched = old.fetched
+		result = "unreachable"
 		for _, text := range old.Offers {
 			file = append(append(file, text...), '\n')
 		}
@@ -232,7 +234,8 @@ func (c *Collector) fetch(ctx context.Context, id registry.ID, old *held) (_ *he
 			c.log.Debug("an offer is left out", "domain", party.Record.Domain, "line", line.Number)
 			continue
 		}
-		h.Offers, h.expires = append(h.Offers, line.Offer.Text()), append(h.expires, line.Offer.Expires)
+		h.Offers = append(h.Offers, line.Offer.Text())
+		h.expires = append(h.expires, line.Offer.Expires)
 	}
 	return h, result
 }

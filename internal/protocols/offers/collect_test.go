@@ -142,12 +142,14 @@ func collecting(t *testing.T, w *world) (expect func(after time.Duration, ids st
 		var ids []string
 		w.with(func() {
 			for _, o := range must(ParseList(must(json.Marshal(w.list)), time.Time{})) {
-				if ids = append(ids, o.ID); o.Check(time.Now()) != nil {
+				ids = append(ids, o.ID)
+				if o.Check(time.Now()) != nil {
 					t.Errorf("the list has %s: %v", o.ID, o.Check(time.Now()))
 				}
 			}
 		})
-		if slices.Sort(ids); strings.Join(ids, " ") != want {
+		slices.Sort(ids)
+		if strings.Join(ids, " ") != want {
 			t.Fatalf("the list has %q: expected %q", ids, want)
 		}
 	}

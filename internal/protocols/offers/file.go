@@ -66,7 +66,8 @@ func EditFile(path string, edit func(*File) error) (*File, error) {
 		return nil, FileError{err}
 	}
 	defer unlock()
-	f, write := &File{Path: path}, input.Rewrite
+	f := &File{Path: path}
+	write := input.Rewrite
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		write = func(path, text string) error { return durable.Replace(path, []byte(text), 0o644) }
 	} else if f, err = ReadFile(path); err != nil {
@@ -106,7 +107,8 @@ func (f *File) Offers() (all []*grant.Offer) {
 func (f *File) Named(ids []string) (named []*grant.Offer, _ error) {
 	var known []string
 	for _, o := range f.Offers() {
-		if known = append(known, o.ID); slices.Contains(ids, o.ID) {
+		known = append(known, o.ID)
+		if slices.Contains(ids, o.ID) {
 			named = append(named, o)
 		}
 	}

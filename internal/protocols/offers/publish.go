@@ -49,7 +49,8 @@ func (c *Collector) inForce(now time.Time) (companies []Company, until time.Time
 		company.Offers, ends = nil, append(ends, h.fetched.Add(c.refresh+outage))
 		for i, text := range h.Offers {
 			if now.Before(h.expires[i]) {
-				company.Offers, ends = append(company.Offers, text), append(ends, h.expires[i])
+				company.Offers = append(company.Offers, text)
+				ends = append(ends, h.expires[i])
 			}
 		}
 		companies = append(companies, company)
@@ -60,7 +61,8 @@ func (c *Collector) inForce(now time.Time) (companies []Company, until time.Time
 
 // limited takes the first offer of each company, then the second, and so on. So those with many offers lose first.
 func limited(companies []Company, most, bytes int) List {
-	list, taken := List{V: 1}, make([]int, len(companies))
+	list := List{V: 1}
+	taken := make([]int, len(companies))
 	bytes -= 100 // for the members of the List itself
 	for turn := range grant.MaxOffers {
 		for i, company := range companies {
@@ -77,11 +79,14 @@ func limited(companies []Company, most, bytes int) List {
 				list.Omitted++
 				continue
 			}
-			taken[i], most, bytes = taken[i]+1, most-1, bytes-size
+			taken[i] = taken[i] + 1
+			most = most - 1
+			bytes = bytes - size
 		}
 	}
 	for i, company := range companies {
-		if company.Offers = company.Offers[:taken[i]]; taken[i] > 0 {
+		company.Offers = company.Offers[:taken[i]]
+		if taken[i] > 0 {
 			list.Companies = append(list.Companies, company)
 		}
 	}

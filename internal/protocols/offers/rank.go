@@ -30,14 +30,16 @@ func (r Ranked) Matches() bool { return len(r.Wishes)+len(r.Tags) > 0 }
 func Rank(all []Listed, tags []string, wishes []Wish, today time.Time) []Ranked {
 	wishes = slices.DeleteFunc(slices.Clone(wishes), func(w Wish) bool { return w.Over(today) })
 	tags = slices.Compact(slices.Sorted(slices.Values(tags)))
-	wished, tagged := make([][]string, len(wishes)), make([]string, len(tags))
+	wished := make([][]string, len(wishes))
+	tagged := make([]string, len(tags))
 	for i, w := range wishes {
 		wished[i] = Words(w.Text)
 	}
 	for i, tag := range tags {
 		tagged[i] = stem(tag)
 	}
-	ranked, uses := make([]Ranked, len(all)), map[string]int{}
+	ranked := make([]Ranked, len(all))
+	uses := map[string]int{}
 	for i, o := range all {
 		r := Ranked{Listed: o}
 		var own []string

@@ -31,7 +31,8 @@ func (w Wish) Over(today time.Time) bool {
 func NewWish(text, until string, today time.Time) (Wish, error) {
 	w := Wish{Text: names.Normal(strings.Join(strings.Fields(text), " "))}
 	if what, when, ok := strings.Cut(w.Text, " until "); ok && until == "" {
-		w.Text, until = strings.TrimSuffix(what, ","), when
+		w.Text = strings.TrimSuffix(what, ",")
+		until = when
 	}
 	if len(Words(w.Text)) == 0 || utf8.RuneCountInString(w.Text) > MaxWish {
 		return w, registry.Errorf(registry.Invalid, "describe what you are looking for in at most %d characters", MaxWish)
@@ -63,7 +64,8 @@ func lastDay(typed string, today time.Time) string {
 		}
 		year := month.Year()
 		if !strings.Contains(layout, "2006") {
-			if year = today.Year(); month.Month() < today.Month() {
+			year = today.Year()
+			if month.Month() < today.Month() {
 				year++
 			}
 		}

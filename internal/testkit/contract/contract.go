@@ -114,7 +114,8 @@ func (c *File) checkBody(response string, answer *http.Response) (err error) {
 	}
 	body, cut := io.ReadAll(answer.Body)
 	answer.Body.Close()
-	if answer.Body = io.NopCloser(bytes.NewReader(body)); cut != nil {
+	answer.Body = io.NopCloser(bytes.NewReader(body))
+	if cut != nil {
 		return nil // the server was killed, and the client finds no whole JSON
 	}
 	for values := json.NewDecoder(bytes.NewReader(body)); err == nil && values.More(); {

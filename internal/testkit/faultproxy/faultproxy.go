@@ -63,15 +63,20 @@ type Proxy struct {
 func (p *Proxy) Set(rule Rule) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.rule, p.seen, p.hit = rule, nil, false
+	p.rule = rule
+	p.seen = nil
+	p.hit = false
 }
 
 // Clear ends the rule. It returns the matching requests since Set, as "METHOD path", and whether one met the fault.
 func (p *Proxy) Clear() (seen []string, hit bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	seen, hit = p.seen, p.hit
-	p.rule, p.seen, p.hit = Rule{}, nil, false
+	seen = p.seen
+	hit = p.hit
+	p.rule = Rule{}
+	p.seen = nil
+	p.hit = false
 	return seen, hit
 }
 

@@ -26,7 +26,8 @@ var makeCoders sync.Once
 // transport is. Its gates have https addresses. Transport reaches them without TLS, and carries their notices.
 func Public(t testing.TB) *World {
 	w := InBubble(t)
-	w.public, w.Transport.DialTLSContext = true, w.Transport.DialContext
+	w.public = true
+	w.Transport.DialTLSContext = w.Transport.DialContext
 	return w
 }
 

@@ -50,7 +50,8 @@ func (w *World) Vault(configure func(*gate.Config)) *Vault {
 		configure(&v.Config)
 	}
 	if w.public {
-		v.URL, v.Config.NoticeTransport = v.Endpoints[0].URL, w.Transport
+		v.URL = v.Endpoints[0].URL
+		v.Config.NoticeTransport = w.Transport
 	}
 	w.Stores(&v.Config)
 	v.Gate = v.Sibling()
@@ -110,7 +111,8 @@ func (p Passport) At(v *Vault) *vault.Session { return v.Client().As(p.Auth, vau
 
 // AddStrand makes a ready place, with the file "a.txt" that says "hello".
 func (p Passport) AddStrand(v *Vault, id string, visibility registry.Visibility, class ...string) registry.Disclosure {
-	w, s := p.w, p.At(v)
+	w := p.w
+	s := p.At(v)
 	w.T.Helper()
 	place, err := s.Place(w.T.Context(), id, "")
 	w.check(err)

@@ -82,7 +82,8 @@ func newWorld(t testing.TB, inBubble bool) *World {
 		faults:    map[registry.ID]http.HandlerFunc{}, lookups: map[registry.ID]int{}}
 	node := w.Server(http.HandlerFunc(w.answer))
 	t.Cleanup(w.Transport.CloseIdleConnections)
-	w.TrustFile, w.Node = "log "+w.registry.Key()+"\nquorum none\n", node.URL
+	w.TrustFile = "log " + w.registry.Key() + "\nquorum none\n"
+	w.Node = node.URL
 	w.Trust = rogue.Must(resolver.Pinned([]byte(w.TrustFile), w.Node))
 	w.seal()
 	return w
@@ -124,7 +125,8 @@ func (w *World) answer(to http.ResponseWriter, r *http.Request) {
 	if !w.inBubble && time.Since(w.sealed) > time.Minute { // as a real registry does, or a slow test gets stale proofs
 		w.seal()
 	}
-	view, fault := w.view, w.faults[registry.ID(id)]
+	view := w.view
+	fault := w.faults[registry.ID(id)]
 	w.mu.Unlock()
 	if fault != nil {
 		fault(to, r)
@@ -204,7 +206,8 @@ type Record struct {
 
 // create publishes a record with its first key, which also makes its identifier unique.
 func (w *World) create(content registry.Record, keyID string, use registry.Use) (*Record, grant.Signer) {
-	r, key := &Record{Record: content, w: w}, testkit.Key()
+	r := &Record{Record: content, w: w}
+	key := testkit.Key()
 	r.Keys = []registry.Key{{ID: keyID, Key: key.Public().Multikey(), Use: []registry.Use{use}}}
 	w.publish(func() { r.ID = w.registry.Create(&r.Record) })
 	return r, grant.Signer{ID: r.ID, KeyID: keyID, Key: key}
@@ -240,7 +243,8 @@ type Organisation struct {
 }
 
 func (w *World) organisation(content registry.Record) Organisation {
-	content.Kind, content.Jurisdiction = registry.Organisation, rogue.Country
+	content.Kind = registry.Organisation
+	content.Jurisdiction = rogue.Country
 	var o Organisation
 	o.Record, o.Signer = w.create(content, "sign-1", registry.UseSign)
 	o.Accredit(registry.OrgActive, 1)
@@ -293,7 +297,8 @@ func (w *World) Passport() Passport {
 
 // check ends the test after an error.
 func (w *World) check(err error) {
-	if w.T.Helper(); err != nil {
+	w.T.Helper()
+	if err != nil {
 		w.T.Fatal(err)
 	}
 }

@@ -17,7 +17,8 @@ type Ledger struct {
 // an earlier one.
 func (l *Ledger) Enter(s *Subject) []Violation {
 	if l.at == nil {
-		l.at, l.of = map[uint64]registry.OpID{}, map[registry.OpID]uint64{}
+		l.at = map[uint64]registry.OpID{}
+		l.of = map[registry.OpID]uint64{}
 	}
 	var found []Violation
 	for i := range s.Events {

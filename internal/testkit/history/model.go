@@ -43,7 +43,9 @@ var model = porcupine.Model{
 	Init:  func() any { return chain("") },
 	Equal: func(a, b any) bool { return a == b },
 	Step: func(state, input, output any) (bool, any) {
-		s, i, o := state.(chain), input.(in), output.(out)
+		s := state.(chain)
+		i := input.(in)
+		o := output.(out)
 		if i.action == Read {
 			return read(s, o), s
 		}

@@ -14,7 +14,8 @@ const maxClockOffset = 5 * time.Second
 // leader's clock at some moment between the first submission of the operation and its first acknowledgement.
 // start is when the run began, by the wall clock of the clients' machine, which is taken to be right.
 func (s *Subject) Timely(op registry.OpID, at registry.Millis, start time.Time) (Violation, bool) {
-	first, last := Open, Open
+	first := Open
+	last := Open
 	for _, e := range s.Events {
 		if e.Action != Submit || e.Op != op {
 			continue

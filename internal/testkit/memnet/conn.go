@@ -72,7 +72,8 @@ func (p *pipe) setDeadline(e *end, at time.Time) {
 func (p *pipe) close(e *end) {
 	p.change(func() {
 		if !e.closed {
-			e.closed, e.closedAt = true, time.Now()
+			e.closed = true
+			e.closedAt = time.Now()
 		}
 	})
 	p.setDeadline(e, time.Time{})

@@ -80,7 +80,10 @@ func DialFrom(ctx context.Context, from net.IP, address string) (net.Conn, error
 	if !ok {
 		return nil, &net.OpError{Op: "dial", Net: "tcp", Err: syscall.ECONNREFUSED}
 	}
-	l, local, there, back := found.(*listener), &net.TCPAddr{IP: from, Port: 1}, newPipe(), newPipe()
+	l := found.(*listener)
+	local := &net.TCPAddr{IP: from, Port: 1}
+	there := newPipe()
+	back := newPipe()
 	select {
 	case l.dialled <- &conn{in: there, out: back, local: l.addr, remote: local}:
 	case <-ctx.Done():

@@ -31,7 +31,8 @@ func startInGroup(cmd *exec.Cmd) (kill func(), err error) {
 		_ = leader.Wait()
 	}
 	cmd.SysProcAttr = cmp.Or(cmd.SysProcAttr, &syscall.SysProcAttr{})
-	cmd.SysProcAttr.Setpgid, cmd.SysProcAttr.Pgid = true, leader.Process.Pid
+	cmd.SysProcAttr.Setpgid = true
+	cmd.SysProcAttr.Pgid = leader.Process.Pid
 	// Some servers signal their whole group, so the shell must ignore that before cmd starts.
 	if _, err = trapped.Read(make([]byte, 1)); err == nil {
 		err = cmd.Start()

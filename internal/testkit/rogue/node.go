@@ -18,16 +18,19 @@ import (
 
 // ServeHTTP answers as a node does for checkpoint, tiles and bundles.
 func (v View) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	typ, body := wire.TypeJSON, []byte(nil)
+	typ := wire.TypeJSON
+	body := []byte(nil)
 	path := r.URL.Path
 	tile, noTile := merkle.ParseTile(path[1:])
 	switch {
 	case path == wire.PathCheckpoint:
-		typ, body = wire.TypeCheckpoint, []byte(v.Note)
+		typ = wire.TypeCheckpoint
+		body = []byte(v.Note)
 	case strings.HasPrefix(path, fmt.Sprintf("%s%x", wire.PathSubjects, merkle.ZoneKey())):
 		body = v.ZoneBundle().JSON()
 	case path == wire.PathBundles:
-		typ, body = wire.TypeNDJSON, v.bundles(r)
+		typ = wire.TypeNDJSON
+		body = v.bundles(r)
 	case strings.HasSuffix(path, wire.SuffixBundle):
 		var q proof.Query
 		q.From, _ = strconv.ParseUint(r.FormValue(wire.ParamFrom), 10, 64)
@@ -39,7 +42,8 @@ func (v View) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	case tile.Level == merkle.Entries:
 		for _, leaf := range v.Leaves[256*tile.Index:][:tile.Width] {
-			typ, body = wire.TypeTile, merkle.AppendEntry(body, leaf)
+			typ = wire.TypeTile
+			body = merkle.AppendEntry(body, leaf)
 		}
 	default:
 		typ, body = wire.TypeTile, Must(v.Tile(tile))[:32*tile.Width]

@@ -115,7 +115,8 @@ func (r *Registry) Append(t merkle.Type, k merkle.Key, seq uint64, signed string
 	leaf := Must(merkle.NewLeaf(t, k, seq, int64(r.now), sha256.Sum256(append(salt[:], signed...))))
 	s := r.subjects[k]
 	s.before, s.opening = s.opening, s.opening.Next(leaf)
-	r.leaves, r.subjects[k] = append(r.leaves, leaf), s
+	r.leaves = append(r.leaves, leaf)
+	r.subjects[k] = s
 	return salt
 }
 
@@ -129,7 +130,8 @@ func (r *Registry) enter(t merkle.Type, k merkle.Key, seq uint64, signed string)
 
 func (r *Registry) operate(t merkle.Type, c registry.Content) registry.ID {
 	if head := r.subjects[merkle.RecordKey(string(c.ID))].head; head != nil {
-		c.Prev, c.Seq = head.Name, head.Seq+1
+		c.Prev = head.Name
+		c.Seq = head.Seq + 1
 	}
 	c.Iat = r.tick().Unix()
 	op := Must(c.Sign(r.key))
@@ -169,7 +171,8 @@ func (r *Registry) SetStatus(t merkle.Type, status registry.OrgStatus) {
 // Accept has the provider accept the strand, or withdraw.
 func (r *Registry) Accept(accepted bool) {
 	c := registry.AcceptanceContent{Iss: r.Vault, Sub: r.Alice, Strand: r.Strand.Digest, Accepted: &accepted, Iat: r.tick().Unix()}
-	t, k := merkle.TypeWithdrawn, merkle.StrandKey(string(r.Alice), r.Strand.Text)
+	t := merkle.TypeWithdrawn
+	k := merkle.StrandKey(string(r.Alice), r.Strand.Text)
 	if accepted {
 		t = merkle.TypeAccepted
 	}

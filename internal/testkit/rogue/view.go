@@ -44,7 +44,8 @@ func (r *Registry) Seal() View {
 func (v View) With(leaves []merkle.Leaf) View {
 	var pieces []merkle.Piece
 	v.log, pieces = merkle.Log{}.Append(leaves...)
-	v.Leaves, v.tiles = slices.Clip(leaves), map[merkle.Tile][]byte{}
+	v.Leaves = slices.Clip(leaves)
+	v.tiles = map[merkle.Tile][]byte{}
 	for _, p := range pieces {
 		v.tiles[merkle.Tile{Level: p.Level, Index: p.Index}] = p.Hashes
 	}
@@ -119,18 +120,22 @@ func (v View) ZoneBundle() *proof.Bundle {
 	k := merkle.ZoneKey()
 	b := &proof.Bundle{V: 1, Log: v.Sealed().Log, Seal: v.seal, Subject: &proof.Lookup{Key: proof.Bytes32(k), Map: v.prove(k)}}
 	if s := v.of.subjects[k]; len(s.entries) > 0 {
-		b.Subject.Chain, b.Subject.Last = new(proof.Bytes32(s.before.Chain)), &s.entries[len(s.entries)-1]
+		b.Subject.Chain = new(proof.Bytes32(s.before.Chain))
+		b.Subject.Last = &s.entries[len(s.entries)-1]
 	}
 	return b
 }
 
 func (v View) history(k merkle.Key, from uint64) *proof.History {
-	h, count := &proof.History{Map: v.prove(k)}, uint64(0)
+	h := &proof.History{Map: v.prove(k)}
+	count := uint64(0)
 	for _, e := range v.of.subjects[k].entries {
 		if count >= from {
-			h.From, h.Entries = from, append(h.Entries, e)
+			h.From = from
+			h.Entries = append(h.Entries, e)
 		}
-		if count++; e.Standing != nil {
+		count++
+		if e.Standing != nil {
 			count++
 		}
 	}
@@ -156,6 +161,7 @@ func (r *rows) Next() (k merkle.Key, _ merkle.Row, _ error) {
 	if r.next == len(r.keys) {
 		return k, nil, nil
 	}
-	k, r.next = r.keys[r.next], r.next+1
+	k = r.keys[r.next]
+	r.next = r.next + 1
 	return k, merkle.Row(nil).With(0, r.of.subjects[k].opening), nil
 }

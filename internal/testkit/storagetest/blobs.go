@@ -58,7 +58,8 @@ func Blobs(t *testing.T, blobs storage.Blobs, part int) {
 }
 
 func roundTrip(t *testing.T, blobs storage.Blobs, content []byte) {
-	name, size := Name(), int64(len(content))
+	name := Name()
+	size := int64(len(content))
 	Must(t, blobs.Put(t.Context(), name, iotest.HalfReader(bytes.NewReader(content))))
 	f, err := blobs.Open(t.Context(), name)
 	Must(t, err)

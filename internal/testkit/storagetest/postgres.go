@@ -51,7 +51,8 @@ func newServer(t testing.TB) *Server {
 	t.Helper()
 	initdb, err := exec.LookPath("initdb")
 	if found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb"); len(found) > 0 {
-		initdb, err = found[len(found)-1], nil
+		initdb = found[len(found)-1]
+		err = nil
 	}
 	testkit.Need(t, "PostgreSQL", err)
 	return &Server{programs: filepath.Dir(initdb), dir: sharedDir(t), port: testkit.Port(t)}
@@ -160,7 +161,8 @@ func PgBouncer(t testing.TB, database string) (url string) {
 	server, err := pgx.ParseConfig(database)
 	Must(t, err)
 	target := fmt.Sprintf("gate = host=%s port=%d dbname=%s", server.Host, server.Port, server.Database)
-	dir, port := sharedDir(t), testkit.Port(t)
+	dir := sharedDir(t)
+	port := testkit.Port(t)
 	Must(t, os.WriteFile(filepath.Join(dir, "users"), []byte(`"gate" "`+Password+`"`+"\n"), 0o644))
 	Must(t, os.WriteFile(filepath.Join(dir, "ini"), []byte("[databases]\n"+target+`
 [pgbouncer]

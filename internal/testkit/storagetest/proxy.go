@@ -17,7 +17,8 @@ import (
 // at address. It returns the path of the error log.
 func NginxProxy(t testing.TB, address, directives string) (log string) {
 	t.Helper()
-	program, dir := testkit.Tool(t, "nginx"), t.TempDir()
+	program := testkit.Tool(t, "nginx")
+	dir := t.TempDir()
 	Must(t, os.WriteFile(filepath.Join(dir, "nginx.conf"), []byte(`daemon off; master_process off; pid pid;
 		error_log errors; events {}
 		http { access_log off; client_body_temp_path 1; proxy_temp_path 2; fastcgi_temp_path 3; uwsgi_temp_path 4; scgi_temp_path 5;

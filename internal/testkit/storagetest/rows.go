@@ -65,14 +65,17 @@ func randomKey(rng *rand.Rand, least int) string {
 }
 
 func agreesWithMap(t *testing.T, a, b storage.Rows) {
-	rng, model := rand.New(rand.NewPCG(1, 2)), map[string]string{}
+	rng := rand.New(rand.NewPCG(1, 2))
+	model := map[string]string{}
 	for round := range 60 {
-		next, runs := maps.Clone(model), 0
+		next := maps.Clone(model)
+		runs := 0
 		want := []error{nil, nil, errRefused}[round%3]
 		err := a.Update(t.Context(), func(tx storage.Tx) error {
 			runs++
 			for range 6 {
-				key, value := randomKey(rng, 1), []byte(randomKey(rng, 0))
+				key := randomKey(rng, 1)
+				value := []byte(randomKey(rng, 0))
 				if rng.IntN(3) == 0 {
 					delete(next, key)
 					Must(t, tx.Delete(key))
@@ -100,7 +103,8 @@ func agreesWithMap(t *testing.T, a, b storage.Rows) {
 
 func compare(t *testing.T, rng *rand.Rand, r storage.Reader, model map[string]string) {
 	for _, prefix := range []string{"", randomKey(rng, 0), randomKey(rng, 1)} {
-		after, limit := randomKey(rng, 0), 1+rng.IntN(30)
+		after := randomKey(rng, 0)
+		limit := 1 + rng.IntN(30)
 		var got, want []string
 		for _, key := range slices.Sorted(maps.Keys(model)) {
 			if strings.HasPrefix(key, prefix) && key > after && len(want) < limit {

@@ -29,14 +29,16 @@ const Password = "only-for-this-test"
 // sets the credentials in the environment, so the test cannot be parallel.
 func S3(t testing.TB) (endpoint string) {
 	t.Helper()
-	weed, dir := testkit.Tool(t, "weed"), t.TempDir()
+	weed := testkit.Tool(t, "weed")
+	dir := t.TempDir()
 	identities := `{"identities":[{"name":"gate","credentials":[{"accessKey":"gate","secretKey":"` + Password + `"}],
 		"actions":["Admin","Read","Write","List"]}]}`
 	Must(t, os.WriteFile(filepath.Join(dir, "s3.json"), []byte(identities), 0o600))
 	cmd := exec.Command(weed, "server", "-dir=.", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false",
 		"-master.electionTimeout=1s", "-master.volumeSizeLimitMB=1024", "-volume.max=20", "-volume.minFreeSpace=0",
 		"-filer.localSocket=filer.sock", "-s3", "-s3.config=s3.json", "-s3.localSocket=s3.sock", "-s3.port.iceberg=0")
-	cmd.Dir, cmd.Env = dir, []string{"HOME=" + dir, "TMPDIR=" + dir}
+	cmd.Dir = dir
+	cmd.Env = []string{"HOME=" + dir, "TMPDIR=" + dir}
 	ports := make([]string, 8)
 	for i := range ports {
 		ports[i] = testkit.Port(t)

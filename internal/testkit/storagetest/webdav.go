@@ -121,7 +121,8 @@ func (d *dav) file(name, text string) string {
 func (d *dav) command(name string, args ...string) *exec.Cmd {
 	d.t.Helper()
 	cmd := exec.Command(testkit.Tool(d.t, name), args...)
-	cmd.Dir, cmd.Env = d.dir, []string{"HOME=" + d.dir, "TMPDIR=" + d.dir}
+	cmd.Dir = d.dir
+	cmd.Env = []string{"HOME=" + d.dir, "TMPDIR=" + d.dir}
 	Must(d.t, dropRoot(cmd))
 	return cmd
 }

@@ -20,7 +20,8 @@ const bucketsAtOnce = 1024
 
 // loadMap makes the top of the map from its buckets. Reading and hashing take equally long, so a second processor hashes.
 func loadMap(r pebble.Reader, size int64) (m merkle.Map, err error) {
-	read, hashed := make(chan []bucket, 8), make(chan error, 1)
+	read := make(chan []bucket, 8)
+	hashed := make(chan error, 1)
 	go func() {
 		var err error
 		m, err = merkle.LoadMap(size, oneByOne(read))
@@ -44,9 +45,11 @@ func readBuckets(r pebble.Reader, to chan<- []bucket) (err error) {
 	}
 	defer func() { err = errors.Join(err, it.Close()) }()
 	for it.First(); it.Valid(); {
-		some, names := make([]bucket, 0, bucketsAtOnce), make([]byte, 0, 4*bucketsAtOnce)
+		some := make([]bucket, 0, bucketsAtOnce)
+		names := make([]byte, 0, 4*bucketsAtOnce)
 		for ; it.Valid() && len(some) < bucketsAtOnce; it.Next() {
-			name, hash := it.Key()[2:], it.Value()
+			name := it.Key()[2:]
+			hash := it.Value()
 			if len(hash) != len(merkle.Hash{}) {
 				return fmt.Errorf("the stored Merkle map is invalid: bucket %x has a hash of %d bytes", name, len(hash))
 			}

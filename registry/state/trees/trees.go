@@ -55,7 +55,9 @@ func Load(r pebble.Reader) (Trees, error) {
 		return Trees{}, fmt.Errorf("the stored Merkle log is damaged: its head row has %d bytes: expected %d",
 			len(head), headSize)
 	}
-	size, logRoot, mapRoot := int64(binary.BigEndian.Uint64(head)), merkle.Hash(head[8:]), merkle.Hash(head[8+32:])
+	size := int64(binary.BigEndian.Uint64(head))
+	logRoot := merkle.Hash(head[8:])
+	mapRoot := merkle.Hash(head[8+32:])
 	var t Trees
 	if t.Log, err = merkle.OpenLog(size, Tiles{r}); err != nil {
 		return Trees{}, err
@@ -163,7 +165,8 @@ func sortedBySubject(leaves []merkle.Leaf) []merkle.Leaf {
 		}
 	}
 	slices.SortStableFunc(bySubject, func(a, b merkle.Leaf) int {
-		x, y := a.Subject(), b.Subject()
+		x := a.Subject()
+		y := b.Subject()
 		return slices.Compare(x[:], y[:])
 	})
 	return bySubject
@@ -183,7 +186,8 @@ func (t *Trees) extend(b *pebble.Batch, leaves ...merkle.Leaf) error {
 
 // save writes the head.
 func (t Trees) save(b *pebble.Batch) error {
-	logRoot, mapRoot := t.Log.Root(), t.Map.Root()
+	logRoot := t.Log.Root()
+	mapRoot := t.Map.Root()
 	head := binary.BigEndian.AppendUint64(make([]byte, 0, headSize), uint64(t.Log.Size()))
 	return b.Set(keyHead, append(append(head, logRoot[:]...), mapRoot[:]...), nil)
 }

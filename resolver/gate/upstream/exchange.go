@@ -26,7 +26,8 @@ func (x *exchange) end() (err error) {
 	x.cancel(nil)
 	if u := x.upload; u != nil {
 		u.mu.Lock()
-		u.ended, err = true, u.err
+		u.ended = true
+		err = u.err
 		u.mu.Unlock()
 	}
 	x.timer.Stop()

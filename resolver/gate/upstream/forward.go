@@ -55,7 +55,8 @@ func (v *Vault) Forward(w http.ResponseWriter, r *http.Request, path string) err
 			return err
 		}
 		up.header.Set("Content-Type", cmp.Or(r.Header.Get("Content-Type"), unknownType))
-		up.body, up.length = r.Body, r.ContentLength
+		up.body = r.Body
+		up.length = r.ContentLength
 	default:
 		return fmt.Errorf("%w: the method %.20q is not passed to the upstream", errors.ErrUnsupported, r.Method)
 	}

@@ -65,10 +65,12 @@ type found struct {
 // find follows a name part by part. Its error has the reason Conflict if the name is that of a folder, leads
 // through a file, or leads to something with another spelling.
 func (f folder) find(ctx context.Context, name string) (at found, _ error) {
-	dir, parts := f.dir, strings.Split(name, "/")
+	dir := f.dir
+	parts := strings.Split(name, "/")
 	for i, part := range parts {
 		kind, err := f.kindOf(ctx, dir+part)
-		if at.missing = parts[i:]; err != nil || kind == nothing {
+		at.missing = parts[i:]
+		if err != nil || kind == nothing {
 			return at, err
 		}
 		spelling, err := f.spelling(ctx, dir, part)
@@ -134,7 +136,8 @@ func (f folder) spelling(ctx context.Context, dir, name string) (string, error) 
 	if errors.Is(err, errors.ErrUnsupported) {
 		return name, nil
 	}
-	similar, folded := "", fold(name)
+	similar := ""
+	folded := fold(name)
 	for _, item := range items {
 		if listed := strings.TrimSuffix(item.Name, "/"); listed == name {
 			return name, nil

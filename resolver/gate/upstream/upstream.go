@@ -79,7 +79,9 @@ func New(base string, o Options) (*Vault, error) {
 	o.Timeout = cmp.Or(o.Timeout, DefaultTimeout)
 	if o.Transport == nil {
 		t := outbound.New(nil)
-		t.Proxy, t.MaxIdleConnsPerHost, t.TLSHandshakeTimeout = nil, 256, o.Timeout
+		t.Proxy = nil
+		t.MaxIdleConnsPerHost = 256
+		t.TLSHandshakeTimeout = o.Timeout
 		// Apache and Node close an idle connection after 5 s, and an upload that meets that cannot be sent again.
 		t.IdleConnTimeout = 4 * time.Second
 		o.Transport = t
@@ -147,7 +149,8 @@ func (v *Vault) send(ctx context.Context, r request) (*http.Response, error) {
 	req := &http.Request{Method: r.method, URL: v.locate(r.path), Header: r.header}
 	if r.body != nil && r.length != 0 {
 		x.upload = &upload{exchange: x, from: r.body}
-		req.Body, req.ContentLength = x.upload, r.length
+		req.Body = x.upload
+		req.ContentLength = r.length
 	} else {
 		r.header["Idempotency-Key"] = nil // is not sent; lets the transport try again if a kept connection was closed
 	}

@@ -141,7 +141,8 @@ func TestPlainStore(t *testing.T) {
 		switch {
 		case r.Method == "PUT":
 			body, _ := io.ReadAll(r.Body)
-			if files.Store(r.URL.Path, string(body)); len(body) > inMemory {
+			files.Store(r.URL.Path, string(body))
+			if len(body) > inMemory {
 				w.WriteHeader(http.StatusInsufficientStorage)
 			}
 		case !slices.Contains([]string{"GET", "HEAD", "DELETE"}, r.Method):

@@ -60,7 +60,8 @@ func (v *Vault) Put(ctx context.Context, dir, name string, u Upload) (_ File, cr
 			return File{}, false, err
 		}
 		defer whole.Close()
-		u.Body, u.Size = whole, size
+		u.Body = whole
+		u.Size = size
 	}
 	if !moves {
 		return f.commit(ctx, name, u, "")
@@ -148,7 +149,8 @@ func (f folder) canMove(ctx context.Context) (bool, error) {
 	if !f.dav || f.writes.moves.Load() {
 		return f.dav, nil
 	}
-	from, to := f.dir+scratchName(), f.dir+scratchName()
+	from := f.dir + scratchName()
+	to := f.dir + scratchName()
 	defer f.drop(ctx, from)
 	defer f.drop(ctx, to)
 	if err := f.write(ctx, put(from, "", strings.NewReader("x"), 1)); err != nil {
@@ -275,7 +277,8 @@ type writes struct {
 // lock waits for other writes whose names begin with the same file or folder, in any spelling.
 func (w *writes) lock(ctx context.Context, dir, name string) (unlock func(), _ error) {
 	first, _, _ := strings.Cut(name, "/")
-	key, mine := dir+fold(first), make(chan struct{})
+	key := dir + fold(first)
+	mine := make(chan struct{})
 	for {
 		w.mu.Lock()
 		other, held := w.locks[key]

@@ -80,7 +80,8 @@ func load(node string, conns, size int, duration time.Duration) report {
 		all.Go(func() {
 			c := newConn(node)
 			value := bytes.Repeat([]byte{'v'}, size)
-			done, failed := 0, map[string]int{}
+			done := 0
+			failed := map[string]int{}
 			for n := 0; ctx.Err() == nil; n++ {
 				err := c.put(ctx, fmt.Appendf(nil, "passport/%08d/%08d", i, n), value)
 				switch {

@@ -87,7 +87,8 @@ const perEntry = 256
 // create applies n creates, and prints the identifiers of the first sample of them. These are spread evenly over
 // the state, since an identifier is a hash.
 func (w *writer) create(people *population, n, sample int) error {
-	out, done := bufio.NewWriter(os.Stdout), 0
+	out := bufio.NewWriter(os.Stdout)
+	done := 0
 	commands := make([]state.Command, perEntry)
 	for chunk := range slices.Chunk(people.inOrder(n), perEntry) {
 		for i, p := range chunk {

@@ -49,7 +49,8 @@ func serve(ctx context.Context, dir, name string, in io.Reader, out io.Writer) (
 		return err
 	}
 	defer func() { err = errors.Join(err, mesh.Close()) }()
-	say, hear := json.NewEncoder(out), json.NewDecoder(in)
+	say := json.NewEncoder(out)
+	hear := json.NewDecoder(in)
 	if err := say.Encode(message{Address: mesh.Addr()}); err != nil {
 		return err
 	}
@@ -125,12 +126,16 @@ func (b book) ServerAddr(id raft.ServerID) (raft.ServerAddress, error) {
 func startRaft(dir, name string, members map[string]string, mesh *peer.Mesh, db *raftboltdb.BoltStore, logger hclog.Logger) (*raft.Raft, error) {
 	c := raft.DefaultConfig()
 	c.LocalID = raft.ServerID(name)
-	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = cluster.DefaultHeartbeatTimeout, cluster.DefaultHeartbeatTimeout, cluster.DefaultLeaseTimeout
-	c.MaxAppendEntries, c.BatchApplyCh = appendEntries, true
+	c.HeartbeatTimeout = cluster.DefaultHeartbeatTimeout
+	c.ElectionTimeout = cluster.DefaultHeartbeatTimeout
+	c.LeaderLeaseTimeout = cluster.DefaultLeaseTimeout
+	c.MaxAppendEntries = appendEntries
+	c.BatchApplyCh = true
 	// A node cuts its log when it is a quarter longer than what it keeps. Its snapshots cost next to nothing,
 	// as here.
 	c.TrailingLogs = cluster.DefaultTrailingBytes / (operationBytes * operationsEntry)
-	c.SnapshotInterval, c.SnapshotThreshold = time.Second, c.TrailingLogs/4
+	c.SnapshotInterval = time.Second
+	c.SnapshotThreshold = c.TrailingLogs / 4
 	c.NoSnapshotRestoreOnStart = true
 	c.NoLegacyTelemetry = true
 	c.Logger = logger

@@ -21,7 +21,8 @@ func main() {
 	}
 	message := make([]byte, messageSize)
 	signature := ed25519.Sign(private, message)
-	n, before := 0, processorTime()
+	n := 0
+	before := processorTime()
 	for start := time.Now(); time.Since(start) < time.Second; n++ {
 		if !ed25519.Verify(public, message, signature) {
 			fail(fmt.Errorf("a good signature was refused"))

@@ -117,7 +117,8 @@ func (f *Fleet) Leader(ctx context.Context) (*Node, uint64) {
 		}
 		for _, n := range f.nodes {
 			if n.Name == a.overview.Leader {
-				leader, term = n, a.overview.Term
+				leader = n
+				term = a.overview.Term
 			}
 		}
 	}

@@ -121,7 +121,8 @@ func (d *disk) freeze() error {
 		cancel()
 		return fmt.Errorf("freeze %s: %w", d.mount, err)
 	}
-	d.frozen, d.cancelThaw = true, cancel
+	d.frozen = true
+	d.cancelThaw = cancel
 	return nil
 }
 

@@ -75,13 +75,16 @@ func (n *Node) spawn() error {
 		return err
 	}
 	cmd := n.command(n.number)
-	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Stdout = log
+	cmd.Stderr = log
 	p, err := proc.Launch(cmd)
 	if err != nil {
 		return errors.Join(fmt.Errorf("%s: %w", n.Name, err), log.Close())
 	}
 	gone := make(chan struct{})
-	n.process, n.gone, n.log = p, gone, log
+	n.process = p
+	n.gone = gone
+	n.log = log
 	n.fleet.guards.Go(func() { n.supervise(p, cmd, gone) })
 	return nil
 }
@@ -108,8 +111,10 @@ func (n *Node) supervise(p *proc.Process, cmd *exec.Cmd, gone chan struct{}) {
 	p.Close()
 	n.mu.Lock()
 	_ = n.log.Close()
-	n.process, n.log = nil, nil
-	again, unasked := n.wanted, n.killed != p
+	n.process = nil
+	n.log = nil
+	again := n.wanted
+	unasked := n.killed != p
 	if unasked {
 		if n.exits == nil {
 			n.exits = map[string]int{}
@@ -138,7 +143,8 @@ func (n *Node) supervise(p *proc.Process, cmd *exec.Cmd, gone chan struct{}) {
 func (n *Node) Kill() bool {
 	n.mu.Lock()
 	n.wanted = false
-	p, gone := n.process, n.gone
+	p := n.process
+	gone := n.gone
 	n.killed = p
 	n.mu.Unlock()
 	if p == nil {
@@ -232,7 +238,8 @@ func (n *Node) atRest(do func() error) error {
 	n.disks.Unlock()
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.held--; n.held > 0 || !n.wanted || n.process != nil {
+	n.held--
+	if n.held > 0 || !n.wanted || n.process != nil {
 		return err
 	}
 	return errors.Join(err, n.spawn())

@@ -31,7 +31,8 @@ type loopback []string
 
 // newLoopback reserves the ports, so that a node finds its own free after a restart.
 func newLoopback(nodes int) (loopback, error) {
-	found, host := make(loopback, 2*nodes), testkit.Loopback()
+	found := make(loopback, 2*nodes)
+	host := testkit.Loopback()
 	for i := range found {
 		var err error
 		if found[i], err = testkit.ReserveAddress(host); err != nil {

@@ -69,7 +69,9 @@ func (c *caller) skew() time.Duration {
 
 // submit sends an operation, and records the call in e.
 func (c *caller) submit(ctx context.Context, n Node, op *registry.Operation, e *history.Event) error {
-	e.Action, e.Op, e.Prev = history.Submit, op.Name, op.Prev
+	e.Action = history.Submit
+	e.Op = op.Name
+	e.Prev = op.Prev
 	var done wire.Submitted
 	err := c.call(ctx, http.MethodPost, n, wire.PathOperations, op.Bytes(), e, &done)
 	if err != nil || e.Outcome != history.OK {
@@ -78,13 +80,16 @@ func (c *caller) submit(ctx context.Context, n Node, op *registry.Operation, e *
 	if done.ID != op.ID || done.Op != op.Name || done.Seq != op.Seq || e.Index == 0 {
 		return &brokenAnswer{fmt.Sprintf("%s: operation %s, seq %d of %s, is answered with index %d and %+v", n.Name, op.Name, op.Seq, op.ID, e.Index, done)}
 	}
-	e.Seq, e.Position = done.Seq, done.Position
+	e.Seq = done.Seq
+	e.Position = done.Position
 	return nil
 }
 
 // read asks for a record, and records the call in e.
 func (c *caller) read(ctx context.Context, n Node, id registry.ID, level wire.Consistency, minIndex uint64, e *history.Event) error {
-	e.Action, e.Level, e.MinIndex = history.Read, level, minIndex
+	e.Action = history.Read
+	e.Level = level
+	e.MinIndex = minIndex
 	q := url.Values{wire.ParamConsistency: {string(level)}}
 	if minIndex > 0 {
 		q.Set(wire.ParamMinIndex, strconv.FormatUint(minIndex, 10))
@@ -97,7 +102,9 @@ func (c *caller) read(ctx context.Context, n Node, id registry.ID, level wire.Co
 	if r.ID != id || r.Status != registry.Active || r.Head == "" {
 		return &brokenAnswer{fmt.Sprintf("%s: asked for %s: answered with %s, %s, head %q", n.Name, id, r.ID, r.Status, r.Head)}
 	}
-	e.Head, e.Seq, e.Position = r.Head, r.Seq, r.Position
+	e.Head = r.Head
+	e.Seq = r.Seq
+	e.Position = r.Position
 	return nil
 }
 
@@ -129,7 +136,8 @@ const maxAnswer = 4 << 20
 // call makes one request, and records it in e. The error is errNotSent, a *brokenAnswer or nil: every other
 // failure is an outcome.
 func (c *caller) call(ctx context.Context, method string, n Node, path string, body []byte, e *history.Event, answer any) error {
-	e.Node, e.Staleness = n.Name, history.NoStaleness
+	e.Node = n.Name
+	e.Staleness = history.NoStaleness
 	e.Call, e.Return, e.Skew, e.Outcome = c.now(), history.Open, c.skew(), history.Unknown
 	req, err := http.NewRequestWithContext(ctx, method, n.URL+path, bytes.NewReader(body))
 	if err != nil {
@@ -162,7 +170,8 @@ func (c *caller) call(ctx context.Context, method string, n Node, path string, b
 		if err := wire.Decode(text, answer); err != nil {
 			return &brokenAnswer{fmt.Sprintf("%s: %s %s: %s: %v", n.Name, method, path, res.Status, err)}
 		}
-		e.Outcome, e.Return = history.OK, returned
+		e.Outcome = history.OK
+		e.Return = returned
 		return nil
 	}
 	problem := wire.ReadProblem(res.StatusCode, res.Header, text, time.Now())
@@ -172,7 +181,10 @@ func (c *caller) call(ctx context.Context, method string, n Node, path string, b
 	case registry.Internal, registry.Unverifiable, registry.Unauthorised, registry.Misdirected:
 		return &brokenAnswer{fmt.Sprintf("%s: %s %s: %s: %v", n.Name, method, path, res.Status, problem)}
 	}
-	e.Outcome, e.Return, e.Refusal, e.Head = history.Refused, returned, problem.Kind, problem.Head
+	e.Outcome = history.Refused
+	e.Return = returned
+	e.Refusal = problem.Kind
+	e.Head = problem.Head
 	return nil
 }
 

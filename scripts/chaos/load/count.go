@@ -61,7 +61,8 @@ func (c *counts) event(e *history.Event) {
 	if e.Action == history.Submit && e.Outcome == history.OK {
 		c.acks++
 		if gap := e.Return - c.last; c.acks > 1 && gap > c.gap {
-			c.gap, c.gapAt = gap, e.Return
+			c.gap = gap
+			c.gapAt = e.Return
 		}
 		c.last = max(c.last, e.Return)
 	}
@@ -79,6 +80,7 @@ func (c *counts) snapshot() Counts {
 
 // Kinds returns the keys of Counts.Calls, in the order of the summary.
 func Kinds() []string {
-	b, s := string(wire.Bounded), string(wire.Stale)
+	b := string(wire.Bounded)
+	s := string(wire.Stale)
 	return []string{"write", string(wire.Linearizable), b, b + " min_index", s, s + " min_index"}
 }

@@ -105,7 +105,9 @@ func (f *file) learn(e *history.Event) {
 		head = e.Op
 	}
 	if e.Outcome == history.OK && (!f.exists || e.Seq > f.seq) {
-		f.exists, f.head, f.seq = true, head, e.Seq
+		f.exists = true
+		f.head = head
+		f.seq = e.Seq
 	}
 }
 
@@ -145,7 +147,8 @@ func (c *client) run(ctx context.Context) error {
 			return err
 		}
 		if c.of != f {
-			c.of, c.pending = f, nil
+			c.of = f
+			c.pending = nil
 		}
 		e := &history.Event{Client: c.number}
 		err = c.act(ctx, f, e)
@@ -215,7 +218,9 @@ func (c *client) act(ctx context.Context, f *file, e *history.Event) error {
 	l := c.desk.load
 	n := l.node(c.random)
 	f.mu.Lock()
-	exists, head, seq := f.exists, f.head, f.seq
+	exists := f.exists
+	head := f.head
+	seq := f.seq
 	again := f.sent[c.random.IntN(len(f.sent))]
 	f.mu.Unlock()
 
@@ -259,7 +264,8 @@ func (c *client) submit(ctx context.Context, n Node, op *registry.Operation, e *
 func (c *client) read(ctx context.Context, n Node, f *file, e *history.Event) error {
 	ctx, cancel := context.WithTimeout(ctx, readPatience)
 	defer cancel()
-	level, index := wire.Linearizable, uint64(0)
+	level := wire.Linearizable
+	index := uint64(0)
 	switch dice := c.random.IntN(100); {
 	case dice < 55:
 	case dice < 70:
@@ -267,9 +273,11 @@ func (c *client) read(ctx context.Context, n Node, f *file, e *history.Event) er
 	case dice < 80:
 		level = wire.Stale
 	case dice < 90:
-		level, index = wire.Bounded, c.index
+		level = wire.Bounded
+		index = c.index
 	default:
-		level, index = wire.Stale, c.index
+		level = wire.Stale
+		index = c.index
 	}
 	return c.desk.load.caller.read(ctx, n, f.holder.create.ID, level, index, e)
 }

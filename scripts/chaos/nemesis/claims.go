@@ -56,7 +56,8 @@ func (c *claims) everyone(ctx context.Context) bool {
 		if c.all || len(c.holds) > 0 {
 			return false
 		}
-		c.all, c.queued = true, false
+		c.all = true
+		c.queued = false
 		return true
 	})
 	if !ok {
@@ -84,7 +85,8 @@ func (c *claims) free(n *fleet.Node) {
 func (c *claims) wait(ctx context.Context, try func() bool) bool {
 	for {
 		c.mu.Lock()
-		ok, freed := try(), c.freed
+		ok := try()
+		freed := c.freed
 		c.mu.Unlock()
 		if ok {
 			return true

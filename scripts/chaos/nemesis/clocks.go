@@ -14,7 +14,8 @@ import (
 // wrongClock sets the clock of a voter wrong for some seconds, forward or back. Half of the time this is the
 // leader's clock. A third of the time the node is also restarted with the wrong clock.
 func wrongClock(ctx context.Context, l *lane) (err error) {
-	by, starts := wrongBy(l.random.Float64(), l.random.IntN(2) == 0), l.random.IntN(3) == 0
+	by := wrongBy(l.random.Float64(), l.random.IntN(2) == 0)
+	starts := l.random.IntN(3) == 0
 	n, err := l.either(ctx)
 	if err != nil {
 		return err

@@ -123,7 +123,8 @@ func restartAll(ctx context.Context, l *lane) error {
 // stalledLog stops the reading of a voter's log, mostly the leader's. It claims no node, because the registry
 // must not notice: writes are acknowledged while the log is not read.
 func stalledLog(ctx context.Context, l *lane) error {
-	n, leads := l.fleet.VoterNodes()[l.random.IntN(fleet.Voters)], l.random.IntN(2) == 0
+	n := l.fleet.VoterNodes()[l.random.IntN(fleet.Voters)]
+	leads := l.random.IntN(2) == 0
 	if leader, _ := l.fleet.Leader(ctx); leads && leader != nil {
 		n = leader
 	}

@@ -67,7 +67,8 @@ func noDescriptors(_ context.Context, p Patient) (func() error, error) {
 
 // keepUp calls strike again and again, until heal is called.
 func keepUp(every time.Duration, strike, undo func() error) (heal func() error) {
-	end, ended := make(chan struct{}), make(chan error)
+	end := make(chan struct{})
+	ended := make(chan error)
 	go func() {
 		for err := strike(); ; err = errors.Join(err, strike()) {
 			select {

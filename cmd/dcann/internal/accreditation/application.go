@@ -182,7 +182,8 @@ func (p *Application) Past() string {
 
 // MayBeSold reports whether a detail of its legal identity has changed since its last accreditation, or may have.
 func (p *Application) MayBeSold() bool {
-	was, now := p.accredited, p.Head.Record
+	was := p.accredited
+	now := p.Head.Record
 	return p.unknown != nil || was != nil && (was.Name != now.Name || was.LEI != now.LEI || was.Jurisdiction != now.Jurisdiction)
 }
 

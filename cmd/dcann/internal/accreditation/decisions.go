@@ -191,7 +191,8 @@ func (f *File) Describe() []string {
 			signed = append(signed, line("  change", unproved(change)))
 		}
 		for j, warning := range d.warnings() {
-			if signed = append(signed, "  WARNING: "+unproved(warning)); j == 0 {
+			signed = append(signed, "  WARNING: "+unproved(warning))
+			if j == 0 {
 				warned++
 			}
 		}
@@ -233,7 +234,8 @@ func (f *File) Sign(key jws.PrivateKey, at time.Time) error {
 			f.Policy.Accreditation)
 	}
 	for i, d := range f.Decisions {
-		if f.Decisions[i].Status = ""; d.Verdict != Approved {
+		f.Decisions[i].Status = ""
+		if d.Verdict != Approved {
 			continue
 		}
 		status, err := registry.StatusContent{Sub: f.heads[i].ID, Head: f.heads[i].Name, Status: registry.OrgActive,

@@ -71,7 +71,8 @@ func newEntry(shown wire.Record, r *registry.Record) *Entry {
 	case status == registry.OrgPending:
 		e.Waits = WaitsChanged
 	case status == registry.OrgActive && len(e.Uses) > 0:
-		e.Waits, e.Since = WaitsUses, shown.Updated
+		e.Waits = WaitsUses
+		e.Since = shown.Updated
 	}
 	return e
 }
@@ -115,7 +116,8 @@ func List(ctx context.Context, c *client.Client) (all []*Entry, _ error) {
 			all = append(all, newEntry(shown, &registry.Record{Name: r.Name, LEI: r.LEI, Jurisdiction: r.Jurisdiction,
 				Roles: r.Roles, Domain: r.Domain, Uses: r.Uses}))
 		}
-		if q.After = page.Next; page.Next == "" {
+		q.After = page.Next
+		if page.Next == "" {
 			break
 		}
 	}

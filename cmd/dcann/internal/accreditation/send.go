@@ -66,7 +66,8 @@ func (f *File) Send(ctx context.Context, c *client.Client, explain func(iat int6
 		}
 		work.Go(func() (err error) {
 			o := &outcomes[i]
-			o.ID, o.Name = status.Sub, f.heads[i].Record.Name
+			o.ID = status.Sub
+			o.Name = f.heads[i].Record.Name
 			if o.Result, err = f.Decisions[i].send(ctx, c, status); err != nil {
 				o.Fail(explain(status.Iat, cmp.Or(context.Cause(ctx), err)))
 			}

@@ -89,7 +89,8 @@ type role struct {
 }
 
 func (r *role) Add(s *server.Settings) {
-	f, p := s.Flags, &r.config.Provider
+	f := s.Flags
+	p := &r.config.Provider
 	f.StringSliceVar(&r.kinds, "kind", nil, "what you confirm: passport, mobile, broadband or bank; several with commas")
 	f.StringVar(&r.assurance, "assurance", string(grant.AssuranceLow), "how well you know who logs in: low, substantial or high")
 	f.IntVar(&r.days, "days", int(grant.MaxAttestationLife), "life of an attestation, at most 90")
@@ -123,7 +124,8 @@ func (r *role) Check(*server.Settings) (err error) {
 		}
 		c.Kinds = append(c.Kinds, kind)
 	}
-	if c.Life = registry.Days(r.days); r.days < 1 || r.days > int(grant.MaxAttestationLife) {
+	c.Life = registry.Days(r.days)
+	if r.days < 1 || r.days > int(grant.MaxAttestationLife) {
 		return cli.Usagef("--days is %d: expected 1 to 90", r.days)
 	}
 	if c.Assurance, err = grant.ParseAssurance(strings.ToLower(input.Trim(r.assurance))); err != nil {
@@ -142,7 +144,8 @@ func (r *role) Check(*server.Settings) (err error) {
 
 func (r *role) checkProvider() error {
 	p := &r.config.Provider
-	p.Issuer, p.Names = input.Trim(p.Issuer), map[string]string{}
+	p.Issuer = input.Trim(p.Issuer)
+	p.Names = map[string]string{}
 	if _, err := webURL("oidc-issuer", p.Issuer); err != nil {
 		return err
 	}
@@ -155,7 +158,8 @@ func (r *role) checkProvider() error {
 	for _, pair := range r.names {
 		ours, theirs, _ := strings.Cut(input.Token(pair), "=")
 		has := func(k grant.LinkKind) bool { return slices.Contains(k.Claims(), ours) }
-		if p.Names[ours] = theirs; theirs == "" || !slices.ContainsFunc(r.config.Kinds, has) {
+		p.Names[ours] = theirs
+		if theirs == "" || !slices.ContainsFunc(r.config.Kinds, has) {
 			return cli.Usagef("--oidc-claim is %q: expected OURS=THEIRS, "+
 				"where OURS is a claim that this attestor confirms (these depend on --kind), "+
 				"and THEIRS is the login provider's name for that claim", pair)
@@ -175,7 +179,8 @@ func (r *role) Load(s *server.Settings) (err error) {
 		return nil
 	}
 	secret, err := cli.ReadText(r.secretFile, 4<<10)
-	if p.Secret = strings.TrimSpace(string(secret)); err != nil {
+	p.Secret = strings.TrimSpace(string(secret))
+	if err != nil {
 		return cli.Usagef("--oidc-client-secret-file: %w", err)
 	}
 	if p.Secret == "" || strings.Contains(p.Secret, "\n") {
@@ -212,7 +217,10 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 			"set --oidc-require-verified")
 	}
 	c.Provider.Client = &http.Client{Transport: transport, Timeout: 10 * time.Second}
-	c.Signer, c.Resolver, c.Log, c.Now = env.Signer, env.Resolver, env.Log, time.Now
+	c.Signer = env.Signer
+	c.Resolver = env.Resolver
+	c.Log = env.Log
+	c.Now = time.Now
 	c.OnLogin = func(result string) { logins.WithLabelValues(result).Inc() }
 	if c.Accounts, err = attestor.OpenAccounts(filepath.Join(env.Service.Data, accountsFile)); err != nil {
 		return nil, cli.Usage(err)

@@ -192,7 +192,8 @@ func (f *fill) drive(ctx context.Context, taken *int64) error {
 		}
 		*taken = from
 		to := min(from+int64(f.batch), int64(f.n))
-		body, lines = body[:0], lines[:0]
+		body = body[:0]
+		lines = lines[:0]
 		iat := f.app.Now().Unix()
 		for i := from; i < to; i++ {
 			var id registry.ID
@@ -223,7 +224,8 @@ func (f *fill) send(ctx context.Context, conn *connection, request []byte, n int
 	deadline := time.Now().Add(time.Minute)
 	for {
 		status, err := conn.do(ctx, request)
-		created, known := bytes.Count(conn.body, createdPrefix), bytes.Count(conn.body, knownPrefix)
+		created := bytes.Count(conn.body, createdPrefix)
+		known := bytes.Count(conn.body, knownPrefix)
 		if err == nil && status == 200 && created+known == n {
 			f.new.Add(int64(created))
 			return nil
@@ -258,7 +260,8 @@ func firstRefusal(body []byte) []byte {
 func (f *fill) watchProgress(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var gone sync.WaitGroup
-	start, from := time.Now(), f.done.Load()
+	start := time.Now()
+	from := f.done.Load()
 	gone.Go(func() {
 		tick := time.NewTicker(5 * time.Second)
 		defer tick.Stop()

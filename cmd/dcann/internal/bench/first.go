@@ -60,7 +60,8 @@ long a node takes to come back.`,
 func awaitFirst(ctx context.Context, target host, path string) error {
 	conn := newConnection(target)
 	defer conn.close()
-	request, last := target.get(path), "never reached"
+	request := target.get(path)
+	last := "never reached"
 	for {
 		status, err := conn.do(ctx, request)
 		switch {

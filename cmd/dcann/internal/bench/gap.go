@@ -89,7 +89,8 @@ time without an acknowledged write was. An interrupt ends it early, with its rep
 			if g.ids, err = readBenchIDs(ids); err != nil {
 				return err
 			}
-			p.seed, a.Registry = rand.Text(), nodes[0]
+			p.seed = rand.Text()
+			a.Registry = nodes[0]
 			if g.people, err = p.people(c.Context(), a, g.writeTo[0]); err != nil {
 				return err
 			}
@@ -196,7 +197,8 @@ func longest(acked []time.Duration, end time.Duration) (gap, from time.Duration)
 			next = acked[i+1]
 		}
 		if next-at > gap {
-			gap, from = next-at, at
+			gap = next - at
+			from = at
 		}
 	}
 	return gap, from
@@ -220,7 +222,10 @@ func (g *gap) report(took time.Duration, tries []map[string]int, unfinished int,
 		}
 	}
 	sum := sumReports(reads)
-	r.Reads, r.ReadP50, r.ReadP99, r.ReadMax = sum.Requests, sum.P50Micros, sum.P99Micros, sum.MaxMicros
+	r.Reads = sum.Requests
+	r.ReadP50 = sum.P50Micros
+	r.ReadP99 = sum.P99Micros
+	r.ReadMax = sum.MaxMicros
 	return r
 }
 

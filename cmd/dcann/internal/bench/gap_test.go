@@ -60,7 +60,8 @@ func gapWritesGoOnElsewhere(t *testing.T, duration time.Duration) bool {
 		if _, ok := refused.Load(string(body)); r.Method == http.MethodPost && !ok {
 			strangers.Add(1)
 		}
-		if taken.Add(1); r.Method == http.MethodPost {
+		taken.Add(1)
+		if r.Method == http.MethodPost {
 			w.WriteHeader(http.StatusCreated)
 		}
 	}))

@@ -112,7 +112,8 @@ var (
 )
 
 func (c *connection) read() (int, error) {
-	c.head, c.body = c.head[:0], c.body[:0]
+	c.head = c.head[:0]
+	c.body = c.body[:0]
 	line, err := c.line()
 	if err != nil {
 		return 0, err
@@ -124,7 +125,9 @@ func (c *connection) read() (int, error) {
 	if err != nil {
 		return 0, fmt.Errorf("status line %.40q", line)
 	}
-	length, chunked, closing := -1, false, false
+	length := -1
+	chunked := false
+	closing := false
 	for {
 		if line, err = c.line(); err != nil {
 			return 0, err

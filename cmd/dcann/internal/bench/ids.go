@@ -64,7 +64,8 @@ func newPicker(dist string, n, worker int) (*picker, error) {
 }
 
 func zipfSums(n int) []float64 {
-	sums, sum := make([]float64, n), 0.0
+	sums := make([]float64, n)
+	sum := 0.0
 	for i := range sums {
 		sum += 1 / float64(i+1)
 		sums[i] = sum

@@ -132,10 +132,13 @@ func (m *members) party(ctx context.Context, id registry.ID) (grant.Party, error
 
 // madeUpAnswer draws a value that rises with the other answers.
 func madeUpAnswer(q *compare.Questions, seed uint64) compare.Answer {
-	a, random, mean := compare.Answer{}, rand.New(rand.NewPCG(seed, 1)), 0.0
+	a := compare.Answer{}
+	random := rand.New(rand.NewPCG(seed, 1))
+	mean := 0.0
 	for _, name := range q.Names()[:len(q.By)] {
 		at := random.Float64()
-		a[name], mean = int(at*float64(len(q.By[name]))), mean+at/float64(len(q.By))
+		a[name] = int(at * float64(len(q.By[name])))
+		mean = mean + at/float64(len(q.By))
 	}
 	a[compare.Value] = min(max(int((0.2+0.55*mean+0.2*random.NormFloat64())*float64(len(q.Edges))), 0), len(q.Edges)-1)
 	return a
@@ -158,7 +161,8 @@ func (m *members) join(ctx context.Context, gate *vault.Gate, answer compare.Ans
 	if err != nil {
 		return err
 	}
-	s, id := gate.As(grant.Signer{ID: create.ID, KeyID: "auth-1", Key: keys[1]}, vault.ScopeHolder), m.Questions.StrandID(m.ID)
+	s := gate.As(grant.Signer{ID: create.ID, KeyID: "auth-1", Key: keys[1]}, vault.ScopeHolder)
+	id := m.Questions.StrandID(m.ID)
 	var place vault.Place
 	if err := m.patiently(ctx, func() (err error) { place, err = s.Place(ctx, id, ""); return err }); err != nil {
 		return err
@@ -201,7 +205,8 @@ func (m *members) patiently(ctx context.Context, step func() error) error {
 			return nil
 		}
 		if steps := m.steps.Load(); steps != seen {
-			seen, since = steps, time.Now()
+			seen = steps
+			since = time.Now()
 		}
 		lags := errors.Is(err, vault.Unauthorised) || errors.Is(err, grant.NotYours)
 		if !lags && !vault.Temporary(err) || ctx.Err() != nil || time.Since(since) > 2*time.Minute {

@@ -52,7 +52,8 @@ func appendMultikey(dst []byte, key ed25519.PrivateKey) []byte {
 // It writes the JSON by hand, because registry.Content.Sign also verifies its own signature, which costs more
 // than all of this. A test checks that the registry accepts the result.
 func (p *population) appendCreate(dst []byte, n uint64, iat int64) ([]byte, registry.ID) {
-	rotation, grant := p.key('r', n), p.key('g', n)
+	rotation := p.key('r', n)
+	grant := p.key('g', n)
 	disclosure, digest := p.strand(n)
 
 	var payload [1536]byte

@@ -109,7 +109,8 @@ provider accepted, until it shows the endpoint no more, or again.`,
 			if err != nil {
 				return err
 			}
-			v.passport, v.now = registry.ID(known.at(0)), a.Now
+			v.passport = registry.ID(known.at(0))
+			v.now = a.Now
 			if err := v.find(c.Context(), a, key); err != nil {
 				return err
 			}
@@ -146,7 +147,8 @@ func (v *visibility) find(ctx context.Context, a *cli.Session, key string) error
 	if err != nil {
 		return err
 	}
-	v.provider, v.head = people.provider, record.Head
+	v.provider = people.provider
+	v.head = record.Head
 	return nil
 }
 

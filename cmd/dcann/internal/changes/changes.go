@@ -112,7 +112,8 @@ func (f Facts) addContent(signed []byte) {
 		f["endpoints"] = strings.TrimSpace(f["endpoints"] + " " + e.URL)
 	}
 	for _, k := range c.Keys {
-		if f["key "+k.ID] = fmt.Sprintf("%s %s", k.Key, k.Use); k.Retired != nil {
+		f["key "+k.ID] = fmt.Sprintf("%s %s", k.Key, k.Use)
+		if k.Retired != nil {
 			f["key "+k.ID] += " retired"
 		}
 	}
@@ -146,7 +147,8 @@ func Compare(was, now Facts) (changes []Change, keep Facts) {
 	names := slices.AppendSeq(slices.Collect(maps.Keys(was)), maps.Keys(now))
 	slices.Sort(names)
 	for _, fact := range slices.Compact(names) {
-		before, after := was[fact], now[fact]
+		before := was[fact]
+		after := now[fact]
 		switch {
 		case after == unknown && before != "", after == "" && mayReturn && fact != "moving-to":
 			keep[fact] = before

@@ -74,7 +74,8 @@ func (s *Store) Update(answers []Seen, tell func(i int, first bool, changes []Ch
 		return err
 	}
 	defer func() { _ = tx.Rollback() }() // it fails only after Commit
-	b, written := tx.Bucket(bucket), false
+	b := tx.Bucket(bucket)
+	written := false
 	for i, seen := range answers {
 		var was Facts
 		if text := b.Get([]byte(seen.ID)); text != nil && json.Unmarshal(text, &was) != nil {

@@ -43,7 +43,9 @@ func Explain(s *Session, err error) {
 		Outbox string        `json:"outbox,omitempty"`
 	}{Kind: kind, Detail: err.Error()}
 	if u, ok := errors.AsType[Unanswered](err); ok {
-		problem.Detail, problem.ID, problem.Op = u.Cause.Error(), u.Letter.ID, u.Letter.Op
+		problem.Detail = u.Cause.Error()
+		problem.ID = u.Letter.ID
+		problem.Op = u.Letter.Op
 		if u.Outbox != nil {
 			problem.Again, problem.Outbox = u.Letter.Command, u.Outbox.Path()
 		}

@@ -14,7 +14,8 @@ import (
 // public key, so the hash changes if the file holds another key. Outboxes store the hash: it must not change between
 // releases.
 func Fingerprint(s *Session) string {
-	c, h := s.Command, sha256.New()
+	c := s.Command
+	h := sha256.New()
 	fmt.Fprintf(h, "%s %q\n", c.CommandPath(), c.Flags().Args())
 	c.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
 		if !f.Changed || f.Name == "yes" {
@@ -39,7 +40,8 @@ func Fingerprint(s *Session) string {
 func keyNamed(s *Session, value string) string {
 	id, file, named := strings.Cut(value, "=")
 	if !named {
-		id, file = "", value
+		id = ""
+		file = value
 	}
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
 		return value // a pipe cannot be read twice

@@ -64,13 +64,15 @@ func (ring *Keyring) Unsealed(k KeyFile) (KeyFile, error) {
 	}
 	opened, known := ring.unsealed[string(k.saved)]
 	if !known {
-		if opened.plain, opened.err = ring.Unseal(k.Path, k.saved); ring.unsealed == nil {
+		opened.plain, opened.err = ring.Unseal(k.Path, k.saved)
+		if ring.unsealed == nil {
 			ring.unsealed = map[string]unsealing{}
 		}
 		ring.unsealed[string(k.saved)] = opened
 	}
 	err := opened.err
-	if k.Plain = opened.plain; err == nil {
+	k.Plain = opened.plain
+	if err == nil {
 		k.Key, err = keyfile.Parse(k.Plain)
 	}
 	if err != nil {

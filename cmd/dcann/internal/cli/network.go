@@ -45,8 +45,10 @@ func (n *Network) ClientAt(base, flag string, o client.Options) (*client.Client,
 	if err != nil {
 		return nil, err
 	}
-	o.Transport, o.UserAgent = t, "dcann/"+n.session.Version
-	if o.Abroad = t; slices.ContainsFunc(strings.Split(base, ","), isRemote) {
+	o.Transport = t
+	o.UserAgent = "dcann/" + n.session.Version
+	o.Abroad = t
+	if slices.ContainsFunc(strings.Split(base, ","), isRemote) {
 		if o.Abroad, err = n.GuardedTransport(); err != nil {
 			return nil, err
 		}

@@ -31,7 +31,8 @@ func TestPrintNamed(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]string{"a": "a    x\nb    \\t\n", "four": "four x\nb    \\t\n", "longer": "longer x\nb      \\t\n"} {
 		var b strings.Builder
-		if PrintNamed(&b, 4, [][]string{{name, "x"}, {"b", "\t"}}); b.String() != want {
+		PrintNamed(&b, 4, [][]string{{name, "x"}, {"b", "\t"}})
+		if b.String() != want {
 			t.Errorf("%q: expected %q", b.String(), want)
 		}
 	}

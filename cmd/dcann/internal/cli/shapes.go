@@ -63,7 +63,9 @@ func (f *ShapeFlags) Read() (names, classes []string, since string, _ error) {
 			return nil, nil, "", err
 		}
 		if !slices.Contains(names, s.Name) {
-			names, classes, dated = append(names, s.Name), append(classes, s.Class), dated || s.Dated
+			names = append(names, s.Name)
+			classes = append(classes, s.Class)
+			dated = dated || s.Dated
 		}
 	}
 	if f.since != "" && !dated {

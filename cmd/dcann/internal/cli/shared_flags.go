@@ -15,7 +15,8 @@ import (
 const PrintsCSV = "csv"
 
 func checkOutput(s *Session, c *cobra.Command) error {
-	csv, out := c.Annotations[PrintsCSV] != "", c.Flags().Lookup("out")
+	csv := c.Annotations[PrintsCSV] != ""
+	out := c.Flags().Lookup("out")
 	if csv && out != nil && s.Output == "text" && !c.Flags().Changed("output") && strings.EqualFold(filepath.Ext(out.Value.String()), ".csv") {
 		s.Output = "csv"
 	}

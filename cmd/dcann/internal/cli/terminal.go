@@ -91,7 +91,8 @@ func (s *Session) PrintContent(content io.Reader) error {
 		_, err := io.Copy(s.Stdout, content)
 		return err
 	}
-	in, out := bufio.NewReader(content), bufio.NewWriter(s.Stdout)
+	in := bufio.NewReader(content)
+	out := bufio.NewWriter(s.Stdout)
 	for {
 		r, _, err := in.ReadRune()
 		switch {

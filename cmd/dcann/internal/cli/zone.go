@@ -51,8 +51,11 @@ func (z *ZoneFlags) Config(s *Session) (c federation.Config, err error) {
 	case len(z.places) == 0 || z.root == "":
 		return c, Usagef("--zone is %q and --zone-root is %q: both must be set", shown(z.places), z.root)
 	}
-	c.Sources, c.Now, c.Timeout = z.places, s.Now, min(s.Timeout, federation.DefaultTimeout)
-	c.ProxyAll, c.ProxyByName = s.ProxyAll, s.ProxyByName
+	c.Sources = z.places
+	c.Now = s.Now
+	c.Timeout = min(s.Timeout, federation.DefaultTimeout)
+	c.ProxyAll = s.ProxyAll
+	c.ProxyByName = s.ProxyByName
 	if c.Root, err = ReadJSON(z.root, federation.MaxRole); err == nil {
 		c.TLS, err = s.Network().TLS()
 	}
@@ -88,7 +91,8 @@ func (z *ZoneFlags) Follow(ctx context.Context, s *Session) (*federation.Followe
 	if err != nil {
 		return nil, Usagef("--zone-root: %w", err)
 	}
-	if err = f.RefreshQuickly(ctx); f.Zone() == nil {
+	err = f.RefreshQuickly(ctx)
+	if f.Zone() == nil {
 		return nil, ConfigError(err)
 	}
 	if errors.Is(err, federation.ErrNotStored) {

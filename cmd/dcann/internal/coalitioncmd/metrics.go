@@ -19,9 +19,11 @@ func collect(s coalition.Status, to chan<- prometheus.Metric) {
 	gauge := func(d *prometheus.Desc, value float64, labels ...string) {
 		to <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
 	}
-	all, failing := 0, 0
+	all := 0
+	failing := 0
 	for _, gate := range s.Gates {
-		if all += gate.Members; gate.Problem != "" {
+		all += gate.Members
+		if gate.Problem != "" {
 			failing++
 		}
 	}

@@ -140,7 +140,11 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 		return nil, err
 	}
 	config := r.config
-	config.Signer, config.Resolver, config.Rows, config.Log, config.Now = env.Signer, env.Resolver, rows, env.Log, time.Now
+	config.Signer = env.Signer
+	config.Resolver = env.Resolver
+	config.Rows = rows
+	config.Log = env.Log
+	config.Now = time.Now
 	config.Marker = filepath.Join(env.Service.Data, markerFile)
 	config.Company = company.New(env.Signer, env.Resolver, company.Options{Transport: transport})
 	config.Providers = func(ctx context.Context) ([]registry.ID, error) { return providers(ctx, env.Registries) }
@@ -186,7 +190,8 @@ func providers(ctx context.Context, r *server.Registries) (all []registry.ID, fa
 		some, unlisted := silence.First(ctx, home.Nodes, func(ctx context.Context, node string) ([]registry.ID, error) {
 			return providersAt(ctx, node, cmp.Or(home.Transport, r.Options.Transport))
 		})
-		all, failed = append(all, some...), errors.Join(failed, err, unlisted)
+		all = append(all, some...)
+		failed = errors.Join(failed, err, unlisted)
 	}
 	return all, failed
 }
@@ -204,7 +209,8 @@ func providersAt(ctx context.Context, node string, transport http.RoundTripper) 
 		for _, o := range page.Organisations {
 			all = append(all, o.ID)
 		}
-		if query.After = page.Next; err != nil || page.Next == "" || len(all) >= most {
+		query.After = page.Next
+		if err != nil || page.Next == "" || len(all) >= most {
 			return all, err
 		}
 	}

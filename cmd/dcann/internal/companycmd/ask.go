@@ -61,7 +61,8 @@ func AddAsk(f *pflag.FlagSet) func() (grant.Ask, error) {
 
 // ask returns what the flags ask for. Signing checks the rest.
 func (r *askFlags) ask() (grant.Ask, error) {
-	ask, f := r.Ask, r.flags
+	ask := r.Ask
+	f := r.flags
 	if r.signInAlone() {
 		return ask, nil
 	}
@@ -70,7 +71,8 @@ func (r *askFlags) ask() (grant.Ask, error) {
 	if err != nil {
 		return ask, err
 	}
-	ask.Shapes, ask.Since = shapes, since
+	ask.Shapes = shapes
+	ask.Since = since
 	ask.Class = append(ask.Class, slices.DeleteFunc(classes, func(c string) bool { return slices.Contains(ask.Class, c) })...)
 	switch ask.Links, err = readLinkAsks(r.links, r.assurance); {
 	case err != nil:

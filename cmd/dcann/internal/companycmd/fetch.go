@@ -51,7 +51,8 @@ LINK only once, and only from the session that you made it for.`,
 		Example: `  dcann fetch grant --key sign.pem "$link" 'https://shop.example/back?state=…' > alice.grant`,
 		Args:    cli.Exactly("LINK", "ANSWER"),
 		RunE: func(c *cobra.Command, args []string) error {
-			opts.link, opts.answer = args[0], args[1]
+			opts.link = args[0]
+			opts.answer = args[1]
 			return runFetchGrant(c.Context(), opts)
 		},
 	})

@@ -91,7 +91,8 @@ grant has one strand, the file's name is enough.`,
 		Example: `  dcann fetch get --key sign.pem alice.grant 2026.json`,
 		Args:    cli.Exactly("GRANT", "NAME|URL"),
 		RunE: func(c *cobra.Command, args []string) error {
-			opts.grantFile, opts.file = args[0], args[1]
+			opts.grantFile = args[0]
+			opts.file = args[1]
 			return runFetchGet(c.Context(), opts)
 		},
 	})
@@ -179,7 +180,8 @@ dcann fetch records gives a signed line once.`,
   dcann fetch append --key sign.pem --shape purchase alice.grant orders.ndjson`,
 		Args: cli.Exactly("GRANT", "FILE"),
 		RunE: func(c *cobra.Command, args []string) error {
-			opts.grantFile, opts.file = args[0], args[1]
+			opts.grantFile = args[0]
+			opts.file = args[1]
 			if opts.shape != "" {
 				return appendRecords(c.Context(), opts)
 			}

@@ -39,7 +39,8 @@ and the exit code is not 0.`,
 		Args:        cli.Exactly("GRANT", "SHAPE"),
 		Annotations: map[string]string{cli.PrintsCSV: "yes"},
 		RunE: func(c *cobra.Command, args []string) error {
-			opts.grantFile, opts.shape = args[0], args[1]
+			opts.grantFile = args[0]
+			opts.shape = args[1]
 			return runFetchRecords(c.Context(), opts)
 		},
 	})
@@ -62,20 +63,24 @@ func runFetchRecords(ctx context.Context, opts *fetchRecordsOptions) error {
 		write = recordtext.CSV(s.Stdout, sh, !s.PrintsToTerminal())
 	}
 	return opts.withAccess(ctx, func(access *company.Access) error {
-		since, m := access.Grant().Since, opts.months
+		since := access.Grant().Since
+		m := opts.months
 		if sh.Dated && m != (company.Months{}) && m.From < since && (m.To == "" || m.To >= since) {
 			s.Say("the grant covers only records from %s on, so earlier months are left out", since)
 		}
 		var records, bad, repeated int
 		var unchecked, failed error
 		for f, err := range access.Records(ctx, sh.Name, opts.months) {
-			if failed = err; err != nil {
+			failed = err
+			if err != nil {
 				break
 			}
 			if err := write(f); err != nil {
 				return err
 			}
-			records, bad, repeated = records+len(f.Records), bad+f.Bad, repeated+f.Repeated
+			records = records + len(f.Records)
+			bad = bad + f.Bad
+			repeated = repeated + f.Repeated
 			switch f.Signature() {
 			case "void":
 				s.Say("WARNING: no valid signature covers %s: %v", f.Name, f.Fault)

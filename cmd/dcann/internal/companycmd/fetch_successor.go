@@ -27,7 +27,9 @@ if she has signed it as the successor of that grant, with the same terms.`,
 		Example: `  dcann fetch successor --key sign.pem alice.grant bciq… did:dcann:xz:b…`,
 		Args:    cli.Exactly("GRANT", "NAME", "PROVIDER"),
 		RunE: func(c *cobra.Command, args []string) error {
-			opts.grantFile, opts.name, opts.provider = args[0], args[1], args[2]
+			opts.grantFile = args[0]
+			opts.name = args[1]
+			opts.provider = args[2]
 			return runFetchSuccessor(c.Context(), opts)
 		},
 	})

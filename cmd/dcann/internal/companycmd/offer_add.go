@@ -58,7 +58,8 @@ the languages of your customers.`,
 }
 
 func runOfferAdd(ctx context.Context, opts *offerAddOptions) error {
-	s, l := opts.session, opts.listing
+	s := opts.session
+	l := opts.listing
 	id, err := cli.ParseID(opts.company)
 	if err != nil {
 		return err

@@ -73,7 +73,8 @@ func renewOffers(ctx context.Context, opts *offerRenewOptions, f *offers.File, d
 	}
 	err = opts.withCompany(ctx, due[0].Company, nil, func(shop *company.Company) error {
 		for _, o := range due {
-			id, err := o.ID, o.VerifyAt(self.Keyring)
+			id := o.ID
+			err := o.VerifyAt(self.Keyring)
 			if err == nil {
 				o, err = shop.Offer(ctx, o.Listing, opts.valid)
 			}

@@ -44,7 +44,8 @@ If no term is found, the exit code is 1.`,
 }
 
 func runVocabulary(opts *vocabularyOptions) error {
-	s, typed := opts.session, strings.Join(opts.words, " ")
+	s := opts.session
+	typed := strings.Join(opts.words, " ")
 	var found []termView
 	var names []string
 	for _, v := range []input.Vocabulary{input.Classes, input.Purposes} {

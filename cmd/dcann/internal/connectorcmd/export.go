@@ -39,7 +39,8 @@ adds only what is missing. Customers who have not allowed the shape do not chang
   dcann connector export --api http://connector:7481 --secret-file - --from 2026-01 purchase 2026.ndjson`,
 		Args: cli.Exactly("SHAPE", "OUT"),
 		RunE: func(c *cobra.Command, args []string) error {
-			opts.shape, opts.config.File = args[0], args[1]
+			opts.shape = args[0]
+			opts.config.File = args[1]
 			return runExport(c.Context(), opts)
 		},
 	}
@@ -91,7 +92,8 @@ func runExport(ctx context.Context, opts *exportOptions) error {
 	if err := opts.complete(ctx); err != nil {
 		return err
 	}
-	s, file := opts.session, opts.config.File
+	s := opts.session
+	file := opts.config.File
 	progress := s.Progress("customers")
 	opts.config.Progress = func(done, all int) { progress.Count(done, float64(done)/float64(all)) }
 	result, err := export.Run(ctx, opts.config)

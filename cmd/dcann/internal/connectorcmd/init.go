@@ -237,7 +237,8 @@ func (o *initOptions) complete(ctx context.Context, id registry.ID, uses []regis
 			"give the company's rotation key with --key")
 	}
 	change := signing.NewChange(o.session)
-	change.Record, change.KeyFile = string(id), o.rotation
+	change.Record = string(id)
+	change.KeyFile = o.rotation
 	add := func(_ context.Context, _ signing.Context, history *registry.Replay) (*wallet.Draft, error) {
 		d := wallet.Update(history)
 		d.Record.Uses = append(d.Record.Uses, uncovered(uses, d.Record.Uses)...) // the others stay accredited
@@ -273,7 +274,8 @@ func (o *initOptions) report(r wire.Record, s connector.Settings, uses []registr
 		}
 		waiting = append(waiting, input.Name(use.Purpose[0])+":"+strings.Join(classes, "+"))
 	}
-	file, status := o.path(settingsFile), r.Organisation.Status
+	file := o.path(settingsFile)
+	status := r.Organisation.Status
 	result := map[string]any{"company": r.ID, "status": status, "config": file, "issuer": s.URL, "paths": paths,
 		"unaccredited": waiting}
 	return o.session.Show(result, func(w io.Writer) {

@@ -114,7 +114,10 @@ func (o *initOptions) draft(ctx context.Context) (_ []byte, err error) {
 
 // derive sets the fields that follow from the flags.
 func (s *firstSettings) derive() (err error) {
-	s.URL, s.HTTP, s.Shapes, s.Wallets = strings.TrimSuffix(input.Trim(s.URL), "/"), Kind.HTTP, datedScopes, map[string]string{}
+	s.URL = strings.TrimSuffix(input.Trim(s.URL), "/")
+	s.HTTP = Kind.HTTP
+	s.Shapes = datedScopes
+	s.Wallets = map[string]string{}
 	if port, local := strings.CutPrefix(s.URL, "http://localhost:"); local { // no proxy stands in between
 		port, _, _ = strings.Cut(port, "/")
 		s.HTTP = "127.0.0.1:" + port
@@ -160,14 +163,16 @@ func (o *initOptions) adopt(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.Company, s.Epoch = string(id), r.Organisation.Epoch
+	s.Company = string(id)
+	s.Epoch = r.Organisation.Epoch
 	s.SignKey, err = filepath.Abs(s.SignKey)
 	return err
 }
 
 // trust returns the settings with which the connector believes what this command does. It adds the files that they name.
 func (o *initOptions) trust(files map[string][]byte) (_ map[string]any, err error) {
-	a, settings := o.session, map[string]any{}
+	a := o.session
+	settings := map[string]any{}
 	if a.CA != "" {
 		if settings["ca"], err = filepath.Abs(a.CA); err != nil {
 			return nil, err

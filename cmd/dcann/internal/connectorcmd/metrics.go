@@ -38,7 +38,8 @@ func metrics(c *connector.Connector) prometheus.Collector {
 		gauge := func(d *prometheus.Desc, value float64, labels ...string) {
 			to <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
 		}
-		l, n := c.Login.Stats(), c.News.Stats()
+		l := c.Login.Stats()
+		n := c.News.Stats()
 		count(begun, l.Begun)
 		count(logins, l.SignedIn, "signed-in")
 		count(logins, l.Denied, "denied")

@@ -30,7 +30,8 @@ func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err 
 	config := connector.Config{Settings: r.settings, Signer: env.Signer, Resolver: env.Resolver, Trust: env.Registries.Trust,
 		Nodes: env.Registries.Options.Transport, Log: env.Log,
 		Clients: &limit.Clients{Proxies: env.Service.TrustedProxies, LoopbackToo: env.Service.LimitLoopback}}
-	if config.Vaults, err = env.Session.Network().GuardedTransport(); r.private {
+	config.Vaults, err = env.Session.Network().GuardedTransport()
+	if r.private {
 		config.Vaults, err = env.Session.Network().Transport()
 	}
 	if err != nil {

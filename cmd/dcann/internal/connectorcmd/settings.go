@@ -39,7 +39,8 @@ type role struct {
 func roleOf(s *server.Settings) *role { return server.Unwrap(s.Role).(*role) }
 
 func (r *role) Add(s *server.Settings) {
-	f, c := s.Flags, &r.settings
+	f := s.Flags
+	c := &r.settings
 	f.StringVar(&c.URL, "url", "",
 		"the issuer: the `URL` at which browsers reach --http, on your accredited domain; it may have a path")
 	f.StringVar(&r.api, "api", defaultAPI, "host:port of the API, in plain HTTP; keep it private")
@@ -109,7 +110,8 @@ func (r *role) readTrees() error {
 
 func (r *role) addScope(e process.Entry) error {
 	f := pflag.NewFlagSet("", pflag.ContinueOnError)
-	read, months := companycmd.AddAsk(f), f.Int("months", 0, "")
+	read := companycmd.AddAsk(f)
+	months := f.Int("months", 0, "")
 	f.Lookup("since").Hidden, f.Lookup("redirect-uri").Hidden = true, true
 	process.Mark(f, process.IsPath, "terms-file")
 	if err := e.Apply(f); err != nil {
@@ -140,12 +142,14 @@ func (r *role) addScope(e process.Entry) error {
 }
 
 func (r *role) addApplication(e process.Entry) error {
-	a, f := customers.Application{ID: e.Name}, pflag.NewFlagSet("", pflag.ContinueOnError)
+	a := customers.Application{ID: e.Name}
+	f := pflag.NewFlagSet("", pflag.ContinueOnError)
 	f.StringArrayVar(&a.RedirectURIs, "redirect-uris", nil, "")
 	f.StringSliceVar(&a.Scopes, "scopes", nil, "")
 	f.StringVar((*string)(&a.Require), "require", string(customers.BindPKCE), "")
 	f.StringVar(&a.WebhookURL, "webhook", "", "")
-	secret, webhookSecret := addSecret(f, "secret"), addSecret(f, "webhook-secret")
+	secret := addSecret(f, "secret")
+	webhookSecret := addSecret(f, "webhook-secret")
 	if err := e.Apply(f); err != nil {
 		return err
 	}
@@ -176,7 +180,8 @@ func (r *role) addApplication(e process.Entry) error {
 
 // addSecret adds the settings NAME and NAME-file. The result returns their secrets, one of each line: at most two.
 func addSecret(f *pflag.FlagSet, name string) func() ([]string, error) {
-	text, file := f.String(name, "", ""), f.String(name+"-file", "", "")
+	text := f.String(name, "", "")
+	file := f.String(name+"-file", "", "")
 	process.Mark(f, process.IsPath, name+"-file")
 	return func() ([]string, error) {
 		if *file != "" && *text != "" {
@@ -217,18 +222,21 @@ func (r *role) addWallet(e process.Entry) error {
 }
 
 func (r *role) addOffer(e process.Entry) (err error) {
-	o, f := news.Offer{}, pflag.NewFlagSet("", pflag.ContinueOnError)
+	o := news.Offer{}
+	f := pflag.NewFlagSet("", pflag.ContinueOnError)
 	f.StringVar(&o.Title, "title", "", "")
 	f.StringSliceVar(&o.Tags, "tags", nil, "")
 	f.StringVar(&o.Application, "application", "", "")
-	scopes, page := f.StringSlice("scopes", nil, ""), f.String("redirect-uri", "", "")
+	scopes := f.StringSlice("scopes", nil, "")
+	page := f.String("redirect-uri", "", "")
 	if err := e.Apply(f); err != nil {
 		return err
 	}
 	if o.Ask, err = r.settings.Scopes.Ask(strings.Fields(strings.Join(*scopes, " ")), time.Now()); err != nil {
 		return err
 	}
-	o.ID, o.RedirectURI = e.Name, *page
+	o.ID = e.Name
+	o.RedirectURI = *page
 	r.settings.Offers = append(r.settings.Offers, o)
 	return nil
 }

@@ -74,7 +74,8 @@ func (s *grantStory) aliceCompares(ctx context.Context) error {
 		return err
 	}
 	rank := chart[strings.LastIndex(chart, "\n")+1:]
-	if s.print(rank); !strings.Contains(rank, "have less than you") {
+	s.print(rank)
+	if !strings.Contains(rank, "have less than you") {
 		return fmt.Errorf("the comparison should show the holder's rank among her peers, but it printed %s", chart)
 	}
 	return nil

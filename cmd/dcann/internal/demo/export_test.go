@@ -35,7 +35,8 @@ func TestAliceGetsTheSamePurchasesWithAndWithoutNode(t *testing.T) {
 			}
 			got := purchasesIn(t, s.path("records", shop.Shape))
 			for _, want := range s.purchases {
-				if want.ID = ""; len(got) != len(s.purchases) || !slices.Contains(got, want) {
+				want.ID = ""
+				if len(got) != len(s.purchases) || !slices.Contains(got, want) {
 					t.Fatalf("expected %d purchases, with %v: got %v", len(s.purchases), want, got)
 				}
 			}

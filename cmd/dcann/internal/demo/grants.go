@@ -44,13 +44,15 @@ func (d *demo) runGrants(ctx context.Context, listen string) error {
 	if err != nil {
 		return err
 	}
-	nodes, begin := 1, s.startVaults
+	nodes := 1
+	begin := s.startVaults
 	if d.noStory {
 		fmt.Fprint(s.out, "Two countries start on this machine. You and Corner Shop are in xz, two vaults are in xy.\n")
 	} else {
 		fmt.Fprint(s.out, "Two countries start on this machine. Alice and Corner Shop are in xz, two vaults are in xy.\n"+
 			"The registry of xz has three nodes, each a process. Each step below is done now, and verified.\n\n")
-		nodes, begin = 3, s.playShort
+		nodes = 3
+		begin = s.playShort
 	}
 	stop, err := s.open(ctx, listen, nodes)
 	if err != nil {

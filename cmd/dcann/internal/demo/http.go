@@ -210,7 +210,8 @@ func picked(pick []string, name string) (inside []string, ok bool) {
 		if head != name {
 			continue
 		}
-		if ok = true; deeper {
+		ok = true
+		if deeper {
 			inside = append(inside, rest)
 		}
 	}

@@ -65,7 +65,8 @@ func serveLogin(ctx context.Context, address string) (string, error) {
 	}
 	host, _, _ := net.SplitHostPort(address)
 	_, port, _ := net.SplitHostPort(listener.Addr().String())
-	l, mux := madeUpLogin{"http://" + net.JoinHostPort(host, port), key}, http.NewServeMux()
+	l := madeUpLogin{"http://" + net.JoinHostPort(host, port), key}
+	mux := http.NewServeMux()
 	for path, answer := range map[string]any{
 		"/.well-known/openid-configuration": map[string]any{"issuer": l.issuer, "authorization_endpoint": l.issuer + "/authorize",
 			"token_endpoint": l.issuer + "/token", "jwks_uri": l.issuer + "/keys",

@@ -64,10 +64,12 @@ func (s *story) found(ctx context.Context) ([]string, error) {
 // decide has two members sign a proposal, and publishes it.
 func (s *story) decide(ctx context.Context, reason string, propose ...string) error {
 	s.files++
-	file, zone := filepath.Join(s.dir, fmt.Sprintf("%02d-proposal.json", s.files)), []string{"--dir", s.inNetwork("zone")}
+	file := filepath.Join(s.dir, fmt.Sprintf("%02d-proposal.json", s.files))
+	zone := []string{"--dir", s.inNetwork("zone")}
 	sign := []string{"zone", "sign", file}
 	if propose[0] != "init" {
-		propose, sign = append(propose, zone...), slices.Concat(sign, zone,
+		propose = append(propose, zone...)
+		sign = slices.Concat(sign, zone,
 			[]string{"--zone-root", s.inNetwork("zone/1.root.json")})
 	}
 	commands := [][]string{slices.Concat([]string{"zone"}, propose,

@@ -35,7 +35,8 @@ func (s *grantStory) startCountries(ctx context.Context, listen string, nodes in
 	if err != nil {
 		return err
 	}
-	here, there := free[addressesOfNode:], free[:addressesOfNode]
+	here := free[addressesOfNode:]
+	there := free[:addressesOfNode]
 	if _, port, _ := net.SplitHostPort(listen); port == "0" {
 		listen = here[1]
 	}
@@ -74,7 +75,9 @@ func (s *grantStory) initCountry(ctx context.Context, code, listen string, free 
 		n := s.newProcess(code+"-"+name, "--http", listen)
 		n.config = s.path(code, name, nodeFile)
 		if len(free) > addressesOfNode { // the story asks who leads, and the path of the data may be too long for a socket
-			n.name, n.operator, n.args = name, at[2], append(n.args, "--admin", at[2])
+			n.name = name
+			n.operator = at[2]
+			n.args = append(n.args, "--admin", at[2])
 		}
 		s.fleet.nodes = append(s.fleet.nodes, n)
 	}

@@ -61,9 +61,11 @@ func (n *process) start() error {
 	defer log.Close()
 	cmd := exec.Command(program, n.command()...)
 	cmd.Args[0] = "dcann" // whatever the name of this binary
-	cmd.Env, cmd.Stderr = n.env, log
+	cmd.Env = n.env
+	cmd.Stderr = log
 	endWithParent(cmd)
-	started, ended := make(chan error), make(chan struct{})
+	started := make(chan error)
+	ended := make(chan struct{})
 	go func() {
 		// The kernel ends the child when the thread that started it ends. So that thread must live as long as
 		// the child.
@@ -79,7 +81,8 @@ func (n *process) start() error {
 	if err := <-started; err != nil {
 		return err
 	}
-	n.cmd, n.ended = cmd, ended
+	n.cmd = cmd
+	n.ended = ended
 	return nil
 }
 
@@ -106,7 +109,8 @@ func (n *process) wait(ctx context.Context) error {
 		if err := wire.Decode(text, &r); err != nil {
 			return err
 		}
-		n.url, n.admin = r.HTTP, r.Admin
+		n.url = r.HTTP
+		n.admin = r.Admin
 		n.http = strings.TrimPrefix(r.HTTP, "http://") // a restart uses the same address
 		return nil
 	}

@@ -49,7 +49,8 @@ func (s *story) alteredProofIsRefused(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	b.Record.Entries, b.Strands = b.Record.Entries[:len(b.Record.Entries)-1], nil
+	b.Record.Entries = b.Record.Entries[:len(b.Record.Entries)-1]
+	b.Strands = nil
 	if err := s.save("altered.json", b.JSON()); err != nil {
 		return err
 	}

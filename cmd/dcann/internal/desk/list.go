@@ -32,9 +32,11 @@ func handle(h func(http.ResponseWriter, *http.Request) error) http.Handler {
 		if err == nil {
 			return
 		}
-		status, title := http.StatusConflict, "This did not work"
+		status := http.StatusConflict
+		title := "This did not work"
 		if errors.Is(err, registry.Unavailable) {
-			status, title = http.StatusServiceUnavailable, "The registry does not answer"
+			status = http.StatusServiceUnavailable
+			title = "The registry does not answer"
 		}
 		_ = show(w, status, "message", title, cli.Visible(err.Error())) // this template cannot fail
 	})
@@ -128,7 +130,8 @@ type tab struct {
 
 // list shows the rows with one verdict, or those of any verdict that match a search.
 func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
-	q, life := r.URL.Query(), time.Duration(0)
+	q := r.URL.Query()
+	life := time.Duration(0)
 	if q.Has("q") || q.Has("from") || q.Has("saved") {
 		life = listLife
 	}
@@ -136,7 +139,8 @@ func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	verdict, words := accreditation.Verdict(q.Get("show")), strings.Fields(names.Fold(q.Get("q")))
+	verdict := accreditation.Verdict(q.Get("show"))
+	words := strings.Fields(names.Fold(q.Get("q")))
 	tabs := []tab{{Label: "To decide"}, {Verdict: accreditation.PapersAsked, Label: "Papers asked"},
 		{Verdict: accreditation.Approved, Label: "Approved"}, {Verdict: accreditation.Declined, Label: "Declined"}}
 	for i := range tabs {
@@ -182,9 +186,11 @@ func (d *Desk) spreadsheet(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	entries, cells := make([]*accreditation.Entry, len(rows)), map[registry.ID][]string{}
+	entries := make([]*accreditation.Entry, len(rows))
+	cells := map[registry.ID][]string{}
 	for i, row := range rows {
-		n, alert := row.Decided(), ""
+		n := row.Decided()
+		alert := ""
 		if row.Unapproved() != nil {
 			alert = "accredited without your approval"
 		}
@@ -224,7 +230,8 @@ func (d *Desk) decisions(w http.ResponseWriter, r *http.Request) error {
 		if row.Check.Result == accreditation.NotConfirmed && !slices.Contains(n.Warnings, row.Check.Detail) {
 			n.Warnings = append(n.Warnings, "since the decision: "+row.Check.Detail)
 		}
-		if all = append(all, n.Decision); n.Verdict == accreditation.Approved && n.Saved.IsZero() {
+		all = append(all, n.Decision)
+		if n.Verdict == accreditation.Approved && n.Saved.IsZero() {
 			unsaved = append(unsaved, row)
 		}
 	}

@@ -99,7 +99,8 @@ func adminHandler(g *gate.Gate) http.Handler {
 	reply(pathAddPlace, func(ctx context.Context, c call) (any, error) {
 		p, err := g.MapPlace(ctx, c.Passport, c.ID, c.Path)
 		if p.Folder == p.Path {
-			p.Path, p.Folder = c.Path, ""
+			p.Path = c.Path
+			p.Folder = ""
 		}
 		return addedPlace{c.Passport, c.ID, p.Path, p.Folder, p.Warning}, err
 	})

@@ -86,7 +86,8 @@ type countingWriter struct {
 
 func (c *countingWriter) Write(p []byte) (int, error) {
 	n, err := c.w.Write(p)
-	if c.done += int64(n); err != nil {
+	c.done += int64(n)
+	if err != nil {
 		c.err = fmt.Errorf("cannot write the backup: %w", err)
 	}
 	c.progress.At(c.done, 0)

@@ -105,7 +105,8 @@ func (s *storeSettings) try(ctx context.Context) (r report) {
 		if open.rows, err = s.openRows(ctx, ""); err == nil {
 			err = tryRows(ctx, open.rows)
 		}
-		if r.add("store", "write and read", "", err); err == nil {
+		r.add("store", "write and read", "", err)
+		if err == nil {
 			r.addSettings(ctx, "store", open.rows)
 		}
 	}
@@ -113,7 +114,8 @@ func (s *storeSettings) try(ctx context.Context) (r report) {
 		if err = s.openFiles(ctx, "", open); err == nil {
 			err = tryBlobs(ctx, open.blobs)
 		}
-		if r.add("bucket", "write and read", "", err); err == nil {
+		r.add("bucket", "write and read", "", err)
+		if err == nil {
 			r.addSettings(ctx, "bucket", open.blobs)
 		}
 	}

@@ -112,7 +112,8 @@ and you decide. It asks the registries about every customer.`,
 			return err
 		}
 		defer body.Close()
-		places, lines := []gate.PlaceInfo{}, bufio.NewScanner(body)
+		places := []gate.PlaceInfo{}
+		lines := bufio.NewScanner(body)
 		for lines.Scan() {
 			var p gate.PlaceInfo
 			if err := json.Unmarshal(lines.Bytes(), &p); err != nil {
@@ -147,7 +148,8 @@ func printPlaces(w io.Writer, places []gate.PlaceInfo) {
 func newBlockCommand(a *cli.Session, blocked bool) *cobra.Command {
 	c := &cobra.Command{Use: "unblock PASSPORT", Short: "end the block of a customer", Args: cli.Exactly("PASSPORT")}
 	if blocked {
-		c.Use, c.Short = "block PASSPORT", "block a customer"
+		c.Use = "block PASSPORT"
+		c.Short = "block a customer"
 		c.Long = `A blocked passport gets no new place, file or grant, and no company reads under its grants. Its holder
 can still read and delete the data, and revoke. Nothing is deleted, and dcann gate unblock undoes it.`
 	}

@@ -163,7 +163,8 @@ func newCustomerShowCommand(a *cli.Session) *cobra.Command {
 }
 
 func showCustomer(a *cli.Session, c gate.Customer) error {
-	csv, text := [][]string{customerColumns}, [][]string{{"MONTH", "PEAK", "SENT", "RECEIVED"}}
+	csv := [][]string{customerColumns}
+	text := [][]string{{"MONTH", "PEAK", "SENT", "RECEIVED"}}
 	months := c.Months
 	if len(months) == 0 {
 		months = []gate.Usage{{Month: thisMonth()}}
@@ -199,7 +200,8 @@ keeps deletes nothing: she can add no file until she is below it.`,
 	}
 	profile := addProfileFlags(c)
 	return ofCustomer(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
-		in, changed := call{Passport: id, Profile: profile()}, gate.Customer{}
+		in := call{Passport: id, Profile: profile()}
+		changed := gate.Customer{}
 		if in.Profile == (profileChanges{}) {
 			return cli.Usagef("nothing to change: give --label, --plan, --quota or --quota-files")
 		}

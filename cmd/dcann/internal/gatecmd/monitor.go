@@ -88,7 +88,8 @@ func (m *monitor) look(ctx context.Context, g *gate.Gate, log *slog.Logger) {
 	defer cancel()
 	old := m.health.Load()
 	h := &health{reserved: old.reserved}
-	if h.warnings, h.notReady = g.Ready(asking); ctx.Err() != nil {
+	h.warnings, h.notReady = g.Ready(asking)
+	if ctx.Err() != nil {
 		return
 	}
 	if issuer, err := url.Parse(g.Issuer()); err == nil && issuer.Path != "" {

@@ -74,7 +74,8 @@ func (f *timeFlag) Set(text string) (err error) {
 }
 
 func (r *role) addLimits(f *pflag.FlagSet) {
-	r.limits, r.minFree = gate.DefaultLimits(), defaultMinFree
+	r.limits = gate.DefaultLimits()
+	r.minFree = defaultMinFree
 	l := &r.limits
 	f.Int64Var(&l.Places, "max-places", l.Places, "places of a passport")
 	f.Int64Var(&l.Files, "max-files", l.Files, "files of a passport")

@@ -166,14 +166,16 @@ func runCompareAnswer(ctx context.Context, opts *compareAnswerOptions, p *holder
 	if err != nil {
 		return err
 	}
-	q, answer := c.Questions, compare.Answer{}
+	q := c.Questions
+	answer := compare.Answer{}
 	typed, err := typedRanges(q, q.Names(), opts.numbers)
 	if err != nil {
 		return err
 	}
 	for _, name := range q.Names() {
 		span, ok := typed[name]
-		if answer[name] = span[0]; !ok || span[0] != span[1] {
+		answer[name] = span[0]
+		if !ok || span[0] != span[1] {
 			return cli.Usagef("an answer is missing or is a range: expected %s=NUMBER (%s), with one number",
 				name, q.Texts["en"][name])
 		}

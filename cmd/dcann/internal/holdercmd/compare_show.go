@@ -71,8 +71,10 @@ func runCompareShow(ctx context.Context, opts *compareShowOptions, p *holder.Pas
 	if err != nil {
 		return err
 	}
-	if s.Answer = answer; answer != nil {
-		if s.Rank = s.Distribution.Rank(answer[compare.Value]); !counts {
+	s.Answer = answer
+	if answer != nil {
+		s.Rank = s.Distribution.Rank(answer[compare.Value])
+		if !counts {
 			opts.session.Say("your answer cannot be counted now: give the coalition access to it with dcann compare answer")
 		}
 	}
@@ -80,7 +82,9 @@ func runCompareShow(ctx context.Context, opts *compareShowOptions, p *holder.Pas
 }
 
 func (s standing) print(w io.Writer, c *compare.Coalition) {
-	q, texts, who := c.Questions, c.Questions.Texts["en"], []string{}
+	q := c.Questions
+	texts := c.Questions.Texts["en"]
+	who := []string{}
 	for _, name := range q.Names() {
 		if span, ok := s.Group[name]; ok {
 			who = append(who, texts[name]+": "+q.By[name].Words(span[0], span[1]))

@@ -25,7 +25,8 @@ func eachGrant(ctx context.Context, s *cli.Session, find func(context.Context, .
 			continue // as the successor of an earlier one
 		}
 		results, err := do(ctx, g)
-		done, failed = append(done, results...), errors.Join(failed, err)
+		done = append(done, results...)
+		failed = errors.Join(failed, err)
 	}
 	if done == nil {
 		return failed

@@ -31,7 +31,8 @@ type Access struct {
 
 // AddFlags ties a to a session, and adds the flags of commands that reach her vaults. With asks, the command may ask a question.
 func (a *Access) AddFlags(s *cli.Session, c *cobra.Command, asks bool) {
-	a.session, a.prompt.Session = s, s
+	a.session = s
+	a.prompt.Session = s
 	s.Zone.Add(c.Flags())
 	c.Flags().BoolVar(&a.allowPrivate, "allow-private", false,
 		"reach a vault at a private or loopback address, such as your own (DCANN_ALLOW_PRIVATE)")

@@ -136,7 +136,8 @@ func runCancelMove(ctx context.Context, opts *strandMoveOptions, p *holder.Passp
 		if err != nil {
 			return err
 		}
-		if all = append(all, cancelled...); cancelled == nil {
+		all = append(all, cancelled...)
+		if cancelled == nil {
 			opts.session.Say("no move of %s was found, so nothing was cancelled. "+
 				"If an unfinished move left copies of the strand's files at another vault, name that vault's provider with --to", name)
 		}

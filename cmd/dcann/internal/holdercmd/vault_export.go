@@ -65,7 +65,8 @@ func showProgress(s *cli.Session, of *holder.Exports) {
 		if line == nil {
 			line = s.Progress(strand)
 		}
-		if line.At(copied, total); copied >= total {
+		line.At(copied, total)
+		if copied >= total {
 			line.End()
 			line = nil
 		}

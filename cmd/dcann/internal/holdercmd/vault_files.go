@@ -125,7 +125,8 @@ func (b *batch) leaveOut(name string, cause error) {
 func (b *batch) count(bytes int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.copied += bytes; b.total > 0 {
+	b.copied += bytes
+	if b.total > 0 {
 		b.copied = min(b.copied, b.total) // a repeated upload counts twice
 	}
 	b.progress.At(b.copied, b.total)
@@ -140,12 +141,15 @@ func (b *batch) Write(p []byte) (int, error) {
 // finish shows the result. It fails if a file was left out. If the command line names that file, its error decides the
 // exit code, and there is no result.
 func (b *batch) finish(verb string) error {
-	views, skipped, unnamed := []fileView{}, 0, len(b.files) == 0
+	views := []fileView{}
+	skipped := 0
+	unnamed := len(b.files) == 0
 	for _, t := range b.files {
 		if t.named && t.fault != nil {
 			return fmt.Errorf("%s/%s: %w", t.Strand, t.Name, t.fault)
 		}
-		if unnamed = unnamed || !t.named; t.done {
+		unnamed = unnamed || !t.named
+		if t.done {
 			views = append(views, t.fileView)
 		}
 		if t.Skipped {

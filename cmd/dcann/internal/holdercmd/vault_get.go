@@ -93,7 +93,8 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 	}
 	progress := opts.session.Progress(name)
 	err = outfile.Save(opts.out, progress.Reader(file.Body, file.ContentLength), outfile.Replace)
-	if progress.End(); err != nil {
+	progress.End()
+	if err != nil {
 		return err
 	}
 	return opts.session.Did(fileView{Strand: strand, Name: name, File: opts.out}, "wrote %s", opts.out)
@@ -112,7 +113,8 @@ func (d *downloads) getFolder(ctx context.Context, strand, folder, out string) e
 	if err != nil {
 		return err
 	}
-	depth, folder := strings.Count(folder, "/"), norm.NFC.String(folder)
+	depth := strings.Count(folder, "/")
+	folder = norm.NFC.String(folder)
 	for _, item := range items {
 		if strings.HasPrefix(norm.NFC.String(item.Name), folder) {
 			below := strings.SplitN(item.Name, "/", depth+1)[depth]
@@ -140,7 +142,8 @@ func (d *downloads) getFolder(ctx context.Context, strand, folder, out string) e
 	if err := d.run(ctx, d.get); err != nil {
 		return err
 	}
-	if err = d.finish("wrote"); omitted > 0 {
+	err = d.finish("wrote")
+	if omitted > 0 {
 		err = errors.Join(err, fmt.Errorf("the vault cannot list the names of %d of the files in %s, "+
 			"so they were not downloaded: ask the vault's provider", omitted,
 			strand))

@@ -154,7 +154,8 @@ func (u *uploads) add(t *transfer) error {
 	if err := vault.CheckName(t.Name); err != nil {
 		return err
 	}
-	u.files, u.taken[key] = append(u.files, t), true
+	u.files = append(u.files, t)
+	u.taken[key] = true
 	return nil
 }
 
@@ -168,7 +169,8 @@ func (u *uploads) list(ctx context.Context) error {
 		u.say("this vault reports no file digests, so unchanged files cannot be skipped")
 		return nil
 	}
-	listed, there := map[string]bool{}, map[string]vault.Item{}
+	listed := map[string]bool{}
+	there := map[string]vault.Item{}
 	for _, t := range u.files {
 		if t.named {
 			continue

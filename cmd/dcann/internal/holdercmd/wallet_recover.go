@@ -95,13 +95,15 @@ func readRecovery(ctx context.Context, s *cli.Session, r *holder.Claim, arg, key
 		return err
 	}
 	paper, err := sheet.Parse(text)
-	r.Passport, r.Key = paper.Passport, paper.Key
+	r.Passport = paper.Passport
+	r.Key = paper.Key
 	return err
 }
 
 // chooseUndo is holder.Claim.Choose.
 func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holder.Change) (registry.OpID, error) {
-	s, undo := opts.session, opts.undo
+	s := opts.session
+	undo := opts.undo
 	asks := undo == "" && opts.prompt.Asks()
 	for _, c := range changes {
 		s.Say("%s: somebody %s (operation %s)", c.Time.UTC().Format(time.RFC3339), c.Words, c.Op)

@@ -45,7 +45,8 @@ public half. An existing file is never written over.`,
 }
 
 func runNew(opts *newOptions) error {
-	s, file := opts.session, opts.out
+	s := opts.session
+	file := opts.out
 	if opts.alg != string(jws.Ed25519) && opts.alg != string(jws.ES256) {
 		return cli.Usagef("--alg %q: expected Ed25519 or ES256", opts.alg)
 	}
@@ -75,7 +76,8 @@ func runNew(opts *newOptions) error {
 // createSealed writes a new key to the file out, or under a name in the wallet directory. The key is never on disk
 // without its seal.
 func createSealed(s *cli.Session, out, name string, key jws.PrivateKey) (file string, err error) {
-	if file = out; name != "" {
+	file = out
+	if name != "" {
 		var ok bool
 		if file, ok = s.Wallet.KeyFile(name); !ok {
 			return s.Wallet.CreateKey(name, key) // it refuses, and says why

@@ -99,7 +99,8 @@ func openToRewrite(s *cli.Session, names []string) (keys []cli.KeyFile, sealed b
 		if k.Private == nil {
 			return nil, false, fmt.Errorf("%s has only a public key, which needs no passphrase", file)
 		}
-		keys, sealed = append(keys, k), sealed || k.Sealed
+		keys = append(keys, k)
+		sealed = sealed || k.Sealed
 	}
 	return keys, sealed, nil
 }

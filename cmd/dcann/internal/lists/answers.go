@@ -48,7 +48,8 @@ func (resolve Resolver) All(ctx context.Context, items []Item, report func(Item,
 	valid := slices.DeleteFunc(slices.Clone(items), func(it Item) bool { return it.Err != nil })
 	next := func(found Answer) error {
 		it := items[0]
-		found.Line, items = it.Line, items[1:]
+		found.Line = it.Line
+		items = items[1:]
 		return report(it, found)
 	}
 	refuse := func() (err error) {
@@ -75,7 +76,9 @@ func InOrder(ctx context.Context, items []Item, atOnce int, one func(context.Con
 	defer work.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	answers, errs, done := make([]Answer, len(items)), make([]error, len(items)), make([]chan struct{}, len(items))
+	answers := make([]Answer, len(items))
+	errs := make([]error, len(items))
+	done := make([]chan struct{}, len(items))
 	begun := 0
 	for i := range items {
 		for ; begun < min(i+atOnce, len(items)); begun++ {
@@ -86,7 +89,8 @@ func InOrder(ctx context.Context, items []Item, atOnce int, one func(context.Con
 				answers[at], errs[at] = one(ctx, items[at])
 			})
 		}
-		if <-done[i]; errs[i] != nil {
+		<-done[i]
+		if errs[i] != nil {
 			return errs[i]
 		}
 		if err := report(answers[i]); err != nil {

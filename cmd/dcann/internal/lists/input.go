@@ -117,9 +117,14 @@ func Open(s *cli.Session, args []string, flags Flags) (*Reader, error) {
 func (l *Reader) begin() (err error) {
 	l.Close()
 	in := l.session.Stdin
-	l.Name, l.Args, l.offset, l.size, l.read = l.Args[0], l.Args[1:], l.line, 0, 0
+	l.Name = l.Args[0]
+	l.Args = l.Args[1:]
+	l.offset = l.line
+	l.size = 0
+	l.read = 0
 	if l.Name == "-" {
-		if l.Name = "standard input"; l.session.Interactive() {
+		l.Name = "standard input"
+		if l.session.Interactive() {
 			l.session.Say("type or paste the list, and end it with Ctrl-D")
 		}
 	} else if l.file, err = os.Open(l.Name); err != nil {

@@ -82,11 +82,13 @@ func Run(ctx context.Context, s *cli.Session, l *Reader, out string, job Job) er
 
 // begin opens the output, and passes over the items that an earlier run has answered.
 func (r *listing) begin(out string) (err error) {
-	header, separator := []string{"passport"}, ""
+	header := []string{"passport"}
+	separator := ""
 	if t := r.list.Table; r.session.Output == "csv" && (t != nil && len(r.list.Args) > 0 || slices.ContainsFunc(r.list.Args, IsList)) {
 		return errors.New("-o csv works on a single list: give one file, or only identifiers")
 	} else if t != nil {
-		header, separator = t.Names("passport"), t.Separator()
+		header = t.Names("passport")
+		separator = t.Separator()
 	}
 	if out != "" {
 		task := fmt.Sprintf("%s %s %q %q %s", r.session.Command.CommandPath(), r.session.Output, header, r.list.column, r.Task)
@@ -230,7 +232,9 @@ func Tally(counts map[string]int) (most string, total int, text string) {
 	for _, name := range slices.SortedFunc(maps.Keys(counts), func(x, y string) int {
 		return cmp.Or(counts[y]-counts[x], strings.Compare(x, y))
 	}) {
-		most, total, each = cmp.Or(most, name), total+counts[name], append(each, fmt.Sprintf("%d %s", counts[name], name))
+		most = cmp.Or(most, name)
+		total = total + counts[name]
+		each = append(each, fmt.Sprintf("%d %s", counts[name], name))
 	}
 	return most, total, strings.Join(each, ", ")
 }

@@ -30,7 +30,8 @@ standard input.`,
   age -d -i key.txt xa.backup.age | dcann backup show -`,
 		Args: cli.Exactly("FILE"),
 		RunE: func(c *cobra.Command, args []string) error {
-			in, size := a.Stdin, int64(0)
+			in := a.Stdin
+			size := int64(0)
 			if args[0] != "-" {
 				f, err := os.Open(args[0])
 				if err != nil {
@@ -78,7 +79,8 @@ func showBackup(ctx context.Context, a *cli.Session, in *bufio.Reader, size int6
 	}{"registry", h.Country, h.Node, h.Created, h.AsOf, h.Version, h.Level, h.Position, sizeOf(h), "", 0}
 	log := "none was published"
 	if last, err := proof.ParseCheckpoint(h.Published); err == nil {
-		shown.Origin, shown.LogSize = last.Origin, last.Size
+		shown.Origin = last.Origin
+		shown.LogSize = last.Size
 		log = fmt.Sprintf("%s, published up to size %d", last.Origin, last.Size)
 	}
 	warnOfStale(a, h)

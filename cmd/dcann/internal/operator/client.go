@@ -99,9 +99,11 @@ type admin struct {
 // dial makes a client of an operator's address. timeout limits each call. With 0, a call lasts until the node has
 // been silent for --timeout.
 func dial(a *cli.Session, address nodeAddress, timeout time.Duration) *admin {
-	network, where := "tcp", address.where
+	network := "tcp"
+	where := address.where
 	if socket, ok := strings.CutPrefix(where, "unix:"); ok {
-		network, where = "unix", socket
+		network = "unix"
+		where = socket
 	}
 	transport := &http.Transport{
 		DisableKeepAlives: true,

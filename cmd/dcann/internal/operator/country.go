@@ -144,7 +144,8 @@ func (i *countryInit) addServers(d *clusterDir) (map[string]jws.PrivateKey, erro
 	d.extras.settings = map[string]string{"data": "/var/lib/dcann", "trusted-proxies": "127.0.0.1", "zone": i.servers[0].Zone(),
 		"zone-root": extraFiles["zone-root"]}
 	d.more = map[string][]byte{}
-	paths, keys := []string{providerKey}, map[string]jws.PrivateKey{}
+	paths := []string{providerKey}
+	keys := map[string]jws.PrivateKey{}
 	for _, server := range i.servers {
 		files, err := server.settings()
 		if err != nil {
@@ -172,7 +173,8 @@ func (i *countryInit) addServers(d *clusterDir) (map[string]jws.PrivateKey, erro
 
 // propose returns the first proposal of a zone with this country, its witness and its auditors.
 func (i *countryInit) propose(s *cli.Session, entry federation.Country, keys map[string]jws.PrivateKey) (_ *board.Proposal, err error) {
-	p, first := board.Propose(nil, s.Now()), i.servers[0]
+	p := board.Propose(nil, s.Now())
+	first := i.servers[0]
 	p.Board = &board.Board{Members: map[string]jws.Multikey{}, Threshold: len(i.members)/2 + 1,
 		Online: keys[first.path(keyOf("zone"))].Public().Multikey()}
 	for _, member := range i.members {

@@ -56,7 +56,8 @@ func packCountry(s *cli.Session, nodeKind process.Kind, dir string) error {
 	if err != nil {
 		return err
 	}
-	paths, archives := make([]string, len(servers)), make([][]byte, len(servers))
+	paths := make([]string, len(servers))
+	archives := make([][]byte, len(servers))
 	for i, server := range servers {
 		if err := replaceFile(filepath.Join(dir, server.Name, extraFiles["zone-root"]), root, 0o644); err != nil {
 			return err

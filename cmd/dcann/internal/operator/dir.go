@@ -196,14 +196,16 @@ func openClusterDir(a *cli.Session, dir string) (clusterDir, []member, error) {
 	if len(members) == 0 || len(members[0].config.Nodes) == 0 {
 		return d, nil, cli.Usagef("%s holds no %s that lists founding members: expected a directory that dcann cluster init made", dir, filepath.Join("NAME", nodeFile))
 	}
-	d.Country, d.Founders = members[0].config.Country, members[0].config.Nodes
+	d.Country = members[0].config.Country
+	d.Founders = members[0].config.Nodes
 	return d, members, nil
 }
 
 // agree refuses members whose files differ in the country, the founding members or the first policy. A new
 // node must be told these. It also reads the policy.
 func (d *clusterDir) agree(members []member) error {
-	first, policy := members[0], ""
+	first := members[0]
+	policy := ""
 	for _, m := range members {
 		for _, said := range []struct{ name, first, here string }{
 			{"country", string(first.config.Country), string(m.config.Country)},
@@ -222,7 +224,8 @@ func (d *clusterDir) agree(members []member) error {
 		case err != nil:
 			return cli.Usage(fmt.Errorf("%s: policy: %w", m.file, err))
 		case policy == "":
-			policy, d.policy = m.config.Policy, text
+			policy = m.config.Policy
+			d.policy = text
 		case !bytes.Equal(d.policy, text):
 			return cli.Usagef("the nodes' settings name the policy files %s and %s, and they differ: "+
 				"all nodes must have the same initial policy",

@@ -59,7 +59,8 @@ func (e *extraFlags) read(d *clusterDir) (err error) {
 		return cli.Usagef("--tls-cert is %q and --tls-key is %q: set both or neither", e.cert[0], e.cert[1])
 	}
 	x := &d.extras
-	if x.cert = e.cert; len(e.zone) > 0 {
+	x.cert = e.cert
+	if len(e.zone) > 0 {
 		places := slices.Clone(e.zone)
 		for i, place := range places {
 			if !strings.Contains(place, "://") {
@@ -164,13 +165,15 @@ func (x *extras) take(m member, name, path string) {
 
 // of returns the further settings of a node, and the files that they name in its directory.
 func (x extras) of(n plannedNode, signs bool) (settings map[string]string, files map[string][]byte, err error) {
-	settings, files = map[string]string{}, map[string][]byte{}
+	settings = map[string]string{}
+	files = map[string][]byte{}
 	for name, value := range x.settings {
 		settings[name] = strings.ReplaceAll(value, nodeMark, n.Name)
 	}
 	copies := maps.Clone(x.files)
 	if x.cert[0] != "" {
-		cert, key := strings.ReplaceAll(x.cert[0], nodeMark, n.Name), strings.ReplaceAll(x.cert[1], nodeMark, n.Name)
+		cert := strings.ReplaceAll(x.cert[0], nodeMark, n.Name)
+		key := strings.ReplaceAll(x.cert[1], nodeMark, n.Name)
 		if _, err = pemfile.LoadPair(cert, key); err != nil {
 			return nil, nil, cli.Usagef("--tls-%w", err)
 		}

@@ -61,7 +61,8 @@ func parsePlannedNode(text string, replica bool) (plannedNode, error) {
 // checkPlan refuses a plan in which a name or an address occurs twice. The check of one node's configuration
 // cannot notice that two nodes share them.
 func checkPlan(nodes []plannedNode) error {
-	names, addresses := map[string]bool{}, map[string]string{}
+	names := map[string]bool{}
+	addresses := map[string]string{}
 	for _, n := range nodes {
 		if names[n.Name] {
 			return cli.Usagef("node %s is named twice: give each node its own name", n.Name)

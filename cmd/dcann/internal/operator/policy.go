@@ -174,7 +174,8 @@ place of all accreditation keys: name the keys that stay, too.`,
 		}
 		p := who.Policy
 		if mine := key.Public().Multikey(); *successor {
-			p.Accreditation, p.Checkpoint = []jws.Multikey{mine}, nil
+			p.Accreditation = []jws.Multikey{mine}
+			p.Checkpoint = nil
 		} else if !slices.Contains(p.Accreditation, mine) {
 			return cli.Usagef("--key %s is the key %s: expected one of the accreditation keys in force, %v", keyFile, mine, p.Accreditation)
 		}

@@ -12,7 +12,8 @@ import (
 // newClusterPolicyCommand returns dcann policy submit under its other name.
 func newClusterPolicyCommand(a *cli.Session) *cobra.Command {
 	c := newPolicySubmitCommand(a)
-	c.Use, c.Short = "policy --config FILE POLICY", "the same as dcann policy submit"
+	c.Use = "policy --config FILE POLICY"
+	c.Short = "the same as dcann policy submit"
 	c.Long = "This is another name for dcann policy submit, which is the usual command."
 	c.Example = "  dcann cluster policy --config D/n1/node.yaml xa-2.jwt"
 	return c

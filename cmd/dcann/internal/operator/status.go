@@ -73,10 +73,16 @@ func writeOverview(w io.Writer, o wire.Overview) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(t, "NAME\tADDRESS\tROLE\tLAST\tAPPLIED\tLAG\tHEARD\tLEVEL\tVERSION\tHEALTHY")
 	for _, n := range o.Nodes {
-		heard, healthy, last, applied, lag := "not yet", "no", "-", "-", "-"
+		heard := "not yet"
+		healthy := "no"
+		last := "-"
+		applied := "-"
+		lag := "-"
 		if n.Heard != nil {
 			heard = (time.Duration(*n.Heard) * time.Millisecond).String() + " ago"
-			last, applied, lag = strconv.FormatUint(n.Last, 10), strconv.FormatUint(n.Applied, 10), strconv.FormatUint(n.Lag, 10)
+			last = strconv.FormatUint(n.Last, 10)
+			applied = strconv.FormatUint(n.Applied, 10)
+			lag = strconv.FormatUint(n.Lag, 10)
 			if o.Leader == "" {
 				last = fmt.Sprintf("%d/%d", n.LastTerm, n.Last)
 			}

@@ -94,7 +94,8 @@ func levelFor(o wire.Overview) (level uint32, limit string, err error) {
 			continue
 		}
 		if least == 0 || n.MaxLevel < least {
-			least, holding = n.MaxLevel, nil
+			least = n.MaxLevel
+			holding = nil
 		}
 		if n.MaxLevel == least {
 			holding = append(holding, fmt.Sprintf("%s (release %s)", n.Name, n.Version))

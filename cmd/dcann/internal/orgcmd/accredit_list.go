@@ -58,14 +58,16 @@ func readApplicants(s *cli.Session, args []string, flags lists.Flags) (all []*ap
 		if i := slices.Index(columns, accreditation.HeadColumn); i >= 0 {
 			a.head = strings.TrimSpace(item.Cell(i))
 		}
-		all, seen[item.ID] = append(all, a), true
+		all = append(all, a)
+		seen[item.ID] = true
 	}
 }
 
 // fetch reads the application. It returns an error only if the registry does not answer.
 func (a *applicant) fetch(ctx context.Context, x *examiner) (err error) {
 	if a.asked, err = accreditation.FetchApplication(ctx, x.client, a.ID); err != nil {
-		if a.Fail(err); a.Result == accreditation.Unanswered {
+		a.Fail(err)
+		if a.Result == accreditation.Unanswered {
 			return err
 		}
 		return nil
@@ -114,7 +116,8 @@ func accreditList(ctx context.Context, o *accreditOptions, key cli.Signer, args 
 			a.Result, a.Detail = accreditation.Refused, cmp.Or(a.entry.Check.Detail, err.Error())
 			o.session.Say("left out: %s", a.Detail)
 		} else {
-			a.Result, decisions = accreditation.Prepared, append(decisions, d)
+			a.Result = accreditation.Prepared
+			decisions = append(decisions, d)
 		}
 	}
 	sent, err := o.finish(ctx, key, decisions)
@@ -123,8 +126,10 @@ func accreditList(ctx context.Context, o *accreditOptions, key cli.Signer, args 
 	}
 	outcomes := make([]accreditation.Outcome, len(all))
 	for i, a := range all {
-		if outcomes[i] = a.Outcome; len(sent) > 0 && sent[0].ID == a.ID {
-			outcomes[i], sent = sent[0], sent[1:]
+		outcomes[i] = a.Outcome
+		if len(sent) > 0 && sent[0].ID == a.ID {
+			outcomes[i] = sent[0]
+			sent = sent[1:]
 		}
 	}
 	return accreditation.ShowOutcomes(o.session, outcomes)
@@ -133,7 +138,8 @@ func accreditList(ctx context.Context, o *accreditOptions, key cli.Signer, args 
 // finish writes approvals to the file of --unsigned. Without that flag it prompts, signs and sends them.
 func (o *accreditOptions) finish(ctx context.Context, key cli.Signer,
 	approvals []accreditation.Decision) ([]accreditation.Outcome, error) {
-	s, c := o.session, o.examiner.client
+	s := o.session
+	c := o.examiner.client
 	if len(approvals) == 0 {
 		s.Say("there is nothing to sign")
 		return nil, nil

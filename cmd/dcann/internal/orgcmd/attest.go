@@ -65,7 +65,8 @@ which passport a customer has: she should have one at a time.
 }
 
 func runAttest(ctx context.Context, opts *attestOptions) (err error) {
-	s, content := opts.session, opts.content
+	s := opts.session
+	content := opts.content
 	if opts.days < 1 || opts.days > int(grant.MaxAttestationLife) {
 		return cli.Usagef("--days %d: expected 1 to 90", opts.days)
 	}
@@ -88,13 +89,17 @@ func readClaims(kind grant.LinkKind, pairs []string, now time.Time) (map[string]
 	if _, err := grant.ParseLinkKind(string(kind)); err != nil {
 		return nil, err
 	}
-	known, address := map[string]any{}, map[string]any{}
+	known := map[string]any{}
+	address := map[string]any{}
 	for _, pair := range pairs {
 		name, value, _ := strings.Cut(pair, "=")
 		name, part, inParts := strings.Cut(strings.ToLower(input.Trim(name)), ".")
-		into, key := known, name
+		into := known
+		key := name
 		if name == "address" {
-			into, key, known[name] = address, "formatted", address
+			into = address
+			key = "formatted"
+			known[name] = address
 		}
 		if inParts {
 			key = part

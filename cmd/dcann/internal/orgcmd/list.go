@@ -70,7 +70,10 @@ says how to get the next. dcann org queue lists all that waits for the registry'
 }
 
 func runList(ctx context.Context, opts *listOptions) error {
-	s, q, role, status := opts.session, opts.query, opts.role, opts.status
+	s := opts.session
+	q := opts.query
+	role := opts.role
+	status := opts.status
 	q.Role, q.Status = registry.Role(role), registry.OrgStatus(status)
 	switch {
 	case opts.hasLimit && (q.Limit < 1 || q.Limit > wire.MaxPage):

@@ -102,7 +102,8 @@ func (o *orgFlags) apply(r *registry.Record) error {
 func parseEndpoint(s string) registry.Endpoint {
 	e := registry.Endpoint{Protocol: registry.ProtocolHTTP, URL: strings.TrimSpace(s)}
 	if at := max(strings.LastIndex(e.URL, "=https://"), strings.LastIndex(e.URL, "=http://")); at > 0 {
-		e.Protocol, e.URL = e.URL[:at], e.URL[at+1:]
+		e.Protocol = e.URL[:at]
+		e.URL = e.URL[at+1:]
 	}
 	if !strings.HasSuffix(e.URL, "/") { // an endpoint is always a folder
 		e.URL += "/"

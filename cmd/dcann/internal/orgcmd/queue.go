@@ -106,7 +106,8 @@ func runRecheck(ctx context.Context, s *cli.Session, x *examiner) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	wrong, silent := count(active, accreditation.NotConfirmed), count(active, accreditation.Unreachable)
+	wrong := count(active, accreditation.NotConfirmed)
+	silent := count(active, accreditation.Unreachable)
 	summary := fmt.Sprintf("%s: %d confirmed, %d not confirmed, %d unreachable, %d without a domain",
 		render.Counted(len(active), "active organisation", "active organisations"), count(active, accreditation.Confirmed),
 		wrong, silent, count(active, accreditation.NoDomain))

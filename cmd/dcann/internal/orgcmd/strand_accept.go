@@ -103,7 +103,8 @@ func acceptanceCommand(s *cli.Session, c *cobra.Command, accepted bool) *cobra.C
 	opts.Which.Add(f)
 	opts.list.Add(f)
 	f.StringVar(&opts.strandColumn, "strand-column", "", "`name`, number or letter of the column with the strands (default: found)")
-	c.Args, c.Annotations = cli.AtLeast("DID"), map[string]string{cli.PrintsCSV: "yes"}
+	c.Args = cli.AtLeast("DID")
+	c.Annotations = map[string]string{cli.PrintsCSV: "yes"}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		opts.args = args
 		return runAccept(c.Context(), opts)

@@ -50,7 +50,8 @@ type accepting struct {
 }
 
 func acceptMany(ctx context.Context, opts *acceptOptions) error {
-	session, column := opts.session, opts.strandColumn
+	session := opts.session
+	column := opts.strandColumn
 	if opts.Digest != "" || opts.ID != "" && column != "" {
 		return cli.Usagef("for a list of passports, name the strands either by --id or by --strand-column, not both; " +
 			"--strand works only with a single passport")

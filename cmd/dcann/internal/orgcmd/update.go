@@ -80,7 +80,8 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 			return fmt.Errorf("organisation: %w", err)
 		}
 		if was := history.InForce(); was != nil && was.Domain != r.Domain {
-			id, domain = history.Lineage().ID, r.Domain
+			id = history.Lineage().ID
+			domain = r.Domain
 		}
 		notes, err := keyChange.Apply(r, history.Keyring(), at.IssuedAt)
 		for _, note := range notes {
@@ -96,7 +97,8 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 
 // keyChange reads the flags for sign keys, and the key files that they name.
 func (o *updateOptions) keyChange() (change signkeys.Change, err error) {
-	change.Remove, change.Retire = o.remove, o.retire
+	change.Remove = o.remove
+	change.Retire = o.retire
 	for _, arg := range o.stolen {
 		id, text, dated := strings.Cut(arg, "=")
 		theft := signkeys.Theft{ID: id}
@@ -120,7 +122,8 @@ func readKeys(s *cli.Session, args []string) (keys []signkeys.Key, _ error) {
 	for _, arg := range args {
 		id, file, named := strings.Cut(arg, "=")
 		if !named {
-			id, file = "", arg
+			id = ""
+			file = arg
 		}
 		key, _, err := s.Keyring().PublicKey(file)
 		if err != nil {

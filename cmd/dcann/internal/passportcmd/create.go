@@ -48,7 +48,8 @@ dcann strand add).`,
 }
 
 func runCreate(ctx context.Context, opts *createOptions) error {
-	s, record := opts.session, &registry.Record{Kind: registry.Passport}
+	s := opts.session
+	record := &registry.Record{Kind: registry.Passport}
 	if err := signing.EditKeys(s, record, opts.keys.edit()); err != nil {
 		return err
 	}

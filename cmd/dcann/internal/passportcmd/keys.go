@@ -66,7 +66,8 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 	if len(opts.keys.grant)+len(opts.keys.auth)+len(opts.keys.remove)+len(opts.retire) == 0 {
 		return cli.Usagef("nothing to change: give --grant-key, --auth-key, --retire or --remove")
 	}
-	s, edit := opts.change.Session, opts.keys.edit()
+	s := opts.change.Session
+	edit := opts.keys.edit()
 	return opts.change.Update(ctx, registry.Passport, func(_ signing.Context, _ *registry.Replay, r *registry.Record) error {
 		edit.Retire, edit.At = opts.retire, s.Clock()
 		return signing.EditKeys(s, r, edit)

@@ -44,7 +44,8 @@ func runList(s *cli.Session) error {
 func writePassports(w io.Writer, list []*passports.Passport) {
 	rows := [][]string{{"PASSPORT", "STATUS", "CHANGED", "KEYS", "STRANDS", "REGISTRY"}}
 	for _, p := range list {
-		id, changed := string(p.ID), ""
+		id := string(p.ID)
+		changed := ""
 		if p.Own {
 			id += " *"
 		}

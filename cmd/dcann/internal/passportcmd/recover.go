@@ -55,7 +55,8 @@ signed stop. The command says which listed keys stay.`,
 }
 
 func runRecover(ctx context.Context, opts *recoverOptions) error {
-	s, undo := opts.change.Session, registry.OpID(opts.undo)
+	s := opts.change.Session
+	undo := registry.OpID(opts.undo)
 	rotation, _, err := s.Keyring().Rotation(opts.rotation)
 	if err != nil {
 		return err
@@ -93,7 +94,8 @@ func runRecover(ctx context.Context, opts *recoverOptions) error {
 
 // undoable returns the operations that the signer can undo now. With --unsigned, the signer may be any key.
 func undoable(change *signing.Change, at signing.Context) ([]registry.Standing, error) {
-	history, now := at.Inventory.History, change.Session.Now()
+	history := at.Inventory.History
+	now := change.Session.Now()
 	if change.Unsigned != "" {
 		return history.Lineage().Undoable(registry.MillisOf(now), history.Window()), nil
 	}

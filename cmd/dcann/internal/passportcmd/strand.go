@@ -131,7 +131,8 @@ the passport of dcann wallet init, it first revokes the strand's grants, if the 
 }
 
 func runStrandRemove(ctx context.Context, opts *strandRemoveOptions) error {
-	s, change := opts.change.Session, &opts.change
+	s := opts.change.Session
+	change := &opts.change
 	if err := opts.which.Check(); err != nil {
 		return err
 	}

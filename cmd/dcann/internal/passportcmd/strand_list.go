@@ -98,12 +98,16 @@ func strandsOf(ctx context.Context, session *cli.Session, c *client.Client, r wi
 		s := listedStrand{Strand: holder.Strand{Strand: d.Strand, Digest: d.Digest, Vault: inv.Vault(d.Strand)}}
 		stated, ok := inv.Stated(d.Digest)
 		if at := slices.IndexFunc(r.Strands, func(s wire.Strand) bool { return s.Digest == d.Digest }); at >= 0 {
-			stated, ok = r.Strands[at], true
+			stated = r.Strands[at]
+			ok = true
 		}
 		if ok {
-			s.Accepted, s.Endpoint, s.Withheld = &stated.Accepted, stated.Endpoint, stated.Withheld
+			s.Accepted = &stated.Accepted
+			s.Endpoint = stated.Endpoint
+			s.Withheld = stated.Withheld
 		} else if inv.Fetched() {
-			s.Accepted, s.Withheld = new(bool), "unknown-to-the-registry"
+			s.Accepted = new(bool)
+			s.Withheld = "unknown-to-the-registry"
 		}
 		list = append(list, s)
 	}

@@ -50,7 +50,9 @@ func Check(a *cli.Session, kinds []Kind, path string) Checked {
 			PassphraseFile: a.PassphraseFile, Env: map[string]string{cli.PassphraseVariable: a.Env[cli.PassphraseVariable]}})
 		_ = flags.Set("config", path) // any text is valid
 		if fit := fitOf(kind, flags, values); fit > best {
-			best, result.Server, check = fit, kind.Name, own
+			best = fit
+			result.Server = kind.Name
+			check = own
 		}
 	}
 	for _, err := range check() {

@@ -59,7 +59,9 @@ func SetFromYAML(flags *pflag.FlagSet, text io.Reader, path string) error {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
-		f, value, line := lookUp(flags, name), values[name].text, values[name].line
+		f := lookUp(flags, name)
+		value := values[name].text
+		line := values[name].line
 		if f == nil || isNoSetting(name) {
 			return cli.Usagef("%s: there is no setting %q (line %d): settings are named like the command's flags%s",
 				path, name, line, input.DidYouMean(name, slices.DeleteFunc(cli.FlagNames(flags), isNoSetting)))
@@ -74,7 +76,8 @@ func SetFromYAML(flags *pflag.FlagSet, text io.Reader, path string) error {
 		case f.Changed:
 			continue
 		case node != nil:
-			*tree, f.Changed = Tree{node: node, dir: filepath.Dir(path)}, true
+			*tree = Tree{node: node, dir: filepath.Dir(path)}
+			f.Changed = true
 			continue
 		}
 		if err := setFrom(f, filepath.Dir(path), value); err != nil {

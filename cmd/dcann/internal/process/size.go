@@ -23,12 +23,14 @@ func (s Size[T]) String() string {
 	if s.Bytes == nil || *s.Bytes == 0 {
 		return "0" // pflag shows no default for 0
 	}
-	n, unit := *s.Bytes, ""
+	n := *s.Bytes
+	unit := ""
 	for _, larger := range []string{"KiB", "MiB", "GiB", "TiB"} { // nothing is rounded: the text may be read again
 		if n%1024 != 0 {
 			break
 		}
-		n, unit = n/1024, larger
+		n = n / 1024
+		unit = larger
 	}
 	return strconv.FormatUint(uint64(n), 10) + unit
 }

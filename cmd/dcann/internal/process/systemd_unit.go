@@ -36,9 +36,11 @@ type Unit struct {
 // "dcann". describe reads the server's file, whose path is absolute. The environment does not count: a unit has none.
 func NewUnitCommand(a *cli.Session, server, words string, describe func(file string) (Unit, error)) *cobra.Command {
 	first, _, _ := strings.Cut(words, " ")
-	name, parent := "dcann-"+first, "dcann "+words
+	name := "dcann-" + first
+	parent := "dcann " + words
 	if server == "node" {
-		name, parent = "dcann", "dcann"
+		name = "dcann"
+		parent = "dcann"
 	}
 	c := &cobra.Command{
 		Use:   "systemd-unit --config FILE",
@@ -65,7 +67,8 @@ the rpm's unit on this machine, or else dcann.`,
 		if err != nil {
 			return err
 		}
-		u.Name, u.Reads = name, append([]string{file}, u.Reads...)
+		u.Name = name
+		u.Reads = append([]string{file}, u.Reads...)
 		if c.Flag("user").Changed {
 			u.User = *user
 		}

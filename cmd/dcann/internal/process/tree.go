@@ -53,7 +53,8 @@ func (t *Tree) Entries() (all []Entry, _ error) {
 		return nil, errors.New(`expected indented lines of the form "name: …", without a leading "-"`)
 	}
 	for pair := range slices.Chunk(node.Content, 2) {
-		name, value := pair[0], pair[1]
+		name := pair[0]
+		value := pair[1]
 		if slices.ContainsFunc(all, func(e Entry) bool { return e.Name == name.Value }) {
 			return nil, fmt.Errorf("%.40q appears twice (line %d): remove one", name.Value, name.Line)
 		}

@@ -160,7 +160,8 @@ func (p *Prover) resolveIn(ctx context.Context, batch *resolver.Batch, id regist
 	case e.Lie != nil:
 		e.Detail += ". There is no wallet directory for the evidence, which is: " + strings.TrimSpace(string(e.Lie.Evidence.Line()))
 	case e.Kind == resolver.Absent && !current:
-		e.Kind, e.Detail = resolver.Stale, e.Detail+"; but the registry is late in publishing, so try again"
+		e.Kind = resolver.Stale
+		e.Detail = e.Detail + "; but the registry is late in publishing, so try again"
 	case e.Kind == resolver.CacheFailed:
 		return nil, registry.Errorf(registry.Unavailable, "%s (the cache is in %s)", e.Detail, p.dir)
 	}

@@ -25,7 +25,8 @@ type Form struct {
 // BindChange completes a command that changes a record. It adds --key, --yes and the argument DID, which fill
 // change before run is called.
 func BindChange(c *cobra.Command, change *signing.Change, form Form, run func(context.Context) error) *cobra.Command {
-	f, keyHelp := c.Flags(), signing.KeyHelp+form.KeyHelp
+	f := c.Flags()
+	keyHelp := signing.KeyHelp + form.KeyHelp
 	if form.OwnKey {
 		c.Use = strings.Replace(c.Use, "--key FILE", "[--key FILE]", 1)
 		keyHelp += " (default: that of dcann wallet init)"
@@ -50,7 +51,9 @@ func BindChange(c *cobra.Command, change *signing.Change, form Form, run func(co
 
 // completeChange sets the record of a change, and takes from the wallet what the command line leaves out.
 func completeChange(c *cobra.Command, args []string, change *signing.Change, form Form) (err error) {
-	s, hasKey, unsigned := change.Session, c.Flags().Changed("key"), c.Flags().Changed("unsigned")
+	s := change.Session
+	hasKey := c.Flags().Changed("key")
+	unsigned := c.Flags().Changed("unsigned")
 	if unsigned && (hasKey || change.Unsigned == "") {
 		return cli.Usagef("give either --key, or --unsigned with the name of a new file: you then sign that file with dcann sign")
 	}

@@ -128,7 +128,8 @@ func (k *checker) check(ctx context.Context) error {
 	w.Say = nil // sayNews has said more
 	keep := w.KeepKnown
 	if k.accept {
-		keep, k.news = w.Accept, nil
+		keep = w.Accept
+		k.news = nil
 	}
 	if err := keep(t); err != nil {
 		return cli.ConfigError(err)

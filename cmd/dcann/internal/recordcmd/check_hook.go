@@ -80,7 +80,9 @@ func (k *checker) runHook(ctx context.Context, program string, n monitor.Notice)
 		until = n.UndoUntil.UTC().Format(time.RFC3339)
 	}
 	hook.Env = append(hook.Env, "NOTICE_EVENT="+n.Event, "NOTICE_ID="+string(k.id), "NOTICE_UNDO_UNTIL="+until)
-	hook.Stdin, hook.Stdout, hook.Stderr = strings.NewReader(message.String()), k.session.Stderr, k.session.Stderr
+	hook.Stdin = strings.NewReader(message.String())
+	hook.Stdout = k.session.Stderr
+	hook.Stderr = k.session.Stderr
 	hook.WaitDelay = 5 * time.Second // a mailer may leave a child behind that holds the pipes
 	if err := hook.Run(); err != nil && (hook.ProcessState == nil || !hook.ProcessState.Success()) {
 		return fmt.Errorf("the hook %s has failed, so you were not notified: %w", program, err)

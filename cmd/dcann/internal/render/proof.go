@@ -107,7 +107,8 @@ func (v *ProvedView) addRecord(id registry.ID, a *proof.Answer) {
 		v.AddNotProved("who signed the erasure: the operations are gone")
 		return
 	}
-	l, operations := s.History().Lineage(), s.History().Operations()
+	l := s.History().Lineage()
+	operations := s.History().Operations()
 	v.Head = l.Head
 	if l.Kind == registry.Organisation {
 		v.AddProved("the organisation %q has the accreditation status %s", s.History().InForce().Name, v.Standing)
@@ -119,9 +120,12 @@ func (v *ProvedView) addRecord(id registry.ID, a *proof.Answer) {
 	if final, ok := l.FinalAt(s.History().Window()); ok && !final.Time().Before(a.Time) {
 		v.AddNotProved("that this is final: a stronger key can undo a change until %s", wire.Time(final))
 	}
-	shown, strands := operations[l.RecordSeq].Operation, a.Strands
+	shown := operations[l.RecordSeq].Operation
+	strands := a.Strands
 	if a.Version != nil {
-		shown, strands, v.Version = a.Version.Operation, a.Version.Strands, a.Version.Operation.Name
+		shown = a.Version.Operation
+		strands = a.Version.Strands
+		v.Version = a.Version.Operation.Name
 		v.AddProved("version %s is its operation %d (%s) of %s", v.Version, shown.Seq, shown.Act, wire.Time(a.Version.Time))
 		v.AddNotProved("what its removed strands were: the registry shows only strands that it still holds")
 		if a.Version.Undone {
@@ -137,7 +141,8 @@ func (v *ProvedView) addRecord(id registry.ID, a *proof.Answer) {
 
 func (v *ProvedView) addStrands(strands []proof.Strand) {
 	for _, s := range strands {
-		id, provider := s.Strand.ID, s.Strand.Provider
+		id := s.Strand.ID
+		provider := s.Strand.Provider
 		v.Strands = append(v.Strands, provedStrand{id, provider, s.Endpoints, s.Withheld})
 		switch {
 		case s.Withheld == "":

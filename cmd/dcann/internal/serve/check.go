@@ -10,7 +10,8 @@ import (
 // Node describes the file of dcann serve, for dcann config check.
 func Node() process.Kind {
 	return process.Kind{Name: "node", New: func(a *cli.Session) (*pflag.FlagSet, func() []error) {
-		s, flags := new(serveFlags), pflag.NewFlagSet("", pflag.ContinueOnError)
+		s := new(serveFlags)
+		flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 		s.add(flags)
 		return flags, func() []error {
 			if err := process.Configure(a, flags); err != nil {

@@ -33,7 +33,8 @@ type resolverRole struct {
 }
 
 func (r *resolverRole) Add(s *server.Settings) {
-	f, c := s.Flags, &r.config
+	f := s.Flags
+	c := &r.config
 	s.AddNetwork()
 	r.zone.Add(f)
 	f.DurationVar(&c.ZoneRefresh, "zone-refresh", federation.DefaultRefresh, "how often the root zone is fetched: 1s to 1h")
@@ -58,7 +59,8 @@ func (r *resolverRole) Add(s *server.Settings) {
 
 func (r *resolverRole) Check(s *server.Settings) error {
 	c := &r.config
-	c.Data, c.HTTP.TrustedProxies = s.Service.Data, s.Service.TrustedProxies
+	c.Data = s.Service.Data
+	c.HTTP.TrustedProxies = s.Service.TrustedProxies
 	if r.trust == "" && s.Require("zone-root") != nil {
 		return cli.Usagef("the resolver needs --zone and --zone-root, or --trust: they say which registries the resolver trusts")
 	}
@@ -71,7 +73,8 @@ func (r *resolverRole) Check(s *server.Settings) error {
 
 // Load reads the root of the zone, the trust file, or both.
 func (r *resolverRole) Load(s *server.Settings) (err error) {
-	a, c := s.Session, &r.config
+	a := s.Session
+	c := &r.config
 	var text []byte
 	if r.trust != "" {
 		if text, err = cli.ReadTrust(r.trust); err == nil {

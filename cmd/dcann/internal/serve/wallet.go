@@ -103,8 +103,10 @@ func (r *walletRole) Open(_ context.Context, env *server.Env) (*server.Parts, er
 		return nil, errors.Join(err, resolver.Close())
 	}
 	host.SuggestedVault = registry.ID(r.suggestVault)
-	parts, address := partsOf(resolver), r.url(env.Listener.URL())
-	parts.Public, parts.Describe = host, func(ready *server.Readiness) { ready.Wallet = address }
+	parts := partsOf(resolver)
+	address := r.url(env.Listener.URL())
+	parts.Public = host
+	parts.Describe = func(ready *server.Readiness) { ready.Wallet = address }
 	parts.Run = server.Runs(func(ctx context.Context) {
 		var work sync.WaitGroup
 		defer work.Wait()

@@ -78,7 +78,8 @@ func checkFiles(a *cli.Session, kinds []process.Kind, files []string) error {
 	wrong := 0
 	for _, file := range files {
 		checked := process.Check(a, kinds, file)
-		if all = append(all, checked); len(checked.Problems) > 0 {
+		all = append(all, checked)
+		if len(checked.Problems) > 0 {
 			wrong++
 		}
 	}

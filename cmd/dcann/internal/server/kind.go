@@ -130,7 +130,8 @@ func (k Kind) Command(a *cli.Session, c *cobra.Command) *cobra.Command {
 		hangups := make(chan os.Signal, 1)
 		signal.Notify(hangups, syscall.SIGHUP) // never undone: SIGHUP must not end a server that is stopping either
 		lines := process.QueueLog(a)
-		s.Args, s.Service.Reload = args, hangups
+		s.Args = args
+		s.Service.Reload = hangups
 		if err := s.read(); err != nil {
 			return err
 		}

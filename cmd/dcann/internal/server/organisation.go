@@ -63,7 +63,8 @@ func (o *organisation) check(s *Settings) error {
 func (o *organisation) signer(a *cli.Session) (grant.Signer, error) {
 	id, file, named := strings.Cut(o.signKey, "=")
 	if !named {
-		id, file = "", o.signKey
+		id = ""
+		file = o.signKey
 	}
 	key, err := a.Keyring().ReadKey(file)
 	if err != nil {

@@ -59,7 +59,8 @@ func (p *proved) Open(_ context.Context, env *Env) (*Parts, error) {
 		return nil, err
 	}
 	options := env.Registries.Options
-	options.Cache, options.Backoff = newCache(options.Cache), true
+	options.Cache = newCache(options.Cache)
+	options.Backoff = true
 	env.Resolver = resolver.New(env.Registries.Trust, options)
 	p.waiting.Store(new(fmt.Errorf("the server %w", ErrStarting)))
 	return &Parts{Public: http.HandlerFunc(p.public), Admin: http.HandlerFunc(p.admin), Front: p.front(env), Ready: p.ready,
@@ -144,7 +145,8 @@ func (p *proved) run(ctx context.Context, env *Env) error {
 	case err != nil:
 		return err
 	}
-	if p.parts.Store(parts); parts.Run != nil {
+	p.parts.Store(parts)
+	if parts.Run != nil {
 		return parts.Run(ctx)
 	}
 	<-ctx.Done()

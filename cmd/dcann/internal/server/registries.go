@@ -86,7 +86,9 @@ func (env *Env) OpenRegistries() (err error) {
 
 // open reads the trust file, and the copy of the root zone. It asks nobody. The caller has locked data.
 func (s *registrySettings) open(a *cli.Session, data string, metrics prometheus.Registerer) (*Registries, error) {
-	a.CA, a.ProxyAll, a.ProxyByName = cmp.Or(s.ca, a.CA), s.proxyAll || a.ProxyAll, s.byName || a.ProxyByName
+	a.CA = cmp.Or(s.ca, a.CA)
+	a.ProxyAll = s.proxyAll || a.ProxyAll
+	a.ProxyByName = s.byName || a.ProxyByName
 	r := &Registries{refresh: s.zoneRefresh, cache: resolver.Dir(filepath.Join(data, resolverDir))}
 	r.damaged.Store(new(error))
 	trust, err := s.openTrust(a, data, r)

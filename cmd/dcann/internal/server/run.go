@@ -83,7 +83,8 @@ func (s *Settings) run(parent context.Context, log *slog.Logger) (err error) {
 		log.Info("stopping")
 	}
 	f.manager.Send("STOPPING=1")
-	if err = work.Wait(); f.parts.Close != nil {
+	err = work.Wait()
+	if f.parts.Close != nil {
 		err = errors.Join(err, f.parts.Close())
 	}
 	return err
@@ -209,17 +210,20 @@ func servePrivate(ctx context.Context, l net.Listener, handler http.Handler, log
 
 // watch logs each change of readiness until ctx is done, and announces the server whenever it has become ready.
 func (f *frame) watch(ctx context.Context) error {
-	said, ready := "", false
+	said := ""
+	ready := false
 	for pause := 10 * time.Millisecond; sleep(ctx, pause); pause = min(pause*5/4, time.Second) {
 		f.Registries.checkCache()
 		switch _, err := f.health(); {
 		case err == nil && !ready:
-			said, ready = "", true
+			said = ""
+			ready = true
 			if err := f.announce(); err != nil {
 				return err // nobody would learn that the server is ready
 			}
 		case err != nil && !errors.Is(err, ErrStarting) && err.Error() != said:
-			said, ready = err.Error(), false
+			said = err.Error()
+			ready = false
 			f.Log.Warn("not ready", "why", err)
 		}
 	}

@@ -31,7 +31,8 @@ type Settings struct {
 
 func (k Kind) newSettings(a *cli.Session) *Settings {
 	s := &Settings{Session: a, Flags: pflag.NewFlagSet("", pflag.ContinueOnError), Role: k.New(), kind: k}
-	f, c := s.Flags, &s.Service
+	f := s.Flags
+	c := &s.Service
 	address, alias := k.addressNames()
 	s.common.Add(f)
 	f.StringVar(&c.Data, "data", "", "the "+k.Name+"'s own directory; one process at a time")
@@ -41,7 +42,8 @@ func (k Kind) newSettings(a *cli.Session) *Settings {
 	f.DurationVar(&c.Grace, "shutdown-grace", k.Grace, "how long requests may take to end at a stop")
 	f.StringVar(&s.readyFile, "ready-file", "", "file that has the server's addresses as JSON, once it has started")
 	process.Mark(f, process.IsPath, "data", "tls-cert", "tls-key", "ready-file")
-	if c.Public = !k.Quiet; k.Organisation != "" {
+	c.Public = !k.Quiet
+	if k.Organisation != "" {
 		s.org.add(s)
 	}
 	s.Role.Add(s)

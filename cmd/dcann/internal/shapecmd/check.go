@@ -60,13 +60,16 @@ func runCheck(s *cli.Session, named string, paths []string) error {
 	var unread error
 	for _, path := range paths {
 		found, err := filesAt(path)
-		files, unread = append(files, found...), errors.Join(unread, err)
+		files = append(files, found...)
+		unread = errors.Join(unread, err)
 	}
 	bad := 0
 	for _, file := range files {
 		checked, err := checkFile(s, named, file)
-		if unread = errors.Join(unread, err); err == nil {
-			all, bad = append(all, checked), bad+checked.Bad
+		unread = errors.Join(unread, err)
+		if err == nil {
+			all = append(all, checked)
+			bad = bad + checked.Bad
 		}
 	}
 	if err := errors.Join(s.Show(all, func(w io.Writer) { printChecked(w, all) }), unread); err != nil || bad == 0 {
@@ -128,7 +131,8 @@ func checkFile(s *cli.Session, named, file string) (checkedFile, error) {
 	if err != nil {
 		return checkedFile{}, err
 	}
-	c, text := checkedFile{File: file, Shape: sh.Name, Month: month}, input.NewReader(saved)
+	c := checkedFile{File: file, Shape: sh.Name, Month: month}
+	text := input.NewReader(saved)
 	for line, err := range sh.Lines(text, month) {
 		if err != nil {
 			return c, cli.Usagef("%s: %v", file, err)

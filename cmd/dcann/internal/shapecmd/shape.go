@@ -32,7 +32,8 @@ type shapeView struct {
 func viewOf(sh shape.Shape) shapeView {
 	name := shape.Name{Shape: sh.Name}
 	if sh.Dated {
-		name.Month, name.Source = "YYYY-MM", "SOURCE"
+		name.Month = "YYYY-MM"
+		name.Source = "SOURCE"
 	}
 	return shapeView{sh.Name, sh.Title(), sh.Class, sh.Dated, name.String()}
 }

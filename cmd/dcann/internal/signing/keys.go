@@ -15,7 +15,8 @@ func AddKeys(s *cli.Session, r *registry.Record, use registry.Use, args []string
 	for _, arg := range args {
 		id, key, named := strings.Cut(arg, "=")
 		if !named {
-			id, key = "", arg
+			id = ""
+			key = arg
 		}
 		public, _, err := s.Keyring().PublicKey(key)
 		if err != nil {

@@ -68,7 +68,8 @@ func Write(ctx context.Context, s *cli.Session, sub Submission) (wallet.Letter, 
 	}
 	sign := func(ctx context.Context, iat time.Time) (wallet.Letter, error) {
 		l, err := sub.Sign(ctx, Context{Client: c, Key: sub.Key.PrivateKey, IssuedAt: iat.Unix()})
-		l.Command, l.Same = cli.CommandLine(s.Args), sub.Same
+		l.Command = cli.CommandLine(s.Args)
+		l.Same = sub.Same
 		return l, err
 	}
 	l, result, err := Wallet(s).Send(ctx, c, wallet.Submission{Sign: sign, Submit: sub.Submit, Outbox: s.Outbox})

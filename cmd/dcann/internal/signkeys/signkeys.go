@@ -189,7 +189,8 @@ func (e *editor) declareStolen(t Theft) error {
 				return invalid("--stolen %s: the key was already out of use at that time, "+
 					"so its later signatures are already invalid", t.ID)
 			}
-			e.Keys, listed = append(e.Keys, registry.Key{ID: t.ID, Key: was.Key, Use: []registry.Use{registry.UseSign}}), true
+			e.Keys = append(e.Keys, registry.Key{ID: t.ID, Key: was.Key, Use: []registry.Use{registry.UseSign}})
+			listed = true
 		}
 	}
 	if err := wallet.RetireKey(e.Record, t.ID, t.Since); err != nil {

@@ -105,7 +105,8 @@ may find more.`,
 }
 
 func runResolve(ctx context.Context, opts *resolveOptions) error {
-	s, args := opts.session, opts.args
+	s := opts.session
+	args := opts.args
 	if len(args) == 0 {
 		return cli.Usagef("dcann resolve expects identifiers, a file that lists them, or - to read them from standard input")
 	}

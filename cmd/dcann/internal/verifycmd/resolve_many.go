@@ -58,7 +58,9 @@ func recordLines(id string, r *wire.Record, verified bool) []string {
 
 // recordCells returns the cells that -o csv adds for a record.
 func recordCells(r *wire.Record, verified bool) []string {
-	status, content, asOf := render.Status(*r), render.Shown(*r), ""
+	status := render.Status(*r)
+	content := render.Shown(*r)
+	asOf := ""
 	var endpoints, withheld, keys, details []string
 	for _, s := range r.Strands {
 		for _, url := range s.Endpoint {

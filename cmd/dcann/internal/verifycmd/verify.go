@@ -68,7 +68,8 @@ func runVerify(opts *verifyOptions) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", file, err)
 		}
-		earlier, all = append(earlier, v), append(all, render.ViewOfProof(v.bundle, v.Answer))
+		earlier = append(earlier, v)
+		all = append(all, render.ViewOfProof(v.bundle, v.Answer))
 	}
 	return s.Show(all, func(w io.Writer) {
 		for _, v := range all {

@@ -69,7 +69,8 @@ is from this registry. If it is, forget everything and begin with --after start.
 	opts.AddColumn(f)
 	opts.addTrust(s, f)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		opts.args, opts.given = args, f.Changed
+		opts.args = args
+		opts.given = f.Changed
 		return runWatch(c.Context(), opts)
 	}
 	return c

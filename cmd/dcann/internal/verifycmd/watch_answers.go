@@ -62,7 +62,8 @@ func watchAnswers(ctx context.Context, opts *watchOptions) (err error) {
 	switch {
 	case err == nil:
 		defer p.Resolver.Close()
-		if w.resolve = p.Each(true); p.Follower != nil && !opts.untilNow {
+		w.resolve = p.Each(true)
+		if p.Follower != nil && !opts.untilNow {
 			// A zone that cannot be refreshed stays in use, and the answers say when it has expired.
 			background.Go(func() { p.Follower.Run(ctx, federation.DefaultRefresh, func(error) {}) })
 		}
@@ -122,7 +123,8 @@ func watched(s *cli.Session, args []string, flags lists.Flags) (items []lists.It
 	}
 	defer l.Close()
 	const warnings = 10
-	seen, wrong := map[registry.ID]bool{}, 0
+	seen := map[registry.ID]bool{}
+	wrong := 0
 	for {
 		it, err := l.Next()
 		switch {
@@ -138,13 +140,16 @@ func watched(s *cli.Session, args []string, flags lists.Flags) (items []lists.It
 		case err != nil:
 			return nil, cli.Usage(err)
 		case it.Err != nil:
-			if wrong++; wrong <= warnings {
+			wrong++
+			if wrong <= warnings {
 				s.Say("WARNING: line %d is not watched: %v", it.Line, it.Err)
 			}
 		case !seen[it.ID]:
 			it.ID = registry.ID(strings.Clone(it.Text)) // or the whole row stays in memory
-			it.Text, it.Cells = string(it.ID), nil
-			seen[it.ID], items = true, append(items, it)
+			it.Text = string(it.ID)
+			it.Cells = nil
+			seen[it.ID] = true
+			items = append(items, it)
 		}
 	}
 }

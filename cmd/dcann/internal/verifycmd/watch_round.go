@@ -16,7 +16,9 @@ import (
 
 // round resolves all identifiers once, and prints what has changed.
 func (w *watching) round(ctx context.Context) error {
-	first, missing, example := map[string]int{}, map[string]int{}, map[string]string{}
+	first := map[string]int{}
+	missing := map[string]int{}
+	example := map[string]string{}
 	for some := range slices.Chunk(w.items, lists.BatchItems) {
 		var answers []lists.Answer
 		var seen []changes.Seen
@@ -28,7 +30,8 @@ func (w *watching) round(ctx context.Context) error {
 				missing[string(refusal.Kind)]++
 				example[string(refusal.Kind)] = it.Text + ": " + refusal.Detail
 			} else {
-				answers, seen = append(answers, found), append(seen, changes.Seen{ID: it.ID, Facts: facts})
+				answers = append(answers, found)
+				seen = append(seen, changes.Seen{ID: it.ID, Facts: facts})
 			}
 			return nil
 		}

@@ -121,7 +121,8 @@ func (r *auditorRole) Open(ctx context.Context, env *server.Env) (*server.Parts,
 			return nil, err
 		}
 	}
-	parts.Run, parts.Close = a.run, a.auditor.Close
+	parts.Run = a.run
+	parts.Close = a.auditor.Close
 	return parts, nil
 }
 

@@ -65,7 +65,10 @@ func readTrust(a *cli.Session, parse func([]byte) (*proof.Trust, error)) (*proof
 
 // open opens the witness. c needs only Trust, Approve and Untrusted.
 func (p *cosigning) open(c witness.Config) (*witness.Witness, *server.Parts, error) {
-	c.Data, c.Now, c.Log, c.Cosigner = p.Service.Data, p.Session.Now, p.Log, p.cosigner
+	c.Data = p.Service.Data
+	c.Now = p.Session.Now
+	c.Log = p.Log
+	c.Cosigner = p.cosigner
 	w, err := witness.Open(c)
 	if err != nil {
 		return nil, nil, err

@@ -90,7 +90,8 @@ func (p *cosigning) underZone(ctx context.Context, c witness.Config, assign assi
 	if z.follower, err = federation.NewFollower(p.zone); err != nil {
 		return nil, err
 	}
-	c.Trust, c.Untrusted = new(proof.Trust), z.follower.Hurry
+	c.Trust = new(proof.Trust)
+	c.Untrusted = z.follower.Hurry
 	if z.witness, parts, err = p.open(c); err != nil {
 		z.follower.Close()
 		return nil, err
@@ -127,7 +128,8 @@ func (z *zoneWitness) start(parent context.Context) (run func(context.Context) e
 
 // takeUp makes the witness cosign the logs of the present zone, if that is new.
 func (z *zoneWitness) takeUp(ctx context.Context) error {
-	zone, before := z.follower.Zone(), z.assigned.Load()
+	zone := z.follower.Zone()
+	before := z.assigned.Load()
 	if zone == nil || before != nil && before.Version == zone.Version {
 		return nil
 	}
@@ -137,7 +139,8 @@ func (z *zoneWitness) takeUp(ctx context.Context) error {
 	}
 	if err == nil {
 		unused := logs == nil && !awaitsCountries(zone.Countries, z.witness.Key())
-		if z.unused.Store(unused); unused {
+		z.unused.Store(unused)
+		if unused {
 			z.Log.Warn(unusedKey)
 		}
 		z.assigned.Store(zone)

@@ -61,7 +61,8 @@ func (r *readiness) lastAudits() map[registry.Country]lastAudit {
 func (p *cosigning) ready() (warnings []string, _ error) {
 	r := &p.readiness
 	r.mu.Lock()
-	logs, audits := r.logs, maps.Clone(r.audits)
+	logs := r.logs
+	audits := maps.Clone(r.audits)
 	r.mu.Unlock()
 	dirs := []witness.Dir{witness.Dir(p.Service.Data)}
 	for _, log := range logs {
@@ -105,13 +106,15 @@ func (p *cosigning) probe(dirs []witness.Dir) error {
 	for _, dir := range dirs {
 		path := dir.File("probe")
 		err = os.WriteFile(path, make([]byte, 4096), 0o600)
-		if _ = os.Remove(path); err != nil {
+		_ = os.Remove(path)
+		if err != nil {
 			break
 		}
 	}
 	if err != nil && r.disk == nil {
 		p.Log.Error("the data directory cannot be written", "error", err)
 	}
-	r.probed, r.disk = time.Now(), err
+	r.probed = time.Now()
+	r.disk = err
 	return err
 }

@@ -113,7 +113,8 @@ func addKeys(ctx context.Context, s *cli.Session, entry *federation.Country, vot
 		if err = cmp.Or(err, wrong); err != nil {
 			return fmt.Errorf("the setting 'policy' of node %s: %w", voter.Name, err)
 		}
-		entry.Code, entry.Accreditation = policy.Country, policy.Accreditation
+		entry.Code = policy.Country
+		entry.Accreditation = policy.Accreditation
 	} else {
 		who, err := s.Network().Describe(ctx)
 		key, _, wrong := s.Keyring().PublicKey(successor)
@@ -124,7 +125,10 @@ func addKeys(ctx context.Context, s *cli.Session, entry *federation.Country, vot
 			return cli.Usagef("--successor is only for a registry that was restored from a backup, " +
 				"but the registry at --registry reports no log from before a restore")
 		}
-		entry.Code, entry.Accreditation, log.Successor, epoch = who.Country, []jws.Multikey{key}, key, who.Incarnation.Number
+		entry.Code = who.Country
+		entry.Accreditation = []jws.Multikey{key}
+		log.Successor = key
+		epoch = who.Incarnation.Number
 	}
 	signer, err := s.Keyring().Key(voter.CheckpointKey)
 	if err == nil {

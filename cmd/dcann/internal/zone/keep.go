@@ -63,7 +63,8 @@ older backup, it signs nothing, and says so. With --http it serves the zone at /
 		Example: `  dcann zone keep --dir /srv/zone --data /var/lib/dcann-zone --key online.pem --http :7480
   dcann zone keep --config /etc/dcann/keeper.yaml`,
 	})
-	unit, run := c.Flags().Bool("systemd-unit", false, "print a unit that runs this command, and end"), c.RunE
+	unit := c.Flags().Bool("systemd-unit", false, "print a unit that runs this command, and end")
+	run := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if *unit {
 			return printUnit(s, c)
@@ -82,7 +83,9 @@ func printUnit(s *cli.Session, c *cobra.Command) (err error) {
 				"and use dcann zone keep systemd-unit --config FILE", name)
 		}
 	}
-	dir, data, address := value("dir"), value("data"), value("http")
+	dir := value("dir")
+	data := value("data")
+	address := value("http")
 	if dir == "" || data == "" || value("key") == "" {
 		return cli.Usagef("--systemd-unit needs --dir, --data and --key: see dcann zone keep --help")
 	}

@@ -126,7 +126,8 @@ func (c *changes) propose(base *federation.Zone) error {
 		return cli.Usage(err)
 	}
 	if err := p.Check(base, c.Now()); err != nil {
-		if p.Countries.Test = true; base == nil && p.Check(base, c.Now()) == nil {
+		p.Countries.Test = true
+		if base == nil && p.Check(base, c.Now()) == nil {
 			return cli.Usagef("%w: to create a test network, add --test", err)
 		}
 		return cli.Usagef("%w: see dcann zone propose --help", err)
@@ -145,7 +146,8 @@ func (c *changes) changeBoard(p *board.Proposal, base *federation.Zone) (err err
 	if !c.renew && !slices.ContainsFunc([]string{"member", "remove-member", "threshold", "online-key"}, c.flags.Changed) {
 		return nil
 	}
-	if p.Board = (&board.Board{Members: map[string]jws.Multikey{}}); base != nil {
+	p.Board = (&board.Board{Members: map[string]jws.Multikey{}})
+	if base != nil {
 		p.Board = board.Of(base)
 	}
 	for _, name := range c.removed {
@@ -203,7 +205,8 @@ func (c *changes) changeCountries(p *board.Proposal) error {
 			return fmt.Errorf("--country (see dcann zone propose --help): %w", err)
 		}
 		if code, err := input.Country(string(country.Code)); err == nil {
-			if country.Code = code; input.Doubt(code) != "" {
+			country.Code = code
+			if input.Doubt(code) != "" {
 				c.Say("WARNING: %s: %s", path, input.Doubt(code))
 			}
 		}

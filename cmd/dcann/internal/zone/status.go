@@ -100,7 +100,8 @@ The exit code is 1 if a registry's answer was wrong, 3 if one was missing or sta
 // inspect looks at all registries that serve, 16 at a time.
 func inspect(ctx context.Context, s *cli.Session, zone *federation.Follower) map[registry.Country]finding {
 	r := resolver.New(zone, resolver.Options{Cache: s.ResolverDir(), Timeout: s.Timeout, Now: s.Now})
-	found, turns := map[registry.Country]finding{}, make(chan struct{}, 16)
+	found := map[registry.Country]finding{}
+	turns := make(chan struct{}, 16)
 	var mu sync.Mutex
 	var work sync.WaitGroup
 	for _, c := range zone.Zone().Countries.Countries {
@@ -115,7 +116,9 @@ func inspect(ctx context.Context, s *cli.Session, zone *federation.Follower) map
 					p.Origin, p.Size, p.Quorum, followed.Targets.Version)}, err
 			})
 			if e, failed := errors.AsType[*resolver.Error](err); failed {
-				if f.Kind, f.Detail = e.Kind, e.Detail; e.Lie != nil {
+				f.Kind = e.Kind
+				f.Detail = e.Detail
+				if e.Lie != nil {
 					f.Evidence = s.ResolverDir().Path(resolver.Evidence, resolver.EvidenceKey(e.Lie.Origin, e.Lie.Evidence.Claim))
 				}
 			}
@@ -168,7 +171,8 @@ place of --zone. It asks no registry and remembers nothing, so it cannot see a r
 					err = z.CheckBoardFollows(other)
 				}
 			}
-			if all = append(all, z); err != nil {
+			all = append(all, z)
+			if err != nil {
 				return cli.ConfigError(fmt.Errorf("%s: %w", outbound.Shown(place), err))
 			}
 		}

@@ -212,7 +212,8 @@ func readProposal(path string) (*board.Proposal, error) {
 }
 
 func showProposal(s *cli.Session, p *board.Proposal, base *federation.Zone) error {
-	changes, missing := p.Changes(base), p.Missing(base)
+	changes := p.Changes(base)
+	missing := p.Missing(base)
 	return s.Show(map[string][]string{"changes": changes, "missing": missing}, func(w io.Writer) {
 		if missing == nil {
 			missing = []string{"enough members have signed: dcann zone publish"}

@@ -88,7 +88,8 @@ func BenchmarkExport(b *testing.B) {
 		gained = max(gained, memoryGained(func() {
 			began = time.Now()
 			r := rogue.Must(export.Run(s.Context(), s.exportTo("all.ndjson")))
-			if exported += time.Since(began); !r.Finished || r.Records != *nCustomers / *nVaults * *nVaults * 36 {
+			exported += time.Since(began)
+			if !r.Finished || r.Records != *nCustomers / *nVaults * *nVaults * 36 {
 				b.Fatalf("got %.500s", fmt.Sprintf("%+v", r))
 			}
 		}))

@@ -46,7 +46,8 @@ func (c *call) strands(customer *customers.Customer, what string, met need) (fou
 			}
 		}
 		for _, location := range a.access.Locations() {
-			sum, classes := sha256.Sum256([]byte(location)), a.access.Classes(location)
+			sum := sha256.Sum256([]byte(location))
+			classes := a.access.Classes(location)
 			s := strand{a, location, "str_" + hex.EncodeToString(sum[:8])}
 			s.scopes = slices.DeleteFunc(slices.Clone(a.scopes), func(scope grant.Ask) bool {
 				return len(common(scope.Class, classes)) == 0 || len(scope.Shapes) == 0 && !whole.Covers(classes)
@@ -251,7 +252,8 @@ func (s strand) appendOnce(ctx context.Context, c *call, t *attempt, u vault.Upl
 	}
 	u.Body = bytes.NewReader(t.body)
 	receipt, err := s.access.Append(ctx, s.location, u)
-	if t.sent(err); err != nil {
+	t.sent(err)
+	if err != nil {
 		return "", err
 	}
 	return receipt.File, nil

@@ -141,7 +141,8 @@ func (t *attempt) settle(tx storage.Tx) error {
 	if found, err := readKey(tx, t.id, &stored); !found || !stored.Until.Equal(t.Until) { // it has expired, or was taken over
 		return err
 	}
-	if t.Until = (time.Time{}); t.Sent {
+	t.Until = time.Time{}
+	if t.Sent {
 		return writeKey(tx, t.id, t.keyRow)
 	}
 	return errors.Join(tx.Delete(rowKeys+t.id), tx.Delete(ageKey(t.Began)+t.id))

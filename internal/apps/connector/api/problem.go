@@ -62,13 +62,16 @@ func (c *call) problem(err error) Problem {
 	case errors.Is(err, customers.ErrOldCursor):
 		p.Reason = OldCursor
 	case c.ctx().Err() != nil, errors.Is(err, context.DeadlineExceeded):
-		p.Reason, p.Detail = vault.Unreachable, "no answer came in time: try again later"
+		p.Reason = vault.Unreachable
+		p.Detail = "no answer came in time: try again later"
 	case errors.Is(err, storage.ErrUnavailable), errors.Is(err, storage.ErrFull):
 		c.Log.Warn("an API request failed, because the connector's store is full or unavailable", "route", c.r.Pattern, "error", err)
-		p.Reason, p.Detail = vault.Unavailable, "the connector's store is full or does not answer: try again later"
+		p.Reason = vault.Unavailable
+		p.Detail = "the connector's store is full or does not answer: try again later"
 	default:
 		c.Log.Error("a request to the API failed", "route", c.r.Pattern, "application", c.application.ID, "error", err)
-		p.Reason, p.Detail = vault.Internal, "the connector has failed: its log says why"
+		p.Reason = vault.Internal
+		p.Detail = "the connector has failed: its log says why"
 	}
 	p.Status = cmp.Or(statuses[p.Reason], vault.StatusOf(p.Reason))
 	p.Title = http.StatusText(p.Status)

@@ -19,7 +19,8 @@ type reach struct {
 }
 
 func (c *call) reachOf(p *customers.Permission) reach {
-	r, g := reach{Permission: p}, p.Content.Permission
+	r := reach{Permission: p}
+	g := p.Content.Permission
 	if p.Offer != "" { // the grant is exactly what the application has offered
 		whole := grant.Ask{Permission: g}
 		for _, kind := range p.Links {
@@ -39,7 +40,8 @@ func (c *call) reachOf(p *customers.Permission) reach {
 			s.Shapes = g.Shapes
 		default:
 			if s.Shapes = common(s.Shapes, g.Shapes); len(s.Shapes) == 0 { // no shapes would mean all files
-				s.Actions, s.Class = nil, nil
+				s.Actions = nil
+				s.Class = nil
 			}
 		}
 		s.Links = slices.DeleteFunc(slices.Clone(s.Links), func(l grant.LinkAsk) bool { return !slices.Contains(p.Links, l.Kind) })

@@ -81,7 +81,8 @@ func getRecords(c *call) error {
 	}
 	bad := 0
 	err = c.patiently(c.ctx(), func() error {
-		if bad = 0; months.To != "" && months.From > months.To {
+		bad = 0
+		if months.To != "" && months.From > months.To {
 			return nil
 		}
 		for f, err := range usable[0].access.Records(c.ctx(), sh.Name, months) {
@@ -89,7 +90,8 @@ func getRecords(c *call) error {
 				return err
 			}
 			c.progress()
-			if bad += f.Bad; write(f) != nil {
+			bad += f.Bad
+			if write(f) != nil {
 				return context.Canceled // the application has gone
 			}
 		}
@@ -126,7 +128,8 @@ func appendRecords(c *call) error {
 		if err != nil {
 			return appended{}, err
 		}
-		a, answer := usable[0], appended{Permission: usable[0].ID}
+		a := usable[0]
+		answer := appended{Permission: usable[0].ID}
 		if first < a.since() {
 			return answer, grant.Errorf(grant.OutsideGrant,
 				"a record is dated %s, but the permission covers only records from %s onwards",
@@ -167,7 +170,8 @@ func parseRecords(sh shape.Shape, body []byte) (months [][][]byte, first string,
 			values = append(values, value.Clone())
 		}
 	}
-	byMonth, names := map[string][][]byte{}, []string(nil)
+	byMonth := map[string][][]byte{}
+	names := []string(nil)
 	for i, value := range values {
 		_ = value.Compact() // it is valid JSON
 		month, err := sh.Month(value)

@@ -118,7 +118,8 @@ func (s *scene) holder(v *gatetest.Vault, edit func(*holder, *grant.Content)) *h
 	h := &holder{Passport: s.Passport(), vault: v}
 	h.path, h.at = h.AddStrand(v, "purchases", registry.Granted, gatetest.Purchases).Strand.Path, "/v1/customers/"+string(h.ID)
 	c := s.Draft(v, s.shop, h.path)
-	if c.Actions = both; edit != nil {
+	c.Actions = both
+	if edit != nil {
 		edit(h, &c)
 	}
 	h.grant = h.Give(v, c)

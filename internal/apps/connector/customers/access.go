@@ -164,7 +164,8 @@ func (c *accesses) get(name grant.Name) *company.Access {
 func (c *accesses) put(name grant.Name, a *company.Access) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if delete(c.byName, name); a == nil {
+	delete(c.byName, name)
+	if a == nil {
 		return
 	}
 	if c.byName == nil {

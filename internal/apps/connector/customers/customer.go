@@ -36,7 +36,9 @@ const (
 
 // HasSecret reports whether text is a secret of the application. Its time tells nothing about the secrets.
 func (a Application) HasSecret(text string) bool {
-	first, second, sent := sha256.Sum256([]byte(a.Secret)), sha256.Sum256([]byte(a.SecondSecret)), sha256.Sum256([]byte(text))
+	first := sha256.Sum256([]byte(a.Secret))
+	second := sha256.Sum256([]byte(a.SecondSecret))
+	sent := sha256.Sum256([]byte(text))
 	return subtle.ConstantTimeCompare(first[:], sent[:])|subtle.ConstantTimeCompare(second[:], sent[:]) == 1 && text != ""
 }
 
@@ -132,12 +134,18 @@ func (p *Permission) DeleteBy() time.Time {
 
 // hold makes g the present grant.
 func (p *Permission) hold(g *grant.Grant) {
-	p.Grant, p.Content, p.Links = g.Name, g.Content, nil
+	p.Grant = g.Name
+	p.Content = g.Content
+	p.Links = nil
 	p.Content.Links = nil
 	for _, link := range g.Shown() {
 		p.Links = append(p.Links, link.Kind)
 	}
-	p.State, p.Reason, p.Ended, p.Warned, p.Recheck = Active, "", time.Time{}, false, time.Time{}
+	p.State = Active
+	p.Reason = ""
+	p.Ended = time.Time{}
+	p.Warned = false
+	p.Recheck = time.Time{}
 	p.Closed = time.Time{}
 }
 

@@ -176,7 +176,8 @@ func (t *tx) prune(application, after string) (next string, more bool) {
 		if t.now.Sub(r.value.Timestamp) < t.options.Keep {
 			return "", false
 		}
-		if next = r.key; a.WebhookURL == "" || !t.has(outbox+application+"/"+r.key) {
+		next = r.key
+		if a.WebhookURL == "" || !t.has(outbox+application+"/"+r.key) {
 			t.dropEvent(application, r.value.Data.Customer, r.key)
 			t.put(pruned+application, max(removed, r.key))
 		}

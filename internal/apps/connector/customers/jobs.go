@@ -67,8 +67,10 @@ func (j Job) Key() string {
 
 func (t *tx) schedule(j Job) {
 	var old Job
-	if j.Version = 0; t.get(j.Key(), &old) {
-		j.Version, j.Size = old.Version+1, max(j.Size, old.Size)
+	j.Version = 0
+	if t.get(j.Key(), &old) {
+		j.Version = old.Version + 1
+		j.Size = max(j.Size, old.Size)
 	}
 	t.put(j.Key(), j)
 	t.woke = true
@@ -128,7 +130,8 @@ func (q Jobs) Done(ctx context.Context, j Job) error {
 func (q Jobs) Retry(ctx context.Context, j Job, after time.Duration) error {
 	return q.store.db.update(ctx, func(t *tx) {
 		if t.finish(j) {
-			j.Due, j.Tries = t.now.Add(after).Truncate(time.Second), j.Tries+1
+			j.Due = t.now.Add(after).Truncate(time.Second)
+			j.Tries = j.Tries + 1
 			t.schedule(j)
 		}
 	})

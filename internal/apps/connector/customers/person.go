@@ -47,7 +47,9 @@ func (t *tx) load(passport registry.ID) *person {
 // edit is the only writer of customers. It lets fn change a person, and then keeps the indexes and her timer true.
 func (t *tx) edit(passport registry.ID, fn func(*person)) {
 	p := t.load(passport)
-	held, timer, known := p.held(), p.timer(), len(p.accounts) > 0
+	held := p.held()
+	timer := p.timer()
+	known := len(p.accounts) > 0
 	fn(p)
 	for _, c := range p.accounts {
 		t.putChanged(customerKey(c.application, passport), &c.Customer)
@@ -194,7 +196,9 @@ func (c *account) admit(a Admission) (id string) {
 		fallthrough
 	case p.Reason == GivenUp && a.Key != "": // the grant has lived on for another application, and she says yes again
 		p.hold(a.Grant)
-		p.Scopes, p.Offer, p.Subscribed = nil, a.Offer, false
+		p.Scopes = nil
+		p.Offer = a.Offer
+		p.Subscribed = false
 		defer c.raise(EventGranted, p) // with the scopes
 	case p.State == Revoked:
 		c.t.fail(grant.Errorf(grant.Revoked, "the grant was revoked; ask the holder for a new one"))
@@ -238,7 +242,8 @@ func (c *account) saw(p *Permission, g *grant.Grant) {
 	case !p.Closed.IsZero(): // a gate may lag behind her registry, which decides
 		c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now))
 	case p.State == Suspended && p.Grant == g.Name:
-		p.State, p.Reason = Active, ""
+		p.State = Active
+		p.Reason = ""
 		c.raise(EventResumed, p)
 	}
 }
@@ -256,7 +261,9 @@ func (c *account) suspend(p *Permission, why grant.Reason) {
 		c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now))
 	}
 	if p.Closed.IsZero() && (p.State != Suspended || p.Reason != why) {
-		p.State, p.Reason, wait = Suspended, why, time.Hour
+		p.State = Suspended
+		p.Reason = why
+		wait = time.Hour
 		c.raise(EventSuspended, p)
 	}
 	if why == grant.Paused { // she confirms at her vault, which sends no notice of that
@@ -275,10 +282,14 @@ func (c *account) passportEnded(ended bool, asked time.Time) {
 		switch p := &c.Permissions[i]; {
 		case p.State.Ended():
 		case ended && p.Closed.IsZero():
-			p.State, p.Reason, p.Closed = Suspended, grant.PassportInactive, c.t.now
+			p.State = Suspended
+			p.Reason = grant.PassportInactive
+			p.Closed = c.t.now
 			c.raise(EventSuspended, p)
 		case !ended && !p.Closed.IsZero() && !p.Closed.After(asked):
-			p.State, p.Reason, p.Closed = Active, "", time.Time{}
+			p.State = Active
+			p.Reason = ""
+			p.Closed = time.Time{}
 			c.raise(EventResumed, p)
 			c.t.schedule(grantJob(CheckGrant, p.ref(), c.t.now.Add(settle)))
 		}

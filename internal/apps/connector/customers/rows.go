@@ -146,7 +146,8 @@ func (t *tx) decode(key string, value []byte, v any) bool {
 
 func (t *tx) put(key string, v any) {
 	value, err := json.Marshal(v)
-	if t.fail(err); t.err == nil {
+	t.fail(err)
+	if t.err == nil {
 		t.fail(t.w.Put(key, value))
 	}
 }
@@ -196,7 +197,8 @@ func (t *tx) folders(prefix string) (names []string) {
 			return names
 		}
 		name, _, _ := strings.Cut(first[0].key, "/")
-		names, after = append(names, name), name+"/\xff"
+		names = append(names, name)
+		after = name + "/\xff"
 	}
 }
 

@@ -68,7 +68,8 @@ func (s Sources) Stand(ctx context.Context, provider registry.ID, standing strin
 	}
 	return s.db.update(ctx, func(t *tx) {
 		var v Vault
-		if t.get(vaults+string(provider), &v); v.Standing != standing && v.Standing != "" {
+		t.get(vaults+string(provider), &v)
+		if v.Standing != standing && v.Standing != "" {
 			t.schedule(grantJob(CheckVault, Ref{Provider: provider}, t.now.Add(settle)))
 		}
 		v.Standing = standing
@@ -93,7 +94,8 @@ var ErrOvertaken = errors.New("another connector instance has already stored thi
 func (s Sources) Apply(ctx context.Context, provider registry.ID, n News) error {
 	return s.db.update(ctx, func(t *tx) {
 		var v Vault
-		if t.get(vaults+string(provider), &v); v.Cursor != n.After {
+		t.get(vaults+string(provider), &v)
+		if v.Cursor != n.After {
 			t.fail(ErrOvertaken)
 		}
 		v.Cursor = n.Next

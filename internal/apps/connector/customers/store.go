@@ -48,7 +48,8 @@ func Open(ctx context.Context, rows storage.Rows, c *company.Company, o Options)
 			return nil, fmt.Errorf("application %.40q: expected a unique id of lower-case letters, digits and hyphens", a.ID)
 		}
 	}
-	if o.Keep = cmp.Or(o.Keep, DefaultKeep); o.Now == nil {
+	o.Keep = cmp.Or(o.Keep, DefaultKeep)
+	if o.Now == nil {
 		o.Now = time.Now
 	}
 	_, exclusive := rows.(storage.Exclusive)

@@ -114,15 +114,18 @@ type reading struct {
 
 // read writes a customer's records to w, each with her id before it.
 func (r *run) read(ctx context.Context, id registry.ID, w io.Writer) (got reading, _ error) {
-	query, before := url.Values{"from": {r.Months.From}, "to": {r.Months.To}}, `{"customer":"`+string(id)+`",`
-	path, mediaType := "/v1/customers/"+string(id)+"/records/"+r.Shape.Name, wire.TypeNDJSON
+	query := url.Values{"from": {r.Months.From}, "to": {r.Months.To}}
+	before := `{"customer":"` + string(id) + `",`
+	path := "/v1/customers/" + string(id) + "/records/" + r.Shape.Name
+	mediaType := wire.TypeNDJSON
 	if r.CSV {
 		mediaType = "text/csv"
 		query.Set("format", "csv")
 		before = string(id) + ","
 	}
 	refusal, err := r.get(ctx, path, mediaType, query, func(answer *http.Response) error {
-		lines, out := bufio.NewScanner(answer.Body), []byte(nil)
+		lines := bufio.NewScanner(answer.Body)
+		out := []byte(nil)
 		lines.Buffer(nil, company.MaxRecordFile)
 		for header := r.CSV; lines.Scan(); header = false {
 			line := lines.Bytes()

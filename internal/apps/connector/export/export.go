@@ -155,9 +155,11 @@ func (r *run) count(id registry.ID, got reading) {
 		final := !p.Temporary && (p.Status == http.StatusForbidden && p.Reason != vault.Unauthorised || p.Reason == api.NoCustomer)
 		r.result.Unread = append(r.result.Unread, Unread{id, p.Reason, p.Detail, !final})
 	} else {
-		r.result.Records, r.result.BadLines = r.result.Records+got.records, r.result.BadLines+got.bad
+		r.result.Records = r.result.Records + got.records
+		r.result.BadLines = r.result.BadLines + got.bad
 	}
-	if r.done++; r.Progress != nil {
+	r.done++
+	if r.Progress != nil {
 		r.Progress(r.done, r.all)
 	}
 }

@@ -77,7 +77,8 @@ func (o *output) resume(c Config, path string) (err error) {
 	text, err := os.ReadFile(path)
 	switch _, absent := os.Lstat(c.File); {
 	case errors.Is(absent, fs.ErrNotExist):
-		text, err = []byte(what), durable.Replace(path, []byte(what), 0o600)
+		text = []byte(what)
+		err = durable.Replace(path, []byte(what), 0o600)
 	case errors.Is(err, fs.ErrNotExist):
 		return registry.Errorf(registry.Invalid, "%s exists and is not an unfinished export: name another file, or remove it", c.File)
 	}
@@ -101,7 +102,10 @@ func (o *output) resume(c Config, path string) (err error) {
 		if _, err := fmt.Sscanf(line, "%d %x %s\n", &size, &crc, &id); err != nil || !strings.HasSuffix(line, "\n") {
 			break // a crash has cut it
 		}
-		o.size, sum, o.earlier[id], whole = size, crc, true, whole+len(line)
+		o.size = size
+		sum = crc
+		o.earlier[id] = true
+		whole = whole + len(line)
 	}
 	o.customers = len(o.earlier)
 	if o.file, err = os.OpenFile(c.File, os.O_RDWR|os.O_CREATE, 0o600); err != nil {
@@ -132,10 +136,12 @@ func (o *output) add(id registry.ID, records io.WriterTo) error {
 		return o.err
 	}
 	n, err := records.WriteTo(io.MultiWriter(o.buffer, o.sum))
-	if o.err = err; err != nil {
+	o.err = err
+	if err != nil {
 		return err
 	}
-	o.size, o.customers = o.size+n, o.customers+1
+	o.size = o.size + n
+	o.customers = o.customers + 1
 	o.pending = fmt.Appendf(o.pending, "%d %08x %s\n", o.size, o.sum.Sum32(), id)
 	if time.Since(o.saved) > time.Second {
 		o.save()
@@ -153,7 +159,8 @@ func (o *output) save() {
 			o.err = step()
 		}
 	}
-	o.pending, o.saved = o.pending[:0], time.Now()
+	o.pending = o.pending[:0]
+	o.saved = time.Now()
 }
 
 // close saves what is done. It removes the progress of a finished export.
@@ -210,7 +217,8 @@ func (s *spool) WriteTo(w io.Writer) (int64, error) {
 }
 
 func (s *spool) reset() {
-	if s.memory.Reset(); s.file != nil {
+	s.memory.Reset()
+	if s.file != nil {
 		s.file.Close()
 		os.Remove(s.file.Name())
 		s.file = nil

@@ -128,7 +128,8 @@ func (p *Provider) admit(ctx context.Context, l *login, answer url.Values) (*cod
 		}
 	}
 	c := &code{Login: *l, Time: p.now().Unix(), Passport: signIn.Passport, Key: signIn.Key}
-	c.Login.State, c.Login.Language = "", ""
+	c.Login.State = ""
+	c.Login.Language = ""
 	c.Permission, err = p.config.Store.Admit(ctx, admission)
 	return c, err
 }

@@ -175,7 +175,10 @@ func (p *Provider) request(ctx context.Context, l *login, state string) (*grant.
 	if err != nil {
 		return nil, oidc.ErrInvalidScope().WithDescription("%v", err)
 	}
-	ask.SignIn, ask.RedirectURI, ask.State, ask.Nonce = true, p.config.Issuer+pathAnswer, state, l.ID
+	ask.SignIn = true
+	ask.RedirectURI = p.config.Issuer + pathAnswer
+	ask.State = state
+	ask.Nonce = l.ID
 	request, err := p.config.Company.Request(ctx, ask, max(l.expires().Sub(p.now()), time.Second))
 	if err == nil {
 		err = p.checkEpoch(ctx, false)

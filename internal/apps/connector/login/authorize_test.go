@@ -63,7 +63,8 @@ func TestThePageTakesOnlyHTTPSWalletsAndRemembersTheLast(t *testing.T) {
 		"data:text/html,x", "https://me@wallet.example", `https://wallet.example\.other.example`, "http://localhost.example",
 		"https://", `"><b>`} {
 		again := b.choose(page, wrong)
-		if s.says(again, 400, `role="alert"`); strings.Contains(again.body, "<b>") {
+		s.says(again, 400, `role="alert"`)
+		if strings.Contains(again.body, "<b>") {
 			t.Error("typed text has become markup")
 		}
 	}

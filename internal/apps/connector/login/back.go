@@ -62,7 +62,8 @@ func describe(text string) string {
 
 // back sends the browser to the application, with the state and the issuer (RFC 9207).
 func (p *Provider) back(w http.ResponseWriter, l *login, answer url.Values) error {
-	if answer.Set("iss", p.config.Issuer); l.State != "" {
+	answer.Set("iss", p.config.Issuer)
+	if l.State != "" {
 		answer.Set("state", l.State)
 	}
 	if l.FormPost {

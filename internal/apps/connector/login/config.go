@@ -101,7 +101,9 @@ func (c *Config) validateScopes() error {
 		if err != nil {
 			return err
 		}
-		ask.RedirectURI, ask.State, ask.Nonce = c.Issuer+pathAnswer, "state", "nonce"
+		ask.RedirectURI = c.Issuer + pathAnswer
+		ask.State = "state"
+		ask.Nonce = "nonce"
 		if _, err := ask.Sign(grant.Signer{ID: c.ID, KeyID: "check", Key: key}, time.Now(), time.Minute); err != nil {
 			return fmt.Errorf("scope %s: %w", name, err)
 		}
@@ -121,7 +123,8 @@ func (c *Config) walletURL(typed string) (string, bool) {
 		strings.ContainsFunc(typed, func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`\<>"`, r) }) {
 		return "", false
 	}
-	if u.Host = strings.ToLower(u.Host); u.Path == "" {
+	u.Host = strings.ToLower(u.Host)
+	if u.Path == "" {
 		u.Path = "/"
 	}
 	return u.String(), u.Scheme == "https" || u.Scheme == "http" && localhost(u) && c.ID.Country().UserAssigned()

@@ -67,7 +67,8 @@ func (k *keyring) current(ctx context.Context) (*keySet, error) {
 	s, err, _ := k.loading.Do("", func() (any, error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute) // other requests wait for the result
 		defer cancel()
-		s, period := &keySet{read: now}, periodOf(now)
+		s := &keySet{read: now}
+		period := periodOf(now)
 		for _, n := range []int64{period, period + 1, period - 1} {
 			found, err := k.read(ctx, n)
 			if errors.Is(err, storage.ErrNotFound) {

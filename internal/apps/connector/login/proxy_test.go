@@ -26,7 +26,8 @@ func TestBackgroundRequestsBeginAndEndNoLogin(t *testing.T) {
 		{"document", "navigate", "prefetch;prerender"}} {
 		as(request)
 		for _, r := range []reply{b.authorize(), b.send(answer, nil)} {
-			if s.says(r, 403, "in the background"); len(r.Cookies()) > 0 {
+			s.says(r, 403, "in the background")
+			if len(r.Cookies()) > 0 {
 				t.Errorf("%v sets %v", request, r.Cookies())
 			}
 		}

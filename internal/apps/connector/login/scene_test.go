@@ -181,7 +181,8 @@ func (b *browser) twin() *browser {
 // with returns the values after the changes, which are pairs of a name and a value. An empty value removes the name.
 func with(values url.Values, changes []string) url.Values {
 	for i := 0; i < len(changes); i += 2 {
-		if values.Set(changes[i], changes[i+1]); changes[i+1] == "" {
+		values.Set(changes[i], changes[i+1])
+		if changes[i+1] == "" {
 			values.Del(changes[i])
 		}
 	}

@@ -53,7 +53,8 @@ func (s Scopes) Ask(names []string, now time.Time) (ask grant.Ask, _ error) {
 		if len(scope.Class) > 0 {
 			switch {
 			case firstWithData == "":
-				firstWithData, ask.Frequency = name, scope.Frequency
+				firstWithData = name
+				ask.Frequency = scope.Frequency
 			case ask.Frequency != scope.Frequency:
 				return ask, apart(firstWithData, name, "differ in frequency")
 			case (len(ask.Shapes) == 0) != (len(scope.Shapes) == 0): // shapes would hide the files of the other scope

@@ -125,7 +125,8 @@ func (s server) exchange(ctx context.Context, application string, asked *oidc.Ac
 	if !keys.open(asCode, asked.Code, &c) || c.Login.Application != application {
 		return nil, oidc.ErrInvalidGrant().WithDescription("the code was not issued to this application: send it whole, with the login's client_id")
 	}
-	l, now := &c.Login, s.p.now()
+	l := &c.Login
+	now := s.p.now()
 	if fault := c.fault(asked, now); fault != "" {
 		if err := s.p.rows.burn(ctx, l.ID); err != nil {
 			return nil, err

@@ -127,7 +127,8 @@ func TestACodeIsForOneApplicationAndOneUse(t *testing.T) {
 			}
 		})
 	}
-	if wg.Wait(); redeemed.Load() != 1 {
+	wg.Wait()
+	if redeemed.Load() != 1 {
 		t.Errorf("one code gave tokens %d times", redeemed.Load())
 	}
 
@@ -179,14 +180,16 @@ func TestKeysRotateAndAreShared(t *testing.T) {
 	if len(first) != 2 || len(second) != 3 || second[0] != first[1] || second[2] != first[0] {
 		t.Fatalf("the keys were %v, and are %v: expected the announced one to sign, and the old one to stay", first, second)
 	}
-	if s.restart(); !slices.Equal(published(), second) {
+	s.restart()
+	if !slices.Equal(published(), second) {
 		t.Error("another connector has other keys")
 	}
 	s.idToken(old)
 	s.says(s.userinfo(old["access_token"]), 200, "sub")
 	s.idToken(s.redeem(b.code(yes(s.alice, request, nil))).json())
 
-	if s.wait(keyPeriod); slices.Contains(published(), first[0]) || len(s.rows("login/key/")) != 3 {
+	s.wait(keyPeriod)
+	if slices.Contains(published(), first[0]) || len(s.rows("login/key/")) != 3 {
 		t.Error("the oldest key is still there")
 	}
 }

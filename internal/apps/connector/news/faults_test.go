@@ -56,7 +56,8 @@ func TestANoticeLeadsToNoPrivateAddress(t *testing.T) {
 	private.StartTLS()
 	defer private.Close()
 	s.notify(s.Provider(private.URL + "/").ID)
-	if testkit.Eventually(t, "the fetch fails", func() bool { return s.news.Stats().FetchFailures > 0 }); reached.Load() {
+	testkit.Eventually(t, "the fetch fails", func() bool { return s.news.Stats().FetchFailures > 0 })
+	if reached.Load() {
 		t.Error("the connector has connected to a private address")
 	}
 }
@@ -131,7 +132,8 @@ func TestAHangingVaultDelaysNoOther(t *testing.T) {
 		s.replace(moved, other)
 		s.notify(s.vault.ID)
 		s.expect(revoked, "granted", "revoked")
-		if s.expect(moved, "granted", "replaced"); ended.Load() > 0 {
+		s.expect(moved, "granted", "replaced")
+		if ended.Load() > 0 {
 			t.Error("the events came only after a request to the hanging vault had timed out")
 		}
 	})

@@ -50,7 +50,8 @@ func (f *feeds) follow(ctx context.Context, country registry.Country) {
 		if errors.Is(err, registry.Conflict) { // the registry was restored, and has other events at these positions
 			err = f.config.Store.Sources().DropFeed(ctx, country)
 		}
-		if pause = min(2*pause+time.Second, f.config.Poll); err == nil || hour.Err() != nil {
+		pause = min(2*pause+time.Second, f.config.Poll)
+		if err == nil || hour.Err() != nil {
 			pause = time.Second
 		} else {
 			f.fail(country, err)

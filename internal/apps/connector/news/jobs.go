@@ -64,7 +64,8 @@ func (r *runner) fill(ctx context.Context, lane string) {
 				customers.Sleep(ctx, time.Second) // the store fails, so the job is still due
 			}
 			r.mu.Lock()
-			if delete(r.running[lane], j.Key()); len(r.running[lane]) == 0 {
+			delete(r.running[lane], j.Key())
+			if len(r.running[lane]) == 0 {
 				delete(r.running, lane)
 			}
 			r.mu.Unlock()

@@ -65,7 +65,8 @@ func New(c Config) (*News, error) {
 	c.Poll, c.Clients = cmp.Or(c.Poll, DefaultPoll), cmp.Or(c.Clients, new(limit.Clients))
 	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
 	n := &News{config: c}
-	n.vaults, n.feeds = newVaults(c, &n.counts), &feeds{config: c}
+	n.vaults = newVaults(c, &n.counts)
+	n.feeds = &feeds{config: c}
 	n.notices = newNotices(c, n.vaults, &n.counts)
 	var err error
 	if n.offers, err = newOffers(c, n.notices); err != nil {

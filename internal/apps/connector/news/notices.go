@@ -62,7 +62,8 @@ func (n *notices) take(r *http.Request, provider registry.ID) (status int, wait 
 	case wait > 0:
 		status = http.StatusTooManyRequests
 	case n.meet(r.Context(), provider) != nil:
-		status, wait = http.StatusServiceUnavailable, time.Minute
+		status = http.StatusServiceUnavailable
+		wait = time.Minute
 	default:
 		return http.StatusAccepted, 0
 	}

@@ -160,7 +160,8 @@ func TestALoginWithTheSuccessorOfARevokedGrantIsANewPermission(t *testing.T) {
 		s.revoke(old)
 		s.drain(s.vault)
 		h := s.admit("shop", s.move(old, s.Vault(nil)))
-		if s.expect(h, "granted", "revoked", "granted"); h.permission == old.permission {
+		s.expect(h, "granted", "revoked", "granted")
+		if h.permission == old.permission {
 			t.Error("the revoked permission lives again")
 		}
 		s.reads(h)

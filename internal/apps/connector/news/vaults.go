@@ -121,7 +121,8 @@ func (v *vaults) fetch(ctx context.Context, provider registry.ID) (more bool, er
 	if err == nil && (news.Next != news.After || news.Reset) {
 		v.empty.Give(provider, 1, time.Now())
 		if err = v.sources.Apply(ctx, provider, news); errors.Is(err, customers.ErrOvertaken) {
-			more, err = true, nil
+			more = true
+			err = nil
 		}
 	}
 	if ctx.Err() != nil {

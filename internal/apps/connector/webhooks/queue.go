@@ -97,7 +97,8 @@ func (q *queue) work(ctx context.Context, from *ready, pause time.Duration) {
 			return
 		}
 		taken, wait := q.deliver(ctx, id)
-		if q.settle(l, taken, wait); !taken {
+		q.settle(l, taken, wait)
+		if !taken {
 			customers.Sleep(ctx, pause)
 		}
 	}
@@ -135,7 +136,8 @@ func (q *queue) settle(l *line, taken bool, wait time.Duration) {
 	case len(l.ids) == 1:
 		delete(q.lines, l.customer)
 	default:
-		l.ids, l.failures = l.ids[1:], 0
+		l.ids = l.ids[1:]
+		l.failures = 0
 		q.first.push(l)
 	}
 }
@@ -146,7 +148,8 @@ func (q *queue) backlog() (n int, oldest customers.Pending, failing bool) {
 	defer q.mu.Unlock()
 	for _, l := range q.lines {
 		failing = failing || l.failures > 0 && time.Since(l.failed) >= failingAfter
-		if n += len(l.ids); oldest.ID == "" || l.ids[0] < oldest.ID {
+		n += len(l.ids)
+		if oldest.ID == "" || l.ids[0] < oldest.ID {
 			oldest = customers.Pending{ID: l.ids[0], Customer: l.customer}
 		}
 	}

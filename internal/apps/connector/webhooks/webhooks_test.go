@@ -164,7 +164,8 @@ func TestRetryAfterCountsUpToAnHour(t *testing.T) {
 			s.retryAfter = header
 			s.mu.Unlock()
 			s.raise(0)
-			if s.after(0); s.sender.Stats()["shop"].Failing {
+			s.after(0)
+			if s.sender.Stats()["shop"].Failing {
 				s.Error("one failure counts as lasting")
 			}
 			s.recover()

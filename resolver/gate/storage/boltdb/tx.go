@@ -23,7 +23,8 @@ func (r *reader) Get(key string) ([]byte, error) {
 }
 
 func (r *reader) Scan(prefix, after string, fn func(string, []byte) bool) error {
-	c, wanted := r.rows.Cursor(), []byte(prefix)
+	c := r.rows.Cursor()
+	wanted := []byte(prefix)
 	key, value := c.Seek([]byte(max(prefix, after+"\x00")))
 	for ; key != nil && bytes.HasPrefix(key, wanted); key, value = c.Next() {
 		if err := r.ended(); err != nil {

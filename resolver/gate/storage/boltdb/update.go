@@ -63,7 +63,8 @@ func (s *Store) run(ctx context.Context, fn func(storage.Tx) error) (*group, err
 	defer func() { g.err = errors.Join(g.err, w.rollBack()) }() // also if fn panics
 	err := fn(w)
 	if err == nil && len(w.undo) > 0 {
-		g.written, w.undo = true, nil
+		g.written = true
+		w.undo = nil
 	}
 	if !g.written {
 		return nil, err

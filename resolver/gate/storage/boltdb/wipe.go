@@ -42,7 +42,8 @@ func (s *Store) wipeFrom(ctx context.Context, f *os.File, first int) error {
 		s.views.Lock()
 		size := s.db.Info().PageSize
 		s.views.Unlock()
-		page, zeros := make([]byte, size), make([]byte, size)
+		page := make([]byte, size)
+		zeros := make([]byte, size)
 		for id := first; id < first+wipePages; id++ {
 			info, err := s.open.tx.Page(id) // nil beyond the last page in use, where a failed commit may have written
 			if err != nil {

@@ -96,8 +96,10 @@ func (s *Store) connect(o Options) error {
 	secure := endpoint.Scheme == "https"
 	// S3 speaks HTTP/1.1, and an object must arrive as it was stored.
 	s.transport = outbound.New(nil)
-	s.transport.ForceAttemptHTTP2, s.transport.DisableCompression = false, true
-	s.transport.MaxIdleConnsPerHost, s.transport.ResponseHeaderTimeout = 256, time.Minute
+	s.transport.ForceAttemptHTTP2 = false
+	s.transport.DisableCompression = true
+	s.transport.MaxIdleConnsPerHost = 256
+	s.transport.ResponseHeaderTimeout = time.Minute
 	s.client.Client, err = minio.New(endpoint.Host, &minio.Options{
 		Creds: creds, Secure: secure, Transport: s.transport, MaxRetries: 4,
 		Region: cmp.Or(o.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),
@@ -131,7 +133,8 @@ func (s *Store) Check(ctx context.Context) (warnings []string, _ error) {
 
 // expiresVersions reports whether a rule removes the deleted versions of all blobs.
 func (s *Store) expiresVersions(r lifecycle.Rule) bool {
-	filter, expiry := r.RuleFilter, r.NoncurrentVersionExpiration
+	filter := r.RuleFilter
+	expiry := r.NoncurrentVersionExpiration
 	prefix := cmp.Or(filter.Prefix, r.Prefix)
 	filter.Prefix = ""
 	return r.Status == "Enabled" && expiry.NoncurrentDays > 0 && expiry.NewerNoncurrentVersions == 0 && filter.IsNull() &&

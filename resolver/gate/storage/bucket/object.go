@@ -34,7 +34,8 @@ func (o *object) Read(p []byte) (int, error) {
 			return 0, errors.Join(fmt.Errorf("the bucket sent %d bytes for a range of %d", length, o.size-o.at), body.Close())
 		}
 		_ = o.body.Close()
-		o.body, o.bodyAt = body, o.at
+		o.body = body
+		o.bodyAt = o.at
 	}
 	n, err := o.body.Read(p)
 	o.at += int64(n)

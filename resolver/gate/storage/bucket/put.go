@@ -134,7 +134,8 @@ func (s *Store) returnBuffer(b *buffer, sent bool) {
 
 // fill reads the next part, which is short or empty at the end of r.
 func (b *buffer) fill(r io.Reader) (part, error) {
-	sum, memory := md5.New(), bytes.NewBuffer(b.memory)
+	sum := md5.New()
+	memory := bytes.NewBuffer(b.memory)
 	to := io.Writer(memory)
 	if b.file != nil {
 		to = io.NewOffsetWriter(b.file, 0)

@@ -35,7 +35,8 @@ func syncDir(d *os.File, err error) error {
 // openRegular refuses also the links that os.Root would follow, those to another blob. It looks the name up once.
 func (d folder) openRegular(name string) (*os.File, error) {
 	const flags = unix.O_RDONLY | unix.O_NOFOLLOW | unix.O_CLOEXEC | unix.O_NONBLOCK // a pipe would block
-	fd, err := -1, error(unix.EINTR)
+	fd := -1
+	err := error(unix.EINTR)
 	for err == unix.EINTR {
 		fd, err = unix.Openat(int(d.file.Fd()), name, flags, 0)
 	}

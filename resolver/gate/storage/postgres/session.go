@@ -87,7 +87,8 @@ func (s *session) page(from, end []byte, size int) (page []row, _ error) {
 
 // Scan reads each page whole before it calls fn, so that fn can use the connection.
 func (s *session) Scan(prefix, after string, fn func(string, []byte) bool) error {
-	from, end := []byte(max(prefix, after+"\x00")), endOf(prefix)
+	from := []byte(max(prefix, after+"\x00"))
+	end := endOf(prefix)
 	for size := firstPage; ; size = min(4*size, largestPage) {
 		page, err := s.page(from, end, size)
 		if err != nil {

@@ -74,7 +74,8 @@ func applyHostaddr(c *pgconn.Config) error {
 	if text == "" {
 		return nil
 	}
-	hosts, addresses := []string{c.Host}, strings.Split(text, ",")
+	hosts := []string{c.Host}
+	addresses := strings.Split(text, ",")
 	for _, other := range c.Fallbacks {
 		if !slices.Contains(hosts, other.Host) {
 			hosts = append(hosts, other.Host)
@@ -102,7 +103,8 @@ func applyTLSVersions(c *pgconn.Config) error {
 	}
 	for _, host := range append([]*pgconn.FallbackConfig{{TLSConfig: c.TLSConfig}}, c.Fallbacks...) {
 		if host.TLSConfig != nil {
-			host.TLSConfig.MinVersion, host.TLSConfig.MaxVersion = least, most
+			host.TLSConfig.MinVersion = least
+			host.TLSConfig.MaxVersion = most
 		}
 	}
 	return nil
