@@ -1,6 +1,8 @@
 package api
 
 import (
+	"slices"
+
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
@@ -31,13 +33,29 @@ func appendContext(dst []byte, context string) []byte {
 	return dst
 }
 
-// authenticates and asserts report for what a listed key may be used. A retired key signs nothing any more,
-// but stays listed, so that its earlier signatures can be verified.
+// withoutStolen returns the keys of an organisation without those that its keyring calls stolen. A document must not
+// have them, not even in an earlier version: libraries such as did-jwt accept any key that is listed, and the thief
+// chooses the version in the token's issuer.
+//
+// An answer that an earlier release has cached has no keyring. Then every retired key may be a stolen one.
+func withoutStolen(keys []registry.Key, ring registry.Keyring) []registry.Key {
+	return slices.DeleteFunc(slices.Clone(keys), func(k registry.Key) bool {
+		if ring == nil {
+			return k.Retired != nil
+		}
+		return slices.ContainsFunc(ring, func(s registry.KeySpan) bool { return s.Stolen && s.ID == k.ID && s.Key == k.Key })
+	})
+}
+
+// authenticates and asserts report whether a key belongs under authentication and under assertionMethod. A retired key
+// belongs under neither. It stays under verificationMethod, so that its earlier signatures can be verified.
 func authenticates(k *registry.Key) bool {
 	return k.Retired == nil && (k.Has(registry.UseAuth) || k.Has(registry.UseSign))
 }
 
-func asserts(k *registry.Key) bool { return k.Retired == nil && k.Has(registry.UseGrant) }
+func asserts(k *registry.Key) bool {
+	return k.Retired == nil && (k.Has(registry.UseGrant) || k.Has(registry.UseSign))
+}
 
 func appendMethods(dst []byte, v *state.View) []byte {
 	dst = append(appendName(dst, "verificationMethod"), '[')
@@ -57,6 +75,9 @@ func appendMethod(dst []byte, v *state.View, k *registry.Key) []byte {
 	dst = append(dst, `,"type":"Multikey"`...)
 	dst = appendMember(dst, "controller", v.ID)
 	dst = appendMember(dst, "publicKeyMultibase", k.Key)
+	if k.Retired != nil { // W3C Controlled Identifiers 1.0, section 2.2
+		dst = appendSecond(appendName(dst, "revoked"), registry.Millis(*k.Retired*1000))
+	}
 	return append(dst, '}')
 }
 

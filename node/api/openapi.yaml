@@ -102,7 +102,8 @@ paths:
         `versionId` and `versionTime` give an earlier version of the record: its keys, its list of strands, and the
         endpoints that an organisation gave itself. All else is of today: which strands are public, which of them
         their vaults accept, the URLs of the vaults, and which organisations are accredited. So the services of an
-        earlier version are those that can be used now, not those of that time.
+        earlier version are those that can be used now, not those of that time. An organisation's key that counts as
+        stolen today is in no version.
 
         An error comes as `application/did-resolution` or `application/did-url-dereferencing`, whichever `Accept`
         prefers. If it prefers another type, or none, the error of a request with `service`, `relativeRef`, a fragment,
@@ -2778,7 +2779,9 @@ components:
         - $ref: "#/components/schemas/Service"
     Document:
       type: object
-      description: A DID document
+      description: |
+        A DID document. `verificationMethod` has the record's keys, except those that an organisation has declared stolen.
+        `authentication` names the `auth` and `sign` keys in use, and `assertionMethod` the `grant` and `sign` keys in use
       additionalProperties: false
       required: [id]
       properties:
@@ -2808,6 +2811,7 @@ components:
         type: {type: string, const: Multikey}
         controller: {$ref: "#/components/schemas/DID"}
         publicKeyMultibase: {$ref: "#/components/schemas/Multikey"}
+        revoked: {$ref: "#/components/schemas/Second", description: When the key was retired. It signs nothing from then on}
     Service:
       type: object
       additionalProperties: false

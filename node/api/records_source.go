@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"slices"
 
 	"github.com/labstack/echo/v4"
 
@@ -42,6 +43,9 @@ type wanted struct {
 	fresh   bool             // past all caches
 	hint    registry.Country // only a resolver uses it
 	batch   *resolver.Batch  // the same; can be nil
+
+	// forDocument leaves stolen keys out of the view's Keys. For a node that may mean reading an organisation's history.
+	forDocument bool
 }
 
 // parseHint returns the parameter hint, or "". The error's kind is Invalid.
@@ -65,6 +69,27 @@ func (o ownRecords) open() (asOf, bool) {
 }
 
 func (o ownRecords) view(_ *http.Request, w wanted) (*state.View, error) {
+	v, err := o.version(w)
+	if err != nil || !w.forDocument || v.Organisation == nil {
+		return v, err
+	}
+
+	// A key that is in use at the head is never stolen, so most documents need no keyring.
+	hasRetired := slices.ContainsFunc(v.Keys, func(k registry.Key) bool { return k.Retired != nil })
+	if v.Version == v.Head && !hasRetired {
+		return v, nil
+	}
+
+	ring, err := o.state.Keyring(v.ID)
+	if err != nil {
+		return nil, err
+	}
+	v.Keys = withoutStolen(v.Keys, ring)
+	return v, nil
+}
+
+// version reads the record at the version that w names.
+func (o ownRecords) version(w wanted) (*state.View, error) {
 	switch {
 	case o.state.Policy() == nil:
 		return nil, o.noPolicy()

@@ -115,12 +115,13 @@ func documentOf(v *state.View, context string) wire.Document {
 		id := string(v.ID) + "#" + k.ID
 		d.VerificationMethod = append(d.VerificationMethod, wire.VerificationMethod{ID: id, Type: "Multikey", Controller: v.ID, PublicKeyMultibase: string(k.Key)})
 		if k.Retired != nil {
+			d.VerificationMethod[len(d.VerificationMethod)-1].Revoked = "1970-01-01T00:00:05Z"
 			continue
 		}
 		if k.Has(registry.UseAuth) || k.Has(registry.UseSign) {
 			d.Authentication = append(d.Authentication, id)
 		}
-		if k.Has(registry.UseGrant) {
+		if k.Has(registry.UseGrant) || k.Has(registry.UseSign) {
 			d.AssertionMethod = append(d.AssertionMethod, id)
 		}
 	}

@@ -111,13 +111,13 @@ func (s *resolveHandlers) answer(c echo.Context, req *resolution) (err error) {
 			return s.send(c, a, at)
 		}
 	}
-	v, err := s.records.view(c.Request(), wanted{id: req.id, version: req.versionID, time: req.versionTime, fresh: fresh, hint: req.hint})
+	v, err := s.records.view(c.Request(), wanted{id: req.id, version: req.versionID, time: req.versionTime, fresh: fresh,
+		hint: req.hint, forDocument: true})
 	if err != nil {
 		return at.failed(c, err)
 	}
 	if v.Status == registry.Moved {
-		return &registry.Error{Kind: registry.Misdirected, Country: v.To,
-			Detail: fmt.Sprintf("%s has moved to country %s", v.ID, v.To)}
+		return movedAway(v)
 	}
 	now := s.records.now()
 	if v.Status != registry.Active { // at the version that was asked for
@@ -134,6 +134,11 @@ func (s *resolveHandlers) answer(c echo.Context, req *resolution) (err error) {
 		}
 	}
 	return s.send(c, a, at)
+}
+
+// movedAway returns the error for a passport that has moved. Its kind is Misdirected.
+func movedAway(v *state.View) error {
+	return &registry.Error{Kind: registry.Misdirected, Country: v.To, Detail: fmt.Sprintf("%s has moved to country %s", v.ID, v.To)}
 }
 
 // renderResolution renders the document of v.

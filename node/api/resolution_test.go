@@ -71,7 +71,8 @@ func TestResolve(t *testing.T) {
 		var org wire.Document
 		decode(t, resolved(t, f.get(wire.PathIdentifiers+string(provider.id)).want(t, 200)).Document, &org)
 		if len(org.Service) != 1 || org.Service[0].Type != "VaultProvider" || org.Service[0].Endpoint[0] != "https://vault.example/" ||
-			strings.Join(org.Authentication, " ") != string(provider.id)+"#sign-1" || org.AssertionMethod != nil {
+			strings.Join(org.Authentication, " ") != string(provider.id)+"#sign-1" ||
+			strings.Join(org.AssertionMethod, " ") != string(provider.id)+"#sign-1" {
 			t.Errorf("provider's document %+v", org)
 		}
 	})

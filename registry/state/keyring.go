@@ -106,3 +106,21 @@ func stillCounts(g grounds, a *registry.Acceptance, logged registry.Logged) (boo
 	ring := registry.KeyringOf(operations)
 	return ring.Counts(a, logged) && ring.Counts(a, registry.Logged{Time: g.now, Carried: true}), err
 }
+
+// Keyring returns all keys that an organisation has and had. It is nil for any other record. It is shared, and must not be
+// modified. The first call after a change of the organisation reads its whole history.
+func (s *Store) Keyring(id registry.ID) (registry.Keyring, error) {
+	ref, ok := refOf(id)
+	if !ok {
+		return nil, notFound(id)
+	}
+
+	o, err := s.organisation(ref)
+	if err != nil {
+		return nil, err
+	}
+	if err := o.keys.load(committed{s.db}, ref); err != nil {
+		return nil, err
+	}
+	return o.keys.ring, nil
+}

@@ -171,13 +171,14 @@ type Document struct {
 }
 
 // VerificationMethod is a key in a DID document. A retired key is listed neither under authentication nor
-// under assertionMethod.
+// under assertionMethod. A key that its organisation has declared stolen is not in the document at all.
 type VerificationMethod struct {
 	Context            jsontext.Value `json:"@context,omitzero"` // only outside a document
 	ID                 string         `json:"id"`
 	Type               string         `json:"type"` // Multikey
 	Controller         registry.ID    `json:"controller"`
 	PublicKeyMultibase string         `json:"publicKeyMultibase"`
+	Revoked            string         `json:"revoked,omitzero"` // when the key was retired, in SecondsLayout
 }
 
 // Service is a strand whose endpoint is shown, or an endpoint of a provider.

@@ -1,0 +1,96 @@
+package api
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// keysOf summarises the keys of a resolved document: the fragment of each, with its relationships or its time revoked.
+func keysOf(t *testing.T, a answer) string {
+	t.Helper()
+	var result wire.Resolution
+	decode(t, a.want(t, http.StatusOK).body, &result)
+	var document wire.Document
+	decode(t, result.Document, &document)
+
+	var keys []string
+	for _, method := range document.VerificationMethod {
+		_, text, _ := strings.Cut(method.ID, "#")
+		if slices.Contains(document.Authentication, method.ID) {
+			text += " authenticates"
+		}
+		if slices.Contains(document.AssertionMethod, method.ID) {
+			text += " asserts"
+		}
+		if method.Revoked != "" {
+			text += " revoked " + method.Revoked
+		}
+		keys = append(keys, text)
+	}
+	return strings.Join(keys, ", ")
+}
+
+func newKey(id string, uses ...registry.Use) registry.Key {
+	return registry.Key{ID: id, Key: testkit.Key().Public().Multikey(), Use: uses}
+}
+
+func TestDocumentLeavesOutStolenKeys(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		b := newBorder(t, -1)
+		vault := b.home.provider("https://a.example/")
+		vault.update(func(r *registry.Record) {
+			r.Keys = append(r.Keys,
+				newKey("retired", registry.UseSign), newKey("stolen", registry.UseSign), newKey("removed", registry.UseSign))
+		})
+		path := wire.PathIdentifiers + string(vault.id)
+		before := path + "?versionId=" + string(vault.head)
+		for range 3 { // until the node has cached the document and the keyring
+			b.home.get(path)
+			b.home.get(before)
+		}
+
+		now := time.Now()
+		retired, theft := now.Unix(), now.Unix()-1
+		vault.record.Keys[1].Retired = &retired
+		vault.record.Keys[2].Retired = &theft
+		vault.record.Keys = vault.record.Keys[:3]
+		vault.send(vault.sign(func(c *registry.Content) { c.Iat = retired }))
+
+		const inUse = " authenticates asserts"
+		for server, get := range map[string]func(string) answer{
+			"node":     func(path string) answer { return b.home.get(path) },
+			"resolver": func(path string) answer { return b.ask(t, path) },
+		} {
+			for path, want := range map[string]string{
+				path:   "sign-1" + inUse + ", retired revoked " + now.UTC().Format(wire.SecondsLayout),
+				before: "sign-1" + inUse + ", retired" + inUse,
+			} {
+				if got := keysOf(t, get(path)); got != want {
+					t.Errorf("%s, %s: the keys are %q, expected %q", server, path, got, want)
+				}
+			}
+			get(path+"%23retired").want(t, http.StatusOK)
+			get(path+"%23stolen").want(t, http.StatusNotFound)
+			if record := get(wire.RecordPath(vault.id)); !strings.Contains(string(record.body), `"id":"stolen"`) {
+				t.Errorf("%s: the record lacks the stolen key: %s", server, record.body)
+			}
+		}
+	})
+}
+
+func TestRetiredKeysAreSuspectWithoutAKeyring(t *testing.T) {
+	t.Parallel()
+	keys := []registry.Key{newKey("old", registry.UseSign), newKey("new", registry.UseSign)}
+	keys[0].Retired = new(int64)
+	if got := withoutStolen(keys, nil); len(got) != 1 || got[0].ID != "new" {
+		t.Errorf("got %+v, expected only the key in use", got)
+	}
+}
