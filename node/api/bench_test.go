@@ -318,6 +318,31 @@ func BenchmarkBatchResolve(b *testing.B) {
 	}
 }
 
+// BenchmarkJWKSet compares lookups of JWK Sets with lookups of records, from the cache and without it.
+func BenchmarkJWKSet(b *testing.B) {
+	for name, cacheBytes := range map[string]int64{"hot": 0, "uncached": -1} {
+		b.Run(name, func(b *testing.B) {
+			f := newServer(b, setting{api: func(c *Config) { c.CacheBytes = cacheBytes }})
+			ids := population(f, size(10_000))
+			address := strings.TrimPrefix(f.url, "http://")
+			records := requests(wire.PathRecords+"%s", ids)
+			sets := requests(wire.PathRecords+"%s"+wire.SuffixJWKS, ids)
+			for range 2 {
+				warm(b, address, slices.Concat(records, sets))
+			}
+
+			for b.Loop() {
+				var ofSets, ofRecords series
+				for range benchRounds {
+					ofSets.round(b, address, benchConnections, func(r *rand.Rand) []byte { return pick(r, sets) })
+					ofRecords.round(b, address, benchConnections, func(r *rand.Rand) []byte { return pick(r, records) })
+				}
+				compare(b, &ofSets, &ofRecords, 1)
+			}
+		})
+	}
+}
+
 // discard is a response writer that discards the answer.
 type discard struct{ header http.Header }
 

@@ -29,6 +29,7 @@ const (
 	asDIDJSON                            // application/did+json
 	asDIDLD                              // application/did+ld+json
 	asDereferenced                       // application/did-url-dereferencing
+	asJWKSet                             // GET /v1/records/{did}/jwks
 )
 
 // rendered is a complete answer, except for the headers in asOf. Requests share it, so it is never changed.

@@ -227,6 +227,8 @@ func template(path string) string {
 		return wire.PathRecords + "{did}" + wire.SuffixOperations
 	case strings.HasPrefix(path, wire.PathRecords) && strings.HasSuffix(path, wire.SuffixBundle):
 		return wire.PathRecords + "{did}" + wire.SuffixBundle
+	case strings.HasPrefix(path, wire.PathRecords) && strings.HasSuffix(path, wire.SuffixJWKS):
+		return wire.PathRecords + "{did}" + wire.SuffixJWKS
 	case strings.HasPrefix(path, wire.PathRecords) && strings.HasSuffix(path, wire.SuffixPrivate):
 		return wire.PathRecords + "{did}" + wire.SuffixPrivate
 	case strings.HasPrefix(path, wire.PathSubjects) && strings.HasSuffix(path, wire.SuffixBundle):

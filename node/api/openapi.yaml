@@ -210,6 +210,46 @@ paths:
         "500": {$ref: "#/components/responses/Internal"}
         "502": {$ref: "#/components/responses/Unverifiable"}
         "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/records/{did}/jwks:
+    get:
+      tags: [reading]
+      operationId: getKeys
+      x-dcann-resolver: also
+      summary: The keys that may sign now, as a JWK Set (RFC 7517)
+      description: |
+        A passport's `grant` keys, or an organisation's `sign` keys, without the retired ones. The set says nothing of an
+        organisation's accreditation. A deactivated or erased record has no keys. A passport that has moved is 421 at a node.
+      parameters:
+        - $ref: "#/components/parameters/did"
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/minIndex"
+        - $ref: "#/components/parameters/ifNoneMatch"
+        - $ref: "#/components/parameters/hint"
+      responses:
+        "200":
+          description: The keys
+          headers:
+            ETag: {$ref: "#/components/headers/ETag"}
+            Cache-Control: {$ref: "#/components/headers/CacheControl"}
+            Dcann-Index: {$ref: "#/components/headers/Index"}
+            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
+            Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
+            Dcann-Stale: {$ref: "#/components/headers/Stale"}
+            Dcann-Incomplete: {$ref: "#/components/headers/Incomplete"}
+          content:
+            application/jwk-set+json: {schema: {$ref: "#/components/schemas/JWKSet"}}
+        "304": {$ref: "#/components/responses/NotModified"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "403": {$ref: "#/components/responses/Suspended"}
+        "404": {$ref: "#/components/responses/NoRecord"}
+        "409": {$ref: "#/components/responses/LostOrMoved"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "421": {$ref: "#/components/responses/Misdirected"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "502": {$ref: "#/components/responses/Unverifiable"}
+        "503": {$ref: "#/components/responses/Unavailable"}
   /v1/records/{did}/operations:
     get:
       tags: [reading]
@@ -2344,6 +2384,24 @@ components:
             id: {type: string, description: As asked; cut after 128 bytes where it is no identifier}
             status: {type: integer, enum: [400, 403, 404, 409, 421, 429, 500, 502, 503]} # 403, 409, 429, 502: only at a resolver
             problem: {$ref: "#/components/schemas/Problem"}
+    JWKSet:
+      type: object
+      additionalProperties: false
+      required: [keys]
+      properties:
+        keys: {type: array, items: {$ref: "#/components/schemas/JWK"}}
+    JWK:
+      type: object
+      description: A public key. It has no `alg`, because libraries disagree on the name for Ed25519, and `crv` fixes the algorithm
+      additionalProperties: false
+      required: [kid, use, kty, crv, x]
+      properties:
+        kid: {$ref: "#/components/schemas/Fragment", description: As in the header of what the key signs}
+        use: {type: string, const: sig}
+        kty: {type: string, enum: [OKP, EC]}
+        crv: {type: string, enum: [Ed25519, P-256]}
+        x: {type: string, pattern: "^[A-Za-z0-9_-]{43}$"}
+        "y": {type: string, pattern: "^[A-Za-z0-9_-]{43}$", description: Only for P-256}
     Submitted:
       type: object
       additionalProperties: false

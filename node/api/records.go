@@ -13,11 +13,25 @@ import (
 
 // record answers GET /v1/records/{did}.
 func (s *resolveHandlers) record(c echo.Context) error {
+	return s.serveRecord(c, asRecord, renderRecord)
+}
+
+// recordRenderer renders a record in one representation, for the time now.
+type recordRenderer func(v *state.View, now registry.Millis) (*rendered, error)
+
+func renderRecord(v *state.View, now registry.Millis) (*rendered, error) {
+	body := appendRecord(make([]byte, 0, sizeHint(v)), v, now)
+	return newRendered(http.StatusOK, valueJSON, nil, body, v, now), nil
+}
+
+// serveRecord answers with the record in the path, from the cache or from render.
+func (s *resolveHandlers) serveRecord(c echo.Context, as representation, render recordRenderer) error {
+	r := c.Request()
 	did, err := didParam(c)
 	if err != nil {
 		return err
 	}
-	q, fresh, err := readQuery(c.Request(), wire.ParamHint)
+	q, fresh, err := readQuery(r, wire.ParamHint)
 	if err != nil {
 		return err
 	}
@@ -25,39 +39,35 @@ func (s *resolveHandlers) record(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	at, err := s.records.readBarrier(c.Request().Context(), fresh)
+
+	at, err := s.records.readBarrier(r.Context(), fresh)
 	if err != nil {
 		return err
 	}
-	a, err := s.recordAnswer(c.Request(), did, fresh.level == wire.Linearizable, hint)
+	linearizable := fresh.level == wire.Linearizable
+	if a, ok := s.cached(registry.ID(did), as, linearizable); ok {
+		s.metrics.hits.Inc()
+		return s.send(c, a, at)
+	}
+
+	id, err := registry.ParseID(did)
+	if err != nil {
+		return err
+	}
+	v, err := s.records.view(r, wanted{id: id, fresh: linearizable, hint: hint})
 	if err != nil {
 		return at.failed(c, err)
 	}
-	return s.send(c, a, at)
-}
-
-// recordAnswer returns the rendered record whose identifier is did. The error's kind is Invalid, NotFound,
-// Misdirected or Unavailable.
-func (s *resolveHandlers) recordAnswer(r *http.Request, did string, fresh bool, hint registry.Country) (*rendered, error) {
-	if a, ok := s.cached(registry.ID(did), asRecord, fresh); ok {
-		s.metrics.hits.Inc()
-		return a, nil
-	}
-	id, err := registry.ParseID(did)
-	if err != nil {
-		return nil, err
-	}
-	v, err := s.records.view(r, wanted{id: id, fresh: fresh, hint: hint})
-	if err != nil {
-		return nil, err
-	}
 	s.metrics.misses.Inc()
-	now := s.records.now()
-	a := newRendered(http.StatusOK, valueJSON, nil, appendRecord(make([]byte, 0, sizeHint(v)), v, now), v, now)
-	if s.worthKeeping(id, asRecord) {
-		s.keep(id, asRecord, a)
+
+	a, err := render(v, s.records.now())
+	if err != nil {
+		return err
 	}
-	return a, nil
+	if s.worthKeeping(id, as) {
+		s.keep(id, as, a)
+	}
+	return s.send(c, a, at)
 }
 
 // sizeHint returns about how long the text of v will be, so that rendering allocates only once.

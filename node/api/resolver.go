@@ -43,7 +43,7 @@ const (
 )
 
 // NewResolver returns the server of a resolver (DESIGN 14). It has a node's routes for DID Resolution,
-// records, their bundles, batches and monitoring.
+// records, their keys and bundles, batches and monitoring.
 func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, error) {
 	positive(&rc.Deadline, DefaultDeadline)
 	p := &provedRecords{frame: newFrame(config, log), ResolverConfig: rc}

@@ -80,6 +80,7 @@ func (s *Server) registerReads(ready echo.HandlerFunc) {
 	s.route(get, wire.PathIdentifiers[:len(wire.PathIdentifiers)-1], s.resolves.identifierMissing).vary = valueVaryAccept
 	s.route(post, wire.PathIdentifiers+"*", s.resolves.postIdentifier).vary = valueVaryAccept
 	s.route(get, wire.PathRecords+":did", s.resolves.record)
+	s.route(get, wire.PathRecords+":did"+wire.SuffixJWKS, s.resolves.jwks)
 	s.route(post, wire.PathResolve, batchResolver{s.resolves}.resolveBatch).vary = valueVaryCoding
 	s.route(get, wire.PathOpenAPI, s.resolves.openAPI).vary = valueVaryCoding
 	s.route(get, wire.PathTerms, s.resolves.static("text/html; charset=utf-8", termsPage))

@@ -13,6 +13,7 @@ const (
 	PathIdentifiers   = "/1.0/identifiers/" // + DID: W3C DID Resolution
 	PathRecords       = "/v1/records/"      // + DID
 	SuffixOperations  = "/operations"       // after PathRecords + DID: the history
+	SuffixJWKS        = "/jwks"             // after PathRecords + DID: the keys that may sign now, as a JWK Set
 	SuffixPrivate     = "/private"          // after PathRecords + DID: takes a registry.Ask, and shows all strands
 	PathSubjects      = "/v1/subjects/"     // + 64 hexadecimal digits + SuffixBundle
 	SuffixBundle      = "/bundle"           // after a record or a subject: its proof
@@ -50,6 +51,7 @@ const (
 	TypeDIDLD        = "application/did+ld+json"
 	TypeDereferenced = "application/did-url-dereferencing"
 	TypeJSONLD       = "application/ld+json"
+	TypeJWKSet       = "application/jwk-set+json" // RFC 7517
 )
 
 // The headers that have a meaning in this contract. Their names are in Go's canonical form, so that they can

@@ -1,0 +1,103 @@
+package api
+
+import (
+	"crypto/ed25519"
+	"crypto/elliptic"
+	"encoding/base64"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/labstack/echo/v4"
+	"github.com/mr-tron/base58"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+var valueJWKSet = []string{wire.TypeJWKSet}
+
+// jwks answers GET /v1/records/{did}/jwks with the keys that may sign now, as a JWK Set (RFC 7517): a passport's grant
+// keys, or an organisation's sign keys. A JOSE library accepts every key of a set, so it has no retired or auth keys.
+func (s *resolveHandlers) jwks(c echo.Context) error {
+	return s.serveRecord(c, asJWKSet, renderJWKSet)
+}
+
+// renderJWKSet is a recordRenderer. A passport that has moved is an error, not an empty set: it has keys in its new country.
+func renderJWKSet(v *state.View, now registry.Millis) (*rendered, error) {
+	if v.Status == registry.Moved {
+		return nil, movedAway(v)
+	}
+
+	body := append(make([]byte, 0, 16+256*len(v.Keys)), `{"keys":[`...)
+	first := true
+	for i := range v.Keys {
+		key := &v.Keys[i]
+		if v.Status != registry.Active || !asserts(key) {
+			continue
+		}
+
+		if !first {
+			body = append(body, ',')
+		}
+		first = false
+		var err error
+		if body, err = appendJWK(body, v.ID, key); err != nil {
+			return nil, err
+		}
+	}
+	body = append(body, "]}"...)
+
+	return newRendered(http.StatusOK, valueJWKSet, nil, body, v, now), nil
+}
+
+// appendJWK writes one key. Its kid is the one in the header of a signed text.
+//
+// It has no alg, since crv fixes the algorithm, and no value suits all libraries. Our headers say Ed25519 (RFC 9864):
+// jose skips a key that says EdDSA, and PyJWT skips one that says Ed25519.
+func appendJWK(dst []byte, owner registry.ID, key *registry.Key) ([]byte, error) {
+	x, y, err := coordinates(key.Key)
+	if err != nil {
+		return nil, err
+	}
+
+	dst = appendFragment(append(dst, `{"kid":`...), owner, key.ID)
+	if y == nil {
+		dst = append(dst, `,"use":"sig","kty":"OKP","crv":"Ed25519"`...) // RFC 8037
+		dst = appendBase64(dst, "x", x)
+	} else {
+		dst = append(dst, `,"use":"sig","kty":"EC","crv":"P-256"`...) // RFC 7518, section 6.2
+		dst = appendBase64(dst, "x", x)
+		dst = appendBase64(dst, "y", y)
+	}
+	return append(dst, '}'), nil
+}
+
+// coordinates decodes a key into the members x and y of its JWK. y is nil for Ed25519. The key was validated when its
+// operation was accepted. jws.ParseMultikey would do that again, which takes longer than all the rest of a lookup.
+func coordinates(key jws.Multikey) (x, y []byte, err error) {
+	const codecBytes, coordinateBytes = 2, 32
+	raw, err := base58.Decode(strings.TrimPrefix(string(key), "z"))
+	if err != nil || len(raw) < codecBytes {
+		return nil, nil, fmt.Errorf("the stored key %q is not a Multikey", key)
+	}
+
+	point := raw[codecBytes:]
+	if len(point) == ed25519.PublicKeySize {
+		return point, nil, nil
+	}
+
+	px, py := elliptic.UnmarshalCompressed(elliptic.P256(), point)
+	if px == nil {
+		return nil, nil, fmt.Errorf("the stored key %q is neither an Ed25519 nor a P-256 key", key)
+	}
+	return px.FillBytes(make([]byte, coordinateBytes)), py.FillBytes(make([]byte, coordinateBytes)), nil
+}
+
+func appendBase64(dst []byte, name string, value []byte) []byte {
+	dst = append(appendName(dst, name), '"')
+	dst = base64.RawURLEncoding.AppendEncode(dst, value)
+	return append(dst, '"')
+}
