@@ -18,8 +18,14 @@ const usualPart = 5 << 10
 
 var errPageFull = errors.New("the response page has reached its size limit")
 
-// bundles answers POST /v1/bundles. The answer is a page: it waits for its turn, and rests on a busy machine.
-func (s proofHandlers) bundles(c echo.Context) error {
+// bundles answers POST /v1/bundles.
+func (s proofHandlers) bundles(c echo.Context) error { return s.serveBundles(c, asNDJSON) }
+
+// bundlesAsJSON answers POST /v1/bundles.json.
+func (s proofHandlers) bundlesAsJSON(c echo.Context) error { return s.serveBundles(c, asPlainJSON) }
+
+// serveBundles answers with a page: it waits for its turn, and rests on a busy machine.
+func (s proofHandlers) serveBundles(c echo.Context, as format) error {
 	r := c.Request()
 	if err := expectType(r, wire.TypeJSON); err != nil {
 		return err
@@ -47,7 +53,16 @@ func (s proofHandlers) bundles(c echo.Context) error {
 		return err
 	}
 	at.sealed = s.sealedValue()
-	return s.page(c, at, 0, func(ctx context.Context, p *page) error { return s.renderBundles(ctx, p, ids, policyFrom) })
+	return s.page(c, at, 0, func(ctx context.Context, p *page) error {
+		if err := s.renderBundles(ctx, p, ids, policyFrom); err != nil {
+			return err
+		}
+		if as == asPlainJSON {
+			p.contentType = valueJSON
+			p.body = bundleListOf(p.body)
+		}
+		return nil
+	})
 }
 
 // parseBundleIDs reads the body. The error's kind is Invalid or TooLarge.

@@ -54,7 +54,7 @@ func (s *eventHandlers) events(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	want, err := parseEventQuery(r, q)
+	want, err := parseEventQuery(r.Header, q)
 	if err != nil {
 		return err
 	}
@@ -117,8 +117,8 @@ func (s *eventHandlers) openEvents(c echo.Context, want eventQuery, at asOf) *st
 	return w
 }
 
-func parseEventQuery(r *http.Request, q url.Values) (want eventQuery, err error) {
-	want.sse = acceptsEvents(r.Header["Accept"])
+func parseEventQuery(header http.Header, q url.Values) (want eventQuery, err error) {
+	want.sse = acceptsEvents(header["Accept"])
 	want.limit = math.MaxInt
 	want.page = 8
 	if q.Has(wire.ParamAfter) {
@@ -127,7 +127,7 @@ func parseEventQuery(r *http.Request, q url.Values) (want eventQuery, err error)
 		}
 	}
 	// A browser that connects again sends its first URL again, so the header overrides the parameter.
-	if last := r.Header.Get(wire.HeaderLastEventID); last != "" {
+	if last := header.Get(wire.HeaderLastEventID); last != "" {
 		if want.after, err = parseCursor(last); err != nil {
 			return want, invalid("%s %v", wire.HeaderLastEventID, err)
 		}

@@ -41,8 +41,11 @@ func logPrefix(c echo.Context) string {
 	if strings.HasPrefix(c.Path(), "/:country/:epoch") {
 		return "/" + c.Param("country") + "/" + c.Param("epoch")
 	}
-	return "/" + c.Param("country")
+	// A generated client passes both segments of "fr/1795000000000" as one parameter, and so encodes the slash.
+	return "/" + encodedSlashes.Replace(c.Param("country"))
 }
+
+var encodedSlashes = strings.NewReplacer("%2F", "/", "%2f", "/")
 
 // checkPrefix refuses a prefix that names another log than the published one. p can be nil.
 func checkPrefix(prefix string, p *state.Publication) error {

@@ -52,6 +52,9 @@ info:
     metrics 2 times a second. A refusal is 429 with `Retry-After`.
     A node serves 1000 streams at a time; beyond, and when its memory for answers is used up, it is 503.
 
+    Three reads answer with NDJSON. Each has a twin whose path ends in `.json`, and which answers with one JSON value: use
+    these in a generated client.
+
     A page ends when it has about 1 MiB, so it may have fewer entries than `limit`, or none, although there are more:
     only a page without `next` is the last.
 
@@ -60,7 +63,7 @@ info:
     `GET` already. An answer to `GET` without `ETag` matches only `*`. Where only `POST` is answered, there is
     nothing to match: `If-Match` is always 412, and `If-None-Match` is always met.
 
-    An error has `Vary` where the good answer has it. Batches, histories, organisations, events as NDJSON with
+    An error has `Vary` where the good answer has it. Batches, histories, organisations, pages of events, events as NDJSON with
     `follow=false`, and this file come compressed if `Accept-Encoding` names gzip or zstd: `Content-Encoding` says
     so. Answers of less than 1 KiB are never compressed, and others are not while the node is short of memory.
   license:
@@ -461,13 +464,49 @@ paths:
               schema:
                 oneOf:
                   - $ref: "#/components/schemas/Bundle"
-                  - type: object
-                    title: BundlePart
-                    additionalProperties: false
-                    properties:
-                      record: {$ref: "#/components/schemas/ProvedHistory"}
-                      providers: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/ProvedHistory"}}
-                      strands: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/ProvedStrand"}}
+                  - $ref: "#/components/schemas/BundlePart"
+        "400": {$ref: "#/components/responses/Invalid"}
+        "408": {$ref: "#/components/responses/TooSlow"}
+        "409": {$ref: "#/components/responses/CountUnknown"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/bundles.json:
+    post:
+      tags: [proofs]
+      operationId: postBundlesAsJSON
+      summary: The proofs of up to 64 records under one checkpoint, as one JSON object
+      description: |
+        The same as `/v1/bundles`, for clients that cannot read NDJSON. `policy` is the first line of that answer, and `parts`
+        has the others.
+      parameters:
+        - name: policy_from
+          in: query
+          description: How many leaves of the policy the asker has already. They are left out
+          schema: {$ref: "#/components/schemas/Count"}
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/minIndex"
+      requestBody:
+        required: true
+        description: At most 16 KiB
+        content:
+          application/json:
+            schema: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/DID"}}
+      responses:
+        "200":
+          description: The bundle of the policy, and a part for each identifier that fits
+          headers:
+            Cache-Control: {$ref: "#/components/headers/CacheControl"}
+            Dcann-Index: {$ref: "#/components/headers/Index"}
+            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
+            Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
+            Vary: {$ref: "#/components/headers/Vary"}
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/BundleList"}}
         "400": {$ref: "#/components/responses/Invalid"}
         "408": {$ref: "#/components/responses/TooSlow"}
         "409": {$ref: "#/components/responses/CountUnknown"}
@@ -699,6 +738,45 @@ paths:
         "431": {$ref: "#/components/responses/HeadersTooLarge"}
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/resolve.json:
+    post:
+      tags: [reading]
+      operationId: resolveBatchAsJSON
+      x-dcann-resolver: also
+      summary: Up to 10,000 records at once, as one JSON array
+      description: The same as `/v1/resolve`, for clients that cannot read NDJSON.
+      parameters:
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/minIndex"
+        - $ref: "#/components/parameters/hint"
+      requestBody:
+        required: true
+        description: At most 1 MiB
+        content:
+          application/json:
+            schema: {type: array, maxItems: 10000, items: {$ref: "#/components/schemas/Asked"}}
+      responses:
+        "200":
+          description: One element for each identifier, in the order of the request
+          headers:
+            Cache-Control: {$ref: "#/components/headers/CacheControl"}
+            Dcann-Index: {$ref: "#/components/headers/Index"}
+            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
+            Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
+            Vary: {$ref: "#/components/headers/Vary"}
+          content:
+            application/json:
+              schema: {type: array, items: {$ref: "#/components/schemas/ResolveLine"}}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "408": {$ref: "#/components/responses/TooSlow"}
+        "409": {$ref: "#/components/responses/IndexLost"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
   /v1/operations:
     post:
       tags: [writing]
@@ -826,6 +904,45 @@ paths:
           content:
             application/x-ndjson: {schema: {$ref: "#/components/schemas/Event"}}
             text/event-stream: {schema: {$ref: "#/components/schemas/Event"}}
+        "304": {$ref: "#/components/responses/NoNews"}
+        "400": {$ref: "#/components/responses/Invalid"}
+        "409": {$ref: "#/components/responses/CursorLost"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+  /v1/events.json:
+    get:
+      tags: [reading]
+      operationId: listEvents
+      summary: A page of changes, in the order of the journal
+      description: |
+        The events of `/v1/events`, for clients that cannot read a stream. It does not wait for new events. After the last
+        page, ask again later with the `cursor` of the last event that you have read.
+      parameters:
+        - name: after
+          in: query
+          description: "The cursor of the last event that was read. Default: start"
+          schema: {$ref: "#/components/schemas/Cursor"}
+        - $ref: "#/components/parameters/limit"
+        - name: seals
+          in: query
+          description: "true: the seals of the log appear, too"
+          schema: {type: boolean, default: false}
+        - $ref: "#/components/parameters/consistency"
+        - $ref: "#/components/parameters/minIndex"
+      responses:
+        "200":
+          description: A page of events
+          headers:
+            Cache-Control: {$ref: "#/components/headers/CacheControl"}
+            Dcann-Index: {$ref: "#/components/headers/Index"}
+            Dcann-Sealed: {$ref: "#/components/headers/Sealed"}
+            Dcann-Staleness: {$ref: "#/components/headers/Staleness"}
+            Vary: {$ref: "#/components/headers/Vary"}
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/EventPage"}}
         "304": {$ref: "#/components/responses/NoNews"}
         "400": {$ref: "#/components/responses/Invalid"}
         "409": {$ref: "#/components/responses/CursorLost"}
@@ -2384,6 +2501,28 @@ components:
             id: {type: string, description: As asked; cut after 128 bytes where it is no identifier}
             status: {type: integer, enum: [400, 403, 404, 409, 421, 429, 500, 502, 503]} # 403, 409, 429, 502: only at a resolver
             problem: {$ref: "#/components/schemas/Problem"}
+    BundlePart:
+      type: object
+      description: What a record adds to the bundle of the policy. It is empty if the record must be asked for alone
+      additionalProperties: false
+      properties:
+        record: {$ref: "#/components/schemas/ProvedHistory"}
+        providers: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/ProvedHistory"}}
+        strands: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/ProvedStrand"}}
+    BundleList:
+      type: object
+      additionalProperties: false
+      required: [policy, parts]
+      properties:
+        policy: {$ref: "#/components/schemas/Bundle"}
+        parts: {type: array, maxItems: 64, items: {$ref: "#/components/schemas/BundlePart"}}
+    EventPage:
+      type: object
+      additionalProperties: false
+      required: [events]
+      properties:
+        events: {type: array, items: {$ref: "#/components/schemas/Event"}}
+        next: {$ref: "#/components/schemas/Cursor", description: The value of `after` for the next page. Absent at the end of the journal}
     JWKSet:
       type: object
       additionalProperties: false

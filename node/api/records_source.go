@@ -32,7 +32,7 @@ type records interface {
 	current(*rendered) bool
 
 	// lines writes the answer to a batch, of which how has fresh and hint. An error means that it is incomplete.
-	lines(b batchResolver, c echo.Context, ids []string, how wanted, w *stream, memory *limit.Hold) error
+	lines(b batchResolver, c echo.Context, ids []string, how wanted, w lineWriter, memory *limit.Hold) error
 }
 
 // wanted is a record at one of its versions.
@@ -103,6 +103,6 @@ func (o ownRecords) version(w wanted) (*state.View, error) {
 
 func (o ownRecords) current(a *rendered) bool { return o.state.Current(a.stamp) }
 
-func (o ownRecords) lines(b batchResolver, c echo.Context, ids []string, _ wanted, w *stream, _ *limit.Hold) error {
+func (o ownRecords) lines(b batchResolver, c echo.Context, ids []string, _ wanted, w lineWriter, _ *limit.Hold) error {
 	return b.resolveAll(c.Request().Context(), ids, w, requestID(c))
 }

@@ -50,9 +50,12 @@ func putBuffer(b *[]byte) {
 }
 
 // batchResolver answers for many identifiers in one request.
-type batchResolver struct{ *resolveHandlers }
+type batchResolver struct {
+	*resolveHandlers
+	format format
+}
 
-// resolveBatch answers POST /v1/resolve.
+// resolveBatch answers POST /v1/resolve and POST /v1/resolve.json.
 func (s batchResolver) resolveBatch(c echo.Context) error {
 	r := c.Request()
 	if err := expectType(r, wire.TypeJSON); err != nil {
@@ -100,7 +103,12 @@ func (s batchResolver) resolveBatch(c echo.Context) error {
 	w.header()["Content-Type"] = valueNDJSON
 	w.header()["Cache-Control"] = valueNoStore
 	at.put(w.header())
-	return s.records.lines(s, c, ids, wanted{fresh: fresh.level == wire.Linearizable, hint: hint}, w, &memory)
+	var out lineWriter = w
+	if s.format == asPlainJSON {
+		w.header()["Content-Type"] = valueJSON
+		out = &arrayStream{stream: w}
+	}
+	return s.records.lines(s, c, ids, wanted{fresh: fresh.level == wire.Linearizable, hint: hint}, out, &memory)
 }
 
 // parseIdentifiers reads a JSON array of strings, at most wire.MaxResolve. Identifiers need no escapes, so it
@@ -170,7 +178,7 @@ func space(s string, i int) int {
 // resolveAll renders the lines of all ids and writes them in order, until the client has gone. It returns
 // when all goroutines that it started have ended. An error means that the answer is incomplete. request is
 // the request's ID, for the log.
-func (s batchResolver) resolveAll(ctx context.Context, ids []string, w *stream, request string) error {
+func (s batchResolver) resolveAll(ctx context.Context, ids []string, w lineWriter, request string) error {
 	width := min(batchWidth, (len(ids)+chunkSize-1)/chunkSize)
 	work := make(chan *chunk)
 	order := make(chan *chunk, width+chunkAhead)
@@ -221,7 +229,7 @@ func (s batchResolver) resolveAll(ctx context.Context, ids []string, w *stream, 
 }
 
 // writeInOrder writes the chunks. For each that the reader takes, two more may be begun.
-func (s batchResolver) writeInOrder(ctx context.Context, order <-chan *chunk, turns chan<- struct{}, w *stream, request string) error {
+func (s batchResolver) writeInOrder(ctx context.Context, order <-chan *chunk, turns chan<- struct{}, w lineWriter, request string) error {
 	for part := range order {
 		w.untimed(func() { <-part.done })
 		err := w.write(*part.out)

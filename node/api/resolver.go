@@ -198,7 +198,7 @@ type line struct {
 	done chan struct{}
 }
 
-func (p *provedRecords) lines(b batchResolver, c echo.Context, ids []string, how wanted, w *stream, memory *limit.Hold) error {
+func (p *provedRecords) lines(b batchResolver, c echo.Context, ids []string, how wanted, w lineWriter, memory *limit.Hold) error {
 	if err := memory.Resize(int(memory.Size()) + len(ids)*batchKeeps); err != nil {
 		return err
 	}

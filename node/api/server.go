@@ -81,7 +81,8 @@ func (s *Server) registerReads(ready echo.HandlerFunc) {
 	s.route(post, wire.PathIdentifiers+"*", s.resolves.postIdentifier).vary = valueVaryAccept
 	s.route(get, wire.PathRecords+":did", s.resolves.record)
 	s.route(get, wire.PathRecords+":did"+wire.SuffixJWKS, s.resolves.jwks)
-	s.route(post, wire.PathResolve, batchResolver{s.resolves}.resolveBatch).vary = valueVaryCoding
+	s.route(post, wire.PathResolve, batchResolver{s.resolves, asNDJSON}.resolveBatch).vary = valueVaryCoding
+	s.route(post, wire.PathResolve+wire.SuffixJSON, batchResolver{s.resolves, asPlainJSON}.resolveBatch).vary = valueVaryCoding
 	s.route(get, wire.PathOpenAPI, s.resolves.openAPI).vary = valueVaryCoding
 	s.route(get, wire.PathTerms, s.resolves.static("text/html; charset=utf-8", termsPage))
 	s.route(get, wire.PathContext, s.resolves.static(wire.TypeJSONLD, []byte(contextFile)))
@@ -102,6 +103,7 @@ func (s *Server) register(local *localState) {
 	s.route(get, wire.PathRecords+":did"+wire.SuffixOperations, records.history).vary = valueVaryCoding
 	s.route(slices.Concat(get, post), wire.PathRecords+":did"+wire.SuffixBundle, proofs.recordBundle).vary = valueVaryCoding
 	s.route(post, wire.PathBundles, proofs.bundles).vary = valueVaryCoding
+	s.route(post, wire.PathBundles+wire.SuffixJSON, proofs.bundlesAsJSON).vary = valueVaryCoding
 	s.route(post, wire.PathRecords+":did"+wire.SuffixPrivate, records.private)
 	s.route(get, wire.PathSubjects+":subject"+wire.SuffixBundle, proofs.subjectBundle).vary = valueVaryCoding
 	for _, prefix := range logPrefixes {
@@ -114,6 +116,7 @@ func (s *Server) register(local *localState) {
 	}
 	s.route(post, wire.PathBatch, s.writes.operationBatch).vary = valueVaryCoding
 	s.route(get, wire.PathEvents, s.events.events).vary = valueVaryBoth
+	s.route(get, wire.PathEvents+wire.SuffixJSON, s.events.eventsAsJSON).vary = valueVaryCoding
 	s.route(get, wire.PathOrganisations, records.organisations).vary = valueVaryCoding
 	s.route(get, wire.PathRegistry, status.registry)
 }

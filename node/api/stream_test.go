@@ -113,7 +113,7 @@ func TestReadersWaitForABusyNode(t *testing.T) {
 			order <- part
 		}
 		close(order)
-		err := (batchResolver{&resolveHandlers{frame: s}}).writeInOrder(t.Context(), order, nil, newStream(c, wire.WriteTimeout), "")
+		err := (batchResolver{&resolveHandlers{frame: s}, asNDJSON}).writeInOrder(t.Context(), order, nil, newStream(c, wire.WriteTimeout), "")
 		if err != nil || reader.lost {
 			t.Errorf("%v, cut off %t", err, reader.lost)
 		}

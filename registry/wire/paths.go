@@ -34,6 +34,9 @@ const (
 	PathContext       = "/ns.jsonld" // ContextTerms as a file
 )
 
+// SuffixJSON follows PathResolve, PathBundles or PathEvents. The answer is then one JSON value instead of NDJSON.
+const SuffixJSON = ".json"
+
 // The media types that are sent and accepted.
 const (
 	TypeJSON         = "application/json"

@@ -1,0 +1,126 @@
+package api
+
+import (
+	"bytes"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"testing"
+
+	"github.com/go-json-experiment/json/jsontext"
+	"github.com/labstack/echo/v4"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// linesOf returns JSON values as NDJSON.
+func linesOf(values ...jsontext.Value) []byte {
+	var lines []byte
+	for _, v := range values {
+		lines = append(append(lines, v...), '\n')
+	}
+	return lines
+}
+
+func TestBatchAsJSONHasTheLinesOfTheBatch(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		b := newBorder(t, -1)
+		alice, vault, _ := b.home.placed("https://a.example/")
+		some := []registry.ID{alice.id, "no\nbody", vault.id, registry.NewID(country, registry.OpIDOf([32]byte{1}))}
+		for server, post := range map[string]func(string, []registry.ID) answer{
+			"node": func(path string, ids []registry.ID) answer {
+				return b.home.post(path, wire.TypeJSON, rogue.Must(wire.Encode(ids)), "Accept", wire.TypeJSON)
+			},
+			"resolver": func(path string, ids []registry.ID) answer { return b.ask(t, path, ids...) },
+		} {
+			for _, ids := range [][]registry.ID{{}, some[:1], slices.Repeat(some, chunkSize)} { // the last takes several writes
+				var elements []jsontext.Value
+				decode(t, post(wire.PathResolve+wire.SuffixJSON, ids).want(t, http.StatusOK).body, &elements)
+				lines := post(wire.PathResolve, ids).want(t, http.StatusOK)
+
+				if got := lines.Header.Get("Content-Type"); got != wire.TypeNDJSON {
+					t.Errorf("%s: the route of NDJSON answers with %s", server, got)
+				}
+				got, want := ofOneSide.ReplaceAll(linesOf(elements...), nil), ofOneSide.ReplaceAll(lines.body, nil)
+				if len(elements) != len(ids) || !bytes.Equal(got, want) {
+					t.Errorf("%s, %d identifiers: got\n%.2000s\nexpected\n%.2000s", server, len(ids), got, want)
+				}
+			}
+		}
+	})
+}
+
+func TestBundlesAsJSONHasTheLinesOfTheBundles(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{signer: testkit.Key()})
+		alice, vault, _ := f.placed("https://a.example/")
+		f.writes.awaitPublished(t.Context(), f.store.NextPosition())
+		for _, ids := range [][]registry.ID{{}, {alice.id, vault.id}} {
+			body := rogue.Must(wire.Encode(ids))
+			var list struct {
+				Policy jsontext.Value   `json:"policy"`
+				Parts  []jsontext.Value `json:"parts"`
+			}
+			decode(t, f.post(wire.PathBundles+wire.SuffixJSON, wire.TypeJSON, body).want(t, http.StatusOK).body, &list)
+
+			got, want := slices.Concat(linesOf(list.Policy), linesOf(list.Parts...)), f.post(wire.PathBundles, wire.TypeJSON, body).body
+			if !bytes.Equal(got, want) {
+				t.Errorf("got\n%s\nexpected\n%s", got, want)
+			}
+		}
+	})
+}
+
+func TestPagesOfEventsAddUpToTheStream(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newServer(t, setting{})
+		population(f, 250) // more than eventBytes
+		stream := f.get(wire.PathEvents+"?follow=false", "Accept", wire.TypeJSON).want(t, http.StatusOK).body
+
+		for limit, wantPages := range map[string]int{"": 3, "&limit=1000": 1} {
+			var got []byte
+			pages := 0
+			for after := wire.CursorStart; after != ""; pages++ {
+				var page struct {
+					Events []jsontext.Value `json:"events"`
+					Next   string           `json:"next"`
+				}
+				path := wire.PathEvents + wire.SuffixJSON + "?after=" + after + limit
+				decode(t, f.get(path, "Accept", wire.TypeEventStream).want(t, http.StatusOK).body, &page)
+				got = append(got, linesOf(page.Events...)...)
+				after = page.Next
+			}
+			if pages != wantPages || !bytes.Equal(got, stream) {
+				t.Errorf("%q: %d pages with %d bytes, expected %d with %d", limit, pages, len(got), wantPages, len(stream))
+			}
+		}
+
+		events := ndjson[wire.Event](t, stream)
+		last := events[len(events)-1].Cursor.String()
+		if a := f.get(wire.PathEvents + wire.SuffixJSON + "?after=" + last); string(a.body) != `{"events":[]}` {
+			t.Errorf("after the last event: %s", a.body)
+		}
+		f.get(wire.PathEvents+wire.SuffixJSON+"?after=7.1").problem(t, registry.Conflict)
+	})
+}
+
+// TestLogPrefixWithAnEncodedSlash checks the path that a generated client makes for the log of a restored registry.
+func TestLogPrefixWithAnEncodedSlash(t *testing.T) {
+	t.Parallel()
+	router := echo.New()
+	for _, prefix := range logPrefixes {
+		router.GET(prefix+wire.PathCheckpoint, func(c echo.Context) error { return c.String(http.StatusOK, logPrefix(c)) })
+	}
+
+	w := httptest.NewRecorder()
+	router.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/fr%2F1795"+wire.PathCheckpoint, nil))
+	if got := w.Body.String(); got != "/fr/1795" {
+		t.Errorf("the prefix is %q, expected /fr/1795", got)
+	}
+}
