@@ -16,6 +16,11 @@ import (
 //go:embed ns.html
 var termsPage []byte
 
+// indexPage is a node's answer to GET /. Its links are relative, because a proxy may serve the node under a path.
+//
+//go:embed index.html
+var indexPage []byte
+
 // contextFile is the JSON-LD context of the terms, as a file.
 const contextFile = `{"@context":` + wire.ContextTerms + "}\n"
 

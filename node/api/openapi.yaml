@@ -1113,6 +1113,23 @@ paths:
         "431": {$ref: "#/components/responses/HeadersTooLarge"}
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
+  /:
+    get:
+      tags: [node]
+      operationId: getIndex
+      summary: Links to the explorer, this file and the registry's description
+      responses:
+        "200":
+          description: A page for people
+          headers:
+            ETag: {$ref: "#/components/headers/ETag"}
+            Cache-Control: {$ref: "#/components/headers/CacheControl"}
+          content:
+            text/html: {schema: {type: string}}
+        "304": {$ref: "#/components/responses/FileNotModified"}
+        "412": {$ref: "#/components/responses/ConditionFailed"}
+        "429": {$ref: "#/components/responses/Quota"}
+        "431": {$ref: "#/components/responses/HeadersTooLarge"}
   /.well-known/dcann-registry:
     get:
       tags: [node]

@@ -382,7 +382,7 @@ func TestUnknownRoutes(t *testing.T) {
 			method, path, allow string
 			status              int
 		}{
-			{"GET", "/", "", 404}, {"GET", "/v2/records/x", "", 404}, {"GET", "/v1/records/", "", 404}, {"POST", "/nothing", "", 404},
+			{"GET", "/nothing", "", 404}, {"GET", "/v2/records/x", "", 404}, {"GET", "/v1/records/", "", 404}, {"POST", "/nothing", "", 404},
 			{"DELETE", wire.RecordPath(testID), "GET", 405}, {"GET", wire.PathOperations, "POST", 405}, {"PUT", wire.PathIdentifiers + "x", "GET", 405},
 			{"HEAD", wire.PathOperations, "POST", 405},
 		} {
