@@ -33,7 +33,7 @@ func (r *running) explore(t *testing.T, route, want string) (status int, page st
 	return status, page
 }
 
-// The journeys of scripts/browser show the explorer with a root zone, witnesses and organisations.
+// The journeys of internal/e2e/browser show the explorer with a root zone, witnesses and organisations.
 func TestExplorerOfANodeWithoutAZone(t *testing.T) {
 	t.Parallel()
 	r := runNode(t, nil)

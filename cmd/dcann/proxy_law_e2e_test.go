@@ -149,7 +149,7 @@ func TestDoneIsTheGatesWordWithoutItsHeaders(t *testing.T) {
 	})
 }
 
-// scripts/released also runs this test with a gate that has no mark.
+// internal/e2e/released also runs this test with a gate that has no mark.
 func TestDoneIsTheGatesWordBehindNginx(t *testing.T) {
 	t.Parallel()
 	w := newProxied(t, *gateProgram, nginxFrontend(t))

@@ -142,7 +142,7 @@ func openings(leaves []Leaf) map[Key]Opening {
 	return contents
 }
 
-// TestVectors compares testdata with what this package computes. TestJavaScript in scripts has another
+// TestVectors compares testdata with what this package computes. TestJavaScript in internal/e2e/javascript has another
 // implementation check the same file.
 func TestVectors(t *testing.T) {
 	t.Parallel()

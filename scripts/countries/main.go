@@ -5,13 +5,7 @@
 //	go run ./scripts/countries -bench       the figures of the resolver, on loopback
 //	go run ./scripts/countries -cold 5      five cold batches: the medians of their time and processor time, in seconds
 //
-// In the chaos run, three countries of three nodes each witness each other. People change their passports and
-// move them, while cables are cut, processes are killed, and one country lies. Each answer of the resolver is
-// held against what the people have signed. Routine things happen too: cosigners stop, keys rotate, policies
-// change, a country is restored, and a fourth one leaves. A company reads at a gate under grants that come and go.
-//
-// The exit code is 1 after a wrong answer, a stale one without its mark, a lie that was not caught, a read after a
-// revocation, or a refusal without an excuse (see excuses.go). The directory with all logs then stays.
+// The exit code is 1 if the run fails. internal/e2e/countries says what it checks.
 package main
 
 import (
@@ -22,6 +16,8 @@ import (
 	"os/signal"
 	"syscall"
 	"time"
+
+	"github.com/dcann/dcann/internal/e2e/countries"
 )
 
 func main() {
@@ -33,16 +29,18 @@ func main() {
 	binary := flag.String("binary", "", "the dcann to run (default: a build of this tree)")
 	cold := flag.Int("cold", 0, "measure only so many cold batches")
 	flag.Parse()
+
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+
 	var err error
 	switch {
 	case *cold > 0:
-		err = withNetwork(ctx, false, *binary, func(n *network) { coldBatches(n, max(*passports, 10), *cold) })
+		err = countries.ColdBatches(ctx, *binary, *passports, *cold)
 	case *measure:
-		err = withNetwork(ctx, false, *binary, func(n *network) { bench(n, *passports, *round) })
+		err = countries.Bench(ctx, *binary, *passports, *round)
 	default:
-		err = withNetwork(ctx, true, *binary, func(n *network) { chaos(n, *length, *seed) })
+		err = countries.Chaos(ctx, *binary, *length, *seed)
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "countries:", err)

@@ -70,11 +70,11 @@ func S3(t testing.TB) (endpoint string) {
 // where anybody may write. It keeps its files in a directory.
 func Solid(t testing.TB) (base string) {
 	t.Helper()
-	const program = "scripts/interop/solid/node_modules/@solid/community-server/bin/server.js"
+	const program = "internal/testkit/storagetest/solid/node_modules/@solid/community-server/bin/server.js"
 	root := proc.Output(t, exec.Command("go", "list", "-m", "-f", "{{.Dir}}"))
 	server := filepath.Join(strings.TrimSpace(root), program)
 	if _, err := os.Stat(server); err != nil {
-		t.Fatalf("this test needs a Solid server (%v): run `npm ci --ignore-scripts` in scripts/interop/solid", err)
+		t.Fatalf("this test needs a Solid server (%v): run `npm ci --ignore-scripts` in internal/testkit/storagetest/solid", err)
 	}
 	// The server has no setting for its address. So it listens on a Unix socket, and forward passes loopback on to that.
 	socket := filepath.Join(sharedDir(t), "s")

@@ -1,4 +1,4 @@
-// Package faulty has faulty parts for real nodes. scripts/chaos uses a wrong clock as a fault that a registry
+// Package faulty has faulty parts for real nodes. internal/e2e/chaos uses a wrong clock as a fault that a registry
 // must bear. It takes guards out of a node, such as the sync of its log, to show that it notices when one is
 // missing.
 //

@@ -60,7 +60,7 @@ func newHelpCommand(root *cobra.Command) *cobra.Command {
 	}
 }
 
-// usage returns the part of a command's help that follows its description. scripts/compat and scripts/release read
+// usage returns the part of a command's help that follows its description. internal/e2e/compat and scripts/release read
 // the headings.
 func usage(c *cobra.Command) string {
 	var sections []string

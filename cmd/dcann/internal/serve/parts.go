@@ -4,5 +4,5 @@ package serve
 
 import "github.com/dcann/dcann/node"
 
-// parts replaces no part of a node. A binary for scripts/chaos can have faulty parts (parts_chaos.go).
+// parts replaces no part of a node. A binary for internal/e2e/chaos can have faulty parts (parts_chaos.go).
 func parts() node.Parts { return node.Parts{} }

@@ -10,5 +10,5 @@ import (
 )
 
 // parts returns the faulty parts that the environment asks for. Only this file and package faulty distinguish
-// a binary for scripts/chaos from a normal one.
+// a binary for internal/e2e/chaos from a normal one.
 func parts() node.Parts { return faulty.Parts(os.Getenv) }

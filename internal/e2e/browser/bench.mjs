@@ -1,0 +1,117 @@
+// Measures how soon the wallet shows its screens to a holder with 64 strands, 1,000 grants and 100,000 receipts.
+// Run: node bench.mjs [GRANTS [RECEIPTS [ROUNDS]]]. Each grant names all strands, and gets RECEIPTS receipts from a real gate.
+import assert from 'node:assert/strict';
+import * as client from '../../../registry/client/js/index.js';
+import { phone, test, until, world } from './lib/index.mjs';
+import { personalisation, purchases, requestLink, says, signerOf } from './test/steps-grants.mjs';
+import { begin } from './test/steps-passport.mjs';
+
+const grants = Number(process.argv[2] ?? 1000);
+const [strands, receiptsOfGrant, rounds] = [64, Number(process.argv[3] ?? 100), Number(process.argv[4] ?? 5)];
+
+/** Fills her passport and her vault, as another device of hers and the shop would. It returns the name of a grant. */
+async function fill({ id, words }) {
+  const list = await (await fetch(`${world.wallet.url.replace('dcann-wallet.', '')}/words.json`)).json();
+  const registry = new client.Registry(world.xz.url);
+  const owner = await client.sheetKey({ id, words }, (await registry.verified(id)).record.rotation, list);
+  const by = { id, keyId: 'bench', key: await client.generateKey() };
+  const change = async (edit, disclosures) => {
+    const now = await registry.verified(id, { consistency: 'linearizable' });
+    await registry.submit(await client.update(owner, now, { ...now.record, ...edit(now.record) }, disclosures));
+  };
+  await change(({ keys }) => ({ keys: [...keys, { id: by.keyId, key: by.key.multikey, use: ['grant', 'auth'] }] }));
+  const gate = await client.Gate.discover(await registry.record(world.vault.id), { patience: 600_000 });
+  const holder = new client.GateSession(gate, by);
+  await until('the gate to know the key', () => holder.token());
+
+  const disclosures = [];
+  for (let i = 0; i < strands; i++) {
+    const { id, path } = await holder.place(`folder-${i}`);
+    disclosures.push(await client.disclose({ id, path, provider: gate.provider, visibility: 'granted', class: [purchases] }));
+  }
+  await change(() => ({ strands: client.padStrands(disclosures) }), disclosures);
+  for (const { strand, text } of disclosures) {
+    await until('a place', async () => (await holder.place(strand.id, { disclosure: text })).state === 'ready');
+    await new client.Files(holder, strand.path).put('a.txt', new Blob(['hello']));
+  }
+
+  const [shop, paths, iat] = [await signerOf(world.shop), disclosures.map((d) => d.strand.path), Math.floor(gate.now())];
+  let [begun, last] = [0, ''];
+  await Promise.all(Array.from({ length: 32 }, async () => {
+    while (begun++ < grants) {
+      const grant = await client.signGrant(by, {
+        aud: gate.provider, grantee: { id: shop.id, epoch: 1 }, nonce: `n${begun}`, iat, exp: iat + 90 * 86400, paths,
+        actions: ['read', 'append'], class: [purchases], purpose: personalisation,
+        consideration: { kind: 'money', amount: '0.01', currency: 'EUR', per: 'access' },
+      });
+      await holder.deposit(grant);
+      last = grant.name;
+      const session = new client.GateSession(gate, shop, `grant:${grant.name}`);
+      for (let i = 0; i < receiptsOfGrant - 1; i++) {
+        const files = new client.Files(session, paths[i % strands]);
+        await (i < strands ? files.etag('a.txt') : files.append(new Blob(['x'])));
+      }
+    }
+  }));
+  return last;
+}
+
+/** Loads the page anew at a route, and returns the ms from the navigation to the first rows. The passkey answers at once. */
+async function measure(p, hash, title) {
+  await p.page.goto('about:blank');
+  await p.open(hash);
+  const { shown, heading } = await p.page.evaluate(() => window.measured);
+  assert.equal(heading, title);
+  return Math.round(shown);
+}
+
+function watch() {
+  window.measured = new Promise((done) => {
+    let pressed = false;
+    new MutationObserver(() => {
+      const main = document.querySelector('main:not([inert])');
+      const open = [...main?.querySelectorAll('button') ?? []].find((button) => button.textContent === 'Open my passport');
+      if (open && !pressed) open.click();
+      pressed ||= Boolean(open);
+      if (main?.querySelector('[role=alert]') || (pressed && !open && main?.querySelector('.row, .facts, .points'))) {
+        requestAnimationFrame(() => done({ shown: performance.now(), heading: main.querySelector('h1').textContent }));
+      }
+    }).observe(document, { childList: true, subtree: true });
+  });
+}
+
+test("from a company's link to Yes, with a round trip of 100 ms", async () => {
+  const p = await phone();
+  await p.cdp.send('Network.enable');
+  await p.cdp.send('Network.emulateNetworkConditions', { offline: false, latency: 100, downloadThroughput: -1, uploadThroughput: -1 });
+  for (const name of ['first load', 'repeated load']) {
+    await p.page.goto('about:blank');
+    await p.page.goto(`${world.wallet.url}/${await requestLink()}`, { waitUntil: 'commit' });
+    const shown = await p.page.waitForFunction(() => document.querySelector('.decision') && performance.now());
+    console.log(`${name}: ${Math.round(await shown.jsonValue())} ms`);
+  }
+});
+
+test(`${strands} strands, ${grants} grants, ${grants * receiptsOfGrant} receipts`, async () => {
+  const p = await phone();
+  await p.open();
+  await p.page.getByRole('link', { name: 'Get a passport' }).waitFor();
+  const bytes = await p.page.evaluate(() => performance.getEntries().reduce((sum, e) => sum + (e.encodedBodySize ?? 0), 0));
+  console.log(`first load: ${Math.ceil(bytes / 1000)} KB compressed`);
+  const grant = await fill(await begin(p));
+  await p.page.addInitScript(watch);
+  console.log(`ms from the navigation to the first rows, with signing in: least, median and most of ${rounds} loads`);
+  for (const [name, hash, title = name] of [
+    ['Link to question', await requestLink(), 'Corner Shop asks for your data'], ['My data', '#/data'],
+    ['A folder', '#/data/folder-1', 'Folder 1'], ['Permissions', '#/permissions'], ['Who looked', '#/looked'],
+    ['A permission', `#/permissions/${grant}`, 'Corner Shop'], ['Benefits', '#/benefits'], ['Safety', '#/safety'],
+    ['History', '#/history'],
+  ]) {
+    const times = [];
+    for (let i = 0; i < rounds; i++) times.push(await measure(p, hash, title));
+    times.sort((a, b) => a - b);
+    console.log(name.padEnd(17), times[0], times[rounds >> 1], times.at(-1));
+  }
+  await measure(p, `#/company/${world.shop.id}`, 'Corner Shop');
+  await says(p, `Current (${grants.toLocaleString('en')})`);
+});

@@ -1,0 +1,38 @@
+// What a journey imports. internal/e2e/README.md says how to run one.
+import { after, beforeEach, test as nodeTest } from 'node:test';
+import { avoidMonthEnd } from './calendar.mjs';
+import { serveWorkTree } from './live.mjs';
+import { closeBrowser, closePhones } from './phone.mjs';
+import { restoreWorld, startWorld, stopWorld } from './world.mjs';
+
+export { month, monthName } from './calendar.mjs';
+export { check } from './check.mjs';
+export { phone, secret } from './phone.mjs';
+export { dcann, register, startDemo, until, world } from './world.mjs';
+
+/** @type {Promise<void> | undefined} */
+let started;
+
+const timeout = 600_000;
+
+beforeEach(() => avoidMonthEnd(timeout));
+after(() => Promise.all([closeBrowser(), stopWorld()]));
+
+/**
+ * Declares a journey. All journeys of a process share one world, and run one after the other, each with all servers up.
+ * The month does not turn during a journey.
+ * A journey also fails for an error on a console, and if the wallet's host got more than it needs.
+ * @param {string} name
+ * @param {(t: import('node:test').TestContext) => Promise<void>} journey
+ * @param {{world?: boolean}} [options] world: false for a journey that needs none of its servers
+ */
+export function test(name, journey, { world = true } = {}) {
+  nodeTest(name, { timeout }, async (t) => {
+    if (world) await (started ??= startWorld(process.env.JOURNEY_LIVE ? serveWorkTree : async (port) => port));
+    await restoreWorld();
+    const failure = await journey(t).then(() => undefined, (error) => error);
+    const found = await closePhones(failure !== undefined);
+    if (found.length > 0) throw new Error([failure?.stack, ...found].filter(Boolean).join('\n'));
+    if (failure) throw failure;
+  });
+}

@@ -1,0 +1,180 @@
+// A customer's life with two companies that run a connector, and the applications of docs/companies.md on the demo.
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { promisify } from 'node:util';
+import * as oidc from 'openid-client';
+import { Webhook } from 'standardwebhooks';
+import { startConnector } from '../lib/connector.mjs';
+import { dcann, phone, startDemo, test, until, world } from '../lib/index.mjs';
+import { bin, freePorts, repository, Server, startVault } from '../lib/world.mjs';
+import { saved } from './steps-grants.mjs';
+import { begin, comeBack, follow, press, shows, visit } from './steps-passport.mjs';
+
+/** Starts a company's connector, and its application. That shows her town after a login, and keeps the events that verify. */
+async function startCompany(t, name) {
+  const [port] = await freePorts(1);
+  const url = `http://localhost:${port}`;
+  const connector = await startConnector(name, { scopes: ['address'], actions: ['read', 'subscribe'],
+    applications: [{ id: 'web', redirectURIs: [`${url}/callback`], webhook: `http://127.0.0.1:${port}/webhook` }] });
+  t.after(() => connector.stop());
+  const config = await oidc.discovery(new URL(connector.issuer), 'web', connector.secrets.web, undefined,
+    { execute: [oidc.allowInsecureRequests] });
+  const [events, pkceCodeVerifier] = [[], oidc.randomPKCECodeVerifier()];
+  const answer = async (request, response) => {
+    const asked = new URL(request.url, url);
+    if (asked.pathname === '/webhook') {
+      events.push({ ...new Webhook(connector.webhookSecret).verify(await text(request), request.headers), came: Date.now() });
+    } else if (asked.pathname === '/callback') {
+      response.write((await oidc.authorizationCodeGrant(config, asked, { pkceCodeVerifier })).claims().address.locality);
+    } else if (asked.pathname === '/') {
+      response.writeHead(302, { location: oidc.buildAuthorizationUrl(config, { redirect_uri: `${url}/callback`, scope: 'openid address',
+        code_challenge: await oidc.calculatePKCECodeChallenge(pkceCodeVerifier), code_challenge_method: 'S256' }).href });
+    }
+    response.end();
+  };
+  const server = createServer((request, response) => answer(request, response).catch((e) => response.writeHead(400).end(e.stack)));
+  t.after(() => server.close().closeAllConnections());
+  await once(server.listen(port, '127.0.0.1'), 'listening');
+  const api = async (path) =>
+    (await fetch(`${connector.api}/v1/customers/${path}`, { headers: { authorization: `Bearer ${connector.secrets.web}` } })).json();
+  return { name, url, events, api, connector,
+    told: (type) => until(`${name} to be told ${type}`, () => events.find((event) => event.type === `permission.${type}`)) };
+}
+
+test('two companies follow her address through a change and a dead vault, until she revokes one', async (t) => {
+  const vault = await startVault('fleeting', 'Fleeting Vault', 'xz', (await freePorts(1))[0]);
+  t.after(async () => { // later journeys must not be offered it
+    await vault.remove();
+    await dcann(`org status --accreditation-key xz/accreditation.pem --status suspended --reason gone ${vault.id}`);
+  });
+  const both = [await startCompany(t, 'Flower Post'), await startCompany(t, 'Daily Paper')];
+  const [flowers, paper] = both;
+  const p = await phone();
+  const arrive = async (company) => {
+    await p.context.clearCookies(); // on localhost, the two connectors would share them
+    await p.page.goto(company.url);
+    await p.page.getByRole('button', { name: 'Test Wallet' }).click();
+    await shows(p, new RegExp(company.name));
+  };
+  const finish = async (company, button) => {
+    await press(p, button);
+    await p.page.waitForURL(`${company.url}/callback*`);
+    assert.equal(await p.page.locator('body').innerText(), 'Oldtown');
+  };
+  const saveTown = async (town) => {
+    await p.page.locator('[name=locality]').fill(town);
+    await press(p, 'Save');
+  };
+
+  await arrive(flowers);
+  const { id } = await begin(p, { vault: vault.name });
+  await p.page.getByRole('link', { name: 'Fill it in' }).first().click();
+  await saveTown('Oldtown');
+  await shows(p, 'Flower Post asks for your data');
+  await finish(flowers, 'Yes, allow');
+  await arrive(paper);
+  await press(p, 'Sign in');
+  await finish(paper, 'Yes, allow');
+  for (const company of both) assert.equal((await company.told('granted')).data.customer, id);
+  const town = async (company) => (await company.api(`${id}/records/address`)).record?.address.locality;
+
+  await p.clearStorage(); // all that her other device has is the passkey
+  await arrive(flowers);
+  await finish(flowers, 'Sign in');
+  assert.equal((await flowers.api(id)).permissions.length, 1);
+
+  await p.open();
+  await comeBack(p);
+  await visit(p, '#/details', 'Name and addresses');
+  await saveTown('Newtown');
+  await shows(p, 'My data');
+  for (const company of both) {
+    await company.told('changed');
+    assert.equal(await town(company), 'Newtown');
+  }
+
+  await visit(p, '#/safety', 'Safety');
+  const copy = await saved(p, 'Download everything');
+  await vault.remove();
+  await visit(p, '#/move-vault/copy', 'Move with my copy');
+  await p.page.getByLabel('Your copy').setInputFiles({ name: 'copy.zip', mimeType: 'application/zip', buffer: readFileSync(copy) });
+  await press(p, 'Continue');
+  await p.page.getByLabel('Vault Two').check();
+  await press(p, 'Continue');
+  for (const company of both) await p.page.getByRole('checkbox', { name: company.name }).check(); // fails if one has two grants
+  await press(p, 'Move now');
+  await shows(p, 'You have moved to Vault Two');
+  for (const company of both) {
+    await company.told('replaced');
+    await until(`${company.name} to read on`, async () => (await town(company)) === 'Newtown');
+  }
+
+  await dcann(`connector backup --config ${flowers.connector.file} --to flowers.backup`);
+  await follow(p, 'Permissions');
+  const revoke = p.page.getByRole('button', { name: /: Flower Post$/ });
+  await revoke.waitFor();
+  const pressed = Date.now();
+  await revoke.click();
+  const ending = await flowers.told('revoked');
+  t.diagnostic(`from her press to the verified webhook: ${ending.came - pressed} ms`);
+  assert.equal(ending.data.permission, flowers.events[0].data.permission);
+  assert.ok(Date.parse(ending.data.deleteBy) - Date.parse(ending.timestamp) > 29 * 864e5);
+  assert.equal((await flowers.api(`${id}/records/address`)).temporary, false);
+  assert.equal(await town(paper), 'Newtown');
+  assert.ok(!paper.events.some((event) => event.type === ending.type));
+
+  // A connector that is restored from before the revocation learns of it again.
+  await flowers.connector.server.stop();
+  await dcann(`connector restore --config ${flowers.connector.file} --data flowers-restored flowers.backup`);
+  flowers.connector.server.command.push('--data', join(world.dir, 'flowers-restored'));
+  await flowers.connector.server.start();
+  await until('the ending after the restore', () => flowers.events.some((e) => e.type === ending.type && e.id !== ending.id));
+  assert.equal((await flowers.api(id)).permissions[0].state, 'revoked');
+});
+
+test("the manual's applications sign her in on the demo, show her purchases, and hear of her revocation", async (t) => {
+  const manual = ['companies', 'connector'].map((page) => readFileSync(join(repository, `docs/${page}.md`), 'utf8')).join('');
+  const block = (language) => manual.match(new RegExp(`^\`\`\`${language}\n([^]*?)^\`\`\``, 'm'))[1];
+  const dir = join(world.dir, 'applications');
+  mkdirSync(dir);
+  symlinkSync(join(repository, 'internal/e2e/browser/node_modules'), join(dir, 'node_modules'));
+  const url = `http://localhost:${(await freePorts(1))[0]}`;
+  const demo = await startDemo(['--no-story', '--app', url]);
+  t.after(() => demo.stop());
+  const inDemo = (commands) => ['-euc', `cd '${dir}'; . '${demo.env}'; PATH='${bin}':$PATH; export DCANN_RETRY=2m; ${commands}`];
+  const shell = async (commands, ...args) =>
+    (await promisify(execFile)('/bin/bash', [...inDemo(commands), 'bash', ...args])).stdout.trim();
+  const id = await shell('dcann wallet init --sheet sheet.txt');
+  const today = new Date().toISOString().slice(0, 10);
+  await shell('dcann vault add purchases --class PurchasesAndSpendingHabit --provider "$vault"; '
+    + `echo "$1" | dcann vault put purchases/purchase/${today.slice(0, 7)}.me.ndjson -`,
+  JSON.stringify({ id: '1', orderDate: today, seller: 'Market', name: 'Plums', orderQuantity: 1, price: '2.50', priceCurrency: 'EUR' }));
+
+  for (const [language, file, program] of [['js', 'app.mjs', process.execPath], ['python', 'app.py', '/usr/bin/python3']]) {
+    assert.ok(block(language).split('\n').filter(Boolean).length < 40, `${file} has 40 lines or more`);
+    writeFileSync(join(dir, file), block(language));
+    const app = new Server(file, ['/bin/bash', ...inDemo(`exec '${program}' ${file}`)], () => fetch(url));
+    t.after(() => app.remove());
+    await app.start();
+    const p = await phone();
+    await p.page.goto(url);
+    if (language === 'js') await p.page.setContent(block('html'));
+    await follow(p, 'Sign in with your passport');
+    await p.page.getByRole('button', { name: new URL(demo.links.wallet).host }).click();
+    await p.page.waitForURL(`${demo.links.wallet}#*`);
+    await p.page.goto(await shell('dcann grant approve --yes "$1"', p.page.url())); // her wallet is the command line
+    assert.match(await p.page.locator('body').innerText(), new RegExp(`^${id}\n[^]*Plums`));
+    const endings = () => app.log().match(new RegExp(`^permission.revoked ${id} \\d{4}-`, 'gm'))?.length ?? 0;
+    await until('the grant', () => app.log().includes(`permission.granted ${id}`));
+    await shell('dcann grant revoke "Your Application"');
+    await until('the ending', () => endings() === (language === 'js' ? 1 : 2)); // a new cursor reads the earlier events too
+    await p.page.reload();
+    assert.match(await p.page.locator('body').innerText(), /"reason":"revoked"/);
+    await app.remove();
+  }
+}, { world: false });

@@ -1,0 +1,237 @@
+// What she signs is what she saw and chose, whatever has come between.
+import assert from 'node:assert/strict';
+import { readGrant } from '../../../../registry/client/js/index.js';
+import { shapes } from '../../../../registry/client/js/shapes.js';
+import { check, month, monthName, phone, register, test, until } from '../lib/index.mjs';
+import { freePorts } from '../lib/world.mjs';
+import { addFolder, attestation, requestLink, says } from './steps-grants.mjs';
+import { comeBack, follow, press, readSheet, shows, typeWordsBack, visit } from './steps-passport.mjs';
+
+const question = 'Wine Shop asks for your data';
+
+/** Registers the company. ask returns a link for some shapes; yes presses a button, and returns the grant that it has signed. */
+async function setUp(p) {
+  const [port] = await freePorts(1);
+  const site = `http://localhost:${port}/`;
+  const by = await register('Wine Shop', `--role recipient --domain localhost:${port} `
+    + '--use ServicePersonalisation:PurchasesAndSpendingHabit+Name+EmailAddress+AgeRange');
+  await p.page.route(`${site}**`, (route) => route.fulfill({ body: 'Thanks' }));
+  const deposits = () => p.requests.filter((request) => request.method() === 'POST' && request.url().endsWith('/dcann/grants'));
+  return {
+    ask: (names, links, more) => requestLink({ by, redirect_uri: site, links,
+      detail: { class: names.map((name) => shapes[name].class), shapes: names, ...more } }),
+    async yes(button = 'Yes, allow') {
+      const before = deposits().length;
+      await press(p, button);
+      await p.page.waitForURL(`${site}**`);
+      return deposits().length > before ? readGrant(deposits().at(-1).postData()) : undefined;
+    },
+  };
+}
+
+const unfold = (p) => p.page.locator('.answer details').evaluateAll((all) => all.forEach((details) => { details.open = true; }));
+const daysOf = ({ content }) => (content.exp - content.iat) / 86400;
+
+async function withoutSheet(p) {
+  await p.page.getByLabel(/^Test country XZ/).check();
+  await press(p, 'Start without a recovery sheet');
+  await p.page.getByLabel('Vault One').check();
+  await press(p, 'Use this vault');
+}
+
+test('each choice on the consent screen is signed as she made it, after each detour', async () => {
+  const p = await phone({ synced: true });
+  const [{ ask, yes }, office] = await Promise.all([setUp(p), register('City Hall', '--role attestor --domain city.example')]);
+
+  // Before she has a passport, she can choose only the days.
+  await p.open(await ask(['name']));
+  await shows(p, question);
+  await unfold(p);
+  await p.page.getByLabel('Allow it for').selectOption('30');
+  await says(p, '30 days, or until');
+  await follow(p, 'Get a passport with its recovery sheet');
+  await withoutSheet(p);
+  await says(p, '30 days, or until');
+  await follow(p, 'Fill it in');
+  await p.page.getByLabel('Full name').fill('Ada Example');
+  await p.page.getByLabel('Email address').fill('ada@example.org');
+  await press(p, 'Save');
+  await shows(p, question);
+  const first = await yes();
+  assert.equal(daysOf(first), 30);
+
+  await p.open('#/identities/file');
+  await comeBack(p);
+  const person = { given_name: 'Ada', family_name: 'Example', age_over_18: true };
+  await p.page.getByLabel('Or paste its text').fill(await attestation(office, first.content.iss, person));
+  await press(p, 'Add it');
+  await shows(p, 'Identity document');
+
+  const choices = {
+    days: {
+      make: () => p.page.getByLabel('Allow it for').selectOption('7'),
+      seen: () => says(p, '7 days, or until'),
+      signed: (grant) => daysOf(grant) === 7,
+    },
+    months: {
+      make: () => p.page.getByLabel('First month to share').selectOption(month(0)),
+      seen: () => says(p, `Purchases since ${monthName(0)}`),
+      signed: ({ content }) => content.since === month(0),
+    },
+    strands: {
+      make: () => p.page.locator('[value=records-name]').uncheck(),
+      seen: () => says(p, 'Nothing for now, with what you have chosen'),
+      signed: ({ content }) => content.paths.length === 2 && !content.paths.includes(first.content.paths[0]),
+    },
+    claims: {
+      make: () => p.page.getByLabel('First name').check(),
+      seen: () => p.page.locator('[value=given_name]:checked').waitFor(),
+      signed: ({ shown }) => Object.keys(shown[0].claims).sort().join() === 'age_over_18,given_name',
+    },
+  };
+  const csv = 'Website,Order ID,Order Date,Currency,Unit Price,Total Owed,ASIN,Quantity,Order Status,Product Name\n'
+    + 'Amazon.de,302-1,2025-03-01T12:00:00Z,EUR,10,10,B01,1,Closed,Coffee\n';
+  const detours = {
+    async import() {
+      await follow(p, 'Import an export');
+      await p.page.getByLabel('Files', { exact: true }).setInputFiles({ name: 'a.csv', mimeType: 'text/csv', buffer: Buffer.from(csv) });
+      await press(p, 'Read the files');
+      await press(p, /^Import 1 record/);
+      await follow(p, 'Back to the request');
+    },
+    async reload() {
+      await check(p.page, 'request-chosen');
+      await p.page.reload();
+      await comeBack(p);
+    },
+    async unlock() {
+      await press(p, 'Lock');
+      await comeBack(p);
+    },
+    async vault(request) {
+      await addFolder(p, 'Other', { kind: 'Name', vault: 'Vault Two' });
+      await visit(p, request, question);
+    },
+    async sheet() {
+      await follow(p, 'Add your recovery sheet');
+      await press(p, 'Make my sheet');
+      const { words } = await readSheet(p);
+      await press(p, 'I have my sheet');
+      await typeWordsBack(p, words);
+    },
+  };
+  const link = { vct: 'urn:dcann:link:passport', claims: ['age_over_18'], optional: ['given_name', 'family_name'] };
+  for (const [i, [detour, take]] of Object.entries(detours).entries()) {
+    const request = await ask(['name', 'email', 'purchase'], [link], { retention: `P${i + 1}D` });
+    await p.open(request);
+    if (i > 0) await comeBack(p);
+    await says(p, '90 days, or until');
+    await unfold(p);
+    for (const { make } of Object.values(choices)) await make();
+    await take(request);
+    await shows(p, question);
+    for (const { seen } of Object.values(choices)) await seen();
+    const grant = await yes();
+    for (const [choice, { signed }] of Object.entries(choices)) assert.ok(signed(grant), `${choice} after ${detour}`);
+  }
+});
+
+test('a sign-in asks once for a kind of data that she has added since her yes, and what she left out stays out', async () => {
+  const p = await phone({ synced: true });
+  const { ask, yes } = await setUp(p);
+  const login = async () => {
+    await p.page.goto('about:blank');
+    await p.open(await ask(['name', 'email'], [{ type: 'urn:dcann:signin' }], { shapes: undefined }));
+  };
+  await p.open('#/begin');
+  await withoutSheet(p);
+  await shows(p, 'My data');
+  for (const name of ['Given', 'Secret']) await addFolder(p, name, { kind: 'Name' });
+  await login();
+  await press(p, 'Sign in');
+  await p.page.locator('[value=given]').check();
+  const first = await yes();
+  await login();
+  assert.equal(await yes('Sign in'), undefined);
+
+  await p.open();
+  await comeBack(p);
+  await until('the next second', () => Date.now() / 1000 > first.content.iat + 1);
+  await addFolder(p, 'Mail', { kind: 'Email address' });
+  await login();
+  await press(p, 'Sign in');
+  for (const folder of ['given', 'mail']) await p.page.locator(`[value=${folder}]`).check();
+  assert.equal(await p.page.locator('[value=secret]').isChecked(), false);
+  assert.equal((await yes()).content.paths.length, 2);
+  await login();
+  assert.equal(await yes('Sign in'), undefined);
+});
+
+test('a sign-in asks once for earlier months and for new data at another vault, and months that she left out stay out', async () => {
+  const p = await phone({ synced: true });
+  const { ask, yes } = await setUp(p);
+  const login = async (since) => {
+    await p.page.goto('about:blank');
+    await p.open(await ask(['purchase', 'email'], [{ type: 'urn:dcann:signin' }], { since, shapes: ['purchase'] }));
+  };
+  const askedAgain = async (since, choose) => {
+    await login(since);
+    await press(p, 'Sign in');
+    await shows(p, question);
+    await choose?.();
+    const { content } = await yes();
+    await until('the next second', () => Date.now() / 1000 > content.iat + 1);
+    await login(since);
+    assert.equal(await yes('Sign in'), undefined);
+    return content.since;
+  };
+  await p.open('#/begin');
+  await withoutSheet(p);
+  await shows(p, 'My data');
+  assert.equal(await askedAgain('2025-06'), '2025-06');
+  assert.equal(await askedAgain('2025-03'), '2025-03');
+
+  await login('2025-01');
+  await press(p, 'Sign in');
+  await p.page.getByLabel('First month to share').selectOption(month(0));
+  await press(p, 'Yes, allow');
+  assert.equal((await yes('End it, and allow less')).content.since, month(0));
+  assert.equal(await askedAgain(undefined), month(0));
+
+  await p.open();
+  await comeBack(p);
+  await addFolder(p, 'Mail', { kind: 'Email address', vault: 'Vault Two' });
+  assert.equal(await askedAgain(undefined), month(0));
+});
+
+test('a sign-in does not pass off the grant of a failed try as her new choice', async () => {
+  const p = await phone({ synced: true });
+  const { ask, yes } = await setUp(p);
+  await p.open('#/begin');
+  await withoutSheet(p);
+  await shows(p, 'My data');
+  await addFolder(p, 'Given', { kind: 'Name' });
+  await p.page.goto('about:blank');
+  await p.open(await ask(['name'], [{ type: 'urn:dcann:signin' }], { shapes: undefined }));
+  await press(p, 'Sign in');
+  await shows(p, question);
+
+  // The vault takes the grant, and then answers no more.
+  let deposited = false;
+  const grants = (url) => url.pathname.includes('/dcann/grants');
+  await p.page.route(grants, async (route) => {
+    if (route.request().method() !== 'POST') return deposited ? route.abort() : route.continue();
+    await route.fetch();
+    deposited = true;
+    return route.abort();
+  });
+  await press(p, 'Yes, allow');
+  await p.page.locator('.answer [role=alert]:not(:empty)').waitFor();
+  await p.page.unroute(grants);
+
+  await unfold(p);
+  await p.page.getByLabel('Allow it for').selectOption('7');
+  await press(p, 'Yes, allow');
+  await shows(p, 'You have said yes already');
+  assert.equal(await yes(/Wine Shop/), undefined);
+});

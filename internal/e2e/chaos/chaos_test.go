@@ -1,0 +1,104 @@
+//go:build e2e && linux
+
+package main
+
+import (
+	"bytes"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/e2e/chaos/nemesis"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/history"
+	"github.com/dcann/dcann/internal/testkit/proc"
+)
+
+func TestMain(m *testing.M) {
+	proc.Isolate()
+	m.Run()
+}
+
+// TestSeededBug: the harness finds what goes wrong when a guard of the registry is taken out.
+//   - Without the confirmation of leadership, a leader that was frozen answers reads with old data when it
+//     comes back. Or it refuses operations that are right by now.
+//   - Without the Raft log's fsync, a node whose power is cut comes back without entries that it had
+//     acknowledged. It refuses to go on, or acknowledged writes are gone.
+func TestSeededBug(t *testing.T) {
+	testkit.NeedRoot(t)
+	// Either of two checks can see an old answer.
+	oldAnswer := []history.Fault{history.StaleRead, history.Staler}
+	for guard, tc := range map[string]struct {
+		faults string
+		found  []history.Fault // at least one of these
+	}{
+		"confirm": {"-faults freeze-leader", append([]history.Fault{history.FalseRefusal}, oldAnswer...)},
+		"fsync": {"-faults power-cut -netns",
+			append([]history.Fault{history.NoRecovery, history.Lost, history.Differ, history.NotLinearizable}, oldAnswer...)},
+	} {
+		t.Run(guard, func(t *testing.T) {
+			t.Parallel()
+			var out, told bytes.Buffer
+			args := append([]string{"-d", "4m", "-guards-off", guard, "-expect-violation", "-keep", t.TempDir()}, strings.Fields(tc.faults)...)
+			if code := run(t.Context(), args, &out, &told); code != 0 {
+				t.Fatalf("exit code %d\n%s\n%s", code, &out, &told)
+			}
+			named := func(what history.Fault) bool { return strings.Contains(out.String(), "VIOLATION: "+string(what)) }
+			if !slices.ContainsFunc(tc.found, named) {
+				t.Errorf("something else was found than one of %q:\n%s", tc.found, &out)
+			}
+		})
+	}
+}
+
+// TestVerdict: a run fails if it finds a violation, and also if it did too little to prove anything.
+func TestVerdict(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct {
+		args                                          string
+		violations, acknowledged, subjects, undecided int
+		transfers                                     int
+		want                                          string // part of the error; empty for success
+	}{
+		{"", 0, 300, 100, 0, 1, ""},
+		{"", 0, 299, 100, 0, 1, "too little to tell: 299 operations"},
+		{"", 0, 300, 100, 0, 0, `too little to tell: 0 faults of kind "transfer"`},
+		{"-min-faults 300", 0, 300, 100, 0, 299, "too little to tell: 299 faults"},
+		{"", 0, 300, 100, 2, 1, "2 of 100 passports are not checked"},
+		{"", 1, 300, 100, 0, 1, "1 violations"},
+		{"-expect-violation", 1, 0, 0, 0, 0, ""},
+		{"-expect-violation", 0, 300, 100, 0, 1, "no violation was found"},
+	} {
+		o, err := parse(append(strings.Fields(tc.args), "-d", "1m", "-faults", "transfer"), io.Discard)
+		if err != nil {
+			t.Fatal(err)
+		}
+		o.stdout = io.Discard
+		err = (&trial{options: o}).verdict(tc.violations, tc.acknowledged, tc.subjects, tc.undecided, map[nemesis.Kind]int{nemesis.Transfer: tc.transfers})
+		if (err == nil) != (tc.want == "") || err != nil && !strings.Contains(err.Error(), tc.want) {
+			t.Errorf("%+v: got %v", tc, err)
+		}
+	}
+}
+
+func TestUsage(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct {
+		args string
+		code int
+		want string
+	}{
+		{"-h", 0, "one-way-loss"},
+		{"-d 0s", 2, "see -h"},
+		{"-faults lightning", 2, `"lightning": expected some of kill-leader`},
+		{"-netns -sick flu", 2, `"flu": expected all, busy, or some of low-disk`},
+		{"-sick frozen/leader", 2, "expected -netns"},
+		{"-no-such-flag", 2, "flag provided but not defined"},
+	} {
+		var out, told bytes.Buffer
+		if code := run(t.Context(), strings.Fields(tc.args), &out, &told); code != tc.code || !strings.Contains(told.String(), tc.want) {
+			t.Errorf("%s: exit code %d: %s", tc.args, code, &told)
+		}
+	}
+}

@@ -1,0 +1,91 @@
+//go:build e2e
+
+package compat
+
+import (
+	"go/importer"
+	"go/token"
+	"go/types"
+	"io"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/exp/apidiff"
+
+	"github.com/dcann/dcann/internal/e2e/released"
+)
+
+const module = "github.com/dcann/dcann"
+
+var valueMethod = regexp.MustCompile(`^([\w/]+)\.(\w+)\.(\w+: func)`)
+
+// TestGoAPI fails on each exported name of a release that is gone or has another type. apidiff, which sees more than a
+// list can say, also compares this tree with the last release.
+func TestGoAPI(t *testing.T) {
+	t.Parallel()
+	if stored(t, "go", func(r released.Release) facts { return exported(importable(t, tree(t, r))) }) {
+		return
+	}
+	packages := importable(t, root)
+	moved := movedTypes(packages)
+	now := moved.resolveAll(exported(packages))
+	for fact := range maps.Clone(now) { // a pointer has the methods of its value
+		now[valueMethod.ReplaceAllString(fact, "$1.(*$2).$3")] = true
+	}
+	for _, release := range released.All() {
+		judge(t, release, "go", moved.resolveAll(brought(t, release, "go")).lostIn(now))
+	}
+	var broken []string
+	for name, before := range importable(t, tree(t, released.Last())) {
+		if packages[name] == nil {
+			continue // the lists have reported that
+		}
+		for _, change := range apidiff.Changes(before, packages[name]).Changes {
+			if message := short(change.Message); !change.Compatible && !moved.explains(name, message) {
+				broken = append(broken, name+"."+message)
+			}
+		}
+	}
+	judge(t, released.Last(), "go", broken)
+}
+
+// short removes the module's path from the names in text.
+func short(text string) string { return strings.ReplaceAll(text, module+"/", "") }
+
+// importable returns the packages of the tree at dir that third parties can import, by their path below its root.
+func importable(t *testing.T, dir string) map[string]*types.Package {
+	t.Helper()
+	var paths []string
+	const libraries = `{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}`
+	for path := range strings.FieldsSeq(goCommand(t, dir, "list", "-f", libraries, "./...")) {
+		parts := strings.Split(short(path), "/")
+		if parts[0] != "scripts" && !slices.Contains(parts, "internal") {
+			paths = append(paths, path)
+		}
+	}
+	if len(paths) < 10 {
+		t.Fatalf("%s has only the packages %q", dir, paths)
+	}
+	compiled := map[string]string{}
+	args := append([]string{"list", "-export", "-deps", "-f", "{{.ImportPath}} {{.Export}}"}, paths...)
+	for line := range strings.Lines(goCommand(t, dir, args...)) {
+		path, file, _ := strings.Cut(strings.TrimSpace(line), " ")
+		compiled[path] = file
+	}
+	loader := importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) {
+		return os.Open(compiled[path])
+	})
+	packages := map[string]*types.Package{}
+	for _, path := range paths {
+		loaded, err := loader.Import(path)
+		if err != nil {
+			t.Fatalf("load %s of %s: %v", path, dir, err)
+		}
+		packages[short(path)] = loaded
+	}
+	return packages
+}

@@ -1,0 +1,90 @@
+package compat
+
+import (
+	"flag"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/e2e/released"
+)
+
+const root = "../../.."
+
+var toStore = flag.String("store", "", "write the lists of this `release` to testdata/promised, and do not check them")
+
+func listPath(release released.Release, guard string) string {
+	return filepath.Join("testdata", "promised", release.String(), guard+".txt")
+}
+
+// brought returns the facts of a guard that a release was the first to have.
+func brought(t *testing.T, release released.Release, guard string) facts {
+	t.Helper()
+	text, err := os.ReadFile(listPath(release, guard))
+	if err != nil {
+		t.Fatalf(`%v: see "Releases" in docs/contributing.md`, err)
+	}
+	f := facts{}
+	for line := range strings.Lines(string(text)) {
+		f[strings.TrimSpace(line)] = true
+	}
+	return f
+}
+
+// hold fails on each fact in a guard's lists that is missing from those of this tree.
+func hold(t *testing.T, guard string, now facts) {
+	t.Helper()
+	for _, release := range released.All() {
+		judge(t, release, guard, brought(t, release, guard).lostIn(now))
+	}
+}
+
+// stored reports whether -store names a release. If so, it writes the guard's list for that release, with the facts that
+// no earlier list has. A fact under an exception for an earlier release is listed again, since nothing else guards it.
+func stored(t *testing.T, guard string, find func(released.Release) facts) bool {
+	t.Helper()
+	if *toStore == "" {
+		return false
+	}
+	all := released.All()
+	i := slices.IndexFunc(all, func(r released.Release) bool { return r.String() == *toStore })
+	if i < 0 {
+		t.Fatalf("-store %s: expected one of %s", *toStore, all)
+	}
+	found, exceptions := find(all[i]), readExceptions(t)
+	if t.Failed() {
+		t.FailNow()
+	}
+	for _, earlier := range all[:i] {
+		for fact := range brought(t, earlier, guard) {
+			excepts := func(e exception) bool { return e.release == earlier.String() && e.guard == guard && e.covers(fact) }
+			if !slices.ContainsFunc(exceptions, excepts) {
+				delete(found, fact)
+			}
+		}
+	}
+	var text []byte
+	for _, fact := range slices.Sorted(maps.Keys(found)) {
+		text = append(text, fact+"\n"...)
+	}
+	path := listPath(all[i], guard)
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, text, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return true
+}
+
+func tree(t *testing.T, release released.Release) string {
+	t.Helper()
+	dir, err := release.Tree(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}

@@ -1,0 +1,235 @@
+//go:build e2e
+
+package compat
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/e2e/released"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+)
+
+// patience is how long one step may take, with all its tries.
+const patience = 2 * time.Minute
+
+// TestUse runs the scripts in testdata with this tree. Every step must succeed, and must show every JSON member and
+// metric that it showed with a release. A script has one step a line:
+//
+//	dcann ARGUMENTS             run a command with -o json
+//	login ACCOUNT ARGUMENTS     the same, and log in at the address that it prints
+//	sh COMMAND                  run a line of shell, whose output counts for nothing
+//	start ARGUMENTS             start dcann, and let it run to the end of the script
+//	files ADDRESS               serve the directory as a web site, to the end of the script
+//	GET URL [WORD...]           expect status 200, and these words in the answer
+//	POST URL TYPE BODY          expect status 200
+//	eventually STEP             repeat a step until it succeeds
+//	NAME=MEMBER STEP            keep a member of the step's output as $NAME
+//	without RELEASE             this release skips the steps up to the next empty line
+//	since RELEASE               so do all releases before this one
+//
+// $ADDR_x is a free address of this machine, for any x, and $PORT_x its port. The registry of the commands is at $ADDR_REGISTRY.
+func TestUse(t *testing.T) {
+	t.Parallel()
+	if stored(t, "use", func(r released.Release) facts { return use(t, binary(t, r), r.String()) }) {
+		return
+	}
+	if now := use(t, current(t), "now"); !t.Failed() { // a script that ended early has not seen everything
+		hold(t, "use", now)
+	}
+}
+
+// use follows all scripts with the program of a release, and returns what they showed.
+func use(t *testing.T, program, release string) facts {
+	scripts, _ := filepath.Glob("testdata/*.txt")
+	seen := make([]facts, len(scripts))
+	var running sync.WaitGroup // the scripts mostly wait for proofs
+	for i, script := range scripts {
+		text, err := os.ReadFile(script)
+		if err != nil {
+			t.Fatal(err)
+		}
+		seen[i] = facts{}
+		running.Go(func() {
+			t.Run(filepath.Base(script), func(t *testing.T) { newUser(t, program, seen[i]).follow(string(text), release) })
+		})
+	}
+	running.Wait()
+	all := facts{}
+	for _, f := range seen {
+		maps.Copy(all, f)
+	}
+	return all
+}
+
+// user follows one script with one program.
+type user struct {
+	t            *testing.T
+	program, dir string
+	variables    map[string]string
+	seen         facts
+}
+
+func newUser(t *testing.T, program string, seen facts) *user {
+	dir, err := os.MkdirTemp("", "compat") // the paths of t.TempDir are too long for a socket
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	return &user{t: t, program: program, dir: dir, variables: map[string]string{}, seen: seen}
+}
+
+var stepLine = regexp.MustCompile(`^(?:([A-Z]+)=(\w+) )?(eventually )?(\S+) (.*)$`)
+
+// older reports whether release came before the release first. A name that is no release means this tree.
+func (u *user) older(release, first string) bool {
+	seen := false
+	for _, r := range released.All() {
+		if r.String() == first {
+			return seen
+		}
+		seen = seen || r.String() == release
+	}
+	u.t.Fatalf("%q is no release", first)
+	return false
+}
+
+// follow does the steps of a script that are for this release.
+func (u *user) follow(script, release string) {
+	skip := false
+	for i, line := range strings.Split(script, "\n") {
+		first, since := strings.CutPrefix(line, "since ")
+		skip = line != "" && (skip || line == "without "+release || since && u.older(release, first))
+		if skip || since || line == "" || line[0] == '#' || strings.HasPrefix(line, "without ") {
+			continue
+		}
+		m := stepLine.FindStringSubmatch(line)
+		if m == nil {
+			u.t.Fatalf("line %d is no step", i+1)
+		}
+		ctx, cancel := context.WithTimeout(u.t.Context(), patience)
+		shown, err := u.step(ctx, m[4], m[5])
+		if err != nil && m[3] != "" {
+			err = testkit.Poll(ctx, patience/2, func() (err error) {
+				shown, err = u.step(ctx, m[4], m[5])
+				return err
+			})
+		}
+		cancel()
+		if err != nil {
+			u.t.Fatalf("line %d: %s\n%v", i+1, line, err)
+		}
+		if m[1] != "" {
+			members, _ := shown.(object)
+			if u.variables[m[1]], _ = members[m[2]].(string); u.variables[m[1]] == "" {
+				u.t.Fatalf("line %d: %s\nthe output has no text %q: %v", i+1, line, m[2], shown)
+			}
+		}
+	}
+}
+
+var (
+	commandName = regexp.MustCompile(`^[a-z-]+( [a-z][a-z-]*\b(?: |$))?`)
+	routeName   = regexp.MustCompile(`^http://[^/]+([^? ]*)`)
+)
+
+// step does one step, and returns the first JSON value of its output.
+func (u *user) step(ctx context.Context, verb, rest string) (any, error) {
+	args := strings.Fields(os.Expand(rest, u.variable))
+	switch verb {
+	case "dcann":
+		text, err := proc.Check(ctx, u.command(u.program, append(args, "-o", "json")...))
+		if err != nil {
+			return nil, err
+		}
+		return u.seen.addJSON("dcann "+strings.TrimSpace(commandName.FindString(rest)), text), nil
+	case "login":
+		text, err := u.withLogin(ctx, args[0], args[1:])
+		return u.seen.addJSON("dcann "+strings.Join(args[1:3], " "), text), err
+	case "sh":
+		_, err := proc.Check(ctx, u.command("sh", "-ec", os.Expand(rest, u.variable)))
+		return nil, err
+	case "start":
+		proc.Start(u.t, u.command(u.program, args...))
+		return nil, nil
+	case "files":
+		l, err := net.Listen("tcp", args[0])
+		if err == nil {
+			go http.Serve(l, http.FileServer(http.Dir(u.dir)))
+			u.t.Cleanup(func() { l.Close() })
+		}
+		return nil, err
+	case http.MethodGet, http.MethodPost:
+		text, err := request(ctx, verb, args)
+		for _, word := range args[1:] {
+			if verb == http.MethodGet && err == nil && !strings.Contains(text, word) {
+				err = fmt.Errorf("the answer lacks %s", word)
+			}
+		}
+		u.seen.addMetrics(text)
+		return u.seen.addJSON(verb+" "+routeName.FindStringSubmatch(rest)[1], text), err
+	}
+	return nil, fmt.Errorf("%q is no step", verb)
+}
+
+// variable returns the value of $name. The first use of an address picks it.
+func (u *user) variable(name string) string {
+	if of, ok := strings.CutPrefix(name, "PORT_"); ok {
+		return strings.TrimPrefix(u.variable("ADDR_"+of), "127.0.0.1:")
+	}
+	if u.variables[name] == "" && strings.HasPrefix(name, "ADDR_") {
+		u.variables[name] = testkit.AddressOn(u.t, "127.0.0.1")
+	}
+	if u.variables[name] == "" {
+		u.t.Fatalf("$%s is not set", name)
+	}
+	return u.variables[name]
+}
+
+// command returns a command that sees nothing of the caller's wallet and settings.
+func (u *user) command(name string, args ...string) *exec.Cmd {
+	cmd := exec.Command(name, args...)
+	cmd.Dir = u.dir
+	cmd.Env = []string{
+		"PATH=" + filepath.Dir(u.program) + string(filepath.ListSeparator) + os.Getenv("PATH"), "HOME=" + u.dir,
+		"DCANN_REGISTRY=http://" + u.variable("ADDR_REGISTRY"), "DCANN_MIN_FREE=1048576",
+		"DCANN_RETRY=1m", "DCANN_PROOF_WAIT=1m", "DCANN_NO_NOTICES=true",
+	}
+	return cmd
+}
+
+// request sends a request and returns the body of a good answer. args are the URL and, for POST, the type and the
+// body.
+func request(ctx context.Context, method string, args []string) (string, error) {
+	args = append(args, "", "")
+	r, err := http.NewRequestWithContext(ctx, method, args[0], strings.NewReader(args[2]))
+	if err != nil {
+		return "", err
+	}
+	if method == http.MethodPost {
+		r.Header.Set("Content-Type", args[1])
+	}
+	answer, err := http.DefaultClient.Do(r)
+	if err != nil {
+		return "", err
+	}
+	defer answer.Body.Close()
+	body, err := io.ReadAll(answer.Body)
+	if answer.StatusCode != http.StatusOK {
+		return "", fmt.Errorf("status %d: %s", answer.StatusCode, body)
+	}
+	return string(body), err
+}

@@ -1,0 +1,155 @@
+package countries
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// events plays all events in a random order, again and again, and each at least once. Only one country leaves.
+func (a *attack) events(dice *rand.Rand) {
+	defer a.over.Store(true)
+	some := func(of int) *country { return a.countries[dice.IntN(of)] }
+	const leaves = "a country is suspended, and then leaves"
+	all := map[string]func(){
+		"a node is killed":               func() { a.killed(4*time.Second, nil, some(3).nodes[dice.IntN(3)]) },
+		"a country is killed":            func() { c := some(3); a.killed(8*time.Second, c, c.nodes...) },
+		"the resolver is killed":         func() { a.restartResolver(func() { a.sleep(time.Second) }) },
+		"a cosigner is killed":           func() { a.killed(3*time.Second, nil, a.cosigners[dice.IntN(4)]) },
+		"a node is cut from its country": func() { c := some(3); a.cut(nil, c.nodes[dice.IntN(3)], c.nodes) },
+		// not the liar, which is no node
+		"a country is cut from the resolver": func() { c := some(2); a.cut(c, a.resolver, c.nodes) },
+		"a hidden change, refused":           func() { a.lie(hideChange, func() {}) },
+		"a fork, proved by evidence":         func() { a.lie(a.fork(a.liar), a.checkEvidence) },
+
+		"a witness and the auditor stop": func() { a.stopCosigners(a.cosigners[dice.IntN(3)], a.cosigners[3]) },
+		"the keys of providers rotate":   a.rotateProviders,
+		"the key of a log rotates":       func() { a.rotateLog(a.countries[0]) },
+		"a policy changes":               func() { a.changePolicy(some(3)) },
+		"a country is restored":          func() { a.restore(a.countries[1]) },
+		leaves:                           func() { a.leave(a.countries[3]) },
+	}
+	end := time.Now().Add(a.length)
+	for first := true; first || time.Now().Before(end); first = false {
+		names := slices.Sorted(maps.Keys(all))
+		dice.Shuffle(len(names), reflect.Swapper(names))
+		for _, name := range names {
+			if !first && time.Now().After(end) {
+				return
+			}
+			fmt.Fprintln(os.Stderr, time.Now().Format(time.TimeOnly), name)
+			all[name]()
+			a.count("events: " + name)
+			a.atOnce(3, func(i int) { a.recovers(a.countries[i]) })
+		}
+		delete(all, leaves)
+	}
+}
+
+// recovers waits until a country publishes, and the resolver proves its answers.
+func (a *attack) recovers(c *country) {
+	a.until("a checkpoint of "+string(c.code), func() error {
+		_, err := c.client.SubjectBundle(a.ctx, merkle.Key{}, true)
+		return err
+	})
+	a.shows(c.vault.id, c.vault.url)
+}
+
+// lasts waits while a fault lasts. It keeps the resolver from a country, unless that is nil.
+func (a *attack) lasts(d time.Duration, c *country) {
+	if c != nil {
+		set := func(t time.Time) { a.mu.Lock(); a.cutOff[c.code] = t; a.mu.Unlock() }
+		set(time.Now())
+		defer set(time.Time{})
+	}
+	a.sleep(d)
+}
+
+func (a *attack) killed(d time.Duration, whole *country, victims ...*process) {
+	for _, p := range victims {
+		p.kill()
+	}
+	a.lasts(d, whole)
+	for _, p := range victims {
+		a.start(p)
+	}
+}
+
+func (a *attack) cut(whole *country, one *process, others []*process) {
+	both := func(do func(from, to int) error) {
+		for _, other := range others {
+			if other != one {
+				a.must(errors.Join(do(one.place, other.place), do(other.place, one.place)))
+			}
+		}
+	}
+	both(a.wires.Cut)
+	a.lasts(12*time.Second, whole)
+	both(a.wires.Mend)
+}
+
+// lie lies until the resolver has refused the liar, and caught has returned. The operators of resolver and
+// gate then forgive the country, so that it can lie again.
+func (a *attack) lie(lie func(*proof.Bundle), caught func()) {
+	defer a.excuses.begin(excuse{cause: lied, country: a.liar.of.code})()
+	a.liar.lie.Store(&lie)
+	a.sleep(2 * refresh)
+	a.shows(a.liar.of.vault.id, wire.ProblemBase+string(registry.Unverifiable))
+	caught()
+	a.liar.lie.Store(nil)
+	if len(a.evidence()) > 0 {
+		a.restartResolver(func() { a.must(os.RemoveAll(a.path("resolver/evidence"))) })
+		a.restartGate(func() { a.must(os.RemoveAll(a.path("gate/resolver/evidence"))) })
+	}
+}
+
+// restartResolver kills the resolver, calls meanwhile, and returns when it answers again.
+func (a *attack) restartResolver(meanwhile func()) {
+	defer a.excuses.begin(excuse{cause: resolverDown})()
+	a.resolver.kill()
+	meanwhile()
+	a.start(a.resolver)
+	a.answers(a.resolver.url() + "/livez")
+}
+
+func (a *attack) evidence() []string {
+	return rogue.Must(fs.Glob(os.DirFS(a.dir), "resolver/evidence/"+strings.Repeat("[0-9a-f]", 64)))
+}
+
+func (a *attack) checkEvidence() {
+	a.until("evidence of the fork", func() error {
+		a.shows(a.liar.of.vault.id)
+		if len(a.evidence()) == 0 {
+			return fs.ErrNotExist
+		}
+		return nil
+	})
+	for _, file := range a.evidence() { // evidence against another country would fail here
+		a.dcann("evidence --trust liar.txt %s", file)
+	}
+}
+
+// answers waits for the status 200.
+func (n *network) answers(url string) {
+	n.until(url, func() error {
+		res, body, err := get(url)
+		if err == nil && res.StatusCode != http.StatusOK {
+			return errors.New(string(body))
+		}
+		return err
+	})
+}

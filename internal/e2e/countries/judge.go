@@ -1,0 +1,67 @@
+package countries
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// answer is what the resolver has said of a passport.
+type answer struct {
+	asked  time.Time
+	stale  bool // by the header
+	record wire.Record
+}
+
+func (a answer) proof() *wire.Proof { return cmp.Or(a.record.Proof, new(wire.Proof)) }
+
+func (a answer) asOf() time.Time { return a.proof().AsOf.Millis().Time() }
+
+func (a answer) country() registry.Country {
+	country, _ := proof.SplitOrigin(a.proof().Origin)
+	return country
+}
+
+// judge holds an answer against what its person has signed. seen is the highest seq of the answers before.
+// cutOff is the time since which the resolver could not reach the country, or zero.
+func (a answer) judge(history []signed, endpoint string, seen uint64, cutOff time.Time) error {
+	r := a.record
+	asOf := a.asOf()
+	if r.Seq >= uint64(len(history)) {
+		return errors.New("nobody has signed this")
+	}
+	head := history[r.Seq]
+	switch {
+	case r.ID != head.ID || r.Head != head.Name || !bytes.Equal(r.Record, head.RecordJSON()):
+		return errors.New("nobody has signed this")
+	case a.country() != head.in && a.country() != head.To:
+		return errors.New("it is proved by a country in which the passport did not live")
+	case r.Seq < seen:
+		return fmt.Errorf("operation %d was shown before", seen)
+	case slices.ContainsFunc(history[r.Seq+1:],
+		func(s signed) bool { return !s.acknowledged.IsZero() && s.acknowledged.Add(clockSlack).Before(asOf) }):
+		return errors.New("it lacks an operation that was acknowledged before its time")
+	case len(r.Strands) != 1 || !slices.Equal(r.Strands[0].Endpoint, []string{endpoint}) &&
+		(r.Strands[0].Endpoint != nil || !strings.HasPrefix(string(r.Strands[0].Withheld), "country-")):
+		return errors.New("its strand is not as the provider has accepted it")
+	case a.stale != r.Proof.Stale:
+		return errors.New("header and body disagree about stale")
+	case !a.stale && (a.asked.Sub(asOf) > proof.MaxAge || !cutOff.IsZero() && a.asked.Sub(cutOff) > refresh+lastFetch):
+		return errors.New("it is stale, and not marked")
+	}
+	return nil
+}
+
+const (
+	refresh    = time.Second            // of the resolver's cache
+	lastFetch  = 3 * time.Second        // for a fetch that had its answer when the cable was cut
+	clockSlack = 100 * time.Millisecond // registry time may be a little ahead
+)

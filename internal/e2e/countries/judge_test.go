@@ -1,0 +1,42 @@
+//go:build e2e && linux
+
+package countries
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func TestTheJudgeFindsEachSortOfWrongAnswer(t *testing.T) {
+	t.Parallel()
+	p, now := newPerson(&country{code: "xa"}, vault{id: rogue.New().Vault, sign: testkit.Key()}), time.Now()
+	head := p.signed[0]
+	history := append(p.history(), signed{acknowledged: now})
+	var seen uint64
+	var cutOff time.Time
+	for want, alter := range map[string]func(*answer){
+		"<nil>":          func(*answer) {},
+		"nobody":         func(a *answer) { a.record.Record = nil },
+		"did not live":   func(a *answer) { a.record.Proof.Origin = "h/xb" },
+		"shown before":   func(*answer) { seen = 1 },
+		"lacks":          func(a *answer) { a.record.Proof.AsOf += 1000 },
+		"its strand":     func(a *answer) { a.record.Strands[0].Endpoint[0] += "x" },
+		"disagree":       func(a *answer) { a.stale = true },
+		"and not marked": func(*answer) { cutOff = now.Add(-time.Minute) },
+	} {
+		seen, cutOff = 0, time.Time{}
+		a := answer{asked: now, record: wire.Record{ID: p.id, Head: head.Name, Record: head.RecordJSON(),
+			Strands: []wire.Strand{{Endpoint: []string{p.endpoint()}}}, Proof: &wire.Proof{Origin: "h/xa",
+				AsOf: wire.Time(now.UnixMilli())}}}
+		alter(&a)
+		if err := a.judge(history, p.endpoint(), seen, cutOff); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%v: expected %q", err, want)
+		}
+	}
+}

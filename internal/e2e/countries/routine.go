@@ -1,0 +1,216 @@
+package countries
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"github.com/dcann/dcann/federation"
+	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/node"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/wallet"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// This file has the routine events. Each is done with the commands of the runbook.
+
+// stopCosigners outlasts the 30 s after which leaders publish without a quorum. The witness's own country then lacks
+// only the auditor. At the end, the others lack only the witness.
+func (a *attack) stopCosigners(witness, auditor *process) {
+	witness.kill()
+	a.killed(34*time.Second, nil, auditor)
+	a.sleep(3 * time.Second)
+	a.start(witness)
+}
+
+// newKey makes a key file with a name of its own, and returns the name.
+func (a *attack) newKey() string {
+	file := fmt.Sprintf("key-%d.pem", time.Now().UnixNano())
+	a.dcann("key new --out %s", file)
+	return file
+}
+
+// rotateProviders replaces the keys that have accepted all strands, and the key of the gate.
+func (a *attack) rotateProviders() {
+	for _, c := range a.countries[:3] {
+		end := a.excuses.begin(excuse{cause: providerChanged, country: c.code})
+		a.dcann("org update --key %s-vault.pem --replace %s %s%s", c.code, a.newKey(), c.vault.id, c.writing())
+		a.recovers(c)
+		end()
+	}
+	a.rotateGate()
+}
+
+// amend has the board change the entry of a country, and returns the new one.
+func (a *attack) amend(c *country, edit func(*federation.Country)) (entry federation.Country) {
+	file := string(c.code) + ".json"
+	a.must(json.Unmarshal(rogue.Must(os.ReadFile(a.path(file))), &entry))
+	edit(&entry)
+	a.must(os.WriteFile(a.path(file), rogue.Must(json.Marshal(entry)), 0o600))
+	a.decide("--country %s", file)
+	return entry
+}
+
+// listed is how many keys of one sort a country keeps in the zone.
+const listed = 15
+
+func newest[T any](list []T, next T) []T { return append(list[max(0, len(list)-listed+1):], next) }
+
+// nextPolicy signs the next policy with these flags, and submits it. It waits for no follower of the zone.
+func (a *attack) nextPolicy(c *country, format string, args ...any) {
+	file := fmt.Sprintf("policy-%d.jwt", a.decisions)
+	a.dcann("policy next --retry 3m --registry %s --key %s/accreditation.pem --out %s %s", c.nodes[0].url(), c.code, file,
+		fmt.Sprintf(format, args...))
+	a.until("the next policy of "+string(c.code), func() error {
+		_, err := a.try("policy submit --config %s/n0/node.yaml %s", c.code, file)
+		return err
+	})
+}
+
+// changePolicy gives a country a new second accreditation key, and another quota.
+func (a *attack) changePolicy(c *country) {
+	file := a.newKey()
+	a.amend(c, func(e *federation.Country) {
+		key := rogue.Must(wallet.ReadKey(a.path(file))).Public().Multikey()
+		e.Accreditation = slices.Concat(e.Accreditation[:1], newest(e.Accreditation[1:], key))
+	})
+	a.nextPolicy(c, "--accreditation %s/accreditation.pem,%s --per-hour %d", c.code, file, 1000-a.decisions%100)
+}
+
+// addLog has the board list the log of a country with this key file and epoch. It returns the keys of all its logs.
+func (a *attack) addLog(c *country, file string, epoch uint64) (keys []string) {
+	trust := a.dcann("trust --key %s --origin %s", file, proof.Origin(string(c.code)+".example", c.code, epoch))
+	key := rogue.Must(proof.ParseTrust([]byte(trust + "\n"))).Logs()[0].Keys[0]
+	for _, l := range a.amend(c, func(e *federation.Country) { e.Logs = newest(e.Logs, federation.Log{Key: key}) }).Logs {
+		keys = append(keys, l.Key)
+	}
+	return keys
+}
+
+// rotateLog changes the checkpoint key of a country that was never restored, in a rolling restart.
+func (a *attack) rotateLog(c *country) {
+	file := a.newKey()
+	keys := a.addLog(c, file, 0)
+	a.nextPolicy(c, "--checkpoint %s", strings.Join(keys[len(keys)-2:], ","))
+	for i, p := range c.nodes {
+		p.kill()
+		a.must(os.WriteFile(a.path(fmt.Sprintf("%s/n%d/%s", c.code, i, node.CheckpointKeyFile)),
+			rogue.Must(os.ReadFile(a.path(file))), 0o600))
+		a.start(p)
+		a.answers(p.url() + "/readyz")
+	}
+}
+
+// restore puts all nodes of a country back to a backup. That lacks a change of one passport, which the resolver has
+// proved. Only this passport may be refused, and only until its holder sends the change again.
+func (a *attack) restore(c *country) {
+	a.restoring.Lock()
+	defer a.restoring.Unlock()
+	at := slices.Index(a.countries, c)
+	unchanged := a.people[at]
+	loser := a.people[at+3]
+	file := fmt.Sprintf("%d.backup", a.decisions)
+	a.until("a backup", func() error {
+		_, err := a.try("backup --config %s/n0/node.yaml --to %s", c.code, file)
+		return err
+	})
+	a.operate(loser, registry.Update, "")
+	lost := loser.signed[len(loser.signed)-1]
+	a.shows(loser.id, string(lost.Name))
+
+	defer a.excuses.begin(excuse{cause: lostChange, passport: loser.id})()
+	for _, p := range c.nodes {
+		p.kill()
+	}
+	a.atOnce(len(c.nodes), func(i int) {
+		a.must(os.RemoveAll(a.path(fmt.Sprintf("%s/n%d/data", c.code, i))))
+		a.dcann("restore --config %s/n%d/node.yaml %s", c.code, i, file)
+		a.start(c.nodes[i])
+	})
+	a.answers(c.nodes[0].url() + "/readyz")
+	epoch := a.newEpoch(c)
+	a.addLog(c, fmt.Sprintf("%s/n0/%s", c.code, node.CheckpointKeyFile), epoch)
+	a.shows(unchanged.id, fmt.Sprintf(`/%s/%d"`, c.code, epoch))
+	a.shows(loser.id, wire.ProblemBase+string(registry.Unverifiable))
+	_, err := c.client.Submit(a.ctx, lost.Bytes())
+	a.must(err)
+	a.shows(loser.id, string(lost.Name))
+}
+
+// newEpoch waits until a restored country has begun another incarnation, and returns its number.
+func (a *attack) newEpoch(c *country) uint64 {
+	a.until("the next incarnation of "+string(c.code), func() error {
+		who, err := c.client.Registry(a.ctx)
+		if err != nil {
+			return err
+		}
+		if who.Incarnation == nil || who.Incarnation.Number <= c.epoch {
+			return fmt.Errorf("it has %v", who.Incarnation)
+		}
+		c.epoch = who.Incarnation.Number
+		return nil
+	})
+	return c.epoch
+}
+
+// settleLeavers gives the fourth country three passports: one that will stay, another native, and one from abroad.
+func (a *attack) settleLeavers() {
+	first := a.countries[0]
+	fourth := a.countries[3]
+	a.leavers = make([]*person, 3)
+	a.atOnce(3, func(i int) { a.leavers[i] = a.newResident([]*country{fourth, fourth, first}[i], first) })
+	guest := a.leavers[2]
+	a.relocate(guest, fourth)
+	a.shows(guest.id, guest.endpoint(), fmt.Sprintf(`/%s"`, fourth.code))
+}
+
+// leave suspends a country, lets two passports move out, and has it leave. A newcomer must find both without it.
+func (a *attack) leave(c *country) {
+	stays := a.leavers[0]
+	movers := a.leavers[1:]
+	refused := wire.ProblemBase + string(registry.Suspended)
+	end := a.excuses.begin(excuse{cause: suspended, country: c.code})
+	a.decide("--status %s=suspended", c.code)
+	a.shows(stays.id, refused)
+	a.decide("--status %s=leaving", c.code)
+	a.shows(stays.id, stays.endpoint())
+	end()
+	a.nodesFollow() // or they refuse the moves
+	a.atOnce(len(movers), func(i int) { a.relocate(movers[i], a.countries[0]) })
+	a.excuses.begin(excuse{cause: suspended, country: c.code})
+	a.decide("--status %s=left", c.code)
+	a.shows(stays.id, refused)
+	a.atOnce(len(movers), func(i int) {
+		a.shows(movers[i].id, movers[i].endpoint(), fmt.Sprintf(`/%s"`, a.countries[0].code))
+		a.until("a newcomer's look-up", func() error {
+			_, err := a.try("--wallet newcomer-%d resolve %s"+follow, i, movers[i].id)
+			return err
+		})
+	})
+}
+
+// nodesFollow waits until all nodes have the last decision of the board.
+func (a *attack) nodesFollow() {
+	for _, c := range a.countries {
+		for _, p := range c.nodes {
+			a.follows(p)
+		}
+	}
+}
+
+func (a *attack) follows(p *process) {
+	want := fmt.Sprintf("dcann_zone_version{role=\"targets\"} %d\n", a.decisions+1)
+	a.until("the zone at "+p.name, func() error {
+		_, body, err := get(p.url() + "/metrics")
+		if err == nil && !strings.Contains(string(body), want) {
+			return fmt.Errorf("its metrics lack %q", want)
+		}
+		return err
+	})
+}

@@ -1,0 +1,91 @@
+//go:build e2e && linux
+
+package custody
+
+import (
+	"bytes"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/internal/testkit/storagetest"
+)
+
+var (
+	seed   = flag.Uint64("seed", 1, "the seed of the run; 0 picks a random one")
+	rounds = flag.Int("rounds", 1, "how often the run plays each scene")
+	only   = flag.String("scene", "", "play only the scenes with this text in their names")
+)
+
+// mutant is the product with one function that does nothing. The scenes with this text in their names must fail on it,
+// for this reason.
+type mutant struct {
+	name, file, function string
+	scenes               string
+	reason               reason
+}
+
+var mutants = []mutant{
+	{"without the replay", "resolver/gate/replay.go",
+		"func (r *replay) run(ctx context.Context, lines io.Reader) error {", "goes back", readAfterLoss},
+	{"without the comparison", "internal/holder/move_files.go",
+		"func (c *copier) untilEqual(ctx context.Context) error {", "write during a move", lostInMove},
+}
+
+// overlay returns the flag with which go builds the mutant.
+func (m mutant) overlay(t *testing.T) string {
+	path, err := filepath.Abs("../../../" + m.file)
+	storagetest.Must(t, err)
+	source, err := os.ReadFile(path)
+	if err != nil || bytes.Count(source, []byte(m.function)) != 1 {
+		t.Fatalf("the mutation %q no longer applies (%v): expected this line once in %s:\n%s", m.name, err, m.file, m.function)
+	}
+	changed, list := filepath.Join(t.TempDir(), "mutant.go"), filepath.Join(t.TempDir(), "overlay.json")
+	storagetest.Must(t, os.WriteFile(changed, bytes.Replace(source, []byte(m.function), []byte(m.function+" return nil;"), 1), 0o600))
+	text, _ := json.Marshal(map[string]any{"Replace": map[string]string{path: changed}})
+	storagetest.Must(t, os.WriteFile(list, text, 0o600))
+	return "-overlay=" + list
+}
+
+func TestCustody(t *testing.T) {
+	if *seed == 0 {
+		*seed = 1 + rand.Uint64N(1e9)
+	}
+	fmt.Printf("to play this run again: go test -tags e2e ./internal/e2e/custody -seed %d -rounds %d\n", *seed, *rounds)
+	bucket := storagetest.S3(t)
+	t.Run("product", func(t *testing.T) {
+		program := os.Getenv("DCANN") // such as a release
+		if program == "" {
+			program = build(t)
+		}
+		r := newRun(t, program, bucket)
+		if failed := r.play(*only); failed != nil {
+			t.Fatal(r.report(failed))
+		}
+		t.Log(r.tally)
+	})
+	for _, m := range mutants {
+		t.Run(m.name, func(t *testing.T) {
+			r := newRun(t, build(t, m.overlay(t)), bucket)
+			switch failed := r.play(m.scenes); {
+			case failed == nil:
+				t.Fatal(r.report(&failure{"the run has not noticed the mutation", "expected: " + string(m.reason)}))
+			case failed.reason != m.reason:
+				t.Fatalf("%s\nexpected another failure: %s", r.report(failed), m.reason)
+			default:
+				t.Logf("the run fails as it must: %v", failed)
+			}
+		})
+	}
+}
+
+func build(t *testing.T, flags ...string) (program string) {
+	program = filepath.Join(t.TempDir(), "dcann")
+	storagetest.Must(t, proc.Build(t.Context(), program, "", flags...))
+	return program
+}

@@ -1,0 +1,40 @@
+//go:build e2e
+
+package interop
+
+import (
+	"crypto/rand"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"golang.org/x/mod/sumdb/note"
+
+	"github.com/dcann/dcann/internal/e2e"
+	"github.com/dcann/dcann/internal/testkit/proc"
+)
+
+// tesseraIsCosigned has dcann witness cosign a log that tessera's appender keeps. Both are restarted once.
+func tesseraIsCosigned(t *testing.T, tessera string) {
+	dir := t.TempDir()
+	private, public, err := note.GenerateKey(rand.Reader, "example.com/behind-the-sofa")
+	if err == nil {
+		err = os.WriteFile(filepath.Join(dir, "logs.txt"), []byte("log "+public+"\n"), 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	e2e.Run(t, dir, nil, proc.Binary(t), "key", "new", "--out", "w.pem")
+	for _, size := range []string{"300", "600"} {
+		t.Run(size, func(t *testing.T) {
+			witness := proc.Start(t, e2e.Command(dir, nil, proc.Binary(t), "witness", "--http", "127.0.0.1:0",
+				"--trust", "logs.txt", "--data", "w", "--key", "w.pem", "--name", "witness.example"))
+			ready := e2e.AwaitLog(t, witness, `msg=ready http=(\S+) key="?([^"\s]+)`)
+			last := e2e.Run(t, dir, nil, tessera, "append", "log", private, "witness ours "+ready[2]+" "+ready[1]+"\nquorum ours\n")
+			if !strings.Contains(last, "\n"+size+"\n") || !strings.Contains(last, "— witness.example ") {
+				t.Errorf("tessera has published:\n%s", last)
+			}
+		})
+	}
+}

@@ -1,0 +1,95 @@
+//go:build e2e
+
+package javascript
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	bip39 "github.com/blinklabs-io/go-bip39"
+
+	"github.com/dcann/dcann/internal/e2e"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+)
+
+// TestJavaScript runs the test files that need no server. The first lines of each say what it checks. The vectors are
+// those that the Go code runs.
+func TestJavaScript(t *testing.T) {
+	t.Parallel()
+	testkit.Tool(t, "node")
+	const client, wallet = "registry/client/js/test/", "internal/apps/webwallet/test/"
+	for file, args := range map[string][]string{
+		client + "compare.mjs":               {"../../../../internal/protocols/compare/testdata/vectors.json"},
+		client + "grants.mjs":                nil,
+		client + "histories.mjs":             {"../../.."},
+		client + "links.mjs":                 nil,
+		client + "shapes.mjs":                {"../../../shape"},
+		client + "signed-records.mjs":        nil,
+		client + "signin.mjs":                {"../../../grant/testdata/signin.json"},
+		client + "time.mjs":                  nil,
+		wallet + "decision.mjs":              nil,
+		wallet + "handover.mjs":              nil,
+		wallet + "lifecycle.mjs":             {"../../../holder/lifecycle/testdata/vectors.json"},
+		wallet + "offers.mjs":                nil,
+		wallet + "records.mjs":               nil,
+		wallet + "recovery.mjs":              {strings.Join(bip39.GetWordList(), " ")},
+		wallet + "screens.mjs":               nil,
+		wallet + "texts.mjs":                 nil,
+		"scripts/interop/merkle/vectors.mjs": {"../../../registry/merkle/testdata/vectors.json"},
+	} {
+		dir, name := filepath.Split(file)
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			e2e.Run(t, dir, nil, "node", append([]string{name}, args...)...)
+		})
+	}
+}
+
+// TestJavaScriptClient uses the package in registry/client/js for every kind of operation and statement on a real
+// node. The package follows FORMAT.md and openapi.yaml, and shares no code with the registry.
+func TestJavaScriptClient(t *testing.T) {
+	t.Parallel()
+	testkit.Tool(t, "node")
+	url, data := e2e.StartNode(t)
+	var made struct {
+		Policy struct{ Text string }
+	}
+	out := e2e.Run(t, "registry/client/js/test", nil, "node", "story.mjs", url, filepath.Join(data, "accreditation.pem"))
+	if err := json.Unmarshal([]byte(out), &made); err != nil {
+		t.Fatalf("story.mjs printed %q: %v", out, err)
+	}
+	file := filepath.Join(t.TempDir(), "policy.jwt")
+	if err := os.WriteFile(file, []byte(made.Policy.Text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	e2e.Run(t, "", nil, proc.Binary(t), "policy", "show", file)
+
+	readme, err := os.ReadFile("registry/client/js/README.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, after, _ := strings.Cut(string(readme), "```js\n")
+	example, _, found := strings.Cut(after, "```")
+	if !found || !strings.Contains(example, "http://127.0.0.1:7400") {
+		t.Fatalf("the package's README has the example %q: expected one with the address of a registry", example)
+	}
+	example = strings.ReplaceAll(example, "http://127.0.0.1:7400", url)
+	e2e.Run(t, "registry/client/js", nil, "node", "--input-type=module", "--eval", example)
+}
+
+// TestJavaScriptClientAtItsOldPlace checks that each module can still be imported from scripts/interop/client.
+func TestJavaScriptClientAtItsOldPlace(t *testing.T) {
+	t.Parallel()
+	testkit.Tool(t, "node")
+	e2e.Run(t, "scripts/interop/client", nil, "node", "--input-type=module", "--eval", `
+		import { deepStrictEqual } from 'node:assert'
+		import '@dcann/client'
+		for (const name of ['bytes', 'history', 'index', 'jws', 'keys', 'registry', 'sign', 'strands']) {
+			const [old, moved] = await Promise.all(['./', '../../../registry/client/js/'].map((dir) => import(dir + name + '.js')))
+			deepStrictEqual({ ...old }, { ...moved })
+		}`)
+}

@@ -1,0 +1,39 @@
+//go:build e2e
+
+package javascript
+
+import (
+	"archive/zip"
+	"io/fs"
+	"path/filepath"
+	"testing"
+
+	"github.com/dcann/dcann/internal/e2e"
+	"github.com/dcann/dcann/internal/testkit"
+)
+
+// TestWalletCustody checks the browser's copying of files, and reads the ZIP64 that it writes. The large file is sparse.
+func TestWalletCustody(t *testing.T) {
+	t.Parallel()
+	testkit.Tool(t, "node")
+	dir := t.TempDir()
+	e2e.Run(t, "internal/apps/webwallet/test", nil, "node", "custody.mjs", dir)
+	for name, want := range map[string]struct{ entries, bytes uint64 }{
+		"large.zip": {3, 1<<32 + 13},
+		"many.zip":  {1 << 16, 4},
+	} {
+		archive, err := zip.OpenReader(filepath.Join(dir, name))
+		if err != nil {
+			t.Fatal(name, err)
+		}
+		defer archive.Close()
+		var bytes uint64
+		for _, entry := range archive.File {
+			bytes += entry.UncompressedSize64
+		}
+		last, err := fs.ReadFile(archive, "last")
+		if uint64(len(archive.File)) != want.entries || bytes != want.bytes || string(last) != "last" {
+			t.Errorf("%s has %d entries with %d bytes, and the last is %q: %v", name, len(archive.File), bytes, last, err)
+		}
+	}
+}

@@ -1,0 +1,153 @@
+//go:build e2e
+
+package manual
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/e2e"
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+)
+
+// defaultAddress is where a node listens and a client asks, if nothing else is said.
+const defaultAddress = "127.0.0.1:7400"
+
+const endOfBlock = "--- end of a block"
+
+var (
+	// sourceBlock finds a Go file whose first line is its name.
+	sourceBlock = regexp.MustCompile("(?ms)^```go\n(// (\\w+\\.go)\n.*?)^```$")
+
+	pageAddress = regexp.MustCompile(`(127\.0\.0\.1|localhost):[0-9]{4}\b`)
+	devNode     = regexp.MustCompile(`(?m)dcann serve --dev .*$`)
+)
+
+// TestPages types the shell blocks of each page of the manual, like a reader who copies them into a terminal:
+// in order, in one shell, from the top of the repository, with the real binary. Only the addresses differ, so
+// that the test does not meet a registry that already runs here. Each line of a sample must be printed by the
+// commands above it, in the same order. docs/contributing.md says how to write a page.
+func TestPages(t *testing.T) {
+	t.Parallel()
+	typed := 0
+	for _, page := range e2e.Pages(t) {
+		if text := e2e.ReadFile(t, page); !slices.Contains([]string{e2e.Runbook, e2e.Installing, e2e.FirstDay}, page) && e2e.ShellBlock.MatchString(text) {
+			typed++
+			t.Run(strings.TrimSuffix(filepath.Base(page), ".md"), func(t *testing.T) {
+				t.Parallel()
+				if strings.Contains(text, "dcann coalition publish") {
+					testkit.AvoidMonthEnd(e2e.Timeout) // a coalition publishes by itself then
+				}
+				typePage(t, text)
+			})
+		}
+	}
+	if typed < 8 {
+		t.Errorf("%d pages have shell blocks: expected the README and all guides", typed)
+	}
+}
+
+// TestTrialPage types the indented lines of dcann help trial.
+func TestTrialPage(t *testing.T) {
+	t.Parallel()
+	page := e2e.Run(t, "", nil, proc.Binary(t), "help", "trial")
+	lines := regexp.MustCompile(`(?m)^  .*\n`).FindAllString(page, -1)
+	typePage(t, "```sh\ncd \"$(mktemp -d)\"\n"+strings.Join(lines, "")+"```\n\n```text\n{\"shoes\":38}\n```\n")
+}
+
+func typePage(t *testing.T, text string) {
+	t.Helper()
+	// The reader saves a Go file where the page shows it.
+	text = sourceBlock.ReplaceAllString(text, "```sh\ncat > $2 <<'END-OF-FILE'\n${1}END-OF-FILE\n```")
+	blocks := e2e.ShellBlock.FindAllStringSubmatch(text, -1)
+	var commands strings.Builder
+	commands.WriteString("exec 2>&1\nset -euo pipefail\ntrap 'kill $(jobs -p) 2>/dev/null || true; wait || true' EXIT\n")
+	for _, b := range blocks {
+		commands.WriteString("export DCANN_REGISTRY=${DCANN_REGISTRY:-http://" + defaultAddress + "}\n")
+		commands.WriteString(b[1] + "echo '" + endOfBlock + "'\n")
+	}
+	installed := t.TempDir() // go install must not replace the program that other tests are running
+	printed := e2e.Run(t, "", []string{
+		"PATH=" + installed + ":" + filepath.Dir(proc.Binary(t)) + ":" + os.Getenv("PATH"),
+		"GOBIN=" + installed,
+		"TMPDIR=" + t.TempDir(),
+		"XDG_DATA_HOME=" + t.TempDir(),
+		"DCANN_PROOF_WAIT=2m",
+		"DCANN_REGISTRY=",
+	}, "bash", "-c", strings.ReplaceAll(withQuietAddresses(t, commands.String()), " ~/", " "+t.TempDir()+"/"))
+	for i, output := range strings.SplitN(printed, endOfBlock+"\n", len(blocks)) {
+		checkSample(t, blocks[i][2], output, printed)
+	}
+}
+
+// withQuietAddresses replaces each address on loopback by a free one, the default of dcann serve --dev included.
+func withQuietAddresses(t *testing.T, commands string) string {
+	t.Helper()
+	commands = devNode.ReplaceAllStringFunc(commands, func(line string) string {
+		if strings.Contains(line, "--http") {
+			return line
+		}
+		return strings.Replace(line, "--dev", "--dev --http "+defaultAddress, 1)
+	})
+	quiet := map[string]string{}
+	return pageAddress.ReplaceAllStringFunc(commands, func(address string) string {
+		host, port, _ := strings.Cut(address, ":")
+		named := strings.Contains(commands, "localhost:"+port) // then only the port can differ
+		if quiet[port] == "" && named {
+			quiet[port] = testkit.AddressOn(t, "127.0.0.1")
+		} else if quiet[port] == "" {
+			quiet[port] = testkit.Address(t)
+		}
+		if named {
+			return strings.Replace(quiet[port], "127.0.0.1", host, 1)
+		}
+		return quiet[port]
+	})
+}
+
+// masks hide what differs from run to run. A sample may cut a long random name after eight characters.
+var masks = []struct {
+	found *regexp.Regexp
+	shown string
+}{
+	{regexp.MustCompile(`[A-Za-z0-9_-]{40,}|[A-Za-z0-9_-]{8}…`), "NAME"},
+	{regexp.MustCompile(`[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9:.]+Z`), "TIME"},
+	{regexp.MustCompile(`\b[0-9]{13}\.[0-9]+`), "CURSOR"}, // how many seals come before depends on the time
+	{regexp.MustCompile(`(127(\.[0-9]+){3}|localhost):[0-9]+`), "ADDRESS"},
+}
+
+func masked(text string) string {
+	for _, m := range masks {
+		text = m.found.ReplaceAllLiteralString(text, m.shown)
+	}
+	return text
+}
+
+// checkSample checks that output has the lines of a sample in their order. Other lines may be between them.
+// What a node logs in the background may come later, and is looked for in all that was printed. … stands for
+// any text.
+func checkSample(t *testing.T, sample, output, printed string) {
+	t.Helper()
+	rest := masked(output)
+	for line := range strings.Lines(sample) {
+		pattern := strings.ReplaceAll(regexp.QuoteMeta(strings.TrimSpace(masked(line))), "…", ".*")
+		want := regexp.MustCompile(`(?m)^\s*` + pattern + `\s*$`)
+		if strings.HasPrefix(line, "time=") {
+			if !want.MatchString(masked(printed)) {
+				t.Errorf("no node logs what the sample says:\n%s", line)
+			}
+			continue
+		}
+		at := want.FindStringIndex(rest)
+		if at == nil {
+			t.Errorf("the commands do not print this line of their sample, or not in this order:\n%sThey print:\n%s", line, output)
+			return
+		}
+		rest = rest[at[1]:]
+	}
+}

@@ -1,0 +1,167 @@
+//go:build e2e
+
+package released_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// nextRelease builds a release that knows one more level and two new members of a record. Motto belongs to
+// that level. So should Forgotten, but the authors of the release forgot the line that says so.
+func nextRelease(t *testing.T) (program string) {
+	t.Helper()
+	dir := t.TempDir()
+	replace := map[string]string{}
+	for path, change := range map[string][2]string{
+		"registry/payload.go": {"type recordJSON struct {\n", "type recordJSON struct {\n\tMotto, Forgotten *string\n"},
+		"registry/state/level.go": {"var additions = []addition{", `var additions = []addition{
+	{MaxLevel, "record.Motto", func(object any) bool {
+		op, ok := object.(*registry.Operation)
+		return ok && strings.Contains(string(op.RecordJSON()), "Motto")
+	}},
+`},
+	} {
+		path, err := filepath.Abs(filepath.Join("../../..", path))
+		if err != nil {
+			t.Fatal(err)
+		}
+		text, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		next := strings.Replace(string(text), change[0], change[1], 1)
+		if next == string(text) {
+			t.Fatalf("%s has no %q: this test is to follow it", path, change[0])
+		}
+		next = strings.Replace(next, fmt.Sprintf("MaxLevel   = %d", state.MaxLevel), fmt.Sprintf("MaxLevel   = %d", state.MaxLevel+1), 1)
+		next = strings.Replace(next, "import (\n\t\"fmt\"\n", "import (\n\t\"fmt\"\n\t\"strings\"\n", 1)
+		replace[path] = filepath.Join(dir, strings.ReplaceAll(filepath.Base(path), ".go", ".next"))
+		if err := os.WriteFile(replace[path], []byte(next), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	overlay, err := json.Marshal(map[string]any{"Replace": replace})
+	if err != nil {
+		t.Fatal(err)
+	}
+	list := filepath.Join(dir, "overlay.json")
+	if err := os.WriteFile(list, overlay, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	program = filepath.Join(dir, "dcann")
+	// The change is in package registry, so everything above it is compiled again. Without optimisation that
+	// takes two thirds of the time.
+	const quickly = "-gcflags=github.com/dcann/dcann/...=-N -l"
+	if err := proc.Build(t.Context(), program, "", quickly, "-overlay", list); err != nil {
+		t.Fatal(err)
+	}
+	return program
+}
+
+// newcomerWith returns the create of a passport with one more member in its record.
+func newcomerWith(t *testing.T, member string) []byte {
+	t.Helper()
+	key := testkit.Key()
+	op, err := newcomer(key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	payload := strings.Replace(string(op.Message().Payload()), `"record":{`, `"record":{"`+member+`":"onward",`, 1)
+	msg, err := jws.Sign(key, string(key.Public().Multikey()), registry.TypOperation, []byte(payload))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return registry.AppendOperation(nil, msg, nil)
+}
+
+// submit sends an operation to one node. It retries only while the registry cannot take it.
+func (s *site) submit(url string, op []byte) error {
+	s.t.Helper()
+	c, err := client.New(url, client.Options{Retry: patience})
+	s.must(err)
+	defer c.Close()
+	_, err = c.Submit(s.t.Context(), op)
+	return err
+}
+
+// TestTwoReleasesThatDifferInAMember runs both releases in one registry. Former bug: a node of the old
+// release treated an operation that it could not read as refused, while the other nodes applied it. Their
+// states then differed, and nothing said so.
+func TestTwoReleasesThatDifferInAMember(t *testing.T) {
+	t.Parallel()
+	next := nextRelease(t) // takes long, so no nodes wait for it
+	s := newSite(t)
+	urls := s.found("xa", 3)
+	for _, node := range []string{"xa/n1", "xa/n2", "xa/n3"} {
+		s.serve(node) // founders of one release begin at its level
+	}
+	s.awaitHealthy(urls)
+	s.dcann = next
+	for _, node := range []string{"xa/n1", "xa/n2"} {
+		s.end(node, syscall.SIGTERM)
+		s.serve(node)
+		s.awaitHealthy(urls)
+	}
+	s.await(func() error { return s.lead("n1") })
+
+	motto := newcomerWith(t, "Motto")
+	for i, says := range []string{
+		fmt.Sprintf("record.Motto: not available yet, as this registry is at level %d and the feature needs level %d",
+			state.MaxLevel, state.MaxLevel+1),
+		"record.Motto", // n2 forwards it to n1
+		"unknown member",
+	} {
+		if err := s.submit(urls[i], motto); registry.KindOf(err) != registry.Invalid || !strings.Contains(err.Error(), says) {
+			t.Errorf("a member of the next level, at n%d: %v: expected to be refused with %q", i+1, err, says)
+		}
+	}
+	s.run("cluster check --admin unix:xa/n1/data/admin.sock")
+
+	s.must(s.submit(urls[1], newcomerWith(t, "Forgotten")))
+	stops := func() {
+		t.Helper()
+		n3 := s.running["xa/n3"]
+		delete(s.running, "xa/n3")
+		n3.Wait()
+		const why = "upgrade this node to their release"
+		if log := n3.Log(); !strings.Contains(log, why) || !strings.Contains(log, "/record/Forgotten: unknown member") || n3.Wait() <= 0 {
+			t.Fatalf("expected that n3 ends, and says what it cannot read, and %q", why)
+		}
+	}
+	stops()
+	w := s.startWriter(urls[:2])
+	w.more()
+	s.dcann = s.today
+	s.serve("xa/n3")
+	stops() // it cannot get past that entry
+
+	s.dcann = next
+	s.serve("xa/n3")
+	s.await(testkit.Condition("n1 hears that all know the next level", func() bool {
+		o, _ := s.overview()
+		return len(o.Nodes) == 3 && !slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.MaxLevel != state.MaxLevel+1 })
+	}))
+	s.run("cluster upgrade --admin unix:xa/n1/data/admin.sock")
+	s.must(s.submit(urls[2], motto))
+	ids := w.stop()
+	s.run("cluster check --admin unix:xa/n1/data/admin.sock")
+	for _, url := range urls {
+		s.awaitText(url+"/v1/records/"+ids[len(ids)-1]+"?consistency=linearizable", "")
+		s.run("resolve --registry %s %s", url, strings.Join(ids, " ")) // fails unless it finds all
+	}
+}

@@ -1,0 +1,27 @@
+//go:build e2e
+
+package released_test
+
+import (
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/e2e/released"
+	"github.com/dcann/dcann/internal/testkit/proc"
+)
+
+// Today's commands must tell the last gate without a mark from the nginx in front of it.
+func TestAnUnmarkedGateBehindNginx(t *testing.T) {
+	t.Parallel()
+	program, err := released.Release("895a4e1f1952f79a5cad9d76f064d2d49ef038ad").Binary(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	const test = "TestDoneIsTheGatesWordBehindNginx"
+	out, err := proc.Check(t.Context(), exec.Command("go", "test", "-tags", "e2e", "../../../cmd/dcann", "-v", "-timeout", "50m",
+		"-run", "^"+test+"$", "-gate-program", program))
+	if err != nil || !strings.Contains(out, "--- PASS: "+test) {
+		t.Fatalf("%v\n%s", err, out)
+	}
+}

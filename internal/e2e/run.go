@@ -1,0 +1,83 @@
+package e2e
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/internal/testkit/proc"
+)
+
+// Command returns a command that runs in dir, with further variables.
+func Command(dir string, env []string, name string, args ...string) *exec.Cmd {
+	cmd := exec.Command(name, args...)
+	cmd.Dir = dir
+	cmd.Env = append(os.Environ(), env...)
+	return cmd
+}
+
+// Timeout ends a program that hangs, such as a page that waits for a server in a loop.
+const Timeout = 10 * time.Minute
+
+// Run runs a program and returns its output. If the program fails, so does the test, and shows the output.
+func Run(t *testing.T, dir string, env []string, name string, args ...string) string {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), Timeout)
+	defer cancel()
+	out, err := proc.Check(ctx, Command(dir, env, name, args...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return out
+}
+
+// Serve runs a server of dcann, and returns its base URL when it is ready. The server is stopped with the test,
+// and must exit without an error.
+func Serve(t *testing.T, dir string, env []string, args ...string) string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "ready.json")
+	p := proc.Start(t, Command(dir, env, proc.Binary(t), append(args, "--ready-file", file)...))
+
+	var ready struct{ HTTP string }
+	if err := p.Await(t.Context(), func() error {
+		text, err := os.ReadFile(file)
+		return cmp.Or(err, json.Unmarshal(text, &ready))
+	}); err != nil {
+		t.Fatal(err)
+	}
+
+	t.Cleanup(func() {
+		if code := p.Stop(syscall.SIGTERM); code != 0 {
+			t.Errorf("dcann %s: exit code %d after SIGTERM: expected 0", args[0], code)
+		}
+	})
+	return ready.HTTP
+}
+
+// StartNode serves a node to try things on, and returns its base URL and data directory.
+func StartNode(t *testing.T) (url, data string) {
+	t.Helper()
+	data = filepath.Join(t.TempDir(), "d")
+	return Serve(t, "", nil, "serve", "--dev", "--country", "xz", "--data", data, "--http", "127.0.0.1:0", "--admin", "off"), data
+}
+
+// AwaitLog waits until the log of p matches a pattern, and returns the match and its groups.
+func AwaitLog(t *testing.T, p *proc.Process, pattern string) (found []string) {
+	t.Helper()
+	want := regexp.MustCompile(pattern)
+	if err := p.Await(t.Context(), testkit.Condition(pattern, func() bool {
+		found = want.FindStringSubmatch(p.Log())
+		return found != nil
+	})); err != nil {
+		t.Fatal(err)
+	}
+	return found
+}

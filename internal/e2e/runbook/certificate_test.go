@@ -1,0 +1,98 @@
+//go:build e2e
+
+package runbook
+
+import (
+	"io"
+	"net/http"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/node/peer"
+)
+
+// thief copies the key of one node, and connects with it to another. answers reports whether that other node
+// still answers.
+func (d *desk) thief(from, to, address string) (answers func() bool) {
+	d.t.Helper()
+	loot := filepath.Join(d.dir, "loot")
+	d.typed("mkdir loot && cp -p D/" + from + "/*.pem loot")
+	m, err := peer.Open(peer.Config{
+		Name: from, Listen: "127.0.0.1:0",
+		Cert: filepath.Join(loot, "cert.pem"), Key: filepath.Join(loot, "key.pem"), CA: filepath.Join(loot, "ca.pem"),
+	})
+	if err != nil {
+		d.t.Fatal(err)
+	}
+	d.t.Cleanup(func() { _ = m.Close() })
+	client := http.Client{Transport: m.RoundTripper(func(string) (string, bool) { return d.here(address), true })}
+	return func() bool {
+		res, err := client.Get("http://" + to + "/")
+		if err != nil {
+			return false
+		}
+		_, _ = io.Copy(io.Discard, res.Body) // otherwise the connection is not used again
+		res.Body.Close()
+		return true // any answer counts
+	}
+}
+
+func procedureCertificate(t *testing.T) {
+	d := grown(t)
+	w := d.write("7401", "7402", "7403")
+	reloads := map[string]int{}
+	// taken waits until nodes have taken up their changed files, and then for more writes.
+	taken := func(names ...string) {
+		t.Helper()
+		for _, name := range names {
+			reloads[name]++
+			d.await(name+" takes up its files", func() bool {
+				return strings.Count(d.nodes["D/"+name+"/node.yaml"].Log(), "node certificate reloaded") >= reloads[name]
+			})
+		}
+		w.more(5)
+	}
+	before := d.typed(`curl -sf http://127.0.0.1:7401/metrics | grep '^dcann_certificate_expiry'`)
+	g := d.open("Renewing a node's certificate")
+	show := g.left[len(g.left)-1]
+	g.left = g.left[:len(g.left)-1]
+	for len(g.left) > 0 {
+		g.run("")
+	}
+	taken("n1")
+	if after := g.do(show); !strings.Contains(after, `{certificate="node"}`) || strings.Contains(after, strings.TrimSpace(before)) {
+		t.Errorf("the certificate in use has the end of the old one: %s", after)
+	}
+
+	answers := d.thief("n2", "n1", "127.0.0.1:7501")
+	heard := func() {
+		t.Helper()
+		if !answers() {
+			t.Error("the thief is not answered, though nothing says yet that the key was stolen: this test proves nothing")
+		}
+	}
+	heard()
+	g = d.open("A new authority")
+	all := []string{"n1", "n2", "n3"}
+	g.upTo("dcann cluster renew --dir D --add-authority")
+	taken(all...)
+	d.awaitHealthy("D/n1", 3)
+	heard()
+	g.upTo("dcann cluster renew --dir D")
+	taken(all...)
+	d.awaitHealthy("D/n1", 3)
+	heard()
+	g.upTo("dcann cluster renew --dir D --drop-authorities")
+	taken(all...)
+	if answers() {
+		t.Error("a connection that was made with a stolen key is still answered")
+	}
+	g.end()
+	// No node was restarted until here. A restarted node has to find the others with the new certificates
+	// alone.
+	d.stop("D/n3/node.yaml")
+	d.start("D/n3/node.yaml")
+	d.awaitHealthy("D/n1", 3)
+	d.holds(w.end(), "7401", "7402", "7403")
+}

@@ -1,0 +1,86 @@
+//go:build e2e
+
+package runbook
+
+import (
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// procedureClock tries what the runbook says about wrong clocks. All nodes' clocks are set 9 minutes
+// ahead, as by a bad time server. The operator confirms one of them by mistake (dcann cluster confirm-clock),
+// and later restores a backup. A wallet's clock may differ from the registry's by 10 minutes, so the wallet's
+// operations are accepted all the time.
+func procedureClock(t *testing.T) {
+	d := newDesk(t, "chaos")
+	file := filepath.Join(d.dir, "clock")
+	d.env = []string{"DCANN_CHAOS_CLOCK=" + file}
+	set := func(seconds string) {
+		t.Helper()
+		if err := os.WriteFile(file, []byte(seconds), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	d.grow()
+	w := d.write("7401", "7402", "7403")
+	before := w.end()
+	d.holds(before, "7402")
+	d.open("Backup").run("dcann backup")
+
+	set("540")
+	d.awaitUnready("it was set forward, by 9m0s", "7401", "7402", "7403")
+	if told, err := d.told("7401", "dcann_clock_doubted"); told != "1" {
+		t.Errorf("dcann_clock_doubted is %s, %v: expected 1", told, err)
+	}
+	g := d.open("A wrong clock")
+	status := g.next("dcann cluster status")
+	d.await("status says that three clocks are doubted", func() bool { return strings.Count(g.do(status), "it was set forward") == 3 })
+	if out := g.run("dcann cluster confirm-clock"); !strings.Contains(out, "on node n1, which takes that to be right from now on") {
+		t.Errorf("confirm-clock does not say what it confirms:\n%s", out)
+	}
+	g.end()
+	wrong := d.write("7401").end()
+	d.awaitHealthy("D/n1", 3) // the others' clocks agree with the leader's, so they are trusted again
+
+	set("0")
+	d.awaitUnready("it was set back, by 9m0s", "7401", "7402", "7403")
+	g = d.open("Registry time that is ahead")
+	// No retries: the check cannot be complete before the clocks are confirmed.
+	r := d.shell(g.next("dcann cluster check") + " --retry 0s")
+	if out := r.Stdout; r.Code == 0 || strings.Count(out, "  create  subject ") != len(wrong) || !strings.Contains(out, "entries of the journal are dated later") {
+		t.Errorf("check ended with %d, and does not list %d entries that are dated too late:\n%s", r.Code, len(wrong), out)
+	}
+	for _, name := range []string{"n1", "n2", "n3"} {
+		d.stop("D/" + name + "/node.yaml")
+	}
+	d.refused("dcann restore --config D/n1/node.yaml xa.backup", "list its present voters in the setting 'node'")
+	d.open("Listing the voters").all()
+	d.open("Restoring a registry").onEach("systemctl start", "n1", "n2", "n3")
+	d.awaitHealthy("D/n1", 3)
+	if out := d.typed("dcann cluster check --config D/n1/node.yaml"); !strings.Contains(out, "equal: ") || strings.Contains(out, "ahead") {
+		t.Errorf("registry time is still ahead, or the nodes differ:\n%s", out)
+	}
+	g.end()
+	d.holds(before, "7401", "7402", "7403")
+	d.holds(d.write("7401").end(), "7403")
+}
+
+// awaitUnready waits until the nodes say that they are not ready, for this reason.
+func (d *desk) awaitUnready(why string, addresses ...string) {
+	d.t.Helper()
+	for _, a := range addresses {
+		d.await(a+" is not ready, since "+why, func() bool {
+			res, err := http.Get(d.url(a) + "/readyz")
+			if err != nil {
+				return false
+			}
+			defer res.Body.Close()
+			text, err := io.ReadAll(res.Body)
+			return err == nil && res.StatusCode == http.StatusServiceUnavailable && strings.Contains(string(text), why)
+		})
+	}
+}

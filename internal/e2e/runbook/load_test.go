@@ -1,0 +1,152 @@
+//go:build e2e
+
+package runbook
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/client"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// newcomer returns the create operation of a new passport of country xa, and its key.
+func newcomer() (op *registry.Operation, key jws.PrivateKey, err error) {
+	key = testkit.Key()
+	op, err = registry.Content{
+		Act: registry.Create, Country: "xa", Iat: time.Now().Unix(),
+		Record: &registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{key.Public().Multikey()}, Strands: registry.PadStrands(nil)},
+	}.Sign(key)
+	return op, key, err
+}
+
+// writer makes passports for as long as a procedure lasts, like a client that retries.
+type writer struct {
+	t    *testing.T
+	stop context.CancelFunc // the write under way still ends
+	done chan struct{}
+
+	mu  sync.Mutex
+	ids []registry.ID // acknowledged
+	err error         // the first error that retries did not overcome
+}
+
+// write begins to write at the given addresses of the guide, such as 7401.
+func (d *desk) write(addresses ...string) *writer {
+	d.t.Helper()
+	var urls []string
+	for _, a := range addresses {
+		urls = append(urls, d.url(a))
+	}
+	c, err := client.New(strings.Join(urls, ","), client.Options{Retry: operatorsPatience})
+	if err != nil {
+		d.t.Fatal(err)
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	life, abandon := context.WithCancel(context.Background())
+	w := &writer{t: d.t, stop: stop, done: make(chan struct{})}
+	go func() {
+		defer close(w.done)
+		defer c.Close()
+		for ctx.Err() == nil {
+			id, err := submitOne(life, c)
+			w.mu.Lock()
+			if err == nil {
+				w.ids = append(w.ids, id)
+			} else if life.Err() == nil && w.err == nil {
+				w.err = err
+			}
+			w.mu.Unlock()
+			select {
+			case <-time.After(20 * time.Millisecond): // the machine has other work, too
+			case <-ctx.Done():
+			}
+		}
+	}()
+	d.t.Cleanup(func() { w.stop(); abandon(); <-w.done })
+	w.more(3)
+	return w
+}
+
+func submitOne(ctx context.Context, c *client.Client) (registry.ID, error) {
+	op, _, err := newcomer()
+	if err != nil {
+		return "", err
+	}
+	_, err = c.Submit(ctx, op.Bytes())
+	return op.ID, err
+}
+
+// acknowledged returns the passports that were acknowledged so far.
+func (w *writer) acknowledged() []registry.ID {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.ids[:len(w.ids):len(w.ids)]
+}
+
+// more waits until n more writes are acknowledged.
+func (w *writer) more(n int) {
+	w.t.Helper()
+	begin := len(w.acknowledged())
+	err := testkit.Poll(context.Background(), operatorsPatience, testkit.Condition("more writes", func() bool {
+		return len(w.acknowledged()) >= begin+n
+	}))
+	if err != nil {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.t.Fatalf("%v: writing does not go on: %v", err, w.err)
+	}
+}
+
+// end stops writing and returns everything that was written. It fails the test if a write has failed.
+func (w *writer) end() []registry.ID {
+	w.t.Helper()
+	w.stop()
+	<-w.done
+	if w.err != nil {
+		w.t.Errorf("a write failed although it was tried again: %v", w.err)
+	}
+	return w.acknowledged()
+}
+
+// holds expects that linearizable reads show all of ids at each of the addresses, and that writes succeed
+// there.
+func (d *desk) holds(ids []registry.ID, addresses ...string) {
+	d.t.Helper()
+	for _, a := range addresses {
+		if err := d.askFor(ids, d.url(a)); err != nil {
+			d.t.Errorf("at %s: %v", a, err)
+		}
+	}
+}
+
+func (d *desk) askFor(ids []registry.ID, url string) error {
+	c, err := client.New(url, client.Options{Retry: operatorsPatience, Consistency: wire.Linearizable})
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	var missing []error
+	if err := c.Resolve(d.t.Context(), ids, func(l wire.ResolveLine) error {
+		if l.Record == nil {
+			missing = append(missing, fmt.Errorf("an acknowledged passport is not there: %s: %w", l.ID, l.Problem.Err()))
+		}
+		return nil
+	}); err != nil {
+		return err
+	}
+	if len(missing) > 0 {
+		return fmt.Errorf("%d of %d are missing: %w", len(missing), len(ids), missing[0])
+	}
+	if _, err := submitOne(d.t.Context(), c); err != nil {
+		return fmt.Errorf("one more write: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,245 @@
+//go:build e2e
+
+package runbook
+
+import (
+	"net/http"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/testkit/proc"
+	"github.com/dcann/dcann/registry/state"
+)
+
+func procedureFounding(t *testing.T) {
+	d := newDesk(t)
+	g := d.open("Founding a registry")
+	if out := g.run("dcann cluster init"); !strings.Contains(out, "accreditation.pem") {
+		t.Errorf("init does not say which keys to keep away from the nodes:\n%s", out)
+	}
+	starts := []string{g.next("systemctl start"), g.next("systemctl start"), g.next("systemctl start")}
+	g.do(starts[2]) // in any order
+	d.await("n3, alone, answers that it is not ready", func() bool { return d.status(d.url("7403")+"/readyz") == http.StatusServiceUnavailable })
+	d.await("n3 says in its log what it waits for", func() bool {
+		return strings.Contains(d.nodes["D/n3/node.yaml"].Log(), "the other nodes")
+	})
+	g.do(starts[0])
+	g.do(starts[1])
+	g.run("until curl")
+	d.awaitHealthy("D/n2", 3)
+	if out := d.statusWithLeader(g.next("dcann cluster status")); strings.Count(out, " voter ") != 2 || strings.Count(out, " leader ") != 1 {
+		t.Errorf("expected a leader and two that vote:\n%s", out)
+	}
+	d.awaitStatus("n1", "survives the loss of any one machine: no: without the machine of n1 and n2 and n3,")
+	if out := g.run("dcann cluster check"); !strings.Contains(out, "equal: hashes of 3 nodes") {
+		t.Errorf("the nodes are not equal:\n%s", out)
+	}
+	g.end()
+	for _, address := range []string{"7401", "7402", "7403"} {
+		d.await("who does not lead counts what it forwards", func() bool {
+			d.holds(nil, address)
+			return d.counted("dcann_raft_leader", address) == 1 || d.counted("dcann_forwards_total", address) > 0
+		})
+	}
+}
+
+func procedureReplica(t *testing.T) {
+	d := grown(t)
+	ids := d.write("7401", "7402", "7403").end()
+	g := d.open("Adding a read replica")
+	g.run("dcann cluster init")
+	g.run("systemctl start")
+	d.await("the replica answers that it is not ready before it was joined", func() bool { return d.status(d.url("7404")+"/readyz") == http.StatusServiceUnavailable })
+	g.run("dcann cluster join")
+	g.run("until curl")
+	d.awaitHealthy("D/r1", 4)
+	if out := d.statusWithLeader("dcann cluster status --config D/n1/node.yaml"); strings.Count(out, " replica ") != 1 || strings.Count(out, " voter ") != 2 {
+		t.Errorf("expected three that vote, and a replica:\n%s", out)
+	}
+	g.end()
+	d.holds(ids, "7404")
+	if err := d.metric("7404", "dcann_raft_nonvoters", "1"); err != nil {
+		t.Error(err)
+	}
+}
+
+func procedurePromotion(t *testing.T) {
+	d := grown(t)
+	join := d.open("Adding a read replica")
+	for range 4 {
+		join.run("")
+	}
+	w := d.write("7401", "7402", "7403")
+	g := d.open("Making a read replica vote")
+	g.run("sed -i")
+	g.do("systemctl restart dcann # on r1")
+	d.refused(g.left[len(g.left)-1], "r1 gets no vote: it lacks the checkpoint-key and log-host")
+	d.awaitStatus("n1", "r1 gets no vote")
+	g.upTo("dcann cluster join")
+	if out := d.statusWithLeader("dcann cluster status --config D/n1/node.yaml"); strings.Count(out, " voter ") != 3 || strings.Contains(out, " replica ") {
+		t.Errorf("expected a leader and three that vote:\n%s", out)
+	}
+	g.end()
+	// The new vote counts. With it, one of the other nodes can be removed, and another one lost.
+	d.typed("dcann cluster remove --config D/n1/node.yaml n3")
+	d.kill("n2")
+	w.more(5)
+	d.holds(w.end(), "7401", "7404")
+	d.typed("dcann cluster transfer --config D/n1/node.yaml --to r1")
+	d.proves("7404", "D/trust.txt")
+}
+
+// proves creates a passport at a node, and verifies its proof against a trust file.
+func (d *desk) proves(address, trust string) {
+	d.t.Helper()
+	dcann := "dcann --registry http://127.0.0.1:" + address
+	d.typed("dcann key new --out holder.pem")
+	d.typed(dcann + " prove $(" + dcann + " passport create --rotation holder.pem) | dcann verify --trust " + trust + " -")
+}
+
+// awaitStatus waits until dcann cluster status prints a text.
+func (d *desk) awaitStatus(node, text string) {
+	d.t.Helper()
+	d.await("status says "+text, func() bool {
+		return strings.Contains(d.typed("dcann cluster status --config D/"+node+"/node.yaml"), text)
+	})
+}
+
+func procedurePolicy(t *testing.T) {
+	d := grown(t)
+	w := d.write("7401", "7402", "7403")
+	g := d.open("Changing the policy")
+	key := strings.Fields(g.run("dcann key new"))
+	made := key[len(key)-1]
+	g.run("dcann policy next")
+	if out := g.run("dcann policy show"); !strings.Contains(out, made) {
+		t.Errorf("the next policy does not name the key %s:\n%s", made, out)
+	}
+	g.run("dcann policy submit")
+	says := g.next("curl")
+	d.await("n2 goes by the next policy", func() bool { return strings.Contains(g.do(says), made) })
+	g.end()
+	// The settings of n3 still name the first policy. It comes back with the next one. An operator who has
+	// lost the first key can also go on.
+	d.stop("D/n3/node.yaml")
+	d.start("D/n3/node.yaml")
+	d.awaitHealthy("D/n1", 3)
+	d.typed("mv D/accreditation.pem lost.pem")
+	d.typed("dcann policy next --registry http://127.0.0.1:7403 --key D/accreditation-2.pem --accreditation D/accreditation-2.pem --out xa-3.jwt")
+	d.typed("dcann cluster policy --config D/n3/node.yaml xa-3.jwt")
+	d.await("n2 goes by the third policy", func() bool { return strings.Contains(g.do(says), `"version":3`) })
+	d.refused("dcann policy next --registry http://127.0.0.1:7402 --key lost.pem --per-hour 20 --out xa-4.jwt", made)
+	d.holds(w.end(), "7401", "7402", "7403")
+}
+
+func procedureCheckpointKey(t *testing.T) {
+	d := grown(t)
+	g := d.open("Changing the checkpoint key")
+	g.upTo("dcann policy submit")
+	g.onEach("install", "n1", "n2", "n3")
+	g.end()
+	for _, name := range []string{"n1", "n2", "n3"} {
+		d.stop("D/" + name + "/node.yaml")
+		d.start("D/" + name + "/node.yaml")
+	}
+	d.awaitHealthy("D/n1", 3)
+	d.typed("dcann trust --key next-key.pem --origin registry.example/xa > next.txt")
+	d.proves("7402", "next.txt")
+}
+
+func procedureRollingRestart(t *testing.T) {
+	d := grown(t)
+	w := d.write("7401", "7402", "7403")
+	g := d.open("Rolling restart")
+	g.onEach("until curl", "n1", "n2", "n3")
+	w.more(5)
+	d.awaitHealthy("D/n1", 3)
+	d.transfer(g.next("dcann cluster transfer"), "n1")
+	w.more(5)
+	g.end()
+	d.holds(w.end(), "7401", "7402", "7403")
+}
+
+func procedureRollingUpgrade(t *testing.T) {
+	const release = "v9.9.9"
+	d := grown(t)
+	if err := proc.Build(t.Context(), filepath.Join(d.dir, "dcann-new"), "", "-ldflags=-w -X main.version="+release); err != nil {
+		t.Fatal(err)
+	}
+	w := d.write("7401", "7402", "7403")
+	g := d.open("Rolling upgrade")
+	g.run("install") // the nodes share one file
+	for _, name := range []string{"n1", "n2", "n3"} {
+		d.open("Rolling restart").onEach("until curl", name)
+		w.more(5)
+		o := d.awaitHealthy("D/n1", 3)
+		for _, n := range o.Nodes {
+			if upgraded := n.Version == release; upgraded != (n.Name <= name) {
+				t.Errorf("after the upgrade of %s, %s runs release %s", name, n.Name, n.Version)
+			}
+		}
+	}
+	// Both releases know the same level. So there is nothing to raise, which is no error.
+	if out := g.run("dcann cluster upgrade"); !strings.Contains(out, "the state has level") || !strings.Contains(out, "all members know no higher one") {
+		t.Errorf("upgrade says\n%s", out)
+	}
+	if o, _ := d.overview("D/n2"); o.Level != state.MaxLevel {
+		t.Errorf("the state has level %d: expected %d", o.Level, state.MaxLevel)
+	}
+	g.end()
+	d.holds(w.end(), "7401", "7402", "7403")
+}
+
+func procedureMoving(t *testing.T) {
+	d := grown(t)
+	d.open("Listing the voters").all()
+	d.open("Rolling restart").onEach("until curl", "n1", "n2", "n3")
+	join := d.open("Replacing a machine by one with a new name")
+	for range 3 {
+		join.run("")
+	}
+	d.awaitHealthy("D/n1", 4)
+	w := d.write("7401", "7402", "7403", "7405")
+	g := d.open("Moving a node to another address")
+	g.upTo("dcann cluster join")
+	w.more(5)
+	at := func(name, address string) {
+		t.Helper()
+		for _, n := range d.awaitHealthy("D/n1", 4).Nodes {
+			if n.Name == name && n.Address != d.here(address) {
+				t.Errorf("%s is at %s: expected %s", name, n.Address, d.here(address))
+			}
+		}
+	}
+	at("n4", "127.0.0.1:7506")
+	d.refused("dcann cluster join --config D/n1/node.yaml n3=127.0.0.1:7507", "change its address in the setting 'node' on all nodes")
+	g.all()
+	d.open("Rolling restart").onEach("until curl", "n1", "n2")
+	g.do("systemctl restart dcann # on n4")
+	w.more(5)
+	at("n3", "127.0.0.1:7507")
+	d.holds(w.end(), "7401", "7402", "7403", "7405")
+}
+
+// procedureListing moves all voters at once. They find each other only when the settings list them, as the refusal advises.
+func procedureListing(t *testing.T) {
+	d := grown(t)
+	ids := d.write("7401", "7402", "7403").end()
+	d.awaitStatus("n1", "the setting node lists only n0")
+	restartAll := func() {
+		for _, step := range []func(string){d.stop, d.start} {
+			for _, name := range []string{"n1", "n2", "n3"} {
+				step("D/" + name + "/node.yaml")
+			}
+		}
+	}
+	for _, i := range []string{"1", "2", "3"} {
+		d.typed("sed -i s/127.0.0.1:750" + i + "/127.0.0.1:752" + i + "/ D/*/node.yaml")
+	}
+	restartAll()
+	d.refused("dcann cluster join --config D/n1/node.yaml n2=127.0.0.1:7522", "list all voters with their new addresses in the setting 'node'")
+	d.open("Listing the voters").with(":750", ":752").all()
+	restartAll()
+	d.holds(ids, "7401", "7402", "7403")
+}

@@ -1,0 +1,27 @@
+package repocheck
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/internal/e2e"
+)
+
+// TestGuideIsTyped: the shell blocks of the guide hold only dcann, systemctl on a named machine, and tools
+// that every machine has. So they can be typed as they stand.
+func TestGuideIsTyped(t *testing.T) {
+	t.Parallel()
+	may := []string{"dcann", "systemctl", "until", "install", "rm", "mv", "sed", "printf", "curl"}
+	for title, lines := range e2e.Procedures(t) {
+		for _, line := range lines {
+			first, _, _ := strings.Cut(line, " ")
+			if !slices.Contains(may, first) || strings.HasSuffix(line, `\`) {
+				t.Errorf("%s: %q: expected one line that begins with one of %v", title, line, may)
+			}
+			if first == "systemctl" && !e2e.Systemctl.MatchString(e2e.OnMachine.ReplaceAllString(line, "")) || first == "systemctl" && !e2e.OnMachine.MatchString(line) {
+				t.Errorf("%s: %q: expected systemctl stop or restart dcann # on NAME, or start --no-block", title, line)
+			}
+		}
+	}
+}
