@@ -7,41 +7,41 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// judgeAcceptance judges a provider's statement about a strand. AcceptanceState.Check lists the kinds of
+// validateAcceptance judges a provider's statement about a strand. AcceptanceState.Check lists the kinds of
 // error.
 //
 // Without a good signature it does not look for a known acceptance. Otherwise anyone could guess what a
 // provider has signed and learn from the answer which passport has the granted strand.
-func judgeAcceptance(g grounds, acc *registry.Acceptance) (verdict, error) {
-	if g.issuer != nil {
-		provider, err := g.issuer.inForce()
+func validateAcceptance(in inputs, acc *registry.Acceptance) (outcome, error) {
+	if in.issuer != nil {
+		provider, err := in.issuer.inForce()
 		if err != nil {
-			return verdict{}, err
+			return outcome{}, err
 		}
-		return judgeAcceptanceBy(g, acc, g.issuer.lineage, provider)
+		return validateAcceptanceBy(in, acc, in.issuer.lineage, provider)
 	}
-	v, err := judgeAcceptanceBy(g, acc, nil, nil)
-	if errors.Is(err, registry.NotFound) && g.home.Of(acc.Iss) != g.policy.Country {
+	out, err := validateAcceptanceBy(in, acc, nil, nil)
+	if errors.Is(err, registry.NotFound) && in.home.Of(acc.Iss) != in.policy.Country {
 		err = fmt.Errorf("%w; a provider of another country must attach its bundle (the proof of its record) to the statement",
 			err)
 	}
-	return v, err
+	return out, err
 }
 
-// judgeAcceptanceBy is judgeAcceptance with the provider and its record. Both are nil if it is not known.
-func judgeAcceptanceBy(g grounds, acc *registry.Acceptance, provider *registry.Lineage, keys *registry.Record) (verdict, error) {
-	passport, err := g.resident(acc.Sub)
+// validateAcceptanceBy is validateAcceptance with the provider and its record. Both are nil if it is not known.
+func validateAcceptanceBy(in inputs, acc *registry.Acceptance, provider *registry.Lineage, keys *registry.Record) (outcome, error) {
+	passport, err := in.loadResident(acc.Sub)
 	if err != nil {
-		return verdict{}, err
+		return outcome{}, err
 	}
-	env := registry.AcceptanceEnv{Home: g.home, Now: g.now, Clock: g.clock, Policy: g.policy, Provider: provider,
+	env := registry.AcceptanceEnv{Home: in.home, Now: in.now, Clock: in.clock, Policy: in.policy, Provider: provider,
 		ProviderRecord: keys}
-	if g.proposing {
+	if in.proposing {
 		env.Signature = acc.Verify(env.ProviderRecord)
 	}
 	if env.Signature == nil {
-		if known, err := knownStatement(g, acc.Name); known != nil || err != nil {
-			return verdict{known: known}, err
+		if known, err := knownStatement(in, acc.Name); known != nil || err != nil {
+			return outcome{known: known}, err
 		}
 	}
 	var strand *strandRow
@@ -53,33 +53,33 @@ func judgeAcceptanceBy(g grounds, acc *registry.Acceptance, provider *registry.L
 		}
 	}
 	next, err := last.Check(acc, env)
-	return verdict{apply: func(a *applier) (Result, error) { return a.acceptance(acc, passport, strand, next) }}, err
+	return outcome{apply: func(a *applier) (Result, error) { return a.applyAcceptance(acc, passport, strand, next) }}, err
 }
 
 // acceptance puts a statement about a strand of passport in force. next is the state of the strand after it.
-func (a *applier) acceptance(acc *registry.Acceptance, passport *record, strand *strandRow, next registry.AcceptanceState) (Result, error) {
-	res, err := a.enterAcceptance(acc, passport.ref, strand, next, 0)
+func (a *applier) applyAcceptance(acc *registry.Acceptance, passport *record, strand *strandRow, next registry.AcceptanceState) (Result, error) {
+	res, err := a.storeAcceptance(acc, passport.ref, strand, next, 0)
 	if err != nil {
 		return res, err
 	}
 	if strand.public() { // the change of any other strand must stay invisible (DESIGN 7)
 		passport.Position = res.Position
-		a.touch(passport.ref)
+		a.markChanged(passport.ref)
 	}
 	return res, a.w.setRow(passport.ref.key(), &passport.recordRow)
 }
 
-// enterAcceptance stores a statement with its journal entry, and updates strand. For nth, see entryOf.
-func (a *applier) enterAcceptance(acc *registry.Acceptance, passport ref, strand *strandRow,
+// storeAcceptance stores a statement with its journal entry, and updates strand. For nth, see entrySpec.
+func (a *applier) storeAcceptance(acc *registry.Acceptance, passport ref, strand *strandRow,
 	next registry.AcceptanceState, nth byte) (Result, error) {
 	digest := acc.Strand.Bytes()
 	key := func(count uint64) []byte { return passport.acceptance(digest, count) }
 	count := next.Count - 1
-	if a.carriesOver() {
+	if a.preservesAcceptances() {
 		// The count is right, unless level 1 lost it. Level 1 does not look for a free key. There, the row of
 		// an older acceptance can be overwritten, and the content hash goes wrong, as in the first release.
 		var err error
-		if count, err = a.unused(count, key); err != nil {
+		if count, err = a.firstUnused(count, key); err != nil {
 			return Result{}, err
 		}
 	}
@@ -90,5 +90,5 @@ func (a *applier) enterAcceptance(acc *registry.Acceptance, passport ref, strand
 	}
 	strand.Accepted = newAcceptedRow(next)
 	return a.addStatement(&acc.Statement, passport, key(count),
-		entryOf{typ: typ, subject: strand.disclosure().Subject(acc.Sub), seq: count, nth: nth})
+		entrySpec{typ: typ, subject: strand.disclosure().Subject(acc.Sub), seq: count, nth: nth})
 }

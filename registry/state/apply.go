@@ -29,11 +29,11 @@ func (s *Store) ApplyBatch(entries []Entry) ([][]Result, error) {
 	defer s.applying.Unlock()
 	defer s.writer.db.close()
 	results := make([][]Result, len(entries))
-	a := &applier{Store: s, w: &s.writer, shown: *s.shown.Load()}
+	a := &applier{Store: s, w: &s.writer, pending: *s.visible.Load()}
 	for i := range entries {
 		e := &entries[i]
 		var err error
-		if results[i], err = a.entry(e); err != nil {
+		if results[i], err = a.applyEntry(e); err != nil {
 			a.w.reset()
 			return nil, errors.Join(fmt.Errorf("cannot apply entry %d: %w", e.Index, err), s.load())
 		}
@@ -53,7 +53,7 @@ func (s *Store) ApplyBatch(entries []Entry) ([][]Result, error) {
 type applier struct {
 	*Store
 	w       *writer
-	shown   shown         // state to show at the next commit
+	pending visibleState  // state to show at the next commit
 	hashes  []hashedEntry // of the entries that the next commit covers
 	batch   *Batch
 	command int             // its number in the batch
@@ -61,15 +61,15 @@ type applier struct {
 	now     registry.Millis // registry time of the Raft entry and of all its journal entries
 }
 
-func (a *applier) entry(e *Entry) ([]Result, error) {
+func (a *applier) applyEntry(e *Entry) ([]Result, error) {
 	if e.Index <= a.w.applied.Index {
 		return skipped(e)
 	}
 	a.w.applied.Index = e.Index
 	a.w.applied.Term = e.Term
 	if e.Configuration {
-		a.shown.configuration = configurationRow{Index: e.Index, Data: e.Data}
-		return nil, a.w.setRow(keyConfiguration, &a.shown.configuration)
+		a.pending.configuration = configurationRow{Index: e.Index, Data: e.Data}
+		return nil, a.w.setRow(keyConfiguration, &a.pending.configuration)
 	}
 	batch, err := a.own.decode(e.Data)
 	if err != nil {
@@ -87,10 +87,10 @@ func (a *applier) entry(e *Entry) ([]Result, error) {
 	results := make([]Result, len(batch.Commands))
 	for i := range batch.Commands {
 		a.command = i
-		if results[i], err = a.apply(&batch.Commands[i]); err != nil {
+		if results[i], err = a.applyCommand(&batch.Commands[i]); err != nil {
 			return nil, fmt.Errorf("command %d: %w", i, err)
 		}
-		results[i].Index, results[i].Incarnation = e.Index, a.shown.incarnations.Present().Number
+		results[i].Index, results[i].Incarnation = e.Index, a.pending.incarnations.Present().Number
 	}
 	if err := a.sweep(); err != nil { // after the commands: an erasure is due at once
 		return nil, fmt.Errorf("sweep: %w", err)
@@ -121,16 +121,16 @@ func skipped(e *Entry) ([]Result, error) {
 
 // apply executes one command. The returned error is fatal to the node; a refusal of the command is in
 // Result.Err.
-func (a *applier) apply(c *Command) (Result, error) {
-	row := rowOf(c.Type)
-	if row == nil || row.level > a.counters.Level {
+func (a *applier) applyCommand(c *Command) (Result, error) {
+	spec := specOf(c.Type)
+	if spec == nil || spec.level > a.counters.Level {
 		return Result{}, &UnknownVersionError{"command type", uint64(c.Type), uint64(commands[len(commands)-1].command)}
 	}
-	moved, err := a.moved(c.Pins)
+	moved, err := a.pinsChanged(c.Pins)
 	if moved || err != nil {
 		return Result{Moved: moved, Err: errMoved}, err
 	}
-	res, err := row.apply(a, c)
+	res, err := spec.apply(a, c)
 	if err != nil {
 		if registry.KindOf(err) == registry.Internal {
 			return Result{}, err
@@ -144,7 +144,7 @@ var errMoved = registry.Errorf(registry.Unavailable, "the request was not applie
 	"because a record has changed since the request was checked: send the request again")
 
 // moved reports whether the head of a pinned record has changed since the proposer's check.
-func (a *applier) moved(pins []Pin) (bool, error) {
+func (a *applier) pinsChanged(pins []Pin) (bool, error) {
 	for _, p := range pins {
 		rec, err := loadRecord(a.w, p.ID)
 		if err != nil || rec == nil || rec.lineage.Head != p.Head {
@@ -168,31 +168,31 @@ func (a *applier) salt(nth byte) [32]byte {
 	return sha256.Sum256(b)
 }
 
-// entryOf describes a journal entry to be appended.
-type entryOf struct {
-	typ     registry.EntryType
-	subject registry.SubjectKey // set for a passport or strand
-	object  *objectRef          // set for an organisation or a policy
-	seq     uint64
-	message jws.Message
-	nth     byte // tells the entries of one command apart; 0 for the first
-	unsalty bool // do not store the salt
+// entrySpec describes a journal entry to be appended.
+type entrySpec struct {
+	typ      registry.EntryType
+	subject  registry.SubjectKey // set for a passport or strand
+	object   *objectRef          // set for an organisation or a policy
+	seq      uint64
+	message  jws.Message
+	nth      byte // tells the entries of one command apart; 0 for the first
+	omitSalt bool // do not store the salt
 }
 
 // enter appends a journal entry and returns its position and registry time.
-func (a *applier) enter(e entryOf) (position uint64, now registry.Millis) {
+func (a *applier) appendEntry(e entrySpec) (position uint64, now registry.Millis) {
 	salt := a.salt(e.nth)
 	row := journalRow{object: e.object, entry: JournalEntry{
 		Type: e.typ, Subject: e.subject, Seq: e.seq, Time: a.now, Salt: &salt, Commitment: commitment(salt, e.message),
 	}}
-	if e.unsalty {
+	if e.omitSalt {
 		row.entry.Salt = nil
 	}
-	return a.append(row), a.now
+	return a.appendRow(row), a.now
 }
 
 // append adds a row to the journal and returns its position.
-func (a *applier) append(row journalRow) (position uint64) {
+func (a *applier) appendRow(row journalRow) (position uint64) {
 	position = a.counters.NextPosition
 	a.w.add(journalKey(position), row.encode()) // a new key: load checked where the journal ends
 	if row.entry.Type == registry.EntrySeal {
@@ -216,7 +216,7 @@ func commitment(salt [32]byte, m jws.Message) (sum [32]byte) {
 }
 
 // touch marks a record as changed, so that the next commit invalidates cached answers about it.
-func (a *applier) touch(r ref) { a.w.touched = append(a.w.touched, r) }
+func (a *applier) markChanged(r ref) { a.w.changed = append(a.w.changed, r) }
 
 func resultOf(known *Result) Result {
 	if known == nil {
@@ -226,7 +226,7 @@ func resultOf(known *Result) Result {
 }
 
 // at returns the times that the entry's commands are judged by.
-func (a *applier) at() moment { return moment{now: a.now, clock: a.batch.Time} }
+func (a *applier) times() checkTimes { return checkTimes{now: a.now, clock: a.batch.Time} }
 
 // commit writes the applied entries to Pebble and makes them visible to reads. Pebble holds them in memory
 // until a flush. The order matters: first the rows, then the versions, then the applied index. So a reader
@@ -239,13 +239,13 @@ func (a *applier) commit() error {
 	if err := a.w.commit(a.db); err != nil {
 		return err
 	}
-	for _, r := range a.w.touched {
+	for _, r := range a.w.changed {
 		a.versions.bump(slotOf(r))
 	}
 	// Bump before showing the state: a reader that waited for this index must not take an answer under the
 	// old policy for current.
 	if policies {
-		a.versions.bump(everything)
+		a.versions.bump(policySlot)
 	}
 	if a.w.dueChanged() {
 		due, err := firstDue(a.db)
@@ -257,16 +257,16 @@ func (a *applier) commit() error {
 	a.w.reset()
 	a.Store.hashes.add(a.hashes...) // before showing the state: HashAt must know the shown index
 	a.hashes = a.hashes[:0]
-	p := a.shown
+	p := a.pending
 	p.applied = a.w.applied
 	p.counters = a.counters
 	p.firstDue = a.w.firstDue
-	a.Store.shown.Store(&p)
+	a.Store.visible.Store(&p)
 	// Bump after showing the state too: a stamp taken in between has the new version, but its answer may be
 	// under the old policy.
 	if policies {
-		a.versions.bump(everything)
+		a.versions.bump(policySlot)
 	}
-	a.growth.tell(grown, sealed, published)
+	a.notifier.notify(grown, sealed, published)
 	return nil
 }

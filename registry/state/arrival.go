@@ -21,11 +21,11 @@ import (
 // page has written the record's own row.
 
 const (
-	stagedPage = 256 << 10      // bytes of pieces in one command, at most
-	stagedFor  = 24 * time.Hour // after the last page
+	maxPageBytes   = 256 << 10      // bytes of pieces in one command, at most
+	stagingTimeout = 24 * time.Hour // after the last page
 
 	// carried is the Position of an operation that another country has accepted.
-	carried = math.MaxUint64
+	carriedPosition = math.MaxUint64
 )
 
 // arrivalPage is the command that stages a part of a history. If it has Last, the passport arrives.
@@ -37,7 +37,7 @@ type arrivalPage struct {
 	Chain  merkle.Hash   // see awayRow
 	From   uint64        // how many pieces came before
 	Pieces []piece
-	Last   *arrived
+	Last   *lastPage
 }
 
 // piece is an operation with its salt, or an earlier move. N is the seq of the one, or the number of the
@@ -51,42 +51,42 @@ type piece struct {
 }
 
 // arrived is what the last page needs beside the staged rows.
-type arrived struct {
+type lastPage struct {
 	_        struct{}   `cbor:",toarray"`
 	Lineage  lineageRow // as the donor has closed it
 	Moves    []lineageMove
 	Transfer piece
 	Move     moveRow // without ArrivedSalt and Position
-	Strands  []broughtStrand
+	Strands  []importedStrand
 }
 
-type broughtStrand struct {
+type importedStrand struct {
 	_          struct{} `cbor:",toarray"`
 	Disclosure string
 	Statement  string // the last one of its provider; empty if none travels
 }
 
 // welcome checks that the passport may arrive with this move. rec is what is left of an earlier stay, or nil.
-func (c *arrivalPage) welcome(r grounds) (rec *record, away awayRow, known *Result, err error) {
-	if rec, err = loadRecord(r, c.ID); err != nil {
+func (c *arrivalPage) admit(in inputs) (rec *record, away awayRow, known *Result, err error) {
+	if rec, err = loadRecord(in, c.ID); err != nil {
 		return nil, away, nil, err
 	}
 	switch {
-	case rec == nil && r.home.Of(c.ID) == r.policy.Country: // it could still be created, beside the staged rows
+	case rec == nil && in.home.Of(c.ID) == in.policy.Country: // it could still be created, beside the staged rows
 		return nil, away, nil, registry.Errorf(registry.Conflict, "%s has never left this registry, so it cannot move back to it",
 			c.ID)
 	case rec == nil:
 	case rec.lineage.Status == registry.Erased:
 		return nil, away, nil, registry.Errorf(registry.Gone, "%s was erased", c.ID)
 	case rec.lineage.Status != registry.Moved || c.Move < len(rec.lineage.Moves):
-		if known, err = knownArrival(r, rec, c.Name); known == nil && err == nil {
+		if known, err = knownArrival(in, rec, c.Name); known == nil && err == nil {
 			err = registry.Errorf(registry.Conflict, "the passport %s has arrived at this registry already, "+
 				"so this move cannot be repeated", c.ID)
 		}
 		return nil, away, known, err
 	}
 	of, _ := refOf(c.ID)
-	if away, err = loadAway(r, of); away.Chain != (merkle.Hash{}) && away.Chain != c.Chain {
+	if away, err = loadAway(in, of); away.Chain != (merkle.Hash{}) && away.Chain != c.Chain {
 		err = registry.Errorf(registry.Conflict, "another history of %s is already being moved here: "+
 			"its old registry has released two different versions of the passport", c.ID)
 	}
@@ -125,12 +125,12 @@ func (rec *record) isCarried(seq uint64) bool {
 }
 
 // checkArrival returns the next page. Lineage.Arrive and attached.prove list the kinds of error.
-func checkArrival(g grounds, arrival *registry.Arrival, o *attached) (*arrivalPage, *Result, error) {
-	rec, err := loadRecord(g, arrival.Sub)
-	if known, other := knownArrival(g, rec, arrival.Name); known != nil || cmp.Or(err, other) != nil {
+func checkArrival(in inputs, arrival *registry.Arrival, o *bundledStatement) (*arrivalPage, *Result, error) {
+	rec, err := loadRecord(in, arrival.Sub)
+	if known, other := knownArrival(in, rec, arrival.Name); known != nil || cmp.Or(err, other) != nil {
 		return nil, known, cmp.Or(err, other)
 	}
-	s, err := o.prove(g, arrival.From, arrival.Sub)
+	s, err := o.prove(in, arrival.From, arrival.Sub)
 	switch {
 	case err != nil:
 		return nil, nil, err
@@ -145,11 +145,11 @@ func checkArrival(g grounds, arrival *registry.Arrival, o *attached) (*arrivalPa
 			arrival.Seal)
 	}
 	l := s.History().Lineage()
-	if _, err := l.Arrive(arrival, g.env(s.History().InForce())); err != nil {
+	if _, err := l.Arrive(arrival, in.env(s.History().InForce())); err != nil {
 		return nil, nil, err
 	}
 	c := &arrivalPage{ID: l.ID, Name: arrival.Name, Move: len(l.Moves) - 1, Chain: s.Opening.Chain}
-	rec, away, known, err := c.welcome(g)
+	rec, away, known, err := c.admit(in)
 	if known != nil || err != nil {
 		return nil, known, err
 	}
@@ -157,10 +157,10 @@ func checkArrival(g grounds, arrival *registry.Arrival, o *attached) (*arrivalPa
 		return nil, nil, registry.Errorf(registry.Conflict, "the history of %s is not the one that this registry had when the "+
 			"passport moved abroad", l.ID)
 	}
-	pieces, last, err := unpack(s.History(), o.bundle)
+	pieces, last, err := piecesOf(s.History(), o.bundle)
 	if err == nil {
 		last.Move.Arrival = string(arrival.Bytes())
-		last.Strands, err = bring(g, s.History().InForce(), o.answer.Strands)
+		last.Strands, err = strandsToImport(in, s.History().InForce(), o.answer.Strands)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -169,7 +169,7 @@ func checkArrival(g grounds, arrival *registry.Arrival, o *attached) (*arrivalPa
 }
 
 // unpack turns the verified bundle of a closed passport into rows.
-func unpack(history *registry.Replay, b *proof.Bundle) (pieces []piece, last *arrived, err error) {
+func piecesOf(history *registry.Replay, b *proof.Bundle) (pieces []piece, last *lastPage, err error) {
 	l := history.Lineage()
 	operations := history.Operations()
 	entries := b.Record.Entries
@@ -191,62 +191,62 @@ func unpack(history *registry.Replay, b *proof.Bundle) (pieces []piece, last *ar
 			move.Arrival = e.JWS
 			move.ArrivedSalt = e.Salt
 		default:
-			op := newOperationRow(operations[step.Seq].Operation, carried, e.Time)
+			op := newOperationRow(operations[step.Seq].Operation, carriedPosition, e.Time)
 			op.Undone = operations[step.Seq].Undone
 			pieces = append(pieces, piece{N: step.Seq, Op: op, Salt: e.Salt})
 		}
 	}
 	n := len(pieces) - 2
 	lineage := lineageToRow(*l)
-	return pieces[:n], &arrived{Lineage: lineage, Moves: lineage.Moves, Transfer: pieces[n], Move: *pieces[n+1].Move}, nil
+	return pieces[:n], &lastPage{Lineage: lineage, Moves: lineage.Moves, Transfer: pieces[n], Move: *pieces[n+1].Move}, nil
 }
 
 // bring returns the proved strands in the order of the record, with their providers' last statements. This
 // registry shows the endpoints of its own providers. So their statements travel only if they still stand.
 // None travels that is dated ahead: the provider could not replace it.
-func bring(g grounds, in *registry.Record, proved []proof.Strand) (all []broughtStrand, _ error) {
+func strandsToImport(in inputs, inForce *registry.Record, proved []proof.Strand) (all []importedStrand, _ error) {
 	ids := map[string]bool{}
-	for _, digest := range in.Strands {
+	for _, digest := range inForce.Strands {
 		i := slices.IndexFunc(proved, func(s proof.Strand) bool { return s.Digest == digest })
 		if i < 0 {
 			continue
 		}
 		s := proved[i]
-		if _, taken := in.Key(s.Strand.ID); taken || ids[s.Strand.ID] {
+		if _, taken := inForce.Key(s.Strand.ID); taken || ids[s.Strand.ID] {
 			return nil, registry.Errorf(registry.Invalid, "the attached proof has a strand with the id %q, "+
 				"which is already used by a key or another strand of the passport",
 				s.Strand.ID)
 		}
 		ids[s.Strand.ID] = true
-		brought := broughtStrand{Disclosure: s.Text}
-		travels := s.Last != nil && s.Last.Iat <= g.clock.Unix()+g.policy.MaxClockSkew
-		if travels && g.home.Of(s.Strand.Provider) == g.policy.Country {
+		imported := importedStrand{Disclosure: s.Text}
+		include := s.Last != nil && s.Last.Iat <= in.clock.Unix()+in.policy.MaxClockSkew
+		if include && in.home.Of(s.Strand.Provider) == in.policy.Country {
 			var err error
-			if travels, err = stillCounts(g, s.Last, s.How); err != nil {
+			if include, err = validAfterImport(in, s.Last, s.How); err != nil {
 				return nil, err
 			}
 		}
-		if travels {
-			brought.Statement = string(s.Last.Bytes())
+		if include {
+			imported.Statement = string(s.Last.Bytes())
 		}
-		all = append(all, brought)
+		all = append(all, imported)
 	}
 	return all, nil
 }
 
 // fill puts as much into the page as fits, after the pieces that are staged.
-func (c *arrivalPage) fill(pieces []piece, last *arrived, staged uint64) error {
+func (c *arrivalPage) fill(pieces []piece, last *lastPage, staged uint64) error {
 	c.From = staged
 	size := 0
 	for _, p := range pieces[min(staged, uint64(len(pieces))):] {
 		encoded, err := encodeRow(&p)
-		if size += len(encoded); err != nil || size > stagedPage {
+		if size += len(encoded); err != nil || size > maxPageBytes {
 			return err
 		}
 		c.Pieces = append(c.Pieces, p)
 	}
 	encoded, err := encodeRow(last)
-	if size == 0 || size+len(encoded) <= stagedPage {
+	if size == 0 || size+len(encoded) <= maxPageBytes {
 		c.Last = last
 	}
 	return err
@@ -257,34 +257,34 @@ var errStaged = registry.Errorf(registry.Unavailable, "the registry has stored o
 	"far: send the same request again to continue")
 
 // arrivalPage applies a page. A refusal comes before the first write.
-func (a *applier) arrivalPage(c *arrivalPage) (Result, error) {
-	rec, away, known, err := c.welcome(a.grounds())
+func (a *applier) applyArrivalPage(c *arrivalPage) (Result, error) {
+	rec, away, known, err := c.admit(a.inputs())
 	if known != nil || err != nil {
 		return resultOf(known), err
 	}
 	if away.Staged != c.From { // the same arrival is under way twice
 		return Result{More: true}, errStaged
 	}
-	var in *incoming
-	next := awayRow{Until: max(away.Until, a.now.Add(stagedFor)), Chain: c.Chain, Staged: c.From + uint64(len(c.Pieces))}
+	var parsed *parsedLastPage
+	next := awayRow{Until: max(away.Until, a.now.Add(stagingTimeout)), Chain: c.Chain, Staged: c.From + uint64(len(c.Pieces))}
 	if c.Last != nil {
-		if in, err = c.Last.read(c.ID); err != nil {
+		if parsed, err = c.Last.read(c.ID); err != nil {
 			return Result{}, &UnreadableError{ArrivalCommand, err.Error()}
 		}
-		if *in.lineage, err = in.lineage.Arrive(in.arrival, a.grounds().env(in.record)); err != nil {
+		if *parsed.lineage, err = parsed.lineage.Arrive(parsed.arrival, a.inputs().env(parsed.record)); err != nil {
 			return Result{}, err
 		}
 		next = awayRow{}
 	}
 	of, _ := refOf(c.ID)
-	err = cmp.Or(a.vacate(rec), a.setAway(of, away, next))
+	err = cmp.Or(a.tombstoneMoved(rec), a.setAway(of, away, next))
 	for i := 0; i < len(c.Pieces) && err == nil; i++ {
 		err = a.stage(of, c.Pieces[i])
 	}
-	if in == nil || err != nil {
+	if parsed == nil || err != nil {
 		return Result{More: true}, cmp.Or(err, errStaged)
 	}
-	return a.arrive(of, c.Last, in)
+	return a.arrive(of, c.Last, parsed)
 }
 
 // stage writes a piece. An earlier stay may have left a row in its place.
@@ -292,16 +292,16 @@ func (a *applier) stage(of ref, p piece) error {
 	if p.Op == nil {
 		return a.w.setRow(of.move(int(p.N)), p.Move)
 	}
-	old := operationRow{Position: carried}
+	old := operationRow{Position: carriedPosition}
 	_, err := a.w.view(of.operation(p.N), func(v []byte) error { return decodeRow(v, &old) })
 	if err == nil && p.N > 0 {
 		err = a.w.setRow(of.version(registry.OpID(p.Op.Message.message().Name())), &p.N)
 	}
-	return cmp.Or(err, a.unsalt(old.Position), a.w.setRow(of.operation(p.N), p.Op), a.w.setRow(of.salt(p.N), &p.Salt))
+	return cmp.Or(err, a.removeSalt(old.Position), a.w.setRow(of.operation(p.N), p.Op), a.w.setRow(of.salt(p.N), &p.Salt))
 }
 
 // incoming is an arrived, parsed.
-type incoming struct {
+type parsedLastPage struct {
 	lineage    *registry.Lineage
 	record     *registry.Record
 	arrival    *registry.Arrival
@@ -309,7 +309,7 @@ type incoming struct {
 	statements []*registry.Acceptance // of strands; nil for none
 }
 
-func (last *arrived) read(id registry.ID) (in *incoming, err error) {
+func (last *lastPage) read(id registry.ID) (parsed *parsedLastPage, err error) {
 	if last.Transfer.Op == nil || len(last.Moves) == 0 {
 		return nil, errors.New("the moving passport's history has no transfer operation")
 	}
@@ -317,9 +317,9 @@ func (last *arrived) read(id registry.ID) (in *incoming, err error) {
 	if err != nil || transfer.Record == nil {
 		return nil, fmt.Errorf("the moving passport's history does not end in a valid transfer operation: %v", err)
 	}
-	in = &incoming{record: transfer.Record}
+	parsed = &parsedLastPage{record: transfer.Record}
 	last.Lineage.Moves = last.Moves
-	if in.lineage, err = last.Lineage.lineage(id); err != nil {
+	if parsed.lineage, err = last.Lineage.lineage(id); err != nil {
 		return nil, err
 	}
 	for _, s := range last.Strands {
@@ -331,36 +331,36 @@ func (last *arrived) read(id registry.ID) (in *incoming, err error) {
 		if err != nil {
 			return nil, err
 		}
-		in.strands = append(in.strands, d)
-		in.statements = append(in.statements, statement)
+		parsed.strands = append(parsed.strands, d)
+		parsed.statements = append(parsed.statements, statement)
 	}
-	in.arrival, err = registry.ParseArrival([]byte(last.Move.Arrival))
-	return in, err
+	parsed.arrival, err = registry.ParseArrival([]byte(last.Move.Arrival))
+	return parsed, err
 }
 
 // arrive writes the record, its journal entry, and one more for each statement that travels.
-func (a *applier) arrive(of ref, last *arrived, in *incoming) (Result, error) {
-	l := in.lineage
+func (a *applier) arrive(of ref, last *lastPage, parsed *parsedLastPage) (Result, error) {
+	l := parsed.lineage
 	move := &last.Move
 	move.ArrivedSalt = a.salt(0)
-	move.Position = a.enterMove(registry.EntryArrived, l, move.ArrivedSalt, in.arrival.Message())
+	move.Position = a.appendMoveEntry(registry.EntryArrived, l, move.ArrivedSalt, parsed.arrival.Message())
 	rec := &record{ref: of, id: l.ID, lineage: l, recordRow: recordRow{Lineage: lineageToRow(*l), Position: move.Position,
-		Rotation: in.record.Rotation, Keys: keyRows(in.record.Keys), Op: last.Transfer.Op}}
+		Rotation: parsed.record.Rotation, Keys: keyRows(parsed.record.Keys), Op: last.Transfer.Op}}
 	rec.Op.Position = move.Position
-	for i, d := range in.strands {
-		s, err := a.discloseAgain(rec, d)
-		if acc := in.statements[i]; acc != nil && err == nil {
+	for i, d := range parsed.strands {
+		s, err := a.newDisclosure(rec, d)
+		if acc := parsed.statements[i]; acc != nil && err == nil {
 			next := registry.AcceptanceState{Accepted: acc.Accepted, Iat: acc.Iat, Time: a.now,
 				Count: cmp.Or(s.Accepted, new(acceptedRow)).Count + 1}
-			_, err = a.enterAcceptance(acc, of, s, next, byte(i+1))
+			_, err = a.storeAcceptance(acc, of, s, next, byte(i+1))
 		}
 		if err != nil {
 			return Result{}, err
 		}
 		rec.Strands = append(rec.Strands, *s)
 	}
-	a.touch(of)
-	return Result{ID: l.ID, Op: in.arrival.Name, Seq: l.Seq, Position: move.Position}, cmp.Or(
+	a.markChanged(of)
+	return Result{ID: l.ID, Op: parsed.arrival.Name, Seq: l.Seq, Position: move.Position}, cmp.Or(
 		a.w.setRow(of.salt(l.Seq), &last.Transfer.Salt), a.w.setRow(of.move(len(l.Moves)-1), move), a.w.setRow(of.key(),
 			&rec.recordRow))
 }

@@ -58,25 +58,25 @@ type prover struct {
 	committed
 	home    registry.Home
 	country registry.Country
-	under   *Publication
+	pub     *Publication
 	bundle  *proof.Bundle
 	bytes   int // of the entries in bundle
 	step    func() error
 
 	// Only for Log.Bundles.
-	policyApart bool                        // the policy is proved in a bundle of its own
-	providers   map[registry.ID]proof.Bytes // proofs that were made for an earlier bundle
+	omitPolicy bool                        // the policy is proved in a bundle of its own
+	providers  map[registry.ID]proof.Bytes // proofs that were made for an earlier bundle
 }
 
 // prove lets fill complete a bundle under the published checkpoint.
 func (l Log) prove(ctx context.Context, fill func(*prover) error) (*proof.Bundle, error) {
 	for {
 		next := l.NextPublished()
-		under := l.Published()
-		if under == nil || under.subjects == nil {
+		pub := l.Published()
+		if pub == nil || pub.subjects == nil {
 			return nil, ErrUnpublished
 		}
-		if b, err := l.proveUnder(under, fill); !errors.Is(err, errOvertaken) {
+		if b, err := l.proveUnder(pub, fill); !errors.Is(err, errSuperseded) {
 			return b, err
 		}
 		select {
@@ -87,20 +87,20 @@ func (l Log) prove(ctx context.Context, fill func(*prover) error) (*proof.Bundle
 	}
 }
 
-// errOvertaken says that the rows have a newer checkpoint already, and may have dropped the older map.
-var errOvertaken = errors.New("a newer checkpoint was published while the proof was being built")
+// errSuperseded says that the rows have a newer checkpoint already, and may have dropped the older map.
+var errSuperseded = errors.New("a newer checkpoint was published while the proof was being built")
 
-func (l Log) proveUnder(under *Publication, fill func(*prover) error) (*proof.Bundle, error) {
+func (l Log) proveUnder(pub *Publication, fill func(*prover) error) (*proof.Bundle, error) {
 	snap := l.s.snapshot()
 	defer snap.close()
-	p := &prover{committed: committed{snap.Snapshot}, under: under, bundle: &proof.Bundle{V: 1, Log: under.sealProof, Seal: under.seal}}
+	p := &prover{committed: committed{snap.Snapshot}, pub: pub, bundle: &proof.Bundle{V: 1, Log: pub.sealProof, Seal: pub.seal}}
 	p.home, p.country = l.s.home, l.s.Policy().Country
 	var row checkpointRow
-	if err := mustRead(p, checkpointKey(under.Epoch), &row); err != nil {
+	if err := mustRead(p, checkpointKey(pub.Epoch), &row); err != nil {
 		return nil, err
 	}
-	if !bytes.HasSuffix(row.Command, []byte(under.Note)) {
-		return nil, errOvertaken
+	if !bytes.HasSuffix(row.Command, []byte(pub.Note)) {
+		return nil, errSuperseded
 	}
 	if err := fill(p); err != nil {
 		return nil, err
@@ -109,7 +109,7 @@ func (l Log) proveUnder(under *Publication, fill func(*prover) error) (*proof.Bu
 }
 
 func (p *prover) lookUp(subject merkle.Key) (merkle.Opening, proof.Bytes, error) {
-	return trees.Prove(p, *p.under.subjects, subject)
+	return trees.Prove(p, *p.pub.subjects, subject)
 }
 
 // journal reads an entry of the journal, which must exist.
@@ -160,7 +160,7 @@ func (p *prover) record(id registry.ID, q proof.Query) error {
 		return registry.Errorf(registry.Unavailable, "%s was erased after the newest published checkpoint, "+
 			"so there is no proof of that yet: try again", id)
 	case len(rec.lineage.Moves) > 0:
-		return p.moved(rec, opening, q)
+		return p.movedRecord(rec, opening, q)
 	case q.From > opening.Count:
 		return unknownEntries("from", q.From, opening.Count)
 	}
@@ -200,7 +200,7 @@ func (p *prover) version(rec *record, op registry.OpID) (uint64, error) {
 	if found && err == nil {
 		var row *operationRow
 		row, err = operationAt(p, rec, seq)
-		found = err == nil && row.Position < uint64(p.under.Size)
+		found = err == nil && row.Position < uint64(p.pub.Size)
 	}
 	if err == nil && !found {
 		err = registry.Errorf(registry.NotFound, "%s has no operation %s in the published log", rec.id, op)
@@ -211,7 +211,7 @@ func (p *prover) version(rec *record, op registry.OpID) (uint64, error) {
 
 // policies adds the history of the policy, without the first from entries.
 func (p *prover) policies(from uint64) error {
-	if p.policyApart {
+	if p.omitPolicy {
 		return nil
 	}
 	opening, proved, err := p.lookUp(merkle.PolicyKey(string(p.country)))
@@ -245,7 +245,7 @@ const pageBytes = proof.MaxBundle / 4
 
 // history adds a page of the entries of a record that has count leaves, without the first from leaves.
 func (p *prover) history(rec *record, from, count uint64) error {
-	var w walk // of an organisation, only a walk from the start tells which leaves are operations
+	var w historyCursor // of an organisation, only a walk from the start tells which leaves are operations
 	if rec.lineage.Kind == registry.Passport {
 		w.operations = from
 	}
@@ -278,12 +278,12 @@ func (p *prover) add(e proof.Entry) {
 }
 
 // walk goes through the entries of a record in the order of the journal. It counts the leaves behind it.
-type walk struct{ operations, standings uint64 }
+type historyCursor struct{ operations, standings uint64 }
 
-func (w *walk) leaves() uint64 { return w.operations + w.standings }
+func (w *historyCursor) leaves() uint64 { return w.operations + w.standings }
 
 // next returns the next operation or status. There must be one.
-func (w *walk) next(p *prover, rec *record) (e proof.Entry, err error) {
+func (w *historyCursor) next(p *prover, rec *record) (e proof.Entry, err error) {
 	var op *operationRow
 	if w.operations <= rec.lineage.Seq {
 		if op, err = operationAt(p, rec, w.operations); err != nil {
@@ -365,7 +365,7 @@ func (p *prover) strand(rec *record, d registry.Disclosure) error {
 		case err != nil:
 			return err
 		case n > 0 && (!found || row.Time < rec.lineage.Moves[n-1].Arrived): // of an earlier stay, so it does not count
-		case !found || row.Position >= uint64(p.under.Size):
+		case !found || row.Position >= uint64(p.pub.Size):
 			return nil // level 1 has lost the strand's count, so its leaves have other numbers than a verifier expects
 		default:
 			last, err := p.entry(row.Position, row.Message.message().Compact())

@@ -12,7 +12,7 @@ import (
 
 // moved completes the bundle of a passport that has a transfer. Its history has entries of other countries
 // too, so q.From does not count leaves of this log.
-func (p *prover) moved(rec *record, sealed merkle.Opening, q proof.Query) error {
+func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) error {
 	h := p.bundle.Record
 	l := rec.lineage
 	var last registry.Step // under the seal
@@ -67,7 +67,7 @@ func (p *prover) steps(rec *record, from, count uint64) error {
 		if n > count || p.pageEnds() {
 			break
 		}
-		e, err := p.entryOf(rec, step)
+		e, err := p.stepEntry(rec, step)
 		if err != nil {
 			return err
 		}
@@ -76,7 +76,7 @@ func (p *prover) steps(rec *record, from, count uint64) error {
 	return nil
 }
 
-func (p *prover) entryOf(rec *record, step registry.Step) (e proof.Entry, err error) {
+func (p *prover) stepEntry(rec *record, step registry.Step) (e proof.Entry, err error) {
 	op, err := operationAt(p, rec, step.Seq)
 	if err != nil {
 		return e, err

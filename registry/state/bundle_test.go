@@ -189,7 +189,7 @@ func TestBundlesAreOfThePublishedSeal(t *testing.T) {
 // flip flips a bit in the first row with this prefix. Pebble's checksums stay right.
 func (w *world) flip(prefix string, at int) {
 	w.t.Helper()
-	it, err := w.s.db.NewIter(&pebble.IterOptions{LowerBound: []byte(prefix), UpperBound: after([]byte(prefix))})
+	it, err := w.s.db.NewIter(&pebble.IterOptions{LowerBound: []byte(prefix), UpperBound: prefixEnd([]byte(prefix))})
 	must(w.t, err)
 	defer it.Close()
 	it.First()

@@ -14,14 +14,14 @@ type Proposal struct{ command Command }
 func (p Proposal) Command() Command { return p.command }
 
 // at returns the times that a check at the leader's time clock uses.
-func (p *shown) at(clock registry.Millis) moment {
-	return moment{now: max(clock, p.counters.LastTime+1), clock: clock}
+func (cur *visibleState) times(clock registry.Millis) checkTimes {
+	return checkTimes{now: max(clock, cur.counters.LastTime+1), clock: clock}
 }
 
 // dated sets the index and the incarnation of a known result. The index comes from the row, which is read
 // last, because p may be older than the rows that were read. The incarnation in p is right: a node that must
 // begin a new incarnation does so before it accepts writes as leader.
-func (p *shown) dated(r reader, known *Result, err error) (*Result, error) {
+func (cur *visibleState) withIndex(r reader, known *Result, err error) (*Result, error) {
 	if err != nil || known == nil {
 		return nil, err
 	}
@@ -29,7 +29,7 @@ func (p *shown) dated(r reader, known *Result, err error) (*Result, error) {
 	if _, err := r.view(keyApplied, func(v []byte) error { return decodeRow(v, &row) }); err != nil {
 		return nil, fmt.Errorf("cannot read the applied index: %w", err)
 	}
-	known.Index, known.Incarnation = row.Index, p.incarnations.Present().Number
+	known.Index, known.Incarnation = row.Index, cur.incarnations.Present().Number
 	return known, nil
 }
 
@@ -42,47 +42,47 @@ func (p *shown) dated(r reader, known *Result, err error) (*Result, error) {
 // Internal if the store fails. Otherwise it is a kind that the rule for the type lists: Lineage.Check,
 // Accreditation.Check, AcceptanceState.Check or SignedPolicy.Check.
 func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result, error) {
-	p := s.shown.Load()
-	row := rowOf(CommandFor(o))
+	cur := s.visible.Load()
+	spec := specOf(CommandFor(o))
 	switch {
-	case row == nil:
+	case spec == nil:
 		return Proposal{}, nil, registry.Errorf(registry.Invalid,
 			"header.typ %.40q: no registry accepts this type of signed message",
 			o.Message().Header().Typ)
-	case p.policy == nil && row.command != PolicyCommand:
+	case cur.policy == nil && spec.command != PolicyCommand:
 		return Proposal{}, nil, noPolicy()
-	case row.level > p.counters.Level:
-		return Proposal{}, nil, notYet(row.name, row.level, p.counters.Level)
+	case spec.level > cur.counters.Level:
+		return Proposal{}, nil, levelTooLow(spec.name, spec.level, cur.counters.Level)
 	}
-	if err := allow(additions, o, p.counters.Level); err != nil {
+	if err := checkAdditions(additions, o, cur.counters.Level); err != nil {
 		return Proposal{}, nil, err
 	}
-	g := grounds{home: s.home, moment: p.at(now), policy: p.policy, counters: p.counters, proposing: true,
-		zone: s.abroad, epoch: p.incarnations.Present().Number}
+	in := inputs{home: s.home, checkTimes: cur.times(now), policy: cur.policy, counters: cur.counters, proposing: true,
+		zone: s.rootZone, epoch: cur.incarnations.Present().Number}
 	if op, ok := o.(*registry.Operation); ok && op.Act == registry.Create { // mostly finds no row
-		r := &prober{db: s.db}
+		r := &bloomReader{db: s.db}
 		defer r.close()
-		g.reader = r
+		in.reader = r
 	} else {
 		snap := s.snapshot()
 		defer snap.close()
-		g.reader = committed{snap.Snapshot}
+		in.reader = committed{snap.Snapshot}
 	}
 	var err error
-	if g.issuer, err = loadIssuer(g, o); err != nil {
+	if in.issuer, err = loadIssuer(in, o); err != nil {
 		return Proposal{}, nil, err
 	}
-	v, err := row.judge(g, o)
-	known, err := p.dated(g, v.known, err)
+	out, err := spec.validate(in, o)
+	known, err := cur.withIndex(in, out.known, err)
 	if err != nil || known != nil {
 		return Proposal{}, known, err
 	}
-	if v.instead != nil {
-		return Proposal{*v.instead}, nil, nil
+	if out.replacement != nil {
+		return Proposal{*out.replacement}, nil, nil
 	}
-	c := Command{Type: row.command, Bytes: o.Bytes(), object: o}
-	if g.issuer != nil {
-		c.Pins = []Pin{{ID: g.issuer.id, Head: g.issuer.lineage.Head}}
+	c := Command{Type: spec.command, Bytes: o.Bytes(), object: o}
+	if in.issuer != nil {
+		c.Pins = []Pin{{ID: in.issuer.id, Head: in.issuer.lineage.Head}}
 	}
 	return Proposal{c}, nil, nil
 }

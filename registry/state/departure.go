@@ -38,29 +38,29 @@ type awayRow struct {
 }
 
 func loadAway(r reader, of ref) (row awayRow, err error) {
-	_, err = r.view(of.under(spaceAway), func(v []byte) error { return decodeRow(v, &row) })
+	_, err = r.view(of.keyIn(spaceAway), func(v []byte) error { return decodeRow(v, &row) })
 	return row, err
 }
 
 // setAway replaces a row of spaceAway and its due row. The zero awayRow stands for none.
 func (a *applier) setAway(of ref, old, next awayRow) error {
 	if err := a.w.del(dueKey(old.Until, purgeAway, of, nil)); err != nil || next.Until == 0 {
-		return cmp.Or(err, a.w.del(of.under(spaceAway)))
+		return cmp.Or(err, a.w.del(of.keyIn(spaceAway)))
 	}
-	return cmp.Or(a.schedule(next.Until, purgeAway, of), a.w.setRow(of.under(spaceAway), &next))
+	return cmp.Or(a.schedule(next.Until, purgeAway, of), a.w.setRow(of.keyIn(spaceAway), &next))
 }
 
 // checkTransfer refuses a transfer after which the passport could not arrive. Only proposers call it.
-func checkTransfer(g grounds, op *registry.Operation, rec *record) error {
-	if _, err := g.zone(op.To); err != nil {
+func checkTransfer(in inputs, op *registry.Operation, rec *record) error {
+	if _, err := in.zone(op.To); err != nil {
 		return err
 	}
-	if _, err := g.zone(g.policy.Country); err != nil {
+	if _, err := in.zone(in.policy.Country); err != nil {
 		return err
 	}
 	// A closing has all policies, and so has each page of the bundle. The other half is for the checkpoint.
-	for version, size := uint64(1), 0; version <= g.counters.Policy; version++ {
-		m, err := policyMessage(g, version)
+	for version, size := uint64(1), 0; version <= in.counters.Policy; version++ {
+		m, err := policyMessage(in, version)
 		if err != nil {
 			return err
 		}
@@ -73,7 +73,7 @@ func checkTransfer(g grounds, op *registry.Operation, rec *record) error {
 	}
 	size := 0
 	for seq := range op.Seq {
-		row, err := operationAt(g, rec, seq)
+		row, err := operationAt(in, rec, seq)
 		if err != nil {
 			return err
 		}
@@ -93,20 +93,20 @@ func (a *applier) closeIfFinal(due []byte, of ref) error {
 	if err = cmp.Or(err, a.w.del(due)); err != nil || rec == nil || !rec.lineage.Leaving() {
 		return err
 	}
-	window := a.shown.policy.Window()
+	window := a.pending.policy.Window()
 	next, early := rec.lineage.Close(a.now, window)
 	if early != nil {
 		return a.schedule(rec.lineage.Updated.Add(window), closeMoved, of)
 	}
 	move := moveRow{MovedSalt: sha256.Sum256(slices.Concat(a.batch.Seed[:], of[:]))}
 	rec.Lineage = lineageToRow(next)
-	rec.Position = a.enterMove(registry.EntryMoved, &next, move.MovedSalt, rec.Op.Message.message())
-	a.touch(of)
+	rec.Position = a.appendMoveEntry(registry.EntryMoved, &next, move.MovedSalt, rec.Op.Message.message())
+	a.markChanged(of)
 	return cmp.Or(a.w.setRow(of.move(len(next.Moves)-1), &move), a.w.setRow(of.key(), &rec.recordRow))
 }
 
-func (a *applier) enterMove(t registry.EntryType, l *registry.Lineage, salt [32]byte, m jws.Message) (position uint64) {
-	return a.append(journalRow{entry: JournalEntry{Type: t, Subject: l.ID.Subject(), Seq: l.Seq, Time: a.now,
+func (a *applier) appendMoveEntry(t registry.EntryType, l *registry.Lineage, salt [32]byte, m jws.Message) (position uint64) {
+	return a.appendRow(journalRow{entry: JournalEntry{Type: t, Subject: l.ID.Subject(), Seq: l.Seq, Time: a.now,
 		Commitment: commitment(salt, m)}})
 }
 
@@ -120,7 +120,7 @@ type departure struct {
 
 // departed returns the closed passport that c is about, and the result of c. That is Known if nothing is left
 // to do.
-func (c *departure) departed(r reader) (*record, Result, error) {
+func (c *departure) loadClosed(r reader) (*record, Result, error) {
 	rec, err := loadRecord(r, c.ID)
 	switch {
 	case err != nil:
@@ -136,9 +136,9 @@ func (c *departure) departed(r reader) (*record, Result, error) {
 		away.Until != 0}, err
 }
 
-func checkDeparture(g grounds, arrival *registry.Arrival, o *attached) (*departure, *Result, error) {
+func checkDeparture(in inputs, arrival *registry.Arrival, o *bundledStatement) (*departure, *Result, error) {
 	c := &departure{ID: arrival.Sub, Name: arrival.Name}
-	rec, res, err := c.departed(g)
+	rec, res, err := c.loadClosed(in)
 	if err != nil || res.Known {
 		return nil, &res, err
 	}
@@ -152,7 +152,7 @@ func checkDeparture(g grounds, arrival *registry.Arrival, o *attached) (*departu
 			before++
 		}
 	}
-	there, err := o.prove(g, to, c.ID)
+	there, err := o.prove(in, to, c.ID)
 	if err == nil && there.Opening.Count <= before {
 		err = registry.Errorf(registry.Conflict, "the attached proof shows that %s has not arrived in %s", c.ID, to)
 	}
@@ -160,8 +160,8 @@ func checkDeparture(g grounds, arrival *registry.Arrival, o *attached) (*departu
 	return c, nil, err
 }
 
-func (a *applier) departure(c *departure) (Result, error) {
-	rec, res, err := c.departed(a.w)
+func (a *applier) applyDeparture(c *departure) (Result, error) {
+	rec, res, err := c.loadClosed(a.w)
 	if err != nil || res.Known {
 		return res, err
 	}
@@ -169,7 +169,7 @@ func (a *applier) departure(c *departure) (Result, error) {
 }
 
 // vacate makes a tombstone of a closed passport, which says where it has gone. rec can be nil.
-func (a *applier) vacate(rec *record) error {
+func (a *applier) tombstoneMoved(rec *record) error {
 	if rec == nil || rec.Op == nil {
 		return nil
 	}
@@ -179,7 +179,7 @@ func (a *applier) vacate(rec *record) error {
 		}
 	}
 	a.w.scrub(rec.ref.key())
-	return cmp.Or(a.unsalt(rec.Op.Position), a.w.setRow(rec.ref.key(), &recordRow{Lineage: rec.Lineage, Position: rec.Position}))
+	return cmp.Or(a.removeSalt(rec.Op.Position), a.w.setRow(rec.ref.key(), &recordRow{Lineage: rec.Lineage, Position: rec.Position}))
 }
 
 // purgeAway removes up to budget rows of a passport that does not live here. The counts of its strands stay:
@@ -188,12 +188,12 @@ func (a *applier) purgeAway(due []byte, of ref, budget int) (int, error) {
 	rec, err := loadRecord(a.w, of.id())
 	away, other := loadAway(a.w, of)
 	away.Staged = 0 // an arrival that goes on now must begin again
-	if err := cmp.Or(err, other, a.vacate(rec), a.w.setRow(of.under(spaceAway), &away)); err != nil {
+	if err := cmp.Or(err, other, a.tombstoneMoved(rec), a.w.setRow(of.keyIn(spaceAway), &away)); err != nil {
 		return 1, err
 	}
 	n, done, err := a.purge(due, of, slices.DeleteFunc(erasedSpaces(), func(s byte) bool { return s == spaceStrand }), budget)
 	if done && err == nil {
-		err = a.w.del(of.under(spaceAway))
+		err = a.w.del(of.keyIn(spaceAway))
 	}
 	return n, err
 }

@@ -12,20 +12,20 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// patientFS stands between Pebble and the disk. Pebble retries a failed flush at once and for ever, and ends
-// the process when the manifest cannot be written. Both are wrong when the disk is full. So patientFS blocks
+// retryFS stands between Pebble and the disk. Pebble retries a failed flush at once and for ever, and ends
+// the process when the manifest cannot be written. Both are wrong when the disk is full. So retryFS blocks
 // an operation that finds no space until there is some, and the store recovers by itself. It delays the
 // return of any other error, which slows down Pebble's retries. Reads are not affected.
 //
 // It does so only for the store's own files. Other files belong to a checkpoint, whose caller has to learn at
 // once that there is no space for it.
-type patientFS struct {
+type retryFS struct {
 	vfs.FS
-	disk *disk
+	disk *diskHealth
 }
 
 // disk records the health of the disk. It is safe for concurrent use.
-type disk struct {
+type diskHealth struct {
 	fs     vfs.FS
 	dir    string
 	report func(error) // called when the disk begins to fail; never nil
@@ -40,7 +40,7 @@ type disk struct {
 }
 
 // owns reports whether a file or directory belongs to the store.
-func (d *disk) owns(name string) bool {
+func (d *diskHealth) owns(name string) bool {
 	rest, below := strings.CutPrefix(name, d.dir)
 	return below && (rest == "" || os.IsPathSeparator(rest[0]))
 }
@@ -48,19 +48,19 @@ func (d *disk) owns(name string) bool {
 // diskRetry is the time between two attempts without space, and the delay of any other error.
 const diskRetry = 200 * time.Millisecond
 
-func newDisk(fs vfs.FS, dir string, report func(error)) *disk {
-	return &disk{fs: fs, dir: dir, report: report, retry: diskRetry, failing: make(chan struct{}), closed: make(chan struct{})}
+func newDiskHealth(fs vfs.FS, dir string, report func(error)) *diskHealth {
+	return &diskHealth{fs: fs, dir: dir, report: report, retry: diskRetry, failing: make(chan struct{}), closed: make(chan struct{})}
 }
 
 // state returns the present error, and a channel that closes with the next error. If there is an error, the
 // channel is closed already.
-func (d *disk) state() (failing <-chan struct{}, err error) {
+func (d *diskHealth) state() (failing <-chan struct{}, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.failing, d.err
 }
 
-func (d *disk) fail(err error) {
+func (d *diskHealth) fail(err error) {
 	d.mu.Lock()
 	first := d.err == nil
 	d.err = err
@@ -74,7 +74,7 @@ func (d *disk) fail(err error) {
 }
 
 // spoilt records that a read found a damaged file.
-func (d *disk) spoilt(err error) {
+func (d *diskHealth) recordDamage(err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.damage == nil {
@@ -84,7 +84,7 @@ func (d *disk) spoilt(err error) {
 
 // succeeded clears the error, unless an operation still waits for space. It is called after each flush that
 // succeeds, and after an operation that had to wait for space.
-func (d *disk) succeeded() {
+func (d *diskHealth) succeeded() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.err != nil && d.waiting == 0 {
@@ -93,7 +93,7 @@ func (d *disk) succeeded() {
 	}
 }
 
-func (d *disk) close() {
+func (d *diskHealth) close() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	select {
@@ -104,7 +104,7 @@ func (d *disk) close() {
 }
 
 // pause waits for d.retry. It returns false if the store is being closed.
-func (d *disk) pause() bool {
+func (d *diskHealth) pause() bool {
 	t := time.NewTimer(d.retry)
 	defer t.Stop()
 	select {
@@ -117,7 +117,7 @@ func (d *disk) pause() bool {
 
 // do runs op, and repeats it while the disk has no space. It reports every error but "exists" and "does not
 // exist".
-func (d *disk) do(op func() error) error {
+func (d *diskHealth) do(op func() error) error {
 	err := op()
 	if err == nil || errors.Is(err, os.ErrNotExist) || errors.Is(err, os.ErrExist) {
 		return err
@@ -139,7 +139,7 @@ func (d *disk) do(op func() error) error {
 }
 
 // once runs op a single time. It reports a failure and delays its return.
-func (d *disk) once(op func() error) error {
+func (d *diskHealth) once(op func() error) error {
 	err := op()
 	if err != nil {
 		d.fail(err)
@@ -148,24 +148,24 @@ func (d *disk) once(op func() error) error {
 	return err
 }
 
-func (d *disk) wait(n int) {
+func (d *diskHealth) wait(n int) {
 	d.mu.Lock()
 	d.waiting += n
 	d.mu.Unlock()
 }
 
 // Unwrap implements vfs.FS.
-func (p *patientFS) Unwrap() vfs.FS { return p.FS }
+func (p *retryFS) Unwrap() vfs.FS { return p.FS }
 
 // do runs op, which creates or changes the file of this name.
-func (p *patientFS) do(name string, op func() error) error {
+func (p *retryFS) do(name string, op func() error) error {
 	if !p.disk.owns(name) {
 		return op()
 	}
 	return p.disk.do(op)
 }
 
-func (p *patientFS) open(name string, op func() (vfs.File, error)) (f vfs.File, err error) {
+func (p *retryFS) open(name string, op func() (vfs.File, error)) (f vfs.File, err error) {
 	if !p.disk.owns(name) {
 		return op()
 	}
@@ -173,52 +173,52 @@ func (p *patientFS) open(name string, op func() (vfs.File, error)) (f vfs.File, 
 	if err != nil {
 		return nil, err
 	}
-	return &patientFile{File: f, disk: p.disk}, nil
+	return &retryFile{File: f, disk: p.disk}, nil
 }
 
 // Create implements vfs.FS.
-func (p *patientFS) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) {
+func (p *retryFS) Create(name string, c vfs.DiskWriteCategory) (vfs.File, error) {
 	return p.open(name, func() (vfs.File, error) { return p.FS.Create(name, c) })
 }
 
 // OpenReadWrite implements vfs.FS.
-func (p *patientFS) OpenReadWrite(name string, c vfs.DiskWriteCategory, opts ...vfs.OpenOption) (vfs.File, error) {
+func (p *retryFS) OpenReadWrite(name string, c vfs.DiskWriteCategory, opts ...vfs.OpenOption) (vfs.File, error) {
 	return p.open(name, func() (vfs.File, error) { return p.FS.OpenReadWrite(name, c, opts...) })
 }
 
 // ReuseForWrite implements vfs.FS.
-func (p *patientFS) ReuseForWrite(from, to string, c vfs.DiskWriteCategory) (vfs.File, error) {
+func (p *retryFS) ReuseForWrite(from, to string, c vfs.DiskWriteCategory) (vfs.File, error) {
 	return p.open(to, func() (vfs.File, error) { return p.FS.ReuseForWrite(from, to, c) })
 }
 
 // OpenDir implements vfs.FS. Pebble opens a directory to sync it.
-func (p *patientFS) OpenDir(name string) (vfs.File, error) {
+func (p *retryFS) OpenDir(name string) (vfs.File, error) {
 	return p.open(name, func() (vfs.File, error) { return p.FS.OpenDir(name) })
 }
 
 // Link implements vfs.FS.
-func (p *patientFS) Link(from, to string) error {
+func (p *retryFS) Link(from, to string) error {
 	return p.do(to, func() error { return p.FS.Link(from, to) })
 }
 
 // Rename implements vfs.FS.
-func (p *patientFS) Rename(from, to string) error {
+func (p *retryFS) Rename(from, to string) error {
 	return p.do(to, func() error { return p.FS.Rename(from, to) })
 }
 
 // MkdirAll implements vfs.FS.
-func (p *patientFS) MkdirAll(dir string, perm os.FileMode) error {
+func (p *retryFS) MkdirAll(dir string, perm os.FileMode) error {
 	return p.do(dir, func() error { return p.FS.MkdirAll(dir, perm) })
 }
 
-// patientFile is a file opened for writing, or a directory opened to sync it.
-type patientFile struct {
+// retryFile is a file opened for writing, or a directory opened to sync it.
+type retryFile struct {
 	vfs.File
-	disk *disk
+	disk *diskHealth
 }
 
 // Write implements io.Writer. After a partial write to a full disk it continues with the rest of b.
-func (f *patientFile) Write(b []byte) (n int, err error) {
+func (f *retryFile) Write(b []byte) (n int, err error) {
 	err = f.disk.do(func() error {
 		m, err := f.File.Write(b[n:])
 		n += m
@@ -231,7 +231,7 @@ func (f *patientFile) Write(b []byte) (n int, err error) {
 }
 
 // WriteAt implements io.WriterAt.
-func (f *patientFile) WriteAt(b []byte, off int64) (n int, err error) {
+func (f *retryFile) WriteAt(b []byte, off int64) (n int, err error) {
 	err = f.disk.do(func() error {
 		m, err := f.File.WriteAt(b[n:], off+int64(n))
 		n += m
@@ -246,13 +246,13 @@ func (f *patientFile) WriteAt(b []byte, off int64) (n int, err error) {
 // Sync implements vfs.File. It never repeats a failed sync, not even for lack of space. After a failed sync
 // the kernel may have dropped the unwritten pages, so a second sync could succeed without them. Pebble writes
 // a new table instead.
-func (f *patientFile) Sync() error { return f.disk.once(f.File.Sync) }
+func (f *retryFile) Sync() error { return f.disk.once(f.File.Sync) }
 
 // SyncData implements vfs.File.
-func (f *patientFile) SyncData() error { return f.disk.once(f.File.SyncData) }
+func (f *retryFile) SyncData() error { return f.disk.once(f.File.SyncData) }
 
 // SyncTo implements vfs.File.
-func (f *patientFile) SyncTo(length int64) (full bool, err error) {
+func (f *retryFile) SyncTo(length int64) (full bool, err error) {
 	err = f.disk.once(func() error { full, err = f.File.SyncTo(length); return err })
 	return full, err
 }

@@ -195,7 +195,7 @@ func TestErasedBytesLeaveTheFiles(t *testing.T) {
 	if !strings.Contains(all, stay.Text) {
 		t.Error("what was not erased is gone")
 	}
-	if rows, err := s.scrubs(); err != nil || len(rows) != 0 {
+	if rows, err := s.scrubQueue(); err != nil || len(rows) != 0 {
 		t.Errorf("%d rows still to be scrubbed, %v", len(rows), err)
 	}
 	w.verify()
@@ -223,7 +223,7 @@ func TestDroppedBytesLeaveTheFiles(t *testing.T) {
 	}
 	w.now += window + 10
 	w.propose(TickProposal().Command())
-	rows, err := s.scrubs()
+	rows, err := s.scrubQueue()
 	must(t, err)
 	ref, _ := refOf(p.id)
 	for _, key := range [][]byte{ref.key(), ref.disclosure(d.Digest.Bytes())} {
@@ -287,7 +287,7 @@ func tableRows(t *testing.T, out io.Writer, table []byte) {
 	t.Helper()
 	readable, err := sstable.NewSimpleReadable(vfs.NewMemFile(table))
 	must(t, err)
-	o := Options{}.withDefaults().pebble(newDisk(vfs.Default, "", func(error) {}))
+	o := Options{}.withDefaults().pebble(newDiskHealth(vfs.Default, "", func(error) {}))
 	o.EnsureDefaults()
 	r, err := sstable.NewReader(t.Context(), readable, o.MakeReaderOptions())
 	must(t, err)

@@ -7,7 +7,7 @@ import "strings"
 type fileError struct{ err error }
 
 // plain wraps err as a fileError. It returns nil if err is nil.
-func plain(err error) error {
+func plainError(err error) error {
 	if err == nil {
 		return nil
 	}

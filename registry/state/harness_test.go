@@ -312,7 +312,7 @@ func sameDump(t failer, what string, got, want []string) {
 // sameTrees checks that two stores have the same log and the same map.
 func sameTrees(t failer, got, want *Store) {
 	t.Helper()
-	g, w := got.shown.Load().trees, want.shown.Load().trees
+	g, w := got.visible.Load().trees, want.visible.Load().trees
 	if g.Log.Size() != w.Log.Size() || g.Log.Root() != w.Log.Root() || g.Map.Root() != w.Map.Root() {
 		t.Fatalf("log of %d leaves, root %s, and map %s; want %d, %s and %s",
 			g.Log.Size(), g.Log.Root(), g.Map.Root(), w.Log.Size(), w.Log.Root(), w.Map.Root())

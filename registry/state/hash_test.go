@@ -237,7 +237,7 @@ func TestVerifyCheckpoint(t *testing.T) {
 		"added":   func(db *pebble.DB) error { return db.Set(ref.operation(9), []byte{1}, pebble.Sync) },
 	} {
 		must(t, s.Checkpoint(name))
-		db, err := pebble.Open(name, &pebble.Options{FS: fs, Logger: quiet{func(err error) { panic(err) }}})
+		db, err := pebble.Open(name, &pebble.Options{FS: fs, Logger: pebbleLogger{func(err error) { panic(err) }}})
 		must(t, err)
 		must(t, alter(db))
 		must(t, db.Flush())

@@ -252,7 +252,7 @@ func TestBoundsAndLocalhostWaitForTheirLevel(t *testing.T) {
 		for i, st := range h.Steps {
 			op, err := registry.ParseOperation([]byte(st.Operation))
 			must(t, err)
-			if err := allow(additions, op, grantsLevel-1); !errors.Is(err, registry.Invalid) {
+			if err := checkAdditions(additions, op, grantsLevel-1); !errors.Is(err, registry.Invalid) {
 				t.Errorf("%s, step %d: %v: expected it to be refused at level %d", name, i, err, grantsLevel-1)
 			}
 		}

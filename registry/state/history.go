@@ -34,7 +34,7 @@ func (s *Store) History(id registry.ID, after *uint64, limit int) (entries []His
 func (s *Store) readHistory(r committed, id registry.ID, after *uint64, limit int) (entries []HistoryEntry, more bool,
 	err error) {
 	rec, err := loadRecord(r, id)
-	switch err = cmp.Or(err, s.elsewhere(id, rec)); {
+	switch err = cmp.Or(err, s.checkHome(id, rec)); {
 	case err != nil:
 		return nil, false, err
 	case rec == nil:
@@ -84,8 +84,8 @@ func publicStrands(r committed, rec *record) (map[registry.Digest]*strandRow, er
 
 // keptStrands returns the disclosures of rec that are not in the record in force, also those that wait for the sweep.
 func keptStrands(r committed, rec *record) (kept []*keptRow, err error) {
-	prefix := rec.ref.under(spaceDisclosure)
-	it, err := r.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: after(prefix)})
+	prefix := rec.ref.keyIn(spaceDisclosure)
+	it, err := r.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: prefixEnd(prefix)})
 	if err != nil {
 		return nil, fmt.Errorf("cannot read disclosures of %s: %w", rec.id, err)
 	}
@@ -94,7 +94,7 @@ func keptStrands(r committed, rec *record) (kept []*keptRow, err error) {
 		err = decodeRow(it.Value(), row)
 		kept = append(kept, row)
 	}
-	if err := errors.Join(err, plain(it.Close())); err != nil {
+	if err := errors.Join(err, plainError(it.Close())); err != nil {
 		return nil, fmt.Errorf("cannot read disclosures of %s: %w", rec.id, err)
 	}
 	return kept, nil

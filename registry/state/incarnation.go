@@ -54,7 +54,7 @@ func (l Incarnations) Shared(number uint64) (position, index uint64, known bool)
 }
 
 // Incarnations returns the journal's incarnations as of the last commit.
-func (s *Store) Incarnations() Incarnations { return s.shown.Load().incarnations }
+func (s *Store) Incarnations() Incarnations { return s.visible.Load().incarnations }
 
 // Registry returns the identity of the registry: the name of its journal's first incarnation. All nodes and
 // all backups of the registry share it for ever. ok is false at level 1.
@@ -72,7 +72,7 @@ func IncarnationProposal(position, index uint64) Proposal {
 	return Proposal{Command{Type: IncarnationCommand, Bytes: append(be64(position), be64(index)...)}}
 }
 
-func (a *applier) incarnation(c *Command) (Result, error) {
+func (a *applier) applyIncarnation(c *Command) (Result, error) {
 	if len(c.Bytes) != 16 {
 		return Result{}, c.unreadable(fmt.Errorf("the id of this restore or recovery (incarnation) has %d bytes: expected 16",
 			len(c.Bytes)))
@@ -85,24 +85,24 @@ func (a *applier) incarnation(c *Command) (Result, error) {
 				"expected at most position %d and an index before %d",
 			position, index, next, now)
 	}
-	return a.begin(position, index)
+	return a.beginIncarnation(position, index)
 }
 
 // begin adds an incarnation. Its number is at least the registry time. So two registries that continue from
 // the same backup, or a registry that was founded anew, do not use one number for different entries.
-func (a *applier) begin(position, index uint64) (Result, error) {
+func (a *applier) beginIncarnation(position, index uint64) (Result, error) {
 	salt := a.salt(0)
 	i := Incarnation{
-		Number: max(a.shown.incarnations.Present().Number+1, uint64(a.now)), Name: [16]byte(salt[:16]),
+		Number: max(a.pending.incarnations.Present().Number+1, uint64(a.now)), Name: [16]byte(salt[:16]),
 		Position: position, Index: index, Began: a.w.applied.Index,
 	}
 	// If the clock is behind, the number would follow from the backup alone, and two restores of it would
 	// sign different logs under one origin.
-	if a.counters.Level >= LogLevel && len(a.shown.incarnations) > 0 && i.Number > uint64(a.batch.Time) {
+	if a.counters.Level >= LogLevel && len(a.pending.incarnations) > 0 && i.Number > uint64(a.batch.Time) {
 		i.Number += uint64(binary.BigEndian.Uint32(salt[16:]))
 	}
-	a.shown.endPublication()
-	a.shown.incarnations = append(slices.Clip(a.shown.incarnations), i)
+	a.pending.endPublication()
+	a.pending.incarnations = append(slices.Clip(a.pending.incarnations), i)
 	return Result{Seq: i.Number}, a.w.setRow(incarnationKey(i.Number), &incarnationRow{
 		Name: i.Name, Position: i.Position, Index: i.Index, Began: i.Began})
 }
@@ -110,7 +110,7 @@ func (a *applier) begin(position, index uint64) (Result, error) {
 // loadIncarnations reads all incarnations. There are few: the first, and one for each restore or recovery.
 func loadIncarnations(db *pebble.DB) (l Incarnations, err error) {
 	prefix := keyIncarnation
-	it, err := db.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: after(prefix)})
+	it, err := db.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: prefixEnd(prefix)})
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the registry's list of restores and recoveries (incarnations): %w", err)
 	}
@@ -120,7 +120,7 @@ func loadIncarnations(db *pebble.DB) (l Incarnations, err error) {
 		l = append(l, Incarnation{Number: binary.BigEndian.Uint64(it.Key()[len(prefix):]),
 			Name: row.Name, Position: row.Position, Index: row.Index, Began: row.Began})
 	}
-	if err := errors.Join(err, plain(it.Close())); err != nil {
+	if err := errors.Join(err, plainError(it.Close())); err != nil {
 		return nil, fmt.Errorf("cannot read the registry's list of restores and recoveries (incarnations): %w", err)
 	}
 	return l, nil

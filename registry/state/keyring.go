@@ -14,9 +14,9 @@ type providerKeys struct {
 	read bool
 	ring registry.Keyring
 
-	// doubtUntil is the registry time up to which a logged statement may have lapsed. It is 0 if no key was
+	// recheckUntil is the registry time up to which a logged statement may have lapsed. It is 0 if no key was
 	// stolen and no operation undone. Every statement was checked when it was logged.
-	doubtUntil registry.Millis
+	recheckUntil registry.Millis
 }
 
 // load reads the keyring, unless that was done.
@@ -37,7 +37,7 @@ func (k *providerKeys) load(r reader, of ref) error {
 	k.read, k.ring = true, registry.KeyringOf(operations)
 	if slices.ContainsFunc(k.ring, func(s registry.KeySpan) bool { return s.Stolen }) ||
 		slices.ContainsFunc(operations, func(o registry.Accepted) bool { return o.Undone }) {
-		k.doubtUntil = rec.lineage.Updated
+		k.recheckUntil = rec.lineage.Updated
 	}
 	return nil
 }
@@ -63,16 +63,16 @@ func operationsOf(r reader, rec *record) (all []registry.Accepted, _ error) {
 
 // standing returns the state of a strand if its last statement counts, as a verifier would judge it, or nil. Of a
 // foreign provider it knows no keys, so only a resolver can tell that its statement has lapsed.
-func (s *Store) standing(passport *record, strand *strandRow, provider *organisation) (*registry.AcceptanceState, error) {
+func (s *Store) validAcceptance(passport *record, strand *strandRow, provider *organisation) (*registry.AcceptanceState, error) {
 	last := strand.Accepted
 	r := committed{s.db}
-	if last == nil || last.outlived() {
+	if last == nil || last.fromEarlierStay() {
 		return nil, nil
 	}
 	if provider.record == nil {
 		return last.state(), nil
 	}
-	if err := provider.keys.load(r, provider.ref); err != nil || last.Time > provider.keys.doubtUntil {
+	if err := provider.keys.load(r, provider.ref); err != nil || last.Time > provider.keys.recheckUntil {
 		return last.state(), err
 	}
 	var row statementRow
@@ -90,21 +90,21 @@ func (s *Store) standing(passport *record, strand *strandRow, provider *organisa
 	return last.state(), nil
 }
 
-// stillCounts reports whether a statement of a provider that lives here may come with a passport. It must count as
+// validAfterImport reports whether a statement of a provider that lives here may come with a passport. It must count as
 // the donor has logged it, and as it will be logged here.
-func stillCounts(g grounds, a *registry.Acceptance, logged registry.Logged) (bool, error) {
-	rec, err := loadRecord(g, a.Iss)
+func validAfterImport(in inputs, a *registry.Acceptance, logged registry.Logged) (bool, error) {
+	rec, err := loadRecord(in, a.Iss)
 	if err != nil {
 		return false, err
 	}
-	if g.counters.Level < grantsLevel { // nodes of earlier releases show whatever has come
+	if in.counters.Level < grantsLevel { // nodes of earlier releases show whatever has come
 		provider, err := rec.inForce()
-		stands, _ := a.Stands(provider, g.now)
+		stands, _ := a.Stands(provider, in.now)
 		return stands, err
 	}
-	operations, err := operationsOf(g, rec)
+	operations, err := operationsOf(in, rec)
 	ring := registry.KeyringOf(operations)
-	return ring.Counts(a, logged) && ring.Counts(a, registry.Logged{Time: g.now, Carried: true}), err
+	return ring.Counts(a, logged) && ring.Counts(a, registry.Logged{Time: in.now, Carried: true}), err
 }
 
 // Keyring returns all keys that an organisation has and had. It is nil for any other record. It is shared, and must not be

@@ -51,10 +51,10 @@ func (r ref) id() registry.ID {
 	return registry.NewID(registry.Country(r[:2]), registry.OpIDOf([32]byte(r[2:])))
 }
 
-func (r ref) key() []byte { return r.under(spaceRecord) }
+func (r ref) key() []byte { return r.keyIn(spaceRecord) }
 
 // under returns the key of the record's row in a space, or the prefix of its rows there.
-func (r ref) under(space byte, parts ...[]byte) []byte {
+func (r ref) keyIn(space byte, parts ...[]byte) []byte {
 	n := 1 + len(r)
 	for _, p := range parts {
 		n += len(p)
@@ -66,18 +66,18 @@ func (r ref) under(space byte, parts ...[]byte) []byte {
 	return k
 }
 
-func (r ref) operation(seq uint64) []byte { return r.under(spaceOperation, be64(seq)) }
-func (r ref) salt(seq uint64) []byte      { return r.under(spaceSalt, be64(seq)) }
-func (r ref) move(n int) []byte           { return r.under(spaceMove, []byte{byte(n)}) }
-func (r ref) status(count uint64) []byte  { return r.under(spaceStatus, be64(count)) }
+func (r ref) operation(seq uint64) []byte { return r.keyIn(spaceOperation, be64(seq)) }
+func (r ref) salt(seq uint64) []byte      { return r.keyIn(spaceSalt, be64(seq)) }
+func (r ref) move(n int) []byte           { return r.keyIn(spaceMove, []byte{byte(n)}) }
+func (r ref) status(count uint64) []byte  { return r.keyIn(spaceStatus, be64(count)) }
 func (r ref) version(op registry.OpID) []byte {
 	d := op.Digest()
-	return r.under(spaceVersion, d[:])
+	return r.keyIn(spaceVersion, d[:])
 }
-func (r ref) disclosure(d [32]byte) []byte { return r.under(spaceDisclosure, d[:]) }
-func (r ref) strand(d [32]byte) []byte     { return r.under(spaceStrand, d[:]) }
+func (r ref) disclosure(d [32]byte) []byte { return r.keyIn(spaceDisclosure, d[:]) }
+func (r ref) strand(d [32]byte) []byte     { return r.keyIn(spaceStrand, d[:]) }
 func (r ref) acceptance(d [32]byte, count uint64) []byte {
-	return r.under(spaceAcceptance, d[:], be64(count))
+	return r.keyIn(spaceAcceptance, d[:], be64(count))
 }
 
 func journalKey(position uint64) []byte {
@@ -147,7 +147,7 @@ func checkpointKey(epoch uint64) []byte {
 func be64(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 
 // after returns the first key that is greater than all keys with this prefix, or nil if there is none.
-func after(prefix []byte) []byte {
+func prefixEnd(prefix []byte) []byte {
 	end := append([]byte(nil), prefix...)
 	for i := len(end) - 1; i >= 0; i-- {
 		end[i]++

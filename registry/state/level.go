@@ -22,8 +22,8 @@ const (
 	// zoneLevel brings entries for the versions of the root zone.
 	zoneLevel = 5
 
-	// abroadLevel brings statements of foreign providers, moves, and the first policy of another operator.
-	abroadLevel = 6
+	// federationLevel brings statements of foreign providers, moves, and the first policy of another operator.
+	federationLevel = 6
 
 	// grantsLevel brings the bounds of uses, and localhost in test countries. Undone operations leave the quotas, and
 	// the acceptances of retired keys travel.
@@ -56,38 +56,38 @@ const (
 
 // String returns the name of what the command carries.
 func (t CommandType) String() string {
-	if row := rowOf(t); row != nil {
-		return row.name
+	if spec := specOf(t); spec != nil {
+		return spec.name
 	}
 	return fmt.Sprintf("command of type %d", uint8(t))
 }
 
 // commands is the table of everything that can be written, one row for each type of command. DESIGN.md says
 // what else a new type of statement needs.
-var commands = []commandRow{
-	signed(commandRow{command: OperationCommand, name: "operation", level: 1, typ: registry.TypOperation},
-		registry.ParseOperation, registry.ReplayOperation, judgeOperation),
-	signed(commandRow{command: StatusCommand, name: "status", level: 1, typ: registry.TypStatus,
+var commands = []commandSpec{
+	signedCommand(commandSpec{command: OperationCommand, name: "operation", level: 1, typ: registry.TypOperation},
+		registry.ParseOperation, registry.ReplayOperation, validateOperation),
+	signedCommand(commandSpec{command: StatusCommand, name: "status", level: 1, typ: registry.TypStatus,
 		space: spaceStatus, entries: []registry.EntryType{registry.EntryActive, registry.EntrySuspended, registry.EntryRevoked}},
-		registry.ParseStatus, registry.ReplayStatus, judgeStatus),
-	signed(commandRow{command: AcceptanceCommand, name: "acceptance", level: 1, typ: registry.TypAcceptance,
+		registry.ParseStatus, registry.ReplayStatus, validateStatus),
+	signedCommand(commandSpec{command: AcceptanceCommand, name: "acceptance", level: 1, typ: registry.TypAcceptance,
 		space: spaceAcceptance, entries: []registry.EntryType{registry.EntryAccepted, registry.EntryWithdrawn}},
-		registry.ParseAcceptance, registry.ParseAcceptance, judgeAcceptance),
-	signed(commandRow{command: PolicyCommand, name: "policy", level: 1, typ: registry.TypPolicy},
-		registry.ParseSignedPolicy, registry.ParseSignedPolicy, judgePolicy),
-	{command: LevelCommand, name: "level", level: 1, apply: (*applier).level},
-	{command: TickCommand, name: "tick", level: 1, apply: (*applier).tick},
-	{command: IncarnationCommand, name: "incarnation", level: 2, apply: (*applier).incarnation},
-	{command: SealCommand, name: "seal", level: LogLevel, apply: (*applier).seal},
-	{command: CheckpointCommand, name: "checkpoint", level: LogLevel, apply: (*applier).checkpoint},
-	{command: ZoneCommand, name: "zone version", level: zoneLevel, apply: (*applier).zone},
-	withBundle(commandRow{command: ForeignAcceptanceCommand, name: "acceptance from abroad", level: abroadLevel},
-		registry.ParseAcceptance, checkForeignAcceptance, (*applier).foreignAcceptance),
-	withBundle(commandRow{command: ArrivalCommand, name: "arrival", level: abroadLevel},
-		registry.ParseArrival, checkArrival, (*applier).arrivalPage),
-	withBundle(commandRow{command: DepartureCommand, name: "proof of arrival", level: abroadLevel},
-		registry.ParseArrival, checkDeparture, (*applier).departure),
-	{command: SuccessionCommand, name: "policy of another operator", level: abroadLevel, apply: (*applier).succession},
+		registry.ParseAcceptance, registry.ParseAcceptance, validateAcceptance),
+	signedCommand(commandSpec{command: PolicyCommand, name: "policy", level: 1, typ: registry.TypPolicy},
+		registry.ParseSignedPolicy, registry.ParseSignedPolicy, validatePolicy),
+	{command: LevelCommand, name: "level", level: 1, apply: (*applier).applyLevel},
+	{command: TickCommand, name: "tick", level: 1, apply: (*applier).applyTick},
+	{command: IncarnationCommand, name: "incarnation", level: 2, apply: (*applier).applyIncarnation},
+	{command: SealCommand, name: "seal", level: LogLevel, apply: (*applier).applySeal},
+	{command: CheckpointCommand, name: "checkpoint", level: LogLevel, apply: (*applier).applyCheckpoint},
+	{command: ZoneCommand, name: "zone version", level: zoneLevel, apply: (*applier).applyZone},
+	bundleCommand(commandSpec{command: ForeignAcceptanceCommand, name: "acceptance from abroad", level: federationLevel},
+		registry.ParseAcceptance, checkForeignAcceptance, (*applier).applyForeignAcceptance),
+	bundleCommand(commandSpec{command: ArrivalCommand, name: "arrival", level: federationLevel},
+		registry.ParseArrival, checkArrival, (*applier).applyArrivalPage),
+	bundleCommand(commandSpec{command: DepartureCommand, name: "proof of arrival", level: federationLevel},
+		registry.ParseArrival, checkDeparture, (*applier).applyDeparture),
+	{command: SuccessionCommand, name: "policy of another operator", level: federationLevel, apply: (*applier).applySuccession},
 }
 
 // addition is something that signed objects may contain only from a certain level on. A release that does not
@@ -102,7 +102,7 @@ type addition struct {
 
 // additions lists everything added after level 1.
 var additions = []addition{
-	{abroadLevel, "a transfer", func(o any) bool {
+	{federationLevel, "a transfer", func(o any) bool {
 		op, ok := o.(*registry.Operation)
 		return ok && op.Act == registry.Transfer
 	}},
@@ -123,18 +123,18 @@ func inRecord(has func(*registry.Record) bool) func(any) bool {
 // allow refuses an object with an addition of a higher level than the state's. Only proposers call it. Apply
 // does not: a committed object was allowed, and a node that cannot read it stops. The error's kind is
 // Invalid, the same as from a release that does not know the addition.
-func allow(all []addition, object any, level uint32) error {
+func checkAdditions(all []addition, object any, level uint32) error {
 	for _, a := range all {
 		if a.level > level && a.in(object) {
-			return notYet(a.name, a.level, level)
+			return levelTooLow(a.name, a.level, level)
 		}
 	}
 	return nil
 }
 
-// notYet returns the refusal of something that belongs to a higher level than the state's. Its kind is
+// levelTooLow returns the refusal of something that belongs to a higher level than the state's. Its kind is
 // Invalid, the same as from a release that does not know the thing.
-func notYet(what string, belongs, level uint32) error {
+func levelTooLow(what string, belongs, level uint32) error {
 	return registry.Errorf(registry.Invalid,
 		"%s: not available yet, as this registry is at level %d and the feature needs level %d: "+
 			"its operator can raise the level once all nodes are upgraded (dcann cluster upgrade)", what, level, belongs)

@@ -89,7 +89,7 @@ func TestWhatBelongsToAHigherLevelIsNotProposed(t *testing.T) {
 		{with, 2, true}, {with, 3, false}, {with, 4, false},
 		{&registry.Operation{}, 2, false}, {&registry.Policy{}, 2, false},
 	} {
-		err := allow(motto, tt.object, tt.level)
+		err := checkAdditions(motto, tt.object, tt.level)
 		if (err != nil) != tt.refused || err != nil && (registry.KindOf(err) != registry.Invalid || !strings.Contains(err.Error(), "record.motto") || !strings.Contains(err.Error(), "dcann cluster upgrade")) {
 			t.Errorf("%T at level %d: %v: expected refused %v", tt.object, tt.level, err, tt.refused)
 		}

@@ -30,18 +30,18 @@ const logChunk = 4096
 // ok is false if nothing can be sealed:
 // the journal is empty, or the level is too low.
 func (s *Store) SealDue() (due time.Time, ok bool) {
-	p := s.shown.Load()
-	sealed := uint64(p.trees.Log.Size())
-	next := p.counters.NextPosition
+	cur := s.visible.Load()
+	sealed := uint64(cur.trees.Log.Size())
+	next := cur.counters.NextPosition
 	switch {
-	case p.counters.Level < LogLevel || next == 0:
+	case cur.counters.Level < LogLevel || next == 0:
 		return due, false
-	case next-sealed >= sealEntries || !p.sealed():
+	case next-sealed >= sealEntries || !cur.sealed():
 		return due, true
 	case next > sealed:
-		return registry.Millis(p.lastLeaf.Time()).Time().Add(sealEvery), true
+		return registry.Millis(cur.lastLeaf.Time()).Time().Add(sealEvery), true
 	}
-	return registry.Millis(p.lastLeaf.Time()).Time().Add(idleSealEvery), true
+	return registry.Millis(cur.lastLeaf.Time()).Time().Add(idleSealEvery), true
 }
 
 // SealProposal returns a proposal to seal the journal.
@@ -50,7 +50,7 @@ func SealProposal() Proposal { return Proposal{Command{Type: SealCommand}} }
 // seal applies a command that seals the journal. It brings the log and the map up to date, and appends a seal
 // to the journal. All nodes compute the same root of the map. It is in the state, so a node with another one
 // differs in its state hash, and stops when the nodes are compared.
-func (a *applier) seal(c *Command) (Result, error) {
+func (a *applier) applySeal(c *Command) (Result, error) {
 	if len(c.Bytes) > 0 {
 		return Result{}, c.unreadable(fmt.Errorf("the Raft command is malformed: it has %d bytes of content: expected none",
 			len(c.Bytes)))
@@ -63,15 +63,15 @@ func (a *applier) seal(c *Command) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	epoch := a.shown.incarnations.Present().Number
+	epoch := a.pending.incarnations.Present().Number
 	a.w.trees = a.db.NewBatch()
-	next, seal, err := a.shown.trees.Seal(a.db, a.w.trees, leaves, epoch, int64(a.now))
+	next, seal, err := a.pending.trees.Seal(a.db, a.w.trees, leaves, epoch, int64(a.now))
 	if err != nil {
 		return Result{}, fmt.Errorf("cannot seal the journal for a checkpoint: %w", err)
 	}
-	a.shown.trees = &next
-	a.shown.lastLeaf = seal
-	position := a.append(journalRow{entry: JournalEntry{
+	a.pending.trees = &next
+	a.pending.lastLeaf = seal
+	position := a.appendRow(journalRow{entry: JournalEntry{
 		Type: registry.EntrySeal, Subject: registry.SubjectKey(seal.Subject()), Seq: epoch, Time: a.now,
 	}})
 	return Result{Seq: epoch, Position: position}, nil
@@ -81,19 +81,19 @@ func (a *applier) seal(c *Command) (Result, error) {
 // raised before this node had followed the journal. Then unsealed first does the rest of that work, which can
 // take minutes.
 func (a *applier) unsealed() ([]merkle.Leaf, error) {
-	committed := a.Store.shown.Load().counters.NextPosition
-	for committed-uint64(a.shown.trees.Log.Size()) > a.chunk {
+	committed := a.Store.visible.Load().counters.NextPosition
+	for committed-uint64(a.pending.trees.Log.Size()) > a.chunk {
 		batch := a.db.NewBatch()
-		next, err := a.follow(a.shown.trees, committed, batch)
+		next, err := a.follow(a.pending.trees, committed, batch)
 		if err == nil {
 			err = batch.Commit(pebble.NoSync)
 		}
 		if err := errors.Join(err, batch.Close()); err != nil {
 			return nil, err
 		}
-		a.shown.trees = next
+		a.pending.trees = next
 	}
-	leaves, err := readLeaves(a.db, uint64(a.shown.trees.Log.Size()), committed)
+	leaves, err := readLeaves(a.db, uint64(a.pending.trees.Log.Size()), committed)
 	for position := committed; position < a.counters.NextPosition && err == nil; position++ {
 		_, err = a.w.view(journalKey(position), func(v []byte) error {
 			leaf, err := decodeLeaf(position, v)
@@ -107,19 +107,19 @@ func (a *applier) unsealed() ([]merkle.Leaf, error) {
 // FollowLog puts the next entries of the journal into the log and the map while the level is too low for
 // seals. If more is true, call it again: there may be more entries. A million entries take half a minute.
 func (s *Store) FollowLog() (more bool, err error) {
-	return s.followFrom(s.shown.Load())
+	return s.followFrom(s.visible.Load())
 }
 
-func (s *Store) followFrom(p *shown) (more bool, err error) {
-	if p.counters.Level >= LogLevel || uint64(p.trees.Log.Size()) == p.counters.NextPosition {
+func (s *Store) followFrom(cur *visibleState) (more bool, err error) {
+	if cur.counters.Level >= LogLevel || uint64(cur.trees.Log.Size()) == cur.counters.NextPosition {
 		return false, nil
 	}
 	batch := s.db.NewBatch()
-	next, err := s.follow(p.trees, p.counters.NextPosition, batch)
+	next, err := s.follow(cur.trees, cur.counters.NextPosition, batch)
 	if err == nil {
-		err = s.showTrees(p.trees, next, batch)
+		err = s.commitTrees(cur.trees, next, batch)
 	}
-	if err := errors.Join(err, batch.Close()); err != nil && !s.outdated(p) {
+	if err := errors.Join(err, batch.Close()); err != nil && !s.treesChanged(cur) {
 		return false, fmt.Errorf("cannot add the journal's new entries to the Merkle log: %w", err)
 	}
 	return true, nil
@@ -128,14 +128,14 @@ func (s *Store) followFrom(p *shown) (more bool, err error) {
 // TrySeal does what a seal would do now, and keeps nothing of it. If a damaged file is in the way, TrySeal
 // finds it before a seal is committed.
 func (s *Store) TrySeal() error {
-	p := s.shown.Load()
-	leaves, err := readLeaves(s.db, uint64(p.trees.Log.Size()), p.counters.NextPosition)
+	cur := s.visible.Load()
+	leaves, err := readLeaves(s.db, uint64(cur.trees.Log.Size()), cur.counters.NextPosition)
 	if err != nil {
 		return err
 	}
 	batch := s.db.NewBatch()
-	_, err = p.trees.Append(s.db, batch, leaves)
-	if err = errors.Join(err, batch.Close()); errors.Is(err, merkle.Damaged) && s.outdated(p) {
+	_, err = cur.trees.Append(s.db, batch, leaves)
+	if err = errors.Join(err, batch.Close()); errors.Is(err, merkle.Damaged) && s.treesChanged(cur) {
 		return s.TrySeal()
 	}
 	return err
@@ -143,10 +143,10 @@ func (s *Store) TrySeal() error {
 
 // outdated reports whether Apply has changed the trees since p. Their rows then look damaged to a reader of
 // p.
-func (s *Store) outdated(p *shown) bool {
+func (s *Store) treesChanged(cur *visibleState) bool {
 	s.applying.Lock() // Apply writes the rows before it shows the new trees
 	defer s.applying.Unlock()
-	return s.shown.Load().trees != p.trees
+	return s.visible.Load().trees != cur.trees
 }
 
 // follow returns the trees with up to s.chunk more entries of the journal, which ends at end.
@@ -160,52 +160,52 @@ func (s *Store) follow(t *trees.Trees, end uint64, batch *pebble.Batch) (*trees.
 	return &next, err
 }
 
-// showTrees commits batch, which leads from one value of the trees to the next. It does nothing if Apply
+// commitTrees commits batch, which leads from one value of the trees to the next. It does nothing if Apply
 // has changed the trees meanwhile, because the level has risen.
-func (s *Store) showTrees(from, to *trees.Trees, batch *pebble.Batch) error {
+func (s *Store) commitTrees(from, to *trees.Trees, batch *pebble.Batch) error {
 	s.applying.Lock()
 	defer s.applying.Unlock()
-	p := *s.shown.Load()
-	if p.trees != from {
+	cur := *s.visible.Load()
+	if cur.trees != from {
 		return nil
 	}
 	if err := batch.Commit(pebble.NoSync); err != nil {
 		return err
 	}
-	p.trees = to
-	s.shown.Store(&p)
+	cur.trees = to
+	s.visible.Store(&cur)
 	return nil
 }
 
 // LogSize returns how many entries of the journal are in the log.
-func (s *Store) LogSize() uint64 { return uint64(s.shown.Load().trees.Log.Size()) }
+func (s *Store) LogSize() uint64 { return uint64(s.visible.Load().trees.Log.Size()) }
 
 // Unlogged returns how many entries of the journal FollowLog still has to put into the log. At a level with
 // seals it returns 0, because the next seal takes the new entries in.
 func (s *Store) Unlogged() uint64 {
-	p := s.shown.Load()
-	if p.counters.Level >= LogLevel {
+	cur := s.visible.Load()
+	if cur.counters.Level >= LogLevel {
 		return 0
 	}
-	return p.counters.NextPosition - uint64(p.trees.Log.Size())
+	return cur.counters.NextPosition - uint64(cur.trees.Log.Size())
 }
 
 // loadLog reads the log, the map, and what is published of them.
-func (s *Store) loadLog(p *shown) error {
+func (s *Store) loadLog(cur *visibleState) error {
 	t, err := trees.Load(s.db)
 	if err != nil {
 		return err
 	}
-	p.trees = &t
-	if size := uint64(t.Log.Size()); size > p.counters.NextPosition {
+	cur.trees = &t
+	if size := uint64(t.Log.Size()); size > cur.counters.NextPosition {
 		return fmt.Errorf("the database is inconsistent: the log has %d leaves, but the journal has only %d entries",
-			size, p.counters.NextPosition)
+			size, cur.counters.NextPosition)
 	} else if size > 0 {
-		if p.lastLeaf, err = readLeaf(s.db, t.Log.Size()-1); err != nil {
+		if cur.lastLeaf, err = readLeaf(s.db, t.Log.Size()-1); err != nil {
 			return err
 		}
 	}
-	return s.loadPublications(p)
+	return s.loadPublications(cur)
 }
 
 func readLeaf(r pebble.Reader, index int64) (merkle.Leaf, error) {
@@ -231,7 +231,7 @@ func readLeaves(r pebble.Reader, from, end uint64) ([]merkle.Leaf, error) {
 		leaf, err = decodeLeaf(binary.BigEndian.Uint64(it.Key()[1:]), it.Value())
 		leaves = append(leaves, leaf)
 	}
-	if err := errors.Join(err, plain(it.Close())); err != nil {
+	if err := errors.Join(err, plainError(it.Close())); err != nil {
 		return nil, fmt.Errorf("cannot read the journal: %w", err)
 	}
 	if uint64(len(leaves)) != end-from {
@@ -246,7 +246,7 @@ func decodeLeaf(position uint64, value []byte) (merkle.Leaf, error) {
 	if err != nil {
 		return merkle.Leaf{}, err
 	}
-	row.name()
+	row.setSubject()
 	return row.entry.Leaf()
 }
 

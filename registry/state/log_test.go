@@ -70,7 +70,7 @@ func TestFollowLog(t *testing.T) {
 	w.creates(5)
 	stop()
 	must(t, followAll(w.s))
-	if size := uint64(w.s.shown.Load().trees.Log.Size()); size != w.s.NextPosition() || w.s.Unlogged() != 0 {
+	if size := uint64(w.s.visible.Load().trees.Log.Size()); size != w.s.NextPosition() || w.s.Unlogged() != 0 {
 		t.Errorf("the log has %d of %d entries, and %d are still to be logged", size, w.s.NextPosition(), w.s.Unlogged())
 	}
 	w.verify()
@@ -202,7 +202,7 @@ func TestSealCommand(t *testing.T) {
 	entries, err := w.s.Journal(next, 2)
 	must(t, err)
 	if len(entries) != 1 || entries[0].Type != registry.EntrySeal || entries[0].Salt != nil || entries[0].Object != nil || entries[0].ID != "" ||
-		entries[0].Subject != registry.SubjectKey(w.s.shown.Load().trees.Map.Root()) {
+		entries[0].Subject != registry.SubjectKey(w.s.visible.Load().trees.Map.Root()) {
 		t.Errorf("the entry of the seal: %+v", entries)
 	}
 }
@@ -291,7 +291,7 @@ func TestVerifyContentFindsDamageOfTheLog(t *testing.T) {
 		{'M', []int{8, 15, 16, 17, 48}, "Merkle map"},
 		{'B', []int{0, 31}, "Merkle map"},
 	} {
-		keys, err := w.s.writer.under([]byte{'l', c.space}, 1000)
+		keys, err := w.s.writer.keysWithPrefix([]byte{'l', c.space}, 1000)
 		must(t, err)
 		if len(keys) == 0 {
 			t.Errorf("there are no rows in space %c", c.space)
@@ -420,7 +420,7 @@ func TestASealOvertakesFollowLog(t *testing.T) {
 	alice := w.create()
 	must(t, followAll(w.s))
 	w.do(alice, w.op(alice, registry.Update, 0, "", alice.record()))
-	before := w.s.shown.Load()
+	before := w.s.visible.Load()
 	w.raise()
 	w.seal()
 	_, err := w.s.followFrom(before)

@@ -255,7 +255,7 @@ func TestALongHistoryArrivesInPages(t *testing.T) {
 
 	n.refuses(registry.Unavailable, "a part")(to.once(ArrivalCommand, from.arrivalOf(alice, alice.id)))
 	n.refuses(registry.Conflict, "two different versions")(to.once(ArrivalCommand, twin.arrivalOf(&double, alice.id)))
-	n.pass(stagedFor - time.Hour)
+	n.pass(stagingTimeout - time.Hour)
 	if to.traces(alice) == 0 {
 		t.Error("nothing is staged")
 	}
@@ -270,7 +270,7 @@ func TestALongHistoryArrivesInPages(t *testing.T) {
 		must(t, err)
 		p, _, err := to.s.Check(o, to.now)
 		must(t, err)
-		if len(p.command.Bytes) > stagedPage+256 {
+		if len(p.command.Bytes) > maxPageBytes+256 {
 			t.Errorf("a page of %d bytes", len(p.command.Bytes))
 		}
 		more = to.propose(p.Command())[0].More

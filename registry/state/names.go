@@ -16,8 +16,8 @@ const namesLevel = 3
 // name at a lower level keeps it when it changes something else, and a recovery may bring it back.
 //
 // Only proposers call it. Apply accepts a name that was proposed before the level was raised.
-func checkName(r reader, level uint32, j judged) error {
-	record := j.Operation().Record
+func checkName(r reader, level uint32, valid validatedOp) error {
+	record := valid.Operation().Record
 	if level < namesLevel || record == nil || record.Kind != registry.Organisation {
 		return nil
 	}
@@ -25,9 +25,9 @@ func checkName(r reader, level uint32, j judged) error {
 	if deceives == nil {
 		return nil
 	}
-	if j.before != nil {
-		stack := j.Next().Stack
-		base, err := recordAt(r, j.before, stack[len(stack)-1].Base)
+	if valid.before != nil {
+		stack := valid.Next().Stack
+		base, err := recordAt(r, valid.before, stack[len(stack)-1].Base)
 		if err != nil || base.Name == record.Name {
 			return err
 		}
@@ -63,7 +63,7 @@ func refusedText(where, text string, why error) error {
 
 // foldings returns the forms under which a name may be in the index at this level. New rows get the first
 // one.
-func foldings(level uint32, name string) []string {
+func indexForms(level uint32, name string) []string {
 	if level < namesLevel {
 		return []string{foldName(name)}
 	}
@@ -74,7 +74,7 @@ func foldings(level uint32, name string) []string {
 // If others remain, it makes a new due row for them. It returns how many rows it touched.
 func (a *applier) refold(due []byte, r ref, budget int) (int, error) {
 	all := indexPrefix(indexAll, "")
-	keys, err := a.w.from(indexKey(indexAll, "", r), all, budget+1)
+	keys, err := a.w.keysFrom(indexKey(indexAll, "", r), all, budget+1)
 	if err != nil {
 		return 0, err
 	}
@@ -97,7 +97,7 @@ func (a *applier) refold(due []byte, r ref, budget int) (int, error) {
 		if err != nil {
 			return 0, err
 		}
-		forms := foldings(namesLevel, record.Name)
+		forms := indexForms(namesLevel, record.Name)
 		if err := a.reindex(r, indexName, forms, forms[0]); err != nil {
 			return 0, err
 		}

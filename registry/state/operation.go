@@ -7,35 +7,35 @@ import (
 )
 
 // operation applies an operation.
-func (a *applier) operation(j judged) (Result, error) {
-	op := j.Operation()
+func (a *applier) applyOperation(valid validatedOp) (Result, error) {
+	op := valid.Operation()
 	ref, _ := refOf(op.ID)
-	position, now := a.enter(a.operationEntry(ref, j))
+	position, now := a.appendEntry(a.operationEntry(ref, valid))
 	res := Result{ID: op.ID, Op: op.Name, Seq: op.Seq, Position: position}
-	a.touch(ref)
+	a.markChanged(ref)
 	next := &record{ref: ref, id: op.ID}
-	next.Lineage = lineageToRow(j.Next())
+	next.Lineage = lineageToRow(valid.Next())
 	next.Position = position
 	var err error
 	switch op.Act {
 	case registry.Erase:
-		err = a.erase(j.before, next)
+		err = a.erase(valid.before, next)
 	case registry.Deactivate:
-		err = a.deactivate(j, next, newOperationRow(op, position, now))
+		err = a.deactivate(valid, next, newOperationRow(op, position, now))
 	default:
 		next.Op = newOperationRow(op, position, now)
-		err = a.replace(j, next)
+		err = a.replace(valid, next)
 	}
 	if err == nil && op.Act == registry.Transfer {
-		err = a.schedule(now.Add(a.shown.policy.Window()), closeMoved, ref)
+		err = a.schedule(now.Add(a.pending.policy.Window()), closeMoved, ref)
 	}
 	return res, err
 }
 
-func (a *applier) operationEntry(r ref, j judged) entryOf {
-	op := j.Operation()
-	e := entryOf{typ: actEntries[op.Act], seq: op.Seq, message: op.Message(), unsalty: op.Act == registry.Erase}
-	if j.Next().Kind == registry.Organisation {
+func (a *applier) operationEntry(r ref, valid validatedOp) entrySpec {
+	op := valid.Operation()
+	e := entrySpec{typ: actEntries[op.Act], seq: op.Seq, message: op.Message(), omitSalt: op.Act == registry.Erase}
+	if valid.Next().Kind == registry.Organisation {
 		e.object = &objectRef{ref: r, seq: op.Seq}
 	} else {
 		e.subject = op.ID.Subject()
@@ -44,35 +44,35 @@ func (a *applier) operationEntry(r ref, j judged) entryOf {
 }
 
 // deactivate keeps the record in force and stores the operation in a row of its own.
-func (a *applier) deactivate(j judged, next *record, row *operationRow) error {
+func (a *applier) deactivate(valid validatedOp, next *record, row *operationRow) error {
 	lineage := next.Lineage
 	position := next.Position
-	next.recordRow = j.before.recordRow
+	next.recordRow = valid.before.recordRow
 	next.Lineage = lineage
 	next.Position = position
-	if err := a.store(next, j.Next().Seq, row); err != nil {
+	if err := a.storeOperation(next, valid.Next().Seq, row); err != nil {
 		return err
 	}
 	return a.w.setRow(next.ref.key(), &next.recordRow)
 }
 
 // replace puts next in force. next.Op carries its record.
-func (a *applier) replace(j judged, next *record) error {
-	op := j.Operation()
+func (a *applier) replace(valid validatedOp, next *record) error {
+	op := valid.Operation()
 	next.Rotation, next.Keys = op.Record.Rotation, keyRows(op.Record.Keys)
-	if before := j.before; before != nil {
-		if err := a.store(before, before.lineage.RecordSeq, before.Op); err != nil {
+	if before := valid.before; before != nil {
+		if err := a.storeOperation(before, before.lineage.RecordSeq, before.Op); err != nil {
 			return err
 		}
-		if err := a.markUndone(before, j.Undone()); err != nil {
+		if err := a.markUndone(before, valid.Undone()); err != nil {
 			return err
 		}
 	}
 	if op.Record.Kind == registry.Passport {
-		if err := a.placeStrands(j, next); err != nil {
+		if err := a.placeStrands(valid, next); err != nil {
 			return err
 		}
-	} else if err := a.organisationChanged(j, next); err != nil {
+	} else if err := a.organisationChanged(valid, next); err != nil {
 		return err
 	}
 	return a.w.setRow(next.ref.key(), &next.recordRow)
@@ -80,7 +80,7 @@ func (a *applier) replace(j judged, next *record) error {
 
 // store writes an operation that does not carry the record in force to a row of its own, and a row that finds
 // it by its name. Both keys are new: Lineage.Check makes seq rise, and an operation is stored here once.
-func (a *applier) store(rec *record, seq uint64, row *operationRow) error {
+func (a *applier) storeOperation(rec *record, seq uint64, row *operationRow) error {
 	if err := a.w.addRow(rec.ref.operation(seq), row); err != nil {
 		return err
 	}
@@ -108,9 +108,9 @@ func (a *applier) markUndone(before *record, undone []registry.Standing) error {
 
 // placeStrands fills next with the disclosures of its digests. They came with the operation, or the registry
 // already holds them. A held disclosure that is not in next is kept while an undoable operation needs it.
-func (a *applier) placeStrands(j judged, next *record) error {
-	op := j.Operation()
-	before := j.before
+func (a *applier) placeStrands(valid validatedOp, next *record) error {
+	op := valid.Operation()
+	before := valid.before
 	if before != nil {
 		next.Kept = before.Kept
 	}
@@ -126,7 +126,7 @@ func (a *applier) placeStrands(j judged, next *record) error {
 	if before == nil {
 		return nil
 	}
-	return a.keepStrands(j, next)
+	return a.keepStrands(valid, next)
 }
 
 // takeStrand returns the disclosure of a digest with the state of its acceptance, or nil if there is none. It
@@ -144,7 +144,7 @@ func (a *applier) takeStrand(before, next *record, digest registry.Digest, sent 
 		if err != nil {
 			return nil, err
 		}
-		if kept != nil && (kept.Until >= a.now || i >= 0 && a.carriesOver()) {
+		if kept != nil && (kept.Until >= a.now || i >= 0 && a.preservesAcceptances()) {
 			next.Kept--
 			return &kept.Strand, a.unkeep(next.ref, digest, kept.Until)
 		}
@@ -152,12 +152,12 @@ func (a *applier) takeStrand(before, next *record, digest registry.Digest, sent 
 	if i < 0 {
 		return nil, nil
 	}
-	return a.discloseAgain(before, sent[i])
+	return a.newDisclosure(before, sent[i])
 }
 
-// discloseAgain returns the row for a disclosure that is not held. Its provider may have accepted the strand
+// newDisclosure returns the row for a disclosure that is not held. Its provider may have accepted the strand
 // before the disclosure was dropped. rec is nil for a new record.
-func (a *applier) discloseAgain(rec *record, d registry.Disclosure) (*strandRow, error) {
+func (a *applier) newDisclosure(rec *record, d registry.Disclosure) (*strandRow, error) {
 	s, err := newStrandRow(d)
 	if err != nil || rec == nil {
 		return &s, err

@@ -94,9 +94,9 @@ const (
 	lastLevelFiles = int64(32 << 20) // small: removing an erased row then rewrites little
 )
 
-func (o Options) pebble(d *disk) *pebble.Options {
+func (o Options) pebble(d *diskHealth) *pebble.Options {
 	p := &pebble.Options{
-		FS:                          &patientFS{FS: o.FS, disk: d},
+		FS:                          &retryFS{FS: o.FS, disk: d},
 		Cache:                       pebble.NewCache(o.CacheBytes),
 		MemTableSize:                o.MemTableBytes,
 		MemTableStopWritesThreshold: memTables,
@@ -108,11 +108,11 @@ func (o Options) pebble(d *disk) *pebble.Options {
 		L0StopWritesThreshold:       64,
 		LBaseMaxBytes:               64 << 20,
 		MaxOpenFiles:                o.OpenFiles,
-		Logger:                      quiet{o.OnFatal},
+		Logger:                      pebbleLogger{o.OnFatal},
 		EventListener: &pebble.EventListener{
-			BackgroundError: func(err error) { d.fail(plain(err)) },
+			BackgroundError: func(err error) { d.fail(plainError(err)) },
 			DataCorruption: func(i pebble.DataCorruptionInfo) {
-				d.spoilt(fmt.Errorf("the state's file %s is damaged: %v", i.Path, plain(i.Details)))
+				d.recordDamage(fmt.Errorf("the state's file %s is damaged: %v", i.Path, plainError(i.Details)))
 			},
 			FlushEnd: func(i pebble.FlushInfo) {
 				if i.Err == nil {
@@ -135,13 +135,13 @@ func (o Options) pebble(d *disk) *pebble.Options {
 
 // quiet is Pebble's logger. It logs nothing: packages below node do not log, and the store learns what
 // matters from events and errors.
-type quiet struct{ fatal func(error) }
+type pebbleLogger struct{ fatal func(error) }
 
-func (quiet) Infof(string, ...any)  {}
-func (quiet) Errorf(string, ...any) {}
+func (pebbleLogger) Infof(string, ...any)  {}
+func (pebbleLogger) Errorf(string, ...any) {}
 
 // Fatalf never returns, because Pebble relies on that. It blocks the goroutine until the process ends.
-func (q quiet) Fatalf(format string, args ...any) {
-	q.fatal(plain(fmt.Errorf(format, args...)))
+func (q pebbleLogger) Fatalf(format string, args ...any) {
+	q.fatal(plainError(fmt.Errorf(format, args...)))
 	select {}
 }

@@ -9,54 +9,54 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// judgePolicy judges a signed policy. For a proposer, only the policy in force is known, and an earlier one
+// validatePolicy judges a signed policy. For a proposer, only the policy in force is known, and an earlier one
 // is refused with kind Conflict. Apply returns both as known. SignedPolicy.Check lists the other kinds of
 // error.
 // Apply verifies the signature of a policy again. It does not do that for operations, which are far more
 // numerous.
-func judgePolicy(g grounds, p *registry.SignedPolicy) (verdict, error) {
-	if p.Version <= g.counters.Policy {
-		_, before, err := loadPolicy(g, p.Version)
+func validatePolicy(in inputs, p *registry.SignedPolicy) (outcome, error) {
+	if p.Version <= in.counters.Policy {
+		_, before, err := loadPolicy(in, p.Version)
 		if err != nil {
-			return verdict{}, err
+			return outcome{}, err
 		}
 		if before == p.Name {
-			if g.proposing {
-				err = p.CheckAgain(g.counters.Policy)
+			if in.proposing {
+				err = p.CheckAgain(in.counters.Policy)
 			}
-			return verdict{known: &Result{Known: true, Op: p.Name, Seq: p.Version}}, err
+			return outcome{known: &Result{Known: true, Op: p.Name, Seq: p.Version}}, err
 		}
 	}
-	refusal := p.Check(g.policy)
-	if g.proposing && g.policy != nil && errors.Is(refusal, registry.Forbidden) {
-		if given, err := succeeds(g, p); given || err != nil {
-			return verdict{instead: &Command{Type: SuccessionCommand, Bytes: p.Bytes()}}, cmp.Or(err, p.CheckSuccession(g.policy))
+	refusal := p.Check(in.policy)
+	if in.proposing && in.policy != nil && errors.Is(refusal, registry.Forbidden) {
+		if given, err := isSuccessor(in, p); given || err != nil {
+			return outcome{replacement: &Command{Type: SuccessionCommand, Bytes: p.Bytes()}}, cmp.Or(err, p.CheckSuccession(in.policy))
 		}
 	}
-	return verdict{apply: func(a *applier) (Result, error) { return a.policy(p) }}, refusal
+	return outcome{apply: func(a *applier) (Result, error) { return a.applyPolicy(p) }}, refusal
 }
 
 // policy puts p in force.
-func (a *applier) policy(p *registry.SignedPolicy) (Result, error) {
+func (a *applier) applyPolicy(p *registry.SignedPolicy) (Result, error) {
 	if err := a.w.setRow(policyKey(p.Version), &policyRow{Policy: p.Bytes(), Time: a.now}); err != nil {
 		return Result{}, err
 	}
 	a.counters.Policy = p.Version
 	a.counters.LastTime = a.now
-	a.shown.policy = &p.Policy
-	a.shown.policyName = p.Name
+	a.pending.policy = &p.Policy
+	a.pending.policyName = p.Name
 	a.w.policies = true
 	res := Result{Op: p.Name, Seq: p.Version}
 	if a.counters.Level < LogLevel {
 		return res, nil
 	}
-	return res, a.enterPolicy(p.Version, p.Message())
+	return res, a.appendPolicyEntry(p.Version, p.Message())
 }
 
-// enterPolicy appends the journal entry of an accepted policy. The first entry is that of the policy in force
+// appendPolicyEntry appends the journal entry of an accepted policy. The first entry is that of the policy in force
 // when the level rose, whatever its version (DESIGN 11). From then on, versions and numbers of entries rise
 // alike.
-func (a *applier) enterPolicy(version uint64, message jws.Message) error {
+func (a *applier) appendPolicyEntry(version uint64, message jws.Message) error {
 	first := version
 	found, err := a.w.view(keyFirstPolicy, func(v []byte) error { return decodeRow(v, &first) })
 	if err == nil && !found {
@@ -65,9 +65,9 @@ func (a *applier) enterPolicy(version uint64, message jws.Message) error {
 	if err != nil {
 		return err
 	}
-	position, now := a.enter(entryOf{
+	position, now := a.appendEntry(entrySpec{
 		typ: registry.EntryPolicy, seq: version - first, message: message,
-		object: &objectRef{ref: refOfPolicy(a.shown.policy.Country), seq: version},
+		object: &objectRef{ref: refOfPolicy(a.pending.policy.Country), seq: version},
 	})
 	return a.w.setRow(policyEntryKey(version-first), &statementRow{Message: messageParts(message), Position: position, Time: now})
 }

@@ -21,9 +21,9 @@ func (s *Store) Private(ask *registry.Ask, now registry.Millis) (*View, error) {
 	case err != nil:
 		return nil, err
 	case rec == nil || policy == nil:
-		return nil, cmp.Or(s.elsewhere(ask.Iss, nil), notFound(ask.Iss))
+		return nil, cmp.Or(s.checkHome(ask.Iss, nil), notFound(ask.Iss))
 	case rec.Op == nil:
-		return nil, cmp.Or(s.elsewhere(ask.Iss, rec), registry.Errorf(registry.Gone, "%s is %s", ask.Iss, rec.lineage.Status))
+		return nil, cmp.Or(s.checkHome(ask.Iss, rec), registry.Errorf(registry.Gone, "%s is %s", ask.Iss, rec.lineage.Status))
 	}
 	if err := ask.Check(policy.Country, now, &registry.Record{Rotation: rec.Rotation}); err != nil {
 		return nil, err

@@ -61,7 +61,7 @@ func parsePublication(command []byte) (*Publication, error) {
 }
 
 // checkpoint applies a command that publishes the newest seal. A node whose log has another root stops.
-func (a *applier) checkpoint(c *Command) (Result, error) {
+func (a *applier) applyCheckpoint(c *Command) (Result, error) {
 	p, err := parsePublication(c.Bytes)
 	if err != nil {
 		return Result{}, c.unreadable(err)
@@ -72,8 +72,8 @@ func (a *applier) checkpoint(c *Command) (Result, error) {
 	if len(a.batch.Commands) != 1 {
 		return Result{}, registry.Errorf(registry.Invalid, "internal error: a checkpoint must be the only command in its Raft entry")
 	}
-	t := *a.shown.trees
-	if !a.shown.sealed() || p.Size != t.Log.Size() {
+	t := *a.pending.trees
+	if !a.pending.sealed() || p.Size != t.Log.Size() {
 		return Result{}, registry.Errorf(registry.Conflict,
 			"the checkpoint of size %d was not published: it does not end in the log's newest seal entry",
 			p.Size)
@@ -82,13 +82,13 @@ func (a *applier) checkpoint(c *Command) (Result, error) {
 		return Result{}, fmt.Errorf("the log of this node has the root hash %s at size %d, but a majority of the voters has %s: %s",
 			t.Log.Root(), p.Size, p.Root, IfRootDiffers)
 	}
-	if err := a.complete(p); err != nil {
+	if err := a.addSealProof(p); err != nil {
 		return Result{}, err
 	}
 	t.Kept = p.Size
 	p.subjects = &t.Map
-	a.shown.trees = &t
-	a.shown.publication = p
+	a.pending.trees = &t
+	a.pending.publication = p
 	a.w.published = true
 	return Result{}, a.w.setRow(checkpointKey(p.Epoch), &checkpointRow{Command: c.Bytes})
 }
@@ -97,7 +97,7 @@ func (a *applier) checkpoint(c *Command) (Result, error) {
 const IfRootDiffers = "keep a copy of its data directory to find out why, empty it, and start the node again: it gets the state of the others"
 
 // complete adds the seal and its proof to p.
-func (s *Store) complete(p *Publication) error {
+func (s *Store) addSealProof(p *Publication) error {
 	seal, hashes, err := s.Log().proveSeal(p.Size, p.Root)
 	if err != nil {
 		return err
@@ -109,7 +109,7 @@ func (s *Store) complete(p *Publication) error {
 }
 
 // loadPublications reads the last checkpoint of each incarnation, and makes the published map again.
-func (s *Store) loadPublications(into *shown) error {
+func (s *Store) loadPublications(into *visibleState) error {
 	for _, i := range into.incarnations {
 		var row checkpointRow
 		found, err := committed{s.db}.view(checkpointKey(i.Number), func(v []byte) error { return decodeRow(v, &row) })
@@ -126,7 +126,7 @@ func (s *Store) loadPublications(into *shown) error {
 	if p == nil {
 		return nil
 	}
-	if err := s.complete(p); err != nil || t.Log.Size()-p.Size > maxRewind {
+	if err := s.addSealProof(p); err != nil || t.Log.Size()-p.Size > maxRewind {
 		return err
 	}
 	since, err := readLeaves(s.db, uint64(p.Size), uint64(t.Log.Size()))
@@ -147,17 +147,17 @@ func (s *Store) loadPublications(into *shown) error {
 
 // endPublication is called when an incarnation ends. Nothing is proved under its checkpoint any more, because
 // readers may have seen later ones that the registry has lost.
-func (p *shown) endPublication() {
-	if p.publication != nil {
-		p.former = append(slices.Clip(p.former), p.publication.Note)
+func (cur *visibleState) endPublication() {
+	if cur.publication != nil {
+		cur.former = append(slices.Clip(cur.former), cur.publication.Note)
 	}
-	p.publication = nil
+	cur.publication = nil
 }
 
 // sealed reports whether the log ends in a seal of the present incarnation.
-func (p *shown) sealed() bool {
-	_, epoch, ok := p.lastLeaf.Seal()
-	return ok && epoch == p.incarnations.Present().Number
+func (cur *visibleState) sealed() bool {
+	_, epoch, ok := cur.lastLeaf.Seal()
+	return ok && epoch == cur.incarnations.Present().Number
 }
 
 // Log is the log of a store, for signing and for readers (DESIGN 11, 13). It is safe for concurrent use.
@@ -168,44 +168,44 @@ func (s *Store) Log() Log { return Log{s} }
 
 // Head returns the size and the root of the log, published or not.
 func (l Log) Head() (size int64, root merkle.Hash) {
-	log := l.s.shown.Load().trees.Log
+	log := l.s.visible.Load().trees.Log
 	return log.Size(), log.Root()
 }
 
 // Published returns the newest checkpoint, or nil if none was published in the present incarnation.
-func (l Log) Published() *Publication { return l.s.shown.Load().publication }
+func (l Log) Published() *Publication { return l.s.visible.Load().publication }
 
 // NextPublished returns a channel that is closed when another checkpoint is published. To miss none, take the
 // channel before the call of Published.
 func (l Log) NextPublished() <-chan struct{} {
-	l.s.growth.mu.Lock()
-	defer l.s.growth.mu.Unlock()
-	return l.s.growth.published
+	l.s.notifier.mu.Lock()
+	defer l.s.notifier.mu.Unlock()
+	return l.s.notifier.published
 }
 
 // Former returns the last signed checkpoint that the registry still has of each earlier incarnation, oldest
 // first. The caller must not modify the list.
-func (l Log) Former() []string { return l.s.shown.Load().former }
+func (l Log) Former() []string { return l.s.visible.Load().former }
 
 // Unpublished returns the checkpoint that is to be signed, with the time of its seal. host is the
 // operator's part of the origin. ok is false if the newest seal is published, or is of an earlier
 // incarnation.
 func (l Log) Unpublished(host string) (c proof.Checkpoint, ok bool) {
-	p := l.s.shown.Load()
-	log := p.trees.Log
-	present := p.incarnations.Present()
-	if !p.sealed() || p.publication != nil && p.publication.Size == log.Size() {
+	cur := l.s.visible.Load()
+	log := cur.trees.Log
+	present := cur.incarnations.Present()
+	if !cur.sealed() || cur.publication != nil && cur.publication.Size == log.Size() {
 		return c, false
 	}
 	// Only a journal that was never restored goes without the epoch. If it has entries from level 1, nobody
 	// knows whether it was.
 	suffix := present.Number
-	if len(p.incarnations) == 1 && present.Position == 0 {
+	if len(cur.incarnations) == 1 && present.Position == 0 {
 		suffix = 0
 	}
 	return proof.Checkpoint{
-		Origin: proof.Origin(host, p.policy.Country, suffix), Size: log.Size(), Root: log.Root(),
-		Epoch: present.Number, Time: registry.Millis(p.lastLeaf.Time()).Time(),
+		Origin: proof.Origin(host, cur.policy.Country, suffix), Size: log.Size(), Root: log.Root(),
+		Epoch: present.Number, Time: registry.Millis(cur.lastLeaf.Time()).Time(),
 	}, true
 }
 
@@ -264,7 +264,7 @@ func (l Log) Tile(t merkle.Tile) ([]byte, error) {
 // PendingTile is Tile for the log up to its newest seal, published or not. An auditor needs these leaves
 // before it cosigns them.
 func (l Log) PendingTile(t merkle.Tile) ([]byte, error) {
-	if p := l.s.shown.Load(); !p.sealed() || !t.In(p.trees.Log.Size()) {
+	if cur := l.s.visible.Load(); !cur.sealed() || !t.In(cur.trees.Log.Size()) {
 		return nil, registry.Errorf(registry.NotFound, "%s is not available yet: "+
 			"that part of the log has not been sealed for a checkpoint",
 			t.Path())

@@ -270,7 +270,7 @@ func (a *acceptedRow) state() *registry.AcceptanceState {
 }
 
 // outlived reports whether the last statement is of an earlier stay. a can be nil.
-func (a *acceptedRow) outlived() bool { return a != nil && a.Time == 0 }
+func (a *acceptedRow) fromEarlierStay() bool { return a != nil && a.Time == 0 }
 
 func newAcceptedRow(s registry.AcceptanceState) *acceptedRow {
 	return &acceptedRow{Accepted: s.Accepted, Iat: s.Iat, Time: s.Time, Count: s.Count}

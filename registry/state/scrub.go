@@ -10,9 +10,9 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// maxPoints is the largest number of keys that CompactErased compacts one by one. With more keys it compacts
+// maxSingleKeys is the largest number of keys that CompactErased compacts one by one. With more keys it compacts
 // whole key spaces.
-const maxPoints = 256
+const maxSingleKeys = 256
 
 // CompactErased removes the bytes of erased and dropped data from the files of the store. It returns once the
 // files that held them are deleted. It rewrites the tables that contain such data, in the worst case all
@@ -21,7 +21,7 @@ const maxPoints = 256
 func (s *Store) CompactErased(ctx context.Context) error {
 	s.scrubbing.Lock()
 	defer s.scrubbing.Unlock()
-	rows, err := s.scrubs()
+	rows, err := s.scrubQueue()
 	if err != nil || len(rows) == 0 {
 		return err
 	}
@@ -44,19 +44,19 @@ func (s *Store) CompactErased(ctx context.Context) error {
 	}
 	for _, span := range spansOf(keys) {
 		if err := s.db.Compact(ctx, span[0], span[1], false); err != nil {
-			return fmt.Errorf("cannot compact erased data: %w", plain(err))
+			return fmt.Errorf("cannot compact erased data: %w", plainError(err))
 		}
 	}
 	if err := s.waitDeleted(ctx); err != nil {
 		return fmt.Errorf("cannot compact erased data while waiting for old files to be deleted: %w", err)
 	}
-	return s.forget(rows)
+	return s.dequeueScrubs(rows)
 }
 
 // scrubs returns the keys of spaceScrub.
-func (s *Store) scrubs() ([][]byte, error) {
+func (s *Store) scrubQueue() ([][]byte, error) {
 	prefix := []byte{spaceScrub}
-	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: after(prefix)})
+	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: prefixEnd(prefix)})
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the queue of erased data to wipe: %w", err)
 	}
@@ -67,7 +67,7 @@ func (s *Store) scrubs() ([][]byte, error) {
 			rows = append(rows, bytes.Clone(it.Key()))
 		}
 	}
-	return rows, plain(it.Error())
+	return rows, plainError(it.Error())
 }
 
 // rewrite writes each key again with the same value, so that the next compaction removes the key's old
@@ -104,7 +104,7 @@ func (s *Store) rewriteChunk(keys [][]byte) error {
 
 // forget deletes these rows of spaceScrub. Their keys contain the index of an entry, so rows that later
 // entries wrote stay.
-func (s *Store) forget(rows [][]byte) error {
+func (s *Store) dequeueScrubs(rows [][]byte) error {
 	batch := s.db.NewBatch()
 	defer batch.Close()
 	for _, k := range rows {
@@ -120,7 +120,7 @@ func (s *Store) forget(rows [][]byte) error {
 
 // spansOf returns the key ranges to compact for keys, which must be sorted.
 func spansOf(keys [][]byte) (spans [][2][]byte) {
-	if len(keys) <= maxPoints {
+	if len(keys) <= maxSingleKeys {
 		for _, k := range keys {
 			spans = append(spans, [2][]byte{k, append(bytes.Clone(k), 0)})
 		}
@@ -128,7 +128,7 @@ func spansOf(keys [][]byte) (spans [][2][]byte) {
 	}
 	for i, k := range keys {
 		if i == 0 || k[0] != keys[i-1][0] {
-			spans = append(spans, [2][]byte{{k[0]}, after(k[:1])})
+			spans = append(spans, [2][]byte{{k[0]}, prefixEnd(k[:1])})
 		}
 	}
 	return spans

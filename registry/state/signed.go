@@ -10,17 +10,17 @@ import (
 
 // signed completes the row of a signed object. parse reads an object that a client sent. replay reads one
 // that was accepted, and may omit checks that do not depend on the state. judge makes all other checks.
-func signed[T registry.Signed](row commandRow, parse, replay func([]byte) (T, error), judge func(grounds, T) (verdict, error)) commandRow {
-	row.parse = func(raw []byte) (registry.Signed, error) {
+func signedCommand[T registry.Signed](spec commandSpec, parse, replay func([]byte) (T, error), validate func(inputs, T) (outcome, error)) commandSpec {
+	spec.parse = func(raw []byte) (registry.Signed, error) {
 		o, err := parse(raw)
 		if err != nil {
 			return nil, err // not o: it is an interface with a nil pointer, which is not nil
 		}
 		return o, nil
 	}
-	row.judge = func(g grounds, o registry.Signed) (verdict, error) { return judge(g, o.(T)) }
-	row.apply = func(a *applier, c *Command) (Result, error) {
-		if a.shown.policy == nil && c.Type != PolicyCommand {
+	spec.validate = func(in inputs, o registry.Signed) (outcome, error) { return validate(in, o.(T)) }
+	spec.apply = func(a *applier, c *Command) (Result, error) {
+		if a.pending.policy == nil && c.Type != PolicyCommand {
 			return Result{}, noPolicy()
 		}
 		o, parsed := c.object.(T)
@@ -34,20 +34,20 @@ func signed[T registry.Signed](row commandRow, parse, replay func([]byte) (T, er
 		if err != nil {
 			return Result{}, c.unreadable(err)
 		}
-		g := a.grounds()
-		if g.issuer, err = loadIssuer(g, o); err != nil {
+		in := a.inputs()
+		if in.issuer, err = loadIssuer(in, o); err != nil {
 			return Result{}, err
 		}
-		return a.carryOut(judge(g, o))
+		return a.applyOutcome(validate(in, o))
 	}
-	return row
+	return spec
 }
 
 // grounds is what an object is judged by. The leader's check and Apply judge by the same code, over two
 // readers.
-type grounds struct {
+type inputs struct {
 	reader
-	moment
+	checkTimes
 	home     registry.Home
 	policy   *registry.Policy // in force; nil before the first one
 	counters countersRow
@@ -64,46 +64,46 @@ type grounds struct {
 	epoch     uint64 // of the log; only when proposing
 }
 
-func (a *applier) grounds() grounds {
-	return grounds{home: a.home, reader: a.w, moment: a.at(), policy: a.shown.policy, counters: a.counters}
+func (a *applier) inputs() inputs {
+	return inputs{home: a.home, reader: a.w, checkTimes: a.times(), policy: a.pending.policy, counters: a.counters}
 }
 
-func (g grounds) env(inForce *registry.Record) registry.Env {
-	return registry.Env{Home: g.home, Now: g.now, Clock: g.clock, Policy: g.policy, InForce: inForce,
-		CountUndone: g.counters.Level < grantsLevel}
+func (in inputs) env(inForce *registry.Record) registry.Env {
+	return registry.Env{Home: in.home, Now: in.now, Clock: in.clock, Policy: in.policy, InForce: inForce,
+		CountUndone: in.counters.Level < grantsLevel}
 }
 
 // resident returns a record, or nil if there is none. The error's kind is Misdirected if it does not live
 // here.
-func (g grounds) resident(id registry.ID) (*record, error) {
-	rec, err := loadRecord(g, id)
-	return rec, cmp.Or(err, rec.checkHome(g.home, id, g.policy.Country))
+func (in inputs) loadResident(id registry.ID) (*record, error) {
+	rec, err := loadRecord(in, id)
+	return rec, cmp.Or(err, rec.checkHome(in.home, id, in.policy.Country))
 }
 
 // verdict says what becomes of an object that is not refused: it was accepted before, with the result known,
 // or apply writes what it changes.
-type verdict struct {
+type outcome struct {
 	known *Result
 	apply func(*applier) (Result, error)
 
-	instead *Command // if set, this is proposed instead of the object
+	replacement *Command // if set, this is proposed instead of the object
 }
 
-func (a *applier) carryOut(v verdict, refusal error) (Result, error) {
-	if refusal != nil || v.known != nil {
-		return resultOf(v.known), refusal
+func (a *applier) applyOutcome(out outcome, refusal error) (Result, error) {
+	if refusal != nil || out.known != nil {
+		return resultOf(out.known), refusal
 	}
-	return v.apply(a)
+	return out.apply(a)
 }
 
 // Parse reads an object that a command of type t carries, as a client sent it. It checks size and form.
 // Store.Check reports a bad signature. The error's kind is TooLarge or Invalid.
 func Parse(t CommandType, raw []byte) (registry.Signed, error) {
-	row := rowOf(t)
-	if row == nil || row.parse == nil {
+	spec := specOf(t)
+	if spec == nil || spec.parse == nil {
 		return nil, registry.Errorf(registry.Invalid, "%s: this type of signed message is unknown to this release", t)
 	}
-	return row.parse(raw)
+	return spec.parse(raw)
 }
 
 // issuerOf returns the record that lists the key of o. A statement names it in the header: kid is <DID>#<key

@@ -26,9 +26,9 @@ func knownStatement(r reader, name registry.OpID) (*Result, error) {
 // addStatement appends the journal entry e for an accepted statement about a record. It stores the statement
 // at key, and its result under its name, to return it if the statement is sent again. The key must be new: it
 // ends in the number of statements before.
-func (a *applier) addStatement(s *registry.Statement, about ref, key []byte, e entryOf) (Result, error) {
+func (a *applier) addStatement(s *registry.Statement, about ref, key []byte, e entrySpec) (Result, error) {
 	e.message = s.Message()
-	position, now := a.enter(e)
+	position, now := a.appendEntry(e)
 	res := Result{ID: about.id(), Op: s.Name, Seq: e.seq, Position: position}
 	if err := a.w.addRow(key, &statementRow{Message: messageParts(e.message), Position: position, Time: now}); err != nil {
 		return res, err
@@ -38,7 +38,7 @@ func (a *applier) addStatement(s *registry.Statement, about ref, key []byte, e e
 
 // unused returns the first number from count on whose key has no row. The numbers in use have no gaps, so a
 // few reads find their end.
-func (a *applier) unused(count uint64, key func(count uint64) []byte) (uint64, error) {
+func (a *applier) firstUnused(count uint64, key func(count uint64) []byte) (uint64, error) {
 	var failed error
 	used := func(i int) bool {
 		found, err := a.w.view(key(count+uint64(i)), func([]byte) error { return nil })

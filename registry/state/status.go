@@ -2,29 +2,29 @@ package state
 
 import "github.com/dcann/dcann/registry"
 
-// judgeStatus judges a registry's statement about an organisation. Accreditation.Check lists the kinds of
+// validateStatus judges a registry's statement about an organisation. Accreditation.Check lists the kinds of
 // error.
-func judgeStatus(g grounds, st *registry.StatusStatement) (verdict, error) {
-	if err := g.home.Check(st.Sub, g.policy.Country); err != nil {
-		return verdict{}, err
+func validateStatus(in inputs, st *registry.StatusStatement) (outcome, error) {
+	if err := in.home.Check(st.Sub, in.policy.Country); err != nil {
+		return outcome{}, err
 	}
-	if known, err := knownStatement(g, st.Name); known != nil || err != nil {
-		return verdict{known: known}, err
+	if known, err := knownStatement(in, st.Name); known != nil || err != nil {
+		return outcome{known: known}, err
 	}
-	org, err := loadRecord(g, st.Sub)
+	org, err := loadRecord(in, st.Sub)
 	if err != nil {
-		return verdict{}, err
+		return outcome{}, err
 	}
-	env := registry.StatusEnv{Home: g.home, Now: g.now, Clock: g.clock, Policy: g.policy}
+	env := registry.StatusEnv{Home: in.home, Now: in.now, Clock: in.clock, Policy: in.policy}
 	var acc registry.Accreditation
 	var failed error
 	if org != nil && org.lineage.Kind == registry.Organisation {
 		env.Lineage, acc = org.lineage, org.Standing.accreditation()
 		if env.InForce, err = org.inForce(); err != nil {
-			return verdict{}, err
+			return outcome{}, err
 		}
 		env.Named = func(op registry.OpID) (uint64, *registry.Record, error) {
-			seq, rec, err := namedRecord(g, org, op)
+			seq, rec, err := namedRecord(in, org, op)
 			if err != nil && registry.KindOf(err) == registry.Internal {
 				failed = err
 			}
@@ -35,10 +35,10 @@ func judgeStatus(g grounds, st *registry.StatusStatement) (verdict, error) {
 	if failed != nil {
 		err = failed
 	}
-	if err == nil && g.proposing {
-		err = checkStatusTexts(g.counters.Level, st, org)
+	if err == nil && in.proposing {
+		err = checkStatusTexts(in.counters.Level, st, org)
 	}
-	return verdict{apply: func(a *applier) (Result, error) { return a.status(st, org, next) }}, err
+	return outcome{apply: func(a *applier) (Result, error) { return a.applyStatus(st, org, next) }}, err
 }
 
 // namedRecord returns the operation that a status names as head: its seq and its record, which is nil if the
@@ -60,10 +60,10 @@ func namedRecord(r reader, org *record, op registry.OpID) (uint64, *registry.Rec
 }
 
 // status puts a statement about org in force. next is the accreditation after it.
-func (a *applier) status(st *registry.StatusStatement, org *record, next registry.Accreditation) (Result, error) {
+func (a *applier) applyStatus(st *registry.StatusStatement, org *record, next registry.Accreditation) (Result, error) {
 	row := org.Standing
 	count := row.Count
-	res, err := a.addStatement(&st.Statement, org.ref, org.ref.status(count), entryOf{
+	res, err := a.addStatement(&st.Statement, org.ref, org.ref.status(count), entrySpec{
 		typ: standingEntries[next.Status], seq: count, object: &objectRef{ref: org.ref, statement: true, seq: count},
 	})
 	if err != nil {
@@ -78,6 +78,6 @@ func (a *applier) status(st *registry.StatusStatement, org *record, next registr
 	row.Standing = next.Status
 	row.Count = count + 1
 	org.Position = res.Position
-	a.touch(org.ref)
+	a.markChanged(org.ref)
 	return res, a.w.setRow(org.ref.key(), &org.recordRow)
 }

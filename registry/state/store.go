@@ -17,12 +17,12 @@ import (
 // Close are safe for concurrent use. Of these, only CompactErased, SetConfiguration, FollowLog and TrySeal
 // wait for ApplyBatch.
 type Store struct {
-	home    registry.Home
-	foreign ForeignProviders
-	abroad  Zone
+	home     registry.Home
+	foreign  ForeignProviders
+	rootZone Zone
 
 	db       *pebble.DB
-	disk     *disk
+	disk     *diskHealth
 	readOnly bool
 	versions *versionTable
 	orgs     *organisationCache
@@ -36,15 +36,15 @@ type Store struct {
 	own    ownBatches
 
 	// shown holds the small values that reads use. Each commit replaces it as a whole.
-	shown atomic.Pointer[shown]
+	visible atomic.Pointer[visibleState]
 
-	growth    growth
+	notifier  notifier
 	scrubbing sync.Mutex // allows one CompactErased at a time
 	applying  sync.Mutex // held by ApplyBatch, and briefly by CompactErased, SetConfiguration and FollowLog
 }
 
 // shown has the small values of the state, all as of one commit.
-type shown struct {
+type visibleState struct {
 	applied       appliedRow
 	configuration configurationRow
 	counters      countersRow
@@ -63,19 +63,19 @@ type shown struct {
 // apply later entries again. Only one process can have a state open.
 func Open(dir string, o Options) (*Store, error) {
 	o = o.withDefaults()
-	d := newDisk(o.FS, dir, o.OnBackgroundError)
+	d := newDiskHealth(o.FS, dir, o.OnBackgroundError)
 	popts := o.pebble(d)
 	defer popts.Cache.Unref()
 	db, err := pebble.Open(dir, popts)
 	if err != nil {
 		d.close()
-		return nil, fmt.Errorf("cannot open the state in %s: %w", dir, plain(err))
+		return nil, fmt.Errorf("cannot open the state in %s: %w", dir, plainError(err))
 	}
 	s := &Store{db: db, disk: d, readOnly: o.ReadOnly, versions: newVersionTable(), orgs: newOrganisationCache(), chunk: logChunk}
 	s.home = o.Home
 	s.foreign = o.Foreign
-	s.abroad = o.Zone
-	s.growth.tell(true, true, true)
+	s.rootZone = o.Zone
+	s.notifier.notify(true, true, true)
 	if err := s.load(); err != nil {
 		d.close()
 		return nil, errors.Join(fmt.Errorf("cannot open the state in %s: %w", dir, err), db.Close())
@@ -85,45 +85,45 @@ func Open(dir string, o Options) (*Store, error) {
 
 // load reads the small values of the state.
 func (s *Store) load() error {
-	p := &shown{counters: countersRow{Level: firstLevel}}
+	cur := &visibleState{counters: countersRow{Level: firstLevel}}
 	r := committed{s.db}
 	for _, row := range []struct {
 		key []byte
 		to  any
-	}{{keyApplied, &p.applied}, {keyConfiguration, &p.configuration}, {keyCounters, &p.counters}} {
+	}{{keyApplied, &cur.applied}, {keyConfiguration, &cur.configuration}, {keyCounters, &cur.counters}} {
 		if _, err := r.view(row.key, func(v []byte) error { return decodeRow(v, row.to) }); err != nil {
 			return fmt.Errorf("row %s: %w", row.key, err)
 		}
 	}
-	if p.counters.Level > MaxLevel {
-		return &UnknownVersionError{"state level", uint64(p.counters.Level), MaxLevel}
+	if cur.counters.Level > MaxLevel {
+		return &UnknownVersionError{"state level", uint64(cur.counters.Level), MaxLevel}
 	}
-	if err := checkJournalEnd(s.db, p.counters.NextPosition); err != nil {
+	if err := checkJournalEnd(s.db, cur.counters.NextPosition); err != nil {
 		return err
 	}
-	if p.counters.Policy > 0 {
+	if cur.counters.Policy > 0 {
 		var err error
-		if p.policy, p.policyName, err = loadPolicy(r, p.counters.Policy); err != nil {
+		if cur.policy, cur.policyName, err = loadPolicy(r, cur.counters.Policy); err != nil {
 			return err
 		}
 	}
 	var err error
-	if p.incarnations, err = loadIncarnations(s.db); err != nil {
+	if cur.incarnations, err = loadIncarnations(s.db); err != nil {
 		return err
 	}
-	if err := s.loadLog(p); err != nil {
+	if err := s.loadLog(cur); err != nil {
 		return err
 	}
 	w := &s.writer
-	*w = writer{db: &prober{db: s.db}, scan: s.db, limit: maxOverlay, sweeps: maxSweep, rows: make(map[byte]map[string]*overlayRow), applied: p.applied,
-		chain: p.applied.Chain, content: contentHashOf(p.applied.Content)}
+	*w = writer{db: &bloomReader{db: s.db}, scan: s.db, limit: maxOverlay, sweeps: maxSweep, rows: make(map[byte]map[string]*overlayRow), applied: cur.applied,
+		chain: cur.applied.Chain, content: contentHashOf(cur.applied.Content)}
 	if w.firstDue, err = firstDue(s.db); err != nil {
 		return err
 	}
-	p.firstDue = w.firstDue
-	s.counters = p.counters
+	cur.firstDue = w.firstDue
+	s.counters = cur.counters
 	s.hashes.add(w.hashed())
-	s.shown.Store(p)
+	s.visible.Store(cur)
 	return nil
 }
 
@@ -140,15 +140,15 @@ func (s *Store) Close() error {
 
 // Applied returns the index and term of the last entry that reads can see.
 func (s *Store) Applied() (index, term uint64) {
-	p := s.shown.Load()
-	return p.applied.Index, p.applied.Term
+	cur := s.visible.Load()
+	return cur.applied.Index, cur.applied.Term
 }
 
 // DurableIndex returns the applied index that would remain after a crash now. It reads the index from
 // Pebble's durable rows.
 func (s *Store) DurableIndex() (uint64, error) {
 	it, err := s.db.NewIter(&pebble.IterOptions{OnlyReadGuaranteedDurable: true,
-		LowerBound: keyApplied, UpperBound: after(keyApplied)})
+		LowerBound: keyApplied, UpperBound: prefixEnd(keyApplied)})
 	if err != nil {
 		return 0, fmt.Errorf("cannot read the last Raft index that is stored on disk: %w", err)
 	}
@@ -156,7 +156,7 @@ func (s *Store) DurableIndex() (uint64, error) {
 	if it.First() {
 		err = decodeRow(it.Value(), &row)
 	}
-	if err := errors.Join(err, plain(it.Close())); err != nil {
+	if err := errors.Join(err, plainError(it.Close())); err != nil {
 		return 0, fmt.Errorf("cannot read the last Raft index that is stored on disk: %w", err)
 	}
 	return row.Index, nil
@@ -204,7 +204,7 @@ func (s *Store) Damage() error {
 
 // Configuration returns the newest encoded Raft configuration and its index, or nil and 0 if there is none.
 func (s *Store) Configuration() (data []byte, index uint64) {
-	c := s.shown.Load().configuration
+	c := s.visible.Load().configuration
 	return c.Data, c.Index
 }
 
@@ -213,48 +213,48 @@ func (s *Store) Configuration() (data []byte, index uint64) {
 func (s *Store) SetConfiguration(data []byte, index uint64) error {
 	s.applying.Lock()
 	defer s.applying.Unlock()
-	p := *s.shown.Load()
-	p.configuration = configurationRow{Index: index, Data: data}
-	value, err := encodeRow(&p.configuration)
+	cur := *s.visible.Load()
+	cur.configuration = configurationRow{Index: index, Data: data}
+	value, err := encodeRow(&cur.configuration)
 	if err == nil {
 		err = s.db.Set(keyConfiguration, value, pebble.NoSync)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot set the Raft configuration: %w", err)
 	}
-	s.shown.Store(&p)
+	s.visible.Store(&cur)
 	return nil
 }
 
 // Policy returns the policy in force, or nil if there is none yet. The caller must not modify it.
-func (s *Store) Policy() *registry.Policy { return s.shown.Load().policy }
+func (s *Store) Policy() *registry.Policy { return s.visible.Load().policy }
 
 // Level returns the level of the state (DESIGN 8).
-func (s *Store) Level() uint32 { return s.shown.Load().counters.Level }
+func (s *Store) Level() uint32 { return s.visible.Load().counters.Level }
 
 // NextPosition returns the position of the next journal entry, which is also the number of entries.
-func (s *Store) NextPosition() uint64 { return s.shown.Load().counters.NextPosition }
+func (s *Store) NextPosition() uint64 { return s.visible.Load().counters.NextPosition }
 
 // LastTime returns the registry time of the last journal entry or policy.
-func (s *Store) LastTime() registry.Millis { return s.shown.Load().counters.LastTime }
+func (s *Store) LastTime() registry.Millis { return s.visible.Load().counters.LastTime }
 
 // StateHash returns a hash of all writes so far and of all replicated rows, as of index. All nodes that
 // applied the same entries have the same hash, however the entries were batched.
 func (s *Store) StateHash() (index uint64, hash [32]byte) {
-	a := s.shown.Load().applied
+	a := s.visible.Load().applied
 	return a.Index, stateHash(a.Chain, contentHashOf(a.Content))
 }
 
 // ErasureIndex returns the index of the last entry that removed something for good. To remove its bytes too,
 // truncate the Raft log up to this index and call CompactErased.
-func (s *Store) ErasureIndex() uint64 { return s.shown.Load().applied.Erasure }
+func (s *Store) ErasureIndex() uint64 { return s.visible.Load().applied.Erasure }
 
 // DueTick reports whether work is due at registry time now. Applying any Batch does such work. If no write
 // comes, the leader proposes a tick.
-func (s *Store) DueTick(now registry.Millis) bool { return s.shown.Load().firstDue < now }
+func (s *Store) DueTick(now registry.Millis) bool { return s.visible.Load().firstDue < now }
 
 // elsewhere is record.checkHome for reads.
-func (s *Store) elsewhere(id registry.ID, rec *record) error {
+func (s *Store) checkHome(id registry.ID, rec *record) error {
 	if policy := s.Policy(); policy != nil {
 		return rec.checkHome(s.home, id, policy.Country)
 	}
@@ -269,7 +269,7 @@ func (s *Store) Checkpoint(dir string) error {
 		return err
 	}
 	if err := s.db.Checkpoint(dir); err != nil {
-		return fmt.Errorf("cannot write a snapshot of the state database to %s: %w", dir, plain(err))
+		return fmt.Errorf("cannot write a snapshot of the state database to %s: %w", dir, plainError(err))
 	}
 	return nil
 }

@@ -12,16 +12,16 @@ import (
 // maxSweep is how many rows one entry may touch to do work that is due, beside the changes of its commands.
 const maxSweep = 256
 
-// carriesOver reports whether the rules of level 2 apply to disclosures that wait for the sweep. From level 2
+// preservesAcceptances reports whether the rules of level 2 apply to disclosures that wait for the sweep. From level 2
 // on, a disclosure is gone when its time is over, swept or not. If it is sent again, its strand keeps its
 // acceptance and the count of its acceptances. At level 1 the strand of a waiting disclosure lost both, and
 // the journal used the same numbers again.
-func (a *applier) carriesOver() bool { return a.counters.Level >= 2 }
+func (a *applier) preservesAcceptances() bool { return a.counters.Level >= 2 }
 
 // erase replaces a record by a tombstone. purge removes the other rows of the record, usually at the end of
 // the same entry.
 func (a *applier) erase(before, tombstone *record) error {
-	if err := a.unsalt(before.Op.Position); err != nil {
+	if err := a.removeSalt(before.Op.Position); err != nil {
 		return err
 	}
 	a.w.scrub(before.ref.key())
@@ -39,7 +39,7 @@ func (a *applier) schedule(t registry.Millis, what byte, of ref) error {
 
 // unsalt removes the salt from a journal entry. Without the salt nobody can test a guess against the
 // commitment.
-func (a *applier) unsalt(position uint64) error {
+func (a *applier) removeSalt(position uint64) error {
 	key := journalKey(position)
 	var row journalRow
 	_, err := a.w.view(key, func(v []byte) (err error) {
@@ -112,7 +112,7 @@ func (a *applier) doDue(key []byte, budget int) (int, error) {
 	}
 	rec.Kept--
 	if kept.Strand.public() { // a waiting disclosure shows in old versions only
-		a.touch(ref)
+		a.markChanged(ref)
 	}
 	if err := a.drop(ref, digest, &kept.Strand); err != nil {
 		return 1, err
@@ -124,7 +124,7 @@ func (a *applier) doDue(key []byte, budget int) (int, error) {
 // row, and done is true.
 func (a *applier) purge(due []byte, r ref, spaces []byte, budget int) (n int, done bool, _ error) {
 	for _, space := range spaces {
-		keys, err := a.w.under(r.under(space), budget-n)
+		keys, err := a.w.keysWithPrefix(r.keyIn(space), budget-n)
 		if err != nil {
 			return n, false, err
 		}
@@ -147,7 +147,7 @@ func (a *applier) purgeRow(r ref, key []byte) error {
 	case spaceOperation:
 		var row operationRow
 		if _, err = a.w.view(key, func(v []byte) error { return decodeRow(v, &row) }); err == nil {
-			err = a.unsalt(row.Position)
+			err = a.removeSalt(row.Position)
 		}
 	case spaceDisclosure:
 		var row keptRow
@@ -158,7 +158,7 @@ func (a *applier) purgeRow(r ref, key []byte) error {
 	default: // a statement
 		var row statementRow
 		if _, err = a.w.view(key, func(v []byte) error { return decodeRow(v, &row) }); err == nil {
-			err = a.unsalt(row.Position)
+			err = a.removeSalt(row.Position)
 		}
 		if err == nil {
 			known := statementKey(registry.OpID(row.Message.message().Name()))
@@ -178,7 +178,7 @@ func (w *writer) due(t registry.Millis) { w.firstDue = min(w.firstDue, t) }
 
 // dueBefore returns up to limit rows that are due at now, in order. It also updates firstDue.
 func (w *writer) dueBefore(now registry.Millis, limit int) ([][]byte, error) {
-	keys, err := w.under([]byte{spaceDue}, limit)
+	keys, err := w.keysWithPrefix([]byte{spaceDue}, limit)
 	if err != nil {
 		return nil, err
 	}
@@ -200,13 +200,13 @@ func (w *writer) dueChanged() bool { return len(w.rows[spaceDue]) > 0 }
 // firstDue returns the time of the first row in spaceDue, or noneDue.
 func firstDue(r pebble.Reader) (registry.Millis, error) {
 	prefix := []byte{spaceDue}
-	it, err := r.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: after(prefix)})
+	it, err := r.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: prefixEnd(prefix)})
 	if err != nil {
 		return 0, fmt.Errorf("cannot read the scheduled tasks: %w", err)
 	}
 	defer it.Close()
 	if !it.First() {
-		return noneDue, plain(it.Error())
+		return noneDue, plainError(it.Error())
 	}
 	t, _, _, _, ok := dueParts(bytes.Clone(it.Key()))
 	if !ok {

@@ -31,7 +31,7 @@ func scan(ctx context.Context, r pebble.Reader, f func(key, value []byte) error)
 			err = ctx.Err()
 		}
 	}
-	if err := errors.Join(err, plain(it.Close())); err != nil {
+	if err := errors.Join(err, plainError(it.Close())); err != nil {
 		return fmt.Errorf("cannot scan the state: %w", err)
 	}
 	return nil

@@ -89,15 +89,15 @@ func (s *Store) Record(id registry.ID) (*View, error) {
 		return nil, err
 	}
 	if rec == nil {
-		return nil, cmp.Or(s.elsewhere(id, nil), notFound(id))
+		return nil, cmp.Or(s.checkHome(id, nil), notFound(id))
 	}
 	return s.view(rec, stamp)
 }
 
 func (s *Store) stamp(r ref) Stamp {
 	var st Stamp
-	st.include(s.versions.look(everything))
-	st.include(s.versions.look(slotOf(r)))
+	st.include(s.versions.read(policySlot))
+	st.include(s.versions.read(slotOf(r)))
 	return st
 }
 
@@ -129,7 +129,7 @@ func (s *Store) view(rec *record, stamp Stamp) (*View, error) {
 		return v, v.organisation(committed{s.db}, rec, rec.Op)
 	}
 	for i := range rec.Strands {
-		if err := s.showStrand(v, rec, &rec.Strands[i]); err != nil {
+		if err := s.addPublicStrand(v, rec, &rec.Strands[i]); err != nil {
 			return nil, err
 		}
 	}
@@ -156,9 +156,9 @@ func (v *View) organisation(r reader, rec *record, row *operationRow) error {
 	return err
 }
 
-// showStrand adds a public strand with its provider's endpoints. It skips other strands: looking up their
+// addPublicStrand adds a public strand with its provider's endpoints. It skips other strands: looking up their
 // providers would take time, from which a client could learn who they are (DESIGN 7).
-func (s *Store) showStrand(v *View, rec *record, row *strandRow) error {
+func (s *Store) addPublicStrand(v *View, rec *record, row *strandRow) error {
 	if !row.public() {
 		return nil
 	}
@@ -171,7 +171,7 @@ func (s *Store) addStrand(v *View, rec *record, row *strandRow) error {
 		return err
 	}
 	sv := StrandView{Disclosure: row.disclosure()}
-	if sv.Acceptance, err = s.standing(rec, row, p); err != nil {
+	if sv.Acceptance, err = s.validAcceptance(rec, row, p); err != nil {
 		return err
 	}
 	sv.Withheld = registry.Withhold(sv.Acceptance, p.ProviderView)
@@ -187,7 +187,7 @@ func (s *Store) addStrand(v *View, rec *record, row *strandRow) error {
 // erased record it returns the tombstone. The error's kind is NotFound if there is no such record, or if the
 // record has no such operation.
 func (s *Store) RecordAtVersion(id registry.ID, op registry.OpID) (*View, error) {
-	return s.at(id, func(r reader, rec *record) (uint64, error) {
+	return s.viewOfVersion(id, func(r reader, rec *record) (uint64, error) {
 		seq, found, err := findOperation(r, rec, op)
 		if err == nil && !found {
 			err = registry.Errorf(registry.NotFound, "the history of %s has no operation %s", id, op)
@@ -199,7 +199,7 @@ func (s *Store) RecordAtVersion(id registry.ID, op registry.OpID) (*View, error)
 // RecordAtTime returns the record that was in force at registry time t. What it shows is described at
 // RecordAtVersion. The error's kind is NotFound if there is no such record, or if t is before its creation.
 func (s *Store) RecordAtTime(id registry.ID, t registry.Millis) (*View, error) {
-	return s.at(id, func(r reader, rec *record) (uint64, error) {
+	return s.viewOfVersion(id, func(r reader, rec *record) (uint64, error) {
 		if t < rec.lineage.Created {
 			return 0, registry.Errorf(registry.NotFound, "%s did not exist yet at the requested time", id)
 		}
@@ -217,7 +217,7 @@ func (s *Store) RecordAtTime(id registry.ID, t registry.Millis) (*View, error) {
 }
 
 // at returns the record as of the operation that find selects.
-func (s *Store) at(id registry.ID, find func(reader, *record) (uint64, error)) (*View, error) {
+func (s *Store) viewOfVersion(id registry.ID, find func(reader, *record) (uint64, error)) (*View, error) {
 	ref, ok := refOf(id)
 	if !ok {
 		return nil, notFound(id)
@@ -231,7 +231,7 @@ func (s *Store) at(id registry.ID, find func(reader, *record) (uint64, error)) (
 		return nil, err
 	}
 	if rec == nil {
-		return nil, cmp.Or(s.elsewhere(id, nil), notFound(id))
+		return nil, cmp.Or(s.checkHome(id, nil), notFound(id))
 	}
 	if rec.lineage.Status == registry.Erased || rec.lineage.Status == registry.Moved {
 		return s.view(rec, stamp)
@@ -273,7 +273,7 @@ func (s *Store) viewAt(r committed, rec *record, seq uint64, stamp Stamp) (*View
 	if policy := s.Policy(); policy != nil {
 		v.FinalAt, _ = l.FinalAt(policy.Window())
 	}
-	if v.Version, v.NextVersion, v.NextUpdate, err = neighbours(r, rec, row, seq); err != nil {
+	if v.Version, v.NextVersion, v.NextUpdate, err = versionAndNext(r, rec, row, seq); err != nil {
 		return nil, err
 	}
 	if l.Kind == registry.Organisation {
@@ -285,7 +285,7 @@ func (s *Store) viewAt(r committed, rec *record, seq uint64, stamp Stamp) (*View
 	}
 	for _, digest := range op.Record.Strands {
 		if strand := strands[digest]; strand != nil {
-			if err := s.showStrand(v, rec, strand); err != nil {
+			if err := s.addPublicStrand(v, rec, strand); err != nil {
 				return nil, err
 			}
 		}
@@ -307,7 +307,7 @@ func carrierOf(r reader, rec *record, row *operationRow) (*operationRow, error) 
 }
 
 // neighbours returns the name of an older version, and the name and time of the operation after it.
-func neighbours(r reader, rec *record, row *operationRow, seq uint64) (version, next registry.OpID, t registry.Millis, err error) {
+func versionAndNext(r reader, rec *record, row *operationRow, seq uint64) (version, next registry.OpID, t registry.Millis, err error) {
 	after, err := operationAt(r, rec, seq+1)
 	if err != nil {
 		return "", "", 0, err

@@ -28,7 +28,7 @@ func (c committed) view(key []byte, f func([]byte) error) (bool, error) {
 		return false, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("cannot read the state: %w", plain(err))
+		return false, fmt.Errorf("cannot read the state: %w", plainError(err))
 	}
 	err = f(value)
 	return true, errors.Join(err, closer.Close())
@@ -38,31 +38,31 @@ func (c committed) view(key []byte, f func([]byte) error) (bool, error) {
 // filters of all levels before it reads a block. committed does not ask those of the lowest level, where
 // nearly all rows are, and so fetches a block from the disk to learn that there is no row. A prober sees the
 // rows as of its first read since close. It is for one goroutine.
-type prober struct {
+type bloomReader struct {
 	db pebble.Reader
 	it *pebble.Iterator
 }
 
-func (p *prober) view(key []byte, f func([]byte) error) (found bool, err error) {
+func (p *bloomReader) view(key []byte, f func([]byte) error) (found bool, err error) {
 	if p.it == nil {
 		if p.it, err = p.db.NewIter(&pebble.IterOptions{UseL6Filters: true}); err != nil {
-			return false, fmt.Errorf("cannot read the state: %w", plain(err))
+			return false, fmt.Errorf("cannot read the state: %w", plainError(err))
 		}
 	}
 	if !p.it.SeekPrefixGE(key) {
 		if err := p.it.Error(); err != nil {
-			return false, fmt.Errorf("cannot read the state: %w", plain(err))
+			return false, fmt.Errorf("cannot read the state: %w", plainError(err))
 		}
 		return false, nil
 	}
 	value, err := p.it.ValueAndErr()
 	if err != nil {
-		return false, fmt.Errorf("cannot read the state: %w", plain(err))
+		return false, fmt.Errorf("cannot read the state: %w", plainError(err))
 	}
 	return true, f(value)
 }
 
-func (p *prober) close() {
+func (p *bloomReader) close() {
 	if p.it != nil {
 		_ = p.it.Close() // view has returned its errors
 		p.it = nil
@@ -77,7 +77,7 @@ const maxOverlay = 8 << 20
 // writer collects the writes of one or more Raft entries. Reads through it see these writes. It also updates
 // the two hashes. Only ApplyBatch uses it.
 type writer struct {
-	db      *prober
+	db      *bloomReader
 	scan    pebble.Reader
 	rows    map[byte]map[string]*overlayRow // by key space, so that a scan looks at one space only
 	size    int
@@ -89,7 +89,7 @@ type writer struct {
 	scratch []byte
 
 	firstDue  registry.Millis // no row in spaceDue has an earlier time; noneDue if there is no row
-	touched   []ref           // records whose versions the next commit bumps
+	changed   []ref           // records whose versions the next commit bumps
 	policies  bool            // the policy changed
 	grown     bool            // the journal has new entries that are no seals
 	sealed    bool            // the journal has a new seal
@@ -119,11 +119,11 @@ func (w *writer) row(key []byte) (*overlayRow, error) {
 	if err != nil {
 		return nil, err
 	}
-	w.remember(key, o)
+	w.cacheRow(key, o)
 	return o, nil
 }
 
-func (w *writer) remember(key []byte, o *overlayRow) {
+func (w *writer) cacheRow(key []byte, o *overlayRow) {
 	space := w.rows[key[0]]
 	if space == nil {
 		space = make(map[string]*overlayRow)
@@ -159,7 +159,7 @@ func (w *writer) add(key, value []byte) {
 	o := w.rows[key[0]][string(key)]
 	if o == nil {
 		o = new(overlayRow)
-		w.remember(key, o)
+		w.cacheRow(key, o)
 	}
 	w.write(key, o, value)
 }
@@ -176,14 +176,14 @@ func (w *writer) del(key []byte) error {
 
 func (w *writer) write(key []byte, o *overlayRow, value []byte) {
 	if replicated(key[0]) {
-		w.account(key, o.value, value)
+		w.updateHashes(key, o.value, value)
 	}
 	w.size += len(value)
 	o.value = value
 	o.dirty = true
 }
 
-func (w *writer) account(key, before, now []byte) {
+func (w *writer) updateHashes(key, before, now []byte) {
 	var h [32]byte
 	if before != nil {
 		h, w.scratch = rowHash(w.scratch, key, before)
@@ -224,12 +224,12 @@ func (w *writer) scrub(key []byte) {
 }
 
 // under returns up to limit keys with this prefix, in order. It sees all writes so far.
-func (w *writer) under(prefix []byte, limit int) ([][]byte, error) {
-	return w.from(prefix, prefix, limit)
+func (w *writer) keysWithPrefix(prefix []byte, limit int) ([][]byte, error) {
+	return w.keysFrom(prefix, prefix, limit)
 }
 
 // from is like under, but begins at key start.
-func (w *writer) from(start, prefix []byte, limit int) ([][]byte, error) {
+func (w *writer) keysFrom(start, prefix []byte, limit int) ([][]byte, error) {
 	var fresh []string
 	space := w.rows[prefix[0]]
 	for k, o := range space {
@@ -238,7 +238,7 @@ func (w *writer) from(start, prefix []byte, limit int) ([][]byte, error) {
 		}
 	}
 	slices.Sort(fresh)
-	it, err := w.scan.NewIter(&pebble.IterOptions{LowerBound: start, UpperBound: after(prefix)})
+	it, err := w.scan.NewIter(&pebble.IterOptions{LowerBound: start, UpperBound: prefixEnd(prefix)})
 	if err != nil {
 		return nil, err
 	}
@@ -257,7 +257,7 @@ func (w *writer) from(start, prefix []byte, limit int) ([][]byte, error) {
 			fresh = fresh[1:]
 		}
 	}
-	return keys, plain(it.Error())
+	return keys, plainError(it.Error())
 }
 
 // commit writes everything to Pebble in one batch. It does not wait for the disk: a later flush makes the
@@ -301,7 +301,7 @@ func (w *writer) reset() {
 	w.db.close()
 	clear(w.rows)
 	w.size = 0
-	w.touched = w.touched[:0]
+	w.changed = w.changed[:0]
 	w.policies = false
 	w.grown = false
 	w.sealed = false

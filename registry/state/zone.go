@@ -23,17 +23,17 @@ type zoneRow struct {
 // 11). The error's kind is Conflict if it is not higher than the last, and Invalid if the level is too low.
 func (s *Store) ZoneProposal(z registry.ZoneVersion) (Proposal, error) {
 	if level := s.Level(); level < zoneLevel {
-		return Proposal{}, notYet("a version of the root zone", zoneLevel, level)
+		return Proposal{}, levelTooLow("a version of the root zone", zoneLevel, level)
 	}
 	_, err := registry.ParseZoneVersion(z.Text())
 	if err == nil {
-		_, _, err = judgeZone(committed{s.db}, s.Policy(), z)
+		_, _, err = validateZone(committed{s.db}, s.Policy(), z)
 	}
 	return Proposal{Command{Type: ZoneCommand, Bytes: []byte(z.Text())}}, err
 }
 
-// judgeZone returns how many versions were logged, and the last of them.
-func judgeZone(r reader, policy *registry.Policy, z registry.ZoneVersion) (count uint64, last zoneRow, err error) {
+// validateZone returns how many versions were logged, and the last of them.
+func validateZone(r reader, policy *registry.Policy, z registry.ZoneVersion) (count uint64, last zoneRow, err error) {
 	if policy == nil { // the log begins with that
 		return 0, last, registry.Errorf(registry.Conflict, "the registry has no policy yet")
 	}
@@ -60,12 +60,12 @@ func loadZone(r reader, seq uint64) (row zoneRow, err error) {
 
 // zone applies a command that logs a version of the root zone. Its salt is zero, since it has nothing to
 // hide.
-func (a *applier) zone(c *Command) (Result, error) {
+func (a *applier) applyZone(c *Command) (Result, error) {
 	z, err := registry.ParseZoneVersion(string(c.Bytes))
 	if err != nil {
 		return Result{}, c.unreadable(err)
 	}
-	count, last, err := judgeZone(a.w, a.shown.policy, z)
+	count, last, err := validateZone(a.w, a.pending.policy, z)
 	if err != nil {
 		return Result{}, err
 	}
@@ -78,7 +78,7 @@ func (a *applier) zone(c *Command) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	next := zoneRow{Text: z.Text(), Position: a.append(row), Before: last.After,
+	next := zoneRow{Text: z.Text(), Position: a.appendRow(row), Before: last.After,
 		After: merkle.Opening{Chain: last.After}.Next(leaf).Chain}
 	return Result{Seq: count, Position: next.Position}, errors.Join(a.w.setRow(zoneKey(count), &next),
 		a.w.setRow(keyZones, new(count+1)))

@@ -15,8 +15,8 @@ type bucket struct {
 	hash merkle.Hash
 }
 
-// bucketsAtOnce go from the reader to the hasher together.
-const bucketsAtOnce = 1024
+// bucketBatchSize go from the reader to the hasher together.
+const bucketBatchSize = 1024
 
 // loadMap makes the top of the map from its buckets. Reading and hashing take equally long, so a second processor hashes.
 func loadMap(r pebble.Reader, size int64) (m merkle.Map, err error) {
@@ -24,7 +24,7 @@ func loadMap(r pebble.Reader, size int64) (m merkle.Map, err error) {
 	hashed := make(chan error, 1)
 	go func() {
 		var err error
-		m, err = merkle.LoadMap(size, oneByOne(read))
+		m, err = merkle.LoadMap(size, bucketIterator(read))
 		for range read { // it has found damage, and the reader must end
 		}
 		hashed <- err
@@ -45,9 +45,9 @@ func readBuckets(r pebble.Reader, to chan<- []bucket) (err error) {
 	}
 	defer func() { err = errors.Join(err, it.Close()) }()
 	for it.First(); it.Valid(); {
-		some := make([]bucket, 0, bucketsAtOnce)
-		names := make([]byte, 0, 4*bucketsAtOnce)
-		for ; it.Valid() && len(some) < bucketsAtOnce; it.Next() {
+		some := make([]bucket, 0, bucketBatchSize)
+		names := make([]byte, 0, 4*bucketBatchSize)
+		for ; it.Valid() && len(some) < bucketBatchSize; it.Next() {
 			name := it.Key()[2:]
 			hash := it.Value()
 			if len(hash) != len(merkle.Hash{}) {
@@ -61,8 +61,8 @@ func readBuckets(r pebble.Reader, to chan<- []bucket) (err error) {
 	return nil
 }
 
-// oneByOne returns the buckets as merkle.LoadMap asks for them.
-func oneByOne(from <-chan []bucket) func() ([]byte, merkle.Hash, error) {
+// bucketIterator returns the buckets as merkle.LoadMap asks for them.
+func bucketIterator(from <-chan []bucket) func() ([]byte, merkle.Hash, error) {
 	var left []bucket
 	return func() ([]byte, merkle.Hash, error) {
 		if len(left) == 0 {

@@ -18,23 +18,23 @@ func Check(ctx context.Context, r pebble.Reader, journal func(from int64) ([]mer
 	if err != nil {
 		return err
 	}
-	var again merkle.Log
+	var rebuilt merkle.Log
 	var last merkle.Leaf
-	for again.Size() < stored.Log.Size() {
+	for rebuilt.Size() < stored.Log.Size() {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		leaves, err := journal(again.Size())
+		leaves, err := journal(rebuilt.Size())
 		if err != nil {
 			return err
 		}
-		leaves = leaves[:min(int64(len(leaves)), stored.Log.Size()-again.Size())]
+		leaves = leaves[:min(int64(len(leaves)), stored.Log.Size()-rebuilt.Size())]
 		if len(leaves) == 0 {
 			return fmt.Errorf("the database is inconsistent: the log has %d leaves, but the journal has only %d entries",
-				stored.Log.Size(), again.Size())
+				stored.Log.Size(), rebuilt.Size())
 		}
 		var pieces []merkle.Piece
-		again, pieces = again.Append(leaves...)
+		rebuilt, pieces = rebuilt.Append(leaves...)
 		last = leaves[len(leaves)-1]
 		for _, p := range pieces {
 			if err := checkPiece(r, p); err != nil {
@@ -62,12 +62,12 @@ func checkPiece(r pebble.Reader, p merkle.Piece) error {
 }
 
 // stoppable are rows whose Next returns the error of ctx once ctx has ended.
-type stoppable struct {
+type cancelableRows struct {
 	rows
 	ctx context.Context
 }
 
-func (s stoppable) Next() (merkle.Key, merkle.Row, error) {
+func (s cancelableRows) Next() (merkle.Key, merkle.Row, error) {
 	if err := s.ctx.Err(); err != nil {
 		return merkle.Key{}, nil, err
 	}
@@ -80,16 +80,16 @@ func (t Trees) checkMap(ctx context.Context, r pebble.Reader, last merkle.Leaf) 
 		return err
 	}
 	defer rows.close()
-	again, err := merkle.BuildMap(t.Map.Size(), stoppable{rows, ctx}, nil)
+	rebuilt, err := merkle.BuildMap(t.Map.Size(), cancelableRows{rows, ctx}, nil)
 	switch {
 	case err != nil:
 		return fmt.Errorf("cannot rebuild the Merkle map: %w", err)
-	case again.Root() != t.Map.Root():
+	case rebuilt.Root() != t.Map.Root():
 		return fmt.Errorf("the database is inconsistent: the Merkle map at log size %d has the root %s, but its rows hash to %s",
-			t.Map.Size(), t.Map.Root(), again.Root())
-	case t.Log.Size() > 0 && last.Type() == merkle.TypeSeal && merkle.Hash(last.Subject()) != again.Root():
+			t.Map.Size(), t.Map.Root(), rebuilt.Root())
+	case t.Log.Size() > 0 && last.Type() == merkle.TypeSeal && merkle.Hash(last.Subject()) != rebuilt.Root():
 		return fmt.Errorf("the database is inconsistent: the Merkle map at log size %d has the root %s, but the log records %s",
-			t.Map.Size(), again.Root(), merkle.Hash(last.Subject()))
+			t.Map.Size(), rebuilt.Root(), merkle.Hash(last.Subject()))
 	}
 	return nil
 }

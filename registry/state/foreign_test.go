@@ -60,7 +60,7 @@ func (n *network) admit(lines string) {
 func (n *network) open() *Store {
 	s := openMem(n.t, vfs.NewMem())
 	n.t.Cleanup(func() { _ = s.Close() })
-	s.abroad = func(c registry.Country) (*proof.Trust, error) {
+	s.rootZone = func(c registry.Country) (*proof.Trust, error) {
 		if c > "xc" {
 			return noZone(c)
 		}

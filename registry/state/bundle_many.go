@@ -22,7 +22,7 @@ func (l Log) Bundles(ctx context.Context, ids []registry.ID, policyFrom uint64, 
 		}
 		head := p.bundle
 		left := 0
-		p.policyApart = true
+		p.omitPolicy = true
 		p.step = func() error {
 			left--
 			if left < 0 {

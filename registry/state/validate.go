@@ -12,42 +12,42 @@ import (
 // kind of package registry is a failure of the store, never a refusal.
 
 // judged is an operation that passed the checks, with the record that they read.
-type judged struct {
+type validatedOp struct {
 	registry.Verified
 	before *record // nil for a create
 }
 
 // moment holds the two times that a check uses.
-type moment struct {
+type checkTimes struct {
 	now   registry.Millis // registry time of the entry
 	clock registry.Millis // the leader's clock, which iat is compared with
 }
 
-// judgeOperation makes the checks of DESIGN 6 in their order, from status 421 on. The error's kind is one
+// validateOperation makes the checks of DESIGN 6 in their order, from status 421 on. The error's kind is one
 // that Lineage.Check lists.
-func judgeOperation(g grounds, op *registry.Operation) (verdict, error) {
-	rec, err := g.resident(op.ID)
+func validateOperation(in inputs, op *registry.Operation) (outcome, error) {
+	rec, err := in.loadResident(op.ID)
 	if err != nil {
-		return verdict{}, err
+		return outcome{}, err
 	}
-	if known, err := knownOperation(g, rec, op); known != nil || err != nil {
-		return verdict{known: known}, err
+	if known, err := knownOperation(in, rec, op); known != nil || err != nil {
+		return outcome{known: known}, err
 	}
-	env := g.env(nil)
+	env := in.env(nil)
 	var lineage *registry.Lineage
 	var failed error // error of the store in a callback that cannot return it
 	if rec != nil {
 		lineage = rec.lineage
 		if env.InForce, err = rec.inForce(); err != nil {
-			return verdict{}, err
+			return outcome{}, err
 		}
-		env.RecordAt = func(seq uint64) (*registry.Record, error) { return recordAt(g, rec, seq) }
+		env.RecordAt = func(seq uint64) (*registry.Record, error) { return recordAt(in, rec, seq) }
 	}
 	env.Held = func(d registry.Digest) (registry.Disclosure, bool) {
 		if rec == nil {
 			return registry.Disclosure{}, false
 		}
-		s, err := heldAt(g, rec, d, g.now)
+		s, err := heldAt(in, rec, d, in.now)
 		if err != nil || s == nil {
 			failed = err
 			return registry.Disclosure{}, false
@@ -58,14 +58,14 @@ func judgeOperation(g grounds, op *registry.Operation) (verdict, error) {
 	if failed != nil {
 		err = failed
 	}
-	j := judged{Verified: v, before: rec}
-	if err == nil && g.proposing {
-		err = checkName(g, g.counters.Level, j)
+	valid := validatedOp{Verified: v, before: rec}
+	if err == nil && in.proposing {
+		err = checkName(in, in.counters.Level, valid)
 	}
-	if err == nil && g.proposing && op.Act == registry.Transfer {
-		err = checkTransfer(g, op, rec)
+	if err == nil && in.proposing && op.Act == registry.Transfer {
+		err = checkTransfer(in, op, rec)
 	}
-	return verdict{apply: func(a *applier) (Result, error) { return a.operation(j) }}, err
+	return outcome{apply: func(a *applier) (Result, error) { return a.applyOperation(valid) }}, err
 }
 
 // loadRecord returns a record, or nil without an error if there is none.
@@ -122,7 +122,7 @@ func operationAt(r reader, rec *record, seq uint64) (*operationRow, error) {
 	if err == nil {
 		err = row.check()
 	}
-	if err == nil && row.Position == carried { // it has entered this journal with the arrival
+	if err == nil && row.Position == carriedPosition { // it has entered this journal with the arrival
 		var move moveRow
 		move, err = loadMove(r, rec.ref, rec.arrivals()-1)
 		row.Position = move.Position

@@ -28,7 +28,7 @@ func TestOwnBatch(t *testing.T) {
 	if s.own.take(data) != b || s.own.take(data) != nil {
 		t.Error("expected the batch once")
 	}
-	for range handedOn {
+	for range maxOwnBatches {
 		encode(3)
 	}
 	if s.own.take(other) != nil {
@@ -51,7 +51,7 @@ func TestProberAgreesWithGet(t *testing.T) {
 			must(t, w.s.db.Compact(t.Context(), []byte{0}, []byte{0xff}, false))
 		}
 	}
-	p := &prober{db: w.s.db}
+	p := &bloomReader{db: w.s.db}
 	defer p.close()
 	for _, id := range ids {
 		r, _ := refOf(id)

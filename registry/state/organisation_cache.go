@@ -27,7 +27,7 @@ type organisation struct {
 	registry.ProviderView
 	ref    ref
 	record *registry.Record // in force, only what searches compare; nil if there is no such organisation
-	seen   seen
+	loaded slotVersion
 	keys   providerKeys
 }
 
@@ -48,7 +48,7 @@ func (s *Store) provider(id registry.ID, st *Stamp) (*organisation, error) {
 		if s.foreign == nil {
 			return &organisation{ProviderView: registry.ProviderView{Foreign: true}}, nil
 		}
-		st.include(s.versions.look(slotOf(ref)))
+		st.include(s.versions.read(slotOf(ref)))
 		return &organisation{ProviderView: s.foreign(id)}, nil
 	}
 	if !ok {
@@ -56,7 +56,7 @@ func (s *Store) provider(id registry.ID, st *Stamp) (*organisation, error) {
 	}
 	o, err := s.organisation(ref)
 	if err == nil {
-		st.include(o.seen)
+		st.include(o.loaded)
 	}
 	return o, err
 }
@@ -67,13 +67,13 @@ func (s *Store) organisation(ref ref) (*organisation, error) {
 	place := &set[rand.IntN(len(set))]
 	for i := range set {
 		switch o := set[i].Load(); {
-		case o == nil || o.ref == ref && o.seen.version != s.versions[slot].Load():
+		case o == nil || o.ref == ref && o.loaded.version != s.versions[slot].Load():
 			place = &set[i]
 		case o.ref == ref:
 			return o, nil
 		}
 	}
-	o := &organisation{ref: ref, seen: s.versions.look(slot)}
+	o := &organisation{ref: ref, loaded: s.versions.read(slot)}
 	o.Reachable = true
 	rec, err := loadRecord(committed{s.db}, ref.id())
 	if err != nil {

@@ -18,30 +18,30 @@ import (
 // policy with a longer window does not by itself change the times decided before.
 
 // bases computes how long a disclosure is held after an operation. It reads the record of each base once.
-type bases struct {
+type retention struct {
 	a       *applier
 	before  *record
 	next    []registry.Standing // the undoable part of the stack after the operation
 	records map[uint64][]registry.Digest
 }
 
-func (a *applier) newBases(j judged) *bases {
-	next := j.Next()
-	return &bases{
-		a: a, before: j.before, records: make(map[uint64][]registry.Digest),
-		next: next.Undoable(a.now, a.shown.policy.Window()),
+func (a *applier) newRetention(valid validatedOp) *retention {
+	next := valid.Next()
+	return &retention{
+		a: a, before: valid.before, records: make(map[uint64][]registry.Digest),
+		next: next.Undoable(a.now, a.pending.policy.Window()),
 	}
 }
 
 // until returns the time until which d is held, or 0 if no undoable operation needs it.
-func (b *bases) until(d registry.Digest) (registry.Millis, error) {
-	for _, s := range slices.Backward(b.next) { // times rise, so the first hit is the latest
-		digests, err := b.digests(s.Base)
+func (ret *retention) until(d registry.Digest) (registry.Millis, error) {
+	for _, s := range slices.Backward(ret.next) { // times rise, so the first hit is the latest
+		digests, err := ret.digests(s.Base)
 		if err != nil {
 			return 0, err
 		}
 		if slices.Contains(digests, d) {
-			return s.Time.Add(b.a.shown.policy.Window()), nil
+			return s.Time.Add(ret.a.pending.policy.Window()), nil
 		}
 	}
 	return 0, nil
@@ -49,10 +49,10 @@ func (b *bases) until(d registry.Digest) (registry.Millis, error) {
 
 // over returns the operations that could be undone before this operation and no longer can: a recovery took
 // them off, the window is over, or the first key of their base has signed above them.
-func (b *bases) over() (ended []registry.Standing) {
-	before := b.before.lineage
-	for _, s := range before.Undoable(before.Updated, b.a.shown.policy.Window()) {
-		still := slices.ContainsFunc(b.next, func(n registry.Standing) bool { return n.Op == s.Op })
+func (ret *retention) noLongerUndoable() (ended []registry.Standing) {
+	before := ret.before.lineage
+	for _, s := range before.Undoable(before.Updated, ret.a.pending.policy.Window()) {
+		still := slices.ContainsFunc(ret.next, func(n registry.Standing) bool { return n.Op == s.Op })
 		if !still {
 			ended = append(ended, s)
 		}
@@ -60,30 +60,30 @@ func (b *bases) over() (ended []registry.Standing) {
 	return ended
 }
 
-func (b *bases) digests(seq uint64) ([]registry.Digest, error) {
-	if d, ok := b.records[seq]; ok {
+func (ret *retention) digests(seq uint64) ([]registry.Digest, error) {
+	if d, ok := ret.records[seq]; ok {
 		return d, nil
 	}
-	r, err := recordAt(b.a.w, b.before, seq)
+	r, err := recordAt(ret.a.w, ret.before, seq)
 	if err != nil {
 		return nil, err
 	}
-	b.records[seq] = r.Strands
+	ret.records[seq] = r.Strands
 	return r.Strands, nil
 }
 
 // keepStrands decides what becomes of each disclosure of the previous record that the new record does not
 // contain: keep it for a time, or drop it.
-func (a *applier) keepStrands(j judged, next *record) error {
-	b := a.newBases(j)
-	strands := j.Operation().Record.Strands
-	for i := range j.before.Strands {
-		s := &j.before.Strands[i]
+func (a *applier) keepStrands(valid validatedOp, next *record) error {
+	ret := a.newRetention(valid)
+	strands := valid.Operation().Record.Strands
+	for i := range valid.before.Strands {
+		s := &valid.before.Strands[i]
 		digest := s.digest()
 		if slices.Contains(strands, digest) {
 			continue
 		}
-		until, err := b.until(digest)
+		until, err := ret.until(digest)
 		if err != nil {
 			return err
 		}
@@ -100,16 +100,16 @@ func (a *applier) keepStrands(j judged, next *record) error {
 	if next.Kept == 0 {
 		return nil
 	}
-	return a.keepAnew(b, next)
+	return a.reviseKept(ret, next)
 }
 
-// keepAnew decides again on disclosures that were kept for operations that can no longer be undone. Some get
+// reviseKept decides again on disclosures that were kept for operations that can no longer be undone. Some get
 // more time: when a recovery takes operations off, it can itself be undone, and that brings back the base of
 // the first one.
-func (a *applier) keepAnew(b *bases, next *record) error {
+func (a *applier) reviseKept(ret *retention, next *record) error {
 	var affected []registry.Digest
-	for _, s := range b.over() {
-		digests, err := b.digests(s.Base)
+	for _, s := range ret.noLongerUndoable() {
+		digests, err := ret.digests(s.Base)
 		if err != nil {
 			return err
 		}
@@ -117,20 +117,20 @@ func (a *applier) keepAnew(b *bases, next *record) error {
 	}
 	slices.Sort(affected)
 	for _, digest := range slices.Compact(affected) {
-		if err := a.keepAnewOne(b, next, digest); err != nil {
+		if err := a.reviseKeptOne(ret, next, digest); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (a *applier) keepAnewOne(b *bases, next *record, digest registry.Digest) error {
+func (a *applier) reviseKeptOne(ret *retention, next *record, digest registry.Digest) error {
 	kept, err := loadKept(a.w, next.ref, digest)
 	// The sweep removes a disclosure whose time is over.
-	if err != nil || kept == nil || kept.Until < a.now && a.carriesOver() {
+	if err != nil || kept == nil || kept.Until < a.now && a.preservesAcceptances() {
 		return err
 	}
-	until, err := b.until(digest)
+	until, err := ret.until(digest)
 	if err != nil || until == kept.Until {
 		return err
 	}

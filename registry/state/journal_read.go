@@ -18,13 +18,13 @@ import (
 // The entries and their incarnation are of one moment. Otherwise an entry could be returned under the number
 // of an incarnation that has another entry at that position.
 func (s *Store) Journal(from uint64, limit int) ([]JournalEntry, error) {
-	p := s.shown.Load() // before the snapshot, which may be newer
-	if from >= p.counters.NextPosition {
+	cur := s.visible.Load() // before the snapshot, which may be newer
+	if from >= cur.counters.NextPosition {
 		return nil, nil
 	}
 	snap := s.snapshot()
 	defer snap.close()
-	it, err := snap.NewIter(&pebble.IterOptions{LowerBound: journalKey(from), UpperBound: journalKey(p.counters.NextPosition)})
+	it, err := snap.NewIter(&pebble.IterOptions{LowerBound: journalKey(from), UpperBound: journalKey(cur.counters.NextPosition)})
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the journal: %w", err)
 	}
@@ -36,14 +36,14 @@ func (s *Store) Journal(from uint64, limit int) ([]JournalEntry, error) {
 			break
 		}
 		if row.object != nil {
-			if err = row.join(r); err != nil {
+			if err = row.loadObject(r); err != nil {
 				break
 			}
 		}
-		row.entry.Incarnation = p.incarnations.Present().Number
+		row.entry.Incarnation = cur.incarnations.Present().Number
 		entries = append(entries, row.entry)
 	}
-	if err := errors.Join(err, plain(it.Close())); err != nil {
+	if err := errors.Join(err, plainError(it.Close())); err != nil {
 		return nil, fmt.Errorf("cannot read the journal: %w", err)
 	}
 	return entries, nil
@@ -52,7 +52,7 @@ func (s *Store) Journal(from uint64, limit int) ([]JournalEntry, error) {
 // checkJournalEnd checks that the journal ends right before position next, so that a new entry overwrites
 // none.
 func checkJournalEnd(r pebble.Reader, next uint64) error {
-	it, err := r.NewIter(&pebble.IterOptions{LowerBound: []byte{spaceJournal}, UpperBound: after([]byte{spaceJournal})})
+	it, err := r.NewIter(&pebble.IterOptions{LowerBound: []byte{spaceJournal}, UpperBound: prefixEnd([]byte{spaceJournal})})
 	if err != nil {
 		return fmt.Errorf("cannot read the end of the journal: %w", err)
 	}
@@ -60,7 +60,7 @@ func checkJournalEnd(r pebble.Reader, next uint64) error {
 	if it.Last() {
 		end = binary.BigEndian.Uint64(it.Key()[1:]) + 1
 	}
-	if err := plain(it.Close()); err != nil {
+	if err := plainError(it.Close()); err != nil {
 		return fmt.Errorf("cannot read the end of the journal: %w", err)
 	}
 	if end != next {
@@ -70,7 +70,7 @@ func checkJournalEnd(r pebble.Reader, next uint64) error {
 }
 
 // name sets the subject of a public entry, and the identifier of an organisation.
-func (j *journalRow) name() {
+func (j *journalRow) setSubject() {
 	switch {
 	case j.object == nil:
 	case j.entry.Type == registry.EntryPolicy:
@@ -85,9 +85,9 @@ func (j *journalRow) name() {
 
 // join adds the subject and the signed object to the entry of an organisation, a policy or the zone. They are
 // public.
-func (j *journalRow) join(r reader) error {
+func (j *journalRow) loadObject(r reader) error {
 	o := j.object
-	j.name()
+	j.setSubject()
 	if j.entry.Type == registry.EntryPolicy {
 		message, err := policyMessage(r, o.seq)
 		j.entry.Object = []byte(message.Compact())
@@ -105,7 +105,7 @@ func (j *journalRow) join(r reader) error {
 			return fmt.Errorf("the database is inconsistent: a signed statement's journal entry has type %d, "+
 				"which is not a type of statement", j.entry.Type)
 		}
-		found, err := r.view(o.ref.under(space, be64(o.seq)), func(v []byte) error { return decodeRow(v, &row) })
+		found, err := r.view(o.ref.keyIn(space, be64(o.seq)), func(v []byte) error { return decodeRow(v, &row) })
 		if err == nil && !found {
 			err = fmt.Errorf("the database is inconsistent: statement %d of the record %s is missing", o.seq, j.entry.ID)
 		}
@@ -128,7 +128,7 @@ func (j *journalRow) join(r reader) error {
 }
 
 // growth tells readers that the journal has grown. Its channels are replaced when they are closed.
-type growth struct {
+type notifier struct {
 	mu      sync.Mutex
 	entries chan struct{} // closed when there is a new entry that is no seal
 	all     chan struct{} // closed when there is any new entry
@@ -136,17 +136,17 @@ type growth struct {
 	published chan struct{} // closed when there is a new checkpoint
 }
 
-func (g *growth) tell(grown, sealed, published bool) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
+func (n *notifier) notify(grown, sealed, published bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
 	if grown {
-		renew(&g.entries)
+		renew(&n.entries)
 	}
 	if grown || sealed {
-		renew(&g.all)
+		renew(&n.all)
 	}
 	if published {
-		renew(&g.published)
+		renew(&n.published)
 	}
 }
 
@@ -161,10 +161,10 @@ func renew(c *chan struct{}) {
 // because most readers need not wake up for seals. To miss no entry, take the channel first, then read the
 // journal, then wait.
 func (s *Store) Grown(seals bool) <-chan struct{} {
-	s.growth.mu.Lock()
-	defer s.growth.mu.Unlock()
+	s.notifier.mu.Lock()
+	defer s.notifier.mu.Unlock()
 	if seals {
-		return s.growth.all
+		return s.notifier.all
 	}
-	return s.growth.entries
+	return s.notifier.entries
 }

@@ -39,7 +39,7 @@ func foldingIn(r reader) (func(string) string, error) {
 	if _, err := r.view(keyCounters, func(v []byte) error { return decodeRow(v, &counters) }); err != nil {
 		return nil, fmt.Errorf("read organisations: %w", err)
 	}
-	return func(name string) string { return foldings(counters.Level, name)[0] }, nil
+	return func(name string) string { return indexForms(counters.Level, name)[0] }, nil
 }
 
 // Organisations returns the organisations that q selects. If q has a Name, and neither LEI nor Domain, they
@@ -66,7 +66,7 @@ func (s *Store) Organisations(q OrganisationQuery) (views []*View, next string, 
 		}
 		from = append(from, 0)
 	}
-	it, err := snap.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: after(prefix)})
+	it, err := snap.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: prefixEnd(prefix)})
 	if err != nil {
 		return nil, "", fmt.Errorf("read organisations: %w", err)
 	}
@@ -84,7 +84,7 @@ func (s *Store) Organisations(q OrganisationQuery) (views []*View, next string, 
 	if ok {
 		next = jws.EncodeBase64(last)
 	}
-	if err := errors.Join(err, plain(it.Close())); err != nil {
+	if err := errors.Join(err, plainError(it.Close())); err != nil {
 		return nil, "", fmt.Errorf("read organisations: %w", err)
 	}
 	return views, next, nil

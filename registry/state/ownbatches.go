@@ -2,15 +2,15 @@ package state
 
 import "sync"
 
-// handedOn is how many of its own batches a node keeps in decoded form until it applies them. By default, a
+// maxOwnBatches is how many of its own batches a node keeps in decoded form until it applies them. By default, a
 // leader has fewer under way. A batch that is no longer kept is decoded again.
-const handedOn = 16
+const maxOwnBatches = 16
 
 // ownBatches holds the newest batches that this node encoded and has not applied. Their commands are parsed
 // already, so the node that proposes a batch need not decode it again to apply it. The others do.
 type ownBatches struct {
 	mu     sync.Mutex
-	newest [handedOn]ownBatch
+	newest [maxOwnBatches]ownBatch
 	next   int // the place of the oldest
 }
 
@@ -29,7 +29,7 @@ func (s *Store) Encode(b *Batch) ([]byte, error) {
 	s.own.mu.Lock()
 	defer s.own.mu.Unlock()
 	s.own.newest[s.own.next] = ownBatch{data, b}
-	s.own.next = (s.own.next + 1) % handedOn
+	s.own.next = (s.own.next + 1) % maxOwnBatches
 	return data, nil
 }
 

@@ -21,15 +21,15 @@ func noZone(country registry.Country) (*proof.Trust, error) {
 
 // Federated reports whether the registry takes arrivals and statements of foreign providers now.
 func (s *Store) Federated() bool {
-	if s.Level() < abroadLevel || s.Policy() == nil {
+	if s.Level() < federationLevel || s.Policy() == nil {
 		return false
 	}
-	_, err := s.abroad(s.Policy().Country)
+	_, err := s.rootZone(s.Policy().Country)
 	return err == nil
 }
 
 // attached is a statement with its bundle. It is for one goroutine.
-type attached struct {
+type bundledStatement struct {
 	registry.Signed
 	command CommandType
 	raw     []byte
@@ -40,13 +40,13 @@ type attached struct {
 }
 
 // Bytes implements registry.Signed.
-func (o *attached) Bytes() []byte { return o.raw }
+func (o *bundledStatement) Bytes() []byte { return o.raw }
 
-// withBundle completes the row of a statement that comes with a bundle. check is the proposer's part. It
+// bundleCommand completes the row of a statement that comes with a bundle. check is the proposer's part. It
 // returns the content of the command, or the first result. apply gets that content.
-func withBundle[T registry.Signed, C any](row commandRow, parse func([]byte) (T, error),
-	check func(grounds, T, *attached) (*C, *Result, error), apply func(*applier, *C) (Result, error)) commandRow {
-	row.parse = func(raw []byte) (registry.Signed, error) {
+func bundleCommand[T registry.Signed, C any](spec commandSpec, parse func([]byte) (T, error),
+	check func(inputs, T, *bundledStatement) (*C, *Result, error), apply func(*applier, *C) (Result, error)) commandSpec {
+	spec.parse = func(raw []byte) (registry.Signed, error) {
 		statement, bundle, err := proof.Detach(raw)
 		if err != nil {
 			return nil, err
@@ -55,43 +55,43 @@ func withBundle[T registry.Signed, C any](row commandRow, parse func([]byte) (T,
 		if err != nil {
 			return nil, err
 		}
-		return &attached{Signed: o, command: row.command, raw: raw, bundle: bundle}, nil
+		return &bundledStatement{Signed: o, command: spec.command, raw: raw, bundle: bundle}, nil
 	}
-	row.judge = func(g grounds, o registry.Signed) (verdict, error) {
-		content, known, err := check(g, o.(*attached).Signed.(T), o.(*attached))
+	spec.validate = func(in inputs, o registry.Signed) (outcome, error) {
+		content, known, err := check(in, o.(*bundledStatement).Signed.(T), o.(*bundledStatement))
 		if known != nil || err != nil {
-			return verdict{known: known}, err
+			return outcome{known: known}, err
 		}
-		c := &Command{Type: row.command}
+		c := &Command{Type: spec.command}
 		if c.Bytes, err = encodeRow(content); len(c.Bytes) > MaxBatchBytes {
 			err = registry.Errorf(registry.TooLarge, "the %s has %d bytes: expected at most %d; include fewer strands",
-				row.name, len(c.Bytes), MaxBatchBytes)
+				spec.name, len(c.Bytes), MaxBatchBytes)
 		}
-		return verdict{instead: c}, err
+		return outcome{replacement: c}, err
 	}
-	row.apply = func(a *applier, c *Command) (Result, error) {
+	spec.apply = func(a *applier, c *Command) (Result, error) {
 		content := new(C)
 		if err := decodeRow(c.Bytes, content); err != nil {
 			return Result{}, c.unreadable(err)
 		}
-		if a.shown.policy == nil {
+		if a.pending.policy == nil {
 			return Result{}, noPolicy()
 		}
 		return apply(a, content)
 	}
-	return row
+	return spec
 }
 
 // prove verifies the bundle as one of this country, and returns what it proves of a record. An object is
 // checked again for each page of an arrival, so the answer is kept. The error's kind is Invalid, or that of
 // the Zone.
-func (o *attached) prove(g grounds, country registry.Country, id registry.ID) (*proof.Subject, error) {
-	trust, err := g.zone(country)
+func (o *bundledStatement) prove(in inputs, country registry.Country, id registry.ID) (*proof.Subject, error) {
+	trust, err := in.zone(country)
 	if err != nil {
 		return nil, err
 	}
 	if o.trust != trust {
-		answer, err := proof.Verify(o.bundle, trust, nil, g.clock.Time())
+		answer, err := proof.Verify(o.bundle, trust, nil, in.clock.Time())
 		if err != nil {
 			return nil, registry.Errorf(registry.Invalid, "the attached proof bundle was rejected: "+
 				"expected a fresh proof of country %s: %v", country, err)
@@ -118,13 +118,13 @@ type foreignAcceptance struct {
 	Size      int64         // of that log; its last leaf is the seal
 }
 
-func checkForeignAcceptance(g grounds, acc *registry.Acceptance, o *attached) (*foreignAcceptance, *Result, error) {
-	country := g.home.Of(acc.Iss)
-	if country == g.policy.Country {
+func checkForeignAcceptance(in inputs, acc *registry.Acceptance, o *bundledStatement) (*foreignAcceptance, *Result, error) {
+	country := in.home.Of(acc.Iss)
+	if country == in.policy.Country {
 		return nil, nil, registry.Errorf(registry.Invalid,
 			"provider %s is registered here: send its statement without a proof bundle", acc.Iss)
 	}
-	s, err := o.prove(g, country, acc.Iss)
+	s, err := o.prove(in, country, acc.Iss)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -132,30 +132,30 @@ func checkForeignAcceptance(g grounds, acc *registry.Acceptance, o *attached) (*
 	if provider == nil {
 		return nil, nil, registry.Errorf(registry.NotFound, "the attached proof bundle has no history of provider %s", acc.Iss)
 	}
-	v, err := judgeAcceptanceBy(g, acc, provider.Lineage(), provider.InForce())
+	out, err := validateAcceptanceBy(in, acc, provider.Lineage(), provider.InForce())
 	key, _ := provider.InForce().Key(acc.KeyID)
 	return &foreignAcceptance{Statement: acc.Bytes(), Head: provider.Lineage().Head, Key: key.Key,
-		Origin: o.answer.Origin, Size: o.answer.Size}, v.known, err
+		Origin: o.answer.Origin, Size: o.answer.Size}, out.known, err
 }
 
-func (a *applier) foreignAcceptance(c *foreignAcceptance) (Result, error) {
+func (a *applier) applyForeignAcceptance(c *foreignAcceptance) (Result, error) {
 	acc, err := registry.ParseAcceptance(c.Statement)
 	if err != nil {
 		return Result{}, &UnreadableError{ForeignAcceptanceCommand, err.Error()}
 	}
 	provider := &registry.Lineage{ID: acc.Iss, Kind: registry.Organisation, Status: registry.Active, Head: c.Head}
 	keys := []registry.Key{{ID: acc.KeyID, Key: c.Key, Use: []registry.Use{registry.UseSign}}}
-	return a.carryOut(judgeAcceptanceBy(a.grounds(), acc, provider, &registry.Record{Keys: keys}))
+	return a.applyOutcome(validateAcceptanceBy(a.inputs(), acc, provider, &registry.Record{Keys: keys}))
 }
 
 // succeeds reports whether the board has given this registry to the signer of p, and p is its first policy.
-func succeeds(g grounds, p *registry.SignedPolicy) (bool, error) {
-	trust, err := g.zone(g.policy.Country)
-	if err != nil || g.counters.Level < abroadLevel || !trust.Succeeds(g.policy.Country, p.Signer, g.epoch) {
+func isSuccessor(in inputs, p *registry.SignedPolicy) (bool, error) {
+	trust, err := in.zone(in.policy.Country)
+	if err != nil || in.counters.Level < federationLevel || !trust.Succeeds(in.policy.Country, p.Signer, in.epoch) {
 		return false, nil
 	}
-	for version := range g.counters.Policy { // the key may do this once
-		if m, err := policyMessage(g, version+1); err != nil || m.Header().Kid == string(p.Signer) {
+	for version := range in.counters.Policy { // the key may do this once
+		if m, err := policyMessage(in, version+1); err != nil || m.Header().Kid == string(p.Signer) {
 			return false, err
 		}
 	}
@@ -163,16 +163,16 @@ func succeeds(g grounds, p *registry.SignedPolicy) (bool, error) {
 }
 
 // succession applies a policy for which the proposer has found succeeds to be true.
-func (a *applier) succession(c *Command) (Result, error) {
+func (a *applier) applySuccession(c *Command) (Result, error) {
 	p, err := registry.ParseSignedPolicy(c.Bytes)
 	switch {
 	case err != nil:
 		return Result{}, c.unreadable(err)
-	case a.shown.policy == nil:
+	case a.pending.policy == nil:
 		return Result{}, noPolicy()
 	}
-	if err := p.CheckSuccession(a.shown.policy); err != nil {
+	if err := p.CheckSuccession(a.pending.policy); err != nil {
 		return Result{}, err
 	}
-	return a.policy(p)
+	return a.applyPolicy(p)
 }

@@ -4,14 +4,14 @@ import "github.com/dcann/dcann/registry"
 
 // organisationChanged copies the accreditation to next. If the operation changes the organisation's standing,
 // it adds a journal entry for that. It also updates the index.
-func (a *applier) organisationChanged(j judged, next *record) error {
-	op := j.Operation()
+func (a *applier) organisationChanged(valid validatedOp, next *record) error {
+	op := valid.Operation()
 	standing := standingRow{}
 	var old *registry.Record
-	if j.before != nil {
-		standing = *j.before.Standing
+	if valid.before != nil {
+		standing = *valid.before.Standing
 		var err error
-		if old, err = j.before.inForce(); err != nil {
+		if old, err = valid.before.inForce(); err != nil {
 			return err
 		}
 	}
@@ -20,12 +20,12 @@ func (a *applier) organisationChanged(j judged, next *record) error {
 	var named *registry.Record
 	if acc.Status == registry.OrgActive {
 		var err error
-		if named, err = recordAt(a.w, j.before, acc.Seq); err != nil {
+		if named, err = recordAt(a.w, valid.before, acc.Seq); err != nil {
 			return err
 		}
 	}
 	if derived := acc.Standing(op.Record, named); derived != standing.Standing {
-		next.Position, standing.Since = a.enter(entryOf{
+		next.Position, standing.Since = a.appendEntry(entrySpec{
 			typ: standingEntries[derived], seq: standing.Count, message: op.Message(), nth: 1,
 			object: &objectRef{ref: next.ref, seq: op.Seq},
 		})
@@ -65,8 +65,8 @@ func (a *applier) index(r ref, old, now *registry.Record) error {
 			return err
 		}
 	}
-	was := foldings(a.counters.Level, old.Name)
-	will := foldings(a.counters.Level, now.Name)
+	was := indexForms(a.counters.Level, old.Name)
+	will := indexForms(a.counters.Level, now.Name)
 	if err := a.reindex(r, indexName, was, will[0]); err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ import (
 const versionSlots = 1 << 18
 
 // everything is the slot for changes of the policy. Every stamp includes it.
-const everything = versionSlots
+const policySlot = versionSlots
 
 // versionTable counts the changes of records since the node started. The slot is a hash of the identifier.
 type versionTable [versionSlots + 1]atomic.Uint64
@@ -26,7 +26,7 @@ func slotOf(r ref) uint32 { return binary.BigEndian.Uint32(r[2:]) % versionSlots
 
 func (t *versionTable) bump(slot uint32) { t[slot].Add(1) }
 
-type seen struct {
+type slotVersion struct {
 	slot    uint32
 	version uint64
 }
@@ -36,12 +36,12 @@ type seen struct {
 // current. A Stamp is valid only in this process, because versions begin anew with each start.
 type Stamp struct {
 	n      int
-	inline [4]seen
-	more   []seen // beyond what inline can hold
+	inline [4]slotVersion
+	more   []slotVersion // beyond what inline can hold
 }
 
 // include adds x, unless inline has it already.
-func (st *Stamp) include(x seen) {
+func (st *Stamp) include(x slotVersion) {
 	for _, y := range st.inline[:min(st.n, len(st.inline))] {
 		if x == y {
 			return
@@ -56,7 +56,7 @@ func (st *Stamp) include(x seen) {
 }
 
 // look returns the present version of a slot.
-func (t *versionTable) look(slot uint32) seen { return seen{slot, t[slot].Load()} }
+func (t *versionTable) read(slot uint32) slotVersion { return slotVersion{slot, t[slot].Load()} }
 
 // Current reports whether everything that the answer was made from is unchanged. It takes a few nanoseconds,
 // without locks or allocations.

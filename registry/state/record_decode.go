@@ -1,0 +1,188 @@
+package state
+
+import (
+	"bytes"
+	"math"
+	"unicode/utf8"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/jws"
+)
+
+// Each look-up decodes a recordRow, and the CBOR library's reflection took a tenth of its time. This file reads that
+// one row directly. It takes only what encodeRow writes, and leaves all else, and every error, to the library.
+
+// readRecordRow reports whether it has set row to what the library would decode.
+func readRecordRow(value []byte, row *recordRow) bool {
+	r := &rowReader{raw: bytes.Clone(value), text: string(value)}
+	r.fields(8)
+	read := recordRow{Lineage: readLineage(r), Position: r.uint(), Rotation: readList(r, readText[jws.Multikey]),
+		Keys: readList(r, readKey), Op: readOptional(r, readOperation), Strands: readList(r, readStrand), Kept: r.uint(),
+		Standing: readOptional(r, readStanding)}
+	if r.failed || r.at != len(value) {
+		return false
+	}
+	*row = read
+	return true
+}
+
+func readLineage(r *rowReader) lineageRow {
+	r.fields(9)
+	return lineageRow{Kind: r.uint8(), Status: r.uint8(), Head: r.bytes(), Seq: r.uint(), Created: r.time(), Updated: r.time(),
+		RecordSeq: r.uint(), Stack: readList(r, readStack), Recent: readList(r, readRecent)}
+}
+
+func readStack(r *rowReader) stackRow {
+	r.fields(8)
+	return stackRow{Op: r.bytes(), Act: r.uint8(), Seq: r.uint(), Time: r.time(), Signer: readText[jws.Multikey](r),
+		Base: r.uint(), Strong: r.bool(), First: readText[jws.Multikey](r)}
+}
+
+func readRecent(r *rowReader) recentRow {
+	r.fields(2)
+	return recentRow{Time: r.time(), Act: r.uint8()}
+}
+
+func readKey(r *rowReader) keyRow {
+	r.fields(4)
+	return keyRow{ID: readText[string](r), Key: readText[jws.Multikey](r), Use: readList(r, readText[registry.Use]),
+		Retired: readOptional(r, (*rowReader).int)}
+}
+
+func readOperation(r *rowReader) (o operationRow) {
+	r.fields(5)
+	r.fields(3)
+	o = operationRow{Message: messageRow{Header: r.bytes(), Payload: r.bytes(), Signature: r.bytes()},
+		Position: r.uint(), Time: r.time()}
+	r.fields(2)
+	o.Record, o.Undone = [2]uint32{r.uint32(), r.uint32()}, r.bool()
+	return o
+}
+
+func readStrand(r *rowReader) strandRow {
+	r.fields(3)
+	return strandRow{Plain: r.bytes(), Strand: readStrandValue(r), Accepted: readOptional(r, readAccepted)}
+}
+
+func readStrandValue(r *rowReader) strandValue {
+	r.fields(6)
+	return strandValue{ID: readText[string](r), Provider: readText[registry.ID](r), Path: readText[string](r),
+		Visibility: readText[registry.Visibility](r), Class: readList(r, readText[string]), Tags: readList(r, readText[string])}
+}
+
+func readAccepted(r *rowReader) acceptedRow {
+	r.fields(4)
+	return acceptedRow{Accepted: r.bool(), Iat: r.int(), Time: r.time(), Count: r.uint()}
+}
+
+func readStanding(r *rowReader) standingRow {
+	r.fields(8)
+	return standingRow{Status: readText[registry.OrgStatus](r), Epoch: r.uint(), Iat: r.int(), Reason: readText[string](r),
+		Seq: r.uint(), Standing: readText[registry.OrgStatus](r), Since: r.time(), Count: r.uint()}
+}
+
+// rowReader reads items of CBOR (RFC 8949). What it returns shares the memory of raw and text, which have the same
+// content. Once it has failed, what it returns has no meaning.
+type rowReader struct {
+	raw    []byte
+	text   string
+	at     int
+	failed bool
+}
+
+// The major types, and the simple values.
+const (
+	cborUint, cborBytes, cborText, cborArray = 0, 2, 3, 4
+	cborFalse, cborTrue, cborNull            = 0xf4, 0xf5, 0xf6
+)
+
+func (r *rowReader) expect(ok bool) { r.failed = r.failed || !ok }
+
+// skips takes the next byte if it is b.
+func (r *rowReader) consume(b byte) bool {
+	is := r.at < len(r.raw) && r.raw[r.at] == b
+	if is {
+		r.at++
+	}
+	return is
+}
+
+// take returns where the next n bytes begin and end.
+func (r *rowReader) take(n uint64) (from, to int) {
+	r.expect(n <= uint64(len(r.raw)-r.at))
+	if r.failed {
+		return 0, 0
+	}
+	r.at += int(n)
+	return r.at - int(n), r.at
+}
+
+// head returns the argument of an item of this major type, which may be at most most.
+func (r *rowReader) head(major byte, limit uint64) (n uint64) {
+	at, _ := r.take(1)
+	if r.failed {
+		return 0
+	}
+	n = uint64(r.raw[at] & 31)
+	r.expect(r.raw[at]>>5 == major && n < 28)
+	if n >= 24 {
+		from, to := r.take(1 << (n - 24))
+		n = 0
+		for _, b := range r.raw[from:to] {
+			n = n<<8 | uint64(b)
+		}
+	}
+	r.expect(n <= limit)
+	if r.failed {
+		return 0
+	}
+	return n
+}
+
+func (r *rowReader) fields(n uint64)       { r.expect(r.head(cborArray, n) == n) }
+func (r *rowReader) uint() uint64          { return r.head(cborUint, math.MaxUint64) }
+func (r *rowReader) uint8() uint8          { return uint8(r.head(cborUint, math.MaxUint8)) }
+func (r *rowReader) uint32() uint32        { return uint32(r.head(cborUint, math.MaxUint32)) }
+func (r *rowReader) int() int64            { return int64(r.head(cborUint, math.MaxInt64)) }
+func (r *rowReader) time() registry.Millis { return registry.Millis(r.int()) }
+
+func (r *rowReader) bool() bool {
+	is := r.consume(cborTrue)
+	r.expect(is || r.consume(cborFalse))
+	return is
+}
+
+func (r *rowReader) bytes() []byte {
+	if r.consume(cborNull) {
+		return nil
+	}
+	from, to := r.take(r.head(cborBytes, maxRow))
+	return r.raw[from:to:to]
+}
+
+func readText[T ~string](r *rowReader) T {
+	from, to := r.take(r.head(cborText, maxRow))
+	r.expect(utf8.ValidString(r.text[from:to]))
+	return T(r.text[from:to])
+}
+
+// longestList is far above the lists of usual rows.
+const longestList = 1 << 10
+
+func readList[T any](r *rowReader, read func(*rowReader) T) []T {
+	if r.consume(cborNull) {
+		return nil
+	}
+	list := make([]T, r.head(cborArray, longestList))
+	for i := range list {
+		list[i] = read(r)
+	}
+	return list
+}
+
+func readOptional[T any](r *rowReader, read func(*rowReader) T) *T {
+	if r.consume(cborNull) {
+		return nil
+	}
+	return new(read(r))
+}
