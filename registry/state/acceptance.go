@@ -48,16 +48,20 @@ func validateAcceptanceBy(in inputs, acc *registry.Acceptance, provider *registr
 	var last *registry.AcceptanceState
 	if passport != nil {
 		env.Passport = passport.lineage
-		if strand = passport.strand(acc.Strand); strand != nil {
-			env.Strand, last = strand.Strand.strand(), strand.Accepted.state()
-		}
+		strand = passport.strand(acc.Strand)
+	}
+	if strand != nil {
+		env.Strand = strand.Strand.strand()
+		last = strand.Accepted.state()
 	}
 	next, err := last.Check(acc, env)
-	return outcome{apply: func(a *applier) (Result, error) { return a.applyAcceptance(acc, passport, strand, next) }}, err
+	apply := func(a *applier) (Result, error) { return a.applyAcceptance(acc, passport, strand, next) }
+	return outcome{apply: apply}, err
 }
 
 // acceptance puts a statement about a strand of passport in force. next is the state of the strand after it.
-func (a *applier) applyAcceptance(acc *registry.Acceptance, passport *record, strand *strandRow, next registry.AcceptanceState) (Result, error) {
+func (a *applier) applyAcceptance(acc *registry.Acceptance, passport *record, strand *strandRow,
+	next registry.AcceptanceState) (Result, error) {
 	res, err := a.storeAcceptance(acc, passport.ref, strand, next, 0)
 	if err != nil {
 		return res, err

@@ -33,14 +33,14 @@ func (s *Store) ApplyBatch(entries []Entry) ([][]Result, error) {
 	for i := range entries {
 		e := &entries[i]
 		var err error
-		if results[i], err = a.applyEntry(e); err != nil {
+		results[i], err = a.applyEntry(e)
+		if err != nil {
 			a.w.reset()
-			return nil, errors.Join(fmt.Errorf("cannot apply entry %d: %w", e.Index, err), s.load())
+			reloadErr := s.load() // discards what the failed entry changed in memory
+			return nil, errors.Join(fmt.Errorf("cannot apply entry %d: %w", e.Index, err), reloadErr)
 		}
 		a.hashes = append(a.hashes, a.w.hashed())
-		// The next seal reads the rows that this one wrote, so they must be committed. A checkpoint must
-		// be committed before the next seal drops the versions of the map that was published before.
-		if a.w.size > a.w.limit || a.w.trees != nil || a.w.published || i == len(entries)-1 {
+		if a.w.mustCommit() || i == len(entries)-1 {
 			if err := a.commit(); err != nil {
 				return nil, fmt.Errorf("cannot apply up to entry %d: %w", e.Index, err)
 			}
@@ -81,7 +81,8 @@ func (a *applier) applyEntry(e *Entry) ([]Result, error) {
 	a.now = max(batch.Time, a.counters.LastTime+1)
 	a.budget = a.w.sweeps
 	before := a.counters
-	if err := a.sweep(); err != nil { // before the commands, which should not see what is already due
+	// Sweep first, so that the commands do not see data that has expired.
+	if err := a.sweep(); err != nil {
 		return nil, fmt.Errorf("sweep: %w", err)
 	}
 	results := make([]Result, len(batch.Commands))
@@ -90,9 +91,11 @@ func (a *applier) applyEntry(e *Entry) ([]Result, error) {
 		if results[i], err = a.applyCommand(&batch.Commands[i]); err != nil {
 			return nil, fmt.Errorf("command %d: %w", i, err)
 		}
-		results[i].Index, results[i].Incarnation = e.Index, a.pending.incarnations.Present().Number
+		results[i].Index = e.Index
+		results[i].Incarnation = a.pending.incarnations.Present().Number
 	}
-	if err := a.sweep(); err != nil { // after the commands: an erasure is due at once
+	// Sweep again, because an erasure schedules work that is due immediately.
+	if err := a.sweep(); err != nil {
 		return nil, fmt.Errorf("sweep: %w", err)
 	}
 	if a.counters == before {
@@ -257,11 +260,11 @@ func (a *applier) commit() error {
 	a.w.reset()
 	a.Store.hashes.add(a.hashes...) // before showing the state: HashAt must know the shown index
 	a.hashes = a.hashes[:0]
-	p := a.pending
-	p.applied = a.w.applied
-	p.counters = a.counters
-	p.firstDue = a.w.firstDue
-	a.Store.visible.Store(&p)
+	next := a.pending
+	next.applied = a.w.applied
+	next.counters = a.counters
+	next.firstDue = a.w.firstDue
+	a.Store.visible.Store(&next)
 	// Bump after showing the state too: a stamp taken in between has the new version, but its answer may be
 	// under the old policy.
 	if policies {

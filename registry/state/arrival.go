@@ -68,25 +68,28 @@ type importedStrand struct {
 
 // welcome checks that the passport may arrive with this move. rec is what is left of an earlier stay, or nil.
 func (c *arrivalPage) admit(in inputs) (rec *record, away awayRow, known *Result, err error) {
-	if rec, err = loadRecord(in, c.ID); err != nil {
+	rec, err = loadRecord(in, c.ID)
+	if err != nil {
 		return nil, away, nil, err
 	}
 	switch {
 	case rec == nil && in.home.Of(c.ID) == in.policy.Country: // it could still be created, beside the staged rows
 		return nil, away, nil, registry.Errorf(registry.Conflict, "%s has never left this registry, so it cannot move back to it",
 			c.ID)
-	case rec == nil:
+	case rec == nil: // its first stay here
 	case rec.lineage.Status == registry.Erased:
 		return nil, away, nil, registry.Errorf(registry.Gone, "%s was erased", c.ID)
 	case rec.lineage.Status != registry.Moved || c.Move < len(rec.lineage.Moves):
-		if known, err = knownArrival(in, rec, c.Name); known == nil && err == nil {
+		known, err = knownArrival(in, rec, c.Name)
+		if known == nil && err == nil {
 			err = registry.Errorf(registry.Conflict, "the passport %s has arrived at this registry already, "+
 				"so this move cannot be repeated", c.ID)
 		}
 		return nil, away, known, err
 	}
 	of, _ := refOf(c.ID)
-	if away, err = loadAway(in, of); away.Chain != (merkle.Hash{}) && away.Chain != c.Chain {
+	away, err = loadAway(in, of)
+	if away.Chain != (merkle.Hash{}) && away.Chain != c.Chain {
 		err = registry.Errorf(registry.Conflict, "another history of %s is already being moved here: "+
 			"its old registry has released two different versions of the passport", c.ID)
 	}
@@ -95,13 +98,20 @@ func (c *arrivalPage) admit(in inputs) (rec *record, away awayRow, known *Result
 
 // knownArrival returns the first result of the arrival by which the passport lives here, if it has this name.
 func knownArrival(r reader, rec *record, name registry.OpID) (*Result, error) {
-	if rec == nil || rec.arrivals() == 0 || rec.lineage.Status == registry.Erased || rec.lineage.Status == registry.Moved {
+	if rec == nil || rec.arrivals() == 0 {
+		return nil, nil
+	}
+	if rec.lineage.Status == registry.Erased || rec.lineage.Status == registry.Moved {
 		return nil, nil
 	}
 	n := rec.arrivals() - 1
 	move, err := loadMove(r, rec.ref, n)
-	if m, _ := jws.Parse([]byte(move.Arrival), registry.MaxStatement); err != nil || registry.OpID(m.Name()) != name {
+	if err != nil {
 		return nil, err
+	}
+	m, _ := jws.Parse([]byte(move.Arrival), registry.MaxStatement)
+	if registry.OpID(m.Name()) != name {
+		return nil, nil
 	}
 	return &Result{Known: true, ID: rec.id, Op: name, Seq: rec.lineage.Moves[n].Seq, Position: move.Position}, nil
 }
@@ -127,8 +137,11 @@ func (rec *record) isCarried(seq uint64) bool {
 // checkArrival returns the next page. Lineage.Arrive and attached.prove list the kinds of error.
 func checkArrival(in inputs, arrival *registry.Arrival, o *bundledStatement) (*arrivalPage, *Result, error) {
 	rec, err := loadRecord(in, arrival.Sub)
-	if known, other := knownArrival(in, rec, arrival.Name); known != nil || cmp.Or(err, other) != nil {
-		return nil, known, cmp.Or(err, other)
+	if err != nil {
+		return nil, nil, err
+	}
+	if known, err := knownArrival(in, rec, arrival.Name); known != nil || err != nil {
+		return nil, known, err
 	}
 	s, err := o.prove(in, arrival.From, arrival.Sub)
 	switch {
@@ -158,14 +171,17 @@ func checkArrival(in inputs, arrival *registry.Arrival, o *bundledStatement) (*a
 			"passport moved abroad", l.ID)
 	}
 	pieces, last, err := piecesOf(s.History(), o.bundle)
-	if err == nil {
-		last.Move.Arrival = string(arrival.Bytes())
-		last.Strands, err = strandsToImport(in, s.History().InForce(), o.answer.Strands)
-	}
 	if err != nil {
 		return nil, nil, err
 	}
-	return c, nil, c.fill(pieces, last, away.Staged)
+	last.Move.Arrival = string(arrival.Bytes())
+	last.Strands, err = strandsToImport(in, s.History().InForce(), o.answer.Strands)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	err = c.fill(pieces, last, away.Staged)
+	return c, nil, err
 }
 
 // unpack turns the verified bundle of a closed passport into rows.
@@ -177,10 +193,12 @@ func piecesOf(history *registry.Replay, b *proof.Bundle) (pieces []piece, last *
 		proof.Closing{Log: b.Log, Seal: b.Seal, Policy: *b.Policy, Map: b.Record.Map})
 	for step := range l.Steps() {
 		e := entries[0]
-		switch entries = entries[1:]; step.Type {
+		entries = entries[1:]
+		switch step.Type {
 		case registry.EntryMoved:
 			move := &moveRow{MovedSalt: e.Salt}
-			if move.Closing, err = json.Marshal(&closings[step.Move]); err != nil || len(move.Closing) > proof.MaxClosing {
+			move.Closing, err = json.Marshal(&closings[step.Move])
+			if err != nil || len(move.Closing) > proof.MaxClosing {
 				return nil, nil, registry.Errorf(registry.TooLarge,
 					"the checkpoint and policies of the passport's old registry are too large: expected at most %d bytes",
 					proof.MaxClosing)
@@ -222,7 +240,8 @@ func strandsToImport(in inputs, inForce *registry.Record, proved []proof.Strand)
 		include := s.Last != nil && s.Last.Iat <= in.clock.Unix()+in.policy.MaxClockSkew
 		if include && in.home.Of(s.Strand.Provider) == in.policy.Country {
 			var err error
-			if include, err = validAfterImport(in, s.Last, s.How); err != nil {
+			include, err = validAfterImport(in, s.Last, s.How)
+			if err != nil {
 				return nil, err
 			}
 		}
@@ -240,7 +259,8 @@ func (c *arrivalPage) fill(pieces []piece, last *lastPage, staged uint64) error 
 	size := 0
 	for _, p := range pieces[min(staged, uint64(len(pieces))):] {
 		encoded, err := encodeRow(&p)
-		if size += len(encoded); err != nil || size > maxPageBytes {
+		size += len(encoded)
+		if err != nil || size > maxPageBytes {
 			return err
 		}
 		c.Pieces = append(c.Pieces, p)
@@ -268,21 +288,31 @@ func (a *applier) applyArrivalPage(c *arrivalPage) (Result, error) {
 	var parsed *parsedLastPage
 	next := awayRow{Until: max(away.Until, a.now.Add(stagingTimeout)), Chain: c.Chain, Staged: c.From + uint64(len(c.Pieces))}
 	if c.Last != nil {
-		if parsed, err = c.Last.read(c.ID); err != nil {
+		parsed, err = c.Last.parse(c.ID)
+		if err != nil {
 			return Result{}, &UnreadableError{ArrivalCommand, err.Error()}
 		}
-		if *parsed.lineage, err = parsed.lineage.Arrive(parsed.arrival, a.inputs().env(parsed.record)); err != nil {
+		*parsed.lineage, err = parsed.lineage.Arrive(parsed.arrival, a.inputs().env(parsed.record))
+		if err != nil {
 			return Result{}, err
 		}
 		next = awayRow{}
 	}
 	of, _ := refOf(c.ID)
-	err = cmp.Or(a.tombstoneMoved(rec), a.setAway(of, away, next))
-	for i := 0; i < len(c.Pieces) && err == nil; i++ {
-		err = a.stage(of, c.Pieces[i])
+	if err := a.tombstoneMoved(rec); err != nil {
+		return Result{}, err
 	}
-	if parsed == nil || err != nil {
-		return Result{More: true}, cmp.Or(err, errStaged)
+	if err := a.setAway(of, away, next); err != nil {
+		return Result{}, err
+	}
+	for _, p := range c.Pieces {
+		if err := a.stage(of, p); err != nil {
+			return Result{}, err
+		}
+	}
+
+	if parsed == nil {
+		return Result{More: true}, errStaged
 	}
 	return a.arrive(of, c.Last, parsed)
 }
@@ -293,11 +323,23 @@ func (a *applier) stage(of ref, p piece) error {
 		return a.w.setRow(of.move(int(p.N)), p.Move)
 	}
 	old := operationRow{Position: carriedPosition}
-	_, err := a.w.view(of.operation(p.N), func(v []byte) error { return decodeRow(v, &old) })
-	if err == nil && p.N > 0 {
-		err = a.w.setRow(of.version(registry.OpID(p.Op.Message.message().Name())), &p.N)
+	if _, err := a.w.view(of.operation(p.N), func(v []byte) error { return decodeRow(v, &old) }); err != nil {
+		return err
 	}
-	return cmp.Or(err, a.removeSalt(old.Position), a.w.setRow(of.operation(p.N), p.Op), a.w.setRow(of.salt(p.N), &p.Salt))
+
+	if p.N > 0 {
+		name := registry.OpID(p.Op.Message.message().Name())
+		if err := a.w.setRow(of.version(name), &p.N); err != nil {
+			return err
+		}
+	}
+	if err := a.removeSalt(old.Position); err != nil {
+		return err
+	}
+	if err := a.w.setRow(of.operation(p.N), p.Op); err != nil {
+		return err
+	}
+	return a.w.setRow(of.salt(p.N), &p.Salt)
 }
 
 // incoming is an arrived, parsed.
@@ -309,7 +351,7 @@ type parsedLastPage struct {
 	statements []*registry.Acceptance // of strands; nil for none
 }
 
-func (last *lastPage) read(id registry.ID) (parsed *parsedLastPage, err error) {
+func (last *lastPage) parse(id registry.ID) (parsed *parsedLastPage, err error) {
 	if last.Transfer.Op == nil || len(last.Moves) == 0 {
 		return nil, errors.New("the moving passport's history has no transfer operation")
 	}
@@ -319,7 +361,8 @@ func (last *lastPage) read(id registry.ID) (parsed *parsedLastPage, err error) {
 	}
 	parsed = &parsedLastPage{record: transfer.Record}
 	last.Lineage.Moves = last.Moves
-	if parsed.lineage, err = last.Lineage.lineage(id); err != nil {
+	parsed.lineage, err = last.Lineage.lineage(id)
+	if err != nil {
 		return nil, err
 	}
 	for _, s := range last.Strands {
@@ -349,18 +392,25 @@ func (a *applier) arrive(of ref, last *lastPage, parsed *parsedLastPage) (Result
 	rec.Op.Position = move.Position
 	for i, d := range parsed.strands {
 		s, err := a.newDisclosure(rec, d)
-		if acc := parsed.statements[i]; acc != nil && err == nil {
-			next := registry.AcceptanceState{Accepted: acc.Accepted, Iat: acc.Iat, Time: a.now,
-				Count: cmp.Or(s.Accepted, new(acceptedRow)).Count + 1}
-			_, err = a.storeAcceptance(acc, of, s, next, byte(i+1))
-		}
 		if err != nil {
 			return Result{}, err
+		}
+		if acc := parsed.statements[i]; acc != nil {
+			next := registry.AcceptanceState{Accepted: acc.Accepted, Iat: acc.Iat, Time: a.now,
+				Count: cmp.Or(s.Accepted, new(acceptedRow)).Count + 1}
+			if _, err := a.storeAcceptance(acc, of, s, next, byte(i+1)); err != nil {
+				return Result{}, err
+			}
 		}
 		rec.Strands = append(rec.Strands, *s)
 	}
 	a.markChanged(of)
-	return Result{ID: l.ID, Op: parsed.arrival.Name, Seq: l.Seq, Position: move.Position}, cmp.Or(
-		a.w.setRow(of.salt(l.Seq), &last.Transfer.Salt), a.w.setRow(of.move(len(l.Moves)-1), move), a.w.setRow(of.key(),
-			&rec.recordRow))
+	if err := a.w.setRow(of.salt(l.Seq), &last.Transfer.Salt); err != nil {
+		return Result{}, err
+	}
+	if err := a.w.setRow(of.move(len(l.Moves)-1), move); err != nil {
+		return Result{}, err
+	}
+	res := Result{ID: l.ID, Op: parsed.arrival.Name, Seq: l.Seq, Position: move.Position}
+	return res, a.w.setRow(of.key(), &rec.recordRow)
 }

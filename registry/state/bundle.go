@@ -2,7 +2,6 @@ package state
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -93,8 +92,13 @@ var errSuperseded = errors.New("a newer checkpoint was published while the proof
 func (l Log) proveUnder(pub *Publication, fill func(*prover) error) (*proof.Bundle, error) {
 	snap := l.s.snapshot()
 	defer snap.close()
-	p := &prover{committed: committed{snap.Snapshot}, pub: pub, bundle: &proof.Bundle{V: 1, Log: pub.sealProof, Seal: pub.seal}}
-	p.home, p.country = l.s.home, l.s.Policy().Country
+	p := &prover{
+		committed: committed{snap.Snapshot},
+		home:      l.s.home,
+		country:   l.s.Policy().Country,
+		pub:       pub,
+		bundle:    &proof.Bundle{V: 1, Log: pub.sealProof, Seal: pub.seal},
+	}
 	var row checkpointRow
 	if err := mustRead(p, checkpointKey(pub.Epoch), &row); err != nil {
 		return nil, err
@@ -146,7 +150,10 @@ func (p *prover) record(id registry.ID, q proof.Query) error {
 	case opening.Count == 0 && q.From == 0:
 		return p.home.Check(id, p.country)
 	case opening.Count == 0:
-		return cmp.Or(p.home.Check(id, p.country), unknownEntries("from", q.From, 0))
+		if err := p.home.Check(id, p.country); err != nil {
+			return err
+		}
+		return unknownEntries("from", q.From, 0)
 	case opening.Standing.Record() == merkle.Erased:
 		return nil
 	}
@@ -178,11 +185,13 @@ func (p *prover) record(id registry.ID, q proof.Query) error {
 // contents adds what follows the history. seq is that of the last operation under the seal.
 func (p *prover) contents(rec *record, seq uint64, opening merkle.Opening, q proof.Query) (err error) {
 	if q.Version != "" {
-		if seq, err = p.version(rec, q.Version); err != nil {
+		seq, err = p.version(rec, q.Version)
+		if err != nil {
 			return err
 		}
 	}
-	if rec.lineage.Kind != registry.Passport || opening.Standing.Record() == merkle.Deactivated && q.Version == "" {
+	deactivated := opening.Standing.Record() == merkle.Deactivated && q.Version == ""
+	if rec.lineage.Kind != registry.Passport || deactivated {
 		return nil
 	}
 	return p.strands(rec, seq, q.Disclosures)
@@ -234,7 +243,7 @@ func (p *prover) policies(from uint64) error {
 		}
 		h.From = from
 		h.Entries = append(h.Entries, e)
-		p.bytes = p.bytes + len(e.JWS)
+		p.bytes += len(e.JWS)
 	}
 	return nil
 }
@@ -245,11 +254,15 @@ const pageBytes = proof.MaxBundle / 4
 
 // history adds a page of the entries of a record that has count leaves, without the first from leaves.
 func (p *prover) history(rec *record, from, count uint64) error {
-	var w historyCursor // of an organisation, only a walk from the start tells which leaves are operations
+	// A passport has one leaf per operation, so the cursor can jump to from. An organisation also has leaves for
+	// its standing, so its history is read from the start.
+	var w historyCursor
 	if rec.lineage.Kind == registry.Passport {
 		w.operations = from
 	}
-	for p.bundle.Record.From = from; w.leaves() < count && !p.pageEnds(); {
+
+	p.bundle.Record.From = from
+	for w.leaves() < count && !p.pageEnds() {
 		before := w.leaves()
 		e, err := w.next(p, rec)
 		switch {
@@ -274,7 +287,7 @@ func (p *prover) pageEnds() bool {
 
 func (p *prover) add(e proof.Entry) {
 	p.bundle.Record.Entries = append(p.bundle.Record.Entries, e)
-	p.bytes = p.bytes + len(e.JWS)
+	p.bytes += len(e.JWS)
 }
 
 // walk goes through the entries of a record in the order of the journal. It counts the leaves behind it.
@@ -286,7 +299,8 @@ func (w *historyCursor) leaves() uint64 { return w.operations + w.standings }
 func (w *historyCursor) next(p *prover, rec *record) (e proof.Entry, err error) {
 	var op *operationRow
 	if w.operations <= rec.lineage.Seq {
-		if op, err = operationAt(p, rec, w.operations); err != nil {
+		op, err = operationAt(p, rec, w.operations)
+		if err != nil {
 			return e, err
 		}
 	}
@@ -306,7 +320,8 @@ func (w *historyCursor) next(p *prover, rec *record) (e proof.Entry, err error) 
 	}
 	own := objectRef{ref: rec.ref, seq: w.operations}
 	w.operations++
-	if e, err = p.entry(op.Position, op.Message.message().Compact()); err != nil || rec.Standing == nil {
+	e, err = p.entry(op.Position, op.Message.message().Compact())
+	if err != nil || rec.Standing == nil {
 		return e, err
 	}
 	second, err := p.journal(op.Position + 1) // at least the seal follows
@@ -319,14 +334,17 @@ func (w *historyCursor) next(p *prover, rec *record) (e proof.Entry, err error) 
 
 // strands adds the public and the known strands of the record that operation seq carried, and their
 // providers.
-func (p *prover) strands(rec *record, seq uint64, known []registry.Disclosure) (err error) {
-	if seq == rec.lineage.RecordSeq && rec.Kept == 0 && len(known) == 0 { // the row has them all, in the same order
+func (p *prover) strands(rec *record, seq uint64, known []registry.Disclosure) error {
+	// Fast path: the record's row has all strands of its current version, in the right order.
+	if seq == rec.lineage.RecordSeq && rec.Kept == 0 && len(known) == 0 {
 		for i := range rec.Strands {
-			if s := &rec.Strands[i]; s.public() && err == nil {
-				err = p.strand(rec, s.disclosure())
+			if s := &rec.Strands[i]; s.public() {
+				if err := p.strand(rec, s.disclosure()); err != nil {
+					return err
+				}
 			}
 		}
-		return err
+		return nil
 	}
 	row, err := operationAt(p, rec, seq)
 	if err != nil || row.recordJSON() == nil {
@@ -337,15 +355,22 @@ func (p *prover) strands(rec *record, seq uint64, known []registry.Disclosure) (
 		return err
 	}
 	held, err := publicStrands(p.committed, rec)
+	if err != nil {
+		return err
+	}
+
 	for _, digest := range op.Record.Strands {
-		if s := held[digest]; s != nil && err == nil {
+		i := slices.IndexFunc(known, func(d registry.Disclosure) bool { return d.Digest == digest })
+		if s := held[digest]; s != nil {
 			err = p.strand(rec, s.disclosure())
-		} else if i := slices.IndexFunc(known, func(d registry.Disclosure) bool { return d.Digest == digest }); i >= 0 &&
-			err == nil {
+		} else if i >= 0 {
 			err = p.strand(rec, known[i])
 		}
+		if err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 func (p *prover) strand(rec *record, d registry.Disclosure) error {
@@ -364,16 +389,22 @@ func (p *prover) strand(rec *record, d registry.Disclosure) error {
 		switch n := rec.arrivals(); {
 		case err != nil:
 			return err
-		case n > 0 && (!found || row.Time < rec.lineage.Moves[n-1].Arrived): // of an earlier stay, so it does not count
+		case n > 0 && (!found || row.Time < rec.lineage.Moves[n-1].Arrived):
+		// The statement dates from an earlier stay of the passport, and is no longer valid.
 		case !found || row.Position >= uint64(p.pub.Size):
-			return nil // level 1 has lost the strand's count, so its leaves have other numbers than a verifier expects
+			// The strand lost its count at level 1, so a verifier would reject the numbers of its leaves.
+			return nil
 		default:
 			last, err := p.entry(row.Position, row.Message.message().Compact())
-			chain, other := trees.Chain(p, subject, opening.Count-1)
-			if err = cmp.Or(err, other); err != nil {
+			if err != nil {
 				return err
 			}
-			placed.Last, placed.Chain = &last, (*proof.Bytes32)(&chain)
+			chain, err := trees.Chain(p, subject, opening.Count-1)
+			if err != nil {
+				return err
+			}
+			placed.Last = &last
+			placed.Chain = (*proof.Bytes32)(&chain)
 		}
 	}
 	b := p.bundle

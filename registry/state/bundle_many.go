@@ -21,36 +21,46 @@ func (l Log) Bundles(ctx context.Context, ids []registry.ID, policyFrom uint64, 
 			return err
 		}
 		head := p.bundle
-		left := 0
+		if err := each(head); err != nil {
+			return err
+		}
+
+		stepsLeft := 0
 		p.omitPolicy = true
 		p.step = func() error {
-			left--
-			if left < 0 {
+			stepsLeft--
+			if stepsLeft < 0 {
 				return registry.TooLarge
 			}
 			return nil
 		}
-		err := each(head)
-		for i := 0; i < len(ids) && err == nil; i++ {
+
+		for _, id := range ids {
 			p.bundle = &proof.Bundle{V: head.V, Log: head.Log, Seal: head.Seal}
 			p.bytes = 0
-			left = steps
-			if p.record(ids[i], proof.Query{}) != nil || p.bundle.Record.More {
+			stepsLeft = steps
+
+			err := p.record(id, proof.Query{})
+			if err != nil || p.bundle.Record.More {
 				p.bundle = nil
 			}
-			err = each(p.bundle)
+			if err := each(p.bundle); err != nil {
+				return err
+			}
 		}
-		return err
+		return nil
 	})
 	return err
 }
 
 // provider returns the proof of a provider from the map.
-func (p *prover) provider(id registry.ID) (proved proof.Bytes, err error) {
-	if proved = p.providers[id]; proved != nil {
-		return proved, nil
+func (p *prover) provider(id registry.ID) (proof.Bytes, error) {
+	if cached := p.providers[id]; cached != nil {
+		return cached, nil
 	}
-	if _, proved, err = p.lookUp(merkle.RecordKey(string(id))); err == nil && p.providers != nil {
+
+	_, proved, err := p.lookUp(merkle.RecordKey(string(id)))
+	if err == nil && p.providers != nil {
 		p.providers[id] = proved
 	}
 	return proved, err

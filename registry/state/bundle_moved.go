@@ -1,8 +1,6 @@
 package state
 
 import (
-	"cmp"
-
 	"github.com/go-json-experiment/json"
 
 	"github.com/dcann/dcann/registry"
@@ -15,8 +13,10 @@ import (
 func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) error {
 	h := p.bundle.Record
 	l := rec.lineage
-	var last registry.Step // under the seal
-	var all, own uint64
+
+	// Find the last step that the seal covers.
+	var last registry.Step
+	var all, own uint64 // steps up to last: in all countries, and in this one
 	for last = range l.Steps() {
 		all++
 		if last.Country == p.country {
@@ -38,7 +38,10 @@ func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) 
 	case q.From > all:
 		return unknownEntries("from", q.From, all)
 	case q.From < all:
-		if err := cmp.Or(p.policies(q.PolicyFrom), p.steps(rec, q.From, all)); err != nil || h.More {
+		if err := p.policies(q.PolicyFrom); err != nil {
+			return err
+		}
+		if err := p.steps(rec, q.From, all); err != nil || h.More {
 			return err
 		}
 		if last.Type == registry.EntryArrived {
@@ -48,7 +51,13 @@ func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) 
 	}
 	for n := range h.Closings {
 		move, err := loadMove(p, rec.ref, n)
-		if err = cmp.Or(err, json.Unmarshal(move.Closing, &h.Closings[n]), p.step()); err != nil {
+		if err != nil {
+			return err
+		}
+		if err := json.Unmarshal(move.Closing, &h.Closings[n]); err != nil {
+			return err
+		}
+		if err := p.step(); err != nil {
 			return err
 		}
 	}
@@ -96,5 +105,8 @@ func (p *prover) stepEntry(rec *record, step registry.Step) (e proof.Entry, err 
 	default:
 		return p.entry(op.Position, e.JWS)
 	}
-	return e, cmp.Or(err, p.step())
+	if err != nil {
+		return e, err
+	}
+	return e, p.step()
 }

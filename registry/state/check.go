@@ -29,7 +29,8 @@ func (cur *visibleState) withIndex(r reader, known *Result, err error) (*Result,
 	if _, err := r.view(keyApplied, func(v []byte) error { return decodeRow(v, &row) }); err != nil {
 		return nil, fmt.Errorf("cannot read the applied index: %w", err)
 	}
-	known.Index, known.Incarnation = row.Index, cur.incarnations.Present().Number
+	known.Index = row.Index
+	known.Incarnation = cur.incarnations.Present().Number
 	return known, nil
 }
 
@@ -69,7 +70,8 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 		in.reader = committed{snap.Snapshot}
 	}
 	var err error
-	if in.issuer, err = loadIssuer(in, o); err != nil {
+	in.issuer, err = loadIssuer(in, o)
+	if err != nil {
 		return Proposal{}, nil, err
 	}
 	out, err := spec.validate(in, o)

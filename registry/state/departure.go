@@ -1,7 +1,6 @@
 package state
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"slices"
 	"time"
@@ -44,10 +43,17 @@ func loadAway(r reader, of ref) (row awayRow, err error) {
 
 // setAway replaces a row of spaceAway and its due row. The zero awayRow stands for none.
 func (a *applier) setAway(of ref, old, next awayRow) error {
-	if err := a.w.del(dueKey(old.Until, purgeAway, of, nil)); err != nil || next.Until == 0 {
-		return cmp.Or(err, a.w.del(of.keyIn(spaceAway)))
+	if err := a.w.del(dueKey(old.Until, purgeAway, of, nil)); err != nil {
+		return err
 	}
-	return cmp.Or(a.schedule(next.Until, purgeAway, of), a.w.setRow(of.keyIn(spaceAway), &next))
+	if next.Until == 0 {
+		return a.w.del(of.keyIn(spaceAway))
+	}
+
+	if err := a.schedule(next.Until, purgeAway, of); err != nil {
+		return err
+	}
+	return a.w.setRow(of.keyIn(spaceAway), &next)
 }
 
 // checkTransfer refuses a transfer after which the passport could not arrive. Only proposers call it.
@@ -59,25 +65,29 @@ func checkTransfer(in inputs, op *registry.Operation, rec *record) error {
 		return err
 	}
 	// A closing has all policies, and so has each page of the bundle. The other half is for the checkpoint.
-	for version, size := uint64(1), 0; version <= in.counters.Policy; version++ {
+	policyBytes := 0
+	for version := uint64(1); version <= in.counters.Policy; version++ {
 		m, err := policyMessage(in, version)
 		if err != nil {
 			return err
 		}
-		if size += len(m.Compact()); size > proof.MaxClosing/2 {
+		policyBytes += len(m.Compact())
+		if policyBytes > proof.MaxClosing/2 {
 			return registry.Errorf(registry.Forbidden,
 				"the passport cannot move: its proof must include all versions of this registry's policy, "+
 					"and together they exceed the %d bytes that other registries accept",
 				proof.MaxClosing/2)
 		}
 	}
-	size := 0
+
+	historyBytes := 0
 	for seq := range op.Seq {
 		row, err := operationAt(in, rec, seq)
 		if err != nil {
 			return err
 		}
-		if size += len(row.Message.message().Compact()); size > registry.MaxMovingBytes {
+		historyBytes += len(row.Message.message().Compact())
+		if historyBytes > registry.MaxMovingBytes {
 			return registry.Errorf(registry.Forbidden,
 				"the passport cannot move: its history has more than %d bytes, which no registry accepts",
 				registry.MaxMovingBytes)
@@ -90,19 +100,28 @@ func checkTransfer(in inputs, op *registry.Operation, rec *record) error {
 // recovery window may have grown.
 func (a *applier) closeIfFinal(due []byte, of ref) error {
 	rec, err := loadRecord(a.w, of.id())
-	if err = cmp.Or(err, a.w.del(due)); err != nil || rec == nil || !rec.lineage.Leaving() {
+	if err != nil {
 		return err
 	}
+	if err := a.w.del(due); err != nil {
+		return err
+	}
+	if rec == nil || !rec.lineage.Leaving() {
+		return nil
+	}
 	window := a.pending.policy.Window()
-	next, early := rec.lineage.Close(a.now, window)
-	if early != nil {
+	next, notFinal := rec.lineage.Close(a.now, window)
+	if notFinal != nil {
 		return a.schedule(rec.lineage.Updated.Add(window), closeMoved, of)
 	}
 	move := moveRow{MovedSalt: sha256.Sum256(slices.Concat(a.batch.Seed[:], of[:]))}
 	rec.Lineage = lineageToRow(next)
 	rec.Position = a.appendMoveEntry(registry.EntryMoved, &next, move.MovedSalt, rec.Op.Message.message())
 	a.markChanged(of)
-	return cmp.Or(a.w.setRow(of.move(len(next.Moves)-1), &move), a.w.setRow(of.key(), &rec.recordRow))
+	if err := a.w.setRow(of.move(len(next.Moves)-1), &move); err != nil {
+		return err
+	}
+	return a.w.setRow(of.key(), &rec.recordRow)
 }
 
 func (a *applier) appendMoveEntry(t registry.EntryType, l *registry.Lineage, salt [32]byte, m jws.Message) (position uint64) {
@@ -132,8 +151,8 @@ func (c *departure) loadClosed(r reader) (*record, Result, error) {
 			"another country", c.ID)
 	}
 	away, err := loadAway(r, rec.ref)
-	return rec, Result{ID: c.ID, Op: c.Name, Seq: rec.lineage.Seq, Position: rec.Position, Known: rec.Op == nil ||
-		away.Until != 0}, err
+	known := rec.Op == nil || away.Until != 0
+	return rec, Result{ID: c.ID, Op: c.Name, Seq: rec.lineage.Seq, Position: rec.Position, Known: known}, err
 }
 
 func checkDeparture(in inputs, arrival *registry.Arrival, o *bundledStatement) (*departure, *Result, error) {
@@ -179,19 +198,34 @@ func (a *applier) tombstoneMoved(rec *record) error {
 		}
 	}
 	a.w.scrub(rec.ref.key())
-	return cmp.Or(a.removeSalt(rec.Op.Position), a.w.setRow(rec.ref.key(), &recordRow{Lineage: rec.Lineage, Position: rec.Position}))
+	if err := a.removeSalt(rec.Op.Position); err != nil {
+		return err
+	}
+	return a.w.setRow(rec.ref.key(), &recordRow{Lineage: rec.Lineage, Position: rec.Position})
 }
 
 // purgeAway removes up to budget rows of a passport that does not live here. The counts of its strands stay:
 // if it comes back, their leaves go on from there.
 func (a *applier) purgeAway(due []byte, of ref, budget int) (int, error) {
 	rec, err := loadRecord(a.w, of.id())
-	away, other := loadAway(a.w, of)
-	away.Staged = 0 // an arrival that goes on now must begin again
-	if err := cmp.Or(err, other, a.tombstoneMoved(rec), a.w.setRow(of.keyIn(spaceAway), &away)); err != nil {
+	if err != nil {
 		return 1, err
 	}
-	n, done, err := a.purge(due, of, slices.DeleteFunc(erasedSpaces(), func(s byte) bool { return s == spaceStrand }), budget)
+	away, err := loadAway(a.w, of)
+	if err != nil {
+		return 1, err
+	}
+
+	if err := a.tombstoneMoved(rec); err != nil {
+		return 1, err
+	}
+	away.Staged = 0 // an arrival that resumes during the purge must start from its first page
+	if err := a.w.setRow(of.keyIn(spaceAway), &away); err != nil {
+		return 1, err
+	}
+
+	spaces := slices.DeleteFunc(erasedSpaces(), func(s byte) bool { return s == spaceStrand })
+	n, done, err := a.purge(due, of, spaces, budget)
 	if done && err == nil {
 		err = a.w.del(of.keyIn(spaceAway))
 	}

@@ -127,11 +127,11 @@ func (d *diskHealth) do(op func() error) error {
 		d.pause()
 		return err
 	}
-	d.wait(1)
+	d.addWaiting(1)
 	for errors.Is(err, syscall.ENOSPC) && d.pause() {
 		err = op()
 	}
-	d.wait(-1)
+	d.addWaiting(-1)
 	if err == nil {
 		d.succeeded()
 	}
@@ -148,7 +148,7 @@ func (d *diskHealth) once(op func() error) error {
 	return err
 }
 
-func (d *diskHealth) wait(n int) {
+func (d *diskHealth) addWaiting(n int) {
 	d.mu.Lock()
 	d.waiting += n
 	d.mu.Unlock()
@@ -169,7 +169,11 @@ func (p *retryFS) open(name string, op func() (vfs.File, error)) (f vfs.File, er
 	if !p.disk.owns(name) {
 		return op()
 	}
-	err = p.disk.do(func() error { f, err = op(); return err })
+
+	err = p.disk.do(func() error {
+		f, err = op()
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -253,6 +257,9 @@ func (f *retryFile) SyncData() error { return f.disk.once(f.File.SyncData) }
 
 // SyncTo implements vfs.File.
 func (f *retryFile) SyncTo(length int64) (full bool, err error) {
-	err = f.disk.once(func() error { full, err = f.File.SyncTo(length); return err })
+	err = f.disk.once(func() error {
+		full, err = f.File.SyncTo(length)
+		return err
+	})
 	return full, err
 }

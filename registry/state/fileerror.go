@@ -18,7 +18,8 @@ func plainError(err error) error {
 func (e *fileError) Error() string {
 	var lines []string
 	for line := range strings.Lines(e.err.Error()) {
-		if line = strings.Trim(line, " \t\n"); line != "" && line != "<corruption detail carrier>" {
+		line = strings.Trim(line, " \t\n")
+		if line != "" && line != "<corruption detail carrier>" {
 			lines = append(lines, line)
 		}
 	}

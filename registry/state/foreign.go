@@ -58,12 +58,14 @@ func bundleCommand[T registry.Signed, C any](spec commandSpec, parse func([]byte
 		return &bundledStatement{Signed: o, command: spec.command, raw: raw, bundle: bundle}, nil
 	}
 	spec.validate = func(in inputs, o registry.Signed) (outcome, error) {
-		content, known, err := check(in, o.(*bundledStatement).Signed.(T), o.(*bundledStatement))
+		bundled := o.(*bundledStatement)
+		content, known, err := check(in, bundled.Signed.(T), bundled)
 		if known != nil || err != nil {
 			return outcome{known: known}, err
 		}
 		c := &Command{Type: spec.command}
-		if c.Bytes, err = encodeRow(content); len(c.Bytes) > MaxBatchBytes {
+		c.Bytes, err = encodeRow(content)
+		if len(c.Bytes) > MaxBatchBytes {
 			err = registry.Errorf(registry.TooLarge, "the %s has %d bytes: expected at most %d; include fewer strands",
 				spec.name, len(c.Bytes), MaxBatchBytes)
 		}
@@ -100,8 +102,9 @@ func (o *bundledStatement) prove(in inputs, country registry.Country, id registr
 		o.answer = answer
 	}
 	s := o.answer.Record(id)
-	if by, _ := proof.SplitOrigin(o.answer.Origin); by != country || s == nil ||
-		o.bundle.Record != nil && o.bundle.Record.ID != id {
+	provedBy, _ := proof.SplitOrigin(o.answer.Origin)
+	otherRecord := o.bundle.Record != nil && o.bundle.Record.ID != id
+	if provedBy != country || s == nil || otherRecord {
 		return nil, registry.Errorf(registry.Invalid,
 			"the attached proof bundle is about another record: expected the proof from country %s for %s", country, id)
 	}
@@ -145,7 +148,8 @@ func (a *applier) applyForeignAcceptance(c *foreignAcceptance) (Result, error) {
 	}
 	provider := &registry.Lineage{ID: acc.Iss, Kind: registry.Organisation, Status: registry.Active, Head: c.Head}
 	keys := []registry.Key{{ID: acc.KeyID, Key: c.Key, Use: []registry.Use{registry.UseSign}}}
-	return a.applyOutcome(validateAcceptanceBy(a.inputs(), acc, provider, &registry.Record{Keys: keys}))
+	out, err := validateAcceptanceBy(a.inputs(), acc, provider, &registry.Record{Keys: keys})
+	return a.applyOutcome(out, err)
 }
 
 // succeeds reports whether the board has given this registry to the signer of p, and p is its first policy.

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -34,9 +33,13 @@ func (s *Store) History(id registry.ID, after *uint64, limit int) (entries []His
 func (s *Store) readHistory(r committed, id registry.ID, after *uint64, limit int) (entries []HistoryEntry, more bool,
 	err error) {
 	rec, err := loadRecord(r, id)
-	switch err = cmp.Or(err, s.checkHome(id, rec)); {
-	case err != nil:
+	if err != nil {
 		return nil, false, err
+	}
+	if err := s.checkHome(id, rec); err != nil {
+		return nil, false, err
+	}
+	switch {
 	case rec == nil:
 		return nil, false, notFound(id)
 	case rec.lineage.Status == registry.Erased:
@@ -117,7 +120,8 @@ func historyEntry(r reader, rec *record, seq uint64, strands map[registry.Digest
 		}
 	}
 	e := HistoryEntry{Operation: op, Seq: seq, Position: row.Position, Time: row.Time, Undone: row.Undone}
-	if n := slices.IndexFunc(rec.lineage.Moves, func(m registry.Move) bool { return m.Seq == seq && m.Arrived != 0 }); n >= 0 {
+	n := slices.IndexFunc(rec.lineage.Moves, func(m registry.Move) bool { return m.Seq == seq && m.Arrived != 0 })
+	if n >= 0 {
 		var move moveRow
 		move, err = loadMove(r, rec.ref, n)
 		e.Move = rec.lineage.Moves[n]

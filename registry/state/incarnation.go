@@ -79,7 +79,9 @@ func (a *applier) applyIncarnation(c *Command) (Result, error) {
 	}
 	position := binary.BigEndian.Uint64(c.Bytes)
 	index := binary.BigEndian.Uint64(c.Bytes[8:])
-	if next, now := a.counters.NextPosition, a.w.applied.Index; position > next || index >= now {
+	next := a.counters.NextPosition
+	now := a.w.applied.Index
+	if position > next || index >= now {
 		return Result{}, registry.Errorf(registry.Invalid,
 			"the restore point (journal position %d, Raft index %d) is ahead of this node's data: "+
 				"expected at most position %d and an index before %d",

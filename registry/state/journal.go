@@ -75,7 +75,8 @@ const (
 
 func (j *journalRow) encode() []byte {
 	b := make([]byte, 3, journalFixed+32+42)
-	b[0], b[2] = rowVersion, byte(j.entry.Type)
+	b[0] = rowVersion
+	b[2] = byte(j.entry.Type)
 	b = binary.BigEndian.AppendUint64(b, uint64(j.entry.Time))
 	b = binary.BigEndian.AppendUint64(b, j.entry.Seq)
 	b = append(b, j.entry.Commitment[:]...)

@@ -32,11 +32,13 @@ func (s *Store) Journal(from uint64, limit int) ([]JournalEntry, error) {
 	var entries []JournalEntry
 	for ok := it.First(); ok && len(entries) < limit; ok = it.Next() {
 		var row journalRow
-		if row, err = decodeJournal(binary.BigEndian.Uint64(it.Key()[1:]), it.Value()); err != nil {
+		row, err = decodeJournal(binary.BigEndian.Uint64(it.Key()[1:]), it.Value())
+		if err != nil {
 			break
 		}
 		if row.object != nil {
-			if err = row.loadObject(r); err != nil {
+			err = row.loadObject(r)
+			if err != nil {
 				break
 			}
 		}

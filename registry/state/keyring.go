@@ -34,9 +34,11 @@ func (k *providerKeys) load(r reader, of ref) error {
 	if err != nil {
 		return err
 	}
-	k.read, k.ring = true, registry.KeyringOf(operations)
-	if slices.ContainsFunc(k.ring, func(s registry.KeySpan) bool { return s.Stolen }) ||
-		slices.ContainsFunc(operations, func(o registry.Accepted) bool { return o.Undone }) {
+	k.read = true
+	k.ring = registry.KeyringOf(operations)
+	stolen := slices.ContainsFunc(k.ring, func(s registry.KeySpan) bool { return s.Stolen })
+	undone := slices.ContainsFunc(operations, func(o registry.Accepted) bool { return o.Undone })
+	if stolen || undone {
 		k.recheckUntil = rec.lineage.Updated
 	}
 	return nil
@@ -72,8 +74,11 @@ func (s *Store) validAcceptance(passport *record, strand *strandRow, provider *o
 	if provider.record == nil {
 		return last.state(), nil
 	}
-	if err := provider.keys.load(r, provider.ref); err != nil || last.Time > provider.keys.recheckUntil {
-		return last.state(), err
+	if err := provider.keys.load(r, provider.ref); err != nil {
+		return nil, err
+	}
+	if last.Time > provider.keys.recheckUntil {
+		return last.state(), nil
 	}
 	var row statementRow
 	key := passport.ref.acceptance(strand.digest().Bytes(), last.Count-1)
@@ -82,7 +87,8 @@ func (s *Store) validAcceptance(passport *record, strand *strandRow, provider *o
 	}
 	a, err := registry.ParseAcceptance([]byte(row.Message.message().Compact()))
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the provider's stored acceptance of %s: %v", passport.id, err) // %v: it is no refusal
+		// %v and not %w: the parser's error kind would blame the client.
+		return nil, fmt.Errorf("cannot read the provider's stored acceptance of %s: %v", passport.id, err)
 	}
 	if !provider.keys.ring.Counts(a, passport.lineage.Logged(a, s.Policy().Country, last.Time)) {
 		return nil, nil

@@ -110,9 +110,19 @@ func dueParts(k []byte) (t registry.Millis, what byte, r ref, strand []byte, ok 
 	if len(k) < 10+len(r) || k[0] != spaceDue {
 		return 0, 0, r, nil, false
 	}
-	t, what, r, strand = registry.Millis(binary.BigEndian.Uint64(k[1:])), k[9], ref(k[10:]), k[10+len(r):]
-	return t, what, r, strand, purgeErased <= what && what <= purgeAway && len(strand) == 0 ||
-		what == dropDisclosure && len(strand) == 32
+
+	t = registry.Millis(binary.BigEndian.Uint64(k[1:]))
+	what = k[9]
+	r = ref(k[10:])
+	strand = k[10+len(r):]
+
+	switch what {
+	case dropDisclosure:
+		ok = len(strand) == 32
+	case purgeErased, refoldNames, closeMoved, purgeAway:
+		ok = len(strand) == 0
+	}
+	return t, what, r, strand, ok
 }
 
 // scrubKey returns the row in spaceScrub for key k, which the entry at index changed or deleted.

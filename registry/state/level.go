@@ -134,8 +134,8 @@ func checkAdditions(all []addition, object any, level uint32) error {
 
 // levelTooLow returns the refusal of something that belongs to a higher level than the state's. Its kind is
 // Invalid, the same as from a release that does not know the thing.
-func levelTooLow(what string, belongs, level uint32) error {
+func levelTooLow(what string, needed, level uint32) error {
 	return registry.Errorf(registry.Invalid,
 		"%s: not available yet, as this registry is at level %d and the feature needs level %d: "+
-			"its operator can raise the level once all nodes are upgraded (dcann cluster upgrade)", what, level, belongs)
+			"its operator can raise the level once all nodes are upgraded (dcann cluster upgrade)", what, level, needed)
 }

@@ -126,9 +126,11 @@ func (a *applier) reviseKept(ret *retention, next *record) error {
 
 func (a *applier) reviseKeptOne(ret *retention, next *record, digest registry.Digest) error {
 	kept, err := loadKept(a.w, next.ref, digest)
-	// The sweep removes a disclosure whose time is over.
-	if err != nil || kept == nil || kept.Until < a.now && a.preservesAcceptances() {
+	if err != nil || kept == nil {
 		return err
+	}
+	if kept.Until < a.now && a.preservesAcceptances() {
+		return nil // it has expired, and the sweep will remove it
 	}
 	until, err := ret.until(digest)
 	if err != nil || until == kept.Until {

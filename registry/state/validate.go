@@ -35,10 +35,11 @@ func validateOperation(in inputs, op *registry.Operation) (outcome, error) {
 	}
 	env := in.env(nil)
 	var lineage *registry.Lineage
-	var failed error // error of the store in a callback that cannot return it
+	var storeErr error // set by env.Held, which cannot return an error
 	if rec != nil {
 		lineage = rec.lineage
-		if env.InForce, err = rec.inForce(); err != nil {
+		env.InForce, err = rec.inForce()
+		if err != nil {
 			return outcome{}, err
 		}
 		env.RecordAt = func(seq uint64) (*registry.Record, error) { return recordAt(in, rec, seq) }
@@ -49,14 +50,14 @@ func validateOperation(in inputs, op *registry.Operation) (outcome, error) {
 		}
 		s, err := heldAt(in, rec, d, in.now)
 		if err != nil || s == nil {
-			failed = err
+			storeErr = err
 			return registry.Disclosure{}, false
 		}
 		return s.disclosure(), true
 	}
 	v, err := lineage.Check(op, env)
-	if failed != nil {
-		err = failed
+	if storeErr != nil {
+		err = storeErr
 	}
 	valid := validatedOp{Verified: v, before: rec}
 	if err == nil && in.proposing {

@@ -311,3 +311,10 @@ func (w *writer) reset() {
 		w.trees = nil
 	}
 }
+
+// mustCommit reports whether the writes so far must be committed before the next Raft entry is applied.
+func (w *writer) mustCommit() bool {
+	// The next seal reads the rows that the last seal wrote. It also drops the map of the previous checkpoint, so a
+	// new checkpoint must be committed first.
+	return w.size > w.limit || w.trees != nil || w.published
+}
