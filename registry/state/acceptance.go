@@ -7,11 +7,11 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// validateAcceptance judges a provider's statement about a strand. AcceptanceState.Check lists the kinds of
-// error.
-//
-// Without a good signature it does not look for a known acceptance. Otherwise anyone could guess what a
-// provider has signed and learn from the answer which passport has the granted strand.
+// This file validates and applies acceptances. An acceptance is a provider's signed statement that it stores a
+// strand of a passport, or the withdrawal of such a statement.
+
+// validateAcceptance validates the statement of a provider that is registered in this country.
+// AcceptanceState.Check lists the kinds of error.
 func validateAcceptance(in inputs, acc *registry.Acceptance) (outcome, error) {
 	if in.issuer != nil {
 		provider, err := in.issuer.inForce()
@@ -28,7 +28,8 @@ func validateAcceptance(in inputs, acc *registry.Acceptance) (outcome, error) {
 	return out, err
 }
 
-// validateAcceptanceBy is validateAcceptance with the provider and its record. Both are nil if it is not known.
+// validateAcceptanceBy validates a statement against the given provider and its keys. Both are nil if the provider
+// is unknown.
 func validateAcceptanceBy(in inputs, acc *registry.Acceptance, provider *registry.Lineage, keys *registry.Record) (outcome, error) {
 	passport, err := in.loadResident(acc.Sub)
 	if err != nil {
@@ -39,6 +40,8 @@ func validateAcceptanceBy(in inputs, acc *registry.Acceptance, provider *registr
 	if in.proposing {
 		env.Signature = acc.Verify(env.ProviderRecord)
 	}
+	// Look for a duplicate only if the signature is valid. Otherwise anyone could guess what a provider has signed,
+	// and learn from the answer which passport has the granted strand.
 	if env.Signature == nil {
 		if known, err := knownStatement(in, acc.Name); known != nil || err != nil {
 			return outcome{known: known}, err
@@ -59,29 +62,29 @@ func validateAcceptanceBy(in inputs, acc *registry.Acceptance, provider *registr
 	return outcome{apply: apply}, err
 }
 
-// acceptance puts a statement about a strand of passport in force. next is the state of the strand after it.
+// applyAcceptance stores a valid statement and updates the passport's row. next is the strand's new acceptance state.
 func (a *applier) applyAcceptance(acc *registry.Acceptance, passport *record, strand *strandRow,
 	next registry.AcceptanceState) (Result, error) {
 	res, err := a.storeAcceptance(acc, passport.ref, strand, next, 0)
 	if err != nil {
 		return res, err
 	}
-	if strand.public() { // the change of any other strand must stay invisible (DESIGN 7)
+	if strand.public() { // readers must not be able to observe a change of a granted strand (DESIGN 7)
 		passport.Position = res.Position
 		a.markChanged(passport.ref)
 	}
 	return res, a.w.setRow(passport.ref.key(), &passport.recordRow)
 }
 
-// storeAcceptance stores a statement with its journal entry, and updates strand. For nth, see entrySpec.
+// storeAcceptance stores a statement, appends its journal entry, and updates strand in memory. nth is entrySpec.nth.
 func (a *applier) storeAcceptance(acc *registry.Acceptance, passport ref, strand *strandRow,
 	next registry.AcceptanceState, nth byte) (Result, error) {
 	digest := acc.Strand.Bytes()
 	key := func(count uint64) []byte { return passport.acceptance(digest, count) }
 	count := next.Count - 1
 	if a.preservesAcceptances() {
-		// The count is right, unless level 1 lost it. Level 1 does not look for a free key. There, the row of
-		// an older acceptance can be overwritten, and the content hash goes wrong, as in the first release.
+		// At level 1 a strand could lose its count, so rows with this number may exist already. Level 1 overwrites
+		// them, which corrupts the content hash, but it has to keep doing so to agree with the first release.
 		var err error
 		if count, err = a.firstUnused(count, key); err != nil {
 			return Result{}, err

@@ -11,16 +11,18 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// ApplyBatch applies committed entries in order. It returns one list of results per entry, with one result
-// per command; the list of a configuration entry is empty. It skips entries at or below the applied index.
-// Each result of a skipped entry has an error of kind registry.Unavailable, because the store no longer knows
-// what the entry did.
+// This file is the core of the state machine: it applies committed Raft entries and commits their writes to Pebble.
+
+// ApplyBatch applies committed entries in order. It returns one list of results per entry, with one result per
+// command. The list of a configuration entry is empty.
 //
-// An error means that the node must stop. The entry is of a newer release (*UnknownVersionError,
-// *UnreadableError) or damaged, or the store cannot be read or written. Nothing of the entry that caused the
-// error was applied.
+// Entries at or below the applied index are skipped. Each result of a skipped entry has an error of kind
+// registry.Unavailable, because the store does not keep results.
 //
-// When the disk is full, ApplyBatch goes on in memory. It blocks once that is full too.
+// If ApplyBatch returns an error, the node must stop: the entry comes from a newer release (*UnknownVersionError,
+// *UnreadableError), the entry is damaged, or the store cannot be read or written. No part of that entry was applied.
+//
+// When the disk is full, ApplyBatch continues in memory. It blocks once the memtables are full too.
 func (s *Store) ApplyBatch(entries []Entry) ([][]Result, error) {
 	if s.readOnly {
 		return nil, errors.New("cannot apply Raft entries: the state is open for reading only")
@@ -49,18 +51,21 @@ func (s *Store) ApplyBatch(entries []Entry) ([][]Result, error) {
 	return results, nil
 }
 
-// applier applies the entries of one ApplyBatch.
+// applier holds the working state of one call of ApplyBatch.
 type applier struct {
 	*Store
 	w       *writer
-	pending visibleState  // state to show at the next commit
-	hashes  []hashedEntry // of the entries that the next commit covers
+	pending visibleState  // becomes Store.visible at the next commit
+	hashes  []hashedEntry // state hashes of the entries applied since the last commit
+
+	// The Raft entry that is being applied.
 	batch   *Batch
-	command int             // its number in the batch
-	budget  int             // how many more rows this entry may sweep
-	now     registry.Millis // registry time of the Raft entry and of all its journal entries
+	command int             // index of the current command in batch
+	budget  int             // how many more rows the entry may sweep
+	now     registry.Millis // registry time of the entry and of all journal entries that it appends
 }
 
+// applyEntry applies one Raft entry and returns the result of each of its commands.
 func (a *applier) applyEntry(e *Entry) ([]Result, error) {
 	if e.Index <= a.w.applied.Index {
 		return skipped(e)
@@ -122,8 +127,8 @@ func skipped(e *Entry) ([]Result, error) {
 	return results, nil
 }
 
-// apply executes one command. The returned error is fatal to the node; a refusal of the command is in
-// Result.Err.
+// applyCommand executes one command. The returned error is fatal to the node. If the command is merely rejected,
+// the reason is in Result.Err.
 func (a *applier) applyCommand(c *Command) (Result, error) {
 	spec := specOf(c.Type)
 	if spec == nil || spec.level > a.counters.Level {
@@ -143,10 +148,11 @@ func (a *applier) applyCommand(c *Command) (Result, error) {
 	return res, nil
 }
 
+// errMoved is the result of a command whose pins are out of date.
 var errMoved = registry.Errorf(registry.Unavailable, "the request was not applied, "+
 	"because a record has changed since the request was checked: send the request again")
 
-// moved reports whether the head of a pinned record has changed since the proposer's check.
+// pinsChanged reports whether the head of a pinned record has changed since the leader checked the command.
 func (a *applier) pinsChanged(pins []Pin) (bool, error) {
 	for _, p := range pins {
 		rec, err := loadRecord(a.w, p.ID)
@@ -161,8 +167,8 @@ func noPolicy() error {
 	return registry.Errorf(registry.Unavailable, "registry has no policy yet")
 }
 
-// salt returns the salt of the current command (DESIGN 8): SHA-256(seed ‖ command number 8). Further journal
-// entries of a command have the salt SHA-256(seed ‖ command number 8 ‖ nth 1).
+// salt returns the salt for a journal entry of the current command (DESIGN 8). The first entry (nth is 0) gets
+// SHA-256(seed ‖ command index as 8 bytes). For each further entry, the byte nth is appended to the input.
 func (a *applier) salt(nth byte) [32]byte {
 	b := binary.BigEndian.AppendUint64(a.batch.Seed[:len(a.batch.Seed):len(a.batch.Seed)], uint64(a.command))
 	if nth > 0 {
@@ -171,18 +177,18 @@ func (a *applier) salt(nth byte) [32]byte {
 	return sha256.Sum256(b)
 }
 
-// entrySpec describes a journal entry to be appended.
+// entrySpec describes a journal entry to append.
 type entrySpec struct {
 	typ      registry.EntryType
 	subject  registry.SubjectKey // set for a passport or strand
 	object   *objectRef          // set for an organisation or a policy
 	seq      uint64
 	message  jws.Message
-	nth      byte // tells the entries of one command apart; 0 for the first
+	nth      byte // index among the entries of one command, from 0
 	omitSalt bool // do not store the salt
 }
 
-// enter appends a journal entry and returns its position and registry time.
+// appendEntry appends the journal entry for a signed object, and returns its position and registry time.
 func (a *applier) appendEntry(e entrySpec) (position uint64, now registry.Millis) {
 	salt := a.salt(e.nth)
 	row := journalRow{object: e.object, entry: JournalEntry{
@@ -194,10 +200,10 @@ func (a *applier) appendEntry(e entrySpec) (position uint64, now registry.Millis
 	return a.appendRow(row), a.now
 }
 
-// append adds a row to the journal and returns its position.
+// appendRow appends a row to the journal and returns its position.
 func (a *applier) appendRow(row journalRow) (position uint64) {
 	position = a.counters.NextPosition
-	a.w.add(journalKey(position), row.encode()) // a new key: load checked where the journal ends
+	a.w.add(journalKey(position), row.encode()) // the key is new: Store.load has checked where the journal ends
 	if row.entry.Type == registry.EntrySeal {
 		a.w.sealed = true
 	} else {
@@ -218,9 +224,10 @@ func commitment(salt [32]byte, m jws.Message) (sum [32]byte) {
 	return sum
 }
 
-// touch marks a record as changed, so that the next commit invalidates cached answers about it.
+// markChanged marks a record as changed, so that the next commit invalidates cached answers about it.
 func (a *applier) markChanged(r ref) { a.w.changed = append(a.w.changed, r) }
 
+// resultOf dereferences known. It returns the zero Result for nil.
 func resultOf(known *Result) Result {
 	if known == nil {
 		return Result{}
@@ -228,12 +235,13 @@ func resultOf(known *Result) Result {
 	return *known
 }
 
-// at returns the times that the entry's commands are judged by.
+// times returns the times against which the commands of the current entry are validated.
 func (a *applier) times() checkTimes { return checkTimes{now: a.now, clock: a.batch.Time} }
 
-// commit writes the applied entries to Pebble and makes them visible to reads. Pebble holds them in memory
-// until a flush. The order matters: first the rows, then the versions, then the applied index. So a reader
-// that waited for an index never takes an older cached answer for current.
+// commit writes the applied entries to Pebble and makes them visible to reads. They are durable only after a flush.
+//
+// The order matters: first the rows, then the version counters, then the applied index. A reader that has waited for
+// an index therefore never mistakes an older cached answer for a current one.
 func (a *applier) commit() error {
 	grown := a.w.grown
 	sealed := a.w.sealed
@@ -245,8 +253,8 @@ func (a *applier) commit() error {
 	for _, r := range a.w.changed {
 		a.versions.bump(slotOf(r))
 	}
-	// Bump before showing the state: a reader that waited for this index must not take an answer under the
-	// old policy for current.
+	// Bump the policy's version before the new state is visible, so that a reader that has waited for this index
+	// does not use an answer that was cached under the old policy.
 	if policies {
 		a.versions.bump(policySlot)
 	}
@@ -258,15 +266,15 @@ func (a *applier) commit() error {
 		a.w.firstDue = due
 	}
 	a.w.reset()
-	a.Store.hashes.add(a.hashes...) // before showing the state: HashAt must know the shown index
+	a.Store.hashes.add(a.hashes...) // first, because HashAt must know the visible index
 	a.hashes = a.hashes[:0]
 	next := a.pending
 	next.applied = a.w.applied
 	next.counters = a.counters
 	next.firstDue = a.w.firstDue
 	a.Store.visible.Store(&next)
-	// Bump after showing the state too: a stamp taken in between has the new version, but its answer may be
-	// under the old policy.
+	// Bump it again afterwards: a stamp taken between the two steps has the new version, but its answer may have
+	// been built under the old policy.
 	if policies {
 		a.versions.bump(policySlot)
 	}

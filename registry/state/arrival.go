@@ -16,32 +16,34 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file is the recipient's side of a move (DESIGN 14). The proposer verifies the whole history, and
-// proposes it page by page. Each page writes rows in their final places. No read finds them before the last
-// page has written the record's own row.
+// This file handles a passport that moves to this registry from another one, the donor (DESIGN 14).
+//
+// A history can be too large for one Raft entry. So the leader verifies the whole history and then proposes it page
+// by page. Each page writes its rows under their final keys; this is called staging. Reads cannot reach the staged
+// rows until the last page has written the record's own row.
 
 const (
-	maxPageBytes   = 256 << 10      // bytes of pieces in one command, at most
-	stagingTimeout = 24 * time.Hour // after the last page
+	maxPageBytes   = 256 << 10      // limit for the encoded pieces of one page
+	stagingTimeout = 24 * time.Hour // staged rows are purged if no further page comes for this long
 
-	// carried is the Position of an operation that another country has accepted.
+	// carriedPosition is the Position of an operation that another country accepted. It has no journal entry here.
 	carriedPosition = math.MaxUint64
 )
 
-// arrivalPage is the command that stages a part of a history. If it has Last, the passport arrives.
+// arrivalPage is the content of an ArrivalCommand: one page of a history. The page with Last completes the arrival.
 type arrivalPage struct {
 	_      struct{} `cbor:",toarray"`
 	ID     registry.ID
-	Name   registry.OpID // of the arrival
-	Move   int           // how many moves came before this one
-	Chain  merkle.Hash   // see awayRow
-	From   uint64        // how many pieces came before
+	Name   registry.OpID // name of the arrival statement
+	Move   int           // number of the passport's earlier moves
+	Chain  merkle.Hash   // identifies the history; see awayRow
+	From   uint64        // number of pieces in earlier pages
 	Pieces []piece
 	Last   *lastPage
 }
 
-// piece is an operation with its salt, or an earlier move. N is the seq of the one, or the number of the
-// other.
+// piece is one element of a history: either an operation with its salt, or an earlier move. N is the operation's
+// seq or the move's number.
 type piece struct {
 	_    struct{} `cbor:",toarray"`
 	N    uint64
@@ -50,30 +52,32 @@ type piece struct {
 	Move *moveRow
 }
 
-// arrived is what the last page needs beside the staged rows.
+// lastPage has the data that completes an arrival, in addition to the staged rows.
 type lastPage struct {
 	_        struct{}   `cbor:",toarray"`
-	Lineage  lineageRow // as the donor has closed it
+	Lineage  lineageRow // as it was when the donor closed the passport
 	Moves    []lineageMove
 	Transfer piece
 	Move     moveRow // without ArrivedSalt and Position
 	Strands  []importedStrand
 }
 
+// importedStrand is a strand that arrives with its passport.
 type importedStrand struct {
 	_          struct{} `cbor:",toarray"`
 	Disclosure string
-	Statement  string // the last one of its provider; empty if none travels
+	Statement  string // the provider's last statement about the strand; empty if none is imported
 }
 
-// welcome checks that the passport may arrive with this move. rec is what is left of an earlier stay, or nil.
+// admit checks that the passport may arrive with this move. rec is the record that remains from an earlier stay
+// here, or nil. away says how much is staged. known is the original result if the arrival is a duplicate.
 func (c *arrivalPage) admit(in inputs) (rec *record, away awayRow, known *Result, err error) {
 	rec, err = loadRecord(in, c.ID)
 	if err != nil {
 		return nil, away, nil, err
 	}
 	switch {
-	case rec == nil && in.home.Of(c.ID) == in.policy.Country: // it could still be created, beside the staged rows
+	case rec == nil && in.home.Of(c.ID) == in.policy.Country: // a later create would collide with the staged rows
 		return nil, away, nil, registry.Errorf(registry.Conflict, "%s has never left this registry, so it cannot move back to it",
 			c.ID)
 	case rec == nil: // its first stay here
@@ -96,7 +100,8 @@ func (c *arrivalPage) admit(in inputs) (rec *record, away awayRow, known *Result
 	return rec, away, nil, err
 }
 
-// knownArrival returns the first result of the arrival by which the passport lives here, if it has this name.
+// knownArrival detects a duplicate: if the passport's current stay here began with the arrival statement of this
+// name, it returns the original result. Otherwise it returns nil.
 func knownArrival(r reader, rec *record, name registry.OpID) (*Result, error) {
 	if rec == nil || rec.arrivals() == 0 {
 		return nil, nil
@@ -134,7 +139,8 @@ func (rec *record) isCarried(seq uint64) bool {
 	return rec.arrivals() > 0 && seq <= rec.lineage.Moves[rec.arrivals()-1].Seq
 }
 
-// checkArrival returns the next page. Lineage.Arrive and attached.prove list the kinds of error.
+// checkArrival validates an arrival on the leader. It returns the next page to propose, or the original result of a
+// duplicate. Lineage.Arrive and bundledStatement.prove list the kinds of error.
 func checkArrival(in inputs, arrival *registry.Arrival, o *bundledStatement) (*arrivalPage, *Result, error) {
 	rec, err := loadRecord(in, arrival.Sub)
 	if err != nil {
@@ -166,6 +172,7 @@ func checkArrival(in inputs, arrival *registry.Arrival, o *bundledStatement) (*a
 	if known != nil || err != nil {
 		return nil, known, err
 	}
+	// If the passport has lived here before, its history must extend the one that left.
 	if rec != nil && (rec.lineage.Seq > l.Seq || s.History().Operations()[rec.lineage.Seq].Operation.Name != rec.lineage.Head) {
 		return nil, nil, registry.Errorf(registry.Conflict, "the history of %s is not the one that this registry had when the "+
 			"passport moved abroad", l.ID)
@@ -184,7 +191,7 @@ func checkArrival(in inputs, arrival *registry.Arrival, o *bundledStatement) (*a
 	return c, nil, err
 }
 
-// unpack turns the verified bundle of a closed passport into rows.
+// piecesOf converts the verified bundle of a closed passport into the pieces to stage and the last page.
 func piecesOf(history *registry.Replay, b *proof.Bundle) (pieces []piece, last *lastPage, err error) {
 	l := history.Lineage()
 	operations := history.Operations()
@@ -214,14 +221,16 @@ func piecesOf(history *registry.Replay, b *proof.Bundle) (pieces []piece, last *
 			pieces = append(pieces, piece{N: step.Seq, Op: op, Salt: e.Salt})
 		}
 	}
+	// The last two pieces are the transfer operation and the move that is being completed.
 	n := len(pieces) - 2
 	lineage := lineageToRow(*l)
 	return pieces[:n], &lastPage{Lineage: lineage, Moves: lineage.Moves, Transfer: pieces[n], Move: *pieces[n+1].Move}, nil
 }
 
-// bring returns the proved strands in the order of the record, with their providers' last statements. This
-// registry shows the endpoints of its own providers. So their statements travel only if they still stand.
-// None travels that is dated ahead: the provider could not replace it.
+// strandsToImport returns the proved strands in the order of the record, each with its provider's last statement.
+//
+// A statement is left out in two cases. If it is dated in the future, the provider could not replace it. If its
+// provider is registered here, it must still be valid, because this registry then serves the provider's endpoints.
 func strandsToImport(in inputs, inForce *registry.Record, proved []proof.Strand) (all []importedStrand, _ error) {
 	ids := map[string]bool{}
 	for _, digest := range inForce.Strands {
@@ -253,7 +262,8 @@ func strandsToImport(in inputs, inForce *registry.Record, proved []proof.Strand)
 	return all, nil
 }
 
-// fill puts as much into the page as fits, after the pieces that are staged.
+// fill skips the pieces that are staged already, and adds as many of the others as fit into the page. It adds last
+// if all pieces are in and there is room.
 func (c *arrivalPage) fill(pieces []piece, last *lastPage, staged uint64) error {
 	c.From = staged
 	size := 0
@@ -276,13 +286,14 @@ func (c *arrivalPage) fill(pieces []piece, last *lastPage, staged uint64) error 
 var errStaged = registry.Errorf(registry.Unavailable, "the registry has stored only a part of the moving passport's history so "+
 	"far: send the same request again to continue")
 
-// arrivalPage applies a page. A refusal comes before the first write.
+// applyArrivalPage stages a page, and completes the arrival if it is the last one. All checks that can reject the
+// command come before the first write.
 func (a *applier) applyArrivalPage(c *arrivalPage) (Result, error) {
 	rec, away, known, err := c.admit(a.inputs())
 	if known != nil || err != nil {
 		return resultOf(known), err
 	}
-	if away.Staged != c.From { // the same arrival is under way twice
+	if away.Staged != c.From { // a concurrent request for the same arrival has staged this page
 		return Result{More: true}, errStaged
 	}
 	var parsed *parsedLastPage
@@ -317,7 +328,7 @@ func (a *applier) applyArrivalPage(c *arrivalPage) (Result, error) {
 	return a.arrive(of, c.Last, parsed)
 }
 
-// stage writes a piece. An earlier stay may have left a row in its place.
+// stage writes the rows of a piece. They may replace rows from an earlier stay of the passport.
 func (a *applier) stage(of ref, p piece) error {
 	if p.Op == nil {
 		return a.w.setRow(of.move(int(p.N)), p.Move)
@@ -342,13 +353,13 @@ func (a *applier) stage(of ref, p piece) error {
 	return a.w.setRow(of.salt(p.N), &p.Salt)
 }
 
-// incoming is an arrived, parsed.
+// parsedLastPage is a lastPage with its signed objects parsed.
 type parsedLastPage struct {
 	lineage    *registry.Lineage
 	record     *registry.Record
 	arrival    *registry.Arrival
 	strands    []registry.Disclosure
-	statements []*registry.Acceptance // of strands; nil for none
+	statements []*registry.Acceptance // parallel to strands; nil for a strand without a statement
 }
 
 func (last *lastPage) parse(id registry.ID) (parsed *parsedLastPage, err error) {
@@ -381,7 +392,7 @@ func (last *lastPage) parse(id registry.ID) (parsed *parsedLastPage, err error) 
 	return parsed, err
 }
 
-// arrive writes the record, its journal entry, and one more for each statement that travels.
+// arrive writes the record's row, the journal entry of the arrival, and one more entry for each imported statement.
 func (a *applier) arrive(of ref, last *lastPage, parsed *parsedLastPage) (Result, error) {
 	l := parsed.lineage
 	move := &last.Move

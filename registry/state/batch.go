@@ -7,6 +7,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// This file defines the content of a Raft entry, a Batch of commands, and its encoding.
+
 // Limits of one Raft entry (DESIGN 8).
 const (
 	MaxCommands   = 1024
@@ -18,8 +20,9 @@ const (
 // batchVersion is the first byte of an encoded batch.
 const batchVersion = 1
 
-// Pin names a record that the proposer's checks relied on, with its head at that time. If the head has
-// changed at Apply, the command is refused with Result.Moved, and the proposer must check again.
+// Pin is a precondition of a command: it names a record that the leader's check relied on, and the record's head at
+// that time. If the head has changed when the command is applied, the command is rejected with Result.Moved, and the
+// leader must check it again.
 type Pin struct {
 	_    struct{} `cbor:",toarray"`
 	ID   registry.ID
@@ -53,6 +56,7 @@ type Batch struct {
 	Commands []Command
 }
 
+// batchBody is the encoded form of a Batch.
 type batchBody struct {
 	_        struct{} `cbor:",toarray"`
 	Time     registry.Millis
@@ -60,26 +64,29 @@ type batchBody struct {
 	Commands []Command
 }
 
-// Result says what a command did. Err is nil or has a kind of package registry.
-//
-// Known means that the same object was accepted before. ID, Op, Seq and Position then describe that first
-// acceptance. Moved means that the head of a pinned record has changed: nothing was done, Err says so, and
-// the proposer must check and propose again.
-//
-// Index is the applied index at which the result holds: the index of the entry, or of the state in which a
-// Check found a known object. A node that has applied Index shows what the result describes. Incarnation is
-// the number of the journal's incarnation that Index and Position belong to; it is 0 at level 1.
+// Result is the result of one command.
 type Result struct {
-	Err      error
-	Index    uint64
-	Known    bool
-	Moved    bool
-	More     bool          // one page of an arrival is done: Err says so, and the proposer must check and propose again
-	ID       registry.ID   // of the record; empty for what is about no record
-	Op       registry.OpID // name of the signed object; empty if nothing was signed
-	Seq      uint64        // JournalEntry.Seq, or the version, level or incarnation number
-	Position uint64        // in the journal; 0 for a policy and for what has no entry there
+	// Err is nil, or the reason why the command was rejected. It has a kind of package registry.
+	Err error
 
+	// Index is the Raft index at which the result holds: that of the entry, or the applied index at which Check
+	// found a duplicate. A node that has applied Index shows what the result describes.
+	Index uint64
+
+	// Known means that the object is a duplicate. ID, Op, Seq and Position then describe the original.
+	Known bool
+
+	// Moved means that the head of a pinned record has changed, so nothing was applied. More means that one page of
+	// an arrival was applied and others remain. In both cases Err is set, and the leader must check and propose again.
+	Moved bool
+	More  bool
+
+	ID       registry.ID   // the record concerned; empty if there is none
+	Op       registry.OpID // name of the signed object; empty if nothing was signed
+	Seq      uint64        // JournalEntry.Seq, or the number of the policy version, level or incarnation
+	Position uint64        // position in the journal; 0 for a policy and for a command without a journal entry
+
+	// Incarnation is the number of the journal's incarnation that Index and Position belong to. It is 0 at level 1.
 	Incarnation uint64
 }
 
@@ -91,8 +98,8 @@ type Entry struct {
 	Data          []byte
 }
 
-// Encode returns one version byte and the batch in deterministic CBOR. It fails if the batch exceeds a limit,
-// which is a defect of the caller.
+// Encode returns one version byte followed by the batch in deterministic CBOR. It fails if the batch exceeds a limit,
+// which is a bug in the caller.
 func (b *Batch) Encode() ([]byte, error) {
 	if err := b.check(); err != nil {
 		return nil, fmt.Errorf("encode batch: %w", err)
@@ -108,8 +115,8 @@ func (b *Batch) Encode() ([]byte, error) {
 	return data.Bytes(), nil
 }
 
-// UnknownVersionError stops a node at something that only a newer release understands. Skipping it would fork
-// the state.
+// UnknownVersionError reports data that only a newer release understands. The node must stop, because skipping the
+// data would fork the state.
 type UnknownVersionError struct {
 	What      string
 	Got, Want uint64
@@ -120,11 +127,11 @@ func (e *UnknownVersionError) Error() string {
 	return fmt.Sprintf("%s %d is not known to this release, which knows up to %d: upgrade this node", e.What, e.Got, e.Want)
 }
 
-// UnreadableError stops a node at a committed command that it cannot read. A leader proposes only what it can
-// read itself, so other nodes have applied the command. Refusing it here would fork the state.
+// UnreadableError reports a committed command that this release cannot parse. The node must stop. A leader proposes
+// only what it can parse itself, so other nodes have applied the command, and rejecting it here would fork the state.
 type UnreadableError struct {
 	What CommandType
-	Why  string // the parser's message; not wrapped, because its kind would make this look like a refusal
+	Why  string // the parser's message; not wrapped, because its kind would make this look like a rejected command
 }
 
 // Error implements error.
@@ -134,8 +141,8 @@ func (e *UnreadableError) Error() string {
 
 func (c *Command) unreadable(why error) error { return &UnreadableError{c.Type, why.Error()} }
 
-// DecodeBatch decodes what Encode returned. It checks sizes before it allocates memory for them. The error
-// wraps an *UnknownVersionError, or it says how the entry is damaged. Either must stop the node.
+// DecodeBatch decodes the output of Encode. It checks sizes before it allocates memory for them. The error either
+// wraps an *UnknownVersionError or says how the entry is damaged. In both cases the node must stop.
 func DecodeBatch(data []byte) (*Batch, error) {
 	switch {
 	case len(data) == 0:
@@ -163,6 +170,7 @@ func DecodeBatch(data []byte) (*Batch, error) {
 // overflow.
 const maxTime registry.Millis = 1 << 48
 
+// check enforces the limits of a batch.
 func (b *Batch) check() error {
 	if n := len(b.Commands); n < 1 || n > MaxCommands {
 		return fmt.Errorf("the batch has %d commands: expected 1 to %d", n, MaxCommands)

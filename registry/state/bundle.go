@@ -13,19 +13,23 @@ import (
 	"github.com/dcann/dcann/registry/state/trees"
 )
 
-// ErrUnpublished says that there is no checkpoint under which anything can be proved. Its kind is
-// Unavailable.
+// This file builds proof bundles (DESIGN 13). A bundle proves a record to a client that does not trust this node. It
+// has the record's signed history, and Merkle proofs that tie the history to the published checkpoint.
+
+// ErrUnpublished means that no checkpoint has been published, so nothing can be proved. Its kind is Unavailable.
 var ErrUnpublished = registry.Errorf(registry.Unavailable,
 	"this registry has published no checkpoint of its log yet: try again; if this persists, "+
 		"its operator must check that its witnesses answer, or set checkpoint-key on all voters and run dcann cluster upgrade")
 
-// Bundle returns one page of the proof of a record, or of its absence, as of the published seal (DESIGN 13).
-// It shows public strands, and q.Disclosures. step is called for each entry and strand, and its error ends
-// the work.
+// Bundle returns one page of the proof of a record, or of its absence, as of the published seal. The bundle includes
+// the public strands and those of q.Disclosures. step is called for each entry and strand, and can abort the work by
+// returning an error.
 //
-// The error's kind is Unavailable if nothing is published, or if the record was erased after the seal. It is
-// Misdirected for a record that never lived here, NotFound for a version that the record did not have then,
-// and Conflict if q claims to know entries that the published log does not have.
+// The error's kind is:
+//   - Unavailable if nothing is published, or if the record was erased after the seal;
+//   - Misdirected if the record has never been registered here;
+//   - NotFound if the record did not have q.Version at the time of the seal;
+//   - Conflict if q claims to know entries that the published log does not have.
 func (l Log) Bundle(ctx context.Context, id registry.ID, q proof.Query, step func() error) (*proof.Bundle, error) {
 	return l.prove(ctx, func(p *prover) error {
 		p.step = step
@@ -33,9 +37,10 @@ func (l Log) Bundle(ctx context.Context, id registry.ID, q proof.Query, step fun
 	})
 }
 
-// SubjectBundle returns the proof of what the published map says of any subject. It has no signed object:
-// everybody can read subjects in the log, and an acceptance names its passport. Only the policy comes with
-// its history, and the root zone with its last entry: both are public. The error's kind is Unavailable.
+// SubjectBundle returns the proof of the published map's entry for any subject. The error's kind is Unavailable.
+//
+// The bundle contains no signed objects, because anyone can read subjects from the log, and an acceptance would reveal
+// its passport. The exceptions are public: the policy comes with its history, and the root zone with its last entry.
 func (l Log) SubjectBundle(ctx context.Context, subject merkle.Key) (*proof.Bundle, error) {
 	return l.prove(ctx, func(p *prover) error {
 		p.step = ctx.Err
@@ -51,23 +56,24 @@ func (l Log) SubjectBundle(ctx context.Context, subject merkle.Key) (*proof.Bund
 	})
 }
 
-// prover makes one bundle. Its rows may be newer than the seal. So it takes from them only as many entries as
-// the sealed map counts. No older rows are held for it, since they would hold up erasure.
+// prover builds one bundle. It reads the current rows, which may be newer than the seal, so it uses only as many
+// entries of a history as the sealed map counts. Keeping a snapshot of the seal's rows would delay erasure.
 type prover struct {
 	committed
 	home    registry.Home
 	country registry.Country
-	pub     *Publication
+	pub     *Publication // the checkpoint that the proofs lead to
 	bundle  *proof.Bundle
-	bytes   int // of the entries in bundle
-	step    func() error
+	bytes   int          // total size of the entries in bundle
+	step    func() error // see Log.Bundle
 
 	// Only for Log.Bundles.
-	omitPolicy bool                        // the policy is proved in a bundle of its own
-	providers  map[registry.ID]proof.Bytes // proofs that were made for an earlier bundle
+	omitPolicy bool                        // the policy is proved in a separate bundle
+	providers  map[registry.ID]proof.Bytes // cache of the providers' map proofs
 }
 
-// prove lets fill complete a bundle under the published checkpoint.
+// prove builds a bundle for the published checkpoint, with fill adding the content. If a newer checkpoint is
+// published meanwhile, it starts again.
 func (l Log) prove(ctx context.Context, fill func(*prover) error) (*proof.Bundle, error) {
 	for {
 		next := l.NextPublished()
@@ -86,9 +92,10 @@ func (l Log) prove(ctx context.Context, fill func(*prover) error) (*proof.Bundle
 	}
 }
 
-// errSuperseded says that the rows have a newer checkpoint already, and may have dropped the older map.
+// errSuperseded means that the database has a newer checkpoint, so the rows of the older map may be gone.
 var errSuperseded = errors.New("a newer checkpoint was published while the proof was being built")
 
+// proveUnder is one attempt of prove, on a snapshot of the database.
 func (l Log) proveUnder(pub *Publication, fill func(*prover) error) (*proof.Bundle, error) {
 	snap := l.s.snapshot()
 	defer snap.close()
@@ -112,6 +119,7 @@ func (l Log) proveUnder(pub *Publication, fill func(*prover) error) (*proof.Bund
 	return p.bundle, nil
 }
 
+// lookUp returns a subject's entry in the published map, and the proof of that entry.
 func (p *prover) lookUp(subject merkle.Key) (merkle.Opening, proof.Bytes, error) {
 	return trees.Prove(p, *p.pub.subjects, subject)
 }
@@ -140,6 +148,7 @@ func (p *prover) entry(position uint64, compact string) (proof.Entry, error) {
 	return proof.Entry{Time: row.entry.Time, Salt: *row.entry.Salt, JWS: compact}, p.step()
 }
 
+// record adds the proof of a record, or of its absence, to the bundle.
 func (p *prover) record(id registry.ID, q proof.Query) error {
 	opening, proved, err := p.lookUp(merkle.RecordKey(string(id)))
 	h := &proof.History{ID: id, Map: proved}
@@ -179,10 +188,10 @@ func (p *prover) record(id registry.ID, q proof.Query) error {
 			return err
 		}
 	}
-	return p.contents(rec, opening.Count-1, opening, q) // of a passport, each leaf is an operation
+	return p.contents(rec, opening.Count-1, opening, q) // each leaf of a passport is an operation
 }
 
-// contents adds what follows the history. seq is that of the last operation under the seal.
+// contents adds the requested version and the strands, which follow the history. seq is the last sealed operation.
 func (p *prover) contents(rec *record, seq uint64, opening merkle.Opening, q proof.Query) (err error) {
 	if q.Version != "" {
 		seq, err = p.version(rec, q.Version)
@@ -203,7 +212,7 @@ func unknownEntries(parameter string, from, count uint64) error {
 			"ask with consistency=linearizable, or without %[1]s", parameter, from, count)
 }
 
-// version names an operation as the version that the bundle shows, and returns its seq.
+// version selects the operation op as the version that the bundle shows, and returns its seq. op must be sealed.
 func (p *prover) version(rec *record, op registry.OpID) (uint64, error) {
 	seq, found, err := findOperation(p, rec, op)
 	if found && err == nil {
@@ -218,7 +227,7 @@ func (p *prover) version(rec *record, op registry.OpID) (uint64, error) {
 	return seq, err
 }
 
-// policies adds the history of the policy, without the first from entries.
+// policies adds the history of the policy, skipping the first from entries.
 func (p *prover) policies(from uint64) error {
 	if p.omitPolicy {
 		return nil
@@ -248,11 +257,10 @@ func (p *prover) policies(from uint64) error {
 	return nil
 }
 
-// pageBytes is the size of signed objects at which a page ends. It leaves room for the strands and their
-// proofs.
+// pageBytes is the total size of signed objects at which a page ends. It leaves room for the strands and their proofs.
 const pageBytes = proof.MaxBundle / 4
 
-// history adds a page of the entries of a record that has count leaves, without the first from leaves.
+// history adds one page of the entries of a record that has count leaves, skipping the first from leaves.
 func (p *prover) history(rec *record, from, count uint64) error {
 	// A passport has one leaf per operation, so the cursor can jump to from. An organisation also has leaves for
 	// its standing, so its history is read from the start.
@@ -278,7 +286,7 @@ func (p *prover) history(rec *record, from, count uint64) error {
 	return nil
 }
 
-// pageEnds reports whether the record's next entry belongs on another page, and says so in the bundle.
+// pageEnds reports whether the page is full. If it is, pageEnds sets More in the bundle.
 func (p *prover) pageEnds() bool {
 	h := p.bundle.Record
 	h.More = len(h.Entries) == proof.MaxEntries || len(h.Entries) > 0 && p.bytes >= pageBytes
@@ -290,12 +298,12 @@ func (p *prover) add(e proof.Entry) {
 	p.bytes += len(e.JWS)
 }
 
-// walk goes through the entries of a record in the order of the journal. It counts the leaves behind it.
+// historyCursor iterates over the entries of a record in journal order. It counts the leaves that it has passed.
 type historyCursor struct{ operations, standings uint64 }
 
 func (w *historyCursor) leaves() uint64 { return w.operations + w.standings }
 
-// next returns the next operation or status. There must be one.
+// next returns the next operation or status statement, whichever comes first in the journal. One must exist.
 func (w *historyCursor) next(p *prover, rec *record) (e proof.Entry, err error) {
 	var op *operationRow
 	if w.operations <= rec.lineage.Seq {
@@ -324,6 +332,7 @@ func (w *historyCursor) next(p *prover, rec *record) (e proof.Entry, err error) 
 	if err != nil || rec.Standing == nil {
 		return e, err
 	}
+	// An operation that changed the organisation's standing has a second journal entry.
 	second, err := p.journal(op.Position + 1) // at least the seal follows
 	if err == nil && second.object != nil && *second.object == own {
 		w.standings++
@@ -332,8 +341,8 @@ func (w *historyCursor) next(p *prover, rec *record) (e proof.Entry, err error) 
 	return e, err
 }
 
-// strands adds the public and the known strands of the record that operation seq carried, and their
-// providers.
+// strands adds the strands of the record version seq, and their providers. It includes the public strands and the
+// strands whose disclosures the client has sent (known).
 func (p *prover) strands(rec *record, seq uint64, known []registry.Disclosure) error {
 	// Fast path: the record's row has all strands of its current version, in the right order.
 	if seq == rec.lineage.RecordSeq && rec.Kept == 0 && len(known) == 0 {
@@ -373,6 +382,7 @@ func (p *prover) strands(rec *record, seq uint64, known []registry.Disclosure) e
 	return nil
 }
 
+// strand adds one strand with its provider's last sealed statement, and the provider if it is registered here.
 func (p *prover) strand(rec *record, d registry.Disclosure) error {
 	if err := p.step(); err != nil {
 		return err

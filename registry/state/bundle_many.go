@@ -8,11 +8,12 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Bundles proves several records under one seal. It calls each with the bundle of the policy, without its first
-// policyFrom entries, and then with that of each record, without the policy. An error of each ends the work.
+// Bundles proves several records against the same checkpoint, and passes the bundles to the callback each. The first
+// bundle proves the policy, skipping its first policyFrom entries. One bundle per record follows, in the order of
+// ids and without the policy. An error from each aborts the work.
 //
-// Instead of a bundle, each gets nil if that has more than steps entries and strands, or if Bundle would return an
-// error for it. The error's kind is Unavailable, or Conflict for policyFrom.
+// each receives nil for a record if Bundle would fail for it, or if its bundle needs more than steps entries and
+// strands, or more than one page. The error's kind is Unavailable, or Conflict if policyFrom is too high.
 func (l Log) Bundles(ctx context.Context, ids []registry.ID, policyFrom uint64, steps int, each func(*proof.Bundle) error) error {
 	_, err := l.prove(ctx, func(p *prover) error {
 		p.step = ctx.Err
@@ -53,7 +54,7 @@ func (l Log) Bundles(ctx context.Context, ids []registry.ID, policyFrom uint64, 
 	return err
 }
 
-// provider returns the proof of a provider from the map.
+// provider returns the map proof of a provider. It uses the cache p.providers if there is one.
 func (p *prover) provider(id registry.ID) (proof.Bytes, error) {
 	if cached := p.providers[id]; cached != nil {
 		return cached, nil

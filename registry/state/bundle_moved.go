@@ -8,8 +8,11 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// moved completes the bundle of a passport that has a transfer. Its history has entries of other countries
-// too, so q.From does not count leaves of this log.
+// This file builds the proof bundle of a passport that has moved between countries. Its history is a sequence of
+// steps: operations, the closing by each old registry, and the arrival at each new one.
+
+// movedRecord adds the proof of a passport that has a transfer operation. q.From counts the steps in all countries,
+// whereas sealed.Count counts only the leaves of this registry's log.
 func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) error {
 	h := p.bundle.Record
 	l := rec.lineage
@@ -33,7 +36,7 @@ func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) 
 	case rec.Op == nil && h.To == "":
 		return registry.Errorf(registry.Unavailable, "%s has moved after the newest published checkpoint, "+
 			"so there is no proof of that yet: try again", rec.id)
-	case rec.Op == nil || h.To != "" && last.Move < rec.arrivals(): // purged, or back since the seal
+	case rec.Op == nil || h.To != "" && last.Move < rec.arrivals(): // it was purged, or has returned since the seal
 		return nil
 	case q.From > all:
 		return unknownEntries("from", q.From, all)
@@ -64,7 +67,7 @@ func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) 
 	return p.contents(rec, last.Seq, sealed, q)
 }
 
-// steps adds a page of the first count steps, without the first from.
+// steps adds one page of the first count steps, skipping the first from steps.
 func (p *prover) steps(rec *record, from, count uint64) error {
 	p.bundle.Record.From = from
 	var n uint64
@@ -85,6 +88,7 @@ func (p *prover) steps(rec *record, from, count uint64) error {
 	return nil
 }
 
+// stepEntry returns the signed object of a step, with the time and the salt of its leaf.
 func (p *prover) stepEntry(rec *record, step registry.Step) (e proof.Entry, err error) {
 	op, err := operationAt(p, rec, step.Seq)
 	if err != nil {

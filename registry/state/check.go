@@ -6,21 +6,24 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Proposal is a command that passed its checks. Its field is unexported, so only this package can put a
-// command into a Proposal.
+// This file has the checks that the leader runs before it proposes a command to Raft.
+
+// Proposal is a command that has passed its checks. Only this package can construct one, so an unchecked command
+// cannot be proposed.
 type Proposal struct{ command Command }
 
 // Command returns the command to put into a Batch. The caller must not modify it.
 func (p Proposal) Command() Command { return p.command }
 
-// at returns the times that a check at the leader's time clock uses.
+// times returns the times against which the leader validates an object when its clock shows clock.
 func (cur *visibleState) times(clock registry.Millis) checkTimes {
 	return checkTimes{now: max(clock, cur.counters.LastTime+1), clock: clock}
 }
 
-// dated sets the index and the incarnation of a known result. The index comes from the row, which is read
-// last, because p may be older than the rows that were read. The incarnation in p is right: a node that must
-// begin a new incarnation does so before it accepts writes as leader.
+// withIndex sets Index and Incarnation in the result of a duplicate. It passes err and a nil result through.
+//
+// The index is read from the database after all other rows, because cur may be older than those rows. The incarnation
+// in cur is up to date: a node that must begin a new incarnation does so before it accepts writes as leader.
 func (cur *visibleState) withIndex(r reader, known *Result, err error) (*Result, error) {
 	if err != nil || known == nil {
 		return nil, err
@@ -34,13 +37,14 @@ func (cur *visibleState) withIndex(r reader, known *Result, err error) (*Result,
 	return known, nil
 }
 
-// Check judges o as the leader does before it proposes. now is the leader's clock. It returns one of three
-// things: a proposal, the first result of an object that was accepted before, or an error. All three hold for
-// the state as applied on this node. Tell a client of a refusal only after confirming that this node is
-// current (DESIGN 2).
+// Check validates o on the leader, before it is proposed. now is the leader's clock. Check returns exactly one of:
+// a proposal, the original result if o is a duplicate, or an error.
 //
-// The error's kind is Unavailable while there is no policy, Invalid for an object of a higher level, and
-// Internal if the store fails. Otherwise it is a kind that the rule for the type lists: Lineage.Check,
+// The answer reflects what this node has applied. Before reporting a rejection to a client, confirm that the node is
+// up to date (DESIGN 2).
+//
+// The error's kind is Unavailable while there is no policy, Invalid for an object that needs a higher level, and
+// Internal if the store fails. Otherwise it is a kind that the rule for the object's type lists: Lineage.Check,
 // Accreditation.Check, AcceptanceState.Check or SignedPolicy.Check.
 func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result, error) {
 	cur := s.visible.Load()
@@ -60,7 +64,7 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 	}
 	in := inputs{home: s.home, checkTimes: cur.times(now), policy: cur.policy, counters: cur.counters, proposing: true,
 		zone: s.rootZone, epoch: cur.incarnations.Present().Number}
-	if op, ok := o.(*registry.Operation); ok && op.Act == registry.Create { // mostly finds no row
+	if op, ok := o.(*registry.Operation); ok && op.Act == registry.Create { // the record usually does not exist
 		r := &bloomReader{db: s.db}
 		defer r.close()
 		in.reader = r
@@ -104,5 +108,5 @@ func (s *Store) LevelProposal(level uint32) (Proposal, error) {
 	return Proposal{Command{Type: LevelCommand, Bytes: levelBytes(level)}}, nil
 }
 
-// TickProposal returns a proposal without content. Applying it does the work that is due (Store.DueTick).
+// TickProposal returns an empty proposal. Its Raft entry triggers the scheduled work that is due (Store.DueTick).
 func TickProposal() Proposal { return Proposal{Command{Type: TickCommand}} }

@@ -8,27 +8,30 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// commandSpec is what the state knows of one type of command. The rows are in the table commands (level.go).
+// commandSpec describes how the state machine handles one type of command. The table commands (level.go) has one
+// spec for each type.
 type commandSpec struct {
 	command CommandType
-	name    string // of what the command carries, for errors
-	level   uint32 // first level that allows it; below that, Apply stops the node
+	name    string // what the command carries, for error messages
+	level   uint32 // the lowest level that allows the command; at a lower level, applying it stops the node
 	apply   func(*applier, *Command) (Result, error)
 
-	// The rest is for signed objects only.
+	// The remaining fields are set only for commands that carry a signed object.
 
-	typ      string // the type of their JWS
+	typ      string // the typ header of the object's JWS
 	parse    func([]byte) (registry.Signed, error)
 	validate func(inputs, registry.Signed) (outcome, error)
 
-	// space is the key space of statements. A key is space ‖ ref ‖ … ‖ count 8, and ref is the record that
-	// the statement is about. Erasing the record removes its statements from the space, with their salts and
-	// their names. entries are the types of their journal entries.
-	space   byte
+	// space is the key space that stores statements of this type. A key is space ‖ ref ‖ … ‖ count (8 bytes), where
+	// ref is the record that the statement is about. Erasing the record removes these rows, the salts of their
+	// journal entries, and their rows in spaceStatement.
+	space byte
+
+	// entries are the types of the journal entries of these statements.
 	entries []registry.EntryType
 }
 
-// specOf returns the row of a type of command, or nil if this release does not know it.
+// specOf returns the spec of a type of command, or nil if this release does not know the type.
 func specOf(t CommandType) *commandSpec {
 	i := slices.IndexFunc(commands, func(r commandSpec) bool { return r.command == t })
 	if i < 0 {
@@ -37,8 +40,7 @@ func specOf(t CommandType) *commandSpec {
 	return &commands[i]
 }
 
-// CommandOf returns the type of the command that carries objects whose JWS has this type. It returns 0 if no
-// command does.
+// CommandOf returns the type of command that carries signed objects with this typ header, or 0 if there is none.
 func CommandOf(typ string) CommandType {
 	i := slices.IndexFunc(commands, func(r commandSpec) bool { return r.typ == typ && typ != "" })
 	if i < 0 {
@@ -47,7 +49,7 @@ func CommandOf(typ string) CommandType {
 	return commands[i].command
 }
 
-// CommandFor returns the type under which Parse reads the Bytes of o.
+// CommandFor returns the type of command that carries o. Parse needs it to parse o.Bytes().
 func CommandFor(o registry.Signed) CommandType {
 	if o, ok := o.(*bundledStatement); ok {
 		return o.command
@@ -55,7 +57,7 @@ func CommandFor(o registry.Signed) CommandType {
 	return CommandOf(o.Message().Header().Typ)
 }
 
-// level applies a command that raises the level.
+// applyLevel raises the level (the cluster version), and runs the migration of each level that it passes.
 func (a *applier) applyLevel(c *Command) (Result, error) {
 	if len(c.Bytes) != 4 {
 		return Result{}, c.unreadable(fmt.Errorf("the Raft command to raise the feature level is malformed: it has %d bytes: "+
@@ -70,16 +72,19 @@ func (a *applier) applyLevel(c *Command) (Result, error) {
 	}
 	before := a.counters.Level
 	a.counters.Level = level
-	if before < 2 { // the first incarnation shares its whole past: there was no other history before
+	// Level 2 begins the first incarnation. No other history exists, so it diverges from nothing.
+	if before < 2 {
 		if _, err := a.beginIncarnation(a.counters.NextPosition, a.w.applied.Index); err != nil {
 			return Result{}, err
 		}
 	}
+	// The index of names is rewritten in the background.
 	if before < namesLevel && level >= namesLevel {
 		if err := a.refoldFrom(ref{}); err != nil {
 			return Result{}, err
 		}
 	}
+	// The log needs an entry for the policy in force.
 	if before < LogLevel && level >= LogLevel && a.pending.policy != nil {
 		message, err := policyMessage(a.w, a.counters.Policy)
 		if err != nil {
@@ -92,7 +97,7 @@ func (a *applier) applyLevel(c *Command) (Result, error) {
 	return Result{Seq: uint64(level)}, nil
 }
 
-// tick applies a command without content. The entry itself makes Apply do the work that is due.
+// applyTick does nothing. The command exists because every Raft entry runs the scheduled work that is due.
 func (a *applier) applyTick(c *Command) (Result, error) {
 	if len(c.Bytes) > 0 {
 		return Result{}, c.unreadable(fmt.Errorf("the Raft command is malformed: it has %d bytes of content: expected none",
@@ -101,4 +106,5 @@ func (a *applier) applyTick(c *Command) (Result, error) {
 	return Result{}, nil
 }
 
+// levelBytes encodes the content of a LevelCommand.
 func levelBytes(level uint32) []byte { return binary.BigEndian.AppendUint32(nil, level) }

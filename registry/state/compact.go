@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// Compact rewrites all files, so that they hold only what the state needs. Pebble would get there by itself
-// in time. It takes minutes for a million records. Reads and Apply go on meanwhile.
+// Compact runs a full compaction, so that the files hold only live data. Pebble's background compactions reach the
+// same result eventually. It takes minutes for a million records. Reads and ApplyBatch continue meanwhile.
 func (s *Store) Compact(ctx context.Context) error {
 	if err := s.Flush(); err != nil {
 		return err

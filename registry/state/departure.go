@@ -11,37 +11,43 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// This file is the donor's side of a move (DESIGN 14): it closes a passport, and later purges it.
+// This file handles a passport that moves from this registry, the donor, to another one (DESIGN 14):
+//
+//  1. The holder signs a transfer operation (checkTransfer).
+//  2. When the transfer can no longer be undone, the donor closes the passport (closeIfFinal).
+//  3. The donor receives the proof that the passport has arrived (applyDeparture).
+//  4. After keptAfterArrival, the donor deletes all but a tombstone (purgeAway).
 
-// keptAfterArrival is how long a donor keeps a passport after it was shown the proof of its arrival.
+// keptAfterArrival is how long the donor keeps a passport's rows after it has received the proof of arrival.
 const keptAfterArrival = 30 * 24 * time.Hour
 
-// moveRow is a row of spaceMove: what the leaves of one move commit to. Their journal entries have no salts.
-// At the donor, it has only MovedSalt.
+// moveRow is a row of spaceMove. It has the data that the two leaves of a move commit to, including their salts,
+// which the journal entries do not store. At the donor, only MovedSalt is set.
 type moveRow struct {
 	_           struct{} `cbor:",toarray"`
 	MovedSalt   [32]byte
 	Closing     []byte // proof.Closing as JSON
 	Arrival     string // compact JWS
 	ArrivedSalt [32]byte
-	Position    uint64 // of the arrival, at the recipient
+	Position    uint64 // journal position of the arrival, at the recipient
 }
 
-// awayRow is a row of spaceAway. It says when the rows of a passport that does not live here are purged.
-// The rows are left from an earlier stay, or are the staged part of its history.
+// awayRow is a row of spaceAway. It exists for a passport that has rows here but does not reside here: the passport
+// has left, or its arrival is being staged. The rows are purged after Until.
 type awayRow struct {
 	_      struct{} `cbor:",toarray"`
 	Until  registry.Millis
-	Chain  merkle.Hash // of the history that is being staged, at its donor
-	Staged uint64      // how many of its pieces are here
+	Chain  merkle.Hash // the donor's hash chain of the history that is being staged
+	Staged uint64      // number of pieces staged so far
 }
 
+// loadAway returns the awayRow of a passport, or the zero awayRow if it has none.
 func loadAway(r reader, of ref) (row awayRow, err error) {
 	_, err = r.view(of.keyIn(spaceAway), func(v []byte) error { return decodeRow(v, &row) })
 	return row, err
 }
 
-// setAway replaces a row of spaceAway and its due row. The zero awayRow stands for none.
+// setAway replaces the awayRow old by next, and reschedules the purge. A zero next deletes the row.
 func (a *applier) setAway(of ref, old, next awayRow) error {
 	if err := a.w.del(dueKey(old.Until, purgeAway, of, nil)); err != nil {
 		return err
@@ -56,7 +62,7 @@ func (a *applier) setAway(of ref, old, next awayRow) error {
 	return a.w.setRow(of.keyIn(spaceAway), &next)
 }
 
-// checkTransfer refuses a transfer after which the passport could not arrive. Only proposers call it.
+// checkTransfer rejects a transfer if the destination could not accept the passport. Only the leader calls it.
 func checkTransfer(in inputs, op *registry.Operation, rec *record) error {
 	if _, err := in.zone(op.To); err != nil {
 		return err
@@ -64,7 +70,8 @@ func checkTransfer(in inputs, op *registry.Operation, rec *record) error {
 	if _, err := in.zone(in.policy.Country); err != nil {
 		return err
 	}
-	// A closing has all policies, and so has each page of the bundle. The other half is for the checkpoint.
+	// The closing proof, like each page of the bundle, contains all policies. They may fill half of its size limit;
+	// the other half is reserved for the checkpoint.
 	policyBytes := 0
 	for version := uint64(1); version <= in.counters.Policy; version++ {
 		m, err := policyMessage(in, version)
@@ -96,8 +103,8 @@ func checkTransfer(in inputs, op *registry.Operation, rec *record) error {
 	return nil
 }
 
-// closeIfFinal does the work that a transfer has scheduled. The transfer may have been undone since, or the
-// recovery window may have grown.
+// closeIfFinal runs the task that a transfer has scheduled: it closes the passport. It does nothing if the transfer
+// was undone, and reschedules the task if the recovery window has grown. due is the key of the task.
 func (a *applier) closeIfFinal(due []byte, of ref) error {
 	rec, err := loadRecord(a.w, of.id())
 	if err != nil {
@@ -124,21 +131,22 @@ func (a *applier) closeIfFinal(due []byte, of ref) error {
 	return a.w.setRow(of.key(), &rec.recordRow)
 }
 
+// appendMoveEntry appends the journal entry of a closing or an arrival.
 func (a *applier) appendMoveEntry(t registry.EntryType, l *registry.Lineage, salt [32]byte, m jws.Message) (position uint64) {
 	return a.appendRow(journalRow{entry: JournalEntry{Type: t, Subject: l.ID.Subject(), Seq: l.Seq, Time: a.now,
 		Commitment: commitment(salt, m)}})
 }
 
-// departure is the command which says that a passport that was closed here has arrived.
+// departure is the content of a DepartureCommand: a passport that was closed here has arrived in its new country.
 type departure struct {
 	_    struct{} `cbor:",toarray"`
 	ID   registry.ID
-	Name registry.OpID // of the arrival
-	Seq  uint64        // of the transfer
+	Name registry.OpID // name of the arrival statement
+	Seq  uint64        // seq of the transfer operation
 }
 
-// departed returns the closed passport that c is about, and the result of c. That is Known if nothing is left
-// to do.
+// loadClosed returns the closed passport that c is about, and the result of c. The result is Known if the passport is
+// purged already, or its purge is scheduled.
 func (c *departure) loadClosed(r reader) (*record, Result, error) {
 	rec, err := loadRecord(r, c.ID)
 	switch {
@@ -155,6 +163,8 @@ func (c *departure) loadClosed(r reader) (*record, Result, error) {
 	return rec, Result{ID: c.ID, Op: c.Name, Seq: rec.lineage.Seq, Position: rec.Position, Known: known}, err
 }
 
+// checkDeparture validates a proof of arrival on the leader. It returns the command's content, or the result of a
+// duplicate.
 func checkDeparture(in inputs, arrival *registry.Arrival, o *bundledStatement) (*departure, *Result, error) {
 	c := &departure{ID: arrival.Sub, Name: arrival.Name}
 	rec, res, err := c.loadClosed(in)
@@ -164,10 +174,12 @@ func checkDeparture(in inputs, arrival *registry.Arrival, o *bundledStatement) (
 	if err := arrival.CheckSigner(rec.Rotation); err != nil {
 		return nil, nil, err
 	}
+	// The passport may have lived in the destination before. It has arrived if the destination's log has more leaves
+	// for it than those earlier stays account for.
 	to := rec.lineage.LastMove().To
 	before := uint64(0)
 	for step := range rec.lineage.Steps() {
-		if step.Country == to { // it may have lived there earlier
+		if step.Country == to {
 			before++
 		}
 	}
@@ -179,6 +191,7 @@ func checkDeparture(in inputs, arrival *registry.Arrival, o *bundledStatement) (
 	return c, nil, err
 }
 
+// applyDeparture schedules the purge of the passport.
 func (a *applier) applyDeparture(c *departure) (Result, error) {
 	rec, res, err := c.loadClosed(a.w)
 	if err != nil || res.Known {
@@ -187,7 +200,8 @@ func (a *applier) applyDeparture(c *departure) (Result, error) {
 	return res, a.setAway(rec.ref, awayRow{}, awayRow{Until: a.now.Add(keptAfterArrival)})
 }
 
-// vacate makes a tombstone of a closed passport, which says where it has gone. rec can be nil.
+// tombstoneMoved replaces the row of a closed passport by a tombstone that names its new country. It does nothing if
+// rec is nil or a tombstone already.
 func (a *applier) tombstoneMoved(rec *record) error {
 	if rec == nil || rec.Op == nil {
 		return nil
@@ -204,8 +218,8 @@ func (a *applier) tombstoneMoved(rec *record) error {
 	return a.w.setRow(rec.ref.key(), &recordRow{Lineage: rec.Lineage, Position: rec.Position})
 }
 
-// purgeAway removes up to budget rows of a passport that does not live here. The counts of its strands stay:
-// if it comes back, their leaves go on from there.
+// purgeAway removes up to budget rows of a passport that does not reside here, and returns the budget used. It keeps
+// the acceptance counts in spaceStrand, because the log continues these counts if the passport returns.
 func (a *applier) purgeAway(due []byte, of ref, budget int) (int, error) {
 	rec, err := loadRecord(a.w, of.id())
 	if err != nil {

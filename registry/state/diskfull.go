@@ -12,19 +12,20 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// retryFS stands between Pebble and the disk. Pebble retries a failed flush at once and for ever, and ends
-// the process when the manifest cannot be written. Both are wrong when the disk is full. So retryFS blocks
-// an operation that finds no space until there is some, and the store recovers by itself. It delays the
-// return of any other error, which slows down Pebble's retries. Reads are not affected.
+// retryFS wraps Pebble's file system so that the store survives a full disk.
 //
-// It does so only for the store's own files. Other files belong to a checkpoint, whose caller has to learn at
-// once that there is no space for it.
+// By itself, Pebble retries a failed flush in a tight loop, and exits the process if it cannot write its manifest.
+// retryFS instead blocks an operation that fails with ENOSPC, and retries it until there is space. It returns any
+// other error after a delay, which slows down Pebble's own retries. Reads are not affected.
+//
+// This applies only to files in the store's directory. Any other file belongs to a snapshot (Store.Checkpoint), whose
+// caller must get the error immediately.
 type retryFS struct {
 	vfs.FS
 	disk *diskHealth
 }
 
-// disk records the health of the disk. It is safe for concurrent use.
+// diskHealth tracks the errors of the store's disk. It is safe for concurrent use.
 type diskHealth struct {
 	fs     vfs.FS
 	dir    string
@@ -32,10 +33,10 @@ type diskHealth struct {
 	retry  time.Duration
 
 	mu      sync.Mutex
-	err     error         // the latest error; nil if the disk works: see succeeded
+	err     error         // the latest write error; nil while the disk works
 	damage  error         // the first damaged file that a read found; never cleared
 	failing chan struct{} // closed when err is set, replaced when err is cleared
-	closed  chan struct{} // closed with the store: ends all waiting
+	closed  chan struct{} // closed when the store closes; aborts all retries
 	waiting int           // number of operations that wait for space
 }
 
@@ -45,21 +46,21 @@ func (d *diskHealth) owns(name string) bool {
 	return below && (rest == "" || os.IsPathSeparator(rest[0]))
 }
 
-// diskRetry is the time between two attempts without space, and the delay of any other error.
+// diskRetry is the interval between retries on a full disk, and the delay before any other error is returned.
 const diskRetry = 200 * time.Millisecond
 
 func newDiskHealth(fs vfs.FS, dir string, report func(error)) *diskHealth {
 	return &diskHealth{fs: fs, dir: dir, report: report, retry: diskRetry, failing: make(chan struct{}), closed: make(chan struct{})}
 }
 
-// state returns the present error, and a channel that closes with the next error. If there is an error, the
-// channel is closed already.
+// state returns the current error, and a channel that is closed as soon as there is an error.
 func (d *diskHealth) state() (failing <-chan struct{}, err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.failing, d.err
 }
 
+// fail records a write error. It reports only the first error after a healthy period.
 func (d *diskHealth) fail(err error) {
 	d.mu.Lock()
 	first := d.err == nil
@@ -115,8 +116,7 @@ func (d *diskHealth) pause() bool {
 	}
 }
 
-// do runs op, and repeats it while the disk has no space. It reports every error but "exists" and "does not
-// exist".
+// do runs op, and retries it while the disk is full. It records every error except os.ErrExist and os.ErrNotExist.
 func (d *diskHealth) do(op func() error) error {
 	err := op()
 	if err == nil || errors.Is(err, os.ErrNotExist) || errors.Is(err, os.ErrExist) {
@@ -138,7 +138,7 @@ func (d *diskHealth) do(op func() error) error {
 	return err
 }
 
-// once runs op a single time. It reports a failure and delays its return.
+// once runs op without retrying. It records an error, and returns it after a delay.
 func (d *diskHealth) once(op func() error) error {
 	err := op()
 	if err != nil {
@@ -157,7 +157,7 @@ func (d *diskHealth) addWaiting(n int) {
 // Unwrap implements vfs.FS.
 func (p *retryFS) Unwrap() vfs.FS { return p.FS }
 
-// do runs op, which creates or changes the file of this name.
+// do runs op, which creates or changes the named file. It retries only if the file belongs to the store.
 func (p *retryFS) do(name string, op func() error) error {
 	if !p.disk.owns(name) {
 		return op()
@@ -165,6 +165,7 @@ func (p *retryFS) do(name string, op func() error) error {
 	return p.disk.do(op)
 }
 
+// open is like do for an operation that opens a file. It wraps a file of the store in a retryFile.
 func (p *retryFS) open(name string, op func() (vfs.File, error)) (f vfs.File, err error) {
 	if !p.disk.owns(name) {
 		return op()

@@ -2,8 +2,8 @@ package state
 
 import "strings"
 
-// fileError wraps an error of Pebble and gives its text in one plain line. Pebble's own errors print stack
-// traces with %+v, and their text ends in a line meant for programs.
+// fileError wraps an error of Pebble and formats it as a single line. Pebble's own errors print stack traces with
+// %+v, and their text can end in a marker line that means nothing to an operator.
 type fileError struct{ err error }
 
 // plain wraps err as a fileError. It returns nil if err is nil.

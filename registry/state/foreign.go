@@ -6,20 +6,23 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Some statements rest on the log of another country, and come with its bundle (DESIGN 14). The proposer
-// verifies the bundle against the root zone. The command has only what was verified, so Apply needs no zone.
+// This file handles statements that depend on the log of another country (DESIGN 14). Such a statement comes with
+// a proof bundle from that log. The leader verifies the bundle against the root zone before it proposes. The Raft
+// command contains only the verified facts, so ApplyBatch does not need the root zone.
 
-// Zone returns whose signatures the root zone demands of a country. The error's kind is Forbidden if the
-// country is not in the zone, or is suspended; it is Unavailable while there is no valid zone. It does no
-// I/O.
+// Zone returns the keys and the quorum that the root zone requires for the checkpoints of a country. It does no I/O.
+//
+// The error's kind is Forbidden if the country is not in the zone or is suspended, and Unavailable while there is no
+// valid zone.
 type Zone func(registry.Country) (*proof.Trust, error)
 
+// noZone is the Zone of a registry that follows no root zone.
 func noZone(country registry.Country) (*proof.Trust, error) {
 	return nil, registry.Errorf(registry.Forbidden, "this registry follows no root zone (the list of all registries), "+
 		"so it cannot verify proofs from country %s", country)
 }
 
-// Federated reports whether the registry takes arrivals and statements of foreign providers now.
+// Federated reports whether the registry currently accepts arrivals and statements of foreign providers.
 func (s *Store) Federated() bool {
 	if s.Level() < federationLevel || s.Policy() == nil {
 		return false
@@ -28,22 +31,25 @@ func (s *Store) Federated() bool {
 	return err == nil
 }
 
-// attached is a statement with its bundle. It is for one goroutine.
+// bundledStatement is a signed statement together with its proof bundle. It is not safe for concurrent use.
 type bundledStatement struct {
 	registry.Signed
 	command CommandType
 	raw     []byte
 	bundle  *proof.Bundle
 
-	trust  *proof.Trust // under which answer was proved
+	// The cached result of verifying bundle, and the trust settings that it was verified with.
+	trust  *proof.Trust
 	answer *proof.Answer
 }
 
 // Bytes implements registry.Signed.
 func (o *bundledStatement) Bytes() []byte { return o.raw }
 
-// bundleCommand completes the row of a statement that comes with a bundle. check is the proposer's part. It
-// returns the content of the command, or the first result. apply gets that content.
+// bundleCommand completes the spec of a command whose statement comes with a proof bundle.
+//
+// check runs on the leader. It returns the content to propose, or the original result if the statement is a
+// duplicate. apply runs on every node and receives that content.
 func bundleCommand[T registry.Signed, C any](spec commandSpec, parse func([]byte) (T, error),
 	check func(inputs, T, *bundledStatement) (*C, *Result, error), apply func(*applier, *C) (Result, error)) commandSpec {
 	spec.parse = func(raw []byte) (registry.Signed, error) {
@@ -84,9 +90,9 @@ func bundleCommand[T registry.Signed, C any](spec commandSpec, parse func([]byte
 	return spec
 }
 
-// prove verifies the bundle as one of this country, and returns what it proves of a record. An object is
-// checked again for each page of an arrival, so the answer is kept. The error's kind is Invalid, or that of
-// the Zone.
+// prove verifies that the bundle comes from country, and returns what it proves about the record id. The result of
+// the verification is cached, because an arrival is checked again for each of its pages. The error's kind is
+// Invalid, or a kind that Zone returns.
 func (o *bundledStatement) prove(in inputs, country registry.Country, id registry.ID) (*proof.Subject, error) {
 	trust, err := in.zone(country)
 	if err != nil {
@@ -111,16 +117,17 @@ func (o *bundledStatement) prove(in inputs, country registry.Country, id registr
 	return s, nil
 }
 
-// foreignAcceptance is the command for a statement of a provider in another country.
+// foreignAcceptance is the content of a ForeignAcceptanceCommand: a statement of a provider in another country.
 type foreignAcceptance struct {
 	_         struct{} `cbor:",toarray"`
 	Statement []byte
-	Head      registry.OpID // of the provider
-	Key       jws.Multikey  // that has signed
-	Origin    string        // of the log that has proved both
-	Size      int64         // of that log; its last leaf is the seal
+	Head      registry.OpID // the provider's newest operation
+	Key       jws.Multikey  // the provider's key that signed Statement
+	Origin    string        // origin of the log that proved Head and Key
+	Size      int64         // size of that log; its last leaf is the seal
 }
 
+// checkForeignAcceptance validates a foreign provider's statement against the provider's record in the bundle.
 func checkForeignAcceptance(in inputs, acc *registry.Acceptance, o *bundledStatement) (*foreignAcceptance, *Result, error) {
 	country := in.home.Of(acc.Iss)
 	if country == in.policy.Country {
@@ -141,6 +148,8 @@ func checkForeignAcceptance(in inputs, acc *registry.Acceptance, o *bundledState
 		Origin: o.answer.Origin, Size: o.answer.Size}, out.known, err
 }
 
+// applyForeignAcceptance validates and applies the statement. The provider's record is not stored here, so a minimal
+// record is built from the facts that the leader verified.
 func (a *applier) applyForeignAcceptance(c *foreignAcceptance) (Result, error) {
 	acc, err := registry.ParseAcceptance(c.Statement)
 	if err != nil {
@@ -152,13 +161,14 @@ func (a *applier) applyForeignAcceptance(c *foreignAcceptance) (Result, error) {
 	return a.applyOutcome(out, err)
 }
 
-// succeeds reports whether the board has given this registry to the signer of p, and p is its first policy.
+// isSuccessor reports whether the root zone names the signer of p as the new operator of this registry, and that
+// signer has not signed a policy here before.
 func isSuccessor(in inputs, p *registry.SignedPolicy) (bool, error) {
 	trust, err := in.zone(in.policy.Country)
 	if err != nil || in.counters.Level < federationLevel || !trust.Succeeds(in.policy.Country, p.Signer, in.epoch) {
 		return false, nil
 	}
-	for version := range in.counters.Policy { // the key may do this once
+	for version := range in.counters.Policy { // a successor key can take over only once
 		if m, err := policyMessage(in, version+1); err != nil || m.Header().Kid == string(p.Signer) {
 			return false, err
 		}
@@ -166,7 +176,7 @@ func isSuccessor(in inputs, p *registry.SignedPolicy) (bool, error) {
 	return true, nil
 }
 
-// succession applies a policy for which the proposer has found succeeds to be true.
+// applySuccession applies the first policy of a new operator. The leader has checked it with isSuccessor.
 func (a *applier) applySuccession(c *Command) (Result, error) {
 	p, err := registry.ParseSignedPolicy(c.Bytes)
 	switch {

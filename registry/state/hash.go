@@ -7,9 +7,12 @@ import (
 	"sync"
 )
 
-// contentHash is the sum modulo 2^256 of rowHash over all replicated rows. It does not depend on the order of
-// writes, so a scan of the rows can recompute it, and a write updates it with two hashes. The least
-// significant word comes first.
+// This file computes the state hash, which nodes compare to detect that their states have diverged. It combines two
+// hashes: the content hash covers the current rows, and the chain is a running hash over all writes in their order.
+
+// contentHash is the sum modulo 2^256 of rowHash over all replicated rows, least significant word first. A sum does not
+// depend on order. So a scan of the rows can recompute it, and a write updates it by subtracting the old row's hash
+// and adding the new one.
 type contentHash [4]uint64
 
 func (c *contentHash) add(h [32]byte) {
@@ -40,21 +43,20 @@ func contentHashOf(b [32]byte) (c contentHash) {
 	return c
 }
 
-// rowHash returns SHA-256(length of key 4 ‖ key ‖ value). buf is scratch space, returned so that the caller
-// can use it again.
+// rowHash returns SHA-256(length of key as 4 bytes ‖ key ‖ value). buf is scratch space, and is returned for reuse.
 func rowHash(buf, key, value []byte) (hash [32]byte, scratch []byte) {
 	buf = binary.BigEndian.AppendUint32(buf[:0], uint32(len(key)))
 	buf = append(append(buf, key...), value...)
 	return sha256.Sum256(buf), buf
 }
 
-// The kinds of write in the running hash.
+// The kinds of write in the chain.
 const (
 	wroteRow   = 1
 	deletedRow = 0
 )
 
-// chained returns the running hash after one more write.
+// chained returns the chain after one more write. what is wroteRow or deletedRow, and row is the rowHash.
 func chained(chain [32]byte, what byte, row [32]byte) [32]byte {
 	var b [65]byte
 	copy(b[:], chain[:])
@@ -70,20 +72,20 @@ func stateHash(chain [32]byte, content contentHash) [32]byte {
 	return sha256.Sum256(append(append([]byte("dcann-state-v1\n"), chain[:]...), c[:]...))
 }
 
-// hashedEntries is how many indexes back HashAt can answer: some seconds under the heaviest load, which is
-// enough for one node to ask another. The ring takes 300 KiB.
+// hashedEntries is the number of recent indexes that HashAt remembers. That covers a few seconds under the heaviest
+// load, which is enough for one node to ask another. The ring takes 300 KiB.
 const hashedEntries = 4096
 
-// hashedEntry holds what the state hash after one entry is computed from.
+// hashedEntry has the two parts of the state hash after the Raft entry at index.
 type hashedEntry struct {
-	known   bool
+	known   bool // false in an unused slot of the ring
 	index   uint64
 	chain   [32]byte
 	content contentHash
 }
 
-// hashRing holds the newest entries, each at its index modulo the size. Raft's own entries have an index but
-// never reach the state, so their places keep older entries. That is why at compares the index.
+// hashRing is a ring buffer of the newest entries, each at its index modulo the size. Raft's internal entries never
+// reach the state machine, so their slots keep older entries, and a lookup must compare the index.
 type hashRing struct {
 	mu      sync.Mutex
 	entries [hashedEntries]hashedEntry
@@ -109,9 +111,8 @@ func (w *writer) hashed() hashedEntry {
 	return hashedEntry{known: true, index: w.applied.Index, chain: w.chain, content: w.content}
 }
 
-// HashAt returns the StateHash after the entry at index. It knows the entry that was the last one when the
-// store was opened, and the newest 4096 indexes applied since. For any other index ok is false, also for one
-// of Raft's own entries.
+// HashAt returns the StateHash after the entry at index. It remembers the last entry before the store was opened, and
+// the newest 4096 indexes applied since. ok is false for any other index, and for Raft's internal entries.
 func (s *Store) HashAt(index uint64) (hash [32]byte, ok bool) {
 	e, ok := s.hashes.at(index)
 	if !ok {

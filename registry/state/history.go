@@ -15,10 +15,11 @@ type HistoryEntry struct {
 	Operation     *registry.Operation // with the disclosures of public strands that are still held
 	Seq, Position uint64
 	Time          registry.Millis
-	Undone        bool // a recovery took it off
+	Undone        bool // a recovery has undone the operation
 
-	Move    registry.Move // of a transfer after which the passport has arrived
-	Arrival string        // the statement of that arrival
+	// Set only for a transfer operation whose move is complete.
+	Move    registry.Move
+	Arrival string // the signed arrival statement
 }
 
 // History returns up to limit operations of a record, in order. It begins after the operation number *after,
@@ -66,9 +67,11 @@ func (s *Store) readHistory(r committed, id registry.ID, after *uint64, limit in
 	return entries, seq <= rec.lineage.Seq, nil
 }
 
-// publicStrands returns the public strands of rec whose disclosures are held, also for records that a
-// recovery can bring back. It reads all disclosures at once. Looking up each digest would take longer for a
-// record with strands that are not public, and so reveal them (DESIGN 7).
+// publicStrands returns all public strands of rec whose disclosures are stored, including those of earlier versions
+// that a recovery could restore.
+//
+// It reads all disclosures in one scan. Looking up each digest would take longer for a record with granted strands,
+// and the timing would reveal them (DESIGN 7).
 func publicStrands(r committed, rec *record) (map[registry.Digest]*strandRow, error) {
 	strands := make(map[registry.Digest]*strandRow)
 	for i := range rec.Strands {
@@ -85,7 +88,8 @@ func publicStrands(r committed, rec *record) (map[registry.Digest]*strandRow, er
 	return strands, err
 }
 
-// keptStrands returns the disclosures of rec that are not in the record in force, also those that wait for the sweep.
+// keptStrands returns the stored disclosures of rec that the record in force does not refer to. It includes expired
+// ones that have not been swept yet.
 func keptStrands(r committed, rec *record) (kept []*keptRow, err error) {
 	prefix := rec.ref.keyIn(spaceDisclosure)
 	it, err := r.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: prefixEnd(prefix)})
@@ -103,6 +107,7 @@ func keptStrands(r committed, rec *record) (kept []*keptRow, err error) {
 	return kept, nil
 }
 
+// historyEntry reads operation seq of rec, and attaches the disclosures that strands has for it.
 func historyEntry(r reader, rec *record, seq uint64, strands map[registry.Digest]*strandRow) (HistoryEntry, error) {
 	row, err := operationAt(r, rec, seq)
 	if err != nil {

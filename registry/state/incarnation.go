@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Incarnation is a stretch of the journal's history (DESIGN 8). Raising the level to 2 begins the first one.
-// A restore begins another, and so does a recovery that may have lost entries. From Position on, the journal
-// then holds other entries than readers may have seen.
+// Incarnation is a restore epoch of the journal (DESIGN 8). Raising the level to 2 begins the first incarnation. A
+// restore from a backup begins a new one, and so does a quorum recovery that may have lost entries. From Position on,
+// the journal may then differ from what readers saw before, and the new number lets them detect that.
 type Incarnation struct {
 	Number   uint64   // rises with each incarnation
 	Name     [16]byte // random
@@ -34,9 +34,9 @@ func (l Incarnations) Present() Incarnation {
 	return l[len(l)-1]
 }
 
-// Shared returns what an incarnation has in common with the present one: the journal entries before position
-// and the Raft entries up to index. For the present incarnation, both are math.MaxUint64. Number 0 also means
-// the present one. known is false if the journal has no incarnation with this number.
+// Shared returns the prefix that the incarnation with this number shares with the present one: the journal entries
+// before position, and the Raft entries up to index. For the present incarnation, both are math.MaxUint64. Number 0
+// also means the present one. known is false if the journal has no incarnation with this number.
 func (l Incarnations) Shared(number uint64) (position, index uint64, known bool) {
 	position = math.MaxUint64
 	index = math.MaxUint64
@@ -56,8 +56,8 @@ func (l Incarnations) Shared(number uint64) (position, index uint64, known bool)
 // Incarnations returns the journal's incarnations as of the last commit.
 func (s *Store) Incarnations() Incarnations { return s.visible.Load().incarnations }
 
-// Registry returns the identity of the registry: the name of its journal's first incarnation. All nodes and
-// all backups of the registry share it for ever. ok is false at level 1.
+// Registry returns the identity of the registry, which is the name of its first incarnation. It is the same on all
+// nodes and in all backups, and never changes. ok is false at level 1.
 func (s *Store) Registry() (name [16]byte, ok bool) {
 	l := s.Incarnations()
 	if len(l) == 0 {
@@ -66,12 +66,13 @@ func (s *Store) Registry() (name [16]byte, ok bool) {
 	return l[0].Name, true
 }
 
-// IncarnationProposal returns a proposal to begin another incarnation. It shares with the present one the
-// journal entries before position and the Raft entries up to index. It needs level 2.
+// IncarnationProposal returns a proposal to begin a new incarnation, which shares the journal entries before position
+// and the Raft entries up to index with the present one. It needs level 2.
 func IncarnationProposal(position, index uint64) Proposal {
 	return Proposal{Command{Type: IncarnationCommand, Bytes: append(be64(position), be64(index)...)}}
 }
 
+// applyIncarnation applies the command of an IncarnationProposal.
 func (a *applier) applyIncarnation(c *Command) (Result, error) {
 	if len(c.Bytes) != 16 {
 		return Result{}, c.unreadable(fmt.Errorf("the id of this restore or recovery (incarnation) has %d bytes: expected 16",
@@ -90,16 +91,16 @@ func (a *applier) applyIncarnation(c *Command) (Result, error) {
 	return a.beginIncarnation(position, index)
 }
 
-// begin adds an incarnation. Its number is at least the registry time. So two registries that continue from
-// the same backup, or a registry that was founded anew, do not use one number for different entries.
+// beginIncarnation adds an incarnation. Its number is at least the registry time, rather than a simple count. So two
+// registries that were restored from the same backup get different numbers, as does a registry that was founded again.
 func (a *applier) beginIncarnation(position, index uint64) (Result, error) {
 	salt := a.salt(0)
 	i := Incarnation{
 		Number: max(a.pending.incarnations.Present().Number+1, uint64(a.now)), Name: [16]byte(salt[:16]),
 		Position: position, Index: index, Began: a.w.applied.Index,
 	}
-	// If the clock is behind, the number would follow from the backup alone, and two restores of it would
-	// sign different logs under one origin.
+	// If the leader's clock is behind, the number depends only on the backup. Two restores of that backup would then
+	// sign different logs under the same origin, so add a random offset.
 	if a.counters.Level >= LogLevel && len(a.pending.incarnations) > 0 && i.Number > uint64(a.batch.Time) {
 		i.Number += uint64(binary.BigEndian.Uint32(salt[16:]))
 	}

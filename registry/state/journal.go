@@ -8,31 +8,35 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
+// This file defines the entries of the journal, the registry's change feed, and their encoding.
+
+// actEntries maps the act of an operation to the type of its journal entry.
 var actEntries = map[registry.Act]registry.EntryType{
 	registry.Create: registry.EntryCreate, registry.Update: registry.EntryUpdate, registry.Recover: registry.EntryRecover,
 	registry.Deactivate: registry.EntryDeactivate, registry.Erase: registry.EntryErase, registry.Transfer: registry.EntryTransfer,
 }
 
+// standingEntries maps an organisation's new standing (its accreditation status) to the type of its journal entry.
 var standingEntries = map[registry.OrgStatus]registry.EntryType{
 	registry.OrgActive: registry.EntryActive, registry.OrgSuspended: registry.EntrySuspended,
 	registry.OrgRevoked: registry.EntryRevoked, registry.OrgPending: registry.EntryPending,
 }
 
-// JournalEntry records one accepted signed object. A second entry for the same object records that an
-// operation also changed the standing of its organisation (DESIGN 8). From level 4 on, policies and seals
-// have entries too. A seal signs nothing: its Subject is the root of the map, and its Seq the epoch of the
-// log.
+// JournalEntry records one accepted signed object (DESIGN 8). An operation that also changes its organisation's
+// standing has a second entry. From level 4 on, policies and seals have entries too. A seal has no signed object: its
+// Subject is the root of the map, and its Seq is the epoch of the log.
 //
-// Seq counts from 0 within the subject. For an operation it is the operation's seq. For an acceptance it is
-// the number of acceptances before it. An organisation's standings (types 16 to 19) are counted apart from
-// its operations: Seq is the number of standings before.
+// Seq counts from 0 within the subject:
+//   - for an operation, it is the operation's seq;
+//   - for an acceptance, it is the number of earlier acceptances of the strand;
+//   - for a change of standing (types 16 to 19), it is the number of earlier such changes.
 type JournalEntry struct {
 	Position   uint64 // from 0, without gaps
 	Type       registry.EntryType
 	Subject    registry.SubjectKey
 	Seq        uint64
-	Time       registry.Millis // of the Raft entry; later than in entries of earlier Raft entries
-	Salt       *[32]byte       // nil for an erasure, a seal, moved and arrived, and once the subject is erased
+	Time       registry.Millis // registry time of the Raft entry; rises with each Raft entry
+	Salt       *[32]byte       // nil for an erasure, a seal and the entries of a move, and once the subject is erased
 	Commitment [32]byte        // SHA-256(salt ‖ compact JWS)
 	ID         registry.ID     // of an organisation; empty for any other subject
 	Object     []byte          // compact JWS without disclosures; only for organisations, policies and zones
@@ -48,29 +52,37 @@ func (e *JournalEntry) Leaf() (merkle.Leaf, error) {
 	return merkle.NewLeaf(merkle.Type(e.Type), merkle.Key(e.Subject), e.Seq, int64(e.Time), e.Commitment)
 }
 
-// objectRef locates the signed object of a public entry. For an organisation, it is an operation or a
-// statement. The type of the entry says which space the statement is in. For a policy, ref has only the
-// country, and seq is the version.
+// objectRef locates the signed object of a public entry. For an organisation, the object is an operation or a
+// statement, and the entry's type determines the statement's key space. For a policy, ref has only the country, and
+// seq is the version.
 type objectRef struct {
 	ref       ref
 	statement bool
 	seq       uint64
 }
 
-// journalRow is a row of the journal. It has a fixed layout, because there are more of these rows than of any
-// other: version 1, flags 1, type 1, time 8, seq 8, commitment 32; then the salt 32, unless it was removed;
-// then the subject 32 of a passport or strand, or the ref 34 of an organisation or policy and the seq 8 of
-// the signed object. A seal has the root of the map instead of a subject.
+// journalRow is a row of the journal. These are the most numerous rows, so they have a compact, fixed layout:
+//
+//	bytes  field
+//	1      version
+//	1      flags
+//	1      type
+//	8      time
+//	8      seq
+//	32     commitment
+//	32     salt, only with flagSalt
+//	32     subject, or a seal's map root; only without flagOrganisation
+//	34+8   ref and seq of the signed object; only with flagOrganisation
 type journalRow struct {
 	entry  JournalEntry // without ID and Object, and without Subject if object is set
 	object *objectRef   // set for an organisation or a policy
 }
 
 const (
-	flagSalt         = 1
-	flagOrganisation = 2
-	flagStatement    = 4 // the object is a statement
-	journalFixed     = 1 + 1 + 1 + 8 + 8 + 32
+	flagSalt         = 1                      // the salt is stored
+	flagOrganisation = 2                      // the row has an objectRef: it is about an organisation, a policy or the root zone
+	flagStatement    = 4                      // the object is a statement
+	journalFixed     = 1 + 1 + 1 + 8 + 8 + 32 // size of the fields that every row has
 )
 
 func (j *journalRow) encode() []byte {

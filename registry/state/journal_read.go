@@ -12,11 +12,15 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Journal returns up to limit entries, beginning at position from. It returns fewer only at the end of the
-// journal. Entries of passports and strands name their subject by its key only. Entries of organisations and
-// policies contain the signed object, which costs one or two more reads each.
-// The entries and their incarnation are of one moment. Otherwise an entry could be returned under the number
-// of an incarnation that has another entry at that position.
+// This file reads the journal, which is the registry's change feed, and notifies readers of new entries.
+
+// Journal returns up to limit entries, beginning at position from. It returns fewer only at the end of the journal.
+//
+// Entries of passports and strands identify their subject only by its hash. Entries of organisations and policies
+// contain the signed object, which costs one or two more reads each.
+//
+// The entries and their Incarnation come from the same commit. Otherwise an entry could be labelled with an
+// incarnation that has a different entry at that position.
 func (s *Store) Journal(from uint64, limit int) ([]JournalEntry, error) {
 	cur := s.visible.Load() // before the snapshot, which may be newer
 	if from >= cur.counters.NextPosition {
@@ -51,8 +55,7 @@ func (s *Store) Journal(from uint64, limit int) ([]JournalEntry, error) {
 	return entries, nil
 }
 
-// checkJournalEnd checks that the journal ends right before position next, so that a new entry overwrites
-// none.
+// checkJournalEnd checks that next is the position after the journal's last entry, so that appending overwrites nothing.
 func checkJournalEnd(r pebble.Reader, next uint64) error {
 	it, err := r.NewIter(&pebble.IterOptions{LowerBound: []byte{spaceJournal}, UpperBound: prefixEnd([]byte{spaceJournal})})
 	if err != nil {
@@ -71,7 +74,7 @@ func checkJournalEnd(r pebble.Reader, next uint64) error {
 	return nil
 }
 
-// name sets the subject of a public entry, and the identifier of an organisation.
+// setSubject derives Subject, and the ID of an organisation, from j.object. Such rows do not store them.
 func (j *journalRow) setSubject() {
 	switch {
 	case j.object == nil:
@@ -85,8 +88,8 @@ func (j *journalRow) setSubject() {
 	}
 }
 
-// join adds the subject and the signed object to the entry of an organisation, a policy or the zone. They are
-// public.
+// loadObject completes the entry of an organisation, a policy or the root zone with its subject and its signed object.
+// These objects are public.
 func (j *journalRow) loadObject(r reader) error {
 	o := j.object
 	j.setSubject()
@@ -129,15 +132,16 @@ func (j *journalRow) loadObject(r reader) error {
 	return nil
 }
 
-// growth tells readers that the journal has grown. Its channels are replaced when they are closed.
+// notifier wakes readers that wait for the journal or the log. It signals by closing a channel and replacing it.
 type notifier struct {
 	mu      sync.Mutex
-	entries chan struct{} // closed when there is a new entry that is no seal
+	entries chan struct{} // closed when there is a new entry other than a seal
 	all     chan struct{} // closed when there is any new entry
 
 	published chan struct{} // closed when there is a new checkpoint
 }
 
+// notify signals what a commit has added: entries other than seals, a seal, or a checkpoint.
 func (n *notifier) notify(grown, sealed, published bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -152,6 +156,7 @@ func (n *notifier) notify(grown, sealed, published bool) {
 	}
 }
 
+// renew closes *c and replaces it by an open channel.
 func renew(c *chan struct{}) {
 	if *c != nil {
 		close(*c)

@@ -7,11 +7,11 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// JournalAfter returns up to limit entries whose registry time is later than t, oldest first. count is the
-// number of all such entries. A binary search finds the first one, since the time never falls from one entry
-// to the next.
+// JournalAfter returns up to limit entries whose registry time is later than t, oldest first. count is the total
+// number of such entries, regardless of limit.
 func (s *Store) JournalAfter(t registry.Millis, limit int) (entries []JournalEntry, count uint64, err error) {
 	end := s.NextPosition()
+	// Registry time never decreases along the journal, so a binary search finds the first entry.
 	first := uint64(sort.Search(int(end), func(position int) bool {
 		if err != nil {
 			return true

@@ -8,18 +8,21 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// providerKeys is the keyring of a cached organisation. It is read at the first use: a search does not need it.
+// This file decides whether a stored acceptance is still valid. It becomes invalid if the provider later reports the
+// signing key as stolen, or undoes the operation that added the key.
+
+// providerKeys is the key history of a cached organisation. It is loaded on first use, as searches do not need it.
 type providerKeys struct {
 	mu   sync.Mutex
 	read bool
 	ring registry.Keyring
 
-	// recheckUntil is the registry time up to which a logged statement may have lapsed. It is 0 if no key was
-	// stolen and no operation undone. Every statement was checked when it was logged.
+	// recheckUntil is the registry time up to which stored statements must be checked against ring again. Later
+	// statements were checked against the current keys. It is 0 if no key was stolen and no operation was undone.
 	recheckUntil registry.Millis
 }
 
-// load reads the keyring, unless that was done.
+// load reads the key history, unless it is loaded already.
 func (k *providerKeys) load(r reader, of ref) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -44,7 +47,7 @@ func (k *providerKeys) load(r reader, of ref) error {
 	return nil
 }
 
-// operationsOf reads the history of an organisation. It is empty for any other record, and for nil.
+// operationsOf reads all operations of an organisation. It returns none if rec is nil or a passport.
 func operationsOf(r reader, rec *record) (all []registry.Accepted, _ error) {
 	if rec == nil || rec.lineage.Kind != registry.Organisation {
 		return nil, nil
@@ -63,8 +66,9 @@ func operationsOf(r reader, rec *record) (all []registry.Accepted, _ error) {
 	return all, nil
 }
 
-// standing returns the state of a strand if its last statement counts, as a verifier would judge it, or nil. Of a
-// foreign provider it knows no keys, so only a resolver can tell that its statement has lapsed.
+// validAcceptance returns the acceptance state of a strand if its last statement is valid, and nil otherwise. It
+// applies the same rule as a verifier of proofs. The keys of a foreign provider are not stored here, so its statement
+// is assumed to be valid; only a resolver can tell otherwise.
 func (s *Store) validAcceptance(passport *record, strand *strandRow, provider *organisation) (*registry.AcceptanceState, error) {
 	last := strand.Accepted
 	r := committed{s.db}
@@ -96,14 +100,15 @@ func (s *Store) validAcceptance(passport *record, strand *strandRow, provider *o
 	return last.state(), nil
 }
 
-// validAfterImport reports whether a statement of a provider that lives here may come with a passport. It must count as
-// the donor has logged it, and as it will be logged here.
+// validAfterImport reports whether the statement of a local provider may be imported with an arriving passport. It
+// must be valid both as the old registry logged it and as this registry will log it.
 func validAfterImport(in inputs, a *registry.Acceptance, logged registry.Logged) (bool, error) {
 	rec, err := loadRecord(in, a.Iss)
 	if err != nil {
 		return false, err
 	}
-	if in.counters.Level < grantsLevel { // nodes of earlier releases show whatever has come
+	// Earlier releases serve every imported statement without checking it again, so only current keys qualify.
+	if in.counters.Level < grantsLevel {
 		provider, err := rec.inForce()
 		stands, _ := a.Stands(provider, in.now)
 		return stands, err

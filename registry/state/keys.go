@@ -6,37 +6,38 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The key spaces, by first byte of the key. DESIGN.md has a table of their rows. Package
-// trees has rows in 'l'.
+// This file builds the database keys.
+
+// The key spaces, which are the first byte of a key. Each comment gives the rest of the key, with sizes in bytes, and
+// then the value. DESIGN.md has the full table. Package trees stores its rows in spaceLocal.
 const (
 	spaceAcceptance = 'a' // ref ‖ strand ‖ count 8: an acceptance or withdrawal
 	spaceStrand     = 'b' // ref ‖ strand: acceptance of a strand whose disclosure was dropped
 	spaceSalt       = 'c' // ref ‖ seq 8: salt of an operation that came with an arrival
-	spaceDisclosure = 'd' // ref ‖ strand: disclosure that only undoable operations need
+	spaceDisclosure = 'd' // ref ‖ strand: disclosure that only a recovery could need
 	spaceMove       = 'h' // ref ‖ number 1: a move of a passport
-	spaceJournal    = 'j' // position 8
-	spaceStatement  = 'k' // name 32: a statement that was accepted
+	spaceJournal    = 'j' // position 8: a journal entry
+	spaceStatement  = 'k' // name 32: the result of an accepted statement, to detect duplicates
 	spaceLocal      = 'l' // local to this node, not in the hashes
-	spaceMeta       = 'm'
-	spaceOperation  = 'o' // ref ‖ seq 8: operation that does not carry the record in force
-	spaceRecord     = 'r' // ref
+	spaceMeta       = 'm' // a text: counters, policies, checkpoints and other registry-wide rows
+	spaceOperation  = 'o' // ref ‖ seq 8: any operation except the one that contains the record in force
+	spaceRecord     = 'r' // ref: a record
 	spaceStatus     = 's' // ref ‖ count 8: a status statement
-	spaceDue        = 't' // time 8 ‖ what 1 ‖ ref ‖ …: work that is due after this registry time
+	spaceDue        = 't' // time 8 ‖ kind 1 ‖ ref ‖ …: a task that is due after this registry time
 	spaceVersion    = 'v' // ref ‖ name 32: seq of an operation in 'o'
 	spaceAway       = 'w' // ref: when the rows of a passport that lives elsewhere are purged
-	spaceIndex      = 'x' // indexes of organisations: see organisation.go
-	spaceScrub      = 'y' // index 8 ‖ key: its old versions must leave the files; local
+	spaceIndex      = 'x' // indexes of organisations: see organisation_index.go
+	spaceScrub      = 'y' // index 8 ‖ key: old versions of key must be wiped from the files; local
 )
 
 // replicated reports whether the rows of a space are replicated state. The other spaces are local to the
 // node.
 func replicated(space byte) bool { return space != spaceLocal && space != spaceScrub }
 
-// ref stands for a record in keys: country 2 ‖ digest 32. It is half as long as the identifier.
+// ref is the binary form of a record's identifier in keys: 2 bytes of country and 32 bytes of digest.
 type ref [34]byte
 
-// refOf returns the ref of a parsed identifier. ok is false if id has another length than identifiers have,
-// or ends in no valid digest.
+// refOf returns the ref of a parsed identifier. ok is false if id has the wrong length or an invalid digest.
 func refOf(id registry.ID) (r ref, ok bool) {
 	if len(id) != 69 {
 		return r, false
@@ -53,7 +54,7 @@ func (r ref) id() registry.ID {
 
 func (r ref) key() []byte { return r.keyIn(spaceRecord) }
 
-// under returns the key of the record's row in a space, or the prefix of its rows there.
+// keyIn returns space ‖ r ‖ parts. That is the key of a row of the record, or a prefix of such keys.
 func (r ref) keyIn(space byte, parts ...[]byte) []byte {
 	n := 1 + len(r)
 	for _, p := range parts {
@@ -89,14 +90,13 @@ func statementKey(name registry.OpID) []byte {
 	return append([]byte{spaceStatement}, d[:]...)
 }
 
-// The kinds of work in spaceDue. Each row there is work to do once registry time is later than the time in
-// its key.
+// The kinds of task in spaceDue. A task runs once registry time is later than the time in its key.
 const (
 	dropDisclosure = 1 // drop a disclosure; the key ends in the strand's digest, 32 bytes
 	purgeErased    = 2 // remove the rows of an erased record; at time 0, so due at once
 	refoldNames    = 3 // rewrite the index of names from ref on; at time 0, so due at once
 	closeMoved     = 4 // close a passport whose transfer is final
-	purgeAway      = 5 // see awayRow
+	purgeAway      = 5 // remove the rows of a passport that does not reside here; see awayRow
 )
 
 func dueKey(t registry.Millis, what byte, r ref, strand []byte) []byte {
@@ -125,11 +125,12 @@ func dueParts(k []byte) (t registry.Millis, what byte, r ref, strand []byte, ok 
 	return t, what, r, strand, ok
 }
 
-// scrubKey returns the row in spaceScrub for key k, which the entry at index changed or deleted.
+// scrubKey returns the key in spaceScrub for key k, which the Raft entry at index has changed or deleted.
 func scrubKey(index uint64, k []byte) []byte {
 	return append(binary.BigEndian.AppendUint64([]byte{spaceScrub}, index), k...)
 }
 
+// scrubPrefix is the number of bytes that scrubKey puts before k.
 const scrubPrefix = 1 + 8
 
 var (
@@ -156,7 +157,7 @@ func checkpointKey(epoch uint64) []byte {
 
 func be64(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 
-// after returns the first key that is greater than all keys with this prefix, or nil if there is none.
+// prefixEnd returns the first key that is greater than all keys with this prefix, or nil if there is none.
 func prefixEnd(prefix []byte) []byte {
 	end := append([]byte(nil), prefix...)
 	for i := len(end) - 1; i >= 0; i-- {
@@ -168,7 +169,7 @@ func prefixEnd(prefix []byte) []byte {
 	return nil
 }
 
-// keyZones has the number of the versions of the root zone that were logged, and zoneKey each of them.
+// keyZones stores how many versions of the root zone were logged. zoneKey returns the key of each version.
 var keyZones = []byte("mzones")
 
 func zoneKey(seq uint64) []byte { return binary.BigEndian.AppendUint64([]byte("mfollowed"), seq) }

@@ -7,47 +7,48 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The levels of a state (DESIGN 8). A level fixes every rule that decides what Apply writes, and everything
-// that a command may contain. A release that changes a rule keeps the old rule for states of lower levels. So
-// nodes of both releases write the same rows until an operator raises the level (dcann cluster upgrade). A
-// new registry begins at the newest level that all its nodes know. DESIGN.md beside this file says how to add
-// a member, a rule or a table.
+// The level is the cluster version (DESIGN 8). It fixes every rule that determines what ApplyBatch writes, and
+// everything that a command may contain.
+//
+// A release that changes a rule keeps the old rule for lower levels. During a rolling upgrade, old and new nodes
+// therefore write the same rows, until an operator raises the level (dcann cluster upgrade). A new registry starts at
+// the highest level that all its nodes support. DESIGN.md in this directory explains how to add a level.
 const (
 	firstLevel = 1
 	MaxLevel   = 7 // the newest level that this release knows
 
-	// LogLevel brings the log: policies are entries of the journal, and seals too. Checkpoints are published.
+	// LogLevel adds the Merkle log: journal entries for policies and seals, and published checkpoints.
 	LogLevel = 4
 
-	// zoneLevel brings entries for the versions of the root zone.
+	// zoneLevel adds journal entries for the versions of the root zone.
 	zoneLevel = 5
 
-	// federationLevel brings statements of foreign providers, moves, and the first policy of another operator.
+	// federationLevel adds statements of foreign providers, moves between countries, and the change of operator.
 	federationLevel = 6
 
-	// grantsLevel brings the bounds of uses, and localhost in test countries. Undone operations leave the quotas, and
-	// the acceptances of retired keys travel.
+	// grantsLevel adds the bounds of uses, and localhost in test countries. From this level on, undone operations do
+	// not count against quotas, and acceptances that were signed by retired keys move with their passport.
 	grantsLevel = 7
 )
 
 // CommandType says what a command does.
 type CommandType uint8
 
-// The types of commands. The table commands says what the state does with each.
+// The types of command. The table commands says how each is handled.
 const (
 	OperationCommand  CommandType = 1 // Bytes: the SD-JWT
 	StatusCommand     CommandType = 2 // Bytes: the compact JWS
 	AcceptanceCommand CommandType = 3 // Bytes: the compact JWS
 	PolicyCommand     CommandType = 4 // Bytes: the compact JWS
 	LevelCommand      CommandType = 5 // Bytes: the level, 4 bytes big-endian
-	TickCommand       CommandType = 6 // Bytes: none; makes an entry, so that due work is done
+	TickCommand       CommandType = 6 // Bytes: none; triggers the scheduled work that is due
 
-	IncarnationCommand CommandType = 7  // Bytes: position 8 and Raft index 8 where histories part
+	IncarnationCommand CommandType = 7  // Bytes: journal position and Raft index where the histories diverge, 8 bytes each
 	SealCommand        CommandType = 8  // Bytes: none; seals all journal entries before it
 	CheckpointCommand  CommandType = 9  // Bytes: the note verifier key, a line feed, the signed checkpoint
 	ZoneCommand        CommandType = 10 // Bytes: the text of a registry.ZoneVersion
 
-	// Clients send the first three as proof.Attach makes them.
+	// For the next three, the client sends a statement with a proof bundle, joined by proof.Attach.
 	ForeignAcceptanceCommand CommandType = 11 // Bytes: a foreignAcceptance
 	ArrivalCommand           CommandType = 12 // Bytes: an arrivalPage
 	DepartureCommand         CommandType = 13 // Bytes: a departure
@@ -62,8 +63,7 @@ func (t CommandType) String() string {
 	return fmt.Sprintf("command of type %d", uint8(t))
 }
 
-// commands is the table of everything that can be written, one row for each type of command. DESIGN.md says
-// what else a new type of statement needs.
+// commands has the spec of each type of command. DESIGN.md lists what else a new type of statement needs.
 var commands = []commandSpec{
 	signedCommand(commandSpec{command: OperationCommand, name: "operation", level: 1, typ: registry.TypOperation},
 		registry.ParseOperation, registry.ReplayOperation, validateOperation),
@@ -90,11 +90,11 @@ var commands = []commandSpec{
 	{command: SuccessionCommand, name: "policy of another operator", level: federationLevel, apply: (*applier).applySuccession},
 }
 
-// addition is something that signed objects may contain only from a certain level on. A release that does not
-// know that level cannot read the object, and stops when it is committed.
+// addition is a field or value that signed objects may contain only from a certain level on. An older release cannot
+// parse such an object, and would stop if it were committed.
 type addition struct {
 	level uint32
-	name  string // as errors name it: "record.motto"
+	name  string // for error messages, such as "record.uses[].max"
 
 	// in reports whether object, a registry.Signed, contains the addition.
 	in func(object any) bool
@@ -112,7 +112,7 @@ var additions = []addition{
 	{grantsLevel, "localhost:PORT in record.domain or record.endpoints", inRecord((*registry.Record).OnLocalhost)},
 }
 
-// inRecord returns the function in of an addition to the record that an operation carries.
+// inRecord makes an addition.in function from a predicate on the record that an operation contains.
 func inRecord(has func(*registry.Record) bool) func(any) bool {
 	return func(o any) bool {
 		op, ok := o.(*registry.Operation)
@@ -120,9 +120,10 @@ func inRecord(has func(*registry.Record) bool) func(any) bool {
 	}
 }
 
-// allow refuses an object with an addition of a higher level than the state's. Only proposers call it. Apply
-// does not: a committed object was allowed, and a node that cannot read it stops. The error's kind is
-// Invalid, the same as from a release that does not know the addition.
+// checkAdditions rejects an object that contains an addition above the given level. The error's kind is Invalid.
+//
+// Only the leader calls it. ApplyBatch does not need to: a committed object has passed this check, and a node that
+// cannot parse the object stops.
 func checkAdditions(all []addition, object any, level uint32) error {
 	for _, a := range all {
 		if a.level > level && a.in(object) {
@@ -132,8 +133,8 @@ func checkAdditions(all []addition, object any, level uint32) error {
 	return nil
 }
 
-// levelTooLow returns the refusal of something that belongs to a higher level than the state's. Its kind is
-// Invalid, the same as from a release that does not know the thing.
+// levelTooLow returns the error for a feature that needs a higher level than the state has. Its kind is Invalid, the
+// same kind that a release without the feature returns.
 func levelTooLow(what string, needed, level uint32) error {
 	return registry.Errorf(registry.Invalid,
 		"%s: not available yet, as this registry is at level %d and the feature needs level %d: "+

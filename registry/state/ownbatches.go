@@ -2,25 +2,26 @@ package state
 
 import "sync"
 
-// maxOwnBatches is how many of its own batches a node keeps in decoded form until it applies them. By default, a
-// leader has fewer under way. A batch that is no longer kept is decoded again.
+// maxOwnBatches is the capacity of ownBatches. By default, a leader has fewer batches in flight. A batch that was
+// evicted is decoded again.
 const maxOwnBatches = 16
 
-// ownBatches holds the newest batches that this node encoded and has not applied. Their commands are parsed
-// already, so the node that proposes a batch need not decode it again to apply it. The others do.
+// ownBatches caches the batches that this node has proposed and not yet applied. Their commands are parsed already,
+// so the leader can apply its own Raft entries without decoding them. Followers always decode.
 type ownBatches struct {
 	mu     sync.Mutex
-	newest [maxOwnBatches]ownBatch
-	next   int // the place of the oldest
+	newest [maxOwnBatches]ownBatch // a ring buffer
+	next   int                     // the slot to overwrite next
 }
 
+// ownBatch is a batch and its encoding.
 type ownBatch struct {
 	data  []byte
 	batch *Batch
 }
 
-// Encode is like Batch.Encode, but only for a batch that is proposed to Raft at once. Nothing may change b or
-// the result afterwards.
+// Encode is like Batch.Encode, but also caches b for ApplyBatch. Use it only for a batch that is proposed to Raft
+// immediately. Neither b nor the result may be modified afterwards.
 func (s *Store) Encode(b *Batch) ([]byte, error) {
 	data, err := b.Encode()
 	if err != nil {
@@ -33,9 +34,7 @@ func (s *Store) Encode(b *Batch) ([]byte, error) {
 	return data, nil
 }
 
-// decode returns the batch that data encodes. It recognises a batch of this node by the memory that data is
-// in, not by its content. So it cannot take one batch for another, and a copy is decoded like any other
-// entry.
+// decode returns the batch that data encodes, from the cache if possible.
 func (o *ownBatches) decode(data []byte) (*Batch, error) {
 	if b := o.take(data); b != nil {
 		return b, nil
@@ -43,6 +42,8 @@ func (o *ownBatches) decode(data []byte) (*Batch, error) {
 	return DecodeBatch(data)
 }
 
+// take removes and returns the cached batch for data, or returns nil. It compares the address of data and not its
+// content, so it cannot confuse two batches. A copy of the data is a cache miss.
 func (o *ownBatches) take(data []byte) *Batch {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -6,23 +6,26 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The registry holds a disclosure while the record in force refers to it, or while an operation can be undone
-// that would bring back a record that refers to it (DESIGN 5). Undoing an operation brings back its base. So
-// a disclosure outside the record in force is held until the latest of
+// This file decides how long disclosures are kept (DESIGN 5). A disclosure is the clear text of a strand; the signed
+// record has only its digest.
+//
+// A disclosure is kept while the record in force refers to it, or while a recovery could restore a version that does.
+// Undoing an operation restores the version before it, called its base. So a disclosure that the record in force does
+// not refer to expires at the latest value of
 //
 //	registry time of op + recovery window
 //
-// over all undoable operations op on the stack whose base contains its digest.
+// over all undoable operations op whose base contains its digest.
 //
-// These disclosures are in spaceDisclosure. Each has a row in spaceDue for the end of its time. A later
-// policy with a longer window does not by itself change the times decided before.
+// Such disclosures are stored in spaceDisclosure, and each has a task in spaceDue that drops it when it expires. A
+// later policy with a longer window does not by itself change these times.
 
-// bases computes how long a disclosure is held after an operation. It reads the record of each base once.
+// retention computes when disclosures expire, as of one operation that is being applied.
 type retention struct {
 	a       *applier
-	before  *record
-	next    []registry.Standing // the undoable part of the stack after the operation
-	records map[uint64][]registry.Digest
+	before  *record                      // the record before the operation
+	next    []registry.Standing          // the operations that are undoable after it
+	records map[uint64][]registry.Digest // cache: the strand digests of each base, by seq
 }
 
 func (a *applier) newRetention(valid validatedOp) *retention {
@@ -33,7 +36,7 @@ func (a *applier) newRetention(valid validatedOp) *retention {
 	}
 }
 
-// until returns the time until which d is held, or 0 if no undoable operation needs it.
+// until returns the time at which disclosure d expires, or 0 if no undoable operation needs it.
 func (ret *retention) until(d registry.Digest) (registry.Millis, error) {
 	for _, s := range slices.Backward(ret.next) { // times rise, so the first hit is the latest
 		digests, err := ret.digests(s.Base)
@@ -47,8 +50,8 @@ func (ret *retention) until(d registry.Digest) (registry.Millis, error) {
 	return 0, nil
 }
 
-// over returns the operations that could be undone before this operation and no longer can: a recovery took
-// them off, the window is over, or the first key of their base has signed above them.
+// noLongerUndoable returns the operations that were undoable before this operation and are not afterwards. Either a
+// recovery undid them, their window has ended, or the strongest key of their base has signed a later operation.
 func (ret *retention) noLongerUndoable() (ended []registry.Standing) {
 	before := ret.before.lineage
 	for _, s := range before.Undoable(before.Updated, ret.a.pending.policy.Window()) {
@@ -60,6 +63,7 @@ func (ret *retention) noLongerUndoable() (ended []registry.Standing) {
 	return ended
 }
 
+// digests returns the strand digests of the record version seq.
 func (ret *retention) digests(seq uint64) ([]registry.Digest, error) {
 	if d, ok := ret.records[seq]; ok {
 		return d, nil
@@ -72,8 +76,7 @@ func (ret *retention) digests(seq uint64) ([]registry.Digest, error) {
 	return r.Strands, nil
 }
 
-// keepStrands decides what becomes of each disclosure of the previous record that the new record does not
-// contain: keep it for a time, or drop it.
+// keepStrands keeps or drops each disclosure that the operation removes from the record.
 func (a *applier) keepStrands(valid validatedOp, next *record) error {
 	ret := a.newRetention(valid)
 	strands := valid.Operation().Record.Strands
@@ -103,9 +106,9 @@ func (a *applier) keepStrands(valid validatedOp, next *record) error {
 	return a.reviseKept(ret, next)
 }
 
-// reviseKept decides again on disclosures that were kept for operations that can no longer be undone. Some get
-// more time: when a recovery takes operations off, it can itself be undone, and that brings back the base of
-// the first one.
+// reviseKept recomputes the expiry of the disclosures that were kept for operations that are no longer undoable. An
+// expiry can also move later: a recovery can itself be undone, which restores the base of the first operation that it
+// undid.
 func (a *applier) reviseKept(ret *retention, next *record) error {
 	var affected []registry.Digest
 	for _, s := range ret.noLongerUndoable() {
@@ -124,6 +127,7 @@ func (a *applier) reviseKept(ret *retention, next *record) error {
 	return nil
 }
 
+// reviseKeptOne recomputes the expiry of one kept disclosure, and drops it if no operation needs it any more.
 func (a *applier) reviseKeptOne(ret *retention, next *record, digest registry.Digest) error {
 	kept, err := loadKept(a.w, next.ref, digest)
 	if err != nil || kept == nil {
@@ -147,7 +151,7 @@ func (a *applier) reviseKeptOne(ret *retention, next *record, digest registry.Di
 	return a.keep(next.ref, digest, kept)
 }
 
-// keep writes the rows of a disclosure that is not in the record in force.
+// keep stores a disclosure that the record in force does not refer to, and schedules its removal.
 func (a *applier) keep(r ref, digest registry.Digest, row *keptRow) error {
 	d := digest.Bytes()
 	if err := a.w.setRow(r.disclosure(d), row); err != nil {
@@ -157,8 +161,8 @@ func (a *applier) keep(r ref, digest registry.Digest, row *keptRow) error {
 	return a.w.set(dueKey(row.Until, dropDisclosure, r, d[:]), []byte{})
 }
 
-// drop makes a disclosure that no row contains any more leave the files too. It keeps the state of the
-// strand's acceptance. The log has that state too, and continues its count if the disclosure is sent again.
+// drop finishes the removal of a disclosure whose row is gone: it queues the old bytes for scrubbing. It preserves the
+// strand's acceptance state, because the log continues the count of acceptances if the disclosure is sent again.
 func (a *applier) drop(r ref, digest registry.Digest, s *strandRow) error {
 	d := digest.Bytes()
 	a.w.scrub(r.disclosure(d))

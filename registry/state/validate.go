@@ -8,23 +8,23 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// This file judges operations. The leader and Apply run the same code, over two readers. An error without a
-// kind of package registry is a failure of the store, never a refusal.
+// This file validates operations, the signed changes of a record. The leader's Check and ApplyBatch run the same code
+// with different readers. An error without a kind of package registry is a failure of the store, not a rejection.
 
-// judged is an operation that passed the checks, with the record that they read.
+// validatedOp is an operation that has passed validation, together with the record that it changes.
 type validatedOp struct {
 	registry.Verified
 	before *record // nil for a create
 }
 
-// moment holds the two times that a check uses.
+// checkTimes are the two times that validation uses.
 type checkTimes struct {
 	now   registry.Millis // registry time of the entry
-	clock registry.Millis // the leader's clock, which iat is compared with
+	clock registry.Millis // the leader's clock; the object's iat is compared with it
 }
 
-// validateOperation makes the checks of DESIGN 6 in their order, from status 421 on. The error's kind is one
-// that Lineage.Check lists.
+// validateOperation runs the checks of DESIGN 6 in order, beginning with the check that the record resides here.
+// Lineage.Check lists the kinds of error.
 func validateOperation(in inputs, op *registry.Operation) (outcome, error) {
 	rec, err := in.loadResident(op.ID)
 	if err != nil {
@@ -59,6 +59,7 @@ func validateOperation(in inputs, op *registry.Operation) (outcome, error) {
 	if storeErr != nil {
 		err = storeErr
 	}
+	// The rules for names and transfers apply only on the leader.
 	valid := validatedOp{Verified: v, before: rec}
 	if err == nil && in.proposing {
 		err = checkName(in, in.counters.Level, valid)
@@ -82,9 +83,10 @@ func loadRecord(r reader, id registry.ID) (rec *record, err error) {
 	return rec, err
 }
 
-// knownOperation returns the first result of op if op was accepted before, and nil otherwise. Of an erased
-// record only the erasure is still known. So a client that did not learn the outcome of its erasure can send
-// it again.
+// knownOperation detects a duplicate: it returns the original result if op was accepted before, and nil otherwise.
+//
+// For an erased record, only the erase operation itself is recognised. A client that missed the answer to its erasure
+// can therefore retry it.
 func knownOperation(r reader, rec *record, op *registry.Operation) (*Result, error) {
 	if rec == nil {
 		return nil, nil
@@ -104,7 +106,7 @@ func knownOperation(r reader, rec *record, op *registry.Operation) (*Result, err
 		return nil, err
 	}
 	if op.Act != registry.Create && registry.OpID(row.Message.message().Name()) != op.Name {
-		return nil, nil // another operation; a create is known by its identifier
+		return nil, nil // a different operation has this seq; a create needs no comparison, as the ID contains its name
 	}
 	known.Position = row.Position
 	return known, nil
@@ -123,7 +125,7 @@ func operationAt(r reader, rec *record, seq uint64) (*operationRow, error) {
 	if err == nil {
 		err = row.check()
 	}
-	if err == nil && row.Position == carriedPosition { // it has entered this journal with the arrival
+	if err == nil && row.Position == carriedPosition { // accepted abroad: report the position of the arrival
 		var move moveRow
 		move, err = loadMove(r, rec.ref, rec.arrivals()-1)
 		row.Position = move.Position
@@ -134,7 +136,7 @@ func operationAt(r reader, rec *record, seq uint64) (*operationRow, error) {
 	return row, nil
 }
 
-// recordAt returns the record that the operation with this seq carried.
+// recordAt returns the version of the record that operation seq contains.
 func recordAt(r reader, rec *record, seq uint64) (*registry.Record, error) {
 	row, err := operationAt(r, rec, seq)
 	if err != nil {
@@ -151,8 +153,8 @@ func recordAt(r reader, rec *record, seq uint64) (*registry.Record, error) {
 	return op.Record, nil
 }
 
-// heldAt returns a disclosure that is held for the record at now, or nil. A disclosure whose time is over is
-// not held, even if the sweep has not removed it yet.
+// heldAt returns the record's stored disclosure with digest d, or nil. A disclosure that has expired by now counts as
+// missing, even if the sweep has not removed it yet.
 func heldAt(r reader, rec *record, d registry.Digest, now registry.Millis) (*strandRow, error) {
 	if s := rec.strand(d); s != nil {
 		return s, nil
@@ -167,6 +169,7 @@ func heldAt(r reader, rec *record, d registry.Digest, now registry.Millis) (*str
 	return &kept.Strand, nil
 }
 
+// loadKept reads a row of spaceDisclosure. It returns nil without an error if there is none.
 func loadKept(r reader, ref ref, d registry.Digest) (*keptRow, error) {
 	row := new(keptRow)
 	found, err := r.view(ref.disclosure(d.Bytes()), func(v []byte) error { return decodeRow(v, row) })
