@@ -20,6 +20,7 @@ func validateAcceptance(in inputs, acc *registry.Acceptance) (outcome, error) {
 		}
 		return validateAcceptanceBy(in, acc, in.issuer.lineage, provider)
 	}
+
 	out, err := validateAcceptanceBy(in, acc, nil, nil)
 	if errors.Is(err, registry.NotFound) && in.home.Of(acc.Iss) != in.policy.Country {
 		err = fmt.Errorf("%w; a provider of another country must attach its bundle (the proof of its record) to the statement",
@@ -35,11 +36,13 @@ func validateAcceptanceBy(in inputs, acc *registry.Acceptance, provider *registr
 	if err != nil {
 		return outcome{}, err
 	}
+
 	env := registry.AcceptanceEnv{Home: in.home, Now: in.now, Clock: in.clock, Policy: in.policy, Provider: provider,
 		ProviderRecord: keys}
 	if in.proposing {
 		env.Signature = acc.Verify(env.ProviderRecord)
 	}
+
 	// Look for a duplicate only if the signature is valid. Otherwise anyone could guess what a provider has signed,
 	// and learn from the answer which passport has the granted strand.
 	if env.Signature == nil {
@@ -47,6 +50,7 @@ func validateAcceptanceBy(in inputs, acc *registry.Acceptance, provider *registr
 			return outcome{known: known}, err
 		}
 	}
+
 	var strand *strandRow
 	var last *registry.AcceptanceState
 	if passport != nil {
@@ -57,6 +61,7 @@ func validateAcceptanceBy(in inputs, acc *registry.Acceptance, provider *registr
 		env.Strand = strand.Strand.strand()
 		last = strand.Accepted.state()
 	}
+
 	next, err := last.Check(acc, env)
 	apply := func(a *applier) (Result, error) { return a.applyAcceptance(acc, passport, strand, next) }
 	return outcome{apply: apply}, err
@@ -69,6 +74,7 @@ func (a *applier) applyAcceptance(acc *registry.Acceptance, passport *record, st
 	if err != nil {
 		return res, err
 	}
+
 	if strand.public() { // readers must not be able to observe a change of a granted strand (DESIGN 7)
 		passport.Position = res.Position
 		a.markChanged(passport.ref)
@@ -81,6 +87,7 @@ func (a *applier) storeAcceptance(acc *registry.Acceptance, passport ref, strand
 	next registry.AcceptanceState, nth byte) (Result, error) {
 	digest := acc.Strand.Bytes()
 	key := func(count uint64) []byte { return passport.acceptance(digest, count) }
+
 	count := next.Count - 1
 	if a.preservesAcceptances() {
 		// At level 1 a strand could lose its count, so rows with this number may exist already. Level 1 overwrites
@@ -91,10 +98,12 @@ func (a *applier) storeAcceptance(acc *registry.Acceptance, passport ref, strand
 		}
 	}
 	next.Count = count + 1
+
 	typ := registry.EntryWithdrawn
 	if next.Accepted {
 		typ = registry.EntryAccepted
 	}
+
 	strand.Accepted = newAcceptedRow(next)
 	return a.addStatement(&acc.Statement, passport, key(count),
 		entrySpec{typ: typ, subject: strand.disclosure().Subject(acc.Sub), seq: count, nth: nth})

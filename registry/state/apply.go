@@ -27,9 +27,11 @@ func (s *Store) ApplyBatch(entries []Entry) ([][]Result, error) {
 	if s.readOnly {
 		return nil, errors.New("cannot apply Raft entries: the state is open for reading only")
 	}
+
 	s.applying.Lock()
 	defer s.applying.Unlock()
 	defer s.writer.db.close()
+
 	results := make([][]Result, len(entries))
 	a := &applier{Store: s, w: &s.writer, pending: *s.visible.Load()}
 	for i := range entries {
@@ -42,6 +44,7 @@ func (s *Store) ApplyBatch(entries []Entry) ([][]Result, error) {
 			return nil, errors.Join(fmt.Errorf("cannot apply entry %d: %w", e.Index, err), reloadErr)
 		}
 		a.hashes = append(a.hashes, a.w.hashed())
+
 		if a.w.mustCommit() || i == len(entries)-1 {
 			if err := a.commit(); err != nil {
 				return nil, fmt.Errorf("cannot apply up to entry %d: %w", e.Index, err)
@@ -70,26 +73,31 @@ func (a *applier) applyEntry(e *Entry) ([]Result, error) {
 	if e.Index <= a.w.applied.Index {
 		return skipped(e)
 	}
+
 	a.w.applied.Index = e.Index
 	a.w.applied.Term = e.Term
 	if e.Configuration {
 		a.pending.configuration = configurationRow{Index: e.Index, Data: e.Data}
 		return nil, a.w.setRow(keyConfiguration, &a.pending.configuration)
 	}
+
 	batch, err := a.own.decode(e.Data)
 	if err != nil {
 		return nil, err
 	}
+
 	a.batch = batch
 	// All commands of a Raft entry share one registry time (DESIGN 6, rule 5). With one time per command,
 	// registry time would run ahead of the clock at more than a thousand commands a second.
 	a.now = max(batch.Time, a.counters.LastTime+1)
 	a.budget = a.w.sweeps
 	before := a.counters
+
 	// Sweep first, so that the commands do not see data that has expired.
 	if err := a.sweep(); err != nil {
 		return nil, fmt.Errorf("sweep: %w", err)
 	}
+
 	results := make([]Result, len(batch.Commands))
 	for i := range batch.Commands {
 		a.command = i
@@ -99,10 +107,12 @@ func (a *applier) applyEntry(e *Entry) ([]Result, error) {
 		results[i].Index = e.Index
 		results[i].Incarnation = a.pending.incarnations.Present().Number
 	}
+
 	// Sweep again, because an erasure schedules work that is due immediately.
 	if err := a.sweep(); err != nil {
 		return nil, fmt.Errorf("sweep: %w", err)
 	}
+
 	if a.counters == before {
 		return results, nil
 	}
@@ -114,10 +124,12 @@ func skipped(e *Entry) ([]Result, error) {
 	if e.Configuration {
 		return nil, nil
 	}
+
 	batch, err := DecodeBatch(e.Data)
 	if err != nil {
 		return nil, err
 	}
+
 	results := make([]Result, len(batch.Commands))
 	for i := range results {
 		results[i].Index = e.Index
@@ -134,10 +146,12 @@ func (a *applier) applyCommand(c *Command) (Result, error) {
 	if spec == nil || spec.level > a.counters.Level {
 		return Result{}, &UnknownVersionError{"command type", uint64(c.Type), uint64(commands[len(commands)-1].command)}
 	}
+
 	moved, err := a.pinsChanged(c.Pins)
 	if moved || err != nil {
 		return Result{Moved: moved, Err: errMoved}, err
 	}
+
 	res, err := spec.apply(a, c)
 	if err != nil {
 		if registry.KindOf(err) == registry.Internal {
@@ -204,11 +218,13 @@ func (a *applier) appendEntry(e entrySpec) (position uint64, now registry.Millis
 func (a *applier) appendRow(row journalRow) (position uint64) {
 	position = a.counters.NextPosition
 	a.w.add(journalKey(position), row.encode()) // the key is new: Store.load has checked where the journal ends
+
 	if row.entry.Type == registry.EntrySeal {
 		a.w.sealed = true
 	} else {
 		a.w.grown = true
 	}
+
 	a.counters.NextPosition = position + 1
 	a.counters.LastTime = a.now
 	return position
@@ -247,17 +263,21 @@ func (a *applier) commit() error {
 	sealed := a.w.sealed
 	published := a.w.published
 	policies := a.w.policies
+
 	if err := a.w.commit(a.db); err != nil {
 		return err
 	}
+
 	for _, r := range a.w.changed {
 		a.versions.bump(slotOf(r))
 	}
+
 	// Bump the policy's version before the new state is visible, so that a reader that has waited for this index
 	// does not use an answer that was cached under the old policy.
 	if policies {
 		a.versions.bump(policySlot)
 	}
+
 	if a.w.dueChanged() {
 		due, err := firstDue(a.db)
 		if err != nil {
@@ -265,19 +285,23 @@ func (a *applier) commit() error {
 		}
 		a.w.firstDue = due
 	}
+
 	a.w.reset()
 	a.Store.hashes.add(a.hashes...) // first, because HashAt must know the visible index
 	a.hashes = a.hashes[:0]
+
 	next := a.pending
 	next.applied = a.w.applied
 	next.counters = a.counters
 	next.firstDue = a.w.firstDue
 	a.Store.visible.Store(&next)
+
 	// Bump it again afterwards: a stamp taken between the two steps has the new version, but its answer may have
 	// been built under the old policy.
 	if policies {
 		a.versions.bump(policySlot)
 	}
+
 	a.notifier.notify(grown, sealed, published)
 	return nil
 }

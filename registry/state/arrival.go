@@ -76,6 +76,7 @@ func (c *arrivalPage) admit(in inputs) (rec *record, away awayRow, known *Result
 	if err != nil {
 		return nil, away, nil, err
 	}
+
 	switch {
 	case rec == nil && in.home.Of(c.ID) == in.policy.Country: // a later create would collide with the staged rows
 		return nil, away, nil, registry.Errorf(registry.Conflict, "%s has never left this registry, so it cannot move back to it",
@@ -91,6 +92,7 @@ func (c *arrivalPage) admit(in inputs) (rec *record, away awayRow, known *Result
 		}
 		return nil, away, known, err
 	}
+
 	of, _ := refOf(c.ID)
 	away, err = loadAway(in, of)
 	if away.Chain != (merkle.Hash{}) && away.Chain != c.Chain {
@@ -109,6 +111,7 @@ func knownArrival(r reader, rec *record, name registry.OpID) (*Result, error) {
 	if rec.lineage.Status == registry.Erased || rec.lineage.Status == registry.Moved {
 		return nil, nil
 	}
+
 	n := rec.arrivals() - 1
 	move, err := loadMove(r, rec.ref, n)
 	if err != nil {
@@ -118,6 +121,7 @@ func knownArrival(r reader, rec *record, name registry.OpID) (*Result, error) {
 	if registry.OpID(m.Name()) != name {
 		return nil, nil
 	}
+
 	return &Result{Known: true, ID: rec.id, Op: name, Seq: rec.lineage.Moves[n].Seq, Position: move.Position}, nil
 }
 
@@ -149,6 +153,7 @@ func checkArrival(in inputs, arrival *registry.Arrival, o *bundledStatement) (*a
 	if known, err := knownArrival(in, rec, arrival.Name); known != nil || err != nil {
 		return nil, known, err
 	}
+
 	s, err := o.prove(in, arrival.From, arrival.Sub)
 	switch {
 	case err != nil:
@@ -163,20 +168,24 @@ func checkArrival(in inputs, arrival *registry.Arrival, o *bundledStatement) (*a
 			"it must match seal.root on the last page of the attached proof",
 			arrival.Seal)
 	}
+
 	l := s.History().Lineage()
 	if _, err := l.Arrive(arrival, in.env(s.History().InForce())); err != nil {
 		return nil, nil, err
 	}
+
 	c := &arrivalPage{ID: l.ID, Name: arrival.Name, Move: len(l.Moves) - 1, Chain: s.Opening.Chain}
 	rec, away, known, err := c.admit(in)
 	if known != nil || err != nil {
 		return nil, known, err
 	}
+
 	// If the passport has lived here before, its history must extend the one that left.
 	if rec != nil && (rec.lineage.Seq > l.Seq || s.History().Operations()[rec.lineage.Seq].Operation.Name != rec.lineage.Head) {
 		return nil, nil, registry.Errorf(registry.Conflict, "the history of %s is not the one that this registry had when the "+
 			"passport moved abroad", l.ID)
 	}
+
 	pieces, last, err := piecesOf(s.History(), o.bundle)
 	if err != nil {
 		return nil, nil, err
@@ -198,6 +207,7 @@ func piecesOf(history *registry.Replay, b *proof.Bundle) (pieces []piece, last *
 	entries := b.Record.Entries
 	closings := append(slices.Clip(b.Record.Closings),
 		proof.Closing{Log: b.Log, Seal: b.Seal, Policy: *b.Policy, Map: b.Record.Map})
+
 	for step := range l.Steps() {
 		e := entries[0]
 		entries = entries[1:]
@@ -221,6 +231,7 @@ func piecesOf(history *registry.Replay, b *proof.Bundle) (pieces []piece, last *
 			pieces = append(pieces, piece{N: step.Seq, Op: op, Salt: e.Salt})
 		}
 	}
+
 	// The last two pieces are the transfer operation and the move that is being completed.
 	n := len(pieces) - 2
 	lineage := lineageToRow(*l)
@@ -239,12 +250,14 @@ func strandsToImport(in inputs, inForce *registry.Record, proved []proof.Strand)
 			continue
 		}
 		s := proved[i]
+
 		if _, taken := inForce.Key(s.Strand.ID); taken || ids[s.Strand.ID] {
 			return nil, registry.Errorf(registry.Invalid, "the attached proof has a strand with the id %q, "+
 				"which is already used by a key or another strand of the passport",
 				s.Strand.ID)
 		}
 		ids[s.Strand.ID] = true
+
 		imported := importedStrand{Disclosure: s.Text}
 		include := s.Last != nil && s.Last.Iat <= in.clock.Unix()+in.policy.MaxClockSkew
 		if include && in.home.Of(s.Strand.Provider) == in.policy.Country {
@@ -254,6 +267,7 @@ func strandsToImport(in inputs, inForce *registry.Record, proved []proof.Strand)
 				return nil, err
 			}
 		}
+
 		if include {
 			imported.Statement = string(s.Last.Bytes())
 		}
@@ -275,6 +289,7 @@ func (c *arrivalPage) fill(pieces []piece, last *lastPage, staged uint64) error 
 		}
 		c.Pieces = append(c.Pieces, p)
 	}
+
 	encoded, err := encodeRow(last)
 	if size == 0 || size+len(encoded) <= maxPageBytes {
 		c.Last = last
@@ -293,9 +308,11 @@ func (a *applier) applyArrivalPage(c *arrivalPage) (Result, error) {
 	if known != nil || err != nil {
 		return resultOf(known), err
 	}
+
 	if away.Staged != c.From { // a concurrent request for the same arrival has staged this page
 		return Result{More: true}, errStaged
 	}
+
 	var parsed *parsedLastPage
 	next := awayRow{Until: max(away.Until, a.now.Add(stagingTimeout)), Chain: c.Chain, Staged: c.From + uint64(len(c.Pieces))}
 	if c.Last != nil {
@@ -309,6 +326,7 @@ func (a *applier) applyArrivalPage(c *arrivalPage) (Result, error) {
 		}
 		next = awayRow{}
 	}
+
 	of, _ := refOf(c.ID)
 	if err := a.tombstoneMoved(rec); err != nil {
 		return Result{}, err
@@ -333,6 +351,7 @@ func (a *applier) stage(of ref, p piece) error {
 	if p.Op == nil {
 		return a.w.setRow(of.move(int(p.N)), p.Move)
 	}
+
 	old := operationRow{Position: carriedPosition}
 	if _, err := a.w.view(of.operation(p.N), func(v []byte) error { return decodeRow(v, &old) }); err != nil {
 		return err
@@ -370,12 +389,14 @@ func (last *lastPage) parse(id registry.ID) (parsed *parsedLastPage, err error) 
 	if err != nil || transfer.Record == nil {
 		return nil, fmt.Errorf("the moving passport's history does not end in a valid transfer operation: %v", err)
 	}
+
 	parsed = &parsedLastPage{record: transfer.Record}
 	last.Lineage.Moves = last.Moves
 	parsed.lineage, err = last.Lineage.lineage(id)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, s := range last.Strands {
 		d, err := registry.ReplayDisclosure(s.Disclosure)
 		var statement *registry.Acceptance
@@ -388,6 +409,7 @@ func (last *lastPage) parse(id registry.ID) (parsed *parsedLastPage, err error) 
 		parsed.strands = append(parsed.strands, d)
 		parsed.statements = append(parsed.statements, statement)
 	}
+
 	parsed.arrival, err = registry.ParseArrival([]byte(last.Move.Arrival))
 	return parsed, err
 }
@@ -398,9 +420,11 @@ func (a *applier) arrive(of ref, last *lastPage, parsed *parsedLastPage) (Result
 	move := &last.Move
 	move.ArrivedSalt = a.salt(0)
 	move.Position = a.appendMoveEntry(registry.EntryArrived, l, move.ArrivedSalt, parsed.arrival.Message())
+
 	rec := &record{ref: of, id: l.ID, lineage: l, recordRow: recordRow{Lineage: lineageToRow(*l), Position: move.Position,
 		Rotation: parsed.record.Rotation, Keys: keyRows(parsed.record.Keys), Op: last.Transfer.Op}}
 	rec.Op.Position = move.Position
+
 	for i, d := range parsed.strands {
 		s, err := a.newDisclosure(rec, d)
 		if err != nil {
@@ -415,6 +439,7 @@ func (a *applier) arrive(of ref, last *lastPage, parsed *parsedLastPage) (Result
 		}
 		rec.Strands = append(rec.Strands, *s)
 	}
+
 	a.markChanged(of)
 	if err := a.w.setRow(of.salt(l.Seq), &last.Transfer.Salt); err != nil {
 		return Result{}, err

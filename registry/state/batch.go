@@ -104,10 +104,12 @@ func (b *Batch) Encode() ([]byte, error) {
 	if err := b.check(); err != nil {
 		return nil, fmt.Errorf("encode batch: %w", err)
 	}
+
 	size := 64
 	for i := range b.Commands {
 		size += b.Commands[i].Size() + 16
 	}
+
 	data := bytes.NewBuffer(append(make([]byte, 0, size), batchVersion))
 	if err := modes.enc.MarshalToBuffer(batchBody{Time: b.Time, Seed: b.Seed[:], Commands: b.Commands}, data); err != nil {
 		return nil, fmt.Errorf("encode batch: %w", err)
@@ -152,6 +154,7 @@ func DecodeBatch(data []byte) (*Batch, error) {
 	case len(data) > maxEncoded:
 		return nil, fmt.Errorf("decode batch: the Raft entry is damaged: it has %d bytes: expected at most %d", len(data), maxEncoded)
 	}
+
 	var body batchBody
 	if err := modes.dec.Unmarshal(data[1:], &body); err != nil {
 		return nil, fmt.Errorf("decode batch: %w", err)
@@ -159,6 +162,7 @@ func DecodeBatch(data []byte) (*Batch, error) {
 	if len(body.Seed) != 32 {
 		return nil, fmt.Errorf("decode batch: the Raft entry is damaged: the seed has %d bytes: expected 32", len(body.Seed))
 	}
+
 	b := &Batch{Time: body.Time, Seed: [32]byte(body.Seed), Commands: body.Commands}
 	if err := b.check(); err != nil {
 		return nil, fmt.Errorf("decode batch: %w", err)
@@ -179,6 +183,7 @@ func (b *Batch) check() error {
 		return fmt.Errorf("the batch of Raft commands has the invalid time %d: expected milliseconds since 1970, up to %d",
 			b.Time, maxTime)
 	}
+
 	size := 0
 	for i := range b.Commands {
 		c := &b.Commands[i]

@@ -47,6 +47,7 @@ func (l Log) SubjectBundle(ctx context.Context, subject merkle.Key) (*proof.Bund
 		if subject == merkle.PolicyKey(string(p.country)) {
 			return p.policies(0)
 		}
+
 		opening, proved, err := p.lookUp(subject)
 		p.bundle.Subject = &proof.Lookup{Key: proof.Bytes32(subject), Map: proved}
 		if err == nil && subject == merkle.ZoneKey() && opening.Count > 0 {
@@ -81,9 +82,11 @@ func (l Log) prove(ctx context.Context, fill func(*prover) error) (*proof.Bundle
 		if pub == nil || pub.subjects == nil {
 			return nil, ErrUnpublished
 		}
+
 		if b, err := l.proveUnder(pub, fill); !errors.Is(err, errSuperseded) {
 			return b, err
 		}
+
 		select {
 		case <-next:
 		case <-ctx.Done():
@@ -106,6 +109,7 @@ func (l Log) proveUnder(pub *Publication, fill func(*prover) error) (*proof.Bund
 		pub:       pub,
 		bundle:    &proof.Bundle{V: 1, Log: pub.sealProof, Seal: pub.seal},
 	}
+
 	var row checkpointRow
 	if err := mustRead(p, checkpointKey(pub.Epoch), &row); err != nil {
 		return nil, err
@@ -113,6 +117,7 @@ func (l Log) proveUnder(pub *Publication, fill func(*prover) error) (*proof.Bund
 	if !bytes.HasSuffix(row.Command, []byte(pub.Note)) {
 		return nil, errSuperseded
 	}
+
 	if err := fill(p); err != nil {
 		return nil, err
 	}
@@ -166,6 +171,7 @@ func (p *prover) record(id registry.ID, q proof.Query) error {
 	case opening.Standing.Record() == merkle.Erased:
 		return nil
 	}
+
 	rec, err := loadRecord(p, id)
 	switch {
 	case err != nil:
@@ -180,6 +186,7 @@ func (p *prover) record(id registry.ID, q proof.Query) error {
 	case q.From > opening.Count:
 		return unknownEntries("from", q.From, opening.Count)
 	}
+
 	if q.From < opening.Count {
 		if err := p.policies(q.PolicyFrom); err != nil {
 			return err
@@ -199,6 +206,7 @@ func (p *prover) contents(rec *record, seq uint64, opening merkle.Opening, q pro
 			return err
 		}
 	}
+
 	deactivated := opening.Standing.Record() == merkle.Deactivated && q.Version == ""
 	if rec.lineage.Kind != registry.Passport || deactivated {
 		return nil
@@ -220,6 +228,7 @@ func (p *prover) version(rec *record, op registry.OpID) (uint64, error) {
 		row, err = operationAt(p, rec, seq)
 		found = err == nil && row.Position < uint64(p.pub.Size)
 	}
+
 	if err == nil && !found {
 		err = registry.Errorf(registry.NotFound, "%s has no operation %s in the published log", rec.id, op)
 	}
@@ -232,6 +241,7 @@ func (p *prover) policies(from uint64) error {
 	if p.omitPolicy {
 		return nil
 	}
+
 	opening, proved, err := p.lookUp(merkle.PolicyKey(string(p.country)))
 	if err == nil && from > opening.Count {
 		err = unknownEntries("policy_from", from, opening.Count)
@@ -239,6 +249,7 @@ func (p *prover) policies(from uint64) error {
 	if err != nil {
 		return err
 	}
+
 	h := &proof.History{Map: proved}
 	p.bundle.Policy = h
 	for n := from; n < opening.Count; n++ {
@@ -312,6 +323,7 @@ func (w *historyCursor) next(p *prover, rec *record) (e proof.Entry, err error) 
 			return e, err
 		}
 	}
+
 	if rec.Standing != nil {
 		var status statementRow
 		found, err := p.view(rec.ref.status(w.standings), func(v []byte) error { return decodeRow(v, &status) })
@@ -323,15 +335,18 @@ func (w *historyCursor) next(p *prover, rec *record) (e proof.Entry, err error) 
 			return p.entry(status.Position, status.Message.message().Compact())
 		}
 	}
+
 	if op == nil {
 		return e, errors.New("the database is inconsistent: its Merkle map counts more log entries for a record than are stored")
 	}
 	own := objectRef{ref: rec.ref, seq: w.operations}
 	w.operations++
+
 	e, err = p.entry(op.Position, op.Message.message().Compact())
 	if err != nil || rec.Standing == nil {
 		return e, err
 	}
+
 	// An operation that changed the organisation's standing has a second journal entry.
 	second, err := p.journal(op.Position + 1) // at least the seal follows
 	if err == nil && second.object != nil && *second.object == own {
@@ -355,6 +370,7 @@ func (p *prover) strands(rec *record, seq uint64, known []registry.Disclosure) e
 		}
 		return nil
 	}
+
 	row, err := operationAt(p, rec, seq)
 	if err != nil || row.recordJSON() == nil {
 		return err
@@ -387,11 +403,13 @@ func (p *prover) strand(rec *record, d registry.Disclosure) error {
 	if err := p.step(); err != nil {
 		return err
 	}
+
 	subject := merkle.StrandKey(string(rec.id), d.Text)
 	opening, proved, err := p.lookUp(subject)
 	if err != nil {
 		return err
 	}
+
 	placed := proof.Placement{Disclosure: d.Text, Map: proved}
 	if opening.Count > 0 {
 		var row statementRow
@@ -417,13 +435,16 @@ func (p *prover) strand(rec *record, d registry.Disclosure) error {
 			placed.Chain = (*proof.Bytes32)(&chain)
 		}
 	}
+
 	b := p.bundle
 	provider := d.Strand.Provider
 	b.Strands = append(b.Strands, placed)
+
 	listed := provider == rec.id || slices.ContainsFunc(b.Providers, func(h proof.History) bool { return h.ID == provider })
 	if listed || p.home.Of(provider) != p.country {
 		return nil
 	}
+
 	proved, err = p.provider(provider)
 	b.Providers = append(b.Providers, proof.History{ID: provider, Map: proved})
 	return err

@@ -32,6 +32,7 @@ func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) 
 	if last.Type == registry.EntryMoved {
 		h.To = l.Moves[last.Move].To
 	}
+
 	switch {
 	case rec.Op == nil && h.To == "":
 		return registry.Errorf(registry.Unavailable, "%s has moved after the newest published checkpoint, "+
@@ -52,6 +53,7 @@ func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) 
 		}
 		h.Closings = make([]proof.Closing, last.Move)
 	}
+
 	for n := range h.Closings {
 		move, err := loadMove(p, rec.ref, n)
 		if err != nil {
@@ -95,6 +97,7 @@ func (p *prover) stepEntry(rec *record, step registry.Step) (e proof.Entry, err 
 		return e, err
 	}
 	e = proof.Entry{Time: op.Time, JWS: op.Message.message().Compact()}
+
 	var move moveRow
 	switch {
 	case step.Type == registry.EntryMoved:

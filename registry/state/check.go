@@ -28,10 +28,12 @@ func (cur *visibleState) withIndex(r reader, known *Result, err error) (*Result,
 	if err != nil || known == nil {
 		return nil, err
 	}
+
 	var row appliedRow
 	if _, err := r.view(keyApplied, func(v []byte) error { return decodeRow(v, &row) }); err != nil {
 		return nil, fmt.Errorf("cannot read the applied index: %w", err)
 	}
+
 	known.Index = row.Index
 	known.Incarnation = cur.incarnations.Present().Number
 	return known, nil
@@ -62,6 +64,7 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 	if err := checkAdditions(additions, o, cur.counters.Level); err != nil {
 		return Proposal{}, nil, err
 	}
+
 	in := inputs{home: s.home, checkTimes: cur.times(now), policy: cur.policy, counters: cur.counters, proposing: true,
 		zone: s.rootZone, epoch: cur.incarnations.Present().Number}
 	if op, ok := o.(*registry.Operation); ok && op.Act == registry.Create { // the record usually does not exist
@@ -73,19 +76,23 @@ func (s *Store) Check(o registry.Signed, now registry.Millis) (Proposal, *Result
 		defer snap.close()
 		in.reader = committed{snap.Snapshot}
 	}
+
 	var err error
 	in.issuer, err = loadIssuer(in, o)
 	if err != nil {
 		return Proposal{}, nil, err
 	}
+
 	out, err := spec.validate(in, o)
 	known, err := cur.withIndex(in, out.known, err)
 	if err != nil || known != nil {
 		return Proposal{}, known, err
 	}
+
 	if out.replacement != nil {
 		return Proposal{*out.replacement}, nil, nil
 	}
+
 	c := Command{Type: spec.command, Bytes: o.Bytes(), object: o}
 	if in.issuer != nil {
 		c.Pins = []Pin{{ID: in.issuer.id, Head: in.issuer.lineage.Head}}

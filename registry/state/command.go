@@ -70,20 +70,24 @@ func (a *applier) applyLevel(c *Command) (Result, error) {
 	case level <= a.counters.Level:
 		return Result{Known: true, Seq: uint64(a.counters.Level)}, nil
 	}
+
 	before := a.counters.Level
 	a.counters.Level = level
+
 	// Level 2 begins the first incarnation. No other history exists, so it diverges from nothing.
 	if before < 2 {
 		if _, err := a.beginIncarnation(a.counters.NextPosition, a.w.applied.Index); err != nil {
 			return Result{}, err
 		}
 	}
+
 	// The index of names is rewritten in the background.
 	if before < namesLevel && level >= namesLevel {
 		if err := a.refoldFrom(ref{}); err != nil {
 			return Result{}, err
 		}
 	}
+
 	// The log needs an entry for the policy in force.
 	if before < LogLevel && level >= LogLevel && a.pending.policy != nil {
 		message, err := policyMessage(a.w, a.counters.Policy)

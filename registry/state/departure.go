@@ -70,6 +70,7 @@ func checkTransfer(in inputs, op *registry.Operation, rec *record) error {
 	if _, err := in.zone(in.policy.Country); err != nil {
 		return err
 	}
+
 	// The closing proof, like each page of the bundle, contains all policies. They may fill half of its size limit;
 	// the other half is reserved for the checkpoint.
 	policyBytes := 0
@@ -116,11 +117,13 @@ func (a *applier) closeIfFinal(due []byte, of ref) error {
 	if rec == nil || !rec.lineage.Leaving() {
 		return nil
 	}
+
 	window := a.pending.policy.Window()
 	next, notFinal := rec.lineage.Close(a.now, window)
 	if notFinal != nil {
 		return a.schedule(rec.lineage.Updated.Add(window), closeMoved, of)
 	}
+
 	move := moveRow{MovedSalt: sha256.Sum256(slices.Concat(a.batch.Seed[:], of[:]))}
 	rec.Lineage = lineageToRow(next)
 	rec.Position = a.appendMoveEntry(registry.EntryMoved, &next, move.MovedSalt, rec.Op.Message.message())
@@ -158,6 +161,7 @@ func (c *departure) loadClosed(r reader) (*record, Result, error) {
 		return nil, Result{}, registry.Errorf(registry.Conflict, "%s has not been released by this registry for a move to "+
 			"another country", c.ID)
 	}
+
 	away, err := loadAway(r, rec.ref)
 	known := rec.Op == nil || away.Until != 0
 	return rec, Result{ID: c.ID, Op: c.Name, Seq: rec.lineage.Seq, Position: rec.Position, Known: known}, err
@@ -171,9 +175,11 @@ func checkDeparture(in inputs, arrival *registry.Arrival, o *bundledStatement) (
 	if err != nil || res.Known {
 		return nil, &res, err
 	}
+
 	if err := arrival.CheckSigner(rec.Rotation); err != nil {
 		return nil, nil, err
 	}
+
 	// The passport may have lived in the destination before. It has arrived if the destination's log has more leaves
 	// for it than those earlier stays account for.
 	to := rec.lineage.LastMove().To
@@ -183,6 +189,7 @@ func checkDeparture(in inputs, arrival *registry.Arrival, o *bundledStatement) (
 			before++
 		}
 	}
+
 	there, err := o.prove(in, to, c.ID)
 	if err == nil && there.Opening.Count <= before {
 		err = registry.Errorf(registry.Conflict, "the attached proof shows that %s has not arrived in %s", c.ID, to)
@@ -211,6 +218,7 @@ func (a *applier) tombstoneMoved(rec *record) error {
 			return err
 		}
 	}
+
 	a.w.scrub(rec.ref.key())
 	if err := a.removeSalt(rec.Op.Position); err != nil {
 		return err

@@ -69,6 +69,7 @@ func (d *diskHealth) fail(err error) {
 		close(d.failing)
 	}
 	d.mu.Unlock()
+
 	if first {
 		d.report(err)
 	}
@@ -122,11 +123,13 @@ func (d *diskHealth) do(op func() error) error {
 	if err == nil || errors.Is(err, os.ErrNotExist) || errors.Is(err, os.ErrExist) {
 		return err
 	}
+
 	d.fail(err)
 	if !errors.Is(err, syscall.ENOSPC) {
 		d.pause()
 		return err
 	}
+
 	d.addWaiting(1)
 	for errors.Is(err, syscall.ENOSPC) && d.pause() {
 		err = op()

@@ -63,12 +63,14 @@ func bundleCommand[T registry.Signed, C any](spec commandSpec, parse func([]byte
 		}
 		return &bundledStatement{Signed: o, command: spec.command, raw: raw, bundle: bundle}, nil
 	}
+
 	spec.validate = func(in inputs, o registry.Signed) (outcome, error) {
 		bundled := o.(*bundledStatement)
 		content, known, err := check(in, bundled.Signed.(T), bundled)
 		if known != nil || err != nil {
 			return outcome{known: known}, err
 		}
+
 		c := &Command{Type: spec.command}
 		c.Bytes, err = encodeRow(content)
 		if len(c.Bytes) > MaxBatchBytes {
@@ -77,11 +79,13 @@ func bundleCommand[T registry.Signed, C any](spec commandSpec, parse func([]byte
 		}
 		return outcome{replacement: c}, err
 	}
+
 	spec.apply = func(a *applier, c *Command) (Result, error) {
 		content := new(C)
 		if err := decodeRow(c.Bytes, content); err != nil {
 			return Result{}, c.unreadable(err)
 		}
+
 		if a.pending.policy == nil {
 			return Result{}, noPolicy()
 		}
@@ -98,6 +102,7 @@ func (o *bundledStatement) prove(in inputs, country registry.Country, id registr
 	if err != nil {
 		return nil, err
 	}
+
 	if o.trust != trust {
 		answer, err := proof.Verify(o.bundle, trust, nil, in.clock.Time())
 		if err != nil {
@@ -107,6 +112,7 @@ func (o *bundledStatement) prove(in inputs, country registry.Country, id registr
 		o.trust = trust
 		o.answer = answer
 	}
+
 	s := o.answer.Record(id)
 	provedBy, _ := proof.SplitOrigin(o.answer.Origin)
 	otherRecord := o.bundle.Record != nil && o.bundle.Record.ID != id
@@ -134,6 +140,7 @@ func checkForeignAcceptance(in inputs, acc *registry.Acceptance, o *bundledState
 		return nil, nil, registry.Errorf(registry.Invalid,
 			"provider %s is registered here: send its statement without a proof bundle", acc.Iss)
 	}
+
 	s, err := o.prove(in, country, acc.Iss)
 	if err != nil {
 		return nil, nil, err
@@ -142,6 +149,7 @@ func checkForeignAcceptance(in inputs, acc *registry.Acceptance, o *bundledState
 	if provider == nil {
 		return nil, nil, registry.Errorf(registry.NotFound, "the attached proof bundle has no history of provider %s", acc.Iss)
 	}
+
 	out, err := validateAcceptanceBy(in, acc, provider.Lineage(), provider.InForce())
 	key, _ := provider.InForce().Key(acc.KeyID)
 	return &foreignAcceptance{Statement: acc.Bytes(), Head: provider.Lineage().Head, Key: key.Key,
@@ -155,6 +163,7 @@ func (a *applier) applyForeignAcceptance(c *foreignAcceptance) (Result, error) {
 	if err != nil {
 		return Result{}, &UnreadableError{ForeignAcceptanceCommand, err.Error()}
 	}
+
 	provider := &registry.Lineage{ID: acc.Iss, Kind: registry.Organisation, Status: registry.Active, Head: c.Head}
 	keys := []registry.Key{{ID: acc.KeyID, Key: c.Key, Use: []registry.Use{registry.UseSign}}}
 	out, err := validateAcceptanceBy(a.inputs(), acc, provider, &registry.Record{Keys: keys})
@@ -168,6 +177,7 @@ func isSuccessor(in inputs, p *registry.SignedPolicy) (bool, error) {
 	if err != nil || in.counters.Level < federationLevel || !trust.Succeeds(in.policy.Country, p.Signer, in.epoch) {
 		return false, nil
 	}
+
 	for version := range in.counters.Policy { // a successor key can take over only once
 		if m, err := policyMessage(in, version+1); err != nil || m.Header().Kid == string(p.Signer) {
 			return false, err
@@ -185,6 +195,7 @@ func (a *applier) applySuccession(c *Command) (Result, error) {
 	case a.pending.policy == nil:
 		return Result{}, noPolicy()
 	}
+
 	if err := p.CheckSuccession(a.pending.policy); err != nil {
 		return Result{}, err
 	}

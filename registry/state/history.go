@@ -46,6 +46,7 @@ func (s *Store) readHistory(r committed, id registry.ID, after *uint64, limit in
 	case rec.lineage.Status == registry.Erased:
 		return nil, false, registry.Errorf(registry.Gone, "%s was erased", id)
 	}
+
 	seq := uint64(0)
 	if after != nil {
 		if *after >= rec.lineage.Seq {
@@ -53,6 +54,7 @@ func (s *Store) readHistory(r committed, id registry.ID, after *uint64, limit in
 		}
 		seq = *after + 1
 	}
+
 	strands, err := publicStrands(r, rec)
 	if err != nil {
 		return nil, false, err
@@ -79,6 +81,7 @@ func publicStrands(r committed, rec *record) (map[registry.Digest]*strandRow, er
 			strands[s.digest()] = s
 		}
 	}
+
 	kept, err := keptStrands(r, rec)
 	for _, row := range kept {
 		if row.Strand.public() {
@@ -96,6 +99,7 @@ func keptStrands(r committed, rec *record) (kept []*keptRow, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot read disclosures of %s: %w", rec.id, err)
 	}
+
 	for it.First(); it.Valid() && err == nil; it.Next() {
 		row := new(keptRow)
 		err = decodeRow(it.Value(), row)
@@ -117,6 +121,7 @@ func historyEntry(r reader, rec *record, seq uint64, strands map[registry.Digest
 	if err != nil {
 		return HistoryEntry{}, fmt.Errorf("%s: %w", rec.id, err)
 	}
+
 	if op.Record != nil {
 		for _, digest := range op.Record.Strands {
 			if s := strands[digest]; s != nil {
@@ -124,6 +129,7 @@ func historyEntry(r reader, rec *record, seq uint64, strands map[registry.Digest
 			}
 		}
 	}
+
 	e := HistoryEntry{Operation: op, Seq: seq, Position: row.Position, Time: row.Time, Undone: row.Undone}
 	n := slices.IndexFunc(rec.lineage.Moves, func(m registry.Move) bool { return m.Seq == seq && m.Arrived != 0 })
 	if n >= 0 {

@@ -43,6 +43,7 @@ func (l Incarnations) Shared(number uint64) (position, index uint64, known bool)
 	if number == 0 {
 		return position, index, true
 	}
+
 	for _, i := range slices.Backward(l) {
 		if i.Number == number {
 			return position, index, true
@@ -78,6 +79,7 @@ func (a *applier) applyIncarnation(c *Command) (Result, error) {
 		return Result{}, c.unreadable(fmt.Errorf("the id of this restore or recovery (incarnation) has %d bytes: expected 16",
 			len(c.Bytes)))
 	}
+
 	position := binary.BigEndian.Uint64(c.Bytes)
 	index := binary.BigEndian.Uint64(c.Bytes[8:])
 	next := a.counters.NextPosition
@@ -99,11 +101,13 @@ func (a *applier) beginIncarnation(position, index uint64) (Result, error) {
 		Number: max(a.pending.incarnations.Present().Number+1, uint64(a.now)), Name: [16]byte(salt[:16]),
 		Position: position, Index: index, Began: a.w.applied.Index,
 	}
+
 	// If the leader's clock is behind, the number depends only on the backup. Two restores of that backup would then
 	// sign different logs under the same origin, so add a random offset.
 	if a.counters.Level >= LogLevel && len(a.pending.incarnations) > 0 && i.Number > uint64(a.batch.Time) {
 		i.Number += uint64(binary.BigEndian.Uint32(salt[16:]))
 	}
+
 	a.pending.endPublication()
 	a.pending.incarnations = append(slices.Clip(a.pending.incarnations), i)
 	return Result{Seq: i.Number}, a.w.setRow(incarnationKey(i.Number), &incarnationRow{
@@ -117,6 +121,7 @@ func loadIncarnations(db *pebble.DB) (l Incarnations, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the registry's list of restores and recoveries (incarnations): %w", err)
 	}
+
 	for ok := it.First(); ok && err == nil; ok = it.Next() {
 		var row incarnationRow
 		err = decodeRow(it.Value(), &row)

@@ -92,10 +92,12 @@ func (j *journalRow) encode() []byte {
 	b = binary.BigEndian.AppendUint64(b, uint64(j.entry.Time))
 	b = binary.BigEndian.AppendUint64(b, j.entry.Seq)
 	b = append(b, j.entry.Commitment[:]...)
+
 	if j.entry.Salt != nil {
 		b[1] |= flagSalt
 		b = append(b, j.entry.Salt[:]...)
 	}
+
 	if j.object == nil {
 		return append(b, j.entry.Subject[:]...)
 	}
@@ -113,11 +115,13 @@ func decodeJournal(position uint64, b []byte) (journalRow, error) {
 		return j, fmt.Errorf("journal row %d is damaged: its %d bytes do not match the format of version %d",
 			position, len(b), rowVersion)
 	}
+
 	flags := b[1]
 	j.entry.Type = registry.EntryType(b[2])
 	j.entry.Time = registry.Millis(binary.BigEndian.Uint64(b[3:]))
 	j.entry.Seq = binary.BigEndian.Uint64(b[11:])
 	j.entry.Commitment = [32]byte(b[19:])
+
 	rest := b[journalFixed:]
 	want := 32
 	if flags&flagOrganisation != 0 {
@@ -130,6 +134,7 @@ func decodeJournal(position uint64, b []byte) (journalRow, error) {
 		return j, fmt.Errorf("journal row %d is damaged: its length of %d bytes does not fit its flags %d",
 			position, len(b), flags)
 	}
+
 	if flags&flagSalt != 0 {
 		salt := [32]byte(rest)
 		j.entry.Salt = &salt

@@ -26,12 +26,14 @@ func (s *Store) Journal(from uint64, limit int) ([]JournalEntry, error) {
 	if from >= cur.counters.NextPosition {
 		return nil, nil
 	}
+
 	snap := s.snapshot()
 	defer snap.close()
 	it, err := snap.NewIter(&pebble.IterOptions{LowerBound: journalKey(from), UpperBound: journalKey(cur.counters.NextPosition)})
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the journal: %w", err)
 	}
+
 	r := committed{snap.Snapshot}
 	var entries []JournalEntry
 	for ok := it.First(); ok && len(entries) < limit; ok = it.Next() {
@@ -61,6 +63,7 @@ func checkJournalEnd(r pebble.Reader, next uint64) error {
 	if err != nil {
 		return fmt.Errorf("cannot read the end of the journal: %w", err)
 	}
+
 	var end uint64
 	if it.Last() {
 		end = binary.BigEndian.Uint64(it.Key()[1:]) + 1
@@ -68,6 +71,7 @@ func checkJournalEnd(r pebble.Reader, next uint64) error {
 	if err := plainError(it.Close()); err != nil {
 		return fmt.Errorf("cannot read the end of the journal: %w", err)
 	}
+
 	if end != next {
 		return fmt.Errorf("the database is inconsistent: the journal has %d entries, but the state counts %d", end, next)
 	}
@@ -93,6 +97,7 @@ func (j *journalRow) setSubject() {
 func (j *journalRow) loadObject(r reader) error {
 	o := j.object
 	j.setSubject()
+
 	if j.entry.Type == registry.EntryPolicy {
 		message, err := policyMessage(r, o.seq)
 		j.entry.Object = []byte(message.Compact())
@@ -103,6 +108,7 @@ func (j *journalRow) loadObject(r reader) error {
 		j.entry.Object = []byte(row.Text)
 		return err
 	}
+
 	if o.statement {
 		var row statementRow
 		space, found := spaceOfEntry(j.entry.Type)
@@ -117,6 +123,7 @@ func (j *journalRow) loadObject(r reader) error {
 		j.entry.Object = []byte(row.Message.message().Compact())
 		return err
 	}
+
 	rec, err := loadRecord(r, j.entry.ID)
 	if err == nil && rec == nil {
 		err = fmt.Errorf("the database is inconsistent: the journal refers to the record %s, but its row is missing", j.entry.ID)
@@ -124,6 +131,7 @@ func (j *journalRow) loadObject(r reader) error {
 	if err != nil {
 		return err
 	}
+
 	row, err := operationAt(r, rec, o.seq)
 	if err != nil {
 		return err
@@ -145,6 +153,7 @@ type notifier struct {
 func (n *notifier) notify(grown, sealed, published bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+
 	if grown {
 		renew(&n.entries)
 	}

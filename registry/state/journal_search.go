@@ -11,6 +11,7 @@ import (
 // number of such entries, regardless of limit.
 func (s *Store) JournalAfter(t registry.Millis, limit int) (entries []JournalEntry, count uint64, err error) {
 	end := s.NextPosition()
+
 	// Registry time never decreases along the journal, so a binary search finds the first entry.
 	first := uint64(sort.Search(int(end), func(position int) bool {
 		if err != nil {
@@ -23,6 +24,7 @@ func (s *Store) JournalAfter(t registry.Millis, limit int) (entries []JournalEnt
 	if err != nil || first >= end {
 		return nil, 0, err
 	}
+
 	entries, err = s.Journal(first, limit)
 	return entries, end - first, err
 }
@@ -34,6 +36,7 @@ func (s *Store) writtenAt(position uint64) (at registry.Millis, err error) {
 		at = row.entry.Time
 		return err
 	})
+
 	if err == nil && !found {
 		err = fmt.Errorf("the database is inconsistent: a row is missing")
 	}

@@ -29,6 +29,7 @@ func (k *providerKeys) load(r reader, of ref) error {
 	if k.read {
 		return nil
 	}
+
 	rec, err := loadRecord(r, of.id())
 	if err != nil {
 		return err
@@ -37,6 +38,7 @@ func (k *providerKeys) load(r reader, of ref) error {
 	if err != nil {
 		return err
 	}
+
 	k.read = true
 	k.ring = registry.KeyringOf(operations)
 	stolen := slices.ContainsFunc(k.ring, func(s registry.KeySpan) bool { return s.Stolen })
@@ -52,6 +54,7 @@ func operationsOf(r reader, rec *record) (all []registry.Accepted, _ error) {
 	if rec == nil || rec.lineage.Kind != registry.Organisation {
 		return nil, nil
 	}
+
 	for seq := range rec.lineage.Seq + 1 {
 		row, err := operationAt(r, rec, seq)
 		if err != nil {
@@ -78,12 +81,14 @@ func (s *Store) validAcceptance(passport *record, strand *strandRow, provider *o
 	if provider.record == nil {
 		return last.state(), nil
 	}
+
 	if err := provider.keys.load(r, provider.ref); err != nil {
 		return nil, err
 	}
 	if last.Time > provider.keys.recheckUntil {
 		return last.state(), nil
 	}
+
 	var row statementRow
 	key := passport.ref.acceptance(strand.digest().Bytes(), last.Count-1)
 	if found, err := r.view(key, func(v []byte) error { return decodeRow(v, &row) }); !found || err != nil {
@@ -94,6 +99,7 @@ func (s *Store) validAcceptance(passport *record, strand *strandRow, provider *o
 		// %v and not %w: the parser's error kind would blame the client.
 		return nil, fmt.Errorf("cannot read the provider's stored acceptance of %s: %v", passport.id, err)
 	}
+
 	if !provider.keys.ring.Counts(a, passport.lineage.Logged(a, s.Policy().Country, last.Time)) {
 		return nil, nil
 	}
@@ -107,12 +113,14 @@ func validAfterImport(in inputs, a *registry.Acceptance, logged registry.Logged)
 	if err != nil {
 		return false, err
 	}
+
 	// Earlier releases serve every imported statement without checking it again, so only current keys qualify.
 	if in.counters.Level < grantsLevel {
 		provider, err := rec.inForce()
 		stands, _ := a.Stands(provider, in.now)
 		return stands, err
 	}
+
 	operations, err := operationsOf(in, rec)
 	ring := registry.KeyringOf(operations)
 	return ring.Counts(a, logged) && ring.Counts(a, registry.Logged{Time: in.now, Carried: true}), err

@@ -60,6 +60,7 @@ func (r ref) keyIn(space byte, parts ...[]byte) []byte {
 	for _, p := range parts {
 		n += len(p)
 	}
+
 	k := append(append(make([]byte, 0, n), space), r[:]...)
 	for _, p := range parts {
 		k = append(k, p...)
@@ -71,12 +72,15 @@ func (r ref) operation(seq uint64) []byte { return r.keyIn(spaceOperation, be64(
 func (r ref) salt(seq uint64) []byte      { return r.keyIn(spaceSalt, be64(seq)) }
 func (r ref) move(n int) []byte           { return r.keyIn(spaceMove, []byte{byte(n)}) }
 func (r ref) status(count uint64) []byte  { return r.keyIn(spaceStatus, be64(count)) }
+
 func (r ref) version(op registry.OpID) []byte {
 	d := op.Digest()
 	return r.keyIn(spaceVersion, d[:])
 }
+
 func (r ref) disclosure(d [32]byte) []byte { return r.keyIn(spaceDisclosure, d[:]) }
 func (r ref) strand(d [32]byte) []byte     { return r.keyIn(spaceStrand, d[:]) }
+
 func (r ref) acceptance(d [32]byte, count uint64) []byte {
 	return r.keyIn(spaceAcceptance, d[:], be64(count))
 }

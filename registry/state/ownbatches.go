@@ -27,6 +27,7 @@ func (s *Store) Encode(b *Batch) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s.own.mu.Lock()
 	defer s.own.mu.Unlock()
 	s.own.newest[s.own.next] = ownBatch{data, b}
@@ -47,6 +48,7 @@ func (o *ownBatches) decode(data []byte) (*Batch, error) {
 func (o *ownBatches) take(data []byte) *Batch {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
 	for i := range o.newest {
 		own := &o.newest[i]
 		if len(own.data) > 0 && len(own.data) == len(data) && &own.data[0] == &data[0] {

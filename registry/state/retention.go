@@ -80,12 +80,14 @@ func (ret *retention) digests(seq uint64) ([]registry.Digest, error) {
 func (a *applier) keepStrands(valid validatedOp, next *record) error {
 	ret := a.newRetention(valid)
 	strands := valid.Operation().Record.Strands
+
 	for i := range valid.before.Strands {
 		s := &valid.before.Strands[i]
 		digest := s.digest()
 		if slices.Contains(strands, digest) {
 			continue
 		}
+
 		until, err := ret.until(digest)
 		if err != nil {
 			return err
@@ -100,6 +102,7 @@ func (a *applier) keepStrands(valid validatedOp, next *record) error {
 			return err
 		}
 	}
+
 	if next.Kept == 0 {
 		return nil
 	}
@@ -118,6 +121,7 @@ func (a *applier) reviseKept(ret *retention, next *record) error {
 		}
 		affected = append(affected, digests...)
 	}
+
 	slices.Sort(affected)
 	for _, digest := range slices.Compact(affected) {
 		if err := a.reviseKeptOne(ret, next, digest); err != nil {
@@ -136,10 +140,12 @@ func (a *applier) reviseKeptOne(ret *retention, next *record, digest registry.Di
 	if kept.Until < a.now && a.preservesAcceptances() {
 		return nil // it has expired, and the sweep will remove it
 	}
+
 	until, err := ret.until(digest)
 	if err != nil || until == kept.Until {
 		return err
 	}
+
 	if err := a.unkeep(next.ref, digest, kept.Until); err != nil {
 		return err
 	}

@@ -33,6 +33,7 @@ func validateOperation(in inputs, op *registry.Operation) (outcome, error) {
 	if known, err := knownOperation(in, rec, op); known != nil || err != nil {
 		return outcome{known: known}, err
 	}
+
 	env := in.env(nil)
 	var lineage *registry.Lineage
 	var storeErr error // set by env.Held, which cannot return an error
@@ -55,10 +56,12 @@ func validateOperation(in inputs, op *registry.Operation) (outcome, error) {
 		}
 		return s.disclosure(), true
 	}
+
 	v, err := lineage.Check(op, env)
 	if storeErr != nil {
 		err = storeErr
 	}
+
 	// The rules for names and transfers apply only on the leader.
 	valid := validatedOp{Verified: v, before: rec}
 	if err == nil && in.proposing {
@@ -91,6 +94,7 @@ func knownOperation(r reader, rec *record, op *registry.Operation) (*Result, err
 	if rec == nil {
 		return nil, nil
 	}
+
 	known := &Result{Known: true, ID: op.ID, Op: op.Name, Seq: op.Seq, Position: rec.Position}
 	if rec.lineage.Status == registry.Erased {
 		if op.Name != rec.lineage.Head {
@@ -98,6 +102,7 @@ func knownOperation(r reader, rec *record, op *registry.Operation) (*Result, err
 		}
 		return known, nil
 	}
+
 	if op.Seq > rec.lineage.Seq {
 		return nil, nil
 	}
@@ -117,6 +122,7 @@ func operationAt(r reader, rec *record, seq uint64) (*operationRow, error) {
 	if seq == rec.lineage.RecordSeq {
 		return rec.Op, nil
 	}
+
 	row := new(operationRow)
 	found, err := r.view(rec.ref.operation(seq), func(v []byte) error { return decodeRow(v, row) })
 	if err == nil && !found {
@@ -130,6 +136,7 @@ func operationAt(r reader, rec *record, seq uint64) (*operationRow, error) {
 		move, err = loadMove(r, rec.ref, rec.arrivals()-1)
 		row.Position = move.Position
 	}
+
 	if err != nil {
 		return nil, fmt.Errorf("operation %d of %s: %w", seq, rec.id, err)
 	}
@@ -142,6 +149,7 @@ func recordAt(r reader, rec *record, seq uint64) (*registry.Record, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	op, err := row.operation()
 	if err != nil {
 		return nil, fmt.Errorf("operation %d of %s: %w", seq, rec.id, err)
@@ -159,9 +167,11 @@ func heldAt(r reader, rec *record, d registry.Digest, now registry.Millis) (*str
 	if s := rec.strand(d); s != nil {
 		return s, nil
 	}
+
 	if rec.Kept == 0 {
 		return nil, nil
 	}
+
 	kept, err := loadKept(r, rec.ref, d)
 	if err != nil || kept == nil || kept.Until < now {
 		return nil, err
@@ -204,6 +214,7 @@ func findOperation(r reader, rec *record, op registry.OpID) (seq uint64, found b
 	case rec.opName():
 		return rec.lineage.RecordSeq, true, nil
 	}
+
 	found, err = r.view(rec.ref.version(op), func(v []byte) error { return decodeRow(v, &seq) })
 	return seq, found, err
 }
