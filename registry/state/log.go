@@ -135,7 +135,8 @@ func (s *Store) TrySeal() error {
 	}
 	batch := s.db.NewBatch()
 	_, err = cur.trees.Append(s.db, batch, leaves)
-	if err = errors.Join(err, batch.Close()); errors.Is(err, merkle.Damaged) && s.treesChanged(cur) {
+	err = errors.Join(err, batch.Close())
+	if errors.Is(err, merkle.Damaged) && s.treesChanged(cur) {
 		return s.TrySeal()
 	}
 	return err
@@ -197,11 +198,14 @@ func (s *Store) loadLog(cur *visibleState) error {
 		return err
 	}
 	cur.trees = &t
-	if size := uint64(t.Log.Size()); size > cur.counters.NextPosition {
+	size := uint64(t.Log.Size())
+	if size > cur.counters.NextPosition {
 		return fmt.Errorf("the database is inconsistent: the log has %d leaves, but the journal has only %d entries",
 			size, cur.counters.NextPosition)
-	} else if size > 0 {
-		if cur.lastLeaf, err = readLeaf(s.db, t.Log.Size()-1); err != nil {
+	}
+	if size > 0 {
+		cur.lastLeaf, err = readLeaf(s.db, t.Log.Size()-1)
+		if err != nil {
 			return err
 		}
 	}

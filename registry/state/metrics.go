@@ -20,10 +20,15 @@ type Metrics struct {
 func (s *Store) Metrics() Metrics {
 	m := s.db.Metrics()
 	out := Metrics{
-		DiskBytes: m.DiskSpaceUsage(), CacheBytes: m.BlockCache.Size, CacheHits: m.BlockCache.Hits,
-		CacheMisses: m.BlockCache.Misses, MemTableBytes: m.MemTable.Size, CompactionDebt: m.Compact.EstimatedDebt,
-		Flushes: m.Flush.Count, Compactions: m.Compact.Count,
-		ObsoleteFiles: m.Table.ObsoleteCount + m.Table.ZombieCount,
+		DiskBytes:      m.DiskSpaceUsage(),
+		CacheBytes:     m.BlockCache.Size,
+		CacheHits:      m.BlockCache.Hits,
+		CacheMisses:    m.BlockCache.Misses,
+		MemTableBytes:  m.MemTable.Size,
+		CompactionDebt: m.Compact.EstimatedDebt,
+		Flushes:        m.Flush.Count,
+		Compactions:    m.Compact.Count,
+		ObsoleteFiles:  m.Table.ObsoleteCount + m.Table.ZombieCount,
 	}
 	if u, err := s.usage(); err == nil {
 		out.DiskAvailable = u.AvailBytes

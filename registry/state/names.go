@@ -21,8 +21,9 @@ func checkName(r reader, level uint32, valid validatedOp) error {
 	if level < namesLevel || record == nil || record.Kind != registry.Organisation {
 		return nil
 	}
-	deceives := names.Check(record.Name)
-	if deceives == nil {
+
+	problem := names.Check(record.Name)
+	if problem == nil {
 		return nil
 	}
 	if valid.before != nil {
@@ -32,7 +33,7 @@ func checkName(r reader, level uint32, valid validatedOp) error {
 			return err
 		}
 	}
-	return refusedText("record.name", record.Name, deceives)
+	return refusedText("record.name", record.Name, problem)
 }
 
 // checkStatusTexts refuses a reason with invisible characters, and status active for a deceptive name.

@@ -59,7 +59,9 @@ func (a *applier) deactivate(valid validatedOp, next *record, row *operationRow)
 // replace puts next in force. next.Op carries its record.
 func (a *applier) replace(valid validatedOp, next *record) error {
 	op := valid.Operation()
-	next.Rotation, next.Keys = op.Record.Rotation, keyRows(op.Record.Keys)
+	next.Rotation = op.Record.Rotation
+	next.Keys = keyRows(op.Record.Keys)
+
 	if before := valid.before; before != nil {
 		if err := a.storeOperation(before, before.lineage.RecordSeq, before.Op); err != nil {
 			return err
@@ -144,7 +146,10 @@ func (a *applier) takeStrand(before, next *record, digest registry.Digest, sent 
 		if err != nil {
 			return nil, err
 		}
-		if kept != nil && (kept.Until >= a.now || i >= 0 && a.preservesAcceptances()) {
+
+		// An expired disclosure is restored only if the operation has sent it again.
+		resent := i >= 0 && a.preservesAcceptances()
+		if kept != nil && (kept.Until >= a.now || resent) {
 			next.Kept--
 			return &kept.Strand, a.unkeep(next.ref, digest, kept.Until)
 		}

@@ -11,20 +11,24 @@ func (a *applier) organisationChanged(valid validatedOp, next *record) error {
 	if valid.before != nil {
 		standing = *valid.before.Standing
 		var err error
-		if old, err = valid.before.inForce(); err != nil {
+		old, err = valid.before.inForce()
+		if err != nil {
 			return err
 		}
 	}
 	next.Standing = &standing
+
 	acc := standing.accreditation()
-	var named *registry.Record
+	var accredited *registry.Record
 	if acc.Status == registry.OrgActive {
 		var err error
-		if named, err = recordAt(a.w, valid.before, acc.Seq); err != nil {
+		accredited, err = recordAt(a.w, valid.before, acc.Seq)
+		if err != nil {
 			return err
 		}
 	}
-	if derived := acc.Standing(op.Record, named); derived != standing.Standing {
+
+	if derived := acc.Standing(op.Record, accredited); derived != standing.Standing {
 		next.Position, standing.Since = a.appendEntry(entrySpec{
 			typ: standingEntries[derived], seq: standing.Count, message: op.Message(), nth: 1,
 			object: &objectRef{ref: next.ref, seq: op.Seq},
@@ -65,9 +69,9 @@ func (a *applier) index(r ref, old, now *registry.Record) error {
 			return err
 		}
 	}
-	was := indexForms(a.counters.Level, old.Name)
-	will := indexForms(a.counters.Level, now.Name)
-	if err := a.reindex(r, indexName, was, will[0]); err != nil {
+	oldNames := indexForms(a.counters.Level, old.Name)
+	newName := indexForms(a.counters.Level, now.Name)[0]
+	if err := a.reindex(r, indexName, oldNames, newName); err != nil {
 		return err
 	}
 	if err := a.reindex(r, indexDomain, []string{old.Domain}, now.Domain); err != nil {
@@ -78,19 +82,21 @@ func (a *applier) index(r ref, old, now *registry.Record) error {
 
 // reindex moves an organisation's row in one index to the value will. The row may be at any value of was. An
 // empty value has no row.
-func (a *applier) reindex(r ref, by byte, was []string, will string) error {
-	if len(was) == 1 && was[0] == will {
+func (a *applier) reindex(r ref, by byte, oldValues []string, newValue string) error {
+	if len(oldValues) == 1 && oldValues[0] == newValue {
 		return nil
 	}
-	for _, value := range was {
-		if value != "" && value != will {
+
+	for _, value := range oldValues {
+		if value != "" && value != newValue {
 			if err := a.w.del(indexKey(by, value, r)); err != nil {
 				return err
 			}
 		}
 	}
-	if will == "" {
+
+	if newValue == "" {
 		return nil
 	}
-	return a.w.set(indexKey(by, will, r), []byte{})
+	return a.w.set(indexKey(by, newValue, r), []byte{})
 }

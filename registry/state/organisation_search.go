@@ -54,13 +54,15 @@ func (s *Store) Organisations(q OrganisationQuery) (views []*View, next string, 
 	q.Limit = min(q.Limit, MaxOrganisations)
 	snap := s.snapshot()
 	defer snap.close()
-	if q.fold, err = foldingIn(committed{snap.Snapshot}); err != nil {
+	q.fold, err = foldingIn(committed{snap.Snapshot})
+	if err != nil {
 		return nil, "", err
 	}
 	prefix := q.prefix()
 	from := prefix
 	if q.After != "" {
-		if from, err = jws.DecodeBase64(q.After); err != nil || !bytes.HasPrefix(from, prefix) {
+		from, err = jws.DecodeBase64(q.After)
+		if err != nil || !bytes.HasPrefix(from, prefix) {
 			return nil, "", registry.Errorf(registry.Invalid, "query parameter 'after' is invalid: "+
 				"use the value of the field 'next' from the previous page, with the same query")
 		}
@@ -70,14 +72,20 @@ func (s *Store) Organisations(q OrganisationQuery) (views []*View, next string, 
 	if err != nil {
 		return nil, "", fmt.Errorf("read organisations: %w", err)
 	}
+
 	var last []byte
-	looked := 0
+	examined := 0
 	ok := it.First()
-	for ; ok && err == nil && len(views) < q.Limit && looked < LookedAt; ok = it.Next() {
+	for ; ok && err == nil; ok = it.Next() {
+		if len(views) >= q.Limit || examined >= LookedAt {
+			break
+		}
 		last = append(last[:0], it.Key()...)
-		looked++
+		examined++
+
 		var v *View
-		if v, err = s.selected(committed{snap.Snapshot}, it.Key(), &q); v != nil {
+		v, err = s.selected(committed{snap.Snapshot}, it.Key(), &q)
+		if v != nil {
 			views = append(views, v)
 		}
 	}
@@ -107,10 +115,15 @@ func (q *OrganisationQuery) prefix() []byte {
 // selected returns the view of the organisation that an index key names, or nil if q does not select it.
 func (s *Store) selected(r reader, key []byte, q *OrganisationQuery) (*View, error) {
 	ref := ref(key[len(key)-len(ref{}):])
-	if q.Role != "" || q.Status != "" { // no index helps, and parsing each record takes ten times as long
-		known, err := s.organisation(ref)
-		if err != nil || known.record != nil && !q.selects(known.Status, known.Standing, known.record) {
+
+	// Role and status have no index. Filter by the cache first, because parsing a record takes ten times as long.
+	if q.Role != "" || q.Status != "" {
+		cached, err := s.organisation(ref)
+		if err != nil {
 			return nil, err
+		}
+		if cached.record != nil && !q.selects(cached.Status, cached.Standing, cached.record) {
+			return nil, nil
 		}
 	}
 	stamp := s.stamp(ref)
@@ -128,11 +141,19 @@ func (s *Store) selected(r reader, key []byte, q *OrganisationQuery) (*View, err
 	return v, nil
 }
 
+// selects reports whether an organisation matches all filters of q.
 func (q *OrganisationQuery) selects(status registry.Status, standing registry.OrgStatus, r *registry.Record) bool {
-	return (status == registry.Active || q.IncludeDeactivated) &&
-		(q.Status == "" || standing == q.Status) &&
-		(q.Role == "" || slices.Contains(r.Roles, q.Role)) &&
-		(q.LEI == "" || r.LEI == q.LEI) &&
-		(q.Domain == "" || r.Domain == q.Domain) &&
-		(q.Name == "" || strings.HasPrefix(q.fold(r.Name), q.fold(q.Name)))
+	switch {
+	case status != registry.Active && !q.IncludeDeactivated:
+		return false
+	case q.Status != "" && standing != q.Status:
+		return false
+	case q.Role != "" && !slices.Contains(r.Roles, q.Role):
+		return false
+	case q.LEI != "" && r.LEI != q.LEI:
+		return false
+	case q.Domain != "" && r.Domain != q.Domain:
+		return false
+	}
+	return q.Name == "" || strings.HasPrefix(q.fold(r.Name), q.fold(q.Name))
 }

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 
@@ -28,9 +27,16 @@ func validatePolicy(in inputs, p *registry.SignedPolicy) (outcome, error) {
 		}
 	}
 	refusal := p.Check(in.policy)
+
+	// A signer that the current policy does not list may be a new operator that the root zone has appointed.
 	if in.proposing && in.policy != nil && errors.Is(refusal, registry.Forbidden) {
-		if given, err := isSuccessor(in, p); given || err != nil {
-			return outcome{replacement: &Command{Type: SuccessionCommand, Bytes: p.Bytes()}}, cmp.Or(err, p.CheckSuccession(in.policy))
+		successor, err := isSuccessor(in, p)
+		if err != nil {
+			return outcome{}, err
+		}
+		if successor {
+			succession := &Command{Type: SuccessionCommand, Bytes: p.Bytes()}
+			return outcome{replacement: succession}, p.CheckSuccession(in.policy)
 		}
 	}
 	return outcome{apply: func(a *applier) (Result, error) { return a.applyPolicy(p) }}, refusal
@@ -88,7 +94,8 @@ func policyMessage(r reader, version uint64) (m jws.Message, err error) {
 	if err != nil {
 		return m, fmt.Errorf("policy %d: %w", version, err)
 	}
-	if m, err = jws.Parse(row.Policy, registry.MaxStatement); err != nil {
+	m, err = jws.Parse(row.Policy, registry.MaxStatement)
+	if err != nil {
 		return m, fmt.Errorf("policy %d: %v", version, err)
 	}
 	return m, nil

@@ -46,18 +46,22 @@ func CheckpointProposal(key, signed string) (Proposal, error) {
 
 func parsePublication(command []byte) (*Publication, error) {
 	key, signed, _ := strings.Cut(string(command), "\n")
-	verifier, err := note.NewVerifier(key)
-	if err == nil {
-		_, err = note.Open([]byte(signed), note.VerifierList(verifier))
-	}
-	p := &Publication{Key: key}
-	if err == nil {
-		p.Checkpoint, err = proof.ParseCheckpoint(signed)
-	}
+	checkpoint, err := openCheckpoint(key, signed)
 	if err != nil {
-		return nil, fmt.Errorf("signed checkpoint: %v", err) // not %w: this is no refusal
+		return nil, fmt.Errorf("signed checkpoint: %v", err) // not %w: the error must not look like a rejected command
 	}
-	return p, nil
+	return &Publication{Checkpoint: checkpoint, Key: key}, nil
+}
+
+func openCheckpoint(key, signed string) (proof.Checkpoint, error) {
+	verifier, err := note.NewVerifier(key)
+	if err != nil {
+		return proof.Checkpoint{}, err
+	}
+	if _, err := note.Open([]byte(signed), note.VerifierList(verifier)); err != nil {
+		return proof.Checkpoint{}, err
+	}
+	return proof.ParseCheckpoint(signed)
 }
 
 // checkpoint applies a command that publishes the newest seal. A node whose log has another root stops.
@@ -104,7 +108,9 @@ func (s *Store) addSealProof(p *Publication) error {
 	}
 	root, epoch, _ := seal.Seal()
 	p.seal = proof.Seal{Root: proof.Bytes32(root), Epoch: epoch, Time: registry.Millis(seal.Time())}
-	p.Epoch, p.Time, p.sealProof = epoch, p.seal.Time.Time(), p.SealProof(hashes)
+	p.Epoch = epoch
+	p.Time = p.seal.Time.Time()
+	p.sealProof = p.SealProof(hashes)
 	return nil
 }
 
@@ -126,8 +132,11 @@ func (s *Store) loadPublications(into *visibleState) error {
 	if p == nil {
 		return nil
 	}
-	if err := s.addSealProof(p); err != nil || t.Log.Size()-p.Size > maxRewind {
+	if err := s.addSealProof(p); err != nil {
 		return err
+	}
+	if t.Log.Size()-p.Size > maxRewind {
+		return nil
 	}
 	since, err := readLeaves(s.db, uint64(p.Size), uint64(t.Log.Size()))
 	if err != nil {
@@ -218,8 +227,10 @@ func (l Log) Holds(size int64, root merkle.Hash) error {
 		return nil
 	}
 	var head proof.Checkpoint
-	if head.Size, head.Root = l.Head(); size > 0 && size <= head.Size {
-		if p, unproved := head.Prefix(size, trees.Tiles{Reader: l.s.db}); unproved == nil && p.Root != root {
+	head.Size, head.Root = l.Head()
+	if size > 0 && size <= head.Size {
+		prefix, prefixErr := head.Prefix(size, trees.Tiles{Reader: l.s.db})
+		if prefixErr == nil && prefix.Root != root {
 			return fmt.Errorf("%w: %w", proof.ErrOtherRoot, err)
 		}
 	}
@@ -233,20 +244,29 @@ func (l Log) Growth(size int64, c proof.Checkpoint) ([]merkle.Hash, error) {
 }
 
 func (l Log) proveSeal(size int64, root merkle.Hash) (seal merkle.Leaf, hashes []merkle.Hash, err error) {
+	defer func() {
+		if err != nil {
+			err = fmt.Errorf("cannot use the stored log at size %d: %w", size, err)
+		}
+	}()
+
 	tiles := trees.Tiles{Reader: l.s.db}
 	log, err := merkle.OpenLog(size, tiles)
-	if err == nil {
-		hashes, err = log.ProveLeaf(size-1, tiles)
-	}
-	if err == nil {
-		seal, err = readLeaf(l.s.db, size-1)
-	}
-	if err == nil && (seal.Type() != merkle.TypeSeal || merkle.CheckLeaf(hashes, size, root, size-1, seal) != nil) {
-		err = fmt.Errorf("the log has the root hash %s: either that is not the expected hash %s, "+
-			"or the log's last entry is not a valid seal (the entry that holds the Merkle map's root)", log.Root(), root)
-	}
 	if err != nil {
-		return seal, nil, fmt.Errorf("cannot use the stored log at size %d: %w", size, err)
+		return seal, nil, err
+	}
+	hashes, err = log.ProveLeaf(size-1, tiles)
+	if err != nil {
+		return seal, nil, err
+	}
+	seal, err = readLeaf(l.s.db, size-1)
+	if err != nil {
+		return seal, nil, err
+	}
+
+	if seal.Type() != merkle.TypeSeal || merkle.CheckLeaf(hashes, size, root, size-1, seal) != nil {
+		return seal, nil, fmt.Errorf("the log has the root hash %s: either that is not the expected hash %s, "+
+			"or the log's last entry is not a valid seal (the entry that holds the Merkle map's root)", log.Root(), root)
 	}
 	return seal, hashes, nil
 }

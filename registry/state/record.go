@@ -67,7 +67,10 @@ func lineageToRow(l registry.Lineage) lineageRow {
 }
 
 func (row *lineageRow) lineage(id registry.ID) (*registry.Lineage, error) {
-	l := &registry.Lineage{ID: id, Head: id.Create(), Seq: row.Seq, Created: row.Created, Updated: row.Updated, RecordSeq: row.RecordSeq}
+	l := &registry.Lineage{
+		ID: id, Head: id.Create(), Seq: row.Seq, Created: row.Created, Updated: row.Updated, RecordSeq: row.RecordSeq,
+	}
+
 	var err error
 	if l.Kind, err = ofCode(kindCodes, row.Kind); err != nil {
 		return nil, err
@@ -157,7 +160,9 @@ func (rec *record) check() error {
 }
 
 func (o *operationRow) check() error {
-	if from, to := o.Record[0], o.Record[1]; from > to || int(to) > len(o.Message.Payload) {
+	from := o.Record[0]
+	to := o.Record[1]
+	if from > to || int(to) > len(o.Message.Payload) {
 		return fmt.Errorf("the stored operation is damaged: "+
 			"it places the record at the invalid offsets %d to %d of a payload of %d bytes",
 			from, to, len(o.Message.Payload))

@@ -16,9 +16,17 @@ import (
 func readRecordRow(value []byte, row *recordRow) bool {
 	r := &rowReader{raw: bytes.Clone(value), text: string(value)}
 	r.fields(8)
-	read := recordRow{Lineage: readLineage(r), Position: r.uint(), Rotation: readList(r, readText[jws.Multikey]),
-		Keys: readList(r, readKey), Op: readOptional(r, readOperation), Strands: readList(r, readStrand), Kept: r.uint(),
-		Standing: readOptional(r, readStanding)}
+	read := recordRow{
+		Lineage:  readLineage(r),
+		Position: r.uint(),
+		Rotation: readList(r, readText[jws.Multikey]),
+		Keys:     readList(r, readKey),
+		Op:       readOptional(r, readOperation),
+		Strands:  readList(r, readStrand),
+		Kept:     r.uint(),
+		Standing: readOptional(r, readStanding),
+	}
+
 	if r.failed || r.at != len(value) {
 		return false
 	}
@@ -28,14 +36,31 @@ func readRecordRow(value []byte, row *recordRow) bool {
 
 func readLineage(r *rowReader) lineageRow {
 	r.fields(9)
-	return lineageRow{Kind: r.uint8(), Status: r.uint8(), Head: r.bytes(), Seq: r.uint(), Created: r.time(), Updated: r.time(),
-		RecordSeq: r.uint(), Stack: readList(r, readStack), Recent: readList(r, readRecent)}
+	return lineageRow{
+		Kind:      r.uint8(),
+		Status:    r.uint8(),
+		Head:      r.bytes(),
+		Seq:       r.uint(),
+		Created:   r.time(),
+		Updated:   r.time(),
+		RecordSeq: r.uint(),
+		Stack:     readList(r, readStack),
+		Recent:    readList(r, readRecent),
+	}
 }
 
 func readStack(r *rowReader) stackRow {
 	r.fields(8)
-	return stackRow{Op: r.bytes(), Act: r.uint8(), Seq: r.uint(), Time: r.time(), Signer: readText[jws.Multikey](r),
-		Base: r.uint(), Strong: r.bool(), First: readText[jws.Multikey](r)}
+	return stackRow{
+		Op:     r.bytes(),
+		Act:    r.uint8(),
+		Seq:    r.uint(),
+		Time:   r.time(),
+		Signer: readText[jws.Multikey](r),
+		Base:   r.uint(),
+		Strong: r.bool(),
+		First:  readText[jws.Multikey](r),
+	}
 }
 
 func readRecent(r *rowReader) recentRow {
@@ -45,17 +70,25 @@ func readRecent(r *rowReader) recentRow {
 
 func readKey(r *rowReader) keyRow {
 	r.fields(4)
-	return keyRow{ID: readText[string](r), Key: readText[jws.Multikey](r), Use: readList(r, readText[registry.Use]),
-		Retired: readOptional(r, (*rowReader).int)}
+	return keyRow{
+		ID:      readText[string](r),
+		Key:     readText[jws.Multikey](r),
+		Use:     readList(r, readText[registry.Use]),
+		Retired: readOptional(r, (*rowReader).int),
+	}
 }
 
 func readOperation(r *rowReader) (o operationRow) {
 	r.fields(5)
+
 	r.fields(3)
-	o = operationRow{Message: messageRow{Header: r.bytes(), Payload: r.bytes(), Signature: r.bytes()},
-		Position: r.uint(), Time: r.time()}
+	o.Message = messageRow{Header: r.bytes(), Payload: r.bytes(), Signature: r.bytes()}
+	o.Position = r.uint()
+	o.Time = r.time()
+
 	r.fields(2)
-	o.Record, o.Undone = [2]uint32{r.uint32(), r.uint32()}, r.bool()
+	o.Record = [2]uint32{r.uint32(), r.uint32()}
+	o.Undone = r.bool()
 	return o
 }
 
@@ -66,8 +99,14 @@ func readStrand(r *rowReader) strandRow {
 
 func readStrandValue(r *rowReader) strandValue {
 	r.fields(6)
-	return strandValue{ID: readText[string](r), Provider: readText[registry.ID](r), Path: readText[string](r),
-		Visibility: readText[registry.Visibility](r), Class: readList(r, readText[string]), Tags: readList(r, readText[string])}
+	return strandValue{
+		ID:         readText[string](r),
+		Provider:   readText[registry.ID](r),
+		Path:       readText[string](r),
+		Visibility: readText[registry.Visibility](r),
+		Class:      readList(r, readText[string]),
+		Tags:       readList(r, readText[string]),
+	}
 }
 
 func readAccepted(r *rowReader) acceptedRow {
@@ -77,8 +116,16 @@ func readAccepted(r *rowReader) acceptedRow {
 
 func readStanding(r *rowReader) standingRow {
 	r.fields(8)
-	return standingRow{Status: readText[registry.OrgStatus](r), Epoch: r.uint(), Iat: r.int(), Reason: readText[string](r),
-		Seq: r.uint(), Standing: readText[registry.OrgStatus](r), Since: r.time(), Count: r.uint()}
+	return standingRow{
+		Status:   readText[registry.OrgStatus](r),
+		Epoch:    r.uint(),
+		Iat:      r.int(),
+		Reason:   readText[string](r),
+		Seq:      r.uint(),
+		Standing: readText[registry.OrgStatus](r),
+		Since:    r.time(),
+		Count:    r.uint(),
+	}
 }
 
 // rowReader reads items of CBOR (RFC 8949). What it returns shares the memory of raw and text, which have the same
@@ -92,8 +139,14 @@ type rowReader struct {
 
 // The major types, and the simple values.
 const (
-	cborUint, cborBytes, cborText, cborArray = 0, 2, 3, 4
-	cborFalse, cborTrue, cborNull            = 0xf4, 0xf5, 0xf6
+	cborUint  = 0
+	cborBytes = 2
+	cborText  = 3
+	cborArray = 4
+
+	cborFalse = 0xf4
+	cborTrue  = 0xf5
+	cborNull  = 0xf6
 )
 
 func (r *rowReader) expect(ok bool) { r.failed = r.failed || !ok }
@@ -139,7 +192,9 @@ func (r *rowReader) head(major byte, limit uint64) (n uint64) {
 	return n
 }
 
-func (r *rowReader) fields(n uint64)       { r.expect(r.head(cborArray, n) == n) }
+// fields reads the head of an array that must have exactly n elements.
+func (r *rowReader) fields(n uint64) { r.expect(r.head(cborArray, n) == n) }
+
 func (r *rowReader) uint() uint64          { return r.head(cborUint, math.MaxUint64) }
 func (r *rowReader) uint8() uint8          { return uint8(r.head(cborUint, math.MaxUint8)) }
 func (r *rowReader) uint32() uint32        { return uint32(r.head(cborUint, math.MaxUint32)) }

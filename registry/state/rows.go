@@ -248,13 +248,14 @@ var modes = func() cborModes {
 }()
 
 func encodeRow(row any) ([]byte, error) {
-	var b bytes.Buffer
-	b.Grow(2048)
 	version := byte(rowVersion)
 	if rec, ok := row.(*recordRow); ok && len(rec.Lineage.Moves) > 0 {
 		version = movedVersion
 		row = &movedRow{Record: rec, Moves: rec.Lineage.Moves}
 	}
+
+	var b bytes.Buffer
+	b.Grow(2048)
 	b.WriteByte(version)
 	if err := modes.enc.MarshalToBuffer(row, &b); err != nil {
 		return nil, err
@@ -263,7 +264,8 @@ func encodeRow(row any) ([]byte, error) {
 }
 
 func decodeRow(value []byte, row any) error {
-	switch rec, _ := row.(*recordRow); {
+	rec, _ := row.(*recordRow)
+	switch {
 	case len(value) == 0 || len(value) > maxRow:
 		return fmt.Errorf("a database row is damaged: the row has %d bytes: expected 1 to %d", len(value), maxRow)
 	case value[0] == movedVersion && rec != nil:

@@ -151,7 +151,11 @@ func (s *Store) waitDeleted(ctx context.Context) error {
 // waitGroup is wg.Wait, but returns when ctx ends. Its goroutine then stays until the last reader is done.
 func waitGroup(ctx context.Context, wg interface{ Wait() }) error {
 	done := make(chan struct{})
-	go func() { wg.Wait(); close(done) }()
+	go func() {
+		wg.Wait()
+		close(done)
+	}()
+
 	select {
 	case <-done:
 		return nil

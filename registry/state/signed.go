@@ -1,7 +1,6 @@
 package state
 
 import (
-	"cmp"
 	"errors"
 	"strings"
 
@@ -10,7 +9,8 @@ import (
 
 // signed completes the row of a signed object. parse reads an object that a client sent. replay reads one
 // that was accepted, and may omit checks that do not depend on the state. judge makes all other checks.
-func signedCommand[T registry.Signed](spec commandSpec, parse, replay func([]byte) (T, error), validate func(inputs, T) (outcome, error)) commandSpec {
+func signedCommand[T registry.Signed](spec commandSpec, parse, replay func([]byte) (T, error),
+	validate func(inputs, T) (outcome, error)) commandSpec {
 	spec.parse = func(raw []byte) (registry.Signed, error) {
 		o, err := parse(raw)
 		if err != nil {
@@ -35,10 +35,12 @@ func signedCommand[T registry.Signed](spec commandSpec, parse, replay func([]byt
 			return Result{}, c.unreadable(err)
 		}
 		in := a.inputs()
-		if in.issuer, err = loadIssuer(in, o); err != nil {
+		in.issuer, err = loadIssuer(in, o)
+		if err != nil {
 			return Result{}, err
 		}
-		return a.applyOutcome(validate(in, o))
+		out, err := validate(in, o)
+		return a.applyOutcome(out, err)
 	}
 	return spec
 }
@@ -77,7 +79,10 @@ func (in inputs) env(inForce *registry.Record) registry.Env {
 // here.
 func (in inputs) loadResident(id registry.ID) (*record, error) {
 	rec, err := loadRecord(in, id)
-	return rec, cmp.Or(err, rec.checkHome(in.home, id, in.policy.Country))
+	if err != nil {
+		return nil, err
+	}
+	return rec, rec.checkHome(in.home, id, in.policy.Country)
 }
 
 // verdict says what becomes of an object that is not refused: it was accepted before, with the result known,

@@ -49,7 +49,8 @@ func (a *applier) firstUnused(count uint64, key func(count uint64) []byte) (uint
 	for used(end) {
 		end = 2*end + 1
 	}
-	return count + uint64(sort.Search(end, func(i int) bool { return !used(i) })), failed
+	offset := sort.Search(end, func(i int) bool { return !used(i) })
+	return count + uint64(offset), failed
 }
 
 // spaceOfEntry returns the key space of the statements whose journal entries have type t.

@@ -17,23 +17,26 @@ func validateStatus(in inputs, st *registry.StatusStatement) (outcome, error) {
 	}
 	env := registry.StatusEnv{Home: in.home, Now: in.now, Clock: in.clock, Policy: in.policy}
 	var acc registry.Accreditation
-	var failed error
+	var storeErr error // set by env.Named, so that a failure of the store is not reported as a rejection
 	if org != nil && org.lineage.Kind == registry.Organisation {
-		env.Lineage, acc = org.lineage, org.Standing.accreditation()
-		if env.InForce, err = org.inForce(); err != nil {
+		acc = org.Standing.accreditation()
+		env.Lineage = org.lineage
+		env.InForce, err = org.inForce()
+		if err != nil {
 			return outcome{}, err
 		}
 		env.Named = func(op registry.OpID) (uint64, *registry.Record, error) {
 			seq, rec, err := namedRecord(in, org, op)
 			if err != nil && registry.KindOf(err) == registry.Internal {
-				failed = err
+				storeErr = err
 			}
 			return seq, rec, err
 		}
 	}
+
 	next, err := acc.Check(st, env)
-	if failed != nil {
-		err = failed
+	if storeErr != nil {
+		err = storeErr
 	}
 	if err == nil && in.proposing {
 		err = checkStatusTexts(in.counters.Level, st, org)

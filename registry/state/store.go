@@ -71,11 +71,18 @@ func Open(dir string, o Options) (*Store, error) {
 		d.close()
 		return nil, fmt.Errorf("cannot open the state in %s: %w", dir, plainError(err))
 	}
-	s := &Store{db: db, disk: d, readOnly: o.ReadOnly, versions: newVersionTable(), orgs: newOrganisationCache(), chunk: logChunk}
-	s.home = o.Home
-	s.foreign = o.Foreign
-	s.rootZone = o.Zone
-	s.notifier.notify(true, true, true)
+	s := &Store{
+		home:     o.Home,
+		foreign:  o.Foreign,
+		rootZone: o.Zone,
+		db:       db,
+		disk:     d,
+		readOnly: o.ReadOnly,
+		versions: newVersionTable(),
+		orgs:     newOrganisationCache(),
+		chunk:    logChunk,
+	}
+	s.notifier.notify(true, true, true) // creates the channels
 	if err := s.load(); err != nil {
 		d.close()
 		return nil, errors.Join(fmt.Errorf("cannot open the state in %s: %w", dir, err), db.Close())
@@ -87,10 +94,15 @@ func Open(dir string, o Options) (*Store, error) {
 func (s *Store) load() error {
 	cur := &visibleState{counters: countersRow{Level: firstLevel}}
 	r := committed{s.db}
-	for _, row := range []struct {
+	rows := []struct {
 		key []byte
 		to  any
-	}{{keyApplied, &cur.applied}, {keyConfiguration, &cur.configuration}, {keyCounters, &cur.counters}} {
+	}{
+		{keyApplied, &cur.applied},
+		{keyConfiguration, &cur.configuration},
+		{keyCounters, &cur.counters},
+	}
+	for _, row := range rows {
 		if _, err := r.view(row.key, func(v []byte) error { return decodeRow(v, row.to) }); err != nil {
 			return fmt.Errorf("row %s: %w", row.key, err)
 		}
@@ -101,25 +113,36 @@ func (s *Store) load() error {
 	if err := checkJournalEnd(s.db, cur.counters.NextPosition); err != nil {
 		return err
 	}
+	var err error
 	if cur.counters.Policy > 0 {
-		var err error
-		if cur.policy, cur.policyName, err = loadPolicy(r, cur.counters.Policy); err != nil {
+		cur.policy, cur.policyName, err = loadPolicy(r, cur.counters.Policy)
+		if err != nil {
 			return err
 		}
 	}
-	var err error
-	if cur.incarnations, err = loadIncarnations(s.db); err != nil {
+	cur.incarnations, err = loadIncarnations(s.db)
+	if err != nil {
 		return err
 	}
 	if err := s.loadLog(cur); err != nil {
 		return err
 	}
 	w := &s.writer
-	*w = writer{db: &bloomReader{db: s.db}, scan: s.db, limit: maxOverlay, sweeps: maxSweep, rows: make(map[byte]map[string]*overlayRow), applied: cur.applied,
-		chain: cur.applied.Chain, content: contentHashOf(cur.applied.Content)}
-	if w.firstDue, err = firstDue(s.db); err != nil {
+	*w = writer{
+		db:      &bloomReader{db: s.db},
+		scan:    s.db,
+		rows:    make(map[byte]map[string]*overlayRow),
+		limit:   maxOverlay,
+		sweeps:  maxSweep,
+		applied: cur.applied,
+		chain:   cur.applied.Chain,
+		content: contentHashOf(cur.applied.Content),
+	}
+	w.firstDue, err = firstDue(s.db)
+	if err != nil {
 		return err
 	}
+
 	cur.firstDue = w.firstDue
 	s.counters = cur.counters
 	s.hashes.add(w.hashed())
@@ -178,6 +201,8 @@ func (s *Store) Flush() error {
 		return nil
 	case <-failing:
 	}
+
+	// The flush may have finished although the disk reports an error.
 	select {
 	case <-done:
 		return nil

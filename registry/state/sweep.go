@@ -95,18 +95,30 @@ func (a *applier) doDue(key []byte, budget int) (int, error) {
 	case what == refoldNames:
 		return a.refold(key, ref, budget)
 	}
-	digest := registry.DigestOf([32]byte(strand))
+	return a.dropExpired(key, ref, registry.DigestOf([32]byte(strand)), until)
+}
+
+// dropExpired runs the task due, which drops a kept disclosure that expired at until. It returns the budget used.
+func (a *applier) dropExpired(due []byte, ref ref, digest registry.Digest, until registry.Millis) (int, error) {
 	kept, err := loadKept(a.w, ref, digest)
 	if err != nil {
 		return 0, err
 	}
-	if err := a.w.del(key); err != nil || kept == nil || kept.Until != until {
+	if err := a.w.del(due); err != nil {
 		return 1, err
 	}
+	if kept == nil || kept.Until != until {
+		return 1, nil // the task is obsolete
+	}
+
 	rec, err := loadRecord(a.w, ref.id())
-	if err != nil || rec == nil || rec.lineage.Status == registry.Erased { // purge does it
+	if err != nil {
 		return 1, err
 	}
+	if rec == nil || rec.lineage.Status == registry.Erased {
+		return 1, nil // purge removes the disclosure
+	}
+
 	if err := a.unkeep(ref, digest, until); err != nil {
 		return 1, err
 	}
@@ -141,36 +153,47 @@ func (a *applier) purge(due []byte, r ref, spaces []byte, budget int) (n int, do
 	return n + 1, true, a.w.del(due)
 }
 
+// purgeRow deletes one row of a record and queues it for scrubbing.
 func (a *applier) purgeRow(r ref, key []byte) error {
-	var err error
-	switch key[0] {
-	case spaceOperation:
-		var row operationRow
-		if _, err = a.w.view(key, func(v []byte) error { return decodeRow(v, &row) }); err == nil {
-			err = a.removeSalt(row.Position)
-		}
-	case spaceDisclosure:
-		var row keptRow
-		if _, err = a.w.view(key, func(v []byte) error { return decodeRow(v, &row) }); err == nil {
-			err = a.w.del(dueKey(row.Until, dropDisclosure, r, key[1+len(r):]))
-		}
-	case spaceStrand, spaceVersion, spaceSalt, spaceMove:
-	default: // a statement
-		var row statementRow
-		if _, err = a.w.view(key, func(v []byte) error { return decodeRow(v, &row) }); err == nil {
-			err = a.removeSalt(row.Position)
-		}
-		if err == nil {
-			known := statementKey(registry.OpID(row.Message.message().Name()))
-			a.w.scrub(known)
-			err = a.w.del(known)
-		}
-	}
-	if err != nil {
+	if err := a.purgeDependents(r, key); err != nil {
 		return err
 	}
 	a.w.scrub(key)
 	return a.w.del(key)
+}
+
+// purgeDependents removes the data that belongs to a row but is stored under other keys.
+func (a *applier) purgeDependents(r ref, key []byte) error {
+	switch key[0] {
+	case spaceStrand, spaceVersion, spaceSalt, spaceMove:
+		return nil
+
+	case spaceOperation:
+		var row operationRow
+		if _, err := a.w.view(key, func(v []byte) error { return decodeRow(v, &row) }); err != nil {
+			return err
+		}
+		return a.removeSalt(row.Position)
+
+	case spaceDisclosure:
+		var row keptRow
+		if _, err := a.w.view(key, func(v []byte) error { return decodeRow(v, &row) }); err != nil {
+			return err
+		}
+		return a.w.del(dueKey(row.Until, dropDisclosure, r, key[1+len(r):]))
+
+	default: // a statement
+		var row statementRow
+		if _, err := a.w.view(key, func(v []byte) error { return decodeRow(v, &row) }); err != nil {
+			return err
+		}
+		if err := a.removeSalt(row.Position); err != nil {
+			return err
+		}
+		known := statementKey(registry.OpID(row.Message.message().Name()))
+		a.w.scrub(known)
+		return a.w.del(known)
+	}
 }
 
 // due updates firstDue for a row that is written to spaceDue.

@@ -124,7 +124,9 @@ func (s *Store) view(rec *record, stamp Stamp) (*View, error) {
 	v.Version = l.Head
 	v.VersionSeq = l.Seq
 	v.VersionTime = l.Updated
-	v.Rotation, v.Keys, v.RecordJSON = rec.Rotation, keysOf(rec.Keys), rec.Op.recordJSON()
+	v.Rotation = rec.Rotation
+	v.Keys = keysOf(rec.Keys)
+	v.RecordJSON = rec.Op.recordJSON()
 	if l.Kind == registry.Organisation {
 		return v, v.organisation(committed{s.db}, rec, rec.Op)
 	}
@@ -142,10 +144,16 @@ func (v *View) organisation(r reader, rec *record, row *operationRow) error {
 		return fmt.Errorf("%s: %w", rec.id, err)
 	}
 	st := rec.Standing
-	v.Organisation = &OrganisationView{Standing: st.Standing, Epoch: st.Epoch, Since: st.Since, Reason: st.Reason, Record: op.Record}
-	if st.Standing != registry.OrgActive || rec.lineage.Status != registry.Active || row == rec.Op && len(op.Record.Uses) == 0 {
+	v.Organisation = &OrganisationView{
+		Standing: st.Standing, Epoch: st.Epoch, Since: st.Since, Reason: st.Reason, Record: op.Record,
+	}
+
+	active := st.Standing == registry.OrgActive && rec.lineage.Status == registry.Active
+	noUses := row == rec.Op && len(op.Record.Uses) == 0
+	if !active || noUses {
 		return nil
 	}
+
 	// Rows of operations stay as they are while an organisation exists, so r may be newer than rec.
 	inForce, err := rec.inForce()
 	if err != nil {
@@ -171,7 +179,8 @@ func (s *Store) addStrand(v *View, rec *record, row *strandRow) error {
 		return err
 	}
 	sv := StrandView{Disclosure: row.disclosure()}
-	if sv.Acceptance, err = s.validAcceptance(rec, row, p); err != nil {
+	sv.Acceptance, err = s.validAcceptance(rec, row, p)
+	if err != nil {
 		return err
 	}
 	sv.Withheld = registry.Withhold(sv.Acceptance, p.ProviderView)
@@ -273,7 +282,8 @@ func (s *Store) viewAt(r committed, rec *record, seq uint64, stamp Stamp) (*View
 	if policy := s.Policy(); policy != nil {
 		v.FinalAt, _ = l.FinalAt(policy.Window())
 	}
-	if v.Version, v.NextVersion, v.NextUpdate, err = versionAndNext(r, rec, row, seq); err != nil {
+	v.Version, v.NextVersion, v.NextUpdate, err = versionAndNext(r, rec, row, seq)
+	if err != nil {
 		return nil, err
 	}
 	if l.Kind == registry.Organisation {
@@ -307,7 +317,8 @@ func carrierOf(r reader, rec *record, row *operationRow) (*operationRow, error) 
 }
 
 // neighbours returns the name of an older version, and the name and time of the operation after it.
-func versionAndNext(r reader, rec *record, row *operationRow, seq uint64) (version, next registry.OpID, t registry.Millis, err error) {
+func versionAndNext(r reader, rec *record, row *operationRow, seq uint64) (version, next registry.OpID, t registry.Millis,
+	err error) {
 	after, err := operationAt(r, rec, seq+1)
 	if err != nil {
 		return "", "", 0, err

@@ -45,7 +45,8 @@ type bloomReader struct {
 
 func (p *bloomReader) view(key []byte, f func([]byte) error) (found bool, err error) {
 	if p.it == nil {
-		if p.it, err = p.db.NewIter(&pebble.IterOptions{UseL6Filters: true}); err != nil {
+		p.it, err = p.db.NewIter(&pebble.IterOptions{UseL6Filters: true})
+		if err != nil {
 			return false, fmt.Errorf("cannot read the state: %w", plainError(err))
 		}
 	}
@@ -230,14 +231,16 @@ func (w *writer) keysWithPrefix(prefix []byte, limit int) ([][]byte, error) {
 
 // from is like under, but begins at key start.
 func (w *writer) keysFrom(start, prefix []byte, limit int) ([][]byte, error) {
-	var fresh []string
+	// Collect the matching keys that the overlay has written.
+	var written []string
 	space := w.rows[prefix[0]]
 	for k, o := range space {
-		if o.dirty && o.value != nil && strings.HasPrefix(k, string(prefix)) && k >= string(start) {
-			fresh = append(fresh, k)
+		inRange := strings.HasPrefix(k, string(prefix)) && k >= string(start)
+		if o.dirty && o.value != nil && inRange {
+			written = append(written, k)
 		}
 	}
-	slices.Sort(fresh)
+	slices.Sort(written)
 	it, err := w.scan.NewIter(&pebble.IterOptions{LowerBound: start, UpperBound: prefixEnd(prefix)})
 	if err != nil {
 		return nil, err
@@ -245,16 +248,16 @@ func (w *writer) keysFrom(start, prefix []byte, limit int) ([][]byte, error) {
 	defer it.Close()
 	var keys [][]byte
 	valid := it.First()
-	for len(keys) < limit && (valid || len(fresh) > 0) {
+	for len(keys) < limit && (valid || len(written) > 0) {
 		switch {
 		case valid && space[string(it.Key())] != nil && space[string(it.Key())].dirty:
-			valid = it.Next() // deleted, or listed in fresh
-		case valid && (len(fresh) == 0 || string(it.Key()) < fresh[0]):
+			valid = it.Next() // the overlay has deleted this key, or it is in written
+		case valid && (len(written) == 0 || string(it.Key()) < written[0]):
 			keys = append(keys, bytes.Clone(it.Key()))
 			valid = it.Next()
 		default:
-			keys = append(keys, []byte(fresh[0]))
-			fresh = fresh[1:]
+			keys = append(keys, []byte(written[0]))
+			written = written[1:]
 		}
 	}
 	return keys, plainError(it.Error())
@@ -263,7 +266,8 @@ func (w *writer) keysFrom(start, prefix []byte, limit int) ([][]byte, error) {
 // commit writes everything to Pebble in one batch. It does not wait for the disk: a later flush makes the
 // batch durable, and until then the Raft log has its entries (DESIGN 9, rule 5).
 func (w *writer) commit(db *pebble.DB) error {
-	w.applied.Chain, w.applied.Content = w.chain, w.content.bytes()
+	w.applied.Chain = w.chain
+	w.applied.Content = w.content.bytes()
 	if err := w.setRow(keyApplied, &w.applied); err != nil {
 		return err
 	}

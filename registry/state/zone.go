@@ -2,7 +2,6 @@ package state
 
 import (
 	"crypto/sha256"
-	"errors"
 	"fmt"
 
 	"github.com/dcann/dcann/registry"
@@ -37,10 +36,13 @@ func validateZone(r reader, policy *registry.Policy, z registry.ZoneVersion) (co
 	if policy == nil { // the log begins with that
 		return 0, last, registry.Errorf(registry.Conflict, "the registry has no policy yet")
 	}
-	if _, err = r.view(keyZones, func(v []byte) error { return decodeRow(v, &count) }); err != nil || count == 0 {
+
+	_, err = r.view(keyZones, func(v []byte) error { return decodeRow(v, &count) })
+	if err != nil || count == 0 {
 		return 0, last, err
 	}
-	if last, err = loadZone(r, count-1); err != nil {
+	last, err = loadZone(r, count-1)
+	if err != nil {
 		return 0, last, err
 	}
 	if before, _ := registry.ParseZoneVersion(last.Text); !z.After(before) {
@@ -78,10 +80,18 @@ func (a *applier) applyZone(c *Command) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	next := zoneRow{Text: z.Text(), Position: a.appendRow(row), Before: last.After,
-		After: merkle.Opening{Chain: last.After}.Next(leaf).Chain}
-	return Result{Seq: count, Position: next.Position}, errors.Join(a.w.setRow(zoneKey(count), &next),
-		a.w.setRow(keyZones, new(count+1)))
+
+	position := a.appendRow(row)
+	next := zoneRow{
+		Text:     z.Text(),
+		Position: position,
+		Before:   last.After,
+		After:    merkle.Opening{Chain: last.After}.Next(leaf).Chain,
+	}
+	if err := a.w.setRow(zoneKey(count), &next); err != nil {
+		return Result{}, err
+	}
+	return Result{Seq: count, Position: position}, a.w.setRow(keyZones, new(count+1))
 }
 
 // zone adds the last of count entries of the root zone to the bundle of its subject.
@@ -91,6 +101,7 @@ func (p *prover) zone(count uint64) error {
 		return err
 	}
 	last, err := p.entry(row.Position, row.Text)
-	p.bundle.Subject.Last, p.bundle.Subject.Chain = &last, new(proof.Bytes32(row.Before))
+	p.bundle.Subject.Last = &last
+	p.bundle.Subject.Chain = new(proof.Bytes32(row.Before))
 	return err
 }

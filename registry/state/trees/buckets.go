@@ -29,11 +29,13 @@ func loadMap(r pebble.Reader, size int64) (m merkle.Map, err error) {
 		}
 		hashed <- err
 	}()
+
 	err = readBuckets(r, read)
-	if damaged := <-hashed; err == nil {
-		err = damaged
+	hashErr := <-hashed
+	if err != nil {
+		return m, err
 	}
-	return m, err
+	return m, hashErr
 }
 
 // readBuckets sends all buckets in the order of their names, and closes the channel.
@@ -44,19 +46,20 @@ func readBuckets(r pebble.Reader, to chan<- []bucket) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, it.Close()) }()
+
 	for it.First(); it.Valid(); {
-		some := make([]bucket, 0, bucketBatchSize)
-		names := make([]byte, 0, 4*bucketBatchSize)
-		for ; it.Valid() && len(some) < bucketBatchSize; it.Next() {
+		batch := make([]bucket, 0, bucketBatchSize)
+		names := make([]byte, 0, 4*bucketBatchSize) // one allocation for the names of the whole batch
+		for ; it.Valid() && len(batch) < bucketBatchSize; it.Next() {
 			name := it.Key()[2:]
 			hash := it.Value()
 			if len(hash) != len(merkle.Hash{}) {
 				return fmt.Errorf("the stored Merkle map is invalid: bucket %x has a hash of %d bytes", name, len(hash))
 			}
 			names = append(names, name...)
-			some = append(some, bucket{names[len(names)-len(name):], merkle.Hash(hash)})
+			batch = append(batch, bucket{names[len(names)-len(name):], merkle.Hash(hash)})
 		}
-		to <- some
+		to <- batch
 	}
 	return nil
 }
@@ -66,7 +69,8 @@ func bucketIterator(from <-chan []bucket) func() ([]byte, merkle.Hash, error) {
 	var left []bucket
 	return func() ([]byte, merkle.Hash, error) {
 		if len(left) == 0 {
-			if left = <-from; left == nil {
+			left = <-from
+			if left == nil {
 				return nil, merkle.Hash{}, nil
 			}
 		}

@@ -35,8 +35,10 @@ func (t Trees) KeptMap(r pebble.Reader, since []merkle.Leaf) (m merkle.Map, err 
 		return m, err
 	}
 	defer func() { err = errors.Join(err, rows.close()) }()
+
+	sameSubject := func(a, b merkle.Leaf) bool { return a.Subject() == b.Subject() }
 	var changes []merkle.Change
-	for _, l := range slices.CompactFunc(sortedBySubject(since), func(a, b merkle.Leaf) bool { return a.Subject() == b.Subject() }) {
+	for _, l := range slices.CompactFunc(sortedBySubject(since), sameSubject) {
 		_, row, err := rows.Seek(l.Subject())
 		if err != nil {
 			return m, err
@@ -83,7 +85,8 @@ func (t Trees) checkLinks(ctx context.Context, r pebble.Reader) error {
 		return err
 	}
 	for ok := it.First(); ok && err == nil; ok = it.Next() {
-		if err = ctx.Err(); err == nil {
+		err = ctx.Err()
+		if err == nil {
 			err = t.checkLink(r, it.Key(), it.Value())
 		}
 	}

@@ -59,8 +59,10 @@ func (r rows) row(ok bool) (k merkle.Key, row merkle.Row, err error) {
 	if !ok {
 		return k, nil, r.it.Error()
 	}
-	if copy(k[:], r.it.Key()[2:]) != len(k) || len(r.it.Key()) != 2+len(k) {
-		return k, nil, fmt.Errorf("a stored row of the Merkle map has a key of the wrong length, %d bytes", len(r.it.Key()))
+	key := r.it.Key()
+	if len(key) != 2+len(k) {
+		return k, nil, fmt.Errorf("a stored row of the Merkle map has a key of the wrong length, %d bytes", len(key))
 	}
+	copy(k[:], key[2:])
 	return k, r.it.Value(), nil
 }

@@ -58,8 +58,10 @@ func Load(r pebble.Reader) (Trees, error) {
 	size := int64(binary.BigEndian.Uint64(head))
 	logRoot := merkle.Hash(head[8:])
 	mapRoot := merkle.Hash(head[8+32:])
+
 	var t Trees
-	if t.Log, err = merkle.OpenLog(size, Tiles{r}); err != nil {
+	t.Log, err = merkle.OpenLog(size, Tiles{r})
+	if err != nil {
 		return Trees{}, err
 	}
 	if t.Log.Root() != logRoot {
@@ -67,7 +69,8 @@ func Load(r pebble.Reader) (Trees, error) {
 			"but the recorded root is %s",
 			t.Log.Root(), size, logRoot)
 	}
-	if t.Map, err = loadMap(r, size); err != nil {
+	t.Map, err = loadMap(r, size)
+	if err != nil {
 		return Trees{}, fmt.Errorf("cannot read the Merkle map: %w", err)
 	}
 	if t.Map.Root() != mapRoot {
@@ -126,7 +129,8 @@ func (t Trees) add(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, size 
 	if err := errors.Join(err, rows.close()); err != nil {
 		return Trees{}, fmt.Errorf("cannot update the Merkle map: %w", err)
 	}
-	return t, t.extend(b, leaves...)
+	err = t.extend(b, leaves...)
+	return t, err
 }
 
 // changes returns the new openings of the subjects of leaves, in the order of their keys, and writes their
@@ -151,7 +155,8 @@ func (t Trees) changes(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, s
 			opening = opening.Next(bySubject[0])
 		}
 		changes = append(changes, merkle.Change{Key: subject, Opening: opening})
-		err = errors.Join(err, it.Error(), b.Set(key, row.With(size, opening, t.Kept), nil))
+		err = errors.Join(err, it.Error())
+		err = errors.Join(err, b.Set(key, row.With(size, opening, t.Kept), nil))
 	}
 	return changes, errors.Join(err, it.Close())
 }
@@ -189,7 +194,9 @@ func (t Trees) save(b *pebble.Batch) error {
 	logRoot := t.Log.Root()
 	mapRoot := t.Map.Root()
 	head := binary.BigEndian.AppendUint64(make([]byte, 0, headSize), uint64(t.Log.Size()))
-	return b.Set(keyHead, append(append(head, logRoot[:]...), mapRoot[:]...), nil)
+	head = append(head, logRoot[:]...)
+	head = append(head, mapRoot[:]...)
+	return b.Set(keyHead, head, nil)
 }
 
 // bounds returns the options to iterate over all keys of a space.
