@@ -14,21 +14,25 @@ import (
 	"github.com/dcann/dcann/registry/state/trees"
 )
 
-// When a seal is due (DESIGN 11).
+// This file maintains the Merkle log and the Merkle map (DESIGN 11). Both are computed from the journal, and are
+// updated only when the leader proposes a seal. A seal is a journal entry that records the root of the map.
+//
+// Below LogLevel there are no seals. A node then builds both trees in the background with FollowLog, so that the
+// first seal has little to do.
+
+// When the next seal is due.
 const (
-	sealEntries   = 1024             // at once if there are so many new entries
-	sealEvery     = time.Second      // so long after the last seal, if there are new entries
-	idleSealEvery = 60 * time.Second // so long after the last seal, if there are none
+	sealEntries   = 1024             // immediately, once this many entries are unsealed
+	sealEvery     = time.Second      // this long after the last seal, if there are new entries
+	idleSealEvery = 60 * time.Second // this long after the last seal, if there are none
 )
 
-// logChunk is how many journal entries enter the log and the map in one batch of Pebble while a node catches
-// up.
+// logChunk is the number of journal entries per Pebble batch while a node catches up with the journal.
 const logChunk = 4096
 
-// SealDue returns the time of the leader's clock at which the journal must be sealed again. The zero time
-// means now: at least sealEntries entries wait, or this incarnation has no seal yet.
-// ok is false if nothing can be sealed:
-// the journal is empty, or the level is too low.
+// SealDue returns the time, by the leader's clock, at which the next seal is due. The zero time means now: at least
+// sealEntries entries are unsealed, or this incarnation has no seal yet. ok is false if nothing can be sealed,
+// because the journal is empty or the level is too low.
 func (s *Store) SealDue() (due time.Time, ok bool) {
 	cur := s.visible.Load()
 	sealed := uint64(cur.trees.Log.Size())
@@ -47,9 +51,9 @@ func (s *Store) SealDue() (due time.Time, ok bool) {
 // SealProposal returns a proposal to seal the journal.
 func SealProposal() Proposal { return Proposal{Command{Type: SealCommand}} }
 
-// seal applies a command that seals the journal. It brings the log and the map up to date, and appends a seal
-// to the journal. All nodes compute the same root of the map. It is in the state, so a node with another one
-// differs in its state hash, and stops when the nodes are compared.
+// applySeal adds the new journal entries to the log and the map, and appends a seal to the journal. The seal puts the
+// root of the map into the replicated state. A node that computes a different root therefore has a different state
+// hash, and stops when the nodes compare their hashes.
 func (a *applier) applySeal(c *Command) (Result, error) {
 	if len(c.Bytes) > 0 {
 		return Result{}, c.unreadable(fmt.Errorf("the Raft command is malformed: it has %d bytes of content: expected none",
@@ -77,9 +81,8 @@ func (a *applier) applySeal(c *Command) (Result, error) {
 	return Result{Seq: epoch, Position: position}, nil
 }
 
-// unsealed returns the leaves of the journal that are not in the log yet. There are few, unless the level was
-// raised before this node had followed the journal. Then unsealed first does the rest of that work, which can
-// take minutes.
+// unsealed returns the leaves of the journal entries that are not in the log yet. Usually there are few. If the level
+// was raised before FollowLog had finished, unsealed first catches up in chunks, which can take minutes.
 func (a *applier) unsealed() ([]merkle.Leaf, error) {
 	committed := a.Store.visible.Load().counters.NextPosition
 	for committed-uint64(a.pending.trees.Log.Size()) > a.chunk {
@@ -93,6 +96,7 @@ func (a *applier) unsealed() ([]merkle.Leaf, error) {
 		}
 		a.pending.trees = next
 	}
+	// Read the committed entries from Pebble, and the newer ones from the writer.
 	leaves, err := readLeaves(a.db, uint64(a.pending.trees.Log.Size()), committed)
 	for position := committed; position < a.counters.NextPosition && err == nil; position++ {
 		_, err = a.w.view(journalKey(position), func(v []byte) error {
@@ -104,8 +108,8 @@ func (a *applier) unsealed() ([]merkle.Leaf, error) {
 	return leaves, err
 }
 
-// FollowLog puts the next entries of the journal into the log and the map while the level is too low for
-// seals. If more is true, call it again: there may be more entries. A million entries take half a minute.
+// FollowLog adds the next chunk of journal entries to the log and the map, while the level is too low for seals. Call
+// it again as long as more is true. A million entries take half a minute.
 func (s *Store) FollowLog() (more bool, err error) {
 	return s.followFrom(s.visible.Load())
 }
@@ -125,8 +129,8 @@ func (s *Store) followFrom(cur *visibleState) (more bool, err error) {
 	return true, nil
 }
 
-// TrySeal does what a seal would do now, and keeps nothing of it. If a damaged file is in the way, TrySeal
-// finds it before a seal is committed.
+// TrySeal is a dry run of a seal: it does the work and discards the result. It finds a damaged file before a seal that
+// needs the file is committed.
 func (s *Store) TrySeal() error {
 	cur := s.visible.Load()
 	leaves, err := readLeaves(s.db, uint64(cur.trees.Log.Size()), cur.counters.NextPosition)
@@ -142,15 +146,15 @@ func (s *Store) TrySeal() error {
 	return err
 }
 
-// outdated reports whether Apply has changed the trees since p. Their rows then look damaged to a reader of
-// p.
+// treesChanged reports whether ApplyBatch has changed the trees since cur was loaded. If so, their rows no longer match
+// cur, and an error that reports damage is a false alarm.
 func (s *Store) treesChanged(cur *visibleState) bool {
-	s.applying.Lock() // Apply writes the rows before it shows the new trees
+	s.applying.Lock() // ApplyBatch writes the rows before it makes the new trees visible
 	defer s.applying.Unlock()
 	return s.visible.Load().trees != cur.trees
 }
 
-// follow returns the trees with up to s.chunk more entries of the journal, which ends at end.
+// follow returns t extended by up to s.chunk journal entries before position end. It adds the changed rows to batch.
 func (s *Store) follow(t *trees.Trees, end uint64, batch *pebble.Batch) (*trees.Trees, error) {
 	from := uint64(t.Log.Size())
 	leaves, err := readLeaves(s.db, from, min(end, from+s.chunk))
@@ -161,8 +165,8 @@ func (s *Store) follow(t *trees.Trees, end uint64, batch *pebble.Batch) (*trees.
 	return &next, err
 }
 
-// commitTrees commits batch, which leads from one value of the trees to the next. It does nothing if Apply
-// has changed the trees meanwhile, because the level has risen.
+// commitTrees commits batch, which turns the trees from into to, and makes to visible. It does nothing if the level
+// has risen meanwhile and a seal has changed the trees.
 func (s *Store) commitTrees(from, to *trees.Trees, batch *pebble.Batch) error {
 	s.applying.Lock()
 	defer s.applying.Unlock()
@@ -181,8 +185,8 @@ func (s *Store) commitTrees(from, to *trees.Trees, batch *pebble.Batch) error {
 // LogSize returns how many entries of the journal are in the log.
 func (s *Store) LogSize() uint64 { return uint64(s.visible.Load().trees.Log.Size()) }
 
-// Unlogged returns how many entries of the journal FollowLog still has to put into the log. At a level with
-// seals it returns 0, because the next seal takes the new entries in.
+// Unlogged returns how many journal entries FollowLog still has to add to the log. From LogLevel on it returns 0,
+// because the next seal adds them.
 func (s *Store) Unlogged() uint64 {
 	cur := s.visible.Load()
 	if cur.counters.Level >= LogLevel {
@@ -191,7 +195,7 @@ func (s *Store) Unlogged() uint64 {
 	return cur.counters.NextPosition - uint64(cur.trees.Log.Size())
 }
 
-// loadLog reads the log, the map, and what is published of them.
+// loadLog reads the log, the map and the published checkpoints into cur.
 func (s *Store) loadLog(cur *visibleState) error {
 	t, err := trees.Load(s.db)
 	if err != nil {
@@ -220,7 +224,7 @@ func readLeaf(r pebble.Reader, index int64) (merkle.Leaf, error) {
 	return leaves[0], nil
 }
 
-// readLeaves returns the leaves of the journal's entries from position from on, before position end.
+// readLeaves returns the log leaves of the journal entries in the range [from, end).
 func readLeaves(r pebble.Reader, from, end uint64) ([]merkle.Leaf, error) {
 	if from >= end {
 		return nil, nil
@@ -254,8 +258,8 @@ func decodeLeaf(position uint64, value []byte) (merkle.Leaf, error) {
 	return row.entry.Leaf()
 }
 
-// verifyLog makes the log of a snapshot anew from the journal, and the map from its rows. It compares them
-// with the stored ones.
+// verifyLog rebuilds the log from the journal and the map from its rows, and compares both with the stored trees. r
+// must be a snapshot.
 func verifyLog(ctx context.Context, r pebble.Reader) error {
 	var counters countersRow
 	if _, err := (committed{r}).view(keyCounters, func(v []byte) error { return decodeRow(v, &counters) }); err != nil {

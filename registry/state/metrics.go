@@ -2,7 +2,7 @@ package state
 
 import "github.com/cockroachdb/pebble/v2/vfs"
 
-// Metrics are figures about the store, for the operator.
+// Metrics are statistics of the store's database, for monitoring.
 type Metrics struct {
 	DiskBytes      uint64 // all files, obsolete ones included
 	DiskAvailable  uint64 // free space on the file system; 0 if unknown
@@ -16,7 +16,7 @@ type Metrics struct {
 	ObsoleteFiles  int64 // files that wait for deletion
 }
 
-// Metrics returns the present figures. It takes a lock of Pebble's for a moment.
+// Metrics returns the current statistics. It briefly takes a lock in Pebble.
 func (s *Store) Metrics() Metrics {
 	m := s.db.Metrics()
 	out := Metrics{

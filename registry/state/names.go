@@ -9,13 +9,16 @@ import (
 	"github.com/dcann/dcann/registry/names"
 )
 
-// namesLevel is the level from which on package names checks new names and folds the names in the index.
+// This file handles the names of organisations. It rejects deceptive names, and folds names for the search index.
+// Folding normalises a name, so that a search ignores case and, from namesLevel on, accents.
+
+// namesLevel is the first level at which package names validates new names and folds the names in the index.
 const namesLevel = 3
 
-// checkName refuses an operation that gives an organisation a deceptive name. An organisation that got its
-// name at a lower level keeps it when it changes something else, and a recovery may bring it back.
+// checkName rejects an operation that gives an organisation a deceptive name. A name that was accepted at a lower
+// level is exempt: the organisation can keep it while changing other fields, and a recovery can restore it.
 //
-// Only proposers call it. Apply accepts a name that was proposed before the level was raised.
+// Only the leader calls it. ApplyBatch must accept a name that was proposed before the level was raised.
 func checkName(r reader, level uint32, valid validatedOp) error {
 	record := valid.Operation().Record
 	if level < namesLevel || record == nil || record.Kind != registry.Organisation {
@@ -36,7 +39,8 @@ func checkName(r reader, level uint32, valid validatedOp) error {
 	return refusedText("record.name", record.Name, problem)
 }
 
-// checkStatusTexts refuses a reason with invisible characters, and status active for a deceptive name.
+// checkStatusTexts rejects a status statement if its reason has invisible characters, or if it activates an
+// organisation with a deceptive name.
 func checkStatusTexts(level uint32, st *registry.StatusStatement, org *record) error {
 	if level < namesLevel {
 		return nil
@@ -62,17 +66,16 @@ func refusedText(where, text string, why error) error {
 	return registry.Errorf(registry.Invalid, "%s %q: %v", where, text, why)
 }
 
-// foldings returns the forms under which a name may be in the index at this level. New rows get the first
-// one.
+// indexForms returns the folded forms under which a name may be in the index at this level. New rows use the first.
 func indexForms(level uint32, name string) []string {
 	if level < namesLevel {
 		return []string{foldName(name)}
 	}
-	return slices.Compact([]string{names.Fold(name), foldName(name)}) // refold removes the second one later
+	return slices.Compact([]string{names.Fold(name), foldName(name)}) // the old form remains until refold reaches it
 }
 
-// refold rewrites up to budget names in the index to the form of namesLevel, beginning with organisation r.
-// If others remain, it makes a new due row for them. It returns how many rows it touched.
+// refold is the migration of the name index to namesLevel. It rewrites up to budget names, beginning with organisation
+// r, and schedules itself again if more remain. due is the key of the task. It returns the budget used.
 func (a *applier) refold(due []byte, r ref, budget int) (int, error) {
 	all := indexPrefix(indexAll, "")
 	keys, err := a.w.keysFrom(indexKey(indexAll, "", r), all, budget+1)
@@ -106,7 +109,7 @@ func (a *applier) refold(due []byte, r ref, budget int) (int, error) {
 	return len(keys) + 1, nil
 }
 
-// refoldFrom makes it due at once to refold the names from organisation r on.
+// refoldFrom schedules refold to run immediately, beginning with organisation r.
 func (a *applier) refoldFrom(r ref) error {
 	a.w.due(0)
 	return a.w.set(dueKey(0, refoldNames, r, nil), []byte{})

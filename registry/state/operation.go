@@ -6,7 +6,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// operation applies an operation.
+// This file applies operations, the signed changes of a record, after validate.go has validated them.
+
+// applyOperation appends the operation's journal entry and writes the new version of the record.
 func (a *applier) applyOperation(valid validatedOp) (Result, error) {
 	op := valid.Operation()
 	ref, _ := refOf(op.ID)
@@ -32,6 +34,8 @@ func (a *applier) applyOperation(valid validatedOp) (Result, error) {
 	return res, err
 }
 
+// operationEntry describes the journal entry of an operation. The entry of an organisation points to the signed
+// operation, which is public. The entry of a passport has only the hash of its identifier.
 func (a *applier) operationEntry(r ref, valid validatedOp) entrySpec {
 	op := valid.Operation()
 	e := entrySpec{typ: actEntries[op.Act], seq: op.Seq, message: op.Message(), omitSalt: op.Act == registry.Erase}
@@ -43,7 +47,7 @@ func (a *applier) operationEntry(r ref, valid validatedOp) entrySpec {
 	return e
 }
 
-// deactivate keeps the record in force and stores the operation in a row of its own.
+// deactivate applies a deactivation. The record's content stays as it is, and the operation gets a row of its own.
 func (a *applier) deactivate(valid validatedOp, next *record, row *operationRow) error {
 	lineage := next.Lineage
 	position := next.Position
@@ -56,7 +60,8 @@ func (a *applier) deactivate(valid validatedOp, next *record, row *operationRow)
 	return a.w.setRow(next.ref.key(), &next.recordRow)
 }
 
-// replace puts next in force. next.Op carries its record.
+// replace makes next the record in force, and moves the previous record's operation to a row of its own. next.Op must
+// be set.
 func (a *applier) replace(valid validatedOp, next *record) error {
 	op := valid.Operation()
 	next.Rotation = op.Record.Rotation
@@ -80,8 +85,8 @@ func (a *applier) replace(valid validatedOp, next *record) error {
 	return a.w.setRow(next.ref.key(), &next.recordRow)
 }
 
-// store writes an operation that does not carry the record in force to a row of its own, and a row that finds
-// it by its name. Both keys are new: Lineage.Check makes seq rise, and an operation is stored here once.
+// storeOperation writes an operation to spaceOperation, and its name to the index spaceVersion. Both keys are new,
+// because Lineage.Check makes seq rise and each operation is stored here only once.
 func (a *applier) storeOperation(rec *record, seq uint64, row *operationRow) error {
 	if err := a.w.addRow(rec.ref.operation(seq), row); err != nil {
 		return err
@@ -93,7 +98,7 @@ func (a *applier) storeOperation(rec *record, seq uint64, row *operationRow) err
 	return a.w.addRow(rec.ref.version(name), &seq)
 }
 
-// markUndone marks the operations that a recovery took off the stack.
+// markUndone sets Undone in the rows of the operations that a recovery has undone.
 func (a *applier) markUndone(before *record, undone []registry.Standing) error {
 	for _, s := range undone {
 		row, err := operationAt(a.w, before, s.Seq)
@@ -108,8 +113,8 @@ func (a *applier) markUndone(before *record, undone []registry.Standing) error {
 	return nil
 }
 
-// placeStrands fills next with the disclosures of its digests. They came with the operation, or the registry
-// already holds them. A held disclosure that is not in next is kept while an undoable operation needs it.
+// placeStrands fills next.Strands with the disclosures for the digests in the new record. Each disclosure either came
+// with the operation or is stored already. It then decides which of the other stored disclosures to keep.
 func (a *applier) placeStrands(valid validatedOp, next *record) error {
 	op := valid.Operation()
 	before := valid.before
@@ -131,9 +136,9 @@ func (a *applier) placeStrands(valid validatedOp, next *record) error {
 	return a.keepStrands(valid, next)
 }
 
-// takeStrand returns the disclosure of a digest with the state of its acceptance, or nil if there is none. It
-// removes the disclosure from where it was kept. A kept disclosure whose time is over returns only if it was
-// sent again.
+// takeStrand returns the disclosure for a digest with its acceptance state, or nil if there is none. It looks in the
+// previous record, then among the kept disclosures, and then among those sent with the operation. A kept disclosure is
+// removed from spaceDisclosure, because it returns to the record's row.
 func (a *applier) takeStrand(before, next *record, digest registry.Digest, sent []registry.Disclosure) (*strandRow, error) {
 	if before != nil {
 		if s := before.strand(digest); s != nil {
@@ -160,8 +165,8 @@ func (a *applier) takeStrand(before, next *record, digest registry.Digest, sent 
 	return a.newDisclosure(before, sent[i])
 }
 
-// newDisclosure returns the row for a disclosure that is not held. Its provider may have accepted the strand
-// before the disclosure was dropped. rec is nil for a new record.
+// newDisclosure returns the row for a disclosure that is not stored. If the disclosure was stored and dropped earlier,
+// the row gets the acceptance state from that time. rec is nil for a new record.
 func (a *applier) newDisclosure(rec *record, d registry.Disclosure) (*strandRow, error) {
 	s, err := newStrandRow(d)
 	if err != nil || rec == nil {
@@ -173,14 +178,14 @@ func (a *applier) newDisclosure(rec *record, d registry.Disclosure) (*strandRow,
 	if err != nil || !found {
 		return &s, err
 	}
-	if accepted.Time < rec.lineage.LastMove().Arrived { // the provider may have withdrawn abroad
+	if accepted.Time < rec.lineage.LastMove().Arrived { // from an earlier stay: it may have been withdrawn abroad
 		accepted = &acceptedRow{Count: accepted.Count}
 	}
 	s.Accepted = accepted
 	return &s, a.w.del(key)
 }
 
-// unkeep removes the rows of a kept disclosure.
+// unkeep deletes a kept disclosure and the task that would drop it.
 func (a *applier) unkeep(r ref, digest registry.Digest, until registry.Millis) error {
 	d := digest.Bytes()
 	if err := a.w.del(r.disclosure(d)); err != nil {

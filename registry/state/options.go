@@ -11,9 +11,9 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The defaults of Options. With 10 million passports, filters and index blocks take about 80 MiB of the
-// cache. A cache that fits a node's 1 GiB could hold only a few per cent of the data blocks. The operating
-// system caches the files in free memory.
+// The defaults of Options. With 10 million passports, Bloom filters and index blocks take about 80 MiB of the cache.
+// A larger cache gains little: within a node's 1 GiB it could hold only a few per cent of the data blocks, and the
+// operating system caches the files in free memory anyway.
 const (
 	DefaultCacheBytes    = 128 << 20
 	DefaultMemTableBytes = 16 << 20
@@ -25,16 +25,16 @@ const (
 type Options struct {
 	FS vfs.FS // nil: the operating system's
 
-	// Home says where records live, unless the state knows that they have moved. Apply asks it, so it must
-	// give the same answer on all nodes for the same entry.
+	// Home says in which country a record resides, unless the state knows that it has moved. ApplyBatch uses it, so
+	// it must give the same answer on all nodes for the same entry.
 	Home registry.Home
 
-	// Foreign has the providers that live elsewhere. Only reads ask it. nil: their strands are
-	// withheld as registry.ProviderForeign.
+	// Foreign looks up providers that are registered in other countries. Only reads use it. If it is nil, the
+	// endpoints of their strands are withheld with the reason registry.ProviderForeign.
 	Foreign ForeignProviders
 
-	// Zone is the root zone. Only Check asks it. nil: nothing from another country is accepted, and no
-	// transfer.
+	// Zone is the root zone. Only Check uses it. If it is nil, Check rejects transfers and everything that comes from
+	// another country.
 	Zone Zone
 
 	// CacheBytes is the size of the cache for decompressed blocks. 0 means DefaultCacheBytes.
@@ -47,15 +47,15 @@ type Options struct {
 	// OpenFiles is how many files of the state are kept open. 0 means DefaultOpenFiles.
 	OpenFiles int
 
-	// ReadOnly opens a state only for reading, for example a checkpoint. ApplyBatch then fails.
+	// ReadOnly opens the state only for reading, for example to inspect a snapshot. ApplyBatch then fails.
 	ReadOnly bool
 
 	// OnBackgroundError is called when the disk begins to refuse writes. It may be nil; DiskError returns the
 	// error in any case. It is called from any goroutine, and must neither block nor call the Store.
 	OnBackgroundError func(error)
 
-	// OnFatal is called when Pebble cannot go on, for example because it cannot write its manifest. It must
-	// end the process. The data on disk stays good. If OnFatal is nil, the store panics.
+	// OnFatal is called when Pebble cannot continue, for example because it cannot write its manifest. It must end
+	// the process. The data on disk remains consistent. If OnFatal is nil, the store panics.
 	OnFatal func(error)
 }
 
@@ -87,13 +87,14 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// The layout of tables. Blocks are large enough for compression to find what records have in common, and
-// small enough for random reads. The sizes were measured; see BenchmarkDisk.
+// The layout of SSTables. Blocks are large enough for compression to find what records have in common, and small
+// enough for random reads. The sizes were measured; see BenchmarkDisk.
 const (
 	blockSize      = 8 << 10
-	lastLevelFiles = int64(32 << 20) // small: removing an erased row then rewrites little
+	lastLevelFiles = int64(32 << 20) // kept small, so that scrubbing an erased row rewrites little
 )
 
+// pebble returns the options for Pebble, with disk errors reported to d. The caller must Unref the cache.
 func (o Options) pebble(d *diskHealth) *pebble.Options {
 	p := &pebble.Options{
 		FS:                          &retryFS{FS: o.FS, disk: d},

@@ -7,41 +7,41 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The size of the cache of organisations: the number of sets, and of places in each set. An entry mostly
-// takes some hundred bytes. If more organisations belong to a set than it has places, they replace each
-// other, which costs reads.
+// The dimensions of organisationCache. An entry usually takes a few hundred bytes.
 const (
 	organisationSets   = 1 << 10
 	organisationPlaces = 8
 )
 
-// organisationCache caches organisations. The endpoints of a strand, and whether they are shown, depend on
-// its provider. A search by role or status looks at thousands of organisations. An entry is valid while its
-// version is current, so nothing has to invalidate it.
+// organisationCache is a lock-free, set-associative cache of organisations. It serves lookups of passports, which need
+// the provider of each strand, and searches by role or status, which examine thousands of organisations.
+//
+// An entry is valid while the organisation's version counter is unchanged, so writes need not invalidate it. When a
+// set is full, a random entry is evicted.
 type organisationCache [organisationSets][organisationPlaces]atomic.Pointer[organisation]
 
 func newOrganisationCache() *organisationCache { return new(organisationCache) }
 
-// organisation is what the cache holds of one. It is shared, and only keys may be modified.
+// organisation is an entry of the cache. Goroutines share it, so only keys may be modified.
 type organisation struct {
 	registry.ProviderView
 	ref    ref
-	record *registry.Record // in force, only what searches compare; nil if there is no such organisation
-	loaded slotVersion
+	record *registry.Record // only the fields that searches compare; nil if there is no such organisation
+	loaded slotVersion      // the version counter just before the record was read
 	keys   providerKeys
 }
 
-// ForeignProviders returns what is known of a provider of another country. It does no I/O, and is safe for
-// concurrent use. Its owner calls Store.ForeignChanged after an answer has changed.
+// ForeignProviders returns what is known about a provider of another country. It must do no I/O, and must be safe for
+// concurrent use. Whenever its answer for a provider changes, call Store.ForeignChanged.
 type ForeignProviders func(registry.ID) registry.ProviderView
 
-// ForeignChanged makes all stamps stale that cover a provider of another country.
+// ForeignChanged invalidates all stamps that depend on this provider of another country.
 func (s *Store) ForeignChanged(id registry.ID) {
 	ref, _ := refOf(id)
 	s.versions.bump(slotOf(ref))
 }
 
-// provider returns an organisation, from the cache if possible, and adds it to the stamp.
+// provider returns the provider with this identifier, local or foreign, and adds its version to the stamp st.
 func (s *Store) provider(id registry.ID, st *Stamp) (*organisation, error) {
 	ref, ok := refOf(id)
 	if policy := s.Policy(); policy == nil || s.home.Of(id) != policy.Country {
@@ -61,9 +61,11 @@ func (s *Store) provider(id registry.ID, st *Stamp) (*organisation, error) {
 	return o, err
 }
 
+// organisation returns a local organisation from the cache, and loads it on a miss.
 func (s *Store) organisation(ref ref) (*organisation, error) {
 	slot := slotOf(ref)
 	set := &s.orgs[slot%organisationSets]
+	// Look for a current entry. On a miss, prefer an empty or outdated place to a random one.
 	place := &set[rand.IntN(len(set))]
 	for i := range set {
 		switch o := set[i].Load(); {

@@ -2,8 +2,12 @@ package state
 
 import "github.com/dcann/dcann/registry"
 
-// organisationChanged copies the accreditation to next. If the operation changes the organisation's standing,
-// it adds a journal entry for that. It also updates the index.
+// This file updates what the state derives from an organisation's record: its standing and the search indexes. The
+// standing is the effective accreditation status. It follows from the operator's last status statement, and from
+// whether the record still matches the version that was accredited.
+
+// organisationChanged carries the accreditation over to next, the organisation's new record, and updates the indexes.
+// If the operation changes the standing, it appends a second journal entry.
 func (a *applier) organisationChanged(valid validatedOp, next *record) error {
 	op := valid.Operation()
 	standing := standingRow{}
@@ -39,11 +43,11 @@ func (a *applier) organisationChanged(valid validatedOp, next *record) error {
 	return a.index(next.ref, old, op.Record)
 }
 
-// The indexes of organisations. A key is spaceIndex ‖ index 1 ‖ value ‖ 0 ‖ ref. indexAll has neither value
-// nor 0.
+// The indexes of organisations. A key is spaceIndex ‖ index (1 byte) ‖ value ‖ 0 ‖ ref. A key of indexAll has neither
+// the value nor the 0.
 const (
 	indexAll    = 'a'
-	indexName   = 'n' // folded
+	indexName   = 'n' // the value is the folded name; see indexForms
 	indexDomain = 'd'
 	indexLEI    = 'l'
 )
@@ -80,8 +84,8 @@ func (a *applier) index(r ref, old, now *registry.Record) error {
 	return a.reindex(r, indexLEI, []string{old.LEI}, now.LEI)
 }
 
-// reindex moves an organisation's row in one index to the value will. The row may be at any value of was. An
-// empty value has no row.
+// reindex moves an organisation's row in the index by to newValue. The row may currently be under any of oldValues.
+// An empty value has no row.
 func (a *applier) reindex(r ref, by byte, oldValues []string, newValue string) error {
 	if len(oldValues) == 1 && oldValues[0] == newValue {
 		return nil

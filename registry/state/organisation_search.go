@@ -13,27 +13,27 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Limits of a page of organisations, and of the organisations that one call looks at to fill it.
+// Limits of a search for organisations.
 const (
-	DefaultOrganisations = 100
-	MaxOrganisations     = 1000
-	LookedAt             = 32
+	DefaultOrganisations = 100  // default size of a page
+	MaxOrganisations     = 1000 // maximum size of a page
+	LookedAt             = 32   // maximum number of organisations that one call examines
 )
 
 // OrganisationQuery selects organisations. An empty field does not restrict the selection.
 type OrganisationQuery struct {
 	Role               registry.Role
-	Name               string // beginning of the name, in any case and with or without accents
+	Name               string // prefix of the name; case and accents are ignored
 	Domain, LEI        string // exact
 	Status             registry.OrgStatus
 	IncludeDeactivated bool
-	After              string // the next that the previous page returned
+	After              string // cursor: the next that the previous call returned
 	Limit              int    // at most MaxOrganisations; 0 is DefaultOrganisations
 
 	fold func(string) string // folds names as the index does
 }
 
-// foldingIn returns the function that folds names in the index of r.
+// foldingIn returns the function that normalises names for the index at the level of r.
 func foldingIn(r reader) (func(string) string, error) {
 	var counters countersRow
 	if _, err := r.view(keyCounters, func(v []byte) error { return decodeRow(v, &counters) }); err != nil {
@@ -42,11 +42,11 @@ func foldingIn(r reader) (func(string) string, error) {
 	return func(name string) string { return indexForms(counters.Level, name)[0] }, nil
 }
 
-// Organisations returns the organisations that q selects. If q has a Name, and neither LEI nor Domain, they
-// are in the order of their names. Otherwise they are in the order of the digests in their identifiers. next
-// is for q.After of the next call, and empty at the end. A page may be shorter than q.Limit although next is
-// set, because one call looks at no more than LookedAt records. The error's kind is Invalid for a bad
-// q.After.
+// Organisations returns one page of the organisations that match q. They are sorted by name if q has a Name but
+// neither LEI nor Domain, and otherwise by the digests in their identifiers.
+//
+// next is the cursor for q.After of the next call; it is empty at the end. A page may be shorter than q.Limit although
+// next is set, because one call examines at most LookedAt records. The error's kind is Invalid for a bad q.After.
 func (s *Store) Organisations(q OrganisationQuery) (views []*View, next string, err error) {
 	if q.Limit <= 0 {
 		q.Limit = DefaultOrganisations
@@ -66,7 +66,7 @@ func (s *Store) Organisations(q OrganisationQuery) (views []*View, next string, 
 			return nil, "", registry.Errorf(registry.Invalid, "query parameter 'after' is invalid: "+
 				"use the value of the field 'next' from the previous page, with the same query")
 		}
-		from = append(from, 0)
+		from = append(from, 0) // the first key after the cursor
 	}
 	it, err := snap.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: prefixEnd(prefix)})
 	if err != nil {
@@ -107,7 +107,7 @@ func (q *OrganisationQuery) prefix() []byte {
 		return indexPrefix(indexDomain, q.Domain)
 	case q.Name != "":
 		k := indexPrefix(indexName, q.fold(q.Name))
-		return k[:len(k)-1] // without the final 0: longer names too
+		return k[:len(k)-1] // drop the terminating 0, so that longer names match too
 	}
 	return indexPrefix(indexAll, "")
 }

@@ -8,11 +8,13 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// validatePolicy judges a signed policy. For a proposer, only the policy in force is known, and an earlier one
-// is refused with kind Conflict. Apply returns both as known. SignedPolicy.Check lists the other kinds of
-// error.
-// Apply verifies the signature of a policy again. It does not do that for operations, which are far more
-// numerous.
+// This file validates, applies and loads policies. A policy is the registry's signed settings: its country,
+// accreditation keys, quotas and recovery window.
+
+// validatePolicy validates a signed policy. SignedPolicy.Check lists the kinds of error.
+//
+// The leader treats only the policy in force as a duplicate, and rejects an earlier one with kind Conflict. ApplyBatch
+// treats both as duplicates. ApplyBatch also verifies the signature again, which is cheap because policies are rare.
 func validatePolicy(in inputs, p *registry.SignedPolicy) (outcome, error) {
 	if p.Version <= in.counters.Policy {
 		_, before, err := loadPolicy(in, p.Version)
@@ -42,7 +44,7 @@ func validatePolicy(in inputs, p *registry.SignedPolicy) (outcome, error) {
 	return outcome{apply: func(a *applier) (Result, error) { return a.applyPolicy(p) }}, refusal
 }
 
-// policy puts p in force.
+// applyPolicy stores p and makes it the policy in force.
 func (a *applier) applyPolicy(p *registry.SignedPolicy) (Result, error) {
 	if err := a.w.setRow(policyKey(p.Version), &policyRow{Policy: p.Bytes(), Time: a.now}); err != nil {
 		return Result{}, err
@@ -59,9 +61,9 @@ func (a *applier) applyPolicy(p *registry.SignedPolicy) (Result, error) {
 	return res, a.appendPolicyEntry(p.Version, p.Message())
 }
 
-// appendPolicyEntry appends the journal entry of an accepted policy. The first entry is that of the policy in force
-// when the level rose, whatever its version (DESIGN 11). From then on, versions and numbers of entries rise
-// alike.
+// appendPolicyEntry appends the journal entry of an accepted policy. The entry with seq 0 belongs to the policy that
+// was in force when the state reached LogLevel, whatever its version (DESIGN 11). So seq is the version minus that
+// first version.
 func (a *applier) appendPolicyEntry(version uint64, message jws.Message) error {
 	first := version
 	found, err := a.w.view(keyFirstPolicy, func(v []byte) error { return decodeRow(v, &first) })
@@ -78,7 +80,7 @@ func (a *applier) appendPolicyEntry(version uint64, message jws.Message) error {
 	return a.w.setRow(policyEntryKey(version-first), &statementRow{Message: messageParts(message), Position: position, Time: now})
 }
 
-// refOfPolicy stands for the policy of a country where a journal entry names its subject.
+// refOfPolicy returns the ref by which journal entries refer to a country's policy: the country and a zero digest.
 func refOfPolicy(c registry.Country) (r ref) {
 	copy(r[:], c)
 	return r

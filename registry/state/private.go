@@ -6,14 +6,15 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// maxEarlier limits View.Earlier: eight times all strands of a passport.
+// maxEarlier limits the length of View.Earlier. It is eight times the maximum number of strands in a passport.
 const maxEarlier = 512
 
-// Private returns a record for its holder: with the granted strands too, and also if it is deactivated, or has
-// moved and is not purged yet. now is the node's clock. The view must be shown to nobody else, and must not be
-// cached.
+// Private returns the holder's own view of her record, after verifying her signed request ask. now is the node's clock.
 //
-// The error's kind is NotFound, Misdirected, Gone, or one of Ask.Check.
+// Unlike Record, it includes the granted strands. It also works for a passport that has moved and is not purged yet,
+// and for a deactivated one. The view must not be cached or shown to anyone else.
+//
+// The error's kind is NotFound, Misdirected, Gone, or a kind that Ask.Check lists.
 func (s *Store) Private(ask *registry.Ask, now registry.Millis) (*View, error) {
 	policy := s.Policy()
 	rec, err := loadRecord(committed{s.db}, ask.Iss)
@@ -22,7 +23,7 @@ func (s *Store) Private(ask *registry.Ask, now registry.Millis) (*View, error) {
 		return nil, err
 	case rec == nil || policy == nil:
 		return nil, cmp.Or(s.checkHome(ask.Iss, nil), notFound(ask.Iss))
-	case rec.Op == nil:
+	case rec.Op == nil: // a tombstone
 		return nil, cmp.Or(s.checkHome(ask.Iss, rec), registry.Errorf(registry.Gone, "%s is %s", ask.Iss, rec.lineage.Status))
 	}
 	if err := ask.Check(policy.Country, now, &registry.Record{Rotation: rec.Rotation}); err != nil {
@@ -39,6 +40,7 @@ func (s *Store) Private(ask *registry.Ask, now registry.Millis) (*View, error) {
 			return nil, err
 		}
 	}
+	// Add the disclosures that a recovery could still restore.
 	kept, err := keptStrands(committed{s.db}, rec)
 	if err != nil {
 		return nil, err

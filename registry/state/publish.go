@@ -14,20 +14,22 @@ import (
 	"github.com/dcann/dcann/registry/state/trees"
 )
 
-// Publication is the newest signed checkpoint of the log in one incarnation of the journal (DESIGN 11). It
-// must not be modified.
+// This file stores the published checkpoint, which is the signed size and root of the Merkle log, and gives signers
+// and readers access to the log.
+
+// Publication is the newest signed checkpoint in one incarnation of the journal (DESIGN 11). It must not be modified.
 type Publication struct {
 	proof.Checkpoint        // without Quorum
 	Key              string // note verifier key of the log's signature
 
-	// What all bundles under this checkpoint share.
+	// The parts that all proof bundles for this checkpoint share.
 	seal      proof.Seal
 	sealProof string
-	subjects  *merkle.Map // nil if the seal was more than maxRewind entries behind when the state was opened
+	subjects  *merkle.Map // the map as of the seal; nil if the seal was more than maxRewind entries old at startup
 }
 
-// maxRewind is how many entries a node reads at its start, at most, to get from the newest map back to the
-// published one. A registry is further behind only if it has stopped publishing.
+// maxRewind limits how many journal entries a node reads at startup to roll the newest map back to the published one.
+// The published seal is older than that only if the registry has stopped publishing.
 const maxRewind = 1 << 16
 
 // checkpointRow holds the bytes of the last CheckpointCommand of an incarnation.
@@ -44,6 +46,7 @@ func CheckpointProposal(key, signed string) (Proposal, error) {
 	return Proposal{c}, err
 }
 
+// parsePublication parses the content of a CheckpointCommand, and verifies the checkpoint's signature.
 func parsePublication(command []byte) (*Publication, error) {
 	key, signed, _ := strings.Cut(string(command), "\n")
 	checkpoint, err := openCheckpoint(key, signed)
@@ -64,15 +67,15 @@ func openCheckpoint(key, signed string) (proof.Checkpoint, error) {
 	return proof.ParseCheckpoint(signed)
 }
 
-// checkpoint applies a command that publishes the newest seal. A node whose log has another root stops.
+// applyCheckpoint publishes the checkpoint of the newest seal. If this node's log has a different root, the node stops.
 func (a *applier) applyCheckpoint(c *Command) (Result, error) {
 	p, err := parsePublication(c.Bytes)
 	if err != nil {
 		return Result{}, c.unreadable(err)
 	}
-	// A seal may commit parts of the log before its entry. If it shared the entry with a checkpoint, a node
-	// that applies the entry again after a crash would find the log ahead, and would refuse what the others
-	// took.
+	// A checkpoint must not share its Raft entry with a seal. A seal can commit parts of the log before its entry is
+	// committed. A node that replays the entry after a crash would then find the log ahead of the checkpoint, and
+	// reject a command that the other nodes accepted.
 	if len(a.batch.Commands) != 1 {
 		return Result{}, registry.Errorf(registry.Invalid, "internal error: a checkpoint must be the only command in its Raft entry")
 	}
@@ -100,7 +103,7 @@ func (a *applier) applyCheckpoint(c *Command) (Result, error) {
 // IfRootDiffers tells the operator what to do with a node whose log differs from that of the majority.
 const IfRootDiffers = "keep a copy of its data directory to find out why, empty it, and start the node again: it gets the state of the others"
 
-// complete adds the seal and its proof to p.
+// addSealProof fills in the checkpoint's seal and the proof that the seal is the log's last leaf.
 func (s *Store) addSealProof(p *Publication) error {
 	seal, hashes, err := s.Log().proveSeal(p.Size, p.Root)
 	if err != nil {
@@ -114,7 +117,7 @@ func (s *Store) addSealProof(p *Publication) error {
 	return nil
 }
 
-// loadPublications reads the last checkpoint of each incarnation, and makes the published map again.
+// loadPublications reads the last checkpoint of each incarnation, and rebuilds the map as of the published seal.
 func (s *Store) loadPublications(into *visibleState) error {
 	for _, i := range into.incarnations {
 		var row checkpointRow
@@ -154,8 +157,8 @@ func (s *Store) loadPublications(into *visibleState) error {
 	return nil
 }
 
-// endPublication is called when an incarnation ends. Nothing is proved under its checkpoint any more, because
-// readers may have seen later ones that the registry has lost.
+// endPublication retires the published checkpoint when its incarnation ends. It is no longer used for proofs, because
+// readers may have seen later checkpoints that the registry has lost.
 func (cur *visibleState) endPublication() {
 	if cur.publication != nil {
 		cur.former = append(slices.Clip(cur.former), cur.publication.Note)
@@ -169,7 +172,7 @@ func (cur *visibleState) sealed() bool {
 	return ok && epoch == cur.incarnations.Present().Number
 }
 
-// Log is the log of a store, for signing and for readers (DESIGN 11, 13). It is safe for concurrent use.
+// Log gives signers and readers access to a store's Merkle log (DESIGN 11, 13). It is safe for concurrent use.
 type Log struct{ s *Store }
 
 // Log returns the log of the journal.
@@ -196,9 +199,8 @@ func (l Log) NextPublished() <-chan struct{} {
 // first. The caller must not modify the list.
 func (l Log) Former() []string { return l.s.visible.Load().former }
 
-// Unpublished returns the checkpoint that is to be signed, with the time of its seal. host is the
-// operator's part of the origin. ok is false if the newest seal is published, or is of an earlier
-// incarnation.
+// Unpublished returns the checkpoint to sign next, with the time of its seal. host is the operator's part of the
+// origin. ok is false if the newest seal is published already, or belongs to an earlier incarnation.
 func (l Log) Unpublished(host string) (c proof.Checkpoint, ok bool) {
 	cur := l.s.visible.Load()
 	log := cur.trees.Log
@@ -206,8 +208,8 @@ func (l Log) Unpublished(host string) (c proof.Checkpoint, ok bool) {
 	if !cur.sealed() || cur.publication != nil && cur.publication.Size == log.Size() {
 		return c, false
 	}
-	// Only a journal that was never restored goes without the epoch. If it has entries from level 1, nobody
-	// knows whether it was.
+	// The origin omits the epoch only if the journal was certainly never restored. That is unknown for a journal with
+	// entries from level 1, which did not record restores.
 	suffix := present.Number
 	if len(cur.incarnations) == 1 && present.Position == 0 {
 		suffix = 0
@@ -218,9 +220,10 @@ func (l Log) Unpublished(host string) (c proof.Checkpoint, ok bool) {
 	}, true
 }
 
-// Holds returns nil if the stored tiles make this root at this size, and the last of these leaves is a seal.
-// The error is proof.ErrOtherRoot only if the head of the log proves another root, so never for a failed read or
-// a damaged tile.
+// Holds checks that the stored log has this root at this size, and that its last leaf at that size is a seal.
+//
+// The error wraps proof.ErrOtherRoot only if the head of the log proves a different root. A failed read or a damaged
+// tile never causes that error.
 func (l Log) Holds(size int64, root merkle.Hash) error {
 	_, _, err := l.proveSeal(size, root)
 	if err == nil {
@@ -237,12 +240,14 @@ func (l Log) Holds(size int64, root merkle.Hash) error {
 	return err
 }
 
-// Growth returns the proof that the log of c begins with its first size leaves, which are at least one.
+// Growth returns the consistency proof from the log at this size, which must be at least 1, to the checkpoint c.
 func (l Log) Growth(size int64, c proof.Checkpoint) ([]merkle.Hash, error) {
 	p, err := c.Prefix(size, trees.Tiles{Reader: l.s.db})
 	return p.Growth, err
 }
 
+// proveSeal returns the last leaf of the log at this size, and its inclusion proof. It fails unless the leaf is a seal
+// and the proof leads to root.
 func (l Log) proveSeal(size int64, root merkle.Hash) (seal merkle.Leaf, hashes []merkle.Hash, err error) {
 	defer func() {
 		if err != nil {

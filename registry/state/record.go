@@ -10,7 +10,9 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// The codes of kinds, statuses and acts in rows. A code never gets another meaning.
+// This file converts between the stored rows of a record (rows.go) and the types of package registry.
+
+// The numeric codes that rows use for kinds, statuses and acts. The meaning of a code must never change.
 var (
 	kindCodes   = []registry.RecordKind{1: registry.Passport, 2: registry.Organisation}
 	statusCodes = []registry.Status{1: registry.Active, 2: registry.Deactivated, 3: registry.Erased, 4: registry.Moved}
@@ -20,8 +22,10 @@ var (
 	}
 )
 
+// codeOf returns the code of v, or 0 if it has none.
 func codeOf[T comparable](codes []T, v T) uint8 { return uint8(max(0, slices.Index(codes[1:], v)+1)) }
 
+// ofCode is the inverse of codeOf.
 func ofCode[T comparable](codes []T, c uint8) (v T, err error) {
 	if c == 0 || int(c) >= len(codes) {
 		return v, fmt.Errorf("a database row is damaged: it has the unknown code %d for a value of type %T", c, v)
@@ -66,6 +70,7 @@ func lineageToRow(l registry.Lineage) lineageRow {
 	return row
 }
 
+// lineage is the inverse of lineageToRow. The row omits the identifier, which is in its key.
 func (row *lineageRow) lineage(id registry.ID) (*registry.Lineage, error) {
 	l := &registry.Lineage{
 		ID: id, Head: id.Create(), Seq: row.Seq, Created: row.Created, Updated: row.Updated, RecordSeq: row.RecordSeq,
@@ -112,7 +117,7 @@ type record struct {
 	ref     ref
 	id      registry.ID
 	lineage *registry.Lineage
-	digests []registry.Digest // of Strands; computed at the first use
+	digests []registry.Digest // cache of the digests of Strands; filled on first use
 }
 
 func decodeRecord(r ref, value []byte) (*record, error) {
@@ -130,8 +135,8 @@ func decodeRecord(r ref, value []byte) (*record, error) {
 	return rec, nil
 }
 
-// checkHome returns an error of kind Misdirected if a record does not live here. rec is nil if there is no
-// row.
+// checkHome returns an error of kind Misdirected if the record id does not reside in the country here. rec is nil if
+// the record has no row.
 func (rec *record) checkHome(given registry.Home, id registry.ID, here registry.Country) error {
 	if rec == nil {
 		return given.Check(id, here)
@@ -143,11 +148,11 @@ func (rec *record) checkHome(given registry.Home, id registry.ID, here registry.
 	return err
 }
 
-// check refuses a row without the parts that other code relies on.
+// check detects a damaged row that lacks parts which other code relies on.
 func (rec *record) check() error {
 	l := rec.lineage
 	switch {
-	case l.Status == registry.Erased, l.Status == registry.Moved && rec.Op == nil:
+	case l.Status == registry.Erased, l.Status == registry.Moved && rec.Op == nil: // a tombstone
 		return nil
 	case rec.Op == nil:
 		return fmt.Errorf("the stored record is damaged: it has no operation")
@@ -189,17 +194,18 @@ func newOperationRow(op *registry.Operation, position uint64, t registry.Millis)
 	return row
 }
 
+// operation parses the stored operation.
 func (o *operationRow) operation() (*registry.Operation, error) {
 	op, err := registry.ParseStored(o.Message.Header, o.Message.Payload, o.Message.Signature)
 	if err != nil {
-		// %v and not %w: the error must not have the kind of a refusal.
+		// %v and not %w: the parser's error kind would make this look like a rejected request.
 		return nil, fmt.Errorf("stored operation: %v", err)
 	}
 	return op, nil
 }
 
-// opName returns the name of the operation that carries the record in force. It hashes the operation only if
-// that is neither the create nor the head.
+// opName returns the name of the operation that contains the record in force. The name is a hash, and is computed
+// only if the operation is neither the create nor the head.
 func (rec *record) opName() registry.OpID {
 	switch rec.lineage.RecordSeq {
 	case 0:
@@ -210,8 +216,8 @@ func (rec *record) opName() registry.OpID {
 	return registry.OpID(rec.Op.Message.message().Name())
 }
 
-// inForce returns what the rules need of the record in force, or nil if rec is nil or a tombstone. For a
-// passport that is only the kind, the rotation and the keys.
+// inForce returns the current version of the record, or nil if rec is nil or a tombstone. For a passport it fills in
+// only what the rules need: the kind, the rotation keys and the other keys.
 func (rec *record) inForce() (*registry.Record, error) {
 	if rec == nil || rec.Op == nil {
 		return nil, nil
@@ -274,7 +280,7 @@ func (a *acceptedRow) state() *registry.AcceptanceState {
 	return &registry.AcceptanceState{Accepted: a.Accepted, Iat: a.Iat, Time: a.Time, Count: a.Count}
 }
 
-// outlived reports whether the last statement is of an earlier stay. a can be nil.
+// fromEarlierStay reports whether the last statement was made before the passport left and returned. a may be nil.
 func (a *acceptedRow) fromEarlierStay() bool { return a != nil && a.Time == 0 }
 
 func newAcceptedRow(s registry.AcceptanceState) *acceptedRow {

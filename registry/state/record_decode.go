@@ -9,10 +9,14 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Each look-up decodes a recordRow, and the CBOR library's reflection took a tenth of its time. This file reads that
-// one row directly. It takes only what encodeRow writes, and leaves all else, and every error, to the library.
+// This file is a hand-written CBOR decoder for recordRow. Every lookup decodes one, and the reflection in the CBOR
+// library took a tenth of a lookup's time. The decoder handles only what encodeRow writes. For anything else it gives
+// up, and decodeRow falls back to the library, which also produces the error messages.
+//
+// Each struct is a CBOR array of its fields. Go evaluates the calls in a composite literal from left to right, so the
+// fields below must be listed in their order in rows.go.
 
-// readRecordRow reports whether it has set row to what the library would decode.
+// readRecordRow decodes value into row. If it returns false, row is unchanged and the caller must use the library.
 func readRecordRow(value []byte, row *recordRow) bool {
 	r := &rowReader{raw: bytes.Clone(value), text: string(value)}
 	r.fields(8)
@@ -128,16 +132,17 @@ func readStanding(r *rowReader) standingRow {
 	}
 }
 
-// rowReader reads items of CBOR (RFC 8949). What it returns shares the memory of raw and text, which have the same
-// content. Once it has failed, what it returns has no meaning.
+// rowReader reads CBOR data items (RFC 8949). Errors are sticky: once failed is set, all results are meaningless.
 type rowReader struct {
-	raw    []byte
-	text   string
-	at     int
+	// The input, as bytes and as a string. Results are slices of these two copies, which saves allocations.
+	raw  []byte
+	text string
+
+	at     int // offset of the next byte
 	failed bool
 }
 
-// The major types, and the simple values.
+// CBOR's major types, and the encodings of its simple values.
 const (
 	cborUint  = 0
 	cborBytes = 2
@@ -149,9 +154,10 @@ const (
 	cborNull  = 0xf6
 )
 
+// expect marks the reader as failed unless ok is true.
 func (r *rowReader) expect(ok bool) { r.failed = r.failed || !ok }
 
-// skips takes the next byte if it is b.
+// consume skips the next byte if it is b, and reports whether it did.
 func (r *rowReader) consume(b byte) bool {
 	is := r.at < len(r.raw) && r.raw[r.at] == b
 	if is {
@@ -160,7 +166,7 @@ func (r *rowReader) consume(b byte) bool {
 	return is
 }
 
-// take returns where the next n bytes begin and end.
+// take advances by n bytes, and returns their offsets.
 func (r *rowReader) take(n uint64) (from, to int) {
 	r.expect(n <= uint64(len(r.raw)-r.at))
 	if r.failed {
@@ -170,12 +176,14 @@ func (r *rowReader) take(n uint64) (from, to int) {
 	return r.at - int(n), r.at
 }
 
-// head returns the argument of an item of this major type, which may be at most most.
+// head reads the head of a data item (RFC 8949, section 3) and returns its argument: a value or a length. It fails if
+// the item has a different major type, or if the argument exceeds limit.
 func (r *rowReader) head(major byte, limit uint64) (n uint64) {
 	at, _ := r.take(1)
 	if r.failed {
 		return 0
 	}
+	// The low 5 bits are the argument itself if below 24. From 24 to 27, it follows in 1, 2, 4 or 8 bytes.
 	n = uint64(r.raw[at] & 31)
 	r.expect(r.raw[at]>>5 == major && n < 28)
 	if n >= 24 {
@@ -221,7 +229,7 @@ func readText[T ~string](r *rowReader) T {
 	return T(r.text[from:to])
 }
 
-// longestList is far above the lists of usual rows.
+// longestList limits the length of a list, and so the allocation for it. Longer lists are left to the library.
 const longestList = 1 << 10
 
 func readList[T any](r *rowReader, read func(*rowReader) T) []T {
@@ -235,6 +243,7 @@ func readList[T any](r *rowReader, read func(*rowReader) T) []T {
 	return list
 }
 
+// readOptional reads a pointer field, which is null if the pointer is nil.
 func readOptional[T any](r *rowReader, read func(*rowReader) T) *T {
 	if r.consume(cborNull) {
 		return nil

@@ -10,30 +10,34 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// The rows. Most are one byte of version and one of the structs below, as an array in core deterministic CBOR
-// (RFC 8949, section 4.2). Journal rows have a layout of their own (journal.go). Replicated rows must be
-// equal on all nodes, so a changed struct needs a new version and a new level.
+// This file defines the values that are stored in Pebble. A value is one version byte followed by one of the structs
+// below, encoded as an array in core deterministic CBOR (RFC 8949, section 4.2). Journal rows have their own layout
+// (journal.go).
+//
+// These structs are a stored format, and must encode identically on all nodes. Changing one needs a new row version
+// and a new level.
 
 const rowVersion = 1
 
-// maxRow limits what is decoded. It is far above the largest legal row, which has 64 disclosures and the
-// quota counts of a day.
+// maxRow limits the size of a row to decode. It is far above the largest legal row, which has 64 disclosures and one
+// day of quota counts.
 const maxRow = 4 << 20
 
-// recordRow is a decoded record, ready to be shown. A read needs only this row and the rows of the
-// organisations that it names. An erased record has only Lineage and Position.
+// recordRow is a row of spaceRecord. A lookup needs only this row and the rows of the organisations that it names. The
+// tombstone of an erased or purged record has only Lineage and Position.
 type recordRow struct {
 	_        struct{} `cbor:",toarray"`
 	Lineage  lineageRow
-	Position uint64 // of the last operation, status, or acceptance of a public strand
+	Position uint64 // journal position of the last operation, status, or acceptance of a public strand
 	Rotation []jws.Multikey
 	Keys     []keyRow
-	Op       *operationRow // carries the record in force; its seq is Lineage.RecordSeq
+	Op       *operationRow // the operation that contains the record in force; its seq is Lineage.RecordSeq
 	Strands  []strandRow   // disclosed strands, in the order of their digests
 	Kept     uint64        // number of rows in spaceDisclosure
-	Standing *standingRow  // only of an organisation
+	Standing *standingRow  // nil for a passport
 }
 
+// lineageRow is a stored registry.Lineage: what the rules need to know about a record's past.
 type lineageRow struct {
 	_         struct{} `cbor:",toarray"`
 	Kind      uint8
@@ -57,6 +61,7 @@ type movedRow struct {
 
 const movedVersion = 2
 
+// lineageMove is a stored registry.Move.
 type lineageMove struct {
 	_               struct{} `cbor:",toarray"`
 	Seq             uint64
@@ -64,6 +69,7 @@ type lineageMove struct {
 	Closed, Arrived registry.Millis
 }
 
+// stackRow is a stored registry.Standing: an operation that is in effect, and that a recovery might undo.
 type stackRow struct {
 	_      struct{} `cbor:",toarray"`
 	Op     []byte
@@ -76,6 +82,7 @@ type stackRow struct {
 	First  jws.Multikey
 }
 
+// recentRow is a stored registry.Counted: a recent operation, for the quotas.
 type recentRow struct {
 	_    struct{} `cbor:",toarray"`
 	Time registry.Millis
@@ -85,6 +92,7 @@ type recentRow struct {
 // undoneBit marks an act that was undone, from level 7 on.
 const undoneBit = 0x80
 
+// keyRow is a stored registry.Key.
 type keyRow struct {
 	_       struct{} `cbor:",toarray"`
 	ID      string
@@ -101,6 +109,7 @@ type messageRow struct {
 	Signature []byte
 }
 
+// operationRow is an accepted operation with its journal position and registry time.
 type operationRow struct {
 	_        struct{} `cbor:",toarray"`
 	Message  messageRow
@@ -119,6 +128,7 @@ type strandRow struct {
 	Accepted *acceptedRow
 }
 
+// strandValue is a stored registry.Strand.
 type strandValue struct {
 	_          struct{} `cbor:",toarray"`
 	ID         string
@@ -129,7 +139,8 @@ type strandValue struct {
 	Tags       []string
 }
 
-// acceptedRow has only Count if the last statement is of an earlier stay of the passport.
+// acceptedRow is a stored registry.AcceptanceState. If the last statement was made before the passport left and
+// returned, only Count is set.
 type acceptedRow struct {
 	_        struct{} `cbor:",toarray"`
 	Accepted bool
@@ -145,14 +156,14 @@ type keptRow struct {
 	Until  registry.Millis
 }
 
-// standingRow is the accreditation of an organisation and the standing derived from it.
+// standingRow is the accreditation of an organisation, and its standing (the effective status) derived from that.
 type standingRow struct {
 	_        struct{}           `cbor:",toarray"`
 	Status   registry.OrgStatus // of the statement in force; empty if there is none
 	Epoch    uint64
 	Iat      int64
 	Reason   string
-	Seq      uint64             // operation that the last active status named
+	Seq      uint64             // the operation that the last active status accredited
 	Standing registry.OrgStatus // derived from Status and the record in force
 	Since    registry.Millis    // when Standing began
 	Count    uint64             // number of journal entries of types 16 to 19
@@ -166,7 +177,7 @@ type statementRow struct {
 	Time     registry.Millis
 }
 
-// knownRow holds the first result of a statement, to return it if the statement is sent again.
+// knownRow is a row of spaceStatement. It has the result of a statement, to return if the statement is sent again.
 type knownRow struct {
 	_        struct{} `cbor:",toarray"`
 	ID       ref
@@ -174,7 +185,7 @@ type knownRow struct {
 	Position uint64
 }
 
-// countersRow has the values that each Raft entry continues from.
+// countersRow has the counters that carry over from one Raft entry to the next.
 type countersRow struct {
 	_            struct{} `cbor:",toarray"`
 	NextPosition uint64
@@ -192,6 +203,7 @@ type incarnationRow struct {
 	Began    uint64
 }
 
+// policyRow is an accepted policy.
 type policyRow struct {
 	_      struct{} `cbor:",toarray"`
 	Policy []byte   // compact JWS
@@ -203,11 +215,12 @@ type appliedRow struct {
 	_       struct{} `cbor:",toarray"`
 	Index   uint64
 	Term    uint64
-	Chain   [32]byte
+	Chain   [32]byte // the two parts of the state hash; see hash.go
 	Content [32]byte
-	Erasure uint64 // index of the last entry that removed something for good
+	Erasure uint64 // index of the last entry that erased data permanently
 }
 
+// configurationRow is the newest Raft configuration and the index of its entry.
 type configurationRow struct {
 	_     struct{} `cbor:",toarray"`
 	Index uint64
@@ -247,6 +260,7 @@ var modes = func() cborModes {
 	return m
 }()
 
+// encodeRow encodes a pointer to one of the structs above, or to a plain value.
 func encodeRow(row any) ([]byte, error) {
 	version := byte(rowVersion)
 	if rec, ok := row.(*recordRow); ok && len(rec.Lineage.Moves) > 0 {
@@ -263,6 +277,7 @@ func encodeRow(row any) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
+// decodeRow is the inverse of encodeRow. The result does not share memory with value.
 func decodeRow(value []byte, row any) error {
 	rec, _ := row.(*recordRow)
 	switch {
@@ -277,7 +292,7 @@ func decodeRow(value []byte, row any) error {
 		return &UnknownVersionError{"row version", uint64(value[0]), movedVersion}
 	case value[0] != rowVersion:
 		return fmt.Errorf("a database row has version %d: expected %d", value[0], rowVersion)
-	case rec != nil && readRecordRow(value[1:], rec):
+	case rec != nil && readRecordRow(value[1:], rec): // fast path
 		return nil
 	}
 	return modes.dec.Unmarshal(value[1:], row)

@@ -10,14 +10,18 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
+// This file wipes erased data from the disk. Deleting a key in Pebble only adds a tombstone, and the old value stays
+// in the files until a compaction. So ApplyBatch queues each such key in spaceScrub, and CompactErased forces the
+// compactions.
+
 // maxSingleKeys is the largest number of keys that CompactErased compacts one by one. With more keys it compacts
 // whole key spaces.
 const maxSingleKeys = 256
 
-// CompactErased removes the bytes of erased and dropped data from the files of the store. It returns once the
-// files that held them are deleted. It rewrites the tables that contain such data, in the worst case all
-// tables. Reads and Apply go on meanwhile. The caller must also truncate the Raft log up to ErasureIndex, and
-// delete older checkpoints.
+// CompactErased removes the bytes of erased and dropped data from the files of the store. It returns once the files
+// that held them are deleted. It rewrites the SSTables that contain such data, in the worst case all of them. Reads and
+// ApplyBatch continue meanwhile. The caller must also truncate the Raft log up to ErasureIndex, and delete older
+// snapshots of the state.
 func (s *Store) CompactErased(ctx context.Context) error {
 	s.scrubbing.Lock()
 	defer s.scrubbing.Unlock()
@@ -53,7 +57,7 @@ func (s *Store) CompactErased(ctx context.Context) error {
 	return s.dequeueScrubs(rows)
 }
 
-// scrubs returns the keys of spaceScrub.
+// scrubQueue returns the keys of all rows in spaceScrub.
 func (s *Store) scrubQueue() ([][]byte, error) {
 	prefix := []byte{spaceScrub}
 	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: prefixEnd(prefix)})
@@ -70,9 +74,9 @@ func (s *Store) scrubQueue() ([][]byte, error) {
 	return rows, plainError(it.Error())
 }
 
-// rewrite writes each key again with the same value, so that the next compaction removes the key's old
-// versions. An old version may have stayed in a table of Pebble because a snapshot was open. A compaction
-// skips this table unless there is a newer write to merge into it.
+// rewrite writes each key again with its current value, so that the next compaction removes the key's old versions.
+// An old version can remain in an SSTable because a snapshot was open when the table was written. A compaction skips
+// that table unless there is a newer write to merge into it.
 func (s *Store) rewrite(ctx context.Context, keys [][]byte) error {
 	for chunk := range slices.Chunk(keys, 64) {
 		if err := ctx.Err(); err != nil {
@@ -102,8 +106,8 @@ func (s *Store) rewriteChunk(keys [][]byte) error {
 	return batch.Commit(pebble.NoSync)
 }
 
-// forget deletes these rows of spaceScrub. Their keys contain the index of an entry, so rows that later
-// entries wrote stay.
+// dequeueScrubs deletes these rows of spaceScrub. Their keys contain a Raft index, so a key that a later entry has
+// queued again stays in the queue.
 func (s *Store) dequeueScrubs(rows [][]byte) error {
 	batch := s.db.NewBatch()
 	defer batch.Close()
@@ -148,7 +152,7 @@ func (s *Store) waitDeleted(ctx context.Context) error {
 	return nil
 }
 
-// waitGroup is wg.Wait, but returns when ctx ends. Its goroutine then stays until the last reader is done.
+// waitGroup is like wg.Wait, but returns early when ctx ends. Its goroutine then keeps running until wg is done.
 func waitGroup(ctx context.Context, wg interface{ Wait() }) error {
 	done := make(chan struct{})
 	go func() {

@@ -7,14 +7,19 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// signed completes the row of a signed object. parse reads an object that a client sent. replay reads one
-// that was accepted, and may omit checks that do not depend on the state. judge makes all other checks.
+// This file has the path that all signed objects share: parse, load the signer's record, validate, apply. Validation
+// runs twice with the same code: on the leader before the proposal (Store.Check), and on every node in ApplyBatch.
+
+// signedCommand completes the spec of a command that carries a signed object.
+//
+// parse parses an object from a client. replay parses a committed object, and may skip the checks that do not depend
+// on the state. validate runs all other checks.
 func signedCommand[T registry.Signed](spec commandSpec, parse, replay func([]byte) (T, error),
 	validate func(inputs, T) (outcome, error)) commandSpec {
 	spec.parse = func(raw []byte) (registry.Signed, error) {
 		o, err := parse(raw)
 		if err != nil {
-			return nil, err // not o: it is an interface with a nil pointer, which is not nil
+			return nil, err // returning o would put a nil pointer into a non-nil interface
 		}
 		return o, nil
 	}
@@ -23,7 +28,7 @@ func signedCommand[T registry.Signed](spec commandSpec, parse, replay func([]byt
 		if a.pending.policy == nil && c.Type != PolicyCommand {
 			return Result{}, noPolicy()
 		}
-		o, parsed := c.object.(T)
+		o, parsed := c.object.(T) // parsed only on the node that proposed the command
 		var err error
 		if !parsed {
 			o, err = replay(c.Bytes)
@@ -45,8 +50,8 @@ func signedCommand[T registry.Signed](spec commandSpec, parse, replay func([]byt
 	return spec
 }
 
-// grounds is what an object is judged by. The leader's check and Apply judge by the same code, over two
-// readers.
+// inputs is everything that validation depends on. On the leader, reader reads the committed rows. In ApplyBatch it
+// also sees the uncommitted writes.
 type inputs struct {
 	reader
 	checkTimes
@@ -54,29 +59,31 @@ type inputs struct {
 	policy   *registry.Policy // in force; nil before the first one
 	counters countersRow
 
-	// issuer is the record that lists the key which signed the object. It is nil if the header names the key
-	// itself, or if the record is not known here.
+	// issuer is the record that contains the object's signing key. It is nil if the header contains the key itself,
+	// or if the record is not stored here.
 	issuer *record
 
-	// proposing is true in the leader's check, and false in Apply. Some rules are for proposers only, such as
-	// those for names. A proposer also verifies the signature with a key of issuer, and pins that record. So
-	// Apply need not verify it again.
+	// proposing is true in Store.Check, and false in ApplyBatch. Some rules, such as those for names, apply only when
+	// proposing. The leader also verifies the signature with the issuer's key and pins the issuer's record, so
+	// ApplyBatch does not need to verify it again.
 	proposing bool
-	zone      Zone   // only when proposing
-	epoch     uint64 // of the log; only when proposing
+	zone      Zone   // set only when proposing
+	epoch     uint64 // number of the present incarnation; set only when proposing
 }
 
+// inputs returns the inputs for validating the current command.
 func (a *applier) inputs() inputs {
 	return inputs{home: a.home, reader: a.w, checkTimes: a.times(), policy: a.pending.policy, counters: a.counters}
 }
 
+// env converts the inputs for the rules of package registry.
 func (in inputs) env(inForce *registry.Record) registry.Env {
 	return registry.Env{Home: in.home, Now: in.now, Clock: in.clock, Policy: in.policy, InForce: inForce,
 		CountUndone: in.counters.Level < grantsLevel}
 }
 
-// resident returns a record, or nil if there is none. The error's kind is Misdirected if it does not live
-// here.
+// loadResident returns a record, or nil if there is none. The error's kind is Misdirected if the record resides in
+// another country.
 func (in inputs) loadResident(id registry.ID) (*record, error) {
 	rec, err := loadRecord(in, id)
 	if err != nil {
@@ -85,15 +92,14 @@ func (in inputs) loadResident(id registry.ID) (*record, error) {
 	return rec, rec.checkHome(in.home, id, in.policy.Country)
 }
 
-// verdict says what becomes of an object that is not refused: it was accepted before, with the result known,
-// or apply writes what it changes.
+// outcome is the result of a successful validation. One of its fields is set.
 type outcome struct {
-	known *Result
-	apply func(*applier) (Result, error)
-
-	replacement *Command // if set, this is proposed instead of the object
+	known       *Result                        // the object is a duplicate, and this is its original result
+	apply       func(*applier) (Result, error) // writes the object's changes
+	replacement *Command                       // the leader proposes this command instead of the object
 }
 
+// applyOutcome takes the results of a validation, and applies the object unless it was rejected or is a duplicate.
 func (a *applier) applyOutcome(out outcome, refusal error) (Result, error) {
 	if refusal != nil || out.known != nil {
 		return resultOf(out.known), refusal
@@ -101,8 +107,8 @@ func (a *applier) applyOutcome(out outcome, refusal error) (Result, error) {
 	return out.apply(a)
 }
 
-// Parse reads an object that a command of type t carries, as a client sent it. It checks size and form.
-// Store.Check reports a bad signature. The error's kind is TooLarge or Invalid.
+// Parse parses the object that a client sent for a command of type t. It checks size and form. A bad signature is
+// reported later, by Store.Check. The error's kind is TooLarge or Invalid.
 func Parse(t CommandType, raw []byte) (registry.Signed, error) {
 	spec := specOf(t)
 	if spec == nil || spec.parse == nil {
@@ -111,8 +117,8 @@ func Parse(t CommandType, raw []byte) (registry.Signed, error) {
 	return spec.parse(raw)
 }
 
-// issuerOf returns the record that lists the key of o. A statement names it in the header: kid is <DID>#<key
-// id>. The result is empty if kid is the key itself.
+// issuerOf returns the identifier of the record that contains the signing key of o, from the header's kid, which has
+// the form <DID>#<key id>. It returns "" if kid is the key itself.
 func issuerOf(o registry.Signed) registry.ID {
 	did, _, listed := strings.Cut(o.Message().Header().Kid, "#")
 	if !listed {
@@ -121,6 +127,7 @@ func issuerOf(o registry.Signed) registry.ID {
 	return registry.ID(did)
 }
 
+// loadIssuer loads the record that issuerOf names. It returns nil without an error if there is none.
 func loadIssuer(r reader, o registry.Signed) (*record, error) {
 	id := issuerOf(o)
 	if id == "" {
@@ -129,7 +136,7 @@ func loadIssuer(r reader, o registry.Signed) (*record, error) {
 	return loadRecord(r, id)
 }
 
-// checkPinned checks that the proposer of a statement has pinned the record that lists the signing key.
+// checkPinned checks that the leader has pinned the record that contains the signing key of o.
 func checkPinned(o registry.Signed, c *Command) error {
 	if id := issuerOf(o); id != "" && (len(c.Pins) != 1 || c.Pins[0].ID != id) {
 		return errors.New("internal error: the Raft command does not say which version of the signer's record was used to " +

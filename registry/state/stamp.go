@@ -8,15 +8,17 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// versionSlots is the size of the version table: 2 MiB, however many records there are. If two records share
-// a slot, a change of one also invalidates cached answers about the other. That costs a read and does no
-// harm.
+// This file lets callers cache answers. Each record hashes to a version counter, which a commit increments when the
+// record changes. A Stamp lists the counters that an answer depends on, and Store.Current compares them.
+
+// versionSlots is the number of version counters. They take 2 MiB, however many records there are. If two records
+// share a slot, a change of one also invalidates cached answers about the other, which only costs a read.
 const versionSlots = 1 << 18
 
-// everything is the slot for changes of the policy. Every stamp includes it.
+// policySlot is the counter for changes of the policy. Every stamp includes it.
 const policySlot = versionSlots
 
-// versionTable counts the changes of records since the node started. The slot is a hash of the identifier.
+// versionTable has the version counters. They start at 0 whenever the store is opened.
 type versionTable [versionSlots + 1]atomic.Uint64
 
 func newVersionTable() *versionTable { return new(versionTable) }
@@ -26,18 +28,19 @@ func slotOf(r ref) uint32 { return binary.BigEndian.Uint32(r[2:]) % versionSlots
 
 func (t *versionTable) bump(slot uint32) { t[slot].Add(1) }
 
+// slotVersion is the value that a counter had when it was read.
 type slotVersion struct {
 	slot    uint32
 	version uint64
 }
 
-// Stamp says which versions of which records an answer was made from. It is taken before the records are
-// read. So if a record changes during the read, the answer is out of date at once. The zero Stamp is never
-// current. A Stamp is valid only in this process, because versions begin anew with each start.
+// Stamp records the versions of the records that an answer was built from. It is taken before the records are read,
+// so a change during the read makes the answer out of date immediately. The zero Stamp is never current. A Stamp is
+// valid only in this process, because the counters restart with it.
 type Stamp struct {
-	n      int
-	inline [4]slotVersion
-	more   []slotVersion // beyond what inline can hold
+	n      int            // number of counters in inline and more
+	inline [4]slotVersion // the first counters, stored without an allocation
+	more   []slotVersion
 }
 
 // include adds x, unless inline has it already.
@@ -55,11 +58,11 @@ func (st *Stamp) include(x slotVersion) {
 	st.n++
 }
 
-// look returns the present version of a slot.
+// read returns the current version of a slot.
 func (t *versionTable) read(slot uint32) slotVersion { return slotVersion{slot, t[slot].Load()} }
 
-// Current reports whether everything that the answer was made from is unchanged. It takes a few nanoseconds,
-// without locks or allocations.
+// Current reports whether all records that the stamp covers are unchanged. It takes a few nanoseconds, without locks
+// or allocations.
 func (s *Store) Current(st Stamp) bool {
 	if st.n == 0 {
 		return false
@@ -77,19 +80,20 @@ func (s *Store) Current(st Stamp) bool {
 	return true
 }
 
-// snapshots counts Pebble's open snapshots by generation, so that CompactErased can wait for the snapshots
-// that can still read erased data.
+// snapshots tracks Pebble's open read snapshots, so that CompactErased can wait for the ones that can still read erased
+// data. Snapshots are counted in generations, and each call of older starts a new generation.
 type snapshots struct {
 	mu  sync.Mutex
-	gen *sync.WaitGroup
+	gen *sync.WaitGroup // counts the open snapshots of the current generation; nil before the first
 }
 
+// snapshot is a Pebble snapshot that is counted in the generation gen.
 type snapshot struct {
 	*pebble.Snapshot
 	gen *sync.WaitGroup
 }
 
-// snapshot opens a consistent view of all rows. Close it soon: it holds up CompactErased.
+// snapshot opens a consistent view of all rows. Close it soon, because it blocks CompactErased.
 func (s *Store) snapshot() snapshot {
 	s.snaps.mu.Lock()
 	defer s.snaps.mu.Unlock()
@@ -105,7 +109,7 @@ func (s snapshot) close() {
 	s.gen.Done()
 }
 
-// older returns a group that is done when all snapshots open now are closed.
+// older ends the current generation, and returns a WaitGroup that is done when all its snapshots are closed.
 func (s *snapshots) older() *sync.WaitGroup {
 	s.mu.Lock()
 	defer s.mu.Unlock()

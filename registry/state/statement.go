@@ -8,8 +8,11 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// knownStatement returns the first result of a statement that was accepted before, and nil otherwise.
-// Statements about an erased record are not known any more.
+// This file has the storage that all statements share. A statement is a signed object about someone else's record: a
+// status statement about an organisation, or an acceptance of a strand.
+
+// knownStatement detects a duplicate: it returns the original result if the statement was accepted before, and nil
+// otherwise. Statements about an erased record are not recognised.
 func knownStatement(r reader, name registry.OpID) (*Result, error) {
 	var row knownRow
 	found, err := r.view(statementKey(name), func(v []byte) error { return decodeRow(v, &row) })
@@ -17,15 +20,14 @@ func knownStatement(r reader, name registry.OpID) (*Result, error) {
 		return nil, err
 	}
 	rec, err := loadRecord(r, row.ID.id())
-	if err != nil || rec == nil || rec.lineage.Status == registry.Erased { // the purge removes the row later
+	if err != nil || rec == nil || rec.lineage.Status == registry.Erased { // erased, but the row is not purged yet
 		return nil, err
 	}
 	return &Result{Known: true, ID: row.ID.id(), Op: name, Seq: row.Seq, Position: row.Position}, nil
 }
 
-// addStatement appends the journal entry e for an accepted statement about a record. It stores the statement
-// at key, and its result under its name, to return it if the statement is sent again. The key must be new: it
-// ends in the number of statements before.
+// addStatement stores an accepted statement at key, and appends its journal entry e. It also stores the result for
+// knownStatement. key must be new, which holds if it ends in the number of earlier statements.
 func (a *applier) addStatement(s *registry.Statement, about ref, key []byte, e entrySpec) (Result, error) {
 	e.message = s.Message()
 	position, now := a.appendEntry(e)
@@ -36,8 +38,8 @@ func (a *applier) addStatement(s *registry.Statement, about ref, key []byte, e e
 	return res, a.w.setRow(statementKey(s.Name), &knownRow{ID: about, Seq: e.seq, Position: position})
 }
 
-// unused returns the first number from count on whose key has no row. The numbers in use have no gaps, so a
-// few reads find their end.
+// firstUnused returns the first number from count on whose key has no row. The used numbers have no gaps, so an
+// exponential search followed by a binary search finds it in a few reads.
 func (a *applier) firstUnused(count uint64, key func(count uint64) []byte) (uint64, error) {
 	var failed error
 	used := func(i int) bool {
@@ -63,8 +65,8 @@ func spaceOfEntry(t registry.EntryType) (space byte, ok bool) {
 	return 0, false
 }
 
-// erasedSpaces returns the key spaces from which the erasure of a record removes rows, in that order. The
-// order decides the running hash, so a change of it is a changed rule.
+// erasedSpaces returns the key spaces from which an erased record's rows are purged, in order. The state hash depends
+// on the order of writes, so changing this order needs a new level.
 func erasedSpaces() []byte {
 	spaces := []byte{spaceDisclosure, spaceStrand}
 	for i := range commands {

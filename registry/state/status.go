@@ -2,8 +2,10 @@ package state
 
 import "github.com/dcann/dcann/registry"
 
-// validateStatus judges a registry's statement about an organisation. Accreditation.Check lists the kinds of
-// error.
+// This file validates and applies status statements, with which the registry's operator accredits, suspends or
+// revokes an organisation.
+
+// validateStatus validates a status statement. Accreditation.Check lists the kinds of error.
 func validateStatus(in inputs, st *registry.StatusStatement) (outcome, error) {
 	if err := in.home.Check(st.Sub, in.policy.Country); err != nil {
 		return outcome{}, err
@@ -44,8 +46,8 @@ func validateStatus(in inputs, st *registry.StatusStatement) (outcome, error) {
 	return outcome{apply: func(a *applier) (Result, error) { return a.applyStatus(st, org, next) }}, err
 }
 
-// namedRecord returns the operation that a status names as head: its seq and its record, which is nil if the
-// operation carried none.
+// namedRecord looks up op, the version of an organisation that a status statement refers to. It returns the operation's
+// seq and its record. The record is nil if the operation contains none.
 func namedRecord(r reader, org *record, op registry.OpID) (uint64, *registry.Record, error) {
 	seq, found, err := findOperation(r, org, op)
 	if err != nil {
@@ -62,7 +64,7 @@ func namedRecord(r reader, org *record, op registry.OpID) (uint64, *registry.Rec
 	return seq, rec, err
 }
 
-// status puts a statement about org in force. next is the accreditation after it.
+// applyStatus stores a valid status statement and updates the organisation's row. next is its new accreditation.
 func (a *applier) applyStatus(st *registry.StatusStatement, org *record, next registry.Accreditation) (Result, error) {
 	row := org.Standing
 	count := row.Count
@@ -76,8 +78,8 @@ func (a *applier) applyStatus(st *registry.StatusStatement, org *record, next re
 		row.Since = a.now
 	}
 	row.accredit(next)
-	// The standing is now the status of the statement, also if that is active: Check has compared the values
-	// that an active status names with the values in force.
+	// The standing equals the statement's status. That holds for active too, because Accreditation.Check has verified
+	// that the accredited version matches the record in force.
 	row.Standing = next.Status
 	row.Count = count + 1
 	org.Position = res.Position

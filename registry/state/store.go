@@ -17,6 +17,7 @@ import (
 // Close are safe for concurrent use. Of these, only CompactErased, SetConfiguration, FollowLog and TrySeal
 // wait for ApplyBatch.
 type Store struct {
+	// From Options.
 	home     registry.Home
 	foreign  ForeignProviders
 	rootZone Zone
@@ -32,10 +33,10 @@ type Store struct {
 	writer   writer      // used by ApplyBatch only
 	counters countersRow // as applied; used by ApplyBatch only
 
-	hashes hashRing // of the newest entries
+	hashes hashRing // state hashes of the newest entries
 	own    ownBatches
 
-	// shown holds the small values that reads use. Each commit replaces it as a whole.
+	// visible is what reads use besides the rows. Each commit replaces it atomically.
 	visible atomic.Pointer[visibleState]
 
 	notifier  notifier
@@ -43,17 +44,18 @@ type Store struct {
 	applying  sync.Mutex // held by ApplyBatch, and briefly by CompactErased, SetConfiguration and FollowLog
 }
 
-// shown has the small values of the state, all as of one commit.
+// visibleState is the part of the state that is kept in memory, as of one commit. It is immutable once it is stored in
+// Store.visible.
 type visibleState struct {
 	applied       appliedRow
 	configuration configurationRow
 	counters      countersRow
 	policy        *registry.Policy
 	policyName    registry.OpID
-	firstDue      registry.Millis
+	firstDue      registry.Millis // time of the earliest scheduled task
 	incarnations  Incarnations
 	trees         *trees.Trees // up to the last seal; below LogLevel, as far as FollowLog has got
-	lastLeaf      merkle.Leaf  // of the log; from the first seal on, it is the last seal
+	lastLeaf      merkle.Leaf  // last leaf of the log; from the first seal on, it is always a seal
 	publication   *Publication // nil if none of the present incarnation is published
 	former        []string     // the last signed checkpoints of earlier incarnations
 }
@@ -90,7 +92,7 @@ func Open(dir string, o Options) (*Store, error) {
 	return s, nil
 }
 
-// load reads the small values of the state.
+// load initialises the in-memory state and the writer from the committed rows.
 func (s *Store) load() error {
 	cur := &visibleState{counters: countersRow{Level: firstLevel}}
 	r := committed{s.db}
@@ -185,8 +187,8 @@ func (s *Store) DurableIndex() (uint64, error) {
 	return row.Index, nil
 }
 
-// Flush makes durable everything that was applied before the call. If the disk is full or fails, it returns
-// at once with an error of kind registry.Unavailable, and the flush goes on in the background.
+// Flush makes everything durable that was applied before the call. If the disk is full or fails, it returns
+// immediately with an error of kind registry.Unavailable, and the flush continues in the background.
 func (s *Store) Flush() error {
 	if s.readOnly {
 		return nil
@@ -211,9 +213,10 @@ func (s *Store) Flush() error {
 	return registry.Errorf(registry.Unavailable, "the state cannot be flushed: %v", s.DiskError())
 }
 
-// DiskError returns the last error of the disk, or nil if the disk works. During an error, ApplyBatch goes on
-// in memory and blocks once memory is full. So a node should refuse writes as soon as there is an error, or
-// earlier, when Metrics.DiskAvailable is low. The error goes away by itself when the disk works again.
+// DiskError returns the last error of the disk, or nil if the disk works. The error clears when the disk recovers.
+//
+// During an error, ApplyBatch continues in memory and blocks once the memtables are full. So a node should reject
+// writes as soon as there is an error, or earlier, when Metrics.DiskAvailable is low.
 func (s *Store) DiskError() error {
 	_, err := s.disk.state()
 	return err
@@ -254,7 +257,7 @@ func (s *Store) SetConfiguration(data []byte, index uint64) error {
 // Policy returns the policy in force, or nil if there is none yet. The caller must not modify it.
 func (s *Store) Policy() *registry.Policy { return s.visible.Load().policy }
 
-// Level returns the level of the state (DESIGN 8).
+// Level returns the level of the state, which is the cluster version (DESIGN 8).
 func (s *Store) Level() uint32 { return s.visible.Load().counters.Level }
 
 // NextPosition returns the position of the next journal entry, which is also the number of entries.
@@ -270,15 +273,15 @@ func (s *Store) StateHash() (index uint64, hash [32]byte) {
 	return a.Index, stateHash(a.Chain, contentHashOf(a.Content))
 }
 
-// ErasureIndex returns the index of the last entry that removed something for good. To remove its bytes too,
+// ErasureIndex returns the index of the last entry that erased data permanently. To wipe that data from the disk,
 // truncate the Raft log up to this index and call CompactErased.
 func (s *Store) ErasureIndex() uint64 { return s.visible.Load().applied.Erasure }
 
-// DueTick reports whether work is due at registry time now. Applying any Batch does such work. If no write
-// comes, the leader proposes a tick.
+// DueTick reports whether scheduled work is due at registry time now. Applying any Batch runs such work, so an idle
+// leader proposes a tick.
 func (s *Store) DueTick(now registry.Millis) bool { return s.visible.Load().firstDue < now }
 
-// elsewhere is record.checkHome for reads.
+// checkHome calls record.checkHome with this registry's country. It returns nil while there is no policy.
 func (s *Store) checkHome(id registry.ID, rec *record) error {
 	if policy := s.Policy(); policy != nil {
 		return rec.checkHome(s.home, id, policy.Country)
@@ -286,9 +289,9 @@ func (s *Store) checkHome(id registry.ID, rec *record) error {
 	return nil
 }
 
-// Checkpoint writes a copy of the present state to dir, which must not exist. Open can open the copy. The
-// state is flushed first. If dir is on the same file system, and that has hard links, the data files are
-// linked, and only small files are copied.
+// Checkpoint flushes the state and writes a snapshot of it to dir, which must not exist. The name is Pebble's; it has
+// nothing to do with the log's signed checkpoints. Open can open the snapshot. If dir is on the same file system, and
+// that has hard links, the data files are linked, and only small files are copied.
 func (s *Store) Checkpoint(dir string) error {
 	if err := s.Flush(); err != nil {
 		return err

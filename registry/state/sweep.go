@@ -9,13 +9,17 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// maxSweep is how many rows one entry may touch to do work that is due, beside the changes of its commands.
+// This file runs scheduled tasks, such as dropping an expired disclosure or purging an erased record. A task is a row
+// in spaceDue, keyed by the registry time after which it is due. Each Raft entry runs a bounded amount of due work, the
+// sweep, so that all nodes do the same work at the same index.
+
+// maxSweep is the sweep's budget: how many rows one Raft entry may process, in addition to its commands.
 const maxSweep = 256
 
-// preservesAcceptances reports whether the rules of level 2 apply to disclosures that wait for the sweep. From level 2
-// on, a disclosure is gone when its time is over, swept or not. If it is sent again, its strand keeps its
-// acceptance and the count of its acceptances. At level 1 the strand of a waiting disclosure lost both, and
-// the journal used the same numbers again.
+// preservesAcceptances reports whether the rules of level 2 apply to disclosures that have expired but are not swept.
+//
+// From level 2 on, such a disclosure counts as gone. If it is sent again, its strand keeps its acceptance and its count
+// of acceptances. At level 1 the strand lost both, and the journal reused sequence numbers.
 func (a *applier) preservesAcceptances() bool { return a.counters.Level >= 2 }
 
 // erase replaces a record by a tombstone. purge removes the other rows of the record, usually at the end of
@@ -31,14 +35,14 @@ func (a *applier) erase(before, tombstone *record) error {
 	return a.w.setRow(tombstone.ref.key(), &tombstone.recordRow)
 }
 
-// schedule makes work on a record due once registry time is later than t.
+// schedule adds a task of kind what for a record. It becomes due once registry time is later than t.
 func (a *applier) schedule(t registry.Millis, what byte, of ref) error {
 	a.w.due(t)
 	return a.w.set(dueKey(t, what, of, nil), []byte{})
 }
 
-// unsalt removes the salt from a journal entry. Without the salt nobody can test a guess against the
-// commitment.
+// removeSalt removes the salt from a journal entry. Without the salt, nobody can test a guessed object against the
+// entry's commitment.
 func (a *applier) removeSalt(position uint64) error {
 	key := journalKey(position)
 	var row journalRow
@@ -54,8 +58,7 @@ func (a *applier) removeSalt(position uint64) error {
 	return a.w.set(key, row.encode())
 }
 
-// sweep does the work that is due at the entry's time. The rest waits once the entry has touched maxSweep
-// rows.
+// sweep runs the tasks that are due at the entry's time, until the budget is used up. The rest waits for later entries.
 func (a *applier) sweep() error {
 	for a.budget > 0 && a.w.firstDue < a.now {
 		keys, err := a.w.dueBefore(a.now, a.budget)
@@ -79,7 +82,7 @@ func (a *applier) sweep() error {
 	return nil
 }
 
-// doDue does the work of one due row. It returns how many rows it touched, at least 1.
+// doDue runs the task with this key. It returns the budget used, which is at least 1.
 func (a *applier) doDue(key []byte, budget int) (int, error) {
 	until, what, ref, strand, ok := dueParts(key)
 	switch {
@@ -123,7 +126,7 @@ func (a *applier) dropExpired(due []byte, ref ref, digest registry.Digest, until
 		return 1, err
 	}
 	rec.Kept--
-	if kept.Strand.public() { // a waiting disclosure shows in old versions only
+	if kept.Strand.public() { // cached views of old versions may show it
 		a.markChanged(ref)
 	}
 	if err := a.drop(ref, digest, &kept.Strand); err != nil {
@@ -132,8 +135,8 @@ func (a *applier) dropExpired(due []byte, ref ref, digest registry.Digest, until
 	return 1, a.w.setRow(ref.key(), &rec.recordRow)
 }
 
-// purge removes up to budget rows of a record from these spaces. After the last one it also removes the due
-// row, and done is true.
+// purge removes up to budget rows of a record from these spaces, and returns the budget used. After the last row it
+// also removes the task due, and done is true.
 func (a *applier) purge(due []byte, r ref, spaces []byte, budget int) (n int, done bool, _ error) {
 	for _, space := range spaces {
 		keys, err := a.w.keysWithPrefix(r.keyIn(space), budget-n)
@@ -147,7 +150,7 @@ func (a *applier) purge(due []byte, r ref, spaces []byte, budget int) (n int, do
 			n++
 		}
 		if n >= budget {
-			return n, false, nil // there may be more: keep the due row
+			return n, false, nil // more rows may remain, so keep the task
 		}
 	}
 	return n + 1, true, a.w.del(due)
@@ -196,10 +199,10 @@ func (a *applier) purgeDependents(r ref, key []byte) error {
 	}
 }
 
-// due updates firstDue for a row that is written to spaceDue.
+// due updates firstDue for a new task that is due after t.
 func (w *writer) due(t registry.Millis) { w.firstDue = min(w.firstDue, t) }
 
-// dueBefore returns up to limit rows that are due at now, in order. It also updates firstDue.
+// dueBefore returns the keys of up to limit tasks that are due at now, in order. It also updates firstDue.
 func (w *writer) dueBefore(now registry.Millis, limit int) ([][]byte, error) {
 	keys, err := w.keysWithPrefix([]byte{spaceDue}, limit)
 	if err != nil {
@@ -220,7 +223,7 @@ func (w *writer) dueBefore(now registry.Millis, limit int) ([][]byte, error) {
 // dueChanged reports whether firstDue may have changed since the last commit.
 func (w *writer) dueChanged() bool { return len(w.rows[spaceDue]) > 0 }
 
-// firstDue returns the time of the first row in spaceDue, or noneDue.
+// firstDue returns the time of the earliest committed task, or noneDue.
 func firstDue(r pebble.Reader) (registry.Millis, error) {
 	prefix := []byte{spaceDue}
 	it, err := r.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: prefixEnd(prefix)})

@@ -8,8 +8,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// Scan calls f with every replicated row, in the order of keys. All rows are as of one moment. key and value
-// are valid only during the call of f.
+// Scan calls f with every replicated row of one snapshot, in key order. key and value are valid only during the call
+// of f.
 func (s *Store) Scan(ctx context.Context, f func(key, value []byte) error) error {
 	snap := s.snapshot()
 	defer snap.close()
@@ -37,9 +37,9 @@ func scan(ctx context.Context, r pebble.Reader, f func(key, value []byte) error)
 	return nil
 }
 
-// VerifyContent reads all rows and compares them with the content hash in the state. Then it makes the log
-// again from the journal, and the map from its rows. Both must equal what is stored. This takes minutes for a
-// large state. Only CompactErased waits for it.
+// VerifyContent checks the integrity of the whole state. It recomputes the content hash from all rows, the log from
+// the journal, and the map from its rows, and compares each with the stored value. This takes minutes for a large
+// state. It works on a snapshot, so it blocks only CompactErased.
 func (s *Store) VerifyContent(ctx context.Context) error {
 	snap := s.snapshot()
 	defer snap.close()

@@ -11,10 +11,12 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
+// This file serves lookups: it turns the stored rows of a record into a View, at the current version or an older one.
+
 // View is a record at one of its versions. The caller may modify it, except StrandView.Endpoints.
 //
 // An erased or moved record has only ID, Kind, Status, To, Head, Seq, Created, Updated, Position and Stamp. A
-// deactivated record still has its last content. The caller decides who may see that.
+// deactivated record still has its last content, and the caller decides whether to show it.
 type View struct {
 	ID     registry.ID
 	Kind   registry.RecordKind
@@ -31,24 +33,24 @@ type View struct {
 	VersionTime registry.Millis
 	NextVersion registry.OpID   // operation after Version; empty if Version is the head
 	NextUpdate  registry.Millis // registry time of NextVersion
-	Undone      bool            // a recovery took Version off the stack
+	Undone      bool            // a recovery has undone Version
 
 	Rotation     []jws.Multikey
 	Keys         []registry.Key
 	RecordJSON   []byte            // as signed
 	Strands      []StrandView      // public strands only, except from Store.Private
-	Organisation *OrganisationView // only of an organisation
-	Earlier      []string          // only from Store.Private: the disclosures that a recovery could bring back
+	Organisation *OrganisationView // nil for a passport
+	Earlier      []string          // only from Store.Private: the disclosures that a recovery could restore
 
-	AccreditedUses []registry.Purpose // of an active organisation, as they are now
+	AccreditedUses []registry.Purpose // the currently accredited uses of an active organisation
 
-	Position uint64 // of the last operation, status, or acceptance of a public strand
+	Position uint64 // journal position of the last operation, status, or acceptance of a public strand
 	Stamp    Stamp  // covers this record and the providers of its public strands
 
-	Proof *ProofView // only a resolver sets it, instead of Position and Stamp
+	Proof *ProofView // set only by a resolver, instead of Position and Stamp
 }
 
-// ProofView is what a resolver knows of a View that it has proved.
+// ProofView is what a resolver adds to a View that it has built from a verified proof.
 type ProofView struct {
 	JSON    []byte // wire.Proof
 	AsOf    registry.Millis
@@ -61,12 +63,13 @@ type ProofView struct {
 // StrandView is a disclosed strand, with the state of its acceptance and the provider's endpoints.
 type StrandView struct {
 	registry.Disclosure
-	Acceptance *registry.AcceptanceState // nil if no statement of the provider counts
+	Acceptance *registry.AcceptanceState // nil if the provider has no valid statement
 	Withheld   registry.Withheld         // reason why Endpoints is empty
 	Endpoints  []registry.Endpoint       // of the provider; shared, must not be modified; see Strand.Endpoint
 }
 
-// OrganisationView is an organisation's standing now, and its Record at the version of the view.
+// OrganisationView has an organisation's current standing (its accreditation status), and its Record at the version of
+// the view.
 type OrganisationView struct {
 	Standing registry.OrgStatus
 	Epoch    uint64
@@ -75,9 +78,9 @@ type OrganisationView struct {
 	Record   *registry.Record
 }
 
-// Record returns the record as it is now. It reads one row, and one more for each provider that is not
-// cached. If a change is committed meanwhile, the view may show only part of it; its Stamp is then out of
-// date. The error's kind is NotFound if there is no such record, or Misdirected if it never lived here.
+// Record returns the current version of a record. It reads one row, and one more for each provider that is not cached.
+// If a change is committed meanwhile, the view may show only part of it; its Stamp is then out of date. The error's
+// kind is NotFound if there is no such record, or Misdirected if the record belongs to another country.
 func (s *Store) Record(id registry.ID) (*View, error) {
 	ref, ok := refOf(id)
 	if !ok {
@@ -94,6 +97,7 @@ func (s *Store) Record(id registry.ID) (*View, error) {
 	return s.view(rec, stamp)
 }
 
+// stamp returns a Stamp for a record and the policy. Call it before reading the record.
 func (s *Store) stamp(r ref) Stamp {
 	var st Stamp
 	st.include(s.versions.read(policySlot))
@@ -105,7 +109,7 @@ func notFound(id registry.ID) error {
 	return registry.Errorf(registry.NotFound, "%s is not known here: this registry has no such record", id)
 }
 
-// view renders the record as it is now.
+// view builds the View of the record's current version.
 func (s *Store) view(rec *record, stamp Stamp) (*View, error) {
 	l := rec.lineage
 	v := &View{
@@ -138,6 +142,7 @@ func (s *Store) view(rec *record, stamp Stamp) (*View, error) {
 	return v, nil
 }
 
+// organisation fills in the fields that only an organisation has. row contains the version to show.
 func (v *View) organisation(r reader, rec *record, row *operationRow) error {
 	op, err := row.operation()
 	if err != nil {
@@ -154,7 +159,7 @@ func (v *View) organisation(r reader, rec *record, row *operationRow) error {
 		return nil
 	}
 
-	// Rows of operations stay as they are while an organisation exists, so r may be newer than rec.
+	// r may be newer than rec. That is safe, because an organisation's stored operations never change.
 	inForce, err := rec.inForce()
 	if err != nil {
 		return err
@@ -164,8 +169,8 @@ func (v *View) organisation(r reader, rec *record, row *operationRow) error {
 	return err
 }
 
-// addPublicStrand adds a public strand with its provider's endpoints. It skips other strands: looking up their
-// providers would take time, from which a client could learn who they are (DESIGN 7).
+// addPublicStrand calls addStrand if the strand is public. It does no work for a granted strand, because the time to
+// look up its provider could tell a client which provider it is (DESIGN 7).
 func (s *Store) addPublicStrand(v *View, rec *record, row *strandRow) error {
 	if !row.public() {
 		return nil
@@ -173,6 +178,7 @@ func (s *Store) addPublicStrand(v *View, rec *record, row *strandRow) error {
 	return s.addStrand(v, rec, row)
 }
 
+// addStrand appends a strand to v, with its acceptance and, unless they are withheld, its provider's endpoints.
 func (s *Store) addStrand(v *View, rec *record, row *strandRow) error {
 	p, err := s.provider(row.Strand.Provider, &v.Stamp)
 	if err != nil {
@@ -191,10 +197,9 @@ func (s *Store) addStrand(v *View, rec *record, row *strandRow) error {
 	return nil
 }
 
-// RecordAtVersion returns the record as operation op left it, even if op was undone. It shows only
-// disclosures that are still held. Acceptances, endpoints and accreditation are the present ones. Of an
-// erased record it returns the tombstone. The error's kind is NotFound if there is no such record, or if the
-// record has no such operation.
+// RecordAtVersion returns the record as it was after operation op, even if op was undone. It shows only disclosures
+// that are still stored. Acceptances, endpoints and accreditation are the current ones. For an erased record it
+// returns the tombstone. The error's kind is NotFound if there is no such record or no such operation.
 func (s *Store) RecordAtVersion(id registry.ID, op registry.OpID) (*View, error) {
 	return s.viewOfVersion(id, func(r reader, rec *record) (uint64, error) {
 		seq, found, err := findOperation(r, rec, op)
@@ -225,7 +230,7 @@ func (s *Store) RecordAtTime(id registry.ID, t registry.Millis) (*View, error) {
 	})
 }
 
-// at returns the record as of the operation that find selects.
+// viewOfVersion returns the View of a record after the operation whose seq find returns.
 func (s *Store) viewOfVersion(id registry.ID, find func(reader, *record) (uint64, error)) (*View, error) {
 	ref, ok := refOf(id)
 	if !ok {
@@ -255,7 +260,7 @@ func (s *Store) viewOfVersion(id registry.ID, find func(reader, *record) (uint64
 	return s.viewAt(r, rec, seq, stamp)
 }
 
-// viewAt renders an older version.
+// viewAt builds the View of the older version seq.
 func (s *Store) viewAt(r committed, rec *record, seq uint64, stamp Stamp) (*View, error) {
 	row, err := operationAt(r, rec, seq)
 	if err != nil {
@@ -303,8 +308,8 @@ func (s *Store) viewAt(r committed, rec *record, seq uint64, stamp Stamp) (*View
 	return v, nil
 }
 
-// carrierOf returns the operation whose record was in force after row. That is row itself, or, if row is a
-// deactivation, the operation before it: only an active record can be deactivated.
+// carrierOf returns the operation that contains the record as it was after row. That is usually row itself. A
+// deactivation contains no record, but the operation before it does, because only an active record can be deactivated.
 func carrierOf(r reader, rec *record, row *operationRow) (*operationRow, error) {
 	if row.recordJSON() != nil {
 		return row, nil
@@ -316,7 +321,7 @@ func carrierOf(r reader, rec *record, row *operationRow) (*operationRow, error) 
 	return operationAt(r, rec, op.Seq-1)
 }
 
-// neighbours returns the name of an older version, and the name and time of the operation after it.
+// versionAndNext returns the name of operation seq, and the name and time of the operation after it.
 func versionAndNext(r reader, rec *record, row *operationRow, seq uint64) (version, next registry.OpID, t registry.Millis,
 	err error) {
 	after, err := operationAt(r, rec, seq+1)

@@ -34,10 +34,11 @@ func (c committed) view(key []byte, f func([]byte) error) (bool, error) {
 	return true, errors.Join(err, closer.Close())
 }
 
-// prober is a reader for rows that mostly do not exist, such as the record that a create makes. It asks the
-// filters of all levels before it reads a block. committed does not ask those of the lowest level, where
-// nearly all rows are, and so fetches a block from the disk to learn that there is no row. A prober sees the
-// rows as of its first read since close. It is for one goroutine.
+// bloomReader is a reader for rows that usually do not exist, such as the record of a create. It checks the Bloom
+// filters of all LSM levels before it reads a block. Pebble's Get, which committed uses, skips the filters of the lowest
+// level, where nearly all rows are, and so reads a block from the disk to find nothing.
+//
+// A bloomReader sees the rows as of its first read, until close resets it. It is not safe for concurrent use.
 type bloomReader struct {
 	db pebble.Reader
 	it *pebble.Iterator
@@ -75,27 +76,29 @@ func (p *bloomReader) close() {
 // can exceed the limit.
 const maxOverlay = 8 << 20
 
-// writer collects the writes of one or more Raft entries. Reads through it see these writes. It also updates
-// the two hashes. Only ApplyBatch uses it.
+// writer buffers the writes of one or more Raft entries in an in-memory overlay, and updates the state hash with each
+// write. Reads through the writer see the buffered writes. Only ApplyBatch uses it.
 type writer struct {
-	db      *bloomReader
-	scan    pebble.Reader
-	rows    map[byte]map[string]*overlayRow // by key space, so that a scan looks at one space only
-	size    int
-	limit   int // size that triggers a commit; maxOverlay except in tests
-	sweeps  int // rows that one entry may sweep; maxSweep except in tests
-	applied appliedRow
-	chain   [32]byte
-	content contentHash
-	scratch []byte
+	db     *bloomReader                    // for point reads
+	scan   pebble.Reader                   // for range scans
+	rows   map[byte]map[string]*overlayRow // the overlay; by key space, so that a scan looks at one space only
+	size   int                             // approximate size of the overlay in bytes
+	limit  int                             // size that triggers a commit; maxOverlay except in tests
+	sweeps int                             // rows that one entry may sweep; maxSweep except in tests
 
-	firstDue  registry.Millis // no row in spaceDue has an earlier time; noneDue if there is no row
-	changed   []ref           // records whose versions the next commit bumps
-	policies  bool            // the policy changed
-	grown     bool            // the journal has new entries that are no seals
-	sealed    bool            // the journal has a new seal
-	published bool            // there is a new checkpoint
-	trees     *pebble.Batch   // what a seal changes in the log and the map; nil if there was no seal
+	applied  appliedRow
+	chain    [32]byte
+	content  contentHash
+	scratch  []byte          // buffer for rowHash
+	firstDue registry.Millis // no task in spaceDue has an earlier time; noneDue if there is no task
+
+	// What has happened since the last commit.
+	changed   []ref         // records whose version counters the commit must increment
+	policies  bool          // the policy has changed
+	grown     bool          // the journal has new entries other than seals
+	sealed    bool          // the journal has a new seal
+	published bool          // there is a new checkpoint
+	trees     *pebble.Batch // a seal's changes to the log and the map; nil if there was no seal
 }
 
 // noneDue is later than every registry time.
@@ -107,6 +110,7 @@ type overlayRow struct {
 	dirty bool
 }
 
+// row returns the overlay's entry for key. On a miss it reads the row from Pebble.
 func (w *writer) row(key []byte) (*overlayRow, error) {
 	space := w.rows[key[0]]
 	if o := space[string(key)]; o != nil {
@@ -153,9 +157,8 @@ func (w *writer) set(key, value []byte) error {
 	return nil
 }
 
-// add is like set, but does not read the old value. That saves a tenth of the cost of a create. Use it only
-// for a key that cannot exist, and say at the call why it cannot. If add overwrites a row, the content hash
-// is wrong for good.
+// add is like set, but does not read the old value. That saves a tenth of the cost of a create. Use it only for a key
+// that cannot exist, and say at the call why it cannot. If add overwrites a row, the content hash is permanently wrong.
 func (w *writer) add(key, value []byte) {
 	o := w.rows[key[0]][string(key)]
 	if o == nil {
@@ -175,6 +178,7 @@ func (w *writer) del(key []byte) error {
 	return nil
 }
 
+// write sets the value of o, the overlay's entry for key. A nil value deletes the row.
 func (w *writer) write(key []byte, o *overlayRow, value []byte) {
 	if replicated(key[0]) {
 		w.updateHashes(key, o.value, value)
@@ -184,6 +188,8 @@ func (w *writer) write(key []byte, o *overlayRow, value []byte) {
 	o.dirty = true
 }
 
+// updateHashes updates both parts of the state hash for a row whose value changes from before to now. nil means that
+// the row does not exist.
 func (w *writer) updateHashes(key, before, now []byte) {
 	var h [32]byte
 	if before != nil {
@@ -218,18 +224,18 @@ func (w *writer) addRow(key []byte, row any) error {
 	return nil
 }
 
-// scrub records that old versions of a key must leave the files of this node (CompactErased).
+// scrub queues a key for CompactErased, which wipes its old versions from this node's files.
 func (w *writer) scrub(key []byte) {
 	w.add(scrubKey(w.applied.Index, key), []byte{})
 	w.applied.Erasure = w.applied.Index
 }
 
-// under returns up to limit keys with this prefix, in order. It sees all writes so far.
+// keysWithPrefix returns up to limit keys with this prefix, in order. It sees the buffered writes.
 func (w *writer) keysWithPrefix(prefix []byte, limit int) ([][]byte, error) {
 	return w.keysFrom(prefix, prefix, limit)
 }
 
-// from is like under, but begins at key start.
+// keysFrom is like keysWithPrefix, but begins at the key start.
 func (w *writer) keysFrom(start, prefix []byte, limit int) ([][]byte, error) {
 	// Collect the matching keys that the overlay has written.
 	var written []string
@@ -246,6 +252,7 @@ func (w *writer) keysFrom(start, prefix []byte, limit int) ([][]byte, error) {
 		return nil, err
 	}
 	defer it.Close()
+	// Merge them with the committed keys.
 	var keys [][]byte
 	valid := it.First()
 	for len(keys) < limit && (valid || len(written) > 0) {
@@ -278,10 +285,10 @@ func (w *writer) commit(db *pebble.DB) error {
 	batch := db.NewBatchWithSize(size)
 	defer batch.Close()
 	for _, space := range w.rows {
-		for _, key := range slices.Sorted(maps.Keys(space)) { // Pebble finds the place of neighbours faster
+		for _, key := range slices.Sorted(maps.Keys(space)) { // Pebble inserts sorted keys faster
 			var err error
 			switch o := space[key]; {
-			case !o.dirty:
+			case !o.dirty: // only read
 			case o.value == nil:
 				err = batch.Delete([]byte(key), nil)
 			default:

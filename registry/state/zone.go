@@ -9,17 +9,20 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// zoneRow is one version of the root zone that the registry has followed.
+// This file records in the log which versions of the root zone the registry has followed. The root zone is the signed
+// list of all countries' registries.
+
+// zoneRow is one logged version of the root zone.
 type zoneRow struct {
 	_        struct{} `cbor:",toarray"`
 	Text     string   // registry.ZoneVersion
-	Position uint64
-	Before   [32]byte // the chain of the zone's subject without this entry
-	After    [32]byte // and with it
+	Position uint64   // of its journal entry
+	Before   [32]byte // hash chain of the zone's entries before this one
+	After    [32]byte // hash chain including this entry
 }
 
-// ZoneProposal returns a proposal to log a version of the root zone, which the leader has verified (DESIGN
-// 11). The error's kind is Conflict if it is not higher than the last, and Invalid if the level is too low.
+// ZoneProposal returns a proposal to log a version of the root zone, which the leader must have verified (DESIGN 11).
+// The error's kind is Conflict if the version is not above the last logged one, and Invalid if the level is too low.
 func (s *Store) ZoneProposal(z registry.ZoneVersion) (Proposal, error) {
 	if level := s.Level(); level < zoneLevel {
 		return Proposal{}, levelTooLow("a version of the root zone", zoneLevel, level)
@@ -31,9 +34,9 @@ func (s *Store) ZoneProposal(z registry.ZoneVersion) (Proposal, error) {
 	return Proposal{Command{Type: ZoneCommand, Bytes: []byte(z.Text())}}, err
 }
 
-// validateZone returns how many versions were logged, and the last of them.
+// validateZone checks that z is above the last logged version. It returns the number of logged versions, and the last.
 func validateZone(r reader, policy *registry.Policy, z registry.ZoneVersion) (count uint64, last zoneRow, err error) {
-	if policy == nil { // the log begins with that
+	if policy == nil { // the log must begin with a policy
 		return 0, last, registry.Errorf(registry.Conflict, "the registry has no policy yet")
 	}
 
@@ -60,8 +63,7 @@ func loadZone(r reader, seq uint64) (row zoneRow, err error) {
 	return row, err
 }
 
-// zone applies a command that logs a version of the root zone. Its salt is zero, since it has nothing to
-// hide.
+// applyZone logs a version of the root zone. The salt of its entry is zero, because the version is public.
 func (a *applier) applyZone(c *Command) (Result, error) {
 	z, err := registry.ParseZoneVersion(string(c.Bytes))
 	if err != nil {
@@ -94,7 +96,7 @@ func (a *applier) applyZone(c *Command) (Result, error) {
 	return Result{Seq: count, Position: position}, a.w.setRow(keyZones, new(count+1))
 }
 
-// zone adds the last of count entries of the root zone to the bundle of its subject.
+// zone adds the newest sealed version of the root zone to the bundle. count is the number of sealed versions.
 func (p *prover) zone(count uint64) error {
 	row, err := loadZone(p, count-1)
 	if err != nil {

@@ -9,23 +9,27 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// bucket is the stored hash of a part of the map.
+// This file loads the Merkle map at startup. Only the top of the map is kept in memory. It is rebuilt from the stored
+// hashes of the subtrees below it, which are called buckets.
+
+// bucket is the name and the root hash of one such subtree.
 type bucket struct {
 	name []byte
 	hash merkle.Hash
 }
 
-// bucketBatchSize go from the reader to the hasher together.
+// bucketBatchSize is the number of buckets in one message from the reading goroutine to the hashing goroutine.
 const bucketBatchSize = 1024
 
-// loadMap makes the top of the map from its buckets. Reading and hashing take equally long, so a second processor hashes.
+// loadMap builds the top of the map from the stored buckets. Reading and hashing take about equally long, so they run
+// in separate goroutines.
 func loadMap(r pebble.Reader, size int64) (m merkle.Map, err error) {
 	read := make(chan []bucket, 8)
 	hashed := make(chan error, 1)
 	go func() {
 		var err error
 		m, err = merkle.LoadMap(size, bucketIterator(read))
-		for range read { // it has found damage, and the reader must end
+		for range read { // if LoadMap failed early, drain the channel so that the sender can finish
 		}
 		hashed <- err
 	}()
@@ -64,7 +68,7 @@ func readBuckets(r pebble.Reader, to chan<- []bucket) (err error) {
 	return nil
 }
 
-// bucketIterator returns the buckets as merkle.LoadMap asks for them.
+// bucketIterator adapts the channel to the iterator that merkle.LoadMap expects. A nil name marks the end.
 func bucketIterator(from <-chan []bucket) func() ([]byte, merkle.Hash, error) {
 	var left []bucket
 	return func() ([]byte, merkle.Hash, error) {

@@ -10,9 +10,10 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Check makes the log anew from the journal, and the map from its rows. It compares them with what is stored.
-// journal returns the next leaves of the journal from a position on, at least one. What r shows must not
-// change meanwhile. If the log ends in a seal, the map must also have the root that this seal names.
+// Check verifies the stored trees. It rebuilds the log from the journal and the map from its rows, and compares both
+// with what is stored. If the log ends in a seal, the map must also have the root that the seal records.
+//
+// journal must return at least one leaf, beginning at position from. r must not change during the call.
 func Check(ctx context.Context, r pebble.Reader, journal func(from int64) ([]merkle.Leaf, error)) error {
 	stored, err := Load(r)
 	if err != nil {
@@ -48,6 +49,7 @@ func Check(ctx context.Context, r pebble.Reader, journal func(from int64) ([]mer
 	return stored.checkLinks(ctx, r)
 }
 
+// checkPiece checks that the stored tile contains the hashes of p, a part of a rebuilt tile.
 func checkPiece(r pebble.Reader, p merkle.Piece) error {
 	tile := merkle.Tile{Level: p.Level, Index: p.Index, Width: p.At + len(p.Hashes)/len(merkle.Hash{})}
 	hashes, err := Tiles{r}.Tile(tile)
@@ -61,7 +63,7 @@ func checkPiece(r pebble.Reader, p merkle.Piece) error {
 	return nil
 }
 
-// stoppable are rows whose Next returns the error of ctx once ctx has ended.
+// cancelableRows wraps rows, so that Next fails once ctx has ended.
 type cancelableRows struct {
 	rows
 	ctx context.Context
@@ -74,6 +76,8 @@ func (s cancelableRows) Next() (merkle.Key, merkle.Row, error) {
 	return s.rows.Next()
 }
 
+// checkMap rebuilds the map from its rows. It compares the root with that of t, and with last, the log's last leaf, if
+// that is a seal.
 func (t Trees) checkMap(ctx context.Context, r pebble.Reader, last merkle.Leaf) error {
 	rows, err := openRows(r)
 	if err != nil {

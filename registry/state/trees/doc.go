@@ -1,9 +1,13 @@
-// Package trees keeps the log and the map of a registry (DESIGN 11) in the database of the state. Package
-// merkle computes them; this package stores what it returns, and reads it again.
+// Package trees stores the Merkle log and the Merkle map of a registry (DESIGN 11) in the state's Pebble database.
+// Package merkle computes the trees; this package writes and reads their rows.
 //
-// All rows here follow from the journal. So they are local to a node, and no part of the state hash. A seal
-// writes them in the batch that also writes its entry of the journal. So after a crash, the log is never
-// ahead of the journal.
+// The log has one leaf for each journal entry. The map has one value for each subject, such as a record or a strand.
+// That value is called an opening, and includes the number of the subject's leaves and a hash chain over them. A seal is
+// a leaf that records the root of the map.
+//
+// All rows here are derived from the journal. They are therefore local to a node, and not part of the state hash. A
+// seal writes them in the same Pebble batch as its journal entry, so after a crash the log is never ahead of the
+// journal. In this table, numbers are sizes in bytes:
 //
 //	key                                value
 //	lH                                 size of the log 8 ‖ its root 32 ‖ root of the map 32
@@ -12,7 +16,6 @@
 //	lB ‖ name                          the hash of a bucket of the map
 //	lC ‖ subject 32 ‖ count 8          the chain of a strand after count leaves 32 ‖ its next leaf 82
 //
-// The log and the map do not grow with each entry of the journal, but with each seal. Until then, the entries
-// wait in the journal. A state that has no seals yet, because its level is too low, is followed in the
-// background with [Trees.Append].
+// The trees are updated once per seal ([Trees.Seal]), not once per journal entry. While the state's level is too low
+// for seals, a background task updates them with [Trees.Append].
 package trees

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Prove returns what m says of a subject, and the proof of that. m is the newest map that r shows, or the
-// kept one.
+// Prove returns the opening of a subject in m, and the proof of it. m must be the newest map in r, or the map from
+// [Trees.KeptMap].
 func Prove(r pebble.Reader, m merkle.Map, subject merkle.Key) (merkle.Opening, []byte, error) {
 	rows, err := openRows(r)
 	if err != nil {
@@ -28,7 +28,7 @@ func Prove(r pebble.Reader, m merkle.Map, subject merkle.Key) (merkle.Opening, [
 	return opening, proof, err
 }
 
-// KeptMap returns the map at the size t.Kept. since are all leaves of the log from there on.
+// KeptMap rolls the map back to the log size t.Kept. since must be all leaves of the log from that size on.
 func (t Trees) KeptMap(r pebble.Reader, since []merkle.Leaf) (m merkle.Map, err error) {
 	rows, err := openRows(r)
 	if err != nil {
@@ -48,9 +48,9 @@ func (t Trees) KeptMap(r pebble.Reader, since []merkle.Leaf) (m merkle.Map, err 
 	return t.Map.Update(t.Kept, changes, rows, nil)
 }
 
-// A link is a leaf of a strand with the chain before it. A bundle needs that chain to prove the strand's last
-// statement. Without links, each bundle would read all earlier statements, and no quota limits their number.
-// The first leaf has no link, because the chain before it is zero.
+// linkSize is the size of a link. A link is a row with one leaf of a strand and the strand's hash chain before that
+// leaf. A proof of the strand's last statement needs that chain. Without links, each proof would have to read all
+// earlier statements, and no quota limits their number. The first leaf has no link, because the chain before it is zero.
 const linkSize = 32 + merkle.LeafSize
 
 func linkKey(subject merkle.Key, before uint64) []byte {
@@ -65,7 +65,7 @@ func saveLink(b *pebble.Batch, before merkle.Opening, l merkle.Leaf) error {
 	return b.Set(linkKey(l.Subject(), before.Count), append(before.Chain[:], l.Bytes()...), nil)
 }
 
-// Chain returns the chain of the first count leaves of a strand that has more leaves than that.
+// Chain returns the hash chain over the first count leaves of a strand. The strand must have more than count leaves.
 func Chain(r pebble.Reader, strand merkle.Key, count uint64) (chain merkle.Hash, err error) {
 	if count == 0 {
 		return chain, nil
@@ -93,6 +93,7 @@ func (t Trees) checkLinks(ctx context.Context, r pebble.Reader) error {
 	return errors.Join(err, it.Close())
 }
 
+// checkLink checks one link: its chain, extended by its leaf, must equal the strand's next chain.
 func (t Trees) checkLink(r pebble.Reader, key, link []byte) error {
 	damaged := fmt.Errorf("the database is inconsistent: the stored hash chain link %x does not match the Merkle map", key[2:])
 	if len(link) != linkSize || len(key) < 8 {
@@ -103,6 +104,7 @@ func (t Trees) checkLink(r pebble.Reader, key, link []byte) error {
 	if err != nil || !bytes.Equal(key, linkKey(leaf.Subject(), before.Count)) {
 		return damaged
 	}
+	// The next chain is in the following link or, for the strand's last leaf, in the map.
 	next, _, err := Prove(r, t.Map, leaf.Subject())
 	if err == nil && next.Count > before.Count+1 {
 		next.Chain, err = Chain(r, leaf.Subject(), before.Count+1)

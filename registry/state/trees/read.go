@@ -17,7 +17,8 @@ func tileKey(level int, index int64) []byte {
 	return binary.BigEndian.AppendUint64([]byte{local, spaceTile, byte(level)}, uint64(index))
 }
 
-// Tile implements merkle.Tiles. It returns the hashes that the tile has by now.
+// Tile implements merkle.Tiles. A tile is stored in pieces, one for each time that it grew. Tile joins them, and
+// returns all hashes that the tile has so far.
 func (r Tiles) Tile(t merkle.Tile) ([]byte, error) {
 	from := tileKey(t.Level, t.Index)
 	it, err := r.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: tileKey(t.Level, t.Index+1)})
@@ -37,7 +38,7 @@ func (r Tiles) Tile(t merkle.Tile) ([]byte, error) {
 	return hashes, nil
 }
 
-// rows reads the rows of all subjects. It implements merkle.Rows.
+// rows iterates over the map's rows, one per subject, in key order. It implements merkle.Rows.
 type rows struct{ it *pebble.Iterator }
 
 func openRows(r pebble.Reader) (rows, error) {
@@ -55,6 +56,7 @@ func (r rows) Seek(k merkle.Key) (merkle.Key, merkle.Row, error) {
 // Next implements merkle.Rows.
 func (r rows) Next() (merkle.Key, merkle.Row, error) { return r.row(r.it.Next()) }
 
+// row returns the row at the iterator's position. ok is the result of the last seek or step.
 func (r rows) row(ok bool) (k merkle.Key, row merkle.Row, err error) {
 	if !ok {
 		return k, nil, r.it.Error()

@@ -11,18 +11,20 @@ import (
 	"github.com/dcann/dcann/registry/merkle"
 )
 
-// Trees are the log and the map at one moment. They never change, so they are safe for concurrent use. The
-// zero Trees are those of an empty journal.
+// Trees are the log and the map at one log size. A value is immutable, and so safe for concurrent use. The zero value
+// is the trees of an empty journal.
 type Trees struct {
 	Log merkle.Log
 	Map merkle.Map // at the size of the log
 
-	Kept int64 // size of the log whose map must stay provable beside the newest one; 0 for none
+	// Kept is the log size of an older map that must stay provable, which is that of the published checkpoint. It is 0
+	// if there is none.
+	Kept int64
 }
 
-// Keys begin with the letter of the state's local rows, and a capital letter that no other of these rows has.
-// Releases from before the log leave local rows out of the state hash. So they can still run on a state that
-// has the log already.
+// local is the first byte of all keys here: the key space of the state's node-local rows. The second byte is a capital
+// letter, which no other local row uses. Releases that predate the log also leave local rows out of the state hash, so
+// they can still run on a state that has these rows.
 const local = 'l'
 
 // The second bytes of keys.
@@ -34,11 +36,12 @@ const (
 	spaceLink   = 'C'
 )
 
+// headSize is the size of the head row: the log's size and root, and the map's root.
 const headSize = 8 + 32 + 32
 
 var keyHead = []byte{local, spaceHead}
 
-// Load reads the trees that were stored last. It reads one short row for about ten subjects.
+// Load reads the stored trees, and verifies them against the head row. It reads one short row per ten subjects or so.
 func Load(r pebble.Reader) (Trees, error) {
 	value, closer, err := r.Get(keyHead)
 	if errors.Is(err, pebble.ErrNotFound) {
@@ -81,9 +84,8 @@ func Load(r pebble.Reader) (Trees, error) {
 	return t, nil
 }
 
-// Append returns the trees with the next leaves of the journal, and adds the rows that change to b. r must
-// show the rows of t: commit the batch of each call before the next one. Seals among the leaves are entries
-// of the log only.
+// Append returns t extended by the next leaves of the journal, and adds the changed rows to b. r must contain the rows
+// of t, so commit each call's batch before the next call. Seals among the leaves go only into the log.
 func (t Trees) Append(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf) (Trees, error) {
 	next, err := t.add(r, b, leaves, t.Log.Size()+int64(len(leaves)))
 	if err != nil {
@@ -109,7 +111,7 @@ func (t Trees) Seal(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, epoc
 	return next, seal, next.save(b)
 }
 
-// add appends leaves to the log and makes the map at this size.
+// add updates the map for leaves, and appends them to the log. size is the log size that the new map belongs to.
 func (t Trees) add(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, size int64) (Trees, error) {
 	changes, err := t.changes(r, b, leaves, size)
 	if err != nil {
@@ -133,8 +135,8 @@ func (t Trees) add(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, size 
 	return t, err
 }
 
-// changes returns the new openings of the subjects of leaves, in the order of their keys, and writes their
-// rows.
+// changes computes the new opening of each subject that has a leaf in leaves, and adds the subject's row to b. The
+// result is sorted by subject.
 func (t Trees) changes(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, size int64) ([]merkle.Change, error) {
 	bySubject := sortedBySubject(leaves)
 	it, err := r.NewIter(&pebble.IterOptions{UseL6Filters: true}) // most subjects are new, and have no row
@@ -161,7 +163,7 @@ func (t Trees) changes(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, s
 	return changes, errors.Join(err, it.Close())
 }
 
-// sortedBySubject returns the leaves that are no seals. Leaves of one subject keep their order.
+// sortedBySubject returns the leaves other than seals, sorted by subject. Leaves of one subject keep their order.
 func sortedBySubject(leaves []merkle.Leaf) []merkle.Leaf {
 	bySubject := make([]merkle.Leaf, 0, len(leaves))
 	for _, l := range leaves {
@@ -189,7 +191,7 @@ func (t *Trees) extend(b *pebble.Batch, leaves ...merkle.Leaf) error {
 	return nil
 }
 
-// save writes the head.
+// save adds the head row to b.
 func (t Trees) save(b *pebble.Batch) error {
 	logRoot := t.Log.Root()
 	mapRoot := t.Map.Root()
