@@ -37,6 +37,7 @@ func (s *Store) SealDue() (due time.Time, ok bool) {
 	cur := s.visible.Load()
 	sealed := uint64(cur.trees.Log.Size())
 	next := cur.counters.NextPosition
+
 	switch {
 	case cur.counters.Level < LogLevel || next == 0:
 		return due, false
@@ -63,16 +64,19 @@ func (a *applier) applySeal(c *Command) (Result, error) {
 		return Result{}, registry.Errorf(registry.Conflict, "internal error: one Raft entry contains more than one command to "+
 			"seal the journal for a checkpoint")
 	}
+
 	leaves, err := a.unsealed()
 	if err != nil {
 		return Result{}, err
 	}
+
 	epoch := a.pending.incarnations.Present().Number
 	a.w.trees = a.db.NewBatch()
 	next, seal, err := a.pending.trees.Seal(a.db, a.w.trees, leaves, epoch, int64(a.now))
 	if err != nil {
 		return Result{}, fmt.Errorf("cannot seal the journal for a checkpoint: %w", err)
 	}
+
 	a.pending.trees = &next
 	a.pending.lastLeaf = seal
 	position := a.appendRow(journalRow{entry: JournalEntry{
@@ -96,6 +100,7 @@ func (a *applier) unsealed() ([]merkle.Leaf, error) {
 		}
 		a.pending.trees = next
 	}
+
 	// Read the committed entries from Pebble, and the newer ones from the writer.
 	leaves, err := readLeaves(a.db, uint64(a.pending.trees.Log.Size()), committed)
 	for position := committed; position < a.counters.NextPosition && err == nil; position++ {
@@ -118,6 +123,7 @@ func (s *Store) followFrom(cur *visibleState) (more bool, err error) {
 	if cur.counters.Level >= LogLevel || uint64(cur.trees.Log.Size()) == cur.counters.NextPosition {
 		return false, nil
 	}
+
 	batch := s.db.NewBatch()
 	next, err := s.follow(cur.trees, cur.counters.NextPosition, batch)
 	if err == nil {
@@ -137,6 +143,7 @@ func (s *Store) TrySeal() error {
 	if err != nil {
 		return err
 	}
+
 	batch := s.db.NewBatch()
 	_, err = cur.trees.Append(s.db, batch, leaves)
 	err = errors.Join(err, batch.Close())
@@ -170,10 +177,12 @@ func (s *Store) follow(t *trees.Trees, end uint64, batch *pebble.Batch) (*trees.
 func (s *Store) commitTrees(from, to *trees.Trees, batch *pebble.Batch) error {
 	s.applying.Lock()
 	defer s.applying.Unlock()
+
 	cur := *s.visible.Load()
 	if cur.trees != from {
 		return nil
 	}
+
 	if err := batch.Commit(pebble.NoSync); err != nil {
 		return err
 	}
@@ -202,6 +211,7 @@ func (s *Store) loadLog(cur *visibleState) error {
 		return err
 	}
 	cur.trees = &t
+
 	size := uint64(t.Log.Size())
 	if size > cur.counters.NextPosition {
 		return fmt.Errorf("the database is inconsistent: the log has %d leaves, but the journal has only %d entries",
@@ -233,6 +243,7 @@ func readLeaves(r pebble.Reader, from, end uint64) ([]merkle.Leaf, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the journal: %w", err)
 	}
+
 	leaves := make([]merkle.Leaf, 0, end-from)
 	for ok := it.First(); ok && err == nil; ok = it.Next() {
 		var leaf merkle.Leaf
@@ -242,6 +253,7 @@ func readLeaves(r pebble.Reader, from, end uint64) ([]merkle.Leaf, error) {
 	if err := errors.Join(err, plainError(it.Close())); err != nil {
 		return nil, fmt.Errorf("cannot read the journal: %w", err)
 	}
+
 	if uint64(len(leaves)) != end-from {
 		return nil, fmt.Errorf("the journal is inconsistent: it has %d entries from position %d to %d, "+
 			"instead of one for each position", len(leaves), from, end)

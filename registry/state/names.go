@@ -29,6 +29,7 @@ func checkName(r reader, level uint32, valid validatedOp) error {
 	if problem == nil {
 		return nil
 	}
+
 	if valid.before != nil {
 		stack := valid.Next().Stack
 		base, err := recordAt(r, valid.before, stack[len(stack)-1].Base)
@@ -48,6 +49,7 @@ func checkStatusTexts(level uint32, st *registry.StatusStatement, org *record) e
 	if err := names.CheckText(st.Reason); err != nil {
 		return refusedText("reason", st.Reason, err)
 	}
+
 	if st.Status != registry.OrgActive {
 		return nil
 	}
@@ -85,6 +87,7 @@ func (a *applier) refold(due []byte, r ref, budget int) (int, error) {
 	if err := a.w.del(due); err != nil {
 		return 0, err
 	}
+
 	for i, key := range keys {
 		r := ref(key[len(all):])
 		if i == budget {
@@ -101,6 +104,7 @@ func (a *applier) refold(due []byte, r ref, budget int) (int, error) {
 		if err != nil {
 			return 0, err
 		}
+
 		forms := indexForms(namesLevel, record.Name)
 		if err := a.reindex(r, indexName, forms, forms[0]); err != nil {
 			return 0, err

@@ -15,9 +15,11 @@ func (a *applier) applyOperation(valid validatedOp) (Result, error) {
 	position, now := a.appendEntry(a.operationEntry(ref, valid))
 	res := Result{ID: op.ID, Op: op.Name, Seq: op.Seq, Position: position}
 	a.markChanged(ref)
+
 	next := &record{ref: ref, id: op.ID}
 	next.Lineage = lineageToRow(valid.Next())
 	next.Position = position
+
 	var err error
 	switch op.Act {
 	case registry.Erase:
@@ -28,6 +30,7 @@ func (a *applier) applyOperation(valid validatedOp) (Result, error) {
 		next.Op = newOperationRow(op, position, now)
 		err = a.replace(valid, next)
 	}
+
 	if err == nil && op.Act == registry.Transfer {
 		err = a.schedule(now.Add(a.pending.policy.Window()), closeMoved, ref)
 	}
@@ -75,6 +78,7 @@ func (a *applier) replace(valid validatedOp, next *record) error {
 			return err
 		}
 	}
+
 	if op.Record.Kind == registry.Passport {
 		if err := a.placeStrands(valid, next); err != nil {
 			return err
@@ -121,6 +125,7 @@ func (a *applier) placeStrands(valid validatedOp, next *record) error {
 	if before != nil {
 		next.Kept = before.Kept
 	}
+
 	for _, digest := range op.Record.Strands {
 		s, err := a.takeStrand(before, next, digest, op.Disclosures)
 		if err != nil {
@@ -130,6 +135,7 @@ func (a *applier) placeStrands(valid validatedOp, next *record) error {
 			next.Strands = append(next.Strands, *s)
 		}
 	}
+
 	if before == nil {
 		return nil
 	}
@@ -145,6 +151,7 @@ func (a *applier) takeStrand(before, next *record, digest registry.Digest, sent 
 			return s, nil
 		}
 	}
+
 	i := slices.IndexFunc(sent, func(d registry.Disclosure) bool { return d.Digest == digest })
 	if before != nil && before.Kept > 0 {
 		kept, err := loadKept(a.w, next.ref, digest)
@@ -159,6 +166,7 @@ func (a *applier) takeStrand(before, next *record, digest registry.Digest, sent 
 			return &kept.Strand, a.unkeep(next.ref, digest, kept.Until)
 		}
 	}
+
 	if i < 0 {
 		return nil, nil
 	}
@@ -172,12 +180,14 @@ func (a *applier) newDisclosure(rec *record, d registry.Disclosure) (*strandRow,
 	if err != nil || rec == nil {
 		return &s, err
 	}
+
 	key := rec.ref.strand(d.Digest.Bytes())
 	accepted := new(acceptedRow)
 	found, err := a.w.view(key, func(v []byte) error { return decodeRow(v, accepted) })
 	if err != nil || !found {
 		return &s, err
 	}
+
 	if accepted.Time < rec.lineage.LastMove().Arrived { // from an earlier stay: it may have been withdrawn abroad
 		accepted = &acceptedRow{Count: accepted.Count}
 	}

@@ -122,6 +122,7 @@ func (o Options) pebble(d *diskHealth) *pebble.Options {
 			},
 		},
 	}
+
 	for i := range p.Levels {
 		l := &p.Levels[i]
 		l.BlockSize = blockSize

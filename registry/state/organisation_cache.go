@@ -51,6 +51,7 @@ func (s *Store) provider(id registry.ID, st *Stamp) (*organisation, error) {
 		st.include(s.versions.read(slotOf(ref)))
 		return &organisation{ProviderView: s.foreign(id)}, nil
 	}
+
 	if !ok {
 		return &organisation{ProviderView: registry.ProviderView{Reachable: true}}, nil
 	}
@@ -75,12 +76,14 @@ func (s *Store) organisation(ref ref) (*organisation, error) {
 			return o, nil
 		}
 	}
+
 	o := &organisation{ref: ref, loaded: s.versions.read(slot)}
 	o.Reachable = true
 	rec, err := loadRecord(committed{s.db}, ref.id())
 	if err != nil {
 		return nil, err
 	}
+
 	if rec != nil && rec.lineage.Kind == registry.Organisation {
 		r, err := rec.inForce()
 		if err != nil {

@@ -40,6 +40,7 @@ func (a *applier) organisationChanged(valid validatedOp, next *record) error {
 		standing.Standing = derived
 		standing.Count++
 	}
+
 	return a.index(next.ref, old, op.Record)
 }
 
@@ -73,6 +74,7 @@ func (a *applier) index(r ref, old, now *registry.Record) error {
 			return err
 		}
 	}
+
 	oldNames := indexForms(a.counters.Level, old.Name)
 	newName := indexForms(a.counters.Level, now.Name)[0]
 	if err := a.reindex(r, indexName, oldNames, newName); err != nil {

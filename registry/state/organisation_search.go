@@ -52,12 +52,14 @@ func (s *Store) Organisations(q OrganisationQuery) (views []*View, next string, 
 		q.Limit = DefaultOrganisations
 	}
 	q.Limit = min(q.Limit, MaxOrganisations)
+
 	snap := s.snapshot()
 	defer snap.close()
 	q.fold, err = foldingIn(committed{snap.Snapshot})
 	if err != nil {
 		return nil, "", err
 	}
+
 	prefix := q.prefix()
 	from := prefix
 	if q.After != "" {
@@ -68,6 +70,7 @@ func (s *Store) Organisations(q OrganisationQuery) (views []*View, next string, 
 		}
 		from = append(from, 0) // the first key after the cursor
 	}
+
 	it, err := snap.NewIter(&pebble.IterOptions{LowerBound: from, UpperBound: prefixEnd(prefix)})
 	if err != nil {
 		return nil, "", fmt.Errorf("read organisations: %w", err)
@@ -126,6 +129,7 @@ func (s *Store) selected(r reader, key []byte, q *OrganisationQuery) (*View, err
 			return nil, nil
 		}
 	}
+
 	stamp := s.stamp(ref)
 	rec, err := loadRecord(r, ref.id())
 	if err == nil && rec == nil {
@@ -134,6 +138,7 @@ func (s *Store) selected(r reader, key []byte, q *OrganisationQuery) (*View, err
 	if err != nil {
 		return nil, err
 	}
+
 	v, err := s.view(rec, stamp)
 	if err != nil || !q.selects(v.Status, v.Organisation.Standing, v.Organisation.Record) {
 		return nil, err

@@ -28,6 +28,7 @@ func validatePolicy(in inputs, p *registry.SignedPolicy) (outcome, error) {
 			return outcome{known: &Result{Known: true, Op: p.Name, Seq: p.Version}}, err
 		}
 	}
+
 	refusal := p.Check(in.policy)
 
 	// A signer that the current policy does not list may be a new operator that the root zone has appointed.
@@ -49,11 +50,13 @@ func (a *applier) applyPolicy(p *registry.SignedPolicy) (Result, error) {
 	if err := a.w.setRow(policyKey(p.Version), &policyRow{Policy: p.Bytes(), Time: a.now}); err != nil {
 		return Result{}, err
 	}
+
 	a.counters.Policy = p.Version
 	a.counters.LastTime = a.now
 	a.pending.policy = &p.Policy
 	a.pending.policyName = p.Name
 	a.w.policies = true
+
 	res := Result{Op: p.Name, Seq: p.Version}
 	if a.counters.Level < LogLevel {
 		return res, nil
@@ -73,6 +76,7 @@ func (a *applier) appendPolicyEntry(version uint64, message jws.Message) error {
 	if err != nil {
 		return err
 	}
+
 	position, now := a.appendEntry(entrySpec{
 		typ: registry.EntryPolicy, seq: version - first, message: message,
 		object: &objectRef{ref: refOfPolicy(a.pending.policy.Country), seq: version},
@@ -96,6 +100,7 @@ func policyMessage(r reader, version uint64) (m jws.Message, err error) {
 	if err != nil {
 		return m, fmt.Errorf("policy %d: %w", version, err)
 	}
+
 	m, err = jws.Parse(row.Policy, registry.MaxStatement)
 	if err != nil {
 		return m, fmt.Errorf("policy %d: %v", version, err)

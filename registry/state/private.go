@@ -26,9 +26,11 @@ func (s *Store) Private(ask *registry.Ask, now registry.Millis) (*View, error) {
 	case rec.Op == nil: // a tombstone
 		return nil, cmp.Or(s.checkHome(ask.Iss, rec), registry.Errorf(registry.Gone, "%s is %s", ask.Iss, rec.lineage.Status))
 	}
+
 	if err := ask.Check(policy.Country, now, &registry.Record{Rotation: rec.Rotation}); err != nil {
 		return nil, err
 	}
+
 	v, err := s.view(rec, Stamp{})
 	if err != nil {
 		return nil, err
@@ -40,6 +42,7 @@ func (s *Store) Private(ask *registry.Ask, now registry.Millis) (*View, error) {
 			return nil, err
 		}
 	}
+
 	// Add the disclosures that a recovery could still restore.
 	kept, err := keptStrands(committed{s.db}, rec)
 	if err != nil {

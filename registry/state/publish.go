@@ -73,12 +73,14 @@ func (a *applier) applyCheckpoint(c *Command) (Result, error) {
 	if err != nil {
 		return Result{}, c.unreadable(err)
 	}
+
 	// A checkpoint must not share its Raft entry with a seal. A seal can commit parts of the log before its entry is
 	// committed. A node that replays the entry after a crash would then find the log ahead of the checkpoint, and
 	// reject a command that the other nodes accepted.
 	if len(a.batch.Commands) != 1 {
 		return Result{}, registry.Errorf(registry.Invalid, "internal error: a checkpoint must be the only command in its Raft entry")
 	}
+
 	t := *a.pending.trees
 	if !a.pending.sealed() || p.Size != t.Log.Size() {
 		return Result{}, registry.Errorf(registry.Conflict,
@@ -89,6 +91,7 @@ func (a *applier) applyCheckpoint(c *Command) (Result, error) {
 		return Result{}, fmt.Errorf("the log of this node has the root hash %s at size %d, but a majority of the voters has %s: %s",
 			t.Log.Root(), p.Size, p.Root, IfRootDiffers)
 	}
+
 	if err := a.addSealProof(p); err != nil {
 		return Result{}, err
 	}
@@ -109,6 +112,7 @@ func (s *Store) addSealProof(p *Publication) error {
 	if err != nil {
 		return err
 	}
+
 	root, epoch, _ := seal.Seal()
 	p.seal = proof.Seal{Root: proof.Bytes32(root), Epoch: epoch, Time: registry.Millis(seal.Time())}
 	p.Epoch = epoch
@@ -130,6 +134,7 @@ func (s *Store) loadPublications(into *visibleState) error {
 			return fmt.Errorf("cannot read the published checkpoint: %w", err)
 		}
 	}
+
 	p := into.publication
 	t := into.trees
 	if p == nil {
@@ -141,6 +146,7 @@ func (s *Store) loadPublications(into *visibleState) error {
 	if t.Log.Size()-p.Size > maxRewind {
 		return nil
 	}
+
 	since, err := readLeaves(s.db, uint64(p.Size), uint64(t.Log.Size()))
 	if err != nil {
 		return err
@@ -208,6 +214,7 @@ func (l Log) Unpublished(host string) (c proof.Checkpoint, ok bool) {
 	if !cur.sealed() || cur.publication != nil && cur.publication.Size == log.Size() {
 		return c, false
 	}
+
 	// The origin omits the epoch only if the journal was certainly never restored. That is unknown for a journal with
 	// entries from level 1, which did not record restores.
 	suffix := present.Number
@@ -229,6 +236,7 @@ func (l Log) Holds(size int64, root merkle.Hash) error {
 	if err == nil {
 		return nil
 	}
+
 	var head proof.Checkpoint
 	head.Size, head.Root = l.Head()
 	if size > 0 && size <= head.Size {
@@ -294,6 +302,7 @@ func (l Log) PendingTile(t merkle.Tile) ([]byte, error) {
 			"that part of the log has not been sealed for a checkpoint",
 			t.Path())
 	}
+
 	if t.Level == merkle.Entries {
 		from := uint64(t.Index) * 256
 		leaves, err := readLeaves(l.s.db, from, from+uint64(t.Width))
@@ -303,6 +312,7 @@ func (l Log) PendingTile(t merkle.Tile) ([]byte, error) {
 		}
 		return entries, err
 	}
+
 	hashes, err := trees.Tiles{Reader: l.s.db}.Tile(t)
 	size := t.Width * len(merkle.Hash{})
 	if err == nil && len(hashes) < size {

@@ -54,6 +54,7 @@ func lineageToRow(l registry.Lineage) lineageRow {
 	if l.Head != l.ID.Create() {
 		row.Head = digestBytes(l.Head)
 	}
+
 	for i, s := range l.Stack {
 		row.Stack[i] = stackRow{Op: digestBytes(s.Op), Act: codeOf(actCodes, s.Act), Seq: s.Seq, Time: s.Time,
 			Signer: s.Signer, Base: s.Base, Strong: s.Strong, First: s.First}
@@ -64,6 +65,7 @@ func lineageToRow(l registry.Lineage) lineageRow {
 			row.Recent[i].Act |= undoneBit
 		}
 	}
+
 	for _, m := range l.Moves {
 		row.Moves = append(row.Moves, lineageMove{Seq: m.Seq, To: m.To, Closed: m.Closed, Arrived: m.Arrived})
 	}
@@ -88,6 +90,7 @@ func (row *lineageRow) lineage(id registry.ID) (*registry.Lineage, error) {
 			return nil, err
 		}
 	}
+
 	for _, s := range row.Stack {
 		standing := registry.Standing{Seq: s.Seq, Time: s.Time, Signer: s.Signer, Base: s.Base, Strong: s.Strong, First: s.First}
 		if standing.Op, err = opIDOf(s.Op); err != nil {
@@ -98,6 +101,7 @@ func (row *lineageRow) lineage(id registry.ID) (*registry.Lineage, error) {
 		}
 		l.Stack = append(l.Stack, standing)
 	}
+
 	for _, c := range row.Recent {
 		counted := registry.Counted{Time: c.Time, Undone: c.Act&undoneBit != 0}
 		if counted.Act, err = ofCode(actCodes, c.Act&^undoneBit); err != nil {
@@ -105,6 +109,7 @@ func (row *lineageRow) lineage(id registry.ID) (*registry.Lineage, error) {
 		}
 		l.Recent = append(l.Recent, counted)
 	}
+
 	for _, m := range row.Moves {
 		l.Moves = append(l.Moves, registry.Move{Seq: m.Seq, To: m.To, Closed: m.Closed, Arrived: m.Arrived})
 	}
@@ -222,6 +227,7 @@ func (rec *record) inForce() (*registry.Record, error) {
 	if rec == nil || rec.Op == nil {
 		return nil, nil
 	}
+
 	if rec.lineage.Kind == registry.Organisation {
 		op, err := rec.Op.operation()
 		if err != nil {

@@ -183,6 +183,7 @@ func (r *rowReader) head(major byte, limit uint64) (n uint64) {
 	if r.failed {
 		return 0
 	}
+
 	// The low 5 bits are the argument itself if below 24. From 24 to 27, it follows in 1, 2, 4 or 8 bytes.
 	n = uint64(r.raw[at] & 31)
 	r.expect(r.raw[at]>>5 == major && n < 28)
@@ -193,6 +194,7 @@ func (r *rowReader) head(major byte, limit uint64) (n uint64) {
 			n = n<<8 | uint64(b)
 		}
 	}
+
 	r.expect(n <= limit)
 	if r.failed {
 		return 0

@@ -25,21 +25,25 @@ const maxSingleKeys = 256
 func (s *Store) CompactErased(ctx context.Context) error {
 	s.scrubbing.Lock()
 	defer s.scrubbing.Unlock()
+
 	rows, err := s.scrubQueue()
 	if err != nil || len(rows) == 0 {
 		return err
 	}
+
 	// Flushes and compactions keep everything that an open snapshot can read. So first wait until the
 	// snapshots that can read the erased data are closed.
 	if err := waitGroup(ctx, s.snaps.older()); err != nil {
 		return fmt.Errorf("cannot compact erased data while waiting for readers to finish: %w", err)
 	}
+
 	keys := make([][]byte, len(rows))
 	for i, row := range rows {
 		keys[i] = row[scrubPrefix:]
 	}
 	slices.SortFunc(keys, bytes.Compare)
 	keys = slices.CompactFunc(keys, bytes.Equal)
+
 	if err := s.rewrite(ctx, keys); err != nil {
 		return err
 	}
@@ -51,6 +55,7 @@ func (s *Store) CompactErased(ctx context.Context) error {
 			return fmt.Errorf("cannot compact erased data: %w", plainError(err))
 		}
 	}
+
 	if err := s.waitDeleted(ctx); err != nil {
 		return fmt.Errorf("cannot compact erased data while waiting for old files to be deleted: %w", err)
 	}
@@ -65,6 +70,7 @@ func (s *Store) scrubQueue() ([][]byte, error) {
 		return nil, fmt.Errorf("cannot read the queue of erased data to wipe: %w", err)
 	}
 	defer it.Close()
+
 	var rows [][]byte
 	for it.First(); it.Valid(); it.Next() {
 		if len(it.Key()) > scrubPrefix {
@@ -94,6 +100,7 @@ func (s *Store) rewriteChunk(keys [][]byte) error {
 	defer s.applying.Unlock()
 	batch := s.db.NewBatch()
 	defer batch.Close()
+
 	for _, k := range keys {
 		found, err := committed{s.db}.view(k, func(v []byte) error { return batch.Set(k, v, nil) })
 		if err == nil && !found {

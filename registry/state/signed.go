@@ -23,11 +23,14 @@ func signedCommand[T registry.Signed](spec commandSpec, parse, replay func([]byt
 		}
 		return o, nil
 	}
+
 	spec.validate = func(in inputs, o registry.Signed) (outcome, error) { return validate(in, o.(T)) }
+
 	spec.apply = func(a *applier, c *Command) (Result, error) {
 		if a.pending.policy == nil && c.Type != PolicyCommand {
 			return Result{}, noPolicy()
 		}
+
 		o, parsed := c.object.(T) // parsed only on the node that proposed the command
 		var err error
 		if !parsed {
@@ -39,6 +42,7 @@ func signedCommand[T registry.Signed](spec commandSpec, parse, replay func([]byt
 		if err != nil {
 			return Result{}, c.unreadable(err)
 		}
+
 		in := a.inputs()
 		in.issuer, err = loadIssuer(in, o)
 		if err != nil {

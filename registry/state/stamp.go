@@ -50,6 +50,7 @@ func (st *Stamp) include(x slotVersion) {
 			return
 		}
 	}
+
 	if st.n < len(st.inline) {
 		st.inline[st.n] = x
 	} else {
@@ -67,6 +68,7 @@ func (s *Store) Current(st Stamp) bool {
 	if st.n == 0 {
 		return false
 	}
+
 	for _, x := range st.inline[:min(st.n, len(st.inline))] {
 		if s.versions[x.slot].Load() != x.version {
 			return false

@@ -19,6 +19,7 @@ func knownStatement(r reader, name registry.OpID) (*Result, error) {
 	if err != nil || !found {
 		return nil, err
 	}
+
 	rec, err := loadRecord(r, row.ID.id())
 	if err != nil || rec == nil || rec.lineage.Status == registry.Erased { // erased, but the row is not purged yet
 		return nil, err
@@ -32,6 +33,7 @@ func (a *applier) addStatement(s *registry.Statement, about ref, key []byte, e e
 	e.message = s.Message()
 	position, now := a.appendEntry(e)
 	res := Result{ID: about.id(), Op: s.Name, Seq: e.seq, Position: position}
+
 	if err := a.w.addRow(key, &statementRow{Message: messageParts(e.message), Position: position, Time: now}); err != nil {
 		return res, err
 	}
@@ -47,6 +49,7 @@ func (a *applier) firstUnused(count uint64, key func(count uint64) []byte) (uint
 		failed = errors.Join(failed, err)
 		return found
 	}
+
 	end := 0
 	for used(end) {
 		end = 2*end + 1

@@ -13,6 +13,7 @@ func validateStatus(in inputs, st *registry.StatusStatement) (outcome, error) {
 	if known, err := knownStatement(in, st.Name); known != nil || err != nil {
 		return outcome{known: known}, err
 	}
+
 	org, err := loadRecord(in, st.Sub)
 	if err != nil {
 		return outcome{}, err
@@ -74,14 +75,17 @@ func (a *applier) applyStatus(st *registry.StatusStatement, org *record, next re
 	if err != nil {
 		return res, err
 	}
+
 	if row.Standing != next.Status {
 		row.Since = a.now
 	}
 	row.accredit(next)
+
 	// The standing equals the statement's status. That holds for active too, because Accreditation.Check has verified
 	// that the accredited version matches the record in force.
 	row.Standing = next.Status
 	row.Count = count + 1
+
 	org.Position = res.Position
 	a.markChanged(org.ref)
 	return res, a.w.setRow(org.ref.key(), &org.recordRow)

@@ -73,6 +73,7 @@ func Open(dir string, o Options) (*Store, error) {
 		d.close()
 		return nil, fmt.Errorf("cannot open the state in %s: %w", dir, plainError(err))
 	}
+
 	s := &Store{
 		home:     o.Home,
 		foreign:  o.Foreign,
@@ -85,6 +86,7 @@ func Open(dir string, o Options) (*Store, error) {
 		chunk:    logChunk,
 	}
 	s.notifier.notify(true, true, true) // creates the channels
+
 	if err := s.load(); err != nil {
 		d.close()
 		return nil, errors.Join(fmt.Errorf("cannot open the state in %s: %w", dir, err), db.Close())
@@ -109,12 +111,14 @@ func (s *Store) load() error {
 			return fmt.Errorf("row %s: %w", row.key, err)
 		}
 	}
+
 	if cur.counters.Level > MaxLevel {
 		return &UnknownVersionError{"state level", uint64(cur.counters.Level), MaxLevel}
 	}
 	if err := checkJournalEnd(s.db, cur.counters.NextPosition); err != nil {
 		return err
 	}
+
 	var err error
 	if cur.counters.Policy > 0 {
 		cur.policy, cur.policyName, err = loadPolicy(r, cur.counters.Policy)
@@ -129,6 +133,7 @@ func (s *Store) load() error {
 	if err := s.loadLog(cur); err != nil {
 		return err
 	}
+
 	w := &s.writer
 	*w = writer{
 		db:      &bloomReader{db: s.db},
@@ -193,11 +198,13 @@ func (s *Store) Flush() error {
 	if s.readOnly {
 		return nil
 	}
+
 	failing, _ := s.disk.state()
 	done, err := s.db.AsyncFlush()
 	if err != nil {
 		return fmt.Errorf("cannot flush the state: %w", err)
 	}
+
 	select {
 	case <-done:
 		return nil
@@ -241,6 +248,7 @@ func (s *Store) Configuration() (data []byte, index uint64) {
 func (s *Store) SetConfiguration(data []byte, index uint64) error {
 	s.applying.Lock()
 	defer s.applying.Unlock()
+
 	cur := *s.visible.Load()
 	cur.configuration = configurationRow{Index: index, Data: data}
 	value, err := encodeRow(&cur.configuration)

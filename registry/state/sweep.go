@@ -53,6 +53,7 @@ func (a *applier) removeSalt(position uint64) error {
 	if err != nil || row.entry.Salt == nil {
 		return err
 	}
+
 	row.entry.Salt = nil
 	a.w.scrub(key)
 	return a.w.set(key, row.encode())
@@ -68,6 +69,7 @@ func (a *applier) sweep() error {
 		if len(keys) == 0 {
 			break
 		}
+
 		for _, key := range keys {
 			if a.budget <= 0 {
 				return nil
@@ -208,6 +210,7 @@ func (w *writer) dueBefore(now registry.Millis, limit int) ([][]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	w.firstDue = noneDue
 	if len(keys) > 0 {
 		w.firstDue, _, _, _, _ = dueParts(keys[0])
@@ -230,6 +233,7 @@ func firstDue(r pebble.Reader) (registry.Millis, error) {
 	if err != nil {
 		return 0, fmt.Errorf("cannot read the scheduled tasks: %w", err)
 	}
+
 	defer it.Close()
 	if !it.First() {
 		return noneDue, plainError(it.Error())

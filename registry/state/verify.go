@@ -21,6 +21,7 @@ func scan(ctx context.Context, r pebble.Reader, f func(key, value []byte) error)
 	if err != nil {
 		return fmt.Errorf("cannot scan the state: %w", err)
 	}
+
 	n := 0
 	for it.First(); it.Valid() && err == nil; it.Next() {
 		if replicated(it.Key()[0]) {
@@ -43,11 +44,13 @@ func scan(ctx context.Context, r pebble.Reader, f func(key, value []byte) error)
 func (s *Store) VerifyContent(ctx context.Context) error {
 	snap := s.snapshot()
 	defer snap.close()
+
 	var applied appliedRow
 	_, err := committed{snap.Snapshot}.view(keyApplied, func(v []byte) error { return decodeRow(v, &applied) })
 	if err != nil {
 		return fmt.Errorf("verify the state: %w", err)
 	}
+
 	var sum contentHash
 	var h [32]byte
 	var scratch []byte
@@ -64,6 +67,7 @@ func (s *Store) VerifyContent(ctx context.Context) error {
 			"but the recorded checksum is %x",
 			applied.Index, sum.bytes(), applied.Content)
 	}
+
 	if err := verifyLog(ctx, snap.Snapshot); err != nil {
 		return fmt.Errorf("verify the log at index %d: %w", applied.Index, err)
 	}

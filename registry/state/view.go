@@ -86,6 +86,7 @@ func (s *Store) Record(id registry.ID) (*View, error) {
 	if !ok {
 		return nil, notFound(id)
 	}
+
 	stamp := s.stamp(ref)
 	rec, err := loadRecord(committed{s.db}, id)
 	if err != nil {
@@ -122,6 +123,7 @@ func (s *Store) view(rec *record, stamp Stamp) (*View, error) {
 	if l.Status == registry.Erased || l.Status == registry.Moved {
 		return v, nil
 	}
+
 	if policy := s.Policy(); policy != nil {
 		v.FinalAt, _ = l.FinalAt(policy.Window())
 	}
@@ -131,6 +133,7 @@ func (s *Store) view(rec *record, stamp Stamp) (*View, error) {
 	v.Rotation = rec.Rotation
 	v.Keys = keysOf(rec.Keys)
 	v.RecordJSON = rec.Op.recordJSON()
+
 	if l.Kind == registry.Organisation {
 		return v, v.organisation(committed{s.db}, rec, rec.Op)
 	}
@@ -184,6 +187,7 @@ func (s *Store) addStrand(v *View, rec *record, row *strandRow) error {
 	if err != nil {
 		return err
 	}
+
 	sv := StrandView{Disclosure: row.disclosure()}
 	sv.Acceptance, err = s.validAcceptance(rec, row, p)
 	if err != nil {
@@ -220,6 +224,7 @@ func (s *Store) RecordAtTime(id registry.ID, t registry.Millis) (*View, error) {
 		if t >= rec.lineage.Updated {
 			return rec.lineage.Seq, nil
 		}
+
 		var failed error
 		n := sort.Search(int(rec.lineage.Seq)+1, func(i int) bool { // times rise with seq
 			row, err := operationAt(r, rec, uint64(i))
@@ -236,6 +241,7 @@ func (s *Store) viewOfVersion(id registry.ID, find func(reader, *record) (uint64
 	if !ok {
 		return nil, notFound(id)
 	}
+
 	stamp := s.stamp(ref)
 	snap := s.snapshot()
 	defer snap.close()
@@ -247,6 +253,7 @@ func (s *Store) viewOfVersion(id registry.ID, find func(reader, *record) (uint64
 	if rec == nil {
 		return nil, cmp.Or(s.checkHome(id, nil), notFound(id))
 	}
+
 	if rec.lineage.Status == registry.Erased || rec.lineage.Status == registry.Moved {
 		return s.view(rec, stamp)
 	}
@@ -274,6 +281,7 @@ func (s *Store) viewAt(r committed, rec *record, seq uint64, stamp Stamp) (*View
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", rec.id, err)
 	}
+
 	l := rec.lineage
 	v := &View{
 		ID: rec.id, Kind: l.Kind, Status: registry.Active, Head: l.Head, Seq: l.Seq, Created: l.Created, Updated: l.Updated,
@@ -291,6 +299,7 @@ func (s *Store) viewAt(r committed, rec *record, seq uint64, stamp Stamp) (*View
 	if err != nil {
 		return nil, err
 	}
+
 	if l.Kind == registry.Organisation {
 		return v, v.organisation(r, rec, carrier)
 	}

@@ -51,6 +51,7 @@ func (p *bloomReader) view(key []byte, f func([]byte) error) (found bool, err er
 			return false, fmt.Errorf("cannot read the state: %w", plainError(err))
 		}
 	}
+
 	if !p.it.SeekPrefixGE(key) {
 		if err := p.it.Error(); err != nil {
 			return false, fmt.Errorf("cannot read the state: %w", plainError(err))
@@ -116,6 +117,7 @@ func (w *writer) row(key []byte) (*overlayRow, error) {
 	if o := space[string(key)]; o != nil {
 		return o, nil
 	}
+
 	o := new(overlayRow)
 	_, err := w.db.view(key, func(v []byte) error {
 		o.value = bytes.Clone(v)
@@ -196,11 +198,13 @@ func (w *writer) updateHashes(key, before, now []byte) {
 		h, w.scratch = rowHash(w.scratch, key, before)
 		w.content.sub(h)
 	}
+
 	if now == nil {
 		h, w.scratch = rowHash(w.scratch, key, nil)
 		w.chain = chained(w.chain, deletedRow, h)
 		return
 	}
+
 	h, w.scratch = rowHash(w.scratch, key, now)
 	w.content.add(h)
 	w.chain = chained(w.chain, wroteRow, h)
@@ -247,11 +251,13 @@ func (w *writer) keysFrom(start, prefix []byte, limit int) ([][]byte, error) {
 		}
 	}
 	slices.Sort(written)
+
 	it, err := w.scan.NewIter(&pebble.IterOptions{LowerBound: start, UpperBound: prefixEnd(prefix)})
 	if err != nil {
 		return nil, err
 	}
 	defer it.Close()
+
 	// Merge them with the committed keys.
 	var keys [][]byte
 	valid := it.First()
@@ -278,12 +284,14 @@ func (w *writer) commit(db *pebble.DB) error {
 	if err := w.setRow(keyApplied, &w.applied); err != nil {
 		return err
 	}
+
 	size := w.size
 	if w.trees != nil {
 		size += w.trees.Len()
 	}
 	batch := db.NewBatchWithSize(size)
 	defer batch.Close()
+
 	for _, space := range w.rows {
 		for _, key := range slices.Sorted(maps.Keys(space)) { // Pebble inserts sorted keys faster
 			var err error

@@ -27,6 +27,7 @@ func (s *Store) ZoneProposal(z registry.ZoneVersion) (Proposal, error) {
 	if level := s.Level(); level < zoneLevel {
 		return Proposal{}, levelTooLow("a version of the root zone", zoneLevel, level)
 	}
+
 	_, err := registry.ParseZoneVersion(z.Text())
 	if err == nil {
 		_, _, err = validateZone(committed{s.db}, s.Policy(), z)
@@ -48,6 +49,7 @@ func validateZone(r reader, policy *registry.Policy, z registry.ZoneVersion) (co
 	if err != nil {
 		return 0, last, err
 	}
+
 	if before, _ := registry.ParseZoneVersion(last.Text); !z.After(before) {
 		err = registry.Errorf(registry.Conflict, "the registry has already logged the root zone version %s: "+
 			"expected a higher version", last.Text)
@@ -73,6 +75,7 @@ func (a *applier) applyZone(c *Command) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
+
 	var salt [32]byte
 	row := journalRow{object: &objectRef{seq: count}, entry: JournalEntry{
 		Type: registry.EntryZone, Subject: registry.SubjectKey(merkle.ZoneKey()), Seq: count, Time: a.now,

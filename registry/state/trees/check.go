@@ -19,12 +19,14 @@ func Check(ctx context.Context, r pebble.Reader, journal func(from int64) ([]mer
 	if err != nil {
 		return err
 	}
+
 	var rebuilt merkle.Log
 	var last merkle.Leaf
 	for rebuilt.Size() < stored.Log.Size() {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
+
 		leaves, err := journal(rebuilt.Size())
 		if err != nil {
 			return err
@@ -34,6 +36,7 @@ func Check(ctx context.Context, r pebble.Reader, journal func(from int64) ([]mer
 			return fmt.Errorf("the database is inconsistent: the log has %d leaves, but the journal has only %d entries",
 				stored.Log.Size(), rebuilt.Size())
 		}
+
 		var pieces []merkle.Piece
 		rebuilt, pieces = rebuilt.Append(leaves...)
 		last = leaves[len(leaves)-1]
@@ -43,6 +46,7 @@ func Check(ctx context.Context, r pebble.Reader, journal func(from int64) ([]mer
 			}
 		}
 	}
+
 	if err := stored.checkMap(ctx, r, last); err != nil {
 		return err
 	}
@@ -56,6 +60,7 @@ func checkPiece(r pebble.Reader, p merkle.Piece) error {
 	if err != nil {
 		return err
 	}
+
 	from := p.At * len(merkle.Hash{})
 	if len(hashes) < from+len(p.Hashes) || !bytes.Equal(hashes[from:][:len(p.Hashes)], p.Hashes) {
 		return fmt.Errorf("the database is inconsistent: the hash block %s of the log does not match the journal", tile.Path())
@@ -84,6 +89,7 @@ func (t Trees) checkMap(ctx context.Context, r pebble.Reader, last merkle.Leaf) 
 		return err
 	}
 	defer rows.close()
+
 	rebuilt, err := merkle.BuildMap(t.Map.Size(), cancelableRows{rows, ctx}, nil)
 	switch {
 	case err != nil:

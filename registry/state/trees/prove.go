@@ -24,6 +24,7 @@ func Prove(r pebble.Reader, m merkle.Map, subject merkle.Key) (merkle.Opening, [
 	if err := errors.Join(err, rows.close()); err != nil {
 		return merkle.Opening{}, nil, fmt.Errorf("cannot build a proof from the Merkle map: %w", err)
 	}
+
 	opening, err := merkle.CheckSubject(proof, m.Root(), subject)
 	return opening, proof, err
 }
@@ -99,11 +100,13 @@ func (t Trees) checkLink(r pebble.Reader, key, link []byte) error {
 	if len(link) != linkSize || len(key) < 8 {
 		return damaged
 	}
+
 	before := merkle.Opening{Count: binary.BigEndian.Uint64(key[len(key)-8:]), Chain: merkle.Hash(link)}
 	leaf, err := merkle.ParseLeaf(link[len(before.Chain):])
 	if err != nil || !bytes.Equal(key, linkKey(leaf.Subject(), before.Count)) {
 		return damaged
 	}
+
 	// The next chain is in the following link or, for the strand's last leaf, in the map.
 	next, _, err := Prove(r, t.Map, leaf.Subject())
 	if err == nil && next.Count > before.Count+1 {

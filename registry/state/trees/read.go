@@ -25,6 +25,7 @@ func (r Tiles) Tile(t merkle.Tile) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", t.Path(), err)
 	}
+
 	var hashes []byte
 	for ok := it.First(); ok && err == nil; ok = it.Next() {
 		if at := int(it.Key()[len(from)]); at*len(merkle.Hash{}) != len(hashes) {

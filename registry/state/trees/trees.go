@@ -54,6 +54,7 @@ func Load(r pebble.Reader) (Trees, error) {
 	if err := closer.Close(); err != nil {
 		return Trees{}, fmt.Errorf("cannot read the log: %w", err)
 	}
+
 	if len(head) != headSize {
 		return Trees{}, fmt.Errorf("the stored Merkle log is damaged: its head row has %d bytes: expected %d",
 			len(head), headSize)
@@ -72,6 +73,7 @@ func Load(r pebble.Reader) (Trees, error) {
 			"but the recorded root is %s",
 			t.Log.Root(), size, logRoot)
 	}
+
 	t.Map, err = loadMap(r, size)
 	if err != nil {
 		return Trees{}, fmt.Errorf("cannot read the Merkle map: %w", err)
@@ -101,6 +103,7 @@ func (t Trees) Seal(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, epoc
 	if err != nil {
 		return Trees{}, merkle.Leaf{}, err
 	}
+
 	seal, err := merkle.NewSeal(next.Map.Root(), epoch, time)
 	if err != nil {
 		return Trees{}, merkle.Leaf{}, err
@@ -117,6 +120,7 @@ func (t Trees) add(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, size 
 	if err != nil {
 		return Trees{}, fmt.Errorf("cannot update the Merkle map: %w", err)
 	}
+
 	rows, err := openRows(r)
 	if err != nil {
 		return Trees{}, fmt.Errorf("cannot update the Merkle map: %w", err)
@@ -143,6 +147,7 @@ func (t Trees) changes(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, s
 	if err != nil {
 		return nil, err
 	}
+
 	var changes []merkle.Change
 	for len(bySubject) > 0 && err == nil {
 		subject := bySubject[0].Subject()
@@ -151,6 +156,7 @@ func (t Trees) changes(r pebble.Reader, b *pebble.Batch, leaves []merkle.Leaf, s
 		if it.SeekPrefixGE(key) {
 			row = slices.Clone(it.Value())
 		}
+
 		opening := row.At(t.Log.Size())
 		for ; len(bySubject) > 0 && bySubject[0].Subject() == subject; bySubject = bySubject[1:] {
 			err = errors.Join(err, saveLink(b, opening, bySubject[0]))
