@@ -1,11 +1,7 @@
 package state
 
 import (
-	"fmt"
-	"slices"
-
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/jws"
 )
 
 // This file validates operations, the signed changes of a record. The leader's Check and ApplyBatch run the same code
@@ -73,19 +69,6 @@ func validateOperation(in inputs, op *registry.Operation) (outcome, error) {
 	return outcome{apply: func(a *applier) (Result, error) { return a.applyOperation(valid) }}, err
 }
 
-// loadRecord returns a record, or nil without an error if there is none.
-func loadRecord(r reader, id registry.ID) (rec *record, err error) {
-	ref, ok := refOf(id)
-	if !ok {
-		return nil, nil
-	}
-	_, err = r.view(ref.key(), func(v []byte) (err error) {
-		rec, err = decodeRecord(ref, v)
-		return err
-	})
-	return rec, err
-}
-
 // knownOperation detects a duplicate: it returns the original result if op was accepted before, and nil otherwise.
 //
 // For an erased record, only the erase operation itself is recognised. A client that missed the answer to its erasure
@@ -115,106 +98,4 @@ func knownOperation(r reader, rec *record, op *registry.Operation) (*Result, err
 	}
 	known.Position = row.Position
 	return known, nil
-}
-
-// operationAt reads one of the record's operations. It fails if there is none with this seq.
-func operationAt(r reader, rec *record, seq uint64) (*operationRow, error) {
-	if seq == rec.lineage.RecordSeq {
-		return rec.Op, nil
-	}
-
-	row := new(operationRow)
-	found, err := r.view(rec.ref.operation(seq), func(v []byte) error { return decodeRow(v, row) })
-	if err == nil && !found {
-		err = fmt.Errorf("the database is inconsistent: a row is missing")
-	}
-	if err == nil {
-		err = row.check()
-	}
-	if err == nil && row.Position == carriedPosition { // accepted abroad: report the position of the arrival
-		var move moveRow
-		move, err = loadMove(r, rec.ref, rec.arrivals()-1)
-		row.Position = move.Position
-	}
-
-	if err != nil {
-		return nil, fmt.Errorf("operation %d of %s: %w", seq, rec.id, err)
-	}
-	return row, nil
-}
-
-// recordAt returns the version of the record that operation seq contains.
-func recordAt(r reader, rec *record, seq uint64) (*registry.Record, error) {
-	row, err := operationAt(r, rec, seq)
-	if err != nil {
-		return nil, err
-	}
-
-	op, err := row.operation()
-	if err != nil {
-		return nil, fmt.Errorf("operation %d of %s: %w", seq, rec.id, err)
-	}
-	if op.Record == nil {
-		return nil, fmt.Errorf("the database is inconsistent: operation %d of %s should contain a version of the record, "+
-			"but does not", seq, rec.id)
-	}
-	return op.Record, nil
-}
-
-// heldAt returns the record's stored disclosure with digest d, or nil. A disclosure that has expired by now counts as
-// missing, even if the sweep has not removed it yet.
-func heldAt(r reader, rec *record, d registry.Digest, now registry.Millis) (*strandRow, error) {
-	if s := rec.strand(d); s != nil {
-		return s, nil
-	}
-
-	if rec.Kept == 0 {
-		return nil, nil
-	}
-
-	kept, err := loadKept(r, rec.ref, d)
-	if err != nil || kept == nil || kept.Until < now {
-		return nil, err
-	}
-	return &kept.Strand, nil
-}
-
-// loadKept reads a row of spaceDisclosure. It returns nil without an error if there is none.
-func loadKept(r reader, ref ref, d registry.Digest) (*keptRow, error) {
-	row := new(keptRow)
-	found, err := r.view(ref.disclosure(d.Bytes()), func(v []byte) error { return decodeRow(v, row) })
-	if err != nil || !found {
-		return nil, err
-	}
-	return row, nil
-}
-
-// strand returns a disclosed strand of the record in force, or nil.
-func (rec *record) strand(d registry.Digest) *strandRow {
-	if rec.digests == nil {
-		for i := range rec.Strands {
-			rec.digests = append(rec.digests, rec.Strands[i].digest())
-		}
-	}
-	if i := slices.Index(rec.digests, d); i >= 0 {
-		return &rec.Strands[i]
-	}
-	return nil
-}
-
-func (s *strandRow) digest() registry.Digest { return digestOf(jws.EncodeBase64(s.Plain)) }
-
-// findOperation returns the seq of the record's operation with this name.
-func findOperation(r reader, rec *record, op registry.OpID) (seq uint64, found bool, err error) {
-	switch op {
-	case rec.id.Create():
-		return 0, true, nil
-	case rec.lineage.Head:
-		return rec.lineage.Seq, true, nil
-	case rec.opName():
-		return rec.lineage.RecordSeq, true, nil
-	}
-
-	found, err = r.view(rec.ref.version(op), func(v []byte) error { return decodeRow(v, &seq) })
-	return seq, found, err
 }
