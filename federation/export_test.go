@@ -6,4 +6,4 @@ import "net/http"
 var RootsUpTo = rootsUpTo
 
 // SetTransport replaces the transport for the sources.
-func (f *Follower) SetTransport(t http.RoundTripper) { f.open = t }
+func (f *Follower) SetTransport(t http.RoundTripper) { f.unguarded = t }

@@ -46,21 +46,21 @@ type Config struct {
 // Follower has the newest zone that it has verified, and never steps back. It is a resolver.Trust, and safe
 // for concurrent use.
 type Follower struct {
-	config        Config
-	open, guarded http.RoundTripper
-	zone          atomic.Pointer[Zone] // stored only under mu
-	behind        chan struct{}        // holds a value when a registry was seen to follow a later zone
-	outdated      atomic.Bool          // the same, until the next Refresh
-	trouble       atomic.Bool          // the directory was damaged or could not be written, when that was last tried
-	missed        missedKeys
+	config             Config
+	unguarded, guarded http.RoundTripper
+	zone               atomic.Pointer[Zone] // stored only under mu
+	wake               chan struct{}        // holds a value when a registry was seen to follow a later zone
+	outdated           atomic.Bool          // the same, until the next Refresh
+	copyFailed         atomic.Bool          // the directory was damaged or could not be written, when that was last tried
+	missingKeys        missingKeys
 
-	mu    sync.Mutex // held with the lock of the directory, and never while a source is asked
-	roots files      // from the pinned root to the newest trusted one; the directory may lack some
+	mu    sync.Mutex   // held with the lock of the directory, and never while a source is asked
+	roots memorySource // from the pinned root to the newest trusted one; the directory may lack some
 }
 
 // NewFollower does no I/O: call Load or Refresh. The error's kind is Invalid.
 func NewFollower(c Config) (*Follower, error) {
-	if _, err := Roots(context.Background(), c.Root, files(nil)); err != nil {
+	if _, err := Roots(context.Background(), c.Root, memorySource(nil)); err != nil {
 		return nil, invalid("%v", err)
 	}
 	if c.Now == nil {
@@ -72,8 +72,8 @@ func NewFollower(c Config) (*Follower, error) {
 	} else if c.ProxyAll {
 		guarded = fetch.NewProxiedTransport
 	}
-	return &Follower{config: c, open: outbound.New(c.TLS), guarded: guarded(c.TLS), behind: make(chan struct{}, 1),
-		missed: missedKeys{turn: make(chan struct{}, 1)}}, nil
+	return &Follower{config: c, unguarded: outbound.New(c.TLS), guarded: guarded(c.TLS), wake: make(chan struct{}, 1),
+		missingKeys: missingKeys{sem: make(chan struct{}, 1)}}, nil
 }
 
 // Zone returns the zone, which may have expired. It is nil before the first was verified.
@@ -86,14 +86,14 @@ func (f *Follower) Dir() Dir { return f.config.Dir }
 // public addresses, by HTTPS.
 func (f *Follower) Transport() http.RoundTripper {
 	if z := f.Zone(); z != nil && z.Test {
-		return f.open
+		return f.unguarded
 	}
 	return f.guarded
 }
 
 // Close closes the idle connections.
 func (f *Follower) Close() {
-	for _, t := range []http.RoundTripper{f.open, f.guarded} {
+	for _, t := range []http.RoundTripper{f.unguarded, f.guarded} {
 		(&http.Client{Transport: t}).CloseIdleConnections()
 	}
 }
@@ -102,7 +102,7 @@ func (f *Follower) Close() {
 const DefaultTimeout = 10 * time.Second
 
 // otherSources is how many registries are asked if the configured sources have nothing fresh.
-const otherSources = 3
+const maxFallbackSources = 3
 
 // Refresh asks all sources. If none has a zone with a fresh timestamp, it also asks some of the zone's
 // registries. It returns nil if any of them had a good zone, unless another shows ErrSplit. The Follower
@@ -113,15 +113,15 @@ func (f *Follower) Refresh(ctx context.Context) error { return f.refresh(ctx, fa
 func (f *Follower) RefreshQuickly(ctx context.Context) error { return f.refresh(ctx, true) }
 
 // askSources asks the configured sources in turn, and returns their results. After 2 s it asks the next one too.
-func (f *Follower) askSources(ctx context.Context, quickly bool) []error {
+func (f *Follower) pollSources(ctx context.Context, quickly bool) []error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	errs := make([]error, len(f.config.Sources))
 	ended := make(chan error, len(f.config.Sources))
-	for i, place := range f.config.Sources {
+	for i, location := range f.config.Sources {
 		done := make(chan struct{})
 		go func() {
-			errs[i] = f.RefreshFrom(ctx, SourceAt(place, f.open))
+			errs[i] = f.RefreshFrom(ctx, SourceAt(location, f.unguarded))
 			close(done)
 			ended <- errs[i]
 		}()
@@ -141,7 +141,7 @@ func (f *Follower) askSources(ctx context.Context, quickly bool) []error {
 func (f *Follower) refresh(ctx context.Context, quickly bool) error {
 	before := f.Zone()
 	outdated := f.outdated.Swap(false)
-	errs := f.askSources(ctx, quickly)
+	errs := f.pollSources(ctx, quickly)
 	z := f.Zone()
 	outdated = outdated && before != nil && before.Version == z.Version
 	if z != nil && (outdated || !slices.ContainsFunc(errs, isGood) || z.Timestamp().Warning(f.config.Now()) != "") {
@@ -151,7 +151,7 @@ func (f *Follower) refresh(ctx context.Context, quickly bool) error {
 				others = append(others, c.Endpoints...)
 			}
 		}
-		for _, i := range rand.Perm(len(others))[:min(len(others), otherSources)] {
+		for _, i := range rand.Perm(len(others))[:min(len(others), maxFallbackSources)] {
 			errs = append(errs, f.RefreshFrom(ctx, SourceAt(strings.TrimSuffix(others[i], "/")+wire.PathZone, f.Transport())))
 		}
 	}
@@ -173,7 +173,7 @@ func (f *Follower) RefreshFrom(ctx context.Context, from Source) error {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(f.config.Timeout, DefaultTimeout))
 	defer cancel()
 	err := f.refreshOnce(ctx, from)
-	for err == errOvertaken && ctx.Err() == nil {
+	for err == errConcurrentRefresh && ctx.Err() == nil {
 		err = f.refreshOnce(ctx, from)
 	}
 	if err != nil {
@@ -186,9 +186,9 @@ func (f *Follower) RefreshFrom(ctx context.Context, from Source) error {
 func isGood(err error) bool { return err == nil || errors.Is(err, ErrNotStored) }
 
 // files is a Source in memory.
-type files []File
+type memorySource []File
 
-func (all files) Open(_ context.Context, name string) (io.ReadCloser, error) {
+func (all memorySource) Open(_ context.Context, name string) (io.ReadCloser, error) {
 	if i := slices.IndexFunc(all, func(f File) bool { return f.Name == name }); i >= 0 {
 		return io.NopCloser(bytes.NewReader(all[i].Text)), nil
 	}
@@ -196,14 +196,14 @@ func (all files) Open(_ context.Context, name string) (io.ReadCloser, error) {
 }
 
 // cached does not fetch the countries again while their hash is the same.
-type cached struct {
-	held *Zone
+type cachingSource struct {
+	current *Zone
 	Source
 }
 
-func (c cached) Open(ctx context.Context, name string) (io.ReadCloser, error) {
-	if c.held != nil && c.held.files[0].Name == name {
-		return files(c.held.files).Open(ctx, name)
+func (c cachingSource) Open(ctx context.Context, name string) (io.ReadCloser, error) {
+	if c.current != nil && c.current.files[0].Name == name {
+		return memorySource(c.current.files).Open(ctx, name)
 	}
 	return c.Source.Open(ctx, name)
 }
@@ -224,10 +224,10 @@ func (f *Follower) Run(ctx context.Context, every time.Duration, report func(err
 			f.Hurry()
 		}
 		due := time.After(every)
-		rested := time.After(min(every, leastRest))
+		rested := time.After(min(every, minRefreshInterval))
 		select {
 		case <-due:
-		case <-f.behind:
+		case <-f.wake:
 		case <-ctx.Done():
 		}
 		select {
@@ -242,7 +242,7 @@ func (f *Follower) Run(ctx context.Context, every time.Duration, report func(err
 func (f *Follower) Hurry() {
 	f.outdated.Store(true)
 	select {
-	case f.behind <- struct{}{}:
+	case f.wake <- struct{}{}:
 	default:
 	}
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // errLaterSpec says that a file follows a later major version of the TUF specification. Its kind is Unverifiable.
-var errLaterSpec = refused("this release reads only version 1 of TUF, so upgrade dcann")
+var errLaterSpec = unverifiable("this release reads only version 1 of TUF, so upgrade dcann")
 
 // checkSpec refuses a signed file unless its spec_version has the major version 1. Another major version may give the
 // same members another meaning. go-tuf does not check this. The error's kind is Unverifiable.
@@ -19,5 +19,5 @@ func checkSpec(name, specVersion string) error {
 	if n, _ := strconv.Atoi(major); n > 1 {
 		return fmt.Errorf("%s has spec_version %.20q: %w", name, specVersion, errLaterSpec)
 	}
-	return refused("%s has spec_version %.20q: expected 1.MINOR.PATCH", name, specVersion)
+	return unverifiable("%s has spec_version %.20q: expected 1.MINOR.PATCH", name, specVersion)
 }

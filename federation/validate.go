@@ -47,7 +47,7 @@ func (cs Countries) Validate() error {
 	}
 	v := validator{cs, map[string]string{}}
 	for i, a := range cs.Auditors {
-		if err := v.cosigner(a, fmt.Sprint("auditor ", i+1)); err != nil {
+		if err := v.checkCosigner(a, fmt.Sprint("auditor ", i+1)); err != nil {
 			return invalid("auditor %.80q: %v", a.Name(), err)
 		}
 	}
@@ -57,7 +57,7 @@ func (cs Countries) Validate() error {
 			return invalid("country %.8q follows %s in the zone: list each country once, sorted by code",
 				c.Code, cs.Countries[i-1].Code)
 		}
-		if err := cmp.Or(v.words(c), v.keys(c), v.quorum(c)); err != nil {
+		if err := cmp.Or(v.checkFields(c), v.checkKeys(c), v.checkQuorum(c)); err != nil {
 			return invalid("country %.8q: %v", c.Code, err)
 		}
 		if n := len(cs.TrustFile(c)); n > proof.MaxTrust && c.Serves() { // keys of ML-DSA-44 are long
@@ -73,7 +73,7 @@ type validator struct {
 	owners map[string]string // of public keys, and of the hosts in their names
 }
 
-func (v validator) words(c *Country) error {
+func (v validator) checkFields(c *Country) error {
 	if _, err := registry.ParseCountry(string(c.Code)); err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func (v validator) words(c *Country) error {
 		since, err = p.Since, cmp.Or(err, checkText("reason", p.Reason), checkText("decision", p.Decision))
 	}
 	for _, address := range c.Endpoints {
-		err = cmp.Or(err, v.address(address))
+		err = cmp.Or(err, v.checkAddress(address))
 	}
 	return err
 }
@@ -108,20 +108,20 @@ func checkText(name, text string) error {
 }
 
 // isWord reports whether a text can stand in a line of a trust file.
-func isWord(text string) bool {
+func isToken(text string) bool {
 	return len(text) <= maxText && !strings.ContainsFunc(text, func(c rune) bool { return c <= ' ' || c > '~' })
 }
 
-func (v validator) address(address string) error {
+func (v validator) checkAddress(address string) error {
 	u, err := url.Parse(address)
-	if err != nil || !isWord(address) || strings.ContainsAny(address, ",?#@") || u.Host == "" ||
+	if err != nil || !isToken(address) || strings.ContainsAny(address, ",?#@") || u.Host == "" ||
 		u.Scheme != "https" && (u.Scheme != "http" || !v.Test) {
 		return fmt.Errorf("address %.80q: expected https://HOST with an optional path", address)
 	}
 	return nil
 }
 
-func (v validator) keys(c *Country) error {
+func (v validator) checkKeys(c *Country) error {
 	present := slices.DeleteFunc(slices.Clone(c.Logs), func(l Log) bool { return l.Ended })
 	if n, m, k := len(c.Endpoints), len(present), len(c.Accreditation); min(n, m, k) < 1 || max(n, m, k) > maxList {
 		return fmt.Errorf("the country's entry has %d endpoints, %d logs and %d accreditationKeys: expected 1 to %d of each",
@@ -133,10 +133,10 @@ func (v validator) keys(c *Country) error {
 		if country, _ := proof.SplitOrigin(origin); country != c.Code {
 			return fmt.Errorf("log %.80q: expected a key whose origin is HOST/%s, as dcann trust prints it", l.Key, c.Code)
 		}
-		if l.Successor != "" && !isWord(string(l.Successor)) {
+		if l.Successor != "" && !isToken(string(l.Successor)) {
 			return fmt.Errorf("log %.80q: the field 'successor' must be a public key in Multikey form", origin)
 		}
-		if err := cmp.Or(checkText("decision", l.Decision), v.noteKey(l.Key, owner, "log")); err != nil {
+		if err := cmp.Or(checkText("decision", l.Decision), v.checkNoteKey(l.Key, owner, "log")); err != nil {
 			return fmt.Errorf("log %.80q: %w", origin, err)
 		}
 	}
@@ -146,25 +146,25 @@ func (v validator) keys(c *Country) error {
 		err = cmp.Or(err, wrong, v.claim("key", string(text), "the accreditation of "+owner))
 	}
 	if c.Cosigner != (Cosigner{}) {
-		err = cmp.Or(err, v.cosigner(c.Cosigner, owner))
+		err = cmp.Or(err, v.checkCosigner(c.Cosigner, owner))
 	}
 	return err
 }
 
-func (v validator) cosigner(c Cosigner, owner string) error {
-	return cmp.Or(v.noteKey(c.Key, owner, "cosigner"), proof.CheckWitnessKey(c.Key), v.address(c.URL))
+func (v validator) checkCosigner(c Cosigner, owner string) error {
+	return cmp.Or(v.checkNoteKey(c.Key, owner, "cosigner"), proof.CheckWitnessKey(c.Key), v.checkAddress(c.URL))
 }
 
 // noteKey checks that a key has one owner and one use, and that its host has one owner. Otherwise one party
 // could count twice, or vouch for itself.
-func (v validator) noteKey(key, owner, use string) error {
+func (v validator) checkNoteKey(key, owner, use string) error {
 	parts := strings.SplitN(key, "+", 3)
 	raw, _ := base64.StdEncoding.DecodeString(parts[len(parts)-1])
 	var public string
 	switch encoded := base64.StdEncoding.EncodeToString(raw); {
-	case isWord(key) && len(raw) == 1+ed25519.PublicKeySize:
+	case isToken(key) && len(raw) == 1+ed25519.PublicKeySize:
 		public = string(MultikeyOf(raw[1:]))
-	case use == "cosigner" && len(raw) == 1+mldsaKeySize && strings.HasSuffix(key, encoded) && isWord(strings.TrimSuffix(key, encoded)):
+	case use == "cosigner" && len(raw) == 1+mldsaKeySize && strings.HasSuffix(key, encoded) && isToken(strings.TrimSuffix(key, encoded)):
 		public = encoded
 	default:
 		return fmt.Errorf("key %.80q: expected NAME+HASH+KEY for Ed25519 or, for a cosigner, ML-DSA-44", key)
@@ -186,7 +186,7 @@ func (v validator) claim(what, name, owner string) error {
 	return nil
 }
 
-func (v validator) quorum(c *Country) error {
+func (v validator) checkQuorum(c *Country) error {
 	for _, code := range c.WitnessedBy {
 		if w := v.Find(code); w == nil || w == c || w.Cosigner.Key == "" {
 			return fmt.Errorf("the field 'witnessedBy' lists %.8q: expected another country of the zone that has a cosigner", code)

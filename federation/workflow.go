@@ -26,10 +26,10 @@ import (
 
 // update is one run of the workflow against one source.
 type update struct {
-	start time.Time // 5.1: every check uses this one time
-	roots []File    // 5.2: from the pinned root to the newest trusted one; 5.3 appends to them
-	held  *Zone     // the trusted timestamp, snapshot and targets; can be nil
-	from  Source
+	start   time.Time // 5.1: every check uses this one time
+	roots   []File    // 5.2: from the pinned root to the newest trusted one; 5.3 appends to them
+	current *Zone     // the trusted timestamp, snapshot and targets; can be nil
+	from    Source
 }
 
 // run returns the zone that is to be trusted from now on, which may be u.held. Even after an error, u.roots are good.
@@ -37,20 +37,20 @@ func (u *update) run(ctx context.Context) (*Zone, error) {
 	if err := u.updateRoot(ctx); err != nil {
 		return nil, err
 	}
-	r, err := newReading(u.roots[len(u.roots)-1].Text, cached{u.held, u.from})
+	r, err := newLoader(u.roots[len(u.roots)-1].Text, cachingSource{u.current, u.from})
 	if err != nil {
 		return nil, err
 	}
 	if root := r.root(); !root.Expires.After(u.start) { // 5.3.10
-		return nil, refused("%s", root.Warning(u.start))
+		return nil, unverifiable("%s", root.Warning(u.start))
 	}
 	if err := r.updateTimestamp(ctx); err != nil {
 		return nil, err
 	}
-	if u.held != nil && u.held.Roles[0].Version == r.root().Version && bytes.Equal(r.files[0].Text, u.held.timestampText()) {
-		return u.held, u.held.CheckTime(u.start) // 5.4.3.1: nothing is new
+	if u.current != nil && u.current.Roles[0].Version == r.root().Version && bytes.Equal(r.files[0].Text, u.current.timestampText()) {
+		return u.current, u.current.CheckTime(u.start) // 5.4.3.1: nothing is new
 	}
-	z, err := r.finish(ctx)
+	z, err := r.loadRest(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -58,8 +58,8 @@ func (u *update) run(ctx context.Context) (*Zone, error) {
 		return nil, err
 	}
 	// 5.4.3.1: another timestamp of the trusted version is discarded. Its files were read only to see a split.
-	if u.trustsOnlineFiles() && z.Timestamp().Version == u.held.Timestamp().Version {
-		return u.held, u.held.CheckTime(u.start)
+	if u.trustsOnlineFiles() && z.Timestamp().Version == u.current.Timestamp().Version {
+		return u.current, u.current.CheckTime(u.start)
 	}
 	return z, nil
 }
@@ -78,16 +78,16 @@ func (u *update) updateRoot(ctx context.Context) error {
 // changed the keys of one of them (5.3.11): a thief may have signed high versions. Nor do they if they were taken
 // while the clock was ahead.
 func (u *update) trustsOnlineFiles() bool {
-	if u.held == nil || max(u.held.Roles[2].Version, u.held.Timestamp().Version) > u.start.Add(clockSlack).Unix() {
+	if u.current == nil || max(u.current.Roles[2].Version, u.current.Timestamp().Version) > u.start.Add(maxClockSkew).Unix() {
 		return false
 	}
 	for _, f := range u.roots {
 		root, err := metadata.Root().FromBytes(f.Text)
-		if err != nil || root.Signed.Version <= u.held.Root.Signed.Version {
+		if err != nil || root.Signed.Version <= u.current.Root.Signed.Version {
 			continue
 		}
 		for _, role := range []string{metadata.TIMESTAMP, metadata.SNAPSHOT} {
-			if !slices.Equal(keysOf(root, role), keysOf(u.held.Root, role)) {
+			if !slices.Equal(keysOf(root, role), keysOf(u.current.Root, role)) {
 				return false
 			}
 		}
@@ -104,17 +104,17 @@ func keysOf(root *metadata.Metadata[metadata.RootType], role string) []string {
 
 // checkRollback has the steps 5.4.3.1, 5.4.3.2 and 5.5.5. The board's files never go back, whatever keys have changed.
 func (u *update) checkRollback(z *Zone) error {
-	if err := z.CheckBoardFollows(u.held); err != nil || u.held == nil {
+	if err := z.CheckBoardFollows(u.current); err != nil || u.current == nil {
 		return err
 	}
 	for i := 2; i < len(z.Roles); i++ { // snapshot and timestamp
-		if r, was := z.Roles[i], u.held.Roles[i].Version; r.Version < was && u.trustsOnlineFiles() {
-			return refused("the zone's %s was rolled back to version %d: expected at least %d", r.Name, r.Version, was)
+		if r, was := z.Roles[i], u.current.Roles[i].Version; r.Version < was && u.trustsOnlineFiles() {
+			return unverifiable("the zone's %s was rolled back to version %d: expected at least %d", r.Name, r.Version, was)
 		}
 	}
-	for i, f := range u.held.files { // a crash while one is replaced would leave no zone
+	for i, f := range u.current.files { // a crash while one is replaced would leave no zone
 		if f.Name != TimestampFile && f.Name == z.files[i].Name && !bytes.Equal(f.Text, z.files[i].Text) {
-			return refused("the zone's %s has changed without a new version number, so it is rejected", f.Name)
+			return unverifiable("the zone's %s has changed without a new version number, so it is rejected", f.Name)
 		}
 	}
 	return nil
@@ -123,72 +123,72 @@ func (u *update) checkRollback(z *Zone) error {
 // Open reads the zone under one trusted root, whatever the time is: see CheckTime. The error's kind is
 // Unavailable or Unverifiable.
 func Open(ctx context.Context, root []byte, from Source) (*Zone, error) {
-	r, err := newReading(root, from)
+	r, err := newLoader(root, from)
 	if err != nil {
 		return nil, err
 	}
 	if err := r.updateTimestamp(ctx); err != nil {
 		return nil, err
 	}
-	return r.finish(ctx)
+	return r.loadRest(ctx)
 }
 
 // reading fetches the files under one root. go-tuf checks their signatures, hashes and versions.
-type reading struct {
+type loader struct {
 	trusted *trustedmetadata.TrustedMetadata
 	from    Source
 	files   []File // the last one fetched is first
 }
 
-func newReading(root []byte, from Source) (_ *reading, err error) {
-	defer malformed(&err)
+func newLoader(root []byte, from Source) (_ *loader, err error) {
+	defer recoverMalformed(&err)
 	t, err := trustedmetadata.New(root)
 	if err != nil {
-		return nil, refused("root: %v", err)
+		return nil, unverifiable("root: %v", err)
 	}
 	if err := checkSpec("the root", t.Root.Signed.SpecVersion); err != nil {
 		return nil, err
 	}
 	if !t.Root.Signed.ConsistentSnapshot { // 5.3.12
-		return nil, refused("version %d of the zone's root file turns consistent snapshots off: "+
+		return nil, unverifiable("version %d of the zone's root file turns consistent snapshots off: "+
 			"its TUF field 'consistent_snapshot' must be true",
 			t.Root.Signed.Version)
 	}
 	t.RefTime = time.Time{}
-	return &reading{trusted: t, from: from}, nil
+	return &loader{trusted: t, from: from}, nil
 }
 
-func (r *reading) root() Role {
+func (r *loader) root() Role {
 	return Role{metadata.ROOT, r.trusted.Root.Signed.Version, r.trusted.Root.Signed.Expires, BoardValidity}
 }
 
 // take fetches a file of at most length bytes, and keeps it if verify accepts it.
-func (r *reading) take(ctx context.Context, name string, length int64, verify func([]byte) error) error {
+func (r *loader) fetchFile(ctx context.Context, name string, length int64, verify func([]byte) error) error {
 	text, err := readAtMost(ctx, r.from, name, length)
 	if err != nil {
 		return err
 	}
 	if err := verify(text); err != nil {
-		return refused("%s: %v", name, err)
+		return unverifiable("%s: %v", name, err)
 	}
 	r.files = slices.Insert(r.files, 0, File{name, text})
 	return nil
 }
 
 // updateTimestamp has the steps 5.4.1 and 5.4.2.
-func (r *reading) updateTimestamp(ctx context.Context) (err error) {
-	defer malformed(&err)
-	if err := r.take(ctx, TimestampFile, 0, func(b []byte) error { _, err := r.trusted.UpdateTimestamp(b); return err }); err != nil {
+func (r *loader) updateTimestamp(ctx context.Context) (err error) {
+	defer recoverMalformed(&err)
+	if err := r.fetchFile(ctx, TimestampFile, 0, func(b []byte) error { _, err := r.trusted.UpdateTimestamp(b); return err }); err != nil {
 		return err
 	}
 	return checkSpec(TimestampFile, r.trusted.Timestamp.Signed.SpecVersion)
 }
 
 // updateSnapshot has the steps 5.5.1 to 5.5.4.
-func (r *reading) updateSnapshot(ctx context.Context) error {
-	stated := r.trusted.Timestamp.Signed.Meta["snapshot.json"]
-	name := RoleFile(metadata.SNAPSHOT, stated.Version)
-	err := r.take(ctx, name, stated.Length, func(b []byte) error { _, err := r.trusted.UpdateSnapshot(b, false); return err })
+func (r *loader) updateSnapshot(ctx context.Context) error {
+	meta := r.trusted.Timestamp.Signed.Meta["snapshot.json"]
+	name := RoleFile(metadata.SNAPSHOT, meta.Version)
+	err := r.fetchFile(ctx, name, meta.Length, func(b []byte) error { _, err := r.trusted.UpdateSnapshot(b, false); return err })
 	if err != nil {
 		return err
 	}
@@ -196,13 +196,13 @@ func (r *reading) updateSnapshot(ctx context.Context) error {
 }
 
 // updateTargets has the steps 5.6.1 to 5.6.4.
-func (r *reading) updateTargets(ctx context.Context) error {
-	stated := r.trusted.Snapshot.Signed.Meta["targets.json"]
-	if stated == nil { // 5.5.5
-		return refused("the root zone's snapshot file does not list targets.json")
+func (r *loader) updateTargets(ctx context.Context) error {
+	meta := r.trusted.Snapshot.Signed.Meta["targets.json"]
+	if meta == nil { // 5.5.5
+		return unverifiable("the root zone's snapshot file does not list targets.json")
 	}
-	name := RoleFile(metadata.TARGETS, stated.Version)
-	if err := r.take(ctx, name, stated.Length, func(b []byte) error { _, err := r.trusted.UpdateTargets(b); return err }); err != nil {
+	name := RoleFile(metadata.TARGETS, meta.Version)
+	if err := r.fetchFile(ctx, name, meta.Length, func(b []byte) error { _, err := r.trusted.UpdateTargets(b); return err }); err != nil {
 		return err
 	}
 	targets := r.trusted.Targets[metadata.TARGETS].Signed
@@ -210,7 +210,7 @@ func (r *reading) updateTargets(ctx context.Context) error {
 		return err
 	}
 	if targets.UnrecognizedFields[RootMember] != Digest(r.trusted.Root.Signed) {
-		return refused("%s was not signed for the zone's root file version %d: either a root file is missing from the source, "+
+		return unverifiable("%s was not signed for the zone's root file version %d: either a root file is missing from the source, "+
 			"or a new one is still being published",
 			name, r.root().Version)
 	}
@@ -218,13 +218,13 @@ func (r *reading) updateTargets(ctx context.Context) error {
 }
 
 // fetchTarget is step 5.7.
-func (r *reading) fetchTarget(ctx context.Context) (c Countries, err error) {
-	stated := r.trusted.Targets[metadata.TARGETS].Signed.Targets[Target]
-	if stated == nil || len(stated.Hashes["sha256"]) == 0 { // 5.7.2
-		return c, refused("the root zone's targets.json does not list %s with a SHA-256", Target)
+func (r *loader) fetchTarget(ctx context.Context) (c Countries, err error) {
+	meta := r.trusted.Targets[metadata.TARGETS].Signed.Targets[Target]
+	if meta == nil || len(meta.Hashes["sha256"]) == 0 { // 5.7.2
+		return c, unverifiable("the root zone's targets.json does not list %s with a SHA-256", Target)
 	}
-	err = r.take(ctx, TargetFile(stated.Hashes["sha256"]), stated.Length, func(b []byte) (err error) {
-		if err = stated.VerifyLengthHashes(b); err == nil {
+	err = r.fetchFile(ctx, TargetFile(meta.Hashes["sha256"]), meta.Length, func(b []byte) (err error) {
+		if err = meta.VerifyLengthHashes(b); err == nil {
 			c, err = ParseCountries(b)
 		}
 		return err
@@ -233,8 +233,8 @@ func (r *reading) fetchTarget(ctx context.Context) (c Countries, err error) {
 }
 
 // finish takes the steps after the timestamp.
-func (r *reading) finish(ctx context.Context) (_ *Zone, err error) {
-	defer malformed(&err)
+func (r *loader) loadRest(ctx context.Context) (_ *Zone, err error) {
+	defer recoverMalformed(&err)
 	if err := r.updateSnapshot(ctx); err != nil {
 		return nil, err
 	}

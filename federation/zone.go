@@ -24,7 +24,7 @@ const (
 	TimestampValidity = 24 * time.Hour
 
 	// clockSlack is how far a signer's clock may be ahead.
-	clockSlack = time.Hour
+	maxClockSkew = time.Hour
 )
 
 // Zone is a root zone whose signatures are good. It may have expired. It must not be modified.
@@ -126,8 +126,8 @@ func Roots(ctx context.Context, trusted []byte, from Source) (chain []File, err 
 }
 
 // rootsUpTo has the steps 5.3.2 to 5.3.7 and 5.3.9 of the workflow. It takes at most so many new roots.
-func rootsUpTo(ctx context.Context, trusted []byte, from Source, most int) (chain []File, err error) {
-	defer malformed(&err)
+func rootsUpTo(ctx context.Context, trusted []byte, from Source, limit int) (chain []File, err error) {
+	defer recoverMalformed(&err)
 	t, err := trustedmetadata.New(trusted)
 	if err != nil {
 		return nil, invalid("expected a root file of the zone, such as 1.root.json, signed by its own board: %v", err)
@@ -136,7 +136,7 @@ func rootsUpTo(ctx context.Context, trusted []byte, from Source, most int) (chai
 		return nil, invalid("%v", err)
 	}
 	for text := trusted; ; {
-		if chain = append(chain, File{RoleFile(metadata.ROOT, t.Root.Signed.Version), text}); len(chain) > most {
+		if chain = append(chain, File{RoleFile(metadata.ROOT, t.Root.Signed.Version), text}); len(chain) > limit {
 			return chain, nil
 		}
 		name := RoleFile(metadata.ROOT, t.Root.Signed.Version+1)
@@ -146,7 +146,7 @@ func rootsUpTo(ctx context.Context, trusted []byte, from Source, most int) (chai
 			return chain, err
 		}
 		if _, err := t.UpdateRoot(text); err != nil {
-			return chain, refused("%s: %v", name, err)
+			return chain, unverifiable("%s: %v", name, err)
 		}
 		if err := checkSpec(name, t.Root.Signed.SpecVersion); err != nil {
 			return chain, err
@@ -157,7 +157,7 @@ func rootsUpTo(ctx context.Context, trusted []byte, from Source, most int) (chai
 // HasRoot reports whether the directory has this root, however its file is laid out.
 func (d Dir) HasRoot(root []byte) bool {
 	var err error
-	defer malformed(&err)
+	defer recoverMalformed(&err)
 	pinned, err := trustedmetadata.New(root)
 	if err != nil {
 		return false
@@ -168,9 +168,9 @@ func (d Dir) HasRoot(root []byte) bool {
 }
 
 // malformed turns a panic into an error. go-tuf follows null members of a file without a check.
-func malformed(err *error) {
+func recoverMalformed(err *error) {
 	if p := recover(); p != nil {
-		*err = refused("a file of the zone lacks a required field: %v", p)
+		*err = unverifiable("a file of the zone lacks a required field: %v", p)
 	}
 }
 
@@ -217,15 +217,15 @@ func (z *Zone) CheckTime(now time.Time) error {
 	for _, r := range z.Roles {
 		switch {
 		case !r.Expires.After(now):
-			return refused("%s", r.Warning(now))
-		case r.Expires.Sub(now) > r.Validity+clockSlack:
-			return refused("the zone's %s is valid until %s, which is too far ahead: expected at most %s from now; "+
+			return unverifiable("%s", r.Warning(now))
+		case r.Expires.Sub(now) > r.Validity+maxClockSkew:
+			return unverifiable("the zone's %s is valid until %s, which is too far ahead: expected at most %s from now; "+
 				"check the clocks of this machine and of the signer",
 				r.Name, r.Expires.Format(time.RFC3339), Countdown(r.Validity))
-		case r.Version < 1 || r.Version > now.Add(clockSlack).Unix():
-			return refused("the zone's %s has the implausible version %d: it must not exceed the current Unix time", r.Name, r.Version)
-		case r.Expires.Sub(time.Unix(r.Version, 0)) < r.Validity-clockSlack: // a stolen online key must not end the zone at once
-			return refused("the zone's %s expires at %s, too soon after it was signed: expected it to be valid for %s",
+		case r.Version < 1 || r.Version > now.Add(maxClockSkew).Unix():
+			return unverifiable("the zone's %s has the implausible version %d: it must not exceed the current Unix time", r.Name, r.Version)
+		case r.Expires.Sub(time.Unix(r.Version, 0)) < r.Validity-maxClockSkew: // a stolen online key must not end the zone at once
+			return unverifiable("the zone's %s expires at %s, too soon after it was signed: expected it to be valid for %s",
 				r.Name, r.Expires.Format(time.RFC3339), Countdown(r.Validity))
 		}
 	}
@@ -233,7 +233,7 @@ func (z *Zone) CheckTime(now time.Time) error {
 }
 
 // ErrSplit says that there are two zones of one version. Its kind is Unverifiable.
-var ErrSplit = refused("the zone is split into conflicting versions")
+var ErrSplit = unverifiable("the zone is split into conflicting versions")
 
 // CheckBoardFollows refuses a zone in which the board's files are older than in an earlier one, or contradict
 // it. earlier can be nil. The error's kind is Unverifiable.
@@ -244,11 +244,11 @@ func (z *Zone) CheckBoardFollows(earlier *Zone) error {
 	case z.Version.Contradicts(earlier.Version):
 		return fmt.Errorf("%w: the board has signed both %s and %s", ErrSplit, earlier.Version.Text(), z.Version.Text())
 	case !z.Version.After(earlier.Version):
-		return refused("the zone was rolled back to root version %d and targets version %d: expected at least %d and %d",
+		return unverifiable("the zone was rolled back to root version %d and targets version %d: expected at least %d and %d",
 			z.Version.Root.Version, z.Version.Targets.Version, earlier.Version.Root.Version, earlier.Version.Targets.Version)
 	}
 	if err := z.CheckFollows(earlier.Countries); err != nil {
-		return refused("%v", err)
+		return unverifiable("%v", err)
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ type Board struct {
 }
 
 // namesMember is the member of a root that has the names of the board, by key id.
-const namesMember = "x-dcann-members"
+const namesField = "x-dcann-members"
 
 const maxMembers = 32
 
@@ -36,7 +36,7 @@ func Of(z *federation.Zone) *Board {
 		return federation.MultikeyOf(raw)
 	}
 	b := &Board{map[string]jws.Multikey{}, root.Roles[metadata.ROOT].Threshold, key(root.Roles[metadata.TIMESTAMP].KeyIDs[0])}
-	names, _ := root.UnrecognizedFields[namesMember].(map[string]any)
+	names, _ := root.UnrecognizedFields[namesField].(map[string]any)
 	for _, id := range root.Roles[metadata.ROOT].KeyIDs {
 		name, _ := names[id].(string)
 		b.Members[cmp.Or(name, id)] = key(id)
@@ -86,7 +86,7 @@ func (b *Board) root(expires time.Time) *metadata.Metadata[metadata.RootType] {
 		names[add(b.Members[name], b.Threshold, metadata.ROOT, metadata.TARGETS)] = name
 	}
 	add(b.Online, 1, metadata.SNAPSHOT, metadata.TIMESTAMP)
-	root.Signed.UnrecognizedFields = map[string]any{namesMember: names}
+	root.Signed.UnrecognizedFields = map[string]any{namesField: names}
 	return root
 }
 
@@ -110,7 +110,7 @@ func canonical[T metadata.Roles](m *metadata.Metadata[T]) []byte {
 }
 
 // attach adds a signature if it is good, and reports whether it is.
-func attach[T metadata.Roles](m *metadata.Metadata[T], key jws.Multikey, signature []byte) bool {
+func addSignature[T metadata.Roles](m *metadata.Metadata[T], key jws.Multikey, signature []byte) bool {
 	public, _, id := tufKey(key)
 	good := public != nil && ed25519.Verify(public, canonical(m), signature)
 	if good {

@@ -52,11 +52,11 @@ func (p *Proposal) Changes(base *federation.Zone) []string {
 	return lines
 }
 
-type sentences []string
+type textLines []string
 
-func (s *sentences) add(format string, args ...any) { *s = append(*s, fmt.Sprintf(format, args...)) }
+func (s *textLines) add(format string, args ...any) { *s = append(*s, fmt.Sprintf(format, args...)) }
 
-func (b *Board) facts() (s sentences) {
+func (b *Board) facts() (s textLines) {
 	s.add("%d of %d members decide", b.Threshold, len(b.Members))
 	for _, name := range slices.Sorted(maps.Keys(b.Members)) {
 		s.add("%s is a member, with the key %s", name, b.Members[name])
@@ -66,7 +66,7 @@ func (b *Board) facts() (s sentences) {
 }
 
 // facts returns everything that countries.json says.
-func facts(cs federation.Countries) (s sentences) {
+func facts(cs federation.Countries) (s textLines) {
 	if cs.Test {
 		s.add("this is the zone of a test network")
 	}

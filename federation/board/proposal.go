@@ -182,7 +182,7 @@ func (p *Proposal) drafts(base *federation.Zone) (d drafts, signed map[jws.Multi
 	signed = map[jws.Multikey]bool{}
 	for _, key := range slices.Sorted(maps.Keys(p.Signatures)) {
 		s := p.Signatures[key]
-		signed[key] = p.isMember(base, key) && attach(d.targets, key, s.Targets) && (d.root == nil || attach(d.root, key, s.Root))
+		signed[key] = p.isMember(base, key) && addSignature(d.targets, key, s.Targets) && (d.root == nil || addSignature(d.root, key, s.Root))
 	}
 	return d, signed
 }

@@ -84,7 +84,7 @@ func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) er
 				d, f.Name)
 		}
 	}
-	fresh, err := vouch(base, board, signed[0].Text, p.Version, online, now)
+	fresh, err := signOnlineFiles(base, board, signed[0].Text, p.Version, online, now)
 	if err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) er
 }
 
 // vouch returns a new snapshot and a new timestamp for a version of targets.
-func vouch(base *federation.Zone, b *Board, targets []byte, version int64, online jws.Signer, now time.Time) ([]federation.File, error) {
+func signOnlineFiles(base *federation.Zone, b *Board, targets []byte, version int64, online jws.Signer, now time.Time) ([]federation.File, error) {
 	if key := online.Public().Multikey(); key != b.Online {
 		return nil, registry.Errorf(registry.Forbidden, "the given signing key is %s: expected the zone's online key, %s",
 			key, b.Online)
@@ -103,22 +103,22 @@ func vouch(base *federation.Zone, b *Board, targets []byte, version int64, onlin
 	if base != nil && base.Timestamp().Version < now.Add(time.Hour).Unix() {
 		next = max(next, base.Timestamp().Version+1)
 	}
-	about := func(text []byte, version int64) *metadata.MetaFiles {
+	metaFor := func(text []byte, version int64) *metadata.MetaFiles {
 		sum := sha256.Sum256(text)
 		return &metadata.MetaFiles{Version: version, Length: int64(len(text)), Hashes: metadata.Hashes{"sha256": sum[:]}}
 	}
 	snapshot := metadata.Snapshot(now.Add(federation.SnapshotValidity))
 	timestamp := metadata.Timestamp(now.Add(federation.TimestampValidity))
-	snapshot.Signed.Version, snapshot.Signed.Meta["targets.json"] = next, about(targets, version)
+	snapshot.Signed.Version, snapshot.Signed.Meta["targets.json"] = next, metaFor(targets, version)
 	first, err := signedFile(federation.RoleFile(metadata.SNAPSHOT, next), snapshot, online)
-	timestamp.Signed.Version, timestamp.Signed.Meta["snapshot.json"] = next, about(first.Text, next)
+	timestamp.Signed.Version, timestamp.Signed.Meta["snapshot.json"] = next, metaFor(first.Text, next)
 	second, other := signedFile(federation.TimestampFile, timestamp, online)
 	return []federation.File{first, second}, cmp.Or(err, other)
 }
 
 func signedFile[T metadata.Roles](name string, m *metadata.Metadata[T], key jws.Signer) (federation.File, error) {
 	signature, err := key.Sign(canonical(m))
-	if err == nil && !attach(m, key.Public().Multikey(), signature) {
+	if err == nil && !addSignature(m, key.Public().Multikey(), signature) {
 		err = errors.New("the online key produced an invalid signature")
 	}
 	return fileOf(name, m), err
@@ -127,18 +127,18 @@ func signedFile[T metadata.Roles](name string, m *metadata.Metadata[T], key jws.
 // Keep signs snapshot and timestamp again. It can change nothing else. memory follows d, and has a directory
 // of its own: so Keep does not vouch for files that were put back from an older copy. The error's kind is
 // Unverifiable for those, and Forbidden for another online key.
-func Keep(ctx context.Context, d federation.Dir, memory *federation.Follower, online jws.Signer, now time.Time) error {
+func Keep(ctx context.Context, d federation.Dir, follower *federation.Follower, online jws.Signer, now time.Time) error {
 	unlock, err := d.Lock(0o755)
 	if err != nil {
 		return err
 	}
 	defer unlock()
 	z, err := Published(d, nil)
-	if err = cmp.Or(err, memory.Load()); err != nil {
+	if err = cmp.Or(err, follower.Load()); err != nil {
 		return err
 	}
-	if err := z.CheckBoardFollows(memory.Zone()); err != nil {
-		return fmt.Errorf("%s: %w: copy the newer files back from %s", d, err, memory.Dir())
+	if err := z.CheckBoardFollows(follower.Zone()); err != nil {
+		return fmt.Errorf("%s: %w: copy the newer files back from %s", d, err, follower.Dir())
 	}
 	for _, r := range z.Roles[:2] { // root and targets
 		if !r.Expires.After(now) {
@@ -150,12 +150,12 @@ func Keep(ctx context.Context, d federation.Dir, memory *federation.Follower, on
 	if err != nil {
 		return err
 	}
-	fresh, err := vouch(z, Of(z), targets, version, online, now)
+	fresh, err := signOnlineFiles(z, Of(z), targets, version, online, now)
 	if err == nil {
 		err = d.Write(fresh...)
 	}
 	if err != nil {
 		return err
 	}
-	return memory.RefreshFrom(ctx, d)
+	return follower.RefreshFrom(ctx, d)
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // quorumWarnings names the countries that cannot meet the quorum of cs. base is the zone before, or nil.
-func quorumWarnings(cs federation.Countries, base *federation.Zone) (s sentences) {
+func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines) {
 	for i := range cs.Countries {
 		c := &cs.Countries[i]
 		if !c.Serves() {

@@ -67,7 +67,7 @@ func readAtMost(ctx context.Context, from Source, name string, length int64) ([]
 	case err != nil:
 		return nil, fmt.Errorf("%s is %w: %w", name, registry.Unavailable, err)
 	case len(text) > limit:
-		return nil, refused("%s is too long: expected at most %d bytes", name, limit)
+		return nil, unverifiable("%s is too long: expected at most %d bytes", name, limit)
 	}
 	return text, nil
 }
@@ -119,6 +119,6 @@ func (d Dir) Write(files ...File) error {
 	return nil
 }
 
-func refused(format string, args ...any) error {
+func unverifiable(format string, args ...any) error {
 	return registry.Errorf(registry.Unverifiable, format, args...)
 }

@@ -11,25 +11,25 @@ import (
 )
 
 const (
-	leastRest = 5 * time.Second // between two refreshes that a registry has caused
-	maxMissed = 1000            // keys for which the zone was refreshed, and that are remembered
+	minRefreshInterval = 5 * time.Second // between two refreshes that a registry has caused
+	maxMissingKeys     = 1000            // keys for which the zone was refreshed, and that are remembered
 )
 
 // missedKeys limits the refreshes for keys that a resolver has missed in the zone.
-type missedKeys struct {
-	turn      chan struct{} // holds a value while one caller refreshes for all; guards what follows
-	tried     time.Time
+type missingKeys struct {
+	sem       chan struct{} // holds a value while one caller refreshes for all; guards what follows
+	lastTry   time.Time
 	refreshed map[[sha256.Size]byte]bool
 }
 
 // isNewest implements resolver.Zone.IsNewest. It asks the node first: an honest one has the zone that admits its keys,
 // even while the sources lag.
 func (f *Follower) isNewest(ctx context.Context, node, key string, have registry.ZoneVersion) bool {
-	m := &f.missed
+	m := &f.missingKeys
 	name := sha256.Sum256([]byte(key))
 	select {
-	case m.turn <- struct{}{}:
-		defer func() { <-m.turn }()
+	case m.sem <- struct{}{}:
+		defer func() { <-m.sem }()
 	case <-ctx.Done():
 		return false
 	}
@@ -37,15 +37,15 @@ func (f *Follower) isNewest(ctx context.Context, node, key string, have registry
 	if !same() || m.refreshed[name] {
 		return same()
 	}
-	if f.config.Now().Sub(m.tried).Abs() < leastRest {
+	if f.config.Now().Sub(m.lastTry).Abs() < minRefreshInterval {
 		return false
 	}
-	defer func() { m.tried = f.config.Now() }()
+	defer func() { m.lastTry = f.config.Now() }()
 	_ = f.RefreshFrom(ctx, SourceAt(strings.TrimSuffix(node, "/")+wire.PathZone, f.Transport())) // a liar has none
 	if !same() || !isGood(f.Refresh(ctx)) || !same() {
 		return false
 	}
-	if m.refreshed == nil || len(m.refreshed) >= maxMissed {
+	if m.refreshed == nil || len(m.refreshed) >= maxMissingKeys {
 		m.refreshed = map[[sha256.Size]byte]bool{}
 	}
 	m.refreshed[name] = true

@@ -17,19 +17,19 @@ import (
 
 // SourceAt returns the zone at an http or https URL, or else in a directory. It follows no redirect. Credentials in
 // the URL are sent as Basic authentication, and no error shows them.
-func SourceAt(place string, transport http.RoundTripper) Source {
-	if strings.HasPrefix(place, "http://") || strings.HasPrefix(place, "https://") {
-		return web{strings.TrimSuffix(place, "/"), transport}
+func SourceAt(location string, transport http.RoundTripper) Source {
+	if strings.HasPrefix(location, "http://") || strings.HasPrefix(location, "https://") {
+		return httpSource{strings.TrimSuffix(location, "/"), transport}
 	}
-	return Dir(place)
+	return Dir(location)
 }
 
-type web struct {
+type httpSource struct {
 	url       string
 	transport http.RoundTripper
 }
 
-func (w web) String() string { return outbound.Shown(w.url) }
+func (w httpSource) String() string { return outbound.Shown(w.url) }
 
 // The answers that some hosts give for a missing file.
 var (
@@ -43,7 +43,7 @@ func isAbsent(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, errForbidden) || errors.Is(err, errPage)
 }
 
-func (w web) Open(ctx context.Context, name string) (io.ReadCloser, error) {
+func (w httpSource) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, w.url+"/"+name, nil)
 	if err != nil { // it may quote a part of the password
 		return nil, errors.New("the URL is malformed: percent-encode special characters")
@@ -57,7 +57,7 @@ func (w web) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 		return nil, err
 	}
 	body := bufio.NewReader(res.Body)
-	if err := refusalOf(res, body); err != nil {
+	if err := checkResponse(res, body); err != nil {
 		res.Body.Close()
 		return nil, err
 	}
@@ -68,7 +68,7 @@ func (w web) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 }
 
 // refusalOf returns nil if an answer may be a file of the zone. Many hosts give those a wrong media type.
-func refusalOf(res *http.Response, body *bufio.Reader) error {
+func checkResponse(res *http.Response, body *bufio.Reader) error {
 	switch to := res.Header.Get("Location"); {
 	case res.StatusCode == http.StatusNotFound:
 		return fs.ErrNotExist

@@ -22,33 +22,33 @@ import (
 var ErrNotStored error = registry.Errorf(registry.Unavailable, "the fetched root zone is in use, but cannot be stored on disk")
 
 // errOvertaken says that another refresh has brought something new meanwhile.
-var errOvertaken error = registry.Errorf(registry.Unavailable, "timed out fetching the root zone, "+
+var errConcurrentRefresh error = registry.Errorf(registry.Unavailable, "timed out fetching the root zone, "+
 	"because concurrent refreshes kept updating the local copy")
 
 // Load reads the zone that was followed before, if there is one. It asks nobody.
-func (f *Follower) Load() error { return f.locked(func(error) error { return nil }) }
+func (f *Follower) Load() error { return f.withLock(func(error) error { return nil }) }
 
 // CopyFails reports whether the directory was damaged, or could not be written, when that was last tried.
-func (f *Follower) CopyFails() bool { return f.trouble.Load() }
+func (f *Follower) CopyFails() bool { return f.copyFailed.Load() }
 
 // locked locks the directory, loads the zone from it, and calls do. A directory that cannot be locked is still read,
 // and do is told why it must not write.
-func (f *Follower) locked(do func(unwritable error) error) error {
+func (f *Follower) withLock(do func(lockErr error) error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	unlock, unwritable := f.config.Dir.Lock(0o700)
-	if unwritable == nil {
+	unlock, lockErr := f.config.Dir.Lock(0o700)
+	if lockErr == nil {
 		defer unlock()
 	}
 	if err := f.load(); err != nil {
-		f.trouble.Store(true)
+		f.copyFailed.Store(true)
 		if errors.Is(err, errLaterSpec) {
 			return invalid("cannot use the copy of the root zone in %s: %v", f.config.Dir, err)
 		}
 		return invalid("the copy of the zone in %s is damaged, or does not match the pinned root: %v: move it away to begin again",
 			f.config.Dir, err)
 	}
-	return do(unwritable)
+	return do(lockErr)
 }
 
 // load is step 5.2 of the workflow.
@@ -73,13 +73,13 @@ func (f *Follower) load() error {
 	if err != nil {
 		return err
 	}
-	if u := (update{start: f.config.Now(), roots: roots, held: f.Zone()}); u.checkRollback(z) == nil {
-		f.adopt(z)
+	if u := (update{start: f.config.Now(), roots: roots, current: f.Zone()}); u.checkRollback(z) == nil {
+		f.setZone(z)
 	}
 	return nil
 }
 
-func (f *Follower) adopt(z *Zone) {
+func (f *Follower) setZone(z *Zone) {
 	old := f.Zone()
 	if old != nil && old.Version == z.Version && bytes.Equal(old.timestampText(), z.timestampText()) {
 		return // z may be in use already
@@ -91,7 +91,7 @@ func (f *Follower) adopt(z *Zone) {
 }
 
 // newest returns the newest root and timestamp, which together tell what is trusted. The caller holds mu.
-func (f *Follower) newest() []byte {
+func (f *Follower) fingerprint() []byte {
 	root := f.roots[len(f.roots)-1].Text
 	if z := f.Zone(); z != nil {
 		return slices.Concat(root, z.timestampText())
@@ -104,34 +104,34 @@ func (f *Follower) newest() []byte {
 func (f *Follower) refreshOnce(ctx context.Context, from Source) error {
 	u := update{from: from}
 	var before []byte
-	err := f.locked(func(error) error {
-		u.start, u.roots, u.held, before = f.config.Now(), f.roots, f.Zone(), f.newest()
+	err := f.withLock(func(error) error {
+		u.start, u.roots, u.current, before = f.config.Now(), f.roots, f.Zone(), f.fingerprint()
 		return nil
 	})
 	if err != nil {
 		return err
 	}
 	z, refusal := u.run(ctx)
-	return f.locked(func(unwritable error) error {
-		if !bytes.Equal(before, f.newest()) {
+	return f.withLock(func(lockErr error) error {
+		if !bytes.Equal(before, f.fingerprint()) {
 			if ctx.Err() != nil {
-				return cmp.Or(refusal, errOvertaken)
+				return cmp.Or(refusal, errConcurrentRefresh)
 			}
-			return errOvertaken
+			return errConcurrentRefresh
 		}
 		// A good root stays even if nothing else is good: it may revoke the keys of whoever serves the rest.
 		f.roots = u.roots
 		all := u.roots
 		if refusal == nil {
 			all = slices.Concat(all, z.files)
-			defer f.adopt(z)
+			defer f.setZone(z)
 		}
-		err := unwritable
+		err := lockErr
 		if err == nil {
 			err = f.config.Dir.Write(all...)
 		}
 		if err != nil || refusal == nil {
-			f.trouble.Store(err != nil)
+			f.copyFailed.Store(err != nil)
 		}
 		if err != nil {
 			err = fmt.Errorf("%w: %w", ErrNotStored, err)
