@@ -87,7 +87,8 @@ func (c Country) logLines(all bool, suffix string) (text string) {
 		if all || !l.Ended {
 			text += "log " + l.Key + suffix + "\n"
 		}
-		if origin, _, _ := strings.Cut(l.Key, "+"); l.Successor != "" {
+		if l.Successor != "" {
+			origin, _, _ := strings.Cut(l.Key, "+")
 			text += proof.SuccessorLine(origin, l.Successor)
 		}
 	}
@@ -115,7 +116,10 @@ type Cosigner struct {
 }
 
 // Name returns the name in the key.
-func (c Cosigner) Name() string { name, _, _ := strings.Cut(c.Key, "+"); return name }
+func (c Cosigner) Name() string {
+	name, _, _ := strings.Cut(c.Key, "+")
+	return name
+}
 
 // MaxCountries is the maximum size of countries.json, in bytes.
 const MaxCountries = 4 << 20
@@ -148,8 +152,8 @@ func (cs Countries) Find(code registry.Country) *Country {
 func (cs Countries) Witnesses(c *Country) (all []*Country) {
 	for i := range cs.Countries {
 		w := &cs.Countries[i]
-		if w.Code != c.Code && w.Cosigner.Key != "" && w.Serves() &&
-			(len(c.WitnessedBy) == 0 || slices.Contains(c.WitnessedBy, w.Code)) {
+		canWitness := w.Code != c.Code && w.Cosigner.Key != "" && w.Serves()
+		if canWitness && (len(c.WitnessedBy) == 0 || slices.Contains(c.WitnessedBy, w.Code)) {
 			all = append(all, w)
 		}
 	}
@@ -171,7 +175,8 @@ func (cs Countries) TrustFile(c *Country) []byte {
 		text = fmt.Appendf(text, "witness auditor:%s %s %s\n", a.Name(), a.Key, a.URL)
 	}
 	group := func(name string, need int, members []string) {
-		if need = min(need, len(members)); need > 0 {
+		need = min(need, len(members))
+		if need > 0 {
 			groups = append(groups, name)
 			text = fmt.Appendf(text, "group %s %d %s\n", name, need, strings.Join(members, " "))
 		}
@@ -187,8 +192,10 @@ func (cs Countries) TrustFile(c *Country) []byte {
 // Witnessed returns the logs that a cosigner is to cosign, as a file for proof.ParseLogs. That is empty if no
 // country has this key for its cosigner.
 func (cs Countries) Witnessed(key string) (text []byte) {
+	hasKey := func(w *Country) bool { return w.Cosigner.Key == key }
 	for i := range cs.Countries {
-		if c := &cs.Countries[i]; slices.ContainsFunc(cs.Witnesses(c), func(w *Country) bool { return w.Cosigner.Key == key }) {
+		c := &cs.Countries[i]
+		if slices.ContainsFunc(cs.Witnesses(c), hasKey) {
 			text = append(text, c.LogLines()...)
 		}
 	}

@@ -46,15 +46,17 @@ type Config struct {
 // Follower has the newest zone that it has verified, and never steps back. It is a resolver.Trust, and safe
 // for concurrent use.
 type Follower struct {
-	config             Config
-	unguarded, guarded http.RoundTripper
-	zone               atomic.Pointer[Zone] // stored only under mu
-	wake               chan struct{}        // holds a value when a registry was seen to follow a later zone
-	outdated           atomic.Bool          // the same, until the next Refresh
-	copyFailed         atomic.Bool          // the directory was damaged or could not be written, when that was last tried
-	missingKeys        missingKeys
+	config    Config
+	unguarded http.RoundTripper // for Config.Sources and test networks: reaches any address
+	guarded   http.RoundTripper // for addresses in the zone: reaches only public addresses
 
-	mu    sync.Mutex   // held with the lock of the directory, and never while a source is asked
+	zone        atomic.Pointer[Zone] // stored only under mu
+	wake        chan struct{}        // Hurry sends on it to wake Run
+	outdated    atomic.Bool          // Hurry was called since the last refresh began
+	copyFailed  atomic.Bool          // see CopyFails
+	missingKeys missingKeys
+
+	mu    sync.Mutex   // held together with the directory's lock, and never while fetching from a source
 	roots memorySource // from the pinned root to the newest trusted one; the directory may lack some
 }
 
@@ -72,8 +74,14 @@ func NewFollower(c Config) (*Follower, error) {
 	} else if c.ProxyAll {
 		guarded = fetch.NewProxiedTransport
 	}
-	return &Follower{config: c, unguarded: outbound.New(c.TLS), guarded: guarded(c.TLS), wake: make(chan struct{}, 1),
-		missingKeys: missingKeys{sem: make(chan struct{}, 1)}}, nil
+
+	return &Follower{
+		config:      c,
+		unguarded:   outbound.New(c.TLS),
+		guarded:     guarded(c.TLS),
+		wake:        make(chan struct{}, 1),
+		missingKeys: missingKeys{sem: make(chan struct{}, 1)},
+	}, nil
 }
 
 // Zone returns the zone, which may have expired. It is nil before the first was verified.
@@ -131,30 +139,56 @@ func (f *Follower) pollSources(ctx context.Context, quickly bool) []error {
 		}
 	}
 	for range errs {
-		if isGood(<-ended) && quickly && f.Zone().Timestamp().Warning(f.config.Now()) == "" {
+		err := <-ended
+		if quickly && isGood(err) && f.isFresh(f.Zone()) {
 			cancel()
 		}
 	}
 	return errs
 }
 
+// isFresh reports whether the timestamp of z has at least half of its validity left.
+func (f *Follower) isFresh(z *Zone) bool { return z.Timestamp().Warning(f.config.Now()) == "" }
+
 func (f *Follower) refresh(ctx context.Context, quickly bool) error {
 	before := f.Zone()
 	outdated := f.outdated.Swap(false)
 	errs := f.pollSources(ctx, quickly)
-	z := f.Zone()
-	outdated = outdated && before != nil && before.Version == z.Version
-	if z != nil && (outdated || !slices.ContainsFunc(errs, isGood) || z.Timestamp().Warning(f.config.Now()) != "") {
-		var others []string
-		for _, c := range z.Countries.Countries {
-			if c.Serves() {
-				others = append(others, c.Endpoints...)
-			}
-		}
-		for _, i := range rand.Perm(len(others))[:min(len(others), maxFallbackSources)] {
-			errs = append(errs, f.RefreshFrom(ctx, SourceAt(strings.TrimSuffix(others[i], "/")+wire.PathZone, f.Transport())))
+
+	if z := f.Zone(); z != nil {
+		stillOutdated := outdated && before != nil && before.Version == z.Version
+		if stillOutdated || !slices.ContainsFunc(errs, isGood) || !f.isFresh(z) {
+			errs = append(errs, f.pollRegistries(ctx, z)...)
 		}
 	}
+	return combineResults(errs)
+}
+
+// pollRegistries refreshes from a few random nodes of the registries in z, and returns one result for each. Every node
+// serves its own copy of the zone.
+func (f *Follower) pollRegistries(ctx context.Context, z *Zone) (errs []error) {
+	var nodes []string
+	for _, c := range z.Countries.Countries {
+		if c.Serves() {
+			nodes = append(nodes, c.Endpoints...)
+		}
+	}
+
+	order := rand.Perm(len(nodes))
+	for _, i := range order[:min(len(nodes), maxFallbackSources)] {
+		errs = append(errs, f.RefreshFrom(ctx, f.sourceAtNode(nodes[i])))
+	}
+	return errs
+}
+
+// sourceAtNode returns the copy of the zone that a registry's node serves.
+func (f *Follower) sourceAtNode(baseURL string) Source {
+	return SourceAt(strings.TrimSuffix(baseURL, "/")+wire.PathZone, f.Transport())
+}
+
+// combineResults returns the most significant result of several sources. From most to least significant, these are:
+// ErrSplit, success, ErrNotStored, and the first other error.
+func combineResults(errs []error) error {
 	if i := slices.IndexFunc(errs, func(err error) bool { return errors.Is(err, ErrSplit) }); i >= 0 {
 		return errs[i]
 	}
@@ -164,7 +198,10 @@ func (f *Follower) refresh(ctx context.Context, quickly bool) error {
 	if i := slices.IndexFunc(errs, isGood); i >= 0 {
 		return errs[i]
 	}
-	return cmp.Or(append(errs, invalid("no address is known from which to fetch the root zone"))...)
+	if len(errs) > 0 {
+		return errs[0]
+	}
+	return invalid("no address is known from which to fetch the root zone")
 }
 
 // RefreshFrom asks one source. The error's kind is Unavailable or Unverifiable, or Invalid if the Follower's
@@ -223,15 +260,17 @@ func (f *Follower) Run(ctx context.Context, every time.Duration, report func(err
 		if f.Zone() == nil {
 			f.Hurry()
 		}
+
+		// Wait for the interval or for Hurry, but at least for minRefreshInterval.
 		due := time.After(every)
-		rested := time.After(min(every, minRefreshInterval))
+		earliest := time.After(min(every, minRefreshInterval))
 		select {
 		case <-due:
 		case <-f.wake:
 		case <-ctx.Done():
 		}
 		select {
-		case <-rested:
+		case <-earliest:
 		case <-ctx.Done():
 			return
 		}
@@ -268,7 +307,8 @@ func (f *Follower) Registry(_ context.Context, code registry.Country) (r resolve
 	if !c.Serves() {
 		return r, &resolver.Error{Kind: resolver.Suspended, Detail: fmt.Sprintf("country %s: %s", code, c.Status)}
 	}
-	r.Nodes, r.Transport = c.Endpoints, f.Transport()
+	r.Nodes = c.Endpoints
+	r.Transport = f.Transport()
 	r.Zone = &resolver.Zone{Version: z.Version, Stale: !z.Timestamp().Expires.After(now),
 		Behind: f.Hurry, IsNewest: f.isNewest}
 	r.Signers, err = z.Signers(c)

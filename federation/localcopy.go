@@ -63,7 +63,8 @@ func (f *Follower) load() error {
 		f.roots = roots
 	}
 	if _, err := Read(ctx, d, roots[0].Name); errors.Is(err, fs.ErrNotExist) {
-		_ = os.Remove(filepath.Join(string(d), TimestampFile)) // another root was pinned: begin again from there
+		// The copy belongs to another pinned root. Without its timestamp, the next refresh starts from the new root.
+		_ = os.Remove(filepath.Join(string(d), TimestampFile))
 		return nil
 	}
 	if _, err := Read(ctx, d, TimestampFile); errors.Is(err, fs.ErrNotExist) {
@@ -73,7 +74,10 @@ func (f *Follower) load() error {
 	if err != nil {
 		return err
 	}
-	if u := (update{start: f.config.Now(), roots: roots, current: f.Zone()}); u.checkRollback(z) == nil {
+
+	// The zone in memory can be newer than the copy, if that could not be written.
+	u := update{start: f.config.Now(), roots: roots, current: f.Zone()}
+	if u.checkRollback(z) == nil {
 		f.setZone(z)
 	}
 	return nil
@@ -81,10 +85,10 @@ func (f *Follower) load() error {
 
 func (f *Follower) setZone(z *Zone) {
 	old := f.Zone()
-	if old != nil && old.Version == z.Version && bytes.Equal(old.timestampText(), z.timestampText()) {
-		return // z may be in use already
-	}
 	if old != nil && old.Version == z.Version {
+		if bytes.Equal(old.timestampText(), z.timestampText()) {
+			return // nothing has changed; z may be in use already, so it must not be modified
+		}
 		z.signers = old.signers
 	}
 	f.zone.Store(z)
@@ -105,37 +109,49 @@ func (f *Follower) refreshOnce(ctx context.Context, from Source) error {
 	u := update{from: from}
 	var before []byte
 	err := f.withLock(func(error) error {
-		u.start, u.roots, u.current, before = f.config.Now(), f.roots, f.Zone(), f.fingerprint()
+		u.start = f.config.Now()
+		u.roots = f.roots
+		u.current = f.Zone()
+		before = f.fingerprint()
 		return nil
 	})
 	if err != nil {
 		return err
 	}
-	z, refusal := u.run(ctx)
+	z, updateErr := u.run(ctx)
+
 	return f.withLock(func(lockErr error) error {
 		if !bytes.Equal(before, f.fingerprint()) {
-			if ctx.Err() != nil {
-				return cmp.Or(refusal, errConcurrentRefresh)
+			if ctx.Err() != nil { // there is no time to retry
+				return cmp.Or(updateErr, errConcurrentRefresh)
 			}
 			return errConcurrentRefresh
 		}
-		// A good root stays even if nothing else is good: it may revoke the keys of whoever serves the rest.
+
+		// Keep valid new roots even if the update failed: they may revoke the keys that signed the other files.
 		f.roots = u.roots
-		all := u.roots
-		if refusal == nil {
-			all = slices.Concat(all, z.files)
-			defer f.setZone(z)
+		if updateErr != nil {
+			if err := f.store(lockErr, u.roots); err != nil {
+				f.copyFailed.Store(true)
+			}
+			return updateErr
 		}
-		err := lockErr
-		if err == nil {
-			err = f.config.Dir.Write(all...)
-		}
-		if err != nil || refusal == nil {
-			f.copyFailed.Store(err != nil)
-		}
-		if err != nil {
-			err = fmt.Errorf("%w: %w", ErrNotStored, err)
-		}
-		return cmp.Or(refusal, err)
+
+		err := f.store(lockErr, slices.Concat(u.roots, z.files))
+		f.copyFailed.Store(err != nil)
+		f.setZone(z)
+		return err
 	})
+}
+
+// store writes files to the local copy, unless lockErr says that it could not be locked. The error wraps ErrNotStored.
+func (f *Follower) store(lockErr error, files []File) error {
+	err := lockErr
+	if err == nil {
+		err = f.config.Dir.Write(files...)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrNotStored, err)
+	}
+	return nil
 }

@@ -3,11 +3,9 @@ package federation
 import (
 	"context"
 	"crypto/sha256"
-	"strings"
 	"time"
 
 	"github.com/dcann/dcann/registry"
-	"github.com/dcann/dcann/registry/wire"
 )
 
 const (
@@ -33,18 +31,27 @@ func (f *Follower) isNewest(ctx context.Context, node, key string, have registry
 	case <-ctx.Done():
 		return false
 	}
-	same := func() bool { return f.Zone().Version == have }
-	if !same() || m.refreshed[name] {
-		return same()
+
+	unchanged := func() bool { return f.Zone().Version == have }
+	if !unchanged() || m.refreshed[name] {
+		return unchanged()
 	}
 	if f.config.Now().Sub(m.lastTry).Abs() < minRefreshInterval {
 		return false
 	}
 	defer func() { m.lastTry = f.config.Now() }()
-	_ = f.RefreshFrom(ctx, SourceAt(strings.TrimSuffix(node, "/")+wire.PathZone, f.Transport())) // a liar has none
-	if !same() || !isGood(f.Refresh(ctx)) || !same() {
+
+	// Try the node first. An honest node has the zone that lists its key, even if the configured sources lag. A lying
+	// node has no such zone, so its error is ignored.
+	_ = f.RefreshFrom(ctx, f.sourceAtNode(node))
+	if !unchanged() {
 		return false
 	}
+	err := f.Refresh(ctx)
+	if !isGood(err) || !unchanged() {
+		return false
+	}
+
 	if m.refreshed == nil || len(m.refreshed) >= maxMissingKeys {
 		m.refreshed = map[[sha256.Size]byte]bool{}
 	}

@@ -57,16 +57,18 @@ func readAtMost(ctx context.Context, from Source, name string, length int64) ([]
 	if length > 0 && length < int64(limit) {
 		limit = int(length)
 	}
-	var text []byte
+
 	f, err := from.Open(ctx, name)
-	if err == nil {
-		defer f.Close()
-		text, err = io.ReadAll(io.LimitReader(f, int64(limit)+1))
-	}
-	switch {
-	case err != nil:
+	if err != nil {
 		return nil, fmt.Errorf("%s is %w: %w", name, registry.Unavailable, err)
-	case len(text) > limit:
+	}
+	defer f.Close()
+
+	text, err := io.ReadAll(io.LimitReader(f, int64(limit)+1))
+	if err != nil {
+		return nil, fmt.Errorf("%s is %w: %w", name, registry.Unavailable, err)
+	}
+	if len(text) > limit {
 		return nil, unverifiable("%s is too long: expected at most %d bytes", name, limit)
 	}
 	return text, nil
@@ -95,8 +97,11 @@ func (d Dir) Lock(mode fs.FileMode) (unlock func(), err error) {
 		return func() { _ = lock.Close() }, nil
 	}
 	// The file of another user can be locked without the permission to write.
-	if theirs := flock.New(path, flock.SetFlag(os.O_RDONLY)); errors.Is(err, fs.ErrPermission) && theirs.Lock() == nil {
-		return func() { _ = theirs.Close() }, nil
+	if errors.Is(err, fs.ErrPermission) {
+		readOnly := flock.New(path, flock.SetFlag(os.O_RDONLY))
+		if readOnly.Lock() == nil {
+			return func() { _ = readOnly.Close() }, nil
+		}
 	}
 	return nil, owner.Explain(path, err)
 }
@@ -110,10 +115,12 @@ type File struct {
 // Write durably writes files, in their order. The caller holds the lock.
 func (d Dir) Write(files ...File) error {
 	for _, f := range files {
-		if old, _ := Read(context.Background(), d, f.Name); !bytes.Equal(old, f.Text) {
-			if err := durable.WriteFile(filepath.Join(string(d), f.Name), f.Text, 0o644); err != nil {
-				return err
-			}
+		old, _ := Read(context.Background(), d, f.Name)
+		if bytes.Equal(old, f.Text) {
+			continue
+		}
+		if err := durable.WriteFile(filepath.Join(string(d), f.Name), f.Text, 0o644); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -32,19 +32,25 @@ const (
 
 // Validate checks the rules of DESIGN 14 that need no earlier zone. The error's kind is Invalid.
 func (cs Countries) Validate() error {
-	switch q := cs.Quorum; {
-	case cs.V != 1:
+	if cs.V != 1 {
 		return invalid("countries.json has version %d: expected 1", cs.V)
-	case q.Witnesses < 0 || q.Auditors < 0 || q.Auditors > len(cs.Auditors) || len(cs.Auditors) > maxAuditors:
+	}
+
+	q := cs.Quorum
+	negative := q.Witnesses < 0 || q.Auditors < 0
+	if negative || q.Auditors > len(cs.Auditors) || len(cs.Auditors) > maxAuditors {
 		return invalid("the zone's quorum is %d countries and %d of %d auditors, which is invalid. "+
 			"Neither number can be negative, the quorum cannot need more auditors than are listed, "+
 			"and a zone lists at most %d auditors",
 			q.Witnesses, q.Auditors, len(cs.Auditors), maxAuditors)
-	case !cs.Test && len(cs.Countries) > 0 && (q.Witnesses == 0 || q.Auditors == 0):
+	}
+	needsQuorum := !cs.Test && len(cs.Countries) > 0
+	if needsQuorum && (q.Witnesses == 0 || q.Auditors == 0) {
 		return invalid("the zone's quorum is %d countries and %d auditors: expected at least one of each, "+
 			"unless the zone is a test network",
 			q.Witnesses, q.Auditors)
 	}
+
 	v := validator{cs, map[string]string{}}
 	for i, a := range cs.Auditors {
 		if err := v.checkCosigner(a, fmt.Sprint("auditor ", i+1)); err != nil {
@@ -57,7 +63,7 @@ func (cs Countries) Validate() error {
 			return invalid("country %.8q follows %s in the zone: list each country once, sorted by code",
 				c.Code, cs.Countries[i-1].Code)
 		}
-		if err := cmp.Or(v.checkFields(c), v.checkKeys(c), v.checkQuorum(c)); err != nil {
+		if err := v.checkCountry(c); err != nil {
 			return invalid("country %.8q: %v", c.Code, err)
 		}
 		if n := len(cs.TrustFile(c)); n > proof.MaxTrust && c.Serves() { // keys of ML-DSA-44 are long
@@ -68,9 +74,20 @@ func (cs Countries) Validate() error {
 	return nil
 }
 
+// validator validates the entries of one zone, and detects keys and hosts that two entries share.
 type validator struct {
 	Countries
-	owners map[string]string // of public keys, and of the hosts in their names
+	owners map[string]string // maps each public key and host seen so far to the entry that uses it
+}
+
+func (v validator) checkCountry(c *Country) error {
+	if err := v.checkFields(c); err != nil {
+		return err
+	}
+	if err := v.checkKeys(c); err != nil {
+		return err
+	}
+	return v.checkQuorum(c)
 }
 
 func (v validator) checkFields(c *Country) error {
@@ -81,16 +98,20 @@ func (v validator) checkFields(c *Country) error {
 		return errors.New("the country code does not suit this zone: a test network must use ISO 3166 user-assigned codes, " +
 			"such as xa, and other zones must not use them")
 	}
+
 	err := cmp.Or(checkText("operator", c.Operator), checkText("contact", c.Contact))
 	var since time.Time
 	for _, p := range append(slices.Clip(c.History), c.Status) {
-		if !slices.Contains([]Status{Active, Suspended, Leaving, Left}, p.Status) || p.Since.IsZero() || p.Since.Before(since) {
+		known := slices.Contains([]Status{Active, Suspended, Leaving, Left}, p.Status)
+		if !known || p.Since.IsZero() || p.Since.Before(since) {
 			return fmt.Errorf("the country's status %.20q is unknown or has an invalid start time: expected 'active', "+
 				"'suspended', 'leaving' or 'left', starting no earlier than the previous status",
 				p.Status)
 		}
-		since, err = p.Since, cmp.Or(err, checkText("reason", p.Reason), checkText("decision", p.Decision))
+		since = p.Since
+		err = cmp.Or(err, checkText("reason", p.Reason), checkText("decision", p.Decision))
 	}
+
 	for _, address := range c.Endpoints {
 		err = cmp.Or(err, v.checkAddress(address))
 	}
@@ -112,21 +133,35 @@ func isToken(text string) bool {
 	return len(text) <= maxText && !strings.ContainsFunc(text, func(c rune) bool { return c <= ' ' || c > '~' })
 }
 
+// checkAddress checks the base URL of a node or a cosigner.
 func (v validator) checkAddress(address string) error {
-	u, err := url.Parse(address)
-	if err != nil || !isToken(address) || strings.ContainsAny(address, ",?#@") || u.Host == "" ||
-		u.Scheme != "https" && (u.Scheme != "http" || !v.Test) {
+	if !v.isAddress(address) {
 		return fmt.Errorf("address %.80q: expected https://HOST with an optional path", address)
 	}
 	return nil
 }
 
-func (v validator) checkKeys(c *Country) error {
-	present := slices.DeleteFunc(slices.Clone(c.Logs), func(l Log) bool { return l.Ended })
-	if n, m, k := len(c.Endpoints), len(present), len(c.Accreditation); min(n, m, k) < 1 || max(n, m, k) > maxList {
-		return fmt.Errorf("the country's entry has %d endpoints, %d logs and %d accreditationKeys: expected 1 to %d of each",
-			n, m, k, maxList)
+func (v validator) isAddress(address string) bool {
+	if !isToken(address) || strings.ContainsAny(address, ",?#@") {
+		return false
 	}
+	u, err := url.Parse(address)
+	if err != nil || u.Host == "" {
+		return false
+	}
+	return u.Scheme == "https" || u.Scheme == "http" && v.Test
+}
+
+func (v validator) checkKeys(c *Country) error {
+	current := slices.DeleteFunc(slices.Clone(c.Logs), func(l Log) bool { return l.Ended })
+	endpoints := len(c.Endpoints)
+	logs := len(current)
+	keys := len(c.Accreditation)
+	if min(endpoints, logs, keys) < 1 || max(endpoints, logs, keys) > maxList {
+		return fmt.Errorf("the country's entry has %d endpoints, %d logs and %d accreditationKeys: expected 1 to %d of each",
+			endpoints, logs, keys, maxList)
+	}
+
 	owner := "country " + string(c.Code)
 	for _, l := range c.Logs {
 		origin, _, _ := strings.Cut(l.Key, "+")
@@ -136,23 +171,40 @@ func (v validator) checkKeys(c *Country) error {
 		if l.Successor != "" && !isToken(string(l.Successor)) {
 			return fmt.Errorf("log %.80q: the field 'successor' must be a public key in Multikey form", origin)
 		}
-		if err := cmp.Or(checkText("decision", l.Decision), v.checkNoteKey(l.Key, owner, "log")); err != nil {
+		if err := checkText("decision", l.Decision); err != nil {
+			return fmt.Errorf("log %.80q: %w", origin, err)
+		}
+		if err := v.checkNoteKey(l.Key, owner, "log"); err != nil {
 			return fmt.Errorf("log %.80q: %w", origin, err)
 		}
 	}
-	_, err := proof.ParseTrust([]byte(c.EverLines() + "quorum none"))
-	for _, text := range c.Accreditation {
-		_, wrong := jws.ParseMultikey(string(text))
-		err = cmp.Or(err, wrong, v.claim("key", string(text), "the accreditation of "+owner))
+	if _, err := proof.ParseTrust([]byte(c.EverLines() + "quorum none")); err != nil {
+		return err
 	}
-	if c.Cosigner != (Cosigner{}) {
-		err = cmp.Or(err, v.checkCosigner(c.Cosigner, owner))
+
+	for _, key := range c.Accreditation {
+		if _, err := jws.ParseMultikey(string(key)); err != nil {
+			return err
+		}
+		if err := v.claim("key", string(key), "the accreditation of "+owner); err != nil {
+			return err
+		}
 	}
-	return err
+
+	if c.Cosigner == (Cosigner{}) {
+		return nil
+	}
+	return v.checkCosigner(c.Cosigner, owner)
 }
 
 func (v validator) checkCosigner(c Cosigner, owner string) error {
-	return cmp.Or(v.checkNoteKey(c.Key, owner, "cosigner"), proof.CheckWitnessKey(c.Key), v.checkAddress(c.URL))
+	if err := v.checkNoteKey(c.Key, owner, "cosigner"); err != nil {
+		return err
+	}
+	if err := proof.CheckWitnessKey(c.Key); err != nil {
+		return err
+	}
+	return v.checkAddress(c.URL)
 }
 
 // noteKey checks that a key has one owner and one use, and that its host has one owner. Otherwise one party
@@ -160,17 +212,26 @@ func (v validator) checkCosigner(c Cosigner, owner string) error {
 func (v validator) checkNoteKey(key, owner, use string) error {
 	parts := strings.SplitN(key, "+", 3)
 	raw, _ := base64.StdEncoding.DecodeString(parts[len(parts)-1])
+	encoded := base64.StdEncoding.EncodeToString(raw)
+	prefix, canonical := strings.CutSuffix(key, encoded)
+	isEd25519 := len(raw) == 1+ed25519.PublicKeySize && isToken(key)
+	isMLDSA := len(raw) == 1+mldsaKeySize && canonical && isToken(prefix)
+
 	var public string
-	switch encoded := base64.StdEncoding.EncodeToString(raw); {
-	case isToken(key) && len(raw) == 1+ed25519.PublicKeySize:
+	switch {
+	case isEd25519:
 		public = string(MultikeyOf(raw[1:]))
-	case use == "cosigner" && len(raw) == 1+mldsaKeySize && strings.HasSuffix(key, encoded) && isToken(strings.TrimSuffix(key, encoded)):
+	case isMLDSA && use == "cosigner":
 		public = encoded
 	default:
 		return fmt.Errorf("key %.80q: expected NAME+HASH+KEY for Ed25519 or, for a cosigner, ML-DSA-44", key)
 	}
+
+	if err := v.claim("key", public, "the "+use+" of "+owner); err != nil {
+		return err
+	}
 	host, _, _ := strings.Cut(parts[0], "/")
-	return cmp.Or(v.claim("key", public, "the "+use+" of "+owner), v.claim("host", host, owner))
+	return v.claim("host", host, owner)
 }
 
 // MultikeyOf returns an Ed25519 key as a Multikey. It does not check the key.
@@ -192,14 +253,20 @@ func (v validator) checkQuorum(c *Country) error {
 			return fmt.Errorf("the field 'witnessedBy' lists %.8q: expected another country of the zone that has a cosigner", code)
 		}
 	}
-	if n := len(slices.Compact(slices.Sorted(slices.Values(c.WitnessedBy)))); n > 0 && n < v.Quorum.Witnesses && c.Serves() {
+
+	quorum := v.Quorum.Witnesses
+	listed := len(slices.Compact(slices.Sorted(slices.Values(c.WitnessedBy))))
+	if listed > 0 && listed < quorum && c.Serves() {
 		return fmt.Errorf("the field 'witnessedBy' has only %d countries: "+
-			"expected at least the quorum of witnesses that the zone requires, which is %d", n, v.Quorum.Witnesses)
+			"expected at least the quorum of witnesses that the zone requires, which is %d", listed, quorum)
 	}
-	if n, k := len(v.Witnesses(c)), v.Quorum.Witnesses; n > maxWitnesses || c.Serves() && k > 0 && 2*k <= n {
+
+	witnesses := len(v.Witnesses(c))
+	noMajority := c.Serves() && quorum > 0 && 2*quorum <= witnesses
+	if witnesses > maxWitnesses || noMajority {
 		return fmt.Errorf("the quorum is %d of the country's %d witnesses: expected more than half of them, "+
 			"and a country can have at most %d witnesses. Raise the quorum, or name fewer countries in the field 'witnessedBy'",
-			k, n, maxWitnesses)
+			quorum, witnesses, maxWitnesses)
 	}
 	return nil
 }
@@ -216,12 +283,19 @@ func (cs Countries) CheckFollows(earlier Countries) error {
 			return invalid("country %s is missing from the new zone: a country that leaves must stay in the zone, "+
 				"with the status 'left'", old.Code)
 		}
-		was := append(slices.Clip(old.History), old.Status)
-		is := append(slices.Clip(c.History), c.Status)
-		if len(is) < len(was) || !slices.EqualFunc(was, is[:len(was)],
-			func(a, b Period) bool { a.Since, b.Since = a.Since.UTC(), b.Since.UTC(); return a == b }) {
+
+		before := append(slices.Clip(old.History), old.Status)
+		after := append(slices.Clip(c.History), c.Status)
+		if len(after) < len(before) || !slices.EqualFunc(before, after[:len(before)], samePeriod) {
 			return invalid("country %s: its status history was rewritten: periods may only be appended", old.Code)
 		}
 	}
 	return nil
+}
+
+// samePeriod reports whether two periods are equal, ignoring time zones.
+func samePeriod(a, b Period) bool {
+	a.Since = a.Since.UTC()
+	b.Since = b.Since.UTC()
+	return a == b
 }

@@ -2,7 +2,6 @@ package federation
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -47,14 +46,18 @@ func (u *update) run(ctx context.Context) (*Zone, error) {
 	if err := r.updateTimestamp(ctx); err != nil {
 		return nil, err
 	}
-	if u.current != nil && u.current.Roles[0].Version == r.root().Version && bytes.Equal(r.files[0].Text, u.current.timestampText()) {
+	sameRoot := u.current != nil && u.current.Roles[0].Version == r.root().Version
+	if sameRoot && bytes.Equal(r.files[0].Text, u.current.timestampText()) {
 		return u.current, u.current.CheckTime(u.start) // 5.4.3.1: nothing is new
 	}
 	z, err := r.loadRest(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(u.checkRollback(z), z.CheckTime(u.start)); err != nil {
+	if err := u.checkRollback(z); err != nil {
+		return nil, err
+	}
+	if err := z.CheckTime(u.start); err != nil {
 		return nil, err
 	}
 	// 5.4.3.1: another timestamp of the trusted version is discarded. Its files were read only to see a split.
@@ -78,7 +81,11 @@ func (u *update) updateRoot(ctx context.Context) error {
 // changed the keys of one of them (5.3.11): a thief may have signed high versions. Nor do they if they were taken
 // while the clock was ahead.
 func (u *update) trustsOnlineFiles() bool {
-	if u.current == nil || max(u.current.Roles[2].Version, u.current.Timestamp().Version) > u.start.Add(maxClockSkew).Unix() {
+	if u.current == nil {
+		return false
+	}
+	snapshot := u.current.Roles[2]
+	if max(snapshot.Version, u.current.Timestamp().Version) > u.start.Add(maxClockSkew).Unix() {
 		return false
 	}
 	for _, f := range u.roots {
@@ -108,7 +115,9 @@ func (u *update) checkRollback(z *Zone) error {
 		return err
 	}
 	for i := 2; i < len(z.Roles); i++ { // snapshot and timestamp
-		if r, was := z.Roles[i], u.current.Roles[i].Version; r.Version < was && u.trustsOnlineFiles() {
+		r := z.Roles[i]
+		was := u.current.Roles[i].Version
+		if r.Version < was && u.trustsOnlineFiles() {
 			return unverifiable("the zone's %s was rolled back to version %d: expected at least %d", r.Name, r.Version, was)
 		}
 	}
@@ -154,7 +163,8 @@ func newLoader(root []byte, from Source) (_ *loader, err error) {
 			"its TUF field 'consistent_snapshot' must be true",
 			t.Root.Signed.Version)
 	}
-	t.RefTime = time.Time{}
+
+	t.RefTime = time.Time{} // turns off go-tuf's checks of expiry; Zone.CheckTime does them
 	return &loader{trusted: t, from: from}, nil
 }
 
@@ -178,7 +188,12 @@ func (r *loader) fetchFile(ctx context.Context, name string, length int64, verif
 // updateTimestamp has the steps 5.4.1 and 5.4.2.
 func (r *loader) updateTimestamp(ctx context.Context) (err error) {
 	defer recoverMalformed(&err)
-	if err := r.fetchFile(ctx, TimestampFile, 0, func(b []byte) error { _, err := r.trusted.UpdateTimestamp(b); return err }); err != nil {
+
+	err = r.fetchFile(ctx, TimestampFile, 0, func(b []byte) error {
+		_, err := r.trusted.UpdateTimestamp(b)
+		return err
+	})
+	if err != nil {
 		return err
 	}
 	return checkSpec(TimestampFile, r.trusted.Timestamp.Signed.SpecVersion)
@@ -188,7 +203,10 @@ func (r *loader) updateTimestamp(ctx context.Context) (err error) {
 func (r *loader) updateSnapshot(ctx context.Context) error {
 	meta := r.trusted.Timestamp.Signed.Meta["snapshot.json"]
 	name := RoleFile(metadata.SNAPSHOT, meta.Version)
-	err := r.fetchFile(ctx, name, meta.Length, func(b []byte) error { _, err := r.trusted.UpdateSnapshot(b, false); return err })
+	err := r.fetchFile(ctx, name, meta.Length, func(b []byte) error {
+		_, err := r.trusted.UpdateSnapshot(b, false)
+		return err
+	})
 	if err != nil {
 		return err
 	}
@@ -201,8 +219,13 @@ func (r *loader) updateTargets(ctx context.Context) error {
 	if meta == nil { // 5.5.5
 		return unverifiable("the root zone's snapshot file does not list targets.json")
 	}
+
 	name := RoleFile(metadata.TARGETS, meta.Version)
-	if err := r.fetchFile(ctx, name, meta.Length, func(b []byte) error { _, err := r.trusted.UpdateTargets(b); return err }); err != nil {
+	err := r.fetchFile(ctx, name, meta.Length, func(b []byte) error {
+		_, err := r.trusted.UpdateTargets(b)
+		return err
+	})
+	if err != nil {
 		return err
 	}
 	targets := r.trusted.Targets[metadata.TARGETS].Signed
@@ -223,10 +246,12 @@ func (r *loader) fetchTarget(ctx context.Context) (c Countries, err error) {
 	if meta == nil || len(meta.Hashes["sha256"]) == 0 { // 5.7.2
 		return c, unverifiable("the root zone's targets.json does not list %s with a SHA-256", Target)
 	}
+
 	err = r.fetchFile(ctx, TargetFile(meta.Hashes["sha256"]), meta.Length, func(b []byte) (err error) {
-		if err = meta.VerifyLengthHashes(b); err == nil {
-			c, err = ParseCountries(b)
+		if err := meta.VerifyLengthHashes(b); err != nil {
+			return err
 		}
+		c, err = ParseCountries(b)
 		return err
 	})
 	return c, err

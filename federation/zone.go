@@ -91,15 +91,17 @@ func (z *Zone) Warnings(now time.Time) (all []string) {
 
 // Signers returns Countries.TrustFile, parsed. It is the same value for as long as the board changes nothing.
 func (z *Zone) Signers(c *Country) (*proof.Trust, error) {
-	known, ok := z.signers.Load(c.Code)
-	if !ok {
-		trust, err := proof.ParseTrust(z.TrustFile(c))
-		if err != nil {
-			return nil, err
-		}
-		known, _ = z.signers.LoadOrStore(c.Code, trust.InZone(&proof.Zone{Accreditation: c.Accreditation, Ever: z.ever}))
+	if cached, ok := z.signers.Load(c.Code); ok {
+		return cached.(*proof.Trust), nil
 	}
-	return known.(*proof.Trust), nil
+
+	trust, err := proof.ParseTrust(z.TrustFile(c))
+	if err != nil {
+		return nil, err
+	}
+	trust = trust.InZone(&proof.Zone{Accreditation: c.Accreditation, Ever: z.ever})
+	cached, _ := z.signers.LoadOrStore(c.Code, trust)
+	return cached.(*proof.Trust), nil
 }
 
 // ever implements proof.Zone.Ever.
@@ -135,16 +137,23 @@ func rootsUpTo(ctx context.Context, trusted []byte, from Source, limit int) (cha
 	if err := checkSpec("the trusted root", t.Root.Signed.SpecVersion); err != nil {
 		return nil, invalid("%v", err)
 	}
-	for text := trusted; ; {
-		if chain = append(chain, File{RoleFile(metadata.ROOT, t.Root.Signed.Version), text}); len(chain) > limit {
+
+	text := trusted
+	for {
+		chain = append(chain, File{RoleFile(metadata.ROOT, t.Root.Signed.Version), text})
+		if len(chain) > limit {
 			return chain, nil
 		}
+
 		name := RoleFile(metadata.ROOT, t.Root.Signed.Version+1)
-		if text, err = Read(ctx, from, name); isAbsent(err) {
+		text, err = Read(ctx, from, name)
+		if isAbsent(err) {
 			return chain, nil
-		} else if err != nil {
+		}
+		if err != nil {
 			return chain, err
 		}
+
 		if _, err := t.UpdateRoot(text); err != nil {
 			return chain, unverifiable("%s: %v", name, err)
 		}

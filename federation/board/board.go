@@ -35,7 +35,12 @@ func Of(z *federation.Zone) *Board {
 		raw, _ := hex.DecodeString(root.Keys[id].Value.PublicKey)
 		return federation.MultikeyOf(raw)
 	}
-	b := &Board{map[string]jws.Multikey{}, root.Roles[metadata.ROOT].Threshold, key(root.Roles[metadata.TIMESTAMP].KeyIDs[0])}
+
+	b := &Board{
+		Members:   map[string]jws.Multikey{},
+		Threshold: root.Roles[metadata.ROOT].Threshold,
+		Online:    key(root.Roles[metadata.TIMESTAMP].KeyIDs[0]),
+	}
 	names, _ := root.UnrecognizedFields[namesField].(map[string]any)
 	for _, id := range root.Roles[metadata.ROOT].KeyIDs {
 		name, _ := names[id].(string)
@@ -47,8 +52,13 @@ func Of(z *federation.Zone) *Board {
 var memberName = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{0,63}$`)
 
 func (b *Board) check(test bool) error {
-	// With half, two groups could sign two zones. With all, one lost key would end the zone.
-	if n := len(b.Members); n > maxMembers || b.Threshold > n || 2*b.Threshold <= n || !test && b.Threshold == n {
+	// If half of the members were enough, two groups could sign two different zones. If all were needed, one lost key
+	// would make it impossible to sign again.
+	n := len(b.Members)
+	majority := 2*b.Threshold > n && b.Threshold <= n
+	unanimous := b.Threshold == n
+	allowed := majority && (test || !unanimous)
+	if n > maxMembers || !allowed {
 		return invalid("the board's signing threshold is %d of %d members: expected more than half, such as 3 of 5; "+
 			"only a test network may require all members to sign", b.Threshold, n)
 	}
@@ -73,7 +83,8 @@ func (b *Board) check(test bool) error {
 // root returns version 1 of the root of a board that has passed check.
 func (b *Board) root(expires time.Time) *metadata.Metadata[metadata.RootType] {
 	root := metadata.Root(expires)
-	names := map[string]any{}
+
+	// add gives a key these roles, and returns its key id.
 	add := func(of jws.Multikey, threshold int, roles ...string) string {
 		_, key, id := tufKey(of)
 		for _, role := range roles {
@@ -82,8 +93,11 @@ func (b *Board) root(expires time.Time) *metadata.Metadata[metadata.RootType] {
 		}
 		return id
 	}
+
+	names := map[string]any{}
 	for _, name := range slices.Sorted(maps.Keys(b.Members)) {
-		names[add(b.Members[name], b.Threshold, metadata.ROOT, metadata.TARGETS)] = name
+		id := add(b.Members[name], b.Threshold, metadata.ROOT, metadata.TARGETS)
+		names[id] = name
 	}
 	add(b.Online, 1, metadata.SNAPSHOT, metadata.TIMESTAMP)
 	root.Signed.UnrecognizedFields = map[string]any{namesField: names}

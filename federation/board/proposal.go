@@ -48,7 +48,8 @@ func Propose(base *federation.Zone, now time.Time) *Proposal {
 	if base != nil {
 		p.Version = base.Version.Targets.Version + 1
 		p.Countries = base.Countries
-		p.Countries.Countries, p.Countries.Auditors = slices.Clone(p.Countries.Countries), slices.Clone(p.Countries.Auditors)
+		p.Countries.Countries = slices.Clone(p.Countries.Countries)
+		p.Countries.Auditors = slices.Clone(p.Countries.Auditors)
 	}
 	return p
 }
@@ -91,12 +92,17 @@ func (p *Proposal) SetCountry(c federation.Country, why federation.Period) {
 		slices.SortFunc(*all, func(a, b federation.Country) int { return cmp.Compare(a.Code, b.Code) })
 	}
 	old := p.Countries.Find(c.Code)
-	c.Status, c.History, c.Logs = old.Status, old.History, slices.Clone(c.Logs)
+	c.Status = old.Status
+	c.History = old.History
+	c.Logs = slices.Clone(c.Logs)
+
+	// A log that exists already keeps its decision, unless it gets a new successor.
 	for i, l := range c.Logs {
 		c.Logs[i].Decision = why.Decision
-		if j := slices.IndexFunc(old.Logs, func(o federation.Log) bool { return o.Key == l.Key }); j >= 0 &&
-			(l.Successor == "" || l.Successor == old.Logs[j].Successor) {
-			c.Logs[i].Decision, c.Logs[i].Successor = old.Logs[j].Decision, old.Logs[j].Successor
+		j := slices.IndexFunc(old.Logs, func(o federation.Log) bool { return o.Key == l.Key })
+		if j >= 0 && (l.Successor == "" || l.Successor == old.Logs[j].Successor) {
+			c.Logs[i].Decision = old.Logs[j].Decision
+			c.Logs[i].Successor = old.Logs[j].Successor
 		}
 	}
 	for _, l := range old.Logs {
@@ -114,14 +120,17 @@ func (p *Proposal) SetStatus(code registry.Country, next federation.Period) erro
 	if c == nil {
 		return invalid("the zone has no country %.8q", code)
 	}
-	c.Status, c.History = next, append(slices.Clip(c.History), c.Status)
+	c.History = append(slices.Clip(c.History), c.Status)
+	c.Status = next
 	return nil
 }
 
 // Check returns an error if followers would refuse the proposal. Its kind is Conflict if the proposal does
 // not follow base, and otherwise Invalid.
 func (p *Proposal) Check(base *federation.Zone, now time.Time) error {
-	switch next, left := Propose(base, now).Version, p.Expires.Sub(now); {
+	next := Propose(base, now).Version
+	left := p.Expires.Sub(now)
+	switch {
 	case p.Version != next:
 		return registry.Errorf(registry.Conflict, "the proposal is for version %d of the zone, "+
 			"but the zone's next version is %d: get the newest files of the zone, or make a new proposal", p.Version, next)
@@ -142,13 +151,19 @@ func (p *Proposal) Check(base *federation.Zone, now time.Time) error {
 	if err != nil {
 		return invalid("%v", err)
 	}
-	if _, err = federation.ParseCountries(text); err == nil && base != nil {
-		err = p.Countries.CheckFollows(base.Countries)
+	if _, err := federation.ParseCountries(text); err != nil {
+		return err
 	}
-	if err == nil && p.Board != nil {
-		err = p.Board.check(p.Countries.Test)
+	if base != nil {
+		if err := p.Countries.CheckFollows(base.Countries); err != nil {
+			return err
+		}
 	}
-	return err
+
+	if p.Board == nil {
+		return nil
+	}
+	return p.Board.check(p.Countries.Test)
 }
 
 // drafts are the files of a proposal.
@@ -174,15 +189,22 @@ func (p *Proposal) drafts(base *federation.Zone) (d drafts, signed map[jws.Multi
 			d.root.Signed.Version = base.Version.Root.Version + 1
 		}
 	}
-	under := d.root
-	if under == nil {
-		under = base.Root
+	root := d.root
+	if root == nil {
+		root = base.Root
 	}
-	d.targets.Signed.UnrecognizedFields = map[string]any{federation.RootMember: federation.Digest(under.Signed)}
+	d.targets.Signed.UnrecognizedFields = map[string]any{federation.RootMember: federation.Digest(root.Signed)}
 	signed = map[jws.Multikey]bool{}
 	for _, key := range slices.Sorted(maps.Keys(p.Signatures)) {
 		s := p.Signatures[key]
-		signed[key] = p.isMember(base, key) && addSignature(d.targets, key, s.Targets) && (d.root == nil || addSignature(d.root, key, s.Root))
+		valid := p.isMember(base, key)
+		if valid {
+			valid = addSignature(d.targets, key, s.Targets)
+		}
+		if valid && d.root != nil {
+			valid = addSignature(d.root, key, s.Root)
+		}
+		signed[key] = valid
 	}
 	return d, signed
 }
@@ -198,14 +220,27 @@ func (p *Proposal) boards(base *federation.Zone) (all []*Board) {
 	if base != nil {
 		all = append(all, Of(base))
 	}
-	if p.Board != nil && (base == nil || p.Board.Threshold != all[0].Threshold || !maps.Equal(p.Board.Members, all[0].Members)) {
+	if p.Board == nil {
+		return all
+	}
+
+	unchanged := base != nil && p.Board.Threshold == all[0].Threshold && maps.Equal(p.Board.Members, all[0].Members)
+	if !unchanged {
 		all = append(all, p.Board)
 	}
 	return all
 }
 
+// isMember reports whether key belongs to a member of a board that must sign.
 func (p *Proposal) isMember(base *federation.Zone, key jws.Multikey) bool {
-	return slices.ContainsFunc(p.boards(base), func(b *Board) bool { return slices.Contains(slices.Collect(maps.Values(b.Members)), key) })
+	for _, b := range p.boards(base) {
+		for _, member := range b.Members {
+			if member == key {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // Sign adds the signatures of a member. The error is one of Check, or of kind Forbidden for another key.
@@ -217,11 +252,14 @@ func (p *Proposal) Sign(base *federation.Zone, key jws.Signer, now time.Time) (e
 	if !p.isMember(base, public) {
 		return registry.Errorf(registry.Forbidden, "the key %s belongs to no member of the board", public)
 	}
+
 	var s Signatures
 	d, _ := p.drafts(base)
-	if s.Targets, err = key.Sign(canonical(d.targets)); err == nil && d.root != nil {
+	s.Targets, err = key.Sign(canonical(d.targets))
+	if err == nil && d.root != nil {
 		s.Root, err = key.Sign(canonical(d.root))
 	}
+
 	if p.Signatures == nil {
 		p.Signatures = map[jws.Multikey]Signatures{}
 	}
@@ -234,10 +272,12 @@ func (p *Proposal) Sign(base *federation.Zone, key jws.Signer, now time.Time) (e
 func (p *Proposal) Missing(base *federation.Zone) (missing []string) {
 	_, signed := p.drafts(base)
 	for i, b := range p.boards(base) {
-		others := slices.DeleteFunc(slices.Sorted(maps.Keys(b.Members)), func(name string) bool { return signed[b.Members[name]] })
-		if need := b.Threshold - len(b.Members) + len(others); need > 0 {
+		hasSigned := func(name string) bool { return signed[b.Members[name]] }
+		unsigned := slices.DeleteFunc(slices.Sorted(maps.Keys(b.Members)), hasSigned)
+		have := len(b.Members) - len(unsigned)
+		if need := b.Threshold - have; need > 0 {
 			missing = append(missing, fmt.Sprintf("%d more of %s must sign: %s",
-				need, []string{"the board", "the new board"}[i], strings.Join(others, ", ")))
+				need, []string{"the board", "the new board"}[i], strings.Join(unsigned, ", ")))
 		}
 	}
 	return missing

@@ -2,7 +2,6 @@ package board
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -27,7 +26,8 @@ func Published(d federation.Dir, root []byte) (_ *federation.Zone, err error) {
 		return nil, fmt.Errorf("%s: %w", d, ErrNoZone)
 	}
 	if root == nil {
-		if root, err = federation.Read(ctx, d, federation.RoleFile(metadata.ROOT, 1)); err != nil {
+		root, err = federation.Read(ctx, d, federation.RoleFile(metadata.ROOT, 1))
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -72,18 +72,10 @@ func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) er
 	} else {
 		board = Of(base)
 	}
-	for i, f := range signed {
-		switch old, err := federation.Read(context.Background(), d, f.Name); {
-		case err != nil:
-		case bytes.HasSuffix(old, f.Text[bytes.Index(f.Text, []byte(`"signed":`)):]): // the same, maybe by other members
-			signed[i].Text = old
-		default:
-			return registry.Errorf(registry.Conflict, "the directory %s has a different %s already, "+
-				"which nodes and resolvers may have fetched, so it cannot be replaced: "+
-				"rerun dcann zone publish with the proposal that produced that file",
-				d, f.Name)
-		}
+	if err := keepPublished(d, signed); err != nil {
+		return err
 	}
+
 	fresh, err := signOnlineFiles(base, board, signed[0].Text, p.Version, online, now)
 	if err != nil {
 		return err
@@ -91,8 +83,31 @@ func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) er
 	return d.Write(slices.Concat([]federation.File{made.countries}, signed, fresh)...)
 }
 
+// keepPublished handles files that an interrupted Publish has written already. Clients may have fetched them, so they
+// must not change. If such a file has the same signed content, perhaps signed by other members, its text replaces the
+// one in files. Otherwise the error's kind is Conflict.
+func keepPublished(d federation.Dir, files []federation.File) error {
+	for i, f := range files {
+		old, err := federation.Read(context.Background(), d, f.Name)
+		if err != nil {
+			continue
+		}
+
+		signedPart := f.Text[bytes.Index(f.Text, []byte(`"signed":`)):] // it follows the signatures
+		if !bytes.HasSuffix(old, signedPart) {
+			return registry.Errorf(registry.Conflict, "the directory %s has a different %s already, "+
+				"which nodes and resolvers may have fetched, so it cannot be replaced: "+
+				"rerun dcann zone publish with the proposal that produced that file",
+				d, f.Name)
+		}
+		files[i].Text = old
+	}
+	return nil
+}
+
 // vouch returns a new snapshot and a new timestamp for a version of targets.
-func signOnlineFiles(base *federation.Zone, b *Board, targets []byte, version int64, online jws.Signer, now time.Time) ([]federation.File, error) {
+func signOnlineFiles(base *federation.Zone, b *Board, targets []byte, version int64, online jws.Signer,
+	now time.Time) ([]federation.File, error) {
 	if key := online.Public().Multikey(); key != b.Online {
 		return nil, registry.Errorf(registry.Forbidden, "the given signing key is %s: expected the zone's online key, %s",
 			key, b.Online)
@@ -107,21 +122,35 @@ func signOnlineFiles(base *federation.Zone, b *Board, targets []byte, version in
 		sum := sha256.Sum256(text)
 		return &metadata.MetaFiles{Version: version, Length: int64(len(text)), Hashes: metadata.Hashes{"sha256": sum[:]}}
 	}
+
 	snapshot := metadata.Snapshot(now.Add(federation.SnapshotValidity))
+	snapshot.Signed.Version = next
+	snapshot.Signed.Meta["targets.json"] = metaFor(targets, version)
+	snapshotFile, err := signedFile(federation.RoleFile(metadata.SNAPSHOT, next), snapshot, online)
+	if err != nil {
+		return nil, err
+	}
+
 	timestamp := metadata.Timestamp(now.Add(federation.TimestampValidity))
-	snapshot.Signed.Version, snapshot.Signed.Meta["targets.json"] = next, metaFor(targets, version)
-	first, err := signedFile(federation.RoleFile(metadata.SNAPSHOT, next), snapshot, online)
-	timestamp.Signed.Version, timestamp.Signed.Meta["snapshot.json"] = next, metaFor(first.Text, next)
-	second, other := signedFile(federation.TimestampFile, timestamp, online)
-	return []federation.File{first, second}, cmp.Or(err, other)
+	timestamp.Signed.Version = next
+	timestamp.Signed.Meta["snapshot.json"] = metaFor(snapshotFile.Text, next)
+	timestampFile, err := signedFile(federation.TimestampFile, timestamp, online)
+	if err != nil {
+		return nil, err
+	}
+	return []federation.File{snapshotFile, timestampFile}, nil
 }
 
+// signedFile signs m with key, and encodes it as the file with this name.
 func signedFile[T metadata.Roles](name string, m *metadata.Metadata[T], key jws.Signer) (federation.File, error) {
 	signature, err := key.Sign(canonical(m))
-	if err == nil && !addSignature(m, key.Public().Multikey(), signature) {
-		err = errors.New("the online key produced an invalid signature")
+	if err != nil {
+		return federation.File{}, err
 	}
-	return fileOf(name, m), err
+	if !addSignature(m, key.Public().Multikey(), signature) {
+		return federation.File{}, errors.New("the online key produced an invalid signature")
+	}
+	return fileOf(name, m), nil
 }
 
 // Keep signs snapshot and timestamp again. It can change nothing else. memory follows d, and has a directory
@@ -134,9 +163,14 @@ func Keep(ctx context.Context, d federation.Dir, follower *federation.Follower, 
 	}
 	defer unlock()
 	z, err := Published(d, nil)
-	if err = cmp.Or(err, follower.Load()); err != nil {
+	loadErr := follower.Load()
+	if err != nil {
 		return err
 	}
+	if loadErr != nil {
+		return loadErr
+	}
+
 	if err := z.CheckBoardFollows(follower.Zone()); err != nil {
 		return fmt.Errorf("%s: %w: copy the newer files back from %s", d, err, follower.Dir())
 	}
@@ -151,10 +185,10 @@ func Keep(ctx context.Context, d federation.Dir, follower *federation.Follower, 
 		return err
 	}
 	fresh, err := signOnlineFiles(z, Of(z), targets, version, online, now)
-	if err == nil {
-		err = d.Write(fresh...)
-	}
 	if err != nil {
+		return err
+	}
+	if err := d.Write(fresh...); err != nil {
 		return err
 	}
 	return follower.RefreshFrom(ctx, d)

@@ -45,7 +45,8 @@ func newTransport(r route) http.RoundTripper {
 
 func newDialer() *net.Dialer {
 	d := outbound.NewDialer()
-	d.Timeout, d.Control = 5*time.Second, ssrf.New(ssrf.WithAnyPort()).Safe
+	d.Timeout = 5 * time.Second
+	d.Control = ssrf.New(ssrf.WithAnyPort()).Safe
 	return d
 }
 

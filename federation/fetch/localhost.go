@@ -13,9 +13,11 @@ import (
 // next. Use it only for addresses from a test country, which alone has such addresses (DESIGN 5).
 func WithLocalhost(next http.RoundTripper) http.RoundTripper {
 	dialer := outbound.NewDialer()
-	local := outbound.New(nil)
 	dialer.Control = onlyLoopback
-	local.Proxy, local.DialContext = nil, outbound.Using(dialer)
+
+	local := outbound.New(nil)
+	local.Proxy = nil
+	local.DialContext = outbound.Using(dialer)
 	return withLocalhost{next, local}
 }
 

@@ -53,7 +53,9 @@ func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) 
 	if err != nil {
 		return nil, err
 	}
-	if _, notIP := netip.ParseAddr(host); r.byName && notIP != nil {
+	_, parseErr := netip.ParseAddr(host)
+	isName := parseErr != nil
+	if r.byName && isName {
 		conn, err := r.tunnel(ctx, proxy, address)
 		if err != nil {
 			return nil, fmt.Errorf("the proxy %s: %w", proxy.Host, err)
