@@ -15,12 +15,12 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Countries is the content of countries.json.
+// Countries is the content of countries.json, the root zone's list of all registries and their keys.
 type Countries struct {
 	V int `json:"v"` // 1
 
-	// Test makes this the zone of a test network. It has only user-assigned countries (DESIGN 3), and allows
-	// http, private addresses and a quorum of nobody. Any other zone has none of these. It never changes.
+	// Test marks the zone of a test network. Only such a zone has user-assigned country codes (DESIGN 3), and only it
+	// may use http, private addresses and a quorum of zero. The value never changes.
 	Test bool `json:"test,omitzero"`
 
 	Countries []Country  `json:"countries"` // by ascending code; none is ever deleted
@@ -28,10 +28,10 @@ type Countries struct {
 	Quorum    Quorum     `json:"quorum"`
 }
 
-// Quorum says how many cosignatures a client demands by default.
+// Quorum says how many cosignatures a client requires on a checkpoint by default.
 type Quorum struct {
-	// Witnesses is how many other countries must cosign, or all of a country's witnesses if it has fewer. It
-	// must be more than half of them: otherwise two halves could each cosign a branch.
+	// Witnesses is how many other countries must cosign, or all of a country's witnesses if it has fewer. It must be
+	// more than half of them. Otherwise two halves could each cosign a different fork of the log.
 	Witnesses int `json:"witnesses"`
 	Auditors  int `json:"auditors"`
 }
@@ -42,23 +42,23 @@ type Country struct {
 	Operator string           `json:"operator"`
 	Contact  string           `json:"contact"`
 	Status   Period           `json:"status,omitzero"`
-	History  []Period         `json:"history,omitempty"` // the periods before, oldest first
+	History  []Period         `json:"history,omitempty"` // earlier periods, oldest first
 
 	Endpoints     []string       `json:"endpoints"` // base URLs of 1 to 16 nodes
-	Logs          []Log          `json:"logs"`      // 1 to 16, and the ended ones
+	Logs          []Log          `json:"logs"`      // 1 to 16 current logs, and all ended ones
 	Accreditation []jws.Multikey `json:"accreditationKeys"`
-	Cosigner      Cosigner       `json:"cosigner,omitzero"` // with which it witnesses other countries
+	Cosigner      Cosigner       `json:"cosigner,omitzero"` // the witness that it runs for other countries
 
 	// WitnessedBy are the countries whose cosignatures count for this one, at most 24. Default: all others.
 	WitnessedBy []registry.Country `json:"witnessedBy,omitempty"`
 }
 
-// Period is a status from its start on, as the service history of ETSI TS 119 602 has it.
+// Period is a country's status from a start time on. It follows the service history of ETSI TS 119 602.
 type Period struct {
 	Status   Status    `json:"status"`
 	Since    time.Time `json:"since"`
 	Reason   string    `json:"reason"`
-	Decision string    `json:"decision"` // of the board: the number of its minutes, or their address
+	Decision string    `json:"decision"` // the board's decision: the number or the URL of its minutes
 }
 
 // Status says whether a country belongs to the network.
@@ -72,16 +72,16 @@ const (
 	Left      Status = "left"
 )
 
-// Serves reports whether the country is resolved, and counts as a witness.
+// Serves reports whether clients resolve the country's records and count it as a witness.
 func (c Country) Serves() bool { return c.Status.Status == Active || c.Status.Status == Leaving }
 
-// LogLines returns the lines of a trust file for the logs that the country may sign now, without addresses.
+// LogLines returns the trust file's lines for the country's current logs, without URLs.
 func (c Country) LogLines() string { return c.logLines(false, "") }
 
-// EverLines is LogLines with the ended logs.
+// EverLines is like LogLines, but includes the ended logs.
 func (c Country) EverLines() string { return c.logLines(true, "") }
 
-// logLines returns the lines for the present logs, or for all. Each line "log" ends in suffix.
+// logLines returns the lines for the current logs, or for all logs. It appends suffix to each "log" line.
 func (c Country) logLines(all bool, suffix string) (text string) {
 	for _, l := range c.Logs {
 		if all || !l.Ended {
@@ -95,17 +95,18 @@ func (c Country) logLines(all bool, suffix string) (text string) {
 	return text
 }
 
-// Log is one key of a log. A restore, a new key and a new operator each take a decision.
+// Log is one signing key of a country's log. A restore, a new key and a new operator each need a new Log, and a
+// decision of the board.
 type Log struct {
 	Key      string `json:"key"` // note verifier key; its name is the origin
 	Decision string `json:"decision,omitzero"`
 
-	// Successor is set if the board gives the country to another operator with this log. It is an
-	// accreditation key of that operator, which may sign one policy without being in the policy before.
+	// Successor is set if the board hands the country to a new operator with this log. It is an accreditation key of
+	// that operator, and may sign one policy although the previous policy does not list it.
 	Successor jws.Multikey `json:"successor,omitzero"`
 
-	// Ended says that the key signs no answers any more. It stays in the zone for the passports that have
-	// moved away: their histories have its signature.
+	// Ended means that the key is no longer accepted for new checkpoints. It stays in the zone, because the histories
+	// of passports that have moved away contain its signatures.
 	Ended bool `json:"ended,omitzero"`
 }
 
@@ -160,9 +161,10 @@ func (cs Countries) Witnesses(c *Country) (all []*Country) {
 	return all
 }
 
-// TrustFile returns what a client demands of a country by default (C2SP tlog-policy).
+// TrustFile returns the keys and the quorum that a client requires of a country by default, as a C2SP tlog-policy.
 func (cs Countries) TrustFile(c *Country) []byte {
-	// A resolver drops its cached answers when this file changes. So the accreditation keys are in it too.
+	// A resolver drops its cached answers when this file changes. The accreditation keys are in the comment line so
+	// that a change of them has the same effect.
 	text := fmt.Appendf(nil, "# country %s, as the root zone has it; accreditation keys %s\n", c.Code, c.Accreditation)
 	text = append(text, c.logLines(false, " "+c.Endpoints[0])...)
 	var countries, auditors, groups []string
@@ -189,8 +191,8 @@ func (cs Countries) TrustFile(c *Country) []byte {
 	return fmt.Appendf(text, "group zone all %s\nquorum zone\n", strings.Join(groups, " "))
 }
 
-// Witnessed returns the logs that a cosigner is to cosign, as a file for proof.ParseLogs. That is empty if no
-// country has this key for its cosigner.
+// Witnessed returns the logs that the cosigner with this key should cosign, in the format of proof.ParseLogs. The
+// result is empty if no country has this cosigner.
 func (cs Countries) Witnessed(key string) (text []byte) {
 	hasKey := func(w *Country) bool { return w.Cosigner.Key == key }
 	for i := range cs.Countries {

@@ -1,6 +1,6 @@
-// Package federation reads the root zone, which says which countries belong to the network, and with which
-// keys (DESIGN 14). A [Follower] keeps a verified [Zone] up to date, and is a resolver.Trust for all
-// countries:
+// Package federation fetches and verifies the root zone: the signed list of the countries in the network, with the
+// addresses and keys of their registries (DESIGN 14). A [Follower] keeps a verified [Zone] up to date, and implements
+// resolver.Trust for all countries:
 //
 //	zone, err := federation.NewFollower(federation.Config{Root: pinned, Dir: dir, Sources: urls})
 //	err = zone.Refresh(ctx) // and again every few minutes, or with zone.Run
@@ -10,22 +10,27 @@
 //
 // # Files
 //
-// The zone is a TUF repository with consistent snapshots and without delegations. All files are in one
-// directory, which any web server can serve. So can a Follower's own copy.
+// The zone is a repository of The Update Framework (TUF), with consistent snapshots and without delegations. A board of
+// several members signs its content with offline keys, and an online key regularly signs that it is still current. All
+// files are in one directory, which any web server can serve. A Follower's local copy can be served in the same way.
 //
+//	file                   content                                          signed by    valid for
 //	N.root.json            the board, its threshold, and the online key     board        one year
 //	N.targets.json         the hashes of its root and its target            board        one year
 //	HASH.countries.json    that target: [Countries]
 //	N.snapshot.json        the version of targets                           online key   7 days
 //	timestamp.json         the version of the snapshot                      online key   24 hours
 //
-// The version of snapshot and timestamp is the time of their signing, in seconds since 1970. So it rises even
-// if their signer has lost its files.
+// The version of a snapshot or timestamp is the Unix time at which it was signed. So versions keep rising even if the
+// signer has lost its files.
 //
 // # Beyond TUF
 //
-// A Follower also refuses a file that is valid for longer than the table says, and a version that lies in the
-// future. So a stolen online key cannot freeze the zone for longer than a week after its last use. A Follower
-// never takes older targets, even after keys have changed. And it goes on with the zone that it has when the
-// timestamp expires: answers then say ZoneStale, until another file expires.
+// A Follower differs from a plain TUF client in three ways:
+//
+//   - It rejects a file that is valid for longer than the table says, and a version that lies in the future. So a stolen
+//     online key can freeze the zone for at most a week after its last use.
+//   - It never accepts older targets, even after keys have changed.
+//   - It keeps using its zone after the timestamp has expired, until another file expires too. Meanwhile, answers are
+//     marked ZoneStale.
 package federation

@@ -27,24 +27,25 @@ import (
 
 // Config says which zone a Follower follows.
 type Config struct {
-	Root    []byte   // a root of the zone, from somebody trusted; required
-	Dir     Dir      // keeps every file that was followed; several processes may share it; required
-	Sources []string // URLs or directories of the zone; none of them needs to be honest
+	Root    []byte   // the pinned root file, obtained from a trusted party; required
+	Dir     Dir      // the local copy of all verified files; several processes may share it; required
+	Sources []string // URLs or directories to fetch the zone from; they need not be trusted
 
 	TLS *tls.Config      // for the sources and for the addresses in the zone; nil: the system's authorities
 	Now func() time.Time // nil: time.Now
 
-	// ProxyAll: the addresses in the zone are reached through the proxy of HTTPS_PROXY, as Sources always are.
+	// ProxyAll sends requests to the addresses in the zone through the proxy of HTTPS_PROXY. Sources always use it.
 	ProxyAll bool
 
-	// ProxyByName is ProxyAll without DNS: the proxy gets names, and must refuse those that lead to private addresses.
+	// ProxyByName is like ProxyAll, but leaves DNS to the proxy. The proxy must then block names that resolve to
+	// private addresses.
 	ProxyByName bool
 
 	Timeout time.Duration // for all files of one source; 0: DefaultTimeout
 }
 
-// Follower has the newest zone that it has verified, and never steps back. It is a resolver.Trust, and safe
-// for concurrent use.
+// Follower keeps the newest zone that it has verified, and never goes back to an older one. It implements
+// resolver.Trust, and is safe for concurrent use.
 type Follower struct {
 	config    Config
 	unguarded http.RoundTripper // for Config.Sources and test networks: reaches any address
@@ -60,7 +61,7 @@ type Follower struct {
 	roots memorySource // from the pinned root to the newest trusted one; the directory may lack some
 }
 
-// NewFollower does no I/O: call Load or Refresh. The error's kind is Invalid.
+// NewFollower returns a Follower without a zone. It does no I/O: call Load or Refresh next. The error's kind is Invalid.
 func NewFollower(c Config) (*Follower, error) {
 	if _, err := Roots(context.Background(), c.Root, memorySource(nil)); err != nil {
 		return nil, invalid("%v", err)
@@ -84,10 +85,10 @@ func NewFollower(c Config) (*Follower, error) {
 	}, nil
 }
 
-// Zone returns the zone, which may have expired. It is nil before the first was verified.
+// Zone returns the current zone, which may have expired. It returns nil until a zone has been verified.
 func (f *Follower) Zone() *Zone { return f.zone.Load() }
 
-// Dir returns the directory with all files that were followed.
+// Dir returns the directory of the local copy.
 func (f *Follower) Dir() Dir { return f.config.Dir }
 
 // Transport returns the transport for addresses that the zone names. Outside test networks it reaches only
@@ -109,18 +110,20 @@ func (f *Follower) Close() {
 // DefaultTimeout is the default of Config.Timeout.
 const DefaultTimeout = 10 * time.Second
 
-// otherSources is how many registries are asked if the configured sources have nothing fresh.
+// maxFallbackSources is how many nodes of registries are tried if the configured sources have no fresh zone.
 const maxFallbackSources = 3
 
-// Refresh asks all sources. If none has a zone with a fresh timestamp, it also asks some of the zone's
-// registries. It returns nil if any of them had a good zone, unless another shows ErrSplit. The Follower
-// always keeps its last good zone.
+// Refresh fetches the zone from all configured sources. If none has a zone with a fresh timestamp, it also tries a few
+// of the registries in the zone. It returns nil if any source had a valid zone, unless another one reveals ErrSplit. The
+// Follower always keeps its last valid zone.
 func (f *Follower) Refresh(ctx context.Context) error { return f.refresh(ctx, false) }
 
-// RefreshQuickly is Refresh for somebody who waits. It gives up a source after 2 s if another has a fresh zone.
+// RefreshQuickly is like Refresh, for a caller that is waiting for the result. It abandons a source after 2 s if
+// another one has a fresh zone.
 func (f *Follower) RefreshQuickly(ctx context.Context) error { return f.refresh(ctx, true) }
 
-// askSources asks the configured sources in turn, and returns their results. After 2 s it asks the next one too.
+// pollSources refreshes from the configured sources in order, and returns one result for each. If a source takes longer
+// than 2 s, the next one is started concurrently. With quickly, the first fresh zone cancels the sources still running.
 func (f *Follower) pollSources(ctx context.Context, quickly bool) []error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -204,8 +207,8 @@ func combineResults(errs []error) error {
 	return invalid("no address is known from which to fetch the root zone")
 }
 
-// RefreshFrom asks one source. The error's kind is Unavailable or Unverifiable, or Invalid if the Follower's
-// own files are damaged. With ErrNotStored, the new zone is followed all the same.
+// RefreshFrom fetches the zone from one source. The error's kind is Unavailable or Unverifiable, or Invalid if the local
+// copy is damaged. If the error is ErrNotStored, the new zone is in use nevertheless.
 func (f *Follower) RefreshFrom(ctx context.Context, from Source) error {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(f.config.Timeout, DefaultTimeout))
 	defer cancel()
@@ -219,10 +222,10 @@ func (f *Follower) RefreshFrom(ctx context.Context, from Source) error {
 	return nil
 }
 
-// isGood reports whether a result of RefreshFrom says that the source has a good zone.
+// isGood reports whether a result of RefreshFrom means that the source had a valid zone.
 func isGood(err error) bool { return err == nil || errors.Is(err, ErrNotStored) }
 
-// files is a Source in memory.
+// memorySource is a Source in memory.
 type memorySource []File
 
 func (all memorySource) Open(_ context.Context, name string) (io.ReadCloser, error) {
@@ -232,7 +235,8 @@ func (all memorySource) Open(_ context.Context, name string) (io.ReadCloser, err
 	return nil, fs.ErrNotExist
 }
 
-// cached does not fetch the countries again while their hash is the same.
+// cachingSource serves countries.json from the current zone if its name, which contains its hash, is unchanged. It
+// passes all other requests to Source.
 type cachingSource struct {
 	current *Zone
 	Source
@@ -245,11 +249,11 @@ func (c cachingSource) Open(ctx context.Context, name string) (io.ReadCloser, er
 	return c.Source.Open(ctx, name)
 }
 
-// DefaultRefresh is the usual time between two refreshes. A suspension takes effect that much later.
+// DefaultRefresh is the usual interval between refreshes. A country's suspension can take that long to take effect.
 const DefaultRefresh = time.Minute
 
-// Run refreshes until ctx is done, and calls report with each result. It refreshes sooner, but at most every
-// 5 s, while there is no zone, or when a registry is seen to follow a later one.
+// Run refreshes at the interval every until ctx is done, and calls report with each result. While there is no zone, and
+// after a call of Hurry, it refreshes sooner, but at most every 5 s.
 func (f *Follower) Run(ctx context.Context, every time.Duration, report func(error)) {
 	for {
 		err := f.Refresh(ctx)
@@ -277,7 +281,8 @@ func (f *Follower) Run(ctx context.Context, every time.Duration, report func(err
 	}
 }
 
-// Hurry says that there may be a later zone, so that Run refreshes soon. It does not block.
+// Hurry makes Run refresh soon. Call it when there is a sign of a newer zone, such as a registry that follows one. It
+// does not block.
 func (f *Follower) Hurry() {
 	f.outdated.Store(true)
 	select {
@@ -286,16 +291,15 @@ func (f *Follower) Hurry() {
 	}
 }
 
-// Registry implements resolver.Trust. The error's kind is Untrusted for a country that the zone lacks,
-// Suspended for one that is suspended or has left, Stale if the zone has expired, and Unreachable if there is
-// none yet.
+// Registry implements resolver.Trust. The error's kind is Untrusted if the country is not in the zone, Suspended if it
+// is suspended or has left, Stale if the zone has expired, and Unreachable if there is no zone yet.
 func (f *Follower) Registry(_ context.Context, code registry.Country) (r resolver.Registry, err error) {
 	z := f.Zone()
 	now := f.config.Now()
 	if z == nil {
 		return r, &resolver.Error{Kind: resolver.Unreachable, Detail: "the root zone has not been fetched yet"}
 	}
-	for _, role := range z.Roles[:3] {
+	for _, role := range z.Roles[:3] { // all but the timestamp, whose expiry only marks answers as stale
 		if !role.Expires.After(now) {
 			return r, &resolver.Error{Kind: resolver.Stale, Detail: role.Warning(now)}
 		}

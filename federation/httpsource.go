@@ -15,8 +15,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// SourceAt returns the zone at an http or https URL, or else in a directory. It follows no redirect. Credentials in
-// the URL are sent as Basic authentication, and no error shows them.
+// SourceAt returns the Source at location, which is an http or https URL, or otherwise a directory. Redirects are not
+// followed. Credentials in the URL are sent as Basic authentication, and never appear in errors.
 func SourceAt(location string, transport http.RoundTripper) Source {
 	if strings.HasPrefix(location, "http://") || strings.HasPrefix(location, "https://") {
 		return httpSource{strings.TrimSuffix(location, "/"), transport}
@@ -24,6 +24,7 @@ func SourceAt(location string, transport http.RoundTripper) Source {
 	return Dir(location)
 }
 
+// httpSource fetches the files of a zone from a web server.
 type httpSource struct {
 	url       string
 	transport http.RoundTripper
@@ -31,25 +32,26 @@ type httpSource struct {
 
 func (w httpSource) String() string { return outbound.Shown(w.url) }
 
-// The answers that some hosts give for a missing file.
+// Errors for the responses that some hosts send instead of 404 when a file is missing.
 var (
 	errForbidden = errors.New("status 403: the host lacks the file, or does not let everybody read it")
 	errPage      = errors.New("the host or a proxy has answered with a page of its own instead of the file")
 )
 
-// isAbsent reports whether a source seems to lack a file. A bucket that may not be listed answers 403, and the host of
-// a web application its first page. Believing them is no risk: a source can also answer 404.
+// isAbsent reports whether err suggests that a file does not exist. A storage bucket that forbids listing answers 403
+// for a missing file, and the host of a single-page application answers with its index page. Treating these as "not
+// found" adds no risk, because a malicious source could just as well answer 404.
 func isAbsent(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, errForbidden) || errors.Is(err, errPage)
 }
 
 func (w httpSource) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, w.url+"/"+name, nil)
-	if err != nil { // it may quote a part of the password
+	if err != nil { // not wrapped, because it may quote a part of the password
 		return nil, errors.New("the URL is malformed: percent-encode special characters")
 	}
 	outbound.Authorize(req)
-	if name == TimestampFile { // the one name whose content changes
+	if name == TimestampFile { // the only file whose content changes under the same name
 		req.Header.Set("Cache-Control", "no-cache")
 	}
 	res, err := w.transport.RoundTrip(req)
@@ -67,7 +69,8 @@ func (w httpSource) Open(ctx context.Context, name string) (io.ReadCloser, error
 	}{body, res.Body}, nil
 }
 
-// refusalOf returns nil if an answer may be a file of the zone. Many hosts give those a wrong media type.
+// checkResponse returns nil if a response could be a file of the zone. It detects an HTML page mainly by the first
+// bytes of body, because many hosts serve JSON files with a wrong media type.
 func checkResponse(res *http.Response, body *bufio.Reader) error {
 	switch to := res.Header.Get("Location"); {
 	case res.StatusCode == http.StatusNotFound:

@@ -15,24 +15,25 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file keeps a Follower and its copy of the zone in step. Several processes may share the copy.
+// This file keeps a Follower in sync with its local copy of the zone, the files in Config.Dir. Several processes may
+// share that directory, so every access takes a file lock and first reloads what the others have written.
 
-// ErrNotStored says that a zone is good and is followed, but that the directory is full or read-only. A later
-// process begins with the older copy. Its kind is Unavailable.
+// ErrNotStored means that a fetched zone is valid and in use, but could not be written to the directory, which may be
+// full or read-only. A process that starts later begins with the older copy. Its kind is Unavailable.
 var ErrNotStored error = registry.Errorf(registry.Unavailable, "the fetched root zone is in use, but cannot be stored on disk")
 
-// errOvertaken says that another refresh has brought something new meanwhile.
+// errConcurrentRefresh means that another refresh has changed the trusted files while this one was fetching.
 var errConcurrentRefresh error = registry.Errorf(registry.Unavailable, "timed out fetching the root zone, "+
 	"because concurrent refreshes kept updating the local copy")
 
-// Load reads the zone that was followed before, if there is one. It asks nobody.
+// Load reads the zone from the local copy, if there is one. It makes no network request.
 func (f *Follower) Load() error { return f.withLock(func(error) error { return nil }) }
 
-// CopyFails reports whether the directory was damaged, or could not be written, when that was last tried.
+// CopyFails reports whether the local copy was damaged or could not be written at the last attempt.
 func (f *Follower) CopyFails() bool { return f.copyFailed.Load() }
 
-// locked locks the directory, loads the zone from it, and calls do. A directory that cannot be locked is still read,
-// and do is told why it must not write.
+// withLock locks the directory, reloads the zone from it, and calls do. If the directory cannot be locked, it is still
+// read. do then receives the error of the lock, and must not write.
 func (f *Follower) withLock(do func(lockErr error) error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -51,11 +52,11 @@ func (f *Follower) withLock(do func(lockErr error) error) error {
 	return do(lockErr)
 }
 
-// load is step 5.2 of the workflow.
+// load reads the trusted roots and the zone from the directory (TUF 5.2). The caller holds f.mu.
 func (f *Follower) load() error {
 	ctx := context.Background()
 	d := f.config.Dir
-	roots, err := rootsUpTo(ctx, f.config.Root, d, math.MaxInt) // it has grown over many refreshes
+	roots, err := rootsUpTo(ctx, f.config.Root, d, math.MaxInt) // no limit: the copy has grown over many refreshes
 	if err != nil {
 		return err
 	}
@@ -68,7 +69,7 @@ func (f *Follower) load() error {
 		return nil
 	}
 	if _, err := Read(ctx, d, TimestampFile); errors.Is(err, fs.ErrNotExist) {
-		return nil
+		return nil // no zone is stored yet
 	}
 	z, err := OpenOwn(roots, d)
 	if err != nil {
@@ -83,6 +84,7 @@ func (f *Follower) load() error {
 	return nil
 }
 
+// setZone makes z the current zone. The caller holds f.mu.
 func (f *Follower) setZone(z *Zone) {
 	old := f.Zone()
 	if old != nil && old.Version == z.Version {
@@ -94,7 +96,8 @@ func (f *Follower) setZone(z *Zone) {
 	f.zone.Store(z)
 }
 
-// newest returns the newest root and timestamp, which together tell what is trusted. The caller holds mu.
+// fingerprint returns the newest root and the timestamp, which together identify all trusted files. The caller holds
+// f.mu.
 func (f *Follower) fingerprint() []byte {
 	root := f.roots[len(f.roots)-1].Text
 	if z := f.Zone(); z != nil {
@@ -103,8 +106,8 @@ func (f *Follower) fingerprint() []byte {
 	return root
 }
 
-// refreshOnce runs the workflow. It holds no lock while it asks the source, so a silent host holds up nobody else.
-// The error is errOvertaken if the trusted files have changed meanwhile.
+// refreshOnce runs the TUF workflow against one source. It holds no lock while it fetches, so an unresponsive source
+// blocks no other refresh. It returns errConcurrentRefresh if the trusted files have changed meanwhile.
 func (f *Follower) refreshOnce(ctx context.Context, from Source) error {
 	u := update{from: from}
 	var before []byte

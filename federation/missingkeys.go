@@ -8,20 +8,24 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// This file handles a checkpoint that is signed by a key which the zone does not list. Either the node is lying, or this
+// Follower's zone is out of date. The resolver finds out with isNewest, which refreshes the zone. These refreshes are
+// rate-limited, because any node can trigger them.
+
 const (
-	minRefreshInterval = 5 * time.Second // between two refreshes that a registry has caused
-	maxMissingKeys     = 1000            // keys for which the zone was refreshed, and that are remembered
+	minRefreshInterval = 5 * time.Second // between two refreshes that a registry has triggered
+	maxMissingKeys     = 1000            // limit for the size of missingKeys.refreshed
 )
 
-// missedKeys limits the refreshes for keys that a resolver has missed in the zone.
+// missingKeys is the rate limiter of isNewest.
 type missingKeys struct {
-	sem       chan struct{} // holds a value while one caller refreshes for all; guards what follows
-	lastTry   time.Time
-	refreshed map[[sha256.Size]byte]bool
+	sem       chan struct{}              // a mutex whose wait can be cancelled; guards the other fields
+	lastTry   time.Time                  // when the last refresh ended
+	refreshed map[[sha256.Size]byte]bool // hashes of the keys for which a refresh found no newer zone
 }
 
-// isNewest implements resolver.Zone.IsNewest. It asks the node first: an honest one has the zone that admits its keys,
-// even while the sources lag.
+// isNewest implements resolver.Zone.IsNewest. It reports whether have is confirmed to be the newest version of the zone,
+// after node has used a key that this version does not list.
 func (f *Follower) isNewest(ctx context.Context, node, key string, have registry.ZoneVersion) bool {
 	m := &f.missingKeys
 	name := sha256.Sum256([]byte(key))

@@ -20,9 +20,9 @@ import (
 	"github.com/dcann/dcann/registry/durable"
 )
 
-// Source has the files of a zone. It need not be trusted.
+// Source provides the files of a zone. It need not be trusted, because all files are verified.
 type Source interface {
-	// Open returns a file. The error is fs.ErrNotExist only if the source says that it has none of this name.
+	// Open opens a file. The error is fs.ErrNotExist only if the source reports that the file does not exist.
 	Open(ctx context.Context, name string) (io.ReadCloser, error)
 }
 
@@ -32,23 +32,25 @@ const (
 	Target        = "countries.json"
 )
 
-// RoleFile returns the name of a version of root, targets or snapshot.
+// RoleFile returns the file name of one version of a TUF role: root, targets or snapshot.
 func RoleFile(role string, version int64) string { return fmt.Sprintf("%d.%s.json", version, role) }
 
 // TargetFile returns the name of the countries.json with this SHA-256.
 func TargetFile(sum []byte) string { return fmt.Sprintf("%x.%s", sum, Target) }
 
+// fileName matches the names of all files of a zone.
 var fileName = regexp.MustCompile(`^(timestamp|[1-9][0-9]{0,18}\.(root|targets|snapshot)|[0-9a-f]{64}\.countries)\.json$`)
 
 // MaxRole is the maximum size of any file but countries.json, in bytes.
 const MaxRole = 64 << 10
 
-// Read returns a whole file of a source. The error's kind is Unverifiable for one that is too long.
+// Read returns the content of a file. The error's kind is Unverifiable if the file is too long, and Unavailable if it
+// cannot be read.
 func Read(ctx context.Context, from Source, name string) ([]byte, error) {
 	return readAtMost(ctx, from, name, 0)
 }
 
-// readAtMost is Read for a file whose length a signed file has stated. 0 means that none has.
+// readAtMost is like Read, for a file whose length is known from signed metadata. A length of 0 means unknown.
 func readAtMost(ctx context.Context, from Source, name string, length int64) ([]byte, error) {
 	limit := MaxRole
 	if strings.HasSuffix(name, Target) {
@@ -77,7 +79,7 @@ func readAtMost(ctx context.Context, from Source, name string, length int64) ([]
 // Dir is a directory with the files of a zone.
 type Dir string
 
-// Open implements Source. It opens nothing but files of a zone, so name may come from a stranger.
+// Open implements Source. It opens only names that a zone's files can have, so name may be untrusted input.
 func (d Dir) Open(_ context.Context, name string) (io.ReadCloser, error) {
 	if !fileName.MatchString(name) {
 		return nil, fs.ErrNotExist
@@ -85,7 +87,8 @@ func (d Dir) Open(_ context.Context, name string) (io.ReadCloser, error) {
 	return os.Open(filepath.Join(string(d), name))
 }
 
-// Lock waits until no other process writes to the directory. If that is missing, it is made with this mode.
+// Lock takes the directory's file lock, and blocks while another process holds it. It creates a missing directory with
+// this mode.
 func (d Dir) Lock(mode fs.FileMode) (unlock func(), err error) {
 	if err := durable.MakeDir(string(d), mode); err != nil {
 		return nil, err
@@ -96,7 +99,7 @@ func (d Dir) Lock(mode fs.FileMode) (unlock func(), err error) {
 		owner.Give(path)
 		return func() { _ = lock.Close() }, nil
 	}
-	// The file of another user can be locked without the permission to write.
+	// The lock file may belong to another user. It can still be locked through a read-only descriptor.
 	if errors.Is(err, fs.ErrPermission) {
 		readOnly := flock.New(path, flock.SetFlag(os.O_RDONLY))
 		if readOnly.Lock() == nil {
@@ -112,7 +115,7 @@ type File struct {
 	Text []byte
 }
 
-// Write durably writes files, in their order. The caller holds the lock.
+// Write writes files durably and in order. It skips a file whose content is unchanged. The caller must hold the lock.
 func (d Dir) Write(files ...File) error {
 	for _, f := range files {
 		old, _ := Read(context.Background(), d, f.Name)

@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// errLaterSpec says that a file follows a later major version of the TUF specification. Its kind is Unverifiable.
+// errLaterSpec means that a file uses a later major version of the TUF specification. Its kind is Unverifiable.
 var errLaterSpec = unverifiable("this release reads only version 1 of TUF, so upgrade dcann")
 
-// checkSpec refuses a signed file unless its spec_version has the major version 1. Another major version may give the
-// same members another meaning. go-tuf does not check this. The error's kind is Unverifiable.
+// checkSpec rejects a signed file unless its spec_version has the major version 1. Another major version may give the
+// same fields a different meaning, and go-tuf does not check this. The error's kind is Unverifiable.
 func checkSpec(name, specVersion string) error {
 	major, _, _ := strings.Cut(specVersion, ".")
 	if major == "1" {

@@ -20,12 +20,14 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
+// This file validates the content of countries.json. Signatures and versions are checked in workflow.go.
+
 // Limits of the zone. All cosignatures of a country must fit into one checkpoint.
 const (
 	maxWitnesses = 24
 	maxAuditors  = 8
-	maxList      = 16 // of a country's endpoints, logs and keys
-	maxText      = 256
+	maxList      = 16  // for each of a country's lists: endpoints, logs and accreditation keys
+	maxText      = 256 // bytes of a text field
 
 	mldsaKeySize = 1312 // bytes of a public key of ML-DSA-44 (FIPS 204)
 )
@@ -90,6 +92,7 @@ func (v validator) checkCountry(c *Country) error {
 	return v.checkQuorum(c)
 }
 
+// checkFields checks a country's code, texts, status history and endpoints.
 func (v validator) checkFields(c *Country) error {
 	if _, err := registry.ParseCountry(string(c.Code)); err != nil {
 		return err
@@ -118,6 +121,7 @@ func (v validator) checkFields(c *Country) error {
 	return err
 }
 
+// checkText checks that the field with this name is one short line of printable text.
 func checkText(name, text string) error {
 	if stray := input.Stray(text, func(c rune) bool { return !unicode.IsPrint(c) }); stray != "" {
 		return fmt.Errorf("%s %.40q has %s: expected a line of plain text", name, text, stray)
@@ -128,7 +132,7 @@ func checkText(name, text string) error {
 	return nil
 }
 
-// isWord reports whether a text can stand in a line of a trust file.
+// isToken reports whether text can be one token of a trust file: short, printable ASCII without spaces.
 func isToken(text string) bool {
 	return len(text) <= maxText && !strings.ContainsFunc(text, func(c rune) bool { return c <= ' ' || c > '~' })
 }
@@ -152,6 +156,7 @@ func (v validator) isAddress(address string) bool {
 	return u.Scheme == "https" || u.Scheme == "http" && v.Test
 }
 
+// checkKeys checks the lengths of a country's lists, and the keys of its logs, its accreditation and its cosigner.
 func (v validator) checkKeys(c *Country) error {
 	current := slices.DeleteFunc(slices.Clone(c.Logs), func(l Log) bool { return l.Ended })
 	endpoints := len(c.Endpoints)
@@ -207,8 +212,8 @@ func (v validator) checkCosigner(c Cosigner, owner string) error {
 	return v.checkAddress(c.URL)
 }
 
-// noteKey checks that a key has one owner and one use, and that its host has one owner. Otherwise one party
-// could count twice, or vouch for itself.
+// checkNoteKey checks a note verifier key (NAME+HASH+KEY). The public key must have a single owner and use, and the host
+// in NAME a single owner. Otherwise one party could count twice towards a quorum, or cosign its own log.
 func (v validator) checkNoteKey(key, owner, use string) error {
 	parts := strings.SplitN(key, "+", 3)
 	raw, _ := base64.StdEncoding.DecodeString(parts[len(parts)-1])
@@ -239,6 +244,7 @@ func MultikeyOf(key ed25519.PublicKey) jws.Multikey {
 	return jws.Multikey("z" + base58.Encode(append([]byte{0xed, 0x01}, key...)))
 }
 
+// claim records that owner uses the key or host name. It fails if another owner uses it already.
 func (v validator) claim(what, name, owner string) error {
 	if other, taken := v.owners[name]; taken && other != owner {
 		return fmt.Errorf("the %s %.80s belongs to %s already, and cannot be shared with another entry of the zone", what, name, other)
@@ -247,6 +253,7 @@ func (v validator) claim(what, name, owner string) error {
 	return nil
 }
 
+// checkQuorum checks that a country's witnesses are suitable for the zone's quorum.
 func (v validator) checkQuorum(c *Country) error {
 	for _, code := range c.WitnessedBy {
 		if w := v.Find(code); w == nil || w == c || w.Cosigner.Key == "" {

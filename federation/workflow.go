@@ -13,15 +13,17 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// This file is the client workflow of the TUF specification 1.0.34, with the numbers of its steps. These differ:
+// This file implements the client workflow of the TUF specification 1.0.34. Numbers such as 5.3.10 refer to its steps.
+// It deviates from the specification as follows:
 //
-//   - Rollback (5.4.3, 5.5.5) and expiry (5.4.4, 5.5.6, 5.6.5) are checked when all files are there. The same steps open
-//     a stored zone that has expired, and only the later files show a split.
-//   - Another timestamp of the trusted version is discarded (5.4.3.1), but what is wrong with its files is reported:
-//     somebody else has the online key.
-//   - Files are persisted at the end, under the names that they are served by, so that a copy is a source. Good roots are
-//     always persisted (5.3.8). The other files (5.4.5, 5.5.7, 5.6.6, 5.7.3) count together, or not at all.
-//   - Snapshots must be consistent (5.3.12), and no delegation is followed (5.6.7).
+//   - Rollback (5.4.3, 5.5.5) and expiry (5.4.4, 5.5.6, 5.6.5) are checked after all files are fetched. This lets the
+//     same code open a stored zone that has expired, and detect a split (ErrSplit), which only the later files reveal.
+//   - A different timestamp with the trusted version number is discarded (5.4.3.1). Errors in the files that it names
+//     are still reported, because such a timestamp means that someone else has the online key.
+//   - Files are persisted at the end, under the names by which they are served, so that the local copy can itself be a
+//     source. Valid roots are always persisted (5.3.8). The other files (5.4.5, 5.5.7, 5.6.6, 5.7.3) are accepted all
+//     together or not at all.
+//   - Consistent snapshots are required (5.3.12), and delegations are not followed (5.6.7).
 
 // update is one run of the workflow against one source.
 type update struct {
@@ -31,7 +33,7 @@ type update struct {
 	from    Source
 }
 
-// run returns the zone that is to be trusted from now on, which may be u.held. Even after an error, u.roots are good.
+// run returns the zone to trust from now on, which may be u.current. u.roots are valid even if run fails.
 func (u *update) run(ctx context.Context) (*Zone, error) {
 	if err := u.updateRoot(ctx); err != nil {
 		return nil, err
@@ -60,14 +62,14 @@ func (u *update) run(ctx context.Context) (*Zone, error) {
 	if err := z.CheckTime(u.start); err != nil {
 		return nil, err
 	}
-	// 5.4.3.1: another timestamp of the trusted version is discarded. Its files were read only to see a split.
+	// 5.4.3.1: discard a different timestamp with the trusted version. Its files were read only to detect a split.
 	if u.trustsOnlineFiles() && z.Timestamp().Version == u.current.Timestamp().Version {
 		return u.current, u.current.CheckTime(u.start)
 	}
 	return z, nil
 }
 
-// updateRoot has the steps 5.3.1 to 5.3.9, but for persisting.
+// updateRoot fetches and verifies newer roots, and appends them to u.roots (5.3.1 to 5.3.9, without persisting).
 func (u *update) updateRoot(ctx context.Context) error {
 	newest := len(u.roots) - 1
 	later, err := Roots(ctx, u.roots[newest].Text, u.from)
@@ -77,9 +79,10 @@ func (u *update) updateRoot(ctx context.Context) error {
 	return err
 }
 
-// trustsOnlineFiles reports whether the held timestamp and snapshot still count. Neither does if any root since has
-// changed the keys of one of them (5.3.11): a thief may have signed high versions. Nor do they if they were taken
-// while the clock was ahead.
+// trustsOnlineFiles reports whether the versions of the current timestamp and snapshot are still a lower bound for new
+// ones. They are not if a later root has changed the keys of either role (5.3.11), because a thief of the old key may
+// have signed very high versions. Nor are they if they lie in the future, because the clock was ahead when they were
+// accepted.
 func (u *update) trustsOnlineFiles() bool {
 	if u.current == nil {
 		return false
@@ -102,6 +105,7 @@ func (u *update) trustsOnlineFiles() bool {
 	return true
 }
 
+// keysOf returns the sorted key ids of a role.
 func keysOf(root *metadata.Metadata[metadata.RootType], role string) []string {
 	if r := root.Signed.Roles[role]; r != nil {
 		return slices.Sorted(slices.Values(r.KeyIDs))
@@ -109,7 +113,8 @@ func keysOf(root *metadata.Metadata[metadata.RootType], role string) []string {
 	return nil
 }
 
-// checkRollback has the steps 5.4.3.1, 5.4.3.2 and 5.5.5. The board's files never go back, whatever keys have changed.
+// checkRollback rejects a zone that is older than the current one (5.4.3.1, 5.4.3.2, 5.5.5). Root and targets can never
+// go back, even after a change of keys.
 func (u *update) checkRollback(z *Zone) error {
 	if err := z.CheckBoardFollows(u.current); err != nil || u.current == nil {
 		return err
@@ -121,7 +126,8 @@ func (u *update) checkRollback(z *Zone) error {
 			return unverifiable("the zone's %s was rolled back to version %d: expected at least %d", r.Name, r.Version, was)
 		}
 	}
-	for i, f := range u.current.files { // a crash while one is replaced would leave no zone
+	// A versioned file must never change. A crash while it is being replaced would leave the copy without a valid zone.
+	for i, f := range u.current.files {
 		if f.Name != TimestampFile && f.Name == z.files[i].Name && !bytes.Equal(f.Text, z.files[i].Text) {
 			return unverifiable("the zone's %s has changed without a new version number, so it is rejected", f.Name)
 		}
@@ -129,8 +135,8 @@ func (u *update) checkRollback(z *Zone) error {
 	return nil
 }
 
-// Open reads the zone under one trusted root, whatever the time is: see CheckTime. The error's kind is
-// Unavailable or Unverifiable.
+// Open fetches the zone and verifies it against one trusted root. It does not check expiry; see CheckTime. The error's
+// kind is Unavailable or Unverifiable.
 func Open(ctx context.Context, root []byte, from Source) (*Zone, error) {
 	r, err := newLoader(root, from)
 	if err != nil {
@@ -142,11 +148,11 @@ func Open(ctx context.Context, root []byte, from Source) (*Zone, error) {
 	return r.loadRest(ctx)
 }
 
-// reading fetches the files under one root. go-tuf checks their signatures, hashes and versions.
+// loader fetches the files that belong to one root. go-tuf verifies their signatures, hashes and versions.
 type loader struct {
 	trusted *trustedmetadata.TrustedMetadata
 	from    Source
-	files   []File // the last one fetched is first
+	files   []File // the verified files, in reverse order of fetching
 }
 
 func newLoader(root []byte, from Source) (_ *loader, err error) {
@@ -172,7 +178,7 @@ func (r *loader) root() Role {
 	return Role{metadata.ROOT, r.trusted.Root.Signed.Version, r.trusted.Root.Signed.Expires, BoardValidity}
 }
 
-// take fetches a file of at most length bytes, and keeps it if verify accepts it.
+// fetchFile fetches a file of at most length bytes, and adds it to r.files if verify accepts it.
 func (r *loader) fetchFile(ctx context.Context, name string, length int64, verify func([]byte) error) error {
 	text, err := readAtMost(ctx, r.from, name, length)
 	if err != nil {
@@ -185,7 +191,7 @@ func (r *loader) fetchFile(ctx context.Context, name string, length int64, verif
 	return nil
 }
 
-// updateTimestamp has the steps 5.4.1 and 5.4.2.
+// updateTimestamp fetches and verifies the timestamp (5.4.1, 5.4.2).
 func (r *loader) updateTimestamp(ctx context.Context) (err error) {
 	defer recoverMalformed(&err)
 
@@ -199,7 +205,7 @@ func (r *loader) updateTimestamp(ctx context.Context) (err error) {
 	return checkSpec(TimestampFile, r.trusted.Timestamp.Signed.SpecVersion)
 }
 
-// updateSnapshot has the steps 5.5.1 to 5.5.4.
+// updateSnapshot fetches and verifies the snapshot that the timestamp names (5.5.1 to 5.5.4).
 func (r *loader) updateSnapshot(ctx context.Context) error {
 	meta := r.trusted.Timestamp.Signed.Meta["snapshot.json"]
 	name := RoleFile(metadata.SNAPSHOT, meta.Version)
@@ -213,7 +219,7 @@ func (r *loader) updateSnapshot(ctx context.Context) error {
 	return checkSpec(name, r.trusted.Snapshot.Signed.SpecVersion)
 }
 
-// updateTargets has the steps 5.6.1 to 5.6.4.
+// updateTargets fetches and verifies the targets that the snapshot names (5.6.1 to 5.6.4).
 func (r *loader) updateTargets(ctx context.Context) error {
 	meta := r.trusted.Snapshot.Signed.Meta["targets.json"]
 	if meta == nil { // 5.5.5
@@ -240,7 +246,7 @@ func (r *loader) updateTargets(ctx context.Context) error {
 	return nil
 }
 
-// fetchTarget is step 5.7.
+// fetchTarget fetches, verifies and parses countries.json (5.7).
 func (r *loader) fetchTarget(ctx context.Context) (c Countries, err error) {
 	meta := r.trusted.Targets[metadata.TARGETS].Signed.Targets[Target]
 	if meta == nil || len(meta.Hashes["sha256"]) == 0 { // 5.7.2
@@ -257,7 +263,7 @@ func (r *loader) fetchTarget(ctx context.Context) (c Countries, err error) {
 	return c, err
 }
 
-// finish takes the steps after the timestamp.
+// loadRest runs the steps after the timestamp, and returns the zone.
 func (r *loader) loadRest(ctx context.Context) (_ *Zone, err error) {
 	defer recoverMalformed(&err)
 	if err := r.updateSnapshot(ctx); err != nil {

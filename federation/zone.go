@@ -27,18 +27,18 @@ const (
 	maxClockSkew = time.Hour
 )
 
-// Zone is a root zone whose signatures are good. It may have expired. It must not be modified.
+// Zone is a root zone whose signatures have been verified. It may have expired. It must not be modified.
 type Zone struct {
 	Countries
 	Version registry.ZoneVersion
 	Root    *metadata.Metadata[metadata.RootType]
 	Roles   [4]Role // root, targets, snapshot, timestamp
 
-	files   []File    // all but the root; the timestamp is last
-	signers *sync.Map // *proof.Trust by country; shared with zones of the same Version
+	files   []File    // countries.json, targets, snapshot and timestamp, in this order
+	signers *sync.Map // cache of *proof.Trust by country; shared with other zones of the same Version
 }
 
-// Role is one signed file.
+// Role describes the signed file of one TUF role.
 type Role struct {
 	Name     string        `json:"name"`
 	Version  int64         `json:"version"`
@@ -46,8 +46,8 @@ type Role struct {
 	Validity time.Duration `json:"-"`
 }
 
-// Warning says in plain words that more than half of the validity is over, and what helps. Before that it is
-// "".
+// Warning returns a message for the operator, with a remedy, once more than half of the role's validity has passed.
+// Before that it returns "".
 func (r Role) Warning(now time.Time) string {
 	left := r.Expires.Sub(now)
 	remedy := "dcann zone keep does not run, or its files do not get here"
@@ -63,7 +63,7 @@ func (r Role) Warning(now time.Time) string {
 	return ""
 }
 
-// Countdown returns a time that is left, in days or hours or minutes.
+// Countdown formats a remaining time in days, hours or minutes.
 func Countdown(left time.Duration) string {
 	switch {
 	case left >= 48*time.Hour:
@@ -79,7 +79,7 @@ func (z *Zone) Timestamp() Role { return z.Roles[3] }
 
 func (z *Zone) timestampText() []byte { return z.files[len(z.files)-1].Text }
 
-// Warnings returns those of all roles.
+// Warnings returns the non-empty warnings of all roles.
 func (z *Zone) Warnings(now time.Time) (all []string) {
 	for _, r := range z.Roles {
 		if w := r.Warning(now); w != "" {
@@ -89,7 +89,8 @@ func (z *Zone) Warnings(now time.Time) (all []string) {
 	return all
 }
 
-// Signers returns Countries.TrustFile, parsed. It is the same value for as long as the board changes nothing.
+// Signers returns the parsed Countries.TrustFile of a country. It returns the same pointer until the board changes the
+// zone.
 func (z *Zone) Signers(c *Country) (*proof.Trust, error) {
 	if cached, ok := z.signers.Load(c.Code); ok {
 		return cached.(*proof.Trust), nil
@@ -104,7 +105,7 @@ func (z *Zone) Signers(c *Country) (*proof.Trust, error) {
 	return cached.(*proof.Trust), nil
 }
 
-// ever implements proof.Zone.Ever.
+// ever implements proof.Zone.Ever. It returns all log keys that a country has ever had, or nil for an unknown country.
 func (z *Zone) ever(code registry.Country) *proof.Trust {
 	c := z.Find(code)
 	if c == nil {
@@ -118,16 +119,16 @@ func (z *Zone) ever(code registry.Country) *proof.Trust {
 	return known.(*proof.Trust)
 }
 
-// maxRoots is how many new roots are taken at a time (TUF 5.3.3). The next refresh takes more.
+// maxRoots limits how many new roots one refresh fetches (TUF 5.3.3). The next refresh continues from there.
 const maxRoots = 1024
 
-// Roots returns a trusted root and the later roots of a source. Each must be signed by the previous board and
-// the new one. Beside an error, it returns the roots that were good.
+// Roots returns the trusted root, followed by all later roots that the source has. Each must be signed by both the
+// previous board and the new one. On an error, it still returns the roots that were valid.
 func Roots(ctx context.Context, trusted []byte, from Source) (chain []File, err error) {
 	return rootsUpTo(ctx, trusted, from, maxRoots)
 }
 
-// rootsUpTo has the steps 5.3.2 to 5.3.7 and 5.3.9 of the workflow. It takes at most so many new roots.
+// rootsUpTo is Roots with a limit for the number of new roots (TUF 5.3.2 to 5.3.7, and 5.3.9).
 func rootsUpTo(ctx context.Context, trusted []byte, from Source, limit int) (chain []File, err error) {
 	defer recoverMalformed(&err)
 	t, err := trustedmetadata.New(trusted)
@@ -163,7 +164,7 @@ func rootsUpTo(ctx context.Context, trusted []byte, from Source, limit int) (cha
 	}
 }
 
-// HasRoot reports whether the directory has this root, however its file is laid out.
+// HasRoot reports whether the directory has this root. It compares only the signed content, not the formatting.
 func (d Dir) HasRoot(root []byte) bool {
 	var err error
 	defer recoverMalformed(&err)
@@ -176,14 +177,14 @@ func (d Dir) HasRoot(root []byte) bool {
 	return err == nil && Digest(own.Root.Signed) == Digest(pinned.Root.Signed)
 }
 
-// malformed turns a panic into an error. go-tuf follows null members of a file without a check.
+// recoverMalformed turns a panic into an error, and must be deferred. go-tuf panics on some files with null fields.
 func recoverMalformed(err *error) {
 	if p := recover(); p != nil {
 		*err = unverifiable("a file of the zone lacks a required field: %v", p)
 	}
 }
 
-// Verify reads and checks the zone at a source as a newcomer does, from a trusted root on.
+// Verify fetches and verifies the zone at a source, starting from a trusted root, as a client without a local copy does.
 func Verify(ctx context.Context, root []byte, from Source, now time.Time) (*Zone, error) {
 	roots, err := Roots(ctx, root, from)
 	if err != nil {
@@ -196,8 +197,9 @@ func Verify(ctx context.Context, root []byte, from Source, now time.Time) (*Zone
 	return z, z.CheckTime(now)
 }
 
-// OpenOwn is Open for a directory that only the caller writes to. Its newest roots may have come before the
-// files that fit them, so the newest root under which there is a zone counts.
+// OpenOwn is like Open, for a directory that only the caller writes to. New roots are written before the files that
+// belong to them, so it tries the roots from newest to oldest and returns the first zone that verifies. If none does,
+// it returns the error for the newest root.
 func OpenOwn(roots []File, d Dir) (z *Zone, first error) {
 	for _, root := range slices.Backward(roots) {
 		z, err := Open(context.Background(), root.Text, d)
@@ -209,19 +211,19 @@ func OpenOwn(roots []File, d Dir) (z *Zone, first error) {
 	return nil, first
 }
 
-// RootMember is the member of targets that has the Digest of their root. Otherwise the newest root could be
-// left out unnoticed, as long as enough of its members were in the one before.
+// RootMember is a custom field of the targets file. It has the Digest of the root that the targets were signed for.
+// Without it, a source could hide the newest root, as long as enough of its signers were also in the previous board.
 const RootMember = "x-dcann-root"
 
-// Digest returns the SHA-256 of the signed part of a file, in hexadecimal. The hash of the file would not do:
-// anybody can change its spaces, or drop a spare signature.
+// Digest returns the SHA-256 of the signed part of a file, in hexadecimal. A hash of the whole file would not identify
+// it, because anyone can change its whitespace or drop a surplus signature.
 func Digest(signed any) string {
-	text, _ := cjson.EncodeCanonical(signed) // signing or verifying has done the same
+	text, _ := cjson.EncodeCanonical(signed) // cannot fail: signing or verifying has encoded the same value
 	return fmt.Sprintf("%x", sha256.Sum256(text))
 }
 
-// CheckTime refuses a zone of which a file has expired, is valid for too long or too short, or has an absurd
-// version. The error's kind is Unverifiable.
+// CheckTime rejects a zone if one of its files has expired, is valid for too long or too short a time, or has an
+// implausible version. The error's kind is Unverifiable.
 func (z *Zone) CheckTime(now time.Time) error {
 	for _, r := range z.Roles {
 		switch {
@@ -233,7 +235,8 @@ func (z *Zone) CheckTime(now time.Time) error {
 				r.Name, r.Expires.Format(time.RFC3339), Countdown(r.Validity))
 		case r.Version < 1 || r.Version > now.Add(maxClockSkew).Unix():
 			return unverifiable("the zone's %s has the implausible version %d: it must not exceed the current Unix time", r.Name, r.Version)
-		case r.Expires.Sub(time.Unix(r.Version, 0)) < r.Validity-maxClockSkew: // a stolen online key must not end the zone at once
+		case r.Expires.Sub(time.Unix(r.Version, 0)) < r.Validity-maxClockSkew:
+			// Otherwise a stolen online key could make the zone expire immediately.
 			return unverifiable("the zone's %s expires at %s, too soon after it was signed: expected it to be valid for %s",
 				r.Name, r.Expires.Format(time.RFC3339), Countdown(r.Validity))
 		}
@@ -241,11 +244,11 @@ func (z *Zone) CheckTime(now time.Time) error {
 	return nil
 }
 
-// ErrSplit says that there are two zones of one version. Its kind is Unverifiable.
+// ErrSplit means that the board has signed two different zones with the same version. Its kind is Unverifiable.
 var ErrSplit = unverifiable("the zone is split into conflicting versions")
 
-// CheckBoardFollows refuses a zone in which the board's files are older than in an earlier one, or contradict
-// it. earlier can be nil. The error's kind is Unverifiable.
+// CheckBoardFollows rejects z if its root or targets are older than those of an earlier zone, or contradict them.
+// earlier may be nil. The error's kind is Unverifiable.
 func (z *Zone) CheckBoardFollows(earlier *Zone) error {
 	switch {
 	case earlier == nil || z.Version == earlier.Version:

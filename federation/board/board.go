@@ -16,14 +16,14 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Board is what a root says. All keys are for Ed25519.
+// Board is the content of the zone's TUF root file: who may sign the zone. All keys are Ed25519 keys.
 type Board struct {
 	Members   map[string]jws.Multikey `json:"members"`   // by name; they sign root and targets
-	Threshold int                     `json:"threshold"` // how many of them must
+	Threshold int                     `json:"threshold"` // how many members must sign
 	Online    jws.Multikey            `json:"online"`    // signs snapshot and timestamp
 }
 
-// namesMember is the member of a root that has the names of the board, by key id.
+// namesField is a custom field of the root file. It maps the key ids of the board to the members' names.
 const namesField = "x-dcann-members"
 
 const maxMembers = 32
@@ -51,6 +51,7 @@ func Of(z *federation.Zone) *Board {
 
 var memberName = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{0,63}$`)
 
+// check validates the threshold, the names and the keys. test is true for the board of a test network.
 func (b *Board) check(test bool) error {
 	// If half of the members were enough, two groups could sign two different zones. If all were needed, one lost key
 	// would make it impossible to sign again.
@@ -80,7 +81,7 @@ func (b *Board) check(test bool) error {
 	return nil
 }
 
-// root returns version 1 of the root of a board that has passed check.
+// root returns an unsigned root file with version 1 for the board. b must have passed check.
 func (b *Board) root(expires time.Time) *metadata.Metadata[metadata.RootType] {
 	root := metadata.Root(expires)
 
@@ -88,7 +89,7 @@ func (b *Board) root(expires time.Time) *metadata.Metadata[metadata.RootType] {
 	add := func(of jws.Multikey, threshold int, roles ...string) string {
 		_, key, id := tufKey(of)
 		for _, role := range roles {
-			_ = root.Signed.AddKey(key, role) // the role exists
+			_ = root.Signed.AddKey(key, role) // fails only for an unknown role
 			root.Signed.Roles[role].Threshold = threshold
 		}
 		return id
@@ -104,7 +105,7 @@ func (b *Board) root(expires time.Time) *metadata.Metadata[metadata.RootType] {
 	return root
 }
 
-// tufKey returns an Ed25519 key as TUF has it. All results are zero for any other text.
+// tufKey converts an Ed25519 Multikey to a TUF key and its id. All results are zero if text is not such a key.
 func tufKey(text jws.Multikey) (public ed25519.PublicKey, key *metadata.Key, id string) {
 	if parsed, err := jws.ParseMultikey(string(text)); err == nil && parsed.Ed25519() != nil {
 		public = parsed.Ed25519()
@@ -114,16 +115,16 @@ func tufKey(text jws.Multikey) (public ed25519.PublicKey, key *metadata.Key, id 
 	return public, key, id
 }
 
-// canonical returns the bytes that are signed.
+// canonical returns the bytes that a signature of m covers: its signed part as canonical JSON.
 func canonical[T metadata.Roles](m *metadata.Metadata[T]) []byte {
 	text, err := cjson.EncodeCanonical(m.Signed)
 	if err != nil {
-		panic(err) // only for fractions, which this package does not write
+		panic(err) // fails only for non-integer numbers, which this package does not write
 	}
 	return text
 }
 
-// attach adds a signature if it is good, and reports whether it is.
+// addSignature adds a signature to m if it is valid, and reports whether it is.
 func addSignature[T metadata.Roles](m *metadata.Metadata[T], key jws.Multikey, signature []byte) bool {
 	public, _, id := tufKey(key)
 	good := public != nil && ed25519.Verify(public, canonical(m), signature)
@@ -133,7 +134,8 @@ func addSignature[T metadata.Roles](m *metadata.Metadata[T], key jws.Multikey, s
 	return good
 }
 
+// fileOf encodes m as the file with this name.
 func fileOf[T metadata.Roles](name string, m *metadata.Metadata[T]) federation.File {
-	text, _ := m.ToBytes(true) // canonical has encoded the same
+	text, _ := m.ToBytes(true) // cannot fail: canonical has encoded the same value
 	return federation.File{Name: name, Text: text}
 }

@@ -10,8 +10,10 @@ import (
 	"github.com/dcann/dcann/federation"
 )
 
-// Changes says in words all that the proposal would change, one thing a line. p has passed Check.
+// Changes describes everything that the proposal would change, one line per change, for the members to review before
+// they sign. Warnings follow at the end. p must have passed Check.
 func (p *Proposal) Changes(base *federation.Zone) []string {
+	// Describe both zones as lists of facts. The changes are the difference between the lists.
 	var before []string
 	after := facts(p.Countries)
 	if base != nil {
@@ -52,10 +54,12 @@ func (p *Proposal) Changes(base *federation.Zone) []string {
 	return lines
 }
 
+// textLines collects formatted lines of output.
 type textLines []string
 
 func (s *textLines) add(format string, args ...any) { *s = append(*s, fmt.Sprintf(format, args...)) }
 
+// facts describes the board, one line per fact.
 func (b *Board) facts() (s textLines) {
 	s.add("%d of %d members decide", b.Threshold, len(b.Members))
 	for _, name := range slices.Sorted(maps.Keys(b.Members)) {
@@ -65,7 +69,7 @@ func (b *Board) facts() (s textLines) {
 	return s
 }
 
-// facts returns everything that countries.json says.
+// facts describes everything in countries.json, one line per fact.
 func facts(cs federation.Countries) (s textLines) {
 	if cs.Test {
 		s.add("this is the zone of a test network")

@@ -1,8 +1,9 @@
-// Package board writes the root zone (DESIGN 14). Somebody makes a [Proposal], members sign it on machines
-// without a network, and it is published when enough have. In between, the online key keeps the zone fresh.
+// Package board writes the root zone (DESIGN 14). The board is the group of people whose keys sign the zone. One of them
+// creates a [Proposal], the members sign it on offline machines, and it is published once enough have signed. Between
+// proposals, the online key regularly signs that the zone is still current ([Keep]).
 //
-// A proposal has no TUF metadata, only the facts from which each signer makes that again. So nothing is
-// signed that [Proposal.Changes] does not show. Start reading at Proposal; publish.go writes the files.
+// A proposal contains no TUF metadata, only the facts from which each signer rebuilds it. So a member signs nothing that
+// [Proposal.Changes] does not show. Start reading at Proposal; publish.go writes the files.
 package board
 
 import (
@@ -24,18 +25,18 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Proposal is the next version of a zone. It travels as one file of JSON. In all its methods, base is the
-// zone that it follows, and nil for the first.
+// Proposal is the next version of a zone. The members pass it around as one JSON file. In all its methods, base is the
+// zone that it changes, or nil for the first proposal.
 type Proposal struct {
-	Version   int64                `json:"version"`        // of targets
-	Expires   time.Time            `json:"expires"`        // of what the board signs
-	Board     *Board               `json:"board,omitzero"` // nil if the root stays
+	Version   int64                `json:"version"`        // version of the targets file
+	Expires   time.Time            `json:"expires"`        // expiry of the files that the board signs
+	Board     *Board               `json:"board,omitzero"` // nil if the root file is unchanged
 	Countries federation.Countries `json:"countries"`
 
 	Signatures map[jws.Multikey]Signatures `json:"signatures"`
 }
 
-// Signatures are those of one member.
+// Signatures are one member's signatures of the two files that the board signs.
 type Signatures struct {
 	Root    []byte `json:"root,omitzero"`
 	Targets []byte `json:"targets,omitzero"`
@@ -57,10 +58,10 @@ func Propose(base *federation.Zone, now time.Time) *Proposal {
 // MaxProposal is the maximum size of a proposal, in bytes.
 const MaxProposal = 2 * federation.MaxCountries
 
-// ParseProposal reads what JSON returns. It does not Check it. The error's kind is Invalid.
+// ParseProposal parses the output of Proposal.JSON. It does not call Check. The error's kind is Invalid.
 func ParseProposal(text []byte) (*Proposal, error) {
 	var parts struct {
-		Countries jsontext.Value `json:"countries"` // its version is that of the proposal's format
+		Countries jsontext.Value `json:"countries"` // its format version is also that of the proposal
 	}
 	_ = json.Unmarshal(text, &parts) // the strict reading below reports the error
 	if err := newer.CheckJSON("the proposal", parts.Countries, 1); err != nil {
@@ -81,9 +82,8 @@ func encode(v any) ([]byte, error) {
 	return append(text, '\n'), err
 }
 
-// SetCountry admits a country, or replaces its entry. Status and history of c are ignored. why is the period
-// with which a new country begins, and has the decision for each new log. Logs that c lacks are marked as
-// ended.
+// SetCountry adds a country, or replaces its entry. The Status and History of c are ignored. why is the first period of
+// a new country, and its Decision is recorded for each new log. Existing logs that c does not list are marked as ended.
 func (p *Proposal) SetCountry(c federation.Country, why federation.Period) {
 	all := &p.Countries.Countries
 	why.Status = federation.Active
@@ -142,7 +142,7 @@ func (p *Proposal) Check(base *federation.Zone, now time.Time) error {
 			"the proposal does not list them, and the zone's root file is missing or has expired; propose with --renew")
 	}
 	for _, c := range p.Countries.Countries {
-		if c.Status.Since.After(now.Add(time.Hour)) { // no status could follow it
+		if c.Status.Since.After(now.Add(time.Hour)) { // it would block later changes of status until then
 			return invalid("the status of country %.8q begins at %s: it must not be in the future",
 				c.Code, c.Status.Since.Format(time.RFC3339))
 		}
@@ -166,14 +166,15 @@ func (p *Proposal) Check(base *federation.Zone, now time.Time) error {
 	return p.Board.check(p.Countries.Test)
 }
 
-// drafts are the files of a proposal.
+// drafts are the TUF files that a proposal stands for.
 type drafts struct {
-	root      *metadata.Metadata[metadata.RootType] // nil if it stays
+	root      *metadata.Metadata[metadata.RootType] // nil if the root file is unchanged
 	targets   *metadata.Metadata[metadata.TargetsType]
 	countries federation.File
 }
 
-// drafts returns the files with the good signatures, and the members who made them. p has passed Check.
+// drafts builds the files of the proposal, and adds all valid signatures to them. signed reports for each key in
+// p.Signatures whether its signatures count. p must have passed Check.
 func (p *Proposal) drafts(base *federation.Zone) (d drafts, signed map[jws.Multikey]bool) {
 	expires := p.Expires.UTC().Truncate(time.Second)
 	text, _ := encode(p.Countries)
@@ -209,13 +210,13 @@ func (p *Proposal) drafts(base *federation.Zone) (d drafts, signed map[jws.Multi
 	return d, signed
 }
 
-// Digest names all that the members sign. p has passed Check.
+// Digest returns a hash that identifies everything the members sign. p must have passed Check.
 func (p *Proposal) Digest(base *federation.Zone) string {
 	d, _ := p.drafts(base)
 	return federation.Digest(d.targets.Signed)
 }
 
-// boards returns the boards that must sign: the present one, and the new one if there is a new root.
+// boards returns the boards that must sign: the current one, and the proposed one if its members or threshold differ.
 func (p *Proposal) boards(base *federation.Zone) (all []*Board) {
 	if base != nil {
 		all = append(all, Of(base))
@@ -243,7 +244,7 @@ func (p *Proposal) isMember(base *federation.Zone, key jws.Multikey) bool {
 	return false
 }
 
-// Sign adds the signatures of a member. The error is one of Check, or of kind Forbidden for another key.
+// Sign adds a member's signatures. The error is one of Check, or has kind Forbidden if key belongs to no member.
 func (p *Proposal) Sign(base *federation.Zone, key jws.Signer, now time.Time) (err error) {
 	if err := p.Check(base, now); err != nil {
 		return err
@@ -267,8 +268,8 @@ func (p *Proposal) Sign(base *federation.Zone, key jws.Signer, now time.Time) (e
 	return err
 }
 
-// Missing says in words whose signatures are still needed. It is empty if there are enough. p has passed
-// Check.
+// Missing describes whose signatures are still needed, one line per board. It is empty if there are enough. p must have
+// passed Check.
 func (p *Proposal) Missing(base *federation.Zone) (missing []string) {
 	_, signed := p.drafts(base)
 	for i, b := range p.boards(base) {

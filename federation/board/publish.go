@@ -18,8 +18,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// Published returns the zone in the board's directory, whatever the time is. root is trusted; if it is nil,
-// the directory's first one is. The error is ErrNoZone before the first Publish.
+// Published returns the zone in the board's directory, even if it has expired. root is the trusted root; if it is nil,
+// the directory's 1.root.json is used. The error is ErrNoZone before the first Publish.
 func Published(d federation.Dir, root []byte) (_ *federation.Zone, err error) {
 	ctx := context.Background()
 	if _, err := federation.Read(ctx, d, federation.TimestampFile); errors.Is(err, fs.ErrNotExist) {
@@ -42,11 +42,12 @@ func Published(d federation.Dir, root []byte) (_ *federation.Zone, err error) {
 var ErrNoZone = invalid("the zone's directory has no timestamp.json: copy it back from the server that runs dcann zone keep, " +
 	"or from any node. To begin a new zone, use dcann zone init")
 
-// Publish writes a proposal that has enough signatures, and has the online key vouch for it. If it is cut
-// off, call it again. The error is one of Proposal.Check, or of kind Forbidden for too few signatures or
-// another online key.
+// Publish writes the files of a proposal that has enough signatures, with a new snapshot and timestamp signed by the
+// online key. If it is interrupted, call it again. The error is one of Proposal.Check, or has kind Forbidden for too few
+// signatures or a wrong online key.
 func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) error {
-	if _, err := Published(d, nil); err != nil && p.Version > 1 { // before a mistyped directory is made
+	// Check before locking, because Lock would create a mistyped directory.
+	if _, err := Published(d, nil); err != nil && p.Version > 1 {
 		return err
 	}
 	unlock, err := d.Lock(0o755)
@@ -105,7 +106,7 @@ func keepPublished(d federation.Dir, files []federation.File) error {
 	return nil
 }
 
-// vouch returns a new snapshot and a new timestamp for a version of targets.
+// signOnlineFiles returns a new snapshot and a new timestamp for a version of targets, signed by the online key.
 func signOnlineFiles(base *federation.Zone, b *Board, targets []byte, version int64, online jws.Signer,
 	now time.Time) ([]federation.File, error) {
 	if key := online.Public().Multikey(); key != b.Online {
@@ -114,7 +115,7 @@ func signOnlineFiles(base *federation.Zone, b *Board, targets []byte, version in
 	}
 	now = now.UTC().Truncate(time.Second)
 	next := now.Unix()
-	// Rise above the last version, unless a wrong clock has put that so far ahead that followers refuse it.
+	// The version must exceed the last one, unless a wrong clock has put that so far ahead that followers reject it.
 	if base != nil && base.Timestamp().Version < now.Add(time.Hour).Unix() {
 		next = max(next, base.Timestamp().Version+1)
 	}
@@ -153,9 +154,10 @@ func signedFile[T metadata.Roles](name string, m *metadata.Metadata[T], key jws.
 	return fileOf(name, m), nil
 }
 
-// Keep signs snapshot and timestamp again. It can change nothing else. memory follows d, and has a directory
-// of its own: so Keep does not vouch for files that were put back from an older copy. The error's kind is
-// Unverifiable for those, and Forbidden for another online key.
+// Keep keeps the zone in d fresh: it signs a new snapshot and a new timestamp. It cannot change anything else.
+//
+// follower follows d, and has its own directory. It remembers the newest version, so that Keep does not sign files that
+// were restored from an older copy. The error's kind is Unverifiable for such files, and Forbidden for a wrong online key.
 func Keep(ctx context.Context, d federation.Dir, follower *federation.Follower, online jws.Signer, now time.Time) error {
 	unlock, err := d.Lock(0o755)
 	if err != nil {

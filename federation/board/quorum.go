@@ -6,7 +6,8 @@ import (
 	"github.com/dcann/dcann/federation"
 )
 
-// quorumWarnings names the countries that cannot meet the quorum of cs. base is the zone before, or nil.
+// quorumWarnings returns a warning for each country that could not collect the cosignatures that cs requires. base is
+// the previous zone, or nil.
 func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines) {
 	for i := range cs.Countries {
 		c := &cs.Countries[i]
@@ -22,8 +23,9 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 			s.add("WARNING: %s cannot meet the quorum of %d countries, since it has only %d: clients will demand all of these, "+
 				"and it cannot prove anything new while one is away", c.Code, quorum, n)
 		}
+		// A new witness needs time before it cosigns, so count only the witnesses that the country has already.
 		if base == nil || base.Find(c.Code) == nil || !base.Find(c.Code).Serves() {
-			continue // it has no answers to lose
+			continue // the country is not served yet, so no client loses answers
 		}
 		before := base.Witnesses(base.Find(c.Code))
 		staying := slices.DeleteFunc(slices.Clone(witnesses), func(w *federation.Country) bool {
@@ -34,6 +36,7 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 				"Until then, resolvers have only stale answers of it", c.Code, need, len(staying))
 		}
 	}
+	// The same holds for auditors, which all countries share.
 	if base == nil || !slices.ContainsFunc(base.Countries.Countries, federation.Country.Serves) {
 		return s
 	}

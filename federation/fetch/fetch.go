@@ -1,6 +1,6 @@
-// Package fetch reaches addresses that others have chosen (DESIGN 14). Whoever controls such a name must not
-// get a request into the private network of the machine that fetches. The callers follow no redirect, and
-// bound the size and the time of each answer.
+// Package fetch provides HTTP transports for URLs that a third party has chosen (DESIGN 14). They prevent server-side
+// request forgery (SSRF): the owner of such a URL must not be able to reach this machine's private network. Callers
+// must not follow redirects, and must limit the size and the duration of each response.
 package fetch
 
 import (
@@ -15,34 +15,34 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 )
 
-// NewTransport returns a transport that speaks only HTTPS, uses no proxy, and connects only to public
-// addresses. It checks each address as it dials, so a name that changes its answer gains nothing. config can
-// be nil.
+// NewTransport returns a transport that allows only HTTPS, uses no proxy, and connects only to public addresses. It
+// checks each IP address when it dials, so DNS rebinding cannot bypass the check. config may be nil.
 func NewTransport(config *tls.Config) http.RoundTripper {
 	return newTransport(route{direct: newDialer(), config: config, proxyFor: http.ProxyFromEnvironment})
 }
 
-// NewProxiedTransport is NewTransport through the http or https proxy of HTTPS_PROXY, except for the hosts in
-// NO_PROXY. It still looks up each name and checks the address. The proxy is asked for that address.
+// NewProxiedTransport is like NewTransport, but connects through the http or https proxy of HTTPS_PROXY, except to the
+// hosts in NO_PROXY. It still resolves each name and checks the IP address, and then asks the proxy for that address.
 func NewProxiedTransport(config *tls.Config) http.RoundTripper {
 	return newTransport(route{direct: newDialer(), config: config, proxyFor: http.ProxyFromEnvironment, proxied: true})
 }
 
-// NewProxiedByNameTransport is NewProxiedTransport for a machine without DNS, or a proxy that lists names. It asks the
-// proxy for the name, and looks nothing up. So the proxy must refuse names that lead to private addresses. IP addresses in
-// a URL, and hosts that are not reached through the proxy, are still checked here.
+// NewProxiedByNameTransport is like NewProxiedTransport, for a machine without DNS or a proxy with an allowlist of
+// names. It passes the host name to the proxy without resolving it, so the proxy must block names that resolve to
+// private addresses. IP addresses in a URL, and hosts that bypass the proxy, are still checked here.
 func NewProxiedByNameTransport(config *tls.Config) http.RoundTripper {
 	return newTransport(route{direct: newDialer(), config: config, proxyFor: http.ProxyFromEnvironment, proxied: true, byName: true})
 }
 
 func newTransport(r route) http.RoundTripper {
 	t := outbound.New(r.config)
-	t.Proxy = nil
+	t.Proxy = nil // r.dial handles the proxy
 	t.DialContext = r.dial
 	t.MaxIdleConnsPerHost = 32
 	return httpsOnly{t}
 }
 
+// newDialer returns a dialer that refuses addresses that are not public.
 func newDialer() *net.Dialer {
 	d := outbound.NewDialer()
 	d.Timeout = 5 * time.Second
@@ -50,9 +50,10 @@ func newDialer() *net.Dialer {
 	return d
 }
 
-// ErrNotHTTPS is how a transport of this package refuses another scheme.
+// ErrNotHTTPS is the error of this package's transports for a URL with another scheme.
 var ErrNotHTTPS = errors.New("the address must begin with https://")
 
+// httpsOnly is a transport that rejects all schemes but https.
 type httpsOnly struct{ *http.Transport }
 
 func (t httpsOnly) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -60,7 +61,7 @@ func (t httpsOnly) RoundTrip(r *http.Request) (*http.Response, error) {
 		return t.Transport.RoundTrip(r)
 	}
 	if r.Body != nil {
-		r.Body.Close()
+		r.Body.Close() // a RoundTripper must close the body even on an error
 	}
 	return nil, ErrNotHTTPS
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 )
 
-// WithLocalhost returns a transport that reaches http://localhost:PORT itself, and leaves all other addresses to
-// next. Use it only for addresses from a test country, which alone has such addresses (DESIGN 5).
+// WithLocalhost returns a transport that connects directly to http://localhost:PORT, and passes all other requests to
+// next. Use it only for URLs from a test country; no other country allows such URLs (DESIGN 5).
 func WithLocalhost(next http.RoundTripper) http.RoundTripper {
 	dialer := outbound.NewDialer()
 	dialer.Control = onlyLoopback
@@ -21,7 +21,8 @@ func WithLocalhost(next http.RoundTripper) http.RoundTripper {
 	return withLocalhost{next, local}
 }
 
-// onlyLoopback refuses other addresses, which a name server can give for localhost.
+// onlyLoopback is a net.Dialer.Control that refuses all but loopback addresses. A DNS server can resolve localhost to
+// any address.
 func onlyLoopback(_, address string, _ syscall.RawConn) error {
 	if to, err := netip.ParseAddrPort(address); err != nil || !to.Addr().IsLoopback() {
 		return fmt.Errorf("localhost resolves to %s on this machine: expected a loopback address", address)
@@ -41,7 +42,7 @@ func (t withLocalhost) RoundTrip(r *http.Request) (*http.Response, error) {
 	return t.next.RoundTrip(r)
 }
 
-// CloseIdleConnections is called by the method of http.Client with this name.
+// CloseIdleConnections closes the idle connections of both transports. http.Client.CloseIdleConnections calls it.
 func (t withLocalhost) CloseIdleConnections() {
 	t.local.CloseIdleConnections()
 	(&http.Client{Transport: t.next}).CloseIdleConnections()

@@ -16,18 +16,19 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/outbound"
 )
 
-// tunnelTimeout is for the lookup, and for the proxy's connection to one of the addresses.
+// tunnelTimeout limits the DNS lookup and the setup of the tunnel through the proxy together.
 const tunnelTimeout = 20 * time.Second
 
 // route connects to public addresses, directly or through a proxy.
 type route struct {
-	direct   *net.Dialer // has the guard
-	config   *tls.Config // for a proxy that speaks HTTPS; can be nil
-	proxyFor func(*http.Request) (*url.URL, error)
-	proxied  bool // whether the user has chosen to use the proxy
-	byName   bool // with proxied: the proxy gets names, and is their guard
+	direct   *net.Dialer                           // its Control function refuses private addresses
+	config   *tls.Config                           // for a proxy that uses HTTPS; may be nil
+	proxyFor func(*http.Request) (*url.URL, error) // returns the proxy for a request, or nil
+	proxied  bool                                  // the user has chosen to use the proxy
+	byName   bool                                  // with proxied: the proxy resolves host names, and must block private addresses itself
 }
 
+// dial is the DialContext of the transport.
 func (r route) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	proxy, err := r.proxyFor(&http.Request{URL: &url.URL{Scheme: "https", Host: address}})
 	switch {
@@ -43,9 +44,11 @@ func (r route) dial(ctx context.Context, network, address string) (net.Conn, err
 	return conn, err
 }
 
-// dialThrough looks the name up itself, and gives the proxy only an address that it has checked. Given the name,
-// the proxy could get another answer, and connect to its own private network. With byName, the user has
-// made the proxy responsible for that.
+// dialThrough connects to address through the proxy.
+//
+// It resolves the host name itself, and gives the proxy only an IP address that it has checked. If the proxy resolved
+// the name, it could get a different answer and connect to its own private network. With byName, the user has accepted
+// that the proxy is responsible for this check.
 func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, tunnelTimeout)
 	defer cancel()
@@ -67,6 +70,7 @@ func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) 
 		return nil, fmt.Errorf("%w (with --proxy-all, this machine resolves the host name to check its address; "+
 			"use --proxy-by-name to let the proxy resolve it)", err)
 	}
+	// Try each address in turn, and report the first error if all fail.
 	var first error
 	for _, ip := range all {
 		target := net.JoinHostPort(ip.Unmap().String(), port)
@@ -90,7 +94,7 @@ func networkOf(ip netip.Addr) string {
 	return "tcp6"
 }
 
-// tunnel returns a connection to target through the proxy, which may have a private address.
+// tunnel returns a connection to target through the proxy. The proxy itself may have a private address.
 func (r route) tunnel(ctx context.Context, proxy *url.URL, target string) (net.Conn, error) {
 	dial := outbound.NewDialer().DialContext
 	port := "80"
@@ -106,6 +110,7 @@ func (r route) tunnel(ctx context.Context, proxy *url.URL, target string) (net.C
 	if err != nil {
 		return nil, err
 	}
+	// Closing the connection interrupts the CONNECT request when ctx ends.
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
 	err = connect(conn, proxy.User, target)
 	if !stop() {
@@ -118,7 +123,7 @@ func (r route) tunnel(ctx context.Context, proxy *url.URL, target string) (net.C
 	return conn, nil
 }
 
-// connect makes the request CONNECT (RFC 9110, 9.3.6).
+// connect sends a CONNECT request (RFC 9110, 9.3.6) and reads the response. user has the proxy's credentials, or is nil.
 func connect(conn net.Conn, user *url.Userinfo, target string) error {
 	req := &http.Request{Method: http.MethodConnect, URL: &url.URL{Opaque: target, User: user}, Host: target, Header: http.Header{}}
 	outbound.Authorize(req)
@@ -126,7 +131,7 @@ func connect(conn net.Conn, user *url.Userinfo, target string) error {
 	if err := req.Write(conn); err != nil {
 		return err
 	}
-	// The buffer takes nothing of the tunnel: in TLS the client speaks first.
+	// The buffered reader cannot swallow data of the tunnel, because in TLS the client sends first.
 	res, err := http.ReadResponse(bufio.NewReader(io.LimitReader(conn, 64<<10)), req)
 	if err != nil {
 		return err
