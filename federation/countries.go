@@ -133,6 +133,7 @@ func ParseCountries(text []byte) (cs Countries, err error) {
 	if err := newer.CheckJSON("countries.json", text, 1); err != nil {
 		return cs, invalid("%v", err)
 	}
+
 	if err := json.Unmarshal(text, &cs, json.RejectUnknownMembers(true)); err != nil {
 		return cs, invalid("countries.json: %v", err)
 	}
@@ -167,6 +168,7 @@ func (cs Countries) TrustFile(c *Country) []byte {
 	// that a change of them has the same effect.
 	text := fmt.Appendf(nil, "# country %s, as the root zone has it; accreditation keys %s\n", c.Code, c.Accreditation)
 	text = append(text, c.logLines(false, " "+c.Endpoints[0])...)
+
 	var countries, auditors, groups []string
 	for _, w := range cs.Witnesses(c) {
 		countries = append(countries, string(w.Code))
@@ -176,6 +178,7 @@ func (cs Countries) TrustFile(c *Country) []byte {
 		auditors = append(auditors, "auditor:"+a.Name())
 		text = fmt.Appendf(text, "witness auditor:%s %s %s\n", a.Name(), a.Key, a.URL)
 	}
+
 	group := func(name string, need int, members []string) {
 		need = min(need, len(members))
 		if need > 0 {
@@ -185,6 +188,7 @@ func (cs Countries) TrustFile(c *Country) []byte {
 	}
 	group("countries", cs.Quorum.Witnesses, countries)
 	group("auditors", cs.Quorum.Auditors, auditors)
+
 	if len(groups) == 0 {
 		return append(text, "quorum none\n"...)
 	}

@@ -69,6 +69,7 @@ func NewFollower(c Config) (*Follower, error) {
 	if c.Now == nil {
 		c.Now = time.Now
 	}
+
 	guarded := fetch.NewTransport
 	if c.ProxyByName {
 		guarded = fetch.NewProxiedByNameTransport
@@ -127,6 +128,7 @@ func (f *Follower) RefreshQuickly(ctx context.Context) error { return f.refresh(
 func (f *Follower) pollSources(ctx context.Context, quickly bool) []error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	errs := make([]error, len(f.config.Sources))
 	ended := make(chan error, len(f.config.Sources))
 	for i, location := range f.config.Sources {
@@ -141,6 +143,7 @@ func (f *Follower) pollSources(ctx context.Context, quickly bool) []error {
 		case <-time.After(silence.Patience):
 		}
 	}
+
 	for range errs {
 		err := <-ended
 		if quickly && isGood(err) && f.isFresh(f.Zone()) {
@@ -212,6 +215,7 @@ func combineResults(errs []error) error {
 func (f *Follower) RefreshFrom(ctx context.Context, from Source) error {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(f.config.Timeout, DefaultTimeout))
 	defer cancel()
+
 	err := f.refreshOnce(ctx, from)
 	for err == errConcurrentRefresh && ctx.Err() == nil {
 		err = f.refreshOnce(ctx, from)
@@ -261,6 +265,7 @@ func (f *Follower) Run(ctx context.Context, every time.Duration, report func(err
 			return
 		}
 		report(err)
+
 		if f.Zone() == nil {
 			f.Hurry()
 		}
@@ -299,11 +304,13 @@ func (f *Follower) Registry(_ context.Context, code registry.Country) (r resolve
 	if z == nil {
 		return r, &resolver.Error{Kind: resolver.Unreachable, Detail: "the root zone has not been fetched yet"}
 	}
+
 	for _, role := range z.Roles[:3] { // all but the timestamp, whose expiry only marks answers as stale
 		if !role.Expires.After(now) {
 			return r, &resolver.Error{Kind: resolver.Stale, Detail: role.Warning(now)}
 		}
 	}
+
 	c := z.Find(code)
 	if c == nil {
 		return r, &resolver.Error{Kind: resolver.Untrusted, Detail: fmt.Sprintf("the root zone has no country %s", code)}
@@ -311,6 +318,7 @@ func (f *Follower) Registry(_ context.Context, code registry.Country) (r resolve
 	if !c.Serves() {
 		return r, &resolver.Error{Kind: resolver.Suspended, Detail: fmt.Sprintf("country %s: %s", code, c.Status)}
 	}
+
 	r.Nodes = c.Endpoints
 	r.Transport = f.Transport()
 	r.Zone = &resolver.Zone{Version: z.Version, Stale: !z.Timestamp().Expires.After(now),
@@ -325,6 +333,7 @@ func (f *Follower) Remaining(left registry.Country) (all []registry.Country) {
 	if z == nil || z.Find(left) == nil || z.Find(left).Status.Status != Left {
 		return nil
 	}
+
 	for _, c := range z.Countries.Countries {
 		if c.Serves() {
 			all = append(all, c.Code)

@@ -54,10 +54,12 @@ func (w httpSource) Open(ctx context.Context, name string) (io.ReadCloser, error
 	if name == TimestampFile { // the only file whose content changes under the same name
 		req.Header.Set("Cache-Control", "no-cache")
 	}
+
 	res, err := w.transport.RoundTrip(req)
 	if err != nil {
 		return nil, err
 	}
+
 	body := bufio.NewReader(res.Body)
 	if err := checkResponse(res, body); err != nil {
 		res.Body.Close()
@@ -85,10 +87,12 @@ func checkResponse(res *http.Response, body *bufio.Reader) error {
 	case res.StatusCode != http.StatusOK:
 		return fmt.Errorf("status %d", res.StatusCode)
 	}
+
 	start, err := body.Peek(64)
 	if err != nil && err != io.EOF {
 		return err
 	}
+
 	start = bytes.TrimLeft(start, "\ufeff \t\r\n")
 	html := wire.IsMediaType(res.Header.Get("Content-Type"), "text/html")
 	if bytes.HasPrefix(start, []byte("<")) || html && !bytes.HasPrefix(start, []byte("{")) {

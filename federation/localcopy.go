@@ -37,10 +37,12 @@ func (f *Follower) CopyFails() bool { return f.copyFailed.Load() }
 func (f *Follower) withLock(do func(lockErr error) error) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	unlock, lockErr := f.config.Dir.Lock(0o700)
 	if lockErr == nil {
 		defer unlock()
 	}
+
 	if err := f.load(); err != nil {
 		f.copyFailed.Store(true)
 		if errors.Is(err, errLaterSpec) {
@@ -56,6 +58,7 @@ func (f *Follower) withLock(do func(lockErr error) error) error {
 func (f *Follower) load() error {
 	ctx := context.Background()
 	d := f.config.Dir
+
 	roots, err := rootsUpTo(ctx, f.config.Root, d, math.MaxInt) // no limit: the copy has grown over many refreshes
 	if err != nil {
 		return err
@@ -63,6 +66,7 @@ func (f *Follower) load() error {
 	if len(roots) >= len(f.roots) {
 		f.roots = roots
 	}
+
 	if _, err := Read(ctx, d, roots[0].Name); errors.Is(err, fs.ErrNotExist) {
 		// The copy belongs to another pinned root. Without its timestamp, the next refresh starts from the new root.
 		_ = os.Remove(filepath.Join(string(d), TimestampFile))
@@ -71,6 +75,7 @@ func (f *Follower) load() error {
 	if _, err := Read(ctx, d, TimestampFile); errors.Is(err, fs.ErrNotExist) {
 		return nil // no zone is stored yet
 	}
+
 	z, err := OpenOwn(roots, d)
 	if err != nil {
 		return err
@@ -121,6 +126,7 @@ func (f *Follower) refreshOnce(ctx context.Context, from Source) error {
 	if err != nil {
 		return err
 	}
+
 	z, updateErr := u.run(ctx)
 
 	return f.withLock(func(lockErr error) error {

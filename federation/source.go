@@ -93,12 +93,14 @@ func (d Dir) Lock(mode fs.FileMode) (unlock func(), err error) {
 	if err := durable.MakeDir(string(d), mode); err != nil {
 		return nil, err
 	}
+
 	path := filepath.Join(string(d), ".lock")
 	lock, err := lockedfile.OpenFile(path, owner.LockFlags, 0o666)
 	if err == nil {
 		owner.Give(path)
 		return func() { _ = lock.Close() }, nil
 	}
+
 	// The lock file may belong to another user. It can still be locked through a read-only descriptor.
 	if errors.Is(err, fs.ErrPermission) {
 		readOnly := flock.New(path, flock.SetFlag(os.O_RDONLY))

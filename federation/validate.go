@@ -59,6 +59,7 @@ func (cs Countries) Validate() error {
 			return invalid("auditor %.80q: %v", a.Name(), err)
 		}
 	}
+
 	for i := range cs.Countries {
 		c := &cs.Countries[i]
 		if i > 0 && c.Code <= cs.Countries[i-1].Code {
@@ -284,6 +285,7 @@ func (cs Countries) CheckFollows(earlier Countries) error {
 	if cs.Test != earlier.Test {
 		return invalid("a zone cannot change to or from a test network")
 	}
+
 	for _, old := range earlier.Countries {
 		c := cs.Find(old.Code)
 		if c == nil {

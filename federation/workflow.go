@@ -38,6 +38,7 @@ func (u *update) run(ctx context.Context) (*Zone, error) {
 	if err := u.updateRoot(ctx); err != nil {
 		return nil, err
 	}
+
 	r, err := newLoader(u.roots[len(u.roots)-1].Text, cachingSource{u.current, u.from})
 	if err != nil {
 		return nil, err
@@ -45,6 +46,7 @@ func (u *update) run(ctx context.Context) (*Zone, error) {
 	if root := r.root(); !root.Expires.After(u.start) { // 5.3.10
 		return nil, unverifiable("%s", root.Warning(u.start))
 	}
+
 	if err := r.updateTimestamp(ctx); err != nil {
 		return nil, err
 	}
@@ -52,6 +54,7 @@ func (u *update) run(ctx context.Context) (*Zone, error) {
 	if sameRoot && bytes.Equal(r.files[0].Text, u.current.timestampText()) {
 		return u.current, u.current.CheckTime(u.start) // 5.4.3.1: nothing is new
 	}
+
 	z, err := r.loadRest(ctx)
 	if err != nil {
 		return nil, err
@@ -62,6 +65,7 @@ func (u *update) run(ctx context.Context) (*Zone, error) {
 	if err := z.CheckTime(u.start); err != nil {
 		return nil, err
 	}
+
 	// 5.4.3.1: discard a different timestamp with the trusted version. Its files were read only to detect a split.
 	if u.trustsOnlineFiles() && z.Timestamp().Version == u.current.Timestamp().Version {
 		return u.current, u.current.CheckTime(u.start)
@@ -91,6 +95,7 @@ func (u *update) trustsOnlineFiles() bool {
 	if max(snapshot.Version, u.current.Timestamp().Version) > u.start.Add(maxClockSkew).Unix() {
 		return false
 	}
+
 	for _, f := range u.roots {
 		root, err := metadata.Root().FromBytes(f.Text)
 		if err != nil || root.Signed.Version <= u.current.Root.Signed.Version {
@@ -119,6 +124,7 @@ func (u *update) checkRollback(z *Zone) error {
 	if err := z.CheckBoardFollows(u.current); err != nil || u.current == nil {
 		return err
 	}
+
 	for i := 2; i < len(z.Roles); i++ { // snapshot and timestamp
 		r := z.Roles[i]
 		was := u.current.Roles[i].Version
@@ -126,6 +132,7 @@ func (u *update) checkRollback(z *Zone) error {
 			return unverifiable("the zone's %s was rolled back to version %d: expected at least %d", r.Name, r.Version, was)
 		}
 	}
+
 	// A versioned file must never change. A crash while it is being replaced would leave the copy without a valid zone.
 	for i, f := range u.current.files {
 		if f.Name != TimestampFile && f.Name == z.files[i].Name && !bytes.Equal(f.Text, z.files[i].Text) {
@@ -164,6 +171,7 @@ func newLoader(root []byte, from Source) (_ *loader, err error) {
 	if err := checkSpec("the root", t.Root.Signed.SpecVersion); err != nil {
 		return nil, err
 	}
+
 	if !t.Root.Signed.ConsistentSnapshot { // 5.3.12
 		return nil, unverifiable("version %d of the zone's root file turns consistent snapshots off: "+
 			"its TUF field 'consistent_snapshot' must be true",
@@ -184,6 +192,7 @@ func (r *loader) fetchFile(ctx context.Context, name string, length int64, verif
 	if err != nil {
 		return err
 	}
+
 	if err := verify(text); err != nil {
 		return unverifiable("%s: %v", name, err)
 	}
@@ -234,6 +243,7 @@ func (r *loader) updateTargets(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	targets := r.trusted.Targets[metadata.TARGETS].Signed
 	if err := checkSpec(name, targets.SpecVersion); err != nil {
 		return err
@@ -276,11 +286,13 @@ func (r *loader) loadRest(ctx context.Context) (_ *Zone, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	t := r.trusted
 	targets := r.trusted.Targets[metadata.TARGETS].Signed
 	z := &Zone{Countries: countries, Root: t.Root, files: r.files, signers: new(sync.Map)}
 	z.Version.Root = registry.RoleVersion{Version: t.Root.Signed.Version, SHA256: Digest(t.Root.Signed)}
 	z.Version.Targets = registry.RoleVersion{Version: targets.Version, SHA256: Digest(targets)}
+
 	z.Roles = [...]Role{
 		r.root(),
 		{metadata.TARGETS, targets.Version, targets.Expires, BoardValidity},

@@ -54,6 +54,7 @@ func (r Role) Warning(now time.Time) string {
 	if r.Validity == BoardValidity {
 		remedy = "the board must sign again (dcann zone propose --renew)"
 	}
+
 	switch at := r.Expires.UTC().Format(time.RFC3339); {
 	case left <= 0:
 		return fmt.Sprintf("the zone's %s expired at %s: %s", r.Name, at, remedy)
@@ -111,6 +112,7 @@ func (z *Zone) ever(code registry.Country) *proof.Trust {
 	if c == nil {
 		return nil
 	}
+
 	known, ok := z.signers.Load("ever " + code)
 	if !ok {
 		trust, _ := proof.ParseLogs([]byte(c.EverLines())) // Validate has parsed it
@@ -172,6 +174,7 @@ func (d Dir) HasRoot(root []byte) bool {
 	if err != nil {
 		return false
 	}
+
 	text, _ := Read(context.Background(), d, RoleFile(metadata.ROOT, pinned.Root.Signed.Version))
 	own, err := trustedmetadata.New(text)
 	return err == nil && Digest(own.Root.Signed) == Digest(pinned.Root.Signed)
@@ -190,6 +193,7 @@ func Verify(ctx context.Context, root []byte, from Source, now time.Time) (*Zone
 	if err != nil {
 		return nil, err
 	}
+
 	z, err := Open(ctx, roots[len(roots)-1].Text, from)
 	if err != nil {
 		return nil, err

@@ -63,6 +63,7 @@ func (b *Board) check(test bool) error {
 		return invalid("the board's signing threshold is %d of %d members: expected more than half, such as 3 of 5; "+
 			"only a test network may require all members to sign", b.Threshold, n)
 	}
+
 	owners := map[jws.Multikey]string{b.Online: "the online key"}
 	for name, key := range b.Members {
 		switch {
@@ -73,6 +74,7 @@ func (b *Board) check(test bool) error {
 		}
 		owners[key] = "member " + name
 	}
+
 	for key, owner := range owners {
 		if public, _, _ := tufKey(key); public == nil {
 			return invalid("%s is %.80q: expected an Ed25519 key (dcann zone key)", owner, key)

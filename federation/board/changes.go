@@ -27,6 +27,7 @@ func (p *Proposal) Changes(base *federation.Zone) []string {
 			before = append(Of(base).facts(), before...)
 		}
 	}
+
 	lines := []string{fmt.Sprintf("version %d of the zone: %s are signed until %s",
 		p.Version, what, p.Expires.UTC().Format(time.DateOnly))}
 	if base != nil {
@@ -34,6 +35,7 @@ func (p *Proposal) Changes(base *federation.Zone) []string {
 		lines = append(lines, fmt.Sprintf("compared with the zone of %s, under root %d",
 			confirmed.Format(time.RFC3339), base.Version.Root.Version))
 	}
+
 	for _, fact := range before {
 		if !slices.Contains(after, fact) {
 			lines = append(lines, "no longer: "+fact)
@@ -44,6 +46,7 @@ func (p *Proposal) Changes(base *federation.Zone) []string {
 			lines = append(lines, "from now:  "+fact)
 		}
 	}
+
 	lines = append(lines, quorumWarnings(p.Countries, base)...)
 	_, signed := p.drafts(base)
 	for _, key := range slices.Sorted(maps.Keys(signed)) {
@@ -75,15 +78,18 @@ func facts(cs federation.Countries) (s textLines) {
 		s.add("this is the zone of a test network")
 	}
 	s.add("clients demand the cosignatures of %d other countries and %d auditors", cs.Quorum.Witnesses, cs.Quorum.Auditors)
+
 	for _, a := range cs.Auditors {
 		s.add("the auditor %s answers at %s", a.Key, a.URL)
 	}
+
 	for _, c := range cs.Countries {
 		for i, p := range append(slices.Clip(c.History), c.Status) {
 			s.add("%s is %s (its status no. %d)", c.Code, p, i+1)
 		}
 		s.add("%s is run by %q, contact %q", c.Code, c.Operator, c.Contact)
 		s.add("%s answers at %s", c.Code, strings.Join(c.Endpoints, ", "))
+
 		for _, l := range c.Logs {
 			verb := "signs"
 			if l.Ended {
@@ -95,12 +101,14 @@ func facts(cs federation.Countries) (s textLines) {
 					l.Successor)
 			}
 		}
+
 		for _, key := range c.Accreditation {
 			s.add("%s accredits with %s", c.Code, key)
 		}
 		if c.Cosigner.Key != "" {
 			s.add("%s witnesses other countries with %s at %s", c.Code, c.Cosigner.Key, c.Cosigner.URL)
 		}
+
 		n := len(cs.Witnesses(&c))
 		s.add("%s needs the cosignatures of %d of its %d witnesses", c.Code, min(cs.Quorum.Witnesses, n), n)
 		if len(c.WitnessedBy) > 0 {

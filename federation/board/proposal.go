@@ -67,6 +67,7 @@ func ParseProposal(text []byte) (*Proposal, error) {
 	if err := newer.CheckJSON("the proposal", parts.Countries, 1); err != nil {
 		return nil, invalid("%v", err)
 	}
+
 	p := new(Proposal)
 	if err := json.Unmarshal(text, p, json.RejectUnknownMembers(true)); err != nil {
 		return nil, invalid("the file is not a proposal from dcann zone propose: %v", err)
@@ -91,6 +92,7 @@ func (p *Proposal) SetCountry(c federation.Country, why federation.Period) {
 		*all = append(*all, federation.Country{Code: c.Code, Status: why})
 		slices.SortFunc(*all, func(a, b federation.Country) int { return cmp.Compare(a.Code, b.Code) })
 	}
+
 	old := p.Countries.Find(c.Code)
 	c.Status = old.Status
 	c.History = old.History
@@ -105,6 +107,7 @@ func (p *Proposal) SetCountry(c federation.Country, why federation.Period) {
 			c.Logs[i].Successor = old.Logs[j].Successor
 		}
 	}
+
 	for _, l := range old.Logs {
 		l.Ended = true
 		if !slices.ContainsFunc(c.Logs, func(o federation.Log) bool { return o.Key == l.Key }) {
@@ -141,12 +144,14 @@ func (p *Proposal) Check(base *federation.Zone, now time.Time) error {
 		return invalid("the board's members are unknown: " +
 			"the proposal does not list them, and the zone's root file is missing or has expired; propose with --renew")
 	}
+
 	for _, c := range p.Countries.Countries {
 		if c.Status.Since.After(now.Add(time.Hour)) { // it would block later changes of status until then
 			return invalid("the status of country %.8q begins at %s: it must not be in the future",
 				c.Code, c.Status.Since.Format(time.RFC3339))
 		}
 	}
+
 	text, err := encode(p.Countries)
 	if err != nil {
 		return invalid("%v", err)
@@ -184,17 +189,20 @@ func (p *Proposal) drafts(base *federation.Zone) (d drafts, signed map[jws.Multi
 	d.targets.Signed.Version = p.Version
 	d.targets.Signed.Targets[federation.Target] = &metadata.TargetFiles{Length: int64(len(text)),
 		Hashes: metadata.Hashes{"sha256": sum[:]}}
+
 	if p.Board != nil {
 		d.root = p.Board.root(expires)
 		if base != nil {
 			d.root.Signed.Version = base.Version.Root.Version + 1
 		}
 	}
+
 	root := d.root
 	if root == nil {
 		root = base.Root
 	}
 	d.targets.Signed.UnrecognizedFields = map[string]any{federation.RootMember: federation.Digest(root.Signed)}
+
 	signed = map[jws.Multikey]bool{}
 	for _, key := range slices.Sorted(maps.Keys(p.Signatures)) {
 		s := p.Signatures[key]
@@ -249,6 +257,7 @@ func (p *Proposal) Sign(base *federation.Zone, key jws.Signer, now time.Time) (e
 	if err := p.Check(base, now); err != nil {
 		return err
 	}
+
 	public := key.Public().Multikey()
 	if !p.isMember(base, public) {
 		return registry.Errorf(registry.Forbidden, "the key %s belongs to no member of the board", public)

@@ -25,6 +25,7 @@ func Published(d federation.Dir, root []byte) (_ *federation.Zone, err error) {
 	if _, err := federation.Read(ctx, d, federation.TimestampFile); errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s: %w", d, ErrNoZone)
 	}
+
 	if root == nil {
 		root, err = federation.Read(ctx, d, federation.RoleFile(metadata.ROOT, 1))
 		if err != nil {
@@ -50,11 +51,13 @@ func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) er
 	if _, err := Published(d, nil); err != nil && p.Version > 1 {
 		return err
 	}
+
 	unlock, err := d.Lock(0o755)
 	if err != nil {
 		return err
 	}
 	defer unlock()
+
 	base, err := Published(d, nil)
 	if err != nil && !errors.Is(err, ErrNoZone) {
 		return err
@@ -65,6 +68,7 @@ func Publish(d federation.Dir, p *Proposal, online jws.Signer, now time.Time) er
 	if missing := p.Missing(base); missing != nil {
 		return registry.Errorf(registry.Forbidden, "too few signatures: %s (dcann zone sign)", strings.Join(missing, "; "))
 	}
+
 	made, _ := p.drafts(base)
 	signed := []federation.File{fileOf(federation.RoleFile(metadata.TARGETS, p.Version), made.targets)}
 	board := p.Board
@@ -113,12 +117,14 @@ func signOnlineFiles(base *federation.Zone, b *Board, targets []byte, version in
 		return nil, registry.Errorf(registry.Forbidden, "the given signing key is %s: expected the zone's online key, %s",
 			key, b.Online)
 	}
+
 	now = now.UTC().Truncate(time.Second)
 	next := now.Unix()
 	// The version must exceed the last one, unless a wrong clock has put that so far ahead that followers reject it.
 	if base != nil && base.Timestamp().Version < now.Add(time.Hour).Unix() {
 		next = max(next, base.Timestamp().Version+1)
 	}
+
 	metaFor := func(text []byte, version int64) *metadata.MetaFiles {
 		sum := sha256.Sum256(text)
 		return &metadata.MetaFiles{Version: version, Length: int64(len(text)), Hashes: metadata.Hashes{"sha256": sum[:]}}
@@ -164,6 +170,7 @@ func Keep(ctx context.Context, d federation.Dir, follower *federation.Follower, 
 		return err
 	}
 	defer unlock()
+
 	z, err := Published(d, nil)
 	loadErr := follower.Load()
 	if err != nil {
@@ -176,11 +183,13 @@ func Keep(ctx context.Context, d federation.Dir, follower *federation.Follower, 
 	if err := z.CheckBoardFollows(follower.Zone()); err != nil {
 		return fmt.Errorf("%s: %w: copy the newer files back from %s", d, err, follower.Dir())
 	}
+
 	for _, r := range z.Roles[:2] { // root and targets
 		if !r.Expires.After(now) {
 			return registry.Errorf(registry.Unverifiable, "%s", r.Warning(now))
 		}
 	}
+
 	version := z.Version.Targets.Version
 	targets, err := federation.Read(ctx, d, federation.RoleFile(metadata.TARGETS, version))
 	if err != nil {

@@ -14,6 +14,7 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 		if !c.Serves() {
 			continue
 		}
+
 		witnesses := cs.Witnesses(c)
 		quorum := cs.Quorum.Witnesses
 		switch n := len(witnesses); {
@@ -23,6 +24,7 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 			s.add("WARNING: %s cannot meet the quorum of %d countries, since it has only %d: clients will demand all of these, "+
 				"and it cannot prove anything new while one is away", c.Code, quorum, n)
 		}
+
 		// A new witness needs time before it cosigns, so count only the witnesses that the country has already.
 		if base == nil || base.Find(c.Code) == nil || !base.Find(c.Code).Serves() {
 			continue // the country is not served yet, so no client loses answers
@@ -36,6 +38,7 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 				"Until then, resolvers have only stale answers of it", c.Code, need, len(staying))
 		}
 	}
+
 	// The same holds for auditors, which all countries share.
 	if base == nil || !slices.ContainsFunc(base.Countries.Countries, federation.Country.Serves) {
 		return s

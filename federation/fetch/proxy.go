@@ -37,6 +37,7 @@ func (r route) dial(ctx context.Context, network, address string) (net.Conn, err
 	case r.proxied && proxy != nil:
 		return r.dialThrough(ctx, proxy, address)
 	}
+
 	conn, err := outbound.Dial(r.direct, ctx, network, address)
 	if err != nil && proxy != nil {
 		return nil, fmt.Errorf("%w (HTTPS_PROXY is used for this address only with --proxy-all or --proxy-by-name)", err)
@@ -52,10 +53,12 @@ func (r route) dial(ctx context.Context, network, address string) (net.Conn, err
 func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, tunnelTimeout)
 	defer cancel()
+
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, err
 	}
+
 	_, parseErr := netip.ParseAddr(host)
 	isName := parseErr != nil
 	if r.byName && isName {
@@ -65,11 +68,13 @@ func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) 
 		}
 		return conn, nil
 	}
+
 	all, err := r.direct.Resolver.LookupNetIP(ctx, "ip", host)
 	if err != nil {
 		return nil, fmt.Errorf("%w (with --proxy-all, this machine resolves the host name to check its address; "+
 			"use --proxy-by-name to let the proxy resolve it)", err)
 	}
+
 	// Try each address in turn, and report the first error if all fail.
 	var first error
 	for _, ip := range all {
@@ -106,10 +111,12 @@ func (r route) tunnel(ctx context.Context, proxy *url.URL, target string) (net.C
 	default:
 		return nil, fmt.Errorf("the proxy's scheme is %s: expected http or https", proxy.Scheme)
 	}
+
 	conn, err := dial(ctx, "tcp", net.JoinHostPort(proxy.Hostname(), cmp.Or(proxy.Port(), port)))
 	if err != nil {
 		return nil, err
 	}
+
 	// Closing the connection interrupts the CONNECT request when ctx ends.
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
 	err = connect(conn, proxy.User, target)
@@ -131,6 +138,7 @@ func connect(conn net.Conn, user *url.Userinfo, target string) error {
 	if err := req.Write(conn); err != nil {
 		return err
 	}
+
 	// The buffered reader cannot swallow data of the tunnel, because in TLS the client sends first.
 	res, err := http.ReadResponse(bufio.NewReader(io.LimitReader(conn, 64<<10)), req)
 	if err != nil {
