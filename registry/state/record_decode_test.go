@@ -65,7 +65,7 @@ func TestARecordRowIsReadAsTheLibraryDoes(t *testing.T) {
 	for range 200 {
 		value := drawnRow(t, r)
 		if !readsAsTheLibrary(t, value) {
-			t.Fatalf("%x is left to the library: does recordrow.go know all fields?", value)
+			t.Fatalf("%x is left to the library: does record_decode.go know all fields?", value)
 		}
 		for range 20 {
 			damaged := bytes.Clone(value)
