@@ -238,7 +238,8 @@ func (z *Zone) CheckTime(now time.Time) error {
 				"check the clocks of this machine and of the signer",
 				r.Name, r.Expires.Format(time.RFC3339), Countdown(r.Validity))
 		case r.Version < 1 || r.Version > now.Add(maxClockSkew).Unix():
-			return unverifiable("the zone's %s has the implausible version %d: it must not exceed the current Unix time", r.Name, r.Version)
+			return unverifiable("the zone's %s has the implausible version %d: it must not exceed the current Unix time",
+				r.Name, r.Version)
 		case r.Expires.Sub(time.Unix(r.Version, 0)) < r.Validity-maxClockSkew:
 			// Otherwise a stolen online key could make the zone expire immediately.
 			return unverifiable("the zone's %s expires at %s, too soon after it was signed: expected it to be valid for %s",

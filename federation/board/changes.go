@@ -51,7 +51,8 @@ func (p *Proposal) Changes(base *federation.Zone) []string {
 	_, signed := p.drafts(base)
 	for _, key := range slices.Sorted(maps.Keys(signed)) {
 		if !signed[key] {
-			lines = append(lines, fmt.Sprintf("WARNING: the signature of %.80q does not count: was the proposal changed after it?", key))
+			lines = append(lines, fmt.Sprintf(
+				"WARNING: the signature of %.80q does not count: was the proposal changed after it?", key))
 		}
 	}
 	return lines

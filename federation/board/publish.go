@@ -2,6 +2,7 @@ package board
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -173,11 +174,8 @@ func Keep(ctx context.Context, d federation.Dir, follower *federation.Follower, 
 
 	z, err := Published(d, nil)
 	loadErr := follower.Load()
-	if err != nil {
+	if err := cmp.Or(err, loadErr); err != nil {
 		return err
-	}
-	if loadErr != nil {
-		return loadErr
 	}
 
 	if err := z.CheckBoardFollows(follower.Zone()); err != nil {

@@ -19,7 +19,8 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 		quorum := cs.Quorum.Witnesses
 		switch n := len(witnesses); {
 		case n == 0 && quorum > 0:
-			s.add("WARNING: %s cannot meet the quorum of %d countries, since no country witnesses it: clients will demand none", c.Code, quorum)
+			s.add("WARNING: %s cannot meet the quorum of %d countries, since no country witnesses it: clients will demand none",
+				c.Code, quorum)
 		case n < quorum:
 			s.add("WARNING: %s cannot meet the quorum of %d countries, since it has only %d: clients will demand all of these, "+
 				"and it cannot prove anything new while one is away", c.Code, quorum, n)
@@ -34,8 +35,9 @@ func quorumWarnings(cs federation.Countries, base *federation.Zone) (s textLines
 			return !slices.ContainsFunc(before, func(was *federation.Country) bool { return was.Cosigner.Key == w.Cosigner.Key })
 		})
 		if need := min(quorum, len(witnesses)); len(staying) < need {
-			s.add("WARNING: %s cannot meet the quorum until a new witness cosigns: it needs %d, and %d of its witnesses cosign it today. "+
-				"Until then, resolvers have only stale answers of it", c.Code, need, len(staying))
+			s.add("WARNING: %s cannot meet the quorum until a new witness cosigns: it needs %d, "+
+				"and %d of its witnesses cosign it today. Until then, resolvers have only stale answers of it",
+				c.Code, need, len(staying))
 		}
 	}
 

@@ -93,7 +93,8 @@ func (a *applier) storeAcceptance(acc *registry.Acceptance, passport ref, strand
 		// At level 1 a strand could lose its count, so rows with this number may exist already. Level 1 overwrites
 		// them, which corrupts the content hash, but it has to keep doing so to agree with the first release.
 		var err error
-		if count, err = a.firstUnused(count, key); err != nil {
+		count, err = a.firstUnused(count, key)
+		if err != nil {
 			return Result{}, err
 		}
 	}

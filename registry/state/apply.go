@@ -101,7 +101,8 @@ func (a *applier) applyEntry(e *Entry) ([]Result, error) {
 	results := make([]Result, len(batch.Commands))
 	for i := range batch.Commands {
 		a.command = i
-		if results[i], err = a.applyCommand(&batch.Commands[i]); err != nil {
+		results[i], err = a.applyCommand(&batch.Commands[i])
+		if err != nil {
 			return nil, fmt.Errorf("command %d: %w", i, err)
 		}
 		results[i].Index = e.Index
@@ -144,7 +145,8 @@ func skipped(e *Entry) ([]Result, error) {
 func (a *applier) applyCommand(c *Command) (Result, error) {
 	spec := specOf(c.Type)
 	if spec == nil || spec.level > a.counters.Level {
-		return Result{}, &UnknownVersionError{"command type", uint64(c.Type), uint64(commands[len(commands)-1].command)}
+		newest := commands[len(commands)-1].command
+		return Result{}, &UnknownVersionError{"command type", uint64(c.Type), uint64(newest)}
 	}
 
 	moved, err := a.pinsChanged(c.Pins)
@@ -184,7 +186,8 @@ func noPolicy() error {
 // salt returns the salt for a journal entry of the current command (DESIGN 8). The first entry (nth is 0) gets
 // SHA-256(seed ‖ command index as 8 bytes). For each further entry, the byte nth is appended to the input.
 func (a *applier) salt(nth byte) [32]byte {
-	b := binary.BigEndian.AppendUint64(a.batch.Seed[:len(a.batch.Seed):len(a.batch.Seed)], uint64(a.command))
+	seed := a.batch.Seed[:len(a.batch.Seed):len(a.batch.Seed)] // at full capacity, so append copies it
+	b := binary.BigEndian.AppendUint64(seed, uint64(a.command))
 	if nth > 0 {
 		b = append(b, nth)
 	}
@@ -232,10 +235,13 @@ func (a *applier) appendRow(row journalRow) (position uint64) {
 
 // commitment returns SHA-256(salt ‖ compact JWS), without copying the text.
 func commitment(salt [32]byte, m jws.Message) (sum [32]byte) {
+	signature := append(make([]byte, 0, 128), '.')
+	signature = base64.RawURLEncoding.AppendEncode(signature, m.Signature())
+
 	h := sha256.New()
 	h.Write(salt[:])
 	h.Write(m.SigningInput())
-	h.Write(base64.RawURLEncoding.AppendEncode(append(make([]byte, 0, 128), '.'), m.Signature()))
+	h.Write(signature)
 	h.Sum(sum[:0])
 	return sum
 }

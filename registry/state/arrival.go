@@ -1,7 +1,6 @@
 package state
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -399,12 +398,15 @@ func (last *lastPage) parse(id registry.ID) (parsed *parsedLastPage, err error) 
 
 	for _, s := range last.Strands {
 		d, err := registry.ReplayDisclosure(s.Disclosure)
-		var statement *registry.Acceptance
-		if err == nil && s.Statement != "" {
-			statement, err = registry.ParseAcceptance([]byte(s.Statement))
-		}
 		if err != nil {
 			return nil, err
+		}
+		var statement *registry.Acceptance
+		if s.Statement != "" {
+			statement, err = registry.ParseAcceptance([]byte(s.Statement))
+			if err != nil {
+				return nil, err
+			}
 		}
 		parsed.strands = append(parsed.strands, d)
 		parsed.statements = append(parsed.statements, statement)
@@ -431,8 +433,10 @@ func (a *applier) arrive(of ref, last *lastPage, parsed *parsedLastPage) (Result
 			return Result{}, err
 		}
 		if acc := parsed.statements[i]; acc != nil {
-			next := registry.AcceptanceState{Accepted: acc.Accepted, Iat: acc.Iat, Time: a.now,
-				Count: cmp.Or(s.Accepted, new(acceptedRow)).Count + 1}
+			next := registry.AcceptanceState{Accepted: acc.Accepted, Iat: acc.Iat, Time: a.now, Count: 1}
+			if s.Accepted != nil { // continue the count of an earlier stay
+				next.Count += s.Accepted.Count
+			}
 			if _, err := a.storeAcceptance(acc, of, s, next, byte(i+1)); err != nil {
 				return Result{}, err
 			}

@@ -138,7 +138,9 @@ type UnreadableError struct {
 
 // Error implements error.
 func (e *UnreadableError) Error() string {
-	return fmt.Sprintf("the registry has accepted an object (%s) that this release cannot read: %s; nodes of a newer release have applied it, and this one stops, for without it its state would differ from theirs: upgrade this node to their release", e.What, e.Why)
+	return fmt.Sprintf("the registry has accepted an object (%s) that this release cannot read: %s; "+
+		"nodes of a newer release have applied it, and this one stops, for without it its state would differ from theirs: "+
+		"upgrade this node to their release", e.What, e.Why)
 }
 
 func (c *Command) unreadable(why error) error { return &UnreadableError{c.Type, why.Error()} }

@@ -20,9 +20,10 @@ func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) 
 	// Find the last step that the seal covers.
 	var last registry.Step
 	var all, own uint64 // steps up to last: in all countries, and in this one
-	for last = range l.Steps() {
+	for step := range l.Steps() {
+		last = step
 		all++
-		if last.Country == p.country {
+		if step.Country == p.country {
 			own++
 			if own == sealed.Count {
 				break

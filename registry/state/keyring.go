@@ -91,8 +91,12 @@ func (s *Store) validAcceptance(passport *record, strand *strandRow, provider *o
 
 	var row statementRow
 	key := passport.ref.acceptance(strand.digest().Bytes(), last.Count-1)
-	if found, err := r.view(key, func(v []byte) error { return decodeRow(v, &row) }); !found || err != nil {
-		return nil, err // the passport was erased during the read
+	found, err := r.view(key, func(v []byte) error { return decodeRow(v, &row) })
+	if err != nil {
+		return nil, err
+	}
+	if !found {
+		return nil, nil // the passport was erased during the read
 	}
 	a, err := registry.ParseAcceptance([]byte(row.Message.message().Compact()))
 	if err != nil {

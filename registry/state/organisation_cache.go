@@ -69,11 +69,15 @@ func (s *Store) organisation(ref ref) (*organisation, error) {
 	// Look for a current entry. On a miss, prefer an empty or outdated place to a random one.
 	place := &set[rand.IntN(len(set))]
 	for i := range set {
-		switch o := set[i].Load(); {
-		case o == nil || o.ref == ref && o.loaded.version != s.versions[slot].Load():
+		cached := set[i].Load()
+		switch {
+		case cached == nil:
 			place = &set[i]
-		case o.ref == ref:
-			return o, nil
+		case cached.ref != ref: // another organisation
+		case cached.loaded.version != s.versions[slot].Load():
+			place = &set[i]
+		default:
+			return cached, nil
 		}
 	}
 

@@ -104,7 +104,8 @@ func (a *applier) applyCheckpoint(c *Command) (Result, error) {
 }
 
 // IfRootDiffers tells the operator what to do with a node whose log differs from that of the majority.
-const IfRootDiffers = "keep a copy of its data directory to find out why, empty it, and start the node again: it gets the state of the others"
+const IfRootDiffers = "keep a copy of its data directory to find out why, empty it, and start the node again: " +
+	"it gets the state of the others"
 
 // addSealProof fills in the checkpoint's seal and the proof that the seal is the log's last leaf.
 func (s *Store) addSealProof(p *Publication) error {

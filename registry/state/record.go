@@ -79,24 +79,29 @@ func (row *lineageRow) lineage(id registry.ID) (*registry.Lineage, error) {
 	}
 
 	var err error
-	if l.Kind, err = ofCode(kindCodes, row.Kind); err != nil {
+	l.Kind, err = ofCode(kindCodes, row.Kind)
+	if err != nil {
 		return nil, err
 	}
-	if l.Status, err = ofCode(statusCodes, row.Status); err != nil {
+	l.Status, err = ofCode(statusCodes, row.Status)
+	if err != nil {
 		return nil, err
 	}
 	if len(row.Head) > 0 {
-		if l.Head, err = opIDOf(row.Head); err != nil {
+		l.Head, err = opIDOf(row.Head)
+		if err != nil {
 			return nil, err
 		}
 	}
 
 	for _, s := range row.Stack {
 		standing := registry.Standing{Seq: s.Seq, Time: s.Time, Signer: s.Signer, Base: s.Base, Strong: s.Strong, First: s.First}
-		if standing.Op, err = opIDOf(s.Op); err != nil {
+		standing.Op, err = opIDOf(s.Op)
+		if err != nil {
 			return nil, err
 		}
-		if standing.Act, err = ofCode(actCodes, s.Act); err != nil {
+		standing.Act, err = ofCode(actCodes, s.Act)
+		if err != nil {
 			return nil, err
 		}
 		l.Stack = append(l.Stack, standing)
@@ -104,7 +109,8 @@ func (row *lineageRow) lineage(id registry.ID) (*registry.Lineage, error) {
 
 	for _, c := range row.Recent {
 		counted := registry.Counted{Time: c.Time, Undone: c.Act&undoneBit != 0}
-		if counted.Act, err = ofCode(actCodes, c.Act&^undoneBit); err != nil {
+		counted.Act, err = ofCode(actCodes, c.Act&^undoneBit)
+		if err != nil {
 			return nil, err
 		}
 		l.Recent = append(l.Recent, counted)

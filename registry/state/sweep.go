@@ -233,8 +233,8 @@ func firstDue(r pebble.Reader) (registry.Millis, error) {
 	if err != nil {
 		return 0, fmt.Errorf("cannot read the scheduled tasks: %w", err)
 	}
-
 	defer it.Close()
+
 	if !it.First() {
 		return noneDue, plainError(it.Error())
 	}
