@@ -156,6 +156,7 @@ func (f *Follower) pollSources(ctx context.Context, quickly bool) []error {
 // isFresh reports whether the timestamp of z has at least half of its validity left.
 func (f *Follower) isFresh(z *Zone) bool { return z.Timestamp().Warning(f.config.Now()) == "" }
 
+// refresh implements Refresh and RefreshQuickly.
 func (f *Follower) refresh(ctx context.Context, quickly bool) error {
 	before := f.Zone()
 	outdated := f.outdated.Swap(false)

@@ -162,6 +162,7 @@ type loader struct {
 	files   []File // the verified files, in reverse order of fetching
 }
 
+// newLoader returns a loader that trusts this root file.
 func newLoader(root []byte, from Source) (_ *loader, err error) {
 	defer recoverMalformed(&err)
 	t, err := trustedmetadata.New(root)

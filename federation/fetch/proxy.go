@@ -25,7 +25,7 @@ type route struct {
 	config   *tls.Config                           // for a proxy that uses HTTPS; may be nil
 	proxyFor func(*http.Request) (*url.URL, error) // returns the proxy for a request, or nil
 	proxied  bool                                  // the user has chosen to use the proxy
-	byName   bool                                  // with proxied: the proxy resolves host names, and must block private addresses itself
+	byName   bool                                  // with proxied: the proxy resolves names and must block private addresses
 }
 
 // dial is the DialContext of the transport.
@@ -92,6 +92,7 @@ func (r route) dialThrough(ctx context.Context, proxy *url.URL, address string) 
 	return nil, cmp.Or(first, fmt.Errorf("the host name %s has no address in DNS", host))
 }
 
+// networkOf returns the name of the network that a dialer would use for ip.
 func networkOf(ip netip.Addr) string {
 	if ip.Unmap().Is4() {
 		return "tcp4"

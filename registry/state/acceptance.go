@@ -90,8 +90,8 @@ func (a *applier) storeAcceptance(acc *registry.Acceptance, passport ref, strand
 
 	count := next.Count - 1
 	if a.preservesAcceptances() {
-		// At level 1 a strand could lose its count, so rows with this number may exist already. Level 1 overwrites
-		// them, which corrupts the content hash, but it has to keep doing so to agree with the first release.
+		// A strand could lose its count at level 1, so skip the numbers that are in use. A state at level 1 skips
+		// this search and overwrites the old row. That corrupts the content hash, but matches the first release.
 		var err error
 		count, err = a.firstUnused(count, key)
 		if err != nil {

@@ -124,6 +124,7 @@ func knownArrival(r reader, rec *record, name registry.OpID) (*Result, error) {
 	return &Result{Known: true, ID: rec.id, Op: name, Seq: rec.lineage.Moves[n].Seq, Position: move.Position}, nil
 }
 
+// loadMove reads move number n of a passport, which must exist.
 func loadMove(r reader, of ref, n int) (row moveRow, err error) {
 	err = mustRead(r, of.move(n), &row)
 	return row, err
@@ -380,6 +381,7 @@ type parsedLastPage struct {
 	statements []*registry.Acceptance // parallel to strands; nil for a strand without a statement
 }
 
+// parse parses the signed objects of the page. id is the passport.
 func (last *lastPage) parse(id registry.ID) (parsed *parsedLastPage, err error) {
 	if last.Transfer.Op == nil || len(last.Moves) == 0 {
 		return nil, errors.New("the moving passport's history has no transfer operation")

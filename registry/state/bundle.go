@@ -214,6 +214,7 @@ func (p *prover) contents(rec *record, seq uint64, opening merkle.Opening, q pro
 	return p.strands(rec, seq, q.Disclosures)
 }
 
+// unknownEntries returns the error for a query that claims to know from entries of a history that has only count.
 func unknownEntries(parameter string, from, count uint64) error {
 	return registry.Errorf(registry.Conflict,
 		"the parameter '%s' is %d, but the published log has only %d entries for the requested item: this node may be behind; "+
@@ -304,6 +305,7 @@ func (p *prover) pageEnds() bool {
 	return h.More
 }
 
+// add appends an entry to the record's history in the bundle.
 func (p *prover) add(e proof.Entry) {
 	p.bundle.Record.Entries = append(p.bundle.Record.Entries, e)
 	p.bytes += len(e.JWS)

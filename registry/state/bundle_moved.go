@@ -49,6 +49,7 @@ func (p *prover) movedRecord(rec *record, sealed merkle.Opening, q proof.Query) 
 		if err := p.steps(rec, q.From, all); err != nil || h.More {
 			return err
 		}
+		// The bundle needs the closing proof of each move that is complete.
 		if last.Type == registry.EntryArrived {
 			last.Move++
 		}

@@ -99,6 +99,7 @@ func (r *hashRing) add(entries ...hashedEntry) {
 	}
 }
 
+// at returns the entry with this index, if the ring still has it.
 func (r *hashRing) at(index uint64) (hashedEntry, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

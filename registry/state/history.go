@@ -10,6 +10,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
+// This file reads the history of a record: all its signed operations, in order.
+
 // HistoryEntry is one operation of a record's history.
 type HistoryEntry struct {
 	Operation     *registry.Operation // with the disclosures of public strands that are still held

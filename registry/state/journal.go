@@ -109,6 +109,7 @@ func (j *journalRow) encode() []byte {
 	return binary.BigEndian.AppendUint64(b, j.object.seq)
 }
 
+// decodeJournal is the inverse of journalRow.encode. position comes from the row's key.
 func decodeJournal(position uint64, b []byte) (journalRow, error) {
 	j := journalRow{entry: JournalEntry{Position: position}}
 	if len(b) < journalFixed || b[0] != rowVersion || b[1]&^(flagSalt|flagOrganisation|flagStatement) != 0 {

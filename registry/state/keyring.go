@@ -130,8 +130,8 @@ func validAfterImport(in inputs, a *registry.Acceptance, logged registry.Logged)
 	return ring.Counts(a, logged) && ring.Counts(a, registry.Logged{Time: in.now, Carried: true}), err
 }
 
-// Keyring returns all keys that an organisation has and had. It is nil for any other record. It is shared, and must not be
-// modified. The first call after a change of the organisation reads its whole history.
+// Keyring returns the current and former keys of an organisation, or nil for any other record. The result is shared and
+// must not be modified. The first call after a change of the organisation reads its whole history.
 func (s *Store) Keyring(id registry.ID) (registry.Keyring, error) {
 	ref, ok := refOf(id)
 	if !ok {

@@ -68,6 +68,8 @@ func (r ref) keyIn(space byte, parts ...[]byte) []byte {
 	return k
 }
 
+// The keys of a record's rows. The comments on the key spaces describe them.
+
 func (r ref) operation(seq uint64) []byte { return r.keyIn(spaceOperation, be64(seq)) }
 func (r ref) salt(seq uint64) []byte      { return r.keyIn(spaceSalt, be64(seq)) }
 func (r ref) move(n int) []byte           { return r.keyIn(spaceMove, []byte{byte(n)}) }
@@ -103,6 +105,7 @@ const (
 	purgeAway      = 5 // remove the rows of a passport that does not reside here; see awayRow
 )
 
+// dueKey returns the key of a task of kind what. strand is set only for dropDisclosure.
 func dueKey(t registry.Millis, what byte, r ref, strand []byte) []byte {
 	k := binary.BigEndian.AppendUint64([]byte{spaceDue}, uint64(t))
 	k = append(append(k, what), r[:]...)
@@ -137,6 +140,7 @@ func scrubKey(index uint64, k []byte) []byte {
 // scrubPrefix is the number of bytes that scrubKey puts before k.
 const scrubPrefix = 1 + 8
 
+// The keys of single rows. The first letter is the key space: spaceLocal or spaceMeta.
 var (
 	keyApplied       = []byte("lapplied")
 	keyConfiguration = []byte("lconfiguration")
@@ -153,12 +157,14 @@ func policyKey(version uint64) []byte {
 	return binary.BigEndian.AppendUint64([]byte("mpolicy"), version)
 }
 
+// policyEntryKey returns the key of a policy by the seq of its journal entry, rather than by its version.
 func policyEntryKey(seq uint64) []byte { return binary.BigEndian.AppendUint64([]byte("mlogged"), seq) }
 
 func checkpointKey(epoch uint64) []byte {
 	return binary.BigEndian.AppendUint64([]byte("mcheckpoint"), epoch)
 }
 
+// be64 encodes n as 8 bytes, big-endian, so that keys sort in numeric order.
 func be64(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }
 
 // prefixEnd returns the first key that is greater than all keys with this prefix, or nil if there is none.

@@ -119,6 +119,7 @@ func (s *Store) FollowLog() (more bool, err error) {
 	return s.followFrom(s.visible.Load())
 }
 
+// followFrom is FollowLog, starting from the state cur.
 func (s *Store) followFrom(cur *visibleState) (more bool, err error) {
 	if cur.counters.Level >= LogLevel || uint64(cur.trees.Log.Size()) == cur.counters.NextPosition {
 		return false, nil
@@ -261,6 +262,7 @@ func readLeaves(r pebble.Reader, from, end uint64) ([]merkle.Leaf, error) {
 	return leaves, nil
 }
 
+// decodeLeaf converts a journal row to its leaf in the log.
 func decodeLeaf(position uint64, value []byte) (merkle.Leaf, error) {
 	row, err := decodeJournal(position, value)
 	if err != nil {

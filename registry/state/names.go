@@ -124,6 +124,7 @@ func (a *applier) refoldFrom(r ref) error {
 // releases with different Unicode tables would fork it.
 func foldName(name string) string { return strings.Map(foldRune, name) }
 
+// foldRune maps an upper-case letter to lower case.
 func foldRune(c rune) rune {
 	switch {
 	case c >= 'A' && c <= 'Z', c >= 0xc0 && c <= 0xde && c != 0xd7, // ASCII, Latin-1

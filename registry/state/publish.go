@@ -56,6 +56,7 @@ func parsePublication(command []byte) (*Publication, error) {
 	return &Publication{Checkpoint: checkpoint, Key: key}, nil
 }
 
+// openCheckpoint verifies a signed checkpoint with a note verifier key, and parses it.
 func openCheckpoint(key, signed string) (proof.Checkpoint, error) {
 	verifier, err := note.NewVerifier(key)
 	if err != nil {

@@ -7,6 +7,9 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
+// This file has the readers for committed rows. The third implementation of reader is writer, which also sees
+// uncommitted writes.
+
 // reader reads rows by key. view calls f with the value, which is valid only during the call. found reports
 // whether there is such a row.
 type reader interface {

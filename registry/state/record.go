@@ -45,6 +45,7 @@ func opIDOf(b []byte) (registry.OpID, error) {
 	return registry.OpIDOf([32]byte(b)), nil
 }
 
+// lineageToRow converts a lineage to its stored form.
 func lineageToRow(l registry.Lineage) lineageRow {
 	row := lineageRow{
 		Kind: codeOf(kindCodes, l.Kind), Status: codeOf(statusCodes, l.Status), Head: []byte{},
@@ -131,6 +132,7 @@ type record struct {
 	digests []registry.Digest // cache of the digests of Strands; filled on first use
 }
 
+// decodeRecord decodes and checks a row of spaceRecord.
 func decodeRecord(r ref, value []byte) (*record, error) {
 	rec := &record{ref: r, id: r.id()}
 	err := decodeRow(value, &rec.recordRow)
@@ -175,6 +177,7 @@ func (rec *record) check() error {
 	return rec.Op.check()
 }
 
+// check detects a damaged row whose offsets lie outside its payload.
 func (o *operationRow) check() error {
 	from := o.Record[0]
 	to := o.Record[1]
@@ -194,6 +197,8 @@ func (o *operationRow) recordJSON() []byte {
 	return o.Message.Payload[o.Record[0]:o.Record[1]]
 }
 
+// newOperationRow converts an operation to its stored form. It saves the offsets of the record within the payload, so
+// that a lookup can return the record's JSON without parsing.
 func newOperationRow(op *registry.Operation, position uint64, t registry.Millis) *operationRow {
 	row := &operationRow{Message: messageParts(op.Message()), Position: position, Time: t}
 	if raw := op.RecordJSON(); len(raw) > 0 {
@@ -303,6 +308,7 @@ func (s *standingRow) accreditation() registry.Accreditation {
 	return registry.Accreditation{Status: s.Status, Epoch: s.Epoch, Iat: s.Iat, Reason: s.Reason, Seq: s.Seq}
 }
 
+// accredit stores a in the row. It is the inverse of accreditation.
 func (s *standingRow) accredit(a registry.Accreditation) {
 	s.Status = a.Status
 	s.Epoch = a.Epoch

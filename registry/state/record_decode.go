@@ -234,6 +234,7 @@ func readText[T ~string](r *rowReader) T {
 // longestList limits the length of a list, and so the allocation for it. Longer lists are left to the library.
 const longestList = 1 << 10
 
+// readList reads a slice field, which is null if the slice is nil.
 func readList[T any](r *rowReader, read func(*rowReader) T) []T {
 	if r.consume(cborNull) {
 		return nil

@@ -95,6 +95,7 @@ func (s *Store) rewrite(ctx context.Context, keys [][]byte) error {
 	return nil
 }
 
+// rewriteChunk rewrites a few keys in one batch. It blocks ApplyBatch meanwhile.
 func (s *Store) rewriteChunk(keys [][]byte) error {
 	s.applying.Lock() // otherwise this could overwrite a newer value of ApplyBatch
 	defer s.applying.Unlock()

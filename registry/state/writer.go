@@ -69,6 +69,7 @@ func (w *writer) row(key []byte) (*overlayRow, error) {
 	return o, nil
 }
 
+// cacheRow puts a row into the overlay.
 func (w *writer) cacheRow(key []byte, o *overlayRow) {
 	space := w.rows[key[0]]
 	if space == nil {

@@ -57,6 +57,7 @@ func validateZone(r reader, policy *registry.Policy, z registry.ZoneVersion) (co
 	return count, last, err
 }
 
+// loadZone reads the logged version of the root zone with this seq, which must exist.
 func loadZone(r reader, seq uint64) (row zoneRow, err error) {
 	found, err := r.view(zoneKey(seq), func(v []byte) error { return decodeRow(v, &row) })
 	if err == nil && !found {
