@@ -110,6 +110,8 @@ func TestWhyLinesWereNotResolved(t *testing.T) {
 		"the registry is broken": {[]registry.Kind{registry.Internal}, cli.ExitRefused, "internal: %s: 3 internal"},
 		"of several": {[]registry.Kind{registry.Misdirected, registry.Unavailable}, cli.ExitUnavailable,
 			"unavailable: %s: 2 unavailable, 1 misdirected"},
+		"one is rate-limited": {[]registry.Kind{registry.Quota, registry.NotFound}, cli.ExitUnavailable,
+			"quota: %s: 2 not-found, 1 quota"},
 	} {
 		url := listServer(t, func(n int, id string) wire.ResolveLine { return refusal(tt.kinds[n%len(tt.kinds)], id) })
 		want := fmt.Sprintf(tt.want, "3 of 3 identifiers were not resolved")

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"iter"
-	"net/http"
 	"strings"
 
 	"github.com/dcann/dcann/registry"
@@ -86,64 +85,6 @@ func (c *Client) Registry(ctx context.Context) (wire.Registry, error) {
 }
 
 func describe() call { return get(wire.PathRegistry).expecting(formRegistry, maxAnswer) }
-
-// Resolve resolves any number of identifiers, up to wire.MaxResolve in one request. It calls each with every
-// answer, in the order of ids. A refused identifier is an answer, not an error. Resolve ends at the first
-// error of the connection, of each, or of a whole request.
-func (c *Client) Resolve(ctx context.Context, ids []registry.ID, each func(wire.ResolveLine) error) error {
-	for len(ids) > 0 {
-		n := min(len(ids), wire.MaxResolve)
-		if err := c.resolve(ctx, ids[:n], each); err != nil {
-			return err
-		}
-		ids = ids[n:]
-	}
-	return nil
-}
-
-func (c *Client) resolve(ctx context.Context, ids []registry.ID, each func(wire.ResolveLine) error) error {
-	err := c.retry(ctx, func(nodes *turns) error {
-		body, err := wire.Encode(ids)
-		if err != nil {
-			return err
-		}
-		r := c.read(wire.PathResolve)
-		r.method = http.MethodPost
-		r.typ = wire.TypeJSON
-		r.body = body
-		r.accept = wire.TypeNDJSON
-		err = c.stream(ctx, nodes, r, formRecord, func(line []byte) error {
-			var answer wire.ResolveLine
-			if err := wire.Decode(line, &answer); err != nil {
-				return err
-			}
-			if len(ids) == 0 || !answers(answer, string(ids[0])) {
-				return registry.Errorf(registry.Unverifiable, "the registry's answer to a batch look-up is invalid: "+
-					"the identifier %.80q is out of order or was not asked for", answer.ID)
-			}
-			ids = ids[1:] // answered: not to be asked again
-			if err := each(c.followed(ctx, answer)); err != nil {
-				return stopped{err}
-			}
-			return nil
-		})
-		if err == nil && len(ids) > 0 {
-			return registry.Errorf(registry.Unavailable, "batch: the registry's response ended before it answered %d of "+
-				"the identifiers", len(ids))
-		}
-		return err
-	})
-	if s, ok := err.(stopped); ok {
-		return s.error
-	}
-	return err
-}
-
-// answers reports whether a line is about id. If id is not a valid identifier, the registry repeats only the
-// beginning of it.
-func answers(l wire.ResolveLine, id string) bool {
-	return l.ID == id || l.Status == http.StatusBadRequest && l.ID != "" && strings.HasPrefix(id, l.ID)
-}
 
 // ResolveDID resolves a DID by the W3C's DID Resolution. A deactivated DID is a result whose metadata says
 // so. If the result holds an error, ResolveDID also returns it as an error, whose kind is NotFound, Invalid

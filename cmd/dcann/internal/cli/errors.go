@@ -29,6 +29,21 @@ func Usage(err error) error { return UsageError{err} }
 // Usagef returns a usage error with this text.
 func Usagef(format string, args ...any) error { return UsageError{fmt.Errorf(format, args...)} }
 
+// limitedLookup is the error of a lookup that a rate limit has refused.
+type limitedLookup struct{ cause error }
+
+func (e limitedLookup) Error() string { return e.cause.Error() }
+func (e limitedLookup) Unwrap() error { return e.cause }
+
+// LookupError returns the error of a command that only reads. If its kind is Quota, the exit code becomes ExitUnavailable:
+// the lookup has no answer yet, and is safe to repeat. A write that exceeds a quota keeps ExitRefused.
+func LookupError(err error) error {
+	if errors.Is(err, registry.Quota) {
+		return limitedLookup{err}
+	}
+	return err
+}
+
 // ExitCode returns the exit code of a command that ended with err.
 func ExitCode(err error) int {
 	var usage UsageError
@@ -38,6 +53,8 @@ func ExitCode(err error) int {
 	case errors.As(err, &usage):
 		return ExitUsage
 	case errors.Is(err, registry.Unavailable), errors.Is(err, registry.Stale), vault.Temporary(err):
+		return ExitUnavailable
+	case errors.As(err, new(limitedLookup)):
 		return ExitUnavailable
 	}
 	return ExitRefused

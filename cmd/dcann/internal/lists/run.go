@@ -28,6 +28,7 @@ type Job struct {
 	Answer  Resolver
 	Task    string                // all that the answers depend on, apart from the list and the form of the output
 	Outcome string                // what has happened to an item that has a result, such as "resolved"
+	Lookup  bool                  // the job only reads, so an item that is rate-limited may get its answer at another try
 	Columns []string              // that -o csv adds between the status and the detail
 	Cells   func(Answer) []string // the status, the cells of columns, and the detail
 	Lines   func(Answer) []string // for people
@@ -55,6 +56,9 @@ func Run(ctx context.Context, s *cli.Session, l *Reader, out string, job Job) er
 	}
 	err := r.answerAll(ctx)
 	r.progress.End()
+	if r.Lookup {
+		err = cli.LookupError(err)
+	}
 	if r.file != nil {
 		if err != nil && r.file.Rows > 0 {
 			advice := "once the cause is fixed, the command goes on from there"
@@ -217,13 +221,21 @@ func (r *listing) failure() error {
 	if total == 0 {
 		return nil
 	}
+	if r.Lookup && r.failed[string(registry.Quota)] > 0 {
+		kind = string(registry.Quota)
+	}
 	for _, passing := range []registry.Kind{registry.Stale, registry.Unavailable} {
 		if r.failed[string(passing)] > 0 {
 			kind = string(passing)
 		}
 	}
-	return &registry.Error{Kind: registry.Kind(kind),
-		Detail: fmt.Sprintf("%d of %d identifiers were not %s: %s", total, r.answered, r.Outcome, why)}
+
+	detail := fmt.Sprintf("%d of %d identifiers were not %s: %s", total, r.answered, r.Outcome, why)
+	if r.Lookup && kind == string(registry.Quota) {
+		return cli.LookupError(registry.Errorf(registry.Quota, "%s. The server limits the rate of look-ups: "+
+			"to wait for it, give --retry, or a longer time with it", detail))
+	}
+	return &registry.Error{Kind: registry.Kind(kind), Detail: detail}
 }
 
 // Tally returns the most frequent name, the sum of the counts, and a text with all of them.

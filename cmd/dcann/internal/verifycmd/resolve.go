@@ -94,7 +94,7 @@ may find more.`,
 	}
 	c.RunE = func(c *cobra.Command, args []string) error {
 		opts.args = args
-		return runResolve(c.Context(), opts)
+		return cli.LookupError(runResolve(c.Context(), opts))
 	}
 	c.Flags().BoolVar(&opts.document, "document", false, "the DID document with its metadata")
 	c.Flags().BoolVar(&opts.keepGoing, "keep-going", false,

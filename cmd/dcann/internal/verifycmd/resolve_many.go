@@ -20,7 +20,7 @@ func resolveMany(ctx context.Context, s *cli.Session, args []string, flags lists
 	}
 	defer l.Close()
 	return lists.Run(ctx, s, l, flags.Out, lists.Job{
-		Answer: resolve, Task: fmt.Sprint(verified), Outcome: "resolved",
+		Answer: resolve, Task: fmt.Sprint(verified), Outcome: "resolved", Lookup: true,
 		Columns: []string{"dcann_endpoints", "dcann_withheld", "dcann_grant_keys", "dcann_proved_as_of"},
 		Cells:   func(found lists.Answer) []string { return recordCells(found.Shown, verified) },
 		Lines:   func(found lists.Answer) []string { return recordLines(found.ID, found.Shown, verified) },

@@ -1,0 +1,57 @@
+package main
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/cmd/dcann/internal/cli"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func TestLimitedLinesAreAskedForAgain(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		first, second := registry.NewID("xz", registry.OpIDOf([32]byte{1})), registry.NewID("xz", registry.OpIDOf([32]byte{2}))
+		for _, command := range [][]string{{"resolve"}, {"watch", "--unverified", "--until-now"}} {
+			for retry, want := range map[string]int{"0s": cli.ExitUnavailable, "1m": cli.ExitOK} {
+				p := newPerson(t, listServer(t, func(n int, id string) wire.ResolveLine {
+					if n == 1 {
+						return refusal(registry.Quota, id)
+					}
+					return found(n, id)
+				}))
+				list := p.saves("list.txt", string(first+"\n"+second+"\n"))
+
+				code, stdout, stderr := p.types(t.Context(), append(command, list, "--retry", retry)...)
+				if code != want {
+					t.Errorf("%s with --retry %s: exit code %d, expected %d: %s", command[0], retry, code, want, stderr)
+				}
+				if command[0] == "resolve" && !strings.HasPrefix(stdout, string(first)) {
+					t.Errorf("with --retry %s, the answers are out of order: %s", retry, stdout)
+				}
+			}
+		}
+	})
+}
+
+func TestLimitedLookupExitsAsUnavailableAndAWriteAsRefused(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		server := newServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			body, _ := wire.Encode(wire.ProblemOf(registry.Errorf(registry.Quota, "too many requests")))
+			w.Header().Set("Content-Type", wire.TypeProblem)
+			w.WriteHeader(http.StatusTooManyRequests)
+			_, _ = w.Write(body)
+		}))
+		defer server.Close()
+		p := newPerson(t, server.URL, "owner")
+		id := string(registry.NewID("xz", registry.OpIDOf([32]byte{1})))
+
+		for _, args := range [][]string{
+			{"resolve", id}, {"resolve", "--document", id}, {"resolve", id, id}, {"prove", id}, {"watch", "--until-now"},
+		} {
+			p.fails(cli.ExitUnavailable, "too many requests", args...)
+		}
+		p.fails(cli.ExitRefused, "too many requests", "passport", "create", "--rotation", p.file("owner"))
+	})
+}

@@ -1,0 +1,116 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// limiter answers batches as a resolver with a rate limit does: a line is 429 until its identifier's time has come.
+type limiter struct {
+	began   time.Time
+	allowed map[registry.ID]time.Duration
+	padding int // bytes that each line has in addition
+
+	mu    sync.Mutex
+	asked []string // for each request, its time and its identifiers
+}
+
+func (l *limiter) serve(w http.ResponseWriter, r *http.Request) {
+	var ids []registry.ID
+	body, _ := io.ReadAll(r.Body)
+	_ = wire.Decode(body, &ids)
+	now := time.Since(l.began)
+	l.mu.Lock()
+	l.asked = append(l.asked, fmt.Sprint(now, ids))
+	l.mu.Unlock()
+
+	for _, id := range ids {
+		if now < l.allowed[id] {
+			fmt.Fprintf(w, `{"id":%q,"status":429,"problem":{"status":429,"retryAfter":20}}`+"\n", id)
+		} else {
+			fmt.Fprintf(w, `{"id":%q,"status":200,"padding":"%s"}`+"\n", id, strings.Repeat("x", l.padding))
+		}
+	}
+}
+
+// statuses resolves ids, and returns the identifier and the status of each answer.
+func statuses(ctx context.Context, c *Client, ids ...registry.ID) (got []string, err error) {
+	err = c.Resolve(ctx, ids, func(l wire.ResolveLine) error {
+		got = append(got, fmt.Sprint(l.ID, " ", l.Status))
+		return nil
+	})
+	return got, err
+}
+
+func TestResolveAsksAgainForLimitedLines(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		retry          time.Duration
+		asked, answers string
+	}{
+		{0, "0s [a b c d e]", "a 200, b 429, c 200, d 429, e 200"},
+		{10 * time.Second, "0s [a b c d e]", "a 200, b 429, c 200, d 429, e 200"},
+		{30 * time.Second, "0s [a b c d e], 20s [b d]", "a 200, b 429, c 200, d 200, e 200"},
+		{time.Minute, "0s [a b c d e], 20s [b d], 40s [b]", "a 200, b 200, c 200, d 200, e 200"},
+	} {
+		t.Run(tt.retry.String(), func(t *testing.T) {
+			testkit.Virtual(t, func(t *testing.T) {
+				server := &limiter{began: time.Now(), allowed: map[registry.ID]time.Duration{"b": 40 * time.Second, "d": time.Second}}
+				c := fake(t, Options{Retry: tt.retry}, server.serve)
+
+				got, err := statuses(t.Context(), c, "a", "b", "c", "d", "e")
+				if answers := strings.Join(got, ", "); err != nil || answers != tt.answers {
+					t.Errorf("got %s, %v: expected %s", answers, err, tt.answers)
+				}
+				if asked := strings.Join(server.asked, ", "); asked != tt.asked {
+					t.Errorf("asked %s: expected %s", asked, tt.asked)
+				}
+			})
+		})
+	}
+}
+
+func TestResolveStopsWaitingWithItsContext(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		server := &limiter{began: time.Now(), allowed: map[registry.ID]time.Duration{"b": time.Hour}}
+		c := fake(t, Options{Retry: time.Hour}, server.serve)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+
+		got, err := statuses(ctx, c, "a", "b", "c")
+		if !errors.Is(err, registry.Quota) || !slices.Equal(got, []string{"a 200"}) || time.Since(server.began) != time.Second {
+			t.Errorf("got %q, %v after %v: expected one answer and an error after 1s", got, err, time.Since(server.began))
+		}
+	})
+}
+
+func TestResolveHoldsBoundedMemoryBehindALimitedLine(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		const padding = maxLine - 100
+		server := &limiter{began: time.Now(), allowed: map[registry.ID]time.Duration{"first": time.Second}, padding: padding}
+		c := fake(t, Options{Retry: time.Minute}, server.serve)
+		ids := slices.Concat([]registry.ID{"first"}, slices.Repeat([]registry.ID{"x"}, maxHeldBytes/padding+1), []registry.ID{"last"})
+
+		got, err := statuses(t.Context(), c, ids...)
+		if err != nil || len(got) != len(ids) || got[0] != "first 200" || got[len(got)-1] != "last 200" {
+			t.Errorf("got %q, %v: expected %d answers", got, err, len(ids))
+		}
+		if len(server.asked) != 2 || server.asked[1] != "20s [first last]" {
+			t.Errorf("asked %q: expected the limited line again, and the one that found no room", server.asked)
+		}
+	})
+}
