@@ -73,9 +73,10 @@ func (ar *acceptor) submit(ctx context.Context, holder *party, strand registry.D
 		return err
 	}
 	_, pages, err := own.Bundle(ctx, by.ID, proof.Query{}, true)
-	if err == nil {
-		_, err = home.SubmitWith(ctx, wire.PathAcceptances, statement.Compact(), pages)
+	if err != nil {
+		return err
 	}
+	_, err = home.SubmitWith(ctx, wire.PathAcceptances, statement.Compact(), pages)
 	return err
 }
 

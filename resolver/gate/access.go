@@ -43,7 +43,8 @@ func (ac *access) allow(ctx context.Context, name grant.Name, key jws.Multikey, 
 		if !recall(t, grants+string(name), &a.row) {
 			return grant.Errorf(vault.Unauthorised, "this vault has no such grant")
 		}
-		f.Deposit, f.Path = ac.guard.deposit(name, &a.row), choose(content.Paths)
+		f.Deposit = ac.guard.deposit(name, &a.row)
+		f.Path = choose(content.Paths)
 		if err := grant.CheckScope(content, f); err != nil {
 			return err
 		}
@@ -124,13 +125,15 @@ func (ac *access) recheck(t *rows, a *allowed) error {
 	a.facts.Accesses = grant.Accesses{}
 	recall(t, grants+string(a.name), &a.row)
 	t.get(a.accessesKey(), &a.facts.Accesses)
-	a.facts.Now, a.facts.Deposit = ac.now(), ac.guard.deposit(a.name, &a.row)
+	a.facts.Now = ac.now()
+	a.facts.Deposit = ac.guard.deposit(a.name, &a.row)
 	return grant.Check(&a.row.Content, &a.facts)
 }
 
 // record counts a new access, and returns its receipt.
 func (ac *access) record(t *rows, a *allowed, c grant.ReceiptContent) (string, error) {
-	t.put(a.accessesKey(), a.facts.Accesses.Add(a.facts.Action, a.row.Content.Frequency, a.facts.Now))
+	accesses := a.facts.Accesses.Add(a.facts.Action, a.row.Content.Frequency, a.facts.Now)
+	t.put(a.accessesKey(), accesses)
 	c.Path = a.facts.Path
 	return ac.receipts.add(t, a.name, &a.row, c)
 }
@@ -173,8 +176,9 @@ func (ac *access) watches(ctx context.Context, a *allowed) (ended, allowed func(
 			return grant.CheckScope(&content, &grant.Facts{Now: ac.now(), Deposit: ac.guard.deposit(a.name, &row), Path: path})
 		})
 	}
-	return ended, func() error {
+	allowed = func() error {
 		_, err := ac.allow(ctx, a.name, key, "", func([]string) string { return path })
 		return err
 	}
+	return ended, allowed
 }

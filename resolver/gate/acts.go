@@ -63,7 +63,8 @@ var errNewerAct = errors.New("the revocation journal's entry is from a newer rel
 
 // parseAct reads the fields of an act's text.
 func parseAct(f []string) (act, error) {
-	switch kinds := []actKind{actDelete, actUndelete, actRemove, actPurge, actBlock, actUnblock, actErase, actCancel}; {
+	kinds := []actKind{actDelete, actUndelete, actRemove, actPurge, actBlock, actUnblock, actErase, actCancel}
+	switch {
 	case len(f) == 1:
 		return act{ending: ending{Grant: grant.Name(f[0])}}, nil
 	case len(f) == 3:
@@ -111,10 +112,15 @@ func (t *rows) record(holder registry.ID, now time.Time, a act) int64 {
 
 // journal is record for an act that needs no counter.
 func (t *rows) journal(now time.Time, a act) {
-	if tx, ok := t.tx.(*stampedTx); ok {
-		// After a crash, or if the journal cannot be written, Sweep appends the act.
-		tx.acts, tx.work = append(tx.acts, a.String()), append(tx.work, t.schedule(now, workJournal, a.String()))
+	tx, ok := t.tx.(*stampedTx)
+	if !ok {
+		return
 	}
+
+	// The job makes Sweep append the entry after a crash, or if the journal cannot be written now.
+	key := t.schedule(now, workJournal, a.String())
+	tx.acts = append(tx.acts, a.String())
+	tx.work = append(tx.work, key)
 }
 
 // stored returns the counter at which a version was stored. An earlier release noted only the time.

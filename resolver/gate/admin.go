@@ -38,16 +38,21 @@ func (g *Gate) MapPlace(ctx context.Context, passport registry.ID, id, folder st
 	if err := readOnly(g.config.ReadOnly).check(); err != nil {
 		return MappedPlace{}, err
 	}
+
 	p, err := g.places.addAt(ctx, passport, id, folder)
-	if err == nil && g.config.Upstream != nil {
-		if found, err := g.config.Upstream.Has(ctx, "", p.Folder+"/"); err != nil {
-			p.Warning = "the gate could not check that the upstream has this folder: " + err.Error()
-		} else if !found {
-			p.Warning = "the upstream has no folder with this name, so the customer will find the place empty: check its spelling"
-		}
-		g.upstream.note(ctx, target{holder: passport, path: p.Path}, true)
+	if err != nil || g.config.Upstream == nil {
+		return p, err
 	}
-	return p, err
+
+	found, err := g.config.Upstream.Has(ctx, "", p.Folder+"/")
+	if err != nil {
+		p.Warning = "the gate could not check that the upstream has this folder: " + err.Error()
+	} else if !found {
+		p.Warning = "the upstream has no folder with this name, so the customer will find the place empty: check its spelling"
+	}
+
+	g.upstream.note(ctx, target{holder: passport, path: p.Path}, true)
+	return p, nil
 }
 
 // RemovePlace revokes the grants of the place at a path, and deletes it as its holder could. After her

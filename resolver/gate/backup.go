@@ -73,24 +73,35 @@ func backUpRows(ctx context.Context, s store, out *frames.Writer, names io.Write
 	buffered := bufio.NewWriter(names)
 	list := cbor.NewEncoder(buffered)
 	return s.Snapshot(ctx, func(r storage.Reader) error {
-		var unlisted error
+		var listErr error
 		err := r.Scan("", "", func(key string, value []byte) bool {
-			if key == keyGate || key == keyScrub || strings.HasPrefix(key, assertions) ||
-				withFiles && strings.HasPrefix(key, marks) {
+			if omittedFromBackup(key, withFiles) {
 				return true
 			}
+
 			if v, ok := versionIn(key, value); ok {
-				unlisted = list.Encode(listedFile{[]byte(key), v.File})
+				listErr = list.Encode(listedFile{[]byte(key), v.File})
 			}
-			if err := cbor.Wellformed(value); err != nil { // a restore takes a string of bytes, which is no valid row either
+
+			// Restore rejects malformed CBOR. Wrapped in a byte string, a damaged row is restored, and stays damaged.
+			if err := cbor.Wellformed(value); err != nil {
 				s.decoded.damaged(key, err)
 				value, _ = cbor.Marshal(value)
 			}
+
 			out.Frame(frameRow, key, value)
-			return out.Err == nil && unlisted == nil
+			return out.Err == nil && listErr == nil
 		})
-		return errors.Join(err, unlisted, out.Err, buffered.Flush())
+		flushErr := buffered.Flush()
+		return errors.Join(err, listErr, out.Err, flushErr)
 	})
+}
+
+func omittedFromBackup(key string, withFiles bool) bool {
+	if key == keyGate || key == keyScrub || strings.HasPrefix(key, assertions) {
+		return true
+	}
+	return withFiles && strings.HasPrefix(key, marks)
 }
 
 // backUpBlobs copies each blob. Of a damaged one it copies what is left, and adds a mark before the blob's last
@@ -110,17 +121,23 @@ func backUpBlobs(ctx context.Context, d *damages, out *frames.Writer, names io.R
 		}
 		key := string(next.Key)
 		name := next.File.Blob
-		_, err := d.copy(ctx, writerFunc(func(b []byte) (int, error) {
+		toFrames := writerFunc(func(b []byte) (int, error) {
 			out.Frame(frameBlob, name, b)
 			return len(b), cmp.Or(out.Err, ctx.Err())
-		}), next.File, part)
+		})
+		_, err := d.copy(ctx, toFrames, next.File, part)
 		why, damaged := errors.AsType[flaw](err)
 		if err != nil && !damaged {
 			return fmt.Errorf("cannot back up the blob %s: %w", name, err)
 		}
-		if damaged && (d.note(ctx, key, name, why) || why != flawMissing) { // or else it was removed since the snapshot
-			value, _ := cbor.Marshal(mark{name, why, d.now().Unix()}) // texts and numbers always encode
-			out.Frame(frameRow, marks+key, value)
+
+		if damaged {
+			// A missing blob is not damage if its file was removed after the snapshot.
+			stillExists := d.note(ctx, key, name, why)
+			if stillExists || why != flawMissing {
+				value, _ := cbor.Marshal(mark{name, why, d.now().Unix()}) // strings and numbers always encode
+				out.Frame(frameRow, marks+key, value)
+			}
 		}
 		if why != flawMissing {
 			out.Frame(frameBlob, name, nil)

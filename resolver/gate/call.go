@@ -5,6 +5,7 @@ import (
 	"io"
 	"mime"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -98,9 +99,13 @@ func (c *call) refuse(e *grant.Error) {
 	}
 	mediaType := wire.TypeProblem
 	if c.route == "token" {
-		mediaType, status = wire.TypeJSON, oauthError(&p, e)
+		mediaType = wire.TypeJSON
+		status = oauthError(&p, e)
 	} else {
-		p.Type, p.Title, p.Status, p.Detail = wire.ProblemBase+string(e.Reason), http.StatusText(status), status, e.Detail
+		p.Type = wire.ProblemBase + string(e.Reason)
+		p.Title = http.StatusText(status)
+		p.Status = status
+		p.Detail = e.Detail
 	}
 	if status == http.StatusUnauthorized || status == http.StatusForbidden {
 		c.w.Header().Set("WWW-Authenticate", c.challenge(e.Reason))
@@ -113,6 +118,8 @@ func (c *call) refuse(e *grant.Error) {
 func (c *call) challenge(reason grant.Reason) string {
 	const bearer = `Bearer realm="dcann"`
 	scheme, _, _ := strings.Cut(c.r.Header.Get("Authorization"), " ")
+	notAboutScope := []grant.Reason{vault.Quota, vault.Blocked, vault.InvitationNeeded, vault.BadSignature}
+
 	switch {
 	case c.route == "token" && strings.EqualFold(scheme, "Basic"): // RFC 6749, section 5.2, wants the client's scheme
 		return `Basic realm="dcann"`
@@ -120,7 +127,7 @@ func (c *call) challenge(reason grant.Reason) string {
 		return bearer
 	case reason == vault.Unauthorised:
 		return bearer + `, error="invalid_token"`
-	case reason == vault.Quota || reason == vault.Blocked || reason == vault.InvitationNeeded || reason == vault.BadSignature:
+	case slices.Contains(notAboutScope, reason):
 		return bearer
 	}
 	return bearer + `, error="insufficient_scope"`
@@ -167,7 +174,8 @@ const (
 // oauthError fills in the members of RFC 6749, section 5.2, and returns the status.
 func oauthError(p *vault.Problem, e *grant.Error) (status int) {
 	p.Description = strings.Map(func(c rune) rune {
-		if c < ' ' || c > '~' || c == '"' || c == '\\' {
+		printable := ' ' <= c && c <= '~'
+		if !printable || c == '"' || c == '\\' { // not allowed in error_description
 			return '\''
 		}
 		return c
@@ -181,12 +189,14 @@ func oauthError(p *vault.Problem, e *grant.Error) (status int) {
 		p.Error = string(r)
 		p.Reason = vault.Invalid
 	case r == vault.Invalid || r == vault.TooLarge || r == vault.WrongMethod:
-		p.Error, status = "invalid_request", vault.StatusOf(r)
+		p.Error = "invalid_request"
+		status = vault.StatusOf(r)
 	case r == vault.Internal:
 		p.Error = "server_error"
 		status = http.StatusInternalServerError
 	case vault.Temporary(e):
-		p.Error, status = "temporarily_unavailable", vault.StatusOf(r)
+		p.Error = "temporarily_unavailable"
+		status = vault.StatusOf(r)
 	default:
 		p.Error = "invalid_scope"
 	}

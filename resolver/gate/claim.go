@@ -65,10 +65,14 @@ const maxProbes = 100
 
 // checkNewStore refuses an empty store beside blobs of this provider. That finds a missing disk which has the journal too.
 func checkNewStore(ctx context.Context, s store, c Config) error {
-	lister, ok := c.Blobs.(storage.Lister)
-	if used, err := s.read(ctx, keyGate, new(anyValue)); used || err != nil || !ok || !c.AcceptLoss.IsZero() {
+	if used, err := s.read(ctx, keyGate, new(anyValue)); used || err != nil {
 		return err
 	}
+	lister, ok := c.Blobs.(storage.Lister)
+	if !ok || !c.AcceptLoss.IsZero() {
+		return nil
+	}
+
 	probes := 0
 	return unlessEnough(lister.List(ctx, func(name string) error {
 		if (origin{provider: c.Provider}).made(name) {
@@ -127,7 +131,8 @@ func sampleFiles(ctx context.Context, s store, fn func(file) error) error {
 	probes := 0
 	return unlessEnough(eachReadable(ctx, s, files, func(route string, f file) error {
 		passed++
-		if f.Modified <= accepted || storage.CheckName(f.Blob) != nil || probes >= maxProbes/2 && passed%page != 0 {
+		inSample := probes < maxProbes/2 || passed%page == 0
+		if !inSample || f.Modified <= accepted || storage.CheckName(f.Blob) != nil {
 			return nil
 		}
 		if damaged, err := s.read(ctx, marks+files+route, new(anyValue)); damaged || err != nil {

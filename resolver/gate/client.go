@@ -51,7 +51,8 @@ func (tk *tokens) open(authorization string) (bearer, error) {
 	}
 	parts := strings.Split(string(raw[sha256.Size:]), " ") // the gate wrote it
 	b := bearer{scope: vault.Scope(parts[0]), client: registry.ID(parts[1]), key: jws.Multikey(parts[2])}
-	if b.expires, _ = strconv.ParseInt(parts[3], 10, 64); tk.now().Unix() >= b.expires {
+	b.expires, _ = strconv.ParseInt(parts[3], 10, 64)
+	if tk.now().Unix() >= b.expires {
 		return bearer{}, grant.Errorf(vault.Unauthorised, "the token has expired: get a new one")
 	}
 	return b, nil
@@ -107,7 +108,8 @@ func (tk *tokens) verify(ctx context.Context, from limit.Source, n need, b beare
 func lastKeys(p *party, a account, now time.Time) (grant.Party, error) {
 	keys := p.aged(KeepKeys, now)
 	err := refusalFor(keys)
-	if (err != nil || p.seq < a.Seq) && now.Sub(time.Unix(a.Proved, 0)) <= KeepKeys {
+	storedIsRecent := now.Sub(time.Unix(a.Proved, 0)) <= KeepKeys
+	if storedIsRecent && (err != nil || p.seq < a.Seq) {
 		if a.Keys == nil {
 			return grant.Party{}, nil
 		}

@@ -39,7 +39,9 @@ func (r *rollbacks) lose(from, to int64) {
 		to = max(to, r.Lost[last][1])
 		r.Lost = r.Lost[:last]
 	}
-	if r.Lost = append(r.Lost, [2]int64{from, to}); len(r.Lost) > maxLost {
+
+	r.Lost = append(r.Lost, [2]int64{from, to})
+	if len(r.Lost) > maxLost {
 		r.Lost[1][0] = r.Lost[0][0]
 		r.Lost = r.Lost[1:]
 	}
@@ -178,21 +180,15 @@ func (gd *guard) wentBack(ctx context.Context, seen []int64, known int64) error 
 		if !t.get(keyGate, &own) || own.id() != gd.stamps.storeID {
 			return errStoreReplaced
 		}
-		if first = own.Restored <= known; first { // otherwise a sibling or a restore has noted it already
+
+		first = own.Restored <= known // otherwise another gate or a restore has recorded this rollback already
+		if first {
 			own.Restored = max(gd.now().Unix(), known+1)
-			notes := scan[int64](t, journals, "", 1<<30)
-			// This gate's last note is older than all that is lost. A sibling's note may be newer.
-			if !t.get(journals+gd.journal.id, &from) && len(notes) > 0 {
-				from = slices.MinFunc(notes, func(a, b entry[int64]) int { return int(a.value - b.value) }).value
-			}
-			for _, n := range notes {
-				if from-n.value <= int64(journalInUse/time.Second) && !gd.hasAllOf(t, n.key) {
-					past.Waiting[n.key] = own.Restored
-				}
-			}
+			from = gd.awaitJournals(t, &past, own.Restored)
 			past.lose(from, own.Restored+1)
 			t.put(keyGate, own)
 		}
+
 		past.Waiting[gd.journal.id] = own.Restored
 		t.put(keyRollbacks, past)
 		return nil
@@ -208,6 +204,25 @@ func (gd *guard) wentBack(ctx context.Context, seen []int64, known int64) error 
 	return nil
 }
 
+// awaitJournals adds to past.Waiting each journal that may have entries which the store has lost. It returns the time
+// at which the loss began, at the earliest.
+func (gd *guard) awaitJournals(t *rows, past *rollbacks, restored int64) (lostSince int64) {
+	// This gate's last surviving heartbeat is older than every lost write. Another gate's heartbeat may be newer.
+	heartbeats := scan[int64](t, journals, "", 1<<30)
+	if !t.get(journals+gd.journal.id, &lostSince) && len(heartbeats) > 0 {
+		oldest := slices.MinFunc(heartbeats, func(a, b entry[int64]) int { return int(a.value - b.value) })
+		lostSince = oldest.value
+	}
+
+	for _, h := range heartbeats {
+		inUse := lostSince-h.value <= int64(journalInUse/time.Second)
+		if inUse && !gd.hasAllOf(t, h.key) {
+			past.Waiting[h.key] = restored
+		}
+	}
+	return lostSince
+}
+
 // catchUp replays the journal from an offset. If the store waited for that, it then waits no longer.
 func (gd *guard) catchUp(ctx context.Context, offset int64, waited bool) error {
 	size, err := gd.journal.size()
@@ -215,7 +230,7 @@ func (gd *guard) catchUp(ctx context.Context, offset int64, waited bool) error {
 		return err
 	}
 	short := size < offset
-	noted := offset > 0
+	hadOffset := offset > 0
 	if short {
 		offset = 0
 		gd.trouble = "the journal is older than the store: make a backup now, because restoring an earlier one could undo revocations"
@@ -232,9 +247,10 @@ func (gd *guard) catchUp(ctx context.Context, offset int64, waited bool) error {
 	if changed > 0 {
 		gd.log.Warn("the gate has replayed journal entries that the store lacked", "acts", changed)
 	}
-	// With stamps, these would be known to be endings that the store never took. Earlier releases left such endings
-	// too, and noted no offset.
-	if gd.unstamped && noted && changed > 0 && !waited {
+	// Without stamps, entries that the store lacked are the only sign of a rollback. With stamps they would be known to be
+	// endings that the store never accepted. Earlier releases left such endings too, but stored no offset.
+	lostEntries := hadOffset && changed > 0
+	if gd.unstamped && lostEntries && !waited {
 		seen, known := gd.stamps.snapshot()
 		return gd.wentBack(ctx, seen, known)
 	}
@@ -266,43 +282,59 @@ func (gd *guard) storeHeld(ctx context.Context) error {
 	return nil
 }
 
+func (gd *guard) hasPending() bool {
+	for range gd.held.Range {
+		return true
+	}
+	return false
+}
+
 // note writes into the store that the journal is in use, and up to which byte the store has it. replayed is set right
 // after a replay, and changes the rollbacks in the same update.
 func (gd *guard) note(ctx context.Context, replayed func(*rollbacks)) error {
 	gd.dirty.Store(false)
-	// An act is committed or held before it is appended. So the stamps that are read after the size cover all acts
-	// before it.
+
+	// An entry is committed, or is pending, before it is appended to the journal. So the stamps that are read after the
+	// journal's size cover every entry up to that size.
 	now := gd.now()
 	size, err := gd.journal.size()
-	holding := false
-	gd.held.Range(func(_, _ any) bool { holding = true; return false })
+	if err != nil {
+		gd.dirty.Store(true)
+		return err
+	}
+	hasPending := gd.hasPending()
 	seen, _ := gd.stamps.snapshot()
+
 	gd.mu.Lock()
 	copied := gd.copied
 	gd.mu.Unlock()
-	if err == nil {
-		err = gd.own().update(ctx, keyGate, func(t *rows) error {
-			past := rollbacks{Waiting: map[string]int64{}}
-			t.get(keyRollbacks, &past)
-			if _, waited := past.Waiting[gd.journal.id]; gd.stamps.behind(t, seen) {
-				return errWentBack
-			} else if replayed != nil {
-				replayed(&past)
-				t.put(keyRollbacks, past)
-			} else if waited {
-				holding = true
-			}
-			t.noteStop(gd.journal.id, now, size, gd.closing && !holding && !gd.journal.failing.Load())
-			for _, key := range copied {
-				t.delete(key)
-			}
-			t.put(journals+gd.journal.id, now.Unix())
-			if !holding {
-				t.put(reached+gd.journal.id, size)
-			}
-			return nil
-		})
-	}
+
+	err = gd.own().update(ctx, keyGate, func(t *rows) error {
+		past := rollbacks{Waiting: map[string]int64{}}
+		t.get(keyRollbacks, &past)
+		if gd.stamps.behind(t, seen) {
+			return errWentBack
+		}
+
+		_, waited := past.Waiting[gd.journal.id]
+		awaitsReplay := waited && replayed == nil
+		hasAllEntries := !hasPending && !awaitsReplay
+		if replayed != nil {
+			replayed(&past)
+			t.put(keyRollbacks, past)
+		}
+
+		stoppedCleanly := gd.closing && hasAllEntries && !gd.journal.failing.Load()
+		t.noteStop(gd.journal.id, now, size, stoppedCleanly)
+		for _, key := range copied {
+			t.delete(key)
+		}
+		t.put(journals+gd.journal.id, now.Unix())
+		if hasAllEntries {
+			t.put(reached+gd.journal.id, size)
+		}
+		return nil
+	})
 	if err != nil {
 		gd.dirty.Store(true)
 		return err

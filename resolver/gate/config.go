@@ -178,7 +178,9 @@ func (c *Config) complete() error {
 		c.NoticeTransport = fetch.NewTransport(nil)
 	}
 	r := &c.Resolver
-	r.MaxStale, r.Backoff, r.Timeout = KeepKeys, true, cmp.Or(r.Timeout, 3*time.Second)
+	r.MaxStale = KeepKeys
+	r.Backoff = true
+	r.Timeout = cmp.Or(r.Timeout, 3*time.Second)
 	if r.Transport == nil {
 		r.Transport = registryclient.NewTransport()
 	}
@@ -210,10 +212,16 @@ func CheckOffer(price, terms string) error {
 
 func (l *Limits) complete() error {
 	d := DefaultLimits()
-	*l = Limits{cmp.Or(l.Places, d.Places), cmp.Or(l.Files, d.Files), cmp.Or(l.Bytes, d.Bytes), cmp.Or(l.Grants, d.Grants),
-		cmp.Or(l.Deposits, d.Deposits), cmp.Or(l.FileBytes, d.FileBytes), cmp.Or(l.AppendFiles, d.AppendFiles),
-		cmp.Or(l.AppendBytes, d.AppendBytes), cmp.Or(l.RequestsPerSecond, d.RequestsPerSecond),
-		cmp.Or(l.LookupsPerSecond, d.LookupsPerSecond)}
+	l.Places = cmp.Or(l.Places, d.Places)
+	l.Files = cmp.Or(l.Files, d.Files)
+	l.Bytes = cmp.Or(l.Bytes, d.Bytes)
+	l.Grants = cmp.Or(l.Grants, d.Grants)
+	l.Deposits = cmp.Or(l.Deposits, d.Deposits)
+	l.FileBytes = cmp.Or(l.FileBytes, d.FileBytes)
+	l.AppendFiles = cmp.Or(l.AppendFiles, d.AppendFiles)
+	l.AppendBytes = cmp.Or(l.AppendBytes, d.AppendBytes)
+	l.RequestsPerSecond = cmp.Or(l.RequestsPerSecond, d.RequestsPerSecond)
+	l.LookupsPerSecond = cmp.Or(l.LookupsPerSecond, d.LookupsPerSecond)
 	all := []int64{l.Places, l.Files, l.Bytes, l.Grants, l.Deposits, l.FileBytes, l.AppendFiles, l.AppendBytes}
 	for _, n := range all {
 		if n < 0 || n > 1<<60 {

@@ -61,7 +61,8 @@ func (q selection) has(name string) bool {
 }
 
 func selectionOf(r *http.Request) (q selection, err error) {
-	if q.prefix = r.URL.Query().Get("prefix"); len(q.prefix) > vault.MaxSegment || strings.Contains(q.prefix, "/") {
+	q.prefix = r.URL.Query().Get("prefix")
+	if len(q.prefix) > vault.MaxSegment || strings.Contains(q.prefix, "/") {
 		return q, grant.Errorf(vault.Invalid,
 			"query parameter 'prefix' is invalid: expected the first characters of a file name, without a slash")
 	}

@@ -40,7 +40,9 @@ func (c Customer) StatusIn(month string) string {
 		return c.Status
 	}
 	for _, away := range c.Away {
-		if away.From.UTC().Format(monthLayout) < month && (away.To.IsZero() || month < away.To.UTC().Format(monthLayout)) {
+		leftBefore := away.From.UTC().Format(monthLayout) < month
+		notBackYet := away.To.IsZero() || month < away.To.UTC().Format(monthLayout)
+		if leftBefore && notBackYet {
 			return "left"
 		}
 	}
@@ -89,7 +91,8 @@ func errNoCustomer(passport registry.ID) error {
 // gates is up to a minute old. It first asks the registries which customers have closed their passports or moved away.
 func (cs *Customers) Each(ctx context.Context, fn func(Customer) error) error {
 	unchecked, err := findDepartures(ctx, cs.store, cs.parties)
-	if err := errors.Join(err, cs.meter.save(ctx)); err != nil {
+	saveErr := cs.meter.save(ctx)
+	if err := errors.Join(err, saveErr); err != nil {
 		return err
 	}
 	return each(ctx, cs.store, accounts, func(id string, a account) error {
@@ -188,8 +191,11 @@ func (cs *Customers) block(ctx context.Context, passport registry.ID, blocked bo
 // Purge removes for good what a customer has deleted or overwritten until now, which frees her quota. No route does
 // this, because a thief with her device could then destroy her data. A restore with the journal purges the same versions again.
 func (cs *Customers) Purge(ctx context.Context, passport registry.ID) error {
-	if _, err := cs.read(ctx, passport); cmp.Or(cs.readOnly.check(), err) != nil {
-		return cmp.Or(cs.readOnly.check(), err)
+	if err := cs.readOnly.check(); err != nil {
+		return err
+	}
+	if _, err := cs.read(ctx, passport); err != nil {
+		return err
 	}
 	began := timeKey(cs.now().Add(time.Microsecond))
 	err := each(ctx, cs.store, deletedOf+string(passport)+"/", func(id string, _ anyValue) error {
@@ -229,25 +235,32 @@ func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known boo
 		t.schedule(now.Add(10*time.Minute), workErase, string(passport))
 		return nil
 	})
-	if known = err == nil; !known && !errors.Is(err, vault.NotFound) {
-		return false, err
-	}
-	if known {
+
+	switch {
+	case err == nil:
+		known = true
 		err = cs.finishErase(ctx, passport)
-	} else { // she may have joined in a time that the store has lost
+	case errors.Is(err, vault.NotFound): // the customer's rows may have been lost in a rollback, leaving orphans
 		known, err = cs.orphans.erase(ctx, Alias(passport))
 	}
 	if err != nil {
 		return known, err
 	}
-	return known, errors.Join(cs.parties.forget(passport), cs.sweep(ctx))
+
+	forgetErr := cs.parties.forget(passport)
+	sweepErr := cs.sweep(ctx)
+	return known, errors.Join(forgetErr, sweepErr)
 }
 
 // finishErase does nothing unless Erase has begun.
 func (cs *Customers) finishErase(ctx context.Context, passport registry.ID) error {
 	var a account
 	var hers []place
-	err := cs.store.view(ctx, func(t *rows) error { a, hers = t.account(passport), t.placesOf(passport); return nil })
+	err := cs.store.view(ctx, func(t *rows) error {
+		a = t.account(passport)
+		hers = t.placesOf(passport)
+		return nil
+	})
 	if err != nil || !a.Erasing {
 		return err
 	}
@@ -262,7 +275,9 @@ func (cs *Customers) finishErase(ctx context.Context, passport registry.ID) erro
 			return err
 		}
 	}
-	if err := (erasure{cs.store, cs.trash, cs.now, passport, false}).run(ctx); err != nil {
+
+	e := erasure{store: cs.store, trash: cs.trash, now: cs.now, holder: passport}
+	if err := e.run(ctx); err != nil {
 		return err
 	}
 	return cs.parties.forget(passport)

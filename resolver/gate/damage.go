@@ -75,16 +75,21 @@ func versionIn(key string, value []byte) (v version, ok bool) {
 	if strings.HasPrefix(key, deletedOf) {
 		return v, decodeRow(key, value, &v.deleted) == nil && v.Name != ""
 	}
-	if ok = strings.HasPrefix(key, files); ok && decodeRow(key, value, &v.File) != nil {
+
+	if !strings.HasPrefix(key, files) {
+		return v, false
+	}
+	if decodeRow(key, value, &v.File) != nil {
 		v.File.failClosed()
 	}
-	return v, ok
+	return v, true
 }
 
 // version returns the file in the row with this key, if that still names the blob, and its holder.
 func (t *rows) version(key, blob string) (v version, holder registry.ID, ok bool) {
 	value, found := t.bytes(key)
-	if v, ok = versionIn(key, value); !found || !ok || v.File.Blob != blob {
+	v, ok = versionIn(key, value)
+	if !found || !ok || v.File.Blob != blob {
 		return v, "", false
 	}
 	route := strings.TrimPrefix(key, files)
@@ -177,7 +182,8 @@ func (d *damages) note(ctx context.Context, key, blob string, why flaw) (current
 		t.get(marks+key, &known)
 		return nil
 	})
-	if err == nil && (!current || known.Blob == blob && known.Why == why) {
+	alreadyMarked := known.Blob == blob && known.Why == why
+	if err == nil && (!current || alreadyMarked) {
 		return current
 	}
 	d.log.Error(`a file is damaged: "dcann gate file damaged" names it`, "place", v.Path, "blob", blob, "why", string(why))
@@ -203,7 +209,11 @@ func (d *damages) each(ctx context.Context, fn func(version, DamagedFile) error)
 		var v version
 		var holder registry.ID
 		var current bool
-		if err := d.store.view(ctx, func(t *rows) error { v, holder, current = t.version(key, m.Blob); return nil }); err != nil {
+		err := d.store.view(ctx, func(t *rows) error {
+			v, holder, current = t.version(key, m.Blob)
+			return nil
+		})
+		if err != nil {
 			return err
 		}
 		if !current {

@@ -98,7 +98,8 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		}
 		return writable()
 	})
-	return body.result(w.result(h.contents.write(w, c.r, at, body)))
+	err = h.contents.write(w, c.r, at, body)
+	return body.result(w.result(err))
 }
 
 // readDeleted answers GET dcann/deleted/{id}. A holder fetches a deleted file with it after its place has moved away.
@@ -110,11 +111,11 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 	}
 	c.holder = who.id
 	var d deleted
-	own, keeps := h.contents.(*stored)
+	own, hasTrash := h.contents.(*stored) // an upstream has none
 	if _, err := h.files.store.read(ctx, deletedOf+string(who.id)+"/"+id, &d); err != nil {
 		return err
 	}
-	if !keeps || d.Name == "" {
+	if !hasTrash || d.Name == "" {
 		return grant.Errorf(vault.NotFound, "no deleted file has this id: it was restored already, or is over four days old")
 	}
 	w := &transfer{call: c}

@@ -99,7 +99,10 @@ func findDepartures(ctx context.Context, s store, ps *parties) (unchecked *sync.
 func (ps *parties) findPatiently(ctx context.Context, id registry.ID) *party {
 	for try := 1; ; try++ {
 		p := ps.find(ctx, id, true)
-		if !p.unreachable() || try == 3 || !sleep(ctx, min(p.Unproved.RetryAfter, 3*time.Second)) {
+		if !p.unreachable() || try == 3 {
+			return p
+		}
+		if !sleep(ctx, min(p.Unproved.RetryAfter, 3*time.Second)) {
 			return p
 		}
 	}
@@ -107,24 +110,35 @@ func (ps *parties) findPatiently(ctx context.Context, id registry.ID) *party {
 
 // noteRecord notes whether a customer's proved record still leads to this vault. A place without a strand yet counts as in use.
 func noteRecord(ctx context.Context, s store, holder *party, now time.Time) error {
-	var away, changed bool
 	at := holder.updated
 	if at.Unix() <= 0 { // an erased passport has no history
 		at = now
 	}
-	judge := func(t *rows) error {
-		away = holder.closed || !slices.ContainsFunc(t.placesOf(holder.id), func(p place) bool {
-			return p.Deleted == "" && (len(p.Strands) == 0 || p.Created > at.Unix() || p.inRecord(holder.Record) != nil)
-		})
+	inUse := func(p place) bool {
+		awaitsStrand := len(p.Strands) == 0 || p.Created > at.Unix()
+		return p.Deleted == "" && (awaitsStrand || p.inRecord(holder.Record) != nil)
+	}
+	evaluate := func(t *rows) (away, changed bool) {
+		away = holder.closed || !slices.ContainsFunc(t.placesOf(holder.id), inUse)
 		a := t.account(holder.id)
 		changed = a.Live.Places > 0 && holder.seq >= a.Seq && away != t.customer(holder.id).away()
-		if changed && t.tx != nil {
+		return away, changed
+	}
+
+	// Most customers have not changed, so look without a lock first.
+	var changed bool
+	err := s.view(ctx, func(t *rows) error {
+		_, changed = evaluate(t)
+		return nil
+	})
+	if err != nil || !changed {
+		return ctx.Err() // one customer's damaged row must not stop the billing of the others
+	}
+
+	return s.update(ctx, holder.id, func(t *rows) error {
+		if away, changed := evaluate(t); changed {
 			t.noteAway(holder.id, away, at)
 		}
 		return nil
-	}
-	if err := s.view(ctx, judge); err != nil || !changed { // a damaged place must not stop the bill of the others
-		return ctx.Err()
-	}
-	return s.update(ctx, holder.id, judge)
+	})
 }

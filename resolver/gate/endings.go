@@ -54,7 +54,8 @@ func replayEnding(ctx context.Context, s store, how ending) (changed bool, _ err
 	}
 	err := s.update(ctx, row.Content.Iss, func(t *rows) error {
 		known := t.get(key, &row)
-		if changed = !row.ended(); !changed {
+		changed = !row.ended()
+		if !changed {
 			return nil
 		}
 		t.applyEnding(how, &row)

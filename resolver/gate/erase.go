@@ -31,6 +31,31 @@ type erasure struct {
 }
 
 func (e erasure) run(ctx context.Context) error {
+	if err := e.dropInvitations(ctx); err != nil {
+		return err
+	}
+
+	var paths []string
+	for {
+		var found bool
+		if err := e.update(ctx, func(t *rows) { found = e.dropSome(t, &paths) }); err != nil {
+			return err
+		}
+		if !found {
+			break
+		}
+	}
+
+	// The jobs include the one that resumes this erase after a failure, so they are deleted last, with the account.
+	jobs, err := e.findJobs(ctx, paths)
+	if err != nil {
+		return err
+	}
+	return e.update(ctx, func(t *rows) { e.dropAccount(t, jobs) })
+}
+
+// dropInvitations removes the invitations that the customer has redeemed.
+func (e erasure) dropInvitations(ctx context.Context) error {
 	all, err := allInvitations(ctx, e.store)
 	if err != nil {
 		return err
@@ -43,25 +68,22 @@ func (e erasure) run(ctx context.Context) error {
 			return err
 		}
 	}
-	var paths []string
-	for more := true; more; {
-		if err := e.update(ctx, func(t *rows) { more = e.dropSome(t, &paths) }); err != nil {
-			return err
+	return nil
+}
+
+// findJobs returns the keys of the scheduled jobs whose subject is the customer, or one of paths.
+func (e erasure) findJobs(ctx context.Context, paths []string) (keys []string, _ error) {
+	err := each(ctx, e.store, due, func(key string, _ anyValue) error {
+		parts := strings.SplitN(key, "/", 3) // time, kind, subject
+		if len(parts) != 3 {
+			return nil
 		}
-	}
-	// The work of the erase itself goes last, with the account.
-	var work []string
-	err = each(ctx, e.store, due, func(key string, _ anyValue) error {
-		if parts := strings.SplitN(key, "/", 3); len(parts) == 3 &&
-			(strings.HasPrefix(parts[2], string(e.holder)) || slices.Contains(paths, parts[2])) {
-			work = append(work, due+key)
+		if subject := parts[2]; strings.HasPrefix(subject, string(e.holder)) || slices.Contains(paths, subject) {
+			keys = append(keys, due+key)
 		}
 		return nil
 	})
-	if err != nil {
-		return err
-	}
-	return e.update(ctx, func(t *rows) { e.dropAccount(t, work) })
+	return keys, err
 }
 
 func (e erasure) update(ctx context.Context, fn func(*rows)) error {
@@ -91,8 +113,15 @@ func (e erasure) dropSome(t *rows, paths *[]string) bool {
 	for _, d := range scan[deleted](t, deletedOf+her, "", page) {
 		t.schedule(e.now(), workBlob, d.value.File.Blob)
 	}
-	return t.deleteSome(deletedOf+her) || t.deleteSome(marks+deletedOf+her) || t.deleteSome(placesOf+her) ||
-		!t.isGrantee(e.holder) && t.deleteSome(receiptsOf+her)
+	for _, prefix := range []string{deletedOf, marks + deletedOf, placesOf} {
+		if t.deleteSome(prefix + her) {
+			return true
+		}
+	}
+	if t.isGrantee(e.holder) {
+		return false
+	}
+	return t.deleteSome(receiptsOf + her)
 }
 
 // isGrantee reports whether the receipts of an identifier are those of others' grants. A provider can give a company a place

@@ -67,9 +67,12 @@ func (fs *fileSet) append(ctx context.Context, a *allowed, name string, body *up
 		return err
 	})
 	err = body.result(err)
-	if grant.ReasonOf(err) == vault.Quota && err != error(usedUp) { // the grantee must not learn how much the holder stores
+
+	// The grantee must not learn how much the holder stores, or the names of the holder's other files.
+	switch reason := grant.ReasonOf(err); {
+	case reason == vault.Quota && err != error(usedUp):
 		err = grant.Errorf(vault.Quota, "the holder's vault is full")
-	} else if grant.ReasonOf(err) == vault.Conflict { // nor the names of her other files
+	case reason == vault.Conflict:
 		err = grant.Errorf(vault.Conflict, "the vault cannot create the folder for these records: a file has the same name, "+
 			"and the holder must rename or delete it")
 	}

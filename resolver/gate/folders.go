@@ -59,9 +59,13 @@ func (u upstreamFolders) verify(ctx context.Context) error {
 				return failed(err)
 			}
 		}
-		if still, err := u.store.knownFolders(ctx); err != nil {
+
+		// None was found. If the list has changed, a place was deleted during the check, so check again.
+		still, err := u.store.knownFolders(ctx)
+		if err != nil {
 			return err
-		} else if slices.Equal(still, known) { // or else a place was deleted meanwhile
+		}
+		if slices.Equal(still, known) {
 			return failed(wrongStore(u.now(), lostFolders))
 		}
 	}
@@ -88,7 +92,8 @@ func (u upstreamFolders) note(ctx context.Context, at target, expected bool) {
 		return
 	}
 	_ = u.store.update(ctx, at.holder, func(t *rows) error {
-		if _, live := t.placeOf(at.holder, at.path); !found {
+		_, live := t.placeOf(at.holder, at.path)
+		if !found {
 			t.delete(folderSeen + at.path)
 		} else if live && !t.account(at.holder).Erasing {
 			t.put(folderSeen+at.path, max(u.now().Unix(), t.acceptedLoss()+1))

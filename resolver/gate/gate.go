@@ -65,25 +65,39 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 		g.provider.self.Store(&last)
 	}
 	ctx, g.stop = context.WithCancel(context.WithoutCancel(ctx))
+	g.startBackground(ctx)
+	return g, nil
+}
+
+// startBackground starts the goroutines that run until ctx is cancelled. Close waits for them.
+func (g *Gate) startBackground(ctx context.Context) {
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.Sweep) })
 	g.startNews(ctx)
-	if c.Upstream != nil {
+	if g.config.Upstream != nil {
 		g.stopped.Go(func() { g.upstream.noteFirst(ctx) })
 	}
 	g.stopped.Go(func() { g.guard.stamps.keepSaved(ctx) })
-	g.stopped.Go(func() { // Ready reports a failure
-		g.every(ctx, time.Second, func(ctx context.Context) error { _, _ = g.guard.check(ctx); return nil })
+	g.stopped.Go(func() {
+		g.every(ctx, time.Second, func(ctx context.Context) error {
+			_, _ = g.guard.check(ctx) // Ready reports a failure
+			return nil
+		})
 	})
 	g.stopped.Go(func() {
-		g.every(ctx, 5*time.Second, func(ctx context.Context) error { g.provider.watch(ctx); return nil })
+		g.every(ctx, 5*time.Second, func(ctx context.Context) error {
+			g.provider.watch(ctx)
+			return nil
+		})
 	})
+
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.damages.recount) })
 	g.stopped.Go(func() {
-		if s := newScrub(g.damages, true); s.pause(ctx, scrubDelay) == nil {
-			g.every(ctx, time.Minute, s.resume)
+		s := newScrub(g.damages, true)
+		if err := s.pause(ctx, scrubDelay); err != nil {
+			return
 		}
+		g.every(ctx, time.Minute, s.resume)
 	})
-	return g, nil
 }
 
 // startNews begins to count changes, and to send notices.

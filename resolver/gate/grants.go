@@ -42,17 +42,17 @@ func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *part
 	}
 	var grantee *party
 	if !known {
-		if row.Deposit, grantee, err = gs.checkDeposit(ctx, from, holder, given); err != nil {
+		row.Deposit, grantee, err = gs.checkDeposit(ctx, from, holder, given)
+		if err != nil {
 			return "", false, err
 		}
-	}
-	if !known {
 		if err := gs.format.admit(ctx, given.Permission); err != nil {
 			return "", false, err
 		}
 	}
 	err = gs.store.update(ctx, holder.id, func(t *rows) (err error) {
-		if known = t.get(grants+string(given.Name), &row); known {
+		known = t.get(grants+string(given.Name), &row) // a concurrent request may have stored it
+		if known {
 			receipt, err = gs.confirm(t, given, row)
 		} else {
 			receipt, err = gs.add(t, given, row.Deposit, holder, grantee)
@@ -77,24 +77,8 @@ func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder 
 			"the time here is %s",
 			now.UTC().Format(time.RFC3339))
 	}
-	var all []place
-	err = gs.store.view(ctx, func(t *rows) error {
-		if given.LinksAlone() {
-			all = []place{t.allPlaces(holder.id)}
-			if all[0].inRecord(holder.Record) == nil {
-				return grant.Errorf(grant.NotYours, "this passport has no strand at this vault: send the grant to one of its vaults")
-			}
-		}
-		for _, path := range given.Paths {
-			p, ok := t.placeOf(holder.id, path)
-			if !ok || p.inRecord(holder.Record) == nil {
-				return grant.Errorf(grant.NotYours,
-					`this vault has no folder at %s for a strand of this passport: add one with "dcann vault add"`, path)
-			}
-			all = append(all, p)
-		}
-		return nil
-	})
+
+	all, err := gs.grantedPlaces(ctx, holder, given)
 	if err != nil {
 		return d, nil, err
 	}
@@ -107,7 +91,8 @@ func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder 
 			f.Grantee = grantee.aged(fresh, now)
 		}
 		for _, p := range all {
-			f.Path, f.Strands = p.Path, p.strands()
+			f.Path = p.Path
+			f.Strands = p.strands()
 			if err := grant.Check(&given.Content, &f); err != nil {
 				return err
 			}
@@ -121,6 +106,29 @@ func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder 
 	return f.Deposit, grantee, err
 }
 
+// grantedPlaces returns the places that a grant covers. Each must be the holder's, and have a strand in the holder's record.
+func (gs *grantSet) grantedPlaces(ctx context.Context, holder *party, given *grant.Grant) (all []place, _ error) {
+	err := gs.store.view(ctx, func(t *rows) error {
+		if given.LinksAlone() {
+			all = []place{t.allPlaces(holder.id)}
+			if all[0].inRecord(holder.Record) == nil {
+				return grant.Errorf(grant.NotYours, "this passport has no strand at this vault: send the grant to one of its vaults")
+			}
+		}
+
+		for _, path := range given.Paths {
+			p, ok := t.placeOf(holder.id, path)
+			if !ok || p.inRecord(holder.Record) == nil {
+				return grant.Errorf(grant.NotYours,
+					`this vault has no folder at %s for a strand of this passport: add one with "dcann vault add"`, path)
+			}
+			all = append(all, p)
+		}
+		return nil
+	})
+	return all, err
+}
+
 // add stores a grant that was checked, and returns its first receipt.
 func (gs *grantSet) add(t *rows, given *grant.Grant, d grant.Deposit, holder, grantee *party) (string, error) {
 	name := string(given.Name)
@@ -130,7 +138,10 @@ func (gs *grantSet) add(t *rows, given *grant.Grant, d grant.Deposit, holder, gr
 		a.Day = today
 		a.Deposits = 0
 	}
-	switch a.Grants, a.Deposits = a.Grants+1, a.Deposits+1; {
+	a.Grants++
+	a.Deposits++
+
+	switch {
 	case a.Blocked:
 		return "", errBlocked
 	case given.LinksAlone() && len(t.placesOf(holder.id)) == 0: // she was erased since the check
@@ -182,9 +193,15 @@ func (gs *grantSet) add(t *rows, given *grant.Grant, d grant.Deposit, holder, gr
 
 // replacesLive reports whether a grant renews a live one. A holder at her quota can still do that.
 func (gs *grantSet) replacesLive(t *rows, given *grant.Grant, a account) bool {
+	if given.Replaces == "" || a.Grants > 2*gs.limits.Grants {
+		return false
+	}
+
 	var old grantRow
-	return given.Replaces != "" && a.Grants <= 2*gs.limits.Grants && t.get(grants+string(given.Replaces), &old) &&
-		old.counts() && given.Succeeds(given.Replaces, &old.Content) == nil
+	if !t.get(grants+string(given.Replaces), &old) {
+		return false
+	}
+	return old.counts() && given.Succeeds(given.Replaces, &old.Content) == nil
 }
 
 // confirm answers a repeated deposit with the first receipt. It also resumes a paused grant.

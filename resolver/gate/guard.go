@@ -56,10 +56,17 @@ type restoreState struct {
 
 // newGuard takes over the journal. last is what the gate has seen in its last run, maybe on another store.
 func newGuard(ctx context.Context, s store, c Config, j *journal, own gateRow, last seenFile) (*guard, error) {
-	gd := &guard{Rows: s.Rows, journal: j, now: c.Resolver.Now, log: c.Log, turn: make(chan struct{}, 1), unreplayed: j.file != nil,
-		readOnly: c.ReadOnly,
+	gd := &guard{
+		Rows:    s.Rows,
+		journal: j,
 		stamps: &stamps{store: s, journal: j.id, now: c.Resolver.Now, changed: make(chan struct{}, 1), seen: []int64{0},
-			storeID: own.id(), restored: own.Restored}}
+			storeID: own.id(), restored: own.Restored},
+		now:        c.Resolver.Now,
+		log:        c.Log,
+		readOnly:   c.ReadOnly,
+		turn:       make(chan struct{}, 1),
+		unreplayed: j.file != nil,
+	}
 	gd.reconnect, _ = c.Rows.(storage.Reconnector)
 	gd.state.Store(&restoreState{restored: own.Restored})
 	gd.doubts.Store(1)
@@ -221,7 +228,10 @@ func (gd *guard) updateOnce(ctx context.Context, fn func(storage.Tx) error) erro
 	slot := gd.stamps.take()
 	defer gd.stamps.release(slot)
 	var done *stampedTx
-	err := gd.stamps.update(ctx, slot, func(tx *stampedTx) error { done = tx; return believed(tx) })
+	err := gd.stamps.update(ctx, slot, func(tx *stampedTx) error {
+		done = tx
+		return believed(tx)
+	})
 	if err == nil && done.data && !gd.readOnly {
 		gd.stamps.noteWrite()
 	}
