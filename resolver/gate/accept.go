@@ -18,18 +18,19 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// acceptor submits the provider's acceptances of public strands to the holders' registries.
+// acceptor signs acceptances and submits them to the holders' registries. An acceptance is the provider's public statement
+// that it stores a strand.
 type acceptor struct {
 	provider  *provider
 	trust     resolver.Trust
-	transport http.RoundTripper // the resolver's
+	transport http.RoundTripper // shared with the gate's resolver
 	now       func() time.Time
 	log       *slog.Logger
 }
 
-// accept tells the passport's registry that the provider holds the public strand of a place. It does nothing
-// if the registry knows that, or if the provider has withdrawn. A granted strand gets no acceptance: its time would
-// tie the strand to the holder's update.
+// accept submits an acceptance for the public strand of the place p. It does nothing if the registry has one already, or if
+// the provider has withdrawn it. A strand that is not public gets no acceptance, because the acceptance's timestamp would
+// link the strand to the holder's update.
 func (ar *acceptor) accept(ctx context.Context, holder *party, p *place) error {
 	in := p.inRecord(holder.Record)
 	if in == nil || !in.Public {
@@ -51,6 +52,7 @@ func (ar *acceptor) accept(ctx context.Context, holder *party, p *place) error {
 	return nil
 }
 
+// submit signs an acceptance of a strand, and sends it to the registry of the holder's country.
 func (ar *acceptor) submit(ctx context.Context, holder *party, strand registry.Digest) error {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
@@ -68,6 +70,7 @@ func (ar *acceptor) submit(ctx context.Context, holder *party, strand registry.D
 		_, err = home.Submit(ctx, []byte(statement.Compact()))
 		return err
 	}
+	// A registry in another country also needs a proof of the provider's record.
 	own, err := ar.registryOf(ctx, by.ID.Country())
 	if err != nil {
 		return err
@@ -80,7 +83,7 @@ func (ar *acceptor) submit(ctx context.Context, holder *party, strand registry.D
 	return err
 }
 
-// registryOf returns a client for the nodes that the gate's resolver asks. It shares their connections.
+// registryOf returns a client for a country's registry. It uses the same nodes and connections as the gate's resolver.
 func (ar *acceptor) registryOf(ctx context.Context, country registry.Country) (*registryclient.Client, error) {
 	r, err := ar.trust.Registry(ctx, country)
 	if err != nil {

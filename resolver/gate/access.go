@@ -11,8 +11,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// access decides what a grant allows now. It gathers the facts for grant.Check, and records each access with
-// a receipt.
+// accessChecker decides what a grant allows at this moment. It gathers the facts for grant.Check, and records each access
+// with a receipt.
 type access struct {
 	store    store
 	guard    *guard
@@ -24,14 +24,15 @@ type access struct {
 	readOnly readOnly
 }
 
-// allowed is a request that has passed the check of its grant.
+// grantedAccess is a request that has passed grant.Check, with the row and the facts that the check used.
 type allowed struct {
 	name  grant.Name
 	row   grantRow
 	facts grant.Facts
 }
 
-// allow runs the check for one strand of a grant. choose picks its path from those of the grant.
+// authorize checks an action on one strand of a grant. choose picks the strand's path from the grant's paths. An empty
+// action checks only that the grant is valid.
 func (ac *access) allow(ctx context.Context, name grant.Name, key jws.Multikey, action grant.Action,
 	choose func(paths []string) string) (*allowed, error) {
 	a := new(allowed)
@@ -50,7 +51,7 @@ func (ac *access) allow(ctx context.Context, name grant.Name, key jws.Multikey, 
 		}
 		recall(t, accounts+string(content.Iss), &holder)
 		switch p := (place{}); {
-		case holder.Blocked:
+		case holder.Blocked: // no strands, so the check fails
 		case content.LinksAlone():
 			p = t.allPlaces(content.Iss)
 			f.Strands = p.strands()
@@ -63,11 +64,12 @@ func (ac *access) allow(ctx context.Context, name grant.Name, key jws.Multikey, 
 	if err := ac.guard.believe(ctx, func() error { return ac.store.view(ctx, gather) }); err != nil {
 		return nil, err
 	}
+	// During an outage a read may use an older proof. An append always needs a fresh one.
 	age := ac.outage
 	if action == grant.Append {
 		age = fresh
 	}
-	provider, _ := ac.provider.record(ctx) // Check says what is wrong with it
+	provider, _ := ac.provider.record(ctx) // grant.Check reports an inactive or unproved provider
 	f.Provider = provider.aged(age, f.Now)
 	f.Holder = ac.parties.atLeast(ctx, content.Iss, holder.Seq).aged(age, f.Now)
 	if !content.Open() {
@@ -76,9 +78,10 @@ func (ac *access) allow(ctx context.Context, name grant.Name, key jws.Multikey, 
 	return a, grant.Check(content, f)
 }
 
+// accessesKey returns the key of the row that counts the accesses to this strand under this grant.
 func (a *allowed) accessesKey() string { return grants + string(a.name) + "/" + a.facts.Path }
 
-// containing chooses the path that a route lies in.
+// pathContaining returns a choose function for authorize that picks the path in which route lies.
 func containing(route string) func([]string) string {
 	return func(paths []string) string {
 		for _, path := range paths {
@@ -90,7 +93,7 @@ func containing(route string) func([]string) string {
 	}
 }
 
-// maxOpenGrants bounds the work for a request without a token, which tries each open grant of its strand.
+// maxOpenGrants limits the open grants (grants to anyone) of a strand. A request without a token tries each of them.
 const maxOpenGrants = 8
 
 // allowOpen finds an open grant that allows reading the route without a token.
@@ -118,8 +121,8 @@ func (ac *access) allowOpen(ctx context.Context, route string) (*allowed, error)
 	return nil, refusal
 }
 
-// recheck runs the check again, on the rows that other requests may have changed. The caller holds the holder's
-// lock, so no revocation and no other access can come between this check and the receipt.
+// recheck repeats the check inside a transaction, since other requests may have changed the rows. The caller has locked the
+// holder's passport, so no revocation or other access can come between this check and the receipt.
 func (ac *access) recheck(t *rows, a *allowed) error {
 	a.row = grantRow{}
 	a.facts.Accesses = grant.Accesses{}
@@ -138,13 +141,13 @@ func (ac *access) record(t *rows, a *allowed, c grant.ReceiptContent) (string, e
 	return ac.receipts.add(t, a.name, &a.row, c)
 }
 
-// recordRead writes the receipt of a read, unless an earlier receipt still covers it. It signs before it takes
-// the holder's lock, to hold the lock briefly.
+// recordRead writes the receipt of a read, unless an earlier receipt still covers it. It signs the receipt before it takes
+// the holder's lock, so that the lock is held briefly.
 func (ac *access) recordRead(ctx context.Context, a *allowed) error {
 	if a.facts.Accesses.Reading(ac.now()) {
 		return nil
 	}
-	if err := ac.readOnly.check(); err != nil { // the move would lose the receipt
+	if err := ac.readOnly.check(); err != nil { // a migration would lose the new receipt
 		return err
 	}
 	receipt := grant.ReceiptContent{Event: grant.EventRead, Path: a.facts.Path}
@@ -162,7 +165,8 @@ func (ac *access) recordRead(ctx context.Context, a *allowed) error {
 	})
 }
 
-// watches returns the checks for a transfer under way. They read the store, so they see sibling gates' changes.
+// transferChecks returns two checks for a running transfer: a cheap one for whether the grant has ended, and the full one.
+// Both read the store, so they see changes made by other gates.
 func (ac *access) watches(ctx context.Context, a *allowed) (ended, allowed func() error) {
 	content := a.row.Content
 	path := a.facts.Path

@@ -13,20 +13,23 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// act is an entry of the journal: something that takes access away, or undoes that. Its text is one of:
+// This file defines the entries of the journal (journal.go), and how a transaction adds one.
+
+// journalEntry records an operation that takes access away, or undoes such an operation. Its text is one of:
 //
 //	<grant> [<provider> <successor>]
 //	<kind> <counter> <subject> <name> <version>
 //
-// A dash stands for a field that is empty. A later release adds kinds, and an earlier one refuses to replay them.
+// A dash stands for an empty field. A later release may add kinds, which an earlier release refuses to replay. Passports and
+// names appear only as aliases (hashes), because the journal outlives an erased customer.
 type act struct {
 	kind   actKind
-	ending ending // only for actEnd, which is final and so needs no counter
+	ending ending // only for entryEndGrant, which is final and so needs no counter
 
-	counter int64  // of the holder's account; of two acts on one thing, the greater counter wins
+	counter int64  // from the holder's account; of two entries for one object, the greater counter wins
 	subject string // the alias of a place, a passport, a customer or an invitation
 	name    string // the alias of a file's name; empty for the place itself
-	version string // the blob of a file that was deleted, purged or brought back; byProvider if the provider has removed a place
+	version string // the blob of the deleted, purged or undeleted file; byProvider if the provider removed a place
 }
 
 type actKind string
@@ -35,17 +38,18 @@ const (
 	actEnd      actKind = ""         // revoke or replace a grant
 	actDelete   actKind = "delete"   // a file or a place
 	actUndelete actKind = "undelete" // a version of a file, or a place
-	actRemove   actKind = "remove"   // all versions of a file, for good
-	actPurge    actKind = "purge"    // one version of a file, or a place, for good
+	actRemove   actKind = "remove"   // all versions of a file, permanently
+	actPurge    actKind = "purge"    // one version of a file, or a place, permanently
 	actBlock    actKind = "block"
 	actUnblock  actKind = "unblock"
 	actErase    actKind = "erase"  // a customer
 	actCancel   actKind = "cancel" // an invitation; final, so its counter is 0
 )
 
+// byProvider marks the deletion of a place by the provider, and not by its holder.
 const byProvider = "provider"
 
-// ending is a revocation, or a replacement if it has a successor.
+// grantEnding is the revocation of a grant, or its replacement if Successor is set.
 type ending struct {
 	Grant     grant.Name
 	Provider  registry.ID
@@ -61,7 +65,7 @@ func (a act) String() string {
 
 var errNewerAct = errors.New("the revocation journal's entry is from a newer release: upgrade dcann")
 
-// parseAct reads the fields of an act's text.
+// parseEntry parses an entry from the space-separated fields of its text.
 func parseAct(f []string) (act, error) {
 	kinds := []actKind{actDelete, actUndelete, actRemove, actPurge, actBlock, actUnblock, actErase, actCancel}
 	switch {
@@ -77,12 +81,13 @@ func parseAct(f []string) (act, error) {
 	return act{}, errNewerAct
 }
 
-// alias differs from that of an earlier place at the same path.
+// alias returns the hash that stands for the place in the journal. It includes the creation time, so a later place at the
+// same path has another alias.
 func (p place) alias() string {
 	return alias(string(p.Holder), p.Path, strconv.FormatInt(p.Created, 10))
 }
 
-// act returns an act on the place's file with this name, or on the place itself if name is empty.
+// newEntry returns an entry for the place's file with this name, or for the place itself if name is empty.
 func (p place) act(kind actKind, name string) act {
 	a := act{kind: kind, subject: p.alias()}
 	if name != "" {
@@ -91,8 +96,8 @@ func (p place) act(kind actKind, name string) act {
 	return a
 }
 
-// nextCounter raises the counter of an account, and returns it. The counter never falls behind the time in
-// microseconds, so it keeps rising after the store has gone back.
+// nextCounter increments an account's counter and returns it. The counter is at least the time in microseconds, so it keeps
+// rising after a rollback of the store.
 func (t *rows) nextCounter(holder registry.ID, now time.Time) int64 {
 	a := t.account(holder)
 	a.Counter = max(a.Counter+1, now.UnixMicro())
@@ -100,8 +105,8 @@ func (t *rows) nextCounter(holder registry.ID, now time.Time) int64 {
 	return a.Counter
 }
 
-// record gives an act the next counter of an account, and returns that. The act is in the journal when the update
-// returns. The caller holds the account's lock, and must read the account again before it changes it.
+// recordEntry queues an entry with the account's next counter, and returns that counter. The caller holds the account's
+// lock. recordEntry writes the account, so the caller must read it again before changing it.
 func (t *rows) record(holder registry.ID, now time.Time, a act) int64 {
 	if a.kind != actEnd {
 		a.counter = t.nextCounter(holder, now)
@@ -110,7 +115,8 @@ func (t *rows) record(holder registry.ID, now time.Time, a act) int64 {
 	return a.counter
 }
 
-// journal is record for an act that needs no counter.
+// queueEntry has an entry appended to the journal after the transaction commits, before the update returns. It does nothing
+// at a gate without a journal.
 func (t *rows) journal(now time.Time, a act) {
 	tx, ok := t.tx.(*stampedTx)
 	if !ok {
@@ -123,5 +129,6 @@ func (t *rows) journal(now time.Time, a act) {
 	tx.work = append(tx.work, key)
 }
 
-// stored returns the counter at which a version was stored. An earlier release noted only the time.
+// storedCounter returns the account's counter at the time this version was stored. For a file of an earlier release, which
+// has no counter, it returns the modification time in microseconds.
 func (f file) stored() int64 { return cmp.Or(f.Counter, f.Modified*1e6) }

@@ -9,7 +9,8 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// This file has the provider's operations. A refusal is a *grant.Error with a reason of package vault.
+// This file has the provider's administrative operations. A rejected operation returns a *grant.Error with a reason of
+// package vault. A "place" is the folder of one strand of a holder.
 
 // Invite returns a code with which one passport gets its first place. The code expires after valid.
 func (g *Gate) Invite(ctx context.Context, valid time.Duration) (code string, _ error) {
@@ -25,15 +26,15 @@ func (g *Gate) Places(ctx context.Context, filter PlaceFilter, fn func(PlaceInfo
 	return g.places.each(ctx, filter, fn)
 }
 
-// AddPlace gives a passport the place with this id at a path that the provider chooses, such as that of an
-// account in the vault behind the gate. It can be repeated.
+// AddPlace gives a passport the place with this id at a path that the provider chooses, such as the path of an account in
+// the upstream. It is idempotent.
 func (g *Gate) AddPlace(ctx context.Context, passport registry.ID, id, path string) error {
 	_, err := g.MapPlace(ctx, passport, id, path)
 	return err
 }
 
-// MapPlace is AddPlace, and returns the place. If folder cannot be the path of a strand, as with anna@example.org, the
-// place gets a random path that leads to that folder of the upstream.
+// MapPlace is like AddPlace, and also returns the place. If folder is not a valid strand path, such as anna@example.org, the
+// place gets a random path that is mapped to that folder of the upstream.
 func (g *Gate) MapPlace(ctx context.Context, passport registry.ID, id, folder string) (MappedPlace, error) {
 	if err := readOnly(g.config.ReadOnly).check(); err != nil {
 		return MappedPlace{}, err
@@ -55,8 +56,8 @@ func (g *Gate) MapPlace(ctx context.Context, passport registry.ID, id, folder st
 	return p, nil
 }
 
-// RemovePlace revokes the grants of the place at a path, and deletes it as its holder could. After her
-// last place, she needs a new invitation.
+// RemovePlace revokes the grants of the place at a path, and deletes the place as its holder could. A holder whose last
+// place is removed needs a new invitation.
 func (g *Gate) RemovePlace(ctx context.Context, path string) error {
 	return g.places.removeAt(ctx, path)
 }
@@ -67,17 +68,17 @@ func (g *Gate) Block(ctx context.Context, passport registry.ID, blocked bool) er
 	return g.customers.block(ctx, passport, blocked)
 }
 
-// RemoveFile removes a file for good, with its versions that could be brought back. route is the path of its
-// place, "/" and its name.
+// RemoveFile removes a file permanently, including its versions in the trash. route is the path of its place, "/" and its
+// name.
 func (g *Gate) RemoveFile(ctx context.Context, route string) error { return g.files.remove(ctx, route) }
 
-// Upgrade raises the format of the store, and so turns on grants with shapes or subscribe at all gates that share it. Call
-// it once no gate of an earlier release runs: such a gate no longer starts on the store.
-// It can be repeated, and not undone. A gate with a storage.Exclusive store needs no call.
+// Upgrade raises the format version of the store. That enables grants with shapes or subscribe at all gates that share the
+// store. Call it once no gate of an earlier release runs, because such a gate no longer starts on the store. It is
+// idempotent and cannot be undone. A gate with a storage.Exclusive store needs no call.
 func (g *Gate) Upgrade(ctx context.Context) error { return g.format.raise(ctx) }
 
-// Scrub reads all files now, at full speed, and brings the list of damaged ones up to date. It also gives the files
-// and grants of earlier releases their digests and checksums. A gate does the same slowly, once a week.
+// Scrub reads all files now, at full speed, and updates the list of damaged files. It also adds the digests and checksums
+// that files and grants of earlier releases lack. A gate does the same slowly, once a week.
 func (g *Gate) Scrub(ctx context.Context) error { return newScrub(g.damages, false).all(ctx) }
 
 // DamagedFiles calls fn for each file that a read, a backup or the scrub has found damaged, and stops at the first error.
@@ -85,28 +86,29 @@ func (g *Gate) DamagedFiles(ctx context.Context, fn func(DamagedFile) error) err
 	return g.damages.each(ctx, func(_ version, f DamagedFile) error { return fn(f) })
 }
 
-// DamagedCount returns the number of those files as of the last minute. It does no I/O.
+// DamagedCount returns the number of damaged files, which is up to a minute old. It does no I/O.
 func (g *Gate) DamagedCount() int64 { return g.damages.count.Load() }
 
-// Orphans returns the orphans that can be traced to a passport, or all if that is empty. It lists all blobs, and changes
-// nothing. The error is errors.ErrUnsupported if Blobs is no storage.Lister, or if the upstream has no listings.
+// Orphans returns the blobs or upstream folders of a passport that no row refers to, or all of them if passport is empty. It
+// lists all blobs, and changes nothing. The error is errors.ErrUnsupported if Blobs is not a storage.Lister, or if the
+// upstream cannot list folders.
 func (g *Gate) Orphans(ctx context.Context, passport registry.ID) ([]Orphan, error) {
 	return g.orphans.of(ctx, passport)
 }
 
-// HasPlaces reports whether the rows of a gate have a place of a customer. It changes nothing.
+// HasPlaces reports whether a gate's store has at least one place. It changes nothing.
 func HasPlaces(ctx context.Context, r storage.Rows) (found bool, _ error) {
 	err := newStore(r).view(ctx, func(t *rows) error { found = t.hasPlaces(); return nil })
 	return found, err
 }
 
-// Sweep does the work that is due, such as removing what can no longer be brought back. A gate calls it every
-// minute. Work that fails is tried again ten minutes later.
+// Sweep runs the scheduled jobs that are due, such as purging expired files from the trash. A gate calls it every minute. A
+// job that fails is retried ten minutes later.
 func (g *Gate) Sweep(ctx context.Context) error { return g.upkeep.sweep(ctx) }
 
-// Backup writes all places, grants and receipts as of one moment, while the gate serves. With withFiles, and
-// without an upstream, it also has the content of all files. A backup has personal data, and no secret of
-// the gate. A damaged file stops no backup: Restored.Damaged counts those files.
+// Backup writes a consistent snapshot of all places, grants and receipts, while the gate serves. If withFiles is set and the
+// gate has no upstream, it includes the content of all files. A backup contains personal data, but no secret of the gate. A
+// damaged file does not stop a backup: Restored.Damaged counts such files.
 func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 	var own gateRow
 	if _, err := g.store.read(ctx, keyGate, &own); err != nil {
@@ -114,7 +116,7 @@ func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 	} else if own.id() != g.guard.stamps.storeID {
 		return errStoreReplaced
 	}
-	_ = g.meter.save(ctx) // a full store must stop no backup
+	_ = g.meter.save(ctx) // a backup must work even if the store is full
 	header := backupHeader{Format: own.Format, Provider: g.config.Provider, Time: g.now().Unix(),
 		Files: withFiles && g.config.Blobs != nil, ReadOnly: g.config.ReadOnly, Written: max(g.guard.stamps.written.Load(), longAgo)}
 	return writeBackup(ctx, w, g.damages, header)

@@ -17,13 +17,15 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// A backup is the line backupMagic and then frames.
+// This file writes a backup of the gate, and defines its format. restore.go reads it.
+
+// A backup is the line backupMagic, followed by frames of the kinds below.
 const backupMagic = "dcann-gate-backup\n"
 
 const (
-	frameHeader = 'H' // value: backupHeader; the first
-	frameRow    = 'R'
-	frameBlob   = 'B' // key: its name; value: a part of it, and an empty one at its end
+	frameHeader = 'H' // the first frame; value: backupHeader
+	frameRow    = 'R' // key and value of one row
+	frameBlob   = 'B' // key: the blob's name; value: a chunk of it; an empty chunk ends the blob
 )
 
 type backupHeader struct {
@@ -32,16 +34,17 @@ type backupHeader struct {
 	Time     int64
 	Files    bool
 	ReadOnly bool  `cbor:",omitempty"`
-	Written  int64 `cbor:",omitempty"` // as in seenFile; earlier releases have only Time
+	Written  int64 `cbor:",omitempty"` // the gate's last write, as in markerFile; absent in backups of earlier releases
 }
 
-// writeBackup writes a snapshot of the rows. If h.Files is set, it then writes the blobs that those rows name.
+// writeBackup writes a snapshot of the rows. If h.Files is set, it then writes the blobs that these rows refer to.
 func writeBackup(ctx context.Context, w io.Writer, d *damages, h backupHeader) error {
 	header, err := cbor.Marshal(h)
 	if err != nil {
 		return err
 	}
-	// The blobs are copied after the snapshot, to keep it short. Their names go to a file, as there may be many.
+	// The blobs are copied after the snapshot has ended, to keep the snapshot short. There may be very many, so their names
+	// are collected in a temporary file.
 	names, err := os.CreateTemp("", "dcann-gate-backup-")
 	if err != nil {
 		return err
@@ -67,8 +70,8 @@ type listedFile struct {
 	File file
 }
 
-// backUpRows writes the rows to out, and a listedFile for each blob to names. A backup with files leaves out the
-// marks, since it checks each file itself.
+// backUpRows writes the rows to out, and a listedFile for each blob to names. A backup with files omits the damage marks,
+// because backUpBlobs checks each file again.
 func backUpRows(ctx context.Context, s store, out *frames.Writer, names io.Writer, withFiles bool) error {
 	buffered := bufio.NewWriter(names)
 	list := cbor.NewEncoder(buffered)
@@ -104,8 +107,8 @@ func omittedFromBackup(key string, withFiles bool) bool {
 	return withFiles && strings.HasPrefix(key, marks)
 }
 
-// backUpBlobs copies each blob. Of a damaged one it copies what is left, and adds a mark before the blob's last
-// frame, so that a restore can keep a better copy.
+// backUpBlobs copies each blob in names. It copies what remains of a damaged blob, and writes a damage mark before the
+// blob's last frame. The mark lets a restore keep a better copy that the target store already has.
 func backUpBlobs(ctx context.Context, d *damages, out *frames.Writer, names io.ReadSeeker) error {
 	if _, err := names.Seek(0, io.SeekStart); err != nil {
 		return err

@@ -12,15 +12,16 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// bearer is the content of an access token: this client has proved that it holds this key. The token allows
-// nothing by itself. Each request checks the grant and the key again.
+// bearer is the content of an access token. It states that the client has proved possession of the key. The token allows
+// nothing by itself: each request checks the grant and the key again.
 type bearer struct {
 	scope   vault.Scope
 	client  registry.ID
 	key     jws.Multikey
-	expires int64
+	expires int64 // Unix time
 }
 
+// grant returns the name of the grant in the token's scope. It reports false for a holder's or a grantee's general token.
 func (b bearer) grant() (grant.Name, bool) {
 	text, ok := strings.CutPrefix(string(b.scope), vault.ScopePrefix)
 	if !ok {
@@ -30,7 +31,7 @@ func (b bearer) grant() (grant.Name, bool) {
 	return name, err == nil
 }
 
-// seal returns the token.
+// seal returns the token: the base64 of an HMAC and of the text that it authenticates. tokens.open verifies it.
 func (b bearer) seal(secret []byte) string {
 	text := fmt.Appendf(nil, "%s %s %s %d", b.scope, b.client, b.key, b.expires)
 	return jws.EncodeBase64(append(mac(secret, text), text...))

@@ -17,23 +17,23 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// call is one request, while it is answered.
+// call is one HTTP request with the state of its response. Its methods read the body, and write replies and errors.
 type call struct {
 	w      http.ResponseWriter
 	r      *http.Request
 	from   limit.Source
 	self   *identity
-	route  string // for metrics
-	status int    // 0 until the answer has begun
+	route  string // the route's name in metrics
+	status int    // 0 until the response header is written
 
-	// For the meter: the customer whose file is transferred, and the bytes of content.
+	// For billing (meter.go): the customer whose file is transferred, and the content bytes sent and received.
 	holder registry.ID
 	sent   int64
 	upload *upload // may be nil
 }
 
-// The headers of every answer. A gate has no cookies, so pages of any origin may call it. Stored files are a
-// stranger's content: a browser must not run them with the gate's origin.
+// commonHeaders are set on every response. A gate has no cookies, so pages of any origin may call it. Stored files are
+// untrusted content, so a browser must not run them with the gate's origin.
 var everyAnswer = http.Header{
 	"Access-Control-Allow-Origin":   {"*"},
 	"Access-Control-Expose-Headers": {"*"},
@@ -43,6 +43,7 @@ var everyAnswer = http.Header{
 	vault.HeaderGate:                {"1"},
 }
 
+// resetHeader sets commonHeaders on the response, replacing any other values for them.
 func (c *call) resetHeader() {
 	h := c.w.Header()
 	for name, value := range everyAnswer {
@@ -52,7 +53,7 @@ func (c *call) resetHeader() {
 
 func (c *call) caller() caller { return caller{c.r.Header.Get("Authorization"), c.from} }
 
-// body reads the request's body, which must have this media type and at most this many bytes.
+// body reads the request body, and checks its media type and its size in bytes.
 func (c *call) body(mediaType string, most int) ([]byte, error) {
 	if got, _, _ := mime.ParseMediaType(c.r.Header.Get("Content-Type")); got != mediaType {
 		return nil, grant.Errorf(vault.Invalid, "Content-Type is %.60q: expected %s", got, mediaType)
@@ -89,7 +90,7 @@ func (c *call) send(status int, mediaType string, text []byte) error {
 	return nil
 }
 
-// refuse answers with a problem document, or at the token endpoint as RFC 6749 says.
+// writeError sends a problem document (RFC 9457), or at the token endpoint an OAuth error (RFC 6749).
 func (c *call) refuse(e *grant.Error) {
 	status := vault.StatusOf(e.Reason)
 	p := vault.Problem{Reason: e.Reason, Provider: e.Provider, Successor: e.Successor}
@@ -110,11 +111,12 @@ func (c *call) refuse(e *grant.Error) {
 	if status == http.StatusUnauthorized || status == http.StatusForbidden {
 		c.w.Header().Set("WWW-Authenticate", c.challenge(e.Reason))
 	}
-	text, _ := encode(p) // texts and numbers always encode
+	text, _ := encode(p) // strings and numbers always encode
 	_ = c.send(status, mediaType, text)
 }
 
-// challenge is the value of WWW-Authenticate (RFC 6750, section 3). It has an error only if a token was sent, and is at fault.
+// challenge returns the value of WWW-Authenticate (RFC 6750, section 3). It includes an error code only if the request had a
+// token, and the token caused the failure.
 func (c *call) challenge(reason grant.Reason) string {
 	const bearer = `Bearer realm="dcann"`
 	scheme, _, _ := strings.Cut(c.r.Header.Get("Authorization"), " ")
@@ -133,14 +135,16 @@ func (c *call) challenge(reason grant.Reason) string {
 	return bearer + `, error="insufficient_scope"`
 }
 
-// A connection that is closed with a body unread is reset. A proxy that is still sending then loses the refusal,
-// answers 502, and counts the gate as dead. So the gate reads a short body before it refuses, and a long one afterwards.
+// Closing a connection with an unread request body resets it. A proxy that is still sending then loses the error response,
+// answers 502, and marks the gate as down. So the gate drains a short body before it sends an error, and a long body
+// afterwards.
 const (
 	shortBody  = 256 << 10
 	lingerTime = 10 * time.Second
 )
 
-// skipBody prepares a refusal. It reports whether linger must follow that.
+// drainBeforeError discards a short request body. It reports whether the body is still unread, in which case the caller must
+// call linger after it has written the error.
 func (c *call) skipBody() (unread bool) {
 	length := c.r.ContentLength
 	if length == 0 || c.r.ProtoMajor != 1 {
@@ -156,7 +160,7 @@ func (c *call) skipBody() (unread bool) {
 	return unread
 }
 
-// linger sends the refusal, and discards the body until the client has taken the refusal and hung up.
+// linger flushes the error response, and discards the request body until the client disconnects or lingerTimeout passes.
 func (c *call) linger() {
 	connection := http.NewResponseController(c.w)
 	_ = connection.EnableFullDuplex()
@@ -165,7 +169,7 @@ func (c *call) linger() {
 	}
 }
 
-// The reasons that only choose the error code of the token endpoint.
+// These reasons exist only to select the token endpoint's OAuth error code.
 const (
 	wrongGrantType grant.Reason = "unsupported_grant_type"
 	unknownScope   grant.Reason = "invalid_scope"

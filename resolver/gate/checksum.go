@@ -9,21 +9,24 @@ import (
 	"github.com/fxamacker/cbor/v2"
 )
 
-// A row that decides about access ends in a checksum: a last member "~crc" with the CRC-32C of the key and of all
-// bytes before it. An earlier release ignores that member, and drops it when it writes the row.
+// This file encodes and decodes rows as CBOR, and protects the rows that control access with a checksum.
+
+// checksumMember begins the last member of a checksummed row's CBOR map. The member is named "~crc", and holds the CRC-32C
+// of the row's key and of all preceding bytes. An earlier release ignores it, and drops it on a write.
 //
-// The member is found by its position and not by decoding. So a flipped bit either fails the checksum, or lies in
-// checksumMember and leaves the other members as they were. No text can imitate it, because it is not UTF-8.
+// The member is located by its position, not by decoding. So a flipped bit either fails the checksum, or hits checksumMember
+// itself and leaves the other members intact. No text field can imitate these bytes, because they are not valid UTF-8.
 const checksumMember = "\x64~crc\x81\x44" // the name, and an array with one string of four bytes
 
-// checksummed is the type of such a row. It must be a struct with fewer than 23 fields.
+// checksummed is implemented by the row types that get a checksum. Such a type must be a struct with fewer than 23 fields,
+// so that the first byte of its encoding holds the number of members.
 type checksummed interface {
-	// validUnchecked reports whether a row without a checksum can be believed.
+	// validUnchecked reports whether a row without a checksum can be trusted.
 	validUnchecked(value []byte) bool
 }
 
-// failsClosed is the type of a row whose damage is no error, so that it stops nothing else. failClosed turns what
-// could be decoded into a value that allows nothing.
+// failsClosed is implemented by the row types for which damage is not an error, so that one damaged row does not block other
+// work. failClosed turns the partly decoded value into one that allows nothing.
 type failsClosed interface{ failClosed() }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -36,17 +39,18 @@ func hasChecksum(value []byte) bool {
 	return len(value) > 4 && bytes.HasSuffix(value[:len(value)-4], []byte(checksumMember))
 }
 
+// encodeRow encodes v, and appends a checksum if v is checksummed.
 func encodeRow(key string, v any) ([]byte, error) {
 	value, err := cbor.Marshal(v)
 	if _, ok := v.(checksummed); !ok || err != nil {
 		return value, err
 	}
-	value[0]++ // the number of members
+	value[0]++ // one more member in the map
 	value = append(value, checksumMember...)
 	return binary.BigEndian.AppendUint32(value, rowSum(key, value)), nil
 }
 
-// decodeRow returns an error if the row is damaged.
+// decodeRow decodes a row into v. It returns an error if the row is damaged.
 func decodeRow(key string, value []byte, v any) error {
 	if raw, ok := v.(*anyValue); ok {
 		*raw = bytes.Clone(value)

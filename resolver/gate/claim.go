@@ -9,11 +9,13 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// This file keeps a gate from starting on other stores than it had (DESIGN.md). It compares data and not addresses, so a
-// provider can move a store. folders.go checks an upstream while the gate runs.
+// This file has the startup checks that keep a gate from running on the wrong or an empty store (DESIGN.md, "The right
+// store"). They compare data and not addresses, so a provider can move a store. upstream_check.go checks an upstream while
+// the gate runs.
 
-// claimStore checks that the store is this gate's, and initialises an empty store. It returns the gate's row, and the
-// identity that was last stored, which may be zero. It writes nothing to a store that it refuses, so a restore can fill that.
+// claimStore checks that the store belongs to this gate, and initialises it if it is empty. It returns the gate's row and
+// the last stored identity, which may be zero. It writes nothing to a store that it rejects, so that a restore can still
+// fill that store.
 func claimStore(ctx context.Context, s store, c Config, seen seenFile) (own gateRow, last identity, _ error) {
 	if err := checkNewStore(ctx, s, c); err != nil {
 		return own, last, err
@@ -37,6 +39,7 @@ func claimStore(ctx context.Context, s store, c Config, seen seenFile) (own gate
 	return own, last, err
 }
 
+// checkStoreRow compares the store's gate row with the configuration, and with the marker file of the gate's last run.
 func checkStoreRow(own gateRow, c Config, seen seenFile) error {
 	if err := checkFormat("the gate's store", own.Format, formatShapes); err != nil {
 		return err
@@ -47,7 +50,7 @@ func checkStoreRow(own gateRow, c Config, seen seenFile) error {
 			own.Provider, c.Provider)
 	case own.Restoring:
 		return errors.New("the restore into the gate's store did not finish: restore again")
-	case !seen.missingFrom(own) || seen.written/1e6 <= c.AcceptLoss.Unix():
+	case !seen.missingFrom(own) || seen.written/1e6 <= c.AcceptLoss.Unix(): // nothing is lost, or the loss is accepted
 		return nil
 	case own.Secret == nil && own.Restored != 0 && own.Migrated == 0: // the first start after a restore
 		return nil
@@ -60,10 +63,11 @@ func checkStoreRow(own gateRow, c Config, seen seenFile) error {
 
 const findStore = `Mount the data disk, correct the setting data or store, or run "dcann gate restore" with the newest backup`
 
-// maxProbes bounds the blobs that a start looks at.
+// maxProbes limits the number of blobs that a startup check examines.
 const maxProbes = 100
 
-// checkNewStore refuses an empty store beside blobs of this provider. That finds a missing disk which has the journal too.
+// checkNewStore rejects an empty store if the blob store has blobs of this provider. That detects a missing disk even if the
+// journal and its marker file were on the same disk.
 func checkNewStore(ctx context.Context, s store, c Config) error {
 	if used, err := s.read(ctx, keyGate, new(anyValue)); used || err != nil {
 		return err
@@ -86,8 +90,8 @@ func checkNewStore(ctx context.Context, s store, c Config) error {
 	}))
 }
 
-// checkFiles refuses a directory, a bucket or an upstream that would hide all files of the store. Single missing files
-// are damage, which stops no gate.
+// checkFiles rejects a directory, bucket or upstream setting under which all of the store's files would be missing. A few
+// missing files count as damage, and do not stop the gate.
 func checkFiles(ctx context.Context, s store, c Config) error {
 	now := c.Resolver.Now()
 	if folders, err := s.knownFolders(ctx); err != nil {
@@ -95,6 +99,7 @@ func checkFiles(ctx context.Context, s store, c Config) error {
 	} else if len(folders) > 0 && c.Upstream == nil {
 		return wrongStore(now, "the customers' files are at an upstream, but the setting upstream is empty. Set it again")
 	}
+	// One blob that exists is enough: it clears the error and ends the sample.
 	var verdict error
 	err := sampleFiles(ctx, s, func(f file) error {
 		if c.Blobs == nil {
@@ -120,8 +125,8 @@ func checkFiles(ctx context.Context, s store, c Config) error {
 	return verdict
 }
 
-// sampleFiles calls fn for the first files of the store, and then for one of each page, so that the sample has several
-// customers. It leaves out files that are known to be damaged, or whose loss the provider has accepted.
+// sampleFiles calls fn for the first files in the store, and then for one file in every pageSize, so that the sample covers
+// several customers. It skips files that are known to be damaged, or whose loss the provider has accepted.
 func sampleFiles(ctx context.Context, s store, fn func(file) error) error {
 	var accepted int64
 	if _, err := s.read(ctx, keyLoss, &accepted); err != nil {

@@ -16,9 +16,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// This file authenticates the requests that carry an access token. tokens.go issues the tokens.
+
 // caller is the sender of a request, before authentication.
 type caller struct {
-	authorization string // the header
+	authorization string // the Authorization header
 	from          limit.Source
 }
 
@@ -27,16 +29,16 @@ type client struct {
 	*party
 	token   bearer
 	account account
-	holder  bool
+	holder  bool // false for a grantee
 }
 
-// need says how recent the proof of a client's keys must be (DESIGN 7).
+// freshness says how recent the registry's proof of a client's keys must be (registry/DESIGN.md, section 7).
 type need int
 
 const (
-	lastProof   need = iota // for revoking and listing: the last keys that were proved, for a day
-	recentProof             // for her own data
-	newProof                // for a disclosure and a deposit: ask the registry now, if the budget allows
+	lastProof   need = iota // for revoking and listing: the last proved keys, up to KeepKeys old
+	recentProof             // for a holder's own data: a proof of at most maxProofAge
+	newProof                // for a disclosure or a deposit: ask the registry now, if the rate limit allows
 )
 
 // open verifies the token in an Authorization header. The error is errNoToken if the header has none.
@@ -49,7 +51,7 @@ func (tk *tokens) open(authorization string) (bearer, error) {
 	if err != nil || len(raw) < sha256.Size || !hmac.Equal(raw[:sha256.Size], mac(tk.secret, raw[sha256.Size:])) {
 		return bearer{}, grant.Errorf(vault.Unauthorised, "this vault did not issue the token: get a new one")
 	}
-	parts := strings.Split(string(raw[sha256.Size:]), " ") // the gate wrote it
+	parts := strings.Split(string(raw[sha256.Size:]), " ") // well formed, since the HMAC is valid
 	b := bearer{scope: vault.Scope(parts[0]), client: registry.ID(parts[1]), key: jws.Multikey(parts[2])}
 	b.expires, _ = strconv.ParseInt(parts[3], 10, 64)
 	if tk.now().Unix() >= b.expires {
@@ -70,12 +72,13 @@ func (tk *tokens) client(ctx context.Context, c caller, n need, scopes ...vault.
 	return tk.verify(ctx, c.from, n, b)
 }
 
-// verify checks that a token's key is still the client's.
+// verify checks that the client's record still lists the key with which the token was obtained.
 func (tk *tokens) verify(ctx context.Context, from limit.Source, n need, b bearer) (who *client, err error) {
 	who = &client{token: b, holder: b.scope == vault.ScopeHolder}
 	if _, err := tk.store.read(ctx, accounts+string(b.client), &who.account); err != nil {
 		return nil, err
 	}
+	// Get the record. It must not be older than the version that any gate has stored in the account.
 	if n == newProof && tk.parties.mayLookUp(from) {
 		who.party = tk.parties.afresh(ctx, b.client)
 	}
@@ -104,7 +107,8 @@ func (tk *tokens) verify(ctx context.Context, from limit.Source, n need, b beare
 	return who, nil
 }
 
-// lastKeys returns the newest keys that any gate of the provider has proved within KeepKeys.
+// lastKeys returns the newest keys that any gate of the provider has proved within KeepKeys. It falls back to the keys in
+// the account if this gate's own record is unproved or older.
 func lastKeys(p *party, a account, now time.Time) (grant.Party, error) {
 	keys := p.aged(KeepKeys, now)
 	err := refusalFor(keys)

@@ -11,28 +11,32 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// This file detects a rollback of the store and repairs it (DESIGN.md, "Rollbacks"). A rollback is a loss of committed
+// writes, as after a failover or a restored disk snapshot. The gate notices it by its stamps (stamps.go), records it in the
+// store, and replays its journal. Grants stay paused until every gate that was running has replayed its journal.
+
 const (
-	// noteEvery is how often an idle gate writes to its store. That shows whether it could store a revocation.
+	// heartbeatInterval is how often an idle gate writes to its store. The write shows that it could store a revocation.
 	noteEvery = 10 * time.Second
-	// journalInUse is how long after its last note a journal counts as in use.
+	// journalInUse is how long after its gate's last heartbeat a journal counts as in use.
 	journalInUse = time.Hour
-	// maxLost is the number of lost spans that a store keeps apart.
+	// maxLost is the number of lost time spans that a store keeps. Beyond it, the two oldest are merged.
 	maxLost = 16
 	// showLost is how long holders are shown a lost span.
 	showLost = 90 * 24 * time.Hour
-	// unreadable stands in rollbacks.Waiting for a journal that could not be replayed whole.
+	// unreadable replaces the id, in rollbacks.Waiting, of a journal that could not be replayed completely.
 	unreadable = "unreadable"
 )
 
-// rollbacks says what the store has lost, by restores and by going back.
+// rollbacks is the row that records what the store has lost through restores and rollbacks.
 type rollbacks struct {
 	Lost    [][2]int64       `cbor:",omitempty"` // spans of time, oldest first
-	Waiting map[string]int64 `cbor:",omitempty"` // the journals that were not yet replayed: since which restore
+	Waiting map[string]int64 `cbor:",omitempty"` // by id of a journal that is not yet replayed: the time of the restore
 
 	Incomplete int64 `cbor:",omitempty"` // the time of the last restore from a backup that lacked a journal
 }
 
-// lose adds a span that ends after all others.
+// addLostSpan adds a span that ends after all others, and merges it with the spans that it overlaps.
 func (r *rollbacks) lose(from, to int64) {
 	for last := len(r.Lost) - 1; last >= 0 && r.Lost[last][1] >= from; last-- {
 		from = min(from, r.Lost[last][0])
@@ -52,7 +56,7 @@ func (t *rows) rollbacks() (r rollbacks) {
 	return r
 }
 
-// waitingSince returns the last restore for which a journal is still awaited, or 0.
+// waitingSince returns the time of the latest restore for which a journal is not yet replayed, or 0.
 func (r rollbacks) waitingSince() (last int64) {
 	for _, since := range r.Waiting {
 		last = max(last, since)
@@ -60,12 +64,12 @@ func (r rollbacks) waitingSince() (last int64) {
 	return last
 }
 
-// holdsSince returns the last time at which the store may have lost an undelete for good, or 0. Nothing is purged for
-// KeepDeleted after that.
+// purgeHoldStart returns the last time at which the store may have lost an undelete that no replay has repaired, or 0.
+// Nothing is purged from the trash for KeepDeleted after that time.
 func (r rollbacks) holdsSince() int64 { return max(r.waitingSince(), r.Incomplete) }
 
-// lostOf returns the recent spans in which the holder of these places may have lost writes. A holder without places
-// gets all of them, since her places may be what was lost.
+// lostSpansFor returns the recent spans in which the holder of these places may have lost writes. A holder without places
+// gets all spans, since the places themselves may have been lost.
 func (r rollbacks) lostOf(hers []place, now time.Time) (all []vault.Span) {
 	for _, span := range r.Lost {
 		from := time.Unix(span[0], 0).UTC()
@@ -78,7 +82,8 @@ func (r rollbacks) lostOf(hers []place, now time.Time) (all []vault.Span) {
 	return all
 }
 
-// check compares, and notes how far the store has the journal. The error says that no revocation can be stored.
+// check verifies the store, retries pending endings, and writes a heartbeat if one is due. An error means that the gate
+// cannot store revocations.
 func (gd *guard) check(ctx context.Context) (warnings []string, _ error) {
 	err := gd.inTurn(ctx, func() error {
 		if err := gd.compare(ctx); err != nil {
@@ -104,7 +109,8 @@ func (gd *guard) check(ctx context.Context) (warnings []string, _ error) {
 	return warnings, nil
 }
 
-// compare replays the journal if the store may lack some of it. The caller has the turn.
+// verify checks the store for a rollback, and replays the journal if the store may lack entries. It loops until a pass finds
+// nothing to repair. The caller holds checkLock.
 func (gd *guard) compare(ctx context.Context) error {
 	for {
 		doubt := gd.doubt()
@@ -116,7 +122,7 @@ func (gd *guard) compare(ctx context.Context) error {
 		var stopped map[string]int64
 		err := gd.stamps.store.view(ctx, func(t *rows) error {
 			behind = gd.stamps.behind(t, seen)
-			t.get(keyGate, &own) // before the rollbacks, which change with it
+			t.get(keyGate, &own) // read before keyRollbacks, which is written together with it
 			t.get(keyRollbacks, &past)
 			t.get(reached+gd.journal.id, &offset)
 			stopped = t.stoppedGates()
@@ -135,10 +141,10 @@ func (gd *guard) compare(ctx context.Context) error {
 		case behind:
 			gd.doubts.Add(1)
 			err = gd.wentBack(ctx, seen, known)
-		case gd.unreplayed || waited && gd.journal.file != nil:
+		case gd.unreplayed || waited && gd.journal.file != nil: // at startup, or after a rollback
 			gd.doubts.Add(1)
 			err = gd.catchUp(ctx, offset, waited)
-		default:
+		default: // the store is up to date
 			gd.stopped = stopped
 			gd.follow(own.Restored, past)
 			gd.settled.Store(doubt)
@@ -150,7 +156,7 @@ func (gd *guard) compare(ctx context.Context) error {
 	}
 }
 
-// follow takes over what the store says of its restores.
+// adoptRestoreState updates the gate's in-memory state from the store's record of restores.
 func (gd *guard) follow(restored int64, past rollbacks) {
 	if _, known := gd.stamps.snapshot(); known != restored {
 		gd.stamps.forget(nil, restored)
@@ -168,8 +174,8 @@ func (gd *guard) follow(restored int64, past rollbacks) {
 	}
 }
 
-// wentBack notes in the store that it counts as restored, and that it waits for the journals in use. known is the
-// last restore that this gate has seen.
+// recordRollback records in the store that it was rolled back, and which journals must be replayed. seen are the stamps that
+// the store lacks. known is the time of the last restore that this gate knows of.
 func (gd *guard) wentBack(ctx context.Context, seen []int64, known int64) error {
 	var own gateRow
 	var from int64
@@ -223,7 +229,8 @@ func (gd *guard) awaitJournals(t *rows, past *rollbacks, restored int64) (lostSi
 	return lostSince
 }
 
-// catchUp replays the journal from an offset. If the store waited for that, it then waits no longer.
+// catchUp replays the journal from a byte offset. waited says that rollbacks.Waiting lists this journal, and catchUp then
+// removes it from there.
 func (gd *guard) catchUp(ctx context.Context, offset int64, waited bool) error {
 	size, err := gd.journal.size()
 	if err != nil {
@@ -236,7 +243,7 @@ func (gd *guard) catchUp(ctx context.Context, offset int64, waited bool) error {
 		gd.trouble = "the journal is older than the store: make a backup now, because restoring an earlier one could undo revocations"
 	}
 	changed, err := gd.replay(ctx, gd.own(), gd.journal.after(offset))
-	gd.state.Store(new(*gd.state.Load()))
+	gd.state.Store(new(*gd.state.Load())) // a new pointer makes concurrent reads retry
 	unread, damaged := errors.AsType[*lineError](err)
 	if damaged {
 		gd.trouble = "the journal has a line that cannot be read: make a backup now, and then start with a new journal"
@@ -270,13 +277,13 @@ func (gd *guard) catchUp(ctx context.Context, offset int64, waited bool) error {
 	return nil
 }
 
-// storeHeld gives the store the endings that it has failed to take.
+// flushPending writes the pending endings, which are in the journal but which the store failed to save.
 func (gd *guard) storeHeld(ctx context.Context) error {
 	for name, how := range gd.held.Range {
 		if _, err := replayEnding(ctx, gd.own(), how.(ending)); err != nil {
 			return err
 		}
-		gd.state.Store(new(*gd.state.Load())) // a request may have read the row before
+		gd.state.Store(new(*gd.state.Load())) // a concurrent request may have read the old row, and must retry
 		gd.held.Delete(name)
 	}
 	return nil
@@ -289,8 +296,8 @@ func (gd *guard) hasPending() bool {
 	return false
 }
 
-// note writes into the store that the journal is in use, and up to which byte the store has it. replayed is set right
-// after a replay, and changes the rollbacks in the same update.
+// heartbeat records in the store that the journal is in use, and up to which byte the store has its entries. replayed is not
+// nil right after a replay: it edits the rollbacks row in the same transaction.
 func (gd *guard) note(ctx context.Context, replayed func(*rollbacks)) error {
 	gd.dirty.Store(false)
 

@@ -39,11 +39,12 @@ type Config struct {
 	Trust    resolver.Trust
 	Resolver resolver.Options
 
-	// Outage is the greatest age of a proof under which a grant still allows reading, while a country cannot
-	// be reached. Default 1 hour; 5 minutes to 12 hours.
+	// Outage is the maximum age of a proof under which a grant still allows reading, while a country's registry is
+	// unreachable. Default 1 hour; 5 minutes to 12 hours.
 	Outage time.Duration
 
-	// The gate does not close these.
+	// Rows stores the gate's state. File contents go to Blobs, or to the existing server Upstream. The gate closes none of
+	// them.
 	Rows     storage.Rows
 	Blobs    storage.Blobs
 	Upstream *upstream.Vault
@@ -51,32 +52,32 @@ type Config struct {
 	// Revocations is the path of the gate's journal, which gets each revocation, deletion and block. Put it on another
 	// disk than Rows, and give each gate its own: New refuses a journal that another gate has open. The gate also
 	// writes two small files, with ".seen" and ".lock" after that name.
-	// Without a journal, the gate does not notice a store that has gone back, and Restore pauses all grants.
+	// Without a journal, the gate cannot detect a rollback of its store, and Restore pauses all grants.
 	Revocations string
 
 	// AcceptLoss lets the gate serve although its stores lack data from before this time: see ErrWrongStore. It deletes
-	// nothing, and later data is guarded as before. The store remembers it. It must not be in the future.
+	// nothing, and a later loss is still detected. The store remembers it. It must not be in the future.
 	AcceptLoss time.Time
 
 	// Invitations lets only passports with an invitation get their first place.
 	Invitations bool
 
-	// Price and Terms stand in the gate's metadata, and wallets show them to people who choose a vault. Price is "free",
-	// or such as "2.50 EUR/month" or "20 EUR/year". Terms is an https URL. The gate collects no money.
+	// Price and Terms are published in the gate's metadata, and wallets show them when a person chooses a vault. Price is
+	// "free", or such as "2.50 EUR/month" or "20 EUR/year". Terms is an https URL. The gate collects no money.
 	Price, Terms string
 
-	// KeepGrants is how long after its expiry a grant is kept, with its receipts. At least a day. Default: for good.
+	// KeepGrants is how long after its expiry a grant is kept, with its receipts. At least a day. Default: forever.
 	KeepGrants time.Duration
 
-	// ReadOnly refuses each write that the journal does not get, so that Migrate loses none. Holders can read and revoke.
-	// A company's read is refused if it needs a new receipt.
+	// ReadOnly rejects every write that is not also written to the journal, so that Migrate loses nothing. Holders can read
+	// and revoke. A company's read is rejected if it needs a new receipt.
 	ReadOnly bool
 
-	// NoNotices turns off the notices that the gate posts to companies. They then learn of revocations when they ask.
+	// NoNotices turns off the notices that the gate posts to companies. They then learn of revocations by polling.
 	NoNotices bool
 
-	// NoticeTransport reaches the domains of companies. The default is fetch.NewTransport(nil): public addresses and
-	// https alone. If the provider and the company are of test countries, http://localhost:PORT is reached in any case.
+	// NoticeTransport sends notices to the domains of companies. The default is fetch.NewTransport(nil), which allows only
+	// https and public addresses. If provider and company are in test countries, http://localhost:PORT is always allowed.
 	NoticeTransport http.RoundTripper
 
 	// HasRoom reports whether uploads may go on. Use it to keep disk space free for receipts and revocations.
@@ -85,8 +86,8 @@ type Config struct {
 
 	Limits Limits
 
-	// TrustedProxies are the networks whose X-Forwarded-For is believed. LimitLoopback applies the limits for
-	// addresses to programs on this machine, too.
+	// TrustedProxies are the networks whose X-Forwarded-For header is trusted. LimitLoopback applies the per-address rate
+	// limits to clients on this machine, too.
 	TrustedProxies []netip.Prefix
 	LimitLoopback  bool
 
@@ -98,22 +99,21 @@ type Config struct {
 	OnAnswer func(route string, status int, reason grant.Reason, took time.Duration)
 }
 
-// Limits bound what one passport, one grant or one address may use. A field that is 0 has its value in
-// DefaultLimits.
+// Limits bound what one passport, one grant or one IP address may use. A field that is 0 takes its value from DefaultLimits.
 type Limits struct {
-	// For a passport. Including deleted data that can still be brought back, it may have twice as much. With an
-	// upstream, the gate does not enforce Files and Bytes.
+	// Per passport. Live data and the trash together may be twice as much. With an upstream, the gate does not enforce Files
+	// and Bytes.
 	Places, Files, Bytes int64
 
-	Grants   int64 // live ones of a passport
-	Deposits int64 // of a passport in a day
+	Grants   int64 // live grants per passport
+	Deposits int64 // grants deposited per passport and day
 
-	FileBytes int64 // of one file
+	FileBytes int64 // per file
 
-	AppendFiles, AppendBytes int64 // of one grant in its life
+	AppendFiles, AppendBytes int64 // per grant, over its lifetime
 
-	RequestsPerSecond float64 // of an address; negative for no limit
-	LookupsPerSecond  float64 // of an address: requests that make the gate ask a registry at once; likewise
+	RequestsPerSecond float64 // per address; negative for no limit
+	LookupsPerSecond  float64 // requests per address that make the gate query a registry; negative for no limit
 }
 
 // DefaultLimits returns the limits of a gate that has no others.
@@ -122,14 +122,14 @@ func DefaultLimits() Limits {
 		AppendFiles: 1000, AppendBytes: 100 << 20, RequestsPerSecond: 1000, LookupsPerSecond: 5}
 }
 
-// The times of a gate.
+// Lifetimes and maximum ages.
 const (
 	DefaultOutage = time.Hour
 	TokenLife     = 5 * time.Minute
-	KeepDeleted   = 4 * day // longer than the three days in which a thief's operations can be undone
+	KeepDeleted   = 4 * day // time in the trash; longer than the three days in which a thief's operations can be undone
 	KeepKeys      = day     // how long the last proved keys allow revoking and listing
 
-	// fresh is the greatest age of a proof for anything new, and for a holder's own data.
+	// maxProofAge is the maximum age of a proof for creating anything, and for a holder's access to their own data.
 	fresh = proof.MaxAge
 
 	day       = 24 * time.Hour
@@ -139,7 +139,7 @@ const (
 // readOnly is Config.ReadOnly.
 type readOnly bool
 
-// check returns the refusal of a write, if the gate is read-only.
+// check returns the error for a write if the gate is read-only, and nil otherwise.
 func (r readOnly) check() error {
 	if !r {
 		return nil
@@ -148,7 +148,7 @@ func (r readOnly) check() error {
 		Detail: "the vault is read-only during maintenance: holders can only read and revoke. Try again later"}
 }
 
-// complete checks c, and fills in the defaults.
+// complete validates c, and fills in the defaults.
 func (c *Config) complete() error {
 	if _, err := registry.ParseID(string(c.Provider)); err != nil {
 		return fmt.Errorf("provider: %w", err)
@@ -199,7 +199,7 @@ var (
 	termsForm = regexp.MustCompile(`^(https://[a-z0-9][a-z0-9.:-]*([/?#][!#-;=?-\[\]-~]{0,255})?)?$`)
 )
 
-// CheckOffer checks the forms of Config.Price and Config.Terms. Both may be empty.
+// CheckOffer validates the syntax of Config.Price and Config.Terms. Both may be empty.
 func CheckOffer(price, terms string) error {
 	switch {
 	case !priceForm.MatchString(price):

@@ -15,31 +15,34 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// contents are the files of all places: the gate's own (stored.go), or those of a vault behind it (proxied.go).
-// The caller has authorised the request. read and write take a ResponseWriter because http.ServeContent and the
-// proxy stream to one.
+// fileBackend stores the files of all places (the folders of the holders' strands). There are two implementations: the
+// gate's own blobs (backend_blob.go), and an existing server behind the gate (backend_upstream.go).
+//
+// The caller has authorised the request. read and write take a ResponseWriter, because http.ServeContent and the proxy
+// stream to one.
 type contents interface {
-	// read answers a GET or HEAD, to w.
+	// read answers a GET or HEAD.
 	read(w http.ResponseWriter, r *http.Request, at target) error
-	// list returns a page of the gate's own listing of a folder.
+	// list returns a page of a folder's listing, in the gate's format.
 	list(ctx context.Context, at target, q selection) (vault.Listing, error)
-	// exact reports false if reading the target could give a file or folder with another name, as at an upstream that
-	// ignores case. For an absent target it may report either.
+	// hasExactName reports false if reading the target could return a file or folder with another name, as at an upstream
+	// that ignores case. For a target that does not exist, either result is allowed.
 	exact(ctx context.Context, at target) (bool, error)
-	// write answers a holder's PUT or DELETE of a file, to w. body is nil for a DELETE.
+	// write answers a holder's PUT or DELETE of a file. body is nil for a DELETE.
 	write(w http.ResponseWriter, r *http.Request, at target, body *upload) error
-	// add stores a new file, and keeps it only if commit succeeds. commit runs in an update under the holder's lock.
+	// add stores a new file, and keeps it only if commit succeeds. commit runs in a transaction under the holder's lock.
 	add(ctx context.Context, at target, body *upload, commit func(*rows) error) error
-	// remove removes a file for good, with its deleted versions.
+	// remove removes a file permanently, including its versions in the trash.
 	remove(ctx context.Context, at target) error
-	// clear is called when a place was deleted.
+	// clearPlace is called after the place at path was deleted.
 	clear(ctx context.Context, path string) error
-	// has reports whether there is a file, or a folder with something in it, under exactly this name.
+	// has reports whether a file or a non-empty folder exists under exactly this name.
 	has(ctx context.Context, at target) (bool, error)
+	// isEmpty reports whether a place has no files.
 	isEmpty(ctx context.Context, p place) (bool, error)
 }
 
-// cursorOf returns the cursor of a request for a page.
+// parseCursor returns the query parameter "after" of a paginated request.
 func cursorOf(r *http.Request) (string, error) {
 	after := r.URL.Query().Get("after")
 	if len(after) > vault.MaxSegment+1 {
@@ -49,11 +52,11 @@ func cursorOf(r *http.Request) (string, error) {
 	return after, nil
 }
 
-// selection chooses a page from the items of a folder.
+// listQuery selects a page from the items of a folder.
 type selection struct {
 	after, prefix string
-	most          int                    // items; 0 for a whole page
-	shows         func(name string) bool // nil for all
+	most          int                    // number of items; 0 for a full page
+	shows         func(name string) bool // a filter; nil for all items
 }
 
 func (q selection) has(name string) bool {
@@ -98,7 +101,7 @@ func writeListing(w http.ResponseWriter, l vault.Listing) error {
 	return err
 }
 
-// failureOf returns the error for a status with which the contents have refused a request.
+// errorForStatus converts an HTTP error status from a backend into the error for the client.
 func failureOf(status int) error {
 	reason := vault.ReasonOf(status)
 	if status/100 == 4 {

@@ -12,7 +12,10 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Customer is a passport that has had a place, as its provider sees it. With an upstream, the gate knows no sizes of files.
+// This file has the provider's operations on customers: invite, list, change, block, purge and erase.
+
+// Customer is the provider's view of a passport that has, or had, a place (a strand's folder) in this vault. With an
+// upstream, the gate does not know the sizes of files.
 type Customer struct {
 	Passport registry.ID `json:"passport"`
 	Alias    string      `json:"alias"` // stands for the passport in the log
@@ -21,20 +24,20 @@ type Customer struct {
 	Since  time.Time `json:"since,omitzero"`
 	Away   []Absence `json:"away,omitzero"` // oldest first
 
-	// Unchecked says that Each could not prove her passport, so she may have left unnoticed.
+	// Unchecked is true if Each could not get a proof for the passport, so the customer may have left unnoticed.
 	Unchecked bool `json:"unchecked,omitzero"`
 
 	Places       int64 `json:"places"`
 	Grants       int64 `json:"grants"` // live or paused
 	Files        int64 `json:"files"`
 	Bytes        int64 `json:"bytes"`
-	DeletedBytes int64 `json:"deletedBytes"` // of what she can still bring back
+	DeletedBytes int64 `json:"deletedBytes"` // in the trash
 
 	Months []Usage `json:"months"` // oldest first; a month without traffic and without data is absent
 }
 
-// StatusIn returns the status for the bill of a month, such as 2026-07. An active customer, or one who has left, counts as
-// left if she was away for that whole month, and as active otherwise.
+// StatusIn returns the status for the bill of a month, such as 2026-07. A customer with the status active or left counts as
+// left if they were away for that whole month, and as active otherwise.
 func (c Customer) StatusIn(month string) string {
 	if c.Status != "active" && c.Status != "left" {
 		return c.Status
@@ -49,7 +52,8 @@ func (c Customer) StatusIn(month string) string {
 	return "active"
 }
 
-// Customers has a provider's operations on its customers. A refusal is a *grant.Error with a reason of package vault.
+// Customers has a provider's operations on its customers. A rejected operation returns a *grant.Error with a reason of
+// package vault.
 type Customers struct {
 	store       store
 	invitations *invitationSet
@@ -87,8 +91,8 @@ func errNoCustomer(passport registry.ID) error {
 	return grant.Errorf(vault.NotFound, "%.80s has never had a folder at this vault, or was erased", passport)
 }
 
-// Each calls fn for each customer in the order of passports, and stops at the first error. The traffic of sibling
-// gates is up to a minute old. It first asks the registries which customers have closed their passports or moved away.
+// Each calls fn for each customer in the order of passports, and stops at the first error. It first asks the registries
+// which customers have closed their passports or moved away. The traffic of other gates is up to a minute old.
 func (cs *Customers) Each(ctx context.Context, fn func(Customer) error) error {
 	unchecked, err := findDepartures(ctx, cs.store, cs.parties)
 	saveErr := cs.meter.save(ctx)
@@ -148,7 +152,7 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 	return c, err
 }
 
-// Change calls edit with a customer's profile, and stores the result. A quota below what she keeps deletes nothing.
+// Change calls edit with a customer's profile, and stores the result. A quota below the current usage deletes nothing.
 func (cs *Customers) Change(ctx context.Context, passport registry.ID, edit func(*Profile)) error {
 	return cs.update(ctx, passport, func(t *rows, _ account) error {
 		row := t.customer(passport)
@@ -158,7 +162,7 @@ func (cs *Customers) Change(ctx context.Context, passport registry.ID, edit func
 	})
 }
 
-// update runs fn under the lock of a customer.
+// update runs fn in a transaction under the customer's lock. It fails if the passport is not a customer.
 func (cs *Customers) update(ctx context.Context, passport registry.ID, fn func(*rows, account) error) error {
 	return cs.store.update(ctx, passport, func(t *rows) error {
 		a := t.account(passport)
@@ -180,7 +184,7 @@ func (cs *Customers) block(ctx context.Context, passport registry.ID, blocked bo
 			kind = actBlock
 		}
 		counter := t.record(passport, cs.now(), act{kind: kind, subject: alias(string(passport))})
-		a = t.account(passport)
+		a = t.account(passport) // recordEntry has changed it
 		a.Blocked = blocked
 		a.BlockAct = counter
 		t.putAccount(passport, a)
@@ -188,8 +192,9 @@ func (cs *Customers) block(ctx context.Context, passport registry.ID, blocked bo
 	})
 }
 
-// Purge removes for good what a customer has deleted or overwritten until now, which frees her quota. No route does
-// this, because a thief with her device could then destroy her data. A restore with the journal purges the same versions again.
+// Purge permanently removes the versions that a customer has deleted or overwritten so far, which frees quota. It has no
+// HTTP route, because a thief with the customer's device could then destroy the data. A restore with the journal purges the
+// same versions again.
 func (cs *Customers) Purge(ctx context.Context, passport registry.ID) error {
 	if err := cs.readOnly.check(); err != nil {
 		return err
@@ -197,6 +202,7 @@ func (cs *Customers) Purge(ctx context.Context, passport registry.ID) error {
 	if _, err := cs.read(ctx, passport); err != nil {
 		return err
 	}
+	// Ids in the trash begin with the time of the deletion.
 	began := timeKey(cs.now().Add(time.Microsecond))
 	err := each(ctx, cs.store, deletedOf+string(passport)+"/", func(id string, _ anyValue) error {
 		if id >= began {
@@ -212,18 +218,19 @@ func (cs *Customers) Purge(ctx context.Context, passport registry.ID) error {
 	return err
 }
 
-// Erase ends a customer's grants, and removes her places, files, deleted versions, grants, receipts, profile and usage for
-// good. It deletes her orphans, and her folders at an upstream. A restore with the journal erases her again. After a failure she stays
-// blocked, and Sweep finishes the erase.
+// Erase ends a customer's grants, and permanently removes their places, files, trash, grants, receipts, profile and usage.
+// It also deletes their orphans, and their folders at an upstream. A restore with the journal erases the customer again.
+// After a failure the customer stays blocked, and Sweep finishes the erase.
 //
-// Each gate has its own cache of records. So call Erase at every gate: known is false if the stores had nothing of her.
+// Each gate has its own cache of records, so call Erase at every gate. known is false if the stores had no data of the
+// customer.
 func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known bool, _ error) {
 	err := cs.update(ctx, passport, func(t *rows, a account) error {
 		if a.Erasing {
 			return nil
 		}
 		now := cs.now()
-		if a.BlockAct != 0 { // or else a replay would block her if she joins again
+		if a.BlockAct != 0 { // otherwise a replay would block the customer after they join again
 			t.record(passport, now, act{kind: actUnblock, subject: alias(string(passport))})
 		}
 		counter := t.record(passport, now, act{kind: actErase, subject: t.customer(passport).alias(passport)})
@@ -252,7 +259,7 @@ func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known boo
 	return known, errors.Join(forgetErr, sweepErr)
 }
 
-// finishErase does nothing unless Erase has begun.
+// finishErase removes the data of a customer whom Erase has marked as erasing. For any other passport it does nothing.
 func (cs *Customers) finishErase(ctx context.Context, passport registry.ID) error {
 	var a account
 	var hers []place

@@ -19,18 +19,20 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
+// This file checks blobs against the size and digest in their rows, and keeps the list of damaged files.
+
 // DamagedFile is a file whose content a gate has found missing or changed.
 type DamagedFile struct {
 	Passport registry.ID `json:"passport"`
 	Path     string      `json:"path"`             // of the place
 	Name     string      `json:"name"`             // of the file
-	Deleted  bool        `json:"deleted,omitzero"` // it is a version that could be brought back
+	Deleted  bool        `json:"deleted,omitzero"` // it is a version in the trash
 	Blob     string      `json:"blob"`             // its name in the directory of files or in the bucket
 	Why      string      `json:"why"`              // missing, unreadable, size or digest
 	Since    time.Time   `json:"since"`
 }
 
-// flaw says what is wrong with a blob.
+// damageKind is an error that says what is wrong with a blob.
 type flaw string
 
 const (
@@ -45,7 +47,8 @@ func (f flaw) Error() string {
 		flawSize: "its size has changed", flawDigest: "its content has changed"}[f]
 }
 
-// asFlaw turns the error of one blob into its flaw. It returns other errors, such as an outage, as they are.
+// asDamage converts an error that concerns a single blob into a damageKind. It returns other errors, such as an outage,
+// unchanged.
 func asFlaw(err error) error {
 	switch {
 	case errors.Is(err, storage.ErrNotFound):
@@ -56,20 +59,20 @@ func asFlaw(err error) error {
 	return err
 }
 
-// mark is the row about a damaged file. It counts only while the file's row names the same blob.
+// damageMark is the row that marks a file as damaged. It applies only while the file's row still refers to Blob.
 type mark struct {
 	Blob  string
 	Why   flaw
 	Since int64
 }
 
-// version is a file, or a deleted file that can be brought back.
+// fileVersion is a live file, or a file in the trash. decodeVersion sets only File for a live one.
 type version struct {
 	key string // of its row
 	deleted
 }
 
-// versionIn returns the file in a row, if it has one.
+// decodeVersion decodes a row of a live or deleted file. It reports false for any other row.
 func versionIn(key string, value []byte) (v version, ok bool) {
 	v.key = key
 	if strings.HasPrefix(key, deletedOf) {
@@ -85,13 +88,15 @@ func versionIn(key string, value []byte) (v version, ok bool) {
 	return v, true
 }
 
-// version returns the file in the row with this key, if that still names the blob, and its holder.
+// version returns the file in the row with this key, and its holder. It reports false if the row is gone, or refers to
+// another blob.
 func (t *rows) version(key, blob string) (v version, holder registry.ID, ok bool) {
 	value, found := t.bytes(key)
 	v, ok = versionIn(key, value)
 	if !found || !ok || v.File.Blob != blob {
 		return v, "", false
 	}
+	// Split the route into the place's path and the file's name.
 	route := strings.TrimPrefix(key, files)
 	if v.Name != "" {
 		route = v.Path + "/" + v.Name
@@ -106,16 +111,16 @@ func (t *rows) version(key, blob string) (v version, holder registry.ID, ok bool
 	return v, holder, true
 }
 
-// damages checks blobs against their rows, and keeps the list of damaged files.
+// damageTracker checks blobs against their rows, and keeps the list of damaged files.
 type damages struct {
 	store store
 	blobs storage.Blobs
 	now   func() time.Time
 	log   *slog.Logger
-	count atomic.Int64 // of marks; those of sibling gates count from the next recount
+	count atomic.Int64 // damaged files; recount adds the marks that other gates have made
 }
 
-// checkedFirst is the size up to which a file's digest is checked before its first byte leaves.
+// maxPreverifiedSize is the size up to which a file's digest is verified before its first byte is sent.
 const checkedFirst = 256 << 10
 
 func (d *damages) openBlob(ctx context.Context, f file) (io.ReadSeekCloser, error) {
@@ -126,7 +131,8 @@ func (d *damages) openBlob(ctx context.Context, f file) (io.ReadSeekCloser, erro
 	return content, asFlaw(err)
 }
 
-// checked returns the content of an open blob after the checks that a read can afford. The error may be a flaw.
+// verifyForRead checks an open blob as far as a read can afford: a small file by its digest, a large one by its size. It
+// returns the content. The error may be a damageKind.
 func (f file) checked(content io.ReadSeeker) (io.ReadSeeker, error) {
 	if f.Size < 0 || f.Size > checkedFirst {
 		size, err := content.Seek(0, io.SeekEnd)
@@ -153,7 +159,7 @@ func (f file) compare(size int64, sum []byte) error {
 	return nil
 }
 
-// copy writes a whole blob to w, and returns its SHA-256. The error may be a flaw.
+// copy writes a whole blob to w, verifies it, and returns its SHA-256. The error may be a damageKind.
 func (d *damages) copy(ctx context.Context, w io.Writer, f file, buffer []byte) ([]byte, error) {
 	content, err := d.openBlob(ctx, f)
 	if err != nil {
@@ -172,8 +178,8 @@ type writerFunc func([]byte) (int, error)
 
 func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
 
-// note marks the file in a row as damaged. It returns false if the file was replaced or removed meanwhile. If the
-// store fails, it only logs that: the damage will be found again.
+// markDamaged marks the file in a row as damaged. It returns false if the file was replaced or removed meanwhile. It only
+// logs a failure of the store, because the damage will be found again.
 func (d *damages) note(ctx context.Context, key, blob string, why flaw) (current bool) {
 	var v version
 	var known mark
@@ -203,7 +209,7 @@ func (d *damages) unmark(ctx context.Context, key string) error {
 	return d.store.update(ctx, registry.ID(marks), func(t *rows) error { t.delete(marks + key); return nil })
 }
 
-// each calls fn for every marked file, and deletes the marks of files that were replaced or removed.
+// each calls fn for every damaged file. It deletes the marks of files that were replaced or removed.
 func (d *damages) each(ctx context.Context, fn func(version, DamagedFile) error) error {
 	return each(ctx, d.store, marks, func(key string, m mark) error {
 		var v version

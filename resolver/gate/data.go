@@ -10,7 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// dataHandlers answer the requests for files and folders.
+// dataHandlers answer the HTTP requests for files and folders: from their holder, from a company with a grant, or from
+// anyone under an open grant.
 type dataHandlers struct {
 	access   *access
 	tokens   *tokens
@@ -41,7 +42,7 @@ func (h *dataHandlers) serve(c *call, route string) error {
 	return h.ownData(c, route, reading)
 }
 
-// ownData answers a holder. She reads and writes her places whatever their state.
+// ownData answers a holder's request for their own files. The place need not be in the holder's record yet.
 func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	who, err := h.tokens.client(c.r.Context(), c.caller(), recentProof, vault.ScopeHolder)
 	if err != nil {
@@ -52,7 +53,8 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	if err != nil {
 		return err
 	}
-	// An earlier wallet's move writes both spellings of a name, and must not replace one with the other.
+	// Only a read, or a write that asks for it, finds a name under another Unicode normalisation. An earlier wallet's move
+	// writes both forms of a name, and one must not overwrite the other.
 	if reading || c.r.Header.Get(vault.HeaderSpelling) == "any" {
 		if at, err = spell(c.r.Context(), h.contents, at); err != nil {
 			return err
@@ -64,7 +66,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		return err
 	}
 	w := &transfer{call: c}
-	if !reading && h.moves.upstream { // an upstream does not write under the holder's lock, so check before and after
+	if !reading && h.moves.upstream { // an upstream does not write under the holder's lock, so check before and after the write
 		if err := writable(); err != nil {
 			return err
 		}
@@ -102,7 +104,8 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	return body.result(w.result(err))
 }
 
-// readDeleted answers GET dcann/deleted/{id}. A holder fetches a deleted file with it after its place has moved away.
+// readDeleted answers GET dcann/deleted/{id}. It lets a holder fetch a file from the trash after its place has moved to
+// another vault.
 func (h *dataHandlers) readDeleted(c *call, id string) error {
 	ctx := c.r.Context()
 	who, err := h.tokens.client(ctx, c.caller(), recentProof, vault.ScopeHolder)
@@ -130,6 +133,7 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 	return w.result(err)
 }
 
+// readGranted answers a read under a grant, and writes its receipt.
 func (h *dataHandlers) readGranted(c *call, name grant.Name, key jws.Multikey, route string) error {
 	ctx := c.r.Context()
 	a, err := h.access.allow(ctx, name, key, grant.Read, containing(route))
@@ -151,7 +155,7 @@ func (h *dataHandlers) readOpen(c *call, route string) error {
 	})
 }
 
-// read sends a file or a listing. begin runs before the first byte of a successful answer.
+// read sends a file or a listing under a grant. begin runs before the first byte of a successful response.
 func (h *dataHandlers) read(c *call, a *allowed, route string, begin func() error) error {
 	c.holder = a.row.Content.Iss
 	at, err := targetOf(a.row.Content.Iss, a.facts.Path, route)
@@ -170,7 +174,7 @@ func (h *dataHandlers) read(c *call, a *allowed, route string, begin func() erro
 	return w.result(h.contents.read(w, c.r, at))
 }
 
-// appendGranted answers any request under a grant that is not a read.
+// appendGranted answers any request under a grant that is not a read. Only a POST can succeed.
 func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey, route string) error {
 	ctx := c.r.Context()
 	action := grant.Append

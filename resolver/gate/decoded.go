@@ -7,24 +7,24 @@ import (
 	"sync/atomic"
 )
 
-// Each request for data reads the same few rows, and decoding them costs more than reading them.
+// Each data request reads the same few rows, and decoding them costs more than reading them, so decoded rows are cached.
 const (
 	decodedSlots = 1 << 12
 	decodedBytes = 2 << 10 // a larger row is decoded each time
 )
 
-// decodedRows caches the decoded values of recent rows. It is indexed by a row's bytes and not by its key, so it
-// cannot be out of date. A new row evicts the row in its slot.
+// rowCache caches the decoded values of recently read rows. It is indexed by a hash of a row's value and not by its key, so
+// it cannot be stale. A new row evicts the row in its slot.
 type decodedRows struct {
 	seed  maphash.Seed
 	slots [decodedSlots]atomic.Pointer[decodedRow]
 	log   *slog.Logger // may be nil
 }
 
-// damaged logs a row that cannot be believed.
+// logDamaged logs a row that cannot be decoded or fails its checksum.
 func (d *decodedRows) damaged(key string, err error) {
 	if d != nil && d.log != nil {
-		parts := strings.SplitN(key, "/", 3) // the rest may be the name of a file
+		parts := strings.SplitN(key, "/", 3) // the rest of the key may be a file name, which must not be logged
 		d.log.Error("a row of the store is damaged: the gate denies all access that depends on it",
 			"row", strings.Join(parts[:min(len(parts), 2)], "/"), "error", err)
 	}
@@ -35,7 +35,7 @@ type decodedRow struct {
 	value any
 }
 
-// recall is get for rows that are read often. The slices in v are shared, and must not be changed.
+// getCached is like txn.get, but uses the cache. The slices in v are shared, and must not be modified.
 func recall[V any](t *rows, key string, v *V) bool {
 	value, ok := t.bytes(key)
 	if !ok {

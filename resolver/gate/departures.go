@@ -12,18 +12,22 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Absence is a time in which a customer had left: she had no place here, her passport named none of her places, or it was closed.
+// This file tracks when customers have left the vault and come back, so that the provider does not bill the months between.
+
+// Absence is a period in which a customer had left: they had no place (a strand's folder) here, their passport listed none
+// of their places, or the passport was closed.
 type Absence struct {
 	From time.Time `json:"from"`
-	To   time.Time `json:"to,omitzero"` // zero unless she has come back
+	To   time.Time `json:"to,omitzero"` // zero while the customer is away
 }
 
 // maxAbsences is how many of a customer's latest absences the store keeps.
 const maxAbsences = 24
 
+// away reports whether the customer's latest absence has not ended.
 func (c customerRow) away() bool { return len(c.Away) > 0 && c.Away[len(c.Away)-1][1] == 0 }
 
-// noteAway notes that a customer has left at a time, or has come back, unless her row says so already.
+// setAway records that a customer left or came back at a time. It does nothing if the row says so already.
 func (t *rows) noteAway(holder registry.ID, away bool, at time.Time) {
 	c := t.customer(holder)
 	switch last := len(c.Away) - 1; {
@@ -37,15 +41,15 @@ func (t *rows) noteAway(holder registry.ID, away bool, at time.Time) {
 	t.put(customerOf+string(holder), c)
 }
 
-// notePlaceGone notes that a customer has left, if that was her last place.
+// markAwayIfNoPlaces records that a customer has left, if they have no place any more.
 func (t *rows) notePlaceGone(holder registry.ID, at time.Time) {
 	if t.account(holder).Live.Places == 0 {
 		t.noteAway(holder, true, at)
 	}
 }
 
-// absences returns the times in which a customer had left. An earlier release did not note when her last place went. That
-// counts as the start of her last month with any usage.
+// absences returns the periods in which a customer had left. An earlier release did not record when the last place was
+// deleted. In that case the absence begins with the customer's last month that has any usage.
 func (c customerRow) absences(a account, months []Usage) (all []Absence) {
 	for _, span := range c.Away {
 		all = append(all, Absence{timeOrZero(span[0]), timeOrZero(span[1])})
@@ -61,8 +65,9 @@ func (c customerRow) absences(a account, months []Usage) (all []Absence) {
 	return append(all, Absence{From: timeOrZero(from)})
 }
 
-// findDepartures resolves the customers who have places. A holder can close her passport or move a strand without a word to
-// this gate. It returns the passports that could not be proved, whose customers stay as they are.
+// findDepartures looks up every customer with a place in the registry, and updates their absences. A holder can close the
+// passport or move a strand without telling this gate. It returns the set of passports that could not be proved, whose
+// customers are left unchanged.
 func findDepartures(ctx context.Context, s store, ps *parties) (unchecked *sync.Map, _ error) {
 	var lookups errgroup.Group
 	var unreachable sync.Map // of countries
@@ -95,7 +100,7 @@ func findDepartures(ctx context.Context, s store, ps *parties) (unchecked *sync.
 	return unchecked, errors.Join(err, lookups.Wait())
 }
 
-// findPatiently asks a registry up to three times, because many lookups can meet its rate limit.
+// findWithRetries asks a registry up to three times, because many lookups in a row can hit its rate limit.
 func (ps *parties) findPatiently(ctx context.Context, id registry.ID) *party {
 	for try := 1; ; try++ {
 		p := ps.find(ctx, id, true)
@@ -108,7 +113,8 @@ func (ps *parties) findPatiently(ctx context.Context, id registry.ID) *party {
 	}
 }
 
-// noteRecord notes whether a customer's proved record still leads to this vault. A place without a strand yet counts as in use.
+// updateAbsence records whether a customer's proved record still points to this vault. A place that has no strand yet counts
+// as in use.
 func noteRecord(ctx context.Context, s store, holder *party, now time.Time) error {
 	at := holder.updated
 	if at.Unix() <= 0 { // an erased passport has no history

@@ -7,7 +7,10 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// of returns the state of a grant after the ending.
+// This file applies the ending of a grant (a revocation or a replacement) to the rows. Requests and journal replays share
+// it.
+
+// applyTo returns a grant's state d as it is after the ending.
 func (how ending) of(d grant.Deposit) grant.Deposit {
 	d.Stopped = grant.Revoked
 	if how.Successor != "" {
@@ -18,7 +21,7 @@ func (how ending) of(d grant.Deposit) grant.Deposit {
 	return d
 }
 
-// applyEnding marks a grant as revoked or replaced, unless it has ended. The caller stores the row.
+// applyEnding marks a grant as revoked or replaced, unless it has ended already. The caller stores the row.
 func (t *rows) applyEnding(how ending, row *grantRow) {
 	if !row.ended() {
 		t.release(how.Grant, row)
@@ -26,7 +29,8 @@ func (t *rows) applyEnding(how ending, row *grantRow) {
 	}
 }
 
-// release takes a grant that is about to end out of its holder's quota, the open grants and the subscribers.
+// releaseGrant removes a grant that is about to end from its holder's quota, and from the indexes of open grants and
+// subscribers.
 func (t *rows) release(name grant.Name, row *grantRow) {
 	if row.Content.Iss == "" || !row.counts() {
 		return
@@ -44,8 +48,8 @@ func (t *rows) release(name grant.Name, row *grantRow) {
 	}
 }
 
-// replayEnding ends a grant, and leaves its receipt to Sweep. A grant that the store lacks gets a row, so that it
-// cannot be deposited again.
+// replayEnding applies an ending from the journal, and schedules its receipt for Sweep. A grant that is not in the store
+// gets a row, so that it cannot be deposited again.
 func replayEnding(ctx context.Context, s store, how ending) (changed bool, _ error) {
 	var row grantRow
 	key := grants + string(how.Grant)
@@ -61,7 +65,7 @@ func replayEnding(ctx context.Context, s store, how ending) (changed bool, _ err
 		t.applyEnding(how, &row)
 		t.put(key, row)
 		if known {
-			t.schedule(time.Unix(1, 0), workReceipt, string(how.Grant))
+			t.schedule(time.Unix(1, 0), workReceipt, string(how.Grant)) // due at once
 		}
 		return nil
 	})

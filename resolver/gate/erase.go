@@ -11,23 +11,24 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// keepEndings is how long a company still finds its receipts after their holder was erased. They name no passport, and
-// the last one tells the company that the grant has ended.
+// keepEndings is how long a company can still list its receipts after their holder was erased. The receipts contain no
+// passport, and the last one tells the company that the grant has ended.
 const keepEndings = 30 * day
 
-// alias stands in the journal for one time as a customer. So a replay never erases a customer who has joined again.
+// alias returns the hash that stands in the journal for one period as a customer. A customer who joins again gets a new
+// alias, so a replay of the old erase does not affect them.
 func (c customerRow) alias(passport registry.ID) string {
 	return alias(string(passport), "since", strconv.FormatInt(c.Since, 10))
 }
 
-// erasure removes all rows of one customer. It never touches an upstream, and can be repeated after a failure.
+// erasure removes all rows of one customer. It never contacts an upstream, and can be repeated after a failure.
 type erasure struct {
 	store  store
 	trash  *trash
 	now    func() time.Time
 	holder registry.ID
 
-	replayed bool // she may have joined again since, and her orphans of that time must stay
+	replayed bool // the customer may have joined again since, and orphans of that later period must stay
 }
 
 func (e erasure) run(ctx context.Context) error {
@@ -90,7 +91,8 @@ func (e erasure) update(ctx context.Context, fn func(*rows)) error {
 	return e.store.update(ctx, e.holder, func(t *rows) error { fn(t); return nil })
 }
 
-// dropSome removes a page of her rows, and reports whether it has found any. It adds the paths of her places to paths.
+// dropBatch removes one batch of the customer's rows: first grants, then places, then the trash and the lists. It reports
+// whether it found any. It appends the paths of the places to paths.
 func (e erasure) dropSome(t *rows, paths *[]string) bool {
 	her := string(e.holder) + "/"
 	if some := scan[anyValue](t, grantsOf+her, "", page); len(some) > 0 {
@@ -124,8 +126,8 @@ func (e erasure) dropSome(t *rows, paths *[]string) bool {
 	return t.deleteSome(receiptsOf + her)
 }
 
-// isGrantee reports whether the receipts of an identifier are those of others' grants. A provider can give a company a place
-// by mistake, and then erase it.
+// isGrantee reports whether an identifier's receipts belong to grants that others gave to it. An erase must keep such
+// receipts: a provider can give a company a place by mistake, and then erase it.
 func (t *rows) isGrantee(id registry.ID) bool {
 	var text string
 	var row grantRow
@@ -137,8 +139,8 @@ func (t *rows) isGrantee(id registry.ID) bool {
 	return err == nil && t.get(grants+string(r.Grant), &row) && row.Content.Grantee.ID == id
 }
 
-// stripGrant ends a grant, and leaves only what names no passport: the grantee, the expiry, and how the grant has ended.
-// That tells the grantee of the ending, and refuses a second deposit. retention removes it later.
+// stripGrant ends a grant, and keeps only the fields that identify no passport: the grantee, the expiry and the ending. They
+// tell the grantee that the grant has ended, and prevent a second deposit. retention removes the row later.
 func (e erasure) stripGrant(t *rows, name grant.Name) {
 	var row grantRow
 	var signed grantTexts
@@ -160,6 +162,8 @@ func (e erasure) stripGrant(t *rows, name grant.Name) {
 	t.delete(grantsOf + string(e.holder) + "/" + key)
 }
 
+// dropAccount deletes the account, its usage and the jobs with these keys. It schedules the removal of orphans, and the
+// wiping of the store's free pages.
 func (e erasure) dropAccount(t *rows, work []string) {
 	her := string(e.holder)
 	orphans := Alias(e.holder)
@@ -180,7 +184,8 @@ func (e erasure) dropAccount(t *rows, work []string) {
 	t.schedule(e.now(), workWipe, "")
 }
 
-// rewindScrub takes the scrub back to the start of its kind of rows, if its position has this prefix.
+// rewindScrub resets the scrub's saved position if it has this prefix, because that key identifies the erased customer. The
+// scrub restarts at the first row of the same type.
 func (t *rows) rewindScrub(prefix string) {
 	if at := (scrubRow{}); t.get(keyScrub, &at) && strings.HasPrefix(at.After, prefix) {
 		at.After = prefix[:2]

@@ -10,7 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// fileSet finds and changes the files of places, in whichever contents the gate has.
+// fileSet has the file operations that are the same for both backends: locating a file, appending one under a grant, and
+// removing one for the provider.
 type fileSet struct {
 	store    store
 	contents contents
@@ -33,8 +34,8 @@ func (fs *fileSet) locate(ctx context.Context, holder registry.ID, route string)
 	return at, err
 }
 
-// append stores a grantee's upload under a new name, which it makes up if name is empty. The second check and the receipt
-// share one update under the holder's lock.
+// append stores a grantee's upload as a new file, and generates the name if name is empty. The grant is checked again in the
+// same transaction that writes the receipt, under the holder's lock.
 func (fs *fileSet) append(ctx context.Context, a *allowed, name string, body *upload) (at target, receipt string, _ error) {
 	l := fs.limits
 	usedUp := grant.Errorf(vault.Quota, "a grant may add at most %d files with %d bytes in total", l.AppendFiles, l.AppendBytes)
@@ -79,7 +80,7 @@ func (fs *fileSet) append(ctx context.Context, a *allowed, name string, body *up
 	return at, receipt, err
 }
 
-// remove removes the file at a route for good, in any holder's place.
+// remove permanently removes the file at a route, in any holder's place.
 func (fs *fileSet) remove(ctx context.Context, route string) error {
 	var at target
 	route = strings.TrimPrefix(route, "/")

@@ -12,18 +12,19 @@ import (
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
-// upstreamFolders tells an upstream without its disk from an upstream without files. The store notes each place whose
-// folder the gate has seen. An upstream that has none of those folders is not the one that the gate had.
+// upstreamFolders detects an upstream server that has lost its disk, which otherwise looks like one with no files. The store
+// records each place (a strand's folder) that the gate has seen at the upstream. If the upstream has none of these folders,
+// it is the wrong store.
 type upstreamFolders struct {
 	vault *upstream.Vault
 	store store
 	now   func() time.Time
 }
 
-// maxFolders bounds the folders that one check asks for. It usually ends at the first.
+// maxFolders limits the folders that one check requests. The check usually ends at the first, which exists.
 const maxFolders = 16
 
-// knownFolders returns some folders that the upstream should have.
+// knownFolders returns up to maxFolders folders that the upstream should have.
 func (s store) knownFolders(ctx context.Context) (some []string, _ error) {
 	err := s.view(ctx, func(t *rows) error {
 		accepted := t.acceptedLoss()
@@ -33,7 +34,7 @@ func (s store) knownFolders(ctx context.Context) (some []string, _ error) {
 				break
 			}
 			for _, e := range next {
-				// An earlier release deletes a place, and leaves this row.
+				// Check the place too: an earlier release deletes a place without deleting this row.
 				var p place
 				after = e.key
 				if e.value > accepted && t.get(places+e.key, &p) && p.Deleted == "" {
@@ -46,8 +47,8 @@ func (s store) knownFolders(ctx context.Context) (some []string, _ error) {
 	return some, err
 }
 
-// verify returns ErrWrongStore if the upstream has lost the folders. Call it before a write, and before the gate believes
-// that something is absent.
+// verify returns ErrWrongStore if the upstream has none of the known folders. Call it before a write, and before trusting
+// the upstream's answer that something does not exist.
 func (u upstreamFolders) verify(ctx context.Context) error {
 	for {
 		known, err := u.store.knownFolders(ctx)
@@ -73,8 +74,8 @@ func (u upstreamFolders) verify(ctx context.Context) error {
 
 const lostFolders = "the upstream lacks the customers' folders. Mount its disk, or correct the setting upstream"
 
-// note brings the row of a place up to date, unless that already says what the caller expects. It ignores failures: the
-// next request tries again.
+// recordFolder asks the upstream whether it has a place's folder, and records the answer. It skips the request if the store
+// already says what the caller expects. It ignores failures, because the next request tries again.
 func (u upstreamFolders) note(ctx context.Context, at target, expected bool) {
 	var known bool
 	var folder string
@@ -102,16 +103,16 @@ func (u upstreamFolders) note(ctx context.Context, at target, expected bool) {
 	})
 }
 
-// noteFirst looks for the folders of the first places, which an earlier release has not noted.
+// recordFirstFolders records the folders of the first few places. It is for stores of earlier releases, which recorded none.
 func (u upstreamFolders) noteFirst(ctx context.Context) {
 	var first []entry[place]
-	_ = u.store.view(ctx, func(t *rows) error { first = scan[place](t, places, "", maxFolders); return nil }) // as in note
+	_ = u.store.view(ctx, func(t *rows) error { first = scan[place](t, places, "", maxFolders); return nil }) // ignored, as in recordFolder
 	for _, e := range first {
 		u.note(ctx, target{holder: e.value.Holder, path: e.value.Path}, true)
 	}
 }
 
-// Check implements storage.Checker, also for a gate without an upstream.
+// Check implements storage.Checker. It reports nothing for a gate without an upstream.
 func (u upstreamFolders) Check(ctx context.Context) ([]string, error) {
 	if u.vault == nil {
 		return nil, nil
@@ -126,7 +127,8 @@ func (u upstreamFolders) Check(ctx context.Context) ([]string, error) {
 	return nil, err
 }
 
-// failed marks an error of the vault behind the gate. A refusal stays as it is.
+// wrapUpstreamError marks an error as a failure of the upstream. It keeps nil and a *grant.Error, which is meant for the
+// client.
 func failed(err error) error {
 	switch refusal, refused := errors.AsType[*grant.Error](err); {
 	case err == nil:

@@ -9,13 +9,16 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// storeFormat keeps grants with shapes or subscribe, and places with mappedPrefix, out of a store that a gate of an earlier
-// release may use. That gate would ignore shapes and since, count no changes, and use the wrong folder. It refuses to start
-// on a store with formatShapes.
+// storeFormat manages the format version of the store, which gates newer features: grants with shapes or subscribe, and
+// places with mappedPrefix.
+//
+// A gate of an earlier release that shares the store would ignore shapes and since, count no changes, and use the wrong
+// folder. Such a gate refuses to start on a store with formatShapes, so the features are allowed only once the store has
+// that version.
 type storeFormat struct {
 	store     store
 	exclusive bool        // no other gate can have the store open
-	raised    atomic.Bool // the store was seen with formatShapes
+	raised    atomic.Bool // caches that the store has formatShapes
 }
 
 func (s store) format(ctx context.Context) (int, error) {
@@ -24,13 +27,13 @@ func (s store) format(ctx context.Context) (int, error) {
 	return own.Format, err
 }
 
-// offersShapes reports whether the gate takes such grants. It asks a shared store until that is raised, since
-// the provider raises it through any one gate.
+// offersShapes reports whether the gate accepts grants with shapes or subscribe. It reads a shared store on every call until
+// the version is raised, because the provider may raise it through another gate.
 func (f *storeFormat) offersShapes(ctx context.Context) (bool, error) {
 	if f.exclusive || f.raised.Load() {
 		return true, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, time.Second) // the metadata must come also while the store is down
+	ctx, cancel := context.WithTimeout(ctx, time.Second) // the metadata route must answer even while the store is down
 	defer cancel()
 	found, err := f.store.format(ctx)
 	if found >= formatShapes {
@@ -39,7 +42,7 @@ func (f *storeFormat) offersShapes(ctx context.Context) (bool, error) {
 	return found >= formatShapes, err
 }
 
-// admit prepares the store for a grant, or refuses that.
+// admit checks that the store's format supports the permission p, and raises the format if necessary.
 func (f *storeFormat) admit(ctx context.Context, p grant.Permission) error {
 	switch {
 	case len(p.Shapes) > 0:
@@ -50,8 +53,8 @@ func (f *storeFormat) admit(ctx context.Context, p grant.Permission) error {
 	return nil
 }
 
-// require raises the store, or says what the vault lacks. A single gate raises its store only when it must, so its
-// provider can go back to an earlier release until then.
+// require raises the format, or returns an error that says the vault cannot yet do feature. A single gate raises its format
+// only when a feature needs it, so that the provider can downgrade until then.
 func (f *storeFormat) require(ctx context.Context, lacks string) error {
 	switch offered, err := f.offersShapes(ctx); {
 	case err != nil:
@@ -63,6 +66,7 @@ func (f *storeFormat) require(ctx context.Context, lacks string) error {
 	return f.raise(ctx)
 }
 
+// raise sets the store's format version to formatShapes, unless it is that high already.
 func (f *storeFormat) raise(ctx context.Context) error {
 	if found, err := f.store.format(ctx); err != nil || found >= formatShapes {
 		return err

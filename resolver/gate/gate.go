@@ -15,12 +15,12 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// Gate is the handler of a vault. It is safe for concurrent use.
+// Gate is the HTTP handler of a vault. It is safe for concurrent use.
 type Gate struct {
 	config Config
 	now    func() time.Time
 	store  store
-	secret []byte // of tokens; the same at all gates of the provider
+	secret []byte // the HMAC key of tokens; the same at all gates of the provider
 
 	guard     *guard
 	format    *storeFormat
@@ -42,8 +42,8 @@ type Gate struct {
 	stopped sync.WaitGroup
 }
 
-// New returns a gate, and begins its background work. It asks no registry: until the provider's record is
-// proved for the first time, the gate answers 503. Call Close.
+// New returns a gate, and starts its background work. It does not wait for a registry: until the provider's record is proved
+// for the first time, the gate answers 503. The caller must call Close.
 //
 // The error is ErrWrongStore if the stores lack the data that the gate had.
 func New(ctx context.Context, c Config) (*Gate, error) {
@@ -61,6 +61,7 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 		g.store.noticing = newTasks()
 	}
 	g.assemble()
+	// With the identity from its last run, the gate can serve before the registry answers.
 	if last.Issuer != "" && last.Key == c.Key.Public().Multikey() {
 		g.provider.self.Store(&last)
 	}
@@ -100,7 +101,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 	})
 }
 
-// startNews begins to count changes, and to send notices.
+// startNews starts the goroutines that count file changes for subscribers, and send notices to companies.
 func (g *Gate) startNews(ctx context.Context) {
 	g.stopped.Go(func() { g.store.counting.serve(ctx, g.news.countMarked) })
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.news.countAll) })
@@ -116,8 +117,8 @@ func (g *Gate) startNews(ctx context.Context) {
 	})
 }
 
-// openStore opens the journal, checks that the stores are the gate's own, and replays what the store lacks. It returns
-// the identity that was last stored.
+// openStore opens the journal, runs the startup checks of the stores, and replays the entries that the store lacks. It
+// returns the gate's last stored identity.
 func (g *Gate) openStore(ctx context.Context) (identity, error) {
 	c := g.config
 	j, err := openJournal(c.Revocations, c.Log)
@@ -143,10 +144,12 @@ func (g *Gate) openStore(ctx context.Context) (identity, error) {
 		err := r.run(ctx, lines)
 		return r.endings + r.rest, err
 	}
-	if _, err := g.guard.check(ctx); err != nil { // as with a full store; no company is served before the replay
+	// The gate starts even if this fails, as on a full store. It serves no company until the replay has succeeded.
+	if _, err := g.guard.check(ctx); err != nil {
 		c.Log.Error("the gate is not ready", "error", err)
 	}
-	if err := checkFiles(ctx, g.store, c); err != nil { // after the replay, which drops the rows of files that are gone for good
+	// Check the files after the replay, which drops the rows of files that were removed permanently.
+	if err := checkFiles(ctx, g.store, c); err != nil {
 		return last, errors.Join(err, g.guard.close())
 	}
 	return last, nil
@@ -225,7 +228,7 @@ func (g *Gate) features() (all []vault.Feature) {
 	return all
 }
 
-// every does work now, and again after each pause.
+// every runs work now, and again after each pause, until ctx is cancelled. It logs failures.
 func (g *Gate) every(ctx context.Context, pause time.Duration, work func(context.Context) error) {
 	for {
 		if err := work(ctx); err != nil && ctx.Err() == nil {
@@ -262,8 +265,8 @@ func (g *Gate) Issuer() string {
 	return ""
 }
 
-// Ready returns an error if the gate can answer nothing, or can store no revocation. Otherwise it returns a warning
-// for each thing that the gate cannot do now. Holders can still revoke then, so it should stay in service.
+// Ready returns an error if the gate cannot answer any request, or cannot store a revocation. Otherwise it returns a warning
+// for each thing that the gate cannot do now. With warnings holders can still revoke, so the gate should stay in service.
 func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
 	warnings, err := g.guard.check(ctx)
 	if err != nil {

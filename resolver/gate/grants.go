@@ -12,7 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// grantSet keeps the grants. It takes deposits, lists grants, and ends them (revoke.go).
+// grantSet manages the grants. It accepts deposits (a holder uploads a signed grant), lists grants, and ends them
+// (revoke.go).
 type grantSet struct {
 	store    store
 	format   *storeFormat
@@ -25,7 +26,7 @@ type grantSet struct {
 	limits   Limits
 }
 
-// deposit stores a holder's grant, and returns its first receipt. known is true if the grant was here already.
+// deposit stores a holder's grant, and returns its first receipt. known is true if the grant was stored already.
 func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *party,
 	given *grant.Grant) (receipt string, known bool, err error) {
 	switch {
@@ -82,7 +83,7 @@ func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder 
 	if err != nil {
 		return d, nil, err
 	}
-	provider, _ := gs.provider.record(ctx) // Check says what is wrong with it
+	provider, _ := gs.provider.record(ctx) // grant.Check reports an inactive or unproved provider
 	f := grant.Facts{Now: now, Deposit: grant.Deposit{Time: now.Unix(), Key: key.Key}, Holder: holder.Party,
 		Provider: provider.aged(fresh, now)}
 	check := func(resolve func(context.Context, registry.ID) *party) error {
@@ -129,7 +130,7 @@ func (gs *grantSet) grantedPlaces(ctx context.Context, holder *party, given *gra
 	return all, err
 }
 
-// add stores a grant that was checked, and returns its first receipt.
+// add stores a validated grant if the holder's quota allows it, and returns its first receipt.
 func (gs *grantSet) add(t *rows, given *grant.Grant, d grant.Deposit, holder, grantee *party) (string, error) {
 	name := string(given.Name)
 	a := t.account(holder.id)
@@ -144,9 +145,9 @@ func (gs *grantSet) add(t *rows, given *grant.Grant, d grant.Deposit, holder, gr
 	switch {
 	case a.Blocked:
 		return "", errBlocked
-	case given.LinksAlone() && len(t.placesOf(holder.id)) == 0: // she was erased since the check
+	case given.LinksAlone() && len(t.placesOf(holder.id)) == 0: // the holder was erased since checkDeposit
 		return "", errNotYours
-	case t.get(texts+name, new(anyValue)): // its row is lost, and may have said that it has ended
+	case t.get(texts+name, new(anyValue)): // the grant's state row is lost, and may have recorded a revocation
 		return "", grant.Errorf(grant.Revoked, "this vault has lost the state of the grant, "+
 			"and cannot tell whether it was revoked: issue a new grant")
 	case a.Grants > l.Grants && !gs.replacesLive(t, given, a):
@@ -154,6 +155,7 @@ func (gs *grantSet) add(t *rows, given *grant.Grant, d grant.Deposit, holder, gr
 	case a.Deposits > l.Deposits:
 		return "", grant.Errorf(vault.Quota, "a passport may deposit at most %d grants a day here: try again tomorrow", l.Deposits)
 	}
+	// Mark the places as used, and add the grant to the indexes.
 	for _, path := range given.Paths {
 		p, ok := t.placeOf(holder.id, path)
 		if !ok {
@@ -175,6 +177,7 @@ func (gs *grantSet) add(t *rows, given *grant.Grant, d grant.Deposit, holder, gr
 	if given.Allows(grant.Subscribe) {
 		t.subscribe(given.Name, &given.Content)
 	}
+	// Store the keys of both parties, so that they can revoke during an outage of the registry.
 	a.prove(holder)
 	t.putAccount(holder.id, a)
 	if grantee != nil {
@@ -191,7 +194,7 @@ func (gs *grantSet) add(t *rows, given *grant.Grant, d grant.Deposit, holder, gr
 	return receipt, err
 }
 
-// replacesLive reports whether a grant renews a live one. A holder at her quota can still do that.
+// replacesLive reports whether a grant replaces a live one. That is allowed even if the holder's quota of grants is full.
 func (gs *grantSet) replacesLive(t *rows, given *grant.Grant, a account) bool {
 	if given.Replaces == "" || a.Grants > 2*gs.limits.Grants {
 		return false
@@ -204,13 +207,14 @@ func (gs *grantSet) replacesLive(t *rows, given *grant.Grant, a account) bool {
 	return old.counts() && given.Succeeds(given.Replaces, &old.Content) == nil
 }
 
-// confirm answers a repeated deposit with the first receipt. It also resumes a paused grant.
+// confirm answers a repeated deposit with the first receipt. It also resumes a grant that a restore or a rollback has
+// paused.
 func (gs *grantSet) confirm(t *rows, given *grant.Grant, row grantRow) (string, error) {
-	if row.Deposit.Stopped == grant.Paused {
+	if row.Deposit.Stopped == grant.Paused { // paused by a restore without a journal
 		row.Deposit.Stopped = ""
 		t.put(grants+string(given.Name), row)
 	}
-	if gs.guard.deposit(given.Name, &row).Stopped == grant.Paused {
+	if gs.guard.deposit(given.Name, &row).Stopped == grant.Paused { // paused by a rollback
 		if err := gs.receipts.noteRestore(t, given.Name, &row); err != nil {
 			return "", err
 		}

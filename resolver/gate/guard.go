@@ -14,10 +14,11 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// guard keeps what takes access away final (DESIGN 7). It stands between the gate's parts and the store. It appends
-// their acts to the journal, and lets nothing rest on a store that may have gone back. compare.go has its comparison.
+// rollbackGuard keeps revocations and deletions in force even if the store is rolled back, that is, loses committed writes
+// (registry/DESIGN.md, section 7). It wraps the store for the rest of the gate. It appends each transaction's entries to the
+// journal, and delays reads and writes until the store is verified. rollback.go has the verification.
 type guard struct {
-	storage.Rows // the store itself
+	storage.Rows // the underlying store
 
 	journal   *journal
 	stamps    *stamps
@@ -27,34 +28,35 @@ type guard struct {
 	log       *slog.Logger
 	readOnly  bool
 
-	// The store is believed while settled has reached doubts plus the store's connections.
+	// The store is trusted while verified >= generation(). Each suspected rollback increments invalidations.
 	doubts, settled atomic.Uint64
 
-	state atomic.Pointer[restoreState] // replaced whenever what was read before may be wrong
-	held  sync.Map                     // grant.Name to ending: in the journal, but the store has not taken it
-	dirty atomic.Bool                  // something was written, or failed to be, since the last note
+	state atomic.Pointer[restoreState] // replaced by a new pointer whenever earlier reads may be wrong
+	held  sync.Map                     // grant.Name to grantEnding: in the journal, but the store failed to save it
+	dirty atomic.Bool                  // an update has run or failed since the last heartbeat
 
-	replaced atomic.Bool // the last comparison has found another store
+	replaced atomic.Bool // the last verification found a different store
 
 	mu     sync.Mutex
-	copied []string // the rows of workJournal whose acts are in the journal
+	copied []string // keys of jobJournal rows whose entries are in the journal; the next heartbeat deletes them
 
-	turn chan struct{} // taken for a comparison; guards the fields below
-	// unreplayed is set until the first replay. unstamped is set meanwhile if the file of stamps was missing.
+	turn chan struct{} // a mutex with a timeout, held during a verification; guards the fields below
+	// needsReplay is true until the first replay. stampsMissing is true until then if the marker file had no usable stamps.
 	unreplayed, unstamped bool
 	noted                 time.Time
 	trouble               string           // a warning about the journal, until the next start
-	stopped               map[string]int64 // stoppedGates at the last comparison
+	stopped               map[string]int64 // the result of stoppedGates at the last verification
 	closing               bool
 }
 
-// restoreState is what requests need to know of the store's restores.
+// restoreState is what requests need to know about the store's restores and rollbacks.
 type restoreState struct {
-	restored int64 // the time of the last; 0 if never
-	paused   int64 // a grant is paused unless its receipts know of this restore
+	restored int64 // the time of the last one; 0 if there was none
+	paused   int64 // a grant is paused if its grantRow.Restored is older than this time
 }
 
-// newGuard takes over the journal. last is what the gate has seen in its last run, maybe on another store.
+// newGuard returns a guard that owns the journal j. last is the marker file of the gate's last run, which may have been on
+// another store.
 func newGuard(ctx context.Context, s store, c Config, j *journal, own gateRow, last seenFile) (*guard, error) {
 	gd := &guard{
 		Rows:    s.Rows,
@@ -78,13 +80,13 @@ func newGuard(ctx context.Context, s store, c Config, j *journal, own gateRow, l
 		return nil, err
 	}
 	switch {
-	case last.store == own.id():
+	case last.store == own.id(): // the same store as in the last run
 		gd.stamps.resume(last.stamps)
 		gd.stamps.restored = last.restored
-	case !used:
+	case !used: // another store, without customers
 		gd.unstamped = true
 		last.written = 0
-	case last.missingFrom(own): // the provider has chosen an older store. It lacks these stamps, so holders learn of the loss
+	case last.missingFrom(own): // an older store that the provider has accepted; the missing stamps make it count as a rollback
 		gd.stamps.resume(last.stamps)
 	default:
 		gd.unstamped = true
@@ -97,8 +99,8 @@ func newGuard(ctx context.Context, s store, c Config, j *journal, own gateRow, l
 	return gd, nil
 }
 
-// close notes how far the store has the journal, so that the next start has nothing to replay, and that the gate
-// has stopped.
+// close writes a last heartbeat, which records a clean stop and the journal's offset. The next start then has nothing to
+// replay.
 func (gd *guard) close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), turnTime)
 	defer cancel()
@@ -108,6 +110,8 @@ func (gd *guard) close() error {
 	return errors.Join(gd.stamps.close(), gd.journal.close())
 }
 
+// generation returns a number that rises whenever the store may have been rolled back: with each invalidation, and with each
+// new connection to a database server.
 func (gd *guard) doubt() uint64 {
 	if gd.reconnect == nil {
 		return gd.doubts.Load()
@@ -118,9 +122,10 @@ func (gd *guard) doubt() uint64 {
 var errComparing = &grant.Error{Reason: vault.Unavailable, RetryAfter: 2 * time.Second,
 	Detail: "the vault is comparing its store with its journal; try again later"}
 
-// turnTime is how long a request waits for a comparison that another has begun.
+// checkLockTimeout is how long a request waits for a verification that another goroutine is running.
 const turnTime = 5 * time.Second
 
+// withCheckLock runs fn while it holds checkLock.
 func (gd *guard) inTurn(ctx context.Context, fn func() error) error {
 	select {
 	case gd.turn <- struct{}{}:
@@ -133,7 +138,7 @@ func (gd *guard) inTurn(ctx context.Context, fn func() error) error {
 	}
 }
 
-// settle returns once the store has been compared since the last reason for doubt.
+// ensureVerified verifies the store, unless it has been verified in the current generation.
 func (gd *guard) settle(ctx context.Context) error {
 	doubt := gd.doubt()
 	if gd.settled.Load() >= doubt {
@@ -147,7 +152,8 @@ func (gd *guard) settle(ctx context.Context) error {
 	})
 }
 
-// believe runs read, and runs it again if it may have seen a store that had gone back.
+// readVerified runs read, and then makes sure that the store is verified. It runs read again if that may have seen a
+// rolled-back store.
 func (gd *guard) believe(ctx context.Context, read func() error) error {
 	for {
 		before := gd.state.Load()
@@ -161,8 +167,8 @@ func (gd *guard) believe(ctx context.Context, read func() error) error {
 	}
 }
 
-// deposit returns the state of a grant. It adds what the row does not say: an ending that the store has not taken,
-// and the pause after the store has gone back.
+// effectiveDeposit returns the state of a grant, including what its row does not show: a pending ending, and the pause after
+// a rollback.
 func (gd *guard) deposit(name grant.Name, row *grantRow) grant.Deposit {
 	d := row.Deposit
 	if how, ok := gd.held.Load(name); ok && !row.ended() {
@@ -174,8 +180,8 @@ func (gd *guard) deposit(name grant.Name, row *grantRow) grant.Deposit {
 	return d
 }
 
-// hold makes an ending count at this gate, although the store has failed to take it. It reports whether the ending
-// is in the journal.
+// addPending enforces an ending at this gate although the store failed to save it. It reports whether the ending was written
+// to the journal.
 func (gd *guard) hold(how ending) bool {
 	if gd.journal.file == nil {
 		return false
@@ -188,7 +194,7 @@ func (gd *guard) hold(how ending) bool {
 	return err == nil
 }
 
-// View is that of the store, unless another store has taken its place.
+// View implements storage.Rows. It fails if the store was replaced while the gate ran.
 func (gd *guard) View(ctx context.Context, fn func(storage.Reader) error) error {
 	if gd.replaced.Load() {
 		return errStoreReplaced
@@ -198,9 +204,10 @@ func (gd *guard) View(ctx context.Context, fn func(storage.Reader) error) error 
 
 var errDoubt = errors.New("the gate cannot use its store until it has checked the store for a rollback")
 
-// Update is that of the store. It runs fn only on a store that has been compared, and appends fn's acts afterwards.
+// Update implements storage.Rows. It runs fn only on a verified store, and appends fn's entries to the journal after the
+// commit.
 func (gd *guard) Update(ctx context.Context, fn func(storage.Tx) error) error {
-	for range 100 { // a growing pool of connections gives many reasons for doubt in a row
+	for range 100 { // a growing connection pool raises the generation many times in a row
 		if err := gd.settle(ctx); err != nil {
 			return err
 		}
@@ -214,6 +221,8 @@ func (gd *guard) Update(ctx context.Context, fn func(storage.Tx) error) error {
 	return errComparing
 }
 
+// updateOnce is one attempt of Update. It returns errUnverified or errRolledBack, without running fn, if the store must be
+// verified first.
 func (gd *guard) updateOnce(ctx context.Context, fn func(storage.Tx) error) error {
 	believed := func(tx storage.Tx) error {
 		if gd.settled.Load() < gd.doubt() {
@@ -248,13 +257,14 @@ func (gd *guard) updateOnce(ctx context.Context, fn func(storage.Tx) error) erro
 	return nil
 }
 
-// ownRows is the store for the guard's own updates, which wait for no comparison and record no acts.
+// internalRows is the store for the guard's own updates. They do not wait for a verification, and add no journal entries.
 type ownRows struct {
 	storage.Rows
 	stamps *stamps
 }
 
 func (r ownRows) Update(ctx context.Context, fn func(storage.Tx) error) error {
+	// The wrapper hides the type *stampedTx from txn.queueEntry.
 	return r.stamps.update(ctx, 0, func(tx *stampedTx) error { return fn(struct{ storage.Tx }{tx}) })
 }
 
