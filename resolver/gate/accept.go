@@ -36,10 +36,12 @@ func (ar *acceptor) accept(ctx context.Context, holder *party, p *place) error {
 	if in == nil || !in.Public {
 		return nil
 	}
+
 	for _, s := range holder.strands {
 		if s.Digest != in.Digest || s.Accepted || s.Withheld == registry.Withdrawn {
 			continue
 		}
+
 		if err := ar.provider.requireActive(ctx); err != nil {
 			return err
 		}
@@ -49,6 +51,7 @@ func (ar *acceptor) accept(ctx context.Context, holder *party, p *place) error {
 				Detail: "the vault has stored the strand, but could not confirm it to the registry: try again"}
 		}
 	}
+
 	return nil
 }
 
@@ -56,12 +59,14 @@ func (ar *acceptor) accept(ctx context.Context, holder *party, p *place) error {
 func (ar *acceptor) submit(ctx context.Context, holder *party, strand registry.Digest) error {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
+
 	by := ar.provider.signer()
 	statement, err := registry.AcceptanceContent{Iss: by.ID, Sub: holder.id, Strand: strand, Accepted: new(true),
 		Iat: ar.now().Unix()}.Sign(by.Key, by.KeyID)
 	if err != nil {
 		return err
 	}
+
 	home, err := ar.registryOf(ctx, holder.home)
 	if err != nil {
 		return err
@@ -70,6 +75,7 @@ func (ar *acceptor) submit(ctx context.Context, holder *party, strand registry.D
 		_, err = home.Submit(ctx, []byte(statement.Compact()))
 		return err
 	}
+
 	// A registry in another country also needs a proof of the provider's record.
 	own, err := ar.registryOf(ctx, by.ID.Country())
 	if err != nil {
@@ -92,6 +98,7 @@ func (ar *acceptor) registryOf(ctx context.Context, country registry.Country) (*
 	if len(r.Nodes) == 0 {
 		return nil, errors.New("the gate knows no registry address for this country: check the settings 'trust' and 'registry'")
 	}
+
 	transport := cmp.Or(r.Transport, ar.transport)
 	return registryclient.New(strings.Join(r.Nodes, ","), registryclient.Options{Transport: transport})
 }

@@ -39,16 +39,19 @@ func (ac *access) allow(ctx context.Context, name grant.Name, key jws.Multikey, 
 	f := &a.facts
 	content := &a.row.Content
 	var holder account
+
 	gather := func(t *rows) error {
 		*a = allowed{name: name, facts: grant.Facts{Now: ac.now(), Action: action, TokenKey: key}}
 		if !recall(t, grants+string(name), &a.row) {
 			return grant.Errorf(vault.Unauthorised, "this vault has no such grant")
 		}
+
 		f.Deposit = ac.guard.deposit(name, &a.row)
 		f.Path = choose(content.Paths)
 		if err := grant.CheckScope(content, f); err != nil {
 			return err
 		}
+
 		recall(t, accounts+string(content.Iss), &holder)
 		switch p := (place{}); {
 		case holder.Blocked: // no strands, so the check fails
@@ -58,23 +61,27 @@ func (ac *access) allow(ctx context.Context, name grant.Name, key jws.Multikey, 
 		case recall(t, places+f.Path, &p) && p.belongsTo(content.Iss):
 			f.Strands = p.strands()
 		}
+
 		recall(t, a.accessesKey(), &f.Accesses)
 		return nil
 	}
 	if err := ac.guard.believe(ctx, func() error { return ac.store.view(ctx, gather) }); err != nil {
 		return nil, err
 	}
+
 	// During an outage a read may use an older proof. An append always needs a fresh one.
 	age := ac.outage
 	if action == grant.Append {
 		age = fresh
 	}
+
 	provider, _ := ac.provider.record(ctx) // grant.Check reports an inactive or unproved provider
 	f.Provider = provider.aged(age, f.Now)
 	f.Holder = ac.parties.atLeast(ctx, content.Iss, holder.Seq).aged(age, f.Now)
 	if !content.Open() {
 		f.Grantee = ac.parties.get(ctx, content.Grantee.ID).aged(age, f.Now)
 	}
+
 	return a, grant.Check(content, f)
 }
 
@@ -110,6 +117,7 @@ func (ac *access) allowOpen(ctx context.Context, route string) (*allowed, error)
 	if err != nil {
 		return nil, err
 	}
+
 	refusal := error(errNoToken)
 	for _, e := range open {
 		a, err := ac.allow(ctx, grant.Name(e.key), "", grant.Read, containing(route))
@@ -128,6 +136,7 @@ func (ac *access) recheck(t *rows, a *allowed) error {
 	a.facts.Accesses = grant.Accesses{}
 	recall(t, grants+string(a.name), &a.row)
 	t.get(a.accessesKey(), &a.facts.Accesses)
+
 	a.facts.Now = ac.now()
 	a.facts.Deposit = ac.guard.deposit(a.name, &a.row)
 	return grant.Check(&a.row.Content, &a.facts)
@@ -150,11 +159,13 @@ func (ac *access) recordRead(ctx context.Context, a *allowed) error {
 	if err := ac.readOnly.check(); err != nil { // a migration would lose the new receipt
 		return err
 	}
+
 	receipt := grant.ReceiptContent{Event: grant.EventRead, Path: a.facts.Path}
 	signed, err := ac.receipts.next(a.name, &a.row, receipt, ac.now()).Sign(ac.provider.signer())
 	if err != nil {
 		return err
 	}
+
 	return ac.store.update(ctx, a.row.Content.Iss, func(t *rows) error {
 		if err := ac.recheck(t, a); err != nil || a.facts.Accesses.Reading(a.facts.Now) {
 			return err
@@ -171,6 +182,7 @@ func (ac *access) watches(ctx context.Context, a *allowed) (ended, allowed func(
 	content := a.row.Content
 	path := a.facts.Path
 	key := a.facts.TokenKey
+
 	ended = func() error {
 		var row grantRow
 		return ac.guard.believe(ctx, func() error {
@@ -180,6 +192,7 @@ func (ac *access) watches(ctx context.Context, a *allowed) (ended, allowed func(
 			return grant.CheckScope(&content, &grant.Facts{Now: ac.now(), Deposit: ac.guard.deposit(a.name, &row), Path: path})
 		})
 	}
+
 	allowed = func() error {
 		_, err := ac.allow(ctx, a.name, key, "", func([]string) string { return path })
 		return err

@@ -116,6 +116,7 @@ func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 	} else if own.id() != g.guard.stamps.storeID {
 		return errStoreReplaced
 	}
+
 	_ = g.meter.save(ctx) // a backup must work even if the store is full
 	header := backupHeader{Format: own.Format, Provider: g.config.Provider, Time: g.now().Unix(),
 		Files: withFiles && g.config.Blobs != nil, ReadOnly: g.config.ReadOnly, Written: max(g.guard.stamps.written.Load(), longAgo)}

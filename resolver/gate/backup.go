@@ -43,6 +43,7 @@ func writeBackup(ctx context.Context, w io.Writer, d *damages, h backupHeader) e
 	if err != nil {
 		return err
 	}
+
 	// The blobs are copied after the snapshot has ended, to keep the snapshot short. There may be very many, so their names
 	// are collected in a temporary file.
 	names, err := os.CreateTemp("", "dcann-gate-backup-")
@@ -51,6 +52,7 @@ func writeBackup(ctx context.Context, w io.Writer, d *damages, h backupHeader) e
 	}
 	defer os.Remove(names.Name())
 	defer names.Close()
+
 	out := frames.NewWriter(w, backupMagic)
 	out.Frame(frameHeader, "", header)
 	if err := backUpRows(ctx, d.store, out, names, h.Files); err != nil {
@@ -61,6 +63,7 @@ func writeBackup(ctx context.Context, w io.Writer, d *damages, h backupHeader) e
 			return err
 		}
 	}
+
 	return out.End()
 }
 
@@ -113,6 +116,7 @@ func backUpBlobs(ctx context.Context, d *damages, out *frames.Writer, names io.R
 	if _, err := names.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
+
 	list := cbor.NewDecoder(names)
 	part := make([]byte, partBytes)
 	for out.Err == nil {
@@ -122,6 +126,7 @@ func backUpBlobs(ctx context.Context, d *damages, out *frames.Writer, names io.R
 		} else if err != nil {
 			return err
 		}
+
 		key := string(next.Key)
 		name := next.File.Blob
 		toFrames := writerFunc(func(b []byte) (int, error) {
@@ -142,6 +147,7 @@ func backUpBlobs(ctx context.Context, d *damages, out *frames.Writer, names io.R
 				out.Frame(frameRow, marks+key, value)
 			}
 		}
+
 		if why != flawMissing {
 			out.Frame(frameBlob, name, nil)
 		}

@@ -58,6 +58,7 @@ func (c *call) body(mediaType string, most int) ([]byte, error) {
 	if got, _, _ := mime.ParseMediaType(c.r.Header.Get("Content-Type")); got != mediaType {
 		return nil, grant.Errorf(vault.Invalid, "Content-Type is %.60q: expected %s", got, mediaType)
 	}
+
 	text, err := io.ReadAll(io.LimitReader(c.r.Body, int64(most)+1))
 	if err != nil {
 		return nil, grant.Errorf(vault.Invalid, "the connection closed before the request body was complete: send it again")
@@ -98,6 +99,7 @@ func (c *call) refuse(e *grant.Error) {
 		p.RetryAfter = int64((e.RetryAfter + time.Second - 1) / time.Second)
 		c.w.Header().Set("Retry-After", strconv.FormatInt(p.RetryAfter, 10))
 	}
+
 	mediaType := wire.TypeProblem
 	if c.route == "token" {
 		mediaType = wire.TypeJSON
@@ -108,9 +110,11 @@ func (c *call) refuse(e *grant.Error) {
 		p.Status = status
 		p.Detail = e.Detail
 	}
+
 	if status == http.StatusUnauthorized || status == http.StatusForbidden {
 		c.w.Header().Set("WWW-Authenticate", c.challenge(e.Reason))
 	}
+
 	text, _ := encode(p) // strings and numbers always encode
 	_ = c.send(status, mediaType, text)
 }
@@ -150,12 +154,14 @@ func (c *call) skipBody() (unread bool) {
 	if length == 0 || c.r.ProtoMajor != 1 {
 		return false
 	}
+
 	unread = length < 0 || length > shortBody || c.r.Header.Get("Expect") != ""
 	if !unread {
 		if _, err := io.Copy(io.Discard, c.r.Body); err == nil {
 			return false
 		}
 	}
+
 	c.w.Header().Set("Connection", "close") // the end of the body may never be read
 	return unread
 }
@@ -184,6 +190,7 @@ func oauthError(p *vault.Problem, e *grant.Error) (status int) {
 		}
 		return c
 	}, e.Detail)
+
 	switch r := e.Reason; {
 	case r == vault.Unauthorised:
 		p.Error = "invalid_client"

@@ -45,6 +45,7 @@ func encodeRow(key string, v any) ([]byte, error) {
 	if _, ok := v.(checksummed); !ok || err != nil {
 		return value, err
 	}
+
 	value[0]++ // one more member in the map
 	value = append(value, checksumMember...)
 	return binary.BigEndian.AppendUint32(value, rowSum(key, value)), nil
@@ -56,6 +57,7 @@ func decodeRow(key string, value []byte, v any) error {
 		*raw = bytes.Clone(value)
 		return nil
 	}
+
 	err := cbor.Unmarshal(value, v)
 	row, ok := v.(checksummed)
 	switch end := len(value) - 4; {

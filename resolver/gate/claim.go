@@ -20,12 +20,14 @@ func claimStore(ctx context.Context, s store, c Config, seen seenFile) (own gate
 	if err := checkNewStore(ctx, s, c); err != nil {
 		return own, last, err
 	}
+
 	err := s.update(ctx, keyGate, func(t *rows) error {
 		own = gateRow{Format: formatFirst, Provider: c.Provider}
 		t.get(keyGate, &own)
 		if err := checkStoreRow(own, c, seen); err != nil {
 			return err
 		}
+
 		if own.Secret == nil {
 			own.Secret = []byte(rand.Text() + rand.Text())
 			t.put(keyGate, own)
@@ -33,6 +35,7 @@ func claimStore(ctx context.Context, s store, c Config, seen seenFile) (own gate
 		if c.AcceptLoss.Unix() > t.acceptedLoss() {
 			t.put(keyLoss, c.AcceptLoss.Unix())
 		}
+
 		t.get(keyIdentity, &last)
 		return nil
 	})
@@ -44,6 +47,7 @@ func checkStoreRow(own gateRow, c Config, seen seenFile) error {
 	if err := checkFormat("the gate's store", own.Format, formatShapes); err != nil {
 		return err
 	}
+
 	switch {
 	case own.Provider != c.Provider:
 		return fmt.Errorf("the gate's store belongs to the provider %s, not to %s: check the settings 'provider', 'data' and 'store'",
@@ -99,12 +103,14 @@ func checkFiles(ctx context.Context, s store, c Config) error {
 	} else if len(folders) > 0 && c.Upstream == nil {
 		return wrongStore(now, "the customers' files are at an upstream, but the setting upstream is empty. Set it again")
 	}
+
 	// One blob that exists is enough: it clears the error and ends the sample.
 	var verdict error
 	err := sampleFiles(ctx, s, func(f file) error {
 		if c.Blobs == nil {
 			return wrongStore(now, "the gate has files in its directory or bucket, and the setting upstream would hide them. Remove that setting")
 		}
+
 		content, err := c.Blobs.Open(ctx, f.Blob)
 		switch {
 		case errors.Is(err, storage.ErrNotFound):
@@ -116,6 +122,7 @@ func checkFiles(ctx context.Context, s store, c Config) error {
 		case err == nil:
 			_ = content.Close() // nothing was read
 		}
+
 		verdict = nil
 		return errEnough
 	})
@@ -132,6 +139,7 @@ func sampleFiles(ctx context.Context, s store, fn func(file) error) error {
 	if _, err := s.read(ctx, keyLoss, &accepted); err != nil {
 		return err
 	}
+
 	passed := 0
 	probes := 0
 	return unlessEnough(eachReadable(ctx, s, files, func(route string, f file) error {
@@ -143,6 +151,7 @@ func sampleFiles(ctx context.Context, s store, fn func(file) error) error {
 		if damaged, err := s.read(ctx, marks+files+route, new(anyValue)); damaged || err != nil {
 			return err
 		}
+
 		probes++
 		if probes > maxProbes {
 			return errEnough

@@ -47,10 +47,12 @@ func (tk *tokens) open(authorization string) (bearer, error) {
 	if !strings.EqualFold(scheme, "Bearer") {
 		return bearer{}, errNoToken
 	}
+
 	raw, err := jws.DecodeBase64(strings.TrimSpace(token))
 	if err != nil || len(raw) < sha256.Size || !hmac.Equal(raw[:sha256.Size], mac(tk.secret, raw[sha256.Size:])) {
 		return bearer{}, grant.Errorf(vault.Unauthorised, "this vault did not issue the token: get a new one")
 	}
+
 	parts := strings.Split(string(raw[sha256.Size:]), " ") // well formed, since the HMAC is valid
 	b := bearer{scope: vault.Scope(parts[0]), client: registry.ID(parts[1]), key: jws.Multikey(parts[2])}
 	b.expires, _ = strconv.ParseInt(parts[3], 10, 64)
@@ -78,6 +80,7 @@ func (tk *tokens) verify(ctx context.Context, from limit.Source, n need, b beare
 	if _, err := tk.store.read(ctx, accounts+string(b.client), &who.account); err != nil {
 		return nil, err
 	}
+
 	// Get the record. It must not be older than the version that any gate has stored in the account.
 	if n == newProof && tk.parties.mayLookUp(from) {
 		who.party = tk.parties.afresh(ctx, b.client)
@@ -85,11 +88,13 @@ func (tk *tokens) verify(ctx context.Context, from limit.Source, n need, b beare
 	if who.party == nil || who.seq < who.account.Seq {
 		who.party = tk.parties.atLeast(ctx, b.client, who.account.Seq)
 	}
+
 	keys := who.aged(fresh, tk.now())
 	err = refusalFor(keys)
 	if n == lastProof {
 		keys, err = lastKeys(who.party, who.account, tk.now())
 	}
+
 	use := registry.UseSign
 	if who.holder {
 		use = registry.UseAuth
@@ -112,6 +117,7 @@ func (tk *tokens) verify(ctx context.Context, from limit.Source, n need, b beare
 func lastKeys(p *party, a account, now time.Time) (grant.Party, error) {
 	keys := p.aged(KeepKeys, now)
 	err := refusalFor(keys)
+
 	storedIsRecent := now.Sub(time.Unix(a.Proved, 0)) <= KeepKeys
 	if storedIsRecent && (err != nil || p.seq < a.Seq) {
 		if a.Keys == nil {

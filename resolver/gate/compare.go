@@ -92,9 +92,11 @@ func (gd *guard) check(ctx context.Context) (warnings []string, _ error) {
 		if gd.trouble != "" {
 			warnings = append(warnings, gd.trouble)
 		}
+
 		if err := gd.storeHeld(ctx); err != nil {
 			return err
 		}
+
 		if !gd.dirty.Load() && gd.now().Sub(gd.noted).Abs() < noteEvery {
 			return nil
 		}
@@ -103,6 +105,7 @@ func (gd *guard) check(ctx context.Context) (warnings []string, _ error) {
 	if err != nil {
 		return nil, fmt.Errorf("the gate cannot store revocations: %w", err)
 	}
+
 	if gd.journal.failing.Load() {
 		warnings = append(warnings, "the journal cannot be written: a restore now would miss revocations and deletions")
 	}
@@ -115,6 +118,7 @@ func (gd *guard) compare(ctx context.Context) error {
 	for {
 		doubt := gd.doubt()
 		seen, known := gd.stamps.snapshot()
+
 		var own gateRow
 		var past rollbacks
 		var offset int64
@@ -132,6 +136,7 @@ func (gd *guard) compare(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+
 		gd.replaced.Store(own.id() != gd.stamps.storeID)
 		_, waited := past.Waiting[gd.journal.id]
 		switch {
@@ -150,6 +155,7 @@ func (gd *guard) compare(ctx context.Context) error {
 			gd.settled.Store(doubt)
 			return nil
 		}
+
 		if err != nil && !errors.Is(err, errWentBack) {
 			return fmt.Errorf("cannot replay the revocation journal: %w", err)
 		}
@@ -161,11 +167,13 @@ func (gd *guard) follow(restored int64, past rollbacks) {
 	if _, known := gd.stamps.snapshot(); known != restored {
 		gd.stamps.forget(nil, restored)
 	}
+
 	old := gd.state.Load()
 	state := restoreState{restored: restored, paused: past.waitingSince()}
 	if state == *old {
 		return
 	}
+
 	gd.state.Store(&state)
 	if state.paused > old.paused {
 		gd.log.Warn("revocation journals are missing: "+
@@ -202,6 +210,7 @@ func (gd *guard) wentBack(ctx context.Context, seen []int64, known int64) error 
 	if err != nil {
 		return err
 	}
+
 	gd.stamps.forget(seen, own.Restored)
 	if first {
 		gd.log.Error("the store has gone back to an earlier state: recent writes are lost, and the access counts of grants are reset",
@@ -236,12 +245,14 @@ func (gd *guard) catchUp(ctx context.Context, offset int64, waited bool) error {
 	if err != nil {
 		return err
 	}
+
 	short := size < offset
 	hadOffset := offset > 0
 	if short {
 		offset = 0
 		gd.trouble = "the journal is older than the store: make a backup now, because restoring an earlier one could undo revocations"
 	}
+
 	changed, err := gd.replay(ctx, gd.own(), gd.journal.after(offset))
 	gd.state.Store(new(*gd.state.Load())) // a new pointer makes concurrent reads retry
 	unread, damaged := errors.AsType[*lineError](err)
@@ -254,6 +265,7 @@ func (gd *guard) catchUp(ctx context.Context, offset int64, waited bool) error {
 	if changed > 0 {
 		gd.log.Warn("the gate has replayed journal entries that the store lacked", "acts", changed)
 	}
+
 	// Without stamps, entries that the store lacked are the only sign of a rollback. With stamps they would be known to be
 	// endings that the store never accepted. Earlier releases left such endings too, but stored no offset.
 	lostEntries := hadOffset && changed > 0
@@ -261,6 +273,7 @@ func (gd *guard) catchUp(ctx context.Context, offset int64, waited bool) error {
 		seen, known := gd.stamps.snapshot()
 		return gd.wentBack(ctx, seen, known)
 	}
+
 	if waited {
 		err := gd.note(ctx, func(past *rollbacks) {
 			if damaged || short {
@@ -272,6 +285,7 @@ func (gd *guard) catchUp(ctx context.Context, offset int64, waited bool) error {
 			return err
 		}
 	}
+
 	gd.unreplayed = false
 	gd.unstamped = false
 	return nil
@@ -346,6 +360,7 @@ func (gd *guard) note(ctx context.Context, replayed func(*rollbacks)) error {
 		gd.dirty.Store(true)
 		return err
 	}
+
 	gd.mu.Lock()
 	defer gd.mu.Unlock()
 	gd.noted = now

@@ -153,6 +153,7 @@ func (c *Config) complete() error {
 	if _, err := registry.ParseID(string(c.Provider)); err != nil {
 		return fmt.Errorf("provider: %w", err)
 	}
+
 	c.Outage = cmp.Or(c.Outage, DefaultOutage)
 	switch {
 	case c.Key == nil || c.Trust == nil || c.Rows == nil:
@@ -167,6 +168,7 @@ func (c *Config) complete() error {
 	if err := CheckOffer(c.Price, c.Terms); err != nil {
 		return err
 	}
+
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
@@ -177,6 +179,7 @@ func (c *Config) complete() error {
 	if c.NoticeTransport == nil {
 		c.NoticeTransport = fetch.NewTransport(nil)
 	}
+
 	r := &c.Resolver
 	r.MaxStale = KeepKeys
 	r.Backoff = true
@@ -187,6 +190,7 @@ func (c *Config) complete() error {
 	if r.Now == nil {
 		r.Now = time.Now
 	}
+
 	if c.AcceptLoss.After(r.Now()) {
 		return fmt.Errorf("the time in --accept-loss is in the future: expected a time up to %s",
 			r.Now().UTC().Format(time.RFC3339))
@@ -222,6 +226,7 @@ func (l *Limits) complete() error {
 	l.AppendBytes = cmp.Or(l.AppendBytes, d.AppendBytes)
 	l.RequestsPerSecond = cmp.Or(l.RequestsPerSecond, d.RequestsPerSecond)
 	l.LookupsPerSecond = cmp.Or(l.LookupsPerSecond, d.LookupsPerSecond)
+
 	all := []int64{l.Places, l.Files, l.Bytes, l.Grants, l.Deposits, l.FileBytes, l.AppendFiles, l.AppendBytes}
 	for _, n := range all {
 		if n < 0 || n > 1<<60 {

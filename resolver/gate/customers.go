@@ -42,6 +42,7 @@ func (c Customer) StatusIn(month string) string {
 	if c.Status != "active" && c.Status != "left" {
 		return c.Status
 	}
+
 	for _, away := range c.Away {
 		leftBefore := away.From.UTC().Format(monthLayout) < month
 		notBackYet := away.To.IsZero() || month < away.To.UTC().Format(monthLayout)
@@ -99,16 +100,19 @@ func (cs *Customers) Each(ctx context.Context, fn func(Customer) error) error {
 	if err := errors.Join(err, saveErr); err != nil {
 		return err
 	}
+
 	return each(ctx, cs.store, accounts, func(id string, a account) error {
 		if !a.Customer {
 			return nil
 		}
+
 		c, err := cs.read(ctx, registry.ID(id))
 		if errors.Is(err, vault.NotFound) {
 			return nil
 		} else if err != nil {
 			return err
 		}
+
 		_, c.Unchecked = unchecked.Load(c.Passport)
 		return fn(c)
 	})
@@ -129,9 +133,11 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 		if !a.Customer {
 			return errNoCustomer(passport)
 		}
+
 		c = Customer{Passport: passport, Alias: Alias(passport), Profile: row.Profile, Status: "active",
 			Since: timeOrZero(row.Since / 1e6), Places: a.Live.Places, Grants: a.Grants, Files: a.Live.Files,
 			Bytes: a.Live.Bytes, DeletedBytes: a.Held.Bytes - a.Live.Bytes}
+
 		switch {
 		case a.Erasing:
 			c.Status = "erasing"
@@ -142,6 +148,7 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 		case a.Live.Places == 0 || row.away():
 			c.Status = "left"
 		}
+
 		for _, e := range scan[Usage](t, usageOf+string(passport)+"/", "", page) {
 			e.value.Month = strings.Clone(e.key)
 			c.Months = append(c.Months, e.value)
@@ -179,11 +186,13 @@ func (cs *Customers) block(ctx context.Context, passport registry.ID, blocked bo
 		if a.Erasing {
 			return grant.Errorf(vault.Conflict, "this customer is being erased, and cannot be blocked or unblocked")
 		}
+
 		kind := actUnblock
 		if blocked {
 			kind = actBlock
 		}
 		counter := t.record(passport, cs.now(), act{kind: kind, subject: alias(string(passport))})
+
 		a = t.account(passport) // recordEntry has changed it
 		a.Blocked = blocked
 		a.BlockAct = counter
@@ -202,6 +211,7 @@ func (cs *Customers) Purge(ctx context.Context, passport registry.ID) error {
 	if _, err := cs.read(ctx, passport); err != nil {
 		return err
 	}
+
 	// Ids in the trash begin with the time of the deletion.
 	began := timeKey(cs.now().Add(time.Microsecond))
 	err := each(ctx, cs.store, deletedOf+string(passport)+"/", func(id string, _ anyValue) error {
@@ -229,11 +239,13 @@ func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known boo
 		if a.Erasing {
 			return nil
 		}
+
 		now := cs.now()
 		if a.BlockAct != 0 { // otherwise a replay would block the customer after they join again
 			t.record(passport, now, act{kind: actUnblock, subject: alias(string(passport))})
 		}
 		counter := t.record(passport, now, act{kind: actErase, subject: t.customer(passport).alias(passport)})
+
 		a.Blocked = true
 		a.Erasing = true
 		a.Counter = counter
@@ -271,12 +283,14 @@ func (cs *Customers) finishErase(ctx context.Context, passport registry.ID) erro
 	if err != nil || !a.Erasing {
 		return err
 	}
+
 	if err := cs.provider.requireIdentity(ctx); err != nil { // receipts need the id of the gate's key
 		return err
 	}
 	if err := cs.grants.revokeAll(ctx, passport, ""); err != nil {
 		return err
 	}
+
 	for _, p := range hers {
 		if err := cs.contents.clear(ctx, p.Path); err != nil {
 			return err

@@ -96,6 +96,7 @@ func (t *rows) version(key, blob string) (v version, holder registry.ID, ok bool
 	if !found || !ok || v.File.Blob != blob {
 		return v, "", false
 	}
+
 	// Split the route into the place's path and the file's name.
 	route := strings.TrimPrefix(key, files)
 	if v.Name != "" {
@@ -141,6 +142,7 @@ func (f file) checked(content io.ReadSeeker) (io.ReadSeeker, error) {
 		}
 		return content, err
 	}
+
 	whole := bytes.NewBuffer(make([]byte, 0, f.Size+bytes.MinRead))
 	if _, err := whole.ReadFrom(io.LimitReader(content, f.Size+1)); err != nil {
 		return nil, asFlaw(err)
@@ -166,6 +168,7 @@ func (d *damages) copy(ctx context.Context, w io.Writer, f file, buffer []byte) 
 		return nil, err
 	}
 	defer content.Close()
+
 	hash := sha256.New()
 	size, err := io.CopyBuffer(io.MultiWriter(hash, w), struct{ io.Reader }{content}, buffer)
 	if err != nil {
@@ -188,10 +191,12 @@ func (d *damages) note(ctx context.Context, key, blob string, why flaw) (current
 		t.get(marks+key, &known)
 		return nil
 	})
+
 	alreadyMarked := known.Blob == blob && known.Why == why
 	if err == nil && (!current || alreadyMarked) {
 		return current
 	}
+
 	d.log.Error(`a file is damaged: "dcann gate file damaged" names it`, "place", v.Path, "blob", blob, "why", string(why))
 	err = d.store.update(ctx, registry.ID(marks), func(t *rows) error {
 		t.put(marks+key, mark{blob, why, d.now().Unix()})
@@ -222,6 +227,7 @@ func (d *damages) each(ctx context.Context, fn func(version, DamagedFile) error)
 		if err != nil {
 			return err
 		}
+
 		if !current {
 			return d.unmark(ctx, key)
 		}

@@ -26,6 +26,7 @@ func (h *dataHandlers) serve(c *call, route string) error {
 	if raw := c.r.URL.RawPath; strings.Contains(raw, "%2f") || strings.Contains(raw, "%2F") {
 		return grant.Errorf(vault.Invalid, "the path has an encoded slash: a name cannot contain one")
 	}
+
 	reading := c.r.Method == http.MethodGet || c.r.Method == http.MethodHead
 	b, err := h.tokens.open(c.caller().authorization)
 	name, isGrant := b.grant()
@@ -49,10 +50,12 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		return err
 	}
 	c.holder = who.id
+
 	at, err := h.files.locate(c.r.Context(), who.id, route)
 	if err != nil {
 		return err
 	}
+
 	// Only a read, or a write that asks for it, finds a name under another Unicode normalisation. An earlier wallet's move
 	// writes both forms of a name, and one must not overwrite the other.
 	if reading || c.r.Header.Get(vault.HeaderSpelling) == "any" {
@@ -60,11 +63,13 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 			return err
 		}
 	}
+
 	writable := func() error { return h.moves.writable(c.r.Context(), at) }
 	stillHers := func() error {
 		_, err := h.tokens.verify(c.r.Context(), c.from, recentProof, who.token)
 		return err
 	}
+
 	w := &transfer{call: c}
 	if !reading && h.moves.upstream { // an upstream does not write under the holder's lock, so check before and after the write
 		if err := writable(); err != nil {
@@ -73,6 +78,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		w.begin = writable
 	}
 	w.watch(nil, stillHers)
+
 	switch method := c.r.Method; {
 	case reading:
 		if h.moves.upstream {
@@ -88,6 +94,7 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	case who.account.Blocked:
 		return errBlocked
 	}
+
 	body, err := h.uploads.begin(c.r, http.NewResponseController(c.w), who.token.key)
 	if err != nil {
 		return err
@@ -113,6 +120,7 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 		return err
 	}
 	c.holder = who.id
+
 	var d deleted
 	own, hasTrash := h.contents.(*stored) // an upstream has none
 	if _, err := h.files.store.read(ctx, deletedOf+string(who.id)+"/"+id, &d); err != nil {
@@ -121,6 +129,7 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 	if !hasTrash || d.Name == "" {
 		return grant.Errorf(vault.NotFound, "no deleted file has this id: it was restored already, or is over four days old")
 	}
+
 	w := &transfer{call: c}
 	w.watch(nil, func() error {
 		_, err := h.tokens.verify(ctx, c.from, recentProof, who.token)
@@ -166,6 +175,7 @@ func (h *dataHandlers) read(c *call, a *allowed, route string, begin func() erro
 	if err != nil {
 		return err
 	}
+
 	w := &transfer{call: c, begin: begin}
 	w.watch(h.access.watches(c.r.Context(), a))
 	if len(p.Shapes) > 0 {
@@ -189,10 +199,12 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 		return grant.Errorf(grant.OutsideGrant, "cannot POST to a path inside a strand: post to the strand's location itself, "+
 			"and the vault chooses the file's name")
 	}
+
 	file, err := recordsName(c.r.URL.Query(), a.row.Content.Permission)
 	if err != nil {
 		return err
 	}
+
 	body, err := h.uploads.begin(c.r, http.NewResponseController(c.w), key)
 	if err != nil {
 		return err
@@ -200,6 +212,7 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 	defer body.end()
 	c.holder = a.row.Content.Iss
 	c.upload = body
+
 	at, receipt, err := h.files.append(ctx, a, file, body)
 	if err != nil {
 		return err

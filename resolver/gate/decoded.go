@@ -41,6 +41,7 @@ func recall[V any](t *rows, key string, v *V) bool {
 	if !ok {
 		return false
 	}
+
 	slot := &t.decoded.slots[maphash.Bytes(t.decoded.seed, value)%decodedSlots]
 	if row := slot.Load(); row != nil && row.bytes == string(value) {
 		if known, ok := row.value.(*V); ok {
@@ -48,11 +49,13 @@ func recall[V any](t *rows, key string, v *V) bool {
 			return true
 		}
 	}
+
 	decoded := new(V)
 	if !t.decode(key, value, decoded) {
 		return false
 	}
 	*v = *decoded
+
 	if len(value) <= decodedBytes {
 		slot.Store(&decodedRow{string(value), decoded})
 	}

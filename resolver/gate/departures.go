@@ -57,6 +57,7 @@ func (c customerRow) absences(a account, months []Usage) (all []Absence) {
 	if a.Live.Places > 0 || c.away() {
 		return all
 	}
+
 	from := c.Since / 1e6
 	if len(months) > 0 {
 		last, _ := time.Parse(monthLayout, months[len(months)-1].Month)
@@ -73,6 +74,7 @@ func findDepartures(ctx context.Context, s store, ps *parties) (unchecked *sync.
 	var unreachable sync.Map // of countries
 	unchecked = new(sync.Map)
 	lookups.SetLimit(16)
+
 	err := each(ctx, s, accounts, func(key string, a account) error {
 		id := registry.ID(key)
 		if a.Live.Places == 0 || a.Erasing {
@@ -82,11 +84,13 @@ func findDepartures(ctx context.Context, s store, ps *parties) (unchecked *sync.
 			unchecked.Store(id, true)
 			return nil
 		}
+
 		lookups.Go(func() error {
 			holder := ps.findPatiently(ctx, id)
 			if holder.Record != nil || holder.closed {
 				return noteRecord(ctx, s, holder, ps.now())
 			}
+
 			if holder.Unproved != nil {
 				unchecked.Store(id, true)
 			}
@@ -120,6 +124,7 @@ func noteRecord(ctx context.Context, s store, holder *party, now time.Time) erro
 	if at.Unix() <= 0 { // an erased passport has no history
 		at = now
 	}
+
 	inUse := func(p place) bool {
 		awaitsStrand := len(p.Strands) == 0 || p.Created > at.Unix()
 		return p.Deleted == "" && (awaitsStrand || p.inRecord(holder.Record) != nil)

@@ -35,9 +35,11 @@ func (t *rows) release(name grant.Name, row *grantRow) {
 	if row.Content.Iss == "" || !row.counts() {
 		return
 	}
+
 	a := t.account(row.Content.Iss)
 	a.Grants--
 	t.putAccount(row.Content.Iss, a)
+
 	if row.Content.Allows(grant.Subscribe) {
 		t.unsubscribe(name, &row.Content)
 	}
@@ -56,12 +58,14 @@ func replayEnding(ctx context.Context, s store, how ending) (changed bool, _ err
 	if _, err := s.read(ctx, key, &row); err != nil || row.ended() {
 		return false, err
 	}
+
 	err := s.update(ctx, row.Content.Iss, func(t *rows) error {
 		known := t.get(key, &row)
 		changed = !row.ended()
 		if !changed {
 			return nil
 		}
+
 		t.applyEnding(how, &row)
 		t.put(key, row)
 		if known {

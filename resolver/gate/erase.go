@@ -61,6 +61,7 @@ func (e erasure) dropInvitations(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	for hash, row := range all {
 		if row.By != e.holder {
 			continue
@@ -101,6 +102,7 @@ func (e erasure) dropSome(t *rows, paths *[]string) bool {
 		}
 		return true
 	}
+
 	if hers := t.placesOf(e.holder); len(hers) > 0 {
 		p := hers[0]
 		if !slices.Contains(*paths, p.Path) {
@@ -112,6 +114,7 @@ func (e erasure) dropSome(t *rows, paths *[]string) bool {
 		t.rewindScrub(files + p.Path + "/")
 		return true
 	}
+
 	for _, d := range scan[deleted](t, deletedOf+her, "", page) {
 		t.schedule(e.now(), workBlob, d.value.File.Blob)
 	}
@@ -135,6 +138,7 @@ func (t *rows) isGrantee(id registry.ID) bool {
 	if len(first) == 0 || decodeRow("", first[0].value, &text) != nil {
 		return false
 	}
+
 	r, err := grant.ParseReceipt(text)
 	return err == nil && t.get(grants+string(r.Grant), &row) && row.Content.Grantee.ID == id
 }
@@ -147,15 +151,18 @@ func (e erasure) stripGrant(t *rows, name grant.Name) {
 	key := string(name)
 	t.get(grants+key, &row)
 	t.get(texts+key, &signed)
+
 	if row.counts() {
 		t.applyEnding(ending{Grant: name}, &row)
 		t.schedule(e.now(), workReceipt, key)
 	}
+
 	t.deleteSome(grants + key + "/")
 	row.Content = grant.Content{Grantee: row.Content.Grantee, Exp: row.Content.Exp}
 	row.Appended = usage{}
 	row.Deposit.Key = ""
 	row.Deposit.Time = 0
+
 	t.put(grants+key, row)
 	t.put(texts+key, grantTexts{Ended: signed.Ended})
 	t.put(stripped+key, e.now().Add(keepEndings).Unix())
@@ -171,6 +178,7 @@ func (e erasure) dropAccount(t *rows, work []string) {
 		orphans += " " + t.customer(e.holder).alias(e.holder)
 	}
 	t.schedule(e.now(), workOrphans, orphans)
+
 	t.lock(usageOf)
 	t.deleteSome(usageOf + her + "/")
 	if !t.isGrantee(e.holder) {
@@ -179,6 +187,7 @@ func (e erasure) dropAccount(t *rows, work []string) {
 	for _, key := range append(work, accounts+her, customerOf+her) {
 		t.delete(key)
 	}
+
 	t.rewindScrub(accounts + her)
 	t.rewindScrub(deletedOf + her)
 	t.schedule(e.now(), workWipe, "")

@@ -46,6 +46,7 @@ func (fs *fileSet) append(ctx context.Context, a *allowed, name string, body *up
 		return at, "", err
 	}
 	body.watch(fs.access.watches(ctx, a))
+
 	if name == "" {
 		name = fs.now().UTC().Format("20060102T150405Z-") + randomName()[:10] + body.extension()
 	}
@@ -53,6 +54,7 @@ func (fs *fileSet) append(ctx context.Context, a *allowed, name string, body *up
 	if err := fs.store.view(ctx, func(t *rows) error { return t.writable(at) }); err != nil {
 		return at, "", err
 	}
+
 	err := fs.contents.add(ctx, at, body, func(t *rows) (err error) {
 		if err := t.writable(at); err != nil {
 			return err
@@ -60,10 +62,12 @@ func (fs *fileSet) append(ctx context.Context, a *allowed, name string, body *up
 		if err := fs.access.recheck(t, a); err != nil {
 			return err
 		}
+
 		a.row.Appended.add(1, usage{Files: 1, Bytes: body.size})
 		if a.row.Appended.Files > l.AppendFiles || a.row.Appended.Bytes > l.AppendBytes {
 			return usedUp
 		}
+
 		receipt, err = fs.access.record(t, a, grant.ReceiptContent{Event: grant.EventAppended, File: at.name, S256: body.digest()})
 		return err
 	})
@@ -84,6 +88,7 @@ func (fs *fileSet) append(ctx context.Context, a *allowed, name string, body *up
 func (fs *fileSet) remove(ctx context.Context, route string) error {
 	var at target
 	route = strings.TrimPrefix(route, "/")
+
 	err := fs.store.view(ctx, func(t *rows) (err error) {
 		for path := range pathsIn(route) {
 			if p := (place{}); t.get(places+path, &p) {
@@ -100,6 +105,7 @@ func (fs *fileSet) remove(ctx context.Context, route string) error {
 		return grant.Errorf(vault.NotFound, "%.120q is not a file in a strand's folder: expected the folder's path, "+
 			"a slash and a file name", route)
 	}
+
 	if at, err = spell(ctx, fs.contents, at); err != nil {
 		return err
 	}

@@ -55,6 +55,7 @@ func (u upstreamFolders) verify(ctx context.Context) error {
 		if err != nil || len(known) == 0 {
 			return err
 		}
+
 		for _, folder := range known {
 			if found, err := u.vault.HasFolder(ctx, folder); found || err != nil {
 				return failed(err)
@@ -88,10 +89,12 @@ func (u upstreamFolders) note(ctx context.Context, at target, expected bool) {
 	if err != nil || known == expected {
 		return
 	}
+
 	found, err := u.vault.HasFolder(ctx, folder)
 	if err != nil || found == known {
 		return
 	}
+
 	_ = u.store.update(ctx, at.holder, func(t *rows) error {
 		_, live := t.placeOf(at.holder, at.path)
 		if !found {
@@ -120,6 +123,7 @@ func (u upstreamFolders) Check(ctx context.Context) ([]string, error) {
 	if err := u.vault.Ping(ctx); err != nil {
 		return nil, err
 	}
+
 	err := u.verify(ctx)
 	if errors.Is(err, ErrWrongStore) {
 		return []string{lostFolders + `. If the folders are lost, see --accept-loss in "dcann gate --help"`}, nil

@@ -33,6 +33,7 @@ func (f *storeFormat) offersShapes(ctx context.Context) (bool, error) {
 	if f.exclusive || f.raised.Load() {
 		return true, nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, time.Second) // the metadata route must answer even while the store is down
 	defer cancel()
 	found, err := f.store.format(ctx)
@@ -71,6 +72,7 @@ func (f *storeFormat) raise(ctx context.Context) error {
 	if found, err := f.store.format(ctx); err != nil || found >= formatShapes {
 		return err
 	}
+
 	return f.store.update(ctx, keyGate, func(t *rows) error {
 		if own := (gateRow{}); t.get(keyGate, &own) {
 			own.Format = max(own.Format, formatShapes)

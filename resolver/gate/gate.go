@@ -50,12 +50,14 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 	if err := c.complete(); err != nil {
 		return nil, err
 	}
+
 	g := &Gate{config: c, now: c.Resolver.Now, store: newStore(c.Rows)}
 	g.store.decoded.log = c.Log
 	last, err := g.openStore(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	g.store.counting = newTasks()
 	if !c.NoNotices {
 		g.store.noticing = newTasks()
@@ -65,6 +67,7 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 	if last.Issuer != "" && last.Key == c.Key.Public().Multikey() {
 		g.provider.self.Store(&last)
 	}
+
 	ctx, g.stop = context.WithCancel(context.WithoutCancel(ctx))
 	g.startBackground(ctx)
 	return g, nil
@@ -77,6 +80,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 	if g.config.Upstream != nil {
 		g.stopped.Go(func() { g.upstream.noteFirst(ctx) })
 	}
+
 	g.stopped.Go(func() { g.guard.stamps.keepSaved(ctx) })
 	g.stopped.Go(func() {
 		g.every(ctx, time.Second, func(ctx context.Context) error {
@@ -105,6 +109,7 @@ func (g *Gate) startBackground(ctx context.Context) {
 func (g *Gate) startNews(ctx context.Context) {
 	g.stopped.Go(func() { g.store.counting.serve(ctx, g.news.countMarked) })
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.news.countAll) })
+
 	if g.config.NoNotices {
 		return
 	}
@@ -130,6 +135,7 @@ func (g *Gate) openStore(ctx context.Context) (identity, error) {
 		c.Log.Warn("the gate's marker file (*.seen) beside the revocation journal cannot be read: "+
 			"the gate may not notice a wrong or older store", "error", err)
 	}
+
 	own, last, err := claimStore(ctx, g.store, c, seen)
 	if err == nil {
 		g.guard, err = newGuard(ctx, g.store, c, j, own, seen)
@@ -137,6 +143,7 @@ func (g *Gate) openStore(ctx context.Context) (identity, error) {
 	if err != nil {
 		return last, errors.Join(err, j.close())
 	}
+
 	g.secret = own.Secret
 	g.store.Rows = g.guard
 	g.guard.replay = func(ctx context.Context, s store, lines io.Reader) (int, error) {
@@ -144,10 +151,12 @@ func (g *Gate) openStore(ctx context.Context) (identity, error) {
 		err := r.run(ctx, lines)
 		return r.endings + r.rest, err
 	}
+
 	// The gate starts even if this fails, as on a full store. It serves no company until the replay has succeeded.
 	if _, err := g.guard.check(ctx); err != nil {
 		c.Log.Error("the gate is not ready", "error", err)
 	}
+
 	// Check the files after the replay, which drops the rows of files that were removed permanently.
 	if err := checkFiles(ctx, g.store, c); err != nil {
 		return last, errors.Join(err, g.guard.close())
@@ -244,11 +253,13 @@ func (g *Gate) every(ctx context.Context, pause time.Duration, work func(context
 func (g *Gate) Close() error {
 	g.stop()
 	g.stopped.Wait()
+
 	ctx, cancel := context.WithTimeout(context.Background(), turnTime)
 	defer cancel()
 	if err := g.meter.save(ctx); err != nil {
 		g.config.Log.Error("the traffic counts for the last minute could not be stored", "error", err)
 	}
+
 	g.parties.close()
 	return g.guard.close()
 }
@@ -272,6 +283,7 @@ func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
 	if err != nil {
 		return nil, err
 	}
+
 	p, err := g.provider.record(ctx)
 	if g.provider.identity() == nil {
 		return nil, err
@@ -282,6 +294,7 @@ func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
 	if err != nil {
 		warnings = append(warnings, err.Error())
 	}
+
 	warnings = append(warnings, g.damages.warnings()...)
 	warnings = append(warnings, g.health.check(ctx, g.config, g.now())...)
 	if g.config.ReadOnly {

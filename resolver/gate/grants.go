@@ -36,11 +36,13 @@ func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *part
 		return "", false, grant.Errorf(grant.NotYours, "the grant is for the vault of %s, but this vault's provider is %s",
 			given.Aud, gs.provider.id)
 	}
+
 	var row grantRow
 	known, err = gs.store.read(ctx, grants+string(given.Name), &row)
 	if err != nil {
 		return "", false, err
 	}
+
 	var grantee *party
 	if !known {
 		row.Deposit, grantee, err = gs.checkDeposit(ctx, from, holder, given)
@@ -51,6 +53,7 @@ func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *part
 			return "", false, err
 		}
 	}
+
 	err = gs.store.update(ctx, holder.id, func(t *rows) (err error) {
 		known = t.get(grants+string(given.Name), &row) // a concurrent request may have stored it
 		if known {
@@ -83,6 +86,7 @@ func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder 
 	if err != nil {
 		return d, nil, err
 	}
+
 	provider, _ := gs.provider.record(ctx) // grant.Check reports an inactive or unproved provider
 	f := grant.Facts{Now: now, Deposit: grant.Deposit{Time: now.Unix(), Key: key.Key}, Holder: holder.Party,
 		Provider: provider.aged(fresh, now)}
@@ -100,6 +104,7 @@ func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder 
 		}
 		return nil
 	}
+
 	err = check(gs.parties.get)
 	if err != nil && gs.parties.mayLookUp(from) { // the wallet may have seen a newer record of the grantee
 		err = check(gs.parties.afresh)
@@ -155,6 +160,7 @@ func (gs *grantSet) add(t *rows, given *grant.Grant, d grant.Deposit, holder, gr
 	case a.Deposits > l.Deposits:
 		return "", grant.Errorf(vault.Quota, "a passport may deposit at most %d grants a day here: try again tomorrow", l.Deposits)
 	}
+
 	// Mark the places as used, and add the grant to the indexes.
 	for _, path := range given.Paths {
 		p, ok := t.placeOf(holder.id, path)
@@ -165,6 +171,7 @@ func (gs *grantSet) add(t *rows, given *grant.Grant, d grant.Deposit, holder, gr
 			p.Used = true
 			t.put(places+path, p)
 		}
+
 		if !given.Open() {
 			continue
 		}
@@ -177,6 +184,7 @@ func (gs *grantSet) add(t *rows, given *grant.Grant, d grant.Deposit, holder, gr
 	if given.Allows(grant.Subscribe) {
 		t.subscribe(given.Name, &given.Content)
 	}
+
 	// Store the keys of both parties, so that they can revoke during an outage of the registry.
 	a.prove(holder)
 	t.putAccount(holder.id, a)
@@ -186,6 +194,7 @@ func (gs *grantSet) add(t *rows, given *grant.Grant, d grant.Deposit, holder, gr
 		theirs.prove(grantee)
 		t.putAccount(grantee.id, theirs)
 	}
+
 	t.put(grantsOf+string(holder.id)+"/"+name, true)
 	t.schedule(time.Unix(given.Exp, 0), workExpire, name)
 	receipt, err := gs.receipts.add(t, given.Name, &grantRow{Content: given.Content, Deposit: d},
@@ -219,6 +228,7 @@ func (gs *grantSet) confirm(t *rows, given *grant.Grant, row grantRow) (string, 
 			return "", err
 		}
 	}
+
 	var signed grantTexts
 	t.get(texts+string(given.Name), &signed)
 	f := grant.Facts{Now: gs.now(), Deposit: gs.guard.deposit(given.Name, &row)}
@@ -236,10 +246,12 @@ func (gs *grantSet) list(t *rows, holder registry.ID, after string) (all []vault
 		var signed grantTexts
 		t.get(grants+e.key, &row)
 		t.get(texts+e.key, &signed)
+
 		d := gs.guard.deposit(grant.Name(e.key), &row)
 		if row.counts() && gs.now().Unix() >= row.Content.Exp {
 			d.Stopped = grant.Expired
 		}
+
 		all = append(all, vault.Held{Name: grant.Name(e.key), Grant: signed.Grant, Status: cmp.Or(string(d.Stopped), vault.Live),
 			Provider: d.Provider, Successor: d.Successor, Receipt: signed.Ended})
 		if len(all) == most {

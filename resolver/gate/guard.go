@@ -75,10 +75,12 @@ func newGuard(ctx context.Context, s store, c Config, j *journal, own gateRow, l
 	if j.file == nil {
 		return gd, nil
 	}
+
 	var used bool
 	if err := s.view(ctx, func(t *rows) error { used = t.hasPlaces(); return nil }); err != nil {
 		return nil, err
 	}
+
 	switch {
 	case last.store == own.id(): // the same store as in the last run
 		gd.stamps.resume(last.stamps)
@@ -92,6 +94,7 @@ func newGuard(ctx context.Context, s store, c Config, j *journal, own gateRow, l
 		gd.unstamped = true
 	}
 	gd.stamps.written.Store(last.written)
+
 	if err := gd.stamps.open(c.Revocations + seenSuffix); err != nil {
 		c.Log.Warn("the gate's marker file (*.seen) beside the revocation journal cannot be written: "+
 			"the next start may not notice a wrong or older store", "error", err)
@@ -104,6 +107,7 @@ func newGuard(ctx context.Context, s store, c Config, j *journal, own gateRow, l
 func (gd *guard) close() error {
 	ctx, cancel := context.WithTimeout(context.Background(), turnTime)
 	defer cancel()
+
 	_ = gd.inTurn(ctx, func() error { gd.closing = true; return nil })
 	gd.dirty.Store(true)
 	_, _ = gd.check(ctx)
@@ -186,6 +190,7 @@ func (gd *guard) hold(how ending) bool {
 	if gd.journal.file == nil {
 		return false
 	}
+
 	_, known := gd.held.LoadOrStore(how.Grant, how)
 	err := gd.journal.append(act{ending: how}.String())
 	if err != nil && !known {
@@ -230,10 +235,12 @@ func (gd *guard) updateOnce(ctx context.Context, fn func(storage.Tx) error) erro
 		}
 		return fn(tx)
 	}
+
 	defer gd.dirty.Store(true)
 	if gd.journal.file == nil {
 		return gd.Rows.Update(ctx, believed)
 	}
+
 	slot := gd.stamps.take()
 	defer gd.stamps.release(slot)
 	var done *stampedTx
@@ -244,13 +251,16 @@ func (gd *guard) updateOnce(ctx context.Context, fn func(storage.Tx) error) erro
 	if err == nil && done.data && !gd.readOnly {
 		gd.stamps.noteWrite()
 	}
+
 	if err != nil || len(done.acts) == 0 {
 		return err
 	}
+
 	if err := gd.journal.append(done.acts...); err != nil {
 		gd.log.Error("the revocation journal could not be written: the gate will retry", "error", err)
 		return nil
 	}
+
 	gd.mu.Lock()
 	defer gd.mu.Unlock()
 	gd.copied = append(gd.copied, done.work...)
