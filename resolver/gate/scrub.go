@@ -40,7 +40,8 @@ func (s *scrub) all(ctx context.Context) (failure error) {
 		next, err := s.page(ctx, after)
 		failure = cmp.Or(failure, err)
 		if next == "" || next == after {
-			return errors.Join(failure, s.recount(ctx))
+			recountErr := s.recount(ctx)
+			return errors.Join(failure, recountErr)
 		}
 		after = next
 	}
@@ -57,7 +58,8 @@ func (s *scrub) resume(ctx context.Context) error {
 		}
 		var at scrubRow
 		_, err := s.store.read(ctx, keyScrub, &at)
-		if err != nil || at.After == "" && s.now().Sub(time.Unix(at.Finished, 0)) < scrubRest {
+		resting := at.After == "" && s.now().Sub(time.Unix(at.Finished, 0)) < scrubRest
+		if err != nil || resting {
 			return err
 		}
 		next, failure := s.page(ctx, at.After)
@@ -91,7 +93,10 @@ func (s *scrub) page(ctx context.Context, after string) (string, error) {
 			from = ""
 		}
 		var some []entry[anyValue]
-		err := s.store.view(ctx, func(t *rows) error { some = scan[anyValue](t, prefix, from, scrubPage); return nil })
+		err := s.store.view(ctx, func(t *rows) error {
+			some = scan[anyValue](t, prefix, from, scrubPage)
+			return nil
+		})
 		if err != nil {
 			return after, err
 		}
@@ -141,7 +146,8 @@ func addChecksum[V any](ctx context.Context, s *scrub, key string, value []byte,
 		}
 		return nil
 	})
-	return cmp.Or(err, s.pause(ctx, scrubPause))
+	pauseErr := s.pause(ctx, scrubPause)
+	return cmp.Or(err, pauseErr)
 }
 
 // checkFile reads a file, and brings its mark and its digest up to date.
@@ -152,7 +158,9 @@ func (s *scrub) checkFile(ctx context.Context, v version) error {
 	if err := s.pause(ctx, scrubPause); err != nil {
 		return err
 	}
-	paced := writerFunc(func(b []byte) (int, error) { return len(b), s.pause(ctx, time.Duration(len(b))*time.Second/scrubRate) })
+	paced := writerFunc(func(b []byte) (int, error) {
+		return len(b), s.pause(ctx, time.Duration(len(b))*time.Second/scrubRate)
+	})
 	sum, err := s.copy(ctx, paced, v.File, s.buffer)
 	if why, ok := errors.AsType[flaw](err); ok {
 		s.note(ctx, v.key, v.File.Blob, why)
@@ -173,17 +181,24 @@ func (s *scrub) checkFile(ctx context.Context, v version) error {
 
 func (s *scrub) addDigest(ctx context.Context, v version, sum []byte) error {
 	var holder registry.ID
-	if err := s.store.view(ctx, func(t *rows) error { _, holder, _ = t.version(v.key, v.File.Blob); return nil }); err != nil {
+	err := s.store.view(ctx, func(t *rows) error {
+		_, holder, _ = t.version(v.key, v.File.Blob)
+		return nil
+	})
+	if err != nil {
 		return err
 	}
 	return s.store.update(ctx, holder, func(t *rows) error {
-		now, _, current := t.version(v.key, v.File.Blob)
-		switch now.File.SHA256 = sum; {
-		case !current:
-		case strings.HasPrefix(v.key, files):
-			t.put(v.key, now.File)
-		default:
-			t.put(v.key, now.deleted)
+		latest, _, ok := t.version(v.key, v.File.Blob)
+		if !ok {
+			return nil
+		}
+
+		latest.File.SHA256 = sum
+		if strings.HasPrefix(v.key, files) {
+			t.put(v.key, latest.File)
+		} else {
+			t.put(v.key, latest.deleted)
 		}
 		return nil
 	})

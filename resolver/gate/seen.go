@@ -38,17 +38,26 @@ func readSeen(path, journal string) (seen seenFile, _ error) {
 		return seen, nil
 	}
 	first, rest, _ := strings.Cut(string(text), "\n")
-	f := strings.Fields(first)
-	end := len(f) - 1
-	if end < 5 || f[0] != "1" || f[1] != journal || f[end] != checksum(strings.Join(f[:end], " ")) {
+	fields := strings.Fields(first)
+	if len(fields) < 6 {
 		return seen, err
 	}
-	number := func(text string) int64 { n, _ := strconv.ParseInt(text, 10, 64); return n } // the checksum vouches for it
-	seen = seenFile{store: f[2], restored: number(f[3]), written: longAgo}
-	for _, stamp := range f[4:end] {
+	sum := fields[len(fields)-1]
+	fields = fields[:len(fields)-1]
+	if fields[0] != "1" || fields[1] != journal || sum != checksum(strings.Join(fields, " ")) {
+		return seen, err
+	}
+
+	number := func(text string) int64 {
+		n, _ := strconv.ParseInt(text, 10, 64) // cannot fail, since the checksum is right
+		return n
+	}
+	seen = seenFile{store: fields[2], restored: number(fields[3]), written: longAgo}
+	for _, stamp := range fields[4:] {
 		seen.stamps = append(seen.stamps, number(stamp))
 	}
-	if second := strings.Fields(rest); len(second) >= 2 && second[1] == checksum(f[end]+second[0]) {
+
+	if second := strings.Fields(rest); len(second) >= 2 && second[1] == checksum(sum+second[0]) {
 		seen.written = number(second[0])
 	}
 	return seen, nil

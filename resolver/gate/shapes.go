@@ -20,9 +20,11 @@ func readShown(w http.ResponseWriter, r *http.Request, in contents, at target, p
 		if !p.Shows(at.name) {
 			return errNoFile
 		}
-		if exact, err := in.exact(ctx, at); err != nil {
+		exact, err := in.exact(ctx, at)
+		if err != nil {
 			return err
-		} else if !exact {
+		}
+		if !exact {
 			return errNoFile
 		}
 		return in.read(w, r, at)
@@ -62,7 +64,8 @@ func listShown(ctx context.Context, in contents, at target, p grant.Permission, 
 // tell of earlier months.
 func listShapes(ctx context.Context, in contents, at target, p grant.Permission, q selection) (l vault.Listing, _ error) {
 	for _, shape := range p.Shapes {
-		if at.name = shape + "/"; !q.has(at.name) {
+		at.name = shape + "/"
+		if !q.has(at.name) {
 			continue
 		}
 		first, err := listShown(ctx, in, at, p, selection{most: 1})

@@ -206,7 +206,9 @@ type stampedTx struct {
 var customerData = []string{files, places, receiptsOf, customerOf, invitations}
 
 func (tx *stampedTx) Put(key string, value []byte) error {
-	tx.data = tx.data || slices.ContainsFunc(customerData, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
+	if !tx.data {
+		tx.data = slices.ContainsFunc(customerData, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
+	}
 	tx.wrote = true
 	return tx.Tx.Put(key, value)
 }

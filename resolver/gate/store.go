@@ -42,10 +42,11 @@ type rows struct {
 }
 
 func (t *rows) run(fn func(*rows) error) error {
-	if err := fn(t); t.err == nil {
-		return err
+	err := fn(t)
+	if t.err != nil {
+		return t.err
 	}
-	return t.err
+	return err
 }
 
 func (s store) view(ctx context.Context, fn func(*rows) error) error {
@@ -74,7 +75,10 @@ func (s store) update(ctx context.Context, lock registry.ID, fn func(*rows) erro
 
 // read reads one row.
 func (s store) read(ctx context.Context, key string, v any) (found bool, err error) {
-	err = s.view(ctx, func(t *rows) error { found = t.get(key, v); return nil })
+	err = s.view(ctx, func(t *rows) error {
+		found = t.get(key, v)
+		return nil
+	})
 	return found, err
 }
 
@@ -113,12 +117,16 @@ func (t *rows) decode(key string, value []byte, v any) bool {
 }
 
 func (t *rows) put(key string, v any) {
-	if t.err == nil {
-		var value []byte
-		if value, t.err = encodeRow(key, v); t.err == nil {
-			t.err = t.tx.Put(key, value)
-		}
+	if t.err != nil {
+		return
 	}
+
+	value, err := encodeRow(key, v)
+	if err != nil {
+		t.err = err
+		return
+	}
+	t.err = t.tx.Put(key, value)
 }
 
 func (t *rows) delete(key string) {
@@ -162,7 +170,8 @@ func scanBelow[V any](t *rows, prefix, after, end string, n int) (all []entry[V]
 		all = append(all, entry[V]{key: key[len(prefix):]})
 		return t.decode(key, value, &all[len(all)-1].value) && len(all) < n
 	})
-	if t.err = errors.Join(t.err, err); t.err != nil {
+	t.err = errors.Join(t.err, err)
+	if t.err != nil {
 		return nil
 	}
 	return all
@@ -178,7 +187,11 @@ const page = 1000
 func each[V any](ctx context.Context, s store, prefix string, fn func(key string, value V) error) error {
 	for after := ""; ; {
 		var some []entry[V]
-		if err := s.view(ctx, func(t *rows) error { some = scan[V](t, prefix, after, page); return nil }); err != nil {
+		err := s.view(ctx, func(t *rows) error {
+			some = scan[V](t, prefix, after, page)
+			return nil
+		})
+		if err != nil {
 			return err
 		}
 		for _, e := range some {

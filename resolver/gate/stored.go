@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -35,11 +36,13 @@ func (f file) time() time.Time { return time.Unix(*cmp.Or(f.Given, &f.Modified),
 // givenTime returns the time that a request gives its file, or nil.
 func givenTime(h http.Header) (*int64, error) {
 	text := h.Get(vault.HeaderModified)
-	given, err := time.Parse(time.RFC3339, text)
-	switch year := given.UTC().Year(); {
-	case text == "":
+	if text == "" {
 		return nil, nil
-	case err != nil || year < 1 || year > 9999:
+	}
+
+	given, err := time.Parse(time.RFC3339, text)
+	year := given.UTC().Year()
+	if err != nil || year < 1 || year > 9999 {
 		return nil, grant.Errorf(vault.Invalid, "%s is %.40q: expected a time such as 2026-03-01T12:00:00Z",
 			vault.HeaderModified, text)
 	}
@@ -74,7 +77,9 @@ func (s *stored) read(w http.ResponseWriter, r *http.Request, at target) error {
 
 // serve sends a file. If the error is a flaw, it has not touched w.
 func (s *stored) serve(w http.ResponseWriter, r *http.Request, at target, f file) error {
-	if m := (mark{}); f.Size > checkedFirst {
+	// A large file's digest is not verified on a read, so rely on what the scrub has found.
+	if f.Size > checkedFirst {
+		var m mark
 		if _, err := s.store.read(r.Context(), marks+files+at.route(), &m); err != nil {
 			return err
 		}
@@ -91,7 +96,9 @@ func (s *stored) serve(w http.ResponseWriter, r *http.Request, at target, f file
 	if err != nil {
 		return err
 	}
-	w.Header()["Content-Type"], w.Header()["Etag"] = []string{f.Type}, []string{f.etag()}
+
+	w.Header()["Content-Type"] = []string{f.Type}
+	w.Header()["Etag"] = []string{f.etag()}
 	if f.SHA256 != nil {
 		w.Header()[vault.HeaderDigest] = []string{vault.FormatDigest(f.SHA256)}
 	}
@@ -143,7 +150,7 @@ func (s *stored) list(ctx context.Context, at target, q selection) (l vault.List
 
 func (*stored) exact(context.Context, target) (bool, error) { return true, nil }
 
-func (s *stored) write(w http.ResponseWriter, r *http.Request, at target, body *upload) (err error) {
+func (s *stored) write(w http.ResponseWriter, r *http.Request, at target, body *upload) error {
 	status := http.StatusNoContent
 	check := func(old *file) error {
 		status = http.StatusNoContent
@@ -152,42 +159,56 @@ func (s *stored) write(w http.ResponseWriter, r *http.Request, at target, body *
 		}
 		return preconditions(r.Header, old)
 	}
+
 	if body == nil {
-		err = s.delete(r.Context(), at, check)
-	} else {
-		var f file
-		if f.Given, err = givenTime(r.Header); err != nil {
+		if err := s.delete(r.Context(), at, check); err != nil {
 			return err
 		}
-		if f, err = s.put(r.Context(), at, body, f.Given, check, nil); err == nil {
-			w.Header().Set("Etag", f.etag())
-		}
-	}
-	if err == nil {
 		w.WriteHeader(status)
+		return nil
 	}
-	return err
+
+	given, err := givenTime(r.Header)
+	if err != nil {
+		return err
+	}
+	f, err := s.put(r.Context(), at, body, given, check, nil)
+	if err != nil {
+		return err
+	}
+	w.Header().Set("Etag", f.etag())
+	w.WriteHeader(status)
+	return nil
 }
 
 // preconditions evaluates the conditions of a write by RFC 9110, section 13. old is nil if there is no such file.
 func preconditions(h http.Header, old *file) error {
-	lists := func(name string, weak bool) bool {
-		for tag := range strings.SplitSeq(strings.Join(h.Values(name), ","), ",") {
-			if tag = strings.TrimSpace(tag); old != nil && (tag == "*" || tag == old.etag() || weak && tag == "W/"+old.etag()) {
-				return true
-			}
-		}
-		return false
-	}
-	since, err := http.ParseTime(h.Get("If-Unmodified-Since"))
-	switch {
-	case h.Get("If-Match") != "" && !lists("If-Match", false),
-		h.Get("If-Match") == "" && err == nil && old != nil && old.Modified > since.Unix():
+	if changedSinceRead(h, old) {
 		return grant.Errorf(vault.Precondition, "the file has changed or is gone: read it again")
-	case lists("If-None-Match", true):
+	}
+	if old != nil && listsTag(h, "If-None-Match", "*", old.etag(), "W/"+old.etag()) {
 		return grant.Errorf(vault.Precondition, "the file exists")
 	}
 	return nil
+}
+
+// changedSinceRead reports whether If-Match fails or, without that header, If-Unmodified-Since.
+func changedSinceRead(h http.Header, old *file) bool {
+	if h.Get("If-Match") != "" {
+		return old == nil || !listsTag(h, "If-Match", "*", old.etag())
+	}
+	since, err := http.ParseTime(h.Get("If-Unmodified-Since"))
+	return err == nil && old != nil && old.Modified > since.Unix()
+}
+
+// listsTag reports whether a header, which is a comma-separated list of ETags, contains one of tags.
+func listsTag(h http.Header, name string, tags ...string) bool {
+	for tag := range strings.SplitSeq(strings.Join(h.Values(name), ","), ",") {
+		if slices.Contains(tags, strings.TrimSpace(tag)) {
+			return true
+		}
+	}
+	return false
 }
 
 func (s *stored) add(ctx context.Context, at target, body *upload, commit func(*rows) error) error {
@@ -223,7 +244,9 @@ func (s *stored) put(ctx context.Context, at target, body *upload, given *int64,
 		}
 		return f, err
 	}
-	f.Size, f.Modified, f.SHA256 = body.size, s.now().Unix(), body.hash.Sum(nil)
+	f.Size = body.size
+	f.Modified = s.now().Unix()
+	f.SHA256 = body.hash.Sum(nil)
 	err = s.store.update(ctx, at.holder, func(t *rows) error {
 		if s.now().Sub(began) > day/2 { // well before Sweep deletes the blob
 			return grant.Errorf(vault.Invalid, "the upload took more than twelve hours, and was not stored: send it again")
@@ -279,7 +302,8 @@ func (s *stored) admit(t *rows, at target, f file, check func(old *file) error) 
 		return 0, err
 	}
 	a, q := s.quotaFor(t, at)
-	return max(0, min(q.Bytes-a.Live.Bytes, 2*q.Bytes-a.Held.Bytes)), q.admit(t, a, usage{Files: 1, Bytes: f.Size})
+	room = max(0, min(q.Bytes-a.Live.Bytes, 2*q.Bytes-a.Held.Bytes))
+	return room, q.admit(t, a, usage{Files: 1, Bytes: f.Size})
 }
 
 func (s *stored) delete(ctx context.Context, at target, check func(old *file) error) error {
@@ -288,7 +312,10 @@ func (s *stored) delete(ctx context.Context, at target, check func(old *file) er
 		if old == nil {
 			return errNoFile
 		}
-		if err := cmp.Or(t.writable(at), check(old)); err != nil {
+		if err := t.writable(at); err != nil {
+			return err
+		}
+		if err := check(old); err != nil {
 			return err
 		}
 		s.trash.replace(t, at, nil, usage{})
@@ -310,11 +337,12 @@ func (s *stored) remove(ctx context.Context, at target) error {
 				found = true
 			}
 		}
-		if p := (place{}); found && t.get(places+at.path, &p) {
-			t.record(at.holder, s.now(), p.act(actRemove, at.name))
-			return nil
+		var p place
+		if !found || !t.get(places+at.path, &p) {
+			return errNoFile
 		}
-		return errNoFile
+		t.record(at.holder, s.now(), p.act(actRemove, at.name))
+		return nil
 	})
 }
 

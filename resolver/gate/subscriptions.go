@@ -57,8 +57,13 @@ func (t *rows) markChange(at target) {
 func (s store) markChange(ctx context.Context, at target) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()
+
 	var keys []string
-	if err := s.view(ctx, func(t *rows) error { keys = t.shownTo(at); return nil }); err != nil || keys == nil {
+	err := s.view(ctx, func(t *rows) error {
+		keys = t.shownTo(at)
+		return nil
+	})
+	if err != nil || keys == nil {
 		return err
 	}
 	return s.update(ctx, at.holder, func(t *rows) error { t.markChange(at); return nil })

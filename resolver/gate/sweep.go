@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/dcann/dcann/registry"
@@ -29,47 +28,76 @@ type upkeep struct {
 	now       func() time.Time
 }
 
-var errNotDue = errors.New("not due")
+// retryJobAfter is the pause before a failed job runs again.
+const retryJobAfter = 10 * time.Minute
 
-// sweep runs all work that is due. It schedules failed work again for ten minutes later.
+// sweep runs all maintenance that is due. It continues after a failed job, and includes the last failure in its error.
 func (up *upkeep) sweep(ctx context.Context) error {
-	// The meter comes first, since purges lower what a customer keeps.
-	failure := errors.Join(up.meter.save(ctx), up.meter.beginMonth(ctx))
-	awaited := false        // all purges then stay due for the next sweep
-	for did := true; did; { // work can schedule further work, so repeat until none is due
-		did = false
-		now := timeKey(up.now().Add(time.Microsecond))
-		err := each(ctx, up.store, due, func(key string, _ anyValue) error {
-			when, rest, _ := strings.Cut(key, "/")
-			if when >= now {
-				return errNotDue
-			}
-			kind, subject, _ := strings.Cut(rest, "/")
-			if awaited && work(kind) == workPurge {
-				return nil
-			}
-			failed := up.do(ctx, work(kind), subject)
-			if errors.Is(failed, errAwaited) {
-				awaited = true
-				return nil
-			}
-			did = true
-			if failed != nil {
-				failure = fmt.Errorf("%s: %w", kind, failed)
-			}
-			return up.store.update(ctx, registry.ID(due), func(t *rows) error {
-				t.delete(due + key)
-				if failed != nil {
-					t.schedule(up.now().Add(10*time.Minute), work(kind), subject)
-				}
-				return nil
-			})
-		})
-		if err != nil && err != errNotDue {
+	// Save the meter first, because purges lower the stored bytes that it records.
+	saveErr := up.meter.save(ctx)
+	monthErr := up.meter.beginMonth(ctx)
+	run := &sweepRun{failure: errors.Join(saveErr, monthErr)}
+
+	// A job can schedule further jobs, so repeat until none is due.
+	for {
+		ran, err := up.runDueJobs(ctx, run)
+		if err != nil {
 			return err
 		}
+		if ran == 0 {
+			break
+		}
 	}
-	return errors.Join(failure, up.dropExpired(ctx, assertions), up.dropExpired(ctx, invitations), up.retention.daily(ctx))
+
+	assertionsErr := up.dropExpired(ctx, assertions)
+	invitationsErr := up.dropExpired(ctx, invitations)
+	retentionErr := up.retention.daily(ctx)
+	return errors.Join(run.failure, assertionsErr, invitationsErr, retentionErr)
+}
+
+// sweepRun is what one sweep remembers between its passes over the jobs.
+type sweepRun struct {
+	purgesOnHold bool  // a purge has returned errPurgeOnHold, so all purges stay due for the next sweep
+	failure      error // the last one
+}
+
+// runDueJobs makes one pass over the jobs that are due now, and returns how many it ran. The error is a failure of the
+// store. A job's own failure goes to run.
+func (up *upkeep) runDueJobs(ctx context.Context, run *sweepRun) (ran int, _ error) {
+	now := timeKey(up.now().Add(time.Microsecond))
+	err := each(ctx, up.store, due, func(key string, _ anyValue) error {
+		j := parseJob(key)
+		if j.due >= now {
+			return errEnough // keys sort by time
+		}
+		if j.kind == workPurge && run.purgesOnHold {
+			return nil
+		}
+
+		jobErr := up.do(ctx, j.kind, j.subject)
+		if errors.Is(jobErr, errAwaited) {
+			run.purgesOnHold = true
+			return nil
+		}
+
+		ran++
+		if jobErr != nil {
+			run.failure = fmt.Errorf("%s: %w", j.kind, jobErr)
+		}
+		return up.finishJob(ctx, j, jobErr)
+	})
+	return ran, unlessEnough(err)
+}
+
+// finishJob deletes a job that has run, and schedules it again if it failed with jobErr.
+func (up *upkeep) finishJob(ctx context.Context, j job, jobErr error) error {
+	return up.store.update(ctx, registry.ID(due), func(t *rows) error {
+		t.delete(due + j.key)
+		if jobErr != nil {
+			t.schedule(up.now().Add(retryJobAfter), j.kind, j.subject)
+		}
+		return nil
+	})
 }
 
 func (up *upkeep) do(ctx context.Context, kind work, subject string) error {
@@ -98,6 +126,12 @@ func (up *upkeep) do(ctx context.Context, kind work, subject string) error {
 		}
 		return up.wiper.Wipe(ctx)
 	}
+
+	return up.runGrantJob(ctx, kind, subject)
+}
+
+// runGrantJob runs a job whose subject is the name of a grant. It does nothing if the grant is gone.
+func (up *upkeep) runGrantJob(ctx context.Context, kind work, subject string) error {
 	var row grantRow
 	if found, err := up.store.read(ctx, grants+subject, &row); !found {
 		return err

@@ -35,7 +35,8 @@ func targetOf(holder registry.ID, path, route string) (target, error) {
 // most one of them is.
 func pathsIn(route string) iter.Seq[string] {
 	return func(yield func(string) bool) {
-		for end, segments := 0, 0; end < len(route) && segments < 4; end++ {
+		segments := 0
+		for end := 0; end < len(route) && segments < 4; end++ {
 			if route[end] == '/' {
 				segments++
 				if !yield(route[:end]) {

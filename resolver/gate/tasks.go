@@ -47,8 +47,12 @@ func (ts *tasks) serve(ctx context.Context, run func(ctx context.Context, key st
 		select {
 		case key := <-ts.added:
 			all.Go(func() {
-				for again := ts.next(key, true); again != nil && ctx.Err() == nil; again = ts.next(key, false) {
+				again := ts.begin(key)
+				for ctx.Err() == nil {
 					run(ctx, key, again)
+					if !ts.runAgain(key) {
+						return
+					}
 				}
 			})
 		case <-ctx.Done():
@@ -57,20 +61,31 @@ func (ts *tasks) serve(ctx context.Context, run func(ctx context.Context, key st
 	}
 }
 
-// next returns the channel of a key for another run. If none is wanted, it forgets the key and returns nil.
-func (ts *tasks) next(key string, first bool) <-chan struct{} {
+// begin returns a key's channel for its first run. That run covers all triggers so far, so begin empties the channel.
+func (ts *tasks) begin(key string) <-chan struct{} {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
+
 	wanted := ts.wanted[key]
 	select {
 	case <-wanted:
 	default:
-		if !first {
-			delete(ts.wanted, key)
-			return nil
-		}
 	}
 	return wanted
+}
+
+// runAgain reports whether a key was triggered during its run. If not, it forgets the key.
+func (ts *tasks) runAgain(key string) bool {
+	ts.mu.Lock()
+	defer ts.mu.Unlock()
+
+	select {
+	case <-ts.wanted[key]:
+		return true
+	default:
+		delete(ts.wanted, key)
+		return false
+	}
 }
 
 // sleep waits for a time, and reports whether ctx still runs.

@@ -59,7 +59,8 @@ func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenReques
 	var row grantRow
 	var signed grantTexts
 	err := tk.store.view(ctx, func(t *rows) error {
-		if !t.get(grants+string(name), &row) || row.Content.Grantee.ID != req.assertion.Client || !t.get(texts+string(name), &signed) {
+		isGrantee := t.get(grants+string(name), &row) && row.Content.Grantee.ID == req.assertion.Client
+		if !isGrantee || !t.get(texts+string(name), &signed) {
 			return errNotGrantee
 		}
 		return nil
@@ -128,29 +129,38 @@ func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.
 		}
 		return key, err
 	}
-	// A holder's record is always fetched afresh, so that her sign-in after a theft locks the thief out. Another
-	// client's record is fetched only if the cached keys fail. A failure does not reveal whether the client is a customer.
-	key := jws.Multikey("")
-	err = error(grant.KeyGone)
+
+	// A company with an account is first checked against the cached record. A holder's record is always fetched, so that
+	// the holder's sign-in after a theft locks the thief out. No error reveals whether the client is a customer.
 	if found && scope != vault.ScopeHolder {
-		key, err = verify(tk.parties.atLeast(ctx, a.Client, known.Seq))
-	}
-	if err != nil {
-		if wait := tk.parties.takeLookup(from); wait == 0 {
-			key, err = verify(tk.parties.afresh(ctx, a.Client))
-		} else {
-			if found {
-				key, err = verify(tk.parties.atLeast(ctx, a.Client, known.Seq))
-			}
-			if err != nil && !strings.HasPrefix(string(scope), vault.ScopePrefix) {
-				return "", &grant.Error{Reason: vault.RateLimited, Detail: "too many sign-ins from this address: try again later", RetryAfter: wait}
-			}
+		if key, err := verify(tk.parties.atLeast(ctx, a.Client, known.Seq)); err == nil {
+			return key, tk.spend(ctx, a)
 		}
 	}
-	if err != nil {
-		return "", notAuthenticated(err, scope)
+
+	wait := tk.parties.takeLookup(from)
+	if wait == 0 {
+		key, err := verify(tk.parties.afresh(ctx, a.Client))
+		if err != nil {
+			return "", notAuthenticated(err, scope)
+		}
+		return key, tk.spend(ctx, a)
 	}
-	return key, tk.spend(ctx, a)
+
+	// The address has used up its lookups, so only the cached record of a client with an account can help.
+	failure := error(grant.KeyGone)
+	if found {
+		key, err := verify(tk.parties.atLeast(ctx, a.Client, known.Seq))
+		if err == nil {
+			return key, tk.spend(ctx, a)
+		}
+		failure = err
+	}
+	if strings.HasPrefix(string(scope), vault.ScopePrefix) {
+		return "", notAuthenticated(failure, scope)
+	}
+	return "", &grant.Error{Reason: vault.RateLimited, Detail: "too many sign-ins from this address: try again later",
+		RetryAfter: wait}
 }
 
 // notAuthenticated returns the answer to a client whose assertion proves nothing.
@@ -158,8 +168,8 @@ func notAuthenticated(err error, scope vault.Scope) error {
 	_, isGrant := bearer{scope: scope}.grant()
 	switch {
 	case isGrant && vault.Temporary(err):
-		return &grant.Error{Reason: vault.Unavailable, Detail: "the vault cannot verify the client's keys with the registry now: try again later",
-			RetryAfter: 5 * time.Second}
+		return &grant.Error{Reason: vault.Unavailable, RetryAfter: 5 * time.Second,
+			Detail: "the vault cannot verify the client's keys with the registry now: try again later"}
 	case isGrant:
 		return errNotGrantee
 	case errors.Is(err, grant.KeyGone) || grant.ReasonOf(err) == "":

@@ -34,14 +34,17 @@ func (t *transfer) WriteHeader(status int) {
 	if t.status != 0 || t.err != nil || status < http.StatusOK {
 		return
 	}
+
 	success := status/100 == 2 || status == http.StatusNotModified
-	if success || status == http.StatusPreconditionFailed || status == http.StatusRequestedRangeNotSatisfiable {
-		if t.begin != nil { // 412 and 416 reveal a file's time and size, so they need a receipt too
-			if t.err = t.pass(t.renew); t.err == nil {
-				t.err = t.begin()
-			}
+	// 412 and 416 reveal a file's time and size, so they need a receipt too.
+	reveals := success || status == http.StatusPreconditionFailed || status == http.StatusRequestedRangeNotSatisfiable
+	if reveals && t.begin != nil {
+		t.err = t.pass(t.renew)
+		if t.err == nil {
+			t.err = t.begin()
 		}
 	}
+
 	if !success {
 		t.err = cmp.Or(t.err, failureOf(status))
 	} else if t.err == nil {
@@ -66,9 +69,10 @@ func (t *transfer) Write(b []byte) (int, error) {
 	if !t.mayWrite() {
 		return 0, t.err
 	}
+
 	n, err := t.w.Write(b)
-	t.passed = t.passed + int64(n)
-	t.sent = t.sent + int64(n)
+	t.passed += int64(n)
+	t.sent += int64(n)
 	if err != nil {
 		t.err = errClientGone
 	}
@@ -83,9 +87,9 @@ func (t *transfer) ReadFrom(r io.Reader) (sent int64, _ error) {
 	}
 	for rest.N > 0 && t.mayWrite() {
 		n, err := io.CopyN(t.w, rest.R, min(rest.N, partBytes))
-		sent = sent + n
-		rest.N = rest.N - n
-		t.passed = t.passed + n
+		sent += n
+		rest.N -= n
+		t.passed += n
 		t.sent += n
 		t.err = err
 		if errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, os.ErrDeadlineExceeded) {

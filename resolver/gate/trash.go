@@ -54,7 +54,8 @@ func (tr *trash) swap(t *rows, at target, f *file, held usage, counter int64) (k
 	t.get(places+at.path, &p)
 	if old := t.file(at); old != nil {
 		old.Act = max(old.Act, counter)
-		key = deletedOf + string(p.Holder) + "/" + tr.keep(t, p, at.name, *old)
+		id := tr.keep(t, p, at.name, *old)
+		key = deletedOf + string(p.Holder) + "/" + id
 		change.add(-1, usage{Files: 1, Bytes: old.Size})
 	}
 	if f == nil {
@@ -106,12 +107,14 @@ func (tr *trash) list(ctx context.Context, holder registry.ID, after string) (va
 		held := t.rollbacks().holdsSince()
 		for i, e := range scan[deleted](t, deletedOf+string(holder)+"/", after, page) {
 			d := e.value
-			when := time.Unix(e.value.Time, 0).UTC()
-			l.Items = append(l.Items, vault.Deleted{ID: e.key, Place: d.Place, Path: d.Path, Name: d.Name, Size: d.File.Size,
-				Deleted: when, Until: time.Unix(max(d.Time, held), 0).UTC().Add(KeepDeleted)})
-			if item := &l.Items[i]; d.Name != "" {
-				item.SHA256, item.Stored = hex.EncodeToString(d.File.SHA256), time.Unix(d.File.Modified, 0).UTC()
+			item := vault.Deleted{ID: e.key, Place: d.Place, Path: d.Path, Name: d.Name, Size: d.File.Size,
+				Deleted: time.Unix(d.Time, 0).UTC(), Until: time.Unix(max(d.Time, held), 0).UTC().Add(KeepDeleted)}
+			if d.Name != "" {
+				item.SHA256 = hex.EncodeToString(d.File.SHA256)
+				item.Stored = time.Unix(d.File.Modified, 0).UTC()
 			}
+
+			l.Items = append(l.Items, item)
 			if i == page-1 {
 				l.Next = e.key
 			}
@@ -166,37 +169,46 @@ var errAwaited = errors.New("the store is waiting for a revocation journal to be
 func (tr *trash) purge(ctx context.Context, key string, requested bool) error {
 	passport, _, _ := strings.Cut(key, "/")
 	holder := registry.ID(passport)
-	for done := false; !done; {
-		err := tr.store.update(ctx, holder, func(t *rows) error {
-			var d deleted
-			var p place
-			switch done = true; {
-			case !t.get(deletedOf+key, &d):
-				return nil
-			case tr.now().Before(time.Unix(t.rollbacks().holdsSince(), 0).Add(KeepDeleted)):
-				return errAwaited
-			}
-			hers := t.get(places+d.Path, &p) && p.Holder == holder // an unfinished erase may have freed the path
-			if d.Name != "" {
-				tr.dropFile(t, holder, d.File)
-			} else if hers {
-				done = tr.dropPlace(t, p)
-			}
-			if done && hers && requested {
-				gone := p.act(actPurge, d.Name)
-				gone.version = d.File.Blob
-				t.record(holder, tr.now(), gone)
-			}
-			if done {
-				t.delete(deletedOf + key)
-			}
-			return nil
+	for {
+		var done bool
+		err := tr.store.update(ctx, holder, func(t *rows) (err error) {
+			done, err = tr.purgeBatch(t, holder, key, requested)
+			return err
 		})
-		if err != nil {
+		if done || err != nil {
 			return err
 		}
 	}
-	return nil
+}
+
+// purgeBatch is one transaction of purge. It reports whether the item is gone: a large place takes several.
+func (tr *trash) purgeBatch(t *rows, holder registry.ID, key string, requested bool) (done bool, _ error) {
+	var d deleted
+	if !t.get(deletedOf+key, &d) {
+		return true, nil
+	}
+	holdEnds := time.Unix(t.rollbacks().holdsSince(), 0).Add(KeepDeleted)
+	if tr.now().Before(holdEnds) {
+		return false, errAwaited
+	}
+
+	var p place
+	ownsPlace := t.get(places+d.Path, &p) && p.Holder == holder // an unfinished erase may have freed the path
+	if d.Name != "" {
+		tr.dropFile(t, holder, d.File)
+	} else if ownsPlace {
+		if gone := tr.dropPlace(t, p); !gone {
+			return false, nil
+		}
+	}
+
+	if ownsPlace && requested {
+		entry := p.act(actPurge, d.Name)
+		entry.version = d.File.Blob
+		t.record(holder, tr.now(), entry)
+	}
+	t.delete(deletedOf + key)
+	return true, nil
 }
 
 // dropFile frees the quota of a file whose row is deleted, and schedules the deletion of its blob.
@@ -209,7 +221,9 @@ func (tr *trash) dropFile(t *rows, holder registry.ID, f file) {
 
 // dropPlace removes a page of a place's files for good. After the last it removes the place, and returns true.
 func (tr *trash) dropPlace(t *rows, p place) (done bool) {
-	if prefix := revisions + p.Path + " "; t.deleteSome(prefix) && len(scan[anyValue](t, prefix, "", 1)) > 0 {
+	revisionKeys := revisions + p.Path + " "
+	found := t.deleteSome(revisionKeys)
+	if found && len(scan[anyValue](t, revisionKeys, "", 1)) > 0 {
 		return false
 	}
 	some := scan[file](t, files+p.Path+"/", "", page)
@@ -219,7 +233,9 @@ func (tr *trash) dropPlace(t *rows, p place) (done bool) {
 		t.schedule(tr.now(), workBlob, e.value.Blob)
 		dropped.add(1, usage{Files: 1, Bytes: e.value.Size})
 	}
-	if done = len(some) < page; done {
+
+	done = len(some) < page
+	if done {
 		dropped.Places = 1
 	}
 	change.add(-1, dropped)

@@ -38,7 +38,9 @@ func (us *uploads) add(client jws.Multikey, n int) bool {
 	if us.of[client]+n > uploadsAtOnce {
 		return false
 	}
-	if us.of[client] += n; us.of[client] == 0 {
+
+	us.of[client] += n
+	if us.of[client] == 0 {
 		delete(us.of, client)
 	}
 	return true
@@ -71,7 +73,8 @@ var errFull = grant.Errorf(vault.Full, "the vault's disk is full; try again late
 func (us *uploads) begin(r *http.Request, connection *http.ResponseController, client jws.Multikey) (*upload, error) {
 	h := r.Header
 	mediaType, parameters, err := mime.ParseMediaType(cmp.Or(h.Get("Content-Type"), "application/octet-stream"))
-	if mediaType = mime.FormatMediaType(mediaType, parameters); err != nil || len(mediaType) > 255 {
+	mediaType = mime.FormatMediaType(mediaType, parameters)
+	if err != nil || len(mediaType) > 255 {
 		return nil, grant.Errorf(vault.Invalid, "Content-Type: expected a media type of at most 255 bytes")
 	}
 	if h.Get("Content-Range") != "" || cmp.Or(h.Get("Content-Encoding"), "identity") != "identity" {
@@ -90,7 +93,8 @@ func (us *uploads) begin(r *http.Request, connection *http.ResponseController, c
 		defer u.mu.Unlock()
 		u.err = cmp.Or(u.err, errClientGone)
 	}
-	if err := u.limit(most, grant.Errorf(vault.TooLarge, "the file is too large: this vault's limit is %d bytes", most)); err != nil {
+	tooLarge := grant.Errorf(vault.TooLarge, "the file is too large: this vault's limit is %d bytes", most)
+	if err := u.limit(most, tooLarge); err != nil {
 		return nil, err
 	}
 	u.hash = sha256.New()
@@ -107,7 +111,8 @@ func (us *uploads) begin(r *http.Request, connection *http.ResponseController, c
 		return connection.SetReadDeadline(deadline)
 	}
 	if !us.add(client, 1) {
-		return nil, &grant.Error{Reason: vault.RateLimited, Detail: "too many uploads at once: wait for one to finish", RetryAfter: time.Second}
+		return nil, &grant.Error{Reason: vault.RateLimited, Detail: "too many uploads at once: wait for one to finish",
+			RetryAfter: time.Second}
 	}
 	return u, nil
 }
@@ -124,29 +129,22 @@ func (u *upload) limit(most int64, tooLarge error) error {
 	return nil
 }
 
-func (u *upload) Read(b []byte) (n int, err error) {
+func (u *upload) Read(b []byte) (int, error) {
 	u.mu.Lock()
 	failed := u.err
-	whole := u.passed >= partBytes
+	newChunk := u.passed >= partBytes
 	u.mu.Unlock()
 	if failed != nil {
 		return 0, failed
 	}
-	if err = u.pass(u.renew); err == nil && whole && !u.hasRoom() {
-		err = errFull
-	}
-	if err == nil {
-		if n, err = u.body.Read(b); err != nil && err != io.EOF {
-			err = errClientGone
-		} else if err == io.EOF { // check again: a thief may delay the last byte until after a recovery
-			if err = cmp.Or(u.allowed(), err); err != io.EOF {
-				n = 0
-			}
-		}
-	}
+
+	n, err := u.checkAndRead(b, newChunk)
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if u.size, u.passed, u.err = u.size+int64(n), u.passed+int64(n), cmp.Or(u.err, err); u.size > u.most {
+	u.size += int64(n)
+	u.passed += int64(n)
+	u.err = cmp.Or(u.err, err)
+	if u.size > u.most {
 		n = 0
 		u.err = u.tooLarge
 	}
@@ -156,6 +154,30 @@ func (u *upload) Read(b []byte) (n int, err error) {
 		u.err = grant.Errorf(vault.Damaged, "the upload does not match its declared digest, and was not stored")
 	}
 	return n, u.err
+}
+
+// checkAndRead runs the checks that are due, and reads from the request body. It blocks, so it must run without mu.
+func (u *upload) checkAndRead(b []byte, newChunk bool) (int, error) {
+	if err := u.pass(u.renew); err != nil {
+		return 0, err
+	}
+	if newChunk && !u.hasRoom() {
+		return 0, errFull
+	}
+
+	n, err := u.body.Read(b)
+	if err == nil {
+		return n, nil
+	}
+	if err != io.EOF {
+		return n, errClientGone
+	}
+
+	// Check the access again at the end: a thief may delay the last byte until after the holder's recovery.
+	if err := u.allowed(); err != nil {
+		return 0, err
+	}
+	return n, io.EOF
 }
 
 // result returns the upload's own error in place of err, if it has one. Stores wrap a reader's error in many ways.

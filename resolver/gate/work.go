@@ -1,6 +1,9 @@
 package gate
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // work is a kind of task that is due at a time. Every task is idempotent, so sibling gates need not agree on
 // which of them runs it.
@@ -20,6 +23,20 @@ const (
 	workOrphans work = "orphans" // delete an erased customer's orphans: origin.customer, and after a replay " " + origin.period
 	workWipe    work = "wipe"    // overwrite what deleted rows have left in the store's file: none
 )
+
+// job is the parsed key of a job's row.
+type job struct {
+	key     string // without prefixJob
+	due     string // as from timeKey
+	kind    work
+	subject string
+}
+
+func parseJob(key string) job {
+	when, rest, _ := strings.Cut(key, "/")
+	kind, subject, _ := strings.Cut(rest, "/")
+	return job{key: key, due: when, kind: work(kind), subject: subject}
+}
 
 // schedule adds work, and returns the key of its row.
 func (t *rows) schedule(at time.Time, kind work, subject string) string {
