@@ -11,30 +11,30 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// The pace of the scrub in the background.
+// The pace of the background scrub.
 const (
 	scrubDelay   = 10 * time.Second      // after the gate's start
 	scrubRest    = 7 * day               // between two passes
-	scrubRecheck = time.Hour             // between two checks of a damaged file, which the provider may have put back
+	scrubRecheck = time.Hour             // between two checks of a damaged file, which the provider may have repaired
 	scrubPause   = 10 * time.Millisecond // for each file, and for each row that gets its checksum
-	scrubRate    = 16 << 20              // bytes a second
-	scrubPage    = 100                   // rows between two notes of the position
+	scrubRate    = 16 << 20              // bytes per second
+	scrubPage    = 100                   // rows between two saves of the position
 )
 
-// scrub reads all files to find damage. It gives what earlier releases have stored its digest or checksum. It is
-// for one goroutine.
+// scrub reads all files to find damage. It also adds the digests and checksums that files and rows of earlier releases lack.
+// It is not safe for concurrent use.
 type scrub struct {
 	*damages
-	slow      bool
+	slow      bool // throttle, as in the background
 	buffer    []byte
-	rechecked time.Time
+	rechecked time.Time // when the damaged files were last checked
 }
 
 func newScrub(d *damages, slow bool) *scrub {
 	return &scrub{damages: d, slow: slow, buffer: make([]byte, partBytes), rechecked: d.now()}
 }
 
-// all makes a whole pass. It goes on after a failure, and returns the first.
+// all makes a complete pass. It continues after a failure, and returns the first one.
 func (s *scrub) all(ctx context.Context) (failure error) {
 	for after := ""; ; {
 		next, err := s.page(ctx, after)
@@ -47,7 +47,8 @@ func (s *scrub) all(ctx context.Context) (failure error) {
 	}
 }
 
-// resume goes on with the pass that is under way or due, until that ends or a check fails.
+// resume continues the background pass from its saved position, or begins one if that is due. It returns when the pass ends
+// or a check fails.
 func (s *scrub) resume(ctx context.Context) error {
 	for {
 		if s.now().Sub(s.rechecked) > scrubRecheck {
@@ -71,7 +72,7 @@ func (s *scrub) resume(ctx context.Context) error {
 			at.Finished = s.now().Unix()
 		}
 		err = s.store.update(ctx, keyScrub, func(t *rows) error {
-			if next == "" || t.get(next, new(anyValue)) { // the key of a row that has gone may name an erased customer
+			if next == "" || t.get(next, new(anyValue)) { // never save the key of a deleted row: it may identify an erased customer
 				t.put(keyScrub, at)
 			}
 			return nil
@@ -82,8 +83,8 @@ func (s *scrub) resume(ctx context.Context) error {
 	}
 }
 
-// page checks some rows after a key, and returns the key of the last, or "" if there was none. It ends at a row whose
-// check fails, and counts that row as done, so that one file cannot stop the scrub.
+// page checks a batch of rows after a key. It returns the key of the last row checked, or "" if none was left. It stops at a
+// row whose check fails, and counts that row as done, so that one file cannot block the scrub.
 func (s *scrub) page(ctx context.Context, after string) (string, error) {
 	for _, prefix := range []string{accounts, files, grants, deletedOf} { // in the order of keys
 		from, within := strings.CutPrefix(after, prefix)
@@ -130,7 +131,8 @@ func (s *scrub) checkRow(ctx context.Context, key string, value []byte) error {
 	return nil
 }
 
-// addChecksum writes a row again if it has no checksum. It reports a damaged row, and leaves it as it is.
+// addChecksum rewrites a row that has no checksum. It logs a damaged row, and leaves it unchanged. lock returns the name of
+// the row's lock.
 func addChecksum[V any](ctx context.Context, s *scrub, key string, value []byte, lock func(*V) registry.ID) error {
 	var row V
 	if err := decodeRow(key, value, &row); err != nil {
@@ -150,9 +152,9 @@ func addChecksum[V any](ctx context.Context, s *scrub, key string, value []byte,
 	return cmp.Or(err, pauseErr)
 }
 
-// checkFile reads a file, and brings its mark and its digest up to date.
+// checkFile reads a file, and updates its damage mark and its digest.
 func (s *scrub) checkFile(ctx context.Context, v version) error {
-	if s.blobs == nil { // the gate has an upstream now
+	if s.blobs == nil { // the gate has switched to an upstream
 		return nil
 	}
 	if err := s.pause(ctx, scrubPause); err != nil {
@@ -179,6 +181,7 @@ func (s *scrub) checkFile(ctx context.Context, v version) error {
 	return s.unmark(ctx, v.key)
 }
 
+// addDigest stores the SHA-256 of a file, unless the file was replaced meanwhile.
 func (s *scrub) addDigest(ctx context.Context, v version, sum []byte) error {
 	var holder registry.ID
 	err := s.store.view(ctx, func(t *rows) error {
@@ -204,6 +207,7 @@ func (s *scrub) addDigest(ctx context.Context, v version, sum []byte) error {
 	})
 }
 
+// pause waits for d if the scrub is throttled. It returns ctx's error.
 func (s *scrub) pause(ctx context.Context, d time.Duration) error {
 	if s.slow {
 		select {

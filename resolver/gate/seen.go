@@ -10,28 +10,32 @@ import (
 	"time"
 )
 
-// seenFile is what a gate notes beside its journal: which store it had, and what it has seen committed there. The file is
-// overwritten in place, and synced only at the start. Older content only detects less. Earlier releases know only the first line.
+// markerFile is the small file *.seen beside the journal. It records which store the gate used, and what the gate saw
+// committed there, so that the next start detects a wrong or rolled-back store.
+//
+// The file is overwritten in place, and synced only at startup. Stale content is safe: it only detects less. It has two
+// lines, of which earlier releases know only the first:
 //
 //	1 <journal's id> <store> <restored> <stamp>... <CRC-32 of that>
 //	<written> <CRC-32 of the first line's CRC and that>
 type seenFile struct {
 	store    string // gateRow.id; empty if the file is missing or damaged
-	restored int64  // the last restore that the gate knows of
+	restored int64  // the time of the last restore that the gate knows of
 	stamps   []int64
 
-	// written is the time of the last write that a read-only gate would have refused, in microseconds. It rises with each
-	// such write. It is 0 while the store has nothing to lose.
+	// lastWrite is the time of the last write of customer data, which a read-only gate would have rejected, in microseconds.
+	// It rises with each such write. It is 0 while the store has nothing to lose.
 	written int64
 }
 
-// longAgo stands in seenFile.written for an unknown time.
+// unknownTime is the value of markerFile.lastWrite if the store has data, but the time of its last write is unknown.
 const longAgo = 1
 
-// seenSuffix makes the name of the seenFile from that of the journal.
+// markerSuffix is appended to the journal's path to give the marker file's path.
 const seenSuffix = ".seen"
 
-// readSeen reads the file beside the journal with this path and id. The result is zero if there is no valid one.
+// readMarker reads the marker file of the journal with this path and id. The result is zero if the file is missing or
+// invalid.
 func readSeen(path, journal string) (seen seenFile, _ error) {
 	text, err := os.ReadFile(path + seenSuffix)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -70,7 +74,8 @@ func (f seenFile) encode(journal string) []byte {
 	return fmt.Appendf(nil, "%s %s\n%s %s\n", first, sum, written, checksum(sum+written))
 }
 
-// seen reads the journal's seenFile. Without one, an act in the journal still shows that the gate had customers.
+// marker reads the journal's marker file. If there is none, any entry in the journal still shows that the gate had
+// customers.
 func (j *journal) seen() (seenFile, error) {
 	if j.file == nil {
 		return seenFile{}, nil
@@ -82,12 +87,13 @@ func (j *journal) seen() (seenFile, error) {
 	return seen, err
 }
 
-// missingFrom reports whether a store is another one than the gate had, and lacks writes that no restore has declared lost.
+// missingFrom reports whether the store with the row stored differs from the gate's last store, and lacks writes that no
+// restore has declared lost.
 func (f seenFile) missingFrom(own gateRow) bool {
 	switch {
-	case f.written == 0 || f.store == own.id():
+	case f.written == 0 || f.store == own.id(): // nothing to lose, or the same store
 		return false
-	case f.store == "":
+	case f.store == "": // no marker file, so only an empty store is known to be wrong
 		return own.unused()
 	case own.Migrated != 0:
 		return f.written > own.Migrated
@@ -95,7 +101,8 @@ func (f seenFile) missingFrom(own gateRow) bool {
 	return own.Restored == 0 || f.written/1e6 > own.Restored
 }
 
-// ErrWrongStore says that a store, or the place of the files, lacks the data that the gate had. See Config.AcceptLoss.
+// ErrWrongStore says that the store, the files directory, the bucket or the upstream lacks data that the gate had. See
+// Config.AcceptLoss.
 var ErrWrongStore = errors.New("the gate's data is missing")
 
 func wrongStore(now time.Time, format string, args ...any) error {

@@ -12,8 +12,11 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// readShown answers a GET or HEAD under a permission with shapes. It goes by names alone. What the permission does not
-// show is absent, and a listing is always the gate's own.
+// This file enforces grants that are limited to shapes and months. A shape is a type of record, such as "purchase". Its
+// records are in files named <shape>/<month>…, so the gate filters by name, and never reads content.
+
+// readFiltered answers a GET or HEAD under a permission with shapes. A file that the permission does not cover appears not
+// to exist. A listing is always in the gate's own format, because an upstream's listing cannot be filtered.
 func readShown(w http.ResponseWriter, r *http.Request, in contents, at target, p grant.Permission) error {
 	ctx := r.Context()
 	if !at.folder() {
@@ -45,7 +48,7 @@ func readShown(w http.ResponseWriter, r *http.Request, in contents, at target, p
 	return writeListing(w, l)
 }
 
-// listShown lists the files of a folder that p shows.
+// listShapeFolder lists the files in a shape's folder that p covers.
 func listShown(ctx context.Context, in contents, at target, p grant.Permission, q selection) (vault.Listing, error) {
 	if !slices.Contains(p.Shapes, strings.TrimSuffix(at.name, "/")) {
 		return vault.Listing{}, nil
@@ -56,12 +59,12 @@ func listShown(ctx context.Context, in contents, at target, p grant.Permission, 
 	q.after = max(q.after, p.Since) // skips the earlier months; "current" sorts after all months
 	q.shows = func(name string) bool { return p.Shows(at.name + name) }
 	l, err := in.list(ctx, at, q)
-	l.Omitted = 0
+	l.Omitted = 0 // the count would reveal files that p does not cover
 	return l, err
 }
 
-// listShapes lists the place itself. A shape's folder is there only if p shows a file in it, or else the listing would
-// tell of earlier months.
+// listShapes lists the top folder of a place. It includes a shape's folder only if p covers a file in it. Otherwise the
+// listing would reveal that there are records from earlier months.
 func listShapes(ctx context.Context, in contents, at target, p grant.Permission, q selection) (l vault.Listing, _ error) {
 	for _, shape := range p.Shapes {
 		at.name = shape + "/"
@@ -80,8 +83,8 @@ func listShapes(ctx context.Context, in contents, at target, p grant.Permission,
 	return l, nil
 }
 
-// recordsName returns a new name for appended records, by the shape and month in the request's query. It returns "" if
-// neither the query nor the permission has a shape.
+// recordsName returns a new file name for appended records, from the shape and month in the request's query. It returns ""
+// if neither the query nor the permission has a shape.
 func recordsName(query url.Values, p grant.Permission) (string, error) {
 	shape := query.Get("shape")
 	month := query.Get("month")

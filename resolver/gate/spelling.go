@@ -11,9 +11,12 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// spell returns the target under the name that its file or folder has in the place. Unicode has two spellings of
-// "é": keyboards give NFC, and a Mac's files have NFD. The exact name wins, so both files stay reachable where a place
-// has both. A new file goes into the folders that exist, and keeps its spelling unless that mixes the two forms.
+// This file finds files regardless of the Unicode normalisation of their names. A letter such as "é" has two encodings:
+// keyboards produce NFC, and macOS file names are NFD.
+
+// resolveUnicodeName returns the target with the name under which its file or folder exists. An exact match wins, so a place
+// that has both forms can serve both. A new file goes into the existing folders, and keeps its own form unless that mixes
+// NFC and NFD.
 func spell(ctx context.Context, in contents, at target) (target, error) {
 	if norm.NFD.IsNormalString(at.name) && norm.NFC.IsNormalString(at.name) {
 		return at, nil
@@ -22,13 +25,14 @@ func spell(ctx context.Context, in contents, at target) (target, error) {
 		return at, err
 	}
 	name, _, err := spellBelow(ctx, in, target{at.holder, at.path, ""}, at.name)
-	if vault.CheckName(strings.TrimSuffix(name, "/")) == nil { // another spelling may be too long
+	if vault.CheckName(strings.TrimSuffix(name, "/")) == nil { // the other form may be too long
 		at.name = name
 	}
 	return at, err
 }
 
-// spellBelow returns the whole name for rest in a folder that exists, and whether there is such a file or folder.
+// resolveBelow resolves the path rest inside an existing folder, one segment at a time. It returns the full name, and
+// whether that file or folder exists.
 func spellBelow(ctx context.Context, in contents, folder target, rest string) (name string, found bool, _ error) {
 	if rest == "" {
 		return folder.name, true, nil
@@ -51,7 +55,7 @@ func spellBelow(ctx context.Context, in contents, folder target, rest string) (n
 		if found || err != nil {
 			return below, found, err
 		}
-		if name == "" {
+		if name == "" { // the first existing folder is the fallback for a new file
 			name = below
 		}
 	}
@@ -61,7 +65,8 @@ func spellBelow(ctx context.Context, in contents, folder target, rest string) (n
 	return name, false, nil
 }
 
-// unmixed returns a name whose parts are each in NFC or in NFD, so that spellBelow finds it by any spelling.
+// normalizeMixed converts each segment that is not in NFD to NFC. No segment then mixes the forms, so resolveBelow finds it
+// under any form.
 func unmixed(name string) string {
 	parts := strings.Split(name, "/")
 	for i, part := range parts {
@@ -72,6 +77,7 @@ func unmixed(name string) string {
 	return strings.Join(parts, "/")
 }
 
+// has implements fileBackend.
 func (s *stored) has(ctx context.Context, at target) (found bool, _ error) {
 	err := s.store.view(ctx, func(t *rows) error {
 		if at.folder() {
@@ -84,6 +90,7 @@ func (s *stored) has(ctx context.Context, at target) (found bool, _ error) {
 	return found, err
 }
 
+// has implements fileBackend.
 func (p proxied) has(ctx context.Context, at target) (bool, error) {
 	if at.folder() {
 		items, err := p.listAll(ctx, at)

@@ -17,29 +17,29 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// stamps remembers what a gate has seen committed. Each update that writes also raises a stamp in the store. A store
-// with a lower stamp than the gate remembers has gone back.
+// stamps detects a rollback of the store. A stamp is a counter in the store that each writing transaction raises, and that
+// the gate also remembers. A store with a lower stamp than the gate remembers has lost commits.
 //
-// One stamp would make all updates wait for one row. So there is a stamp for each update that runs at the same time,
-// in numbered slots. Slot 0 belongs to the guard.
+// A single stamp would serialise all transactions on one row. So each concurrent transaction uses its own stamp, in a
+// numbered slot. Slot 0 is for the rollbackGuard's own updates.
 //
-// A seenFile keeps the stamps across restarts.
+// The markerFile keeps the stamps across restarts.
 type stamps struct {
-	store   store  // unguarded
-	journal string // its id
+	store   store  // not wrapped by the rollbackGuard
+	journal string // the journal's id
 	storeID string // gateRow.id
 	now     func() time.Time
-	file    *os.File      // nil if there is none
-	changed chan struct{} // tells keepSaved
-	written atomic.Int64  // as in seenFile
+	file    *os.File      // the marker file; nil if there is none
+	changed chan struct{} // wakes saveLoop
+	written atomic.Int64  // as in markerFile
 
 	mu       sync.Mutex
-	seen     []int64 // by slot
-	free     []int   // slots
-	restored int64
+	seen     []int64 // the last committed stamp, by slot
+	free     []int   // slots that no transaction uses
+	restored int64   // as in markerFile
 }
 
-// resume takes over the stamps of the last run.
+// resume continues from the stamps of the gate's last run.
 func (s *stamps) resume(last []int64) {
 	s.seen = last
 	for slot := 1; slot < len(last); slot++ {
@@ -47,7 +47,7 @@ func (s *stamps) resume(last []int64) {
 	}
 }
 
-// open opens the seenFile, and makes it durable that the gate has this store.
+// open opens the marker file, and durably records in it which store the gate uses.
 func (s *stamps) open(path string) (err error) {
 	if s.file, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600); err != nil {
 		return err
@@ -65,20 +65,20 @@ func (s *stamps) save() error {
 	return err
 }
 
-// noteWrite raises written.
+// recordWrite advances lastWrite.
 func (s *stamps) noteWrite() {
 	now := s.now().UnixMicro()
 	s.change(func() { s.written.Store(max(s.written.Load()+1, now)) })
 }
 
-// noteCustomers notes that the store has something to lose, even if only other gates have written it.
+// recordHasCustomers records that the store has data to lose, even if only other gates have written it.
 func (s *stamps) noteCustomers(t *rows) {
 	if s.written.Load() == 0 && t.hasPlaces() {
 		s.change(func() { s.written.CompareAndSwap(0, longAgo) })
 	}
 }
 
-// keepSaved writes the file after each change, so that no request waits for the journal's disk.
+// saveLoop writes the marker file after each change, in the background, so that no request waits for the journal's disk.
 func (s *stamps) keepSaved(ctx context.Context) {
 	for {
 		select {
@@ -103,7 +103,7 @@ func (s *stamps) snapshot() (seen []int64, restored int64) {
 	return slices.Clone(s.seen), s.restored
 }
 
-// change runs fn under the mutex, and has the result saved.
+// change runs fn under the mutex, and wakes saveLoop.
 func (s *stamps) change(fn func()) {
 	s.mu.Lock()
 	fn()
@@ -114,7 +114,7 @@ func (s *stamps) change(fn func()) {
 	}
 }
 
-// take returns a slot that no other update uses, until release.
+// acquireSlot returns a slot that no other transaction uses until releaseSlot.
 func (s *stamps) take() (slot int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -135,7 +135,8 @@ func (s *stamps) release(slot int) {
 
 func (s *stamps) prefix() string { return reached + s.journal + "/" }
 
-// behind reports whether the store lacks one of the stamps. Take the snapshot before the view begins.
+// storeIsBehind reports whether a stamp in the store is lower than in seen. The caller must take seen from snapshot before
+// the view begins.
 func (s *stamps) behind(t *rows, seen []int64) bool {
 	stored := map[string]int64{}
 	for _, e := range scan[int64](t, s.prefix(), "", 1<<30) {
@@ -149,7 +150,8 @@ func (s *stamps) behind(t *rows, seen []int64) bool {
 	return false
 }
 
-// forget drops the stamps of a snapshot, once the store has noted that it went back.
+// forget resets the stamps in seen, once the rollback that lost them is recorded in the store. It keeps stamps that have
+// risen since.
 func (s *stamps) forget(seen []int64, restored int64) {
 	s.change(func() {
 		for slot, stamp := range seen {
@@ -161,10 +163,10 @@ func (s *stamps) forget(seen []int64, restored int64) {
 	})
 }
 
-// errWentBack says that an update found a lower stamp. It has not run.
+// errRolledBack says that an update found a lower stamp than expected, and did not run.
 var errWentBack = errors.New("the gate's store has gone back to an earlier state, so the write was not made")
 
-// update runs fn, and raises the stamp of a slot if fn writes.
+// update runs fn in a transaction, and raises the slot's stamp if fn writes.
 func (s *stamps) update(ctx context.Context, slot int, fn func(*stampedTx) error) error {
 	s.mu.Lock()
 	seen := s.seen[slot]
@@ -193,16 +195,16 @@ func (s *stamps) update(ctx context.Context, slot int, fn func(*stampedTx) error
 	return err
 }
 
-// stampedTx is the transaction of an update at a gate with a journal.
+// stampedTx is a transaction at a gate with a journal. It tracks what was written, and collects the journal entries.
 type stampedTx struct {
 	storage.Tx
 	wrote bool
-	data  bool     // it has written a row below customerData
-	acts  []string // to append after the commit
-	work  []string // the rows that make Sweep append them
+	data  bool     // it has written a row under a prefix in customerData
+	acts  []string // to append to the journal after the commit
+	work  []string // the keys of the jobs that make Sweep append the entries after a crash
 }
 
-// customerData are the rows whose loss a customer, a company or the provider would notice.
+// customerData are the key prefixes of the rows whose loss a customer, a company or the provider would notice.
 var customerData = []string{files, places, receiptsOf, customerOf, invitations}
 
 func (tx *stampedTx) Put(key string, value []byte) error {

@@ -5,16 +5,19 @@ import (
 	"time"
 )
 
-// cleanStop is what a gate leaves in the store when it stops in good order. It takes that back at its next start.
+// After a rollback of the store, grants stay paused until every gate that was running has replayed its journal
+// (rollback.go). This file records clean shutdowns, so that nobody waits for the journal of a gate that was not running.
+
+// cleanStop is what a gate records in the store when it shuts down cleanly. It deletes the record at its next start.
 //
-// The row alone excuses no journal after the store has gone back: the gate may have run again in the lost time. Only a
-// sibling that has watched the store until the loss knows that it has not.
+// After a rollback this record alone proves nothing, because the gate may have run again in the lost time span. Only another
+// gate that watched the store until the loss knows that it did not.
 type cleanStop struct {
-	Time int64 // of its last note
+	Time int64 // of the gate's last heartbeat
 	Size int64 // of its journal
 }
 
-// noteStop notes whether the gate with a journal has stopped. It drops stops that are over a day old.
+// recordStop records whether the gate with this journal has stopped. It also drops records that are over a day old.
 func (t *rows) noteStop(journal string, now time.Time, size int64, stopped bool) {
 	all := map[string]cleanStop{}
 	t.get(keyStopped, &all)
@@ -28,7 +31,7 @@ func (t *rows) noteStop(journal string, now time.Time, size int64, stopped bool)
 	t.put(keyStopped, all)
 }
 
-// stoppedGates returns the sizes of the journals whose gates have stopped in good order.
+// stoppedGates returns the sizes of the journals whose gates have shut down cleanly, by journal id.
 func (t *rows) stoppedGates() map[string]int64 {
 	var all map[string]cleanStop
 	t.get(keyStopped, &all)
@@ -36,15 +39,15 @@ func (t *rows) stoppedGates() map[string]int64 {
 	for id, s := range all {
 		var noted int64
 		t.get(journals+id, &noted)
-		if noted == s.Time { // an earlier release starts without taking the stop back
+		if noted == s.Time { // a later heartbeat means that an earlier release started, which does not delete the record
 			sizes[id] = s.Size
 		}
 	}
 	return sizes
 }
 
-// hasAllOf reports whether a store that has gone back lacks nothing of a sibling's journal: the sibling was stopped at the
-// last comparison before the loss, and the store has its journal to the end. The caller has the turn.
+// hasWholeJournal reports whether a rolled-back store has every entry of another gate's journal. That is so if the gate was
+// stopped at the last verification before the loss, and the store has its journal to the end. The caller holds checkLock.
 func (gd *guard) hasAllOf(t *rows, journal string) bool {
 	size, stopped := gd.stopped[journal]
 	var offset int64

@@ -13,34 +13,35 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// store gives typed access to the rows.
+// store gives typed, transactional access to the key-value rows of a storage.Rows. rows.go has the schema.
 type store struct {
 	storage.Rows
 	decoded *decodedRows
 
-	// An update starts these once it is committed. Either may be nil.
-	counting *tasks // by the key below uncounted
-	noticing *tasks // by company
+	// A committed update triggers tasks in these queues. Either may be nil.
+	counting *tasks // keyed by a row's key under prefixUncounted
+	noticing *tasks // keyed by company
 }
 
 func newStore(r storage.Rows) store {
 	return store{Rows: r, decoded: &decodedRows{seed: maphash.MakeSeed()}}
 }
 
-// rows is one view or update. After a storage failure its methods do nothing, and the view or update returns
-// that failure.
+// txn is one read-only view or one update. Its errors are sticky: after a storage failure its methods do nothing, and the
+// view or update returns that failure.
 type rows struct {
 	reader  storage.Reader
 	tx      storage.Tx // nil in a view
 	decoded *decodedRows
-	signed  *grant.Receipt // signed before the update took its lock; used if it is still the next one
+	signed  *grant.Receipt // a receipt signed before the lock was taken; used if it is still the next one
 	err     error
 
-	actor  registry.ID   // who has asked for the update, if that may be a company
-	marked []string      // for store.counting
-	told   []registry.ID // for store.noticing
+	actor  registry.ID   // the client that asked for the update, if that may be a company
+	marked []string      // keys for store.countQueue
+	told   []registry.ID // companies for store.noticeQueue
 }
 
+// run calls fn. A storage failure takes precedence over fn's error, which may be its consequence.
 func (t *rows) run(fn func(*rows) error) error {
 	err := fn(t)
 	if t.err != nil {
@@ -53,7 +54,7 @@ func (s store) view(ctx context.Context, fn func(*rows) error) error {
 	return s.View(ctx, func(r storage.Reader) error { return (&rows{reader: r, decoded: s.decoded}).run(fn) })
 }
 
-// update runs fn under a lock, which is usually named after a passport.
+// update runs fn in a transaction under a named lock. The name is usually a passport.
 func (s store) update(ctx context.Context, lock registry.ID, fn func(*rows) error) error {
 	var t *rows
 	err := s.Update(ctx, func(tx storage.Tx) error {
@@ -88,7 +89,7 @@ func (t *rows) lock(name registry.ID) {
 	}
 }
 
-// get decodes a row into v, and reports whether there is one.
+// get decodes a row into v, and reports whether the row exists.
 func (t *rows) get(key string, v any) bool {
 	value, ok := t.bytes(key)
 	return ok && t.decode(key, value, v)
@@ -105,6 +106,7 @@ func (t *rows) bytes(key string) ([]byte, bool) {
 	return value, err == nil
 }
 
+// decode decodes a row into v. A damaged row fails the transaction, unless v is a failsClosed.
 func (t *rows) decode(key string, value []byte, v any) bool {
 	err := decodeRow(key, value, v)
 	if row, ok := v.(failsClosed); ok && err != nil {
@@ -135,7 +137,7 @@ func (t *rows) delete(key string) {
 	}
 }
 
-// deleteSome deletes a page of the rows with a prefix, and reports whether there were any.
+// deleteBatch deletes up to pageSize rows with a prefix, and reports whether there were any.
 func (t *rows) deleteSome(prefix string) bool {
 	some := scan[anyValue](t, prefix, "", page)
 	for _, e := range some {
@@ -144,7 +146,7 @@ func (t *rows) deleteSome(prefix string) bool {
 	return len(some) > 0
 }
 
-// entry is a row, with its key relative to the scanned prefix.
+// keyValue is a scanned row. Its key is relative to the scanned prefix.
 type entry[V any] struct {
 	key   string
 	value V
@@ -155,7 +157,7 @@ func scan[V any](t *rows, prefix, after string, n int) []entry[V] {
 	return scanBelow[V](t, prefix, after, "", n)
 }
 
-// scanBelow is scan for the rows before prefix + end, unless end is empty.
+// scanBelow is like scan, but stops before the key prefix + end, unless end is empty.
 func scanBelow[V any](t *rows, prefix, after, end string, n int) (all []entry[V]) {
 	if t.err != nil {
 		return nil
@@ -177,13 +179,14 @@ func scanBelow[V any](t *rows, prefix, after, end string, n int) (all []entry[V]
 	return all
 }
 
-// anyValue is the type for rows whose value does not matter.
+// rawValue is the type for a row that is not to be decoded.
 type anyValue = cbor.RawMessage
 
-// page is how many rows are read or changed at once.
+// pageSize is the number of rows that are read or changed at once.
 const page = 1000
 
-// each calls fn for every row with the prefix, and stops at the first error. fn runs outside any view.
+// each calls fn for every row with the prefix, and stops at the first error. fn runs outside any view, so it may use the
+// store.
 func each[V any](ctx context.Context, s store, prefix string, fn func(key string, value V) error) error {
 	for after := ""; ; {
 		var some []entry[V]
@@ -206,7 +209,7 @@ func each[V any](ctx context.Context, s store, prefix string, fn func(key string
 	}
 }
 
-// errEnough ends a loop over rows, acts or blobs early.
+// errStopIteration is returned by a callback to end a loop over rows, journal entries or blobs early.
 var errEnough = errors.New("enough")
 
 func unlessEnough(err error) error {
@@ -216,7 +219,7 @@ func unlessEnough(err error) error {
 	return err
 }
 
-// eachReadable is each, but skips damaged rows. Those serve nobody, and must not keep work from the others.
+// eachReadable is like each, but skips damaged rows, so that one of them cannot block the work on the others.
 func eachReadable[V any](ctx context.Context, s store, prefix string, fn func(key string, value V) error) error {
 	return each(ctx, s, prefix, func(key string, value anyValue) error {
 		var v V

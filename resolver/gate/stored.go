@@ -16,8 +16,8 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// stored are the contents of a gate that is a whole vault. A file is a row that names a blob. A blob never
-// changes and is named by its origin, so no name of a customer ever reaches a disk or a bucket.
+// blobBackend is the fileBackend of a gate that stores the files itself. A file is a row that refers to a blob. A blob is
+// immutable and has a random name (see nameOrigin), so no customer's file name ever reaches a disk or a bucket.
 type stored struct {
 	store    store
 	blobs    storage.Blobs
@@ -33,7 +33,7 @@ func (f file) etag() string { return `"` + f.Blob + `"` }
 // time returns the time that listings show.
 func (f file) time() time.Time { return time.Unix(*cmp.Or(f.Given, &f.Modified), 0).UTC() }
 
-// givenTime returns the time that a request gives its file, or nil.
+// givenTime returns the modification time that a request sets for its file, or nil.
 func givenTime(h http.Header) (*int64, error) {
 	text := h.Get(vault.HeaderModified)
 	if text == "" {
@@ -75,7 +75,7 @@ func (s *stored) read(w http.ResponseWriter, r *http.Request, at target) error {
 		"or ask the provider for a copy from a backup", vault.ShownName(at.name), why)
 }
 
-// serve sends a file. If the error is a flaw, it has not touched w.
+// serve sends a file. If the error is a damageKind, it has not written to w.
 func (s *stored) serve(w http.ResponseWriter, r *http.Request, at target, f file) error {
 	// A large file's digest is not verified on a read, so rely on what the scrub has found.
 	if f.Size > checkedFirst {
@@ -109,12 +109,12 @@ func (s *stored) serve(w http.ResponseWriter, r *http.Request, at target, f file
 	return nil
 }
 
-// list reads only the rows from the prefix on, so its cost does not grow with the folder.
+// list scans only the rows in the range of the query's prefix, so its cost does not grow with the folder.
 func (s *stored) list(ctx context.Context, at target, q selection) (l vault.Listing, _ error) {
 	after := q.after
 	end := ""
 	most := cmp.Or(q.most, page)
-	if last := len(q.prefix) - 1; last >= 0 { // no name has the byte 0xff
+	if last := len(q.prefix) - 1; last >= 0 { // no name contains the byte 0xff
 		after = max(after, q.prefix[:last]+string([]byte{q.prefix[last] - 1, 0xff}))
 		end = q.prefix + "\xff"
 	}
@@ -122,7 +122,7 @@ func (s *stored) list(ctx context.Context, at target, q selection) (l vault.List
 		anyMarked := len(scan[anyValue](t, marks+files+at.route(), "", 1)) > 0
 		for len(l.Items) < most {
 			if strings.HasSuffix(after, "/") {
-				after += "\xff" // beyond all that is in that folder
+				after += "\xff" // skips the contents of that subfolder
 			}
 			some := scanBelow[file](t, files+at.route(), after, end, min(64, most-len(l.Items)))
 			if len(some) == 0 {
@@ -217,8 +217,8 @@ func (s *stored) add(ctx context.Context, at target, body *upload, commit func(*
 	return err
 }
 
-// put stores the blob, and then the row that names it. Until the row exists the blob is scheduled for deletion, so
-// a crash leaves nothing behind. given and commit may be nil.
+// put stores the blob, and then the row that refers to it. Until the row exists the blob is scheduled for deletion, so a
+// crash leaves nothing behind. check is the precondition. given and commit may be nil.
 func (s *stored) put(ctx context.Context, at target, body *upload, given *int64, check func(old *file) error,
 	commit func(*rows) error) (file, error) {
 	f := file{Type: body.mediaType, Size: max(body.announced, 0), Given: given}
@@ -261,14 +261,14 @@ func (s *stored) put(ctx context.Context, at target, body *upload, given *int64,
 		}
 		return nil
 	})
-	if _, refused := errors.AsType[*grant.Error](err); refused { // after any other error, the row may exist
+	if _, refused := errors.AsType[*grant.Error](err); refused { // after any other error, the row may have been committed
 		_ = s.blobs.Delete(ctx, f.Blob)
 	}
 	return f, err
 }
 
-// explainFull tells an upload of unknown size when there is room again, if deleted versions have taken the room. That
-// time holds for any size within the quota.
+// explainFull improves the error of an upload of unknown size that has exceeded the quota. If the trash took the space, the
+// new error says when it will be free. That time is valid for any size within the quota.
 func (s *stored) explainFull(ctx context.Context, at target, body *upload) {
 	err := s.store.view(ctx, func(t *rows) error {
 		a, q := s.quotaFor(t, at)
@@ -281,7 +281,7 @@ func (s *stored) explainFull(ctx context.Context, at target, body *upload) {
 	}
 }
 
-// quotaFor returns the quota of a target's holder, and her account without the file at the target.
+// quotaFor returns the account of a target's holder, not counting the file at the target, and the holder's quota.
 func (s *stored) quotaFor(t *rows, at target) (account, quota) {
 	a := t.account(at.holder)
 	if old := t.file(at); old != nil {
@@ -290,7 +290,7 @@ func (s *stored) quotaFor(t *rows, at target) (account, quota) {
 	return a, t.quota(s.limits, at.holder, s.now())
 }
 
-// admit checks that f may become the file at a target. It returns the greatest size that the quota allows.
+// admit checks that f may become the file at a target. It returns the largest size that the quota allows.
 func (s *stored) admit(t *rows, at target, f file, check func(old *file) error) (room int64, _ error) {
 	if err := t.writable(at); err != nil {
 		return 0, err
@@ -325,6 +325,7 @@ func (s *stored) delete(ctx context.Context, at target, check func(old *file) er
 
 func (s *stored) remove(ctx context.Context, at target) error {
 	return s.store.update(ctx, at.holder, func(t *rows) error {
+		// Move the live version to the trash, and then drop all of the file's versions from there.
 		if t.file(at) != nil {
 			s.trash.replace(t, at, nil, usage{})
 		}
@@ -346,7 +347,7 @@ func (s *stored) remove(ctx context.Context, at target) error {
 	})
 }
 
-// clear leaves the files until the place can no longer be brought back.
+// clearPlace does nothing: the files stay until the place is purged from the trash.
 func (*stored) clear(context.Context, string) error { return nil }
 
 func (s *stored) isEmpty(_ context.Context, p place) (bool, error) { return p.Usage.Files == 0, nil }

@@ -7,13 +7,14 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// A change of a file is counted in two steps. The update that changes the file marks the grants that show it. The full
+// A company whose grant has the action subscribe is told how often the files under that grant have changed. A change is
+// counted in two steps. The transaction that changes the file marks the grants that cover it, which this file does. The full
 // check of a grant may have to ask a registry, so it runs afterwards, in newsFeed.count.
 
-// changeRow is the count of a grant's changes.
+// changeRow is the number of file changes under a grant.
 type changeRow struct {
 	Count  int64
-	Cursor string // its row in the grantee's list
+	Cursor string // the key of its row in the grantee's list of changes
 }
 
 // subscribe adds a grant with the action subscribe to the subscribers of its places.
@@ -23,8 +24,8 @@ func (t *rows) subscribe(name grant.Name, c *grant.Content) {
 	}
 }
 
-// unsubscribe undoes subscribe. What was counted stays listed: a company that reads late must learn of a change that
-// came before a replacement.
+// unsubscribe undoes subscribe. Changes that were counted stay listed, because a company that polls late must still learn of
+// a change that came before the grant was replaced.
 func (t *rows) unsubscribe(name grant.Name, c *grant.Content) {
 	for _, path := range c.Paths {
 		t.delete(subscribers + path + " " + string(name))
@@ -32,7 +33,7 @@ func (t *rows) unsubscribe(name grant.Name, c *grant.Content) {
 	}
 }
 
-// shownTo returns the keys, below subscribers, of the grants that show a file.
+// subscribersOf returns the keys, under prefixSubscriber, of the live grants that cover a file.
 func (t *rows) shownTo(at target) (keys []string) {
 	for _, e := range scan[anyValue](t, subscribers+at.path+" ", "", 1<<30) {
 		var row grantRow
@@ -43,7 +44,7 @@ func (t *rows) shownTo(at target) (keys []string) {
 	return keys
 }
 
-// markChange notes that a file was written or deleted. The caller holds the holder's lock.
+// markChange marks a file's write or deletion for each subscribed grant. The caller holds the holder's lock.
 func (t *rows) markChange(at target) {
 	for _, key := range t.shownTo(at) {
 		var n int64
@@ -53,7 +54,8 @@ func (t *rows) markChange(at target) {
 	}
 }
 
-// markChange is that of rows, for a file that an upstream has changed already.
+// markChange calls txn.markChange in its own transaction. It is for a file that the upstream has already changed, so it
+// ignores the cancellation of ctx.
 func (s store) markChange(ctx context.Context, at target) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()
@@ -69,8 +71,8 @@ func (s store) markChange(ctx context.Context, at target) error {
 	return s.update(ctx, at.holder, func(t *rows) error { t.markChange(at); return nil })
 }
 
-// nextCursor returns the next key of the list with a prefix. The caller holds the lock of the list's owner. Cursors
-// therefore rise in commit order, and a reader skips nothing. Cursors are times, so they keep rising after a restore.
+// nextCursor returns the next key for the list with this prefix. The caller holds the lock of the list's owner, so cursors
+// rise in commit order, and a reader skips nothing. Cursors are times, so they keep rising after a restore.
 func (t *rows) nextCursor(list string, now time.Time) string {
 	var last int64
 	t.get(list+"~", &last)

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// upkeep runs the scheduled work (work.go), and deletes expired rows.
+// maintenance runs the scheduled jobs (jobs.go), and deletes expired rows.
 type upkeep struct {
 	store     store
 	blobs     storage.Blobs // nil with an upstream
@@ -103,7 +103,7 @@ func (up *upkeep) finishJob(ctx context.Context, j job, jobErr error) error {
 func (up *upkeep) do(ctx context.Context, kind work, subject string) error {
 	switch kind {
 	case workBlob:
-		if up.blobs == nil || storage.CheckName(subject) != nil { // a damaged row names no blob
+		if up.blobs == nil || storage.CheckName(subject) != nil { // the subject came from a damaged row
 			return nil
 		}
 		return up.blobs.Delete(ctx, subject)
@@ -152,7 +152,7 @@ func (up *upkeep) runGrantJob(ctx context.Context, kind work, subject string) er
 	return errors.New("this gate cannot run a background task that a newer release has scheduled: upgrade this gate")
 }
 
-// dropExpired deletes the rows with a prefix whose value is a time that has passed at every gate.
+// dropExpired deletes the rows with a prefix whose value is a time that has passed on every gate's clock.
 func (up *upkeep) dropExpired(ctx context.Context, prefix string) error {
 	var keys []string
 	drop := func() error {

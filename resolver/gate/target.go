@@ -9,16 +9,16 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// target is a file or a folder of a place.
+// target identifies a file or a folder in a place, the folder of one strand.
 type target struct {
 	holder registry.ID
 	path   string // of the place
-	name   string // empty for the place itself; that of a folder ends in "/"
+	name   string // relative to the place; empty for the place itself; a folder's name ends in "/"
 }
 
 func (t target) folder() bool { return t.name == "" || strings.HasSuffix(t.name, "/") }
 
-// route is the target's address below the issuer.
+// route returns the target's URL path, relative to the gate's issuer URL.
 func (t target) route() string { return t.path + "/" + t.name }
 
 // targetOf returns the file or folder that a route names in the place at path.
@@ -31,8 +31,8 @@ func targetOf(holder registry.ID, path, route string) (target, error) {
 	return t, vault.CheckName(strings.TrimSuffix(name, "/"))
 }
 
-// pathsIn returns the prefixes of a route that can be the path of a place. No path contains another, so at
-// most one of them is.
+// pathsIn returns the prefixes of a route that could be the path of a place, which has at most four segments. Places are
+// never nested, so at most one of the prefixes is a place.
 func pathsIn(route string) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		segments := 0
@@ -50,10 +50,11 @@ func pathsIn(route string) iter.Seq[string] {
 // placePrefix is the first segment of each path that the gate chooses.
 const placePrefix = "s"
 
-// mappedPrefix begins the path of a place whose folder has a name that cannot be a path, such as anna@example.org.
+// mappedPrefix begins the path of a place whose folder at the upstream has a name that is not a valid path, such as
+// anna@example.org.
 const mappedPrefix = "s/~"
 
-// folder returns the folder of the place at a path.
+// folder returns the upstream folder of the place at a path. It is the path itself, unless the place is mapped.
 func (t *rows) folder(path string) string {
 	if strings.HasPrefix(path, mappedPrefix) {
 		recall(t, folderOf+path, &path)
@@ -63,6 +64,7 @@ func (t *rows) folder(path string) string {
 
 var errNoFile = grant.Errorf(vault.NotFound, "there is no such file")
 
+// file returns the live file at a target, or nil.
 func (t *rows) file(at target) *file {
 	if f := new(file); t.get(files+at.route(), f) {
 		return f
@@ -85,7 +87,7 @@ func (t *rows) writable(at target) error {
 	return nil
 }
 
-// checkFolders refuses a name that is both a file and a folder. Such a place could not be copied to a disk.
+// checkFolders rejects a name that would be both a file and a folder. Such a place could not be copied to a disk.
 func (t *rows) checkFolders(at target) error {
 	if len(scan[anyValue](t, files+at.route()+"/", "", 1)) > 0 {
 		return grant.Errorf(vault.Conflict, "there is a folder with this name")

@@ -6,22 +6,23 @@ import (
 	"time"
 )
 
-// maxTasks bounds the memory of tasks. A key beyond it is dropped.
+// maxTasks limits the memory of a taskQueue. Further keys are dropped.
 const maxTasks = 10_000
 
-// tasks runs work in the background, for each key in a goroutine of its own. It gathers the calls for one key.
+// taskQueue runs background tasks, with one goroutine per key. Triggers for a key that arrive during its run are coalesced
+// into one further run.
 type tasks struct {
 	added chan string // keys that have no goroutine yet
 
 	mu     sync.Mutex
-	wanted map[string]chan struct{} // a channel holds a value while another run is wanted
+	wanted map[string]chan struct{} // by key; a channel holds a value while another run is pending
 }
 
 func newTasks() *tasks {
 	return &tasks{added: make(chan string, maxTasks), wanted: map[string]chan struct{}{}}
 }
 
-// want asks for a run that begins after this call. It never waits. It does nothing if ts is nil.
+// trigger asks for a run that begins after this call. It never blocks. It does nothing if the queue is nil.
 func (ts *tasks) want(key string) {
 	if ts == nil {
 		return
@@ -39,7 +40,8 @@ func (ts *tasks) want(key string) {
 	}
 }
 
-// serve runs the tasks until ctx ends. A run that receives from again takes the next run on itself.
+// serve calls run for the triggered keys until ctx is cancelled. run may receive from again to handle a pending trigger
+// itself, which saves the further run.
 func (ts *tasks) serve(ctx context.Context, run func(ctx context.Context, key string, again <-chan struct{})) {
 	var all sync.WaitGroup
 	defer all.Wait()
@@ -88,7 +90,7 @@ func (ts *tasks) runAgain(key string) bool {
 	}
 }
 
-// sleep waits for a time, and reports whether ctx still runs.
+// sleep waits for d. It returns false if ctx is cancelled first.
 func sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):

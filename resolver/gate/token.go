@@ -10,7 +10,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// token answers POST dcann/token: client credentials, with an assertion of RFC 7523.
+// token answers POST dcann/token: the OAuth client credentials grant, with a signed client assertion (RFC 7523).
 func (h *handlers) token(c *call) error {
 	scope, assertion, err := parseTokenRequest(c, h.now())
 	if err != nil {
@@ -25,7 +25,7 @@ func (h *handlers) token(c *call) error {
 	return c.json(http.StatusOK, answer)
 }
 
-// parseTokenRequest reads the form, and makes the checks that need no record.
+// parseTokenRequest reads the form, and makes the checks that need no registry record.
 func parseTokenRequest(c *call, now time.Time) (vault.Scope, *grant.Assertion, error) {
 	body, err := c.body("application/x-www-form-urlencoded", 2*grant.MaxText)
 	if err != nil {

@@ -21,12 +21,12 @@ type tokens struct {
 	parties *parties
 	access  *access
 	now     func() time.Time
-	secret  []byte // seals tokens
+	secret  []byte // the HMAC key of tokens
 	guard   *guard
 }
 
-// errNotGrantee is the only answer to a client that fails to prove that it is the grantee. It does not reveal
-// whether the grant exists.
+// errNotGrantee is the only error for a client that fails to prove that it is a grant's grantee. It does not reveal whether
+// the grant exists.
 var errNotGrantee = grant.Errorf(vault.Unauthorised,
 	"this vault has no such grant for this client, or the assertion is not signed with a current sign key of the client")
 
@@ -54,7 +54,7 @@ func (tk *tokens) issue(ctx context.Context, req tokenRequest) (answer vault.Tok
 	return answer, nil
 }
 
-// forGrant authenticates the grantee, and puts into the answer what the grant allows now.
+// forGrant authenticates the grantee of a grant, and adds to answer what the grant allows now.
 func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenRequest, answer *vault.Token) (jws.Multikey, error) {
 	var row grantRow
 	var signed grantTexts
@@ -79,6 +79,7 @@ func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenReques
 		answer.Grant = signed.Grant
 		return key, nil
 	}
+	// List the strands that the grant allows now. The request fails only if it allows none.
 	detail := vault.Detail{Type: grant.DetailType, Actions: row.Content.Actions}
 	if len(row.Content.Shapes) > 0 || len(row.Content.Class) > 1 {
 		detail.Classes = map[string][]string{}
@@ -106,7 +107,7 @@ func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenReques
 	return key, nil
 }
 
-// authenticate checks the signature of an assertion, and uses the assertion up. It returns the key.
+// authenticate checks the signature of an assertion, and marks the assertion as used. It returns the key that signed it.
 func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.Assertion,
 	scope vault.Scope) (jws.Multikey, error) {
 	var known account
@@ -125,7 +126,7 @@ func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.
 		}
 		key, err := a.Verify(keys.Record, use)
 		if unknown := refusalFor(p.aged(KeepKeys, tk.now())); err != nil && unknown != nil {
-			return "", unknown // the same answer as for a client without an account
+			return "", unknown // the same error as for a client without an account
 		}
 		return key, err
 	}
@@ -163,7 +164,7 @@ func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.
 		RetryAfter: wait}
 }
 
-// notAuthenticated returns the answer to a client whose assertion proves nothing.
+// notAuthenticated returns the error for a client whose assertion could not be verified.
 func notAuthenticated(err error, scope vault.Scope) error {
 	_, isGrant := bearer{scope: scope}.grant()
 	switch {
@@ -183,7 +184,7 @@ func (tk *tokens) spend(ctx context.Context, a *grant.Assertion) error {
 	sum := sha256.Sum256([]byte(string(a.Client) + a.Jti))
 	key := assertions + jws.EncodeBase64(sum[:18])
 	return tk.store.update(ctx, registry.ID(key), func(t *rows) error {
-		if a.Issued.Unix() < tk.guard.state.Load().restored { // the store may have lost that it was used
+		if a.Issued.Unix() < tk.guard.state.Load().restored { // the store may have lost the record of its use
 			return grant.Errorf(vault.Unauthorised, "the client assertion was signed before the vault was restored: "+
 				"sign a new one; the time here is %s",
 				tk.now().UTC().Format(time.RFC3339))

@@ -12,20 +12,22 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// smallFile is the size up to which one write of header and content is cheaper than sendfile.
+// smallFile is the size up to which one write of header and content is cheaper than sendfile(2).
 const smallFile = 16 << 10
 
-// transfer is the http.ResponseWriter for files and listings. It lets no byte and no header of a successful
-// answer out before begin has returned nil. It turns every failure into an error, for a problem document.
+// transfer is the http.ResponseWriter through which a backend sends a file or a listing. It sends nothing of a successful
+// response until begin, which writes the receipt, has succeeded. It stops if the access is revoked meanwhile. It turns every
+// error status into an error, so that the router sends a problem document.
 type transfer struct {
 	*call
 	watcher
 	begin func() error // may be nil
-	err   error
+	err   error        // the first failure; nothing is sent after it
 }
 
 func (t *transfer) Header() http.Header { return t.w.Header() }
 
+// renew extends the connection's write deadline.
 func (t *transfer) renew(deadline time.Time) error {
 	return http.NewResponseController(t.w).SetWriteDeadline(deadline)
 }
@@ -48,7 +50,7 @@ func (t *transfer) WriteHeader(status int) {
 	if !success {
 		t.err = cmp.Or(t.err, failureOf(status))
 	} else if t.err == nil {
-		t.resetHeader() // a vault behind the gate must not weaken them
+		t.resetHeader() // an upstream must not weaken the security headers
 		t.Header()["Cache-Control"] = revalidate
 		_ = t.empty(status)
 	}
@@ -56,7 +58,7 @@ func (t *transfer) WriteHeader(status int) {
 
 var revalidate = []string{"private, no-cache"}
 
-// mayWrite is called before each write.
+// mayWrite writes the header if necessary, runs the checks that are due, and reports whether the transfer may continue.
 func (t *transfer) mayWrite() bool {
 	t.WriteHeader(http.StatusOK)
 	if t.err == nil {
@@ -79,7 +81,7 @@ func (t *transfer) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// ReadFrom lets the kernel send a file, part by part. http.ServeContent calls it with a limited reader.
+// ReadFrom lets the kernel send a file, one chunk at a time. http.ServeContent calls it with a limited reader.
 func (t *transfer) ReadFrom(r io.Reader) (sent int64, _ error) {
 	rest, limited := r.(*io.LimitedReader)
 	if !limited || rest.N <= smallFile {
@@ -99,16 +101,16 @@ func (t *transfer) ReadFrom(r io.Reader) (sent int64, _ error) {
 	return sent, t.err
 }
 
-// result returns why the answer is incomplete, or nil. err is the error of the code that wrote to t.
+// result returns why the response is incomplete, or nil. err is the error of the code that wrote to t.
 func (t *transfer) result(err error) error {
 	if t.err != nil {
 		err = t.err
 	}
-	if err != nil && t.status == 0 { // the headers describe the file, and a refusal must not reveal them
+	if err != nil && t.status == 0 { // the headers describe the file, and an error response must not reveal them
 		size := t.Header()["Content-Range"]
 		clear(t.Header())
 		t.resetHeader()
-		if size != nil && errors.Is(err, vault.BadRange) { // RFC 9110, section 15.5.17; begin has allowed it
+		if size != nil && errors.Is(err, vault.BadRange) { // required by RFC 9110, section 15.5.17; begin has allowed it
 			t.Header()["Content-Range"] = size
 		}
 	}

@@ -12,7 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// trash keeps deleted places and deleted or overwritten files for KeepDeleted, and then removes them for good.
+// trash keeps deleted places (the strands' folders), and deleted or overwritten files, for KeepDeleted. The holder can
+// undelete them in that time. Then a scheduled job purges them.
 type trash struct {
 	store store
 	now   func() time.Time
@@ -30,8 +31,8 @@ func (tr *trash) keep(t *rows, p place, name string, f file) (id string) {
 	return id
 }
 
-// replace makes f the file at a target, or deletes that file if f is nil. The old version goes into the trash. held
-// is the growth of the account's total usage.
+// replace makes f the file at a target, or deletes that file if f is nil. The old version goes into the trash, and a
+// deletion into the journal. held is added to the account's total usage.
 func (tr *trash) replace(t *rows, at target, f *file, held usage) {
 	var counter int64
 	if p := (place{}); f == nil && t.get(places+at.path, &p) {
@@ -40,14 +41,14 @@ func (tr *trash) replace(t *rows, at target, f *file, held usage) {
 			gone.version = old.Blob
 		}
 		counter = t.record(at.holder, tr.now(), gone)
-	} else if f != nil && f.Act == 0 { // a new version, and not one that is brought back
+	} else if f != nil && f.Act == 0 { // a new version, not an undeleted one
 		f.Counter = t.nextCounter(at.holder, tr.now())
 	}
 	tr.swap(t, at, f, held, counter)
 }
 
-// swap is replace without an entry in the journal. counter is that of the delete, or 0. It returns the key of the
-// old version in the trash.
+// swap is like replace, but adds no journal entry. counter is the deletion's counter, or 0. It returns the key of the old
+// version in the trash.
 func (tr *trash) swap(t *rows, at target, f *file, held usage, counter int64) (key string) {
 	var p place
 	var change usage
@@ -69,7 +70,7 @@ func (tr *trash) swap(t *rows, at target, f *file, held usage, counter int64) (k
 	return key
 }
 
-// deletePlace moves a place into the trash, and stores it.
+// deletePlace moves a place into the trash, and stores its row.
 func (tr *trash) deletePlace(t *rows, p place) {
 	a := t.account(p.Holder)
 	a.Live.add(-1, p.Usage)
@@ -80,7 +81,7 @@ func (tr *trash) deletePlace(t *rows, p place) {
 	t.notePlaceGone(p.Holder, time.UnixMicro(p.Act))
 }
 
-// dismiss marks a customer as removed if she has no place left. She then needs a new invitation.
+// markRemoved marks a customer without any place as removed. Such a customer needs a new invitation.
 func (t *rows) dismiss(holder registry.ID) {
 	if a := t.account(holder); a.Customer && a.Live.Places == 0 {
 		a.Removed = true
@@ -88,7 +89,7 @@ func (t *rows) dismiss(holder registry.ID) {
 	}
 }
 
-// undeletePlace takes a place out of the trash, and stores it.
+// undeletePlace takes a place out of the trash, and stores its row.
 func (tr *trash) undeletePlace(t *rows, p place) {
 	t.delete(deletedOf + string(p.Holder) + "/" + p.Deleted)
 	a := t.account(p.Holder)
@@ -100,7 +101,7 @@ func (tr *trash) undeletePlace(t *rows, p place) {
 	t.noteAway(p.Holder, false, time.UnixMicro(p.Act))
 }
 
-// list returns a page of what a holder can bring back.
+// list returns a page of a holder's trash.
 func (tr *trash) list(ctx context.Context, holder registry.ID, after string) (vault.DeletedList, error) {
 	var l vault.DeletedList
 	err := tr.store.view(ctx, func(t *rows) error {
@@ -124,7 +125,7 @@ func (tr *trash) list(ctx context.Context, holder registry.ID, after string) (va
 	return l, err
 }
 
-// undelete brings back a file or a place. It ignores the quota, because a thief could have used that up.
+// undelete restores a file or a place from the trash. It ignores the quota, because a thief could have used that up.
 func (tr *trash) undelete(ctx context.Context, who *client, id string) error {
 	if who.account.Blocked {
 		return errBlocked
@@ -162,10 +163,11 @@ func (tr *trash) undelete(ctx context.Context, who *client, id string) error {
 
 var errAwaited = errors.New("the store is waiting for a revocation journal to be replayed")
 
-// purge removes an item from the trash for good. key is passport + "/" + id. It returns errAwaited while the store may
-// lack an act that has brought the item back.
+// purge permanently removes an item from the trash. key is passport + "/" + id. It returns errPurgeOnHold after a rollback,
+// while the store may lack a journal entry that has undeleted the item.
 //
-// Only a purge on request goes into the journal. A version that has merely expired may be the best that a backup has.
+// Only a requested purge goes into the journal. A version that merely expired may be the best one that a backup has, so a
+// replay must not remove it.
 func (tr *trash) purge(ctx context.Context, key string, requested bool) error {
 	passport, _, _ := strings.Cut(key, "/")
 	holder := registry.ID(passport)
@@ -219,7 +221,8 @@ func (tr *trash) dropFile(t *rows, holder registry.ID, f file) {
 	t.schedule(tr.now(), workBlob, f.Blob)
 }
 
-// dropPlace removes a page of a place's files for good. After the last it removes the place, and returns true.
+// dropPlace permanently removes one batch of a place's files. With the last batch it removes the place too, and returns
+// true.
 func (tr *trash) dropPlace(t *rows, p place) (done bool) {
 	revisionKeys := revisions + p.Path + " "
 	found := t.deleteSome(revisionKeys)
@@ -256,7 +259,7 @@ func (tr *trash) dropPlace(t *rows, p place) (done bool) {
 	return true
 }
 
-// hasDeleted reports whether a file of the place can be brought back.
+// hasDeleted reports whether the trash has a file of the place.
 func (t *rows) hasDeleted(p place) bool {
 	for after := ""; ; {
 		some := scan[deleted](t, deletedOf+string(p.Holder)+"/", after, page)

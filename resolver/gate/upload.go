@@ -17,18 +17,19 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// uploads starts uploads, and limits how many a client runs at once. An upload takes up space before it counts
-// against a quota.
+// uploads starts uploads, and limits how many one client runs at once. The limit is needed because an upload takes up disk
+// space before it counts against a quota.
 type uploads struct {
 	limits  Limits
 	hasRoom func() bool
 
 	mu sync.Mutex
-	of map[jws.Multikey]int
+	of map[jws.Multikey]int // running uploads, by the client's key
 }
 
-const uploadsAtOnce = 32 // with one key
+const uploadsAtOnce = 32 // per client key
 
+// add changes a client's number of running uploads by n. It reports false if that would exceed the limit.
 func (us *uploads) add(client jws.Multikey, n int) bool {
 	us.mu.Lock()
 	defer us.mu.Unlock()
@@ -46,30 +47,32 @@ func (us *uploads) add(client jws.Multikey, n int) bool {
 	return true
 }
 
-// upload reads the content of a file from a request, within its limits.
+// upload is an io.Reader of a file's content from a request. It enforces the size limit, computes the digest, and fails if
+// the access is revoked meanwhile.
 type upload struct {
 	watcher
 	mediaType string
-	announced int64  // -1 if unknown
-	promised  []byte // the SHA-256 that the request announces, or nil
-	end       func()
+	announced int64  // Content-Length; -1 if unknown
+	promised  []byte // the SHA-256 that the request declares, or nil
+	end       func() // must be called when the request is done
 
 	connection *http.ResponseController
 	body       io.Reader
-	renew      func(time.Time) error
+	renew      func(time.Time) error // extends the connection's deadlines
 	hasRoom    func() bool
 
-	mu       sync.Mutex // a transport may still read after the handler has moved on
+	mu       sync.Mutex // a transport may still read after the handler has returned
 	most     int64
-	tooLarge error
-	size     int64
+	tooLarge error // the error for exceeding maxSize
+	size     int64 // bytes read so far
 	hash     hash.Hash
 	err      error
 }
 
 var errFull = grant.Errorf(vault.Full, "the vault's disk is full; try again later")
 
-// begin makes the checks that need no content. The caller then calls watch, and later end.
+// begin makes the checks that need no content, and returns the upload. The caller must call its watch before reading, and
+// its end afterwards.
 func (us *uploads) begin(r *http.Request, connection *http.ResponseController, client jws.Multikey) (*upload, error) {
 	h := r.Header
 	mediaType, parameters, err := mime.ParseMediaType(cmp.Or(h.Get("Content-Type"), "application/octet-stream"))
@@ -104,10 +107,10 @@ func (us *uploads) begin(r *http.Request, connection *http.ResponseController, c
 	u.renew = func(deadline time.Time) error {
 		u.mu.Lock()
 		defer u.mu.Unlock()
-		if u.err != nil { // the handler may have returned, and then the connection is not ours
+		if u.err != nil { // the handler may have returned, and the connection may serve another request
 			return nil
 		}
-		_ = connection.SetWriteDeadline(deadline.Add(partTime)) // for the answer
+		_ = connection.SetWriteDeadline(deadline.Add(partTime)) // for the response
 		return connection.SetReadDeadline(deadline)
 	}
 	if !us.add(client, 1) {
@@ -117,7 +120,7 @@ func (us *uploads) begin(r *http.Request, connection *http.ResponseController, c
 	return u, nil
 }
 
-// limit lowers the greatest size. It returns tooLarge at once if the request announces more.
+// limit lowers the maximum size. It returns the error at once if the request declares a larger size.
 func (u *upload) limit(most int64, tooLarge error) error {
 	if most < u.most {
 		u.most = most
@@ -180,7 +183,7 @@ func (u *upload) checkAndRead(b []byte, newChunk bool) (int, error) {
 	return n, io.EOF
 }
 
-// result returns the upload's own error in place of err, if it has one. Stores wrap a reader's error in many ways.
+// result returns the upload's own error in place of err, if it has one, because stores wrap a reader's error in many ways.
 func (u *upload) result(err error) error {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -190,7 +193,7 @@ func (u *upload) result(err error) error {
 	return err
 }
 
-// received returns the bytes that were read. u may be nil.
+// received returns the number of bytes read. u may be nil.
 func (u *upload) received() int64 {
 	if u == nil {
 		return 0

@@ -5,23 +5,26 @@ import (
 	"time"
 )
 
-// work is a kind of task that is due at a time. Every task is idempotent, so sibling gates need not agree on
-// which of them runs it.
+// This file defines jobs: work that is scheduled as a row in the store, and that Sweep runs when it is due. A job is
+// committed together with the change that needs it, so it survives a crash.
+
+// jobKind says what a job does. Every job is idempotent, so gates that share a store need not agree on which of them runs
+// it.
 type work string
 
-// The kinds of work, each with its subject.
+// The kinds of jobs. After the colon stands the job's subject.
 const (
-	workBlob    work = "blob"    // delete a blob that no row names: its name
-	workPurge   work = "purge"   // remove what was deleted: passport + "/" + id
+	workBlob    work = "blob"    // delete a blob that no row refers to: its name
+	workPurge   work = "purge"   // purge an item from the trash: passport + "/" + id
 	workUnused  work = "unused"  // remove a place that is empty and never became ready: its path
-	workAccept  work = "accept"  // accept a public strand that was disclosed before its update: the path
+	workAccept  work = "accept"  // accept a public strand that was disclosed before it was in the record: the place's path
 	workExpire  work = "expire"  // free the quota of an expired grant: its name
-	workCopy    work = "copy"    // append an ended grant to the journal, as earlier releases ask: its name
-	workJournal work = "journal" // append an act to the journal: its text
+	workCopy    work = "copy"    // append an ended grant to the journal; only earlier releases schedule this: its name
+	workJournal work = "journal" // append an entry to the journal: its text
 	workReceipt work = "receipt" // sign the last receipt of a grant that a replay has ended: its name
-	workErase   work = "erase"   // finish the erase of a customer: her passport
-	workOrphans work = "orphans" // delete an erased customer's orphans: origin.customer, and after a replay " " + origin.period
-	workWipe    work = "wipe"    // overwrite what deleted rows have left in the store's file: none
+	workErase   work = "erase"   // finish the erase of a customer: the passport
+	workOrphans work = "orphans" // delete an erased customer's orphans: nameOrigin.customer, after a replay + " " + nameOrigin.period
+	workWipe    work = "wipe"    // overwrite the remains of deleted rows in the store's file: none
 )
 
 // job is the parsed key of a job's row.
@@ -38,7 +41,7 @@ func parseJob(key string) job {
 	return job{key: key, due: when, kind: work(kind), subject: subject}
 }
 
-// schedule adds work, and returns the key of its row.
+// schedule adds a job that is due at a time, and returns the key of its row.
 func (t *rows) schedule(at time.Time, kind work, subject string) string {
 	key := due + timeKey(at) + "/" + string(kind) + "/" + subject
 	t.put(key, true)
