@@ -57,16 +57,19 @@ func (s *scrub) resume(ctx context.Context) error {
 				return err
 			}
 		}
+
 		var at scrubRow
 		_, err := s.store.read(ctx, keyScrub, &at)
 		resting := at.After == "" && s.now().Sub(time.Unix(at.Finished, 0)) < scrubRest
 		if err != nil || resting {
 			return err
 		}
+
 		next, failure := s.page(ctx, at.After)
 		if failure != nil && next == at.After {
 			return failure
 		}
+
 		at.After = next
 		if next == "" {
 			at.Finished = s.now().Unix()
@@ -93,6 +96,7 @@ func (s *scrub) page(ctx context.Context, after string) (string, error) {
 		} else if !within {
 			from = ""
 		}
+
 		var some []entry[anyValue]
 		err := s.store.view(ctx, func(t *rows) error {
 			some = scan[anyValue](t, prefix, from, scrubPage)
@@ -101,6 +105,7 @@ func (s *scrub) page(ctx context.Context, after string) (string, error) {
 		if err != nil {
 			return after, err
 		}
+
 		for _, e := range some {
 			err := s.checkRow(ctx, prefix+e.key, e.value)
 			if ctx.Err() != nil {
@@ -139,9 +144,11 @@ func addChecksum[V any](ctx context.Context, s *scrub, key string, value []byte,
 		s.store.decoded.damaged(key, err)
 		return nil
 	}
+
 	if hasChecksum(value) {
 		return nil
 	}
+
 	err := s.store.update(ctx, lock(&row), func(t *rows) error {
 		if now, _ := t.bytes(key); string(now) == string(value) {
 			t.put(key, &row)
@@ -160,6 +167,7 @@ func (s *scrub) checkFile(ctx context.Context, v version) error {
 	if err := s.pause(ctx, scrubPause); err != nil {
 		return err
 	}
+
 	paced := writerFunc(func(b []byte) (int, error) {
 		return len(b), s.pause(ctx, time.Duration(len(b))*time.Second/scrubRate)
 	})
@@ -170,11 +178,13 @@ func (s *scrub) checkFile(ctx context.Context, v version) error {
 	} else if err != nil {
 		return err
 	}
+
 	if v.File.SHA256 == nil {
 		if err := s.addDigest(ctx, v, sum); err != nil {
 			return err
 		}
 	}
+
 	if marked, err := s.store.read(ctx, marks+v.key, new(anyValue)); !marked {
 		return err
 	}
@@ -191,6 +201,7 @@ func (s *scrub) addDigest(ctx context.Context, v version, sum []byte) error {
 	if err != nil {
 		return err
 	}
+
 	return s.store.update(ctx, holder, func(t *rows) error {
 		latest, _, ok := t.version(v.key, v.File.Blob)
 		if !ok {

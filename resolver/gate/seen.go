@@ -41,6 +41,7 @@ func readSeen(path, journal string) (seen seenFile, _ error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return seen, nil
 	}
+
 	first, rest, _ := strings.Cut(string(text), "\n")
 	fields := strings.Fields(first)
 	if len(fields) < 6 {

@@ -32,10 +32,12 @@ func readShown(w http.ResponseWriter, r *http.Request, in contents, at target, p
 		}
 		return in.read(w, r, at)
 	}
+
 	q, err := selectionOf(r)
 	if err != nil {
 		return err
 	}
+
 	var l vault.Listing
 	if at.name == "" {
 		l, err = listShapes(ctx, in, at, p, q)
@@ -56,6 +58,7 @@ func listShown(ctx context.Context, in contents, at target, p grant.Permission, 
 	if exact, err := in.exact(ctx, at); err != nil || !exact {
 		return vault.Listing{}, err
 	}
+
 	q.after = max(q.after, p.Since) // skips the earlier months; "current" sorts after all months
 	q.shows = func(name string) bool { return p.Shows(at.name + name) }
 	l, err := in.list(ctx, at, q)
@@ -71,6 +74,7 @@ func listShapes(ctx context.Context, in contents, at target, p grant.Permission,
 		if !q.has(at.name) {
 			continue
 		}
+
 		first, err := listShown(ctx, in, at, p, selection{most: 1})
 		if err != nil {
 			return l, err
@@ -79,6 +83,7 @@ func listShapes(ctx context.Context, in contents, at target, p grant.Permission,
 			l.Items = append(l.Items, vault.Item{Name: at.name})
 		}
 	}
+
 	slices.SortFunc(l.Items, func(a, b vault.Item) int { return strings.Compare(a.Name, b.Name) })
 	return l, nil
 }
@@ -89,6 +94,7 @@ func recordsName(query url.Values, p grant.Permission) (string, error) {
 	shape := query.Get("shape")
 	month := query.Get("month")
 	name := shape + "/" + month + ".added-" + randomName() + ".ndjson"
+
 	switch {
 	case len(p.Shapes) == 0 && !query.Has("shape") && !query.Has("month"):
 		return "", nil

@@ -24,6 +24,7 @@ func spell(ctx context.Context, in contents, at target) (target, error) {
 	if found, err := in.has(ctx, at); found || err != nil {
 		return at, err
 	}
+
 	name, _, err := spellBelow(ctx, in, target{at.holder, at.path, ""}, at.name)
 	if vault.CheckName(strings.TrimSuffix(name, "/")) == nil { // the other form may be too long
 		at.name = name
@@ -37,6 +38,7 @@ func spellBelow(ctx context.Context, in contents, folder target, rest string) (n
 	if rest == "" {
 		return folder.name, true, nil
 	}
+
 	first := strings.SplitAfterN(rest, "/", 2)[0]
 	forms := []string{first, norm.NFC.String(first), norm.NFD.String(first)}
 	for i, form := range forms {
@@ -44,6 +46,7 @@ func spellBelow(ctx context.Context, in contents, folder target, rest string) (n
 		if slices.Index(forms, form) < i || vault.CheckName(strings.TrimSuffix(at.name, "/")) != nil {
 			continue
 		}
+
 		exists, err := in.has(ctx, at)
 		if err != nil {
 			return "", false, err
@@ -51,6 +54,7 @@ func spellBelow(ctx context.Context, in contents, folder target, rest string) (n
 		if !exists {
 			continue
 		}
+
 		below, found, err := spellBelow(ctx, in, at, rest[len(first):])
 		if found || err != nil {
 			return below, found, err
@@ -59,6 +63,7 @@ func spellBelow(ctx context.Context, in contents, folder target, rest string) (n
 			name = below
 		}
 	}
+
 	if name == "" {
 		name = folder.name + unmixed(rest)
 	}
@@ -96,6 +101,7 @@ func (p proxied) has(ctx context.Context, at target) (bool, error) {
 		items, err := p.listAll(ctx, at)
 		return len(items) > 0, err
 	}
+
 	r, err := http.NewRequestWithContext(ctx, http.MethodHead, "/", nil)
 	if err != nil {
 		return false, err

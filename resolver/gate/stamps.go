@@ -118,11 +118,13 @@ func (s *stamps) change(fn func()) {
 func (s *stamps) take() (slot int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if last := len(s.free) - 1; last >= 0 {
 		slot = s.free[last]
 		s.free = s.free[:last]
 		return slot
 	}
+
 	s.seen = append(s.seen, 0)
 	return len(s.seen) - 1
 }
@@ -142,6 +144,7 @@ func (s *stamps) behind(t *rows, seen []int64) bool {
 	for _, e := range scan[int64](t, s.prefix(), "", 1<<30) {
 		stored[e.key] = e.value
 	}
+
 	for slot, stamp := range seen {
 		if stored[strconv.Itoa(slot)] < stamp {
 			return t.err == nil
@@ -171,6 +174,7 @@ func (s *stamps) update(ctx context.Context, slot int, fn func(*stampedTx) error
 	s.mu.Lock()
 	seen := s.seen[slot]
 	s.mu.Unlock()
+
 	key := s.prefix() + strconv.Itoa(slot)
 	stamp := int64(0)
 	err := s.store.Update(ctx, func(inner storage.Tx) error {
@@ -179,16 +183,19 @@ func (s *stamps) update(ctx context.Context, slot int, fn func(*stampedTx) error
 			if t.err != nil || stamp < seen {
 				return errWentBack
 			}
+
 			tx := &stampedTx{Tx: inner}
 			if err := fn(tx); err != nil || !tx.wrote {
 				stamp = seen
 				return err
 			}
+
 			stamp = max(stamp+1, s.now().UnixMicro())
 			t.put(key, stamp)
 			return nil
 		})
 	})
+
 	if err == nil && stamp != seen {
 		s.change(func() { s.seen[slot] = stamp })
 	}

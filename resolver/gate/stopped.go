@@ -24,6 +24,7 @@ func (t *rows) noteStop(journal string, now time.Time, size int64, stopped bool)
 	if _, noted := all[journal]; !noted && !stopped {
 		return
 	}
+
 	maps.DeleteFunc(all, func(id string, s cleanStop) bool { return id == journal || now.Sub(time.Unix(s.Time, 0)) > day })
 	if stopped {
 		all[journal] = cleanStop{now.Unix(), size}
@@ -35,6 +36,7 @@ func (t *rows) noteStop(journal string, now time.Time, size int64, stopped bool)
 func (t *rows) stoppedGates() map[string]int64 {
 	var all map[string]cleanStop
 	t.get(keyStopped, &all)
+
 	sizes := map[string]int64{}
 	for id, s := range all {
 		var noted int64

@@ -65,6 +65,7 @@ func (s store) update(ctx context.Context, lock registry.ID, fn func(*rows) erro
 	if err != nil {
 		return err
 	}
+
 	for _, key := range t.marked {
 		s.counting.want(key)
 	}
@@ -165,6 +166,7 @@ func scanBelow[V any](t *rows, prefix, after, end string, n int) (all []entry[V]
 	if after != "" {
 		after = prefix + after
 	}
+
 	err := t.reader.Scan(prefix, after, func(key string, value []byte) bool {
 		if end != "" && key[len(prefix):] >= end {
 			return false
@@ -172,6 +174,7 @@ func scanBelow[V any](t *rows, prefix, after, end string, n int) (all []entry[V]
 		all = append(all, entry[V]{key: key[len(prefix):]})
 		return t.decode(key, value, &all[len(all)-1].value) && len(all) < n
 	})
+
 	t.err = errors.Join(t.err, err)
 	if t.err != nil {
 		return nil
@@ -197,6 +200,7 @@ func each[V any](ctx context.Context, s store, prefix string, fn func(key string
 		if err != nil {
 			return err
 		}
+
 		for _, e := range some {
 			if err := fn(e.key, e.value); err != nil {
 				return err

@@ -53,6 +53,7 @@ func (s *stored) read(w http.ResponseWriter, r *http.Request, at target) error {
 	if at.folder() {
 		return answerListing(w, r, s, at)
 	}
+
 	var f file
 	err := s.store.view(r.Context(), func(t *rows) error {
 		if !recall(t, files+at.route(), &f) {
@@ -63,6 +64,7 @@ func (s *stored) read(w http.ResponseWriter, r *http.Request, at target) error {
 	if err != nil {
 		return err
 	}
+
 	err = s.serve(w, r, at, f)
 	why, damaged := errors.AsType[flaw](err)
 	switch {
@@ -87,6 +89,7 @@ func (s *stored) serve(w http.ResponseWriter, r *http.Request, at target, f file
 			return m.Why
 		}
 	}
+
 	blob, err := s.damages.openBlob(r.Context(), f)
 	if err != nil {
 		return err
@@ -118,6 +121,7 @@ func (s *stored) list(ctx context.Context, at target, q selection) (l vault.List
 		after = max(after, q.prefix[:last]+string([]byte{q.prefix[last] - 1, 0xff}))
 		end = q.prefix + "\xff"
 	}
+
 	err := s.store.view(ctx, func(t *rows) error {
 		anyMarked := len(scan[anyValue](t, marks+files+at.route(), "", 1)) > 0
 		for len(l.Items) < most {
@@ -128,6 +132,7 @@ func (s *stored) list(ctx context.Context, at target, q selection) (l vault.List
 			if len(some) == 0 {
 				return nil
 			}
+
 			for _, e := range some {
 				item := vault.Item{Name: e.key, Size: e.value.Size, Modified: e.value.time(),
 					SHA256: hex.EncodeToString(e.value.SHA256), Stored: time.Unix(e.value.Modified, 0).UTC()}
@@ -136,6 +141,7 @@ func (s *stored) list(ctx context.Context, at target, q selection) (l vault.List
 				} else if m := (mark{}); anyMarked && t.get(marks+files+at.route()+e.key, &m) {
 					item.Damaged = m.Blob == e.value.Blob
 				}
+
 				if item.Name != after && q.has(item.Name) {
 					l.Items = append(l.Items, item)
 				}
@@ -238,12 +244,14 @@ func (s *stored) put(ctx context.Context, at target, body *upload, given *int64,
 	if err != nil {
 		return f, err
 	}
+
 	if err := s.blobs.Put(ctx, f.Blob, body); err != nil {
 		if body.result(err) == full {
 			s.explainFull(ctx, at, body)
 		}
 		return f, err
 	}
+
 	f.Size = body.size
 	f.Modified = s.now().Unix()
 	f.SHA256 = body.hash.Sum(nil)
@@ -254,6 +262,7 @@ func (s *stored) put(ctx context.Context, at target, body *upload, given *int64,
 		if _, err := s.admit(t, at, f, check); err != nil {
 			return err
 		}
+
 		t.delete(cleanup)
 		s.trash.replace(t, at, &f, usage{Files: 1, Bytes: f.Size})
 		if commit != nil {
@@ -261,6 +270,7 @@ func (s *stored) put(ctx context.Context, at target, body *upload, given *int64,
 		}
 		return nil
 	})
+
 	if _, refused := errors.AsType[*grant.Error](err); refused { // after any other error, the row may have been committed
 		_ = s.blobs.Delete(ctx, f.Blob)
 	}
@@ -301,6 +311,7 @@ func (s *stored) admit(t *rows, at target, f file, check func(old *file) error) 
 	if err := t.checkFolders(at); err != nil {
 		return 0, err
 	}
+
 	a, q := s.quotaFor(t, at)
 	room = max(0, min(q.Bytes-a.Live.Bytes, 2*q.Bytes-a.Held.Bytes))
 	return room, q.admit(t, a, usage{Files: 1, Bytes: f.Size})
@@ -318,6 +329,7 @@ func (s *stored) delete(ctx context.Context, at target, check func(old *file) er
 		if err := check(old); err != nil {
 			return err
 		}
+
 		s.trash.replace(t, at, nil, usage{})
 		return nil
 	})
@@ -329,6 +341,7 @@ func (s *stored) remove(ctx context.Context, at target) error {
 		if t.file(at) != nil {
 			s.trash.replace(t, at, nil, usage{})
 		}
+
 		prefix := deletedOf + string(at.holder) + "/"
 		found := false
 		for _, e := range scan[deleted](t, prefix, "", 1<<30) {
@@ -338,6 +351,7 @@ func (s *stored) remove(ctx context.Context, at target) error {
 				found = true
 			}
 		}
+
 		var p place
 		if !found || !t.get(places+at.path, &p) {
 			return errNoFile

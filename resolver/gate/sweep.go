@@ -136,6 +136,7 @@ func (up *upkeep) runGrantJob(ctx context.Context, kind work, subject string) er
 	if found, err := up.store.read(ctx, grants+subject, &row); !found {
 		return err
 	}
+
 	how := ending{grant.Name(subject), row.Deposit.Provider, row.Deposit.Successor}
 	switch kind {
 	case workExpire:
@@ -167,6 +168,7 @@ func (up *upkeep) dropExpired(ctx context.Context, prefix string) error {
 			return nil
 		})
 	}
+
 	passed := up.now().Add(-grant.ClockSkew).Unix()
 	err := each(ctx, up.store, prefix, func(key string, until int64) error {
 		if until < passed {

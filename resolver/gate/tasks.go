@@ -29,6 +29,7 @@ func (ts *tasks) want(key string) {
 	}
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
+
 	if wanted, ok := ts.wanted[key]; ok {
 		select {
 		case wanted <- struct{}{}:
@@ -45,6 +46,7 @@ func (ts *tasks) want(key string) {
 func (ts *tasks) serve(ctx context.Context, run func(ctx context.Context, key string, again <-chan struct{})) {
 	var all sync.WaitGroup
 	defer all.Wait()
+
 	for {
 		select {
 		case key := <-ts.added:

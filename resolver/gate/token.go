@@ -16,11 +16,13 @@ func (h *handlers) token(c *call) error {
 	if err != nil {
 		return err
 	}
+
 	req := tokenRequest{scope: scope, assertion: assertion, issuer: c.self.Issuer, from: c.from}
 	answer, err := h.tokens.issue(c.r.Context(), req)
 	if err != nil {
 		return err
 	}
+
 	c.w.Header().Set("Pragma", "no-cache") // RFC 6749, section 5.1
 	return c.json(http.StatusOK, answer)
 }
@@ -40,6 +42,7 @@ func parseTokenRequest(c *call, now time.Time) (vault.Scope, *grant.Assertion, e
 			return "", nil, grant.Errorf(vault.Invalid, "the parameter %.40q appears twice", name)
 		}
 	}
+
 	scope := vault.Scope(strings.TrimSpace(form.Get("scope")))
 	_, isGrant := bearer{scope: scope}.grant()
 	switch {
@@ -54,6 +57,7 @@ func parseTokenRequest(c *call, now time.Time) (vault.Scope, *grant.Assertion, e
 			"a gate accepts no secrets, only signed client assertions",
 			vault.AssertionType)
 	}
+
 	a, err := grant.ParseAssertion(form.Get("client_assertion"), c.self.Issuer, now)
 	switch id := form.Get("client_id"); {
 	case err != nil:

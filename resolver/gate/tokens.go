@@ -42,6 +42,7 @@ type tokenRequest struct {
 func (tk *tokens) issue(ctx context.Context, req tokenRequest) (answer vault.Token, err error) {
 	answer = vault.Token{TokenType: "Bearer", ExpiresIn: int64(TokenLife / time.Second)}
 	b := bearer{scope: req.scope, client: req.assertion.Client, expires: tk.now().Add(TokenLife).Unix()}
+
 	if name, ok := b.grant(); ok {
 		b.key, err = tk.forGrant(ctx, name, req, &answer)
 	} else {
@@ -50,6 +51,7 @@ func (tk *tokens) issue(ctx context.Context, req tokenRequest) (answer vault.Tok
 	if err != nil {
 		return vault.Token{}, err
 	}
+
 	answer.AccessToken = b.seal(tk.secret)
 	return answer, nil
 }
@@ -68,10 +70,12 @@ func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenReques
 	if err != nil {
 		return "", err
 	}
+
 	key, err := tk.authenticate(ctx, req.from, req.assertion, vault.ScopeOf(name))
 	if err != nil {
 		return "", err
 	}
+
 	if row.Content.LinksAlone() {
 		if _, err := tk.access.allow(ctx, name, key, "", func([]string) string { return "" }); err != nil {
 			return "", err
@@ -79,6 +83,7 @@ func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenReques
 		answer.Grant = signed.Grant
 		return key, nil
 	}
+
 	// List the strands that the grant allows now. The request fails only if it allows none.
 	detail := vault.Detail{Type: grant.DetailType, Actions: row.Content.Actions}
 	if len(row.Content.Shapes) > 0 || len(row.Content.Class) > 1 {
@@ -91,6 +96,7 @@ func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenReques
 			refusal = cmp.Or(refusal, err)
 			continue
 		}
+
 		location := req.issuer + path + "/"
 		detail.Locations = append(detail.Locations, location)
 		for _, s := range a.facts.Strands {
@@ -99,6 +105,7 @@ func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenReques
 			}
 		}
 	}
+
 	if detail.Locations == nil {
 		return "", refusal
 	}
@@ -115,10 +122,12 @@ func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.
 	if err != nil {
 		return "", err
 	}
+
 	use := registry.UseSign
 	if scope == vault.ScopeHolder {
 		use = registry.UseAuth
 	}
+
 	verify := func(p *party) (jws.Multikey, error) {
 		keys, err := lastKeys(p, known, tk.now())
 		if err != nil {
@@ -183,12 +192,14 @@ func notAuthenticated(err error, scope vault.Scope) error {
 func (tk *tokens) spend(ctx context.Context, a *grant.Assertion) error {
 	sum := sha256.Sum256([]byte(string(a.Client) + a.Jti))
 	key := assertions + jws.EncodeBase64(sum[:18])
+
 	return tk.store.update(ctx, registry.ID(key), func(t *rows) error {
 		if a.Issued.Unix() < tk.guard.state.Load().restored { // the store may have lost the record of its use
 			return grant.Errorf(vault.Unauthorised, "the client assertion was signed before the vault was restored: "+
 				"sign a new one; the time here is %s",
 				tk.now().UTC().Format(time.RFC3339))
 		}
+
 		if t.get(key, new(int64)) {
 			return grant.Errorf(vault.Unauthorised,
 				"the client assertion was used before: make one with a new jti for each token")

@@ -87,12 +87,14 @@ func (t *transfer) ReadFrom(r io.Reader) (sent int64, _ error) {
 	if !limited || rest.N <= smallFile {
 		return io.Copy(struct{ io.Writer }{t}, r)
 	}
+
 	for rest.N > 0 && t.mayWrite() {
 		n, err := io.CopyN(t.w, rest.R, min(rest.N, partBytes))
 		sent += n
 		rest.N -= n
 		t.passed += n
 		t.sent += n
+
 		t.err = err
 		if errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, os.ErrDeadlineExceeded) {
 			t.err = errClientGone
@@ -106,6 +108,7 @@ func (t *transfer) result(err error) error {
 	if t.err != nil {
 		err = t.err
 	}
+
 	if err != nil && t.status == 0 { // the headers describe the file, and an error response must not reveal them
 		size := t.Header()["Content-Range"]
 		clear(t.Header())

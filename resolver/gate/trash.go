@@ -44,6 +44,7 @@ func (tr *trash) replace(t *rows, at target, f *file, held usage) {
 	} else if f != nil && f.Act == 0 { // a new version, not an undeleted one
 		f.Counter = t.nextCounter(at.holder, tr.now())
 	}
+
 	tr.swap(t, at, f, held, counter)
 }
 
@@ -53,18 +54,21 @@ func (tr *trash) swap(t *rows, at target, f *file, held usage, counter int64) (k
 	var p place
 	var change usage
 	t.get(places+at.path, &p)
+
 	if old := t.file(at); old != nil {
 		old.Act = max(old.Act, counter)
 		id := tr.keep(t, p, at.name, *old)
 		key = deletedOf + string(p.Holder) + "/" + id
 		change.add(-1, usage{Files: 1, Bytes: old.Size})
 	}
+
 	if f == nil {
 		t.delete(files + at.route())
 	} else {
 		t.put(files+at.route(), f)
 		change.add(1, usage{Files: 1, Bytes: f.Size})
 	}
+
 	t.count(p, change, held)
 	t.markChange(at)
 	return key
@@ -133,6 +137,7 @@ func (tr *trash) undelete(ctx context.Context, who *client, id string) error {
 	if who.account.Removed && tr.byInvitation {
 		return errRemoved
 	}
+
 	return tr.store.update(ctx, who.id, func(t *rows) error {
 		var d deleted
 		var p place
@@ -140,12 +145,14 @@ func (tr *trash) undelete(ctx context.Context, who *client, id string) error {
 		if !t.get(key, &d) || !t.get(places+d.Path, &p) || p.Holder != who.id {
 			return grant.Errorf(vault.NotFound, "no deleted item has this id: it was restored already, or is over four days old")
 		}
+
 		t.delete(key)
 		if d.Name == "" {
 			p.Act = t.record(who.id, tr.now(), p.act(actUndelete, ""))
 			tr.undeletePlace(t, p)
 			return nil
 		}
+
 		if p.Frozen {
 			return errMoving
 		}
@@ -153,6 +160,7 @@ func (tr *trash) undelete(ctx context.Context, who *client, id string) error {
 		if err := t.checkFolders(at); err != nil {
 			return err
 		}
+
 		back := p.act(actUndelete, d.Name)
 		back.version = d.File.Blob
 		d.File.Act = t.record(who.id, tr.now(), back)
@@ -229,6 +237,7 @@ func (tr *trash) dropPlace(t *rows, p place) (done bool) {
 	if found && len(scan[anyValue](t, revisionKeys, "", 1)) > 0 {
 		return false
 	}
+
 	some := scan[file](t, files+p.Path+"/", "", page)
 	var dropped, change usage
 	for _, e := range some {
@@ -241,11 +250,13 @@ func (tr *trash) dropPlace(t *rows, p place) (done bool) {
 	if done {
 		dropped.Places = 1
 	}
+
 	change.add(-1, dropped)
 	t.count(p, change, change)
 	if !done {
 		return false
 	}
+
 	for _, s := range p.Strands {
 		t.delete(disclosures + p.Path + " " + string(s.Digest))
 	}

@@ -33,6 +33,7 @@ const uploadsAtOnce = 32 // per client key
 func (us *uploads) add(client jws.Multikey, n int) bool {
 	us.mu.Lock()
 	defer us.mu.Unlock()
+
 	if us.of == nil {
 		us.of = map[jws.Multikey]int{}
 	}
@@ -84,9 +85,11 @@ func (us *uploads) begin(r *http.Request, connection *http.ResponseController, c
 		return nil, grant.Errorf(vault.Invalid,
 			"partial or encoded uploads are not supported: send the whole file, without Content-Range or Content-Encoding")
 	}
+
 	if !us.hasRoom() {
 		return nil, errFull
 	}
+
 	most := us.limits.FileBytes
 	u := &upload{mediaType: mediaType, announced: r.ContentLength, body: r.Body, most: most + 1, hasRoom: us.hasRoom}
 	u.connection = connection
@@ -96,14 +99,17 @@ func (us *uploads) begin(r *http.Request, connection *http.ResponseController, c
 		defer u.mu.Unlock()
 		u.err = cmp.Or(u.err, errClientGone)
 	}
+
 	tooLarge := grant.Errorf(vault.TooLarge, "the file is too large: this vault's limit is %d bytes", most)
 	if err := u.limit(most, tooLarge); err != nil {
 		return nil, err
 	}
+
 	u.hash = sha256.New()
 	if u.promised, err = vault.ParseDigest(h); err != nil {
 		return nil, err
 	}
+
 	u.renew = func(deadline time.Time) error {
 		u.mu.Lock()
 		defer u.mu.Unlock()
@@ -113,6 +119,7 @@ func (us *uploads) begin(r *http.Request, connection *http.ResponseController, c
 		_ = connection.SetWriteDeadline(deadline.Add(partTime)) // for the response
 		return connection.SetReadDeadline(deadline)
 	}
+
 	if !us.add(client, 1) {
 		return nil, &grant.Error{Reason: vault.RateLimited, Detail: "too many uploads at once: wait for one to finish",
 			RetryAfter: time.Second}
@@ -142,6 +149,7 @@ func (u *upload) Read(b []byte) (int, error) {
 	}
 
 	n, err := u.checkAndRead(b, newChunk)
+
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.size += int64(n)
@@ -151,6 +159,7 @@ func (u *upload) Read(b []byte) (int, error) {
 		n = 0
 		u.err = u.tooLarge
 	}
+
 	u.hash.Write(b[:n])
 	if u.err == io.EOF && u.promised != nil && !bytes.Equal(u.hash.Sum(nil), u.promised) {
 		n = 0

@@ -37,9 +37,11 @@ func (w *watcher) pass(renew func(time.Time) error) error {
 	if w.passed < partBytes && now.Sub(w.checked) < partPause {
 		return nil
 	}
+
 	w.passed = 0
 	w.checked = now
 	_ = renew(now.Add(partTime)) // not every server supports deadlines
+
 	switch {
 	case now.Sub(w.rechecked) >= time.Second:
 		w.rechecked = now
