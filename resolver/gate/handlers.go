@@ -73,9 +73,11 @@ func (h *handlers) place(c *call, id string) error {
 	if err := jws.DecodeJSON(body, &asked); err != nil {
 		return err
 	}
-	switch err := checkMove(asked); {
-	case err != nil:
+	if err := checkMove(asked); err != nil {
 		return err
+	}
+
+	switch {
 	case asked.Disclosure != "":
 		return h.disclose(c, id, asked.Disclosure)
 	case asked.Path != "":
@@ -214,22 +216,12 @@ func (h *handlers) listReceipts(c *call) error {
 	if err != nil {
 		return err
 	}
-	after, err := cursorOf(c.r)
+	q, err := parseReceiptQuery(c.r)
 	if err != nil {
 		return err
 	}
-	query := c.r.URL.Query()
-	limit, err := strconv.Atoi(cmp.Or(query.Get("limit"), strconv.Itoa(page)))
-	if err != nil || limit < 1 || limit > page {
-		return grant.Errorf(vault.Invalid, "the query parameter 'limit' is invalid: expected 1 to %d", page)
-	}
-	before, err := strconv.ParseUint(cmp.Or(query.Get("before"), afterAllTimes), 16, 56)
-	if err != nil || query.Has("before") && after != "" {
-		return grant.Errorf(vault.Invalid, "query parameter 'before' must be empty or a receipt's cursor, "+
-			"and cannot be combined with 'after'")
-	}
-	some, err := h.receipts.list(c.r.Context(), who.id,
-		receiptQuery{after: after, backwards: query.Has("before"), before: int64(before), limit: limit})
+
+	some, err := h.receipts.list(c.r.Context(), who.id, q)
 	if err != nil {
 		return err
 	}
@@ -242,6 +234,26 @@ func (h *handlers) listReceipts(c *call) error {
 		lines = append(lines, line...)
 	}
 	return c.send(http.StatusOK, wire.TypeNDJSON, lines)
+}
+
+func parseReceiptQuery(r *http.Request) (receiptQuery, error) {
+	after, err := cursorOf(r)
+	if err != nil {
+		return receiptQuery{}, err
+	}
+
+	query := r.URL.Query()
+	limit, err := strconv.Atoi(cmp.Or(query.Get("limit"), strconv.Itoa(page)))
+	if err != nil || limit < 1 || limit > page {
+		return receiptQuery{}, grant.Errorf(vault.Invalid, "the query parameter 'limit' is invalid: expected 1 to %d", page)
+	}
+
+	before, err := strconv.ParseUint(cmp.Or(query.Get("before"), afterAllTimes), 16, 56)
+	if err != nil || query.Has("before") && after != "" {
+		return receiptQuery{}, grant.Errorf(vault.Invalid, "query parameter 'before' must be empty or a receipt's cursor, "+
+			"and cannot be combined with 'after'")
+	}
+	return receiptQuery{after: after, backwards: query.Has("before"), before: int64(before), limit: limit}, nil
 }
 
 // listNews answers GET dcann/news.

@@ -29,7 +29,8 @@ func (h *storeHealth) check(ctx context.Context, c Config, now time.Time) []stri
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if now.Sub(h.at).Abs() >= checkEvery {
-		h.at, h.warnings = now, slices.Concat(
+		h.at = now
+		h.warnings = slices.Concat(
 			checkStore(ctx, c.Rows, c.Log, "the gate cannot check the database's replication: its log says why"),
 			checkStore(ctx, c.Blobs, c.Log, "the bucket does not serve: files cannot be read or stored"),
 			checkStore(ctx, h.upstream, c.Log, "the upstream does not serve: files cannot be read or stored"))

@@ -35,7 +35,9 @@ type invitationRow struct {
 
 // hashOfCode returns the key of a code's rows. It ignores case, spaces, and quotes or dots around the code.
 func hashOfCode(code string) string {
-	sum := sha256.Sum256([]byte(strings.Trim(strings.ToLower(strings.Join(strings.Fields(code), "")), `"'.`)))
+	code = strings.Join(strings.Fields(code), "")
+	code = strings.Trim(strings.ToLower(code), `"'.`)
+	sum := sha256.Sum256([]byte(code))
 	return jws.EncodeBase64(sum[:])
 }
 
@@ -70,7 +72,12 @@ func allInvitations(ctx context.Context, s store) (map[string]invitationRow, err
 	if err != nil {
 		return nil, err
 	}
-	return all, eachReadable(ctx, s, invitationNotes, func(hash string, row invitationRow) error { all[hash] = row; return nil })
+
+	err = eachReadable(ctx, s, invitationNotes, func(hash string, row invitationRow) error {
+		all[hash] = row
+		return nil
+	})
+	return all, err
 }
 
 // dropInvitation makes a code invalid for good, and forgets its profile.
@@ -172,7 +179,8 @@ func (is *invitationSet) admit(t *rows, passport registry.ID, a account, code st
 	}
 	row := invitationRow{Until: until}
 	t.get(invitationNotes+hash, &row)
-	row.By, row.Redeemed = passport, now.Unix()
+	row.By = passport
+	row.Redeemed = now.Unix()
 	t.delete(invitations + hash)
 	t.put(invitationNotes+hash, row)
 	c := t.customer(passport)

@@ -151,27 +151,37 @@ var errDamagedAct = errors.New("the entry is damaged: use another copy of the jo
 
 // readActs calls fn for each line after the header. It skips lines that it cannot read, and at the end returns a
 // *lineError for the first.
-func readActs(r io.Reader, fn func(act) error) (unread error) {
+func readActs(r io.Reader, fn func(act) error) error {
+	var firstBad error
 	lines := bufio.NewReader(r)
-	for n, last := 2, false; !last; n++ {
-		line, err := lines.ReadString('\n')
-		if last = err == io.EOF; err != nil && !last {
-			return fmt.Errorf("cannot read the journal: %w", err)
+	for number := 2; ; number++ {
+		line, readErr := lines.ReadString('\n')
+		if readErr != nil && readErr != io.EOF {
+			return fmt.Errorf("cannot read the journal: %w", readErr)
 		}
-		line, whole := strings.CutSuffix(strings.TrimSpace(line), ";")
-		var a act
-		fields := strings.Fields(line)
-		why := errDamagedAct
-		if end := len(fields) - 1; end > 0 && fields[end] == checksum(strings.Join(fields[:end], " ")) {
-			a, why = parseAct(fields[:end])
-		}
-		if why == nil {
+
+		line, complete := strings.CutSuffix(strings.TrimSpace(line), ";")
+		a, parseErr := parseLine(line)
+		if parseErr == nil {
 			if err := fn(a); err != nil {
 				return err
 			}
-		} else if whole && unread == nil {
-			unread = &lineError{n, why}
+		} else if complete && firstBad == nil {
+			firstBad = &lineError{number, parseErr}
+		}
+
+		if readErr == io.EOF {
+			return firstBad
 		}
 	}
-	return unread
+}
+
+// parseLine verifies the checksum of a line without its semicolon, and parses the entry.
+func parseLine(line string) (act, error) {
+	fields := strings.Fields(line)
+	last := len(fields) - 1
+	if last <= 0 || fields[last] != checksum(strings.Join(fields[:last], " ")) {
+		return act{}, errDamagedAct
+	}
+	return parseAct(fields[:last])
 }

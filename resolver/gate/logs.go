@@ -32,14 +32,16 @@ func (h aliasing) Handle(ctx context.Context, r slog.Record) error {
 	clean := slog.NewRecord(r.Time, r.Level, r.Message, r.PC)
 	for a := range r.Attrs {
 		if a.Key == "error" || a.Key == "row" {
-			a.Value = slog.StringValue(identifierPattern.ReplaceAllStringFunc(a.Value.String(), func(id string) string {
-				if id == string(h.provider) {
-					return id
-				}
-				return alias(id)
-			}))
+			a.Value = slog.StringValue(identifierPattern.ReplaceAllStringFunc(a.Value.String(), h.replace))
 		}
 		clean.AddAttrs(a)
 	}
 	return h.Handler.Handle(ctx, clean)
+}
+
+func (h aliasing) replace(id string) string {
+	if id == string(h.provider) {
+		return id
+	}
+	return alias(id)
 }

@@ -48,7 +48,7 @@ func (m *meter) add(holder registry.ID, sent, received int64) {
 
 // save adds the counts to the present month. It keeps them for the next call if the store has surely not taken them.
 // If that is unknown it drops them, so that nothing is billed twice.
-func (m *meter) save(ctx context.Context) (failure error) {
+func (m *meter) save(ctx context.Context) error {
 	m.saving.Lock()
 	defer m.saving.Unlock()
 	m.mu.Lock()
@@ -56,33 +56,48 @@ func (m *meter) save(ctx context.Context) (failure error) {
 	m.unsaved = map[registry.ID]traffic{}
 	m.mu.Unlock()
 	month := m.now().UTC().Format(monthLayout)
-	for some := range slices.Chunk(slices.Collect(maps.Keys(counts)), 100) {
-		committing := false
-		if failure == nil {
-			failure = m.store.update(ctx, usageOf, func(t *rows) error {
-				for _, holder := range some {
-					t.addUsage(holder, month, counts[holder])
-				}
-				committing = t.err == nil
-				return nil
-			})
+	holders := slices.Collect(maps.Keys(counts))
+	for len(holders) > 0 {
+		batch := holders[:min(len(holders), 100)]
+		mayBeStored, err := m.saveBatch(ctx, month, batch, counts)
+		if mayBeStored {
+			holders = holders[len(batch):]
 		}
-		if failure != nil && (!committing || errors.Is(failure, storage.ErrFull)) {
-			for _, holder := range some {
+		if err != nil {
+			for _, holder := range holders {
 				m.add(holder, counts[holder].sent, counts[holder].received)
 			}
+			return err
 		}
 	}
-	return failure
+	return nil
+}
+
+// saveBatch stores the counts of some holders in one transaction. mayBeStored is false if it certainly wrote nothing.
+func (m *meter) saveBatch(ctx context.Context, month string, holders []registry.ID,
+	counts map[registry.ID]traffic) (mayBeStored bool, _ error) {
+	reachedCommit := false
+	err := m.store.update(ctx, usageOf, func(t *rows) error {
+		for _, holder := range holders {
+			t.addUsage(holder, month, counts[holder])
+		}
+		reachedCommit = t.err == nil
+		return nil
+	})
+	return reachedCommit && !errors.Is(err, storage.ErrFull), err
 }
 
 // addUsage adds traffic to a month, and notes the bytes that are kept now. The caller holds the lock usageOf.
 func (t *rows) addUsage(holder registry.ID, month string, more traffic) {
-	var u Usage
-	if a, key := t.account(holder), usageOf+string(holder)+"/"+month; a.Customer { // or else she was erased
-		t.get(key, &u)
-		t.put(key, Usage{Peak: max(u.Peak, a.Held.Bytes), Sent: u.Sent + more.sent, Received: u.Received + more.received})
+	a := t.account(holder)
+	if !a.Customer { // erased meanwhile
+		return
 	}
+
+	var u Usage
+	key := usageOf + string(holder) + "/" + month
+	t.get(key, &u)
+	t.put(key, Usage{Peak: max(u.Peak, a.Held.Bytes), Sent: u.Sent + more.sent, Received: u.Received + more.received})
 }
 
 // beginMonth notes what each customer keeps, once in a month. A customer without traffic would have no row otherwise.
@@ -98,7 +113,8 @@ func (m *meter) beginMonth(ctx context.Context) error {
 		}
 		return nil
 	})
-	if err := errors.Join(err, m.save(ctx)); err != nil {
+	saveErr := m.save(ctx)
+	if err := errors.Join(err, saveErr); err != nil {
 		return err
 	}
 	return m.store.update(ctx, usageOf, func(t *rows) error { t.put(keyMonth, month); return nil })

@@ -65,8 +65,12 @@ func (ms *moveSet) asked(t *rows, p *place, r vault.PlaceRequest) error {
 		if err := ms.checkRoom(t, *p, r.Room); err != nil {
 			return err
 		}
-		if p.From != nil && *p.From != r.From || p.From == nil && p.Usage.Files > 0 {
-			p.Used = true // its files may be the last copies of another place's
+
+		// The files may be the last copies of another place's files, so the place must not be removed as unused.
+		hadOtherSource := p.From != nil && *p.From != r.From
+		hasOwnFiles := p.From == nil && p.Usage.Files > 0
+		if hadOtherSource || hasOwnFiles {
+			p.Used = true
 		}
 		p.From = &r.From
 		p.To = nil
@@ -100,7 +104,8 @@ func (ms *moveSet) step(ctx context.Context, holder *party, id string, r vault.P
 	var p place
 	err := ms.store.update(ctx, holder.id, func(t *rows) error {
 		var ok bool
-		if p, ok = t.placeOf(holder.id, r.Path); !ok || p.ID != id {
+		p, ok = t.placeOf(holder.id, r.Path)
+		if !ok || p.ID != id {
 			return errNotYours
 		}
 		switch {

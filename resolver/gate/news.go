@@ -40,10 +40,12 @@ func (nf *newsFeed) countAll(ctx context.Context) error {
 func (nf *newsFeed) count(ctx context.Context, key string) error {
 	path, name, _ := strings.Cut(key, " ")
 	a, refusal := nf.access.allow(ctx, grant.Name(name), "", "", func([]string) string { return path })
-	switch reason := grant.ReasonOf(refusal); {
-	case refusal != nil && reason == "":
+	reason := grant.ReasonOf(refusal)
+	if refusal != nil && reason == "" { // a failure of the gate, not an answer about the grant
 		return refusal
-	case vault.Temporary(refusal) || reason == grant.Paused || reason == grant.PassportMoving || reason == grant.Unverifiable:
+	}
+	undecided := reason == grant.Paused || reason == grant.PassportMoving || reason == grant.Unverifiable
+	if undecided || vault.Temporary(refusal) {
 		return nil
 	}
 	var row grantRow
@@ -101,8 +103,14 @@ func (nf *newsFeed) list(ctx context.Context, grantee registry.ID, after newsCur
 		restored := strconv.FormatInt(nf.guard.state.Load().restored, 10)
 		var newest int64
 		t.get(changed+"~", &newest)
-		n = vault.News{Reset: at.restored != "" && at.restored != restored || at.change > timeKey(time.UnixMicro(newest)) ||
-			at.receipt != "" && !t.get(receipts+"/"+at.receipt, new(anyValue))}
+
+		// A cursor from before a restore, or one that points to rows which the store lacks, starts again from the beginning.
+		restoredSince := at.restored != "" && at.restored != restored
+		changeLost := at.change > timeKey(time.UnixMicro(newest))
+		n = vault.News{Reset: restoredSince || changeLost}
+		if !n.Reset && at.receipt != "" {
+			n.Reset = !t.get(receipts+"/"+at.receipt, new(anyValue))
+		}
 		if n.Reset {
 			at = newsCursor{}
 		}
@@ -140,7 +148,8 @@ func (t *rows) originOf(receipt string) (_ vault.Origin, ok bool) {
 		if c.Iss == "" || c.Replaces == "" { // she was erased, or gave it here
 			break
 		}
-		if row = (grantRow{}); !t.get(grants+string(c.Replaces), &row) {
+		row = grantRow{}
+		if !t.get(grants+string(c.Replaces), &row) {
 			return vault.Origin{Grant: r.Grant, Holder: c.Iss, Replaces: c.Replaces, Iat: c.Iat}, true
 		}
 		if c.Succeeds(c.Replaces, &row.Content) != nil {

@@ -36,10 +36,12 @@ func (o origin) made(name string) bool {
 }
 
 func (o origin) extend(name string) string {
-	for _, part := range []struct {
+	parts := []struct {
 		text  string
 		chars int
-	}{{string(o.provider), 4}, {o.customer, 7}, {o.period, 3}} {
+	}{{string(o.provider), 4}, {o.customer, 7}, {o.period, 3}}
+
+	for _, part := range parts {
 		if part.text == "" {
 			break
 		}

@@ -69,7 +69,11 @@ func (o *orphanSet) named(ctx context.Context) (func(name string) bool, error) {
 		return true
 	}
 	err := o.store.Snapshot(ctx, func(r storage.Reader) error { // a blob moves between these rows
-		return errors.Join(r.Scan(due, "", add), r.Scan(files, "", add), r.Scan(places, "", add), r.Scan(deletedOf, "", add))
+		var errs []error
+		for _, prefix := range []string{due, files, places, deletedOf} {
+			errs = append(errs, r.Scan(prefix, "", add))
+		}
+		return errors.Join(errs...)
 	})
 	slices.Sort(hashes)
 	return func(name string) bool {

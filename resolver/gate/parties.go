@@ -143,8 +143,12 @@ func (ps *parties) atLeast(ctx context.Context, id registry.ID, seq uint64) *par
 	if !behind() {
 		return p
 	}
-	caught, _, _ := ps.catching.Do(string(id), func() (any, error) { return ps.afresh(context.WithoutCancel(ctx), id), nil })
-	if p = caught.(*party); behind() && p.Record != nil {
+
+	caught, _, _ := ps.catching.Do(string(id), func() (any, error) {
+		return ps.afresh(context.WithoutCancel(ctx), id), nil
+	})
+	p = caught.(*party)
+	if behind() && p.Record != nil {
 		return &party{id: id, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, id, 0)}}
 	}
 	return p
@@ -168,7 +172,9 @@ func (ps *parties) find(ctx context.Context, id registry.ID, afresh bool) *party
 		r = e.Result
 	}
 	if r != nil && !p.Moving {
-		p.seq, p.asOf, p.strands = r.Seq, r.Proof.AsOf.Millis().Time(), r.Strands
+		p.seq = r.Seq
+		p.asOf = r.Proof.AsOf.Millis().Time()
+		p.strands = r.Strands
 		p.home, _ = proof.SplitOrigin(r.Proof.Origin)
 		p.finalAt = r.FinalAt.Millis().Time()
 		p.updated = r.Updated.Millis().Time()
@@ -191,7 +197,8 @@ func (ps *parties) find(ctx context.Context, id registry.ID, afresh bool) *party
 func (ps *parties) remember(ctx context.Context, p *party) error {
 	var a account
 	found, err := ps.store.read(ctx, accounts+string(p.id), &a)
-	if !found || p.seq < a.Seq || p.seq == a.Seq && p.asOf.Sub(time.Unix(a.Proved, 0)) < 10*time.Minute {
+	storedRecently := p.seq == a.Seq && p.asOf.Sub(time.Unix(a.Proved, 0)) < 10*time.Minute
+	if !found || p.seq < a.Seq || storedRecently {
 		return err
 	}
 	return ps.store.update(ctx, p.id, func(t *rows) error {
@@ -211,10 +218,14 @@ func (ps *parties) forget(id registry.ID) error {
 
 // prove copies the proved keys into the account, unless the account has a newer proof.
 func (a *account) prove(p *party) {
-	if p.asOf.IsZero() || p.seq < a.Seq || p.seq == a.Seq && p.asOf.Unix() < a.Proved {
+	accountIsNewer := p.seq < a.Seq || p.seq == a.Seq && p.asOf.Unix() < a.Proved
+	if p.asOf.IsZero() || accountIsNewer {
 		return
 	}
-	a.Keys, a.Seq, a.Proved = nil, p.seq, p.asOf.Unix()
+
+	a.Seq = p.seq
+	a.Proved = p.asOf.Unix()
+	a.Keys = nil
 	if p.Record != nil {
 		a.Keys = p.Record.Keys
 	}

@@ -69,7 +69,8 @@ func (ps *placeSet) create(ctx context.Context, holder *party, id string,
 
 func (ps *placeSet) add(t *rows, a account, p place) error {
 	now := ps.now()
-	p.Usage, p.Created = usage{Places: 1}, now.Unix()
+	p.Usage = usage{Places: 1}
+	p.Created = now.Unix()
 	p.Act = a.Counter // so no replay applies the acts on an earlier place at this path
 	if a.Erasing {
 		return errBlocked
@@ -99,7 +100,8 @@ func (ps *placeSet) disclose(ctx context.Context, holder *party, id string, d re
 	strand := grant.Strand{Digest: d.Digest, Public: d.Strand.Visibility == registry.Public, Class: d.Strand.Class}
 	err := ps.store.update(ctx, holder.id, func(t *rows) (err error) {
 		var ok bool
-		if p, ok = t.placeOf(holder.id, d.Strand.Path); !ok || p.ID != id {
+		p, ok = t.placeOf(holder.id, d.Strand.Path)
+		if !ok || p.ID != id {
 			return errNotYours
 		}
 		if p.inRecord(holder.Record) != nil || strand.In(holder.Record) { // as in moveSet.asked
@@ -161,41 +163,56 @@ func (ps *placeSet) acceptAt(ctx context.Context, path string) error {
 func (ps *placeSet) delete(ctx context.Context, holder registry.ID, id, path string) error {
 	var p place
 	found, err := ps.store.read(ctx, places+path, &p)
-	if err != nil || !found || p.Holder != holder || p.ID != id {
+	if err != nil || !found {
 		return err
+	}
+	if p.Holder != holder || p.ID != id {
+		return nil
 	}
 	return ps.remove(ctx, p, "")
 }
 
 // remove revokes the grants of a place, and moves the place to the trash. by is byProvider, or empty for its holder.
 func (ps *placeSet) remove(ctx context.Context, p place, by string) error {
-	for done := false; !done; { // repeat if a grant was deposited meanwhile
-		var before account
-		if _, err := ps.store.read(ctx, accounts+string(p.Holder), &before); err != nil {
-			return err
-		}
-		if err := ps.grants.revokeAll(ctx, p.Holder, p.Path); err != nil {
-			return err
-		}
-		err := ps.store.update(ctx, p.Holder, func(t *rows) error {
-			a := t.account(p.Holder)
-			done = a.Day == before.Day && a.Deposits == before.Deposits
-			if now, ok := t.placeOf(p.Holder, p.Path); ok && done {
-				gone := now.act(actDelete, "")
-				gone.version = by
-				now.Act = t.record(p.Holder, ps.now(), gone)
-				ps.trash.deletePlace(t, now)
-			}
-			if by == byProvider {
-				t.dismiss(p.Holder)
-			}
-			return nil
-		})
+	for {
+		done, err := ps.tryRemove(ctx, p, by)
 		if err != nil {
 			return err
 		}
+		if done {
+			return ps.contents.clear(ctx, p.Path)
+		}
 	}
-	return ps.contents.clear(ctx, p.Path)
+}
+
+// tryRemove is one attempt of remove. It leaves the place and returns false if the holder deposited a grant during the
+// attempt, because that grant may not have been revoked.
+func (ps *placeSet) tryRemove(ctx context.Context, p place, by string) (done bool, _ error) {
+	var before account
+	if _, err := ps.store.read(ctx, accounts+string(p.Holder), &before); err != nil {
+		return false, err
+	}
+
+	if err := ps.grants.revokeAll(ctx, p.Holder, p.Path); err != nil {
+		return false, err
+	}
+
+	err := ps.store.update(ctx, p.Holder, func(t *rows) error {
+		a := t.account(p.Holder)
+		done = a.Day == before.Day && a.Deposits == before.Deposits
+		if current, ok := t.placeOf(p.Holder, p.Path); ok && done {
+			entry := current.act(actDelete, "")
+			entry.version = by
+			current.Act = t.record(p.Holder, ps.now(), entry)
+			ps.trash.deletePlace(t, current)
+		}
+
+		if by == byProvider {
+			t.dismiss(p.Holder)
+		}
+		return nil
+	})
+	return done, err
 }
 
 // dropUnused removes the place at a path for good, if it is empty, has never been ready, and is not the target of a move.
@@ -214,9 +231,15 @@ func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 		}
 	}
 	return ps.store.update(ctx, p.Holder, func(t *rows) error {
-		now, ok := t.placeOf(p.Holder, p.Path)
-		if ok && !now.Used && now.From == nil && now.Usage.Files == 0 && len(now.Strands) == len(p.Strands) && !t.hasDeleted(now) {
-			ps.trash.dropPlace(t, now)
+		current, ok := t.placeOf(p.Holder, p.Path)
+		inUse := current.Used || current.From != nil || current.Usage.Files != 0
+		newDisclosure := len(current.Strands) != len(p.Strands)
+		if !ok || inUse || newDisclosure {
+			return nil
+		}
+
+		if !t.hasDeleted(current) {
+			ps.trash.dropPlace(t, current)
 			t.notePlaceGone(p.Holder, ps.now())
 		}
 		return nil

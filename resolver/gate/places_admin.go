@@ -73,11 +73,13 @@ func (ps *placeSet) each(ctx context.Context, filter PlaceFilter, fn func(PlaceI
 				return nil
 			}
 		}
-		return fn(PlaceInfo{p.Holder, p.ID, p.Path, folder, p.Usage.Files, p.Usage.Bytes, time.Unix(p.Created, 0).UTC(),
-			p.Deleted != "", a.Blocked})
+
+		return fn(PlaceInfo{Passport: p.Holder, ID: p.ID, Path: p.Path, Folder: folder, Files: p.Usage.Files,
+			Bytes: p.Usage.Bytes, Created: time.Unix(p.Created, 0).UTC(), Deleted: p.Deleted != "", Blocked: a.Blocked})
 	})
 	if err == nil && unproved != nil {
-		return grant.Errorf(grant.ReasonOf(unproved), "the list may be incomplete, because a passport could not be looked up: %v", unproved)
+		return grant.Errorf(grant.ReasonOf(unproved),
+			"the list may be incomplete, because a passport could not be looked up: %v", unproved)
 	}
 	return err
 }
@@ -100,14 +102,15 @@ func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, folder 
 	err := ps.store.update(ctx, passport, func(t *rows) error {
 		t.lock(places)
 		for _, p := range t.placesOf(passport) {
-			if p.ID == id && p.Deleted == "" && t.folder(p.Path) == folder {
-				path = p.Path
-				return nil
-			} else if p.ID == id && p.Deleted == "" {
-				return grant.Errorf(vault.Conflict, "the passport already has a folder with the id %s, at the path %s: "+
-					"choose another id",
-					id, t.folder(p.Path))
+			if p.ID != id || p.Deleted != "" {
+				continue
 			}
+			if t.folder(p.Path) != folder {
+				return grant.Errorf(vault.Conflict, "the passport already has a folder with the id %s, at the path %s: "+
+					"choose another id", id, t.folder(p.Path))
+			}
+			path = p.Path
+			return nil
 		}
 		if t.overlaps(places, folder) || t.overlaps(folders, folder) {
 			return grant.Errorf(vault.Conflict, "the path %s overlaps with another strand's folder: choose another path", folder)
@@ -124,9 +127,11 @@ func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, folder 
 
 func checkFolder(folder string) error {
 	first, _, _ := strings.Cut(folder, "/")
+	validName := vault.CheckStoredName(folder) == nil
+	usable := registry.ValidPath(folder) || upstream.CheckPath(folder) == nil
+
 	switch {
-	case strings.Count(folder, "/") > 3 || vault.CheckStoredName(folder) != nil ||
-		!registry.ValidPath(folder) && upstream.CheckPath(folder) != nil:
+	case strings.Count(folder, "/") > 3 || !validName || !usable:
 		return grant.Errorf(vault.Invalid, "path %.80q: expected 1 to 4 folder names, such as accounts/4711", folder)
 	case folder == placePrefix || first+"/" == vault.PathReserved || first == ".well-known":
 		return grant.Errorf(vault.Conflict, "the gate reserves the path %s: choose another", first)

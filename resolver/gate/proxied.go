@@ -21,7 +21,10 @@ type proxied struct{ upstreamFolders }
 // behind returns a target with the path that its place has at the upstream.
 func (p proxied) behind(ctx context.Context, at target) (_ target, err error) {
 	if strings.HasPrefix(at.path, mappedPrefix) {
-		err = p.store.view(ctx, func(t *rows) error { at.path = t.folder(at.path); return nil })
+		err = p.store.view(ctx, func(t *rows) error {
+			at.path = t.folder(at.path)
+			return nil
+		})
 	}
 	return at, err
 }
@@ -104,7 +107,8 @@ func (c *checkedAbsence) WriteHeader(status int) {
 // other requests for a listing in the gate's own format.
 func (p proxied) read(w http.ResponseWriter, r *http.Request, at target) error {
 	accept := r.Header.Get("Accept")
-	if !at.folder() || accept != "" && accept != "*/*" && !strings.HasPrefix(accept, wire.TypeJSON) {
+	acceptsJSON := accept == "" || accept == "*/*" || strings.HasPrefix(accept, wire.TypeJSON)
+	if !at.folder() || !acceptsJSON {
 		return p.forward(w, r, at)
 	}
 	return answerListing(w, r, p, at)
@@ -123,7 +127,9 @@ func (p proxied) list(ctx context.Context, at target, q selection) (l vault.List
 			l.Next = l.Items[len(l.Items)-1].Name
 			break
 		}
-		if vault.CheckStoredName(strings.TrimSuffix(at.name+item.Name, "/")) != nil || upstream.CheckPath(at.route()+item.Name) != nil {
+
+		validAtGate := vault.CheckStoredName(strings.TrimSuffix(at.name+item.Name, "/")) == nil
+		if !validAtGate || upstream.CheckPath(at.route()+item.Name) != nil {
 			l.Omitted++
 			continue
 		}
@@ -182,7 +188,8 @@ func conditions(h http.Header) func(*upstream.File) error {
 		if old == nil {
 			return preconditions(h, nil)
 		}
-		return preconditions(h, &file{Blob: strings.Trim(strings.TrimPrefix(old.ETag, "W/"), `"`), Modified: old.Modified.Unix()})
+		etag := strings.Trim(strings.TrimPrefix(old.ETag, "W/"), `"`)
+		return preconditions(h, &file{Blob: etag, Modified: old.Modified.Unix()})
 	}
 }
 
@@ -217,7 +224,10 @@ func (p proxied) add(ctx context.Context, at target, body *upload, commit func(*
 	if _, _, err := p.put(ctx, at, body, conditions(http.Header{"If-None-Match": {"*"}})); err != nil {
 		return err
 	}
-	err := p.store.update(ctx, at.holder, func(t *rows) error { t.markChange(at); return commit(t) })
+	err := p.store.update(ctx, at.holder, func(t *rows) error {
+		t.markChange(at)
+		return commit(t)
+	})
 	if _, refused := errors.AsType[*grant.Error](err); refused { // a file without a receipt must not stay
 		_ = p.delete(context.WithoutCancel(ctx), at, nil)
 	}
@@ -233,9 +243,11 @@ func (p proxied) remove(ctx context.Context, at target) error {
 
 func (p proxied) clear(ctx context.Context, path string) error {
 	at, err := p.forWrite(ctx, target{path: path})
-	if err == nil {
-		err = p.store.deleteAll(ctx, []string{folderSeen + path})
+	if err != nil {
+		return err
 	}
+
+	err = p.store.deleteAll(ctx, []string{folderSeen + path})
 	if err != nil {
 		return err
 	}

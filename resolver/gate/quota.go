@@ -59,7 +59,8 @@ type quota struct {
 
 func (t *rows) quota(l Limits, holder registry.ID, now time.Time) quota {
 	own := t.customer(holder).Profile
-	l.Bytes, l.Files = cmp.Or(own.QuotaBytes, l.Bytes), cmp.Or(own.QuotaFiles, l.Files)
+	l.Bytes = cmp.Or(own.QuotaBytes, l.Bytes)
+	l.Files = cmp.Or(own.QuotaFiles, l.Files)
 	return quota{l, holder, now}
 }
 
@@ -67,7 +68,7 @@ func (t *rows) quota(l Limits, holder registry.ID, now time.Time) quota {
 // has gone, also in RetryAfter.
 func (q quota) admit(t *rows, a account, growth usage) error {
 	var over usage
-	for _, l := range []struct {
+	limits := []struct {
 		what                    string
 		most, live, held, added int64
 		over                    *int64
@@ -75,7 +76,9 @@ func (q quota) admit(t *rows, a account, growth usage) error {
 		{"places", q.Places, a.Live.Places, a.Held.Places, growth.Places, &over.Places},
 		{"files", q.Files, a.Live.Files, a.Held.Files, growth.Files, &over.Files},
 		{"bytes", q.Bytes, a.Live.Bytes, a.Held.Bytes, growth.Bytes, &over.Bytes},
-	} {
+	}
+
+	for _, l := range limits {
 		if l.added <= 0 {
 			continue
 		}
@@ -102,18 +105,22 @@ func (u usage) positive() bool { return max(u.Places, u.Files, u.Bytes) > 0 }
 func (t *rows) freedAt(holder registry.ID, over usage, now time.Time) time.Time {
 	last := t.rollbacks().holdsSince()
 	prefix := deletedOf + string(holder) + "/"
-	for some := scan[deleted](t, prefix, "", page); len(some) > 0; some = scan[deleted](t, prefix, some[len(some)-1].key, page) {
+	after := ""
+	for over.positive() {
+		some := scan[deleted](t, prefix, after, page)
+		if len(some) == 0 {
+			break
+		}
+		after = some[len(some)-1].key
+
 		for i := 0; i < len(some) && over.positive(); i++ {
 			d := some[i].value
-			p := place{Usage: usage{Files: 1, Bytes: some[i].value.File.Size}}
-			if d.Name == "" {
+			p := place{Usage: usage{Files: 1, Bytes: d.File.Size}}
+			if d.Name == "" { // a whole place
 				t.get(places+d.Path, &p)
 			}
 			over.add(-1, p.Usage)
 			last = max(last, d.Time)
-		}
-		if !over.positive() {
-			break
 		}
 	}
 	purge := time.Unix(max(time.Unix(last, 0).Add(KeepDeleted).Unix(), now.Unix()), 0)

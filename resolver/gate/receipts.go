@@ -26,14 +26,15 @@ func (rl *receiptLog) add(t *rows, name grant.Name, row *grantRow, c grant.Recei
 	}
 	now := rl.now()
 	receipt := t.signed
-	if c = rl.next(name, row, c, now); receipt == nil || receipt.ReceiptContent != c {
+	c = rl.next(name, row, c, now)
+	if receipt == nil || receipt.ReceiptContent != c {
 		var err error
 		if receipt, err = c.Sign(rl.provider.signer()); err != nil {
 			return "", err
 		}
 	}
 	text := receipt.Text()
-	row.Seq = row.Seq + 1
+	row.Seq++
 	row.Prev = receipt.Name
 	t.put(grants+string(name), row)
 	if row.Content.Iss != "" { // or else the holder was erased
@@ -42,7 +43,10 @@ func (rl *receiptLog) add(t *rows, name grant.Name, row *grantRow, c grant.Recei
 	if !row.Content.Open() {
 		t.lock(row.Content.Grantee.ID)
 		t.listReceipt(row.Content.Grantee.ID, text, now)
-		if caused := t.actor == row.Content.Grantee.ID || c.Event == grant.EventRead || c.Event == grant.EventAppended; !caused {
+
+		// A company gets no notice of its own actions.
+		byGrantee := t.actor == row.Content.Grantee.ID || c.Event == grant.EventRead || c.Event == grant.EventAppended
+		if !byGrantee {
 			t.told = append(t.told, row.Content.Grantee.ID)
 		}
 	}
@@ -67,7 +71,12 @@ func (rl *receiptLog) noteRestore(t *rows, name grant.Name, row *grantRow) error
 
 // next completes c as the next receipt of a grant.
 func (rl *receiptLog) next(name grant.Name, row *grantRow, c grant.ReceiptContent, now time.Time) grant.ReceiptContent {
-	c.V, c.Iss, c.Grant, c.Seq, c.Prev, c.Iat = 1, rl.provider.id, name, row.Seq, row.Prev, now.Unix()
+	c.V = 1
+	c.Iss = rl.provider.id
+	c.Grant = name
+	c.Seq = row.Seq
+	c.Prev = row.Prev
+	c.Iat = now.Unix()
 	return c
 }
 

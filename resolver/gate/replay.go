@@ -52,14 +52,19 @@ func (r *replay) run(ctx context.Context, lines io.Reader) error {
 	if _, unread := errors.AsType[*lineError](err); err != nil && !unread {
 		return err
 	}
-	return cmp.Or(r.flush(ctx), err)
+	flushErr := r.flush(ctx)
+	return cmp.Or(flushErr, err)
 }
 
 func (r *replay) flush(ctx context.Context) error {
 	if r.size == 0 {
 		return nil
 	}
-	defer func() { clear(r.batch); r.size = 0 }()
+	defer func() {
+		clear(r.batch)
+		r.size = 0
+	}()
+
 	for _, acts := range r.batch {
 		slices.SortFunc(acts, func(a, b act) int { return cmp.Compare(b.counter, a.counter) }) // newest first
 	}
@@ -78,25 +83,32 @@ func (r *replay) flush(ctx context.Context) error {
 		return err
 	}
 	return eachReadable(ctx, r.store, places, func(_ string, p place) error {
-		byName := map[string][]act{}
-		for _, a := range r.batch[p.alias()] {
-			byName[a.name] = append(byName[a.name], a)
-		}
-		acts := byName[""]
-		if i := slices.IndexFunc(acts, func(a act) bool { return a.kind != actPurge }); i >= 0 {
-			if err := r.place(ctx, p, acts[i]); err != nil {
-				return err
-			}
-		}
-		if len(acts) > 0 && acts[0].kind == actPurge && p.Act < acts[0].counter {
-			return r.purgePlace(ctx, p, acts[0])
-		}
-		delete(byName, "")
-		if len(byName) == 0 {
-			return nil
-		}
-		return r.files(ctx, p, byName)
+		return r.placeAndFiles(ctx, p)
 	})
+}
+
+// placeAndFiles applies the batch's entries for a place, and then those for its files.
+func (r *replay) placeAndFiles(ctx context.Context, p place) error {
+	byName := map[string][]act{}
+	for _, a := range r.batch[p.alias()] {
+		byName[a.name] = append(byName[a.name], a)
+	}
+
+	acts := byName[""] // for the place itself
+	if i := slices.IndexFunc(acts, func(a act) bool { return a.kind != actPurge }); i >= 0 {
+		if err := r.place(ctx, p, acts[i]); err != nil {
+			return err
+		}
+	}
+	if len(acts) > 0 && acts[0].kind == actPurge && p.Act < acts[0].counter {
+		return r.purgePlace(ctx, p, acts[0])
+	}
+
+	delete(byName, "")
+	if len(byName) == 0 {
+		return nil
+	}
+	return r.files(ctx, p, byName)
 }
 
 func (r *replay) block(ctx context.Context, passport registry.ID, last act) error {
@@ -130,19 +142,31 @@ func (r *replay) erase(ctx context.Context, passport registry.ID) error {
 		return err
 	}
 	r.rest++
-	return erasure{r.store, r.trash, r.trash.now, passport, true}.run(ctx)
+	e := erasure{store: r.store, trash: r.trash, now: r.trash.now, holder: passport, replayed: true}
+	return e.run(ctx)
 }
 
 // cancel removes the invitations that were cancelled, or whose customer was erased.
 func (r *replay) cancel(ctx context.Context) error {
 	all, err := allInvitations(ctx, r.store)
+	if err != nil {
+		return err
+	}
+
 	for hash := range all {
-		if err == nil && r.batch[invitationAlias(hash)] != nil {
-			r.rest++
-			err = r.store.update(ctx, invitations, func(t *rows) error { t.dropInvitation(hash, r.trash.now()); return nil })
+		if r.batch[invitationAlias(hash)] == nil {
+			continue
+		}
+		r.rest++
+		err := r.store.update(ctx, invitations, func(t *rows) error {
+			t.dropInvitation(hash, r.trash.now())
+			return nil
+		})
+		if err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }
 
 func (r *replay) place(ctx context.Context, p place, last act) error {
@@ -152,7 +176,8 @@ func (r *replay) place(ctx context.Context, p place, last act) error {
 			return nil
 		}
 		t.delete(folderSeen + p.Path) // the deletion has removed the folder at an upstream
-		switch now.Act = last.counter; {
+		now.Act = last.counter
+		switch {
 		case last.kind == actDelete && now.Deleted == "":
 			r.trash.deletePlace(t, now)
 			if last.version == byProvider {
@@ -184,20 +209,35 @@ func (r *replay) purgePlace(ctx context.Context, p place, purge act) error {
 			return nil
 		})
 	})
-	for done := false; !done && err == nil; {
-		err = r.store.update(ctx, p.Holder, func(t *rows) error {
-			var now place
-			if done = !t.get(places+p.Path, &now) || now.alias() != purge.subject; done {
-				return nil
-			}
-			if done = r.trash.dropPlace(t, now); done {
-				t.delete(prefix + now.Deleted)
-				t.notePlaceGone(p.Holder, time.UnixMicro(purge.counter))
-			}
-			return nil
-		})
+	if err != nil {
+		return err
 	}
-	return err
+
+	for {
+		done, err := r.purgePlaceBatch(ctx, p, purge)
+		if done || err != nil {
+			return err
+		}
+	}
+}
+
+// purgePlaceBatch removes one batch of a place's files, and reports whether the place is gone.
+func (r *replay) purgePlaceBatch(ctx context.Context, p place, purge act) (done bool, _ error) {
+	err := r.store.update(ctx, p.Holder, func(t *rows) error {
+		var current place
+		if !t.get(places+p.Path, &current) || current.alias() != purge.subject {
+			done = true
+			return nil
+		}
+
+		done = r.trash.dropPlace(t, current)
+		if done {
+			t.delete(deletedOf + string(p.Holder) + "/" + current.Deleted)
+			t.notePlaceGone(p.Holder, time.UnixMicro(purge.counter))
+		}
+		return nil
+	})
+	return done, err
 }
 
 // files replays the acts on the files of a place. byName has them by the alias of the file's name.
@@ -211,24 +251,29 @@ func (r *replay) files(ctx context.Context, p place, byName map[string][]act) er
 		}
 		return nil
 	})
-	if err == nil {
-		err = eachReadable(ctx, r.store, prefix, func(id string, d deleted) error {
-			if d.Path == p.Path && byName[alias(subject, d.Name)] != nil {
-				found[d.Name] = append(found[d.Name], prefix+id)
-			}
-			return nil
-		})
+	if err != nil {
+		return err
 	}
-	for name, versions := range found {
-		if err != nil {
-			break
+	err = eachReadable(ctx, r.store, prefix, func(id string, d deleted) error {
+		if d.Path == p.Path && byName[alias(subject, d.Name)] != nil {
+			found[d.Name] = append(found[d.Name], prefix+id)
 		}
-		err = r.store.update(ctx, p.Holder, func(t *rows) error {
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	for name, versions := range found {
+		err := r.store.update(ctx, p.Holder, func(t *rows) error {
 			r.file(t, target{p.Holder, p.Path, name}, versions, byName[alias(subject, name)])
 			return nil
 		})
+		if err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 // file replays the acts on one name, which come newest first. versions are its keys in the trash.
@@ -251,11 +296,14 @@ func (r *replay) file(t *rows, at target, versions []string, acts []act) {
 func (r *replay) remove(t *rows, at target, versions []string, acts []act) (changed bool) {
 	gone := func(f file) bool {
 		return slices.ContainsFunc(acts, func(a act) bool {
-			return a.kind == actRemove && f.stored() < a.counter || a.kind == actPurge && a.version == f.Blob
+			removed := a.kind == actRemove && f.stored() < a.counter
+			purged := a.kind == actPurge && a.version == f.Blob
+			return removed || purged
 		})
 	}
 	if live := t.file(at); live != nil && gone(*live) {
-		versions = append(slices.Clip(versions), r.trash.swap(t, at, nil, usage{}, 0))
+		key := r.trash.swap(t, at, nil, usage{}, 0)
+		versions = append(slices.Clip(versions), key)
 	}
 	for _, key := range versions {
 		if d := (deleted{}); t.get(key, &d) && gone(d.File) {

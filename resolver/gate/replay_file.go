@@ -75,7 +75,9 @@ func (h *history) store(t *rows, at target, tr *trash) (changed bool) {
 		return false
 	}
 	current := h.current()
-	if f := &current.row.File; max(h.lost.Delete, h.lost.Undelete) > current.counter() && (f.Lost == nil || *f.Lost != h.lost) {
+	f := &current.row.File
+	lostIsNewer := max(h.lost.Delete, h.lost.Undelete) > current.counter()
+	if lostIsNewer && (f.Lost == nil || *f.Lost != h.lost) {
 		f.Lost = &h.lost
 		current.changed = true
 	}

@@ -47,7 +47,8 @@ type Restored struct {
 // After a failure no gate starts on the rows, and Restore can be repeated.
 func Restore(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs,
 	revocations ...io.Reader) (Restored, error) {
-	return (&restore{store: newStore(to), blobs: blobs, in: frames.NewReader(backup)}).run(ctx, revocations)
+	r := &restore{store: newStore(to), blobs: blobs, in: frames.NewReader(backup)}
+	return r.run(ctx, revocations)
 }
 
 // Migrate is Restore for a single gate that changes its stores. That gate has been read-only since before the backup, so
@@ -55,7 +56,8 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows, blobs stora
 // revoked meanwhile. Migrate refuses a backup that was not made read-only, or that knows of another journal.
 // If the gate has taken writes since the backup, New refuses the new store. MigrateJournal finds that out first.
 func Migrate(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, journal io.Reader) (Restored, error) {
-	return (&restore{store: newStore(to), blobs: blobs, in: frames.NewReader(backup), migrating: true}).run(ctx, []io.Reader{journal})
+	r := &restore{store: newStore(to), blobs: blobs, in: frames.NewReader(backup), migrating: true}
+	return r.run(ctx, []io.Reader{journal})
 }
 
 // MigrateJournal is Migrate with the path of the journal. It also refuses a backup that is older than the gate's last write.
@@ -89,16 +91,21 @@ func (r *restore) run(ctx context.Context, revocations []io.Reader) (Restored, e
 		ids = append(ids, id)
 		lines = append(lines, rest)
 	}
-	for _, step := range []func(context.Context) error{
-		r.begin,
-		r.copy,
-		func(ctx context.Context) error { return r.replay(ctx, ids, lines) },
-		func(ctx context.Context) error { return r.pauseUnless(ctx, ids) },
-		func(ctx context.Context) error { return r.mark(ctx, false) },
-	} {
-		if err := step(ctx); err != nil {
-			return Restored{}, err
-		}
+
+	if err := r.begin(ctx); err != nil {
+		return Restored{}, err
+	}
+	if err := r.copy(ctx); err != nil {
+		return Restored{}, err
+	}
+	if err := r.replay(ctx, ids, lines); err != nil {
+		return Restored{}, err
+	}
+	if err := r.pauseUnless(ctx, ids); err != nil {
+		return Restored{}, err
+	}
+	if err := r.mark(ctx, false); err != nil {
+		return Restored{}, err
 	}
 	return r.done, nil
 }
@@ -121,11 +128,15 @@ type restore struct {
 
 // change adds a change to the batch, and writes the batch when it is full. nil writes it now.
 func (r *restore) change(ctx context.Context, c func(*rows)) error {
-	if c != nil {
-		if r.changes = append(r.changes, c); len(r.changes) < 10*page {
-			return nil
-		}
+	r.changes = append(r.changes, c)
+	if len(r.changes) < 10*page {
+		return nil
 	}
+	return r.flush(ctx)
+}
+
+// flush writes the batch in one transaction.
+func (r *restore) flush(ctx context.Context) error {
 	defer func() { r.changes = nil }()
 	return r.store.update(ctx, keyGate, func(t *rows) error {
 		for _, c := range r.changes {
@@ -180,34 +191,45 @@ func (r *restore) begin(ctx context.Context) error {
 
 // mark writes the gate's row. No gate starts on the store while that row says restoring.
 func (r *restore) mark(ctx context.Context, restoring bool) error {
-	own := gateRow{Format: r.format, Provider: r.done.Provider, Restored: time.Now().Unix(), Restoring: restoring, Migrated: r.migrated}
+	own := gateRow{Format: r.format, Provider: r.done.Provider, Restored: time.Now().Unix(), Restoring: restoring,
+		Migrated: r.migrated}
 	r.changes = append(r.changes, func(t *rows) { t.put(keyGate, own) })
-	return r.change(ctx, nil)
+	return r.flush(ctx)
 }
 
 func (r *restore) copy(ctx context.Context) error {
 	for {
-		err := r.in.Next()
-		switch key, value := r.in.Key, r.in.Value; {
-		case err != nil:
-		case r.in.Kind == frameRow && strings.HasPrefix(key, reached): // each gate replays its whole journal at its start
-		case r.in.Kind == frameRow && key != keyGate && cbor.Wellformed(value) == nil:
-			err = r.copyRow(ctx, key, value)
-		case r.in.Kind == frameBlob && r.blobs != nil:
-			parts := &blobFrames{restore: r, name: key, ended: len(value) == 0}
-			err = r.blobs.Put(ctx, key, parts.reader(ctx))
-			if parts.kept {
-				err = nil
-			}
-		case r.in.Kind == frames.End:
-			return r.change(ctx, nil)
-		default:
-			err = frames.ErrDamaged
+		if err := r.in.Next(); err != nil {
+			return err
 		}
-		if err != nil {
+		if r.in.Kind == frames.End {
+			return r.flush(ctx)
+		}
+		if err := r.copyFrame(ctx); err != nil {
 			return err
 		}
 	}
+}
+
+// copyFrame restores the row in the current frame, or the blob that begins with it.
+func (r *restore) copyFrame(ctx context.Context) error {
+	key := r.in.Key
+	value := r.in.Value
+
+	switch {
+	case r.in.Kind == frameRow && strings.HasPrefix(key, reached):
+		return nil // without its offset, each gate replays its whole journal at startup
+	case r.in.Kind == frameRow && key != keyGate && cbor.Wellformed(value) == nil:
+		return r.copyRow(ctx, key, value)
+	case r.in.Kind == frameBlob && r.blobs != nil:
+		parts := &blobFrames{restore: r, name: key, ended: len(value) == 0}
+		err := r.blobs.Put(ctx, key, parts.reader(ctx))
+		if parts.kept {
+			return nil
+		}
+		return err
+	}
+	return frames.ErrDamaged
 }
 
 // copyRow restores one row. It counts customers, and notes if the row marks a blob as damaged.
@@ -309,7 +331,10 @@ func (r *restore) now() int64 { return max(time.Now().Unix(), r.done.Time.Unix()
 func (r *restore) pauseUnless(ctx context.Context, ids []string) error {
 	complete := len(ids) > 0
 	err := each(ctx, r.store, journals, func(id string, noted int64) error {
-		complete = complete && (slices.Contains(ids, id) || r.done.Time.Sub(time.Unix(noted, 0)) > journalInUse)
+		inUse := r.done.Time.Sub(time.Unix(noted, 0)) <= journalInUse
+		if inUse && !slices.Contains(ids, id) {
+			complete = false
+		}
 		return nil
 	})
 	if err != nil || complete {

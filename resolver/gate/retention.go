@@ -32,15 +32,20 @@ func (rt *retention) daily(ctx context.Context) error {
 	if now.Unix() < rt.next.Load() {
 		return nil
 	}
-	for more := true; more; {
-		old, err := rt.findOld(ctx, now)
-		if more = err == errBatchFull; err != nil && !more {
-			return err
+
+	for {
+		old, findErr := rt.findOld(ctx, now)
+		if findErr != nil && findErr != errBatchFull {
+			return findErr
 		}
 		if err := rt.drop(ctx, old, now); err != nil {
 			return err
 		}
+		if findErr != errBatchFull {
+			break
+		}
 	}
+
 	rt.next.Store(now.Add(day).Unix())
 	return nil
 }
@@ -54,7 +59,7 @@ type oldGrant struct {
 func (rt *retention) findOld(ctx context.Context, now time.Time) (map[grant.Name]oldGrant, error) {
 	old := map[grant.Name]oldGrant{}
 	add := func(name string, c *grant.Content) error {
-		old[grant.Name(name)] = (oldGrant{c.Iss, c.Grantee.ID, c.Exp})
+		old[grant.Name(name)] = oldGrant{c.Iss, c.Grantee.ID, c.Exp}
 		if len(old) >= retentionBatch {
 			return errBatchFull
 		}
@@ -73,14 +78,21 @@ func (rt *retention) findOld(ctx context.Context, now time.Time) (map[grant.Name
 	if err != nil || rt.keep == 0 {
 		return old, err
 	}
-	return old, each(ctx, rt.store, grants, func(key string, value anyValue) error {
+
+	// Grants that expired long ago.
+	err = each(ctx, rt.store, grants, func(key string, value anyValue) error {
 		var row grantRow
-		if strings.Contains(key, "/") || decodeRow(grants+key, value, &row) != nil || row.Content.Iss == "" || row.counts() ||
-			now.Sub(time.Unix(row.Content.Exp, 0)) < rt.keep {
+		if strings.Contains(key, "/") || decodeRow(grants+key, value, &row) != nil { // a row of accesses, or a damaged one
+			return nil
+		}
+
+		expiredFor := now.Sub(time.Unix(row.Content.Exp, 0))
+		if row.Content.Iss == "" || row.counts() || expiredFor < rt.keep {
 			return nil
 		}
 		return add(key, &row.Content)
 	})
+	return old, err
 }
 
 // drop first unlists the grants, since a wallet expects all receipts of a listed one. Their rows go last, so that the next
@@ -89,7 +101,8 @@ func (rt *retention) drop(ctx context.Context, old map[grant.Name]oldGrant, now 
 	var unlisted []string
 	parties := map[registry.ID]bool{}
 	for name, g := range old {
-		parties[g.holder], parties[g.grantee] = true, true
+		parties[g.holder] = true
+		parties[g.grantee] = true
 		unlisted = append(unlisted, grantsOf+string(g.holder)+"/"+string(name))
 	}
 	if err := rt.store.deleteAll(ctx, unlisted); err != nil {
@@ -97,30 +110,40 @@ func (rt *retention) drop(ctx context.Context, old map[grant.Name]oldGrant, now 
 	}
 	delete(parties, "")
 	for id := range parties {
-		var keys []string
-		list := receiptsOf + string(id) + "/"
-		err := eachReadable(ctx, rt.store, list, func(cursor, text string) error {
-			if r, err := grant.ParseReceipt(text); err == nil {
-				if _, ok := old[r.Grant]; ok {
-					keys = append(keys, list+cursor)
-				}
-			}
+		if err := rt.dropReceipts(ctx, id, old); err != nil {
+			return err
+		}
+	}
+	for name, g := range old {
+		err := rt.store.update(ctx, g.holder, func(t *rows) error {
+			g.drop(t, string(name), now)
 			return nil
 		})
 		if err != nil {
 			return err
 		}
-		slices.Reverse(keys)
-		if err := rt.store.deleteAll(ctx, keys); err != nil {
-			return err
-		}
-	}
-	for name, g := range old {
-		if err := rt.store.update(ctx, g.holder, func(t *rows) error { g.drop(t, string(name), now); return nil }); err != nil {
-			return err
-		}
 	}
 	return nil
+}
+
+// dropReceipts deletes the receipts of the old grants from one party's list, newest first.
+func (rt *retention) dropReceipts(ctx context.Context, id registry.ID, old map[grant.Name]oldGrant) error {
+	var keys []string
+	list := receiptsOf + string(id) + "/"
+	err := eachReadable(ctx, rt.store, list, func(cursor, text string) error {
+		if r, err := grant.ParseReceipt(text); err == nil {
+			if _, ok := old[r.Grant]; ok {
+				keys = append(keys, list+cursor)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+
+	slices.Reverse(keys)
+	return rt.store.deleteAll(ctx, keys)
 }
 
 func (g oldGrant) drop(t *rows, name string, now time.Time) {

@@ -74,14 +74,21 @@ func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, how ending) (
 			return nil
 		})
 	})
-	if err != nil || signed.Ended != "" && (row.Content.Iss == "" || !gs.void(ctx, signed.Ended)) {
+	if err != nil {
 		return signed.Ended, err
+	}
+	if signed.Ended != "" {
+		holderErased := row.Content.Iss == ""
+		if holderErased || !gs.void(ctx, signed.Ended) {
+			return signed.Ended, nil
+		}
 	}
 	void := signed.Ended
 	live := !row.ended()
 	err = gs.store.update(ctx, row.Content.Iss, func(t *rows) (err error) {
 		t.get(texts+key, &signed)
-		if signed.Ended != "" && signed.Ended != void || !t.get(grants+key, &row) {
+		endedMeanwhile := signed.Ended != "" && signed.Ended != void
+		if endedMeanwhile || !t.get(grants+key, &row) {
 			return nil
 		}
 		if !row.ended() {
@@ -136,10 +143,15 @@ func (gs *grantSet) mendEndings(ctx context.Context, list []vault.Held) {
 func (gs *grantSet) revokeAll(ctx context.Context, holder registry.ID, path string) error {
 	return each(ctx, gs.store, grantsOf+string(holder)+"/", func(name string, _ anyValue) error {
 		var row grantRow
-		_, err := gs.store.read(ctx, grants+name, &row)
-		if err == nil && row.counts() && (path == "" || slices.Contains(row.Content.Paths, path)) {
-			_, err = gs.end(ctx, ending{Grant: grant.Name(name)})
+		if _, err := gs.store.read(ctx, grants+name, &row); err != nil {
+			return err
 		}
+
+		covers := path == "" || slices.Contains(row.Content.Paths, path)
+		if !row.counts() || !covers {
+			return nil
+		}
+		_, err := gs.end(ctx, ending{Grant: grant.Name(name)})
 		return err
 	})
 }

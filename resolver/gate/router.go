@@ -33,29 +33,34 @@ func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
 	began := time.Now()
 	c := &call{w: w, r: r, from: rt.clients.Source(r), route: "other"}
 	c.resetHeader()
+
 	err := rt.route(c)
 	if received := c.upload.received(); c.sent+received > 0 {
 		rt.meter.add(c.holder, c.sent, received)
 	}
-	cut := err != nil && c.status != 0
-	var reason grant.Reason
-	unread := false
-	if err != nil {
-		refusal := rt.refusalOf(c, err)
-		reason = refusal.Reason
-		if !cut {
-			unread = c.skipBody()
-			c.refuse(refusal)
-		}
+	if err == nil {
+		rt.report(c, "", began)
+		return
 	}
-	if rt.onAnswer != nil {
-		rt.onAnswer(c.route, c.status, reason, time.Since(began))
+
+	refusal := rt.refusalOf(c, err)
+	if c.status != 0 { // the response has begun
+		rt.report(c, refusal.Reason, began)
+		panic(http.ErrAbortHandler) // abort, so that the client cannot mistake a partial response for a complete one
 	}
-	if cut {
-		panic(http.ErrAbortHandler) // abort, so that the client cannot mistake a partial answer for a whole one
-	}
+
+	unread := c.skipBody()
+	c.refuse(refusal)
+	rt.report(c, refusal.Reason, began)
 	if unread {
 		c.linger()
+	}
+}
+
+// report passes the outcome of a request to Config.OnAnswer.
+func (rt *router) report(c *call, reason grant.Reason, began time.Time) {
+	if rt.onAnswer != nil {
+		rt.onAnswer(c.route, c.status, reason, time.Since(began))
 	}
 }
 
@@ -64,10 +69,14 @@ func (rt *router) route(c *call) error {
 	if c.r.Method == http.MethodOptions {
 		return c.preflight()
 	}
-	if c.self = rt.provider.identity(); c.self == nil {
+
+	c.self = rt.provider.identity()
+	if c.self == nil {
 		_, err := rt.provider.record(c.r.Context())
-		if c.self = rt.provider.identity(); c.self == nil {
-			return &grant.Error{Reason: vault.Unavailable, Detail: "the vault is not ready: " + err.Error(), RetryAfter: 5 * time.Second}
+		c.self = rt.provider.identity()
+		if c.self == nil {
+			return &grant.Error{Reason: vault.Unavailable, Detail: "the vault is not ready: " + err.Error(),
+				RetryAfter: 5 * time.Second}
 		}
 	}
 	route, below := strings.CutPrefix(c.r.URL.Path, c.self.Base)
@@ -76,9 +85,11 @@ func (rt *router) route(c *call) error {
 		return c.take("grants", func(c *call) error { return rt.handlers.deleteGrant(c, name) }, http.MethodDelete)
 	}
 	if wait := rt.requests.Take(c.from, 1, rt.now()); wait > 0 {
-		return &grant.Error{Reason: vault.RateLimited, Detail: "too many requests from this address: try again later", RetryAfter: wait}
+		return &grant.Error{Reason: vault.RateLimited, Detail: "too many requests from this address: try again later",
+			RetryAfter: wait}
 	}
-	if rt.readOnly && c.r.Method != http.MethodGet && c.r.Method != http.MethodHead && route != vault.PathToken {
+	reading := c.r.Method == http.MethodGet || c.r.Method == http.MethodHead
+	if bool(rt.readOnly) && !reading && route != vault.PathToken {
 		return rt.readOnly.check()
 	}
 	switch {

@@ -129,9 +129,9 @@ type usage struct {
 }
 
 func (u *usage) add(sign int64, o usage) {
-	u.Places = u.Places + sign*o.Places
-	u.Files = u.Files + sign*o.Files
-	u.Bytes = u.Bytes + sign*o.Bytes
+	u.Places += sign * o.Places
+	u.Files += sign * o.Files
+	u.Bytes += sign * o.Bytes
 }
 
 type place struct {
