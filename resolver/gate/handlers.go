@@ -16,7 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// handlers answer the routes below dcann/. Each parses and authenticates its request, calls a part, and replies.
+// handlers answer the HTTP routes below dcann/. Each parses and authenticates its request, calls one component, and replies.
+// A "place" is the folder of one strand of a holder.
 type handlers struct {
 	provider *provider
 	tokens   *tokens
@@ -31,14 +32,15 @@ type handlers struct {
 	config   *Config
 }
 
+// metadata answers the well-known request for the vault's OAuth server metadata (RFC 8414).
 func (h *handlers) metadata(c *call) error {
-	_, _ = h.provider.record(c.r.Context()) // follows the endpoint; an inactive provider's gate is still found
+	_, _ = h.provider.record(c.r.Context()) // refreshes the issuer; an inactive provider still gets metadata
 	self := h.provider.identity()
 	if strings.TrimSuffix(c.r.URL.Path, "/")+"/" != vault.WellKnown+self.Base {
 		return grant.Errorf(vault.NotFound, "this is not the vault's URL: use %s", self.Issuer)
 	}
 	features := h.features
-	if offered, _ := h.format.offersShapes(c.r.Context()); offered { // while the store is down, no deposit works anyway
+	if offered, _ := h.format.offersShapes(c.r.Context()); offered { // an error hides the features, but no deposit works then anyway
 		features = append(slices.Clip(features), vault.FeatureShapes, vault.FeatureSubscribe)
 	}
 	space := h.config.Limits.Bytes
@@ -62,7 +64,7 @@ func (h *handlers) place(c *call, id string) error {
 	if c.r.Method == http.MethodDelete {
 		return h.deletePlace(c, id)
 	}
-	if _, err := h.tokens.open(c.caller().authorization); err != nil { // before the body is read
+	if _, err := h.tokens.open(c.caller().authorization); err != nil { // reject a bad token before reading the body
 		return err
 	}
 	body, err := c.body(wire.TypeJSON, grant.MaxText)
@@ -86,6 +88,7 @@ func (h *handlers) place(c *call, id string) error {
 	return h.newPlace(c, id, asked)
 }
 
+// moveStep answers a PUT that advances or cancels the move of a strand between vaults.
 func (h *handlers) moveStep(c *call, id string, asked vault.PlaceRequest) error {
 	who, err := h.tokens.client(c.r.Context(), c.caller(), recentProof, vault.ScopeHolder)
 	if err != nil {
@@ -98,6 +101,7 @@ func (h *handlers) moveStep(c *call, id string, asked vault.PlaceRequest) error 
 	return c.json(http.StatusOK, p)
 }
 
+// newPlace answers a PUT that asks for a place. It returns the existing place if the holder has one with this id.
 func (h *handlers) newPlace(c *call, id string, asked vault.PlaceRequest) error {
 	who, err := h.tokens.client(c.r.Context(), c.caller(), recentProof, vault.ScopeHolder)
 	if err != nil {
@@ -113,6 +117,7 @@ func (h *handlers) newPlace(c *call, id string, asked vault.PlaceRequest) error 
 	return c.json(http.StatusOK, p)
 }
 
+// disclose answers a PUT with a disclosure, the plain text behind a strand's digest in the holder's record.
 func (h *handlers) disclose(c *call, id, text string) error {
 	d, err := registry.ParseDisclosure(text)
 	if err != nil {
@@ -210,7 +215,7 @@ func (h *handlers) deleteGrant(c *call, text string) error {
 	return c.json(http.StatusOK, vault.Receipted{Receipt: receipt})
 }
 
-// listReceipts answers GET dcann/receipts with a page. An empty page is the end.
+// listReceipts answers GET dcann/receipts with one page. An empty page marks the end of the list.
 func (h *handlers) listReceipts(c *call) error {
 	who, err := h.tokens.client(c.r.Context(), c.caller(), lastProof, vault.ScopeHolder, vault.ScopeGrantee)
 	if err != nil {

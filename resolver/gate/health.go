@@ -10,17 +10,17 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// A store's server is examined at most every checkEvery, since a bucket charges for requests.
+// Each store's server is checked at most once per checkEvery, because a bucket charges for requests.
 const (
 	checkEvery   = 10 * time.Second
 	checkTimeout = 5 * time.Second
 )
 
-// storeHealth knows the warnings about the servers of the stores.
+// storeHealth checks the database, the bucket and the upstream for Gate.Ready, and caches the warnings.
 type storeHealth struct {
 	upstream upstreamFolders
 
-	mu       sync.Mutex // held during a check, so that callers share it
+	mu       sync.Mutex // held during a check, so that concurrent callers share its result
 	at       time.Time
 	warnings []string
 }
@@ -38,7 +38,8 @@ func (h *storeHealth) check(ctx context.Context, c Config, now time.Time) []stri
 	return h.warnings
 }
 
-// checkStore returns the store's warnings, or failed. Only the log gets the cause, which names internal addresses.
+// checkStore returns the store's warnings, or the text failure if the check fails. The cause goes only to the log, because
+// it contains internal addresses.
 func checkStore(ctx context.Context, store any, log *slog.Logger, failed string) []string {
 	checker, ok := store.(storage.Checker)
 	if !ok {

@@ -14,26 +14,29 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Invitation is an invitation as its provider sees it. The gate does not keep its code.
+// This file manages invitations: one-time codes with which a passport becomes a customer of the vault.
+
+// Invitation is the provider's view of an invitation. The gate stores only a hash of its code.
 type Invitation struct {
 	ID string `json:"id"`
 	Profile
 	Status   string      `json:"status"` // open, expired or redeemed
 	Created  time.Time   `json:"created,omitzero"`
 	Until    time.Time   `json:"until"`
-	Passport registry.ID `json:"passport,omitzero"` // the customer who has redeemed it
+	Passport registry.ID `json:"passport,omitzero"` // the customer that redeemed it
 	Redeemed time.Time   `json:"redeemed,omitzero"`
 }
 
-// invitationRow says what an invitation gives, and who has redeemed it. Only the row below invitations makes a code
-// valid. An invitation of an earlier release has only that one.
+// invitationRow holds an invitation's profile and its redemption. A code is valid only while it also has a row under
+// prefixInvitation. An invitation of an earlier release has only that other row.
 type invitationRow struct {
 	Profile                  Profile
 	Created, Until, Redeemed int64
 	By                       registry.ID
 }
 
-// hashOfCode returns the key of a code's rows. It ignores case, spaces, and quotes or dots around the code.
+// hashOfCode returns the hash under which a code's rows are stored. It ignores case, spaces, and quotes or dots around the
+// code.
 func hashOfCode(code string) string {
 	code = strings.Join(strings.Fields(code), "")
 	code = strings.Trim(strings.ToLower(code), `"'.`)
@@ -41,7 +44,8 @@ func hashOfCode(code string) string {
 	return jws.EncodeBase64(sum[:])
 }
 
-// invitationAlias stands for an invitation in the journal. It begins with the invitation's id.
+// invitationAlias returns the hash that stands for an invitation in the journal. Its first 12 characters are the
+// invitation's id.
 func invitationAlias(hash string) string { return alias(invitations, hash) }
 
 func timeOrZero(unix int64) time.Time {
@@ -80,7 +84,7 @@ func allInvitations(ctx context.Context, s store) (map[string]invitationRow, err
 	return all, err
 }
 
-// dropInvitation makes a code invalid for good, and forgets its profile.
+// dropInvitation permanently invalidates a code, and deletes its profile.
 func (t *rows) dropInvitation(hash string, now time.Time) {
 	t.lock(registry.ID(invitations + hash))
 	t.delete(invitations + hash)
@@ -125,7 +129,7 @@ func (is *invitationSet) list(ctx context.Context) (list []Invitation, _ error) 
 	return list, err
 }
 
-// cancel removes the invitation with an id, unless it is redeemed.
+// cancel removes the invitation with this id, unless it was redeemed.
 func (is *invitationSet) cancel(ctx context.Context, id string) error {
 	all, err := allInvitations(ctx, is.store)
 	if err != nil {
@@ -150,8 +154,8 @@ func (is *invitationSet) cancel(ctx context.Context, id string) error {
 
 var errRemoved = grant.Errorf(vault.InvitationNeeded, "the provider has removed this customer: ask the provider for a new invitation")
 
-// admit checks that a passport may get a new place. A new or removed customer redeems an invitation, and gets its profile.
-// A gate that requires no invitation ignores a code that is not valid.
+// admit checks that a passport may get a new place. A new or removed customer redeems the invitation code, and gets its
+// profile. If the gate does not require invitations, it ignores an invalid code.
 func (is *invitationSet) admit(t *rows, passport registry.ID, a account, code string) error {
 	if a.Blocked {
 		return errBlocked
@@ -167,7 +171,7 @@ func (is *invitationSet) admit(t *rows, passport registry.ID, a account, code st
 		t.get(invitations+hash, &until)
 	}
 	switch {
-	case now.Unix() < until:
+	case now.Unix() < until: // the code is valid
 	case !is.required:
 		return nil
 	case code == "" && a.Removed:

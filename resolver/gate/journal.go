@@ -20,23 +20,26 @@ import (
 	"github.com/dcann/dcann/registry/durable"
 )
 
-// journal is one gate's append-only file of acts. It is replayed into a store that lacks them. Its lines are:
+// journal is one gate's append-only file of revocations, deletions and blocks (see journalEntry). It is kept apart from the
+// store, and is replayed into a store that has lost entries. Its lines are:
 //
 //	dcann-revocations <format> <random id>
-//	<act> <CRC-32 of that> ;
+//	<entry> <CRC-32 of the entry> ;
 //
-// A line without its semicolon was torn by a crash or a full disk, and its act was written again or never
-// answered. Each write begins with a newline, so that a torn line cannot damage the next one.
+// A line without its semicolon was torn by a crash or a full disk. Its entry was either written again or never acknowledged.
+// Each write begins with a newline, so that a torn line cannot damage the next one.
 type journal struct {
-	file    *os.File // nil if the gate has none
+	file    *os.File // nil if the gate has no journal
 	lock    *flock.Flock
 	id      string
-	writing chan struct{} // bounds the writes that can hang
-	failing atomic.Bool
+	writing chan struct{} // a semaphore that limits the goroutines which a hung disk can block
+	failing atomic.Bool   // the last append failed
 }
 
 const journalHeader = "dcann-revocations %d %s\n"
 
+// openJournal opens and locks the journal at path, and creates it if necessary. With an empty path it returns a journal that
+// discards all entries.
 func openJournal(path string, log *slog.Logger) (*journal, error) {
 	if path == "" {
 		return &journal{id: "none"}, nil
@@ -54,7 +57,7 @@ func openJournal(path string, log *slog.Logger) (*journal, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("%s: %w", path, err), f.Close())
 	}
-	// The lock has a file of its own, because on Windows it would keep others from reading the journal.
+	// The lock is on a separate file, because on Windows a lock would keep others from reading the journal.
 	lock := flock.New(path+".lock", flock.SetFlag(owner.LockFlags))
 	if locked, err := lock.TryLock(); err != nil {
 		log.Warn("the revocation journal cannot be locked: make sure that no other gate uses it", "error", err)
@@ -77,7 +80,7 @@ func readJournalHeader(r *bufio.Reader) (id string, _ error) {
 	return id, checkFormat("the journal", version, formatFirst)
 }
 
-// append writes the texts of acts, and waits for the disk.
+// append writes the texts of entries, and syncs the file. It waits for at most appendTimeout.
 func (j *journal) append(acts ...string) (err error) {
 	if j.file == nil {
 		return nil
@@ -91,7 +94,7 @@ func (j *journal) append(acts ...string) (err error) {
 	late := time.After(appendTime)
 	select {
 	case j.writing <- struct{}{}:
-		go func() { // the caller waits at most appendTime: on a hung disk this write may never return
+		go func() { // on a hung disk this write may never return
 			defer func() { <-j.writing }()
 			_, err := j.file.Write(lines)
 			done <- errors.Join(err, j.file.Sync())
@@ -107,7 +110,7 @@ func (j *journal) append(acts ...string) (err error) {
 	}
 }
 
-// appendTime is how long the journal can hold up an act.
+// appendTimeout is how long a request waits for the journal's disk.
 const appendTime = 5 * time.Second
 
 var errSlowJournal = errors.New("the write to the revocation journal timed out: its disk does not answer")
@@ -125,10 +128,11 @@ func (j *journal) size() (int64, error) {
 	return info.Size(), nil
 }
 
-// after returns the lines that follow the line with the byte at offset. With 0, those are all but the header.
+// after returns a reader of the lines after the one that contains the byte at offset. With offset 0, it skips just the
+// header.
 func (j *journal) after(offset int64) io.Reader {
 	r := bufio.NewReader(io.NewSectionReader(j.file, offset, math.MaxInt64))
-	_, _ = r.ReadString('\n') // the next read meets the same error
+	_, _ = r.ReadString('\n') // the next read returns the same error
 	return r
 }
 
@@ -149,8 +153,8 @@ func (e *lineError) Error() string { return fmt.Sprintf("line %d of the journal:
 
 var errDamagedAct = errors.New("the entry is damaged: use another copy of the journal, or restore without it")
 
-// readActs calls fn for each line after the header. It skips lines that it cannot read, and at the end returns a
-// *lineError for the first.
+// readEntries calls fn for each entry in r, which starts after the header. It skips lines that it cannot parse. At the end
+// it returns a *lineError for the first such line, unless that line was merely torn.
 func readActs(r io.Reader, fn func(act) error) error {
 	var firstBad error
 	lines := bufio.NewReader(r)

@@ -11,7 +11,10 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// alias stands for a passport, a place or a file's name in the journal, which outlives them.
+// The journal and the log outlive an erased customer, so they must not contain passports or file names. They contain aliases
+// instead, which are hashes.
+
+// alias returns the hash that stands for a passport, a place or a file name.
 func alias(parts ...string) string {
 	sum := sha256.Sum256([]byte("dcann-journal\x00" + strings.Join(parts, "\x00")))
 	return fmt.Sprintf("%x", sum[:16])
@@ -20,10 +23,10 @@ func alias(parts ...string) string {
 // Alias returns the hash that stands for a passport in a gate's log and journal, which outlive an erased customer.
 func Alias(passport registry.ID) string { return alias(string(passport)) }
 
-// aliasing is a log that has aliases in place of the identifiers in errors and in the keys of rows.
+// aliasHandler is a slog.Handler that replaces the identifiers in the attributes "error" and "row" by their aliases.
 type aliasing struct {
 	slog.Handler
-	provider registry.ID // stays as it is
+	provider registry.ID // is not replaced
 }
 
 var identifierPattern = regexp.MustCompile(`did:dcann:[a-z]{2}:[a-z2-7]+`)

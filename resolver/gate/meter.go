@@ -12,21 +12,21 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// Usage is what a customer has used in a month, in bytes. Sent and Received are the contents of files and listings.
+// Usage is what a customer has used in a month, in bytes. Sent and Received count the contents of files and listings.
 type Usage struct {
 	Month    string `json:"month" cbor:"-"` // such as 2026-07, in UTC
-	Peak     int64  `json:"peakBytes"`      // the most that the gate has kept for her, with deleted versions
-	Sent     int64  `json:"sentBytes"`      // to her, to companies, and under open grants
-	Received int64  `json:"receivedBytes"`  // from her and from companies
+	Peak     int64  `json:"peakBytes"`      // the most that the gate has stored for the customer, including the trash
+	Sent     int64  `json:"sentBytes"`      // to the customer, to companies, and under open grants
+	Received int64  `json:"receivedBytes"`  // from the customer and from companies
 }
 
-// failClosed bills nothing for a damaged row, which the log names.
+// failClosed bills nothing for a damaged row. The damage is logged.
 func (u *Usage) failClosed() { *u = Usage{} }
 
 const monthLayout = "2006-01"
 
-// meter counts the traffic of each customer in memory, so that no read waits for a write. Each gate adds its counts to
-// the store once a minute, and when it closes.
+// meter counts each customer's traffic for billing. It counts in memory, so that no read waits for a write. Each gate adds
+// its counts to the store once a minute, and when it closes.
 type meter struct {
 	store store
 	now   func() time.Time
@@ -46,8 +46,8 @@ func (m *meter) add(holder registry.ID, sent, received int64) {
 	m.unsaved[holder] = traffic{old.sent + sent, old.received + received}
 }
 
-// save adds the counts to the present month. It keeps them for the next call if the store has surely not taken them.
-// If that is unknown it drops them, so that nothing is billed twice.
+// save adds the counts to the current month's rows. After a failure it keeps the counts that were certainly not stored for
+// the next call. It drops those whose commit has an unknown outcome, so that nothing is billed twice.
 func (m *meter) save(ctx context.Context) error {
 	m.saving.Lock()
 	defer m.saving.Unlock()
@@ -87,7 +87,7 @@ func (m *meter) saveBatch(ctx context.Context, month string, holders []registry.
 	return reachedCommit && !errors.Is(err, storage.ErrFull), err
 }
 
-// addUsage adds traffic to a month, and notes the bytes that are kept now. The caller holds the lock usageOf.
+// addUsage adds traffic to a month's row, and updates its peak of stored bytes. The caller holds the lock prefixUsage.
 func (t *rows) addUsage(holder registry.ID, month string, more traffic) {
 	a := t.account(holder)
 	if !a.Customer { // erased meanwhile
@@ -100,7 +100,8 @@ func (t *rows) addUsage(holder registry.ID, month string, more traffic) {
 	t.put(key, Usage{Peak: max(u.Peak, a.Held.Bytes), Sent: u.Sent + more.sent, Received: u.Received + more.received})
 }
 
-// beginMonth notes what each customer keeps, once in a month. A customer without traffic would have no row otherwise.
+// beginMonth records each customer's stored bytes, once per month. Without it, a customer with no traffic would have no row
+// for the month.
 func (m *meter) beginMonth(ctx context.Context) error {
 	var begun string
 	month := m.now().UTC().Format(monthLayout)

@@ -11,15 +11,17 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// moveSet keeps the state of moves between vaults (FORMAT.md, "Moving a strand"). It contacts no other gate, and no
-// timer ends a move.
+// moveSet records the state of a strand's move between vaults (registry/FORMAT.md, "Moving a strand") in its place, the
+// strand's folder at this vault. The holder's wallet drives the move: the gate contacts no other gate, and has no timeout
+// for it.
 type moveSet struct {
 	store    store
 	limits   Limits
 	now      func() time.Time
-	upstream bool // the gate does not count files and bytes
+	upstream bool // the gate has an upstream, and so does not count files and bytes
 }
 
+// checkEnd validates the source or the destination of a move. member is the field's name, for the error.
 func checkEnd(member string, e vault.End) error {
 	if _, err := registry.ParseID(string(e.Provider)); err != nil || !registry.ValidPath(e.Path) {
 		return grant.Errorf(vault.Invalid, "the field '%s' is invalid: "+
@@ -29,7 +31,7 @@ func checkEnd(member string, e vault.End) error {
 	return nil
 }
 
-// checkMove refuses a request that mixes the steps of a move, or lacks what its step needs.
+// checkMove rejects a request that combines several steps of a move, or lacks a field that its step needs.
 func checkMove(r vault.PlaceRequest) error {
 	var none vault.End
 	steps := 0
@@ -58,8 +60,9 @@ func checkMove(r vault.PlaceRequest) error {
 	return nil
 }
 
-// asked updates a place that its holder has asked for. With a From, the place becomes the target of a move, if her
-// quota has the room. Any such request lets the place take writes again: earlier wallets have no other way to cancel.
+// applyRequest updates and stores a place that its holder has asked for. With r.From, the place becomes the destination of a
+// move, if the holder's quota has room. Any such request unfreezes the place, because earlier wallets have no other way to
+// cancel a move.
 func (ms *moveSet) asked(t *rows, p *place, r vault.PlaceRequest) error {
 	if r.From != (vault.End{}) {
 		if err := ms.checkRoom(t, *p, r.Room); err != nil {
@@ -98,8 +101,8 @@ func (ms *moveSet) checkRoom(t *rows, p place, room vault.Room) error {
 	return err
 }
 
-// step takes a step of a move at a place that exists. It holds the holder's lock, as every write does when it
-// commits. So no write is acknowledged after a freeze.
+// step applies one step of a move to an existing place. It holds the holder's lock, as every write does when it commits. So
+// no write is acknowledged after the place is frozen.
 func (ms *moveSet) step(ctx context.Context, holder *party, id string, r vault.PlaceRequest) (vault.Place, error) {
 	var p place
 	err := ms.store.update(ctx, holder.id, func(t *rows) error {
@@ -124,12 +127,12 @@ func (ms *moveSet) step(ctx context.Context, holder *party, id string, r vault.P
 	return p.shown(holder.Party), err
 }
 
-// writable checks that the place of a target takes writes now.
+// writable checks that a target's place exists and is not frozen.
 func (ms *moveSet) writable(ctx context.Context, at target) error {
 	return ms.store.view(ctx, func(t *rows) error { return t.writable(at) })
 }
 
-// shown returns a place as its holder sees it.
+// toAPI returns the holder's view of a place.
 func (p *place) shown(holder grant.Party) vault.Place {
 	state := vault.Waiting
 	if holder.Record == nil {

@@ -13,7 +13,9 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// newsFeed counts the changes to what grants show, and lists them for each grantee together with its receipts.
+// newsFeed serves GET dcann/news, where a company polls for its new receipts and for file changes under its grants. It also
+// counts these changes: a write first marks them in a prefixUncounted row (subscriptions.go), and count then checks the
+// grant.
 type newsFeed struct {
 	store  store
 	guard  *guard
@@ -22,21 +24,21 @@ type newsFeed struct {
 	log    *slog.Logger
 }
 
-// countMarked is the task for a row of uncounted. After a failure the row stays for the next round of countAll.
+// countMarked is the background task for one prefixUncounted row. After a failure the row stays, and countAll retries it.
 func (nf *newsFeed) countMarked(ctx context.Context, key string, _ <-chan struct{}) {
 	if err := nf.count(ctx, key); err != nil && ctx.Err() == nil {
 		nf.log.Error("a file change could not be recorded for its subscribers: the gate will retry", "error", err)
 	}
-	sleep(ctx, noticeGap) // gathers the files of an import
+	sleep(ctx, noticeGap) // coalesces the many writes of an import
 }
 
-// countAll counts the rows that a crash, an outage or a replay has left.
+// countAll counts the marked changes that a crash, an outage or a replay has left behind.
 func (nf *newsFeed) countAll(ctx context.Context) error {
 	return each(ctx, nf.store, uncounted, func(key string, _ anyValue) error { return nf.count(ctx, key) })
 }
 
-// count adds the marked changes to the count of a grant if its check passes, and drops them if that fails. They wait
-// while the check cannot be decided.
+// count adds the marked changes under key to the grant's count if the grant is valid, and drops them if it is not. It leaves
+// them for later if that cannot be decided now.
 func (nf *newsFeed) count(ctx context.Context, key string) error {
 	path, name, _ := strings.Cut(key, " ")
 	a, refusal := nf.access.allow(ctx, grant.Name(name), "", "", func([]string) string { return path })
@@ -65,7 +67,7 @@ func (nf *newsFeed) count(ctx context.Context, key string) error {
 	})
 }
 
-// raise adds to a grant's count, and moves the grant to the end of its grantee's list.
+// addChanges adds n to a grant's count, and moves the grant to the end of its grantee's list of changes.
 func (nf *newsFeed) raise(t *rows, name grant.Name, grantee registry.ID, n int64) {
 	t.lock(grantee)
 	list := changesOf + string(grantee)
@@ -79,8 +81,8 @@ func (nf *newsFeed) raise(t *rows, name grant.Name, grantee registry.ID, n int64
 	t.told = append(t.told, grantee)
 }
 
-// newsCursor has a grantee's positions in its receipts and its changes, and the store's last restore at that time. A
-// cursor of the list of receipts is one with only the first part.
+// newsCursor holds a grantee's positions in its receipts and in its changes, and the time of the store's last restore when
+// the cursor was issued. A cursor from GET dcann/receipts is valid too, and has only the first part.
 type newsCursor struct{ receipt, change, restored string }
 
 var newsCursorPattern = regexp.MustCompile(`^([0-9a-f]{14})?(?:\.([0-9a-f]{14})?\.([0-9]{1,19}))?$`)
@@ -94,7 +96,7 @@ func parseNewsCursor(text string) (newsCursor, error) {
 	return newsCursor{m[1], m[2], m[3]}, nil
 }
 
-// list returns a grantee's page after a cursor.
+// list returns the page of a grantee's news that follows a cursor.
 func (nf *newsFeed) list(ctx context.Context, grantee registry.ID, after newsCursor) (n vault.News, _ error) {
 	receipts := receiptsOf + string(grantee)
 	changed := changesOf + string(grantee)
@@ -133,10 +135,11 @@ func (nf *newsFeed) list(ctx context.Context, grantee registry.ID, after newsCur
 	return n, err
 }
 
-// maxRenewals bounds the rows that originOf reads.
+// maxRenewals limits how many replaced grants originOf follows.
 const maxRenewals = 32
 
-// originOf returns where a grant has come from, if this receipt revokes it and it succeeds a grant that is not here.
+// originOf follows the chain of replacements of the grant that a receipt revokes. If the chain leads to a grant that is not
+// in this vault, as after a move, it returns that origin.
 func (t *rows) originOf(receipt string) (_ vault.Origin, ok bool) {
 	r, err := grant.ParseReceipt(receipt)
 	var row grantRow
@@ -145,7 +148,7 @@ func (t *rows) originOf(receipt string) (_ vault.Origin, ok bool) {
 	}
 	for range maxRenewals {
 		c := row.Content
-		if c.Iss == "" || c.Replaces == "" { // she was erased, or gave it here
+		if c.Iss == "" || c.Replaces == "" { // the holder was erased, or the chain began at this vault
 			break
 		}
 		row = grantRow{}

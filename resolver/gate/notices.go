@@ -22,24 +22,24 @@ import (
 )
 
 const (
-	noticeGap     = 250 * time.Millisecond // between two notices to one company; the first leaves at once
-	noticeTime    = 10 * time.Second       // for the answer
-	longestRetry  = 15 * time.Minute
-	noticesAtOnce = 256
-	maxResting    = 100_000
+	noticeGap     = 250 * time.Millisecond // minimum time between two notices to one company; the first is sent at once
+	noticeTime    = 10 * time.Second       // for one request
+	longestRetry  = 15 * time.Minute       // the longest pause between two attempts
+	noticesAtOnce = 256                    // concurrent requests
+	maxResting    = 100_000                // addresses in skipUntil
 )
 
-// notifier tells companies that the gate has news for them (DESIGN 7). It keeps nothing in the store, so a restart loses
-// the notices that wait. Companies poll for that case.
+// notifier posts a notice to a company when the gate has news for it (registry/DESIGN.md, section 7). It keeps nothing in
+// the store, so a restart loses the queued notices. Companies also poll, which covers that case.
 type notifier struct {
 	record   func(context.Context, registry.ID) grant.Party
 	provider registry.ID
 	now      func() time.Time
 	log      *slog.Logger
 
-	guarded, local http.RoundTripper
-	sending        chan struct{}                   // holds a value for each request under way
-	resting        *otter.Cache[string, time.Time] // by address: until when, after a 404
+	guarded, local http.RoundTripper               // local also reaches localhost, for test countries
+	sending        chan struct{}                   // a semaphore for requests
+	resting        *otter.Cache[string, time.Time] // by address: no notices until this time, after a 404
 }
 
 func newNotifier(c Config, record func(context.Context, registry.ID) grant.Party) *notifier {
@@ -53,13 +53,13 @@ func (n *notifier) close() {
 	n.resting.StopAllGoroutines()
 }
 
-// deliver sends a company a notice, and tries for a day. Further news cut a long pause short, so a company that is back
-// hears of the next revocation at once.
+// deliver sends a notice to a company, and retries with exponential backoff for a day. A value on news restarts that day and
+// cuts the backoff short, so a company that is back up learns of the next revocation at once.
 func (n *notifier) deliver(ctx context.Context, company string, news <-chan struct{}) {
 	until := n.now().Add(day)
 	for pause := time.Second; ; pause = min(2*pause, longestRetry) {
 		select {
-		case <-news: // this attempt covers them
+		case <-news: // this attempt covers the news
 			until = n.now().Add(day)
 		default:
 		}
@@ -72,6 +72,7 @@ func (n *notifier) deliver(ctx context.Context, company string, news <-chan stru
 			n.log.Info("a company has not accepted any notification for a day", "company", company, "error", err)
 			return
 		}
+		// Always wait as long as the company asked for. Only the rest of the backoff can be cut short.
 		least := min(max(asked, time.Second), longestRetry)
 		if !sleep(ctx, least) {
 			return
@@ -86,7 +87,7 @@ func (n *notifier) deliver(ctx context.Context, company string, news <-chan stru
 	}
 }
 
-// send makes one attempt. After an error another may help, at the earliest after retryAfter.
+// send makes one attempt. After an error, the caller may retry once retryAfter has passed.
 func (n *notifier) send(ctx context.Context, company registry.ID) (retryAfter time.Duration, _ error) {
 	p := n.record(ctx, company)
 	if p.Unproved != nil {
@@ -115,7 +116,7 @@ func (n *notifier) send(ctx context.Context, company registry.ID) (retryAfter ti
 	return 0, nil
 }
 
-// post follows no redirect, and reads no body.
+// post sends the request. It follows no redirect, and does not read the response body.
 func (n *notifier) post(ctx context.Context, company registry.ID, address string) (*http.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, noticeTime)
 	defer cancel()
@@ -139,8 +140,8 @@ func (n *notifier) post(ctx context.Context, company registry.ID, address string
 	return answer, err
 }
 
-// noticeAddress returns where a company takes notices, or "". Only an accreditation proves a domain. The names that
-// RFC 2606 reserves have no public address, so no name server is asked for them.
+// noticeAddress returns the URL for a company's notices, or "". The company must be active, because only its accreditation
+// proves its domain. Names that RFC 2606 reserves have no public address, so they are skipped without a DNS query.
 func noticeAddress(p grant.Party) string {
 	if p.Record == nil || p.Standing != registry.OrgActive {
 		return ""

@@ -9,25 +9,27 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// origin says for whom a gate has made a blob, or a folder at an upstream. The name carries it, so it outlives the rows:
+// nameOrigin identifies the customer for whom a gate created a blob, or a folder at an upstream. It is encoded in the name,
+// so an erase finds the object even if its rows were lost. A name has 26 characters:
 //
-//	12 random characters, 4 for the provider, 7 for the customer, 3 for her time as a customer
+//	12 random, 4 for the provider, 7 for the customer, 3 for the period as a customer
 //
-// Each part is a hash with the random characters, so two names of one customer look unrelated. The hash has no key,
-// because a restore could lose that.
+// Each part is a hash salted with the random characters, so two names of one customer look unrelated. The hash has no secret
+// key, because a restore could lose the key.
 type origin struct {
 	provider registry.ID
-	customer string // her Alias; empty for any
-	period   string // customerRow.alias; empty for any
+	customer string // the passport's Alias; empty matches any
+	period   string // customerRow.alias; empty matches any
 }
 
 const randomChars = 12
 
+// origin returns the origin for a holder's new blobs and folders.
 func (t *rows) origin(provider, holder registry.ID) origin {
 	return origin{provider, Alias(holder), t.customer(holder).alias(holder)}
 }
 
-// newName needs all fields of o.
+// newName returns a new random name with this origin. All fields of o must be set.
 func (o origin) newName() string { return o.extend(randomName()[:randomChars]) }
 
 // made reports whether a name has this origin.
@@ -35,6 +37,7 @@ func (o origin) made(name string) bool {
 	return storage.CheckName(name) == nil && strings.HasPrefix(name, o.extend(name[:randomChars]))
 }
 
+// extend appends the hash of each field to the random characters in name, and stops at the first empty field.
 func (o origin) extend(name string) string {
 	parts := []struct {
 		text  string

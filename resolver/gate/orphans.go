@@ -13,12 +13,13 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// Orphan is a blob, or a place's folder at an upstream, that no row names. A restore or a failover leaves orphans of what
-// was stored in the lost time, so an orphan may be somebody's only copy.
+// Orphan is a blob, or a place's folder at an upstream, that no row refers to. A restore or a failover orphans the files
+// that were stored in the lost time span, so an orphan may be somebody's only copy.
 type Orphan struct {
 	Name string `json:"name"` // of the blob, or the path of the folder
 
-	// Traceable says that a gate of this provider has put its customer into the name, so that her erase removes it.
+	// Traceable is true if a gate of this provider encoded the customer in the name. Erasing that customer then removes the
+	// orphan.
 	Traceable bool `json:"traceable"`
 }
 
@@ -30,7 +31,8 @@ type orphanSet struct {
 	provider registry.ID
 }
 
-// list calls fn for all that could be an orphan. The error is errors.ErrUnsupported if there is no listing.
+// list calls fn for every blob, or every place's folder at the upstream. The error is errors.ErrUnsupported if the store
+// cannot list them.
 func (o *orphanSet) list(ctx context.Context, fn func(name string)) error {
 	if lister, ok := o.blobs.(storage.Lister); ok {
 		return lister.List(ctx, func(name string) error { fn(name); return nil })
@@ -41,7 +43,7 @@ func (o *orphanSet) list(ctx context.Context, fn func(name string)) error {
 		return err
 	}
 	items, err := o.upstream.vault.List(ctx, placePrefix)
-	if err != nil { // a gate may have rights only in the folders of its customers
+	if err != nil { // the gate may have permissions only inside its customers' folders
 		if visible, failure := o.upstream.vault.HasFolder(ctx, placePrefix); !visible && failure == nil {
 			return fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
 		}
@@ -54,12 +56,12 @@ func (o *orphanSet) list(ctx context.Context, fn func(name string)) error {
 	return failed(err)
 }
 
-// named returns a test for the blobs and folders that the rows name now. It keeps 8 bytes for each.
+// referenced returns a function that reports whether any row refers to a blob or folder. It uses 8 bytes of memory per row.
 func (o *orphanSet) named(ctx context.Context) (func(name string) bool, error) {
 	var hashes []uint64
 	seed := maphash.MakeSeed()
 	add := func(key string, value []byte) bool {
-		name := path.Base(key) // of scheduled work, such as the blob of an upload under way
+		name := path.Base(key) // a job's subject, such as the blob of a running upload
 		if v, ok := versionIn(key, value); ok {
 			name = v.File.Blob
 		} else if rest, ok := strings.CutPrefix(key, places+placePrefix+"/"); ok {
@@ -68,7 +70,7 @@ func (o *orphanSet) named(ctx context.Context) (func(name string) bool, error) {
 		hashes = append(hashes, maphash.String(seed, name))
 		return true
 	}
-	err := o.store.Snapshot(ctx, func(r storage.Reader) error { // a blob moves between these rows
+	err := o.store.Snapshot(ctx, func(r storage.Reader) error { // one snapshot, because a reference moves between these rows
 		var errs []error
 		for _, prefix := range []string{due, files, places, deletedOf} {
 			errs = append(errs, r.Scan(prefix, "", add))
@@ -82,8 +84,8 @@ func (o *orphanSet) named(ctx context.Context) (func(name string) bool, error) {
 	}, err
 }
 
-// find returns the orphans among the names that keep chooses, sorted. It reads the rows after the listing, because a row
-// is written before its blob or folder.
+// find returns the orphans among the names that keep accepts, sorted. It reads the rows after the listing: a row is written
+// before its blob or folder, so a new upload is never mistaken for an orphan.
 func (o *orphanSet) find(ctx context.Context, keep func(name string) bool) (found []Orphan, _ error) {
 	var names []string
 	err := o.list(ctx, func(name string) {
@@ -105,11 +107,12 @@ func (o *orphanSet) find(ctx context.Context, keep func(name string) bool) (foun
 	return found, nil
 }
 
-// of returns the orphans of a passport, or all if that is empty.
+// of returns the orphans of a passport, or all orphans if passport is empty.
 func (o *orphanSet) of(ctx context.Context, passport registry.ID) ([]Orphan, error) {
 	if passport != "" {
 		return o.find(ctx, origin{provider: o.provider, customer: Alias(passport)}.made)
 	}
+	// Filter during the listing, to save memory. find checks the remaining names against the rows again.
 	named, err := o.named(ctx)
 	if err != nil {
 		return nil, err
@@ -117,10 +120,10 @@ func (o *orphanSet) of(ctx context.Context, passport registry.ID) ([]Orphan, err
 	return o.find(ctx, func(name string) bool { return !named(name) })
 }
 
-// erase deletes the orphans of a customer, and reports whether she had any. subject is that of workOrphans.
+// erase deletes the orphans of a customer, and reports whether there were any. subject has the format of jobOrphans.
 func (o *orphanSet) erase(ctx context.Context, subject string) (had bool, _ error) {
 	customer, period, replayed := strings.Cut(subject, " ")
-	if customer == "" || replayed && o.blobs == nil { // a replay never touches an upstream
+	if customer == "" || replayed && o.blobs == nil { // a replay never contacts an upstream
 		return false, nil
 	}
 	hers, err := o.find(ctx, origin{o.provider, customer, period}.made)

@@ -17,21 +17,23 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// party is a record as the gate's resolver has proved it. It is immutable.
+// This file resolves and caches the registry records of the parties to a grant: holders, companies and the provider.
+
+// party is the result of resolving a record, with what the gate needs from its proof. It is immutable.
 type party struct {
 	grant.Party
 	id      registry.ID
-	home    registry.Country // where it lives
+	home    registry.Country // the country whose registry has the record
 	seq     uint64
-	asOf    time.Time     // zero without a proof
+	asOf    time.Time     // the time of the proof; zero without one
 	finalAt time.Time     // until then, a recovery can undo the newest operation
-	updated time.Time     // of the newest operation
+	updated time.Time     // the time of the newest operation
 	closed  bool          // deactivated or erased
 	strands []wire.Strand // the public ones
 	stamp   resolver.Stamp
 }
 
-// aged returns the record if its proof is at most this old. Otherwise it returns an unproved party.
+// withMaxAge returns the record if its proof is at most maxAge old. Otherwise it returns an unproved party.
 func (p *party) aged(most time.Duration, now time.Time) grant.Party {
 	if p.Record != nil && now.Sub(p.asOf) > most {
 		return grant.Party{Unproved: unproved(grant.CountryUnreachable, p.id, 0)}
@@ -46,10 +48,11 @@ func (p *party) unreachable() bool {
 	return p.Unproved != nil && p.Unproved.Reason == grant.CountryUnreachable
 }
 
-// settled reports whether no recovery can change the record.
+// isFinal reports whether a recovery can no longer undo the record's newest operation.
 func (p *party) settled(now time.Time) bool { return now.After(p.finalAt) }
 
-// unproved is the refusal that clients get. The resolver's error names the gate's nodes, so only the log gets it.
+// unproved returns the error for clients when a record cannot be proved. The resolver's own error contains the addresses of
+// registry nodes, so it goes only to the log.
 func unproved(reason grant.Reason, id registry.ID, retry time.Duration) *grant.Error {
 	e := grant.Errorf(reason, "the registry of %s %s", id, map[grant.Reason]string{
 		grant.CountryUnreachable: "gives no recent proof; try again later",
@@ -62,7 +65,7 @@ func unproved(reason grant.Reason, id registry.ID, retry time.Duration) *grant.E
 	return e
 }
 
-// refusalFor returns an error if the record is unproved, or is moving between countries.
+// requireProved returns an error if the record is unproved, or is moving between countries.
 func refusalFor(p grant.Party) error {
 	switch {
 	case p.Unproved != nil:
@@ -73,17 +76,17 @@ func refusalFor(p grant.Party) error {
 	return nil
 }
 
-// parties resolves records. It keeps them parsed for as long as the resolver would give the same answer.
+// partyResolver resolves records. It caches the parsed results for as long as the resolver would give the same answer.
 type parties struct {
 	resolver *resolver.Resolver
 	parsed   *otter.Cache[registry.ID, *party]
 	catching singleflight.Group
 	store    store
-	lookups  *limit.Rates  // of each address
+	lookups  *limit.Rates  // per client address
 	timeout  time.Duration // of the resolver
 	now      func() time.Time
 	log      *slog.Logger
-	warned   *otter.Cache[registry.Country, bool]
+	warned   *otter.Cache[registry.Country, bool] // countries for which a warning was logged in the last minute
 }
 
 const parsedParties = 20_000
@@ -102,7 +105,8 @@ func (ps *parties) close() {
 	ps.warned.StopAllGoroutines()
 }
 
-// rates allows perSecond on average, with a burst of that many seconds' worth. A negative rate means no limit.
+// rates returns a rate limiter that allows perSecond on average, with a burst of that many seconds' worth. A negative rate
+// means no limit.
 func rates(perSecond, seconds float64) *limit.Rates {
 	if perSecond < 0 {
 		return nil
@@ -127,7 +131,7 @@ func (ps *parties) get(ctx context.Context, id registry.ID) *party {
 	return ps.find(ctx, id, false)
 }
 
-// afresh asks the registry. If the registry is unreachable, it falls back to the last proof.
+// getFresh asks the registry. If the registry is unreachable, it falls back to the last proof.
 func (ps *parties) afresh(ctx context.Context, id registry.ID) *party {
 	p := ps.find(ctx, id, true)
 	if !p.unreachable() {
@@ -136,7 +140,8 @@ func (ps *parties) afresh(ctx context.Context, id registry.ID) *party {
 	return ps.get(ctx, id)
 }
 
-// atLeast is get, but never returns a record older than the one that a sibling gate has acted on.
+// getAtLeast is like get, but never returns a record older than seq, the version that some gate of the provider has acted
+// on.
 func (ps *parties) atLeast(ctx context.Context, id registry.ID, seq uint64) *party {
 	p := ps.get(ctx, id)
 	behind := func() bool { return p.Unproved == nil && !p.Moving && p.seq < seq }
@@ -154,6 +159,7 @@ func (ps *parties) atLeast(ctx context.Context, id registry.ID, seq uint64) *par
 	return p
 }
 
+// find asks the resolver, and caches the result. With fresh, the resolver bypasses its own cache.
 func (ps *parties) find(ctx context.Context, id registry.ID, afresh bool) *party {
 	asking, cancel := context.WithTimeout(ctx, 2*ps.timeout)
 	defer cancel()
@@ -168,6 +174,7 @@ func (ps *parties) find(ctx context.Context, id registry.ID, afresh bool) *party
 		p.Unproved = unproved(p.Unproved.Reason, id, p.Unproved.RetryAfter)
 		return p
 	}
+	// The error for a deactivated or erased record still carries a proved result.
 	if e, ok := errors.AsType[*resolver.Error](err); ok {
 		r = e.Result
 	}
@@ -179,7 +186,7 @@ func (ps *parties) find(ctx context.Context, id registry.ID, afresh bool) *party
 		p.finalAt = r.FinalAt.Millis().Time()
 		p.updated = r.Updated.Millis().Time()
 		p.closed = r.Status == registry.Deactivated || r.Status == registry.Erased
-		if r.Status == registry.Erased { // its history is gone, and nothing follows
+		if r.Status == registry.Erased { // it has no history any more, and no later version can follow
 			p.seq = 1 << 62
 		}
 		if err := ps.remember(ctx, p); err != nil && ctx.Err() == nil {
@@ -192,8 +199,8 @@ func (ps *parties) find(ctx context.Context, id registry.ID, afresh bool) *party
 	return p
 }
 
-// remember stores the keys of a record that has an account. With those keys its owner can revoke while the
-// country gives no proof, even after a restart or at a sibling gate.
+// storeKeys copies a record's keys into its account, if it has one. With these keys the owner can revoke while the registry
+// gives no proof, even after a restart or at another gate.
 func (ps *parties) remember(ctx context.Context, p *party) error {
 	var a account
 	found, err := ps.store.read(ctx, accounts+string(p.id), &a)
@@ -202,7 +209,7 @@ func (ps *parties) remember(ctx context.Context, p *party) error {
 		return err
 	}
 	return ps.store.update(ctx, p.id, func(t *rows) error {
-		if a := (account{}); t.get(accounts+string(p.id), &a) { // or else it was erased meanwhile
+		if a := (account{}); t.get(accounts+string(p.id), &a) { // otherwise it was erased meanwhile
 			a.prove(p)
 			t.putAccount(p.id, a)
 		}
@@ -210,7 +217,7 @@ func (ps *parties) remember(ctx context.Context, p *party) error {
 	})
 }
 
-// forget removes a record from the caches, also from that on disk.
+// forget removes a record from the caches in memory and on disk.
 func (ps *parties) forget(id registry.ID) error {
 	ps.parsed.Invalidate(id)
 	return ps.resolver.Forget(id)

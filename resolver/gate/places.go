@@ -10,9 +10,10 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-const maxDisclosures = 64 // of a place
+const maxDisclosures = 64 // per place
 
-// placeSet keeps the places and their disclosures. A place is the folder of one strand.
+// placeSet manages places and their disclosures. A place is the folder of one strand. A disclosure is the plain text behind
+// the strand's digest in the holder's record. A place is ready once that record contains one of its disclosed strands.
 type placeSet struct {
 	store       store
 	parties     *parties
@@ -34,7 +35,7 @@ func checkPlaceID(id string) error {
 	return nil
 }
 
-// create returns the holder's place with this id. If she has none, it makes one at a random path.
+// create returns the holder's place with this id. If there is none, it creates one at a random path.
 func (ps *placeSet) create(ctx context.Context, holder *party, id string,
 	r vault.PlaceRequest) (_ vault.Place, created bool, _ error) {
 	if err := ps.provider.requireActive(ctx); err != nil {
@@ -50,7 +51,7 @@ func (ps *placeSet) create(ctx context.Context, holder *party, id string,
 				return ps.moves.asked(t, &p, r)
 			}
 		}
-		if ps.moves.upstream { // an erase must find her folder even if this row is lost
+		if ps.moves.upstream { // an erase must find the folder even if this row is lost
 			p.Path = placePrefix + "/" + t.origin(ps.provider.id, holder.id).newName()
 		}
 		a := t.account(holder.id)
@@ -67,11 +68,12 @@ func (ps *placeSet) create(ctx context.Context, holder *party, id string,
 	return p.shown(holder.Party), created, err
 }
 
+// add stores a new place if the quota allows it, and makes its holder a customer. a is the holder's account.
 func (ps *placeSet) add(t *rows, a account, p place) error {
 	now := ps.now()
 	p.Usage = usage{Places: 1}
 	p.Created = now.Unix()
-	p.Act = a.Counter // so no replay applies the acts on an earlier place at this path
+	p.Act = a.Counter // so that a replay skips the entries for an earlier place at this path
 	if a.Erasing {
 		return errBlocked
 	}
@@ -93,7 +95,8 @@ func (ps *placeSet) add(t *rows, a account, p place) error {
 	return nil
 }
 
-// disclose stores the disclosure of a place's strand, and accepts the strand if it is public. d is text, parsed.
+// disclose stores the disclosure of a place's strand, and submits an acceptance if the strand is public. d is the parsed
+// form of text.
 func (ps *placeSet) disclose(ctx context.Context, holder *party, id string, d registry.Disclosure,
 	text string) (vault.Place, error) {
 	var p place
@@ -104,7 +107,7 @@ func (ps *placeSet) disclose(ctx context.Context, holder *party, id string, d re
 		if !ok || p.ID != id {
 			return errNotYours
 		}
-		if p.inRecord(holder.Record) != nil || strand.In(holder.Record) { // as in moveSet.asked
+		if p.inRecord(holder.Record) != nil || strand.In(holder.Record) { // cancels a move, as in moveSet.applyRequest
 			p.Frozen = false
 		}
 		if strand.Public && !strand.In(holder.Record) {
@@ -118,8 +121,8 @@ func (ps *placeSet) disclose(ctx context.Context, holder *party, id string, d re
 	return p.shown(holder.Party), err
 }
 
-// addDisclosure keeps a disclosure beside the earlier ones. It drops only those that no recovery can bring
-// back, so a thief cannot push the owner's out.
+// addDisclosure adds a disclosure to the place's earlier ones. It drops an old one only once no recovery can bring its
+// strand back, so a thief cannot push out the owner's disclosures.
 func (ps *placeSet) addDisclosure(t *rows, p *place, holder *party, strand grant.Strand, text string) error {
 	if !slices.ContainsFunc(p.Strands, func(s disclosed) bool { return s.Digest == strand.Digest }) {
 		p.Strands = append(p.Strands, disclosed{Strand: strand})
@@ -150,7 +153,7 @@ func (ps *placeSet) addDisclosure(t *rows, p *place, holder *party, strand grant
 	return nil
 }
 
-// acceptAt accepts the public strand of the place at a path, if the holder's record has the strand by now.
+// acceptAt submits the acceptance for the place at a path, if the holder's record has its public strand by now.
 func (ps *placeSet) acceptAt(ctx context.Context, path string) error {
 	var p place
 	if found, err := ps.store.read(ctx, places+path, &p); !found || p.Deleted != "" {
@@ -159,7 +162,8 @@ func (ps *placeSet) acceptAt(ctx context.Context, path string) error {
 	return ps.acceptor.accept(ctx, ps.parties.afresh(ctx, p.Holder), &p)
 }
 
-// delete deletes a holder's place. It succeeds if she has no such place, and so reveals nothing about others' places.
+// delete deletes a holder's place. It also succeeds if the holder has no such place, and so reveals nothing about other
+// holders' places.
 func (ps *placeSet) delete(ctx context.Context, holder registry.ID, id, path string) error {
 	var p place
 	found, err := ps.store.read(ctx, places+path, &p)
@@ -172,7 +176,7 @@ func (ps *placeSet) delete(ctx context.Context, holder registry.ID, id, path str
 	return ps.remove(ctx, p, "")
 }
 
-// remove revokes the grants of a place, and moves the place to the trash. by is byProvider, or empty for its holder.
+// remove revokes the grants of a place, and moves the place to the trash. by is byProvider, or empty if the holder asked.
 func (ps *placeSet) remove(ctx context.Context, p place, by string) error {
 	for {
 		done, err := ps.tryRemove(ctx, p, by)
@@ -215,7 +219,8 @@ func (ps *placeSet) tryRemove(ctx context.Context, p place, by string) (done boo
 	return done, err
 }
 
-// dropUnused removes the place at a path for good, if it is empty, has never been ready, and is not the target of a move.
+// dropUnused permanently removes the place at a path if it is empty, has never been ready, and is not the destination of a
+// move.
 func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 	var p place
 	if found, err := ps.store.read(ctx, places+path, &p); !found || p.Deleted != "" {
@@ -224,7 +229,7 @@ func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 	if empty, err := ps.contents.isEmpty(ctx, p); p.Used || !empty || err != nil {
 		return err
 	}
-	if len(p.Strands) > 0 { // it may have become ready, and nobody has asked since
+	if len(p.Strands) > 0 { // it may have become ready without the gate noticing
 		holder := ps.parties.get(ctx, p.Holder)
 		if err := refusalFor(holder.aged(fresh, ps.now())); err != nil || p.inRecord(holder.Record) != nil {
 			return err
@@ -246,7 +251,7 @@ func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 	})
 }
 
-// holdings returns a holder's places and a page of her grants, from one view of the store.
+// holdings returns a holder's places and a page of their grants, from one view of the store.
 func (ps *placeSet) holdings(ctx context.Context, holder *party, after string) (vault.Holder, error) {
 	var all vault.Holder
 	list := func(t *rows) error {

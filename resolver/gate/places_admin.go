@@ -12,16 +12,18 @@ import (
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
-// PlaceInfo is a place as its provider sees it. With an upstream, Files and Bytes are 0.
+// This file has the provider's operations on places, the folders of the holders' strands: list, add and remove.
+
+// PlaceInfo is the provider's view of a place. With an upstream, Files and Bytes are 0.
 type PlaceInfo struct {
 	Passport registry.ID `json:"passport"`
 	ID       string      `json:"id"`
 	Path     string      `json:"path"`
-	Folder   string      `json:"folder,omitzero"` // at the upstream, if that is not Path
+	Folder   string      `json:"folder,omitzero"` // at the upstream, if it differs from Path
 	Files    int64       `json:"files"`
 	Bytes    int64       `json:"bytes"`
 	Created  time.Time   `json:"created"`
-	Deleted  bool        `json:"deleted,omitzero"` // it can still be brought back
+	Deleted  bool        `json:"deleted,omitzero"` // it is in the trash
 	Blocked  bool        `json:"blocked,omitzero"`
 }
 
@@ -31,16 +33,16 @@ type MappedPlace struct {
 	Warning      string // not empty if the upstream may lack the folder
 }
 
-// PlaceFilter chooses places. The zero value chooses all.
+// PlaceFilter selects places. The zero value selects all.
 type PlaceFilter struct {
 	Passport registry.ID
 
-	// Gone chooses the places of passports that are proved to be deactivated or erased. It resolves each
+	// Gone selects the places of passports that are proved to be deactivated or erased. The listing then resolves each
 	// passport, and fails if one cannot be proved. A gate never deletes such places by itself.
 	Gone bool
 }
 
-// each calls fn for each place that the filter chooses, in the order of passports.
+// each calls fn for each place that the filter selects, in the order of passports.
 func (ps *placeSet) each(ctx context.Context, filter PlaceFilter, fn func(PlaceInfo) error) error {
 	prefix := placesOf
 	if filter.Passport != "" {
@@ -84,7 +86,7 @@ func (ps *placeSet) each(ctx context.Context, filter PlaceFilter, fn func(PlaceI
 	return err
 }
 
-// addAt gives a passport a place with a folder that the provider chooses.
+// addAt gives a passport a place in a folder that the provider chooses. It is idempotent.
 func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, folder string) (MappedPlace, error) {
 	folder = strings.Trim(folder, "/")
 	if _, err := registry.ParseID(string(passport)); err != nil {
@@ -115,7 +117,7 @@ func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, folder 
 		if t.overlaps(places, folder) || t.overlaps(folders, folder) {
 			return grant.Errorf(vault.Conflict, "the path %s overlaps with another strand's folder: choose another path", folder)
 		}
-		if !registry.ValidPath(folder) { // companies see the path, so it does not spell the name
+		if !registry.ValidPath(folder) { // companies see the path, so it must not reveal the folder's name
 			path = mappedPrefix + randomName()
 			t.put(folderOf+path, folder)
 			t.put(folders+folder, path)
@@ -139,7 +141,7 @@ func checkFolder(folder string) error {
 	return nil
 }
 
-// overlaps reports whether a row with the prefix names this folder, one above it or one below it.
+// overlaps reports whether there is a row under prefix for this folder, for one of its parents, or for a folder inside it.
 func (t *rows) overlaps(prefix, folder string) bool {
 	for above := range pathsIn(folder + "/") {
 		if t.get(prefix+above, new(anyValue)) {
@@ -149,11 +151,11 @@ func (t *rows) overlaps(prefix, folder string) bool {
 	return len(scan[anyValue](t, prefix+folder+"/", "", 1)) > 0
 }
 
-// removeAt removes the place at a path or with that folder, whoever its holder is.
+// removeAt removes any holder's place, given its path or its folder at the upstream.
 func (ps *placeSet) removeAt(ctx context.Context, path string) error {
 	var p place
 	path = strings.Trim(path, "/")
-	if _, err := ps.store.read(ctx, folders+path, &path); err != nil {
+	if _, err := ps.store.read(ctx, folders+path, &path); err != nil { // replaces a mapped folder by its path
 		return err
 	}
 	found, err := ps.store.read(ctx, places+path, &p)

@@ -13,7 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/jws"
 )
 
-// provider follows the record of the organisation that runs the gate, and signs for it.
+// provider tracks the registry record of the organisation that runs the gate, and signs in its name. The record gives the
+// gate its identity: its URL (the issuer) and the id of its key.
 type provider struct {
 	store   store
 	parties *parties
@@ -37,8 +38,8 @@ func (pv *provider) requireIdentity(ctx context.Context) error {
 	return nil
 }
 
-// record returns the provider's record, and follows its endpoint. The error says why the gate may not act
-// for the provider; the record then has no standing.
+// record returns the provider's record, and updates the identity from it. An error says why the gate may not act for the
+// provider. The returned party is then not an active provider.
 func (pv *provider) record(ctx context.Context) (*party, error) {
 	p := pv.parties.get(ctx, pv.id)
 	if p.Unproved != nil {
@@ -54,8 +55,8 @@ func (pv *provider) record(ctx context.Context) (*party, error) {
 	return p, nil
 }
 
-// watch follows the provider's record. While the provider is pending it asks the registry each time, so that a new
-// gate serves within seconds of its accreditation.
+// watch refreshes the provider's record. While the provider's accreditation is pending it bypasses the cache, so that a new
+// gate serves within seconds of the accreditation.
 func (pv *provider) watch(ctx context.Context) {
 	if pv.parties.get(ctx, pv.id).Standing == registry.OrgPending {
 		pv.parties.afresh(ctx, pv.id)
@@ -72,7 +73,8 @@ func (pv *provider) requireActive(ctx context.Context) error {
 	return refusalFor(p.aged(fresh, pv.now()))
 }
 
-// follow takes the issuer and the id of the gate's key from the provider's record.
+// updateIdentity takes the issuer and the id of the gate's key from the provider's record, and stores them if they have
+// changed.
 func (pv *provider) follow(ctx context.Context, p *party) error {
 	if p.Record == nil || len(p.Record.Endpoints) == 0 {
 		return grant.Errorf(grant.ProviderInactive, "%s is not an active record of a provider", p.id)

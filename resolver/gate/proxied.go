@@ -15,10 +15,11 @@ import (
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
-// proxied are the contents of a vault that exists behind the gate.
+// upstreamBackend is the fileBackend of a gate in front of an existing WebDAV or Solid server, the upstream. The upstream
+// has the files. The gate's store has only the places (the strands' folders) and the revisions of its own writes.
 type proxied struct{ upstreamFolders }
 
-// behind returns a target with the path that its place has at the upstream.
+// toUpstream returns the target with the path that its place has at the upstream. That differs only for a mapped place.
 func (p proxied) behind(ctx context.Context, at target) (_ target, err error) {
 	if strings.HasPrefix(at.path, mappedPrefix) {
 		err = p.store.view(ctx, func(t *rows) error {
@@ -29,7 +30,7 @@ func (p proxied) behind(ctx context.Context, at target) (_ target, err error) {
 	return at, err
 }
 
-// listAll lists a folder.
+// listAll lists a folder. It trusts an empty listing only if the upstream has not lost its disk.
 func (p proxied) listAll(ctx context.Context, at target) ([]upstream.Item, error) {
 	there, err := p.behind(ctx, at)
 	if err != nil {
@@ -46,7 +47,7 @@ func (p proxied) listAll(ctx context.Context, at target) ([]upstream.Item, error
 	return items, nil
 }
 
-// forWrite is behind, at an upstream that is the right one.
+// toUpstreamForWrite is like toUpstream, but first checks that the upstream has not lost its disk.
 func (p proxied) forWrite(ctx context.Context, at target) (target, error) {
 	if err := p.verify(ctx); err != nil {
 		return at, err
@@ -54,7 +55,7 @@ func (p proxied) forWrite(ctx context.Context, at target) (target, error) {
 	return p.behind(ctx, at)
 }
 
-// delete deletes a file. check may be nil.
+// delete deletes a file. check is the precondition, and may be nil.
 func (p proxied) delete(ctx context.Context, at target, check func(*upstream.File) error) error {
 	there, err := p.forWrite(ctx, at)
 	if err != nil {
@@ -63,12 +64,12 @@ func (p proxied) delete(ctx context.Context, at target, check func(*upstream.Fil
 	if err := p.vault.Delete(ctx, there.path+"/", there.name, check); err != nil {
 		return failed(err)
 	}
-	p.note(context.WithoutCancel(ctx), at, false) // a server on a bucket drops a folder with its last file
+	p.note(context.WithoutCancel(ctx), at, false) // a server backed by a bucket drops a folder with its last file
 	p.store.dropRevision(context.WithoutCancel(ctx), at)
 	return nil
 }
 
-// forward proxies a request. It returns an error if the transfer breaks off; w knows whether a part was sent.
+// forward proxies a request. It returns an error if the transfer is interrupted, and w then knows whether a part was sent.
 func (p proxied) forward(w http.ResponseWriter, r *http.Request, at target) (err error) {
 	defer func() {
 		if cause := recover(); cause == http.ErrAbortHandler {
@@ -87,7 +88,8 @@ func (p proxied) forward(w http.ResponseWriter, r *http.Request, at target) (err
 	return checked.err
 }
 
-// checkedAbsence passes a 404 or 410 on only if verify succeeds. Forward sends no body with those.
+// checkedAbsence is a ResponseWriter that passes a 404 or 410 on only if verify succeeds. Forward sends no body with these
+// statuses.
 type checkedAbsence struct {
 	http.ResponseWriter
 	verify func() error
@@ -103,8 +105,8 @@ func (c *checkedAbsence) WriteHeader(status int) {
 	}
 }
 
-// read forwards a request for a file, or for a listing in a format of the upstream, such as Turtle. It answers
-// other requests for a listing in the gate's own format.
+// read forwards a request for a file, or for a listing in one of the upstream's formats, such as Turtle. It answers other
+// requests for a listing in the gate's own format.
 func (p proxied) read(w http.ResponseWriter, r *http.Request, at target) error {
 	accept := r.Header.Get("Accept")
 	acceptsJSON := accept == "" || accept == "*/*" || strings.HasPrefix(accept, wire.TypeJSON)
@@ -175,13 +177,14 @@ func (p proxied) write(w http.ResponseWriter, r *http.Request, at target, body *
 	return nil
 }
 
-// conditions returns the check of a write's preconditions, which not every upstream obeys. It is nil without any.
+// conditions returns a function that checks a write's HTTP preconditions, or nil if it has none. The gate checks them
+// itself, because some upstreams ignore them.
 func conditions(h http.Header) func(*upstream.File) error {
 	if h.Get("If-Match")+h.Get("If-None-Match")+h.Get("If-Unmodified-Since") == "" {
 		return nil
 	}
 	h = h.Clone()
-	for i, tags := range h["If-Match"] { // Apache calls an ETag weak for a second after the write
+	for i, tags := range h["If-Match"] { // Apache marks an ETag as weak for a second after the write
 		h["If-Match"][i] = strings.ReplaceAll(tags, `W/"`, `"`)
 	}
 	return func(old *upstream.File) error {
@@ -193,6 +196,7 @@ func conditions(h http.Header) func(*upstream.File) error {
 	}
 }
 
+// put uploads a file to the upstream, and records its revision.
 func (p proxied) put(ctx context.Context, at target, body *upload,
 	check func(*upstream.File) error) (_ upstream.File, created bool, _ error) {
 	there, err := p.forWrite(ctx, at)
@@ -209,13 +213,14 @@ func (p proxied) put(ctx context.Context, at target, body *upload,
 	return f, created, failed(err)
 }
 
-// awaited lifts the deadline of the answer when the upload is whole. The upstream may get it only then.
+// deadlineLifter is an upload that removes the response's write deadline at the end of the body. A spooled upload is sent to
+// the upstream only then, which can take long.
 type awaited struct{ *upload }
 
 func (a awaited) Read(b []byte) (int, error) {
 	n, err := a.upload.Read(b)
 	if err == io.EOF {
-		_ = a.connection.SetWriteDeadline(time.Time{}) // not every server has deadlines
+		_ = a.connection.SetWriteDeadline(time.Time{}) // not every server supports deadlines
 	}
 	return n, err
 }
@@ -256,7 +261,7 @@ func (p proxied) clear(ctx context.Context, path string) error {
 
 func (p proxied) isEmpty(ctx context.Context, at place) (bool, error) {
 	items, err := p.listAll(ctx, target{holder: at.Holder, path: at.Path})
-	if errors.Is(err, errors.ErrUnsupported) { // an upstream without listings may have files there
+	if errors.Is(err, errors.ErrUnsupported) { // an upstream that cannot list may still have files there
 		return false, nil
 	}
 	return len(items) == 0, err

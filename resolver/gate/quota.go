@@ -12,12 +12,14 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// This file has a customer's profile, and enforces the quota on places, files and bytes.
+
 // Profile is what a provider has set for one customer. The gate shows Label and Plan only to the provider.
 type Profile struct {
-	Label string `json:"label,omitzero"` // such as her name or her number
-	Plan  string `json:"plan,omitzero"`  // the name of what she pays for
+	Label string `json:"label,omitzero"` // such as the customer's name or number
+	Plan  string `json:"plan,omitzero"`  // the name of the customer's price plan
 
-	// Her own Limits.Bytes and Limits.Files. 0 stands for the gate's.
+	// These override Limits.Bytes and Limits.Files for this customer. 0 means the gate's limit.
 	QuotaBytes int64 `json:"quotaBytes,omitzero"`
 	QuotaFiles int64 `json:"quotaFiles,omitzero"`
 }
@@ -34,15 +36,16 @@ func (p Profile) check() error {
 	return nil
 }
 
-// customerRow stands apart from the account, so that an earlier release leaves it alone.
+// customerRow has what the gate stores about a customer for the provider. It is separate from the account, so that an
+// earlier release, which rewrites accounts, does not drop its fields.
 type customerRow struct {
 	Profile Profile
-	Since   int64 // when she became a customer, in microseconds; 0 if that was under an earlier release
+	Since   int64 // when the customer joined, in microseconds; 0 if that was under an earlier release
 
-	Away [][2]int64 `cbor:",omitempty"` // when she left and came back, oldest first; the last may end in 0
+	Away [][2]int64 `cbor:",omitempty"` // absences as [from, to], oldest first; to is 0 while the customer is away
 }
 
-// failClosed leaves her the gate's quota.
+// failClosed gives the customer the gate's default quota.
 func (c *customerRow) failClosed() { *c = customerRow{} }
 
 func (t *rows) customer(passport registry.ID) (c customerRow) {
@@ -64,8 +67,8 @@ func (t *rows) quota(l Limits, holder registry.ID, now time.Time) quota {
 	return quota{l, holder, now}
 }
 
-// admit checks that an account has quota for growth. If only deleted data is in the way, the refusal says when that
-// has gone, also in RetryAfter.
+// admit checks that an account may grow by growth. Live data must stay within the limit, and live data plus trash within
+// twice the limit. If only the trash is in the way, the error and its RetryAfter say when it will have been purged.
 func (q quota) admit(t *rows, a account, growth usage) error {
 	var over usage
 	limits := []struct {
@@ -101,7 +104,7 @@ func (q quota) admit(t *rows, a account, growth usage) error {
 
 func (u usage) positive() bool { return max(u.Places, u.Files, u.Bytes) > 0 }
 
-// freedAt returns the minute from which Sweep has purged this much of a holder's trash.
+// freedAt returns the minute by which Sweep will have purged the amount over from a holder's trash.
 func (t *rows) freedAt(holder registry.ID, over usage, now time.Time) time.Time {
 	last := t.rollbacks().holdsSince()
 	prefix := deletedOf + string(holder) + "/"
@@ -127,7 +130,8 @@ func (t *rows) freedAt(holder registry.ID, over usage, now time.Time) time.Time 
 	return purge.UTC().Truncate(time.Minute).Add(3 * time.Minute) // Sweep pauses for a minute between its rounds
 }
 
-// count adds change to the usage of a place and to its holder's live usage. It adds held to her total usage.
+// addPlaceUsage adds change to the usage of a place and to its holder's live usage, and stores both. It adds held to the
+// holder's total usage, which includes the trash.
 func (t *rows) count(p place, change, held usage) {
 	a := t.account(p.Holder)
 	p.Usage.add(1, change)

@@ -10,7 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// receiptLog signs the receipts of grants, and keeps a list of them for each holder and each grantee.
+// receiptLog signs receipts, and keeps a list of them for each holder and each grantee. The receipts of one grant form a
+// hash chain with consecutive numbers.
 type receiptLog struct {
 	store    store
 	provider *provider
@@ -37,7 +38,7 @@ func (rl *receiptLog) add(t *rows, name grant.Name, row *grantRow, c grant.Recei
 	row.Seq++
 	row.Prev = receipt.Name
 	t.put(grants+string(name), row)
-	if row.Content.Iss != "" { // or else the holder was erased
+	if row.Content.Iss != "" { // otherwise the holder was erased
 		t.listReceipt(row.Content.Iss, text, now)
 	}
 	if !row.Content.Open() {
@@ -53,7 +54,7 @@ func (rl *receiptLog) add(t *rows, name grant.Name, row *grantRow, c grant.Recei
 	return text, nil
 }
 
-// noteRestore adds the receipt "restored", if the store was restored since the grant's last receipt.
+// addRestoredReceipt adds a receipt with the event "restored", if the store was restored since the grant's last receipt.
 func (rl *receiptLog) noteRestore(t *rows, name grant.Name, row *grantRow) error {
 	restored := rl.guard.state.Load().restored
 	if row.Restored >= restored {
@@ -63,13 +64,13 @@ func (rl *receiptLog) noteRestore(t *rows, name grant.Name, row *grantRow) error
 	if row.Seq == 0 {
 		return nil
 	}
-	// Holder and grantee may have receipts that the store has lost. No number may be used twice.
+	// Holder and grantee may have receipts that the store has lost. Skip far ahead, so that no number is used twice.
 	row.Seq = max(row.Seq, uint64(restored)*1000)
 	_, err := rl.add(t, name, row, grant.ReceiptContent{Event: grant.EventRestored})
 	return err
 }
 
-// next completes c as the next receipt of a grant.
+// next fills in the fields that make c the next receipt of a grant.
 func (rl *receiptLog) next(name grant.Name, row *grantRow, c grant.ReceiptContent, now time.Time) grant.ReceiptContent {
 	c.V = 1
 	c.Iss = rl.provider.id
@@ -80,7 +81,7 @@ func (rl *receiptLog) next(name grant.Name, row *grantRow, c grant.ReceiptConten
 	return c
 }
 
-// listReceipt appends to a party's list, under that party's lock.
+// listReceipt appends a receipt to a party's list. The caller holds that party's lock.
 func (t *rows) listReceipt(id registry.ID, receipt string, now time.Time) {
 	list := receiptsOf + string(id)
 	t.put(list+"/"+t.nextCursor(list, now), receipt)
@@ -88,9 +89,9 @@ func (t *rows) listReceipt(id registry.ID, receipt string, now time.Time) {
 
 // receiptQuery selects a page of a party's receipts.
 type receiptQuery struct {
-	after     string // oldest first, from after this cursor
-	backwards bool   // newest first instead,
-	before    int64  // from before this time in microseconds
+	after     string // when listing forwards: the cursor to start after
+	backwards bool   // list newest first
+	before    int64  // when listing backwards: the time to start before, in microseconds
 	limit     int
 }
 
@@ -107,12 +108,13 @@ func (rl *receiptLog) list(ctx context.Context, id registry.ID, q receiptQuery) 
 	return some, err
 }
 
-// afterAllTimes is the greatest result of timeKey.
+// afterAllTimes is the greatest possible result of timeKey.
 const afterAllTimes = "ffffffffffffff"
 
-// receiptsBefore returns at most n receipts of a party whose time in microseconds is less than end, newest first.
-// Stores scan only forwards. So it reads one span of time after the other, backwards, and fits the spans to the
-// density of the receipts. The work grows with n and with the logarithm of the gaps, and not with the list.
+// receiptsBefore returns at most n receipts of a party from before the time end, in microseconds, newest first.
+//
+// Stores can only scan forwards. So it scans one time window after another, going back in time, and adapts the window's size
+// to the density of receipts. Its cost grows with n and with the logarithm of the gaps, not with the length of the list.
 func (t *rows) receiptsBefore(id registry.ID, end int64, n int) (found []entry[string]) {
 	prefix := receiptsOf + string(id) + "/"
 	var last int64
@@ -125,7 +127,7 @@ func (t *rows) receiptsBefore(id registry.ID, end int64, n int) (found []entry[s
 	for span := time.Second.Microseconds(); end > first && len(found) < n && t.err == nil; {
 		start := max(end-span, first)
 		some := scanBelow[string](t, prefix, timeKey(time.UnixMicro(start-1)), timeKey(time.UnixMicro(end)), 2*n+1)
-		if len(some) > 2*n { // the newest ones of the span may be missing; a span of 1 has at most one receipt
+		if len(some) > 2*n { // the scan may have missed the window's newest receipts; a window of 1 has at most one
 			span = max(1, (end-start)/4)
 			continue
 		}

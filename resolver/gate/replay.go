@@ -12,19 +12,23 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// replay applies the acts of journals to a store. An act changes only what is older than itself, so journals can be
-// replayed in any order, and more than once. A replay changes only rows, and so never touches an upstream.
+// replay applies journal entries to a store that may have lost them. An entry changes only state that is older than the
+// entry, so journals can be replayed in any order, and more than once. A replay changes only rows, and never contacts an
+// upstream.
+//
+// Endings of grants are applied at once. Other entries name their subjects by aliases (hashes), so they are collected in a
+// batch, and flush then scans the store for the subjects.
 type replay struct {
 	store store
 	trash *trash
 
 	batch         map[string][]act // by subject
-	size          int
-	erases        bool // an act has erased a customer
-	endings, rest int  // the acts that have changed something
+	size          int              // the number of entries in batch
+	erases        bool             // an entry erases a customer
+	endings, rest int              // the number of entries that have changed something
 }
 
-// replayBatch bounds the memory of a replay. Each batch reads all places once, to find those with its aliases.
+// replayBatch limits the memory of a replay. Each batch scans all places once, to match their aliases.
 const replayBatch = 100_000
 
 func newReplay(s store, now func() time.Time) *replay {
@@ -56,6 +60,7 @@ func (r *replay) run(ctx context.Context, lines io.Reader) error {
 	return cmp.Or(flushErr, err)
 }
 
+// flush applies the batch to accounts, invitations and places, and empties it.
 func (r *replay) flush(ctx context.Context) error {
 	if r.size == 0 {
 		return nil
@@ -111,6 +116,7 @@ func (r *replay) placeAndFiles(ctx context.Context, p place) error {
 	return r.files(ctx, p, byName)
 }
 
+// block applies a customer's newest block or unblock, unless the account has a newer one.
 func (r *replay) block(ctx context.Context, passport registry.ID, last act) error {
 	return r.store.update(ctx, passport, func(t *rows) error {
 		if a := t.account(passport); a.BlockAct < last.counter {
@@ -124,7 +130,7 @@ func (r *replay) block(ctx context.Context, passport registry.ID, last act) erro
 	})
 }
 
-// erase erases a customer again. It leaves an erase that is under way to Sweep, which also deletes at an upstream.
+// erase repeats the erase of a customer. It leaves an erase that is in progress to Sweep, which also deletes at an upstream.
 func (r *replay) erase(ctx context.Context, passport registry.ID) error {
 	if !r.erases {
 		return nil
@@ -132,7 +138,7 @@ func (r *replay) erase(ctx context.Context, passport registry.ID) error {
 	var erased bool
 	err := r.store.view(ctx, func(t *rows) error {
 		if acts := r.batch[t.customer(passport).alias(passport)]; acts != nil {
-			// A gate of an earlier release sets no Since when she joins again.
+			// A gate of an earlier release sets no Since when a customer joins again, so check the places' times too.
 			joined := slices.ContainsFunc(t.placesOf(passport), func(p place) bool { return p.Created > acts[0].counter/1e6 })
 			erased = !t.account(passport).Erasing && (t.customer(passport).Since != 0 || !joined)
 		}
@@ -169,6 +175,7 @@ func (r *replay) cancel(ctx context.Context) error {
 	return nil
 }
 
+// place applies a place's newest delete or undelete, unless the place has a newer one.
 func (r *replay) place(ctx context.Context, p place, last act) error {
 	return r.store.update(ctx, p.Holder, func(t *rows) error {
 		var now place
@@ -193,7 +200,8 @@ func (r *replay) place(ctx context.Context, p place, last act) error {
 	})
 }
 
-// purgePlace removes a place for good, with its deleted files. The place goes last, so that another replay finishes the work.
+// purgePlace permanently removes a place, with its files in the trash. It removes the place last, so that the next replay
+// can finish an interrupted purge.
 func (r *replay) purgePlace(ctx context.Context, p place, purge act) error {
 	r.rest++
 	prefix := deletedOf + string(p.Holder) + "/"
@@ -240,10 +248,11 @@ func (r *replay) purgePlaceBatch(ctx context.Context, p place, purge act) (done 
 	return done, err
 }
 
-// files replays the acts on the files of a place. byName has them by the alias of the file's name.
+// files applies the entries for the files of a place. byName has them by the alias of the file's name.
 func (r *replay) files(ctx context.Context, p place, byName map[string][]act) error {
 	subject := p.alias()
 	prefix := deletedOf + string(p.Holder) + "/"
+	// Find the names behind the aliases, among the live files and in the trash.
 	found := map[string][]string{} // by name: the keys of its versions in the trash
 	err := each(ctx, r.store, files+p.Path+"/", func(name string, _ anyValue) error {
 		if byName[alias(subject, name)] != nil {
@@ -276,7 +285,8 @@ func (r *replay) files(ctx context.Context, p place, byName map[string][]act) er
 	return nil
 }
 
-// file replays the acts on one name, which come newest first. versions are its keys in the trash.
+// file applies the entries for one file name, which are sorted newest first. versions are the keys of its versions in the
+// trash.
 func (r *replay) file(t *rows, at target, versions []string, acts []act) {
 	if r.remove(t, at, versions, acts) {
 		r.rest++
@@ -292,7 +302,7 @@ func (r *replay) file(t *rows, at target, versions []string, acts []act) {
 	}
 }
 
-// remove drops the versions that an act has removed or purged.
+// remove drops the versions of a file that an entry has removed or purged.
 func (r *replay) remove(t *rows, at target, versions []string, acts []act) (changed bool) {
 	gone := func(f file) bool {
 		return slices.ContainsFunc(acts, func(a act) bool {

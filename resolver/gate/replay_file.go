@@ -5,27 +5,32 @@ import (
 	"slices"
 )
 
-// history has the versions of one name while deletes and undeletes are replayed. The result must not depend on the order
-// of the journals, so the rows keep all that it rests on:
+// fileHistory decides which version of a file is live, when deletes and undeletes are replayed from a journal into a store
+// that may have lost some versions. The result must not depend on the order of the journals, so all of its inputs are kept
+// in the rows.
 //
-//   - An act on a version that the store has changes only that version, and only if it is the latest such act.
-//   - Of the versions, the one that was last stored, deleted or brought back is the current one.
-//   - The current version stands in for newer ones that the store has lost. If the latest act on those is a delete, it
-//     goes into the trash, and an undelete of a lost version brings it back.
+// The rules are:
+//
+//   - An entry for a version that the store has changes only that version, and only if it is that version's newest entry.
+//   - The version that was most recently stored, deleted or undeleted is the current one.
+//   - The current version substitutes for newer versions that the store has lost. If the newest entry for those is a
+//     delete, the current version goes into the trash. An undelete of a lost version brings it back.
 type history struct {
-	versions []*pastVersion
+	versions []*pastVersion // the live version, if there is one, comes first
 	lost     lostActs
 }
 
 type pastVersion struct {
-	key     string // in the trash; empty for the live version
+	key     string // the key in the trash; empty for the live version
 	row     deleted
-	wanted  bool // she has not deleted this version itself
-	changed bool
+	wanted  bool // the holder has not deleted this very version
+	changed bool // the row must be written back
 }
 
+// counter returns the account's counter at the version's last store, delete or undelete.
 func (v *pastVersion) counter() int64 { return max(v.row.File.stored(), v.row.File.Act) }
 
+// readHistory reads the live file at a target, and its versions in the trash under keys.
 func readHistory(t *rows, at target, keys []string) *history {
 	h := new(history)
 	if live := t.file(at); live != nil {
@@ -44,10 +49,11 @@ func readHistory(t *rows, at target, keys []string) *history {
 	return h
 }
 
+// apply applies one delete or undelete, in memory.
 func (h *history) apply(a act) {
 	i := slices.IndexFunc(h.versions, func(v *pastVersion) bool { return v.row.File.Blob == a.version })
 	switch {
-	case i < 0 && a.kind == actDelete:
+	case i < 0 && a.kind == actDelete: // a version that the store has lost
 		h.lost.Delete = max(h.lost.Delete, a.counter)
 	case i < 0:
 		h.lost.Undelete = max(h.lost.Undelete, a.counter)
@@ -59,8 +65,8 @@ func (h *history) apply(a act) {
 	}
 }
 
-// current returns the current version. The live one stays current unless a replayed act says otherwise, because earlier
-// releases kept no counters.
+// current returns the current version. The live version stays current unless a replayed entry says otherwise, because
+// earlier releases kept no counters.
 func (h *history) current() *pastVersion {
 	latest := slices.MaxFunc(h.versions, func(a, b *pastVersion) int { return cmp.Compare(a.counter(), b.counter()) })
 	if !latest.changed && h.versions[0].key == "" {
@@ -69,7 +75,7 @@ func (h *history) current() *pastVersion {
 	return latest
 }
 
-// store writes the versions back, and reports whether the name now has another file, or none.
+// store writes the versions back, and reports whether that has changed which version is live.
 func (h *history) store(t *rows, at target, tr *trash) (changed bool) {
 	if len(h.versions) == 0 {
 		return false
@@ -91,11 +97,11 @@ func (h *history) store(t *rows, at target, tr *trash) (changed bool) {
 	}
 	live := current.wanted && h.lost.Delete <= max(current.counter(), h.lost.Undelete)
 	switch {
-	case live && current.key != "" && t.checkFolders(at) == nil:
+	case live && current.key != "" && t.checkFolders(at) == nil: // bring the current version back from the trash
 		t.delete(current.key)
 		tr.swap(t, at, &current.row.File, usage{}, 0)
 		return true
-	case !live && h.versions[0].key == "":
+	case !live && h.versions[0].key == "": // move the live version to the trash
 		key := tr.swap(t, at, nil, usage{}, 0)
 		d := deleted{}
 		if current.key == "" && current.wanted && t.get(key, &d) {

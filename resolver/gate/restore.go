@@ -19,17 +19,19 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// Restored says what Restore has done.
+// This file restores a backup (backup.go) into an empty store, and replays the journals on top of it.
+
+// Restored is the result of a restore or a migration.
 type Restored struct {
 	Provider registry.ID `json:"provider"`
 	Time     time.Time   `json:"time"`    // of the backup
 	Files    bool        `json:"files"`   // whether the backup had the content of files
-	Revoked  int         `json:"revoked"` // grants that had ended since the backup
+	Revoked  int         `json:"revoked"` // grants that the journals have ended since the backup
 
-	// Replayed is the number of other acts since the backup: deletions, removals and blocks, and those that undo one.
+	// Replayed is the number of other journal entries that were applied: deletions, removals, blocks, and their reversals.
 	Replayed int `json:"replayed"`
 
-	// Paused is the number of grants that wait for their holders, because a journal was missing.
+	// Paused is the number of grants that are paused until their holders confirm them, because a journal was missing.
 	Paused int `json:"paused"`
 
 	// Damaged is the number of files that were damaged or missing when the backup was made.
@@ -39,28 +41,31 @@ type Restored struct {
 	Customers int `json:"customers"`
 }
 
-// Restore fills empty rows from a backup. No gate may use them meanwhile. blobs may be nil if the backup has no
-// files. revocations are the journals of all gates that ran since the backup. If the backup names a journal that
-// is not among them, all grants are paused until their holders confirm them. The frequencies of grants count anew:
-// accesses since the backup are forgotten.
+// Restore fills an empty store from a backup. No gate may use the store meanwhile. blobs may be nil if the backup has no
+// files. revocations are the journals of all gates that ran since the backup. If the backup names a journal that is not
+// among them, all grants are paused until their holders confirm them. Accesses since the backup are forgotten, so they no
+// longer count against a grant's frequency.
 //
-// After a failure no gate starts on the rows, and Restore can be repeated.
+// After a failure no gate starts on the store, and Restore can be repeated.
 func Restore(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs,
 	revocations ...io.Reader) (Restored, error) {
 	r := &restore{store: newStore(to), blobs: blobs, in: frames.NewReader(backup)}
 	return r.run(ctx, revocations)
 }
 
-// Migrate is Restore for a single gate that changes its stores. That gate has been read-only since before the backup, so
-// holders are not told of lost writes. The gate must start on the new stores with the same journal, which has what was
-// revoked meanwhile. Migrate refuses a backup that was not made read-only, or that knows of another journal.
-// If the gate has taken writes since the backup, New refuses the new store. MigrateJournal finds that out first.
+// Migrate is like Restore, for a single gate that moves to other stores. The gate must have been read-only since before the
+// backup, so holders are not told of lost writes. It must start on the new stores with the same journal, which has the
+// revocations made meanwhile.
+//
+// Migrate rejects a backup that was not made read-only, or that refers to another journal. If the gate has accepted writes
+// since the backup, New rejects the new store. MigrateJournal detects that before it restores.
 func Migrate(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, journal io.Reader) (Restored, error) {
 	r := &restore{store: newStore(to), blobs: blobs, in: frames.NewReader(backup), migrating: true}
 	return r.run(ctx, []io.Reader{journal})
 }
 
-// MigrateJournal is Migrate with the path of the journal. It also refuses a backup that is older than the gate's last write.
+// MigrateJournal is like Migrate, but takes the journal's path. It also rejects a backup that is older than the gate's last
+// write.
 func MigrateJournal(ctx context.Context, backup io.Reader, to storage.Rows, blobs storage.Blobs, path string) (Restored, error) {
 	journal, err := os.Open(path)
 	if err != nil {
@@ -110,6 +115,7 @@ func (r *restore) run(ctx context.Context, revocations []io.Reader) (Restored, e
 	return r.done, nil
 }
 
+// restore is the state of one running restore or migration.
 type restore struct {
 	store  store
 	blobs  storage.Blobs
@@ -117,16 +123,16 @@ type restore struct {
 	format int // of the backup
 
 	migrating bool
-	written   int64 // the last write of the gate that migrates, if that is known
-	migrated  int64 // the last write that its backup has
+	written   int64 // the last write of the migrating gate, if known
+	migrated  int64 // the last write that its backup contains
 
 	in *frames.Reader
 
-	damaged string        // the blob of the last mark
-	changes []func(*rows) // not yet written
+	damaged string        // the blob in the last damage mark that was read
+	changes []func(*rows) // the batch that is not yet written
 }
 
-// change adds a change to the batch, and writes the batch when it is full. nil writes it now.
+// change adds a change to the batch, and writes the batch if it is full.
 func (r *restore) change(ctx context.Context, c func(*rows)) error {
 	r.changes = append(r.changes, c)
 	if len(r.changes) < 10*page {
@@ -146,7 +152,7 @@ func (r *restore) flush(ctx context.Context) error {
 	})
 }
 
-// begin reads the header, and empties the rows that a failed restore has left.
+// begin validates the backup's header and the target store, and deletes the rows that a failed restore has left.
 func (r *restore) begin(ctx context.Context) error {
 	if !r.in.Begins(backupMagic) {
 		return errors.New("this is not the backup of a gate")
@@ -189,7 +195,7 @@ func (r *restore) begin(ctx context.Context) error {
 	})
 }
 
-// mark writes the gate's row. No gate starts on the store while that row says restoring.
+// writeGateRow writes the gate's row, and flushes the batch. No gate starts on the store while that row says restoring.
 func (r *restore) mark(ctx context.Context, restoring bool) error {
 	own := gateRow{Format: r.format, Provider: r.done.Provider, Restored: time.Now().Unix(), Restoring: restoring,
 		Migrated: r.migrated}
@@ -197,6 +203,7 @@ func (r *restore) mark(ctx context.Context, restoring bool) error {
 	return r.flush(ctx)
 }
 
+// copy writes the backup's rows and blobs to the stores.
 func (r *restore) copy(ctx context.Context) error {
 	for {
 		if err := r.in.Next(); err != nil {
@@ -232,7 +239,7 @@ func (r *restore) copyFrame(ctx context.Context) error {
 	return frames.ErrDamaged
 }
 
-// copyRow restores one row. It counts customers, and notes if the row marks a blob as damaged.
+// copyRow restores one row. It counts customers and damage marks.
 func (r *restore) copyRow(ctx context.Context, key string, value []byte) error {
 	if a := (account{}); strings.HasPrefix(key, accounts) && (decodeRow(key, value, &a) != nil || a.Customer) {
 		r.done.Customers++
@@ -244,19 +251,20 @@ func (r *restore) copyRow(ctx context.Context, key string, value []byte) error {
 	return r.change(ctx, func(t *rows) { t.put(key, anyValue(value)) })
 }
 
-// blobFrames has the content of one blob, beginning with the frame that was read last.
+// blobFrames reads the content of one blob from the backup, beginning with the current frame.
 type blobFrames struct {
 	*restore
 	name  string
 	ended bool
-	kept  bool // the backup's copy is damaged, and the store has one of its own, which may have been mended
+	kept  bool // the backup's copy is damaged, and the store has its own copy, which may have been repaired
 }
 
 type readerFunc func([]byte) (int, error)
 
 func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
-// reader returns the content. It fails at the end if the blob is to be kept, which makes the store drop the upload.
+// reader returns the blob's content. If the store's own copy is to be kept, the reader fails at its end, which makes the
+// store discard the upload.
 func (b *blobFrames) reader(ctx context.Context) io.Reader {
 	return readerFunc(func(p []byte) (int, error) {
 		if len(b.in.Value) == 0 && !b.ended {
@@ -284,7 +292,7 @@ func (b *blobFrames) reader(ctx context.Context) io.Reader {
 	})
 }
 
-// nextPart reads the blob's next frame, and the mark that may stand before it.
+// nextPart reads the blob's next frame, and the damage mark that may precede it.
 func (b *blobFrames) nextPart(ctx context.Context) error {
 	err := b.in.Next()
 	if err == nil && b.in.Kind == frameRow && strings.HasPrefix(b.in.Key, marks) {
@@ -300,7 +308,7 @@ func (b *blobFrames) nextPart(ctx context.Context) error {
 	return nil
 }
 
-// replay repeats the acts since the backup, and notes that all else since then is lost.
+// replay applies the journals, and records that all other writes since the backup are lost. ids are the journals' ids.
 func (r *restore) replay(ctx context.Context, ids []string, inputs []io.Reader) error {
 	all := newReplay(r.store, time.Now)
 	for _, lines := range inputs {
@@ -327,7 +335,8 @@ func (r *restore) replay(ctx context.Context, ids []string, inputs []io.Reader) 
 // now returns the time of the restore, which is never before the backup.
 func (r *restore) now() int64 { return max(time.Now().Unix(), r.done.Time.Unix()) }
 
-// pauseUnless pauses all live grants and holds purges back, unless ids has every journal that was in use at the backup.
+// pauseIfJournalMissing pauses all live grants and puts purges on hold, unless ids has every journal that was in use at the
+// time of the backup.
 func (r *restore) pauseUnless(ctx context.Context, ids []string) error {
 	complete := len(ids) > 0
 	err := each(ctx, r.store, journals, func(id string, noted int64) error {
@@ -351,7 +360,7 @@ func (r *restore) pauseUnless(ctx context.Context, ids []string) error {
 	})
 	return each(ctx, r.store, grants, func(key string, value anyValue) error {
 		var row grantRow
-		if strings.Contains(key, "/") { // the accesses of a grant
+		if strings.Contains(key, "/") { // a row of a grant's accesses
 			return nil
 		}
 		if decodeRow(grants+key, value, &row) != nil || !row.counts() { // a damaged row counts as revoked

@@ -12,21 +12,24 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// retention removes old grants with their receipts. A reader takes a chain without its beginning for a fault of the
-// provider, and a list without the whole chain for none. So a chain goes whole, from its end.
+// retention removes old grants with their receipts: those of erased customers, and those that expired more than
+// Config.KeepGrants ago.
+//
+// A grant's receipts form a chain. Clients treat a chain that lacks its beginning as the provider's fault, but accept one
+// that is missing entirely. So a chain is always deleted completely, starting from its newest receipt.
 type retention struct {
 	store store
 	now   func() time.Time
 	keep  time.Duration // Config.KeepGrants
-	next  atomic.Int64  // the time of the next pass
+	next  atomic.Int64  // the Unix time of the next pass
 }
 
-// retentionBatch bounds the grants of one round. A round reads the lists of all their holders and grantees once.
+// retentionBatch limits the grants of one round. A round scans the receipt lists of all their holders and grantees once.
 const retentionBatch = 20_000
 
 var errBatchFull = errors.New("the clean-up of old grants has reached its batch limit")
 
-// daily makes a pass if the last one is a day ago.
+// daily removes all old grants, if the last pass was at least a day ago.
 func (rt *retention) daily(ctx context.Context) error {
 	now := rt.now()
 	if now.Unix() < rt.next.Load() {
@@ -56,6 +59,7 @@ type oldGrant struct {
 	expires         int64
 }
 
+// findOld returns the grants to remove. If there may be more, it returns a full batch and errBatchFull.
 func (rt *retention) findOld(ctx context.Context, now time.Time) (map[grant.Name]oldGrant, error) {
 	old := map[grant.Name]oldGrant{}
 	add := func(name string, c *grant.Content) error {
@@ -65,6 +69,7 @@ func (rt *retention) findOld(ctx context.Context, now time.Time) (map[grant.Name
 		}
 		return nil
 	}
+	// Grants of erased customers.
 	err := eachReadable(ctx, rt.store, stripped, func(name string, until int64) error {
 		var row grantRow
 		if until >= now.Unix() {
@@ -95,8 +100,9 @@ func (rt *retention) findOld(ctx context.Context, now time.Time) (map[grant.Name
 	return old, err
 }
 
-// drop first unlists the grants, since a wallet expects all receipts of a listed one. Their rows go last, so that the next
-// pass finishes an interrupted one.
+// drop removes grants in three steps. It first takes them off their holders' lists, because a wallet expects all receipts of
+// a listed grant. Then it deletes the receipts. It deletes the grants' rows last, so that the next pass can finish an
+// interrupted one.
 func (rt *retention) drop(ctx context.Context, old map[grant.Name]oldGrant, now time.Time) error {
 	var unlisted []string
 	parties := map[registry.ID]bool{}
@@ -146,12 +152,14 @@ func (rt *retention) dropReceipts(ctx context.Context, id registry.ID, old map[g
 	return rt.store.deleteAll(ctx, keys)
 }
 
+// drop deletes a grant's rows. It keeps the state of a grant until a day after its expiry, or the grant could be deposited
+// again.
 func (g oldGrant) drop(t *rows, name string, now time.Time) {
 	if c := (changeRow{}); t.get(changes+name, &c) {
 		t.delete(changesOf + string(g.grantee) + "/" + c.Cursor)
 		t.delete(changes + name)
 	}
-	if until := time.Unix(g.expires, 0).Add(day); now.Before(until) { // without its row, it could be deposited again
+	if until := time.Unix(g.expires, 0).Add(day); now.Before(until) {
 		t.put(stripped+name, until.Unix())
 		return
 	}
@@ -161,7 +169,7 @@ func (g oldGrant) drop(t *rows, name string, now time.Time) {
 	}
 }
 
-// deleteAll deletes rows in this order, a page in each update.
+// deleteAll deletes rows in the order of keys, pageSize in each transaction.
 func (s store) deleteAll(ctx context.Context, keys []string) error {
 	for some := range slices.Chunk(keys, page) {
 		err := s.update(ctx, stripped, func(t *rows) error {

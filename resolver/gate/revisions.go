@@ -11,8 +11,11 @@ import (
 	"github.com/dcann/dcann/resolver/gate/upstream"
 )
 
-// revisionRow is the gate's last write of a file at an upstream. A missing or stale row only makes her wallet keep an old
-// version needlessly, so no failure in this file fails a request.
+// This file numbers the versions of a file that the gate writes to an upstream (registry/FORMAT.md, "Files"). The numbers
+// tell a wallet that a version supersedes one that it has. A missing or stale revision only makes the wallet keep an old
+// version needlessly, so no failure here fails a request.
+
+// revisionRow describes the gate's last write of a file at an upstream.
 type revisionRow struct {
 	Revision  vault.Revision
 	Validator string // see validatorOf
@@ -20,8 +23,9 @@ type revisionRow struct {
 
 func revisionKey(at target) string { return revisions + at.path + " " + alias(at.path, at.name) }
 
-// validatorOf changes when anybody writes the file, and when the store is restored or rolled back: the lost writes may have
-// used the next numbers of the series. It is empty if the upstream says too little.
+// validatorOf returns a hash that identifies the state of an upstream's file. It changes when anybody writes the file. It
+// also changes when the store is restored or rolled back, because the lost writes may have used the series' next numbers. It
+// is empty if the upstream gives neither an ETag nor a modification time.
 func (t *rows) validatorOf(f upstream.File) string {
 	if f.ETag == "" && f.Modified.IsZero() {
 		return ""
@@ -30,11 +34,12 @@ func (t *rows) validatorOf(f upstream.File) string {
 	var past anyValue
 	t.get(keyGate, &own)
 	t.get(keyRollbacks, &past)
-	tag := strings.TrimPrefix(f.ETag, "W/") // Apache calls an ETag weak for a second after the write
+	tag := strings.TrimPrefix(f.ETag, "W/") // Apache marks an ETag as weak for a second after the write
 	return alias(own.id(), string(past), tag, strconv.FormatInt(f.Size, 10), strconv.FormatInt(f.Modified.Unix(), 10))
 }
 
-// noteRevision records a write. It begins a new series unless the replaced file was the gate's last write.
+// recordRevision records a write. It continues the series if the replaced file was the gate's last write, and otherwise
+// begins a new one.
 func (s store) noteRevision(ctx context.Context, at target, replaced, written upstream.File, sum []byte) {
 	_ = s.update(ctx, at.holder, func(t *rows) error {
 		if _, live := t.placeOf(at.holder, at.path); !live || t.account(at.holder).Erasing {
@@ -55,6 +60,7 @@ func (s store) dropRevision(ctx context.Context, at target) {
 	_ = s.update(ctx, at.holder, func(t *rows) error { t.delete(revisionKey(at)); return nil })
 }
 
+// showRevision sets the revision header of a response, if the file has a revision.
 func (s store) showRevision(ctx context.Context, at target, h http.Header) {
 	var last revisionRow
 	if found, _ := s.read(ctx, revisionKey(at), &last); found {

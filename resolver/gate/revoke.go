@@ -11,7 +11,9 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// revoke ends a grant at the request of its holder or its grantee, and returns the receipt. With replace, how must
+// This file ends grants: by revocation, by replacement with a successor, and by expiry.
+
+// revoke ends a grant at the request of its holder or its grantee, and returns the receipt. If replace is set, ending must
 // name a successor.
 func (gs *grantSet) revoke(ctx context.Context, who *client, how ending, replace bool) (receipt string, _ error) {
 	var row grantRow
@@ -29,7 +31,7 @@ func (gs *grantSet) revoke(ctx context.Context, who *client, how ending, replace
 	return gs.endFor(context.WithoutCancel(ctx), who.id, how)
 }
 
-// checkSuccessor checks a successor as far as this gate can. The grantee checks a successor at another vault.
+// checkSuccessor validates the grant that replaces old. A successor at another vault is left for the grantee to check.
 func (gs *grantSet) checkSuccessor(ctx context.Context, who *client, how ending, old *grantRow) error {
 	if !who.holder {
 		return grant.Errorf(vault.WrongScope, "only the holder can name a grant that replaces this one")
@@ -54,13 +56,13 @@ func (gs *grantSet) checkSuccessor(ctx context.Context, who *client, how ending,
 	return nil
 }
 
-// end ends a grant for good, and returns its last receipt. A repeated call returns the same receipt, unless that
-// was signed with a key that has ended.
+// end permanently ends a grant, and returns its last receipt. A repeated call returns the same receipt, unless that was
+// signed with a key that is no longer valid.
 func (gs *grantSet) end(ctx context.Context, how ending) (receipt string, _ error) {
 	return gs.endFor(ctx, "", how)
 }
 
-// endFor is end at the request of actor. A grantee that gives a grant up gets no notice.
+// endFor is like end, at the request of actor. A grantee that gives up a grant gets no notice of that.
 func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, how ending) (receipt string, _ error) {
 	var row grantRow
 	var signed grantTexts
@@ -83,7 +85,7 @@ func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, how ending) (
 			return signed.Ended, nil
 		}
 	}
-	void := signed.Ended
+	void := signed.Ended // empty, or the receipt to sign again
 	live := !row.ended()
 	err = gs.store.update(ctx, row.Content.Iss, func(t *rows) (err error) {
 		t.get(texts+key, &signed)
@@ -102,6 +104,7 @@ func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, how ending) (
 		t.put(texts+key, signed)
 		return err
 	})
+	// A revocation must take effect even if the store fails, so fall back to the journal alone.
 	if err != nil && live && gs.guard.hold(how) {
 		gs.log.Error("the store failed to save a revocation; it is in the journal, and is enforced at this gate", "error", err)
 		reason := vault.Unavailable
@@ -114,15 +117,16 @@ func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, how ending) (
 	return signed.Ended, err
 }
 
-// void reports whether the provider's record no longer vouches for a receipt, while it does for the gate's key.
+// needsResigning reports whether a receipt no longer verifies against the provider's record, while the gate's current key
+// does.
 func (gs *grantSet) void(ctx context.Context, receipt string) bool {
 	p, unproved := gs.provider.record(ctx)
 	r, err := grant.ParseReceipt(receipt)
 	return unproved == nil && (err != nil || r.Verify(p.Record) != nil)
 }
 
-// mendEndings signs the endings in a holder's list again, if another key signed them and they are void. After a
-// failure the rest stay as they are, until she lists them again.
+// resignEndings replaces the final receipts in a holder's list that were signed with a key that is no longer valid. It stops
+// at the first failure, and the holder's next listing tries again.
 func (gs *grantSet) mendEndings(ctx context.Context, list []vault.Held) {
 	for i, held := range list {
 		if held.Receipt == "" {
@@ -139,7 +143,7 @@ func (gs *grantSet) mendEndings(ctx context.Context, list []vault.Held) {
 	}
 }
 
-// revokeAll revokes every live grant of a holder that covers the place at a path. An empty path stands for any grant.
+// revokeAll revokes every live grant of a holder that covers the place at path. An empty path matches every grant.
 func (gs *grantSet) revokeAll(ctx context.Context, holder registry.ID, path string) error {
 	return each(ctx, gs.store, grantsOf+string(holder)+"/", func(name string, _ anyValue) error {
 		var row grantRow

@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// router passes each request to its handler, and turns the handler's error into a refusal.
+// router passes each request to its handler, applies the rate limit, and turns a handler's error into an error response.
 type router struct {
 	provider *provider
 	handlers *handlers
@@ -23,7 +23,7 @@ type router struct {
 	meter    *meter
 	readOnly readOnly
 	clients  limit.Clients
-	requests *limit.Rates // of each address
+	requests *limit.Rates // per client address
 	now      func() time.Time
 	log      *slog.Logger
 	onAnswer func(route string, status int, reason grant.Reason, took time.Duration) // may be nil
@@ -64,6 +64,7 @@ func (rt *router) report(c *call, reason grant.Reason, began time.Time) {
 	}
 }
 
+// route makes the checks that apply to all routes, and calls the handler for the request's path.
 func (rt *router) route(c *call) error {
 	rt.clients.WarnOfProxy(c.r, rt.log)
 	if c.r.Method == http.MethodOptions {
@@ -81,7 +82,7 @@ func (rt *router) route(c *call) error {
 	}
 	route, below := strings.CutPrefix(c.r.URL.Path, c.self.Base)
 	name, isGrant := strings.CutPrefix(route, vault.PathGrants+"/")
-	if below && isGrant && c.r.Method == http.MethodDelete { // no limit refuses a revocation
+	if below && isGrant && c.r.Method == http.MethodDelete { // a revocation is exempt from the rate limit and read-only mode
 		return c.take("grants", func(c *call) error { return rt.handlers.deleteGrant(c, name) }, http.MethodDelete)
 	}
 	if wait := rt.requests.Take(c.from, 1, rt.now()); wait > 0 {
@@ -106,7 +107,7 @@ func (rt *router) route(c *call) error {
 		return c.take("holder", rt.handlers.listHolder, http.MethodGet)
 	case route == vault.PathGrants:
 		return c.take("grants", rt.handlers.deposit, http.MethodPost)
-	case isGrant:
+	case isGrant: // not a DELETE, so this only reports the allowed method
 		return c.take("grants", nil, http.MethodDelete)
 	case route == vault.PathReceipts:
 		return c.take("receipts", rt.handlers.listReceipts, http.MethodGet)
@@ -129,7 +130,8 @@ func (rt *router) route(c *call) error {
 	return grant.Errorf(vault.NotFound, "the gate has no such route")
 }
 
-// take passes the call to the handler of a route, if it has one of the methods.
+// dispatch calls handle if the request has one of the methods, and otherwise returns a 405 error. route is the name for
+// metrics.
 func (c *call) take(route string, handle func(*call) error, methods ...string) error {
 	c.route = route
 	if slices.Contains(methods, c.r.Method) {
@@ -140,15 +142,16 @@ func (c *call) take(route string, handle func(*call) error, methods ...string) e
 	return grant.Errorf(vault.WrongMethod, "this route does not allow that method: use %s", allowed)
 }
 
+// preflight answers a CORS preflight request.
 func (c *call) preflight() error {
 	h := c.w.Header()
 	h.Set("Access-Control-Allow-Methods", "GET, HEAD, PUT, POST, DELETE")
-	h.Set("Access-Control-Allow-Headers", "Authorization, *") // the star does not cover Authorization
+	h.Set("Access-Control-Allow-Headers", "Authorization, *") // the wildcard does not cover Authorization
 	h.Set("Access-Control-Max-Age", "86400")
 	return c.empty(http.StatusNoContent)
 }
 
-// refusalOf returns what a client may know of an error. It logs the gate's own failures.
+// clientError converts an error into what the client may know of it. It logs the gate's own failures.
 func (rt *router) refusalOf(c *call, err error) *grant.Error {
 	if e, ok := errors.AsType[*grant.Error](err); ok {
 		return e

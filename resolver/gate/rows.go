@@ -14,19 +14,22 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// The versions of the rows and of their backups. A store begins with formatFirst, and a journal keeps that.
+// This file is the schema of the gate's store: the keys, the types of the rows, and simple queries.
+
+// The format versions of the store and its backups. A new store has formatFirst, and a journal always has.
 const (
 	formatFirst  = 1
-	formatShapes = 2 // grants may have shapes, since and the action subscribe, and places a folder: see storeFormat
+	formatShapes = 2 // grants may have shapes, since and subscribe, and places a mapped folder: see storeFormat
 )
 
-// The keys of all rows. Values are CBOR maps with the names of the fields, so renaming a field needs a new
-// format. Times are seconds since 1970. In keys, timeKey formats them.
+// The keys of all rows. A comment gives the rest of the key, and after the colon the value. Values are CBOR maps keyed by
+// field name, so renaming a field needs a new format. Times in values are Unix seconds, and in keys timeKey. "name" is a
+// grant's name, and "path" a place's path.
 const (
 	keyGate      = "!gate"      // gateRow; sorts first
 	keyIdentity  = "!identity"  // identity
 	keyLoss      = "!loss"      // the latest Config.AcceptLoss
-	keyMonth     = "!month"     // the last month whose usage was begun
+	keyMonth     = "!month"     // the last month for which meter.beginMonth ran
 	keyScrub     = "!scrub"     // scrubRow
 	keyRollbacks = "!rollbacks" // rollbacks
 	keyStopped   = "!stopped"   // map[id of a journal]cleanStop
@@ -34,9 +37,9 @@ const (
 	accounts        = "a/"  // + identifier: account
 	subscribers     = "b/"  // + path + " " + name
 	changesOf       = "c/"  // + company + "/" + time: vault.Change; + company + "~": the last such time
-	due             = "d/"  // + time + "/" + kind + "/" + subject: work for Sweep
+	due             = "d/"  // + time + "/" + kind + "/" + subject: a job for Sweep
 	uncounted       = "e/"  // + path + " " + name: the number of changes that wait for the grant's check
-	files           = "f/"  // + path + "/" + name: file
+	files           = "f/"  // + path + "/" + file name: file
 	grants          = "g/"  // + name: grantRow; + name + "/" + path: grant.Accesses
 	placesOf        = "h/"  // + passport + "/" + path: the place's id
 	invitations     = "i/"  // + hash of the code: when it expires
@@ -50,34 +53,35 @@ const (
 	usageOf         = "q/"  // + passport + "/" + month: Usage
 	receiptsOf      = "r/"  // + identifier + "/" + time: the receipt; + identifier + "~": the last such time
 	disclosures     = "s/"  // + path + " " + digest: its text
-	deletedOf       = "t/"  // + passport + "/" + id: deleted
-	assertions      = "u/"  // + hash of client and jti: until when it could be used
-	journals        = "v/"  // + id of a journal: when its gate last compared it with the store
-	reached         = "w/"  // + id of a journal: the byte up to which the store has it; + id + "/" + slot: a stamp
-	marks           = "x/"  // + the key of a file or a deleted file: mark
-	stripped        = "y/"  // + name of an erased customer's grant: when retention next looks at it
-	folderOf        = "z/"  // + path: the place's folder, if that cannot be a path
+	deletedOf       = "t/"  // + passport + "/" + id: trashItem
+	assertions      = "u/"  // + hash of client and jti: when the used assertion expires
+	journals        = "v/"  // + id of a journal: the time of its gate's last heartbeat
+	reached         = "w/"  // + id of a journal: the offset up to which the store has it; + id + "/" + slot: a stamp
+	marks           = "x/"  // + the key of a live or deleted file: damageMark
+	stripped        = "y/"  // + name of an erased customer's grant: when retention next checks it
+	folderOf        = "z/"  // + path: the place's folder at the upstream, if that is not a valid path
 	folders         = "zf/" // + such a folder: the path
-	revisions       = "zr/" // + path + " " + hash of the name: revisionRow
+	revisions       = "zr/" // + path + " " + hash of the file name: revisionRow
 	folderSeen      = "zs/" // + path: when the gate saw that the upstream has the place's folder
 )
 
-// scrubRow is the position of the scrub in the background. Sibling gates share it.
+// scrubRow is the position of the background scrub. All gates of the provider share it.
 type scrubRow struct {
 	After    string `cbor:",omitempty"` // the key of the last row that this pass has checked
-	Finished int64  // the last pass
+	Finished int64  // the end of the last pass
 }
 
+// gateRow describes the store as a whole.
 type gateRow struct {
 	Format    int
 	Provider  registry.ID
-	Secret    []byte
-	Restored  int64
-	Restoring bool
-	Migrated  int64 `cbor:",omitempty"` // if Migrate has filled the store: the last write that it has, as in seenFile.written
+	Secret    []byte // the HMAC key of tokens
+	Restored  int64  // the time of the last restore or rollback
+	Restoring bool   // a restore has begun and not finished
+	Migrated  int64  `cbor:",omitempty"` // if Migrate filled the store: the last write that it has, as in markerFile.lastWrite
 }
 
-// id names the store. A restore renews it.
+// id identifies the store. A restore gives it a new one.
 func (r gateRow) id() string { return alias(string(r.Secret)) }
 
 // unused reports whether neither a gate nor a restore has written to the store.
@@ -91,27 +95,27 @@ func checkFormat(what string, found, newest int) error {
 	return nil
 }
 
-// account is what the gate keeps of a passport or a grantee.
+// account is what the gate stores about a passport or a grantee.
 type account struct {
-	// The record as any gate last proved it.
+	// The keys and the sequence number of the record as any gate last proved it, and the time of that proof.
 	Keys   []registry.Key `cbor:",omitempty"`
 	Seq    uint64
 	Proved int64
 
 	Customer, Blocked bool  `cbor:",omitempty"`
-	Removed           bool  `cbor:",omitempty"` // the provider has removed her last place
+	Removed           bool  `cbor:",omitempty"` // the provider has removed the customer's last place
 	Erasing           bool  `cbor:",omitempty"`
-	Live, Held        usage // Held includes what was deleted and can be brought back
+	Live, Held        usage // Held is Live plus the trash
 	Grants            int64 // live or paused
-	Day, Deposits     int64 // the day of the last deposit, counted from 1970, and the deposits on that day
+	Day, Deposits     int64 // the day of the last deposit, counted from 1970, and the number of deposits on that day
 
-	Counter  int64 `cbor:",omitempty"` // orders its acts and the versions of its files
+	Counter  int64 `cbor:",omitempty"` // orders the account's journal entries and file versions
 	BlockAct int64 `cbor:",omitempty"` // the counter of the last block or unblock
 }
 
 func (account) validUnchecked([]byte) bool { return true }
 
-// failClosed blocks the customer until the provider unblocks her. Her keys are proved anew.
+// failClosed blocks the customer until the provider unblocks them. The keys are fetched from the registry again.
 func (a *account) failClosed() {
 	a.Blocked = true
 	a.Customer = true
@@ -123,25 +127,28 @@ func (a *account) failClosed() {
 var errBlocked = grant.Errorf(vault.Blocked,
 	"the provider has blocked this passport: its holder can still read and delete their data, and revoke their grants")
 
+// usage is an amount of what the quota limits.
 type usage struct {
 	_                    struct{} `cbor:",toarray"`
 	Places, Files, Bytes int64
 }
 
+// add adds o to u if sign is 1, and subtracts it if sign is -1.
 func (u *usage) add(sign int64, o usage) {
 	u.Places += sign * o.Places
 	u.Files += sign * o.Files
 	u.Bytes += sign * o.Bytes
 }
 
+// place is the folder of one strand of a holder.
 type place struct {
 	Holder   registry.ID
 	ID, Path string
 	Strands  []disclosed `cbor:",omitempty"` // oldest first
-	Usage    usage       // itself and its files
+	Usage    usage       // the place itself and its files
 	Created  int64
-	Used     bool   `cbor:",omitempty"` // it was ready once, the provider has mapped it, or another move has filled it
-	Deleted  string `cbor:",omitempty"` // the id under which it can be brought back
+	Used     bool   `cbor:",omitempty"` // it was ready once, the provider mapped it, or another move filled it; see dropUnused
+	Deleted  string `cbor:",omitempty"` // its id in the trash, if it is deleted
 	Act      int64  `cbor:",omitempty"` // the counter of its last delete or undelete
 
 	// The state of a move, as in vault.Place.
@@ -151,7 +158,7 @@ type place struct {
 
 func (p place) belongsTo(holder registry.ID) bool { return p.Holder == holder && p.Deleted == "" }
 
-// inRecord returns the place's disclosure whose strand is in the record, or nil.
+// inRecord returns the place's disclosed strand that the record contains, or nil.
 func (p *place) inRecord(record *registry.Record) *disclosed {
 	for i := range p.Strands {
 		if p.Strands[i].In(record) {
@@ -171,11 +178,13 @@ func (p *place) strands() []grant.Strand {
 
 var errNotYours = grant.Errorf(grant.NotYours, "this vault has no folder at that path for your passport")
 
+// disclosedStrand is one version of a place's strand, as its holder has disclosed it to the gate.
 type disclosed struct {
 	grant.Strand
-	Missing int64 `cbor:",omitempty"` // since when the record is known to lack it
+	Missing int64 `cbor:",omitempty"` // the time since which the holder's record is known to lack it
 }
 
+// file is one version of a file. Its content is in the blob store.
 type file struct {
 	Blob     string
 	Size     int64
@@ -184,43 +193,45 @@ type file struct {
 	Given    *int64 `cbor:",omitempty"` // the time that the holder gave it; for listings
 	SHA256   []byte `cbor:",omitempty"` // a file of an earlier release has none until the scrub has read it
 
-	Counter int64 `cbor:",omitempty"` // of the account, when this version was stored
+	Counter int64 `cbor:",omitempty"` // the account's counter when this version was stored
 	Act     int64 `cbor:",omitempty"` // the counter of its last delete or undelete
 
-	Lost *lostActs `cbor:",omitempty"` // set by a replay, if this version stands in for newer ones
+	Lost *lostActs `cbor:",omitempty"` // set by a replay, if this version substitutes for newer ones: see fileHistory
 }
 
-// lostActs has the counters of the latest acts on versions of a name that the store lacks.
+// lostCounters has the counters of the newest journal entries for versions of a file that the store has lost.
 type lostActs struct{ Delete, Undelete int64 }
 
-// failClosed leaves a file whose content is missing.
+// failClosed leaves a file that reads as damaged, with its content missing.
 func (f *file) failClosed() { *f = file{} }
 
-// deleted is a file or a place that can be brought back.
+// trashItem is a deleted file or place that its holder can still undelete.
 type deleted struct {
 	Place, Path, Name string // Name is empty for a place
 	File              file
 	Time              int64
-	Instead           bool `cbor:",omitempty"` // a replay has deleted it in place of a newer version that the store has lost
+	Instead           bool `cbor:",omitempty"` // a replay deleted it instead of a newer version that the store has lost
 }
 
-// grantRow is the state of a grant. Content is empty if only a journal knew of the grant. See also stripGrant.
+// grantRow is the state of a grant. Content is empty if the grant is known only from a journal. See also stripGrant.
 type grantRow struct {
 	Content  grant.Content
 	Deposit  grant.Deposit
-	Seq      uint64     // of the next receipt
-	Prev     grant.Name // the last receipt
+	Seq      uint64     // the number of the next receipt
+	Prev     grant.Name // the hash of the last receipt
 	Appended usage
-	Restored int64 `cbor:",omitempty"` // the last restore that its receipts know of
+	Restored int64 `cbor:",omitempty"` // the time of the last restore that its receipts have reported
 }
 
-// storedGrant is a grantRow in the store. A grant with shapes has its actions in Shaped, and none in Content. A gate of
-// an earlier release that was left running on a raised store then allows nothing under it, instead of all files.
+// storedGrant is the encoding of a grantRow. A grant with shapes has its actions in Shaped, and none in Content. So a gate
+// of an earlier release, which ignores shapes, allows nothing under the grant instead of all files. That matters if such a
+// gate was left running when the store's format was raised.
 type storedGrant struct {
 	plainGrantRow
 	Shaped []grant.Action `cbor:",omitempty"`
 }
 
+// plainGrantRow is grantRow without its CBOR methods.
 type plainGrantRow grantRow
 
 func (r grantRow) MarshalCBOR() ([]byte, error) {
@@ -242,7 +253,8 @@ func (r *grantRow) UnmarshalCBOR(value []byte) error {
 	return err
 }
 
-// validUnchecked demands the member Stopped. With a flipped bit in that name, an ended grant would decode as a live one.
+// validUnchecked requires the member Stopped. With a flipped bit in that member's name, an ended grant would decode as a
+// live one.
 func (grantRow) validUnchecked(value []byte) bool {
 	var probe struct{ Deposit struct{ Stopped *string } }
 	return decodeRow("", value, &probe) == nil && probe.Deposit.Stopped != nil
@@ -250,24 +262,25 @@ func (grantRow) validUnchecked(value []byte) bool {
 
 func (r *grantRow) failClosed() { *r = grantRow{Deposit: grant.Deposit{Stopped: grant.Revoked}} }
 
-// counts reports whether the grant is among the live ones of its holder's account.
+// isLive reports whether the grant counts against its holder's quota. A paused grant does.
 func (r *grantRow) counts() bool { return r.Deposit.Stopped == "" || r.Deposit.Stopped == grant.Paused }
 
 func (r *grantRow) ended() bool {
 	return r.Deposit.Stopped == grant.Revoked || r.Deposit.Stopped == grant.Replaced
 }
 
-// grantTexts has the signed texts that requests for data do not need.
+// grantTexts has the signed grant, its first receipt and its last one. They are a separate row, because data requests do not
+// need them.
 type grantTexts struct{ Grant, Granted, Ended string }
 
-// identity is what the provider's record says of this gate.
+// identity is what the provider's record says about this gate.
 type identity struct {
 	Issuer, Base string // Base is the issuer's path
 	Key          jws.Multikey
 	KeyID        string
 }
 
-// timeKey returns a text that sorts as the time does.
+// timeKey formats a time so that the strings sort in time order.
 func timeKey(t time.Time) string { return fmt.Sprintf("%014x", t.UnixMicro()) }
 
 // randomName returns 26 random characters of a-z and 2-7.
@@ -288,7 +301,7 @@ func (t *rows) placeOf(holder registry.ID, path string) (p place, ok bool) {
 	return p, ok
 }
 
-// placesOf returns all places of a passport, deleted ones too.
+// placesOf returns all places of a passport, including deleted ones.
 func (t *rows) placesOf(holder registry.ID) (all []place) {
 	for _, e := range scan[anyValue](t, placesOf+string(holder)+"/", "", 1<<30) {
 		if p := (place{}); t.get(places+e.key, &p) {
@@ -298,8 +311,8 @@ func (t *rows) placesOf(holder registry.ID) (all []place) {
 	return all
 }
 
-// allPlaces merges the disclosures of all the holder's places into one place without a path. A grant for links
-// alone is valid while her record has one of those strands.
+// allPlaces merges the disclosed strands of all the holder's places into one place without a path. A grant for links alone
+// is valid while the holder's record has one of these strands.
 func (t *rows) allPlaces(holder registry.ID) (all place) {
 	for _, p := range t.placesOf(holder) {
 		if p.belongsTo(holder) {
