@@ -39,6 +39,7 @@ func (h *handlers) metadata(c *call) error {
 	if strings.TrimSuffix(c.r.URL.Path, "/")+"/" != vault.WellKnown+self.Base {
 		return grant.Errorf(vault.NotFound, "this is not the vault's URL: use %s", self.Issuer)
 	}
+
 	features := h.features
 	if offered, _ := h.format.offersShapes(c.r.Context()); offered { // an error hides the features, but no deposit works then anyway
 		features = append(slices.Clip(features), vault.FeatureShapes, vault.FeatureSubscribe)
@@ -47,6 +48,7 @@ func (h *handlers) metadata(c *call) error {
 	if h.config.Upstream != nil {
 		space = 0
 	}
+
 	return c.json(http.StatusOK, vault.Metadata{
 		Issuer: self.Issuer, TokenEndpoint: self.Issuer + vault.PathToken, Provider: h.provider.id,
 		GrantTypes: []string{"client_credentials"}, AuthMethods: []string{"private_key_jwt"},
@@ -64,6 +66,7 @@ func (h *handlers) place(c *call, id string) error {
 	if c.r.Method == http.MethodDelete {
 		return h.deletePlace(c, id)
 	}
+
 	if _, err := h.tokens.open(c.caller().authorization); err != nil { // reject a bad token before reading the body
 		return err
 	}
@@ -75,6 +78,7 @@ func (h *handlers) place(c *call, id string) error {
 	if err := jws.DecodeJSON(body, &asked); err != nil {
 		return err
 	}
+
 	if err := checkMove(asked); err != nil {
 		return err
 	}
@@ -94,6 +98,7 @@ func (h *handlers) moveStep(c *call, id string, asked vault.PlaceRequest) error 
 	if err != nil {
 		return err
 	}
+
 	p, err := h.places.moves.step(c.r.Context(), who.party, id, asked)
 	if err != nil {
 		return err
@@ -107,10 +112,12 @@ func (h *handlers) newPlace(c *call, id string, asked vault.PlaceRequest) error 
 	if err != nil {
 		return err
 	}
+
 	p, created, err := h.places.create(c.r.Context(), who.party, id, asked)
 	if err != nil {
 		return err
 	}
+
 	if created {
 		return c.json(http.StatusCreated, p)
 	}
@@ -127,10 +134,12 @@ func (h *handlers) disclose(c *call, id, text string) error {
 		return grant.Errorf(grant.NotYours, "the strand in this request names the provider %s: expected %s, "+
 			"the provider of this vault", d.Strand.Provider, h.provider.id)
 	}
+
 	who, err := h.tokens.client(c.r.Context(), c.caller(), newProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
+
 	p, err := h.places.disclose(c.r.Context(), who.party, id, d, text)
 	if err != nil {
 		return err
@@ -143,11 +152,13 @@ func (h *handlers) deletePlace(c *call, id string) error {
 	if err != nil {
 		return err
 	}
+
 	path := c.r.URL.Query().Get("path")
 	if !registry.ValidPath(path) {
 		return grant.Errorf(vault.Invalid, "the query parameter 'path' is missing or invalid: "+
 			"expected the path of the strand's folder to delete")
 	}
+
 	if err := h.places.delete(c.r.Context(), who.id, id, path); err != nil {
 		return err
 	}
@@ -160,10 +171,12 @@ func (h *handlers) listHolder(c *call) error {
 	if err != nil {
 		return err
 	}
+
 	after, err := cursorOf(c.r)
 	if err != nil {
 		return err
 	}
+
 	all, err := h.places.holdings(c.r.Context(), who.party, after)
 	if err != nil {
 		return err
@@ -177,6 +190,7 @@ func (h *handlers) deposit(c *call) error {
 	if err != nil {
 		return err
 	}
+
 	body, err := c.body("application/jwt", grant.MaxText+2)
 	if err != nil {
 		return err
@@ -185,10 +199,12 @@ func (h *handlers) deposit(c *call) error {
 	if err != nil {
 		return err
 	}
+
 	receipt, known, err := h.grants.deposit(c.r.Context(), c.from, who.party, given)
 	if err != nil {
 		return err
 	}
+
 	answer := vault.Receipted{Name: string(given.Name), Receipt: receipt}
 	if known {
 		return c.json(http.StatusOK, answer)
@@ -202,12 +218,14 @@ func (h *handlers) deleteGrant(c *call, text string) error {
 	if err != nil {
 		return err
 	}
+
 	name, err := grant.ParseName(text)
 	if err != nil {
 		return err
 	}
 	q := c.r.URL.Query()
 	how := ending{Grant: name, Provider: registry.ID(q.Get("provider")), Successor: grant.Name(q.Get("successor"))}
+
 	receipt, err := h.grants.revoke(c.r.Context(), who, how, q.Has("provider") || q.Has("successor"))
 	if err != nil {
 		return err
@@ -221,6 +239,7 @@ func (h *handlers) listReceipts(c *call) error {
 	if err != nil {
 		return err
 	}
+
 	q, err := parseReceiptQuery(c.r)
 	if err != nil {
 		return err
@@ -230,6 +249,7 @@ func (h *handlers) listReceipts(c *call) error {
 	if err != nil {
 		return err
 	}
+
 	var lines []byte
 	for _, e := range some {
 		line, err := encode(vault.ReceiptLine{Cursor: e.key, Receipt: e.value})
@@ -267,10 +287,12 @@ func (h *handlers) listNews(c *call) error {
 	if err != nil {
 		return err
 	}
+
 	after, err := parseNewsCursor(c.r.URL.Query().Get("after"))
 	if err != nil {
 		return err
 	}
+
 	news, err := h.news.list(c.r.Context(), who.id, after)
 	if err != nil {
 		return err
@@ -284,10 +306,12 @@ func (h *handlers) listDeleted(c *call) error {
 	if err != nil {
 		return err
 	}
+
 	after, err := cursorOf(c.r)
 	if err != nil {
 		return err
 	}
+
 	l, err := h.trash.list(c.r.Context(), who.id, after)
 	if err != nil {
 		return err

@@ -28,6 +28,7 @@ type storeHealth struct {
 func (h *storeHealth) check(ctx context.Context, c Config, now time.Time) []string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if now.Sub(h.at).Abs() >= checkEvery {
 		h.at = now
 		h.warnings = slices.Concat(
@@ -45,6 +46,7 @@ func checkStore(ctx context.Context, store any, log *slog.Logger, failed string)
 	if !ok {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
 	warnings, err := checker.Check(ctx)

@@ -107,6 +107,7 @@ func (is *invitationSet) add(ctx context.Context, valid time.Duration, profile P
 	if err := profile.check(); err != nil {
 		return "", Invitation{}, err
 	}
+
 	code = randomName()
 	now := is.now()
 	hash := hashOfCode(code)
@@ -124,6 +125,7 @@ func (is *invitationSet) list(ctx context.Context) (list []Invitation, _ error) 
 	for hash, row := range all {
 		list = append(list, row.shown(hash, is.now()))
 	}
+
 	order := func(i Invitation) string { return fmt.Sprint(i.Created.Format(time.DateTime), i.ID) }
 	slices.SortFunc(list, func(a, b Invitation) int { return strings.Compare(order(a), order(b)) })
 	return list, err
@@ -135,6 +137,7 @@ func (is *invitationSet) cancel(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
+
 	for hash, row := range all {
 		if !strings.EqualFold(row.shown(hash, is.now()).ID, strings.TrimSpace(id)) {
 			continue
@@ -163,6 +166,7 @@ func (is *invitationSet) admit(t *rows, passport registry.ID, a account, code st
 	if a.Customer && !a.Removed {
 		return nil
 	}
+
 	var until int64
 	hash := hashOfCode(code)
 	now := is.now()
@@ -170,6 +174,7 @@ func (is *invitationSet) admit(t *rows, passport registry.ID, a account, code st
 		t.lock(registry.ID(invitations + hash))
 		t.get(invitations+hash, &until)
 	}
+
 	switch {
 	case now.Unix() < until: // the code is valid
 	case !is.required:
@@ -181,12 +186,14 @@ func (is *invitationSet) admit(t *rows, passport registry.ID, a account, code st
 	default:
 		return grant.Errorf(vault.InvitationNeeded, "the invitation is mistyped, used or expired: ask the provider for a new one")
 	}
+
 	row := invitationRow{Until: until}
 	t.get(invitationNotes+hash, &row)
 	row.By = passport
 	row.Redeemed = now.Unix()
 	t.delete(invitations + hash)
 	t.put(invitationNotes+hash, row)
+
 	c := t.customer(passport)
 	c.Profile = row.Profile
 	t.put(customerOf+string(passport), c)

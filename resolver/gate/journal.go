@@ -44,11 +44,13 @@ func openJournal(path string, log *slog.Logger) (*journal, error) {
 	if path == "" {
 		return &journal{id: "none"}, nil
 	}
+
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		if err := durable.Create(path, fmt.Appendf(nil, journalHeader, formatFirst, randomName()), 0o600); err != nil {
 			return nil, fmt.Errorf("cannot create the revocation journal: %w", err)
 		}
 	}
+
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_APPEND, 0)
 	if err != nil {
 		return nil, fmt.Errorf("cannot open the revocation journal: %w", owner.Explain(path, err))
@@ -57,6 +59,7 @@ func openJournal(path string, log *slog.Logger) (*journal, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("%s: %w", path, err), f.Close())
 	}
+
 	// The lock is on a separate file, because on Windows a lock would keep others from reading the journal.
 	lock := flock.New(path+".lock", flock.SetFlag(owner.LockFlags))
 	if locked, err := lock.TryLock(); err != nil {
@@ -66,6 +69,7 @@ func openJournal(path string, log *slog.Logger) (*journal, error) {
 			"or name another file in the setting 'revocations'",
 			path), f.Close())
 	}
+
 	owner.Give(path)
 	owner.Give(lock.Path())
 	return &journal{file: f, lock: lock, id: id, writing: make(chan struct{}, 64)}, nil
@@ -85,10 +89,12 @@ func (j *journal) append(acts ...string) (err error) {
 	if j.file == nil {
 		return nil
 	}
+
 	var lines []byte
 	for _, text := range acts {
 		lines = fmt.Appendf(lines, "\n%s %s ;\n", text, checksum(text))
 	}
+
 	defer func() { j.failing.Store(err != nil) }()
 	done := make(chan error, 1)
 	late := time.After(appendTime)
@@ -102,6 +108,7 @@ func (j *journal) append(acts ...string) (err error) {
 	case <-late:
 		return errSlowJournal
 	}
+
 	select {
 	case err := <-done:
 		return err

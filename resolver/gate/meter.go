@@ -51,10 +51,12 @@ func (m *meter) add(holder registry.ID, sent, received int64) {
 func (m *meter) save(ctx context.Context) error {
 	m.saving.Lock()
 	defer m.saving.Unlock()
+
 	m.mu.Lock()
 	counts := m.unsaved
 	m.unsaved = map[registry.ID]traffic{}
 	m.mu.Unlock()
+
 	month := m.now().UTC().Format(monthLayout)
 	holders := slices.Collect(maps.Keys(counts))
 	for len(holders) > 0 {
@@ -108,12 +110,14 @@ func (m *meter) beginMonth(ctx context.Context) error {
 	if _, err := m.store.read(ctx, keyMonth, &begun); err != nil || begun >= month {
 		return err
 	}
+
 	err := each(ctx, m.store, accounts, func(id string, a account) error {
 		if a.Held.Bytes > 0 {
 			m.add(registry.ID(id), 0, 0)
 		}
 		return nil
 	})
+
 	saveErr := m.save(ctx)
 	if err := errors.Join(err, saveErr); err != nil {
 		return err

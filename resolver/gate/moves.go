@@ -40,6 +40,7 @@ func checkMove(r vault.PlaceRequest) error {
 			steps++
 		}
 	}
+
 	switch {
 	case steps > 1:
 		return grant.Errorf(vault.Invalid, "the request may set only one of the fields 'disclosure', 'from', 'to', "+
@@ -75,10 +76,12 @@ func (ms *moveSet) asked(t *rows, p *place, r vault.PlaceRequest) error {
 		if hadOtherSource || hasOwnFiles {
 			p.Used = true
 		}
+
 		p.From = &r.From
 		p.To = nil
 		p.Arrived = false
 	}
+
 	p.Frozen = false
 	t.put(places+p.Path, p)
 	return nil
@@ -93,6 +96,7 @@ func (ms *moveSet) checkRoom(t *rows, p place, room vault.Room) error {
 	if ms.upstream {
 		return nil
 	}
+
 	growth := usage{Files: room.Files - p.Usage.Files, Bytes: room.Bytes - p.Usage.Bytes}
 	err := t.quota(ms.limits, p.Holder, ms.now()).admit(t, t.account(p.Holder), growth)
 	if refusal, ok := errors.AsType[*grant.Error](err); ok {
@@ -111,6 +115,7 @@ func (ms *moveSet) step(ctx context.Context, holder *party, id string, r vault.P
 		if !ok || p.ID != id {
 			return errNotYours
 		}
+
 		switch {
 		case r.Arrived:
 			p.Arrived = p.From != nil
@@ -140,6 +145,7 @@ func (p *place) shown(holder grant.Party) vault.Place {
 	} else if p.inRecord(holder.Record) != nil {
 		state = vault.Ready
 	}
+
 	shown := vault.Place{ID: p.ID, Path: p.Path, State: state, Arrived: p.Arrived, Frozen: p.Frozen, Used: p.Used}
 	if p.From != nil {
 		shown.From = *p.From

@@ -50,6 +50,7 @@ func (nf *newsFeed) count(ctx context.Context, key string) error {
 	if undecided || vault.Temporary(refusal) {
 		return nil
 	}
+
 	var row grantRow
 	if _, err := nf.store.read(ctx, grants+name, &row); err != nil {
 		return err
@@ -59,6 +60,7 @@ func (nf *newsFeed) count(ctx context.Context, key string) error {
 		if !t.get(uncounted+key, &n) {
 			return nil
 		}
+
 		t.delete(uncounted + key)
 		if refusal == nil && nf.access.recheck(t, a) == nil {
 			nf.raise(t, a.name, row.Content.Grantee.ID, n)
@@ -75,6 +77,7 @@ func (nf *newsFeed) raise(t *rows, name grant.Name, grantee registry.ID, n int64
 	if t.get(changes+string(name), &row) {
 		t.delete(list + "/" + row.Cursor)
 	}
+
 	row = changeRow{Count: row.Count + n, Cursor: t.nextCursor(list, nf.now())}
 	t.put(changes+string(name), row)
 	t.put(list+"/"+row.Cursor, vault.Change{Grant: name, Count: row.Count})
@@ -116,6 +119,7 @@ func (nf *newsFeed) list(ctx context.Context, grantee registry.ID, after newsCur
 		if n.Reset {
 			at = newsCursor{}
 		}
+
 		for _, e := range scan[string](t, receipts+"/", at.receipt, page) {
 			n.Receipts = append(n.Receipts, vault.ReceiptLine{Cursor: e.key, Receipt: e.value})
 			at.receipt = e.key
@@ -123,14 +127,17 @@ func (nf *newsFeed) list(ctx context.Context, grantee registry.ID, after newsCur
 				n.Origins = append(n.Origins, origin)
 			}
 		}
+
 		for _, e := range scan[vault.Change](t, changed+"/", at.change, page) {
 			n.Changed = append(n.Changed, e.value)
 			at.change = e.key
 		}
+
 		n.Next = at.receipt + "." + at.change + "." + restored
 		n.More = len(n.Receipts) == page || len(n.Changed) == page
 		return nil
 	}
+
 	err := nf.guard.believe(ctx, func() error { return nf.store.view(ctx, read) })
 	return n, err
 }
@@ -146,6 +153,7 @@ func (t *rows) originOf(receipt string) (_ vault.Origin, ok bool) {
 	if err != nil || r.Event != grant.EventRevoked || !t.get(grants+string(r.Grant), &row) {
 		return vault.Origin{}, false
 	}
+
 	for range maxRenewals {
 		c := row.Content
 		if c.Iss == "" || c.Replaces == "" { // the holder was erased, or the chain began at this vault

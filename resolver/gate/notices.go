@@ -63,6 +63,7 @@ func (n *notifier) deliver(ctx context.Context, company string, news <-chan stru
 			until = n.now().Add(day)
 		default:
 		}
+
 		asked, err := n.send(ctx, registry.ID(company))
 		if err == nil {
 			sleep(ctx, noticeGap)
@@ -72,6 +73,7 @@ func (n *notifier) deliver(ctx context.Context, company string, news <-chan stru
 			n.log.Info("a company has not accepted any notification for a day", "company", company, "error", err)
 			return
 		}
+
 		// Always wait as long as the company asked for. Only the rest of the backoff can be cut short.
 		least := min(max(asked, time.Second), longestRetry)
 		if !sleep(ctx, least) {
@@ -97,12 +99,14 @@ func (n *notifier) send(ctx context.Context, company registry.ID) (retryAfter ti
 	if until, _ := n.resting.GetIfPresent(address); address == "" || n.now().Before(until) {
 		return 0, nil
 	}
+
 	select {
 	case n.sending <- struct{}{}:
 		defer func() { <-n.sending }()
 	case <-ctx.Done():
 		return 0, ctx.Err()
 	}
+
 	answer, err := n.post(ctx, company, address)
 	switch {
 	case err != nil:
@@ -129,10 +133,12 @@ func (n *notifier) post(ctx context.Context, company registry.ID, address string
 		return nil, err
 	}
 	r.Header.Set("Content-Type", wire.TypeJSON)
+
 	transport := n.guarded
 	if n.provider.Country().UserAssigned() && company.Country().UserAssigned() {
 		transport = n.local
 	}
+
 	answer, err := transport.RoundTrip(r)
 	if err == nil {
 		answer.Body.Close()
@@ -146,6 +152,7 @@ func noticeAddress(p grant.Party) string {
 	if p.Record == nil || p.Standing != registry.OrgActive {
 		return ""
 	}
+
 	switch domain := p.Record.Domain; {
 	case domain == "" || slices.Contains([]string{".example", ".invalid", ".test"}, path.Ext(domain)):
 		return ""

@@ -39,6 +39,7 @@ func (o *orphanSet) list(ctx context.Context, fn func(name string)) error {
 	} else if o.blobs != nil {
 		return fmt.Errorf("%w: the file store does not support listing", errors.ErrUnsupported)
 	}
+
 	if err := o.upstream.verify(ctx); err != nil {
 		return err
 	}
@@ -48,6 +49,7 @@ func (o *orphanSet) list(ctx context.Context, fn func(name string)) error {
 			return fmt.Errorf("%w: %w", errors.ErrUnsupported, err)
 		}
 	}
+
 	for _, item := range items {
 		if name, folder := strings.CutSuffix(item.Name, "/"); folder && storage.CheckName(name) == nil {
 			fn(placePrefix + "/" + name)
@@ -70,6 +72,7 @@ func (o *orphanSet) named(ctx context.Context) (func(name string) bool, error) {
 		hashes = append(hashes, maphash.String(seed, name))
 		return true
 	}
+
 	err := o.store.Snapshot(ctx, func(r storage.Reader) error { // one snapshot, because a reference moves between these rows
 		var errs []error
 		for _, prefix := range []string{due, files, places, deletedOf} {
@@ -77,6 +80,7 @@ func (o *orphanSet) named(ctx context.Context) (func(name string) bool, error) {
 		}
 		return errors.Join(errs...)
 	})
+
 	slices.Sort(hashes)
 	return func(name string) bool {
 		_, found := slices.BinarySearch(hashes, maphash.String(seed, path.Base(name)))
@@ -96,10 +100,12 @@ func (o *orphanSet) find(ctx context.Context, keep func(name string) bool) (foun
 	if err != nil || len(names) == 0 {
 		return nil, err
 	}
+
 	named, err := o.named(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	slices.Sort(names)
 	for _, name := range slices.DeleteFunc(names, named) {
 		found = append(found, Orphan{name, origin{provider: o.provider}.made(path.Base(name))})
@@ -112,6 +118,7 @@ func (o *orphanSet) of(ctx context.Context, passport registry.ID) ([]Orphan, err
 	if passport != "" {
 		return o.find(ctx, origin{provider: o.provider, customer: Alias(passport)}.made)
 	}
+
 	// Filter during the listing, to save memory. find checks the remaining names against the rows again.
 	named, err := o.named(ctx)
 	if err != nil {
@@ -126,10 +133,12 @@ func (o *orphanSet) erase(ctx context.Context, subject string) (had bool, _ erro
 	if customer == "" || replayed && o.blobs == nil { // a replay never contacts an upstream
 		return false, nil
 	}
+
 	hers, err := o.find(ctx, origin{o.provider, customer, period}.made)
 	if errors.Is(err, errors.ErrUnsupported) {
 		return false, nil
 	}
+
 	for i := 0; i < len(hers) && err == nil; i++ {
 		if o.blobs != nil {
 			err = o.blobs.Delete(ctx, hers[i].Name)

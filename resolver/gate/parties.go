@@ -163,6 +163,7 @@ func (ps *parties) atLeast(ctx context.Context, id registry.ID, seq uint64) *par
 func (ps *parties) find(ctx context.Context, id registry.ID, afresh bool) *party {
 	asking, cancel := context.WithTimeout(ctx, 2*ps.timeout)
 	defer cancel()
+
 	p := &party{id: id}
 	r, err := ps.resolver.Find(asking, string(id), resolver.Query{Fresh: afresh, RecordOnly: true, Stamp: &p.stamp})
 	p.Party = resolver.Party(r, err)
@@ -174,6 +175,7 @@ func (ps *parties) find(ctx context.Context, id registry.ID, afresh bool) *party
 		p.Unproved = unproved(p.Unproved.Reason, id, p.Unproved.RetryAfter)
 		return p
 	}
+
 	// The error for a deactivated or erased record still carries a proved result.
 	if e, ok := errors.AsType[*resolver.Error](err); ok {
 		r = e.Result
@@ -193,6 +195,7 @@ func (ps *parties) find(ctx context.Context, id registry.ID, afresh bool) *party
 			ps.log.Error("the public keys of a passport or company could not be stored", "error", err)
 		}
 	}
+
 	if p.Record != nil {
 		ps.parsed.Set(id, p)
 	}
@@ -208,6 +211,7 @@ func (ps *parties) remember(ctx context.Context, p *party) error {
 	if !found || p.seq < a.Seq || storedRecently {
 		return err
 	}
+
 	return ps.store.update(ctx, p.id, func(t *rows) error {
 		if a := (account{}); t.get(accounts+string(p.id), &a) { // otherwise it was erased meanwhile
 			a.prove(p)

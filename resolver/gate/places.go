@@ -41,6 +41,7 @@ func (ps *placeSet) create(ctx context.Context, holder *party, id string,
 	if err := ps.provider.requireActive(ctx); err != nil {
 		return vault.Place{}, false, err
 	}
+
 	p := place{Holder: holder.id, ID: id, Path: placePrefix + "/" + randomName()}
 	created = true
 	err := ps.store.update(ctx, holder.id, func(t *rows) error {
@@ -51,6 +52,7 @@ func (ps *placeSet) create(ctx context.Context, holder *party, id string,
 				return ps.moves.asked(t, &p, r)
 			}
 		}
+
 		if ps.moves.upstream { // an erase must find the folder even if this row is lost
 			p.Path = placePrefix + "/" + t.origin(ps.provider.id, holder.id).newName()
 		}
@@ -59,6 +61,7 @@ func (ps *placeSet) create(ctx context.Context, holder *party, id string,
 			return err
 		}
 		a.prove(holder)
+
 		t.schedule(ps.now().Add(day), workUnused, p.Path)
 		if err := ps.moves.asked(t, &p, r); err != nil {
 			return err
@@ -74,22 +77,26 @@ func (ps *placeSet) add(t *rows, a account, p place) error {
 	p.Usage = usage{Places: 1}
 	p.Created = now.Unix()
 	p.Act = a.Counter // so that a replay skips the entries for an earlier place at this path
+
 	if a.Erasing {
 		return errBlocked
 	}
 	if err := t.quota(ps.limits, p.Holder, now).admit(t, a, p.Usage); err != nil {
 		return err
 	}
+
 	if c := t.customer(p.Holder); !a.Customer {
 		c.Since = now.UnixMicro()
 		t.put(customerOf+string(p.Holder), c)
 	}
 	t.noteAway(p.Holder, false, now)
+
 	a.Customer = true
 	a.Removed = false
 	a.Live.add(1, p.Usage)
 	a.Held.add(1, p.Usage)
 	t.putAccount(p.Holder, a)
+
 	t.put(places+p.Path, p)
 	t.put(placesOf+string(p.Holder)+"/"+p.Path, p.ID)
 	return nil
@@ -107,12 +114,14 @@ func (ps *placeSet) disclose(ctx context.Context, holder *party, id string, d re
 		if !ok || p.ID != id {
 			return errNotYours
 		}
+
 		if p.inRecord(holder.Record) != nil || strand.In(holder.Record) { // cancels a move, as in moveSet.applyRequest
 			p.Frozen = false
 		}
 		if strand.Public && !strand.In(holder.Record) {
 			t.schedule(ps.now().Add(time.Minute), workAccept, p.Path)
 		}
+
 		return ps.addDisclosure(t, &p, holder, strand, text)
 	})
 	if err == nil {
@@ -128,6 +137,7 @@ func (ps *placeSet) addDisclosure(t *rows, p *place, holder *party, strand grant
 		p.Strands = append(p.Strands, disclosed{Strand: strand})
 		t.put(disclosures+p.Path+" "+string(strand.Digest), text)
 	}
+
 	now := ps.now()
 	kept := p.Strands[:0]
 	for _, s := range p.Strands {
@@ -144,6 +154,7 @@ func (ps *placeSet) addDisclosure(t *rows, p *place, holder *party, strand grant
 		kept = append(kept, s)
 	}
 	p.Strands = kept
+
 	if len(kept) > maxDisclosures {
 		return grant.Errorf(vault.Quota, "the strand was edited too often: "+
 			"the vault keeps at most %d versions of a strand's description. Try again in four days",
@@ -226,6 +237,7 @@ func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 	if found, err := ps.store.read(ctx, places+path, &p); !found || p.Deleted != "" {
 		return err
 	}
+
 	if empty, err := ps.contents.isEmpty(ctx, p); p.Used || !empty || err != nil {
 		return err
 	}
@@ -235,6 +247,7 @@ func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 			return err
 		}
 	}
+
 	return ps.store.update(ctx, p.Holder, func(t *rows) error {
 		current, ok := t.placeOf(p.Holder, p.Path)
 		inUse := current.Used || current.From != nil || current.Usage.Files != 0
@@ -261,6 +274,7 @@ func (ps *placeSet) holdings(ctx context.Context, holder *party, after string) (
 			if p.Deleted != "" {
 				continue
 			}
+
 			shown := p.shown(holder.Party)
 			s := p.inRecord(holder.Record)
 			if s == nil && len(p.Strands) > 0 {
@@ -271,9 +285,11 @@ func (ps *placeSet) holdings(ctx context.Context, holder *party, after string) (
 			}
 			all.Places = append(all.Places, shown)
 		}
+
 		all.Grants, all.Next = ps.grants.list(t, holder.id, after)
 		return nil
 	}
+
 	if err := ps.grants.guard.believe(ctx, func() error { return ps.store.view(ctx, list) }); err != nil {
 		return vault.Holder{}, err
 	}

@@ -48,6 +48,7 @@ func (ps *placeSet) each(ctx context.Context, filter PlaceFilter, fn func(PlaceI
 	if filter.Passport != "" {
 		prefix += string(filter.Passport) + "/"
 	}
+
 	var unproved error
 	err := each(ctx, ps.store, prefix, func(key string, _ anyValue) error {
 		_, path, _ := strings.Cut((prefix + key)[len(placesOf):], "/")
@@ -66,6 +67,7 @@ func (ps *placeSet) each(ctx context.Context, filter PlaceFilter, fn func(PlaceI
 		if err != nil || p.Holder == "" {
 			return err
 		}
+
 		if filter.Gone {
 			holder := ps.parties.get(ctx, p.Holder)
 			if holder.Unproved != nil {
@@ -79,6 +81,7 @@ func (ps *placeSet) each(ctx context.Context, filter PlaceFilter, fn func(PlaceI
 		return fn(PlaceInfo{Passport: p.Holder, ID: p.ID, Path: p.Path, Folder: folder, Files: p.Usage.Files,
 			Bytes: p.Usage.Bytes, Created: time.Unix(p.Created, 0).UTC(), Deleted: p.Deleted != "", Blocked: a.Blocked})
 	})
+
 	if err == nil && unproved != nil {
 		return grant.Errorf(grant.ReasonOf(unproved),
 			"the list may be incomplete, because a passport could not be looked up: %v", unproved)
@@ -95,11 +98,13 @@ func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, folder 
 	if err := cmp.Or(checkPlaceID(id), checkFolder(folder)); err != nil {
 		return MappedPlace{}, err
 	}
+
 	if !registry.ValidPath(folder) {
 		if err := ps.grants.format.require(ctx, "take a folder with such a name"); err != nil {
 			return MappedPlace{}, err
 		}
 	}
+
 	path := folder
 	err := ps.store.update(ctx, passport, func(t *rows) error {
 		t.lock(places)
@@ -114,9 +119,11 @@ func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, folder 
 			path = p.Path
 			return nil
 		}
+
 		if t.overlaps(places, folder) || t.overlaps(folders, folder) {
 			return grant.Errorf(vault.Conflict, "the path %s overlaps with another strand's folder: choose another path", folder)
 		}
+
 		if !registry.ValidPath(folder) { // companies see the path, so it must not reveal the folder's name
 			path = mappedPrefix + randomName()
 			t.put(folderOf+path, folder)
@@ -158,6 +165,7 @@ func (ps *placeSet) removeAt(ctx context.Context, path string) error {
 	if _, err := ps.store.read(ctx, folders+path, &path); err != nil { // replaces a mapped folder by its path
 		return err
 	}
+
 	found, err := ps.store.read(ctx, places+path, &p)
 	if err != nil {
 		return err
@@ -165,6 +173,7 @@ func (ps *placeSet) removeAt(ctx context.Context, path string) error {
 	if !found {
 		return grant.Errorf(vault.NotFound, `there is no place at %.80q: "dcann gate place list" shows the paths`, path)
 	}
+
 	if err := ps.provider.requireIdentity(ctx); err != nil { // receipts need the id of the gate's key
 		return err
 	}

@@ -45,6 +45,7 @@ func (pv *provider) record(ctx context.Context) (*party, error) {
 	if p.Unproved != nil {
 		return p, p.Unproved
 	}
+
 	err := pv.follow(ctx, p)
 	if err == nil && !p.ActiveProvider() {
 		err = grant.Errorf(grant.ProviderInactive, "the vault's provider %s is not active: its status is %s", p.id, p.Standing)
@@ -79,6 +80,7 @@ func (pv *provider) follow(ctx context.Context, p *party) error {
 	if p.Record == nil || len(p.Record.Endpoints) == 0 {
 		return grant.Errorf(grant.ProviderInactive, "%s is not an active record of a provider", p.id)
 	}
+
 	key := pv.key.Public().Multikey()
 	at := slices.IndexFunc(p.Record.Keys, func(k registry.Key) bool {
 		return k.Key == key && k.Retired == nil && (pv.keyID == "" || pv.keyID == k.ID)
@@ -88,11 +90,13 @@ func (pv *provider) follow(ctx context.Context, p *party) error {
 			"or lists it under another key id",
 			p.id, key)
 	}
+
 	issuer := p.Record.Endpoints[0].URL
 	keyID := p.Record.Keys[at].ID
 	if old := pv.self.Load(); old != nil && old.Issuer == issuer && old.KeyID == keyID {
 		return nil
 	}
+
 	u, err := url.Parse(issuer)
 	if err != nil {
 		return err

@@ -36,10 +36,12 @@ func (p proxied) listAll(ctx context.Context, at target) ([]upstream.Item, error
 	if err != nil {
 		return nil, err
 	}
+
 	items, err := p.vault.ListAll(ctx, there.route())
 	if err != nil {
 		return nil, failed(err)
 	}
+
 	if len(items) == 0 {
 		return nil, p.verify(ctx)
 	}
@@ -64,6 +66,7 @@ func (p proxied) delete(ctx context.Context, at target, check func(*upstream.Fil
 	if err := p.vault.Delete(ctx, there.path+"/", there.name, check); err != nil {
 		return failed(err)
 	}
+
 	p.note(context.WithoutCancel(ctx), at, false) // a server backed by a bucket drops a folder with its last file
 	p.store.dropRevision(context.WithoutCancel(ctx), at)
 	return nil
@@ -78,9 +81,11 @@ func (p proxied) forward(w http.ResponseWriter, r *http.Request, at target) (err
 			panic(cause)
 		}
 	}()
+
 	if at, err = p.behind(r.Context(), at); err != nil {
 		return err
 	}
+
 	checked := &checkedAbsence{ResponseWriter: w, verify: func() error { return p.verify(r.Context()) }}
 	if err := p.vault.Forward(checked, r, at.route()); err != nil {
 		return failed(err)
@@ -121,6 +126,7 @@ func (p proxied) list(ctx context.Context, at target, q selection) (l vault.List
 	if err != nil {
 		return l, err
 	}
+
 	for _, item := range items {
 		if !q.has(item.Name) {
 			continue
@@ -145,6 +151,7 @@ func (p proxied) exact(ctx context.Context, at target) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+
 	found, err := p.vault.Has(ctx, at.path+"/", at.name)
 	if err == nil && !found {
 		return false, p.verify(ctx)
@@ -163,9 +170,11 @@ func (p proxied) write(w http.ResponseWriter, r *http.Request, at target, body *
 	if err != nil {
 		return err
 	}
+
 	if err := p.store.markChange(r.Context(), at); err != nil {
 		return err
 	}
+
 	if f.ETag != "" {
 		w.Header().Set("Etag", f.ETag)
 	}
@@ -183,10 +192,12 @@ func conditions(h http.Header) func(*upstream.File) error {
 	if h.Get("If-Match")+h.Get("If-None-Match")+h.Get("If-Unmodified-Since") == "" {
 		return nil
 	}
+
 	h = h.Clone()
 	for i, tags := range h["If-Match"] { // Apache marks an ETag as weak for a second after the write
 		h["If-Match"][i] = strings.ReplaceAll(tags, `W/"`, `"`)
 	}
+
 	return func(old *upstream.File) error {
 		if old == nil {
 			return preconditions(h, nil)
@@ -203,6 +214,7 @@ func (p proxied) put(ctx context.Context, at target, body *upload,
 	if err != nil {
 		return upstream.File{}, false, err
 	}
+
 	var replaced upstream.File
 	f, created, err := p.vault.Put(ctx, there.path+"/", there.name, upstream.Upload{Body: awaited{body}, Size: body.announced,
 		Type: body.mediaType, Check: check, Replacing: func(old upstream.File) { replaced = old }})
@@ -229,6 +241,7 @@ func (p proxied) add(ctx context.Context, at target, body *upload, commit func(*
 	if _, _, err := p.put(ctx, at, body, conditions(http.Header{"If-None-Match": {"*"}})); err != nil {
 		return err
 	}
+
 	err := p.store.update(ctx, at.holder, func(t *rows) error {
 		t.markChange(at)
 		return commit(t)
@@ -253,6 +266,7 @@ func (p proxied) clear(ctx context.Context, path string) error {
 	}
 
 	err = p.store.deleteAll(ctx, []string{folderSeen + path})
+
 	if err != nil {
 		return err
 	}

@@ -30,6 +30,7 @@ func (p Profile) check() error {
 			return grant.Errorf(vault.Invalid, "the customer's label or plan is invalid: expected one line of at most 200 characters")
 		}
 	}
+
 	if min(p.QuotaBytes, p.QuotaFiles) < 0 || max(p.QuotaBytes, p.QuotaFiles) > 1<<60 {
 		return grant.Errorf(vault.Invalid, "the quota is out of range: expected 1 to 2^60, or 0 for the gate's default")
 	}
@@ -91,9 +92,11 @@ func (q quota) admit(t *rows, a account, growth usage) error {
 		}
 		*l.over = l.held + l.added - 2*l.most
 	}
+
 	if !over.positive() {
 		return nil
 	}
+
 	when := t.freedAt(q.holder, over, q.now)
 	refusal := grant.Errorf(vault.Quota, "the vault is full because it keeps deleted and overwritten versions of files for four "+
 		"days. There is room again from %s. To free the space sooner, ask the provider to purge those versions",
@@ -126,6 +129,7 @@ func (t *rows) freedAt(holder registry.ID, over usage, now time.Time) time.Time 
 			last = max(last, d.Time)
 		}
 	}
+
 	purge := time.Unix(max(time.Unix(last, 0).Add(KeepDeleted).Unix(), now.Unix()), 0)
 	return purge.UTC().Truncate(time.Minute).Add(3 * time.Minute) // Sweep pauses for a minute between its rounds
 }

@@ -25,6 +25,7 @@ func (rl *receiptLog) add(t *rows, name grant.Name, row *grantRow, c grant.Recei
 	if err := rl.noteRestore(t, name, row); err != nil {
 		return "", err
 	}
+
 	now := rl.now()
 	receipt := t.signed
 	c = rl.next(name, row, c, now)
@@ -34,10 +35,12 @@ func (rl *receiptLog) add(t *rows, name grant.Name, row *grantRow, c grant.Recei
 			return "", err
 		}
 	}
+
 	text := receipt.Text()
 	row.Seq++
 	row.Prev = receipt.Name
 	t.put(grants+string(name), row)
+
 	if row.Content.Iss != "" { // otherwise the holder was erased
 		t.listReceipt(row.Content.Iss, text, now)
 	}
@@ -60,10 +63,12 @@ func (rl *receiptLog) noteRestore(t *rows, name grant.Name, row *grantRow) error
 	if row.Restored >= restored {
 		return nil
 	}
+
 	row.Restored = restored
 	if row.Seq == 0 {
 		return nil
 	}
+
 	// Holder and grantee may have receipts that the store has lost. Skip far ahead, so that no number is used twice.
 	row.Seq = max(row.Seq, uint64(restored)*1000)
 	_, err := rl.add(t, name, row, grant.ReceiptContent{Event: grant.EventRestored})
@@ -124,6 +129,7 @@ func (t *rows) receiptsBefore(id registry.ID, end int64, n int) (found []entry[s
 	}
 	first, _ := strconv.ParseInt(oldest[0].key, 16, 64)
 	end = min(end, last+1)
+
 	for span := time.Second.Microseconds(); end > first && len(found) < n && t.err == nil; {
 		start := max(end-span, first)
 		some := scanBelow[string](t, prefix, timeKey(time.UnixMicro(start-1)), timeKey(time.UnixMicro(end)), 2*n+1)
@@ -131,6 +137,7 @@ func (t *rows) receiptsBefore(id registry.ID, end int64, n int) (found []entry[s
 			span = max(1, (end-start)/4)
 			continue
 		}
+
 		slices.Reverse(some)
 		found = append(found, some...)
 		end = start

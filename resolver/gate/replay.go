@@ -45,6 +45,7 @@ func (r *replay) run(ctx context.Context, lines io.Reader) error {
 			}
 			return err
 		}
+
 		r.erases = r.erases || a.kind == actErase
 		r.batch[a.subject] = append(r.batch[a.subject], a)
 		r.size++
@@ -53,6 +54,7 @@ func (r *replay) run(ctx context.Context, lines io.Reader) error {
 		}
 		return r.flush(ctx)
 	})
+
 	if _, unread := errors.AsType[*lineError](err); err != nil && !unread {
 		return err
 	}
@@ -73,6 +75,7 @@ func (r *replay) flush(ctx context.Context) error {
 	for _, acts := range r.batch {
 		slices.SortFunc(acts, func(a, b act) int { return cmp.Compare(b.counter, a.counter) }) // newest first
 	}
+
 	err := each(ctx, r.store, accounts, func(id string, _ anyValue) error {
 		if acts := r.batch[alias(id)]; acts != nil {
 			if err := r.block(ctx, registry.ID(id), acts[0]); err != nil {
@@ -84,9 +87,11 @@ func (r *replay) flush(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	if err := r.cancel(ctx); err != nil {
 		return err
 	}
+
 	return eachReadable(ctx, r.store, places, func(_ string, p place) error {
 		return r.placeAndFiles(ctx, p)
 	})
@@ -147,6 +152,7 @@ func (r *replay) erase(ctx context.Context, passport registry.ID) error {
 	if err != nil || !erased {
 		return err
 	}
+
 	r.rest++
 	e := erasure{store: r.store, trash: r.trash, now: r.trash.now, holder: passport, replayed: true}
 	return e.run(ctx)
@@ -182,6 +188,7 @@ func (r *replay) place(ctx context.Context, p place, last act) error {
 		if !t.get(places+p.Path, &now) || now.alias() != last.subject || now.Act >= last.counter {
 			return nil
 		}
+
 		t.delete(folderSeen + p.Path) // the deletion has removed the folder at an upstream
 		now.Act = last.counter
 		switch {
@@ -195,6 +202,7 @@ func (r *replay) place(ctx context.Context, p place, last act) error {
 		default:
 			t.put(places+p.Path, now)
 		}
+
 		r.rest++
 		return nil
 	})
@@ -217,6 +225,7 @@ func (r *replay) purgePlace(ctx context.Context, p place, purge act) error {
 			return nil
 		})
 	})
+
 	if err != nil {
 		return err
 	}
@@ -252,6 +261,7 @@ func (r *replay) purgePlaceBatch(ctx context.Context, p place, purge act) (done 
 func (r *replay) files(ctx context.Context, p place, byName map[string][]act) error {
 	subject := p.alias()
 	prefix := deletedOf + string(p.Holder) + "/"
+
 	// Find the names behind the aliases, among the live files and in the trash.
 	found := map[string][]string{} // by name: the keys of its versions in the trash
 	err := each(ctx, r.store, files+p.Path+"/", func(name string, _ anyValue) error {
@@ -291,6 +301,7 @@ func (r *replay) file(t *rows, at target, versions []string, acts []act) {
 	if r.remove(t, at, versions, acts) {
 		r.rest++
 	}
+
 	h := readHistory(t, at, versions)
 	for _, a := range acts {
 		if a.kind == actDelete || a.kind == actUndelete {
@@ -311,6 +322,7 @@ func (r *replay) remove(t *rows, at target, versions []string, acts []act) (chan
 			return removed || purged
 		})
 	}
+
 	if live := t.file(at); live != nil && gone(*live) {
 		key := r.trash.swap(t, at, nil, usage{}, 0)
 		versions = append(slices.Clip(versions), key)

@@ -41,6 +41,7 @@ func readHistory(t *rows, at target, keys []string) *history {
 			h.versions = append(h.versions, &pastVersion{key: key, row: d, wanted: d.Instead})
 		}
 	}
+
 	for _, v := range h.versions {
 		if l := v.row.File.Lost; l != nil {
 			h.lost = lostActs{max(h.lost.Delete, l.Delete), max(h.lost.Undelete, l.Undelete)}
@@ -80,6 +81,7 @@ func (h *history) store(t *rows, at target, tr *trash) (changed bool) {
 	if len(h.versions) == 0 {
 		return false
 	}
+
 	current := h.current()
 	f := &current.row.File
 	lostIsNewer := max(h.lost.Delete, h.lost.Undelete) > current.counter()
@@ -87,6 +89,7 @@ func (h *history) store(t *rows, at target, tr *trash) (changed bool) {
 		f.Lost = &h.lost
 		current.changed = true
 	}
+
 	for _, v := range h.versions {
 		if v.changed && v.key == "" {
 			t.put(files+at.route(), v.row.File)
@@ -95,6 +98,7 @@ func (h *history) store(t *rows, at target, tr *trash) (changed bool) {
 			t.put(v.key, v.row)
 		}
 	}
+
 	live := current.wanted && h.lost.Delete <= max(current.counter(), h.lost.Undelete)
 	switch {
 	case live && current.key != "" && t.checkFolders(at) == nil: // bring the current version back from the trash

@@ -72,6 +72,7 @@ func MigrateJournal(ctx context.Context, backup io.Reader, to storage.Rows, blob
 		return Restored{}, err
 	}
 	defer journal.Close()
+
 	id, err := readJournalHeader(bufio.NewReader(io.NewSectionReader(journal, 0, 1<<10)))
 	if err != nil {
 		return Restored{}, err
@@ -80,6 +81,7 @@ func MigrateJournal(ctx context.Context, backup io.Reader, to storage.Rows, blob
 	if err != nil {
 		return Restored{}, err
 	}
+
 	r := &restore{store: newStore(to), blobs: blobs, in: frames.NewReader(backup), migrating: true, written: seen.written}
 	return r.run(ctx, []io.Reader{journal})
 }
@@ -164,6 +166,7 @@ func (r *restore) begin(ctx context.Context) error {
 	if err := checkFormat("the backup", h.Format, formatShapes); err != nil {
 		return err
 	}
+
 	if r.migrating {
 		r.migrated = cmp.Or(h.Written, (h.Time+1)*1e6)
 	}
@@ -171,11 +174,13 @@ func (r *restore) begin(ctx context.Context) error {
 		return errors.New("this backup cannot be used for a migration, because the old gate was not read-only during the backup, " +
 			"or accepted writes afterwards: start that gate with --read-only, and make a new backup")
 	}
+
 	r.format = h.Format
 	r.done = Restored{Provider: h.Provider, Time: time.Unix(h.Time, 0).UTC(), Files: h.Files}
 	if h.Files && r.blobs == nil {
 		return errors.New("the backup has files, but this gate has no file store of its own: restore it into a directory or a bucket")
 	}
+
 	var own gateRow
 	if found, err := r.store.read(ctx, keyGate, &own); err != nil {
 		return err
@@ -183,6 +188,7 @@ func (r *restore) begin(ctx context.Context) error {
 		return errors.New("cannot restore here, because a gate has used this store: " +
 			"restore into a new directory or an empty database")
 	}
+
 	if err := r.mark(ctx, true); err != nil {
 		return err
 	}
@@ -272,11 +278,13 @@ func (b *blobFrames) reader(ctx context.Context) io.Reader {
 				return 0, err
 			}
 		}
+
 		if !b.ended {
 			n := copy(p, b.in.Value)
 			b.in.Value = b.in.Value[n:]
 			return n, nil
 		}
+
 		if b.damaged != b.name {
 			return 0, io.EOF
 		}
@@ -286,6 +294,7 @@ func (b *blobFrames) reader(ctx context.Context) io.Reader {
 		} else if err != nil {
 			return 0, err
 		}
+
 		b.kept = true
 		return 0, errors.Join(errors.New("the backup's copy of this file is damaged, and the store already has a copy, "+
 			"so the restore does not overwrite it"), there.Close())
@@ -301,6 +310,7 @@ func (b *blobFrames) nextPart(ctx context.Context) error {
 		}
 		err = b.in.Next()
 	}
+
 	if err != nil || b.in.Kind != frameBlob || b.in.Key != b.name {
 		return frames.ErrDamaged
 	}
@@ -318,6 +328,7 @@ func (r *restore) replay(ctx context.Context, ids []string, inputs []io.Reader) 
 	}
 	r.done.Revoked = all.endings
 	r.done.Replayed = all.rest
+
 	return r.store.update(ctx, keyGate, func(t *rows) error {
 		var past rollbacks
 		t.get(keyRollbacks, &past)
@@ -349,15 +360,18 @@ func (r *restore) pauseUnless(ctx context.Context, ids []string) error {
 	if err != nil || complete {
 		return err
 	}
+
 	if r.migrating {
 		return errors.New("the gate used another revocation journal in the hour before the backup: " +
 			"point the setting 'revocations' to the journal of the old, read-only gate")
 	}
+
 	r.changes = append(r.changes, func(t *rows) {
 		past := t.rollbacks()
 		past.Incomplete = r.now()
 		t.put(keyRollbacks, past)
 	})
+
 	return each(ctx, r.store, grants, func(key string, value anyValue) error {
 		var row grantRow
 		if strings.Contains(key, "/") { // a row of a grant's accesses
@@ -366,6 +380,7 @@ func (r *restore) pauseUnless(ctx context.Context, ids []string) error {
 		if decodeRow(grants+key, value, &row) != nil || !row.counts() { // a damaged row counts as revoked
 			return nil
 		}
+
 		row.Deposit.Stopped = grant.Paused
 		r.done.Paused++
 		return r.change(ctx, func(t *rows) { t.put(grants+key, row) })

@@ -69,6 +69,7 @@ func (rt *retention) findOld(ctx context.Context, now time.Time) (map[grant.Name
 		}
 		return nil
 	}
+
 	// Grants of erased customers.
 	err := eachReadable(ctx, rt.store, stripped, func(name string, until int64) error {
 		var row grantRow
@@ -114,12 +115,14 @@ func (rt *retention) drop(ctx context.Context, old map[grant.Name]oldGrant, now 
 	if err := rt.store.deleteAll(ctx, unlisted); err != nil {
 		return err
 	}
+
 	delete(parties, "")
 	for id := range parties {
 		if err := rt.dropReceipts(ctx, id, old); err != nil {
 			return err
 		}
 	}
+
 	for name, g := range old {
 		err := rt.store.update(ctx, g.holder, func(t *rows) error {
 			g.drop(t, string(name), now)
@@ -159,10 +162,12 @@ func (g oldGrant) drop(t *rows, name string, now time.Time) {
 		t.delete(changesOf + string(g.grantee) + "/" + c.Cursor)
 		t.delete(changes + name)
 	}
+
 	if until := time.Unix(g.expires, 0).Add(day); now.Before(until) {
 		t.put(stripped+name, until.Unix())
 		return
 	}
+
 	t.deleteSome(grants + name + "/")
 	for _, prefix := range []string{grants, texts, stripped} {
 		t.delete(prefix + name)

@@ -30,6 +30,7 @@ func (t *rows) validatorOf(f upstream.File) string {
 	if f.ETag == "" && f.Modified.IsZero() {
 		return ""
 	}
+
 	var own gateRow
 	var past anyValue
 	t.get(keyGate, &own)
@@ -45,6 +46,7 @@ func (s store) noteRevision(ctx context.Context, at target, replaced, written up
 		if _, live := t.placeOf(at.holder, at.path); !live || t.account(at.holder).Erasing {
 			return nil
 		}
+
 		next := vault.Revision{Series: randomName(), Number: 1, SHA256: hex.EncodeToString(sum)}
 		var last revisionRow
 		if t.get(revisionKey(at), &last) && last.Validator != "" && last.Validator == t.validatorOf(replaced) {

@@ -23,6 +23,7 @@ func (gs *grantSet) revoke(ctx context.Context, who *client, how ending, replace
 	if row.Content.Iss != who.id && row.Content.Grantee.ID != who.id {
 		return "", grant.Errorf(vault.NotFound, "this vault has no such grant issued by or to %s", who.id)
 	}
+
 	if replace {
 		if err := gs.checkSuccessor(ctx, who, how, &row); err != nil {
 			return "", err
@@ -42,6 +43,7 @@ func (gs *grantSet) checkSuccessor(ctx context.Context, who *client, how ending,
 	if _, err := grant.ParseName(string(how.Successor)); err != nil {
 		return grant.Errorf(vault.Invalid, "successor: %v", err)
 	}
+
 	if how.Provider != gs.provider.id {
 		return nil
 	}
@@ -85,6 +87,7 @@ func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, how ending) (
 			return signed.Ended, nil
 		}
 	}
+
 	void := signed.Ended // empty, or the receipt to sign again
 	live := !row.ended()
 	err = gs.store.update(ctx, row.Content.Iss, func(t *rows) (err error) {
@@ -93,10 +96,12 @@ func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, how ending) (
 		if endedMeanwhile || !t.get(grants+key, &row) {
 			return nil
 		}
+
 		if !row.ended() {
 			t.record(row.Content.Iss, gs.now(), act{ending: how})
 			t.applyEnding(how, &row)
 		}
+
 		t.actor = actor
 		d := row.Deposit
 		signed.Ended, err = gs.receipts.add(t, how.Grant, &row,
@@ -104,6 +109,7 @@ func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, how ending) (
 		t.put(texts+key, signed)
 		return err
 	})
+
 	// A revocation must take effect even if the store fails, so fall back to the journal alone.
 	if err != nil && live && gs.guard.hold(how) {
 		gs.log.Error("the store failed to save a revocation; it is in the journal, and is enforced at this gate", "error", err)
@@ -132,6 +138,7 @@ func (gs *grantSet) mendEndings(ctx context.Context, list []vault.Held) {
 		if held.Receipt == "" {
 			continue
 		}
+
 		if r, err := grant.ParseReceipt(held.Receipt); err == nil && r.KeyID == gs.provider.identity().KeyID {
 			continue
 		}

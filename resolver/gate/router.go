@@ -80,11 +80,13 @@ func (rt *router) route(c *call) error {
 				RetryAfter: 5 * time.Second}
 		}
 	}
+
 	route, below := strings.CutPrefix(c.r.URL.Path, c.self.Base)
 	name, isGrant := strings.CutPrefix(route, vault.PathGrants+"/")
 	if below && isGrant && c.r.Method == http.MethodDelete { // a revocation is exempt from the rate limit and read-only mode
 		return c.take("grants", func(c *call) error { return rt.handlers.deleteGrant(c, name) }, http.MethodDelete)
 	}
+
 	if wait := rt.requests.Take(c.from, 1, rt.now()); wait > 0 {
 		return &grant.Error{Reason: vault.RateLimited, Detail: "too many requests from this address: try again later",
 			RetryAfter: wait}
@@ -93,6 +95,7 @@ func (rt *router) route(c *call) error {
 	if bool(rt.readOnly) && !reading && route != vault.PathToken {
 		return rt.readOnly.check()
 	}
+
 	switch {
 	case strings.HasPrefix(c.r.URL.Path, vault.WellKnown):
 		return c.take("metadata", rt.handlers.metadata, http.MethodGet, http.MethodHead)
@@ -116,6 +119,7 @@ func (rt *router) route(c *call) error {
 	case route == vault.PathDeleted:
 		return c.take("deleted", rt.handlers.listDeleted, http.MethodGet)
 	}
+
 	if id, ok := strings.CutPrefix(route, vault.PathPlaces); ok {
 		return c.take("places", func(c *call) error { return rt.handlers.place(c, id) }, http.MethodPut, http.MethodDelete)
 	}
@@ -160,9 +164,11 @@ func (rt *router) refusalOf(c *call, err error) *grant.Error {
 	case registry.Invalid, registry.TooLarge, registry.BadSignature:
 		return &grant.Error{Reason: grant.Reason(kind), Detail: err.Error()}
 	}
+
 	if c.r.Context().Err() != nil || errors.Is(err, errClientGone) {
 		return grant.Errorf(vault.Invalid, "the connection closed before the request was complete: send it again")
 	}
+
 	rt.log.Error("a request failed", "route", c.route, "error", err)
 	switch {
 	case errors.Is(err, storage.ErrFull):
