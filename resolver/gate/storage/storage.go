@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 )
 
 var (
@@ -111,11 +112,7 @@ func CheckKey(key string) error {
 
 // CheckName accepts 26 characters of a-z and 2-7, which is 130 bits in base32.
 func CheckName(name string) error {
-	ok := len(name) == 26
-	for i := 0; ok && i < len(name); i++ {
-		ok = 'a' <= name[i] && name[i] <= 'z' || '2' <= name[i] && name[i] <= '7'
-	}
-	if !ok {
+	if len(name) != 26 || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz234567") != "" {
 		return fmt.Errorf("%.40q is not the name of a blob: a name has 26 characters of a-z and 2-7", name)
 	}
 	return nil

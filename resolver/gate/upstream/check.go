@@ -25,26 +25,35 @@ func (v *Vault) Check(ctx context.Context) (findings []Finding) {
 	if err := v.Ping(ctx); err != nil {
 		return []Finding{{Test: "root", Err: err}}
 	}
+
 	f, err := v.open(ctx, scratchName()+"/", true)
 	findings = append(findings, Finding{Test: "root", Err: err})
-	for _, t := range []struct {
-		name string
-		run  func(context.Context) (habit string, _ error)
-	}{
-		{"write and read", f.checkContent}, {"listing", f.checkListing}, {"large files", f.checkLarge}, {"length", f.checkLength},
-		{"overwriting", f.checkMove}, {"preconditions", f.checkPreconditions}, {"ETags", f.checkETags}, {"deleting", f.checkDelete},
-		{"names", f.checkNames},
-	} {
-		if err == nil {
-			finding := Finding{Test: t.name}
-			finding.Habit, err = t.run(ctx)
-			finding.Err = err
-			findings = append(findings, finding)
-		}
-	}
 	if err != nil {
 		v.drop(ctx, f.dir)
 		return findings
+	}
+
+	tests := []struct {
+		name string
+		run  func(context.Context) (habit string, _ error)
+	}{
+		{"write and read", f.checkContent},
+		{"listing", f.checkListing},
+		{"large files", f.checkLarge},
+		{"length", f.checkLength},
+		{"overwriting", f.checkMove},
+		{"preconditions", f.checkPreconditions},
+		{"ETags", f.checkETags},
+		{"deleting", f.checkDelete},
+		{"names", f.checkNames},
+	}
+	for _, t := range tests {
+		habit, err := t.run(ctx)
+		findings = append(findings, Finding{Test: t.name, Habit: habit, Err: err})
+		if err != nil {
+			v.drop(ctx, f.dir)
+			return findings
+		}
 	}
 	last := Finding{Test: "removing a folder"}
 	if err := v.remove(ctx, f.dir); err != nil {

@@ -19,19 +19,29 @@ type folder struct {
 
 // open returns a folder, and with create makes it if it is missing. It never makes the root.
 func (v *Vault) open(ctx context.Context, dir string, create bool) (folder, error) {
+	f := folder{Vault: v, dir: dir}
 	status, err := v.status(ctx, lookAt(dir))
-	if err == nil && failure(status) {
-		err = unexpected("PROPFIND", status)
+	if err != nil {
+		return f, err
 	}
-	if err == nil && status != http.StatusMultiStatus {
-		err = v.Ping(ctx)
+	if failure(status) {
+		return f, unexpected("PROPFIND", status)
 	}
-	if err == nil && create && absent(status) {
-		if err = v.makeFolder(ctx, dir); err == nil {
-			status, err = v.status(ctx, lookAt(dir))
+
+	if status != http.StatusMultiStatus {
+		if err := v.Ping(ctx); err != nil {
+			return f, err
 		}
 	}
-	return folder{v, dir, status == http.StatusMultiStatus}, err
+
+	if create && absent(status) {
+		if err := v.makeFolder(ctx, dir); err != nil {
+			return f, err
+		}
+		status, err = v.status(ctx, lookAt(dir))
+	}
+	f.dav = status == http.StatusMultiStatus
+	return f, err
 }
 
 // kind is what a path names.
@@ -93,26 +103,32 @@ type File struct {
 
 // describe asks by HEAD, which gives the ETag that readers get. It counts the bytes if that gives no length.
 func (v *Vault) describe(ctx context.Context, path string) (*File, error) {
-	for method := http.MethodHead; ; method = http.MethodGet {
-		resp, err := v.send(ctx, request{method: method, path: path})
+	file, err := v.statBy(ctx, http.MethodHead, path)
+	if err != nil || file.Size >= 0 {
+		return file, err
+	}
+	return v.statBy(ctx, http.MethodGet, path)
+}
+
+func (v *Vault) statBy(ctx context.Context, method, path string) (*File, error) {
+	resp, err := v.send(ctx, request{method: method, path: path})
+	if err != nil {
+		return nil, err
+	}
+	defer discard(resp)
+	if resp.StatusCode != http.StatusOK {
+		return nil, unexpected(method, resp.StatusCode)
+	}
+
+	file := &File{Size: resp.ContentLength, ETag: resp.Header.Get("Etag")}
+	file.Modified, _ = http.ParseTime(resp.Header.Get("Last-Modified"))
+	if method == http.MethodGet {
+		file.Size, err = io.Copy(io.Discard, resp.Body)
 		if err != nil {
 			return nil, err
-		}
-		file := &File{Size: resp.ContentLength, ETag: resp.Header.Get("Etag")}
-		file.Modified, _ = http.ParseTime(resp.Header.Get("Last-Modified"))
-		if resp.StatusCode != http.StatusOK {
-			err = unexpected(method, resp.StatusCode)
-		} else if method == http.MethodGet {
-			file.Size, err = io.Copy(io.Discard, resp.Body)
-		}
-		discard(resp)
-		if err != nil {
-			return nil, err
-		}
-		if file.Size >= 0 {
-			return file, nil
 		}
 	}
+	return file, nil
 }
 
 // verify returns the file at path if it has this size.

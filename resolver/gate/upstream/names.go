@@ -53,7 +53,9 @@ func (f folder) refusesName(ctx context.Context, status int, dir string) bool {
 		defer f.drop(ctx, control)
 		return f.write(ctx, put(control, "", strings.NewReader("x"), 1)) == nil
 	}
-	return status/100 == 4 && status != http.StatusRequestTimeout && status != http.StatusLocked && !failure(status)
+
+	temporary := status == http.StatusRequestTimeout || status == http.StatusLocked || failure(status)
+	return status/100 == 4 && !temporary
 }
 
 // found is what a name within a folder leads to.

@@ -75,8 +75,8 @@ func lookAt(path string) request {
 
 // failure reports whether a status says that the vault serves no request now, whatever its method.
 func failure(status int) bool {
-	return status/100 == 5 && status != http.StatusNotImplemented || status == http.StatusUnauthorized ||
-		status == http.StatusTooManyRequests
+	serverError := status/100 == 5 && status != http.StatusNotImplemented
+	return serverError || status == http.StatusUnauthorized || status == http.StatusTooManyRequests
 }
 
 func absent(status int) bool { return status == http.StatusNotFound || status == http.StatusGone }

@@ -15,28 +15,43 @@ import (
 const inMemory = 64 << 10
 
 // spool reads body to its end, and returns a copy with its size. A large copy is a file in dir.
-func spool(dir string, body io.Reader) (_ io.ReadCloser, size int64, err error) {
+func spool(dir string, body io.Reader) (io.ReadCloser, int64, error) {
 	var head bytes.Buffer
-	if size, err = io.CopyN(&head, body, inMemory+1); err == io.EOF {
+	size, err := io.CopyN(&head, body, inMemory+1)
+	if err == io.EOF {
 		return io.NopCloser(&head), size, nil
-	} else if err != nil {
+	}
+	if err != nil {
 		return nil, 0, fmt.Errorf("cannot read the upload: %w", err)
 	}
-	f, err := os.CreateTemp(dir, "upload")
-	if err == nil {
-		_ = os.Remove(f.Name()) // so that a crash leaves nothing; Windows refuses this
-		if size, err = io.Copy(f, io.MultiReader(&head, body)); err == nil {
-			_, err = f.Seek(0, io.SeekStart)
-		}
-		if err == nil {
-			return spooled{f}, size, nil
-		}
-		_ = spooled{f}.Close()
-	}
+
+	whole, size, err := spoolToFile(dir, io.MultiReader(&head, body))
 	if errors.Is(err, syscall.ENOSPC) {
 		err = fmt.Errorf("%w: %w", storage.ErrFull, err)
 	}
-	return nil, 0, fmt.Errorf("cannot buffer the upload on disk: %w", err)
+	if err != nil {
+		return nil, 0, fmt.Errorf("cannot buffer the upload on disk: %w", err)
+	}
+	return whole, size, nil
+}
+
+// spoolToFile copies r to a temporary file in dir, and rewinds that file.
+func spoolToFile(dir string, r io.Reader) (io.ReadCloser, int64, error) {
+	f, err := os.CreateTemp(dir, "upload")
+	if err != nil {
+		return nil, 0, err
+	}
+	_ = os.Remove(f.Name()) // so that a crash leaves nothing; Windows refuses while the file is open
+
+	size, err := io.Copy(f, r)
+	if err == nil {
+		_, err = f.Seek(0, io.SeekStart)
+	}
+	if err != nil {
+		_ = spooled{f}.Close()
+		return nil, 0, err
+	}
+	return spooled{f}, size, nil
 }
 
 type spooled struct{ *os.File }

@@ -63,7 +63,9 @@ type Vault struct {
 // New returns the vault whose root is the URL base. It sends no request.
 func New(base string, o Options) (*Vault, error) {
 	u, err := url.Parse(strings.TrimSpace(base))
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || strings.ContainsAny(base, "?#") {
+	isHTTP := err == nil && (u.Scheme == "http" || u.Scheme == "https")
+	onlyHostAndPath := isHTTP && u.User == nil && !strings.ContainsAny(base, "?#")
+	if !onlyHostAndPath || u.Host == "" {
 		return nil, errors.New("the upstream URL is invalid: write the upstream as https://HOST/PATH/, without user, password, " +
 			"query or fragment")
 	}
@@ -92,11 +94,8 @@ func New(base string, o Options) (*Vault, error) {
 // CheckPath returns ErrPath for a path that the other methods refuse.
 func CheckPath(path string) error {
 	trimmed := strings.TrimSuffix(path, "/")
-	ok := len(path) <= maxPath && fs.ValidPath(trimmed)
-	for name := range strings.SplitSeq(trimmed, "/") {
-		ok = ok && !reserved(name)
-	}
-	if !ok {
+	hasReserved := slices.ContainsFunc(strings.Split(trimmed, "/"), reserved)
+	if len(path) > maxPath || !fs.ValidPath(trimmed) || hasReserved {
 		return fmt.Errorf("%w: %.80q", ErrPath, path)
 	}
 	return nil
@@ -107,9 +106,13 @@ func CheckPath(path string) error {
 // "x" as "x$.ttl".
 func reserved(name string) bool {
 	name = strings.ToLower(strings.TrimRight(name, ". "))
-	return name == "" || strings.Contains(name, "$.") || strings.Contains(name, ":$") ||
-		strings.ContainsFunc(name, func(r rune) bool { return r == '\\' || unicode.IsControl(r) }) ||
-		slices.ContainsFunc(reservedEndings, func(ending string) bool { return strings.HasSuffix(name, ending) })
+	if name == "" || strings.Contains(name, "$.") || strings.Contains(name, ":$") {
+		return true
+	}
+	if strings.ContainsFunc(name, func(r rune) bool { return r == '\\' || unicode.IsControl(r) }) {
+		return true
+	}
+	return slices.ContainsFunc(reservedEndings, func(ending string) bool { return strings.HasSuffix(name, ending) })
 }
 
 var reservedEndings = []string{".acl", ".acr", ".meta", ".htaccess"}
@@ -159,7 +162,8 @@ func (v *Vault) send(ctx context.Context, r request) (*http.Response, error) {
 		if ctx.Err() != nil {
 			err = context.Cause(ctx)
 		}
-		return nil, fmt.Errorf("%s at the upstream: %w", r.method, cmp.Or(x.end(), err))
+		bodyErr := x.end()
+		return nil, fmt.Errorf("%s at the upstream: %w", r.method, cmp.Or(bodyErr, err))
 	}
 	x.timer.Stop()
 	resp.Body = &download{exchange: x, from: resp.Body}
@@ -199,7 +203,8 @@ func unexpected(method string, status int) error {
 	case status == http.StatusInsufficientStorage:
 		return fmt.Errorf("%w: %w", storage.ErrFull, err)
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
-		return fmt.Errorf("%w: check the gate's credential for the upstream storage server, and the permissions of that account", err)
+		return fmt.Errorf("%w: check the gate's credential for the upstream storage server, "+
+			"and the permissions of that account", err)
 	case status/100 == 3:
 		return fmt.Errorf("%w: the gate follows no redirect, so put the storage server's final URL in the setting 'upstream'", err)
 	}

@@ -66,12 +66,13 @@ func (v *Vault) Put(ctx context.Context, dir, name string, u Upload) (_ File, cr
 	if !moves {
 		return f.commit(ctx, name, u, "")
 	}
+
 	staged := dir + scratchName()
-	err = f.stage(ctx, staged, u)
-	var file File
-	if err == nil {
-		file, created, err = f.commit(ctx, name, u, staged)
+	if err := f.stage(ctx, staged, u); err != nil {
+		v.drop(ctx, staged)
+		return File{}, false, err
 	}
+	file, created, err := f.commit(ctx, name, u, staged)
 	if err != nil {
 		v.drop(ctx, staged)
 	}
@@ -81,12 +82,14 @@ func (v *Vault) Put(ctx context.Context, dir, name string, u Upload) (_ File, cr
 // Create writes a file that does not exist yet, or returns ErrExists. An error of body is returned wrapped.
 func (v *Vault) Create(ctx context.Context, path, contentType string, body io.Reader) error {
 	dir := parent(path)
-	_, _, err := v.Put(ctx, dir, path[len(dir):], Upload{Body: body, Size: -1, Type: contentType, Check: func(old *File) error {
+	mustBeNew := func(old *File) error {
 		if old != nil {
 			return ErrExists
 		}
 		return nil
-	}})
+	}
+
+	_, _, err := v.Put(ctx, dir, path[len(dir):], Upload{Body: body, Size: -1, Type: contentType, Check: mustBeNew})
 	if errors.Is(err, vault.Precondition) {
 		return ErrExists
 	}
@@ -208,12 +211,14 @@ func (f folder) admit(ctx context.Context, name string, check func(*File) error)
 
 // checkOld checks a precondition on a file that exists. It returns that file, or nil if check is nil.
 func (f folder) checkOld(ctx context.Context, name string, check func(*File) error) (old *File, err error) {
-	if check != nil {
-		if old, err = f.describe(ctx, f.dir+name); err == nil {
-			err = check(old)
-		}
+	if check == nil {
+		return nil, nil
 	}
-	return old, err
+	old, err = f.describe(ctx, f.dir+name)
+	if err != nil {
+		return nil, err
+	}
+	return old, check(old)
 }
 
 // commit gives the name to the staged file, or without one writes the upload in place.
@@ -250,8 +255,9 @@ func (f folder) commit(ctx context.Context, name string, u Upload, staged string
 	}
 	ctx = context.WithoutCancel(ctx) // a client that leaves now must not cut the write
 	if err := f.write(ctx, r); err != nil {
-		// The server may have kept the beginning. After a 404, the finding that the file is new was wrong too.
-		if created && staged == "" && !errors.Is(err, errOvertaken) && !errors.Is(err, errVanished) {
+		// The server may have kept a partial file, so remove a new one. But after a 412 or a 404, the file may not be new.
+		mayHaveExisted := errors.Is(err, errOvertaken) || errors.Is(err, errVanished)
+		if created && staged == "" && !mayHaveExisted {
 			f.drop(ctx, path)
 		}
 		return File{}, false, err
@@ -286,14 +292,17 @@ func (w *writes) lock(ctx context.Context, dir, name string) (unlock func(), _ e
 			w.locks[key] = mine
 		}
 		w.mu.Unlock()
+
 		if !held {
-			return func() {
+			unlock = func() {
 				w.mu.Lock()
 				defer w.mu.Unlock()
 				delete(w.locks, key)
 				close(mine)
-			}, nil
+			}
+			return unlock, nil
 		}
+
 		select {
 		case <-other:
 		case <-ctx.Done():

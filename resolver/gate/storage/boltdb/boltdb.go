@@ -25,7 +25,11 @@ import (
 
 const format = 1
 
-var rowsBucket, metaBucket, formatKey = []byte("rows"), []byte("meta"), []byte("format")
+var (
+	rowsBucket = []byte("rows")
+	metaBucket = []byte("meta")
+	formatKey  = []byte("format")
+)
 
 // Store is a storage.Rows.
 type Store struct {

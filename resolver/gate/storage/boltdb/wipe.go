@@ -27,7 +27,8 @@ func (s *Store) Wipe(ctx context.Context) error {
 	if err == io.EOF {
 		err = f.Sync()
 	}
-	if err := errors.Join(err, f.Close()); err != nil {
+	closeErr := f.Close()
+	if err := errors.Join(err, closeErr); err != nil {
 		return fmt.Errorf("cannot wipe the database's free pages: %w", err)
 	}
 	return nil
@@ -53,9 +54,13 @@ func (s *Store) wipeFrom(ctx context.Context, f *os.File, first int) error {
 				continue
 			}
 			at := int64(id) * int64(size)
-			if _, err = f.ReadAt(page, at); err == nil && !bytes.Equal(page, zeros) {
-				_, err = f.WriteAt(zeros, at)
+			if _, err := f.ReadAt(page, at); err != nil {
+				return err
 			}
+			if bytes.Equal(page, zeros) {
+				continue
+			}
+			_, err = f.WriteAt(zeros, at)
 			if err != nil {
 				return err
 			}

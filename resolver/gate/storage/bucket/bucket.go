@@ -65,8 +65,10 @@ func newStore(bucket, prefix, tempDir string) *Store {
 // ListBucket, GetObject, PutObject, DeleteObject and AbortMultipartUpload.
 func Open(ctx context.Context, location string, o Options) (*Store, error) {
 	u, err := url.Parse(strings.TrimSpace(location))
-	if err != nil || u.Scheme != "s3" || !plain(u) || u.Port() != "" {
-		return nil, storage.SettingError("write the bucket as s3://BUCKET or s3://BUCKET/PREFIX, without credentials, server or parameters")
+	valid := err == nil && u.Scheme == "s3" && plain(u)
+	if !valid || u.Port() != "" {
+		return nil, storage.SettingError("write the bucket as s3://BUCKET or s3://BUCKET/PREFIX, " +
+			"without credentials, server or parameters")
 	}
 	s := newStore(u.Host, path.Clean("/" + u.Path)[1:], o.TempDir)
 	if err := s.connect(o); err != nil {
@@ -80,13 +82,16 @@ func Open(ctx context.Context, location string, o Options) (*Store, error) {
 
 // plain reports whether u is a host and a path, and nothing else. An @ in the path is the end of a secret with a slash.
 func plain(u *url.URL) bool {
-	return u.Host != "" && u.User == nil && u.RawQuery == "" && u.Fragment == "" && !strings.Contains(u.Path, "@")
+	hasCredentials := u.User != nil || strings.Contains(u.Path, "@")
+	hasExtras := u.RawQuery != "" || u.Fragment != ""
+	return u.Host != "" && !hasCredentials && !hasExtras
 }
 
 func (s *Store) connect(o Options) error {
-	endpoint, err := url.Parse(strings.TrimSpace(
-		cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), "https://s3.amazonaws.com")))
-	if err != nil || endpoint.Scheme != "https" && endpoint.Scheme != "http" || !plain(endpoint) || len(endpoint.Path) > 1 {
+	address := cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), "https://s3.amazonaws.com")
+	endpoint, err := url.Parse(strings.TrimSpace(address))
+	isHTTP := err == nil && (endpoint.Scheme == "https" || endpoint.Scheme == "http")
+	if !isHTTP || !plain(endpoint) || len(endpoint.Path) > 1 {
 		return storage.SettingError("write its endpoint as https://HOST or http://HOST:PORT, without credentials or a path")
 	}
 	creds := credentials.NewChainCredentials(sources(o))
@@ -137,8 +142,10 @@ func (s *Store) expiresVersions(r lifecycle.Rule) bool {
 	expiry := r.NoncurrentVersionExpiration
 	prefix := cmp.Or(filter.Prefix, r.Prefix)
 	filter.Prefix = ""
-	return r.Status == "Enabled" && expiry.NoncurrentDays > 0 && expiry.NewerNoncurrentVersions == 0 && filter.IsNull() &&
-		strings.HasPrefix(strings.TrimPrefix(s.prefix+"/", "/"), prefix)
+
+	expiresAll := expiry.NoncurrentDays > 0 && expiry.NewerNoncurrentVersions == 0
+	coversBlobs := filter.IsNull() && strings.HasPrefix(strings.TrimPrefix(s.prefix+"/", "/"), prefix)
+	return r.Status == "Enabled" && expiresAll && coversBlobs
 }
 
 func (s *Store) exists(ctx context.Context) error {
@@ -174,7 +181,9 @@ func (s *Store) Delete(ctx context.Context, name string) error {
 	if err := storage.CheckName(name); err != nil {
 		return err
 	}
-	err := describe("delete", name, s.client.RemoveObject(ctx, s.bucket, path.Join(s.prefix, name), minio.RemoveObjectOptions{}))
+
+	err := s.client.RemoveObject(ctx, s.bucket, path.Join(s.prefix, name), minio.RemoveObjectOptions{})
+	err = describe("delete", name, err)
 	if errors.Is(err, storage.ErrNotFound) {
 		return nil
 	}

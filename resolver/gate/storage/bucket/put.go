@@ -40,7 +40,8 @@ func (s *Store) Put(ctx context.Context, name string, r io.Reader) (err error) {
 	}
 	b := &buffer{}
 	if len(head) < small {
-		b.memory, r = make([]byte, 0, len(head)), bytes.NewReader(head)
+		b.memory = make([]byte, 0, len(head))
+		r = bytes.NewReader(head)
 	} else {
 		if b, err = s.takeBuffer(); err != nil {
 			return fmt.Errorf("cannot write blob %s: %w", name, err)

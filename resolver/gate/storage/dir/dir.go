@@ -69,10 +69,10 @@ func (s *Store) open(dir string) (err error) {
 	}
 	text, err := s.root.ReadFile("format")
 	fresh := errors.Is(err, fs.ErrNotExist)
+	if err != nil && !fresh {
+		return err
+	}
 	if !fresh {
-		if err != nil {
-			return err
-		}
 		if err := checkFormat(string(text)); err != nil {
 			return err
 		}

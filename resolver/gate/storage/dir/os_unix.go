@@ -46,7 +46,8 @@ func (d folder) openRegular(name string) (*os.File, error) {
 		return nil, err
 	}
 	var info unix.Stat_t
-	if err = unix.Fstat(fd, &info); err == nil && info.Mode&unix.S_IFMT != unix.S_IFREG {
+	err = unix.Fstat(fd, &info)
+	if err == nil && info.Mode&unix.S_IFMT != unix.S_IFREG {
 		err = errNotRegular
 	}
 	if err != nil {

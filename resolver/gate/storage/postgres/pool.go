@@ -112,7 +112,7 @@ type connection struct {
 // acquire returns a connection on which first has succeeded. An idle connection may have died unnoticed, so first
 // may run again on a new one.
 func (p *pool) acquire(ctx context.Context, first statement) (*connection, error) {
-	for again := false; ; again = true {
+	for attempt := 1; ; attempt++ {
 		waiting, cancel := context.WithTimeout(ctx, patience)
 		conn, err := p.conns.Acquire(waiting)
 		cancel()
@@ -123,11 +123,12 @@ func (p *pool) acquire(ctx context.Context, first statement) (*connection, error
 			return nil, err
 		}
 		c := &connection{pool: p, conn: conn}
-		if err = c.run(ctx, p.answerTime, first); err == nil {
+		err = c.run(ctx, p.answerTime, first)
+		if err == nil {
 			return c, nil
 		}
 		c.release()
-		if c.lost == nil || again {
+		if c.lost == nil || attempt == 2 {
 			return nil, err
 		}
 	}
@@ -143,7 +144,10 @@ func (c *connection) run(ctx context.Context, timeout time.Duration, do statemen
 	conn := c.conn.Conn()
 	wasClosed := conn.IsClosed() // by an earlier statement whose caller hung up
 	err := do(limited, conn)
-	if err == nil || ctx.Err() != nil || wasClosed || !conn.IsClosed() && !isOutage(err) {
+	if err == nil || ctx.Err() != nil || wasClosed {
+		return err
+	}
+	if !conn.IsClosed() && !isOutage(err) { // an ordinary SQL error
 		return err
 	}
 	// In the pool, a silent connection would keep its slot for as long as pgx tries to cancel its statement.

@@ -113,13 +113,14 @@ func (s *Store) transact(ctx context.Context, begin string, fn func(*session) er
 		_ = tx.script(ending, "rollback")
 		return err
 	}
-	return describe("commit", c.run(ending, patience, func(ctx context.Context, conn *pgx.Conn) error {
+	err = c.run(ending, patience, func(ctx context.Context, conn *pgx.Conn) error {
 		tag, err := conn.Exec(ctx, "commit")
 		if err == nil && tag.String() == "ROLLBACK" { // fn has ignored a failed statement
 			return pgx.ErrTxCommitRollback
 		}
 		return err
-	}))
+	})
+	return describe("commit", err)
 }
 
 // Epoch implements storage.Reconnector.

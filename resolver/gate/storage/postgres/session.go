@@ -120,10 +120,12 @@ func endOf(prefix string) []byte {
 // Lock takes an advisory lock on 64 bits of the name's hash. Two names that share them only wait for each other.
 func (s *session) Lock(name string) error {
 	hash := sha256.Sum256([]byte(name))
-	return describe("take a lock", s.tx.run(s.ctx, lockTime, func(ctx context.Context, conn *pgx.Conn) error {
-		_, err := conn.Exec(ctx, `select pg_advisory_xact_lock($1)`, s.pool.arguments(int64(binary.BigEndian.Uint64(hash[:])))...)
+	id := int64(binary.BigEndian.Uint64(hash[:]))
+	err := s.tx.run(s.ctx, lockTime, func(ctx context.Context, conn *pgx.Conn) error {
+		_, err := conn.Exec(ctx, `select pg_advisory_xact_lock($1)`, s.pool.arguments(id)...)
 		return err
-	}))
+	})
+	return describe("take a lock", err)
 }
 
 func (s *session) Put(key string, value []byte) error {
@@ -142,15 +144,17 @@ func (s *session) Delete(key string) error {
 }
 
 func (s *session) exec(sql string, args ...any) error {
-	return describe("write rows", s.tx.run(s.ctx, patience, func(ctx context.Context, conn *pgx.Conn) error {
+	err := s.tx.run(s.ctx, patience, func(ctx context.Context, conn *pgx.Conn) error {
 		_, err := conn.Exec(ctx, sql, s.pool.arguments(args...)...)
 		return err
-	}))
+	})
+	return describe("write rows", err)
 }
 
 // script runs statements that have no arguments.
 func (s *session) script(ctx context.Context, sql string) error {
-	return describe("write rows", s.tx.run(ctx, patience, func(ctx context.Context, conn *pgx.Conn) error {
+	err := s.tx.run(ctx, patience, func(ctx context.Context, conn *pgx.Conn) error {
 		return conn.PgConn().Exec(ctx, sql).Close()
-	}))
+	})
+	return describe("write rows", err)
 }
