@@ -1,8 +1,8 @@
-// Package storage says what a gate needs from its stores: Rows for grants, receipts and the index of files,
-// and Blobs for the contents of files. The gate's logic exists once, on these two interfaces.
+// Package storage defines the interfaces to a gate's stores: Rows for grants, receipts and the index of files, and Blobs for
+// the contents of files. The gate's logic is written once, against these two interfaces.
 //
-// One gate alone uses the packages boltdb and dir. Several gates of one provider share postgres and bucket.
-// All stores are safe for concurrent use.
+// A single gate uses the packages boltdb and dir. Several gates of one provider share postgres and bucket. All stores are
+// safe for concurrent use.
 package storage
 
 import (
@@ -18,37 +18,37 @@ var (
 	ErrNotFound = errors.New("not found")
 	// ErrFull says that the store has no space. Nothing was written, and the store works again once there is space.
 	ErrFull = errors.New("the store is full")
-	// ErrUnavailable says that the store's server cannot be reached or does not serve now. A later try may work.
+	// ErrUnavailable says that the store's server is unreachable or not serving. A retry may succeed.
 	ErrUnavailable = errors.New("the store is unavailable")
 )
 
 // MaxKey is the size of the longest key, in bytes.
 const MaxKey = 2048
 
-// Rows is an ordered, transactional store of small values. A function that is passed to one of its methods must
+// Rows is an ordered, transactional key-value store for small values. A function that is passed to one of its methods must
 // not call the store's methods itself.
 type Rows interface {
-	// View sees every Update that had returned before it was called, at any gate, and nothing that is not durable.
-	// The reads of one View need not be one snapshot.
+	// View runs fn read-only. It sees every Update that returned before it was called, at any gate, and nothing that is not
+	// durable. The reads of one View need not come from one snapshot.
 	View(ctx context.Context, fn func(Reader) error) error
-	// Update runs fn once. Its writes are atomic, and durable when Update returns. If fn fails, nothing is
-	// written and fn's error is returned as it is. Other Updates may have to wait for fn, so keep it short.
+	// Update runs fn once. Its writes are atomic, and durable when Update returns. If fn fails, nothing is written and fn's
+	// error is returned unchanged. Other Updates may have to wait for fn, so keep it short.
 	//
 	// After an error that is neither fn's nor ErrFull, it is unknown whether the writes were made.
 	Update(ctx context.Context, fn func(Tx) error) error
-	// Snapshot is View on one consistent state, for backups. It may last long.
+	// Snapshot is like View, but reads one consistent state. It is for backups, and may run for a long time.
 	Snapshot(ctx context.Context, fn func(Reader) error) error
 	Close() error
 }
 
-// Reconnector is a Rows on a server. After a failover or a restore, that server may lack what was committed.
+// Reconnector is a Rows on a database server. After a failover or a restore, that server may lack committed writes.
 type Reconnector interface {
-	// Epoch rises with each new connection, and when another server answers behind a pooler. It rises before a read
-	// from there returns, and before an Update or Snapshot there calls its function. It costs an atomic load.
+	// Epoch rises with each new connection, and when a different server answers behind a connection pooler. It rises before
+	// a read from that server returns, and before an Update or Snapshot on it calls its function. It costs one atomic load.
 	Epoch() uint64
 }
 
-// Exclusive is a Rows that only one process can have open. A gate raises the format of such a store by itself.
+// Exclusive is a Rows that only one process can have open. A gate raises the format version of such a store automatically.
 type Exclusive interface{ Exclusive() }
 
 // Wiper is a Rows whose file keeps old values until Wipe overwrites them.
@@ -56,14 +56,14 @@ type Wiper interface {
 	Wipe(ctx context.Context) error
 }
 
-// Checker is a Rows or Blobs that can examine its server.
+// Checker is a Rows or Blobs that can check the health of its server.
 type Checker interface {
-	// Check returns an error if the server does not serve now, and a warning for each setting that endangers data.
+	// Check returns an error if the server is not serving, and a warning for each server setting that endangers data.
 	Check(ctx context.Context) (warnings []string, _ error)
 }
 
-// Reader reads rows. It is for one goroutine, and until the function that got it returns. So are the values
-// that it gives, which must not be changed.
+// Reader reads rows. It is not safe for concurrent use. The Reader and the values that it returns are valid only until the
+// function that received it returns. The values must not be modified.
 type Reader interface {
 	// Get returns ErrNotFound if the row is absent.
 	Get(key string) ([]byte, error)
@@ -75,8 +75,9 @@ type Reader interface {
 // Tx reads and writes rows. Its reads see its own writes.
 type Tx interface {
 	Reader
-	// Lock waits until no other Update holds name, holds it to the end, and makes later reads see all that
-	// earlier holders wrote. Updates that take several locks must take them in one order.
+	// Lock waits until no other Update holds the lock with this name, and holds it until the transaction ends. Later reads
+	// see everything that the lock's earlier owners wrote. Updates that take several locks must all take them in the same
+	// order.
 	Lock(name string) error
 	// Put copies value, which may be empty. The key must pass CheckKey.
 	Put(key string, value []byte) error
@@ -84,9 +85,9 @@ type Tx interface {
 	Delete(key string) error
 }
 
-// Blobs keeps immutable contents under random names that the gate chooses. A name must pass CheckName.
+// Blobs stores immutable contents under random names that the gate chooses. A name must pass CheckName.
 type Blobs interface {
-	// Put streams r, whose size is unknown. The blob is whole and durable on return, or absent. An error of r is
+	// Put streams r, whose size is unknown. On return the blob is either complete and durable, or absent. An error from r is
 	// returned wrapped.
 	Put(ctx context.Context, name string, r io.Reader) error
 	// Open returns ErrNotFound if the blob is absent. Reading may fail once ctx has ended.
@@ -95,10 +96,10 @@ type Blobs interface {
 	Delete(ctx context.Context, name string) error
 }
 
-// Lister is a Blobs that can list its blobs. Without it, a gate cannot find blobs that no row names.
+// Lister is a Blobs that can list its blobs. Without it, a gate cannot find orphans, the blobs that no row refers to.
 type Lister interface {
-	// List calls fn for each blob in any order, and returns fn's first error as it is. It may miss a blob that is put
-	// or deleted meanwhile. It skips all that is no blob.
+	// List calls fn for each blob in any order, and returns fn's first error unchanged. It may miss a blob that is put or
+	// deleted meanwhile. It skips anything that is not a blob.
 	List(ctx context.Context, fn func(name string) error) error
 }
 
@@ -118,7 +119,7 @@ func CheckName(name string) error {
 	return nil
 }
 
-// SettingError says that the address of a store is malformed, so that another try cannot help.
+// SettingError says that the address of a store is malformed, so a retry cannot help.
 type SettingError string
 
 func (e SettingError) Error() string { return string(e) }

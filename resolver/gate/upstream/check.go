@@ -12,15 +12,17 @@ import (
 	"github.com/dcann/dcann/registry/grant"
 )
 
-// Finding is the result of one test of a vault. Both Habit and Err are zero if the vault does as it should.
+// This file implements "dcann gate check", which tests an upstream server for quirks that the gate must work around.
+
+// Finding is the result of one test of an upstream. Habit and Err are both zero if the upstream behaves as it should.
 type Finding struct {
 	Test  string
-	Habit string // what the vault does, and what follows for the gate's customers
-	Err   error  // the gate cannot work so
+	Habit string // a quirk of the upstream, and what it means for the gate's customers
+	Err   error  // the gate cannot work with this upstream
 }
 
-// Check finds out the vault's habits in a scratch folder below its root, and removes that folder. It stops at the
-// first Finding with an error.
+// Check tests the upstream in a scratch folder below its root, and then removes that folder. It stops at the first Finding
+// with an error.
 func (v *Vault) Check(ctx context.Context) (findings []Finding) {
 	if err := v.Ping(ctx); err != nil {
 		return []Finding{{Test: "root", Err: err}}
@@ -102,7 +104,7 @@ func (f folder) checkListing(ctx context.Context) (string, error) {
 	return "", err
 }
 
-// checkLarge writes more than the 1 MB that nginx takes by default.
+// checkLarge writes more than the 1 MB that nginx accepts by default.
 func (f folder) checkLarge(ctx context.Context) (string, error) {
 	if _, err := f.store(ctx, "large", strings.Repeat("x", 2<<20)); err != nil {
 		return "it takes no file of 2 MiB; raise its limit, or set max-file-bytes to it: " + err.Error(), ctx.Err()
@@ -136,7 +138,7 @@ func (f folder) checkPreconditions(ctx context.Context) (string, error) {
 
 func (f folder) checkETags(ctx context.Context) (string, error) {
 	var last File
-	for _, content := range []string{"1", "2", "3"} { // of three writes, two fall in the same second
+	for _, content := range []string{"1", "2", "3"} { // of three quick writes, two fall in the same second
 		file, err := f.store(ctx, "tagged", content)
 		switch {
 		case err != nil:

@@ -8,7 +8,11 @@ import (
 	"time"
 )
 
-// exchange ends a request when the vault is silent. Its timer stands still while the gate waits for the caller.
+// This file implements the idle timeout of requests to the upstream. A transfer may take any time, as long as it makes
+// progress.
+
+// idleTimer cancels a request when the upstream makes no progress for too long. It is stopped while the gate waits for its
+// own client.
 type exchange struct {
 	timeout time.Duration
 	timer   *time.Timer
@@ -21,7 +25,7 @@ func newExchange(ctx context.Context, timeout time.Duration) (context.Context, *
 	return ctx, &exchange{timeout: timeout, cancel: cancel, timer: time.AfterFunc(timeout, func() { cancel(ErrTimeout) })}
 }
 
-// end returns the error of the caller's body, if it had one.
+// end cancels the request, and detaches its body. It returns the error that reading the body had, if any.
 func (x *exchange) end() (err error) {
 	x.cancel(nil)
 	if u := x.upload; u != nil {
@@ -34,12 +38,12 @@ func (x *exchange) end() (err error) {
 	return err
 }
 
-// upload is the caller's body. A transport may go on reading it after an early answer, when the gate's handler
-// has returned, so end cuts it off.
+// upload is the request body, which comes from the gate's client. A transport may keep reading it after an early response,
+// when the gate's handler has already returned. So idleTimer.end makes further reads fail.
 type upload struct {
 	*exchange
 
-	mu    sync.Mutex // held during a Read, which end waits for
+	mu    sync.Mutex // held during a Read, so that end waits for it
 	from  io.Reader
 	err   error
 	ended bool
@@ -62,7 +66,7 @@ func (u *upload) Read(p []byte) (int, error) {
 
 func (u *upload) Close() error { return nil }
 
-// download is the vault's body.
+// download is the response body. The timer runs only during a Read.
 type download struct {
 	*exchange
 	from io.ReadCloser

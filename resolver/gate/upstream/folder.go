@@ -10,14 +10,17 @@ import (
 	"time"
 )
 
-// folder is the folder of a place, during one write.
+// This file finds out what exists at the upstream, and creates folders. It works with and without WebDAV.
+
+// folder is the upstream folder of one place (a holder's strand), for the duration of one operation.
 type folder struct {
 	*Vault
 	dir string // ends in a slash, or is empty for the root
-	dav bool   // it answers WebDAV's PROPFIND
+	dav bool   // the server answers WebDAV's PROPFIND
 }
 
-// open returns a folder, and with create makes it if it is missing. It never makes the root.
+// open returns the folder dir, and detects whether the server speaks WebDAV. With create, it creates a missing folder, but
+// never the root.
 func (v *Vault) open(ctx context.Context, dir string, create bool) (folder, error) {
 	f := folder{Vault: v, dir: dir}
 	status, err := v.status(ctx, lookAt(dir))
@@ -44,7 +47,7 @@ func (v *Vault) open(ctx context.Context, dir string, create bool) (folder, erro
 	return f, err
 }
 
-// kind is what a path names.
+// kind says what exists at a path.
 type kind int
 
 const (
@@ -53,7 +56,7 @@ const (
 	aFolder
 )
 
-// kindOf takes a path without a final slash.
+// kindOf asks what exists at a path, which must not end in a slash.
 func (f folder) kindOf(ctx context.Context, path string) (kind, error) {
 	r := request{method: http.MethodHead, path: path}
 	if f.dav {
@@ -78,7 +81,7 @@ func (f folder) kindOf(ctx context.Context, path string) (kind, error) {
 		return aFile, nil
 	case status/100 == 3 && isFolder(resp.Header.Get("Location")):
 		return aFolder, nil
-	case absent(status) && !f.dav: // for Solid, "a" and "a/" are two names, of which only one can exist
+	case absent(status) && !f.dav: // in Solid, "a" and "a/" are two names, of which only one can exist
 		status, err := f.status(ctx, request{method: http.MethodHead, path: path + "/"})
 		if done(status) {
 			return aFolder, nil
@@ -94,14 +97,15 @@ func (f folder) kindOf(ctx context.Context, path string) (kind, error) {
 	return nothing, unexpected(r.method, resp.StatusCode)
 }
 
-// File is what the vault says of a file. ETag and Modified are zero if it does not tell them.
+// File is the upstream's metadata of a file. ETag and Modified are zero if the upstream does not report them.
 type File struct {
 	Size     int64
 	ETag     string
 	Modified time.Time
 }
 
-// describe asks by HEAD, which gives the ETag that readers get. It counts the bytes if that gives no length.
+// stat returns a file's metadata. It uses HEAD, which returns the same ETag that readers get. If that returns no length, it
+// uses GET and counts the bytes.
 func (v *Vault) describe(ctx context.Context, path string) (*File, error) {
 	file, err := v.statBy(ctx, http.MethodHead, path)
 	if err != nil || file.Size >= 0 {
@@ -131,7 +135,7 @@ func (v *Vault) statBy(ctx context.Context, method, path string) (*File, error) 
 	return file, nil
 }
 
-// verify returns the file at path if it has this size.
+// verifySize returns the metadata of the file at path, or an error if the file has another size.
 func (v *Vault) verify(ctx context.Context, path string, size int64) (*File, error) {
 	file, err := v.describe(ctx, path)
 	if err == nil && file.Size != size {
@@ -140,7 +144,8 @@ func (v *Vault) verify(ctx context.Context, path string, size int64) (*File, err
 	return file, err
 }
 
-// makeFolder does nothing on a server without WebDAV. It leaves it to the PUT to report a refusal.
+// makeFolder creates a folder and its missing parents. It does nothing on a server without WebDAV. It ignores most failures
+// of MKCOL, because the following PUT reports them.
 func (v *Vault) makeFolder(ctx context.Context, dir string) error {
 	if dir == "" {
 		return nil
@@ -159,7 +164,7 @@ func (v *Vault) makeFolder(ctx context.Context, dir string) error {
 	return err
 }
 
-// parent returns "" for the root.
+// parent returns the folder that contains path, with its final slash, or "" for the root.
 func parent(path string) string {
 	return path[:strings.LastIndex(strings.TrimSuffix(path, "/"), "/")+1]
 }

@@ -12,7 +12,7 @@ import (
 	"sync"
 )
 
-// The only headers that pass, in their canonical form.
+// The only headers that are forwarded, in canonical form.
 var (
 	headersUp = []string{
 		"Accept", "Accept-Language", "Range", "If-Range", "If-Match", "If-None-Match", "If-Modified-Since", "If-Unmodified-Since",
@@ -21,7 +21,7 @@ var (
 	contentHeaders = []string{"Content-Type", "Content-Length", "Content-Language"}
 )
 
-// callersFaults are the refusals that say something about the request, and not about the gate or the vault.
+// clientErrors are the statuses that the client's request has caused, and not the gate or the upstream.
 var callersFaults = []int{
 	http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusNotAcceptable, http.StatusConflict,
 	http.StatusGone, http.StatusLengthRequired, http.StatusPreconditionFailed, http.StatusRequestEntityTooLarge,
@@ -33,12 +33,12 @@ const unknownType = "application/octet-stream"
 
 var buffers = sync.Pool{New: func() any { return new([64 << 10]byte) }}
 
-// Forward passes a GET, HEAD, PUT or DELETE for path to the vault, and streams the answer to w. Of r's URL nothing
-// is used. A refusal that is the caller's fault, such as 404 or 412, is passed on without the vault's text. A 404
-// is an error if the root is missing too. PUT and DELETE get none of the checks of Put and Delete.
+// Forward proxies a GET, HEAD, PUT or DELETE for path to the upstream, and streams the response to w. It ignores r's URL. An
+// error status that the client has caused, such as 404 or 412, is passed on without the upstream's body. A 404 is an error
+// if the root is missing too. PUT and DELETE get none of the checks of Put and Delete.
 //
-// If Forward returns an error, it has not touched w. If the transfer breaks later, it panics with
-// http.ErrAbortHandler, as httputil.ReverseProxy does, so that no client takes a part for the whole.
+// If Forward returns an error, it has not written to w. If the transfer fails later, it panics with http.ErrAbortHandler, as
+// httputil.ReverseProxy does, so that no client mistakes a partial response for a complete one.
 func (v *Vault) Forward(w http.ResponseWriter, r *http.Request, path string) error {
 	if err := CheckPath(path); err != nil {
 		return err
@@ -75,7 +75,7 @@ func (v *Vault) Forward(w http.ResponseWriter, r *http.Request, path string) err
 			return err
 		}
 	}
-	if status == http.StatusResetContent { // Solid's answer to a write, which other clients do not expect
+	if status == http.StatusResetContent { // Solid's response to a write, which other clients do not expect
 		status = http.StatusNoContent
 	}
 	pass(w.Header(), resp.Header, headersBack)
@@ -83,11 +83,13 @@ func (v *Vault) Forward(w http.ResponseWriter, r *http.Request, path string) err
 	return nil
 }
 
-// refusal returns the status that the caller gets for one of the vault, or an error if the vault is at fault.
+// statusForClient converts an error status of the upstream into the status for the client. It returns an error if the
+// upstream is at fault.
 func (v *Vault) refusal(ctx context.Context, r request, status int) (int, error) {
 	if absent(status) {
 		return status, v.Ping(ctx)
 	}
+	// Servers answer a read of a folder under a file's name in many ways. For the client, there is no such file.
 	reading := r.method == http.MethodGet || r.method == http.MethodHead
 	oddForAFile := status/100 == 3 || status == http.StatusMethodNotAllowed || status == http.StatusNotImplemented
 	if reading && oddForAFile && !isFolder(r.path) {
@@ -101,20 +103,22 @@ func (v *Vault) refusal(ctx context.Context, r request, status int) (int, error)
 	return status, nil
 }
 
+// stream copies a successful response to w.
 func stream(w http.ResponseWriter, resp *http.Response) error {
 	buf := buffers.Get().(*[64 << 10]byte)
 	defer buffers.Put(buf)
-	// A vault that fails before its first byte still gets a proper answer, and costs the grantee no access.
+	// Read before writing the header. If the upstream fails before its first byte, the client then gets a proper error, and
+	// a grantee is not charged an access.
 	n, err := resp.Body.Read(buf[:])
 	if err != nil && err != io.EOF {
 		return fmt.Errorf("cannot read from the upstream: %w", err)
 	}
 	header := w.Header()
-	header["Content-Type"] = []string{unknownType} // or else net/http would guess one from the content
+	header["Content-Type"] = []string{unknownType} // otherwise net/http would guess one from the content
 	pass(header, resp.Header, contentHeaders)
 	pass(header, resp.Header, headersBack)
-	// The gate asks for no encoding, so this label describes the stored file, as Apache's does for *.gz. A client
-	// would unpack the file if it got the label.
+	// The gate requests no encoding, so a Content-Encoding describes the stored file, as Apache's does for *.gz. It is not
+	// forwarded, because a client would then decompress the file.
 	if encoding := resp.Header.Get("Content-Encoding"); encoding != "" && encoding != "identity" {
 		header["Content-Type"] = []string{unknownType}
 	}

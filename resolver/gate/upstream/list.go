@@ -12,30 +12,30 @@ import (
 	"time"
 )
 
-// maxListing bounds the bytes of a vault's listing. That is enough for some 50,000 files in one folder.
+// maxListing limits the size of an upstream's listing in bytes. That is enough for some 50,000 files in one folder.
 const maxListing = 32 << 20
 
-// abandoned is the age at which a scratch file is taken for one that a killed gate has left. A listing removes it.
+// scratchMaxAge is the age at which a scratch file counts as left behind by a killed gate. ListAll then removes it.
 const abandoned = 48 * time.Hour
 
-// Item is a file or a folder. Size and Modified are zero if the vault does not tell them.
+// Item is a file or a folder in a listing. Size and Modified are zero if the upstream does not report them.
 type Item struct {
-	Name     string // a folder's ends in a slash
+	Name     string // a folder's name ends in a slash
 	Size     int64
 	Modified time.Time
 }
 
-// errListing says that the vault has sent a listing that cannot be parsed.
+// errListing says that the upstream has sent a listing that cannot be parsed.
 var errListing = errors.New("cannot read the upstream server's folder listing")
 
-// entry is an item as the vault lists it: Name is a URL, which may be relative.
+// entry is an item as the upstream lists it: its Name is a URL, which may be relative.
 type entry struct {
 	Item
 	folder bool
 }
 
-// List returns what is directly in a folder, sorted by name, without the names that CheckPath refuses. It asks by
-// WebDAV, and else for a Solid container. A folder that does not exist is empty, unless the root is missing too.
+// List returns the direct children of a folder, sorted by name, without the names that CheckPath rejects. It tries WebDAV
+// first, and then a Solid container. A folder that does not exist is empty, unless the root is missing too.
 func (v *Vault) List(ctx context.Context, dir string) ([]Item, error) {
 	items, err := v.ListAll(ctx, dir)
 	return usable(items), err
@@ -45,7 +45,7 @@ func usable(items []Item) []Item {
 	return slices.DeleteFunc(items, func(i Item) bool { return CheckPath(i.Name) != nil })
 }
 
-// ListAll is List with the names that CheckPath refuses.
+// ListAll is like List, but includes the names that CheckPath rejects.
 func (v *Vault) ListAll(ctx context.Context, dir string) ([]Item, error) {
 	dir = strings.TrimSuffix(dir, "/") + "/"
 	if err := CheckPath(dir); err != nil {
@@ -61,7 +61,7 @@ func (v *Vault) ListAll(ctx context.Context, dir string) ([]Item, error) {
 	}), err
 }
 
-// list is ListAll with the gate's scratch files.
+// list is like ListAll, but includes the gate's scratch files.
 func (v *Vault) list(ctx context.Context, dir string) ([]Item, error) {
 	resp, err := v.send(ctx, request{
 		method: "PROPFIND", path: dir, header: http.Header{"Depth": {"1"}, "Content-Type": {"application/xml"}},
@@ -78,6 +78,7 @@ func (v *Vault) list(ctx context.Context, dir string) ([]Item, error) {
 	if failure(asked) {
 		return nil, unexpected("PROPFIND", asked)
 	}
+	// The server does not speak WebDAV here, so ask for a Solid container.
 	resp, err = v.send(ctx, request{method: http.MethodGet, path: dir, header: http.Header{"Accept": {"application/ld+json"}}})
 	if err != nil {
 		return nil, err
@@ -99,6 +100,7 @@ func (v *Vault) list(ctx context.Context, dir string) ([]Item, error) {
 	return nil, fmt.Errorf("%w: the upstream lists folders neither by WebDAV nor as Solid containers", errors.ErrUnsupported)
 }
 
+// readListing parses a response with the listing of dir, and closes its body.
 func (v *Vault) read(resp *http.Response, dir string, parse func(io.Reader) ([]entry, error)) ([]Item, error) {
 	defer discard(resp)
 	body := &io.LimitedReader{R: resp.Body, N: maxListing}
@@ -112,7 +114,8 @@ func (v *Vault) read(resp *http.Response, dir string, parse func(io.Reader) ([]e
 	return children(v.locate(dir), entries)
 }
 
-// children compares only paths, since a vault behind a proxy may know itself under another host.
+// children returns the entries that are directly in folder, sorted and without duplicates. It compares only paths, since an
+// upstream behind a proxy may know itself under another host name.
 func children(folder *url.URL, entries []entry) ([]Item, error) {
 	var items []Item
 	for _, e := range entries {
@@ -126,7 +129,7 @@ func children(folder *url.URL, entries []entry) ([]Item, error) {
 				"change the setting 'upstream' to the URL that the storage server uses for itself", u.Path)
 		}
 		if strings.Count(name, "/") != 1 {
-			continue // the folder itself, or what lies deeper
+			continue // the folder itself, or something in a subfolder
 		}
 		if e.folder || isFolder(u.Path) {
 			e.Size = 0

@@ -11,10 +11,13 @@ import (
 	"time"
 )
 
+// This file parses folder listings in the two formats that upstreams use: WebDAV's XML and Solid's JSON-LD.
+
+// propfind is the body of the request for a WebDAV listing.
 const propfind = xml.Header +
 	`<propfind xmlns="DAV:"><prop><resourcetype/><getcontentlength/><getlastmodified/></prop></propfind>`
 
-// parseMultistatus reads the answer to a PROPFIND (RFC 4918, section 9.1).
+// parseMultistatus parses the response to a PROPFIND (RFC 4918, section 9.1).
 func parseMultistatus(r io.Reader) ([]entry, error) {
 	var answer struct {
 		XMLName   xml.Name `xml:"DAV: multistatus"`
@@ -33,7 +36,7 @@ func parseMultistatus(r io.Reader) ([]entry, error) {
 	var entries []entry
 	for _, response := range answer.Responses {
 		e := entry{Item: Item{Name: response.Href}}
-		for _, prop := range response.Props { // what a resource lacks is listed too, but empty
+		for _, prop := range response.Props { // properties that a resource lacks are listed too, but empty
 			e.folder = e.folder || prop.Collection != nil
 			if size, err := strconv.ParseInt(strings.TrimSpace(prop.Length), 10, 64); err == nil {
 				e.Size = size
@@ -47,8 +50,9 @@ func parseMultistatus(r io.Reader) ([]entry, error) {
 	return entries, nil
 }
 
-// parseContainer reads a Solid container in JSON-LD (Solid Protocol, section 4.2). It fetches no context, and knows
-// ldp:contains, stat:size and dcterms:modified by the last word of their names, in the expanded and in compact forms.
+// parseContainer parses a Solid container in JSON-LD (Solid Protocol, section 4.2). It fetches no JSON-LD context. It
+// recognises ldp:contains, stat:size and dcterms:modified by the last word of their names, in both expanded and compact
+// form.
 func parseContainer(r io.Reader) ([]entry, error) {
 	var document any
 	if err := json.NewDecoder(r).Decode(&document); err != nil {
@@ -65,8 +69,9 @@ func parseContainer(r io.Reader) ([]entry, error) {
 	return entries, nil
 }
 
+// graph collects what a JSON-LD document says about a container's children.
 type graph struct {
-	contained []string
+	contained []string        // the @id of each child
 	items     map[string]Item // by @id, which several objects may share
 }
 
@@ -106,7 +111,7 @@ func several(value any) []any {
 	return []any{value}
 }
 
-// text returns a literal, or the name of a node.
+// literal returns a JSON-LD value as a string, or the @id of a node.
 func text(value any) string {
 	switch value := value.(type) {
 	case string:

@@ -15,22 +15,25 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// Some servers hide, change or merge file names: they ignore case, filter .profile, or add an extension. This file detects
+// that, so that the gate never stores a file under a name that cannot be read back, or overwrites another file.
+
 var (
 	scratchNames  = regexp.MustCompile(`^dcann-scratch-[a-z2-7]{26}/?$`)
 	ordinaryNames = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9 ._-]{0,126}[A-Za-z0-9])?$`)
-	// Servers filter these as the litter of desktops and of unfinished uploads, or Windows reserves them.
+	// Some servers filter these names as desktop clutter or as unfinished uploads, or Windows reserves them.
 	filteredNames = regexp.MustCompile(`(?i)^(thumbs\.db|desktop\.ini|.*\.(file)?part|(con|prn|aux|nul|com\d|lpt\d)(\..*)?)$`)
 )
 
-// scratchName returns a new name for a file or a folder that the gate needs during one write. Listings omit it.
+// scratchName returns a new name for a temporary file or folder. Listings omit such names.
 func scratchName() string { return "dcann-scratch-" + strings.ToLower(rand.Text()[:26]) }
 
-// ordinary reports whether every known server keeps a name as it is, apart from case. Other names are tried first.
+// isPortable reports whether every known server stores a name unchanged, apart from case. Other names need probeName.
 func ordinary(name string) bool {
 	return ordinaryNames.MatchString(name) && !filteredNames.MatchString(name)
 }
 
-// fold returns the same text for names that some server takes for one.
+// fold normalises a name, so that names which some server treats as the same become equal.
 func fold(name string) string { return strings.ToLower(norm.NFC.String(strings.TrimRight(name, ". "))) }
 
 func swapCase(c rune) rune {
@@ -40,13 +43,13 @@ func swapCase(c rune) rune {
 	return unicode.ToUpper(c)
 }
 
-// errName says what the vault does with a name.
+// errName returns the client's error for an unusable name. does says what the upstream does with it, such as "refuses".
 func errName(name, does string) error {
 	return grant.Errorf(vault.Invalid, "the server behind this vault %s the name %.80q: choose another", does, name)
 }
 
-// refusesName reports whether the status of a request for an unusual name in dir is due to that name. Solid answers
-// 401 or 500 for a name that is too long for its disk, so these count if the vault then takes an ordinary name.
+// refusesName reports whether an unusual name in dir has caused an error status. Solid answers 401 or 500 for a name that is
+// too long for its disk. So these statuses count too, if a control write with a portable name succeeds.
 func (f folder) refusesName(ctx context.Context, status int, dir string) bool {
 	if status == http.StatusUnauthorized || status == http.StatusInternalServerError {
 		control := dir + scratchName()
@@ -58,14 +61,14 @@ func (f folder) refusesName(ctx context.Context, status int, dir string) bool {
 	return status/100 == 4 && !temporary
 }
 
-// found is what a name within a folder leads to.
+// lookup is the result of find.
 type found struct {
-	missing  []string // the last parts of the name, which do not exist; none if it names a file
-	unlisted string   // a part that exists, and that its folder's listing lacks
+	missing  []string // the trailing segments of the name that do not exist; none if the file exists
+	unlisted string   // a segment that exists, but that its folder's listing omits
 }
 
-// find follows a name part by part. Its error has the reason Conflict if the name is that of a folder, leads
-// through a file, or leads to something with another spelling.
+// find looks a file name up, one segment at a time. Its error has the reason Conflict if the name is that of a folder,
+// passes through a file, or matches something with a different spelling.
 func (f folder) find(ctx context.Context, name string) (at found, _ error) {
 	dir := f.dir
 	parts := strings.Split(name, "/")
@@ -97,8 +100,8 @@ func (f folder) find(ctx context.Context, name string) (at found, _ error) {
 	return at, nil
 }
 
-// Has reports whether the folder dir has a file with exactly this name, or a folder if the name ends in a slash. A
-// request for the name would not tell: some servers ignore case, or add an ending.
+// Has reports whether the folder dir has a file with exactly this name, or a folder if the name ends in a slash. A plain
+// request for the name is not enough, because some servers ignore case or add an extension.
 func (v *Vault) Has(ctx context.Context, dir, name string) (bool, error) {
 	if err := CheckPath(dir + name); err != nil {
 		return false, err
@@ -123,9 +126,9 @@ func (v *Vault) Has(ctx context.Context, dir, name string) (bool, error) {
 	return true, nil
 }
 
-// spelling returns the name under which dir lists something that exists, or "" if it does not list it.
+// listedName returns the name under which dir lists an existing file or folder, or "" if the listing omits it.
 func (f folder) spelling(ctx context.Context, dir, name string) (string, error) {
-	if ordinary(name) { // a listing can be long, and a server that tells the cases apart needs none
+	if ordinary(name) { // a listing can be long, so first test whether the server is case-sensitive
 		other := strings.Map(swapCase, name)
 		if other == name {
 			return name, nil
@@ -150,7 +153,8 @@ func (f folder) spelling(ctx context.Context, dir, name string) (string, error) 
 	return similar, err
 }
 
-// try stores a byte under a name in a scratch folder, and returns an error unless the folder then lists that name.
+// probeName stores one byte under a name in a scratch folder. It returns an error unless the folder then lists exactly that
+// name.
 func (f folder) try(ctx context.Context, name string) error {
 	scratch := f.dir + scratchName() + "/"
 	defer f.drop(ctx, scratch)

@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-// Delete removes the file with a name in the folder dir. It removes no folder, and no file with another spelling.
-// check is as in Upload, and may be nil. A refusal is a *grant.Error.
+// Delete removes the file with this name in the folder dir. It never removes a folder, or a file whose name is spelled
+// differently. check is a precondition as in Upload, and may be nil. A rejected request returns a *grant.Error.
 func (v *Vault) Delete(ctx context.Context, dir, name string, check func(old *File) error) error {
 	if err := checkFile(dir, name); err != nil {
 		return err
@@ -37,15 +37,14 @@ func (v *Vault) Delete(ctx context.Context, dir, name string, check func(old *Fi
 	return v.remove(ctx, dir+name)
 }
 
-// drop removes what the gate has made and no longer needs, also after ctx has ended. If that fails, there is no
-// more to do.
+// cleanUp removes a temporary file or folder of the gate, even after ctx is cancelled. It ignores failures.
 func (v *Vault) drop(ctx context.Context, path string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), v.options.Timeout)
 	defer cancel()
 	_ = v.remove(ctx, path)
 }
 
-// RemoveAll removes a folder and all in it. A folder that does not exist is no error.
+// RemoveAll removes a folder with its contents. A folder that does not exist is not an error.
 func (v *Vault) RemoveAll(ctx context.Context, dir string) error {
 	dir = strings.TrimSuffix(dir, "/") + "/"
 	if err := CheckPath(dir); err != nil {
@@ -54,6 +53,7 @@ func (v *Vault) RemoveAll(ctx context.Context, dir string) error {
 	return v.remove(ctx, dir)
 }
 
+// remove deletes a file or a folder. It trusts a 404 only if the upstream's root exists.
 func (v *Vault) remove(ctx context.Context, path string) error {
 	status, err := v.status(ctx, request{method: http.MethodDelete, path: path})
 	if status == http.StatusConflict && isFolder(path) { // Solid removes only empty folders
@@ -71,6 +71,7 @@ func (v *Vault) remove(ctx context.Context, path string) error {
 	return unexpected(http.MethodDelete, status)
 }
 
+// removeChildren removes the contents of a folder.
 func (v *Vault) empty(ctx context.Context, dir string) error {
 	items, err := v.list(ctx, dir)
 	if err != nil {

@@ -7,16 +7,18 @@ import (
 	"strings"
 )
 
+// This file checks that the upstream is up and has its root folder, and classifies its HTTP statuses.
+
 var (
-	// errNoRoot says that a 404 cannot be believed: a proxy answers so for a server that is down, and so does a
-	// server whose directory is gone.
+	// errNoRoot says that the upstream's 404s cannot be trusted. A proxy answers 404 for a server that is down, and so does
+	// a server whose directory is gone.
 	errNoRoot = errors.New("the upstream answers 404 for its own root: check that the storage server is running, " +
 		"and that the setting 'upstream' has the right URL")
-	// errNoFolders says that the vault is a plain HTTP store, which has files but no root.
+	// errNoFolders says that the upstream is a plain HTTP store, which has files but no folders, not even a root.
 	errNoFolders = errors.New("the upstream storage server does not support folders")
 )
 
-// Ping returns an error unless the vault answers, takes the gate's credential, and has its root.
+// Ping returns an error unless the upstream answers, accepts the gate's credential, and has its root.
 func (v *Vault) Ping(ctx context.Context) error {
 	if err := v.root(ctx); err != errNoFolders {
 		return err
@@ -24,8 +26,8 @@ func (v *Vault) Ping(ctx context.Context) error {
 	return nil
 }
 
-// root asks for the root by WebDAV, and else by HEAD. 403 counts as an answer, since the gate may have rights
-// only in its customers' folders.
+// checkRoot requests the root with PROPFIND, and failing that with HEAD. A 403 counts as success, since the gate may have
+// permissions only inside its customers' folders.
 func (v *Vault) root(ctx context.Context) error {
 	asked, err := v.status(ctx, lookAt(""))
 	if err != nil || asked == http.StatusMultiStatus {
@@ -51,7 +53,7 @@ func (v *Vault) root(ctx context.Context) error {
 	return nil
 }
 
-// HasFolder reports whether a folder exists. It needs no rights above that folder. A plain HTTP store has no folders.
+// HasFolder reports whether a folder exists. It needs no permissions above that folder. A plain HTTP store has no folders.
 func (v *Vault) HasFolder(ctx context.Context, dir string) (bool, error) {
 	dir = strings.TrimSuffix(dir, "/") + "/"
 	if err := CheckPath(dir); err != nil {
@@ -68,12 +70,12 @@ func (v *Vault) HasFolder(ctx context.Context, dir string) (bool, error) {
 	return done(status), err
 }
 
-// lookAt returns the WebDAV request for the properties of one file or folder.
+// propfindRequest returns the WebDAV request for the properties of one file or folder.
 func lookAt(path string) request {
 	return request{method: "PROPFIND", path: path, header: http.Header{"Depth": {"0"}}}
 }
 
-// failure reports whether a status says that the vault serves no request now, whatever its method.
+// isOutage reports whether a status means that the upstream serves no request now, whatever its method.
 func failure(status int) bool {
 	serverError := status/100 == 5 && status != http.StatusNotImplemented
 	return serverError || status == http.StatusUnauthorized || status == http.StatusTooManyRequests

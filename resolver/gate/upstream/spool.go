@@ -11,10 +11,11 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// inMemory is the size up to which an upload waits in memory.
+// inMemory is the size up to which an upload is buffered in memory.
 const inMemory = 64 << 10
 
-// spool reads body to its end, and returns a copy with its size. A large copy is a file in dir.
+// spool reads body to its end, and returns a copy with its size. A large copy is a temporary file in dir, which Close
+// removes.
 func spool(dir string, body io.Reader) (io.ReadCloser, int64, error) {
 	var head bytes.Buffer
 	size, err := io.CopyN(&head, body, inMemory+1)
@@ -54,6 +55,7 @@ func spoolToFile(dir string, r io.Reader) (io.ReadCloser, int64, error) {
 	return spooled{f}, size, nil
 }
 
+// spooled is a temporary file that is removed when it is closed.
 type spooled struct{ *os.File }
 
 func (s spooled) Close() error {

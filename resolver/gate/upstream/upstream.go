@@ -1,9 +1,11 @@
-// Package upstream reaches a vault that exists behind a gate: a WebDAV server, a Solid server, or any store that
-// speaks GET, PUT and DELETE. The gate decides who may do what. This package sees to it that the vault gets
-// nothing of the caller but the request itself, and the caller nothing of the vault but the file. Put and
-// Delete check what the vault does, and Check reports its habits.
+// Package upstream is the gate's client for an existing storage server behind it, the upstream: a WebDAV server, a Solid
+// server, or any store that speaks GET, PUT and DELETE. The type Vault represents that server.
 //
-// A path is decoded, clean and relative, such as "s/k3v/a b.json". That of a folder ends in a slash.
+// The gate decides who may do what. This package makes sure that the upstream learns nothing about the client except the
+// request itself, and the client nothing about the upstream except the file. Put and Delete verify what the upstream does,
+// and Check reports its quirks.
+//
+// A path is decoded, clean and relative, such as "s/k3v/a b.json". A folder's path ends in a slash.
 package upstream
 
 import (
@@ -30,37 +32,37 @@ const DefaultTimeout = time.Minute
 const maxPath = 2048
 
 var (
-	// ErrPath says that a path is not clean, or has a name that means something to the vault's server. It is the
-	// caller's fault, and nothing was sent.
+	// ErrPath says that a path is not clean, or contains a name that has a special meaning to the upstream. It is the
+	// client's fault, and no request was sent.
 	ErrPath = errors.New("this name cannot be used in the vault")
 	// ErrExists says that Create found a file.
 	ErrExists = errors.New("the file exists")
-	// ErrTimeout says that the vault was silent for too long.
+	// ErrTimeout says that the upstream made no progress for Options.Timeout.
 	ErrTimeout = errors.New("the vault does not answer: its upstream storage server timed out")
 )
 
-// Options may be empty.
+// Options configures a Vault. All fields are optional.
 type Options struct {
 	// Authorization is the gate's own credential, as the value of that header.
 	Authorization string
-	// Transport is by default one that keeps many connections and uses no proxy.
+	// Transport defaults to one that keeps many idle connections and uses no proxy.
 	Transport http.RoundTripper
-	// Timeout is how long the vault may be silent. A transfer that moves may take any time.
+	// Timeout is how long a request may make no progress. A transfer that progresses may take any time.
 	Timeout time.Duration
-	// Spool is the directory in which an upload waits until it is whole, if its length is unknown or the vault has
-	// no MOVE. Default: that of os.TempDir.
+	// Spool is the directory in which an upload is buffered completely, if its length is unknown or the upstream has no
+	// MOVE. The default is os.TempDir.
 	Spool string
 }
 
-// Vault is safe for concurrent use. An error of its methods wraps storage.ErrFull if the vault has no space. Errors
-// are for the provider's log: they never show the credential, but may show the vault's address.
+// Vault is a client for one upstream. It is safe for concurrent use. Its errors wrap storage.ErrFull if the upstream has no
+// space. They are meant for the provider's log: they never contain the credential, but may contain the upstream's address.
 type Vault struct {
 	base    url.URL // its path ends in a slash
 	options Options
 	writes  *writes
 }
 
-// New returns the vault whose root is the URL base. It sends no request.
+// New returns a client for the upstream whose root is the URL base. It sends no request.
 func New(base string, o Options) (*Vault, error) {
 	u, err := url.Parse(strings.TrimSpace(base))
 	isHTTP := err == nil && (u.Scheme == "http" || u.Scheme == "https")
@@ -84,14 +86,15 @@ func New(base string, o Options) (*Vault, error) {
 		t.Proxy = nil
 		t.MaxIdleConnsPerHost = 256
 		t.TLSHandshakeTimeout = o.Timeout
-		// Apache and Node close an idle connection after 5 s, and an upload that meets that cannot be sent again.
+		// Apache and Node close an idle connection after 5 s. An upload on a connection that they are closing cannot be
+		// retried.
 		t.IdleConnTimeout = 4 * time.Second
 		o.Transport = t
 	}
 	return &Vault{base: *u, options: o, writes: &writes{locks: map[string]chan struct{}{}}}, nil
 }
 
-// CheckPath returns ErrPath for a path that the other methods refuse.
+// CheckPath returns ErrPath for a path that the methods of Vault reject.
 func CheckPath(path string) error {
 	trimmed := strings.TrimSuffix(path, "/")
 	hasReserved := slices.ContainsFunc(strings.Split(trimmed, "/"), reserved)
@@ -101,9 +104,9 @@ func CheckPath(path string) error {
 	return nil
 }
 
-// reserved knows the names that would change who may read (Solid's auxiliary resources, Apache's .htaccess), and
-// other ways to write them: Windows ignores case, final dots and spaces, and "::$DATA", and Solid servers store
-// "x" as "x$.ttl".
+// reserved reports whether a file with this name could change the upstream's access control, as Solid's auxiliary resources
+// and Apache's .htaccess do. It also matches other ways to write such names: Windows ignores case, trailing dots and spaces,
+// and "::$DATA", and Solid servers store "x" as "x$.ttl".
 func reserved(name string) bool {
 	name = strings.ToLower(strings.TrimRight(name, ". "))
 	if name == "" || strings.Contains(name, "$.") || strings.Contains(name, ":$") {
@@ -117,7 +120,8 @@ func reserved(name string) bool {
 
 var reservedEndings = []string{".acl", ".acr", ".meta", ".htaccess"}
 
-// locate escapes each name by itself, so that a semicolon is escaped too: some servers cut a name there.
+// urlOf returns the URL of a path. It escapes each segment separately, so that semicolons are escaped too: some servers
+// truncate a name at a semicolon.
 func (v *Vault) locate(path string) *url.URL {
 	names := strings.Split(path, "/")
 	for i, name := range names {
@@ -129,7 +133,7 @@ func (v *Vault) locate(path string) *url.URL {
 	return &u
 }
 
-// request is what goes to the vault.
+// request is a request to the upstream.
 type request struct {
 	method, path string
 	header       http.Header // send adds to it
@@ -137,13 +141,13 @@ type request struct {
 	length       int64       // of body; -1 if unknown
 }
 
-// send makes one request, and follows no redirect. The caller closes the answer's body, after which r.body is
-// no longer read.
+// send makes one request, and follows no redirect. The caller must close the response body. After that, r.body is no longer
+// read.
 func (v *Vault) send(ctx context.Context, r request) (*http.Response, error) {
 	if r.header == nil {
 		r.header = http.Header{}
 	}
-	r.header["Accept-Encoding"] = []string{"identity"} // or else the transport would ask for gzip, and unpack it
+	r.header["Accept-Encoding"] = []string{"identity"} // otherwise the transport would request gzip, and decompress it
 	r.header["User-Agent"] = []string{"dcann-gate"}
 	if v.options.Authorization != "" {
 		r.header["Authorization"] = []string{v.options.Authorization}
@@ -155,7 +159,7 @@ func (v *Vault) send(ctx context.Context, r request) (*http.Response, error) {
 		req.Body = x.upload
 		req.ContentLength = r.length
 	} else {
-		r.header["Idempotency-Key"] = nil // is not sent; lets the transport try again if a kept connection was closed
+		r.header["Idempotency-Key"] = nil // not sent; lets the transport retry if an idle connection was closed
 	}
 	resp, err := v.options.Transport.RoundTrip(req.WithContext(ctx))
 	if err != nil {
@@ -170,8 +174,8 @@ func (v *Vault) send(ctx context.Context, r request) (*http.Response, error) {
 	return resp, nil
 }
 
-// status makes a request of which only the status counts. A request without a body is repeated for a while if it
-// meets a WebDAV lock, as when two uploads make the same folder.
+// status makes a request, and returns only its status. It retries a request without a body for a few seconds while the
+// resource has a WebDAV lock, as when two uploads create the same folder.
 func (v *Vault) status(ctx context.Context, r request) (int, error) {
 	for pause := 5 * time.Millisecond; ; pause *= 2 {
 		resp, err := v.send(ctx, r)
@@ -190,13 +194,13 @@ func (v *Vault) status(ctx context.Context, r request) (int, error) {
 	}
 }
 
-// discard reads a short body to its end, which keeps the connection.
+// discard drains a short response body and closes it, so that the connection can be reused.
 func discard(resp *http.Response) {
 	_, _ = io.CopyN(io.Discard, resp.Body, 16<<10)
 	_ = resp.Body.Close()
 }
 
-// unexpected describes a status that is not the caller's fault.
+// unexpected returns the error for a status that is not the client's fault.
 func unexpected(method string, status int) error {
 	err := fmt.Errorf("the upstream answered %s with %d %s", method, status, http.StatusText(status))
 	switch {
@@ -211,5 +215,5 @@ func unexpected(method string, status int) error {
 	return err
 }
 
-// done reports whether a write has succeeded. 207 lists the parts of it that failed.
+// succeeded reports whether a status means success. 207 does not, because it lists the parts of a write that failed.
 func done(status int) bool { return status/100 == 2 && status != http.StatusMultiStatus }

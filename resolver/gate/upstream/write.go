@@ -15,28 +15,30 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
+// This file uploads files, so that an interrupted upload never replaces the old version.
+
 // Upload is the content of a file.
 type Upload struct {
-	Body io.Reader // is read to its end before the file changes; its error is returned wrapped
+	Body io.Reader // read to its end before the file changes; its error is returned wrapped
 	Size int64     // -1 if unknown
 	Type string    // default application/octet-stream
 
-	// Check is the write's precondition, and may be nil. old is nil if there is no such file. No other Put or Delete
-	// of this Vault comes between its last call and the write. Its error is returned as it is.
+	// Check is the write's precondition, and may be nil. old is nil if there is no such file. No other Put or Delete of this
+	// Vault runs between its last call and the write. Its error is returned unchanged.
 	Check func(old *File) error
 
-	// Replacing gets the old file right before it is overwritten, if the server describes it. Unlike Check, it does not
-	// make the write conditional. It may be nil.
+	// Replacing is called with the old file's metadata right before it is overwritten, if the server provides that. Unlike
+	// Check, it does not make the write conditional. It may be nil.
 	Replacing func(old File)
 }
 
 // Put stores a file under a name in the folder dir, and checks its stored size. dir ends in a slash.
 //
-// A WebDAV server gets the content under a scratch name, and then a MOVE. Any other server gets it once the gate
-// has all of it. So an upload that is cut leaves the old version.
+// A WebDAV server gets the content under a scratch name, followed by a MOVE. Any other server gets it only once the gate has
+// received all of it. Either way, an interrupted upload leaves the old version intact.
 //
-// A refusal is a *grant.Error. Its reason is Invalid for a name that the vault would hide or change, and Conflict
-// for one that it would merge with another.
+// A rejected upload returns a *grant.Error. Its reason is Invalid for a name that the upstream would hide or change, and
+// Conflict for one that it would merge with another.
 func (v *Vault) Put(ctx context.Context, dir, name string, u Upload) (_ File, created bool, _ error) {
 	if err := checkFile(dir, name); err != nil {
 		return File{}, false, err
@@ -45,7 +47,7 @@ func (v *Vault) Put(ctx context.Context, dir, name string, u Upload) (_ File, cr
 	if err != nil {
 		return File{}, false, err
 	}
-	if u.Size < 0 || u.Size > inMemory { // a refusal then comes before the content is sent
+	if u.Size < 0 || u.Size > inMemory { // reject a large upload before its content is sent
 		if _, _, err := f.admit(ctx, name, u.Check); err != nil {
 			return File{}, false, err
 		}
@@ -114,7 +116,7 @@ func checkFile(dir, name string) error {
 	return CheckPath(dir + name)
 }
 
-// put returns a PUT with the type that Solid insists on.
+// putRequest returns a PUT. It always has a Content-Type, which Solid requires.
 func put(path, mediaType string, body io.Reader, size int64) request {
 	header := http.Header{"Content-Type": {cmp.Or(mediaType, unknownType)}}
 	return request{method: http.MethodPut, path: path, header: header, body: body, length: size}
@@ -128,7 +130,7 @@ func (v *Vault) move(from, to string, overwrite bool) request {
 	return request{method: "MOVE", path: from, header: header}
 }
 
-// write makes a PUT or a MOVE.
+// write sends a PUT or a MOVE, and converts its status into an error.
 func (v *Vault) write(ctx context.Context, r request) error {
 	switch status, err := v.status(ctx, r); {
 	case err != nil || done(status):
@@ -147,7 +149,8 @@ func (v *Vault) write(ctx context.Context, r request) error {
 	}
 }
 
-// canMove tries a MOVE, until one has worked.
+// canMove reports whether the server supports MOVE. It tests that with scratch files on every call, until one test has
+// succeeded.
 func (f folder) canMove(ctx context.Context) (bool, error) {
 	if !f.dav || f.writes.moves.Load() {
 		return f.dav, nil
@@ -169,12 +172,12 @@ func (f folder) canMove(ctx context.Context) (bool, error) {
 	return done(status), err
 }
 
-// stage stores the whole upload under a scratch name.
+// stage stores the complete upload under a scratch name.
 func (f folder) stage(ctx context.Context, path string, u Upload) error {
 	if err := f.write(ctx, put(path, u.Type, u.Body, u.Size)); err != nil {
 		return err
 	}
-	// The body's last Read may still refuse it, as for a wrong digest.
+	// Read the body to its EOF, because the last Read may still reject the upload, as for a wrong digest.
 	if n, err := io.CopyN(io.Discard, u.Body, 1); n > 0 {
 		return errors.New("the upstream storage server answered before it had the whole file")
 	} else if err != io.EOF {
@@ -184,7 +187,7 @@ func (f folder) stage(ctx context.Context, path string, u Upload) error {
 	return err
 }
 
-// admit checks the name and the precondition of a write. old is nil unless check needed it.
+// admit checks the name and the precondition of a write. old is nil unless the file exists and check is set.
 func (f folder) admit(ctx context.Context, name string, check func(*File) error) (at found, old *File, _ error) {
 	at, err := f.find(ctx, name)
 	if err != nil {
@@ -221,7 +224,7 @@ func (f folder) checkOld(ctx context.Context, name string, check func(*File) err
 	return old, check(old)
 }
 
-// commit gives the name to the staged file, or without one writes the upload in place.
+// commit moves the staged file to its final name. If staged is empty, it uploads the file in place.
 func (f folder) commit(ctx context.Context, name string, u Upload, staged string) (_ File, created bool, _ error) {
 	unlock, err := f.writes.lock(ctx, f.dir, name)
 	if err != nil {
@@ -245,7 +248,7 @@ func (f folder) commit(ctx context.Context, name string, u Upload, staged string
 		}
 	}
 	r := put(path, u.Type, u.Body, u.Size)
-	switch { // the conditions keep another gate out, at a server that obeys them
+	switch { // the conditions guard against another gate's write, if the server obeys them
 	case staged != "":
 		r = f.move(staged, path, !created)
 	case created:
@@ -253,7 +256,7 @@ func (f folder) commit(ctx context.Context, name string, u Upload, staged string
 	case old != nil && strings.HasPrefix(old.ETag, `"`):
 		r.header.Set("If-Match", old.ETag)
 	}
-	ctx = context.WithoutCancel(ctx) // a client that leaves now must not cut the write
+	ctx = context.WithoutCancel(ctx) // a client that disconnects now must not interrupt the write
 	if err := f.write(ctx, r); err != nil {
 		// The server may have kept a partial file, so remove a new one. But after a 412 or a 404, the file may not be new.
 		mayHaveExisted := errors.Is(err, errOvertaken) || errors.Is(err, errVanished)
@@ -272,15 +275,15 @@ func (f folder) commit(ctx context.Context, name string, u Upload, staged string
 	return *file, created, nil
 }
 
-// writes is what the writes of a Vault share.
+// writeState is the state that all writes of a Vault share.
 type writes struct {
-	moves atomic.Bool // a MOVE has worked
+	moves atomic.Bool // a MOVE has succeeded
 
 	mu    sync.Mutex
-	locks map[string]chan struct{} // closed at the unlock
+	locks map[string]chan struct{} // each channel is closed when its lock is released
 }
 
-// lock waits for other writes whose names begin with the same file or folder, in any spelling.
+// lock serialises the writes in dir whose names have the same first segment, in any spelling.
 func (w *writes) lock(ctx context.Context, dir, name string) (unlock func(), _ error) {
 	first, _, _ := strings.Cut(name, "/")
 	key := dir + fold(first)

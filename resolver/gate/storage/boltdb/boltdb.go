@@ -1,6 +1,7 @@
 // Package boltdb keeps a gate's rows in one file, with bbolt. One process at a time can open the file.
 //
-// The bucket "rows" has the rows as they are. The bucket "meta" has the file's format, a decimal number, under "format".
+// The bucket "rows" has the gate's rows. The bucket "meta" has the file's format version, in decimal, under the key
+// "format".
 package boltdb
 
 import (
@@ -35,15 +36,15 @@ var (
 type Store struct {
 	db         *bolt.DB
 	committing atomic.Pointer[group] // the latest group whose commit has begun
-	waiting    atomic.Int64          // Updates that wait for mu
+	waiting    atomic.Int64          // the number of Updates that wait for mu
 
-	views, snapshots sync.RWMutex // each holds its lock for reading; see Wipe
+	views, snapshots sync.RWMutex // each View or Snapshot holds a read lock, so that Wipe can wait for them
 
 	mu   sync.Mutex
-	open *group // nil, unless an Update waits that will commit it or pass it on
+	open *group // the group with the open transaction; not nil only while another Update waits to join it
 }
 
-// Open opens the file at path, and creates it if its directory has none. It reads no rows.
+// Open opens the file at path, and creates it if it does not exist. It reads no rows.
 func Open(path string) (*Store, error) {
 	options := &bolt.Options{
 		Timeout: time.Second, FreelistType: bolt.FreelistMapType, NoStatistics: true, InitialMmapSize: mapSize(path),
@@ -65,10 +66,10 @@ func Open(path string) (*Store, error) {
 	return &Store{db: db}, nil
 }
 
-// mapSize reserves address space, which costs no memory, far beyond the file's size. A file that outgrows its
-// mapping must wait for all readers, so a long Snapshot would stop the writers.
+// mapSize returns the initial size of the memory mapping, far beyond the file's size. Address space costs no memory. To grow
+// a mapping bbolt must wait for all readers, so a long Snapshot would block the writers.
 func mapSize(path string) int {
-	if runtime.GOOS == "windows" { // there the file would get this size
+	if runtime.GOOS == "windows" { // Windows would grow the file to this size
 		return 0
 	}
 	size := int64(64 << 30)
@@ -78,8 +79,8 @@ func mapSize(path string) int {
 	return int(min(size, math.MaxInt/4))
 }
 
-// prepare checks the format, or gives a new file its buckets. It writes nothing to a file that has them, so that
-// a gate starts on a full disk.
+// prepare checks the format, or creates the buckets in a new file. It writes nothing to an existing file, so that a gate can
+// start on a full disk.
 func prepare(db *bolt.DB) error {
 	var empty bool
 	err := db.View(func(tx *bolt.Tx) error {
@@ -146,22 +147,22 @@ func (s *Store) View(ctx context.Context, fn func(storage.Reader) error) error {
 		return fmt.Errorf("read rows: %w", err)
 	}
 	defer func() { _ = tx.Rollback() }()
-	// bbolt shows a transaction before its last fsync has ended. A gate must not act on a receipt that a power
-	// failure could still take away.
+	// bbolt makes a commit visible before its last fsync has finished, so wait for that. A gate must not act on a receipt
+	// that a power failure could still undo.
 	if g := s.committing.Load(); g != nil && g.id == tx.ID() {
 		<-g.done
 	}
 	return fn(&reader{rows: tx.Bucket(rowsBucket), ended: ctx.Err})
 }
 
-// Snapshot is View. While it lasts, the file grows by all that is written.
+// Snapshot is the same as View. While it runs, bbolt cannot reuse pages, so the file grows with every write.
 func (s *Store) Snapshot(ctx context.Context, fn func(storage.Reader) error) error {
 	s.snapshots.RLock()
 	defer s.snapshots.RUnlock()
 	return s.View(ctx, fn)
 }
 
-// Close waits for the transactions under way.
+// Close waits for running transactions, and closes the file.
 func (s *Store) Close() error { return s.db.Close() }
 
 // Exclusive implements storage.Exclusive: Open locks the file.

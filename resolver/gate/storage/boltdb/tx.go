@@ -9,6 +9,7 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
+// reader implements storage.Reader on a bbolt transaction.
 type reader struct {
 	rows  *bolt.Bucket
 	ended func() error // the Err of the caller's context
@@ -37,13 +38,14 @@ func (r *reader) Scan(prefix, after string, fn func(string, []byte) bool) error 
 	return nil
 }
 
-// writer is one Update's part of a group's transaction.
+// writer implements storage.Tx for one Update. Several Updates share a bbolt transaction (see group), so each keeps an undo
+// log, to roll back only its own writes.
 type writer struct {
 	reader
-	undo []row // what the rows were before each write
+	undo []row // the previous state of each written row
 }
 
-// row has a nil value if it is absent.
+// row is a key with its value. A nil value means that the row is absent.
 type row struct{ key, value []byte }
 
 // Lock has nothing to do, since Updates run one at a time.
@@ -58,6 +60,7 @@ func (w *writer) Put(key string, value []byte) error {
 
 func (w *writer) Delete(key string) error { return w.write(row{key: []byte(key)}) }
 
+// write sets a row, and adds its previous state to the undo log.
 func (w *writer) write(r row) error {
 	before := w.rows.Get(r.key)
 	if before == nil && r.value == nil {
@@ -74,6 +77,7 @@ func (w *writer) set(r row) error {
 	return w.rows.Put(r.key, r.value)
 }
 
+// rollBack undoes this Update's writes, newest first.
 func (w *writer) rollBack() error {
 	for _, r := range slices.Backward(w.undo) {
 		if err := w.set(row{r.key, bytes.Clone(r.value)}); err != nil {

@@ -12,27 +12,29 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// maxGroup bounds how long the first Update of a group waits for later ones.
+// This file implements group commit: concurrent Updates share one bbolt transaction.
+
+// maxGroup limits the size of a group, and so how long its first Update waits for later ones.
 const maxGroup = 512
 
-// group is the Updates that share one bbolt transaction, and so one pair of fsyncs. They are those that arrived
-// while the commit before was under way. An Update that is alone waits for nothing.
+// group is a set of Updates that share one bbolt transaction, and so one pair of fsyncs. It consists of the Updates that
+// arrived while the previous commit was running. A lone Update commits at once.
 type group struct {
-	id      int
+	id      int // of the transaction
 	tx      *bolt.Tx
 	size    int
-	written bool
-	done    chan struct{}
-	err     error // final once done is closed
+	written bool          // an Update has written and succeeded
+	done    chan struct{} // closed after the commit or rollback
+	err     error         // final once done is closed
 }
 
-// Update runs fn in the caller's goroutine, and one fn at a time.
+// Update runs fn in the caller's goroutine. Only one fn runs at a time.
 func (s *Store) Update(ctx context.Context, fn func(storage.Tx) error) error {
 	g, err := s.run(ctx, fn)
 	if g == nil {
 		return err
 	}
-	// A failed fn waits too: its error may rest on what others of the group wrote, as in "revoked already".
+	// Wait even if fn failed: its error may depend on the group's uncommitted writes, as "revoked already" does.
 	<-g.done
 	if g.err != nil {
 		return fmt.Errorf("write rows: %w", markFull(g.err))
@@ -40,7 +42,7 @@ func (s *Store) Update(ctx context.Context, fn func(storage.Tx) error) error {
 	return err
 }
 
-// run returns fn's error, and the group whose commit the result depends on, if any.
+// run runs fn in the open group. It returns fn's error, and the group if the result depends on its commit.
 func (s *Store) run(ctx context.Context, fn func(storage.Tx) error) (*group, error) {
 	s.waiting.Add(1)
 	s.mu.Lock()
@@ -60,7 +62,7 @@ func (s *Store) run(ctx context.Context, fn func(storage.Tx) error) (*group, err
 	g := s.open
 	g.size++
 	w := &writer{reader: reader{rows: g.tx.Bucket(rowsBucket), ended: ctx.Err}}
-	defer func() { g.err = errors.Join(g.err, w.rollBack()) }() // also if fn panics
+	defer func() { g.err = errors.Join(g.err, w.rollBack()) }() // undoes fn's writes if it fails or panics
 	err := fn(w)
 	if err == nil && len(w.undo) > 0 {
 		g.written = true
@@ -72,7 +74,7 @@ func (s *Store) run(ctx context.Context, fn func(storage.Tx) error) (*group, err
 	return g, err
 }
 
-// commitIfLast ends the open group, unless another Update is about to join it. The caller holds mu.
+// commitIfLast commits or rolls back the open group, unless another Update is about to join it. The caller holds mu.
 func (s *Store) commitIfLast() {
 	g := s.open
 	if g == nil || s.waiting.Load() > 0 && g.size < maxGroup {
@@ -87,12 +89,13 @@ func (s *Store) commitIfLast() {
 		return
 	}
 	s.committing.Store(g)
-	g.err = errors.New("the database commit was interrupted") // stays if bbolt panics on a damaged file
+	g.err = errors.New("the database commit was interrupted") // remains if bbolt panics on a damaged file
 	defer func() { _ = tx.Rollback() }()
 	g.err = tx.Commit()
 }
 
-// markFull adds storage.ErrFull to an error that means it. It compares texts, since bbolt wraps only some errors.
+// markFull wraps an out-of-space error with storage.ErrFull. It compares the error's text, because bbolt wraps only some
+// errors.
 func markFull(err error) error {
 	for _, full := range []error{syscall.ENOSPC, syscall.EDQUOT, syscall.EFBIG} {
 		if strings.HasSuffix(err.Error(), full.Error()) {

@@ -11,11 +11,11 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// wipePages is how many pages Wipe checks while it holds up the Updates.
+// wipePages is the number of pages that Wipe checks in one step, during which it blocks Updates.
 const wipePages = 1024
 
-// Wipe implements storage.Wiper. bbolt never changes a page in place, so old values stay in its free pages. Wipe
-// overwrites those with zeros. It waits for the Snapshots under way.
+// Wipe implements storage.Wiper. bbolt never changes a page in place, so deleted values remain in its free pages. Wipe
+// overwrites these pages with zeros. It waits for running Snapshots.
 func (s *Store) Wipe(ctx context.Context) error {
 	f, err := os.OpenFile(s.db.Path(), os.O_RDWR, 0)
 	if err != nil {
@@ -34,12 +34,12 @@ func (s *Store) Wipe(ctx context.Context) error {
 	return nil
 }
 
-// wipeFrom wipes the free ones of wipePages pages. It returns io.EOF at the end of the file.
+// wipeFrom wipes the free pages among the wipePages pages from first on. It returns io.EOF at the end of the file.
 func (s *Store) wipeFrom(ctx context.Context, f *os.File, first int) error {
-	s.snapshots.Lock() // before the Update, so that no other Update waits for a backup
+	s.snapshots.Lock() // taken before the Update, so that other Updates do not wait for a backup
 	defer s.snapshots.Unlock()
 	return s.Update(ctx, func(storage.Tx) error {
-		// A View that began before the last commit may still read a free page. Later ones cannot.
+		// Wait for running Views: one that began before the last commit may still read a free page. Later Views cannot.
 		s.views.Lock()
 		size := s.db.Info().PageSize
 		s.views.Unlock()

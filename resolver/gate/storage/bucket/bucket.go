@@ -34,13 +34,13 @@ type Options struct {
 	// Endpoint is the server's URL, such as https://s3.example. The default is AWS_ENDPOINT_URL_S3, then
 	// AWS_ENDPOINT_URL, then Amazon S3.
 	Endpoint string
-	// Region is by default AWS_REGION, then AWS_DEFAULT_REGION, then what the server says.
+	// Region defaults to AWS_REGION, then AWS_DEFAULT_REGION, then the region that the server reports.
 	Region string
 	// InstanceCredentials allows, as a last resort, the role of this machine, container or pod. That asks the
 	// cloud's metadata service.
 	InstanceCredentials bool
-	// TempDir gets up to 8 MiB of each upload while other uploads have taken all memory for that, which is 64 MiB.
-	// The default is os.TempDir.
+	// TempDir is where an upload buffers its current part of up to 8 MiB, when other uploads use all 64 MiB of the memory
+	// buffers. The default is os.TempDir.
 	TempDir string
 }
 
@@ -50,7 +50,7 @@ type Store struct {
 	transport      *http.Transport
 	bucket, prefix string
 	tempDir        string
-	memory         chan []byte // the free buffers for parts; nil is one that is not allocated yet
+	memory         chan []byte // the free buffers for parts; a nil one is not yet allocated
 }
 
 func newStore(bucket, prefix, tempDir string) *Store {
@@ -80,13 +80,15 @@ func Open(ctx context.Context, location string, o Options) (*Store, error) {
 	return s, nil
 }
 
-// plain reports whether u is a host and a path, and nothing else. An @ in the path is the end of a secret with a slash.
+// isPlainURL reports whether u has only a host and a path. An @ in the path counts as credentials: it is the end of a secret
+// that contains a slash.
 func plain(u *url.URL) bool {
 	hasCredentials := u.User != nil || strings.Contains(u.Path, "@")
 	hasExtras := u.RawQuery != "" || u.Fragment != ""
 	return u.Host != "" && !hasCredentials && !hasExtras
 }
 
+// connect creates the S3 client.
 func (s *Store) connect(o Options) error {
 	address := cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), "https://s3.amazonaws.com")
 	endpoint, err := url.Parse(strings.TrimSpace(address))
@@ -99,7 +101,7 @@ func (s *Store) connect(o Options) error {
 		return errors.New("there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
 	}
 	secure := endpoint.Scheme == "https"
-	// S3 speaks HTTP/1.1, and an object must arrive as it was stored.
+	// S3 speaks HTTP/1.1. Compression is off, because an object must arrive exactly as it was stored.
 	s.transport = outbound.New(nil)
 	s.transport.ForceAttemptHTTP2 = false
 	s.transport.DisableCompression = true
@@ -120,8 +122,8 @@ func sources(o Options) []credentials.Provider {
 	return list
 }
 
-// Check implements storage.Checker. It warns if the bucket keeps deleted objects for ever. It can tell only with the
-// right GetBucketVersioning, and sees a rule that removes them only with GetLifecycleConfiguration.
+// Check implements storage.Checker. It warns if the bucket keeps deleted objects forever. It needs the permission
+// GetBucketVersioning to detect that, and GetLifecycleConfiguration to see a rule that removes them.
 func (s *Store) Check(ctx context.Context) (warnings []string, _ error) {
 	if err := s.exists(ctx); err != nil {
 		return nil, fmt.Errorf("bucket %s: %w", s.bucket, err)
@@ -190,7 +192,7 @@ func (s *Store) Delete(ctx context.Context, name string) error {
 	return err
 }
 
-// List implements storage.Lister. It leaves out what lies below a longer prefix.
+// List implements storage.Lister. It skips objects in subfolders of the prefix.
 func (s *Store) List(ctx context.Context, fn func(name string) error) error {
 	prefix := strings.TrimPrefix(s.prefix+"/", "/")
 	for object := range s.client.ListObjectsIter(ctx, s.bucket, minio.ListObjectsOptions{Prefix: prefix}) {
@@ -203,7 +205,7 @@ func (s *Store) List(ctx context.Context, fn func(name string) error) error {
 			}
 		}
 	}
-	return ctx.Err() // the listing ends without an error when ctx does
+	return ctx.Err() // a cancelled listing ends without an error of its own
 }
 
 // Close closes the idle connections.
@@ -212,6 +214,7 @@ func (s *Store) Close() error {
 	return nil
 }
 
+// wrapError maps an S3 error to the errors of package storage, and adds what was being done.
 func describe(doing, name string, err error) error {
 	if err == nil {
 		return nil

@@ -7,15 +7,16 @@ import (
 	"io/fs"
 )
 
-// object reads a blob. Seek alone sends no request, since http.ServeContent seeks to the end and back for each
-// answer. The S3 client's own reader takes two requests and a goroutine for that.
+// object is an io.ReadSeekCloser of a blob. Seek sends no request: only a Read at a new position does. That matters because
+// http.ServeContent seeks to the end and back for every response. The S3 client's own reader needs two requests and a
+// goroutine for that.
 type object struct {
 	fetch func(from int64) (body io.ReadCloser, length int64, err error)
 	size  int64
 	at    int64 // where the next Read begins
 
-	body   io.ReadCloser // nil once closed
-	bodyAt int64
+	body   io.ReadCloser // the current response body; nil after Close
+	bodyAt int64         // the offset that body has reached
 }
 
 func (o *object) Read(p []byte) (int, error) {

@@ -19,17 +19,17 @@ import (
 )
 
 const (
-	// A blob below this size needs no buffer of the store's. Its connection takes about as much memory.
+	// A blob below this size is uploaded without one of the store's buffers. Its connection takes about as much memory.
 	small = 32 << 10
 	// S3 allows 10,000 parts, so a blob has at most 78 GiB.
 	partSize = 8 << 20
-	// So many uploads keep their part in memory. The others use a file: if they waited, a few slow clients could
-	// hold up everybody.
+	// This many uploads keep their current part in memory. Further uploads use a temporary file: if they waited for memory,
+	// a few slow clients could block everybody.
 	partsInMemory = 8
 )
 
-// Put sends the blob with checksums, in parts if it is large. It makes the parts itself, since the S3 client takes
-// memory for each upload, and refuses an unknown size at Google's storage.
+// Put uploads the blob with checksums, as a multipart upload if it is large. It splits the parts itself, because the S3
+// client allocates a large buffer for each upload, and rejects an unknown size at Google Cloud Storage.
 func (s *Store) Put(ctx context.Context, name string, r io.Reader) (err error) {
 	if err := storage.CheckName(name); err != nil {
 		return err
@@ -61,7 +61,7 @@ func (s *Store) Put(ctx context.Context, name string, r io.Reader) (err error) {
 	return describe("write", name, err)
 }
 
-// putParts sends p, and then each part that next gives, until one is empty.
+// putParts makes a multipart upload of p, and of each part that next returns, until one is empty.
 func (s *Store) putParts(ctx context.Context, name string, p part, next func() (part, error)) (err error) {
 	key := path.Join(s.prefix, name)
 	id, err := s.client.NewMultipartUpload(ctx, s.bucket, key, minio.PutObjectOptions{})
@@ -69,10 +69,10 @@ func (s *Store) putParts(ctx context.Context, name string, p part, next func() (
 		return describe("write", name, err)
 	}
 	defer func() {
-		if err != nil { // also if the client has hung up
+		if err != nil { // also if the client has disconnected
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 			defer cancel()
-			_ = s.client.AbortMultipartUpload(ctx, s.bucket, key, id) // else the bucket's lifecycle rule removes the parts
+			_ = s.client.AbortMultipartUpload(ctx, s.bucket, key, id) // if this fails, the bucket's lifecycle rule removes the parts
 		}
 	}()
 	var sent []minio.CompletePart
@@ -91,19 +91,20 @@ func (s *Store) putParts(ctx context.Context, name string, p part, next func() (
 	return describe("write", name, err)
 }
 
-// part can be read again, for a retry, until its buffer is filled anew.
+// part is one part of an upload. It can be read again for a retry, until its buffer is refilled.
 type part struct {
 	*io.SectionReader
 	md5 string // in base64
 }
 
-// buffer holds one part at a time, in its file if it has one.
+// buffer holds one part at a time: in file if that is set, and otherwise in memory.
 type buffer struct {
 	memory []byte
 	file   *os.File
 	chunk  []byte // for copying
 }
 
+// takeBuffer returns a memory buffer if one is free, and otherwise a temporary file.
 func (s *Store) takeBuffer() (*buffer, error) {
 	b := &buffer{chunk: make([]byte, small)}
 	select {
@@ -121,6 +122,7 @@ func (s *Store) takeBuffer() (*buffer, error) {
 	return b, nil
 }
 
+// returnBuffer releases a buffer. sent says whether its upload succeeded.
 func (s *Store) returnBuffer(b *buffer, sent bool) {
 	switch {
 	case b.file != nil:

@@ -30,10 +30,11 @@ const (
 	uploads  = "uploads"
 	alphabet = "abcdefghijklmnopqrstuvwxyz234567"
 
-	// After its first step, a file is written in large pieces. Linux then caches it in large pages, and sends it faster.
+	// After the first step of fill, a file is written in large pieces. Linux then caches it in large pages, and sends it
+	// faster.
 	smallWrite, largeWrite = 64 << 10, 256 << 10
-	// Uploads leave this much of the disk free, or an eighth of a small one. The gate's rows are often on the same
-	// disk, and nobody's upload may keep a revocation from being written.
+	// Uploads leave this many bytes of the disk free, or an eighth of a small disk. The gate's rows are often on the same
+	// disk, and an upload must never keep a revocation from being written.
 	reserve = 256 << 20
 )
 
@@ -43,7 +44,7 @@ type Store struct {
 	folders map[string]folder
 }
 
-// folder is held open, which saves two system calls for each read.
+// folder is a subdirectory that is kept open, which saves two system calls for each read.
 type folder struct {
 	*os.Root
 	file *os.File
@@ -51,7 +52,7 @@ type folder struct {
 
 var errNotRegular = errors.New("the path is not a regular file")
 
-// Open opens the directory, creates it if need be, and removes what crashed uploads have left.
+// Open opens the directory, creates it if necessary, and removes the temporary files of crashed uploads.
 func Open(dir string) (*Store, error) {
 	s := &Store{folders: map[string]folder{}}
 	if err := s.open(dir); err != nil {
@@ -131,7 +132,8 @@ func (s *Store) openFolder(name string) error {
 	return nil
 }
 
-// removeLeftovers spares the uploads of other processes, which hold a lock on theirs.
+// removeLeftovers deletes the files in uploads/. It skips the running uploads of other processes, which hold a lock on their
+// files.
 func (s *Store) removeLeftovers() error {
 	folder := s.folders[uploads]
 	entries, err := fs.ReadDir(folder.FS(), ".")
@@ -156,7 +158,7 @@ func (s *Store) removeLeftovers() error {
 	return nil
 }
 
-// Put writes the blob to uploads/, and moves it to its place once it is on disk.
+// Put writes the blob to uploads/, and renames it to its final path once it is on disk.
 func (s *Store) Put(ctx context.Context, name string, r io.Reader) error {
 	if err := storage.CheckName(name); err != nil {
 		return err
@@ -171,6 +173,7 @@ func (s *Store) Put(ctx context.Context, name string, r io.Reader) error {
 	return nil
 }
 
+// write atomically creates the file target with the content of r. The caller syncs the directory.
 func (s *Store) write(ctx context.Context, target string, r io.Reader) (err error) {
 	temp := path.Join(uploads, rand.Text())
 	f, err := s.root.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
@@ -178,12 +181,12 @@ func (s *Store) write(ctx context.Context, target string, r io.Reader) (err erro
 		return err
 	}
 	defer func() {
-		_ = f.Close() // Sync has reported all that Close could
+		_ = f.Close() // Sync has already reported any write error
 		if err != nil {
-			_ = s.root.Remove(temp) // or else the next Open does
+			_ = s.root.Remove(temp) // if this fails, the next Open removes it
 		}
 	}()
-	tryLock(f)
+	tryLock(f) // keeps another process's Open from removing the file
 	if err := fill(ctx, f, r); err != nil {
 		return err
 	}
@@ -193,7 +196,7 @@ func (s *Store) write(ctx context.Context, target string, r io.Reader) (err erro
 	return s.root.Rename(temp, target)
 }
 
-// fill copies r to f in steps, and looks at ctx and the free space before each.
+// fill copies r to f in steps, and checks ctx and the free space before each step.
 func fill(ctx context.Context, f *os.File, r io.Reader) error {
 	w := bufio.NewWriterSize(struct{ io.Writer }{f}, smallWrite) // hides ReadFrom, which would bypass the buffer
 	for {
@@ -232,7 +235,7 @@ func (s *Store) Open(_ context.Context, name string) (io.ReadSeekCloser, error) 
 	return f, nil
 }
 
-// Delete removes the blob for good. Readers that have it open read on.
+// Delete removes the blob permanently. Readers that have it open can continue.
 func (s *Store) Delete(_ context.Context, name string) error {
 	if err := storage.CheckName(name); err != nil {
 		return err
@@ -294,6 +297,7 @@ func (s *Store) Close() (err error) {
 	return err
 }
 
+// markFull wraps an out-of-space error with storage.ErrFull.
 func markFull(err error) error {
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, syscall.EFBIG) {
 		return fmt.Errorf("%w: %w", storage.ErrFull, err)

@@ -4,9 +4,11 @@ package dir
 
 import "os"
 
-// tryLock has no lock here. So Open makes the uploads of another process fail, which loses nothing acknowledged.
+// tryLock always succeeds, because this platform has no flock. So Open makes the running uploads of another process fail.
+// That loses no acknowledged write.
 func tryLock(*os.File) bool { return true }
 
+// space returns zeros, which turns the check of free space off.
 func space(*os.File) (free, total int64) { return 0, 0 }
 
 // syncDir only closes the directory: Windows cannot sync one.
@@ -17,7 +19,7 @@ func syncDir(d *os.File, err error) error {
 	return d.Close()
 }
 
-// openRegular refuses also the links that os.Root would follow, those to another blob.
+// openRegular opens a regular file. It rejects every symbolic link, even one to another blob, which os.Root would follow.
 func (d folder) openRegular(name string) (*os.File, error) {
 	info, err := d.Lstat(name)
 	if err != nil {

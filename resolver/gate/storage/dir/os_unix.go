@@ -10,12 +10,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// tryLock takes a lock that ends when f is closed or the process dies.
+// tryLock takes an exclusive lock without waiting. The lock is released when f is closed or the process dies.
 func tryLock(f *os.File) bool {
 	return syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil
 }
 
-// space returns the free and all bytes of f's disk, or zeros if it does not tell.
+// space returns the free and the total bytes of f's file system, or zeros if they are unknown.
 func space(f *os.File) (free, total int64) {
 	var disk syscall.Statfs_t
 	if syscall.Fstatfs(int(f.Fd()), &disk) != nil {
@@ -24,7 +24,7 @@ func space(f *os.File) (free, total int64) {
 	return int64(disk.Bavail) * int64(disk.Bsize), int64(disk.Blocks) * int64(disk.Bsize)
 }
 
-// syncDir takes the results of opening a directory.
+// syncDir syncs and closes a directory. Its arguments are the results of opening it.
 func syncDir(d *os.File, err error) error {
 	if err != nil {
 		return err
@@ -32,9 +32,10 @@ func syncDir(d *os.File, err error) error {
 	return errors.Join(d.Sync(), d.Close())
 }
 
-// openRegular refuses also the links that os.Root would follow, those to another blob. It looks the name up once.
+// openRegular opens a regular file, with a single path lookup. It rejects every symbolic link, even one to another blob,
+// which os.Root would follow.
 func (d folder) openRegular(name string) (*os.File, error) {
-	const flags = unix.O_RDONLY | unix.O_NOFOLLOW | unix.O_CLOEXEC | unix.O_NONBLOCK // a pipe would block
+	const flags = unix.O_RDONLY | unix.O_NOFOLLOW | unix.O_CLOEXEC | unix.O_NONBLOCK // opening a named pipe would block
 	fd := -1
 	err := error(unix.EINTR)
 	for err == unix.EINTR {

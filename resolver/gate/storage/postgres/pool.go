@@ -17,27 +17,27 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// A connection that is silent for longer counts as dead.
+// Timeouts. A connection that does not answer in time counts as dead.
 const (
 	answerTime = 5 * time.Second  // for a connect, a read, and the start of a transaction
 	patience   = 15 * time.Second // for a free connection, and for the statements of a transaction
-	lockTime   = 40 * time.Second // longer than a frozen gate keeps its locks
+	lockTime   = 40 * time.Second // for a lock; longer than a frozen gate can keep its locks
 )
 
-// whichServer is an SQL expression that differs between servers, and between two runs of one. It is empty at a server
-// that takes no writes, which may lack the latest revocation. Each read asks for it, since a pooler can change the
-// server behind an open connection.
+// serverIdentity is an SQL expression whose value differs between servers, and between two runs of one server. It is empty
+// at a read-only server, which may lack the latest revocation. Every read selects it, because a connection pooler can change
+// the server behind an open connection.
 const whichServer = `case when pg_is_in_recovery() or current_setting('default_transaction_read_only')::bool then ''
 	else extract(epoch from pg_postmaster_start_time())::text end`
 
 var errReadOnly = errors.New("the server is a standby or read-only, and a gate needs the primary")
 
-// pool has the connections to the primary, and leaves them when that fails or is demoted.
+// pool holds the connections to the primary. It drops them all when the primary fails or is demoted.
 type pool struct {
 	conns      *pgxpool.Pool
 	answerTime time.Duration
-	epoch      atomic.Uint64
-	pooler     atomic.Bool // whether one stands before the server
+	epoch      atomic.Uint64 // see storage.Reconnector
+	pooler     atomic.Bool   // a connection pooler, such as PgBouncer, is in front of the server
 
 	mu     sync.Mutex
 	server string // the last value of whichServer
@@ -46,18 +46,18 @@ type pool struct {
 func newPool(ctx context.Context, config *pgxpool.Config) (p *pool, err error) {
 	p = &pool{answerTime: answerTime}
 	config.ConnConfig.ValidateConnect = p.validate
-	config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false } // acquire tries again instead
+	config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false } // acquire retries instead
 	p.conns, err = pgxpool.NewWithConfig(context.WithoutCancel(ctx), config)
 	return p, err
 }
 
-// validate examines a new connection. After an error, pgx tries the URL's next host.
+// validate checks a new connection. After an error, pgx tries the next host in the URL.
 func (p *pool) validate(ctx context.Context, conn *pgconn.PgConn) error {
 	row, err := lastRow(ctx, conn, `select `+whichServer+`, pg_backend_pid()`)
 	if err != nil {
 		return err
 	}
-	if string(row[1]) != strconv.FormatUint(uint64(conn.PID()), 10) { // a pooler makes up the number that it tells at login
+	if string(row[1]) != strconv.FormatUint(uint64(conn.PID()), 10) { // a pooler reports a made-up process id at login
 		p.pooler.Store(true)
 	}
 	if err := p.saw(string(row[0])); err != nil {
@@ -76,7 +76,8 @@ func lastRow(ctx context.Context, conn *pgconn.PgConn, sql string) ([][]byte, er
 	return results[len(results)-1].Rows[0], nil
 }
 
-// saw takes note of a value of whichServer.
+// observeServer takes a value of serverIdentity, and raises the epoch if the server has changed. It fails for a read-only
+// server.
 func (p *pool) saw(server string) error {
 	if server == "" {
 		return errReadOnly
@@ -90,8 +91,8 @@ func (p *pool) saw(server string) error {
 	return nil
 }
 
-// arguments returns a statement's arguments for pgx. Behind a pooler, they make it use no named prepared statement:
-// the next transaction may get another server connection, which lacks the name or has it already.
+// arguments returns a statement's arguments for pgx. Behind a pooler it adds an option that turns off named prepared
+// statements: the next transaction may get another server connection, which lacks the name or already uses it.
 func (p *pool) arguments(args ...any) []any {
 	if p.pooler.Load() {
 		return append([]any{pgx.QueryExecModeExec}, args...)
@@ -99,18 +100,18 @@ func (p *pool) arguments(args ...any) []any {
 	return args
 }
 
-// statement is work on a connection, within a timeout.
+// statement is a function that uses a connection. Its context has a timeout.
 type statement func(context.Context, *pgx.Conn) error
 
-// connection is taken from the pool until release.
+// connection is a connection that is taken from the pool until release.
 type connection struct {
 	*pool
 	conn *pgxpool.Conn
-	lost error // why the connection was given up
+	lost error // why the connection was dropped; nil while it works
 }
 
-// acquire returns a connection on which first has succeeded. An idle connection may have died unnoticed, so first
-// may run again on a new one.
+// acquire returns a connection on which first has succeeded. An idle connection may have died unnoticed, so acquire retries
+// once with a new connection.
 func (p *pool) acquire(ctx context.Context, first statement) (*connection, error) {
 	for attempt := 1; ; attempt++ {
 		waiting, cancel := context.WithTimeout(ctx, patience)
@@ -134,7 +135,8 @@ func (p *pool) acquire(ctx context.Context, first statement) (*connection, error
 	}
 }
 
-// run gives up all connections if this one fails, since they lead to the same server.
+// run runs a statement with a timeout. If the connection fails, it drops all connections, since they lead to the same
+// server.
 func (c *connection) run(ctx context.Context, timeout time.Duration, do statement) error {
 	if c.lost != nil {
 		return c.lost
@@ -142,7 +144,7 @@ func (c *connection) run(ctx context.Context, timeout time.Duration, do statemen
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	conn := c.conn.Conn()
-	wasClosed := conn.IsClosed() // by an earlier statement whose caller hung up
+	wasClosed := conn.IsClosed() // by an earlier statement whose caller cancelled it
 	err := do(limited, conn)
 	if err == nil || ctx.Err() != nil || wasClosed {
 		return err
@@ -150,7 +152,8 @@ func (c *connection) run(ctx context.Context, timeout time.Duration, do statemen
 	if !conn.IsClosed() && !isOutage(err) { // an ordinary SQL error
 		return err
 	}
-	// In the pool, a silent connection would keep its slot for as long as pgx tries to cancel its statement.
+	// Take the connection out of the pool. It would otherwise keep its slot for as long as pgx tries to cancel its
+	// statement.
 	_ = c.conn.Hijack().Close(limited)
 	c.conns.Reset()
 	c.lost = fmt.Errorf("%w: %w", storage.ErrUnavailable, err)
@@ -159,6 +162,7 @@ func (c *connection) run(ctx context.Context, timeout time.Duration, do statemen
 
 func (c *connection) release() { c.conn.Release() }
 
+// isOutage reports whether an error means that the server is gone, shutting down, or no longer the primary.
 func isOutage(err error) bool {
 	const connectionException, shutdown, readOnly = "08", "57P", "25006"
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok {

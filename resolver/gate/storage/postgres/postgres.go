@@ -1,7 +1,6 @@
 // Package postgres keeps a gate's rows in PostgreSQL, where several gates of one provider can share them.
 //
-// The table dcann_gate_rows has the rows, and dcann_gate_format has the number of their format. The first gate
-// creates both.
+// The table dcann_gate_rows has the rows, and dcann_gate_format has their format version. The first gate creates both.
 package postgres
 
 import (
@@ -18,8 +17,8 @@ import (
 const (
 	format = 1
 
-	// Under read committed, each statement sees all that was committed before it, which Lock relies on. The
-	// timeout frees the locks of a gate that froze. A server that does not wait for its disk is told to.
+	// Under read committed, each statement sees everything that was committed before it, which Lock relies on. The timeout
+	// releases the locks of a frozen gate. synchronous_commit is turned on if it is off, so that a commit is durable.
 	beginUpdate = `begin isolation level read committed;
 		set local idle_in_transaction_session_timeout = '30s';
 		select set_config('synchronous_commit', 'on', true) where current_setting('synchronous_commit') = 'off';
@@ -32,9 +31,9 @@ const (
 // Store is a storage.Rows. Its errors wrap storage.ErrUnavailable while no primary answers.
 type Store struct{ pool *pool }
 
-// Open connects to a URL of libpq, such as postgres://gate@db.example/gate, and reads PGPASSWORD and PGPASSFILE. The
-// URL may name several hosts, of which the store uses the primary, or a pooler in transaction mode. The parameter
-// pool_max_conns is 16 by default. No error shows the password.
+// Open connects to a libpq URL, such as postgres://gate@db.example/gate, and reads PGPASSWORD and PGPASSFILE. The URL may
+// name several hosts, of which the store uses the primary, or a connection pooler in transaction mode. The parameter
+// pool_max_conns is 16 by default. No error contains the password.
 func Open(ctx context.Context, url string) (*Store, error) {
 	config, err := parse(url)
 	if err != nil {
@@ -52,7 +51,7 @@ func Open(ctx context.Context, url string) (*Store, error) {
 	return s, nil
 }
 
-// prepare checks the format, or creates the tables. Once they exist, a gate needs no right to create any.
+// prepare checks the format, or creates the tables. Once they exist, a gate needs no permission to create tables.
 func prepare(s *session) error {
 	if err := s.Lock("\x00dcann_gate_format"); err != nil {
 		return err
@@ -89,11 +88,12 @@ func (s *Store) Update(ctx context.Context, fn func(storage.Tx) error) error {
 	return s.transact(ctx, beginUpdate, func(s *session) error { return fn(s) })
 }
 
-// Snapshot runs fn in a transaction that holds up no writer.
+// Snapshot runs fn in a read-only transaction that blocks no writer.
 func (s *Store) Snapshot(ctx context.Context, fn func(storage.Reader) error) error {
 	return s.transact(ctx, beginSnapshot, func(s *session) error { return fn(s) })
 }
 
+// transact runs fn in a transaction that the SQL script begin starts, and commits it if fn succeeds.
 func (s *Store) transact(ctx context.Context, begin string, fn func(*session) error) error {
 	c, err := s.pool.acquire(ctx, func(ctx context.Context, conn *pgx.Conn) error {
 		row, err := lastRow(ctx, conn.PgConn(), begin)
@@ -107,7 +107,7 @@ func (s *Store) transact(ctx context.Context, begin string, fn func(*session) er
 	}
 	defer c.release() // closes a connection whose transaction is still open, which rolls back too
 	tx := &session{ctx, s.pool, c}
-	// The end does not depend on ctx: a caller that hangs up must not leave the outcome open.
+	// Commit and rollback ignore the cancellation of ctx: a client that disconnects must not leave the outcome unknown.
 	ending := context.WithoutCancel(ctx)
 	if err := fn(tx); err != nil {
 		_ = tx.script(ending, "rollback")
@@ -126,9 +126,9 @@ func (s *Store) transact(ctx context.Context, begin string, fn func(*session) er
 // Epoch implements storage.Reconnector.
 func (s *Store) Epoch() uint64 { return s.pool.epoch.Load() }
 
-// Check implements storage.Checker. It warns if the server has standbys, and a commit waits for none.
+// Check implements storage.Checker. It warns if the server has standbys, but commits do not wait for any of them.
 func (s *Store) Check(ctx context.Context) (warnings []string, _ error) {
-	// Any user may read these columns. A logical subscriber is connected to a database, and a standby is not.
+	// Any user may read these columns. The test of datid excludes logical subscribers, which are connected to a database.
 	const query = `select (current_setting('synchronous_standby_names') = '' or current_setting('synchronous_commit') = 'local')
 		and exists (select from pg_stat_replication r join pg_stat_activity a using (pid)
 			where a.datid is null and r.application_name not in ('pg_basebackup', 'pg_receivewal'))`
@@ -143,12 +143,13 @@ func (s *Store) Check(ctx context.Context) (warnings []string, _ error) {
 	return warnings, nil
 }
 
-// Close waits for the transactions under way.
+// Close waits for running transactions, and closes the connections.
 func (s *Store) Close() error {
 	s.pool.conns.Close()
 	return nil
 }
 
+// wrapError adds what was being done to an error, and storage.ErrFull if the server's disk is full.
 func describe(doing string, err error) error {
 	if err == nil {
 		return nil

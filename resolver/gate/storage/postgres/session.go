@@ -11,17 +11,17 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
-// The pages of a Scan begin small, since many scans want only a few rows.
+// The page sizes of a Scan. They start small, since many scans need only a few rows.
 const firstPage, largestPage = 16, 1024
 
-// session is the Reader or Tx of one call, and lives no longer than that call's context.
+// session implements storage.Reader and storage.Tx for one call of View, Update or Snapshot. It stores that call's context.
 type session struct {
 	ctx  context.Context
 	pool *pool
 	tx   *connection // nil in a View
 }
 
-// read runs in the transaction, or else on any connection.
+// read runs a statement in the session's transaction or, in a View, on any connection.
 func (s *session) read(do statement) error {
 	if s.tx != nil {
 		return s.tx.run(s.ctx, patience, do)
@@ -62,7 +62,7 @@ type row struct{ key, value []byte }
 
 // page returns at most size rows, in order, with from <= key < end.
 func (s *session) page(from, end []byte, size int) (page []row, _ error) {
-	// The join gives a row without a key if there is no other, so an empty page names its server too.
+	// The left join returns one row without a key for an empty page, so that the server's identity is always returned.
 	const query = `select key, value, server from (select ` + whichServer + ` as server offset 0) one
 		left join (select key, value from dcann_gate_rows where key >= $1 and key < $2 order by key limit $3) page on true
 		order by key`
@@ -85,7 +85,7 @@ func (s *session) page(from, end []byte, size int) (page []row, _ error) {
 	return page, err
 }
 
-// Scan reads each page whole before it calls fn, so that fn can use the connection.
+// Scan reads each page completely before it calls fn, so that fn can use the connection.
 func (s *session) Scan(prefix, after string, fn func(string, []byte) bool) error {
 	from := []byte(max(prefix, after+"\x00"))
 	end := endOf(prefix)
@@ -106,7 +106,7 @@ func (s *session) Scan(prefix, after string, fn func(string, []byte) bool) error
 	}
 }
 
-// endOf returns a bound that is above all keys with the prefix, and above no later key.
+// endOf returns the exclusive upper bound of the keys with this prefix.
 func endOf(prefix string) []byte {
 	for end := []byte(prefix); len(end) > 0; end = end[:len(end)-1] {
 		if last := &end[len(end)-1]; *last < 0xff {
@@ -117,7 +117,7 @@ func endOf(prefix string) []byte {
 	return bytes.Repeat([]byte{0xff}, storage.MaxKey+1)
 }
 
-// Lock takes an advisory lock on 64 bits of the name's hash. Two names that share them only wait for each other.
+// Lock takes an advisory lock on 64 bits of the name's hash. A collision only makes two transactions wait for each other.
 func (s *session) Lock(name string) error {
 	hash := sha256.Sum256([]byte(name))
 	id := int64(binary.BigEndian.Uint64(hash[:]))

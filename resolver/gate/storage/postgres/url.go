@@ -16,10 +16,13 @@ import (
 	"github.com/dcann/dcann/resolver/gate/storage"
 )
 
+// This file parses a libpq connection URL. It implements or rejects the libpq parameters that pgx does not know.
+
 func parse(url string) (*pgxpool.Config, error) {
 	url = strings.TrimSpace(url)
 	config, err := pgxpool.ParseConfig(url)
-	// The parser's error may quote the password. With an @ in the host or database, a part of it has landed there.
+	// Do not show the parser's error, which may quote the password. An @ in the host or database means that a part of an
+	// unescaped password has ended up there.
 	if err != nil || strings.Contains(config.ConnConfig.Host+config.ConnConfig.Database, "@") {
 		return nil, storage.SettingError("the URL of PostgreSQL cannot be used: write postgres://USER:PASSWORD@HOST:PORT/DATABASE, " +
 			"percent-encode special characters in the password, and check its parameters and the files that they name")
@@ -37,7 +40,8 @@ func parse(url string) (*pgxpool.Config, error) {
 	return config, nil
 }
 
-// take removes a parameter of libpq that pgx does not know. pgx would send it as a setting, which the server refuses.
+// takeParam removes a libpq parameter that pgx does not know, and returns its value. pgx would send it to the server as a
+// setting, and the server would reject it.
 func take(c *pgconn.Config, name string) string {
 	defer delete(c.RuntimeParams, name)
 	return c.RuntimeParams[name]
@@ -47,7 +51,8 @@ func badParameter(name, remedy string) error {
 	return storage.SettingError("the parameter " + name + " in the URL of PostgreSQL cannot be used: " + remedy)
 }
 
-// applyKeepalives has short defaults, so that a wait for a lock ends soon after the server has vanished.
+// applyKeepalives sets up TCP keepalives. The defaults are short, so that a wait for a lock ends soon after the server has
+// vanished.
 func applyKeepalives(c *pgconn.Config) error {
 	values := map[string]int{"keepalives": 1, "keepalives_idle": 5, "keepalives_interval": 1, "keepalives_count": 5}
 	for name := range values {
@@ -68,7 +73,8 @@ func applyKeepalives(c *pgconn.Config) error {
 	return nil
 }
 
-// applyHostaddr connects to the given addresses. The names of the hosts still count for TLS and for the password.
+// applyHostaddr makes pgx connect to the IP addresses in hostaddr. The host names are still used for TLS and for the
+// password file.
 func applyHostaddr(c *pgconn.Config) error {
 	text := take(c, "hostaddr")
 	if text == "" {
@@ -93,7 +99,7 @@ func applyHostaddr(c *pgconn.Config) error {
 }
 
 func applyTLSVersions(c *pgconn.Config) error {
-	// The versions before 1.2 are never used.
+	// Versions before 1.2 are never used.
 	versions := map[string]uint16{"": 0, "tlsv1": tls.VersionTLS12, "tlsv1.1": tls.VersionTLS12, "tlsv1.2": tls.VersionTLS12,
 		"tlsv1.3": tls.VersionTLS13}
 	least, knownLeast := versions[strings.ToLower(take(c, "ssl_min_protocol_version"))]
@@ -110,12 +116,13 @@ func applyTLSVersions(c *pgconn.Config) error {
 	return nil
 }
 
-// applyRest drops what makes no difference to the store, and refuses to go without a protection that the URL asks for.
+// applyRest ignores the parameters that make no difference to the store. It rejects those that ask for a protection which
+// the store cannot give.
 func applyRest(c *pgconn.Config) error {
 	if name := take(c, "fallback_application_name"); name != "" {
 		c.RuntimeParams["application_name"] = cmp.Or(c.RuntimeParams["application_name"], name)
 	}
-	// Each statement has a timeout, only one host is the primary, and the rows are bytes.
+	// These do not matter: each statement has a timeout, only one host is the primary, and the rows are bytes.
 	for name := range strings.FieldsSeq("tcp_user_timeout load_balance_hosts client_encoding sslcompression gsslib gssdelegation") {
 		take(c, name)
 	}
