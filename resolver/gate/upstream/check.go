@@ -57,6 +57,7 @@ func (v *Vault) Check(ctx context.Context) (findings []Finding) {
 			return findings
 		}
 	}
+
 	last := Finding{Test: "removing a folder"}
 	if err := v.remove(ctx, f.dir); err != nil {
 		last.Err = fmt.Errorf("the test folder %s could not be deleted: %w", f.dir, err)
@@ -81,11 +82,13 @@ func (f folder) checkContent(ctx context.Context) (string, error) {
 	if _, err := f.store(ctx, "file.gz", string(content)); err != nil {
 		return "", err
 	}
+
 	resp, err := f.send(ctx, request{method: http.MethodGet, path: f.dir + "file.gz"})
 	if err != nil {
 		return "", err
 	}
 	defer discard(resp)
+
 	back, err := io.ReadAll(io.LimitReader(resp.Body, int64(len(content))+1))
 	if err != nil || !bytes.Equal(back, content) {
 		return "", errors.Join(errors.New("the test file was read back with different content"), err)
@@ -120,6 +123,7 @@ func (f folder) checkLength(ctx context.Context) (string, error) {
 	if err != nil || !done(status) {
 		return "it refuses a body without a length; the gate always sends one", nil
 	}
+
 	file, err := f.describe(ctx, f.dir+"chunked")
 	return habitIf(err == nil && file.Size != inMemory, "it loses a body without a length; the gate always sends one"), err
 }
@@ -160,6 +164,7 @@ func (f folder) checkDelete(ctx context.Context) (string, error) {
 	if err := f.Delete(ctx, f.dir, "tagged", nil); err != nil {
 		return "", err
 	}
+
 	if _, err := f.status(ctx, request{method: http.MethodDelete, path: f.dir + "folder"}); err != nil {
 		return "", err
 	}

@@ -55,6 +55,7 @@ func (u *upload) Read(p []byte) (int, error) {
 	if u.ended {
 		return 0, fs.ErrClosed
 	}
+
 	u.timer.Stop()
 	defer u.timer.Reset(u.timeout)
 	n, err := u.from.Read(p)

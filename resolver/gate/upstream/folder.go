@@ -67,6 +67,7 @@ func (f folder) kindOf(ctx context.Context, path string) (kind, error) {
 		return nothing, err
 	}
 	defer discard(resp)
+
 	switch status := resp.StatusCode; {
 	case status == http.StatusMultiStatus:
 		entries, err := parseMultistatus(io.LimitReader(resp.Body, 1<<20))
@@ -90,6 +91,7 @@ func (f folder) kindOf(ctx context.Context, path string) (kind, error) {
 	case absent(status):
 		return nothing, nil
 	}
+
 	dir := parent(path)
 	if name := path[len(dir):]; !ordinary(name) && f.refusesName(ctx, resp.StatusCode, dir) {
 		return nothing, errName(name, "refuses")
@@ -154,6 +156,7 @@ func (v *Vault) makeFolder(ctx context.Context, dir string) error {
 	if err != nil || status != http.StatusNotFound {
 		return err
 	}
+
 	if err := v.makeFolder(ctx, parent(dir)); err != nil {
 		return err
 	}

@@ -43,6 +43,7 @@ func (v *Vault) Forward(w http.ResponseWriter, r *http.Request, path string) err
 	if err := CheckPath(path); err != nil {
 		return err
 	}
+
 	up := request{method: r.Method, path: path, header: make(http.Header, 4)}
 	pass(up.header, r.Header, headersUp)
 	switch r.Method {
@@ -60,15 +61,18 @@ func (v *Vault) Forward(w http.ResponseWriter, r *http.Request, path string) err
 	default:
 		return fmt.Errorf("%w: the method %.20q is not passed to the upstream", errors.ErrUnsupported, r.Method)
 	}
+
 	resp, err := v.send(r.Context(), up)
 	if err != nil {
 		return err
 	}
+
 	status := resp.StatusCode
 	if done(status) && (r.Method == http.MethodGet || r.Method == http.MethodHead) {
 		defer resp.Body.Close()
 		return stream(w, resp)
 	}
+
 	discard(resp)
 	if !done(status) && status != http.StatusNotModified {
 		if status, err = v.refusal(r.Context(), up, status); err != nil {
@@ -89,6 +93,7 @@ func (v *Vault) refusal(ctx context.Context, r request, status int) (int, error)
 	if absent(status) {
 		return status, v.Ping(ctx)
 	}
+
 	// Servers answer a read of a folder under a file's name in many ways. For the client, there is no such file.
 	reading := r.method == http.MethodGet || r.method == http.MethodHead
 	oddForAFile := status/100 == 3 || status == http.StatusMethodNotAllowed || status == http.StatusNotImplemented
@@ -97,6 +102,7 @@ func (v *Vault) refusal(ctx context.Context, r request, status int) (int, error)
 			return http.StatusNotFound, nil
 		}
 	}
+
 	if !slices.Contains(callersFaults, status) {
 		return status, unexpected(r.method, status)
 	}
@@ -107,12 +113,14 @@ func (v *Vault) refusal(ctx context.Context, r request, status int) (int, error)
 func stream(w http.ResponseWriter, resp *http.Response) error {
 	buf := buffers.Get().(*[64 << 10]byte)
 	defer buffers.Put(buf)
+
 	// Read before writing the header. If the upstream fails before its first byte, the client then gets a proper error, and
 	// a grantee is not charged an access.
 	n, err := resp.Body.Read(buf[:])
 	if err != nil && err != io.EOF {
 		return fmt.Errorf("cannot read from the upstream: %w", err)
 	}
+
 	header := w.Header()
 	header["Content-Type"] = []string{unknownType} // otherwise net/http would guess one from the content
 	pass(header, resp.Header, contentHeaders)
@@ -125,6 +133,7 @@ func stream(w http.ResponseWriter, resp *http.Response) error {
 	if _, varies := resp.Header["Vary"]; varies {
 		header.Add("Vary", "Accept, Accept-Language")
 	}
+
 	w.WriteHeader(resp.StatusCode)
 	for {
 		if n > 0 {

@@ -51,6 +51,7 @@ func (v *Vault) ListAll(ctx context.Context, dir string) ([]Item, error) {
 	if err := CheckPath(dir); err != nil {
 		return nil, err
 	}
+
 	items, err := v.list(ctx, dir)
 	return slices.DeleteFunc(items, func(i Item) bool {
 		scratch := scratchNames.MatchString(i.Name)
@@ -73,11 +74,13 @@ func (v *Vault) list(ctx context.Context, dir string) ([]Item, error) {
 	if resp.StatusCode == http.StatusMultiStatus {
 		return v.read(resp, dir, parseMultistatus)
 	}
+
 	discard(resp)
 	asked := resp.StatusCode
 	if failure(asked) {
 		return nil, unexpected("PROPFIND", asked)
 	}
+
 	// The server does not speak WebDAV here, so ask for a Solid container.
 	resp, err = v.send(ctx, request{method: http.MethodGet, path: dir, header: http.Header{"Accept": {"application/ld+json"}}})
 	if err != nil {
@@ -87,6 +90,7 @@ func (v *Vault) list(ctx context.Context, dir string) ([]Item, error) {
 		return v.read(resp, dir, parseContainer)
 	}
 	discard(resp)
+
 	switch {
 	case absent(resp.StatusCode) && (asked == http.StatusForbidden || asked/100 == 3): // Apache answers 404 to GET of any folder
 		return nil, unexpected("PROPFIND", asked)
@@ -111,6 +115,7 @@ func (v *Vault) read(resp *http.Response, dir string, parse func(io.Reader) ([]e
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errListing, err)
 	}
+
 	return children(v.locate(dir), entries)
 }
 
@@ -123,6 +128,7 @@ func children(folder *url.URL, entries []entry) ([]Item, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%w: %.80q is not a URL", errListing, e.Name)
 		}
+
 		name, inside := strings.CutPrefix(strings.TrimSuffix(u.Path, "/")+"/", folder.Path)
 		if !inside {
 			return nil, fmt.Errorf("the upstream storage server listed %.80q, which is outside the requested folder: "+
@@ -131,6 +137,7 @@ func children(folder *url.URL, entries []entry) ([]Item, error) {
 		if strings.Count(name, "/") != 1 {
 			continue // the folder itself, or something in a subfolder
 		}
+
 		if e.folder || isFolder(u.Path) {
 			e.Size = 0
 		} else {
@@ -138,6 +145,7 @@ func children(folder *url.URL, entries []entry) ([]Item, error) {
 		}
 		items = append(items, Item{name, max(e.Size, 0), e.Modified.UTC()})
 	}
+
 	slices.SortStableFunc(items, func(a, b Item) int { return strings.Compare(a.Name, b.Name) })
 	return slices.CompactFunc(items, func(a, b Item) bool { return a.Name == b.Name }), nil
 }

@@ -33,6 +33,7 @@ func parseMultistatus(r io.Reader) ([]entry, error) {
 	if err := xml.NewDecoder(r).Decode(&answer); err != nil {
 		return nil, err
 	}
+
 	var entries []entry
 	for _, response := range answer.Responses {
 		e := entry{Item: Item{Name: response.Href}}
@@ -58,6 +59,7 @@ func parseContainer(r io.Reader) ([]entry, error) {
 	if err := json.NewDecoder(r).Decode(&document); err != nil {
 		return nil, err
 	}
+
 	g := graph{items: map[string]Item{}}
 	g.add(document)
 	var entries []entry

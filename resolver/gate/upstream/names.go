@@ -78,6 +78,7 @@ func (f folder) find(ctx context.Context, name string) (at found, _ error) {
 		if err != nil || kind == nothing {
 			return at, err
 		}
+
 		spelling, err := f.spelling(ctx, dir, part)
 		switch last := i == len(parts)-1; {
 		case err != nil:
@@ -91,6 +92,7 @@ func (f folder) find(ctx context.Context, name string) (at found, _ error) {
 		case !last && kind == aFile:
 			return at, grant.Errorf(vault.Conflict, "%.80q is a file, and cannot be a folder too", part)
 		}
+
 		if spelling == "" {
 			at.unlisted = part
 		}
@@ -110,6 +112,7 @@ func (v *Vault) Has(ctx context.Context, dir, name string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+
 	for part := range strings.SplitAfterSeq(name, "/") {
 		if part == "" {
 			break
@@ -137,6 +140,7 @@ func (f folder) spelling(ctx context.Context, dir, name string) (string, error) 
 			return name, err
 		}
 	}
+
 	items, err := f.list(ctx, dir)
 	if errors.Is(err, errors.ErrUnsupported) {
 		return name, nil
@@ -161,6 +165,7 @@ func (f folder) try(ctx context.Context, name string) error {
 	if err := f.makeFolder(ctx, scratch); err != nil {
 		return err
 	}
+
 	status, err := f.status(ctx, put(scratch+name, "", strings.NewReader("x"), 1))
 	switch {
 	case err != nil:
@@ -170,6 +175,7 @@ func (f folder) try(ctx context.Context, name string) error {
 	case !done(status):
 		return unexpected(http.MethodPut, status)
 	}
+
 	items, err := f.list(ctx, scratch)
 	switch {
 	case errors.Is(err, errors.ErrUnsupported):

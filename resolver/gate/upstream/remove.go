@@ -19,11 +19,13 @@ func (v *Vault) Delete(ctx context.Context, dir, name string, check func(old *Fi
 	if err != nil {
 		return err
 	}
+
 	unlock, err := v.writes.lock(ctx, dir, name)
 	if err != nil {
 		return err
 	}
 	defer unlock()
+
 	at, err := f.find(ctx, name)
 	if err != nil {
 		return err
@@ -34,6 +36,7 @@ func (v *Vault) Delete(ctx context.Context, dir, name string, check func(old *Fi
 	if _, err := f.checkOld(ctx, name, check); err != nil {
 		return err
 	}
+
 	return v.remove(ctx, dir+name)
 }
 
@@ -62,6 +65,7 @@ func (v *Vault) remove(ctx context.Context, path string) error {
 		}
 		status, err = v.status(ctx, request{method: http.MethodDelete, path: path})
 	}
+
 	if err != nil || done(status) {
 		return err
 	}

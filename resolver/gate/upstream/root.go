@@ -36,11 +36,13 @@ func (v *Vault) root(ctx context.Context) error {
 	if failure(asked) {
 		return unexpected("PROPFIND", asked)
 	}
+
 	resp, err := v.send(ctx, request{method: http.MethodHead})
 	if err != nil {
 		return err
 	}
 	discard(resp)
+
 	solid := resp.Header.Get("Link") != "" // Solid links to a resource's description even if the resource is absent
 	switch status := resp.StatusCode; {
 	case absent(status) && (absent(asked) || solid):
@@ -59,10 +61,12 @@ func (v *Vault) HasFolder(ctx context.Context, dir string) (bool, error) {
 	if err := CheckPath(dir); err != nil {
 		return false, err
 	}
+
 	f, err := v.open(ctx, dir, false)
 	if err != nil || f.dav {
 		return f.dav, err
 	}
+
 	status, err := v.status(ctx, request{method: http.MethodHead, path: dir})
 	if err == nil && failure(status) {
 		err = unexpected(http.MethodHead, status)

@@ -71,15 +71,18 @@ func New(base string, o Options) (*Vault, error) {
 		return nil, errors.New("the upstream URL is invalid: write the upstream as https://HOST/PATH/, without user, password, " +
 			"query or fragment")
 	}
+
 	if !strings.HasSuffix(u.Path, "/") {
 		u = u.JoinPath("/")
 	}
 	u.Path = "/" + strings.TrimPrefix(u.Path, "/")
 	u.RawPath = u.EscapedPath()
+
 	o.Authorization = strings.TrimSpace(strings.TrimPrefix(o.Authorization, "\ufeff"))
 	if strings.ContainsFunc(o.Authorization, unicode.IsControl) {
 		return nil, errors.New(`the credential for the upstream must be one line of UTF-8, such as "Bearer …" or "Basic …"`)
 	}
+
 	o.Timeout = cmp.Or(o.Timeout, DefaultTimeout)
 	if o.Transport == nil {
 		t := outbound.New(nil)
@@ -152,6 +155,7 @@ func (v *Vault) send(ctx context.Context, r request) (*http.Response, error) {
 	if v.options.Authorization != "" {
 		r.header["Authorization"] = []string{v.options.Authorization}
 	}
+
 	ctx, x := newExchange(ctx, v.options.Timeout)
 	req := &http.Request{Method: r.method, URL: v.locate(r.path), Header: r.header}
 	if r.body != nil && r.length != 0 {
@@ -161,6 +165,7 @@ func (v *Vault) send(ctx context.Context, r request) (*http.Response, error) {
 	} else {
 		r.header["Idempotency-Key"] = nil // not sent; lets the transport retry if an idle connection was closed
 	}
+
 	resp, err := v.options.Transport.RoundTrip(req.WithContext(ctx))
 	if err != nil {
 		if ctx.Err() != nil {
@@ -169,6 +174,7 @@ func (v *Vault) send(ctx context.Context, r request) (*http.Response, error) {
 		bodyErr := x.end()
 		return nil, fmt.Errorf("%s at the upstream: %w", r.method, cmp.Or(bodyErr, err))
 	}
+
 	x.timer.Stop()
 	resp.Body = &download{exchange: x, from: resp.Body}
 	return resp, nil
@@ -186,6 +192,7 @@ func (v *Vault) status(ctx context.Context, r request) (int, error) {
 		if resp.StatusCode != http.StatusLocked || r.body != nil || pause > 3*time.Second {
 			return resp.StatusCode, nil
 		}
+
 		select {
 		case <-ctx.Done():
 			return 0, ctx.Err()

@@ -47,11 +47,13 @@ func (v *Vault) Put(ctx context.Context, dir, name string, u Upload) (_ File, cr
 	if err != nil {
 		return File{}, false, err
 	}
+
 	if u.Size < 0 || u.Size > inMemory { // reject a large upload before its content is sent
 		if _, _, err := f.admit(ctx, name, u.Check); err != nil {
 			return File{}, false, err
 		}
 	}
+
 	moves, err := f.canMove(ctx)
 	if err != nil {
 		return File{}, false, err
@@ -65,6 +67,7 @@ func (v *Vault) Put(ctx context.Context, dir, name string, u Upload) (_ File, cr
 		u.Body = whole
 		u.Size = size
 	}
+
 	if !moves {
 		return f.commit(ctx, name, u, "")
 	}
@@ -155,6 +158,7 @@ func (f folder) canMove(ctx context.Context) (bool, error) {
 	if !f.dav || f.writes.moves.Load() {
 		return f.dav, nil
 	}
+
 	from := f.dir + scratchName()
 	to := f.dir + scratchName()
 	defer f.drop(ctx, from)
@@ -162,6 +166,7 @@ func (f folder) canMove(ctx context.Context) (bool, error) {
 	if err := f.write(ctx, put(from, "", strings.NewReader("x"), 1)); err != nil {
 		return false, err
 	}
+
 	status, err := f.status(ctx, f.move(from, to, false))
 	if err == nil && failure(status) && status != http.StatusBadGateway { // 502: the server knows itself under another URL
 		err = unexpected("MOVE", status)
@@ -177,6 +182,7 @@ func (f folder) stage(ctx context.Context, path string, u Upload) error {
 	if err := f.write(ctx, put(path, u.Type, u.Body, u.Size)); err != nil {
 		return err
 	}
+
 	// Read the body to its EOF, because the last Read may still reject the upload, as for a wrong digest.
 	if n, err := io.CopyN(io.Discard, u.Body, 1); n > 0 {
 		return errors.New("the upstream storage server answered before it had the whole file")
@@ -196,6 +202,7 @@ func (f folder) admit(ctx context.Context, name string, check func(*File) error)
 	if at.unlisted != "" {
 		return at, nil, errName(at.unlisted, "hides or changes")
 	}
+
 	for _, part := range at.missing {
 		if ordinary(part) {
 			continue
@@ -204,6 +211,7 @@ func (f folder) admit(ctx context.Context, name string, check func(*File) error)
 			return at, nil, err
 		}
 	}
+
 	if len(at.missing) == 0 {
 		old, err = f.checkOld(ctx, name, check)
 	} else if check != nil {
@@ -231,6 +239,7 @@ func (f folder) commit(ctx context.Context, name string, u Upload, staged string
 		return File{}, false, err
 	}
 	defer unlock()
+
 	at, old, err := f.admit(ctx, name, u.Check)
 	path := f.dir + name
 	if err == nil && len(at.missing) > 1 {
@@ -239,6 +248,7 @@ func (f folder) commit(ctx context.Context, name string, u Upload, staged string
 	if err != nil {
 		return File{}, false, err
 	}
+
 	created = len(at.missing) > 0
 	if !created && u.Replacing != nil {
 		if old != nil {
@@ -247,6 +257,7 @@ func (f folder) commit(ctx context.Context, name string, u Upload, staged string
 			u.Replacing(*described)
 		}
 	}
+
 	r := put(path, u.Type, u.Body, u.Size)
 	switch { // the conditions guard against another gate's write, if the server obeys them
 	case staged != "":
@@ -256,6 +267,7 @@ func (f folder) commit(ctx context.Context, name string, u Upload, staged string
 	case old != nil && strings.HasPrefix(old.ETag, `"`):
 		r.header.Set("If-Match", old.ETag)
 	}
+
 	ctx = context.WithoutCancel(ctx) // a client that disconnects now must not interrupt the write
 	if err := f.write(ctx, r); err != nil {
 		// The server may have kept a partial file, so remove a new one. But after a 412 or a 404, the file may not be new.
@@ -265,6 +277,7 @@ func (f folder) commit(ctx context.Context, name string, u Upload, staged string
 		}
 		return File{}, false, err
 	}
+
 	file, err := f.verify(ctx, path, u.Size)
 	if err != nil {
 		if created {

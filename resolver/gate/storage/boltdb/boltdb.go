@@ -60,6 +60,7 @@ func Open(path string) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", path, markFull(err))
 	}
+
 	if err := prepare(db); err != nil {
 		return nil, errors.Join(fmt.Errorf("open %s: %w", path, markFull(err)), db.Close())
 	}
@@ -94,6 +95,7 @@ func prepare(db *bolt.DB) error {
 	if err != nil || !empty {
 		return err
 	}
+
 	if err := syncDir(filepath.Dir(db.Path())); err != nil {
 		return err
 	}
@@ -114,6 +116,7 @@ func checkFormat(tx *bolt.Tx) error {
 	if meta := tx.Bucket(metaBucket); meta != nil {
 		found, _ = strconv.Atoi(string(meta.Get(formatKey)))
 	}
+
 	if found > format {
 		return fmt.Errorf("the store has format %d, from a newer release, and this release reads format %d: upgrade dcann",
 			found, format)
@@ -140,13 +143,16 @@ func (s *Store) View(ctx context.Context, fn func(storage.Reader) error) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+
 	s.views.RLock()
 	defer s.views.RUnlock()
+
 	tx, err := s.db.Begin(false)
 	if err != nil {
 		return fmt.Errorf("read rows: %w", err)
 	}
 	defer func() { _ = tx.Rollback() }()
+
 	// bbolt makes a commit visible before its last fsync has finished, so wait for that. A gate must not act on a receipt
 	// that a power failure could still undo.
 	if g := s.committing.Load(); g != nil && g.id == tx.ID() {

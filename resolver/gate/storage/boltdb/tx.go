@@ -26,6 +26,7 @@ func (r *reader) Get(key string) ([]byte, error) {
 func (r *reader) Scan(prefix, after string, fn func(string, []byte) bool) error {
 	c := r.rows.Cursor()
 	wanted := []byte(prefix)
+
 	key, value := c.Seek([]byte(max(prefix, after+"\x00")))
 	for ; key != nil && bytes.HasPrefix(key, wanted); key, value = c.Next() {
 		if err := r.ended(); err != nil {

@@ -34,6 +34,7 @@ func (s *Store) Update(ctx context.Context, fn func(storage.Tx) error) error {
 	if g == nil {
 		return err
 	}
+
 	// Wait even if fn failed: its error may depend on the group's uncommitted writes, as "revoked already" does.
 	<-g.done
 	if g.err != nil {
@@ -49,9 +50,11 @@ func (s *Store) run(ctx context.Context, fn func(storage.Tx) error) (*group, err
 	defer s.mu.Unlock()
 	s.waiting.Add(-1)
 	defer s.commitIfLast()
+
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
+
 	if s.open == nil {
 		tx, err := s.db.Begin(true)
 		if err != nil {
@@ -61,6 +64,7 @@ func (s *Store) run(ctx context.Context, fn func(storage.Tx) error) (*group, err
 	}
 	g := s.open
 	g.size++
+
 	w := &writer{reader: reader{rows: g.tx.Bucket(rowsBucket), ended: ctx.Err}}
 	defer func() { g.err = errors.Join(g.err, w.rollBack()) }() // undoes fn's writes if it fails or panics
 	err := fn(w)
@@ -68,6 +72,7 @@ func (s *Store) run(ctx context.Context, fn func(storage.Tx) error) (*group, err
 		g.written = true
 		w.undo = nil
 	}
+
 	if !g.written {
 		return nil, err
 	}
@@ -80,6 +85,7 @@ func (s *Store) commitIfLast() {
 	if g == nil || s.waiting.Load() > 0 && g.size < maxGroup {
 		return
 	}
+
 	s.open = nil
 	defer close(g.done)
 	tx := g.tx
@@ -88,6 +94,7 @@ func (s *Store) commitIfLast() {
 		_ = tx.Rollback() // fails only for a closed transaction
 		return
 	}
+
 	s.committing.Store(g)
 	g.err = errors.New("the database commit was interrupted") // remains if bbolt panics on a damaged file
 	defer func() { _ = tx.Rollback() }()

@@ -21,12 +21,14 @@ func (s *Store) Wipe(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("cannot wipe the database's free pages: %w", err)
 	}
+
 	for first := 0; err == nil; first += wipePages {
 		err = s.wipeFrom(ctx, f, first)
 	}
 	if err == io.EOF {
 		err = f.Sync()
 	}
+
 	closeErr := f.Close()
 	if err := errors.Join(err, closeErr); err != nil {
 		return fmt.Errorf("cannot wipe the database's free pages: %w", err)
@@ -38,11 +40,13 @@ func (s *Store) Wipe(ctx context.Context) error {
 func (s *Store) wipeFrom(ctx context.Context, f *os.File, first int) error {
 	s.snapshots.Lock() // taken before the Update, so that other Updates do not wait for a backup
 	defer s.snapshots.Unlock()
+
 	return s.Update(ctx, func(storage.Tx) error {
 		// Wait for running Views: one that began before the last commit may still read a free page. Later Views cannot.
 		s.views.Lock()
 		size := s.db.Info().PageSize
 		s.views.Unlock()
+
 		page := make([]byte, size)
 		zeros := make([]byte, size)
 		for id := first; id < first+wipePages; id++ {
@@ -53,6 +57,7 @@ func (s *Store) wipeFrom(ctx context.Context, f *os.File, first int) error {
 			if info != nil && info.Type != "free" {
 				continue
 			}
+
 			at := int64(id) * int64(size)
 			if _, err := f.ReadAt(page, at); err != nil {
 				return err

@@ -70,6 +70,7 @@ func Open(ctx context.Context, location string, o Options) (*Store, error) {
 		return nil, storage.SettingError("write the bucket as s3://BUCKET or s3://BUCKET/PREFIX, " +
 			"without credentials, server or parameters")
 	}
+
 	s := newStore(u.Host, path.Clean("/" + u.Path)[1:], o.TempDir)
 	if err := s.connect(o); err != nil {
 		return nil, fmt.Errorf("cannot open bucket %s: %w", s.bucket, err)
@@ -96,10 +97,12 @@ func (s *Store) connect(o Options) error {
 	if !isHTTP || !plain(endpoint) || len(endpoint.Path) > 1 {
 		return storage.SettingError("write its endpoint as https://HOST or http://HOST:PORT, without credentials or a path")
 	}
+
 	creds := credentials.NewChainCredentials(sources(o))
 	if found, err := creds.GetWithContext(nil); err != nil || found.AccessKeyID == "" {
 		return errors.New("there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
 	}
+
 	secure := endpoint.Scheme == "https"
 	// S3 speaks HTTP/1.1. Compression is off, because an object must arrive exactly as it was stored.
 	s.transport = outbound.New(nil)
@@ -107,6 +110,7 @@ func (s *Store) connect(o Options) error {
 	s.transport.DisableCompression = true
 	s.transport.MaxIdleConnsPerHost = 256
 	s.transport.ResponseHeaderTimeout = time.Minute
+
 	s.client.Client, err = minio.New(endpoint.Host, &minio.Options{
 		Creds: creds, Secure: secure, Transport: s.transport, MaxRetries: 4,
 		Region: cmp.Or(o.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),
@@ -128,6 +132,7 @@ func (s *Store) Check(ctx context.Context) (warnings []string, _ error) {
 	if err := s.exists(ctx); err != nil {
 		return nil, fmt.Errorf("bucket %s: %w", s.bucket, err)
 	}
+
 	if versioning, err := s.client.GetBucketVersioning(ctx, s.bucket); err != nil || !versioning.Enabled() {
 		return nil, nil
 	}
@@ -163,6 +168,7 @@ func (s *Store) Open(ctx context.Context, name string) (io.ReadSeekCloser, error
 	if err := storage.CheckName(name); err != nil {
 		return nil, err
 	}
+
 	fetch := func(from int64) (io.ReadCloser, int64, error) {
 		var o minio.GetObjectOptions
 		if from > 0 {
@@ -171,6 +177,7 @@ func (s *Store) Open(ctx context.Context, name string) (io.ReadSeekCloser, error
 		body, info, _, err := s.client.GetObject(ctx, s.bucket, path.Join(s.prefix, name), o)
 		return body, info.Size, describe("read", name, err)
 	}
+
 	body, size, err := fetch(0)
 	if err != nil {
 		return nil, err

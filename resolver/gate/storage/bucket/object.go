@@ -26,6 +26,7 @@ func (o *object) Read(p []byte) (int, error) {
 	if o.at >= o.size {
 		return 0, io.EOF
 	}
+
 	if o.at != o.bodyAt {
 		body, length, err := o.fetch(o.at)
 		if err != nil {
@@ -38,6 +39,7 @@ func (o *object) Read(p []byte) (int, error) {
 		o.body = body
 		o.bodyAt = o.at
 	}
+
 	n, err := o.body.Read(p)
 	o.at += int64(n)
 	o.bodyAt = o.at

@@ -34,10 +34,12 @@ func (s *Store) Put(ctx context.Context, name string, r io.Reader) (err error) {
 	if err := storage.CheckName(name); err != nil {
 		return err
 	}
+
 	head, err := io.ReadAll(io.LimitReader(r, small))
 	if err != nil {
 		return fmt.Errorf("cannot write blob %s: %w", name, err)
 	}
+
 	b := &buffer{}
 	if len(head) < small {
 		b.memory = make([]byte, 0, len(head))
@@ -49,6 +51,7 @@ func (s *Store) Put(ctx context.Context, name string, r io.Reader) (err error) {
 		defer func() { s.returnBuffer(b, err == nil) }()
 		r = io.MultiReader(bytes.NewReader(head), r)
 	}
+
 	first, err := b.fill(r)
 	if err != nil {
 		return fmt.Errorf("cannot write blob %s: %w", name, err)
@@ -56,6 +59,7 @@ func (s *Store) Put(ctx context.Context, name string, r io.Reader) (err error) {
 	if first.Size() == partSize {
 		return s.putParts(ctx, name, first, func() (part, error) { return b.fill(r) })
 	}
+
 	_, err = s.client.PutObject(ctx, s.bucket, path.Join(s.prefix, name), first, first.Size(), first.md5, "",
 		minio.PutObjectOptions{DisableContentSha256: true})
 	return describe("write", name, err)
@@ -75,6 +79,7 @@ func (s *Store) putParts(ctx context.Context, name string, p part, next func() (
 			_ = s.client.AbortMultipartUpload(ctx, s.bucket, key, id) // if this fails, the bucket's lifecycle rule removes the parts
 		}
 	}()
+
 	var sent []minio.CompletePart
 	for p.Size() > 0 {
 		stored, err := s.client.PutObjectPart(ctx, s.bucket, key, id, len(sent)+1, p, p.Size(),
@@ -87,6 +92,7 @@ func (s *Store) putParts(ctx context.Context, name string, p part, next func() (
 			return fmt.Errorf("cannot write blob %s: %w", name, err)
 		}
 	}
+
 	_, err = s.client.CompleteMultipartUpload(ctx, s.bucket, key, id, sent, minio.PutObjectOptions{})
 	return describe("write", name, err)
 }
@@ -143,6 +149,7 @@ func (b *buffer) fill(r io.Reader) (part, error) {
 	if b.file != nil {
 		to = io.NewOffsetWriter(b.file, 0)
 	}
+
 	size, err := io.CopyBuffer(io.MultiWriter(to, sum), io.LimitReader(r, partSize), b.chunk)
 	from := io.ReaderAt(bytes.NewReader(memory.Bytes()))
 	if b.file != nil {

@@ -68,6 +68,7 @@ func (s *Store) open(dir string) (err error) {
 	if s.root, err = os.OpenRoot(dir); err != nil {
 		return err
 	}
+
 	text, err := s.root.ReadFile("format")
 	fresh := errors.Is(err, fs.ErrNotExist)
 	if err != nil && !fresh {
@@ -78,6 +79,7 @@ func (s *Store) open(dir string) (err error) {
 			return err
 		}
 	}
+
 	for _, name := range append(strings.Split(alphabet, ""), uploads) {
 		if err := s.openFolder(name); err != nil {
 			return err
@@ -86,6 +88,7 @@ func (s *Store) open(dir string) (err error) {
 	if err := s.removeLeftovers(); err != nil {
 		return err
 	}
+
 	if fresh {
 		if err := s.write(context.Background(), "format", strings.NewReader(strconv.Itoa(format)+"\n")); err != nil {
 			return err
@@ -113,6 +116,7 @@ func (s *Store) openFolder(name string) error {
 	if err := s.root.Mkdir(name, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
+
 	info, err := s.root.Lstat(name)
 	if err != nil {
 		return err
@@ -120,6 +124,7 @@ func (s *Store) openFolder(name string) error {
 	if !info.IsDir() {
 		return fmt.Errorf("%q in the blob directory must be a directory, and not a link to one", name)
 	}
+
 	root, err := s.root.OpenRoot(name)
 	if err != nil {
 		return err
@@ -163,9 +168,11 @@ func (s *Store) Put(ctx context.Context, name string, r io.Reader) error {
 	if err := storage.CheckName(name); err != nil {
 		return err
 	}
+
 	if err := s.write(ctx, name[:1]+"/"+name, r); err != nil {
 		return fmt.Errorf("cannot write blob %s: %w", name, markFull(err))
 	}
+
 	folder := s.folders[name[:1]]
 	if err := syncDir(folder.Open(".")); err != nil {
 		return errors.Join(fmt.Errorf("cannot write blob %s: %w", name, markFull(err)), folder.Remove(name))
@@ -186,6 +193,7 @@ func (s *Store) write(ctx context.Context, target string, r io.Reader) (err erro
 			_ = s.root.Remove(temp) // if this fails, the next Open removes it
 		}
 	}()
+
 	tryLock(f) // keeps another process's Open from removing the file
 	if err := fill(ctx, f, r); err != nil {
 		return err
@@ -206,6 +214,7 @@ func fill(ctx context.Context, f *os.File, r io.Reader) error {
 		if free, total := space(f); free < min(reserve, total/8) {
 			return fmt.Errorf("%w: the last %d KiB of the disk are kept for revocations and receipts", storage.ErrFull, free>>10)
 		}
+
 		step := int64(4 * w.Size())
 		n, err := w.ReadFrom(io.LimitReader(r, step))
 		if err != nil {
@@ -214,6 +223,7 @@ func fill(ctx context.Context, f *os.File, r io.Reader) error {
 		if err := w.Flush(); err != nil || n < step {
 			return err
 		}
+
 		if w.Size() < largeWrite {
 			w = bufio.NewWriterSize(struct{ io.Writer }{f}, largeWrite)
 		}
@@ -225,6 +235,7 @@ func (s *Store) Open(_ context.Context, name string) (io.ReadSeekCloser, error) 
 	if err := storage.CheckName(name); err != nil {
 		return nil, err
 	}
+
 	f, err := s.folders[name[:1]].openRegular(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = storage.ErrNotFound
@@ -240,6 +251,7 @@ func (s *Store) Delete(_ context.Context, name string) error {
 	if err := storage.CheckName(name); err != nil {
 		return err
 	}
+
 	folder := s.folders[name[:1]]
 	err := folder.Remove(name)
 	if err == nil {
@@ -267,6 +279,7 @@ func (s *Store) listFolder(ctx context.Context, first string, fn func(name strin
 		return fmt.Errorf("list blobs: %w", err)
 	}
 	defer folder.Close()
+
 	for ctx.Err() == nil {
 		names, err := folder.Readdirnames(1000)
 		if err == io.EOF {

@@ -46,6 +46,7 @@ func (d folder) openRegular(name string) (*os.File, error) {
 	} else if err != nil {
 		return nil, err
 	}
+
 	var info unix.Stat_t
 	err = unix.Fstat(fd, &info)
 	if err == nil && info.Mode&unix.S_IFMT != unix.S_IFREG {

@@ -57,9 +57,11 @@ func (p *pool) validate(ctx context.Context, conn *pgconn.PgConn) error {
 	if err != nil {
 		return err
 	}
+
 	if string(row[1]) != strconv.FormatUint(uint64(conn.PID()), 10) { // a pooler reports a made-up process id at login
 		p.pooler.Store(true)
 	}
+
 	if err := p.saw(string(row[0])); err != nil {
 		return err
 	}
@@ -123,6 +125,7 @@ func (p *pool) acquire(ctx context.Context, first statement) (*connection, error
 		if err != nil {
 			return nil, err
 		}
+
 		c := &connection{pool: p, conn: conn}
 		err = c.run(ctx, p.answerTime, first)
 		if err == nil {
@@ -141,6 +144,7 @@ func (c *connection) run(ctx context.Context, timeout time.Duration, do statemen
 	if c.lost != nil {
 		return c.lost
 	}
+
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	conn := c.conn.Conn()
@@ -152,6 +156,7 @@ func (c *connection) run(ctx context.Context, timeout time.Duration, do statemen
 	if !conn.IsClosed() && !isOutage(err) { // an ordinary SQL error
 		return err
 	}
+
 	// Take the connection out of the pool. It would otherwise keep its slot for as long as pgx tries to cancel its
 	// statement.
 	_ = c.conn.Hijack().Close(limited)

@@ -39,10 +39,12 @@ func Open(ctx context.Context, url string) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	pool, err := newPool(ctx, config)
 	if err != nil {
 		return nil, fmt.Errorf("open PostgreSQL: %w", err)
 	}
+
 	s := &Store{pool}
 	if err := s.transact(ctx, beginUpdate, prepare); err != nil {
 		pool.conns.Close()
@@ -56,6 +58,7 @@ func prepare(s *session) error {
 	if err := s.Lock("\x00dcann_gate_format"); err != nil {
 		return err
 	}
+
 	var exists bool
 	const query = `select exists (select from pg_class where relname = 'dcann_gate_format' and pg_table_is_visible(oid))`
 	if err := s.selectOne(query, &exists); err != nil {
@@ -66,6 +69,7 @@ func prepare(s *session) error {
 			create table dcann_gate_format (format integer primary key);
 			insert into dcann_gate_format values (%d)`, format))
 	}
+
 	var found int
 	if err := s.selectOne(`select max(format) from dcann_gate_format`, &found); err != nil {
 		return fmt.Errorf("cannot read the table dcann_gate_format: %w", err)
@@ -106,6 +110,7 @@ func (s *Store) transact(ctx context.Context, begin string, fn func(*session) er
 		return describe("begin a transaction", err)
 	}
 	defer c.release() // closes a connection whose transaction is still open, which rolls back too
+
 	tx := &session{ctx, s.pool, c}
 	// Commit and rollback ignore the cancellation of ctx: a client that disconnects must not leave the outcome unknown.
 	ending := context.WithoutCancel(ctx)
@@ -113,6 +118,7 @@ func (s *Store) transact(ctx context.Context, begin string, fn func(*session) er
 		_ = tx.script(ending, "rollback")
 		return err
 	}
+
 	err = c.run(ending, patience, func(ctx context.Context, conn *pgx.Conn) error {
 		tag, err := conn.Exec(ctx, "commit")
 		if err == nil && tag.String() == "ROLLBACK" { // fn has ignored a failed statement

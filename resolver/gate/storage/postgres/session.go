@@ -52,6 +52,7 @@ func (s *session) Get(key string) ([]byte, error) {
 	if err != nil {
 		return nil, describe("read a row", err)
 	}
+
 	if value == nil {
 		return nil, storage.ErrNotFound
 	}
@@ -66,6 +67,7 @@ func (s *session) page(from, end []byte, size int) (page []row, _ error) {
 	const query = `select key, value, server from (select ` + whichServer + ` as server offset 0) one
 		left join (select key, value from dcann_gate_rows where key >= $1 and key < $2 order by key limit $3) page on true
 		order by key`
+
 	err := s.read(func(ctx context.Context, conn *pgx.Conn) error {
 		var r row
 		var server string
@@ -94,6 +96,7 @@ func (s *session) Scan(prefix, after string, fn func(string, []byte) bool) error
 		if err != nil {
 			return describe("read rows", err)
 		}
+
 		for _, row := range page {
 			if !fn(string(row.key), row.value) {
 				return nil

@@ -27,11 +27,13 @@ func parse(url string) (*pgxpool.Config, error) {
 		return nil, storage.SettingError("the URL of PostgreSQL cannot be used: write postgres://USER:PASSWORD@HOST:PORT/DATABASE, " +
 			"percent-encode special characters in the password, and check its parameters and the files that they name")
 	}
+
 	if !strings.Contains(url, "pool_max_conns") {
 		config.MaxConns = 16
 	}
 	c := &config.ConnConfig.Config
 	c.ConnectTimeout = cmp.Or(c.ConnectTimeout, answerTime)
+
 	for _, apply := range []func(*pgconn.Config) error{applyKeepalives, applyHostaddr, applyTLSVersions, applyRest} {
 		if err := apply(c); err != nil {
 			return nil, err
@@ -64,6 +66,7 @@ func applyKeepalives(c *pgconn.Config) error {
 			values[name] = int(n)
 		}
 	}
+
 	c.DialFunc = (&net.Dialer{Timeout: c.ConnectTimeout, KeepAlive: -1, KeepAliveConfig: net.KeepAliveConfig{
 		Enable:   values["keepalives"] != 0,
 		Idle:     time.Duration(values["keepalives_idle"]) * time.Second,
@@ -80,6 +83,7 @@ func applyHostaddr(c *pgconn.Config) error {
 	if text == "" {
 		return nil
 	}
+
 	hosts := []string{c.Host}
 	addresses := strings.Split(text, ",")
 	for _, other := range c.Fallbacks {
@@ -92,6 +96,7 @@ func applyHostaddr(c *pgconn.Config) error {
 			return badParameter("hostaddr", "name the hosts too, and give one IP address for each")
 		}
 	}
+
 	c.LookupFunc = func(_ context.Context, host string) ([]string, error) {
 		return []string{addresses[slices.Index(hosts, host)]}, nil
 	}
@@ -107,6 +112,7 @@ func applyTLSVersions(c *pgconn.Config) error {
 	if !knownLeast || !knownMost {
 		return badParameter("ssl_min_protocol_version or ssl_max_protocol_version", "expected TLSv1.2 or TLSv1.3")
 	}
+
 	for _, host := range append([]*pgconn.FallbackConfig{{TLSConfig: c.TLSConfig}}, c.Fallbacks...) {
 		if host.TLSConfig != nil {
 			host.TLSConfig.MinVersion = least
@@ -122,10 +128,12 @@ func applyRest(c *pgconn.Config) error {
 	if name := take(c, "fallback_application_name"); name != "" {
 		c.RuntimeParams["application_name"] = cmp.Or(c.RuntimeParams["application_name"], name)
 	}
+
 	// These do not matter: each statement has a timeout, only one host is the primary, and the rows are bytes.
 	for name := range strings.FieldsSeq("tcp_user_timeout load_balance_hosts client_encoding sslcompression gsslib gssdelegation") {
 		take(c, name)
 	}
+
 	if take(c, "gssencmode") == "require" {
 		return badParameter("gssencmode", "a gate has no GSSAPI encryption, so use sslmode=verify-full")
 	}
