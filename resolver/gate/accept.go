@@ -77,11 +77,11 @@ func (ar *acceptor) submit(ctx context.Context, holder *party, strand registry.D
 	}
 
 	// A registry in another country also needs a proof of the provider's record.
-	own, err := ar.registryOf(ctx, by.ID.Country())
+	storeRow, err := ar.registryOf(ctx, by.ID.Country())
 	if err != nil {
 		return err
 	}
-	_, pages, err := own.Bundle(ctx, by.ID, proof.Query{}, true)
+	_, pages, err := storeRow.Bundle(ctx, by.ID, proof.Query{}, true)
 	if err != nil {
 		return err
 	}

@@ -13,10 +13,10 @@ import (
 
 // accessChecker decides what a grant allows at this moment. It gathers the facts for grant.Check, and records each access
 // with a receipt.
-type access struct {
+type accessChecker struct {
 	store    store
-	guard    *guard
-	parties  *parties
+	guard    *rollbackGuard
+	parties  *partyResolver
 	provider *provider
 	receipts *receiptLog
 	now      func() time.Time
@@ -25,7 +25,7 @@ type access struct {
 }
 
 // grantedAccess is a request that has passed grant.Check, with the row and the facts that the check used.
-type allowed struct {
+type grantedAccess struct {
 	name  grant.Name
 	row   grantRow
 	facts grant.Facts
@@ -33,63 +33,65 @@ type allowed struct {
 
 // authorize checks an action on one strand of a grant. choose picks the strand's path from the grant's paths. An empty
 // action checks only that the grant is valid.
-func (ac *access) allow(ctx context.Context, name grant.Name, key jws.Multikey, action grant.Action,
-	choose func(paths []string) string) (*allowed, error) {
-	a := new(allowed)
+func (ac *accessChecker) authorize(ctx context.Context, name grant.Name, key jws.Multikey, action grant.Action,
+	choose func(paths []string) string) (*grantedAccess, error) {
+	a := new(grantedAccess)
 	f := &a.facts
 	content := &a.row.Content
 	var holder account
 
-	gather := func(t *rows) error {
-		*a = allowed{name: name, facts: grant.Facts{Now: ac.now(), Action: action, TokenKey: key}}
-		if !recall(t, grants+string(name), &a.row) {
+	gather := func(t *txn) error {
+		*a = grantedAccess{name: name, facts: grant.Facts{Now: ac.now(), Action: action, TokenKey: key}}
+		if !getCached(t, prefixGrant+string(name), &a.row) {
 			return grant.Errorf(vault.Unauthorised, "this vault has no such grant")
 		}
 
-		f.Deposit = ac.guard.deposit(name, &a.row)
+		f.Deposit = ac.guard.effectiveDeposit(name, &a.row)
 		f.Path = choose(content.Paths)
 		if err := grant.CheckScope(content, f); err != nil {
 			return err
 		}
 
-		recall(t, accounts+string(content.Iss), &holder)
+		getCached(t, prefixAccount+string(content.Iss), &holder)
 		switch p := (place{}); {
 		case holder.Blocked: // no strands, so the check fails
 		case content.LinksAlone():
 			p = t.allPlaces(content.Iss)
 			f.Strands = p.strands()
-		case recall(t, places+f.Path, &p) && p.belongsTo(content.Iss):
+		case getCached(t, prefixPlace+f.Path, &p) && p.belongsTo(content.Iss):
 			f.Strands = p.strands()
 		}
 
-		recall(t, a.accessesKey(), &f.Accesses)
+		getCached(t, a.accessesKey(), &f.Accesses)
 		return nil
 	}
-	if err := ac.guard.believe(ctx, func() error { return ac.store.view(ctx, gather) }); err != nil {
+	if err := ac.guard.readVerified(ctx, func() error { return ac.store.view(ctx, gather) }); err != nil {
 		return nil, err
 	}
 
 	// During an outage a read may use an older proof. An append always needs a fresh one.
-	age := ac.outage
+	maxAge := ac.outage
 	if action == grant.Append {
-		age = fresh
+		maxAge = maxProofAge
 	}
 
 	provider, _ := ac.provider.record(ctx) // grant.Check reports an inactive or unproved provider
-	f.Provider = provider.aged(age, f.Now)
-	f.Holder = ac.parties.atLeast(ctx, content.Iss, holder.Seq).aged(age, f.Now)
+	f.Provider = provider.withMaxAge(maxAge, f.Now)
+	f.Holder = ac.parties.getAtLeast(ctx, content.Iss, holder.Seq).withMaxAge(maxAge, f.Now)
 	if !content.Open() {
-		f.Grantee = ac.parties.get(ctx, content.Grantee.ID).aged(age, f.Now)
+		f.Grantee = ac.parties.get(ctx, content.Grantee.ID).withMaxAge(maxAge, f.Now)
 	}
 
 	return a, grant.Check(content, f)
 }
 
 // accessesKey returns the key of the row that counts the accesses to this strand under this grant.
-func (a *allowed) accessesKey() string { return grants + string(a.name) + "/" + a.facts.Path }
+func (a *grantedAccess) accessesKey() string {
+	return prefixGrant + string(a.name) + "/" + a.facts.Path
+}
 
 // pathContaining returns a choose function for authorize that picks the path in which route lies.
-func containing(route string) func([]string) string {
+func pathContaining(route string) func([]string) string {
 	return func(paths []string) string {
 		for _, path := range paths {
 			if rest, ok := strings.CutPrefix(route, path); ok && strings.HasPrefix(rest, "/") {
@@ -103,13 +105,13 @@ func containing(route string) func([]string) string {
 // maxOpenGrants limits the open grants (grants to anyone) of a strand. A request without a token tries each of them.
 const maxOpenGrants = 8
 
-// allowOpen finds an open grant that allows reading the route without a token.
-func (ac *access) allowOpen(ctx context.Context, route string) (*allowed, error) {
-	var open []entry[anyValue]
-	err := ac.store.view(ctx, func(t *rows) error {
+// authorizeOpen finds an open grant that allows reading the route without a token.
+func (ac *accessChecker) authorizeOpen(ctx context.Context, route string) (*grantedAccess, error) {
+	var open []keyValue[rawValue]
+	err := ac.store.view(ctx, func(t *txn) error {
 		for path := range pathsIn(route) {
 			if len(open) == 0 && registry.ValidPath(path) {
-				open = scan[anyValue](t, openGrants+path+" ", "", maxOpenGrants)
+				open = scan[rawValue](t, prefixOpenGrant+path+" ", "", maxOpenGrants)
 			}
 		}
 		return nil
@@ -120,7 +122,7 @@ func (ac *access) allowOpen(ctx context.Context, route string) (*allowed, error)
 
 	refusal := error(errNoToken)
 	for _, e := range open {
-		a, err := ac.allow(ctx, grant.Name(e.key), "", grant.Read, containing(route))
+		a, err := ac.authorize(ctx, grant.Name(e.key), "", grant.Read, pathContaining(route))
 		if err == nil {
 			return a, nil
 		}
@@ -131,19 +133,19 @@ func (ac *access) allowOpen(ctx context.Context, route string) (*allowed, error)
 
 // recheck repeats the check inside a transaction, since other requests may have changed the rows. The caller has locked the
 // holder's passport, so no revocation or other access can come between this check and the receipt.
-func (ac *access) recheck(t *rows, a *allowed) error {
+func (ac *accessChecker) recheck(t *txn, a *grantedAccess) error {
 	a.row = grantRow{}
 	a.facts.Accesses = grant.Accesses{}
-	recall(t, grants+string(a.name), &a.row)
+	getCached(t, prefixGrant+string(a.name), &a.row)
 	t.get(a.accessesKey(), &a.facts.Accesses)
 
 	a.facts.Now = ac.now()
-	a.facts.Deposit = ac.guard.deposit(a.name, &a.row)
+	a.facts.Deposit = ac.guard.effectiveDeposit(a.name, &a.row)
 	return grant.Check(&a.row.Content, &a.facts)
 }
 
 // record counts a new access, and returns its receipt.
-func (ac *access) record(t *rows, a *allowed, c grant.ReceiptContent) (string, error) {
+func (ac *accessChecker) record(t *txn, a *grantedAccess, c grant.ReceiptContent) (string, error) {
 	accesses := a.facts.Accesses.Add(a.facts.Action, a.row.Content.Frequency, a.facts.Now)
 	t.put(a.accessesKey(), accesses)
 	c.Path = a.facts.Path
@@ -152,7 +154,7 @@ func (ac *access) record(t *rows, a *allowed, c grant.ReceiptContent) (string, e
 
 // recordRead writes the receipt of a read, unless an earlier receipt still covers it. It signs the receipt before it takes
 // the holder's lock, so that the lock is held briefly.
-func (ac *access) recordRead(ctx context.Context, a *allowed) error {
+func (ac *accessChecker) recordRead(ctx context.Context, a *grantedAccess) error {
 	if a.facts.Accesses.Reading(ac.now()) {
 		return nil
 	}
@@ -166,11 +168,11 @@ func (ac *access) recordRead(ctx context.Context, a *allowed) error {
 		return err
 	}
 
-	return ac.store.update(ctx, a.row.Content.Iss, func(t *rows) error {
+	return ac.store.update(ctx, a.row.Content.Iss, func(t *txn) error {
 		if err := ac.recheck(t, a); err != nil || a.facts.Accesses.Reading(a.facts.Now) {
 			return err
 		}
-		t.signed = signed
+		t.presigned = signed
 		_, err := ac.record(t, a, receipt)
 		return err
 	})
@@ -178,23 +180,23 @@ func (ac *access) recordRead(ctx context.Context, a *allowed) error {
 
 // transferChecks returns two checks for a running transfer: a cheap one for whether the grant has ended, and the full one.
 // Both read the store, so they see changes made by other gates.
-func (ac *access) watches(ctx context.Context, a *allowed) (ended, allowed func() error) {
+func (ac *accessChecker) transferChecks(ctx context.Context, a *grantedAccess) (ended, allowed func() error) {
 	content := a.row.Content
 	path := a.facts.Path
 	key := a.facts.TokenKey
 
 	ended = func() error {
 		var row grantRow
-		return ac.guard.believe(ctx, func() error {
-			if err := ac.store.view(ctx, func(t *rows) error { recall(t, grants+string(a.name), &row); return nil }); err != nil {
+		return ac.guard.readVerified(ctx, func() error {
+			if err := ac.store.view(ctx, func(t *txn) error { getCached(t, prefixGrant+string(a.name), &row); return nil }); err != nil {
 				return err
 			}
-			return grant.CheckScope(&content, &grant.Facts{Now: ac.now(), Deposit: ac.guard.deposit(a.name, &row), Path: path})
+			return grant.CheckScope(&content, &grant.Facts{Now: ac.now(), Deposit: ac.guard.effectiveDeposit(a.name, &row), Path: path})
 		})
 	}
 
 	allowed = func() error {
-		_, err := ac.allow(ctx, a.name, key, "", func([]string) string { return path })
+		_, err := ac.authorize(ctx, a.name, key, "", func([]string) string { return path })
 		return err
 	}
 	return ended, allowed

@@ -22,9 +22,9 @@ import (
 //
 // A dash stands for an empty field. A later release may add kinds, which an earlier release refuses to replay. Passports and
 // names appear only as aliases (hashes), because the journal outlives an erased customer.
-type act struct {
-	kind   actKind
-	ending ending // only for entryEndGrant, which is final and so needs no counter
+type journalEntry struct {
+	kind   entryKind
+	ending grantEnding // only for entryEndGrant, which is final and so needs no counter
 
 	counter int64  // from the holder's account; of two entries for one object, the greater counter wins
 	subject string // the alias of a place, a passport, a customer or an invitation
@@ -32,53 +32,53 @@ type act struct {
 	version string // the blob of the deleted, purged or undeleted file; byProvider if the provider removed a place
 }
 
-type actKind string
+type entryKind string
 
 const (
-	actEnd      actKind = ""         // revoke or replace a grant
-	actDelete   actKind = "delete"   // a file or a place
-	actUndelete actKind = "undelete" // a version of a file, or a place
-	actRemove   actKind = "remove"   // all versions of a file, permanently
-	actPurge    actKind = "purge"    // one version of a file, or a place, permanently
-	actBlock    actKind = "block"
-	actUnblock  actKind = "unblock"
-	actErase    actKind = "erase"  // a customer
-	actCancel   actKind = "cancel" // an invitation; final, so its counter is 0
+	entryEndGrant entryKind = ""         // revoke or replace a grant
+	entryDelete   entryKind = "delete"   // a file or a place
+	entryUndelete entryKind = "undelete" // a version of a file, or a place
+	entryRemove   entryKind = "remove"   // all versions of a file, permanently
+	entryPurge    entryKind = "purge"    // one version of a file, or a place, permanently
+	entryBlock    entryKind = "block"
+	entryUnblock  entryKind = "unblock"
+	entryErase    entryKind = "erase"  // a customer
+	entryCancel   entryKind = "cancel" // an invitation; final, so its counter is 0
 )
 
 // byProvider marks the deletion of a place by the provider, and not by its holder.
 const byProvider = "provider"
 
 // grantEnding is the revocation of a grant, or its replacement if Successor is set.
-type ending struct {
+type grantEnding struct {
 	Grant     grant.Name
 	Provider  registry.ID
 	Successor grant.Name
 }
 
-func (a act) String() string {
-	if a.kind == actEnd {
+func (a journalEntry) String() string {
+	if a.kind == entryEndGrant {
 		return strings.TrimSpace(fmt.Sprintf("%s %s %s", a.ending.Grant, a.ending.Provider, a.ending.Successor))
 	}
 	return fmt.Sprintf("%s %d %s %s %s", a.kind, a.counter, a.subject, cmp.Or(a.name, "-"), cmp.Or(a.version, "-"))
 }
 
-var errNewerAct = errors.New("the revocation journal's entry is from a newer release: upgrade dcann")
+var errNewerEntry = errors.New("the revocation journal's entry is from a newer release: upgrade dcann")
 
 // parseEntry parses an entry from the space-separated fields of its text.
-func parseAct(f []string) (act, error) {
-	kinds := []actKind{actDelete, actUndelete, actRemove, actPurge, actBlock, actUnblock, actErase, actCancel}
+func parseEntry(f []string) (journalEntry, error) {
+	kinds := []entryKind{entryDelete, entryUndelete, entryRemove, entryPurge, entryBlock, entryUnblock, entryErase, entryCancel}
 	switch {
 	case len(f) == 1:
-		return act{ending: ending{Grant: grant.Name(f[0])}}, nil
+		return journalEntry{ending: grantEnding{Grant: grant.Name(f[0])}}, nil
 	case len(f) == 3:
-		return act{ending: ending{grant.Name(f[0]), registry.ID(f[1]), grant.Name(f[2])}}, nil
-	case len(f) == 5 && slices.Contains(kinds, actKind(f[0])):
+		return journalEntry{ending: grantEnding{grant.Name(f[0]), registry.ID(f[1]), grant.Name(f[2])}}, nil
+	case len(f) == 5 && slices.Contains(kinds, entryKind(f[0])):
 		if n, err := strconv.ParseInt(f[1], 10, 64); err == nil {
-			return act{kind: actKind(f[0]), counter: n, subject: f[2], name: strings.Trim(f[3], "-"), version: strings.Trim(f[4], "-")}, nil
+			return journalEntry{kind: entryKind(f[0]), counter: n, subject: f[2], name: strings.Trim(f[3], "-"), version: strings.Trim(f[4], "-")}, nil
 		}
 	}
-	return act{}, errNewerAct
+	return journalEntry{}, errNewerEntry
 }
 
 // alias returns the hash that stands for the place in the journal. It includes the creation time, so a later place at the
@@ -88,8 +88,8 @@ func (p place) alias() string {
 }
 
 // newEntry returns an entry for the place's file with this name, or for the place itself if name is empty.
-func (p place) act(kind actKind, name string) act {
-	a := act{kind: kind, subject: p.alias()}
+func (p place) newEntry(kind entryKind, name string) journalEntry {
+	a := journalEntry{kind: kind, subject: p.alias()}
 	if name != "" {
 		a.name = alias(a.subject, name)
 	}
@@ -98,7 +98,7 @@ func (p place) act(kind actKind, name string) act {
 
 // nextCounter increments an account's counter and returns it. The counter is at least the time in microseconds, so it keeps
 // rising after a rollback of the store.
-func (t *rows) nextCounter(holder registry.ID, now time.Time) int64 {
+func (t *txn) nextCounter(holder registry.ID, now time.Time) int64 {
 	a := t.account(holder)
 	a.Counter = max(a.Counter+1, now.UnixMicro())
 	t.putAccount(holder, a)
@@ -107,28 +107,28 @@ func (t *rows) nextCounter(holder registry.ID, now time.Time) int64 {
 
 // recordEntry queues an entry with the account's next counter, and returns that counter. The caller holds the account's
 // lock. recordEntry writes the account, so the caller must read it again before changing it.
-func (t *rows) record(holder registry.ID, now time.Time, a act) int64 {
-	if a.kind != actEnd {
+func (t *txn) recordEntry(holder registry.ID, now time.Time, a journalEntry) int64 {
+	if a.kind != entryEndGrant {
 		a.counter = t.nextCounter(holder, now)
 	}
-	t.journal(now, a)
+	t.queueEntry(now, a)
 	return a.counter
 }
 
 // queueEntry has an entry appended to the journal after the transaction commits, before the update returns. It does nothing
 // at a gate without a journal.
-func (t *rows) journal(now time.Time, a act) {
+func (t *txn) queueEntry(now time.Time, a journalEntry) {
 	tx, ok := t.tx.(*stampedTx)
 	if !ok {
 		return
 	}
 
 	// The job makes Sweep append the entry after a crash, or if the journal cannot be written now.
-	key := t.schedule(now, workJournal, a.String())
-	tx.acts = append(tx.acts, a.String())
-	tx.work = append(tx.work, key)
+	key := t.schedule(now, jobJournal, a.String())
+	tx.entries = append(tx.entries, a.String())
+	tx.jobKeys = append(tx.jobKeys, key)
 }
 
 // storedCounter returns the account's counter at the time this version was stored. For a file of an earlier release, which
 // has no counter, it returns the modification time in microseconds.
-func (f file) stored() int64 { return cmp.Or(f.Counter, f.Modified*1e6) }
+func (f file) storedCounter() int64 { return cmp.Or(f.Counter, f.Modified*1e6) }

@@ -52,7 +52,7 @@ func (g *Gate) MapPlace(ctx context.Context, passport registry.ID, id, folder st
 		p.Warning = "the upstream has no folder with this name, so the customer will find the place empty: check its spelling"
 	}
 
-	g.upstream.note(ctx, target{holder: passport, path: p.Path}, true)
+	g.upstream.recordFolder(ctx, target{holder: passport, path: p.Path}, true)
 	return p, nil
 }
 
@@ -83,7 +83,7 @@ func (g *Gate) Scrub(ctx context.Context) error { return newScrub(g.damages, fal
 
 // DamagedFiles calls fn for each file that a read, a backup or the scrub has found damaged, and stops at the first error.
 func (g *Gate) DamagedFiles(ctx context.Context, fn func(DamagedFile) error) error {
-	return g.damages.each(ctx, func(_ version, f DamagedFile) error { return fn(f) })
+	return g.damages.each(ctx, func(_ fileVersion, f DamagedFile) error { return fn(f) })
 }
 
 // DamagedCount returns the number of damaged files, which is up to a minute old. It does no I/O.
@@ -98,27 +98,27 @@ func (g *Gate) Orphans(ctx context.Context, passport registry.ID) ([]Orphan, err
 
 // HasPlaces reports whether a gate's store has at least one place. It changes nothing.
 func HasPlaces(ctx context.Context, r storage.Rows) (found bool, _ error) {
-	err := newStore(r).view(ctx, func(t *rows) error { found = t.hasPlaces(); return nil })
+	err := newStore(r).view(ctx, func(t *txn) error { found = t.hasPlaces(); return nil })
 	return found, err
 }
 
 // Sweep runs the scheduled jobs that are due, such as purging expired files from the trash. A gate calls it every minute. A
 // job that fails is retried ten minutes later.
-func (g *Gate) Sweep(ctx context.Context) error { return g.upkeep.sweep(ctx) }
+func (g *Gate) Sweep(ctx context.Context) error { return g.maintenance.sweep(ctx) }
 
 // Backup writes a consistent snapshot of all places, grants and receipts, while the gate serves. If withFiles is set and the
 // gate has no upstream, it includes the content of all files. A backup contains personal data, but no secret of the gate. A
 // damaged file does not stop a backup: Restored.Damaged counts such files.
 func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
-	var own gateRow
-	if _, err := g.store.read(ctx, keyGate, &own); err != nil {
+	var storeRow gateRow
+	if _, err := g.store.read(ctx, keyGate, &storeRow); err != nil {
 		return err
-	} else if own.id() != g.guard.stamps.storeID {
+	} else if storeRow.id() != g.guard.stamps.storeID {
 		return errStoreReplaced
 	}
 
 	_ = g.meter.save(ctx) // a backup must work even if the store is full
-	header := backupHeader{Format: own.Format, Provider: g.config.Provider, Time: g.now().Unix(),
-		Files: withFiles && g.config.Blobs != nil, ReadOnly: g.config.ReadOnly, Written: max(g.guard.stamps.written.Load(), longAgo)}
+	header := backupHeader{Format: storeRow.Format, Provider: g.config.Provider, Time: g.now().Unix(),
+		Files: withFiles && g.config.Blobs != nil, ReadOnly: g.config.ReadOnly, Written: max(g.guard.stamps.lastWrite.Load(), unknownTime)}
 	return writeBackup(ctx, w, g.damages, header)
 }

@@ -38,7 +38,7 @@ type backupHeader struct {
 }
 
 // writeBackup writes a snapshot of the rows. If h.Files is set, it then writes the blobs that these rows refer to.
-func writeBackup(ctx context.Context, w io.Writer, d *damages, h backupHeader) error {
+func writeBackup(ctx context.Context, w io.Writer, d *damageTracker, h backupHeader) error {
 	header, err := cbor.Marshal(h)
 	if err != nil {
 		return err
@@ -85,13 +85,13 @@ func backUpRows(ctx context.Context, s store, out *frames.Writer, names io.Write
 				return true
 			}
 
-			if v, ok := versionIn(key, value); ok {
+			if v, ok := decodeVersion(key, value); ok {
 				listErr = list.Encode(listedFile{[]byte(key), v.File})
 			}
 
 			// Restore rejects malformed CBOR. Wrapped in a byte string, a damaged row is restored, and stays damaged.
 			if err := cbor.Wellformed(value); err != nil {
-				s.decoded.damaged(key, err)
+				s.cache.logDamaged(key, err)
 				value, _ = cbor.Marshal(value)
 			}
 
@@ -104,21 +104,21 @@ func backUpRows(ctx context.Context, s store, out *frames.Writer, names io.Write
 }
 
 func omittedFromBackup(key string, withFiles bool) bool {
-	if key == keyGate || key == keyScrub || strings.HasPrefix(key, assertions) {
+	if key == keyGate || key == keyScrub || strings.HasPrefix(key, prefixAssertion) {
 		return true
 	}
-	return withFiles && strings.HasPrefix(key, marks)
+	return withFiles && strings.HasPrefix(key, prefixDamage)
 }
 
 // backUpBlobs copies each blob in names. It copies what remains of a damaged blob, and writes a damage mark before the
 // blob's last frame. The mark lets a restore keep a better copy that the target store already has.
-func backUpBlobs(ctx context.Context, d *damages, out *frames.Writer, names io.ReadSeeker) error {
+func backUpBlobs(ctx context.Context, d *damageTracker, out *frames.Writer, names io.ReadSeeker) error {
 	if _, err := names.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
 
 	list := cbor.NewDecoder(names)
-	part := make([]byte, partBytes)
+	part := make([]byte, chunkBytes)
 	for out.Err == nil {
 		var next listedFile
 		if err := list.Decode(&next); err == io.EOF {
@@ -134,21 +134,21 @@ func backUpBlobs(ctx context.Context, d *damages, out *frames.Writer, names io.R
 			return len(b), cmp.Or(out.Err, ctx.Err())
 		})
 		_, err := d.copy(ctx, toFrames, next.File, part)
-		why, damaged := errors.AsType[flaw](err)
+		why, damaged := errors.AsType[damageKind](err)
 		if err != nil && !damaged {
 			return fmt.Errorf("cannot back up the blob %s: %w", name, err)
 		}
 
 		if damaged {
 			// A missing blob is not damage if its file was removed after the snapshot.
-			stillExists := d.note(ctx, key, name, why)
-			if stillExists || why != flawMissing {
-				value, _ := cbor.Marshal(mark{name, why, d.now().Unix()}) // strings and numbers always encode
-				out.Frame(frameRow, marks+key, value)
+			stillExists := d.markDamaged(ctx, key, name, why)
+			if stillExists || why != damageMissing {
+				value, _ := cbor.Marshal(damageMark{name, why, d.now().Unix()}) // strings and numbers always encode
+				out.Frame(frameRow, prefixDamage+key, value)
 			}
 		}
 
-		if why != flawMissing {
+		if why != damageMissing {
 			out.Frame(frameBlob, name, nil)
 		}
 	}

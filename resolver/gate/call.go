@@ -34,7 +34,7 @@ type call struct {
 
 // commonHeaders are set on every response. A gate has no cookies, so pages of any origin may call it. Stored files are
 // untrusted content, so a browser must not run them with the gate's origin.
-var everyAnswer = http.Header{
+var commonHeaders = http.Header{
 	"Access-Control-Allow-Origin":   {"*"},
 	"Access-Control-Expose-Headers": {"*"},
 	"Content-Security-Policy":       {"sandbox"},
@@ -46,7 +46,7 @@ var everyAnswer = http.Header{
 // resetHeader sets commonHeaders on the response, replacing any other values for them.
 func (c *call) resetHeader() {
 	h := c.w.Header()
-	for name, value := range everyAnswer {
+	for name, value := range commonHeaders {
 		h[name] = value[:1:1]
 	}
 }
@@ -54,45 +54,45 @@ func (c *call) resetHeader() {
 func (c *call) caller() caller { return caller{c.r.Header.Get("Authorization"), c.from} }
 
 // body reads the request body, and checks its media type and its size in bytes.
-func (c *call) body(mediaType string, most int) ([]byte, error) {
+func (c *call) body(mediaType string, maxBytes int) ([]byte, error) {
 	if got, _, _ := mime.ParseMediaType(c.r.Header.Get("Content-Type")); got != mediaType {
 		return nil, grant.Errorf(vault.Invalid, "Content-Type is %.60q: expected %s", got, mediaType)
 	}
 
-	text, err := io.ReadAll(io.LimitReader(c.r.Body, int64(most)+1))
+	text, err := io.ReadAll(io.LimitReader(c.r.Body, int64(maxBytes)+1))
 	if err != nil {
 		return nil, grant.Errorf(vault.Invalid, "the connection closed before the request body was complete: send it again")
 	}
-	if len(text) > most {
-		return nil, grant.Errorf(vault.TooLarge, "the body is too large: expected at most %d bytes", most)
+	if len(text) > maxBytes {
+		return nil, grant.Errorf(vault.TooLarge, "the body is too large: expected at most %d bytes", maxBytes)
 	}
 	return text, nil
 }
 
-func (c *call) empty(status int) error {
+func (c *call) writeStatus(status int) error {
 	c.status = status
 	c.w.WriteHeader(status)
 	return nil
 }
 
-func (c *call) json(status int, v any) error {
-	text, err := encode(v)
+func (c *call) writeJSON(status int, v any) error {
+	text, err := encodeJSON(v)
 	if err != nil {
 		return err
 	}
-	return c.send(status, wire.TypeJSON, text)
+	return c.writeBody(status, wire.TypeJSON, text)
 }
 
-func (c *call) send(status int, mediaType string, text []byte) error {
+func (c *call) writeBody(status int, mediaType string, text []byte) error {
 	c.w.Header().Set("Content-Type", mediaType)
 	c.w.Header().Set("Content-Length", strconv.Itoa(len(text)))
-	_ = c.empty(status)
+	_ = c.writeStatus(status)
 	_, _ = c.w.Write(text) // if the client has gone, nothing is left to do
 	return nil
 }
 
 // writeError sends a problem document (RFC 9457), or at the token endpoint an OAuth error (RFC 6749).
-func (c *call) refuse(e *grant.Error) {
+func (c *call) writeError(e *grant.Error) {
 	status := vault.StatusOf(e.Reason)
 	p := vault.Problem{Reason: e.Reason, Provider: e.Provider, Successor: e.Successor}
 	if e.RetryAfter > 0 {
@@ -115,8 +115,8 @@ func (c *call) refuse(e *grant.Error) {
 		c.w.Header().Set("WWW-Authenticate", c.challenge(e.Reason))
 	}
 
-	text, _ := encode(p) // strings and numbers always encode
-	_ = c.send(status, mediaType, text)
+	text, _ := encodeJSON(p) // strings and numbers always encode
+	_ = c.writeBody(status, mediaType, text)
 }
 
 // challenge returns the value of WWW-Authenticate (RFC 6750, section 3). It includes an error code only if the request had a
@@ -143,13 +143,13 @@ func (c *call) challenge(reason grant.Reason) string {
 // answers 502, and marks the gate as down. So the gate drains a short body before it sends an error, and a long body
 // afterwards.
 const (
-	shortBody  = 256 << 10
-	lingerTime = 10 * time.Second
+	shortBody     = 256 << 10
+	lingerTimeout = 10 * time.Second
 )
 
 // drainBeforeError discards a short request body. It reports whether the body is still unread, in which case the caller must
 // call linger after it has written the error.
-func (c *call) skipBody() (unread bool) {
+func (c *call) drainBeforeError() (unread bool) {
 	length := c.r.ContentLength
 	if length == 0 || c.r.ProtoMajor != 1 {
 		return false
@@ -170,7 +170,7 @@ func (c *call) skipBody() (unread bool) {
 func (c *call) linger() {
 	connection := http.NewResponseController(c.w)
 	_ = connection.EnableFullDuplex()
-	if connection.SetReadDeadline(time.Now().Add(lingerTime)) == nil && connection.Flush() == nil {
+	if connection.SetReadDeadline(time.Now().Add(lingerTimeout)) == nil && connection.Flush() == nil {
 		_, _ = io.Copy(io.Discard, c.r.Body)
 	}
 }

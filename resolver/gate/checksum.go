@@ -53,7 +53,7 @@ func encodeRow(key string, v any) ([]byte, error) {
 
 // decodeRow decodes a row into v. It returns an error if the row is damaged.
 func decodeRow(key string, value []byte, v any) error {
-	if raw, ok := v.(*anyValue); ok {
+	if raw, ok := v.(*rawValue); ok {
 		*raw = bytes.Clone(value)
 		return nil
 	}

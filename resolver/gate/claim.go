@@ -16,21 +16,21 @@ import (
 // claimStore checks that the store belongs to this gate, and initialises it if it is empty. It returns the gate's row and
 // the last stored identity, which may be zero. It writes nothing to a store that it rejects, so that a restore can still
 // fill that store.
-func claimStore(ctx context.Context, s store, c Config, seen seenFile) (own gateRow, last identity, _ error) {
+func claimStore(ctx context.Context, s store, c Config, marker markerFile) (storeRow gateRow, last identity, _ error) {
 	if err := checkNewStore(ctx, s, c); err != nil {
-		return own, last, err
+		return storeRow, last, err
 	}
 
-	err := s.update(ctx, keyGate, func(t *rows) error {
-		own = gateRow{Format: formatFirst, Provider: c.Provider}
-		t.get(keyGate, &own)
-		if err := checkStoreRow(own, c, seen); err != nil {
+	err := s.update(ctx, keyGate, func(t *txn) error {
+		storeRow = gateRow{Format: formatFirst, Provider: c.Provider}
+		t.get(keyGate, &storeRow)
+		if err := checkStoreRow(storeRow, c, marker); err != nil {
 			return err
 		}
 
-		if own.Secret == nil {
-			own.Secret = []byte(rand.Text() + rand.Text())
-			t.put(keyGate, own)
+		if storeRow.Secret == nil {
+			storeRow.Secret = []byte(rand.Text() + rand.Text())
+			t.put(keyGate, storeRow)
 		}
 		if c.AcceptLoss.Unix() > t.acceptedLoss() {
 			t.put(keyLoss, c.AcceptLoss.Unix())
@@ -39,26 +39,26 @@ func claimStore(ctx context.Context, s store, c Config, seen seenFile) (own gate
 		t.get(keyIdentity, &last)
 		return nil
 	})
-	return own, last, err
+	return storeRow, last, err
 }
 
 // checkStoreRow compares the store's gate row with the configuration, and with the marker file of the gate's last run.
-func checkStoreRow(own gateRow, c Config, seen seenFile) error {
-	if err := checkFormat("the gate's store", own.Format, formatShapes); err != nil {
+func checkStoreRow(storeRow gateRow, c Config, marker markerFile) error {
+	if err := checkFormat("the gate's store", storeRow.Format, formatShapes); err != nil {
 		return err
 	}
 
 	switch {
-	case own.Provider != c.Provider:
+	case storeRow.Provider != c.Provider:
 		return fmt.Errorf("the gate's store belongs to the provider %s, not to %s: check the settings 'provider', 'data' and 'store'",
-			own.Provider, c.Provider)
-	case own.Restoring:
+			storeRow.Provider, c.Provider)
+	case storeRow.Restoring:
 		return errors.New("the restore into the gate's store did not finish: restore again")
-	case !seen.missingFrom(own) || seen.written/1e6 <= c.AcceptLoss.Unix(): // nothing is lost, or the loss is accepted
+	case !marker.missingFrom(storeRow) || marker.lastWrite/1e6 <= c.AcceptLoss.Unix(): // nothing is lost, or the loss is accepted
 		return nil
-	case own.Secret == nil && own.Restored != 0 && own.Migrated == 0: // the first start after a restore
+	case storeRow.Secret == nil && storeRow.Restored != 0 && storeRow.Migrated == 0: // the first start after a restore
 		return nil
-	case own.unused():
+	case storeRow.unused():
 		return wrongStore(c.Resolver.Now(), "the store is empty, but the gate with the journal %s had customers. "+findStore, c.Revocations)
 	}
 	return wrongStore(c.Resolver.Now(), "the gate with the journal %s last ran on another store, and this one lacks its latest writes. "+
@@ -73,7 +73,7 @@ const maxProbes = 100
 // checkNewStore rejects an empty store if the blob store has blobs of this provider. That detects a missing disk even if the
 // journal and its marker file were on the same disk.
 func checkNewStore(ctx context.Context, s store, c Config) error {
-	if used, err := s.read(ctx, keyGate, new(anyValue)); used || err != nil {
+	if used, err := s.read(ctx, keyGate, new(rawValue)); used || err != nil {
 		return err
 	}
 	lister, ok := c.Blobs.(storage.Lister)
@@ -82,13 +82,13 @@ func checkNewStore(ctx context.Context, s store, c Config) error {
 	}
 
 	probes := 0
-	return unlessEnough(lister.List(ctx, func(name string) error {
-		if (origin{provider: c.Provider}).made(name) {
+	return ignoreStop(lister.List(ctx, func(name string) error {
+		if (nameOrigin{provider: c.Provider}).matches(name) {
 			return wrongStore(c.Resolver.Now(), "the store is empty, but the bucket or the files directory has this gate's files. "+findStore)
 		}
 		probes++
 		if probes == maxProbes {
-			return errEnough
+			return errStopIteration
 		}
 		return nil
 	}))
@@ -105,7 +105,7 @@ func checkFiles(ctx context.Context, s store, c Config) error {
 	}
 
 	// One blob that exists is enough: it clears the error and ends the sample.
-	var verdict error
+	var result error
 	err := sampleFiles(ctx, s, func(f file) error {
 		if c.Blobs == nil {
 			return wrongStore(now, "the gate has files in its directory or bucket, and the setting upstream would hide them. Remove that setting")
@@ -114,7 +114,7 @@ func checkFiles(ctx context.Context, s store, c Config) error {
 		content, err := c.Blobs.Open(ctx, f.Blob)
 		switch {
 		case errors.Is(err, storage.ErrNotFound):
-			verdict = wrongStore(now, "the customers' files are not in the bucket or the files directory. "+
+			result = wrongStore(now, "the customers' files are not in the bucket or the files directory. "+
 				"Mount their disk, correct the setting bucket or data, or copy the files there")
 			return nil
 		case errors.Is(err, storage.ErrUnavailable):
@@ -123,13 +123,13 @@ func checkFiles(ctx context.Context, s store, c Config) error {
 			_ = content.Close() // nothing was read
 		}
 
-		verdict = nil
-		return errEnough
+		result = nil
+		return errStopIteration
 	})
 	if err != nil {
 		return err
 	}
-	return verdict
+	return result
 }
 
 // sampleFiles calls fn for the first files in the store, and then for one file in every pageSize, so that the sample covers
@@ -142,19 +142,19 @@ func sampleFiles(ctx context.Context, s store, fn func(file) error) error {
 
 	passed := 0
 	probes := 0
-	return unlessEnough(eachReadable(ctx, s, files, func(route string, f file) error {
+	return ignoreStop(eachReadable(ctx, s, prefixFile, func(route string, f file) error {
 		passed++
-		inSample := probes < maxProbes/2 || passed%page == 0
+		inSample := probes < maxProbes/2 || passed%pageSize == 0
 		if !inSample || f.Modified <= accepted || storage.CheckName(f.Blob) != nil {
 			return nil
 		}
-		if damaged, err := s.read(ctx, marks+files+route, new(anyValue)); damaged || err != nil {
+		if damaged, err := s.read(ctx, prefixDamage+prefixFile+route, new(rawValue)); damaged || err != nil {
 			return err
 		}
 
 		probes++
 		if probes > maxProbes {
-			return errEnough
+			return errStopIteration
 		}
 		return fn(f)
 	}))

@@ -33,12 +33,12 @@ type client struct {
 }
 
 // freshness says how recent the registry's proof of a client's keys must be (registry/DESIGN.md, section 7).
-type need int
+type freshness int
 
 const (
-	lastProof   need = iota // for revoking and listing: the last proved keys, up to KeepKeys old
-	recentProof             // for a holder's own data: a proof of at most maxProofAge
-	newProof                // for a disclosure or a deposit: ask the registry now, if the rate limit allows
+	lastProof   freshness = iota // for revoking and listing: the last proved keys, up to KeepKeys old
+	recentProof                  // for a holder's own data: a proof of at most maxProofAge
+	newProof                     // for a disclosure or a deposit: ask the registry now, if the rate limit allows
 )
 
 // open verifies the token in an Authorization header. The error is errNoToken if the header has none.
@@ -63,7 +63,7 @@ func (tk *tokens) open(authorization string) (bearer, error) {
 }
 
 // client authenticates a request whose token has one of the scopes.
-func (tk *tokens) client(ctx context.Context, c caller, n need, scopes ...vault.Scope) (*client, error) {
+func (tk *tokens) client(ctx context.Context, c caller, n freshness, scopes ...vault.Scope) (*client, error) {
 	b, err := tk.open(c.authorization)
 	if err != nil {
 		return nil, err
@@ -75,22 +75,22 @@ func (tk *tokens) client(ctx context.Context, c caller, n need, scopes ...vault.
 }
 
 // verify checks that the client's record still lists the key with which the token was obtained.
-func (tk *tokens) verify(ctx context.Context, from limit.Source, n need, b bearer) (who *client, err error) {
+func (tk *tokens) verify(ctx context.Context, from limit.Source, n freshness, b bearer) (who *client, err error) {
 	who = &client{token: b, holder: b.scope == vault.ScopeHolder}
-	if _, err := tk.store.read(ctx, accounts+string(b.client), &who.account); err != nil {
+	if _, err := tk.store.read(ctx, prefixAccount+string(b.client), &who.account); err != nil {
 		return nil, err
 	}
 
 	// Get the record. It must not be older than the version that any gate has stored in the account.
 	if n == newProof && tk.parties.mayLookUp(from) {
-		who.party = tk.parties.afresh(ctx, b.client)
+		who.party = tk.parties.getFresh(ctx, b.client)
 	}
 	if who.party == nil || who.seq < who.account.Seq {
-		who.party = tk.parties.atLeast(ctx, b.client, who.account.Seq)
+		who.party = tk.parties.getAtLeast(ctx, b.client, who.account.Seq)
 	}
 
-	keys := who.aged(fresh, tk.now())
-	err = refusalFor(keys)
+	keys := who.withMaxAge(maxProofAge, tk.now())
+	err = requireProved(keys)
 	if n == lastProof {
 		keys, err = lastKeys(who.party, who.account, tk.now())
 	}
@@ -115,8 +115,8 @@ func (tk *tokens) verify(ctx context.Context, from limit.Source, n need, b beare
 // lastKeys returns the newest keys that any gate of the provider has proved within KeepKeys. It falls back to the keys in
 // the account if this gate's own record is unproved or older.
 func lastKeys(p *party, a account, now time.Time) (grant.Party, error) {
-	keys := p.aged(KeepKeys, now)
-	err := refusalFor(keys)
+	keys := p.withMaxAge(KeepKeys, now)
+	err := requireProved(keys)
 
 	storedIsRecent := now.Sub(time.Unix(a.Proved, 0)) <= KeepKeys
 	if storedIsRecent && (err != nil || p.seq < a.Seq) {

@@ -17,7 +17,7 @@ import (
 
 const (
 	// heartbeatInterval is how often an idle gate writes to its store. The write shows that it could store a revocation.
-	noteEvery = 10 * time.Second
+	heartbeatInterval = 10 * time.Second
 	// journalInUse is how long after its gate's last heartbeat a journal counts as in use.
 	journalInUse = time.Hour
 	// maxLost is the number of lost time spans that a store keeps. Beyond it, the two oldest are merged.
@@ -37,7 +37,7 @@ type rollbacks struct {
 }
 
 // addLostSpan adds a span that ends after all others, and merges it with the spans that it overlaps.
-func (r *rollbacks) lose(from, to int64) {
+func (r *rollbacks) addLostSpan(from, to int64) {
 	for last := len(r.Lost) - 1; last >= 0 && r.Lost[last][1] >= from; last-- {
 		from = min(from, r.Lost[last][0])
 		to = max(to, r.Lost[last][1])
@@ -51,7 +51,7 @@ func (r *rollbacks) lose(from, to int64) {
 	}
 }
 
-func (t *rows) rollbacks() (r rollbacks) {
+func (t *txn) rollbacks() (r rollbacks) {
 	t.get(keyRollbacks, &r)
 	return r
 }
@@ -66,15 +66,15 @@ func (r rollbacks) waitingSince() (last int64) {
 
 // purgeHoldStart returns the last time at which the store may have lost an undelete that no replay has repaired, or 0.
 // Nothing is purged from the trash for KeepDeleted after that time.
-func (r rollbacks) holdsSince() int64 { return max(r.waitingSince(), r.Incomplete) }
+func (r rollbacks) purgeHoldStart() int64 { return max(r.waitingSince(), r.Incomplete) }
 
 // lostSpansFor returns the recent spans in which the holder of these places may have lost writes. A holder without places
 // gets all spans, since the places themselves may have been lost.
-func (r rollbacks) lostOf(hers []place, now time.Time) (all []vault.Span) {
+func (r rollbacks) lostSpansFor(ownPlaces []place, now time.Time) (all []vault.Span) {
 	for _, span := range r.Lost {
 		from := time.Unix(span[0], 0).UTC()
 		to := time.Unix(span[1], 0).UTC()
-		concerned := len(hers) == 0 || slices.ContainsFunc(hers, func(p place) bool { return p.Created <= span[1] })
+		concerned := len(ownPlaces) == 0 || slices.ContainsFunc(ownPlaces, func(p place) bool { return p.Created <= span[1] })
 		if concerned && now.Sub(to) <= showLost {
 			all = append(all, vault.Span{From: from, To: to})
 		}
@@ -84,23 +84,23 @@ func (r rollbacks) lostOf(hers []place, now time.Time) (all []vault.Span) {
 
 // check verifies the store, retries pending endings, and writes a heartbeat if one is due. An error means that the gate
 // cannot store revocations.
-func (gd *guard) check(ctx context.Context) (warnings []string, _ error) {
-	err := gd.inTurn(ctx, func() error {
-		if err := gd.compare(ctx); err != nil {
+func (gd *rollbackGuard) check(ctx context.Context) (warnings []string, _ error) {
+	err := gd.withCheckLock(ctx, func() error {
+		if err := gd.verify(ctx); err != nil {
 			return err
 		}
-		if gd.trouble != "" {
-			warnings = append(warnings, gd.trouble)
+		if gd.journalWarning != "" {
+			warnings = append(warnings, gd.journalWarning)
 		}
 
-		if err := gd.storeHeld(ctx); err != nil {
+		if err := gd.flushPending(ctx); err != nil {
 			return err
 		}
 
-		if !gd.dirty.Load() && gd.now().Sub(gd.noted).Abs() < noteEvery {
+		if !gd.dirty.Load() && gd.now().Sub(gd.lastHeartbeat).Abs() < heartbeatInterval {
 			return nil
 		}
-		return gd.note(ctx, nil)
+		return gd.heartbeat(ctx, nil)
 	})
 	if err != nil {
 		return nil, fmt.Errorf("the gate cannot store revocations: %w", err)
@@ -114,56 +114,56 @@ func (gd *guard) check(ctx context.Context) (warnings []string, _ error) {
 
 // verify checks the store for a rollback, and replays the journal if the store may lack entries. It loops until a pass finds
 // nothing to repair. The caller holds checkLock.
-func (gd *guard) compare(ctx context.Context) error {
+func (gd *rollbackGuard) verify(ctx context.Context) error {
 	for {
-		doubt := gd.doubt()
+		generation := gd.generation()
 		seen, known := gd.stamps.snapshot()
 
-		var own gateRow
+		var storeRow gateRow
 		var past rollbacks
 		var offset int64
 		var behind bool
 		var stopped map[string]int64
-		err := gd.stamps.store.view(ctx, func(t *rows) error {
-			behind = gd.stamps.behind(t, seen)
-			t.get(keyGate, &own) // read before keyRollbacks, which is written together with it
+		err := gd.stamps.store.view(ctx, func(t *txn) error {
+			behind = gd.stamps.storeIsBehind(t, seen)
+			t.get(keyGate, &storeRow) // read before keyRollbacks, which is written together with it
 			t.get(keyRollbacks, &past)
-			t.get(reached+gd.journal.id, &offset)
+			t.get(prefixJournalOffset+gd.journal.id, &offset)
 			stopped = t.stoppedGates()
-			gd.stamps.noteCustomers(t)
+			gd.stamps.recordHasCustomers(t)
 			return nil
 		})
 		if err != nil {
 			return err
 		}
 
-		gd.replaced.Store(own.id() != gd.stamps.storeID)
+		gd.replaced.Store(storeRow.id() != gd.stamps.storeID)
 		_, waited := past.Waiting[gd.journal.id]
 		switch {
 		case gd.replaced.Load():
-			gd.doubts.Add(1)
+			gd.invalidations.Add(1)
 			return errStoreReplaced
 		case behind:
-			gd.doubts.Add(1)
-			err = gd.wentBack(ctx, seen, known)
-		case gd.unreplayed || waited && gd.journal.file != nil: // at startup, or after a rollback
-			gd.doubts.Add(1)
+			gd.invalidations.Add(1)
+			err = gd.recordRollback(ctx, seen, known)
+		case gd.needsReplay || waited && gd.journal.file != nil: // at startup, or after a rollback
+			gd.invalidations.Add(1)
 			err = gd.catchUp(ctx, offset, waited)
 		default: // the store is up to date
 			gd.stopped = stopped
-			gd.follow(own.Restored, past)
-			gd.settled.Store(doubt)
+			gd.adoptRestoreState(storeRow.Restored, past)
+			gd.verified.Store(generation)
 			return nil
 		}
 
-		if err != nil && !errors.Is(err, errWentBack) {
+		if err != nil && !errors.Is(err, errRolledBack) {
 			return fmt.Errorf("cannot replay the revocation journal: %w", err)
 		}
 	}
 }
 
 // adoptRestoreState updates the gate's in-memory state from the store's record of restores.
-func (gd *guard) follow(restored int64, past rollbacks) {
+func (gd *rollbackGuard) adoptRestoreState(restored int64, past rollbacks) {
 	if _, known := gd.stamps.snapshot(); known != restored {
 		gd.stamps.forget(nil, restored)
 	}
@@ -184,26 +184,26 @@ func (gd *guard) follow(restored int64, past rollbacks) {
 
 // recordRollback records in the store that it was rolled back, and which journals must be replayed. seen are the stamps that
 // the store lacks. known is the time of the last restore that this gate knows of.
-func (gd *guard) wentBack(ctx context.Context, seen []int64, known int64) error {
-	var own gateRow
+func (gd *rollbackGuard) recordRollback(ctx context.Context, seen []int64, known int64) error {
+	var storeRow gateRow
 	var from int64
 	var first bool
-	err := gd.stamps.store.update(ctx, keyGate, func(t *rows) error {
+	err := gd.stamps.store.update(ctx, keyGate, func(t *txn) error {
 		past := rollbacks{Waiting: map[string]int64{}}
 		t.get(keyRollbacks, &past)
-		if !t.get(keyGate, &own) || own.id() != gd.stamps.storeID {
+		if !t.get(keyGate, &storeRow) || storeRow.id() != gd.stamps.storeID {
 			return errStoreReplaced
 		}
 
-		first = own.Restored <= known // otherwise another gate or a restore has recorded this rollback already
+		first = storeRow.Restored <= known // otherwise another gate or a restore has recorded this rollback already
 		if first {
-			own.Restored = max(gd.now().Unix(), known+1)
-			from = gd.awaitJournals(t, &past, own.Restored)
-			past.lose(from, own.Restored+1)
-			t.put(keyGate, own)
+			storeRow.Restored = max(gd.now().Unix(), known+1)
+			from = gd.awaitJournals(t, &past, storeRow.Restored)
+			past.addLostSpan(from, storeRow.Restored+1)
+			t.put(keyGate, storeRow)
 		}
 
-		past.Waiting[gd.journal.id] = own.Restored
+		past.Waiting[gd.journal.id] = storeRow.Restored
 		t.put(keyRollbacks, past)
 		return nil
 	})
@@ -211,7 +211,7 @@ func (gd *guard) wentBack(ctx context.Context, seen []int64, known int64) error 
 		return err
 	}
 
-	gd.stamps.forget(seen, own.Restored)
+	gd.stamps.forget(seen, storeRow.Restored)
 	if first {
 		gd.log.Error("the store has gone back to an earlier state: recent writes are lost, and the access counts of grants are reset",
 			"lost_since", time.Unix(from, 0).UTC())
@@ -221,17 +221,17 @@ func (gd *guard) wentBack(ctx context.Context, seen []int64, known int64) error 
 
 // awaitJournals adds to past.Waiting each journal that may have entries which the store has lost. It returns the time
 // at which the loss began, at the earliest.
-func (gd *guard) awaitJournals(t *rows, past *rollbacks, restored int64) (lostSince int64) {
+func (gd *rollbackGuard) awaitJournals(t *txn, past *rollbacks, restored int64) (lostSince int64) {
 	// This gate's last surviving heartbeat is older than every lost write. Another gate's heartbeat may be newer.
-	heartbeats := scan[int64](t, journals, "", 1<<30)
-	if !t.get(journals+gd.journal.id, &lostSince) && len(heartbeats) > 0 {
-		oldest := slices.MinFunc(heartbeats, func(a, b entry[int64]) int { return int(a.value - b.value) })
+	heartbeats := scan[int64](t, prefixHeartbeat, "", 1<<30)
+	if !t.get(prefixHeartbeat+gd.journal.id, &lostSince) && len(heartbeats) > 0 {
+		oldest := slices.MinFunc(heartbeats, func(a, b keyValue[int64]) int { return int(a.value - b.value) })
 		lostSince = oldest.value
 	}
 
 	for _, h := range heartbeats {
 		inUse := lostSince-h.value <= int64(journalInUse/time.Second)
-		if inUse && !gd.hasAllOf(t, h.key) {
+		if inUse && !gd.hasWholeJournal(t, h.key) {
 			past.Waiting[h.key] = restored
 		}
 	}
@@ -240,7 +240,7 @@ func (gd *guard) awaitJournals(t *rows, past *rollbacks, restored int64) (lostSi
 
 // catchUp replays the journal from a byte offset. waited says that rollbacks.Waiting lists this journal, and catchUp then
 // removes it from there.
-func (gd *guard) catchUp(ctx context.Context, offset int64, waited bool) error {
+func (gd *rollbackGuard) catchUp(ctx context.Context, offset int64, waited bool) error {
 	size, err := gd.journal.size()
 	if err != nil {
 		return err
@@ -250,14 +250,14 @@ func (gd *guard) catchUp(ctx context.Context, offset int64, waited bool) error {
 	hadOffset := offset > 0
 	if short {
 		offset = 0
-		gd.trouble = "the journal is older than the store: make a backup now, because restoring an earlier one could undo revocations"
+		gd.journalWarning = "the journal is older than the store: make a backup now, because restoring an earlier one could undo revocations"
 	}
 
-	changed, err := gd.replay(ctx, gd.own(), gd.journal.after(offset))
+	changed, err := gd.replay(ctx, gd.internalStore(), gd.journal.after(offset))
 	gd.state.Store(new(*gd.state.Load())) // a new pointer makes concurrent reads retry
 	unread, damaged := errors.AsType[*lineError](err)
 	if damaged {
-		gd.trouble = "the journal has a line that cannot be read: make a backup now, and then start with a new journal"
+		gd.journalWarning = "the journal has a line that cannot be read: make a backup now, and then start with a new journal"
 		gd.log.Error("the replay has skipped an unreadable line of the revocation journal", "after_byte", offset, "error", unread)
 	} else if err != nil {
 		return err
@@ -269,13 +269,13 @@ func (gd *guard) catchUp(ctx context.Context, offset int64, waited bool) error {
 	// Without stamps, entries that the store lacked are the only sign of a rollback. With stamps they would be known to be
 	// endings that the store never accepted. Earlier releases left such endings too, but stored no offset.
 	lostEntries := hadOffset && changed > 0
-	if gd.unstamped && lostEntries && !waited {
+	if gd.stampsMissing && lostEntries && !waited {
 		seen, known := gd.stamps.snapshot()
-		return gd.wentBack(ctx, seen, known)
+		return gd.recordRollback(ctx, seen, known)
 	}
 
 	if waited {
-		err := gd.note(ctx, func(past *rollbacks) {
+		err := gd.heartbeat(ctx, func(past *rollbacks) {
 			if damaged || short {
 				past.Waiting[unreadable] = past.Waiting[gd.journal.id]
 			}
@@ -286,25 +286,25 @@ func (gd *guard) catchUp(ctx context.Context, offset int64, waited bool) error {
 		}
 	}
 
-	gd.unreplayed = false
-	gd.unstamped = false
+	gd.needsReplay = false
+	gd.stampsMissing = false
 	return nil
 }
 
 // flushPending writes the pending endings, which are in the journal but which the store failed to save.
-func (gd *guard) storeHeld(ctx context.Context) error {
-	for name, how := range gd.held.Range {
-		if _, err := replayEnding(ctx, gd.own(), how.(ending)); err != nil {
+func (gd *rollbackGuard) flushPending(ctx context.Context) error {
+	for name, ending := range gd.pending.Range {
+		if _, err := replayEnding(ctx, gd.internalStore(), ending.(grantEnding)); err != nil {
 			return err
 		}
 		gd.state.Store(new(*gd.state.Load())) // a concurrent request may have read the old row, and must retry
-		gd.held.Delete(name)
+		gd.pending.Delete(name)
 	}
 	return nil
 }
 
-func (gd *guard) hasPending() bool {
-	for range gd.held.Range {
+func (gd *rollbackGuard) hasPending() bool {
+	for range gd.pending.Range {
 		return true
 	}
 	return false
@@ -312,7 +312,7 @@ func (gd *guard) hasPending() bool {
 
 // heartbeat records in the store that the journal is in use, and up to which byte the store has its entries. replayed is not
 // nil right after a replay: it edits the rollbacks row in the same transaction.
-func (gd *guard) note(ctx context.Context, replayed func(*rollbacks)) error {
+func (gd *rollbackGuard) heartbeat(ctx context.Context, replayed func(*rollbacks)) error {
 	gd.dirty.Store(false)
 
 	// An entry is committed, or is pending, before it is appended to the journal. So the stamps that are read after the
@@ -327,14 +327,14 @@ func (gd *guard) note(ctx context.Context, replayed func(*rollbacks)) error {
 	seen, _ := gd.stamps.snapshot()
 
 	gd.mu.Lock()
-	copied := gd.copied
+	journaledKeys := gd.journaledKeys
 	gd.mu.Unlock()
 
-	err = gd.own().update(ctx, keyGate, func(t *rows) error {
+	err = gd.internalStore().update(ctx, keyGate, func(t *txn) error {
 		past := rollbacks{Waiting: map[string]int64{}}
 		t.get(keyRollbacks, &past)
-		if gd.stamps.behind(t, seen) {
-			return errWentBack
+		if gd.stamps.storeIsBehind(t, seen) {
+			return errRolledBack
 		}
 
 		_, waited := past.Waiting[gd.journal.id]
@@ -346,13 +346,13 @@ func (gd *guard) note(ctx context.Context, replayed func(*rollbacks)) error {
 		}
 
 		stoppedCleanly := gd.closing && hasAllEntries && !gd.journal.failing.Load()
-		t.noteStop(gd.journal.id, now, size, stoppedCleanly)
-		for _, key := range copied {
+		t.recordStop(gd.journal.id, now, size, stoppedCleanly)
+		for _, key := range journaledKeys {
 			t.delete(key)
 		}
-		t.put(journals+gd.journal.id, now.Unix())
+		t.put(prefixHeartbeat+gd.journal.id, now.Unix())
 		if hasAllEntries {
-			t.put(reached+gd.journal.id, size)
+			t.put(prefixJournalOffset+gd.journal.id, size)
 		}
 		return nil
 	})
@@ -363,7 +363,7 @@ func (gd *guard) note(ctx context.Context, replayed func(*rollbacks)) error {
 
 	gd.mu.Lock()
 	defer gd.mu.Unlock()
-	gd.noted = now
-	gd.copied = gd.copied[len(copied):]
+	gd.lastHeartbeat = now
+	gd.journaledKeys = gd.journaledKeys[len(journaledKeys):]
 	return nil
 }

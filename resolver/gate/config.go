@@ -130,7 +130,7 @@ const (
 	KeepKeys      = day     // how long the last proved keys allow revoking and listing
 
 	// maxProofAge is the maximum age of a proof for creating anything, and for a holder's access to their own data.
-	fresh = proof.MaxAge
+	maxProofAge = proof.MaxAge
 
 	day       = 24 * time.Hour
 	maxOutage = 12 * time.Hour // well below KeepKeys, so that whatever can be read can be revoked
@@ -162,8 +162,8 @@ func (c *Config) complete() error {
 		return errors.New("gate.Config needs either the field Blobs or Upstream")
 	case c.KeepGrants != 0 && c.KeepGrants < day:
 		return fmt.Errorf("gate.Config.KeepGrants is %s: expected at least %s, or 0 to keep grants forever", c.KeepGrants, day)
-	case c.Outage < fresh || c.Outage > maxOutage:
-		return fmt.Errorf("the setting 'outage' is %s: expected %s to %s", c.Outage, fresh, maxOutage)
+	case c.Outage < maxProofAge || c.Outage > maxOutage:
+		return fmt.Errorf("the setting 'outage' is %s: expected %s to %s", c.Outage, maxProofAge, maxOutage)
 	}
 	if err := CheckOffer(c.Price, c.Terms); err != nil {
 		return err
@@ -172,7 +172,7 @@ func (c *Config) complete() error {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	c.Log = slog.New(aliasing{c.Log.Handler(), c.Provider})
+	c.Log = slog.New(aliasHandler{c.Log.Handler(), c.Provider})
 	if c.HasRoom == nil {
 		c.HasRoom = func() bool { return true }
 	}

@@ -20,22 +20,22 @@ import (
 //
 // The caller has authorised the request. read and write take a ResponseWriter, because http.ServeContent and the proxy
 // stream to one.
-type contents interface {
+type fileBackend interface {
 	// read answers a GET or HEAD.
 	read(w http.ResponseWriter, r *http.Request, at target) error
 	// list returns a page of a folder's listing, in the gate's format.
-	list(ctx context.Context, at target, q selection) (vault.Listing, error)
+	list(ctx context.Context, at target, q listQuery) (vault.Listing, error)
 	// hasExactName reports false if reading the target could return a file or folder with another name, as at an upstream
 	// that ignores case. For a target that does not exist, either result is allowed.
-	exact(ctx context.Context, at target) (bool, error)
+	hasExactName(ctx context.Context, at target) (bool, error)
 	// write answers a holder's PUT or DELETE of a file. body is nil for a DELETE.
 	write(w http.ResponseWriter, r *http.Request, at target, body *upload) error
 	// add stores a new file, and keeps it only if commit succeeds. commit runs in a transaction under the holder's lock.
-	add(ctx context.Context, at target, body *upload, commit func(*rows) error) error
+	add(ctx context.Context, at target, body *upload, commit func(*txn) error) error
 	// remove removes a file permanently, including its versions in the trash.
 	remove(ctx context.Context, at target) error
 	// clearPlace is called after the place at path was deleted.
-	clear(ctx context.Context, path string) error
+	clearPlace(ctx context.Context, path string) error
 	// has reports whether a file or a non-empty folder exists under exactly this name.
 	has(ctx context.Context, at target) (bool, error)
 	// isEmpty reports whether a place has no files.
@@ -43,7 +43,7 @@ type contents interface {
 }
 
 // parseCursor returns the query parameter "after" of a paginated request.
-func cursorOf(r *http.Request) (string, error) {
+func parseCursor(r *http.Request) (string, error) {
 	after := r.URL.Query().Get("after")
 	if len(after) > vault.MaxSegment+1 {
 		return "", grant.Errorf(vault.Invalid, "the query parameter 'after' is invalid: "+
@@ -53,46 +53,46 @@ func cursorOf(r *http.Request) (string, error) {
 }
 
 // listQuery selects a page from the items of a folder.
-type selection struct {
+type listQuery struct {
 	after, prefix string
-	most          int                    // number of items; 0 for a full page
-	shows         func(name string) bool // a filter; nil for all items
+	limit         int                    // number of items; 0 for a full page
+	filter        func(name string) bool // a filter; nil for all items
 }
 
-func (q selection) has(name string) bool {
-	return name > q.after && strings.HasPrefix(name, q.prefix) && (q.shows == nil || q.shows(name))
+func (q listQuery) matches(name string) bool {
+	return name > q.after && strings.HasPrefix(name, q.prefix) && (q.filter == nil || q.filter(name))
 }
 
-func selectionOf(r *http.Request) (q selection, err error) {
+func parseListQuery(r *http.Request) (q listQuery, err error) {
 	q.prefix = r.URL.Query().Get("prefix")
 	if len(q.prefix) > vault.MaxSegment || strings.Contains(q.prefix, "/") {
 		return q, grant.Errorf(vault.Invalid,
 			"query parameter 'prefix' is invalid: expected the first characters of a file name, without a slash")
 	}
-	q.after, err = cursorOf(r)
+	q.after, err = parseCursor(r)
 	return q, err
 }
 
 // answerListing answers a request for a folder with the gate's own listing.
-func answerListing(w http.ResponseWriter, r *http.Request, in contents, at target) error {
-	q, err := selectionOf(r)
+func answerListing(w http.ResponseWriter, r *http.Request, backend fileBackend, at target) error {
+	q, err := parseListQuery(r)
 	if err != nil {
 		return err
 	}
-	l, err := in.list(r.Context(), at, q)
+	l, err := backend.list(r.Context(), at, q)
 	if err != nil {
 		return err
 	}
 	return writeListing(w, l)
 }
 
-func encode(v any) ([]byte, error) {
+func encodeJSON(v any) ([]byte, error) {
 	text, err := json.Marshal(v, jsontext.AllowInvalidUTF8(true))
 	return append(text, '\n'), err
 }
 
 func writeListing(w http.ResponseWriter, l vault.Listing) error {
-	text, err := encode(l)
+	text, err := encodeJSON(l)
 	if err != nil {
 		return err
 	}
@@ -102,7 +102,7 @@ func writeListing(w http.ResponseWriter, l vault.Listing) error {
 }
 
 // errorForStatus converts an HTTP error status from a backend into the error for the client.
-func failureOf(status int) error {
+func errorForStatus(status int) error {
 	reason := vault.ReasonOf(status)
 	if status/100 == 4 {
 		reason = cmp.Or(reason, vault.Invalid)

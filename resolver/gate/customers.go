@@ -59,11 +59,11 @@ type Customers struct {
 	store       store
 	invitations *invitationSet
 	meter       *meter
-	parties     *parties
+	parties     *partyResolver
 	provider    *provider
 	grants      *grantSet
 	trash       *trash
-	contents    contents
+	backend     fileBackend
 	orphans     *orphanSet
 	now         func() time.Time
 	readOnly    readOnly
@@ -101,7 +101,7 @@ func (cs *Customers) Each(ctx context.Context, fn func(Customer) error) error {
 		return err
 	}
 
-	return each(ctx, cs.store, accounts, func(id string, a account) error {
+	return each(ctx, cs.store, prefixAccount, func(id string, a account) error {
 		if !a.Customer {
 			return nil
 		}
@@ -127,7 +127,7 @@ func (cs *Customers) Get(ctx context.Context, passport registry.ID) (Customer, e
 }
 
 func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer, _ error) {
-	err := cs.store.view(ctx, func(t *rows) error {
+	err := cs.store.view(ctx, func(t *txn) error {
 		a := t.account(passport)
 		row := t.customer(passport)
 		if !a.Customer {
@@ -149,7 +149,7 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 			c.Status = "left"
 		}
 
-		for _, e := range scan[Usage](t, usageOf+string(passport)+"/", "", page) {
+		for _, e := range scan[Usage](t, prefixUsage+string(passport)+"/", "", pageSize) {
 			e.value.Month = strings.Clone(e.key)
 			c.Months = append(c.Months, e.value)
 		}
@@ -161,17 +161,17 @@ func (cs *Customers) read(ctx context.Context, passport registry.ID) (c Customer
 
 // Change calls edit with a customer's profile, and stores the result. A quota below the current usage deletes nothing.
 func (cs *Customers) Change(ctx context.Context, passport registry.ID, edit func(*Profile)) error {
-	return cs.update(ctx, passport, func(t *rows, _ account) error {
+	return cs.update(ctx, passport, func(t *txn, _ account) error {
 		row := t.customer(passport)
 		edit(&row.Profile)
-		t.put(customerOf+string(passport), row)
+		t.put(prefixCustomer+string(passport), row)
 		return cmp.Or(cs.readOnly.check(), row.Profile.check())
 	})
 }
 
 // update runs fn in a transaction under the customer's lock. It fails if the passport is not a customer.
-func (cs *Customers) update(ctx context.Context, passport registry.ID, fn func(*rows, account) error) error {
-	return cs.store.update(ctx, passport, func(t *rows) error {
+func (cs *Customers) update(ctx context.Context, passport registry.ID, fn func(*txn, account) error) error {
+	return cs.store.update(ctx, passport, func(t *txn) error {
 		a := t.account(passport)
 		if !a.Customer {
 			return errNoCustomer(passport)
@@ -182,16 +182,16 @@ func (cs *Customers) update(ctx context.Context, passport registry.ID, fn func(*
 
 // block blocks or unblocks a customer.
 func (cs *Customers) block(ctx context.Context, passport registry.ID, blocked bool) error {
-	return cs.update(ctx, passport, func(t *rows, a account) error {
+	return cs.update(ctx, passport, func(t *txn, a account) error {
 		if a.Erasing {
 			return grant.Errorf(vault.Conflict, "this customer is being erased, and cannot be blocked or unblocked")
 		}
 
-		kind := actUnblock
+		kind := entryUnblock
 		if blocked {
-			kind = actBlock
+			kind = entryBlock
 		}
-		counter := t.record(passport, cs.now(), act{kind: kind, subject: alias(string(passport))})
+		counter := t.recordEntry(passport, cs.now(), journalEntry{kind: kind, subject: alias(string(passport))})
 
 		a = t.account(passport) // recordEntry has changed it
 		a.Blocked = blocked
@@ -214,13 +214,13 @@ func (cs *Customers) Purge(ctx context.Context, passport registry.ID) error {
 
 	// Ids in the trash begin with the time of the deletion.
 	began := timeKey(cs.now().Add(time.Microsecond))
-	err := each(ctx, cs.store, deletedOf+string(passport)+"/", func(id string, _ anyValue) error {
+	err := each(ctx, cs.store, prefixTrash+string(passport)+"/", func(id string, _ rawValue) error {
 		if id >= began {
 			return nil
 		}
 		return cs.trash.purge(ctx, string(passport)+"/"+id, true)
 	})
-	if errors.Is(err, errAwaited) {
+	if errors.Is(err, errPurgeOnHold) {
 		return grant.Errorf(vault.Conflict, "the purge was stopped, "+
 			"because the gate's store was rolled back and may list files as deleted that the customer has restored. "+
 			"Replay the missing journal or wait four days; to make room now, raise the quota")
@@ -235,23 +235,23 @@ func (cs *Customers) Purge(ctx context.Context, passport registry.ID) error {
 // Each gate has its own cache of records, so call Erase at every gate. known is false if the stores had no data of the
 // customer.
 func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known bool, _ error) {
-	err := cs.update(ctx, passport, func(t *rows, a account) error {
+	err := cs.update(ctx, passport, func(t *txn, a account) error {
 		if a.Erasing {
 			return nil
 		}
 
 		now := cs.now()
 		if a.BlockAct != 0 { // otherwise a replay would block the customer after they join again
-			t.record(passport, now, act{kind: actUnblock, subject: alias(string(passport))})
+			t.recordEntry(passport, now, journalEntry{kind: entryUnblock, subject: alias(string(passport))})
 		}
-		counter := t.record(passport, now, act{kind: actErase, subject: t.customer(passport).alias(passport)})
+		counter := t.recordEntry(passport, now, journalEntry{kind: entryErase, subject: t.customer(passport).alias(passport)})
 
 		a.Blocked = true
 		a.Erasing = true
 		a.Counter = counter
 		a.BlockAct = counter
 		t.putAccount(passport, a)
-		t.schedule(now.Add(10*time.Minute), workErase, string(passport))
+		t.schedule(now.Add(10*time.Minute), jobErase, string(passport))
 		return nil
 	})
 
@@ -274,10 +274,10 @@ func (cs *Customers) Erase(ctx context.Context, passport registry.ID) (known boo
 // finishErase removes the data of a customer whom Erase has marked as erasing. For any other passport it does nothing.
 func (cs *Customers) finishErase(ctx context.Context, passport registry.ID) error {
 	var a account
-	var hers []place
-	err := cs.store.view(ctx, func(t *rows) error {
+	var ownPlaces []place
+	err := cs.store.view(ctx, func(t *txn) error {
 		a = t.account(passport)
-		hers = t.placesOf(passport)
+		ownPlaces = t.placesOf(passport)
 		return nil
 	})
 	if err != nil || !a.Erasing {
@@ -291,8 +291,8 @@ func (cs *Customers) finishErase(ctx context.Context, passport registry.ID) erro
 		return err
 	}
 
-	for _, p := range hers {
-		if err := cs.contents.clear(ctx, p.Path); err != nil {
+	for _, p := range ownPlaces {
+		if err := cs.backend.clearPlace(ctx, p.Path); err != nil {
 			return err
 		}
 	}

@@ -33,53 +33,53 @@ type DamagedFile struct {
 }
 
 // damageKind is an error that says what is wrong with a blob.
-type flaw string
+type damageKind string
 
 const (
-	flawMissing    flaw = "missing"
-	flawUnreadable flaw = "unreadable"
-	flawSize       flaw = "size"
-	flawDigest     flaw = "digest"
+	damageMissing    damageKind = "missing"
+	damageUnreadable damageKind = "unreadable"
+	damageSize       damageKind = "size"
+	damageDigest     damageKind = "digest"
 )
 
-func (f flaw) Error() string {
-	return map[flaw]string{flawMissing: "its content is missing", flawUnreadable: "its content cannot be read",
-		flawSize: "its size has changed", flawDigest: "its content has changed"}[f]
+func (f damageKind) Error() string {
+	return map[damageKind]string{damageMissing: "its content is missing", damageUnreadable: "its content cannot be read",
+		damageSize: "its size has changed", damageDigest: "its content has changed"}[f]
 }
 
 // asDamage converts an error that concerns a single blob into a damageKind. It returns other errors, such as an outage,
 // unchanged.
-func asFlaw(err error) error {
+func asDamage(err error) error {
 	switch {
 	case errors.Is(err, storage.ErrNotFound):
-		return flawMissing
+		return damageMissing
 	case errors.Is(err, syscall.EIO), errors.Is(err, fs.ErrPermission):
-		return flawUnreadable
+		return damageUnreadable
 	}
 	return err
 }
 
 // damageMark is the row that marks a file as damaged. It applies only while the file's row still refers to Blob.
-type mark struct {
+type damageMark struct {
 	Blob  string
-	Why   flaw
+	Why   damageKind
 	Since int64
 }
 
 // fileVersion is a live file, or a file in the trash. decodeVersion sets only File for a live one.
-type version struct {
+type fileVersion struct {
 	key string // of its row
-	deleted
+	trashItem
 }
 
 // decodeVersion decodes a row of a live or deleted file. It reports false for any other row.
-func versionIn(key string, value []byte) (v version, ok bool) {
+func decodeVersion(key string, value []byte) (v fileVersion, ok bool) {
 	v.key = key
-	if strings.HasPrefix(key, deletedOf) {
-		return v, decodeRow(key, value, &v.deleted) == nil && v.Name != ""
+	if strings.HasPrefix(key, prefixTrash) {
+		return v, decodeRow(key, value, &v.trashItem) == nil && v.Name != ""
 	}
 
-	if !strings.HasPrefix(key, files) {
+	if !strings.HasPrefix(key, prefixFile) {
 		return v, false
 	}
 	if decodeRow(key, value, &v.File) != nil {
@@ -90,20 +90,20 @@ func versionIn(key string, value []byte) (v version, ok bool) {
 
 // version returns the file in the row with this key, and its holder. It reports false if the row is gone, or refers to
 // another blob.
-func (t *rows) version(key, blob string) (v version, holder registry.ID, ok bool) {
+func (t *txn) version(key, blob string) (v fileVersion, holder registry.ID, ok bool) {
 	value, found := t.bytes(key)
-	v, ok = versionIn(key, value)
+	v, ok = decodeVersion(key, value)
 	if !found || !ok || v.File.Blob != blob {
 		return v, "", false
 	}
 
 	// Split the route into the place's path and the file's name.
-	route := strings.TrimPrefix(key, files)
+	route := strings.TrimPrefix(key, prefixFile)
 	if v.Name != "" {
 		route = v.Path + "/" + v.Name
 	}
 	for path := range pathsIn(route) {
-		if p := (place{}); t.get(places+path, &p) {
+		if p := (place{}); t.get(prefixPlace+path, &p) {
 			v.Path = path
 			v.Name = route[len(path)+1:]
 			holder = p.Holder
@@ -113,7 +113,7 @@ func (t *rows) version(key, blob string) (v version, holder registry.ID, ok bool
 }
 
 // damageTracker checks blobs against their rows, and keeps the list of damaged files.
-type damages struct {
+type damageTracker struct {
 	store store
 	blobs storage.Blobs
 	now   func() time.Time
@@ -122,30 +122,30 @@ type damages struct {
 }
 
 // maxPreverifiedSize is the size up to which a file's digest is verified before its first byte is sent.
-const checkedFirst = 256 << 10
+const maxPreverifiedSize = 256 << 10
 
-func (d *damages) openBlob(ctx context.Context, f file) (io.ReadSeekCloser, error) {
+func (d *damageTracker) openBlob(ctx context.Context, f file) (io.ReadSeekCloser, error) {
 	if storage.CheckName(f.Blob) != nil { // the row is damaged
-		return nil, flawMissing
+		return nil, damageMissing
 	}
 	content, err := d.blobs.Open(ctx, f.Blob)
-	return content, asFlaw(err)
+	return content, asDamage(err)
 }
 
 // verifyForRead checks an open blob as far as a read can afford: a small file by its digest, a large one by its size. It
 // returns the content. The error may be a damageKind.
-func (f file) checked(content io.ReadSeeker) (io.ReadSeeker, error) {
-	if f.Size < 0 || f.Size > checkedFirst {
+func (f file) verifyForRead(content io.ReadSeeker) (io.ReadSeeker, error) {
+	if f.Size < 0 || f.Size > maxPreverifiedSize {
 		size, err := content.Seek(0, io.SeekEnd)
 		if err == nil && size != f.Size {
-			err = flawSize
+			err = damageSize
 		}
 		return content, err
 	}
 
 	whole := bytes.NewBuffer(make([]byte, 0, f.Size+bytes.MinRead))
 	if _, err := whole.ReadFrom(io.LimitReader(content, f.Size+1)); err != nil {
-		return nil, asFlaw(err)
+		return nil, asDamage(err)
 	}
 	sum := sha256.Sum256(whole.Bytes())
 	return bytes.NewReader(whole.Bytes()), f.compare(int64(whole.Len()), sum[:])
@@ -154,15 +154,15 @@ func (f file) checked(content io.ReadSeeker) (io.ReadSeeker, error) {
 func (f file) compare(size int64, sum []byte) error {
 	switch {
 	case size != f.Size:
-		return flawSize
+		return damageSize
 	case f.SHA256 != nil && !bytes.Equal(sum, f.SHA256):
-		return flawDigest
+		return damageDigest
 	}
 	return nil
 }
 
 // copy writes a whole blob to w, verifies it, and returns its SHA-256. The error may be a damageKind.
-func (d *damages) copy(ctx context.Context, w io.Writer, f file, buffer []byte) ([]byte, error) {
+func (d *damageTracker) copy(ctx context.Context, w io.Writer, f file, buffer []byte) ([]byte, error) {
 	content, err := d.openBlob(ctx, f)
 	if err != nil {
 		return nil, err
@@ -172,7 +172,7 @@ func (d *damages) copy(ctx context.Context, w io.Writer, f file, buffer []byte) 
 	hash := sha256.New()
 	size, err := io.CopyBuffer(io.MultiWriter(hash, w), struct{ io.Reader }{content}, buffer)
 	if err != nil {
-		return nil, asFlaw(err)
+		return nil, asDamage(err)
 	}
 	return hash.Sum(nil), f.compare(size, hash.Sum(nil))
 }
@@ -183,12 +183,12 @@ func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
 
 // markDamaged marks the file in a row as damaged. It returns false if the file was replaced or removed meanwhile. It only
 // logs a failure of the store, because the damage will be found again.
-func (d *damages) note(ctx context.Context, key, blob string, why flaw) (current bool) {
-	var v version
-	var known mark
-	err := d.store.view(ctx, func(t *rows) error {
+func (d *damageTracker) markDamaged(ctx context.Context, key, blob string, why damageKind) (current bool) {
+	var v fileVersion
+	var known damageMark
+	err := d.store.view(ctx, func(t *txn) error {
 		v, _, current = t.version(key, blob)
-		t.get(marks+key, &known)
+		t.get(prefixDamage+key, &known)
 		return nil
 	})
 
@@ -198,8 +198,8 @@ func (d *damages) note(ctx context.Context, key, blob string, why flaw) (current
 	}
 
 	d.log.Error(`a file is damaged: "dcann gate file damaged" names it`, "place", v.Path, "blob", blob, "why", string(why))
-	err = d.store.update(ctx, registry.ID(marks), func(t *rows) error {
-		t.put(marks+key, mark{blob, why, d.now().Unix()})
+	err = d.store.update(ctx, registry.ID(prefixDamage), func(t *txn) error {
+		t.put(prefixDamage+key, damageMark{blob, why, d.now().Unix()})
 		return nil
 	})
 	if err != nil {
@@ -210,17 +210,17 @@ func (d *damages) note(ctx context.Context, key, blob string, why flaw) (current
 	return true
 }
 
-func (d *damages) unmark(ctx context.Context, key string) error {
-	return d.store.update(ctx, registry.ID(marks), func(t *rows) error { t.delete(marks + key); return nil })
+func (d *damageTracker) unmark(ctx context.Context, key string) error {
+	return d.store.update(ctx, registry.ID(prefixDamage), func(t *txn) error { t.delete(prefixDamage + key); return nil })
 }
 
 // each calls fn for every damaged file. It deletes the marks of files that were replaced or removed.
-func (d *damages) each(ctx context.Context, fn func(version, DamagedFile) error) error {
-	return each(ctx, d.store, marks, func(key string, m mark) error {
-		var v version
+func (d *damageTracker) each(ctx context.Context, fn func(fileVersion, DamagedFile) error) error {
+	return each(ctx, d.store, prefixDamage, func(key string, m damageMark) error {
+		var v fileVersion
 		var holder registry.ID
 		var current bool
-		err := d.store.view(ctx, func(t *rows) error {
+		err := d.store.view(ctx, func(t *txn) error {
 			v, holder, current = t.version(key, m.Blob)
 			return nil
 		})
@@ -232,13 +232,13 @@ func (d *damages) each(ctx context.Context, fn func(version, DamagedFile) error)
 			return d.unmark(ctx, key)
 		}
 		return fn(v, DamagedFile{Passport: holder, Path: v.Path, Name: vault.ShownName(v.Name), Blob: m.Blob, Why: string(m.Why),
-			Deleted: strings.HasPrefix(key, deletedOf), Since: time.Unix(m.Since, 0).UTC()})
+			Deleted: strings.HasPrefix(key, prefixTrash), Since: time.Unix(m.Since, 0).UTC()})
 	})
 }
 
-func (d *damages) recount(ctx context.Context) error {
+func (d *damageTracker) recount(ctx context.Context) error {
 	var n int64
-	err := d.each(ctx, func(version, DamagedFile) error { n++; return nil })
+	err := d.each(ctx, func(fileVersion, DamagedFile) error { n++; return nil })
 	if err == nil {
 		d.count.Store(n)
 	}
@@ -246,7 +246,7 @@ func (d *damages) recount(ctx context.Context) error {
 }
 
 // warnings returns the lines for Gate.Ready.
-func (d *damages) warnings() []string {
+func (d *damageTracker) warnings() []string {
 	if n := d.count.Load(); n > 0 {
 		return []string{fmt.Sprintf(`damaged files: %d; "dcann gate file damaged" lists them`, n)}
 	}

@@ -13,12 +13,12 @@ import (
 // dataHandlers answer the HTTP requests for files and folders: from their holder, from a company with a grant, or from
 // anyone under an open grant.
 type dataHandlers struct {
-	access   *access
-	tokens   *tokens
-	uploads  *uploads
-	contents contents
-	files    *fileSet
-	moves    *moveSet
+	access  *accessChecker
+	tokens  *tokens
+	uploads *uploads
+	backend fileBackend
+	files   *fileSet
+	moves   *moveSet
 }
 
 // serve chooses the handler by the request's token and method.
@@ -59,13 +59,13 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	// Only a read, or a write that asks for it, finds a name under another Unicode normalisation. An earlier wallet's move
 	// writes both forms of a name, and one must not overwrite the other.
 	if reading || c.r.Header.Get(vault.HeaderSpelling) == "any" {
-		if at, err = spell(c.r.Context(), h.contents, at); err != nil {
+		if at, err = resolveUnicodeName(c.r.Context(), h.backend, at); err != nil {
 			return err
 		}
 	}
 
 	writable := func() error { return h.moves.writable(c.r.Context(), at) }
-	stillHers := func() error {
+	stillAuthorized := func() error {
 		_, err := h.tokens.verify(c.r.Context(), c.from, recentProof, who.token)
 		return err
 	}
@@ -77,20 +77,20 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 		}
 		w.begin = writable
 	}
-	w.watch(nil, stillHers)
+	w.watch(nil, stillAuthorized)
 
 	switch method := c.r.Method; {
 	case reading:
 		if h.moves.upstream {
 			h.files.store.showRevision(c.r.Context(), at, c.w.Header())
 		}
-		return w.result(h.contents.read(w, c.r, at))
+		return w.result(h.backend.read(w, c.r, at))
 	case at.folder() || method == http.MethodPost:
 		c.w.Header().Set("Allow", "GET, HEAD")
 		return grant.Errorf(vault.WrongMethod, "a holder cannot use POST here, or write to a folder's URL: "+
 			"send PUT or DELETE to the URL of a file")
 	case method == http.MethodDelete:
-		return w.result(h.contents.write(w, c.r, at, nil))
+		return w.result(h.backend.write(w, c.r, at, nil))
 	case who.account.Blocked:
 		return errBlocked
 	}
@@ -102,12 +102,12 @@ func (h *dataHandlers) ownData(c *call, route string, reading bool) error {
 	defer body.end()
 	c.upload = body
 	body.watch(nil, func() error {
-		if err := stillHers(); err != nil {
+		if err := stillAuthorized(); err != nil {
 			return err
 		}
 		return writable()
 	})
-	err = h.contents.write(w, c.r, at, body)
+	err = h.backend.write(w, c.r, at, body)
 	return body.result(w.result(err))
 }
 
@@ -121,9 +121,9 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 	}
 	c.holder = who.id
 
-	var d deleted
-	own, hasTrash := h.contents.(*stored) // an upstream has none
-	if _, err := h.files.store.read(ctx, deletedOf+string(who.id)+"/"+id, &d); err != nil {
+	var d trashItem
+	blobs, hasTrash := h.backend.(*blobBackend) // an upstream has none
+	if _, err := h.files.store.read(ctx, prefixTrash+string(who.id)+"/"+id, &d); err != nil {
 		return err
 	}
 	if !hasTrash || d.Name == "" {
@@ -135,8 +135,8 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 		_, err := h.tokens.verify(ctx, c.from, recentProof, who.token)
 		return err
 	})
-	err = own.serve(w, c.r, target{who.id, d.Path, d.Name}, d.File)
-	if why, damaged := errors.AsType[flaw](err); damaged {
+	err = blobs.serve(w, c.r, target{who.id, d.Path, d.Name}, d.File)
+	if why, damaged := errors.AsType[damageKind](err); damaged {
 		err = grant.Errorf(vault.Damaged, "this version of %q is damaged at the vault: %v", vault.ShownName(d.Name), why)
 	}
 	return w.result(err)
@@ -145,7 +145,7 @@ func (h *dataHandlers) readDeleted(c *call, id string) error {
 // readGranted answers a read under a grant, and writes its receipt.
 func (h *dataHandlers) readGranted(c *call, name grant.Name, key jws.Multikey, route string) error {
 	ctx := c.r.Context()
-	a, err := h.access.allow(ctx, name, key, grant.Read, containing(route))
+	a, err := h.access.authorize(ctx, name, key, grant.Read, pathContaining(route))
 	if err != nil {
 		return err
 	}
@@ -154,7 +154,7 @@ func (h *dataHandlers) readGranted(c *call, name grant.Name, key jws.Multikey, r
 
 // readOpen answers a read without a token, if an open grant allows it. It writes no receipt.
 func (h *dataHandlers) readOpen(c *call, route string) error {
-	a, err := h.access.allowOpen(c.r.Context(), route)
+	a, err := h.access.authorizeOpen(c.r.Context(), route)
 	if err != nil {
 		return err
 	}
@@ -165,23 +165,23 @@ func (h *dataHandlers) readOpen(c *call, route string) error {
 }
 
 // read sends a file or a listing under a grant. begin runs before the first byte of a successful response.
-func (h *dataHandlers) read(c *call, a *allowed, route string, begin func() error) error {
+func (h *dataHandlers) read(c *call, a *grantedAccess, route string, begin func() error) error {
 	c.holder = a.row.Content.Iss
 	at, err := targetOf(a.row.Content.Iss, a.facts.Path, route)
 	p := a.row.Content.Permission
 	if err == nil && len(p.Shapes) == 0 {
-		at, err = spell(c.r.Context(), h.contents, at)
+		at, err = resolveUnicodeName(c.r.Context(), h.backend, at)
 	}
 	if err != nil {
 		return err
 	}
 
 	w := &transfer{call: c, begin: begin}
-	w.watch(h.access.watches(c.r.Context(), a))
+	w.watch(h.access.transferChecks(c.r.Context(), a))
 	if len(p.Shapes) > 0 {
-		return w.result(readShown(w, c.r, h.contents, at, p))
+		return w.result(readFiltered(w, c.r, h.backend, at, p))
 	}
-	return w.result(h.contents.read(w, c.r, at))
+	return w.result(h.backend.read(w, c.r, at))
 }
 
 // appendGranted answers any request under a grant that is not a read. Only a POST can succeed.
@@ -191,7 +191,7 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 	if c.r.Method != http.MethodPost {
 		action = grant.Action(c.r.Method) // no grant allows this action, so the check refuses it
 	}
-	a, err := h.access.allow(ctx, name, key, action, containing(route))
+	a, err := h.access.authorize(ctx, name, key, action, pathContaining(route))
 	if err != nil {
 		return err
 	}
@@ -218,5 +218,5 @@ func (h *dataHandlers) appendGranted(c *call, name grant.Name, key jws.Multikey,
 		return err
 	}
 	c.w.Header().Set("Location", c.self.Issuer+at.route())
-	return c.json(http.StatusCreated, vault.Receipted{Name: at.name, Receipt: receipt})
+	return c.writeJSON(http.StatusCreated, vault.Receipted{Name: at.name, Receipt: receipt})
 }

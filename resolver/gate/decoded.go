@@ -9,20 +9,20 @@ import (
 
 // Each data request reads the same few rows, and decoding them costs more than reading them, so decoded rows are cached.
 const (
-	decodedSlots = 1 << 12
-	decodedBytes = 2 << 10 // a larger row is decoded each time
+	cacheSlots       = 1 << 12
+	maxCachedRowSize = 2 << 10 // a larger row is decoded each time
 )
 
 // rowCache caches the decoded values of recently read rows. It is indexed by a hash of a row's value and not by its key, so
 // it cannot be stale. A new row evicts the row in its slot.
-type decodedRows struct {
+type rowCache struct {
 	seed  maphash.Seed
-	slots [decodedSlots]atomic.Pointer[decodedRow]
+	slots [cacheSlots]atomic.Pointer[cachedRow]
 	log   *slog.Logger // may be nil
 }
 
 // logDamaged logs a row that cannot be decoded or fails its checksum.
-func (d *decodedRows) damaged(key string, err error) {
+func (d *rowCache) logDamaged(key string, err error) {
 	if d != nil && d.log != nil {
 		parts := strings.SplitN(key, "/", 3) // the rest of the key may be a file name, which must not be logged
 		d.log.Error("a row of the store is damaged: the gate denies all access that depends on it",
@@ -30,19 +30,19 @@ func (d *decodedRows) damaged(key string, err error) {
 	}
 }
 
-type decodedRow struct {
+type cachedRow struct {
 	bytes string
 	value any
 }
 
 // getCached is like txn.get, but uses the cache. The slices in v are shared, and must not be modified.
-func recall[V any](t *rows, key string, v *V) bool {
+func getCached[V any](t *txn, key string, v *V) bool {
 	value, ok := t.bytes(key)
 	if !ok {
 		return false
 	}
 
-	slot := &t.decoded.slots[maphash.Bytes(t.decoded.seed, value)%decodedSlots]
+	slot := &t.cache.slots[maphash.Bytes(t.cache.seed, value)%cacheSlots]
 	if row := slot.Load(); row != nil && row.bytes == string(value) {
 		if known, ok := row.value.(*V); ok {
 			*v = *known
@@ -56,8 +56,8 @@ func recall[V any](t *rows, key string, v *V) bool {
 	}
 	*v = *decoded
 
-	if len(value) <= decodedBytes {
-		slot.Store(&decodedRow{string(value), decoded})
+	if len(value) <= maxCachedRowSize {
+		slot.Store(&cachedRow{string(value), decoded})
 	}
 	return true
 }

@@ -28,7 +28,7 @@ const maxAbsences = 24
 func (c customerRow) away() bool { return len(c.Away) > 0 && c.Away[len(c.Away)-1][1] == 0 }
 
 // setAway records that a customer left or came back at a time. It does nothing if the row says so already.
-func (t *rows) noteAway(holder registry.ID, away bool, at time.Time) {
+func (t *txn) setAway(holder registry.ID, away bool, at time.Time) {
 	c := t.customer(holder)
 	switch last := len(c.Away) - 1; {
 	case c.away() == away:
@@ -38,13 +38,13 @@ func (t *rows) noteAway(holder registry.ID, away bool, at time.Time) {
 	default:
 		c.Away[last][1] = max(at.Unix(), c.Away[last][0])
 	}
-	t.put(customerOf+string(holder), c)
+	t.put(prefixCustomer+string(holder), c)
 }
 
 // markAwayIfNoPlaces records that a customer has left, if they have no place any more.
-func (t *rows) notePlaceGone(holder registry.ID, at time.Time) {
+func (t *txn) markAwayIfNoPlaces(holder registry.ID, at time.Time) {
 	if t.account(holder).Live.Places == 0 {
-		t.noteAway(holder, true, at)
+		t.setAway(holder, true, at)
 	}
 }
 
@@ -69,13 +69,13 @@ func (c customerRow) absences(a account, months []Usage) (all []Absence) {
 // findDepartures looks up every customer with a place in the registry, and updates their absences. A holder can close the
 // passport or move a strand without telling this gate. It returns the set of passports that could not be proved, whose
 // customers are left unchanged.
-func findDepartures(ctx context.Context, s store, ps *parties) (unchecked *sync.Map, _ error) {
+func findDepartures(ctx context.Context, s store, ps *partyResolver) (unchecked *sync.Map, _ error) {
 	var lookups errgroup.Group
 	var unreachable sync.Map // of countries
 	unchecked = new(sync.Map)
 	lookups.SetLimit(16)
 
-	err := each(ctx, s, accounts, func(key string, a account) error {
+	err := each(ctx, s, prefixAccount, func(key string, a account) error {
 		id := registry.ID(key)
 		if a.Live.Places == 0 || a.Erasing {
 			return nil
@@ -86,9 +86,9 @@ func findDepartures(ctx context.Context, s store, ps *parties) (unchecked *sync.
 		}
 
 		lookups.Go(func() error {
-			holder := ps.findPatiently(ctx, id)
+			holder := ps.findWithRetries(ctx, id)
 			if holder.Record != nil || holder.closed {
-				return noteRecord(ctx, s, holder, ps.now())
+				return updateAbsence(ctx, s, holder, ps.now())
 			}
 
 			if holder.Unproved != nil {
@@ -105,7 +105,7 @@ func findDepartures(ctx context.Context, s store, ps *parties) (unchecked *sync.
 }
 
 // findWithRetries asks a registry up to three times, because many lookups in a row can hit its rate limit.
-func (ps *parties) findPatiently(ctx context.Context, id registry.ID) *party {
+func (ps *partyResolver) findWithRetries(ctx context.Context, id registry.ID) *party {
 	for try := 1; ; try++ {
 		p := ps.find(ctx, id, true)
 		if !p.unreachable() || try == 3 {
@@ -119,7 +119,7 @@ func (ps *parties) findPatiently(ctx context.Context, id registry.ID) *party {
 
 // updateAbsence records whether a customer's proved record still points to this vault. A place that has no strand yet counts
 // as in use.
-func noteRecord(ctx context.Context, s store, holder *party, now time.Time) error {
+func updateAbsence(ctx context.Context, s store, holder *party, now time.Time) error {
 	at := holder.updated
 	if at.Unix() <= 0 { // an erased passport has no history
 		at = now
@@ -129,7 +129,7 @@ func noteRecord(ctx context.Context, s store, holder *party, now time.Time) erro
 		awaitsStrand := len(p.Strands) == 0 || p.Created > at.Unix()
 		return p.Deleted == "" && (awaitsStrand || p.inRecord(holder.Record) != nil)
 	}
-	evaluate := func(t *rows) (away, changed bool) {
+	evaluate := func(t *txn) (away, changed bool) {
 		away = holder.closed || !slices.ContainsFunc(t.placesOf(holder.id), inUse)
 		a := t.account(holder.id)
 		changed = a.Live.Places > 0 && holder.seq >= a.Seq && away != t.customer(holder.id).away()
@@ -138,7 +138,7 @@ func noteRecord(ctx context.Context, s store, holder *party, now time.Time) erro
 
 	// Most customers have not changed, so look without a lock first.
 	var changed bool
-	err := s.view(ctx, func(t *rows) error {
+	err := s.view(ctx, func(t *txn) error {
 		_, changed = evaluate(t)
 		return nil
 	})
@@ -146,9 +146,9 @@ func noteRecord(ctx context.Context, s store, holder *party, now time.Time) erro
 		return ctx.Err() // one customer's damaged row must not stop the billing of the others
 	}
 
-	return s.update(ctx, holder.id, func(t *rows) error {
+	return s.update(ctx, holder.id, func(t *txn) error {
 		if away, changed := evaluate(t); changed {
-			t.noteAway(holder.id, away, at)
+			t.setAway(holder.id, away, at)
 		}
 		return nil
 	})

@@ -11,28 +11,28 @@ import (
 // it.
 
 // applyTo returns a grant's state d as it is after the ending.
-func (how ending) of(d grant.Deposit) grant.Deposit {
+func (ending grantEnding) applyTo(d grant.Deposit) grant.Deposit {
 	d.Stopped = grant.Revoked
-	if how.Successor != "" {
+	if ending.Successor != "" {
 		d.Stopped = grant.Replaced
-		d.Provider = how.Provider
-		d.Successor = how.Successor
+		d.Provider = ending.Provider
+		d.Successor = ending.Successor
 	}
 	return d
 }
 
 // applyEnding marks a grant as revoked or replaced, unless it has ended already. The caller stores the row.
-func (t *rows) applyEnding(how ending, row *grantRow) {
+func (t *txn) applyEnding(ending grantEnding, row *grantRow) {
 	if !row.ended() {
-		t.release(how.Grant, row)
-		row.Deposit = how.of(row.Deposit)
+		t.releaseGrant(ending.Grant, row)
+		row.Deposit = ending.applyTo(row.Deposit)
 	}
 }
 
 // releaseGrant removes a grant that is about to end from its holder's quota, and from the indexes of open grants and
 // subscribers.
-func (t *rows) release(name grant.Name, row *grantRow) {
-	if row.Content.Iss == "" || !row.counts() {
+func (t *txn) releaseGrant(name grant.Name, row *grantRow) {
+	if row.Content.Iss == "" || !row.isLive() {
 		return
 	}
 
@@ -45,31 +45,31 @@ func (t *rows) release(name grant.Name, row *grantRow) {
 	}
 	for _, path := range row.Content.Paths {
 		if row.Content.Open() {
-			t.delete(openGrants + path + " " + string(name))
+			t.delete(prefixOpenGrant + path + " " + string(name))
 		}
 	}
 }
 
 // replayEnding applies an ending from the journal, and schedules its receipt for Sweep. A grant that is not in the store
 // gets a row, so that it cannot be deposited again.
-func replayEnding(ctx context.Context, s store, how ending) (changed bool, _ error) {
+func replayEnding(ctx context.Context, s store, ending grantEnding) (changed bool, _ error) {
 	var row grantRow
-	key := grants + string(how.Grant)
+	key := prefixGrant + string(ending.Grant)
 	if _, err := s.read(ctx, key, &row); err != nil || row.ended() {
 		return false, err
 	}
 
-	err := s.update(ctx, row.Content.Iss, func(t *rows) error {
+	err := s.update(ctx, row.Content.Iss, func(t *txn) error {
 		known := t.get(key, &row)
 		changed = !row.ended()
 		if !changed {
 			return nil
 		}
 
-		t.applyEnding(how, &row)
+		t.applyEnding(ending, &row)
 		t.put(key, row)
 		if known {
-			t.schedule(time.Unix(1, 0), workReceipt, string(how.Grant)) // due at once
+			t.schedule(time.Unix(1, 0), jobReceipt, string(ending.Grant)) // due at once
 		}
 		return nil
 	})

@@ -25,26 +25,26 @@ func (g *Gate) ResumeScrub(ctx context.Context) error { return newScrub(g.damage
 func (g *Gate) StopBackground(ctx context.Context) error {
 	g.stop()
 	g.stopped.Wait()
-	return g.store.update(ctx, keyScrub, func(t *rows) error { t.delete(keyScrub); return nil })
+	return g.store.update(ctx, keyScrub, func(t *txn) error { t.delete(keyScrub); return nil })
 }
 
 // NoteFolder puts back the row that an earlier release leaves when it deletes a place.
 func (g *Gate) NoteFolder(ctx context.Context, path string) error {
-	return g.store.update(ctx, "", func(t *rows) error { t.put(folderSeen+path, g.now().Unix()); return nil })
+	return g.store.update(ctx, "", func(t *txn) error { t.put(prefixFolderSeen+path, g.now().Unix()); return nil })
 }
 
 // ReadsAsLive reports whether the gate would take these bytes for the row of a grant that is live or can be confirmed.
 func ReadsAsLive(key string, value []byte) bool {
 	var row grantRow
-	return new(rows).decode(key, value, &row) && row.counts()
+	return new(txn).decode(key, value, &row) && row.isLive()
 }
 
 // AddFiles gives a place n more files, with the content of its a.txt. They count for no quota.
 func (g *Gate) AddFiles(ctx context.Context, path string, n int, nameOf func(i int) string) error {
-	return g.store.update(ctx, "", func(t *rows) error {
+	return g.store.update(ctx, "", func(t *txn) error {
 		f := t.file(target{path: path, name: "a.txt"})
 		for i := range n {
-			t.put(files+path+"/"+nameOf(i), f)
+			t.put(prefixFile+path+"/"+nameOf(i), f)
 		}
 		return nil
 	})
@@ -60,23 +60,23 @@ func (g *Gate) CopyGrants(ctx context.Context, n, sample int, tokenOf func(i int
 	slices.SortFunc(order, func(a, b int) int { return slices.Compare([]byte(names[a]), []byte(names[b])) })
 	tokens = make([]string, sample)
 	for some := range slices.Chunk(order, 5000) {
-		err := g.store.update(ctx, "", func(t *rows) error {
+		err := g.store.update(ctx, "", func(t *txn) error {
 			for _, i := range some {
 				b, err := g.bearer(&call{r: &http.Request{Header: http.Header{"Authorization": {"Bearer " + tokenOf(i)}}}})
 				if err != nil {
 					return err
 				}
 				var row grantRow
-				var signed, accesses anyValue
+				var signed, accesses rawValue
 				old, _ := b.grant()
-				t.get(grants+string(old), &row)
-				t.get(texts+string(old), &signed)
-				t.get(grants+string(old)+"/"+row.Content.Paths[0], &accesses)
-				t.put(grants+names[i], row)
-				t.put(texts+names[i], signed)
-				t.put(grants+names[i]+"/"+row.Content.Paths[0], accesses)
-				t.put(grantsOf+string(row.Content.Iss)+"/"+names[i], true)
-				t.schedule(time.Unix(row.Content.Exp, 0), workExpire, names[i])
+				t.get(prefixGrant+string(old), &row)
+				t.get(prefixGrantTexts+string(old), &signed)
+				t.get(prefixGrant+string(old)+"/"+row.Content.Paths[0], &accesses)
+				t.put(prefixGrant+names[i], row)
+				t.put(prefixGrantTexts+names[i], signed)
+				t.put(prefixGrant+names[i]+"/"+row.Content.Paths[0], accesses)
+				t.put(prefixHolderGrant+string(row.Content.Iss)+"/"+names[i], true)
+				t.schedule(time.Unix(row.Content.Exp, 0), jobExpire, names[i])
 				b.scope, b.expires = vault.ScopeOf(grant.Name(names[i])), b.expires+3600
 				if i < sample {
 					tokens[i] = b.seal(g.secret)

@@ -13,16 +13,16 @@ import (
 // fileSet has the file operations that are the same for both backends: locating a file, appending one under a grant, and
 // removing one for the provider.
 type fileSet struct {
-	store    store
-	contents contents
-	access   *access
-	now      func() time.Time
-	limits   Limits
+	store   store
+	backend fileBackend
+	access  *accessChecker
+	now     func() time.Time
+	limits  Limits
 }
 
 // locate returns the file or folder that a route names in one of the holder's own places.
 func (fs *fileSet) locate(ctx context.Context, holder registry.ID, route string) (at target, _ error) {
-	err := fs.store.view(ctx, func(t *rows) (err error) {
+	err := fs.store.view(ctx, func(t *txn) (err error) {
 		for path := range pathsIn(route) {
 			if _, ok := t.placeOf(holder, path); ok {
 				at, err = targetOf(holder, path, route)
@@ -36,7 +36,7 @@ func (fs *fileSet) locate(ctx context.Context, holder registry.ID, route string)
 
 // append stores a grantee's upload as a new file, and generates the name if name is empty. The grant is checked again in the
 // same transaction that writes the receipt, under the holder's lock.
-func (fs *fileSet) append(ctx context.Context, a *allowed, name string, body *upload) (at target, receipt string, _ error) {
+func (fs *fileSet) append(ctx context.Context, a *grantedAccess, name string, body *upload) (at target, receipt string, _ error) {
 	l := fs.limits
 	usedUp := grant.Errorf(vault.Quota, "a grant may add at most %d files with %d bytes in total", l.AppendFiles, l.AppendBytes)
 	if a.row.Appended.Files >= l.AppendFiles {
@@ -45,17 +45,17 @@ func (fs *fileSet) append(ctx context.Context, a *allowed, name string, body *up
 	if err := body.limit(l.AppendBytes-a.row.Appended.Bytes, usedUp); err != nil {
 		return at, "", err
 	}
-	body.watch(fs.access.watches(ctx, a))
+	body.watch(fs.access.transferChecks(ctx, a))
 
 	if name == "" {
 		name = fs.now().UTC().Format("20060102T150405Z-") + randomName()[:10] + body.extension()
 	}
 	at = target{a.row.Content.Iss, a.facts.Path, name}
-	if err := fs.store.view(ctx, func(t *rows) error { return t.writable(at) }); err != nil {
+	if err := fs.store.view(ctx, func(t *txn) error { return t.writable(at) }); err != nil {
 		return at, "", err
 	}
 
-	err := fs.contents.add(ctx, at, body, func(t *rows) (err error) {
+	err := fs.backend.add(ctx, at, body, func(t *txn) (err error) {
 		if err := t.writable(at); err != nil {
 			return err
 		}
@@ -89,9 +89,9 @@ func (fs *fileSet) remove(ctx context.Context, route string) error {
 	var at target
 	route = strings.TrimPrefix(route, "/")
 
-	err := fs.store.view(ctx, func(t *rows) (err error) {
+	err := fs.store.view(ctx, func(t *txn) (err error) {
 		for path := range pathsIn(route) {
-			if p := (place{}); t.get(places+path, &p) {
+			if p := (place{}); t.get(prefixPlace+path, &p) {
 				at, err = targetOf(p.Holder, path, route)
 				return err
 			}
@@ -106,8 +106,8 @@ func (fs *fileSet) remove(ctx context.Context, route string) error {
 			"a slash and a file name", route)
 	}
 
-	if at, err = spell(ctx, fs.contents, at); err != nil {
+	if at, err = resolveUnicodeName(ctx, fs.backend, at); err != nil {
 		return err
 	}
-	return fs.contents.remove(ctx, at)
+	return fs.backend.remove(ctx, at)
 }

@@ -25,11 +25,11 @@ type upstreamFolders struct {
 const maxFolders = 16
 
 // knownFolders returns up to maxFolders folders that the upstream should have.
-func (s store) knownFolders(ctx context.Context) (some []string, _ error) {
-	err := s.view(ctx, func(t *rows) error {
+func (s store) knownFolders(ctx context.Context) (known []string, _ error) {
+	err := s.view(ctx, func(t *txn) error {
 		accepted := t.acceptedLoss()
-		for after := ""; len(some) < maxFolders; {
-			next := scan[int64](t, folderSeen, after, maxFolders-len(some))
+		for after := ""; len(known) < maxFolders; {
+			next := scan[int64](t, prefixFolderSeen, after, maxFolders-len(known))
 			if len(next) == 0 {
 				break
 			}
@@ -37,14 +37,14 @@ func (s store) knownFolders(ctx context.Context) (some []string, _ error) {
 				// Check the place too: an earlier release deletes a place without deleting this row.
 				var p place
 				after = e.key
-				if e.value > accepted && t.get(places+e.key, &p) && p.Deleted == "" {
-					some = append(some, t.folder(e.key))
+				if e.value > accepted && t.get(prefixPlace+e.key, &p) && p.Deleted == "" {
+					known = append(known, t.folder(e.key))
 				}
 			}
 		}
 		return nil
 	})
-	return some, err
+	return known, err
 }
 
 // verify returns ErrWrongStore if the upstream has none of the known folders. Call it before a write, and before trusting
@@ -58,7 +58,7 @@ func (u upstreamFolders) verify(ctx context.Context) error {
 
 		for _, folder := range known {
 			if found, err := u.vault.HasFolder(ctx, folder); found || err != nil {
-				return failed(err)
+				return wrapUpstreamError(err)
 			}
 		}
 
@@ -68,7 +68,7 @@ func (u upstreamFolders) verify(ctx context.Context) error {
 			return err
 		}
 		if slices.Equal(still, known) {
-			return failed(wrongStore(u.now(), lostFolders))
+			return wrapUpstreamError(wrongStore(u.now(), lostFolders))
 		}
 	}
 }
@@ -77,12 +77,12 @@ const lostFolders = "the upstream lacks the customers' folders. Mount its disk, 
 
 // recordFolder asks the upstream whether it has a place's folder, and records the answer. It skips the request if the store
 // already says what the caller expects. It ignores failures, because the next request tries again.
-func (u upstreamFolders) note(ctx context.Context, at target, expected bool) {
+func (u upstreamFolders) recordFolder(ctx context.Context, at target, expected bool) {
 	var known bool
 	var folder string
-	err := u.store.view(ctx, func(t *rows) error {
+	err := u.store.view(ctx, func(t *txn) error {
 		var seen int64
-		known = t.get(folderSeen+at.path, &seen) && seen > t.acceptedLoss()
+		known = t.get(prefixFolderSeen+at.path, &seen) && seen > t.acceptedLoss()
 		folder = t.folder(at.path)
 		return nil
 	})
@@ -95,23 +95,23 @@ func (u upstreamFolders) note(ctx context.Context, at target, expected bool) {
 		return
 	}
 
-	_ = u.store.update(ctx, at.holder, func(t *rows) error {
+	_ = u.store.update(ctx, at.holder, func(t *txn) error {
 		_, live := t.placeOf(at.holder, at.path)
 		if !found {
-			t.delete(folderSeen + at.path)
+			t.delete(prefixFolderSeen + at.path)
 		} else if live && !t.account(at.holder).Erasing {
-			t.put(folderSeen+at.path, max(u.now().Unix(), t.acceptedLoss()+1))
+			t.put(prefixFolderSeen+at.path, max(u.now().Unix(), t.acceptedLoss()+1))
 		}
 		return nil
 	})
 }
 
 // recordFirstFolders records the folders of the first few places. It is for stores of earlier releases, which recorded none.
-func (u upstreamFolders) noteFirst(ctx context.Context) {
-	var first []entry[place]
-	_ = u.store.view(ctx, func(t *rows) error { first = scan[place](t, places, "", maxFolders); return nil }) // ignored, as in recordFolder
+func (u upstreamFolders) recordFirstFolders(ctx context.Context) {
+	var first []keyValue[place]
+	_ = u.store.view(ctx, func(t *txn) error { first = scan[place](t, prefixPlace, "", maxFolders); return nil }) // ignored, as in recordFolder
 	for _, e := range first {
-		u.note(ctx, target{holder: e.value.Holder, path: e.value.Path}, true)
+		u.recordFolder(ctx, target{holder: e.value.Holder, path: e.value.Path}, true)
 	}
 }
 
@@ -133,7 +133,7 @@ func (u upstreamFolders) Check(ctx context.Context) ([]string, error) {
 
 // wrapUpstreamError marks an error as a failure of the upstream. It keeps nil and a *grant.Error, which is meant for the
 // client.
-func failed(err error) error {
+func wrapUpstreamError(err error) error {
 	switch refusal, refused := errors.AsType[*grant.Error](err); {
 	case err == nil:
 		return nil

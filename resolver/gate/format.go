@@ -22,9 +22,9 @@ type storeFormat struct {
 }
 
 func (s store) format(ctx context.Context) (int, error) {
-	var own gateRow
-	_, err := s.read(ctx, keyGate, &own)
-	return own.Format, err
+	var storeRow gateRow
+	_, err := s.read(ctx, keyGate, &storeRow)
+	return storeRow.Format, err
 }
 
 // offersShapes reports whether the gate accepts grants with shapes or subscribe. It reads a shared store on every call until
@@ -56,13 +56,13 @@ func (f *storeFormat) admit(ctx context.Context, p grant.Permission) error {
 
 // require raises the format, or returns an error that says the vault cannot yet do feature. A single gate raises its format
 // only when a feature needs it, so that the provider can downgrade until then.
-func (f *storeFormat) require(ctx context.Context, lacks string) error {
+func (f *storeFormat) require(ctx context.Context, feature string) error {
 	switch offered, err := f.offersShapes(ctx); {
 	case err != nil:
 		return err
 	case !offered:
 		return grant.Errorf(vault.Invalid, "this vault cannot %s yet: "+
-			`its provider must upgrade all its gates, and then run "dcann gate upgrade"`, lacks)
+			`its provider must upgrade all its gates, and then run "dcann gate upgrade"`, feature)
 	}
 	return f.raise(ctx)
 }
@@ -73,10 +73,10 @@ func (f *storeFormat) raise(ctx context.Context) error {
 		return err
 	}
 
-	return f.store.update(ctx, keyGate, func(t *rows) error {
-		if own := (gateRow{}); t.get(keyGate, &own) {
-			own.Format = max(own.Format, formatShapes)
-			t.put(keyGate, own)
+	return f.store.update(ctx, keyGate, func(t *txn) error {
+		if storeRow := (gateRow{}); t.get(keyGate, &storeRow) {
+			storeRow.Format = max(storeRow.Format, formatShapes)
+			t.put(keyGate, storeRow)
 		}
 		return nil
 	})

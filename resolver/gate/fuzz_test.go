@@ -28,8 +28,8 @@ func FuzzRevocations(f *testing.F) {
 	f.Add(fmt.Sprintf("\na %s ;\n\nb c d %s ;\r\ne", checksum("a"), checksum("b c d")))
 	f.Add("undelete 7 a b c " + checksum("undelete 7 a b c") + " ;")
 	f.Fuzz(func(t *testing.T, text string) {
-		_ = readActs(strings.NewReader(text), func(a act) error {
-			if again, err := parseAct(strings.Fields(a.String())); err != nil || again != a {
+		_ = readEntries(strings.NewReader(text), func(a journalEntry) error {
+			if again, err := parseEntry(strings.Fields(a.String())); err != nil || again != a {
 				t.Errorf("%+v is read again as %+v, %v", a, again, err)
 			}
 			return nil
@@ -49,9 +49,9 @@ func FuzzRestore(f *testing.F) {
 		return rows
 	}
 	g, to := &Gate{meter: &meter{now: time.Now}, store: newStore(open()), now: func() time.Time { return time.Unix(1, 0) }}, open()
-	g.damages, g.guard = &damages{store: g.store}, &guard{stamps: &stamps{storeID: gateRow{}.id()}}
+	g.damages, g.guard = &damageTracker{store: g.store}, &rollbackGuard{stamps: &stamps{storeID: gateRow{}.id()}}
 	var backup bytes.Buffer
-	err := g.store.update(f.Context(), "", func(t *rows) error { t.put(grants+"a", grantRow{}); return nil })
+	err := g.store.update(f.Context(), "", func(t *txn) error { t.put(prefixGrant+"a", grantRow{}); return nil })
 	if err != nil || g.Backup(f.Context(), &backup, false) != nil {
 		f.Fatal("no backup", err)
 	}

@@ -22,21 +22,21 @@ type Gate struct {
 	store  store
 	secret []byte // the HMAC key of tokens; the same at all gates of the provider
 
-	guard     *guard
-	format    *storeFormat
-	parties   *parties
-	provider  *provider
-	files     *fileSet
-	damages   *damages
-	upstream  upstreamFolders
-	orphans   *orphanSet
-	customers *Customers
-	meter     *meter
-	places    *placeSet
-	news      *newsFeed
-	upkeep    *upkeep
-	router    *router
-	health    storeHealth
+	guard       *rollbackGuard
+	format      *storeFormat
+	parties     *partyResolver
+	provider    *provider
+	files       *fileSet
+	damages     *damageTracker
+	upstream    upstreamFolders
+	orphans     *orphanSet
+	customers   *Customers
+	meter       *meter
+	places      *placeSet
+	news        *newsFeed
+	maintenance *maintenance
+	router      *router
+	health      storeHealth
 
 	stop    context.CancelFunc
 	stopped sync.WaitGroup
@@ -52,15 +52,15 @@ func New(ctx context.Context, c Config) (*Gate, error) {
 	}
 
 	g := &Gate{config: c, now: c.Resolver.Now, store: newStore(c.Rows)}
-	g.store.decoded.log = c.Log
+	g.store.cache.log = c.Log
 	last, err := g.openStore(ctx)
 	if err != nil {
 		return nil, err
 	}
 
-	g.store.counting = newTasks()
+	g.store.countQueue = newTaskQueue()
 	if !c.NoNotices {
-		g.store.noticing = newTasks()
+		g.store.noticeQueue = newTaskQueue()
 	}
 	g.assemble()
 	// With the identity from its last run, the gate can serve before the registry answers.
@@ -78,10 +78,10 @@ func (g *Gate) startBackground(ctx context.Context) {
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.Sweep) })
 	g.startNews(ctx)
 	if g.config.Upstream != nil {
-		g.stopped.Go(func() { g.upstream.noteFirst(ctx) })
+		g.stopped.Go(func() { g.upstream.recordFirstFolders(ctx) })
 	}
 
-	g.stopped.Go(func() { g.guard.stamps.keepSaved(ctx) })
+	g.stopped.Go(func() { g.guard.stamps.saveLoop(ctx) })
 	g.stopped.Go(func() {
 		g.every(ctx, time.Second, func(ctx context.Context) error {
 			_, _ = g.guard.check(ctx) // Ready reports a failure
@@ -107,18 +107,18 @@ func (g *Gate) startBackground(ctx context.Context) {
 
 // startNews starts the goroutines that count file changes for subscribers, and send notices to companies.
 func (g *Gate) startNews(ctx context.Context) {
-	g.stopped.Go(func() { g.store.counting.serve(ctx, g.news.countMarked) })
+	g.stopped.Go(func() { g.store.countQueue.serve(ctx, g.news.countMarked) })
 	g.stopped.Go(func() { g.every(ctx, time.Minute, g.news.countAll) })
 
 	if g.config.NoNotices {
 		return
 	}
 	n := newNotifier(g.config, func(ctx context.Context, company registry.ID) grant.Party {
-		return g.parties.get(ctx, company).aged(g.config.Outage, g.now())
+		return g.parties.get(ctx, company).withMaxAge(g.config.Outage, g.now())
 	})
 	g.stopped.Go(func() {
 		defer n.close()
-		g.store.noticing.serve(ctx, n.deliver)
+		g.store.noticeQueue.serve(ctx, n.deliver)
 	})
 }
 
@@ -130,26 +130,26 @@ func (g *Gate) openStore(ctx context.Context) (identity, error) {
 	if err != nil {
 		return identity{}, err
 	}
-	seen, err := j.seen()
+	marker, err := j.marker()
 	if err != nil {
 		c.Log.Warn("the gate's marker file (*.seen) beside the revocation journal cannot be read: "+
 			"the gate may not notice a wrong or older store", "error", err)
 	}
 
-	own, last, err := claimStore(ctx, g.store, c, seen)
+	storeRow, last, err := claimStore(ctx, g.store, c, marker)
 	if err == nil {
-		g.guard, err = newGuard(ctx, g.store, c, j, own, seen)
+		g.guard, err = newGuard(ctx, g.store, c, j, storeRow, marker)
 	}
 	if err != nil {
 		return last, errors.Join(err, j.close())
 	}
 
-	g.secret = own.Secret
+	g.secret = storeRow.Secret
 	g.store.Rows = g.guard
 	g.guard.replay = func(ctx context.Context, s store, lines io.Reader) (int, error) {
 		r := newReplay(s, g.now)
 		err := r.run(ctx, lines)
-		return r.endings + r.rest, err
+		return r.endings + r.others, err
 	}
 
 	// The gate starts even if this fails, as on a full store. It serves no company until the replay has succeeded.
@@ -172,7 +172,7 @@ func (g *Gate) assemble() {
 	g.parties = newParties(s, c)
 	g.provider = &provider{store: s, parties: g.parties, now: now, log: c.Log, id: c.Provider, key: c.Key, keyID: c.KeyID}
 	receipts := &receiptLog{store: s, provider: g.provider, now: now, guard: g.guard}
-	access := &access{store: s, guard: g.guard, parties: g.parties, provider: g.provider, receipts: receipts, now: now,
+	access := &accessChecker{store: s, guard: g.guard, parties: g.parties, provider: g.provider, receipts: receipts, now: now,
 		outage: c.Outage, readOnly: readOnly(c.ReadOnly)}
 	g.news = &newsFeed{store: s, guard: g.guard, access: access, now: now, log: c.Log}
 	tokens := &tokens{store: s, parties: g.parties, access: access, now: now, secret: g.secret, guard: g.guard}
@@ -183,35 +183,35 @@ func (g *Gate) assemble() {
 
 	trash := &trash{store: s, now: now, byInvitation: c.Invitations}
 	uploads := &uploads{limits: c.Limits, hasRoom: c.HasRoom}
-	g.damages = &damages{store: s, blobs: c.Blobs, now: now, log: c.Log}
+	g.damages = &damageTracker{store: s, blobs: c.Blobs, now: now, log: c.Log}
 	g.upstream = upstreamFolders{c.Upstream, s, now}
 	g.health.upstream = g.upstream
 	g.orphans = &orphanSet{store: s, blobs: c.Blobs, upstream: g.upstream, provider: c.Provider}
-	var contents contents = &stored{store: s, blobs: c.Blobs, damages: g.damages, trash: trash, now: now, limits: c.Limits,
+	var backend fileBackend = &blobBackend{store: s, blobs: c.Blobs, damages: g.damages, trash: trash, now: now, limits: c.Limits,
 		provider: c.Provider}
 	if c.Upstream != nil {
-		contents = proxied{g.upstream}
+		backend = upstreamBackend{g.upstream}
 	}
-	g.files = &fileSet{store: s, contents: contents, access: access, now: now, limits: c.Limits}
+	g.files = &fileSet{store: s, backend: backend, access: access, now: now, limits: c.Limits}
 
 	invitations := &invitationSet{store: s, now: now, required: c.Invitations}
 	g.meter = &meter{store: s, now: now, unsaved: map[registry.ID]traffic{}}
 	g.customers = &Customers{store: s, invitations: invitations, meter: g.meter, parties: g.parties, provider: g.provider,
-		grants: grants, trash: trash, contents: contents, orphans: g.orphans, now: now, readOnly: readOnly(c.ReadOnly), sweep: g.Sweep}
+		grants: grants, trash: trash, backend: backend, orphans: g.orphans, now: now, readOnly: readOnly(c.ReadOnly), sweep: g.Sweep}
 	acceptor := &acceptor{provider: g.provider, trust: c.Trust, transport: c.Resolver.Transport, now: now, log: c.Log}
 	moves := &moveSet{store: s, limits: c.Limits, now: now, upstream: c.Upstream != nil}
-	g.places = &placeSet{store: s, parties: g.parties, provider: g.provider, grants: grants, trash: trash, contents: contents,
+	g.places = &placeSet{store: s, parties: g.parties, provider: g.provider, grants: grants, trash: trash, backend: backend,
 		acceptor: acceptor, invitations: invitations, moves: moves, now: now, limits: c.Limits}
-	g.upkeep = &upkeep{store: s, blobs: c.Blobs, journal: g.guard.journal, provider: g.provider, grants: grants, trash: trash,
+	g.maintenance = &maintenance{store: s, blobs: c.Blobs, journal: g.guard.journal, provider: g.provider, grants: grants, trash: trash,
 		places: g.places, customers: g.customers, meter: g.meter, orphans: g.orphans,
 		retention: &retention{store: s, now: now, keep: c.KeepGrants}, now: now}
-	g.upkeep.wiper, _ = c.Rows.(storage.Wiper)
+	g.maintenance.wiper, _ = c.Rows.(storage.Wiper)
 
 	g.router = &router{
 		provider: g.provider,
 		handlers: &handlers{provider: g.provider, tokens: tokens, receipts: receipts, grants: grants, trash: trash,
 			news: g.news, places: g.places, now: now, features: g.features(), format: g.format, config: &g.config},
-		data:     &dataHandlers{access: access, tokens: tokens, uploads: uploads, contents: contents, files: g.files, moves: moves},
+		data:     &dataHandlers{access: access, tokens: tokens, uploads: uploads, backend: backend, files: g.files, moves: moves},
 		meter:    g.meter,
 		readOnly: readOnly(c.ReadOnly),
 		clients:  limit.Clients{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
@@ -254,7 +254,7 @@ func (g *Gate) Close() error {
 	g.stop()
 	g.stopped.Wait()
 
-	ctx, cancel := context.WithTimeout(context.Background(), turnTime)
+	ctx, cancel := context.WithTimeout(context.Background(), checkLockTimeout)
 	defer cancel()
 	if err := g.meter.save(ctx); err != nil {
 		g.config.Log.Error("the traffic counts for the last minute could not be stored", "error", err)
@@ -288,8 +288,8 @@ func (g *Gate) Ready(ctx context.Context) (warnings []string, _ error) {
 	if g.provider.identity() == nil {
 		return nil, err
 	}
-	if err == nil && p.aged(fresh, g.now()).Unproved != nil {
-		err = p.aged(fresh, g.now()).Unproved
+	if err == nil && p.withMaxAge(maxProofAge, g.now()).Unproved != nil {
+		err = p.withMaxAge(maxProofAge, g.now()).Unproved
 	}
 	if err != nil {
 		warnings = append(warnings, err.Error())

@@ -17,8 +17,8 @@ import (
 type grantSet struct {
 	store    store
 	format   *storeFormat
-	guard    *guard
-	parties  *parties
+	guard    *rollbackGuard
+	parties  *partyResolver
 	provider *provider
 	receipts *receiptLog
 	now      func() time.Time
@@ -38,7 +38,7 @@ func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *part
 	}
 
 	var row grantRow
-	known, err = gs.store.read(ctx, grants+string(given.Name), &row)
+	known, err = gs.store.read(ctx, prefixGrant+string(given.Name), &row)
 	if err != nil {
 		return "", false, err
 	}
@@ -54,8 +54,8 @@ func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *part
 		}
 	}
 
-	err = gs.store.update(ctx, holder.id, func(t *rows) (err error) {
-		known = t.get(grants+string(given.Name), &row) // a concurrent request may have stored it
+	err = gs.store.update(ctx, holder.id, func(t *txn) (err error) {
+		known = t.get(prefixGrant+string(given.Name), &row) // a concurrent request may have stored it
 		if known {
 			receipt, err = gs.confirm(t, given, row)
 		} else {
@@ -89,11 +89,11 @@ func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder 
 
 	provider, _ := gs.provider.record(ctx) // grant.Check reports an inactive or unproved provider
 	f := grant.Facts{Now: now, Deposit: grant.Deposit{Time: now.Unix(), Key: key.Key}, Holder: holder.Party,
-		Provider: provider.aged(fresh, now)}
+		Provider: provider.withMaxAge(maxProofAge, now)}
 	check := func(resolve func(context.Context, registry.ID) *party) error {
 		if !given.Open() {
 			grantee = resolve(ctx, given.Grantee.ID)
-			f.Grantee = grantee.aged(fresh, now)
+			f.Grantee = grantee.withMaxAge(maxProofAge, now)
 		}
 		for _, p := range all {
 			f.Path = p.Path
@@ -107,14 +107,14 @@ func (gs *grantSet) checkDeposit(ctx context.Context, from limit.Source, holder 
 
 	err = check(gs.parties.get)
 	if err != nil && gs.parties.mayLookUp(from) { // the wallet may have seen a newer record of the grantee
-		err = check(gs.parties.afresh)
+		err = check(gs.parties.getFresh)
 	}
 	return f.Deposit, grantee, err
 }
 
 // grantedPlaces returns the places that a grant covers. Each must be the holder's, and have a strand in the holder's record.
 func (gs *grantSet) grantedPlaces(ctx context.Context, holder *party, given *grant.Grant) (all []place, _ error) {
-	err := gs.store.view(ctx, func(t *rows) error {
+	err := gs.store.view(ctx, func(t *txn) error {
 		if given.LinksAlone() {
 			all = []place{t.allPlaces(holder.id)}
 			if all[0].inRecord(holder.Record) == nil {
@@ -136,7 +136,7 @@ func (gs *grantSet) grantedPlaces(ctx context.Context, holder *party, given *gra
 }
 
 // add stores a validated grant if the holder's quota allows it, and returns its first receipt.
-func (gs *grantSet) add(t *rows, given *grant.Grant, d grant.Deposit, holder, grantee *party) (string, error) {
+func (gs *grantSet) add(t *txn, given *grant.Grant, d grant.Deposit, holder, grantee *party) (string, error) {
 	name := string(given.Name)
 	a := t.account(holder.id)
 	l := gs.limits
@@ -152,7 +152,7 @@ func (gs *grantSet) add(t *rows, given *grant.Grant, d grant.Deposit, holder, gr
 		return "", errBlocked
 	case given.LinksAlone() && len(t.placesOf(holder.id)) == 0: // the holder was erased since checkDeposit
 		return "", errNotYours
-	case t.get(texts+name, new(anyValue)): // the grant's state row is lost, and may have recorded a revocation
+	case t.get(prefixGrantTexts+name, new(rawValue)): // the grant's state row is lost, and may have recorded a revocation
 		return "", grant.Errorf(grant.Revoked, "this vault has lost the state of the grant, "+
 			"and cannot tell whether it was revoked: issue a new grant")
 	case a.Grants > l.Grants && !gs.replacesLive(t, given, a):
@@ -169,69 +169,69 @@ func (gs *grantSet) add(t *rows, given *grant.Grant, d grant.Deposit, holder, gr
 		}
 		if !p.Used {
 			p.Used = true
-			t.put(places+path, p)
+			t.put(prefixPlace+path, p)
 		}
 
 		if !given.Open() {
 			continue
 		}
-		if len(scan[anyValue](t, openGrants+path+" ", "", maxOpenGrants)) == maxOpenGrants {
+		if len(scan[rawValue](t, prefixOpenGrant+path+" ", "", maxOpenGrants)) == maxOpenGrants {
 			return "", grant.Errorf(vault.Quota, "a strand may have at most %d open grants (that let anyone read): "+
 				"revoke one", maxOpenGrants)
 		}
-		t.put(openGrants+path+" "+name, true)
+		t.put(prefixOpenGrant+path+" "+name, true)
 	}
 	if given.Allows(grant.Subscribe) {
 		t.subscribe(given.Name, &given.Content)
 	}
 
 	// Store the keys of both parties, so that they can revoke during an outage of the registry.
-	a.prove(holder)
+	a.setProvedKeys(holder)
 	t.putAccount(holder.id, a)
 	if grantee != nil {
 		t.lock(grantee.id)
 		theirs := t.account(grantee.id)
-		theirs.prove(grantee)
+		theirs.setProvedKeys(grantee)
 		t.putAccount(grantee.id, theirs)
 	}
 
-	t.put(grantsOf+string(holder.id)+"/"+name, true)
-	t.schedule(time.Unix(given.Exp, 0), workExpire, name)
+	t.put(prefixHolderGrant+string(holder.id)+"/"+name, true)
+	t.schedule(time.Unix(given.Exp, 0), jobExpire, name)
 	receipt, err := gs.receipts.add(t, given.Name, &grantRow{Content: given.Content, Deposit: d},
 		grant.ReceiptContent{Event: grant.EventGranted})
-	t.put(texts+name, grantTexts{Grant: given.Text(), Granted: receipt})
+	t.put(prefixGrantTexts+name, grantTexts{Grant: given.Text(), Granted: receipt})
 	return receipt, err
 }
 
 // replacesLive reports whether a grant replaces a live one. That is allowed even if the holder's quota of grants is full.
-func (gs *grantSet) replacesLive(t *rows, given *grant.Grant, a account) bool {
+func (gs *grantSet) replacesLive(t *txn, given *grant.Grant, a account) bool {
 	if given.Replaces == "" || a.Grants > 2*gs.limits.Grants {
 		return false
 	}
 
 	var old grantRow
-	if !t.get(grants+string(given.Replaces), &old) {
+	if !t.get(prefixGrant+string(given.Replaces), &old) {
 		return false
 	}
-	return old.counts() && given.Succeeds(given.Replaces, &old.Content) == nil
+	return old.isLive() && given.Succeeds(given.Replaces, &old.Content) == nil
 }
 
 // confirm answers a repeated deposit with the first receipt. It also resumes a grant that a restore or a rollback has
 // paused.
-func (gs *grantSet) confirm(t *rows, given *grant.Grant, row grantRow) (string, error) {
+func (gs *grantSet) confirm(t *txn, given *grant.Grant, row grantRow) (string, error) {
 	if row.Deposit.Stopped == grant.Paused { // paused by a restore without a journal
 		row.Deposit.Stopped = ""
-		t.put(grants+string(given.Name), row)
+		t.put(prefixGrant+string(given.Name), row)
 	}
-	if gs.guard.deposit(given.Name, &row).Stopped == grant.Paused { // paused by a rollback
-		if err := gs.receipts.noteRestore(t, given.Name, &row); err != nil {
+	if gs.guard.effectiveDeposit(given.Name, &row).Stopped == grant.Paused { // paused by a rollback
+		if err := gs.receipts.addRestoredReceipt(t, given.Name, &row); err != nil {
 			return "", err
 		}
 	}
 
 	var signed grantTexts
-	t.get(texts+string(given.Name), &signed)
-	f := grant.Facts{Now: gs.now(), Deposit: gs.guard.deposit(given.Name, &row)}
+	t.get(prefixGrantTexts+string(given.Name), &signed)
+	f := grant.Facts{Now: gs.now(), Deposit: gs.guard.effectiveDeposit(given.Name, &row)}
 	if !given.LinksAlone() {
 		f.Path = given.Paths[0]
 	}
@@ -239,16 +239,16 @@ func (gs *grantSet) confirm(t *rows, given *grant.Grant, row grantRow) (string, 
 }
 
 // list returns a page of a holder's grants, and the cursor of the next one.
-func (gs *grantSet) list(t *rows, holder registry.ID, after string) (all []vault.Held, next string) {
+func (gs *grantSet) list(t *txn, holder registry.ID, after string) (all []vault.Held, next string) {
 	const most = 500
-	for _, e := range scan[anyValue](t, grantsOf+string(holder)+"/", after, most) {
+	for _, e := range scan[rawValue](t, prefixHolderGrant+string(holder)+"/", after, most) {
 		var row grantRow
 		var signed grantTexts
-		t.get(grants+e.key, &row)
-		t.get(texts+e.key, &signed)
+		t.get(prefixGrant+e.key, &row)
+		t.get(prefixGrantTexts+e.key, &signed)
 
-		d := gs.guard.deposit(grant.Name(e.key), &row)
-		if row.counts() && gs.now().Unix() >= row.Content.Exp {
+		d := gs.guard.effectiveDeposit(grant.Name(e.key), &row)
+		if row.isLive() && gs.now().Unix() >= row.Content.Exp {
 			d.Stopped = grant.Expired
 		}
 

@@ -17,7 +17,7 @@ import (
 // rollbackGuard keeps revocations and deletions in force even if the store is rolled back, that is, loses committed writes
 // (registry/DESIGN.md, section 7). It wraps the store for the rest of the gate. It appends each transaction's entries to the
 // journal, and delays reads and writes until the store is verified. rollback.go has the verification.
-type guard struct {
+type rollbackGuard struct {
 	storage.Rows // the underlying store
 
 	journal   *journal
@@ -29,24 +29,24 @@ type guard struct {
 	readOnly  bool
 
 	// The store is trusted while verified >= generation(). Each suspected rollback increments invalidations.
-	doubts, settled atomic.Uint64
+	invalidations, verified atomic.Uint64
 
-	state atomic.Pointer[restoreState] // replaced by a new pointer whenever earlier reads may be wrong
-	held  sync.Map                     // grant.Name to grantEnding: in the journal, but the store failed to save it
-	dirty atomic.Bool                  // an update has run or failed since the last heartbeat
+	state   atomic.Pointer[restoreState] // replaced by a new pointer whenever earlier reads may be wrong
+	pending sync.Map                     // grant.Name to grantEnding: in the journal, but the store failed to save it
+	dirty   atomic.Bool                  // an update has run or failed since the last heartbeat
 
 	replaced atomic.Bool // the last verification found a different store
 
-	mu     sync.Mutex
-	copied []string // keys of jobJournal rows whose entries are in the journal; the next heartbeat deletes them
+	mu            sync.Mutex
+	journaledKeys []string // keys of jobJournal rows whose entries are in the journal; the next heartbeat deletes them
 
-	turn chan struct{} // a mutex with a timeout, held during a verification; guards the fields below
+	checkLock chan struct{} // a mutex with a timeout, held during a verification; guards the fields below
 	// needsReplay is true until the first replay. stampsMissing is true until then if the marker file had no usable stamps.
-	unreplayed, unstamped bool
-	noted                 time.Time
-	trouble               string           // a warning about the journal, until the next start
-	stopped               map[string]int64 // the result of stoppedGates at the last verification
-	closing               bool
+	needsReplay, stampsMissing bool
+	lastHeartbeat              time.Time
+	journalWarning             string           // a warning about the journal, until the next start
+	stopped                    map[string]int64 // the result of stoppedGates at the last verification
+	closing                    bool
 }
 
 // restoreState is what requests need to know about the store's restores and rollbacks.
@@ -57,45 +57,45 @@ type restoreState struct {
 
 // newGuard returns a guard that owns the journal j. last is the marker file of the gate's last run, which may have been on
 // another store.
-func newGuard(ctx context.Context, s store, c Config, j *journal, own gateRow, last seenFile) (*guard, error) {
-	gd := &guard{
+func newGuard(ctx context.Context, s store, c Config, j *journal, storeRow gateRow, last markerFile) (*rollbackGuard, error) {
+	gd := &rollbackGuard{
 		Rows:    s.Rows,
 		journal: j,
 		stamps: &stamps{store: s, journal: j.id, now: c.Resolver.Now, changed: make(chan struct{}, 1), seen: []int64{0},
-			storeID: own.id(), restored: own.Restored},
-		now:        c.Resolver.Now,
-		log:        c.Log,
-		readOnly:   c.ReadOnly,
-		turn:       make(chan struct{}, 1),
-		unreplayed: j.file != nil,
+			storeID: storeRow.id(), restored: storeRow.Restored},
+		now:         c.Resolver.Now,
+		log:         c.Log,
+		readOnly:    c.ReadOnly,
+		checkLock:   make(chan struct{}, 1),
+		needsReplay: j.file != nil,
 	}
 	gd.reconnect, _ = c.Rows.(storage.Reconnector)
-	gd.state.Store(&restoreState{restored: own.Restored})
-	gd.doubts.Store(1)
+	gd.state.Store(&restoreState{restored: storeRow.Restored})
+	gd.invalidations.Store(1)
 	if j.file == nil {
 		return gd, nil
 	}
 
 	var used bool
-	if err := s.view(ctx, func(t *rows) error { used = t.hasPlaces(); return nil }); err != nil {
+	if err := s.view(ctx, func(t *txn) error { used = t.hasPlaces(); return nil }); err != nil {
 		return nil, err
 	}
 
 	switch {
-	case last.store == own.id(): // the same store as in the last run
+	case last.store == storeRow.id(): // the same store as in the last run
 		gd.stamps.resume(last.stamps)
 		gd.stamps.restored = last.restored
 	case !used: // another store, without customers
-		gd.unstamped = true
-		last.written = 0
-	case last.missingFrom(own): // an older store that the provider has accepted; the missing stamps make it count as a rollback
+		gd.stampsMissing = true
+		last.lastWrite = 0
+	case last.missingFrom(storeRow): // an older store that the provider has accepted; the missing stamps make it count as a rollback
 		gd.stamps.resume(last.stamps)
 	default:
-		gd.unstamped = true
+		gd.stampsMissing = true
 	}
-	gd.stamps.written.Store(last.written)
+	gd.stamps.lastWrite.Store(last.lastWrite)
 
-	if err := gd.stamps.open(c.Revocations + seenSuffix); err != nil {
+	if err := gd.stamps.open(c.Revocations + markerSuffix); err != nil {
 		c.Log.Warn("the gate's marker file (*.seen) beside the revocation journal cannot be written: "+
 			"the next start may not notice a wrong or older store", "error", err)
 	}
@@ -104,11 +104,11 @@ func newGuard(ctx context.Context, s store, c Config, j *journal, own gateRow, l
 
 // close writes a last heartbeat, which records a clean stop and the journal's offset. The next start then has nothing to
 // replay.
-func (gd *guard) close() error {
-	ctx, cancel := context.WithTimeout(context.Background(), turnTime)
+func (gd *rollbackGuard) close() error {
+	ctx, cancel := context.WithTimeout(context.Background(), checkLockTimeout)
 	defer cancel()
 
-	_ = gd.inTurn(ctx, func() error { gd.closing = true; return nil })
+	_ = gd.withCheckLock(ctx, func() error { gd.closing = true; return nil })
 	gd.dirty.Store(true)
 	_, _ = gd.check(ctx)
 	return errors.Join(gd.stamps.close(), gd.journal.close())
@@ -116,53 +116,53 @@ func (gd *guard) close() error {
 
 // generation returns a number that rises whenever the store may have been rolled back: with each invalidation, and with each
 // new connection to a database server.
-func (gd *guard) doubt() uint64 {
+func (gd *rollbackGuard) generation() uint64 {
 	if gd.reconnect == nil {
-		return gd.doubts.Load()
+		return gd.invalidations.Load()
 	}
-	return gd.doubts.Load() + gd.reconnect.Epoch()
+	return gd.invalidations.Load() + gd.reconnect.Epoch()
 }
 
-var errComparing = &grant.Error{Reason: vault.Unavailable, RetryAfter: 2 * time.Second,
+var errVerifying = &grant.Error{Reason: vault.Unavailable, RetryAfter: 2 * time.Second,
 	Detail: "the vault is comparing its store with its journal; try again later"}
 
 // checkLockTimeout is how long a request waits for a verification that another goroutine is running.
-const turnTime = 5 * time.Second
+const checkLockTimeout = 5 * time.Second
 
 // withCheckLock runs fn while it holds checkLock.
-func (gd *guard) inTurn(ctx context.Context, fn func() error) error {
+func (gd *rollbackGuard) withCheckLock(ctx context.Context, fn func() error) error {
 	select {
-	case gd.turn <- struct{}{}:
-		defer func() { <-gd.turn }()
+	case gd.checkLock <- struct{}{}:
+		defer func() { <-gd.checkLock }()
 		return fn()
-	case <-time.After(turnTime):
-		return errComparing
+	case <-time.After(checkLockTimeout):
+		return errVerifying
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 }
 
 // ensureVerified verifies the store, unless it has been verified in the current generation.
-func (gd *guard) settle(ctx context.Context) error {
-	doubt := gd.doubt()
-	if gd.settled.Load() >= doubt {
+func (gd *rollbackGuard) ensureVerified(ctx context.Context) error {
+	generation := gd.generation()
+	if gd.verified.Load() >= generation {
 		return nil
 	}
-	return gd.inTurn(ctx, func() error {
-		if gd.settled.Load() >= doubt {
+	return gd.withCheckLock(ctx, func() error {
+		if gd.verified.Load() >= generation {
 			return nil
 		}
-		return gd.compare(ctx)
+		return gd.verify(ctx)
 	})
 }
 
 // readVerified runs read, and then makes sure that the store is verified. It runs read again if that may have seen a
 // rolled-back store.
-func (gd *guard) believe(ctx context.Context, read func() error) error {
+func (gd *rollbackGuard) readVerified(ctx context.Context, read func() error) error {
 	for {
 		before := gd.state.Load()
 		err := read()
-		if err := gd.settle(ctx); err != nil {
+		if err := gd.ensureVerified(ctx); err != nil {
 			return err
 		}
 		if gd.state.Load() == before {
@@ -173,10 +173,10 @@ func (gd *guard) believe(ctx context.Context, read func() error) error {
 
 // effectiveDeposit returns the state of a grant, including what its row does not show: a pending ending, and the pause after
 // a rollback.
-func (gd *guard) deposit(name grant.Name, row *grantRow) grant.Deposit {
+func (gd *rollbackGuard) effectiveDeposit(name grant.Name, row *grantRow) grant.Deposit {
 	d := row.Deposit
-	if how, ok := gd.held.Load(name); ok && !row.ended() {
-		return how.(ending).of(d)
+	if ending, ok := gd.pending.Load(name); ok && !row.ended() {
+		return ending.(grantEnding).applyTo(d)
 	}
 	if d.Stopped == "" && row.Restored < gd.state.Load().paused {
 		d.Stopped = grant.Paused
@@ -186,102 +186,102 @@ func (gd *guard) deposit(name grant.Name, row *grantRow) grant.Deposit {
 
 // addPending enforces an ending at this gate although the store failed to save it. It reports whether the ending was written
 // to the journal.
-func (gd *guard) hold(how ending) bool {
+func (gd *rollbackGuard) addPending(ending grantEnding) bool {
 	if gd.journal.file == nil {
 		return false
 	}
 
-	_, known := gd.held.LoadOrStore(how.Grant, how)
-	err := gd.journal.append(act{ending: how}.String())
+	_, known := gd.pending.LoadOrStore(ending.Grant, ending)
+	err := gd.journal.append(journalEntry{ending: ending}.String())
 	if err != nil && !known {
-		gd.held.Delete(how.Grant)
+		gd.pending.Delete(ending.Grant)
 	}
 	return err == nil
 }
 
 // View implements storage.Rows. It fails if the store was replaced while the gate ran.
-func (gd *guard) View(ctx context.Context, fn func(storage.Reader) error) error {
+func (gd *rollbackGuard) View(ctx context.Context, fn func(storage.Reader) error) error {
 	if gd.replaced.Load() {
 		return errStoreReplaced
 	}
 	return gd.Rows.View(ctx, fn)
 }
 
-var errDoubt = errors.New("the gate cannot use its store until it has checked the store for a rollback")
+var errUnverified = errors.New("the gate cannot use its store until it has checked the store for a rollback")
 
 // Update implements storage.Rows. It runs fn only on a verified store, and appends fn's entries to the journal after the
 // commit.
-func (gd *guard) Update(ctx context.Context, fn func(storage.Tx) error) error {
+func (gd *rollbackGuard) Update(ctx context.Context, fn func(storage.Tx) error) error {
 	for range 100 { // a growing connection pool raises the generation many times in a row
-		if err := gd.settle(ctx); err != nil {
+		if err := gd.ensureVerified(ctx); err != nil {
 			return err
 		}
 		switch err := gd.updateOnce(ctx, fn); {
-		case errors.Is(err, errWentBack):
-			gd.doubts.Add(1)
-		case !errors.Is(err, errDoubt):
+		case errors.Is(err, errRolledBack):
+			gd.invalidations.Add(1)
+		case !errors.Is(err, errUnverified):
 			return err
 		}
 	}
-	return errComparing
+	return errVerifying
 }
 
 // updateOnce is one attempt of Update. It returns errUnverified or errRolledBack, without running fn, if the store must be
 // verified first.
-func (gd *guard) updateOnce(ctx context.Context, fn func(storage.Tx) error) error {
-	believed := func(tx storage.Tx) error {
-		if gd.settled.Load() < gd.doubt() {
-			return errDoubt
+func (gd *rollbackGuard) updateOnce(ctx context.Context, fn func(storage.Tx) error) error {
+	ifVerified := func(tx storage.Tx) error {
+		if gd.verified.Load() < gd.generation() {
+			return errUnverified
 		}
 		return fn(tx)
 	}
 
 	defer gd.dirty.Store(true)
 	if gd.journal.file == nil {
-		return gd.Rows.Update(ctx, believed)
+		return gd.Rows.Update(ctx, ifVerified)
 	}
 
-	slot := gd.stamps.take()
-	defer gd.stamps.release(slot)
-	var done *stampedTx
+	slot := gd.stamps.acquireSlot()
+	defer gd.stamps.releaseSlot(slot)
+	var committed *stampedTx
 	err := gd.stamps.update(ctx, slot, func(tx *stampedTx) error {
-		done = tx
-		return believed(tx)
+		committed = tx
+		return ifVerified(tx)
 	})
-	if err == nil && done.data && !gd.readOnly {
-		gd.stamps.noteWrite()
+	if err == nil && committed.wroteCustomerData && !gd.readOnly {
+		gd.stamps.recordWrite()
 	}
 
-	if err != nil || len(done.acts) == 0 {
+	if err != nil || len(committed.entries) == 0 {
 		return err
 	}
 
-	if err := gd.journal.append(done.acts...); err != nil {
+	if err := gd.journal.append(committed.entries...); err != nil {
 		gd.log.Error("the revocation journal could not be written: the gate will retry", "error", err)
 		return nil
 	}
 
 	gd.mu.Lock()
 	defer gd.mu.Unlock()
-	gd.copied = append(gd.copied, done.work...)
+	gd.journaledKeys = append(gd.journaledKeys, committed.jobKeys...)
 	return nil
 }
 
 // internalRows is the store for the guard's own updates. They do not wait for a verification, and add no journal entries.
-type ownRows struct {
+type internalRows struct {
 	storage.Rows
 	stamps *stamps
 }
 
-func (r ownRows) Update(ctx context.Context, fn func(storage.Tx) error) error {
+func (r internalRows) Update(ctx context.Context, fn func(storage.Tx) error) error {
 	// The wrapper hides the type *stampedTx from txn.queueEntry.
 	return r.stamps.update(ctx, 0, func(tx *stampedTx) error { return fn(struct{ storage.Tx }{tx}) })
 }
 
-func (gd *guard) own() store {
+func (gd *rollbackGuard) internalStore() store {
 	s := gd.stamps.store
 	if gd.journal.file != nil {
-		s.Rows = ownRows{s.Rows, gd.stamps}
+		s.Rows = internalRows{s.Rows, gd.stamps}
 	}
 	return s
 }

@@ -49,7 +49,7 @@ func (h *handlers) metadata(c *call) error {
 		space = 0
 	}
 
-	return c.json(http.StatusOK, vault.Metadata{
+	return c.writeJSON(http.StatusOK, vault.Metadata{
 		Issuer: self.Issuer, TokenEndpoint: self.Issuer + vault.PathToken, Provider: h.provider.id,
 		GrantTypes: []string{"client_credentials"}, AuthMethods: []string{"private_key_jwt"},
 		Algorithms: []string{"Ed25519", "EdDSA", "ES256"}, DetailTypes: []string{grant.DetailType},
@@ -74,54 +74,54 @@ func (h *handlers) place(c *call, id string) error {
 	if err != nil {
 		return err
 	}
-	var asked vault.PlaceRequest
-	if err := jws.DecodeJSON(body, &asked); err != nil {
+	var request vault.PlaceRequest
+	if err := jws.DecodeJSON(body, &request); err != nil {
 		return err
 	}
 
-	if err := checkMove(asked); err != nil {
+	if err := checkMove(request); err != nil {
 		return err
 	}
 
 	switch {
-	case asked.Disclosure != "":
-		return h.disclose(c, id, asked.Disclosure)
-	case asked.Path != "":
-		return h.moveStep(c, id, asked)
+	case request.Disclosure != "":
+		return h.disclose(c, id, request.Disclosure)
+	case request.Path != "":
+		return h.moveStep(c, id, request)
 	}
-	return h.newPlace(c, id, asked)
+	return h.newPlace(c, id, request)
 }
 
 // moveStep answers a PUT that advances or cancels the move of a strand between vaults.
-func (h *handlers) moveStep(c *call, id string, asked vault.PlaceRequest) error {
+func (h *handlers) moveStep(c *call, id string, request vault.PlaceRequest) error {
 	who, err := h.tokens.client(c.r.Context(), c.caller(), recentProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
 
-	p, err := h.places.moves.step(c.r.Context(), who.party, id, asked)
+	p, err := h.places.moves.step(c.r.Context(), who.party, id, request)
 	if err != nil {
 		return err
 	}
-	return c.json(http.StatusOK, p)
+	return c.writeJSON(http.StatusOK, p)
 }
 
 // newPlace answers a PUT that asks for a place. It returns the existing place if the holder has one with this id.
-func (h *handlers) newPlace(c *call, id string, asked vault.PlaceRequest) error {
+func (h *handlers) newPlace(c *call, id string, request vault.PlaceRequest) error {
 	who, err := h.tokens.client(c.r.Context(), c.caller(), recentProof, vault.ScopeHolder)
 	if err != nil {
 		return err
 	}
 
-	p, created, err := h.places.create(c.r.Context(), who.party, id, asked)
+	p, created, err := h.places.create(c.r.Context(), who.party, id, request)
 	if err != nil {
 		return err
 	}
 
 	if created {
-		return c.json(http.StatusCreated, p)
+		return c.writeJSON(http.StatusCreated, p)
 	}
-	return c.json(http.StatusOK, p)
+	return c.writeJSON(http.StatusOK, p)
 }
 
 // disclose answers a PUT with a disclosure, the plain text behind a strand's digest in the holder's record.
@@ -144,7 +144,7 @@ func (h *handlers) disclose(c *call, id, text string) error {
 	if err != nil {
 		return err
 	}
-	return c.json(http.StatusOK, p)
+	return c.writeJSON(http.StatusOK, p)
 }
 
 func (h *handlers) deletePlace(c *call, id string) error {
@@ -162,7 +162,7 @@ func (h *handlers) deletePlace(c *call, id string) error {
 	if err := h.places.delete(c.r.Context(), who.id, id, path); err != nil {
 		return err
 	}
-	return c.empty(http.StatusNoContent)
+	return c.writeStatus(http.StatusNoContent)
 }
 
 // listHolder answers GET dcann/holder.
@@ -172,7 +172,7 @@ func (h *handlers) listHolder(c *call) error {
 		return err
 	}
 
-	after, err := cursorOf(c.r)
+	after, err := parseCursor(c.r)
 	if err != nil {
 		return err
 	}
@@ -181,7 +181,7 @@ func (h *handlers) listHolder(c *call) error {
 	if err != nil {
 		return err
 	}
-	return c.json(http.StatusOK, all)
+	return c.writeJSON(http.StatusOK, all)
 }
 
 // deposit answers POST dcann/grants.
@@ -207,9 +207,9 @@ func (h *handlers) deposit(c *call) error {
 
 	answer := vault.Receipted{Name: string(given.Name), Receipt: receipt}
 	if known {
-		return c.json(http.StatusOK, answer)
+		return c.writeJSON(http.StatusOK, answer)
 	}
-	return c.json(http.StatusCreated, answer)
+	return c.writeJSON(http.StatusCreated, answer)
 }
 
 // deleteGrant answers DELETE dcann/grants/{name}.
@@ -224,13 +224,13 @@ func (h *handlers) deleteGrant(c *call, text string) error {
 		return err
 	}
 	q := c.r.URL.Query()
-	how := ending{Grant: name, Provider: registry.ID(q.Get("provider")), Successor: grant.Name(q.Get("successor"))}
+	ending := grantEnding{Grant: name, Provider: registry.ID(q.Get("provider")), Successor: grant.Name(q.Get("successor"))}
 
-	receipt, err := h.grants.revoke(c.r.Context(), who, how, q.Has("provider") || q.Has("successor"))
+	receipt, err := h.grants.revoke(c.r.Context(), who, ending, q.Has("provider") || q.Has("successor"))
 	if err != nil {
 		return err
 	}
-	return c.json(http.StatusOK, vault.Receipted{Receipt: receipt})
+	return c.writeJSON(http.StatusOK, vault.Receipted{Receipt: receipt})
 }
 
 // listReceipts answers GET dcann/receipts with one page. An empty page marks the end of the list.
@@ -245,32 +245,32 @@ func (h *handlers) listReceipts(c *call) error {
 		return err
 	}
 
-	some, err := h.receipts.list(c.r.Context(), who.id, q)
+	batch, err := h.receipts.list(c.r.Context(), who.id, q)
 	if err != nil {
 		return err
 	}
 
 	var lines []byte
-	for _, e := range some {
-		line, err := encode(vault.ReceiptLine{Cursor: e.key, Receipt: e.value})
+	for _, e := range batch {
+		line, err := encodeJSON(vault.ReceiptLine{Cursor: e.key, Receipt: e.value})
 		if err != nil {
 			return err
 		}
 		lines = append(lines, line...)
 	}
-	return c.send(http.StatusOK, wire.TypeNDJSON, lines)
+	return c.writeBody(http.StatusOK, wire.TypeNDJSON, lines)
 }
 
 func parseReceiptQuery(r *http.Request) (receiptQuery, error) {
-	after, err := cursorOf(r)
+	after, err := parseCursor(r)
 	if err != nil {
 		return receiptQuery{}, err
 	}
 
 	query := r.URL.Query()
-	limit, err := strconv.Atoi(cmp.Or(query.Get("limit"), strconv.Itoa(page)))
-	if err != nil || limit < 1 || limit > page {
-		return receiptQuery{}, grant.Errorf(vault.Invalid, "the query parameter 'limit' is invalid: expected 1 to %d", page)
+	limit, err := strconv.Atoi(cmp.Or(query.Get("limit"), strconv.Itoa(pageSize)))
+	if err != nil || limit < 1 || limit > pageSize {
+		return receiptQuery{}, grant.Errorf(vault.Invalid, "the query parameter 'limit' is invalid: expected 1 to %d", pageSize)
 	}
 
 	before, err := strconv.ParseUint(cmp.Or(query.Get("before"), afterAllTimes), 16, 56)
@@ -297,7 +297,7 @@ func (h *handlers) listNews(c *call) error {
 	if err != nil {
 		return err
 	}
-	return c.json(http.StatusOK, news)
+	return c.writeJSON(http.StatusOK, news)
 }
 
 // listDeleted answers GET dcann/deleted.
@@ -307,7 +307,7 @@ func (h *handlers) listDeleted(c *call) error {
 		return err
 	}
 
-	after, err := cursorOf(c.r)
+	after, err := parseCursor(c.r)
 	if err != nil {
 		return err
 	}
@@ -316,7 +316,7 @@ func (h *handlers) listDeleted(c *call) error {
 	if err != nil {
 		return err
 	}
-	return c.json(http.StatusOK, l)
+	return c.writeJSON(http.StatusOK, l)
 }
 
 // undelete answers POST dcann/deleted/{id}.
@@ -328,5 +328,5 @@ func (h *handlers) undelete(c *call, id string) error {
 	if err := h.trash.undelete(c.r.Context(), who, id); err != nil {
 		return err
 	}
-	return c.empty(http.StatusNoContent)
+	return c.writeStatus(http.StatusNoContent)
 }

@@ -41,7 +41,7 @@ func (h *storeHealth) check(ctx context.Context, c Config, now time.Time) []stri
 
 // checkStore returns the store's warnings, or the text failure if the check fails. The cause goes only to the log, because
 // it contains internal addresses.
-func checkStore(ctx context.Context, store any, log *slog.Logger, failed string) []string {
+func checkStore(ctx context.Context, store any, log *slog.Logger, failure string) []string {
 	checker, ok := store.(storage.Checker)
 	if !ok {
 		return nil
@@ -52,7 +52,7 @@ func checkStore(ctx context.Context, store any, log *slog.Logger, failed string)
 	warnings, err := checker.Check(ctx)
 	if err != nil {
 		log.Error("the check of a store failed", "error", err)
-		return []string{failed}
+		return []string{failure}
 	}
 	return warnings
 }

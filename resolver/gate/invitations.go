@@ -46,7 +46,7 @@ func hashOfCode(code string) string {
 
 // invitationAlias returns the hash that stands for an invitation in the journal. Its first 12 characters are the
 // invitation's id.
-func invitationAlias(hash string) string { return alias(invitations, hash) }
+func invitationAlias(hash string) string { return alias(prefixInvitation, hash) }
 
 func timeOrZero(unix int64) time.Time {
 	if unix == 0 {
@@ -55,7 +55,7 @@ func timeOrZero(unix int64) time.Time {
 	return time.Unix(unix, 0).UTC()
 }
 
-func (row invitationRow) shown(hash string, now time.Time) Invitation {
+func (row invitationRow) toAPI(hash string, now time.Time) Invitation {
 	status := "open"
 	if row.By != "" {
 		status = "redeemed"
@@ -69,7 +69,7 @@ func (row invitationRow) shown(hash string, now time.Time) Invitation {
 // allInvitations returns the invitations by the hash of their code.
 func allInvitations(ctx context.Context, s store) (map[string]invitationRow, error) {
 	all := map[string]invitationRow{}
-	err := eachReadable(ctx, s, invitations, func(hash string, until int64) error {
+	err := eachReadable(ctx, s, prefixInvitation, func(hash string, until int64) error {
 		all[hash] = invitationRow{Until: until}
 		return nil
 	})
@@ -77,7 +77,7 @@ func allInvitations(ctx context.Context, s store) (map[string]invitationRow, err
 		return nil, err
 	}
 
-	err = eachReadable(ctx, s, invitationNotes, func(hash string, row invitationRow) error {
+	err = eachReadable(ctx, s, prefixInvitationInfo, func(hash string, row invitationRow) error {
 		all[hash] = row
 		return nil
 	})
@@ -85,11 +85,11 @@ func allInvitations(ctx context.Context, s store) (map[string]invitationRow, err
 }
 
 // dropInvitation permanently invalidates a code, and deletes its profile.
-func (t *rows) dropInvitation(hash string, now time.Time) {
-	t.lock(registry.ID(invitations + hash))
-	t.delete(invitations + hash)
-	t.delete(invitationNotes + hash)
-	t.journal(now, act{kind: actCancel, subject: invitationAlias(hash)})
+func (t *txn) dropInvitation(hash string, now time.Time) {
+	t.lock(registry.ID(prefixInvitation + hash))
+	t.delete(prefixInvitation + hash)
+	t.delete(prefixInvitationInfo + hash)
+	t.queueEntry(now, journalEntry{kind: entryCancel, subject: invitationAlias(hash)})
 }
 
 // invitationSet keeps the invitations, and admits new customers.
@@ -112,9 +112,9 @@ func (is *invitationSet) add(ctx context.Context, valid time.Duration, profile P
 	now := is.now()
 	hash := hashOfCode(code)
 	row := invitationRow{Profile: profile, Created: now.Unix(), Until: now.Add(valid).Unix()}
-	return code, row.shown(hash, now), is.store.update(ctx, invitations, func(t *rows) error {
-		t.put(invitations+hash, row.Until)
-		t.put(invitationNotes+hash, row)
+	return code, row.toAPI(hash, now), is.store.update(ctx, prefixInvitation, func(t *txn) error {
+		t.put(prefixInvitation+hash, row.Until)
+		t.put(prefixInvitationInfo+hash, row)
 		return nil
 	})
 }
@@ -123,7 +123,7 @@ func (is *invitationSet) add(ctx context.Context, valid time.Duration, profile P
 func (is *invitationSet) list(ctx context.Context) (list []Invitation, _ error) {
 	all, err := allInvitations(ctx, is.store)
 	for hash, row := range all {
-		list = append(list, row.shown(hash, is.now()))
+		list = append(list, row.toAPI(hash, is.now()))
 	}
 
 	order := func(i Invitation) string { return fmt.Sprint(i.Created.Format(time.DateTime), i.ID) }
@@ -139,11 +139,11 @@ func (is *invitationSet) cancel(ctx context.Context, id string) error {
 	}
 
 	for hash, row := range all {
-		if !strings.EqualFold(row.shown(hash, is.now()).ID, strings.TrimSpace(id)) {
+		if !strings.EqualFold(row.toAPI(hash, is.now()).ID, strings.TrimSpace(id)) {
 			continue
 		}
-		return is.store.update(ctx, registry.ID(invitations+hash), func(t *rows) error {
-			t.get(invitationNotes+hash, &row)
+		return is.store.update(ctx, registry.ID(prefixInvitation+hash), func(t *txn) error {
+			t.get(prefixInvitationInfo+hash, &row)
 			if row.By != "" {
 				return grant.Errorf(vault.Conflict, "the customer %s has redeemed this invitation, so it cannot be withdrawn: "+
 					"block or erase that customer instead", row.By)
@@ -159,7 +159,7 @@ var errRemoved = grant.Errorf(vault.InvitationNeeded, "the provider has removed 
 
 // admit checks that a passport may get a new place. A new or removed customer redeems the invitation code, and gets its
 // profile. If the gate does not require invitations, it ignores an invalid code.
-func (is *invitationSet) admit(t *rows, passport registry.ID, a account, code string) error {
+func (is *invitationSet) admit(t *txn, passport registry.ID, a account, code string) error {
 	if a.Blocked {
 		return errBlocked
 	}
@@ -171,8 +171,8 @@ func (is *invitationSet) admit(t *rows, passport registry.ID, a account, code st
 	hash := hashOfCode(code)
 	now := is.now()
 	if code != "" {
-		t.lock(registry.ID(invitations + hash))
-		t.get(invitations+hash, &until)
+		t.lock(registry.ID(prefixInvitation + hash))
+		t.get(prefixInvitation+hash, &until)
 	}
 
 	switch {
@@ -188,14 +188,14 @@ func (is *invitationSet) admit(t *rows, passport registry.ID, a account, code st
 	}
 
 	row := invitationRow{Until: until}
-	t.get(invitationNotes+hash, &row)
+	t.get(prefixInvitationInfo+hash, &row)
 	row.By = passport
 	row.Redeemed = now.Unix()
-	t.delete(invitations + hash)
-	t.put(invitationNotes+hash, row)
+	t.delete(prefixInvitation + hash)
+	t.put(prefixInvitationInfo+hash, row)
 
 	c := t.customer(passport)
 	c.Profile = row.Profile
-	t.put(customerOf+string(passport), c)
+	t.put(prefixCustomer+string(passport), c)
 	return nil
 }

@@ -85,19 +85,19 @@ func readJournalHeader(r *bufio.Reader) (id string, _ error) {
 }
 
 // append writes the texts of entries, and syncs the file. It waits for at most appendTimeout.
-func (j *journal) append(acts ...string) (err error) {
+func (j *journal) append(entries ...string) (err error) {
 	if j.file == nil {
 		return nil
 	}
 
 	var lines []byte
-	for _, text := range acts {
+	for _, text := range entries {
 		lines = fmt.Appendf(lines, "\n%s %s ;\n", text, checksum(text))
 	}
 
 	defer func() { j.failing.Store(err != nil) }()
 	done := make(chan error, 1)
-	late := time.After(appendTime)
+	late := time.After(appendTimeout)
 	select {
 	case j.writing <- struct{}{}:
 		go func() { // on a hung disk this write may never return
@@ -118,7 +118,7 @@ func (j *journal) append(acts ...string) (err error) {
 }
 
 // appendTimeout is how long a request waits for the journal's disk.
-const appendTime = 5 * time.Second
+const appendTimeout = 5 * time.Second
 
 var errSlowJournal = errors.New("the write to the revocation journal timed out: its disk does not answer")
 
@@ -158,11 +158,11 @@ type lineError struct {
 
 func (e *lineError) Error() string { return fmt.Sprintf("line %d of the journal: %v", e.line, e.why) }
 
-var errDamagedAct = errors.New("the entry is damaged: use another copy of the journal, or restore without it")
+var errDamagedEntry = errors.New("the entry is damaged: use another copy of the journal, or restore without it")
 
 // readEntries calls fn for each entry in r, which starts after the header. It skips lines that it cannot parse. At the end
 // it returns a *lineError for the first such line, unless that line was merely torn.
-func readActs(r io.Reader, fn func(act) error) error {
+func readEntries(r io.Reader, fn func(journalEntry) error) error {
 	var firstBad error
 	lines := bufio.NewReader(r)
 	for number := 2; ; number++ {
@@ -188,11 +188,11 @@ func readActs(r io.Reader, fn func(act) error) error {
 }
 
 // parseLine verifies the checksum of a line without its semicolon, and parses the entry.
-func parseLine(line string) (act, error) {
+func parseLine(line string) (journalEntry, error) {
 	fields := strings.Fields(line)
 	last := len(fields) - 1
 	if last <= 0 || fields[last] != checksum(strings.Join(fields[:last], " ")) {
-		return act{}, errDamagedAct
+		return journalEntry{}, errDamagedEntry
 	}
-	return parseAct(fields[:last])
+	return parseEntry(fields[:last])
 }

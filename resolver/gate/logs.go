@@ -24,14 +24,14 @@ func alias(parts ...string) string {
 func Alias(passport registry.ID) string { return alias(string(passport)) }
 
 // aliasHandler is a slog.Handler that replaces the identifiers in the attributes "error" and "row" by their aliases.
-type aliasing struct {
+type aliasHandler struct {
 	slog.Handler
 	provider registry.ID // is not replaced
 }
 
 var identifierPattern = regexp.MustCompile(`did:dcann:[a-z]{2}:[a-z2-7]+`)
 
-func (h aliasing) Handle(ctx context.Context, r slog.Record) error {
+func (h aliasHandler) Handle(ctx context.Context, r slog.Record) error {
 	clean := slog.NewRecord(r.Time, r.Level, r.Message, r.PC)
 	for a := range r.Attrs {
 		if a.Key == "error" || a.Key == "row" {
@@ -42,7 +42,7 @@ func (h aliasing) Handle(ctx context.Context, r slog.Record) error {
 	return h.Handler.Handle(ctx, clean)
 }
 
-func (h aliasing) replace(id string) string {
+func (h aliasHandler) replace(id string) string {
 	if id == string(h.provider) {
 		return id
 	}

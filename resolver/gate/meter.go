@@ -79,7 +79,7 @@ func (m *meter) save(ctx context.Context) error {
 func (m *meter) saveBatch(ctx context.Context, month string, holders []registry.ID,
 	counts map[registry.ID]traffic) (mayBeStored bool, _ error) {
 	reachedCommit := false
-	err := m.store.update(ctx, usageOf, func(t *rows) error {
+	err := m.store.update(ctx, prefixUsage, func(t *txn) error {
 		for _, holder := range holders {
 			t.addUsage(holder, month, counts[holder])
 		}
@@ -90,14 +90,14 @@ func (m *meter) saveBatch(ctx context.Context, month string, holders []registry.
 }
 
 // addUsage adds traffic to a month's row, and updates its peak of stored bytes. The caller holds the lock prefixUsage.
-func (t *rows) addUsage(holder registry.ID, month string, more traffic) {
+func (t *txn) addUsage(holder registry.ID, month string, more traffic) {
 	a := t.account(holder)
 	if !a.Customer { // erased meanwhile
 		return
 	}
 
 	var u Usage
-	key := usageOf + string(holder) + "/" + month
+	key := prefixUsage + string(holder) + "/" + month
 	t.get(key, &u)
 	t.put(key, Usage{Peak: max(u.Peak, a.Held.Bytes), Sent: u.Sent + more.sent, Received: u.Received + more.received})
 }
@@ -111,7 +111,7 @@ func (m *meter) beginMonth(ctx context.Context) error {
 		return err
 	}
 
-	err := each(ctx, m.store, accounts, func(id string, a account) error {
+	err := each(ctx, m.store, prefixAccount, func(id string, a account) error {
 		if a.Held.Bytes > 0 {
 			m.add(registry.ID(id), 0, 0)
 		}
@@ -122,5 +122,5 @@ func (m *meter) beginMonth(ctx context.Context) error {
 	if err := errors.Join(err, saveErr); err != nil {
 		return err
 	}
-	return m.store.update(ctx, usageOf, func(t *rows) error { t.put(keyMonth, month); return nil })
+	return m.store.update(ctx, prefixUsage, func(t *txn) error { t.put(keyMonth, month); return nil })
 }

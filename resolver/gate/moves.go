@@ -64,7 +64,7 @@ func checkMove(r vault.PlaceRequest) error {
 // applyRequest updates and stores a place that its holder has asked for. With r.From, the place becomes the destination of a
 // move, if the holder's quota has room. Any such request unfreezes the place, because earlier wallets have no other way to
 // cancel a move.
-func (ms *moveSet) asked(t *rows, p *place, r vault.PlaceRequest) error {
+func (ms *moveSet) applyRequest(t *txn, p *place, r vault.PlaceRequest) error {
 	if r.From != (vault.End{}) {
 		if err := ms.checkRoom(t, *p, r.Room); err != nil {
 			return err
@@ -83,12 +83,12 @@ func (ms *moveSet) asked(t *rows, p *place, r vault.PlaceRequest) error {
 	}
 
 	p.Frozen = false
-	t.put(places+p.Path, p)
+	t.put(prefixPlace+p.Path, p)
 	return nil
 }
 
 // checkRoom checks that a place can grow to the size of room. It reserves nothing.
-func (ms *moveSet) checkRoom(t *rows, p place, room vault.Room) error {
+func (ms *moveSet) checkRoom(t *txn, p place, room vault.Room) error {
 	if room.Largest > ms.limits.FileBytes {
 		return grant.Errorf(vault.TooLarge, "a file may have at most %d bytes here, but the move includes one of %d",
 			ms.limits.FileBytes, room.Largest)
@@ -109,7 +109,7 @@ func (ms *moveSet) checkRoom(t *rows, p place, room vault.Room) error {
 // no write is acknowledged after the place is frozen.
 func (ms *moveSet) step(ctx context.Context, holder *party, id string, r vault.PlaceRequest) (vault.Place, error) {
 	var p place
-	err := ms.store.update(ctx, holder.id, func(t *rows) error {
+	err := ms.store.update(ctx, holder.id, func(t *txn) error {
 		var ok bool
 		p, ok = t.placeOf(holder.id, r.Path)
 		if !ok || p.ID != id {
@@ -126,19 +126,19 @@ func (ms *moveSet) step(ctx context.Context, holder *party, id string, r vault.P
 			p.To = &r.To
 			p.Frozen = r.Freeze
 		}
-		t.put(places+p.Path, p)
+		t.put(prefixPlace+p.Path, p)
 		return nil
 	})
-	return p.shown(holder.Party), err
+	return p.toAPI(holder.Party), err
 }
 
 // writable checks that a target's place exists and is not frozen.
 func (ms *moveSet) writable(ctx context.Context, at target) error {
-	return ms.store.view(ctx, func(t *rows) error { return t.writable(at) })
+	return ms.store.view(ctx, func(t *txn) error { return t.writable(at) })
 }
 
 // toAPI returns the holder's view of a place.
-func (p *place) shown(holder grant.Party) vault.Place {
+func (p *place) toAPI(holder grant.Party) vault.Place {
 	state := vault.Waiting
 	if holder.Record == nil {
 		state = vault.Unknown

@@ -18,8 +18,8 @@ import (
 // grant.
 type newsFeed struct {
 	store  store
-	guard  *guard
-	access *access
+	guard  *rollbackGuard
+	access *accessChecker
 	now    func() time.Time
 	log    *slog.Logger
 }
@@ -34,14 +34,14 @@ func (nf *newsFeed) countMarked(ctx context.Context, key string, _ <-chan struct
 
 // countAll counts the marked changes that a crash, an outage or a replay has left behind.
 func (nf *newsFeed) countAll(ctx context.Context) error {
-	return each(ctx, nf.store, uncounted, func(key string, _ anyValue) error { return nf.count(ctx, key) })
+	return each(ctx, nf.store, prefixUncounted, func(key string, _ rawValue) error { return nf.count(ctx, key) })
 }
 
 // count adds the marked changes under key to the grant's count if the grant is valid, and drops them if it is not. It leaves
 // them for later if that cannot be decided now.
 func (nf *newsFeed) count(ctx context.Context, key string) error {
 	path, name, _ := strings.Cut(key, " ")
-	a, refusal := nf.access.allow(ctx, grant.Name(name), "", "", func([]string) string { return path })
+	a, refusal := nf.access.authorize(ctx, grant.Name(name), "", "", func([]string) string { return path })
 	reason := grant.ReasonOf(refusal)
 	if refusal != nil && reason == "" { // a failure of the gate, not an answer about the grant
 		return refusal
@@ -52,36 +52,36 @@ func (nf *newsFeed) count(ctx context.Context, key string) error {
 	}
 
 	var row grantRow
-	if _, err := nf.store.read(ctx, grants+name, &row); err != nil {
+	if _, err := nf.store.read(ctx, prefixGrant+name, &row); err != nil {
 		return err
 	}
-	return nf.store.update(ctx, row.Content.Iss, func(t *rows) error {
+	return nf.store.update(ctx, row.Content.Iss, func(t *txn) error {
 		var n int64
-		if !t.get(uncounted+key, &n) {
+		if !t.get(prefixUncounted+key, &n) {
 			return nil
 		}
 
-		t.delete(uncounted + key)
+		t.delete(prefixUncounted + key)
 		if refusal == nil && nf.access.recheck(t, a) == nil {
-			nf.raise(t, a.name, row.Content.Grantee.ID, n)
+			nf.addChanges(t, a.name, row.Content.Grantee.ID, n)
 		}
 		return nil
 	})
 }
 
 // addChanges adds n to a grant's count, and moves the grant to the end of its grantee's list of changes.
-func (nf *newsFeed) raise(t *rows, name grant.Name, grantee registry.ID, n int64) {
+func (nf *newsFeed) addChanges(t *txn, name grant.Name, grantee registry.ID, n int64) {
 	t.lock(grantee)
-	list := changesOf + string(grantee)
+	list := prefixChangeList + string(grantee)
 	var row changeRow
-	if t.get(changes+string(name), &row) {
+	if t.get(prefixChangeCount+string(name), &row) {
 		t.delete(list + "/" + row.Cursor)
 	}
 
 	row = changeRow{Count: row.Count + n, Cursor: t.nextCursor(list, nf.now())}
-	t.put(changes+string(name), row)
+	t.put(prefixChangeCount+string(name), row)
 	t.put(list+"/"+row.Cursor, vault.Change{Grant: name, Count: row.Count})
-	t.told = append(t.told, grantee)
+	t.toNotify = append(t.toNotify, grantee)
 }
 
 // newsCursor holds a grantee's positions in its receipts and in its changes, and the time of the store's last restore when
@@ -101,9 +101,9 @@ func parseNewsCursor(text string) (newsCursor, error) {
 
 // list returns the page of a grantee's news that follows a cursor.
 func (nf *newsFeed) list(ctx context.Context, grantee registry.ID, after newsCursor) (n vault.News, _ error) {
-	receipts := receiptsOf + string(grantee)
-	changed := changesOf + string(grantee)
-	read := func(t *rows) error {
+	receipts := prefixReceipt + string(grantee)
+	changed := prefixChangeList + string(grantee)
+	read := func(t *txn) error {
 		at := after
 		restored := strconv.FormatInt(nf.guard.state.Load().restored, 10)
 		var newest int64
@@ -114,13 +114,13 @@ func (nf *newsFeed) list(ctx context.Context, grantee registry.ID, after newsCur
 		changeLost := at.change > timeKey(time.UnixMicro(newest))
 		n = vault.News{Reset: restoredSince || changeLost}
 		if !n.Reset && at.receipt != "" {
-			n.Reset = !t.get(receipts+"/"+at.receipt, new(anyValue))
+			n.Reset = !t.get(receipts+"/"+at.receipt, new(rawValue))
 		}
 		if n.Reset {
 			at = newsCursor{}
 		}
 
-		for _, e := range scan[string](t, receipts+"/", at.receipt, page) {
+		for _, e := range scan[string](t, receipts+"/", at.receipt, pageSize) {
 			n.Receipts = append(n.Receipts, vault.ReceiptLine{Cursor: e.key, Receipt: e.value})
 			at.receipt = e.key
 			if origin, ok := t.originOf(e.value); ok {
@@ -128,17 +128,17 @@ func (nf *newsFeed) list(ctx context.Context, grantee registry.ID, after newsCur
 			}
 		}
 
-		for _, e := range scan[vault.Change](t, changed+"/", at.change, page) {
+		for _, e := range scan[vault.Change](t, changed+"/", at.change, pageSize) {
 			n.Changed = append(n.Changed, e.value)
 			at.change = e.key
 		}
 
 		n.Next = at.receipt + "." + at.change + "." + restored
-		n.More = len(n.Receipts) == page || len(n.Changed) == page
+		n.More = len(n.Receipts) == pageSize || len(n.Changed) == pageSize
 		return nil
 	}
 
-	err := nf.guard.believe(ctx, func() error { return nf.store.view(ctx, read) })
+	err := nf.guard.readVerified(ctx, func() error { return nf.store.view(ctx, read) })
 	return n, err
 }
 
@@ -147,10 +147,10 @@ const maxRenewals = 32
 
 // originOf follows the chain of replacements of the grant that a receipt revokes. If the chain leads to a grant that is not
 // in this vault, as after a move, it returns that origin.
-func (t *rows) originOf(receipt string) (_ vault.Origin, ok bool) {
+func (t *txn) originOf(receipt string) (_ vault.Origin, ok bool) {
 	r, err := grant.ParseReceipt(receipt)
 	var row grantRow
-	if err != nil || r.Event != grant.EventRevoked || !t.get(grants+string(r.Grant), &row) {
+	if err != nil || r.Event != grant.EventRevoked || !t.get(prefixGrant+string(r.Grant), &row) {
 		return vault.Origin{}, false
 	}
 
@@ -160,7 +160,7 @@ func (t *rows) originOf(receipt string) (_ vault.Origin, ok bool) {
 			break
 		}
 		row = grantRow{}
-		if !t.get(grants+string(c.Replaces), &row) {
+		if !t.get(prefixGrant+string(c.Replaces), &row) {
 			return vault.Origin{Grant: r.Grant, Holder: c.Iss, Replaces: c.Replaces, Iat: c.Iat}, true
 		}
 		if c.Succeeds(c.Replaces, &row.Content) != nil {

@@ -22,11 +22,11 @@ import (
 )
 
 const (
-	noticeGap     = 250 * time.Millisecond // minimum time between two notices to one company; the first is sent at once
-	noticeTime    = 10 * time.Second       // for one request
-	longestRetry  = 15 * time.Minute       // the longest pause between two attempts
-	noticesAtOnce = 256                    // concurrent requests
-	maxResting    = 100_000                // addresses in skipUntil
+	noticeGap            = 250 * time.Millisecond // minimum time between two notices to one company; the first is sent at once
+	noticeTimeout        = 10 * time.Second       // for one request
+	longestRetry         = 15 * time.Minute       // the longest pause between two attempts
+	maxConcurrentNotices = 256                    // concurrent requests
+	maxSkipped           = 100_000                // addresses in skipUntil
 )
 
 // notifier posts a notice to a company when the gate has news for it (registry/DESIGN.md, section 7). It keeps nothing in
@@ -37,20 +37,20 @@ type notifier struct {
 	now      func() time.Time
 	log      *slog.Logger
 
-	guarded, local http.RoundTripper               // local also reaches localhost, for test countries
-	sending        chan struct{}                   // a semaphore for requests
-	resting        *otter.Cache[string, time.Time] // by address: no notices until this time, after a 404
+	public, local http.RoundTripper               // local also reaches localhost, for test countries
+	sending       chan struct{}                   // a semaphore for requests
+	skipUntil     *otter.Cache[string, time.Time] // by address: no notices until this time, after a 404
 }
 
 func newNotifier(c Config, record func(context.Context, registry.ID) grant.Party) *notifier {
 	return &notifier{record: record, provider: c.Provider, now: c.Resolver.Now, log: c.Log,
-		guarded: c.NoticeTransport, local: fetch.WithLocalhost(c.NoticeTransport), sending: make(chan struct{}, noticesAtOnce),
-		resting: otter.Must(&otter.Options[string, time.Time]{MaximumSize: maxResting})}
+		public: c.NoticeTransport, local: fetch.WithLocalhost(c.NoticeTransport), sending: make(chan struct{}, maxConcurrentNotices),
+		skipUntil: otter.Must(&otter.Options[string, time.Time]{MaximumSize: maxSkipped})}
 }
 
 func (n *notifier) close() {
 	(&http.Client{Transport: n.local}).CloseIdleConnections()
-	n.resting.StopAllGoroutines()
+	n.skipUntil.StopAllGoroutines()
 }
 
 // deliver sends a notice to a company, and retries with exponential backoff for a day. A value on news restarts that day and
@@ -64,7 +64,7 @@ func (n *notifier) deliver(ctx context.Context, company string, news <-chan stru
 		default:
 		}
 
-		asked, err := n.send(ctx, registry.ID(company))
+		retryAfter, err := n.send(ctx, registry.ID(company))
 		if err == nil {
 			sleep(ctx, noticeGap)
 			return
@@ -75,7 +75,7 @@ func (n *notifier) deliver(ctx context.Context, company string, news <-chan stru
 		}
 
 		// Always wait as long as the company asked for. Only the rest of the backoff can be cut short.
-		least := min(max(asked, time.Second), longestRetry)
+		least := min(max(retryAfter, time.Second), longestRetry)
 		if !sleep(ctx, least) {
 			return
 		}
@@ -96,7 +96,7 @@ func (n *notifier) send(ctx context.Context, company registry.ID) (retryAfter ti
 		return p.Unproved.RetryAfter, p.Unproved
 	}
 	address := noticeAddress(p)
-	if until, _ := n.resting.GetIfPresent(address); address == "" || n.now().Before(until) {
+	if until, _ := n.skipUntil.GetIfPresent(address); address == "" || n.now().Before(until) {
 		return 0, nil
 	}
 
@@ -112,7 +112,7 @@ func (n *notifier) send(ctx context.Context, company registry.ID) (retryAfter ti
 	case err != nil:
 		return 0, err
 	case answer.StatusCode == http.StatusNotFound:
-		n.resting.Set(address, n.now().Add(day))
+		n.skipUntil.Set(address, n.now().Add(day))
 	case answer.StatusCode/100 != 2:
 		return vault.RetryAfter(answer.Header), fmt.Errorf("the notice was not delivered: %s answered with HTTP status %d",
 			address, answer.StatusCode)
@@ -122,7 +122,7 @@ func (n *notifier) send(ctx context.Context, company registry.ID) (retryAfter ti
 
 // post sends the request. It follows no redirect, and does not read the response body.
 func (n *notifier) post(ctx context.Context, company registry.ID, address string) (*http.Response, error) {
-	ctx, cancel := context.WithTimeout(ctx, noticeTime)
+	ctx, cancel := context.WithTimeout(ctx, noticeTimeout)
 	defer cancel()
 	body, err := json.Marshal(vault.Notice{Provider: n.provider})
 	if err != nil {
@@ -134,7 +134,7 @@ func (n *notifier) post(ctx context.Context, company registry.ID, address string
 	}
 	r.Header.Set("Content-Type", wire.TypeJSON)
 
-	transport := n.guarded
+	transport := n.public
 	if n.provider.Country().UserAssigned() && company.Country().UserAssigned() {
 		transport = n.local
 	}

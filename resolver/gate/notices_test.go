@@ -68,7 +68,7 @@ func TestWhenNoticesAreSent(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				d := &fakeDomain{header: http.Header{"Retry-After": {c.retryAfter}, "Location": {"/elsewhere"}}}
-				n, ts := notifierFor("example.com", registry.OrgActive, d), newTasks()
+				n, ts := notifierFor("example.com", registry.OrgActive, d), newTaskQueue()
 				defer n.close()
 				go ts.serve(t.Context(), n.deliver)
 				for i, s := range c.steps {
@@ -76,7 +76,7 @@ func TestWhenNoticesAreSent(t *testing.T) {
 					d.status, d.posts = s.status, 0
 					d.mu.Unlock()
 					for range s.news {
-						ts.want(frenchShop)
+						ts.trigger(frenchShop)
 					}
 					time.Sleep(s.wait)
 					synctest.Wait()
@@ -113,11 +113,11 @@ func TestNoticesGoOnlyToProvedPublicDomains(t *testing.T) {
 }
 
 func TestTasksAreBounded(t *testing.T) {
-	ts := newTasks()
+	ts := newTaskQueue()
 	for i := range 2 * maxTasks {
-		ts.want(strconv.Itoa(i))
+		ts.trigger(strconv.Itoa(i))
 	}
-	if len(ts.wanted) != maxTasks {
-		t.Errorf("%d tasks wait: expected %d", len(ts.wanted), maxTasks)
+	if len(ts.pending) != maxTasks {
+		t.Errorf("%d tasks wait: expected %d", len(ts.pending), maxTasks)
 	}
 }

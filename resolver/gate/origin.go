@@ -16,7 +16,7 @@ import (
 //
 // Each part is a hash salted with the random characters, so two names of one customer look unrelated. The hash has no secret
 // key, because a restore could lose the key.
-type origin struct {
+type nameOrigin struct {
 	provider registry.ID
 	customer string // the passport's Alias; empty matches any
 	period   string // customerRow.alias; empty matches any
@@ -25,20 +25,20 @@ type origin struct {
 const randomChars = 12
 
 // origin returns the origin for a holder's new blobs and folders.
-func (t *rows) origin(provider, holder registry.ID) origin {
-	return origin{provider, Alias(holder), t.customer(holder).alias(holder)}
+func (t *txn) origin(provider, holder registry.ID) nameOrigin {
+	return nameOrigin{provider, Alias(holder), t.customer(holder).alias(holder)}
 }
 
 // newName returns a new random name with this origin. All fields of o must be set.
-func (o origin) newName() string { return o.extend(randomName()[:randomChars]) }
+func (o nameOrigin) newName() string { return o.extend(randomName()[:randomChars]) }
 
-// made reports whether a name has this origin.
-func (o origin) made(name string) bool {
+// matches reports whether a name has this origin.
+func (o nameOrigin) matches(name string) bool {
 	return storage.CheckName(name) == nil && strings.HasPrefix(name, o.extend(name[:randomChars]))
 }
 
 // extend appends the hash of each field to the random characters in name, and stops at the first empty field.
-func (o origin) extend(name string) string {
+func (o nameOrigin) extend(name string) string {
 	parts := []struct {
 		text  string
 		chars int

@@ -55,18 +55,18 @@ func (o *orphanSet) list(ctx context.Context, fn func(name string)) error {
 			fn(placePrefix + "/" + name)
 		}
 	}
-	return failed(err)
+	return wrapUpstreamError(err)
 }
 
 // referenced returns a function that reports whether any row refers to a blob or folder. It uses 8 bytes of memory per row.
-func (o *orphanSet) named(ctx context.Context) (func(name string) bool, error) {
+func (o *orphanSet) referenced(ctx context.Context) (func(name string) bool, error) {
 	var hashes []uint64
 	seed := maphash.MakeSeed()
 	add := func(key string, value []byte) bool {
 		name := path.Base(key) // a job's subject, such as the blob of a running upload
-		if v, ok := versionIn(key, value); ok {
+		if v, ok := decodeVersion(key, value); ok {
 			name = v.File.Blob
-		} else if rest, ok := strings.CutPrefix(key, places+placePrefix+"/"); ok {
+		} else if rest, ok := strings.CutPrefix(key, prefixPlace+placePrefix+"/"); ok {
 			name, _, _ = strings.Cut(rest, "/")
 		}
 		hashes = append(hashes, maphash.String(seed, name))
@@ -75,7 +75,7 @@ func (o *orphanSet) named(ctx context.Context) (func(name string) bool, error) {
 
 	err := o.store.Snapshot(ctx, func(r storage.Reader) error { // one snapshot, because a reference moves between these rows
 		var errs []error
-		for _, prefix := range []string{due, files, places, deletedOf} {
+		for _, prefix := range []string{prefixJob, prefixFile, prefixPlace, prefixTrash} {
 			errs = append(errs, r.Scan(prefix, "", add))
 		}
 		return errors.Join(errs...)
@@ -101,14 +101,14 @@ func (o *orphanSet) find(ctx context.Context, keep func(name string) bool) (foun
 		return nil, err
 	}
 
-	named, err := o.named(ctx)
+	referenced, err := o.referenced(ctx)
 	if err != nil {
 		return nil, err
 	}
 
 	slices.Sort(names)
-	for _, name := range slices.DeleteFunc(names, named) {
-		found = append(found, Orphan{name, origin{provider: o.provider}.made(path.Base(name))})
+	for _, name := range slices.DeleteFunc(names, referenced) {
+		found = append(found, Orphan{name, nameOrigin{provider: o.provider}.matches(path.Base(name))})
 	}
 	return found, nil
 }
@@ -116,15 +116,15 @@ func (o *orphanSet) find(ctx context.Context, keep func(name string) bool) (foun
 // of returns the orphans of a passport, or all orphans if passport is empty.
 func (o *orphanSet) of(ctx context.Context, passport registry.ID) ([]Orphan, error) {
 	if passport != "" {
-		return o.find(ctx, origin{provider: o.provider, customer: Alias(passport)}.made)
+		return o.find(ctx, nameOrigin{provider: o.provider, customer: Alias(passport)}.matches)
 	}
 
 	// Filter during the listing, to save memory. find checks the remaining names against the rows again.
-	named, err := o.named(ctx)
+	referenced, err := o.referenced(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return o.find(ctx, func(name string) bool { return !named(name) })
+	return o.find(ctx, func(name string) bool { return !referenced(name) })
 }
 
 // erase deletes the orphans of a customer, and reports whether there were any. subject has the format of jobOrphans.
@@ -134,17 +134,17 @@ func (o *orphanSet) erase(ctx context.Context, subject string) (had bool, _ erro
 		return false, nil
 	}
 
-	hers, err := o.find(ctx, origin{o.provider, customer, period}.made)
+	orphans, err := o.find(ctx, nameOrigin{o.provider, customer, period}.matches)
 	if errors.Is(err, errors.ErrUnsupported) {
 		return false, nil
 	}
 
-	for i := 0; i < len(hers) && err == nil; i++ {
+	for i := 0; i < len(orphans) && err == nil; i++ {
 		if o.blobs != nil {
-			err = o.blobs.Delete(ctx, hers[i].Name)
+			err = o.blobs.Delete(ctx, orphans[i].Name)
 		} else {
-			err = failed(o.upstream.vault.RemoveAll(ctx, hers[i].Name))
+			err = wrapUpstreamError(o.upstream.vault.RemoveAll(ctx, orphans[i].Name))
 		}
 	}
-	return len(hers) > 0, err
+	return len(orphans) > 0, err
 }

@@ -34,8 +34,8 @@ type party struct {
 }
 
 // withMaxAge returns the record if its proof is at most maxAge old. Otherwise it returns an unproved party.
-func (p *party) aged(most time.Duration, now time.Time) grant.Party {
-	if p.Record != nil && now.Sub(p.asOf) > most {
+func (p *party) withMaxAge(maxAge time.Duration, now time.Time) grant.Party {
+	if p.Record != nil && now.Sub(p.asOf) > maxAge {
 		return grant.Party{Unproved: unproved(grant.CountryUnreachable, p.id, 0)}
 	}
 	return p.Party
@@ -49,7 +49,7 @@ func (p *party) unreachable() bool {
 }
 
 // isFinal reports whether a recovery can no longer undo the record's newest operation.
-func (p *party) settled(now time.Time) bool { return now.After(p.finalAt) }
+func (p *party) isFinal(now time.Time) bool { return now.After(p.finalAt) }
 
 // unproved returns the error for clients when a record cannot be proved. The resolver's own error contains the addresses of
 // registry nodes, so it goes only to the log.
@@ -66,7 +66,7 @@ func unproved(reason grant.Reason, id registry.ID, retry time.Duration) *grant.E
 }
 
 // requireProved returns an error if the record is unproved, or is moving between countries.
-func refusalFor(p grant.Party) error {
+func requireProved(p grant.Party) error {
 	switch {
 	case p.Unproved != nil:
 		return p.Unproved
@@ -77,29 +77,29 @@ func refusalFor(p grant.Party) error {
 }
 
 // partyResolver resolves records. It caches the parsed results for as long as the resolver would give the same answer.
-type parties struct {
-	resolver *resolver.Resolver
-	parsed   *otter.Cache[registry.ID, *party]
-	catching singleflight.Group
-	store    store
-	lookups  *limit.Rates  // per client address
-	timeout  time.Duration // of the resolver
-	now      func() time.Time
-	log      *slog.Logger
-	warned   *otter.Cache[registry.Country, bool] // countries for which a warning was logged in the last minute
+type partyResolver struct {
+	resolver  *resolver.Resolver
+	parsed    *otter.Cache[registry.ID, *party]
+	refreshes singleflight.Group
+	store     store
+	lookups   *limit.Rates  // per client address
+	timeout   time.Duration // of the resolver
+	now       func() time.Time
+	log       *slog.Logger
+	warned    *otter.Cache[registry.Country, bool] // countries for which a warning was logged in the last minute
 }
 
 const parsedParties = 20_000
 
-func newParties(s store, c Config) *parties {
-	return &parties{resolver: resolver.New(c.Trust, c.Resolver), store: s, lookups: rates(c.Limits.LookupsPerSecond, 20),
+func newParties(s store, c Config) *partyResolver {
+	return &partyResolver{resolver: resolver.New(c.Trust, c.Resolver), store: s, lookups: rates(c.Limits.LookupsPerSecond, 20),
 		timeout: c.Resolver.Timeout, now: c.Resolver.Now, log: c.Log,
 		parsed: otter.Must(&otter.Options[registry.ID, *party]{MaximumSize: parsedParties}),
 		warned: otter.Must(&otter.Options[registry.Country, bool]{MaximumSize: 1000,
 			ExpiryCalculator: otter.ExpiryCreating[registry.Country, bool](time.Minute)})}
 }
 
-func (ps *parties) close() {
+func (ps *partyResolver) close() {
 	ps.resolver.Close()
 	ps.parsed.StopAllGoroutines()
 	ps.warned.StopAllGoroutines()
@@ -116,15 +116,15 @@ func rates(perSecond, seconds float64) *limit.Rates {
 
 // takeLookup charges an address for one immediate query to a registry. It returns 0, or how long the address
 // must wait.
-func (ps *parties) takeLookup(from limit.Source) time.Duration {
+func (ps *partyResolver) takeLookup(from limit.Source) time.Duration {
 	return ps.lookups.Take(from, 1, ps.now())
 }
 
 // mayLookUp charges the address like takeLookup, and reports whether the query is allowed.
-func (ps *parties) mayLookUp(from limit.Source) bool { return ps.takeLookup(from) == 0 }
+func (ps *partyResolver) mayLookUp(from limit.Source) bool { return ps.takeLookup(from) == 0 }
 
 // get returns a record from the cache, or from its registry once the cache is older than Refresh.
-func (ps *parties) get(ctx context.Context, id registry.ID) *party {
+func (ps *partyResolver) get(ctx context.Context, id registry.ID) *party {
 	if p, ok := ps.parsed.GetIfPresent(id); ok && ps.resolver.Current(&p.stamp) {
 		return p
 	}
@@ -132,7 +132,7 @@ func (ps *parties) get(ctx context.Context, id registry.ID) *party {
 }
 
 // getFresh asks the registry. If the registry is unreachable, it falls back to the last proof.
-func (ps *parties) afresh(ctx context.Context, id registry.ID) *party {
+func (ps *partyResolver) getFresh(ctx context.Context, id registry.ID) *party {
 	p := ps.find(ctx, id, true)
 	if !p.unreachable() {
 		return p
@@ -142,17 +142,17 @@ func (ps *parties) afresh(ctx context.Context, id registry.ID) *party {
 
 // getAtLeast is like get, but never returns a record older than seq, the version that some gate of the provider has acted
 // on.
-func (ps *parties) atLeast(ctx context.Context, id registry.ID, seq uint64) *party {
+func (ps *partyResolver) getAtLeast(ctx context.Context, id registry.ID, seq uint64) *party {
 	p := ps.get(ctx, id)
 	behind := func() bool { return p.Unproved == nil && !p.Moving && p.seq < seq }
 	if !behind() {
 		return p
 	}
 
-	caught, _, _ := ps.catching.Do(string(id), func() (any, error) {
-		return ps.afresh(context.WithoutCancel(ctx), id), nil
+	result, _, _ := ps.refreshes.Do(string(id), func() (any, error) {
+		return ps.getFresh(context.WithoutCancel(ctx), id), nil
 	})
-	p = caught.(*party)
+	p = result.(*party)
 	if behind() && p.Record != nil {
 		return &party{id: id, Party: grant.Party{Unproved: unproved(grant.CountryUnreachable, id, 0)}}
 	}
@@ -160,12 +160,12 @@ func (ps *parties) atLeast(ctx context.Context, id registry.ID, seq uint64) *par
 }
 
 // find asks the resolver, and caches the result. With fresh, the resolver bypasses its own cache.
-func (ps *parties) find(ctx context.Context, id registry.ID, afresh bool) *party {
-	asking, cancel := context.WithTimeout(ctx, 2*ps.timeout)
+func (ps *partyResolver) find(ctx context.Context, id registry.ID, fresh bool) *party {
+	lookupCtx, cancel := context.WithTimeout(ctx, 2*ps.timeout)
 	defer cancel()
 
 	p := &party{id: id}
-	r, err := ps.resolver.Find(asking, string(id), resolver.Query{Fresh: afresh, RecordOnly: true, Stamp: &p.stamp})
+	r, err := ps.resolver.Find(lookupCtx, string(id), resolver.Query{Fresh: fresh, RecordOnly: true, Stamp: &p.stamp})
 	p.Party = resolver.Party(r, err)
 	if p.Unproved != nil {
 		if _, first := ps.warned.SetIfAbsent(id.Country(), true); first && ctx.Err() == nil {
@@ -191,7 +191,7 @@ func (ps *parties) find(ctx context.Context, id registry.ID, afresh bool) *party
 		if r.Status == registry.Erased { // it has no history any more, and no later version can follow
 			p.seq = 1 << 62
 		}
-		if err := ps.remember(ctx, p); err != nil && ctx.Err() == nil {
+		if err := ps.storeKeys(ctx, p); err != nil && ctx.Err() == nil {
 			ps.log.Error("the public keys of a passport or company could not be stored", "error", err)
 		}
 	}
@@ -204,17 +204,17 @@ func (ps *parties) find(ctx context.Context, id registry.ID, afresh bool) *party
 
 // storeKeys copies a record's keys into its account, if it has one. With these keys the owner can revoke while the registry
 // gives no proof, even after a restart or at another gate.
-func (ps *parties) remember(ctx context.Context, p *party) error {
+func (ps *partyResolver) storeKeys(ctx context.Context, p *party) error {
 	var a account
-	found, err := ps.store.read(ctx, accounts+string(p.id), &a)
+	found, err := ps.store.read(ctx, prefixAccount+string(p.id), &a)
 	storedRecently := p.seq == a.Seq && p.asOf.Sub(time.Unix(a.Proved, 0)) < 10*time.Minute
 	if !found || p.seq < a.Seq || storedRecently {
 		return err
 	}
 
-	return ps.store.update(ctx, p.id, func(t *rows) error {
-		if a := (account{}); t.get(accounts+string(p.id), &a) { // otherwise it was erased meanwhile
-			a.prove(p)
+	return ps.store.update(ctx, p.id, func(t *txn) error {
+		if a := (account{}); t.get(prefixAccount+string(p.id), &a) { // otherwise it was erased meanwhile
+			a.setProvedKeys(p)
 			t.putAccount(p.id, a)
 		}
 		return nil
@@ -222,13 +222,13 @@ func (ps *parties) remember(ctx context.Context, p *party) error {
 }
 
 // forget removes a record from the caches in memory and on disk.
-func (ps *parties) forget(id registry.ID) error {
+func (ps *partyResolver) forget(id registry.ID) error {
 	ps.parsed.Invalidate(id)
 	return ps.resolver.Forget(id)
 }
 
-// prove copies the proved keys into the account, unless the account has a newer proof.
-func (a *account) prove(p *party) {
+// setProvedKeys copies the proved keys into the account, unless the account has a newer proof.
+func (a *account) setProvedKeys(p *party) {
 	accountIsNewer := p.seq < a.Seq || p.seq == a.Seq && p.asOf.Unix() < a.Proved
 	if p.asOf.IsZero() || accountIsNewer {
 		return

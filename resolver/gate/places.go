@@ -16,11 +16,11 @@ const maxDisclosures = 64 // per place
 // the strand's digest in the holder's record. A place is ready once that record contains one of its disclosed strands.
 type placeSet struct {
 	store       store
-	parties     *parties
+	parties     *partyResolver
 	provider    *provider
 	grants      *grantSet
 	trash       *trash
-	contents    contents
+	backend     fileBackend
 	acceptor    *acceptor
 	invitations *invitationSet
 	moves       *moveSet
@@ -44,12 +44,12 @@ func (ps *placeSet) create(ctx context.Context, holder *party, id string,
 
 	p := place{Holder: holder.id, ID: id, Path: placePrefix + "/" + randomName()}
 	created = true
-	err := ps.store.update(ctx, holder.id, func(t *rows) error {
+	err := ps.store.update(ctx, holder.id, func(t *txn) error {
 		for _, old := range t.placesOf(holder.id) {
 			if old.ID == id && old.Deleted == "" {
 				p = old
 				created = false
-				return ps.moves.asked(t, &p, r)
+				return ps.moves.applyRequest(t, &p, r)
 			}
 		}
 
@@ -60,19 +60,19 @@ func (ps *placeSet) create(ctx context.Context, holder *party, id string,
 		if err := ps.invitations.admit(t, holder.id, a, r.Invitation); err != nil {
 			return err
 		}
-		a.prove(holder)
+		a.setProvedKeys(holder)
 
-		t.schedule(ps.now().Add(day), workUnused, p.Path)
-		if err := ps.moves.asked(t, &p, r); err != nil {
+		t.schedule(ps.now().Add(day), jobDropUnused, p.Path)
+		if err := ps.moves.applyRequest(t, &p, r); err != nil {
 			return err
 		}
 		return ps.add(t, a, p)
 	})
-	return p.shown(holder.Party), created, err
+	return p.toAPI(holder.Party), created, err
 }
 
 // add stores a new place if the quota allows it, and makes its holder a customer. a is the holder's account.
-func (ps *placeSet) add(t *rows, a account, p place) error {
+func (ps *placeSet) add(t *txn, a account, p place) error {
 	now := ps.now()
 	p.Usage = usage{Places: 1}
 	p.Created = now.Unix()
@@ -87,9 +87,9 @@ func (ps *placeSet) add(t *rows, a account, p place) error {
 
 	if c := t.customer(p.Holder); !a.Customer {
 		c.Since = now.UnixMicro()
-		t.put(customerOf+string(p.Holder), c)
+		t.put(prefixCustomer+string(p.Holder), c)
 	}
-	t.noteAway(p.Holder, false, now)
+	t.setAway(p.Holder, false, now)
 
 	a.Customer = true
 	a.Removed = false
@@ -97,8 +97,8 @@ func (ps *placeSet) add(t *rows, a account, p place) error {
 	a.Held.add(1, p.Usage)
 	t.putAccount(p.Holder, a)
 
-	t.put(places+p.Path, p)
-	t.put(placesOf+string(p.Holder)+"/"+p.Path, p.ID)
+	t.put(prefixPlace+p.Path, p)
+	t.put(prefixHolderPlace+string(p.Holder)+"/"+p.Path, p.ID)
 	return nil
 }
 
@@ -108,7 +108,7 @@ func (ps *placeSet) disclose(ctx context.Context, holder *party, id string, d re
 	text string) (vault.Place, error) {
 	var p place
 	strand := grant.Strand{Digest: d.Digest, Public: d.Strand.Visibility == registry.Public, Class: d.Strand.Class}
-	err := ps.store.update(ctx, holder.id, func(t *rows) (err error) {
+	err := ps.store.update(ctx, holder.id, func(t *txn) (err error) {
 		var ok bool
 		p, ok = t.placeOf(holder.id, d.Strand.Path)
 		if !ok || p.ID != id {
@@ -119,7 +119,7 @@ func (ps *placeSet) disclose(ctx context.Context, holder *party, id string, d re
 			p.Frozen = false
 		}
 		if strand.Public && !strand.In(holder.Record) {
-			t.schedule(ps.now().Add(time.Minute), workAccept, p.Path)
+			t.schedule(ps.now().Add(time.Minute), jobAccept, p.Path)
 		}
 
 		return ps.addDisclosure(t, &p, holder, strand, text)
@@ -127,15 +127,15 @@ func (ps *placeSet) disclose(ctx context.Context, holder *party, id string, d re
 	if err == nil {
 		err = ps.acceptor.accept(ctx, holder, &p)
 	}
-	return p.shown(holder.Party), err
+	return p.toAPI(holder.Party), err
 }
 
 // addDisclosure adds a disclosure to the place's earlier ones. It drops an old one only once no recovery can bring its
 // strand back, so a thief cannot push out the owner's disclosures.
-func (ps *placeSet) addDisclosure(t *rows, p *place, holder *party, strand grant.Strand, text string) error {
-	if !slices.ContainsFunc(p.Strands, func(s disclosed) bool { return s.Digest == strand.Digest }) {
-		p.Strands = append(p.Strands, disclosed{Strand: strand})
-		t.put(disclosures+p.Path+" "+string(strand.Digest), text)
+func (ps *placeSet) addDisclosure(t *txn, p *place, holder *party, strand grant.Strand, text string) error {
+	if !slices.ContainsFunc(p.Strands, func(s disclosedStrand) bool { return s.Digest == strand.Digest }) {
+		p.Strands = append(p.Strands, disclosedStrand{Strand: strand})
+		t.put(prefixDisclosure+p.Path+" "+string(strand.Digest), text)
 	}
 
 	now := ps.now()
@@ -147,8 +147,8 @@ func (ps *placeSet) addDisclosure(t *rows, p *place, holder *party, strand grant
 			p.Used = true
 		case s.Missing == 0 || s.Digest == strand.Digest:
 			s.Missing = now.Unix()
-		case now.Sub(time.Unix(s.Missing, 0)) > KeepDeleted && holder.settled(now):
-			t.delete(disclosures + p.Path + " " + string(s.Digest))
+		case now.Sub(time.Unix(s.Missing, 0)) > KeepDeleted && holder.isFinal(now):
+			t.delete(prefixDisclosure + p.Path + " " + string(s.Digest))
 			continue
 		}
 		kept = append(kept, s)
@@ -160,24 +160,24 @@ func (ps *placeSet) addDisclosure(t *rows, p *place, holder *party, strand grant
 			"the vault keeps at most %d versions of a strand's description. Try again in four days",
 			maxDisclosures)
 	}
-	t.put(places+p.Path, p)
+	t.put(prefixPlace+p.Path, p)
 	return nil
 }
 
 // acceptAt submits the acceptance for the place at a path, if the holder's record has its public strand by now.
 func (ps *placeSet) acceptAt(ctx context.Context, path string) error {
 	var p place
-	if found, err := ps.store.read(ctx, places+path, &p); !found || p.Deleted != "" {
+	if found, err := ps.store.read(ctx, prefixPlace+path, &p); !found || p.Deleted != "" {
 		return err
 	}
-	return ps.acceptor.accept(ctx, ps.parties.afresh(ctx, p.Holder), &p)
+	return ps.acceptor.accept(ctx, ps.parties.getFresh(ctx, p.Holder), &p)
 }
 
 // delete deletes a holder's place. It also succeeds if the holder has no such place, and so reveals nothing about other
 // holders' places.
 func (ps *placeSet) delete(ctx context.Context, holder registry.ID, id, path string) error {
 	var p place
-	found, err := ps.store.read(ctx, places+path, &p)
+	found, err := ps.store.read(ctx, prefixPlace+path, &p)
 	if err != nil || !found {
 		return err
 	}
@@ -195,7 +195,7 @@ func (ps *placeSet) remove(ctx context.Context, p place, by string) error {
 			return err
 		}
 		if done {
-			return ps.contents.clear(ctx, p.Path)
+			return ps.backend.clearPlace(ctx, p.Path)
 		}
 	}
 }
@@ -204,7 +204,7 @@ func (ps *placeSet) remove(ctx context.Context, p place, by string) error {
 // attempt, because that grant may not have been revoked.
 func (ps *placeSet) tryRemove(ctx context.Context, p place, by string) (done bool, _ error) {
 	var before account
-	if _, err := ps.store.read(ctx, accounts+string(p.Holder), &before); err != nil {
+	if _, err := ps.store.read(ctx, prefixAccount+string(p.Holder), &before); err != nil {
 		return false, err
 	}
 
@@ -212,18 +212,18 @@ func (ps *placeSet) tryRemove(ctx context.Context, p place, by string) (done boo
 		return false, err
 	}
 
-	err := ps.store.update(ctx, p.Holder, func(t *rows) error {
+	err := ps.store.update(ctx, p.Holder, func(t *txn) error {
 		a := t.account(p.Holder)
 		done = a.Day == before.Day && a.Deposits == before.Deposits
 		if current, ok := t.placeOf(p.Holder, p.Path); ok && done {
-			entry := current.act(actDelete, "")
+			entry := current.newEntry(entryDelete, "")
 			entry.version = by
-			current.Act = t.record(p.Holder, ps.now(), entry)
+			current.Act = t.recordEntry(p.Holder, ps.now(), entry)
 			ps.trash.deletePlace(t, current)
 		}
 
 		if by == byProvider {
-			t.dismiss(p.Holder)
+			t.markRemoved(p.Holder)
 		}
 		return nil
 	})
@@ -234,21 +234,21 @@ func (ps *placeSet) tryRemove(ctx context.Context, p place, by string) (done boo
 // move.
 func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 	var p place
-	if found, err := ps.store.read(ctx, places+path, &p); !found || p.Deleted != "" {
+	if found, err := ps.store.read(ctx, prefixPlace+path, &p); !found || p.Deleted != "" {
 		return err
 	}
 
-	if empty, err := ps.contents.isEmpty(ctx, p); p.Used || !empty || err != nil {
+	if empty, err := ps.backend.isEmpty(ctx, p); p.Used || !empty || err != nil {
 		return err
 	}
 	if len(p.Strands) > 0 { // it may have become ready without the gate noticing
 		holder := ps.parties.get(ctx, p.Holder)
-		if err := refusalFor(holder.aged(fresh, ps.now())); err != nil || p.inRecord(holder.Record) != nil {
+		if err := requireProved(holder.withMaxAge(maxProofAge, ps.now())); err != nil || p.inRecord(holder.Record) != nil {
 			return err
 		}
 	}
 
-	return ps.store.update(ctx, p.Holder, func(t *rows) error {
+	return ps.store.update(ctx, p.Holder, func(t *txn) error {
 		current, ok := t.placeOf(p.Holder, p.Path)
 		inUse := current.Used || current.From != nil || current.Usage.Files != 0
 		newDisclosure := len(current.Strands) != len(p.Strands)
@@ -258,7 +258,7 @@ func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 
 		if !t.hasDeleted(current) {
 			ps.trash.dropPlace(t, current)
-			t.notePlaceGone(p.Holder, ps.now())
+			t.markAwayIfNoPlaces(p.Holder, ps.now())
 		}
 		return nil
 	})
@@ -267,21 +267,21 @@ func (ps *placeSet) dropUnused(ctx context.Context, path string) error {
 // holdings returns a holder's places and a page of their grants, from one view of the store.
 func (ps *placeSet) holdings(ctx context.Context, holder *party, after string) (vault.Holder, error) {
 	var all vault.Holder
-	list := func(t *rows) error {
-		hers := t.placesOf(holder.id)
-		all = vault.Holder{Lost: t.rollbacks().lostOf(hers, ps.now())}
-		for _, p := range hers {
+	list := func(t *txn) error {
+		ownPlaces := t.placesOf(holder.id)
+		all = vault.Holder{Lost: t.rollbacks().lostSpansFor(ownPlaces, ps.now())}
+		for _, p := range ownPlaces {
 			if p.Deleted != "" {
 				continue
 			}
 
-			shown := p.shown(holder.Party)
+			shown := p.toAPI(holder.Party)
 			s := p.inRecord(holder.Record)
 			if s == nil && len(p.Strands) > 0 {
 				s = &p.Strands[len(p.Strands)-1]
 			}
 			if s != nil {
-				t.get(disclosures+p.Path+" "+string(s.Digest), &shown.Disclosure)
+				t.get(prefixDisclosure+p.Path+" "+string(s.Digest), &shown.Disclosure)
 			}
 			all.Places = append(all.Places, shown)
 		}
@@ -290,9 +290,9 @@ func (ps *placeSet) holdings(ctx context.Context, holder *party, after string) (
 		return nil
 	}
 
-	if err := ps.grants.guard.believe(ctx, func() error { return ps.store.view(ctx, list) }); err != nil {
+	if err := ps.grants.guard.readVerified(ctx, func() error { return ps.store.view(ctx, list) }); err != nil {
 		return vault.Holder{}, err
 	}
-	ps.grants.mendEndings(ctx, all.Grants)
+	ps.grants.resignEndings(ctx, all.Grants)
 	return all, nil
 }

@@ -44,19 +44,19 @@ type PlaceFilter struct {
 
 // each calls fn for each place that the filter selects, in the order of passports.
 func (ps *placeSet) each(ctx context.Context, filter PlaceFilter, fn func(PlaceInfo) error) error {
-	prefix := placesOf
+	prefix := prefixHolderPlace
 	if filter.Passport != "" {
 		prefix += string(filter.Passport) + "/"
 	}
 
 	var unproved error
-	err := each(ctx, ps.store, prefix, func(key string, _ anyValue) error {
-		_, path, _ := strings.Cut((prefix + key)[len(placesOf):], "/")
+	err := each(ctx, ps.store, prefix, func(key string, _ rawValue) error {
+		_, path, _ := strings.Cut((prefix + key)[len(prefixHolderPlace):], "/")
 		var p place
 		var a account
 		var folder string
-		err := ps.store.view(ctx, func(t *rows) error {
-			if t.get(places+path, &p) {
+		err := ps.store.view(ctx, func(t *txn) error {
+			if t.get(prefixPlace+path, &p) {
 				a = t.account(p.Holder)
 			}
 			if other := t.folder(path); other != path {
@@ -106,8 +106,8 @@ func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, folder 
 	}
 
 	path := folder
-	err := ps.store.update(ctx, passport, func(t *rows) error {
-		t.lock(places)
+	err := ps.store.update(ctx, passport, func(t *txn) error {
+		t.lock(prefixPlace)
 		for _, p := range t.placesOf(passport) {
 			if p.ID != id || p.Deleted != "" {
 				continue
@@ -120,14 +120,14 @@ func (ps *placeSet) addAt(ctx context.Context, passport registry.ID, id, folder 
 			return nil
 		}
 
-		if t.overlaps(places, folder) || t.overlaps(folders, folder) {
+		if t.overlaps(prefixPlace, folder) || t.overlaps(prefixFolderPath, folder) {
 			return grant.Errorf(vault.Conflict, "the path %s overlaps with another strand's folder: choose another path", folder)
 		}
 
 		if !registry.ValidPath(folder) { // companies see the path, so it must not reveal the folder's name
 			path = mappedPrefix + randomName()
-			t.put(folderOf+path, folder)
-			t.put(folders+folder, path)
+			t.put(prefixFolder+path, folder)
+			t.put(prefixFolderPath+folder, path)
 		}
 		return ps.add(t, t.account(passport), place{Holder: passport, ID: id, Path: path, Used: true})
 	})
@@ -149,24 +149,24 @@ func checkFolder(folder string) error {
 }
 
 // overlaps reports whether there is a row under prefix for this folder, for one of its parents, or for a folder inside it.
-func (t *rows) overlaps(prefix, folder string) bool {
+func (t *txn) overlaps(prefix, folder string) bool {
 	for above := range pathsIn(folder + "/") {
-		if t.get(prefix+above, new(anyValue)) {
+		if t.get(prefix+above, new(rawValue)) {
 			return true
 		}
 	}
-	return len(scan[anyValue](t, prefix+folder+"/", "", 1)) > 0
+	return len(scan[rawValue](t, prefix+folder+"/", "", 1)) > 0
 }
 
 // removeAt removes any holder's place, given its path or its folder at the upstream.
 func (ps *placeSet) removeAt(ctx context.Context, path string) error {
 	var p place
 	path = strings.Trim(path, "/")
-	if _, err := ps.store.read(ctx, folders+path, &path); err != nil { // replaces a mapped folder by its path
+	if _, err := ps.store.read(ctx, prefixFolderPath+path, &path); err != nil { // replaces a mapped folder by its path
 		return err
 	}
 
-	found, err := ps.store.read(ctx, places+path, &p)
+	found, err := ps.store.read(ctx, prefixPlace+path, &p)
 	if err != nil {
 		return err
 	}

@@ -17,7 +17,7 @@ import (
 // gate its identity: its URL (the issuer) and the id of its key.
 type provider struct {
 	store   store
-	parties *parties
+	parties *partyResolver
 	now     func() time.Time
 	log     *slog.Logger
 
@@ -46,7 +46,7 @@ func (pv *provider) record(ctx context.Context) (*party, error) {
 		return p, p.Unproved
 	}
 
-	err := pv.follow(ctx, p)
+	err := pv.updateIdentity(ctx, p)
 	if err == nil && !p.ActiveProvider() {
 		err = grant.Errorf(grant.ProviderInactive, "the vault's provider %s is not active: its status is %s", p.id, p.Standing)
 	}
@@ -60,7 +60,7 @@ func (pv *provider) record(ctx context.Context) (*party, error) {
 // gate serves within seconds of the accreditation.
 func (pv *provider) watch(ctx context.Context) {
 	if pv.parties.get(ctx, pv.id).Standing == registry.OrgPending {
-		pv.parties.afresh(ctx, pv.id)
+		pv.parties.getFresh(ctx, pv.id)
 	}
 	_, _ = pv.record(ctx)
 }
@@ -71,12 +71,12 @@ func (pv *provider) requireActive(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return refusalFor(p.aged(fresh, pv.now()))
+	return requireProved(p.withMaxAge(maxProofAge, pv.now()))
 }
 
 // updateIdentity takes the issuer and the id of the gate's key from the provider's record, and stores them if they have
 // changed.
-func (pv *provider) follow(ctx context.Context, p *party) error {
+func (pv *provider) updateIdentity(ctx context.Context, p *party) error {
 	if p.Record == nil || len(p.Record.Endpoints) == 0 {
 		return grant.Errorf(grant.ProviderInactive, "%s is not an active record of a provider", p.id)
 	}
@@ -103,7 +103,7 @@ func (pv *provider) follow(ctx context.Context, p *party) error {
 	}
 	self := &identity{Issuer: issuer, Base: u.Path, Key: key, KeyID: keyID}
 	pv.self.Store(self)
-	if err := pv.store.update(ctx, keyGate, func(t *rows) error { t.put(keyIdentity, self); return nil }); err != nil {
+	if err := pv.store.update(ctx, keyGate, func(t *txn) error { t.put(keyIdentity, self); return nil }); err != nil {
 		pv.log.Error("the gate's own URL and identity could not be stored", "error", err)
 	}
 	return nil

@@ -17,12 +17,12 @@ import (
 
 // upstreamBackend is the fileBackend of a gate in front of an existing WebDAV or Solid server, the upstream. The upstream
 // has the files. The gate's store has only the places (the strands' folders) and the revisions of its own writes.
-type proxied struct{ upstreamFolders }
+type upstreamBackend struct{ upstreamFolders }
 
 // toUpstream returns the target with the path that its place has at the upstream. That differs only for a mapped place.
-func (p proxied) behind(ctx context.Context, at target) (_ target, err error) {
+func (p upstreamBackend) toUpstream(ctx context.Context, at target) (_ target, err error) {
 	if strings.HasPrefix(at.path, mappedPrefix) {
-		err = p.store.view(ctx, func(t *rows) error {
+		err = p.store.view(ctx, func(t *txn) error {
 			at.path = t.folder(at.path)
 			return nil
 		})
@@ -31,64 +31,64 @@ func (p proxied) behind(ctx context.Context, at target) (_ target, err error) {
 }
 
 // listAll lists a folder. It trusts an empty listing only if the upstream has not lost its disk.
-func (p proxied) listAll(ctx context.Context, at target) ([]upstream.Item, error) {
-	there, err := p.behind(ctx, at)
+func (p upstreamBackend) listAll(ctx context.Context, at target) ([]upstream.Item, error) {
+	remote, err := p.toUpstream(ctx, at)
 	if err != nil {
 		return nil, err
 	}
 
-	items, err := p.vault.ListAll(ctx, there.route())
+	items, err := p.vault.ListAll(ctx, remote.route())
 	if err != nil {
-		return nil, failed(err)
+		return nil, wrapUpstreamError(err)
 	}
 
 	if len(items) == 0 {
 		return nil, p.verify(ctx)
 	}
-	p.note(ctx, at, true)
+	p.recordFolder(ctx, at, true)
 	return items, nil
 }
 
 // toUpstreamForWrite is like toUpstream, but first checks that the upstream has not lost its disk.
-func (p proxied) forWrite(ctx context.Context, at target) (target, error) {
+func (p upstreamBackend) toUpstreamForWrite(ctx context.Context, at target) (target, error) {
 	if err := p.verify(ctx); err != nil {
 		return at, err
 	}
-	return p.behind(ctx, at)
+	return p.toUpstream(ctx, at)
 }
 
 // delete deletes a file. check is the precondition, and may be nil.
-func (p proxied) delete(ctx context.Context, at target, check func(*upstream.File) error) error {
-	there, err := p.forWrite(ctx, at)
+func (p upstreamBackend) delete(ctx context.Context, at target, check func(*upstream.File) error) error {
+	remote, err := p.toUpstreamForWrite(ctx, at)
 	if err != nil {
 		return err
 	}
-	if err := p.vault.Delete(ctx, there.path+"/", there.name, check); err != nil {
-		return failed(err)
+	if err := p.vault.Delete(ctx, remote.path+"/", remote.name, check); err != nil {
+		return wrapUpstreamError(err)
 	}
 
-	p.note(context.WithoutCancel(ctx), at, false) // a server backed by a bucket drops a folder with its last file
+	p.recordFolder(context.WithoutCancel(ctx), at, false) // a server backed by a bucket drops a folder with its last file
 	p.store.dropRevision(context.WithoutCancel(ctx), at)
 	return nil
 }
 
 // forward proxies a request. It returns an error if the transfer is interrupted, and w then knows whether a part was sent.
-func (p proxied) forward(w http.ResponseWriter, r *http.Request, at target) (err error) {
+func (p upstreamBackend) forward(w http.ResponseWriter, r *http.Request, at target) (err error) {
 	defer func() {
 		if cause := recover(); cause == http.ErrAbortHandler {
-			err = failed(errors.New("the transfer was interrupted"))
+			err = wrapUpstreamError(errors.New("the transfer was interrupted"))
 		} else if cause != nil {
 			panic(cause)
 		}
 	}()
 
-	if at, err = p.behind(r.Context(), at); err != nil {
+	if at, err = p.toUpstream(r.Context(), at); err != nil {
 		return err
 	}
 
 	checked := &checkedAbsence{ResponseWriter: w, verify: func() error { return p.verify(r.Context()) }}
 	if err := p.vault.Forward(checked, r, at.route()); err != nil {
-		return failed(err)
+		return wrapUpstreamError(err)
 	}
 	return checked.err
 }
@@ -112,7 +112,7 @@ func (c *checkedAbsence) WriteHeader(status int) {
 
 // read forwards a request for a file, or for a listing in one of the upstream's formats, such as Turtle. It answers other
 // requests for a listing in the gate's own format.
-func (p proxied) read(w http.ResponseWriter, r *http.Request, at target) error {
+func (p upstreamBackend) read(w http.ResponseWriter, r *http.Request, at target) error {
 	accept := r.Header.Get("Accept")
 	acceptsJSON := accept == "" || accept == "*/*" || strings.HasPrefix(accept, wire.TypeJSON)
 	if !at.folder() || !acceptsJSON {
@@ -121,17 +121,17 @@ func (p proxied) read(w http.ResponseWriter, r *http.Request, at target) error {
 	return answerListing(w, r, p, at)
 }
 
-func (p proxied) list(ctx context.Context, at target, q selection) (l vault.Listing, _ error) {
+func (p upstreamBackend) list(ctx context.Context, at target, q listQuery) (l vault.Listing, _ error) {
 	items, err := p.listAll(ctx, at)
 	if err != nil {
 		return l, err
 	}
 
 	for _, item := range items {
-		if !q.has(item.Name) {
+		if !q.matches(item.Name) {
 			continue
 		}
-		if len(l.Items) == cmp.Or(q.most, 10*page) {
+		if len(l.Items) == cmp.Or(q.limit, 10*pageSize) {
 			l.Next = l.Items[len(l.Items)-1].Name
 			break
 		}
@@ -146,8 +146,8 @@ func (p proxied) list(ctx context.Context, at target, q selection) (l vault.List
 	return l, nil
 }
 
-func (p proxied) exact(ctx context.Context, at target) (bool, error) {
-	at, err := p.behind(ctx, at)
+func (p upstreamBackend) hasExactName(ctx context.Context, at target) (bool, error) {
+	at, err := p.toUpstream(ctx, at)
 	if err != nil {
 		return false, err
 	}
@@ -156,10 +156,10 @@ func (p proxied) exact(ctx context.Context, at target) (bool, error) {
 	if err == nil && !found {
 		return false, p.verify(ctx)
 	}
-	return found, failed(err)
+	return found, wrapUpstreamError(err)
 }
 
-func (p proxied) write(w http.ResponseWriter, r *http.Request, at target, body *upload) (err error) {
+func (p upstreamBackend) write(w http.ResponseWriter, r *http.Request, at target, body *upload) (err error) {
 	var f upstream.File
 	var created bool
 	if body == nil {
@@ -208,28 +208,28 @@ func conditions(h http.Header) func(*upstream.File) error {
 }
 
 // put uploads a file to the upstream, and records its revision.
-func (p proxied) put(ctx context.Context, at target, body *upload,
+func (p upstreamBackend) put(ctx context.Context, at target, body *upload,
 	check func(*upstream.File) error) (_ upstream.File, created bool, _ error) {
-	there, err := p.forWrite(ctx, at)
+	remote, err := p.toUpstreamForWrite(ctx, at)
 	if err != nil {
 		return upstream.File{}, false, err
 	}
 
 	var replaced upstream.File
-	f, created, err := p.vault.Put(ctx, there.path+"/", there.name, upstream.Upload{Body: awaited{body}, Size: body.announced,
+	f, created, err := p.vault.Put(ctx, remote.path+"/", remote.name, upstream.Upload{Body: deadlineLifter{body}, Size: body.declaredSize,
 		Type: body.mediaType, Check: check, Replacing: func(old upstream.File) { replaced = old }})
 	if err == nil {
-		p.note(ctx, at, true)
-		p.store.noteRevision(context.WithoutCancel(ctx), at, replaced, f, body.hash.Sum(nil))
+		p.recordFolder(ctx, at, true)
+		p.store.recordRevision(context.WithoutCancel(ctx), at, replaced, f, body.hash.Sum(nil))
 	}
-	return f, created, failed(err)
+	return f, created, wrapUpstreamError(err)
 }
 
 // deadlineLifter is an upload that removes the response's write deadline at the end of the body. A spooled upload is sent to
 // the upstream only then, which can take long.
-type awaited struct{ *upload }
+type deadlineLifter struct{ *upload }
 
-func (a awaited) Read(b []byte) (int, error) {
+func (a deadlineLifter) Read(b []byte) (int, error) {
 	n, err := a.upload.Read(b)
 	if err == io.EOF {
 		_ = a.connection.SetWriteDeadline(time.Time{}) // not every server supports deadlines
@@ -237,12 +237,12 @@ func (a awaited) Read(b []byte) (int, error) {
 	return n, err
 }
 
-func (p proxied) add(ctx context.Context, at target, body *upload, commit func(*rows) error) error {
+func (p upstreamBackend) add(ctx context.Context, at target, body *upload, commit func(*txn) error) error {
 	if _, _, err := p.put(ctx, at, body, conditions(http.Header{"If-None-Match": {"*"}})); err != nil {
 		return err
 	}
 
-	err := p.store.update(ctx, at.holder, func(t *rows) error {
+	err := p.store.update(ctx, at.holder, func(t *txn) error {
 		t.markChange(at)
 		return commit(t)
 	})
@@ -252,28 +252,28 @@ func (p proxied) add(ctx context.Context, at target, body *upload, commit func(*
 	return err
 }
 
-func (p proxied) remove(ctx context.Context, at target) error {
+func (p upstreamBackend) remove(ctx context.Context, at target) error {
 	if err := p.delete(ctx, at, nil); err != nil {
 		return err
 	}
 	return p.store.markChange(ctx, at)
 }
 
-func (p proxied) clear(ctx context.Context, path string) error {
-	at, err := p.forWrite(ctx, target{path: path})
+func (p upstreamBackend) clearPlace(ctx context.Context, path string) error {
+	at, err := p.toUpstreamForWrite(ctx, target{path: path})
 	if err != nil {
 		return err
 	}
 
-	err = p.store.deleteAll(ctx, []string{folderSeen + path})
+	err = p.store.deleteAll(ctx, []string{prefixFolderSeen + path})
 
 	if err != nil {
 		return err
 	}
-	return failed(p.vault.RemoveAll(ctx, at.route()))
+	return wrapUpstreamError(p.vault.RemoveAll(ctx, at.route()))
 }
 
-func (p proxied) isEmpty(ctx context.Context, at place) (bool, error) {
+func (p upstreamBackend) isEmpty(ctx context.Context, at place) (bool, error) {
 	items, err := p.listAll(ctx, target{holder: at.Holder, path: at.Path})
 	if errors.Is(err, errors.ErrUnsupported) { // an upstream that cannot list may still have files there
 		return false, nil

@@ -49,8 +49,8 @@ type customerRow struct {
 // failClosed gives the customer the gate's default quota.
 func (c *customerRow) failClosed() { *c = customerRow{} }
 
-func (t *rows) customer(passport registry.ID) (c customerRow) {
-	t.get(customerOf+string(passport), &c)
+func (t *txn) customer(passport registry.ID) (c customerRow) {
+	t.get(prefixCustomer+string(passport), &c)
 	return c
 }
 
@@ -61,16 +61,16 @@ type quota struct {
 	now    time.Time
 }
 
-func (t *rows) quota(l Limits, holder registry.ID, now time.Time) quota {
-	own := t.customer(holder).Profile
-	l.Bytes = cmp.Or(own.QuotaBytes, l.Bytes)
-	l.Files = cmp.Or(own.QuotaFiles, l.Files)
+func (t *txn) quota(l Limits, holder registry.ID, now time.Time) quota {
+	profile := t.customer(holder).Profile
+	l.Bytes = cmp.Or(profile.QuotaBytes, l.Bytes)
+	l.Files = cmp.Or(profile.QuotaFiles, l.Files)
 	return quota{l, holder, now}
 }
 
 // admit checks that an account may grow by growth. Live data must stay within the limit, and live data plus trash within
 // twice the limit. If only the trash is in the way, the error and its RetryAfter say when it will have been purged.
-func (q quota) admit(t *rows, a account, growth usage) error {
+func (q quota) admit(t *txn, a account, growth usage) error {
 	var over usage
 	limits := []struct {
 		what                    string
@@ -108,22 +108,22 @@ func (q quota) admit(t *rows, a account, growth usage) error {
 func (u usage) positive() bool { return max(u.Places, u.Files, u.Bytes) > 0 }
 
 // freedAt returns the minute by which Sweep will have purged the amount over from a holder's trash.
-func (t *rows) freedAt(holder registry.ID, over usage, now time.Time) time.Time {
-	last := t.rollbacks().holdsSince()
-	prefix := deletedOf + string(holder) + "/"
+func (t *txn) freedAt(holder registry.ID, over usage, now time.Time) time.Time {
+	last := t.rollbacks().purgeHoldStart()
+	prefix := prefixTrash + string(holder) + "/"
 	after := ""
 	for over.positive() {
-		some := scan[deleted](t, prefix, after, page)
-		if len(some) == 0 {
+		batch := scan[trashItem](t, prefix, after, pageSize)
+		if len(batch) == 0 {
 			break
 		}
-		after = some[len(some)-1].key
+		after = batch[len(batch)-1].key
 
-		for i := 0; i < len(some) && over.positive(); i++ {
-			d := some[i].value
+		for i := 0; i < len(batch) && over.positive(); i++ {
+			d := batch[i].value
 			p := place{Usage: usage{Files: 1, Bytes: d.File.Size}}
 			if d.Name == "" { // a whole place
-				t.get(places+d.Path, &p)
+				t.get(prefixPlace+d.Path, &p)
 			}
 			over.add(-1, p.Usage)
 			last = max(last, d.Time)
@@ -136,13 +136,13 @@ func (t *rows) freedAt(holder registry.ID, over usage, now time.Time) time.Time 
 
 // addPlaceUsage adds change to the usage of a place and to its holder's live usage, and stores both. It adds held to the
 // holder's total usage, which includes the trash.
-func (t *rows) count(p place, change, held usage) {
+func (t *txn) addPlaceUsage(p place, change, held usage) {
 	a := t.account(p.Holder)
 	p.Usage.add(1, change)
 	a.Held.add(1, held)
 	if p.Deleted == "" {
 		a.Live.add(1, change)
 	}
-	t.put(places+p.Path, p)
+	t.put(prefixPlace+p.Path, p)
 	t.putAccount(p.Holder, a)
 }

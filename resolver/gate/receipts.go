@@ -16,18 +16,18 @@ type receiptLog struct {
 	store    store
 	provider *provider
 	now      func() time.Time
-	guard    *guard
+	guard    *rollbackGuard
 }
 
 // add signs the next receipt of a grant, adds it to the lists of holder and grantee, and stores the
 // grant's row. The caller holds the holder's lock, and add takes the grantee's.
-func (rl *receiptLog) add(t *rows, name grant.Name, row *grantRow, c grant.ReceiptContent) (string, error) {
-	if err := rl.noteRestore(t, name, row); err != nil {
+func (rl *receiptLog) add(t *txn, name grant.Name, row *grantRow, c grant.ReceiptContent) (string, error) {
+	if err := rl.addRestoredReceipt(t, name, row); err != nil {
 		return "", err
 	}
 
 	now := rl.now()
-	receipt := t.signed
+	receipt := t.presigned
 	c = rl.next(name, row, c, now)
 	if receipt == nil || receipt.ReceiptContent != c {
 		var err error
@@ -39,7 +39,7 @@ func (rl *receiptLog) add(t *rows, name grant.Name, row *grantRow, c grant.Recei
 	text := receipt.Text()
 	row.Seq++
 	row.Prev = receipt.Name
-	t.put(grants+string(name), row)
+	t.put(prefixGrant+string(name), row)
 
 	if row.Content.Iss != "" { // otherwise the holder was erased
 		t.listReceipt(row.Content.Iss, text, now)
@@ -51,14 +51,14 @@ func (rl *receiptLog) add(t *rows, name grant.Name, row *grantRow, c grant.Recei
 		// A company gets no notice of its own actions.
 		byGrantee := t.actor == row.Content.Grantee.ID || c.Event == grant.EventRead || c.Event == grant.EventAppended
 		if !byGrantee {
-			t.told = append(t.told, row.Content.Grantee.ID)
+			t.toNotify = append(t.toNotify, row.Content.Grantee.ID)
 		}
 	}
 	return text, nil
 }
 
 // addRestoredReceipt adds a receipt with the event "restored", if the store was restored since the grant's last receipt.
-func (rl *receiptLog) noteRestore(t *rows, name grant.Name, row *grantRow) error {
+func (rl *receiptLog) addRestoredReceipt(t *txn, name grant.Name, row *grantRow) error {
 	restored := rl.guard.state.Load().restored
 	if row.Restored >= restored {
 		return nil
@@ -87,8 +87,8 @@ func (rl *receiptLog) next(name grant.Name, row *grantRow, c grant.ReceiptConten
 }
 
 // listReceipt appends a receipt to a party's list. The caller holds that party's lock.
-func (t *rows) listReceipt(id registry.ID, receipt string, now time.Time) {
-	list := receiptsOf + string(id)
+func (t *txn) listReceipt(id registry.ID, receipt string, now time.Time) {
+	list := prefixReceipt + string(id)
 	t.put(list+"/"+t.nextCursor(list, now), receipt)
 }
 
@@ -101,16 +101,16 @@ type receiptQuery struct {
 }
 
 // list returns a page of a party's receipts. The keys are their cursors.
-func (rl *receiptLog) list(ctx context.Context, id registry.ID, q receiptQuery) (some []entry[string], _ error) {
-	err := rl.store.view(ctx, func(t *rows) error {
+func (rl *receiptLog) list(ctx context.Context, id registry.ID, q receiptQuery) (batch []keyValue[string], _ error) {
+	err := rl.store.view(ctx, func(t *txn) error {
 		if q.backwards {
-			some = t.receiptsBefore(id, q.before, q.limit)
+			batch = t.receiptsBefore(id, q.before, q.limit)
 		} else {
-			some = scan[string](t, receiptsOf+string(id)+"/", q.after, q.limit)
+			batch = scan[string](t, prefixReceipt+string(id)+"/", q.after, q.limit)
 		}
 		return nil
 	})
-	return some, err
+	return batch, err
 }
 
 // afterAllTimes is the greatest possible result of timeKey.
@@ -120,11 +120,11 @@ const afterAllTimes = "ffffffffffffff"
 //
 // Stores can only scan forwards. So it scans one time window after another, going back in time, and adapts the window's size
 // to the density of receipts. Its cost grows with n and with the logarithm of the gaps, not with the length of the list.
-func (t *rows) receiptsBefore(id registry.ID, end int64, n int) (found []entry[string]) {
-	prefix := receiptsOf + string(id) + "/"
+func (t *txn) receiptsBefore(id registry.ID, end int64, n int) (found []keyValue[string]) {
+	prefix := prefixReceipt + string(id) + "/"
 	var last int64
-	oldest := scan[anyValue](t, prefix, "", 1)
-	if len(oldest) == 0 || !t.get(receiptsOf+string(id)+"~", &last) {
+	oldest := scan[rawValue](t, prefix, "", 1)
+	if len(oldest) == 0 || !t.get(prefixReceipt+string(id)+"~", &last) {
 		return nil
 	}
 	first, _ := strconv.ParseInt(oldest[0].key, 16, 64)
@@ -132,14 +132,14 @@ func (t *rows) receiptsBefore(id registry.ID, end int64, n int) (found []entry[s
 
 	for span := time.Second.Microseconds(); end > first && len(found) < n && t.err == nil; {
 		start := max(end-span, first)
-		some := scanBelow[string](t, prefix, timeKey(time.UnixMicro(start-1)), timeKey(time.UnixMicro(end)), 2*n+1)
-		if len(some) > 2*n { // the scan may have missed the window's newest receipts; a window of 1 has at most one
+		batch := scanBelow[string](t, prefix, timeKey(time.UnixMicro(start-1)), timeKey(time.UnixMicro(end)), 2*n+1)
+		if len(batch) > 2*n { // the scan may have missed the window's newest receipts; a window of 1 has at most one
 			span = max(1, (end-start)/4)
 			continue
 		}
 
-		slices.Reverse(some)
-		found = append(found, some...)
+		slices.Reverse(batch)
+		found = append(found, batch...)
 		end = start
 		span = 2 * span
 	}

@@ -22,23 +22,23 @@ type replay struct {
 	store store
 	trash *trash
 
-	batch         map[string][]act // by subject
-	size          int              // the number of entries in batch
-	erases        bool             // an entry erases a customer
-	endings, rest int              // the number of entries that have changed something
+	batch           map[string][]journalEntry // by subject
+	size            int                       // the number of entries in batch
+	erases          bool                      // an entry erases a customer
+	endings, others int                       // the number of entries that have changed something
 }
 
 // replayBatch limits the memory of a replay. Each batch scans all places once, to match their aliases.
 const replayBatch = 100_000
 
 func newReplay(s store, now func() time.Time) *replay {
-	return &replay{store: s, trash: &trash{store: s, now: now}, batch: map[string][]act{}}
+	return &replay{store: s, trash: &trash{store: s, now: now}, batch: map[string][]journalEntry{}}
 }
 
 // run replays the lines of a journal. After a *lineError, all other lines have been replayed.
 func (r *replay) run(ctx context.Context, lines io.Reader) error {
-	err := readActs(lines, func(a act) error {
-		if a.kind == actEnd {
+	err := readEntries(lines, func(a journalEntry) error {
+		if a.kind == entryEndGrant {
 			changed, err := replayEnding(ctx, r.store, a.ending)
 			if changed {
 				r.endings++
@@ -46,7 +46,7 @@ func (r *replay) run(ctx context.Context, lines io.Reader) error {
 			return err
 		}
 
-		r.erases = r.erases || a.kind == actErase
+		r.erases = r.erases || a.kind == entryErase
 		r.batch[a.subject] = append(r.batch[a.subject], a)
 		r.size++
 		if r.size < replayBatch {
@@ -72,13 +72,13 @@ func (r *replay) flush(ctx context.Context) error {
 		r.size = 0
 	}()
 
-	for _, acts := range r.batch {
-		slices.SortFunc(acts, func(a, b act) int { return cmp.Compare(b.counter, a.counter) }) // newest first
+	for _, entries := range r.batch {
+		slices.SortFunc(entries, func(a, b journalEntry) int { return cmp.Compare(b.counter, a.counter) }) // newest first
 	}
 
-	err := each(ctx, r.store, accounts, func(id string, _ anyValue) error {
-		if acts := r.batch[alias(id)]; acts != nil {
-			if err := r.block(ctx, registry.ID(id), acts[0]); err != nil {
+	err := each(ctx, r.store, prefixAccount, func(id string, _ rawValue) error {
+		if entries := r.batch[alias(id)]; entries != nil {
+			if err := r.block(ctx, registry.ID(id), entries[0]); err != nil {
 				return err
 			}
 		}
@@ -92,26 +92,26 @@ func (r *replay) flush(ctx context.Context) error {
 		return err
 	}
 
-	return eachReadable(ctx, r.store, places, func(_ string, p place) error {
+	return eachReadable(ctx, r.store, prefixPlace, func(_ string, p place) error {
 		return r.placeAndFiles(ctx, p)
 	})
 }
 
 // placeAndFiles applies the batch's entries for a place, and then those for its files.
 func (r *replay) placeAndFiles(ctx context.Context, p place) error {
-	byName := map[string][]act{}
+	byName := map[string][]journalEntry{}
 	for _, a := range r.batch[p.alias()] {
 		byName[a.name] = append(byName[a.name], a)
 	}
 
-	acts := byName[""] // for the place itself
-	if i := slices.IndexFunc(acts, func(a act) bool { return a.kind != actPurge }); i >= 0 {
-		if err := r.place(ctx, p, acts[i]); err != nil {
+	entries := byName[""] // for the place itself
+	if i := slices.IndexFunc(entries, func(a journalEntry) bool { return a.kind != entryPurge }); i >= 0 {
+		if err := r.place(ctx, p, entries[i]); err != nil {
 			return err
 		}
 	}
-	if len(acts) > 0 && acts[0].kind == actPurge && p.Act < acts[0].counter {
-		return r.purgePlace(ctx, p, acts[0])
+	if len(entries) > 0 && entries[0].kind == entryPurge && p.Act < entries[0].counter {
+		return r.purgePlace(ctx, p, entries[0])
 	}
 
 	delete(byName, "")
@@ -122,14 +122,14 @@ func (r *replay) placeAndFiles(ctx context.Context, p place) error {
 }
 
 // block applies a customer's newest block or unblock, unless the account has a newer one.
-func (r *replay) block(ctx context.Context, passport registry.ID, last act) error {
-	return r.store.update(ctx, passport, func(t *rows) error {
+func (r *replay) block(ctx context.Context, passport registry.ID, last journalEntry) error {
+	return r.store.update(ctx, passport, func(t *txn) error {
 		if a := t.account(passport); a.BlockAct < last.counter {
-			a.Blocked = last.kind == actBlock
+			a.Blocked = last.kind == entryBlock
 			a.BlockAct = last.counter
 			a.Counter = max(a.Counter, last.counter)
 			t.putAccount(passport, a)
-			r.rest++
+			r.others++
 		}
 		return nil
 	})
@@ -141,10 +141,10 @@ func (r *replay) erase(ctx context.Context, passport registry.ID) error {
 		return nil
 	}
 	var erased bool
-	err := r.store.view(ctx, func(t *rows) error {
-		if acts := r.batch[t.customer(passport).alias(passport)]; acts != nil {
+	err := r.store.view(ctx, func(t *txn) error {
+		if entries := r.batch[t.customer(passport).alias(passport)]; entries != nil {
 			// A gate of an earlier release sets no Since when a customer joins again, so check the places' times too.
-			joined := slices.ContainsFunc(t.placesOf(passport), func(p place) bool { return p.Created > acts[0].counter/1e6 })
+			joined := slices.ContainsFunc(t.placesOf(passport), func(p place) bool { return p.Created > entries[0].counter/1e6 })
 			erased = !t.account(passport).Erasing && (t.customer(passport).Since != 0 || !joined)
 		}
 		return nil
@@ -153,7 +153,7 @@ func (r *replay) erase(ctx context.Context, passport registry.ID) error {
 		return err
 	}
 
-	r.rest++
+	r.others++
 	e := erasure{store: r.store, trash: r.trash, now: r.trash.now, holder: passport, replayed: true}
 	return e.run(ctx)
 }
@@ -169,8 +169,8 @@ func (r *replay) cancel(ctx context.Context) error {
 		if r.batch[invitationAlias(hash)] == nil {
 			continue
 		}
-		r.rest++
-		err := r.store.update(ctx, invitations, func(t *rows) error {
+		r.others++
+		err := r.store.update(ctx, prefixInvitation, func(t *txn) error {
 			t.dropInvitation(hash, r.trash.now())
 			return nil
 		})
@@ -182,42 +182,42 @@ func (r *replay) cancel(ctx context.Context) error {
 }
 
 // place applies a place's newest delete or undelete, unless the place has a newer one.
-func (r *replay) place(ctx context.Context, p place, last act) error {
-	return r.store.update(ctx, p.Holder, func(t *rows) error {
+func (r *replay) place(ctx context.Context, p place, last journalEntry) error {
+	return r.store.update(ctx, p.Holder, func(t *txn) error {
 		var now place
-		if !t.get(places+p.Path, &now) || now.alias() != last.subject || now.Act >= last.counter {
+		if !t.get(prefixPlace+p.Path, &now) || now.alias() != last.subject || now.Act >= last.counter {
 			return nil
 		}
 
-		t.delete(folderSeen + p.Path) // the deletion has removed the folder at an upstream
+		t.delete(prefixFolderSeen + p.Path) // the deletion has removed the folder at an upstream
 		now.Act = last.counter
 		switch {
-		case last.kind == actDelete && now.Deleted == "":
+		case last.kind == entryDelete && now.Deleted == "":
 			r.trash.deletePlace(t, now)
 			if last.version == byProvider {
-				t.dismiss(now.Holder)
+				t.markRemoved(now.Holder)
 			}
-		case last.kind == actUndelete && now.Deleted != "":
+		case last.kind == entryUndelete && now.Deleted != "":
 			r.trash.undeletePlace(t, now)
 		default:
-			t.put(places+p.Path, now)
+			t.put(prefixPlace+p.Path, now)
 		}
 
-		r.rest++
+		r.others++
 		return nil
 	})
 }
 
 // purgePlace permanently removes a place, with its files in the trash. It removes the place last, so that the next replay
 // can finish an interrupted purge.
-func (r *replay) purgePlace(ctx context.Context, p place, purge act) error {
-	r.rest++
-	prefix := deletedOf + string(p.Holder) + "/"
-	err := eachReadable(ctx, r.store, prefix, func(id string, d deleted) error {
+func (r *replay) purgePlace(ctx context.Context, p place, purge journalEntry) error {
+	r.others++
+	prefix := prefixTrash + string(p.Holder) + "/"
+	err := eachReadable(ctx, r.store, prefix, func(id string, d trashItem) error {
 		if d.Path != p.Path || d.Name == "" {
 			return nil
 		}
-		return r.store.update(ctx, p.Holder, func(t *rows) error {
+		return r.store.update(ctx, p.Holder, func(t *txn) error {
 			if t.get(prefix+id, &d) {
 				t.delete(prefix + id)
 				r.trash.dropFile(t, p.Holder, d.File)
@@ -239,18 +239,18 @@ func (r *replay) purgePlace(ctx context.Context, p place, purge act) error {
 }
 
 // purgePlaceBatch removes one batch of a place's files, and reports whether the place is gone.
-func (r *replay) purgePlaceBatch(ctx context.Context, p place, purge act) (done bool, _ error) {
-	err := r.store.update(ctx, p.Holder, func(t *rows) error {
+func (r *replay) purgePlaceBatch(ctx context.Context, p place, purge journalEntry) (done bool, _ error) {
+	err := r.store.update(ctx, p.Holder, func(t *txn) error {
 		var current place
-		if !t.get(places+p.Path, &current) || current.alias() != purge.subject {
+		if !t.get(prefixPlace+p.Path, &current) || current.alias() != purge.subject {
 			done = true
 			return nil
 		}
 
 		done = r.trash.dropPlace(t, current)
 		if done {
-			t.delete(deletedOf + string(p.Holder) + "/" + current.Deleted)
-			t.notePlaceGone(p.Holder, time.UnixMicro(purge.counter))
+			t.delete(prefixTrash + string(p.Holder) + "/" + current.Deleted)
+			t.markAwayIfNoPlaces(p.Holder, time.UnixMicro(purge.counter))
 		}
 		return nil
 	})
@@ -258,13 +258,13 @@ func (r *replay) purgePlaceBatch(ctx context.Context, p place, purge act) (done 
 }
 
 // files applies the entries for the files of a place. byName has them by the alias of the file's name.
-func (r *replay) files(ctx context.Context, p place, byName map[string][]act) error {
+func (r *replay) files(ctx context.Context, p place, byName map[string][]journalEntry) error {
 	subject := p.alias()
-	prefix := deletedOf + string(p.Holder) + "/"
+	prefix := prefixTrash + string(p.Holder) + "/"
 
 	// Find the names behind the aliases, among the live files and in the trash.
 	found := map[string][]string{} // by name: the keys of its versions in the trash
-	err := each(ctx, r.store, files+p.Path+"/", func(name string, _ anyValue) error {
+	err := each(ctx, r.store, prefixFile+p.Path+"/", func(name string, _ rawValue) error {
 		if byName[alias(subject, name)] != nil {
 			found[strings.Clone(name)] = nil
 		}
@@ -273,7 +273,7 @@ func (r *replay) files(ctx context.Context, p place, byName map[string][]act) er
 	if err != nil {
 		return err
 	}
-	err = eachReadable(ctx, r.store, prefix, func(id string, d deleted) error {
+	err = eachReadable(ctx, r.store, prefix, func(id string, d trashItem) error {
 		if d.Path == p.Path && byName[alias(subject, d.Name)] != nil {
 			found[d.Name] = append(found[d.Name], prefix+id)
 		}
@@ -284,7 +284,7 @@ func (r *replay) files(ctx context.Context, p place, byName map[string][]act) er
 	}
 
 	for name, versions := range found {
-		err := r.store.update(ctx, p.Holder, func(t *rows) error {
+		err := r.store.update(ctx, p.Holder, func(t *txn) error {
 			r.file(t, target{p.Holder, p.Path, name}, versions, byName[alias(subject, name)])
 			return nil
 		})
@@ -297,28 +297,28 @@ func (r *replay) files(ctx context.Context, p place, byName map[string][]act) er
 
 // file applies the entries for one file name, which are sorted newest first. versions are the keys of its versions in the
 // trash.
-func (r *replay) file(t *rows, at target, versions []string, acts []act) {
-	if r.remove(t, at, versions, acts) {
-		r.rest++
+func (r *replay) file(t *txn, at target, versions []string, entries []journalEntry) {
+	if r.remove(t, at, versions, entries) {
+		r.others++
 	}
 
 	h := readHistory(t, at, versions)
-	for _, a := range acts {
-		if a.kind == actDelete || a.kind == actUndelete {
+	for _, a := range entries {
+		if a.kind == entryDelete || a.kind == entryUndelete {
 			h.apply(a)
 		}
 	}
 	if h.store(t, at, r.trash) {
-		r.rest++
+		r.others++
 	}
 }
 
 // remove drops the versions of a file that an entry has removed or purged.
-func (r *replay) remove(t *rows, at target, versions []string, acts []act) (changed bool) {
+func (r *replay) remove(t *txn, at target, versions []string, entries []journalEntry) (changed bool) {
 	gone := func(f file) bool {
-		return slices.ContainsFunc(acts, func(a act) bool {
-			removed := a.kind == actRemove && f.stored() < a.counter
-			purged := a.kind == actPurge && a.version == f.Blob
+		return slices.ContainsFunc(entries, func(a journalEntry) bool {
+			removed := a.kind == entryRemove && f.storedCounter() < a.counter
+			purged := a.kind == entryPurge && a.version == f.Blob
 			return removed || purged
 		})
 	}
@@ -328,7 +328,7 @@ func (r *replay) remove(t *rows, at target, versions []string, acts []act) (chan
 		versions = append(slices.Clip(versions), key)
 	}
 	for _, key := range versions {
-		if d := (deleted{}); t.get(key, &d) && gone(d.File) {
+		if d := (trashItem{}); t.get(key, &d) && gone(d.File) {
 			t.delete(key)
 			r.trash.dropFile(t, at.holder, d.File)
 			changed = true

@@ -15,60 +15,60 @@ import (
 //   - The version that was most recently stored, deleted or undeleted is the current one.
 //   - The current version substitutes for newer versions that the store has lost. If the newest entry for those is a
 //     delete, the current version goes into the trash. An undelete of a lost version brings it back.
-type history struct {
+type fileHistory struct {
 	versions []*pastVersion // the live version, if there is one, comes first
-	lost     lostActs
+	lost     lostCounters
 }
 
 type pastVersion struct {
 	key     string // the key in the trash; empty for the live version
-	row     deleted
+	row     trashItem
 	wanted  bool // the holder has not deleted this very version
 	changed bool // the row must be written back
 }
 
 // counter returns the account's counter at the version's last store, delete or undelete.
-func (v *pastVersion) counter() int64 { return max(v.row.File.stored(), v.row.File.Act) }
+func (v *pastVersion) counter() int64 { return max(v.row.File.storedCounter(), v.row.File.Act) }
 
 // readHistory reads the live file at a target, and its versions in the trash under keys.
-func readHistory(t *rows, at target, keys []string) *history {
-	h := new(history)
+func readHistory(t *txn, at target, keys []string) *fileHistory {
+	h := new(fileHistory)
 	if live := t.file(at); live != nil {
-		h.versions = append(h.versions, &pastVersion{row: deleted{File: *live}, wanted: true})
+		h.versions = append(h.versions, &pastVersion{row: trashItem{File: *live}, wanted: true})
 	}
 	for _, key := range keys {
-		if d := (deleted{}); t.get(key, &d) {
+		if d := (trashItem{}); t.get(key, &d) {
 			h.versions = append(h.versions, &pastVersion{key: key, row: d, wanted: d.Instead})
 		}
 	}
 
 	for _, v := range h.versions {
 		if l := v.row.File.Lost; l != nil {
-			h.lost = lostActs{max(h.lost.Delete, l.Delete), max(h.lost.Undelete, l.Undelete)}
+			h.lost = lostCounters{max(h.lost.Delete, l.Delete), max(h.lost.Undelete, l.Undelete)}
 		}
 	}
 	return h
 }
 
 // apply applies one delete or undelete, in memory.
-func (h *history) apply(a act) {
+func (h *fileHistory) apply(a journalEntry) {
 	i := slices.IndexFunc(h.versions, func(v *pastVersion) bool { return v.row.File.Blob == a.version })
 	switch {
-	case i < 0 && a.kind == actDelete: // a version that the store has lost
+	case i < 0 && a.kind == entryDelete: // a version that the store has lost
 		h.lost.Delete = max(h.lost.Delete, a.counter)
 	case i < 0:
 		h.lost.Undelete = max(h.lost.Undelete, a.counter)
 	case h.versions[i].counter() < a.counter:
 		v := h.versions[i]
 		v.row.File.Act = a.counter
-		v.wanted = a.kind == actUndelete
+		v.wanted = a.kind == entryUndelete
 		v.changed = true
 	}
 }
 
 // current returns the current version. The live version stays current unless a replayed entry says otherwise, because
 // earlier releases kept no counters.
-func (h *history) current() *pastVersion {
+func (h *fileHistory) current() *pastVersion {
 	latest := slices.MaxFunc(h.versions, func(a, b *pastVersion) int { return cmp.Compare(a.counter(), b.counter()) })
 	if !latest.changed && h.versions[0].key == "" {
 		return h.versions[0]
@@ -77,7 +77,7 @@ func (h *history) current() *pastVersion {
 }
 
 // store writes the versions back, and reports whether that has changed which version is live.
-func (h *history) store(t *rows, at target, tr *trash) (changed bool) {
+func (h *fileHistory) store(t *txn, at target, tr *trash) (changed bool) {
 	if len(h.versions) == 0 {
 		return false
 	}
@@ -92,7 +92,7 @@ func (h *history) store(t *rows, at target, tr *trash) (changed bool) {
 
 	for _, v := range h.versions {
 		if v.changed && v.key == "" {
-			t.put(files+at.route(), v.row.File)
+			t.put(prefixFile+at.route(), v.row.File)
 		} else if v.changed {
 			v.row.Instead = v.wanted
 			t.put(v.key, v.row)
@@ -107,7 +107,7 @@ func (h *history) store(t *rows, at target, tr *trash) (changed bool) {
 		return true
 	case !live && h.versions[0].key == "": // move the live version to the trash
 		key := tr.swap(t, at, nil, usage{}, 0)
-		d := deleted{}
+		d := trashItem{}
 		if current.key == "" && current.wanted && t.get(key, &d) {
 			d.Instead = true
 			t.put(key, d)

@@ -77,12 +77,12 @@ func MigrateJournal(ctx context.Context, backup io.Reader, to storage.Rows, blob
 	if err != nil {
 		return Restored{}, err
 	}
-	seen, err := readSeen(path, id)
+	marker, err := readMarker(path, id)
 	if err != nil {
 		return Restored{}, err
 	}
 
-	r := &restore{store: newStore(to), blobs: blobs, in: frames.NewReader(backup), migrating: true, written: seen.written}
+	r := &restore{store: newStore(to), blobs: blobs, in: frames.NewReader(backup), migrating: true, lastWrite: marker.lastWrite}
 	return r.run(ctx, []io.Reader{journal})
 }
 
@@ -108,36 +108,36 @@ func (r *restore) run(ctx context.Context, revocations []io.Reader) (Restored, e
 	if err := r.replay(ctx, ids, lines); err != nil {
 		return Restored{}, err
 	}
-	if err := r.pauseUnless(ctx, ids); err != nil {
+	if err := r.pauseIfJournalMissing(ctx, ids); err != nil {
 		return Restored{}, err
 	}
-	if err := r.mark(ctx, false); err != nil {
+	if err := r.writeGateRow(ctx, false); err != nil {
 		return Restored{}, err
 	}
-	return r.done, nil
+	return r.result, nil
 }
 
 // restore is the state of one running restore or migration.
 type restore struct {
 	store  store
 	blobs  storage.Blobs
-	done   Restored
+	result Restored
 	format int // of the backup
 
 	migrating bool
-	written   int64 // the last write of the migrating gate, if known
+	lastWrite int64 // the last write of the migrating gate, if known
 	migrated  int64 // the last write that its backup contains
 
 	in *frames.Reader
 
-	damaged string        // the blob in the last damage mark that was read
-	changes []func(*rows) // the batch that is not yet written
+	damaged string       // the blob in the last damage mark that was read
+	changes []func(*txn) // the batch that is not yet written
 }
 
 // change adds a change to the batch, and writes the batch if it is full.
-func (r *restore) change(ctx context.Context, c func(*rows)) error {
+func (r *restore) change(ctx context.Context, c func(*txn)) error {
 	r.changes = append(r.changes, c)
-	if len(r.changes) < 10*page {
+	if len(r.changes) < 10*pageSize {
 		return nil
 	}
 	return r.flush(ctx)
@@ -146,7 +146,7 @@ func (r *restore) change(ctx context.Context, c func(*rows)) error {
 // flush writes the batch in one transaction.
 func (r *restore) flush(ctx context.Context) error {
 	defer func() { r.changes = nil }()
-	return r.store.update(ctx, keyGate, func(t *rows) error {
+	return r.store.update(ctx, keyGate, func(t *txn) error {
 		for _, c := range r.changes {
 			c(t)
 		}
@@ -170,30 +170,30 @@ func (r *restore) begin(ctx context.Context) error {
 	if r.migrating {
 		r.migrated = cmp.Or(h.Written, (h.Time+1)*1e6)
 	}
-	if r.migrating && (!h.ReadOnly || r.written > r.migrated) {
+	if r.migrating && (!h.ReadOnly || r.lastWrite > r.migrated) {
 		return errors.New("this backup cannot be used for a migration, because the old gate was not read-only during the backup, " +
 			"or accepted writes afterwards: start that gate with --read-only, and make a new backup")
 	}
 
 	r.format = h.Format
-	r.done = Restored{Provider: h.Provider, Time: time.Unix(h.Time, 0).UTC(), Files: h.Files}
+	r.result = Restored{Provider: h.Provider, Time: time.Unix(h.Time, 0).UTC(), Files: h.Files}
 	if h.Files && r.blobs == nil {
 		return errors.New("the backup has files, but this gate has no file store of its own: restore it into a directory or a bucket")
 	}
 
-	var own gateRow
-	if found, err := r.store.read(ctx, keyGate, &own); err != nil {
+	var storeRow gateRow
+	if found, err := r.store.read(ctx, keyGate, &storeRow); err != nil {
 		return err
-	} else if found && !own.Restoring {
+	} else if found && !storeRow.Restoring {
 		return errors.New("cannot restore here, because a gate has used this store: " +
 			"restore into a new directory or an empty database")
 	}
 
-	if err := r.mark(ctx, true); err != nil {
+	if err := r.writeGateRow(ctx, true); err != nil {
 		return err
 	}
-	return each(ctx, r.store, "", func(key string, _ anyValue) error {
-		return r.change(ctx, func(t *rows) {
+	return each(ctx, r.store, "", func(key string, _ rawValue) error {
+		return r.change(ctx, func(t *txn) {
 			if key != keyGate {
 				t.delete(key)
 			}
@@ -202,10 +202,10 @@ func (r *restore) begin(ctx context.Context) error {
 }
 
 // writeGateRow writes the gate's row, and flushes the batch. No gate starts on the store while that row says restoring.
-func (r *restore) mark(ctx context.Context, restoring bool) error {
-	own := gateRow{Format: r.format, Provider: r.done.Provider, Restored: time.Now().Unix(), Restoring: restoring,
+func (r *restore) writeGateRow(ctx context.Context, restoring bool) error {
+	storeRow := gateRow{Format: r.format, Provider: r.result.Provider, Restored: time.Now().Unix(), Restoring: restoring,
 		Migrated: r.migrated}
-	r.changes = append(r.changes, func(t *rows) { t.put(keyGate, own) })
+	r.changes = append(r.changes, func(t *txn) { t.put(keyGate, storeRow) })
 	return r.flush(ctx)
 }
 
@@ -230,7 +230,7 @@ func (r *restore) copyFrame(ctx context.Context) error {
 	value := r.in.Value
 
 	switch {
-	case r.in.Kind == frameRow && strings.HasPrefix(key, reached):
+	case r.in.Kind == frameRow && strings.HasPrefix(key, prefixJournalOffset):
 		return nil // without its offset, each gate replays its whole journal at startup
 	case r.in.Kind == frameRow && key != keyGate && cbor.Wellformed(value) == nil:
 		return r.copyRow(ctx, key, value)
@@ -247,14 +247,14 @@ func (r *restore) copyFrame(ctx context.Context) error {
 
 // copyRow restores one row. It counts customers and damage marks.
 func (r *restore) copyRow(ctx context.Context, key string, value []byte) error {
-	if a := (account{}); strings.HasPrefix(key, accounts) && (decodeRow(key, value, &a) != nil || a.Customer) {
-		r.done.Customers++
+	if a := (account{}); strings.HasPrefix(key, prefixAccount) && (decodeRow(key, value, &a) != nil || a.Customer) {
+		r.result.Customers++
 	}
-	if m := (mark{}); strings.HasPrefix(key, marks) && cbor.Unmarshal(value, &m) == nil {
-		r.done.Damaged++
+	if m := (damageMark{}); strings.HasPrefix(key, prefixDamage) && cbor.Unmarshal(value, &m) == nil {
+		r.result.Damaged++
 		r.damaged = m.Blob
 	}
-	return r.change(ctx, func(t *rows) { t.put(key, anyValue(value)) })
+	return r.change(ctx, func(t *txn) { t.put(key, rawValue(value)) })
 }
 
 // blobFrames reads the content of one blob from the backup, beginning with the current frame.
@@ -288,7 +288,7 @@ func (b *blobFrames) reader(ctx context.Context) io.Reader {
 		if b.damaged != b.name {
 			return 0, io.EOF
 		}
-		there, err := b.blobs.Open(ctx, b.name)
+		existing, err := b.blobs.Open(ctx, b.name)
 		if errors.Is(err, storage.ErrNotFound) {
 			return 0, io.EOF
 		} else if err != nil {
@@ -297,14 +297,14 @@ func (b *blobFrames) reader(ctx context.Context) io.Reader {
 
 		b.kept = true
 		return 0, errors.Join(errors.New("the backup's copy of this file is damaged, and the store already has a copy, "+
-			"so the restore does not overwrite it"), there.Close())
+			"so the restore does not overwrite it"), existing.Close())
 	})
 }
 
 // nextPart reads the blob's next frame, and the damage mark that may precede it.
 func (b *blobFrames) nextPart(ctx context.Context) error {
 	err := b.in.Next()
-	if err == nil && b.in.Kind == frameRow && strings.HasPrefix(b.in.Key, marks) {
+	if err == nil && b.in.Kind == frameRow && strings.HasPrefix(b.in.Key, prefixDamage) {
 		if err := b.copyRow(ctx, b.in.Key, b.in.Value); err != nil {
 			return err
 		}
@@ -326,14 +326,14 @@ func (r *restore) replay(ctx context.Context, ids []string, inputs []io.Reader) 
 			return err
 		}
 	}
-	r.done.Revoked = all.endings
-	r.done.Replayed = all.rest
+	r.result.Revoked = all.endings
+	r.result.Replayed = all.others
 
-	return r.store.update(ctx, keyGate, func(t *rows) error {
+	return r.store.update(ctx, keyGate, func(t *txn) error {
 		var past rollbacks
 		t.get(keyRollbacks, &past)
 		if !r.migrating {
-			past.lose(r.done.Time.Unix(), r.now()+1)
+			past.addLostSpan(r.result.Time.Unix(), r.now()+1)
 		}
 		for _, id := range ids {
 			delete(past.Waiting, id)
@@ -344,14 +344,14 @@ func (r *restore) replay(ctx context.Context, ids []string, inputs []io.Reader) 
 }
 
 // now returns the time of the restore, which is never before the backup.
-func (r *restore) now() int64 { return max(time.Now().Unix(), r.done.Time.Unix()) }
+func (r *restore) now() int64 { return max(time.Now().Unix(), r.result.Time.Unix()) }
 
 // pauseIfJournalMissing pauses all live grants and puts purges on hold, unless ids has every journal that was in use at the
 // time of the backup.
-func (r *restore) pauseUnless(ctx context.Context, ids []string) error {
+func (r *restore) pauseIfJournalMissing(ctx context.Context, ids []string) error {
 	complete := len(ids) > 0
-	err := each(ctx, r.store, journals, func(id string, noted int64) error {
-		inUse := r.done.Time.Sub(time.Unix(noted, 0)) <= journalInUse
+	err := each(ctx, r.store, prefixHeartbeat, func(id string, heartbeat int64) error {
+		inUse := r.result.Time.Sub(time.Unix(heartbeat, 0)) <= journalInUse
 		if inUse && !slices.Contains(ids, id) {
 			complete = false
 		}
@@ -366,23 +366,23 @@ func (r *restore) pauseUnless(ctx context.Context, ids []string) error {
 			"point the setting 'revocations' to the journal of the old, read-only gate")
 	}
 
-	r.changes = append(r.changes, func(t *rows) {
+	r.changes = append(r.changes, func(t *txn) {
 		past := t.rollbacks()
 		past.Incomplete = r.now()
 		t.put(keyRollbacks, past)
 	})
 
-	return each(ctx, r.store, grants, func(key string, value anyValue) error {
+	return each(ctx, r.store, prefixGrant, func(key string, value rawValue) error {
 		var row grantRow
 		if strings.Contains(key, "/") { // a row of a grant's accesses
 			return nil
 		}
-		if decodeRow(grants+key, value, &row) != nil || !row.counts() { // a damaged row counts as revoked
+		if decodeRow(prefixGrant+key, value, &row) != nil || !row.isLive() { // a damaged row counts as revoked
 			return nil
 		}
 
 		row.Deposit.Stopped = grant.Paused
-		r.done.Paused++
-		return r.change(ctx, func(t *rows) { t.put(grants+key, row) })
+		r.result.Paused++
+		return r.change(ctx, func(t *txn) { t.put(prefixGrant+key, row) })
 	})
 }

@@ -71,12 +71,12 @@ func (rt *retention) findOld(ctx context.Context, now time.Time) (map[grant.Name
 	}
 
 	// Grants of erased customers.
-	err := eachReadable(ctx, rt.store, stripped, func(name string, until int64) error {
+	err := eachReadable(ctx, rt.store, prefixStripped, func(name string, until int64) error {
 		var row grantRow
 		if until >= now.Unix() {
 			return nil
 		}
-		if _, err := rt.store.read(ctx, grants+name, &row); err != nil {
+		if _, err := rt.store.read(ctx, prefixGrant+name, &row); err != nil {
 			return err
 		}
 		return add(name, &row.Content)
@@ -86,14 +86,14 @@ func (rt *retention) findOld(ctx context.Context, now time.Time) (map[grant.Name
 	}
 
 	// Grants that expired long ago.
-	err = each(ctx, rt.store, grants, func(key string, value anyValue) error {
+	err = each(ctx, rt.store, prefixGrant, func(key string, value rawValue) error {
 		var row grantRow
-		if strings.Contains(key, "/") || decodeRow(grants+key, value, &row) != nil { // a row of accesses, or a damaged one
+		if strings.Contains(key, "/") || decodeRow(prefixGrant+key, value, &row) != nil { // a row of accesses, or a damaged one
 			return nil
 		}
 
 		expiredFor := now.Sub(time.Unix(row.Content.Exp, 0))
-		if row.Content.Iss == "" || row.counts() || expiredFor < rt.keep {
+		if row.Content.Iss == "" || row.isLive() || expiredFor < rt.keep {
 			return nil
 		}
 		return add(key, &row.Content)
@@ -110,7 +110,7 @@ func (rt *retention) drop(ctx context.Context, old map[grant.Name]oldGrant, now 
 	for name, g := range old {
 		parties[g.holder] = true
 		parties[g.grantee] = true
-		unlisted = append(unlisted, grantsOf+string(g.holder)+"/"+string(name))
+		unlisted = append(unlisted, prefixHolderGrant+string(g.holder)+"/"+string(name))
 	}
 	if err := rt.store.deleteAll(ctx, unlisted); err != nil {
 		return err
@@ -124,7 +124,7 @@ func (rt *retention) drop(ctx context.Context, old map[grant.Name]oldGrant, now 
 	}
 
 	for name, g := range old {
-		err := rt.store.update(ctx, g.holder, func(t *rows) error {
+		err := rt.store.update(ctx, g.holder, func(t *txn) error {
 			g.drop(t, string(name), now)
 			return nil
 		})
@@ -138,7 +138,7 @@ func (rt *retention) drop(ctx context.Context, old map[grant.Name]oldGrant, now 
 // dropReceipts deletes the receipts of the old grants from one party's list, newest first.
 func (rt *retention) dropReceipts(ctx context.Context, id registry.ID, old map[grant.Name]oldGrant) error {
 	var keys []string
-	list := receiptsOf + string(id) + "/"
+	list := prefixReceipt + string(id) + "/"
 	err := eachReadable(ctx, rt.store, list, func(cursor, text string) error {
 		if r, err := grant.ParseReceipt(text); err == nil {
 			if _, ok := old[r.Grant]; ok {
@@ -157,28 +157,28 @@ func (rt *retention) dropReceipts(ctx context.Context, id registry.ID, old map[g
 
 // drop deletes a grant's rows. It keeps the state of a grant until a day after its expiry, or the grant could be deposited
 // again.
-func (g oldGrant) drop(t *rows, name string, now time.Time) {
-	if c := (changeRow{}); t.get(changes+name, &c) {
-		t.delete(changesOf + string(g.grantee) + "/" + c.Cursor)
-		t.delete(changes + name)
+func (g oldGrant) drop(t *txn, name string, now time.Time) {
+	if c := (changeRow{}); t.get(prefixChangeCount+name, &c) {
+		t.delete(prefixChangeList + string(g.grantee) + "/" + c.Cursor)
+		t.delete(prefixChangeCount + name)
 	}
 
 	if until := time.Unix(g.expires, 0).Add(day); now.Before(until) {
-		t.put(stripped+name, until.Unix())
+		t.put(prefixStripped+name, until.Unix())
 		return
 	}
 
-	t.deleteSome(grants + name + "/")
-	for _, prefix := range []string{grants, texts, stripped} {
+	t.deleteBatch(prefixGrant + name + "/")
+	for _, prefix := range []string{prefixGrant, prefixGrantTexts, prefixStripped} {
 		t.delete(prefix + name)
 	}
 }
 
 // deleteAll deletes rows in the order of keys, pageSize in each transaction.
 func (s store) deleteAll(ctx context.Context, keys []string) error {
-	for some := range slices.Chunk(keys, page) {
-		err := s.update(ctx, stripped, func(t *rows) error {
-			for _, key := range some {
+	for batch := range slices.Chunk(keys, pageSize) {
+		err := s.update(ctx, prefixStripped, func(t *txn) error {
+			for _, key := range batch {
 				t.delete(key)
 			}
 			return nil

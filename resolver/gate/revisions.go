@@ -21,28 +21,28 @@ type revisionRow struct {
 	Validator string // see validatorOf
 }
 
-func revisionKey(at target) string { return revisions + at.path + " " + alias(at.path, at.name) }
+func revisionKey(at target) string { return prefixRevision + at.path + " " + alias(at.path, at.name) }
 
 // validatorOf returns a hash that identifies the state of an upstream's file. It changes when anybody writes the file. It
 // also changes when the store is restored or rolled back, because the lost writes may have used the series' next numbers. It
 // is empty if the upstream gives neither an ETag nor a modification time.
-func (t *rows) validatorOf(f upstream.File) string {
+func (t *txn) validatorOf(f upstream.File) string {
 	if f.ETag == "" && f.Modified.IsZero() {
 		return ""
 	}
 
-	var own gateRow
-	var past anyValue
-	t.get(keyGate, &own)
+	var storeRow gateRow
+	var past rawValue
+	t.get(keyGate, &storeRow)
 	t.get(keyRollbacks, &past)
 	tag := strings.TrimPrefix(f.ETag, "W/") // Apache marks an ETag as weak for a second after the write
-	return alias(own.id(), string(past), tag, strconv.FormatInt(f.Size, 10), strconv.FormatInt(f.Modified.Unix(), 10))
+	return alias(storeRow.id(), string(past), tag, strconv.FormatInt(f.Size, 10), strconv.FormatInt(f.Modified.Unix(), 10))
 }
 
 // recordRevision records a write. It continues the series if the replaced file was the gate's last write, and otherwise
 // begins a new one.
-func (s store) noteRevision(ctx context.Context, at target, replaced, written upstream.File, sum []byte) {
-	_ = s.update(ctx, at.holder, func(t *rows) error {
+func (s store) recordRevision(ctx context.Context, at target, replaced, written upstream.File, sum []byte) {
+	_ = s.update(ctx, at.holder, func(t *txn) error {
 		if _, live := t.placeOf(at.holder, at.path); !live || t.account(at.holder).Erasing {
 			return nil
 		}
@@ -59,7 +59,7 @@ func (s store) noteRevision(ctx context.Context, at target, replaced, written up
 }
 
 func (s store) dropRevision(ctx context.Context, at target) {
-	_ = s.update(ctx, at.holder, func(t *rows) error { t.delete(revisionKey(at)); return nil })
+	_ = s.update(ctx, at.holder, func(t *txn) error { t.delete(revisionKey(at)); return nil })
 }
 
 // showRevision sets the revision header of a response, if the file has a revision.

@@ -15,9 +15,9 @@ import (
 
 // revoke ends a grant at the request of its holder or its grantee, and returns the receipt. If replace is set, ending must
 // name a successor.
-func (gs *grantSet) revoke(ctx context.Context, who *client, how ending, replace bool) (receipt string, _ error) {
+func (gs *grantSet) revoke(ctx context.Context, who *client, ending grantEnding, replace bool) (receipt string, _ error) {
 	var row grantRow
-	if _, err := gs.store.read(ctx, grants+string(how.Grant), &row); err != nil {
+	if _, err := gs.store.read(ctx, prefixGrant+string(ending.Grant), &row); err != nil {
 		return "", err
 	}
 	if row.Content.Iss != who.id && row.Content.Grantee.ID != who.id {
@@ -25,56 +25,56 @@ func (gs *grantSet) revoke(ctx context.Context, who *client, how ending, replace
 	}
 
 	if replace {
-		if err := gs.checkSuccessor(ctx, who, how, &row); err != nil {
+		if err := gs.checkSuccessor(ctx, who, ending, &row); err != nil {
 			return "", err
 		}
 	}
-	return gs.endFor(context.WithoutCancel(ctx), who.id, how)
+	return gs.endFor(context.WithoutCancel(ctx), who.id, ending)
 }
 
 // checkSuccessor validates the grant that replaces old. A successor at another vault is left for the grantee to check.
-func (gs *grantSet) checkSuccessor(ctx context.Context, who *client, how ending, old *grantRow) error {
+func (gs *grantSet) checkSuccessor(ctx context.Context, who *client, ending grantEnding, old *grantRow) error {
 	if !who.holder {
 		return grant.Errorf(vault.WrongScope, "only the holder can name a grant that replaces this one")
 	}
-	if _, err := registry.ParseID(string(how.Provider)); err != nil {
+	if _, err := registry.ParseID(string(ending.Provider)); err != nil {
 		return grant.Errorf(vault.Invalid, "provider: %v", err)
 	}
-	if _, err := grant.ParseName(string(how.Successor)); err != nil {
+	if _, err := grant.ParseName(string(ending.Successor)); err != nil {
 		return grant.Errorf(vault.Invalid, "successor: %v", err)
 	}
 
-	if how.Provider != gs.provider.id {
+	if ending.Provider != gs.provider.id {
 		return nil
 	}
 	var next grantRow
-	if _, err := gs.store.read(ctx, grants+string(how.Successor), &next); err != nil {
+	if _, err := gs.store.read(ctx, prefixGrant+string(ending.Successor), &next); err != nil {
 		return err
 	}
-	if next.Content.Succeeds(how.Grant, &old.Content) != nil {
+	if next.Content.Succeeds(ending.Grant, &old.Content) != nil {
 		return grant.Errorf(vault.Conflict, "this vault has no grant %s that replaces this one: deposit the replacement grant first",
-			how.Successor)
+			ending.Successor)
 	}
 	return nil
 }
 
 // end permanently ends a grant, and returns its last receipt. A repeated call returns the same receipt, unless that was
 // signed with a key that is no longer valid.
-func (gs *grantSet) end(ctx context.Context, how ending) (receipt string, _ error) {
-	return gs.endFor(ctx, "", how)
+func (gs *grantSet) end(ctx context.Context, ending grantEnding) (receipt string, _ error) {
+	return gs.endFor(ctx, "", ending)
 }
 
 // endFor is like end, at the request of actor. A grantee that gives up a grant gets no notice of that.
-func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, how ending) (receipt string, _ error) {
+func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, ending grantEnding) (receipt string, _ error) {
 	var row grantRow
 	var signed grantTexts
-	key := string(how.Grant)
-	err := gs.guard.believe(ctx, func() error {
+	key := string(ending.Grant)
+	err := gs.guard.readVerified(ctx, func() error {
 		row = grantRow{}
 		signed = grantTexts{}
-		return gs.store.view(ctx, func(t *rows) error {
-			t.get(grants+key, &row)
-			t.get(texts+key, &signed)
+		return gs.store.view(ctx, func(t *txn) error {
+			t.get(prefixGrant+key, &row)
+			t.get(prefixGrantTexts+key, &signed)
 			return nil
 		})
 	})
@@ -83,35 +83,35 @@ func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, how ending) (
 	}
 	if signed.Ended != "" {
 		holderErased := row.Content.Iss == ""
-		if holderErased || !gs.void(ctx, signed.Ended) {
+		if holderErased || !gs.needsResigning(ctx, signed.Ended) {
 			return signed.Ended, nil
 		}
 	}
 
-	void := signed.Ended // empty, or the receipt to sign again
+	staleReceipt := signed.Ended // empty, or the receipt to sign again
 	live := !row.ended()
-	err = gs.store.update(ctx, row.Content.Iss, func(t *rows) (err error) {
-		t.get(texts+key, &signed)
-		endedMeanwhile := signed.Ended != "" && signed.Ended != void
-		if endedMeanwhile || !t.get(grants+key, &row) {
+	err = gs.store.update(ctx, row.Content.Iss, func(t *txn) (err error) {
+		t.get(prefixGrantTexts+key, &signed)
+		endedMeanwhile := signed.Ended != "" && signed.Ended != staleReceipt
+		if endedMeanwhile || !t.get(prefixGrant+key, &row) {
 			return nil
 		}
 
 		if !row.ended() {
-			t.record(row.Content.Iss, gs.now(), act{ending: how})
-			t.applyEnding(how, &row)
+			t.recordEntry(row.Content.Iss, gs.now(), journalEntry{ending: ending})
+			t.applyEnding(ending, &row)
 		}
 
 		t.actor = actor
 		d := row.Deposit
-		signed.Ended, err = gs.receipts.add(t, how.Grant, &row,
+		signed.Ended, err = gs.receipts.add(t, ending.Grant, &row,
 			grant.ReceiptContent{Event: grant.Event(d.Stopped), Provider: d.Provider, Successor: d.Successor})
-		t.put(texts+key, signed)
+		t.put(prefixGrantTexts+key, signed)
 		return err
 	})
 
 	// A revocation must take effect even if the store fails, so fall back to the journal alone.
-	if err != nil && live && gs.guard.hold(how) {
+	if err != nil && live && gs.guard.addPending(ending) {
 		gs.log.Error("the store failed to save a revocation; it is in the journal, and is enforced at this gate", "error", err)
 		reason := vault.Unavailable
 		if errors.Is(err, storage.ErrFull) {
@@ -125,7 +125,7 @@ func (gs *grantSet) endFor(ctx context.Context, actor registry.ID, how ending) (
 
 // needsResigning reports whether a receipt no longer verifies against the provider's record, while the gate's current key
 // does.
-func (gs *grantSet) void(ctx context.Context, receipt string) bool {
+func (gs *grantSet) needsResigning(ctx context.Context, receipt string) bool {
 	p, unproved := gs.provider.record(ctx)
 	r, err := grant.ParseReceipt(receipt)
 	return unproved == nil && (err != nil || r.Verify(p.Record) != nil)
@@ -133,7 +133,7 @@ func (gs *grantSet) void(ctx context.Context, receipt string) bool {
 
 // resignEndings replaces the final receipts in a holder's list that were signed with a key that is no longer valid. It stops
 // at the first failure, and the holder's next listing tries again.
-func (gs *grantSet) mendEndings(ctx context.Context, list []vault.Held) {
+func (gs *grantSet) resignEndings(ctx context.Context, list []vault.Held) {
 	for i, held := range list {
 		if held.Receipt == "" {
 			continue
@@ -142,7 +142,7 @@ func (gs *grantSet) mendEndings(ctx context.Context, list []vault.Held) {
 		if r, err := grant.ParseReceipt(held.Receipt); err == nil && r.KeyID == gs.provider.identity().KeyID {
 			continue
 		}
-		receipt, err := gs.end(ctx, ending{held.Name, held.Provider, held.Successor})
+		receipt, err := gs.end(ctx, grantEnding{held.Name, held.Provider, held.Successor})
 		if err != nil {
 			return
 		}
@@ -152,29 +152,29 @@ func (gs *grantSet) mendEndings(ctx context.Context, list []vault.Held) {
 
 // revokeAll revokes every live grant of a holder that covers the place at path. An empty path matches every grant.
 func (gs *grantSet) revokeAll(ctx context.Context, holder registry.ID, path string) error {
-	return each(ctx, gs.store, grantsOf+string(holder)+"/", func(name string, _ anyValue) error {
+	return each(ctx, gs.store, prefixHolderGrant+string(holder)+"/", func(name string, _ rawValue) error {
 		var row grantRow
-		if _, err := gs.store.read(ctx, grants+name, &row); err != nil {
+		if _, err := gs.store.read(ctx, prefixGrant+name, &row); err != nil {
 			return err
 		}
 
 		covers := path == "" || slices.Contains(row.Content.Paths, path)
-		if !row.counts() || !covers {
+		if !row.isLive() || !covers {
 			return nil
 		}
-		_, err := gs.end(ctx, ending{Grant: grant.Name(name)})
+		_, err := gs.end(ctx, grantEnding{Grant: grant.Name(name)})
 		return err
 	})
 }
 
 // expire marks a grant as expired, which frees its share of the holder's quota.
 func (gs *grantSet) expire(ctx context.Context, name grant.Name, holder registry.ID) error {
-	return gs.store.update(ctx, holder, func(t *rows) error {
+	return gs.store.update(ctx, holder, func(t *txn) error {
 		var row grantRow
-		if t.get(grants+string(name), &row) && row.counts() {
-			t.release(name, &row)
+		if t.get(prefixGrant+string(name), &row) && row.isLive() {
+			t.releaseGrant(name, &row)
 			row.Deposit.Stopped = grant.Expired
-			t.put(grants+string(name), row)
+			t.put(prefixGrant+string(name), row)
 		}
 		return nil
 	})

@@ -43,14 +43,14 @@ func (rt *router) serve(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	refusal := rt.refusalOf(c, err)
+	refusal := rt.clientError(c, err)
 	if c.status != 0 { // the response has begun
 		rt.report(c, refusal.Reason, began)
 		panic(http.ErrAbortHandler) // abort, so that the client cannot mistake a partial response for a complete one
 	}
 
-	unread := c.skipBody()
-	c.refuse(refusal)
+	unread := c.drainBeforeError()
+	c.writeError(refusal)
 	rt.report(c, refusal.Reason, began)
 	if unread {
 		c.linger()
@@ -84,7 +84,7 @@ func (rt *router) route(c *call) error {
 	route, below := strings.CutPrefix(c.r.URL.Path, c.self.Base)
 	name, isGrant := strings.CutPrefix(route, vault.PathGrants+"/")
 	if below && isGrant && c.r.Method == http.MethodDelete { // a revocation is exempt from the rate limit and read-only mode
-		return c.take("grants", func(c *call) error { return rt.handlers.deleteGrant(c, name) }, http.MethodDelete)
+		return c.dispatch("grants", func(c *call) error { return rt.handlers.deleteGrant(c, name) }, http.MethodDelete)
 	}
 
 	if wait := rt.requests.Take(c.from, 1, rt.now()); wait > 0 {
@@ -98,33 +98,33 @@ func (rt *router) route(c *call) error {
 
 	switch {
 	case strings.HasPrefix(c.r.URL.Path, vault.WellKnown):
-		return c.take("metadata", rt.handlers.metadata, http.MethodGet, http.MethodHead)
+		return c.dispatch("metadata", rt.handlers.metadata, http.MethodGet, http.MethodHead)
 	case !below:
 		return grant.Errorf(vault.NotFound, "this URL is outside the vault: its URLs begin with %s", c.self.Issuer)
 	case !strings.HasPrefix(route, vault.PathReserved):
-		return c.take("data", func(c *call) error { return rt.data.serve(c, route) },
+		return c.dispatch("data", func(c *call) error { return rt.data.serve(c, route) },
 			http.MethodGet, http.MethodHead, http.MethodPut, http.MethodPost, http.MethodDelete)
 	case route == vault.PathToken:
-		return c.take("token", rt.handlers.token, http.MethodPost)
+		return c.dispatch("token", rt.handlers.token, http.MethodPost)
 	case route == vault.PathHolder:
-		return c.take("holder", rt.handlers.listHolder, http.MethodGet)
+		return c.dispatch("holder", rt.handlers.listHolder, http.MethodGet)
 	case route == vault.PathGrants:
-		return c.take("grants", rt.handlers.deposit, http.MethodPost)
+		return c.dispatch("grants", rt.handlers.deposit, http.MethodPost)
 	case isGrant: // not a DELETE, so this only reports the allowed method
-		return c.take("grants", nil, http.MethodDelete)
+		return c.dispatch("grants", nil, http.MethodDelete)
 	case route == vault.PathReceipts:
-		return c.take("receipts", rt.handlers.listReceipts, http.MethodGet)
+		return c.dispatch("receipts", rt.handlers.listReceipts, http.MethodGet)
 	case route == vault.PathNews:
-		return c.take("news", rt.handlers.listNews, http.MethodGet)
+		return c.dispatch("news", rt.handlers.listNews, http.MethodGet)
 	case route == vault.PathDeleted:
-		return c.take("deleted", rt.handlers.listDeleted, http.MethodGet)
+		return c.dispatch("deleted", rt.handlers.listDeleted, http.MethodGet)
 	}
 
 	if id, ok := strings.CutPrefix(route, vault.PathPlaces); ok {
-		return c.take("places", func(c *call) error { return rt.handlers.place(c, id) }, http.MethodPut, http.MethodDelete)
+		return c.dispatch("places", func(c *call) error { return rt.handlers.place(c, id) }, http.MethodPut, http.MethodDelete)
 	}
 	if id, ok := strings.CutPrefix(route, vault.PathDeleted+"/"); ok {
-		return c.take("deleted", func(c *call) error {
+		return c.dispatch("deleted", func(c *call) error {
 			if c.r.Method == http.MethodGet {
 				return rt.data.readDeleted(c, id)
 			}
@@ -136,7 +136,7 @@ func (rt *router) route(c *call) error {
 
 // dispatch calls handle if the request has one of the methods, and otherwise returns a 405 error. route is the name for
 // metrics.
-func (c *call) take(route string, handle func(*call) error, methods ...string) error {
+func (c *call) dispatch(route string, handle func(*call) error, methods ...string) error {
 	c.route = route
 	if slices.Contains(methods, c.r.Method) {
 		return handle(c)
@@ -152,11 +152,11 @@ func (c *call) preflight() error {
 	h.Set("Access-Control-Allow-Methods", "GET, HEAD, PUT, POST, DELETE")
 	h.Set("Access-Control-Allow-Headers", "Authorization, *") // the wildcard does not cover Authorization
 	h.Set("Access-Control-Max-Age", "86400")
-	return c.empty(http.StatusNoContent)
+	return c.writeStatus(http.StatusNoContent)
 }
 
 // clientError converts an error into what the client may know of it. It logs the gate's own failures.
-func (rt *router) refusalOf(c *call, err error) *grant.Error {
+func (rt *router) clientError(c *call, err error) *grant.Error {
 	if e, ok := errors.AsType[*grant.Error](err); ok {
 		return e
 	}

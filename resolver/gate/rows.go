@@ -34,35 +34,35 @@ const (
 	keyRollbacks = "!rollbacks" // rollbacks
 	keyStopped   = "!stopped"   // map[id of a journal]cleanStop
 
-	accounts        = "a/"  // + identifier: account
-	subscribers     = "b/"  // + path + " " + name
-	changesOf       = "c/"  // + company + "/" + time: vault.Change; + company + "~": the last such time
-	due             = "d/"  // + time + "/" + kind + "/" + subject: a job for Sweep
-	uncounted       = "e/"  // + path + " " + name: the number of changes that wait for the grant's check
-	files           = "f/"  // + path + "/" + file name: file
-	grants          = "g/"  // + name: grantRow; + name + "/" + path: grant.Accesses
-	placesOf        = "h/"  // + passport + "/" + path: the place's id
-	invitations     = "i/"  // + hash of the code: when it expires
-	texts           = "j/"  // + name: grantTexts
-	invitationNotes = "k/"  // + hash of the code: invitationRow
-	grantsOf        = "l/"  // + passport + "/" + name
-	customerOf      = "m/"  // + passport: customerRow
-	changes         = "n/"  // + name: changeRow
-	openGrants      = "o/"  // + path + " " + name
-	places          = "p/"  // + path: place
-	usageOf         = "q/"  // + passport + "/" + month: Usage
-	receiptsOf      = "r/"  // + identifier + "/" + time: the receipt; + identifier + "~": the last such time
-	disclosures     = "s/"  // + path + " " + digest: its text
-	deletedOf       = "t/"  // + passport + "/" + id: trashItem
-	assertions      = "u/"  // + hash of client and jti: when the used assertion expires
-	journals        = "v/"  // + id of a journal: the time of its gate's last heartbeat
-	reached         = "w/"  // + id of a journal: the offset up to which the store has it; + id + "/" + slot: a stamp
-	marks           = "x/"  // + the key of a live or deleted file: damageMark
-	stripped        = "y/"  // + name of an erased customer's grant: when retention next checks it
-	folderOf        = "z/"  // + path: the place's folder at the upstream, if that is not a valid path
-	folders         = "zf/" // + such a folder: the path
-	revisions       = "zr/" // + path + " " + hash of the file name: revisionRow
-	folderSeen      = "zs/" // + path: when the gate saw that the upstream has the place's folder
+	prefixAccount        = "a/"  // + identifier: account
+	prefixSubscriber     = "b/"  // + path + " " + name
+	prefixChangeList     = "c/"  // + company + "/" + time: vault.Change; + company + "~": the last such time
+	prefixJob            = "d/"  // + time + "/" + kind + "/" + subject: a job for Sweep
+	prefixUncounted      = "e/"  // + path + " " + name: the number of changes that wait for the grant's check
+	prefixFile           = "f/"  // + path + "/" + file name: file
+	prefixGrant          = "g/"  // + name: grantRow; + name + "/" + path: grant.Accesses
+	prefixHolderPlace    = "h/"  // + passport + "/" + path: the place's id
+	prefixInvitation     = "i/"  // + hash of the code: when it expires
+	prefixGrantTexts     = "j/"  // + name: grantTexts
+	prefixInvitationInfo = "k/"  // + hash of the code: invitationRow
+	prefixHolderGrant    = "l/"  // + passport + "/" + name
+	prefixCustomer       = "m/"  // + passport: customerRow
+	prefixChangeCount    = "n/"  // + name: changeRow
+	prefixOpenGrant      = "o/"  // + path + " " + name
+	prefixPlace          = "p/"  // + path: place
+	prefixUsage          = "q/"  // + passport + "/" + month: Usage
+	prefixReceipt        = "r/"  // + identifier + "/" + time: the receipt; + identifier + "~": the last such time
+	prefixDisclosure     = "s/"  // + path + " " + digest: its text
+	prefixTrash          = "t/"  // + passport + "/" + id: trashItem
+	prefixAssertion      = "u/"  // + hash of client and jti: when the used assertion expires
+	prefixHeartbeat      = "v/"  // + id of a journal: the time of its gate's last heartbeat
+	prefixJournalOffset  = "w/"  // + id of a journal: the offset up to which the store has it; + id + "/" + slot: a stamp
+	prefixDamage         = "x/"  // + the key of a live or deleted file: damageMark
+	prefixStripped       = "y/"  // + name of an erased customer's grant: when retention next checks it
+	prefixFolder         = "z/"  // + path: the place's folder at the upstream, if that is not a valid path
+	prefixFolderPath     = "zf/" // + such a folder: the path
+	prefixRevision       = "zr/" // + path + " " + hash of the file name: revisionRow
+	prefixFolderSeen     = "zs/" // + path: when the gate saw that the upstream has the place's folder
 )
 
 // scrubRow is the position of the background scrub. All gates of the provider share it.
@@ -144,8 +144,8 @@ func (u *usage) add(sign int64, o usage) {
 type place struct {
 	Holder   registry.ID
 	ID, Path string
-	Strands  []disclosed `cbor:",omitempty"` // oldest first
-	Usage    usage       // the place itself and its files
+	Strands  []disclosedStrand `cbor:",omitempty"` // oldest first
+	Usage    usage             // the place itself and its files
 	Created  int64
 	Used     bool   `cbor:",omitempty"` // it was ready once, the provider mapped it, or another move filled it; see dropUnused
 	Deleted  string `cbor:",omitempty"` // its id in the trash, if it is deleted
@@ -159,7 +159,7 @@ type place struct {
 func (p place) belongsTo(holder registry.ID) bool { return p.Holder == holder && p.Deleted == "" }
 
 // inRecord returns the place's disclosed strand that the record contains, or nil.
-func (p *place) inRecord(record *registry.Record) *disclosed {
+func (p *place) inRecord(record *registry.Record) *disclosedStrand {
 	for i := range p.Strands {
 		if p.Strands[i].In(record) {
 			return &p.Strands[i]
@@ -179,7 +179,7 @@ func (p *place) strands() []grant.Strand {
 var errNotYours = grant.Errorf(grant.NotYours, "this vault has no folder at that path for your passport")
 
 // disclosedStrand is one version of a place's strand, as its holder has disclosed it to the gate.
-type disclosed struct {
+type disclosedStrand struct {
 	grant.Strand
 	Missing int64 `cbor:",omitempty"` // the time since which the holder's record is known to lack it
 }
@@ -196,17 +196,17 @@ type file struct {
 	Counter int64 `cbor:",omitempty"` // the account's counter when this version was stored
 	Act     int64 `cbor:",omitempty"` // the counter of its last delete or undelete
 
-	Lost *lostActs `cbor:",omitempty"` // set by a replay, if this version substitutes for newer ones: see fileHistory
+	Lost *lostCounters `cbor:",omitempty"` // set by a replay, if this version substitutes for newer ones: see fileHistory
 }
 
 // lostCounters has the counters of the newest journal entries for versions of a file that the store has lost.
-type lostActs struct{ Delete, Undelete int64 }
+type lostCounters struct{ Delete, Undelete int64 }
 
 // failClosed leaves a file that reads as damaged, with its content missing.
 func (f *file) failClosed() { *f = file{} }
 
 // trashItem is a deleted file or place that its holder can still undelete.
-type deleted struct {
+type trashItem struct {
 	Place, Path, Name string // Name is empty for a place
 	File              file
 	Time              int64
@@ -263,7 +263,7 @@ func (grantRow) validUnchecked(value []byte) bool {
 func (r *grantRow) failClosed() { *r = grantRow{Deposit: grant.Deposit{Stopped: grant.Revoked}} }
 
 // isLive reports whether the grant counts against its holder's quota. A paused grant does.
-func (r *grantRow) counts() bool { return r.Deposit.Stopped == "" || r.Deposit.Stopped == grant.Paused }
+func (r *grantRow) isLive() bool { return r.Deposit.Stopped == "" || r.Deposit.Stopped == grant.Paused }
 
 func (r *grantRow) ended() bool {
 	return r.Deposit.Stopped == grant.Revoked || r.Deposit.Stopped == grant.Replaced
@@ -286,25 +286,25 @@ func timeKey(t time.Time) string { return fmt.Sprintf("%014x", t.UnixMicro()) }
 // randomName returns 26 random characters of a-z and 2-7.
 func randomName() string { return strings.ToLower(rand.Text()) }
 
-func (t *rows) account(id registry.ID) (a account) {
-	t.get(accounts+string(id), &a)
+func (t *txn) account(id registry.ID) (a account) {
+	t.get(prefixAccount+string(id), &a)
 	return a
 }
 
-func (t *rows) putAccount(id registry.ID, a account) { t.put(accounts+string(id), a) }
+func (t *txn) putAccount(id registry.ID, a account) { t.put(prefixAccount+string(id), a) }
 
-func (t *rows) hasPlaces() bool { return len(scan[anyValue](t, places, "", 1)) > 0 }
+func (t *txn) hasPlaces() bool { return len(scan[rawValue](t, prefixPlace, "", 1)) > 0 }
 
 // placeOf returns the place at a path, if it is this passport's and is not deleted.
-func (t *rows) placeOf(holder registry.ID, path string) (p place, ok bool) {
-	ok = t.get(places+path, &p) && p.belongsTo(holder)
+func (t *txn) placeOf(holder registry.ID, path string) (p place, ok bool) {
+	ok = t.get(prefixPlace+path, &p) && p.belongsTo(holder)
 	return p, ok
 }
 
-// placesOf returns all places of a passport, including deleted ones.
-func (t *rows) placesOf(holder registry.ID) (all []place) {
-	for _, e := range scan[anyValue](t, placesOf+string(holder)+"/", "", 1<<30) {
-		if p := (place{}); t.get(places+e.key, &p) {
+// prefixHolderPlace returns all places of a passport, including deleted ones.
+func (t *txn) placesOf(holder registry.ID) (all []place) {
+	for _, e := range scan[rawValue](t, prefixHolderPlace+string(holder)+"/", "", 1<<30) {
+		if p := (place{}); t.get(prefixPlace+e.key, &p) {
 			all = append(all, p)
 		}
 	}
@@ -313,7 +313,7 @@ func (t *rows) placesOf(holder registry.ID) (all []place) {
 
 // allPlaces merges the disclosed strands of all the holder's places into one place without a path. A grant for links alone
 // is valid while the holder's record has one of these strands.
-func (t *rows) allPlaces(holder registry.ID) (all place) {
+func (t *txn) allPlaces(holder registry.ID) (all place) {
 	for _, p := range t.placesOf(holder) {
 		if p.belongsTo(holder) {
 			all.Strands = append(all.Strands, p.Strands...)

@@ -24,14 +24,14 @@ const (
 // scrub reads all files to find damage. It also adds the digests and checksums that files and rows of earlier releases lack.
 // It is not safe for concurrent use.
 type scrub struct {
-	*damages
+	*damageTracker
 	slow      bool // throttle, as in the background
 	buffer    []byte
 	rechecked time.Time // when the damaged files were last checked
 }
 
-func newScrub(d *damages, slow bool) *scrub {
-	return &scrub{damages: d, slow: slow, buffer: make([]byte, partBytes), rechecked: d.now()}
+func newScrub(d *damageTracker, slow bool) *scrub {
+	return &scrub{damageTracker: d, slow: slow, buffer: make([]byte, chunkBytes), rechecked: d.now()}
 }
 
 // all makes a complete pass. It continues after a failure, and returns the first one.
@@ -53,7 +53,7 @@ func (s *scrub) resume(ctx context.Context) error {
 	for {
 		if s.now().Sub(s.rechecked) > scrubRecheck {
 			s.rechecked = s.now()
-			if err := s.each(ctx, func(v version, _ DamagedFile) error { return s.checkFile(ctx, v) }); err != nil {
+			if err := s.each(ctx, func(v fileVersion, _ DamagedFile) error { return s.checkFile(ctx, v) }); err != nil {
 				return err
 			}
 		}
@@ -74,8 +74,8 @@ func (s *scrub) resume(ctx context.Context) error {
 		if next == "" {
 			at.Finished = s.now().Unix()
 		}
-		err = s.store.update(ctx, keyScrub, func(t *rows) error {
-			if next == "" || t.get(next, new(anyValue)) { // never save the key of a deleted row: it may identify an erased customer
+		err = s.store.update(ctx, keyScrub, func(t *txn) error {
+			if next == "" || t.get(next, new(rawValue)) { // never save the key of a deleted row: it may identify an erased customer
 				t.put(keyScrub, at)
 			}
 			return nil
@@ -89,7 +89,7 @@ func (s *scrub) resume(ctx context.Context) error {
 // page checks a batch of rows after a key. It returns the key of the last row checked, or "" if none was left. It stops at a
 // row whose check fails, and counts that row as done, so that one file cannot block the scrub.
 func (s *scrub) page(ctx context.Context, after string) (string, error) {
-	for _, prefix := range []string{accounts, files, grants, deletedOf} { // in the order of keys
+	for _, prefix := range []string{prefixAccount, prefixFile, prefixGrant, prefixTrash} { // in the order of keys
 		from, within := strings.CutPrefix(after, prefix)
 		if !within && after > prefix {
 			continue
@@ -97,16 +97,16 @@ func (s *scrub) page(ctx context.Context, after string) (string, error) {
 			from = ""
 		}
 
-		var some []entry[anyValue]
-		err := s.store.view(ctx, func(t *rows) error {
-			some = scan[anyValue](t, prefix, from, scrubPage)
+		var batch []keyValue[rawValue]
+		err := s.store.view(ctx, func(t *txn) error {
+			batch = scan[rawValue](t, prefix, from, scrubPage)
 			return nil
 		})
 		if err != nil {
 			return after, err
 		}
 
-		for _, e := range some {
+		for _, e := range batch {
 			err := s.checkRow(ctx, prefix+e.key, e.value)
 			if ctx.Err() != nil {
 				return after, ctx.Err()
@@ -116,7 +116,7 @@ func (s *scrub) page(ctx context.Context, after string) (string, error) {
 				return after, fmt.Errorf("scrub: %w", err)
 			}
 		}
-		if len(some) > 0 {
+		if len(batch) > 0 {
 			return after, s.pause(ctx, scrubPause)
 		}
 	}
@@ -124,13 +124,13 @@ func (s *scrub) page(ctx context.Context, after string) (string, error) {
 }
 
 func (s *scrub) checkRow(ctx context.Context, key string, value []byte) error {
-	if v, ok := versionIn(key, value); ok {
+	if v, ok := decodeVersion(key, value); ok {
 		return s.checkFile(ctx, v)
 	}
-	if id, ok := strings.CutPrefix(key, accounts); ok {
+	if id, ok := strings.CutPrefix(key, prefixAccount); ok {
 		return addChecksum(ctx, s, key, value, func(*account) registry.ID { return registry.ID(id) })
 	}
-	if name, ok := strings.CutPrefix(key, grants); ok && !strings.Contains(name, "/") {
+	if name, ok := strings.CutPrefix(key, prefixGrant); ok && !strings.Contains(name, "/") {
 		return addChecksum(ctx, s, key, value, func(row *grantRow) registry.ID { return row.Content.Iss })
 	}
 	return nil
@@ -141,7 +141,7 @@ func (s *scrub) checkRow(ctx context.Context, key string, value []byte) error {
 func addChecksum[V any](ctx context.Context, s *scrub, key string, value []byte, lock func(*V) registry.ID) error {
 	var row V
 	if err := decodeRow(key, value, &row); err != nil {
-		s.store.decoded.damaged(key, err)
+		s.store.cache.logDamaged(key, err)
 		return nil
 	}
 
@@ -149,7 +149,7 @@ func addChecksum[V any](ctx context.Context, s *scrub, key string, value []byte,
 		return nil
 	}
 
-	err := s.store.update(ctx, lock(&row), func(t *rows) error {
+	err := s.store.update(ctx, lock(&row), func(t *txn) error {
 		if now, _ := t.bytes(key); string(now) == string(value) {
 			t.put(key, &row)
 		}
@@ -160,7 +160,7 @@ func addChecksum[V any](ctx context.Context, s *scrub, key string, value []byte,
 }
 
 // checkFile reads a file, and updates its damage mark and its digest.
-func (s *scrub) checkFile(ctx context.Context, v version) error {
+func (s *scrub) checkFile(ctx context.Context, v fileVersion) error {
 	if s.blobs == nil { // the gate has switched to an upstream
 		return nil
 	}
@@ -172,8 +172,8 @@ func (s *scrub) checkFile(ctx context.Context, v version) error {
 		return len(b), s.pause(ctx, time.Duration(len(b))*time.Second/scrubRate)
 	})
 	sum, err := s.copy(ctx, paced, v.File, s.buffer)
-	if why, ok := errors.AsType[flaw](err); ok {
-		s.note(ctx, v.key, v.File.Blob, why)
+	if why, ok := errors.AsType[damageKind](err); ok {
+		s.markDamaged(ctx, v.key, v.File.Blob, why)
 		return nil
 	} else if err != nil {
 		return err
@@ -185,16 +185,16 @@ func (s *scrub) checkFile(ctx context.Context, v version) error {
 		}
 	}
 
-	if marked, err := s.store.read(ctx, marks+v.key, new(anyValue)); !marked {
+	if marked, err := s.store.read(ctx, prefixDamage+v.key, new(rawValue)); !marked {
 		return err
 	}
 	return s.unmark(ctx, v.key)
 }
 
 // addDigest stores the SHA-256 of a file, unless the file was replaced meanwhile.
-func (s *scrub) addDigest(ctx context.Context, v version, sum []byte) error {
+func (s *scrub) addDigest(ctx context.Context, v fileVersion, sum []byte) error {
 	var holder registry.ID
-	err := s.store.view(ctx, func(t *rows) error {
+	err := s.store.view(ctx, func(t *txn) error {
 		_, holder, _ = t.version(v.key, v.File.Blob)
 		return nil
 	})
@@ -202,17 +202,17 @@ func (s *scrub) addDigest(ctx context.Context, v version, sum []byte) error {
 		return err
 	}
 
-	return s.store.update(ctx, holder, func(t *rows) error {
+	return s.store.update(ctx, holder, func(t *txn) error {
 		latest, _, ok := t.version(v.key, v.File.Blob)
 		if !ok {
 			return nil
 		}
 
 		latest.File.SHA256 = sum
-		if strings.HasPrefix(v.key, files) {
+		if strings.HasPrefix(v.key, prefixFile) {
 			t.put(v.key, latest.File)
 		} else {
-			t.put(v.key, latest.deleted)
+			t.put(v.key, latest.trashItem)
 		}
 		return nil
 	})

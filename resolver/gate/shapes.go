@@ -17,32 +17,32 @@ import (
 
 // readFiltered answers a GET or HEAD under a permission with shapes. A file that the permission does not cover appears not
 // to exist. A listing is always in the gate's own format, because an upstream's listing cannot be filtered.
-func readShown(w http.ResponseWriter, r *http.Request, in contents, at target, p grant.Permission) error {
+func readFiltered(w http.ResponseWriter, r *http.Request, backend fileBackend, at target, p grant.Permission) error {
 	ctx := r.Context()
 	if !at.folder() {
 		if !p.Shows(at.name) {
 			return errNoFile
 		}
-		exact, err := in.exact(ctx, at)
+		exact, err := backend.hasExactName(ctx, at)
 		if err != nil {
 			return err
 		}
 		if !exact {
 			return errNoFile
 		}
-		return in.read(w, r, at)
+		return backend.read(w, r, at)
 	}
 
-	q, err := selectionOf(r)
+	q, err := parseListQuery(r)
 	if err != nil {
 		return err
 	}
 
 	var l vault.Listing
 	if at.name == "" {
-		l, err = listShapes(ctx, in, at, p, q)
+		l, err = listShapes(ctx, backend, at, p, q)
 	} else {
-		l, err = listShown(ctx, in, at, p, q)
+		l, err = listShapeFolder(ctx, backend, at, p, q)
 	}
 	if err != nil {
 		return err
@@ -51,31 +51,31 @@ func readShown(w http.ResponseWriter, r *http.Request, in contents, at target, p
 }
 
 // listShapeFolder lists the files in a shape's folder that p covers.
-func listShown(ctx context.Context, in contents, at target, p grant.Permission, q selection) (vault.Listing, error) {
+func listShapeFolder(ctx context.Context, backend fileBackend, at target, p grant.Permission, q listQuery) (vault.Listing, error) {
 	if !slices.Contains(p.Shapes, strings.TrimSuffix(at.name, "/")) {
 		return vault.Listing{}, nil
 	}
-	if exact, err := in.exact(ctx, at); err != nil || !exact {
+	if exact, err := backend.hasExactName(ctx, at); err != nil || !exact {
 		return vault.Listing{}, err
 	}
 
 	q.after = max(q.after, p.Since) // skips the earlier months; "current" sorts after all months
-	q.shows = func(name string) bool { return p.Shows(at.name + name) }
-	l, err := in.list(ctx, at, q)
+	q.filter = func(name string) bool { return p.Shows(at.name + name) }
+	l, err := backend.list(ctx, at, q)
 	l.Omitted = 0 // the count would reveal files that p does not cover
 	return l, err
 }
 
 // listShapes lists the top folder of a place. It includes a shape's folder only if p covers a file in it. Otherwise the
 // listing would reveal that there are records from earlier months.
-func listShapes(ctx context.Context, in contents, at target, p grant.Permission, q selection) (l vault.Listing, _ error) {
+func listShapes(ctx context.Context, backend fileBackend, at target, p grant.Permission, q listQuery) (l vault.Listing, _ error) {
 	for _, shape := range p.Shapes {
 		at.name = shape + "/"
-		if !q.has(at.name) {
+		if !q.matches(at.name) {
 			continue
 		}
 
-		first, err := listShown(ctx, in, at, p, selection{most: 1})
+		first, err := listShapeFolder(ctx, backend, at, p, listQuery{limit: 1})
 		if err != nil {
 			return l, err
 		}

@@ -17,15 +17,15 @@ import (
 // resolveUnicodeName returns the target with the name under which its file or folder exists. An exact match wins, so a place
 // that has both forms can serve both. A new file goes into the existing folders, and keeps its own form unless that mixes
 // NFC and NFD.
-func spell(ctx context.Context, in contents, at target) (target, error) {
+func resolveUnicodeName(ctx context.Context, backend fileBackend, at target) (target, error) {
 	if norm.NFD.IsNormalString(at.name) && norm.NFC.IsNormalString(at.name) {
 		return at, nil
 	}
-	if found, err := in.has(ctx, at); found || err != nil {
+	if found, err := backend.has(ctx, at); found || err != nil {
 		return at, err
 	}
 
-	name, _, err := spellBelow(ctx, in, target{at.holder, at.path, ""}, at.name)
+	name, _, err := resolveBelow(ctx, backend, target{at.holder, at.path, ""}, at.name)
 	if vault.CheckName(strings.TrimSuffix(name, "/")) == nil { // the other form may be too long
 		at.name = name
 	}
@@ -34,7 +34,7 @@ func spell(ctx context.Context, in contents, at target) (target, error) {
 
 // resolveBelow resolves the path rest inside an existing folder, one segment at a time. It returns the full name, and
 // whether that file or folder exists.
-func spellBelow(ctx context.Context, in contents, folder target, rest string) (name string, found bool, _ error) {
+func resolveBelow(ctx context.Context, backend fileBackend, folder target, rest string) (name string, found bool, _ error) {
 	if rest == "" {
 		return folder.name, true, nil
 	}
@@ -47,7 +47,7 @@ func spellBelow(ctx context.Context, in contents, folder target, rest string) (n
 			continue
 		}
 
-		exists, err := in.has(ctx, at)
+		exists, err := backend.has(ctx, at)
 		if err != nil {
 			return "", false, err
 		}
@@ -55,7 +55,7 @@ func spellBelow(ctx context.Context, in contents, folder target, rest string) (n
 			continue
 		}
 
-		below, found, err := spellBelow(ctx, in, at, rest[len(first):])
+		below, found, err := resolveBelow(ctx, backend, at, rest[len(first):])
 		if found || err != nil {
 			return below, found, err
 		}
@@ -65,14 +65,14 @@ func spellBelow(ctx context.Context, in contents, folder target, rest string) (n
 	}
 
 	if name == "" {
-		name = folder.name + unmixed(rest)
+		name = folder.name + normalizeMixed(rest)
 	}
 	return name, false, nil
 }
 
 // normalizeMixed converts each segment that is not in NFD to NFC. No segment then mixes the forms, so resolveBelow finds it
 // under any form.
-func unmixed(name string) string {
+func normalizeMixed(name string) string {
 	parts := strings.Split(name, "/")
 	for i, part := range parts {
 		if !norm.NFD.IsNormalString(part) {
@@ -83,12 +83,12 @@ func unmixed(name string) string {
 }
 
 // has implements fileBackend.
-func (s *stored) has(ctx context.Context, at target) (found bool, _ error) {
-	err := s.store.view(ctx, func(t *rows) error {
+func (s *blobBackend) has(ctx context.Context, at target) (found bool, _ error) {
+	err := s.store.view(ctx, func(t *txn) error {
 		if at.folder() {
-			found = len(scan[anyValue](t, files+at.route(), "", 1)) > 0
+			found = len(scan[rawValue](t, prefixFile+at.route(), "", 1)) > 0
 		} else {
-			_, found = t.bytes(files + at.route())
+			_, found = t.bytes(prefixFile + at.route())
 		}
 		return nil
 	})
@@ -96,7 +96,7 @@ func (s *stored) has(ctx context.Context, at target) (found bool, _ error) {
 }
 
 // has implements fileBackend.
-func (p proxied) has(ctx context.Context, at target) (bool, error) {
+func (p upstreamBackend) has(ctx context.Context, at target) (bool, error) {
 	if at.folder() {
 		items, err := p.listAll(ctx, at)
 		return len(items) > 0, err

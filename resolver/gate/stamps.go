@@ -25,13 +25,13 @@ import (
 //
 // The markerFile keeps the stamps across restarts.
 type stamps struct {
-	store   store  // not wrapped by the rollbackGuard
-	journal string // the journal's id
-	storeID string // gateRow.id
-	now     func() time.Time
-	file    *os.File      // the marker file; nil if there is none
-	changed chan struct{} // wakes saveLoop
-	written atomic.Int64  // as in markerFile
+	store     store  // not wrapped by the rollbackGuard
+	journal   string // the journal's id
+	storeID   string // gateRow.id
+	now       func() time.Time
+	file      *os.File      // the marker file; nil if there is none
+	changed   chan struct{} // wakes saveLoop
+	lastWrite atomic.Int64  // as in markerFile
 
 	mu       sync.Mutex
 	seen     []int64 // the last committed stamp, by slot
@@ -61,25 +61,25 @@ func (s *stamps) save() error {
 		return nil
 	}
 	seen, restored := s.snapshot()
-	_, err := s.file.WriteAt(seenFile{s.storeID, restored, seen, s.written.Load()}.encode(s.journal), 0)
+	_, err := s.file.WriteAt(markerFile{s.storeID, restored, seen, s.lastWrite.Load()}.encode(s.journal), 0)
 	return err
 }
 
 // recordWrite advances lastWrite.
-func (s *stamps) noteWrite() {
+func (s *stamps) recordWrite() {
 	now := s.now().UnixMicro()
-	s.change(func() { s.written.Store(max(s.written.Load()+1, now)) })
+	s.change(func() { s.lastWrite.Store(max(s.lastWrite.Load()+1, now)) })
 }
 
 // recordHasCustomers records that the store has data to lose, even if only other gates have written it.
-func (s *stamps) noteCustomers(t *rows) {
-	if s.written.Load() == 0 && t.hasPlaces() {
-		s.change(func() { s.written.CompareAndSwap(0, longAgo) })
+func (s *stamps) recordHasCustomers(t *txn) {
+	if s.lastWrite.Load() == 0 && t.hasPlaces() {
+		s.change(func() { s.lastWrite.CompareAndSwap(0, unknownTime) })
 	}
 }
 
 // saveLoop writes the marker file after each change, in the background, so that no request waits for the journal's disk.
-func (s *stamps) keepSaved(ctx context.Context) {
+func (s *stamps) saveLoop(ctx context.Context) {
 	for {
 		select {
 		case <-s.changed:
@@ -115,7 +115,7 @@ func (s *stamps) change(fn func()) {
 }
 
 // acquireSlot returns a slot that no other transaction uses until releaseSlot.
-func (s *stamps) take() (slot int) {
+func (s *stamps) acquireSlot() (slot int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -129,17 +129,17 @@ func (s *stamps) take() (slot int) {
 	return len(s.seen) - 1
 }
 
-func (s *stamps) release(slot int) {
+func (s *stamps) releaseSlot(slot int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.free = append(s.free, slot)
 }
 
-func (s *stamps) prefix() string { return reached + s.journal + "/" }
+func (s *stamps) prefix() string { return prefixJournalOffset + s.journal + "/" }
 
 // storeIsBehind reports whether a stamp in the store is lower than in seen. The caller must take seen from snapshot before
 // the view begins.
-func (s *stamps) behind(t *rows, seen []int64) bool {
+func (s *stamps) storeIsBehind(t *txn, seen []int64) bool {
 	stored := map[string]int64{}
 	for _, e := range scan[int64](t, s.prefix(), "", 1<<30) {
 		stored[e.key] = e.value
@@ -167,7 +167,7 @@ func (s *stamps) forget(seen []int64, restored int64) {
 }
 
 // errRolledBack says that an update found a lower stamp than expected, and did not run.
-var errWentBack = errors.New("the gate's store has gone back to an earlier state, so the write was not made")
+var errRolledBack = errors.New("the gate's store has gone back to an earlier state, so the write was not made")
 
 // update runs fn in a transaction, and raises the slot's stamp if fn writes.
 func (s *stamps) update(ctx context.Context, slot int, fn func(*stampedTx) error) error {
@@ -177,14 +177,14 @@ func (s *stamps) update(ctx context.Context, slot int, fn func(*stampedTx) error
 
 	key := s.prefix() + strconv.Itoa(slot)
 	stamp := int64(0)
-	err := s.store.Update(ctx, func(inner storage.Tx) error {
-		return (&rows{reader: inner, tx: inner}).run(func(t *rows) error {
+	err := s.store.Update(ctx, func(storeTx storage.Tx) error {
+		return (&txn{reader: storeTx, tx: storeTx}).run(func(t *txn) error {
 			t.get(key, &stamp)
 			if t.err != nil || stamp < seen {
-				return errWentBack
+				return errRolledBack
 			}
 
-			tx := &stampedTx{Tx: inner}
+			tx := &stampedTx{Tx: storeTx}
 			if err := fn(tx); err != nil || !tx.wrote {
 				stamp = seen
 				return err
@@ -205,18 +205,18 @@ func (s *stamps) update(ctx context.Context, slot int, fn func(*stampedTx) error
 // stampedTx is a transaction at a gate with a journal. It tracks what was written, and collects the journal entries.
 type stampedTx struct {
 	storage.Tx
-	wrote bool
-	data  bool     // it has written a row under a prefix in customerData
-	acts  []string // to append to the journal after the commit
-	work  []string // the keys of the jobs that make Sweep append the entries after a crash
+	wrote             bool
+	wroteCustomerData bool     // it has written a row under a prefix in customerData
+	entries           []string // to append to the journal after the commit
+	jobKeys           []string // the keys of the jobs that make Sweep append the entries after a crash
 }
 
 // customerData are the key prefixes of the rows whose loss a customer, a company or the provider would notice.
-var customerData = []string{files, places, receiptsOf, customerOf, invitations}
+var customerData = []string{prefixFile, prefixPlace, prefixReceipt, prefixCustomer, prefixInvitation}
 
 func (tx *stampedTx) Put(key string, value []byte) error {
-	if !tx.data {
-		tx.data = slices.ContainsFunc(customerData, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
+	if !tx.wroteCustomerData {
+		tx.wroteCustomerData = slices.ContainsFunc(customerData, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 	}
 	tx.wrote = true
 	return tx.Tx.Put(key, value)

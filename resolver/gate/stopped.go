@@ -18,10 +18,10 @@ type cleanStop struct {
 }
 
 // recordStop records whether the gate with this journal has stopped. It also drops records that are over a day old.
-func (t *rows) noteStop(journal string, now time.Time, size int64, stopped bool) {
+func (t *txn) recordStop(journal string, now time.Time, size int64, stopped bool) {
 	all := map[string]cleanStop{}
 	t.get(keyStopped, &all)
-	if _, noted := all[journal]; !noted && !stopped {
+	if _, recorded := all[journal]; !recorded && !stopped {
 		return
 	}
 
@@ -33,15 +33,15 @@ func (t *rows) noteStop(journal string, now time.Time, size int64, stopped bool)
 }
 
 // stoppedGates returns the sizes of the journals whose gates have shut down cleanly, by journal id.
-func (t *rows) stoppedGates() map[string]int64 {
+func (t *txn) stoppedGates() map[string]int64 {
 	var all map[string]cleanStop
 	t.get(keyStopped, &all)
 
 	sizes := map[string]int64{}
 	for id, s := range all {
-		var noted int64
-		t.get(journals+id, &noted)
-		if noted == s.Time { // a later heartbeat means that an earlier release started, which does not delete the record
+		var recorded int64
+		t.get(prefixHeartbeat+id, &recorded)
+		if recorded == s.Time { // a later heartbeat means that an earlier release started, which does not delete the record
 			sizes[id] = s.Size
 		}
 	}
@@ -50,8 +50,8 @@ func (t *rows) stoppedGates() map[string]int64 {
 
 // hasWholeJournal reports whether a rolled-back store has every entry of another gate's journal. That is so if the gate was
 // stopped at the last verification before the loss, and the store has its journal to the end. The caller holds checkLock.
-func (gd *guard) hasAllOf(t *rows, journal string) bool {
+func (gd *rollbackGuard) hasWholeJournal(t *txn, journal string) bool {
 	size, stopped := gd.stopped[journal]
 	var offset int64
-	return stopped && t.get(reached+journal, &offset) && offset >= size
+	return stopped && t.get(prefixJournalOffset+journal, &offset) && offset >= size
 }

@@ -16,33 +16,33 @@ import (
 // store gives typed, transactional access to the key-value rows of a storage.Rows. rows.go has the schema.
 type store struct {
 	storage.Rows
-	decoded *decodedRows
+	cache *rowCache
 
 	// A committed update triggers tasks in these queues. Either may be nil.
-	counting *tasks // keyed by a row's key under prefixUncounted
-	noticing *tasks // keyed by company
+	countQueue  *taskQueue // keyed by a row's key under prefixUncounted
+	noticeQueue *taskQueue // keyed by company
 }
 
 func newStore(r storage.Rows) store {
-	return store{Rows: r, decoded: &decodedRows{seed: maphash.MakeSeed()}}
+	return store{Rows: r, cache: &rowCache{seed: maphash.MakeSeed()}}
 }
 
 // txn is one read-only view or one update. Its errors are sticky: after a storage failure its methods do nothing, and the
 // view or update returns that failure.
-type rows struct {
-	reader  storage.Reader
-	tx      storage.Tx // nil in a view
-	decoded *decodedRows
-	signed  *grant.Receipt // a receipt signed before the lock was taken; used if it is still the next one
-	err     error
+type txn struct {
+	reader    storage.Reader
+	tx        storage.Tx // nil in a view
+	cache     *rowCache
+	presigned *grant.Receipt // a receipt signed before the lock was taken; used if it is still the next one
+	err       error
 
-	actor  registry.ID   // the client that asked for the update, if that may be a company
-	marked []string      // keys for store.countQueue
-	told   []registry.ID // companies for store.noticeQueue
+	actor    registry.ID   // the client that asked for the update, if that may be a company
+	toCount  []string      // keys for store.countQueue
+	toNotify []registry.ID // companies for store.noticeQueue
 }
 
 // run calls fn. A storage failure takes precedence over fn's error, which may be its consequence.
-func (t *rows) run(fn func(*rows) error) error {
+func (t *txn) run(fn func(*txn) error) error {
 	err := fn(t)
 	if t.err != nil {
 		return t.err
@@ -50,15 +50,15 @@ func (t *rows) run(fn func(*rows) error) error {
 	return err
 }
 
-func (s store) view(ctx context.Context, fn func(*rows) error) error {
-	return s.View(ctx, func(r storage.Reader) error { return (&rows{reader: r, decoded: s.decoded}).run(fn) })
+func (s store) view(ctx context.Context, fn func(*txn) error) error {
+	return s.View(ctx, func(r storage.Reader) error { return (&txn{reader: r, cache: s.cache}).run(fn) })
 }
 
 // update runs fn in a transaction under a named lock. The name is usually a passport.
-func (s store) update(ctx context.Context, lock registry.ID, fn func(*rows) error) error {
-	var t *rows
+func (s store) update(ctx context.Context, lock registry.ID, fn func(*txn) error) error {
+	var t *txn
 	err := s.Update(ctx, func(tx storage.Tx) error {
-		t = &rows{reader: tx, tx: tx, decoded: s.decoded}
+		t = &txn{reader: tx, tx: tx, cache: s.cache}
 		t.lock(lock)
 		return t.run(fn)
 	})
@@ -66,37 +66,37 @@ func (s store) update(ctx context.Context, lock registry.ID, fn func(*rows) erro
 		return err
 	}
 
-	for _, key := range t.marked {
-		s.counting.want(key)
+	for _, key := range t.toCount {
+		s.countQueue.trigger(key)
 	}
-	for _, company := range t.told {
-		s.noticing.want(string(company))
+	for _, company := range t.toNotify {
+		s.noticeQueue.trigger(string(company))
 	}
 	return nil
 }
 
 // read reads one row.
 func (s store) read(ctx context.Context, key string, v any) (found bool, err error) {
-	err = s.view(ctx, func(t *rows) error {
+	err = s.view(ctx, func(t *txn) error {
 		found = t.get(key, v)
 		return nil
 	})
 	return found, err
 }
 
-func (t *rows) lock(name registry.ID) {
+func (t *txn) lock(name registry.ID) {
 	if t.err == nil {
 		t.err = t.tx.Lock(string(name))
 	}
 }
 
 // get decodes a row into v, and reports whether the row exists.
-func (t *rows) get(key string, v any) bool {
+func (t *txn) get(key string, v any) bool {
 	value, ok := t.bytes(key)
 	return ok && t.decode(key, value, v)
 }
 
-func (t *rows) bytes(key string) ([]byte, bool) {
+func (t *txn) bytes(key string) ([]byte, bool) {
 	if t.err != nil || len(key) > storage.MaxKey {
 		return nil, false
 	}
@@ -108,10 +108,10 @@ func (t *rows) bytes(key string) ([]byte, bool) {
 }
 
 // decode decodes a row into v. A damaged row fails the transaction, unless v is a failsClosed.
-func (t *rows) decode(key string, value []byte, v any) bool {
+func (t *txn) decode(key string, value []byte, v any) bool {
 	err := decodeRow(key, value, v)
 	if row, ok := v.(failsClosed); ok && err != nil {
-		t.decoded.damaged(key, err)
+		t.cache.logDamaged(key, err)
 		row.failClosed()
 	} else if err != nil && t.err == nil {
 		t.err = fmt.Errorf("a row of the store with the key prefix %.2s is damaged: %w", key, err)
@@ -119,7 +119,7 @@ func (t *rows) decode(key string, value []byte, v any) bool {
 	return t.err == nil
 }
 
-func (t *rows) put(key string, v any) {
+func (t *txn) put(key string, v any) {
 	if t.err != nil {
 		return
 	}
@@ -132,34 +132,34 @@ func (t *rows) put(key string, v any) {
 	t.err = t.tx.Put(key, value)
 }
 
-func (t *rows) delete(key string) {
+func (t *txn) delete(key string) {
 	if t.err == nil {
 		t.err = t.tx.Delete(key)
 	}
 }
 
 // deleteBatch deletes up to pageSize rows with a prefix, and reports whether there were any.
-func (t *rows) deleteSome(prefix string) bool {
-	some := scan[anyValue](t, prefix, "", page)
-	for _, e := range some {
+func (t *txn) deleteBatch(prefix string) bool {
+	batch := scan[rawValue](t, prefix, "", pageSize)
+	for _, e := range batch {
 		t.delete(prefix + e.key)
 	}
-	return len(some) > 0
+	return len(batch) > 0
 }
 
 // keyValue is a scanned row. Its key is relative to the scanned prefix.
-type entry[V any] struct {
+type keyValue[V any] struct {
 	key   string
 	value V
 }
 
 // scan returns at most n rows with the prefix, starting after the key prefix + after.
-func scan[V any](t *rows, prefix, after string, n int) []entry[V] {
+func scan[V any](t *txn, prefix, after string, n int) []keyValue[V] {
 	return scanBelow[V](t, prefix, after, "", n)
 }
 
 // scanBelow is like scan, but stops before the key prefix + end, unless end is empty.
-func scanBelow[V any](t *rows, prefix, after, end string, n int) (all []entry[V]) {
+func scanBelow[V any](t *txn, prefix, after, end string, n int) (all []keyValue[V]) {
 	if t.err != nil {
 		return nil
 	}
@@ -171,7 +171,7 @@ func scanBelow[V any](t *rows, prefix, after, end string, n int) (all []entry[V]
 		if end != "" && key[len(prefix):] >= end {
 			return false
 		}
-		all = append(all, entry[V]{key: key[len(prefix):]})
+		all = append(all, keyValue[V]{key: key[len(prefix):]})
 		return t.decode(key, value, &all[len(all)-1].value) && len(all) < n
 	})
 
@@ -183,41 +183,41 @@ func scanBelow[V any](t *rows, prefix, after, end string, n int) (all []entry[V]
 }
 
 // rawValue is the type for a row that is not to be decoded.
-type anyValue = cbor.RawMessage
+type rawValue = cbor.RawMessage
 
 // pageSize is the number of rows that are read or changed at once.
-const page = 1000
+const pageSize = 1000
 
 // each calls fn for every row with the prefix, and stops at the first error. fn runs outside any view, so it may use the
 // store.
 func each[V any](ctx context.Context, s store, prefix string, fn func(key string, value V) error) error {
 	for after := ""; ; {
-		var some []entry[V]
-		err := s.view(ctx, func(t *rows) error {
-			some = scan[V](t, prefix, after, page)
+		var batch []keyValue[V]
+		err := s.view(ctx, func(t *txn) error {
+			batch = scan[V](t, prefix, after, pageSize)
 			return nil
 		})
 		if err != nil {
 			return err
 		}
 
-		for _, e := range some {
+		for _, e := range batch {
 			if err := fn(e.key, e.value); err != nil {
 				return err
 			}
 			after = e.key
 		}
-		if len(some) < page {
+		if len(batch) < pageSize {
 			return nil
 		}
 	}
 }
 
 // errStopIteration is returned by a callback to end a loop over rows, journal entries or blobs early.
-var errEnough = errors.New("enough")
+var errStopIteration = errors.New("enough")
 
-func unlessEnough(err error) error {
-	if err == errEnough {
+func ignoreStop(err error) error {
+	if err == errStopIteration {
 		return nil
 	}
 	return err
@@ -225,7 +225,7 @@ func unlessEnough(err error) error {
 
 // eachReadable is like each, but skips damaged rows, so that one of them cannot block the work on the others.
 func eachReadable[V any](ctx context.Context, s store, prefix string, fn func(key string, value V) error) error {
-	return each(ctx, s, prefix, func(key string, value anyValue) error {
+	return each(ctx, s, prefix, func(key string, value rawValue) error {
 		var v V
 		if cbor.Unmarshal(value, &v) != nil {
 			return nil

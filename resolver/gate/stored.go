@@ -18,10 +18,10 @@ import (
 
 // blobBackend is the fileBackend of a gate that stores the files itself. A file is a row that refers to a blob. A blob is
 // immutable and has a random name (see nameOrigin), so no customer's file name ever reaches a disk or a bucket.
-type stored struct {
+type blobBackend struct {
 	store    store
 	blobs    storage.Blobs
-	damages  *damages
+	damages  *damageTracker
 	trash    *trash
 	now      func() time.Time
 	limits   Limits
@@ -49,14 +49,14 @@ func givenTime(h http.Header) (*int64, error) {
 	return new(given.Unix()), nil
 }
 
-func (s *stored) read(w http.ResponseWriter, r *http.Request, at target) error {
+func (s *blobBackend) read(w http.ResponseWriter, r *http.Request, at target) error {
 	if at.folder() {
 		return answerListing(w, r, s, at)
 	}
 
 	var f file
-	err := s.store.view(r.Context(), func(t *rows) error {
-		if !recall(t, files+at.route(), &f) {
+	err := s.store.view(r.Context(), func(t *txn) error {
+		if !getCached(t, prefixFile+at.route(), &f) {
 			return errNoFile
 		}
 		return nil
@@ -66,11 +66,11 @@ func (s *stored) read(w http.ResponseWriter, r *http.Request, at target) error {
 	}
 
 	err = s.serve(w, r, at, f)
-	why, damaged := errors.AsType[flaw](err)
+	why, damaged := errors.AsType[damageKind](err)
 	switch {
 	case !damaged:
 		return err
-	case !s.damages.note(r.Context(), files+at.route(), f.Blob, why):
+	case !s.damages.markDamaged(r.Context(), prefixFile+at.route(), f.Blob, why):
 		return errNoFile
 	}
 	return grant.Errorf(vault.Damaged, "the file %q is damaged at the vault: %v. Its holder can store it again, "+
@@ -78,14 +78,14 @@ func (s *stored) read(w http.ResponseWriter, r *http.Request, at target) error {
 }
 
 // serve sends a file. If the error is a damageKind, it has not written to w.
-func (s *stored) serve(w http.ResponseWriter, r *http.Request, at target, f file) error {
+func (s *blobBackend) serve(w http.ResponseWriter, r *http.Request, at target, f file) error {
 	// A large file's digest is not verified on a read, so rely on what the scrub has found.
-	if f.Size > checkedFirst {
-		var m mark
-		if _, err := s.store.read(r.Context(), marks+files+at.route(), &m); err != nil {
+	if f.Size > maxPreverifiedSize {
+		var m damageMark
+		if _, err := s.store.read(r.Context(), prefixDamage+prefixFile+at.route(), &m); err != nil {
 			return err
 		}
-		if m.Blob == f.Blob && m.Why == flawDigest {
+		if m.Blob == f.Blob && m.Why == damageDigest {
 			return m.Why
 		}
 	}
@@ -95,7 +95,7 @@ func (s *stored) serve(w http.ResponseWriter, r *http.Request, at target, f file
 		return err
 	}
 	defer blob.Close()
-	content, err := f.checked(blob)
+	content, err := f.verifyForRead(blob)
 	if err != nil {
 		return err
 	}
@@ -113,50 +113,50 @@ func (s *stored) serve(w http.ResponseWriter, r *http.Request, at target, f file
 }
 
 // list scans only the rows in the range of the query's prefix, so its cost does not grow with the folder.
-func (s *stored) list(ctx context.Context, at target, q selection) (l vault.Listing, _ error) {
+func (s *blobBackend) list(ctx context.Context, at target, q listQuery) (l vault.Listing, _ error) {
 	after := q.after
 	end := ""
-	most := cmp.Or(q.most, page)
+	maxItems := cmp.Or(q.limit, pageSize)
 	if last := len(q.prefix) - 1; last >= 0 { // no name contains the byte 0xff
 		after = max(after, q.prefix[:last]+string([]byte{q.prefix[last] - 1, 0xff}))
 		end = q.prefix + "\xff"
 	}
 
-	err := s.store.view(ctx, func(t *rows) error {
-		anyMarked := len(scan[anyValue](t, marks+files+at.route(), "", 1)) > 0
-		for len(l.Items) < most {
+	err := s.store.view(ctx, func(t *txn) error {
+		anyMarked := len(scan[rawValue](t, prefixDamage+prefixFile+at.route(), "", 1)) > 0
+		for len(l.Items) < maxItems {
 			if strings.HasSuffix(after, "/") {
 				after += "\xff" // skips the contents of that subfolder
 			}
-			some := scanBelow[file](t, files+at.route(), after, end, min(64, most-len(l.Items)))
-			if len(some) == 0 {
+			batch := scanBelow[file](t, prefixFile+at.route(), after, end, min(64, maxItems-len(l.Items)))
+			if len(batch) == 0 {
 				return nil
 			}
 
-			for _, e := range some {
+			for _, e := range batch {
 				item := vault.Item{Name: e.key, Size: e.value.Size, Modified: e.value.time(),
 					SHA256: hex.EncodeToString(e.value.SHA256), Stored: time.Unix(e.value.Modified, 0).UTC()}
 				if folder, _, nested := strings.Cut(e.key, "/"); nested {
 					item = vault.Item{Name: folder + "/"}
-				} else if m := (mark{}); anyMarked && t.get(marks+files+at.route()+e.key, &m) {
+				} else if m := (damageMark{}); anyMarked && t.get(prefixDamage+prefixFile+at.route()+e.key, &m) {
 					item.Damaged = m.Blob == e.value.Blob
 				}
 
-				if item.Name != after && q.has(item.Name) {
+				if item.Name != after && q.matches(item.Name) {
 					l.Items = append(l.Items, item)
 				}
 				after = item.Name
 			}
 		}
-		l.Next = l.Items[most-1].Name
+		l.Next = l.Items[maxItems-1].Name
 		return nil
 	})
 	return l, err
 }
 
-func (*stored) exact(context.Context, target) (bool, error) { return true, nil }
+func (*blobBackend) hasExactName(context.Context, target) (bool, error) { return true, nil }
 
-func (s *stored) write(w http.ResponseWriter, r *http.Request, at target, body *upload) error {
+func (s *blobBackend) write(w http.ResponseWriter, r *http.Request, at target, body *upload) error {
 	status := http.StatusNoContent
 	check := func(old *file) error {
 		status = http.StatusNoContent
@@ -217,7 +217,7 @@ func listsTag(h http.Header, name string, tags ...string) bool {
 	return false
 }
 
-func (s *stored) add(ctx context.Context, at target, body *upload, commit func(*rows) error) error {
+func (s *blobBackend) add(ctx context.Context, at target, body *upload, commit func(*txn) error) error {
 	isNew := func(old *file) error { return preconditions(http.Header{"If-None-Match": {"*"}}, old) }
 	_, err := s.put(ctx, at, body, nil, isNew, commit)
 	return err
@@ -225,19 +225,19 @@ func (s *stored) add(ctx context.Context, at target, body *upload, commit func(*
 
 // put stores the blob, and then the row that refers to it. Until the row exists the blob is scheduled for deletion, so a
 // crash leaves nothing behind. check is the precondition. given and commit may be nil.
-func (s *stored) put(ctx context.Context, at target, body *upload, given *int64, check func(old *file) error,
-	commit func(*rows) error) (file, error) {
-	f := file{Type: body.mediaType, Size: max(body.announced, 0), Given: given}
+func (s *blobBackend) put(ctx context.Context, at target, body *upload, given *int64, check func(old *file) error,
+	commit func(*txn) error) (file, error) {
+	f := file{Type: body.mediaType, Size: max(body.declaredSize, 0), Given: given}
 	began := s.now()
 	var cleanup string
 	var full error
-	err := s.store.update(ctx, at.holder, func(t *rows) error {
+	err := s.store.update(ctx, at.holder, func(t *txn) error {
 		room, err := s.admit(t, at, f, check)
 		if err != nil {
 			return err
 		}
 		f.Blob = t.origin(s.provider, at.holder).newName()
-		cleanup = t.schedule(began.Add(day), workBlob, f.Blob)
+		cleanup = t.schedule(began.Add(day), jobDeleteBlob, f.Blob)
 		full = grant.Errorf(vault.Quota, "the file is larger than the %d bytes left in the passport's quota", room)
 		return body.limit(room, full)
 	})
@@ -255,7 +255,7 @@ func (s *stored) put(ctx context.Context, at target, body *upload, given *int64,
 	f.Size = body.size
 	f.Modified = s.now().Unix()
 	f.SHA256 = body.hash.Sum(nil)
-	err = s.store.update(ctx, at.holder, func(t *rows) error {
+	err = s.store.update(ctx, at.holder, func(t *txn) error {
 		if s.now().Sub(began) > day/2 { // well before Sweep deletes the blob
 			return grant.Errorf(vault.Invalid, "the upload took more than twelve hours, and was not stored: send it again")
 		}
@@ -279,8 +279,8 @@ func (s *stored) put(ctx context.Context, at target, body *upload, given *int64,
 
 // explainFull improves the error of an upload of unknown size that has exceeded the quota. If the trash took the space, the
 // new error says when it will be free. That time is valid for any size within the quota.
-func (s *stored) explainFull(ctx context.Context, at target, body *upload) {
-	err := s.store.view(ctx, func(t *rows) error {
+func (s *blobBackend) explainFull(ctx context.Context, at target, body *upload) {
+	err := s.store.view(ctx, func(t *txn) error {
 		a, q := s.quotaFor(t, at)
 		return q.admit(t, a, usage{Bytes: q.Bytes - a.Live.Bytes})
 	})
@@ -292,7 +292,7 @@ func (s *stored) explainFull(ctx context.Context, at target, body *upload) {
 }
 
 // quotaFor returns the account of a target's holder, not counting the file at the target, and the holder's quota.
-func (s *stored) quotaFor(t *rows, at target) (account, quota) {
+func (s *blobBackend) quotaFor(t *txn, at target) (account, quota) {
 	a := t.account(at.holder)
 	if old := t.file(at); old != nil {
 		a.Live.add(-1, usage{Files: 1, Bytes: old.Size})
@@ -301,7 +301,7 @@ func (s *stored) quotaFor(t *rows, at target) (account, quota) {
 }
 
 // admit checks that f may become the file at a target. It returns the largest size that the quota allows.
-func (s *stored) admit(t *rows, at target, f file, check func(old *file) error) (room int64, _ error) {
+func (s *blobBackend) admit(t *txn, at target, f file, check func(old *file) error) (room int64, _ error) {
 	if err := t.writable(at); err != nil {
 		return 0, err
 	}
@@ -317,8 +317,8 @@ func (s *stored) admit(t *rows, at target, f file, check func(old *file) error) 
 	return room, q.admit(t, a, usage{Files: 1, Bytes: f.Size})
 }
 
-func (s *stored) delete(ctx context.Context, at target, check func(old *file) error) error {
-	return s.store.update(ctx, at.holder, func(t *rows) error {
+func (s *blobBackend) delete(ctx context.Context, at target, check func(old *file) error) error {
+	return s.store.update(ctx, at.holder, func(t *txn) error {
 		old := t.file(at)
 		if old == nil {
 			return errNoFile
@@ -335,16 +335,16 @@ func (s *stored) delete(ctx context.Context, at target, check func(old *file) er
 	})
 }
 
-func (s *stored) remove(ctx context.Context, at target) error {
-	return s.store.update(ctx, at.holder, func(t *rows) error {
+func (s *blobBackend) remove(ctx context.Context, at target) error {
+	return s.store.update(ctx, at.holder, func(t *txn) error {
 		// Move the live version to the trash, and then drop all of the file's versions from there.
 		if t.file(at) != nil {
 			s.trash.replace(t, at, nil, usage{})
 		}
 
-		prefix := deletedOf + string(at.holder) + "/"
+		prefix := prefixTrash + string(at.holder) + "/"
 		found := false
-		for _, e := range scan[deleted](t, prefix, "", 1<<30) {
+		for _, e := range scan[trashItem](t, prefix, "", 1<<30) {
 			if e.value.Path == at.path && e.value.Name == at.name {
 				t.delete(prefix + e.key)
 				s.trash.dropFile(t, at.holder, e.value.File)
@@ -353,15 +353,17 @@ func (s *stored) remove(ctx context.Context, at target) error {
 		}
 
 		var p place
-		if !found || !t.get(places+at.path, &p) {
+		if !found || !t.get(prefixPlace+at.path, &p) {
 			return errNoFile
 		}
-		t.record(at.holder, s.now(), p.act(actRemove, at.name))
+		t.recordEntry(at.holder, s.now(), p.newEntry(entryRemove, at.name))
 		return nil
 	})
 }
 
 // clearPlace does nothing: the files stay until the place is purged from the trash.
-func (*stored) clear(context.Context, string) error { return nil }
+func (*blobBackend) clearPlace(context.Context, string) error { return nil }
 
-func (s *stored) isEmpty(_ context.Context, p place) (bool, error) { return p.Usage.Files == 0, nil }
+func (s *blobBackend) isEmpty(_ context.Context, p place) (bool, error) {
+	return p.Usage.Files == 0, nil
+}

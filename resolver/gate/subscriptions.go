@@ -18,26 +18,26 @@ type changeRow struct {
 }
 
 // subscribe adds a grant with the action subscribe to the subscribers of its places.
-func (t *rows) subscribe(name grant.Name, c *grant.Content) {
+func (t *txn) subscribe(name grant.Name, c *grant.Content) {
 	for _, path := range c.Paths {
-		t.put(subscribers+path+" "+string(name), true)
+		t.put(prefixSubscriber+path+" "+string(name), true)
 	}
 }
 
 // unsubscribe undoes subscribe. Changes that were counted stay listed, because a company that polls late must still learn of
 // a change that came before the grant was replaced.
-func (t *rows) unsubscribe(name grant.Name, c *grant.Content) {
+func (t *txn) unsubscribe(name grant.Name, c *grant.Content) {
 	for _, path := range c.Paths {
-		t.delete(subscribers + path + " " + string(name))
-		t.delete(uncounted + path + " " + string(name))
+		t.delete(prefixSubscriber + path + " " + string(name))
+		t.delete(prefixUncounted + path + " " + string(name))
 	}
 }
 
 // subscribersOf returns the keys, under prefixSubscriber, of the live grants that cover a file.
-func (t *rows) shownTo(at target) (keys []string) {
-	for _, e := range scan[anyValue](t, subscribers+at.path+" ", "", 1<<30) {
+func (t *txn) subscribersOf(at target) (keys []string) {
+	for _, e := range scan[rawValue](t, prefixSubscriber+at.path+" ", "", 1<<30) {
 		var row grantRow
-		if recall(t, grants+e.key, &row) && row.counts() && row.Content.Shows(at.name) {
+		if getCached(t, prefixGrant+e.key, &row) && row.isLive() && row.Content.Shows(at.name) {
 			keys = append(keys, at.path+" "+e.key)
 		}
 	}
@@ -45,12 +45,12 @@ func (t *rows) shownTo(at target) (keys []string) {
 }
 
 // markChange marks a file's write or deletion for each subscribed grant. The caller holds the holder's lock.
-func (t *rows) markChange(at target) {
-	for _, key := range t.shownTo(at) {
+func (t *txn) markChange(at target) {
+	for _, key := range t.subscribersOf(at) {
 		var n int64
-		t.get(uncounted+key, &n)
-		t.put(uncounted+key, n+1)
-		t.marked = append(t.marked, key)
+		t.get(prefixUncounted+key, &n)
+		t.put(prefixUncounted+key, n+1)
+		t.toCount = append(t.toCount, key)
 	}
 }
 
@@ -61,19 +61,19 @@ func (s store) markChange(ctx context.Context, at target) error {
 	defer cancel()
 
 	var keys []string
-	err := s.view(ctx, func(t *rows) error {
-		keys = t.shownTo(at)
+	err := s.view(ctx, func(t *txn) error {
+		keys = t.subscribersOf(at)
 		return nil
 	})
 	if err != nil || keys == nil {
 		return err
 	}
-	return s.update(ctx, at.holder, func(t *rows) error { t.markChange(at); return nil })
+	return s.update(ctx, at.holder, func(t *txn) error { t.markChange(at); return nil })
 }
 
 // nextCursor returns the next key for the list with this prefix. The caller holds the lock of the list's owner, so cursors
 // rise in commit order, and a reader skips nothing. Cursors are times, so they keep rising after a restore.
-func (t *rows) nextCursor(list string, now time.Time) string {
+func (t *txn) nextCursor(list string, now time.Time) string {
 	var last int64
 	t.get(list+"~", &last)
 	last = max(last+1, now.UnixMicro())

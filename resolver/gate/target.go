@@ -55,9 +55,9 @@ const placePrefix = "s"
 const mappedPrefix = "s/~"
 
 // folder returns the upstream folder of the place at a path. It is the path itself, unless the place is mapped.
-func (t *rows) folder(path string) string {
+func (t *txn) folder(path string) string {
 	if strings.HasPrefix(path, mappedPrefix) {
-		recall(t, folderOf+path, &path)
+		getCached(t, prefixFolder+path, &path)
 	}
 	return path
 }
@@ -65,8 +65,8 @@ func (t *rows) folder(path string) string {
 var errNoFile = grant.Errorf(vault.NotFound, "there is no such file")
 
 // file returns the live file at a target, or nil.
-func (t *rows) file(at target) *file {
-	if f := new(file); t.get(files+at.route(), f) {
+func (t *txn) file(at target) *file {
+	if f := new(file); t.get(prefixFile+at.route(), f) {
 		return f
 	}
 	return nil
@@ -77,7 +77,7 @@ var errMoving = grant.Errorf(vault.Moving, "this strand is moving to another vau
 	"edit the strand or add it again")
 
 // writable checks that the place of a target exists, and that no move has frozen it.
-func (t *rows) writable(at target) error {
+func (t *txn) writable(at target) error {
 	switch p, ok := t.placeOf(at.holder, at.path); {
 	case !ok:
 		return errNotYours
@@ -88,8 +88,8 @@ func (t *rows) writable(at target) error {
 }
 
 // checkFolders rejects a name that would be both a file and a folder. Such a place could not be copied to a disk.
-func (t *rows) checkFolders(at target) error {
-	if len(scan[anyValue](t, files+at.route()+"/", "", 1)) > 0 {
+func (t *txn) checkFolders(at target) error {
+	if len(scan[rawValue](t, prefixFile+at.route()+"/", "", 1)) > 0 {
 		return grant.Errorf(vault.Conflict, "there is a folder with this name")
 	}
 	for i, c := range at.name {

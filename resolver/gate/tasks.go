@@ -11,50 +11,50 @@ const maxTasks = 10_000
 
 // taskQueue runs background tasks, with one goroutine per key. Triggers for a key that arrive during its run are coalesced
 // into one further run.
-type tasks struct {
+type taskQueue struct {
 	added chan string // keys that have no goroutine yet
 
-	mu     sync.Mutex
-	wanted map[string]chan struct{} // by key; a channel holds a value while another run is pending
+	mu      sync.Mutex
+	pending map[string]chan struct{} // by key; a channel holds a value while another run is pending
 }
 
-func newTasks() *tasks {
-	return &tasks{added: make(chan string, maxTasks), wanted: map[string]chan struct{}{}}
+func newTaskQueue() *taskQueue {
+	return &taskQueue{added: make(chan string, maxTasks), pending: map[string]chan struct{}{}}
 }
 
 // trigger asks for a run that begins after this call. It never blocks. It does nothing if the queue is nil.
-func (ts *tasks) want(key string) {
-	if ts == nil {
+func (q *taskQueue) trigger(key string) {
+	if q == nil {
 		return
 	}
-	ts.mu.Lock()
-	defer ts.mu.Unlock()
+	q.mu.Lock()
+	defer q.mu.Unlock()
 
-	if wanted, ok := ts.wanted[key]; ok {
+	if pending, ok := q.pending[key]; ok {
 		select {
-		case wanted <- struct{}{}:
+		case pending <- struct{}{}:
 		default:
 		}
-	} else if len(ts.wanted) < maxTasks {
-		ts.wanted[key] = make(chan struct{}, 1)
-		ts.added <- key
+	} else if len(q.pending) < maxTasks {
+		q.pending[key] = make(chan struct{}, 1)
+		q.added <- key
 	}
 }
 
 // serve calls run for the triggered keys until ctx is cancelled. run may receive from again to handle a pending trigger
 // itself, which saves the further run.
-func (ts *tasks) serve(ctx context.Context, run func(ctx context.Context, key string, again <-chan struct{})) {
+func (q *taskQueue) serve(ctx context.Context, run func(ctx context.Context, key string, again <-chan struct{})) {
 	var all sync.WaitGroup
 	defer all.Wait()
 
 	for {
 		select {
-		case key := <-ts.added:
+		case key := <-q.added:
 			all.Go(func() {
-				again := ts.begin(key)
+				again := q.begin(key)
 				for ctx.Err() == nil {
 					run(ctx, key, again)
-					if !ts.runAgain(key) {
+					if !q.runAgain(key) {
 						return
 					}
 				}
@@ -66,28 +66,28 @@ func (ts *tasks) serve(ctx context.Context, run func(ctx context.Context, key st
 }
 
 // begin returns a key's channel for its first run. That run covers all triggers so far, so begin empties the channel.
-func (ts *tasks) begin(key string) <-chan struct{} {
-	ts.mu.Lock()
-	defer ts.mu.Unlock()
+func (q *taskQueue) begin(key string) <-chan struct{} {
+	q.mu.Lock()
+	defer q.mu.Unlock()
 
-	wanted := ts.wanted[key]
+	pending := q.pending[key]
 	select {
-	case <-wanted:
+	case <-pending:
 	default:
 	}
-	return wanted
+	return pending
 }
 
 // runAgain reports whether a key was triggered during its run. If not, it forgets the key.
-func (ts *tasks) runAgain(key string) bool {
-	ts.mu.Lock()
-	defer ts.mu.Unlock()
+func (q *taskQueue) runAgain(key string) bool {
+	q.mu.Lock()
+	defer q.mu.Unlock()
 
 	select {
-	case <-ts.wanted[key]:
+	case <-q.pending[key]:
 		return true
 	default:
-		delete(ts.wanted, key)
+		delete(q.pending, key)
 		return false
 	}
 }

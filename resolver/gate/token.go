@@ -24,7 +24,7 @@ func (h *handlers) token(c *call) error {
 	}
 
 	c.w.Header().Set("Pragma", "no-cache") // RFC 6749, section 5.1
-	return c.json(http.StatusOK, answer)
+	return c.writeJSON(http.StatusOK, answer)
 }
 
 // parseTokenRequest reads the form, and makes the checks that need no registry record.

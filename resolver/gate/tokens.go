@@ -18,11 +18,11 @@ import (
 // tokens issues access tokens, and authenticates the requests that carry them.
 type tokens struct {
 	store   store
-	parties *parties
-	access  *access
+	parties *partyResolver
+	access  *accessChecker
 	now     func() time.Time
 	secret  []byte // the HMAC key of tokens
-	guard   *guard
+	guard   *rollbackGuard
 }
 
 // errNotGrantee is the only error for a client that fails to prove that it is a grant's grantee. It does not reveal whether
@@ -60,9 +60,9 @@ func (tk *tokens) issue(ctx context.Context, req tokenRequest) (answer vault.Tok
 func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenRequest, answer *vault.Token) (jws.Multikey, error) {
 	var row grantRow
 	var signed grantTexts
-	err := tk.store.view(ctx, func(t *rows) error {
-		isGrantee := t.get(grants+string(name), &row) && row.Content.Grantee.ID == req.assertion.Client
-		if !isGrantee || !t.get(texts+string(name), &signed) {
+	err := tk.store.view(ctx, func(t *txn) error {
+		isGrantee := t.get(prefixGrant+string(name), &row) && row.Content.Grantee.ID == req.assertion.Client
+		if !isGrantee || !t.get(prefixGrantTexts+string(name), &signed) {
 			return errNotGrantee
 		}
 		return nil
@@ -77,7 +77,7 @@ func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenReques
 	}
 
 	if row.Content.LinksAlone() {
-		if _, err := tk.access.allow(ctx, name, key, "", func([]string) string { return "" }); err != nil {
+		if _, err := tk.access.authorize(ctx, name, key, "", func([]string) string { return "" }); err != nil {
 			return "", err
 		}
 		answer.Grant = signed.Grant
@@ -91,7 +91,7 @@ func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenReques
 	}
 	var refusal error
 	for _, path := range row.Content.Paths {
-		a, err := tk.access.allow(ctx, name, key, "", func([]string) string { return path })
+		a, err := tk.access.authorize(ctx, name, key, "", func([]string) string { return path })
 		if err != nil {
 			refusal = cmp.Or(refusal, err)
 			continue
@@ -118,7 +118,7 @@ func (tk *tokens) forGrant(ctx context.Context, name grant.Name, req tokenReques
 func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.Assertion,
 	scope vault.Scope) (jws.Multikey, error) {
 	var known account
-	found, err := tk.store.read(ctx, accounts+string(a.Client), &known)
+	found, err := tk.store.read(ctx, prefixAccount+string(a.Client), &known)
 	if err != nil {
 		return "", err
 	}
@@ -134,7 +134,7 @@ func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.
 			return "", err
 		}
 		key, err := a.Verify(keys.Record, use)
-		if unknown := refusalFor(p.aged(KeepKeys, tk.now())); err != nil && unknown != nil {
+		if unknown := requireProved(p.withMaxAge(KeepKeys, tk.now())); err != nil && unknown != nil {
 			return "", unknown // the same error as for a client without an account
 		}
 		return key, err
@@ -143,14 +143,14 @@ func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.
 	// A company with an account is first checked against the cached record. A holder's record is always fetched, so that
 	// the holder's sign-in after a theft locks the thief out. No error reveals whether the client is a customer.
 	if found && scope != vault.ScopeHolder {
-		if key, err := verify(tk.parties.atLeast(ctx, a.Client, known.Seq)); err == nil {
+		if key, err := verify(tk.parties.getAtLeast(ctx, a.Client, known.Seq)); err == nil {
 			return key, tk.spend(ctx, a)
 		}
 	}
 
 	wait := tk.parties.takeLookup(from)
 	if wait == 0 {
-		key, err := verify(tk.parties.afresh(ctx, a.Client))
+		key, err := verify(tk.parties.getFresh(ctx, a.Client))
 		if err != nil {
 			return "", notAuthenticated(err, scope)
 		}
@@ -160,7 +160,7 @@ func (tk *tokens) authenticate(ctx context.Context, from limit.Source, a *grant.
 	// The address has used up its lookups, so only the cached record of a client with an account can help.
 	failure := error(grant.KeyGone)
 	if found {
-		key, err := verify(tk.parties.atLeast(ctx, a.Client, known.Seq))
+		key, err := verify(tk.parties.getAtLeast(ctx, a.Client, known.Seq))
 		if err == nil {
 			return key, tk.spend(ctx, a)
 		}
@@ -191,9 +191,9 @@ func notAuthenticated(err error, scope vault.Scope) error {
 // spend marks an assertion as used, so that no gate of the provider accepts it again.
 func (tk *tokens) spend(ctx context.Context, a *grant.Assertion) error {
 	sum := sha256.Sum256([]byte(string(a.Client) + a.Jti))
-	key := assertions + jws.EncodeBase64(sum[:18])
+	key := prefixAssertion + jws.EncodeBase64(sum[:18])
 
-	return tk.store.update(ctx, registry.ID(key), func(t *rows) error {
+	return tk.store.update(ctx, registry.ID(key), func(t *txn) error {
 		if a.Issued.Unix() < tk.guard.state.Load().restored { // the store may have lost the record of its use
 			return grant.Errorf(vault.Unauthorised, "the client assertion was signed before the vault was restored: "+
 				"sign a new one; the time here is %s",

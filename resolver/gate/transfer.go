@@ -20,7 +20,7 @@ const smallFile = 16 << 10
 // error status into an error, so that the router sends a problem document.
 type transfer struct {
 	*call
-	watcher
+	transferMonitor
 	begin func() error // may be nil
 	err   error        // the first failure; nothing is sent after it
 }
@@ -41,18 +41,18 @@ func (t *transfer) WriteHeader(status int) {
 	// 412 and 416 reveal a file's time and size, so they need a receipt too.
 	reveals := success || status == http.StatusPreconditionFailed || status == http.StatusRequestedRangeNotSatisfiable
 	if reveals && t.begin != nil {
-		t.err = t.pass(t.renew)
+		t.err = t.runDueChecks(t.renew)
 		if t.err == nil {
 			t.err = t.begin()
 		}
 	}
 
 	if !success {
-		t.err = cmp.Or(t.err, failureOf(status))
+		t.err = cmp.Or(t.err, errorForStatus(status))
 	} else if t.err == nil {
 		t.resetHeader() // an upstream must not weaken the security headers
 		t.Header()["Cache-Control"] = revalidate
-		_ = t.empty(status)
+		_ = t.writeStatus(status)
 	}
 }
 
@@ -62,7 +62,7 @@ var revalidate = []string{"private, no-cache"}
 func (t *transfer) mayWrite() bool {
 	t.WriteHeader(http.StatusOK)
 	if t.err == nil {
-		t.err = t.pass(t.renew)
+		t.err = t.runDueChecks(t.renew)
 	}
 	return t.err == nil
 }
@@ -73,7 +73,7 @@ func (t *transfer) Write(b []byte) (int, error) {
 	}
 
 	n, err := t.w.Write(b)
-	t.passed += int64(n)
+	t.unchecked += int64(n)
 	t.sent += int64(n)
 	if err != nil {
 		t.err = errClientGone
@@ -89,10 +89,10 @@ func (t *transfer) ReadFrom(r io.Reader) (sent int64, _ error) {
 	}
 
 	for rest.N > 0 && t.mayWrite() {
-		n, err := io.CopyN(t.w, rest.R, min(rest.N, partBytes))
+		n, err := io.CopyN(t.w, rest.R, min(rest.N, chunkBytes))
 		sent += n
 		rest.N -= n
-		t.passed += n
+		t.unchecked += n
 		t.sent += n
 
 		t.err = err

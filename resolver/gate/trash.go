@@ -22,25 +22,25 @@ type trash struct {
 }
 
 // keep puts a file of a place into the trash, or the place itself if name is empty. It returns the id for undelete.
-func (tr *trash) keep(t *rows, p place, name string, f file) (id string) {
+func (tr *trash) keep(t *txn, p place, name string, f file) (id string) {
 	now := tr.now()
 	id = timeKey(now) + randomName()[:8]
 	key := string(p.Holder) + "/" + id
-	t.put(deletedOf+key, deleted{Place: p.ID, Path: p.Path, Name: name, File: f, Time: now.Unix()})
-	t.schedule(now.Add(KeepDeleted), workPurge, key)
+	t.put(prefixTrash+key, trashItem{Place: p.ID, Path: p.Path, Name: name, File: f, Time: now.Unix()})
+	t.schedule(now.Add(KeepDeleted), jobPurge, key)
 	return id
 }
 
 // replace makes f the file at a target, or deletes that file if f is nil. The old version goes into the trash, and a
 // deletion into the journal. held is added to the account's total usage.
-func (tr *trash) replace(t *rows, at target, f *file, held usage) {
+func (tr *trash) replace(t *txn, at target, f *file, held usage) {
 	var counter int64
-	if p := (place{}); f == nil && t.get(places+at.path, &p) {
-		gone := p.act(actDelete, at.name)
+	if p := (place{}); f == nil && t.get(prefixPlace+at.path, &p) {
+		gone := p.newEntry(entryDelete, at.name)
 		if old := t.file(at); old != nil {
 			gone.version = old.Blob
 		}
-		counter = t.record(at.holder, tr.now(), gone)
+		counter = t.recordEntry(at.holder, tr.now(), gone)
 	} else if f != nil && f.Act == 0 { // a new version, not an undeleted one
 		f.Counter = t.nextCounter(at.holder, tr.now())
 	}
@@ -50,43 +50,43 @@ func (tr *trash) replace(t *rows, at target, f *file, held usage) {
 
 // swap is like replace, but adds no journal entry. counter is the deletion's counter, or 0. It returns the key of the old
 // version in the trash.
-func (tr *trash) swap(t *rows, at target, f *file, held usage, counter int64) (key string) {
+func (tr *trash) swap(t *txn, at target, f *file, held usage, counter int64) (key string) {
 	var p place
 	var change usage
-	t.get(places+at.path, &p)
+	t.get(prefixPlace+at.path, &p)
 
 	if old := t.file(at); old != nil {
 		old.Act = max(old.Act, counter)
 		id := tr.keep(t, p, at.name, *old)
-		key = deletedOf + string(p.Holder) + "/" + id
+		key = prefixTrash + string(p.Holder) + "/" + id
 		change.add(-1, usage{Files: 1, Bytes: old.Size})
 	}
 
 	if f == nil {
-		t.delete(files + at.route())
+		t.delete(prefixFile + at.route())
 	} else {
-		t.put(files+at.route(), f)
+		t.put(prefixFile+at.route(), f)
 		change.add(1, usage{Files: 1, Bytes: f.Size})
 	}
 
-	t.count(p, change, held)
+	t.addPlaceUsage(p, change, held)
 	t.markChange(at)
 	return key
 }
 
 // deletePlace moves a place into the trash, and stores its row.
-func (tr *trash) deletePlace(t *rows, p place) {
+func (tr *trash) deletePlace(t *txn, p place) {
 	a := t.account(p.Holder)
 	a.Live.add(-1, p.Usage)
 	p.Deleted = tr.keep(t, p, "", file{Size: p.Usage.Bytes})
 	p.Frozen = false
 	t.putAccount(p.Holder, a)
-	t.put(places+p.Path, p)
-	t.notePlaceGone(p.Holder, time.UnixMicro(p.Act))
+	t.put(prefixPlace+p.Path, p)
+	t.markAwayIfNoPlaces(p.Holder, time.UnixMicro(p.Act))
 }
 
 // markRemoved marks a customer without any place as removed. Such a customer needs a new invitation.
-func (t *rows) dismiss(holder registry.ID) {
+func (t *txn) markRemoved(holder registry.ID) {
 	if a := t.account(holder); a.Customer && a.Live.Places == 0 {
 		a.Removed = true
 		t.putAccount(holder, a)
@@ -94,23 +94,23 @@ func (t *rows) dismiss(holder registry.ID) {
 }
 
 // undeletePlace takes a place out of the trash, and stores its row.
-func (tr *trash) undeletePlace(t *rows, p place) {
-	t.delete(deletedOf + string(p.Holder) + "/" + p.Deleted)
+func (tr *trash) undeletePlace(t *txn, p place) {
+	t.delete(prefixTrash + string(p.Holder) + "/" + p.Deleted)
 	a := t.account(p.Holder)
 	a.Live.add(1, p.Usage)
 	p.Deleted = ""
 	a.Removed = false
 	t.putAccount(p.Holder, a)
-	t.put(places+p.Path, p)
-	t.noteAway(p.Holder, false, time.UnixMicro(p.Act))
+	t.put(prefixPlace+p.Path, p)
+	t.setAway(p.Holder, false, time.UnixMicro(p.Act))
 }
 
 // list returns a page of a holder's trash.
 func (tr *trash) list(ctx context.Context, holder registry.ID, after string) (vault.DeletedList, error) {
 	var l vault.DeletedList
-	err := tr.store.view(ctx, func(t *rows) error {
-		held := t.rollbacks().holdsSince()
-		for i, e := range scan[deleted](t, deletedOf+string(holder)+"/", after, page) {
+	err := tr.store.view(ctx, func(t *txn) error {
+		held := t.rollbacks().purgeHoldStart()
+		for i, e := range scan[trashItem](t, prefixTrash+string(holder)+"/", after, pageSize) {
 			d := e.value
 			item := vault.Deleted{ID: e.key, Place: d.Place, Path: d.Path, Name: d.Name, Size: d.File.Size,
 				Deleted: time.Unix(d.Time, 0).UTC(), Until: time.Unix(max(d.Time, held), 0).UTC().Add(KeepDeleted)}
@@ -120,7 +120,7 @@ func (tr *trash) list(ctx context.Context, holder registry.ID, after string) (va
 			}
 
 			l.Items = append(l.Items, item)
-			if i == page-1 {
+			if i == pageSize-1 {
 				l.Next = e.key
 			}
 		}
@@ -138,17 +138,17 @@ func (tr *trash) undelete(ctx context.Context, who *client, id string) error {
 		return errRemoved
 	}
 
-	return tr.store.update(ctx, who.id, func(t *rows) error {
-		var d deleted
+	return tr.store.update(ctx, who.id, func(t *txn) error {
+		var d trashItem
 		var p place
-		key := deletedOf + string(who.id) + "/" + id
-		if !t.get(key, &d) || !t.get(places+d.Path, &p) || p.Holder != who.id {
+		key := prefixTrash + string(who.id) + "/" + id
+		if !t.get(key, &d) || !t.get(prefixPlace+d.Path, &p) || p.Holder != who.id {
 			return grant.Errorf(vault.NotFound, "no deleted item has this id: it was restored already, or is over four days old")
 		}
 
 		t.delete(key)
 		if d.Name == "" {
-			p.Act = t.record(who.id, tr.now(), p.act(actUndelete, ""))
+			p.Act = t.recordEntry(who.id, tr.now(), p.newEntry(entryUndelete, ""))
 			tr.undeletePlace(t, p)
 			return nil
 		}
@@ -161,15 +161,15 @@ func (tr *trash) undelete(ctx context.Context, who *client, id string) error {
 			return err
 		}
 
-		back := p.act(actUndelete, d.Name)
+		back := p.newEntry(entryUndelete, d.Name)
 		back.version = d.File.Blob
-		d.File.Act = t.record(who.id, tr.now(), back)
+		d.File.Act = t.recordEntry(who.id, tr.now(), back)
 		tr.replace(t, at, &d.File, usage{})
 		return nil
 	})
 }
 
-var errAwaited = errors.New("the store is waiting for a revocation journal to be replayed")
+var errPurgeOnHold = errors.New("the store is waiting for a revocation journal to be replayed")
 
 // purge permanently removes an item from the trash. key is passport + "/" + id. It returns errPurgeOnHold after a rollback,
 // while the store may lack a journal entry that has undeleted the item.
@@ -181,7 +181,7 @@ func (tr *trash) purge(ctx context.Context, key string, requested bool) error {
 	holder := registry.ID(passport)
 	for {
 		var done bool
-		err := tr.store.update(ctx, holder, func(t *rows) (err error) {
+		err := tr.store.update(ctx, holder, func(t *txn) (err error) {
 			done, err = tr.purgeBatch(t, holder, key, requested)
 			return err
 		})
@@ -192,18 +192,18 @@ func (tr *trash) purge(ctx context.Context, key string, requested bool) error {
 }
 
 // purgeBatch is one transaction of purge. It reports whether the item is gone: a large place takes several.
-func (tr *trash) purgeBatch(t *rows, holder registry.ID, key string, requested bool) (done bool, _ error) {
-	var d deleted
-	if !t.get(deletedOf+key, &d) {
+func (tr *trash) purgeBatch(t *txn, holder registry.ID, key string, requested bool) (done bool, _ error) {
+	var d trashItem
+	if !t.get(prefixTrash+key, &d) {
 		return true, nil
 	}
-	holdEnds := time.Unix(t.rollbacks().holdsSince(), 0).Add(KeepDeleted)
+	holdEnds := time.Unix(t.rollbacks().purgeHoldStart(), 0).Add(KeepDeleted)
 	if tr.now().Before(holdEnds) {
-		return false, errAwaited
+		return false, errPurgeOnHold
 	}
 
 	var p place
-	ownsPlace := t.get(places+d.Path, &p) && p.Holder == holder // an unfinished erase may have freed the path
+	ownsPlace := t.get(prefixPlace+d.Path, &p) && p.Holder == holder // an unfinished erase may have freed the path
 	if d.Name != "" {
 		tr.dropFile(t, holder, d.File)
 	} else if ownsPlace {
@@ -213,74 +213,74 @@ func (tr *trash) purgeBatch(t *rows, holder registry.ID, key string, requested b
 	}
 
 	if ownsPlace && requested {
-		entry := p.act(actPurge, d.Name)
+		entry := p.newEntry(entryPurge, d.Name)
 		entry.version = d.File.Blob
-		t.record(holder, tr.now(), entry)
+		t.recordEntry(holder, tr.now(), entry)
 	}
-	t.delete(deletedOf + key)
+	t.delete(prefixTrash + key)
 	return true, nil
 }
 
 // dropFile frees the quota of a file whose row is deleted, and schedules the deletion of its blob.
-func (tr *trash) dropFile(t *rows, holder registry.ID, f file) {
+func (tr *trash) dropFile(t *txn, holder registry.ID, f file) {
 	a := t.account(holder)
 	a.Held.add(-1, usage{Files: 1, Bytes: f.Size})
 	t.putAccount(holder, a)
-	t.schedule(tr.now(), workBlob, f.Blob)
+	t.schedule(tr.now(), jobDeleteBlob, f.Blob)
 }
 
 // dropPlace permanently removes one batch of a place's files. With the last batch it removes the place too, and returns
 // true.
-func (tr *trash) dropPlace(t *rows, p place) (done bool) {
-	revisionKeys := revisions + p.Path + " "
-	found := t.deleteSome(revisionKeys)
-	if found && len(scan[anyValue](t, revisionKeys, "", 1)) > 0 {
+func (tr *trash) dropPlace(t *txn, p place) (done bool) {
+	revisionKeys := prefixRevision + p.Path + " "
+	found := t.deleteBatch(revisionKeys)
+	if found && len(scan[rawValue](t, revisionKeys, "", 1)) > 0 {
 		return false
 	}
 
-	some := scan[file](t, files+p.Path+"/", "", page)
+	batch := scan[file](t, prefixFile+p.Path+"/", "", pageSize)
 	var dropped, change usage
-	for _, e := range some {
-		t.delete(files + p.Path + "/" + e.key)
-		t.schedule(tr.now(), workBlob, e.value.Blob)
+	for _, e := range batch {
+		t.delete(prefixFile + p.Path + "/" + e.key)
+		t.schedule(tr.now(), jobDeleteBlob, e.value.Blob)
 		dropped.add(1, usage{Files: 1, Bytes: e.value.Size})
 	}
 
-	done = len(some) < page
+	done = len(batch) < pageSize
 	if done {
 		dropped.Places = 1
 	}
 
 	change.add(-1, dropped)
-	t.count(p, change, change)
+	t.addPlaceUsage(p, change, change)
 	if !done {
 		return false
 	}
 
 	for _, s := range p.Strands {
-		t.delete(disclosures + p.Path + " " + string(s.Digest))
+		t.delete(prefixDisclosure + p.Path + " " + string(s.Digest))
 	}
 	if folder := t.folder(p.Path); folder != p.Path {
-		t.delete(folderOf + p.Path)
-		t.delete(folders + folder)
+		t.delete(prefixFolder + p.Path)
+		t.delete(prefixFolderPath + folder)
 	}
-	t.delete(placesOf + string(p.Holder) + "/" + p.Path)
-	t.delete(folderSeen + p.Path)
-	t.delete(places + p.Path)
+	t.delete(prefixHolderPlace + string(p.Holder) + "/" + p.Path)
+	t.delete(prefixFolderSeen + p.Path)
+	t.delete(prefixPlace + p.Path)
 	return true
 }
 
 // hasDeleted reports whether the trash has a file of the place.
-func (t *rows) hasDeleted(p place) bool {
+func (t *txn) hasDeleted(p place) bool {
 	for after := ""; ; {
-		some := scan[deleted](t, deletedOf+string(p.Holder)+"/", after, page)
-		for _, e := range some {
+		batch := scan[trashItem](t, prefixTrash+string(p.Holder)+"/", after, pageSize)
+		for _, e := range batch {
 			after = e.key
 			if e.value.Path == p.Path {
 				return true
 			}
 		}
-		if len(some) < page {
+		if len(batch) < pageSize {
 			return false
 		}
 	}

@@ -23,27 +23,27 @@ type uploads struct {
 	limits  Limits
 	hasRoom func() bool
 
-	mu sync.Mutex
-	of map[jws.Multikey]int // running uploads, by the client's key
+	mu      sync.Mutex
+	running map[jws.Multikey]int // running uploads, by the client's key
 }
 
-const uploadsAtOnce = 32 // per client key
+const maxConcurrentUploads = 32 // per client key
 
 // add changes a client's number of running uploads by n. It reports false if that would exceed the limit.
 func (us *uploads) add(client jws.Multikey, n int) bool {
 	us.mu.Lock()
 	defer us.mu.Unlock()
 
-	if us.of == nil {
-		us.of = map[jws.Multikey]int{}
+	if us.running == nil {
+		us.running = map[jws.Multikey]int{}
 	}
-	if us.of[client]+n > uploadsAtOnce {
+	if us.running[client]+n > maxConcurrentUploads {
 		return false
 	}
 
-	us.of[client] += n
-	if us.of[client] == 0 {
-		delete(us.of, client)
+	us.running[client] += n
+	if us.running[client] == 0 {
+		delete(us.running, client)
 	}
 	return true
 }
@@ -51,11 +51,11 @@ func (us *uploads) add(client jws.Multikey, n int) bool {
 // upload is an io.Reader of a file's content from a request. It enforces the size limit, computes the digest, and fails if
 // the access is revoked meanwhile.
 type upload struct {
-	watcher
-	mediaType string
-	announced int64  // Content-Length; -1 if unknown
-	promised  []byte // the SHA-256 that the request declares, or nil
-	end       func() // must be called when the request is done
+	transferMonitor
+	mediaType      string
+	declaredSize   int64  // Content-Length; -1 if unknown
+	declaredDigest []byte // the SHA-256 that the request declares, or nil
+	end            func() // must be called when the request is done
 
 	connection *http.ResponseController
 	body       io.Reader
@@ -63,7 +63,7 @@ type upload struct {
 	hasRoom    func() bool
 
 	mu       sync.Mutex // a transport may still read after the handler has returned
-	most     int64
+	maxSize  int64
 	tooLarge error // the error for exceeding maxSize
 	size     int64 // bytes read so far
 	hash     hash.Hash
@@ -90,8 +90,8 @@ func (us *uploads) begin(r *http.Request, connection *http.ResponseController, c
 		return nil, errFull
 	}
 
-	most := us.limits.FileBytes
-	u := &upload{mediaType: mediaType, announced: r.ContentLength, body: r.Body, most: most + 1, hasRoom: us.hasRoom}
+	maxSize := us.limits.FileBytes
+	u := &upload{mediaType: mediaType, declaredSize: r.ContentLength, body: r.Body, maxSize: maxSize + 1, hasRoom: us.hasRoom}
 	u.connection = connection
 	u.end = func() {
 		us.add(client, -1)
@@ -100,13 +100,13 @@ func (us *uploads) begin(r *http.Request, connection *http.ResponseController, c
 		u.err = cmp.Or(u.err, errClientGone)
 	}
 
-	tooLarge := grant.Errorf(vault.TooLarge, "the file is too large: this vault's limit is %d bytes", most)
-	if err := u.limit(most, tooLarge); err != nil {
+	tooLarge := grant.Errorf(vault.TooLarge, "the file is too large: this vault's limit is %d bytes", maxSize)
+	if err := u.limit(maxSize, tooLarge); err != nil {
 		return nil, err
 	}
 
 	u.hash = sha256.New()
-	if u.promised, err = vault.ParseDigest(h); err != nil {
+	if u.declaredDigest, err = vault.ParseDigest(h); err != nil {
 		return nil, err
 	}
 
@@ -116,7 +116,7 @@ func (us *uploads) begin(r *http.Request, connection *http.ResponseController, c
 		if u.err != nil { // the handler may have returned, and the connection may serve another request
 			return nil
 		}
-		_ = connection.SetWriteDeadline(deadline.Add(partTime)) // for the response
+		_ = connection.SetWriteDeadline(deadline.Add(chunkTimeout)) // for the response
 		return connection.SetReadDeadline(deadline)
 	}
 
@@ -128,12 +128,12 @@ func (us *uploads) begin(r *http.Request, connection *http.ResponseController, c
 }
 
 // limit lowers the maximum size. It returns the error at once if the request declares a larger size.
-func (u *upload) limit(most int64, tooLarge error) error {
-	if most < u.most {
-		u.most = most
+func (u *upload) limit(maxSize int64, tooLarge error) error {
+	if maxSize < u.maxSize {
+		u.maxSize = maxSize
 		u.tooLarge = tooLarge
 	}
-	if u.announced > u.most {
+	if u.declaredSize > u.maxSize {
 		return u.tooLarge
 	}
 	return nil
@@ -142,7 +142,7 @@ func (u *upload) limit(most int64, tooLarge error) error {
 func (u *upload) Read(b []byte) (int, error) {
 	u.mu.Lock()
 	failed := u.err
-	newChunk := u.passed >= partBytes
+	newChunk := u.unchecked >= chunkBytes
 	u.mu.Unlock()
 	if failed != nil {
 		return 0, failed
@@ -153,15 +153,15 @@ func (u *upload) Read(b []byte) (int, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.size += int64(n)
-	u.passed += int64(n)
+	u.unchecked += int64(n)
 	u.err = cmp.Or(u.err, err)
-	if u.size > u.most {
+	if u.size > u.maxSize {
 		n = 0
 		u.err = u.tooLarge
 	}
 
 	u.hash.Write(b[:n])
-	if u.err == io.EOF && u.promised != nil && !bytes.Equal(u.hash.Sum(nil), u.promised) {
+	if u.err == io.EOF && u.declaredDigest != nil && !bytes.Equal(u.hash.Sum(nil), u.declaredDigest) {
 		n = 0
 		u.err = grant.Errorf(vault.Damaged, "the upload does not match its declared digest, and was not stored")
 	}
@@ -170,7 +170,7 @@ func (u *upload) Read(b []byte) (int, error) {
 
 // checkAndRead runs the checks that are due, and reads from the request body. It blocks, so it must run without mu.
 func (u *upload) checkAndRead(b []byte, newChunk bool) (int, error) {
-	if err := u.pass(u.renew); err != nil {
+	if err := u.runDueChecks(u.renew); err != nil {
 		return 0, err
 	}
 	if newChunk && !u.hasRoom() {
@@ -186,7 +186,7 @@ func (u *upload) checkAndRead(b []byte, newChunk bool) (int, error) {
 	}
 
 	// Check the access again at the end: a thief may delay the last byte until after the holder's recovery.
-	if err := u.allowed(); err != nil {
+	if err := u.checkAllowed(); err != nil {
 		return 0, err
 	}
 	return n, io.EOF

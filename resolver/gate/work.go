@@ -10,40 +10,40 @@ import (
 
 // jobKind says what a job does. Every job is idempotent, so gates that share a store need not agree on which of them runs
 // it.
-type work string
+type jobKind string
 
 // The kinds of jobs. After the colon stands the job's subject.
 const (
-	workBlob    work = "blob"    // delete a blob that no row refers to: its name
-	workPurge   work = "purge"   // purge an item from the trash: passport + "/" + id
-	workUnused  work = "unused"  // remove a place that is empty and never became ready: its path
-	workAccept  work = "accept"  // accept a public strand that was disclosed before it was in the record: the place's path
-	workExpire  work = "expire"  // free the quota of an expired grant: its name
-	workCopy    work = "copy"    // append an ended grant to the journal; only earlier releases schedule this: its name
-	workJournal work = "journal" // append an entry to the journal: its text
-	workReceipt work = "receipt" // sign the last receipt of a grant that a replay has ended: its name
-	workErase   work = "erase"   // finish the erase of a customer: the passport
-	workOrphans work = "orphans" // delete an erased customer's orphans: nameOrigin.customer, after a replay + " " + nameOrigin.period
-	workWipe    work = "wipe"    // overwrite the remains of deleted rows in the store's file: none
+	jobDeleteBlob jobKind = "blob"    // delete a blob that no row refers to: its name
+	jobPurge      jobKind = "purge"   // purge an item from the trash: passport + "/" + id
+	jobDropUnused jobKind = "unused"  // remove a place that is empty and never became ready: its path
+	jobAccept     jobKind = "accept"  // accept a public strand that was disclosed before it was in the record: the place's path
+	jobExpire     jobKind = "expire"  // free the quota of an expired grant: its name
+	jobCopyEnding jobKind = "copy"    // append an ended grant to the journal; only earlier releases schedule this: its name
+	jobJournal    jobKind = "journal" // append an entry to the journal: its text
+	jobReceipt    jobKind = "receipt" // sign the last receipt of a grant that a replay has ended: its name
+	jobErase      jobKind = "erase"   // finish the erase of a customer: the passport
+	jobOrphans    jobKind = "orphans" // delete an erased customer's orphans: nameOrigin.customer, after a replay + " " + nameOrigin.period
+	jobWipe       jobKind = "wipe"    // overwrite the remains of deleted rows in the store's file: none
 )
 
 // job is the parsed key of a job's row.
 type job struct {
 	key     string // without prefixJob
 	due     string // as from timeKey
-	kind    work
+	kind    jobKind
 	subject string
 }
 
 func parseJob(key string) job {
 	when, rest, _ := strings.Cut(key, "/")
 	kind, subject, _ := strings.Cut(rest, "/")
-	return job{key: key, due: when, kind: work(kind), subject: subject}
+	return job{key: key, due: when, kind: jobKind(kind), subject: subject}
 }
 
 // schedule adds a job that is due at a time, and returns the key of its row.
-func (t *rows) schedule(at time.Time, kind work, subject string) string {
-	key := due + timeKey(at) + "/" + string(kind) + "/" + subject
+func (t *txn) schedule(at time.Time, kind jobKind, subject string) string {
+	key := prefixJob + timeKey(at) + "/" + string(kind) + "/" + subject
 	t.put(key, true)
 	return key
 }

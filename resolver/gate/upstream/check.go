@@ -31,7 +31,7 @@ func (v *Vault) Check(ctx context.Context) (findings []Finding) {
 	f, err := v.open(ctx, scratchName()+"/", true)
 	findings = append(findings, Finding{Test: "root", Err: err})
 	if err != nil {
-		v.drop(ctx, f.dir)
+		v.cleanUp(ctx, f.dir)
 		return findings
 	}
 
@@ -53,7 +53,7 @@ func (v *Vault) Check(ctx context.Context) (findings []Finding) {
 		habit, err := t.run(ctx)
 		findings = append(findings, Finding{Test: t.name, Habit: habit, Err: err})
 		if err != nil {
-			v.drop(ctx, f.dir)
+			v.cleanUp(ctx, f.dir)
 			return findings
 		}
 	}
@@ -116,15 +116,15 @@ func (f folder) checkLarge(ctx context.Context) (string, error) {
 }
 
 func (f folder) checkLength(ctx context.Context) (string, error) {
-	status, err := f.status(ctx, put(f.dir+"chunked", "", strings.NewReader(strings.Repeat("x", inMemory)), -1))
+	status, err := f.status(ctx, putRequest(f.dir+"chunked", "", strings.NewReader(strings.Repeat("x", inMemory)), -1))
 	if ctx.Err() != nil {
 		return "", ctx.Err()
 	}
-	if err != nil || !done(status) {
+	if err != nil || !succeeded(status) {
 		return "it refuses a body without a length; the gate always sends one", nil
 	}
 
-	file, err := f.describe(ctx, f.dir+"chunked")
+	file, err := f.stat(ctx, f.dir+"chunked")
 	return habitIf(err == nil && file.Size != inMemory, "it loses a body without a length; the gate always sends one"), err
 }
 
@@ -134,10 +134,10 @@ func (f folder) checkMove(ctx context.Context) (string, error) {
 }
 
 func (f folder) checkPreconditions(ctx context.Context) (string, error) {
-	r := put(f.dir+"file.gz", "", strings.NewReader("x"), 1)
+	r := putRequest(f.dir+"file.gz", "", strings.NewReader("x"), 1)
 	r.header.Set("If-None-Match", "*")
 	status, err := f.status(ctx, r)
-	return habitIf(done(status), "it ignores If-None-Match on a write; the gate checks preconditions itself"), err
+	return habitIf(succeeded(status), "it ignores If-None-Match on a write; the gate checks preconditions itself"), err
 }
 
 func (f folder) checkETags(ctx context.Context) (string, error) {
@@ -169,7 +169,7 @@ func (f folder) checkDelete(ctx context.Context) (string, error) {
 		return "", err
 	}
 	kind, err := f.kindOf(ctx, f.dir+"folder/file")
-	return habitIf(kind == nothing, "it deletes a folder that is named like a file; the gate refuses that"), err
+	return habitIf(kind == kindAbsent, "it deletes a folder that is named like a file; the gate refuses that"), err
 }
 
 func (f folder) checkNames(ctx context.Context) (string, error) {

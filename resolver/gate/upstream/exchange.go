@@ -13,35 +13,35 @@ import (
 
 // idleTimer cancels a request when the upstream makes no progress for too long. It is stopped while the gate waits for its
 // own client.
-type exchange struct {
+type idleTimer struct {
 	timeout time.Duration
 	timer   *time.Timer
 	cancel  context.CancelCauseFunc
 	upload  *upload // nil without a body
 }
 
-func newExchange(ctx context.Context, timeout time.Duration) (context.Context, *exchange) {
+func newIdleTimer(ctx context.Context, timeout time.Duration) (context.Context, *idleTimer) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	return ctx, &exchange{timeout: timeout, cancel: cancel, timer: time.AfterFunc(timeout, func() { cancel(ErrTimeout) })}
+	return ctx, &idleTimer{timeout: timeout, cancel: cancel, timer: time.AfterFunc(timeout, func() { cancel(ErrTimeout) })}
 }
 
 // end cancels the request, and detaches its body. It returns the error that reading the body had, if any.
-func (x *exchange) end() (err error) {
-	x.cancel(nil)
-	if u := x.upload; u != nil {
+func (idle *idleTimer) end() (err error) {
+	idle.cancel(nil)
+	if u := idle.upload; u != nil {
 		u.mu.Lock()
 		u.ended = true
 		err = u.err
 		u.mu.Unlock()
 	}
-	x.timer.Stop()
+	idle.timer.Stop()
 	return err
 }
 
 // upload is the request body, which comes from the gate's client. A transport may keep reading it after an early response,
 // when the gate's handler has already returned. So idleTimer.end makes further reads fail.
 type upload struct {
-	*exchange
+	*idleTimer
 
 	mu    sync.Mutex // held during a Read, so that end waits for it
 	from  io.Reader
@@ -69,7 +69,7 @@ func (u *upload) Close() error { return nil }
 
 // download is the response body. The timer runs only during a Read.
 type download struct {
-	*exchange
+	*idleTimer
 	from io.ReadCloser
 }
 

@@ -23,11 +23,11 @@ type folder struct {
 // never the root.
 func (v *Vault) open(ctx context.Context, dir string, create bool) (folder, error) {
 	f := folder{Vault: v, dir: dir}
-	status, err := v.status(ctx, lookAt(dir))
+	status, err := v.status(ctx, propfindRequest(dir))
 	if err != nil {
 		return f, err
 	}
-	if failure(status) {
+	if isOutage(status) {
 		return f, unexpected("PROPFIND", status)
 	}
 
@@ -37,11 +37,11 @@ func (v *Vault) open(ctx context.Context, dir string, create bool) (folder, erro
 		}
 	}
 
-	if create && absent(status) {
+	if create && isAbsent(status) {
 		if err := v.makeFolder(ctx, dir); err != nil {
 			return f, err
 		}
-		status, err = v.status(ctx, lookAt(dir))
+		status, err = v.status(ctx, propfindRequest(dir))
 	}
 	f.dav = status == http.StatusMultiStatus
 	return f, err
@@ -51,20 +51,20 @@ func (v *Vault) open(ctx context.Context, dir string, create bool) (folder, erro
 type kind int
 
 const (
-	nothing kind = iota
-	aFile
-	aFolder
+	kindAbsent kind = iota
+	kindFile
+	kindFolder
 )
 
 // kindOf asks what exists at a path, which must not end in a slash.
 func (f folder) kindOf(ctx context.Context, path string) (kind, error) {
 	r := request{method: http.MethodHead, path: path}
 	if f.dav {
-		r = lookAt(path)
+		r = propfindRequest(path)
 	}
 	resp, err := f.send(ctx, r)
 	if err != nil {
-		return nothing, err
+		return kindAbsent, err
 	}
 	defer discard(resp)
 
@@ -72,31 +72,31 @@ func (f folder) kindOf(ctx context.Context, path string) (kind, error) {
 	case status == http.StatusMultiStatus:
 		entries, err := parseMultistatus(io.LimitReader(resp.Body, 1<<20))
 		if err != nil || len(entries) == 0 {
-			return nothing, errors.Join(errors.New("the upstream's answer to PROPFIND is empty or malformed"), err)
+			return kindAbsent, errors.Join(errors.New("the upstream's answer to PROPFIND is empty or malformed"), err)
 		}
 		if entries[0].folder {
-			return aFolder, nil
+			return kindFolder, nil
 		}
-		return aFile, nil
-	case done(status) && !f.dav:
-		return aFile, nil
+		return kindFile, nil
+	case succeeded(status) && !f.dav:
+		return kindFile, nil
 	case status/100 == 3 && isFolder(resp.Header.Get("Location")):
-		return aFolder, nil
-	case absent(status) && !f.dav: // in Solid, "a" and "a/" are two names, of which only one can exist
+		return kindFolder, nil
+	case isAbsent(status) && !f.dav: // in Solid, "a" and "a/" are two names, of which only one can exist
 		status, err := f.status(ctx, request{method: http.MethodHead, path: path + "/"})
-		if done(status) {
-			return aFolder, nil
+		if succeeded(status) {
+			return kindFolder, nil
 		}
-		return nothing, err
-	case absent(status):
-		return nothing, nil
+		return kindAbsent, err
+	case isAbsent(status):
+		return kindAbsent, nil
 	}
 
 	dir := parent(path)
-	if name := path[len(dir):]; !ordinary(name) && f.refusesName(ctx, resp.StatusCode, dir) {
-		return nothing, errName(name, "refuses")
+	if name := path[len(dir):]; !isPortable(name) && f.refusesName(ctx, resp.StatusCode, dir) {
+		return kindAbsent, errName(name, "refuses")
 	}
-	return nothing, unexpected(r.method, resp.StatusCode)
+	return kindAbsent, unexpected(r.method, resp.StatusCode)
 }
 
 // File is the upstream's metadata of a file. ETag and Modified are zero if the upstream does not report them.
@@ -108,7 +108,7 @@ type File struct {
 
 // stat returns a file's metadata. It uses HEAD, which returns the same ETag that readers get. If that returns no length, it
 // uses GET and counts the bytes.
-func (v *Vault) describe(ctx context.Context, path string) (*File, error) {
+func (v *Vault) stat(ctx context.Context, path string) (*File, error) {
 	file, err := v.statBy(ctx, http.MethodHead, path)
 	if err != nil || file.Size >= 0 {
 		return file, err
@@ -138,8 +138,8 @@ func (v *Vault) statBy(ctx context.Context, method, path string) (*File, error) 
 }
 
 // verifySize returns the metadata of the file at path, or an error if the file has another size.
-func (v *Vault) verify(ctx context.Context, path string, size int64) (*File, error) {
-	file, err := v.describe(ctx, path)
+func (v *Vault) verifySize(ctx context.Context, path string, size int64) (*File, error) {
+	file, err := v.stat(ctx, path)
 	if err == nil && file.Size != size {
 		return nil, fmt.Errorf("the upstream was sent %d bytes, but has stored %d: run dcann gate check", size, file.Size)
 	}
@@ -152,7 +152,7 @@ func (v *Vault) makeFolder(ctx context.Context, dir string) error {
 	if dir == "" {
 		return nil
 	}
-	status, err := v.status(ctx, lookAt(dir))
+	status, err := v.status(ctx, propfindRequest(dir))
 	if err != nil || status != http.StatusNotFound {
 		return err
 	}

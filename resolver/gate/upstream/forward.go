@@ -14,15 +14,15 @@ import (
 
 // The only headers that are forwarded, in canonical form.
 var (
-	headersUp = []string{
+	requestHeaders = []string{
 		"Accept", "Accept-Language", "Range", "If-Range", "If-Match", "If-None-Match", "If-Modified-Since", "If-Unmodified-Since",
 	}
-	headersBack    = []string{"Accept-Ranges", "Content-Range", "Etag", "Last-Modified", "Retry-After"}
-	contentHeaders = []string{"Content-Type", "Content-Length", "Content-Language"}
+	responseHeaders = []string{"Accept-Ranges", "Content-Range", "Etag", "Last-Modified", "Retry-After"}
+	contentHeaders  = []string{"Content-Type", "Content-Length", "Content-Language"}
 )
 
 // clientErrors are the statuses that the client's request has caused, and not the gate or the upstream.
-var callersFaults = []int{
+var clientErrors = []int{
 	http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusNotAcceptable, http.StatusConflict,
 	http.StatusGone, http.StatusLengthRequired, http.StatusPreconditionFailed, http.StatusRequestEntityTooLarge,
 	http.StatusRequestURITooLong, http.StatusUnsupportedMediaType, http.StatusRequestedRangeNotSatisfiable,
@@ -45,7 +45,7 @@ func (v *Vault) Forward(w http.ResponseWriter, r *http.Request, path string) err
 	}
 
 	up := request{method: r.Method, path: path, header: make(http.Header, 4)}
-	pass(up.header, r.Header, headersUp)
+	copyHeaders(up.header, r.Header, requestHeaders)
 	switch r.Method {
 	case http.MethodGet, http.MethodHead, http.MethodDelete:
 	case http.MethodPut:
@@ -68,29 +68,29 @@ func (v *Vault) Forward(w http.ResponseWriter, r *http.Request, path string) err
 	}
 
 	status := resp.StatusCode
-	if done(status) && (r.Method == http.MethodGet || r.Method == http.MethodHead) {
+	if succeeded(status) && (r.Method == http.MethodGet || r.Method == http.MethodHead) {
 		defer resp.Body.Close()
 		return stream(w, resp)
 	}
 
 	discard(resp)
-	if !done(status) && status != http.StatusNotModified {
-		if status, err = v.refusal(r.Context(), up, status); err != nil {
+	if !succeeded(status) && status != http.StatusNotModified {
+		if status, err = v.statusForClient(r.Context(), up, status); err != nil {
 			return err
 		}
 	}
 	if status == http.StatusResetContent { // Solid's response to a write, which other clients do not expect
 		status = http.StatusNoContent
 	}
-	pass(w.Header(), resp.Header, headersBack)
+	copyHeaders(w.Header(), resp.Header, responseHeaders)
 	w.WriteHeader(status)
 	return nil
 }
 
 // statusForClient converts an error status of the upstream into the status for the client. It returns an error if the
 // upstream is at fault.
-func (v *Vault) refusal(ctx context.Context, r request, status int) (int, error) {
-	if absent(status) {
+func (v *Vault) statusForClient(ctx context.Context, r request, status int) (int, error) {
+	if isAbsent(status) {
 		return status, v.Ping(ctx)
 	}
 
@@ -98,12 +98,12 @@ func (v *Vault) refusal(ctx context.Context, r request, status int) (int, error)
 	reading := r.method == http.MethodGet || r.method == http.MethodHead
 	oddForAFile := status/100 == 3 || status == http.StatusMethodNotAllowed || status == http.StatusNotImplemented
 	if reading && oddForAFile && !isFolder(r.path) {
-		if asked, _ := v.status(ctx, lookAt(r.path+"/")); asked == http.StatusMultiStatus {
+		if davStatus, _ := v.status(ctx, propfindRequest(r.path+"/")); davStatus == http.StatusMultiStatus {
 			return http.StatusNotFound, nil
 		}
 	}
 
-	if !slices.Contains(callersFaults, status) {
+	if !slices.Contains(clientErrors, status) {
 		return status, unexpected(r.method, status)
 	}
 	return status, nil
@@ -123,8 +123,8 @@ func stream(w http.ResponseWriter, resp *http.Response) error {
 
 	header := w.Header()
 	header["Content-Type"] = []string{unknownType} // otherwise net/http would guess one from the content
-	pass(header, resp.Header, contentHeaders)
-	pass(header, resp.Header, headersBack)
+	copyHeaders(header, resp.Header, contentHeaders)
+	copyHeaders(header, resp.Header, responseHeaders)
 	// The gate requests no encoding, so a Content-Encoding describes the stored file, as Apache's does for *.gz. It is not
 	// forwarded, because a client would then decompress the file.
 	if encoding := resp.Header.Get("Content-Encoding"); encoding != "" && encoding != "identity" {
@@ -151,7 +151,7 @@ func stream(w http.ResponseWriter, resp *http.Response) error {
 	}
 }
 
-func pass(to, from http.Header, names []string) {
+func copyHeaders(to, from http.Header, names []string) {
 	for _, name := range names {
 		if values := from[name]; len(values) > 0 {
 			to[name] = values

@@ -16,7 +16,7 @@ import (
 const maxListing = 32 << 20
 
 // scratchMaxAge is the age at which a scratch file counts as left behind by a killed gate. ListAll then removes it.
-const abandoned = 48 * time.Hour
+const scratchMaxAge = 48 * time.Hour
 
 // Item is a file or a folder in a listing. Size and Modified are zero if the upstream does not report them.
 type Item struct {
@@ -55,8 +55,8 @@ func (v *Vault) ListAll(ctx context.Context, dir string) ([]Item, error) {
 	items, err := v.list(ctx, dir)
 	return slices.DeleteFunc(items, func(i Item) bool {
 		scratch := scratchNames.MatchString(i.Name)
-		if scratch && !i.Modified.IsZero() && time.Since(i.Modified) > abandoned {
-			v.drop(ctx, dir+i.Name)
+		if scratch && !i.Modified.IsZero() && time.Since(i.Modified) > scratchMaxAge {
+			v.cleanUp(ctx, dir+i.Name)
 		}
 		return scratch
 	}), err
@@ -72,13 +72,13 @@ func (v *Vault) list(ctx context.Context, dir string) ([]Item, error) {
 		return nil, err
 	}
 	if resp.StatusCode == http.StatusMultiStatus {
-		return v.read(resp, dir, parseMultistatus)
+		return v.readListing(resp, dir, parseMultistatus)
 	}
 
 	discard(resp)
-	asked := resp.StatusCode
-	if failure(asked) {
-		return nil, unexpected("PROPFIND", asked)
+	davStatus := resp.StatusCode
+	if isOutage(davStatus) {
+		return nil, unexpected("PROPFIND", davStatus)
 	}
 
 	// The server does not speak WebDAV here, so ask for a Solid container.
@@ -87,25 +87,25 @@ func (v *Vault) list(ctx context.Context, dir string) ([]Item, error) {
 		return nil, err
 	}
 	if resp.StatusCode == http.StatusOK && strings.HasPrefix(resp.Header.Get("Content-Type"), "application/ld+json") {
-		return v.read(resp, dir, parseContainer)
+		return v.readListing(resp, dir, parseContainer)
 	}
 	discard(resp)
 
 	switch {
-	case absent(resp.StatusCode) && (asked == http.StatusForbidden || asked/100 == 3): // Apache answers 404 to GET of any folder
-		return nil, unexpected("PROPFIND", asked)
-	case absent(resp.StatusCode):
-		if err := v.root(ctx); err != errNoFolders {
+	case isAbsent(resp.StatusCode) && (davStatus == http.StatusForbidden || davStatus/100 == 3): // Apache answers 404 to GET of any folder
+		return nil, unexpected("PROPFIND", davStatus)
+	case isAbsent(resp.StatusCode):
+		if err := v.checkRoot(ctx); err != errNoFolders {
 			return nil, err
 		}
-	case !done(resp.StatusCode):
+	case !succeeded(resp.StatusCode):
 		return nil, unexpected("a request for a listing", resp.StatusCode)
 	}
 	return nil, fmt.Errorf("%w: the upstream lists folders neither by WebDAV nor as Solid containers", errors.ErrUnsupported)
 }
 
 // readListing parses a response with the listing of dir, and closes its body.
-func (v *Vault) read(resp *http.Response, dir string, parse func(io.Reader) ([]entry, error)) ([]Item, error) {
+func (v *Vault) readListing(resp *http.Response, dir string, parse func(io.Reader) ([]entry, error)) ([]Item, error) {
 	defer discard(resp)
 	body := &io.LimitedReader{R: resp.Body, N: maxListing}
 	entries, err := parse(body)
@@ -116,7 +116,7 @@ func (v *Vault) read(resp *http.Response, dir string, parse func(io.Reader) ([]e
 		return nil, fmt.Errorf("%w: %w", errListing, err)
 	}
 
-	return children(v.locate(dir), entries)
+	return children(v.urlOf(dir), entries)
 }
 
 // children returns the entries that are directly in folder, sorted and without duplicates. It compares only paths, since an

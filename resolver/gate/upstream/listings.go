@@ -78,11 +78,11 @@ type graph struct {
 }
 
 func (g *graph) add(nodes any) {
-	for _, node := range several(nodes) {
+	for _, node := range asList(nodes) {
 		object, _ := node.(map[string]any)
-		id := text(object)
+		id := literal(object)
 		for key, values := range object {
-			for _, value := range several(values) {
+			for _, value := range asList(values) {
 				g.addProperty(id, key[strings.LastIndexAny(key, "#/:")+1:], value)
 			}
 		}
@@ -93,20 +93,20 @@ func (g *graph) addProperty(id, property string, value any) {
 	item := g.items[id]
 	switch property {
 	case "contains":
-		g.contained = append(g.contained, text(value))
+		g.contained = append(g.contained, literal(value))
 		g.add(value)
 	case "@graph":
 		g.add(value)
 	case "size":
-		item.Size, _ = strconv.ParseInt(text(value), 10, 64)
+		item.Size, _ = strconv.ParseInt(literal(value), 10, 64)
 		g.items[id] = item
 	case "modified":
-		item.Modified, _ = time.Parse(time.RFC3339, text(value))
+		item.Modified, _ = time.Parse(time.RFC3339, literal(value))
 		g.items[id] = item
 	}
 }
 
-func several(value any) []any {
+func asList(value any) []any {
 	if list, ok := value.([]any); ok {
 		return list
 	}
@@ -114,14 +114,14 @@ func several(value any) []any {
 }
 
 // literal returns a JSON-LD value as a string, or the @id of a node.
-func text(value any) string {
+func literal(value any) string {
 	switch value := value.(type) {
 	case string:
 		return value
 	case float64:
 		return strconv.FormatFloat(value, 'f', -1, 64)
 	case map[string]any:
-		return cmp.Or(text(value["@value"]), text(value["@id"]), text(value["id"]))
+		return cmp.Or(literal(value["@value"]), literal(value["@id"]), literal(value["id"]))
 	}
 	return ""
 }

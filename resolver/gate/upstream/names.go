@@ -20,7 +20,7 @@ import (
 
 var (
 	scratchNames  = regexp.MustCompile(`^dcann-scratch-[a-z2-7]{26}/?$`)
-	ordinaryNames = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9 ._-]{0,126}[A-Za-z0-9])?$`)
+	portableNames = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9 ._-]{0,126}[A-Za-z0-9])?$`)
 	// Some servers filter these names as desktop clutter or as unfinished uploads, or Windows reserves them.
 	filteredNames = regexp.MustCompile(`(?i)^(thumbs\.db|desktop\.ini|.*\.(file)?part|(con|prn|aux|nul|com\d|lpt\d)(\..*)?)$`)
 )
@@ -29,8 +29,8 @@ var (
 func scratchName() string { return "dcann-scratch-" + strings.ToLower(rand.Text()[:26]) }
 
 // isPortable reports whether every known server stores a name unchanged, apart from case. Other names need probeName.
-func ordinary(name string) bool {
-	return ordinaryNames.MatchString(name) && !filteredNames.MatchString(name)
+func isPortable(name string) bool {
+	return portableNames.MatchString(name) && !filteredNames.MatchString(name)
 }
 
 // fold normalises a name, so that names which some server treats as the same become equal.
@@ -53,47 +53,47 @@ func errName(name, does string) error {
 func (f folder) refusesName(ctx context.Context, status int, dir string) bool {
 	if status == http.StatusUnauthorized || status == http.StatusInternalServerError {
 		control := dir + scratchName()
-		defer f.drop(ctx, control)
-		return f.write(ctx, put(control, "", strings.NewReader("x"), 1)) == nil
+		defer f.cleanUp(ctx, control)
+		return f.write(ctx, putRequest(control, "", strings.NewReader("x"), 1)) == nil
 	}
 
-	temporary := status == http.StatusRequestTimeout || status == http.StatusLocked || failure(status)
+	temporary := status == http.StatusRequestTimeout || status == http.StatusLocked || isOutage(status)
 	return status/100 == 4 && !temporary
 }
 
 // lookup is the result of find.
-type found struct {
+type lookup struct {
 	missing  []string // the trailing segments of the name that do not exist; none if the file exists
 	unlisted string   // a segment that exists, but that its folder's listing omits
 }
 
 // find looks a file name up, one segment at a time. Its error has the reason Conflict if the name is that of a folder,
 // passes through a file, or matches something with a different spelling.
-func (f folder) find(ctx context.Context, name string) (at found, _ error) {
+func (f folder) find(ctx context.Context, name string) (at lookup, _ error) {
 	dir := f.dir
 	parts := strings.Split(name, "/")
 	for i, part := range parts {
 		kind, err := f.kindOf(ctx, dir+part)
 		at.missing = parts[i:]
-		if err != nil || kind == nothing {
+		if err != nil || kind == kindAbsent {
 			return at, err
 		}
 
-		spelling, err := f.spelling(ctx, dir, part)
+		actual, err := f.listedName(ctx, dir, part)
 		switch last := i == len(parts)-1; {
 		case err != nil:
 			return at, err
-		case spelling != part && spelling != "":
+		case actual != part && actual != "":
 			return at, grant.Errorf(vault.Conflict,
 				"the server behind this vault cannot tell the name %.80q from the existing name %.80q: rename one of them",
-				part, spelling)
-		case last && kind == aFolder:
+				part, actual)
+		case last && kind == kindFolder:
 			return at, grant.Errorf(vault.Conflict, "there is a folder with this name")
-		case !last && kind == aFile:
+		case !last && kind == kindFile:
 			return at, grant.Errorf(vault.Conflict, "%.80q is a file, and cannot be a folder too", part)
 		}
 
-		if spelling == "" {
+		if actual == "" {
 			at.unlisted = part
 		}
 		dir += part + "/"
@@ -118,10 +118,10 @@ func (v *Vault) Has(ctx context.Context, dir, name string) (bool, error) {
 			break
 		}
 		bare := strings.TrimSuffix(part, "/")
-		if kind, err := f.kindOf(ctx, dir+bare); err != nil || kind == nothing || (kind == aFolder) != isFolder(part) {
+		if kind, err := f.kindOf(ctx, dir+bare); err != nil || kind == kindAbsent || (kind == kindFolder) != isFolder(part) {
 			return false, err
 		}
-		if spelling, err := f.spelling(ctx, dir, bare); err != nil || spelling != bare {
+		if actual, err := f.listedName(ctx, dir, bare); err != nil || actual != bare {
 			return false, err
 		}
 		dir += part
@@ -130,13 +130,13 @@ func (v *Vault) Has(ctx context.Context, dir, name string) (bool, error) {
 }
 
 // listedName returns the name under which dir lists an existing file or folder, or "" if the listing omits it.
-func (f folder) spelling(ctx context.Context, dir, name string) (string, error) {
-	if ordinary(name) { // a listing can be long, so first test whether the server is case-sensitive
+func (f folder) listedName(ctx context.Context, dir, name string) (string, error) {
+	if isPortable(name) { // a listing can be long, so first test whether the server is case-sensitive
 		other := strings.Map(swapCase, name)
 		if other == name {
 			return name, nil
 		}
-		if kind, err := f.kindOf(ctx, dir+other); err != nil || kind == nothing {
+		if kind, err := f.kindOf(ctx, dir+other); err != nil || kind == kindAbsent {
 			return name, err
 		}
 	}
@@ -159,20 +159,20 @@ func (f folder) spelling(ctx context.Context, dir, name string) (string, error) 
 
 // probeName stores one byte under a name in a scratch folder. It returns an error unless the folder then lists exactly that
 // name.
-func (f folder) try(ctx context.Context, name string) error {
+func (f folder) probeName(ctx context.Context, name string) error {
 	scratch := f.dir + scratchName() + "/"
-	defer f.drop(ctx, scratch)
+	defer f.cleanUp(ctx, scratch)
 	if err := f.makeFolder(ctx, scratch); err != nil {
 		return err
 	}
 
-	status, err := f.status(ctx, put(scratch+name, "", strings.NewReader("x"), 1))
+	status, err := f.status(ctx, putRequest(scratch+name, "", strings.NewReader("x"), 1))
 	switch {
 	case err != nil:
 		return err
 	case f.refusesName(ctx, status, scratch):
 		return errName(name, "refuses")
-	case !done(status):
+	case !succeeded(status):
 		return unexpected(http.MethodPut, status)
 	}
 

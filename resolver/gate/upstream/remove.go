@@ -41,7 +41,7 @@ func (v *Vault) Delete(ctx context.Context, dir, name string, check func(old *Fi
 }
 
 // cleanUp removes a temporary file or folder of the gate, even after ctx is cancelled. It ignores failures.
-func (v *Vault) drop(ctx context.Context, path string) {
+func (v *Vault) cleanUp(ctx context.Context, path string) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), v.options.Timeout)
 	defer cancel()
 	_ = v.remove(ctx, path)
@@ -60,23 +60,23 @@ func (v *Vault) RemoveAll(ctx context.Context, dir string) error {
 func (v *Vault) remove(ctx context.Context, path string) error {
 	status, err := v.status(ctx, request{method: http.MethodDelete, path: path})
 	if status == http.StatusConflict && isFolder(path) { // Solid removes only empty folders
-		if err := v.empty(ctx, path); err != nil {
+		if err := v.removeChildren(ctx, path); err != nil {
 			return err
 		}
 		status, err = v.status(ctx, request{method: http.MethodDelete, path: path})
 	}
 
-	if err != nil || done(status) {
+	if err != nil || succeeded(status) {
 		return err
 	}
-	if absent(status) {
+	if isAbsent(status) {
 		return v.Ping(ctx)
 	}
 	return unexpected(http.MethodDelete, status)
 }
 
 // removeChildren removes the contents of a folder.
-func (v *Vault) empty(ctx context.Context, dir string) error {
+func (v *Vault) removeChildren(ctx context.Context, dir string) error {
 	items, err := v.list(ctx, dir)
 	if err != nil {
 		return err

@@ -20,7 +20,7 @@ var (
 
 // Ping returns an error unless the upstream answers, accepts the gate's credential, and has its root.
 func (v *Vault) Ping(ctx context.Context) error {
-	if err := v.root(ctx); err != errNoFolders {
+	if err := v.checkRoot(ctx); err != errNoFolders {
 		return err
 	}
 	return nil
@@ -28,13 +28,13 @@ func (v *Vault) Ping(ctx context.Context) error {
 
 // checkRoot requests the root with PROPFIND, and failing that with HEAD. A 403 counts as success, since the gate may have
 // permissions only inside its customers' folders.
-func (v *Vault) root(ctx context.Context) error {
-	asked, err := v.status(ctx, lookAt(""))
-	if err != nil || asked == http.StatusMultiStatus {
+func (v *Vault) checkRoot(ctx context.Context) error {
+	davStatus, err := v.status(ctx, propfindRequest(""))
+	if err != nil || davStatus == http.StatusMultiStatus {
 		return err
 	}
-	if failure(asked) {
-		return unexpected("PROPFIND", asked)
+	if isOutage(davStatus) {
+		return unexpected("PROPFIND", davStatus)
 	}
 
 	resp, err := v.send(ctx, request{method: http.MethodHead})
@@ -45,11 +45,11 @@ func (v *Vault) root(ctx context.Context) error {
 
 	solid := resp.Header.Get("Link") != "" // Solid links to a resource's description even if the resource is absent
 	switch status := resp.StatusCode; {
-	case absent(status) && (absent(asked) || solid):
+	case isAbsent(status) && (isAbsent(davStatus) || solid):
 		return errNoRoot
-	case absent(status):
+	case isAbsent(status):
 		return errNoFolders
-	case failure(status):
+	case isOutage(status):
 		return unexpected(http.MethodHead, status)
 	}
 	return nil
@@ -68,21 +68,21 @@ func (v *Vault) HasFolder(ctx context.Context, dir string) (bool, error) {
 	}
 
 	status, err := v.status(ctx, request{method: http.MethodHead, path: dir})
-	if err == nil && failure(status) {
+	if err == nil && isOutage(status) {
 		err = unexpected(http.MethodHead, status)
 	}
-	return done(status), err
+	return succeeded(status), err
 }
 
 // propfindRequest returns the WebDAV request for the properties of one file or folder.
-func lookAt(path string) request {
+func propfindRequest(path string) request {
 	return request{method: "PROPFIND", path: path, header: http.Header{"Depth": {"0"}}}
 }
 
 // isOutage reports whether a status means that the upstream serves no request now, whatever its method.
-func failure(status int) bool {
+func isOutage(status int) bool {
 	serverError := status/100 == 5 && status != http.StatusNotImplemented
 	return serverError || status == http.StatusUnauthorized || status == http.StatusTooManyRequests
 }
 
-func absent(status int) bool { return status == http.StatusNotFound || status == http.StatusGone }
+func isAbsent(status int) bool { return status == http.StatusNotFound || status == http.StatusGone }

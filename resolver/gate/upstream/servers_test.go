@@ -87,7 +87,7 @@ func TestScratchFilesOfAKilledGate(t *testing.T) {
 	v := at(t, serve(t, (&webdav.Handler{FileSystem: webdav.Dir(root), LockSystem: webdav.NewMemLS()}).ServeHTTP), Options{})
 	must(t, os.Mkdir(filepath.Join(root, "s"), 0o700))
 	old, recent := scratchName(), scratchName()
-	for name, age := range map[string]time.Duration{old: 2 * abandoned, recent: time.Hour} {
+	for name, age := range map[string]time.Duration{old: 2 * scratchMaxAge, recent: time.Hour} {
 		path := filepath.Join(root, "s", name)
 		must(t, os.WriteFile(path, nil, 0o600))
 		must(t, os.Chtimes(path, time.Time{}, time.Now().Add(-age)))

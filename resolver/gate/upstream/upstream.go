@@ -59,7 +59,7 @@ type Options struct {
 type Vault struct {
 	base    url.URL // its path ends in a slash
 	options Options
-	writes  *writes
+	writes  *writeState
 }
 
 // New returns a client for the upstream whose root is the URL base. It sends no request.
@@ -94,7 +94,7 @@ func New(base string, o Options) (*Vault, error) {
 		t.IdleConnTimeout = 4 * time.Second
 		o.Transport = t
 	}
-	return &Vault{base: *u, options: o, writes: &writes{locks: map[string]chan struct{}{}}}, nil
+	return &Vault{base: *u, options: o, writes: &writeState{locks: map[string]chan struct{}{}}}, nil
 }
 
 // CheckPath returns ErrPath for a path that the methods of Vault reject.
@@ -125,7 +125,7 @@ var reservedEndings = []string{".acl", ".acr", ".meta", ".htaccess"}
 
 // urlOf returns the URL of a path. It escapes each segment separately, so that semicolons are escaped too: some servers
 // truncate a name at a semicolon.
-func (v *Vault) locate(path string) *url.URL {
+func (v *Vault) urlOf(path string) *url.URL {
 	names := strings.Split(path, "/")
 	for i, name := range names {
 		names[i] = url.PathEscape(name)
@@ -156,11 +156,11 @@ func (v *Vault) send(ctx context.Context, r request) (*http.Response, error) {
 		r.header["Authorization"] = []string{v.options.Authorization}
 	}
 
-	ctx, x := newExchange(ctx, v.options.Timeout)
-	req := &http.Request{Method: r.method, URL: v.locate(r.path), Header: r.header}
+	ctx, idle := newIdleTimer(ctx, v.options.Timeout)
+	req := &http.Request{Method: r.method, URL: v.urlOf(r.path), Header: r.header}
 	if r.body != nil && r.length != 0 {
-		x.upload = &upload{exchange: x, from: r.body}
-		req.Body = x.upload
+		idle.upload = &upload{idleTimer: idle, from: r.body}
+		req.Body = idle.upload
 		req.ContentLength = r.length
 	} else {
 		r.header["Idempotency-Key"] = nil // not sent; lets the transport retry if an idle connection was closed
@@ -171,12 +171,12 @@ func (v *Vault) send(ctx context.Context, r request) (*http.Response, error) {
 		if ctx.Err() != nil {
 			err = context.Cause(ctx)
 		}
-		bodyErr := x.end()
+		bodyErr := idle.end()
 		return nil, fmt.Errorf("%s at the upstream: %w", r.method, cmp.Or(bodyErr, err))
 	}
 
-	x.timer.Stop()
-	resp.Body = &download{exchange: x, from: resp.Body}
+	idle.timer.Stop()
+	resp.Body = &download{idleTimer: idle, from: resp.Body}
 	return resp, nil
 }
 
@@ -223,4 +223,4 @@ func unexpected(method string, status int) error {
 }
 
 // succeeded reports whether a status means success. 207 does not, because it lists the parts of a write that failed.
-func done(status int) bool { return status/100 == 2 && status != http.StatusMultiStatus }
+func succeeded(status int) bool { return status/100 == 2 && status != http.StatusMultiStatus }

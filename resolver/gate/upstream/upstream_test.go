@@ -232,7 +232,7 @@ func parseListing(text string) ([]Item, error) {
 		parse = parseMultistatus
 	}
 	v, _ := New("https://vault.invalid", Options{})
-	items, err := v.read(&http.Response{Body: io.NopCloser(strings.NewReader(text))}, "s/k/", parse)
+	items, err := v.readListing(&http.Response{Body: io.NopCloser(strings.NewReader(text))}, "s/k/", parse)
 	return usable(items), err
 }
 

@@ -74,12 +74,12 @@ func (v *Vault) Put(ctx context.Context, dir, name string, u Upload) (_ File, cr
 
 	staged := dir + scratchName()
 	if err := f.stage(ctx, staged, u); err != nil {
-		v.drop(ctx, staged)
+		v.cleanUp(ctx, staged)
 		return File{}, false, err
 	}
 	file, created, err := f.commit(ctx, name, u, staged)
 	if err != nil {
-		v.drop(ctx, staged)
+		v.cleanUp(ctx, staged)
 	}
 	return file, created, err
 }
@@ -102,9 +102,9 @@ func (v *Vault) Create(ctx context.Context, path, contentType string, body io.Re
 }
 
 var (
-	errFolderName = fmt.Errorf("%w: a file's name cannot end in a slash", ErrPath)
-	errVanished   = errors.New("the upstream storage server answered a write with 404")
-	errOvertaken  = grant.Errorf(vault.Precondition, "another upload has written this file meanwhile")
+	errFolderName      = fmt.Errorf("%w: a file's name cannot end in a slash", ErrPath)
+	errWriteNotFound   = errors.New("the upstream storage server answered a write with 404")
+	errConcurrentWrite = grant.Errorf(vault.Precondition, "another upload has written this file meanwhile")
 )
 
 func checkFile(dir, name string) error {
@@ -120,13 +120,13 @@ func checkFile(dir, name string) error {
 }
 
 // putRequest returns a PUT. It always has a Content-Type, which Solid requires.
-func put(path, mediaType string, body io.Reader, size int64) request {
+func putRequest(path, mediaType string, body io.Reader, size int64) request {
 	header := http.Header{"Content-Type": {cmp.Or(mediaType, unknownType)}}
 	return request{method: http.MethodPut, path: path, header: header, body: body, length: size}
 }
 
-func (v *Vault) move(from, to string, overwrite bool) request {
-	header := http.Header{"Destination": {v.locate(to).String()}, "Overwrite": {"F"}}
+func (v *Vault) moveRequest(from, to string, overwrite bool) request {
+	header := http.Header{"Destination": {v.urlOf(to).String()}, "Overwrite": {"F"}}
 	if overwrite {
 		header.Set("Overwrite", "T")
 	}
@@ -136,12 +136,12 @@ func (v *Vault) move(from, to string, overwrite bool) request {
 // write sends a PUT or a MOVE, and converts its status into an error.
 func (v *Vault) write(ctx context.Context, r request) error {
 	switch status, err := v.status(ctx, r); {
-	case err != nil || done(status):
+	case err != nil || succeeded(status):
 		return err
 	case status == http.StatusPreconditionFailed:
-		return errOvertaken
-	case absent(status):
-		return errVanished
+		return errConcurrentWrite
+	case isAbsent(status):
+		return errWriteNotFound
 	case status == http.StatusRequestEntityTooLarge:
 		return grant.Errorf(vault.TooLarge, "the server behind this vault does not accept files of this size")
 	case status == http.StatusBadRequest && r.body != nil, status == http.StatusUnsupportedMediaType,
@@ -161,25 +161,25 @@ func (f folder) canMove(ctx context.Context) (bool, error) {
 
 	from := f.dir + scratchName()
 	to := f.dir + scratchName()
-	defer f.drop(ctx, from)
-	defer f.drop(ctx, to)
-	if err := f.write(ctx, put(from, "", strings.NewReader("x"), 1)); err != nil {
+	defer f.cleanUp(ctx, from)
+	defer f.cleanUp(ctx, to)
+	if err := f.write(ctx, putRequest(from, "", strings.NewReader("x"), 1)); err != nil {
 		return false, err
 	}
 
-	status, err := f.status(ctx, f.move(from, to, false))
-	if err == nil && failure(status) && status != http.StatusBadGateway { // 502: the server knows itself under another URL
+	status, err := f.status(ctx, f.moveRequest(from, to, false))
+	if err == nil && isOutage(status) && status != http.StatusBadGateway { // 502: the server knows itself under another URL
 		err = unexpected("MOVE", status)
 	}
-	if done(status) {
+	if succeeded(status) {
 		f.writes.moves.Store(true)
 	}
-	return done(status), err
+	return succeeded(status), err
 }
 
 // stage stores the complete upload under a scratch name.
 func (f folder) stage(ctx context.Context, path string, u Upload) error {
-	if err := f.write(ctx, put(path, u.Type, u.Body, u.Size)); err != nil {
+	if err := f.write(ctx, putRequest(path, u.Type, u.Body, u.Size)); err != nil {
 		return err
 	}
 
@@ -189,12 +189,12 @@ func (f folder) stage(ctx context.Context, path string, u Upload) error {
 	} else if err != io.EOF {
 		return fmt.Errorf("cannot read the upload: %w", err)
 	}
-	_, err := f.verify(ctx, path, u.Size)
+	_, err := f.verifySize(ctx, path, u.Size)
 	return err
 }
 
 // admit checks the name and the precondition of a write. old is nil unless the file exists and check is set.
-func (f folder) admit(ctx context.Context, name string, check func(*File) error) (at found, old *File, _ error) {
+func (f folder) admit(ctx context.Context, name string, check func(*File) error) (at lookup, old *File, _ error) {
 	at, err := f.find(ctx, name)
 	if err != nil {
 		return at, nil, err
@@ -204,10 +204,10 @@ func (f folder) admit(ctx context.Context, name string, check func(*File) error)
 	}
 
 	for _, part := range at.missing {
-		if ordinary(part) {
+		if isPortable(part) {
 			continue
 		}
-		if err := f.try(ctx, part); err != nil {
+		if err := f.probeName(ctx, part); err != nil {
 			return at, nil, err
 		}
 	}
@@ -225,7 +225,7 @@ func (f folder) checkOld(ctx context.Context, name string, check func(*File) err
 	if check == nil {
 		return nil, nil
 	}
-	old, err = f.describe(ctx, f.dir+name)
+	old, err = f.stat(ctx, f.dir+name)
 	if err != nil {
 		return nil, err
 	}
@@ -253,15 +253,15 @@ func (f folder) commit(ctx context.Context, name string, u Upload, staged string
 	if !created && u.Replacing != nil {
 		if old != nil {
 			u.Replacing(*old)
-		} else if described, err := f.describe(ctx, path); err == nil {
+		} else if described, err := f.stat(ctx, path); err == nil {
 			u.Replacing(*described)
 		}
 	}
 
-	r := put(path, u.Type, u.Body, u.Size)
+	r := putRequest(path, u.Type, u.Body, u.Size)
 	switch { // the conditions guard against another gate's write, if the server obeys them
 	case staged != "":
-		r = f.move(staged, path, !created)
+		r = f.moveRequest(staged, path, !created)
 	case created:
 		r.header.Set("If-None-Match", "*")
 	case old != nil && strings.HasPrefix(old.ETag, `"`):
@@ -271,17 +271,17 @@ func (f folder) commit(ctx context.Context, name string, u Upload, staged string
 	ctx = context.WithoutCancel(ctx) // a client that disconnects now must not interrupt the write
 	if err := f.write(ctx, r); err != nil {
 		// The server may have kept a partial file, so remove a new one. But after a 412 or a 404, the file may not be new.
-		mayHaveExisted := errors.Is(err, errOvertaken) || errors.Is(err, errVanished)
+		mayHaveExisted := errors.Is(err, errConcurrentWrite) || errors.Is(err, errWriteNotFound)
 		if created && staged == "" && !mayHaveExisted {
-			f.drop(ctx, path)
+			f.cleanUp(ctx, path)
 		}
 		return File{}, false, err
 	}
 
-	file, err := f.verify(ctx, path, u.Size)
+	file, err := f.verifySize(ctx, path, u.Size)
 	if err != nil {
 		if created {
-			f.drop(ctx, path)
+			f.cleanUp(ctx, path)
 		}
 		return File{}, false, err
 	}
@@ -289,7 +289,7 @@ func (f folder) commit(ctx context.Context, name string, u Upload, staged string
 }
 
 // writeState is the state that all writes of a Vault share.
-type writes struct {
+type writeState struct {
 	moves atomic.Bool // a MOVE has succeeded
 
 	mu    sync.Mutex
@@ -297,7 +297,7 @@ type writes struct {
 }
 
 // lock serialises the writes in dir whose names have the same first segment, in any spelling.
-func (w *writes) lock(ctx context.Context, dir, name string) (unlock func(), _ error) {
+func (w *writeState) lock(ctx context.Context, dir, name string) (unlock func(), _ error) {
 	first, _, _ := strings.Cut(name, "/")
 	key := dir + fold(first)
 	mine := make(chan struct{})

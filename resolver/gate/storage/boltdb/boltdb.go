@@ -158,7 +158,7 @@ func (s *Store) View(ctx context.Context, fn func(storage.Reader) error) error {
 	if g := s.committing.Load(); g != nil && g.id == tx.ID() {
 		<-g.done
 	}
-	return fn(&reader{rows: tx.Bucket(rowsBucket), ended: ctx.Err})
+	return fn(&reader{rows: tx.Bucket(rowsBucket), ctxErr: ctx.Err})
 }
 
 // Snapshot is the same as View. While it runs, bbolt cannot reuse pages, so the file grows with every write.

@@ -11,8 +11,8 @@ import (
 
 // reader implements storage.Reader on a bbolt transaction.
 type reader struct {
-	rows  *bolt.Bucket
-	ended func() error // the Err of the caller's context
+	rows   *bolt.Bucket
+	ctxErr func() error // the Err of the caller's context
 }
 
 func (r *reader) Get(key string) ([]byte, error) {
@@ -29,7 +29,7 @@ func (r *reader) Scan(prefix, after string, fn func(string, []byte) bool) error 
 
 	key, value := c.Seek([]byte(max(prefix, after+"\x00")))
 	for ; key != nil && bytes.HasPrefix(key, wanted); key, value = c.Next() {
-		if err := r.ended(); err != nil {
+		if err := r.ctxErr(); err != nil {
 			return err
 		}
 		if !fn(string(key), value) {

@@ -65,7 +65,7 @@ func (s *Store) run(ctx context.Context, fn func(storage.Tx) error) (*group, err
 	g := s.open
 	g.size++
 
-	w := &writer{reader: reader{rows: g.tx.Bucket(rowsBucket), ended: ctx.Err}}
+	w := &writer{reader: reader{rows: g.tx.Bucket(rowsBucket), ctxErr: ctx.Err}}
 	defer func() { g.err = errors.Join(g.err, w.rollBack()) }() // undoes fn's writes if it fails or panics
 	err := fn(w)
 	if err == nil && len(w.undo) > 0 {

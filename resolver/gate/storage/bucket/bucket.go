@@ -65,7 +65,7 @@ func newStore(bucket, prefix, tempDir string) *Store {
 // ListBucket, GetObject, PutObject, DeleteObject and AbortMultipartUpload.
 func Open(ctx context.Context, location string, o Options) (*Store, error) {
 	u, err := url.Parse(strings.TrimSpace(location))
-	valid := err == nil && u.Scheme == "s3" && plain(u)
+	valid := err == nil && u.Scheme == "s3" && isPlainURL(u)
 	if !valid || u.Port() != "" {
 		return nil, storage.SettingError("write the bucket as s3://BUCKET or s3://BUCKET/PREFIX, " +
 			"without credentials, server or parameters")
@@ -83,7 +83,7 @@ func Open(ctx context.Context, location string, o Options) (*Store, error) {
 
 // isPlainURL reports whether u has only a host and a path. An @ in the path counts as credentials: it is the end of a secret
 // that contains a slash.
-func plain(u *url.URL) bool {
+func isPlainURL(u *url.URL) bool {
 	hasCredentials := u.User != nil || strings.Contains(u.Path, "@")
 	hasExtras := u.RawQuery != "" || u.Fragment != ""
 	return u.Host != "" && !hasCredentials && !hasExtras
@@ -94,11 +94,11 @@ func (s *Store) connect(o Options) error {
 	address := cmp.Or(o.Endpoint, os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"), "https://s3.amazonaws.com")
 	endpoint, err := url.Parse(strings.TrimSpace(address))
 	isHTTP := err == nil && (endpoint.Scheme == "https" || endpoint.Scheme == "http")
-	if !isHTTP || !plain(endpoint) || len(endpoint.Path) > 1 {
+	if !isHTTP || !isPlainURL(endpoint) || len(endpoint.Path) > 1 {
 		return storage.SettingError("write its endpoint as https://HOST or http://HOST:PORT, without credentials or a path")
 	}
 
-	creds := credentials.NewChainCredentials(sources(o))
+	creds := credentials.NewChainCredentials(credentialSources(o))
 	if found, err := creds.GetWithContext(nil); err != nil || found.AccessKeyID == "" {
 		return errors.New("there are no credentials: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
 	}
@@ -118,7 +118,7 @@ func (s *Store) connect(o Options) error {
 	return err
 }
 
-func sources(o Options) []credentials.Provider {
+func credentialSources(o Options) []credentials.Provider {
 	list := []credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}}
 	if o.InstanceCredentials {
 		list = append(list, &credentials.IAM{})
@@ -175,7 +175,7 @@ func (s *Store) Open(ctx context.Context, name string) (io.ReadSeekCloser, error
 			o.Set("Range", fmt.Sprintf("bytes=%d-", from))
 		}
 		body, info, _, err := s.client.GetObject(ctx, s.bucket, path.Join(s.prefix, name), o)
-		return body, info.Size, describe("read", name, err)
+		return body, info.Size, wrapError("read", name, err)
 	}
 
 	body, size, err := fetch(0)
@@ -192,7 +192,7 @@ func (s *Store) Delete(ctx context.Context, name string) error {
 	}
 
 	err := s.client.RemoveObject(ctx, s.bucket, path.Join(s.prefix, name), minio.RemoveObjectOptions{})
-	err = describe("delete", name, err)
+	err = wrapError("delete", name, err)
 	if errors.Is(err, storage.ErrNotFound) {
 		return nil
 	}
@@ -204,7 +204,7 @@ func (s *Store) List(ctx context.Context, fn func(name string) error) error {
 	prefix := strings.TrimPrefix(s.prefix+"/", "/")
 	for object := range s.client.ListObjectsIter(ctx, s.bucket, minio.ListObjectsOptions{Prefix: prefix}) {
 		if object.Err != nil {
-			return describe("list", "names", object.Err)
+			return wrapError("list", "names", object.Err)
 		}
 		if name := strings.TrimPrefix(object.Key, prefix); storage.CheckName(name) == nil {
 			if err := fn(name); err != nil {
@@ -222,7 +222,7 @@ func (s *Store) Close() error {
 }
 
 // wrapError maps an S3 error to the errors of package storage, and adds what was being done.
-func describe(doing, name string, err error) error {
+func wrapError(doing, name string, err error) error {
 	if err == nil {
 		return nil
 	}

@@ -9,7 +9,7 @@ import (
 
 func TestMetadataServiceOnlyOnRequest(t *testing.T) {
 	for _, asked := range []bool{false, true} {
-		listed := slices.ContainsFunc(sources(Options{InstanceCredentials: asked}), func(p credentials.Provider) bool {
+		listed := slices.ContainsFunc(credentialSources(Options{InstanceCredentials: asked}), func(p credentials.Provider) bool {
 			_, is := p.(*credentials.IAM)
 			return is
 		})

@@ -20,7 +20,7 @@ import (
 
 const (
 	// A blob below this size is uploaded without one of the store's buffers. Its connection takes about as much memory.
-	small = 32 << 10
+	smallBlob = 32 << 10
 	// S3 allows 10,000 parts, so a blob has at most 78 GiB.
 	partSize = 8 << 20
 	// This many uploads keep their current part in memory. Further uploads use a temporary file: if they waited for memory,
@@ -35,13 +35,13 @@ func (s *Store) Put(ctx context.Context, name string, r io.Reader) (err error) {
 		return err
 	}
 
-	head, err := io.ReadAll(io.LimitReader(r, small))
+	head, err := io.ReadAll(io.LimitReader(r, smallBlob))
 	if err != nil {
 		return fmt.Errorf("cannot write blob %s: %w", name, err)
 	}
 
 	b := &buffer{}
-	if len(head) < small {
+	if len(head) < smallBlob {
 		b.memory = make([]byte, 0, len(head))
 		r = bytes.NewReader(head)
 	} else {
@@ -62,7 +62,7 @@ func (s *Store) Put(ctx context.Context, name string, r io.Reader) (err error) {
 
 	_, err = s.client.PutObject(ctx, s.bucket, path.Join(s.prefix, name), first, first.Size(), first.md5, "",
 		minio.PutObjectOptions{DisableContentSha256: true})
-	return describe("write", name, err)
+	return wrapError("write", name, err)
 }
 
 // putParts makes a multipart upload of p, and of each part that next returns, until one is empty.
@@ -70,7 +70,7 @@ func (s *Store) putParts(ctx context.Context, name string, p part, next func() (
 	key := path.Join(s.prefix, name)
 	id, err := s.client.NewMultipartUpload(ctx, s.bucket, key, minio.PutObjectOptions{})
 	if err != nil {
-		return describe("write", name, err)
+		return wrapError("write", name, err)
 	}
 	defer func() {
 		if err != nil { // also if the client has disconnected
@@ -85,7 +85,7 @@ func (s *Store) putParts(ctx context.Context, name string, p part, next func() (
 		stored, err := s.client.PutObjectPart(ctx, s.bucket, key, id, len(sent)+1, p, p.Size(),
 			minio.PutObjectPartOptions{Md5Base64: p.md5, DisableContentSha256: true})
 		if err != nil {
-			return describe("write", name, err)
+			return wrapError("write", name, err)
 		}
 		sent = append(sent, minio.CompletePart{PartNumber: len(sent) + 1, ETag: stored.ETag})
 		if p, err = next(); err != nil {
@@ -94,7 +94,7 @@ func (s *Store) putParts(ctx context.Context, name string, p part, next func() (
 	}
 
 	_, err = s.client.CompleteMultipartUpload(ctx, s.bucket, key, id, sent, minio.PutObjectOptions{})
-	return describe("write", name, err)
+	return wrapError("write", name, err)
 }
 
 // part is one part of an upload. It can be read again for a retry, until its buffer is refilled.
@@ -112,7 +112,7 @@ type buffer struct {
 
 // takeBuffer returns a memory buffer if one is free, and otherwise a temporary file.
 func (s *Store) takeBuffer() (*buffer, error) {
-	b := &buffer{chunk: make([]byte, small)}
+	b := &buffer{chunk: make([]byte, smallBlob)}
 	select {
 	case b.memory = <-s.memory:
 		if b.memory == nil {
@@ -121,7 +121,7 @@ func (s *Store) takeBuffer() (*buffer, error) {
 	default:
 		var err error
 		if b.file, err = os.CreateTemp(s.tempDir, "part-"); err != nil {
-			return nil, orFull(err)
+			return nil, markFull(err)
 		}
 		_ = os.Remove(b.file.Name()) // so that a killed gate leaves nothing; Windows refuses while the file is open
 	}
@@ -155,10 +155,10 @@ func (b *buffer) fill(r io.Reader) (part, error) {
 	if b.file != nil {
 		from = b.file
 	}
-	return part{io.NewSectionReader(from, 0, size), base64.StdEncoding.EncodeToString(sum.Sum(nil))}, orFull(err)
+	return part{io.NewSectionReader(from, 0, size), base64.StdEncoding.EncodeToString(sum.Sum(nil))}, markFull(err)
 }
 
-func orFull(err error) error {
+func markFull(err error) error {
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
 		return fmt.Errorf("%w: %w", storage.ErrFull, err)
 	}

@@ -87,7 +87,7 @@ func (r *relay) silence() {
 func silentConnections(t *testing.T, url string) {
 	r := newRelay(t, url)
 	s := open(t, r.url+"&pool_max_conns=2")
-	s.pool.answerTime = 3 * time.Second
+	s.pool.responseTimeout = 3 * time.Second
 	for _, use := range []func() error{
 		func() error { return storagetest.Put(t.Context(), s, "k", "v") },
 		func() error { return get(t, s, "k") },

@@ -19,32 +19,32 @@ import (
 
 // Timeouts. A connection that does not answer in time counts as dead.
 const (
-	answerTime = 5 * time.Second  // for a connect, a read, and the start of a transaction
-	patience   = 15 * time.Second // for a free connection, and for the statements of a transaction
-	lockTime   = 40 * time.Second // for a lock; longer than a frozen gate can keep its locks
+	responseTimeout  = 5 * time.Second  // for a connect, a read, and the start of a transaction
+	statementTimeout = 15 * time.Second // for a free connection, and for the statements of a transaction
+	lockTimeout      = 40 * time.Second // for a lock; longer than a frozen gate can keep its locks
 )
 
 // serverIdentity is an SQL expression whose value differs between servers, and between two runs of one server. It is empty
 // at a read-only server, which may lack the latest revocation. Every read selects it, because a connection pooler can change
 // the server behind an open connection.
-const whichServer = `case when pg_is_in_recovery() or current_setting('default_transaction_read_only')::bool then ''
+const serverIdentity = `case when pg_is_in_recovery() or current_setting('default_transaction_read_only')::bool then ''
 	else extract(epoch from pg_postmaster_start_time())::text end`
 
 var errReadOnly = errors.New("the server is a standby or read-only, and a gate needs the primary")
 
 // pool holds the connections to the primary. It drops them all when the primary fails or is demoted.
 type pool struct {
-	conns      *pgxpool.Pool
-	answerTime time.Duration
-	epoch      atomic.Uint64 // see storage.Reconnector
-	pooler     atomic.Bool   // a connection pooler, such as PgBouncer, is in front of the server
+	conns           *pgxpool.Pool
+	responseTimeout time.Duration
+	epoch           atomic.Uint64 // see storage.Reconnector
+	behindPooler    atomic.Bool   // a connection pooler, such as PgBouncer, is in front of the server
 
 	mu     sync.Mutex
-	server string // the last value of whichServer
+	server string // the last value of serverIdentity
 }
 
 func newPool(ctx context.Context, config *pgxpool.Config) (p *pool, err error) {
-	p = &pool{answerTime: answerTime}
+	p = &pool{responseTimeout: responseTimeout}
 	config.ConnConfig.ValidateConnect = p.validate
 	config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false } // acquire retries instead
 	p.conns, err = pgxpool.NewWithConfig(context.WithoutCancel(ctx), config)
@@ -53,16 +53,16 @@ func newPool(ctx context.Context, config *pgxpool.Config) (p *pool, err error) {
 
 // validate checks a new connection. After an error, pgx tries the next host in the URL.
 func (p *pool) validate(ctx context.Context, conn *pgconn.PgConn) error {
-	row, err := lastRow(ctx, conn, `select `+whichServer+`, pg_backend_pid()`)
+	row, err := lastRow(ctx, conn, `select `+serverIdentity+`, pg_backend_pid()`)
 	if err != nil {
 		return err
 	}
 
 	if string(row[1]) != strconv.FormatUint(uint64(conn.PID()), 10) { // a pooler reports a made-up process id at login
-		p.pooler.Store(true)
+		p.behindPooler.Store(true)
 	}
 
-	if err := p.saw(string(row[0])); err != nil {
+	if err := p.observeServer(string(row[0])); err != nil {
 		return err
 	}
 	p.epoch.Add(1)
@@ -80,7 +80,7 @@ func lastRow(ctx context.Context, conn *pgconn.PgConn, sql string) ([][]byte, er
 
 // observeServer takes a value of serverIdentity, and raises the epoch if the server has changed. It fails for a read-only
 // server.
-func (p *pool) saw(server string) error {
+func (p *pool) observeServer(server string) error {
 	if server == "" {
 		return errReadOnly
 	}
@@ -96,7 +96,7 @@ func (p *pool) saw(server string) error {
 // arguments returns a statement's arguments for pgx. Behind a pooler it adds an option that turns off named prepared
 // statements: the next transaction may get another server connection, which lacks the name or already uses it.
 func (p *pool) arguments(args ...any) []any {
-	if p.pooler.Load() {
+	if p.behindPooler.Load() {
 		return append([]any{pgx.QueryExecModeExec}, args...)
 	}
 	return args
@@ -116,7 +116,7 @@ type connection struct {
 // once with a new connection.
 func (p *pool) acquire(ctx context.Context, first statement) (*connection, error) {
 	for attempt := 1; ; attempt++ {
-		waiting, cancel := context.WithTimeout(ctx, patience)
+		waiting, cancel := context.WithTimeout(ctx, statementTimeout)
 		conn, err := p.conns.Acquire(waiting)
 		cancel()
 		if err != nil && ctx.Err() == nil {
@@ -127,7 +127,7 @@ func (p *pool) acquire(ctx context.Context, first statement) (*connection, error
 		}
 
 		c := &connection{pool: p, conn: conn}
-		err = c.run(ctx, p.answerTime, first)
+		err = c.run(ctx, p.responseTimeout, first)
 		if err == nil {
 			return c, nil
 		}

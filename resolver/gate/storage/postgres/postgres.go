@@ -22,10 +22,10 @@ const (
 	beginUpdate = `begin isolation level read committed;
 		set local idle_in_transaction_session_timeout = '30s';
 		select set_config('synchronous_commit', 'on', true) where current_setting('synchronous_commit') = 'off';
-		select ` + whichServer
+		select ` + serverIdentity
 	beginSnapshot = `begin isolation level repeatable read read only;
 		set local idle_in_transaction_session_timeout = 0;
-		select ` + whichServer  // the first query fixes what the transaction sees
+		select ` + serverIdentity  // the first query fixes what the transaction sees
 )
 
 // Store is a storage.Rows. Its errors wrap storage.ErrUnavailable while no primary answers.
@@ -104,10 +104,10 @@ func (s *Store) transact(ctx context.Context, begin string, fn func(*session) er
 		if err != nil {
 			return err
 		}
-		return s.pool.saw(string(row[0]))
+		return s.pool.observeServer(string(row[0]))
 	})
 	if err != nil {
-		return describe("begin a transaction", err)
+		return wrapError("begin a transaction", err)
 	}
 	defer c.release() // closes a connection whose transaction is still open, which rolls back too
 
@@ -119,14 +119,14 @@ func (s *Store) transact(ctx context.Context, begin string, fn func(*session) er
 		return err
 	}
 
-	err = c.run(ending, patience, func(ctx context.Context, conn *pgx.Conn) error {
+	err = c.run(ending, statementTimeout, func(ctx context.Context, conn *pgx.Conn) error {
 		tag, err := conn.Exec(ctx, "commit")
 		if err == nil && tag.String() == "ROLLBACK" { // fn has ignored a failed statement
 			return pgx.ErrTxCommitRollback
 		}
 		return err
 	})
-	return describe("commit", err)
+	return wrapError("commit", err)
 }
 
 // Epoch implements storage.Reconnector.
@@ -140,7 +140,7 @@ func (s *Store) Check(ctx context.Context) (warnings []string, _ error) {
 			where a.datid is null and r.application_name not in ('pg_basebackup', 'pg_receivewal'))`
 	var asynchronous bool
 	if err := (&session{ctx: ctx, pool: s.pool}).selectOne(query, &asynchronous); err != nil {
-		return nil, describe("look for standbys", err)
+		return nil, wrapError("look for standbys", err)
 	}
 	if asynchronous {
 		warnings = append(warnings, "PostgreSQL's standbys are asynchronous, so a failover can lose the latest files and revocations: "+
@@ -156,7 +156,7 @@ func (s *Store) Close() error {
 }
 
 // wrapError adds what was being done to an error, and storage.ErrFull if the server's disk is full.
-func describe(doing string, err error) error {
+func wrapError(doing string, err error) error {
 	if err == nil {
 		return nil
 	}

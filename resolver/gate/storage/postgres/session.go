@@ -24,7 +24,7 @@ type session struct {
 // read runs a statement in the session's transaction or, in a View, on any connection.
 func (s *session) read(do statement) error {
 	if s.tx != nil {
-		return s.tx.run(s.ctx, patience, do)
+		return s.tx.run(s.ctx, statementTimeout, do)
 	}
 	c, err := s.pool.acquire(s.ctx, do)
 	if err == nil {
@@ -40,17 +40,17 @@ func (s *session) selectOne(query string, result any) error {
 }
 
 func (s *session) Get(key string) ([]byte, error) {
-	const query = `select (select value from dcann_gate_rows where key = $1), ` + whichServer
+	const query = `select (select value from dcann_gate_rows where key = $1), ` + serverIdentity
 	var value *[]byte
 	err := s.read(func(ctx context.Context, conn *pgx.Conn) error {
 		var server string
 		if err := conn.QueryRow(ctx, query, s.pool.arguments([]byte(key))...).Scan(&value, &server); err != nil {
 			return err
 		}
-		return s.pool.saw(server)
+		return s.pool.observeServer(server)
 	})
 	if err != nil {
-		return nil, describe("read a row", err)
+		return nil, wrapError("read a row", err)
 	}
 
 	if value == nil {
@@ -64,7 +64,7 @@ type row struct{ key, value []byte }
 // page returns at most size rows, in order, with from <= key < end.
 func (s *session) page(from, end []byte, size int) (page []row, _ error) {
 	// The left join returns one row without a key for an empty page, so that the server's identity is always returned.
-	const query = `select key, value, server from (select ` + whichServer + ` as server offset 0) one
+	const query = `select key, value, server from (select ` + serverIdentity + ` as server offset 0) one
 		left join (select key, value from dcann_gate_rows where key >= $1 and key < $2 order by key limit $3) page on true
 		order by key`
 
@@ -82,7 +82,7 @@ func (s *session) page(from, end []byte, size int) (page []row, _ error) {
 		if err != nil {
 			return err
 		}
-		return s.pool.saw(server)
+		return s.pool.observeServer(server)
 	})
 	return page, err
 }
@@ -94,7 +94,7 @@ func (s *session) Scan(prefix, after string, fn func(string, []byte) bool) error
 	for size := firstPage; ; size = min(4*size, largestPage) {
 		page, err := s.page(from, end, size)
 		if err != nil {
-			return describe("read rows", err)
+			return wrapError("read rows", err)
 		}
 
 		for _, row := range page {
@@ -124,11 +124,11 @@ func endOf(prefix string) []byte {
 func (s *session) Lock(name string) error {
 	hash := sha256.Sum256([]byte(name))
 	id := int64(binary.BigEndian.Uint64(hash[:]))
-	err := s.tx.run(s.ctx, lockTime, func(ctx context.Context, conn *pgx.Conn) error {
+	err := s.tx.run(s.ctx, lockTimeout, func(ctx context.Context, conn *pgx.Conn) error {
 		_, err := conn.Exec(ctx, `select pg_advisory_xact_lock($1)`, s.pool.arguments(id)...)
 		return err
 	})
-	return describe("take a lock", err)
+	return wrapError("take a lock", err)
 }
 
 func (s *session) Put(key string, value []byte) error {
@@ -147,17 +147,17 @@ func (s *session) Delete(key string) error {
 }
 
 func (s *session) exec(sql string, args ...any) error {
-	err := s.tx.run(s.ctx, patience, func(ctx context.Context, conn *pgx.Conn) error {
+	err := s.tx.run(s.ctx, statementTimeout, func(ctx context.Context, conn *pgx.Conn) error {
 		_, err := conn.Exec(ctx, sql, s.pool.arguments(args...)...)
 		return err
 	})
-	return describe("write rows", err)
+	return wrapError("write rows", err)
 }
 
 // script runs statements that have no arguments.
 func (s *session) script(ctx context.Context, sql string) error {
-	err := s.tx.run(ctx, patience, func(ctx context.Context, conn *pgx.Conn) error {
+	err := s.tx.run(ctx, statementTimeout, func(ctx context.Context, conn *pgx.Conn) error {
 		return conn.PgConn().Exec(ctx, sql).Close()
 	})
-	return describe("write rows", err)
+	return wrapError("write rows", err)
 }

@@ -32,7 +32,7 @@ func parse(url string) (*pgxpool.Config, error) {
 		config.MaxConns = 16
 	}
 	c := &config.ConnConfig.Config
-	c.ConnectTimeout = cmp.Or(c.ConnectTimeout, answerTime)
+	c.ConnectTimeout = cmp.Or(c.ConnectTimeout, responseTimeout)
 
 	for _, apply := range []func(*pgconn.Config) error{applyKeepalives, applyHostaddr, applyTLSVersions, applyRest} {
 		if err := apply(c); err != nil {
@@ -44,7 +44,7 @@ func parse(url string) (*pgxpool.Config, error) {
 
 // takeParam removes a libpq parameter that pgx does not know, and returns its value. pgx would send it to the server as a
 // setting, and the server would reject it.
-func take(c *pgconn.Config, name string) string {
+func takeParam(c *pgconn.Config, name string) string {
 	defer delete(c.RuntimeParams, name)
 	return c.RuntimeParams[name]
 }
@@ -58,7 +58,7 @@ func badParameter(name, remedy string) error {
 func applyKeepalives(c *pgconn.Config) error {
 	values := map[string]int{"keepalives": 1, "keepalives_idle": 5, "keepalives_interval": 1, "keepalives_count": 5}
 	for name := range values {
-		if text := take(c, name); text != "" {
+		if text := takeParam(c, name); text != "" {
 			n, err := strconv.ParseUint(text, 10, 31)
 			if err != nil {
 				return badParameter(name, "expected a whole number")
@@ -79,7 +79,7 @@ func applyKeepalives(c *pgconn.Config) error {
 // applyHostaddr makes pgx connect to the IP addresses in hostaddr. The host names are still used for TLS and for the
 // password file.
 func applyHostaddr(c *pgconn.Config) error {
-	text := take(c, "hostaddr")
+	text := takeParam(c, "hostaddr")
 	if text == "" {
 		return nil
 	}
@@ -107,16 +107,16 @@ func applyTLSVersions(c *pgconn.Config) error {
 	// Versions before 1.2 are never used.
 	versions := map[string]uint16{"": 0, "tlsv1": tls.VersionTLS12, "tlsv1.1": tls.VersionTLS12, "tlsv1.2": tls.VersionTLS12,
 		"tlsv1.3": tls.VersionTLS13}
-	least, knownLeast := versions[strings.ToLower(take(c, "ssl_min_protocol_version"))]
-	most, knownMost := versions[strings.ToLower(take(c, "ssl_max_protocol_version"))]
+	minVersion, knownLeast := versions[strings.ToLower(takeParam(c, "ssl_min_protocol_version"))]
+	maxVersion, knownMost := versions[strings.ToLower(takeParam(c, "ssl_max_protocol_version"))]
 	if !knownLeast || !knownMost {
 		return badParameter("ssl_min_protocol_version or ssl_max_protocol_version", "expected TLSv1.2 or TLSv1.3")
 	}
 
 	for _, host := range append([]*pgconn.FallbackConfig{{TLSConfig: c.TLSConfig}}, c.Fallbacks...) {
 		if host.TLSConfig != nil {
-			host.TLSConfig.MinVersion = least
-			host.TLSConfig.MaxVersion = most
+			host.TLSConfig.MinVersion = minVersion
+			host.TLSConfig.MaxVersion = maxVersion
 		}
 	}
 	return nil
@@ -125,20 +125,20 @@ func applyTLSVersions(c *pgconn.Config) error {
 // applyRest ignores the parameters that make no difference to the store. It rejects those that ask for a protection which
 // the store cannot give.
 func applyRest(c *pgconn.Config) error {
-	if name := take(c, "fallback_application_name"); name != "" {
+	if name := takeParam(c, "fallback_application_name"); name != "" {
 		c.RuntimeParams["application_name"] = cmp.Or(c.RuntimeParams["application_name"], name)
 	}
 
 	// These do not matter: each statement has a timeout, only one host is the primary, and the rows are bytes.
 	for name := range strings.FieldsSeq("tcp_user_timeout load_balance_hosts client_encoding sslcompression gsslib gssdelegation") {
-		take(c, name)
+		takeParam(c, name)
 	}
 
-	if take(c, "gssencmode") == "require" {
+	if takeParam(c, "gssencmode") == "require" {
 		return badParameter("gssencmode", "a gate has no GSSAPI encryption, so use sslmode=verify-full")
 	}
 	for name := range strings.FieldsSeq("sslcrl sslcrldir requirepeer") {
-		if take(c, name) != "" {
+		if takeParam(c, name) != "" {
 			return badParameter(name,
 				"the gate does not support this PostgreSQL parameter: remove it")
 		}
