@@ -9,7 +9,7 @@
 // its own line and on later lines. TestCallsGoDownwards checks the code against this list.
 //
 //	gate.go admin.go                    Gate: the exported methods
-//	claim.go                            the checks that the stores are the gate's own
+//	startup_check.go                            the checks that the stores are the gate's own
 //	health.go                           storeHealth: warnings about database, bucket and upstream
 //	router.go                           router: routes, rate limit and refusals
 //	handlers.go token.go                handlers: parse and reply, for the routes below dcann/
@@ -23,13 +23,13 @@
 //	customers.go                        Customers: lists, blocks and erases customers
 //	accept.go                           acceptor: acceptances of public strands
 //	files.go                            fileSet: finds files, and appends under a grant
-//	contents.go stored.go proxied.go spelling.go shapes.go    contents: its own files or an upstream's, and what shapes show
+//	backend.go backend_blob.go backend_upstream.go unicode_names.go shapes.go    contents: its own files or an upstream's, and what shapes show
 //	revisions.go                        the order of the versions that the gate has written to an upstream
 //	orphans.go                          orphanSet: blobs and folders that no row names
-//	folders.go origin.go                upstreamFolders: notices a wrong upstream; origin: names that trace to a customer
+//	upstream_check.go origin.go                upstreamFolders: notices a wrong upstream; origin: names that trace to a customer
 //	damage.go                           damages: checks of blobs, and the list of damaged files
-//	upload.go watcher.go                uploads: limits and checks during a transfer
-//	replay.go replay_file.go            replay: applies a journal to a store
+//	upload.go monitor.go                uploads: limits and checks during a transfer
+//	replay.go replay_history.go            replay: applies a journal to a store
 //	erase.go retention.go               erasure: removes a customer's rows; retention: removes old grants
 //	trash.go                            trash: what was deleted and can be brought back
 //	departures.go                       when a customer has left
@@ -46,14 +46,14 @@
 //	receipts.go                         receiptLog: signs and lists receipts
 //	provider.go                         provider: the provider's record and key
 //	parties.go                          parties: proved records of holders and grantees
-//	guard.go compare.go stopped.go      guard: journals each act, and notices a store that has gone back
-//	endings.go                          how an ending changes rows
+//	guard.go rollback.go clean_stop.go      guard: journals each act, and notices a store that has gone back
+//	grant_ending.go                          how an ending changes rows
 //	subscriptions.go                    how a change of a file marks the grants that show it
-//	journal.go acts.go stamps.go seen.go    journal: the file of acts; stamps: what the gate has seen committed
-//	rows.go target.go work.go           row keys, row types and their queries
-//	store.go decoded.go checksum.go     store: typed views and updates
+//	journal.go journal_entry.go stamps.go marker.go    journal: the file of acts; stamps: what the gate has seen committed
+//	rows.go target.go jobs.go           row keys, row types and their queries
+//	store.go row_cache.go checksum.go     store: typed views and updates
 //	tasks.go                            tasks: gathered background work
-//	config.go logs.go                   Config; a log without passports
+//	config.go alias.go                   Config; a log without passports
 //
 // Below call.go, only contents takes an http.ResponseWriter, to stream files and listings to it.
 //

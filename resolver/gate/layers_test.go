@@ -45,8 +45,8 @@ func TestCallsGoDownwards(t *testing.T) {
 		files = append(files, f)
 		ast.Inspect(f, func(n ast.Node) bool {
 			id, ok := n.(*ast.Ident)
-			if ok && id.Name == "ResponseWriter" && layer > layers["call.go"] && layer != layers["contents.go"] {
-				t.Errorf("%s: only handlers and contents may use an http.ResponseWriter", positions.Position(id.Pos()))
+			if ok && id.Name == "ResponseWriter" && layer > layers["call.go"] && layer != layers["backend.go"] {
+				t.Errorf("%s: only handlers and backends may use an http.ResponseWriter", positions.Position(id.Pos()))
 			}
 			return true
 		})
