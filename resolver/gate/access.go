@@ -188,10 +188,16 @@ func (ac *accessChecker) transferChecks(ctx context.Context, a *grantedAccess) (
 	ended = func() error {
 		var row grantRow
 		return ac.guard.readVerified(ctx, func() error {
-			if err := ac.store.view(ctx, func(t *txn) error { getCached(t, prefixGrant+string(a.name), &row); return nil }); err != nil {
+			err := ac.store.view(ctx, func(t *txn) error {
+				getCached(t, prefixGrant+string(a.name), &row)
+				return nil
+			})
+			if err != nil {
 				return err
 			}
-			return grant.CheckScope(&content, &grant.Facts{Now: ac.now(), Deposit: ac.guard.effectiveDeposit(a.name, &row), Path: path})
+
+			facts := grant.Facts{Now: ac.now(), Deposit: ac.guard.effectiveDeposit(a.name, &row), Path: path}
+			return grant.CheckScope(&content, &facts)
 		})
 	}
 

@@ -119,6 +119,7 @@ func (g *Gate) Backup(ctx context.Context, w io.Writer, withFiles bool) error {
 
 	_ = g.meter.save(ctx) // a backup must work even if the store is full
 	header := backupHeader{Format: storeRow.Format, Provider: g.config.Provider, Time: g.now().Unix(),
-		Files: withFiles && g.config.Blobs != nil, ReadOnly: g.config.ReadOnly, Written: max(g.guard.stamps.lastWrite.Load(), unknownTime)}
+		Files: withFiles && g.config.Blobs != nil, ReadOnly: g.config.ReadOnly,
+		Written: max(g.guard.stamps.lastWrite.Load(), unknownTime)}
 	return writeBackup(ctx, w, g.damages, header)
 }

@@ -216,8 +216,14 @@ func (p upstreamBackend) put(ctx context.Context, at target, body *upload,
 	}
 
 	var replaced upstream.File
-	f, created, err := p.vault.Put(ctx, remote.path+"/", remote.name, upstream.Upload{Body: deadlineLifter{body}, Size: body.declaredSize,
-		Type: body.mediaType, Check: check, Replacing: func(old upstream.File) { replaced = old }})
+	content := upstream.Upload{
+		Body:      deadlineLifter{body},
+		Size:      body.declaredSize,
+		Type:      body.mediaType,
+		Check:     check,
+		Replacing: func(old upstream.File) { replaced = old },
+	}
+	f, created, err := p.vault.Put(ctx, remote.path+"/", remote.name, content)
 	if err == nil {
 		p.recordFolder(ctx, at, true)
 		p.store.recordRevision(context.WithoutCancel(ctx), at, replaced, f, body.hash.Sum(nil))

@@ -197,12 +197,14 @@ func (g *Gate) assemble() {
 	invitations := &invitationSet{store: s, now: now, required: c.Invitations}
 	g.meter = &meter{store: s, now: now, unsaved: map[registry.ID]traffic{}}
 	g.customers = &Customers{store: s, invitations: invitations, meter: g.meter, parties: g.parties, provider: g.provider,
-		grants: grants, trash: trash, backend: backend, orphans: g.orphans, now: now, readOnly: readOnly(c.ReadOnly), sweep: g.Sweep}
+		grants: grants, trash: trash, backend: backend, orphans: g.orphans, now: now, readOnly: readOnly(c.ReadOnly),
+		sweep: g.Sweep}
 	acceptor := &acceptor{provider: g.provider, trust: c.Trust, transport: c.Resolver.Transport, now: now, log: c.Log}
 	moves := &moveSet{store: s, limits: c.Limits, now: now, upstream: c.Upstream != nil}
 	g.places = &placeSet{store: s, parties: g.parties, provider: g.provider, grants: grants, trash: trash, backend: backend,
 		acceptor: acceptor, invitations: invitations, moves: moves, now: now, limits: c.Limits}
-	g.maintenance = &maintenance{store: s, blobs: c.Blobs, journal: g.guard.journal, provider: g.provider, grants: grants, trash: trash,
+	g.maintenance = &maintenance{store: s, blobs: c.Blobs, journal: g.guard.journal, provider: g.provider,
+		grants: grants, trash: trash,
 		places: g.places, customers: g.customers, meter: g.meter, orphans: g.orphans,
 		retention: &retention{store: s, now: now, keep: c.KeepGrants}, now: now}
 	g.maintenance.wiper, _ = c.Rows.(storage.Wiper)

@@ -31,7 +31,8 @@ func (gs *grantSet) deposit(ctx context.Context, from limit.Source, holder *part
 	given *grant.Grant) (receipt string, known bool, err error) {
 	switch {
 	case given.Iss != holder.id:
-		return "", false, grant.Errorf(grant.NotYours, "the grant was issued by %s, but the token belongs to %s", given.Iss, holder.id)
+		return "", false, grant.Errorf(grant.NotYours, "the grant was issued by %s, but the token belongs to %s",
+			given.Iss, holder.id)
 	case given.Aud != gs.provider.id:
 		return "", false, grant.Errorf(grant.NotYours, "the grant is for the vault of %s, but this vault's provider is %s",
 			given.Aud, gs.provider.id)

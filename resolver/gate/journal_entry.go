@@ -75,7 +75,8 @@ func parseEntry(f []string) (journalEntry, error) {
 		return journalEntry{ending: grantEnding{grant.Name(f[0]), registry.ID(f[1]), grant.Name(f[2])}}, nil
 	case len(f) == 5 && slices.Contains(kinds, entryKind(f[0])):
 		if n, err := strconv.ParseInt(f[1], 10, 64); err == nil {
-			return journalEntry{kind: entryKind(f[0]), counter: n, subject: f[2], name: strings.Trim(f[3], "-"), version: strings.Trim(f[4], "-")}, nil
+			return journalEntry{kind: entryKind(f[0]), counter: n, subject: f[2],
+				name: strings.Trim(f[3], "-"), version: strings.Trim(f[4], "-")}, nil
 		}
 	}
 	return journalEntry{}, errNewerEntry

@@ -43,9 +43,16 @@ type notifier struct {
 }
 
 func newNotifier(c Config, record func(context.Context, registry.ID) grant.Party) *notifier {
-	return &notifier{record: record, provider: c.Provider, now: c.Resolver.Now, log: c.Log,
-		public: c.NoticeTransport, local: fetch.WithLocalhost(c.NoticeTransport), sending: make(chan struct{}, maxConcurrentNotices),
-		skipUntil: otter.Must(&otter.Options[string, time.Time]{MaximumSize: maxSkipped})}
+	return &notifier{
+		record:    record,
+		provider:  c.Provider,
+		now:       c.Resolver.Now,
+		log:       c.Log,
+		public:    c.NoticeTransport,
+		local:     fetch.WithLocalhost(c.NoticeTransport),
+		sending:   make(chan struct{}, maxConcurrentNotices),
+		skipUntil: otter.Must(&otter.Options[string, time.Time]{MaximumSize: maxSkipped}),
+	}
 }
 
 func (n *notifier) close() {

@@ -59,10 +59,11 @@ func checkStoreRow(storeRow gateRow, c Config, marker markerFile) error {
 	case storeRow.Secret == nil && storeRow.Restored != 0 && storeRow.Migrated == 0: // the first start after a restore
 		return nil
 	case storeRow.unused():
-		return wrongStore(c.Resolver.Now(), "the store is empty, but the gate with the journal %s had customers. "+findStore, c.Revocations)
+		return wrongStore(c.Resolver.Now(),
+			"the store is empty, but the gate with the journal %s had customers. "+findStore, c.Revocations)
 	}
-	return wrongStore(c.Resolver.Now(), "the gate with the journal %s last ran on another store, and this one lacks its latest writes. "+
-		findStore, c.Revocations)
+	return wrongStore(c.Resolver.Now(),
+		"the gate with the journal %s last ran on another store, and this one lacks its latest writes. "+findStore, c.Revocations)
 }
 
 const findStore = `Mount the data disk, correct the setting data or store, or run "dcann gate restore" with the newest backup`
@@ -84,7 +85,8 @@ func checkNewStore(ctx context.Context, s store, c Config) error {
 	probes := 0
 	return ignoreStop(lister.List(ctx, func(name string) error {
 		if (nameOrigin{provider: c.Provider}).matches(name) {
-			return wrongStore(c.Resolver.Now(), "the store is empty, but the bucket or the files directory has this gate's files. "+findStore)
+			return wrongStore(c.Resolver.Now(),
+				"the store is empty, but the bucket or the files directory has this gate's files. "+findStore)
 		}
 		probes++
 		if probes == maxProbes {
@@ -108,7 +110,8 @@ func checkFiles(ctx context.Context, s store, c Config) error {
 	var result error
 	err := sampleFiles(ctx, s, func(f file) error {
 		if c.Blobs == nil {
-			return wrongStore(now, "the gate has files in its directory or bucket, and the setting upstream would hide them. Remove that setting")
+			return wrongStore(now,
+				"the gate has files in its directory or bucket, and the setting upstream would hide them. Remove that setting")
 		}
 
 		content, err := c.Blobs.Open(ctx, f.Blob)

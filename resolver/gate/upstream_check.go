@@ -109,7 +109,11 @@ func (u upstreamFolders) recordFolder(ctx context.Context, at target, expected b
 // recordFirstFolders records the folders of the first few places. It is for stores of earlier releases, which recorded none.
 func (u upstreamFolders) recordFirstFolders(ctx context.Context) {
 	var first []keyValue[place]
-	_ = u.store.view(ctx, func(t *txn) error { first = scan[place](t, prefixPlace, "", maxFolders); return nil }) // ignored, as in recordFolder
+	_ = u.store.view(ctx, func(t *txn) error { // a failure is ignored, as in recordFolder
+		first = scan[place](t, prefixPlace, "", maxFolders)
+		return nil
+	})
+
 	for _, e := range first {
 		u.recordFolder(ctx, target{holder: e.value.Holder, path: e.value.Path}, true)
 	}
