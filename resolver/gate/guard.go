@@ -88,7 +88,7 @@ func newGuard(ctx context.Context, s store, c Config, j *journal, storeRow gateR
 	case !used: // another store, without customers
 		gd.stampsMissing = true
 		last.lastWrite = 0
-	case last.missingFrom(storeRow): // an older store that the provider has accepted; the missing stamps make it count as a rollback
+	case last.missingFrom(storeRow): // an accepted older store; its missing stamps count as a rollback
 		gd.stamps.resume(last.stamps)
 	default:
 		gd.stampsMissing = true

@@ -41,7 +41,7 @@ func (h *handlers) metadata(c *call) error {
 	}
 
 	features := h.features
-	if offered, _ := h.format.offersShapes(c.r.Context()); offered { // an error hides the features, but no deposit works then anyway
+	if offered, _ := h.format.offersShapes(c.r.Context()); offered { // if the store is down, no deposit works anyway
 		features = append(slices.Clip(features), vault.FeatureShapes, vault.FeatureSubscribe)
 	}
 	space := h.config.Limits.Bytes

@@ -23,7 +23,7 @@ const (
 	jobJournal    jobKind = "journal" // append an entry to the journal: its text
 	jobReceipt    jobKind = "receipt" // sign the last receipt of a grant that a replay has ended: its name
 	jobErase      jobKind = "erase"   // finish the erase of a customer: the passport
-	jobOrphans    jobKind = "orphans" // delete an erased customer's orphans: nameOrigin.customer, after a replay + " " + nameOrigin.period
+	jobOrphans    jobKind = "orphans" // delete an erased customer's orphans: see orphanSet.erase
 	jobWipe       jobKind = "wipe"    // overwrite the remains of deleted rows in the store's file: none
 )
 

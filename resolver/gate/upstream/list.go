@@ -92,7 +92,8 @@ func (v *Vault) list(ctx context.Context, dir string) ([]Item, error) {
 	discard(resp)
 
 	switch {
-	case isAbsent(resp.StatusCode) && (davStatus == http.StatusForbidden || davStatus/100 == 3): // Apache answers 404 to GET of any folder
+	case isAbsent(resp.StatusCode) && (davStatus == http.StatusForbidden || davStatus/100 == 3):
+		// Apache answers 404 to a GET of any folder.
 		return nil, unexpected("PROPFIND", davStatus)
 	case isAbsent(resp.StatusCode):
 		if err := v.checkRoot(ctx); err != errNoFolders {
