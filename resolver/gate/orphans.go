@@ -127,7 +127,8 @@ func (o *orphanSet) of(ctx context.Context, passport registry.ID) ([]Orphan, err
 	return o.find(ctx, func(name string) bool { return !referenced(name) })
 }
 
-// erase deletes the orphans of a customer, and reports whether there were any. subject has the format of jobOrphans.
+// erase deletes the orphans of a customer, and reports whether there were any. subject is nameOrigin.customer. After a
+// replayed erase, a space and nameOrigin.period follow.
 func (o *orphanSet) erase(ctx context.Context, subject string) (had bool, _ error) {
 	customer, period, replayed := strings.Cut(subject, " ")
 	if customer == "" || replayed && o.blobs == nil { // a replay never contacts an upstream
