@@ -14,6 +14,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/maintenance"
 	"github.com/dcann/dcann/registry/state"
 )
 
@@ -29,7 +30,7 @@ func mustStick(t *testing.T, n *node, free func()) {
 	case err := <-answer:
 		free()
 		t.Fatalf("alive: got %v, while a loop is stuck", err)
-	case <-time.After(5 * aliveEvery): // a longer wait could only find more
+	case <-time.After(5 * maintenance.ProgressInterval): // a longer wait could only find more
 	}
 	free()
 	if err := <-answer; err != nil {
@@ -114,7 +115,7 @@ func TestNodesWithoutAMajorityAreAlive(t *testing.T) {
 		for _, s := range f.servers {
 			f.net.isolate(s.name)
 		}
-		testkit.Eventually(t, "nobody leads", func() bool { return leader.leadership.leading() == nil })
+		testkit.Eventually(t, "nobody leads", func() bool { return leader.leadership.Leading() == nil })
 		f.mustBeAlive()
 	})
 }
@@ -144,7 +145,7 @@ func TestNodesWithWrongClocksAndReplicasAreAlive(t *testing.T) {
 		f.settled()
 		f.mustBeAlive()
 		clocks["n1"].asleep.Store(-int64(time.Minute)) // late since the boot: only the others can tell
-		testkit.Eventually(t, "n1's clock is wrong", func() bool { return n1.clocks.fault() != nil })
+		testkit.Eventually(t, "n1's clock is wrong", func() bool { return n1.clocks.Fault() != nil })
 		f.mustBeAlive()
 		for _, machine := range clocks {
 			machine.ahead.Store(int64(day))

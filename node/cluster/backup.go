@@ -11,42 +11,75 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// Backup returns a consistent copy of the state. The caller reads it as an archive (node/archive) and closes
-// it. The copy holds everything that any node acknowledged before the call. Writes go on. Before it returns,
-// Backup reads all rows and compares them with the state's hash, which takes minutes on a large state. So a
-// damaged file does not get into a backup and replace a good one.
+// Backup returns a consistent snapshot of the state. The caller reads it as an archive (node/archive) and closes it. The
+// snapshot holds everything that any node acknowledged before the call. Writes go on.
 //
-// If the node cannot confirm that its state is complete, it refuses with an error of kind Unavailable: nobody
-// leads, it is cut off, or it was removed. Restoring an incomplete copy loses what the others acknowledged,
-// and that shows only later. With stale, Backup returns what the node has, and the header's AsOf says how old
-// that is.
+// Before it returns, Backup reads all rows and compares them with the state's hash, so that a damaged backup never replaces a
+// good one. That takes minutes on a large state.
+//
+// If the node cannot confirm that its state is complete, it refuses with an error of kind Unavailable: there is no leader, or
+// the node is cut off or was removed. Restoring an incomplete snapshot would silently lose acknowledged writes. With stale,
+// Backup returns what the node has, and the header's AsOf says how old that is.
 func (c *Cluster) Backup(ctx context.Context, stale bool) (*fsm.Checkpoint, error) {
 	if c.data.StateDir == nil {
 		return nil, fsm.ErrNoDir
 	}
-	done, err := c.acquireState()
+	release, err := c.life.AcquireState()
 	if err != nil {
 		return nil, err
 	}
-	defer done()
-	h := archive.Header{Kind: "backup", Node: c.cfg.Name, Version: c.cfg.Version}
-	if err := c.follower.confirmUpToDate(ctx, stale); err != nil {
-		if !stale && c.leadership.standing.notMember.Load() {
-			return nil, calls.Unavailable("%v; for a backup ask a member, or this node for a stale one", c.leadership.standing.removedError())
-		}
+	defer release()
+	header := archive.Header{Kind: "backup", Node: c.cfg.Name, Version: c.cfg.Version}
+	if err := c.confirmUpToDate(ctx, stale); err != nil {
 		if !stale {
-			return nil, calls.Unavailable("this node cannot confirm that it has all that was acknowledged, and a backup of it may lack some: ask another, or for a stale one (--stale): %v", err)
+			return nil, c.incompleteBackupError(err)
 		}
-		h.AsOf = new(c.follower.stateAsOf(time.Now()))
+		header.AsOf = new(c.stateAsOf(time.Now()))
 	}
-	return fsm.OpenCheckpoint(c.data.State, c.data.StateDir, h, func(copied *state.Store) error {
-		err := copied.VerifyContent(ctx)
-		if ctx.Err() != nil {
-			return fmt.Errorf("no backup was made: %w", ctx.Err())
-		}
-		if err != nil {
-			return fmt.Errorf("no backup was made, since the state of node %s is damaged or could not be read: %w: %s", c.cfg.Name, err, fsm.IfDamaged)
-		}
-		return nil
-	})
+	verify := func(snapshot *state.Store) error { return c.verifyBackup(ctx, snapshot) }
+	return fsm.OpenCheckpoint(c.data.State, c.data.StateDir, header, verify)
+}
+
+// confirmUpToDate returns nil once the state holds everything that was acknowledged before the call.
+func (c *Cluster) confirmUpToDate(ctx context.Context, stale bool) error {
+	// A stale backup is mostly wanted when there is no leader, so do not wait long for one.
+	if stale {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, c.cfg.LeaderWait)
+		defer cancel()
+	}
+	err := c.reads.ReadIndex(ctx)
+	if err != nil && c.self.IsSoleVoter() && c.life.Err() == nil {
+		return nil // the only voter may be unable to write, but no other node can have acknowledged anything
+	}
+	return err
+}
+
+func (c *Cluster) incompleteBackupError(cause error) error {
+	if c.self.IsRemoved() {
+		return calls.Unavailable("%v; for a backup ask a member, or this node for a stale one", c.self.RemovedError())
+	}
+	return calls.Unavailable("this node cannot confirm that it has all that was acknowledged, and a backup of it may lack some: "+
+		"ask another, or for a stale one (--stale): %v", cause)
+}
+
+// stateAsOf returns the time up to which the state holds all acknowledged writes, or zero if that is unknown.
+func (c *Cluster) stateAsOf(now time.Time) time.Time {
+	age, known := c.Staleness()
+	if !known {
+		return time.Time{}
+	}
+	return now.Add(-age).UTC()
+}
+
+func (c *Cluster) verifyBackup(ctx context.Context, snapshot *state.Store) error {
+	err := snapshot.VerifyContent(ctx)
+	if ctx.Err() != nil {
+		return fmt.Errorf("no backup was made: %w", ctx.Err())
+	}
+	if err != nil {
+		return fmt.Errorf("no backup was made, since the state of node %s is damaged or could not be read: %w: %s",
+			c.cfg.Name, err, fsm.IfDamaged)
+	}
+	return nil
 }

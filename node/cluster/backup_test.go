@@ -36,7 +36,7 @@ func TestABackupOfANodeThatIsCutOffIsRefused(t *testing.T) {
 		"cut off": func(f *fleet, _ *node) { f.net.isolate("n3") },
 		"removed": func(f *fleet, n3 *node) {
 			f.leader().mustRemove(f.t, "n3")
-			testkit.Eventually(f.t, "n3 knows", n3.standing.notMember.Load)
+			testkit.Eventually(f.t, "n3 knows", n3.self.IsRemoved)
 		},
 	} {
 		runInBubble(t, name, func(t *testing.T) {

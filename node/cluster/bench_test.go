@@ -89,7 +89,7 @@ func BenchmarkApply(b *testing.B) {
 	}
 	var entries []state.Entry
 	for i := 0; i < len(ops); i += 64 {
-		batch := state.Batch{Time: n.clocks.now()}
+		batch := state.Batch{Time: n.clocks.Now()}
 		for _, op := range ops[i:min(i+64, len(ops))] {
 			batch.Commands = append(batch.Commands, state.Command{Type: state.OperationCommand, Bytes: op.Bytes()})
 		}

@@ -73,7 +73,7 @@ func (s *server) alter(leader *node) {
 		t.Fatal(err)
 	}
 	index, term := st.Applied()
-	batch := state.Batch{Time: leader.clocks.now(), Seed: [32]byte{1}, Commands: []state.Command{state.TickProposal().Command()}}
+	batch := state.Batch{Time: leader.clocks.Now(), Seed: [32]byte{1}, Commands: []state.Command{state.TickProposal().Command()}}
 	_, op := create()
 	batch.Commands = append(batch.Commands, state.Command{Type: state.OperationCommand, Bytes: op.Bytes()})
 	data, err := batch.Encode()

@@ -54,7 +54,7 @@ func (n *node) mustStandStill(t *testing.T, ahead time.Duration) {
 		if _, err := n.Submit(t.Context(), op); err == nil || !strings.Contains(err.Error(), "confirm-clock") {
 			t.Fatalf("a write by a clock that is doubted: %v: expected what to do about the clock", err)
 		}
-		n.leadership.takeLeadership()
+		n.leadership.establish()
 	}
 	if n.st.LastTime() != last || n.raft.LastIndex() != index {
 		t.Errorf("registry time went from %d to %d, and the log from %d to %d, by a clock that is doubted", last, n.st.LastTime(), index, n.raft.LastIndex())
@@ -104,7 +104,7 @@ func TestAClockThatGoesOnIsNotDoubted(t *testing.T) {
 		for i := range 3 { // in small steps
 			machine.ahead.Add(int64(-3 * time.Second))
 			machine.asleep.Add(int64(2 * time.Minute))
-			n.clocks.own.NoteRight()
+			n.clocks.Watch.NoteRight()
 			if !n.canWrite(t, 40*day+time.Duration(i+1)*2*time.Minute) {
 				t.Error("doubted after a small step")
 			}
@@ -123,7 +123,7 @@ func TestAClockThatIsSetByLittleAllTheTimeIsNotDoubted(t *testing.T) {
 		for i := range 60 {
 			machine.ahead.Add(int64(time.Second / 5))
 			machine.asleep.Add(int64(every))
-			n.clocks.own.NoteRight()
+			n.clocks.Watch.NoteRight()
 			if !n.canWrite(t, time.Duration(i+1)*every) {
 				t.Fatalf("doubted after %v", time.Duration(i+1)*every)
 			}

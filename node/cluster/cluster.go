@@ -5,157 +5,221 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/handover"
+	"github.com/dcann/dcann/node/cluster/internal/health"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/cluster/internal/maintenance"
+	"github.com/dcann/dcann/node/cluster/internal/membership"
+	"github.com/dcann/dcann/node/cluster/internal/publish"
+	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/node/cluster/internal/transport"
+	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Cluster is this node's part in the Raft cluster of its country. All methods are safe for concurrent
-// use. It does not own the state: close the Cluster first, then the Store.
+// Cluster is this node's part in the Raft cluster of its country. All methods are safe for concurrent use. It does not own the
+// state: close the Cluster first, then the Store.
 type Cluster struct {
-	*core
-	entrance   *entrance
+	cfg           *Config
+	life          *lifecycle.Lifetime
+	participation *lifecycle.Participation
+	raft          *lifecycle.Raft
+	transport     *transport.Base
+	data          *begin.Data
+	others        *begin.Others
+	machine       *fsm.Machine
+
+	// The paths of a write and of a read.
 	leadership *leadership
-	fitness    *fitness
-	stepDown   *stepDown
 	writes     *writes
 	reads      *reads
+	freshness  *freshness
 	follower   *follower
-	membership *membership
-	clocks     *clocks
-	upkeep     *upkeep
-	sealer     *sealer
-	comparison *comparison
-	reports    *reports
-	standing   *standing
-	twins      *twins
-	search     *search
+
+	// The background work.
+	reports       *report.Table
+	replication   *transport.Replication
+	clocks        *health.Clocks
+	health        *health.Monitor
+	transferWatch *handover.TransferWatch
+	handover      *handover.Coordinator
+	stepDown      *handover.StepDown
+	candidacy     *handover.Candidacy
+	self          *membership.Self
+	duplicates    *membership.Duplicates
+	eligibility   *membership.Eligibility
+	changer       *membership.Changer
+	quarantine    *maintenance.Quarantine
+	compactor     *maintenance.Compactor
+	watchdog      *maintenance.Watchdog
+	comparer      *maintenance.Comparer
+	signer        *publish.Signer
+	witnessProbe  *publish.WitnessProbe
+	publisher     *publish.Publisher
+	sealer        *publish.Sealer
 
 	closeOnce sync.Once
 	closeErr  error
 }
 
-// AppliedIndex is the Raft index up to which the state shows all entries. Dcann-Index carries it (DESIGN 9).
-func (c *Cluster) AppliedIndex() uint64 { return c.machine.Applied() }
+// Done is closed when the node cannot go on. For example, the state could not apply an entry, the log could not be written, or
+// a snapshot from another node was installed (fsm.ErrReplaced). Err then says why. Close the Cluster at once: it must not go
+// on answering.
+func (c *Cluster) Done() <-chan struct{} { return c.life.Done() }
+
+// Err returns why Done is closed, and nil while it is open.
+func (c *Cluster) Err() error { return c.life.Err() }
 
 // Fail closes Done for a reason that the caller found. It does not wait.
-func (c *Cluster) Fail(why error) { c.fail(why) }
+func (c *Cluster) Fail(why error) { c.life.Fail(why) }
 
-// Submit writes a signed object to the registry, waits until it is applied, and returns the result. An object
-// that is already known returns its first result. The Result's Err is nil whenever the error is nil. A node
-// that does not lead sends the original bytes to the leader, which never forwards them (DESIGN 2).
+// AppliedIndex is the Raft index up to which the state shows all entries. The header Dcann-Index carries it (DESIGN 9).
+func (c *Cluster) AppliedIndex() uint64 { return c.machine.Applied() }
+
+// Submit writes a signed object to the registry, waits until it is applied, and returns the result. An object that is already
+// known returns its first result. The Result's Err is nil whenever the error is nil. A follower forwards the original bytes to
+// the leader, which never forwards them again (DESIGN 2).
 //
-// A refusal that depends on state is never false. It comes from Apply, or from a node that was confirmed to
-// lead and to have applied all that was acknowledged before the call.
+// A refusal is never based on outdated state. It comes from Apply, or from a confirmed leader that has applied everything that
+// was acknowledged before the call.
 //
-// The error has a registry kind. Unavailable means that the write is not confirmed: its outcome may be
-// unknown. It is safe to try again, here or at another node; Error.RetryAfter says when.
+// The error has a registry kind. Unavailable means that the write is not confirmed: its outcome may be unknown. It is safe to
+// try again, here or at another node; Error.RetryAfter says when.
 func (c *Cluster) Submit(ctx context.Context, o registry.Signed) (state.Result, error) {
-	return c.writes.Submit(ctx, o)
+	return c.writes.submit(ctx, c.writes.signedSubmission(o))
 }
 
-// SubmitLevel raises the level of the state, so that newer commands may be proposed (DESIGN 8). It works like
-// Submit. The error's kind is Conflict when some member's release does not know the level, or when a member
-// has not been heard from lately.
+// SubmitLevel raises the level (the cluster version), so that newer commands may be proposed (DESIGN 8). It works like Submit.
+// The error's kind is Conflict if a member's release does not support the level, or if a member has not reported recently.
 func (c *Cluster) SubmitLevel(ctx context.Context, level uint32) (state.Result, error) {
-	return c.writes.SubmitLevel(ctx, level)
+	return c.writes.submit(ctx, c.writes.levelSubmission(level))
 }
 
-// ReadIndex returns nil when the state shows everything that any node acknowledged before the call. It works
-// on every node: a follower asks the leader. The error's kind is Unavailable.
+// ReadIndex is the barrier for a linearizable read. It returns nil when the state shows everything that any node acknowledged
+// before the call. It works on every node: a follower asks the leader. The error's kind is Unavailable.
 func (c *Cluster) ReadIndex(ctx context.Context) error { return c.reads.ReadIndex(ctx) }
 
-// WaitIndex returns nil when the state shows the entry at index. With it, a client can read on any node what
-// it wrote on another. The error's kind is Unavailable.
+// WaitIndex returns nil when the state shows the entry at index. With it, a client can read on any node what it wrote on
+// another. The error's kind is Unavailable.
 func (c *Cluster) WaitIndex(ctx context.Context, index uint64) error {
 	return c.reads.WaitIndex(ctx, index)
 }
 
-// Bounded returns nil if the state shows everything that was acknowledged at least MaxContactAge ago, and
-// else an error of kind Unavailable. Once the only voter has led, it answers bounded reads even when it
-// cannot write. So a full disk stops no reads.
-func (c *Cluster) Bounded() error { return c.follower.Bounded() }
+// Bounded is the check for a read with bounded staleness. It returns nil if the state shows everything that was acknowledged
+// at least MaxContactAge ago, and otherwise an error of kind Unavailable. Once the only voter has led, it answers bounded reads
+// even when it cannot write, so a full disk stops no reads.
+func (c *Cluster) Bounded() error { return c.freshness.checkBounded() }
 
-// Staleness is the age of what this node shows: everything that was acknowledged longer ago is certain to be
-// in it. known is false until the node has led or has heard from a leader. The call takes about a hundred
-// nanoseconds.
-func (c *Cluster) Staleness() (age time.Duration, known bool) { return c.follower.Staleness() }
+// Staleness is the age of this node's state: everything that was acknowledged longer ago is certain to be in it. known is
+// false until the node has led or has heard from a leader. The call takes about a hundred nanoseconds.
+func (c *Cluster) Staleness() (age time.Duration, known bool) { return c.freshness.staleness() }
 
-// WaitReady returns nil as soon as Bounded does. It returns an error when ctx ends, the node closes or the
-// node fails.
-func (c *Cluster) WaitReady(ctx context.Context) error { return c.follower.WaitReady(ctx) }
+// WaitReady returns nil as soon as Bounded does. It returns an error when ctx ends, the node closes or the node fails.
+func (c *Cluster) WaitReady(ctx context.Context) error { return c.freshness.waitBounded(ctx) }
 
 // Join makes a node a member, or gives a member another address. It may be called on any node.
 //
-// A new voter first catches up without a vote, because once it has a vote, it counts for the majority (DESIGN
-// 9). Join returns when the node votes. If ctx ends while the node catches up, the error's kind is
-// Unavailable, and the node gets its vote later all the same. A replica never votes: Join returns as soon as
-// it is a member.
+// A new voter first catches up as a nonvoter, because a voter counts for the quorum (DESIGN 9). Join returns when the node
+// votes. If ctx ends while the node catches up, the error's kind is Unavailable, and the node is still promoted later. A
+// replica never votes: Join returns as soon as it is a member.
 func (c *Cluster) Join(ctx context.Context, p calls.Peer, replica bool) error {
-	return c.membership.Join(ctx, p, replica)
+	return c.changer.Join(ctx, p, replica)
 }
 
-// Remove takes a node out of the cluster. It may be called on any node. The error's kind is Conflict when
-// less than a majority of the remaining voters is alive. A leader that is to be removed hands over first.
+// Remove takes a node out of the cluster. It may be called on any node. The error's kind is Conflict when less than a majority
+// of the remaining voters is alive. A leader that is to be removed transfers leadership first.
 func (c *Cluster) Remove(ctx context.Context, name string) error {
-	return c.membership.Remove(ctx, name)
+	return c.changer.Remove(ctx, name)
 }
 
-// TransferLeadership hands leadership to the voter whose name is in to. If to is empty, it takes the
-// fittest. The error's kind is Unavailable if that voter is silent, behind, or less fit than the leader.
+// Removal returns the message that the named node was removed, and what to do about it.
+func Removal(name string) string { return membership.RemovalMessage(name) }
+
+// TransferLeadership transfers leadership to the voter named to or, if to is empty, to the healthiest voter. The error's kind
+// is Unavailable if that voter does not answer, is behind, or is less healthy than the leader.
 func (c *Cluster) TransferLeadership(ctx context.Context, to string) error {
-	return c.membership.TransferLeadership(ctx, to)
+	return c.changer.TransferLeadership(ctx, to)
 }
 
-// Check compares the states of all members at one index (DESIGN 8). Equal hashes mean that the members have
-// written the same bytes since the registry began. With full, every member also reads its Raft log and all
-// rows of a checkpoint of its state, and compares the rows with the hash. That takes minutes on a large
-// state, but reads and writes go on. Any node can be asked. The error's kind is Unavailable.
-func (c *Cluster) Check(ctx context.Context, full bool) (wire.CheckReport, error) {
-	return c.comparison.Check(ctx, full)
-}
-
-// Scrub removes erased data from this node's files. It cuts the Raft log past the last erasure, writes the
-// log's file anew, since Bolt keeps old bytes in free pages, and compacts the state. If nothing was erased
-// since the last Scrub, it does nothing.
-//
-// Writes go on while the new file is written, except for its last part. A crash does no harm, but some files
-// may still hold erased data. The next Scrub then does all steps again.
-//
-// When the erasure is the last entry of the log, only a leader can cut it. On another node Scrub then returns
-// an error; the next Scrub succeeds once another entry follows.
-func (c *Cluster) Scrub(ctx context.Context) error { return c.upkeep.Scrub(ctx) }
-
-// Space returns an error of kind Unavailable while less than Config.MinFree is free on the disk. Writes are
-// refused then.
-func (c *Cluster) Space() error { return c.writes.Space() }
-
-// Alive returns nil when Raft's main loop, the loop that applies entries, and the disk of the Raft log have
-// answered. A loop that is busy need not answer: it is enough that it makes progress, or waits for space. If
-// ctx is done first, Alive returns the error of ctx.
-//
-// So a node is alive without a majority, with a disk that is full or refuses writes, with a wrong clock, as a
-// replica, and while it receives a state or applies many entries. A restart would not help it.
-func (c *Cluster) Alive(ctx context.Context) error { return c.upkeep.Alive(ctx) }
-
-// Clock returns the time on this node, and why it may be wrong.
-func (c *Cluster) Clock() wire.ClockReport { return c.clocks.Clock() }
-
-// TimeAhead is how far registry time is ahead of this node's clock. Up to MaxClockOffset, by which clocks may
-// differ, it is 0. Above 0, this clock is wrong, or an entry was written by a wrong clock.
-func (c *Cluster) TimeAhead() time.Duration { return c.clocks.TimeAhead() }
-
-// Knows reports whether the named node belongs to this registry, as far as this node can tell. Only such
-// nodes may connect to it.
+// Knows reports whether the named node belongs to this registry, as far as this node can tell. Only such nodes may connect.
 func (c *Cluster) Knows(name string) bool { return c.others.Knows(name) }
 
-// ConfirmClock takes an operator's word that the clock of this node's machine is right. That holds after a
-// restart too. It returns the report from before the call, with the doubt that has now ended. If the clock
-// disagrees with a majority's, this node still writes nothing.
+// Check compares the states of all members at one index (DESIGN 8). Equal hashes mean that the members have written the same
+// bytes since the registry began. With full, every member also reads its Raft log and all rows of a snapshot of its state, and
+// compares the rows with the hash. That takes minutes on a large state, but reads and writes go on. Any node can be asked. The
+// error's kind is Unavailable.
+func (c *Cluster) Check(ctx context.Context, full bool) (wire.CheckReport, error) {
+	return c.comparer.Check(ctx, full)
+}
+
+// Scrub removes erased data from this node's files. It truncates the Raft log through the last erasure, rewrites the log's
+// file, since Bolt keeps old bytes in free pages, and compacts the state. If nothing was erased since the last Scrub, it does
+// nothing.
+//
+// Writes go on while the new file is written, except for its last part. A crash does no harm, but some files may still hold
+// erased data. The next Scrub then repeats all steps.
+//
+// When the erasure is the last entry of the log, only a leader can remove it. On another node Scrub then returns an error; the
+// next Scrub succeeds once another entry follows.
+func (c *Cluster) Scrub(ctx context.Context) error { return c.compactor.Scrub(ctx) }
+
+// Space returns an error of kind Unavailable while less than Config.MinFree is free on the disk. Writes are refused then.
+func (c *Cluster) Space() error { return c.writes.CheckSpace() }
+
+// Alive is the liveness check. It returns nil when Raft's main loop, the loop that applies entries, and the disk of the Raft
+// log have responded. A busy loop need not respond: it is enough that it makes progress, or waits for disk space. If ctx is
+// done first, Alive returns the error of ctx.
+//
+// So a node is alive without a quorum, with a full or failing disk, with a wrong clock, as a replica, and while it receives a
+// snapshot or applies many entries. A restart would not help in these cases.
+func (c *Cluster) Alive(ctx context.Context) error { return c.watchdog.Alive(ctx) }
+
+// Clock returns the time on this node, and why it may be wrong.
+func (c *Cluster) Clock() wire.ClockReport {
+	return wire.ClockReport{
+		Node:  c.cfg.Name,
+		Time:  c.cfg.Clock.Now().UTC().Truncate(time.Millisecond),
+		Doubt: c.clocks.WarningText(),
+		Ahead: c.clocks.TimeAhead().Milliseconds(),
+	}
+}
+
+// TimeAhead is how far registry time is ahead of this node's clock. It is 0 up to MaxClockOffset, by which clocks may differ.
+// Above 0, this clock is wrong, or an entry was written with a wrong clock.
+func (c *Cluster) TimeAhead() time.Duration { return c.clocks.TimeAhead() }
+
+// ConfirmClock records an operator's confirmation that this machine's clock is right. That holds after a restart too. It
+// returns the report from before the call, with the warning that is now cleared. If the clock disagrees with the majority's,
+// this node still writes nothing.
 func (c *Cluster) ConfirmClock() (wire.ClockReport, error) {
-	r := c.Clock()
-	c.clocks.own.Confirm()
-	c.leadership.compareClocksNow()
-	return r, c.clocks.own.Save()
+	before := c.Clock()
+	c.clocks.Watch.Confirm()
+	c.leadership.retryNow()
+	return before, c.clocks.Watch.Save()
+}
+
+// Objections returns the objections of witnesses that keep the log from being signed. Only voters know them.
+func (c *Cluster) Objections() []notary.Objection {
+	release, err := c.life.AcquireState()
+	if err != nil {
+		return nil
+	}
+	defer release()
+	return c.publisher.Objections.Standing()
+}
+
+// Overrule sets aside a witness's objection to the log. The other voters learn of that before the next checkpoint is signed.
+// The errors are those of notary.Objections.Overrule.
+func (c *Cluster) Overrule(witness string) error {
+	release, err := c.life.AcquireState()
+	if err != nil {
+		return err
+	}
+	defer release()
+	return c.publisher.Objections.Overrule(witness)
 }

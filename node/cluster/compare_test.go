@@ -68,7 +68,7 @@ func TestALeaderWhoseStateDiffersEnds(t *testing.T) {
 		s.start()
 		testkit.Eventually(t, s.name+" ends", func() bool { // a comparison needs all answers in time
 			if n := f.leader(); n.cfg.Name == s.name { // not makeLeader: the node may be ending already
-				n.comparison.compareOnce(t.Context())
+				n.comparer.CompareOnce(t.Context())
 			} else {
 				ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 				defer cancel()
@@ -97,7 +97,7 @@ func TestWithoutAMajorityNobodyEnds(t *testing.T) {
 		f.settled()
 		f.server(third).halt()
 		testkit.Eventually(t, "the operator is told", func() bool { // a comparison needs all answers in time
-			f.leader().comparison.compareOnce(t.Context())
+			f.leader().comparer.CompareOnce(t.Context())
 			return said.count("nodes", s.name, leader.cfg.Name, "no majority", "dcann cluster check --config FILE --full") > 0
 		})
 		for _, name := range []string{leader.cfg.Name, s.name} {
@@ -162,7 +162,7 @@ func TestALeaderWithADamagedEntryEndsBeforeItIsSent(t *testing.T) {
 		all := f.fill(leader.cfg.Name, 3)
 		for range logCacheEntries { // pushes the entry out of the cache, so that it is read from the disk
 			testkit.Eventually(t, "one more entry", func() bool {
-				_, err := f.leader().leadership.appendTick(inTime(t))
+				_, err := f.leader().leadership.AppendTick(inTime(t))
 				return err == nil
 			})
 		}
@@ -260,7 +260,7 @@ func TestTheOnlyVoterWithADamagedFileGoesOn(t *testing.T) {
 		if err := n.Ready(); err == nil || !strings.Contains(err.Error(), ".sst is damaged") {
 			t.Errorf("ready: %v", err)
 		}
-		n.upkeep.endIfDamaged()
+		n.quarantine.FailIfDamaged()
 		if n.Err() != nil {
 			t.Errorf("it ended: %v", n.Err())
 		}
@@ -270,11 +270,11 @@ func TestTheOnlyVoterWithADamagedFileGoesOn(t *testing.T) {
 			due, ok := n.st.SealDue()
 			return ok && !due.After(time.Now())
 		})
-		n.sealer.seal(t.Context())
+		n.sealer.Step(t.Context())
 		if n.Err() != nil {
 			t.Errorf("it ended at a seal: %v", n.Err())
 		}
-		n.fail(errPower) // a damaged state cannot be closed in good order
+		n.Fail(errPower) // a damaged state cannot be closed in good order
 	})
 }
 

@@ -12,6 +12,8 @@ import (
 	"github.com/dcann/dcann/node/boltlog"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/clock"
+	"github.com/dcann/dcann/node/cluster/internal/health"
+	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry"
@@ -38,12 +40,23 @@ const (
 	// MaxContactAge is the greatest age of a node's state at which the node still answers bounded reads.
 	MaxContactAge = registry.MaxStaleness
 
-	// MaxLeaseTimeout is the longest LeaseTimeout with which several voters can answer bounded reads. Their
-	// states count as at least two lease time-outs old, since a deposed leader may believe for that long that
-	// it still leads. The rest of MaxContactAge is for the time between two questions to the leader
-	// (followEvery) and for late answers.
-	MaxLeaseTimeout = (MaxContactAge - followEvery - 800*time.Millisecond) / 2
+	// MaxClockOffset is how far the clock of a node that proposes may be from the median of a majority's clocks
+	// (DESIGN 6, rule 5).
+	MaxClockOffset = clock.MaxOffset
+
+	// MaxLeaseTimeout is the longest LeaseTimeout with which a cluster of several voters can answer bounded reads.
+	// A follower's state counts as at least two lease timeouts old, since a deposed leader may take that long to
+	// notice. The rest of MaxContactAge covers the time between two reports to the leader, and late replies.
+	MaxLeaseTimeout = (MaxContactAge - report.Interval - 800*time.Millisecond) / 2
 )
+
+// Disk measures and probes the file system of a directory. It must be safe for concurrent use.
+type Disk interface {
+	// Free returns how many bytes this process may still write.
+	Free(dir string) (uint64, error)
+	// Probe opens a file, writes to it and syncs it.
+	Probe(dir string) error
+}
 
 // Config says where a node keeps its Raft log and how it takes part. A zero field means its default.
 type Config struct {
@@ -55,7 +68,7 @@ type Config struct {
 	// by address, so that a node may move.
 	Name string
 
-	// Pipeline is how many batches may be under way at once, under a heavy load. One more is being filled meanwhile.
+	// Pipeline is how many batches may be in flight at once, under a heavy load. One more is being filled meanwhile.
 	Pipeline int
 
 	// BatchCommands and BatchBytes bound one batch, and so one Raft entry. They are at most state.MaxCommands
@@ -71,7 +84,7 @@ type Config struct {
 	//
 	// LeaseTimeout is how long a leader leads without hearing from a majority. It is at most
 	// HeartbeatTimeout. Above MaxLeaseTimeout, a node answers bounded reads only if it is the only voter.
-	// When the only voter starts, it waits for neither time-out.
+	// When the only voter starts, it waits for neither timeout.
 	HeartbeatTimeout, LeaseTimeout time.Duration
 
 	// FlushInterval and FlushBytes (of applied log) bound what is replayed after a crash. The state keeps no
@@ -80,7 +93,7 @@ type Config struct {
 	FlushBytes    int64
 
 	// TrailingBytes bounds the size of the log. Old entries are kept for followers that fall behind. While
-	// the state is being sent to a follower, and shortly after, the bound is eight times as high.
+	// a snapshot is being sent to a follower, and shortly after, the bound is eight times as high.
 	TrailingBytes int64
 
 	// MinFree is how many bytes must be free on Dir's file system before a client's write is proposed. This
@@ -88,21 +101,21 @@ type Config struct {
 	MinFree uint64
 
 	// LogStall is how long one write to the log may take. A leader whose disk hangs still sends heartbeats,
-	// so no other node would stand for election. If there are other voters, the node therefore gives up (see
-	// Done).
+	// so no other node would stand for election. If there are other voters, the node therefore stops (see
+	// Cluster.Done).
 	LogStall time.Duration
 
 	// TransferStall is how long Raft may refuse writes because of a leadership transfer that does not end.
-	// After that, the node ends, because only a restart helps. Default: six times HeartbeatTimeout. Raft
+	// After that, the node stops, because only a restart helps. Default: six times HeartbeatTimeout. Raft
 	// itself gives a transfer one HeartbeatTimeout.
 	TransferStall time.Duration
 
-	// ReportWait is how long a voter may be out of touch with a majority before it counts as unable
+	// ReportWait is how long a voter may be out of contact with a majority before it counts as unable
 	// to lead. Default: ten times HeartbeatTimeout, and long enough for ten reports.
 	ReportWait time.Duration
 
-	// FoundingWait is how long a node that could found a cluster waits for a greeting from an existing one.
-	// Default: five times HeartbeatTimeout, and at least 2.5 s. That covers several rounds of greetings, and
+	// FoundingWait is how long a node that could found a cluster waits for a hello from an existing one.
+	// Default: five times HeartbeatTimeout, and at least 2.5 s. That covers several rounds of hellos, and
 	// a second attempt to connect.
 	FoundingWait time.Duration
 
@@ -111,7 +124,7 @@ type Config struct {
 	Founded bool
 
 	// LeaderWait is how long a write, a linearizable read, a change of members, a check or a backup waits for
-	// a leader before it returns Unavailable. A dial that is under way may take longer.
+	// a leader before it returns Unavailable. A dial that is in progress may take longer.
 	LeaderWait time.Duration
 
 	// Net connects this node to the others. nil: this node is alone, and the only voter for as long as Net is
@@ -140,38 +153,38 @@ type Config struct {
 	// Notary signs the checkpoints of the log. nil: nothing is published while this node leads.
 	Notary *notary.Notary
 
-	// Witnesses returns who is asked to cosign now, or nil for nobody; see notary.NewWitnesses. It returns
-	// the same value until they change. Default: nobody. QuorumWait is how long a checkpoint waits for their
-	// quorum.
+	// Witnesses returns the trust file that lists the witnesses to ask for cosignatures, or nil if there are none;
+	// see notary.NewWitnesses. It returns the same value until the list changes. Default: no witnesses.
+	// QuorumWait is how long a checkpoint waits for a quorum of cosignatures.
 	Witnesses  func(registry.Country) (*proof.Trust, http.RoundTripper)
 	QuorumWait time.Duration
 
-	// MaxUnsealed ends that wait early: if so many entries pile up, the checkpoint is given up for the next
-	// seal. All of them enter the map in that seal, and writes wait for this.
+	// MaxUnsealed ends that wait early: once so many new journal entries are waiting, the checkpoint is abandoned
+	// for the next seal. That seal adds all of them to the Merkle map, and blocks writes meanwhile.
 	MaxUnsealed uint64
 
-	// Zone returns the version of the root zone that this node has verified, or zero, and whether that has
-	// this key of a log. A leader logs only a zone that has its own. nil: the node follows no zone.
+	// Zone returns the version of the root zone that this node has verified, or zero, and whether that zone
+	// lists logKey. A leader logs only a zone that lists its own log's key. nil: the node follows no zone.
 	Zone func(logKey string) (v registry.ZoneVersion, admitted bool)
 
 	// Version is the version of this node's software. Other nodes show it to operators.
 	Version string
 
-	// OnWait is told what a start is waiting for. OnChange is told of events in the cluster that an operator
-	// should know. Both get text for people. Either may be nil.
+	// OnWait is called with what Open is waiting for. OnChange is called with events in the cluster that an operator
+	// should know of. Both get a message for the log. Either may be nil.
 	OnWait, OnChange func(what string)
 
-	// Clock supplies the time of which registry time is made. Default: the clocks of this machine.
+	// Clock is the source of registry time. Default: the clocks of this machine.
 	Clock clock.Clocks
 
-	// ClockRight is told why this machine's clock is doubted, and returns true if the clock is right all the
-	// same. The default returns false: an operator has to confirm the clock (Cluster.ConfirmClock).
+	// ClockRight is called with the reason why this machine's clock is suspect, and returns true if the clock is
+	// right anyway. The default returns false: an operator has to confirm the clock (Cluster.ConfirmClock).
 	ClockRight func(doubt string) bool
 
 	// Disk measures and probes the file system of Dir. Default: that of this machine.
 	Disk Disk
 
-	// OpenLog opens the file of the Raft log, and the one that takes its place when erased bytes are removed.
+	// OpenLog opens the file of the Raft log, and the file that replaces it when erased data are removed.
 	// Default: boltlog.Open.
 	OpenLog func(path string) (raftlog.File, error)
 
@@ -180,25 +193,26 @@ type Config struct {
 }
 
 func (c Config) withDefaults() Config {
-	fill(&c.Pipeline, DefaultPipeline)
-	fill(&c.BatchCommands, state.MaxCommands)
-	fill(&c.BatchBytes, state.MaxBatchBytes)
-	fill(&c.ProposeTimeout, DefaultProposeTimeout)
-	fill(&c.HeartbeatTimeout, DefaultHeartbeatTimeout)
-	fill(&c.LeaseTimeout, min(DefaultLeaseTimeout, c.HeartbeatTimeout))
-	fill(&c.FlushInterval, DefaultFlushInterval)
-	fill(&c.FlushBytes, DefaultFlushBytes)
-	fill(&c.TrailingBytes, DefaultTrailingBytes)
-	fill(&c.MinFree, DefaultMinFree)
-	fill(&c.LogStall, DefaultLogStall)
-	fill(&c.TransferStall, 6*c.HeartbeatTimeout)
-	fill(&c.ReportWait, max(10*c.HeartbeatTimeout, 10*followEvery))
-	fill(&c.FoundingWait, max(5*c.HeartbeatTimeout, 5*DefaultHeartbeatTimeout))
-	fill(&c.LeaderWait, DefaultLeaderWait)
-	fill(&c.RemoveDeadAfter, DefaultRemoveDeadAfter)
-	fill(&c.QuorumWait, notary.QuorumWait)
-	fill(&c.MaxUnsealed, DefaultMaxUnsealed)
-	fill(&c.CompareEvery, DefaultCompareEvery)
+	setDefault(&c.Pipeline, DefaultPipeline)
+	setDefault(&c.BatchCommands, state.MaxCommands)
+	setDefault(&c.BatchBytes, state.MaxBatchBytes)
+	setDefault(&c.ProposeTimeout, DefaultProposeTimeout)
+	setDefault(&c.LeaderWait, DefaultLeaderWait)
+	// The defaults of the other timeouts depend on HeartbeatTimeout.
+	setDefault(&c.HeartbeatTimeout, DefaultHeartbeatTimeout)
+	setDefault(&c.LeaseTimeout, min(DefaultLeaseTimeout, c.HeartbeatTimeout))
+	setDefault(&c.TransferStall, 6*c.HeartbeatTimeout)
+	setDefault(&c.ReportWait, max(10*c.HeartbeatTimeout, 10*report.Interval))
+	setDefault(&c.FoundingWait, max(5*c.HeartbeatTimeout, 5*DefaultHeartbeatTimeout))
+	setDefault(&c.FlushInterval, DefaultFlushInterval)
+	setDefault(&c.FlushBytes, DefaultFlushBytes)
+	setDefault(&c.TrailingBytes, DefaultTrailingBytes)
+	setDefault(&c.MinFree, DefaultMinFree)
+	setDefault(&c.LogStall, DefaultLogStall)
+	setDefault(&c.RemoveDeadAfter, DefaultRemoveDeadAfter)
+	setDefault(&c.CompareEvery, DefaultCompareEvery)
+	setDefault(&c.QuorumWait, notary.QuorumWait)
+	setDefault(&c.MaxUnsealed, DefaultMaxUnsealed)
 	if c.OnWait == nil {
 		c.OnWait = func(string) {}
 	}
@@ -217,7 +231,7 @@ func (c Config) withDefaults() Config {
 		c.StartRaft = StartRaft
 	}
 	if c.Disk == nil {
-		c.Disk = machineDisk{}
+		c.Disk = health.LocalDisk{}
 	}
 	if c.Clock == nil {
 		c.Clock = clock.Machine{}
@@ -225,8 +239,8 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// begin returns the settings that a node needs before Raft runs.
-func (c Config) begin() begin.Config {
+// beginConfig returns the settings that a node needs before Raft runs.
+func (c Config) beginConfig() begin.Config {
 	return begin.Config{
 		Dir: c.Dir, Name: c.Name, Address: c.Address, Version: c.Version, Nodes: c.Nodes, Replica: c.Replica, Net: c.Net,
 		HeartbeatTimeout: c.HeartbeatTimeout, FoundingWait: c.FoundingWait, Founded: c.Founded, Clock: c.Clock,
@@ -234,7 +248,8 @@ func (c Config) begin() begin.Config {
 	}
 }
 
-func fill[T comparable](field *T, value T) {
+// setDefault sets a field to value if it is zero.
+func setDefault[T comparable](field *T, value T) {
 	var zero T
 	if *field == zero {
 		*field = value
@@ -263,7 +278,7 @@ func (c Config) Validate() error {
 		return fmt.Errorf("cluster: Nodes is set without Net, which is needed to reach them")
 	case c.Net == nil && c.Replica:
 		return fmt.Errorf("cluster: Config.Net is not set, but a replica needs it to reach the voters")
-	case c.FlushBytes < 0 || c.TrailingBytes < 0 || c.FlushInterval < 0 || c.ProposeTimeout < 0 || c.LogStall < 0 || c.CompareEvery < 0:
+	case min(c.FlushBytes, c.TrailingBytes) < 0, min(c.FlushInterval, c.ProposeTimeout, c.LogStall, c.CompareEvery) < 0:
 		return fmt.Errorf("cluster: durations and sizes must not be negative")
 	}
 	return c.validateNodes()
@@ -274,7 +289,8 @@ func (c Config) validateNodes() error {
 	if c.Net == nil {
 		return nil
 	}
-	if err := (calls.Peer{Name: c.Name, Address: c.Address}).Validate(); err != nil {
+	self := calls.Peer{Name: c.Name, Address: c.Address}
+	if err := self.Validate(); err != nil {
 		return fmt.Errorf("cluster: Address: %w", err)
 	}
 	if err := CheckNodes(c.Nodes, c.Name, c.Replica); err != nil {
@@ -290,7 +306,7 @@ func CheckNodes(nodes []calls.Peer, name string, replica bool) error {
 			"on a node that joins later, some current members")
 	}
 	names := map[string]bool{}
-	addresses := map[string]string{}
+	addresses := map[string]string{} // the name of the node at each address
 	for _, p := range nodes {
 		if err := p.Validate(); err != nil {
 			return err
@@ -302,7 +318,8 @@ func CheckNodes(nodes []calls.Peer, name string, replica bool) error {
 			return fmt.Errorf("in the setting 'node', the members %s and %s are both at %s: each needs its own address",
 				other, p.Name, p.Address)
 		}
-		names[p.Name], addresses[p.Address] = true, p.Name
+		names[p.Name] = true
+		addresses[p.Address] = p.Name
 	}
 	if replica && names[name] {
 		return fmt.Errorf("this node is set to be a replica, but %s is among the founding members in the setting 'node': "+

@@ -1,5 +1,7 @@
 package cluster
 
+// This file has both sides of calls.MethodConfirm, with which a leader confirms that it has not been deposed.
+
 import (
 	"context"
 	"sync"
@@ -8,47 +10,49 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 )
 
+var errUnconfirmed = calls.Unavailable("leadership was not confirmed by a majority: try again")
+
 type confirmReply struct {
-	Term uint64 `cbor:"1,keyasint"` // the newest term that the node knows of
+	Term uint64 `cbor:"1,keyasint"` // the voter's current term
 }
 
-// confirmLeadership returns nil if t is still the newest term that a majority of the voters knows of. Then no
-// node had been elected in a later term when the call began, and no entry of a later term had been committed.
-// A voter that knows only an earlier term does not count, since it may have lost its data.
+// confirmLeadership returns nil if a majority of the voters is still in this leader's term. A node stores a term before it votes
+// in it, so no newer leader had been elected when the call began. A voter in an older term does not count, since it may have
+// lost its data.
 //
-// Raft's own VerifyLeader proves less. It counts every answer that arrives after the call, even if the
-// heartbeat was sent before. A leader that was stopped finds old answers in its buffers when it goes on,
-// while another node leads (DESIGN 9). confirmLeadership only counts answers to questions that were asked
-// after the call.
-func (q *reads) confirmLeadership(ctx context.Context, t *leaderTerm) error {
-	others, missing := q.votersToConfirm()
-	if missing <= 0 {
+// Raft's own VerifyLeader is weaker: it counts every heartbeat response that arrives after the call, even if the heartbeat was
+// sent before. A leader that resumes from a process pause finds such old responses in its buffers, while another node already
+// leads (DESIGN 9). confirmLeadership counts only the replies to requests that were sent after the call.
+func (r *reads) confirmLeadership(ctx context.Context, term *lifecycle.LeaderTerm) error {
+	others, needed := r.otherVoters()
+	if needed <= 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*q.confirmTimeout()) // for the question under way, then ours
+	// The timeout covers two queries: one that is in flight already, and then ours.
+	ctx, cancel := context.WithTimeout(ctx, 2*r.termQueryTimeout())
 	defer cancel()
-	answers := make(chan uint64, len(others))
+	replies := make(chan uint64, len(others))
 	for _, name := range others {
-		q.confirmations.ask(name, answers, q.askTerm)
+		r.termQueries.add(name, replies, r.queryTerm)
 	}
-	ends := time.NewTicker(tickEvery)
-	defer ends.Stop()
-	for answered := 0; answered < len(others); {
+	ticker := time.NewTicker(tickInterval)
+	defer ticker.Stop()
+	for pending := len(others); pending > 0; {
 		select {
-		case term := <-answers:
-			answered++
-			if term != t.term {
-				continue
+		case voterTerm := <-replies:
+			pending--
+			if voterTerm == term.Term {
+				needed--
 			}
-			missing--
-			if missing == 0 {
+			if needed == 0 {
 				return nil
 			}
-		case <-ends.C:
-			if q.leadership.leading() != t {
-				return q.leadership.explain(calls.ErrNoLeader) // another node may lead: do not wait longer
+		case <-ticker.C:
+			if r.leadership.Leading() != term { // deposed meanwhile: stop waiting
+				return r.leadership.Explain(calls.ErrNoLeader)
 			}
 		case <-ctx.Done():
 			return errUnconfirmed
@@ -57,108 +61,104 @@ func (q *reads) confirmLeadership(ctx context.Context, t *leaderTerm) error {
 	return errUnconfirmed
 }
 
-var errUnconfirmed = calls.Unavailable("leadership was not confirmed by a majority: try again")
-
-// votersToConfirm returns the other voters, and how many of them form a majority together with this node.
-func (q *reads) votersToConfirm() (others []string, missing int) {
-	voters := 0
-	self := 0
-	for _, s := range q.members().Servers {
-		if s.Suffrage != raft.Voter {
+// otherVoters returns all voters but this node, and how many of them are needed for a majority.
+func (r *reads) otherVoters() (others []string, needed int) {
+	self := 0 // 1 if this node is a voter
+	for _, member := range r.raft.Members().Servers {
+		if member.Suffrage != raft.Voter {
 			continue
 		}
-		voters++
-		if s.ID == raft.ServerID(q.cfg.Name) {
+		if member.ID == raft.ServerID(r.cfg.Name) {
 			self = 1
 		} else {
-			others = append(others, string(s.ID))
+			others = append(others, string(member.ID))
 		}
 	}
-	return others, voters/2 + 1 - self
+	majority := (len(others)+self)/2 + 1
+	return others, majority - self
 }
 
-// confirmTimeout is how long one voter may take to answer.
-func (q *reads) confirmTimeout() time.Duration { return 2 * q.cfg.HeartbeatTimeout }
+// termQueryTimeout is how long one voter may take to answer.
+func (r *reads) termQueryTimeout() time.Duration { return 2 * r.cfg.HeartbeatTimeout }
 
-// askTerm asks one voter for the newest term that it knows of. 0 means that it did not answer. The call goes
-// on after a majority has answered: cancelling it would close its connection, and the next reader would wait
-// for a new TLS handshake.
-func (q *reads) askTerm(name string) (term uint64) {
-	ctx, cancel := context.WithTimeout(q.ctx, q.confirmTimeout())
+// queryTerm asks one voter for its current term. It returns 0 if the voter does not answer.
+//
+// The call does not use a reader's context, and so continues after a majority has answered. Cancelling it would close its
+// connection, and the next reader would wait for a new TLS handshake.
+func (r *reads) queryTerm(name string) uint64 {
+	ctx, cancel := context.WithTimeout(r.life.Context(), r.termQueryTimeout())
 	defer cancel()
-	var answer confirmReply
-	if err := q.others.Call(ctx, name, calls.MethodConfirm, calls.None{}, &answer); err != nil {
+	var reply confirmReply
+	if err := r.others.Call(ctx, name, calls.MethodConfirm, calls.None{}, &reply); err != nil {
 		return 0
 	}
-	return answer.Term
+	return reply.Term
 }
 
-// confirmations asks each voter one question at a time. All callers that come while a question is under way
-// share the next one. An answer counts only for callers that came before its question was asked.
-type confirmations struct {
+// handleConfirm answers a leader's queryTerm.
+func (r *reads) handleConfirm(context.Context, calls.None) (confirmReply, error) {
+	return confirmReply{Term: r.raft.CurrentTerm()}, nil
+}
+
+// termQueries keeps at most one query in flight to each voter. The callers that arrive meanwhile share the next query. So a
+// caller never gets the reply to a query that was sent before it arrived. It is safe for concurrent use.
+type termQueries struct {
 	mu sync.Mutex
-	// waiting holds, by voter, the callers of the next question. A key exists while its voter is being asked.
+	// waiting holds, by voter, the callers of the next query. A voter has a key while a goroutine serves it.
 	waiting map[string][]chan<- uint64
-	ended   bool
-	asking  sync.WaitGroup
+	closed  bool
+	serving sync.WaitGroup
 }
 
-// ask adds a caller to the next question to a voter. The voter's answer is sent to the channel answers, which
-// must have room for it. by puts the question to the voter and returns the answer.
-func (q *confirmations) ask(name string, answers chan<- uint64, by func(name string) uint64) {
+// add registers a caller for the next query to a voter. The voter's term is sent to reply, which must have room for it.
+func (q *termQueries) add(name string, reply chan<- uint64, query func(name string) uint64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.ended {
-		answers <- 0
+	if q.closed {
+		reply <- 0
 		return
 	}
 	if q.waiting == nil {
 		q.waiting = make(map[string][]chan<- uint64)
 	}
-	next, busy := q.waiting[name]
-	q.waiting[name] = append(next, answers)
-	if !busy {
-		q.asking.Go(func() { q.serve(name, by) })
+	callers, isServed := q.waiting[name]
+	q.waiting[name] = append(callers, reply)
+	if !isServed {
+		q.serving.Go(func() { q.serve(name, query) })
 	}
 }
 
-// serve asks voter name until no caller waits for an answer.
-func (q *confirmations) serve(name string, by func(name string) uint64) {
+// serve queries one voter again and again, until no caller waits.
+func (q *termQueries) serve(name string, query func(name string) uint64) {
 	for {
-		asked := q.take(name)
-		if len(asked) == 0 {
+		callers := q.take(name)
+		if len(callers) == 0 {
 			return
 		}
-		term := by(name)
-		for _, answers := range asked {
-			answers <- term
+		term := query(name)
+		for _, reply := range callers {
+			reply <- term
 		}
 	}
 }
 
-// take returns the callers that wait for the next question to voter name. If there are none, the voter is no
-// longer asked.
-func (q *confirmations) take(name string) []chan<- uint64 {
+// take removes and returns the callers that wait for a voter. If there are none, it marks the voter as no longer served.
+func (q *termQueries) take(name string) []chan<- uint64 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	asked := q.waiting[name]
-	if len(asked) == 0 {
+	callers := q.waiting[name]
+	if len(callers) == 0 {
 		delete(q.waiting, name)
 		return nil
 	}
 	q.waiting[name] = nil
-	return asked
+	return callers
 }
 
-// end waits for the questions under way. From then on ask answers 0 and asks nobody.
-func (q *confirmations) end() {
+// close waits for the queries in flight. Afterwards, add replies 0 without a query.
+func (q *termQueries) close() {
 	q.mu.Lock()
-	q.ended = true
+	q.closed = true
 	q.mu.Unlock()
-	q.asking.Wait()
-}
-
-// onConfirm answers with the newest term that this node knows of. Raft stores a term before it votes in it.
-func (q *reads) onConfirm(context.Context, calls.None) (confirmReply, error) {
-	return confirmReply{Term: q.raft.CurrentTerm()}, nil
+	q.serving.Wait()
 }

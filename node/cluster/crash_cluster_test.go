@@ -16,6 +16,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit/history"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/membership"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
@@ -202,7 +203,7 @@ func (w *world) found() {
 // anyLeader returns a node that believes that it leads; nil if there is none.
 func (w *world) anyLeader() *node {
 	for _, h := range w.servers {
-		if l := h.node(); l != nil && l.leadership.leading() != nil {
+		if l := h.node(); l != nil && l.leadership.Leading() != nil {
 			return l
 		}
 	}
@@ -220,7 +221,7 @@ func (w *world) joinAll() error {
 			continue
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-		err := l.membership.askMembership(ctx, membershipRequest{Change: changeJoin, Name: h.name, Address: addressOf(h.name), Replica: h.replica})
+		err := l.changer.SendOnce(ctx, membership.Request{Change: membership.ChangeJoin, Name: h.name, Address: addressOf(h.name), Replica: h.replica})
 		cancel()
 		if err != nil {
 			return err

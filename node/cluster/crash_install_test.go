@@ -21,7 +21,7 @@ func TestADeposedLeadersStateIsNotInstalled(t *testing.T) {
 			t.Fatal(err)
 		}
 		term := n.raft.CurrentTerm()
-		snaps := fsm.New(n.st, stateDir, owner{n.core}).Snapshots()
+		snaps := fsm.New(n.st, stateDir, storageHooks{n.Cluster}).Snapshots()
 		for _, tt := range []struct {
 			term    uint64
 			refused bool

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/boltlog"
+	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry"
 )
@@ -39,13 +40,13 @@ func smallDisk(t *testing.T, size string) string {
 // fillDisk leaves about left bytes free. The returned function frees the space again.
 func fillDisk(t *testing.T, dir string, left uint64) func() {
 	t.Helper()
-	space := freeSpace{disk: machineDisk{}, dir: dir}
+	space := health.NewFreeSpace(health.LocalDisk{}, dir, 0)
 	f, err := os.Create(filepath.Join(dir, "ballast"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	block := make([]byte, 16<<10)
-	for space.measure() > left {
+	for space.Measure() > left {
 		if _, err := f.Write(block); err != nil {
 			break
 		}
@@ -236,7 +237,7 @@ func TestAnIdleNodeIsNotAliveWhileItsDiskHangs(t *testing.T) {
 	n := start(t, t.TempDir(), onRealDisk)
 	n.becomesIdle(t)
 	// Opening a pipe for writing blocks until the pipe has a reader.
-	pipe := filepath.Join(n.cfg.Dir, aliveFile)
+	pipe := filepath.Join(n.cfg.Dir, health.ProbeFile)
 	if err := os.RemoveAll(pipe); err != nil {
 		t.Fatal(err)
 	}

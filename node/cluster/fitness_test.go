@@ -10,6 +10,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/registry/wire"
 )
 
@@ -17,7 +18,7 @@ import (
 func (f *sickFleet) sickenUntilKnown(name string, fault *lastingFault) *node {
 	f.sicken(name, fault)
 	n := f.server(name).node()
-	testkit.Eventually(f.t, name+" knows that it is sick", func() bool { return n.fitness.judge().present.has(fault.ability) })
+	testkit.Eventually(f.t, name+" knows that it is sick", func() bool { return n.health.Assess().Active.Has(fault.ability) })
 	return n
 }
 
@@ -30,7 +31,7 @@ func TestASickFollowerStaysReadyAndIsNotMadeLeader(t *testing.T) {
 		if w := n2.Warnings(); n2.Ready() != nil || len(w) != 1 || !strings.Contains(w[0], "unable to lead: this node's disk is nearly full") {
 			t.Errorf("ready: %v, with the warnings %q", n2.Ready(), w)
 		}
-		if err := n1.leadership.transferTo("n2"); err == nil || !strings.Contains(err.Error(), "n2 is unable to lead") {
+		if err := n1.handover.TransferTo("n2"); err == nil || !strings.Contains(err.Error(), "n2 is unable to lead") {
 			t.Errorf("a transfer as an earlier release makes it: %v", err)
 		}
 		if err := n1.TransferLeadership(inTime(t), "n2"); err == nil || !strings.Contains(err.Error(), "n2 is less healthy") {
@@ -43,8 +44,8 @@ func TestASickFollowerStaysReadyAndIsNotMadeLeader(t *testing.T) {
 			}
 		}
 		f.heal()
-		time.Sleep(2 * probeEvery)
-		if grade := n2.follower.ownReport().Fitness; grade != wire.Impaired {
+		time.Sleep(2 * health.ProbeInterval)
+		if grade := n2.follower.ownReport().Grade; grade != wire.Impaired {
 			t.Errorf("right after its healing the node is %s", grade)
 		}
 	})

@@ -74,7 +74,7 @@ func (s *server) runOnce(ctx context.Context, dir string, fs vfs.FS) error {
 	}
 	s.set(nil, nil)
 	if failure, ok := errors.AsType[powerFailure](context.Cause(ctx)); ok {
-		n.fail(errPower)
+		n.Fail(errPower)
 		s.f.net.crash(s.name)
 		if mem, ok := fs.(*vfs.MemFS); ok {
 			dir, mem = n.afterPowerFailure(s.f.t, mem, failure.unsynced)
@@ -155,7 +155,7 @@ func (s *server) describe() string {
 		return fmt.Sprintf("%s: up %t, ended by %v, waits for %q", s.name, up, last, waiting)
 	}
 	return fmt.Sprintf("%s: %v in term %d, leader %q, applied %d, last %d, takes part %t, members %v, ready %v",
-		s.name, n.raft.State(), n.raft.CurrentTerm(), n.leader(), n.AppliedIndex(), n.raft.LastIndex(), n.entrance.participation.started(), n.members().Servers, n.Ready())
+		s.name, n.raft.State(), n.raft.CurrentTerm(), n.leader(), n.AppliedIndex(), n.raft.LastIndex(), n.participation.HasStarted(), n.members().Servers, n.Ready())
 }
 
 // err returns why the last node ended or could not be opened; nil while one runs.

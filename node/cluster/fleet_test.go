@@ -122,7 +122,7 @@ func (f *fleet) leader(but ...string) *node {
 	var leader *node
 	testkit.Eventually(f.t, fmt.Sprintf("a leader other than %v", but), func() bool {
 		for _, s := range f.servers {
-			if n := s.node(); n != nil && !slices.Contains(but, s.name) && n.leadership.leading() != nil {
+			if n := s.node(); n != nil && !slices.Contains(but, s.name) && n.leadership.Leading() != nil {
 				leader = n
 				return true
 			}
@@ -149,7 +149,7 @@ func (f *fleet) settled() *node {
 				return false
 			}
 		}
-		return leader.leadership.leading() != nil
+		return leader.leadership.Leading() != nil
 	})
 	return leader
 }

@@ -2,191 +2,142 @@ package cluster
 
 import (
 	"context"
-	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
-	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/node/cluster/internal/handover"
+	"github.com/dcann/dcann/node/cluster/internal/health"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/cluster/internal/membership"
+	"github.com/dcann/dcann/node/cluster/internal/publish"
+	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/node/fsm"
 )
 
-// follower keeps up with the leader, and knows how old this node's state is.
-type follower struct {
-	*core
-	leadership *leadership
-	reads      *reads
-	clocks     *clocks
-	standing   *standing
-	reports    *reports
-	twins      *twins
-	candidacy  *candidacy
-	fresh      *freshness
+// tickInterval is how often the follower loop runs. Other short polls use it too.
+const tickInterval = 25 * time.Millisecond
 
-	paused, leaderChanges atomic.Uint64 // Status.Pauses and Status.LeaderChanges
-}
-
-// Bounded is Cluster.Bounded.
-func (f *follower) Bounded() error {
-	if f.Err() != nil {
-		return errStopped
-	}
-	age, known := f.Staleness()
-	if known && age <= MaxContactAge {
-		return nil
-	}
-	detail := fmt.Sprintf("this node has not heard from a leader yet: bounded reads need data at most %s old", MaxContactAge)
-	if known {
-		detail = fmt.Sprintf("what this node shows may be %s old: bounded reads need data at most %s old", age.Round(100*time.Millisecond), MaxContactAge)
-	}
-	return &registry.Error{Kind: registry.Unavailable, Detail: detail, RetryAfter: calls.RetryAfter}
-}
-
-// WaitReady is Cluster.WaitReady.
-func (f *follower) WaitReady(ctx context.Context) error {
-	tick := time.NewTicker(2 * time.Millisecond)
-	defer tick.Stop()
-	for f.Bounded() != nil {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-f.done:
-			return f.err
-		case <-f.quit:
-			return errClosing
-		}
-	}
-	return nil
-}
-
-// Staleness is Cluster.Staleness.
-func (f *follower) Staleness() (age time.Duration, known bool) {
-	if f.standing.soleVoter.Load() {
-		return 0, true // no other node can have acknowledged anything
-	}
-	asOf := f.fresh.asOf.Load()
-	if asOf == nil {
-		return 0, false
-	}
-	return f.clocks.instant().since(*asOf), true
-}
-
-// follow keeps freshness up to date. A leader asks the other voters whether it still leads, and any other
-// node asks its leader. follow also notices pauses of this process, changes of leader, and
-// whether this node is the only voter or no member any more.
-func (f *follower) follow() {
-	ctx, cancel := f.untilQuit()
-	defer cancel()
-	tick := time.NewTicker(tickEvery)
-	defer tick.Stop()
-	var p pauses
-	var questions sync.WaitGroup
-	defer questions.Wait()
-	// One question at a time, outside of this loop. The loop must not wait, since its ticks notice pauses.
-	var asking atomic.Bool
-	var led knownLeader
-	asked := instant{}
-	of := ""
-	for {
-		select {
-		case <-tick.C:
-		case <-f.quit:
-			return
-		}
-		now := f.clocks.instant()
-		if p.tick(now, f.maxPause()) && f.leadership.leading() != nil {
-			f.paused.Add(1)
-		}
-		f.standing.soleVoter.Store(f.leadership.hasLed.Load() && begin.SoleVoter(f.members(), f.cfg.Name))
-		f.standing.notMember.Store(f.standing.removedByOthers.Load() || f.leader() == "" && f.data.RemovedByOwnState())
-		f.fresh.noteApplied(f.machine.Applied())
-		leader := f.leader()
-		if leader != "" {
-			f.candidacy.noteLeader(now)
-		}
-		if led.changed(leader, f.raft.CurrentTerm()) {
-			f.leaderChanges.Add(1)
-		}
-		t := f.leadership.leading()
-		if leader == "" || leader == f.cfg.Name && t == nil || leader == of && now.since(asked) < followEvery || !asking.CompareAndSwap(false, true) {
-			continue
-		}
-		asked = now
-		of = leader
-		questions.Go(func() {
-			defer asking.Store(false)
-			if t != nil {
-				f.confirmFresh(ctx, t, now)
-			} else {
-				f.reportToLeader(ctx, leader)
-			}
-		})
-	}
-}
-
-// confirmFresh keeps the freshness of a leader. A leader has applied everything that it acknowledged. If a
-// majority confirms after the moment asked that it still leads, no other node had acknowledged anything by
-// then.
+// follower is the loop that keeps this node in step with the cluster. It runs on every node, the leader included.
 //
-// Raft's own view would not do. While a write to the log hangs, Raft does not look whether the others still
-// answer, so it takes itself for the leader although another was elected. It also does after this process
-// stood still (DESIGN 9).
-func (f *follower) confirmFresh(ctx context.Context, t *leaderTerm, asked instant) {
-	if f.reads.confirmLeadership(ctx, t) == nil {
-		f.fresh.noteFresh(asked)
+// Its main job is to renew freshness every report.Interval: a follower reports to its leader and learns the commit index
+// (report.go), and a leader confirms its leadership.
+type follower struct {
+	cfg          *Config
+	life         *lifecycle.Lifetime
+	raft         *lifecycle.Raft
+	data         *begin.Data
+	others       *begin.Others
+	machine      *fsm.Machine
+	leadership   *leadership
+	reads        *reads
+	freshness    *freshness
+	reports      *report.Table
+	clocks       *health.Clocks
+	health       *health.Monitor
+	witnessProbe *publish.WitnessProbe
+	candidacy    *handover.Candidacy
+	self         *membership.Self
+	duplicates   *membership.Duplicates
+
+	pauses        atomic.Uint64 // Status.Pauses
+	leaderChanges atomic.Uint64 // Status.LeaderChanges
+
+	renewing atomic.Bool    // a renewal is in flight
+	renewals sync.WaitGroup // its goroutine
+
+	// Only the goroutine of run uses these fields.
+	lastTick    *health.Instant // nil before the first tick
+	lastLeader  knownLeader
+	renewedAt   health.Instant // when the last renewal began
+	renewedWith string         // the leader at that time
+}
+
+// run ticks until the node closes.
+func (f *follower) run() {
+	defer f.renewals.Wait()
+	f.life.Repeat(tickInterval, f.tick)
+}
+
+// tick must not wait for other nodes, or countPause would take that wait for a process pause.
+func (f *follower) tick() {
+	now := f.clocks.Instant()
+	f.countPause(now)
+	f.self.UpdateSoleVoter(f.leadership.hasLed.Load())
+	f.self.UpdateRemoved()
+	f.freshness.recordApplied(f.machine.Applied())
+	leader := f.raft.LeaderName()
+	if leader == "" {
+		return
+	}
+	f.candidacy.RecordLeader(now)
+	if f.lastLeader.changed(leader, f.raft.CurrentTerm()) {
+		f.leaderChanges.Add(1)
+	}
+	f.renewIfDue(now, leader)
+}
+
+// countPause counts a process pause of a leader, which shows as a long gap between two ticks.
+func (f *follower) countPause(now health.Instant) {
+	maxGap := max(f.cfg.LeaseTimeout/2, 4*tickInterval)
+	paused := f.lastTick != nil && now.Since(*f.lastTick) > maxGap
+	f.lastTick = &now
+	if paused && f.leadership.Leading() != nil {
+		f.pauses.Add(1)
 	}
 }
 
-// knownLeader is the last known leader and its term. Only one goroutine uses it.
-type knownLeader struct {
-	leader string
-	term   uint64
+// renewIfDue starts a renewal of freshness in the background, unless one is in flight. A renewal is due after report.Interval,
+// and at once when the leader has changed.
+func (f *follower) renewIfDue(now health.Instant, leader string) {
+	term := f.leadership.Leading()
+	if leader == f.cfg.Name && term == nil {
+		return // this node was elected, but may not propose yet
+	}
+	if leader == f.renewedWith && now.Since(f.renewedAt) < report.Interval {
+		return
+	}
+	if !f.renewing.CompareAndSwap(false, true) {
+		return
+	}
+	f.renewedAt = now
+	f.renewedWith = leader
+	f.renewals.Go(func() {
+		defer f.renewing.Store(false)
+		if term != nil {
+			f.renewAsLeader(f.life.Context(), term, now)
+		} else {
+			f.reportToLeader(f.life.Context(), leader)
+		}
+	})
 }
 
-// changed notes the present leader and term, and reports whether they differ from the last known ones. The
-// first leader is no change. While there is no leader, nothing changes.
-func (r *knownLeader) changed(leader string, term uint64) bool {
-	if leader == "" || leader == r.leader && term == r.term {
+// renewAsLeader renews a leader's freshness. A leader has applied everything that it acknowledged. If a majority confirms that it
+// still leads, no other node had acknowledged anything when the renewal started.
+//
+// Raft's own state is not enough. While a log write hangs, and right after a process pause, Raft still says "leader" although
+// another node may have been elected (DESIGN 9).
+func (f *follower) renewAsLeader(ctx context.Context, term *lifecycle.LeaderTerm, started health.Instant) {
+	if err := f.reads.confirmLeadership(ctx, term); err == nil {
+		f.freshness.advance(started)
+	}
+}
+
+// knownLeader is the last known leader and its term. It is not safe for concurrent use.
+type knownLeader struct {
+	name string
+	term uint64
+}
+
+// changed stores the current leader and term, and reports whether they differ from the stored ones. The first leader is not a
+// change, and neither is a time without a leader.
+func (k *knownLeader) changed(name string, term uint64) bool {
+	current := knownLeader{name: name, term: term}
+	if name == "" || current == *k {
 		return false
 	}
-	first := r.leader == ""
-	r.leader = leader
-	r.term = term
-	return !first
-}
-
-// maxPause is how long this process may stand still before that counts as a pause (Status.Pauses).
-func (f *follower) maxPause() time.Duration { return max(f.cfg.LeaseTimeout/2, 4*tickEvery) }
-
-// stateAsOf is the time up to which everything that was acknowledged is certain to be in the state; zero if
-// it is not known.
-func (f *follower) stateAsOf(now time.Time) time.Time {
-	age, known := f.Staleness()
-	if !known {
-		return time.Time{}
-	}
-	return now.Add(-age).UTC()
-}
-
-// followEvery is how often a node reports to its leader and learns how far the leader has committed.
-// tickEvery is how often follow runs.
-const (
-	followEvery = 200 * time.Millisecond
-	tickEvery   = 25 * time.Millisecond
-)
-
-// confirmUpToDate returns nil when the state shows everything that was acknowledged before the call.
-func (f *follower) confirmUpToDate(ctx context.Context, stale bool) error {
-	if stale { // a stale backup is mostly wanted when nobody can lead: do not wait for long
-		limited, cancel := context.WithTimeout(ctx, f.cfg.LeaderWait)
-		defer cancel()
-		ctx = limited
-	}
-	err := f.reads.ReadIndex(ctx)
-	if err != nil && f.standing.soleVoter.Load() && f.Err() == nil {
-		return nil // it may be unable to write, but nobody else can have acknowledged anything
-	}
-	return err
+	isFirst := k.name == ""
+	*k = current
+	return !isFirst
 }

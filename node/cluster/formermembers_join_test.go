@@ -47,7 +47,7 @@ func TestWhoIsJoinedToARecoveredNodeIsNotTakenByThoseOfBefore(t *testing.T) {
 		testkit.Eventually(t, "n2 hears of those of before", func() bool { return refused.Load() || n2.err() != nil })
 		for range 3 { // several elections, each with messages to n2
 			old := f.leader("n1", "n2")
-			_ = old.leadership.handOver(t.Context(), anyVoter)
+			_ = old.handover.TransferToBest(t.Context())
 			q, op := create()
 			f.write("n1", op) // needs n2's help
 			if n2.err() != nil {
@@ -60,7 +60,7 @@ func TestWhoIsJoinedToARecoveredNodeIsNotTakenByThoseOfBefore(t *testing.T) {
 		// members too, and so does n1 when it comes back with an empty disk.
 		testkit.Eventually(t, "n2 leads", func() bool {
 			_ = n1.node().TransferLeadership(inTime(t), "n2")
-			return n2.node().leadership.leading() != nil
+			return n2.node().leadership.Leading() != nil
 		})
 		first, err := n1.node().data.RecoveryRecord()
 		if err != nil {
@@ -124,8 +124,8 @@ func TestANewcomerHearsOnlyWhoLeadsSinceTheRecovery(t *testing.T) {
 			case *raft.InstallSnapshotRequest:
 				q.RPCHeader = header
 			}
-			w := &formerMembersFilter{core: n.core, recovery: tt.from, reported: make(map[string]bool)}
-			if refused := w.refuse(raft.RPC{Command: tt.q, Reader: strings.NewReader(""), RespChan: make(chan raft.RPCResponse, 1)}); refused != tt.refused {
+			w := n.newFormerMembers(tt.from)
+			if refused := w.Refuse(raft.RPC{Command: tt.q, Reader: strings.NewReader(""), RespChan: make(chan raft.RPCResponse, 1)}); refused != tt.refused {
 				t.Errorf("%s: refused is %t", tt.name, refused)
 			}
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/membership"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/registry"
 )
@@ -172,12 +173,12 @@ func TestARecoveredNodeIsNotTakenOver(t *testing.T) {
 			return
 		}
 		for range 5 { // several elections, each with messages to n1
-			_ = f.leader("n1").leadership.handOver(t.Context(), anyVoter)
+			_ = f.leader("n1").handover.TransferToBest(t.Context())
 			_, op := create()
 			f.write("n1", op)
 		}
 		n := n1.node()
-		if n == nil || n.leadership.leading() == nil || !n.holds(p) {
+		if n == nil || n.leadership.Leading() == nil || !n.holds(p) {
 			t.Fatalf("n1 is %v: expected that it leads, and shows what it acknowledged", n1.err())
 		}
 		for _, name := range []string{"n2", "n3"} {
@@ -193,24 +194,6 @@ func TestARecoveredNodeIsNotTakenOver(t *testing.T) {
 		f.write("n1", op)
 		f.mustAgree()
 	})
-}
-
-// The operator is told once that there are two sides. The message does not say which one to wipe, because the
-// node cannot know that.
-func TestWhoWasRecoveredDoesNotJudge(t *testing.T) {
-	t.Parallel()
-	var said []string
-	w := &formerMembersFilter{core: &core{cfg: Config{Name: "n1", OnChange: func(what string) { said = append(said, what) }}}, recovery: &begin.RecoveryRecord{Position: 7}, reported: map[string]bool{}}
-	w.reportOnce("n2")
-	w.reportOnce("n2")
-	if len(said) != 1 {
-		t.Fatalf("said %q: expected one line", said)
-	}
-	for _, part := range []string{"n1", "n2", "one must go", "--until-now --after 7 lists", "if both have", "empty their data directories, start them, and join them"} {
-		if !strings.Contains(said[0], part) {
-			t.Errorf("%q: expected it to say %q", said[0], part)
-		}
-	}
 }
 
 // A node was recovered without n2, and does not know that n2 is a member again. The table says which messages
@@ -231,7 +214,7 @@ func TestWhoIsOfTheSameHistoryIsHeard(t *testing.T) {
 			return l.Term
 		}
 		r := &begin.RecoveryRecord{FormerMembers: []string{"n2"}, Index: last - 2, Term: termOf(last - 2)}
-		w := &formerMembersFilter{core: n.core, recovery: r, reported: make(map[string]bool)}
+		w := n.newFormerMembers(r)
 		for _, tt := range []struct {
 			name       string
 			prev, term uint64
@@ -249,11 +232,11 @@ func TestWhoIsOfTheSameHistoryIsHeard(t *testing.T) {
 			{name: "overrules the entry", prev: r.Index - 1, entries: []*raft.Log{{Index: r.Index, Term: r.Term + 1}}},
 		} {
 			q := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ID: []byte("n2")}, Term: r.Term + 9, PrevLogEntry: tt.prev, PrevLogTerm: tt.term, Entries: tt.entries}
-			if ours, back := w.sharesHistory(q); ours != tt.ours || back != tt.back {
+			if ours, back := w.SharesHistory(q); ours != tt.ours || back != tt.back {
 				t.Errorf("%s: %t, back to %d: expected %t, %d", tt.name, ours, back, tt.ours, tt.back)
 			}
 			answer := make(chan raft.RPCResponse, 1)
-			if refused := w.refuse(raft.RPC{Command: q, RespChan: answer}); refused == tt.ours || refused != (len(answer) == 1) {
+			if refused := w.Refuse(raft.RPC{Command: q, RespChan: answer}); refused == tt.ours || refused != (len(answer) == 1) {
 				t.Errorf("%s: refused is %t, with %d answers", tt.name, refused, len(answer))
 			}
 		}
@@ -272,7 +255,7 @@ func TestWhoIsOfTheSameHistoryIsHeard(t *testing.T) {
 				}
 				stream := strings.NewReader("a state")
 				answer := make(chan raft.RPCResponse, 1)
-				if refused := w.refuse(raft.RPC{Command: q, Reader: stream, RespChan: answer}); refused != (name == "n2") {
+				if refused := w.Refuse(raft.RPC{Command: q, Reader: stream, RespChan: answer}); refused != (name == "n2") {
 					t.Errorf("%T of %s: refused is %t", q, name, refused)
 					continue
 				} else if !refused {
@@ -313,13 +296,14 @@ func TestWhoHasTheDataOfBeforeIsNotJoined(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		for _, begun := range []bool{true, false} {
-			m := &membership{core: &core{cfg: n.cfg, data: n.data, raft: n.raft, others: &begin.Others{Links: answersProbe{hello: begin.HelloReply{Begun: begun}}}}}
+			others := &begin.Others{Links: answersProbe{hello: begin.HelloReply{Begun: begun}}}
+			m := &membership.Changer{Data: n.data, Raft: n.raft, Others: others}
 			record, err := calls.Encode(begin.RecoveryRecord{Index: 1, Term: 1, FormerMembers: []string{"n2"}})
 			if err := errors.Join(err, n.data.Log.Set([]byte("dcann-recovered"), record)); err != nil {
 				t.Fatal(err)
 			}
 			for _, name := range []string{"n2", "n4"} {
-				err := m.probe(t.Context(), membershipRequest{Change: changeJoin, Name: name, Address: addressOf(name)})
+				err := m.Probe(t.Context(), membership.Request{Change: membership.ChangeJoin, Name: name, Address: addressOf(name)})
 				if refused := errors.Is(err, registry.Invalid); refused != (begun && name == "n2") {
 					t.Errorf("%s, begun %t: %v", name, begun, err)
 				}

@@ -1,5 +1,7 @@
 package cluster
 
+// This file has both sides of calls.MethodSubmit, with which a follower forwards a client's write to the leader.
+
 import (
 	"context"
 	"encoding/binary"
@@ -7,122 +9,134 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 )
 
-// submitRequest is a client's write that another node forwards to the leader.
+// readYourWriteTimeout is how long a follower waits until it has applied a forwarded write, before it answers the client.
+const readYourWriteTimeout = time.Second
+
+// submitRequest is a forwarded write.
 type submitRequest struct {
 	Kind  state.CommandType `cbor:"1,keyasint"`
 	Bytes []byte            `cbor:"2,keyasint"` // as the client sent them
-	Left  time.Duration     `cbor:"3,keyasint"` // how long the client will still wait
+	Left  time.Duration     `cbor:"3,keyasint"` // until the client's deadline
 }
 
-// forward sends s to the leader, once. The leader executes it or says that it does not lead; it never
-// forwards it again. If s was sent and no answer comes, the outcome is unknown, and the client may try again.
+// submitReply is the wire form of a state.Result.
+type submitReply struct {
+	Problem     *calls.Problem `cbor:"1,keyasint,omitempty"`
+	Known       bool           `cbor:"2,keyasint,omitempty"`
+	ID          registry.ID    `cbor:"3,keyasint,omitempty"`
+	Op          registry.OpID  `cbor:"4,keyasint,omitempty"`
+	Seq         uint64         `cbor:"5,keyasint,omitempty"`
+	Position    uint64         `cbor:"6,keyasint,omitempty"`
+	Index       uint64         `cbor:"7,keyasint,omitempty"`
+	Incarnation uint64         `cbor:"8,keyasint,omitempty"`
+}
+
+func newSubmitReply(r state.Result) submitReply {
+	return submitReply{
+		Problem: calls.ProblemOf(r.Err), Known: r.Known, ID: r.ID, Op: r.Op,
+		Seq: r.Seq, Position: r.Position, Index: r.Index, Incarnation: r.Incarnation,
+	}
+}
+
+func (r submitReply) result() state.Result {
+	return state.Result{
+		Err: r.Problem.Err(), Known: r.Known, ID: r.ID, Op: r.Op,
+		Seq: r.Seq, Position: r.Position, Index: r.Index, Incarnation: r.Incarnation,
+	}
+}
+
+// forward sends a write to the leader, once. The leader executes it or answers that it does not lead; it never forwards it
+// again. If the write was sent and no reply comes, the outcome is unknown, and the client may retry.
 func (w *writes) forward(ctx context.Context, leader string, s submission) (state.Result, error) {
 	deadline, ok := ctx.Deadline()
 	if !ok {
 		deadline = time.Now().Add(w.cfg.ProposeTimeout)
 	}
 	w.forwarded.Add(1)
-	call, cancel := context.WithCancel(ctx)
+	// A deposed leader may never reply. So once the call is slow, watch for a change of leader.
+	callCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer time.AfterFunc(w.cfg.LeaderWait, func() { w.cancelIfDeposed(call, cancel, leader) }).Stop()
-	var answer result
-	err := w.others.Call(call, leader, calls.MethodSubmit, submitRequest{Kind: s.kind, Bytes: s.bytes(), Left: time.Until(deadline)}, &answer)
-	if err != nil {
-		return state.Result{}, w.forwardError(err)
+	watch := time.AfterFunc(w.cfg.LeaderWait, func() {
+		w.waitForOtherLeader(callCtx, leader)
+		cancel()
+	})
+	defer watch.Stop()
+	request := submitRequest{Kind: s.kind, Bytes: s.bytes(), Left: time.Until(deadline)}
+	var reply submitReply
+	if err := w.others.Call(callCtx, leader, calls.MethodSubmit, request, &reply); err != nil {
+		return state.Result{}, w.forwardFailed(err)
 	}
-	r := answer.state()
-	if r.Err == nil {
-		w.waitForOwnWrite(ctx, r.Index)
+	result := reply.result()
+	if result.Err == nil {
+		w.waitUntilApplied(ctx, result.Index)
 	}
-	return r, r.Err
+	return result, result.Err
 }
 
-// cancelIfDeposed ends a call that is late once another node leads: the former leader may never answer.
-func (w *writes) cancelIfDeposed(call context.Context, cancel func(), leader string) {
-	defer cancel()
-	for now := w.leader(); now == leader || now == ""; now = w.leader() {
+// waitForOtherLeader returns when a node other than leader leads, or when ctx ends.
+func (w *writes) waitForOtherLeader(ctx context.Context, leader string) {
+	for {
+		if current := w.raft.LeaderName(); current != leader && current != "" {
+			return
+		}
 		select {
-		case <-time.After(followEvery):
-		case <-call.Done():
+		case <-time.After(report.Interval):
+		case <-ctx.Done():
 			return
 		}
 	}
 }
 
-// ownWriteWait is how long a forwarded write waits at most until this node shows it too.
-const ownWriteWait = time.Second
-
-// waitForOwnWrite waits until a forwarded write can be read on this node. The client may read here next, and
-// must not be told that its write does not exist. If this node is too far behind, the client gets its answer
-// all the same: the write is committed.
-func (w *writes) waitForOwnWrite(ctx context.Context, index uint64) {
-	ctx, cancel := context.WithTimeout(ctx, ownWriteWait)
+// waitUntilApplied waits until this node has applied a forwarded write, so that the client can read its write here. If this
+// node is too far behind, the client still gets its answer: the write is committed.
+func (w *writes) waitUntilApplied(ctx context.Context, index uint64) {
+	ctx, cancel := context.WithTimeout(ctx, readYourWriteTimeout)
 	defer cancel()
-	_ = w.machine.Wait(ctx, w.quit, index)
+	_ = w.machine.Wait(ctx, w.life.Closing(), index)
 }
 
-// forwardError translates an error of forward for the caller that submitted the write.
-func (w *writes) forwardError(err error) error {
-	unreached, lost := errors.AsType[*calls.Unreached](err)
+// forwardFailed counts a failed call to the leader, and returns the error for the client.
+func (w *writes) forwardFailed(err error) error {
 	if registry.KindOf(err) == registry.Unavailable {
 		w.forwardErrors.Add(1)
 	}
+	unreached, noReply := errors.AsType[*calls.Unreached](err)
 	switch {
-	case !lost:
+	case !noReply: // the error is the leader's answer
 		return err
-	case errors.Is(unreached.Cause, calls.ErrNotSent):
-		return w.leadership.explain(calls.ErrNoLeader) // the leader was not reached, and has done nothing
+	case errors.Is(unreached.Cause, calls.ErrNotSent): // the leader has done nothing, so a retry is safe
+		return w.leadership.Explain(calls.ErrNoLeader)
 	}
-	return w.leadership.explain(errUnknown)
+	return w.leadership.Explain(errOutcomeUnknown)
 }
 
-// onSubmit executes a forwarded write. It checks the bytes as if a client had sent them.
-func (w *writes) onSubmit(ctx context.Context, r submitRequest) (result, error) {
-	ctx, cancel := context.WithTimeout(ctx, min(r.Left, w.cfg.ProposeTimeout))
+// handleSubmit executes a forwarded write on the leader. It parses and validates the bytes as if a client had sent them.
+func (w *writes) handleSubmit(ctx context.Context, request submitRequest) (submitReply, error) {
+	ctx, cancel := context.WithTimeout(ctx, min(request.Left, w.cfg.ProposeTimeout))
 	defer cancel()
-	s, err := w.submission(r)
+	s, err := w.parseSubmission(request)
 	if err != nil {
-		return result{}, err
+		return submitReply{}, err
 	}
-	if w.leadership.leading() == nil {
-		return result{}, w.leadership.explain(calls.ErrNoLeader)
+	if w.leadership.Leading() == nil {
+		return submitReply{}, w.leadership.Explain(calls.ErrNoLeader)
 	}
-	done, err := w.submitAsLeader(ctx, s.check)
-	return resultOf(done), err
+	result, err := w.submitAsLeader(ctx, s.validate)
+	return newSubmitReply(result), err
 }
 
-func (w *writes) submission(r submitRequest) (submission, error) {
-	if r.Kind == state.LevelCommand && len(r.Bytes) == 4 {
-		return w.level(binary.BigEndian.Uint32(r.Bytes)), nil
+func (w *writes) parseSubmission(request submitRequest) (submission, error) {
+	if request.Kind == state.LevelCommand && len(request.Bytes) == 4 {
+		return w.levelSubmission(binary.BigEndian.Uint32(request.Bytes)), nil
 	}
-	o, err := state.Parse(r.Kind, r.Bytes)
+	object, err := state.Parse(request.Kind, request.Bytes)
 	if err != nil {
 		return submission{}, err
 	}
-	return w.signed(o), nil
-}
-
-// result is a state.Result as nodes send it to each other.
-type result struct {
-	Problem  *calls.Problem `cbor:"1,keyasint,omitempty"`
-	Known    bool           `cbor:"2,keyasint,omitempty"`
-	ID       registry.ID    `cbor:"3,keyasint,omitempty"`
-	Op       registry.OpID  `cbor:"4,keyasint,omitempty"`
-	Seq      uint64         `cbor:"5,keyasint,omitempty"`
-	Position uint64         `cbor:"6,keyasint,omitempty"`
-	Index    uint64         `cbor:"7,keyasint,omitempty"`
-
-	Incarnation uint64 `cbor:"8,keyasint,omitempty"`
-}
-
-func resultOf(r state.Result) result {
-	return result{Problem: calls.ProblemOf(r.Err), Known: r.Known, ID: r.ID, Op: r.Op, Seq: r.Seq, Position: r.Position, Index: r.Index, Incarnation: r.Incarnation}
-}
-
-func (r result) state() state.Result {
-	return state.Result{Err: r.Problem.Err(), Known: r.Known, ID: r.ID, Op: r.Op, Seq: r.Seq, Position: r.Position, Index: r.Index, Incarnation: r.Incarnation}
+	return w.signedSubmission(object), nil
 }

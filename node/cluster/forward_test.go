@@ -146,7 +146,7 @@ func TestWithoutALeaderNobodyHangs(t *testing.T) {
 		f.server("n1").crash(vfs.CrashCloneCfg{})
 		f.server("n2").crash(vfs.CrashCloneCfg{})
 		n3 := f.server("n3").node()
-		testkit.Eventually(t, "nobody leads", func() bool { return n3.leader() == "" && n3.leadership.leading() == nil })
+		testkit.Eventually(t, "nobody leads", func() bool { return n3.leader() == "" && n3.leadership.Leading() == nil })
 		ctx, cancel := context.WithTimeout(t.Context(), 8*time.Second)
 		defer cancel()
 		_, op := create()

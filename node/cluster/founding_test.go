@@ -43,7 +43,7 @@ func TestAWipedFounderFoundsNoSecondRegistry(t *testing.T) {
 		if off {
 			testkit.Eventually(t, "n1 founds a registry of its own", func() bool {
 				n := n1.node()
-				return n != nil && n.leadership.leading() != nil && !n.votes("n2")
+				return n != nil && n.leadership.Leading() != nil && !n.votes("n2")
 			})
 			return
 		}
@@ -121,7 +121,7 @@ func (f *fleet) greetLate() {
 // founds reports whether the named node soon takes part in a registry, though it is no member of the one that
 // exists.
 func (f *fleet) founds(name string) bool {
-	for began := time.Now(); time.Since(began) < 4*time.Second; time.Sleep(tickEvery) {
+	for began := time.Now(); time.Since(began) < 4*time.Second; time.Sleep(tickInterval) {
 		if f.server(name).node() != nil {
 			return true
 		}
@@ -221,7 +221,7 @@ func TestAReplicaOfBeforeARestoreEnds(t *testing.T) {
 		data := f.backup()
 		before := f.settled()
 		testkit.Eventually(t, "another leads", func() bool {
-			_ = before.leadership.handOver(t.Context(), anyVoter)
+			_ = before.handover.TransferToBest(t.Context())
 			return f.leader().cfg.Name != before.cfg.Name
 		})
 		lost := f.fill("n1", 10)

@@ -5,20 +5,8 @@ import (
 	"math"
 	"testing"
 
-	"github.com/dcann/dcann/node/clock"
 	"github.com/dcann/dcann/registry"
 )
-
-// Former bug: while the first caller measured the free space, all others were told that nothing is free.
-func TestFreeSpaceIsKnownFromTheBeginning(t *testing.T) {
-	t.Parallel()
-	var f freeSpace
-	f.watch(machineDisk{}, t.TempDir(), 1)
-	f.asked.Store(int64(clock.Steady())) // as if another caller were measuring
-	if err := f.check(); err != nil {
-		t.Error(err)
-	}
-}
 
 // Below its reserve a node refuses writes, and answers reads.
 func TestNoWriteIsAcceptedBelowTheReserve(t *testing.T) {

@@ -1,67 +1,134 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
 	"sync/atomic"
 	"time"
+
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/health"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/cluster/internal/membership"
+	"github.com/dcann/dcann/registry"
 )
 
-// freshness says how old this node's state is: everything that was acknowledged up to asOf is in it.
+// freshness knows how old this node's state is, and so whether the node may serve reads with bounded staleness. The follower
+// loop (follower.go) keeps it up to date. It is safe for concurrent use.
 type freshness struct {
-	asOf atomic.Pointer[instant] // nil: not known
+	life   *lifecycle.Lifetime
+	clocks *health.Clocks
+	self   *membership.Self
 
-	mu ctxMutex
-	// Everything that was acknowledged until the moment at has an index of at most commit. That index is not
-	// applied yet. If at is nil, there is no such note.
-	at     atomic.Pointer[instant] // may be read without mu
-	commit uint64
+	// Everything that the cluster acknowledged before asOf is in the state. nil: no such moment is known yet.
+	asOf atomic.Pointer[health.Instant]
+
+	// The target is a commit index that this node has yet to apply. Once it has, asOf advances to targetAsOf.
+	mu          lifecycle.Mutex
+	targetAsOf  atomic.Pointer[health.Instant] // nil if there is no target; may be read without mu
+	targetIndex uint64
 }
 
-// noteFresh notes that everything acknowledged until t is applied.
-func (f *freshness) noteFresh(t instant) {
+// staleness returns the age of the state.
+func (f *freshness) staleness() (age time.Duration, known bool) {
+	if f.self.IsSoleVoter() {
+		return 0, true // no other node can have acknowledged anything
+	}
+	asOf := f.asOf.Load()
+	if asOf == nil {
+		return 0, false
+	}
+	return f.clocks.Instant().Since(*asOf), true
+}
+
+// checkBounded returns an error unless the state is at most MaxContactAge old.
+func (f *freshness) checkBounded() error {
+	if f.life.Err() != nil {
+		return lifecycle.ErrStopped
+	}
+	age, known := f.staleness()
+	if known && age <= MaxContactAge {
+		return nil
+	}
+	detail := fmt.Sprintf("this node has not heard from a leader yet: bounded reads need data at most %s old", MaxContactAge)
+	if known {
+		detail = fmt.Sprintf("what this node shows may be %s old: bounded reads need data at most %s old",
+			age.Round(100*time.Millisecond), MaxContactAge)
+	}
+	return &registry.Error{Kind: registry.Unavailable, Detail: detail, RetryAfter: calls.RetryAfter}
+}
+
+// waitBounded waits until checkBounded returns nil.
+func (f *freshness) waitBounded(ctx context.Context) error {
+	ticker := time.NewTicker(2 * time.Millisecond)
+	defer ticker.Stop()
+	for f.checkBounded() != nil {
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-f.life.Done():
+			return f.life.Err()
+		case <-f.life.Closing():
+			return lifecycle.ErrClosing
+		}
+	}
+	return nil
+}
+
+// advance records that everything acknowledged before t is applied. It never moves asOf back.
+func (f *freshness) advance(t health.Instant) {
 	for {
 		old := f.asOf.Load()
-		if old != nil && t.steady <= old.steady || f.asOf.CompareAndSwap(old, &t) {
+		if old != nil && t.Monotonic <= old.Monotonic {
+			return
+		}
+		if f.asOf.CompareAndSwap(old, &t) {
 			return
 		}
 	}
 }
 
-// noteCommit notes that everything acknowledged until t has an index of at most commit. A note stays until
-// its index is applied. If each new note replaced it, a busy node would never reach the index of any.
-func (f *freshness) noteCommit(t instant, commit, applied uint64) {
-	f.noteApplied(applied)
+// recordCommit records that everything acknowledged before t has an index of at most commit. applied is this node's applied
+// index.
+func (f *freshness) recordCommit(t health.Instant, commit, applied uint64) {
+	f.recordApplied(applied)
 	if commit <= applied {
-		f.noteFresh(t)
+		f.advance(t)
 		return
 	}
-	f.mu.wait()
-	defer f.mu.unlock()
-	if f.at.Load() == nil {
-		f.at.Store(&t)
-		f.commit = commit
+	// Keep an existing target. If every call replaced it, a busy node would never reach one.
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.targetAsOf.Load() == nil {
+		f.targetAsOf.Store(&t)
+		f.targetIndex = commit
 	}
 }
 
-// noteApplied compares the note of noteCommit with the applied index. follow calls it at each tick.
-func (f *freshness) noteApplied(applied uint64) {
-	f.mu.wait()
-	at := f.at.Load()
-	reached := at != nil && f.commit <= applied
+// recordApplied advances asOf if this node has reached the target.
+func (f *freshness) recordApplied(applied uint64) {
+	f.mu.Lock()
+	asOf := f.targetAsOf.Load()
+	reached := asOf != nil && f.targetIndex <= applied
 	if reached {
-		f.at.Store(nil)
+		f.targetAsOf.Store(nil)
 	}
-	f.mu.unlock()
+	f.mu.Unlock()
 	if reached {
-		f.noteFresh(*at)
+		f.advance(*asOf)
 	}
 }
 
-// backlog returns an error if an entry that the leader has long committed is not applied here, whatever the cause.
-// now is an instant.steady.
-func (f *freshness) backlog(now time.Duration) error {
-	if at := f.at.Load(); at != nil && now-at.steady > MaxContactAge {
-		return fmt.Errorf("this node lacks entries that were committed %s ago", (now - at.steady).Round(time.Second))
+// Fault implements health.Check. It fails if this node has not applied an entry that was committed over MaxContactAge ago.
+func (f *freshness) Fault() error {
+	now := f.clocks.Monotonic()
+	asOf := f.targetAsOf.Load()
+	if asOf == nil {
+		return nil
+	}
+	if behind := now - asOf.Monotonic; behind > MaxContactAge {
+		return fmt.Errorf("this node lacks entries that were committed %s ago", behind.Round(time.Second))
 	}
 	return nil
 }

@@ -75,7 +75,7 @@ func TestWhoLostItsDataDoesNotVoteTheAcknowledgedAway(t *testing.T) {
 		if off {
 			testkit.Eventually(t, "n2 and n3 elect a leader", func() bool {
 				n3 := f.server("n3").node()
-				return n3 != nil && n3.leadership.leading() != nil
+				return n3 != nil && n3.leadership.Leading() != nil
 			})
 			f.server("n1").start()
 			_, op := create()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -119,7 +120,7 @@ func TestARejectedMessageStopsNoReplication(t *testing.T) {
 		leader := f.settled()
 		name := leader.cfg.Name
 		follower := f.server(f.followers(leader)[0]).node()
-		deposed := func() bool { return leader.leadership.leading() == nil }
+		deposed := func() bool { return leader.leadership.Leading() == nil }
 		rounds := 10
 		if off {
 			rounds = 200
@@ -209,8 +210,8 @@ func TestALeaderWithAWrongClockStepsAside(t *testing.T) {
 		})
 		testkit.Eventually(t, "n1 has led", func() bool {
 			if leader := f.settled(); leader.cfg.Name != "n1" {
-				leader.leadership.ask(inTime(t), "n1", 0) // or n1 would refuse
-				_ = leader.leadership.transferTo("n1")
+				_, _ = leader.health.Contacts.Ping(inTime(t), "n1", health.PingRequest{WantReport: true}) // or n1 would refuse
+				_ = leader.handover.TransferTo("n1")
 			}
 			time.Sleep(time.Second)
 			if off {
@@ -228,7 +229,7 @@ func TestALeaderWithAWrongClockStepsAside(t *testing.T) {
 		if jumped != off {
 			t.Errorf("registry time followed a wrong clock: %t", jumped)
 		}
-		if !off && f.server("n1").node().leadership.leading() != nil {
+		if !off && f.server("n1").node().leadership.Leading() != nil {
 			t.Error("a node with a wrong clock leads")
 		}
 	})

@@ -58,7 +58,7 @@ func deposedWith(t *testing.T, change func(string, *Config), asked func(*fleet, 
 	op = p.next(registry.Update)
 	f.write(other, op)
 	p.moved(op)
-	if n1.leadership.leading() == nil {
+	if n1.leadership.Leading() == nil {
 		t.Fatal("n1 does not believe that it leads: the test shows nothing")
 	}
 	return f, n1, p
@@ -66,8 +66,8 @@ func deposedWith(t *testing.T, change func(string, *Config), asked func(*fleet, 
 
 // pauseFollow stops the loop in which a node keeps its freshness, until resume is called or the test ends.
 func (n *node) pauseFollow(t *testing.T) (resume func()) {
-	n.follower.fresh.mu.wait()
-	resume = sync.OnceFunc(n.follower.fresh.mu.unlock)
+	n.freshness.mu.Lock()
+	resume = sync.OnceFunc(n.freshness.mu.Unlock)
 	t.Cleanup(resume)
 	return resume
 }
@@ -75,7 +75,7 @@ func (n *node) pauseFollow(t *testing.T) (resume func()) {
 // openQuestions has an entry for each voter that the node is asking to confirm its leadership. The value is
 // the number of callers that wait for the next question.
 func (n *node) openQuestions() map[string]int {
-	q := &n.reads.confirmations
+	q := &n.reads.termQueries
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	open := make(map[string]int)
@@ -177,13 +177,13 @@ func TestALeaderThatStoodStillKnowsItsAge(t *testing.T) {
 		f.net.holdRaft("*", "n1")
 		f.net.mend("n1", "*")
 		resumeRest()
-		testkit.Eventually(t, "n1 goes on", func() bool { return n1.follower.paused.Load() > 0 })
+		testkit.Eventually(t, "n1 goes on", func() bool { return n1.follower.pauses.Load() > 0 })
 		lied := false
 		for range 40 {
 			began := time.Now()
 			age, known := n1.Staleness()
 			lied = lied || known && !n1.holds(p) && age < began.Sub(acknowledged)
-			time.Sleep(tickEvery / 2)
+			time.Sleep(tickInterval / 2)
 		}
 		if n1.raft.State() != raft.Leader {
 			t.Error("n1 does not believe that it leads: the test shows nothing")

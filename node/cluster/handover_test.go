@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 )
 
 // Former bug: transfers that failed one after the other looked like one that hangs, and the leader ended.
@@ -26,7 +27,7 @@ func TestFailedTransfersDoNotEndTheLeader(t *testing.T) {
 		lost.Store(true)
 		began := time.Now()
 		testkit.Eventually(t, "transfers have failed for longer than one may hang", func() bool {
-			_ = leader.leadership.handOver(t.Context(), anyVoter)
+			_ = leader.handover.TransferToBest(t.Context())
 			return time.Since(began) > 2*leader.cfg.TransferStall
 		})
 		if err := leader.Err(); err != nil {
@@ -73,7 +74,7 @@ func TestANodeThatHasJustReturnedTakesOver(t *testing.T) {
 		f.fill("n1", 1)
 		time.Sleep(13 * time.Second)
 		f.server("n3").start()
-		time.Sleep(leaderPoll)
+		time.Sleep(lifecycle.LeaderPollInterval)
 		if err := n1.TransferLeadership(inTime(t), "n3"); err != nil {
 			t.Error(err)
 		}

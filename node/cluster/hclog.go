@@ -16,21 +16,23 @@ func RaftLogger(log *slog.Logger) hclog.Logger {
 	return l
 }
 
+// slogSink passes the messages of an hclog.Logger to a slog.Logger.
 type slogSink struct{ log *slog.Logger }
 
 // Accept implements hclog.SinkAdapter. It lowers Raft's levels by one: Raft logs every election as "info",
 // and a refused vote as "warn".
 func (s slogSink) Accept(_ string, level hclog.Level, msg string, args ...any) {
-	at := slog.LevelDebug
+	slogLevel := slog.LevelDebug
 	switch level {
 	case hclog.Warn:
-		at = slog.LevelInfo
+		slogLevel = slog.LevelInfo
 	case hclog.Error:
-		at = slog.LevelWarn
+		slogLevel = slog.LevelWarn
 	}
-	if !s.log.Enabled(context.Background(), at) {
+	if !s.log.Enabled(context.Background(), slogLevel) {
 		return
 	}
+	// Format Raft's values here, so that every slog handler shows them as text.
 	for i, a := range args {
 		switch a := a.(type) {
 		case hclog.Format:
@@ -39,5 +41,5 @@ func (s slogSink) Accept(_ string, level hclog.Level, msg string, args ...any) {
 			args[i] = a.String()
 		}
 	}
-	s.log.Log(context.Background(), at, msg, args...)
+	s.log.Log(context.Background(), slogLevel, msg, args...)
 }

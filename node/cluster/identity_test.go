@@ -12,8 +12,6 @@ import (
 	"go.etcd.io/bbolt"
 
 	"github.com/dcann/dcann/internal/testkit"
-	"github.com/dcann/dcann/node/begin"
-	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry"
 )
@@ -189,21 +187,6 @@ func TestDataOfAnotherRegistryAreRefused(t *testing.T) {
 		n1.start()
 		f.mustHold("n1", all...)
 		f.mustAgree()
-	})
-}
-
-// Only voters decide which registry a node's data belong to. Replicas with the data of another registry are left out,
-// however many there are.
-func TestReplicasOfAnotherRegistryDoNotCount(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		n := start(t, t.TempDir(), nil)
-		replies := []begin.Answer{
-			{Peer: calls.Peer{Name: "r1"}, Hello: begin.HelloReply{Registry: []byte("another")}},
-			{Peer: calls.Peer{Name: "r2"}, Hello: begin.HelloReply{Registry: n.data.Registry()}},
-		}
-		if left, err := n.entrance.ofThisRegistry(replies); err != nil || len(left) != 1 || left[0].Peer.Name != "r2" {
-			t.Errorf("%+v, %v: expected r2 alone", left, err)
-		}
 	})
 }
 

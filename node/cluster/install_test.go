@@ -13,6 +13,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/transport"
 	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry/state"
@@ -142,7 +143,7 @@ func TestAStateIsInstalled(t *testing.T) {
 			}
 			// Until the receiver ends, Raft may ask it for entries that only the installed state covers. The
 			// node must not take them for lost.
-			if held, _ := (owner{receiver.Load().core}).HeldByState(); held < installed {
+			if held, _ := (storageHooks{receiver.Load().Cluster}).HeldByState(); held < installed {
 				t.Errorf("the node that received the state up to %d would take an entry after %d for lost", installed, held)
 			}
 			n3.mustKeepTheRule(t)
@@ -190,7 +191,7 @@ func TestAnInstallationOverATailOfThePast(t *testing.T) {
 		all := f.fill("n1", 5)
 		f.settled()
 		f.net.isolate("n1")
-		tick := state.Batch{Time: n1.clocks.now(), Commands: []state.Command{state.TickProposal().Command()}}
+		tick := state.Batch{Time: n1.clocks.Now(), Commands: []state.Command{state.TickProposal().Command()}}
 		data, err := tick.Encode()
 		if err != nil {
 			t.Fatal(err)
@@ -199,7 +200,7 @@ func TestAnInstallationOverATailOfThePast(t *testing.T) {
 		for range 300 {
 			n1.raft.Apply(data, 0)
 		}
-		testkit.Eventually(t, "n1 is deposed", func() bool { return n1.leadership.leading() == nil })
+		testkit.Eventually(t, "n1 is deposed", func() bool { return n1.leadership.Leading() == nil })
 		tail := n1.raft.LastIndex()
 		other := f.leader("n1")
 		f.net.refuse("n1") // or a message to n1 that waits could bring it all entries, and nothing would be installed
@@ -302,13 +303,13 @@ func TestATailRightBehindTheStateIsOverruled(t *testing.T) {
 // the last one of the receiver's state.
 func TestTheLastEntryOfTheStateIsCompared(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		var filter *messageFilter
-		n := start(t, t.TempDir(), func(c *Config) { rewire(c, func(w *wiring) { filter = w.trans.(*messageFilter) }) })
+		var filter *transport.Filter
+		n := start(t, t.TempDir(), func(c *Config) { rewire(c, func(w *wiring) { filter = w.trans.(*transport.Filter) }) })
 		for _, otherTerm := range []uint64{0, 1} {
 			for again := true; again; { // an entry may be applied meanwhile
 				index, term := n.data.State.Applied()
 				q := &raft.AppendEntriesRequest{PrevLogEntry: index, PrevLogTerm: term + otherTerm, LeaderCommitIndex: index + 5}
-				passes, want := filter.passes(raft.RPC{Command: q}), index*otherTerm
+				passes, want := filter.Accept(raft.RPC{Command: q}), index*otherTerm
 				now, _ := n.data.State.Applied()
 				if again = now != index; !again && (!passes || q.PrevLogEntry != want || q.LeaderCommitIndex != index) {
 					t.Errorf("after entry %d of term %d, the state's being %d: Raft gets %+v", index, term+otherTerm, term, q)

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/node/boltlog"
+	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/raftlog"
 )
 
@@ -32,12 +33,12 @@ func (f quickFile) StoreLogs(logs []*raft.Log) error {
 }
 
 // quickDisk spares the machine's disk the probes.
-type quickDisk struct{ machineDisk }
+type quickDisk struct{ health.LocalDisk }
 
 func (quickDisk) Probe(string) error { return nil }
 
 // onRealDisk gives a node the log of production, which is synced.
-func onRealDisk(c *Config) { c.OpenLog, c.Disk = nil, machineDisk{} }
+func onRealDisk(c *Config) { c.OpenLog, c.Disk = nil, health.LocalDisk{} }
 
 // logDisk is the disk of a Raft log, whose faults the test chooses.
 type logDisk struct {

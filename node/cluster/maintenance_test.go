@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/cluster/internal/maintenance"
 	"github.com/dcann/dcann/registry/state"
 )
 
@@ -12,7 +13,7 @@ import (
 func (n *node) grow(t *testing.T, size int64) {
 	t.Helper()
 	_, op := create()
-	batch := state.Batch{Time: n.clocks.now()}
+	batch := state.Batch{Time: n.clocks.Now()}
 	for range (128 << 10) / len(op.Bytes()) {
 		batch.Commands = append(batch.Commands, state.Command{Type: state.OperationCommand, Bytes: op.Bytes()})
 	}
@@ -82,7 +83,7 @@ func TestTheLogIsKeptWhileAStateIsSent(t *testing.T) {
 			n.mustKeepTheRule(t)
 		}
 		mustKeep("while a checkpoint is open")
-		n.grow(t, keptAtMost*limit)
+		n.grow(t, maintenance.SnapshotLogFactor*limit)
 		mustCut("beyond its utmost")
 		if err := sent.Close(); err != nil {
 			t.Fatal(err)

@@ -15,6 +15,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/membership"
+	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 	"github.com/dcann/dcann/registry/wire"
@@ -69,12 +71,12 @@ func TestAVoterIsNoReplica(t *testing.T) {
 		f.leader().mustJoin(t, calls.Peer{Name: "n2", Address: s.address}, false)
 		f.settled()
 		leader := f.makeLeader("n1")
-		report := s.node().follower.ownReport()
-		report.Replica = true // an earlier release started with such settings, and reported this
-		leader.reports.note("n2", heardReport{followRequest: report, at: time.Now()})
-		o, err := leader.onOverview()
-		if i := slices.IndexFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.Name == "n2" }); err != nil || i < 0 || !o.Nodes[i].Voter || o.Nodes[i].Replica {
-			t.Errorf("n2 votes, and the overview is %+v, %v", o.Nodes, err)
+		sent := s.node().follower.ownReport()
+		sent.Replica = true // an earlier release started with such settings, and reported this
+		leader.reports.Put("n2", report.Received{Report: sent, At: time.Now()})
+		o := leader.localOverview()
+		if i := slices.IndexFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.Name == "n2" }); i < 0 || !o.Nodes[i].Voter || o.Nodes[i].Replica {
+			t.Errorf("n2 votes, and the overview is %+v", o.Nodes)
 		}
 		s.halt()
 		s.replica = true
@@ -123,7 +125,7 @@ func TestAFoundingNodeIsNotMovedByAJoin(t *testing.T) {
 				return asked.Join(inTime(t), calls.Peer{Name: moved.name, Address: moved.address}, false)
 			},
 			"the leader": func() error {
-				return asked.membership.askMembership(inTime(t), membershipRequest{Change: changeJoin, Name: moved.name, Address: moved.address})
+				return asked.changer.SendOnce(inTime(t), membership.Request{Change: membership.ChangeJoin, Name: moved.name, Address: moved.address})
 			},
 		} {
 			err := join()
@@ -171,7 +173,7 @@ func TestNodesAreRemoved(t *testing.T) {
 		}
 		f.server(others[1]).crash(vfs.CrashCloneCfg{})
 		testkit.Eventually(t, "the dead one counts as dead", func() bool {
-			return time.Since(leader.reports.all()[others[1]].at) > clockReportAge
+			return time.Since(leader.reports.All()[others[1]].At) > report.MaxAge
 		})
 		if err := leader.Remove(inTime(t), others[0]); registry.KindOf(err) != registry.Conflict {
 			t.Fatalf("remove one of two that are alive, of three: %v", err)
@@ -218,7 +220,7 @@ func TestTheDeadAreTakenOutWhileThreeRemain(t *testing.T) {
 			if len(leader.voters()) != 3 {
 				t.Fatalf("of three voters one was taken out: %v", leader.voters())
 			}
-			time.Sleep(tickEvery)
+			time.Sleep(tickInterval)
 		}
 		if !begin.IsMember(leader.members(), "r1") {
 			t.Error("a dead replica was taken out")
@@ -273,7 +275,7 @@ func TestALevelThatSomeMemberMayNotKnowIsRefused(t *testing.T) {
 			t.Helper()
 			var err error
 			testkit.Eventually(t, fmt.Sprintf("%s: a refusal that says %q", what, parts), func() bool {
-				err = leader.reports.checkLevelKnown(level)
+				err = leader.writes.checkLevel(level)
 				return err != nil && !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(err.Error(), part) })
 			})
 			if !errors.Is(err, registry.Conflict) {
@@ -281,16 +283,16 @@ func TestALevelThatSomeMemberMayNotKnowIsRefused(t *testing.T) {
 			}
 		}
 		testkit.Eventually(t, "all know the present level", func() bool {
-			return leader.reports.checkLevelKnown(state.MaxLevel) == nil
+			return leader.writes.checkLevel(state.MaxLevel) == nil
 		})
 		refused("a level to come", state.MaxLevel+1, " runs version ", fmt.Sprintf("levels up to %d:", state.MaxLevel))
 
 		f.server("n3").halt()
 		refused("n3 is silent", state.MaxLevel, "node n3 has not been heard from lately")
-		leader.reports.forget("n3")
+		leader.reports.Forget("n3")
 		refused("n3 was never heard", state.MaxLevel, "node n3 has not been heard from lately")
 		// The report counts for as long as the test takes.
-		leader.reports.note("n3", heardReport{followRequest: followRequest{Version: "of old"}, at: time.Now().Add(time.Hour)})
+		leader.reports.Put("n3", report.Received{Report: report.Report{Version: "of old"}, At: time.Now().Add(time.Hour)})
 		refused("n3 is of old", state.MaxLevel, "node n3 runs version of old, which supports levels up to 0:")
 	})
 }
@@ -306,7 +308,7 @@ func TestAChangeOfMembersThatComesLateIsNotMade(t *testing.T) {
 			return f.leader().Join(inTime(t), calls.Peer{Name: "r", Address: addressOf("r")}, true) == nil
 		})
 		leader := f.settled()
-		if err := leader.membership.onMembership(inTime(t), membershipRequest{Change: changeRemove, Name: "r", Seen: before}); !errors.Is(err, calls.ErrNoLeader) {
+		if err := leader.changer.Handle(inTime(t), membership.Request{Change: membership.ChangeRemove, Name: "r", Seen: before}); !errors.Is(err, calls.ErrNoLeader) {
 			t.Errorf("a request from before r was joined: %v: expected that nothing was done", err)
 		}
 		if !begin.IsMember(leader.members(), "r") {

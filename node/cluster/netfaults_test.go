@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
 	"github.com/dcann/dcann/node/clock"
+	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -131,11 +132,11 @@ func clockTrusted(c *Config) {
 	}
 	c.ClockRight = func(string) bool { return true }
 	c.Net = faultyNet{Network: c.Net, request: func(method string, request []byte) []byte {
-		var q followRequest
+		var q report.Report
 		if method != calls.MethodFollow || calls.Decode(request, &q) != nil {
 			return request
 		}
-		q.Clock, q.Doubt = registry.MillisOf(own.Now()), ""
+		q.Clock, q.ClockWarning = registry.MillisOf(own.Now()), ""
 		changed, err := calls.Encode(q)
 		if err != nil {
 			return request

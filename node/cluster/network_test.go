@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/maintenance"
 )
 
 // memNet is a network in memory whose faults the test chooses. Raft runs over its own stream transport, so
@@ -401,11 +402,11 @@ func TestTheNetworkFailsAsTold(t *testing.T) {
 func TestAnUnknownCallIsNotTakenForAnother(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n1 := startCluster(t, 1, nil).leader()
-		request, err := calls.Encode(hashRequest{})
+		request, err := calls.Encode(maintenance.HashRequest{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if reply, err := n1.answer(t.Context(), "n1", "of-a-newer-release", request); err == nil {
+		if reply, err := n1.dispatch(t.Context(), "n1", "of-a-newer-release", request); err == nil {
 			t.Errorf("answered with %q", reply)
 		}
 	})

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/raft"
 	"golang.org/x/sync/semaphore"
 
 	"github.com/dcann/dcann/internal/testkit"
@@ -46,11 +47,17 @@ func (n *node) use(do func()) bool {
 	return !n.closed
 }
 
+// leader returns the name of the leader that the node knows, or "".
+func (n *node) leader() string { return n.raft.LeaderName() }
+
+// members returns the latest configuration that the node knows.
+func (n *node) members() raft.Configuration { return n.raft.Members() }
+
 // cutLog makes the state durable, and cuts the log to so many entries.
 func (n *node) cutLog(keep uint64) error {
-	n.upkeep.compacting.wait()
-	defer n.upkeep.compacting.unlock()
-	return n.upkeep.cutLog(keep)
+	n.compactor.Compacting.Lock()
+	defer n.compactor.Compacting.Unlock()
+	return n.compactor.Truncate(keep)
 }
 
 // small are the options of a state that is cheap to open.

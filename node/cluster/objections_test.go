@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/cluster/internal/publish"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry"
 )
@@ -171,7 +172,7 @@ func TestAnOverrulingEndsWhenTheWitnessCosignsAgain(t *testing.T) {
 				f.fill("n1", 1)
 				time.Sleep(200 * time.Millisecond)
 				return !slices.ContainsFunc(f.servers, func(s *server) bool {
-					return !slices.ContainsFunc(s.node().sealer.publisher.cosigning.objections.kept.Of(origin), is)
+					return !slices.ContainsFunc(s.node().publisher.Objections.Store.Of(origin), is)
 				})
 			})
 		}
@@ -259,7 +260,7 @@ func (f *fleet) votesAgain(name string) {
 			return false
 		}
 		_, index := n.data.CommittedMembers()
-		return index > foundingIndex && len(n.voters()) == 3 && !n.data.IsNonvoter(name)
+		return index > publish.FoundingIndex && len(n.voters()) == 3 && !n.data.IsNonvoter(name)
 	})
 }
 

@@ -1,5 +1,7 @@
 package cluster
 
+// This file has the disaster recovery operations, which work on the data of a stopped node.
+
 import (
 	"context"
 	"io"
@@ -10,42 +12,44 @@ import (
 	"github.com/dcann/dcann/node/fsm"
 )
 
-// Recovery is what Recover did.
+// Recovery is the result of Recover.
 type Recovery = begin.Recovery
 
-// Recover makes a stopped node the only member of its registry. It is the way out when a majority is lost
-// forever.
+// Recover makes a stopped node the only member of its registry. Use it when a majority of the voters is lost forever.
 //
-// The node keeps what its log holds, acknowledged or not. What only the lost nodes held is lost. Run Recover
-// on one node only, the one that knows most: two recovered nodes would be two registries. Then empty the data
-// directories of the other nodes, and join these nodes again.
+// The node keeps all entries of its log, acknowledged or not. Entries that only the lost nodes had are lost. Run Recover on one
+// node only, the one with the longest log: two recovered nodes would be two registries. Then empty the data directories of the
+// other nodes, and join these nodes again.
 //
-// Unless force is set, Recover asks the other nodes first. In two cases it changes nothing and returns an
-// error of kind Conflict: a majority of the voters, this node included, is reachable and has data; or one of
-// the others says that another node leads, or that this node is no member.
+// Unless force is set, Recover asks the other nodes first. In two cases it changes nothing and returns an error of kind
+// Conflict: a majority of the voters, this node included, is reachable and has data; or another node says that there is a
+// leader, or that this node is not a member.
 func Recover(ctx context.Context, cfg Config, stateDir *fsm.Dir, force bool) (Recovery, error) {
 	if err := cfg.Validate(); err != nil {
 		return Recovery{}, err
 	}
-	return begin.Recover(ctx, cfg.withDefaults().begin(), stateDir, force)
+	return begin.Recover(ctx, cfg.withDefaults().beginConfig(), stateDir, force)
 }
 
-// Restore makes the data of a node from an archive that Backup wrote: the state as it was, and a Raft log
-// that continues it with the given members. Restoring the same archive on every member makes a cluster.
+// Restore creates the data of a node from an archive that Backup wrote: the state as it was, and a Raft log that continues it
+// with the given members. To restore a cluster, restore the same archive on every member.
 //
-// If fit is not nil, Restore calls it with the archive's header. If fit returns an error, or if the archive
-// is truncated or altered, Restore leaves nothing behind.
+// If fit is not nil, Restore calls it to validate the archive's header. If fit returns an error, or if the archive is truncated
+// or altered, Restore leaves nothing behind.
 //
-// A crash can leave incomplete data. RestoreInterrupted then reports true, and no node starts on this data.
-// The next Restore removes it.
+// A crash can leave incomplete data. RestoreInterrupted then reports true, and no node starts on this data. The next Restore
+// removes it.
 //
-// Restore confirms this machine's clock. Otherwise the node might doubt the clock, because the last entry of
-// the backup can be old.
-func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members []calls.Peer, fit func(archive.Header) error, progress func(done, total int64)) (archive.Header, error) {
+// Restore confirms this machine's clock (see Cluster.ConfirmClock). Otherwise the node might suspect the clock, because the last
+// entry of the backup can be old.
+func Restore(
+	ctx context.Context, cfg Config, dir string, r io.Reader, members []calls.Peer,
+	fit func(archive.Header) error, progress func(done, total int64),
+) (archive.Header, error) {
 	if err := cfg.Validate(); err != nil {
 		return archive.Header{}, err
 	}
-	return begin.Restore(ctx, cfg.withDefaults().begin(), dir, r, members, fit, progress)
+	return begin.Restore(ctx, cfg.withDefaults().beginConfig(), dir, r, members, fit, progress)
 }
 
 // RestoreInterrupted reports whether a restore into dir was begun and did not complete.

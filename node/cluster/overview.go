@@ -1,5 +1,7 @@
 package cluster
 
+// This file builds the table of all members that "dcann cluster status" shows.
+
 import (
 	"context"
 	"slices"
@@ -9,73 +11,113 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/membership"
+	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Overview returns what the leader knows of all members. Without a leader that answers, it returns what this
-// node knows.
+// Overview returns the status of all members, as the leader knows it. If no leader answers, it returns what this node knows.
 func (c *Cluster) Overview(ctx context.Context) (wire.Overview, error) {
-	done, err := c.acquireState()
+	release, err := c.life.AcquireState()
 	if err != nil {
 		return wire.Overview{}, err
 	}
-	defer done()
-	return c.leadersOverview(ctx)
+	defer release()
+	return c.leaderOverview(ctx), nil
 }
 
-func (c *Cluster) leadersOverview(ctx context.Context) (wire.Overview, error) {
-	if leader := c.leader(); leader != "" && leader != c.cfg.Name && !c.others.Alone() {
-		var o wire.Overview
-		if err := c.others.Call(ctx, leader, calls.MethodOverview, calls.None{}, &o); err == nil {
-			return o, nil
-		}
+// Known returns what this node knows of the members, without asking another node. A leader knows their reports. Any other node
+// knows only its own status.
+func (c *Cluster) Known() wire.Overview {
+	release, err := c.life.AcquireState()
+	if err != nil {
+		return wire.Overview{Node: c.cfg.Name}
 	}
-	return c.onOverview()
+	defer release()
+	return c.localOverview()
 }
 
-func (c *Cluster) onOverview() (wire.Overview, error) {
-	o := wire.Overview{Node: c.cfg.Name, Leader: c.leader(), Term: c.raft.CurrentTerm(), Commit: max(c.raft.CommitIndex(), c.machine.Applied()), Level: c.data.State.Level()}
-	o.Sicknesses = make(map[string][]wire.Sickness)
-	o.Removed = c.leadership.standing.notMember.Load()
-	heard := c.leadership.reports.all()
-	if c.raft.State() != raft.Leader {
-		heard = nil // reports from an earlier leadership of this node
+// leaderOverview asks the leader for its overview, and falls back to this node's own.
+func (c *Cluster) leaderOverview(ctx context.Context) wire.Overview {
+	leader := c.raft.LeaderName()
+	if leader == "" || leader == c.cfg.Name || c.others.Alone() {
+		return c.localOverview()
 	}
-	for _, s := range c.members().Servers {
-		n := wire.NodeStatus{Name: string(s.ID), Address: string(s.Address), Voter: s.Suffrage == raft.Voter, Leader: string(s.ID) == o.Leader, Differs: c.comparison.differing.has(string(s.ID))}
-		if address, ok := c.others.AddressOf(n.Name); ok {
-			n.Address = address
-		}
-		r := heard[n.Name].followRequest
-		at := heard[n.Name].at
-		if n.Name == c.cfg.Name {
-			r = c.follower.ownReport()
-			at = time.Now()
-		}
-		if !at.IsZero() {
-			ms := time.Since(at).Milliseconds()
-			n.Heard = &ms
-			n.LastTerm = r.LastTerm
-			n.Applied = r.Applied
-			n.Durable = r.Durable
-			n.Last = r.Last
-			n.Replica = r.Replica && !n.Voter
-			n.MaxLevel = r.MaxLevel
-			n.Version = r.Version
-			n.ClockOffset = heard[n.Name].ahead.Milliseconds()
-			n.ClockDoubt = r.Doubt
-			n.Fitness = r.Fitness
-			if len(r.Sicknesses) > 0 {
-				o.Sicknesses[n.Name] = r.Sicknesses
-			}
-			n.Lag = o.Commit - min(r.Applied, o.Commit)
-			n.Healthy = o.Leader != "" && time.Since(at) <= maxSilence && n.Lag <= maxTrailing && len(r.Sicknesses) == 0
-		}
-		if h, ok := heard[n.Name]; ok && !n.Voter {
-			_, n.Lacks = c.membership.mayVote(h)
-		}
-		o.Nodes = append(o.Nodes, n)
+	var overview wire.Overview
+	if err := c.others.Call(ctx, leader, calls.MethodOverview, calls.None{}, &overview); err != nil {
+		return c.localOverview()
 	}
-	slices.SortFunc(o.Nodes, func(a, b wire.NodeStatus) int { return strings.Compare(a.Name, b.Name) })
-	return o, nil
+	return overview
+}
+
+// localOverview builds the overview from this node's configuration and from the reports that it has received.
+func (c *Cluster) localOverview() wire.Overview {
+	overview := wire.Overview{
+		Node:       c.cfg.Name,
+		Leader:     c.raft.LeaderName(),
+		Term:       c.raft.CurrentTerm(),
+		Commit:     max(c.raft.CommitIndex(), c.machine.Applied()),
+		Level:      c.data.State.Level(),
+		Sicknesses: make(map[string][]wire.Sickness),
+		Removed:    c.self.IsRemoved(),
+	}
+	reports := c.reports.All()
+	if !c.raft.IsLeader() {
+		reports = nil // they are left over from a term in which this node led
+	}
+	for _, member := range c.raft.Members().Servers {
+		node := c.describeMember(member, overview.Leader)
+		received, hasReported := reports[node.Name]
+		if hasReported && !node.Voter {
+			_, node.Lacks = c.eligibility.MayVote(received)
+		}
+		if node.Name == c.cfg.Name {
+			received.Report = c.follower.ownReport()
+			received.At = time.Now()
+		}
+		if !received.At.IsZero() {
+			addReport(&node, received, overview)
+		}
+		if len(received.Faults) > 0 {
+			overview.Sicknesses[node.Name] = received.Faults
+		}
+		overview.Nodes = append(overview.Nodes, node)
+	}
+	slices.SortFunc(overview.Nodes, func(a, b wire.NodeStatus) int { return strings.Compare(a.Name, b.Name) })
+	return overview
+}
+
+// describeMember returns the part of a member's status that needs no report.
+func (c *Cluster) describeMember(member raft.Server, leader string) wire.NodeStatus {
+	name := string(member.ID)
+	address, known := c.others.AddressOf(name)
+	if !known {
+		address = string(member.Address)
+	}
+	return wire.NodeStatus{
+		Name:    name,
+		Address: address,
+		Voter:   member.Suffrage == raft.Voter,
+		Leader:  name == leader,
+		Differs: c.comparer.Differs(name),
+	}
+}
+
+// addReport fills in the part of a member's status that comes from its report.
+func addReport(node *wire.NodeStatus, r report.Received, overview wire.Overview) {
+	age := time.Since(r.At)
+	node.Heard = new(age.Milliseconds())
+	node.Version = r.Version
+	node.MaxLevel = r.MaxLevel
+	node.Replica = r.Replica && !node.Voter
+	node.Applied = r.Applied
+	node.Durable = r.Durable
+	node.Last = r.Last
+	node.LastTerm = r.LastTerm
+	node.Lag = overview.Commit - min(r.Applied, overview.Commit)
+	node.ClockOffset = r.ClockAhead.Milliseconds()
+	node.ClockDoubt = r.ClockWarning
+	node.Fitness = r.Grade
+	keepsUp := age <= membership.MaxSilence && node.Lag <= membership.MaxLag
+	node.Healthy = overview.Leader != "" && keepsUp && len(r.Faults) == 0
 }

@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -12,70 +11,72 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/health"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 )
 
-// minBatchBytes is the size of a batch with room for the largest command.
-const minBatchBytes = registry.MaxOperation + 4<<10
-
-// queueLength is how many commands can wait for a batch. Beyond that, submitters block.
-const queueLength = 4096
-
-// An entry costs every node two fsyncs and a message, as much processor time as several creates. So while a batch
-// is under way, the next one fills: for at most batchWait, and not if largeBatch commands are waiting already.
 const (
+	// minBatchBytes is the size of a batch with room for the largest command.
+	minBatchBytes = registry.MaxOperation + 4<<10
+
+	// queueLength is how many commands can wait for a batch. Beyond that, submitters block.
+	queueLength = 4096
+
+	// While a batch is in flight, the next one fills for at most batchWait. It does not wait if largeBatch commands are queued.
 	batchWait  = 25 * time.Millisecond
 	largeBatch = 256
 )
 
-// proposer collects the commands of many submitters in batches. A batch is sent at once if no other is under way,
-// and else fills for a while. At most Config.Pipeline are under way. So batches are small under a light load and
-// large under a heavy one.
+// proposer packs the commands of many submitters into batches, and proposes each batch as one Raft entry. That matters because
+// an entry costs every node two fsyncs and a message, as much processor time as several creates.
+//
+// A batch is sent at once if no other is in flight, and otherwise fills for a moment. So batches are small under a light load
+// and large under a heavy one. At most Config.Pipeline batches are in flight.
 type proposer struct {
-	*core
+	cfg        *Config
+	life       *lifecycle.Lifetime
+	raft       *lifecycle.Raft
+	state      *state.Store
 	leadership *leadership
-	clocks     *clocks
+	clocks     *health.Clocks
 
 	queue    chan proposal
-	slots    chan struct{} // each batch under way takes one
-	finished chan struct{} // holds a value if a batch has ended since awaitCommands last looked
-	outcomes sync.WaitGroup
+	slots    chan struct{}  // a semaphore: each batch in flight holds one value
+	finished chan struct{}  // signals awaitCommands that a batch has finished
+	inFlight sync.WaitGroup // the goroutines that wait for the outcomes of batches
 
 	closing chan struct{} // closed when no more commands are accepted
-	ended   chan struct{} // closed when no more batches are sent
+	stopped chan struct{} // closed when run has returned
 
-	batches, commands atomic.Uint64
+	batches  atomic.Uint64 // Status.Batches
+	commands atomic.Uint64 // Status.Commands
 }
 
-// proposal is a command on its way. It was checked in one leadership, and is not proposed in another.
+// proposal is a validated command that waits to be proposed.
 type proposal struct {
 	command state.Command
-	term    *leaderTerm
-	outcome chan<- outcome // buffered, so that the proposer never waits for the submitter
+	term    *lifecycle.LeaderTerm // in which it was validated; it must not be proposed in another
+	outcome chan<- outcome        // buffered, so that the proposer never waits for the submitter
 }
 
-// outcome is how a command ended. err is the error in result, or says why there is no result.
+// outcome is the end of a proposal. err is the error in result, or says why there is no result.
 type outcome struct {
 	result state.Result
 	err    error
 }
 
-func newProposer(l *leadership) *proposer {
-	return &proposer{
-		core: l.core, leadership: l, clocks: l.clocks, queue: make(chan proposal, queueLength), slots: make(chan struct{}, l.cfg.Pipeline),
-		finished: make(chan struct{}, 1), closing: make(chan struct{}), ended: make(chan struct{}),
-	}
-}
-
+// run sends batches until close is called.
 func (p *proposer) run() {
-	defer close(p.ended)
-	var next []proposal
+	defer close(p.stopped)
+	var batch []proposal // the start of the next batch
 	for {
-		if len(next) == 0 { // or the last batch was full, and its rest does not wait
+		// A command that did not fit into the last batch has waited enough. Otherwise wait for commands.
+		if len(batch) == 0 {
 			select {
 			case first := <-p.queue:
-				next = append(next, first)
+				batch = append(batch, first)
 			case <-p.closing:
 				return
 			}
@@ -84,23 +85,26 @@ func (p *proposer) run() {
 		select {
 		case p.slots <- struct{}{}:
 		case <-p.closing:
-			sendOutcome(next, outcome{err: errClosing})
+			failAll(batch, lifecycle.ErrClosing)
 			return
 		}
-		next = p.send(next)
+		p.keepPaceWithClock()
+		full, overflow := p.fill(batch)
+		p.send(full)
+		batch = overflow
 	}
 }
 
-// awaitCommands lets the queue grow while other batches are under way.
+// awaitCommands lets the queue grow while other batches are in flight.
 func (p *proposer) awaitCommands() {
-	var enough <-chan time.Time
+	var timeout <-chan time.Time
 	for len(p.slots) > 0 && len(p.queue) < min(largeBatch, p.cfg.BatchCommands-1) {
-		if enough == nil {
-			enough = time.After(batchWait)
+		if timeout == nil {
+			timeout = time.After(batchWait)
 		}
 		select {
 		case <-p.finished:
-		case <-enough:
+		case <-timeout:
 			return
 		case <-p.closing:
 			return
@@ -108,62 +112,29 @@ func (p *proposer) awaitCommands() {
 	}
 }
 
-// send proposes the commands in carried and in the queue, up to the size of a batch. It returns the command
-// that it took from the queue and that did not fit.
-func (p *proposer) send(carried []proposal) (rest []proposal) {
-	if p.data.State.LastTime() > p.clocks.now() {
-		// Each entry takes at least a millisecond of registry time. More than a thousand entries a second
-		// would push registry time ahead of the clock. Commands that arrive during this pause join the batch.
+// keepPaceWithClock pauses if registry time is ahead of the clock. Each entry advances registry time by at least a millisecond,
+// so more than a thousand entries a second would push it ever further ahead.
+func (p *proposer) keepPaceWithClock() {
+	if p.state.LastTime() > p.clocks.Now() {
 		time.Sleep(time.Millisecond)
 	}
-	batch, rest := p.fill(carried)
-	t := p.leadership.leading()
-	now, err := p.leadership.registryTime()
-	if err != nil {
-		<-p.slots
-		sendOutcome(batch, outcome{err: err})
-		return rest
-	}
-	sent := make([]proposal, 0, len(batch))
-	b := state.Batch{Time: now, Commands: make([]state.Command, 0, len(batch))}
-	for _, pr := range batch {
-		if t == nil || pr.term != t {
-			pr.outcome <- outcome{err: calls.ErrNoLeader}
-			continue
-		}
-		sent = append(sent, pr)
-		b.Commands = append(b.Commands, pr.command)
-	}
-	if len(sent) == 0 {
-		<-p.slots
-		return rest
-	}
-	_, _ = rand.Read(b.Seed[:]) // never fails
-	data, err := p.data.State.Encode(&b)
-	if err != nil {
-		<-p.slots
-		sendOutcome(sent, outcome{err: fmt.Errorf("cannot encode a batch of %d commands: %w", len(sent), err)})
-		return rest
-	}
-	p.batches.Add(1)
-	p.commands.Add(uint64(len(sent)))
-	f := p.raft.Apply(data, p.cfg.ProposeTimeout)
-	p.outcomes.Go(func() { p.finish(sent, f) })
-	return rest
 }
 
-func (p *proposer) fill(batch []proposal) (full, rest []proposal) {
+// fill adds queued commands to batch, until the queue is empty or the batch is full. overflow holds the command that was taken
+// from the queue and did not fit, if any.
+func (p *proposer) fill(batch []proposal) (full, overflow []proposal) {
 	size := 0
 	for i := range batch {
 		size += batch[i].command.Size()
 	}
 	for len(batch) < p.cfg.BatchCommands {
 		select {
-		case pr := <-p.queue:
-			if size += pr.command.Size(); size > p.cfg.BatchBytes {
-				return batch, []proposal{pr}
+		case next := <-p.queue:
+			size += next.command.Size()
+			if size > p.cfg.BatchBytes {
+				return batch, []proposal{next}
 			}
-			batch = append(batch, pr)
+			batch = append(batch, next)
 		default:
 			return batch, nil
 		}
@@ -171,28 +142,62 @@ func (p *proposer) fill(batch []proposal) (full, rest []proposal) {
 	return batch, nil
 }
 
-// finish waits for the outcome of one batch and tells it to the submitters.
-func (p *proposer) finish(sent []proposal, f raft.ApplyFuture) {
-	err := p.await(context.Background(), f)
+// send proposes a batch as one Raft entry. The caller has taken a slot, which is released when the batch has its outcome.
+func (p *proposer) send(proposals []proposal) {
+	term := p.leadership.Leading()
+	now, err := p.leadership.checkedTime()
+	if err != nil {
+		<-p.slots
+		failAll(proposals, err)
+		return
+	}
+	// Leave out the commands that were validated in another leader term.
+	included := make([]proposal, 0, len(proposals))
+	batch := state.Batch{Time: now, Commands: make([]state.Command, 0, len(proposals))}
+	for _, pr := range proposals {
+		if term == nil || pr.term != term {
+			pr.outcome <- outcome{err: calls.ErrNoLeader}
+			continue
+		}
+		included = append(included, pr)
+		batch.Commands = append(batch.Commands, pr.command)
+	}
+	if len(included) == 0 {
+		<-p.slots
+		return
+	}
+	_, _ = rand.Read(batch.Seed[:]) // never fails
+	entry, err := p.state.Encode(&batch)
+	if err != nil {
+		<-p.slots
+		failAll(included, fmt.Errorf("cannot encode a batch of %d commands: %w", len(included), err))
+		return
+	}
+	p.batches.Add(1)
+	p.commands.Add(uint64(len(included)))
+	future := p.raft.Apply(entry, p.cfg.ProposeTimeout)
+	p.inFlight.Go(func() { p.finish(included, future) })
+}
+
+// finish waits until a batch is applied, and sends each submitter its outcome.
+func (p *proposer) finish(proposals []proposal, future raft.ApplyFuture) {
+	err := p.life.Await(context.Background(), future)
 	p.freeSlot()
 	if err != nil {
-		if errors.Is(err, raft.ErrLeadershipTransferInProgress) {
-			p.leadership.transferring.Store(true)
-		}
-		sendOutcome(sent, outcome{err: p.leadership.explain(proposalError(err))})
+		failAll(proposals, p.leadership.applyFailed(err))
 		return
 	}
-	results, ok := f.Response().([]state.Result)
-	if !ok || len(results) != len(sent) {
-		sendOutcome(sent, outcome{err: errStopped})
+	results, ok := future.Response().([]state.Result)
+	if !ok || len(results) != len(proposals) {
+		failAll(proposals, lifecycle.ErrStopped)
 		return
 	}
-	for i, pr := range sent {
+	for i, pr := range proposals {
 		pr.outcome <- outcome{result: results[i], err: results[i].Err}
 	}
 }
 
-// freeSlot notes that a batch has ended.
+// freeSlot releases the slot of a finished batch, and wakes awaitCommands.
 func (p *proposer) freeSlot() {
 	<-p.slots
 	select {
@@ -201,24 +206,24 @@ func (p *proposer) freeSlot() {
 	}
 }
 
-func sendOutcome(to []proposal, f outcome) {
-	for _, pr := range to {
-		pr.outcome <- f
+func failAll(proposals []proposal, err error) {
+	for _, pr := range proposals {
+		pr.outcome <- outcome{err: err}
 	}
 }
 
-// close stops accepting commands. It waits for the batches under way, but no longer than
-// Config.ProposeTimeout.
+// close stops accepting commands. It waits for the batches in flight, but no longer than Config.ProposeTimeout.
 func (p *proposer) close() {
 	close(p.closing)
-	<-p.ended
-	enough := time.After(p.cfg.ProposeTimeout)
+	<-p.stopped
+	// Once all slots are taken here, no batch is in flight.
+	timeout := time.After(p.cfg.ProposeTimeout)
 	for range cap(p.slots) {
 		select {
 		case p.slots <- struct{}{}:
-		case <-enough:
+		case <-timeout:
 			return
-		case <-p.done:
+		case <-p.life.Done():
 			return
 		}
 	}

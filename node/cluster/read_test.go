@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/dcann/dcann/internal/testkit"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -38,7 +39,7 @@ func TestALinearizableReadSeesWhatWasAcknowledged(t *testing.T) {
 // begun before the request.
 func TestReadRoundsAreJoinedOnlyBeforeTheyBegin(t *testing.T) {
 	t.Parallel()
-	r := readRounds{kick: make(chan struct{}, 1)}
+	r := newReadRounds()
 	first, second := r.join(), r.join()
 	if first != second {
 		t.Error("two that wait for a confirmation to begin got two of them")
@@ -99,7 +100,7 @@ func TestCloseEndsTheWaitForAnIndex(t *testing.T) {
 		if err := n.Cluster.Close(); err != nil {
 			t.Fatal(err)
 		}
-		if err := <-done; !errors.Is(err, errClosing) {
+		if err := <-done; !errors.Is(err, lifecycle.ErrClosing) {
 			t.Errorf("got %v: expected that the node is shutting down", err)
 		}
 	})
@@ -110,8 +111,8 @@ func TestLeadershipOfAnEarlierTerm(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
 		var read, write error
 		// The node may take leadership again meanwhile. Then the test tries again.
-		for past := (*leaderTerm)(nil); past == nil || n.leadership.current.Load() != past; {
-			past = &leaderTerm{term: n.raft.CurrentTerm() - 1}
+		for past := (*lifecycle.LeaderTerm)(nil); past == nil || n.leadership.current.Load() != past; {
+			past = &lifecycle.LeaderTerm{Term: n.raft.CurrentTerm() - 1}
 			n.leadership.current.Store(past)
 			read = n.ReadIndex(t.Context())
 			_, op := create()

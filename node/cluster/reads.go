@@ -5,37 +5,148 @@ import (
 	"errors"
 	"sync"
 
-	"github.com/hashicorp/raft"
-
+	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/node/fsm"
 )
 
-// reads says when the state shows everything that any node acknowledged.
+// reads implements linearizable reads with Raft's read index. The leader takes its commit index, and then has a majority confirm
+// that it still leads (confirm.go). A follower asks the leader for that index. The read may proceed once this node has applied
+// it. reads is safe for concurrent use.
 type reads struct {
-	*core
+	cfg        *Config
+	life       *lifecycle.Lifetime
+	raft       *lifecycle.Raft
+	others     *begin.Others
+	machine    *fsm.Machine
 	leadership *leadership
 
-	leaderReads   readRounds    // while this node leads
-	followerReads readRounds    // while another node leads
-	confirmations confirmations // the other voters confirm that this node still leads
+	leaderRounds   *readRounds // each round calls confirmedCommitIndex
+	followerRounds *readRounds // each round calls askLeader
+	termQueries    termQueries
 }
 
-func newReads(l *leadership) *reads {
-	q := &reads{core: l.core, leadership: l}
-	q.leaderReads.kick = make(chan struct{}, 1)
-	q.followerReads.kick = make(chan struct{}, 1)
-	return q
+// readIndexReply is the reply of calls.MethodReadIndex.
+type readIndexReply struct {
+	Index uint64 `cbor:"1,keyasint"`
 }
 
-// readRounds answers many readers with one confirmation of leadership. A reader that arrives while a round is
-// under way waits for the next: leadership must be confirmed after the request arrived (DESIGN 9). Safe for
-// concurrent use.
+// ReadIndex returns nil once the state holds everything that was acknowledged before the call. It works on any node.
+func (r *reads) ReadIndex(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, r.cfg.ProposeTimeout)
+	defer cancel()
+	return r.leadership.RetryUntilLeader(ctx, func() error {
+		if r.raft.IsLeader() {
+			return r.ReadAsLeader(ctx)
+		}
+		return r.read(ctx, r.followerRounds)
+	})
+}
+
+// ReadAsLeader is ReadIndex for the leader. On any other node it returns an error.
+func (r *reads) ReadAsLeader(ctx context.Context) error { return r.read(ctx, r.leaderRounds) }
+
+func (r *reads) read(ctx context.Context, rounds *readRounds) error {
+	index, err := r.awaitRound(ctx, rounds)
+	if err != nil {
+		return err
+	}
+	return r.WaitIndex(ctx, index)
+}
+
+// awaitRound joins the next round, and returns the read index that it finds.
+func (r *reads) awaitRound(ctx context.Context, rounds *readRounds) (uint64, error) {
+	round := rounds.join()
+	select {
+	case <-round.done:
+		return round.index, round.err
+	case <-ctx.Done():
+		return 0, calls.Unavailable("leadership was not confirmed in time")
+	case <-r.life.Closing():
+		return 0, lifecycle.ErrClosing
+	}
+}
+
+// WaitIndex returns nil once this node has applied the entry at index.
+func (r *reads) WaitIndex(ctx context.Context, index uint64) error {
+	err := r.machine.Wait(ctx, r.life.Closing(), index)
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, fsm.ErrClosed):
+		return lifecycle.ErrClosing
+	case errors.Is(err, context.Canceled):
+		return calls.Unavailable("the wait for index %d was given up", index)
+	}
+	return calls.Unavailable("this node has applied index %d: expected %d, which did not come in time", r.machine.Applied(), index)
+}
+
+// serveRounds runs one round after another, until the node closes. findIndex returns the read index of a round.
+func (r *reads) serveRounds(rounds *readRounds, findIndex func(context.Context) (uint64, error)) {
+	for {
+		select {
+		case <-rounds.wake:
+		case <-r.life.Closing():
+			return
+		}
+		if round := rounds.begin(); round != nil {
+			round.index, round.err = findIndex(r.life.Context())
+			close(round.done)
+		}
+	}
+}
+
+// confirmedCommitIndex returns the read index on the leader: every entry that was acknowledged before the call is at or before it.
+func (r *reads) confirmedCommitIndex(ctx context.Context) (uint64, error) {
+	ctx, cancel := context.WithTimeout(ctx, r.cfg.ProposeTimeout)
+	defer cancel()
+	// The commit index is complete only after this node has committed an entry of its term, which Leading guarantees.
+	term := r.leadership.Leading()
+	if term == nil {
+		return 0, r.leadership.Explain(calls.ErrNoLeader)
+	}
+	index := r.raft.CommitIndex()
+	if err := r.confirmLeadership(ctx, term); err != nil {
+		return 0, err
+	}
+	if r.leadership.Leading() != term {
+		return 0, r.leadership.Explain(calls.ErrNoLeader)
+	}
+	return index, nil
+}
+
+// askLeader returns the read index on a follower.
+func (r *reads) askLeader(ctx context.Context) (uint64, error) {
+	ctx, cancel := context.WithTimeout(ctx, r.cfg.LeaderWait)
+	defer cancel()
+	leader := r.raft.LeaderName()
+	if leader == "" || leader == r.cfg.Name {
+		return 0, r.leadership.Explain(calls.ErrNoLeader)
+	}
+	var reply readIndexReply
+	if err := r.others.Call(ctx, leader, calls.MethodReadIndex, calls.None{}, &reply); err != nil {
+		return 0, r.leadership.Explain(calls.ErrNoLeader) // whatever the cause, a retry may find another leader
+	}
+	return reply.Index, nil
+}
+
+// handleReadIndex answers a follower's askLeader. The request shares a round with the leader's own readers.
+func (r *reads) handleReadIndex(ctx context.Context, _ calls.None) (readIndexReply, error) {
+	if r.leadership.Leading() == nil {
+		return readIndexReply{}, r.leadership.Explain(calls.ErrNoLeader)
+	}
+	index, err := r.awaitRound(ctx, r.leaderRounds)
+	return readIndexReply{Index: index}, err
+}
+
+// readRounds batches readers, so that one confirmation of leadership serves many. A reader never joins a round that has begun:
+// leadership must be confirmed after its request arrived (DESIGN 9). It is safe for concurrent use.
 type readRounds struct {
-	kick chan struct{}
+	wake chan struct{} // signals serveRounds that a round is waiting
 
 	mu   sync.Mutex
-	next *readRound // not begun yet; nil if no reader waits
+	next *readRound // has not begun; nil if no reader waits
 }
 
 type readRound struct {
@@ -44,136 +155,27 @@ type readRound struct {
 	err   error
 }
 
-// ReadIndex is Cluster.ReadIndex.
-func (q *reads) ReadIndex(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, q.cfg.ProposeTimeout)
-	defer cancel()
-	return q.retryUntilLeader(ctx, func() error {
-		if q.raft.State() == raft.Leader {
-			return q.readAsLeader(ctx)
-		}
-		return q.read(ctx, &q.followerReads)
-	})
-}
+func newReadRounds() *readRounds { return &readRounds{wake: make(chan struct{}, 1)} }
 
-// readAsLeader is ReadIndex for the leader. On another node it returns an error.
-func (q *reads) readAsLeader(ctx context.Context) error { return q.read(ctx, &q.leaderReads) }
-
-func (q *reads) read(ctx context.Context, rounds *readRounds) error {
-	index, err := q.joinRound(ctx, rounds)
-	if err != nil {
-		return err
-	}
-	return q.WaitIndex(ctx, index)
-}
-
-func (q *reads) joinRound(ctx context.Context, rounds *readRounds) (uint64, error) {
-	r := rounds.join()
-	select {
-	case <-r.done:
-		return r.index, r.err
-	case <-ctx.Done():
-		return 0, calls.Unavailable("leadership was not confirmed in time")
-	case <-q.quit:
-		return 0, errClosing
-	}
-}
-
+// join returns the next round, and creates it if necessary.
 func (r *readRounds) join() *readRound {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.next == nil {
 		r.next = &readRound{done: make(chan struct{})}
 		select {
-		case r.kick <- struct{}{}:
-		default: // the loop has yet to take the last kick, and will find this round
+		case r.wake <- struct{}{}:
+		default: // an earlier signal is still pending
 		}
 	}
 	return r.next
 }
 
+// begin closes the next round to further readers, and returns it. It returns nil if no reader waits.
 func (r *readRounds) begin() *readRound {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	round := r.next
 	r.next = nil
 	return round
-}
-
-// serveRounds finds the index for one round after another, until the node closes.
-func (q *reads) serveRounds(rounds *readRounds, find func(context.Context) (uint64, error)) {
-	ctx, cancel := q.untilQuit()
-	defer cancel()
-	for {
-		select {
-		case <-rounds.kick:
-		case <-q.quit:
-			return
-		}
-		if r := rounds.begin(); r != nil {
-			r.index, r.err = find(ctx)
-			close(r.done)
-		}
-	}
-}
-
-// readIndex returns an index. All entries that were acknowledged before the call are at or before it.
-// readIndex takes the commit index in a term in which this node has committed an entry. Then a majority
-// confirms that it knows of no newer term.
-func (q *reads) readIndex(ctx context.Context) (uint64, error) {
-	ctx, cancel := context.WithTimeout(ctx, q.cfg.ProposeTimeout)
-	defer cancel()
-	t := q.leadership.leading()
-	if t == nil {
-		return 0, q.leadership.explain(calls.ErrNoLeader)
-	}
-	index := q.raft.CommitIndex()
-	if err := q.confirmLeadership(ctx, t); err != nil {
-		return 0, err
-	}
-	if q.leadership.leading() != t {
-		return 0, q.leadership.explain(calls.ErrNoLeader)
-	}
-	return index, nil
-}
-
-// askLeader is readIndex on a node that does not lead.
-func (q *reads) askLeader(ctx context.Context) (uint64, error) {
-	ctx, cancel := context.WithTimeout(ctx, q.cfg.LeaderWait)
-	defer cancel()
-	leader := q.leader()
-	if leader == "" || leader == q.cfg.Name {
-		return 0, q.leadership.explain(calls.ErrNoLeader)
-	}
-	var answer readIndexReply
-	if err := q.others.Call(ctx, leader, calls.MethodReadIndex, calls.None{}, &answer); err != nil {
-		return 0, q.leadership.explain(calls.ErrNoLeader) // whatever the cause, another leader may answer
-	}
-	return answer.Index, nil
-}
-
-type readIndexReply struct {
-	Index uint64 `cbor:"1,keyasint"`
-}
-
-// onReadIndex answers the askLeader of another node. The question joins the readers' round here.
-func (q *reads) onReadIndex(ctx context.Context, _ calls.None) (readIndexReply, error) {
-	if q.leadership.leading() == nil {
-		return readIndexReply{}, q.leadership.explain(calls.ErrNoLeader)
-	}
-	index, err := q.joinRound(ctx, &q.leaderReads)
-	return readIndexReply{Index: index}, err
-}
-
-// WaitIndex is Cluster.WaitIndex.
-func (q *reads) WaitIndex(ctx context.Context, index uint64) error {
-	switch err := q.machine.Wait(ctx, q.quit, index); {
-	case err == nil:
-		return nil
-	case errors.Is(err, fsm.ErrClosed):
-		return errClosing
-	case errors.Is(err, context.Canceled):
-		return calls.Unavailable("the wait for index %d was given up", index)
-	}
-	return calls.Unavailable("this node has applied index %d: expected %d, which did not come in time", q.machine.Applied(), index)
 }

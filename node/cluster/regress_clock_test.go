@@ -38,7 +38,7 @@ func TestALeaderThatCannotHandOverTriesAgain(t *testing.T) {
 		transfersLost.Store(true)
 		clocks[name].ahead.Store(int64(time.Hour))
 		testkit.Eventually(t, "it tries to hand over", func() bool { return tried.Load() > 0 })
-		testkit.Eventually(t, "it may not propose", func() bool { return leader.leadership.leading() == nil })
+		testkit.Eventually(t, "it may not propose", func() bool { return leader.leadership.Leading() == nil })
 		clocks[name].ahead.Store(0)
 		transfersLost.Store(false)
 		for _, s := range f.servers {

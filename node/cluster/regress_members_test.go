@@ -16,6 +16,9 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/maintenance"
+	"github.com/dcann/dcann/node/cluster/internal/membership"
+	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/registry/state"
 )
 
@@ -25,7 +28,7 @@ func (n *node) askedBy(ctx context.Context, name, method string, request any) er
 	if err != nil {
 		return err
 	}
-	answer, err := n.answer(ctx, name, method, data)
+	answer, err := n.dispatch(ctx, name, method, data)
 	if err != nil {
 		return err
 	}
@@ -92,7 +95,7 @@ func TestAWipedMemberIsNotPromotedForItsFormerLife(t *testing.T) {
 		f := startCluster(t, 3, nil)
 		leader := f.allUp()
 		wiped := f.followers(leader)[0]
-		testkit.Eventually(t, "the leader has heard from it", func() bool { return leader.reports.all()[wiped].Last > 0 })
+		testkit.Eventually(t, "the leader has heard from it", func() bool { return leader.reports.All()[wiped].Last > 0 })
 		f.server(wiped).crash(vfs.CrashCloneCfg{})
 		gone := time.Now()
 		testkit.Eventually(t, "the node is let in", func() bool { return leader.admits(t, wiped, time.Second) == nil })
@@ -100,7 +103,7 @@ func TestAWipedMemberIsNotPromotedForItsFormerLife(t *testing.T) {
 			if leader.votes(wiped) {
 				t.Fatal("a member that has lost its data votes, and nothing was heard from it since")
 			}
-			return time.Since(gone) > maxSilence+2*autopilotEvery
+			return time.Since(gone) > membership.MaxSilence+2*membership.AutopilotInterval
 		})
 	})
 }
@@ -118,8 +121,8 @@ func TestDeadVotersAreRemovedDownToThree(t *testing.T) {
 		gone = slices.DeleteFunc(gone, func(name string) bool { return name == replica.name })
 		kept := func() bool {
 			now := f.leader()
-			if len(now.voters()) < minVotersToPrune {
-				t.Fatalf("%v vote: a dead voter was removed though fewer than %d remain", now.voters(), minVotersToPrune)
+			if len(now.voters()) < membership.MinVoters {
+				t.Fatalf("%v vote: a dead voter was removed though fewer than %d remain", now.voters(), membership.MinVoters)
 			}
 			if !begin.IsMember(now.members(), replica.name) {
 				t.Fatal("a replica that is silent was removed")
@@ -135,7 +138,7 @@ func TestDeadVotersAreRemovedDownToThree(t *testing.T) {
 		f.server(gone[2]).crash(vfs.CrashCloneCfg{})
 		last := time.Now()
 		testkit.Eventually(t, "the third has been silent for long", func() bool {
-			return kept() && time.Since(last) > dead+3*autopilotEvery
+			return kept() && time.Since(last) > dead+3*membership.AutopilotInterval
 		})
 	})
 }
@@ -185,7 +188,9 @@ func TestAPromotionThatComesTooLateUndoesNoRemoval(t *testing.T) {
 	})
 }
 
-func promoterOf(n *node) promoter { return promoter{n.raft, n.data.CommittedMembers} }
+func promoterOf(n *node) membership.SafePromoter {
+	return membership.SafePromoter{Raft: n.raft.Raft, Committed: n.data.CommittedMembers}
+}
 
 // Former bug: a removed node kept its connection. It could still write, and make itself a member again.
 func TestARemovedNodeIsToldNothing(t *testing.T) {
@@ -200,14 +205,14 @@ func TestARemovedNodeIsToldNothing(t *testing.T) {
 			method  string
 			request any
 		}{
-			{calls.MethodFollow, followRequest{Term: leader.raft.CurrentTerm(), Last: leader.AppliedIndex(), Clock: leader.clocks.now()}},
+			{calls.MethodFollow, report.Report{Term: leader.raft.CurrentTerm(), Last: leader.AppliedIndex(), Clock: leader.clocks.Now()}},
 			{calls.MethodReadIndex, calls.None{}},
 			{calls.MethodSubmit, submitRequest{Kind: state.OperationCommand, Bytes: op.Bytes(), Left: time.Minute}},
-			{calls.MethodMembership, membershipRequest{Change: changeJoin, Name: gone, Address: addressOf(gone), Replica: true}},
-			{calls.MethodMembership, membershipRequest{Change: changeTransfer}},
+			{calls.MethodMembership, membership.Request{Change: membership.ChangeJoin, Name: gone, Address: addressOf(gone), Replica: true}},
+			{calls.MethodMembership, membership.Request{Change: membership.ChangeTransfer}},
 			{calls.MethodOverview, calls.None{}},
-			{calls.MethodCheck, checkRequest{}},
-			{calls.MethodHash, hashRequest{Index: leader.AppliedIndex()}},
+			{calls.MethodCheck, maintenance.CheckRequest{}},
+			{calls.MethodHash, maintenance.HashRequest{Index: leader.AppliedIndex()}},
 			{calls.MethodAdmit, calls.None{}},
 		} {
 			if err := leader.askedBy(inTime(t), gone, tt.method, tt.request); err == nil || !strings.Contains(err.Error(), "is not a member") {
@@ -225,7 +230,7 @@ func TestARemovedNodeIsToldNothing(t *testing.T) {
 		if leader.holds(p) {
 			t.Error("a node that was removed has written")
 		}
-		if leader.leadership.leading() == nil {
+		if leader.leadership.Leading() == nil {
 			t.Error("a node that was removed has deposed the leader")
 		}
 	})
@@ -242,19 +247,17 @@ func TestAChangeOfMembersThatIsGivenUpIsNotMade(t *testing.T) {
 			method  string
 			request any
 		}{
-			{calls.MethodMembership, membershipRequest{Change: changeJoin, Name: "n9", Address: addressOf("n9"), Replica: true}},
-			{calls.MethodMembership, membershipRequest{Change: changeRemove, Name: others[1]}},
-			{calls.MethodMembership, membershipRequest{Change: changeTransfer, Name: others[1]}},
+			{calls.MethodMembership, membership.Request{Change: membership.ChangeJoin, Name: "n9", Address: addressOf("n9"), Replica: true}},
+			{calls.MethodMembership, membership.Request{Change: membership.ChangeRemove, Name: others[1]}},
+			{calls.MethodMembership, membership.Request{Change: membership.ChangeTransfer, Name: others[1]}},
 			{calls.MethodAdmit, calls.None{}},
 		} {
-			if err := leader.membership.changing.lock(t.Context()); err != nil { // another change is under way
-				t.Fatal(err)
-			}
+			leader.changer.Changing.Lock() // another change is under way
 			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 			answered := make(chan error, 1)
 			go func() { answered <- leader.askedBy(ctx, others[0], tt.method, tt.request) }()
 			<-ctx.Done()
-			leader.membership.changing.unlock()
+			leader.changer.Changing.Unlock()
 			if err := <-answered; err == nil {
 				t.Errorf("%s %+v: no error when its time was over", tt.method, tt.request)
 			}
@@ -266,7 +269,7 @@ func TestAChangeOfMembersThatIsGivenUpIsNotMade(t *testing.T) {
 		if voters := leader.voters(); len(voters) != 3 || len(leader.members().Servers) != 3 {
 			t.Errorf("members %v: expected the three that there were", leader.members().Servers)
 		}
-		if leader.leadership.leading() == nil {
+		if leader.leadership.Leading() == nil {
 			t.Error("leadership was handed over")
 		}
 	})
@@ -292,9 +295,7 @@ func TestALeaderThatWasDeposedMeanwhileLetsNobodyIn(t *testing.T) {
 		n3 := f.server("n3")
 		n3.halt()
 		n3.wipe()
-		if err := n1.membership.changing.lock(t.Context()); err != nil { // another change is under way
-			t.Fatal(err)
-		}
+		n1.changer.Changing.Lock() // another change is under way
 		type outcome struct {
 			in  begin.AdmitReply
 			err error
@@ -302,25 +303,25 @@ func TestALeaderThatWasDeposedMeanwhileLetsNobodyIn(t *testing.T) {
 		waits, answered := make(chan struct{}), make(chan outcome, 1)
 		ctx := waitingContext{inTime(t), sync.OnceFunc(func() { close(waits) })}
 		go func() {
-			in, err := n1.membership.admit(ctx, "n3", 0)
+			in, err := n1.changer.Admit(ctx, "n3", 0)
 			answered <- outcome{in, err}
 		}()
 		<-waits
-		before := n1.leadership.leading()
+		before := n1.leadership.Leading()
 		testkit.Eventually(t, "n2 leads", func() bool {
-			_ = n1.leadership.transferTo("n2")
-			return f.server("n2").node().leadership.leading() != nil
+			_ = n1.handover.TransferTo("n2")
+			return f.server("n2").node().leadership.Leading() != nil
 		})
 		testkit.Eventually(t, "n1 leads again", func() bool {
-			if n1.leadership.leading() != nil {
+			if n1.leadership.Leading() != nil {
 				return true
 			}
-			_ = f.server("n2").node().leadership.transferTo("n1")
+			_ = f.server("n2").node().handover.TransferTo("n1")
 			return false
 		})
-		n1.membership.changing.unlock()
+		n1.changer.Changing.Unlock()
 		if o := <-answered; !errors.Is(o.err, calls.ErrNoLeader) {
-			t.Errorf("%+v, %v: expected that who led in term %d, and leads in %d, lets nobody in", o.in, o.err, before.term, n1.leadership.leading().term)
+			t.Errorf("%+v, %v: expected that who led in term %d, and leads in %d, lets nobody in", o.in, o.err, before.Term, n1.leadership.Leading().Term)
 		}
 		n3.start()
 		f.settled()

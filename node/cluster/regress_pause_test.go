@@ -28,9 +28,9 @@ func TestADeposedLeaderWhoseLogHangsKnowsItsAge(t *testing.T) {
 			if known && age < past {
 				t.Fatalf("what was acknowledged %v ago is not there, and n1 says that its state is %v old", past, age)
 			}
-			return age > 3*n1.maxStaleLeadership()
+			return age > 3*n1.follower.maxLeaderStaleness()
 		})
-		if reply, err := n1.follower.onFollow("n2", report); err == nil {
+		if reply, err := n1.follower.handleReport("n2", report); err == nil {
 			t.Errorf("a leader that may be deposed answered %+v", reply)
 		}
 		if n1.raft.State() != raft.Leader || n1.holds(p) {
@@ -47,14 +47,14 @@ func TestASuspendedLeaderKnowsItsAge(t *testing.T) {
 	withAndWithoutGuard(t, func(t *testing.T, off bool) {
 		f, asleep := startSuspendable(t, off)
 		n1 := f.makeLeader("n1")
-		before := n1.follower.paused.Load()
+		before := n1.follower.pauses.Load()
 		age := ageAfterSleep(t, n1, asleep["n1"])
 		if lied := age < suspended; lied != off {
 			t.Errorf("a leader that was suspended for %s said that what it shows is %s old", suspended, age)
 		}
 		if !off {
 			testkit.Eventually(t, "n1 notices, or another node has taken over", func() bool {
-				return n1.follower.paused.Load() > before || n1.leadership.leading() == nil
+				return n1.follower.pauses.Load() > before || n1.leadership.Leading() == nil
 			})
 		}
 		p, op := create()
@@ -98,8 +98,8 @@ func ageAfterSleep(t *testing.T, n *node, machine *setClock) time.Duration {
 		age, known := n.Staleness()
 		return known && age < suspended/2
 	})
-	n.follower.fresh.mu.wait()
-	defer n.follower.fresh.mu.unlock()
+	n.freshness.mu.Lock()
+	defer n.freshness.mu.Unlock()
 	machine.asleep.Store(int64(suspended))
 	age, _ := n.Staleness()
 	return age

@@ -235,7 +235,7 @@ func TestADeposedLeaderThatStandsStillWhileItSendsItsStateStopsNobody(t *testing
 		from, to := names[0], names[1]
 		state := &raft.InstallSnapshotRequest{Term: f.server(to).node().raft.CurrentTerm() - 1, Size: 2 * inPart,
 			RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(from), Addr: []byte(addressOf(from))}}
-		sender := f.server(from).node().entrance.trans.trans
+		sender := f.server(from).node().transport.Transport
 		go func() {
 			_ = sender.InstallSnapshot(raft.ServerID(to), raft.ServerAddress(addressOf(to)), state, new(raft.InstallSnapshotResponse),
 				bytes.NewReader(make([]byte, state.Size)))

@@ -35,7 +35,7 @@ func startUnheardLeader(t *testing.T, successors bool, change func(name string, 
 	n1 := f.server("n1").node()
 	cutOff.Store(true)
 	testkit.Eventually(t, "n1 knows nothing of the others", func() bool {
-		_, known := n1.reports.clockOffset(n1.clocks.instant())
+		_, known := n1.clocks.Offset(n1.clocks.Instant())
 		return !known
 	})
 	testkit.Eventually(t, "n1 leads", func() bool {
@@ -48,8 +48,8 @@ func startUnheardLeader(t *testing.T, successors bool, change func(name string, 
 // offerLeadership tries once to hand leadership to a node, from whichever other node leads.
 func (f *fleet) offerLeadership(to *node) {
 	for _, name := range f.followers(to) {
-		if n := f.server(name).node(); n != nil && n.leadership.leading() != nil {
-			_ = n.leadership.transferTo(to.cfg.Name)
+		if n := f.server(name).node(); n != nil && n.leadership.Leading() != nil {
+			_ = n.handover.TransferTo(to.cfg.Name)
 		}
 	}
 }

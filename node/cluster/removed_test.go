@@ -42,7 +42,7 @@ func TestARemovedNodeSaysSo(t *testing.T) {
 					mu.Lock()
 					defer mu.Unlock()
 					n := n3.node()
-					return said == times && n != nil && n.standing.notMember.Load()
+					return said == times && n != nil && n.self.IsRemoved()
 				})
 				_, backup := n3.node().Backup(inTime(t), false)
 				for what, err := range map[string]error{"ready": n3.node().Ready(), "backup": backup, "transfer": n3.node().TransferLeadership(inTime(t), "")} {

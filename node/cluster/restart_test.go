@@ -191,7 +191,7 @@ func TestALogThatIsMostlyFreeIsWrittenAnew(t *testing.T) {
 					after, err := os.Stat(n.data.Log.Path())
 					return err == nil && !os.SameFile(before, after)
 				})
-			} else if err := n.upkeep.shrinkLog(); err != nil {
+			} else if err := n.compactor.Shrink(); err != nil {
 				t.Fatal(err)
 			}
 			if after, err := os.Stat(n.data.Log.Path()); err != nil || os.SameFile(before, after) == sparse {

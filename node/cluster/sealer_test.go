@@ -10,6 +10,7 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 )
@@ -103,13 +104,13 @@ type earlierReleaseLinks struct {
 // Call implements Links.
 func (l *earlierReleaseLinks) Call(ctx context.Context, name, method string, request []byte) ([]byte, error) {
 	if method == calls.MethodFollow {
-		var report followRequest
-		if err := calls.Decode(request, &report); err != nil {
+		var sent report.Report
+		if err := calls.Decode(request, &sent); err != nil {
 			return nil, err
 		}
-		report.MaxLevel = min(report.MaxLevel, l.known.Load())
+		sent.MaxLevel = min(sent.MaxLevel, l.known.Load())
 		var err error
-		if request, err = calls.Encode(report); err != nil {
+		if request, err = calls.Encode(sent); err != nil {
 			return nil, err
 		}
 	}

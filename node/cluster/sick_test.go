@@ -11,6 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dcann/dcann/node/cluster/internal/health"
+	"github.com/dcann/dcann/node/cluster/internal/report"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -49,9 +51,9 @@ func TestALeaderWhoseEntriesAreLostGivesWay(t *testing.T) {
 // A new finding of the judgement needs a lasting fault that shows it.
 func TestEachAbilityHasALastingFault(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		for _, o := range start(t, t.TempDir(), nil).fitness.findings() {
-			if !slices.ContainsFunc(lastingFaults, func(f *lastingFault) bool { return f.ability == o.ability }) {
-				t.Errorf("no lasting fault takes away the ability %q", o.ability)
+		for _, o := range start(t, t.TempDir(), nil).health.Results() {
+			if !slices.ContainsFunc(lastingFaults, func(f *lastingFault) bool { return f.ability == o.Ability }) {
+				t.Errorf("no lasting fault takes away the ability %q", o.Ability)
 			}
 		}
 	})
@@ -245,7 +247,7 @@ func (j *sickJudge) tryCreate(name string) (p *passport, position uint64) {
 // leader may not know of its sickness. That second counts unless the first try succeeds at once.
 func (j *sickJudge) mustWork(limit time.Duration, proved bool) (writes, proofs time.Duration) {
 	j.t.Helper()
-	const grace = probeEvery + 100*time.Millisecond
+	const grace = health.ProbeInterval + 100*time.Millisecond
 	began, tries := time.Now(), 0
 	time.Sleep(grace)
 	var p *passport
@@ -255,7 +257,7 @@ func (j *sickJudge) mustWork(limit time.Duration, proved bool) (writes, proofs t
 		p, position = j.tryCreate(j.asked[tries%len(j.asked)])
 		return p != nil
 	})
-	if time.Since(began) < grace+followEvery {
+	if time.Since(began) < grace+report.Interval {
 		began = began.Add(grace)
 	}
 	writes = time.Since(began)
@@ -274,7 +276,7 @@ func (j *sickJudge) mustBeKnownAsSick(name string) {
 	j.await(name+" is known as sick, and another leads", time.Now(), writesAfterSilence, func() bool {
 		n := j.server(name).node()
 		// A node that starts and reaches no majority waits for one, and Ready says so.
-		if n == nil && !fault.fatal || n != nil && n.entrance.participation.started() && !n.fitness.judge().present.has(fault.ability) {
+		if n == nil && !fault.fatal || n != nil && n.participation.HasStarted() && !n.health.Assess().Active.Has(fault.ability) {
 			return false
 		}
 		return slices.ContainsFunc(j.leader().Known().Nodes, func(s wire.NodeStatus) bool {

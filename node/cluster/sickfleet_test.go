@@ -12,6 +12,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/rogue"
+	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/notary"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/proof"
@@ -68,7 +69,7 @@ func (f *sickFleet) sicken(name string, fault *lastingFault) {
 	case clockWrong:
 		h.clock.ahead.Store(int64(time.Hour) * (2*f.rng.Int64N(2) - 1))
 	case keyMissing: // settings are read at the start
-		led := f.server(name).node().leadership.leading() != nil
+		led := f.server(name).node().leadership.Leading() != nil
 		f.restart(name, false)
 		if led {
 			f.forceLeader(name)
@@ -96,7 +97,7 @@ func (f *sickFleet) forceLeader(name string) {
 	testkit.Eventually(f.t, name+" leads", func() bool {
 		leader := f.settled()
 		if leader.cfg.Name != name {
-			_ = leader.leadership.transferTo(name)
+			_ = leader.handover.TransferTo(name)
 		}
 		return leader.cfg.Name == name
 	})
@@ -140,7 +141,7 @@ func (f *sickFleet) heal() {
 		}
 	}
 	for _, name := range mayEnd {
-		time.Sleep(lookEvery) // a write that still hangs may end the node yet
+		time.Sleep(health.SampleInterval) // a write that still hangs may end the node yet
 		if f.server(name).node() == nil {
 			restart = append(restart, name)
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/membership"
 )
 
 // Raft reads the rest of a state that it refuses or cannot store. Former bug: nothing limited that wait.
@@ -24,7 +25,7 @@ func TestAStateThatStandsStillFreesItsReceiver(t *testing.T) {
 				Configuration: raft.EncodeConfiguration(leader.members()),
 				RPCHeader:     raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(from), Addr: []byte(addressOf(from))}}
 			go func() {
-				_ = leader.entrance.trans.trans.InstallSnapshot(raft.ServerID(to), raft.ServerAddress(addressOf(to)), state,
+				_ = leader.transport.Transport.InstallSnapshot(raft.ServerID(to), raft.ServerAddress(addressOf(to)), state,
 					new(raft.InstallSnapshotResponse), bytes.NewReader(make([]byte, state.Size)))
 			}()
 			f.wait(still, to)
@@ -40,15 +41,15 @@ func TestACheckWaitsForASlowNodeAndNotForASilentOne(t *testing.T) {
 		f := startClusterOn(t, 3, network, inMemory, nil)
 		leader := f.allUp()
 		name := f.followers(leader)[0]
-		scanning := f.server(name).node().comparison.scanning
-		scanning.wait()
-		time.AfterFunc(time.Minute, scanning.unlock)
+		scanning := &f.server(name).node().comparer.Scanning
+		scanning.Lock()
+		time.AfterFunc(time.Minute, scanning.Unlock)
 		if report, err := leader.Check(t.Context(), true); err != nil || !report.Equal {
 			t.Errorf("a scan of a minute: %+v, %v", report, err)
 		}
 
-		scanning.wait()
-		defer time.AfterFunc(time.Minute, scanning.unlock).Stop()
+		scanning.Lock()
+		defer time.AfterFunc(time.Minute, scanning.Unlock).Stop()
 		time.AfterFunc(time.Second, func() { f.net.isolate(name) })
 		report, err := leader.Check(inTime(t), true)
 		if err != nil {
@@ -70,7 +71,7 @@ func TestAJoinEndsWhenTheNewNodeFallsSilent(t *testing.T) {
 		f.net.holdRaft("n1", s.name)
 		time.Sleep(time.Second)
 		time.AfterFunc(time.Second, func() { f.net.isolate(s.name) })
-		ctx, cancel := context.WithTimeout(t.Context(), 2*joinSilence)
+		ctx, cancel := context.WithTimeout(t.Context(), 2*membership.JoinSilenceTimeout)
 		defer cancel()
 		err := leader.Join(ctx, calls.Peer{Name: s.name, Address: s.address}, false)
 		if err == nil || !strings.Contains(err.Error(), "has been silent") {

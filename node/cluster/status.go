@@ -1,5 +1,7 @@
 package cluster
 
+// This file reports this node's own status and readiness.
+
 import (
 	"fmt"
 	"strings"
@@ -9,6 +11,7 @@ import (
 
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/health"
 	"github.com/dcann/dcann/node/raftlog"
 	"github.com/dcann/dcann/registry/wire"
 )
@@ -33,44 +36,43 @@ type Status struct {
 	Durable uint64 // index up to which the state survives a crash without the log
 
 	LogFirst, LogLast uint64
-	LogBytes          int64 // of the entries; estimated for entries from before the start
-	LogStalled        time.Duration
-	LogFull           bool // the last write found the disk full
-	Scrubbed          uint64
-	Free              uint64 // free bytes of the file system, at most a second old
+	LogBytes          int64         // of the entries; estimated for entries from before the start
+	LogStalled        time.Duration // how long the current write to the log has taken so far
+	LogFull           bool          // the last write found the disk full
+	Scrubbed          uint64        // index of the last erasure that Scrub has removed from the files
+	Free              uint64        // free bytes of the file system, at most a second old
 
 	Batches, Commands uint64 // proposed since the start
-	UnderWay          int    // batches being proposed
+	UnderWay          int    // batches in flight
 	Queued            int    // commands waiting for a batch
 
-	// Staleness is the age of what this node shows: everything that was acknowledged that long ago is in it.
-	// While Fresh is false, the age is not known, and Staleness is 0.
+	// Staleness is the age of this node's state: everything that was acknowledged that long ago is in it. While Fresh is false,
+	// the age is not known, and Staleness is 0.
 	Staleness time.Duration
 	Fresh     bool
 
-	// ClockOffset is how far this node's clock is ahead of the median of the voters' clocks. ClockKnown is
-	// false if this node does not lead, or if no majority has reported its clocks lately.
+	// ClockOffset is how far this node's clock is ahead of the median of the voters' clocks. ClockKnown is false if this node
+	// does not lead, or if no majority has reported its clocks recently.
 	ClockOffset time.Duration
 	ClockKnown  bool
 
-	// Sicknesses says why this node is not fit to lead.
+	// Sicknesses lists the faults that make this node unhealthy as a leader.
 	Sicknesses []wire.Sickness
 
 	// All that follows is counted from the start of this Cluster.
 
 	// LeaderChanges counts each new leader after the first, and each new term of the same leader.
 	LeaderChanges uint64
-	// FitnessHandovers counts the terms in which this node gave way, or tried to, because it was sick.
+	// FitnessHandovers counts the terms in which this node stepped down, or tried to, because it was unhealthy.
 	FitnessHandovers uint64
-	// Unwitnessed counts the checkpoints that waited in vain for a quorum of witnesses.
+	// Unwitnessed counts the checkpoints that were published without a quorum of cosignatures.
 	Unwitnessed uint64
-	// Forwarded counts the writes sent to the leader. ForwardErrors counts those whose outcome is unknown, or
-	// that the leader could not take.
+	// Forwarded counts the writes sent to the leader. ForwardErrors counts the ones whose outcome is unknown, or that the leader
+	// could not accept.
 	Forwarded, ForwardErrors uint64
-	// Pauses counts how often this process stood still while it led, for so long that another node might have
-	// been elected.
+	// Pauses counts how often this process was paused while it led, for so long that another node might have been elected.
 	Pauses uint64
-	// StatesSent counts the checkpoints made for nodes that lack entries which are no longer in the log.
+	// StatesSent counts the snapshots made for nodes that need entries which are no longer in the log.
 	StatesSent uint64
 	// LogWrites is how long writes to the Raft log took, fsync included.
 	LogWrites raftlog.Histogram
@@ -78,42 +80,55 @@ type Status struct {
 
 // Status describes the node now. After Close, only the name is set.
 func (c *Cluster) Status() Status {
-	done, err := c.acquireState()
+	release, err := c.life.AcquireState()
 	if err != nil {
 		return Status{Name: c.cfg.Name}
 	}
-	defer done()
-	_ = c.writes.space.check()
+	defer release()
+	_ = c.writes.CheckSpace() // refreshes the measurement
 	durable, _ := c.data.State.DurableIndex()
-	first, _ := c.data.Log.FirstIndex()
-	_, leader := c.raft.LeaderWithID()
+	logFirst, _ := c.data.Log.FirstIndex()
+	proposer := c.writes.proposer
 	s := Status{
-		Name: c.cfg.Name, Role: role(c.raft.State()), Leader: string(leader), Term: c.raft.CurrentTerm(),
-		Commit: c.raft.CommitIndex(), Applied: c.machine.Applied(), Durable: durable,
-		Unwitnessed: c.sealer.publisher.cosigning.unwitnessed.Load(),
-		LogFirst:    first, LogLast: c.raft.LastIndex(), LogBytes: c.data.Log.Bytes(),
-		LogStalled: c.data.Log.Stalled(), LogFull: c.data.Log.Full(), Scrubbed: c.data.Scrubbed(), Free: c.writes.space.free.Load(),
-		Batches: c.writes.proposer.batches.Load(), Commands: c.writes.proposer.commands.Load(),
-		UnderWay: len(c.writes.proposer.slots), Queued: len(c.writes.proposer.queue),
+		Name:             c.cfg.Name,
+		Role:             roleName(c.raft.State()),
+		Leader:           c.raft.LeaderName(),
+		Term:             c.raft.CurrentTerm(),
+		Commit:           c.raft.CommitIndex(),
+		Applied:          c.machine.Applied(),
+		Durable:          durable,
+		LogFirst:         logFirst,
+		LogLast:          c.raft.LastIndex(),
+		LogBytes:         c.data.Log.Bytes(),
+		LogStalled:       c.data.Log.Stalled(),
+		LogFull:          c.data.Log.Full(),
+		Scrubbed:         c.data.Scrubbed(),
+		Free:             c.writes.space.Free(),
+		Batches:          proposer.batches.Load(),
+		Commands:         proposer.commands.Load(),
+		UnderWay:         len(proposer.slots),
+		Queued:           len(proposer.queue),
+		Sicknesses:       c.health.Assess().All(),
+		LeaderChanges:    c.follower.leaderChanges.Load(),
+		FitnessHandovers: c.stepDown.Count(),
+		Unwitnessed:      c.publisher.Cosigner.Unwitnessed(),
+		Forwarded:        c.writes.forwarded.Load(),
+		ForwardErrors:    c.writes.forwardErrors.Load(),
+		Pauses:           c.follower.pauses.Load(),
+		StatesSent:       c.machine.Snapshots().Sent(),
+		LogWrites:        c.data.Log.Writes(),
 	}
 	s.Staleness, s.Fresh = c.Staleness()
-	if !s.Fresh {
-		s.Staleness = 0
-	}
 	if s.Role == "leader" {
-		s.ClockOffset, s.ClockKnown = c.leadership.reports.clockOffset(c.clocks.instant())
+		s.ClockOffset, s.ClockKnown = c.clocks.Offset(c.clocks.Instant())
 	}
-	s.LeaderChanges, s.Pauses = c.follower.leaderChanges.Load(), c.follower.paused.Load()
-	s.Sicknesses, s.FitnessHandovers = c.fitness.judge().all(), c.stepDown.count.Load()
-	s.Forwarded, s.ForwardErrors = c.writes.forwarded.Load(), c.writes.forwardErrors.Load()
-	s.StatesSent, s.LogWrites = c.machine.Snapshots().Sent(), c.data.Log.Writes()
-	for _, m := range c.raft.GetConfiguration().Configuration().Servers {
+	for _, m := range c.raft.Members().Servers {
 		s.Members = append(s.Members, Member{Name: string(m.ID), Address: string(m.Address), Voter: m.Suffrage == raft.Voter})
 	}
 	return s
 }
 
-func role(s raft.RaftState) string {
+func roleName(s raft.RaftState) string {
 	switch s {
 	case raft.Leader:
 		return "leader"
@@ -123,68 +138,60 @@ func role(s raft.RaftState) string {
 	return "follower"
 }
 
-// Known returns what this node knows of the members, without asking another. A leader knows what they report,
-// any other node only its own figures.
-func (c *Cluster) Known() wire.Overview {
-	done, err := c.acquireState()
-	if err != nil {
-		return wire.Overview{Node: c.cfg.Name}
-	}
-	defer done()
-	o, _ := c.onOverview() // it never returns an error
-	return o
-}
-
-// Warnings returns one sentence for each sickness of this node. It never waits.
+// Warnings returns one sentence for each fault of this node. It never waits.
 func (c *Cluster) Warnings() (all []string) {
-	for _, s := range c.fitness.judge().all() {
-		all = append(all, "this node is "+describe(s))
+	for _, fault := range c.health.Assess().All() {
+		all = append(all, "this node is "+health.Describe(fault))
 	}
 	return all
 }
 
-// Ready returns nil when this node may be sent requests. Then it has caught up: within MaxContactAge, it has
-// applied all that the leader had committed. And its log is written in time. Otherwise the error says what is
-// wrong.
+// Ready is the readiness check. It returns nil when this node may be sent requests: it can serve bounded reads, and no write to
+// its log hangs. Otherwise the error says what is wrong, and names the node's faults too.
 //
-// A node is not ready when it has just started, is cut off, applies too slowly, doubts its clock, has a
-// damaged file or is no longer a member. The error then names its sicknesses too. A sick node whose reads are
-// good stays ready, or its clients would lose the reads as well: see Warnings.
+// A node is not ready when it has just started, is cut off, applies too slowly, suspects its clock, has a damaged file or is no
+// longer a member. An unhealthy node that can serve reads stays ready, or its clients would lose the reads as well: see
+// Warnings.
 func (c *Cluster) Ready() error {
-	err := c.servesReads()
-	if err == nil || c.Err() != nil || c.standing.notMember.Load() {
+	err := c.checkServesReads()
+	if err == nil || c.life.Err() != nil || c.self.IsRemoved() {
 		return err
 	}
-	for _, s := range c.fitness.judge().present {
-		if s.Reason != err.Error() {
-			err = fmt.Errorf("%w; and this node is %s", err, describe(s))
+	for _, fault := range c.health.Assess().Active {
+		if fault.Reason != err.Error() {
+			err = fmt.Errorf("%w; and this node is %s", err, health.Describe(fault))
 		}
 	}
 	return err
 }
 
-func (c *Cluster) servesReads() error {
-	if err := c.Err(); err != nil {
+func (c *Cluster) checkServesReads() error {
+	if err := c.life.Err(); err != nil {
 		return err
 	}
-	if c.leadership.standing.notMember.Load() {
-		return c.leadership.standing.removedError()
+	if c.self.IsRemoved() {
+		return c.self.RemovedError()
 	}
-	if err := c.clocks.doubted(false); err != nil {
+	if err := c.clocks.Warning(false); err != nil {
 		return err
 	}
 	if err := c.data.State.Damage(); err != nil {
 		return fmt.Errorf("%w: restore a backup", err)
 	}
-	if !c.entrance.participation.started() {
-		voters := "the voters"
-		if names := begin.VotersAmong(c.data.Members()); len(names) > 0 {
-			voters = strings.Join(names, ", ")
-		}
-		return calls.Unavailable("node %s first asks the others how far its data reached: it waits for a majority of %s", c.cfg.Name, voters)
+	if !c.participation.HasStarted() {
+		return c.startupCheckPendingError()
 	}
 	if err := c.Bounded(); err != nil {
 		return err
 	}
-	return c.fitness.storage.hang()
+	return c.health.Storage.CheckHang()
+}
+
+func (c *Cluster) startupCheckPendingError() error {
+	voters := "the voters"
+	if names := begin.VotersAmong(c.data.Members()); len(names) > 0 {
+		voters = strings.Join(names, ", ")
+	}
+	return calls.Unavailable("node %s first asks the others how far its data reached: it waits for a majority of %s",
+		c.cfg.Name, voters)
 }

@@ -10,6 +10,8 @@ import (
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/clock"
+	"github.com/dcann/dcann/node/cluster/internal/health"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 )
@@ -26,12 +28,14 @@ func TestReadyMeansCaughtUp(t *testing.T) {
 		defer st.Close()
 		disk := new(logDisk)
 		log := newLog(t, disk)
-		c := newCluster(&core{cfg: Config{Disk: quickDisk{}, LogStall: 20 * time.Millisecond, Clock: ownClock{}}, data: &begin.Data{State: st, Log: log}, lifetime: newLifetime()}, nil, transport{}, nil)
-		c.clocks.epoch = began
-		if c.clocks.own, err = clock.NewWatch(t.TempDir(), "n1", ownClock{}, func() registry.Millis { return 0 }); err != nil {
+		cfg := &Config{Disk: quickDisk{}, LogStall: 20 * time.Millisecond, Clock: ownClock{}}
+		ready := begin.Ready{Data: &begin.Data{State: st, Log: log}, Others: new(begin.Others)}
+		c := newCluster(cfg, lifecycle.New(), ready, nil, nil)
+		c.clocks.Epoch = began
+		if c.clocks.Watch, err = clock.NewWatch(t.TempDir(), "n1", ownClock{}, func() registry.Millis { return 0 }); err != nil {
 			t.Fatal(err)
 		}
-		ago := func(d time.Duration) instant { return c.clocks.instant().back(d) }
+		ago := func(d time.Duration) health.Instant { return c.clocks.Instant().Minus(d) }
 		expect := func(ready bool, when string) {
 			t.Helper()
 			if err := c.Ready(); (err == nil) != ready {
@@ -39,17 +43,17 @@ func TestReadyMeansCaughtUp(t *testing.T) {
 			}
 		}
 		expect(false, "before a leader was heard")
-		c.follower.fresh.noteCommit(ago(2*MaxContactAge), 10, 9)
+		c.freshness.recordCommit(ago(2*MaxContactAge), 10, 9)
 		expect(false, "behind what the leader had committed when it was first heard")
-		c.follower.fresh.noteCommit(ago(time.Second), 12, 9)
+		c.freshness.recordCommit(ago(time.Second), 12, 9)
 		expect(false, "in touch with the leader, and still behind")
-		c.follower.fresh.noteApplied(10)
+		c.freshness.recordApplied(10)
 		expect(false, "at what the leader had committed long ago")
-		c.follower.fresh.noteCommit(ago(time.Second), 12, 11)
+		c.freshness.recordCommit(ago(time.Second), 12, 11)
 		expect(false, "not at what it had committed a moment ago")
-		c.follower.fresh.noteApplied(12)
+		c.freshness.recordApplied(12)
 		expect(false, "before it takes part")
-		c.entrance.participation.start()
+		c.participation.Start()
 		expect(true, "at what it had committed a moment ago")
 		release := disk.hangs.shut(t)
 		written := make(chan error, 1)
@@ -61,7 +65,7 @@ func TestReadyMeansCaughtUp(t *testing.T) {
 			t.Fatal(err)
 		}
 		expect(true, "when the write has ended")
-		c.clocks.epoch = began.Add(-2 * MaxContactAge) // makes all that was heard older
+		c.clocks.Epoch = began.Add(-2 * MaxContactAge) // makes all that was heard older
 		expect(false, "out of touch with the leader")
 	})
 }

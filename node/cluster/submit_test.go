@@ -161,7 +161,7 @@ func TestABatchKeepsItsCaps(t *testing.T) {
 func TestABatchFillsWhileAnotherIsUnderWay(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
-		p := newProposer(n.leadership) // it does not run
+		p := n.newProposer() // it does not run
 		waits := func(when string, want time.Duration) {
 			t.Helper()
 			began := time.Now()
@@ -186,7 +186,7 @@ func TestABatchFillsWhileAnotherIsUnderWay(t *testing.T) {
 func TestABatchKeepsItsBytes(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), func(c *Config) { c.BatchBytes = minBatchBytes })
-		p := newProposer(n.leadership) // it does not run, so only the test takes from its queue
+		p := n.newProposer() // it does not run, so only the test takes from its queue
 		big := proposal{command: state.Command{Bytes: make([]byte, minBatchBytes/3+1)}}
 		for range 3 {
 			p.queue <- big
@@ -270,7 +270,7 @@ func TestCloseLetsNobodyHang(t *testing.T) {
 func TestWhatMovedIsCheckedAgain(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		n := start(t, t.TempDir(), nil)
-		w := newWrites(n.leadership, n.reads) // its proposer does not run: the test sets the outcome of the command
+		w := n.newWrites() // its proposer does not run: the test sets the outcome of the command
 		go func() {
 			pr := <-w.proposer.queue
 			moved := &registry.Error{Kind: registry.Conflict}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/membership"
 	"github.com/dcann/dcann/registry"
 )
 
@@ -32,7 +33,7 @@ func TestNoVoteWithoutWhatTheVotersHave(t *testing.T) {
 				n4.start()
 				follower.mustJoin(t, peer, true)
 				f.mustPublish()
-				time.Sleep(2 * stabilization)
+				time.Sleep(2 * membership.StabilizationTime)
 				n4.halt()
 				n4.replica = false
 				n4.start()

@@ -3,6 +3,7 @@ package cluster
 import (
 	"github.com/hashicorp/raft"
 
+	"github.com/dcann/dcann/node/cluster/internal/transport"
 	"github.com/dcann/dcann/node/raftlog"
 )
 
@@ -41,11 +42,11 @@ func (lazySnapshot) Persist(sink raft.SnapshotSink) error { return sink.Close() 
 func (lazySnapshot) Release()                             {}
 
 // formerMembersHeard lets Raft receive the messages of members that a recovery left behind.
-func formerMembersHeard(w *wiring) { w.trans.(*messageFilter).refuse = nil }
+func formerMembersHeard(w *wiring) { w.trans.(*transport.Filter).FormerMembers = nil }
 
 // unfiltered connects Raft to the network without any filter.
 func unfiltered(w *wiring) {
-	f := w.trans.(*messageFilter)
+	f := w.trans.(*transport.Filter)
 	w.trans = f.Transport
 	f.Transport = deaf{f.Transport}
 }

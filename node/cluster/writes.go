@@ -6,124 +6,137 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/hashicorp/raft"
-
+	"github.com/dcann/dcann/node/begin"
 	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/health"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/cluster/internal/membership"
+	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/state"
 )
 
-// writes accepts the writes of clients. This node proposes them if it leads, and else sends them to the
-// leader.
+// maxAttempts is how often a write is validated and proposed at most. It is repeated when a record that its validation read has
+// changed before it was applied, which means that another write has succeeded.
+const maxAttempts = 16
+
+// writes accepts the writes of clients. The leader validates each write against its state, in the caller's goroutine and without
+// a lock, and hands it to the proposer. Any other node forwards it to the leader (forward.go).
 type writes struct {
-	*core
+	cfg        *Config
+	life       *lifecycle.Lifetime
+	raft       *lifecycle.Raft
+	state      *state.Store
+	others     *begin.Others
+	machine    *fsm.Machine
 	leadership *leadership
 	reads      *reads
-	clocks     *clocks
+	proposer   *proposer
+	reports    *report.Table
+	clocks     *health.Clocks
+	space      *health.FreeSpace
 
-	proposer *proposer
-	space    *freeSpace
-
-	forwarded, forwardErrors atomic.Uint64 // Status.Forwarded and Status.ForwardErrors
+	forwarded     atomic.Uint64 // Status.Forwarded
+	forwardErrors atomic.Uint64 // Status.ForwardErrors
 }
 
-func newWrites(l *leadership, r *reads) *writes {
-	return &writes{core: l.core, leadership: l, reads: r, clocks: l.clocks, proposer: newProposer(l), space: &l.fitness.storage.space}
-}
-
-// Submit is Cluster.Submit.
-func (w *writes) Submit(ctx context.Context, o registry.Signed) (state.Result, error) {
-	return w.submit(ctx, w.signed(o))
-}
-
-// SubmitLevel is Cluster.SubmitLevel.
-func (w *writes) SubmitLevel(ctx context.Context, level uint32) (state.Result, error) {
-	return w.submit(ctx, w.level(level))
-}
-
-// submission is something to write: the check that the leader makes, and the bytes that another node sends to
-// the leader.
+// submission is one write of a client.
 type submission struct {
-	kind  state.CommandType
-	bytes func() []byte // as received
-	check check
+	kind     state.CommandType
+	bytes    func() []byte // as the client sent them, for forwarding
+	validate validateFunc
 
-	hopeless bool // no state allows it, so this node's state can refuse it
+	alwaysInvalid bool // no state could accept it, so a follower may refuse it without asking the leader
 }
 
-type check func(now registry.Millis) (state.Proposal, *state.Result, error)
+// validateFunc validates a write against the current state. It returns one of three things: the command to propose, the first
+// result if the write was applied before, or the reason for refusing it.
+type validateFunc func(now registry.Millis) (p state.Proposal, known *state.Result, err error)
 
-func (w *writes) signed(o registry.Signed) submission {
-	op, ok := o.(*registry.Operation)
+// signedSubmission returns the submission that writes a signed object.
+func (w *writes) signedSubmission(object registry.Signed) submission {
+	op, isOperation := object.(*registry.Operation)
 	return submission{
-		kind: state.CommandFor(o), bytes: o.Bytes, hopeless: ok && op.Hopeless() != nil,
-		check: func(now registry.Millis) (state.Proposal, *state.Result, error) { return w.data.State.Check(o, now) },
+		kind:          state.CommandFor(object),
+		bytes:         object.Bytes,
+		alwaysInvalid: isOperation && op.Hopeless() != nil,
+		validate: func(now registry.Millis) (state.Proposal, *state.Result, error) {
+			return w.state.Check(object, now)
+		},
 	}
 }
 
-func (w *writes) level(level uint32) submission {
-	bytes := func() []byte { return binary.BigEndian.AppendUint32(nil, level) }
-	return submission{kind: state.LevelCommand, bytes: bytes, check: func(registry.Millis) (state.Proposal, *state.Result, error) {
-		p, err := w.data.State.LevelProposal(level)
-		if err == nil {
-			err = w.leadership.reports.checkLevelKnown(level)
-		}
-		return p, nil, err
-	}}
+// levelSubmission returns the submission that raises the level.
+func (w *writes) levelSubmission(level uint32) submission {
+	return submission{
+		kind:  state.LevelCommand,
+		bytes: func() []byte { return binary.BigEndian.AppendUint32(nil, level) },
+		validate: func(registry.Millis) (state.Proposal, *state.Result, error) {
+			p, err := w.state.LevelProposal(level)
+			if err != nil {
+				return p, nil, err
+			}
+			return p, nil, w.checkLevel(level)
+		},
+	}
 }
 
-// submit writes s if this node leads, and else sends it to the leader.
-func (w *writes) submit(ctx context.Context, s submission) (r state.Result, err error) {
-	done, err := w.acquireState()
+// checkLevel returns an error unless all members are ready for the level.
+func (w *writes) checkLevel(level uint32) error {
+	return membership.CheckLevel(level, w.cfg.Name, w.state.Unlogged(), w.raft.Members(), w.reports.All())
+}
+
+// submit writes s, on this node or through the leader. If there is no leader, it waits for one.
+func (w *writes) submit(ctx context.Context, s submission) (state.Result, error) {
+	release, err := w.life.AcquireState()
 	if err != nil {
-		return r, err
+		return state.Result{}, err
 	}
-	defer done()
-	// If this node lags, it may refuse a forged copy of a create that other nodes know already. The others
-	// would return the result of the original.
-	if s.hopeless && w.data.State.Policy() != nil {
-		if _, known, err := s.check(w.clocks.now()); known != nil {
+	defer release()
+	// Refuse an invalid write here, without loading the leader. Only the error can differ from the leader's answer: for a forged
+	// copy of a create that this node has not applied yet, the leader would return the result of the original.
+	if s.alwaysInvalid && w.state.Policy() != nil {
+		_, known, err := s.validate(w.clocks.Now())
+		if known != nil {
 			return *known, known.Err
-		} else if err != nil {
-			return r, err
+		}
+		if err != nil {
+			return state.Result{}, err
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, w.cfg.ProposeTimeout)
 	defer cancel()
-	err = w.retryUntilLeader(ctx, func() (err error) {
-		r, err = w.submitOnce(ctx, s)
+	var result state.Result
+	err = w.leadership.RetryUntilLeader(ctx, func() (err error) {
+		result, err = w.submitOnce(ctx, s)
 		return err
 	})
-	return r, err
+	return result, err
 }
 
 func (w *writes) submitOnce(ctx context.Context, s submission) (state.Result, error) {
-	if w.raft.State() == raft.Leader {
-		return w.submitAsLeader(ctx, s.check)
+	if w.raft.IsLeader() {
+		return w.submitAsLeader(ctx, s.validate)
 	}
-	leader := w.leader()
+	leader := w.raft.LeaderName()
 	if leader == "" || leader == w.cfg.Name {
-		return state.Result{}, w.leadership.explain(calls.ErrNoLeader)
+		return state.Result{}, w.leadership.Explain(calls.ErrNoLeader)
 	}
 	return w.forward(ctx, leader, s)
 }
 
-// maxAttempts is how often a command is checked at most. It is checked again when a record that the check
-// relied on has changed before the command was applied. Each time, another write succeeded.
-const maxAttempts = 16
-
-// submitAsLeader is submit on the leader.
-func (w *writes) submitAsLeader(ctx context.Context, check check) (state.Result, error) {
+// submitAsLeader validates a write, proposes it, and waits for its result.
+func (w *writes) submitAsLeader(ctx context.Context, validate validateFunc) (state.Result, error) {
 	for attempts := 0; attempts < maxAttempts; {
-		t := w.leadership.leading()
-		if err := w.checkWritable(t); err != nil {
+		term := w.leadership.Leading()
+		if err := w.CheckWritable(term); err != nil {
 			return state.Result{}, err
 		}
-		// The clock may be wrong here. The proposer checks the clock before it writes anything, and
-		// checkAgain checks it before a write is refused.
-		p, known, err := check(w.clocks.now())
+		// The clock is not checked here. The proposer checks it before it writes, and revalidate before a write is refused.
+		p, known, err := validate(w.clocks.Now())
 		if err != nil {
-			p, known, err = w.checkAgain(ctx, check)
+			p, known, err = w.revalidate(ctx, validate)
 		}
 		if err != nil {
 			return state.Result{}, err
@@ -131,71 +144,102 @@ func (w *writes) submitAsLeader(ctx context.Context, check check) (state.Result,
 		if known != nil {
 			return *known, known.Err
 		}
-		switch f := w.propose(ctx, t, p); {
-		case f.result.Moved:
+		out := w.enqueueAndWait(ctx, term, p)
+		switch {
+		case out.result.Moved: // a record changed between validation and Apply
 			attempts++
-		case !f.result.More:
-			return f.result, f.err
+		case out.result.More: // a record that arrives from another country is applied page by page: propose the next page
+		default:
+			return out.result, out.err
 		}
 	}
-	return state.Result{}, calls.Unavailable("the records that this depends on changed %d times meanwhile: nothing was written, try again", maxAttempts)
+	return state.Result{}, calls.Unavailable("the records that this depends on changed %d times meanwhile: "+
+		"nothing was written, try again", maxAttempts)
 }
 
-// checkAgain repeats a refused check once this node is sure to hold all that was acknowledged. A lagging or
-// deposed leader may not know the newest records, and would refuse falsely.
-func (w *writes) checkAgain(ctx context.Context, check check) (state.Proposal, *state.Result, error) {
-	if err := w.reads.readAsLeader(ctx); err != nil {
+// revalidate repeats a failed validation after a read barrier. A lagging or deposed leader may lack the latest records, and
+// would otherwise refuse a valid write.
+func (w *writes) revalidate(ctx context.Context, validate validateFunc) (state.Proposal, *state.Result, error) {
+	if err := w.reads.ReadAsLeader(ctx); err != nil {
 		return state.Proposal{}, nil, err
 	}
-	now, err := w.leadership.registryTime()
+	now, err := w.leadership.checkedTime()
 	if err != nil {
 		return state.Proposal{}, nil, err
 	}
-	return check(now)
+	return validate(now)
 }
 
-// checkWritable returns an error if nothing can be proposed now.
-func (w *writes) checkWritable(t *leaderTerm) error {
+// CheckWritable returns an error if nothing can be proposed now. term is the result of leadership.Leading.
+func (w *writes) CheckWritable(term *lifecycle.LeaderTerm) error {
 	select {
 	case <-w.proposer.closing:
-		return errClosing
-	case <-w.done:
-		return errStopped
+		return lifecycle.ErrClosing
+	case <-w.life.Done():
+		return lifecycle.ErrStopped
 	default:
 	}
-	if err := w.space.check(); err != nil {
+	if err := w.CheckSpace(); err != nil {
 		return err
 	}
-	if err := w.data.State.DiskError(); err != nil {
+	if err := w.state.DiskError(); err != nil {
 		return stateWriteError(err)
 	}
-	if t == nil {
-		return w.leadership.explain(calls.ErrNoLeader)
+	if term == nil {
+		return w.leadership.Explain(calls.ErrNoLeader)
 	}
 	return nil
 }
 
-// propose queues the command and waits for its outcome. If ctx or ProposeTimeout ends when the command is in
-// the queue, the outcome is unknown: the command may still be applied at any later time.
-func (w *writes) propose(ctx context.Context, t *leaderTerm, p state.Proposal) outcome {
-	answer := make(chan outcome, 1)
-	deadline := time.NewTimer(w.cfg.ProposeTimeout)
-	defer deadline.Stop()
+// CheckSpace returns an error while less than Config.MinFree is free on the disk.
+func (w *writes) CheckSpace() error { return w.space.Check() }
+
+// enqueueAndWait hands a command to the proposer and waits for its outcome. If the wait ends after the command was queued, the
+// outcome is unknown: the command may still be applied at any later time.
+func (w *writes) enqueueAndWait(ctx context.Context, term *lifecycle.LeaderTerm, p state.Proposal) outcome {
+	done := make(chan outcome, 1)
+	timeout := time.NewTimer(w.cfg.ProposeTimeout)
+	defer timeout.Stop()
 	select {
-	case w.proposer.queue <- proposal{command: p.Command(), term: t, outcome: answer}:
+	case w.proposer.queue <- proposal{command: p.Command(), term: term, outcome: done}:
 	case <-ctx.Done():
-		return outcome{err: calls.Unavailable("too many writes are waiting: nothing was written, try again")}
-	case <-deadline.C:
-		return outcome{err: calls.Unavailable("too many writes are waiting: nothing was written, try again")}
-	case <-w.quit:
-		return outcome{err: errClosing}
+		return outcome{err: queueFullError()}
+	case <-timeout.C:
+		return outcome{err: queueFullError()}
+	case <-w.life.Closing():
+		return outcome{err: lifecycle.ErrClosing}
 	}
 	select {
-	case f := <-answer:
-		return f
+	case out := <-done:
+		return out
 	case <-ctx.Done():
-	case <-deadline.C:
-	case <-w.quit:
+	case <-timeout.C:
+	case <-w.life.Closing():
 	}
-	return outcome{err: w.leadership.explain(errUnknown)}
+	return outcome{err: w.leadership.Explain(errOutcomeUnknown)}
+}
+
+func queueFullError() error {
+	return calls.Unavailable("too many writes are waiting: nothing was written, try again")
+}
+
+// Propose proposes a command of this node's own, and waits until it is applied.
+func (w *writes) Propose(ctx context.Context, term *lifecycle.LeaderTerm, p state.Proposal) error {
+	return w.enqueueAndWait(ctx, term, p).err
+}
+
+// proposeDueTick proposes a tick if this node leads, and the state has timed work that is due. Without it, that work would wait
+// for the next write of a client.
+func (w *writes) proposeDueTick() {
+	term := w.leadership.Leading()
+	if term == nil {
+		return
+	}
+	registryTime := max(w.clocks.Now(), w.state.LastTime())
+	if !w.state.DueTick(registryTime) || w.CheckWritable(term) != nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), w.cfg.ProposeTimeout)
+	defer cancel()
+	_ = w.Propose(ctx, term, state.TickProposal()) // after an error, the tick is still due at the next call
 }

@@ -1,0 +1,77 @@
+package cluster
+
+import (
+	"context"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/health"
+	"github.com/dcann/dcann/node/cluster/internal/maintenance"
+	"github.com/dcann/dcann/node/cluster/internal/membership"
+	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// dispatch routes a call from another node to its handler. The network has verified the caller's name, from.
+//
+// A handler's error is encoded in the reply. dispatch itself fails only for an unknown method, or if it cannot decode the
+// request or encode the reply.
+func (c *Cluster) dispatch(ctx context.Context, from, method string, request []byte) ([]byte, error) {
+	// The kind of this error is Unavailable: the caller may pass it on to a client, whose write is not at fault.
+	if !openToNonMembers(method) && !begin.IsMember(c.raft.Members(), from) {
+		return calls.Reply(calls.None{}, calls.ErrCallerNotMember)
+	}
+	switch method {
+	// Writes and reads.
+	case calls.MethodSubmit:
+		return calls.Respond(ctx, request, c.writes.handleSubmit)
+	case calls.MethodReadIndex:
+		return calls.Respond(ctx, request, c.reads.handleReadIndex)
+	case calls.MethodConfirm:
+		return calls.Respond(ctx, request, c.reads.handleConfirm)
+	// Status and health.
+	case calls.MethodFollow:
+		return calls.Respond(ctx, request, func(_ context.Context, r report.Report) (reportReply, error) {
+			return c.follower.handleReport(from, r)
+		})
+	case calls.MethodPing:
+		return calls.Respond(ctx, request, func(_ context.Context, r health.PingRequest) (health.PingReply, error) {
+			return c.follower.handlePing(from, r), nil
+		})
+	case calls.MethodOverview:
+		return calls.Respond(ctx, request, func(context.Context, calls.None) (wire.Overview, error) {
+			return c.localOverview(), nil
+		})
+	// Membership.
+	case calls.MethodHello:
+		return calls.Respond(ctx, request, func(_ context.Context, r begin.HelloRequest) (begin.HelloReply, error) {
+			return c.duplicates.HandleHello(from, r)
+		})
+	case calls.MethodAdmit:
+		return calls.Respond(ctx, request, func(ctx context.Context, r begin.AdmitRequest) (begin.AdmitReply, error) {
+			return c.changer.Admit(ctx, from, r.Process)
+		})
+	case calls.MethodMembership:
+		return calls.Respond(ctx, request, func(ctx context.Context, r membership.Request) (calls.None, error) {
+			return calls.None{}, c.changer.Handle(ctx, r)
+		})
+	// Comparing states and logs.
+	case calls.MethodCheck:
+		return calls.Respond(ctx, request, c.comparer.HandleCheck)
+	case calls.MethodHash:
+		return calls.Respond(ctx, request, c.comparer.HandleHash)
+	case calls.MethodDiffers:
+		return calls.Respond(ctx, request, func(_ context.Context, r maintenance.DiffersRequest) (calls.None, error) {
+			c.comparer.HandleDiffers(from, r)
+			return calls.None{}, nil
+		})
+	case calls.MethodRoot:
+		return calls.Respond(ctx, request, c.publisher.HandleRoot)
+	}
+	return nil, calls.UnknownMethod(method)
+}
+
+// openToNonMembers reports whether a node that is not in this node's configuration may call the method.
+func openToNonMembers(method string) bool {
+	return method == calls.MethodHello || method == calls.MethodAdmit || method == calls.MethodConfirm
+}

@@ -1,0 +1,158 @@
+package cluster
+
+// This file has the steps between winning an election and accepting the first write.
+
+import (
+	"context"
+	"time"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// establishRetryInterval is how often a leader that may not propose tries again to establish its leadership.
+const establishRetryInterval = 200 * time.Millisecond
+
+// run calls establish whenever Raft makes this node the leader, and retries until it succeeds. It returns when the node closes.
+func (l *leadership) run() {
+	ticker := time.NewTicker(establishRetryInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-l.raft.LeaderCh():
+		case <-ticker.C:
+		case <-l.retry:
+		case <-l.life.Closing():
+			return
+		}
+		if l.life.Err() == nil && l.raft.IsLeader() && l.Leading() == nil {
+			l.establish()
+		}
+	}
+}
+
+// retryNow makes run try at once, without waiting for its ticker.
+func (l *leadership) retryNow() {
+	select {
+	case l.retry <- struct{}{}:
+	default: // a retry is due already
+	}
+}
+
+// establish starts a leader term, in which this node may propose. If a step fails, it returns without one.
+func (l *leadership) establish() {
+	term := l.raft.CurrentTerm()
+	if !l.awaitClockAgreement(term) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), l.cfg.ProposeTimeout)
+	defer cancel()
+	// Once an entry of this term is applied, so are all earlier ones. The entry is a tick and not a Raft barrier, because the
+	// state never sees a barrier. From the tick on, every entry moves the applied index, so a reader can wait for any commit index.
+	_, err := l.AppendTick(ctx)
+	if err != nil || l.raft.CurrentTerm() != term {
+		return
+	}
+	if !l.raiseInitialLevel(ctx) {
+		return
+	}
+	if err := l.beginIncarnation(ctx); err != nil {
+		return
+	}
+	l.current.Store(&lifecycle.LeaderTerm{Term: term})
+	l.hasLed.Store(true)
+	l.self.UpdateSoleVoter(true)
+}
+
+// awaitClockAgreement waits until a majority has reported its clocks, and reports whether this node's clock is right (DESIGN 6,
+// rule 5). While it is not, this node proposes nothing, and handover.StepDown looks for a healthier voter.
+func (l *leadership) awaitClockAgreement(term uint64) bool {
+	for l.raft.IsLeader() && l.raft.CurrentTerm() == term {
+		if l.clocks.Warning(true) != nil {
+			return false
+		}
+		known, wrong := l.clocks.CompareWithMajority()
+		if wrong {
+			return false
+		}
+		if known {
+			l.clockFault.Set(nil)
+			return true
+		}
+		if !l.life.Sleep(tickInterval / 5) {
+			return false
+		}
+	}
+	return false
+}
+
+// raiseInitialLevel raises an empty registry to the highest level (cluster version), so that it needs no upgrade. It reports
+// whether establish may continue.
+//
+// It first waits until all members have confirmed that they support the level. If one does not within Config.ReportWait, the
+// registry starts at its current level, and an operator raises it later.
+func (l *leadership) raiseInitialLevel(ctx context.Context) bool {
+	store := l.data.State
+	if store.NextPosition() > 0 || store.Policy() != nil || store.Level() >= state.MaxLevel {
+		return true
+	}
+	var waited lifecycle.Stopwatch
+	for !l.allSupportMaxLevel() {
+		if !l.raft.IsLeader() || l.life.Err() != nil {
+			return false
+		}
+		if waited.Lap(time.Now(), 2*l.cfg.HeartbeatTimeout) > l.cfg.ReportWait {
+			return true
+		}
+		if !l.life.Sleep(tickInterval) {
+			return false
+		}
+	}
+	p, err := store.LevelProposal(state.MaxLevel)
+	if err != nil {
+		return false
+	}
+	_, err = l.AppendOwn(ctx, p)
+	return err == nil
+}
+
+// allSupportMaxLevel reports whether every member supports state.MaxLevel. It asks each member that has not said so in a recent
+// report. A founding member that missed the first election sends no reports: it waits for this leader to admit it.
+func (l *leadership) allSupportMaxLevel() bool {
+	ctx, cancel := context.WithTimeout(l.life.Context(), l.cfg.HeartbeatTimeout)
+	defer cancel()
+	reports := l.reports.All()
+	for _, member := range l.raft.Members().Servers {
+		name := string(member.ID)
+		r := reports[name]
+		reportedSupport := r.MaxLevel >= state.MaxLevel && time.Since(r.At) <= report.MaxAge
+		if name == l.cfg.Name || reportedSupport {
+			continue
+		}
+		var hello begin.HelloReply
+		err := l.others.Call(ctx, name, calls.MethodHello, calls.None{}, &hello)
+		if err != nil || hello.MaxLevel < state.MaxLevel {
+			return false
+		}
+	}
+	return true
+}
+
+// beginIncarnation starts a new incarnation of the journal, if this node was restored or recovered and none has started since.
+//
+// After a restore, new entries reuse the positions of lost ones. The incarnation number lets readers tell them apart, so it has
+// to change before the first write. Level 1 has no incarnations.
+func (l *leadership) beginIncarnation(ctx context.Context) error {
+	if l.data.State.Level() < 2 {
+		return nil
+	}
+	position, index, diverged, err := l.data.Divergence()
+	if err != nil || !diverged {
+		return err
+	}
+	_, err = l.AppendOwn(ctx, state.IncarnationProposal(position, index))
+	return err
+}

@@ -1,0 +1,74 @@
+package cluster
+
+import (
+	"context"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/raftlog"
+)
+
+// snapshotReplyDelay is the time that Raft's transport gets to send the reply to an InstallSnapshot request.
+const snapshotReplyDelay = 100 * time.Millisecond
+
+// storageHooks are the callbacks through which the Raft log (raftlog.Node) and the state machine (fsm.Node) reach their node.
+// Raft uses both while it starts, so the hooks must work before c.raft has its instance.
+type storageHooks struct{ c *Cluster }
+
+// DurableIndex implements raftlog.Node.
+func (h storageHooks) DurableIndex() (uint64, error) { return h.c.data.State.DurableIndex() }
+
+// Committed implements raftlog.Node. Raft's commit index is usually ahead of the applied index, but is 0 right after a start.
+func (h storageHooks) Committed() uint64 {
+	applied := h.c.machine.Applied()
+	if !h.c.raft.HasStarted() {
+		return applied
+	}
+	return max(applied, h.c.raft.CommitIndex())
+}
+
+// HeldByState implements raftlog.Node. Raft's applied index also covers a snapshot that was just installed, which the state
+// machine shows only after the node is reopened.
+func (h storageHooks) HeldByState() (index uint64, running bool) {
+	if !h.c.raft.HasStarted() {
+		return h.c.machine.Applied(), false
+	}
+	return max(h.c.raft.AppliedIndex(), h.c.machine.Applied()), true
+}
+
+// Term implements fsm.Node.
+func (h storageHooks) Term() (uint64, error) { return h.c.data.Log.GetUint64(raftlog.KeyCurrentTerm) }
+
+// Fail implements fsm.Node. If a damaged file of the state is the cause, the node fails with an error that names the file.
+func (h storageHooks) Fail(why error) {
+	if h.c.raft.HasStarted() {
+		if failed := h.c.quarantine.FailIfDamaged(); failed {
+			return
+		}
+	}
+	h.c.life.Fail(why)
+}
+
+// Replaced implements fsm.Node. It is called when a snapshot from the leader has been installed.
+func (h storageHooks) Replaced() { h.c.life.Go(h.stopAfterReply) }
+
+// stopAfterReply stops the node with fsm.ErrReplaced, so that its owner reopens it on the installed snapshot.
+//
+// It first lets Raft reply to the leader. Without the reply, the leader would send the snapshot again, this node would stop
+// again, and it would never catch up.
+func (h storageHooks) stopAfterReply() {
+	life := h.c.life
+	defer life.Fail(fsm.ErrReplaced)
+	select {
+	case <-h.c.raft.Started(): // a snapshot can arrive while Raft is starting
+	case <-life.Closing():
+		return
+	}
+	// Raft's main loop answers VerifyLeader only after it has finished the installation.
+	err := life.Await(context.Background(), h.c.raft.VerifyLeader())
+	if err != raft.ErrRaftShutdown {
+		life.Sleep(snapshotReplyDelay)
+	}
+}

@@ -1,0 +1,74 @@
+package handover
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/health"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Candidacy keeps an unhealthy node from becoming the leader while a healthier one could. The node still votes as usual. It
+// is safe for concurrent use.
+type Candidacy struct {
+	Name            string // of this node
+	ElectionTimeout time.Duration
+	Raft            *lifecycle.Raft
+	Health          *health.Monitor
+
+	leaderSeenAt atomic.Int64 // health.Instant.Monotonic, in ns, when this node last knew a leader
+}
+
+// RecordLeader records that this node knows a leader now.
+func (c *Candidacy) RecordLeader(now health.Instant) { c.leaderSeenAt.Store(int64(now.Monotonic)) }
+
+// CheckPreVote returns an error if this node must not ask for pre-votes yet.
+func (c *Candidacy) CheckPreVote() error {
+	<-c.Raft.Started()
+	faults := c.Health.Assess().All()
+	exhausted := c.Health.Storage.Exhausted()
+	leaderless := c.Health.Clocks.Monotonic() - time.Duration(c.leaderSeenAt.Load())
+	if exhausted || leaderless < electionDelay(faults.Grade(), c.ElectionTimeout) {
+		return calls.Unavailable("node %s leaves the election to fitter nodes: %s", c.Name, faults)
+	}
+	return nil
+}
+
+// electionDelay returns how long a node of this grade waits without a leader before it stands for election. Even an unable
+// node stands in the end: it may have the longest log, or all other nodes may be unhealthy too.
+func electionDelay(grade wire.Fitness, electionTimeout time.Duration) time.Duration {
+	switch grade {
+	case wire.Impaired:
+		return 5 * electionTimeout
+	case wire.Unable:
+		return 8 * electionTimeout
+	}
+	return 0
+}
+
+// RefuseTimeoutNow answers a TimeoutNow request with an error if this node is unable to lead, and reports whether it did.
+//
+// TimeoutNow starts an election without a pre-vote, and so bypasses CheckPreVote. A leader of an older release sends it
+// without first polling this node's health.
+func (c *Candidacy) RefuseTimeoutNow(rpc raft.RPC) bool {
+	request, ok := rpc.Command.(*raft.TimeoutNowRequest)
+	if !ok {
+		return false
+	}
+	if len(request.ID) == 0 { // the only voter has sent it to itself
+		return false
+	}
+	if c.Health.Contacts.RecentlyPolled() { // the leader knows this node's health, and chose it anyway
+		return false
+	}
+	faults := c.Health.Assess().Active
+	if faults.Grade() != wire.Unable {
+		return false
+	}
+	rpc.Respond(&raft.TimeoutNowResponse{}, calls.Unavailable("node %s is unable to lead: %s", c.Name, faults))
+	return true
+}

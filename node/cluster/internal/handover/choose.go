@@ -1,0 +1,148 @@
+package handover
+
+// This file decides who should lead next. Its functions are pure: poll.go gathers their inputs.
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/node/clock"
+	"github.com/dcann/dcann/node/cluster/internal/health"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// candidate is another voter, as a poll found it.
+type candidate struct {
+	name       string
+	err        error         // why it did not answer; if set, the fields below are zero
+	caughtUp   bool          // it holds all committed entries, and Raft can send to it without delay
+	clockAhead time.Duration // of this node's clock
+
+	faults    health.Faults
+	recovered bool        // all of its faults have just ended
+	penalty   health.Rank // for running an older release, and for slowness that is not a fault yet
+}
+
+func (c candidate) rank() health.Rank { return c.faults.Rank() | c.penalty }
+
+// healthy reports whether nothing is known against the candidate's health.
+func (c candidate) healthy() bool { return c.rank() <= health.RankUnknown }
+
+// canLead reports whether the candidate could take over at once, without any drawback.
+func (c candidate) canLead() bool {
+	return c.healthy() && c.caughtUp && c.clockAhead.Abs() <= clock.MaxOffset
+}
+
+// addClockFault gives the candidate a clock fault, unless it has one.
+func (c *candidate) addClockFault(reason string) {
+	if c.faults.Has(wire.AbilityClock) {
+		return
+	}
+	c.faults = append(c.faults, health.NewFault(wire.AbilityClock, wire.Unable, reason))
+	c.recovered = false
+}
+
+// A filter returns nil for an acceptable successor, and otherwise the reason for rejecting it.
+type filter func(candidate) error
+
+var (
+	// errNotRequested rejects a voter other than the one that the operator named. It is left out of error messages.
+	errNotRequested = errors.New("another node was chosen to become the leader")
+
+	errNotHealthier = errors.New("leadership was not transferred: the other node is not healthier than this one")
+)
+
+// requestedFilter accepts the named voter, or any voter if name is empty, unless it is less healthy than the leader.
+func requestedFilter(name string, leaderRank health.Rank) filter {
+	return func(c candidate) error {
+		if name != "" && c.name != name {
+			return errNotRequested
+		}
+		if !c.recovered && c.faults.Rank() > leaderRank {
+			return fmt.Errorf("node %s is less healthy than the current leader, "+
+				"so it should not become the leader (%s)", c.name, c.faults)
+		}
+		return nil
+	}
+}
+
+// healthierFilter accepts the voters that are strictly healthier than the leader.
+func healthierFilter(leaderRank health.Rank) filter {
+	return func(c candidate) error {
+		if c.rank() >= leaderRank {
+			return errNotHealthier
+		}
+		return nil
+	}
+}
+
+// pollResult is the current state of the other voters.
+type pollResult struct {
+	answered    []candidate // the healthiest first, after sortByHealth
+	unreachable []candidate
+	voters      int // how many there are, including this node
+}
+
+// majorityAnswered reports whether other voters answered, and form a majority together with this node.
+func (p pollResult) majorityAnswered() bool {
+	return len(p.answered) > 0 && len(p.answered) >= p.voters/2
+}
+
+// healthyMajority reports whether the healthy voters can elect a leader without this node.
+func (p pollResult) healthyMajority() bool {
+	return len(p.answered) > p.voters/2 && p.answered[p.voters/2].healthy()
+}
+
+// sortByHealth sorts the candidates, the healthiest first. Before that, it gives a clock fault to each candidate whose clock
+// is far from the median. A voter cannot always report that itself: it compares its clock only with a leader whose clock is
+// right.
+func sortByHealth(candidates []candidate) {
+	offsets := []time.Duration{0} // this node's own clock
+	for _, c := range candidates {
+		offsets = append(offsets, c.clockAhead)
+	}
+	median := health.Median(offsets)
+	for i, c := range candidates {
+		if off := (c.clockAhead - median).Abs(); off > clock.MaxOffset {
+			candidates[i].addClockFault(fmt.Sprintf("its clock is %s off the majority's", off.Round(time.Second)))
+		}
+	}
+	slices.SortStableFunc(candidates, func(a, b candidate) int { return cmp.Compare(a.rank(), b.rank()) })
+}
+
+// choice is the result of choosing a successor.
+type choice struct {
+	successor    string // "" if there is none
+	reason       string // why there is none
+	worthWaiting bool   // an acceptable voter only has to catch up
+}
+
+// choose returns the healthiest acceptable voter that has caught up.
+func (p pollResult) choose(accept filter) choice {
+	var reasons []string
+	worthWaiting := false
+	for _, c := range p.answered {
+		switch err := accept(c); {
+		case err == nil && c.caughtUp:
+			return choice{successor: c.name}
+		case err == nil:
+			worthWaiting = true
+			reasons = append(reasons, fmt.Sprintf("node %s has not caught up", c.name))
+		case !errors.Is(err, errNotRequested):
+			reasons = append(reasons, err.Error())
+		}
+	}
+	for _, c := range p.unreachable {
+		if accept(c) == nil {
+			reasons = append(reasons, fmt.Sprintf("node %s does not answer (%v)", c.name, c.err))
+		}
+	}
+	if len(reasons) == 0 {
+		return choice{reason: "no other node votes"}
+	}
+	return choice{reason: strings.Join(reasons, ", and "), worthWaiting: worthWaiting}
+}

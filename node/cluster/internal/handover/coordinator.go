@@ -1,0 +1,98 @@
+package handover
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/health"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/cluster/internal/report"
+)
+
+// Replication is the leader's outgoing Raft traffic.
+type Replication interface {
+	// CanSend reports whether Raft could send an entry to the node without delay.
+	CanSend(name string, term uint64) bool
+	// Mute drops all heartbeats and entries that this node sends in the term.
+	Mute(term uint64)
+	// IsMuted reports whether Mute was called for the term.
+	IsMuted(term uint64) bool
+}
+
+// Coordinator transfers leadership from this node to the healthiest other voter. It is safe for concurrent use.
+type Coordinator struct {
+	Name            string // of this node
+	ElectionTimeout time.Duration
+	CatchUpTimeout  time.Duration // how long to wait for a successor that is behind
+
+	Life        *lifecycle.Lifetime
+	Raft        *lifecycle.Raft
+	Others      *begin.Others
+	Reports     *report.Table
+	Health      *health.Monitor
+	Replication Replication
+	Transfers   *TransferWatch
+}
+
+// TransferToBest transfers leadership to the healthiest voter that has caught up, even if that voter is less healthy than
+// this node. It is for a leader that shuts down or leaves the cluster.
+func (c *Coordinator) TransferToBest(ctx context.Context) error {
+	return c.transfer(ctx, func(candidate) error { return nil })
+}
+
+// TransferOnRequest transfers leadership for an operator: to the named voter or, if name is empty, to the healthiest one. It
+// refuses a voter that is less healthy than this node, because that voter would hand leadership back.
+func (c *Coordinator) TransferOnRequest(ctx context.Context, name string) error {
+	ownRank := c.Health.Assess().All().Rank()
+	return c.transfer(ctx, requestedFilter(name, ownRank))
+}
+
+func (c *Coordinator) transfer(ctx context.Context, accept filter) error {
+	successor, err := c.findSuccessor(ctx, accept)
+	if err != nil {
+		return err
+	}
+	return c.TransferTo(successor)
+}
+
+// findSuccessor returns the name of the next leader. If the acceptable voters are only behind, it polls again for up to
+// CatchUpTimeout. Writes continue meanwhile.
+func (c *Coordinator) findSuccessor(ctx context.Context, accept filter) (string, error) {
+	commit := c.Raft.CommitIndex()
+	started := time.Now()
+	for c.Raft.IsLeader() {
+		choice := c.poll(ctx, commit, accept).choose(accept)
+		if choice.successor != "" {
+			return choice.successor, nil
+		}
+		if !choice.worthWaiting || time.Since(started) > c.CatchUpTimeout {
+			return "", calls.Unavailable("%s, so %s leads on: see dcann cluster status --config FILE, and try again",
+				choice.reason, c.Name)
+		}
+		time.Sleep(2 * lifecycle.LeaderPollInterval)
+	}
+	return "", calls.ErrNoLeader
+}
+
+// TransferTo has Raft transfer leadership to the named voter, without checking its health. The target is always named,
+// because Raft's own choice can be a dead node.
+func (c *Coordinator) TransferTo(name string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), 4*c.ElectionTimeout)
+	defer cancel()
+	address, _ := c.Others.AddressOf(name)
+	future := c.Raft.LeadershipTransferToServer(raft.ServerID(name), raft.ServerAddress(address))
+	err := c.Life.Await(ctx, future)
+	if ctx.Err() == nil && !errors.Is(err, raft.ErrLeadershipTransferInProgress) {
+		c.Transfers.recordNewTransfer()
+	}
+	if err != nil {
+		c.Transfers.Suspect() // the transfer may still be in progress
+		return calls.Unavailable("leadership was not handed over: %v; node %s leads on", err, c.Name)
+	}
+	return nil
+}

@@ -1,0 +1,89 @@
+package handover
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/cluster/internal/health"
+	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// poll asks all other voters in parallel for a fresh report. A voter has caught up if it holds the entry at index.
+//
+// The reports that the leader has stored are not enough: a node may have died since its last one, and a leader that cannot
+// be called has none.
+//
+// The poll ends early once a majority has answered and one acceptable voter could lead.
+func (c *Coordinator) poll(ctx context.Context, index uint64, accept filter) pollResult {
+	ctx, cancel := context.WithTimeout(ctx, 4*c.ElectionTimeout)
+	defer cancel()
+	voters := begin.VotersAmong(c.Raft.Members())
+	result := pollResult{voters: len(voters)}
+	others := slices.DeleteFunc(voters, func(name string) bool { return name == c.Name })
+	answers := make(chan candidate, len(others))
+	for _, name := range others {
+		go func() { answers <- c.pollVoter(ctx, name, index) }()
+	}
+	found := false
+	for range others {
+		voter := <-answers
+		if voter.err != nil {
+			result.unreachable = append(result.unreachable, voter)
+			continue
+		}
+		result.answered = append(result.answered, voter)
+		if voter.canLead() && accept(voter) == nil {
+			found = true
+		}
+		if found && result.majorityAnswered() {
+			// Cancel the remaining calls after a short grace period: a healthier voter may be about to answer.
+			grace := time.AfterFunc(c.ElectionTimeout/10, cancel)
+			defer grace.Stop()
+		}
+	}
+	sortByHealth(result.answered)
+	return result
+}
+
+// pollVoter asks one voter for its report.
+func (c *Coordinator) pollVoter(ctx context.Context, name string, index uint64) candidate {
+	reply, err := c.Health.Contacts.Ping(ctx, name, health.PingRequest{WantReport: true})
+	if err != nil {
+		return candidate{name: name, err: err}
+	}
+	now := c.Health.Clocks.Instant()
+	term := c.Raft.CurrentTerm()
+	voter := candidate{name: name, caughtUp: c.Replication.CanSend(name, term)}
+	if reply.Report != nil {
+		voter.clockAhead = reply.Report.Clock.Time().Sub(now.Wall)
+		voter.addReport(reply.Report, term, index)
+		return voter
+	}
+	// An older release sends no report with its reply. Use its last regular report, if that is recent.
+	voter.penalty = health.RankUnknown
+	stored := c.Reports.All()[name]
+	if time.Since(stored.At) <= report.MaxAge {
+		ownClockStep := now.Skew() - stored.Skew
+		voter.clockAhead = stored.ClockAhead - ownClockStep
+		voter.addReport(&stored.Report, term, index)
+	}
+	return voter
+}
+
+// addReport fills in what the candidate's report says. term is the leader's term, and index the entry that it must hold.
+func (c *candidate) addReport(r *report.Report, term, index uint64) {
+	if r.LastTerm != term || r.Last < index {
+		c.caughtUp = false
+	}
+	c.faults = slices.Clone(r.Faults)
+	c.recovered = r.Recovered
+	for _, ability := range r.Suspected {
+		c.penalty |= health.RankOf(ability, wire.Impaired)
+	}
+	if r.ClockWarning != "" {
+		c.addClockFault(r.ClockWarning)
+	}
+}

@@ -1,0 +1,76 @@
+package handover
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+)
+
+// Leader is this node in its role as the leader.
+type Leader interface {
+	// Leading returns the current leader term, or nil if this node must not propose.
+	Leading() *lifecycle.LeaderTerm
+	// AppendTick appends a tick, which is an entry without a client's command, and waits until it is applied.
+	AppendTick(ctx context.Context) (index uint64, err error)
+}
+
+// TransferWatch fails the node when a leadership transfer hangs.
+//
+// After an interrupted transfer, hashicorp/raft can refuse all writes with ErrLeadershipTransferInProgress forever. Only a
+// restart helps. TransferWatch is safe for concurrent use.
+type TransferWatch struct {
+	Interval time.Duration // between two checks
+	Timeout  time.Duration // how long one transfer may block writes
+	Life     *lifecycle.Lifetime
+	Raft     *lifecycle.Raft
+
+	// Events since the last check.
+	suspected   atomic.Bool // see Suspect
+	newTransfer atomic.Bool // Raft has accepted a new transfer, so the previous one does not hang
+}
+
+// Suspect records a sign of a hanging transfer: Raft refused a write because of a transfer, or a transfer failed.
+func (w *TransferWatch) Suspect() { w.suspected.Store(true) }
+
+func (w *TransferWatch) recordNewTransfer() { w.newTransfer.Store(true) }
+
+// Run checks for a hanging transfer, until the node closes or Run has failed it.
+func (w *TransferWatch) Run(leader Leader) {
+	ticker := time.NewTicker(w.Interval)
+	defer ticker.Stop()
+	var blocked lifecycle.Stopwatch // runs while every check finds writes refused
+	for {
+		select {
+		case <-ticker.C:
+		case <-w.Life.Closing():
+			return
+		}
+		// Clients may write rarely. If none was refused since the last check, find out with a write of our own.
+		if blocked.Running() && !w.suspected.Load() && leader.Leading() != nil {
+			w.probe(leader)
+		}
+		suspected := w.suspected.Swap(false)
+		if !suspected || !w.Raft.IsLeader() {
+			blocked.Reset()
+			continue
+		}
+		if w.newTransfer.Swap(false) {
+			blocked.Reset()
+		}
+		if elapsed := blocked.Lap(time.Now(), 2*w.Interval); elapsed > w.Timeout {
+			w.Life.Fail(fmt.Errorf("a leadership transfer has not ended after %s, and is blocking all writes: "+
+				"the node must be restarted", elapsed.Round(time.Millisecond)))
+			return
+		}
+	}
+}
+
+// probe attempts a write. If Raft refuses it because of a transfer, the leader calls Suspect.
+func (w *TransferWatch) probe(leader Leader) {
+	ctx, cancel := context.WithTimeout(context.Background(), w.Interval)
+	defer cancel()
+	_, _ = leader.AppendTick(ctx)
+}

@@ -1,0 +1,67 @@
+package health
+
+import (
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// recoveryPeriod is how long a node still counts as impaired after a fault has ended. It keeps leadership away from a node
+// whose fault comes and goes.
+const recoveryPeriod = 5 * time.Second
+
+// Result is the latest result of one health check.
+type Result struct {
+	Ability wire.Ability
+	grade   wire.Fitness // the node's grade if the check fails
+	err     error        // nil if the check passes
+	lingers bool         // a failure is followed by recoveryPeriod
+}
+
+// Assessment is the health of a node. It has at most one fault for each ability.
+type Assessment struct {
+	Active     Faults
+	Recovering Faults // ended less than recoveryPeriod ago
+}
+
+// All returns the active faults, followed by the ones that have just ended.
+func (a Assessment) All() Faults { return slices.Concat(a.Active, a.Recovering) }
+
+// Recovered reports whether the node has faults, but all of them have just ended.
+func (a Assessment) Recovered() bool { return len(a.Active) == 0 && len(a.Recovering) > 0 }
+
+// pastFailure is the last time that a lingering check failed.
+type pastFailure struct {
+	err error
+	at  time.Time
+}
+
+// assess decides how healthy a node is, from the current results of its checks and from their past failures.
+func assess(results []Result, past map[wire.Ability]pastFailure, now time.Time) Assessment {
+	var a Assessment
+	for _, r := range firstFailures(results) {
+		a.Active = append(a.Active, NewFault(r.Ability, r.grade, r.err.Error()))
+	}
+	for _, r := range results {
+		failure, ok := past[r.Ability]
+		recent := ok && now.Sub(failure.at) < recoveryPeriod
+		if recent && !a.All().Has(r.Ability) {
+			reason := "until a moment ago, " + failure.err.Error()
+			a.Recovering = append(a.Recovering, NewFault(r.Ability, wire.Impaired, reason))
+		}
+	}
+	return a
+}
+
+// firstFailures returns the first failed result of each ability.
+func firstFailures(results []Result) []Result {
+	var failures []Result
+	for _, r := range results {
+		sameAbility := func(other Result) bool { return other.Ability == r.Ability }
+		if r.err != nil && !slices.ContainsFunc(failures, sameAbility) {
+			failures = append(failures, r)
+		}
+	}
+	return failures
+}

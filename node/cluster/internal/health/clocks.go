@@ -1,0 +1,183 @@
+package health
+
+import (
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/clock"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// Clocks reads this node's clock and checks that it is right. The leader's clock dates every entry, and registry time never
+// goes back, so one entry with a wrong time affects all later ones.
+//
+// There are two checks (node/cluster/DESIGN.md, "Clocks"). Watch notices locally that the clock was set, and then gives a
+// warning. The comparisons notice that the clock differs from the other nodes' by more than clock.MaxOffset.
+//
+// Clocks is safe for concurrent use.
+type Clocks struct {
+	Name        string // of this node
+	Replica     bool
+	Source      clock.Clocks
+	Epoch       time.Time // the moment at which Instant.Monotonic is 0
+	Watch       *clock.Watch
+	State       *state.Store
+	Raft        *lifecycle.Raft
+	Reports     *report.Table
+	IsSoleVoter func() bool
+	OnChange    func(message string) // logs an event for the operator
+
+	agreement atomic.Pointer[clockAgreement]
+	mismatch  atomic.Pointer[clockMismatch] // nil if the last comparison found the clock right
+}
+
+// clockAgreement is the last comparison in which this node's clock agreed with the majority's.
+type clockAgreement struct {
+	skew  time.Duration // Instant.Skew at that time
+	ahead time.Duration // of the majority's clock
+}
+
+// clockMismatch is a comparison that found this node's clock wrong.
+type clockMismatch struct {
+	at    Instant
+	ahead time.Duration // of the other nodes' clock
+}
+
+// Now returns the wall clock, without any check.
+func (c *Clocks) Now() registry.Millis { return registry.MillisOf(c.Source.Now()) }
+
+// Monotonic returns the time since Epoch.
+func (c *Clocks) Monotonic() time.Duration { return time.Since(c.Epoch) }
+
+// Instant reads both clocks. It reads the wall clock last, so that a process pause between the two reads looks like a step
+// forward, which is harmless, and never like a step back.
+func (c *Clocks) Instant() Instant {
+	monotonic := c.Monotonic()
+	return Instant{Monotonic: monotonic, Wall: c.Source.Now().Round(0)}
+}
+
+// Warning returns why the local check suspects this machine's clock, or nil. isLeader adds the checks for a node that is
+// about to write an entry. A replica writes nothing, and so never gets a warning.
+func (c *Clocks) Warning(isLeader bool) error {
+	if c.Replica {
+		return nil
+	}
+	return c.Watch.Check(isLeader)
+}
+
+// WarningText returns the Warning for a report, or "".
+func (c *Clocks) WarningText() string {
+	if err := c.Warning(false); err != nil {
+		return err.Error()
+	}
+	return ""
+}
+
+// Fault returns why this clock must not date an entry: there is a Warning, or a recent comparison found it wrong.
+func (c *Clocks) Fault() error {
+	if c.Replica {
+		return nil
+	}
+	if err := c.Warning(false); err != nil {
+		return err
+	}
+	mismatch := c.mismatch.Load()
+	if mismatch == nil || c.Monotonic()-mismatch.at.Monotonic > recoveryPeriod {
+		return nil
+	}
+	return calls.Unavailable("the clock of node %s is %s off the majority's: expected at most %s",
+		c.Name, mismatch.ahead.Round(time.Millisecond), clock.MaxOffset)
+}
+
+// CompareWithMajority compares a leader's clock with the clocks in the voters' reports. known is false if no majority has
+// reported recently. wrong is true if the clocks differ by more than clock.MaxOffset.
+func (c *Clocks) CompareWithMajority() (known, wrong bool) {
+	now := c.Instant()
+	ahead, known := c.Offset(now)
+	if !known {
+		return false, false
+	}
+	if !c.recordOffset(now, ahead) {
+		return true, true
+	}
+	c.agreement.Store(&clockAgreement{skew: now.Skew(), ahead: ahead})
+	c.Watch.NoteRight()
+	return true, false
+}
+
+// Offset returns how far this node's clock is ahead of the median of the voters' clocks. known is false if no majority has
+// reported recently.
+func (c *Clocks) Offset(now Instant) (ahead time.Duration, known bool) {
+	reports := c.Reports.All()
+	voters := begin.VotersAmong(c.Raft.Members())
+	return offsetFromMajority(c.Name, voters, reports, now.Skew(), time.Now())
+}
+
+// Jumped reports whether the wall clock has moved so far since the last successful CompareWithMajority that it may be wrong.
+// It asks no other node. On the only voter it is always false.
+func (c *Clocks) Jumped(now Instant) bool {
+	agreement := c.agreement.Load()
+	if agreement == nil || c.IsSoleVoter() {
+		return false
+	}
+	ahead := agreement.ahead + now.Skew() - agreement.skew
+	return ahead.Abs() > clock.MaxOffset
+}
+
+// CompareWithLeader compares a follower's clock with the clock in the leader's reply, which the leader has compared with the
+// majority's. sent is when the follower sent its request.
+func (c *Clocks) CompareWithLeader(sent Instant, leaderClock registry.Millis) {
+	now := c.Instant()
+	if leaderClock == 0 { // an older release sends no clock
+		return
+	}
+	if now.Since(sent) > clock.MaxOffset/5 { // the reply took too long to be precise
+		return
+	}
+	if c.recordOffset(now, now.Wall.Sub(leaderClock.Time())) {
+		c.Watch.NoteAgreesWithLeader()
+		c.Watch.NoteRight()
+	} else {
+		c.Watch.NoteDiffersFromLeader()
+	}
+}
+
+// recordOffset stores the result of a comparison for Fault, and reports whether the offset is acceptable.
+func (c *Clocks) recordOffset(now Instant, ahead time.Duration) bool {
+	if ahead.Abs() <= clock.MaxOffset {
+		c.mismatch.Store(nil)
+		return true
+	}
+	c.mismatch.Store(&clockMismatch{at: now, ahead: ahead})
+	return false
+}
+
+// TimeAhead returns how far the time of the last entry is ahead of this node's clock. Up to clock.MaxOffset it returns 0.
+func (c *Clocks) TimeAhead() time.Duration {
+	lastEntry := c.State.LastTime().Time()
+	if ahead := lastEntry.Sub(c.Source.Now()); ahead > clock.MaxOffset {
+		return ahead
+	}
+	return 0
+}
+
+// LogTimeAhead logs when TimeAhead becomes positive, and when it returns to 0. It reports whether TimeAhead is positive now;
+// pass that as wasAhead to the next call.
+func (c *Clocks) LogTimeAhead(wasAhead bool) bool {
+	ahead := c.TimeAhead()
+	switch {
+	case ahead > 0 && !wasAhead:
+		c.OnChange(fmt.Sprintf("registry time is %s ahead of the clock of node %s: until the clock has caught up, "+
+			"all that is written is dated too late; dcann cluster check --config FILE lists it",
+			ahead.Round(time.Second), c.Name))
+	case ahead == 0 && wasAhead:
+		c.OnChange(fmt.Sprintf("registry time is not ahead of the clock of node %s any more", c.Name))
+	}
+	return ahead > 0
+}

@@ -1,0 +1,183 @@
+package health
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/cluster/internal/report"
+)
+
+// PingRequest is the request of calls.MethodPing.
+type PingRequest struct {
+	WantReport bool `cbor:"1,keyasint,omitempty"` // the caller is a leader that polls for a successor
+}
+
+// PingReply is the reply of calls.MethodPing.
+type PingReply struct {
+	Report           *report.Report `cbor:"1,keyasint,omitempty"`
+	ReachesWitnesses bool           `cbor:"2,keyasint,omitempty"` // the node's last probe reached a quorum of witnesses
+
+	olderRelease bool // not sent: the node answered, but its release has no ping
+}
+
+// minSilentRounds is the least number of ping rounds that a voter must miss before it counts as out of contact.
+const minSilentRounds = 5
+
+// Contacts is the network check. It fails unless this voter and a majority can call each other in both directions.
+//
+// Every voter pings all others. Silence is counted in rounds of pings and not in seconds, so that a pause of this process
+// does not look like a network fault. Contacts is safe for concurrent use.
+type Contacts struct {
+	Name    string        // of this node
+	Address string        // of this node
+	Timeout time.Duration // how long a voter may be silent
+	Life    *lifecycle.Lifetime
+	Raft    *lifecycle.Raft
+	Others  *begin.Others
+
+	fault lifecycle.LastError
+
+	mu       sync.Mutex
+	voters   map[string]*contact // all voters but this node
+	polledAt time.Time           // when a leader last asked for this node's report
+}
+
+// contact is the state of the link to one voter.
+type contact struct {
+	roundsSinceCall  int  // since the voter last called this node
+	roundsSinceReply int  // since the voter last answered a ping
+	pinging          bool // a ping is in flight
+	reachesWitnesses bool // from its last PingReply
+}
+
+// Fault returns an error if the last round found this node out of contact with a majority.
+func (c *Contacts) Fault() error { return c.fault.Get() }
+
+// Run pings the other voters, from when this node takes part in Raft until it closes.
+func (c *Contacts) Run(participation *lifecycle.Participation) {
+	interval := min(ProbeInterval, max(c.Timeout/minSilentRounds, report.Interval))
+	maxRounds := max(int(c.Timeout/interval), minSilentRounds)
+	c.Life.Repeat(interval, func() {
+		if participation.HasStarted() {
+			c.fault.Set(c.round(maxRounds))
+		}
+	})
+}
+
+// round sends one ping to each voter. It returns an error if too many voters have been silent for more than maxRounds.
+func (c *Contacts) round(maxRounds int) error {
+	voters := begin.VotersAmong(c.Raft.Members())
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	// Rebuild the map, to drop nodes that no longer vote.
+	previous := c.voters
+	c.voters = make(map[string]*contact, len(voters))
+	if !slices.Contains(voters, c.Name) {
+		return nil
+	}
+	var problems []string
+	for _, name := range voters {
+		if name == c.Name {
+			continue
+		}
+		link := previous[name]
+		if link == nil {
+			link = new(contact)
+		}
+		c.voters[name] = link
+		link.roundsSinceCall++
+		link.roundsSinceReply++
+		if link.roundsSinceReply > maxRounds {
+			problems = append(problems, name+" does not answer")
+		} else if link.roundsSinceCall > maxRounds {
+			problems = append(problems, fmt.Sprintf("%s does not reach it at %s", name, c.Address))
+		}
+		if !link.pinging {
+			link.pinging = true
+			c.Life.Go(func() { c.refresh(name, link) })
+		}
+	}
+	if inContact := len(voters) - len(problems); inContact > len(voters)/2 {
+		return nil
+	}
+	return fmt.Errorf("node %s is not in touch with a majority of the voters: %s", c.Name, strings.Join(problems, ", "))
+}
+
+// refresh pings one voter and records the result in link.
+func (c *Contacts) refresh(name string, link *contact) {
+	ctx, cancel := context.WithTimeout(c.Life.Context(), c.Timeout/2)
+	defer cancel()
+	reply, err := c.Ping(ctx, name, PingRequest{})
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	link.pinging = false
+	link.reachesWitnesses = reply.ReachesWitnesses
+	if err == nil {
+		link.roundsSinceReply = 0
+	}
+	// An older release calls only its leader, so a follower must not wait for its calls.
+	if reply.olderRelease && !c.Raft.IsLeader() {
+		link.roundsSinceCall = 0
+	}
+}
+
+// Ping calls one voter. If its release does not know the method, Ping falls back to a method that every release knows.
+func (c *Contacts) Ping(ctx context.Context, name string, request PingRequest) (PingReply, error) {
+	var reply PingReply
+	err := c.Others.Call(ctx, name, calls.MethodPing, request, &reply)
+	unreached, ok := errors.AsType[*calls.Unreached](err)
+	if ok && strings.Contains(unreached.Error(), "does not know") {
+		err = c.Others.Call(ctx, name, calls.MethodConfirm, calls.None{}, nil)
+		reply.olderRelease = err == nil
+	}
+	return reply, err
+}
+
+// RecordCall records that another node has reached this one.
+func (c *Contacts) RecordCall(from string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if link := c.voters[from]; link != nil {
+		link.roundsSinceCall = 0
+	}
+}
+
+// RecordPing records an incoming ping. On a leader it does not count as a call: a leader cannot propose without the
+// followers' reports, so only these count.
+func (c *Contacts) RecordPing(from string, request PingRequest) {
+	if !c.Raft.IsLeader() {
+		c.RecordCall(from)
+	}
+	if request.WantReport {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.polledAt = time.Now()
+	}
+}
+
+// RecentlyPolled reports whether a leader that looks for a successor has asked for this node's report recently.
+func (c *Contacts) RecentlyPolled() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return time.Since(c.polledAt) < c.Timeout
+}
+
+// VoterReachingWitnesses returns the name of another voter that reaches a quorum of witnesses, or "".
+func (c *Contacts) VoterReachingWitnesses() string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for name, link := range c.voters {
+		if link.reachesWitnesses {
+			return name
+		}
+	}
+	return ""
+}

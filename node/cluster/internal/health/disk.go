@@ -1,0 +1,40 @@
+package health
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+
+	"github.com/dcann/dcann/node/files"
+)
+
+// Disk measures and probes the file system of a directory. It must be safe for concurrent use.
+type Disk interface {
+	// Free returns how many bytes this process may still write.
+	Free(dir string) (uint64, error)
+	// Probe opens a file, writes to it and syncs it.
+	Probe(dir string) error
+}
+
+// ProbeFile is the name of the file that LocalDisk.Probe writes. Its content has no meaning.
+const ProbeFile = "alive"
+
+// LocalDisk is the Disk of this machine.
+type LocalDisk struct{}
+
+// Free implements Disk.
+func (LocalDisk) Free(dir string) (uint64, error) { return files.Free(dir) }
+
+// Probe implements Disk.
+func (LocalDisk) Probe(dir string) error {
+	f, err := os.OpenFile(filepath.Join(dir, ProbeFile), os.O_WRONLY|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteString("\n")
+	if err == nil {
+		err = f.Sync()
+	}
+	closeErr := f.Close()
+	return errors.Join(err, closeErr)
+}

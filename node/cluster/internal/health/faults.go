@@ -1,0 +1,103 @@
+package health
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Faults lists the faults of one node.
+type Faults []wire.Sickness
+
+// NewFault returns a fault that can be sent in a report. It shortens the reason, and replaces invalid UTF-8, which the
+// leader could not decode.
+func NewFault(ability wire.Ability, grade wire.Fitness, reason string) wire.Sickness {
+	reason = fmt.Sprintf("%.1000s", reason)
+	return wire.Sickness{Ability: ability, Fitness: grade, Reason: strings.ToValidUTF8(reason, "?")}
+}
+
+// Describe returns a text that completes the sentence "this node is ...".
+func Describe(fault wire.Sickness) string {
+	if fault.Fitness == wire.Unable {
+		return "unable to lead: " + fault.Reason
+	}
+	return "impaired: " + fault.Reason
+}
+
+// WithoutPath strips the file name from a file system error. Faults appear in /readyz, which is public.
+func WithoutPath(err error) error {
+	if pathErr, ok := errors.AsType[*os.PathError](err); ok {
+		return pathErr.Err
+	}
+	return err
+}
+
+// Has reports whether one of the faults affects the ability.
+func (faults Faults) Has(ability wire.Ability) bool {
+	return slices.ContainsFunc(faults, func(f wire.Sickness) bool { return f.Ability == ability })
+}
+
+// Grade returns the overall health of a node with these faults.
+func (faults Faults) Grade() wire.Fitness {
+	switch rank := faults.Rank(); {
+	case rank == 0:
+		return wire.Fit
+	case rank < rankNoWrites:
+		return wire.Impaired
+	}
+	return wire.Unable
+}
+
+// String joins the reasons of the faults.
+func (faults Faults) String() string {
+	reasons := make([]string, len(faults))
+	for i, f := range faults {
+		reasons[i] = f.Reason
+	}
+	return strings.Join(reasons, "; and ")
+}
+
+// Rank orders nodes by what the registry would lose if they led. Lower is healthier, and 0 is healthy. It is a bit set, so
+// two nodes that share a fault are still ordered by their other faults.
+type Rank uint
+
+// The bits of a Rank, from the least to the most harmful.
+const (
+	RankUnknown        Rank = 1 << iota // the node runs an older release, which does not report its health
+	rankSlow                            // writes are slow
+	rankNoCosignatures                  // checkpoints are published without witnesses
+	rankNoProofs                        // no checkpoints are signed
+	rankNoWrites                        // nothing can be written
+	rankNoTime                          // nothing can be written, and followers serve no bounded reads
+	rankNoCalls                         // the leader cannot be reached
+)
+
+// Rank returns the rank of a node with these faults.
+func (faults Faults) Rank() Rank {
+	var rank Rank
+	for _, f := range faults {
+		rank |= RankOf(f.Ability, f.Fitness)
+	}
+	return rank
+}
+
+// RankOf returns the bit for one fault.
+func RankOf(ability wire.Ability, grade wire.Fitness) Rank {
+	switch unable := grade == wire.Unable; {
+	case unable && ability == wire.AbilityNetwork:
+		return rankNoCalls
+	case unable && ability == wire.AbilityClock:
+		return rankNoTime
+	case unable:
+		return rankNoWrites
+	case ability == wire.AbilitySign:
+		return rankNoProofs
+	case ability == wire.AbilityPublish:
+		return rankNoCosignatures
+	}
+	return rankSlow
+}

@@ -1,0 +1,69 @@
+package health
+
+import (
+	"fmt"
+	"math"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/node/clock"
+	"github.com/dcann/dcann/registry"
+)
+
+// DiskFullRetryAfter is the Retry-After for a client whose write is refused for lack of space. It is long, because an
+// operator has to make room first.
+const DiskFullRetryAfter = 10 * time.Second
+
+// FreeSpace keeps a reserve of free bytes on the file system of the Raft log, so that accepted writes can still be flushed.
+// It is safe for concurrent use.
+type FreeSpace struct {
+	disk    Disk
+	dir     string
+	reserve uint64
+
+	measuredAt atomic.Int64  // clock.Steady, in ns, when Check last measured; 0 before that
+	free       atomic.Uint64 // the last measurement
+}
+
+// NewFreeSpace returns the FreeSpace of the file system that holds dir. It takes the first measurement.
+func NewFreeSpace(disk Disk, dir string, reserve uint64) *FreeSpace {
+	f := &FreeSpace{disk: disk, dir: dir, reserve: reserve}
+	f.refresh()
+	return f
+}
+
+// Check returns an error of kind Unavailable if less than the reserve is free. It measures at most once a second. While one
+// call measures, concurrent calls use the previous measurement.
+func (f *FreeSpace) Check() error {
+	now := int64(clock.Steady())
+	measuredAt := f.measuredAt.Load()
+	outdated := measuredAt == 0 || now-measuredAt > int64(time.Second)
+	if outdated && f.measuredAt.CompareAndSwap(measuredAt, now) {
+		f.refresh()
+	}
+	free := f.Free()
+	if free >= f.reserve {
+		return nil
+	}
+	return &registry.Error{
+		Kind: registry.Unavailable,
+		Detail: fmt.Sprintf("the registry's disk is nearly full, %d MiB free: expected at least %d MiB; nothing was written",
+			free>>20, f.reserve>>20),
+		RetryAfter: DiskFullRetryAfter,
+	}
+}
+
+// Free returns the last measurement, in bytes.
+func (f *FreeSpace) Free() uint64 { return f.free.Load() }
+
+// Measure asks the file system how many bytes an unprivileged process may still write. If that fails, it returns the
+// maximum, so that writes are attempted and report their own errors.
+func (f *FreeSpace) Measure() uint64 {
+	free, err := f.disk.Free(f.dir)
+	if err != nil {
+		return math.MaxUint64
+	}
+	return free
+}
+
+func (f *FreeSpace) refresh() { f.free.Store(f.Measure()) }

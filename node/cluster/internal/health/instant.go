@@ -1,0 +1,27 @@
+package health
+
+import "time"
+
+// Instant is one moment, read from both clocks of this machine. Neither clock alone measures elapsed time safely: the
+// monotonic clock stops while the machine is suspended, and the wall clock can be set.
+type Instant struct {
+	Monotonic time.Duration // since Clocks.Epoch; negative before it
+	Wall      time.Time
+}
+
+// Skew returns the wall clock minus the monotonic clock. It is constant until the wall clock is set or the machine is
+// suspended.
+func (i Instant) Skew() time.Duration {
+	return time.Duration(i.Wall.UnixNano()) - i.Monotonic
+}
+
+// Since returns the time from earlier to i, by whichever clock shows more. If the wall clock was set forward, the result is
+// too long. That is the safe side: data seem older than they are.
+func (i Instant) Since(earlier Instant) time.Duration {
+	return max(i.Monotonic-earlier.Monotonic, i.Wall.Sub(earlier.Wall), 0)
+}
+
+// Minus returns the moment d before i.
+func (i Instant) Minus(d time.Duration) Instant {
+	return Instant{Monotonic: i.Monotonic - d, Wall: i.Wall.Add(-d)}
+}

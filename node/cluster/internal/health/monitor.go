@@ -1,0 +1,132 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+const (
+	// SampleInterval is how often the Monitor samples the progress of the storage and of replication.
+	SampleInterval = 500 * time.Millisecond
+
+	// ProbeInterval is how often the disk and the other voters are probed.
+	ProbeInterval = time.Second
+)
+
+// A Check is a health check that another package runs.
+type Check interface {
+	// Fault returns the latest result: nil if all is well. It must not block.
+	Fault() error
+}
+
+// ReplicationCheck fails when a leader's entries reach no majority.
+type ReplicationCheck interface {
+	Check
+	// Sample updates the result of Fault.
+	Sample()
+}
+
+// SignerCheck fails when the node cannot sign checkpoints.
+type SignerCheck interface {
+	Check
+	// Slow reports whether signing is slow now, even if that is not a fault yet.
+	Slow() bool
+}
+
+// Monitor combines all health checks of this node into one Assessment. It only reads results that the checks have stored,
+// so it never waits for the disk, another node or Raft. It is safe for concurrent use.
+type Monitor struct {
+	Name     string // of this node
+	Life     *lifecycle.Lifetime
+	OnChange func(message string) // logs an event for the operator
+
+	Contacts    *Contacts
+	Clocks      *Clocks
+	Storage     *Storage
+	Replication ReplicationCheck
+	Backlog     Check // fails when committed entries stay unapplied
+	Signer      SignerCheck
+	Witnesses   Check // fails when this node is cut off from the witnesses
+
+	mu   sync.Mutex
+	past map[wire.Ability]pastFailure
+}
+
+// Results returns the latest result of every check. For each ability, the checks with the worse grade come first.
+//
+// The clock and the backlog are measured directly and not probed. Their recovery is certain, so their failures do not linger.
+func (m *Monitor) Results() []Result {
+	return []Result{
+		{Ability: wire.AbilityNetwork, grade: wire.Unable, err: m.Contacts.Fault(), lingers: true},
+		{Ability: wire.AbilityNetwork, grade: wire.Unable, err: m.Replication.Fault(), lingers: true},
+		{Ability: wire.AbilityClock, grade: wire.Unable, err: m.Clocks.Fault()},
+		{Ability: wire.AbilityStore, grade: wire.Unable, err: m.Storage.checkWritable(), lingers: true},
+		{Ability: wire.AbilityStore, grade: wire.Unable, err: m.Backlog.Fault()},
+		{Ability: wire.AbilityStore, grade: wire.Impaired, err: m.Storage.checkSpeed(), lingers: true},
+		{Ability: wire.AbilitySign, grade: wire.Impaired, err: m.Signer.Fault(), lingers: true},
+		{Ability: wire.AbilityPublish, grade: wire.Impaired, err: m.Witnesses.Fault(), lingers: true},
+	}
+}
+
+// Assess returns the current health of this node.
+func (m *Monitor) Assess() Assessment {
+	results := m.Results()
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	now := time.Now()
+	if m.past == nil {
+		m.past = make(map[wire.Ability]pastFailure)
+	}
+	for _, r := range firstFailures(results) {
+		if r.lingers {
+			m.past[r.Ability] = pastFailure{err: r.err, at: now}
+		}
+	}
+	return assess(results, m.past, now)
+}
+
+// Suspected returns the abilities that are slow now, even if not yet for long enough to count as a fault.
+func (m *Monitor) Suspected() []wire.Ability {
+	var abilities []wire.Ability
+	if m.Storage.slow() {
+		abilities = append(abilities, wire.AbilityStore)
+	}
+	if m.Signer.Slow() {
+		abilities = append(abilities, wire.AbilitySign)
+	}
+	return abilities
+}
+
+// Run samples the checks, and logs each fault when it begins and ends. It returns when the node closes.
+func (m *Monitor) Run() {
+	var logged Faults
+	m.Life.Repeat(SampleInterval, func() {
+		m.Storage.sample()
+		m.Replication.Sample()
+		// clock.Watch logs its own warning about a suspect clock. Do not log that twice.
+		faults := m.Assess().All()
+		if m.Clocks.Warning(false) != nil && !logged.Has(wire.AbilityClock) {
+			faults = slices.DeleteFunc(faults, func(f wire.Sickness) bool { return f.Ability == wire.AbilityClock })
+		}
+		m.logChanges(logged, faults)
+		logged = faults
+	})
+}
+
+func (m *Monitor) logChanges(before, after Faults) {
+	for _, f := range after {
+		if !before.Has(f.Ability) {
+			m.OnChange(fmt.Sprintf("node %s is %s", m.Name, Describe(f)))
+		}
+	}
+	for _, f := range before {
+		if !after.Has(f.Ability) {
+			m.OnChange(fmt.Sprintf("node %s has recovered (%s)", m.Name, f.Ability))
+		}
+	}
+}

@@ -1,0 +1,45 @@
+package health
+
+import (
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/node/clock"
+	"github.com/dcann/dcann/node/cluster/internal/report"
+)
+
+// maxClockStep is how far this node's clock may be set before earlier reports stop counting. A report holds the sender's
+// offset from this node's clock, which is outdated once this clock has been set.
+const maxClockStep = clock.MaxOffset / 10
+
+// offsetFromMajority returns how far the clock of node self is ahead of the median of the voters' clocks, its own included.
+// skew is the node's current Instant.Skew. known is false if less than a majority of the voters has a usable report.
+func offsetFromMajority(
+	self string, voters []string, reports map[string]report.Received, skew time.Duration, now time.Time,
+) (ahead time.Duration, known bool) {
+	offsets := make([]time.Duration, 0, len(voters))
+	for _, name := range voters {
+		if name == self {
+			offsets = append(offsets, 0)
+			continue
+		}
+		r, ok := reports[name]
+		recent := ok && now.Sub(r.At) <= report.MaxAge
+		clockWasSet := (skew - r.Skew).Abs() > maxClockStep
+		if recent && !clockWasSet {
+			offsets = append(offsets, r.ClockAhead)
+		}
+	}
+	if len(offsets) < len(voters)/2+1 {
+		return 0, false
+	}
+	return -Median(offsets), true
+}
+
+// Median returns the median of offsets, which must not be empty. It sorts the slice.
+func Median(offsets []time.Duration) time.Duration {
+	slices.Sort(offsets)
+	lower := offsets[(len(offsets)-1)/2]
+	upper := offsets[len(offsets)/2]
+	return (lower + upper) / 2
+}

@@ -1,0 +1,140 @@
+package health
+
+import (
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/node/raftlog"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// Storage is the storage check. It finds out whether this node can append and apply Raft entries, and fast enough. It watches
+// the node's real writes, and probes the disk with a small write of its own.
+type Storage struct {
+	StallTimeout time.Duration // how long the storage may be slow or stuck before that is a fault
+	Space        *FreeSpace
+	Life         *lifecycle.Lifetime
+	Raft         *lifecycle.Raft
+	Log          *raftlog.Log
+	State        *state.Store
+	Machine      *fsm.Machine
+
+	probeErr      lifecycle.LastError
+	probeLatency  Latency
+	appendLatency Latency
+	stuckSamples  atomic.Int64 // consecutive samples in which an entry was waiting and nothing was applied
+	wasExhausted  atomic.Bool  // the last result of Exhausted
+
+	// The previous sample. Only the Monitor's goroutine uses these fields.
+	lastWrites   raftlog.Histogram
+	lastProgress fsm.Progress
+}
+
+// Run measures the free space and probes the disk, until the node closes. A standalone node skips the probe: it has no
+// successor to hand over to, and its own writes show a fault.
+func (s *Storage) Run(standalone bool) {
+	probe := func() error {
+		s.Space.refresh()
+		if standalone {
+			return nil
+		}
+		return s.Space.disk.Probe(s.Space.dir)
+	}
+	s.Life.Repeat(ProbeInterval, func() {
+		err := s.probeLatency.Measure(probe)
+		s.probeErr.Set(err)
+	})
+}
+
+// sample records the progress of the log and of the state machine. The Monitor calls it every SampleInterval.
+func (s *Storage) sample() {
+	writes := s.Log.Writes()
+	progress := s.Machine.Progress()
+	if count := writes.Count - s.lastWrites.Count; count > 0 {
+		mean := (writes.Sum - s.lastWrites.Sum) / time.Duration(count)
+		s.appendLatency.record(mean)
+	}
+	if progress == s.lastProgress && s.hasUnappliedCommand() {
+		s.stuckSamples.Add(1)
+	} else {
+		s.stuckSamples.Store(0)
+	}
+	s.lastWrites = writes
+	s.lastProgress = progress
+}
+
+// hasUnappliedCommand reports whether a committed command waits for the state machine. Comparing the indexes is not enough,
+// because the state machine never sees the no-op entry of a new leader.
+func (s *Storage) hasUnappliedCommand() bool {
+	commit := s.Raft.CommitIndex()
+	if s.Machine.Applying() {
+		return true
+	}
+	if commit <= s.Machine.Applied() {
+		return false
+	}
+	var entry raft.Log
+	err := s.Log.GetLog(commit, &entry)
+	return err == nil && entry.Type == raft.LogCommand
+}
+
+// checkWritable returns why nothing can be stored, or nil.
+func (s *Storage) checkWritable() error {
+	if free := s.Space.Free(); free < s.Space.reserve {
+		return fmt.Errorf("this node's disk is nearly full, %d MiB free: expected at least %d MiB", free>>20, s.Space.reserve>>20)
+	}
+	if s.Log.Full() {
+		return errors.New("the disk has no room for the Raft log")
+	}
+	if err := s.State.DiskError(); err != nil {
+		return fmt.Errorf("the state database cannot be written: %w", WithoutPath(err))
+	}
+	if err := s.probeErr.Get(); err != nil {
+		return fmt.Errorf("no file can be written in the data directory: %w", WithoutPath(err))
+	}
+	if stuck := time.Duration(s.stuckSamples.Load()) * SampleInterval; stuck > s.StallTimeout {
+		return fmt.Errorf("this node has made no progress in applying a Raft entry for %s", stuck)
+	}
+	return nil
+}
+
+// checkSpeed returns an error if writes have been slow for StallTimeout, or if one hangs.
+func (s *Storage) checkSpeed() error {
+	if slowFor := s.slowFor(); slowFor > s.StallTimeout {
+		return fmt.Errorf("the disk is slow: for %s, each write has taken more than %s", slowFor.Round(time.Second), SlowOperation)
+	}
+	return s.CheckHang()
+}
+
+// CheckHang returns an error if the current write to the Raft log has taken more than half of StallTimeout. After the whole
+// timeout, the watchdog stops the node.
+func (s *Storage) CheckHang() error {
+	limit := s.StallTimeout / 2
+	if stalled := s.Log.Stalled(); stalled > limit {
+		return fmt.Errorf("a write to the Raft log has taken %s so far: expected less than %s",
+			stalled.Round(time.Millisecond), limit)
+	}
+	return nil
+}
+
+// slow reports whether writes are slow now, even if that is not a fault yet.
+func (s *Storage) slow() bool { return max(s.slowFor(), s.Log.Stalled()) > SlowOperation }
+
+func (s *Storage) slowFor() time.Duration {
+	return max(s.probeLatency.SlowFor(), s.appendLatency.SlowFor())
+}
+
+// Exhausted reports whether the disk has no room for even one entry, so that Raft would depose this node at its first
+// append. It stays true until space is freed. Log.Full alone would not: a small write, such as a new term, can succeed and
+// reset it.
+func (s *Storage) Exhausted() bool {
+	exhausted := s.Space.Free() < 1<<20 && (s.wasExhausted.Load() || s.Log.Full())
+	s.wasExhausted.Store(exhausted)
+	return exhausted
+}

@@ -1,0 +1,157 @@
+package lifecycle
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/registry"
+)
+
+// The errors that a client gets from a node that has stopped working. Their kind is Unavailable.
+var (
+	// ErrClosing is returned during and after an orderly shutdown.
+	ErrClosing = &registry.Error{
+		Kind:       registry.Unavailable,
+		Detail:     "the node is shutting down: ask another",
+		RetryAfter: calls.RetryAfter,
+	}
+
+	// ErrStopped is returned after the node has failed.
+	ErrStopped = &registry.Error{
+		Kind:       registry.Unavailable,
+		Detail:     "the node has stopped after a fault of its own: outcome unknown, safe to retry elsewhere",
+		RetryAfter: 10 * calls.RetryAfter,
+	}
+)
+
+// Lifetime owns the background goroutines of a node, and signals the two ways in which the node stops: its owner closes
+// it (Close, Closing), or it meets a fatal error (Fail, Done). It is safe for concurrent use.
+type Lifetime struct {
+	closing    chan struct{}   // closed by Close
+	ctx        context.Context // cancelled by Close
+	cancel     context.CancelFunc
+	goroutines sync.WaitGroup
+
+	stateInUse  sync.RWMutex // read-locked by each API call that uses the state store
+	stateClosed bool
+
+	failOnce sync.Once
+	done     chan struct{} // closed by Fail
+	err      error         // set before done is closed
+}
+
+// New returns the Lifetime of a node that is starting.
+func New() *Lifetime {
+	ctx, cancel := context.WithCancel(context.Background())
+	return &Lifetime{closing: make(chan struct{}), ctx: ctx, cancel: cancel, done: make(chan struct{})}
+}
+
+// Fail records a fatal error and closes Done. Only the first call counts. It never blocks, so Raft's own goroutines may
+// call it.
+func (l *Lifetime) Fail(err error) {
+	l.failOnce.Do(func() {
+		l.err = err
+		close(l.done)
+	})
+}
+
+// Done is closed when the node has failed.
+func (l *Lifetime) Done() <-chan struct{} { return l.done }
+
+// Err returns the error that was given to Fail, or nil if the node has not failed.
+func (l *Lifetime) Err() error {
+	select {
+	case <-l.done:
+		return l.err
+	default:
+		return nil
+	}
+}
+
+// Close tells all goroutines to stop. It does not wait for them, and must be called only once.
+func (l *Lifetime) Close() {
+	close(l.closing)
+	l.cancel()
+}
+
+// Closing is closed by Close.
+func (l *Lifetime) Closing() <-chan struct{} { return l.closing }
+
+// Context returns a context that is cancelled by Close.
+func (l *Lifetime) Context() context.Context { return l.ctx }
+
+// Bind returns a child of ctx that is also cancelled by Close.
+func (l *Lifetime) Bind(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	unregister := context.AfterFunc(l.ctx, cancel)
+	return ctx, func() {
+		unregister()
+		cancel()
+	}
+}
+
+// Go runs f in a goroutine that Wait waits for.
+func (l *Lifetime) Go(f func()) { l.goroutines.Go(f) }
+
+// Wait waits for all goroutines that were started with Go.
+func (l *Lifetime) Wait() { l.goroutines.Wait() }
+
+// Sleep waits for d. It returns false if the node closes first.
+func (l *Lifetime) Sleep(d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-l.closing:
+		return false
+	}
+}
+
+// Repeat calls do once per interval, until the node closes.
+func (l *Lifetime) Repeat(interval time.Duration, do func()) {
+	ticker := time.NewTicker(interval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ticker.C:
+			do()
+		case <-l.closing:
+			return
+		}
+	}
+}
+
+// Await waits for a Raft future, until ctx is done or the node closes. A plain f.Error() could block forever, because Raft
+// does not answer futures that are still queued when it shuts down.
+func (l *Lifetime) Await(ctx context.Context, f raft.Future) error {
+	result := make(chan error, 1)
+	go func() { result <- f.Error() }()
+	select {
+	case err := <-result:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-l.closing:
+		return raft.ErrRaftShutdown
+	}
+}
+
+// AcquireState keeps the state store open until release is called. After CloseState it returns ErrClosing.
+func (l *Lifetime) AcquireState() (release func(), err error) {
+	l.stateInUse.RLock()
+	if l.stateClosed {
+		l.stateInUse.RUnlock()
+		return nil, ErrClosing
+	}
+	return l.stateInUse.RUnlock, nil
+}
+
+// CloseState waits until every AcquireState has been released, and refuses new ones. The store may then be closed.
+func (l *Lifetime) CloseState() {
+	l.stateInUse.Lock()
+	defer l.stateInUse.Unlock()
+	l.stateClosed = true
+}

@@ -1,0 +1,27 @@
+package lifecycle
+
+import "time"
+
+// Stopwatch measures how long a polling loop has been waiting for something. It leaves out most of the time in which the
+// whole process was paused (SIGSTOP, a suspended machine), so that a pause does not trigger a timeout.
+//
+// The zero value is a stopped watch. It is not safe for concurrent use.
+type Stopwatch struct {
+	lastLap time.Time
+	elapsed time.Duration
+}
+
+// Lap returns the time since the first call of Lap. The gap between two calls counts for at most maxGap.
+func (s *Stopwatch) Lap(now time.Time, maxGap time.Duration) time.Duration {
+	if s.Running() {
+		s.elapsed += min(now.Sub(s.lastLap), maxGap)
+	}
+	s.lastLap = now
+	return s.elapsed
+}
+
+// Running reports whether Lap was called since the last Reset.
+func (s *Stopwatch) Running() bool { return !s.lastLap.IsZero() }
+
+// Reset stops the watch and sets it to zero.
+func (s *Stopwatch) Reset() { *s = Stopwatch{} }

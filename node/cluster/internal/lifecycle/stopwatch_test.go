@@ -1,0 +1,17 @@
+package lifecycle
+
+import (
+	"testing"
+	"time"
+)
+
+func TestAStopwatchLeavesOutPauses(t *testing.T) {
+	t.Parallel()
+	var s Stopwatch
+	began := time.Now()
+	for _, step := range []struct{ at, want time.Duration }{{0, 0}, {1, 1}, {100, 3}, {101, 4}} {
+		if got := s.Lap(began.Add(step.at), 2); got != step.want {
+			t.Errorf("at %d: %d: expected %d", step.at, got, step.want)
+		}
+	}
+}

@@ -1,0 +1,85 @@
+package maintenance
+
+// This file implements "dcann cluster check": a comparison of all members' states that an operator asks for.
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// CheckRequest is the request of calls.MethodCheck.
+type CheckRequest struct {
+	Full bool `cbor:"1,keyasint"` // see HashRequest.Full
+}
+
+// Check has the leader compare the states of all members. It works on any node, and waits for a leader if there is none.
+func (c *Comparer) Check(ctx context.Context, full bool) (wire.CheckReport, error) {
+	release, err := c.Life.AcquireState()
+	if err != nil {
+		return wire.CheckReport{}, err
+	}
+	defer release()
+	ctx, cancel := c.Life.Bind(ctx)
+	defer cancel()
+	var result wire.CheckReport
+	err = c.Finder.RetryUntilLeader(ctx, func() (err error) {
+		result, err = c.sendCheck(ctx, CheckRequest{Full: full})
+		return err
+	})
+	return result, err
+}
+
+// sendCheck sends the request to the leader, which may be this node. calls.ErrNoLeader means that nothing was done.
+func (c *Comparer) sendCheck(ctx context.Context, request CheckRequest) (wire.CheckReport, error) {
+	leader := c.Raft.LeaderName()
+	if c.Leader.Leading() != nil || c.Others.Alone() || leader == c.Name {
+		return c.HandleCheck(ctx, request)
+	}
+	if leader == "" {
+		return wire.CheckReport{}, c.Finder.Explain(calls.ErrNoLeader)
+	}
+	var result wire.CheckReport
+	err := c.Others.Call(ctx, leader, calls.MethodCheck, request, &result)
+	if errors.Is(err, calls.ErrNotSent) {
+		return result, calls.ErrNoLeader
+	}
+	return result, err
+}
+
+// HandleCheck runs a check on the leader. It appends an entry, and compares the members' hashes at that entry's index.
+func (c *Comparer) HandleCheck(ctx context.Context, request CheckRequest) (wire.CheckReport, error) {
+	if c.Leader.Leading() == nil {
+		return wire.CheckReport{}, c.Finder.Explain(calls.ErrNoLeader)
+	}
+	index, err := c.Leader.AppendTick(ctx)
+	if err != nil {
+		return wire.CheckReport{}, err
+	}
+	members := c.Raft.Members().Servers
+	nodes := c.collectHashes(ctx, members, HashRequest{Index: index, Full: request.Full})
+	reference, byMajority := referenceHash(members, nodes, c.Name)
+	referenceOwner := "the majority"
+	if !byMajority {
+		referenceOwner = "the leader, " + c.Name
+	}
+	result := wire.CheckReport{Index: index, Full: request.Full, Equal: true, Nodes: nodes}
+	slices.SortFunc(result.Nodes, func(a, b wire.NodeCheck) int { return strings.Compare(a.Name, b.Name) })
+	for i := range result.Nodes {
+		node := &result.Nodes[i]
+		if node.Problem == "" && node.Hash != reference {
+			node.Problem = fmt.Sprintf("its state differs from that of %s: keep a copy of its data directory to find out why, "+
+				"empty it, and start the node again (without a majority besides it, take it out first: "+
+				"dcann cluster remove --config FILE %s)", referenceOwner, node.Name)
+		}
+		if node.Problem != "" {
+			result.Equal = false
+		}
+	}
+	return result, nil
+}

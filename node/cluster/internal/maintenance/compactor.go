@@ -1,0 +1,128 @@
+package maintenance
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/fsm"
+)
+
+// SnapshotLogFactor multiplies the limit of the log while a snapshot is being sent. If the log were truncated meanwhile, the
+// receiver could not continue from the snapshot, and would need another.
+const SnapshotLogFactor = 8
+
+// Bolt rewrites its list of free pages with every append, 2 KiB for each free MiB. These limits keep that list short.
+const (
+	maxTrimBytes = 16 << 20  // how far below its limit the log is truncated
+	maxFreeBytes = 128 << 20 // a file with more free bytes is rewritten
+)
+
+const (
+	shrinkCheckInterval = 5 * time.Second
+	shrinkRetryDelay    = 10 * time.Minute // after a failed rewrite
+)
+
+// Leader is this node in its role as the leader.
+type Leader interface {
+	// Leading returns the current leader term, or nil if this node must not propose.
+	Leading() *lifecycle.LeaderTerm
+	// AppendTick appends a tick, which is an entry without a client's command, and returns its index once it is applied.
+	AppendTick(ctx context.Context) (index uint64, err error)
+}
+
+// Compactor truncates the Raft log and shrinks its file. It also removes erased data (scrub.go). It is safe for concurrent use.
+type Compactor struct {
+	MaxLogBytes int64                // the limit of the log
+	MinFree     uint64               // the bytes that must stay free on the disk
+	MeasureFree func() uint64        // returns the free bytes on the disk
+	OnChange    func(message string) // logs an event for the operator
+
+	Life    *lifecycle.Lifetime
+	Raft    *lifecycle.Raft
+	Data    *begin.Data
+	Machine *fsm.Machine
+	Leader  Leader
+
+	// Compacting is held while the log is truncated or its file is rewritten.
+	Compacting lifecycle.Mutex
+}
+
+// trimIfDue truncates a log that is over its limit. It truncates to below the limit, so that the next trim is not due at once.
+func (c *Compactor) trimIfDue() {
+	size := c.Data.Log.Bytes()
+	if size <= c.MaxLogBytes {
+		return
+	}
+	if c.Machine.Snapshots().KeepLog() && size <= SnapshotLogFactor*c.MaxLogBytes {
+		return
+	}
+	// Do not wait for the lock: a rewrite holds it for long, and the caller has other tasks.
+	if !c.Compacting.TryLock() {
+		return
+	}
+	defer c.Compacting.Unlock()
+	target := c.MaxLogBytes - min(c.MaxLogBytes/4, maxTrimBytes)
+	_ = c.Truncate(c.Data.Log.Trailing(target)) // after an error, the next call tries again
+}
+
+// Truncate deletes all but the last keep entries of the log; at least one stays. It has Raft take a snapshot, which flushes
+// the state before any entry is deleted. The caller holds Compacting.
+func (c *Compactor) Truncate(keep uint64) error {
+	config := c.Raft.ReloadableConfig()
+	config.TrailingLogs = max(keep, 1)
+	if err := c.Raft.ReloadConfig(config); err != nil {
+		return err
+	}
+	future := c.Raft.Snapshot()
+	return c.Life.Await(context.Background(), future)
+}
+
+// truncateThrough deletes all entries up to and including index. If it returns nil, the state holds them durably. The caller
+// holds Compacting.
+func (c *Compactor) truncateThrough(index uint64) error {
+	keep := max(c.Raft.LastIndex(), index+1) - index
+	if err := c.Truncate(keep); err != nil {
+		return fmt.Errorf("cannot truncate the Raft log after entry %d: %w", index, err)
+	}
+	first, err := c.Data.Log.FirstIndex()
+	if err != nil {
+		return err
+	}
+	if first <= index {
+		return fmt.Errorf("old entries were not removed: the Raft log still begins at entry %d, but should begin after entry %d",
+			first, index)
+	}
+	return nil
+}
+
+// Run calls Shrink periodically, until the node closes.
+func (c *Compactor) Run() {
+	var lastFailure time.Time
+	c.Life.Repeat(shrinkCheckInterval, func() {
+		if time.Since(lastFailure) < shrinkRetryDelay {
+			return
+		}
+		if err := c.Shrink(); err != nil {
+			lastFailure = time.Now()
+			c.OnChange(fmt.Sprintf("the file of the Raft log stays large, which slows writes: %v", err))
+		}
+	})
+}
+
+// Shrink rewrites the log's file if it is mostly free pages, as it is after the log was far over its limit. It does nothing if
+// the copy would leave less than MinFree on the disk.
+func (c *Compactor) Shrink() error {
+	log := c.Data.Log
+	if log.FreeBytes() <= maxFreeBytes {
+		return nil
+	}
+	if c.MeasureFree() <= c.MinFree+uint64(log.Bytes()) {
+		return nil
+	}
+	c.Compacting.Lock()
+	defer c.Compacting.Unlock()
+	return log.Rewrite()
+}

@@ -1,0 +1,163 @@
+package maintenance
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// LeaderFinder helps a request to find the leader.
+type LeaderFinder interface {
+	// RetryUntilLeader repeats try for a limited time while it returns calls.ErrNoLeader.
+	RetryUntilLeader(ctx context.Context, try func() error) error
+	// Explain replaces an unspecific error by its cause, if this node knows one.
+	Explain(err error) error
+}
+
+// DiffersRequest tells a node that its state at Index differs from the majority's. It is the request of calls.MethodDiffers.
+type DiffersRequest struct {
+	Index uint64 `cbor:"1,keyasint"`
+	Hash  string `cbor:"2,keyasint"` // of the majority's state
+}
+
+// Comparer checks that all members have the same state, by comparing their state hashes at one Raft index. Without it, a node
+// with a wrong state would serve wrong answers unnoticed (DESIGN 9, rule 8).
+//
+// The leader compares periodically (this file) and when an operator asks (check.go). Comparer is safe for concurrent use.
+type Comparer struct {
+	Name     string               // of this node
+	Interval time.Duration        // between two periodic comparisons
+	OnChange func(message string) // logs an event for the operator
+
+	Life       *lifecycle.Lifetime
+	Raft       *lifecycle.Raft
+	Data       *begin.Data
+	Others     *begin.Others
+	Compactor  *Compactor
+	Quarantine *Quarantine
+	Leader     Leader
+	Finder     LeaderFinder
+	WaitIndex  func(ctx context.Context, index uint64) error // waits until this node has applied the index
+
+	// Scanning is held while a full check reads all rows of the state.
+	Scanning lifecycle.Mutex
+
+	mu      sync.Mutex
+	differs map[string]bool // by member: the result of its last comparison
+}
+
+// Run compares the states once per Interval while this node leads. It returns when the node closes.
+func (c *Comparer) Run() {
+	c.Life.Repeat(c.Interval, func() {
+		if c.Leader.Leading() != nil {
+			c.CompareOnce(c.Life.Context())
+		}
+	})
+}
+
+// CompareOnce compares the states of all members at the index that this node has applied.
+//
+// A node that differs from a majority of the voters is wrong, and is stopped, even if it is the leader. If no majority agrees,
+// as in a cluster of two, it is unknown which state is right. Then all nodes keep running, and the difference is logged.
+func (c *Comparer) CompareOnce(ctx context.Context) {
+	index, _ := c.Data.State.Applied()
+	members := c.Raft.Members().Servers
+	results := c.collectHashes(ctx, members, HashRequest{Index: index})
+	reference, byMajority := referenceHash(members, results, c.Name)
+	if reference == "" {
+		return // this node no longer knows its own hash at that index
+	}
+	for _, result := range results {
+		if result.Hash == "" {
+			continue // no answer: keep the result of the last comparison
+		}
+		differs := result.Hash != reference
+		differedBefore := c.swapDiffers(result.Name, differs)
+		if differs && !differedBefore {
+			c.logDifference(result.Name, index, byMajority)
+		}
+		if differs && byMajority {
+			c.stopMember(ctx, result.Name, DiffersRequest{Index: index, Hash: reference})
+		}
+	}
+}
+
+// referenceHash returns the hash that the members are compared with: the one that a majority of the voters has or, without such
+// a majority, the leader's own. results[i] belongs to members[i].
+func referenceHash(members []raft.Server, results []wire.NodeCheck, leader string) (hash string, byMajority bool) {
+	voters := 0
+	votes := make(map[string]int)
+	for i, member := range members {
+		if member.Suffrage == raft.Voter {
+			voters++
+			votes[results[i].Hash]++
+		}
+	}
+	for hash, count := range votes {
+		if hash != "" && count > voters/2 {
+			return hash, true
+		}
+	}
+	// A leader that has just been removed is not in members. The first member then stands in for it.
+	own := slices.IndexFunc(members, func(s raft.Server) bool { return s.ID == raft.ServerID(leader) })
+	return results[max(own, 0)].Hash, false
+}
+
+func (c *Comparer) logDifference(name string, index uint64, byMajority bool) {
+	if byMajority {
+		c.OnChange(fmt.Sprintf("the state of node %s differs from that of the majority as of entry %d: it is told to stop",
+			name, index))
+		return
+	}
+	c.OnChange(fmt.Sprintf("the states of nodes %s and %s differ as of entry %d, and no majority of the voters agrees on one: "+
+		"dcann cluster check --config FILE --full finds rows that are damaged; "+
+		"stop the node that is wrong, empty its data directory, and start it again", c.Name, name, index))
+}
+
+// stopMember tells a member that its state is wrong. If the call fails, the next comparison repeats it.
+func (c *Comparer) stopMember(ctx context.Context, name string, request DiffersRequest) {
+	if name == c.Name {
+		c.HandleDiffers(name, request)
+		return
+	}
+	_ = c.Others.Call(ctx, name, calls.MethodDiffers, request, &calls.None{})
+}
+
+// HandleDiffers quarantines this node, if the request comes from its leader and its own hash really differs.
+func (c *Comparer) HandleDiffers(from string, request DiffersRequest) {
+	hash, known := c.hashAt(request.Index)
+	if from != c.Raft.LeaderName() || !known || hash == request.Hash {
+		return
+	}
+	c.Quarantine.Fail(fmt.Errorf("the state of node %s differs from that of the majority as of entry %d: %s",
+		c.Name, request.Index, state.IfRootDiffers))
+}
+
+// Differs reports whether the member's state differed in its last periodic comparison.
+func (c *Comparer) Differs(name string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.differs[name]
+}
+
+// swapDiffers stores the result for a member, and returns the previous one.
+func (c *Comparer) swapDiffers(name string, differs bool) (previous bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.differs == nil {
+		c.differs = make(map[string]bool)
+	}
+	previous = c.differs[name]
+	c.differs[name] = differs
+	return previous
+}

@@ -1,0 +1,96 @@
+package maintenance
+
+// This file has both sides of calls.MethodHash, with which the leader collects the members' state hashes.
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// applyTimeout is how long a member may take to apply the entry at which the states are compared.
+const applyTimeout = 10 * time.Second
+
+// HashRequest asks a member for the hash of its state at a Raft index.
+type HashRequest struct {
+	Index uint64 `cbor:"1,keyasint"`
+	Full  bool   `cbor:"2,keyasint"` // also read the whole state and Raft log from disk, to find damage
+}
+
+// HashReply answers a HashRequest.
+type HashReply struct {
+	Hash    string `cbor:"1,keyasint"` // in hex
+	Problem string `cbor:"2,keyasint"` // what a full check found
+}
+
+// collectHashes asks all members in parallel. The results are in the order of members.
+func (c *Comparer) collectHashes(ctx context.Context, members []raft.Server, request HashRequest) []wire.NodeCheck {
+	results := make([]wire.NodeCheck, len(members))
+	var wg sync.WaitGroup
+	for i, member := range members {
+		wg.Go(func() { results[i] = c.askHash(ctx, string(member.ID), request) })
+	}
+	wg.Wait()
+	return results
+}
+
+// askHash asks one member, which may be this node. An error becomes the Problem of the result.
+func (c *Comparer) askHash(ctx context.Context, name string, request HashRequest) wire.NodeCheck {
+	var reply HashReply
+	var err error
+	if name == c.Name {
+		reply, err = c.HandleHash(ctx, request)
+	} else {
+		err = c.Others.Call(ctx, name, calls.MethodHash, request, &reply)
+	}
+	if err != nil {
+		reply.Problem = err.Error()
+	}
+	return wire.NodeCheck{Name: name, Hash: reply.Hash, Problem: reply.Problem}
+}
+
+// HandleHash waits until this node has applied the requested index, and returns the hash of its state at that index.
+func (c *Comparer) HandleHash(ctx context.Context, request HashRequest) (HashReply, error) {
+	waitCtx, cancel := context.WithTimeout(ctx, applyTimeout)
+	defer cancel()
+	if err := c.WaitIndex(waitCtx, request.Index); err != nil {
+		return HashReply{}, err
+	}
+	hash, known := c.hashAt(request.Index)
+	if !known {
+		return HashReply{}, calls.Unavailable("node %s no longer knows the hash of its state at index %d: try again",
+			c.Name, request.Index)
+	}
+	reply := HashReply{Hash: hash}
+	if request.Full {
+		stateErr := c.verifyState(ctx)
+		logErr := c.Compactor.verifyLog(ctx)
+		if err := errors.Join(stateErr, logErr); err != nil {
+			reply.Problem = err.Error()
+		}
+	}
+	return reply, nil
+}
+
+// hashAt returns the hash of this node's state at a recent index, in hex.
+func (c *Comparer) hashAt(index uint64) (hash string, known bool) {
+	sum, known := c.Data.State.HashAt(index)
+	return hex.EncodeToString(sum[:]), known
+}
+
+// verifyState reads all rows of a snapshot of the state from disk, and compares them with its hash. That is expensive, and any
+// member can ask for it, so only one scan runs at a time.
+func (c *Comparer) verifyState(ctx context.Context) error {
+	if !c.Scanning.LockContext(ctx) {
+		return calls.Unavailable("another check was reading the state of node %s for as long as there was time: try again", c.Name)
+	}
+	defer c.Scanning.Unlock()
+	return c.Data.StateDir.VerifyCopy(ctx, c.Data.State)
+}

@@ -1,0 +1,37 @@
+package maintenance
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/boltlog"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+)
+
+// Quarantine takes a node out of service when its state cannot be trusted. It is safe for concurrent use.
+type Quarantine struct {
+	Name string // of this node
+	Life *lifecycle.Lifetime
+	Raft *lifecycle.Raft
+	Data *begin.Data
+}
+
+// Fail fails the node, and writes a marker file that keeps it from starting on this state again.
+func (q *Quarantine) Fail(reason error) {
+	markErr := q.Data.MarkUnfit(reason)
+	q.Life.Fail(errors.Join(reason, markErr))
+}
+
+// FailIfDamaged calls Fail if the state store has found a damaged file, and reports whether it did.
+//
+// The only voter keeps running, because no other node could take over. It reports that it is not ready, fails the requests
+// that need the damaged file, and serves all others.
+func (q *Quarantine) FailIfDamaged() bool {
+	damage := q.Data.State.Damage()
+	if damage == nil || begin.SoleVoter(q.Raft.Members(), q.Name) {
+		return false
+	}
+	q.Fail(fmt.Errorf("%w: %s", damage, boltlog.Wipe))
+	return true
+}

@@ -1,0 +1,103 @@
+package maintenance
+
+import (
+	"context"
+	"time"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/fsm"
+)
+
+// ProgressInterval is how often Alive checks whether a busy loop has made progress.
+const ProgressInterval = 100 * time.Millisecond
+
+// Watchdog notices when this node hangs. It is safe for concurrent use.
+type Watchdog struct {
+	Name         string        // of this node
+	StallTimeout time.Duration // how long one write to the Raft log may take
+	ProbeDisk    func() error  // makes one synced write to the disk of the Raft log
+
+	Life    *lifecycle.Lifetime
+	Raft    *lifecycle.Raft
+	Data    *begin.Data
+	Machine *fsm.Machine
+}
+
+// Run fails the node when a write to the Raft log hangs. It returns when the node closes.
+//
+// A leader whose disk hangs keeps sending heartbeats, so no other node would stand for election (DESIGN 9). The only voter
+// keeps running, because no other node could take over.
+func (w *Watchdog) Run() {
+	detector := stallDetector{timeout: w.StallTimeout}
+	w.Life.Repeat(detector.interval(), func() {
+		stalled := w.Data.Log.Stalled()
+		hangs := detector.hangs(time.Now(), stalled)
+		if hangs && !begin.SoleVoter(w.Raft.Members(), w.Name) {
+			w.Life.Fail(calls.Unavailable("a write to the Raft log has taken %s so far: expected less than %s",
+				stalled.Round(time.Millisecond), w.StallTimeout))
+		}
+	})
+}
+
+// stallDetector tells a hanging write from a write during which the whole process was paused. Both take long, but only a
+// hanging write is seen to be slow by several checks in a row.
+type stallDetector struct {
+	timeout  time.Duration
+	observed lifecycle.Stopwatch // for how long the checks have seen the write being slow
+}
+
+// interval is how often hangs must be called.
+func (d *stallDetector) interval() time.Duration { return max(d.timeout/4, 10*time.Millisecond) }
+
+// hangs reports whether the current write hangs. stalled is how long it has taken so far, or 0 if there is no write.
+func (d *stallDetector) hangs(now time.Time, stalled time.Duration) bool {
+	if stalled < d.interval() {
+		d.observed.Reset()
+		return false
+	}
+	observed := d.observed.Lap(now, d.interval())
+	return observed > d.interval() && stalled > d.timeout
+}
+
+// Alive is the liveness check. It returns nil once Raft's main loop and the disk have responded, and the state machine is idle.
+// It also returns nil if the state machine makes progress or waits for disk space, since a restart would not help then. If ctx
+// ends first, it returns the error of ctx.
+func (w *Watchdog) Alive(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	responded := make(chan struct{})
+	go func() {
+		defer close(responded)
+		_ = w.Life.Await(ctx, w.Raft.VerifyLeader()) // any answer shows that the main loop runs, even "not the leader"
+		w.touchDisk()
+	}()
+	ticker := time.NewTicker(ProgressInterval)
+	defer ticker.Stop()
+	initial := w.Machine.Progress()
+	pending := responded // nil after the response
+	for pending != nil || w.Machine.Applying() {
+		select {
+		case <-pending:
+			pending = nil
+		case <-ticker.C:
+			if w.Machine.Progress() != initial || w.Data.State.DiskError() != nil {
+				return nil
+			}
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
+// touchDisk returns when the disk has accepted or refused a write.
+func (w *Watchdog) touchDisk() {
+	release, err := w.Life.AcquireState()
+	if err != nil {
+		return
+	}
+	defer release()
+	_ = w.ProbeDisk()
+}

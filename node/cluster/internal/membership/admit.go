@@ -1,0 +1,101 @@
+package membership
+
+// This file readmits a member that has lost its data, or whose data were rolled back.
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/registry"
+)
+
+// Admit lets a member run Raft although its data are missing or outdated. It works only on the leader. process identifies the
+// process that asks (begin.Others.Process).
+//
+// Admit first demotes the member to a nonvoter. Otherwise its vote could elect a leader that lacks entries which the member
+// acknowledged before it lost them. The autopilot promotes it again when it has caught up.
+func (c *Changer) Admit(ctx context.Context, name string, process uint64) (begin.AdmitReply, error) {
+	term := c.Leader.Leading()
+	if term == nil {
+		return begin.AdmitReply{}, calls.ErrNoLeader
+	}
+	if err := c.lock(ctx); err != nil {
+		return begin.AdmitReply{}, err
+	}
+	defer c.Changing.Unlock()
+	// Confirm leadership only now, because the wait for the lock may have been long.
+	if err := c.Reads.ReadAsLeader(ctx); err != nil {
+		return begin.AdmitReply{}, err
+	}
+	if err := c.checkNotRunning(ctx, name, process); err != nil {
+		return begin.AdmitReply{}, err
+	}
+	// Drop the reports from before the data loss. They show the member as caught up, so the autopilot would promote it at once.
+	c.Reports.Forget(name)
+	defer c.Reports.Forget(name)
+	if err := c.demote(ctx, name); err != nil {
+		return begin.AdmitReply{}, err
+	}
+	return c.admitReply(term, name)
+}
+
+// checkNotRunning refuses the admission if another process with data answers at the member's address. That happens when a
+// node's certificate was copied, and both the original and the copy run.
+func (c *Changer) checkNotRunning(ctx context.Context, name string, process uint64) error {
+	ctx, cancel := context.WithTimeout(ctx, 10*begin.Poll)
+	defer cancel()
+	var hello begin.HelloReply
+	err := c.Others.Call(ctx, name, calls.MethodHello, calls.None{}, &hello)
+	if err != nil || !hello.Begun || hello.Process == process {
+		return nil // the node is down, has no data, or is the process that asks
+	}
+	address, _ := c.Others.AddressOf(name)
+	return registry.Errorf(registry.Forbidden,
+		"node %s is already running at %s with its data: a second node uses its name and certificate; stop one of them",
+		name, address)
+}
+
+// demote returns nil once the committed configuration has the member as a nonvoter.
+func (c *Changer) demote(ctx context.Context, name string) error {
+	members := c.Raft.Members()
+	if !begin.IsMember(members, name) {
+		return registry.Errorf(registry.Forbidden, "node %s is not a member of this cluster: "+
+			"run dcann cluster join --config FILE %s=HOST:PORT on a member", name, name)
+	}
+	if slices.Contains(begin.VotersAmong(members), name) {
+		c.OnChange(fmt.Sprintf("node %s has lost its data: it votes again when it has caught up", name))
+		future := c.Raft.DemoteVoter(raft.ServerID(name), 0, c.ProposeTimeout)
+		return c.awaitCommit(ctx, future)
+	}
+	if !c.Data.IsNonvoter(name) { // an earlier demotion is not committed yet
+		return calls.Unavailable("that node %s does not vote is not certain yet: a majority must know of it", name)
+	}
+	return nil
+}
+
+// admitReply builds the reply for an admitted member.
+//
+// It fails if the term in which the admission began is over, even if this node leads again. Other nodes may have led in
+// between, and a member that starts in the old term would accept their outdated messages.
+func (c *Changer) admitReply(term *lifecycle.LeaderTerm, name string) (begin.AdmitReply, error) {
+	if c.Leader.Leading() != term {
+		return begin.AdmitReply{}, calls.ErrNoLeader
+	}
+	// After a disaster recovery, the member must ignore the nodes that were left behind and have not rejoined.
+	recovery, err := c.Data.RecoveryRecord()
+	if err != nil {
+		return begin.AdmitReply{}, err
+	}
+	if recovery != nil {
+		members := c.Raft.Members()
+		rejoined := func(other string) bool { return other == name || begin.IsMember(members, other) }
+		recovery.FormerMembers = slices.DeleteFunc(recovery.FormerMembers, rejoined)
+	}
+	return begin.AdmitReply{Term: term.Term, Recovered: recovery}, nil
+}

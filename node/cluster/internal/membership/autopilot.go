@@ -1,0 +1,200 @@
+package membership
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+	autopilot "github.com/hashicorp/raft-autopilot"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/cluster/internal/report"
+)
+
+// The settings of raft-autopilot.
+const (
+	// AutopilotInterval is how often the autopilot checks the members.
+	AutopilotInterval = 250 * time.Millisecond
+
+	// MaxLag is how many entries a healthy member may be behind the leader.
+	MaxLag = 256
+
+	// MaxSilence is how old the latest report of a healthy member may be.
+	MaxSilence = 2 * time.Second
+
+	// StabilizationTime is how long a nonvoter must have been healthy before it is promoted.
+	StabilizationTime = time.Second
+
+	// MinVoters is how many voters must remain after a dead voter is removed.
+	MinVoters = 3
+)
+
+// Autopilot runs hashicorp/raft-autopilot while this node leads. It promotes nonvoters that have caught up, and removes voters
+// that have been silent for RemoveDeadAfter (DESIGN 9).
+type Autopilot struct {
+	Name            string        // of this node
+	RemoveDeadAfter time.Duration // negative: never
+	ProposeTimeout  time.Duration
+	OnChange        func(message string) // logs an event for the operator
+	Logger          hclog.Logger
+
+	Life        *lifecycle.Lifetime
+	Raft        *lifecycle.Raft
+	Data        *begin.Data
+	Reports     *report.Table
+	Eligibility *Eligibility
+	Leader      Leader
+}
+
+// Run starts raft-autopilot whenever this node leads, and stops it when it does not. It returns when the node closes.
+func (a *Autopilot) Run() {
+	var running *autopilot.Autopilot
+	stop := func() {
+		if running != nil {
+			<-running.Stop()
+			running = nil
+		}
+	}
+	defer stop()
+	ctx, cancel := context.WithCancel(a.Life.Context())
+	defer cancel()
+	a.Life.Repeat(AutopilotInterval, func() {
+		if a.Leader.Leading() == nil {
+			stop()
+		} else if running == nil {
+			running = a.start(ctx)
+		}
+	})
+}
+
+func (a *Autopilot) start(ctx context.Context) *autopilot.Autopilot {
+	d := &delegate{node: a}
+	pilot := autopilot.New(SafePromoter{Raft: a.Raft.Raft, Committed: a.Data.CommittedMembers}, d,
+		autopilot.WithPromoter(d),
+		autopilot.WithLogger(a.Logger.Named("autopilot")),
+		autopilot.WithUpdateInterval(AutopilotInterval),
+		autopilot.WithReconcileInterval(AutopilotInterval))
+	pilot.Start(ctx)
+	return pilot
+}
+
+// delegate implements the callbacks of raft-autopilot, for one period in which this node leads.
+type delegate struct {
+	autopilot.StablePromoter
+	node *Autopilot
+
+	mu           sync.Mutex
+	runningSince time.Time // see lastResume
+	lastCall     time.Time // of lastResume
+}
+
+// AutopilotConfig implements autopilot.ApplicationIntegration.
+func (d *delegate) AutopilotConfig() *autopilot.Config {
+	return &autopilot.Config{
+		CleanupDeadServers:      d.node.RemoveDeadAfter > 0,
+		LastContactThreshold:    MaxSilence,
+		MaxTrailingLogs:         MaxLag,
+		MinQuorum:               MinVoters,
+		ServerStabilizationTime: StabilizationTime,
+	}
+}
+
+// NotifyState implements autopilot.ApplicationIntegration.
+func (d *delegate) NotifyState(*autopilot.State) {}
+
+// FetchServerStats implements autopilot.ApplicationIntegration. The numbers come from the members' reports.
+func (d *delegate) FetchServerStats(
+	context.Context, map[raft.ServerID]*autopilot.Server,
+) map[raft.ServerID]*autopilot.ServerStats {
+	stats := make(map[raft.ServerID]*autopilot.ServerStats)
+	for name, r := range d.node.Reports.All() {
+		stats[raft.ServerID(name)] = &autopilot.ServerStats{LastContact: time.Since(r.At), LastTerm: r.LastTerm, LastIndex: r.Last}
+	}
+	last, term := d.node.Data.LogEnd()
+	stats[raft.ServerID(d.node.Name)] = &autopilot.ServerStats{LastTerm: term, LastIndex: last}
+	return stats
+}
+
+// KnownServers implements autopilot.ApplicationIntegration.
+func (d *delegate) KnownServers() map[raft.ServerID]*autopilot.Server {
+	return d.servers(d.node.Raft.Members(), time.Now())
+}
+
+// servers returns all members. It marks a member as failed if it has been silent for RemoveDeadAfter.
+func (d *delegate) servers(members raft.Configuration, now time.Time) map[raft.ServerID]*autopilot.Server {
+	resumed := d.lastResume(now)
+	reports := d.node.Reports.All()
+	servers := make(map[raft.ServerID]*autopilot.Server)
+	for _, member := range members.Servers {
+		server := &autopilot.Server{
+			ID:          member.ID,
+			Name:        string(member.ID),
+			Address:     member.Address,
+			NodeStatus:  autopilot.NodeAlive,
+			RaftVersion: int(raft.ProtocolVersionMax),
+			IsLeader:    member.ID == raft.ServerID(d.node.Name),
+		}
+		if member.Suffrage == raft.Voter {
+			server.NodeType = autopilot.NodeVoter // raft-autopilot counts the voters to know how many it may remove
+		}
+		silentSince := resumed
+		if r, ok := reports[server.Name]; ok && r.At.After(resumed) {
+			silentSince = r.At
+		}
+		dead := d.node.RemoveDeadAfter > 0 && now.Sub(silentSince) > d.node.RemoveDeadAfter
+		if dead && !server.IsLeader {
+			server.NodeStatus = autopilot.NodeFailed
+		}
+		servers[member.ID] = server
+	}
+	return servers
+}
+
+// lastResume returns when this node began to lead, or last resumed from a long process pause. A paused leader receives no
+// reports, so earlier silence must not count against a member. A pause shows as a gap between two calls.
+func (d *delegate) lastResume(now time.Time) time.Time {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if now.Sub(d.lastCall) > max(d.node.RemoveDeadAfter/2, 2*AutopilotInterval) {
+		d.runningSince = now
+	}
+	d.lastCall = now
+	return d.runningSince
+}
+
+// RemoveFailedServer implements autopilot.ApplicationIntegration.
+func (d *delegate) RemoveFailedServer(server *autopilot.Server) {
+	d.node.OnChange(fmt.Sprintf("node %s was silent for more than %s: it is taken out of the cluster",
+		server.Name, d.node.RemoveDeadAfter))
+	d.node.Raft.RemoveServer(server.ID, 0, d.node.ProposeTimeout)
+}
+
+// FilterFailedServerRemovals implements autopilot.Promoter. It removes only dead voters, because they count for the quorum. A
+// dead nonvoter does no harm, and may come back.
+func (d *delegate) FilterFailedServerRemovals(
+	_ *autopilot.Config, _ *autopilot.State, failed *autopilot.FailedServers,
+) *autopilot.FailedServers {
+	failed.FailedNonVoters = nil
+	failed.StaleNonVoters = nil
+	return failed
+}
+
+// CalculatePromotionsAndDemotions implements autopilot.Promoter. Of the members that raft-autopilot would promote, it keeps
+// the eligible ones. A member that was just readmitted must first report for StabilizationTime.
+func (d *delegate) CalculatePromotionsAndDemotions(cfg *autopilot.Config, state *autopilot.State) autopilot.RaftChanges {
+	changes := d.StablePromoter.CalculatePromotionsAndDemotions(cfg, state)
+	reports := d.node.Reports.All()
+	var promotions []raft.ServerID
+	for _, id := range changes.Promotions {
+		eligible, _ := d.node.Eligibility.MayVote(reports[string(id)])
+		if eligible && d.node.Reports.ReportingFor(string(id)) >= StabilizationTime {
+			promotions = append(promotions, id)
+		}
+	}
+	changes.Promotions = promotions
+	return changes
+}

@@ -1,0 +1,38 @@
+package membership
+
+import (
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+	autopilot "github.com/hashicorp/raft-autopilot"
+
+	"github.com/dcann/dcann/node/cluster/internal/report"
+)
+
+// Former bug: after all nodes had stood still together, the leader took its own pause for the silence of the
+// others, and removed a voter that was alive.
+func TestALeadersPauseIsNobodysSilence(t *testing.T) {
+	t.Parallel()
+	began := time.Now()
+	members := raft.Configuration{Servers: []raft.Server{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}}}
+	leader := &Autopilot{Name: "n1", RemoveDeadAfter: time.Hour, Reports: new(report.Table)}
+	leader.Reports.Put("n3", report.Received{At: began})
+
+	for name, tt := range map[string]struct {
+		looksEvery time.Duration
+		want       autopilot.NodeStatus
+	}{
+		"the leader listened all the time": {time.Minute, autopilot.NodeFailed},
+		"the leader stood still":           {2 * time.Hour, autopilot.NodeAlive},
+	} {
+		d := &delegate{node: leader}
+		var got autopilot.NodeStatus
+		for passed := time.Duration(0); passed <= 2*time.Hour; passed += tt.looksEvery {
+			got = d.servers(members, began.Add(passed))["n3"].NodeStatus
+		}
+		if got != tt.want {
+			t.Errorf("%s: n3 is %s: expected %s", name, got, tt.want)
+		}
+	}
+}

@@ -1,0 +1,106 @@
+package membership
+
+// This file has the last step of a join: waiting until the new member votes.
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/internal/plumbing/silence"
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+const (
+	// JoinSilenceTimeout is how long Join waits for a new member that does not answer. It is long, because a node does not
+	// answer while it opens a received snapshot.
+	JoinSilenceTimeout = time.Minute
+
+	// settingsTimeout is how long Join tolerates wrong settings on the new member. It outlasts a report that the member sent
+	// before it was restarted with the right ones.
+	settingsTimeout = MaxSilence + time.Second
+
+	// faultTimeout is how long Join tolerates a fault of the new member's disk, clock or network, which may pass by itself.
+	faultTimeout = 15 * time.Second
+)
+
+// awaitPromotion waits until a member votes. It gives up if the member is removed, stops answering, or has a lasting problem
+// that keeps the leader from promoting it.
+func (c *Changer) awaitPromotion(ctx context.Context, name string) error {
+	ctx, watcher := silence.Watch(ctx, JoinSilenceTimeout, func(ctx context.Context) error {
+		if name == c.Name {
+			return nil
+		}
+		return calls.Ping(ctx, c.Others.Links, name)
+	})
+	defer watcher.Stop()
+	wasMember := false
+	lastAsked := time.Now()     // when the leader was last asked about the member
+	lastUnblocked := time.Now() // when the leader last named no problem
+	for ctx.Err() == nil {
+		members := c.Data.Members() // committed, unlike Raft.Members
+		if slices.Contains(begin.VotersAmong(members), name) {
+			return nil
+		}
+		isMember := begin.IsMember(members, name)
+		if wasMember && !isMember {
+			return registry.Errorf(registry.Conflict, "the join did not finish: "+
+				"node %s was removed from the cluster before it had caught up", name)
+		}
+		wasMember = isMember
+		if time.Since(lastAsked) >= report.Interval {
+			lastAsked = time.Now()
+			blocker := c.askForBlocker(ctx, name)
+			if blocker.Reason == "" {
+				lastUnblocked = time.Now()
+			} else if err := checkBlocker(name, blocker, time.Since(lastUnblocked)); err != nil {
+				return err
+			}
+		}
+		select {
+		case <-time.After(lifecycle.LeaderPollInterval):
+		case <-ctx.Done():
+		case <-c.Life.Closing():
+			return lifecycle.ErrClosing
+		}
+	}
+	if cause := context.Cause(ctx); silence.Is(cause) {
+		return calls.Unavailable("node %s is a member without a vote, and has been %v: start it, and type this command again",
+			name, cause)
+	}
+	return calls.Unavailable("node %s is a member and has not caught up yet: it votes as soon as it has; "+
+		"see dcann cluster status --config FILE", name)
+}
+
+// askForBlocker asks the leader what keeps it from promoting a member. The result is zero if nothing does, or if the leader
+// does not answer.
+func (c *Changer) askForBlocker(ctx context.Context, name string) wire.Sickness {
+	ctx, cancel := context.WithTimeout(ctx, MaxSilence)
+	defer cancel()
+	for _, node := range c.Overview(ctx).Nodes {
+		if node.Name == name {
+			return node.Lacks
+		}
+	}
+	return wire.Sickness{}
+}
+
+// checkBlocker returns Join's error if the blocker has lasted too long, or nil if waiting may still help.
+func checkBlocker(name string, blocker wire.Sickness, lasted time.Duration) error {
+	kind := registry.Unavailable
+	timeout := faultTimeout
+	if blocker.Ability == abilitySettings || blocker.Ability == wire.AbilitySign {
+		kind = registry.Conflict
+		timeout = settingsTimeout
+	}
+	if lasted < timeout {
+		return nil
+	}
+	return registry.Errorf(kind, "node %s gets no vote: %s. It stays a non-voting member, and is promoted once that is fixed",
+		name, blocker.Reason)
+}

@@ -1,0 +1,238 @@
+package membership
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// Leader is this node's view of leadership.
+type Leader interface {
+	// Leading returns the current leader term, or nil if this node must not propose.
+	Leading() *lifecycle.LeaderTerm
+	// Explain replaces an unspecific error by its cause, if this node knows one.
+	Explain(err error) error
+	// RetryUntilLeader repeats try for a limited time while it returns calls.ErrNoLeader.
+	RetryUntilLeader(ctx context.Context, try func() error) error
+}
+
+// ReadBarrier waits until this node's state holds everything that the cluster has acknowledged.
+type ReadBarrier interface {
+	// ReadIndex works on any node.
+	ReadIndex(ctx context.Context) error
+	// ReadAsLeader fails unless a majority confirms that this node leads.
+	ReadAsLeader(ctx context.Context) error
+}
+
+// Handover transfers leadership to another voter.
+type Handover interface {
+	// TransferToBest takes the healthiest voter.
+	TransferToBest(ctx context.Context) error
+	// TransferOnRequest takes the named voter, or the healthiest if name is empty. It refuses a less healthy one.
+	TransferOnRequest(ctx context.Context, name string) error
+}
+
+// The values of Request.Change.
+const (
+	ChangeJoin     = "join"
+	ChangeRemove   = "remove"
+	ChangeTransfer = "transfer"
+)
+
+// Request asks the leader for one change. It is the request of calls.MethodMembership.
+type Request struct {
+	Change  string `cbor:"1,keyasint"`
+	Name    string `cbor:"2,keyasint"`
+	Address string `cbor:"3,keyasint"`
+	Replica bool   `cbor:"4,keyasint"`
+
+	// Seen is the index of the latest configuration that the sender knows. The leader ignores a request that is older than its
+	// own configuration: a delayed request could undo a later one.
+	Seen uint64 `cbor:"5,keyasint,omitempty"`
+}
+
+// Changer changes the members of the cluster. Any node accepts a change and sends it to the leader, which carries out one
+// change at a time. It is safe for concurrent use.
+type Changer struct {
+	Name            string       // of this node
+	Configured      []calls.Peer // the nodes in this node's settings
+	ElectionTimeout time.Duration
+	ProposeTimeout  time.Duration
+	OnChange        func(message string) // logs an event for the operator
+
+	Life       *lifecycle.Lifetime
+	Raft       *lifecycle.Raft
+	Data       *begin.Data
+	Others     *begin.Others
+	Reports    *report.Table
+	Self       *Self
+	Duplicates *Duplicates
+	Leader     Leader
+	Reads      ReadBarrier
+	Handover   Handover
+	Overview   func(context.Context) wire.Overview // asks the leader for the status of all members
+
+	// Changing is held on the leader during each change.
+	Changing lifecycle.Mutex
+}
+
+// Remove takes a node out of the cluster.
+func (c *Changer) Remove(ctx context.Context, name string) error {
+	return c.send(ctx, Request{Change: ChangeRemove, Name: name})
+}
+
+// TransferLeadership transfers leadership to the named voter or, if name is empty, to the healthiest one.
+func (c *Changer) TransferLeadership(ctx context.Context, name string) error {
+	return c.send(ctx, Request{Change: ChangeTransfer, Name: name})
+}
+
+// send has the leader carry out the request. If there is no leader, it waits for one.
+func (c *Changer) send(ctx context.Context, request Request) error {
+	return c.Leader.RetryUntilLeader(ctx, func() error { return c.SendOnce(ctx, request) })
+}
+
+// SendOnce has the leader carry out the request. calls.ErrNoLeader means that nothing was done.
+func (c *Changer) SendOnce(ctx context.Context, request Request) error {
+	if c.Others.Alone() {
+		return registry.Errorf(registry.Invalid, "this node is standalone: to add members, "+
+			"start it with --node-listen (dcann cluster init creates the settings for a cluster)")
+	}
+	if c.Self.IsRemoved() {
+		return c.Self.RemovedError()
+	}
+	_, request.Seen = c.Data.CommittedMembers()
+	leader := c.Raft.LeaderName()
+	switch leader {
+	case "":
+		return calls.ErrNoLeader
+	case c.Name:
+		return c.Handle(ctx, request)
+	}
+	err := c.Others.Call(ctx, leader, calls.MethodMembership, request, nil)
+	if errors.Is(err, calls.ErrNotSent) {
+		return calls.ErrNoLeader
+	}
+	return err
+}
+
+// Handle carries out a request on the leader.
+func (c *Changer) Handle(ctx context.Context, request Request) error {
+	if c.Leader.Leading() == nil {
+		return c.Leader.Explain(calls.ErrNoLeader)
+	}
+	if err := c.lock(ctx); err != nil {
+		return err
+	}
+	defer c.Changing.Unlock()
+	// Confirm leadership first. A deposed leader has an outdated configuration, and could refuse a valid request.
+	if err := c.Reads.ReadAsLeader(ctx); err != nil {
+		return err
+	}
+	// Ignore an outdated request. If its sender is still waiting, it retries with the current index.
+	if _, latest := c.Data.CommittedMembers(); request.Seen != 0 && request.Seen < latest {
+		return calls.ErrNoLeader
+	}
+	switch request.Change {
+	case ChangeJoin:
+		return c.handleJoin(ctx, request)
+	case ChangeRemove:
+		return c.handleRemove(ctx, request.Name)
+	case ChangeTransfer:
+		return c.handleTransfer(ctx, request.Name)
+	}
+	return registry.Errorf(registry.Invalid, "cannot make the membership change %.20q: this release does not know it",
+		request.Change)
+}
+
+// lock takes Changing, unless ctx ends first.
+func (c *Changer) lock(ctx context.Context) error {
+	if !c.Changing.LockContext(ctx) {
+		return calls.Unavailable("another change of the members is under way, or the time for this one is over: " +
+			"nothing was changed, try again")
+	}
+	return nil
+}
+
+func (c *Changer) handleRemove(ctx context.Context, name string) error {
+	members := c.Raft.Members()
+	if !begin.IsMember(members, name) {
+		return registry.Errorf(registry.NotFound, "there is no node %s in the cluster", name)
+	}
+	voters, alive := c.countAlive(ctx, members, name)
+	if alive < voters/2+1 {
+		return registry.Errorf(registry.Conflict,
+			"the node was not removed: without %s there would be %d voters of which %d are alive: "+
+				"expected a majority to be alive; first restart the others or join new ones", name, voters, alive)
+	}
+	// A leader does not remove itself. It hands over, and the caller retries with the new leader.
+	if name == c.Name {
+		if err := c.Handover.TransferToBest(ctx); err != nil {
+			return err
+		}
+		return calls.ErrNoLeader
+	}
+	c.OnChange(fmt.Sprintf("node %s leaves", name))
+	future := c.Raft.RemoveServer(raft.ServerID(name), 0, c.ProposeTimeout)
+	return c.awaitCommit(ctx, future)
+}
+
+func (c *Changer) handleTransfer(ctx context.Context, name string) error {
+	if name == c.Name {
+		return nil
+	}
+	if name != "" && !slices.Contains(begin.VotersAmong(c.Raft.Members()), name) {
+		return registry.Errorf(registry.Invalid, "node %s is not a voter of this cluster: only a voter can lead", name)
+	}
+	return c.Handover.TransferOnRequest(ctx, name)
+}
+
+// countAlive calls all voters except the excluded one, and returns how many there are and how many answer. Stored reports
+// are not enough: a node may have died since its last one, and a new leader has none.
+func (c *Changer) countAlive(ctx context.Context, members raft.Configuration, excluded string) (voters, alive int) {
+	ctx, cancel := context.WithTimeout(ctx, 4*c.ElectionTimeout)
+	defer cancel()
+	results := make(chan error, len(members.Servers))
+	for _, name := range begin.VotersAmong(members) {
+		switch name {
+		case excluded:
+			continue
+		case c.Name:
+			results <- nil
+		default:
+			go func() { results <- c.Others.Call(ctx, name, calls.MethodConfirm, calls.None{}, nil) }()
+		}
+		voters++
+	}
+	for range voters {
+		if err := <-results; err == nil {
+			alive++
+		}
+	}
+	return voters, alive
+}
+
+// awaitCommit waits until a configuration change is committed. After a timeout, the change may still be committed later.
+func (c *Changer) awaitCommit(ctx context.Context, future raft.IndexFuture) error {
+	ctx, cancel := context.WithTimeout(ctx, c.ProposeTimeout)
+	defer cancel()
+	err := c.Life.Await(ctx, future)
+	switch {
+	case err == nil:
+		return nil
+	case lifecycle.NotAppended(err):
+		return c.Leader.Explain(calls.ErrNoLeader)
+	}
+	return calls.Unavailable("the change of the members was not confirmed: %v; "+
+		"see dcann cluster status --config FILE, and try again", err)
+}

@@ -1,0 +1,119 @@
+package membership
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/cluster/internal/report"
+)
+
+// maxFindLeaderBackoff is the longest pause between two rounds of FindLeader.
+const maxFindLeaderBackoff = 10 * time.Second
+
+// Discovery uses hello calls to keep this node in contact with nodes that Raft's own messages do not reach.
+type Discovery struct {
+	Name            string // of this node
+	ElectionTimeout time.Duration
+
+	Life    *lifecycle.Lifetime
+	Raft    *lifecycle.Raft
+	Data    *begin.Data
+	Others  *begin.Others
+	Reports *report.Table
+	Self    *Self
+	Hello   begin.Greeting
+}
+
+// FindLeader asks all known nodes for their voters whenever this node has no leader, and checks whether it was removed. It
+// returns when the node closes.
+//
+// The leader may have joined while this node was down. This node refuses connections from unknown nodes, so it has to learn
+// the leader's name from the others first. begin.Others remembers the names that it learns.
+func (d *Discovery) FindLeader() {
+	ctx := d.Life.Context()
+	pause := d.ElectionTimeout
+	for d.Life.Sleep(pause) {
+		switch leader := d.Raft.LeaderName(); {
+		case leader == "":
+			d.Others.AskKnown(ctx, d.Hello)
+			d.checkRemoved(ctx)
+			pause = min(2*pause, maxFindLeaderBackoff)
+		case begin.IsMember(d.Raft.Members(), leader):
+			d.Others.ForgetTold() // this node's own configuration has caught up
+			pause = d.ElectionTimeout
+		}
+	}
+}
+
+// checkRemoved asks the other voters whether this node is still a member. A node that was removed while it was down gets no
+// messages, and would wait for a leader forever.
+//
+// It takes a majority to prove the removal. A single voter that does not know this node may have missed its join.
+func (d *Discovery) checkRemoved(ctx context.Context) {
+	voters := begin.VotersAmong(d.Raft.Members())
+	var sayRemoved, sayMember int
+	for _, view := range d.Others.AskViews(ctx, d.Others.KnownPeers(), d.Hello) {
+		if !view.Begun || !slices.Contains(voters, view.Name) {
+			continue
+		}
+		if view.NotMember {
+			sayRemoved++
+		} else if view.IsMember {
+			sayMember++
+		}
+	}
+	if sayRemoved >= len(voters)/2+1 {
+		d.Self.RecordRemoval(true)
+	} else if sayMember > 0 {
+		d.Self.RecordRemoval(false)
+	}
+}
+
+// Announce keeps sending hellos to the nodes that this node has no contact with. It returns when the node closes.
+//
+// A founding member that has lost its data could bootstrap a second cluster. The hello tells it that a cluster exists.
+func (d *Discovery) Announce() {
+	var hellos sync.WaitGroup
+	defer hellos.Wait()
+	// Each node is called in its own goroutine, one call at a time, so that a machine that is off does not delay the others.
+	var inFlight sync.Map
+	d.Life.Repeat(d.ElectionTimeout, func() {
+		for _, name := range d.silentNodes() {
+			if _, busy := inFlight.LoadOrStore(name, true); busy {
+				continue
+			}
+			hellos.Go(func() {
+				defer inFlight.Delete(name)
+				d.Hello(d.Life.Context(), calls.Peer{Name: name})
+			})
+		}
+	})
+}
+
+// silentNodes returns the nodes that Announce calls now, out of the members and the founders in the settings (even removed
+// ones). A leader calls the nodes that send it no reports. A node without a leader calls all.
+func (d *Discovery) silentNodes() []string {
+	if begun, err := d.Data.HasBegun(); err != nil || !begun {
+		return nil // there is no cluster to announce
+	}
+	leader := d.Raft.LeaderName()
+	if leader != "" && leader != d.Name {
+		return nil // a follower leaves it to its leader
+	}
+	reports := d.Reports.All()
+	maxSilence := max(d.ElectionTimeout, 3*report.Interval)
+	var names []string
+	for _, peer := range d.Others.KnownPeers() {
+		silent := leader == "" || time.Since(reports[peer.Name].At) > maxSilence
+		if silent && peer.Name != d.Name {
+			names = append(names, peer.Name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}

@@ -1,0 +1,59 @@
+package membership
+
+import (
+	"slices"
+	"time"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/cluster/internal/health"
+	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// abilitySettings marks the fault of a member that lacks one of the leader's optional settings.
+const abilitySettings wire.Ability = "settings"
+
+// Eligibility decides, on the leader, whether a nonvoter may be promoted to voter.
+//
+// A voter must be able to replace the leader. A member that lacks one of the leader's settings or abilities is not promoted:
+// the cluster would seem to tolerate the loss of its leader, but would not.
+type Eligibility struct {
+	Data      *begin.Data
+	OwnReport func() report.Report // the leader's own, current report
+}
+
+// MayVote reports whether the member that sent this report may be promoted. If not, blocker says what it lacks. blocker is
+// zero for a replica, and for a member whose report is too old to decide.
+func (e *Eligibility) MayVote(member report.Received) (ok bool, blocker wire.Sickness) {
+	_, configIndex := e.Data.CommittedMembers()
+	if !isPromotable(member, configIndex, time.Now()) {
+		return false, wire.Sickness{}
+	}
+	if member.Settings == nil { // an older release reports neither settings nor health
+		return true, wire.Sickness{}
+	}
+	blocker, found := findBlocker(member.Report, e.OwnReport())
+	return !found, blocker
+}
+
+// isPromotable reports whether the member is no replica, and its report is recent enough to decide on. The member must have
+// applied the latest configuration, because it checks its signing key against its own state.
+func isPromotable(member report.Received, configIndex uint64, now time.Time) bool {
+	return !member.Replica && now.Sub(member.At) <= MaxSilence && member.Applied >= configIndex
+}
+
+// findBlocker returns the first setting or ability that the leader has and the member lacks.
+func findBlocker(member, leader report.Report) (blocker wire.Sickness, found bool) {
+	for _, setting := range leader.Settings {
+		if !slices.Contains(member.Settings, setting) {
+			reason := "it lacks the " + setting + " of the voters: copy these settings and their files to it, and restart it"
+			return wire.Sickness{Ability: abilitySettings, Fitness: wire.Impaired, Reason: reason}, true
+		}
+	}
+	for _, fault := range member.Faults {
+		if !health.Faults(leader.Faults).Has(fault.Ability) {
+			return fault, true
+		}
+	}
+	return wire.Sickness{}, false
+}

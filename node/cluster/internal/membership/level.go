@@ -1,0 +1,58 @@
+package membership
+
+import (
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// maxUnlogged is how many journal entries a node may still have to add to its Merkle log when the level is raised. Adding
+// that many takes a fraction of a second.
+const maxUnlogged = 8192
+
+// CheckLevel decides whether the leader may raise the level, which is the cluster version (DESIGN 8). ownUnlogged is the
+// leader's state.Store.Unlogged.
+//
+// Every member must have reported recently that its release supports the level. A member that does not would stop at the
+// first command of that level.
+func CheckLevel(
+	level uint32, leader string, ownUnlogged uint64, members raft.Configuration, reports map[string]report.Received,
+) error {
+	if err := checkUnlogged(level, leader, ownUnlogged); err != nil {
+		return err
+	}
+	for _, member := range members.Servers {
+		name := string(member.ID)
+		if name == leader {
+			continue
+		}
+		r, ok := reports[name]
+		if !ok || time.Since(r.At) > report.MaxAge {
+			return registry.Errorf(registry.Conflict, "cannot upgrade to level %d: node %s has not been heard from lately, "+
+				"so it is not known what its release supports: bring it back, or remove it", level, name)
+		}
+		if r.MaxLevel < level {
+			return registry.Errorf(registry.Conflict, "cannot upgrade to level %d: node %s runs version %s, "+
+				"which supports levels up to %d: upgrade it first", level, name, r.Version, r.MaxLevel)
+		}
+		if err := checkUnlogged(level, name, r.Unlogged); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkUnlogged refuses a level that uses the Merkle log while a node is still building that log from its journal. The node
+// would apply nothing else until it has finished.
+func checkUnlogged(level uint32, name string, unlogged uint64) error {
+	if level < state.LogLevel || unlogged <= maxUnlogged {
+		return nil
+	}
+	return calls.Unavailable("node %s is still putting the journal into its log, with %d entries to go: "+
+		"the level can be raised when it has caught up, so try again later", name, unlogged)
+}

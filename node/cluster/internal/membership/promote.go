@@ -1,0 +1,41 @@
+package membership
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// SafePromoter wraps Raft for raft-autopilot, to make AddVoter safe against concurrent configuration changes.
+//
+// The autopilot decides on data that are up to one interval old, and Raft's AddVoter adds any node at any address. So a late
+// promotion could bring back a node that was removed, or give a node that has moved its old address again.
+type SafePromoter struct {
+	*raft.Raft
+
+	// Committed returns the latest committed configuration and its index, which raft.Raft does not expose.
+	Committed func() (servers []raft.Server, index uint64)
+}
+
+// AddVoter promotes a nonvoter, at its current address. It fails if the configuration changes meanwhile; the autopilot then
+// decides again.
+func (p SafePromoter) AddVoter(id raft.ServerID, _ raft.ServerAddress, _ uint64, timeout time.Duration) raft.IndexFuture {
+	servers, index := p.Committed()
+	for _, server := range servers {
+		if server.ID != id {
+			continue
+		}
+		if server.Suffrage == raft.Voter {
+			return failedFuture{fmt.Errorf("cannot promote node %s: it is already a voter", id)}
+		}
+		return p.Raft.AddVoter(id, server.Address, index, timeout)
+	}
+	return failedFuture{fmt.Errorf("cannot promote node %s to voter: it is not a member any more", id)}
+}
+
+// failedFuture is the raft.IndexFuture of a change that was refused before it reached Raft.
+type failedFuture struct{ err error }
+
+func (f failedFuture) Error() error { return f.err }
+func (failedFuture) Index() uint64  { return 0 }

@@ -1,0 +1,76 @@
+package membership
+
+import (
+	"io"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// Former bug: the autopilot promoted a node from a list that was older than the node's removal, and so made
+// it a member again.
+func TestRemovedIsNotPromoted(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		config := raft.DefaultConfig()
+		config.LocalID, config.LogOutput = "n1", io.Discard
+		config.HeartbeatTimeout, config.ElectionTimeout = 50*time.Millisecond, 50*time.Millisecond
+		config.LeaderLeaseTimeout = 50 * time.Millisecond
+		store := raft.NewInmemStore()
+		address, transport := raft.NewInmemTransport("n1")
+		first := raft.Configuration{Servers: []raft.Server{{ID: "n1", Address: address}}}
+		if err := raft.BootstrapCluster(config, store, store, raft.NewInmemSnapshotStore(), transport, first); err != nil {
+			t.Fatal(err)
+		}
+		r, err := raft.NewRaft(config, &raft.MockFSM{}, store, store, raft.NewInmemSnapshotStore(), transport)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = r.Shutdown().Error() })
+		for r.State() != raft.Leader {
+			time.Sleep(time.Millisecond)
+		}
+		if err := r.AddNonvoter("n2", "n2", 0, time.Minute).Error(); err != nil {
+			t.Fatal(err)
+		}
+		if err := r.RemoveServer("n2", 0, time.Minute).Error(); err != nil {
+			t.Fatal(err)
+		}
+		if err := (SafePromoter{r, func() ([]raft.Server, uint64) { return r.GetConfiguration().Configuration().Servers, 0 }}).AddVoter("n2", "n2", 0, time.Minute).Error(); err == nil {
+			t.Error("a node that was removed was promoted")
+		}
+		future := r.GetConfiguration()
+		if err := future.Error(); err != nil {
+			t.Fatal(err)
+		}
+		if servers := future.Configuration().Servers; len(servers) != 1 {
+			t.Errorf("members %v: expected n1 alone", servers)
+		}
+		// A member is promoted, and keeps its present address. The promotion cannot be committed, because n3 does
+		// not answer.
+		if err := r.AddNonvoter("n3", "n3", 0, time.Minute).Error(); err != nil {
+			t.Fatal(err)
+		}
+		_ = (SafePromoter{r, func() ([]raft.Server, uint64) { return r.GetConfiguration().Configuration().Servers, 0 }}).AddVoter("n3", "where n3 was before", 0, time.Minute)
+		for {
+			future := r.GetConfiguration()
+			if err := future.Error(); err != nil {
+				t.Fatal(err)
+			}
+			servers := future.Configuration().Servers
+			if len(servers) == 2 && servers[1].Suffrage == raft.Voter {
+				if servers[1].Address != "n3" {
+					t.Errorf("n3 is looked for at %q: expected where it is", servers[1].Address)
+				}
+				break
+			}
+			time.Sleep(time.Millisecond)
+		}
+		if err := (SafePromoter{r, func() ([]raft.Server, uint64) { return r.GetConfiguration().Configuration().Servers, 0 }}).AddVoter("n3", "where n3 was before", 0, time.Minute).Error(); err == nil || !strings.Contains(err.Error(), "already a voter") {
+			t.Errorf("a node that votes is promoted again, by a decision that was made before: %v", err)
+		}
+	})
+}

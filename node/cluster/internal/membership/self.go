@@ -1,0 +1,61 @@
+package membership
+
+import (
+	"fmt"
+	"sync/atomic"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+)
+
+// Self caches two facts about this node's own membership: whether it is the only voter, and whether it was removed. Reading
+// them is cheap enough for every request. It is safe for concurrent use.
+type Self struct {
+	Name     string // of this node
+	Raft     *lifecycle.Raft
+	Data     *begin.Data
+	OnChange func(message string) // logs an event for the operator
+
+	soleVoter       atomic.Bool
+	removed         atomic.Bool
+	reportedRemoved atomic.Bool // other nodes say that this node is not a member
+}
+
+// IsSoleVoter reports whether this node is the only voter, and has led since it started.
+func (s *Self) IsSoleVoter() bool { return s.soleVoter.Load() }
+
+// UpdateSoleVoter updates IsSoleVoter from the current configuration.
+func (s *Self) UpdateSoleVoter(hasLed bool) {
+	s.soleVoter.Store(hasLed && begin.SoleVoter(s.Raft.Members(), s.Name))
+}
+
+// IsRemoved reports whether this node is no longer a member.
+func (s *Self) IsRemoved() bool { return s.removed.Load() }
+
+// UpdateRemoved updates IsRemoved. This node counts as removed if other nodes say so, or if it has no leader and its own
+// state says so.
+func (s *Self) UpdateRemoved() {
+	if s.reportedRemoved.Load() {
+		s.removed.Store(true)
+		return
+	}
+	s.removed.Store(s.Raft.LeaderName() == "" && s.Data.RemovedByOwnState())
+}
+
+// RecordRemoval records whether other nodes say that this node was removed. It logs the removal when it is new.
+func (s *Self) RecordRemoval(removed bool) {
+	wasRemoved := s.reportedRemoved.Swap(removed)
+	if removed && !wasRemoved {
+		s.OnChange(RemovalMessage(s.Name))
+	}
+}
+
+// RemovedError returns the RemovalMessage of this node as an error of kind Unavailable.
+func (s *Self) RemovedError() error { return calls.Unavailable("%s", RemovalMessage(s.Name)) }
+
+// RemovalMessage tells the operator that the named node was removed, and what to do about it.
+func RemovalMessage(name string) string {
+	return fmt.Sprintf("node %s was removed from this registry: stop it. To have it back, empty its data directory, start it, "+
+		"and then give a member the command dcann cluster join --config FILE %s=HOST:PORT", name, name)
+}

@@ -1,0 +1,166 @@
+package membership
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/registry"
+)
+
+// ErrRolledBack is the error of a node whose data are an older copy of its own. The node has to be opened again; it then asks
+// the leader for admission (Changer.Admit).
+var ErrRolledBack = errors.New("this node's data are an older copy: they lack entries that this node has acknowledged")
+
+// StartupCheck verifies this node's data against the other members before the node takes part in Raft.
+//
+// The data directory may have been replaced by an older copy, for example when a machine image was rolled back. The node's
+// vote could then elect a leader that lacks entries which the node has acknowledged. To detect that, every member remembers
+// a high-water mark of every other member's data (begin.Reach).
+//
+// The check also refuses data that belong to another registry. node/cluster/DESIGN.md lists the cases that it misses.
+type StartupCheck struct {
+	Name            string // of this node
+	Dir             string // its data directory, for messages
+	ElectionTimeout time.Duration
+	OnChange        func(message string) // logs an event for the operator
+
+	Life   *lifecycle.Lifetime
+	Raft   *lifecycle.Raft
+	Data   *begin.Data
+	Others *begin.Others
+	Hello  begin.Greeting
+}
+
+// Run asks the other nodes until a majority has answered, and reports whether the check has passed. It returns false if the
+// node closes, or if the data are wrong; in that case it fails the node.
+func (s *StartupCheck) Run() (passed bool) {
+	timeout := s.ElectionTimeout
+	for {
+		answers, err := s.checkOnce(timeout)
+		if err != nil {
+			s.Life.Fail(err)
+			return false
+		}
+		voters := begin.VotersAmong(s.Raft.Members())
+		_, configIndex := s.Data.CommittedMembers()
+		if majorityAnswered(s.Name, latestVoters(voters, configIndex, answers), answers) {
+			return true
+		}
+		if !s.Life.Sleep(begin.Poll) {
+			return false
+		}
+		timeout = min(2*timeout, begin.AskTimeout)
+	}
+}
+
+// checkOnce sends a hello to all known nodes, and waits until all have answered or the timeout is over. It returns the answers
+// from this registry, or an error if they show that this node's data are wrong.
+func (s *StartupCheck) checkOnce(timeout time.Duration) ([]begin.Answer, error) {
+	ctx, cancel := context.WithTimeout(s.Life.Context(), timeout)
+	defer cancel()
+	answers := s.Others.AskKnown(ctx, s.Hello)
+	answers, err := s.dropForeign(answers, s.Data.Registry(), begin.VotersAmong(s.Raft.Members()))
+	if err != nil {
+		return nil, err
+	}
+	for _, answer := range answers {
+		if answer.Err == nil && !s.Data.StillReaches(answer.Hello.Reached) {
+			return nil, s.markRolledBack(answer)
+		}
+	}
+	return answers, nil
+}
+
+// markRolledBack handles an answer which shows that this node once had newer data. It returns the error to fail with.
+func (s *StartupCheck) markRolledBack(answer begin.Answer) error {
+	// The only voter has no leader that could readmit it.
+	if begin.SoleVoter(s.Raft.Members(), s.Name) {
+		return registry.Errorf(registry.Invalid,
+			"the data of node %s are an older copy: node %s saw this node reach Raft entry %d, "+
+				"but this copy ends before that entry. Put the newer data back. If that is impossible, "+
+				"accept the loss with dcann cluster recover --config FILE, "+
+				"then start the other nodes with empty data directories",
+			s.Name, answer.Peer.Name, answer.Hello.Reached.Index)
+	}
+	s.OnChange(fmt.Sprintf("the data of node %s are an older copy: node %s knows that they reached entry %d, "+
+		"and they end before; it votes again when a leader has admitted it and it has caught up",
+		s.Name, answer.Peer.Name, answer.Hello.Reached.Index))
+	if err := s.Data.MarkForgot(); err != nil {
+		return err
+	}
+	return ErrRolledBack
+}
+
+// dropForeign removes the answers of nodes whose data belong to another registry than ownRegistry. If a majority of the voters
+// is among them, this node's data are the wrong ones, and it returns an error.
+func (s *StartupCheck) dropForeign(answers []begin.Answer, ownRegistry []byte, voters []string) ([]begin.Answer, error) {
+	var kept []begin.Answer
+	var foreign []string
+	foreignVoters := 0
+	for _, answer := range answers {
+		bothKnown := answer.Err == nil && ownRegistry != nil && answer.Hello.Registry != nil
+		if !bothKnown || bytes.Equal(ownRegistry, answer.Hello.Registry) {
+			kept = append(kept, answer)
+			continue
+		}
+		foreign = append(foreign, answer.Peer.Name)
+		if slices.Contains(voters, answer.Peer.Name) {
+			foreignVoters++
+		}
+	}
+	if len(foreign) == 0 {
+		return kept, nil
+	}
+	mismatch := fmt.Sprintf("the data in %s are of registry %x, and those of %s are of another",
+		s.Dir, ownRegistry, strings.Join(foreign, " and "))
+	if foreignVoters > len(voters)/2 {
+		advice := ": give this node its own data directory back, or an empty one, and the others give it theirs"
+		return nil, &registry.Error{Kind: registry.Invalid, Detail: mismatch + advice}
+	}
+	s.OnChange(mismatch + ": they do not count here")
+	return kept, nil
+}
+
+// latestVoters returns the voters of the latest configuration that this node or any answer knows. Other nodes may have joined
+// while this node was down. ownVoters and ownIndex describe this node's configuration.
+func latestVoters(ownVoters []string, ownIndex uint64, answers []begin.Answer) []string {
+	voters := ownVoters
+	latest := ownIndex
+	for _, answer := range answers {
+		if answer.Err != nil || !answer.Hello.Begun || answer.Hello.Changed <= latest {
+			continue
+		}
+		latest = answer.Hello.Changed
+		voters = nil
+		for _, peer := range answer.Hello.Voters {
+			voters = append(voters, peer.Name)
+		}
+	}
+	return voters
+}
+
+// majorityAnswered reports whether node self and the nodes that answered are a majority of the voters. A node without data,
+// or with rolled-back data, does not count: it does not remember the high-water marks.
+func majorityAnswered(self string, voters []string, answers []begin.Answer) bool {
+	count := 0
+	if slices.Contains(voters, self) {
+		count++
+	}
+	for _, answer := range answers {
+		if answer.Err != nil || !slices.Contains(voters, answer.Peer.Name) {
+			continue
+		}
+		hasData := answer.Hello.Begun || answer.Hello.Founded
+		if hasData && !answer.Hello.Forgot {
+			count++
+		}
+	}
+	return count >= len(voters)/2+1
+}

@@ -1,0 +1,143 @@
+package publish
+
+// Before a new leader signs its first checkpoint, it consults the witnesses: it asks them for the latest checkpoint that they
+// have cosigned. That detects a registry whose disks were all rolled back, before it signs a fork.
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// consult returns nil if the checkpoint may be signed with key: a quorum of witnesses was consulted in this term, and no
+// objection stands.
+func (c *Cosigner) consult(ctx context.Context, term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint, key string) error {
+	if err := c.checkWitnessesKnown(key); err != nil {
+		return err
+	}
+	// Store the objections first, because updateClient may drop them together with the old client.
+	if err := c.checkObjections(ctx, term, checkpoint.Origin); err != nil {
+		return err
+	}
+	c.updateClient(term)
+	if c.client == nil || c.consulted {
+		return nil
+	}
+	if c.term != term {
+		if err := c.prepareConsultation(checkpoint, key); err != nil {
+			return err
+		}
+		c.term = term
+		c.inheritedExact = false
+	}
+	if !c.inheritedExact {
+		if size, known := c.largestSigned(ctx, checkpoint.Epoch); known {
+			c.consultation.Inherited = min(c.consultation.Inherited, size)
+			c.inheritedExact = true
+		}
+	}
+	c.consultation.Next = checkpoint
+	waitCtx, cancel := c.waitContext(ctx, term, checkpoint, consultTimeout)
+	defer cancel()
+	consultErr := c.client.Consult(waitCtx, c.consultation)
+	// An objection is stored even if the consultation failed, and is the more useful error.
+	if err := c.checkObjections(ctx, term, checkpoint.Origin); err != nil {
+		return err
+	}
+	if consultErr != nil {
+		return consultErr
+	}
+	c.consulted = true
+	c.waitingSince = time.Time{}
+	return nil
+}
+
+// checkWitnessesKnown refuses to start a new log before the root zone, which lists the witnesses, is loaded. The log may only
+// look new because the node has lost its disk, and only the witnesses can tell.
+func (c *Cosigner) checkWitnessesKnown(key string) error {
+	if c.Zone == nil || c.Data.State.Log().Published() != nil {
+		return nil
+	}
+	if zone, _ := c.Zone(key); zone == (registry.ZoneVersion{}) {
+		return errors.New("the new log cannot be cosigned yet: this node is waiting for the root zone, " +
+			"which lists its witnesses")
+	}
+	return nil
+}
+
+// updateClient replaces the witness client if the term or the set of witnesses has changed. The consultation then starts over,
+// and replies to earlier requests are dropped.
+func (c *Cosigner) updateClient(term *lifecycle.LeaderTerm) {
+	if c.Witnesses == nil {
+		return
+	}
+	trust, transport := c.Witnesses(c.Data.State.Policy().Country)
+	if c.term == term && sameTrust(trust, c.trust) {
+		return
+	}
+	previous := c.client
+	if previous != nil {
+		c.Life.Go(previous.Close)
+	}
+	c.trust = trust
+	c.client = nil
+	c.term = nil
+	c.consulted = false
+	if trust != nil {
+		c.client = notary.NewWitnesses(trust, transport, c.OnChange)
+		c.client.Remember(previous)
+	}
+}
+
+func sameTrust(a, b *proof.Trust) bool {
+	if a == b {
+		return true
+	}
+	return a != nil && b != nil && a.Sum() == b.Sum()
+}
+
+// prepareConsultation fills in the parts of the consultation that stay the same at each attempt. first is the first checkpoint
+// that this leader wants to sign. No earlier leader can have signed a larger one.
+func (c *Cosigner) prepareConsultation(first proof.Checkpoint, key string) error {
+	log := c.Data.State.Log()
+	c.consultation = notary.Consultation{
+		Inherited: first.Size,
+		Keys:      append([]string{key}, c.Data.State.Policy().Checkpoint...),
+		Log:       log,
+		Sealed:    func(size int64) bool { return mayEndInSeal(log, size) },
+	}
+	last := log.Published()
+	if last == nil {
+		c.OnChange("a new log begins; the trust files of its witnesses, auditors and users need this line: log " + key)
+		last = new(state.Publication)
+	}
+	if last.Origin == first.Origin {
+		c.consultation.Published = last.Note
+		c.consultation.Keys = append(c.consultation.Keys, last.Key)
+	}
+	// A witness answers only to a checkpoint that is signed with the current key. If there is none, sign the empty log.
+	var err error
+	if last.Key != key {
+		c.consultation.Empty, err = c.Notary.SignEmpty(first.Origin)
+	}
+	return err
+}
+
+// mayEndInSeal reports whether the last of the log's first size leaves is a seal, or cannot be read.
+func mayEndInSeal(log state.Log, size int64) bool {
+	const tileWidth = 256
+	last := size - 1
+	tile, err := log.PendingTile(merkle.Tile{Level: merkle.Entries, Index: last / tileWidth, Width: int(last%tileWidth) + 1})
+	if err != nil {
+		return true
+	}
+	leaves, err := merkle.ParseEntries(tile)
+	return err != nil || leaves[len(leaves)-1].Type() == merkle.TypeSeal
+}

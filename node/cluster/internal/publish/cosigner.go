@@ -1,0 +1,145 @@
+package publish
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/proof"
+)
+
+const (
+	// consultTimeout is how long one attempt to consult the witnesses may take.
+	consultTimeout = 10 * time.Second
+
+	// minWitnessWait is the least time that the witnesses get. Without it, a busy registry would move on to the next seal
+	// before a distant witness has answered.
+	minWitnessWait = 3 * time.Second
+
+	// abortCheckInterval is how often a wait for the witnesses checks whether it should end early.
+	abortCheckInterval = 50 * time.Millisecond
+)
+
+// WitnessFunc returns the trust file that lists a country's witnesses, or nil if there are none, and the transport to them.
+type WitnessFunc func(registry.Country) (*proof.Trust, http.RoundTripper)
+
+// Cosigner gets checkpoints cosigned by the external witnesses. Package notary speaks the witness protocol; Cosigner decides
+// when to ask, and how long to wait.
+//
+// Only the Sealer's goroutine uses it, except for Unwitnessed.
+type Cosigner struct {
+	Name          string // of this node
+	Notary        *notary.Notary
+	Witnesses     WitnessFunc          // nil if none are configured
+	Zone          ZoneFunc             // nil if the node follows no root zone
+	QuorumTimeout time.Duration        // after this wait, a checkpoint is published without a quorum of cosignatures
+	MaxUnsealed   uint64               // so many new journal entries end the wait early
+	OnChange      func(message string) // logs an event for the operator
+
+	Life       *lifecycle.Lifetime
+	Data       *begin.Data
+	Others     *begin.Others
+	Objections *Objections
+	Leader     Leader
+
+	trust  *proof.Trust
+	client *notary.Witnesses // for the witnesses in trust; nil if there are none
+
+	// The consultation. It starts over when the term or the witnesses change.
+	term           *lifecycle.LeaderTerm // nil until consultation is prepared
+	consultation   notary.Consultation
+	inheritedExact bool // consultation.Inherited is confirmed by largestSigned, and no longer an upper bound
+	consulted      bool // a quorum of witnesses has answered
+
+	waitingSince time.Time // when the wait for a quorum of cosignatures began; zero if there is no wait
+	unwitnessed  atomic.Uint64
+}
+
+// Unwitnessed returns how many checkpoints were published without a quorum of cosignatures.
+func (c *Cosigner) Unwitnessed() uint64 { return c.unwitnessed.Load() }
+
+// close waits for the requests to the witnesses. Their context must be cancelled.
+func (c *Cosigner) close() {
+	if c.client != nil {
+		c.client.Close()
+	}
+}
+
+// collect asks the witnesses to cosign a signed checkpoint, and returns its note with the cosignatures. If there is no quorum
+// within QuorumTimeout, the note has the cosignatures that did arrive. If a witness objects, collect returns an error.
+func (c *Cosigner) collect(ctx context.Context, term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint) (string, error) {
+	if c.client == nil {
+		return checkpoint.Note, nil
+	}
+	// The timeout runs on across abandoned checkpoints, but each checkpoint gets at least minWitnessWait.
+	if c.waitingSince.IsZero() {
+		c.waitingSince = time.Now()
+	}
+	remaining := c.QuorumTimeout - time.Since(c.waitingSince)
+	timeout := max(remaining, min(minWitnessWait, c.QuorumTimeout))
+	waitCtx, cancel := c.waitContext(ctx, term, checkpoint, timeout)
+	defer cancel()
+	round := c.client.Ask(ctx, checkpoint, c.Data.State.Log())
+	cosigned, quorum := round.Wait(waitCtx)
+	if err := c.checkObjections(ctx, term, checkpoint.Origin); err != nil {
+		return "", err
+	}
+	if !quorum && !errors.Is(waitCtx.Err(), context.DeadlineExceeded) {
+		return "", registry.Errorf(registry.Unavailable,
+			"the checkpoint was abandoned before a quorum of witnesses had cosigned it")
+	}
+	_ = c.client.EndOverrulings(c.Objections.Store, checkpoint.Origin) // the next checkObjections reports a write error
+	c.waitingSince = time.Time{}
+	if !quorum {
+		c.unwitnessed.Add(1)
+		c.OnChange(fmt.Sprintf("no quorum of witnesses has cosigned within %s, and within %s of the seal's time: "+
+			"the checkpoint is published without one, and clients that demand it refuse all proofs",
+			c.QuorumTimeout, proof.MaxSkew))
+	}
+	return cosigned, nil
+}
+
+// checkObjections stores what the witnesses have objected in this term, and returns an error while any objection stands.
+func (c *Cosigner) checkObjections(ctx context.Context, term *lifecycle.LeaderTerm, origin string) error {
+	var received []notary.Objection
+	if c.client != nil && c.term == term {
+		received = c.client.Objections()
+	}
+	return c.Objections.check(ctx, term, origin, received)
+}
+
+// waitContext returns the context for waiting on the witnesses. It ends after the timeout, or earlier if waiting has become
+// pointless: this node no longer leads, too many entries wait for the next seal, or a witness objects.
+func (c *Cosigner) waitContext(
+	ctx context.Context, term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint, timeout time.Duration,
+) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	client := c.client // the goroutine must not read the field, which updateClient replaces
+	c.Life.Go(func() {
+		defer cancel()
+		started := time.Now()
+		for ctx.Err() == nil && c.Life.Err() == nil && c.Leader.Leading() == term {
+			waitedEnough := timeout > minWitnessWait && time.Since(started) > minWitnessWait
+			if waitedEnough && c.Data.State.NextPosition() >= uint64(checkpoint.Size)+c.MaxUnsealed {
+				return
+			}
+			// Before signing, keep waiting after an objection: the witness may still deliver the proof for it.
+			signed := checkpoint.Note != ""
+			if signed && len(c.Objections.Store.Standing(checkpoint.Origin, client.Objections()...)) > 0 {
+				return
+			}
+			select {
+			case <-time.After(abortCheckInterval):
+			case <-ctx.Done():
+			}
+		}
+	})
+	return ctx, cancel
+}

@@ -1,0 +1,90 @@
+package publish
+
+import (
+	"context"
+
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// Objections stops signing while a witness objects to the log. A witness objects by stating that it has cosigned a checkpoint
+// which this log lacks (DESIGN 11). Objections are stored on disk, and shared among the voters.
+//
+// It is safe for concurrent use.
+type Objections struct {
+	Notary *notary.Notary     // nil if this node has no checkpoint key
+	Store  *notary.Objections // nil if Notary is nil
+	State  *state.Store
+	Leader Leader
+
+	// ConfirmLeadership returns nil if a majority confirms that this node leads.
+	ConfirmLeadership func(ctx context.Context) error
+}
+
+// Standing returns the objections that keep the current log from being signed.
+func (o *Objections) Standing() []notary.Objection {
+	if o.Store == nil {
+		return nil
+	}
+	return o.Store.Standing(o.origin())
+}
+
+// Overrule sets aside the unproven objection of a witness. The other voters learn of that before the next checkpoint is signed.
+func (o *Objections) Overrule(witness string) error {
+	if o.Store == nil {
+		return registry.Errorf(registry.NotFound, "this node does not sign the registry's log: run the command on a voter")
+	}
+	return o.Store.Overrule(o.origin(), witness)
+}
+
+// check stores the objections that this node has received as the leader of term. It returns an error while any objection to
+// the log with this origin stands.
+func (o *Objections) check(ctx context.Context, term *lifecycle.LeaderTerm, origin string, received []notary.Objection) error {
+	var toStore []notary.Objection
+	if combined := o.Store.Standing(origin, received...); len(combined) > len(o.Store.Standing(origin)) {
+		// A new objection counts only if this node still leads. A newer leader may rightly have signed a longer log.
+		if err := o.ConfirmLeadership(ctx); err != nil || o.Leader.Leading() != term {
+			return calls.ErrNoLeader
+		}
+		toStore = combined
+	}
+	// Add also retries an earlier write that failed.
+	storeErr := o.Store.Add(toStore...)
+	if objection := mostSerious(o.Store.Standing(origin)); objection != nil {
+		return objection
+	}
+	return storeErr
+}
+
+// mostSerious returns the objection to show to the operator: a proven one if there is any. It returns nil for an empty list.
+func mostSerious(objections []notary.Objection) error {
+	var chosen error
+	for _, objection := range objections {
+		if chosen == nil || objection.Proved {
+			chosen = objection
+		}
+	}
+	return chosen
+}
+
+// exchange stores the objections that another voter has sent, and returns this node's objections to the current log.
+func (o *Objections) exchange(theirs []notary.Objection) []notary.Objection {
+	if o.Store == nil {
+		return nil
+	}
+	_ = o.Store.Add(theirs...) // after a write error they stay in memory, and check reports the error when this node leads
+	return o.Store.Of(o.origin())
+}
+
+// origin returns the name of the current log, or "" before its first seal.
+func (o *Objections) origin() string {
+	log := o.State.Log()
+	next, due := log.Unpublished(o.Notary.Host)
+	if published := log.Published(); !due && published != nil {
+		return published.Origin
+	}
+	return next.Origin
+}

@@ -1,0 +1,119 @@
+package publish
+
+// This file has both sides of calls.MethodRoot, with which the leader compares the log's root hash with the other voters.
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/state"
+)
+
+const (
+	// applyTimeout is how long a voter may take to apply the entry that the leader asks about.
+	applyTimeout = 10 * time.Second
+
+	// lateReplyTimeout is how long the remaining calls may continue after a majority has answered. They are not cancelled at
+	// once, because cancelling a call closes its connection.
+	lateReplyTimeout = time.Second
+)
+
+// RootRequest asks a voter for the size and root hash of its log, once it has applied Index.
+//
+// Request and reply also carry the witnesses' objections. So a majority of the voters stores them, and every later leader
+// learns of them before it signs.
+type RootRequest struct {
+	Index      uint64             `cbor:"1,keyasint"`
+	Objections []notary.Objection `cbor:"2,keyasint,omitempty"`
+	WantSigned bool               `cbor:"3,keyasint,omitempty"` // asks for RootReply.Signed
+}
+
+// RootReply answers a RootRequest.
+type RootReply struct {
+	Size       int64              `cbor:"1,keyasint"`
+	Root       [32]byte           `cbor:"2,keyasint"`
+	Objections []notary.Objection `cbor:"3,keyasint,omitempty"`
+
+	// Signed is the last checkpoint that the voter has signed. It is nil if the voter cannot tell, or runs an older release.
+	Signed *notary.Last `cbor:"4,keyasint,omitempty"`
+}
+
+// HandleRoot answers the leader's RootRequest.
+func (p *Publisher) HandleRoot(ctx context.Context, request RootRequest) (RootReply, error) {
+	ctx, cancel := context.WithTimeout(ctx, applyTimeout)
+	defer cancel()
+	if err := p.WaitIndex(ctx, request.Index); err != nil {
+		return RootReply{}, err
+	}
+	size, root := p.Data.State.Log().Head()
+	objections := p.Objections.exchange(request.Objections)
+	reply := RootReply{Size: size, Root: root, Objections: objections}
+	if request.WantSigned && p.Notary != nil && !p.maySign() {
+		reply.Signed = p.Notary.Last()
+	}
+	return reply, nil
+}
+
+// maySign reports whether this node may be about to sign a checkpoint. The order of the two checks matters: a leader that was
+// just deposed can still be inside sign, but cannot enter it again.
+func (p *Publisher) maySign() bool { return p.Leader.Leading() != nil || p.signing.Load() }
+
+// confirmRoot returns nil once a majority of the voters has the checkpoint's root hash. If a majority has another one, this
+// node's state is wrong, and the node is quarantined.
+func (p *Publisher) confirmRoot(ctx context.Context, checkpoint proof.Checkpoint) error {
+	ctx, cancel := context.WithTimeout(ctx, p.Timeout)
+	defer cancel()
+	index, _ := p.Data.State.Applied()
+	request := RootRequest{Index: index, Objections: p.Objections.exchange(nil)}
+	voters := begin.VotersAmong(p.Raft.Members())
+	// The calls outlive this function by lateReplyTimeout.
+	callCtx, cancelCalls := context.WithCancel(p.Life.Context())
+	defer time.AfterFunc(lateReplyTimeout, cancelCalls)
+	replies := make(chan RootReply, len(voters))
+	for _, name := range voters {
+		p.Life.Go(func() { replies <- p.askRoot(callCtx, name, request, checkpoint) })
+	}
+	votes := make(map[merkle.Hash]int)
+	for range voters {
+		var reply RootReply
+		select {
+		case reply = <-replies:
+		case <-ctx.Done():
+		}
+		if reply.Size != checkpoint.Size {
+			continue // no reply, or one about another seal
+		}
+		votes[reply.Root]++
+		if votes[reply.Root] <= len(voters)/2 {
+			continue
+		}
+		if reply.Root == checkpoint.Root {
+			return nil
+		}
+		p.Quarantine(fmt.Errorf("the log of node %s has the root hash %s at size %d, but a majority of the voters has %s, "+
+			"so nothing was signed: %s",
+			p.Name, checkpoint.Root, checkpoint.Size, merkle.Hash(reply.Root), state.IfRootDiffers))
+		return lifecycle.ErrStopped
+	}
+	return fmt.Errorf("%d of %d voters confirm the log's root hash at size %d: expected a majority; "+
+		"dcann cluster check --full shows which nodes do not answer or have another hash",
+		votes[checkpoint.Root], len(voters), checkpoint.Size)
+}
+
+// askRoot returns the reply of one voter, or a zero reply if the call fails. This node itself votes for its own checkpoint.
+func (p *Publisher) askRoot(ctx context.Context, name string, request RootRequest, own proof.Checkpoint) RootReply {
+	if name == p.Name {
+		return RootReply{Size: own.Size, Root: own.Root}
+	}
+	var reply RootReply
+	_ = p.Others.Call(ctx, name, calls.MethodRoot, request, &reply)
+	p.Objections.exchange(reply.Objections)
+	return reply
+}

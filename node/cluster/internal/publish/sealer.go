@@ -1,0 +1,162 @@
+package publish
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/fsm"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/merkle"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// idleInterval is the longest time that the Sealer sleeps, and so the longest that a new leader takes to start sealing.
+// state.Store.SealDue decides how often the journal is sealed.
+const idleInterval = time.Second
+
+// Writer proposes commands through the same queue as clients' writes.
+type Writer interface {
+	// CheckWritable returns an error if nothing can be proposed now. term may be nil, which is such an error.
+	CheckWritable(term *lifecycle.LeaderTerm) error
+	// Propose waits until the command is applied. The error includes a refusal by the state.
+	Propose(ctx context.Context, term *lifecycle.LeaderTerm, proposal state.Proposal) error
+	// CheckSpace returns an error if the disk is nearly full.
+	CheckSpace() error
+}
+
+// Sealer seals the journal while this node leads, and has each seal published.
+//
+// Seals need a minimum level (cluster version). Below that level, the Sealer of every node backfills the log from the journal
+// instead, so that the level can be raised later without a pause.
+type Sealer struct {
+	Zone        ZoneFunc // nil if the node follows no root zone
+	Now         func() registry.Millis
+	IsSoleVoter func() bool
+	Timeout     time.Duration // for proposing a seal
+
+	Life      *lifecycle.Lifetime
+	State     *state.Store
+	Machine   *fsm.Machine
+	Leader    Leader
+	Writer    Writer
+	Signer    *Signer
+	Publisher *Publisher
+
+	// Only the goroutine of Run uses these fields.
+	backfilling bool                 // the last backfill step left more to do
+	dryRunErr   error                // see dryRun
+	loggedZone  registry.ZoneVersion // the last version that logZone has finished with
+}
+
+// ZoneFunc returns the version of the root zone that this node has verified, or zero, and whether that zone lists logKey.
+type ZoneFunc func(logKey string) (version registry.ZoneVersion, admitted bool)
+
+// Run calls Step whenever work may be due, until the node closes or fails.
+func (s *Sealer) Run() {
+	defer s.Publisher.Cosigner.close()
+	ctx, cancel := context.WithCancel(s.Life.Context())
+	defer cancel()
+	for ctx.Err() == nil && s.Life.Err() == nil {
+		// Subscribe before Step reads the journal, or an entry in between would be missed.
+		grown := s.State.Grown(false)
+		pause, wakeOnGrowth := s.Step(ctx)
+		if !wakeOnGrowth {
+			grown = nil
+		}
+		timer := time.NewTimer(pause)
+		select {
+		case <-grown:
+		case <-timer.C:
+		case <-s.Life.Closing():
+		case <-s.Life.Done():
+		}
+		timer.Stop()
+	}
+}
+
+// Step publishes the latest seal, and proposes the next one if it is due. It returns how long to sleep, and whether a new
+// journal entry should end the sleep early.
+func (s *Sealer) Step(ctx context.Context) (pause time.Duration, wakeOnGrowth bool) {
+	if _, sealsEnabled := s.State.SealDue(); !sealsEnabled {
+		pause = s.backfill()
+		return pause, s.State.NextPosition() == 0
+	}
+	term := s.Leader.Leading()
+	s.Signer.probe(term != nil)
+	if s.Writer.CheckWritable(term) != nil || s.State.Damage() != nil {
+		return idleInterval, false
+	}
+	// Only the latest seal is published. If that fails, the next seal replaces it.
+	published := s.Publisher.publish(ctx, term)
+	s.logZone(ctx, term)
+	due, _ := s.State.SealDue()
+	registryTime := max(s.Now(), s.State.LastTime())
+	if wait := due.Sub(registryTime.Time()); wait > 0 {
+		return min(wait, idleInterval), published
+	}
+	if err := s.dryRun(); err != nil {
+		s.Publisher.logFailure(fmt.Errorf("%w: restore a backup", err))
+		return idleInterval, false
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
+	defer cancel()
+	if err := s.Writer.Propose(ctx, term, state.SealProposal()); err != nil {
+		return idleInterval, false
+	}
+	return 0, true
+}
+
+// dryRun checks, on the only voter, that a seal could be applied. The only voter keeps running with a damaged file. If it
+// committed a seal that needs this file, it would fail, and fail again at every start.
+func (s *Sealer) dryRun() error {
+	if !s.IsSoleVoter() {
+		return nil
+	}
+	if !errors.Is(s.dryRunErr, merkle.Damaged) { // damage is permanent, and each try would read more entries
+		s.dryRunErr = s.State.TrySeal()
+	}
+	return s.dryRunErr
+}
+
+// logZone records a new version of the root zone in the log (DESIGN 14). After a failure, the next call tries again.
+func (s *Sealer) logZone(ctx context.Context, term *lifecycle.LeaderTerm) {
+	published := s.State.Log().Published()
+	if s.Zone == nil || published == nil {
+		return
+	}
+	// A zone that does not list this log may belong to another network, and an entry for it could never be taken back.
+	zone, admitted := s.Zone(published.Key)
+	if !admitted || zone == s.loggedZone {
+		return
+	}
+	proposal, err := s.State.ZoneProposal(zone)
+	if err == nil {
+		err = s.Writer.Propose(ctx, term, proposal)
+	}
+	if err == nil || errors.Is(err, registry.Conflict) {
+		s.loggedZone = zone
+	}
+}
+
+// backfill adds the next journal entries to the log, unless the disk is full or damaged. It returns how long to sleep.
+func (s *Sealer) backfill() time.Duration {
+	if s.Writer.CheckSpace() != nil || s.State.DiskError() != nil || s.State.Damage() != nil {
+		return idleInterval
+	}
+	wasBackfilling := s.backfilling
+	more, err := s.State.FollowLog()
+	s.backfilling = err == nil && more
+	if s.backfilling {
+		return 0
+	}
+	if err != nil && s.State.Damage() == nil { // package maintenance handles a damaged file
+		s.Life.Fail(err)
+	}
+	if err == nil && wasBackfilling {
+		_ = s.Machine.Flush() // or a crash would undo the finished backfill
+	}
+	return idleInterval
+}

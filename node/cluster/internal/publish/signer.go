@@ -1,0 +1,154 @@
+package publish
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dcann/dcann/node/cluster/internal/health"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/notary"
+	"github.com/dcann/dcann/registry/jws"
+	"github.com/dcann/dcann/registry/proof"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// keyProbeInterval is how often a healthy key is probed. It is long, because a hardware module may count or bill signatures.
+const keyProbeInterval = 10 * time.Second
+
+var errNoKey = errors.New("this node has no checkpoint-key: " +
+	"give it the same 'checkpoint-key' and 'log-host' settings as the other voters")
+
+// Signer signs checkpoints with this node's key. It is also the health check for signing: followers probe their key too, so
+// that a node which cannot sign is not made leader.
+//
+// Only the Sealer's goroutine signs and probes. Fault and Slow are safe for concurrent use.
+type Signer struct {
+	Notary       *notary.Notary // nil if this node has no checkpoint key
+	Replica      bool
+	Standalone   bool
+	StallTimeout time.Duration // how long signing may be slow before that is a fault
+	State        *state.Store
+
+	// RecentlyPolled reports whether the leader is looking for a successor, and so needs a fresh result.
+	RecentlyPolled func() bool
+
+	probeErr lifecycle.LastError // of the last probe
+	signErr  lifecycle.LastError // of the last real signature
+	latency  health.Latency
+
+	settingsCheckedAt time.Time
+	keyProbedAt       time.Time
+}
+
+// Fault returns why this node cannot sign, or nil.
+func (s *Signer) Fault() error {
+	if slowFor := s.latency.SlowFor(); slowFor > s.StallTimeout {
+		return fmt.Errorf("the checkpoint key is slow: for %s, each signature has taken more than %s",
+			slowFor.Round(time.Second), health.SlowOperation)
+	}
+	if err := cmp.Or(s.probeErr.Get(), s.signErr.Get()); err != nil {
+		return fmt.Errorf("signing fails: %w", health.WithoutPath(err))
+	}
+	return s.checkSettings()
+}
+
+// Slow reports whether signing is slow now, even if that is not a fault yet.
+func (s *Signer) Slow() bool { return s.latency.SlowFor() > 0 }
+
+// sign returns the signed note of a checkpoint. configIndex is the index of the current Raft configuration.
+func (s *Signer) sign(checkpoint proof.Checkpoint, configIndex uint64) (string, error) {
+	note, err := s.timedNotary().SignAmong(checkpoint, s.State.Log(), configIndex)
+	s.signErr.Set(err)
+	return note, err
+}
+
+// timedNotary returns a copy of the notary whose signatures are measured in s.latency.
+func (s *Signer) timedNotary() *notary.Notary {
+	timed := *s.Notary
+	timed.Key = timedKey{Signer: s.Notary.Key, latency: &s.latency}
+	return &timed
+}
+
+type timedKey struct {
+	jws.Signer
+	latency *health.Latency
+}
+
+func (k timedKey) Sign(message []byte) (signature []byte, err error) {
+	err = k.latency.Measure(func() error {
+		signature, err = k.Signer.Sign(message)
+		return err
+	})
+	return signature, err
+}
+
+// probe makes a test signature, if one is due, and stores the result for Fault.
+func (s *Signer) probe(isLeader bool) {
+	published := s.State.Log().Published()
+	if published == nil || s.Replica || time.Since(s.settingsCheckedAt) < health.ProbeInterval/2 {
+		return
+	}
+	s.settingsCheckedAt = time.Now()
+	if s.Standalone || s.checkSettings() != nil {
+		return
+	}
+	urgent := s.Fault() != nil || s.RecentlyPolled()
+	if !urgent && time.Since(s.keyProbedAt) < keyProbeInterval {
+		return
+	}
+	s.keyProbedAt = time.Now()
+	_, err := s.timedNotary().SignEmpty(s.Notary.Host + "/probe") // no real log has this origin
+	s.probeErr.Set(err)
+	// A former leader makes no more real signatures, so its last error would stay forever. Repeat one to clear it.
+	if err == nil && !isLeader && s.signErr.Get() != nil {
+		if err := s.signAgain(published.Checkpoint); err == nil {
+			s.signErr.Set(nil)
+		}
+	}
+}
+
+// signAgain goes through all steps of signing, for a checkpoint that is published already. It keeps notary.Last.Members as it
+// is, because largestSigned takes that field as proof that a leader has signed under that configuration.
+func (s *Signer) signAgain(checkpoint proof.Checkpoint) error {
+	var configIndex uint64
+	if last := s.Notary.Last(); last != nil && last.Epoch == checkpoint.Epoch {
+		configIndex = last.Members
+	}
+	_, err := s.timedNotary().SignAmong(checkpoint, s.State.Log(), configIndex)
+	return err
+}
+
+// checkSettings returns an error if this node's key or host name cannot continue the published log.
+func (s *Signer) checkSettings() error {
+	published := s.State.Log().Published()
+	if published == nil || s.Replica {
+		return nil
+	}
+	if s.Notary == nil {
+		return errNoKey
+	}
+	_, logName, _ := strings.Cut(published.Origin, "/")
+	key, err := notary.VerifierKey(s.Notary.Host+"/"+logName, s.Notary.Key.Public())
+	if err != nil {
+		return err
+	}
+	return s.checkKey(key)
+}
+
+// checkKey refuses a key that clients would not accept, so that a misconfigured voter does not replace good checkpoints by
+// useless ones. The registry's policy lists the allowed keys. If it lists none, only the log's current key is allowed.
+func (s *Signer) checkKey(key string) error {
+	allowed := s.State.Policy().Checkpoint
+	if published := s.State.Log().Published(); len(allowed) == 0 && published != nil {
+		allowed = []string{published.Key}
+	}
+	if len(allowed) > 0 && !slices.Contains(allowed, key) {
+		return fmt.Errorf("the checkpoint key is not allowed: this node would sign as %s, but the registry allows only %v. "+
+			"Fix the settings 'checkpoint-key' and 'log-host', or allow the key with dcann policy next --checkpoint", key, allowed)
+	}
+	return nil
+}

@@ -1,0 +1,103 @@
+// Package report defines the status report that each node sends to its leader, and the table in which the leader keeps the
+// latest report of each node.
+//
+// The leader uses the reports to compare clocks, to promote and remove members, and to show the cluster's status.
+package report
+
+import (
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+const (
+	// Interval is how often a node reports to its leader.
+	Interval = 200 * time.Millisecond
+
+	// MaxAge is how long the leader relies on the clock and the supported level that a report states.
+	MaxAge = 3 * time.Second
+)
+
+// Report is the status of one node. It is the request of calls.MethodFollow, so the CBOR keys are a wire format.
+type Report struct {
+	Term         uint64          `cbor:"1,keyasint"`
+	Applied      uint64          `cbor:"2,keyasint"`
+	Durable      uint64          `cbor:"3,keyasint"` // index up to which the state is flushed to disk
+	Last         uint64          `cbor:"4,keyasint"` // index of the last entry, in the log or in the state
+	LastTerm     uint64          `cbor:"5,keyasint"` // term of that entry
+	Clock        registry.Millis `cbor:"6,keyasint"` // the node's wall clock
+	MaxLevel     uint32          `cbor:"7,keyasint"` // the highest level (cluster version) that its release supports
+	Version      string          `cbor:"8,keyasint"`
+	Replica      bool            `cbor:"9,keyasint"`
+	Reach        begin.Reach     `cbor:"10,keyasint"`           // the high-water mark of its data
+	Process      uint64          `cbor:"11,keyasint"`           // see begin.Others.Process
+	ClockWarning string          `cbor:"12,keyasint,omitempty"` // why its clock may be wrong
+	Unlogged     uint64          `cbor:"13,keyasint,omitempty"` // see state.Store.Unlogged
+
+	Grade     wire.Fitness    `cbor:"14,keyasint,omitempty"` // its overall health; empty from an older release
+	Faults    []wire.Sickness `cbor:"15,keyasint,omitempty"`
+	Recovered bool            `cbor:"16,keyasint,omitempty"` // Faults is not empty, but all of them have just ended
+	Suspected []wire.Ability  `cbor:"17,keyasint,omitempty"` // what is slow now, but may not count as a fault yet
+
+	// Settings names the optional settings that the node has and that a leader uses. It is nil from an older release.
+	Settings []string `cbor:"20,keyasint"`
+}
+
+// Received is a Report as the leader received it.
+type Received struct {
+	Report
+	At         time.Time     // when it arrived
+	ClockAhead time.Duration // how far the sender's clock was ahead of the leader's
+	Skew       time.Duration // the leader's wall clock minus its monotonic clock, on arrival
+}
+
+// Table holds the latest report of each node. It is safe for concurrent use. The zero value is an empty table.
+type Table struct {
+	mu        sync.Mutex
+	latest    map[string]Received
+	forgotten map[string]time.Time // when Forget was last called for a node
+}
+
+// Put stores the latest report of a node.
+func (t *Table) Put(name string, r Received) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.latest == nil {
+		t.latest = make(map[string]Received)
+	}
+	t.latest[name] = r
+}
+
+// Forget drops the report of a node, and restarts its ReportingFor.
+func (t *Table) Forget(name string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.latest, name)
+	if t.forgotten == nil {
+		t.forgotten = make(map[string]time.Time)
+	}
+	t.forgotten[name] = time.Now()
+}
+
+// ReportingFor returns the time from the last Forget of a node to its latest report. It is 0 if there is no report, and
+// very long if the node was never forgotten.
+func (t *Table) ReportingFor(name string) time.Duration {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	r, ok := t.latest[name]
+	if !ok {
+		return 0
+	}
+	return r.At.Sub(t.forgotten[name])
+}
+
+// All returns a copy of the table, by node name.
+func (t *Table) All() map[string]Received {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return maps.Clone(t.latest)
+}

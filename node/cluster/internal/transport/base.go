@@ -1,0 +1,55 @@
+package transport
+
+import (
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/calls"
+)
+
+// Base is the unfiltered Raft transport of a node.
+type Base struct {
+	raft.Transport
+
+	sendToSelf func(id raft.ServerID) // sends a TimeoutNow request to this node
+}
+
+// Loopback returns the transport of a standalone node, which has no network.
+func Loopback(name string) *Base {
+	address, own := raft.NewInmemTransport(raft.ServerAddress(name))
+	_, sender := raft.NewInmemTransport("")
+	sender.Connect(address, own)
+	sendToSelf := func(id raft.ServerID) {
+		_ = sender.TimeoutNow(id, address, newTimeoutNow(), new(raft.TimeoutNowResponse))
+	}
+	return &Base{Transport: own, sendToSelf: sendToSelf}
+}
+
+// Network returns the transport that reaches the other nodes over links.
+func Network(links calls.Links) (*Base, error) {
+	network, err := links.Transport()
+	if err != nil {
+		return nil, err
+	}
+	sendToSelf := func(id raft.ServerID) {
+		go func() { _ = network.TimeoutNow(id, network.LocalAddr(), newTimeoutNow(), new(raft.TimeoutNowResponse)) }()
+	}
+	return &Base{Transport: network, sendToSelf: sendToSelf}, nil
+}
+
+// StartElection makes this node, which has the given name, stand for election at once. The only voter uses it at startup, so
+// that it need not wait for a heartbeat timeout first. If the request is lost, that timeout starts the election.
+func (b *Base) StartElection(name string) { b.sendToSelf(raft.ServerID(name)) }
+
+// Close closes the transport, which ends all snapshot transfers.
+func (b *Base) Close() error { return closeTransport(b.Transport) }
+
+func closeTransport(t raft.Transport) error {
+	if closer, ok := t.(raft.WithClose); ok {
+		return closer.Close()
+	}
+	return nil
+}
+
+func newTimeoutNow() *raft.TimeoutNowRequest {
+	return &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}}
+}

@@ -1,0 +1,173 @@
+package transport
+
+import (
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// Candidacy decides whether this node is healthy enough to stand for election.
+type Candidacy interface {
+	// CheckPreVote returns an error if this node must not ask for pre-votes now.
+	CheckPreVote() error
+	// RefuseTimeoutNow answers a TimeoutNow request that must not reach Raft, and reports whether it did.
+	RefuseTimeoutNow(rpc raft.RPC) bool
+}
+
+// FilterConfig is what a Filter needs from its node.
+type FilterConfig struct {
+	Name            string // of this node
+	ElectionTimeout time.Duration
+	OnChange        func(message string) // logs an event for the operator
+
+	Life          *lifecycle.Lifetime
+	Raft          *lifecycle.Raft
+	Participation *lifecycle.Participation
+	State         *state.Store
+	Links         calls.Links // nil on a standalone node
+	Candidacy     Candidacy
+	Replication   *Replication
+	FormerMembers *FormerMembers // nil if no recovery left a member behind
+}
+
+// Filter is the raft.Transport that Raft uses. This file handles the incoming messages, and outgoing.go the outgoing ones.
+type Filter struct {
+	raft.Transport // the unfiltered transport
+	FilterConfig
+
+	accepted chan raft.RPC // read by Raft's main loop
+}
+
+// NewFilter wraps a transport. No message reaches Raft until Run is called.
+func NewFilter(unfiltered raft.Transport, cfg FilterConfig) *Filter {
+	return &Filter{Transport: unfiltered, FilterConfig: cfg, accepted: make(chan raft.RPC)}
+}
+
+// Consumer implements raft.Transport.
+func (f *Filter) Consumer() <-chan raft.RPC { return f.accepted }
+
+// Close implements raft.WithClose.
+func (f *Filter) Close() error { return closeTransport(f.Transport) }
+
+// Run passes incoming messages to Raft, from when this node takes part in Raft until it closes.
+func (f *Filter) Run() {
+	if !f.waitForParticipation() {
+		return
+	}
+	for {
+		select {
+		case rpc := <-f.Transport.Consumer():
+			if rpc.Reader != nil {
+				rpc.Reader = snapshotReader{source: rpc.Reader, onTimeout: f.interruptSnapshot}
+			}
+			if f.Accept(rpc) {
+				f.deliver(rpc)
+				f.followSnapshotSender(rpc)
+			}
+		case <-f.Life.Closing():
+			return
+		}
+	}
+}
+
+// waitForParticipation waits until this node takes part in Raft. It returns false if the node closes first.
+func (f *Filter) waitForParticipation() bool {
+	select {
+	case <-f.Participation.Started():
+		return true
+	case <-f.Life.Closing():
+		return false
+	}
+}
+
+// deliver waits until Raft's main loop takes rpc.
+func (f *Filter) deliver(rpc raft.RPC) {
+	select {
+	case f.accepted <- rpc:
+	case <-f.Life.Closing():
+		rpc.Respond(nil, lifecycle.ErrClosing)
+	}
+}
+
+// Accept reports whether Raft may receive rpc, which it may modify. If it returns false, it has answered rpc.
+func (f *Filter) Accept(rpc raft.RPC) bool {
+	if f.FormerMembers != nil && f.FormerMembers.Refuse(rpc) {
+		return false
+	}
+	if f.Candidacy.RefuseTimeoutNow(rpc) {
+		return false
+	}
+	switch request := rpc.Command.(type) {
+	case *raft.InstallSnapshotRequest:
+		// Raft also refuses a snapshot of an earlier term, but blocks its main loop while it reads the whole stream.
+		if request.Term < f.Raft.CurrentTerm() {
+			refuseSnapshot(rpc, f.Raft.CurrentTerm(), nil)
+			return false
+		}
+	case *raft.AppendEntriesRequest:
+		f.correctAppend(request)
+	}
+	return true
+}
+
+// correctAppend works around two defects in how Raft v1.7.3 handles AppendEntries.
+func (f *Filter) correctAppend(request *raft.AppendEntriesRequest) {
+	// By the Raft paper, a follower may commit only up to the last entry that the request proves to match the leader's log.
+	// Raft v1.7.3 commits up to the end of its own log, and so could apply uncommitted entries of a deposed leader.
+	lastMatching := request.PrevLogEntry + uint64(len(request.Entries))
+	request.LeaderCommitIndex = min(request.LeaderCommitIndex, lastMatching)
+	// Raft v1.7.3 looks for the previous entry only in its log (hashicorp/raft#205). If that entry is the last one in the
+	// snapshot, Raft rejects the request, and the leader sends its snapshot again and again. So compare with the state here,
+	// and on a match turn Raft's own comparison off.
+	index, term := f.State.Applied()
+	if request.PrevLogEntry == index && request.PrevLogTerm == term {
+		request.PrevLogEntry = 0
+		request.PrevLogTerm = 0
+	}
+}
+
+// followSnapshotSender delivers a synthetic heartbeat after an InstallSnapshot request, to make this node a follower.
+//
+// In Raft v1.7.3, a candidate that receives a snapshot records the sender as its leader, but stays a candidate. Only a
+// follower ever forgets its leader. If the sender failed before its next message, this node would refuse all votes forever.
+func (f *Filter) followSnapshotSender(rpc raft.RPC) {
+	request, ok := rpc.Command.(*raft.InstallSnapshotRequest)
+	if !ok {
+		return
+	}
+	heartbeat := &raft.AppendEntriesRequest{RPCHeader: request.RPCHeader, Term: request.Term}
+	f.deliver(raft.RPC{Command: heartbeat, RespChan: make(chan raft.RPCResponse, 1)})
+}
+
+// SetHeartbeatHandler implements raft.Transport.
+//
+// Raft v1.7.3 handles heartbeats in fastPath, outside its main loop, so that a follower that is writing to disk still sees
+// them. But fastPath also adopts a newer term at once, which races with the main loop (hashicorp/raft#695): an entry or a
+// vote can end up in the wrong term, or an older term can overwrite a newer one. So fastPath gets only heartbeats that change
+// neither term nor role. All others go through the main loop.
+func (f *Filter) SetHeartbeatHandler(fastPath func(raft.RPC)) {
+	f.Transport.SetHeartbeatHandler(func(rpc raft.RPC) {
+		if !f.waitForParticipation() {
+			rpc.Respond(nil, lifecycle.ErrClosing)
+			return
+		}
+		if !f.Accept(rpc) {
+			return
+		}
+		if f.isFromCurrentLeader(rpc) {
+			fastPath(rpc)
+		} else {
+			f.deliver(rpc)
+		}
+	})
+}
+
+// isFromCurrentLeader reports whether this node is a follower, and rpc comes from the leader of its current term.
+func (f *Filter) isFromCurrentLeader(rpc raft.RPC) bool {
+	request, ok := rpc.Command.(*raft.AppendEntriesRequest)
+	return ok && f.Raft.State() == raft.Follower && f.Raft.CurrentTerm() == request.Term
+}

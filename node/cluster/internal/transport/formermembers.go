@@ -1,0 +1,168 @@
+package transport
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/raftlog"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// FormerMembers drops Raft messages from the members that a disaster recovery left behind.
+//
+// After the loss of a majority, an operator recovers one node: it appends a "recovery entry", a configuration without the
+// lost nodes, in a much higher term. If the lost nodes come back, they are still a majority of the old configuration. By
+// Raft's rules they could take the recovered node over, and undo the writes that it has acknowledged since.
+//
+// FormerMembers is safe for concurrent use.
+type FormerMembers struct {
+	Name     string // of this node
+	Recovery *begin.RecoveryRecord
+	Raft     *lifecycle.Raft
+	Log      *raftlog.Log
+	State    *state.Store
+	OnChange func(message string) // logs an event for the operator
+
+	mu     sync.Mutex
+	logged map[string]bool // the former members that the operator was warned about
+}
+
+// Refuse answers rpc itself if Raft must not receive it, and reports whether it did. Its answers never reveal this node's
+// term, or the former members would adopt that term and catch up with it.
+func (f *FormerMembers) Refuse(rpc raft.RPC) bool {
+	command, ok := rpc.Command.(raft.WithRPCHeader)
+	if !ok {
+		return false
+	}
+	sender := string(command.GetRPCHeader().ID)
+	if !slices.Contains(f.Recovery.FormerMembers, sender) {
+		return false
+	}
+	rejoined, retryAt := f.hasRejoined(sender, rpc)
+	if rejoined {
+		return false
+	}
+	if request, ok := rpc.Command.(*raft.AppendEntriesRequest); ok && retryAt > 0 {
+		rpc.Respond(&raft.AppendEntriesResponse{Term: request.Term, LastLog: retryAt, NoRetryBackoff: true}, nil)
+		return true
+	}
+	f.warnOnce(sender)
+	reject(rpc, fmt.Errorf("the registry of node %s was recovered without node %s "+
+		"and now runs independently, as a separate cluster: %s",
+		f.Name, sender, f.splitBrainAdvice()))
+	return true
+}
+
+// hasRejoined reports whether a former member has joined the recovered cluster since. For retryAt, see SharesHistory.
+func (f *FormerMembers) hasRejoined(sender string, rpc raft.RPC) (rejoined bool, retryAt uint64) {
+	// A node that has just joined does not have the recovery entry yet. Its configuration is from before the recovery, and
+	// so says nothing about who is a member now.
+	if f.Raft.LastIndex() < f.Recovery.Index {
+		return f.isFromLeaderSinceRecovery(rpc), 0
+	}
+	if begin.IsMember(f.Raft.Members(), sender) {
+		return true, 0
+	}
+	// The sender may have rejoined while this node was down. This node can learn that only from the sender's entries.
+	if request, ok := rpc.Command.(*raft.AppendEntriesRequest); ok {
+		return f.SharesHistory(request)
+	}
+	return false, 0
+}
+
+// isFromLeaderSinceRecovery reports whether rpc comes from a leader that was elected after the recovery. The term shows that,
+// because the nodes that were left behind never reach the term of the recovery entry. A node that has just joined may rely on
+// the term alone: it has no entry to compare yet, and no data to lose.
+func (f *FormerMembers) isFromLeaderSinceRecovery(rpc raft.RPC) bool {
+	switch request := rpc.Command.(type) {
+	case *raft.AppendEntriesRequest:
+		return request.Term >= f.Recovery.Term
+	case *raft.InstallSnapshotRequest:
+		return request.Term >= f.Recovery.Term
+	}
+	return false
+}
+
+// SharesHistory reports whether the request proves that the sender's log contains the recovery entry.
+//
+// If it proves nothing, but a request that continues an earlier entry could, retryAt is the index of that entry. Otherwise
+// retryAt is 0.
+func (f *FormerMembers) SharesHistory(request *raft.AppendEntriesRequest) (shared bool, retryAt uint64) {
+	prev := request.PrevLogEntry
+	if prev < f.Recovery.Index {
+		isRecoveryEntry := func(l *raft.Log) bool { return l.Index == f.Recovery.Index && l.Term == f.Recovery.Term }
+		return slices.ContainsFunc(request.Entries, isRecoveryEntry), 0
+	}
+	if prev == f.Recovery.Index {
+		return request.PrevLogTerm == f.Recovery.Term, 0
+	}
+	// The request continues a later entry. If this node has that entry too, both logs match up to it.
+	if last := f.Raft.LastIndex(); prev > last {
+		return false, last
+	}
+	term, err := f.termAt(prev)
+	if err != nil {
+		return false, 0
+	}
+	if term != request.PrevLogTerm {
+		return false, prev - 1
+	}
+	return true, 0
+}
+
+// termAt returns the term of this node's entry at index. The last applied entry may be in the state only.
+func (f *FormerMembers) termAt(index uint64) (uint64, error) {
+	if applied, term := f.State.Applied(); applied == index {
+		return term, nil
+	}
+	var entry raft.Log
+	err := f.Log.GetLog(index, &entry)
+	return entry.Term, err
+}
+
+// splitBrainAdvice tells the operator how to choose between the two clusters. The program cannot choose: the node may have
+// been recovered while the majority was alive and only partitioned from it.
+func (f *FormerMembers) splitBrainAdvice() string {
+	return fmt.Sprintf("the registry has two sides now, and one must go. "+
+		"dcann watch --registry URL --until-now --after %d lists, asked of a node of each side, what only that side has. "+
+		"If one side has written nothing since they parted, it goes; if both have, the one with less, and its holders sign again. "+
+		"Stop the nodes of that side, empty their data directories, start them, and join them to the other",
+		f.Recovery.Position)
+}
+
+// warnOnce logs that a former member still runs, once for each name.
+func (f *FormerMembers) warnOnce(name string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.logged[name] {
+		return
+	}
+	if f.logged == nil {
+		f.logged = make(map[string]bool)
+	}
+	f.logged[name] = true
+	f.OnChange(fmt.Sprintf("node %s, without which the registry of node %s was recovered, runs with its data of before, "+
+		"and is not listened to: %s. If it was joined again and leads by now, this node was away for too long: empty this one's",
+		name, f.Name, f.splitBrainAdvice()))
+}
+
+// reject answers a vote request with "no", and any other request with err.
+func reject(rpc raft.RPC, err error) {
+	switch request := rpc.Command.(type) {
+	case *raft.AppendEntriesRequest:
+		rpc.Respond(&raft.AppendEntriesResponse{}, err)
+	case *raft.RequestVoteRequest:
+		rpc.Respond(&raft.RequestVoteResponse{Term: request.Term}, nil)
+	case *raft.RequestPreVoteRequest:
+		rpc.Respond(&raft.RequestPreVoteResponse{Term: request.Term}, nil)
+	case *raft.InstallSnapshotRequest:
+		refuseSnapshot(rpc, 0, err)
+	default:
+		rpc.Respond(&raft.TimeoutNowResponse{}, err)
+	}
+}

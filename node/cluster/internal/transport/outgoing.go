@@ -1,0 +1,97 @@
+package transport
+
+// This file has the methods of Filter for the messages that Raft sends.
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/calls"
+)
+
+var errMuted = errors.New("this leader is unhealthy, and has stopped sending Raft messages so that another node takes over")
+
+// AppendEntries implements raft.Transport. It records the result in Replication, and sends nothing while the leader is muted.
+func (f *Filter) AppendEntries(
+	id raft.ServerID, target raft.ServerAddress, request *raft.AppendEntriesRequest, response *raft.AppendEntriesResponse,
+) error {
+	if f.Replication.IsMuted(request.Term) {
+		return errMuted
+	}
+	stream := f.Replication.stream(id, request.Term)
+	isHeartbeat := request.PrevLogEntry == 0 && len(request.Entries) == 0
+	if isHeartbeat {
+		err := f.Transport.AppendEntries(id, target, request, response)
+		if err == nil {
+			stream.heartbeats.Add(1)
+		}
+		return err
+	}
+	stream.inFlightSince.Store(new(time.Now()))
+	err := f.Transport.AppendEntries(id, target, request, response)
+	stream.backingOff.Store(err != nil || !response.Success)
+	sentAt := stream.inFlightSince.Swap(nil)
+	if err == nil {
+		stream.unansweredSince.Store(nil)
+		return nil
+	}
+	stream.unansweredSince.CompareAndSwap(nil, sentAt)
+	f.waitUntilReachable(id, stream)
+	return err
+}
+
+// waitUntilReachable waits until a follower answers a heartbeat, or until this node no longer replicates to it.
+//
+// Raft doubles its backoff after each failed append, up to 10 s. With this wait, a whole outage counts as one failure, and a
+// follower that returns gets its entries at once.
+func (f *Filter) waitUntilReachable(id raft.ServerID, stream *stream) {
+	before := stream.heartbeats.Load()
+	for stream.heartbeats.Load() == before {
+		if !f.Life.Sleep(f.ElectionTimeout / 5) {
+			return
+		}
+		<-f.Raft.Started()
+		stillLeader := f.Raft.IsLeader() && f.Raft.CurrentTerm() == stream.term
+		if !stillLeader || !begin.IsMember(f.Raft.Members(), string(id)) {
+			return
+		}
+	}
+}
+
+// TimeoutNow implements raft.Transport. It gives up after one election timeout, because Raft refuses writes while it waits.
+func (f *Filter) TimeoutNow(
+	id raft.ServerID, target raft.ServerAddress, request *raft.TimeoutNowRequest, _ *raft.TimeoutNowResponse,
+) error {
+	// The goroutine may outlive this call. The transport's own timeout ends it.
+	result := make(chan error, 1)
+	go func() { result <- f.Transport.TimeoutNow(id, target, request, new(raft.TimeoutNowResponse)) }()
+	select {
+	case err := <-result:
+		return err
+	case <-time.After(f.ElectionTimeout):
+		return fmt.Errorf("node %s does not answer", id)
+	}
+}
+
+// RequestPreVote implements raft.WithPreVote. It fails while this node does not take part in Raft yet, or is held back as
+// unhealthy. Without pre-votes, the node starts no election.
+func (f *Filter) RequestPreVote(
+	id raft.ServerID, target raft.ServerAddress, request *raft.RequestPreVoteRequest, response *raft.RequestPreVoteResponse,
+) error {
+	preVoter, ok := f.Transport.(raft.WithPreVote)
+	if !ok {
+		return fmt.Errorf("node %s does not support pre-vote requests", id)
+	}
+	if !f.Participation.HasStarted() {
+		return calls.Unavailable("node %s does not stand for election yet: it asks the others first how far its data reached",
+			f.Name)
+	}
+	if err := f.Candidacy.CheckPreVote(); err != nil {
+		return err
+	}
+	return preVoter.RequestPreVote(id, target, request, response)
+}

@@ -1,0 +1,101 @@
+package transport
+
+import (
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+)
+
+// Replication tracks, for each follower, whether the entries that this node sends as the leader arrive. Filter.AppendEntries
+// feeds it. It also lets an unhealthy leader mute itself. It is safe for concurrent use.
+type Replication struct {
+	Name            string // of this node
+	ElectionTimeout time.Duration
+	StallTimeout    time.Duration // how long entries may go unanswered before that is a fault
+	Raft            *lifecycle.Raft
+
+	mutedTerm atomic.Uint64
+	fault     lifecycle.LastError
+
+	mu      sync.Mutex
+	streams map[raft.ServerID]*stream
+}
+
+// stream is the replication to one follower in one term.
+type stream struct {
+	term            uint64
+	heartbeats      atomic.Uint64             // how many the follower has answered
+	backingOff      atomic.Bool               // the last append was lost or rejected, so Raft delays the next
+	inFlightSince   atomic.Pointer[time.Time] // nil if no append is in flight
+	unansweredSince atomic.Pointer[time.Time] // nil if the last append was answered
+}
+
+// stream returns the stream to a follower in a term. For an outdated term it returns a throwaway value.
+func (r *Replication) stream(id raft.ServerID, term uint64) *stream {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	current := r.streams[id]
+	if current != nil && current.term == term {
+		return current
+	}
+	created := &stream{term: term}
+	if r.streams == nil {
+		r.streams = make(map[raft.ServerID]*stream)
+	}
+	if current == nil || current.term < term {
+		r.streams[id] = created
+	}
+	return created
+}
+
+// CanSend reports whether Raft could send an entry to the follower without delay. If it could not, a leadership transfer to
+// that follower would block, and a second transfer would hang.
+func (r *Replication) CanSend(name string, term uint64) bool {
+	s := r.stream(raft.ServerID(name), term)
+	inFlightSince := s.inFlightSince.Load()
+	if s.backingOff.Load() {
+		return false
+	}
+	return inFlightSince == nil || time.Since(*inFlightSince) < r.ElectionTimeout
+}
+
+// Mute drops all heartbeats and entries that this node sends in the term, so that the others elect a new leader.
+func (r *Replication) Mute(term uint64) { r.mutedTerm.Store(term) }
+
+// IsMuted reports whether Mute was called for the term.
+func (r *Replication) IsMuted(term uint64) bool { return r.mutedTerm.Load() == term }
+
+// Fault returns the result of the last Sample.
+func (r *Replication) Fault() error { return r.fault.Get() }
+
+// Sample records a fault if this node leads, and its entries have reached no majority for StallTimeout. Heartbeats and pings
+// can succeed meanwhile, for example on a link that drops only large packets.
+func (r *Replication) Sample() { r.fault.Set(r.check()) }
+
+func (r *Replication) check() error {
+	if !r.Raft.IsLeader() {
+		return nil
+	}
+	voters := begin.VotersAmong(r.Raft.Members())
+	term := r.Raft.CurrentTerm()
+	var stalled []string
+	for _, name := range voters {
+		since := r.stream(raft.ServerID(name), term).unansweredSince.Load()
+		if since != nil && time.Since(*since) > r.StallTimeout {
+			stalled = append(stalled, name)
+		}
+	}
+	if tolerated := (len(voters) - 1) / 2; len(stalled) <= tolerated {
+		return nil
+	}
+	return fmt.Errorf("node %s gets no response to its Raft entries from the voters %s: check the disks of those voters, "+
+		"and the MTU of the network between the nodes",
+		r.Name, strings.Join(stalled, ", "))
+}

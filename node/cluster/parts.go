@@ -1,0 +1,445 @@
+package cluster
+
+// This file builds the parts of a running node, and gives each one the settings and the other parts that it needs. It has no
+// logic of its own. DESIGN.md, "Packages", has the map.
+
+import (
+	"context"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/clock"
+	"github.com/dcann/dcann/node/cluster/internal/handover"
+	"github.com/dcann/dcann/node/cluster/internal/health"
+	"github.com/dcann/dcann/node/cluster/internal/lifecycle"
+	"github.com/dcann/dcann/node/cluster/internal/maintenance"
+	"github.com/dcann/dcann/node/cluster/internal/membership"
+	"github.com/dcann/dcann/node/cluster/internal/publish"
+	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/node/cluster/internal/transport"
+	"github.com/dcann/dcann/node/fsm"
+)
+
+// newCluster builds a node on its opened data. It starts neither Raft nor any goroutine.
+func newCluster(cfg *Config, life *lifecycle.Lifetime, ready begin.Ready, watch *clock.Watch, base *transport.Base) *Cluster {
+	c := &Cluster{
+		cfg:           cfg,
+		life:          life,
+		participation: lifecycle.NewParticipation(),
+		raft:          lifecycle.NewRaft(),
+		transport:     base,
+		data:          ready.Data,
+		others:        ready.Others,
+		reports:       new(report.Table),
+	}
+	c.machine = fsm.New(c.data.State, c.data.StateDir, storageHooks{c})
+	c.self = &membership.Self{Name: cfg.Name, Raft: c.raft, Data: c.data, OnChange: cfg.OnChange}
+	c.duplicates = &membership.Duplicates{Life: life, Data: c.data, Others: c.others}
+	c.quarantine = &maintenance.Quarantine{Name: cfg.Name, Life: life, Raft: c.raft, Data: c.data}
+	// Each step uses only parts from the steps before it.
+	c.buildClocks(watch)
+	c.buildHealth()
+	c.buildHandover()
+	c.buildRequestPaths()
+	c.buildMembership()
+	c.buildMaintenance()
+	c.buildPublishing()
+	return c
+}
+
+func (c *Cluster) buildClocks(watch *clock.Watch) {
+	c.clocks = &health.Clocks{
+		Name:        c.cfg.Name,
+		Replica:     c.cfg.Replica,
+		Source:      c.cfg.Clock,
+		Epoch:       time.Now(),
+		Watch:       watch,
+		State:       c.data.State,
+		Raft:        c.raft,
+		Reports:     c.reports,
+		IsSoleVoter: c.self.IsSoleVoter,
+		OnChange:    c.cfg.OnChange,
+	}
+	c.freshness = &freshness{life: c.life, clocks: c.clocks, self: c.self}
+}
+
+// buildHealth builds all health checks, and the monitor that combines them.
+func (c *Cluster) buildHealth() {
+	contacts := &health.Contacts{
+		Name:    c.cfg.Name,
+		Address: c.cfg.Address,
+		Timeout: c.cfg.ReportWait,
+		Life:    c.life,
+		Raft:    c.raft,
+		Others:  c.others,
+	}
+	storage := &health.Storage{
+		StallTimeout: c.cfg.LogStall,
+		Space:        health.NewFreeSpace(c.cfg.Disk, c.cfg.Dir, c.cfg.MinFree),
+		Life:         c.life,
+		Raft:         c.raft,
+		Log:          c.data.Log,
+		State:        c.data.State,
+		Machine:      c.machine,
+	}
+	c.replication = &transport.Replication{
+		Name:            c.cfg.Name,
+		ElectionTimeout: c.cfg.HeartbeatTimeout,
+		StallTimeout:    c.cfg.LogStall,
+		Raft:            c.raft,
+	}
+	c.signer = &publish.Signer{
+		Notary:         c.cfg.Notary,
+		Replica:        c.cfg.Replica,
+		Standalone:     c.others.Alone(),
+		StallTimeout:   c.cfg.LogStall,
+		State:          c.data.State,
+		RecentlyPolled: contacts.RecentlyPolled,
+	}
+	c.witnessProbe = &publish.WitnessProbe{
+		Notary:             c.cfg.Notary,
+		Witnesses:          c.cfg.Witnesses,
+		Replica:            c.cfg.Replica,
+		Life:               c.life,
+		State:              c.data.State,
+		OtherVoterReaching: contacts.VoterReachingWitnesses,
+	}
+	c.health = &health.Monitor{
+		Name:        c.cfg.Name,
+		Life:        c.life,
+		OnChange:    c.cfg.OnChange,
+		Contacts:    contacts,
+		Clocks:      c.clocks,
+		Storage:     storage,
+		Replication: c.replication,
+		Backlog:     c.freshness,
+		Signer:      c.signer,
+		Witnesses:   c.witnessProbe,
+	}
+}
+
+// buildHandover builds the parts that decide whether this node leads, and who leads next.
+func (c *Cluster) buildHandover() {
+	c.transferWatch = &handover.TransferWatch{
+		Interval: c.cfg.HeartbeatTimeout,
+		Timeout:  c.cfg.TransferStall,
+		Life:     c.life,
+		Raft:     c.raft,
+	}
+	c.leadership = &leadership{
+		cfg:           c.cfg,
+		life:          c.life,
+		raft:          c.raft,
+		data:          c.data,
+		others:        c.others,
+		clocks:        c.clocks,
+		reports:       c.reports,
+		self:          c.self,
+		transferWatch: c.transferWatch,
+		retry:         make(chan struct{}, 1),
+	}
+	c.handover = &handover.Coordinator{
+		Name:            c.cfg.Name,
+		ElectionTimeout: c.cfg.HeartbeatTimeout,
+		CatchUpTimeout:  c.cfg.LeaderWait,
+		Life:            c.life,
+		Raft:            c.raft,
+		Others:          c.others,
+		Reports:         c.reports,
+		Health:          c.health,
+		Replication:     c.replication,
+		Transfers:       c.transferWatch,
+	}
+	c.stepDown = &handover.StepDown{
+		Name:          c.cfg.Name,
+		Life:          c.life,
+		Raft:          c.raft,
+		Health:        c.health,
+		Replication:   c.replication,
+		Coordinator:   c.handover,
+		SetClockFault: c.leadership.clockFault.Set,
+		OnChange:      c.cfg.OnChange,
+	}
+	c.candidacy = &handover.Candidacy{Name: c.cfg.Name, ElectionTimeout: c.cfg.HeartbeatTimeout, Raft: c.raft, Health: c.health}
+}
+
+// buildRequestPaths builds the parts that serve reads and writes.
+func (c *Cluster) buildRequestPaths() {
+	c.reads = &reads{
+		cfg:            c.cfg,
+		life:           c.life,
+		raft:           c.raft,
+		others:         c.others,
+		machine:        c.machine,
+		leadership:     c.leadership,
+		leaderRounds:   newReadRounds(),
+		followerRounds: newReadRounds(),
+	}
+	c.writes = c.newWrites()
+	c.follower = &follower{
+		cfg:          c.cfg,
+		life:         c.life,
+		raft:         c.raft,
+		data:         c.data,
+		others:       c.others,
+		machine:      c.machine,
+		leadership:   c.leadership,
+		reads:        c.reads,
+		freshness:    c.freshness,
+		reports:      c.reports,
+		clocks:       c.clocks,
+		health:       c.health,
+		witnessProbe: c.witnessProbe,
+		candidacy:    c.candidacy,
+		self:         c.self,
+		duplicates:   c.duplicates,
+	}
+}
+
+func (c *Cluster) newWrites() *writes {
+	return &writes{
+		cfg:        c.cfg,
+		life:       c.life,
+		raft:       c.raft,
+		state:      c.data.State,
+		others:     c.others,
+		machine:    c.machine,
+		leadership: c.leadership,
+		reads:      c.reads,
+		proposer:   c.newProposer(),
+		reports:    c.reports,
+		clocks:     c.clocks,
+		space:      c.health.Storage.Space,
+	}
+}
+
+func (c *Cluster) newProposer() *proposer {
+	return &proposer{
+		cfg:        c.cfg,
+		life:       c.life,
+		raft:       c.raft,
+		state:      c.data.State,
+		leadership: c.leadership,
+		clocks:     c.clocks,
+		queue:      make(chan proposal, queueLength),
+		slots:      make(chan struct{}, c.cfg.Pipeline),
+		finished:   make(chan struct{}, 1),
+		closing:    make(chan struct{}),
+		stopped:    make(chan struct{}),
+	}
+}
+
+func (c *Cluster) buildMembership() {
+	c.eligibility = &membership.Eligibility{Data: c.data, OwnReport: c.follower.ownReport}
+	c.changer = &membership.Changer{
+		Name:            c.cfg.Name,
+		Configured:      c.cfg.Nodes,
+		ElectionTimeout: c.cfg.HeartbeatTimeout,
+		ProposeTimeout:  c.cfg.ProposeTimeout,
+		OnChange:        c.cfg.OnChange,
+		Life:            c.life,
+		Raft:            c.raft,
+		Data:            c.data,
+		Others:          c.others,
+		Reports:         c.reports,
+		Self:            c.self,
+		Duplicates:      c.duplicates,
+		Leader:          c.leadership,
+		Reads:           c.reads,
+		Handover:        c.handover,
+		Overview:        c.leaderOverview,
+	}
+}
+
+func (c *Cluster) buildMaintenance() {
+	c.compactor = &maintenance.Compactor{
+		MaxLogBytes: c.cfg.TrailingBytes,
+		MinFree:     c.cfg.MinFree,
+		MeasureFree: c.health.Storage.Space.Measure,
+		OnChange:    c.cfg.OnChange,
+		Life:        c.life,
+		Raft:        c.raft,
+		Data:        c.data,
+		Machine:     c.machine,
+		Leader:      c.leadership,
+	}
+	c.watchdog = &maintenance.Watchdog{
+		Name:         c.cfg.Name,
+		StallTimeout: c.cfg.LogStall,
+		ProbeDisk:    func() error { return c.cfg.Disk.Probe(c.cfg.Dir) },
+		Life:         c.life,
+		Raft:         c.raft,
+		Data:         c.data,
+		Machine:      c.machine,
+	}
+	c.comparer = &maintenance.Comparer{
+		Name:       c.cfg.Name,
+		Interval:   c.cfg.CompareEvery,
+		OnChange:   c.cfg.OnChange,
+		Life:       c.life,
+		Raft:       c.raft,
+		Data:       c.data,
+		Others:     c.others,
+		Compactor:  c.compactor,
+		Quarantine: c.quarantine,
+		Leader:     c.leadership,
+		Finder:     c.leadership,
+		WaitIndex:  c.reads.WaitIndex,
+	}
+}
+
+func (c *Cluster) buildPublishing() {
+	objections := &publish.Objections{
+		Notary: c.cfg.Notary,
+		State:  c.data.State,
+		Leader: c.leadership,
+		ConfirmLeadership: func(ctx context.Context) error {
+			_, err := c.reads.confirmedCommitIndex(ctx)
+			return err
+		},
+	}
+	if c.cfg.Notary != nil {
+		objections.Store = c.cfg.Notary.OpenObjections()
+	}
+	cosigner := &publish.Cosigner{
+		Name:          c.cfg.Name,
+		Notary:        c.cfg.Notary,
+		Witnesses:     c.cfg.Witnesses,
+		Zone:          c.cfg.Zone,
+		QuorumTimeout: c.cfg.QuorumWait,
+		MaxUnsealed:   c.cfg.MaxUnsealed,
+		OnChange:      c.cfg.OnChange,
+		Life:          c.life,
+		Data:          c.data,
+		Others:        c.others,
+		Objections:    objections,
+		Leader:        c.leadership,
+	}
+	c.publisher = &publish.Publisher{
+		Name:       c.cfg.Name,
+		Notary:     c.cfg.Notary,
+		Timeout:    c.cfg.ProposeTimeout,
+		OnChange:   c.cfg.OnChange,
+		Life:       c.life,
+		Raft:       c.raft,
+		Data:       c.data,
+		Others:     c.others,
+		Signer:     c.signer,
+		Cosigner:   cosigner,
+		Objections: objections,
+		Leader:     c.leadership,
+		WaitIndex:  c.reads.WaitIndex,
+		Quarantine: c.quarantine.Fail,
+	}
+	c.sealer = &publish.Sealer{
+		Zone:        c.cfg.Zone,
+		Now:         c.clocks.Now,
+		IsSoleVoter: c.self.IsSoleVoter,
+		Timeout:     c.cfg.ProposeTimeout,
+		Life:        c.life,
+		State:       c.data.State,
+		Machine:     c.machine,
+		Leader:      c.leadership,
+		Writer:      c.writes,
+		Signer:      c.signer,
+		Publisher:   c.publisher,
+	}
+}
+
+// The parts below only run in the background. The Cluster keeps no reference to them.
+
+func (c *Cluster) newFilter() (*transport.Filter, error) {
+	recovery, err := c.data.RecoveryRecord()
+	if err != nil {
+		return nil, err
+	}
+	var formerMembers *transport.FormerMembers
+	if recovery != nil && len(recovery.FormerMembers) > 0 {
+		formerMembers = c.newFormerMembers(recovery)
+	}
+	return transport.NewFilter(c.transport.Transport, transport.FilterConfig{
+		Name:            c.cfg.Name,
+		ElectionTimeout: c.cfg.HeartbeatTimeout,
+		OnChange:        c.cfg.OnChange,
+		Life:            c.life,
+		Raft:            c.raft,
+		Participation:   c.participation,
+		State:           c.data.State,
+		Links:           c.others.Links,
+		Candidacy:       c.candidacy,
+		Replication:     c.replication,
+		FormerMembers:   formerMembers,
+	}), nil
+}
+
+func (c *Cluster) newFormerMembers(recovery *begin.RecoveryRecord) *transport.FormerMembers {
+	return &transport.FormerMembers{
+		Name:     c.cfg.Name,
+		Recovery: recovery,
+		Raft:     c.raft,
+		Log:      c.data.Log,
+		State:    c.data.State,
+		OnChange: c.cfg.OnChange,
+	}
+}
+
+func (c *Cluster) newRoutine() *maintenance.Routine {
+	return &maintenance.Routine{
+		Name:           c.cfg.Name,
+		FlushInterval:  c.cfg.FlushInterval,
+		FlushBytes:     c.cfg.FlushBytes,
+		Life:           c.life,
+		Data:           c.data,
+		Machine:        c.machine,
+		Clock:          c.clocks.Watch,
+		Compactor:      c.compactor,
+		Quarantine:     c.quarantine,
+		ProposeDueTick: c.writes.proposeDueTick,
+	}
+}
+
+func (c *Cluster) newAutopilot(logger hclog.Logger) *membership.Autopilot {
+	return &membership.Autopilot{
+		Name:            c.cfg.Name,
+		RemoveDeadAfter: c.cfg.RemoveDeadAfter,
+		ProposeTimeout:  c.cfg.ProposeTimeout,
+		OnChange:        c.cfg.OnChange,
+		Logger:          logger,
+		Life:            c.life,
+		Raft:            c.raft,
+		Data:            c.data,
+		Reports:         c.reports,
+		Eligibility:     c.eligibility,
+		Leader:          c.leadership,
+	}
+}
+
+func (c *Cluster) newDiscovery() *membership.Discovery {
+	return &membership.Discovery{
+		Name:            c.cfg.Name,
+		ElectionTimeout: c.cfg.HeartbeatTimeout,
+		Life:            c.life,
+		Raft:            c.raft,
+		Data:            c.data,
+		Others:          c.others,
+		Reports:         c.reports,
+		Self:            c.self,
+		Hello:           c.duplicates.Hello,
+	}
+}
+
+func (c *Cluster) newStartupCheck() *membership.StartupCheck {
+	return &membership.StartupCheck{
+		Name:            c.cfg.Name,
+		Dir:             c.cfg.Dir,
+		ElectionTimeout: c.cfg.HeartbeatTimeout,
+		OnChange:        c.cfg.OnChange,
+		Life:            c.life,
+		Raft:            c.raft,
+		Data:            c.data,
+		Others:          c.others,
+		Hello:           c.duplicates.Hello,
+	}
+}

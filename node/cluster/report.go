@@ -1,0 +1,161 @@
+package cluster
+
+// This file has both sides of calls.MethodFollow: every follower regularly sends its status to the leader, and the reply tells
+// it the leader's commit index.
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/dcann/dcann/node/begin"
+	"github.com/dcann/dcann/node/calls"
+	"github.com/dcann/dcann/node/cluster/internal/health"
+	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/state"
+)
+
+// saveReachesInterval is how often the members' high-water marks are written to disk.
+const saveReachesInterval = time.Second
+
+// reportReply is the leader's reply to a report.Report.
+type reportReply struct {
+	Term   uint64 `cbor:"1,keyasint"`
+	Commit uint64 `cbor:"2,keyasint"` // everything that was acknowledged is at or before this index
+
+	// Reached has the high-water mark of each member's data. All members store it, for membership.StartupCheck.
+	Reached map[string]begin.Reach `cbor:"3,keyasint,omitempty"`
+
+	Clock registry.Millis `cbor:"4,keyasint"` // the leader's wall clock; 0 from an older release
+}
+
+// maxLeaderStaleness is how long ago a majority may last have confirmed a leader that still answers reports.
+func (f *follower) maxLeaderStaleness() time.Duration { return 2 * f.cfg.LeaseTimeout }
+
+// reportToLeader sends this node's report, and renews its freshness from the reply.
+func (f *follower) reportToLeader(ctx context.Context, leader string) {
+	ctx, cancel := context.WithTimeout(ctx, f.cfg.HeartbeatTimeout)
+	defer cancel()
+	sent := f.clocks.Instant()
+	var reply reportReply
+	err := f.others.Call(ctx, leader, calls.MethodFollow, f.ownReport(), &reply)
+	// Any reply, even an error, shows whether the leader still counts this node as a member.
+	if _, noReply := errors.AsType[*calls.Unreached](err); !noReply {
+		f.self.RecordRemoval(errors.Is(err, calls.ErrCallerNotMember))
+	}
+	f.duplicates.FailIfDuplicate(err)
+	if err != nil {
+		return
+	}
+	f.data.Reaches.Note(reply.Reached)
+	if reply.Term < f.raft.CurrentTerm() {
+		return
+	}
+	// The leader may have been deposed without knowing it, so its commit index is only certain for an earlier moment.
+	f.freshness.recordCommit(sent.Minus(f.maxLeaderStaleness()), reply.Commit, f.machine.Applied())
+	f.clocks.CompareWithLeader(sent, reply.Clock)
+}
+
+// ownReport returns this node's current status.
+func (f *follower) ownReport() report.Report {
+	durable, _ := f.data.State.DurableIndex()
+	last, lastTerm := f.data.LogEnd()
+	// In this order: membership.Eligibility relies on the assessment being of a state that has applied at least this index.
+	applied := f.machine.Applied()
+	assessment := f.health.Assess()
+	faults := assessment.All()
+	return report.Report{
+		Term:         f.raft.CurrentTerm(),
+		Applied:      applied,
+		Durable:      durable,
+		Last:         last,
+		LastTerm:     lastTerm,
+		Clock:        f.clocks.Now(),
+		MaxLevel:     state.MaxLevel,
+		Version:      f.cfg.Version,
+		Replica:      f.cfg.Replica,
+		Reach:        f.data.OwnReach(),
+		Process:      f.others.Process,
+		ClockWarning: f.clocks.WarningText(),
+		Grade:        faults.Grade(),
+		Faults:       faults,
+		Recovered:    assessment.Recovered(),
+		Suspected:    f.health.Suspected(),
+		Unlogged:     f.data.State.Unlogged(),
+		Settings:     f.leaderSettings(),
+	}
+}
+
+// leaderSettings names the optional settings that this node has and that a leader uses. A registry can run without any of them,
+// so only a comparison with the leader shows that one is missing.
+func (f *follower) leaderSettings() []string {
+	names := []string{} // not nil, which would mean an older release
+	if f.cfg.Notary != nil {
+		names = append(names, "checkpoint-key and log-host")
+	}
+	if f.cfg.Zone != nil {
+		names = append(names, "zone and zone-root")
+	}
+	if policy := f.data.State.Policy(); policy != nil && f.cfg.Witnesses != nil {
+		if trust, _ := f.cfg.Witnesses(policy.Country); trust != nil {
+			names = append(names, "witnesses")
+		}
+	}
+	return names
+}
+
+// handleReport stores a follower's report on the leader, and replies with the commit index.
+func (f *follower) handleReport(from string, r report.Report) (reportReply, error) {
+	if !f.raft.IsLeader() {
+		return reportReply{}, calls.ErrNoLeader
+	}
+	if f.duplicates.IsDuplicate(from, r.Process) {
+		return reportReply{}, calls.ErrTwin
+	}
+	// Store the report even if this leader may not propose yet: it needs a majority's clocks to get there.
+	f.health.Contacts.RecordCall(from)
+	now := f.clocks.Instant()
+	clockAhead := time.Duration(r.Clock-registry.MillisOf(now.Wall)) * time.Millisecond
+	f.reports.Put(from, report.Received{Report: r, At: time.Now(), ClockAhead: clockAhead, Skew: now.Skew()})
+	term := f.leadership.Leading()
+	if term == nil {
+		return reportReply{}, calls.ErrNoLeader
+	}
+	leaderClock, err := f.leadership.checkedTime()
+	if err != nil {
+		return reportReply{}, err
+	}
+	reply := reportReply{Term: term.Term, Commit: f.raft.CommitIndex(), Reached: f.updateReaches(), Clock: leaderClock}
+	// Without a recent confirmation, another leader may have committed more than this reply says.
+	if age, known := f.freshness.staleness(); !known || age > f.maxLeaderStaleness() {
+		return reportReply{}, calls.ErrNoLeader
+	}
+	return reply, nil
+}
+
+// handlePing answers another voter's ping, with a fresh report if the caller asks for one.
+func (f *follower) handlePing(from string, request health.PingRequest) health.PingReply {
+	f.health.Contacts.RecordPing(from, request)
+	reply := health.PingReply{ReachesWitnesses: f.witnessProbe.Reached()}
+	if request.WantReport {
+		reply.Report = new(f.ownReport())
+	}
+	return reply
+}
+
+// updateReaches raises the members' high-water marks to what they last reported, and returns all marks.
+func (f *follower) updateReaches() map[string]begin.Reach {
+	reported := map[string]begin.Reach{f.cfg.Name: f.data.OwnReach()}
+	for name, r := range f.reports.All() {
+		reported[name] = r.Reach
+	}
+	f.data.Reaches.Note(reported)
+	return f.data.Reaches.All(f.raft.Members())
+}
+
+// saveReaches writes the members' high-water marks to disk periodically, and once more when the node closes.
+func (f *follower) saveReaches() {
+	f.life.Repeat(saveReachesInterval, f.data.Reaches.Save)
+	f.data.Reaches.Save()
+}
