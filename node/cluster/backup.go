@@ -29,6 +29,7 @@ func (c *Cluster) Backup(ctx context.Context, stale bool) (*fsm.Checkpoint, erro
 		return nil, err
 	}
 	defer release()
+
 	header := archive.Header{Kind: "backup", Node: c.cfg.Name, Version: c.cfg.Version}
 	if err := c.confirmUpToDate(ctx, stale); err != nil {
 		if !stale {
@@ -36,6 +37,7 @@ func (c *Cluster) Backup(ctx context.Context, stale bool) (*fsm.Checkpoint, erro
 		}
 		header.AsOf = new(c.stateAsOf(time.Now()))
 	}
+
 	verify := func(snapshot *state.Store) error { return c.verifyBackup(ctx, snapshot) }
 	return fsm.OpenCheckpoint(c.data.State, c.data.StateDir, header, verify)
 }
@@ -48,6 +50,7 @@ func (c *Cluster) confirmUpToDate(ctx context.Context, stale bool) error {
 		ctx, cancel = context.WithTimeout(ctx, c.cfg.LeaderWait)
 		defer cancel()
 	}
+
 	err := c.reads.ReadIndex(ctx)
 	if err != nil && c.self.IsSoleVoter() && c.life.Err() == nil {
 		return nil // the only voter may be unable to write, but no other node can have acknowledged anything

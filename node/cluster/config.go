@@ -198,21 +198,25 @@ func (c Config) withDefaults() Config {
 	setDefault(&c.BatchBytes, state.MaxBatchBytes)
 	setDefault(&c.ProposeTimeout, DefaultProposeTimeout)
 	setDefault(&c.LeaderWait, DefaultLeaderWait)
+
 	// The defaults of the other timeouts depend on HeartbeatTimeout.
 	setDefault(&c.HeartbeatTimeout, DefaultHeartbeatTimeout)
 	setDefault(&c.LeaseTimeout, min(DefaultLeaseTimeout, c.HeartbeatTimeout))
 	setDefault(&c.TransferStall, 6*c.HeartbeatTimeout)
 	setDefault(&c.ReportWait, max(10*c.HeartbeatTimeout, 10*report.Interval))
 	setDefault(&c.FoundingWait, max(5*c.HeartbeatTimeout, 5*DefaultHeartbeatTimeout))
+
 	setDefault(&c.FlushInterval, DefaultFlushInterval)
 	setDefault(&c.FlushBytes, DefaultFlushBytes)
 	setDefault(&c.TrailingBytes, DefaultTrailingBytes)
 	setDefault(&c.MinFree, DefaultMinFree)
 	setDefault(&c.LogStall, DefaultLogStall)
+
 	setDefault(&c.RemoveDeadAfter, DefaultRemoveDeadAfter)
 	setDefault(&c.CompareEvery, DefaultCompareEvery)
 	setDefault(&c.QuorumWait, notary.QuorumWait)
 	setDefault(&c.MaxUnsealed, DefaultMaxUnsealed)
+
 	if c.OnWait == nil {
 		c.OnWait = func(string) {}
 	}
@@ -222,6 +226,7 @@ func (c Config) withDefaults() Config {
 	if c.ClockRight == nil {
 		c.ClockRight = func(string) bool { return false }
 	}
+
 	if c.OpenLog == nil {
 		c.OpenLog = func(path string) (raftlog.File, error) {
 			return boltlog.Open(path, boltlog.Options(2*c.TrailingBytes))
@@ -259,6 +264,7 @@ func setDefault[T comparable](field *T, value T) {
 // Validate returns an error if a field is wrong, or if two fields disagree. It applies the defaults first.
 func (c Config) Validate() error {
 	c = c.withDefaults()
+
 	switch {
 	case c.Dir == "":
 		return fmt.Errorf("cluster: Dir is empty: expected the directory of the Raft log")
@@ -289,6 +295,7 @@ func (c Config) validateNodes() error {
 	if c.Net == nil {
 		return nil
 	}
+
 	self := calls.Peer{Name: c.Name, Address: c.Address}
 	if err := self.Validate(); err != nil {
 		return fmt.Errorf("cluster: Address: %w", err)
@@ -305,6 +312,7 @@ func CheckNodes(nodes []calls.Peer, name string, replica bool) error {
 		return errors.New("the setting 'node' is empty: list the founding members as NAME=HOST:PORT or, " +
 			"on a node that joins later, some current members")
 	}
+
 	names := map[string]bool{}
 	addresses := map[string]string{} // the name of the node at each address
 	for _, p := range nodes {
@@ -321,6 +329,7 @@ func CheckNodes(nodes []calls.Peer, name string, replica bool) error {
 		names[p.Name] = true
 		addresses[p.Address] = p.Name
 	}
+
 	if replica && names[name] {
 		return fmt.Errorf("this node is set to be a replica, but %s is among the founding members in the setting 'node': "+
 			"take it out of that list, and join it later", name)

@@ -31,6 +31,7 @@ func (r *reads) confirmLeadership(ctx context.Context, term *lifecycle.LeaderTer
 	if needed <= 0 {
 		return nil
 	}
+
 	// The timeout covers two queries: one that is in flight already, and then ours.
 	ctx, cancel := context.WithTimeout(ctx, 2*r.termQueryTimeout())
 	defer cancel()
@@ -38,6 +39,7 @@ func (r *reads) confirmLeadership(ctx context.Context, term *lifecycle.LeaderTer
 	for _, name := range others {
 		r.termQueries.add(name, replies, r.queryTerm)
 	}
+
 	ticker := time.NewTicker(tickInterval)
 	defer ticker.Stop()
 	for pending := len(others); pending > 0; {
@@ -74,6 +76,7 @@ func (r *reads) otherVoters() (others []string, needed int) {
 			others = append(others, string(member.ID))
 		}
 	}
+
 	majority := (len(others)+self)/2 + 1
 	return others, majority - self
 }
@@ -88,6 +91,7 @@ func (r *reads) termQueryTimeout() time.Duration { return 2 * r.cfg.HeartbeatTim
 func (r *reads) queryTerm(name string) uint64 {
 	ctx, cancel := context.WithTimeout(r.life.Context(), r.termQueryTimeout())
 	defer cancel()
+
 	var reply confirmReply
 	if err := r.others.Call(ctx, name, calls.MethodConfirm, calls.None{}, &reply); err != nil {
 		return 0
@@ -114,10 +118,12 @@ type termQueries struct {
 func (q *termQueries) add(name string, reply chan<- uint64, query func(name string) uint64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+
 	if q.closed {
 		reply <- 0
 		return
 	}
+
 	if q.waiting == nil {
 		q.waiting = make(map[string][]chan<- uint64)
 	}
@@ -135,6 +141,7 @@ func (q *termQueries) serve(name string, query func(name string) uint64) {
 		if len(callers) == 0 {
 			return
 		}
+
 		term := query(name)
 		for _, reply := range callers {
 			reply <- term
@@ -146,6 +153,7 @@ func (q *termQueries) serve(name string, query func(name string) uint64) {
 func (q *termQueries) take(name string) []chan<- uint64 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
+
 	callers := q.waiting[name]
 	if len(callers) == 0 {
 		delete(q.waiting, name)

@@ -21,6 +21,7 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 	if !openToNonMembers(method) && !begin.IsMember(c.raft.Members(), from) {
 		return calls.Reply(calls.None{}, calls.ErrCallerNotMember)
 	}
+
 	switch method {
 	// Writes and reads.
 	case calls.MethodSubmit:
@@ -29,6 +30,7 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 		return calls.Respond(ctx, request, c.reads.handleReadIndex)
 	case calls.MethodConfirm:
 		return calls.Respond(ctx, request, c.reads.handleConfirm)
+
 	// Status and health.
 	case calls.MethodFollow:
 		return calls.Respond(ctx, request, func(_ context.Context, r report.Report) (reportReply, error) {
@@ -42,6 +44,7 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 		return calls.Respond(ctx, request, func(context.Context, calls.None) (wire.Overview, error) {
 			return c.localOverview(), nil
 		})
+
 	// Membership.
 	case calls.MethodHello:
 		return calls.Respond(ctx, request, func(_ context.Context, r begin.HelloRequest) (begin.HelloReply, error) {
@@ -55,6 +58,7 @@ func (c *Cluster) dispatch(ctx context.Context, from, method string, request []b
 		return calls.Respond(ctx, request, func(ctx context.Context, r membership.Request) (calls.None, error) {
 			return calls.None{}, c.changer.Handle(ctx, r)
 		})
+
 	// Comparing states and logs.
 	case calls.MethodCheck:
 		return calls.Respond(ctx, request, c.comparer.HandleCheck)

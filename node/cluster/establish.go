@@ -20,6 +20,7 @@ const establishRetryInterval = 200 * time.Millisecond
 func (l *leadership) run() {
 	ticker := time.NewTicker(establishRetryInterval)
 	defer ticker.Stop()
+
 	for {
 		select {
 		case <-l.raft.LeaderCh():
@@ -28,6 +29,7 @@ func (l *leadership) run() {
 		case <-l.life.Closing():
 			return
 		}
+
 		if l.life.Err() == nil && l.raft.IsLeader() && l.Leading() == nil {
 			l.establish()
 		}
@@ -48,20 +50,24 @@ func (l *leadership) establish() {
 	if !l.awaitClockAgreement(term) {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), l.cfg.ProposeTimeout)
 	defer cancel()
+
 	// Once an entry of this term is applied, so are all earlier ones. The entry is a tick and not a Raft barrier, because the
 	// state never sees a barrier. From the tick on, every entry moves the applied index, so a reader can wait for any commit index.
 	_, err := l.AppendTick(ctx)
 	if err != nil || l.raft.CurrentTerm() != term {
 		return
 	}
+
 	if !l.raiseInitialLevel(ctx) {
 		return
 	}
 	if err := l.beginIncarnation(ctx); err != nil {
 		return
 	}
+
 	l.current.Store(&lifecycle.LeaderTerm{Term: term})
 	l.hasLed.Store(true)
 	l.self.UpdateSoleVoter(true)
@@ -74,6 +80,7 @@ func (l *leadership) awaitClockAgreement(term uint64) bool {
 		if l.clocks.Warning(true) != nil {
 			return false
 		}
+
 		known, wrong := l.clocks.CompareWithMajority()
 		if wrong {
 			return false
@@ -82,6 +89,7 @@ func (l *leadership) awaitClockAgreement(term uint64) bool {
 			l.clockFault.Set(nil)
 			return true
 		}
+
 		if !l.life.Sleep(tickInterval / 5) {
 			return false
 		}
@@ -99,6 +107,7 @@ func (l *leadership) raiseInitialLevel(ctx context.Context) bool {
 	if store.NextPosition() > 0 || store.Policy() != nil || store.Level() >= state.MaxLevel {
 		return true
 	}
+
 	var waited lifecycle.Stopwatch
 	for !l.allSupportMaxLevel() {
 		if !l.raft.IsLeader() || l.life.Err() != nil {
@@ -111,6 +120,7 @@ func (l *leadership) raiseInitialLevel(ctx context.Context) bool {
 			return false
 		}
 	}
+
 	p, err := store.LevelProposal(state.MaxLevel)
 	if err != nil {
 		return false
@@ -124,6 +134,7 @@ func (l *leadership) raiseInitialLevel(ctx context.Context) bool {
 func (l *leadership) allSupportMaxLevel() bool {
 	ctx, cancel := context.WithTimeout(l.life.Context(), l.cfg.HeartbeatTimeout)
 	defer cancel()
+
 	reports := l.reports.All()
 	for _, member := range l.raft.Members().Servers {
 		name := string(member.ID)
@@ -132,6 +143,7 @@ func (l *leadership) allSupportMaxLevel() bool {
 		if name == l.cfg.Name || reportedSupport {
 			continue
 		}
+
 		var hello begin.HelloReply
 		err := l.others.Call(ctx, name, calls.MethodHello, calls.None{}, &hello)
 		if err != nil || hello.MaxLevel < state.MaxLevel {
@@ -149,6 +161,7 @@ func (l *leadership) beginIncarnation(ctx context.Context) error {
 	if l.data.State.Level() < 2 {
 		return nil
 	}
+
 	position, index, diverged, err := l.data.Divergence()
 	if err != nil || !diverged {
 		return err

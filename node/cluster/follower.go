@@ -64,9 +64,11 @@ func (f *follower) run() {
 func (f *follower) tick() {
 	now := f.clocks.Instant()
 	f.countPause(now)
+
 	f.self.UpdateSoleVoter(f.leadership.hasLed.Load())
 	f.self.UpdateRemoved()
 	f.freshness.recordApplied(f.machine.Applied())
+
 	leader := f.raft.LeaderName()
 	if leader == "" {
 		return
@@ -75,6 +77,7 @@ func (f *follower) tick() {
 	if f.lastLeader.changed(leader, f.raft.CurrentTerm()) {
 		f.leaderChanges.Add(1)
 	}
+
 	f.renewIfDue(now, leader)
 }
 
@@ -83,6 +86,7 @@ func (f *follower) countPause(now health.Instant) {
 	maxGap := max(f.cfg.LeaseTimeout/2, 4*tickInterval)
 	paused := f.lastTick != nil && now.Since(*f.lastTick) > maxGap
 	f.lastTick = &now
+
 	if paused && f.leadership.Leading() != nil {
 		f.pauses.Add(1)
 	}
@@ -101,6 +105,7 @@ func (f *follower) renewIfDue(now health.Instant, leader string) {
 	if !f.renewing.CompareAndSwap(false, true) {
 		return
 	}
+
 	f.renewedAt = now
 	f.renewedWith = leader
 	f.renewals.Go(func() {
@@ -137,6 +142,7 @@ func (k *knownLeader) changed(name string, term uint64) bool {
 	if name == "" || current == *k {
 		return false
 	}
+
 	isFirst := k.name == ""
 	*k = current
 	return !isFirst

@@ -58,6 +58,7 @@ func (w *writes) forward(ctx context.Context, leader string, s submission) (stat
 		deadline = time.Now().Add(w.cfg.ProposeTimeout)
 	}
 	w.forwarded.Add(1)
+
 	// A deposed leader may never reply. So once the call is slow, watch for a change of leader.
 	callCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -66,11 +67,13 @@ func (w *writes) forward(ctx context.Context, leader string, s submission) (stat
 		cancel()
 	})
 	defer watch.Stop()
+
 	request := submitRequest{Kind: s.kind, Bytes: s.bytes(), Left: time.Until(deadline)}
 	var reply submitReply
 	if err := w.others.Call(callCtx, leader, calls.MethodSubmit, request, &reply); err != nil {
 		return state.Result{}, w.forwardFailed(err)
 	}
+
 	result := reply.result()
 	if result.Err == nil {
 		w.waitUntilApplied(ctx, result.Index)
@@ -84,6 +87,7 @@ func (w *writes) waitForOtherLeader(ctx context.Context, leader string) {
 		if current := w.raft.LeaderName(); current != leader && current != "" {
 			return
 		}
+
 		select {
 		case <-time.After(report.Interval):
 		case <-ctx.Done():
@@ -105,6 +109,7 @@ func (w *writes) forwardFailed(err error) error {
 	if registry.KindOf(err) == registry.Unavailable {
 		w.forwardErrors.Add(1)
 	}
+
 	unreached, noReply := errors.AsType[*calls.Unreached](err)
 	switch {
 	case !noReply: // the error is the leader's answer
@@ -119,6 +124,7 @@ func (w *writes) forwardFailed(err error) error {
 func (w *writes) handleSubmit(ctx context.Context, request submitRequest) (submitReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, min(request.Left, w.cfg.ProposeTimeout))
 	defer cancel()
+
 	s, err := w.parseSubmission(request)
 	if err != nil {
 		return submitReply{}, err
@@ -126,6 +132,7 @@ func (w *writes) handleSubmit(ctx context.Context, request submitRequest) (submi
 	if w.leadership.Leading() == nil {
 		return submitReply{}, w.leadership.Explain(calls.ErrNoLeader)
 	}
+
 	result, err := w.submitAsLeader(ctx, s.validate)
 	return newSubmitReply(result), err
 }
@@ -134,6 +141,7 @@ func (w *writes) parseSubmission(request submitRequest) (submission, error) {
 	if request.Kind == state.LevelCommand && len(request.Bytes) == 4 {
 		return w.levelSubmission(binary.BigEndian.Uint32(request.Bytes)), nil
 	}
+
 	object, err := state.Parse(request.Kind, request.Bytes)
 	if err != nil {
 		return submission{}, err

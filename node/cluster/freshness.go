@@ -34,6 +34,7 @@ func (f *freshness) staleness() (age time.Duration, known bool) {
 	if f.self.IsSoleVoter() {
 		return 0, true // no other node can have acknowledged anything
 	}
+
 	asOf := f.asOf.Load()
 	if asOf == nil {
 		return 0, false
@@ -50,6 +51,7 @@ func (f *freshness) checkBounded() error {
 	if known && age <= MaxContactAge {
 		return nil
 	}
+
 	detail := fmt.Sprintf("this node has not heard from a leader yet: bounded reads need data at most %s old", MaxContactAge)
 	if known {
 		detail = fmt.Sprintf("what this node shows may be %s old: bounded reads need data at most %s old",
@@ -62,6 +64,7 @@ func (f *freshness) checkBounded() error {
 func (f *freshness) waitBounded(ctx context.Context) error {
 	ticker := time.NewTicker(2 * time.Millisecond)
 	defer ticker.Stop()
+
 	for f.checkBounded() != nil {
 		select {
 		case <-ticker.C:
@@ -97,6 +100,7 @@ func (f *freshness) recordCommit(t health.Instant, commit, applied uint64) {
 		f.advance(t)
 		return
 	}
+
 	// Keep an existing target. If every call replaced it, a busy node would never reach one.
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -115,6 +119,7 @@ func (f *freshness) recordApplied(applied uint64) {
 		f.targetAsOf.Store(nil)
 	}
 	f.mu.Unlock()
+
 	if reached {
 		f.advance(*asOf)
 	}
@@ -127,6 +132,7 @@ func (f *freshness) Fault() error {
 	if asOf == nil {
 		return nil
 	}
+
 	if behind := now - asOf.Monotonic; behind > MaxContactAge {
 		return fmt.Errorf("this node lacks entries that were committed %s ago", behind.Round(time.Second))
 	}

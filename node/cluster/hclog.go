@@ -32,6 +32,7 @@ func (s slogSink) Accept(_ string, level hclog.Level, msg string, args ...any) {
 	if !s.log.Enabled(context.Background(), slogLevel) {
 		return
 	}
+
 	// Format Raft's values here, so that every slog handler shows them as text.
 	for i, a := range args {
 		switch a := a.(type) {

@@ -61,11 +61,13 @@ func (h storageHooks) Replaced() { h.c.life.Go(h.stopAfterReply) }
 func (h storageHooks) stopAfterReply() {
 	life := h.c.life
 	defer life.Fail(fsm.ErrReplaced)
+
 	select {
 	case <-h.c.raft.Started(): // a snapshot can arrive while Raft is starting
 	case <-life.Closing():
 		return
 	}
+
 	// Raft's main loop answers VerifyLeader only after it has finished the installation.
 	err := life.Await(context.Background(), h.c.raft.VerifyLeader())
 	if err != raft.ErrRaftShutdown {

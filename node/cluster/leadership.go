@@ -69,16 +69,19 @@ func (l *leadership) AppendOwn(ctx context.Context, p state.Proposal) (index uin
 	if err != nil {
 		return 0, err
 	}
+
 	batch := state.Batch{Time: now, Commands: []state.Command{p.Command()}}
 	_, _ = rand.Read(batch.Seed[:]) // never fails
 	entry, err := batch.Encode()
 	if err != nil {
 		return 0, fmt.Errorf("cannot encode this node's own Raft entry: %w", err)
 	}
+
 	future := l.raft.Apply(entry, l.cfg.ProposeTimeout)
 	if err := l.life.Await(ctx, future); err != nil {
 		return 0, l.applyFailed(err)
 	}
+
 	results, ok := future.Response().([]state.Result)
 	if !ok || len(results) != 1 {
 		return 0, lifecycle.ErrStopped
@@ -91,6 +94,7 @@ func (l *leadership) applyFailed(err error) error {
 	if errors.Is(err, raft.ErrLeadershipTransferInProgress) {
 		l.transferWatch.Suspect()
 	}
+
 	if lifecycle.NotAppended(err) {
 		return l.Explain(calls.ErrNoLeader)
 	}
@@ -108,6 +112,7 @@ func (l *leadership) checkedTime() (registry.Millis, error) {
 	if warning == nil && !l.clocks.Jumped(now) {
 		return registry.MillisOf(now.Wall), nil
 	}
+
 	l.stopProposing()
 	return 0, l.Explain(calls.ErrNoLeader)
 }
@@ -118,6 +123,7 @@ func (l *leadership) watchClock() {
 	timeAhead := false
 	l.life.Repeat(clockCheckInterval, func() {
 		timeAhead = l.clocks.LogTimeAhead(timeAhead)
+
 		isLeader := l.raft.IsLeader()
 		if !isLeader {
 			l.clockFault.Set(nil) // the next term starts with a new comparison
@@ -126,6 +132,7 @@ func (l *leadership) watchClock() {
 		if l.Leading() == nil {
 			return
 		}
+
 		_, wrong := l.clocks.CompareWithMajority()
 		if wrong || warning != nil || l.clocks.Jumped(l.clocks.Instant()) {
 			l.stopProposing()
@@ -152,6 +159,7 @@ func (l *leadership) Explain(err error) error {
 	case !errors.Is(err, calls.ErrNoLeader) || !l.raft.IsLeader():
 		return err
 	}
+
 	// Raft leads but this node may not propose, which can be because of its clock.
 	if fault := l.clockFault.Get(); fault != nil {
 		return fault
@@ -176,6 +184,7 @@ func (l *leadership) RetryUntilLeader(ctx context.Context, try func() error) err
 		if l.others.Alone() || time.Now().After(deadline) {
 			return l.explainNoLeader(err)
 		}
+
 		select {
 		case <-time.After(lifecycle.LeaderPollInterval):
 		case <-ctx.Done():

@@ -43,6 +43,7 @@ func (c *Cluster) leaderOverview(ctx context.Context) wire.Overview {
 	if leader == "" || leader == c.cfg.Name || c.others.Alone() {
 		return c.localOverview()
 	}
+
 	var overview wire.Overview
 	if err := c.others.Call(ctx, leader, calls.MethodOverview, calls.None{}, &overview); err != nil {
 		return c.localOverview()
@@ -61,16 +62,19 @@ func (c *Cluster) localOverview() wire.Overview {
 		Sicknesses: make(map[string][]wire.Sickness),
 		Removed:    c.self.IsRemoved(),
 	}
+
 	reports := c.reports.All()
 	if !c.raft.IsLeader() {
 		reports = nil // they are left over from a term in which this node led
 	}
+
 	for _, member := range c.raft.Members().Servers {
 		node := c.describeMember(member, overview.Leader)
 		received, hasReported := reports[node.Name]
 		if hasReported && !node.Voter {
 			_, node.Lacks = c.eligibility.MayVote(received)
 		}
+
 		if node.Name == c.cfg.Name {
 			received.Report = c.follower.ownReport()
 			received.At = time.Now()
@@ -83,6 +87,7 @@ func (c *Cluster) localOverview() wire.Overview {
 		}
 		overview.Nodes = append(overview.Nodes, node)
 	}
+
 	slices.SortFunc(overview.Nodes, func(a, b wire.NodeStatus) int { return strings.Compare(a.Name, b.Name) })
 	return overview
 }
@@ -94,6 +99,7 @@ func (c *Cluster) describeMember(member raft.Server, leader string) wire.NodeSta
 	if !known {
 		address = string(member.Address)
 	}
+
 	return wire.NodeStatus{
 		Name:    name,
 		Address: address,
@@ -110,14 +116,17 @@ func addReport(node *wire.NodeStatus, r report.Received, overview wire.Overview)
 	node.Version = r.Version
 	node.MaxLevel = r.MaxLevel
 	node.Replica = r.Replica && !node.Voter
+
 	node.Applied = r.Applied
 	node.Durable = r.Durable
 	node.Last = r.Last
 	node.LastTerm = r.LastTerm
 	node.Lag = overview.Commit - min(r.Applied, overview.Commit)
+
 	node.ClockOffset = r.ClockAhead.Milliseconds()
 	node.ClockDoubt = r.ClockWarning
 	node.Fitness = r.Grade
+
 	keepsUp := age <= membership.MaxSilence && node.Lag <= membership.MaxLag
 	node.Healthy = overview.Leader != "" && keepsUp && len(r.Faults) == 0
 }

@@ -38,6 +38,7 @@ func newCluster(cfg *Config, life *lifecycle.Lifetime, ready begin.Ready, watch 
 	c.self = &membership.Self{Name: cfg.Name, Raft: c.raft, Data: c.data, OnChange: cfg.OnChange}
 	c.duplicates = &membership.Duplicates{Life: life, Data: c.data, Others: c.others}
 	c.quarantine = &maintenance.Quarantine{Name: cfg.Name, Life: life, Raft: c.raft, Data: c.data}
+
 	// Each step uses only parts from the steps before it.
 	c.buildClocks(watch)
 	c.buildHealth()
@@ -106,6 +107,7 @@ func (c *Cluster) buildHealth() {
 		State:              c.data.State,
 		OtherVoterReaching: contacts.VoterReachingWitnesses,
 	}
+
 	c.health = &health.Monitor{
 		Name:        c.cfg.Name,
 		Life:        c.life,
@@ -140,6 +142,7 @@ func (c *Cluster) buildHandover() {
 		transferWatch: c.transferWatch,
 		retry:         make(chan struct{}, 1),
 	}
+
 	c.handover = &handover.Coordinator{
 		Name:            c.cfg.Name,
 		ElectionTimeout: c.cfg.HeartbeatTimeout,
@@ -274,6 +277,7 @@ func (c *Cluster) buildMaintenance() {
 		Data:         c.data,
 		Machine:      c.machine,
 	}
+
 	c.comparer = &maintenance.Comparer{
 		Name:       c.cfg.Name,
 		Interval:   c.cfg.CompareEvery,
@@ -303,6 +307,7 @@ func (c *Cluster) buildPublishing() {
 	if c.cfg.Notary != nil {
 		objections.Store = c.cfg.Notary.OpenObjections()
 	}
+
 	cosigner := &publish.Cosigner{
 		Name:          c.cfg.Name,
 		Notary:        c.cfg.Notary,
@@ -355,10 +360,12 @@ func (c *Cluster) newFilter() (*transport.Filter, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var formerMembers *transport.FormerMembers
 	if recovery != nil && len(recovery.FormerMembers) > 0 {
 		formerMembers = c.newFormerMembers(recovery)
 	}
+
 	return transport.NewFilter(c.transport.Transport, transport.FilterConfig{
 		Name:            c.cfg.Name,
 		ElectionTimeout: c.cfg.HeartbeatTimeout,

@@ -70,6 +70,7 @@ type outcome struct {
 // run sends batches until close is called.
 func (p *proposer) run() {
 	defer close(p.stopped)
+
 	var batch []proposal // the start of the next batch
 	for {
 		// A command that did not fit into the last batch has waited enough. Otherwise wait for commands.
@@ -82,12 +83,14 @@ func (p *proposer) run() {
 			}
 			p.awaitCommands()
 		}
+
 		select {
 		case p.slots <- struct{}{}:
 		case <-p.closing:
 			failAll(batch, lifecycle.ErrClosing)
 			return
 		}
+
 		p.keepPaceWithClock()
 		full, overflow := p.fill(batch)
 		p.send(full)
@@ -102,6 +105,7 @@ func (p *proposer) awaitCommands() {
 		if timeout == nil {
 			timeout = time.After(batchWait)
 		}
+
 		select {
 		case <-p.finished:
 		case <-timeout:
@@ -127,6 +131,7 @@ func (p *proposer) fill(batch []proposal) (full, overflow []proposal) {
 	for i := range batch {
 		size += batch[i].command.Size()
 	}
+
 	for len(batch) < p.cfg.BatchCommands {
 		select {
 		case next := <-p.queue:
@@ -151,6 +156,7 @@ func (p *proposer) send(proposals []proposal) {
 		failAll(proposals, err)
 		return
 	}
+
 	// Leave out the commands that were validated in another leader term.
 	included := make([]proposal, 0, len(proposals))
 	batch := state.Batch{Time: now, Commands: make([]state.Command, 0, len(proposals))}
@@ -166,6 +172,7 @@ func (p *proposer) send(proposals []proposal) {
 		<-p.slots
 		return
 	}
+
 	_, _ = rand.Read(batch.Seed[:]) // never fails
 	entry, err := p.state.Encode(&batch)
 	if err != nil {
@@ -173,6 +180,7 @@ func (p *proposer) send(proposals []proposal) {
 		failAll(included, fmt.Errorf("cannot encode a batch of %d commands: %w", len(included), err))
 		return
 	}
+
 	p.batches.Add(1)
 	p.commands.Add(uint64(len(included)))
 	future := p.raft.Apply(entry, p.cfg.ProposeTimeout)
@@ -187,6 +195,7 @@ func (p *proposer) finish(proposals []proposal, future raft.ApplyFuture) {
 		failAll(proposals, p.leadership.applyFailed(err))
 		return
 	}
+
 	results, ok := future.Response().([]state.Result)
 	if !ok || len(results) != len(proposals) {
 		failAll(proposals, lifecycle.ErrStopped)
@@ -216,6 +225,7 @@ func failAll(proposals []proposal, err error) {
 func (p *proposer) close() {
 	close(p.closing)
 	<-p.stopped
+
 	// Once all slots are taken here, no batch is in flight.
 	timeout := time.After(p.cfg.ProposeTimeout)
 	for range cap(p.slots) {

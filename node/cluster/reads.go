@@ -36,6 +36,7 @@ type readIndexReply struct {
 func (r *reads) ReadIndex(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, r.cfg.ProposeTimeout)
 	defer cancel()
+
 	return r.leadership.RetryUntilLeader(ctx, func() error {
 		if r.raft.IsLeader() {
 			return r.ReadAsLeader(ctx)
@@ -90,6 +91,7 @@ func (r *reads) serveRounds(rounds *readRounds, findIndex func(context.Context) 
 		case <-r.life.Closing():
 			return
 		}
+
 		if round := rounds.begin(); round != nil {
 			round.index, round.err = findIndex(r.life.Context())
 			close(round.done)
@@ -101,12 +103,14 @@ func (r *reads) serveRounds(rounds *readRounds, findIndex func(context.Context) 
 func (r *reads) confirmedCommitIndex(ctx context.Context) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.cfg.ProposeTimeout)
 	defer cancel()
+
 	// The commit index is complete only after this node has committed an entry of its term, which Leading guarantees.
 	term := r.leadership.Leading()
 	if term == nil {
 		return 0, r.leadership.Explain(calls.ErrNoLeader)
 	}
 	index := r.raft.CommitIndex()
+
 	if err := r.confirmLeadership(ctx, term); err != nil {
 		return 0, err
 	}
@@ -120,10 +124,12 @@ func (r *reads) confirmedCommitIndex(ctx context.Context) (uint64, error) {
 func (r *reads) askLeader(ctx context.Context) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.cfg.LeaderWait)
 	defer cancel()
+
 	leader := r.raft.LeaderName()
 	if leader == "" || leader == r.cfg.Name {
 		return 0, r.leadership.Explain(calls.ErrNoLeader)
 	}
+
 	var reply readIndexReply
 	if err := r.others.Call(ctx, leader, calls.MethodReadIndex, calls.None{}, &reply); err != nil {
 		return 0, r.leadership.Explain(calls.ErrNoLeader) // whatever the cause, a retry may find another leader
@@ -161,6 +167,7 @@ func newReadRounds() *readRounds { return &readRounds{wake: make(chan struct{}, 
 func (r *readRounds) join() *readRound {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if r.next == nil {
 		r.next = &readRound{done: make(chan struct{})}
 		select {
@@ -175,6 +182,7 @@ func (r *readRounds) join() *readRound {
 func (r *readRounds) begin() *readRound {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	round := r.next
 	r.next = nil
 	return round

@@ -37,9 +37,11 @@ func (f *follower) maxLeaderStaleness() time.Duration { return 2 * f.cfg.LeaseTi
 func (f *follower) reportToLeader(ctx context.Context, leader string) {
 	ctx, cancel := context.WithTimeout(ctx, f.cfg.HeartbeatTimeout)
 	defer cancel()
+
 	sent := f.clocks.Instant()
 	var reply reportReply
 	err := f.others.Call(ctx, leader, calls.MethodFollow, f.ownReport(), &reply)
+
 	// Any reply, even an error, shows whether the leader still counts this node as a member.
 	if _, noReply := errors.AsType[*calls.Unreached](err); !noReply {
 		f.self.RecordRemoval(errors.Is(err, calls.ErrCallerNotMember))
@@ -48,10 +50,12 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 	if err != nil {
 		return
 	}
+
 	f.data.Reaches.Note(reply.Reached)
 	if reply.Term < f.raft.CurrentTerm() {
 		return
 	}
+
 	// The leader may have been deposed without knowing it, so its commit index is only certain for an earlier moment.
 	f.freshness.recordCommit(sent.Minus(f.maxLeaderStaleness()), reply.Commit, f.machine.Applied())
 	f.clocks.CompareWithLeader(sent, reply.Clock)
@@ -61,10 +65,12 @@ func (f *follower) reportToLeader(ctx context.Context, leader string) {
 func (f *follower) ownReport() report.Report {
 	durable, _ := f.data.State.DurableIndex()
 	last, lastTerm := f.data.LogEnd()
+
 	// In this order: membership.Eligibility relies on the assessment being of a state that has applied at least this index.
 	applied := f.machine.Applied()
 	assessment := f.health.Assess()
 	faults := assessment.All()
+
 	return report.Report{
 		Term:         f.raft.CurrentTerm(),
 		Applied:      applied,
@@ -97,6 +103,7 @@ func (f *follower) leaderSettings() []string {
 	if f.cfg.Zone != nil {
 		names = append(names, "zone and zone-root")
 	}
+
 	if policy := f.data.State.Policy(); policy != nil && f.cfg.Witnesses != nil {
 		if trust, _ := f.cfg.Witnesses(policy.Country); trust != nil {
 			names = append(names, "witnesses")
@@ -113,11 +120,13 @@ func (f *follower) handleReport(from string, r report.Report) (reportReply, erro
 	if f.duplicates.IsDuplicate(from, r.Process) {
 		return reportReply{}, calls.ErrTwin
 	}
+
 	// Store the report even if this leader may not propose yet: it needs a majority's clocks to get there.
 	f.health.Contacts.RecordCall(from)
 	now := f.clocks.Instant()
 	clockAhead := time.Duration(r.Clock-registry.MillisOf(now.Wall)) * time.Millisecond
 	f.reports.Put(from, report.Received{Report: r, At: time.Now(), ClockAhead: clockAhead, Skew: now.Skew()})
+
 	term := f.leadership.Leading()
 	if term == nil {
 		return reportReply{}, calls.ErrNoLeader
@@ -127,6 +136,7 @@ func (f *follower) handleReport(from string, r report.Report) (reportReply, erro
 		return reportReply{}, err
 	}
 	reply := reportReply{Term: term.Term, Commit: f.raft.CommitIndex(), Reached: f.updateReaches(), Clock: leaderClock}
+
 	// Without a recent confirmation, another leader may have committed more than this reply says.
 	if age, known := f.freshness.staleness(); !known || age > f.maxLeaderStaleness() {
 		return reportReply{}, calls.ErrNoLeader
@@ -137,6 +147,7 @@ func (f *follower) handleReport(from string, r report.Report) (reportReply, erro
 // handlePing answers another voter's ping, with a fresh report if the caller asks for one.
 func (f *follower) handlePing(from string, request health.PingRequest) health.PingReply {
 	f.health.Contacts.RecordPing(from, request)
+
 	reply := health.PingReply{ReachesWitnesses: f.witnessProbe.Reached()}
 	if request.WantReport {
 		reply.Report = new(f.ownReport())
@@ -150,6 +161,7 @@ func (f *follower) updateReaches() map[string]begin.Reach {
 	for name, r := range f.reports.All() {
 		reported[name] = r.Reach
 	}
+
 	f.data.Reaches.Note(reported)
 	return f.data.Reaches.All(f.raft.Members())
 }

@@ -55,11 +55,14 @@ func raftConfig(cfg Config, logger hclog.Logger) *raft.Config {
 	c.Logger = logger
 	c.NoLegacyTelemetry = true
 	c.ShutdownOnRemove = false // a removed node keeps running, to say that it was removed
+
 	c.HeartbeatTimeout = cfg.HeartbeatTimeout
 	c.ElectionTimeout = cfg.HeartbeatTimeout
 	c.LeaderLeaseTimeout = cfg.LeaseTimeout
+
 	c.MaxAppendEntries = maxAppendEntries
 	c.BatchApplyCh = true
+
 	c.NoSnapshotRestoreOnStart = true // the state is on disk already
 	c.SnapshotInterval = never
 	c.SnapshotThreshold = 1 << 62
@@ -81,6 +84,7 @@ func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, l
 		return nil, err
 	}
 	cfg = cfg.withDefaults()
+
 	if err := files.MakeDir(vfs.Default, cfg.Dir); err != nil {
 		return nil, err
 	}
@@ -90,12 +94,14 @@ func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, l
 	if err := begin.CheckFit(cfg.Dir, stateDir); err != nil {
 		return nil, err
 	}
+
 	watch, err := clock.NewWatch(cfg.Dir, cfg.Name, cfg.Clock, st.LastTime)
 	if err != nil {
 		return nil, err
 	}
 	watch.Right = cfg.ClockRight
 	watch.Changed = cfg.OnChange
+
 	life := lifecycle.New()
 	data, err := begin.OpenData(cfg.beginConfig(), st, stateDir, life.Fail)
 	if err != nil {
@@ -105,6 +111,7 @@ func Open(ctx context.Context, cfg Config, st *state.Store, stateDir *fsm.Dir, l
 	if err != nil {
 		return nil, errors.Join(err, data.Log.Close())
 	}
+
 	c, err := startNode(&cfg, life, ready, watch, RaftLogger(log))
 	if err != nil {
 		return nil, errors.Join(err, ready.Others.Close(), data.Log.Close())
@@ -123,6 +130,7 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready begin.Ready, watch *
 	if err != nil {
 		return nil, err
 	}
+
 	logStore := c.data.Log.Guard(storageHooks{c})
 	stableStore := c.data.Log.Stable(life.Closing())
 	instance, err := cfg.StartRaft(raftConfig(*cfg, logger), c.machine, logStore, stableStore, c.machine.Snapshots(), filter)
@@ -131,10 +139,12 @@ func startNode(cfg *Config, life *lifecycle.Lifetime, ready begin.Ready, watch *
 	}
 	c.raft.Set(instance)
 	c.others.Enter(c.raft.Members, c.dispatch)
+
 	c.startLocalLoops(filter)
 	if !c.others.Alone() {
 		c.startPeerLoops(logger)
 	}
+
 	if ready.TakesPart {
 		c.participate()
 		return c, nil
@@ -175,6 +185,7 @@ func (c *Cluster) startLocalLoops(filter *transport.Filter) {
 // startPeerLoops starts the goroutines that only a node with a network runs.
 func (c *Cluster) startPeerLoops(logger hclog.Logger) {
 	discovery := c.newDiscovery()
+
 	c.life.Go(func() { c.transferWatch.Run(c.leadership) })
 	c.life.Go(c.newAutopilot(logger).Run)
 	c.life.Go(discovery.FindLeader)
@@ -202,6 +213,7 @@ func (c *Cluster) disconnectOnFailure() {
 	case <-c.life.Closing():
 		return
 	}
+
 	if errors.Is(c.life.Err(), fsm.ErrReplaced) {
 		return // Raft still has to answer the sender of the snapshot
 	}
@@ -217,6 +229,7 @@ func (c *Cluster) Close() error {
 		err := c.shutdown()
 		c.life.CloseState()
 		_ = c.clocks.Watch.Save() // after an error, the next start only knows less about the clock
+
 		// A state that has failed or was replaced must not be flushed.
 		if c.life.Err() == nil {
 			flushErr := c.data.State.Flush()
@@ -231,17 +244,20 @@ func (c *Cluster) Close() error {
 // shutdown stops everything that uses the log or the state.
 func (c *Cluster) shutdown() error {
 	c.writes.proposer.close()
+
 	// Hand leadership over, so that the others need not wait for an election timeout.
 	hasOtherVoters := !c.others.Alone() && !c.self.IsSoleVoter()
 	if c.raft.IsLeader() && hasOtherVoters && c.life.Err() == nil {
 		_ = c.handover.TransferToBest(c.life.Context())
 	}
+
 	// Raft's shutdown waits for snapshot transfers, so close the transport before waiting for it.
 	c.life.Close()
 	raftStopped := c.raft.Shutdown()
 	_ = c.transport.Close()
 	raftErr := raftStopped.Error()
 	networkErr := c.others.Close()
+
 	c.life.Wait()
 	c.reads.termQueries.close()
 	c.writes.proposer.inFlight.Wait()

@@ -85,29 +85,34 @@ func (c *Cluster) Status() Status {
 		return Status{Name: c.cfg.Name}
 	}
 	defer release()
+
 	_ = c.writes.CheckSpace() // refreshes the measurement
 	durable, _ := c.data.State.DurableIndex()
 	logFirst, _ := c.data.Log.FirstIndex()
 	proposer := c.writes.proposer
+
 	s := Status{
-		Name:             c.cfg.Name,
-		Role:             roleName(c.raft.State()),
-		Leader:           c.raft.LeaderName(),
-		Term:             c.raft.CurrentTerm(),
-		Commit:           c.raft.CommitIndex(),
-		Applied:          c.machine.Applied(),
-		Durable:          durable,
-		LogFirst:         logFirst,
-		LogLast:          c.raft.LastIndex(),
-		LogBytes:         c.data.Log.Bytes(),
-		LogStalled:       c.data.Log.Stalled(),
-		LogFull:          c.data.Log.Full(),
-		Scrubbed:         c.data.Scrubbed(),
-		Free:             c.writes.space.Free(),
-		Batches:          proposer.batches.Load(),
-		Commands:         proposer.commands.Load(),
-		UnderWay:         len(proposer.slots),
-		Queued:           len(proposer.queue),
+		Name:    c.cfg.Name,
+		Role:    roleName(c.raft.State()),
+		Leader:  c.raft.LeaderName(),
+		Term:    c.raft.CurrentTerm(),
+		Commit:  c.raft.CommitIndex(),
+		Applied: c.machine.Applied(),
+		Durable: durable,
+
+		LogFirst:   logFirst,
+		LogLast:    c.raft.LastIndex(),
+		LogBytes:   c.data.Log.Bytes(),
+		LogStalled: c.data.Log.Stalled(),
+		LogFull:    c.data.Log.Full(),
+		Scrubbed:   c.data.Scrubbed(),
+		Free:       c.writes.space.Free(),
+
+		Batches:  proposer.batches.Load(),
+		Commands: proposer.commands.Load(),
+		UnderWay: len(proposer.slots),
+		Queued:   len(proposer.queue),
+
 		Sicknesses:       c.health.Assess().All(),
 		LeaderChanges:    c.follower.leaderChanges.Load(),
 		FitnessHandovers: c.stepDown.Count(),
@@ -118,6 +123,7 @@ func (c *Cluster) Status() Status {
 		StatesSent:       c.machine.Snapshots().Sent(),
 		LogWrites:        c.data.Log.Writes(),
 	}
+
 	s.Staleness, s.Fresh = c.Staleness()
 	if s.Role == "leader" {
 		s.ClockOffset, s.ClockKnown = c.clocks.Offset(c.clocks.Instant())
@@ -157,6 +163,7 @@ func (c *Cluster) Ready() error {
 	if err == nil || c.life.Err() != nil || c.self.IsRemoved() {
 		return err
 	}
+
 	for _, fault := range c.health.Assess().Active {
 		if fault.Reason != err.Error() {
 			err = fmt.Errorf("%w; and this node is %s", err, health.Describe(fault))
@@ -178,6 +185,7 @@ func (c *Cluster) checkServesReads() error {
 	if err := c.data.State.Damage(); err != nil {
 		return fmt.Errorf("%w: restore a backup", err)
 	}
+
 	if !c.participation.HasStarted() {
 		return c.startupCheckPendingError()
 	}

@@ -94,6 +94,7 @@ func (w *writes) submit(ctx context.Context, s submission) (state.Result, error)
 		return state.Result{}, err
 	}
 	defer release()
+
 	// Refuse an invalid write here, without loading the leader. Only the error can differ from the leader's answer: for a forged
 	// copy of a create that this node has not applied yet, the leader would return the result of the original.
 	if s.alwaysInvalid && w.state.Policy() != nil {
@@ -105,8 +106,10 @@ func (w *writes) submit(ctx context.Context, s submission) (state.Result, error)
 			return state.Result{}, err
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, w.cfg.ProposeTimeout)
 	defer cancel()
+
 	var result state.Result
 	err = w.leadership.RetryUntilLeader(ctx, func() (err error) {
 		result, err = w.submitOnce(ctx, s)
@@ -119,6 +122,7 @@ func (w *writes) submitOnce(ctx context.Context, s submission) (state.Result, er
 	if w.raft.IsLeader() {
 		return w.submitAsLeader(ctx, s.validate)
 	}
+
 	leader := w.raft.LeaderName()
 	if leader == "" || leader == w.cfg.Name {
 		return state.Result{}, w.leadership.Explain(calls.ErrNoLeader)
@@ -133,6 +137,7 @@ func (w *writes) submitAsLeader(ctx context.Context, validate validateFunc) (sta
 		if err := w.CheckWritable(term); err != nil {
 			return state.Result{}, err
 		}
+
 		// The clock is not checked here. The proposer checks it before it writes, and revalidate before a write is refused.
 		p, known, err := validate(w.clocks.Now())
 		if err != nil {
@@ -144,6 +149,7 @@ func (w *writes) submitAsLeader(ctx context.Context, validate validateFunc) (sta
 		if known != nil {
 			return *known, known.Err
 		}
+
 		out := w.enqueueAndWait(ctx, term, p)
 		switch {
 		case out.result.Moved: // a record changed between validation and Apply
@@ -153,6 +159,7 @@ func (w *writes) submitAsLeader(ctx context.Context, validate validateFunc) (sta
 			return out.result, out.err
 		}
 	}
+
 	return state.Result{}, calls.Unavailable("the records that this depends on changed %d times meanwhile: "+
 		"nothing was written, try again", maxAttempts)
 }
@@ -179,6 +186,7 @@ func (w *writes) CheckWritable(term *lifecycle.LeaderTerm) error {
 		return lifecycle.ErrStopped
 	default:
 	}
+
 	if err := w.CheckSpace(); err != nil {
 		return err
 	}
@@ -200,6 +208,7 @@ func (w *writes) enqueueAndWait(ctx context.Context, term *lifecycle.LeaderTerm,
 	done := make(chan outcome, 1)
 	timeout := time.NewTimer(w.cfg.ProposeTimeout)
 	defer timeout.Stop()
+
 	select {
 	case w.proposer.queue <- proposal{command: p.Command(), term: term, outcome: done}:
 	case <-ctx.Done():
@@ -209,6 +218,7 @@ func (w *writes) enqueueAndWait(ctx context.Context, term *lifecycle.LeaderTerm,
 	case <-w.life.Closing():
 		return outcome{err: lifecycle.ErrClosing}
 	}
+
 	select {
 	case out := <-done:
 		return out
@@ -239,6 +249,7 @@ func (w *writes) proposeDueTick() {
 	if !w.state.DueTick(registryTime) || w.CheckWritable(term) != nil {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(context.Background(), w.cfg.ProposeTimeout)
 	defer cancel()
 	_ = w.Propose(ctx, term, state.TickProposal()) // after an error, the tick is still due at the next call

@@ -29,9 +29,11 @@ func (c *Candidacy) RecordLeader(now health.Instant) { c.leaderSeenAt.Store(int6
 // CheckPreVote returns an error if this node must not ask for pre-votes yet.
 func (c *Candidacy) CheckPreVote() error {
 	<-c.Raft.Started()
+
 	faults := c.Health.Assess().All()
 	exhausted := c.Health.Storage.Exhausted()
 	leaderless := c.Health.Clocks.Monotonic() - time.Duration(c.leaderSeenAt.Load())
+
 	if exhausted || leaderless < electionDelay(faults.Grade(), c.ElectionTimeout) {
 		return calls.Unavailable("node %s leaves the election to fitter nodes: %s", c.Name, faults)
 	}
@@ -65,6 +67,7 @@ func (c *Candidacy) RefuseTimeoutNow(rpc raft.RPC) bool {
 	if c.Health.Contacts.RecentlyPolled() { // the leader knows this node's health, and chose it anyway
 		return false
 	}
+
 	faults := c.Health.Assess().Active
 	if faults.Grade() != wire.Unable {
 		return false

@@ -106,11 +106,13 @@ func sortByHealth(candidates []candidate) {
 		offsets = append(offsets, c.clockAhead)
 	}
 	median := health.Median(offsets)
+
 	for i, c := range candidates {
 		if off := (c.clockAhead - median).Abs(); off > clock.MaxOffset {
 			candidates[i].addClockFault(fmt.Sprintf("its clock is %s off the majority's", off.Round(time.Second)))
 		}
 	}
+
 	slices.SortStableFunc(candidates, func(a, b candidate) int { return cmp.Compare(a.rank(), b.rank()) })
 }
 
@@ -125,6 +127,7 @@ type choice struct {
 func (p pollResult) choose(accept filter) choice {
 	var reasons []string
 	worthWaiting := false
+
 	for _, c := range p.answered {
 		switch err := accept(c); {
 		case err == nil && c.caughtUp:
@@ -136,11 +139,13 @@ func (p pollResult) choose(accept filter) choice {
 			reasons = append(reasons, err.Error())
 		}
 	}
+
 	for _, c := range p.unreachable {
 		if accept(c) == nil {
 			reasons = append(reasons, fmt.Sprintf("node %s does not answer (%v)", c.name, c.err))
 		}
 	}
+
 	if len(reasons) == 0 {
 		return choice{reason: "no other node votes"}
 	}

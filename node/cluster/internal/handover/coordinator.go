@@ -65,11 +65,13 @@ func (c *Coordinator) transfer(ctx context.Context, accept filter) error {
 func (c *Coordinator) findSuccessor(ctx context.Context, accept filter) (string, error) {
 	commit := c.Raft.CommitIndex()
 	started := time.Now()
+
 	for c.Raft.IsLeader() {
 		choice := c.poll(ctx, commit, accept).choose(accept)
 		if choice.successor != "" {
 			return choice.successor, nil
 		}
+
 		if !choice.worthWaiting || time.Since(started) > c.CatchUpTimeout {
 			return "", calls.Unavailable("%s, so %s leads on: see dcann cluster status --config FILE, and try again",
 				choice.reason, c.Name)
@@ -84,12 +86,14 @@ func (c *Coordinator) findSuccessor(ctx context.Context, accept filter) (string,
 func (c *Coordinator) TransferTo(name string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 4*c.ElectionTimeout)
 	defer cancel()
+
 	address, _ := c.Others.AddressOf(name)
 	future := c.Raft.LeadershipTransferToServer(raft.ServerID(name), raft.ServerAddress(address))
 	err := c.Life.Await(ctx, future)
 	if ctx.Err() == nil && !errors.Is(err, raft.ErrLeadershipTransferInProgress) {
 		c.Transfers.recordNewTransfer()
 	}
+
 	if err != nil {
 		c.Transfers.Suspect() // the transfer may still be in progress
 		return calls.Unavailable("leadership was not handed over: %v; node %s leads on", err, c.Name)

@@ -20,6 +20,7 @@ import (
 func (c *Coordinator) poll(ctx context.Context, index uint64, accept filter) pollResult {
 	ctx, cancel := context.WithTimeout(ctx, 4*c.ElectionTimeout)
 	defer cancel()
+
 	voters := begin.VotersAmong(c.Raft.Members())
 	result := pollResult{voters: len(voters)}
 	others := slices.DeleteFunc(voters, func(name string) bool { return name == c.Name })
@@ -27,6 +28,7 @@ func (c *Coordinator) poll(ctx context.Context, index uint64, accept filter) pol
 	for _, name := range others {
 		go func() { answers <- c.pollVoter(ctx, name, index) }()
 	}
+
 	found := false
 	for range others {
 		voter := <-answers
@@ -35,6 +37,7 @@ func (c *Coordinator) poll(ctx context.Context, index uint64, accept filter) pol
 			continue
 		}
 		result.answered = append(result.answered, voter)
+
 		if voter.canLead() && accept(voter) == nil {
 			found = true
 		}
@@ -44,6 +47,7 @@ func (c *Coordinator) poll(ctx context.Context, index uint64, accept filter) pol
 			defer grace.Stop()
 		}
 	}
+
 	sortByHealth(result.answered)
 	return result
 }
@@ -54,6 +58,7 @@ func (c *Coordinator) pollVoter(ctx context.Context, name string, index uint64) 
 	if err != nil {
 		return candidate{name: name, err: err}
 	}
+
 	now := c.Health.Clocks.Instant()
 	term := c.Raft.CurrentTerm()
 	voter := candidate{name: name, caughtUp: c.Replication.CanSend(name, term)}
@@ -62,6 +67,7 @@ func (c *Coordinator) pollVoter(ctx context.Context, name string, index uint64) 
 		voter.addReport(reply.Report, term, index)
 		return voter
 	}
+
 	// An older release sends no report with its reply. Use its last regular report, if that is recent.
 	voter.penalty = health.RankUnknown
 	stored := c.Reports.All()[name]
@@ -78,6 +84,7 @@ func (c *candidate) addReport(r *report.Report, term, index uint64) {
 	if r.LastTerm != term || r.Last < index {
 		c.caughtUp = false
 	}
+
 	c.faults = slices.Clone(r.Faults)
 	c.recovered = r.Recovered
 	for _, ability := range r.Suspected {

@@ -58,6 +58,7 @@ func (s *StepDown) check() {
 	if s.Health.Contacts.Fault() == nil {
 		s.mutedWhenCutOff = false
 	}
+
 	faults := s.faultsAsLeader(term)
 	if len(faults) == 0 {
 		s.stepDownAt = time.Time{}
@@ -67,7 +68,9 @@ func (s *StepDown) check() {
 	if time.Now().Before(s.nextPollAt) {
 		return
 	}
+
 	s.pollAndAct(term, faults)
+
 	// If this node still leads, tell writers about a wrong clock at once. They need not wait for another leader.
 	if s.Raft.IsLeader() {
 		s.SetClockFault(s.Health.Clocks.Fault())
@@ -86,6 +89,7 @@ func (s *StepDown) faultsAsLeader(term uint64) health.Faults {
 func (s *StepDown) pollAndAct(term uint64, faults health.Faults) {
 	healthier := healthierFilter(faults.Rank())
 	poll := s.Coordinator.poll(s.Life.Context(), s.Raft.CommitIndex(), healthier)
+
 	foundHealthier := slices.ContainsFunc(poll.answered, func(c candidate) bool { return healthier(c) == nil })
 	cutOff := !poll.majorityAnswered() && faults.Has(wire.AbilityNetwork) && !s.mutedWhenCutOff
 	if !foundHealthier && !cutOff {
@@ -93,6 +97,7 @@ func (s *StepDown) pollAndAct(term uint64, faults health.Faults) {
 		s.nextPollAt = time.Now().Add(health.SampleInterval)
 		return
 	}
+
 	// A clock fault needs no delay, because the poll has just compared all clocks.
 	if s.stepDownAt.IsZero() {
 		s.stepDownAt = time.Now().Add(stepDownDelay)
@@ -100,6 +105,7 @@ func (s *StepDown) pollAndAct(term uint64, faults health.Faults) {
 	if time.Now().Before(s.stepDownAt) && !faults.Has(wire.AbilityClock) {
 		return
 	}
+
 	if foundHealthier {
 		s.stepDown(term, faults, poll.healthyMajority())
 		return
@@ -111,6 +117,7 @@ func (s *StepDown) pollAndAct(term uint64, faults health.Faults) {
 // stepDown transfers leadership to a healthier voter. If that fails, a node that is unable to lead mutes itself.
 func (s *StepDown) stepDown(term uint64, faults health.Faults, healthyMajority bool) {
 	unable := faults.Grade() == wire.Unable
+
 	successor, err := s.Coordinator.findSuccessor(s.Life.Context(), healthierFilter(faults.Rank()))
 	if err != nil {
 		// The fault itself may keep the others from catching up, so force an election. If this node wins it again, it does
@@ -123,11 +130,13 @@ func (s *StepDown) stepDown(term uint64, faults health.Faults, healthyMajority b
 		}
 		return
 	}
+
 	s.countAndLog(term, fmt.Sprintf("node %s hands leadership over to the fitter node %s: %s", s.Name, successor, faults))
 	err = s.Coordinator.TransferTo(successor)
 	if err == nil || !s.Raft.IsLeader() {
 		return
 	}
+
 	if unable {
 		s.mute(term, faults)
 		return

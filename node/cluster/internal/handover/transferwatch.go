@@ -41,6 +41,7 @@ func (w *TransferWatch) recordNewTransfer() { w.newTransfer.Store(true) }
 func (w *TransferWatch) Run(leader Leader) {
 	ticker := time.NewTicker(w.Interval)
 	defer ticker.Stop()
+
 	var blocked lifecycle.Stopwatch // runs while every check finds writes refused
 	for {
 		select {
@@ -48,10 +49,12 @@ func (w *TransferWatch) Run(leader Leader) {
 		case <-w.Life.Closing():
 			return
 		}
+
 		// Clients may write rarely. If none was refused since the last check, find out with a write of our own.
 		if blocked.Running() && !w.suspected.Load() && leader.Leading() != nil {
 			w.probe(leader)
 		}
+
 		suspected := w.suspected.Swap(false)
 		if !suspected || !w.Raft.IsLeader() {
 			blocked.Reset()
@@ -60,6 +63,7 @@ func (w *TransferWatch) Run(leader Leader) {
 		if w.newTransfer.Swap(false) {
 			blocked.Reset()
 		}
+
 		if elapsed := blocked.Lap(time.Now(), 2*w.Interval); elapsed > w.Timeout {
 			w.Life.Fail(fmt.Errorf("a leadership transfer has not ended after %s, and is blocking all writes: "+
 				"the node must be restarted", elapsed.Round(time.Millisecond)))

@@ -43,6 +43,7 @@ func assess(results []Result, past map[wire.Ability]pastFailure, now time.Time) 
 	for _, r := range firstFailures(results) {
 		a.Active = append(a.Active, NewFault(r.Ability, r.grade, r.err.Error()))
 	}
+
 	for _, r := range results {
 		failure, ok := past[r.Ability]
 		recent := ok && now.Sub(failure.at) < recoveryPeriod

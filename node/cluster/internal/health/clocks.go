@@ -87,6 +87,7 @@ func (c *Clocks) Fault() error {
 	if err := c.Warning(false); err != nil {
 		return err
 	}
+
 	mismatch := c.mismatch.Load()
 	if mismatch == nil || c.Monotonic()-mismatch.at.Monotonic > recoveryPeriod {
 		return nil
@@ -106,6 +107,7 @@ func (c *Clocks) CompareWithMajority() (known, wrong bool) {
 	if !c.recordOffset(now, ahead) {
 		return true, true
 	}
+
 	c.agreement.Store(&clockAgreement{skew: now.Skew(), ahead: ahead})
 	c.Watch.NoteRight()
 	return true, false
@@ -126,6 +128,7 @@ func (c *Clocks) Jumped(now Instant) bool {
 	if agreement == nil || c.IsSoleVoter() {
 		return false
 	}
+
 	ahead := agreement.ahead + now.Skew() - agreement.skew
 	return ahead.Abs() > clock.MaxOffset
 }
@@ -140,6 +143,7 @@ func (c *Clocks) CompareWithLeader(sent Instant, leaderClock registry.Millis) {
 	if now.Since(sent) > clock.MaxOffset/5 { // the reply took too long to be precise
 		return
 	}
+
 	if c.recordOffset(now, now.Wall.Sub(leaderClock.Time())) {
 		c.Watch.NoteAgreesWithLeader()
 		c.Watch.NoteRight()

@@ -65,6 +65,7 @@ func (c *Contacts) Fault() error { return c.fault.Get() }
 func (c *Contacts) Run(participation *lifecycle.Participation) {
 	interval := min(ProbeInterval, max(c.Timeout/minSilentRounds, report.Interval))
 	maxRounds := max(int(c.Timeout/interval), minSilentRounds)
+
 	c.Life.Repeat(interval, func() {
 		if participation.HasStarted() {
 			c.fault.Set(c.round(maxRounds))
@@ -75,14 +76,17 @@ func (c *Contacts) Run(participation *lifecycle.Participation) {
 // round sends one ping to each voter. It returns an error if too many voters have been silent for more than maxRounds.
 func (c *Contacts) round(maxRounds int) error {
 	voters := begin.VotersAmong(c.Raft.Members())
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	// Rebuild the map, to drop nodes that no longer vote.
 	previous := c.voters
 	c.voters = make(map[string]*contact, len(voters))
 	if !slices.Contains(voters, c.Name) {
 		return nil
 	}
+
 	var problems []string
 	for _, name := range voters {
 		if name == c.Name {
@@ -93,6 +97,7 @@ func (c *Contacts) round(maxRounds int) error {
 			link = new(contact)
 		}
 		c.voters[name] = link
+
 		link.roundsSinceCall++
 		link.roundsSinceReply++
 		if link.roundsSinceReply > maxRounds {
@@ -100,11 +105,13 @@ func (c *Contacts) round(maxRounds int) error {
 		} else if link.roundsSinceCall > maxRounds {
 			problems = append(problems, fmt.Sprintf("%s does not reach it at %s", name, c.Address))
 		}
+
 		if !link.pinging {
 			link.pinging = true
 			c.Life.Go(func() { c.refresh(name, link) })
 		}
 	}
+
 	if inContact := len(voters) - len(problems); inContact > len(voters)/2 {
 		return nil
 	}
@@ -116,13 +123,16 @@ func (c *Contacts) refresh(name string, link *contact) {
 	ctx, cancel := context.WithTimeout(c.Life.Context(), c.Timeout/2)
 	defer cancel()
 	reply, err := c.Ping(ctx, name, PingRequest{})
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	link.pinging = false
 	link.reachesWitnesses = reply.ReachesWitnesses
 	if err == nil {
 		link.roundsSinceReply = 0
 	}
+
 	// An older release calls only its leader, so a follower must not wait for its calls.
 	if reply.olderRelease && !c.Raft.IsLeader() {
 		link.roundsSinceCall = 0
@@ -133,6 +143,7 @@ func (c *Contacts) refresh(name string, link *contact) {
 func (c *Contacts) Ping(ctx context.Context, name string, request PingRequest) (PingReply, error) {
 	var reply PingReply
 	err := c.Others.Call(ctx, name, calls.MethodPing, request, &reply)
+
 	unreached, ok := errors.AsType[*calls.Unreached](err)
 	if ok && strings.Contains(unreached.Error(), "does not know") {
 		err = c.Others.Call(ctx, name, calls.MethodConfirm, calls.None{}, nil)
@@ -145,6 +156,7 @@ func (c *Contacts) Ping(ctx context.Context, name string, request PingRequest) (
 func (c *Contacts) RecordCall(from string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if link := c.voters[from]; link != nil {
 		link.roundsSinceCall = 0
 	}
@@ -156,6 +168,7 @@ func (c *Contacts) RecordPing(from string, request PingRequest) {
 	if !c.Raft.IsLeader() {
 		c.RecordCall(from)
 	}
+
 	if request.WantReport {
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -174,6 +187,7 @@ func (c *Contacts) RecentlyPolled() bool {
 func (c *Contacts) VoterReachingWitnesses() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	for name, link := range c.voters {
 		if link.reachesWitnesses {
 			return name

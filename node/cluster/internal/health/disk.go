@@ -31,6 +31,7 @@ func (LocalDisk) Probe(dir string) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = f.WriteString("\n")
 	if err == nil {
 		err = f.Sync()

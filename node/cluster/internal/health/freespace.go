@@ -41,6 +41,7 @@ func (f *FreeSpace) Check() error {
 	if outdated && f.measuredAt.CompareAndSwap(measuredAt, now) {
 		f.refresh()
 	}
+
 	free := f.Free()
 	if free >= f.reserve {
 		return nil

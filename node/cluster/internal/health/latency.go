@@ -24,6 +24,7 @@ func (l *Latency) Measure(operation func() error) error {
 	l.mu.Lock()
 	l.started = started
 	l.mu.Unlock()
+
 	defer func() { l.record(time.Since(started)) }()
 	return operation()
 }
@@ -32,6 +33,7 @@ func (l *Latency) Measure(operation func() error) error {
 func (l *Latency) record(took time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	l.started = time.Time{}
 	if took <= SlowOperation {
 		l.streak = 0
@@ -44,6 +46,7 @@ func (l *Latency) record(took time.Duration) {
 func (l *Latency) SlowFor() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+
 	if !l.started.IsZero() && time.Since(l.started) > SlowOperation {
 		return l.streak + time.Since(l.started)
 	}

@@ -76,8 +76,10 @@ func (m *Monitor) Results() []Result {
 // Assess returns the current health of this node.
 func (m *Monitor) Assess() Assessment {
 	results := m.Results()
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	now := time.Now()
 	if m.past == nil {
 		m.past = make(map[wire.Ability]pastFailure)
@@ -108,11 +110,13 @@ func (m *Monitor) Run() {
 	m.Life.Repeat(SampleInterval, func() {
 		m.Storage.sample()
 		m.Replication.Sample()
+
 		// clock.Watch logs its own warning about a suspect clock. Do not log that twice.
 		faults := m.Assess().All()
 		if m.Clocks.Warning(false) != nil && !logged.Has(wire.AbilityClock) {
 			faults = slices.DeleteFunc(faults, func(f wire.Sickness) bool { return f.Ability == wire.AbilityClock })
 		}
+
 		m.logChanges(logged, faults)
 		logged = faults
 	})
@@ -124,6 +128,7 @@ func (m *Monitor) logChanges(before, after Faults) {
 			m.OnChange(fmt.Sprintf("node %s is %s", m.Name, Describe(f)))
 		}
 	}
+
 	for _, f := range before {
 		if !after.Has(f.Ability) {
 			m.OnChange(fmt.Sprintf("node %s has recovered (%s)", m.Name, f.Ability))

@@ -23,6 +23,7 @@ func offsetFromMajority(
 			offsets = append(offsets, 0)
 			continue
 		}
+
 		r, ok := reports[name]
 		recent := ok && now.Sub(r.At) <= report.MaxAge
 		clockWasSet := (skew - r.Skew).Abs() > maxClockStep
@@ -30,6 +31,7 @@ func offsetFromMajority(
 			offsets = append(offsets, r.ClockAhead)
 		}
 	}
+
 	if len(offsets) < len(voters)/2+1 {
 		return 0, false
 	}

@@ -46,6 +46,7 @@ func (s *Storage) Run(standalone bool) {
 		}
 		return s.Space.disk.Probe(s.Space.dir)
 	}
+
 	s.Life.Repeat(ProbeInterval, func() {
 		err := s.probeLatency.Measure(probe)
 		s.probeErr.Set(err)
@@ -56,15 +57,18 @@ func (s *Storage) Run(standalone bool) {
 func (s *Storage) sample() {
 	writes := s.Log.Writes()
 	progress := s.Machine.Progress()
+
 	if count := writes.Count - s.lastWrites.Count; count > 0 {
 		mean := (writes.Sum - s.lastWrites.Sum) / time.Duration(count)
 		s.appendLatency.record(mean)
 	}
+
 	if progress == s.lastProgress && s.hasUnappliedCommand() {
 		s.stuckSamples.Add(1)
 	} else {
 		s.stuckSamples.Store(0)
 	}
+
 	s.lastWrites = writes
 	s.lastProgress = progress
 }
@@ -79,6 +83,7 @@ func (s *Storage) hasUnappliedCommand() bool {
 	if commit <= s.Machine.Applied() {
 		return false
 	}
+
 	var entry raft.Log
 	err := s.Log.GetLog(commit, &entry)
 	return err == nil && entry.Type == raft.LogCommand
@@ -92,12 +97,14 @@ func (s *Storage) checkWritable() error {
 	if s.Log.Full() {
 		return errors.New("the disk has no room for the Raft log")
 	}
+
 	if err := s.State.DiskError(); err != nil {
 		return fmt.Errorf("the state database cannot be written: %w", WithoutPath(err))
 	}
 	if err := s.probeErr.Get(); err != nil {
 		return fmt.Errorf("no file can be written in the data directory: %w", WithoutPath(err))
 	}
+
 	if stuck := time.Duration(s.stuckSamples.Load()) * SampleInterval; stuck > s.StallTimeout {
 		return fmt.Errorf("this node has made no progress in applying a Raft entry for %s", stuck)
 	}

@@ -114,6 +114,7 @@ func (l *Lifetime) Sleep(d time.Duration) bool {
 func (l *Lifetime) Repeat(interval time.Duration, do func()) {
 	ticker := time.NewTicker(interval)
 	defer ticker.Stop()
+
 	for {
 		select {
 		case <-ticker.C:
@@ -129,6 +130,7 @@ func (l *Lifetime) Repeat(interval time.Duration, do func()) {
 func (l *Lifetime) Await(ctx context.Context, f raft.Future) error {
 	result := make(chan error, 1)
 	go func() { result <- f.Error() }()
+
 	select {
 	case err := <-result:
 		return err

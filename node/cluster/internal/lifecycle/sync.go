@@ -30,6 +30,7 @@ func (m *Mutex) LockContext(ctx context.Context) bool {
 	case <-ctx.Done():
 		return false
 	}
+
 	if ctx.Err() != nil { // both cases were ready, and select chose the lock
 		m.Unlock()
 		return false

@@ -27,6 +27,7 @@ func (c *Comparer) Check(ctx context.Context, full bool) (wire.CheckReport, erro
 	defer release()
 	ctx, cancel := c.Life.Bind(ctx)
 	defer cancel()
+
 	var result wire.CheckReport
 	err = c.Finder.RetryUntilLeader(ctx, func() (err error) {
 		result, err = c.sendCheck(ctx, CheckRequest{Full: full})
@@ -44,6 +45,7 @@ func (c *Comparer) sendCheck(ctx context.Context, request CheckRequest) (wire.Ch
 	if leader == "" {
 		return wire.CheckReport{}, c.Finder.Explain(calls.ErrNoLeader)
 	}
+
 	var result wire.CheckReport
 	err := c.Others.Call(ctx, leader, calls.MethodCheck, request, &result)
 	if errors.Is(err, calls.ErrNotSent) {
@@ -61,6 +63,7 @@ func (c *Comparer) HandleCheck(ctx context.Context, request CheckRequest) (wire.
 	if err != nil {
 		return wire.CheckReport{}, err
 	}
+
 	members := c.Raft.Members().Servers
 	nodes := c.collectHashes(ctx, members, HashRequest{Index: index, Full: request.Full})
 	reference, byMajority := referenceHash(members, nodes, c.Name)
@@ -68,6 +71,7 @@ func (c *Comparer) HandleCheck(ctx context.Context, request CheckRequest) (wire.
 	if !byMajority {
 		referenceOwner = "the leader, " + c.Name
 	}
+
 	result := wire.CheckReport{Index: index, Full: request.Full, Equal: true, Nodes: nodes}
 	slices.SortFunc(result.Nodes, func(a, b wire.NodeCheck) int { return strings.Compare(a.Name, b.Name) })
 	for i := range result.Nodes {

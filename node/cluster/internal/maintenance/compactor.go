@@ -59,11 +59,13 @@ func (c *Compactor) trimIfDue() {
 	if c.Machine.Snapshots().KeepLog() && size <= SnapshotLogFactor*c.MaxLogBytes {
 		return
 	}
+
 	// Do not wait for the lock: a rewrite holds it for long, and the caller has other tasks.
 	if !c.Compacting.TryLock() {
 		return
 	}
 	defer c.Compacting.Unlock()
+
 	target := c.MaxLogBytes - min(c.MaxLogBytes/4, maxTrimBytes)
 	_ = c.Truncate(c.Data.Log.Trailing(target)) // after an error, the next call tries again
 }
@@ -76,6 +78,7 @@ func (c *Compactor) Truncate(keep uint64) error {
 	if err := c.Raft.ReloadConfig(config); err != nil {
 		return err
 	}
+
 	future := c.Raft.Snapshot()
 	return c.Life.Await(context.Background(), future)
 }
@@ -87,6 +90,7 @@ func (c *Compactor) truncateThrough(index uint64) error {
 	if err := c.Truncate(keep); err != nil {
 		return fmt.Errorf("cannot truncate the Raft log after entry %d: %w", index, err)
 	}
+
 	first, err := c.Data.Log.FirstIndex()
 	if err != nil {
 		return err
@@ -122,6 +126,7 @@ func (c *Compactor) Shrink() error {
 	if c.MeasureFree() <= c.MinFree+uint64(log.Bytes()) {
 		return nil
 	}
+
 	c.Compacting.Lock()
 	defer c.Compacting.Unlock()
 	return log.Rewrite()

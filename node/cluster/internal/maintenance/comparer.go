@@ -73,14 +73,17 @@ func (c *Comparer) CompareOnce(ctx context.Context) {
 	index, _ := c.Data.State.Applied()
 	members := c.Raft.Members().Servers
 	results := c.collectHashes(ctx, members, HashRequest{Index: index})
+
 	reference, byMajority := referenceHash(members, results, c.Name)
 	if reference == "" {
 		return // this node no longer knows its own hash at that index
 	}
+
 	for _, result := range results {
 		if result.Hash == "" {
 			continue // no answer: keep the result of the last comparison
 		}
+
 		differs := result.Hash != reference
 		differedBefore := c.swapDiffers(result.Name, differs)
 		if differs && !differedBefore {
@@ -103,11 +106,13 @@ func referenceHash(members []raft.Server, results []wire.NodeCheck, leader strin
 			votes[results[i].Hash]++
 		}
 	}
+
 	for hash, count := range votes {
 		if hash != "" && count > voters/2 {
 			return hash, true
 		}
 	}
+
 	// A leader that has just been removed is not in members. The first member then stands in for it.
 	own := slices.IndexFunc(members, func(s raft.Server) bool { return s.ID == raft.ServerID(leader) })
 	return results[max(own, 0)].Hash, false
@@ -154,6 +159,7 @@ func (c *Comparer) Differs(name string) bool {
 func (c *Comparer) swapDiffers(name string, differs bool) (previous bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+
 	if c.differs == nil {
 		c.differs = make(map[string]bool)
 	}

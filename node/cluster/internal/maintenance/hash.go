@@ -50,6 +50,7 @@ func (c *Comparer) askHash(ctx context.Context, name string, request HashRequest
 	} else {
 		err = c.Others.Call(ctx, name, calls.MethodHash, request, &reply)
 	}
+
 	if err != nil {
 		reply.Problem = err.Error()
 	}
@@ -63,12 +64,14 @@ func (c *Comparer) HandleHash(ctx context.Context, request HashRequest) (HashRep
 	if err := c.WaitIndex(waitCtx, request.Index); err != nil {
 		return HashReply{}, err
 	}
+
 	hash, known := c.hashAt(request.Index)
 	if !known {
 		return HashReply{}, calls.Unavailable("node %s no longer knows the hash of its state at index %d: try again",
 			c.Name, request.Index)
 	}
 	reply := HashReply{Hash: hash}
+
 	if request.Full {
 		stateErr := c.verifyState(ctx)
 		logErr := c.Compactor.verifyLog(ctx)

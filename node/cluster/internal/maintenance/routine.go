@@ -32,6 +32,7 @@ type Routine struct {
 func (r *Routine) Run() {
 	ticker := time.NewTicker(time.Second)
 	defer ticker.Stop()
+
 	lastFlush := time.Now()
 	for {
 		select {
@@ -41,16 +42,19 @@ func (r *Routine) Run() {
 		case <-r.Life.Done():
 			return
 		}
+
 		r.Quarantine.FailIfDamaged()
 		if err := r.checkFilesExist(); err != nil {
 			r.Life.Fail(err)
 		}
+
 		// A failed flush loses nothing. After a crash, Raft only has more entries to replay.
 		if r.flushDue(lastFlush) {
 			if err := r.Machine.Flush(); err == nil {
 				lastFlush = time.Now()
 			}
 		}
+
 		r.Compactor.trimIfDue()
 		_ = r.Clock.Save()
 		r.ProposeDueTick()
@@ -76,6 +80,7 @@ func (r *Routine) checkFilesExist() error {
 		path = r.Data.StateDir.Path()
 		_, err = r.Data.StateDir.FS().Stat(path)
 	}
+
 	if !errors.Is(err, os.ErrNotExist) {
 		return nil
 	}

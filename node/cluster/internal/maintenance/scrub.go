@@ -20,11 +20,13 @@ func (c *Compactor) Scrub(ctx context.Context) error {
 	defer release()
 	ctx, cancel := c.Life.Bind(ctx)
 	defer cancel()
+
 	c.Compacting.Lock()
 	defer c.Compacting.Unlock()
 	if c.Data.State.ErasureIndex() == c.Data.Scrubbed() {
 		return nil
 	}
+
 	erasure, err := c.ensureEntryAfterErasure(ctx)
 	if err != nil {
 		return err
@@ -38,6 +40,7 @@ func (c *Compactor) Scrub(ctx context.Context) error {
 	if err := c.Data.State.CompactErased(ctx); err != nil {
 		return err
 	}
+
 	// Record the success last, so that an interrupted scrub is repeated.
 	return c.Data.NoteScrubbed(erasure)
 }
@@ -50,6 +53,7 @@ func (c *Compactor) ensureEntryAfterErasure(ctx context.Context) (uint64, error)
 		if c.Raft.LastIndex() > erasure {
 			return erasure, nil
 		}
+
 		if c.Leader.Leading() == nil {
 			return 0, calls.ErrNoLeader
 		}
@@ -66,8 +70,10 @@ func (c *Compactor) verifyLog(ctx context.Context) error {
 	if err != nil || damaged == 0 {
 		return err
 	}
+
 	c.Compacting.Lock()
 	defer c.Compacting.Unlock()
+
 	if err := c.truncateThrough(damaged); err != nil {
 		return fmt.Errorf("entry %d of the Raft log is damaged and cannot be cut off (by truncating the log): %w: "+
 			"check again in a minute; if that does not help, %s",

@@ -67,14 +67,17 @@ func (d *stallDetector) hangs(now time.Time, stalled time.Duration) bool {
 func (w *Watchdog) Alive(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	responded := make(chan struct{})
 	go func() {
 		defer close(responded)
 		_ = w.Life.Await(ctx, w.Raft.VerifyLeader()) // any answer shows that the main loop runs, even "not the leader"
 		w.touchDisk()
 	}()
+
 	ticker := time.NewTicker(ProgressInterval)
 	defer ticker.Stop()
+
 	initial := w.Machine.Progress()
 	pending := responded // nil after the response
 	for pending != nil || w.Machine.Applying() {

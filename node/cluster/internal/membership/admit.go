@@ -29,6 +29,7 @@ func (c *Changer) Admit(ctx context.Context, name string, process uint64) (begin
 		return begin.AdmitReply{}, err
 	}
 	defer c.Changing.Unlock()
+
 	// Confirm leadership only now, because the wait for the lock may have been long.
 	if err := c.Reads.ReadAsLeader(ctx); err != nil {
 		return begin.AdmitReply{}, err
@@ -36,9 +37,11 @@ func (c *Changer) Admit(ctx context.Context, name string, process uint64) (begin
 	if err := c.checkNotRunning(ctx, name, process); err != nil {
 		return begin.AdmitReply{}, err
 	}
+
 	// Drop the reports from before the data loss. They show the member as caught up, so the autopilot would promote it at once.
 	c.Reports.Forget(name)
 	defer c.Reports.Forget(name)
+
 	if err := c.demote(ctx, name); err != nil {
 		return begin.AdmitReply{}, err
 	}
@@ -50,11 +53,13 @@ func (c *Changer) Admit(ctx context.Context, name string, process uint64) (begin
 func (c *Changer) checkNotRunning(ctx context.Context, name string, process uint64) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*begin.Poll)
 	defer cancel()
+
 	var hello begin.HelloReply
 	err := c.Others.Call(ctx, name, calls.MethodHello, calls.None{}, &hello)
 	if err != nil || !hello.Begun || hello.Process == process {
 		return nil // the node is down, has no data, or is the process that asks
 	}
+
 	address, _ := c.Others.AddressOf(name)
 	return registry.Errorf(registry.Forbidden,
 		"node %s is already running at %s with its data: a second node uses its name and certificate; stop one of them",
@@ -68,11 +73,13 @@ func (c *Changer) demote(ctx context.Context, name string) error {
 		return registry.Errorf(registry.Forbidden, "node %s is not a member of this cluster: "+
 			"run dcann cluster join --config FILE %s=HOST:PORT on a member", name, name)
 	}
+
 	if slices.Contains(begin.VotersAmong(members), name) {
 		c.OnChange(fmt.Sprintf("node %s has lost its data: it votes again when it has caught up", name))
 		future := c.Raft.DemoteVoter(raft.ServerID(name), 0, c.ProposeTimeout)
 		return c.awaitCommit(ctx, future)
 	}
+
 	if !c.Data.IsNonvoter(name) { // an earlier demotion is not committed yet
 		return calls.Unavailable("that node %s does not vote is not certain yet: a majority must know of it", name)
 	}
@@ -87,6 +94,7 @@ func (c *Changer) admitReply(term *lifecycle.LeaderTerm, name string) (begin.Adm
 	if c.Leader.Leading() != term {
 		return begin.AdmitReply{}, calls.ErrNoLeader
 	}
+
 	// After a disaster recovery, the member must ignore the nodes that were left behind and have not rejoined.
 	recovery, err := c.Data.RecoveryRecord()
 	if err != nil {

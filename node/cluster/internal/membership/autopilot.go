@@ -60,8 +60,10 @@ func (a *Autopilot) Run() {
 		}
 	}
 	defer stop()
+
 	ctx, cancel := context.WithCancel(a.Life.Context())
 	defer cancel()
+
 	a.Life.Repeat(AutopilotInterval, func() {
 		if a.Leader.Leading() == nil {
 			stop()
@@ -114,6 +116,7 @@ func (d *delegate) FetchServerStats(
 	for name, r := range d.node.Reports.All() {
 		stats[raft.ServerID(name)] = &autopilot.ServerStats{LastContact: time.Since(r.At), LastTerm: r.LastTerm, LastIndex: r.Last}
 	}
+
 	last, term := d.node.Data.LogEnd()
 	stats[raft.ServerID(d.node.Name)] = &autopilot.ServerStats{LastTerm: term, LastIndex: last}
 	return stats
@@ -128,6 +131,7 @@ func (d *delegate) KnownServers() map[raft.ServerID]*autopilot.Server {
 func (d *delegate) servers(members raft.Configuration, now time.Time) map[raft.ServerID]*autopilot.Server {
 	resumed := d.lastResume(now)
 	reports := d.node.Reports.All()
+
 	servers := make(map[raft.ServerID]*autopilot.Server)
 	for _, member := range members.Servers {
 		server := &autopilot.Server{
@@ -141,6 +145,7 @@ func (d *delegate) servers(members raft.Configuration, now time.Time) map[raft.S
 		if member.Suffrage == raft.Voter {
 			server.NodeType = autopilot.NodeVoter // raft-autopilot counts the voters to know how many it may remove
 		}
+
 		silentSince := resumed
 		if r, ok := reports[server.Name]; ok && r.At.After(resumed) {
 			silentSince = r.At
@@ -159,6 +164,7 @@ func (d *delegate) servers(members raft.Configuration, now time.Time) map[raft.S
 func (d *delegate) lastResume(now time.Time) time.Time {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	if now.Sub(d.lastCall) > max(d.node.RemoveDeadAfter/2, 2*AutopilotInterval) {
 		d.runningSince = now
 	}
@@ -188,6 +194,7 @@ func (d *delegate) FilterFailedServerRemovals(
 func (d *delegate) CalculatePromotionsAndDemotions(cfg *autopilot.Config, state *autopilot.State) autopilot.RaftChanges {
 	changes := d.StablePromoter.CalculatePromotionsAndDemotions(cfg, state)
 	reports := d.node.Reports.All()
+
 	var promotions []raft.ServerID
 	for _, id := range changes.Promotions {
 		eligible, _ := d.node.Eligibility.MayVote(reports[string(id)])

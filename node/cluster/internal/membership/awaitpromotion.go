@@ -39,6 +39,7 @@ func (c *Changer) awaitPromotion(ctx context.Context, name string) error {
 		return calls.Ping(ctx, c.Others.Links, name)
 	})
 	defer watcher.Stop()
+
 	wasMember := false
 	lastAsked := time.Now()     // when the leader was last asked about the member
 	lastUnblocked := time.Now() // when the leader last named no problem
@@ -47,12 +48,14 @@ func (c *Changer) awaitPromotion(ctx context.Context, name string) error {
 		if slices.Contains(begin.VotersAmong(members), name) {
 			return nil
 		}
+
 		isMember := begin.IsMember(members, name)
 		if wasMember && !isMember {
 			return registry.Errorf(registry.Conflict, "the join did not finish: "+
 				"node %s was removed from the cluster before it had caught up", name)
 		}
 		wasMember = isMember
+
 		if time.Since(lastAsked) >= report.Interval {
 			lastAsked = time.Now()
 			blocker := c.askForBlocker(ctx, name)
@@ -62,6 +65,7 @@ func (c *Changer) awaitPromotion(ctx context.Context, name string) error {
 				return err
 			}
 		}
+
 		select {
 		case <-time.After(lifecycle.LeaderPollInterval):
 		case <-ctx.Done():
@@ -69,6 +73,7 @@ func (c *Changer) awaitPromotion(ctx context.Context, name string) error {
 			return lifecycle.ErrClosing
 		}
 	}
+
 	if cause := context.Cause(ctx); silence.Is(cause) {
 		return calls.Unavailable("node %s is a member without a vote, and has been %v: start it, and type this command again",
 			name, cause)
@@ -82,6 +87,7 @@ func (c *Changer) awaitPromotion(ctx context.Context, name string) error {
 func (c *Changer) askForBlocker(ctx context.Context, name string) wire.Sickness {
 	ctx, cancel := context.WithTimeout(ctx, MaxSilence)
 	defer cancel()
+
 	for _, node := range c.Overview(ctx).Nodes {
 		if node.Name == name {
 			return node.Lacks
@@ -98,6 +104,7 @@ func checkBlocker(name string, blocker wire.Sickness, lasted time.Duration) erro
 		kind = registry.Conflict
 		timeout = settingsTimeout
 	}
+
 	if lasted < timeout {
 		return nil
 	}

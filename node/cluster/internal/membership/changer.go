@@ -111,6 +111,7 @@ func (c *Changer) SendOnce(ctx context.Context, request Request) error {
 	if c.Self.IsRemoved() {
 		return c.Self.RemovedError()
 	}
+
 	_, request.Seen = c.Data.CommittedMembers()
 	leader := c.Raft.LeaderName()
 	switch leader {
@@ -119,6 +120,7 @@ func (c *Changer) SendOnce(ctx context.Context, request Request) error {
 	case c.Name:
 		return c.Handle(ctx, request)
 	}
+
 	err := c.Others.Call(ctx, leader, calls.MethodMembership, request, nil)
 	if errors.Is(err, calls.ErrNotSent) {
 		return calls.ErrNoLeader
@@ -135,14 +137,17 @@ func (c *Changer) Handle(ctx context.Context, request Request) error {
 		return err
 	}
 	defer c.Changing.Unlock()
+
 	// Confirm leadership first. A deposed leader has an outdated configuration, and could refuse a valid request.
 	if err := c.Reads.ReadAsLeader(ctx); err != nil {
 		return err
 	}
+
 	// Ignore an outdated request. If its sender is still waiting, it retries with the current index.
 	if _, latest := c.Data.CommittedMembers(); request.Seen != 0 && request.Seen < latest {
 		return calls.ErrNoLeader
 	}
+
 	switch request.Change {
 	case ChangeJoin:
 		return c.handleJoin(ctx, request)
@@ -169,12 +174,14 @@ func (c *Changer) handleRemove(ctx context.Context, name string) error {
 	if !begin.IsMember(members, name) {
 		return registry.Errorf(registry.NotFound, "there is no node %s in the cluster", name)
 	}
+
 	voters, alive := c.countAlive(ctx, members, name)
 	if alive < voters/2+1 {
 		return registry.Errorf(registry.Conflict,
 			"the node was not removed: without %s there would be %d voters of which %d are alive: "+
 				"expected a majority to be alive; first restart the others or join new ones", name, voters, alive)
 	}
+
 	// A leader does not remove itself. It hands over, and the caller retries with the new leader.
 	if name == c.Name {
 		if err := c.Handover.TransferToBest(ctx); err != nil {
@@ -182,6 +189,7 @@ func (c *Changer) handleRemove(ctx context.Context, name string) error {
 		}
 		return calls.ErrNoLeader
 	}
+
 	c.OnChange(fmt.Sprintf("node %s leaves", name))
 	future := c.Raft.RemoveServer(raft.ServerID(name), 0, c.ProposeTimeout)
 	return c.awaitCommit(ctx, future)
@@ -202,6 +210,7 @@ func (c *Changer) handleTransfer(ctx context.Context, name string) error {
 func (c *Changer) countAlive(ctx context.Context, members raft.Configuration, excluded string) (voters, alive int) {
 	ctx, cancel := context.WithTimeout(ctx, 4*c.ElectionTimeout)
 	defer cancel()
+
 	results := make(chan error, len(members.Servers))
 	for _, name := range begin.VotersAmong(members) {
 		switch name {
@@ -214,6 +223,7 @@ func (c *Changer) countAlive(ctx context.Context, members raft.Configuration, ex
 		}
 		voters++
 	}
+
 	for range voters {
 		if err := <-results; err == nil {
 			alive++
@@ -226,6 +236,7 @@ func (c *Changer) countAlive(ctx context.Context, members raft.Configuration, ex
 func (c *Changer) awaitCommit(ctx context.Context, future raft.IndexFuture) error {
 	ctx, cancel := context.WithTimeout(ctx, c.ProposeTimeout)
 	defer cancel()
+
 	err := c.Life.Await(ctx, future)
 	switch {
 	case err == nil:

@@ -37,6 +37,7 @@ type Discovery struct {
 func (d *Discovery) FindLeader() {
 	ctx := d.Life.Context()
 	pause := d.ElectionTimeout
+
 	for d.Life.Sleep(pause) {
 		switch leader := d.Raft.LeaderName(); {
 		case leader == "":
@@ -56,6 +57,7 @@ func (d *Discovery) FindLeader() {
 // It takes a majority to prove the removal. A single voter that does not know this node may have missed its join.
 func (d *Discovery) checkRemoved(ctx context.Context) {
 	voters := begin.VotersAmong(d.Raft.Members())
+
 	var sayRemoved, sayMember int
 	for _, view := range d.Others.AskViews(ctx, d.Others.KnownPeers(), d.Hello) {
 		if !view.Begun || !slices.Contains(voters, view.Name) {
@@ -67,6 +69,7 @@ func (d *Discovery) checkRemoved(ctx context.Context) {
 			sayMember++
 		}
 	}
+
 	if sayRemoved >= len(voters)/2+1 {
 		d.Self.RecordRemoval(true)
 	} else if sayMember > 0 {
@@ -80,6 +83,7 @@ func (d *Discovery) checkRemoved(ctx context.Context) {
 func (d *Discovery) Announce() {
 	var hellos sync.WaitGroup
 	defer hellos.Wait()
+
 	// Each node is called in its own goroutine, one call at a time, so that a machine that is off does not delay the others.
 	var inFlight sync.Map
 	d.Life.Repeat(d.ElectionTimeout, func() {
@@ -105,6 +109,7 @@ func (d *Discovery) silentNodes() []string {
 	if leader != "" && leader != d.Name {
 		return nil // a follower leaves it to its leader
 	}
+
 	reports := d.Reports.All()
 	maxSilence := max(d.ElectionTimeout, 3*report.Interval)
 	var names []string
@@ -114,6 +119,7 @@ func (d *Discovery) silentNodes() []string {
 			names = append(names, peer.Name)
 		}
 	}
+
 	slices.Sort(names)
 	return slices.Compact(names)
 }

@@ -32,6 +32,7 @@ type Duplicates struct {
 func (d *Duplicates) IsDuplicate(name string, process uint64) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	switch {
 	case process == 0: // an older release sends no ID
 		return false
@@ -42,6 +43,7 @@ func (d *Duplicates) IsDuplicate(name string, process uint64) bool {
 	case d.checking[name]:
 		return false
 	}
+
 	if d.original == nil {
 		d.original = make(map[string]uint64)
 		d.duplicate = make(map[string]uint64)
@@ -55,8 +57,10 @@ func (d *Duplicates) IsDuplicate(name string, process uint64) bool {
 // findOriginal asks which process answers at the node's address. If that is not caller, it marks caller as a duplicate.
 func (d *Duplicates) findOriginal(name string, caller uint64) {
 	answer := d.Hello(d.Life.Context(), calls.Peer{Name: name})
+
 	d.mu.Lock()
 	defer d.mu.Unlock()
+
 	delete(d.checking, name)
 	original := answer.Hello.Process
 	if answer.Err != nil || original == 0 {
@@ -81,6 +85,7 @@ func (d *Duplicates) Hello(ctx context.Context, peer calls.Peer) begin.Answer {
 	if err != nil {
 		return begin.Answer{Peer: peer, Err: err}
 	}
+
 	answer := d.Others.Hello(ctx, peer, begun)
 	d.FailIfDuplicate(answer.Err)
 	return answer

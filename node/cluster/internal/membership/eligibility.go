@@ -32,6 +32,7 @@ func (e *Eligibility) MayVote(member report.Received) (ok bool, blocker wire.Sic
 	if member.Settings == nil { // an older release reports neither settings nor health
 		return true, wire.Sickness{}
 	}
+
 	blocker, found := findBlocker(member.Report, e.OwnReport())
 	return !found, blocker
 }
@@ -50,6 +51,7 @@ func findBlocker(member, leader report.Report) (blocker wire.Sickness, found boo
 			return wire.Sickness{Ability: abilitySettings, Fitness: wire.Impaired, Reason: reason}, true
 		}
 	}
+
 	for _, fault := range member.Faults {
 		if !health.Faults(leader.Faults).Has(fault.Ability) {
 			return fault, true

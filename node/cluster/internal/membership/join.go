@@ -30,6 +30,7 @@ func (c *Changer) Join(ctx context.Context, peer calls.Peer, replica bool) error
 	if err := c.checkMovable(ctx, peer); err != nil {
 		return err
 	}
+
 	request := Request{Change: ChangeJoin, Name: peer.Name, Address: peer.Address, Replica: replica}
 	if err := c.send(ctx, request); err != nil {
 		return err
@@ -37,6 +38,7 @@ func (c *Changer) Join(ctx context.Context, peer calls.Peer, replica bool) error
 	if replica {
 		return nil
 	}
+
 	// Catch up with the leader first, or this node may still see the old configuration.
 	if err := c.Reads.ReadIndex(ctx); err != nil {
 		return err
@@ -64,6 +66,7 @@ func (c *Changer) checkMovable(ctx context.Context, peer calls.Peer) error {
 	if !moves || c.Others.Alone() || c.Raft.LeaderName() != "" {
 		return nil
 	}
+
 	voters, alive := c.countAlive(ctx, c.Raft.Members(), "")
 	if alive <= voters/2 {
 		return registry.Errorf(registry.Conflict, "only %d of %d voters answer at their known addresses, "+
@@ -78,6 +81,7 @@ func (c *Changer) handleJoin(ctx context.Context, request Request) error {
 	if err := c.checkConfiguredAddress(request.Name, request.Address); err != nil {
 		return err
 	}
+
 	id := raft.ServerID(request.Name)
 	address := raft.ServerAddress(request.Address)
 	for _, member := range c.Raft.Members().Servers {
@@ -93,6 +97,7 @@ func (c *Changer) handleJoin(ctx context.Context, request Request) error {
 			return nil // it has joined already
 		}
 	}
+
 	if err := c.Probe(ctx, request); err != nil {
 		return err
 	}
@@ -111,6 +116,7 @@ func (c *Changer) rejoinVoter(ctx context.Context, voter raft.Server, request Re
 	if voter.Address == address {
 		return c.checkVoterHasData(ctx, request.Name)
 	}
+
 	if err := c.Probe(ctx, request); err != nil {
 		return err
 	}
@@ -125,6 +131,7 @@ func (c *Changer) checkVoterHasData(ctx context.Context, name string) error {
 	if name == c.Name {
 		return nil
 	}
+
 	answer := c.Duplicates.Hello(ctx, calls.Peer{Name: name})
 	switch {
 	case answer.Err != nil:
@@ -142,6 +149,7 @@ func (c *Changer) Probe(ctx context.Context, request Request) error {
 	if !ok {
 		return nil
 	}
+
 	name := request.Name
 	hello, err := helloWithRetry(ctx, prober, name, request.Address)
 	switch {
@@ -178,11 +186,13 @@ func (c *Changer) isFormerMember(name string) bool {
 func helloWithRetry(ctx context.Context, prober calls.Prober, name, address string) (begin.HelloReply, error) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
+
 	var hello begin.HelloReply
 	request, err := calls.Encode(calls.None{})
 	if err != nil {
 		return hello, err
 	}
+
 	var lastErr error
 	for {
 		reply, err := prober.Probe(ctx, name, address, calls.MethodHello, request)
@@ -193,6 +203,7 @@ func helloWithRetry(ctx context.Context, prober calls.Prober, name, address stri
 		if lastErr == nil || ctx.Err() == nil { // an earlier error says more than the timeout
 			lastErr = err
 		}
+
 		select {
 		case <-time.After(begin.Poll):
 		case <-ctx.Done():

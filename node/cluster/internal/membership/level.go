@@ -26,11 +26,13 @@ func CheckLevel(
 	if err := checkUnlogged(level, leader, ownUnlogged); err != nil {
 		return err
 	}
+
 	for _, member := range members.Servers {
 		name := string(member.ID)
 		if name == leader {
 			continue
 		}
+
 		r, ok := reports[name]
 		if !ok || time.Since(r.At) > report.MaxAge {
 			return registry.Errorf(registry.Conflict, "cannot upgrade to level %d: node %s has not been heard from lately, "+

@@ -48,11 +48,13 @@ func (s *StartupCheck) Run() (passed bool) {
 			s.Life.Fail(err)
 			return false
 		}
+
 		voters := begin.VotersAmong(s.Raft.Members())
 		_, configIndex := s.Data.CommittedMembers()
 		if majorityAnswered(s.Name, latestVoters(voters, configIndex, answers), answers) {
 			return true
 		}
+
 		if !s.Life.Sleep(begin.Poll) {
 			return false
 		}
@@ -65,11 +67,13 @@ func (s *StartupCheck) Run() (passed bool) {
 func (s *StartupCheck) checkOnce(timeout time.Duration) ([]begin.Answer, error) {
 	ctx, cancel := context.WithTimeout(s.Life.Context(), timeout)
 	defer cancel()
+
 	answers := s.Others.AskKnown(ctx, s.Hello)
 	answers, err := s.dropForeign(answers, s.Data.Registry(), begin.VotersAmong(s.Raft.Members()))
 	if err != nil {
 		return nil, err
 	}
+
 	for _, answer := range answers {
 		if answer.Err == nil && !s.Data.StillReaches(answer.Hello.Reached) {
 			return nil, s.markRolledBack(answer)
@@ -89,6 +93,7 @@ func (s *StartupCheck) markRolledBack(answer begin.Answer) error {
 				"then start the other nodes with empty data directories",
 			s.Name, answer.Peer.Name, answer.Hello.Reached.Index)
 	}
+
 	s.OnChange(fmt.Sprintf("the data of node %s are an older copy: node %s knows that they reached entry %d, "+
 		"and they end before; it votes again when a leader has admitted it and it has caught up",
 		s.Name, answer.Peer.Name, answer.Hello.Reached.Index))
@@ -118,6 +123,7 @@ func (s *StartupCheck) dropForeign(answers []begin.Answer, ownRegistry []byte, v
 	if len(foreign) == 0 {
 		return kept, nil
 	}
+
 	mismatch := fmt.Sprintf("the data in %s are of registry %x, and those of %s are of another",
 		s.Dir, ownRegistry, strings.Join(foreign, " and "))
 	if foreignVoters > len(voters)/2 {
@@ -137,6 +143,7 @@ func latestVoters(ownVoters []string, ownIndex uint64, answers []begin.Answer) [
 		if answer.Err != nil || !answer.Hello.Begun || answer.Hello.Changed <= latest {
 			continue
 		}
+
 		latest = answer.Hello.Changed
 		voters = nil
 		for _, peer := range answer.Hello.Voters {
@@ -153,6 +160,7 @@ func majorityAnswered(self string, voters []string, answers []begin.Answer) bool
 	if slices.Contains(voters, self) {
 		count++
 	}
+
 	for _, answer := range answers {
 		if answer.Err != nil || !slices.Contains(voters, answer.Peer.Name) {
 			continue

@@ -22,6 +22,7 @@ func (c *Cosigner) consult(ctx context.Context, term *lifecycle.LeaderTerm, chec
 	if err := c.checkWitnessesKnown(key); err != nil {
 		return err
 	}
+
 	// Store the objections first, because updateClient may drop them together with the old client.
 	if err := c.checkObjections(ctx, term, checkpoint.Origin); err != nil {
 		return err
@@ -30,6 +31,7 @@ func (c *Cosigner) consult(ctx context.Context, term *lifecycle.LeaderTerm, chec
 	if c.client == nil || c.consulted {
 		return nil
 	}
+
 	if c.term != term {
 		if err := c.prepareConsultation(checkpoint, key); err != nil {
 			return err
@@ -44,9 +46,11 @@ func (c *Cosigner) consult(ctx context.Context, term *lifecycle.LeaderTerm, chec
 		}
 	}
 	c.consultation.Next = checkpoint
+
 	waitCtx, cancel := c.waitContext(ctx, term, checkpoint, consultTimeout)
 	defer cancel()
 	consultErr := c.client.Consult(waitCtx, c.consultation)
+
 	// An objection is stored even if the consultation failed, and is the more useful error.
 	if err := c.checkObjections(ctx, term, checkpoint.Origin); err != nil {
 		return err
@@ -54,6 +58,7 @@ func (c *Cosigner) consult(ctx context.Context, term *lifecycle.LeaderTerm, chec
 	if consultErr != nil {
 		return consultErr
 	}
+
 	c.consulted = true
 	c.waitingSince = time.Time{}
 	return nil
@@ -82,10 +87,12 @@ func (c *Cosigner) updateClient(term *lifecycle.LeaderTerm) {
 	if c.term == term && sameTrust(trust, c.trust) {
 		return
 	}
+
 	previous := c.client
 	if previous != nil {
 		c.Life.Go(previous.Close)
 	}
+
 	c.trust = trust
 	c.client = nil
 	c.term = nil
@@ -113,6 +120,7 @@ func (c *Cosigner) prepareConsultation(first proof.Checkpoint, key string) error
 		Log:       log,
 		Sealed:    func(size int64) bool { return mayEndInSeal(log, size) },
 	}
+
 	last := log.Published()
 	if last == nil {
 		c.OnChange("a new log begins; the trust files of its witnesses, auditors and users need this line: log " + key)
@@ -122,6 +130,7 @@ func (c *Cosigner) prepareConsultation(first proof.Checkpoint, key string) error
 		c.consultation.Published = last.Note
 		c.consultation.Keys = append(c.consultation.Keys, last.Key)
 	}
+
 	// A witness answers only to a checkpoint that is signed with the current key. If there is none, sign the empty log.
 	var err error
 	if last.Key != key {
@@ -138,6 +147,7 @@ func mayEndInSeal(log state.Log, size int64) bool {
 	if err != nil {
 		return true
 	}
+
 	leaves, err := merkle.ParseEntries(tile)
 	return err != nil || leaves[len(leaves)-1].Type() == merkle.TypeSeal
 }

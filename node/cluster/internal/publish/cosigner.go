@@ -78,6 +78,7 @@ func (c *Cosigner) collect(ctx context.Context, term *lifecycle.LeaderTerm, chec
 	if c.client == nil {
 		return checkpoint.Note, nil
 	}
+
 	// The timeout runs on across abandoned checkpoints, but each checkpoint gets at least minWitnessWait.
 	if c.waitingSince.IsZero() {
 		c.waitingSince = time.Now()
@@ -86,6 +87,7 @@ func (c *Cosigner) collect(ctx context.Context, term *lifecycle.LeaderTerm, chec
 	timeout := max(remaining, min(minWitnessWait, c.QuorumTimeout))
 	waitCtx, cancel := c.waitContext(ctx, term, checkpoint, timeout)
 	defer cancel()
+
 	round := c.client.Ask(ctx, checkpoint, c.Data.State.Log())
 	cosigned, quorum := round.Wait(waitCtx)
 	if err := c.checkObjections(ctx, term, checkpoint.Origin); err != nil {
@@ -95,6 +97,7 @@ func (c *Cosigner) collect(ctx context.Context, term *lifecycle.LeaderTerm, chec
 		return "", registry.Errorf(registry.Unavailable,
 			"the checkpoint was abandoned before a quorum of witnesses had cosigned it")
 	}
+
 	_ = c.client.EndOverrulings(c.Objections.Store, checkpoint.Origin) // the next checkObjections reports a write error
 	c.waitingSince = time.Time{}
 	if !quorum {
@@ -122,19 +125,23 @@ func (c *Cosigner) waitContext(
 ) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	client := c.client // the goroutine must not read the field, which updateClient replaces
+
 	c.Life.Go(func() {
 		defer cancel()
+
 		started := time.Now()
 		for ctx.Err() == nil && c.Life.Err() == nil && c.Leader.Leading() == term {
 			waitedEnough := timeout > minWitnessWait && time.Since(started) > minWitnessWait
 			if waitedEnough && c.Data.State.NextPosition() >= uint64(checkpoint.Size)+c.MaxUnsealed {
 				return
 			}
+
 			// Before signing, keep waiting after an objection: the witness may still deliver the proof for it.
 			signed := checkpoint.Note != ""
 			if signed && len(c.Objections.Store.Standing(checkpoint.Origin, client.Objections()...)) > 0 {
 				return
 			}
+
 			select {
 			case <-time.After(abortCheckInterval):
 			case <-ctx.Done():

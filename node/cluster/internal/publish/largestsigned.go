@@ -27,8 +27,10 @@ func (c *Cosigner) largestSigned(ctx context.Context, epoch uint64) (size int64,
 	if c.Others.Alone() {
 		return max(size, c.Notary.Signed(epoch)), true
 	}
+
 	servers, configIndex := c.Data.CommittedMembers()
 	voters := begin.VotersAmong(raft.Configuration{Servers: servers})
+
 	allAnswered := true
 	signedSinceChange := configIndex == FoundingIndex
 	for _, last := range c.askLastSigned(ctx, voters) {
@@ -39,11 +41,13 @@ func (c *Cosigner) largestSigned(ctx context.Context, epoch uint64) (size int64,
 		if last.Epoch != epoch {
 			continue
 		}
+
 		size = max(size, last.Size)
 		if configIndex > 0 && last.Members == configIndex {
 			signedSinceChange = true
 		}
 	}
+
 	_, configIndexNow := c.Data.CommittedMembers()
 	return size, allAnswered && signedSinceChange && configIndexNow == configIndex
 }
@@ -53,9 +57,11 @@ func (c *Cosigner) largestSigned(ctx context.Context, epoch uint64) (size int64,
 func (c *Cosigner) askLastSigned(ctx context.Context, voters []string) []*notary.Last {
 	ctx, cancel := context.WithTimeout(ctx, lateReplyTimeout)
 	defer cancel()
+
 	index, _ := c.Data.State.Applied()
 	all := []*notary.Last{c.Notary.Last()}
 	others := slices.DeleteFunc(voters, func(name string) bool { return name == c.Name })
+
 	replies := make(chan *notary.Last, len(others))
 	for _, name := range others {
 		c.Life.Go(func() {
@@ -66,6 +72,7 @@ func (c *Cosigner) askLastSigned(ctx context.Context, voters []string) []*notary
 			replies <- reply.Signed
 		})
 	}
+
 	for range others {
 		all = append(all, <-replies)
 	}

@@ -51,6 +51,7 @@ func (o *Objections) check(ctx context.Context, term *lifecycle.LeaderTerm, orig
 		}
 		toStore = combined
 	}
+
 	// Add also retries an earlier write that failed.
 	storeErr := o.Store.Add(toStore...)
 	if objection := mostSerious(o.Store.Standing(origin)); objection != nil {

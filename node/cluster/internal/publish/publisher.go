@@ -58,15 +58,18 @@ func (p *Publisher) publish(ctx context.Context, term *lifecycle.LeaderTerm) boo
 		}
 		return true
 	}
+
 	checkpoint, due := log.Unpublished(p.Notary.Host)
 	if !due {
 		return true
 	}
+
 	err := p.signAndPropose(ctx, term, checkpoint)
 	if err == nil {
 		p.logRecovery()
 		return true
 	}
+
 	// Errors that come with a change of leader or a shutdown pass by themselves, and are not logged.
 	stillLeading := p.Leader.Leading() == term && p.Life.Context().Err() == nil
 	if stillLeading && registry.KindOf(err) == registry.Internal {
@@ -83,6 +86,7 @@ func (p *Publisher) signAndPropose(ctx context.Context, term *lifecycle.LeaderTe
 	if err := p.Signer.checkKey(key); err != nil {
 		return err
 	}
+
 	// A signature cannot be taken back, so first check the checkpoint with the voters and with the witnesses.
 	if err := p.confirmRoot(ctx, checkpoint); err != nil {
 		return err
@@ -90,6 +94,7 @@ func (p *Publisher) signAndPropose(ctx context.Context, term *lifecycle.LeaderTe
 	if err := p.Cosigner.consult(ctx, term, checkpoint, key); err != nil {
 		return err
 	}
+
 	checkpoint.Note, err = p.sign(term, checkpoint)
 	if err != nil {
 		return err
@@ -98,6 +103,7 @@ func (p *Publisher) signAndPropose(ctx context.Context, term *lifecycle.LeaderTe
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, p.Timeout)
 	defer cancel()
 	proposal, err := state.CheckpointProposal(key, cosigned)
@@ -112,6 +118,7 @@ func (p *Publisher) signAndPropose(ctx context.Context, term *lifecycle.LeaderTe
 func (p *Publisher) sign(term *lifecycle.LeaderTerm, checkpoint proof.Checkpoint) (string, error) {
 	p.signing.Store(true)
 	defer p.signing.Store(false)
+
 	_, configIndex := p.Data.CommittedMembers()
 	if p.Leader.Leading() != term {
 		return "", calls.ErrNoLeader

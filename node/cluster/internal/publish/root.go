@@ -52,9 +52,11 @@ func (p *Publisher) HandleRoot(ctx context.Context, request RootRequest) (RootRe
 	if err := p.WaitIndex(ctx, request.Index); err != nil {
 		return RootReply{}, err
 	}
+
 	size, root := p.Data.State.Log().Head()
 	objections := p.Objections.exchange(request.Objections)
 	reply := RootReply{Size: size, Root: root, Objections: objections}
+
 	if request.WantSigned && p.Notary != nil && !p.maySign() {
 		reply.Signed = p.Notary.Last()
 	}
@@ -70,9 +72,11 @@ func (p *Publisher) maySign() bool { return p.Leader.Leading() != nil || p.signi
 func (p *Publisher) confirmRoot(ctx context.Context, checkpoint proof.Checkpoint) error {
 	ctx, cancel := context.WithTimeout(ctx, p.Timeout)
 	defer cancel()
+
 	index, _ := p.Data.State.Applied()
 	request := RootRequest{Index: index, Objections: p.Objections.exchange(nil)}
 	voters := begin.VotersAmong(p.Raft.Members())
+
 	// The calls outlive this function by lateReplyTimeout.
 	callCtx, cancelCalls := context.WithCancel(p.Life.Context())
 	defer time.AfterFunc(lateReplyTimeout, cancelCalls)
@@ -80,6 +84,7 @@ func (p *Publisher) confirmRoot(ctx context.Context, checkpoint proof.Checkpoint
 	for _, name := range voters {
 		p.Life.Go(func() { replies <- p.askRoot(callCtx, name, request, checkpoint) })
 	}
+
 	votes := make(map[merkle.Hash]int)
 	for range voters {
 		var reply RootReply
@@ -90,6 +95,7 @@ func (p *Publisher) confirmRoot(ctx context.Context, checkpoint proof.Checkpoint
 		if reply.Size != checkpoint.Size {
 			continue // no reply, or one about another seal
 		}
+
 		votes[reply.Root]++
 		if votes[reply.Root] <= len(voters)/2 {
 			continue
@@ -102,6 +108,7 @@ func (p *Publisher) confirmRoot(ctx context.Context, checkpoint proof.Checkpoint
 			p.Name, checkpoint.Root, checkpoint.Size, merkle.Hash(reply.Root), state.IfRootDiffers))
 		return lifecycle.ErrStopped
 	}
+
 	return fmt.Errorf("%d of %d voters confirm the log's root hash at size %d: expected a majority; "+
 		"dcann cluster check --full shows which nodes do not answer or have another hash",
 		votes[checkpoint.Root], len(voters), checkpoint.Size)
@@ -112,6 +119,7 @@ func (p *Publisher) askRoot(ctx context.Context, name string, request RootReques
 	if name == p.Name {
 		return RootReply{Size: own.Size, Root: own.Root}
 	}
+
 	var reply RootReply
 	_ = p.Others.Call(ctx, name, calls.MethodRoot, request, &reply)
 	p.Objections.exchange(reply.Objections)

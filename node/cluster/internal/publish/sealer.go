@@ -59,6 +59,7 @@ func (s *Sealer) Run() {
 	defer s.Publisher.Cosigner.close()
 	ctx, cancel := context.WithCancel(s.Life.Context())
 	defer cancel()
+
 	for ctx.Err() == nil && s.Life.Err() == nil {
 		// Subscribe before Step reads the journal, or an entry in between would be missed.
 		grown := s.State.Grown(false)
@@ -66,6 +67,7 @@ func (s *Sealer) Run() {
 		if !wakeOnGrowth {
 			grown = nil
 		}
+
 		timer := time.NewTimer(pause)
 		select {
 		case <-grown:
@@ -84,23 +86,28 @@ func (s *Sealer) Step(ctx context.Context) (pause time.Duration, wakeOnGrowth bo
 		pause = s.backfill()
 		return pause, s.State.NextPosition() == 0
 	}
+
 	term := s.Leader.Leading()
 	s.Signer.probe(term != nil)
 	if s.Writer.CheckWritable(term) != nil || s.State.Damage() != nil {
 		return idleInterval, false
 	}
+
 	// Only the latest seal is published. If that fails, the next seal replaces it.
 	published := s.Publisher.publish(ctx, term)
 	s.logZone(ctx, term)
+
 	due, _ := s.State.SealDue()
 	registryTime := max(s.Now(), s.State.LastTime())
 	if wait := due.Sub(registryTime.Time()); wait > 0 {
 		return min(wait, idleInterval), published
 	}
+
 	if err := s.dryRun(); err != nil {
 		s.Publisher.logFailure(fmt.Errorf("%w: restore a backup", err))
 		return idleInterval, false
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
 	if err := s.Writer.Propose(ctx, term, state.SealProposal()); err != nil {
@@ -127,11 +134,13 @@ func (s *Sealer) logZone(ctx context.Context, term *lifecycle.LeaderTerm) {
 	if s.Zone == nil || published == nil {
 		return
 	}
+
 	// A zone that does not list this log may belong to another network, and an entry for it could never be taken back.
 	zone, admitted := s.Zone(published.Key)
 	if !admitted || zone == s.loggedZone {
 		return
 	}
+
 	proposal, err := s.State.ZoneProposal(zone)
 	if err == nil {
 		err = s.Writer.Propose(ctx, term, proposal)
@@ -146,12 +155,14 @@ func (s *Sealer) backfill() time.Duration {
 	if s.Writer.CheckSpace() != nil || s.State.DiskError() != nil || s.State.Damage() != nil {
 		return idleInterval
 	}
+
 	wasBackfilling := s.backfilling
 	more, err := s.State.FollowLog()
 	s.backfilling = err == nil && more
 	if s.backfilling {
 		return 0
 	}
+
 	if err != nil && s.State.Damage() == nil { // package maintenance handles a damaged file
 		s.Life.Fail(err)
 	}

@@ -96,6 +96,7 @@ func (s *Signer) probe(isLeader bool) {
 	if s.Standalone || s.checkSettings() != nil {
 		return
 	}
+
 	urgent := s.Fault() != nil || s.RecentlyPolled()
 	if !urgent && time.Since(s.keyProbedAt) < keyProbeInterval {
 		return
@@ -103,6 +104,7 @@ func (s *Signer) probe(isLeader bool) {
 	s.keyProbedAt = time.Now()
 	_, err := s.timedNotary().SignEmpty(s.Notary.Host + "/probe") // no real log has this origin
 	s.probeErr.Set(err)
+
 	// A former leader makes no more real signatures, so its last error would stay forever. Repeat one to clear it.
 	if err == nil && !isLeader && s.signErr.Get() != nil {
 		if err := s.signAgain(published.Checkpoint); err == nil {
@@ -131,6 +133,7 @@ func (s *Signer) checkSettings() error {
 	if s.Notary == nil {
 		return errNoKey
 	}
+
 	_, logName, _ := strings.Cut(published.Origin, "/")
 	key, err := notary.VerifierKey(s.Notary.Host+"/"+logName, s.Notary.Key.Public())
 	if err != nil {
@@ -146,6 +149,7 @@ func (s *Signer) checkKey(key string) error {
 	if published := s.State.Log().Published(); len(allowed) == 0 && published != nil {
 		allowed = []string{published.Key}
 	}
+
 	if len(allowed) > 0 && !slices.Contains(allowed, key) {
 		return fmt.Errorf("the checkpoint key is not allowed: this node would sign as %s, but the registry allows only %v. "+
 			"Fix the settings 'checkpoint-key' and 'log-host', or allow the key with dcann policy next --checkpoint", key, allowed)

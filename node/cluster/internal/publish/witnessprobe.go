@@ -47,6 +47,7 @@ func (w *WitnessProbe) Run() {
 	if w.Witnesses == nil || w.Notary == nil || w.Replica {
 		return
 	}
+
 	var lastPublished *state.Publication
 	wasPending := false
 	w.Life.Repeat(witnessProbeInterval, func() {
@@ -55,6 +56,7 @@ func (w *WitnessProbe) Run() {
 		overdue := pending && wasPending && published == lastPublished
 		lastPublished = published
 		wasPending = pending
+
 		reached := false
 		if overdue || w.Fault() != nil {
 			reached = w.probe()
@@ -67,11 +69,13 @@ func (w *WitnessProbe) Run() {
 func (w *WitnessProbe) probe() bool {
 	// Read this before probing. If the witnesses come back during the probe, this node must not get the blame.
 	other := w.OtherVoterReaching()
+
 	trust, transport := w.Witnesses(w.State.Policy().Country)
 	if trust == nil {
 		w.fault.Set(nil)
 		return false
 	}
+
 	ctx := w.Life.Context()
 	if reachesQuorum(ctx, trust, w.Notary.Host, transport) {
 		w.fault.Set(nil)
@@ -88,11 +92,13 @@ func (w *WitnessProbe) probe() bool {
 func reachesQuorum(ctx context.Context, trust *proof.Trust, host string, transport http.RoundTripper) bool {
 	ctx, cancel := context.WithTimeout(ctx, witnessProbeInterval)
 	defer cancel()
+
 	if transport == nil {
 		defaultTransport := client.NewTransport()
 		defer defaultTransport.CloseIdleConnections()
 		transport = defaultTransport
 	}
+
 	witnesses := trust.Witnesses(host)
 	answered := make(chan string, len(witnesses)) // the name of a witness, or "" if it did not answer
 	for _, witness := range witnesses {
@@ -104,6 +110,7 @@ func reachesQuorum(ctx context.Context, trust *proof.Trust, host string, transpo
 			}
 		}()
 	}
+
 	reached := make(map[string]bool)
 	for range witnesses {
 		name := <-answered
@@ -123,6 +130,7 @@ func answersHTTP(ctx context.Context, transport http.RoundTripper, url string) b
 		return false
 	}
 	_ = response.Body.Close()
+
 	status := response.StatusCode
 	return status < http.StatusBadRequest || status == http.StatusNotFound || status == http.StatusMethodNotAllowed
 }

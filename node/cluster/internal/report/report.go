@@ -66,6 +66,7 @@ type Table struct {
 func (t *Table) Put(name string, r Received) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	if t.latest == nil {
 		t.latest = make(map[string]Received)
 	}
@@ -76,6 +77,7 @@ func (t *Table) Put(name string, r Received) {
 func (t *Table) Forget(name string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	delete(t.latest, name)
 	if t.forgotten == nil {
 		t.forgotten = make(map[string]time.Time)
@@ -88,6 +90,7 @@ func (t *Table) Forget(name string) {
 func (t *Table) ReportingFor(name string) time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+
 	r, ok := t.latest[name]
 	if !ok {
 		return 0

@@ -18,6 +18,7 @@ func Loopback(name string) *Base {
 	address, own := raft.NewInmemTransport(raft.ServerAddress(name))
 	_, sender := raft.NewInmemTransport("")
 	sender.Connect(address, own)
+
 	sendToSelf := func(id raft.ServerID) {
 		_ = sender.TimeoutNow(id, address, newTimeoutNow(), new(raft.TimeoutNowResponse))
 	}
@@ -30,6 +31,7 @@ func Network(links calls.Links) (*Base, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	sendToSelf := func(id raft.ServerID) {
 		go func() { _ = network.TimeoutNow(id, network.LocalAddr(), newTimeoutNow(), new(raft.TimeoutNowResponse)) }()
 	}

@@ -58,6 +58,7 @@ func (f *Filter) Run() {
 	if !f.waitForParticipation() {
 		return
 	}
+
 	for {
 		select {
 		case rpc := <-f.Transport.Consumer():
@@ -101,6 +102,7 @@ func (f *Filter) Accept(rpc raft.RPC) bool {
 	if f.Candidacy.RefuseTimeoutNow(rpc) {
 		return false
 	}
+
 	switch request := rpc.Command.(type) {
 	case *raft.InstallSnapshotRequest:
 		// Raft also refuses a snapshot of an earlier term, but blocks its main loop while it reads the whole stream.
@@ -120,6 +122,7 @@ func (f *Filter) correctAppend(request *raft.AppendEntriesRequest) {
 	// Raft v1.7.3 commits up to the end of its own log, and so could apply uncommitted entries of a deposed leader.
 	lastMatching := request.PrevLogEntry + uint64(len(request.Entries))
 	request.LeaderCommitIndex = min(request.LeaderCommitIndex, lastMatching)
+
 	// Raft v1.7.3 looks for the previous entry only in its log (hashicorp/raft#205). If that entry is the last one in the
 	// snapshot, Raft rejects the request, and the leader sends its snapshot again and again. So compare with the state here,
 	// and on a match turn Raft's own comparison off.
@@ -158,6 +161,7 @@ func (f *Filter) SetHeartbeatHandler(fastPath func(raft.RPC)) {
 		if !f.Accept(rpc) {
 			return
 		}
+
 		if f.isFromCurrentLeader(rpc) {
 			fastPath(rpc)
 		} else {

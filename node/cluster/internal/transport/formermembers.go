@@ -43,6 +43,7 @@ func (f *FormerMembers) Refuse(rpc raft.RPC) bool {
 	if !slices.Contains(f.Recovery.FormerMembers, sender) {
 		return false
 	}
+
 	rejoined, retryAt := f.hasRejoined(sender, rpc)
 	if rejoined {
 		return false
@@ -51,6 +52,7 @@ func (f *FormerMembers) Refuse(rpc raft.RPC) bool {
 		rpc.Respond(&raft.AppendEntriesResponse{Term: request.Term, LastLog: retryAt, NoRetryBackoff: true}, nil)
 		return true
 	}
+
 	f.warnOnce(sender)
 	reject(rpc, fmt.Errorf("the registry of node %s was recovered without node %s "+
 		"and now runs independently, as a separate cluster: %s",
@@ -65,9 +67,11 @@ func (f *FormerMembers) hasRejoined(sender string, rpc raft.RPC) (rejoined bool,
 	if f.Raft.LastIndex() < f.Recovery.Index {
 		return f.isFromLeaderSinceRecovery(rpc), 0
 	}
+
 	if begin.IsMember(f.Raft.Members(), sender) {
 		return true, 0
 	}
+
 	// The sender may have rejoined while this node was down. This node can learn that only from the sender's entries.
 	if request, ok := rpc.Command.(*raft.AppendEntriesRequest); ok {
 		return f.SharesHistory(request)
@@ -101,6 +105,7 @@ func (f *FormerMembers) SharesHistory(request *raft.AppendEntriesRequest) (share
 	if prev == f.Recovery.Index {
 		return request.PrevLogTerm == f.Recovery.Term, 0
 	}
+
 	// The request continues a later entry. If this node has that entry too, both logs match up to it.
 	if last := f.Raft.LastIndex(); prev > last {
 		return false, last
@@ -120,6 +125,7 @@ func (f *FormerMembers) termAt(index uint64) (uint64, error) {
 	if applied, term := f.State.Applied(); applied == index {
 		return term, nil
 	}
+
 	var entry raft.Log
 	err := f.Log.GetLog(index, &entry)
 	return entry.Term, err
@@ -139,6 +145,7 @@ func (f *FormerMembers) splitBrainAdvice() string {
 func (f *FormerMembers) warnOnce(name string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+
 	if f.logged[name] {
 		return
 	}
@@ -146,6 +153,7 @@ func (f *FormerMembers) warnOnce(name string) {
 		f.logged = make(map[string]bool)
 	}
 	f.logged[name] = true
+
 	f.OnChange(fmt.Sprintf("node %s, without which the registry of node %s was recovered, runs with its data of before, "+
 		"and is not listened to: %s. If it was joined again and leads by now, this node was away for too long: empty this one's",
 		name, f.Name, f.splitBrainAdvice()))

@@ -23,6 +23,7 @@ func (f *Filter) AppendEntries(
 		return errMuted
 	}
 	stream := f.Replication.stream(id, request.Term)
+
 	isHeartbeat := request.PrevLogEntry == 0 && len(request.Entries) == 0
 	if isHeartbeat {
 		err := f.Transport.AppendEntries(id, target, request, response)
@@ -31,6 +32,7 @@ func (f *Filter) AppendEntries(
 		}
 		return err
 	}
+
 	stream.inFlightSince.Store(new(time.Now()))
 	err := f.Transport.AppendEntries(id, target, request, response)
 	stream.backingOff.Store(err != nil || !response.Success)
@@ -39,6 +41,7 @@ func (f *Filter) AppendEntries(
 		stream.unansweredSince.Store(nil)
 		return nil
 	}
+
 	stream.unansweredSince.CompareAndSwap(nil, sentAt)
 	f.waitUntilReachable(id, stream)
 	return err
@@ -54,6 +57,7 @@ func (f *Filter) waitUntilReachable(id raft.ServerID, stream *stream) {
 		if !f.Life.Sleep(f.ElectionTimeout / 5) {
 			return
 		}
+
 		<-f.Raft.Started()
 		stillLeader := f.Raft.IsLeader() && f.Raft.CurrentTerm() == stream.term
 		if !stillLeader || !begin.IsMember(f.Raft.Members(), string(id)) {
@@ -69,6 +73,7 @@ func (f *Filter) TimeoutNow(
 	// The goroutine may outlive this call. The transport's own timeout ends it.
 	result := make(chan error, 1)
 	go func() { result <- f.Transport.TimeoutNow(id, target, request, new(raft.TimeoutNowResponse)) }()
+
 	select {
 	case err := <-result:
 		return err
@@ -86,6 +91,7 @@ func (f *Filter) RequestPreVote(
 	if !ok {
 		return fmt.Errorf("node %s does not support pre-vote requests", id)
 	}
+
 	if !f.Participation.HasStarted() {
 		return calls.Unavailable("node %s does not stand for election yet: it asks the others first how far its data reached",
 			f.Name)

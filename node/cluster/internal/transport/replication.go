@@ -41,10 +41,12 @@ type stream struct {
 func (r *Replication) stream(id raft.ServerID, term uint64) *stream {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	current := r.streams[id]
 	if current != nil && current.term == term {
 		return current
 	}
+
 	created := &stream{term: term}
 	if r.streams == nil {
 		r.streams = make(map[raft.ServerID]*stream)
@@ -83,6 +85,7 @@ func (r *Replication) check() error {
 	if !r.Raft.IsLeader() {
 		return nil
 	}
+
 	voters := begin.VotersAmong(r.Raft.Members())
 	term := r.Raft.CurrentTerm()
 	var stalled []string
@@ -92,6 +95,7 @@ func (r *Replication) check() error {
 			stalled = append(stalled, name)
 		}
 	}
+
 	if tolerated := (len(voters) - 1) / 2; len(stalled) <= tolerated {
 		return nil
 	}
