@@ -1,0 +1,57 @@
+package membership
+
+import (
+	"testing"
+	"time"
+
+	"github.com/dcann/dcann/node/cluster/internal/report"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+func TestIsPromotable(t *testing.T) {
+	t.Parallel()
+	const configIndex = 10
+	now := time.Now()
+
+	for _, tt := range []struct {
+		name   string
+		report report.Report
+		age    time.Duration
+		want   bool
+	}{
+		{"up to date", report.Report{Applied: configIndex}, MaxSilence, true},
+		{"a replica", report.Report{Applied: configIndex, Replica: true}, 0, false},
+		{"an old report", report.Report{Applied: configIndex}, MaxSilence + 1, false},
+		{"behind the configuration", report.Report{Applied: configIndex - 1}, 0, false},
+	} {
+		member := report.Received{Report: tt.report, At: now.Add(-tt.age)}
+		if got := isPromotable(member, configIndex, now); got != tt.want {
+			t.Errorf("%s: promotable is %t", tt.name, got)
+		}
+	}
+}
+
+func TestFindBlocker(t *testing.T) {
+	t.Parallel()
+	var plain report.Report
+	witnessed := report.Report{Settings: []string{"witnesses"}}
+	slow := report.Report{Faults: []wire.Sickness{{Ability: wire.AbilityStore}}}
+	wrongKey := report.Report{Faults: []wire.Sickness{{Ability: wire.AbilitySign}}}
+
+	for _, tt := range []struct {
+		name           string
+		member, leader report.Report
+		want           wire.Ability // "": nothing blocks
+	}{
+		{"the same settings", witnessed, witnessed, ""},
+		{"more settings than the leader", witnessed, plain, ""},
+		{"a missing setting", plain, witnessed, abilitySettings},
+		{"a fault of its own", wrongKey, slow, wire.AbilitySign},
+		{"a fault that the leader shares", slow, slow, ""},
+		{"a fault of the leader alone", plain, slow, ""},
+	} {
+		if blocker, found := findBlocker(tt.member, tt.leader); blocker.Ability != tt.want || found != (tt.want != "") {
+			t.Errorf("%s: %+v, found %t: expected %q", tt.name, blocker, found, tt.want)
+		}
+	}
+}
