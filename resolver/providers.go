@@ -60,6 +60,10 @@ func (r *Resolver) placeIn(ctx context.Context, a *answer, all []foreign, q Quer
 			return err
 		}
 		said.place(s, &provider.Result)
+		if a.Proofs == nil {
+			a.Proofs = map[registry.ID]Proof{a.ID: a.Proof}
+		}
+		a.Proofs[s.Provider] = provider.Proof
 		a.Proof.AsOf = min(a.Proof.AsOf, provider.Proof.AsOf)
 		a.Proof.Stale = a.Proof.Stale || provider.Proof.Stale
 	}

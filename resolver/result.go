@@ -47,6 +47,10 @@ type Result struct {
 
 	Proof Proof `json:"proof"`
 
+	// Proofs has the separate proofs of the record and of each provider in another country, by identifier. Proof
+	// combines them, and has the oldest of their times. Proofs is nil if the record has no such provider.
+	Proofs map[registry.ID]Proof `json:"-"`
+
 	// Refused has the errors of nodes that gave a wrong answer in this call, before another gave a good one.
 	Refused []error `json:"-"`
 

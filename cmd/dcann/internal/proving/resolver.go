@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"slices"
@@ -179,33 +178,15 @@ func (p *Prover) Show(ctx context.Context, arg string, document bool) error {
 		return err
 	}
 	if document {
-		p.session.Say("proved %s", strings.Join(provedWords(r.Proof), "; "))
+		p.session.Say("proved: %s", strings.Join(proofLines(r), "; "))
 		return cli.WriteJSON(p.session.Stdout, jsontext.Value(api.Resolution(r)))
 	}
 	return p.session.Show(r, func(w io.Writer) {
 		render.WriteRecord(w, recordOf(r))
-		for i, text := range provedWords(r.Proof) {
+		for i, text := range proofLines(r) {
 			_ = cli.PrintLine(w, "  %-10s %s", cli.First(i, "proved"), text)
 		}
 	})
-}
-
-func provedWords(p resolver.Proof) []string {
-	words := []string{
-		fmt.Sprintf("all of this, and that no change is missing, as of %s", p.AsOf),
-		fmt.Sprintf("by the log %s at size %d, cosigned by the quorum %q", p.Origin, p.Size, p.Quorum),
-	}
-	if p.Quorum == "none" {
-		words[1] = fmt.Sprintf("by the log %s at size %d alone: the trust file demands no witness", p.Origin, p.Size)
-	}
-	if p.Restarted != "" {
-		words = append(words, fmt.Sprintf("restarted: the registry was restored after its log %s, and may have lost changes",
-			p.Restarted))
-	}
-	if p.ZoneStale {
-		words = append(words, "zoneStale: the root zone was not confirmed for over a day")
-	}
-	return words
 }
 
 // provingAtOnce is how many identifiers of a list are under way.

@@ -7,10 +7,12 @@ import (
 
 	"github.com/dcann/dcann/cmd/dcann/internal/cli"
 	"github.com/dcann/dcann/cmd/dcann/internal/lists"
+	"github.com/dcann/dcann/cmd/dcann/internal/proving"
 	"github.com/dcann/dcann/cmd/dcann/internal/render"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/client"
 	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
 )
 
 func resolveMany(ctx context.Context, s *cli.Session, args []string, flags lists.Flags, resolve lists.Resolver, verified bool) error {
@@ -23,7 +25,7 @@ func resolveMany(ctx context.Context, s *cli.Session, args []string, flags lists
 		Answer: resolve, Task: fmt.Sprint(verified), Outcome: "resolved", Lookup: true,
 		Columns: []string{"dcann_endpoints", "dcann_withheld", "dcann_grant_keys", "dcann_proved_as_of"},
 		Cells:   func(found lists.Answer) []string { return recordCells(found.Shown, verified) },
-		Lines:   func(found lists.Answer) []string { return recordLines(found.ID, found.Shown, verified) },
+		Lines:   recordLines,
 	})
 }
 
@@ -40,18 +42,29 @@ func believing(c *client.Client) lists.Resolver {
 	}
 }
 
-// recordLines returns the text for a record in a list. It mentions the proof only if this command has verified it.
-func recordLines(id string, r *wire.Record, verified bool) []string {
-	proved := ""
-	if p := r.Proof; verified {
-		proved = fmt.Sprintf(", proved as of %s with quorum %s%s", p.AsOf, p.Quorum, render.After(", restarted after ", p.Restarted))
+// recordLines returns the text for a record in a list. It mentions proofs only if this command has verified them.
+func recordLines(found lists.Answer) []string {
+	r := found.Shown
+	verified, _ := found.Record.(*resolver.Result)
+
+	first := fmt.Sprintf("%s  %s %s", found.ID, render.Status(*r), r.Kind)
+	var proofs map[registry.ID]resolver.Proof
+	if verified != nil {
+		proofs = verified.Proofs
+		p := proving.OwnProof(verified)
+		first += fmt.Sprintf(", proved as of %s with quorum %s%s", p.AsOf, p.Quorum, render.After(", restarted after ", p.Restarted))
 		if p.ZoneStale {
-			proved += ", zoneStale"
+			first += ", zoneStale"
 		}
 	}
-	lines := []string{fmt.Sprintf("%s  %s %s%s", id, render.Status(*r), r.Kind, proved)}
+
+	lines := []string{first}
 	for _, s := range r.Strands {
-		lines = append(lines, fmt.Sprintf("  %-12s %s", s.ID, render.LeadsTo(s)))
+		line := fmt.Sprintf("  %-12s %s", s.ID, render.LeadsTo(s))
+		if p, ok := proofs[s.Provider]; ok {
+			line += ", provider proved as of " + p.AsOf.String()
+		}
+		lines = append(lines, line)
 	}
 	return lines
 }

@@ -1,0 +1,34 @@
+package proving
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/wire"
+	"github.com/dcann/dcann/resolver"
+)
+
+// Former bug: a passport was proved as of the time of its provider's proof, which was before the passport existed.
+func TestEachProofHasItsOwnTime(t *testing.T) {
+	t.Parallel()
+	own := resolver.Proof{Origin: "a.example/xa", Size: 7, AsOf: 9000, Quorum: "none"}
+	abroad := resolver.Proof{Origin: "b.example/xb", Size: 3, AsOf: 2000, Quorum: "zone", Restarted: "old.example/xb"}
+	combined := own
+	combined.AsOf = abroad.AsOf
+	r := &resolver.Result{
+		ID:      "alice",
+		Strands: []wire.Strand{{ID: "notes", Provider: "far"}, {ID: "music", Provider: "near"}, {ID: "films", Provider: "far"}},
+		Proof:   combined,
+		Proofs:  map[registry.ID]resolver.Proof{"alice": own, "far": abroad},
+	}
+
+	want := `record and complete history, as of 1970-01-01T00:00:09.000Z
+log a.example/xa at size 7, no witness cosignature required
+provider of notes, films, as of 1970-01-01T00:00:02.000Z
+log b.example/xb at size 3, cosigned by the quorum "zone"
+WARNING: the registry was restored after its log old.example/xb, and may have lost changes`
+	if got := strings.Join(proofLines(r), "\n"); got != want {
+		t.Errorf("got\n%s\nexpected\n%s", got, want)
+	}
+}
