@@ -313,7 +313,7 @@ func TestATheftAndHerRecovery(t *testing.T) {
 		laptop.must("wallet", "recover", "--keep-keys", thief.file("sheet"))
 		laptop.must("vault", "add", "health", "--class", "Health")
 		p.put("health/pulse", "62")
-		p.says(`among 8 digests\n +granted +2 strands`, "passport", "show")
+		p.says(`has 8 digests.*\n +granted +2 strands`, "passport", "show")
 		m.reads(g, "shoes")
 	})
 }

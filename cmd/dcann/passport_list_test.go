@@ -136,7 +136,7 @@ func keepsEightDigests(_ *testing.T, h keyHolder) {
 		h.must("passport", "rotate", "--key", h.file("safe"), "--rotation", h.file("safe")+","+h.file(phone), h.id)
 		h.fails(cli.ExitOK, "purchases at Vault One", h.elsewhere(h.adding(fmt.Sprint("s", n), phone)...)...)
 	}
-	h.says(`among 8 digests\n +granted +5 strands`, h.elsewhere("passport", "show", "--key", h.file("safe"), h.id)...)
+	h.says(`has 8 digests.*\n +granted +5 strands`, h.elsewhere("passport", "show", "--key", h.file("safe"), h.id)...)
 }
 
 func keepsAWithheldStrand(t *testing.T, h keyHolder) {
@@ -147,7 +147,7 @@ func keepsAWithheldStrand(t *testing.T, h keyHolder) {
 	h.fails(cli.ExitOK, "does not have the details of one of your strands", h.adding("health", "safe")...)
 	h.says(`\npurchases .*unknown-to-the-registry`, "strand", "list", "--key", h.file("safe"), h.id)
 	h.writes(nil)
-	h.says(`among 16 digests\n +granted +5 strands`, "passport", "show", "--key", h.file("safe"), h.id)
+	h.says(`has 16 digests.*\n +granted +5 strands`, "passport", "show", "--key", h.file("safe"), h.id)
 }
 
 func isToldWhatGoes(_ *testing.T, h keyHolder) {

@@ -34,7 +34,7 @@ func (d *desk) statusWithLeader(line string) (out string) {
 	d.t.Helper()
 	d.await("a status with a leader", func() bool {
 		out = d.typed(line)
-		return !strings.Contains(out, "nobody leads")
+		return !strings.Contains(out, "no leader: ") && !strings.Contains(out, "nobody leads")
 	})
 	return out
 }

@@ -21,28 +21,28 @@ func newClusterStatusCommand(a *cli.Session) *cobra.Command {
 	var node nodeFlags
 	c := &cobra.Command{
 		Use:   "status --config FILE",
-		Short: "show the members of a cluster, and how far each is",
-		Long: `Shows the members of a cluster as its leader sees them; if nobody leads, what the node that
-is asked knows.
+		Short: "show the members of a cluster, with their role, lag and health",
+		Long: `Shows the members of a cluster as its leader sees them. Without a leader, it shows what the
+queried node knows.
 
   role      leader, voter, replica (never votes), joining (no vote yet), or nonvoter (one of these)
-  last      the last entry of the member's log; while nobody leads, with its term: TERM/ENTRY
-  applied   how far into the log the member's state is
-  lag       how many entries that is behind what is committed
-  heard     how long ago the leader heard from it; "not yet" if it has not since it leads
-  level     the newest level that its release knows; the cluster's own is above the table
-  healthy   heard from lately, caught up, and fit
+  last      the last index of the member's Raft log; without a leader, TERM/INDEX
+  applied   the last index that the member has applied to its state
+  lag       the commit index minus the applied index
+  contact   the time since the leader's last contact with it; "none" if it has had none in this term
+  level     the highest state level that its release supports; the cluster's is above the table
+  healthy   it had contact lately, has caught up, and has no fault
 
-What nobody has told is shown as -. While nobody leads a node knows of itself only, so ask each.
-To choose which one to recover (dcann cluster recover), take the highest term in the column
-last, and among equal terms the highest entry.
+An unknown value is shown as -. Without a leader, a node knows only its own values, so query each.
+To choose the node for dcann cluster recover, take the highest term in the column last, and
+among equal terms the highest index.
 
 The line below the table says whether clients could still write and get proofs after the loss
 of any one machine. It counts healthy voters, the root zone's endpoints that answer, and the
 witnesses and auditors that cosign. Servers with the same IP address count as one machine.
 
-Further lines say why a node is not fit or gets no vote, which witnesses have not cosigned the
-published checkpoint, and what else the asked node warns of.`,
+Further lines say why a node is unhealthy or gets no vote, which witnesses have not cosigned the
+published checkpoint, and what else the queried node warns of.`,
 		Example: `  dcann cluster status --config D/n1/node.yaml
   dcann cluster status --admin unix:/var/lib/dcann/admin.sock -o json`,
 		Args: cli.Exactly(),
@@ -64,16 +64,16 @@ published checkpoint, and what else the asked node warns of.`,
 
 func writeOverview(w io.Writer, o wire.Overview) {
 	if o.Removed {
-		_ = cli.PrintLine(w, "%s; ask a member how the registry is", cluster.Removal(o.Node))
+		_ = cli.PrintLine(w, "%s; ask a current member for the status", cluster.Removal(o.Node))
 	} else if o.Leader == "" {
-		_ = cli.PrintLine(w, "nobody leads, as node %s knows: no majority of the voters is in touch", o.Node)
+		_ = cli.PrintLine(w, "no leader: node %s is not in contact with a majority of the voters", o.Node)
 	} else {
-		_ = cli.PrintLine(w, "%s leads; %d entries are committed; the state has level %d", o.Leader, o.Commit, o.Level)
+		_ = cli.PrintLine(w, "leader: %s, commit index: %d, state level: %d", o.Leader, o.Commit, o.Level)
 	}
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "NAME\tADDRESS\tROLE\tLAST\tAPPLIED\tLAG\tHEARD\tLEVEL\tVERSION\tHEALTHY")
+	fmt.Fprintln(t, "NAME\tADDRESS\tROLE\tLAST\tAPPLIED\tLAG\tCONTACT\tLEVEL\tVERSION\tHEALTHY")
 	for _, n := range o.Nodes {
-		heard := "not yet"
+		heard := "none"
 		healthy := "no"
 		last := "-"
 		applied := "-"
@@ -135,7 +135,7 @@ func writeFindings(w io.Writer, o wire.Overview) {
 		}
 	}
 	if slices.ContainsFunc(o.Sicknesses[o.Leader], holdsUpProofs) {
-		_ = cli.PrintLine(w, "proofs of new writes have stopped or are late, until %s recovers or a fit node takes over",
+		_ = cli.PrintLine(w, "proofs of new writes have stopped or are late, until %s recovers or a healthy node takes over",
 			cli.Visible(o.Leader))
 	}
 	if len(o.SilentWitnesses) > 0 {

@@ -16,11 +16,11 @@ func TestStatusShowsNoZerosForWhatIsUnknown(t *testing.T) {
 		{Name: "n2", Address: "a:2", Voter: true, Heard: &now, Applied: 9, Last: 12, LastTerm: 6, Lag: 1, MaxLevel: 1, Version: "v1"},
 		{Name: "r1", Address: "a:3"},
 	}})
-	want := `nobody leads, as node n2 knows: no majority of the voters is in touch
-NAME  ADDRESS  ROLE      LAST  APPLIED  LAG  HEARD  LEVEL  VERSION  HEALTHY
-n1    a:1      voter     -     -        -    -      -      -        unknown
-n2    a:2      voter     6/12  9        1    -      1      v1       unknown
-r1    a:3      nonvoter  -     -        -    -      -      -        unknown
+	want := `no leader: node n2 is not in contact with a majority of the voters
+NAME  ADDRESS  ROLE      LAST  APPLIED  LAG  CONTACT  LEVEL  VERSION  HEALTHY
+n1    a:1      voter     -     -        -    -        -      -        unknown
+n2    a:2      voter     6/12  9        1    -        1      v1       unknown
+r1    a:3      nonvoter  -     -        -    -        -      -        unknown
 `
 	if out.String() != want {
 		t.Errorf("status is\n%s\nexpected\n%s", &out, want)
@@ -37,10 +37,10 @@ func TestStatusOfALeader(t *testing.T) {
 		{Name: "n1", Voter: true, Leader: true, Heard: &now, Applied: 9, Last: 9, LastTerm: 1 << 62, MaxLevel: 1, Version: "v1", Healthy: true},
 		{Name: "n2", Address: "a:2", Voter: true},
 	}})
-	want := `n1 leads; 9 entries are committed; the state has level 1
-NAME  ADDRESS  ROLE    LAST  APPLIED  LAG  HEARD    LEVEL  VERSION  HEALTHY
+	want := `leader: n1, commit index: 9, state level: 1
+NAME  ADDRESS  ROLE    LAST  APPLIED  LAG  CONTACT  LEVEL  VERSION  HEALTHY
 n1    -        leader  9     9        0    -        1      v1       yes
-n2    a:2      voter   -     -        -    not yet  -      -        no
+n2    a:2      voter   -     -        -    none     -      -        no
 `
 	if out.String() != want {
 		t.Errorf("status is\n%s\nexpected\n%s", &out, want)

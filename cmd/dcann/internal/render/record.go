@@ -92,9 +92,9 @@ func WriteRecord(w io.Writer, r wire.Record) {
 		return
 	}
 	line("head", "%s (operation %d)", r.Head, r.Seq)
-	line("created", "%s, changed %s", r.Created, r.Updated)
+	line("created", "%s, updated %s", r.Created, r.Updated)
 	if r.FinalAt != 0 {
-		line("undoable", "by a stronger key until %s", r.FinalAt)
+		line("recovery", "a stronger rotation key can undo changes until %s", r.FinalAt)
 	}
 	s := Shown(r)
 	if o := r.Organisation; o != nil {
@@ -123,7 +123,7 @@ func WriteRecord(w io.Writer, r wire.Record) {
 		line(cli.First(i, "keys"), "%s %s (%s%s)", k.ID, k.Key, Uses(k.Use), retired)
 	}
 	if r.Kind == registry.Passport && r.Record != nil {
-		line("strands", "%d shown, among %d digests", len(r.Strands), len(s.Strands))
+		line("strands", "%d disclosed (the record has %d digests, with hidden strands and padding)", len(r.Strands), len(s.Strands))
 	}
 	var rows [][]string
 	for _, strand := range r.Strands {

@@ -61,21 +61,22 @@ func NewResolveCommand(s *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "resolve (DID… | FILE | -)",
 		Short: "look up passports and organisations, one or a million",
-		Long: `Resolves passports and organisations. Several, or those of a list, are answered in the order
-asked; with -o json one answer a line, with the number of the line that it is for. What cannot
-be resolved is answered too, with the reason, and the others go on.
+		Long: `Resolves passports and organisations. Several identifiers, or those of a list, are answered in
+order; -o json prints one answer a line, with the number of its input line. An identifier that
+cannot be resolved gets a line with the reason, and the others go on.
 
 ` + lists.Help + `
 
-With -o csv, the rows come back with status, endpoints and grant keys in further columns. A cell
-that a spreadsheet would take for a formula gets an apostrophe before it. With --out, a run that
-was interrupted, or has met a registry that does not answer, goes on when it is typed again.
+-o csv returns the rows with further columns for status, endpoints and grant keys. A cell that a
+spreadsheet would take for a formula gets a leading apostrophe. With --out, the same command
+resumes a run that was interrupted, or that met a registry that does not answer.
 
-With a trust file (--trust, DCANN_TRUST, or trust.txt in your wallet directory), every answer
-is verified against the registry's log, and says what was proved. The nodes are those of
---registry, or else those in the trust file. Checkpoints, counts and evidence of lies are kept
-in resolver/ in your wallet directory, so that a registry cannot take anything back. Without
-a trust file, the node is believed, and so are the other countries that it refers to.
+With a trust file (--trust, DCANN_TRUST, or trust.txt in your wallet directory), every answer is
+verified against the registry's log. The record and each provider in another country have their
+own time of proof; JSON and CSV have the oldest. The nodes are those of --registry, or else those
+in the trust file. Checkpoints, counts and evidence of misbehaviour are kept in resolver/ in your
+wallet directory, to detect a rollback. Without a trust file, nothing is verified: the command
+trusts the node, and the other countries that it refers to.
 
 With --zone and --zone-root, the root zone has the nodes and the trust file of every country.
 
