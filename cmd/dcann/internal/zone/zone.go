@@ -68,8 +68,8 @@ func newSignCommand(s *cli.Session) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "sign [--dir DIR --zone-root FILE] [--key KEY] PROPOSAL",
 		Short: "read a proposal, and sign it as a member of the board",
-		Long: `Says in words what a proposal would change, and whose signatures it still needs. With --key,
-it adds yours to the file. Read it without --key first. It needs no network.
+		Long: `Shows the settings that a proposal removes (-) and adds (+), and whose signatures it still needs.
+With --key, it adds yours to the file. Read it without --key first. It needs no network.
 
 The changes are found by comparing with the zone in --dir. Whoever brought that directory
 could have forged it, so it is checked against --zone-root: keep 1.root.json beside your key.
@@ -209,17 +209,4 @@ func readProposal(path string) (*board.Proposal, error) {
 		return nil, cli.Usagef("%s: %w", path, err)
 	}
 	return p, nil
-}
-
-func showProposal(s *cli.Session, p *board.Proposal, base *federation.Zone) error {
-	changes := p.Changes(base)
-	missing := p.Missing(base)
-	return s.Show(map[string][]string{"changes": changes, "missing": missing}, func(w io.Writer) {
-		if missing == nil {
-			missing = []string{"enough members have signed: dcann zone publish"}
-		}
-		for _, line := range append(changes, missing...) {
-			_ = cli.PrintLine(w, "%s", line)
-		}
-	})
 }
