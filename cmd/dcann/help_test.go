@@ -29,6 +29,26 @@ func TestEveryCommandHasAnAudience(t *testing.T) {
 	}
 }
 
+func TestHelpIsShortAndListsEachCommandOnce(t *testing.T) {
+	t.Parallel()
+	text := helpOf(t, "--help")
+	if lines := strings.Count(text, "\n"); lines > 70 {
+		t.Errorf("dcann --help has %d lines: expected at most 70", lines)
+	}
+	if !regexp.MustCompile(`(?s)help operators.*help providers.*help companies.*help holders`).MatchString(text) {
+		t.Errorf("expected the groups of operators, providers and companies first:\n%s", text)
+	}
+
+	_, groups, _ := strings.Cut(text, "\nCommands for ")
+	groups, _, _ = strings.Cut(groups, "\nFlags:")
+	for _, c := range documented()[0].Commands() {
+		listed := regexp.MustCompile(`(?m)^  ` + c.Name() + ` |^  (also: )?([a-z-]+, )*` + c.Name() + `(,|$)`)
+		if n := len(listed.FindAllString(groups, -1)); n != 1 && c.IsAvailableCommand() {
+			t.Errorf("dcann --help lists %s %d times", c.Name(), n)
+		}
+	}
+}
+
 // TestFirstSteps checks that dcann --help leads each audience to a page that has the commands of its first job in
 // order, and only commands and flags that exist.
 func TestFirstSteps(t *testing.T) {

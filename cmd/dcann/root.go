@@ -37,19 +37,10 @@ func rootFor(s *cli.Session) *cobra.Command {
 
 func rootOf(s *cli.Session, whole bool) *cobra.Command {
 	root := cli.Group("dcann", "data passports: a registry that people own their entries in",
-		`dcann runs a registry of data passports, and is also the tool of its users.
-
-A data passport is an identifier that a person owns. It says in which vaults the
-person's data lives and which keys sign the person's permissions.
-
-"dcann demo" runs all parties on this machine, and shows a passport and a grant.`)
-	root.Example = `  dcann demo                 see a passport resolved, and a shop ask, read, and be refused
-  dcann help holders         get a passport, store your data, and answer a company
-  dcann help companies       register, ask a person for her data, and read it
-  dcann help providers       run a vault for your customers
-  dcann help operators       run the registry of a country
-  dcann help verification    check a registry's answers
-  dcann help trial           play all parties on this machine`
+		`dcann runs and queries a registry of data passports. Each country has a Raft cluster, which
+maps a person's passport to the endpoints of her vaults and to her public keys.`)
+	root.Example = `  dcann demo          run two countries on this machine, and see a passport resolved
+  dcann help trial    type the commands of all parties yourself`
 	root.SilenceErrors = true
 	root.SilenceUsage = true
 	root.SetOut(s.Stdout)

@@ -54,15 +54,20 @@ func readCommands(program, path, short string) ([]command, error) {
 	for i, body := range heading.Split(help, -1) {
 		if i == 0 {
 			c.sections["Description"] = strings.Trim(body, "\n")
-		} else if strings.Contains(headings[i-1][1], "Commands") { // the root has several groups
-			c.sections["Commands"] += strings.Trim(body, "\n") + "\n"
 		} else {
 			c.sections[headings[i-1][1]] = strings.Trim(body, "\n")
 		}
 	}
+
+	listed := c.sections["Available Commands"]
+	if path == "dcann" {
+		if listed, err = rootCommands(program); err != nil {
+			return nil, err
+		}
+	}
+
 	var all []command
-	listed := slices.Sorted(strings.Lines(c.sections["Commands"]))
-	for _, line := range slices.Compact(listed) { // a command can stand in several groups
+	for _, line := range slices.Sorted(strings.Lines(listed)) {
 		name, short, _ := strings.Cut(strings.TrimSpace(line), " ")
 		if path == "dcann" && (name == "help" || name == "completion") {
 			continue
@@ -75,6 +80,17 @@ func readCommands(program, path, short string) ([]command, error) {
 		all = append(all, below...)
 	}
 	return append([]command{c}, all...), nil
+}
+
+// rootCommands returns a line with the name and the summary of each top-level command. It asks for shell completions,
+// because dcann --help has no summary for most commands.
+func rootCommands(program string) (string, error) {
+	completed, err := ask(program, "__complete", "")
+	if err != nil {
+		return "", err
+	}
+	listed, _, _ := strings.Cut(completed, "\n:") // cobra ends with a line ":DIRECTIVE"
+	return strings.ReplaceAll(listed, "\t", " "), nil
 }
 
 func pageName(path string) string { return strings.ReplaceAll(path, " ", "-") }

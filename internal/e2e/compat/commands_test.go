@@ -16,6 +16,7 @@ import (
 
 var (
 	commandLine = regexp.MustCompile(`(?m)^  ([a-z][a-z-]*) `)
+	namesLine   = regexp.MustCompile(`(?m)^  (?:also: )?([a-z-]+(?:, [a-z-]+)*)$`) // commands that the root only names
 	flagLine    = regexp.MustCompile(`(?m)^  (?:(-\w), |    )(--[a-z0-9-]+)( \S+)?  `)
 	flagFact    = regexp.MustCompile(`^(.*) (-\S+): flag`)
 	variable    = regexp.MustCompile(`DCANN_[A-Z_]+`)
@@ -81,6 +82,11 @@ func (f facts) addCommands(t *testing.T, program, command string) {
 		if title, _, _ := strings.Cut(section, "\n"); strings.Contains(title, "Commands") {
 			for _, m := range commandLine.FindAllStringSubmatch(section, -1) {
 				f.addCommands(t, program, command+" "+m[1])
+			}
+			for _, m := range namesLine.FindAllStringSubmatch(section, -1) {
+				for name := range strings.SplitSeq(m[1], ", ") {
+					f.addCommands(t, program, command+" "+name)
+				}
 			}
 		}
 	}

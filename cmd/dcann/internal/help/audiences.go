@@ -6,7 +6,8 @@ import "github.com/spf13/cobra"
 type audience struct {
 	name, singular string // in dcann help NAME
 	title          string // in the heading of its group
-	commands       string // of its group, in the order of use
+	commands       string // that dcann --help describes in its group, in the order of use
+	byName         string // further commands of its group, which dcann --help only names
 	steps          string // its page; indented lines are shell commands
 }
 
@@ -21,39 +22,69 @@ Name your country's registry.
   export DCANN_REGISTRY=https://registry.example
 `
 
+// audiences begins with the users of the registry. Each command belongs to one audience.
 var audiences = []audience{{
-	name: "holders", singular: "holder", title: "holders",
-	commands: "wallet vault grant receipts link offer wish owed compare passport strand key sign submit",
-	steps: `A holder owns a passport, keeps her data in a vault, and decides which company may read it.
+	name: "operators", singular: "operator", title: "registry operators",
+	commands: "cluster serve country policy backup restore zone health",
+	byName: "config systemd-unit bench",
+	steps: `An operator runs the registry of a country, and accredits its organisations.
+
+1. Write the keys and settings of three nodes. xa is a country for tests.
+  dcann cluster init --dir D --country xa --node n1=127.0.0.1:7501,127.0.0.1:7401 \
+      --node n2=127.0.0.1:7502,127.0.0.1:7402 --node n3=127.0.0.1:7503,127.0.0.1:7403
+
+2. Start the nodes, and look at the cluster.
+  for n in n1 n2 n3; do dcann serve --config D/$n/node.yaml & done
+  export DCANN_REGISTRY=http://127.0.0.1:7401
+  dcann health --retry 60s "$DCANN_REGISTRY"
+  dcann cluster status --config D/n1/node.yaml
+
+3. Accredit an organisation, or suspend one. $org is an identifier from the queue. dcann org desk serves it as a page.
+  dcann org queue
+  dcann org accredit --accreditation-key D/accreditation.pem "$org"
+  dcann org status --accreditation-key D/accreditation.pem --status suspended --reason "lost data" "$org"
+
+4. Make backups.
+  dcann backup --config D/n1/node.yaml --to xa.backup
+
+5. Change a limit.
+  dcann policy next --key D/accreditation.pem --per-hour 20 --out xa-2.jwt
+  dcann policy submit --config D/n1/node.yaml xa-2.jwt
+
+For a real first country with all its servers, see dcann country --help. To join others, see dcann zone --help.`,
+}, {
+	name: "providers", singular: "provider", title: "vault providers",
+	commands: "org key gate strand",
+	steps: `A provider runs a vault for its customers. The vault's server is the gate.
 
 ` + nameRegistry + `
-1. Get a passport. Print the recovery sheet, keep it safe, and delete the file.
-  dcann wallet init --sheet sheet.txt
+1. Make two keys. The first owns your record, and the gate signs with the second.
+  dcann key new --out vault.pem
+  dcann key new --out sign.pem
 
-2. Choose a provider, and store a file in its vault. $provider is an identifier from the list.
-   If the provider has given you an invitation, add --invitation CODE to dcann vault add.
-  dcann org list --role provider --status active
-  dcann vault add purchases --class PurchasesAndSpendingHabit --provider "$provider"
-  dcann vault put purchases 2026.json
+2. Register, with the address at which customers reach the gate.
+  vault=$(dcann org create --rotation vault.pem --sign-key sign.pem --name "Vault One" --role provider \
+      --endpoint https://vault.example/)
 
-3. Answer a company's request. $link is the link that the company has given you.
-  dcann grant approve "$link"
+3. Ask the registry's operator to accredit you. Go on when your status is active.
+  dcann org show "$vault"
 
-4. See who may read, and who has read. Revoke a grant by the company's name.
-  dcann grant list
-  dcann receipts
-  dcann grant revoke "Corner Shop"
+4. Get the trust file with which answers are verified, and start the gate. It serves the endpoint with your
+   certificate. dcann gate --help also shows how to run it behind a proxy.
+  dcann trust > trust.txt
+  dcann gate --provider "$vault" --sign-key sign.pem --data ./vault --trust trust.txt --invitations \
+      --http :443 --tls-cert cert.pem --tls-key key.pem &
 
-To change your vault, move the strand. $other is the new provider's identifier.
-  dcann strand move --to "$other" purchases
+5. Invite a customer. She gives the code to dcann vault add.
+  dcann gate invite --data ./vault
 
-If you lose your device, get the passport back with the sheet.
-  dcann wallet recover sheet.txt
-
-dcann passport, key, sign, submit and the rest of strand are for holders who manage their keys by hand.`,
+6. List your customers' places, and make backups.
+  dcann gate customer list --data ./vault
+  dcann gate backup --data ./vault --to vault.backup`,
 }, {
 	name: "companies", singular: "company", title: "companies",
-	commands: "connector key org vocabulary shape request fetch token offer resolve watch attest attestor coalition",
+	commands: "resolve resolver watch trust connector request fetch",
+	byName: "token vocabulary shape attest attestor coalition",
 	steps: `A company asks a person for a grant, and then reads her data from her vault.
 
 ` + nameRegistry + `
@@ -94,65 +125,38 @@ Without a connector:
 
 To ask everybody at once, see dcann offer --help.`,
 }, {
-	name: "providers", singular: "provider", title: "providers",
-	commands: "key org gate strand config health",
-	steps: `A provider runs a vault for its customers. The vault's server is the gate.
+	name: "holders", singular: "holder", title: "holders",
+	byName: "wallet vault grant receipts passport link offer wish owed compare sign submit",
+	steps: `A holder owns a passport, keeps her data in a vault, and decides which company may read it.
 
 ` + nameRegistry + `
-1. Make two keys. The first owns your record, and the gate signs with the second.
-  dcann key new --out vault.pem
-  dcann key new --out sign.pem
+1. Get a passport. Print the recovery sheet, keep it safe, and delete the file.
+  dcann wallet init --sheet sheet.txt
 
-2. Register, with the address at which customers reach the gate.
-  vault=$(dcann org create --rotation vault.pem --sign-key sign.pem --name "Vault One" --role provider \
-      --endpoint https://vault.example/)
+2. Choose a provider, and store a file in its vault. $provider is an identifier from the list.
+   If the provider has given you an invitation, add --invitation CODE to dcann vault add.
+  dcann org list --role provider --status active
+  dcann vault add purchases --class PurchasesAndSpendingHabit --provider "$provider"
+  dcann vault put purchases 2026.json
 
-3. Ask the registry's operator to accredit you. Go on when your status is active.
-  dcann org show "$vault"
+3. Answer a company's request. $link is the link that the company has given you.
+  dcann grant approve "$link"
 
-4. Get the trust file with which answers are verified, and start the gate. It serves the endpoint with your
-   certificate. dcann gate --help also shows how to run it behind a proxy.
-  dcann trust > trust.txt
-  dcann gate --provider "$vault" --sign-key sign.pem --data ./vault --trust trust.txt --invitations \
-      --http :443 --tls-cert cert.pem --tls-key key.pem &
+4. See who may read, and who has read. Revoke a grant by the company's name.
+  dcann grant list
+  dcann receipts
+  dcann grant revoke "Corner Shop"
 
-5. Invite a customer. She gives the code to dcann vault add.
-  dcann gate invite --data ./vault
+To change your vault, move the strand. $other is the new provider's identifier.
+  dcann strand move --to "$other" purchases
 
-6. List your customers' places, and make backups.
-  dcann gate customer list --data ./vault
-  dcann gate backup --data ./vault --to vault.backup`,
-}, {
-	name: "operators", singular: "operator", title: "registry operators",
-	commands: "country cluster serve org policy backup restore config systemd-unit health zone bench",
-	steps: `An operator runs the registry of a country, and accredits its organisations.
+If you lose your device, get the passport back with the sheet.
+  dcann wallet recover sheet.txt
 
-1. Write the keys and settings of three nodes. xa is a country for tests.
-  dcann cluster init --dir D --country xa --node n1=127.0.0.1:7501,127.0.0.1:7401 \
-      --node n2=127.0.0.1:7502,127.0.0.1:7402 --node n3=127.0.0.1:7503,127.0.0.1:7403
-
-2. Start the nodes, and look at the cluster.
-  for n in n1 n2 n3; do dcann serve --config D/$n/node.yaml & done
-  export DCANN_REGISTRY=http://127.0.0.1:7401
-  dcann health --retry 60s "$DCANN_REGISTRY"
-  dcann cluster status --config D/n1/node.yaml
-
-3. Accredit an organisation, or suspend one. $org is an identifier from the queue. dcann org desk serves it as a page.
-  dcann org queue
-  dcann org accredit --accreditation-key D/accreditation.pem "$org"
-  dcann org status --accreditation-key D/accreditation.pem --status suspended --reason "lost data" "$org"
-
-4. Make backups.
-  dcann backup --config D/n1/node.yaml --to xa.backup
-
-5. Change a limit.
-  dcann policy next --key D/accreditation.pem --per-hour 20 --out xa-2.jwt
-  dcann policy submit --config D/n1/node.yaml xa-2.jwt
-
-For a real first country with all its servers, see dcann country --help. To join others, see dcann zone --help.`,
+dcann passport, key, sign, submit and the rest of strand are for holders who manage their keys by hand.`,
 }, {
 	name: "verification", singular: "verifiers", title: "verification",
-	commands: "trust resolve prove verify watch resolver audit witness evidence",
+	byName: "prove verify audit witness evidence",
 	steps: `Anybody can check a registry's answers against its log. $id is a passport's or an organisation's identifier.
 
 ` + nameRegistry + `

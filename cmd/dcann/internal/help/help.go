@@ -79,11 +79,7 @@ func usage(c *cobra.Command) string {
 	}
 	add("Examples", c.Example)
 	for _, g := range Groups(c) {
-		var rows strings.Builder
-		for _, below := range g.Commands {
-			fmt.Fprintf(&rows, "  %-*s %s\n", below.NamePadding(), below.Name(), below.Short)
-		}
-		add(g.Heading, rows.String())
+		add(g.Heading, g.rows())
 	}
 	add("Flags", c.LocalFlags().FlagUsages())
 	add("Global Flags", GlobalFlags(c).FlagUsages())
@@ -95,31 +91,54 @@ func usage(c *cobra.Command) string {
 
 // Group is a list of commands in a help.
 type Group struct {
-	Heading  string
-	Commands []*cobra.Command
+	Heading   string
+	Commands  []*cobra.Command
+	described int // so many of the first commands get a row; the others are only named
 }
 
-// Groups returns the commands below c as its help lists them. The root has a group for each audience, and a command
-// that several audiences need stands in each of their groups.
+func (g Group) rows() string {
+	var rows strings.Builder
+	for _, c := range g.Commands[:g.described] {
+		fmt.Fprintf(&rows, "  %-*s %s\n", c.NamePadding(), c.Name(), c.Short)
+	}
+
+	var names []string
+	for _, c := range g.Commands[g.described:] {
+		names = append(names, c.Name())
+	}
+	switch {
+	case names == nil:
+	case g.described > 0:
+		rows.WriteString("  also: " + strings.Join(names, ", "))
+	default:
+		rows.WriteString("  " + strings.Join(names, ", "))
+	}
+	return rows.String()
+}
+
+// Groups returns the commands below c as its help lists them. The root has a group for each audience.
 func Groups(c *cobra.Command) (groups []Group) {
-	all := slices.DeleteFunc(slices.Clone(c.Commands()), func(below *cobra.Command) bool {
+	rest := slices.DeleteFunc(slices.Clone(c.Commands()), func(below *cobra.Command) bool {
 		return !below.IsAvailableCommand() && below.Name() != "help"
 	})
 	if c.HasParent() {
-		return []Group{{"Available Commands", all}}
+		return []Group{{Heading: "Available Commands", Commands: rest, described: len(rest)}}
 	}
-	others := slices.Clone(all)
+
 	for _, a := range audiences {
-		g := Group{Heading: fmt.Sprintf("Commands for %s (first steps: dcann help %s)", a.title, a.name)}
-		for name := range strings.FieldsSeq(a.commands) {
-			named := func(below *cobra.Command) bool { return below.Name() == name }
-			i := slices.IndexFunc(all, named)
+		g := Group{
+			Heading:   fmt.Sprintf("Commands for %s (first steps: dcann help %s)", a.title, a.name),
+			described: len(strings.Fields(a.commands)),
+		}
+		for name := range strings.FieldsSeq(a.commands + " " + a.byName) {
+			i := slices.IndexFunc(rest, func(below *cobra.Command) bool { return below.Name() == name })
 			if i < 0 {
-				panic("the help for " + a.name + " lists " + name + ", which is no command") // a bug
+				panic("the help for " + a.name + " lists " + name + ", which is no command or is listed twice") // a bug
 			}
-			g.Commands, others = append(g.Commands, all[i]), slices.DeleteFunc(others, named)
+			g.Commands = append(g.Commands, rest[i])
+			rest = slices.Delete(rest, i, i+1)
 		}
 		groups = append(groups, g)
 	}
-	return append(groups, Group{"Other Commands", others})
+	return append(groups, Group{Heading: "Other Commands", Commands: rest})
 }
