@@ -23,15 +23,15 @@ const forgedURL = "https://data.thief.example/"
 func (s *story) alteredStoreIsCaught(ctx context.Context) error {
 	n := s.killed
 	s.tell(fmt.Sprintf("An intruder on the machine of %s stops the node, writes another address for the vault\n"+
-		"into its store, and starts it again. Whoever believes this node is sent to the thief.", n.name))
+		"into its store, and starts it again. A client that does not verify is sent to the thief.", n.name))
 	if err := n.alter(ctx, newVaultURL, forgedURL); err != nil {
 		return err
 	}
 	believed, _ := s.run(ctx, "resolve", "--retry", "1m", "--registry", n.url, string(s.provider))
-	s.tell("With the trust file, the same command believes no node.")
+	s.tell("With the trust file, the same command verifies the answer, and refuses it.")
 	verified, refusal := s.run(ctx, "resolve", "--retry", "1m", "--registry", n.url, "--trust", filepath.Join(s.dir, "trust.txt"),
 		string(s.provider))
-	s.tell("The operator mends the store.")
+	s.tell("The operator repairs the store.")
 	mending, cancel := context.WithTimeout(context.WithoutCancel(ctx), patience) // also if the story is interrupted
 	defer cancel()
 	if err := n.alter(mending, forgedURL, newVaultURL); err != nil {

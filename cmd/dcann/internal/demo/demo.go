@@ -39,7 +39,7 @@ func NewCommand(s *cli.Session, dcann Dcann) *cobra.Command {
 		Short: "run registries, vaults and a shop on this machine, and show a passport and a permission",
 		Long: `Starts the registries of two countries, one on three nodes, two vaults and a shop on this
 machine. A provider registers its endpoint. A company resolves Alice's passport, and sees her
-vault and her keys. The leading node is killed, and her next change is still made and proved.
+vault and her keys. The Raft leader is killed, and her next change is still made and proved.
 The shop asks for her purchases, she says yes, and it reads them from a vault abroad. It is
 refused her health data, after she has revoked, and after it was sold. She changes her vault,
 and sees who read what. Every step verifies what it says.
@@ -51,7 +51,7 @@ has the settings for your shell. --no-story gets there in a few seconds: it skip
 and starts one node for each country and no attestor.
 
 --full tells the story of the registry instead, on three nodes, with the curl command for each
-step: a vault provider is accredited, a person makes a passport, the node that leads is killed,
+step: a vault provider is accredited, a person makes a passport, the leader is killed,
 a key is stolen and the passport taken back, a node is caught with an altered store. Then a
 board admits a second country, which is cut off and suspended, and a passport moves away from it.
 At last Alice accepts an offer, shows a confirmed phone number, and compares herself with
@@ -220,7 +220,7 @@ func (d *demo) tellStory(ctx context.Context, s *story) error {
 }
 
 func (d *demo) sayEnded() {
-	fmt.Fprint(d.Stdout, "\nThat is the whole story, and every step was verified. The registry has ended")
+	fmt.Fprint(d.Stdout, "\nThat is the whole story, and every step was verified. The registry has stopped")
 	if d.temporary {
 		fmt.Fprint(d.Stdout, ", and its\nkeys are gone: without --once it keeps running, and --data DIR keeps the keys")
 	}

@@ -16,7 +16,7 @@ func (s *story) providerMoves(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.tell(fmt.Sprintf("Three nodes keep the registry, and one of them leads: %s. Its process is killed, without\na chance to say a word. At that moment Vault One moves to another address.", leader.name))
+	s.tell(fmt.Sprintf("The registry has three nodes, and %s is the leader. Its process is killed.\nAt that moment Vault One changes its endpoint.", leader.name))
 	fmt.Fprintf(s.out, "\n   $ kill -KILL %d\n", leader.cmd.Process.Pid)
 	s.killed = leader
 	if err := leader.kill(); err != nil {
@@ -35,14 +35,14 @@ func (s *story) providerMoves(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.tell(fmt.Sprintf("The other two have elected %s. Writes paused for %v; whoever only read noticed nothing.", next.name, gap))
+	s.tell(fmt.Sprintf("The other two have elected %s. Writes paused for %v; reads went on.", next.name, gap))
 	return nil
 }
 
 // nodeComesBack starts the killed node and compares the state of all three.
 func (s *story) nodeComesBack(ctx context.Context) error {
 	n := s.killed
-	s.tell(fmt.Sprintf("Node %s is started again, as it was the first time. It fetches by itself what happened\nmeanwhile; then the states of all three are compared.", n.name))
+	s.tell(fmt.Sprintf("Node %s is restarted with the same command, and catches up with the leader.\nThen the states of all three are compared.", n.name))
 	fmt.Fprintf(s.out, "\n   $ dcann serve --config %s\n", n.config)
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()

@@ -50,7 +50,7 @@ func (d *demo) runGrants(ctx context.Context, listen string) error {
 		fmt.Fprint(s.out, "Two countries start on this machine. You and Corner Shop are in xz, two vaults are in xy.\n")
 	} else {
 		fmt.Fprint(s.out, "Two countries start on this machine. Alice and Corner Shop are in xz, two vaults are in xy.\n"+
-			"The registry of xz has three nodes, each a process. Each step below is done now, and verified.\n\n")
+			"The registry of xz has three nodes, each a process. Each step below runs now, and is verified.\n\n")
 		nodes = 3
 		begin = s.playShort
 	}
@@ -63,7 +63,7 @@ func (d *demo) runGrants(ctx context.Context, listen string) error {
 		return err
 	}
 	if d.once {
-		fmt.Fprint(s.out, "\nAll has ended. Without --once it keeps running for you. --full tells the long story.\n")
+		fmt.Fprint(s.out, "\nThe servers have stopped. Without --once they keep running. --full shows more.\n")
 		return nil
 	}
 	if !d.noStory {
@@ -153,13 +153,13 @@ func (s *grantStory) playShort(ctx context.Context) error {
 		{"A provider registers the endpoint of its vault, and its registry accredits it.", s.providerRegisters},
 		{"Alice gets a passport. She imports three years of made-up orders into that vault.", s.aliceFillsVault},
 		{"A company resolves her passport. Its DID document names her vault and her keys.", s.companyResolves},
-		{"The node that leads her registry is killed. Her next change is still made, and proved.", s.leaderIsKilled},
+		{"The Raft leader of her registry is killed. Her next change is still committed and proved.", s.leaderIsKilled},
 		{"The shop asks for one year of her purchases. She says yes, and it reads them across the border.", s.shopReads},
 		{"The shop tries its token on an older month, and on her health data. The vault refuses.", s.restIsRefused},
-		{"She changes her vault. The shop reads on, and need not ask again.", s.aliceMoves},
-		{"She takes her permission back. The next read is refused.", s.aliceRevokes},
-		{"She sees who read what. Her vaults have signed each line.", s.aliceReadsReceipts},
-		{"She says yes once more. Then the shop is sold, and her permission does not pass to the buyer.", s.shopIsSold},
+		{"She moves her data to another vault. The shop keeps reading, without a new grant.", s.aliceMoves},
+		{"She revokes the grant. The next read is refused.", s.aliceRevokes},
+		{"She sees who read what, in receipts that her vaults have signed.", s.aliceReadsReceipts},
+		{"She grants access again. Then the shop is sold, and the grant does not pass to the buyer.", s.shopIsSold},
 	})
 }
 

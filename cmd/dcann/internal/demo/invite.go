@@ -53,13 +53,14 @@ func (s *grantStory) startWebsite() (stop func(), _ error) {
 // invite writes the settings of a new holder to a file, and prints her links. Her wallet is one of the
 // demonstration, so that a real one stays as it is.
 func (s *grantStory) invite(file string) error {
+	s.vars["resolver"] = urlOf(s.vars["explorer"])
 	var text strings.Builder
 	text.WriteString(envHead)
 	for _, v := range [][2]string{
 		{"export DCANN_REGISTRY", "$registry"}, {"export DCANN_WALLET", "$dir/you"}, {"export DCANN_ZONE", "$zone"},
 		{"export DCANN_ZONE_ROOT", "$root"}, {"vault", "$vault"}, {"vault2", "$vault2"}, {"shop", "$shop"}, {"site", "$site"},
 		{"jar", "$dir/cookies"}, {"telecom", "$telecom"}, {"operator", "$operator"}, {"vault_key", "$dir/vault-sign.pem"},
-		{"www", "$www"}, {"domain", "$domain"}, {"orders", "$orders"},
+		{"resolver", "$resolver"}, {"alice", "$alice"}, {"www", "$www"}, {"domain", "$domain"}, {"orders", "$orders"},
 		{"export APP_URL", "$app"}, {"export CONNECTOR_ISSUER", "$issuer"}, {"export CONNECTOR_API", "$api"},
 		{"export CONNECTOR_SECRET", "$secret"}, {"export CONNECTOR_WEBHOOK_SECRET", "$webhook_secret"},
 	} {
@@ -71,15 +72,24 @@ func (s *grantStory) invite(file string) error {
 	}
 	fmt.Fprint(s.out, s.expand(connectorHint))
 	fmt.Fprintf(s.out, `
-All keeps running until Ctrl-C. Now it is your turn, in your own browser:
+The servers keep running until Ctrl-C. Try them in your browser:
    shop      %-34s begin here: connect a passport, and buy something
-   wallet    %-34s see who looked, and take your permission back
+   wallet    %-34s see who has read your data, and revoke a grant
    explorer  %-34s the countries, and who is accredited
 Made-up orders for the wallet's import: %s
 For a terminal (docs/holders.md): . %s
 `, s.vars["site"]+"/", s.walletURL(), "http://"+localhost(s.vars["explorer"])+"/explorer/", s.vars["orders"], quoted(file))
+	if s.vars["alice"] != "" {
+		fmt.Fprint(s.out, s.expand(lookupHint))
+	}
 	return nil
 }
+
+// lookupHint is the last output of the demo. The README shows the command with its answer.
+const lookupHint = `
+Look up Alice's passport, in another terminal:
+   curl -s $resolver/v1/records/$alice
+`
 
 // quoted returns text as one word for a shell.
 func quoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }

@@ -113,7 +113,7 @@ func (s *story) boardAdmits(ctx context.Context) (err error) {
 		return err
 	}
 	s.tell(fmt.Sprintf("All nodes follow the zone now; xy is at %s. A company runs a resolver,\n"+
-		"which believes only the zone's root:\n\n$ dcann %s",
+		"which trusts only the zone's root:\n\n$ dcann %s",
 		s.second.url, strings.Join(s.resolver.command(), " ")))
 	return nil
 }
@@ -201,7 +201,7 @@ func (s *story) strandCrossesBorder(ctx context.Context) error {
 		"the node to show no endpoint")); err != nil {
 		return err
 	}
-	s.tell("A node speaks only for its own country. The resolver proves both records, and has the endpoint.")
+	s.tell("A node answers only for its own country. The resolver proves both records, and has the endpoint.")
 	return s.resolved(ctx, newVaultURL+"s/b0b/", "strands.id", "strands.endpoint", "proof")
 }
 

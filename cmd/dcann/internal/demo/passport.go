@@ -65,8 +65,19 @@ type resolution struct {
 	Metadata wire.DocumentMetadata `json:"didDocumentMetadata"`
 }
 
+// keyLabel names a key of the passport by its use.
+func (r resolution) keyLabel(key wire.VerificationMethod) string {
+	switch {
+	case slices.Contains(r.Document.AssertionMethod, key.ID):
+		return "grant key"
+	case slices.Contains(r.Document.Authentication, key.ID):
+		return "auth key"
+	}
+	return "retired key"
+}
+
 func (r resolution) proof() string {
-	return fmt.Sprintf("proved   version %.12s…, by the log %s at size %d", r.Metadata.VersionID, r.Metadata.Proved.Origin,
+	return fmt.Sprintf("proved     version %.12s…, against the log %s at size %d", r.Metadata.VersionID, r.Metadata.Proved.Origin,
 		r.Metadata.Proved.Size)
 }
 
@@ -82,9 +93,9 @@ func (s *grantStory) companyResolves(ctx context.Context) error {
 	if !strings.HasPrefix(endpoint, s.vars["vault_url"]) || len(r.Document.VerificationMethod) == 0 {
 		return fmt.Errorf("the demo expected the holder's keys and a folder at Vault One, got %+v", r.Document)
 	}
-	s.print("vault    " + endpoint)
+	s.print("vault      " + endpoint)
 	for _, key := range r.Document.VerificationMethod {
-		s.print("key      " + key.PublicKeyMultibase)
+		s.print(fmt.Sprintf("%-10s %s", r.keyLabel(key), key.PublicKeyMultibase))
 	}
 	s.print(r.proof())
 	s.vars["version"] = string(r.Metadata.VersionID)
@@ -117,7 +128,7 @@ func (s *grantStory) leaderIsKilled(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.print(fmt.Sprintf("%s\n%s leads in place of %s, which is now started again.", r.proof(), next.name, killed.name))
+	s.print(fmt.Sprintf("%s\n%s is the new leader. %s is restarted.", r.proof(), next.name, killed.name))
 	return start(ctx, killed)
 }
 

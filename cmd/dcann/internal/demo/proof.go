@@ -17,7 +17,7 @@ import (
 )
 
 func (s *story) companyVerifies(ctx context.Context) error {
-	s.tell("The company need not believe the node that answered. It has the public key of the\nregistry's log, asks for the proofs of the vault and of the passport, and checks them\non its own machine.")
+	s.tell("The company need not trust the node that answered. It has the public key of the\nregistry's log, asks for the proofs of the vault and of the passport, and checks them\non its own machine.")
 	var trust bytes.Buffer
 	key := filepath.Join(filepath.Dir(s.fleet.nodes[0].config), node.CheckpointKeyFile)
 	if err := s.fleet.dcann(ctx, &trust, "trust", "--key", key, "--origin", proof.Origin(node.TrialLogHost, s.country, 0)); err != nil {
@@ -40,7 +40,7 @@ func (s *story) companyVerifies(ctx context.Context) error {
 }
 
 func (s *story) alteredProofIsRefused(ctx context.Context) error {
-	s.tell("The thief has a friend on the way to the company, who cuts the recovery off the proof.\nAll signatures that are left are good, and say that the passport is the thief's.")
+	s.tell("An attacker on the network removes the recovery from the proof.\nThe remaining signatures are valid, and say that the passport is the thief's.")
 	text, err := os.ReadFile(filepath.Join(s.dir, "alice.json"))
 	if err != nil {
 		return err

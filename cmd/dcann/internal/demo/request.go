@@ -45,7 +45,7 @@ func (s *story) exchange(ctx context.Context, r request) (status, tries int, err
 		case ctx.Err() != nil:
 			return 0, tries, err
 		case err != nil:
-			fmt.Fprintf(s.out, "   nobody is there: the same of another node\n")
+			fmt.Fprintf(s.out, "   no answer: trying the next node\n")
 			s.asked = (s.asked + 1) % len(s.fleet.nodes)
 		}
 		select {

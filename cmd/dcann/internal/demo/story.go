@@ -22,15 +22,15 @@ func (s *story) play(ctx context.Context) error {
 		{"a vault provider registers itself", s.providerRegisters},
 		{"the registry's operator accredits it", s.providerIsAccredited},
 		{"a person makes keys and a passport", s.personMakesPassport},
-		{"the provider confirms that the data is with it", s.providerAccepts},
+		{"the provider accepts the strand", s.providerAccepts},
 		{"a company resolves the passport", s.companyResolves},
-		{"the node that leads is killed while the provider moves", s.providerMoves},
-		{"the provider has moved, and nobody had to be told", s.companyResolvesAgain},
+		{"the leader is killed while the provider changes its endpoint", s.providerMoves},
+		{"the passport resolves to the new endpoint", s.companyResolvesAgain},
 		{"a key is stolen", s.thiefChangesPassport},
-		{"the person takes the passport back", s.personRecovers},
-		{"the company has the answer proved", s.companyVerifies},
+		{"the person recovers the passport", s.personRecovers},
+		{"the company verifies the answer", s.companyVerifies},
 		{"an altered proof is refused", s.alteredProofIsRefused},
-		{"the person ends the passport", s.personDeactivates},
+		{"the person deactivates the passport", s.personDeactivates},
 		{"the killed node comes back", s.nodeComesBack},
 		{"everything is on record", s.everythingIsOnRecord},
 		{"a node with an altered store is caught", s.alteredStoreIsCaught},
@@ -38,7 +38,7 @@ func (s *story) play(ctx context.Context) error {
 		{"a strand crosses the border", s.strandCrossesBorder},
 		{"a country is cut off", s.countryIsCutOff},
 		{"the country is suspended", s.countryIsSuspended},
-		{"a passport moves house", s.passportMoves},
+		{"a passport moves to another country", s.passportMoves},
 	} {
 		s.begin(scene.title)
 		if err := scene.play(ctx); err != nil {
@@ -63,7 +63,7 @@ func (s *story) providerRegisters(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.tell("Vault One keeps data for people. It says who it is and where it answers, signed by its\nown keys. Nobody has looked at it yet, so it is pending.")
+	s.tell("Vault One keeps data for people. It registers its name and its endpoint, signed by its\nown key. It is pending until the operator accredits it.")
 	s.vault = &registry.Record{
 		Kind: registry.Organisation, Rotation: []jws.Multikey{owner.Public().Multikey()},
 		Keys: []registry.Key{{ID: "sign-1", Key: sign.Public().Multikey(), Use: []registry.Use{registry.UseSign}}},
@@ -83,7 +83,7 @@ func (s *story) providerRegisters(ctx context.Context) error {
 }
 
 func (s *story) providerIsAccredited(ctx context.Context) error {
-	s.tell("The operator of the registry checks the name, and signs that it is so, with the\naccreditation key of the country.")
+	s.tell("The operator of the registry checks the name, and signs the status with the\naccreditation key of the country.")
 	statement, err := registry.StatusContent{
 		Sub: s.provider, Head: s.provider.Create(), Status: registry.OrgActive, Epoch: 1, Iat: s.now().Unix(),
 	}.Sign(s.accreditation)
@@ -113,7 +113,7 @@ func (s *story) personMakesPassport(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.tell("Alice makes a key for the safe and one for every day; the first is the stronger. Her\npassport says that her purchases are with Vault One. Its identifier is the hash of what\nshe signed: nobody gave it to her. The vault has not spoken yet, so it leads nowhere.")
+	s.tell("Alice makes a key for the safe and one for every day; the first is the stronger. Her\npassport says that her purchases are with Vault One. Its identifier is the hash of what\nshe signed. The provider has not accepted the strand yet, so it has no endpoint.")
 	d, err := registry.NewDisclosure(registry.Strand{
 		ID: "purchases", Provider: s.provider, Path: strandPath, Visibility: registry.Public,
 		Class: []string{dpv.PersonalDataPrefix + "PurchasesAndSpendingHabit"}, Tags: []string{"frequent-flyer"},
@@ -140,7 +140,7 @@ func (s *story) personMakesPassport(ctx context.Context) error {
 }
 
 func (s *story) providerAccepts(ctx context.Context) error {
-	s.tell("Vault One signs that this strand is with it. Now both have spoken, and the passport\nleads to the vault.")
+	s.tell("Vault One signs that it holds this strand. With both signatures, the passport\nresolves to the vault.")
 	accepted := true
 	statement, err := registry.AcceptanceContent{
 		Iss: s.provider, Sub: s.passport, Strand: s.strand.Digest, Accepted: &accepted, Iat: s.now().Unix(),
@@ -160,7 +160,7 @@ func (s *story) companyResolves(ctx context.Context) error {
 }
 
 func (s *story) companyResolvesAgain(ctx context.Context) error {
-	s.tell("Vault One changed its own record, once. Every strand of every person that is with it\nmoved along, and the company's question has a new answer.")
+	s.tell("Vault One changed only its own record. The strands of all its customers now\nresolve to the new endpoint.")
 	return s.documentLeadsTo(ctx, newVaultURL+strandPath+"/")
 }
 
@@ -169,7 +169,7 @@ func (s *story) thiefChangesPassport(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.tell("A thief gets hold of the key for every day, and makes the passport his own: his key\ninstead of hers, and her data gone. He may, for now: but the answer says until when a\nstronger key can undo it.")
+	s.tell("A thief gets hold of the key for every day, and makes the passport his own: his key\ninstead of hers, and her strand removed. The registry accepts that, but the answer says\nuntil when a stronger key can undo it.")
 	stolen := &registry.Record{
 		Kind: registry.Passport, Rotation: []jws.Multikey{thief.Public().Multikey()}, Keys: []registry.Key{}, Strands: registry.PadStrands(nil),
 	}
@@ -205,7 +205,7 @@ func (s *story) personRecovers(ctx context.Context) error {
 	if err := s.leadsTo(ctx, newVaultURL+strandPath+"/"); err != nil {
 		return err
 	}
-	s.tell("The thief tries again, with his key. It is worth nothing now.")
+	s.tell("The thief tries again, with his key. The registry refuses it.")
 	_, err = s.operation(ctx, "thief-again", s.keys["thief"], registry.Content{
 		Act: registry.Update, ID: s.passport, Prev: s.recovery, Seq: 3, Record: back,
 	}, http.StatusForbidden)
@@ -213,7 +213,7 @@ func (s *story) personRecovers(ctx context.Context) error {
 }
 
 func (s *story) personDeactivates(ctx context.Context) error {
-	s.tell("Alice is free to go. She ends the passport; whoever asks is told so, and after 72 hours\nshe may have all traces of it erased.")
+	s.tell("Alice deactivates the passport. A lookup then says so, and after 72 hours\nshe may have all traces of it erased.")
 	if _, err := s.operation(ctx, "deactivation", s.keys["alice-safe"], registry.Content{
 		Act: registry.Deactivate, ID: s.passport, Prev: s.recovery, Seq: 3,
 	}, http.StatusCreated); err != nil {
@@ -227,7 +227,7 @@ func (s *story) personDeactivates(ctx context.Context) error {
 }
 
 func (s *story) everythingIsOnRecord(ctx context.Context) error {
-	s.tell("Every operation is kept, signed by its author, and anyone can verify the history. It is\nthe node that was dead for a while which answers here.")
+	s.tell("Every operation is kept, signed by its author, and anyone can verify the history.\nThis answer comes from the node that was killed and restarted.")
 	var h wire.History
 	if err := s.get(ctx, wire.HistoryPath(s.passport, nil, 0), wire.TypeJSON, http.StatusOK, &h, "operations.op", "operations.seq", "operations.time", "operations.undone"); err != nil {
 		return err
