@@ -60,6 +60,29 @@ func TestTrialPage(t *testing.T) {
 	typePage(t, "```sh\ncd \"$(mktemp -d)\"\n"+strings.Join(lines, "")+"```\n\n```text\n{\"shoes\":38}\n```\n")
 }
 
+// TestReadmeLookup runs the curl command that the demo prints last, and compares it and its answer with the README.
+func TestReadmeLookup(t *testing.T) {
+	t.Parallel()
+	shown := regexp.MustCompile("(?ms)^```text\n(\\$ curl .*?)^```$").FindStringSubmatch(readDocument(t, "README.md"))
+	if shown == nil {
+		t.Fatal("README.md shows no curl command")
+	}
+
+	const commands = `cd "$(mktemp -d)"
+touch printed
+dcann demo --data demo --http 127.0.0.1:0 >> printed &
+until grep -q /v1/records/ printed; do kill -0 $!; sleep 0.2; done
+lookup=$(tail -n 1 printed)
+echo '$' $lookup
+$lookup
+echo
+`
+	sample := strings.ReplaceAll(shown[1], "\n ", "") // the answer is one line
+	sample = strings.ReplaceAll(sample, "127.0.0.1:…", "127.0.0.1:1")
+	sample = strings.ReplaceAll(sample, "localhost:…", "localhost:1")
+	typePage(t, "```sh\n"+commands+"```\n\n```text\n"+sample+"```\n")
+}
+
 func typePage(t *testing.T, text string) {
 	t.Helper()
 	// The reader saves a Go file where the page shows it.
