@@ -4,21 +4,40 @@
 package browser_test
 
 import (
+	"flag"
 	"os"
 	"os/exec"
 	"regexp"
+	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 )
 
+var only = flag.String("journeys", "", "play only the journeys whose names begin with these `texts`, with | between them")
+
 func TestJourneys(t *testing.T) {
 	_, err := os.Stat("node_modules/playwright-core")
 	testkit.Need(t, "the npm packages of internal/e2e/browser", err)
-	r := proc.Run(t, exec.Command(testkit.Tool(t, "node"), "--test-reporter=spec", "all.mjs"))
+
+	args := []string{"--test-reporter=spec"}
+	passed := `[1-9]\d*`
+	if *only != "" {
+		names := strings.Split(*only, "|")
+		for _, name := range names {
+			args = append(args, "--test-name-pattern=^"+regexp.QuoteMeta(name))
+		}
+		passed = strconv.Itoa(len(names))
+	}
+
+	r := proc.Run(t, exec.Command(testkit.Tool(t, "node"), append(args, "all.mjs")...))
 	t.Log(r.Stdout, r.Stderr)
-	if r.Code != 0 || !regexp.MustCompile(`pass [1-9]`).MatchString(r.Stdout) {
+	if r.Code != 0 {
 		t.Fatalf("the journeys have failed: exit code %d", r.Code)
+	}
+	if !regexp.MustCompile(`(?m)pass ` + passed + `$`).MatchString(r.Stdout) {
+		t.Fatalf("the number of journeys that have passed does not match %s", passed)
 	}
 }

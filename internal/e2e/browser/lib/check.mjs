@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import axe from 'axe-core';
+import { routes } from '../../../apps/webwallet/page/routes.js';
 import { keyboardFaults } from './keyboard.mjs';
 import { layoutFaults, otherLanguages, textSize, translate } from './large.mjs';
 import { phoneSize } from './phone.mjs';
@@ -52,10 +53,28 @@ async function saveShots(page, stem, languages) {
   await shoot('desk');
 }
 
+/** The screens whose accessibility this process has checked. @type {Set<string>} */
+const checked = new Set();
+
 /**
- * Checks what the page shows now, at 360 px: axe-core finds nothing serious, nothing scrolls sideways, and the keyboard reaches
- * all. axe-core's second run is in dark mode, and for a screen of the wallet also at 200% text and in each other language.
- * If JOURNEY_SHOTS names a directory, it gets pictures of the screen.
+ * Returns which screen the page shows. In the wallet that is the route, with or without the navigation and a dialog.
+ * Other sites have few pages, so there each name is a screen.
+ * @param {Page} page
+ * @param {string} name
+ */
+async function screenOf(page, name) {
+  const { hash } = new URL(page.url());
+  const route = routes.find((r) => r.hash.test(hash));
+  if (!route) return name;
+  const frame = await page.evaluate(() => ['nav', 'dialog:modal'].filter((part) => document.querySelector(part)?.checkVisibility()));
+  return `${route.hash} ${frame}`;
+}
+
+/**
+ * Checks what the page shows now, at 360 px. At each visit, nothing scrolls sideways. At a screen's first visit, axe-core also finds
+ * nothing serious, and the keyboard reaches all. axe-core's second run is in dark mode, and for a screen of the wallet also at 200% text
+ * and in each other language. With JOURNEY_CHECK=every-visit, each visit is checked like the first.
+ * If JOURNEY_SHOTS names a directory, it gets pictures of each visit.
  * @param {Page} page
  * @param {string} name
  */
@@ -64,7 +83,16 @@ export async function check(page, name) {
   const note = (/** @type {string} */ when, /** @type {string[]} */ faults) => found.push(...faults.map((text) => when + text));
   const before = page.viewportSize() ?? phoneSize;
   await page.setViewportSize(phoneSize);
-  note('', [...await violations(page, grave), ...await layoutFaults(page)]);
+  note('', await layoutFaults(page));
+
+  const screen = await screenOf(page, name);
+  if (checked.has(screen) && process.env.JOURNEY_CHECK !== 'every-visit' && !process.env.JOURNEY_SHOTS) {
+    await page.setViewportSize(before);
+    assert.ok(found.length === 0, `the screen ${name}:\n${found.join('\n')}`);
+    return;
+  }
+  checked.add(screen);
+  note('', await violations(page, grave));
 
   const inDark = async (/** @type {string} */ when) => {
     await page.emulateMedia({ colorScheme: 'dark' });
