@@ -35,7 +35,7 @@ import (
 	"github.com/dcann/dcann/registry/vault"
 )
 
-var seed = flag.Uint64("seed", 1, "chooses the moments at which TestKillsLoseNoCustomerAndNoEvent kills")
+var seed = flag.Uint64("seed", testkit.FaultSeed(), "chooses the moments at which TestKillsLoseNoCustomerAndNoEvent kills")
 
 // personal has each customer's record of a shape, and secrets has what no file of a connector may show of them.
 var (

@@ -12,12 +12,13 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/dcann/dcann/internal/testkit"
 	"github.com/dcann/dcann/internal/testkit/proc"
 	"github.com/dcann/dcann/internal/testkit/storagetest"
 )
 
 var (
-	seed   = flag.Uint64("seed", 1, "the seed of the run; 0 picks a random one")
+	seed   = flag.Uint64("seed", testkit.FaultSeed(), "the seed of the run; 0 picks a random one")
 	rounds = flag.Int("rounds", 1, "how often the run plays each scene")
 	only   = flag.String("scene", "", "play only the scenes with this text in their names")
 )
@@ -52,23 +53,32 @@ func (m mutant) overlay(t *testing.T) string {
 	return "-overlay=" + list
 }
 
-func TestCustody(t *testing.T) {
+// announceSeed picks the seed if the flag leaves that to chance, and prints how to repeat the test.
+func announceSeed(t *testing.T) {
 	if *seed == 0 {
 		*seed = 1 + rand.Uint64N(1e9)
 	}
-	fmt.Printf("to play this run again: go test -tags e2e ./internal/e2e/custody -seed %d -rounds %d\n", *seed, *rounds)
+	fmt.Printf("to play this run again: go test -tags e2e ./internal/e2e/custody -run %s -seed %d -rounds %d\n", t.Name(), *seed, *rounds)
+}
+
+func TestCustody(t *testing.T) {
+	announceSeed(t)
+	program := os.Getenv("DCANN") // such as a release
+	if program == "" {
+		program = build(t)
+	}
+
+	r := newRun(t, program, storagetest.S3(t))
+	if failed := r.play(*only); failed != nil {
+		t.Fatal(r.report(failed))
+	}
+	t.Log(r.tally)
+}
+
+// TestMutantsAreCaught tests the harness: it must fail on each mutant, for the mutant's reason.
+func TestMutantsAreCaught(t *testing.T) {
+	announceSeed(t)
 	bucket := storagetest.S3(t)
-	t.Run("product", func(t *testing.T) {
-		program := os.Getenv("DCANN") // such as a release
-		if program == "" {
-			program = build(t)
-		}
-		r := newRun(t, program, bucket)
-		if failed := r.play(*only); failed != nil {
-			t.Fatal(r.report(failed))
-		}
-		t.Log(r.tally)
-	})
 	for _, m := range mutants {
 		t.Run(m.name, func(t *testing.T) {
 			r := newRun(t, build(t, m.overlay(t)), bucket)
@@ -88,4 +98,11 @@ func build(t *testing.T, flags ...string) (program string) {
 	program = filepath.Join(t.TempDir(), "dcann")
 	storagetest.Must(t, proc.Build(t.Context(), program, "", flags...))
 	return program
+}
+
+// TestMutationsApply notices with each change of the product that a mutant's function is gone.
+func TestMutationsApply(t *testing.T) {
+	for _, m := range mutants {
+		m.overlay(t)
+	}
 }
