@@ -74,9 +74,13 @@ func (c *claims) free(n *fleet.Node) {
 	defer c.mu.Unlock()
 	if n == nil {
 		c.all = false
-	} else if c.holds[n]--; c.holds[n] == 0 {
-		delete(c.holds, n)
+	} else {
+		c.holds[n]--
+		if c.holds[n] == 0 {
+			delete(c.holds, n)
+		}
 	}
+
 	close(c.freed)
 	c.freed = make(chan struct{})
 }

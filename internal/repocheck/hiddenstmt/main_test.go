@@ -1,0 +1,30 @@
+package main
+
+import (
+	"go/parser"
+	"go/token"
+	"testing"
+)
+
+func TestHiddenStatements(t *testing.T) {
+	for statement, want := range map[string]int{
+		"if ok {}":                           0,
+		"if err := f(); err != nil {}":       0,
+		"if n, err = f(); err != nil {}":     0,
+		"if s.n += 1; s.n > 2 {}":            0,
+		"if done = true; err != nil {}":      1,
+		"if s.a = 1; s.b > 2 {}":             1,
+		"if n++; n > 2 {}":                   1,
+		"if ok {} else if f(); ok {}":        1,
+		"go func() { if c <- 1; ok {} }()":   1,
+		"if f(); ok { if a = 1; b > 0 {} } ": 2,
+	} {
+		file, err := parser.ParseFile(token.NewFileSet(), "p.go", "package p; func _() {"+statement+"}", 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := len(hiddenStatements(file)); got != want {
+			t.Errorf("%s: found %d hidden statements, expected %d", statement, got, want)
+		}
+	}
+}
