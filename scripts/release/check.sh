@@ -4,22 +4,46 @@
 # caddy, prometheus, openssh-server and iproute2 too.
 #
 #   check.sh SYSTEM FIRST-DAY-SYSTEM
+#   check.sh --first-day FIRST-DAY-SYSTEM    makes the release once, and types only docs/first-day.md
 set -euo pipefail
 # The mounts and the machines end with this script, also after SIGKILL.
 [ $$ = 1 ] || exec unshare --mount --pid --fork --kill-child --mount-proc "$0" "$@"
-system=$(realpath -e "$1") first_day=$(realpath -e "$2")
+[ "$1" = --first-day ] || system=$(realpath -e "$1")
+first_day=$(realpath -e "$2")
 cd "$(dirname "$0")/../.."
 one_user=443de071f0cef60520578c6b53efa23b473af93b # the last release whose servers all have the user dcann
 work=$(mktemp -d)
 mount -t tmpfs tmpfs "$work" # under 2 GB
 trap 'wait; umount --lazy "$work"; rmdir "$work"' EXIT
 
+# overlay LAYER[:LAYER] DIR gives DIR the files of a system without copying them. What is written goes to DIR.changes.
+overlay() {
+  mkdir "$2"{,.changes,.work}
+  mount -t overlay -o "lowerdir=$1,upperdir=$2.changes,workdir=$2.work" overlay "$2"
+}
+
+check_first_day() {
+  echo '-- the first day'
+  overlay "$first_day" "$work/prepared"
+  cp -r "$work/other clone/docs" scripts/release/{blocks,check-first-day}.sh "$work/prepared/root/"
+  scripts/release/machine.sh run "$work/prepared" ./check-first-day.sh prepare
+  umount "$work/prepared"
+  for host in country{,-n1,-n2,-n3}; do overlay "$work/prepared.changes:$first_day" "$work/$host"; done
+  cp -r "$work/first" "$work/country/root/"
+  PEERS='n1 n2 n3' scripts/release/machine.sh run "$work/country" ./check-first-day.sh first_day
+}
+
 scripts/release.sh --out "$work/first" linux/amd64
+git clone --quiet . "$work/other clone"
+if [ "$1" = --first-day ]; then
+  check_first_day
+  exit
+fi
+
 lintian --allow-root --fail-on error "$work"/first/*.deb >"$work/lintian" 2>&1 &
 lintian=$!
 
 echo '-- the same from another path, at another time, with other settings'
-git clone --quiet . "$work/other clone"
 mkdir "$work/temporary"
 (
   umask 077
@@ -37,12 +61,6 @@ scripts/release.sh --out "$work/later" --version v1.999.0 linux/amd64 >/dev/null
 # The mounts and all processes end with this command, also if it fails.
 unshare --mount --net --pid --fork --kill-child --mount-proc \
   scripts/release/check-install.sh "$work/first" "$work/typed" "$work/other clone"
-
-# overlay LAYER[:LAYER] DIR gives DIR the files of a system without copying them. What is written goes to DIR.changes.
-overlay() {
-  mkdir "$2"{,.changes,.work}
-  mount -t overlay -o "lowerdir=$1,upperdir=$2.changes,workdir=$2.work" overlay "$2"
-}
 
 # on_new_machine FORMAT STEP... boots one machine for each step of check-packages.sh.
 on_new_machine() {
@@ -62,14 +80,7 @@ for format in deb rpm; do
 done &
 packages=$!
 
-echo '-- the first day'
-overlay "$first_day" "$work/prepared"
-cp -r "$work/other clone/docs" scripts/release/{blocks,check-first-day}.sh "$work/prepared/root/"
-scripts/release/machine.sh run "$work/prepared" ./check-first-day.sh prepare
-umount "$work/prepared"
-for host in country{,-n1,-n2,-n3}; do overlay "$work/prepared.changes:$first_day" "$work/$host"; done
-cp -r "$work/first" "$work/country/root/"
-PEERS='n1 n2 n3' scripts/release/machine.sh run "$work/country" ./check-first-day.sh first_day
+check_first_day
 
 wait $packages
 

@@ -1,0 +1,49 @@
+# The suite lint. .ci/run reads this file.
+# shellcheck shell=bash disable=SC2154 # .ci/run sets work
+
+before_linters=2f6334bf1e6c3fda55f0e3e81a43bfb517f6ed3b # files of this commit are exempt from shellcheck, eslint and tsc
+
+# old_files lists the files that are older than the linters. Those of the JavaScript client have moved since.
+old_files() { git ls-tree -r --name-only "$before_linters" | sed -E 'p; s,^scripts/interop/client/,registry/client/js/,'; }
+
+new_files() { files "$@" | grep -vxFf <(old_files) || true; }
+
+short_lint() { whole_lint; }
+
+whole_lint() {
+  local bad
+  bad=$(files '*.go' | xargs gofmt -l)
+  [ -z "$bad" ] || fail 'run gofmt -w on:' "$bad"
+  git cat-file -e "$before_linters" || fail 'the history is missing: run git fetch --unshallow'
+  new_files '*.sh' | xargs shellcheck --external-sources .ci/run
+  lint_javascript
+  lint_go
+  files '*.go' | xargs go run ./internal/repocheck/hiddenstmt
+  go -C scripts/release build -o "$work/typecheck" ./typecheck
+  "$work/typecheck" ./cmd/dcann windows/amd64 windows/arm64 darwin/amd64 darwin/arm64 linux/arm64
+}
+
+# eslint sees every new file. tsc sees those that are no tests; what is in scripts/interop and internal/e2e is tests.
+lint_javascript() {
+  local all source found
+  mapfile -t all < <(new_files '*.js' '*.mjs')
+  mapfile -t source < <(new_files '*.js' '*.mjs' | grep -vP '(^|/)test(data)?/|\.test\.m?js$|^(scripts/interop|internal/e2e)/')
+  .ci/lint/node_modules/.bin/eslint --config .ci/lint/eslint.config.js --max-warnings 0 "${all[@]}"
+  found=$(.ci/lint/node_modules/.bin/tsc --allowJs --checkJs --noEmit --strict --skipLibCheck --pretty false --module nodenext \
+    --target es2024 --lib es2024,dom,dom.iterable,dom.asynciterable --typeRoots .ci/lint/node_modules/@types --types node "${source[@]}") && return
+  [ -n "$found" ] || fail 'tsc has failed'
+  # tsc also checks the older files that new ones import. A finding is a line that begins with its file, and indented lines.
+  found=$(awk -F'(' 'NR == FNR { old[$0]; next } /^[^ ]/ { keep = !($1 in old) } keep' \
+    <(old_files) - <<<"$found")
+  [ -z "$found" ] || fail "$found"
+}
+
+# The project keeps its own deprecated names working, so forwarders and tests use them. A library's deprecated
+# name is still a finding.
+lint_go() {
+  local found
+  go vet -tags e2e ./...
+  found=$(staticcheck -tags e2e ./...) && return
+  [ -n "$found" ] || fail 'staticcheck has failed'
+  ! grep -vE "$(go list -m)[^ ]* is deprecated: .*\(SA1019\)\$" <<<"$found"
+}

@@ -1,0 +1,214 @@
+# The suites. whole_NAME is all of a suite, and short_NAME the part that checks each change. .ci/run reads this file.
+# shellcheck shell=bash disable=SC2154 # .ci/run sets cache, seed and work
+
+# These tests check a harness, and not the product. Only the suite mutants runs them.
+harness_tests='SeededBug|Mutants'
+
+# go_test ARGUMENT... runs go test, and keeps the result of each test in the file $results.
+go_test() {
+  results=$(mktemp "$work/XXXX.tests")
+  gotestsum --format pkgname --format-hide-empty-pkg --jsonfile "$results" --raw-command -- \
+    "${prefix[@]}" go test -json -count 1 -timeout 60m "$@"
+}
+
+# suite NAME [FLAG...] runs the tests in internal/e2e/NAME.
+suite() { SEED=$seed go_test -tags e2e "./internal/e2e/$1/..." -skip "$harness_tests" "${@:2}"; }
+
+# scenes NAME TEST[/SUBTEST]... runs some tests of a suite. It fails for a name that no test has any more.
+scenes() {
+  local test
+  suite "$1" -run "$(printf '^%s$\n' "${@:2}" | sed 's,/,$/^,' | paste -sd '|')"
+  for test in "${@:2}"; do
+    grep -F "\"Test\":\"$test\"" "$results" | grep '"Action":"pass"' >/dev/null || fail "internal/e2e/$1 has no test $test"
+  done
+}
+
+# from_readme PATTERN runs the command with which a line of the README begins.
+from_readme() {
+  local command
+  command=$(grep -m1 -oE "^$1" README.md) || fail "no line of README.md begins with $1"
+  echo "$command ${*:2}"
+  "${prefix[@]}" bash -c "$command ${*:2}"
+}
+
+# isolated COMMAND... keeps the networks and mounts of a command from the suites beside it.
+isolated() { unshare --mount --net sh -c 'ip link set lo up && exec "$@"' sh "$@"; }
+
+# in_memory COMMAND... runs a function of this file. It keeps the temporary files of the tests in memory, where linking
+# and making files cost less. No test needs that.
+prefix=()
+in_memory() {
+  # shellcheck disable=SC2016 # the inner shell expands it
+  local prefix=(env "TMPDIR=$work/tmp" unshare --mount sh -c 'mount --mkdir -t tmpfs tmpfs "$TMPDIR" && exec "$@"' sh)
+  "$@"
+}
+
+# The tests that need only Go.
+
+short_unit() { whole_unit; }
+whole_unit() { GOFLAGS="$GOFLAGS -count=1" in_memory from_readme 'CGO_ENABLED=0 go test \./\.\.\.'; }
+
+# The arithmetic of signatures and passphrases shares nothing between goroutines, and would take half the time under the
+# detector. The product has no unsafe pointers to check. The detector needs cgo, so a tag leaves out Pebble's zstd in C.
+race() {
+  local package flags=(-race -tags pebblegozstd '-gcflags=all=-dwarf=false -d=checkptr=0')
+  for package in crypto/internal/fips140/edwards25519/... filippo.io/edwards25519/... golang.org/x/crypto/scrypt; do
+    flags+=("-gcflags=$package=-race=false")
+  done
+  CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 in_memory go_test "${flags[@]}" "$@"
+}
+
+# The product's packages that start a goroutine, or have a lock or an atomic value.
+short_race() {
+  local packages shares='^\s*go (func|[A-Za-z_.]+\()|\.Go\(|sync\.(RW)?Mutex|atomic\.'
+  mapfile -t packages < <(files '*.go' ':!*_test.go' ':!*/testdata/*' ':!scripts' ':!internal/e2e' ':!internal/testkit' |
+    xargs grep -lE "$shares" | xargs dirname | sort -u)
+  race "${packages[@]/#/./}"
+}
+
+whole_race() { race ./...; }
+
+# The tests with the tag e2e that stand beside the product's code.
+
+# tagged_tests PATTERN PATH... runs the tests with that tag in these paths whose names match. The tag adds tests to those
+# of the suite unit, so -run names the added ones.
+tagged_tests() {
+  local sources packages tests
+  mapfile -t sources < <(files '*_test.go' "${@:3}" | xargs grep -lE '^//go:build e2e\b' | xargs grep -lP "^func $1")
+  mapfile -t packages < <(dirname "${sources[@]/#/./}" | sort -u)
+  tests=$(grep -hoP "^func \K$1(?=\()" "${sources[@]}" | sort -u | paste -sd '|')
+  SEED=$seed go_test -tags e2e "${packages[@]}" -run "^($tests)\$" -skip "$2"
+}
+
+whole_packages() { tagged_tests '(Test|Example|Fuzz)\w*' "$harness_tests" ':!internal/e2e'; }
+whole_mutants() { tagged_tests "Test\w*($harness_tests)\w*" ''; }
+
+# The suites in internal/e2e.
+
+short_compat() { whole_compat; }
+whole_compat() { suite compat; }
+
+short_released() { scenes released TestStored{Registry,Vault,Zone}Opens; }
+whole_released() { suite released; }
+
+short_javascript() { scenes javascript TestJavaScript TestJavaScriptClient TestJavaScriptClientImports TestWalletCustody; }
+whole_javascript() { suite javascript; }
+
+short_manual() { scenes manual TestPages/{README,tutorial,holders,companies,providers,resolving}; }
+whole_manual() { suite manual; }
+
+short_recipes() { whole_recipes; }
+whole_recipes() { suite recipes; }
+
+short_interop() { scenes interop TestInterop; }
+whole_interop() { suite interop; }
+
+short_runbook() { scenes runbook TestProcedures/Rolling-restart; }
+whole_runbook() { suite runbook; }
+
+short_deploy() { scenes deploy TestAlertsFire; }
+whole_deploy() { suite deploy; }
+
+short_logins() { scenes logins TestOtherPeoplesLibrariesSignIn/express-openid-connect; }
+whole_logins() { suite logins; }
+
+short_custody() { suite custody -scene 'write during a move'; }
+whole_custody() { suite custody; }
+
+short_browser() { suite browser -journeys 'a first yes, a sign-in|she says no, then yes|a passkey alone opens the passport'; }
+whole_browser() { suite browser; }
+whole_accessibility() { JOURNEY_CHECK=every-visit suite browser; }
+
+# -min-faults 0 ends the run on time, even if a kind of fault has not struck.
+short_chaos() { isolated scripts/chaos.sh -d 1m -netns -seed "$seed" -min-faults 0; }
+
+# Each fault run goes on beyond its duration until every kind of fault has struck.
+whole_chaos() {
+  suite chaos
+  isolated scripts/chaos.sh -d 90s -netns -seed "$seed"
+  # With one voter unhealthy, a leader steps down whenever a busy machine delays the third.
+  DCANN_ELECTION_TIMEOUT=1s isolated scripts/chaos.sh -netns -seed "$seed" -rate 100 -hold 3s \
+    -sick low-disk/leader,wrong-key/leader,frozen/leader
+}
+
+whole_countries() {
+  suite countries
+  isolated go run ./scripts/countries -d 2m -seed "$seed"
+}
+
+whole_lies() {
+  suite lies
+  scripts/lies.sh
+}
+
+# Few clients for a short time, so the times mean nothing.
+whole_hostile() {
+  suite hostile
+  scripts/hostile.sh -n 1500 -d 20s -calm 5s -slower 1000
+}
+
+short_programs() { from_readme 'CGO_ENABLED=0 go run \./cmd/dcann demo' --once; }
+
+whole_programs() {
+  short_programs
+  suite programs
+  scripts/federation.sh --once
+  small_benchmarks
+}
+
+# At this size the figures mean nothing.
+small_benchmarks() {
+  go run ./scripts/countries -bench -n 500 -round 1s
+  local kept
+  kept=$(mktemp -d)
+  go build -o "$kept/dcann" ./cmd/dcann
+  local tiny=(-d 1 -r 1 -b "$kept/dcann" -k "$kept")
+  scripts/bench.sh -n 2000 -s 1000 "${tiny[@]}" 2>&1 | tail -n 20
+  rm -rf "$kept"/large* "$kept/filled"
+  scripts/bench.sh --cluster -n 2000 -s 500 -l 1 "${tiny[@]}" 2>&1 | tail -n 25
+  scripts/bench.sh --table -n 1000 -s 100 "${tiny[@]}" 2>&1 | tail -n 12
+  scripts/bench.sh --size -n 1000 -s 100 "${tiny[@]}" 2>&1 | tail -n 8
+  DCANN=$kept/dcann scripts/coalition.sh 4 80
+  rm -rf "$kept"
+}
+
+# The release. Both forms test the last commit.
+
+short_release() {
+  go -C scripts/release test -count 1 -vet=all ./...
+  scripts/release/check.sh --first-day "$cache/debian-first-day"
+}
+
+whole_release() {
+  go -C scripts/release test -count 1 -vet=all ./...
+  scripts/release/check.sh "$cache/debian" "$cache/debian-first-day"
+}
+
+# Fuzzing.
+
+# The inputs are counted, not timed: a busy machine makes the fuzzer miss its own deadline, and it calls that a failure.
+whole_fuzz() { fuzz 1000x; }
+whole_fuzz_long() { fuzz "${FUZZTIME:-100000x}"; }
+
+fuzzed_packages() { files '*_test.go' | xargs grep -l '^func Fuzz' | xargs -n1 dirname | sort -u; }
+
+# go test -fuzz would instrument all libraries too, and so compile them once more.
+instrumented='-gcflags=github.com/dcann/dcann/...=-dwarf=false -d=libfuzzer'
+
+# fuzz TIME runs every target for a -fuzztime of go test.
+# One binary for each package: go test would link it again for every target.
+fuzz() {
+  local package target targets=0
+  for package in $(fuzzed_packages); do
+    go test -c -tags e2e "$instrumented" -o "$work/fuzz.test" "./$package"
+    while read -r target; do
+      (cd "$package" && "$work/fuzz.test" -test.run '^$' -test.fuzz "^$target\$" -test.fuzztime "$1" \
+        -test.fuzzminimizetime 100x -test.fuzzcachedir "$work/corpus") </dev/null >"$work/fuzz.log" 2>&1 ||
+        fail "$(cat "$work/fuzz.log")" "go test ./$package -run '^\$' -fuzz '^$target\$' has failed"
+      grep -q 'baseline coverage' "$work/fuzz.log" || fail "$package is not instrumented, so the fuzzer has no guidance"
+      echo "$package $target: $(grep '^fuzz:' "$work/fuzz.log" | tail -n 1)"
+      targets=$((targets + 1))
+    done < <(grep -hoP '^func \KFuzz\w+' "$package"/*_test.go)
+  done
+  [ "$targets" -gt 0 ] || fail 'no fuzz target was found'
+}

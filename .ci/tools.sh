@@ -1,0 +1,188 @@
+# What each suite needs besides Go, and how it is installed. .ci/run reads this file.
+# shellcheck shell=bash disable=SC2154 # .ci/run sets cache and form
+
+gotestsum_version=v1.13.0
+staticcheck_version=v0.8.2
+node_version=22.22.3
+seaweedfs_version=4.18
+minio_version=2025.01.20.14.49.07
+kubernetes_version=1.34.3
+compose_version=5.5.1
+oauth2_proxy_version=7.15.1
+allauth_version=65.15.0
+geckodriver_version=0.37.1
+
+# need COMMAND=PACKAGES... installs the Debian packages, given with commas between, of each missing command. COMMAND may
+# be the absolute path of a file. The installation starts no service: tests start servers of their own.
+need() {
+  local tool packages missing=() policy=/usr/sbin/policy-rc.d
+  for tool; do
+    IFS=, read -ra packages <<<"${tool#*=}"
+    command -v "${tool%=*}" >/dev/null || [[ $tool = /* && -e ${tool%=*} ]] || missing+=("${packages[@]}")
+  done
+  [ ${#missing[@]} -gt 0 ] || return 0
+  [ "$(id -u)" = 0 ] || fail "install these Debian packages, or run this as root: ${missing[*]}"
+  apt-get update -qq
+  (
+    if [ ! -e $policy ]; then
+      trap 'rm -f /usr/sbin/policy-rc.d' EXIT
+      printf '#!/bin/sh\nexit 101\n' >$policy
+      chmod +x $policy
+    fi
+    DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends "${missing[@]}" >/dev/null
+  )
+}
+
+# from_conda COMMAND PACKAGE=VERSION [PACKAGE...] puts a command from conda-forge on PATH.
+from_conda() {
+  local prefix=$cache/${2/=/-}
+  if [ ! -e "$prefix/installed" ]; then
+    command -v micromamba >/dev/null || return 1
+    rm -rf "$prefix"
+    micromamba create -q -y -p "$prefix" -c conda-forge "${@:2}" || return 1
+    touch "$prefix/installed"
+  fi
+  ln -sf "$prefix/bin/$1" "$cache/bin/"
+}
+
+# need_conda COMMAND PACKAGE=VERSION [PACKAGE...] also takes a command that is on PATH, where there is no micromamba.
+need_conda() { from_conda "$@" || command -v "$1" >/dev/null || fail "install micromamba, or put $1 of ${*:2} on PATH"; }
+
+# need_go PACKAGE@VERSION installs a program of Go, unless that version is there.
+need_go() {
+  local installed
+  installed=$(go version -m "$cache/bin/$(basename "${1%@*}")" 2>/dev/null) || true
+  [[ $installed = *": $(go env GOVERSION)"$'\n'*$'\t'"${1#*@}"$'\t'* ]] || GOBIN=$cache/bin go install "$1"
+}
+
+# Other people's programs need Node.js 22, whatever the machine has. npm's package `node` is the second choice.
+need_node() {
+  need npm=npm
+  [ "$(node --version)" != "v$node_version" ] || return 0
+  if ! from_conda node "nodejs=$node_version"; then
+    npm install --prefix "$cache/npm" --no-save --no-audit --no-fund --loglevel=error "node@$node_version"
+    ln -sf "$cache/npm/node_modules/.bin/node" "$cache/bin/"
+  fi
+  hash -r
+  # Debian's npm may work only with Debian's node.
+  npm --version >/dev/null 2>&1 || ln -sf "$cache/nodejs-$node_version/bin/npm" "$cache/bin/"
+  hash -r
+}
+
+# need_modules DIR installs the npm packages of a directory, unless they are those of its lock file.
+need_modules() {
+  need_node
+  if cmp -s "$1/package-lock.json" "$1/node_modules/.installed"; then return; fi
+  npm ci --prefix "$1" --ignore-scripts --prefer-offline --no-audit --no-fund --loglevel=error
+  cp "$1/package-lock.json" "$1/node_modules/.installed"
+}
+
+need_python() {
+  local python=/usr/lib/python3/dist-packages
+  need $python/jwt=python3-jwt $python/cryptography=python3-cryptography $python/authlib=python3-authlib \
+    $python/flask=python3-flask $python/requests=python3-requests
+}
+
+need_networks() { need ip=iproute2 mkfs.ext4=e2fsprogs nsenter=util-linux; }
+
+need_nginx() { need nginx=nginx /usr/lib/nginx/modules/ngx_http_dav_ext_module.so=libnginx-mod-http-dav-ext; }
+
+# The stores that a gate can have: PostgreSQL, a bucket, and WebDAV servers.
+need_stores() {
+  need pg_createcluster=postgresql rclone=rclone apache2=apache2-bin
+  need_nginx
+  need_conda weed "seaweedfs=$seaweedfs_version"
+}
+
+# tools_of NAME installs what a suite needs in the form $form.
+tools_of() {
+  case $1 in
+    lint)
+      need shellcheck=shellcheck
+      need_go "honnef.co/go/tools/cmd/staticcheck@$staticcheck_version"
+      need_modules .ci/lint
+      ;;
+    race) need gcc=gcc,libc6-dev ;;
+    compat) need_node ;;
+    released)
+      need_node
+      [ "$form" = short ] || need_nginx
+      ;;
+    javascript)
+      need_node
+      [ "$form" = short ] || need chromium=chromium
+      ;;
+    manual | recipes | interop)
+      need_node
+      need_python
+      ;;
+    runbook) [ "$form" = short ] || need_networks ;;
+    deploy)
+      need promtool=prometheus
+      [ "$form" = whole ] || return 0
+      need etcd=etcd-server
+      need_conda kubectl "kubernetes-client=$kubernetes_version"
+      need_conda kube-apiserver "kubernetes-server=$kubernetes_version"
+      need_conda docker-compose "docker-compose=$compose_version"
+      ;;
+    logins)
+      need_modules internal/e2e/logins
+      [ "$form" = whole ] || return 0
+      need ruby=ruby /usr/share/doc/ruby-omniauth-openid-connect=ruby-omniauth-openid-connect /usr/share/doc/ruby-webrick=ruby-webrick
+      need_conda django-admin "django-allauth=$allauth_version" requests pyjwt cryptography
+      ;;
+    custody) need_stores ;;
+    browser | accessibility)
+      need chromium-headless-shell=chromium-headless-shell
+      need_modules internal/e2e/browser
+      [ "$form" = whole ] || return 0
+      need chromium=chromium firefox-esr=firefox-esr rclone=rclone apache2=apache2-bin \
+        /usr/lib/apache2/modules/mod_auth_openidc.so=libapache2-mod-auth-openidc
+      need_nginx
+      need_python
+      need_conda geckodriver "geckodriver=$geckodriver_version"
+      need_conda oauth2-proxy "oauth2-proxy=$oauth2_proxy_version"
+      ;;
+    packages)
+      need systemd-analyze=systemd pgbouncer=pgbouncer /usr/share/doc/php-fpm=php-fpm /usr/share/php/Sabre/DAV=php-sabre-dav
+      need_networks
+      need_stores
+      need_modules internal/testkit/storagetest/solid
+      ;;
+    chaos | countries | hostile) need_networks ;;
+    mutants)
+      need_networks
+      need_stores
+      ;;
+    programs)
+      [ "$form" = whole ] || return 0
+      need wrk=wrk etcd=etcd-server
+      need_node
+      need_nginx
+      need_conda minio "minio-server=$minio_version"
+      ;;
+    release)
+      need debootstrap=debootstrap systemd-nspawn=systemd-container
+      need_networks
+      need_modules .ci/lint
+      scripts/release/machine.sh make "$cache/debian-first-day" caddy,prometheus,openssh-server,iproute2
+      [ "$form" = whole ] || return 0
+      need skopeo=skopeo umoci=umoci man=man-db groff=groff-base lintian=lintian systemd-analyze=systemd
+      scripts/release/machine.sh make "$cache/debian"
+      ;;
+  esac
+}
+
+# install_tools NAME... installs what these suites need. The name tools stands for all.
+install_tools() {
+  local name
+  # shellcheck disable=SC2046 # a name is one word
+  [[ " $* " != *' tools '* ]] || set -- $(names)
+
+  need curl=curl,ca-certificates openssl=openssl unzip=unzip mount=mount unshare=util-linux pgrep=procps
+  go mod download
+  need_go "gotest.tools/gotestsum@$gotestsum_version"
+  for name; do tools_of "$name"; done
+}
+
+whole_tools() { echo "To run tests with the tag e2e by hand: export PATH=$cache/bin:\$PATH"; }
