@@ -25,6 +25,8 @@ import (
 // Cluster is this node's part in the Raft cluster of its country. All methods are safe for concurrent use. It does not own the
 // state: close the Cluster first, then the Store.
 type Cluster struct {
+	failure
+
 	cfg           *Config
 	life          *lifecycle.Lifetime
 	participation *lifecycle.Participation
@@ -67,13 +69,17 @@ type Cluster struct {
 	closeErr  error
 }
 
+// failure gives Cluster its methods Done and Err. It is embedded because both are released as methods of a Cluster value, and
+// declaring them with a value receiver would copy the Cluster.
+type failure struct{ lifetime *lifecycle.Lifetime }
+
 // Done is closed when the node cannot go on. For example, the state could not apply an entry, the log could not be written, or
 // a snapshot from another node was installed (fsm.ErrReplaced). Err then says why. Close the Cluster at once: it must not go
 // on answering.
-func (c *Cluster) Done() <-chan struct{} { return c.life.Done() }
+func (f failure) Done() <-chan struct{} { return f.lifetime.Done() }
 
 // Err returns why Done is closed, and nil while it is open.
-func (c *Cluster) Err() error { return c.life.Err() }
+func (f failure) Err() error { return f.lifetime.Err() }
 
 // Fail closes Done for a reason that the caller found. It does not wait.
 func (c *Cluster) Fail(why error) { c.life.Fail(why) }

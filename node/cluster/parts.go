@@ -25,6 +25,7 @@ import (
 // newCluster builds a node on its opened data. It starts neither Raft nor any goroutine.
 func newCluster(cfg *Config, life *lifecycle.Lifetime, ready begin.Ready, watch *clock.Watch, base *transport.Base) *Cluster {
 	c := &Cluster{
+		failure:       failure{life},
 		cfg:           cfg,
 		life:          life,
 		participation: lifecycle.NewParticipation(),
@@ -181,6 +182,7 @@ func (c *Cluster) buildRequestPaths() {
 		followerRounds: newReadRounds(),
 	}
 	c.writes = c.newWrites()
+
 	c.follower = &follower{
 		cfg:          c.cfg,
 		life:         c.life,
