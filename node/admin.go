@@ -16,7 +16,6 @@ import (
 
 	"github.com/dcann/dcann/internal/plumbing/service"
 	"github.com/dcann/dcann/node/calls"
-	"github.com/dcann/dcann/node/fsm"
 	"github.com/dcann/dcann/registry"
 	"github.com/dcann/dcann/registry/jws"
 	"github.com/dcann/dcann/registry/wire"
@@ -107,7 +106,8 @@ func (n *Node) adminWrites(mux *http.ServeMux) {
 func (n *Node) adminCluster(mux *http.ServeMux) {
 	mux.Handle("GET "+wire.PathCluster, n.operator(func(s *session, w http.ResponseWriter, r *http.Request) {
 		o, err := s.cluster.Overview(r.Context())
-		o.Warnings, o.SilentWitnesses = n.warnings(s), silent(n.cosigners(s.store.Log()))
+		o.Warnings = n.warnings(s)
+		o.SilentWitnesses = silent(n.cosigners(s.store.Log()))
 		o.Survival = n.survival(r.Context(), s, o)
 		o.Warnings = append(o.Warnings, n.config.outgrown(o)...)
 		n.answer(w, r, o, err)
@@ -178,10 +178,12 @@ func readAdmin(r *http.Request, to any) error {
 func (n *Node) backup(s *session, w http.ResponseWriter, r *http.Request) {
 	began := time.Now()
 	stale, err := staleAsked(r)
-	var copied *fsm.Checkpoint
-	if err == nil {
-		copied, err = s.cluster.Backup(r.Context(), stale)
+	if err != nil {
+		n.answer(w, r, nil, err)
+		return
 	}
+
+	copied, err := s.cluster.Backup(r.Context(), stale)
 	if err != nil {
 		n.answer(w, r, nil, err)
 		return
@@ -189,7 +191,8 @@ func (n *Node) backup(s *session, w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set("Content-Length", strconv.FormatInt(copied.Size(), 10))
 	sent, err := copied.WriteTo(contextWriter{r.Context(), w})
-	if err = errors.Join(err, copied.Close()); err != nil {
+	err = errors.Join(err, copied.Close())
+	if err != nil {
 		n.log.Error("backup failed", "sent_bytes", sent, "error", err)
 		panic(http.ErrAbortHandler)
 	}
@@ -238,20 +241,25 @@ const sessionEndGrace = 2 * time.Second
 // operator returns a handler that calls handle with the present session. The request's context ends with the
 // session.
 func (n *Node) operator(handle func(*session, http.ResponseWriter, *http.Request)) http.Handler {
-	return n.inSession(func(s *session) http.Handler {
+	withSession := func(s *session) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			ctx, cancel := context.WithCancel(r.Context())
 			defer cancel()
-			defer context.AfterFunc(s.ended, func() {
+
+			stop := context.AfterFunc(s.ended, func() {
 				cancel()
 				deadline := time.Now().Add(sessionEndGrace)
 				control := http.NewResponseController(w)
 				_ = control.SetReadDeadline(deadline)
 				_ = control.SetWriteDeadline(deadline)
-			})()
+			})
+			defer stop()
+
 			handle(s, w, r.WithContext(ctx))
 		})
-	}, func(w http.ResponseWriter, r *http.Request) { n.answer(w, r, nil, n.whyNoSession()) })
+	}
+	withoutSession := func(w http.ResponseWriter, r *http.Request) { n.answer(w, r, nil, n.whyNoSession()) }
+	return n.inSession(withSession, withoutSession)
 }
 
 // adminCall returns a handler that calls do, and answers with status 204 or with the error.

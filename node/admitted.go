@@ -18,8 +18,11 @@ const policyRefresh = 5 * time.Second
 // The error's kind is Forbidden, or Unavailable if the node has no zone yet.
 func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.Policy) error {
 	current := s.store.Policy()
-	if n.zone == nil || current == nil || next.Version <= current.Version || next.Country != current.Country {
-		return nil // Submit judges the rest
+	if n.zone == nil || current == nil {
+		return nil
+	}
+	if next.Version <= current.Version || next.Country != current.Country {
+		return nil // Submit validates these cases
 	}
 	origin := ""
 	if p := s.store.Log().Published(); p != nil {
@@ -29,7 +32,7 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 		zone := n.zone.Zone()
 		sameKeys := slices.Equal(next.Accreditation, current.Accreditation) && slices.Equal(next.Checkpoint, current.Checkpoint)
 		switch {
-		case sameKeys: // it makes nothing worse
+		case sameKeys: // resolvers accept this policy if they accept the current one
 			return nil
 		case zone == nil:
 			return registry.Errorf(registry.Unavailable,
@@ -37,7 +40,7 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 					"but this node has not fetched the root zone yet: "+
 					"see /readyz",
 				next.Version)
-		case zone.Find(next.Country) == nil: // it has not been admitted yet
+		case zone.Find(next.Country) == nil: // the country is not in the zone yet
 			return nil
 		}
 		if err := checkAdmitted(zone.Find(next.Country), next, origin); err != nil {
@@ -53,7 +56,7 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 	}
 	ctx, cancel := context.WithTimeout(ctx, policyRefresh)
 	defer cancel()
-	_ = n.zone.Refresh(ctx) // the board may have decided just now; Run reports a zone that cannot be fetched
+	_ = n.zone.Refresh(ctx) // the board may just have published a new zone; Run reports a failed fetch
 	return check()
 }
 
@@ -77,7 +80,8 @@ func checkAdmitted(c *federation.Country, p *registry.Policy, origin string) err
 			p.Version, strings.Join(asks, " and "), c.Code)
 	}
 	signs := func(l federation.Log) bool {
-		return !l.Ended && slices.Contains(p.Checkpoint, l.Key) && (origin == "" || strings.HasPrefix(l.Key, origin+"+"))
+		forCurrentLog := origin == "" || strings.HasPrefix(l.Key, origin+"+")
+		return !l.Ended && slices.Contains(p.Checkpoint, l.Key) && forCurrentLog
 	}
 	if len(p.Checkpoint) > 0 && !slices.ContainsFunc(c.Logs, signs) {
 		return fmt.Errorf("policy %d lists no checkpoint key that the root zone allows for the current log: "+

@@ -10,13 +10,16 @@ import (
 // each. c has passed Validate. CheckFiles changes nothing and asks nobody, so the node may be running.
 func (c Config) CheckFiles() (problems []error) {
 	c = c.withDefaults()
-	note := func(_ any, err error) {
+	note := func(_ any, err error) { // takes the results of a function that opens a file
 		if err != nil {
 			problems = append(problems, err)
 		}
 	}
-	held, _ := os.ReadDir(c.Data)
-	if n := (Node{config: c}); !c.Dev && (c.Policy != "" || len(held) == 0 && n.founds()) {
+
+	entries, _ := os.ReadDir(c.Data)
+	n := Node{config: c}
+	willFound := len(entries) == 0 && n.founds()
+	if !c.Dev && (c.Policy != "" || willFound) {
 		note(firstPolicy(c))
 	}
 	if c.CheckpointKey != "" {

@@ -52,12 +52,13 @@ func openNotary(c Config) (*notary.Notary, error) {
 	n := &notary.Notary{Host: c.logHost(), Key: c.CheckpointSigner, Guard: filepath.Join(c.Data, raftDir, guardFile)}
 	var err error
 	switch {
-	case n.Key != nil:
+	case n.Key != nil: // Parts.CheckpointSigner replaces the key file
 	case c.CheckpointKey != "":
 		n.Key, err = wallet.ReadKey(c.CheckpointKey)
 	default:
 		path := filepath.Join(c.Data, CheckpointKeyFile)
-		if n.Key, err = wallet.ReadKey(path); errors.Is(err, fs.ErrNotExist) {
+		n.Key, err = wallet.ReadKey(path)
+		if errors.Is(err, fs.ErrNotExist) {
 			n.Key, err = createKey(path)
 		}
 	}

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"net"
 	"net/netip"
 	"path/filepath"
@@ -289,7 +288,10 @@ func (c Config) Validate() error {
 	if err := c.validateNodes(); err != nil {
 		return err
 	}
-	if err := cmp.Or(c.validateLog(), c.validateZone()); err != nil {
+	if err := c.validateLog(); err != nil {
+		return err
+	}
+	if err := c.validateZone(); err != nil {
 		return err
 	}
 	return c.validateDev()
@@ -297,7 +299,10 @@ func (c Config) Validate() error {
 
 // listener returns the settings of the public listener.
 func (c Config) listener() service.Config {
-	return service.Config{HTTP: c.HTTP, TLSCert: c.TLSCert, TLSKey: c.TLSKey, TrustedProxies: c.TrustedProxies, LimitLoopback: c.LimitLoopback}
+	return service.Config{
+		HTTP: c.HTTP, TLSCert: c.TLSCert, TLSKey: c.TLSKey,
+		TrustedProxies: c.TrustedProxies, LimitLoopback: c.LimitLoopback,
+	}
 }
 
 // clustered reports whether the registry may have other nodes.
@@ -305,8 +310,11 @@ func (c Config) clustered() bool { return c.NodeListen != "" }
 
 func (c Config) validateNodes() error {
 	if !c.clustered() {
-		for name, given := range map[string]bool{"node": len(c.Nodes) > 0, "node-address": c.NodeAddress != "", "node-cert": c.NodeCert != "",
-			"node-key": c.NodeKey != "", "node-ca": c.NodeCA != "", "replica": c.Replica} {
+		clusterSettings := map[string]bool{
+			"node": len(c.Nodes) > 0, "node-address": c.NodeAddress != "", "replica": c.Replica,
+			"node-cert": c.NodeCert != "", "node-key": c.NodeKey != "", "node-ca": c.NodeCA != "",
+		}
+		for name, given := range clusterSettings {
 			if given {
 				return invalid("%s is set without node-listen: set node-listen to the address where the nodes talk to each other",
 					name)
@@ -341,7 +349,9 @@ func (c Config) validateNodes() error {
 // validateMembers checks the addresses and names of this node and of the founding members.
 func (c Config) validateMembers() error {
 	host, _, _ := net.SplitHostPort(c.NodeAddress)
-	if ip, err := netip.ParseAddr(host); c.NodeAddress != c.NodeListen && (host == "" || err == nil && ip.IsUnspecified()) {
+	ip, err := netip.ParseAddr(host)
+	wildcard := host == "" || err == nil && ip.IsUnspecified()
+	if wildcard && c.NodeAddress != c.NodeListen {
 		return invalid("node-address %q: expected an address at which others reach this node; "+
 			"only node-listen may be a wildcard address", c.NodeAddress)
 	}
@@ -385,7 +395,9 @@ func (c Config) validateAdmin() error {
 	if err != nil {
 		return invalid("the setting 'admin' is %q: expected unix:<path>, host:port or %q", c.Admin, AdminOff)
 	}
-	if ip, err := netip.ParseAddr(host); host != "localhost" && (err != nil || !ip.IsLoopback()) {
+	ip, err := netip.ParseAddr(host)
+	loopback := host == "localhost" || err == nil && ip.IsLoopback()
+	if !loopback {
 		return invalid("the setting 'admin' is %q: expected a loopback address, since the admin API gives full control of the node",
 			c.Admin)
 	}

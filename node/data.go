@@ -20,10 +20,16 @@ func checkData(data string) (begun bool, err error) {
 	if cluster.RestoreInterrupted(data) {
 		return false, invalid("a restore into %s did not finish: run dcann restore again", data)
 	}
+
 	_, err = os.Stat(filepath.Join(data, raftDir))
-	if err == nil || !errors.Is(err, fs.ErrNotExist) {
-		return err == nil, err
+	if err == nil {
+		return true, nil
 	}
+	if !errors.Is(err, fs.ErrNotExist) {
+		return false, err
+	}
+
+	// There is no Raft log, so there must be no state either.
 	stateDir, err := fsm.OpenDir(vfs.Default, data)
 	if err != nil {
 		return false, err
@@ -50,8 +56,13 @@ func closeDir(dir string) error {
 			return err
 		}
 		info, err := d.Info()
-		if err != nil || info.Mode()&fs.ModeSymlink != 0 || info.Mode()&0o077 == 0 {
+		if err != nil {
 			return err
+		}
+
+		isLink := info.Mode()&fs.ModeSymlink != 0
+		if isLink || info.Mode()&0o077 == 0 {
+			return nil
 		}
 		return os.Chmod(path, info.Mode().Perm()&0o700)
 	})

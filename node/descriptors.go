@@ -11,6 +11,11 @@ import (
 // log, the connections of members and the operator.
 type descriptors int
 
-func (d descriptors) public() int    { return service.Places(int(d)) }
-func (d descriptors) state() int     { return min(state.DefaultOpenFiles, int(d/4)) }
+// public returns the budget for connections to the public listener.
+func (d descriptors) public() int { return service.Places(int(d)) }
+
+// state returns the budget for the files of the state database.
+func (d descriptors) state() int { return min(state.DefaultOpenFiles, int(d/4)) }
+
+// handshakes returns the budget for connections to the peer port that are not yet authenticated.
 func (d descriptors) strangers() int { return min(peer.DefaultMaxHandshakes, int(d/8)) }

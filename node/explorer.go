@@ -20,10 +20,13 @@ const explorerAnswers = 1000
 // serveExplorer adds the explorer to a session's routes. With a root zone, it sees all countries as a foreign
 // resolver does. Without one, it verifies this node's own proofs.
 func (n *Node) serveExplorer(s *session) {
-	c := explorer.Config{Trust: ownLog{n, s}, Zone: func() *federation.Zone { return nil },
+	c := explorer.Config{
+		Trust:     ownLog{n, s},
+		Zone:      func() *federation.Zone { return nil },
 		Countries: func() []registry.Country { return []registry.Country{n.Country()} },
 		Clients:   &limit.Clients{Proxies: n.config.TrustedProxies, LoopbackToo: n.config.LimitLoopback},
-		Basis:     "this node itself, which is no protection against its operator"}
+		Basis:     "this node itself, which is no protection against its operator",
+	}
 	if n.zone != nil {
 		c.Trust = n.zone.Follower
 		c.Zone = n.zone.Zone
@@ -63,7 +66,7 @@ func (o ownLog) Registry(ctx context.Context, country registry.Country) (resolve
 
 // RoundTrip does not enter the session again: the page that asks is in it, and a shutdown may be waiting for that page.
 func (o ownLog) RoundTrip(r *http.Request) (_ *http.Response, err error) {
-	if r.URL.Host != ownHost { // a witness
+	if r.URL.Host != ownHost { // a request to a witness
 		return o.node.transport.RoundTrip(r)
 	}
 	r = r.Clone(r.Context())
@@ -74,8 +77,8 @@ func (o ownLog) RoundTrip(r *http.Request) (_ *http.Response, err error) {
 	defer r.Body.Close()
 	w := &recorder{header: http.Header{}, status: http.StatusOK}
 	defer func() {
-		if cut := recover(); cut != nil { // as an http.Server does
-			err = fmt.Errorf("the node aborted its response to the explorer: %v", cut)
+		if aborted := recover(); aborted != nil { // a handler aborts by panicking, as under http.Server
+			err = fmt.Errorf("the node aborted its response to the explorer: %v", aborted)
 		}
 	}()
 	o.session.api.Handler().ServeHTTP(w, r)

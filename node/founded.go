@@ -22,7 +22,8 @@ type foundingMarks []string
 func (n *Node) foundingMarks() (marks foundingMarks) {
 	c := n.config
 	identity, policy, err := readPolicy(c.Policy)
-	if err != nil || n.notary == nil && !c.clustered() {
+	keyless := n.notary == nil && !c.clustered()
+	if err != nil || keyless {
 		return nil
 	}
 	if n.notary != nil {
@@ -53,7 +54,8 @@ func (m foundingMarks) write() (err error) {
 	}
 	const text = "This node's registry was founded. While this file exists, the node founds no second one on an empty data directory.\n"
 	for _, path := range m {
-		if err = files.Replace(path, []byte(text), 0o644); err == nil {
+		err = files.Replace(path, []byte(text), 0o644)
+		if err == nil {
 			break
 		}
 	}
@@ -69,9 +71,14 @@ func (m foundingMarks) advice() string {
 // outgrown warns if the settings list a single founder of a registry that has other voters. A machine that is rebuilt from
 // these settings has no mark, and no other node to ask.
 func (c Config) outgrown(o wire.Overview) []string {
-	if len(c.Nodes) != 1 || !slices.ContainsFunc(o.Nodes, func(n wire.NodeStatus) bool { return n.Voter && n.Name != c.Nodes[0].Name }) {
+	if len(c.Nodes) != 1 {
 		return nil
 	}
+	otherVoter := func(n wire.NodeStatus) bool { return n.Voter && n.Name != c.Nodes[0].Name }
+	if !slices.ContainsFunc(o.Nodes, otherVoter) {
+		return nil
+	}
+
 	return []string{fmt.Sprintf("the setting node lists only %s, which could found a second registry on a new machine: "+
 		"list all voters there, in every copy of the settings", c.Nodes[0].Name)}
 }

@@ -19,7 +19,7 @@ func (n *Node) maintain(ctx context.Context) {
 	scrubs := time.NewTicker(n.config.ScrubEvery)
 	defer scrubs.Stop()
 	watch := diskLog{min: n.config.MinFree}
-	var public, own service.ReloadLog
+	var public, own service.ReloadLog // for the public listener's certificate and the node certificate
 	for {
 		select {
 		case <-ctx.Done():
@@ -59,7 +59,8 @@ func (n *Node) withSession(do func(*session)) {
 func (n *Node) scrub(ctx context.Context, s *session) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(s.ended, cancel)()
+	stop := context.AfterFunc(s.ended, cancel)
+	defer stop()
 	if err := s.cluster.Scrub(ctx); err != nil && ctx.Err() == nil {
 		n.log.Error("scrub failed, erased data is still in the files", "error", err)
 	}

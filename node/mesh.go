@@ -38,7 +38,7 @@ func (c Config) cluster(links calls.Network) cluster.Config {
 		k.Replica = c.Replica
 		k.Net = links
 		if links == nil {
-			k.Net = (*mesh)(nil)
+			k.Net = (*mesh)(nil) // a non-nil interface marks the node as clustered; it is never called
 		}
 	}
 	if c.Wire != nil {
@@ -49,14 +49,14 @@ func (c Config) cluster(links calls.Network) cluster.Config {
 
 // Limits of calls between nodes.
 const (
-	raftTimeout  = 5 * time.Second // per Raft message; for a streamed state, per 256 KiB
-	maxNodeConns = 1024            // for Raft and for calls each: eight other nodes at their maximum
-	raftPool     = 3               // open connections kept for each node
-	callTimeout  = 30 * time.Second
+	raftTimeout  = 5 * time.Second  // per Raft message; for a snapshot, per 256 KiB
+	maxNodeConns = 1024             // for Raft and for calls each; enough for eight peers at their maximum
+	raftPool     = 3                // idle Raft connections kept for each peer
+	callTimeout  = 30 * time.Second // for reading the body of a call
 
 	callsHeader   = 10 * time.Second
 	callsIdle     = 2 * time.Minute
-	callsMaxBytes = 8 << 10 // of a header
+	callsMaxBytes = 8 << 10
 )
 
 // mesh implements calls.Network with package peer. Raft's streams and the calls between nodes share one
@@ -113,7 +113,8 @@ func (m *mesh) Connect(address func(string) (string, bool), answer calls.Answer)
 	mux := http.NewServeMux()
 	l := &meshLinks{
 		mesh: m, address: address, served: make(chan struct{}),
-		control: &http.Client{Transport: m.peer.RoundTripper(address)}, writes: &http.Client{Transport: m.peer.RoundTripper(address)},
+		control: &http.Client{Transport: m.peer.RoundTripper(address)},
+		writes:  &http.Client{Transport: m.peer.RoundTripper(address)},
 		server: &http.Server{
 			Handler: mux, ReadHeaderTimeout: callsHeader, IdleTimeout: callsIdle, MaxHeaderBytes: callsMaxBytes,
 			ErrorLog: slog.NewLogLogger(m.log.Handler(), slog.LevelDebug),
@@ -123,7 +124,8 @@ func (m *mesh) Connect(address func(string) (string, bool), answer calls.Answer)
 		},
 	}
 	mux.HandleFunc("POST /call/{method}", func(w http.ResponseWriter, r *http.Request) {
-		if !l.answering.Run(func() { answerCall(w, r, answer) }) {
+		served := l.answering.Run(func() { answerCall(w, r, answer) })
+		if !served {
 			http.Error(w, "this node is shutting down", http.StatusServiceUnavailable)
 		}
 	})

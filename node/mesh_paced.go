@@ -9,10 +9,10 @@ import (
 )
 
 const (
-	paceBytes = 32 << 10 // each such part of a message renews its deadline
+	paceBytes = 32 << 10 // each chunk of this size renews the write deadline
 
-	longestWrite  = time.Minute     // for one part
-	longestAnswer = 5 * time.Minute // the receiver of a state first syncs it
+	longestWrite  = time.Minute     // for one chunk
+	longestAnswer = 5 * time.Minute // long, because the receiver of a snapshot syncs it before it replies
 )
 
 // pacedConn limits a long message by its progress. Raft gives each message one deadline, for a state by its size. A
@@ -20,7 +20,7 @@ const (
 // safe for concurrent use, except for Read and Close.
 type pacedConn struct {
 	net.Conn
-	allowed time.Duration // by the last SetDeadline; 0: deadlines are left alone
+	allowed time.Duration // the timeout that the last SetDeadline implied; 0: Write renews no deadline
 }
 
 func (c *pacedConn) SetDeadline(t time.Time) error {

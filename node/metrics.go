@@ -115,7 +115,9 @@ var healthMetrics = []metric{
 }
 
 func sicknesses(l values, emit func(float64, ...string)) {
-	grades := map[wire.Ability]float64{wire.AbilityStore: 0, wire.AbilityClock: 0, wire.AbilityNetwork: 0, wire.AbilitySign: 0, wire.AbilityPublish: 0}
+	grades := map[wire.Ability]float64{
+		wire.AbilityStore: 0, wire.AbilityClock: 0, wire.AbilityNetwork: 0, wire.AbilitySign: 0, wire.AbilityPublish: 0,
+	}
 	for _, s := range l.Sicknesses {
 		grades[s.Ability] = 1 + is(s.Fitness == wire.Unable)
 	}
@@ -134,7 +136,10 @@ func certificates(l values, emit func(float64, ...string)) {
 }
 
 var connectionMetrics = []metric{
-	gauge("dcann_http_connections", "Connections to the public address.", func(l values) float64 { open, _, _ := l.node.connections.Counts(); return float64(open) }),
+	gauge("dcann_http_connections", "Connections to the public address.", func(l values) float64 {
+		open, _, _ := l.node.connections.Counts()
+		return float64(open)
+	}),
 	metricOf("dcann_http_connections_closed_total", "Connections to the public address that were closed because there were too many: those that waited for a request, or new ones.", prometheus.CounterValue,
 		func(l values, emit func(float64, ...string)) {
 			_, gaveWay, refused := l.node.connections.Counts()
@@ -223,10 +228,18 @@ func (m metrics) Describe(ch chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (m metrics) Collect(ch chan<- prometheus.Metric) {
-	l := values{metrics: m, Status: m.session.cluster.Status(), ready: m.session.cluster.Ready() == nil && m.session.store.Policy() != nil, known: m.session.cluster.Known()}
-	l.zone, l.cosigners = m.node.zone, m.node.cosigners(m.session.store.Log())
+	s := m.session
+	l := values{
+		metrics:   m,
+		Status:    s.cluster.Status(),
+		ready:     s.cluster.Ready() == nil && s.store.Policy() != nil,
+		known:     s.cluster.Known(),
+		cosigners: m.node.cosigners(s.store.Log()),
+		zone:      m.node.zone,
+	}
+
 	for _, f := range nodeMetrics {
-		if f.kind == 0 {
+		if f.kind == 0 { // the only histogram: dcann_raft_log_write_seconds
 			h := l.LogWrites
 			ch <- prometheus.MustNewConstHistogram(f.desc, h.Count, h.Sum.Seconds(), h.Counts)
 			continue

@@ -35,17 +35,17 @@ type Node struct {
 	log       *slog.Logger
 	lock      *service.DirLock
 	cert      *service.Certificate // nil without TLS
-	mesh      *peer.Mesh           // nil if the node is alone
+	mesh      *peer.Mesh           // nil in a single-node registry
 	notary    *notary.Notary       // nil without a checkpoint key
 	witnesses *proof.Trust         // nil if none is configured
 	transport http.RoundTripper    // for the witnesses of Config.Witnesses
-	zone      *rootZone
+	zone      *rootZone            // nil if the node follows no root zone
 	self      selfCheck
-	current   atomic.Pointer[session]
-	waiting   atomic.Pointer[string] // what the start waits for while there is no session
+	current   atomic.Pointer[session] // nil between sessions
+	waiting   atomic.Pointer[string]  // what the startup is waiting for, while there is no session
 
 	sessionEnded atomic.Pointer[time.Time] // when the last session ended; nil if none has
-	installed    atomic.Uint64             // states received from other nodes; each began a new session
+	installed    atomic.Uint64             // snapshots installed; each one started a new session
 
 	descriptors   descriptors
 	connections   *service.Connections // the TCP listener under public
@@ -73,8 +73,14 @@ func Open(ctx context.Context, config Config, version string, log *slog.Logger) 
 	if err != nil {
 		return nil, err
 	}
-	n := &Node{config: config, version: version, log: log, ready: make(chan struct{}), broken: make(chan struct{}), stopping: make(chan struct{}), reload: make(chan struct{}, 1)}
-	if n.lock, err = service.LockDir(config.Data, log); err != nil {
+
+	n := &Node{
+		config: config, version: version, log: log,
+		ready: make(chan struct{}), broken: make(chan struct{}), stopping: make(chan struct{}),
+		reload: make(chan struct{}, 1),
+	}
+	n.lock, err = service.LockDir(config.Data, log)
+	if err != nil {
 		return nil, err
 	}
 	if err := n.open(ctx); err != nil {
@@ -124,25 +130,9 @@ func (n *Node) open(ctx context.Context) (err error) {
 	if marks := n.foundingMarks().existing(); len(marks) > 0 && !begun && !n.config.clustered() {
 		return invalid("%s holds no data, but this registry was founded before: %s", data, marks.advice())
 	}
-	if n.config.TLSCert != "" {
-		if n.cert, err = service.OpenCertificate(n.config.TLSCert, n.config.TLSKey); err != nil {
-			return err
-		}
-	}
-	if n.connections, err = service.ListenHTTP(n.config.listener(), n.descriptors.public()); err != nil {
+
+	if err := n.listen(); err != nil {
 		return err
-	}
-	n.public = n.connections
-	if n.cert != nil {
-		n.public = tls.NewListener(n.connections, n.cert.TLSConfig())
-	}
-	if n.admin, err = service.ListenAdmin(n.config.Admin); err != nil {
-		return err
-	}
-	if n.admin != nil && n.admin.Addr().Network() != "unix" {
-		if n.adminToken, err = newAdminToken(data); err != nil {
-			return err
-		}
 	}
 	if n.config.clustered() {
 		n.mesh, err = openMesh(n)
@@ -151,10 +141,39 @@ func (n *Node) open(ctx context.Context) (err error) {
 	return n.openSession(ctx)
 }
 
+// listen binds the public listener and the admin listener.
+func (n *Node) listen() (err error) {
+	if n.config.TLSCert != "" {
+		n.cert, err = service.OpenCertificate(n.config.TLSCert, n.config.TLSKey)
+		if err != nil {
+			return err
+		}
+	}
+
+	n.connections, err = service.ListenHTTP(n.config.listener(), n.descriptors.public())
+	if err != nil {
+		return err
+	}
+	n.public = n.connections
+	if n.cert != nil {
+		n.public = tls.NewListener(n.connections, n.cert.TLSConfig())
+	}
+
+	n.admin, err = service.ListenAdmin(n.config.Admin)
+	if err != nil {
+		return err
+	}
+	if n.admin != nil && n.admin.Addr().Network() != "unix" {
+		n.adminToken, err = newAdminToken(n.config.Data)
+	}
+	return err
+}
+
 // founds reports whether this node may propose the first policy. A node that is joined later finds a policy
 // in force.
 func (n *Node) founds() bool {
-	return !n.config.clustered() || slices.ContainsFunc(n.config.Nodes, func(p calls.Peer) bool { return p.Name == n.config.Name })
+	isSelf := func(p calls.Peer) bool { return p.Name == n.config.Name }
+	return !n.config.clustered() || slices.ContainsFunc(n.config.Nodes, isSelf)
 }
 
 // URL returns the URL of the public listener, without a trailing slash.
@@ -264,7 +283,10 @@ func (n *Node) Run(parent context.Context) error {
 		work.Go(func() { z.Run(ctx, cmp.Or(n.config.ZoneRefresh, federation.DefaultRefresh), z.report) })
 		work.Go(func() { n.lookFromOutside(ctx) })
 	}
-	start("housekeeping", func() error { n.maintain(ctx); return nil })
+	start("housekeeping", func() error {
+		n.maintain(ctx)
+		return nil
+	})
 
 	var failure error
 	<-ctx.Done()

@@ -42,7 +42,8 @@ func devPolicy(c Config, now time.Time) ([]byte, error) {
 		country = DefaultDevCountry
 	}
 	p := registry.DefaultPolicy(country)
-	p.Accreditation, p.Iat = []jws.Multikey{key.Public().Multikey()}, now.Unix()
+	p.Accreditation = []jws.Multikey{key.Public().Multikey()}
+	p.Iat = now.Unix()
 	if c.RecoveryWindow != 0 {
 		p.RecoveryWindow = int64(c.RecoveryWindow / time.Second)
 	}
@@ -58,11 +59,11 @@ func devPolicy(c Config, now time.Time) ([]byte, error) {
 // nothing.
 func devKey(dir string) (jws.PrivateKey, error) {
 	path := filepath.Join(dir, AccreditationFile)
-	text, err := os.ReadFile(path)
-	if info, serr := os.Stat(path); serr == nil && info.Mode().Perm()&0o007 != 0 {
+	if info, err := os.Stat(path); err == nil && info.Mode().Perm()&0o007 != 0 {
 		return jws.PrivateKey{}, invalid("the accreditation key %s has mode %04o, so everybody can read it: expected 0600 or 0640 (chmod 600 %s)",
 			path, info.Mode().Perm(), path)
 	}
+	text, err := os.ReadFile(path)
 	if err == nil {
 		key, err := jws.ParsePrivateKey(text)
 		if err != nil {
@@ -122,10 +123,11 @@ func agree(c Config, p *registry.Policy) error {
 	}
 	if c.Policy != "" {
 		_, given, err := readPolicy(c.Policy)
-		switch {
-		case err != nil:
+		if err != nil {
 			return err
-		case given.Country != p.Country || given.Version == p.Version && !reflect.DeepEqual(given, p):
+		}
+		conflicts := given.Version == p.Version && !reflect.DeepEqual(given, p)
+		if given.Country != p.Country || conflicts {
 			return invalid("the data under %s belong to another registry than the policy file %s: the stored policy is %s, "+
 				"but the file says %s. Point this node at the right data directory or, if the data are right, "+
 				"remove the setting 'policy'",

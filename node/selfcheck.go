@@ -19,7 +19,7 @@ import (
 // selfCheck has what a node found when it looked at its registry as a foreign resolver does (DESIGN 14).
 type selfCheck struct {
 	proof   atomic.Pointer[checkedProof]
-	outside atomic.Pointer[error] // of the last look through the zone's endpoints; nil if there was none
+	outside atomic.Pointer[error] // result of the last run of probeFromOutside; nil before the first
 }
 
 // checkedProof is the result of verifyOwn. Anybody can ask /readyz, so it is used again for a second.
@@ -28,6 +28,14 @@ type checkedProof struct {
 	trust     *proof.Trust
 	at        time.Time
 	err       error
+}
+
+// validFor reports whether the cached result applies to this checkpoint and trust. c may be nil.
+func (c *checkedProof) validFor(published *state.Publication, trust *proof.Trust) bool {
+	if c == nil || time.Since(c.at) > time.Second {
+		return false
+	}
+	return c.published == published && c.trust == trust
 }
 
 // checksItself reports whether the node knows what clients demand of it.
@@ -47,21 +55,24 @@ func (n *Node) whyRefused(s *session) error {
 // checkProof verifies this node's own proof of the policy, under the root zone or else the file of witnesses.
 // It asks nobody.
 func (n *Node) checkProof(s *session) error {
-	policy := s.store.Policy()
-	published := s.store.Log().Published()
-	trust := n.witnesses
 	if !n.checksItself() {
 		return nil
 	}
+
+	policy := s.store.Policy()
+	published := s.store.Log().Published()
 	if policy == nil || published == nil {
 		return errors.New("the registry has published no checkpoint of its log")
 	}
+
+	trust := n.witnesses
 	if n.zone != nil {
 		r, err := n.zone.Registry(context.Background(), policy.Country)
 		if err != nil {
 			return err
 		}
-		if trust = r.Signers; !trust.HasKey(published.Key) {
+		trust = r.Signers
+		if !trust.HasKey(published.Key) {
 			return fmt.Errorf("the root zone lacks the key that signs this registry's log: "+
 				"ask the board to add %s to the logs of country %s",
 				published.Key, policy.Country)
@@ -69,11 +80,11 @@ func (n *Node) checkProof(s *session) error {
 		if err := checkAdmitted(n.zone.Zone().Find(policy.Country), policy, published.Origin); err != nil {
 			return err
 		}
-	} else if !trust.Names(published.Origin) { // the file is needed only for its witnesses
+	} else if !trust.Names(published.Origin) { // the file lists only witnesses, and no key of this log to verify with
 		return nil
 	}
 	last := n.self.proof.Load()
-	if last == nil || last.published != published || last.trust != trust || time.Since(last.at) > time.Second {
+	if !last.validFor(published, trust) {
 		last = &checkedProof{published, trust, time.Now(), verifyOwn(s, trust)}
 		n.self.proof.Store(last)
 	}
@@ -84,9 +95,10 @@ func verifyOwn(s *session, trust *proof.Trust) error {
 	ctx, cancel := context.WithTimeout(s.ended, time.Second)
 	defer cancel()
 	b, err := s.store.Log().SubjectBundle(ctx, merkle.PolicyKey(string(s.store.Policy().Country)))
-	if err == nil {
-		_, err = proof.Verify(b, trust, nil, time.Now())
+	if err != nil {
+		return err
 	}
+	_, err = proof.Verify(b, trust, nil, time.Now())
 	return err
 }
 
@@ -104,8 +116,9 @@ func (n *Node) lookFromOutside(ctx context.Context) {
 		provable := false
 		n.withSession(func(s *session) { provable = n.checkProof(s) == nil })
 		var err error
-		if provable { // otherwise checkProof says more, and sees at once when that ends
-			r := resolver.New(n.zone.Follower, resolver.Options{}) // a new one, which has asked no witness yet
+		// If the local check fails, skip the probe: checkProof gives the better reason, and clears it without delay.
+		if provable {
+			r := resolver.New(n.zone.Follower, resolver.Options{}) // a new resolver has no cached answers of witnesses
 			_, _, err = r.Inspect(ctx, n.Country())
 			r.Close()
 		}

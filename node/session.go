@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -104,7 +105,7 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 // acknowledged is lost, because it is in the Raft log.
 func (n *Node) onStateBroken(err error) {
 	s := n.current.Load()
-	if s == nil { // still being opened: nothing else would notice
+	if s == nil { // the session is still opening, so there is no cluster to report the failure to
 		panic(err)
 	}
 	s.cluster.Fail(fmt.Errorf("the files of the state database cannot be written any more: %w", err))
@@ -125,7 +126,8 @@ func (n *Node) clusterConfig() cluster.Config {
 	}
 	log := n.log
 	if marks := n.foundingMarks().existing(); len(marks) > 0 {
-		c.Founded, log = true, log.With("if_no_member_is_left", marks.advice())
+		c.Founded = true
+		log = log.With("if_no_member_is_left", marks.advice())
 	}
 	c.OnWait = func(what string) {
 		n.waiting.Store(&what)
@@ -174,7 +176,7 @@ func (s *session) close() error {
 // runSessions runs one session after the other until ctx is done. It returns an error if the node cannot go
 // on.
 func (n *Node) runSessions(ctx context.Context) error {
-	announced := false
+	announce := sync.OnceFunc(n.announceReady)
 	for {
 		if n.current.Load() == nil {
 			if err := n.openSession(ctx); err != nil {
@@ -185,47 +187,59 @@ func (n *Node) runSessions(ctx context.Context) error {
 			}
 		}
 		s := n.current.Load()
-		if err := n.establish(ctx, s); err != nil {
-			if ctx.Err() != nil {
-				return nil // stopped before it was ready
-			}
-			if s.cluster.Err() == nil { // otherwise this error is reported below
-				return err
-			}
-		} else if !announced {
-			announced = true
-			if err := n.foundingMarks().write(); err != nil {
-				n.log.Info("cannot write the marker file which records that this registry was founded. The node keeps running. "+
-					"Never start all founding nodes on empty disks: they would create a second registry", "reason", err)
-			}
-			n.log.Info("ready", "http", n.URL(), "admin", n.Admin(), "country", n.Country())
-			close(n.ready)
+
+		switch err := n.establish(ctx, s); {
+		case err == nil:
+			announce()
+		case ctx.Err() != nil:
+			return nil // stopped before it was ready
+		case s.cluster.Err() == nil: // a failure of the cluster is left to endSession
+			return err
 		}
+
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-s.cluster.Done():
 		}
-		switch err := s.cluster.Err(); {
-		case errors.Is(err, fsm.ErrReplaced):
-			n.installed.Add(1)
-			n.log.Info("this node has installed a copy of another node's state, and is opening it")
-		case errors.Is(err, cluster.ErrForgot):
-			n.log.Info("reopening this node's data, so that it can ask the leader to rejoin the cluster")
-		default:
-			close(n.broken)
-			return fmt.Errorf("the node cannot continue: %w", err)
-		}
-		ended := time.Now()
-		n.sessionEnded.Store(&ended)
-		n.current.Store(nil)
-		cut := time.AfterFunc(sessionEndGrace, n.connections.Cut) // a stalled client must not hold up the node
-		err := s.close()
-		cut.Stop()
-		if err != nil {
+		if err := n.endSession(s); err != nil {
 			return err
 		}
 	}
+}
+
+// announceReady writes the founding marker and closes the channel of Ready. It must run only once.
+func (n *Node) announceReady() {
+	if err := n.foundingMarks().write(); err != nil {
+		n.log.Info("cannot write the marker file which records that this registry was founded. The node keeps running. "+
+			"Never start all founding nodes on empty disks: they would create a second registry", "reason", err)
+	}
+
+	n.log.Info("ready", "http", n.URL(), "admin", n.Admin(), "country", n.Country())
+	close(n.ready)
+}
+
+// endSession handles a session whose cluster has stopped. It closes the session if the next one can continue.
+// Otherwise it marks the node as broken and returns the cause.
+func (n *Node) endSession(s *session) error {
+	switch err := s.cluster.Err(); {
+	case errors.Is(err, fsm.ErrReplaced):
+		n.installed.Add(1)
+		n.log.Info("this node has installed a copy of another node's state, and is opening it")
+	case errors.Is(err, cluster.ErrForgot):
+		n.log.Info("reopening this node's data, so that it can ask the leader to rejoin the cluster")
+	default:
+		close(n.broken)
+		return fmt.Errorf("the node cannot continue: %w", err)
+	}
+
+	ended := time.Now()
+	n.sessionEnded.Store(&ended)
+	n.current.Store(nil)
+
+	cut := time.AfterFunc(sessionEndGrace, n.connections.Cut) // a stalled client must not block the node
+	defer cut.Stop()
+	return s.close()
 }
 
 // publicHandler answers public requests with the present session.
@@ -238,6 +252,7 @@ func (n *Node) publicHandler() http.Handler {
 		why := n.whyNoSession()
 		// All public answers have this header. Without it, a browser would hide the reason.
 		w.Header().Set("Access-Control-Allow-Origin", "*")
+		// A browser's EventSource gives up on an error status, so it gets an empty stream with a retry time instead.
 		if again := api.ComeAgain(r, wire.ProblemOf(why)); again != nil {
 			w.Header().Set("Content-Type", wire.TypeEventStream)
 			w.Header().Set("Cache-Control", "no-store")
@@ -252,24 +267,33 @@ func (n *Node) publicHandler() http.Handler {
 // it may wait up to openingWait for one before it calls without.
 func (n *Node) inSession(of func(*session) http.Handler, without http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var patience time.Time
-		for first := true; ; first = false {
+		serve := func() bool {
 			s := n.current.Load()
-			if s != nil && s.handlers.Run(func() { of(s).ServeHTTP(w, r) }) {
-				return
-			}
-			if first && r.URL.Path != wire.PathLive && r.URL.Path != wire.PathReady { // these ask about the present moment
-				patience = time.Now().Add(openingWait)
-			}
-			if n.waiting.Load() != nil || time.Now().After(patience) {
+			return s != nil && s.handlers.Run(func() { of(s).ServeHTTP(w, r) })
+		}
+		if serve() {
+			return
+		}
+
+		// Health probes ask about this moment, so they do not wait.
+		var deadline time.Time
+		if r.URL.Path != wire.PathLive && r.URL.Path != wire.PathReady {
+			deadline = time.Now().Add(openingWait)
+		}
+
+		for {
+			if n.waiting.Load() != nil || time.Now().After(deadline) {
 				without(w, r)
 				return
 			}
 			select {
 			case <-time.After(openingPoll):
 			case <-n.stopping:
-				patience = time.Time{}
+				deadline = time.Time{}
 			case <-r.Context().Done():
+				return
+			}
+			if serve() {
 				return
 			}
 		}

@@ -30,8 +30,13 @@ func (n *Node) survival(ctx context.Context, s *session, o wire.Overview) *wire.
 	}
 	if trust, _ := n.witnessesOf(n.Country()); trust != nil {
 		cosigned := n.cosigners(s.store.Log())
-		g := serverGroup{needed: "quorum of witnesses and auditors", failing: "not cosigning", hosts: map[string]string{},
-			enough: trust.IsQuorum, works: func(_ context.Context, name string) bool { return cosigned[name] }}
+		g := serverGroup{
+			needed:  "quorum of witnesses and auditors",
+			failing: "not cosigning",
+			hosts:   map[string]string{},
+			works:   func(_ context.Context, name string) bool { return cosigned[name] },
+			enough:  trust.IsQuorum,
+		}
 		for _, w := range trust.Witnesses(n.config.logHost()) {
 			g.hosts[w.Name] = hostOf(w.URL)
 		}
@@ -53,10 +58,11 @@ func (n *Node) survival(ctx context.Context, s *session, o wire.Overview) *wire.
 
 // serverGroup is a set of servers of which clients need some.
 type serverGroup struct {
-	needed, failing string            // for the message: what clients need, and what a server that does not work is
-	hosts           map[string]string // by the server's name
-	works           func(ctx context.Context, name string) bool
-	enough          func(working map[string]bool) bool
+	needed  string            // for messages: what clients need of the group
+	failing string            // for messages: describes a server that does not work
+	hosts   map[string]string // server name -> host
+	works   func(ctx context.Context, name string) bool
+	enough  func(working map[string]bool) bool // whether these servers suffice
 }
 
 func voterGroup(o wire.Overview) serverGroup {
@@ -64,17 +70,27 @@ func voterGroup(o wire.Overview) serverGroup {
 	healthy := map[string]bool{}
 	for _, n := range o.Nodes {
 		if n.Voter {
-			hosts[n.Name], healthy[n.Name] = hostOf("//"+n.Address), n.Healthy && !n.Differs
+			hosts[n.Name] = hostOf("//" + n.Address)
+			healthy[n.Name] = n.Healthy && !n.Differs
 		}
 	}
-	return serverGroup{needed: "healthy majority of the voters", failing: "not healthy", hosts: hosts,
-		works:  func(_ context.Context, name string) bool { return healthy[name] },
-		enough: func(working map[string]bool) bool { return len(working) > len(hosts)/2 }}
+
+	return serverGroup{
+		needed:  "healthy majority of the voters",
+		failing: "not healthy",
+		hosts:   hosts,
+		works:   func(_ context.Context, name string) bool { return healthy[name] },
+		enough:  func(working map[string]bool) bool { return len(working) > len(hosts)/2 },
+	}
 }
 
 func endpointGroup(urls []string, transport http.RoundTripper) serverGroup {
-	g := serverGroup{needed: "endpoint in the root zone", failing: "not ready", hosts: map[string]string{},
-		enough: func(working map[string]bool) bool { return len(working) > 0 }}
+	g := serverGroup{
+		needed:  "endpoint in the root zone",
+		failing: "not ready",
+		hosts:   map[string]string{},
+		enough:  func(working map[string]bool) bool { return len(working) > 0 },
+	}
 	for _, u := range urls {
 		g.hosts[u] = hostOf(u)
 	}

@@ -24,13 +24,20 @@ func (n *Node) openSigners(ctx context.Context) error {
 		return err
 	}
 	n.transport = outbound.New(authorities)
+
 	if n.config.signs() {
 		n.notary, err = openNotary(n.config)
+		if err != nil {
+			return err
+		}
 	}
-	if n.config.Witnesses != "" && err == nil {
+	if n.config.Witnesses != "" {
 		n.witnesses, err = readWitnesses(n.config)
+		if err != nil {
+			return err
+		}
 	}
-	if n.config.ZoneRoot != "" && err == nil {
+	if n.config.ZoneRoot != "" {
 		n.zone, err = openZone(ctx, n.config, authorities, n.log)
 	}
 	return err

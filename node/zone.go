@@ -33,7 +33,7 @@ const zoneDir = "zone"
 // whatever goes wrong is only reported. A nil *rootZone is that of a node that follows none.
 type rootZone struct {
 	*federation.Follower
-	report func(error) // for Run
+	report func(error) // logs the result of each refresh
 }
 
 func (c Config) validateZone() error {
@@ -118,7 +118,7 @@ func (z *rootZone) endpoints(code registry.Country) []string {
 	if z == nil {
 		return nil
 	}
-	r, _ := z.Registry(context.Background(), code) // nobody is sent to a suspended country
+	r, _ := z.Registry(context.Background(), code) // a suspended country yields no endpoints
 	return r.Nodes
 }
 
@@ -141,12 +141,16 @@ func (z *rootZone) signers() state.Zone {
 
 // witnesses returns the trust file that the zone has for a country, or nil if that has no witness.
 func (z *rootZone) witnesses(code registry.Country) (*proof.Trust, http.RoundTripper) {
-	if zone := z.current(); zone != nil && zone.Find(code) != nil {
-		if trust, err := zone.Signers(zone.Find(code)); err == nil && len(trust.Witnesses("")) > 0 {
-			return trust, z.Transport()
-		}
+	zone := z.current()
+	if zone == nil || zone.Find(code) == nil {
+		return nil, nil
 	}
-	return nil, nil
+
+	trust, err := zone.Signers(zone.Find(code))
+	if err != nil || len(trust.Witnesses("")) == 0 {
+		return nil, nil
+	}
+	return trust, z.Transport()
 }
 
 var zoneMetrics = []metric{ofZone(zonewatch.ValidityLeft), ofZone(zonewatch.Version)}
