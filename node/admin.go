@@ -21,23 +21,23 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// adminServer returns the server for the operator's calls (see adminAccess). For calls about the whole
-// registry, any node can be asked. Bodies are JSON unless noted.
+// adminServer returns the HTTP server of the admin API. adminAccess guards it. Any node can serve a call that
+// concerns the whole registry. Bodies are JSON unless noted.
 //
-//	POST /scrub             removes erased data from the files now, and not only within Config.ScrubEvery
-//	POST /policy            puts the next policy in force (compact JWS); a key that the present
-//	                        policy lists for accreditation must have signed it, and the root zone must have its keys
-//	POST /level             raises the level of commands (a number, DESIGN 8); all nodes must run a
-//	                        release that knows it
-//	GET  /cluster           wire.Overview: all nodes, as the leader knows them
-//	POST /cluster/join      wire.Join: a node becomes a member; unless it is a replica, it votes once it
+//	POST /scrub             removes erased data from the files at once, without waiting for Config.ScrubEvery
+//	POST /policy            applies the next policy (compact JWS); an accreditation key of the current policy
+//	                        must have signed it, and the root zone must list its keys
+//	POST /level             raises the feature level (a number, DESIGN 8); all nodes must run a release that
+//	                        supports it
+//	GET  /cluster           wire.Overview: the leader's view of all nodes
+//	POST /cluster/join      wire.Join: adds a member; unless it is a replica, it becomes a voter once it
 //	                        has caught up
-//	POST /cluster/remove    wire.Remove: a node is no longer a member
-//	POST /cluster/transfer  wire.Transfer: another node becomes the leader
+//	POST /cluster/remove    wire.Remove: removes a member
+//	POST /cluster/transfer  wire.Transfer: transfers the leadership to another node
 //	POST /cluster/check     wire.Check -> wire.CheckReport: compares the states of all nodes
 //	GET  /cluster/clock     wire.ClockReport: the time on this node, and the entries with a later time
-//	POST /cluster/clock     the same, and confirms that this node's clock is right in spite of any doubt
-//	POST /cluster/overrule  wire.Overrule: the log is signed again in spite of a witness's objection
+//	POST /cluster/clock     the same, and confirms that this node's clock is right, which clears a clock warning
+//	POST /cluster/overrule  wire.Overrule: resumes signing the log despite a witness's objection
 //	GET  /backup            the state as an archive (node/archive), which ends in its checksum; with
 //	                        stale=true even if the node cannot confirm that it has all acknowledged writes
 //	GET  /metrics           the same as on the public listener
@@ -63,6 +63,7 @@ func (n *Node) adminServer() *http.Server {
 	return server
 }
 
+// adminWrites mounts the routes that change the registry's data or its log.
 func (n *Node) adminWrites(mux *http.ServeMux) {
 	mux.Handle("POST "+wire.PathScrub, n.adminCall(func(s *session, r *http.Request) error { return s.cluster.Scrub(r.Context()) }))
 	mux.Handle("POST "+wire.PathPolicy, n.adminCall(func(s *session, r *http.Request) error {
@@ -103,6 +104,7 @@ func (n *Node) adminWrites(mux *http.ServeMux) {
 	}))
 }
 
+// adminCluster mounts the routes for membership, leadership, consistency checks and the clock.
 func (n *Node) adminCluster(mux *http.ServeMux) {
 	mux.Handle("GET "+wire.PathCluster, n.operator(func(s *session, w http.ResponseWriter, r *http.Request) {
 		o, err := s.cluster.Overview(r.Context())
@@ -159,7 +161,8 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 // maxAdminBody is the maximum size of the JSON body of an operator's call, in bytes.
 const maxAdminBody = 64 << 10
 
-// readAdmin decodes the body of a call, and has it logged. So no type that it decodes may hold a secret.
+// readAdmin decodes the JSON body of a call and adds it to the call's log line. The type of to must therefore
+// hold no secret.
 func readAdmin(r *http.Request, to any) error {
 	body, err := io.ReadAll(io.LimitReader(r.Body, maxAdminBody))
 	if err != nil {
@@ -173,8 +176,8 @@ func readAdmin(r *http.Request, to any) error {
 	return nil
 }
 
-// backup streams the state. After an error it cuts the connection, so that the client does not take the part
-// it received for a whole archive.
+// backup streams an archive of the state. After an error it aborts the connection, so that the client does not
+// mistake a truncated archive for a complete one.
 func (n *Node) backup(s *session, w http.ResponseWriter, r *http.Request) {
 	began := time.Now()
 	stale, err := staleAsked(r)
@@ -205,7 +208,7 @@ func (n *Node) backup(s *session, w http.ResponseWriter, r *http.Request) {
 	n.log.Info("backup done", "index", h.Index, "bytes", sent, "took", time.Since(began))
 }
 
-// staleAsked returns the parameter stale of GET /backup.
+// staleParam parses the query parameter "stale" of GET /backup.
 func staleAsked(r *http.Request) (bool, error) {
 	given := r.URL.Query().Get("stale")
 	if given == "" {
@@ -234,12 +237,12 @@ func (w contextWriter) Write(p []byte) (int, error) {
 // maxLevel is the maximum size of the body of POST /level, in bytes.
 const maxLevel = 16
 
-// sessionEndGrace is how long a client may take to send or read the rest when its session ends. The node
-// cannot begin the next session before all requests of this one end, so a stalled client would hold it up.
+// sessionEndGrace is how long a client may take to finish its request once the session has ended. The next
+// session cannot start until all requests have finished, so a stalled client would otherwise block the node.
 const sessionEndGrace = 2 * time.Second
 
-// operator returns a handler that calls handle with the present session. The request's context ends with the
-// session.
+// adminHandler returns a handler that calls handle with the current session. When the session ends, the request's
+// context is cancelled, and its connection gets a deadline.
 func (n *Node) operator(handle func(*session, http.ResponseWriter, *http.Request)) http.Handler {
 	withSession := func(s *session) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -267,7 +270,8 @@ func (n *Node) adminCall(do func(*session, *http.Request) error) http.Handler {
 	return n.operator(func(s *session, w http.ResponseWriter, r *http.Request) { n.answer(w, r, nil, do(s, r)) })
 }
 
-// answer answers with err if there is one, and otherwise with body, or with status 204 if body is nil.
+// respond writes err as a problem document if it is not nil. Otherwise it writes body as JSON, or status 204 if
+// body is nil.
 func (n *Node) answer(w http.ResponseWriter, r *http.Request, body any, err error) {
 	if err != nil {
 		service.NoteFailure(r, err)

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// AdminTokenFile is the name of a file under Config.Data. It holds the token that calls to an admin listener
-// on TCP must contain. Its mode is 0600. Each start of the node writes a new token.
+// AdminTokenFile is the name of a file under Config.Data, with mode 0600. It holds the bearer token that a TCP
+// admin listener requires. The node writes a new token at each start.
 const AdminTokenFile = "admin.token"
 
 // newAdminToken makes a new token and writes it to its file under data.
@@ -23,10 +23,11 @@ func newAdminToken(data string) (string, error) {
 	return token, files.Replace(filepath.Join(data, AdminTokenFile), []byte(token+"\n"), 0o600)
 }
 
-// adminAccess passes only the operator's calls on to next. A unix socket is protected by its mode. A TCP
-// address can be reached by every user and every web page on the machine, so calls there need the token. A
-// web page can also point its own host name to 127.0.0.1 (DNS rebinding), so the Host header must name a
-// loopback address.
+// adminAccess authenticates calls to the admin API before it passes them to next.
+//
+// A unix socket is protected by its file mode. A TCP address is reachable by every user and every web page on
+// the machine, so calls there need the token. A web page can also point its own host name to 127.0.0.1 (DNS
+// rebinding), so the Host header must name a loopback address.
 func (n *Node) adminAccess(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		token, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")

@@ -11,11 +11,14 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// policyRefresh is how long a policy that the zone does not admit waits for a newer zone.
+// This file checks a policy against the root zone. Resolvers trust only the keys that the zone lists for a country,
+// so a policy with other keys would make them reject every answer of this registry.
+
+// policyRefresh limits the refresh of the root zone that is tried before a policy is refused.
 const policyRefresh = 5 * time.Second
 
-// checkNextPolicy refuses a policy under which the followers of the root zone would refuse the whole country.
-// The error's kind is Forbidden, or Unavailable if the node has no zone yet.
+// checkNextPolicy refuses a new policy that disagrees with the root zone. The error's kind is Forbidden, or
+// Unavailable if the node has not fetched the zone yet.
 func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.Policy) error {
 	current := s.store.Policy()
 	if n.zone == nil || current == nil {
@@ -60,9 +63,10 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 	return check()
 }
 
-// checkAdmitted says what to ask the board if package proof refuses a policy under this entry of the zone.
-// origin is that of the published log, or "".
+// checkAdmitted checks that the country's entry c in the root zone admits policy p, as package proof requires. The
+// error says what to ask the zone's board for. origin is the origin of the published log, or "" if there is none.
 func checkAdmitted(c *federation.Country, p *registry.Policy, origin string) error {
+	// The zone must list every key of the policy.
 	var asks []string
 	for _, key := range p.Accreditation {
 		if !slices.Contains(c.Accreditation, key) {
@@ -79,6 +83,7 @@ func checkAdmitted(c *federation.Country, p *registry.Policy, origin string) err
 			"ask the board to add %s, in the entry of country %s in the root zone",
 			p.Version, strings.Join(asks, " and "), c.Code)
 	}
+	// At least one of the policy's checkpoint keys must be allowed to sign the current log.
 	signs := func(l federation.Log) bool {
 		forCurrentLog := origin == "" || strings.HasPrefix(l.Key, origin+"+")
 		return !l.Ended && slices.Contains(p.Checkpoint, l.Key) && forCurrentLog

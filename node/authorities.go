@@ -7,7 +7,8 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
 )
 
-// clientTLS returns the settings for connections to the zone's hosts and to witnesses. The error's kind is Invalid.
+// clientTLS returns the TLS configuration for outgoing connections to the root zone's hosts and to witnesses. It
+// trusts the system's certificate authorities and the ones in Config.CA. The error's kind is Invalid.
 func (c Config) clientTLS() (*tls.Config, error) {
 	if c.CA == "" {
 		return new(tls.Config), nil

@@ -6,8 +6,9 @@ import (
 	"github.com/dcann/dcann/node/peer"
 )
 
-// CheckFiles reads the files that c names as Open would, but for the public certificate, and returns what is wrong with
-// each. c has passed Validate. CheckFiles changes nothing and asks nobody, so the node may be running.
+// CheckFiles reads the files that c names, as Open would, and returns one error for each bad file. It skips the
+// public listener's certificate. c must have passed Validate. CheckFiles writes nothing and uses no network, so
+// it is safe while the node runs.
 func (c Config) CheckFiles() (problems []error) {
 	c = c.withDefaults()
 	note := func(_ any, err error) { // takes the results of a function that opens a file

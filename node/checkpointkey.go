@@ -15,7 +15,7 @@ const (
 	// CheckpointKeyFile is the name of the checkpoint key that Config.Dev creates under Config.Data.
 	CheckpointKeyFile = "checkpoint-key.pem"
 
-	// TrialLogHost is the Config.LogHost of a registry to try things on.
+	// TrialLogHost is the Config.LogHost of a test registry.
 	TrialLogHost = "localhost"
 
 	guardFile = "last-signed" // beside the Raft log: see notary.Notary.Guard
@@ -24,6 +24,7 @@ const (
 // signs reports whether the node has a checkpoint key.
 func (c Config) signs() bool { return c.CheckpointKey != "" || c.CheckpointSigner != nil || c.Dev }
 
+// logHost returns Config.LogHost, or its default under Config.Dev.
 func (c Config) logHost() string {
 	if c.Dev && c.LogHost == "" {
 		return TrialLogHost
@@ -31,6 +32,7 @@ func (c Config) logHost() string {
 	return c.LogHost
 }
 
+// validateLog checks the settings for signing the transparency log.
 func (c Config) validateLog() error {
 	if c.signs() {
 		return notary.CheckHost(c.logHost())
@@ -47,7 +49,8 @@ func (c Config) validateLog() error {
 	return nil
 }
 
-// openNotary reads the checkpoint key of a node that signs. The error's kind is Invalid.
+// openNotary loads the checkpoint key and returns the notary that signs with it. Under Config.Dev it creates a
+// missing key. The error's kind is Invalid.
 func openNotary(c Config) (*notary.Notary, error) {
 	n := &notary.Notary{Host: c.logHost(), Key: c.CheckpointSigner, Guard: filepath.Join(c.Data, raftDir, guardFile)}
 	var err error
@@ -71,7 +74,7 @@ func openNotary(c Config) (*notary.Notary, error) {
 	return n, nil
 }
 
-// createKey makes an Ed25519 key. After a crash, its file is whole or absent.
+// createKey generates an Ed25519 key and writes it to path atomically.
 func createKey(path string) (jws.PrivateKey, error) {
 	key, err := jws.GenerateKey(jws.Ed25519)
 	if err != nil {

@@ -6,11 +6,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// maxAhead is how many entries a wire.ClockReport lists at most.
+// maxAhead is the maximum number of journal entries in a wire.ClockReport.
 const maxAhead = 100
 
-// clockReport completes a report of package cluster: if registry time is ahead of this node's clock, it adds
-// the first journal entries that are dated too late, and their number.
+// clockReport completes a report from package cluster. If registry time is ahead of this node's clock, some journal
+// entries are dated in the future. clockReport adds the first of these entries and their total count.
 func (s *session) clockReport(r wire.ClockReport) (wire.ClockReport, error) {
 	if r.Ahead == 0 {
 		return r, nil

@@ -163,37 +163,37 @@ type Config struct {
 	Parts
 }
 
-// Parts are what a node is made of beside its settings. The zero value is what every node has. Tests connect
-// parts that are faulty.
+// Parts are the replaceable dependencies of a node. The zero value selects the production defaults. Tests use Parts
+// to inject faults.
 type Parts struct {
-	// Clock is what the node takes for the clocks of its machine. nil: clock.Machine.
+	// Clock is the node's source of time. nil means clock.Machine.
 	Clock clock.Clocks
 
-	// CheckpointSigner stands in for Config.CheckpointKey, for a key in a hardware module. It may be nil.
+	// CheckpointSigner replaces Config.CheckpointKey, for example with a key in a hardware module. It may be nil.
 	CheckpointSigner jws.Signer
 
-	// MarkDir is a directory outside Config.Data. The node notes there that its registry was founded, if it cannot write
-	// beside its key. It may be empty. dcann serve takes systemd's STATE_DIRECTORY.
+	// MarkDir is a directory outside Config.Data. The node writes its founding marker there if the directory of its key
+	// is read-only. It may be empty. dcann serve uses systemd's STATE_DIRECTORY.
 	MarkDir string
 
-	// Wire changes how the node's part in the cluster is put together. It may be nil.
+	// Wire may modify the cluster configuration before the node uses it. It may be nil.
 	Wire func(*cluster.Config)
 }
 
-// Limits of ElectionTimeout. Bounded reads need data at most 5 s old, and with a longer timeout no node could be sure of that.
+// Limits of ElectionTimeout. Bounded reads need data at most 5 s old, which a node cannot guarantee with a longer timeout.
 const (
 	minElectionTimeout = 50 * time.Millisecond
 	maxElectionTimeout = cluster.MaxLeaseTimeout * 5 / 4
 )
 
-// Lower limits. A smaller cache cannot hold the data in use. A member that is silent for a shorter time may
-// only be restarting.
+// Lower limits of CacheBytes and RemoveDeadAfter. A smaller cache cannot hold the working set. A member that is
+// silent for a shorter time may only be restarting.
 const (
 	minCacheBytes      = 1 << 20
 	minRemoveDeadAfter = 30 * time.Second
 )
 
-// leaseTimeout returns how long a leader stays leader without hearing from a majority.
+// leaseTimeout returns how long a leader keeps leading without contact to a majority.
 func (c Config) leaseTimeout() time.Duration { return c.ElectionTimeout * 4 / 5 }
 
 // The defaults of Config.
@@ -308,6 +308,7 @@ func (c Config) listener() service.Config {
 // clustered reports whether the registry may have other nodes.
 func (c Config) clustered() bool { return c.NodeListen != "" }
 
+// validateNodes checks the cluster settings. Without NodeListen, none of them may be set.
 func (c Config) validateNodes() error {
 	if !c.clustered() {
 		clusterSettings := map[string]bool{
@@ -362,6 +363,7 @@ func (c Config) validateMembers() error {
 	return nil
 }
 
+// validateDev checks Dev and the settings that depend on it.
 func (c Config) validateDev() error {
 	switch {
 	case !c.Dev && c.RecoveryWindow != 0:
@@ -380,6 +382,7 @@ func (c Config) validateDev() error {
 	return nil
 }
 
+// validateAdmin checks that Admin is off, a unix socket or a loopback address.
 func (c Config) validateAdmin() error {
 	if c.Admin == AdminOff {
 		return nil

@@ -13,9 +13,9 @@ import (
 	"github.com/dcann/dcann/node/fsm"
 )
 
-// checkData reports whether data holds a registry. It refuses a state without its Raft log. With a new log,
-// the node would lose the entries that the state had not flushed, and it could vote twice in one term. The
-// error's kind is Invalid.
+// checkData reports whether the data directory holds a registry. It refuses an interrupted restore, and a state
+// whose Raft log is missing. With a new log, the node would lose the entries that the state had not flushed, and
+// it could vote twice in one term. The error's kind is Invalid.
 func checkData(data string) (begun bool, err error) {
 	if cluster.RestoreInterrupted(data) {
 		return false, invalid("a restore into %s did not finish: run dcann restore again", data)
@@ -44,9 +44,9 @@ func checkData(data string) (begun bool, err error) {
 	return false, nil
 }
 
-// closeDir creates dir if needed, and removes all permissions of other users from it: its files contain
-// granted strands (DESIGN 5). It does the same for the files in it, since they may be linked or copied
-// elsewhere.
+// restrictDir creates dir if needed, and removes the group's and others' permissions from it, because its files
+// contain personal data (granted strands, DESIGN 5). It restricts each file too, since a file may be linked or
+// copied elsewhere.
 func closeDir(dir string) error {
 	if err := files.MakeDir(vfs.Default, dir); err != nil {
 		return err

@@ -6,9 +6,9 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// descriptors is how many files and connections the process may have open. The node divides them, so that
-// clients always leave enough for its files and for connections to other nodes. An eighth stays for the Raft
-// log, the connections of members and the operator.
+// descriptors is the process's limit of open file descriptors. The node divides it into budgets, so that clients
+// cannot use up the descriptors that its files and its peers need. An eighth is left over for the Raft log, the
+// connections of members and the admin API.
 type descriptors int
 
 // public returns the budget for connections to the public listener.

@@ -1,15 +1,17 @@
-// Package node connects the parts of one node of a registry: the state on disk, Raft, the HTTP server, the
-// listeners and regular maintenance (DESIGN 2). The rules for records are not here but in package registry.
+// Package node wires up one node of a registry: the state on disk, Raft, the HTTP server, the listeners and periodic
+// maintenance (DESIGN 2). The rules for records are in package registry.
 //
-// Start reading at Config, which is the manual, and Open. Each of the other files has one task:
+// Start reading at Config, whose comments are the manual, and at Open and Run in node.go. The main files are:
 //
-//   - lock.go lets only one process use a data directory;
-//   - policy.go proposes the first policy, and checks the settings against the policy in force;
-//   - listen.go and certificate.go open sockets and load TLS certificates;
-//   - disk.go logs when the disk is nearly full (package cluster then refuses writes);
-//   - admin.go answers the operator's calls.
+//   - session.go opens the state, the cluster and the API server, and reopens them after a snapshot is installed;
+//   - mesh.go carries Raft messages and calls to the other nodes;
+//   - policy.go proposes the first policy, and checks the settings against the current policy;
+//   - admin.go serves the admin API;
+//   - zone.go and witnesses.go connect the node to the root zone and to witnesses;
+//   - selfcheck.go and fault_tolerance.go produce the warnings of /readyz and dcann cluster status;
+//   - offline.go restores and recovers a stopped node.
 //
-// The packages below return their errors to this one. Three of them also log, with the logger that they get
-// from here: api logs the details of failures that it does not tell clients, cluster logs messages of Raft,
-// and peer logs refused connections.
+// The packages below this one return their errors to it. Three of them also log, with a logger that they get from
+// here: api logs the details of failures that it hides from clients, cluster logs Raft's messages, and peer logs
+// refused connections.
 package node

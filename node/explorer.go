@@ -17,8 +17,8 @@ import (
 // explorerAnswers is how many records the explorer's resolver caches.
 const explorerAnswers = 1000
 
-// serveExplorer adds the explorer to a session's routes. With a root zone, it sees all countries as a foreign
-// resolver does. Without one, it verifies this node's own proofs.
+// serveExplorer mounts the explorer, a web page for looking up records, on the session's API server. With a root
+// zone, the explorer resolves all countries as any other resolver does. Without one, it verifies this node's own proofs.
 func (n *Node) serveExplorer(s *session) {
 	c := explorer.Config{
 		Trust:     ownLog{n, s},
@@ -37,15 +37,17 @@ func (n *Node) serveExplorer(s *session) {
 	explorer.New(c).Mount(s.api)
 }
 
-// ownLog is the resolver.Trust of a node that follows no root zone, and its transport.
+// ownLog lets the explorer resolve against this node when there is no root zone. As a resolver.Trust, it trusts the
+// key of the node's own log. As an http.RoundTripper, it serves the resolver's requests in process.
 type ownLog struct {
 	node    *Node
 	session *session
 }
 
-// ownHost stands for this node in URLs. No request for it leaves the process.
+// ownHost is a placeholder host name for this node. Requests for it never leave the process.
 const ownHost = "this-node.invalid"
 
+// Registry implements resolver.Trust.
 func (o ownLog) Registry(ctx context.Context, country registry.Country) (resolver.Registry, error) {
 	p := o.session.store.Log().Published()
 	if p == nil {
@@ -64,7 +66,8 @@ func (o ownLog) Registry(ctx context.Context, country registry.Country) (resolve
 	return r, err
 }
 
-// RoundTrip does not enter the session again: the page that asks is in it, and a shutdown may be waiting for that page.
+// RoundTrip implements http.RoundTripper. It calls the API handler directly and not through inSession: the explorer's
+// request already holds the session, and a shutdown may be waiting for that request.
 func (o ownLog) RoundTrip(r *http.Request) (_ *http.Response, err error) {
 	if r.URL.Host != ownHost { // a request to a witness
 		return o.node.transport.RoundTrip(r)
@@ -86,7 +89,7 @@ func (o ownLog) RoundTrip(r *http.Request) (_ *http.Response, err error) {
 		Request: r}, nil
 }
 
-// recorder is an http.ResponseWriter that keeps the answer.
+// recorder is an http.ResponseWriter that buffers the response.
 type recorder struct {
 	header http.Header
 	status int

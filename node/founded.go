@@ -13,12 +13,16 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// foundingMarks are the paths of files that say that a node's registry exists. They are outside its data directory, so
-// the node can tell a lost disk or a wrong path from its first start. A second founding would fork the log.
+// foundingMarkers are the paths of marker files, which record that this node's registry has been founded (bootstrapped).
+// The markers live outside the data directory, so the node can distinguish a lost disk or a wrong path from a first
+// start. Founding the registry a second time would fork its transparency log.
 type foundingMarks []string
 
-// foundingMarks returns one path beside the node's key, and one in Parts.MarkDir. The file's name stands for the registry,
-// so another key or origin begins freely. A node that cannot found a registry has none, nor has one without any key.
+// foundingMarkers returns the possible paths of the marker: one beside the node's key, and one in Parts.MarkDir. It
+// returns none if the node has no policy file, or neither a checkpoint key nor a node key.
+//
+// The file name contains a hash of the log's origin and key, or else of the first policy. A marker therefore does
+// not block the founding of a different registry.
 func (n *Node) foundingMarks() (marks foundingMarks) {
 	c := n.config
 	identity, policy, err := readPolicy(c.Policy)
@@ -39,7 +43,7 @@ func (n *Node) foundingMarks() (marks foundingMarks) {
 	return marks
 }
 
-// existing returns the marks that were written.
+// existing returns the markers that exist on disk.
 func (m foundingMarks) existing() foundingMarks {
 	return slices.DeleteFunc(slices.Clone(m), func(path string) bool {
 		_, err := os.Lstat(path)
@@ -47,7 +51,7 @@ func (m foundingMarks) existing() foundingMarks {
 	})
 }
 
-// write makes sure that one mark exists. The directory of the key is often read-only.
+// write ensures that at least one marker exists. It tries each path, because the key's directory is often read-only.
 func (m foundingMarks) write() (err error) {
 	if len(m.existing()) > 0 {
 		return nil
@@ -62,14 +66,14 @@ func (m foundingMarks) write() (err error) {
 	return err
 }
 
-// advice says what to do for a node that has these marks and no data.
+// advice tells the operator what to do if these markers exist but the data directory is empty.
 func (m foundingMarks) advice() string {
 	return "check the setting data, and that its disk is mounted. If all copies of the data are lost, run dcann restore on an empty " +
 		"directory. To found a new registry, whose log clients will report as a fork, delete " + strings.Join(m, " and ") + " and start again"
 }
 
-// outgrown warns if the settings list a single founder of a registry that has other voters. A machine that is rebuilt from
-// these settings has no mark, and no other node to ask.
+// singleFounderWarnings warns if the settings list only one node although the cluster has other voters. A machine
+// that is rebuilt from these settings has no marker and no peer to ask, so it would found a second registry.
 func (c Config) outgrown(o wire.Overview) []string {
 	if len(c.Nodes) != 1 {
 		return nil

@@ -7,10 +7,11 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/service"
 )
 
-// diskEvery is how often the free space is checked for the log.
+// diskEvery is how often the node checks the free disk space in order to log a shortage.
 const diskEvery = 2 * time.Second
 
-// maintain does the regular maintenance of a node until ctx is done.
+// maintain runs the node's periodic tasks until ctx is done: it watches the free disk space, reloads certificates,
+// and scrubs erased data.
 func (n *Node) maintain(ctx context.Context) {
 	disk := time.NewTicker(diskEvery)
 	defer disk.Stop()
@@ -39,8 +40,8 @@ func (n *Node) maintain(ctx context.Context) {
 	}
 }
 
-// Reload checks at once whether the files of certificates, keys and authorities have changed. It does not
-// wait for the result.
+// Reload asks the node to check at once whether its certificate, key or CA files have changed. It does not wait
+// for the result.
 func (n *Node) Reload() {
 	select {
 	case n.reload <- struct{}{}:
@@ -48,7 +49,7 @@ func (n *Node) Reload() {
 	}
 }
 
-// withSession calls do with the present session, if there is one. do may use the session until it returns.
+// withSession calls do with the current session, if there is one. The session stays open until do returns.
 func (n *Node) withSession(do func(*session)) {
 	if s := n.current.Load(); s != nil {
 		s.handlers.Run(func() { do(s) })

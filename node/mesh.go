@@ -24,8 +24,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// cluster returns the configuration of the Raft node. links is nil if the node calls no other node: it is
-// alone, or the configuration is only checked, or used for Restore or a forced Recover.
+// cluster returns the configuration for package cluster. links is nil if the node calls no other node: it runs
+// alone, or the configuration is only validated, or it is used for Restore or a forced Recover.
 func (c Config) cluster(links calls.Network) cluster.Config {
 	k := cluster.Config{
 		Dir: filepath.Join(c.Data, raftDir), Name: c.Name, MinFree: c.MinFree,
@@ -66,7 +66,7 @@ type mesh struct {
 	log  *slog.Logger
 }
 
-// openMesh opens the port for the other nodes.
+// openMesh opens the peer port, where the other nodes connect.
 func openMesh(n *Node) (*peer.Mesh, error) {
 	m, err := peer.Open(n.peerConfig())
 	if err != nil {
@@ -75,8 +75,8 @@ func openMesh(n *Node) (*peer.Mesh, error) {
 	return m, nil
 }
 
-// peerConfig returns the settings of the port for other nodes. The cluster decides which nodes may connect.
-// While there is no session, every node with a valid certificate may.
+// peerConfig returns the settings of the peer port. The cluster decides which nodes may connect. While there is
+// no session, every node with a valid certificate may connect.
 func (n *Node) peerConfig() peer.Config {
 	c := n.config
 	return peer.Config{
@@ -96,8 +96,8 @@ type meshLinks struct {
 	mesh    *mesh
 	address func(string) (string, bool)
 
-	// Writes have a client of their own. A write that waits for the leader must not hold up calls that ask
-	// who leads and how far the leader is.
+	// Forwarded writes have their own client. A write that waits for the leader must not delay control calls, such
+	// as the calls that ask for the leader and its commit index.
 	control, writes *http.Client
 
 	server    *http.Server
@@ -106,6 +106,7 @@ type meshLinks struct {
 	raft      *raftLayer
 }
 
+// peerName is the context key for the authenticated name of the calling node.
 type peerName struct{}
 
 // Connect implements calls.Network.
@@ -139,6 +140,7 @@ func (m *mesh) Connect(address func(string) (string, bool), answer calls.Answer)
 	return l, nil
 }
 
+// answerCall serves one call from another node.
 func answerCall(w http.ResponseWriter, r *http.Request, answer calls.Answer) {
 	control := http.NewResponseController(w)
 	_ = control.SetReadDeadline(time.Now().Add(callTimeout))
@@ -185,6 +187,8 @@ func (l *meshLinks) Call(ctx context.Context, name, method string, request []byt
 	return post(ctx, client, name, method, request)
 }
 
+// post sends one call to the named node and returns the reply. The error wraps calls.ErrNotSent if no connection
+// was established, so that the caller knows that a retry is safe.
 func post(ctx context.Context, client *http.Client, name, method string, request []byte) ([]byte, error) {
 	reached := false
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { reached = true }})
@@ -229,7 +233,7 @@ func (l *meshLinks) Interrupt() {
 	}
 }
 
-// raftLayer has Raft's streams, and remembers the ones that other nodes opened.
+// raftLayer wraps Raft's stream layer. It tracks the accepted connections, so that interrupt can end them.
 type raftLayer struct {
 	raft.StreamLayer
 
@@ -237,6 +241,7 @@ type raftLayer struct {
 	accepted map[*acceptedConn]struct{}
 }
 
+// acceptedConn is an incoming Raft connection. Close removes it from its layer.
 type acceptedConn struct {
 	net.Conn
 	layer *raftLayer
@@ -272,7 +277,7 @@ func (l *raftLayer) interrupt() {
 	}
 }
 
-// Close implements calls.Links. Raft's transport must be closed before.
+// Close implements calls.Links. The caller must close Raft's transport first.
 func (l *meshLinks) Close() error {
 	err := l.server.Close()
 	<-l.served

@@ -15,24 +15,30 @@ const (
 	longestAnswer = 5 * time.Minute // long, because the receiver of a snapshot syncs it before it replies
 )
 
-// pacedConn limits a long message by its progress. Raft gives each message one deadline, for a state by its size. A
-// slow link would miss that every time, and a receiver that stands still would hold a large state for hours. Not
-// safe for concurrent use, except for Read and Close.
+// progressConn is an outgoing Raft connection whose deadline is renewed as long as a write makes progress.
+//
+// Raft sets one deadline for a whole message, and scales it by the size for a snapshot. A slow link would miss that
+// deadline on every attempt, while a stalled receiver would block a large snapshot for hours.
+//
+// Only Read and Close are safe for concurrent use.
 type pacedConn struct {
 	net.Conn
 	allowed time.Duration // the timeout that the last SetDeadline implied; 0: Write renews no deadline
 }
 
+// SetDeadline sets the deadline, and remembers the time until then as the timeout of each chunk.
 func (c *pacedConn) SetDeadline(t time.Time) error {
 	c.allowed = max(time.Until(t), 0)
 	return c.Conn.SetDeadline(t)
 }
 
+// SetWriteDeadline sets a fixed deadline, which Write does not renew.
 func (c *pacedConn) SetWriteDeadline(t time.Time) error {
 	c.allowed = 0
 	return c.Conn.SetWriteDeadline(t)
 }
 
+// Write writes p in chunks, each with a new deadline. Then it sets the read deadline for the reply.
 func (c *pacedConn) Write(p []byte) (written int, err error) {
 	if c.allowed == 0 {
 		return c.Conn.Write(p)

@@ -19,7 +19,7 @@ type metrics struct {
 	session *session
 }
 
-// values has the values that many metrics share. They are read once for each collection.
+// scrape holds the values that several metrics share. They are read once for each Prometheus scrape.
 type values struct {
 	metrics
 	cluster.Status
@@ -29,7 +29,7 @@ type values struct {
 	zone      *rootZone
 }
 
-// metric is one family of metrics. Each collection calls the function of, which calls emit for every value.
+// metric is one metric family. Each scrape calls the function of, which calls emit once for each sample.
 type metric struct {
 	desc *prometheus.Desc
 	name string
@@ -50,8 +50,8 @@ func metricOf(name, help string, kind prometheus.ValueType, of func(values, func
 	return metric{prometheus.NewDesc(name, help, labels, nil), name, help, kind, of}
 }
 
-// ofMembers returns a metric with one value per member, which only the leader reports. Members that the
-// leader has never heard from are included only if silent is true.
+// memberGauge returns a gauge with one sample for each member. Only the leader reports it. Members that have never
+// answered the leader are included only if silent is true.
 func ofMembers(name, help string, silent bool, of func(wire.NodeStatus) float64) metric {
 	return metricOf(name, help, prometheus.GaugeValue, func(l values, emit func(float64, ...string)) {
 		if l.Role != "leader" {
@@ -114,6 +114,7 @@ var healthMetrics = []metric{
 	metricOf("dcann_certificate_expiry_timestamp_seconds", "When a certificate in use ends: node for the other nodes, public for HTTPS.", prometheus.GaugeValue, certificates, "certificate"),
 }
 
+// emitFaults reports for each ability of the node whether it is healthy (0), impaired (1) or lost (2).
 func sicknesses(l values, emit func(float64, ...string)) {
 	grades := map[wire.Ability]float64{
 		wire.AbilityStore: 0, wire.AbilityClock: 0, wire.AbilityNetwork: 0, wire.AbilitySign: 0, wire.AbilityPublish: 0,
@@ -184,6 +185,7 @@ var raftMetrics = []metric{
 	counter("dcann_raft_states_installed_total", "Whole states taken from other nodes.", func(l values) float64 { return float64(l.node.installed.Load()) }),
 }
 
+// members counts the voters, or the non-voters.
 func members(l values, voters bool) float64 {
 	n := 0
 	for _, m := range l.Members {
@@ -194,8 +196,8 @@ func members(l values, voters bool) float64 {
 	return float64(n)
 }
 
-// behind returns the number of entries from index up to the index of. The two were not read at the same
-// moment. If index is the higher one, the result is 0.
+// behind returns how many entries index lags behind of. The two are not read atomically, so index may be the higher
+// one. The result is then 0.
 func behind(index, of uint64) float64 { return float64(of - min(index, of)) }
 
 var diskMetrics = []metric{

@@ -62,8 +62,8 @@ type Node struct {
 // Run. version is the version of the software. ctx limits only the opening. The caller must close the node,
 // also after Run.
 //
-// With other nodes, Open leaves the state and the Raft log to Run, which can wait for the others and answer
-// requests meanwhile.
+// In a cluster, Open does not open the state and the Raft log. Run opens them, because it can answer health
+// probes while it waits for the other nodes.
 //
 // The error's kind is Invalid for a wrong configuration. It is Unavailable if another process uses the
 // directory or an address, if the disk is nearly full, or if a certificate and its key do not belong
@@ -169,8 +169,8 @@ func (n *Node) listen() (err error) {
 	return err
 }
 
-// founds reports whether this node may propose the first policy. A node that is joined later finds a policy
-// in force.
+// isFounder reports whether this node may propose the first policy. A node that joins later finds a policy
+// already applied.
 func (n *Node) founds() bool {
 	isSelf := func(p calls.Peer) bool { return p.Name == n.config.Name }
 	return !n.config.clustered() || slices.ContainsFunc(n.config.Nodes, isSelf)
@@ -201,15 +201,16 @@ func (n *Node) Admin() string {
 // the channel stays open.
 func (n *Node) Ready() <-chan struct{} { return n.ready }
 
-// Broken returns a channel that is closed when the state, the Raft log or the cluster node fails for good.
-// Run then returns, and the caller must call Close. But both may block for ever if the disk hangs, so the
-// caller should end the process after a while.
+// Broken returns a channel that is closed when the state, the Raft log or the cluster fails permanently. Run then
+// returns, and the caller must call Close. Both may block forever if the disk hangs, so the caller should exit the
+// process after a timeout.
 func (n *Node) Broken() <-chan struct{} { return n.broken }
 
-// Alive returns nil once all essential loops of the node have answered (see cluster.Cluster.Alive). It waits
-// for them until ctx is done. Without a session, the node counts as alive while it waits for other nodes
-// before it runs Raft, and for up to reopenTime while it opens its data again. When it opens its data for the
-// first time, Alive returns an error that says so.
+// Alive is the liveness check for a watchdog. It returns nil once all essential loops of the node have responded
+// (see cluster.Cluster.Alive), and waits for them until ctx is done.
+//
+// Without a session, the node counts as alive while it waits for other nodes, and for up to reopenTime while it
+// reopens its data. While it opens its data for the first time, Alive returns an error that says so.
 func (n *Node) Alive(ctx context.Context) error {
 	if s := n.current.Load(); s != nil {
 		return s.cluster.Alive(ctx)
@@ -220,14 +221,14 @@ func (n *Node) Alive(ctx context.Context) error {
 	return n.whyNoSession()
 }
 
-// reopens reports whether a session has ended less than reopenTime ago.
+// reopening reports whether a session ended less than reopenTime ago.
 func (n *Node) reopens() bool {
 	ended := n.sessionEnded.Load()
 	return ended != nil && time.Since(*ended) < reopenTime
 }
 
-// reopenTime is how long a running node may take to open its data again, for example after it installed
-// another node's state. After that time a restart may help.
+// reopenTime is how long a running node may take to reopen its data, for example after it has installed a
+// snapshot. After that time Alive fails, because a restart may help.
 const reopenTime = 10 * time.Minute
 
 // Close closes everything that Open opened, in an order that loses no data: the listeners, Raft, the state.
@@ -319,7 +320,7 @@ func (n *Node) drain(servers []*http.Server) {
 	}
 }
 
-// Country returns the country in the policy in force. If no policy is loaded, it returns the configured one.
+// Country returns the country of the current policy. If no policy is loaded, it returns the configured country.
 func (n *Node) Country() registry.Country {
 	if s := n.current.Load(); s != nil && s.store.Policy() != nil {
 		return s.store.Policy().Country

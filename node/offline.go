@@ -18,11 +18,13 @@ import (
 	"github.com/dcann/dcann/node/peer"
 )
 
-// Restore creates the data of a new node from an archive, which GET /backup of the admin listener returns.
-// The node must have no data yet. It then runs alone, unless config names founding members. In that case,
-// restore every one of them from the same archive, and only after all nodes of the old registry have stopped.
-// A truncated or altered archive is refused as a whole. If progress is not nil, it is called with the number
-// of bytes done and their total.
+// Restore creates the data of a new node from a backup archive, as GET /backup of the admin API returns it. The
+// node must have no data yet. A truncated or altered archive is refused as a whole.
+//
+// The restored node runs alone, unless config lists founding members. In that case, stop all nodes of the old
+// registry first, and then restore every founding member from the same archive.
+//
+// If progress is not nil, it is called with the number of bytes done and their total.
 func Restore(ctx context.Context, config Config, r io.Reader, progress func(done, total int64)) (archive.Header, error) {
 	config, release, err := takeOffline(config)
 	if err != nil {
@@ -48,9 +50,9 @@ func Restore(ctx context.Context, config Config, r io.Reader, progress func(done
 	return h, errors.Join(err, release())
 }
 
-// Recover makes a stopped node the only member of its registry. It is for a registry that has lost its
-// majority for ever. Unless force is set, Recover first asks the other members whether that is true.
-// cluster.Recover describes what can be lost.
+// Recover makes a stopped node the only member of its registry. Use it when the cluster has permanently lost its
+// majority. Unless force is set, Recover first polls the other members to confirm the loss. cluster.Recover
+// describes which writes can be lost.
 func Recover(ctx context.Context, config Config, force bool) (cluster.Recovery, error) {
 	config, release, err := takeOffline(config)
 	if err != nil {
@@ -67,6 +69,7 @@ func Recover(ctx context.Context, config Config, force bool) (cluster.Recovery, 
 	return done, errors.Join(err, release())
 }
 
+// recoverOffline runs cluster.Recover. Unless force is set, it opens a temporary mesh for polling the other members.
 func recoverOffline(ctx context.Context, config Config, force bool) (done cluster.Recovery, err error) {
 	stateDir, err := fsm.OpenDir(vfs.Default, config.Data)
 	if err != nil {
@@ -87,10 +90,10 @@ func recoverOffline(ctx context.Context, config Config, force bool) (done cluste
 	return cluster.Recover(ctx, config.cluster(links), stateDir, force)
 }
 
-// nowhere is the listen address of an offline command. It asks other nodes, but they cannot reach it.
+// offlineListen is the listen address of an offline command, which calls other nodes but accepts no calls.
 const nowhere = "localhost:0"
 
-// takeOffline completes the configuration and locks the data directory. It fails if a running node uses the
+// lockOffline completes the configuration and locks the data directory. It fails if a running node uses the
 // directory.
 func takeOffline(config Config) (Config, func() error, error) {
 	config, err := config.complete()

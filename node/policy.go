@@ -103,7 +103,7 @@ func firstPolicy(c Config) ([]byte, error) {
 		"give the signed first policy with --policy (made by dcann policy new), or --dev for a test registry", c.Data)
 }
 
-// agreeCountry returns an error if the data belong to the registry of another country.
+// checkCountry returns an error if the configured country differs from the country of the stored policy p.
 func agreeCountry(c Config, p *registry.Policy) error {
 	if c.Country != "" && c.Country != p.Country {
 		return invalid("the setting 'country' is %s, but the registry in the directory %s is of country %s: "+
@@ -112,7 +112,7 @@ func agreeCountry(c Config, p *registry.Policy) error {
 	return nil
 }
 
-// agree returns an error if the configuration contradicts the policy in force. The message has both values.
+// checkAgainstPolicy returns an error if the configuration contradicts the current policy p. The message shows both values.
 func agree(c Config, p *registry.Policy) error {
 	if err := agreeCountry(c, p); err != nil {
 		return err
@@ -140,8 +140,8 @@ func agree(c Config, p *registry.Policy) error {
 	return nil
 }
 
-// agreeDev checks that the policy names the accreditation key. It does not replace a missing key, because the
-// policy would not name the new one.
+// checkDevKey checks that a registry under Config.Dev is a test registry, and that its policy lists the accreditation
+// key on disk. It does not recreate a missing key, because the policy would not list the new one.
 func agreeDev(c Config, p *registry.Policy) error {
 	if !p.Country.UserAssigned() {
 		return invalid("--dev is set, but the registry under %s belongs to country %s: "+
@@ -163,13 +163,15 @@ func agreeDev(c Config, p *registry.Policy) error {
 	return nil
 }
 
+// describe summarises a policy for an error message.
 func describe(p *registry.Policy) string {
 	return fmt.Sprintf("version %d, country %s, accreditation %v, recovery window %v, %d/%d operations an hour/a day, signed at %d",
 		p.Version, p.Country, p.Accreditation, p.Window(), p.PerHour, p.PerDay, p.Iat)
 }
 
-// establish makes sure that the registry has a policy and that the configuration agrees with it. It first
-// waits until the node has caught up, because a policy may still be in the log after a crash.
+// ensurePolicy proposes the first policy if the registry has none, and checks the configuration against the current
+// policy. It first waits until the node has caught up, because after a crash a policy may be in the Raft log but not
+// yet applied.
 func (n *Node) establish(ctx context.Context, s *session) error {
 	for s.cluster.Ready() != nil {
 		select {
@@ -200,10 +202,11 @@ func (n *Node) establish(ctx context.Context, s *session) error {
 	return agree(n.config, p)
 }
 
-// establishPoll is how often establish checks whether the node has caught up.
+// policyPoll is how often ensurePolicy checks whether the node has caught up.
 const establishPoll = 5 * time.Millisecond
 
-// propose submits the first policy until a policy is in force on this node, this one or that of another node.
+// propose submits the first policy, and retries until this node has applied a policy. That may be one that another
+// founding node proposed.
 func (n *Node) propose(ctx context.Context, s *session, first *registry.SignedPolicy) (*registry.Policy, error) {
 	for {
 		_, err := s.cluster.Submit(ctx, first)

@@ -16,13 +16,14 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// selfCheck has what a node found when it looked at its registry as a foreign resolver does (DESIGN 14).
+// selfCheck caches the results of the node's self-check, in which it verifies its own registry as an outside
+// resolver would (DESIGN 14). A failure becomes a warning in /readyz and dcann cluster status.
 type selfCheck struct {
 	proof   atomic.Pointer[checkedProof]
 	outside atomic.Pointer[error] // result of the last run of probeFromOutside; nil before the first
 }
 
-// checkedProof is the result of verifyOwn. Anybody can ask /readyz, so it is used again for a second.
+// checkedProof is a result of verifyOwn. It is cached for a second, because anybody can request /readyz.
 type checkedProof struct {
 	published *state.Publication
 	trust     *proof.Trust
@@ -38,10 +39,10 @@ func (c *checkedProof) validFor(published *state.Publication, trust *proof.Trust
 	return c.published == published && c.trust == trust
 }
 
-// checksItself reports whether the node knows what clients demand of it.
+// checksItself reports whether the node knows what clients require of its proofs, from a root zone or a witnesses file.
 func (n *Node) checksItself() bool { return n.zone != nil || n.witnesses != nil }
 
-// whyRefused returns why clients refuse the registry's answers, or nil.
+// selfCheckError returns the reason why resolvers would reject this registry's answers, or nil.
 func (n *Node) whyRefused(s *session) error {
 	if err := n.checkProof(s); err != nil {
 		return err
@@ -52,8 +53,8 @@ func (n *Node) whyRefused(s *session) error {
 	return nil
 }
 
-// checkProof verifies this node's own proof of the policy, under the root zone or else the file of witnesses.
-// It asks nobody.
+// checkProof verifies this node's own proof of the current policy. It trusts what the root zone lists, or else the
+// witnesses file. It uses no network.
 func (n *Node) checkProof(s *session) error {
 	if !n.checksItself() {
 		return nil
@@ -91,6 +92,7 @@ func (n *Node) checkProof(s *session) error {
 	return last.err
 }
 
+// verifyOwn builds the proof bundle of the policy from the local state, and verifies it under trust.
 func verifyOwn(s *session, trust *proof.Trust) error {
 	ctx, cancel := context.WithTimeout(s.ended, time.Second)
 	defer cancel()
@@ -102,8 +104,8 @@ func verifyOwn(s *session, trust *proof.Trust) error {
 	return err
 }
 
-// lookFromOutside resolves the registry through the addresses in the root zone, once in each refresh of the
-// zone, until ctx is done. That finds a wrong address or certificate, and witnesses that show another log.
+// probeFromOutside resolves this registry through the addresses in the root zone, once per refresh interval of the
+// zone, until ctx is done. The probe detects a wrong address or certificate, and witnesses that have seen another log.
 func (n *Node) lookFromOutside(ctx context.Context) {
 	every := time.NewTicker(cmp.Or(n.config.ZoneRefresh, federation.DefaultRefresh))
 	defer every.Stop()
@@ -126,7 +128,8 @@ func (n *Node) lookFromOutside(ctx context.Context) {
 	}
 }
 
-// warnings returns what /readyz and dcann cluster status say about this node's fitness, the log, the witnesses and the zone.
+// warnings returns the warnings of /readyz and dcann cluster status about this node's health, the log, the witnesses
+// and the root zone.
 func (n *Node) warnings(s *session) (all []string) {
 	all = s.cluster.Warnings()
 	for _, o := range s.cluster.Objections() {

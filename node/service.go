@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/node/api"
 )
 
-// Service is a locked data directory, and a listener with the limits and the certificate of a node's, for a
-// handler of your own. Call OpenService, Serve and Close, in this order.
+// Service serves a handler of your own the way a node serves its API: with a locked data directory, and a listener
+// with a node's limits and certificate handling. Call OpenService, Serve and Close, in this order.
 type Service struct{ service *service.Service }
 
 // ServiceConfig has the settings of a Service, which mean the same as in Config. Without HTTP, it does not

@@ -24,17 +24,17 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// Between two sessions, requests wait for the next one, which usually opens within some hundredths of a
-// second. They wait at most openingWait and check every openingPoll. Then they are refused with the advice to
-// try again after retryOpening.
+// Between two sessions, a request waits for the next one, which usually opens within tens of milliseconds. The
+// request polls every openingPoll, for at most openingWait. After that it is refused, with retryOpening as Retry-After.
 const (
 	openingWait  = 2 * time.Second
 	openingPoll  = 5 * time.Millisecond
 	retryOpening = 2 * time.Second
 )
 
-// session holds the state, the cluster node and the servers that use them. A node has one session at a time.
-// When it has installed another node's state, it opens the next session with that state, in the same process.
+// session holds the state, the cluster and the API server, which are opened and closed together. A node has one
+// session at a time. After it has installed a snapshot from another node, it closes the session and opens the next
+// one on the new state, without restarting the process.
 type session struct {
 	store    *state.Store
 	cluster  *cluster.Cluster
@@ -46,8 +46,8 @@ type session struct {
 	end      context.CancelFunc
 }
 
-// openSession opens the data under Config.Data. In a registry of several nodes it returns only when this node
-// has its place among them, or when ctx is done.
+// openSession opens the data under Config.Data and makes the result the current session. In a cluster it blocks
+// until this node has founded or joined the cluster, or until ctx is done.
 func (n *Node) openSession(ctx context.Context) (err error) {
 	n.waiting.Store(nil)
 	s := &session{metrics: prometheus.NewRegistry()}
@@ -62,7 +62,7 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 	if err != nil {
 		return fmt.Errorf("cannot open the state under %s: %w", data, err)
 	}
-	// Create the log's directory first: checkData takes a state without a log for a lost log.
+	// Create the Raft log's directory first: checkData treats a state without that directory as a lost log.
 	for _, dir := range []string{filepath.Join(data, raftDir), stateDir.Path()} {
 		if err := closeDir(dir); err != nil {
 			return fmt.Errorf("cannot restrict access to the data directory: %w", err)
@@ -81,7 +81,7 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 		return err
 	}
 	if p := s.store.Policy(); p != nil {
-		// establish checks the rest once the node has caught up.
+		// ensurePolicy checks the other settings once the node has caught up.
 		if err := agreeCountry(n.config, p); err != nil {
 			return err
 		}
@@ -100,9 +100,9 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 	return nil
 }
 
-// onStateBroken ends the session when the state cannot be written any more. Pebble calls it during a write
-// that never returns, so Close will block, and the process must end itself when Broken is closed. Nothing
-// acknowledged is lost, because it is in the Raft log.
+// onStateBroken ends the session when the state can no longer be written. Pebble calls it from a write that never
+// returns, so Close will block, and the process must exit when Broken is closed. No acknowledged write is lost,
+// because each is in the Raft log.
 func (n *Node) onStateBroken(err error) {
 	s := n.current.Load()
 	if s == nil { // the session is still opening, so there is no cluster to report the failure to
@@ -152,8 +152,8 @@ func (n *Node) apiConfig(s *session) api.Config {
 	}
 }
 
-// close closes a session, also one that was opened only in part. Running requests are answered, or told that
-// the node shuts down, before the state is closed.
+// close closes a session, which may be only partly open. Running requests finish, or fail with a shutdown error,
+// before the state is closed.
 func (s *session) close() error {
 	var errs []error
 	s.end()
@@ -173,8 +173,7 @@ func (s *session) close() error {
 	return errors.Join(errs...)
 }
 
-// runSessions runs one session after the other until ctx is done. It returns an error if the node cannot go
-// on.
+// runSessions runs one session after another until ctx is done. It returns an error if the node cannot continue.
 func (n *Node) runSessions(ctx context.Context) error {
 	announce := sync.OnceFunc(n.announceReady)
 	for {
@@ -242,7 +241,8 @@ func (n *Node) endSession(s *session) error {
 	return s.close()
 }
 
-// publicHandler answers public requests with the present session.
+// publicHandler serves public requests with the current session. Between sessions, it answers the liveness probe
+// itself and refuses other requests with the reason.
 func (n *Node) publicHandler() http.Handler {
 	return n.inSession(func(s *session) http.Handler { return s.api.Handler() }, func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == wire.PathLive {
@@ -263,8 +263,9 @@ func (n *Node) publicHandler() http.Handler {
 	})
 }
 
-// inSession returns a handler that passes requests to the present session's handler. If there is no session,
-// it may wait up to openingWait for one before it calls without.
+// inSession returns a handler that passes each request to the handler that of returns for the current session. If
+// there is no session, the request waits up to openingWait for one, and then goes to without. It does not wait if
+// the node itself is waiting for other nodes.
 func (n *Node) inSession(of func(*session) http.Handler, without http.HandlerFunc) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		serve := func() bool {
@@ -309,7 +310,7 @@ func (n *Node) whyNoSession() error {
 	return &registry.Error{Kind: registry.Unavailable, Detail: why, RetryAfter: retryOpening}
 }
 
-// refuse answers with err as a problem document, including its details.
+// writeProblem writes err as a problem document, including its details.
 func (n *Node) refuse(w http.ResponseWriter, err error) {
 	p := wire.ProblemOf(err)
 	p.Detail = err.Error()

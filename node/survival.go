@@ -15,11 +15,13 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// survivalWait limits the lookups and requests for one group of servers.
+// This file answers one question of dcann cluster status: would the registry survive the loss of any one machine?
+
+// probeTimeout limits the DNS lookups and requests for one group of servers.
 const survivalWait = 2 * time.Second
 
-// survival judges whether clients could write and get proofs after the loss of any one machine. They need a majority of
-// healthy voters, an endpoint of the root zone, and a quorum of cosigners.
+// faultTolerance reports whether clients could still write and get proofs after the loss of any one machine. They need
+// a majority of healthy voters, one of the endpoints in the root zone, and a quorum of witnesses.
 func (n *Node) survival(ctx context.Context, s *session, o wire.Overview) *wire.Survival {
 	if o.Leader == "" {
 		return &wire.Survival{Detail: "nobody leads"}
@@ -56,7 +58,7 @@ func (n *Node) survival(ctx context.Context, s *session, o wire.Overview) *wire.
 	return &wire.Survival{Survives: true}
 }
 
-// serverGroup is a set of servers of which clients need some.
+// serverGroup is a set of redundant servers, such as the voters. Clients need enough of them to work.
 type serverGroup struct {
 	needed  string            // for messages: what clients need of the group
 	failing string            // for messages: describes a server that does not work
@@ -65,6 +67,7 @@ type serverGroup struct {
 	enough  func(working map[string]bool) bool // whether these servers suffice
 }
 
+// voterGroup returns the Raft voters. Clients need a healthy majority of them.
 func voterGroup(o wire.Overview) serverGroup {
 	hosts := map[string]string{}
 	healthy := map[string]bool{}
@@ -84,6 +87,7 @@ func voterGroup(o wire.Overview) serverGroup {
 	}
 }
 
+// endpointGroup returns the registry's endpoints in the root zone. Clients need one that is ready.
 func endpointGroup(urls []string, transport http.RoundTripper) serverGroup {
 	g := serverGroup{
 		needed:  "endpoint in the root zone",
@@ -109,7 +113,7 @@ func endpointGroup(urls []string, transport http.RoundTripper) serverGroup {
 	return g
 }
 
-// weakness says which machine the group cannot lose. It is empty if there is none.
+// singlePointOfFailure describes a machine whose loss would leave too few working servers. It returns "" if there is none.
 func (g serverGroup) weakness(ctx context.Context) string {
 	machines, failing := g.inspect(ctx)
 	note := ""
@@ -136,7 +140,8 @@ func (g serverGroup) weakness(ctx context.Context) string {
 	return ""
 }
 
-// inspect returns the working servers of each machine, and the servers that do not work. All lists are sorted.
+// inspect probes all servers in parallel. It returns the working servers, grouped by machine, and the failing servers.
+// All lists are sorted.
 func (g serverGroup) inspect(ctx context.Context) (machines [][]string, failing []string) {
 	ctx, cancel := context.WithTimeout(ctx, survivalWait)
 	defer cancel()
@@ -168,8 +173,8 @@ func (g serverGroup) inspect(ctx context.Context) (machines [][]string, failing 
 	return machines, failing
 }
 
-// machineOf returns a text that is the same for the names of one machine: its lowest address. A name that cannot be looked
-// up counts as a machine of its own.
+// machineOf returns an identifier of the machine behind host: its lowest IP address. Two names of one machine thus
+// get the same identifier. A name that does not resolve counts as a separate machine.
 func machineOf(ctx context.Context, host string) string {
 	ip, err := netip.ParseAddr(host)
 	if err != nil && host != "localhost" {

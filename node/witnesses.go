@@ -17,7 +17,8 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// openSigners opens what the log is signed and cosigned with.
+// openSigners loads what the node needs to sign its log and get it cosigned: the checkpoint key, the list of
+// witnesses and the root zone. Each of them is optional.
 func (n *Node) openSigners(ctx context.Context) error {
 	authorities, err := n.config.clientTLS()
 	if err != nil {
@@ -43,7 +44,7 @@ func (n *Node) openSigners(ctx context.Context) error {
 	return err
 }
 
-// witnessesOf implements cluster.Config.Witnesses.
+// witnessesOf implements cluster.Config.Witnesses. The file of Config.Witnesses takes precedence over the root zone.
 func (n *Node) witnessesOf(country registry.Country) (*proof.Trust, http.RoundTripper) {
 	if n.witnesses != nil {
 		return n.witnesses, n.transport
@@ -67,8 +68,8 @@ func readWitnesses(c Config) (*proof.Trust, error) {
 	return trust, nil
 }
 
-// cosigners says of each witness whether it has cosigned the published checkpoint. It is empty without
-// witnesses.
+// cosigners maps each witness's name to whether it has cosigned the published checkpoint. It returns nil if there
+// are no witnesses.
 func (n *Node) cosigners(log state.Log) map[string]bool {
 	trust, _ := n.witnessesOf(n.Country())
 	if trust == nil {

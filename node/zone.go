@@ -29,8 +29,9 @@ import (
 // zoneDir is the directory under Config.Data with all files of the root zone that the node has followed.
 const zoneDir = "zone"
 
-// rootZone is the root zone as a node follows it (DESIGN 14). The node's own answers never depend on it, so
-// whatever goes wrong is only reported. A nil *rootZone is that of a node that follows none.
+// rootZone is the node's follower of the root zone, the signed list of all countries' registries and keys (DESIGN 14).
+// The node's own answers never depend on the zone, so its errors are only reported. A node without a zone has a nil
+// *rootZone.
 type rootZone struct {
 	*federation.Follower
 	report func(error) // logs the result of each refresh
@@ -48,8 +49,8 @@ func (c Config) validateZone() error {
 	return nil
 }
 
-// openZone reads the node's copy of the zone. Without one it tries to fetch the zone, so that the node knows
-// its witnesses before it signs. The error's kind is Invalid.
+// openZone loads the node's stored copy of the zone. If there is none, it tries to fetch the zone, so that the node
+// knows its witnesses before it signs. The error's kind is Invalid.
 func openZone(ctx context.Context, c Config, authorities *tls.Config, log *slog.Logger) (*rootZone, error) {
 	follower, err := newFollower(c, authorities)
 	if err != nil {
@@ -63,7 +64,7 @@ func openZone(ctx context.Context, c Config, authorities *tls.Config, log *slog.
 	return z, nil
 }
 
-// newFollower reads the trusted root. The error's kind is Invalid.
+// newFollower reads the trusted root file and returns a follower of that zone. The error's kind is Invalid.
 func newFollower(c Config, authorities *tls.Config) (f *federation.Follower, _ error) {
 	root, err := input.JSONFile(c.ZoneRoot, federation.MaxRole)
 	if err == nil {
@@ -92,7 +93,8 @@ func (z *rootZone) warning() string {
 	return zonewatch.Warning(z.Follower)
 }
 
-// followed implements cluster.Config.Zone.
+// followed implements cluster.Config.Zone. It returns the zone's version, and whether the zone lists logKey as the
+// key of an active log.
 func (z *rootZone) followed(logKey string) (v registry.ZoneVersion, admitted bool) {
 	zone := z.Zone()
 	if zone == nil {
@@ -122,7 +124,7 @@ func (z *rootZone) endpoints(code registry.Country) []string {
 	return r.Nodes
 }
 
-// signers returns state.Options.Zone.
+// signers returns the function for state.Options.Zone, which looks up the keys and witnesses to trust for a country.
 func (z *rootZone) signers() state.Zone {
 	if z == nil {
 		return nil
@@ -139,7 +141,8 @@ func (z *rootZone) signers() state.Zone {
 	}
 }
 
-// witnesses returns the trust file that the zone has for a country, or nil if that has no witness.
+// witnesses returns the zone's trust file for a country, and the transport for reaching its witnesses. It returns nil if
+// the zone lists no witness for the country.
 func (z *rootZone) witnesses(code registry.Country) (*proof.Trust, http.RoundTripper) {
 	zone := z.current()
 	if zone == nil || zone.Find(code) == nil {
@@ -163,10 +166,10 @@ func ofZone(g zonewatch.Gauge) metric {
 	}, "role")
 }
 
-// ZoneMetrics returns a node's metrics of the zone, for another server that follows it.
+// ZoneMetrics returns the zone metrics that a node exports, for use by another server that follows the zone.
 func ZoneMetrics(f *federation.Follower) prometheus.Collector { return zonewatch.Metrics(f) }
 
-// ZoneReporter returns a function for Follower.Run that logs what a node logs of the zone.
+// ZoneReporter returns a callback for Follower.Run that logs the zone's changes and errors as a node does.
 func ZoneReporter(f *federation.Follower, log *slog.Logger) func(error) {
 	return zonewatch.Reporter(f, log)
 }
