@@ -50,11 +50,13 @@ func (n *Node) adminServer() *http.Server {
 	mux.Handle("GET /metrics", n.operator(func(s *session, w http.ResponseWriter, r *http.Request) {
 		promhttp.HandlerFor(s.metrics, promhttp.HandlerOpts{}).ServeHTTP(w, r)
 	}))
+
 	mux.HandleFunc("/debug/pprof/", pprof.Index)
 	mux.HandleFunc("/debug/pprof/cmdline", pprof.Cmdline)
 	mux.HandleFunc("/debug/pprof/profile", pprof.Profile)
 	mux.HandleFunc("/debug/pprof/symbol", pprof.Symbol)
 	mux.HandleFunc("/debug/pprof/trace", pprof.Trace)
+
 	server := &http.Server{
 		Handler: n.adminAccess(mux), MaxHeaderBytes: wire.MaxHeaderBytes, ReadHeaderTimeout: 10 * time.Second,
 		ErrorLog: slog.NewLogLogger(n.log.Handler(), slog.LevelDebug),
@@ -66,22 +68,27 @@ func (n *Node) adminServer() *http.Server {
 // adminWrites mounts the routes that change the registry's data or its log.
 func (n *Node) adminWrites(mux *http.ServeMux) {
 	mux.Handle("POST "+wire.PathScrub, n.adminCall(func(s *session, r *http.Request) error { return s.cluster.Scrub(r.Context()) }))
+
 	mux.Handle("POST "+wire.PathPolicy, n.adminCall(func(s *session, r *http.Request) error {
 		raw, err := io.ReadAll(io.LimitReader(r.Body, registry.MaxStatement+1))
 		if err != nil {
 			return invalid("policy: %v", err)
 		}
+
 		p, err := registry.ParseSignedPolicy(raw)
 		if err != nil {
 			return err
 		}
 		service.NoteCall(r, "policy_version", p.Policy.Version)
+
 		if err := n.checkNextPolicy(r.Context(), s, &p.Policy); err != nil {
 			return err
 		}
+
 		_, err = s.cluster.Submit(r.Context(), p)
 		return err
 	}))
+
 	mux.Handle("POST "+wire.PathOverrule, n.adminCall(func(s *session, r *http.Request) error {
 		var q wire.Overrule
 		if err := readAdmin(r, &q); err != nil {
@@ -89,15 +96,18 @@ func (n *Node) adminWrites(mux *http.ServeMux) {
 		}
 		return s.cluster.Overrule(q.Witness)
 	}))
+
 	mux.Handle("POST "+wire.PathLevel, n.adminCall(func(s *session, r *http.Request) error {
 		text, err := io.ReadAll(io.LimitReader(r.Body, maxLevel))
 		if err != nil {
 			return invalid("level: %v", err)
 		}
+
 		level, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 32)
 		if err != nil {
 			return invalid("the parameter 'level' is invalid: %v: expected a number", err)
 		}
+
 		service.NoteCall(r, "state_level", level)
 		_, err = s.cluster.SubmitLevel(r.Context(), uint32(level))
 		return err
@@ -114,6 +124,7 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 		o.Warnings = append(o.Warnings, n.config.outgrown(o)...)
 		n.answer(w, r, o, err)
 	}))
+
 	mux.Handle("POST "+wire.PathJoin, n.adminCall(func(s *session, r *http.Request) error {
 		var q wire.Join
 		if err := readAdmin(r, &q); err != nil {
@@ -121,6 +132,7 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 		}
 		return s.cluster.Join(r.Context(), calls.Peer{Name: q.Name, Address: q.Address}, q.Replica)
 	}))
+
 	mux.Handle("POST "+wire.PathRemove, n.adminCall(func(s *session, r *http.Request) error {
 		var q wire.Remove
 		if err := readAdmin(r, &q); err != nil {
@@ -128,6 +140,7 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 		}
 		return s.cluster.Remove(r.Context(), q.Name)
 	}))
+
 	mux.Handle("POST "+wire.PathTransfer, n.adminCall(func(s *session, r *http.Request) error {
 		var q wire.Transfer
 		if err := readAdmin(r, &q); err != nil {
@@ -135,6 +148,7 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 		}
 		return s.cluster.TransferLeadership(r.Context(), q.To)
 	}))
+
 	mux.Handle("POST "+wire.PathCheck, n.operator(func(s *session, w http.ResponseWriter, r *http.Request) {
 		var q wire.Check
 		err := readAdmin(r, &q)
@@ -144,10 +158,12 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 		}
 		n.answer(w, r, report, err)
 	}))
+
 	mux.Handle("GET "+wire.PathClock, n.operator(func(s *session, w http.ResponseWriter, r *http.Request) {
 		report, err := s.clockReport(s.cluster.Clock())
 		n.answer(w, r, report, err)
 	}))
+
 	mux.Handle("POST "+wire.PathClock, n.operator(func(s *session, w http.ResponseWriter, r *http.Request) {
 		before, err := s.cluster.ConfirmClock()
 		var report wire.ClockReport
@@ -168,9 +184,11 @@ func readAdmin(r *http.Request, to any) error {
 	if err != nil {
 		return invalid("the request: %v", err)
 	}
+
 	if err := jws.DecodeJSON(body, to); err != nil {
 		return err
 	}
+
 	arguments, _ := wire.Encode(to) // it was decoded from JSON
 	service.NoteCall(r, "arguments", fmt.Sprintf("%.500s", arguments))
 	return nil
@@ -191,6 +209,7 @@ func (n *Node) backup(s *session, w http.ResponseWriter, r *http.Request) {
 		n.answer(w, r, nil, err)
 		return
 	}
+
 	w.Header().Set("Content-Type", "application/octet-stream")
 	w.Header().Set("Content-Length", strconv.FormatInt(copied.Size(), 10))
 	sent, err := copied.WriteTo(contextWriter{r.Context(), w})
@@ -199,6 +218,7 @@ func (n *Node) backup(s *session, w http.ResponseWriter, r *http.Request) {
 		n.log.Error("backup failed", "sent_bytes", sent, "error", err)
 		panic(http.ErrAbortHandler)
 	}
+
 	h := copied.Header()
 	if h.AsOf != nil {
 		n.log.Warn("backup done, but it may lack writes that other nodes acknowledged",
@@ -214,6 +234,7 @@ func staleAsked(r *http.Request) (bool, error) {
 	if given == "" {
 		return false, nil
 	}
+
 	stale, err := strconv.ParseBool(given)
 	if err != nil {
 		return false, invalid("the parameter 'stale' is %.20q: expected true or false", given)
@@ -278,15 +299,18 @@ func (n *Node) answer(w http.ResponseWriter, r *http.Request, body any, err erro
 		n.refuse(w, err) // with all details: only the operator sees them
 		return
 	}
+
 	if body == nil {
 		w.WriteHeader(http.StatusNoContent)
 		return
 	}
+
 	text, err := wire.Encode(body)
 	if err != nil {
 		n.answer(w, r, nil, err)
 		return
 	}
+
 	w.Header().Set("Content-Type", wire.TypeJSON)
 	_, _ = w.Write(text)
 }

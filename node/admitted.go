@@ -27,10 +27,12 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 	if next.Version <= current.Version || next.Country != current.Country {
 		return nil // Submit validates these cases
 	}
+
 	origin := ""
 	if p := s.store.Log().Published(); p != nil {
 		origin = p.Origin
 	}
+
 	check := func() error {
 		zone := n.zone.Zone()
 		sameKeys := slices.Equal(next.Accreditation, current.Accreditation) && slices.Equal(next.Checkpoint, current.Checkpoint)
@@ -46,6 +48,7 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 		case zone.Find(next.Country) == nil: // the country is not in the zone yet
 			return nil
 		}
+
 		if err := checkAdmitted(zone.Find(next.Country), next, origin); err != nil {
 			return registry.Errorf(registry.Forbidden,
 				"the policy was not applied, "+
@@ -54,9 +57,11 @@ func (n *Node) checkNextPolicy(ctx context.Context, s *session, next *registry.P
 		}
 		return nil
 	}
+
 	if check() == nil {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, policyRefresh)
 	defer cancel()
 	_ = n.zone.Refresh(ctx) // the board may just have published a new zone; Run reports a failed fetch
@@ -83,6 +88,7 @@ func checkAdmitted(c *federation.Country, p *registry.Policy, origin string) err
 			"ask the board to add %s, in the entry of country %s in the root zone",
 			p.Version, strings.Join(asks, " and "), c.Code)
 	}
+
 	// At least one of the policy's checkpoint keys must be allowed to sign the current log.
 	signs := func(l federation.Log) bool {
 		forCurrentLog := origin == "" || strings.HasPrefix(l.Key, origin+"+")

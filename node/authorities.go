@@ -13,10 +13,12 @@ func (c Config) clientTLS() (*tls.Config, error) {
 	if c.CA == "" {
 		return new(tls.Config), nil
 	}
+
 	text, err := pemfile.Read(c.CA)
 	if err != nil {
 		return nil, invalid("ca: %v", err)
 	}
+
 	pool, err := x509.SystemCertPool()
 	if err != nil {
 		pool = x509.NewCertPool() // a system may have none

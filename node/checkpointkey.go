@@ -37,6 +37,7 @@ func (c Config) validateLog() error {
 	if c.signs() {
 		return notary.CheckHost(c.logHost())
 	}
+
 	if c.Witnesses != "" {
 		return invalid("the setting 'witnesses' is %q without checkpoint-key: "+
 			"set checkpoint-key to the key file that signs the log (dcann key new)", c.Witnesses)
@@ -65,12 +66,14 @@ func openNotary(c Config) (*notary.Notary, error) {
 			n.Key, err = createKey(path)
 		}
 	}
+
 	if err == nil {
 		_, err = notary.VerifierKey(n.Host, n.Key.Public())
 	}
 	if err != nil {
 		return nil, invalid("checkpoint-key: %v", err)
 	}
+
 	return n, nil
 }
 
@@ -80,6 +83,7 @@ func createKey(path string) (jws.PrivateKey, error) {
 	if err != nil {
 		return key, err
 	}
+
 	text, err := key.PEM()
 	if err != nil {
 		return key, err

@@ -15,10 +15,12 @@ func (s *session) clockReport(r wire.ClockReport) (wire.ClockReport, error) {
 	if r.Ahead == 0 {
 		return r, nil
 	}
+
 	entries, count, err := s.store.JournalAfter(registry.MillisOf(r.Time.Add(cluster.MaxClockOffset)), maxAhead)
 	if err != nil {
 		return r, err
 	}
+
 	r.Count = count
 	for _, e := range entries {
 		written := wire.Event{Position: e.Position, Type: e.Type.String(), Time: wire.Time(e.Time), ID: e.ID}

@@ -216,15 +216,18 @@ func (c Config) withDefaults() Config {
 			*field = value
 		}
 	}
+
 	def(&c.Name, DefaultName)
 	def(&c.HTTP, DefaultHTTP)
 	def(&c.Admin, "unix:"+filepath.Join(c.Data, "admin.sock"))
+
 	for _, p := range c.Nodes {
 		if p.Name == c.Name {
 			def(&c.NodeAddress, p.Address)
 		}
 	}
 	def(&c.NodeAddress, c.NodeListen)
+
 	if c.ElectionTimeout == 0 {
 		c.ElectionTimeout = cluster.DefaultHeartbeatTimeout
 	}
@@ -254,6 +257,7 @@ func (c Config) Validate() error {
 		return invalid("invalid node name %q: expected 1 to 63 of a-z, 0-9, . and -, starting and ending with a letter or digit",
 			c.Name)
 	}
+
 	if err := c.listener().Validate(); err != nil {
 		return err
 	}
@@ -265,6 +269,7 @@ func (c Config) Validate() error {
 			return err
 		}
 	}
+
 	switch {
 	case c.ScrubEvery < 0:
 		return invalid("the setting 'scrub-every' is %v: it must not be negative", c.ScrubEvery)
@@ -285,6 +290,7 @@ func (c Config) Validate() error {
 		return invalid("remove-dead-after is %v: expected at least %v, to allow for a restart, or a negative value for never",
 			c.RemoveDeadAfter, minRemoveDeadAfter)
 	}
+
 	if err := c.validateNodes(); err != nil {
 		return err
 	}
@@ -323,6 +329,7 @@ func (c Config) validateNodes() error {
 		}
 		return nil
 	}
+
 	for name, address := range map[string]string{"node-listen": c.NodeListen, "node-address": c.NodeAddress} {
 		if _, _, err := net.SplitHostPort(address); err != nil {
 			return invalid("%s %q: expected host:port", name, address)
@@ -334,10 +341,12 @@ func (c Config) validateNodes() error {
 				"expected a PEM file (dcann cluster init creates these files)", c.NodeListen, name)
 		}
 	}
+
 	if c.Dev {
 		return invalid("--dev cannot be used with --node-listen %s: create a multi-node test registry with dcann cluster init",
 			c.NodeListen)
 	}
+
 	if err := c.validateMembers(); err != nil {
 		return err
 	}
@@ -356,6 +365,7 @@ func (c Config) validateMembers() error {
 		return invalid("node-address %q: expected an address at which others reach this node; "+
 			"only node-listen may be a wildcard address", c.NodeAddress)
 	}
+
 	if err := cluster.CheckNodes(c.Nodes, c.Name, c.Replica); err != nil {
 		return invalid("this node is set up for a cluster (node-listen is %s), but its list of members is invalid: %v",
 			c.NodeListen, err)
@@ -387,6 +397,7 @@ func (c Config) validateAdmin() error {
 	if c.Admin == AdminOff {
 		return nil
 	}
+
 	if path, ok := strings.CutPrefix(c.Admin, "unix:"); ok {
 		if path == "" || len(path) > service.MaxSocketPath {
 			return invalid("the setting 'admin' is %q, but a socket's path must have 1 to %d bytes: choose another path, "+
@@ -394,6 +405,7 @@ func (c Config) validateAdmin() error {
 		}
 		return nil
 	}
+
 	host, _, err := net.SplitHostPort(c.Admin)
 	if err != nil {
 		return invalid("the setting 'admin' is %q: expected unix:<path>, host:port or %q", c.Admin, AdminOff)

@@ -51,6 +51,7 @@ func closeDir(dir string) error {
 	if err := files.MakeDir(vfs.Default, dir); err != nil {
 		return err
 	}
+
 	return filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err

@@ -32,6 +32,7 @@ func (n *Node) serveExplorer(s *session) {
 		c.Zone = n.zone.Zone
 		c.Countries = func() []registry.Country { return nil }
 	}
+
 	s.explored = resolver.New(c.Trust, resolver.Options{Cache: resolver.NewMemory(explorerAnswers), Backoff: true})
 	c.Resolver = s.explored
 	explorer.New(c).Mount(s.api)
@@ -54,10 +55,12 @@ func (o ownLog) Registry(ctx context.Context, country registry.Country) (resolve
 		return resolver.Registry{}, &resolver.Error{Kind: resolver.Unreachable, Detail: "the registry has published no " +
 			"checkpoint of its log"}
 	}
+
 	pinned, err := resolver.Pinned([]byte("log "+p.Key+"\nquorum none\n"), "http://"+ownHost)
 	if err != nil {
 		return resolver.Registry{}, err
 	}
+
 	r, err := pinned.Registry(ctx, country)
 	if w := o.node.witnesses; w != nil && w.Names(p.Origin) {
 		r.Signers = w
@@ -72,18 +75,21 @@ func (o ownLog) RoundTrip(r *http.Request) (_ *http.Response, err error) {
 	if r.URL.Host != ownHost { // a request to a witness
 		return o.node.transport.RoundTrip(r)
 	}
+
 	r = r.Clone(r.Context())
 	r.RemoteAddr = "127.0.0.1:0"
 	if r.Body == nil {
 		r.Body = http.NoBody
 	}
 	defer r.Body.Close()
+
 	w := &recorder{header: http.Header{}, status: http.StatusOK}
 	defer func() {
 		if aborted := recover(); aborted != nil { // a handler aborts by panicking, as under http.Server
 			err = fmt.Errorf("the node aborted its response to the explorer: %v", aborted)
 		}
 	}()
+
 	o.session.api.Handler().ServeHTTP(w, r)
 	return &http.Response{StatusCode: w.status, Header: w.header, Body: io.NopCloser(&w.body), ContentLength: int64(w.body.Len()),
 		Request: r}, nil

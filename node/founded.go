@@ -30,10 +30,12 @@ func (n *Node) foundingMarks() (marks foundingMarks) {
 	if err != nil || keyless {
 		return nil
 	}
+
 	if n.notary != nil {
 		identity = fmt.Appendf(nil, "%s/%s %s", n.notary.Host, policy.Country, n.notary.Key.Public().Multikey())
 	}
 	name := fmt.Sprintf("founded-%s-%.4x", policy.Country, sha256.Sum256(identity))
+
 	if key := cmp.Or(c.CheckpointKey, c.NodeKey); key != "" {
 		marks = append(marks, filepath.Join(filepath.Dir(key), name))
 	}
@@ -56,6 +58,7 @@ func (m foundingMarks) write() (err error) {
 	if len(m.existing()) > 0 {
 		return nil
 	}
+
 	const text = "This node's registry was founded. While this file exists, the node founds no second one on an empty data directory.\n"
 	for _, path := range m {
 		err = files.Replace(path, []byte(text), 0o644)

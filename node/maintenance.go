@@ -19,6 +19,7 @@ func (n *Node) maintain(ctx context.Context) {
 	defer certificates.Stop()
 	scrubs := time.NewTicker(n.config.ScrubEvery)
 	defer scrubs.Stop()
+
 	watch := diskLog{min: n.config.MinFree}
 	var public, own service.ReloadLog // for the public listener's certificate and the node certificate
 	for {
@@ -62,6 +63,7 @@ func (n *Node) scrub(ctx context.Context, s *session) {
 	defer cancel()
 	stop := context.AfterFunc(s.ended, cancel)
 	defer stop()
+
 	if err := s.cluster.Scrub(ctx); err != nil && ctx.Err() == nil {
 		n.log.Error("scrub failed, erased data is still in the files", "error", err)
 	}

@@ -32,6 +32,7 @@ func (c Config) cluster(links calls.Network) cluster.Config {
 		HeartbeatTimeout: c.ElectionTimeout, LeaseTimeout: c.leaseTimeout(),
 		RemoveDeadAfter: c.RemoveDeadAfter, TrailingBytes: c.LogBytes, Clock: c.Clock,
 	}
+
 	if c.clustered() {
 		k.Address = c.NodeAddress
 		k.Nodes = c.Nodes
@@ -41,6 +42,7 @@ func (c Config) cluster(links calls.Network) cluster.Config {
 			k.Net = (*mesh)(nil) // a non-nil interface marks the node as clustered; it is never called
 		}
 	}
+
 	if c.Wire != nil {
 		c.Wire(&k)
 	}
@@ -124,12 +126,14 @@ func (m *mesh) Connect(address func(string) (string, bool), answer calls.Answer)
 			},
 		},
 	}
+
 	mux.HandleFunc("POST /call/{method}", func(w http.ResponseWriter, r *http.Request) {
 		served := l.answering.Run(func() { answerCall(w, r, answer) })
 		if !served {
 			http.Error(w, "this node is shutting down", http.StatusServiceUnavailable)
 		}
 	})
+
 	calls := m.peer.Calls()
 	go func() {
 		defer close(l.served)
@@ -150,12 +154,14 @@ func answerCall(w http.ResponseWriter, r *http.Request, answer calls.Answer) {
 		http.Error(w, "the request could not be read", http.StatusBadRequest)
 		return
 	}
+
 	from, _ := r.Context().Value(peerName{}).(string)
 	reply, err := answer(r.Context(), from, r.PathValue("method"), request)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
+
 	w.Header().Set("Content-Type", "application/cbor")
 	_, _ = w.Write(reply)
 }
@@ -196,6 +202,7 @@ func post(ctx context.Context, client *http.Client, name, method string, request
 	if err != nil {
 		return nil, err
 	}
+
 	response, err := client.Do(r)
 	if outer, ok := errors.AsType[*url.Error](err); ok {
 		err = outer.Err // the inner error names the node too
@@ -206,6 +213,7 @@ func post(ctx context.Context, client *http.Client, name, method string, request
 	if err != nil {
 		return nil, err
 	}
+
 	defer response.Body.Close()
 	reply, err := io.ReadAll(io.LimitReader(response.Body, calls.MaxCall+1))
 	switch {
@@ -254,6 +262,7 @@ func (l *raftLayer) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	c := &acceptedConn{conn, l}
+
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.accepted[c] = struct{}{}

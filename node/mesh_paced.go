@@ -43,6 +43,7 @@ func (c *pacedConn) Write(p []byte) (written int, err error) {
 	if c.allowed == 0 {
 		return c.Conn.Write(p)
 	}
+
 	for part := range slices.Chunk(p, paceBytes) {
 		if err := c.Conn.SetWriteDeadline(time.Now().Add(min(c.allowed, longestWrite))); err != nil {
 			return written, err
@@ -53,6 +54,7 @@ func (c *pacedConn) Write(p []byte) (written int, err error) {
 			return written, err
 		}
 	}
+
 	return written, c.Conn.SetReadDeadline(time.Now().Add(min(c.allowed, longestAnswer)))
 }
 

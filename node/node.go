@@ -83,6 +83,7 @@ func Open(ctx context.Context, config Config, version string, log *slog.Logger) 
 	if err != nil {
 		return nil, err
 	}
+
 	if err := n.open(ctx); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}
@@ -94,6 +95,7 @@ func (c Config) complete() (Config, error) {
 	if err := c.Validate(); err != nil {
 		return c, err
 	}
+
 	data, err := filepath.Abs(c.Data)
 	if err != nil {
 		return c, err
@@ -114,6 +116,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	if err := checkSpace(data, min(startFree, n.config.MinFree)); err != nil {
 		return err
 	}
+
 	// Check what a first start needs before the state and the Raft log are created.
 	begun, err := checkData(data)
 	if err != nil {
@@ -124,6 +127,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 			return err
 		}
 	}
+
 	if err := n.openSigners(ctx); err != nil {
 		return err
 	}
@@ -134,6 +138,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	if err := n.listen(); err != nil {
 		return err
 	}
+
 	if n.config.clustered() {
 		n.mesh, err = openMesh(n)
 		return err
@@ -243,12 +248,14 @@ func (n *Node) Close() error {
 				}
 			}
 		}
+
 		if s := n.current.Swap(nil); s != nil {
 			errs = append(errs, s.close())
 		}
 		if n.mesh != nil {
 			errs = append(errs, n.mesh.Close())
 		}
+
 		errs = append(errs, n.lock.Release())
 		n.closeErr = errors.Join(errs...)
 	})
@@ -269,6 +276,7 @@ func (n *Node) Run(parent context.Context) error {
 			}
 		})
 	}
+
 	public := api.HTTPServer(n.publicHandler(), n.log)
 	n.connections.Serves(public)
 	servers := []*http.Server{public}
@@ -278,6 +286,7 @@ func (n *Node) Run(parent context.Context) error {
 		servers = append(servers, operator)
 		start("admin listener", func() error { return service.Serve(operator, n.admin) })
 	}
+
 	start("registry", func() error { return n.runSessions(ctx) })
 	if z := n.zone; z != nil {
 		defer z.Close()
@@ -294,6 +303,7 @@ func (n *Node) Run(parent context.Context) error {
 	if parent.Err() == nil { // no request to stop, so something failed
 		failure = context.Cause(ctx)
 	}
+
 	n.log.Info("stopping")
 	close(n.stopping)
 	if s := n.current.Load(); s != nil {
@@ -315,6 +325,7 @@ func (n *Node) drain(servers []*http.Server) {
 			_ = s.Close()
 		}
 	}
+
 	if s := n.current.Load(); s != nil {
 		s.handlers.End()
 	}

@@ -30,6 +30,7 @@ func Restore(ctx context.Context, config Config, r io.Reader, progress func(done
 	if err != nil {
 		return archive.Header{}, err
 	}
+
 	members := []calls.Peer{{Name: config.Name, Address: config.Name}}
 	if config.clustered() {
 		members = config.Nodes
@@ -40,12 +41,14 @@ func Restore(ctx context.Context, config Config, r io.Reader, progress func(done
 				config.Name, members))
 		}
 	}
+
 	fit := func(h archive.Header) error {
 		if config.Country != "" && h.Country != "" && string(config.Country) != h.Country {
 			return invalid("the archive is from the registry of country %s, but the settings say %s", h.Country, config.Country)
 		}
 		return nil
 	}
+
 	h, err := cluster.Restore(ctx, config.cluster(nil), config.Data, r, members, fit, progress)
 	return h, errors.Join(err, release())
 }
@@ -58,6 +61,7 @@ func Recover(ctx context.Context, config Config, force bool) (cluster.Recovery, 
 	if err != nil {
 		return cluster.Recovery{}, err
 	}
+
 	switch begun, err := checkData(config.Data); {
 	case err != nil:
 		return cluster.Recovery{}, errors.Join(err, release())
@@ -65,6 +69,7 @@ func Recover(ctx context.Context, config Config, force bool) (cluster.Recovery, 
 		return cluster.Recovery{}, errors.Join(invalid("there is no registry under %s: "+
 			"name the data directory of a node that has run", config.Data), release())
 	}
+
 	done, err := recoverOffline(ctx, config, force)
 	return done, errors.Join(err, release())
 }
@@ -75,6 +80,7 @@ func recoverOffline(ctx context.Context, config Config, force bool) (done cluste
 	if err != nil {
 		return done, err
 	}
+
 	var links calls.Network
 	if config.clustered() && !force {
 		m, err := peer.Open(peer.Config{
@@ -87,6 +93,7 @@ func recoverOffline(ctx context.Context, config Config, force bool) (done cluste
 		defer func() { err = errors.Join(err, m.Close()) }()
 		links = &mesh{peer: m, log: slog.New(slog.DiscardHandler)}
 	}
+
 	return cluster.Recover(ctx, config.cluster(links), stateDir, force)
 }
 
@@ -100,6 +107,7 @@ func takeOffline(config Config) (Config, func() error, error) {
 	if err != nil {
 		return config, nil, err
 	}
+
 	lock, err := service.LockDir(config.Data, slog.Default())
 	if err != nil {
 		return config, nil, fmt.Errorf("cannot lock the data directory; the node must be stopped: %w", err)

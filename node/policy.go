@@ -37,6 +37,7 @@ func devPolicy(c Config, now time.Time) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	country := c.Country
 	if country == "" {
 		country = DefaultDevCountry
@@ -47,6 +48,7 @@ func devPolicy(c Config, now time.Time) ([]byte, error) {
 	if c.RecoveryWindow != 0 {
 		p.RecoveryWindow = int64(c.RecoveryWindow / time.Second)
 	}
+
 	signed, err := p.Sign(key)
 	if err != nil {
 		return nil, err
@@ -63,6 +65,7 @@ func devKey(dir string) (jws.PrivateKey, error) {
 		return jws.PrivateKey{}, invalid("the accreditation key %s has mode %04o, so everybody can read it: expected 0600 or 0640 (chmod 600 %s)",
 			path, info.Mode().Perm(), path)
 	}
+
 	text, err := os.ReadFile(path)
 	if err == nil {
 		key, err := jws.ParsePrivateKey(text)
@@ -74,6 +77,7 @@ func devKey(dir string) (jws.PrivateKey, error) {
 	if !errors.Is(err, fs.ErrNotExist) {
 		return jws.PrivateKey{}, err
 	}
+
 	if begun, err := checkData(dir); begun || err != nil {
 		return jws.PrivateKey{}, errors.Join(err, invalid("the accreditation key %s is missing, "+
 			"and the existing registry would not accept a new key: put the file back, "+
@@ -117,10 +121,12 @@ func agree(c Config, p *registry.Policy) error {
 	if err := agreeCountry(c, p); err != nil {
 		return err
 	}
+
 	if c.RecoveryWindow != 0 && c.RecoveryWindow != p.Window() {
 		return invalid("the setting recovery-window is %v, but the current policy of the registry in the directory %s says %v: "+
 			"change or remove the setting", c.RecoveryWindow, c.Data, p.Window())
 	}
+
 	if c.Policy != "" {
 		_, given, err := readPolicy(c.Policy)
 		if err != nil {
@@ -134,6 +140,7 @@ func agree(c Config, p *registry.Policy) error {
 				c.Data, c.Policy, describe(p), describe(given))
 		}
 	}
+
 	if c.Dev {
 		return agreeDev(c, p)
 	}
@@ -148,10 +155,12 @@ func agreeDev(c Config, p *registry.Policy) error {
 			"--dev is only for test countries with user-assigned codes, such as xa",
 			c.Data, p.Country)
 	}
+
 	path := filepath.Join(c.Data, AccreditationFile)
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
+
 	key, err := devKey(c.Data)
 	if err != nil {
 		return err
@@ -182,9 +191,11 @@ func (n *Node) establish(ctx context.Context, s *session) error {
 			return s.cluster.Err()
 		}
 	}
+
 	if p := s.store.Policy(); p != nil {
 		return agree(n.config, p)
 	}
+
 	raw, err := firstPolicy(n.config)
 	if err != nil {
 		return err
@@ -197,6 +208,7 @@ func (n *Node) establish(ctx context.Context, s *session) error {
 	if err != nil {
 		return fmt.Errorf("cannot propose the first policy: %w", err)
 	}
+
 	n.log.Info("the registry's first policy is in force",
 		slog.String("country", string(p.Country)), slog.Duration("recovery_window", p.Window()))
 	return agree(n.config, p)
@@ -216,6 +228,7 @@ func (n *Node) propose(ctx context.Context, s *session, first *registry.SignedPo
 		if err != nil && !errors.Is(err, registry.Unavailable) {
 			return nil, err
 		}
+
 		select {
 		case <-time.After(10 * establishPoll):
 		case <-ctx.Done():

@@ -84,6 +84,7 @@ func (n *Node) checkProof(s *session) error {
 	} else if !trust.Names(published.Origin) { // the file lists only witnesses, and no key of this log to verify with
 		return nil
 	}
+
 	last := n.self.proof.Load()
 	if !last.validFor(published, trust) {
 		last = &checkedProof{published, trust, time.Now(), verifyOwn(s, trust)}
@@ -115,6 +116,7 @@ func (n *Node) lookFromOutside(ctx context.Context) {
 			return
 		case <-every.C:
 		}
+
 		provable := false
 		n.withSession(func(s *session) { provable = n.checkProof(s) == nil })
 		var err error
@@ -135,6 +137,7 @@ func (n *Node) warnings(s *session) (all []string) {
 	for _, o := range s.cluster.Objections() {
 		all = append(all, "the log is not signed: "+o.Error())
 	}
+
 	zone := n.zone.warning()
 	if zone != "" {
 		all = append(all, zone)
@@ -142,6 +145,7 @@ func (n *Node) warnings(s *session) (all []string) {
 	if err := n.whyRefused(s); err != nil {
 		all = append(all, "resolvers refuse this registry: "+err.Error())
 	}
+
 	cosigners := n.cosigners(s.store.Log())
 	switch trust, _ := n.witnessesOf(n.Country()); {
 	case n.notary != nil && trust == nil && zone == "":

@@ -57,6 +57,7 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 			err = errors.Join(err, s.close())
 		}
 	}()
+
 	data := n.config.Data
 	stateDir, err := fsm.OpenDir(vfs.Default, data)
 	if err != nil {
@@ -68,6 +69,7 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 			return fmt.Errorf("cannot restrict access to the data directory: %w", err)
 		}
 	}
+
 	s.store, err = stateDir.Open(state.Options{
 		CacheBytes: n.config.CacheBytes,
 		OpenFiles:  n.descriptors.state(),
@@ -86,16 +88,19 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 			return err
 		}
 	}
+
 	s.cluster, err = cluster.Open(ctx, n.clusterConfig(), s.store, stateDir, n.log)
 	if err != nil {
 		return fmt.Errorf("cannot open the Raft log under %s: %w", data, err)
 	}
+
 	n.registerMetrics(s)
 	s.api, err = api.New(n.apiConfig(s), s.cluster, s.store, n.log)
 	if err != nil {
 		return err
 	}
 	n.serveExplorer(s)
+
 	n.current.Store(s)
 	return nil
 }
@@ -124,6 +129,7 @@ func (n *Node) clusterConfig() cluster.Config {
 	if n.zone != nil {
 		c.Zone = n.zone.followed
 	}
+
 	log := n.log
 	if marks := n.foundingMarks().existing(); len(marks) > 0 {
 		c.Founded = true
@@ -134,6 +140,7 @@ func (n *Node) clusterConfig() cluster.Config {
 		log.Info("waiting to begin", "for", what)
 	}
 	c.OnChange = func(what string) { n.log.Warn("cluster", "what", what) }
+
 	if n.config.Dev {
 		c.ClockRight = func(doubt string) bool {
 			n.log.Warn("assuming that the clock is right, since this is a test registry", "doubt", doubt)
@@ -163,6 +170,7 @@ func (s *session) close() error {
 	if s.cluster != nil {
 		errs = append(errs, s.cluster.Close())
 	}
+
 	s.handlers.End()
 	if s.explored != nil {
 		s.explored.Close()
@@ -249,9 +257,11 @@ func (n *Node) publicHandler() http.Handler {
 			_, _ = w.Write([]byte("ok\n"))
 			return
 		}
+
 		why := n.whyNoSession()
 		// All public answers have this header. Without it, a browser would hide the reason.
 		w.Header().Set("Access-Control-Allow-Origin", "*")
+
 		// A browser's EventSource gives up on an error status, so it gets an empty stream with a retry time instead.
 		if again := api.ComeAgain(r, wire.ProblemOf(why)); again != nil {
 			w.Header().Set("Content-Type", wire.TypeEventStream)
@@ -319,6 +329,7 @@ func (n *Node) refuse(w http.ResponseWriter, err error) {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
+
 	h := w.Header()
 	h.Set("Content-Type", wire.TypeProblem)
 	h.Set("Cache-Control", "no-store")

@@ -26,6 +26,7 @@ func (n *Node) survival(ctx context.Context, s *session, o wire.Overview) *wire.
 	if o.Leader == "" {
 		return &wire.Survival{Detail: "nobody leads"}
 	}
+
 	groups := []serverGroup{voterGroup(o)}
 	if urls := n.zone.endpoints(n.Country()); len(urls) > 0 {
 		groups = append(groups, endpointGroup(urls, n.zone.Transport()))
@@ -44,11 +45,13 @@ func (n *Node) survival(ctx context.Context, s *session, o wire.Overview) *wire.
 		}
 		groups = append(groups, g)
 	}
+
 	for _, g := range groups {
 		if why := g.weakness(ctx); why != "" {
 			return &wire.Survival{Detail: why}
 		}
 	}
+
 	if err := n.whyRefused(s); err != nil {
 		return &wire.Survival{Detail: "resolvers refuse this registry already"}
 	}
@@ -98,6 +101,7 @@ func endpointGroup(urls []string, transport http.RoundTripper) serverGroup {
 	for _, u := range urls {
 		g.hosts[u] = hostOf(u)
 	}
+
 	g.works = func(ctx context.Context, base string) bool {
 		r, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(base, "/")+wire.PathReady, nil)
 		if err != nil {
@@ -120,6 +124,7 @@ func (g serverGroup) weakness(ctx context.Context) string {
 	if len(failing) > 0 {
 		note = fmt.Sprintf(" (%s: %s)", g.failing, strings.Join(failing, ", "))
 	}
+
 	without := func(lost []string) map[string]bool {
 		working := map[string]bool{}
 		for name := range g.hosts {
@@ -129,6 +134,7 @@ func (g serverGroup) weakness(ctx context.Context) string {
 		}
 		return working
 	}
+
 	if !g.enough(without(nil)) {
 		return fmt.Sprintf("there is no %s even now%s", g.needed, note)
 	}
@@ -145,6 +151,7 @@ func (g serverGroup) weakness(ctx context.Context) string {
 func (g serverGroup) inspect(ctx context.Context) (machines [][]string, failing []string) {
 	ctx, cancel := context.WithTimeout(ctx, survivalWait)
 	defer cancel()
+
 	var asking sync.WaitGroup
 	var mu sync.Mutex
 	on := map[string][]string{}
@@ -164,6 +171,7 @@ func (g serverGroup) inspect(ctx context.Context) (machines [][]string, failing 
 		})
 	}
 	asking.Wait()
+
 	for _, names := range on {
 		slices.Sort(names)
 		machines = append(machines, names)
@@ -184,6 +192,7 @@ func machineOf(ctx context.Context, host string) string {
 		}
 		ip = slices.MinFunc(found, netip.Addr.Compare)
 	}
+
 	if host == "localhost" || ip.IsLoopback() {
 		return "localhost"
 	}

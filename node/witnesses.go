@@ -58,6 +58,7 @@ func readWitnesses(c Config) (*proof.Trust, error) {
 	if err != nil {
 		return nil, invalid("witnesses: %v", err)
 	}
+
 	trust, err := proof.ParseTrust(text)
 	if err == nil {
 		err = notary.CheckWitnesses(trust, c.logHost())
@@ -75,6 +76,7 @@ func (n *Node) cosigners(log state.Log) map[string]bool {
 	if trust == nil {
 		return nil
 	}
+
 	c := proof.Checkpoint{Origin: n.config.logHost()}
 	if p := log.Published(); p != nil {
 		c = p.Checkpoint

@@ -56,6 +56,7 @@ func openZone(ctx context.Context, c Config, authorities *tls.Config, log *slog.
 	if err != nil {
 		return nil, err
 	}
+
 	z := &rootZone{Follower: follower}
 	z.report = zonewatch.Reporter(z.Follower, log)
 	if z.Load() != nil || z.Zone() == nil {
@@ -100,6 +101,7 @@ func (z *rootZone) followed(logKey string) (v registry.ZoneVersion, admitted boo
 	if zone == nil {
 		return v, false
 	}
+
 	origin, _, _ := strings.Cut(logKey, "+")
 	code, _ := proof.SplitOrigin(origin)
 	c := zone.Find(code)
