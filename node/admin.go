@@ -46,8 +46,8 @@ func (n *Node) adminServer() *http.Server {
 	mux := http.NewServeMux()
 	n.adminWrites(mux)
 	n.adminCluster(mux)
-	mux.Handle("GET "+wire.PathBackup, n.operator(n.backup))
-	mux.Handle("GET /metrics", n.operator(func(s *session, w http.ResponseWriter, r *http.Request) {
+	mux.Handle("GET "+wire.PathBackup, n.adminHandler(n.backup))
+	mux.Handle("GET /metrics", n.adminHandler(func(s *session, w http.ResponseWriter, r *http.Request) {
 		promhttp.HandlerFor(s.metrics, promhttp.HandlerOpts{}).ServeHTTP(w, r)
 	}))
 
@@ -116,13 +116,13 @@ func (n *Node) adminWrites(mux *http.ServeMux) {
 
 // adminCluster mounts the routes for membership, leadership, consistency checks and the clock.
 func (n *Node) adminCluster(mux *http.ServeMux) {
-	mux.Handle("GET "+wire.PathCluster, n.operator(func(s *session, w http.ResponseWriter, r *http.Request) {
+	mux.Handle("GET "+wire.PathCluster, n.adminHandler(func(s *session, w http.ResponseWriter, r *http.Request) {
 		o, err := s.cluster.Overview(r.Context())
 		o.Warnings = n.warnings(s)
-		o.SilentWitnesses = silent(n.cosigners(s.store.Log()))
-		o.Survival = n.survival(r.Context(), s, o)
-		o.Warnings = append(o.Warnings, n.config.outgrown(o)...)
-		n.answer(w, r, o, err)
+		o.SilentWitnesses = silentWitnesses(n.cosigners(s.store.Log()))
+		o.Survival = n.faultTolerance(r.Context(), s, o)
+		o.Warnings = append(o.Warnings, n.config.singleFounderWarnings(o)...)
+		n.respond(w, r, o, err)
 	}))
 
 	mux.Handle("POST "+wire.PathJoin, n.adminCall(func(s *session, r *http.Request) error {
@@ -149,28 +149,28 @@ func (n *Node) adminCluster(mux *http.ServeMux) {
 		return s.cluster.TransferLeadership(r.Context(), q.To)
 	}))
 
-	mux.Handle("POST "+wire.PathCheck, n.operator(func(s *session, w http.ResponseWriter, r *http.Request) {
+	mux.Handle("POST "+wire.PathCheck, n.adminHandler(func(s *session, w http.ResponseWriter, r *http.Request) {
 		var q wire.Check
 		err := readAdmin(r, &q)
 		var report wire.CheckReport
 		if err == nil {
 			report, err = s.cluster.Check(r.Context(), q.Full)
 		}
-		n.answer(w, r, report, err)
+		n.respond(w, r, report, err)
 	}))
 
-	mux.Handle("GET "+wire.PathClock, n.operator(func(s *session, w http.ResponseWriter, r *http.Request) {
+	mux.Handle("GET "+wire.PathClock, n.adminHandler(func(s *session, w http.ResponseWriter, r *http.Request) {
 		report, err := s.clockReport(s.cluster.Clock())
-		n.answer(w, r, report, err)
+		n.respond(w, r, report, err)
 	}))
 
-	mux.Handle("POST "+wire.PathClock, n.operator(func(s *session, w http.ResponseWriter, r *http.Request) {
+	mux.Handle("POST "+wire.PathClock, n.adminHandler(func(s *session, w http.ResponseWriter, r *http.Request) {
 		before, err := s.cluster.ConfirmClock()
 		var report wire.ClockReport
 		if err == nil {
 			report, err = s.clockReport(before)
 		}
-		n.answer(w, r, report, err)
+		n.respond(w, r, report, err)
 	}))
 }
 
@@ -198,15 +198,15 @@ func readAdmin(r *http.Request, to any) error {
 // mistake a truncated archive for a complete one.
 func (n *Node) backup(s *session, w http.ResponseWriter, r *http.Request) {
 	began := time.Now()
-	stale, err := staleAsked(r)
+	stale, err := staleParam(r)
 	if err != nil {
-		n.answer(w, r, nil, err)
+		n.respond(w, r, nil, err)
 		return
 	}
 
 	copied, err := s.cluster.Backup(r.Context(), stale)
 	if err != nil {
-		n.answer(w, r, nil, err)
+		n.respond(w, r, nil, err)
 		return
 	}
 
@@ -229,7 +229,7 @@ func (n *Node) backup(s *session, w http.ResponseWriter, r *http.Request) {
 }
 
 // staleParam parses the query parameter "stale" of GET /backup.
-func staleAsked(r *http.Request) (bool, error) {
+func staleParam(r *http.Request) (bool, error) {
 	given := r.URL.Query().Get("stale")
 	if given == "" {
 		return false, nil
@@ -264,7 +264,7 @@ const sessionEndGrace = 2 * time.Second
 
 // adminHandler returns a handler that calls handle with the current session. When the session ends, the request's
 // context is cancelled, and its connection gets a deadline.
-func (n *Node) operator(handle func(*session, http.ResponseWriter, *http.Request)) http.Handler {
+func (n *Node) adminHandler(handle func(*session, http.ResponseWriter, *http.Request)) http.Handler {
 	withSession := func(s *session) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			ctx, cancel := context.WithCancel(r.Context())
@@ -282,21 +282,21 @@ func (n *Node) operator(handle func(*session, http.ResponseWriter, *http.Request
 			handle(s, w, r.WithContext(ctx))
 		})
 	}
-	withoutSession := func(w http.ResponseWriter, r *http.Request) { n.answer(w, r, nil, n.whyNoSession()) }
+	withoutSession := func(w http.ResponseWriter, r *http.Request) { n.respond(w, r, nil, n.whyNoSession()) }
 	return n.inSession(withSession, withoutSession)
 }
 
 // adminCall returns a handler that calls do, and answers with status 204 or with the error.
 func (n *Node) adminCall(do func(*session, *http.Request) error) http.Handler {
-	return n.operator(func(s *session, w http.ResponseWriter, r *http.Request) { n.answer(w, r, nil, do(s, r)) })
+	return n.adminHandler(func(s *session, w http.ResponseWriter, r *http.Request) { n.respond(w, r, nil, do(s, r)) })
 }
 
 // respond writes err as a problem document if it is not nil. Otherwise it writes body as JSON, or status 204 if
 // body is nil.
-func (n *Node) answer(w http.ResponseWriter, r *http.Request, body any, err error) {
+func (n *Node) respond(w http.ResponseWriter, r *http.Request, body any, err error) {
 	if err != nil {
 		service.NoteFailure(r, err)
-		n.refuse(w, err) // with all details: only the operator sees them
+		n.writeProblem(w, err) // with all details: only the operator sees them
 		return
 	}
 
@@ -307,7 +307,7 @@ func (n *Node) answer(w http.ResponseWriter, r *http.Request, body any, err erro
 
 	text, err := wire.Encode(body)
 	if err != nil {
-		n.answer(w, r, nil, err)
+		n.respond(w, r, nil, err)
 		return
 	}
 

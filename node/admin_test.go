@@ -171,7 +171,7 @@ func TestASessionEndsBesideWhoStandsStill(t *testing.T) {
 				return err
 			},
 		} {
-			server := memnet.Serve(t, n.operator(func(_ *session, w http.ResponseWriter, r *http.Request) {
+			server := memnet.Serve(t, n.adminHandler(func(_ *session, w http.ResponseWriter, r *http.Request) {
 				over <- fmt.Errorf("%s: %w", name, handle(w, r))
 			}))
 			conn, err := memnet.Dial(t.Context(), "tcp", server.Listener.Addr().String())

@@ -19,7 +19,7 @@ func (c Config) CheckFiles() (problems []error) {
 
 	entries, _ := os.ReadDir(c.Data)
 	n := Node{config: c}
-	willFound := len(entries) == 0 && n.founds()
+	willFound := len(entries) == 0 && n.isFounder()
 	if !c.Dev && (c.Policy != "" || willFound) {
 		note(firstPolicy(c))
 	}

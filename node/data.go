@@ -16,7 +16,7 @@ import (
 // checkData reports whether the data directory holds a registry. It refuses an interrupted restore, and a state
 // whose Raft log is missing. With a new log, the node would lose the entries that the state had not flushed, and
 // it could vote twice in one term. The error's kind is Invalid.
-func checkData(data string) (begun bool, err error) {
+func checkData(data string) (exists bool, err error) {
 	if cluster.RestoreInterrupted(data) {
 		return false, invalid("a restore into %s did not finish: run dcann restore again", data)
 	}
@@ -47,7 +47,7 @@ func checkData(data string) (begun bool, err error) {
 // restrictDir creates dir if needed, and removes the group's and others' permissions from it, because its files
 // contain personal data (granted strands, DESIGN 5). It restricts each file too, since a file may be linked or
 // copied elsewhere.
-func closeDir(dir string) error {
+func restrictDir(dir string) error {
 	if err := files.MakeDir(vfs.Default, dir); err != nil {
 		return err
 	}

@@ -75,7 +75,7 @@ func TestOthersCannotRead(t *testing.T) {
 	if err := os.Chmod(kept[0], 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if err := closeDir(filepath.Join(data, "state")); err != nil {
+	if err := restrictDir(filepath.Join(data, "state")); err != nil {
 		t.Fatal(err)
 	}
 	if info, err := os.Stat(kept[0]); err != nil || info.Mode().Perm() != 0o600 {
@@ -102,7 +102,7 @@ func TestNotReadyWithoutPolicy(t *testing.T) {
 	if got := status(); got != http.StatusServiceUnavailable {
 		t.Errorf("/readyz says %d before there is a policy: expected 503", got)
 	}
-	if err := n.establish(t.Context(), n.current.Load()); err != nil {
+	if err := n.ensurePolicy(t.Context(), n.current.Load()); err != nil {
 		t.Fatal(err)
 	}
 	if got := status(); got != http.StatusOK {
@@ -119,7 +119,7 @@ func TestRaftLogIsMissing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := n.establish(t.Context(), n.current.Load()); err != nil {
+	if err := n.ensurePolicy(t.Context(), n.current.Load()); err != nil {
 		t.Fatal(err)
 	}
 	if err := n.Close(); err != nil {

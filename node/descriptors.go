@@ -18,4 +18,4 @@ func (d descriptors) public() int { return service.Places(int(d)) }
 func (d descriptors) state() int { return min(state.DefaultOpenFiles, int(d/4)) }
 
 // handshakes returns the budget for connections to the peer port that are not yet authenticated.
-func (d descriptors) strangers() int { return min(peer.DefaultMaxHandshakes, int(d/8)) }
+func (d descriptors) handshakes() int { return min(peer.DefaultMaxHandshakes, int(d/8)) }

@@ -56,9 +56,9 @@ const (
 	raftPool     = 3                // idle Raft connections kept for each peer
 	callTimeout  = 30 * time.Second // for reading the body of a call
 
-	callsHeader   = 10 * time.Second
-	callsIdle     = 2 * time.Minute
-	callsMaxBytes = 8 << 10
+	callHeaderTimeout  = 10 * time.Second
+	callIdleTimeout    = 2 * time.Minute
+	callMaxHeaderBytes = 8 << 10
 )
 
 // mesh implements calls.Network with package peer. Raft's streams and the calls between nodes share one
@@ -83,7 +83,7 @@ func (n *Node) peerConfig() peer.Config {
 	c := n.config
 	return peer.Config{
 		Name: c.Name, Listen: c.NodeListen, Cert: c.NodeCert, Key: c.NodeKey, CA: c.NodeCA, Log: n.log, MaxConns: maxNodeConns,
-		MaxHandshakes: n.descriptors.strangers(),
+		MaxHandshakes: n.descriptors.handshakes(),
 		Admit: func(name string) bool {
 			if s := n.current.Load(); s != nil {
 				return s.cluster.Knows(name)
@@ -119,7 +119,7 @@ func (m *mesh) Connect(address func(string) (string, bool), answer calls.Answer)
 		control: &http.Client{Transport: m.peer.RoundTripper(address)},
 		writes:  &http.Client{Transport: m.peer.RoundTripper(address)},
 		server: &http.Server{
-			Handler: mux, ReadHeaderTimeout: callsHeader, IdleTimeout: callsIdle, MaxHeaderBytes: callsMaxBytes,
+			Handler: mux, ReadHeaderTimeout: callHeaderTimeout, IdleTimeout: callIdleTimeout, MaxHeaderBytes: callMaxHeaderBytes,
 			ErrorLog: slog.NewLogLogger(m.log.Handler(), slog.LevelDebug),
 			ConnContext: func(ctx context.Context, c net.Conn) context.Context {
 				return context.WithValue(ctx, peerName{}, peer.NameOf(c))

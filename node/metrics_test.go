@@ -264,7 +264,7 @@ func TestForwardsAreTold(t *testing.T) {
 	got := map[string]float64{}
 	for _, m := range nodeMetrics {
 		if strings.HasPrefix(m.name, "dcann_forward") {
-			m.of(values{Status: cluster.Status{Forwarded: 7, ForwardErrors: 2}}, func(value float64, _ ...string) { got[m.name] = value })
+			m.of(scrape{Status: cluster.Status{Forwarded: 7, ForwardErrors: 2}}, func(value float64, _ ...string) { got[m.name] = value })
 		}
 	}
 	if want := map[string]float64{"dcann_forwards_total": 7, "dcann_forward_errors_total": 2}; !maps.Equal(got, want) {

@@ -118,11 +118,11 @@ func (n *Node) open(ctx context.Context) (err error) {
 	}
 
 	// Check what a first start needs before the state and the Raft log are created.
-	begun, err := checkData(data)
+	hasData, err := checkData(data)
 	if err != nil {
 		return err
 	}
-	if !begun && (n.founds() || n.config.Policy != "") {
+	if !hasData && (n.isFounder() || n.config.Policy != "") {
 		if _, err := firstPolicy(n.config); err != nil {
 			return err
 		}
@@ -131,8 +131,8 @@ func (n *Node) open(ctx context.Context) (err error) {
 	if err := n.openSigners(ctx); err != nil {
 		return err
 	}
-	if marks := n.foundingMarks().existing(); len(marks) > 0 && !begun && !n.config.clustered() {
-		return invalid("%s holds no data, but this registry was founded before: %s", data, marks.advice())
+	if markers := n.foundingMarkers().existing(); len(markers) > 0 && !hasData && !n.config.clustered() {
+		return invalid("%s holds no data, but this registry was founded before: %s", data, markers.advice())
 	}
 
 	if err := n.listen(); err != nil {
@@ -176,7 +176,7 @@ func (n *Node) listen() (err error) {
 
 // isFounder reports whether this node may propose the first policy. A node that joins later finds a policy
 // already applied.
-func (n *Node) founds() bool {
+func (n *Node) isFounder() bool {
 	isSelf := func(p calls.Peer) bool { return p.Name == n.config.Name }
 	return !n.config.clustered() || slices.ContainsFunc(n.config.Nodes, isSelf)
 }
@@ -220,14 +220,14 @@ func (n *Node) Alive(ctx context.Context) error {
 	if s := n.current.Load(); s != nil {
 		return s.cluster.Alive(ctx)
 	}
-	if n.waiting.Load() != nil || n.reopens() {
+	if n.waiting.Load() != nil || n.reopening() {
 		return nil
 	}
 	return n.whyNoSession()
 }
 
 // reopening reports whether a session ended less than reopenTime ago.
-func (n *Node) reopens() bool {
+func (n *Node) reopening() bool {
 	ended := n.sessionEnded.Load()
 	return ended != nil && time.Since(*ended) < reopenTime
 }
@@ -291,7 +291,7 @@ func (n *Node) Run(parent context.Context) error {
 	if z := n.zone; z != nil {
 		defer z.Close()
 		work.Go(func() { z.Run(ctx, cmp.Or(n.config.ZoneRefresh, federation.DefaultRefresh), z.report) })
-		work.Go(func() { n.lookFromOutside(ctx) })
+		work.Go(func() { n.probeFromOutside(ctx) })
 	}
 	start("housekeeping", func() error {
 		n.maintain(ctx)

@@ -26,7 +26,7 @@ import (
 //
 // If progress is not nil, it is called with the number of bytes done and their total.
 func Restore(ctx context.Context, config Config, r io.Reader, progress func(done, total int64)) (archive.Header, error) {
-	config, release, err := takeOffline(config)
+	config, release, err := lockOffline(config)
 	if err != nil {
 		return archive.Header{}, err
 	}
@@ -57,15 +57,15 @@ func Restore(ctx context.Context, config Config, r io.Reader, progress func(done
 // majority. Unless force is set, Recover first polls the other members to confirm the loss. cluster.Recover
 // describes which writes can be lost.
 func Recover(ctx context.Context, config Config, force bool) (cluster.Recovery, error) {
-	config, release, err := takeOffline(config)
+	config, release, err := lockOffline(config)
 	if err != nil {
 		return cluster.Recovery{}, err
 	}
 
-	switch begun, err := checkData(config.Data); {
+	switch hasData, err := checkData(config.Data); {
 	case err != nil:
 		return cluster.Recovery{}, errors.Join(err, release())
-	case !begun:
+	case !hasData:
 		return cluster.Recovery{}, errors.Join(invalid("there is no registry under %s: "+
 			"name the data directory of a node that has run", config.Data), release())
 	}
@@ -84,7 +84,7 @@ func recoverOffline(ctx context.Context, config Config, force bool) (done cluste
 	var links calls.Network
 	if config.clustered() && !force {
 		m, err := peer.Open(peer.Config{
-			Name: config.Name, Listen: nowhere, Cert: config.NodeCert, Key: config.NodeKey, CA: config.NodeCA,
+			Name: config.Name, Listen: offlineListen, Cert: config.NodeCert, Key: config.NodeKey, CA: config.NodeCA,
 			Admit: func(string) bool { return false },
 		})
 		if err != nil {
@@ -98,11 +98,11 @@ func recoverOffline(ctx context.Context, config Config, force bool) (done cluste
 }
 
 // offlineListen is the listen address of an offline command, which calls other nodes but accepts no calls.
-const nowhere = "localhost:0"
+const offlineListen = "localhost:0"
 
 // lockOffline completes the configuration and locks the data directory. It fails if a running node uses the
 // directory.
-func takeOffline(config Config) (Config, func() error, error) {
+func lockOffline(config Config) (Config, func() error, error) {
 	config, err := config.complete()
 	if err != nil {
 		return config, nil, err

@@ -78,7 +78,7 @@ func devKey(dir string) (jws.PrivateKey, error) {
 		return jws.PrivateKey{}, err
 	}
 
-	if begun, err := checkData(dir); begun || err != nil {
+	if hasData, err := checkData(dir); hasData || err != nil {
 		return jws.PrivateKey{}, errors.Join(err, invalid("the accreditation key %s is missing, "+
 			"and the existing registry would not accept a new key: put the file back, "+
 			"or start a new registry by giving --data an empty directory", path))
@@ -108,7 +108,7 @@ func firstPolicy(c Config) ([]byte, error) {
 }
 
 // checkCountry returns an error if the configured country differs from the country of the stored policy p.
-func agreeCountry(c Config, p *registry.Policy) error {
+func checkCountry(c Config, p *registry.Policy) error {
 	if c.Country != "" && c.Country != p.Country {
 		return invalid("the setting 'country' is %s, but the registry in the directory %s is of country %s: "+
 			"a registry does not change its country", c.Country, c.Data, p.Country)
@@ -117,8 +117,8 @@ func agreeCountry(c Config, p *registry.Policy) error {
 }
 
 // checkAgainstPolicy returns an error if the configuration contradicts the current policy p. The message shows both values.
-func agree(c Config, p *registry.Policy) error {
-	if err := agreeCountry(c, p); err != nil {
+func checkAgainstPolicy(c Config, p *registry.Policy) error {
+	if err := checkCountry(c, p); err != nil {
 		return err
 	}
 
@@ -142,14 +142,14 @@ func agree(c Config, p *registry.Policy) error {
 	}
 
 	if c.Dev {
-		return agreeDev(c, p)
+		return checkDevKey(c, p)
 	}
 	return nil
 }
 
 // checkDevKey checks that a registry under Config.Dev is a test registry, and that its policy lists the accreditation
 // key on disk. It does not recreate a missing key, because the policy would not list the new one.
-func agreeDev(c Config, p *registry.Policy) error {
+func checkDevKey(c Config, p *registry.Policy) error {
 	if !p.Country.UserAssigned() {
 		return invalid("--dev is set, but the registry under %s belongs to country %s: "+
 			"--dev is only for test countries with user-assigned codes, such as xa",
@@ -181,10 +181,10 @@ func describe(p *registry.Policy) string {
 // ensurePolicy proposes the first policy if the registry has none, and checks the configuration against the current
 // policy. It first waits until the node has caught up, because after a crash a policy may be in the Raft log but not
 // yet applied.
-func (n *Node) establish(ctx context.Context, s *session) error {
+func (n *Node) ensurePolicy(ctx context.Context, s *session) error {
 	for s.cluster.Ready() != nil {
 		select {
-		case <-time.After(establishPoll):
+		case <-time.After(policyPoll):
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-s.cluster.Done():
@@ -193,7 +193,7 @@ func (n *Node) establish(ctx context.Context, s *session) error {
 	}
 
 	if p := s.store.Policy(); p != nil {
-		return agree(n.config, p)
+		return checkAgainstPolicy(n.config, p)
 	}
 
 	raw, err := firstPolicy(n.config)
@@ -211,11 +211,11 @@ func (n *Node) establish(ctx context.Context, s *session) error {
 
 	n.log.Info("the registry's first policy is in force",
 		slog.String("country", string(p.Country)), slog.Duration("recovery_window", p.Window()))
-	return agree(n.config, p)
+	return checkAgainstPolicy(n.config, p)
 }
 
 // policyPoll is how often ensurePolicy checks whether the node has caught up.
-const establishPoll = 5 * time.Millisecond
+const policyPoll = 5 * time.Millisecond
 
 // propose submits the first policy, and retries until this node has applied a policy. That may be one that another
 // founding node proposed.
@@ -230,7 +230,7 @@ func (n *Node) propose(ctx context.Context, s *session, first *registry.SignedPo
 		}
 
 		select {
-		case <-time.After(10 * establishPoll):
+		case <-time.After(10 * policyPoll):
 		case <-ctx.Done():
 			return nil, errors.Join(err, ctx.Err())
 		case <-s.cluster.Done():

@@ -62,7 +62,7 @@ func TestAgree(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			tt.config.Data = t.TempDir()
-			err := agree(tt.config, tt.policy)
+			err := checkAgainstPolicy(tt.config, tt.policy)
 			if len(tt.want) == 0 && err != nil {
 				t.Fatal(err)
 			}
@@ -104,7 +104,7 @@ func TestAgreeWithTheWrongAccreditationKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, p := signedPolicy(t, "xz")
-	err = agree(Config{Dev: true, Data: dir}, p)
+	err = checkAgainstPolicy(Config{Dev: true, Data: dir}, p)
 	if !errors.Is(err, registry.Invalid) || !strings.Contains(err.Error(), string(key.Public().Multikey())) || !strings.Contains(err.Error(), string(p.Accreditation[0])) {
 		t.Errorf("got %v: expected both keys to be named", err)
 	}

@@ -43,7 +43,7 @@ func (c *checkedProof) validFor(published *state.Publication, trust *proof.Trust
 func (n *Node) checksItself() bool { return n.zone != nil || n.witnesses != nil }
 
 // selfCheckError returns the reason why resolvers would reject this registry's answers, or nil.
-func (n *Node) whyRefused(s *session) error {
+func (n *Node) selfCheckError(s *session) error {
 	if err := n.checkProof(s); err != nil {
 		return err
 	}
@@ -107,7 +107,7 @@ func verifyOwn(s *session, trust *proof.Trust) error {
 
 // probeFromOutside resolves this registry through the addresses in the root zone, once per refresh interval of the
 // zone, until ctx is done. The probe detects a wrong address or certificate, and witnesses that have seen another log.
-func (n *Node) lookFromOutside(ctx context.Context) {
+func (n *Node) probeFromOutside(ctx context.Context) {
 	every := time.NewTicker(cmp.Or(n.config.ZoneRefresh, federation.DefaultRefresh))
 	defer every.Stop()
 	for {
@@ -142,7 +142,7 @@ func (n *Node) warnings(s *session) (all []string) {
 	if zone != "" {
 		all = append(all, zone)
 	}
-	if err := n.whyRefused(s); err != nil {
+	if err := n.selfCheckError(s); err != nil {
 		all = append(all, "resolvers refuse this registry: "+err.Error())
 	}
 
@@ -151,7 +151,7 @@ func (n *Node) warnings(s *session) (all []string) {
 	case n.notary != nil && trust == nil && zone == "":
 		all = append(all, "no witness is configured")
 	case trust != nil && !trust.IsQuorum(cosigners):
-		all = append(all, "no quorum of witnesses has cosigned the published log: it lacks "+strings.Join(silent(cosigners), ", "))
+		all = append(all, "no quorum of witnesses has cosigned the published log: it lacks "+strings.Join(silentWitnesses(cosigners), ", "))
 	}
 	return all
 }

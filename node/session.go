@@ -65,7 +65,7 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 	}
 	// Create the Raft log's directory first: checkData treats a state without that directory as a lost log.
 	for _, dir := range []string{filepath.Join(data, raftDir), stateDir.Path()} {
-		if err := closeDir(dir); err != nil {
+		if err := restrictDir(dir); err != nil {
 			return fmt.Errorf("cannot restrict access to the data directory: %w", err)
 		}
 	}
@@ -84,7 +84,7 @@ func (n *Node) openSession(ctx context.Context) (err error) {
 	}
 	if p := s.store.Policy(); p != nil {
 		// ensurePolicy checks the other settings once the node has caught up.
-		if err := agreeCountry(n.config, p); err != nil {
+		if err := checkCountry(n.config, p); err != nil {
 			return err
 		}
 	}
@@ -131,9 +131,9 @@ func (n *Node) clusterConfig() cluster.Config {
 	}
 
 	log := n.log
-	if marks := n.foundingMarks().existing(); len(marks) > 0 {
+	if markers := n.foundingMarkers().existing(); len(markers) > 0 {
 		c.Founded = true
-		log = log.With("if_no_member_is_left", marks.advice())
+		log = log.With("if_no_member_is_left", markers.advice())
 	}
 	c.OnWait = func(what string) {
 		n.waiting.Store(&what)
@@ -195,7 +195,7 @@ func (n *Node) runSessions(ctx context.Context) error {
 		}
 		s := n.current.Load()
 
-		switch err := n.establish(ctx, s); {
+		switch err := n.ensurePolicy(ctx, s); {
 		case err == nil:
 			announce()
 		case ctx.Err() != nil:
@@ -217,7 +217,7 @@ func (n *Node) runSessions(ctx context.Context) error {
 
 // announceReady writes the founding marker and closes the channel of Ready. It must run only once.
 func (n *Node) announceReady() {
-	if err := n.foundingMarks().write(); err != nil {
+	if err := n.foundingMarkers().write(); err != nil {
 		n.log.Info("cannot write the marker file which records that this registry was founded. The node keeps running. "+
 			"Never start all founding nodes on empty disks: they would create a second registry", "reason", err)
 	}
@@ -269,7 +269,7 @@ func (n *Node) publicHandler() http.Handler {
 			_, _ = w.Write(again)
 			return
 		}
-		n.refuse(w, why)
+		n.writeProblem(w, why)
 	})
 }
 
@@ -321,7 +321,7 @@ func (n *Node) whyNoSession() error {
 }
 
 // writeProblem writes err as a problem document, including its details.
-func (n *Node) refuse(w http.ResponseWriter, err error) {
+func (n *Node) writeProblem(w http.ResponseWriter, err error) {
 	p := wire.ProblemOf(err)
 	p.Detail = err.Error()
 	body, err := wire.Encode(p)

@@ -71,7 +71,7 @@ func TestSilentStrangersPreventNoElection(t *testing.T) {
 	})
 	others := slices.Delete(slices.Clone(nodes), leader, leader+1)
 	for _, n := range others {
-		crowd(t, n.mesh.Addr(), 2*n.descriptors.strangers())
+		crowd(t, n.mesh.Addr(), 2*n.descriptors.handshakes())
 	}
 	for _, n := range others {
 		testkit.Eventually(t, "a stranger gives way", func() bool { _, gaveWay := n.mesh.Strangers(); return gaveWay > 0 })

@@ -85,29 +85,29 @@ func (n *Node) cosigners(log state.Log) map[string]bool {
 }
 
 // silent returns the names of the witnesses that have not cosigned, sorted.
-func silent(cosigners map[string]bool) []string {
+func silentWitnesses(cosigners map[string]bool) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(cosigners)), func(name string) bool { return cosigners[name] })
 }
 
 var witnessMetrics = []metric{
 	gauge("dcann_witnesses", "Witnesses and auditors that are configured.",
-		func(l values) float64 { return float64(len(l.cosigners)) }),
+		func(v scrape) float64 { return float64(len(v.cosigners)) }),
 	metricOf("dcann_witness_cosigned", "1 if a witness has cosigned the published checkpoint.",
 		prometheus.GaugeValue,
-		func(l values, emit func(float64, ...string)) {
-			for name, cosigned := range l.cosigners {
-				emit(is(cosigned), strings.ToValidUTF8(name, "?"))
+		func(v scrape, emit func(float64, ...string)) {
+			for name, cosigned := range v.cosigners {
+				emit(boolValue(cosigned), strings.ToValidUTF8(name, "?"))
 			}
 		}, "witness"),
 	gauge("dcann_witness_objections", "Objections of witnesses that keep the log from being signed.",
-		func(l values) float64 { return float64(len(l.session.cluster.Objections())) }),
+		func(v scrape) float64 { return float64(len(v.session.cluster.Objections())) }),
 	metricOf("dcann_node_resolvable", "1 if the registry passes the checks of a foreign resolver. Absent without zone and witnesses.",
 		prometheus.GaugeValue,
-		func(l values, emit func(float64, ...string)) {
-			if l.node.checksItself() {
-				emit(is(l.node.whyRefused(l.session) == nil))
+		func(v scrape, emit func(float64, ...string)) {
+			if v.node.checksItself() {
+				emit(boolValue(v.node.selfCheckError(v.session) == nil))
 			}
 		}),
 	counter("dcann_log_unwitnessed_total", "Checkpoints that this node published without a quorum of witnesses.",
-		func(l values) float64 { return float64(l.Unwitnessed) }),
+		func(v scrape) float64 { return float64(v.Unwitnessed) }),
 }

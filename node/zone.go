@@ -158,12 +158,12 @@ func (z *rootZone) witnesses(code registry.Country) (*proof.Trust, http.RoundTri
 	return trust, z.Transport()
 }
 
-var zoneMetrics = []metric{ofZone(zonewatch.ValidityLeft), ofZone(zonewatch.Version)}
+var zoneMetrics = []metric{zoneGauge(zonewatch.ValidityLeft), zoneGauge(zonewatch.Version)}
 
-func ofZone(g zonewatch.Gauge) metric {
-	return metricOf(g.Name, g.Help, prometheus.GaugeValue, func(l values, emit func(float64, ...string)) {
-		if l.zone != nil {
-			g.Each(l.zone.Follower, emit)
+func zoneGauge(g zonewatch.Gauge) metric {
+	return metricOf(g.Name, g.Help, prometheus.GaugeValue, func(v scrape, emit func(float64, ...string)) {
+		if v.zone != nil {
+			g.Each(v.zone.Follower, emit)
 		}
 	}, "role")
 }

@@ -27,8 +27,8 @@ func TestARaftMessageIsLimitedByItsProgress(t *testing.T) {
 		ends     time.Duration
 	}{
 		"a slow link":                  {raftTimeout, parts, true, parts * time.Second},
-		"a receiver that stands still": {24 * time.Hour, 2, false, 2*time.Second + longestWrite},
-		"no answer":                    {24 * time.Hour, parts, false, parts*time.Second + longestAnswer},
+		"a receiver that stands still": {24 * time.Hour, 2, false, 2*time.Second + maxWriteTimeout},
+		"no answer":                    {24 * time.Hour, parts, false, parts*time.Second + maxReplyTimeout},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			near, far := net.Pipe()
@@ -36,7 +36,7 @@ func TestARaftMessageIsLimitedByItsProgress(t *testing.T) {
 			go func() {
 				for range tt.taken {
 					time.Sleep(time.Second)
-					_, _ = io.CopyN(io.Discard, far, paceBytes)
+					_, _ = io.CopyN(io.Discard, far, chunkBytes)
 				}
 				if tt.answers {
 					_, _ = far.Write([]byte{1})
@@ -45,7 +45,7 @@ func TestARaftMessageIsLimitedByItsProgress(t *testing.T) {
 			conn, _ := (&raftLayer{StreamLayer: pipeLayer{conn: near}}).Dial("", 0)
 			began := time.Now()
 			_ = conn.SetDeadline(began.Add(tt.deadline))
-			_, err := conn.Write(make([]byte, parts*paceBytes))
+			_, err := conn.Write(make([]byte, parts*chunkBytes))
 			if err == nil {
 				_, err = conn.Read(make([]byte, 1))
 			}

@@ -9,10 +9,10 @@ import (
 )
 
 const (
-	paceBytes = 32 << 10 // each chunk of this size renews the write deadline
+	chunkBytes = 32 << 10 // each chunk of this size renews the write deadline
 
-	longestWrite  = time.Minute     // for one chunk
-	longestAnswer = 5 * time.Minute // long, because the receiver of a snapshot syncs it before it replies
+	maxWriteTimeout = time.Minute     // for one chunk
+	maxReplyTimeout = 5 * time.Minute // long, because the receiver of a snapshot syncs it before it replies
 )
 
 // progressConn is an outgoing Raft connection whose deadline is renewed as long as a write makes progress.
@@ -21,31 +21,31 @@ const (
 // deadline on every attempt, while a stalled receiver would block a large snapshot for hours.
 //
 // Only Read and Close are safe for concurrent use.
-type pacedConn struct {
+type progressConn struct {
 	net.Conn
 	allowed time.Duration // the timeout that the last SetDeadline implied; 0: Write renews no deadline
 }
 
 // SetDeadline sets the deadline, and remembers the time until then as the timeout of each chunk.
-func (c *pacedConn) SetDeadline(t time.Time) error {
+func (c *progressConn) SetDeadline(t time.Time) error {
 	c.allowed = max(time.Until(t), 0)
 	return c.Conn.SetDeadline(t)
 }
 
 // SetWriteDeadline sets a fixed deadline, which Write does not renew.
-func (c *pacedConn) SetWriteDeadline(t time.Time) error {
+func (c *progressConn) SetWriteDeadline(t time.Time) error {
 	c.allowed = 0
 	return c.Conn.SetWriteDeadline(t)
 }
 
 // Write writes p in chunks, each with a new deadline. Then it sets the read deadline for the reply.
-func (c *pacedConn) Write(p []byte) (written int, err error) {
+func (c *progressConn) Write(p []byte) (written int, err error) {
 	if c.allowed == 0 {
 		return c.Conn.Write(p)
 	}
 
-	for part := range slices.Chunk(p, paceBytes) {
-		if err := c.Conn.SetWriteDeadline(time.Now().Add(min(c.allowed, longestWrite))); err != nil {
+	for part := range slices.Chunk(p, chunkBytes) {
+		if err := c.Conn.SetWriteDeadline(time.Now().Add(min(c.allowed, maxWriteTimeout))); err != nil {
 			return written, err
 		}
 		n, err := c.Conn.Write(part)
@@ -55,7 +55,7 @@ func (c *pacedConn) Write(p []byte) (written int, err error) {
 		}
 	}
 
-	return written, c.Conn.SetReadDeadline(time.Now().Add(min(c.allowed, longestAnswer)))
+	return written, c.Conn.SetReadDeadline(time.Now().Add(min(c.allowed, maxReplyTimeout)))
 }
 
 // Dial implements raft.StreamLayer.
@@ -64,5 +64,5 @@ func (l *raftLayer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn
 	if err != nil {
 		return nil, err
 	}
-	return &pacedConn{Conn: conn}, nil
+	return &progressConn{Conn: conn}, nil
 }

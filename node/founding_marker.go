@@ -16,14 +16,14 @@ import (
 // foundingMarkers are the paths of marker files, which record that this node's registry has been founded (bootstrapped).
 // The markers live outside the data directory, so the node can distinguish a lost disk or a wrong path from a first
 // start. Founding the registry a second time would fork its transparency log.
-type foundingMarks []string
+type foundingMarkers []string
 
 // foundingMarkers returns the possible paths of the marker: one beside the node's key, and one in Parts.MarkDir. It
 // returns none if the node has no policy file, or neither a checkpoint key nor a node key.
 //
 // The file name contains a hash of the log's origin and key, or else of the first policy. A marker therefore does
 // not block the founding of a different registry.
-func (n *Node) foundingMarks() (marks foundingMarks) {
+func (n *Node) foundingMarkers() (markers foundingMarkers) {
 	c := n.config
 	identity, policy, err := readPolicy(c.Policy)
 	keyless := n.notary == nil && !c.clustered()
@@ -37,16 +37,16 @@ func (n *Node) foundingMarks() (marks foundingMarks) {
 	name := fmt.Sprintf("founded-%s-%.4x", policy.Country, sha256.Sum256(identity))
 
 	if key := cmp.Or(c.CheckpointKey, c.NodeKey); key != "" {
-		marks = append(marks, filepath.Join(filepath.Dir(key), name))
+		markers = append(markers, filepath.Join(filepath.Dir(key), name))
 	}
 	if c.MarkDir != "" {
-		marks = append(marks, filepath.Join(c.MarkDir, name))
+		markers = append(markers, filepath.Join(c.MarkDir, name))
 	}
-	return marks
+	return markers
 }
 
 // existing returns the markers that exist on disk.
-func (m foundingMarks) existing() foundingMarks {
+func (m foundingMarkers) existing() foundingMarkers {
 	return slices.DeleteFunc(slices.Clone(m), func(path string) bool {
 		_, err := os.Lstat(path)
 		return err != nil
@@ -54,7 +54,7 @@ func (m foundingMarks) existing() foundingMarks {
 }
 
 // write ensures that at least one marker exists. It tries each path, because the key's directory is often read-only.
-func (m foundingMarks) write() (err error) {
+func (m foundingMarkers) write() (err error) {
 	if len(m.existing()) > 0 {
 		return nil
 	}
@@ -70,14 +70,14 @@ func (m foundingMarks) write() (err error) {
 }
 
 // advice tells the operator what to do if these markers exist but the data directory is empty.
-func (m foundingMarks) advice() string {
+func (m foundingMarkers) advice() string {
 	return "check the setting data, and that its disk is mounted. If all copies of the data are lost, run dcann restore on an empty " +
 		"directory. To found a new registry, whose log clients will report as a fork, delete " + strings.Join(m, " and ") + " and start again"
 }
 
 // singleFounderWarnings warns if the settings list only one node although the cluster has other voters. A machine
 // that is rebuilt from these settings has no marker and no peer to ask, so it would found a second registry.
-func (c Config) outgrown(o wire.Overview) []string {
+func (c Config) singleFounderWarnings(o wire.Overview) []string {
 	if len(c.Nodes) != 1 {
 		return nil
 	}

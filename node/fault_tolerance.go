@@ -18,11 +18,11 @@ import (
 // This file answers one question of dcann cluster status: would the registry survive the loss of any one machine?
 
 // probeTimeout limits the DNS lookups and requests for one group of servers.
-const survivalWait = 2 * time.Second
+const probeTimeout = 2 * time.Second
 
 // faultTolerance reports whether clients could still write and get proofs after the loss of any one machine. They need
 // a majority of healthy voters, one of the endpoints in the root zone, and a quorum of witnesses.
-func (n *Node) survival(ctx context.Context, s *session, o wire.Overview) *wire.Survival {
+func (n *Node) faultTolerance(ctx context.Context, s *session, o wire.Overview) *wire.Survival {
 	if o.Leader == "" {
 		return &wire.Survival{Detail: "nobody leads"}
 	}
@@ -47,12 +47,12 @@ func (n *Node) survival(ctx context.Context, s *session, o wire.Overview) *wire.
 	}
 
 	for _, g := range groups {
-		if why := g.weakness(ctx); why != "" {
+		if why := g.singlePointOfFailure(ctx); why != "" {
 			return &wire.Survival{Detail: why}
 		}
 	}
 
-	if err := n.whyRefused(s); err != nil {
+	if err := n.selfCheckError(s); err != nil {
 		return &wire.Survival{Detail: "resolvers refuse this registry already"}
 	}
 	if n.zone == nil {
@@ -118,7 +118,7 @@ func endpointGroup(urls []string, transport http.RoundTripper) serverGroup {
 }
 
 // singlePointOfFailure describes a machine whose loss would leave too few working servers. It returns "" if there is none.
-func (g serverGroup) weakness(ctx context.Context) string {
+func (g serverGroup) singlePointOfFailure(ctx context.Context) string {
 	machines, failing := g.inspect(ctx)
 	note := ""
 	if len(failing) > 0 {
@@ -149,7 +149,7 @@ func (g serverGroup) weakness(ctx context.Context) string {
 // inspect probes all servers in parallel. It returns the working servers, grouped by machine, and the failing servers.
 // All lists are sorted.
 func (g serverGroup) inspect(ctx context.Context) (machines [][]string, failing []string) {
-	ctx, cancel := context.WithTimeout(ctx, survivalWait)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 
 	var asking sync.WaitGroup

@@ -29,7 +29,7 @@ func TestWhichMachineTheVotersCannotLose(t *testing.T) {
 			o.Nodes = append(o.Nodes, wire.NodeStatus{Name: fmt.Sprint("n", i+1), Address: strings.TrimLeft(word, "!+") + ":7500",
 				Voter: word[0] != '+', Healthy: word[0] != '!'})
 		}
-		if got := voterGroup(o).weakness(t.Context()); (got == "") != (want == "") || !strings.Contains(got, want) {
+		if got := voterGroup(o).singlePointOfFailure(t.Context()); (got == "") != (want == "") || !strings.Contains(got, want) {
 			t.Errorf("%s: %q: expected %q", members, got, want)
 		}
 	}
@@ -55,7 +55,7 @@ func TestWhichEndpointClientsCannotLose(t *testing.T) {
 		"https://10.0.0.1 https://10.0.0.3":      "(not ready: https://10.0.0.3)",
 	} {
 		g := endpointGroup(strings.Fields(urls), readyHosts{"10.0.0.1": true, "10.0.0.2": true})
-		if got := g.weakness(t.Context()); (got == "") != (want == "") || !strings.Contains(got, want) {
+		if got := g.singlePointOfFailure(t.Context()); (got == "") != (want == "") || !strings.Contains(got, want) {
 			t.Errorf("%s: %q: expected %q", urls, got, want)
 		}
 	}
