@@ -16,21 +16,24 @@ const AskTimeout = 10 * Poll
 
 // Answer is the result of asking one other node.
 type Answer struct {
-	Peer     calls.Peer
-	Hello    HelloReply
-	Err      error // why there was no answer
-	admitted bool
-	in       AdmitReply   // its answer, if admitted
-	refused  error        // why it was not admitted
-	others   []calls.Peer // nodes that it named, to be asked as well
+	Peer  calls.Peer
+	Hello HelloReply
+	Err   error // why the hello call failed
+
+	admitted bool         // the node admitted this one to its cluster
+	in       AdmitReply   // the reply, if admitted
+	refused  error        // why this node was not admitted
+	others   []calls.Peer // further nodes that the reply named; they are polled too
 }
 
 // Hello says hello to another node. begun is HelloRequest.Begun.
 func (o *Others) Hello(ctx context.Context, p calls.Peer, begun bool) Answer {
 	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
 	defer cancel()
+
+	request := HelloRequest{Begun: begun, Address: o.cfg.Address, Process: o.Process}
 	m := Answer{Peer: p}
-	m.Err = o.Call(ctx, p.Name, calls.MethodHello, HelloRequest{Begun: begun, Address: o.cfg.Address, Process: o.Process}, &m.Hello)
+	m.Err = o.Call(ctx, p.Name, calls.MethodHello, request, &m.Hello)
 	return m
 }
 
@@ -88,10 +91,10 @@ func (o *Others) askNodes(ctx context.Context, peers []calls.Peer, ask func(cont
 // View is what another node says of its registry, and of this node's place in it.
 type View struct {
 	Name      string
-	Begun     bool   // it answered, and has data that are not an older copy
-	leader    string // the leader that it knows of
-	NotMember bool   // this node is no member of its registry
-	IsMember  bool   // this node is a member of its registry
+	Begun     bool   // the node answered, and has data that were not rolled back
+	leader    string // the leader, as far as that node knows
+	NotMember bool   // the node says that this node is not a member
+	IsMember  bool   // the node says that this node is a member
 }
 
 // AskViews asks all peers at the same time, for at most AskTimeout.
@@ -116,11 +119,13 @@ func (o *Others) AskViews(ctx context.Context, peers []calls.Peer, greet Greetin
 func (o *Others) askView(ctx context.Context, m Answer) View {
 	w := View{Name: m.Peer.Name, Begun: m.Err == nil && m.Hello.Begun && !m.Hello.Forgot}
 	if w.Begun {
-		var view struct { // a part of Overview
+		var view struct { // the part of wire.Overview that is needed here
 			Leader string `json:"leader"`
 		}
 		err := o.Call(ctx, m.Peer.Name, calls.MethodOverview, calls.None{}, &view)
-		w.leader, w.NotMember, w.IsMember = view.Leader, errors.Is(err, calls.ErrCallerNotMember), err == nil
+		w.leader = view.Leader
+		w.NotMember = errors.Is(err, calls.ErrCallerNotMember)
+		w.IsMember = err == nil
 	}
 	return w
 }

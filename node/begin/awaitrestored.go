@@ -47,10 +47,14 @@ func (b *beginning) othersRestored(ctx context.Context, mine *restoreRecord) (wi
 	// One node that has begun and recorded our life is enough. The others may have lost their data since, and
 	// remember nothing.
 	for _, m := range replies {
-		if r := m.Hello.Restored; m.Err == nil && m.Hello.Begun && same(r) && bytes.Equal(r.With[b.cfg.Name], mine.Life) {
+		r := m.Hello.Restored
+		sameBackup := m.Err == nil && m.Hello.Begun && same(r)
+		if sameBackup && bytes.Equal(r.With[b.cfg.Name], mine.Life) {
 			return r.With, "", nil
 		}
 	}
+
+	// Otherwise every member must have been restored from the same backup, and must not have started yet.
 	var missing []string
 	for _, m := range replies {
 		name := m.Peer.Name
@@ -62,7 +66,8 @@ func (b *beginning) othersRestored(ctx context.Context, mine *restoreRecord) (wi
 			missing = append(missing, name+" (it has no data: restore the same backup there)")
 		case r != nil && r.With == nil && !same(r):
 			return nil, "", registry.Errorf(registry.Invalid,
-				"nodes %s and %s were restored from different backups, which end at entries %d and %d: restore the same backup on every founding node, the newest, each time into an empty data directory",
+				"nodes %s and %s were restored from different backups, which end at entries %d and %d: "+
+					"restore the same backup on every founding node, the newest, each time into an empty data directory",
 				b.cfg.Name, name, mine.Index, r.Index)
 		case !same(r) || r.With != nil:
 			return nil, "", restoredAlone(name, b.cfg.Name)

@@ -38,7 +38,7 @@ type beginning struct {
 	cfg    Config
 	data   *Data
 	others *Others
-	forgot bool // the data were an older copy when the node was started
+	forgot bool // at startup, the data were marked as rolled back (identity.Forgot)
 }
 
 // Ready is a node that may run Raft.
@@ -55,13 +55,15 @@ type Ready struct {
 // Prepare waits as long as that takes, and tells cfg.OnWait what it waits for. ctx ends the wait. lifetime
 // ends when the node closes.
 func Prepare(ctx, lifetime context.Context, cfg Config, data *Data) (Ready, error) {
-	return newBeginning(lifetime, cfg, data, uint64(time.Now().UnixNano())).begin(ctx)
+	process := uint64(time.Now().UnixNano())
+	return newBeginning(lifetime, cfg, data, process).begin(ctx)
 }
 
 // newBeginning returns a node that does not run Raft yet. process is its Others.Process. lifetime ends when
 // the node closes.
 func newBeginning(lifetime context.Context, cfg Config, data *Data, process uint64) *beginning {
-	b := &beginning{cfg: cfg, data: data, forgot: data.own.Forgot, others: &Others{cfg: cfg, data: data, ctx: lifetime, Process: process}}
+	others := &Others{cfg: cfg, data: data, ctx: lifetime, Process: process}
+	b := &beginning{cfg: cfg, data: data, others: others, forgot: data.own.Forgot}
 	b.others.Enter(data.Members, b.answer)
 	return b
 }
@@ -102,7 +104,8 @@ func (b *beginning) answer(ctx context.Context, from, method string, request []b
 		return nil, err
 	}
 	if method == calls.MethodHello {
-		return calls.Respond(ctx, request, func(_ context.Context, q HelloRequest) (HelloReply, error) { return b.hello(from, q) })
+		hello := func(_ context.Context, q HelloRequest) (HelloReply, error) { return b.hello(from, q) }
+		return calls.Respond(ctx, request, hello)
 	}
 	return calls.Reply(calls.None{}, calls.Unavailable("node %s has not begun yet", b.cfg.Name))
 }

@@ -14,7 +14,8 @@ import (
 func configurationOf(members []calls.Peer) raft.Configuration {
 	var conf raft.Configuration
 	for _, p := range members {
-		conf.Servers = append(conf.Servers, raft.Server{Suffrage: raft.Voter, ID: raft.ServerID(p.Name), Address: raft.ServerAddress(p.Address)})
+		voter := raft.Server{Suffrage: raft.Voter, ID: raft.ServerID(p.Name), Address: raft.ServerAddress(p.Address)}
+		conf.Servers = append(conf.Servers, voter)
 	}
 	slices.SortFunc(conf.Servers, func(a, b raft.Server) int { return strings.Compare(string(a.ID), string(b.ID)) })
 	return conf

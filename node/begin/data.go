@@ -24,12 +24,12 @@ import (
 type Data struct {
 	Log      *raftlog.Log
 	State    *state.Store
-	StateDir *fsm.Dir // nil if this node cannot install another node's state
-	Reaches  *Reaches // how far the data of the members reached
+	StateDir *fsm.Dir // nil if this node cannot install snapshots
+	Reaches  *Reaches // the high-water mark of each member's data
 
 	node     string   // name of the node
-	dir      string   // of the log
-	own      identity // the stamp on the data; does not change while Raft runs
+	dir      string   // directory of the Raft log
+	own      identity // the stored identity record; does not change while Raft runs
 	scrubbed atomic.Uint64
 }
 
@@ -40,19 +40,27 @@ func OpenData(cfg Config, st *state.Store, stateDir *fsm.Dir, fail func(error)) 
 	if err != nil {
 		return nil, err
 	}
+
 	d := &Data{node: cfg.Name, dir: cfg.Dir, Log: log, State: st, StateDir: stateDir, Reaches: readReaches(cfg.Dir)}
-	scrubbed, err := readScrubbed(cfg.Dir)
-	if err == nil {
-		err = files.SyncDir(vfs.Default, cfg.Dir) // after a crash the directory still lists the log's file
-	}
-	if err == nil {
-		d.scrubbed.Store(scrubbed)
-		err = d.checkIdentity()
-	}
-	if err != nil {
+	if err := d.load(); err != nil {
 		return nil, errors.Join(err, log.Close())
 	}
 	return d, nil
+}
+
+// load reads the records beside the newly opened log.
+func (d *Data) load() error {
+	scrubbed, err := readScrubbed(d.dir)
+	if err != nil {
+		return err
+	}
+	d.scrubbed.Store(scrubbed)
+
+	// The log's file may be new, and its directory entry must survive a crash.
+	if err := files.SyncDir(vfs.Default, d.dir); err != nil {
+		return err
+	}
+	return d.checkIdentity()
 }
 
 // empty reports whether both the log and the state are empty.

@@ -24,10 +24,10 @@ func (d *Data) checkLogFitsState() error {
 // fitLogToInstalled makes the log fit a state that came from another node or from a backup. It runs before
 // anything else uses the two.
 func (d *Data) fitLogToInstalled() error {
-	received, of, ok := d.StateDir.Received()
+	snapshotIndex, snapshotTerm, installed := d.StateDir.Received()
 	index, term := d.State.Applied()
-	if !ok || index != received || term != of {
-		return nil // the state grew here, or the node has already run on it
+	if !installed || index != snapshotIndex || term != snapshotTerm {
+		return nil // the state was not installed, or the node has applied entries since
 	}
 	return d.Log.FitTo(index, term)
 }

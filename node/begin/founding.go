@@ -48,7 +48,8 @@ func (b *beginning) foundOrJoin(ctx context.Context) (takesPart bool, err error)
 		if err := b.data.startRestoredAlone(); err != nil {
 			return false, err
 		}
-		return true, bootstrap(b.data.Log, b.data.State, []raft.Server{{Suffrage: raft.Voter, ID: raft.ServerID(b.cfg.Name), Address: raft.ServerAddress(b.cfg.Name)}})
+		self := raft.Server{Suffrage: raft.Voter, ID: raft.ServerID(b.cfg.Name), Address: raft.ServerAddress(b.cfg.Name)}
+		return true, bootstrap(b.data.Log, b.data.State, []raft.Server{self})
 	}
 	if err := b.others.connect(); err != nil {
 		return false, err
@@ -56,39 +57,57 @@ func (b *beginning) foundOrJoin(ctx context.Context) (takesPart bool, err error)
 	if !empty && !b.data.own.Forgot {
 		return false, b.awaitRestored(ctx)
 	}
+
+	err = b.awaitCluster(ctx, empty)
+	return err == nil, err
+}
+
+// awaitCluster polls the peers until this node has bootstrapped a cluster or has been admitted to one. empty is false
+// if the node has rolled-back data.
+func (b *beginning) awaitCluster(ctx context.Context, empty bool) error {
 	said := ""
 	var quiet foundingWatch
 	for {
 		what, found, err := b.findCluster(ctx)
-		if found && !empty {
-			what = "a node that has data: this node has an older copy, and the others have none"
-			found = false
+		if err != nil {
+			return err
 		}
-		if found && b.cfg.Founded {
-			what = "a member of its registry: this node has run before and has no data now, so it founds no second registry"
-			found = false
+
+		quietFor := quiet.observe(found, time.Now())
+		if found {
+			what = b.bootstrapBlocker(empty, quietFor)
+			if what == "" {
+				return bootstrap(b.data.Log, b.data.State, configurationOf(b.cfg.Nodes).Servers)
+			}
 		}
-		if lasted := quiet.observe(found, time.Now()); found && lasted < b.cfg.FoundingWait {
-			what = "a few seconds, in case this registry exists already: if no node of it calls, this one founds it"
-			found = false
+		if what == "" {
+			return nil // admitted as a non-voter, so no majority depends on this node
 		}
-		switch {
-		case err != nil:
-			return false, err
-		case found:
-			return true, bootstrap(b.data.Log, b.data.State, configurationOf(b.cfg.Nodes).Servers)
-		case what == "":
-			return true, nil // admitted: no majority counts on this node's vote
-		case what != said:
+
+		if what != said {
 			said = what
 			b.cfg.OnWait(what)
 		}
 		select {
 		case <-time.After(min(Poll, b.cfg.HeartbeatTimeout/4)):
 		case <-ctx.Done():
-			return false, ctx.Err()
+			return ctx.Err()
 		}
 	}
+}
+
+// bootstrapBlocker returns what this node must still wait for, although its peers have been ready to bootstrap for
+// the time quietFor. It returns "" if the node may bootstrap.
+func (b *beginning) bootstrapBlocker(empty bool, quietFor time.Duration) string {
+	switch {
+	case !empty:
+		return "a node that has data: this node has an older copy, and the others have none"
+	case b.cfg.Founded:
+		return "a member of its registry: this node has run before and has no data now, so it founds no second registry"
+	case quietFor < b.cfg.FoundingWait:
+		return "a few seconds, in case this registry exists already: if no node of it calls, this one founds it"
+	}
+	return ""
 }
 
 // isFounder reports whether this node is one of the founding members.
@@ -107,20 +126,23 @@ func samePeers(a, b []calls.Peer) bool {
 
 // storeAdmission stores the term in which this node was admitted, and the former members whose Raft messages
 // it must drop. It runs before Raft.
-func (b *beginning) storeAdmission(in AdmitReply) (err error) {
+func (b *beginning) storeAdmission(in AdmitReply) error {
 	if err := b.data.recordToldRecovery(in.Recovered); err != nil {
 		return err
 	}
-	defer func() {
-		if err == nil {
-			err = b.data.stamp(in.Term) // last: after a crash before this, the node asks again
-		}
-	}()
+
 	known, err := b.data.Log.GetUint64(raftlog.KeyCurrentTerm)
-	if err != nil && !notFound(err) || known >= in.Term {
+	if err != nil && (!notFound(err) || known >= in.Term) {
 		return err
 	}
-	return b.data.Log.SetUint64(raftlog.KeyCurrentTerm, in.Term)
+	if known < in.Term {
+		if err := b.data.Log.SetUint64(raftlog.KeyCurrentTerm, in.Term); err != nil {
+			return err
+		}
+	}
+
+	// The identity comes last: after a crash before this write, the node asks for admission again.
+	return b.data.stamp(in.Term)
 }
 
 // findCluster asks all other nodes once whether there is a cluster. If found is true, there is none, and this
@@ -135,9 +157,9 @@ func (b *beginning) findCluster(ctx context.Context) (what string, found bool, e
 		return "", false, b.storeAdmission(replies[i].in)
 	}
 	var missing []string
-	begun := ""
-	forbidden := ""
-	others := ""
+	begun := ""     // a node whose cluster has run
+	forbidden := "" // why that cluster refuses to admit this node
+	mismatch := ""  // describes a node that has another list of founding members
 	for _, m := range replies {
 		switch {
 		// Without data, this node may be a replacement and not a copy.
@@ -156,7 +178,8 @@ func (b *beginning) findCluster(ctx context.Context) (what string, found bool, e
 				forbidden = m.refused.Error()
 			}
 		case b.isFounder() && !samePeers(m.Hello.Nodes, b.cfg.Nodes):
-			others = fmt.Sprintf("node %s was told the founding members %v, and this node %v: expected the same", m.Peer.Name, m.Hello.Nodes, b.cfg.Nodes)
+			mismatch = fmt.Sprintf("node %s was told the founding members %v, and this node %v: expected the same",
+				m.Peer.Name, m.Hello.Nodes, b.cfg.Nodes)
 		}
 	}
 	switch {
@@ -164,8 +187,8 @@ func (b *beginning) findCluster(ctx context.Context) (what string, found bool, e
 		return "an operator: " + forbidden, false, nil
 	case begun != "":
 		return fmt.Sprintf("a leader of the cluster that %s belongs to", begun), false, nil
-	case others != "":
-		return others, false, nil
+	case mismatch != "":
+		return mismatch, false, nil
 	case len(missing) > 0 && !b.isFounder():
 		return "dcann cluster join on a member, or the other nodes: " + strings.Join(missing, ", "), false, nil
 	case len(missing) > 0:
@@ -188,16 +211,17 @@ func bootstrap(log *raftlog.Log, st *state.Store, servers []raft.Server) error {
 		return err
 	}
 	if term, err := log.GetUint64(raftlog.KeyCurrentTerm); err == nil && term > 1 {
-		return nil // it has voted in an existing cluster
+		return nil // the node has voted in an existing cluster
 	}
 	if err := log.SetUint64(raftlog.KeyCurrentTerm, 1); err != nil {
 		return err
 	}
 	data := raft.EncodeConfiguration(raft.Configuration{Servers: servers})
-	if err := log.StoreLog(&raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: data, AppendedAt: time.Now()}); err != nil {
+	first := &raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: data, AppendedAt: time.Now()}
+	if err := log.StoreLog(first); err != nil {
 		return err
 	}
-	if len(servers) > 1 { // a second founding would need all of them
+	if len(servers) > 1 { // a second bootstrap would need all of these nodes
 		return nil
 	}
 	// Last: with this term and no log entry, a repeated bootstrap would do nothing.

@@ -18,8 +18,8 @@ type HelloRequest struct {
 
 // HelloReply is what a node tells another one about itself, and what it knows of the asker.
 type HelloReply struct {
-	Begun   bool         `cbor:"1,keyasint"` // it has data beyond the entry that founds a cluster
-	Nodes   []calls.Peer `cbor:"2,keyasint"` // the founding members in its settings
+	Begun   bool         `cbor:"1,keyasint"` // the node has entries after the bootstrap entry
+	Nodes   []calls.Peer `cbor:"2,keyasint"` // the founding members in the node's settings
 	Replica bool         `cbor:"3,keyasint"`
 
 	Restored *restoreRecord `cbor:"4,keyasint,omitempty"` // nil if it was not restored from a backup
@@ -28,16 +28,16 @@ type HelloReply struct {
 	// The leader may be a node that the asker's settings do not name.
 	Voters []calls.Peer `cbor:"5,keyasint,omitempty"`
 
-	Level    uint32 `cbor:"6,keyasint,omitempty"` // level of its state (DESIGN 8)
-	MaxLevel uint32 `cbor:"7,keyasint,omitempty"` // the newest level that its release knows
-	Version  string `cbor:"8,keyasint,omitempty"` // version of its software
+	Level    uint32 `cbor:"6,keyasint,omitempty"` // feature level of the node's state (DESIGN 8)
+	MaxLevel uint32 `cbor:"7,keyasint,omitempty"` // the highest level that the node's release supports
+	Version  string `cbor:"8,keyasint,omitempty"` // the node's software version
 
-	Reached  Reach  `cbor:"9,keyasint"`            // how far it knows that the asker's data reached
+	Reached  Reach  `cbor:"9,keyasint"`            // the high-water mark that the node has recorded for the caller
 	Process  uint64 `cbor:"10,keyasint,omitempty"` // Others.Process
 	Registry []byte `cbor:"11,keyasint,omitempty"` // state.Store.Registry; nil before level 2
-	Founded  bool   `cbor:"12,keyasint,omitempty"` // it has data, at least the founding entry
-	Changed  uint64 `cbor:"13,keyasint,omitempty"` // index of its newest committed configuration
-	Forgot   bool   `cbor:"14,keyasint,omitempty"` // its data are an older copy; it waits to be admitted
+	Founded  bool   `cbor:"12,keyasint,omitempty"` // the node has data, at least the bootstrap entry
+	Changed  uint64 `cbor:"13,keyasint,omitempty"` // index of the node's newest committed configuration
+	Forgot   bool   `cbor:"14,keyasint,omitempty"` // the node's data were rolled back; it is waiting for admission
 }
 
 // Introduce answers the hello of node from.
@@ -56,8 +56,9 @@ func (o *Others) Introduce(from string) (HelloReply, error) {
 		answer.Voters = o.voters()
 		_, answer.Changed = o.data.CommittedMembers()
 	}
-	empty, failed := o.data.empty()
-	answer.Founded = !empty && failed == nil
+
+	empty, emptyErr := o.data.empty()
+	answer.Founded = !empty && emptyErr == nil
 	return answer, err
 }
 

@@ -29,7 +29,10 @@ func (b *beginning) checkMajorityLost(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, b.others.Close()) }()
-	var begun, voting, leading []string
+
+	var begun []string   // the nodes that answered and have data
+	var voting []string  // the voters among them, and this node
+	var leading []string // signs that the cluster is running without this node
 	voters := VotersAmong(conf)
 	for _, w := range b.others.AskViews(ctx, peers, b.greet) {
 		if !w.Begun {
@@ -49,12 +52,16 @@ func (b *beginning) checkMajorityLost(ctx context.Context) (err error) {
 	if slices.Contains(voters, b.cfg.Name) {
 		voting = append(voting, b.cfg.Name)
 	}
-	what := fmt.Sprintf("with node %s, %d of the %d that vote are there", b.cfg.Name, len(voting), len(voters))
-	slices.Sort(leading)
-	if len(leading) > 0 {
-		what = strings.Join(leading, ", ")
-	} else if len(begun) == 0 || len(voting) < len(voters)/2+1 {
+
+	lacksMajority := len(begun) == 0 || len(voting) < len(voters)/2+1
+	if len(leading) == 0 && lacksMajority {
 		return nil
+	}
+
+	what := fmt.Sprintf("with node %s, %d of the %d that vote are there", b.cfg.Name, len(voting), len(voters))
+	if len(leading) > 0 {
+		slices.Sort(leading)
+		what = strings.Join(leading, ", ")
 	}
 	slices.Sort(begun)
 	return registry.Errorf(registry.Conflict,

@@ -14,7 +14,7 @@ import (
 // Others is how this node asks the other nodes of its registry, and answers them. Safe for concurrent use.
 type Others struct {
 	Links   calls.Links // nil for a node without a Network
-	Process uint64      // start time, ns since 1970: tells processes with one name apart
+	Process uint64      // start time of this process in ns since 1970; distinguishes two processes with the same node name
 
 	cfg  Config
 	data *Data
@@ -26,7 +26,7 @@ type Others struct {
 // phase says what this node is doing: it prepares for Raft, or Raft runs. Each phase has its own way to
 // answer other nodes, and its own source for the members.
 type phase struct {
-	members func() raft.Configuration // the newest one that this node knows of
+	members func() raft.Configuration // returns the newest configuration that this node knows
 	answer  calls.Answer
 }
 
@@ -38,11 +38,12 @@ func (o *Others) Enter(members func() raft.Configuration, answer calls.Answer) {
 
 // Knows reports whether the named node belongs to this registry, as far as this node can tell.
 func (o *Others) Knows(name string) bool {
-	if slices.ContainsFunc(o.cfg.Nodes, func(p calls.Peer) bool { return p.Name == name }) || IsMember(o.members(), name) {
+	configured := slices.ContainsFunc(o.cfg.Nodes, func(p calls.Peer) bool { return p.Name == name })
+	if configured || IsMember(o.members(), name) {
 		return true
 	}
-	_, told := o.told.addressOf(name)
-	return told
+	_, ok := o.told.addressOf(name)
+	return ok
 }
 
 // Told returns the told voters (see toldVoters).
@@ -66,9 +67,13 @@ func (o *Others) Call(ctx context.Context, name, method string, request, reply a
 	if o.Links == nil {
 		return calls.Unavailable("node %s cannot be asked: this node is alone", name)
 	}
-	ctx, cancel := context.WithCancel(ctx) // a node that closes does not wait for the answer
+
+	// Closing this node cancels the call.
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(o.ctx, cancel)()
+	stop := context.AfterFunc(o.ctx, cancel)
+	defer stop()
+
 	return calls.Ask(ctx, o.Links, name, method, request, reply)
 }
 
@@ -124,7 +129,7 @@ func (o *Others) voters() (voters []calls.Peer) {
 // before Raft ran. It is cleared when this node follows a leader that is in its own configuration.
 type toldVoters struct {
 	mu sync.Mutex
-	at map[string]string
+	at map[string]string // node name -> address
 }
 
 func (v *toldVoters) add(peers []calls.Peer) {

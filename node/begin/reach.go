@@ -15,7 +15,7 @@ import (
 // Reach is how far the data of a node reached at some moment: the last applied entry, in one life of the
 // node. What is applied was committed, so the node held it durably then and must hold it forever.
 type Reach struct {
-	Since uint64 `cbor:"1,keyasint"`
+	Since uint64 `cbor:"1,keyasint"` // the generation
 	Index uint64 `cbor:"2,keyasint"`
 	Term  uint64 `cbor:"3,keyasint"` // of the entry at Index
 }
@@ -45,7 +45,11 @@ const reachFile = "reach"
 // nodes.
 func readReaches(dir string) *Reaches {
 	r := &Reaches{path: filepath.Join(dir, reachFile), of: make(map[string]Reach)}
-	if data, err := os.ReadFile(r.path); err == nil && calls.Decode(data, &r.of) != nil {
+	data, err := os.ReadFile(r.path)
+	if err != nil {
+		return r
+	}
+	if err := calls.Decode(data, &r.of); err != nil {
 		r.of = make(map[string]Reach)
 	}
 	return r
@@ -55,9 +59,14 @@ func readReaches(dir string) *Reaches {
 func (r *Reaches) Note(all map[string]Reach) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for name, n := range all {
-		if old, ok := r.of[name]; (!ok || old.Before(n)) && (ok || len(r.of) < maxToldNodes) {
-			r.of[name], r.dirty = n, true
+
+	for name, mark := range all {
+		old, known := r.of[name]
+		newer := known && old.Before(mark)
+		hasRoom := !known && len(r.of) < maxToldNodes
+		if newer || hasRoom {
+			r.of[name] = mark
+			r.dirty = true
 		}
 	}
 }
@@ -88,7 +97,7 @@ func (r *Reaches) Save() {
 	if !dirty || err != nil {
 		return
 	}
-	if files.Replace(r.path, data, 0o600) != nil {
+	if err := files.Replace(r.path, data, 0o600); err != nil {
 		r.mu.Lock()
 		r.dirty = true
 		r.mu.Unlock()

@@ -15,7 +15,7 @@ import (
 // Recovery is what Recover did.
 type Recovery struct {
 	Last    uint64   // index of the last log entry that the node keeps
-	Without []string // names of the members that were left behind
+	Without []string // names of the members that were dropped from the cluster
 }
 
 // Recover is cluster.Recover for a configuration that was checked.
@@ -62,5 +62,6 @@ func Recover(ctx context.Context, cfg Config, stateDir *fsm.Dir, force bool) (Re
 			r.Without = append(r.Without, string(s.ID))
 		}
 	}
-	return r, d.appendConfiguration(configurationOf([]calls.Peer{{Name: cfg.Name, Address: address}}), cfg.Nodes)
+	alone := configurationOf([]calls.Peer{{Name: cfg.Name, Address: address}})
+	return r, d.appendConfiguration(alone, cfg.Nodes)
 }

@@ -86,8 +86,11 @@ func (d *Data) recordRecovery(index, term uint64, known []calls.Peer) error {
 // older recovery was itself left behind by the later one.
 func (d *Data) recordToldRecovery(told *RecoveryRecord) error {
 	before, err := d.RecoveryRecord()
-	if err != nil || told == nil || before != nil && before.Term > told.Term {
+	if err != nil || told == nil {
 		return err
+	}
+	if before != nil && before.Term > told.Term {
+		return nil
 	}
 	return d.saveRecoveryRecord(*told)
 }
@@ -118,7 +121,12 @@ func (d *Data) appendConfiguration(conf raft.Configuration, known []calls.Peer) 
 	if err := d.Log.SetUint64(raftlog.KeyCurrentTerm, term); err != nil {
 		return err
 	}
-	return d.Log.StoreLog(&raft.Log{Index: last + 1, Term: term, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(conf), AppendedAt: time.Now()})
+
+	entry := &raft.Log{
+		Index: last + 1, Term: term, Type: raft.LogConfiguration,
+		Data: raft.EncodeConfiguration(conf), AppendedAt: time.Now(),
+	}
+	return d.Log.StoreLog(entry)
 }
 
 // distantTerm returns a random term far above the last, out of reach of lost members that still run and hold
@@ -137,18 +145,23 @@ func (d *Data) Divergence() (position, index uint64, parted bool, err error) {
 	began := d.State.Incarnations().Present().Began
 	position = d.State.NextPosition()
 	index, _ = d.State.Applied()
-	if r, err := d.restoreRecord(); err != nil {
+	restored, err := d.restoreRecord()
+	if err != nil {
 		return 0, 0, false, err
-	} else if r != nil && began <= r.Index {
-		position = min(position, r.Position)
-		index = min(index, r.Index)
+	}
+	if restored != nil && began <= restored.Index {
+		position = min(position, restored.Position)
+		index = min(index, restored.Index)
 		parted = true
 	}
-	if r, err := d.RecoveryRecord(); err != nil {
+
+	recovered, err := d.RecoveryRecord()
+	if err != nil {
 		return 0, 0, false, err
-	} else if r != nil && began <= r.Index {
-		position = min(position, r.Position)
-		index = min(index, r.Applied)
+	}
+	if recovered != nil && began <= recovered.Index {
+		position = min(position, recovered.Position)
+		index = min(index, recovered.Applied)
 		parted = true
 	}
 	return position, index, parted, nil

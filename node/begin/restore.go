@@ -21,10 +21,13 @@ import (
 )
 
 // Restore is cluster.Restore for a configuration that was checked.
-func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members []calls.Peer, fit func(archive.Header) error, progress func(done, total int64)) (archive.Header, error) {
+func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members []calls.Peer,
+	fit func(archive.Header) error, progress func(done, total int64)) (archive.Header, error) {
 	if err := clearInterrupted(cfg, dir); err != nil {
 		return archive.Header{}, err
 	}
+
+	// The node must have neither a log nor a state.
 	if _, err := os.Stat(filepath.Join(cfg.Dir, raftlog.FileName)); err == nil {
 		return archive.Header{}, fmt.Errorf("cannot restore into %s, because it holds a Raft log: expected no data there, "+
 			"so move it away first", cfg.Dir)
@@ -41,17 +44,20 @@ func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members [
 	if err := files.Replace(filepath.Join(dir, restoringFile), nil, 0o600); err != nil {
 		return archive.Header{}, err
 	}
-	h, inForce, err := stateDir.Restore(ctx, r, raft.EncodeConfiguration(configurationOf(members)), fit, progress)
+	configuration := raft.EncodeConfiguration(configurationOf(members))
+	h, installed, err := stateDir.Restore(ctx, r, configuration, fit, progress)
 	if err == nil {
 		err = beginLog(cfg, h)
 	}
 	if err == nil {
 		err = confirmClock(cfg)
 	}
-	if inForce && err != nil {
-		return h, err // the next restore removes the data
+	if installed && err != nil {
+		return h, err // restoringFile stays, so the next restore removes the incomplete data
 	}
-	return h, errors.Join(err, os.Remove(filepath.Join(dir, restoringFile)), files.SyncDir(vfs.Default, dir))
+
+	err = errors.Join(err, os.Remove(filepath.Join(dir, restoringFile)))
+	return h, errors.Join(err, files.SyncDir(vfs.Default, dir))
 }
 
 // restoringFile exists while a restore is under way. If it exists at start, the restore failed or was
@@ -83,18 +89,31 @@ func beginLog(cfg Config, h archive.Header) error {
 	if err != nil {
 		return err
 	}
-	// The term is written last, since no node starts on a log without one.
+
+	err = initRestoredLog(db, cfg.Name, h)
+	err = errors.Join(err, db.Close())
+	err = errors.Join(err, files.SyncDir(vfs.Default, cfg.Dir))
+	return errors.Join(err, files.SyncDir(vfs.Default, filepath.Dir(cfg.Dir)))
+}
+
+// initRestoredLog writes the restore record, the node's identity and the term into a new log. The term is far above
+// any that the backed-up cluster can reach, so entries of the two clusters never share both index and term.
+func initRestoredLog(db raft.StableStore, node string, h archive.Header) error {
+	if err := writeRestoreRecord(db, h); err != nil {
+		return err
+	}
+
 	term := distantTerm(h.Term)
-	if err = writeRestoreRecord(db, h); err == nil {
-		var stamp []byte
-		if stamp, err = calls.Encode(identity{Node: cfg.Name, Since: term}); err == nil {
-			err = db.Set(keyIdentity, stamp)
-		}
+	id, err := calls.Encode(identity{Node: node, Since: term})
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		err = db.SetUint64(raftlog.KeyCurrentTerm, term)
+	if err := db.Set(keyIdentity, id); err != nil {
+		return err
 	}
-	return errors.Join(err, db.Close(), files.SyncDir(vfs.Default, cfg.Dir), files.SyncDir(vfs.Default, filepath.Dir(cfg.Dir)))
+
+	// The term comes last, because no node starts on a log without one.
+	return db.SetUint64(raftlog.KeyCurrentTerm, term)
 }
 
 // confirmClock takes the clock to be right: the age of a backup gives no reason to doubt it.

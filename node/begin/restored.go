@@ -19,7 +19,7 @@ var keyRestored = []byte("dcann-restored")
 type restoreRecord struct {
 	Index uint64 `cbor:"1,keyasint"` // last Raft index in the backup
 	Hash  string `cbor:"2,keyasint"` // hash of the state in the backup
-	Life  []byte `cbor:"3,keyasint"` // random, drawn anew by each restore of each node
+	Life  []byte `cbor:"3,keyasint"` // the restore ID: random, and new for each restore of each node
 
 	// With holds the Life of every node that this one begins with, itself included. It is nil until the node
 	// may run Raft.
