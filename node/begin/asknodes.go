@@ -10,11 +10,11 @@ import (
 	"github.com/dcann/dcann/node/calls"
 )
 
-// AskTimeout is how long one other node may take to answer one question. Each node has this time for itself,
-// so that a machine that is off does not keep the others from being asked.
+// AskTimeout is the timeout of one call to another node. Each node gets its own timeout, so that a machine that
+// is down does not use up the time for the others.
 const AskTimeout = 10 * Poll
 
-// Answer is the result of asking one other node.
+// Answer is the result of polling one other node.
 type Answer struct {
 	Peer  calls.Peer
 	Hello HelloReply
@@ -26,7 +26,7 @@ type Answer struct {
 	others   []calls.Peer // further nodes that the reply named; they are polled too
 }
 
-// Hello says hello to another node. begun is HelloRequest.Begun.
+// Hello sends a HelloRequest to another node. begun is HelloRequest.Begun.
 func (o *Others) Hello(ctx context.Context, p calls.Peer, begun bool) Answer {
 	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
 	defer cancel()
@@ -37,25 +37,25 @@ func (o *Others) Hello(ctx context.Context, p calls.Peer, begun bool) Answer {
 	return m
 }
 
-// Greeting is a function that says hello to another node. The node uses one before Raft runs, and another
-// while it runs.
+// Greeting is a function that sends a hello to another node. There are two: one for the time before Raft starts, and
+// one, in package cluster, for the time while it runs.
 type Greeting func(context.Context, calls.Peer) Answer
 
-// askForVoters says hello to another node and also notes the voters that it names.
+// askForVoters sends a hello to p, and marks the voters in its reply for polling.
 func (greet Greeting) askForVoters(ctx context.Context, p calls.Peer) Answer {
 	m := greet(ctx, p)
 	m.others = m.Hello.Voters
 	return m
 }
 
-// AskKnown says hello to all KnownPeers, and to the voters that they name.
+// AskKnown sends a hello to all KnownPeers, and to the voters that their replies name.
 func (o *Others) AskKnown(ctx context.Context, greet Greeting) []Answer {
 	return o.askNodes(ctx, o.KnownPeers(), greet.askForVoters)
 }
 
-// askNodes asks all peers at once, and then the nodes that they name. It returns the answers sorted by name
-// when every node has answered or run out of time. If a node admits this one, it stops there, and the answers
-// are unsorted.
+// pollNodes calls ask for all peers in parallel, and then for the further nodes that their answers name. When every
+// node has answered or timed out, it returns the answers sorted by name. If a node admits this one, pollNodes returns
+// at once, with the answers unsorted.
 func (o *Others) askNodes(ctx context.Context, peers []calls.Peer, ask func(context.Context, calls.Peer) Answer) (replies []Answer) {
 	var asking sync.WaitGroup
 	defer asking.Wait()
@@ -88,7 +88,7 @@ func (o *Others) askNodes(ctx context.Context, peers []calls.Peer, ask func(cont
 	return replies
 }
 
-// View is what another node says of its registry, and of this node's place in it.
+// View is another node's view of its cluster, and of this node's membership.
 type View struct {
 	Name      string
 	Begun     bool   // the node answered, and has data that were not rolled back
@@ -97,7 +97,7 @@ type View struct {
 	IsMember  bool   // the node says that this node is a member
 }
 
-// AskViews asks all peers at the same time, for at most AskTimeout.
+// AskViews polls all peers in parallel for their View. It takes at most AskTimeout.
 func (o *Others) AskViews(ctx context.Context, peers []calls.Peer, greet Greeting) (all []View) {
 	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
 	defer cancel()
@@ -116,6 +116,8 @@ func (o *Others) AskViews(ctx context.Context, peers []calls.Peer, greet Greetin
 	return all
 }
 
+// askView completes the answer to a hello. If the node has data, it requests that node's cluster overview, which
+// only members may request.
 func (o *Others) askView(ctx context.Context, m Answer) View {
 	w := View{Name: m.Peer.Name, Begun: m.Err == nil && m.Hello.Begun && !m.Hello.Forgot}
 	if w.Begun {

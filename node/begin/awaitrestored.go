@@ -10,7 +10,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// awaitRestored blocks until a restored node may run Raft. It returns at once on any other node.
+// awaitRestored blocks a node that was restored from a backup until it may start Raft: all other members must have
+// been restored from the same backup (see restoreRecord). On any other node it returns at once.
 func (b *beginning) awaitRestored(ctx context.Context) error {
 	mine, err := b.data.restoreRecord()
 	if err != nil || mine == nil || mine.With != nil {
@@ -37,15 +38,15 @@ func (b *beginning) awaitRestored(ctx context.Context) error {
 	}
 }
 
-// othersRestored asks all members once. with holds the Life of every node that this one may begin with. It is
-// nil if this node must wait, and what then says for whom. The error's kind is Invalid when waiting does not
-// help.
+// checkPeersRestored polls all members once. If this node may start Raft, with maps the name of each node that it
+// starts with to that node's restore ID (restoreRecord.Life). Otherwise with is nil, and waitingFor names the nodes
+// that are missing. The error's kind is Invalid when waiting does not help.
 func (b *beginning) othersRestored(ctx context.Context, mine *restoreRecord) (with map[string][]byte, what string, err error) {
 	with = map[string][]byte{b.cfg.Name: mine.Life}
 	replies := b.others.askNodes(ctx, peersOf(b.data.Members()), b.greet)
 	same := func(r *restoreRecord) bool { return r != nil && r.Index == mine.Index && r.Hash == mine.Hash }
-	// One node that has begun and recorded our life is enough. The others may have lost their data since, and
-	// remember nothing.
+	// A node that has already started, and recorded this node's restore ID, is proof enough. The other nodes may have
+	// lost their data since then, and with it their records.
 	for _, m := range replies {
 		r := m.Hello.Restored
 		sameBackup := m.Err == nil && m.Hello.Begun && same(r)
@@ -81,6 +82,7 @@ func (b *beginning) othersRestored(ctx context.Context, mine *restoreRecord) (wi
 	return with, "", nil
 }
 
+// errRestoredAlone is the error for the restored node name, whose peer other is running without that restore.
 func restoredAlone(other, name string) error {
 	return registry.Errorf(registry.Invalid,
 		"node %s is running, and was not restored from the same backup as node %s: "+

@@ -16,7 +16,7 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Config is what a node needs to know before Raft runs. Each field is the one of that name in cluster.Config.
+// Config holds the settings that a node needs before Raft starts. The fields are documented in cluster.Config.
 type Config struct {
 	Dir, Name, Address, Version string
 
@@ -32,8 +32,8 @@ type Config struct {
 	OpenLog func(path string) (raftlog.File, error)
 }
 
-// beginning is a node before Raft runs. It checks its data and, if it has none, founds a cluster or is
-// admitted to one.
+// startup is a node that has not started Raft yet. It checks its data. If it has none, it bootstraps a new cluster
+// or joins an existing one.
 type beginning struct {
 	cfg    Config
 	data   *Data
@@ -41,26 +41,25 @@ type beginning struct {
 	forgot bool // at startup, the data were marked as rolled back (identity.Forgot)
 }
 
-// Ready is a node that may run Raft.
+// Ready is the result of Prepare: a node that may start Raft.
 type Ready struct {
 	Data   *Data
 	Others *Others
 
-	// TakesPart says that the node takes part in Raft at once. Otherwise it first asks the others how far its
-	// data reached.
+	// TakesPart is true if the node may take part in Raft at once. Otherwise it must first ask its peers whether
+	// its data were rolled back (see Reach).
 	TakesPart bool
 }
 
-// Prepare gets a node ready for Raft. If data are empty, the node founds a cluster or is admitted to one.
-// Prepare waits as long as that takes, and tells cfg.OnWait what it waits for. ctx ends the wait. lifetime
-// ends when the node closes.
+// Prepare gets a node ready for Raft. If data is empty, the node bootstraps a new cluster or is admitted to an
+// existing one. Prepare waits as long as that takes, and reports to cfg.OnWait what it is waiting for. ctx cancels
+// the wait. lifetime must end when the node closes.
 func Prepare(ctx, lifetime context.Context, cfg Config, data *Data) (Ready, error) {
 	process := uint64(time.Now().UnixNano())
 	return newBeginning(lifetime, cfg, data, process).begin(ctx)
 }
 
-// newBeginning returns a node that does not run Raft yet. process is its Others.Process. lifetime ends when
-// the node closes.
+// newStartup returns the startup of a node. process becomes Others.Process. lifetime ends when the node closes.
 func newBeginning(lifetime context.Context, cfg Config, data *Data, process uint64) *beginning {
 	others := &Others{cfg: cfg, data: data, ctx: lifetime, Process: process}
 	b := &beginning{cfg: cfg, data: data, others: others, forgot: data.own.Forgot}
@@ -68,8 +67,8 @@ func newBeginning(lifetime context.Context, cfg Config, data *Data, process uint
 	return b
 }
 
-// begin founds or joins a cluster if this node has no data yet, and checks that log, state and settings fit
-// together. On an error it closes the connections to the others.
+// run bootstraps or joins a cluster if this node has no data yet, and checks that log, state and settings are
+// consistent. On an error it closes the connections to the peers.
 func (b *beginning) begin(ctx context.Context) (_ Ready, err error) {
 	defer func() {
 		if err != nil {
@@ -98,7 +97,7 @@ func (b *beginning) begin(ctx context.Context) (_ Ready, err error) {
 	return Ready{Data: b.data, Others: b.others, TakesPart: takesPart}, ctx.Err()
 }
 
-// answer answers the calls of other nodes. Only a hello can be answered before Raft runs.
+// answer serves the calls of other nodes. Before Raft starts, only the hello call is available.
 func (b *beginning) answer(ctx context.Context, from, method string, request []byte) ([]byte, error) {
 	if err := calls.CheckMethod(method); err != nil {
 		return nil, err
@@ -110,8 +109,8 @@ func (b *beginning) answer(ctx context.Context, from, method string, request []b
 	return calls.Reply(calls.None{}, calls.Unavailable("node %s has not begun yet", b.cfg.Name))
 }
 
-// hello notes the node that greets this one if it is a member and counts on this node. This node then asks it
-// for a leader, as it asks the nodes in its settings.
+// hello serves the hello call. If the caller is a member of a running cluster that expects this node, its address is
+// remembered. This node then polls it for a leader, along with the nodes in its settings.
 func (b *beginning) hello(from string, q HelloRequest) (HelloReply, error) {
 	if q.Begun {
 		b.others.told.add([]calls.Peer{{Name: from, Address: q.Address}})
@@ -121,13 +120,13 @@ func (b *beginning) hello(from string, q HelloRequest) (HelloReply, error) {
 	return answer, err
 }
 
-// greet says hello to another node. It is a Greeting.
+// sendHello is the Greeting of a node that has not started Raft.
 func (b *beginning) greet(ctx context.Context, p calls.Peer) Answer {
 	return b.others.Hello(ctx, p, false)
 }
 
-// checkAlone returns an error if this node has no Network, but its data name other voters or do not name this
-// node.
+// checkAlone checks a node that is configured to run alone, without a Network. Its stored Raft configuration must
+// include this node and no other voter.
 func (b *beginning) checkAlone() error {
 	if !b.others.Alone() {
 		return nil
@@ -144,8 +143,8 @@ func (b *beginning) checkAlone() error {
 	return nil
 }
 
-// checkReplicaHasNoVote returns an error if the settings make a replica of a node that has a vote. It would
-// keep its vote, count for the majority, and could lead.
+// checkReplicaHasNoVote returns an error if a voter is configured as a replica. The setting would not remove its
+// vote: the node would still count toward the majority, and could become the leader.
 func (b *beginning) checkReplicaHasNoVote() error {
 	if !b.cfg.Replica {
 		return nil
@@ -161,8 +160,8 @@ func (b *beginning) checkReplicaHasNoVote() error {
 		b.cfg.Name, b.cfg.Name)
 }
 
-// errNoOtherNodes is the error for a member whose settings name no other nodes. It could neither lead nor
-// follow.
+// errNoOtherNodes is the error for a cluster member whose settings name no other nodes. Such a node could neither lead
+// nor follow.
 func errNoOtherNodes(c raft.Configuration) error {
 	var names []string
 	for _, s := range c.Servers {

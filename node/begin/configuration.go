@@ -9,8 +9,8 @@ import (
 	"github.com/dcann/dcann/node/calls"
 )
 
-// configurationOf returns the configuration in which all these nodes vote. It is sorted by name, so that all
-// founders write the same entry.
+// configurationOf returns a Raft configuration in which all members are voters. It is sorted by name, so that all
+// founding members write the same first log entry.
 func configurationOf(members []calls.Peer) raft.Configuration {
 	var conf raft.Configuration
 	for _, p := range members {
@@ -21,7 +21,7 @@ func configurationOf(members []calls.Peer) raft.Configuration {
 	return conf
 }
 
-// peersOf returns the members of c, with the addresses that it has.
+// peersOf returns the names and addresses of the members of c.
 func peersOf(c raft.Configuration) []calls.Peer {
 	peers := make([]calls.Peer, 0, len(c.Servers))
 	for _, s := range c.Servers {

@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// Data are what a node has on its disks: the Raft log, the state, and the notes that it keeps beside the log.
+// Data is a node's persistent data: the Raft log, the state, and a few small records stored beside the log.
 type Data struct {
 	Log      *raftlog.Log
 	State    *state.Store
@@ -33,8 +33,8 @@ type Data struct {
 	scrubbed atomic.Uint64
 }
 
-// OpenData opens the log that belongs to the state st. It refuses the data of another node. fail is told why
-// nothing can be written to the log any more.
+// OpenData opens the Raft log that belongs to the state st. It refuses the data of another node. fail is called
+// with the cause if the log can no longer be written.
 func OpenData(cfg Config, st *state.Store, stateDir *fsm.Dir, fail func(error)) (*Data, error) {
 	log, err := raftlog.Open(filepath.Join(cfg.Dir, raftlog.FileName), cfg.OpenLog, fail)
 	if err != nil {
@@ -70,14 +70,14 @@ func (d *Data) empty() (bool, error) {
 	return index == 0 && last == 0, err
 }
 
-// HasBegun reports whether this node has data beyond the entry that founds a cluster.
+// HasBegun reports whether this node holds any entry after the bootstrap entry, which means that its cluster has run.
 func (d *Data) HasBegun() (bool, error) {
 	index, _ := d.State.Applied()
 	last, err := d.Log.LastIndex()
 	return max(index, last) > foundingIndex, err
 }
 
-// foundingIndex is the index of the entry that founds a cluster. A log with no later entry has not begun.
+// bootstrapIndex is the index of the bootstrap entry, the first configuration of a cluster.
 const foundingIndex = 1
 
 // LogEnd returns index and term of the last entry that this node holds, in its log or in its state.
@@ -110,17 +110,17 @@ func (d *Data) Members() raft.Configuration {
 	return raft.Configuration{Servers: servers}
 }
 
-// IsNonvoter reports whether a member has no vote in the committed configuration. Raft itself may use a newer
-// one already, and may still undo that.
+// IsNonvoter reports whether name is a non-voting member in the committed configuration. Raft may already be using a
+// newer configuration, but that one can still be rolled back.
 func (d *Data) IsNonvoter(name string) bool {
 	servers, _ := d.CommittedMembers()
 	i := slices.IndexFunc(servers, func(s raft.Server) bool { return s.ID == raft.ServerID(name) })
 	return i >= 0 && servers[i].Suffrage != raft.Voter
 }
 
-// RemovedByOwnState reports whether the node's own state says that it is no longer a member. That counts only
-// while the node has no leader: a node that is catching up passes through configurations from before it
-// joined.
+// RemovedByOwnState reports whether the configuration in the node's own state excludes the node. The result is
+// meaningful only while the node has no leader, because a node that is catching up applies configurations from before
+// it joined.
 func (d *Data) RemovedByOwnState() bool {
 	members := d.Members()
 	return len(members.Servers) > 0 && !IsMember(members, d.node)
@@ -160,7 +160,7 @@ func (d *Data) newestConfiguration() (raft.Configuration, error) {
 	return all[len(all)-1], nil
 }
 
-// Registry returns the random name of the registry to which this node's data belong; nil before level 2.
+// Registry returns the random ID of the registry to which this node's data belong. It is nil below feature level 2.
 func (d *Data) Registry() []byte {
 	name, ok := d.State.Registry()
 	if !ok {
@@ -169,19 +169,20 @@ func (d *Data) Registry() []byte {
 	return name[:]
 }
 
-// notFound reports whether err says that there is no such value beside the log.
+// notFound reports whether err means that a key is missing from Raft's stable store.
 func notFound(err error) bool { return errors.Is(err, boltlog.ErrNoValue) }
 
-// wipeAdvice ends the message about a damaged record beside the log. It tells the operator how to replace the
-// data.
+// wipeAdvice ends the error message about a damaged record in the stable store. It tells the operator how to replace
+// the node's data.
 const wipeAdvice = boltlog.Wipe
 
+// scrubbedFile is a file beside the Raft log that holds the value of Scrubbed.
 const scrubbedFile = "scrubbed"
 
-// Scrubbed is the index of the last erasure whose bytes are gone from the files.
+// Scrubbed returns the Raft index of the last erasure whose data have been physically removed from the files.
 func (d *Data) Scrubbed() uint64 { return d.scrubbed.Load() }
 
-// NoteScrubbed remembers that the bytes of the erasure at index are gone from the files.
+// NoteScrubbed durably records index as the value of Scrubbed.
 func (d *Data) NoteScrubbed(index uint64) error {
 	if err := files.Replace(filepath.Join(d.dir, scrubbedFile), binary.BigEndian.AppendUint64(nil, index), 0o600); err != nil {
 		return err
@@ -205,7 +206,7 @@ func readScrubbed(dir string) (uint64, error) {
 	return binary.BigEndian.Uint64(data), nil
 }
 
-// CopyError is the error with which this process ends because it runs on a copy of the data.
+// CopyError returns the error with which a duplicate node exits: this process runs on a copy of another process's data.
 func (d *Data) CopyError() error {
 	return fmt.Errorf("%w, %s, at the address that its peers know: "+
 		"the data in %s are a copy of that other process's data. "+
@@ -214,8 +215,8 @@ func (d *Data) CopyError() error {
 		calls.ErrTwin, d.node, d.dir)
 }
 
-// kept reads the record that the log's file has under key. It returns nil if there is none. Errors name the
-// record by what.
+// readRecord reads and decodes the record under key in Raft's stable store. It returns nil if there is none. what
+// names the record in error messages.
 func kept[T any](d *Data, key []byte, what string) (*T, error) {
 	data, err := d.Log.Get(key)
 	if err != nil && notFound(err) {

@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/node/fsm"
 )
 
-// checkLogFitsState refuses a log and a state that do not belong together.
+// checkLogMatchesState refuses a Raft log and a state that do not belong together.
 func (d *Data) checkLogFitsState() error {
 	durable, err := d.State.DurableIndex()
 	if err != nil {
@@ -21,8 +21,8 @@ func (d *Data) checkLogFitsState() error {
 	return d.Log.CheckFits(durable, term)
 }
 
-// fitLogToInstalled makes the log fit a state that came from another node or from a backup. It runs before
-// anything else uses the two.
+// alignLogWithSnapshot adjusts the Raft log to a state that was just installed from a snapshot or a backup. It must
+// run before anything else uses the log or the state.
 func (d *Data) fitLogToInstalled() error {
 	snapshotIndex, snapshotTerm, installed := d.StateDir.Received()
 	index, term := d.State.Applied()
@@ -32,17 +32,18 @@ func (d *Data) fitLogToInstalled() error {
 	return d.Log.FitTo(index, term)
 }
 
-// unfitFile is a file beside the Raft log that says which state of this node was found to be wrong, and how.
-// Without it, a restarted node would serve that state again until the next comparison.
+// invalidStateFile is a file beside the Raft log. It marks a state that failed the consistency check between the nodes,
+// and holds the name of the state's directory and the reason. Without the file, a restarted node would serve that state
+// again until the next check.
 const unfitFile = "unfit"
 
-// MarkUnfit keeps the node from starting on its present state again.
+// MarkUnfit marks the current state as invalid, so that the node refuses to start on it again.
 func (d *Data) MarkUnfit(why error) error {
 	return files.Replace(filepath.Join(d.dir, unfitFile), []byte(d.StateDir.Name()+"\n"+why.Error()), 0o600)
 }
 
-// CheckFit returns an error if the state in force was found to be wrong before. If another state was
-// installed since, it removes the file.
+// CheckFit returns an error if MarkUnfit has marked the current state as invalid. If another state has been installed
+// since, it removes the mark.
 func CheckFit(dir string, stateDir *fsm.Dir) error {
 	path := filepath.Join(dir, unfitFile)
 	text, err := os.ReadFile(path)

@@ -16,29 +16,28 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// Poll is the longest pause before a waiting node asks the others again. A node without data pauses at most a
-// quarter of HeartbeatTimeout. If a founder asked too late, the others would have elected a leader already,
-// which would take its vote away.
+// Poll is the longest interval at which a waiting node polls its peers. A node without data polls at least every
+// quarter of HeartbeatTimeout: if a founding member polled too late, the others would already have elected a leader,
+// and that leader would demote it to a non-voter.
 const Poll = 300 * time.Millisecond
 
-// foundOrJoin makes a node without data part of a cluster, and only of one.
+// bootstrapOrJoin makes a node without data a member of exactly one cluster. It reports whether the node may take
+// part in Raft at once (Ready.TakesPart).
 //
-// A node without a Network becomes the only voter. Any other node must not simply use the vote that its
-// settings give it. A founding member whose disk was replaced has the same settings and no data, but it may
-// have acknowledged entries on which a majority now depends. By voting again it could undo them. So a node
-// without data asks all others first (DESIGN 9, "bootstrap-expect"):
-//   - If all founding members answer, none has data, and for a while no member of an existing cluster greets
-//     them (node/cluster/search.go), they found a cluster. All of them write the same first entry. A node that
-//     knows of an earlier founding (Config.Founded) waits instead.
-//   - If any node has data, there is a cluster already. Its leader takes this node's vote away before this
-//     node runs Raft. It gives the vote back when the node has caught up, as it does for every newcomer.
+// A node without a Network becomes the only voter. Any other node must not vote merely because its settings list it.
+// A founding member whose disk was replaced has the same settings and no data, but it may have acknowledged entries
+// on which a majority depends. By voting again it could undo them. So a node without data first polls its peers
+// (DESIGN 9, "bootstrap-expect"):
+//   - If all founding members answer, none has data, and no member of an existing cluster contacts them for
+//     Config.FoundingWait, they bootstrap a cluster. All of them write the same first entry. A node that knows of an
+//     earlier founding (Config.Founded) keeps waiting instead.
+//   - If any node has data, a cluster exists. Its leader demotes this node to a non-voter before this node starts
+//     Raft. The leader promotes it again once it has caught up, like every new member.
 //   - Otherwise this node waits.
 //
-// A node whose data turned out to be an older copy has also forgotten what it acknowledged (package cluster
-// finds out). It is admitted like a node without data, but founds no cluster. The type restoreRecord says
-// what a node may do after a restore from a backup.
-//
-// The result says whether this node takes part in Raft at once.
+// A node whose data were rolled back to an older copy has also lost writes that it acknowledged. Package cluster
+// detects that. Such a node is admitted like a node without data, but it never bootstraps a cluster. For a node that
+// was restored from a backup, see restoreRecord.
 func (b *beginning) foundOrJoin(ctx context.Context) (takesPart bool, err error) {
 	empty, err := b.data.empty()
 	if err != nil {
@@ -115,6 +114,7 @@ func (b *beginning) isFounder() bool {
 	return slices.ContainsFunc(b.cfg.Nodes, func(p calls.Peer) bool { return p.Name == b.cfg.Name })
 }
 
+// samePeers reports whether a and b list the same peers, in any order.
 func samePeers(a, b []calls.Peer) bool {
 	byName := func(x, y calls.Peer) int { return strings.Compare(x.Name, y.Name) }
 	a = slices.Clone(a)
@@ -124,8 +124,8 @@ func samePeers(a, b []calls.Peer) bool {
 	return slices.Equal(a, b)
 }
 
-// storeAdmission stores the term in which this node was admitted, and the former members whose Raft messages
-// it must drop. It runs before Raft.
+// storeAdmission stores the term in which this node was admitted, and the former members whose Raft messages it must
+// drop. It runs before Raft starts.
 func (b *beginning) storeAdmission(in AdmitReply) error {
 	if err := b.data.recordToldRecovery(in.Recovered); err != nil {
 		return err
@@ -145,9 +145,11 @@ func (b *beginning) storeAdmission(in AdmitReply) error {
 	return b.data.stamp(in.Term)
 }
 
-// findCluster asks all other nodes once whether there is a cluster. If found is true, there is none, and this
-// node must found one. If what is not empty, the node must wait for what it names. If both are zero, the node
-// was admitted to a cluster, and may run Raft. An error means that waiting does not help.
+// findCluster polls all other nodes once to find out whether a cluster exists. There are four outcomes:
+//   - canBootstrap is true: no cluster exists, and all founding members are ready to bootstrap one.
+//   - waitingFor is not empty: the node must wait, and waitingFor says for what.
+//   - All results are zero: the node was admitted to a cluster and may start Raft.
+//   - An error: waiting does not help.
 func (b *beginning) findCluster(ctx context.Context) (what string, found bool, err error) {
 	replies := b.others.askNodes(ctx, b.nodesToAsk(), b.requestAdmission)
 	if err := ctx.Err(); err != nil {
@@ -162,7 +164,7 @@ func (b *beginning) findCluster(ctx context.Context) (what string, found bool, e
 	mismatch := ""  // describes a node that has another list of founding members
 	for _, m := range replies {
 		switch {
-		// Without data, this node may be a replacement and not a copy.
+		// A duplicate name is fatal only with rolled-back data. An empty node may be the other process's replacement.
 		case errors.Is(m.Err, calls.ErrTwin) && b.data.own.Forgot:
 			return "", false, b.data.CopyError()
 		case m.Err != nil:
@@ -199,11 +201,11 @@ func (b *beginning) findCluster(ctx context.Context) (what string, found bool, e
 	return "", true, nil
 }
 
-// bootstrap writes the first entry, a configuration with servers as voters, if neither log nor state holds
-// anything. Unlike raft.BootstrapCluster, it can be repeated after a crash between its steps.
+// bootstrap writes the first log entry, a configuration with servers as voters, if both log and state are empty.
+// Unlike raft.BootstrapCluster, it can be repeated after a crash between its steps.
 //
-// A node that founds a cluster alone goes on in a random, high term. It might lose its data and found a
-// second cluster while other members are away. The two clusters must not share terms.
+// A node that bootstraps alone continues in a random, high term. It might later lose its data and bootstrap a second
+// cluster while the other members are down. The two clusters must not share terms.
 func bootstrap(log *raftlog.Log, st *state.Store, servers []raft.Server) error {
 	index, _ := st.Applied()
 	last, err := log.LastIndex()
@@ -224,11 +226,11 @@ func bootstrap(log *raftlog.Log, st *state.Store, servers []raft.Server) error {
 	if len(servers) > 1 { // a second bootstrap would need all of these nodes
 		return nil
 	}
-	// Last: with this term and no log entry, a repeated bootstrap would do nothing.
+	// The term comes last: with this term but no log entry, a repeated bootstrap would do nothing.
 	return log.SetUint64(raftlog.KeyCurrentTerm, distantTerm(1))
 }
 
-// requestAdmission says hello to another node and, if that node has begun, asks it to admit this one.
+// requestAdmission sends a hello to p. If p belongs to a cluster that has run, it asks p to admit this node.
 func (b *beginning) requestAdmission(ctx context.Context, p calls.Peer) Answer {
 	m := Greeting(b.greet).askForVoters(ctx, p)
 	if m.Err != nil || !m.Hello.Begun || m.Hello.Level > state.MaxLevel {
@@ -241,12 +243,11 @@ func (b *beginning) requestAdmission(ctx context.Context, p calls.Peer) Answer {
 	return m
 }
 
-// foundingWatch measures for how long a cluster could have been founded while nobody sent a greeting.
+// quietTimer measures for how long the founding members have been ready to bootstrap without interruption.
 type foundingWatch struct{ since time.Time }
 
-// observe takes whether the cluster could be founded now, and returns for how long that has been so. If a
-// founder was missing in between, the time begins anew: members of an existing cluster may have greeted that
-// founder.
+// observe records whether the cluster could be bootstrapped now, and returns for how long that has been true. The timer
+// restarts if a founding member was unreachable, because members of an existing cluster may have contacted that node.
 func (s *foundingWatch) observe(could bool, now time.Time) time.Duration {
 	switch {
 	case !could:
@@ -258,6 +259,6 @@ func (s *foundingWatch) observe(could bool, now time.Time) time.Duration {
 	return now.Sub(s.since)
 }
 
-// nodesToAsk returns the nodes that a node without data asks: the founders in its settings, and the told
-// voters.
+// nodesToPoll returns the nodes that a node without data polls: the founding members in its settings, and the peers
+// that it has learned of from other nodes.
 func (b *beginning) nodesToAsk() []calls.Peer { return slices.Concat(b.cfg.Nodes, b.others.Told()) }

@@ -5,18 +5,20 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// HelloRequest is what a node says of itself when it greets another.
+// This file has the messages of two calls between nodes. With "hello", two nodes exchange their status. With "admit",
+// a node without data asks to join a running cluster.
+
+// HelloRequest describes the sender of a hello call.
 type HelloRequest struct {
-	// Begun says that the sender is a member of a cluster that has begun, and counts on the node that it
-	// greets.
+	// Begun is true if the sender is a member of a cluster that has run, and expects the receiver to be a member too.
 	Begun bool `cbor:"1,keyasint,omitempty"`
-	// Address is where the sender is reached.
+	// Address is the sender's address.
 	Address string `cbor:"2,keyasint,omitempty"`
 	// Process is the sender's Others.Process.
 	Process uint64 `cbor:"3,keyasint,omitempty"`
 }
 
-// HelloReply is what a node tells another one about itself, and what it knows of the asker.
+// HelloReply describes the receiver of a hello call, and what it knows about the caller.
 type HelloReply struct {
 	Begun   bool         `cbor:"1,keyasint"` // the node has entries after the bootstrap entry
 	Nodes   []calls.Peer `cbor:"2,keyasint"` // the founding members in the node's settings
@@ -24,8 +26,8 @@ type HelloReply struct {
 
 	Restored *restoreRecord `cbor:"4,keyasint,omitempty"` // nil if it was not restored from a backup
 
-	// Voters are the voters that it knows of. Before it has begun, they are all nodes that others told it of.
-	// The leader may be a node that the asker's settings do not name.
+	// Voters lists the voters that the node knows, because the caller's settings may not name the leader. If Begun is
+	// false, it lists the peers that the node has learned of from others.
 	Voters []calls.Peer `cbor:"5,keyasint,omitempty"`
 
 	Level    uint32 `cbor:"6,keyasint,omitempty"` // feature level of the node's state (DESIGN 8)
@@ -40,7 +42,7 @@ type HelloReply struct {
 	Forgot   bool   `cbor:"14,keyasint,omitempty"` // the node's data were rolled back; it is waiting for admission
 }
 
-// Introduce answers the hello of node from.
+// Introduce builds the reply to a hello from the node named from.
 func (o *Others) Introduce(from string) (HelloReply, error) {
 	begun, err := o.data.HasBegun()
 	if err != nil {
@@ -69,12 +71,12 @@ type AdmitRequest struct {
 
 // AdmitReply allows a node without data to run Raft.
 type AdmitReply struct {
-	// Term is the term in which the node was admitted. The node ignores leaders of earlier terms: after a
-	// recovery, former members may still run with their old data, and count on this node.
+	// Term is the term in which the node was admitted. The node ignores leaders of earlier terms, because after a
+	// recovery, former members may still be running with their old data and a configuration that includes this node.
 	Term uint64 `cbor:"1,keyasint"`
 
-	// Recovered is the admitting node's record of a recovery, without the nodes that are members again. The
-	// newcomer drops Raft messages from the former members that remain in it. Otherwise it would tell them
-	// its term and vote for them, and they could lead and take it over.
+	// Recovered is the admitting node's record of a recovery, minus the nodes that have rejoined. The new member drops
+	// Raft messages from the former members in it. Otherwise they could learn its term, win its vote and become its
+	// leader.
 	Recovered *RecoveryRecord `cbor:"2,keyasint,omitempty"`
 }

@@ -10,33 +10,33 @@ import (
 
 var keyIdentity = []byte("dcann-identity")
 
-// identity is the stamp on the data: it says which node they belong to (DESIGN 9, rule 7). It is in the file
-// of the Raft log, beside the node's vote. The registry's own name is in the state.
+// identity records which node owns a data directory (DESIGN 9, rule 7). It is kept in Raft's stable store, beside the
+// node's term and vote. The ID of the registry is stored separately, in the state.
 type identity struct {
 	Node string `cbor:"1,keyasint"`
 
-	// Since is the Raft term in which this life of the node began: by founding, admission, restore or
-	// recovery. Terms only rise, so of two lives of one node the newer one has the higher number.
+	// Since identifies the generation of the node's data. It is the Raft term in which the node was bootstrapped,
+	// admitted, restored or recovered. Terms only increase, so a newer generation has a higher number.
 	Since uint64 `cbor:"2,keyasint"`
 
-	// Forgot says that the data lack something that the node acknowledged in this life. At its next start the
-	// node asks to be admitted, as a node without data does.
+	// Forgot is true if the data were rolled back: they lack entries that the node acknowledged in this generation. At
+	// its next start the node asks for admission, like a node without data.
 	Forgot bool `cbor:"3,keyasint,omitempty"`
 }
 
-// identity reads the stamp. It is nil if there is none: the data are new, or from a release that wrote no
-// stamp.
+// identity reads the stored identity. It returns nil if there is none: the data are new, or from a release that did
+// not write one.
 func (d *Data) identity() (*identity, error) {
 	return kept[identity](d, keyIdentity, "whose data these are")
 }
 
-// stamp marks the data as this node's, in the life that begins in term since.
+// setIdentity marks the data as this node's, in a new generation that starts in the term since.
 func (d *Data) stamp(since uint64) error {
 	d.own = identity{Node: d.node, Since: since}
 	return d.writeIdentity(d.own)
 }
 
-// MarkForgot notes that the data lack something that the node acknowledged.
+// MarkForgot records that the data were rolled back, and so lack entries that the node acknowledged.
 func (d *Data) MarkForgot() error {
 	own := d.own
 	own.Forgot = true
@@ -54,7 +54,7 @@ func (d *Data) writeIdentity(id identity) error {
 	return nil
 }
 
-// checkIdentity reads the stamp, and refuses the data if they are another node's.
+// checkIdentity loads the stored identity, and refuses the data if they belong to another node.
 func (d *Data) checkIdentity() error {
 	id, err := d.identity()
 	if err != nil || id == nil {
@@ -67,7 +67,7 @@ func (d *Data) checkIdentity() error {
 	return nil
 }
 
-// stampIfNew stamps data that have no stamp: they are new, or from an earlier release.
+// setIdentityIfMissing writes an identity into data that have none: they are new, or from an earlier release.
 func (d *Data) stampIfNew() error {
 	id, err := d.identity()
 	if err != nil || id != nil {
@@ -80,7 +80,7 @@ func (d *Data) stampIfNew() error {
 	return d.stamp(term)
 }
 
-// foreignData is the error for data that belong to node other.
+// errForeignData returns the error for data that belong to the node named other.
 func (d *Data) foreignData(other string) error {
 	registryOf := ""
 	if p := d.State.Policy(); p != nil {

@@ -10,11 +10,14 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// checkMajorityLost checks, before an operator recovers this stopped node alone, that the majority is really
-// lost. It asks all nodes that this node knows, once and all at the same time. It returns an error of kind
-// Conflict if a majority of the voters has data, this node included. It does so too if a node says that
-// another one leads, or that this node is no member. A node that does not answer may still run. So in the
-// end, the operator must know that the others are gone.
+// checkMajorityLost is the safety check of Recover, which must run only if the cluster has really lost its majority.
+// It polls all known nodes once, in parallel. It returns an error of kind Conflict in three cases:
+//   - A majority of the voters, this node included, has data.
+//   - A node reports that another node is the leader.
+//   - A node reports that this node is not a member.
+//
+// A node that does not answer may still be running. So the check cannot replace the operator's knowledge that the
+// other nodes are gone.
 func (b *beginning) checkMajorityLost(ctx context.Context) (err error) {
 	if b.cfg.Net == nil {
 		return nil

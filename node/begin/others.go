@@ -11,7 +11,8 @@ import (
 	"github.com/dcann/dcann/node/calls"
 )
 
-// Others is how this node asks the other nodes of its registry, and answers them. Safe for concurrent use.
+// Others is this node's connection to its peers. It sends calls, dispatches incoming calls, and resolves node names
+// to addresses. It is used both before and after Raft starts. Safe for concurrent use.
 type Others struct {
 	Links   calls.Links // nil for a node without a Network
 	Process uint64      // start time of this process in ns since 1970; distinguishes two processes with the same node name
@@ -23,15 +24,15 @@ type Others struct {
 	now  atomic.Pointer[phase]
 }
 
-// phase says what this node is doing: it prepares for Raft, or Raft runs. Each phase has its own way to
-// answer other nodes, and its own source for the members.
+// phase holds what differs before and after Raft starts: the handler of incoming calls, and the source of the
+// membership.
 type phase struct {
 	members func() raft.Configuration // returns the newest configuration that this node knows
 	answer  calls.Answer
 }
 
-// Enter begins another phase: from now on, answer replies to the other nodes, and members tells the newest
-// members that this node knows of.
+// Enter switches to another phase. From then on, answer serves incoming calls, and members supplies the newest Raft
+// configuration.
 func (o *Others) Enter(members func() raft.Configuration, answer calls.Answer) {
 	o.now.Store(&phase{members, answer})
 }
@@ -46,13 +47,13 @@ func (o *Others) Knows(name string) bool {
 	return ok
 }
 
-// Told returns the told voters (see toldVoters).
+// Told returns the peers that this node has learned of from other nodes (see learnedPeers).
 func (o *Others) Told() []calls.Peer { return o.told.all() }
 
-// ForgetTold forgets the told voters.
+// ForgetTold clears the peers that Told returns.
 func (o *Others) ForgetTold() { o.told.clear() }
 
-// connect opens the connections to the others. From then on they are answered.
+// connect opens the links to the peers and starts serving their calls.
 func (o *Others) connect() (err error) {
 	o.Links, err = o.cfg.Net.Connect(o.AddressOf, func(ctx context.Context, from, method string, request []byte) ([]byte, error) {
 		return o.now.Load().answer(ctx, from, method, request)
@@ -62,7 +63,7 @@ func (o *Others) connect() (err error) {
 
 func (o *Others) members() raft.Configuration { return o.now.Load().members() }
 
-// Call asks another node and reads its reply into reply, which may be nil.
+// Call calls a method on the named node and decodes the result into reply, which may be nil.
 func (o *Others) Call(ctx context.Context, name, method string, request, reply any) error {
 	if o.Links == nil {
 		return calls.Unavailable("node %s cannot be asked: this node is alone", name)
@@ -77,9 +78,8 @@ func (o *Others) Call(ctx context.Context, name, method string, request, reply a
 	return calls.Ask(ctx, o.Links, name, method, request, reply)
 }
 
-// AddressOf returns the address of a node: that of the settings first, then that of the Raft configuration,
-// then what other nodes said. Since the settings win, all nodes can move at once, and none has to know where
-// the others went.
+// AddressOf returns the address of the named node. It looks in the settings first, then in the Raft configuration, then
+// among the learned peers. Because the settings take precedence, an operator can move all nodes to new addresses at once.
 func (o *Others) AddressOf(name string) (string, bool) {
 	if name == o.cfg.Name {
 		return o.cfg.Address, true
@@ -98,7 +98,7 @@ func (o *Others) AddressOf(name string) (string, bool) {
 // Alone reports whether this node has no Network, and so no other nodes.
 func (o *Others) Alone() bool { return o.Links == nil }
 
-// Close closes the connections to the others.
+// Close closes the links to the peers.
 func (o *Others) Close() error {
 	if o.Links == nil {
 		return nil
@@ -111,8 +111,7 @@ func (o *Others) KnownPeers() []calls.Peer {
 	return slices.Concat(o.cfg.Nodes, peersOf(o.members()))
 }
 
-// voters returns the voters of the newest configuration that this node knows, at the addresses where it
-// reaches them.
+// voters returns the voters of the newest configuration that this node knows, with the addresses from AddressOf.
 func (o *Others) voters() (voters []calls.Peer) {
 	for _, s := range o.members().Servers {
 		if s.Suffrage != raft.Voter {
@@ -125,8 +124,8 @@ func (o *Others) voters() (voters []calls.Peer) {
 	return voters
 }
 
-// toldVoters holds the addresses of told voters: nodes that other nodes named, or that greeted this node
-// before Raft ran. It is cleared when this node follows a leader that is in its own configuration.
+// learnedPeers holds the addresses of nodes that other nodes have named, or that sent this node a hello before Raft
+// started. It is cleared once this node follows a leader that is in its own configuration.
 type toldVoters struct {
 	mu sync.Mutex
 	at map[string]string // node name -> address
@@ -167,5 +166,5 @@ func (v *toldVoters) clear() {
 	v.at = nil
 }
 
-// maxToldNodes is the largest number of nodes that are asked or remembered because other nodes named them.
+// maxLearnedPeers limits how many nodes are polled or remembered because other nodes named them.
 const maxToldNodes = 64

@@ -12,24 +12,25 @@ import (
 	"github.com/dcann/dcann/node/files"
 )
 
-// Reach is how far the data of a node reached at some moment: the last applied entry, in one life of the
-// node. What is applied was committed, so the node held it durably then and must hold it forever.
+// Reach is a high-water mark of a node's data: the last entry that the node has applied, in one generation of its data
+// (see identity.Since). An applied entry is committed, so the node held it durably and must never lose it. A node whose
+// data end before its mark has been rolled back to an older copy, for example to a snapshot of its disk.
 type Reach struct {
 	Since uint64 `cbor:"1,keyasint"` // the generation
 	Index uint64 `cbor:"2,keyasint"`
 	Term  uint64 `cbor:"3,keyasint"` // of the entry at Index
 }
 
-// Before reports whether r is from an earlier moment than later.
+// Before reports whether r is an earlier mark than later.
 func (r Reach) Before(later Reach) bool {
 	return r.Since < later.Since || r.Since == later.Since && r.Index < later.Index
 }
 
-// Reaches records how far the data of each member reached, so that the others notice when a member comes back
-// with an older copy of its data (DESIGN 9, rule 7).
+// Reaches records the high-water mark of each member, so that the peers notice when a member restarts with an older
+// copy of its data (DESIGN 9, rule 7).
 //
-// The leader learns this from the members' reports, and sends it to all members with each answer. It is kept
-// in a small file, because all nodes may start at the same time. Safe for concurrent use.
+// The leader collects the marks from the members' reports, and returns all of them in each reply. Each node keeps them
+// in a small file, because all nodes may restart at the same time. Safe for concurrent use.
 type Reaches struct {
 	path string
 
@@ -41,8 +42,7 @@ type Reaches struct {
 // reachFile is the name of the file, beside the Raft log.
 const reachFile = "reach"
 
-// readReaches reads the file in dir. A file that cannot be read counts as empty, since it only helps other
-// nodes.
+// readReaches reads the file in dir. An unreadable file counts as empty: the marks only serve to check other nodes.
 func readReaches(dir string) *Reaches {
 	r := &Reaches{path: filepath.Join(dir, reachFile), of: make(map[string]Reach)}
 	data, err := os.ReadFile(r.path)
@@ -55,7 +55,7 @@ func readReaches(dir string) *Reaches {
 	return r
 }
 
-// Note stores every entry of the map all that is newer than the known one.
+// Note stores each mark in all that is newer than the recorded mark of that node.
 func (r *Reaches) Note(all map[string]Reach) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -71,14 +71,14 @@ func (r *Reaches) Note(all map[string]Reach) {
 	}
 }
 
-// Known returns how far the data of a node reached at least; zero if that is not known.
+// Known returns the recorded mark of a node, or the zero Reach if there is none.
 func (r *Reaches) Known(name string) Reach {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.of[name]
 }
 
-// All returns a copy, after it has dropped the nodes that are no longer members.
+// All drops the marks of nodes that are no longer members, and returns a copy of the rest.
 func (r *Reaches) All(members raft.Configuration) map[string]Reach {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -104,14 +104,14 @@ func (r *Reaches) Save() {
 	}
 }
 
-// OwnReach returns how far this node's own data reach.
+// OwnReach returns this node's current high-water mark.
 func (d *Data) OwnReach() Reach {
 	index, term := d.State.Applied()
 	return Reach{Since: d.own.Since, Index: index, Term: term}
 }
 
-// StillReaches reports whether this node's data still reach as far as another node knows that they did.
-// Entries in the log count even if they are not applied yet.
+// StillReaches reports whether this node's data still cover the mark that a peer has recorded for it. Entries in the
+// log count even if they are not applied yet.
 func (d *Data) StillReaches(known Reach) bool {
 	switch index, _ := d.State.Applied(); {
 	case d.own.Since != known.Since:

@@ -18,7 +18,8 @@ type Recovery struct {
 	Without []string // names of the members that were dropped from the cluster
 }
 
-// Recover is cluster.Recover for a configuration that was checked.
+// Recover makes this stopped node the only member of its cluster, by appending a new configuration to its Raft log.
+// Unless force is set, it first checks that the majority is lost. It implements cluster.Recover, which validates cfg.
 func Recover(ctx context.Context, cfg Config, stateDir *fsm.Dir, force bool) (Recovery, error) {
 	st, err := stateDir.Open(state.Options{})
 	if err != nil {

@@ -14,15 +14,14 @@ import (
 
 var keyRecovered = []byte("dcann-recovered")
 
-// RecoveryRecord is the record that a node keeps beside its log after it was recovered: Recover made it the
-// only member.
+// RecoveryRecord is what a node stores in Raft's stable store after Recover has made it the only member.
 //
-// The members that Recover left behind may be a majority of the old configuration. If they come back with
-// their old data, Raft's rules make this node follow them and take back what it has acknowledged since. So
-// this node ignores their Raft messages until they are members again.
+// The members that Recover dropped may be a majority of the old configuration. If they came back with their old data,
+// Raft would make this node follow them and discard the writes that it has acknowledged since. So this node ignores
+// their Raft messages until they have rejoined.
 //
-// A node admitted after the recovery ignores them too. It may be in their old configuration, and its vote
-// could then elect one of them. The node that admits it sends it this record (AdmitReply).
+// A node that is admitted after the recovery ignores them too. It may be in their old configuration, and its vote
+// could then elect one of them. It receives this record in the AdmitReply.
 type RecoveryRecord struct {
 	FormerMembers []string `cbor:"1,keyasint"`
 
@@ -31,21 +30,20 @@ type RecoveryRecord struct {
 	Index uint64 `cbor:"2,keyasint"`
 	Term  uint64 `cbor:"3,keyasint"`
 
-	// Position is the next journal position, and Applied the Raft index, of the state at the time of the
-	// recovery. All of that state was committed. The lost nodes may have overruled the entries that follow in
-	// the log.
+	// Position is the state's next journal position at the time of the recovery, and Applied is its Raft index.
+	// Everything up to there was committed. Later entries in the log may have been overwritten on the lost nodes.
 	Position uint64 `cbor:"4,keyasint,omitempty"`
 	Applied  uint64 `cbor:"5,keyasint,omitempty"`
 }
 
-// RecoveryRecord reads the record. It is nil if this node was never recovered and never told of a recovery.
+// RecoveryRecord reads the stored record. It returns nil if this node was never recovered and never received a record.
 func (d *Data) RecoveryRecord() (*RecoveryRecord, error) {
 	return kept[RecoveryRecord](d, keyRecovered, "what this node keeps of having been recovered")
 }
 
-// recordRecovery records that this node goes on alone. index and term are those of the entry that makes it
-// the only member. known are further nodes that it must ignore. If the node was recovered before, it still
-// ignores the members that were left behind then.
+// recordRecovery stores the RecoveryRecord of a new recovery. index and term identify the entry that makes this node
+// the only member. The former members are the nodes in known, the members of all stored configurations, and the former
+// members of an earlier recovery.
 func (d *Data) recordRecovery(index, term uint64, known []calls.Peer) error {
 	before, err := d.RecoveryRecord()
 	if err != nil {
@@ -77,13 +75,13 @@ func (d *Data) recordRecovery(index, term uint64, known []calls.Peer) error {
 	return d.saveRecoveryRecord(r)
 }
 
-// recordToldRecovery stores the record of a recovery that the admitting node sent. If told is nil, that node
-// knows of no recovery, and nothing changes.
+// storeReceivedRecovery stores the record that the admitting node sent. received is nil if that node knows of no
+// recovery, and then nothing changes.
 //
-// An earlier record comes from an earlier admission that led to nothing. The members may have changed since,
-// so the record of the present leader replaces it: by the old one, this node might ignore the very nodes that
-// could tell it of the change. An earlier record with a higher term stays: a leader that knows only of an
-// older recovery was itself left behind by the later one.
+// An existing record comes from an earlier admission that did not complete. The membership may have changed since, so
+// the new record replaces it. With the old one, this node might ignore the very nodes that could inform it of the change.
+// An existing record with a higher term is kept: a leader that knows only an older recovery was itself dropped by the
+// later one.
 func (d *Data) recordToldRecovery(told *RecoveryRecord) error {
 	before, err := d.RecoveryRecord()
 	if err != nil || told == nil {
@@ -103,8 +101,8 @@ func (d *Data) saveRecoveryRecord(r RecoveryRecord) error {
 	return d.Log.Set(keyRecovered, data)
 }
 
-// appendConfiguration appends conf to the log, in a term that no other node's entry has. Before that, it
-// records which members this node leaves behind.
+// appendConfiguration appends conf to the log, in a term that no other node has used. Before that, it records the
+// former members.
 func (d *Data) appendConfiguration(conf raft.Configuration, known []calls.Peer) error {
 	last, lastTerm := d.LogEnd()
 	term, err := d.Log.GetUint64(raftlog.KeyCurrentTerm)
@@ -129,8 +127,7 @@ func (d *Data) appendConfiguration(conf raft.Configuration, known []calls.Peer) 
 	return d.Log.StoreLog(entry)
 }
 
-// distantTerm returns a random term far above the last, out of reach of lost members that still run and hold
-// elections.
+// distantTerm returns a random term far above last. Lost members that still run and hold elections cannot reach it.
 func distantTerm(last uint64) uint64 {
 	var b [4]byte
 	_, _ = rand.Read(b[:]) // never fails
@@ -138,9 +135,9 @@ func distantTerm(last uint64) uint64 {
 	return last + elections + uint64(binary.BigEndian.Uint32(b[:]))%elections
 }
 
-// Divergence returns where the registry's present history departs from what readers and writers may have been
-// told before a restore or a recovery: a journal position and a Raft index. parted is false if there was no
-// restore and no recovery since the present incarnation of the journal began (DESIGN 8).
+// Divergence returns the journal position and the Raft index from which the current history may differ from what
+// clients saw before a restore or a recovery. parted is false if there has been neither since the current incarnation
+// of the journal began (DESIGN 8).
 func (d *Data) Divergence() (position, index uint64, parted bool, err error) {
 	began := d.State.Incarnations().Present().Began
 	position = d.State.NextPosition()

@@ -20,7 +20,8 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Restore is cluster.Restore for a configuration that was checked.
+// Restore installs the backup archive from r as the state under dir, with members as the voters, and creates an empty
+// Raft log. fit may reject the archive by its header. Restore implements cluster.Restore, which validates cfg.
 func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members []calls.Peer,
 	fit func(archive.Header) error, progress func(done, total int64)) (archive.Header, error) {
 	if err := clearInterrupted(cfg, dir); err != nil {
@@ -70,8 +71,8 @@ func RestoreInterrupted(dir string) bool {
 	return err == nil
 }
 
-// clearInterrupted removes what an interrupted restore left. A restore begins only without data, so no other
-// data are lost.
+// clearInterrupted removes the remains of an interrupted restore. A restore starts only in an empty directory, so no
+// other data can be lost.
 func clearInterrupted(cfg Config, dir string) error {
 	if !RestoreInterrupted(dir) {
 		return nil
@@ -79,8 +80,7 @@ func clearInterrupted(cfg Config, dir string) error {
 	return errors.Join(fsm.RemoveAll(dir), os.RemoveAll(cfg.Dir))
 }
 
-// beginLog makes an empty Raft log that records the restore. Its term is far above any that the registry of
-// the backup reaches, so that entries of the two never share index and term.
+// createRestoredLog creates an empty Raft log that records the restore.
 func beginLog(cfg Config, h archive.Header) error {
 	if err := files.MakeDir(vfs.Default, cfg.Dir); err != nil {
 		return err
@@ -116,7 +116,8 @@ func initRestoredLog(db raft.StableStore, node string, h archive.Header) error {
 	return db.SetUint64(raftlog.KeyCurrentTerm, term)
 }
 
-// confirmClock takes the clock to be right: the age of a backup gives no reason to doubt it.
+// confirmClock marks the clock as correct. Otherwise the time that has passed since the backup could look like a jump
+// of the clock.
 func confirmClock(cfg Config) error {
 	w, err := clock.NewWatch(cfg.Dir, cfg.Name, cfg.Clock, func() registry.Millis { return 0 })
 	if err != nil {

@@ -11,25 +11,25 @@ import (
 
 var keyRestored = []byte("dcann-restored")
 
-// restoreRecord is the record that a node restored from a backup keeps beside its log.
+// restoreRecord is what a node stores in Raft's stable store when it is restored from a backup.
 //
-// Such a node has forgotten what it acknowledged after the backup. If the other nodes of its registry still
-// run, its vote must not count. So it starts Raft only together with nodes that were restored from the same
+// A restored node has lost the writes that it acknowledged after the backup. If the other nodes of its cluster are
+// still running, its vote must not count. So it starts Raft only together with nodes that were restored from the same
 // backup and have not run since (DESIGN 9, bootstrap-expect).
 type restoreRecord struct {
 	Index uint64 `cbor:"1,keyasint"` // last Raft index in the backup
 	Hash  string `cbor:"2,keyasint"` // hash of the state in the backup
 	Life  []byte `cbor:"3,keyasint"` // the restore ID: random, and new for each restore of each node
 
-	// With holds the Life of every node that this one begins with, itself included. It is nil until the node
-	// may run Raft.
+	// With maps the name of each node that this node starts with, itself included, to that node's restore ID. It is nil
+	// until the node may start Raft.
 	With map[string][]byte `cbor:"4,keyasint,omitempty"`
 
-	// Position is the journal position that follows the backup. From there on the histories differ.
+	// Position is the first journal position after the backup. The old and the new history differ from there on.
 	Position uint64 `cbor:"5,keyasint,omitempty"`
 }
 
-// lifeBytes is the length of restoreRecord.Life in bytes.
+// restoreIDBytes is the length of restoreRecord.Life in bytes.
 const lifeBytes = 16
 
 // restoreRecord reads the record. It is nil if this node was not restored.
@@ -37,7 +37,7 @@ func (d *Data) restoreRecord() (*restoreRecord, error) {
 	return kept[restoreRecord](d, keyRestored, "what this node keeps of having been restored")
 }
 
-// recordRestoredMembers records the nodes that this node begins with. It must be called before Raft runs.
+// recordRestoredMembers sets r.With and stores r. It must be called before Raft starts.
 func (d *Data) recordRestoredMembers(r *restoreRecord, with map[string][]byte) error {
 	r.With = with
 	data, err := calls.Encode(r)
@@ -47,7 +47,7 @@ func (d *Data) recordRestoredMembers(r *restoreRecord, with map[string][]byte) e
 	return d.Log.Set(keyRestored, data)
 }
 
-// startRestoredAlone lets a restored node go on without the others.
+// startRestoredAlone lets a restored node start without waiting for other nodes. On any other node it does nothing.
 func (d *Data) startRestoredAlone() error {
 	mine, err := d.restoreRecord()
 	if err != nil || mine == nil || mine.With != nil {
