@@ -61,6 +61,7 @@ func (o *Others) askNodes(ctx context.Context, peers []calls.Peer, ask func(cont
 	defer asking.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	answers := make(chan Answer, len(peers)+maxToldNodes)
 	asked := map[string]bool{o.cfg.Name: true}
 	askAll := func(peers []calls.Peer) (count int) {
@@ -73,6 +74,7 @@ func (o *Others) askNodes(ctx context.Context, peers []calls.Peer, ask func(cont
 		}
 		return count
 	}
+
 	for pending := askAll(peers); pending > 0; pending-- {
 		m := <-answers
 		replies = append(replies, m)
@@ -84,6 +86,7 @@ func (o *Others) askNodes(ctx context.Context, peers []calls.Peer, ask func(cont
 			pending += askAll(m.others)
 		}
 	}
+
 	slices.SortFunc(replies, func(a, b Answer) int { return strings.Compare(a.Peer.Name, b.Peer.Name) })
 	return replies
 }
@@ -101,6 +104,7 @@ type View struct {
 func (o *Others) AskViews(ctx context.Context, peers []calls.Peer, greet Greeting) (all []View) {
 	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
 	defer cancel()
+
 	answers := make(chan View, len(peers))
 	asked := map[string]bool{o.cfg.Name: true}
 	for _, p := range peers {
@@ -110,6 +114,7 @@ func (o *Others) AskViews(ctx context.Context, peers []calls.Peer, greet Greetin
 		asked[p.Name] = true
 		go func() { answers <- o.askView(ctx, greet(ctx, p)) }()
 	}
+
 	for range len(asked) - 1 {
 		all = append(all, <-answers)
 	}

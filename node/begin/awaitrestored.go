@@ -17,6 +17,7 @@ func (b *beginning) awaitRestored(ctx context.Context) error {
 	if err != nil || mine == nil || mine.With != nil {
 		return err
 	}
+
 	said := ""
 	for {
 		with, what, err := b.othersRestored(ctx, mine)
@@ -26,6 +27,7 @@ func (b *beginning) awaitRestored(ctx context.Context) error {
 		if with != nil {
 			return b.data.recordRestoredMembers(mine, with)
 		}
+
 		if what != said {
 			said = what
 			b.cfg.OnWait(what)
@@ -45,6 +47,7 @@ func (b *beginning) othersRestored(ctx context.Context, mine *restoreRecord) (wi
 	with = map[string][]byte{b.cfg.Name: mine.Life}
 	replies := b.others.askNodes(ctx, peersOf(b.data.Members()), b.greet)
 	same := func(r *restoreRecord) bool { return r != nil && r.Index == mine.Index && r.Hash == mine.Hash }
+
 	// A node that has already started, and recorded this node's restore ID, is proof enough. The other nodes may have
 	// lost their data since then, and with it their records.
 	for _, m := range replies {
@@ -76,6 +79,7 @@ func (b *beginning) othersRestored(ctx context.Context, mine *restoreRecord) (wi
 			with[name] = r.Life
 		}
 	}
+
 	if len(missing) > 0 {
 		return nil, "the other nodes that are restored: " + strings.Join(missing, ", "), nil
 	}

@@ -75,16 +75,19 @@ func (b *beginning) begin(ctx context.Context) (_ Ready, err error) {
 			err = errors.Join(err, b.others.Close())
 		}
 	}()
+
 	if err := b.data.fitLogToInstalled(); err != nil {
 		return Ready{}, err
 	}
 	if err := b.checkReplicaHasNoVote(); err != nil {
 		return Ready{}, err
 	}
+
 	takesPart, err := b.foundOrJoin(ctx)
 	if err != nil {
 		return Ready{}, fmt.Errorf("cannot begin a new Raft log: %w", err)
 	}
+
 	if err := b.data.stampIfNew(); err != nil {
 		return Ready{}, err
 	}
@@ -131,6 +134,7 @@ func (b *beginning) checkAlone() error {
 	if !b.others.Alone() {
 		return nil
 	}
+
 	members, err := b.data.newestConfiguration()
 	switch {
 	case err != nil:

@@ -87,6 +87,7 @@ func (d *Data) LogEnd() (index, term uint64) {
 	if err != nil || last <= index {
 		return index, term
 	}
+
 	var l raft.Log
 	if err := d.Log.GetLog(last, &l); err != nil {
 		return index, term
@@ -130,6 +131,7 @@ func (d *Data) RemovedByOwnState() bool {
 // running.
 func (d *Data) configurations() ([]raft.Configuration, error) {
 	all := []raft.Configuration{d.Members()}
+
 	applied, _ := d.State.Applied()
 	first, err := d.Log.FirstIndex()
 	if err != nil {
@@ -139,6 +141,7 @@ func (d *Data) configurations() ([]raft.Configuration, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for i := max(first, applied+1); i <= last; i++ {
 		var l raft.Log
 		if err := d.Log.GetLog(i, &l); err != nil {
@@ -225,6 +228,7 @@ func kept[T any](d *Data, key []byte, what string) (*T, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	r := new(T)
 	if err := calls.Decode(data, r); err != nil {
 		return nil, fmt.Errorf("%s: %w: %s", what, err, wipeAdvice)

@@ -53,6 +53,7 @@ func CheckFit(dir string, stateDir *fsm.Dir) error {
 	if err != nil {
 		return err
 	}
+
 	if name, why, _ := strings.Cut(string(text), "\n"); name == stateDir.Name() {
 		return fmt.Errorf("an earlier run marked this node's data as invalid: %s (to start with it anyway, remove %s)", why, path)
 	}

@@ -43,6 +43,7 @@ func (b *beginning) foundOrJoin(ctx context.Context) (takesPart bool, err error)
 	if err != nil {
 		return false, err
 	}
+
 	if b.cfg.Net == nil {
 		if err := b.data.startRestoredAlone(); err != nil {
 			return false, err
@@ -50,6 +51,7 @@ func (b *beginning) foundOrJoin(ctx context.Context) (takesPart bool, err error)
 		self := raft.Server{Suffrage: raft.Voter, ID: raft.ServerID(b.cfg.Name), Address: raft.ServerAddress(b.cfg.Name)}
 		return true, bootstrap(b.data.Log, b.data.State, []raft.Server{self})
 	}
+
 	if err := b.others.connect(); err != nil {
 		return false, err
 	}
@@ -158,6 +160,7 @@ func (b *beginning) findCluster(ctx context.Context) (what string, found bool, e
 	if i := slices.IndexFunc(replies, func(m Answer) bool { return m.admitted }); i >= 0 {
 		return "", false, b.storeAdmission(replies[i].in)
 	}
+
 	var missing []string
 	begun := ""     // a node whose cluster has run
 	forbidden := "" // why that cluster refuses to admit this node
@@ -184,6 +187,7 @@ func (b *beginning) findCluster(ctx context.Context) (what string, found bool, e
 				m.Peer.Name, m.Hello.Nodes, b.cfg.Nodes)
 		}
 	}
+
 	switch {
 	case forbidden != "":
 		return "an operator: " + forbidden, false, nil
@@ -212,17 +216,20 @@ func bootstrap(log *raftlog.Log, st *state.Store, servers []raft.Server) error {
 	if err != nil || index > 0 || last > 0 {
 		return err
 	}
+
 	if term, err := log.GetUint64(raftlog.KeyCurrentTerm); err == nil && term > 1 {
 		return nil // the node has voted in an existing cluster
 	}
 	if err := log.SetUint64(raftlog.KeyCurrentTerm, 1); err != nil {
 		return err
 	}
+
 	data := raft.EncodeConfiguration(raft.Configuration{Servers: servers})
 	first := &raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: data, AppendedAt: time.Now()}
 	if err := log.StoreLog(first); err != nil {
 		return err
 	}
+
 	if len(servers) > 1 { // a second bootstrap would need all of these nodes
 		return nil
 	}
@@ -236,6 +243,7 @@ func (b *beginning) requestAdmission(ctx context.Context, p calls.Peer) Answer {
 	if m.Err != nil || !m.Hello.Begun || m.Hello.Level > state.MaxLevel {
 		return m
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
 	defer cancel()
 	m.refused = b.others.Call(ctx, p.Name, calls.MethodAdmit, AdmitRequest{Process: b.others.Process}, &m.in)

@@ -48,6 +48,7 @@ func (o *Others) Introduce(from string) (HelloReply, error) {
 	if err != nil {
 		return HelloReply{}, err
 	}
+
 	r, err := o.data.restoreRecord()
 	answer := HelloReply{
 		Begun: begun, Nodes: o.cfg.Nodes, Replica: o.cfg.Replica, Restored: r,

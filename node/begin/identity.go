@@ -73,6 +73,7 @@ func (d *Data) stampIfNew() error {
 	if err != nil || id != nil {
 		return err
 	}
+
 	term, err := d.Log.GetUint64(raftlog.KeyCurrentTerm)
 	if err != nil && !notFound(err) {
 		return err

@@ -26,6 +26,7 @@ func (b *beginning) checkMajorityLost(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+
 	peers := slices.Concat(b.cfg.Nodes, peersOf(conf))
 	b.others.told.add(peers) // AddressOf prefers the addresses in the settings
 	if err := b.others.connect(); err != nil {

@@ -94,6 +94,7 @@ func (r *Reaches) Save() {
 	dirty := r.dirty
 	r.dirty = false
 	r.mu.Unlock()
+
 	if !dirty || err != nil {
 		return
 	}
@@ -119,6 +120,7 @@ func (d *Data) StillReaches(known Reach) bool {
 	case known.Index <= index:
 		return true
 	}
+
 	var l raft.Log
 	return d.Log.GetLog(known.Index, &l) == nil && l.Term == known.Term
 }

@@ -26,11 +26,13 @@ func Recover(ctx context.Context, cfg Config, stateDir *fsm.Dir, force bool) (Re
 		return Recovery{}, err
 	}
 	defer st.Close()
+
 	d, err := OpenData(cfg, st, stateDir, func(error) {})
 	if err != nil {
 		return Recovery{}, err
 	}
 	defer func() { _ = d.Log.Close() }()
+
 	if empty, err := d.empty(); err != nil || empty {
 		return Recovery{}, errors.Join(err, fmt.Errorf("there is no cluster data in %s", cfg.Dir))
 	}
@@ -49,6 +51,7 @@ func Recover(ctx context.Context, cfg Config, stateDir *fsm.Dir, force bool) (Re
 			return Recovery{}, err
 		}
 	}
+
 	address := cfg.Address
 	if address == "" {
 		address = cfg.Name
@@ -56,6 +59,7 @@ func Recover(ctx context.Context, cfg Config, stateDir *fsm.Dir, force bool) (Re
 	if err := d.startRestoredAlone(); err != nil {
 		return Recovery{}, err
 	}
+
 	var r Recovery
 	r.Last, _ = d.LogEnd()
 	for _, s := range d.Members().Servers {

@@ -49,6 +49,7 @@ func (d *Data) recordRecovery(index, term uint64, known []calls.Peer) error {
 	if err != nil {
 		return err
 	}
+
 	r := RecoveryRecord{Index: index, Term: term, Position: d.State.NextPosition()}
 	r.Applied, _ = d.State.Applied()
 	if before != nil {
@@ -58,6 +59,7 @@ func (d *Data) recordRecovery(index, term uint64, known []calls.Peer) error {
 			r.Applied = min(r.Applied, before.Applied)
 		}
 	}
+
 	for _, p := range known {
 		r.FormerMembers = append(r.FormerMembers, p.Name)
 	}
@@ -70,6 +72,7 @@ func (d *Data) recordRecovery(index, term uint64, known []calls.Peer) error {
 			r.FormerMembers = append(r.FormerMembers, string(s.ID))
 		}
 	}
+
 	slices.Sort(r.FormerMembers)
 	r.FormerMembers = slices.DeleteFunc(slices.Compact(r.FormerMembers), func(name string) bool { return name == d.node })
 	return d.saveRecoveryRecord(r)
@@ -110,6 +113,7 @@ func (d *Data) appendConfiguration(conf raft.Configuration, known []calls.Peer) 
 		return err
 	}
 	term = distantTerm(max(term, lastTerm))
+
 	if err := d.recordRecovery(last+1, term, known); err != nil {
 		return err
 	}
@@ -142,6 +146,7 @@ func (d *Data) Divergence() (position, index uint64, parted bool, err error) {
 	began := d.State.Incarnations().Present().Began
 	position = d.State.NextPosition()
 	index, _ = d.State.Applied()
+
 	restored, err := d.restoreRecord()
 	if err != nil {
 		return 0, 0, false, err
@@ -161,5 +166,6 @@ func (d *Data) Divergence() (position, index uint64, parted bool, err error) {
 		index = min(index, recovered.Applied)
 		parted = true
 	}
+
 	return position, index, parted, nil
 }

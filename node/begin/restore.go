@@ -42,6 +42,7 @@ func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members [
 			"expected no data in the directory to restore into; move it away first",
 			dir))
 	}
+
 	if err := files.Replace(filepath.Join(dir, restoringFile), nil, 0o600); err != nil {
 		return archive.Header{}, err
 	}
