@@ -34,11 +34,11 @@ type Config struct {
 
 // startup is a node that has not started Raft yet. It checks its data. If it has none, it bootstraps a new cluster
 // or joins an existing one.
-type beginning struct {
-	cfg    Config
-	data   *Data
-	others *Others
-	forgot bool // at startup, the data were marked as rolled back (identity.Forgot)
+type startup struct {
+	cfg        Config
+	data       *Data
+	others     *Others
+	rolledBack bool // at startup, the data were marked as rolled back (identity.Forgot)
 }
 
 // Ready is the result of Prepare: a node that may start Raft.
@@ -56,42 +56,42 @@ type Ready struct {
 // the wait. lifetime must end when the node closes.
 func Prepare(ctx, lifetime context.Context, cfg Config, data *Data) (Ready, error) {
 	process := uint64(time.Now().UnixNano())
-	return newBeginning(lifetime, cfg, data, process).begin(ctx)
+	return newStartup(lifetime, cfg, data, process).run(ctx)
 }
 
 // newStartup returns the startup of a node. process becomes Others.Process. lifetime ends when the node closes.
-func newBeginning(lifetime context.Context, cfg Config, data *Data, process uint64) *beginning {
+func newStartup(lifetime context.Context, cfg Config, data *Data, process uint64) *startup {
 	others := &Others{cfg: cfg, data: data, ctx: lifetime, Process: process}
-	b := &beginning{cfg: cfg, data: data, others: others, forgot: data.own.Forgot}
+	b := &startup{cfg: cfg, data: data, others: others, rolledBack: data.own.Forgot}
 	b.others.Enter(data.Members, b.answer)
 	return b
 }
 
 // run bootstraps or joins a cluster if this node has no data yet, and checks that log, state and settings are
 // consistent. On an error it closes the connections to the peers.
-func (b *beginning) begin(ctx context.Context) (_ Ready, err error) {
+func (b *startup) run(ctx context.Context) (_ Ready, err error) {
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, b.others.Close())
 		}
 	}()
 
-	if err := b.data.fitLogToInstalled(); err != nil {
+	if err := b.data.alignLogWithSnapshot(); err != nil {
 		return Ready{}, err
 	}
 	if err := b.checkReplicaHasNoVote(); err != nil {
 		return Ready{}, err
 	}
 
-	takesPart, err := b.foundOrJoin(ctx)
+	takesPart, err := b.bootstrapOrJoin(ctx)
 	if err != nil {
 		return Ready{}, fmt.Errorf("cannot begin a new Raft log: %w", err)
 	}
 
-	if err := b.data.stampIfNew(); err != nil {
+	if err := b.data.setIdentityIfMissing(); err != nil {
 		return Ready{}, err
 	}
-	if err := b.data.checkLogFitsState(); err != nil {
+	if err := b.data.checkLogMatchesState(); err != nil {
 		return Ready{}, err
 	}
 	if err := b.checkAlone(); err != nil {
@@ -101,7 +101,7 @@ func (b *beginning) begin(ctx context.Context) (_ Ready, err error) {
 }
 
 // answer serves the calls of other nodes. Before Raft starts, only the hello call is available.
-func (b *beginning) answer(ctx context.Context, from, method string, request []byte) ([]byte, error) {
+func (b *startup) answer(ctx context.Context, from, method string, request []byte) ([]byte, error) {
 	if err := calls.CheckMethod(method); err != nil {
 		return nil, err
 	}
@@ -114,23 +114,23 @@ func (b *beginning) answer(ctx context.Context, from, method string, request []b
 
 // hello serves the hello call. If the caller is a member of a running cluster that expects this node, its address is
 // remembered. This node then polls it for a leader, along with the nodes in its settings.
-func (b *beginning) hello(from string, q HelloRequest) (HelloReply, error) {
+func (b *startup) hello(from string, q HelloRequest) (HelloReply, error) {
 	if q.Begun {
-		b.others.told.add([]calls.Peer{{Name: from, Address: q.Address}})
+		b.others.learned.add([]calls.Peer{{Name: from, Address: q.Address}})
 	}
 	answer, err := b.others.Introduce(from)
-	answer.Forgot = b.forgot
+	answer.Forgot = b.rolledBack
 	return answer, err
 }
 
 // sendHello is the Greeting of a node that has not started Raft.
-func (b *beginning) greet(ctx context.Context, p calls.Peer) Answer {
+func (b *startup) sendHello(ctx context.Context, p calls.Peer) Answer {
 	return b.others.Hello(ctx, p, false)
 }
 
 // checkAlone checks a node that is configured to run alone, without a Network. Its stored Raft configuration must
 // include this node and no other voter.
-func (b *beginning) checkAlone() error {
+func (b *startup) checkAlone() error {
 	if !b.others.Alone() {
 		return nil
 	}
@@ -149,7 +149,7 @@ func (b *beginning) checkAlone() error {
 
 // checkReplicaHasNoVote returns an error if a voter is configured as a replica. The setting would not remove its
 // vote: the node would still count toward the majority, and could become the leader.
-func (b *beginning) checkReplicaHasNoVote() error {
+func (b *startup) checkReplicaHasNoVote() error {
 	if !b.cfg.Replica {
 		return nil
 	}

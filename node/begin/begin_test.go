@@ -15,7 +15,7 @@ import (
 func TestTheWaitBeforeAFoundingBeginsAnew(t *testing.T) {
 	t.Parallel()
 	began := time.Now()
-	var s foundingWatch
+	var s quietTimer
 	for i, tt := range []struct {
 		could  bool
 		lasted time.Duration // in seconds; the steps are one second apart
@@ -32,26 +32,26 @@ func TestTheNewestRecoveryOfWhichANewcomerIsToldIsKept(t *testing.T) {
 	t.Parallel()
 	early, late := &RecoveryRecord{FormerMembers: []string{"n3"}, Index: 7, Term: 1 << 30}, &RecoveryRecord{FormerMembers: []string{"n1", "n4"}, Index: 9, Term: 1 << 31}
 	for _, tt := range []struct {
-		name               string
-		before, told, kept *RecoveryRecord
+		name                        string
+		before, learned, readRecord *RecoveryRecord
 	}{
 		{name: "none"},
-		{name: "the first", told: early, kept: early},
-		{name: "a leader that was not told", before: early, kept: early},
-		{name: "members were joined since", before: early, told: &RecoveryRecord{Index: 7, Term: 1 << 30}, kept: &RecoveryRecord{Index: 7, Term: 1 << 30}},
-		{name: "a second recovery", before: early, told: late, kept: late},
-		{name: "a leader of before the second", before: late, told: early, kept: late},
+		{name: "the first", learned: early, readRecord: early},
+		{name: "a leader that was not told", before: early, readRecord: early},
+		{name: "members were joined since", before: early, learned: &RecoveryRecord{Index: 7, Term: 1 << 30}, readRecord: &RecoveryRecord{Index: 7, Term: 1 << 30}},
+		{name: "a second recovery", before: early, learned: late, readRecord: late},
+		{name: "a leader of before the second", before: late, learned: early, readRecord: late},
 	} {
 		d := &Data{Log: openLog(t)}
-		b := newBeginning(t.Context(), Config{}, d, 0)
-		for i, told := range []*RecoveryRecord{tt.before, tt.told} {
-			if err := b.storeAdmission(AdmitReply{Term: uint64(i + 5), Recovered: told}); err != nil {
+		b := newStartup(t.Context(), Config{}, d, 0)
+		for i, learned := range []*RecoveryRecord{tt.before, tt.learned} {
+			if err := b.storeAdmission(AdmitReply{Term: uint64(i + 5), Recovered: learned}); err != nil {
 				t.Fatal(err)
 			}
 		}
 		r, err := d.RecoveryRecord()
-		if err != nil || (r == nil) != (tt.kept == nil) || r != nil && (r.Index != tt.kept.Index || r.Term != tt.kept.Term || !slices.Equal(r.FormerMembers, tt.kept.FormerMembers)) {
-			t.Errorf("%s: %+v, %v: expected %+v", tt.name, r, err, tt.kept)
+		if err != nil || (r == nil) != (tt.readRecord == nil) || r != nil && (r.Index != tt.readRecord.Index || r.Term != tt.readRecord.Term || !slices.Equal(r.FormerMembers, tt.readRecord.FormerMembers)) {
+			t.Errorf("%s: %+v, %v: expected %+v", tt.name, r, err, tt.readRecord)
 		}
 		if term, err := d.Log.GetUint64(raftlog.KeyCurrentTerm); term != 6 {
 			t.Errorf("%s: term %d, %v: expected 6", tt.name, term, err)

@@ -74,11 +74,11 @@ func (d *Data) empty() (bool, error) {
 func (d *Data) HasBegun() (bool, error) {
 	index, _ := d.State.Applied()
 	last, err := d.Log.LastIndex()
-	return max(index, last) > foundingIndex, err
+	return max(index, last) > bootstrapIndex, err
 }
 
 // bootstrapIndex is the index of the bootstrap entry, the first configuration of a cluster.
-const foundingIndex = 1
+const bootstrapIndex = 1
 
 // LogEnd returns index and term of the last entry that this node holds, in its log or in its state.
 func (d *Data) LogEnd() (index, term uint64) {
@@ -220,7 +220,7 @@ func (d *Data) CopyError() error {
 
 // readRecord reads and decodes the record under key in Raft's stable store. It returns nil if there is none. what
 // names the record in error messages.
-func kept[T any](d *Data, key []byte, what string) (*T, error) {
+func readRecord[T any](d *Data, key []byte, what string) (*T, error) {
 	data, err := d.Log.Get(key)
 	if err != nil && notFound(err) {
 		return nil, nil

@@ -52,7 +52,7 @@ func (o *Others) Introduce(from string) (HelloReply, error) {
 	r, err := o.data.restoreRecord()
 	answer := HelloReply{
 		Begun: begun, Nodes: o.cfg.Nodes, Replica: o.cfg.Replica, Restored: r,
-		Level: o.data.State.Level(), MaxLevel: state.MaxLevel, Version: o.cfg.Version, Voters: o.told.all(),
+		Level: o.data.State.Level(), MaxLevel: state.MaxLevel, Version: o.cfg.Version, Voters: o.learned.all(),
 		Reached: o.data.Reaches.Known(from), Process: o.Process, Registry: o.data.Registry(),
 	}
 	if answer.Begun {

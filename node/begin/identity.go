@@ -27,11 +27,11 @@ type identity struct {
 // identity reads the stored identity. It returns nil if there is none: the data are new, or from a release that did
 // not write one.
 func (d *Data) identity() (*identity, error) {
-	return kept[identity](d, keyIdentity, "whose data these are")
+	return readRecord[identity](d, keyIdentity, "whose data these are")
 }
 
 // setIdentity marks the data as this node's, in a new generation that starts in the term since.
-func (d *Data) stamp(since uint64) error {
+func (d *Data) setIdentity(since uint64) error {
 	d.own = identity{Node: d.node, Since: since}
 	return d.writeIdentity(d.own)
 }
@@ -61,14 +61,14 @@ func (d *Data) checkIdentity() error {
 		return err
 	}
 	if id.Node != d.node {
-		return d.foreignData(id.Node)
+		return d.errForeignData(id.Node)
 	}
 	d.own = *id
 	return nil
 }
 
 // setIdentityIfMissing writes an identity into data that have none: they are new, or from an earlier release.
-func (d *Data) stampIfNew() error {
+func (d *Data) setIdentityIfMissing() error {
 	id, err := d.identity()
 	if err != nil || id != nil {
 		return err
@@ -78,11 +78,11 @@ func (d *Data) stampIfNew() error {
 	if err != nil && !notFound(err) {
 		return err
 	}
-	return d.stamp(term)
+	return d.setIdentity(term)
 }
 
 // errForeignData returns the error for data that belong to the node named other.
-func (d *Data) foreignData(other string) error {
+func (d *Data) errForeignData(other string) error {
 	registryOf := ""
 	if p := d.State.Policy(); p != nil {
 		registryOf = fmt.Sprintf(" of the registry of country %s", p.Country)

@@ -17,11 +17,11 @@ type Others struct {
 	Links   calls.Links // nil for a node without a Network
 	Process uint64      // start time of this process in ns since 1970; distinguishes two processes with the same node name
 
-	cfg  Config
-	data *Data
-	ctx  context.Context // ends when this node closes
-	told toldVoters
-	now  atomic.Pointer[phase]
+	cfg     Config
+	data    *Data
+	ctx     context.Context // ends when this node closes
+	learned learnedPeers
+	phase   atomic.Pointer[phase]
 }
 
 // phase holds what differs before and after Raft starts: the handler of incoming calls, and the source of the
@@ -34,7 +34,7 @@ type phase struct {
 // Enter switches to another phase. From then on, answer serves incoming calls, and members supplies the newest Raft
 // configuration.
 func (o *Others) Enter(members func() raft.Configuration, answer calls.Answer) {
-	o.now.Store(&phase{members, answer})
+	o.phase.Store(&phase{members, answer})
 }
 
 // Knows reports whether the named node belongs to this registry, as far as this node can tell.
@@ -43,25 +43,25 @@ func (o *Others) Knows(name string) bool {
 	if configured || IsMember(o.members(), name) {
 		return true
 	}
-	_, ok := o.told.addressOf(name)
+	_, ok := o.learned.addressOf(name)
 	return ok
 }
 
 // Told returns the peers that this node has learned of from other nodes (see learnedPeers).
-func (o *Others) Told() []calls.Peer { return o.told.all() }
+func (o *Others) Told() []calls.Peer { return o.learned.all() }
 
 // ForgetTold clears the peers that Told returns.
-func (o *Others) ForgetTold() { o.told.clear() }
+func (o *Others) ForgetTold() { o.learned.clear() }
 
 // connect opens the links to the peers and starts serving their calls.
 func (o *Others) connect() (err error) {
 	o.Links, err = o.cfg.Net.Connect(o.AddressOf, func(ctx context.Context, from, method string, request []byte) ([]byte, error) {
-		return o.now.Load().answer(ctx, from, method, request)
+		return o.phase.Load().answer(ctx, from, method, request)
 	})
 	return err
 }
 
-func (o *Others) members() raft.Configuration { return o.now.Load().members() }
+func (o *Others) members() raft.Configuration { return o.phase.Load().members() }
 
 // Call calls a method on the named node and decodes the result into reply, which may be nil.
 func (o *Others) Call(ctx context.Context, name, method string, request, reply any) error {
@@ -92,7 +92,7 @@ func (o *Others) AddressOf(name string) (string, bool) {
 			return string(s.Address), true
 		}
 	}
-	return o.told.addressOf(name)
+	return o.learned.addressOf(name)
 }
 
 // Alone reports whether this node has no Network, and so no other nodes.
@@ -126,32 +126,32 @@ func (o *Others) voters() (voters []calls.Peer) {
 
 // learnedPeers holds the addresses of nodes that other nodes have named, or that sent this node a hello before Raft
 // started. It is cleared once this node follows a leader that is in its own configuration.
-type toldVoters struct {
+type learnedPeers struct {
 	mu sync.Mutex
 	at map[string]string // node name -> address
 }
 
-func (v *toldVoters) add(peers []calls.Peer) {
+func (v *learnedPeers) add(peers []calls.Peer) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.at == nil {
 		v.at = make(map[string]string)
 	}
 	for _, p := range peers {
-		if p.Validate() == nil && len(v.at) < maxToldNodes {
+		if p.Validate() == nil && len(v.at) < maxLearnedPeers {
 			v.at[p.Name] = p.Address
 		}
 	}
 }
 
-func (v *toldVoters) addressOf(name string) (address string, ok bool) {
+func (v *learnedPeers) addressOf(name string) (address string, ok bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	address, ok = v.at[name]
 	return address, ok
 }
 
-func (v *toldVoters) all() (peers []calls.Peer) {
+func (v *learnedPeers) all() (peers []calls.Peer) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	for name, address := range v.at {
@@ -160,11 +160,11 @@ func (v *toldVoters) all() (peers []calls.Peer) {
 	return peers
 }
 
-func (v *toldVoters) clear() {
+func (v *learnedPeers) clear() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.at = nil
 }
 
 // maxLearnedPeers limits how many nodes are polled or remembered because other nodes named them.
-const maxToldNodes = 64
+const maxLearnedPeers = 64

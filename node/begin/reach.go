@@ -63,7 +63,7 @@ func (r *Reaches) Note(all map[string]Reach) {
 	for name, mark := range all {
 		old, known := r.of[name]
 		newer := known && old.Before(mark)
-		hasRoom := !known && len(r.of) < maxToldNodes
+		hasRoom := !known && len(r.of) < maxLearnedPeers
 		if newer || hasRoom {
 			r.of[name] = mark
 			r.dirty = true

@@ -36,18 +36,18 @@ func Recover(ctx context.Context, cfg Config, stateDir *fsm.Dir, force bool) (Re
 	if empty, err := d.empty(); err != nil || empty {
 		return Recovery{}, errors.Join(err, fmt.Errorf("there is no cluster data in %s", cfg.Dir))
 	}
-	if err := d.fitLogToInstalled(); err != nil {
+	if err := d.alignLogWithSnapshot(); err != nil {
 		return Recovery{}, err
 	}
 	if members := d.Members(); len(members.Servers) > 0 && !IsMember(members, cfg.Name) {
 		return Recovery{}, fmt.Errorf("node %s was removed from its registry, so its old data cannot be used: "+
 			"empty its data directory and join it again", cfg.Name)
 	}
-	if err := d.checkLogFitsState(); err != nil {
+	if err := d.checkLogMatchesState(); err != nil {
 		return Recovery{}, err
 	}
 	if !force {
-		if err := newBeginning(ctx, cfg, d, 0).checkMajorityLost(ctx); err != nil {
+		if err := newStartup(ctx, cfg, d, 0).checkMajorityLost(ctx); err != nil {
 			return Recovery{}, err
 		}
 	}

@@ -49,7 +49,7 @@ func Restore(ctx context.Context, cfg Config, dir string, r io.Reader, members [
 	configuration := raft.EncodeConfiguration(configurationOf(members))
 	h, installed, err := stateDir.Restore(ctx, r, configuration, fit, progress)
 	if err == nil {
-		err = beginLog(cfg, h)
+		err = createRestoredLog(cfg, h)
 	}
 	if err == nil {
 		err = confirmClock(cfg)
@@ -82,7 +82,7 @@ func clearInterrupted(cfg Config, dir string) error {
 }
 
 // createRestoredLog creates an empty Raft log that records the restore.
-func beginLog(cfg Config, h archive.Header) error {
+func createRestoredLog(cfg Config, h archive.Header) error {
 	if err := files.MakeDir(vfs.Default, cfg.Dir); err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // checkLogMatchesState refuses a Raft log and a state that do not belong together.
-func (d *Data) checkLogFitsState() error {
+func (d *Data) checkLogMatchesState() error {
 	durable, err := d.State.DurableIndex()
 	if err != nil {
 		return err
@@ -23,7 +23,7 @@ func (d *Data) checkLogFitsState() error {
 
 // alignLogWithSnapshot adjusts the Raft log to a state that was just installed from a snapshot or a backup. It must
 // run before anything else uses the log or the state.
-func (d *Data) fitLogToInstalled() error {
+func (d *Data) alignLogWithSnapshot() error {
 	snapshotIndex, snapshotTerm, installed := d.StateDir.Received()
 	index, term := d.State.Applied()
 	if !installed || index != snapshotIndex || term != snapshotTerm {
@@ -35,17 +35,17 @@ func (d *Data) fitLogToInstalled() error {
 // invalidStateFile is a file beside the Raft log. It marks a state that failed the consistency check between the nodes,
 // and holds the name of the state's directory and the reason. Without the file, a restarted node would serve that state
 // again until the next check.
-const unfitFile = "unfit"
+const invalidStateFile = "unfit"
 
 // MarkUnfit marks the current state as invalid, so that the node refuses to start on it again.
 func (d *Data) MarkUnfit(why error) error {
-	return files.Replace(filepath.Join(d.dir, unfitFile), []byte(d.StateDir.Name()+"\n"+why.Error()), 0o600)
+	return files.Replace(filepath.Join(d.dir, invalidStateFile), []byte(d.StateDir.Name()+"\n"+why.Error()), 0o600)
 }
 
 // CheckFit returns an error if MarkUnfit has marked the current state as invalid. If another state has been installed
 // since, it removes the mark.
 func CheckFit(dir string, stateDir *fsm.Dir) error {
-	path := filepath.Join(dir, unfitFile)
+	path := filepath.Join(dir, invalidStateFile)
 	text, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil

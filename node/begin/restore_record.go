@@ -30,11 +30,11 @@ type restoreRecord struct {
 }
 
 // restoreIDBytes is the length of restoreRecord.Life in bytes.
-const lifeBytes = 16
+const restoreIDBytes = 16
 
 // restoreRecord reads the record. It is nil if this node was not restored.
 func (d *Data) restoreRecord() (*restoreRecord, error) {
-	return kept[restoreRecord](d, keyRestored, "what this node keeps of having been restored")
+	return readRecord[restoreRecord](d, keyRestored, "what this node keeps of having been restored")
 }
 
 // recordRestoredMembers sets r.With and stores r. It must be called before Raft starts.
@@ -49,16 +49,16 @@ func (d *Data) recordRestoredMembers(r *restoreRecord, with map[string][]byte) e
 
 // startRestoredAlone lets a restored node start without waiting for other nodes. On any other node it does nothing.
 func (d *Data) startRestoredAlone() error {
-	mine, err := d.restoreRecord()
-	if err != nil || mine == nil || mine.With != nil {
+	own, err := d.restoreRecord()
+	if err != nil || own == nil || own.With != nil {
 		return err
 	}
-	return d.recordRestoredMembers(mine, map[string][]byte{d.node: mine.Life})
+	return d.recordRestoredMembers(own, map[string][]byte{d.node: own.Life})
 }
 
 // writeRestoreRecord writes the record into a new log.
 func writeRestoreRecord(log raft.StableStore, h archive.Header) error {
-	r := restoreRecord{Index: h.Index, Position: h.Position, Hash: h.StateHash, Life: make([]byte, lifeBytes)}
+	r := restoreRecord{Index: h.Index, Position: h.Position, Hash: h.StateHash, Life: make([]byte, restoreIDBytes)}
 	_, _ = rand.Read(r.Life) // never fails
 	data, err := calls.Encode(r)
 	if err != nil {

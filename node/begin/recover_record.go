@@ -38,7 +38,7 @@ type RecoveryRecord struct {
 
 // RecoveryRecord reads the stored record. It returns nil if this node was never recovered and never received a record.
 func (d *Data) RecoveryRecord() (*RecoveryRecord, error) {
-	return kept[RecoveryRecord](d, keyRecovered, "what this node keeps of having been recovered")
+	return readRecord[RecoveryRecord](d, keyRecovered, "what this node keeps of having been recovered")
 }
 
 // recordRecovery stores the RecoveryRecord of a new recovery. index and term identify the entry that makes this node
@@ -85,15 +85,15 @@ func (d *Data) recordRecovery(index, term uint64, known []calls.Peer) error {
 // the new record replaces it. With the old one, this node might ignore the very nodes that could inform it of the change.
 // An existing record with a higher term is kept: a leader that knows only an older recovery was itself dropped by the
 // later one.
-func (d *Data) recordToldRecovery(told *RecoveryRecord) error {
+func (d *Data) storeReceivedRecovery(learned *RecoveryRecord) error {
 	before, err := d.RecoveryRecord()
-	if err != nil || told == nil {
+	if err != nil || learned == nil {
 		return err
 	}
-	if before != nil && before.Term > told.Term {
+	if before != nil && before.Term > learned.Term {
 		return nil
 	}
-	return d.saveRecoveryRecord(*told)
+	return d.saveRecoveryRecord(*learned)
 }
 
 func (d *Data) saveRecoveryRecord(r RecoveryRecord) error {
@@ -117,7 +117,7 @@ func (d *Data) appendConfiguration(conf raft.Configuration, known []calls.Peer) 
 	if err := d.recordRecovery(last+1, term, known); err != nil {
 		return err
 	}
-	if err := d.stamp(term); err != nil {
+	if err := d.setIdentity(term); err != nil {
 		return err
 	}
 	if err := d.Log.SetUint64(raftlog.KeyCurrentTerm, term); err != nil {

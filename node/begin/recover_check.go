@@ -18,7 +18,7 @@ import (
 //
 // A node that does not answer may still be running. So the check cannot replace the operator's knowledge that the
 // other nodes are gone.
-func (b *beginning) checkMajorityLost(ctx context.Context) (err error) {
+func (b *startup) checkMajorityLost(ctx context.Context) (err error) {
 	if b.cfg.Net == nil {
 		return nil
 	}
@@ -28,7 +28,7 @@ func (b *beginning) checkMajorityLost(ctx context.Context) (err error) {
 	}
 
 	peers := slices.Concat(b.cfg.Nodes, peersOf(conf))
-	b.others.told.add(peers) // AddressOf prefers the addresses in the settings
+	b.others.learned.add(peers) // AddressOf prefers the addresses in the settings
 	if err := b.others.connect(); err != nil {
 		return err
 	}
@@ -38,7 +38,7 @@ func (b *beginning) checkMajorityLost(ctx context.Context) (err error) {
 	var voting []string  // the voters among them, and this node
 	var leading []string // signs that the cluster is running without this node
 	voters := VotersAmong(conf)
-	for _, w := range b.others.AskViews(ctx, peers, b.greet) {
+	for _, w := range b.others.AskViews(ctx, peers, b.sendHello) {
 		if !w.Begun {
 			continue
 		}

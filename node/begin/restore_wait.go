@@ -12,25 +12,25 @@ import (
 
 // awaitRestored blocks a node that was restored from a backup until it may start Raft: all other members must have
 // been restored from the same backup (see restoreRecord). On any other node it returns at once.
-func (b *beginning) awaitRestored(ctx context.Context) error {
-	mine, err := b.data.restoreRecord()
-	if err != nil || mine == nil || mine.With != nil {
+func (b *startup) awaitRestored(ctx context.Context) error {
+	own, err := b.data.restoreRecord()
+	if err != nil || own == nil || own.With != nil {
 		return err
 	}
 
-	said := ""
+	reported := ""
 	for {
-		with, what, err := b.othersRestored(ctx, mine)
+		with, waitingFor, err := b.checkPeersRestored(ctx, own)
 		if err != nil {
 			return err
 		}
 		if with != nil {
-			return b.data.recordRestoredMembers(mine, with)
+			return b.data.recordRestoredMembers(own, with)
 		}
 
-		if what != said {
-			said = what
-			b.cfg.OnWait(what)
+		if waitingFor != reported {
+			reported = waitingFor
+			b.cfg.OnWait(waitingFor)
 		}
 		select {
 		case <-time.After(Poll):
@@ -43,17 +43,17 @@ func (b *beginning) awaitRestored(ctx context.Context) error {
 // checkPeersRestored polls all members once. If this node may start Raft, with maps the name of each node that it
 // starts with to that node's restore ID (restoreRecord.Life). Otherwise with is nil, and waitingFor names the nodes
 // that are missing. The error's kind is Invalid when waiting does not help.
-func (b *beginning) othersRestored(ctx context.Context, mine *restoreRecord) (with map[string][]byte, what string, err error) {
-	with = map[string][]byte{b.cfg.Name: mine.Life}
-	replies := b.others.askNodes(ctx, peersOf(b.data.Members()), b.greet)
-	same := func(r *restoreRecord) bool { return r != nil && r.Index == mine.Index && r.Hash == mine.Hash }
+func (b *startup) checkPeersRestored(ctx context.Context, own *restoreRecord) (with map[string][]byte, waitingFor string, err error) {
+	with = map[string][]byte{b.cfg.Name: own.Life}
+	replies := b.others.pollNodes(ctx, peersOf(b.data.Members()), b.sendHello)
+	fromSameBackup := func(r *restoreRecord) bool { return r != nil && r.Index == own.Index && r.Hash == own.Hash }
 
 	// A node that has already started, and recorded this node's restore ID, is proof enough. The other nodes may have
 	// lost their data since then, and with it their records.
 	for _, m := range replies {
 		r := m.Hello.Restored
-		sameBackup := m.Err == nil && m.Hello.Begun && same(r)
-		if sameBackup && bytes.Equal(r.With[b.cfg.Name], mine.Life) {
+		sameBackup := m.Err == nil && m.Hello.Begun && fromSameBackup(r)
+		if sameBackup && bytes.Equal(r.With[b.cfg.Name], own.Life) {
 			return r.With, "", nil
 		}
 	}
@@ -68,13 +68,13 @@ func (b *beginning) othersRestored(ctx context.Context, mine *restoreRecord) (wi
 			missing = append(missing, fmt.Sprintf("%s (%v)", name, m.Err))
 		case !other.Begun:
 			missing = append(missing, name+" (it has no data: restore the same backup there)")
-		case r != nil && r.With == nil && !same(r):
+		case r != nil && r.With == nil && !fromSameBackup(r):
 			return nil, "", registry.Errorf(registry.Invalid,
 				"nodes %s and %s were restored from different backups, which end at entries %d and %d: "+
 					"restore the same backup on every founding node, the newest, each time into an empty data directory",
-				b.cfg.Name, name, mine.Index, r.Index)
-		case !same(r) || r.With != nil:
-			return nil, "", restoredAlone(name, b.cfg.Name)
+				b.cfg.Name, name, own.Index, r.Index)
+		case !fromSameBackup(r) || r.With != nil:
+			return nil, "", errRestoredAlone(name, b.cfg.Name)
 		default:
 			with[name] = r.Life
 		}
@@ -87,7 +87,7 @@ func (b *beginning) othersRestored(ctx context.Context, mine *restoreRecord) (wi
 }
 
 // errRestoredAlone is the error for the restored node name, whose peer other is running without that restore.
-func restoredAlone(other, name string) error {
+func errRestoredAlone(other, name string) error {
 	return registry.Errorf(registry.Invalid,
 		"node %s is running, and was not restored from the same backup as node %s: "+
 			"writes that %s acknowledged since that backup are missing here. To repair one member of a running registry, "+

@@ -38,7 +38,7 @@ const Poll = 300 * time.Millisecond
 // A node whose data were rolled back to an older copy has also lost writes that it acknowledged. Package cluster
 // detects that. Such a node is admitted like a node without data, but it never bootstraps a cluster. For a node that
 // was restored from a backup, see restoreRecord.
-func (b *beginning) foundOrJoin(ctx context.Context) (takesPart bool, err error) {
+func (b *startup) bootstrapOrJoin(ctx context.Context) (takesPart bool, err error) {
 	empty, err := b.data.empty()
 	if err != nil {
 		return false, err
@@ -65,29 +65,29 @@ func (b *beginning) foundOrJoin(ctx context.Context) (takesPart bool, err error)
 
 // awaitCluster polls the peers until this node has bootstrapped a cluster or has been admitted to one. empty is false
 // if the node has rolled-back data.
-func (b *beginning) awaitCluster(ctx context.Context, empty bool) error {
-	said := ""
-	var quiet foundingWatch
+func (b *startup) awaitCluster(ctx context.Context, empty bool) error {
+	reported := ""
+	var quiet quietTimer
 	for {
-		what, found, err := b.findCluster(ctx)
+		waitingFor, canBootstrap, err := b.findCluster(ctx)
 		if err != nil {
 			return err
 		}
 
-		quietFor := quiet.observe(found, time.Now())
-		if found {
-			what = b.bootstrapBlocker(empty, quietFor)
-			if what == "" {
+		quietFor := quiet.observe(canBootstrap, time.Now())
+		if canBootstrap {
+			waitingFor = b.bootstrapBlocker(empty, quietFor)
+			if waitingFor == "" {
 				return bootstrap(b.data.Log, b.data.State, configurationOf(b.cfg.Nodes).Servers)
 			}
 		}
-		if what == "" {
+		if waitingFor == "" {
 			return nil // admitted as a non-voter, so no majority depends on this node
 		}
 
-		if what != said {
-			said = what
-			b.cfg.OnWait(what)
+		if waitingFor != reported {
+			reported = waitingFor
+			b.cfg.OnWait(waitingFor)
 		}
 		select {
 		case <-time.After(min(Poll, b.cfg.HeartbeatTimeout/4)):
@@ -99,7 +99,7 @@ func (b *beginning) awaitCluster(ctx context.Context, empty bool) error {
 
 // bootstrapBlocker returns what this node must still wait for, although its peers have been ready to bootstrap for
 // the time quietFor. It returns "" if the node may bootstrap.
-func (b *beginning) bootstrapBlocker(empty bool, quietFor time.Duration) string {
+func (b *startup) bootstrapBlocker(empty bool, quietFor time.Duration) string {
 	switch {
 	case !empty:
 		return "a node that has data: this node has an older copy, and the others have none"
@@ -112,7 +112,7 @@ func (b *beginning) bootstrapBlocker(empty bool, quietFor time.Duration) string 
 }
 
 // isFounder reports whether this node is one of the founding members.
-func (b *beginning) isFounder() bool {
+func (b *startup) isFounder() bool {
 	return slices.ContainsFunc(b.cfg.Nodes, func(p calls.Peer) bool { return p.Name == b.cfg.Name })
 }
 
@@ -128,23 +128,23 @@ func samePeers(a, b []calls.Peer) bool {
 
 // storeAdmission stores the term in which this node was admitted, and the former members whose Raft messages it must
 // drop. It runs before Raft starts.
-func (b *beginning) storeAdmission(in AdmitReply) error {
-	if err := b.data.recordToldRecovery(in.Recovered); err != nil {
+func (b *startup) storeAdmission(admission AdmitReply) error {
+	if err := b.data.storeReceivedRecovery(admission.Recovered); err != nil {
 		return err
 	}
 
 	known, err := b.data.Log.GetUint64(raftlog.KeyCurrentTerm)
-	if err != nil && (!notFound(err) || known >= in.Term) {
+	if err != nil && (!notFound(err) || known >= admission.Term) {
 		return err
 	}
-	if known < in.Term {
-		if err := b.data.Log.SetUint64(raftlog.KeyCurrentTerm, in.Term); err != nil {
+	if known < admission.Term {
+		if err := b.data.Log.SetUint64(raftlog.KeyCurrentTerm, admission.Term); err != nil {
 			return err
 		}
 	}
 
 	// The identity comes last: after a crash before this write, the node asks for admission again.
-	return b.data.stamp(in.Term)
+	return b.data.setIdentity(admission.Term)
 }
 
 // findCluster polls all other nodes once to find out whether a cluster exists. There are four outcomes:
@@ -152,13 +152,13 @@ func (b *beginning) storeAdmission(in AdmitReply) error {
 //   - waitingFor is not empty: the node must wait, and waitingFor says for what.
 //   - All results are zero: the node was admitted to a cluster and may start Raft.
 //   - An error: waiting does not help.
-func (b *beginning) findCluster(ctx context.Context) (what string, found bool, err error) {
-	replies := b.others.askNodes(ctx, b.nodesToAsk(), b.requestAdmission)
+func (b *startup) findCluster(ctx context.Context) (waitingFor string, canBootstrap bool, err error) {
+	replies := b.others.pollNodes(ctx, b.nodesToPoll(), b.requestAdmission)
 	if err := ctx.Err(); err != nil {
 		return "", false, err
 	}
 	if i := slices.IndexFunc(replies, func(m Answer) bool { return m.admitted }); i >= 0 {
-		return "", false, b.storeAdmission(replies[i].in)
+		return "", false, b.storeAdmission(replies[i].admission)
 	}
 
 	var missing []string
@@ -238,27 +238,27 @@ func bootstrap(log *raftlog.Log, st *state.Store, servers []raft.Server) error {
 }
 
 // requestAdmission sends a hello to p. If p belongs to a cluster that has run, it asks p to admit this node.
-func (b *beginning) requestAdmission(ctx context.Context, p calls.Peer) Answer {
-	m := Greeting(b.greet).askForVoters(ctx, p)
+func (b *startup) requestAdmission(ctx context.Context, p calls.Peer) Answer {
+	m := Greeting(b.sendHello).askForVoters(ctx, p)
 	if m.Err != nil || !m.Hello.Begun || m.Hello.Level > state.MaxLevel {
 		return m
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
 	defer cancel()
-	m.refused = b.others.Call(ctx, p.Name, calls.MethodAdmit, AdmitRequest{Process: b.others.Process}, &m.in)
+	m.refused = b.others.Call(ctx, p.Name, calls.MethodAdmit, AdmitRequest{Process: b.others.Process}, &m.admission)
 	m.admitted = m.refused == nil
 	return m
 }
 
 // quietTimer measures for how long the founding members have been ready to bootstrap without interruption.
-type foundingWatch struct{ since time.Time }
+type quietTimer struct{ since time.Time }
 
 // observe records whether the cluster could be bootstrapped now, and returns for how long that has been true. The timer
 // restarts if a founding member was unreachable, because members of an existing cluster may have contacted that node.
-func (s *foundingWatch) observe(could bool, now time.Time) time.Duration {
+func (s *quietTimer) observe(ready bool, now time.Time) time.Duration {
 	switch {
-	case !could:
+	case !ready:
 		s.since = time.Time{}
 		return 0
 	case s.since.IsZero():
@@ -269,4 +269,4 @@ func (s *foundingWatch) observe(could bool, now time.Time) time.Duration {
 
 // nodesToPoll returns the nodes that a node without data polls: the founding members in its settings, and the peers
 // that it has learned of from other nodes.
-func (b *beginning) nodesToAsk() []calls.Peer { return slices.Concat(b.cfg.Nodes, b.others.Told()) }
+func (b *startup) nodesToPoll() []calls.Peer { return slices.Concat(b.cfg.Nodes, b.others.Told()) }

@@ -20,10 +20,10 @@ type Answer struct {
 	Hello HelloReply
 	Err   error // why the hello call failed
 
-	admitted bool         // the node admitted this one to its cluster
-	in       AdmitReply   // the reply, if admitted
-	refused  error        // why this node was not admitted
-	others   []calls.Peer // further nodes that the reply named; they are polled too
+	admitted  bool         // the node admitted this one to its cluster
+	admission AdmitReply   // the reply, if admitted
+	refused   error        // why this node was not admitted
+	others    []calls.Peer // further nodes that the reply named; they are polled too
 }
 
 // Hello sends a HelloRequest to another node. begun is HelloRequest.Begun.
@@ -50,19 +50,19 @@ func (greet Greeting) askForVoters(ctx context.Context, p calls.Peer) Answer {
 
 // AskKnown sends a hello to all KnownPeers, and to the voters that their replies name.
 func (o *Others) AskKnown(ctx context.Context, greet Greeting) []Answer {
-	return o.askNodes(ctx, o.KnownPeers(), greet.askForVoters)
+	return o.pollNodes(ctx, o.KnownPeers(), greet.askForVoters)
 }
 
 // pollNodes calls ask for all peers in parallel, and then for the further nodes that their answers name. When every
 // node has answered or timed out, it returns the answers sorted by name. If a node admits this one, pollNodes returns
 // at once, with the answers unsorted.
-func (o *Others) askNodes(ctx context.Context, peers []calls.Peer, ask func(context.Context, calls.Peer) Answer) (replies []Answer) {
+func (o *Others) pollNodes(ctx context.Context, peers []calls.Peer, ask func(context.Context, calls.Peer) Answer) (replies []Answer) {
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	answers := make(chan Answer, len(peers)+maxToldNodes)
+	answers := make(chan Answer, len(peers)+maxLearnedPeers)
 	asked := map[string]bool{o.cfg.Name: true}
 	askAll := func(peers []calls.Peer) (count int) {
 		for _, p := range peers {
@@ -81,8 +81,8 @@ func (o *Others) askNodes(ctx context.Context, peers []calls.Peer, ask func(cont
 		if m.admitted {
 			return replies
 		}
-		if len(asked)+len(m.others) <= maxToldNodes {
-			o.told.add(m.others)
+		if len(asked)+len(m.others) <= maxLearnedPeers {
+			o.learned.add(m.others)
 			pending += askAll(m.others)
 		}
 	}
