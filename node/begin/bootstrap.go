@@ -134,7 +134,7 @@ func (b *startup) storeAdmission(admission AdmitReply) error {
 	}
 
 	known, err := b.data.Log.GetUint64(raftlog.KeyCurrentTerm)
-	if err != nil && (!notFound(err) || known >= admission.Term) {
+	if err != nil && !notFound(err) {
 		return err
 	}
 	if known < admission.Term {
