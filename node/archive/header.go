@@ -111,13 +111,16 @@ func (h *Header) check() error {
 const maxContent = math.MaxInt64 >> 1
 
 func validName(s string) bool {
-	if s == "." || s == ".." || len(s) < 1 || len(s) > MaxName {
+	if s == "." || s == ".." {
 		return false
 	}
-	return strings.IndexFunc(s, func(c rune) bool {
-		return (c < 'a' || c > 'z') && (c < 'A' || c > 'Z') && (c < '0' || c > '9') && c != '.' && c != '_' && c != '-'
-	}) < 0
+	if len(s) < 1 || len(s) > MaxName {
+		return false
+	}
+	return !strings.ContainsFunc(s, func(c rune) bool { return !strings.ContainsRune(nameCharacters, c) })
 }
+
+const nameCharacters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
 
 // encode returns the prefix, the header's JSON and its SHA-256.
 func (h *Header) encode() ([]byte, error) {
@@ -187,15 +190,24 @@ func decodeHeader(text, sum []byte) (Header, error) {
 		err = h.check()
 	}
 	if err == nil {
-		var again []byte
-		if again, err = h.json(); err == nil && !bytes.Equal(again, text) {
-			err = errors.New("the archive's header is not in canonical form")
-		}
+		err = h.checkCanonical(text)
 	}
 	if err != nil {
 		return Header{}, &DamagedError{Offset: int64(prefixLen), Detail: fmt.Sprintf("the header: %v", err)}
 	}
 	return h, nil
+}
+
+// checkCanonical returns an error unless text is the canonical JSON of h.
+func (h *Header) checkCanonical(text []byte) error {
+	canonical, err := h.json()
+	if err != nil {
+		return err
+	}
+	if !bytes.Equal(canonical, text) {
+		return errors.New("the archive's header is not in canonical form")
+	}
+	return nil
 }
 
 // DamagedError is the error for a stream that is no complete archive: truncated, altered, extended, or

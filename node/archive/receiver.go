@@ -32,7 +32,7 @@ type Limits struct {
 // of the disk, or says that the limits were exceeded.
 func Receive(fs vfs.FS, r io.Reader, dir string, limit Limits, progress func(done, total int64)) (Header, error) {
 	rec := NewReceiver(fs, dir, limit, progress)
-	_, err := io.CopyBuffer(rec, struct{ io.Reader }{r}, make([]byte, chunk))
+	_, err := io.CopyBuffer(rec, struct{ io.Reader }{r}, make([]byte, chunk)) // the wrapper hides WriteTo, so the buffer is used
 	if err != nil {
 		rec.Abort()
 		if rec.err == nil {
@@ -47,34 +47,33 @@ func Receive(fs vfs.FS, r io.Reader, dir string, limit Limits, progress func(don
 // Abort. Not safe for concurrent use.
 type Receiver struct {
 	fs        vfs.FS
-	dir, part string
+	dir, part string // the destination, and the temporary directory that is renamed to it
 	limit     Limits
 	progress  func(done, total int64)
-	// told is the value of done at the last call of progress.
-	told int64
+	told      int64 // the value of done at the last call of progress
 
-	field  []byte // bytes so far of the present part that is no file
-	need   int    // length of field when complete
-	begun  int64  // where field, or the present file, begins
-	next   func(field []byte) error
-	ending bool // field is the last checksum, which does not cover itself
+	field  []byte                   // the bytes of the current field so far
+	need   int                      // full length of the current field; 0 if no field is being collected
+	begun  int64                    // offset at which the current field or file begins
+	next   func(field []byte) error // handler of the current field
+	ending bool                     // the current field is the final checksum, which does not cover itself
 
 	text   []byte // JSON of the header
 	header Header
 	total  int64 // size of the archive; 0: not known yet
 	done   int64 // bytes so far
 
-	index int      // number of the present file
-	file  vfs.File // the present file, or nil
-	left  int64    // bytes of it still to come
-	whole hash.Hash
-	one   hash.Hash
+	index int       // index of the current file in header.Files
+	file  vfs.File  // the current file, or nil
+	left  int64     // bytes of the current file still to come
+	whole hash.Hash // of the whole stream
+	one   hash.Hash // of the current file
 
 	// scratch is a copy of the bytes to write. A vfs.File may modify its argument, and an io.Writer must not
 	// modify that of its caller.
 	scratch []byte
 
-	made   bool // part exists
+	made   bool // the temporary directory exists
 	err    error
 	closed bool // finished or aborted
 }
@@ -82,7 +81,10 @@ type Receiver struct {
 // NewReceiver returns a Receiver that unpacks to dir. See Receive for the arguments. Nothing is written
 // before Write.
 func NewReceiver(fs vfs.FS, dir string, limit Limits, progress func(done, total int64)) *Receiver {
-	r := &Receiver{fs: fs, dir: dir, part: dir + ".partial", limit: limit, progress: progress, whole: sha256.New(), one: sha256.New()}
+	r := &Receiver{
+		fs: fs, dir: dir, part: dir + ".partial", limit: limit, progress: progress,
+		whole: sha256.New(), one: sha256.New(),
+	}
 	if r.progress == nil {
 		r.progress = func(int64, int64) {}
 	}
@@ -121,22 +123,7 @@ func (r *Receiver) tell() {
 func (r *Receiver) take(p []byte) (int, error) {
 	switch {
 	case r.left > 0:
-		r.scratch = append(r.scratch[:0], p[:min(int64(len(p)), r.left, chunk)]...)
-		r.one.Write(r.scratch)
-		r.whole.Write(r.scratch)
-		want := len(r.scratch)
-		n, err := r.file.Write(r.scratch)
-		if err == nil && n < want {
-			err = io.ErrShortWrite
-		}
-		if err != nil {
-			return n, r.disk(err)
-		}
-		r.done += int64(n)
-		if r.left -= int64(n); r.left == 0 {
-			r.collect(sumLen, r.fileSum)
-		}
-		return n, nil
+		return r.writeContent(p)
 	case r.need > 0:
 		n := min(len(p), r.need-len(r.field))
 		r.field = append(r.field, p[:n]...)
@@ -147,6 +134,29 @@ func (r *Receiver) take(p []byte) (int, error) {
 		return n, nil
 	}
 	return 0, &DamagedError{Offset: r.done, Detail: fmt.Sprintf("at least %d bytes follow the end", len(p))}
+}
+
+// writeContent writes the next bytes of the current file. After its last byte, the file's checksum is expected.
+func (r *Receiver) writeContent(p []byte) (int, error) {
+	want := int(min(int64(len(p)), r.left, chunk))
+	r.scratch = append(r.scratch[:0], p[:want]...)
+	r.one.Write(r.scratch)
+	r.whole.Write(r.scratch)
+
+	n, err := r.file.Write(r.scratch)
+	if err == nil && n < want {
+		err = io.ErrShortWrite
+	}
+	if err != nil {
+		return n, r.disk(err)
+	}
+
+	r.done += int64(n)
+	r.left -= int64(n)
+	if r.left == 0 {
+		r.collect(sumLen, r.fileSum)
+	}
+	return n, nil
 }
 
 // collect makes the next n bytes a field. f gets it when it is complete.
@@ -166,10 +176,11 @@ func (r *Receiver) complete() error {
 
 func (r *Receiver) prefix(b []byte) error {
 	n, err := decodePrefix(b)
-	if err == nil {
-		r.collect(n, r.headerText)
+	if err != nil {
+		return err
 	}
-	return err
+	r.collect(n, r.headerText)
+	return nil
 }
 
 func (r *Receiver) headerText(b []byte) error {
@@ -184,7 +195,8 @@ func (r *Receiver) headerSum(sum []byte) error {
 	if err != nil {
 		return err
 	}
-	r.header, r.total = h, h.content()+h.frame(len(r.text))
+	r.header = h
+	r.total = h.content() + h.frame(len(r.text))
 	r.text = nil
 	if err := r.admit(); err != nil {
 		return err

@@ -60,7 +60,7 @@ func (s *Source) Size() int64 { return s.size }
 // WriteTo implements io.WriterTo. After an error, what it has written is no usable archive.
 func (s *Source) WriteTo(w io.Writer) (int64, error) {
 	r := s.Reader()
-	n, err := io.CopyBuffer(struct{ io.Writer }{w}, r, make([]byte, chunk))
+	n, err := io.CopyBuffer(struct{ io.Writer }{w}, r, make([]byte, chunk)) // the wrapper hides ReadFrom, so the buffer is used
 	return n, errors.Join(err, r.Close())
 }
 
@@ -73,13 +73,13 @@ func (s *Source) Reader() io.ReadCloser {
 
 type reader struct {
 	src     *Source
-	pending []byte    // header or checksum, to be read before anything else
-	next    int       // number of the file to open
-	file    vfs.File  // the file that is being read, or nil
-	left    int64     // bytes of it still to read
-	whole   hash.Hash // of everything so far, pending included
-	one     hash.Hash // of file
-	ended   bool      // the last checksum is or was in pending
+	pending []byte    // header or checksum bytes, which are returned before anything else
+	next    int       // index of the current file in header.Files
+	file    vfs.File  // the current file, or nil if it is not open yet
+	left    int64     // bytes of the current file still to read
+	whole   hash.Hash // of the whole stream so far, pending included
+	one     hash.Hash // of the current file
+	ended   bool      // the final checksum has been put into pending
 	err     error
 }
 
@@ -143,7 +143,8 @@ func (r *reader) finish() error {
 		err = fmt.Errorf("the file changed while it was being archived: it has %d bytes now, but had %d before",
 			info.Size(), r.src.header.Files[r.next].Size)
 	}
-	if err = errors.Join(err, r.file.Close()); err != nil {
+	err = errors.Join(err, r.file.Close())
+	if err != nil {
 		err = fmt.Errorf("archive %s: %w", r.name(), err)
 	}
 	r.pending = r.one.Sum(nil)

@@ -62,14 +62,15 @@ func readRecord(tx *bbolt.Tx, hasFreelist bool) (r *record, current bool, err er
 	logs := tx.Bucket(bucketLogs)
 	values := tx.Bucket(bucketValues)
 	switch {
-	case logs == nil && values == nil && tx.ID() <= 1: // Bolt has just made the file
+	case logs == nil && values == nil && tx.ID() <= 1: // Bolt has only just created the file
 		return new(record), false, nil
 	case logs == nil || values == nil:
 		return nil, false, errors.New("the Raft log's entries or metadata are missing")
 	}
 	// If a flipped bit hides the record's key, the copies of the values are whole, and take its place.
 	if b := values.Get([]byte(keyRecord)); b != nil {
-		if r, err = decodeRecord(b); err != nil || hasFreelist {
+		r, err = decodeRecord(b)
+		if err != nil || hasFreelist {
 			return r, true, err
 		}
 	}
@@ -90,7 +91,8 @@ func recoverDamage(path string, err *error) func() {
 }
 
 // Wipe tells an operator how to replace data that cannot be used. Errors about such data end with it.
-const Wipe = "move the whole data directory away and start the node with an empty one, and the others give it their data; a node that is alone restores a backup (dcann restore --config FILE ARCHIVE)"
+const Wipe = "move the whole data directory away and start the node with an empty one, and the others give it their data; " +
+	"a node that is alone restores a backup (dcann restore --config FILE ARCHIVE)"
 
 // DamageError is the error for a file that is not as it was written.
 type DamageError struct {

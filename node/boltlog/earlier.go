@@ -22,6 +22,8 @@ func earlierRecord(tx *bbolt.Tx) (*record, error) {
 	last, _ := logs.Last()
 	held := bounds{indexOf(first), indexOf(last)}
 	r := &record{Sealed: held.last + 1, Values: make(map[cbor.ByteString][]byte)}
+
+	// Collect the values, and compute their checksum as the summary defines it.
 	var account []byte
 	var sum uint32
 	for key, value := values.First(); key != nil; key, value = values.Next() {
@@ -43,15 +45,19 @@ func earlierRecord(tx *bbolt.Tx) (*record, error) {
 	if !ok || len(account) != accountSize {
 		return nil, errors.New("the checksum of the Raft log file's metadata does not match")
 	}
-	number := binary.BigEndian.Uint64
-	if number(account) != uint64(tx.ID()) { // a release without accounts has written since
+	transaction := binary.BigEndian.Uint64(account[0:])
+	want := bounds{first: binary.BigEndian.Uint64(account[8:]), last: binary.BigEndian.Uint64(account[16:])}
+	sealed := binary.BigEndian.Uint64(account[24:])
+	wantSum := binary.BigEndian.Uint32(account[32:])
+
+	if transaction != uint64(tx.ID()) { // the summary is stale: an even older release has written since
 		return r, nil
 	}
-	if binary.BigEndian.Uint32(account[32:]) != sum {
+	if wantSum != sum {
 		return nil, errValues
 	}
-	r.Sealed = number(account[24:])
-	return r, held.expect(bounds{number(account[8:]), number(account[16:])})
+	r.Sealed = sealed
+	return r, held.expect(want)
 }
 
 // Release 2f6334b writes an account in each transaction, big-endian: the number of the transaction, the first

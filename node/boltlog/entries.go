@@ -24,18 +24,21 @@ func (b bounds) expect(want bounds) error {
 
 // readBounds asks the store. No write may be under way.
 func (f *File) readBounds() (b bounds, err error) {
-	if b.first, err = f.store.FirstIndex(); err == nil {
-		b.last, err = f.store.LastIndex()
+	b.first, err = f.store.FirstIndex()
+	if err != nil {
+		return b, err
 	}
+	b.last, err = f.store.LastIndex()
 	return b, err
 }
 
 func (f *File) loadBounds() error {
 	b, err := f.readBounds()
-	if err == nil {
-		f.bounds.Store(&b)
+	if err != nil {
+		return err
 	}
-	return err
+	f.bounds.Store(&b)
+	return nil
 }
 
 // checkEnds checks the keys of the first and the last entry. A flipped bit in any other key breaks the order
@@ -73,7 +76,8 @@ func (f *File) GetLog(index uint64, l *raft.Log) (err error) {
 	defer recoverDamage(f.path, &err)()
 	*l = raft.Log{}
 	err = f.store.GetLog(index, l)
-	if errors.Is(err, raft.ErrLogNotFound) { // a write may just have deleted it: look again when that has ended
+	if errors.Is(err, raft.ErrLogNotFound) {
+		// A concurrent write may just have deleted the entry. Wait for that write, and look again.
 		f.writing.Lock()
 		defer f.writing.Unlock()
 		if !f.spans(index) {
@@ -86,8 +90,11 @@ func (f *File) GetLog(index uint64, l *raft.Log) (err error) {
 		return err
 	case errors.Is(err, raft.ErrLogNotFound):
 		err = errMissing
-	case err == nil && (len(l.Extensions) > 0 || index >= f.record.Load().Sealed || l.Index != index):
-		err = checkSeal(l, index)
+	case err == nil:
+		predatesChecksums := len(l.Extensions) == 0 && index < f.record.Load().Sealed
+		if !predatesChecksums || l.Index != index {
+			err = checkSeal(l, index)
+		}
 	}
 	if err != nil {
 		return damaged(f.path, fmt.Errorf("entry %d: %w", index, err))
@@ -134,8 +141,13 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // sealOf returns the checksum of an entry, over index, term, type and data.
 func sealOf(l *raft.Log) []byte {
-	head := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(make([]byte, 0, 17), l.Index), l.Term)
-	sum := crc32.Update(crc32.Checksum(append(head, byte(l.Type)), castagnoli), castagnoli, l.Data)
+	head := make([]byte, 0, 17)
+	head = binary.BigEndian.AppendUint64(head, l.Index)
+	head = binary.BigEndian.AppendUint64(head, l.Term)
+	head = append(head, byte(l.Type))
+
+	sum := crc32.Checksum(head, castagnoli)
+	sum = crc32.Update(sum, castagnoli, l.Data)
 	return binary.BigEndian.AppendUint32(nil, sum)
 }
 

@@ -99,10 +99,11 @@ func (f *File) write(do func() error) (err error) {
 		return damaged(f.path, err)
 	}
 	err = do()
-	if loadErr := f.loadBounds(); err == nil { // also after an error: a failed commit may be in the file
-		return loadErr
+	loadErr := f.loadBounds() // also after an error, because a failed commit may have reached the file
+	if err != nil {
+		return err
 	}
-	return err
+	return loadErr
 }
 
 // DB returns the Bolt database inside the BoltStore. BoltStore does not export it, so DB finds it by

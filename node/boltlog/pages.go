@@ -25,10 +25,11 @@ import (
 type pages struct {
 	file io.ReaderAt
 	size uint64 // size of a page in bytes
-	seen []bool
-	// path holds the pages from the root to the one that is being checked. Their memory is reused.
+	seen []bool // by page number: the page has been reached
+
+	// path holds a buffer for each level of the tree, from the root down to the current page. The buffers are reused.
 	path [][]byte
-	deep int
+	deep int // the current level; the root is 1
 }
 
 const (
@@ -37,7 +38,7 @@ const (
 	leafPage     = 2
 	freelistPage = 16
 
-	noFreelist = math.MaxUint64 // in place of the number of the freelist's page
+	noFreelist = math.MaxUint64 // the freelist's page number in a file that has no freelist
 )
 
 var native = binary.NativeEndian // Bolt maps its structs in native byte order
@@ -70,8 +71,11 @@ func checkPages(path string) (hasFreelist bool, err error) {
 		return false, fmt.Errorf("the Raft log's file has %d bytes: expected at least %d", info.Size(), head.pages*head.pageSize)
 	}
 	p := &pages{file: f, size: head.pageSize, seen: make([]bool, head.pages)}
-	if err := p.tree(head.root, nil, nil); err != nil || head.freelist == noFreelist {
+	if err := p.tree(head.root, nil, nil); err != nil {
 		return false, err
+	}
+	if head.freelist == noFreelist {
+		return false, nil
 	}
 	return true, p.freelist(head.freelist)
 }
@@ -109,7 +113,13 @@ func (p *pages) freelist(number uint64) error {
 
 // logHead is one of the two first pages, which describe all others. Transactions write them in turn, and the
 // one with the higher number counts.
-type logHead struct{ pageSize, root, freelist, pages, transaction uint64 }
+type logHead struct {
+	pageSize    uint64 // in bytes
+	root        uint64 // page number of the root bucket
+	freelist    uint64 // page number of the freelist, or noFreelist
+	pages       uint64 // number of pages in the file
+	transaction uint64
+}
 
 // readHead reads one of the two first pages and verifies its checksum. Both must be right. When the newer one
 // is damaged, Bolt uses the older one, and so loses the last write. A crash does not cause that: the part
@@ -126,8 +136,13 @@ func readHead(f io.ReaderAt, at int64) (h logHead, err error) {
 		return h, errors.New("the checksum of one of the Raft log file's header pages does not match, " +
 			"and the last write may be missing")
 	}
-	number := native.Uint64
-	return logHead{uint64(native.Uint32(b[8:])), number(b[16:]), number(b[32:]), number(b[40:]), number(b[48:])}, nil
+	return logHead{
+		pageSize:    uint64(native.Uint32(b[8:])),
+		root:        native.Uint64(b[16:]),
+		freelist:    native.Uint64(b[32:]),
+		pages:       native.Uint64(b[40:]),
+		transaction: native.Uint64(b[48:]),
+	}, nil
 }
 
 // tree checks a page and all pages below it. No key may be less than from. If to is not nil, all keys must be
@@ -143,7 +158,8 @@ func (p *pages) tree(number uint64, from, to []byte) error {
 		p.path[p.deep-1] = b
 		err = p.page(b, from, to)
 	}
-	if err != nil && from == nil && to == nil {
+	isRoot := from == nil && to == nil
+	if err != nil && isRoot {
 		return fmt.Errorf("page %d of the Raft log's file, or one of its child pages: %w", number, err)
 	}
 	return err
@@ -187,48 +203,73 @@ func (p *pages) page(b, from, to []byte) error {
 	if len(b) < pageHeader {
 		return errElements
 	}
+
 	kind := native.Uint16(b[8:])
 	count := int(native.Uint16(b[10:]))
-	at := pageHeader + count*elementSize
-	if kind != branchPage && kind != leafPage || kind == branchPage && count == 0 {
+	validKind := kind == leafPage || kind == branchPage && count > 0
+	if !validKind {
 		return fmt.Errorf("a page of the Raft log's file is invalid: it has type %d with %d elements", kind, count)
 	}
+
+	at := pageHeader + count*elementSize // where the next key must begin
 	if at > len(b) {
 		return errElements
 	}
-	// The position of the first key confirms every count but 0. Bolt leaves the rest of a page zero.
+	// The offset of the first key confirms the count, unless that is 0. Bolt leaves the rest of an empty page zeroed.
 	if count == 0 && len(bytes.Trim(b[at:min(at+elementSize, len(b))], "\x00")) > 0 {
 		return errors.New("a page of the Raft log's file is damaged: it has elements, but its count is zero")
 	}
-	before := from
+
+	previous := from
 	for i := range count {
-		start := pageHeader + i*elementSize
-		e := b[start:]
-		position := native.Uint32(e)
-		key := native.Uint32(e[4:])
-		value := uint32(0)
-		if kind == leafPage {
-			position, key, value = key, native.Uint32(e[8:]), native.Uint32(e[12:])
-		}
-		if uint64(start)+uint64(position) != uint64(at) || key == 0 || uint64(at)+uint64(key)+uint64(value) > uint64(len(b)) {
+		e := readElement(b, i, kind)
+		end := uint64(at) + e.keySize + e.valueSize
+		if e.keyOffset != uint64(at) || e.keySize == 0 || end > uint64(len(b)) {
 			return errElements
 		}
-		k := b[at : at+int(key)]
-		if order := bytes.Compare(before, k); order > 0 || order == 0 && i > 0 || to != nil && bytes.Compare(k, to) >= 0 {
+		key := b[at : at+int(e.keySize)]
+		value := b[at+int(e.keySize) : end]
+
+		order := bytes.Compare(previous, key)
+		ascending := order < 0 || order == 0 && i == 0 // only the first key may equal the lower bound
+		belowLimit := to == nil || bytes.Compare(key, to) < 0
+		if !ascending || !belowLimit {
 			return errors.New("the keys in a page of the Raft log's file are out of order")
 		}
-		before = k
-		at = at + int(key) + int(value)
-		if kind == leafPage && native.Uint32(e) != 0 {
-			if err := p.bucket(b[at-int(value) : at]); err != nil {
+
+		if e.isBucket {
+			if err := p.bucket(value); err != nil {
 				return err
 			}
 		}
+		previous = key
+		at = int(end)
 	}
+
 	if kind == leafPage {
 		return nil
 	}
 	return p.children(b, count, to)
+}
+
+// element locates one key and its value in a page.
+type element struct {
+	keyOffset          uint64 // from the start of the page
+	keySize, valueSize uint64 // a branch page has no values
+	isBucket           bool   // the value is a nested bucket
+}
+
+// readElement decodes element i of the page b, which is of the given kind. A branch element holds the key's relative
+// offset and size (4 bytes each), and the child's page number. A leaf element holds flags, the key's relative offset
+// and size, and the value's size (4 bytes each).
+func readElement(b []byte, i int, kind uint16) element {
+	start := pageHeader + i*elementSize
+	field := func(n int) uint64 { return uint64(native.Uint32(b[start+4*n:])) }
+
+	if kind == branchPage {
+		return element{keyOffset: uint64(start) + field(0), keySize: field(1)}
+	}
+	return element{isBucket: field(0) != 0, keyOffset: uint64(start) + field(1), keySize: field(2), valueSize: field(3)}
 }
 
 // children checks the pages that a branch page refers to. The key of each element is the lowest that its page
@@ -238,12 +279,13 @@ func (p *pages) children(b []byte, count int, to []byte) error {
 		if i == count {
 			return to
 		}
-		start := pageHeader + i*elementSize
-		at := start + int(native.Uint32(b[start:]))
-		return b[at : at+int(native.Uint32(b[start+4:]))]
+		e := readElement(b, i, branchPage)
+		return b[e.keyOffset : e.keyOffset+e.keySize]
 	}
+
 	for i := range count {
-		if err := p.tree(native.Uint64(b[pageHeader+i*elementSize+8:]), key(i), key(i+1)); err != nil {
+		child := native.Uint64(b[pageHeader+i*elementSize+8:])
+		if err := p.tree(child, key(i), key(i+1)); err != nil {
 			return err
 		}
 	}

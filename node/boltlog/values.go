@@ -110,13 +110,14 @@ func (f *File) setInRecord(key, value []byte) error {
 	maps.Copy(r.Values, old.Values)
 	r.Values[cbor.ByteString(key)] = bytes.Clone(value)
 	b, err := r.encode()
-	if err == nil {
-		err = f.store.Set([]byte(keyRecord), b)
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		f.record.Store(r)
+	if err := f.store.Set([]byte(keyRecord), b); err != nil {
+		return err
 	}
-	return err
+	f.record.Store(r)
+	return nil
 }
 
 // SetUint64 durably writes value as 8 bytes, big-endian.

@@ -15,10 +15,10 @@ var ErrClosed = errors.New("the node closes")
 // applied (DESIGN 9, rule 6).
 type appliedIndex struct {
 	index   atomic.Uint64
-	waiting atomic.Int64 // callers in waiters or about to be; if there are none, advance takes no lock
+	waiting atomic.Int64 // number of goroutines in wait; advance skips the lock if it is 0
 
 	mu      sync.Mutex
-	waiters map[chan struct{}]uint64 // by channel: the index at which it is closed
+	waiters map[chan struct{}]uint64 // each channel is closed once its index is applied
 }
 
 func (a *appliedIndex) load() uint64 { return a.index.Load() }
@@ -50,7 +50,7 @@ func (a *appliedIndex) wait(ctx context.Context, quit <-chan struct{}, index uin
 	defer a.waiting.Add(-1)
 	ch := make(chan struct{})
 	a.mu.Lock()
-	if a.load() >= index { // advance may have run before waiting was counted
+	if a.load() >= index { // advance may have run before waiting was incremented
 		a.mu.Unlock()
 		return nil
 	}

@@ -50,21 +50,12 @@ func OpenCheckpoint(st *state.Store, d *Dir, h archive.Header, check func(*state
 	if err != nil {
 		return nil, errors.Join(err, remove())
 	}
-	index, hash := copied.StateHash()
-	h.Index, h.StateHash = index, hex.EncodeToString(hash[:])
-	_, h.Term = copied.Applied()
-	h.Configuration, h.ConfigurationIndex = copied.Configuration()
-	h.Position, h.Level, h.Created = copied.NextPosition(), copied.Level(), time.Now().UTC()
-	if p := copied.Policy(); p != nil {
-		h.Country = string(p.Country)
-	}
-	if p := copied.Log().Published(); p != nil {
-		h.Published = p.Note
-	}
+	describe(&h, copied)
 	if check != nil {
 		err = check(copied)
 	}
-	if err = errors.Join(err, copied.Close()); err != nil {
+	err = errors.Join(err, copied.Close())
+	if err != nil {
 		return nil, errors.Join(err, remove())
 	}
 	source, err := archive.New(d.fs, dir, h)
@@ -73,6 +64,25 @@ func OpenCheckpoint(st *state.Store, d *Dir, h archive.Header, check func(*state
 	}
 	r := source.Reader()
 	return &Checkpoint{Source: source, Reader: r, closers: func() error { return errors.Join(r.Close(), remove()) }}, nil
+}
+
+// describe fills in the fields of h that describe the state st.
+func describe(h *archive.Header, st *state.Store) {
+	index, hash := st.StateHash()
+	h.Index = index
+	h.StateHash = hex.EncodeToString(hash[:])
+	_, h.Term = st.Applied()
+	h.Configuration, h.ConfigurationIndex = st.Configuration()
+	h.Position = st.NextPosition()
+	h.Level = st.Level()
+	h.Created = time.Now().UTC()
+
+	if p := st.Policy(); p != nil {
+		h.Country = string(p.Country)
+	}
+	if p := st.Log().Published(); p != nil {
+		h.Published = p.Note
+	}
 }
 
 // VerifyCopy reads all rows of a copy of st from the disk, and compares them with the hash of the state.
@@ -90,11 +100,13 @@ func (d *Dir) VerifyCopy(ctx context.Context, st *state.Store) error {
 	if err != nil {
 		return err
 	}
-	if err = copied.VerifyContent(ctx); err != nil && ctx.Err() == nil {
-		err = fmt.Errorf("%w: %s", err, IfDamaged)
+	err = copied.VerifyContent(ctx)
+	closeErr := copied.Close()
+	switch {
+	case err == nil:
+		return closeErr
+	case ctx.Err() != nil:
+		return err
 	}
-	if cerr := copied.Close(); err == nil {
-		err = cerr
-	}
-	return err
+	return fmt.Errorf("%w: %s", err, IfDamaged)
 }

@@ -24,10 +24,10 @@ import (
 type Dir struct {
 	fs      vfs.FS
 	dir     string
-	current string // name of the directory with the state in force
-	index   uint64 // of the state when it was received; 0: it was not received
-	term    uint64
-	count   atomic.Uint64
+	current string        // name of the active state's directory
+	index   uint64        // Raft index of the active state when it was installed; 0 if it was not installed
+	term    uint64        // Raft term at that index
+	count   atomic.Uint64 // makes directory names unique
 }
 
 // IfDamaged says what to do about an error that may come from a damaged or missing file.
@@ -35,7 +35,7 @@ const IfDamaged = "if a file is missing or damaged, " + boltlog.Wipe
 
 // The names under a Dir.
 const (
-	firstState   = "state" // a state that was not received from elsewhere
+	firstState   = "state" // the state of a node that has never installed a snapshot or a backup
 	pointerFile  = "state.current"
 	statePrefix  = "state-"
 	checkpoints  = "checkpoint-"
@@ -64,7 +64,9 @@ func OpenDir(fs vfs.FS, dir string) (*Dir, error) {
 		return nil, err
 	default:
 		n, err := fmt.Sscanf(text, "%s %d %d\n", &d.current, &d.index, &d.term)
-		if err != nil || n != pointerWords || !strings.HasPrefix(d.current, statePrefix) || strings.ContainsAny(d.current, `/\`) {
+		parsed := err == nil && n == pointerWords
+		validName := strings.HasPrefix(d.current, statePrefix) && !strings.ContainsAny(d.current, `/\`)
+		if !parsed || !validName {
 			return nil, fmt.Errorf("%s has the invalid content %q: expected the name of a state directory, "+
 				"its Raft index and term: %s", fs.PathJoin(dir, pointerFile), text, boltlog.Wipe)
 		}
@@ -182,7 +184,8 @@ func (d *Dir) newName(index, term uint64) string {
 // file names it: activate may have written the file and then failed to sync it. Then left is true.
 func (d *Dir) discard(name string) (left bool, err error) {
 	text, err := readSmall(d.fs, d.fs.PathJoin(d.dir, pointerFile))
-	if err != nil && !errors.Is(err, os.ErrNotExist) || strings.HasPrefix(text, name+" ") {
+	unreadable := err != nil && !errors.Is(err, os.ErrNotExist)
+	if unreadable || strings.HasPrefix(text, name+" ") {
 		return true, err
 	}
 	return false, d.fs.RemoveAll(d.fs.PathJoin(d.dir, name))

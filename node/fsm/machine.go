@@ -33,7 +33,7 @@ type Machine struct {
 	applied appliedIndex
 	snaps   *Snapshots
 
-	failed    error // why nothing is applied any more, or nil
+	failed    error // once set, no more entries are applied
 	unflushed atomic.Int64
 	applying  atomic.Bool // ApplyBatch is running
 }
@@ -77,11 +77,11 @@ func (m *Machine) Unflushed() int64 { return m.unflushed.Load() }
 // Flush makes durable what is applied.
 func (m *Machine) Flush() error {
 	pending := m.unflushed.Load()
-	err := m.st.Flush()
-	if err == nil {
-		m.unflushed.Add(-pending)
+	if err := m.st.Flush(); err != nil {
+		return err
 	}
-	return err
+	m.unflushed.Add(-pending)
+	return nil
 }
 
 // ApplyBatch implements raft.BatchingFSM. The entries become one batch of the store. The response to a
@@ -142,7 +142,9 @@ func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
 // Restore implements raft.FSM. It durably puts the received state in force. Nothing is applied to the old
 // state any more, and the node ends, to be opened again on the new one.
 func (m *Machine) Restore(r io.ReadCloser) error {
-	if err := errors.Join(m.snaps.install(unwrap(r)), r.Close()); err != nil {
+	err := m.snaps.install(unwrap(r))
+	err = errors.Join(err, r.Close())
+	if err != nil {
 		return fmt.Errorf("cannot install another node's state: %w", err)
 	}
 	m.failed = ErrReplaced

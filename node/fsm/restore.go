@@ -18,7 +18,8 @@ import (
 // the state in force. If fit is not nil, Restore calls it with the archive's header. If fit returns an error,
 // or if the archive is truncated or altered, Restore leaves nothing behind. After an error, inForce says
 // whether the state is in force all the same.
-func (d *Dir) Restore(ctx context.Context, r io.Reader, configuration []byte, fit func(archive.Header) error, progress func(done, total int64)) (h archive.Header, inForce bool, err error) {
+func (d *Dir) Restore(ctx context.Context, r io.Reader, configuration []byte, fit func(archive.Header) error,
+	progress func(done, total int64)) (h archive.Header, inForce bool, err error) {
 	name := d.newName(0, 0)
 	path := d.fs.PathJoin(d.dir, name)
 	h, err = archive.Receive(d.fs, contextReader{ctx, r}, path, archive.Limits{Reserve: receiveReserve}, progress)
@@ -35,8 +36,8 @@ func (d *Dir) Restore(ctx context.Context, r io.Reader, configuration []byte, fi
 		return h, false, errors.Join(err, d.fs.RemoveAll(path))
 	}
 	if err := d.activate(name, h.Index, h.Term); err != nil {
-		left, discarded := d.discard(name)
-		return h, left, errors.Join(err, discarded)
+		left, discardErr := d.discard(name)
+		return h, left, errors.Join(err, discardErr)
 	}
 	return h, true, nil
 }

@@ -15,12 +15,12 @@ type sink struct {
 	snaps         *Snapshots
 	id            string
 	index, term   uint64
-	configuration []byte
-	at            uint64
+	configuration []byte // the encoded Raft configuration
+	at            uint64 // index of that configuration
 
 	receiver *archive.Receiver // nil until something is written
-	name     string
-	size     int64
+	name     string            // the directory that receiver unpacks to
+	size     int64             // bytes received
 	closed   bool
 }
 
@@ -30,30 +30,41 @@ func (s *sink) ID() string { return s.id }
 // Write implements raft.SnapshotSink. Only another node's state is written.
 func (s *sink) Write(p []byte) (int, error) {
 	if s.receiver == nil {
-		d := s.snaps.dir
-		if d == nil {
-			return 0, ErrNoDir
+		if err := s.startReceiving(); err != nil {
+			return 0, err
 		}
-		if index, _ := s.snaps.st.Applied(); s.index < index {
-			return 0, fmt.Errorf("refused an outdated snapshot: another node sends its state as of index %d, "+
-				"but this node has applied %d already", s.index, index)
-		}
-		// By now Raft knows a term at least as high as the sender's. A state with an entry of a higher term
-		// comes from a deposed leader that has since caught up with its successor. This node would then hold
-		// a state of a term that it does not know.
-		if term, err := s.snaps.node.Term(); err != nil || s.term > term {
-			return 0, errors.Join(err, fmt.Errorf("refused a snapshot: a former leader, of term %d or earlier, "+
-				"sent a snapshot from the later term %d: "+
-				"this node accepts it only from the newer leader", term, s.term))
-		}
-		s.name = d.newName(s.index, s.term)
-		s.receiver = archive.NewReceiver(d.fs, d.fs.PathJoin(d.dir, s.name), archive.Limits{Reserve: receiveReserve}, nil)
 	}
-	s.snaps.waitingSince.Store(0) // a slow disk here is not the sender's fault
+
+	// Time spent writing to the local disk must not count as a stall of the sender.
+	s.snaps.waitingSince.Store(0)
 	n, err := s.receiver.Write(p)
 	s.size += int64(n)
 	s.snaps.waitingSince.Store(int64(clock.Steady()))
 	return n, err
+}
+
+// startReceiving checks that this node may install the snapshot, and creates the receiver.
+func (s *sink) startReceiving() error {
+	d := s.snaps.dir
+	if d == nil {
+		return ErrNoDir
+	}
+	if index, _ := s.snaps.st.Applied(); s.index < index {
+		return fmt.Errorf("refused an outdated snapshot: another node sends its state as of index %d, "+
+			"but this node has applied %d already", s.index, index)
+	}
+
+	// Raft's term is now at least the sender's. A snapshot from an even higher term comes from a deposed leader that has
+	// since caught up with its successor. Installing it would put the state's term above Raft's.
+	if term, err := s.snaps.node.Term(); err != nil || s.term > term {
+		return errors.Join(err, fmt.Errorf("refused a snapshot: a former leader, of term %d or earlier, "+
+			"sent a snapshot from the later term %d: "+
+			"this node accepts it only from the newer leader", term, s.term))
+	}
+
+	s.name = d.newName(s.index, s.term)
+	s.receiver = archive.NewReceiver(d.fs, d.fs.PathJoin(d.dir, s.name), archive.Limits{Reserve: receiveReserve}, nil)
+	return nil
 }
 
 // receiveReserve is how many bytes of the disk stay free when a state is received.
@@ -78,9 +89,11 @@ func (s *sink) Close() error {
 		s.closed = true
 		return s.take()
 	}
+
+	// This is a local snapshot. Raft will now truncate the log, so the state must hold the configuration durably.
 	data, at := s.snaps.st.Configuration()
 	if bytes.Equal(data, s.configuration) || at > s.index {
-		return nil // the same, or the state has applied a newer one since
+		return nil // unchanged, or the state has applied a newer one since
 	}
 	if err := s.snaps.st.SetConfiguration(s.configuration, s.at); err != nil {
 		return fmt.Errorf("cannot persist the Raft configuration: %w", err)

@@ -24,19 +24,20 @@ import (
 // concurrent use.
 type Snapshots struct {
 	st   *state.Store
-	dir  *Dir // nil: this node neither sends its state nor installs another's
+	dir  *Dir // nil if this node neither sends nor installs snapshots
 	node Node
 
 	mu       sync.Mutex
-	received map[string]receivedState // by ID: complete on disk, not in force yet
+	received map[string]receivedState // by ID: snapshots that are complete on disk, but not yet active
 
-	sent    atomic.Uint64 // checkpoints made for other nodes
-	sending atomic.Int64  // checkpoints being sent
-	// waitingSince is the clock.Steady time, in ns, since which this node waits for bytes of another node's
-	// state. 0: it does not wait.
+	sent    atomic.Uint64 // snapshots made for other nodes
+	sending atomic.Int64  // snapshots being sent
+
+	// waitingSince is the clock.Steady time, in ns, since which this node has been waiting for the next bytes of a
+	// snapshot. It is 0 if the node is not waiting.
 	waitingSince atomic.Int64
-	// keepLogUntil is the clock.Steady time, in ns, until which KeepLog stays true after the last checkpoint
-	// was sent.
+
+	// keepLogUntil is the clock.Steady time, in ns, until which KeepLog stays true after the last snapshot was sent.
 	keepLogUntil atomic.Int64
 }
 
@@ -61,7 +62,7 @@ func (s *Snapshots) KeepLogFor(d time.Duration) { s.keepLogUntil.Store(int64(clo
 type receivedState struct {
 	name      string // of its directory
 	meta      raft.SnapshotMeta
-	io.Reader // empty: Raft wants a reader
+	io.Reader // empty, since the data are already on disk
 	io.Closer // does nothing
 }
 
@@ -75,7 +76,8 @@ func (s *Snapshots) List() ([]*raft.SnapshotMeta, error) {
 	if len(data) == 0 {
 		return nil, fmt.Errorf("the state at index %d holds no Raft configuration: %s", index, boltlog.Wipe)
 	}
-	return []*raft.SnapshotMeta{metaOf(fmt.Sprintf("%d-%d", term, index), index, term, data, at, 0)}, nil
+	id := fmt.Sprintf("%d-%d", term, index)
+	return []*raft.SnapshotMeta{metaOf(id, index, term, data, at, 0)}, nil
 }
 
 func metaOf(id string, index, term uint64, configuration []byte, at uint64, size int64) *raft.SnapshotMeta {
@@ -106,17 +108,21 @@ func (s *Snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	}
 	s.sent.Add(1)
 	h := stream.Header()
-	return metaOf(id, h.Index, h.Term, h.Configuration, h.ConfigurationIndex, stream.Size()), &sentCheckpoint{Checkpoint: stream, snaps: s}, nil
+	meta := metaOf(id, h.Index, h.Term, h.Configuration, h.ConfigurationIndex, stream.Size())
+	return meta, &sentCheckpoint{Checkpoint: stream, snaps: s}, nil
 }
 
 // Create implements raft.SnapshotStore. Raft writes another node's state to the sink. When this node takes a
 // snapshot itself, nothing is written. Close then saves the configuration if the state does not know it,
 // because Raft goes on to delete the log that holds it.
-func (s *Snapshots) Create(_ raft.SnapshotVersion, index, term uint64, c raft.Configuration, at uint64, _ raft.Transport) (raft.SnapshotSink, error) {
+func (s *Snapshots) Create(_ raft.SnapshotVersion, index, term uint64, c raft.Configuration, at uint64,
+	_ raft.Transport) (raft.SnapshotSink, error) {
 	if applied, _ := s.st.Applied(); index > applied {
-		s.waitingSince.Store(int64(clock.Steady())) // another node's state may stall before its first byte
+		s.waitingSince.Store(int64(clock.Steady())) // the sender may stall before its first byte
 	}
-	return &sink{snaps: s, id: fmt.Sprintf("%d-%d-%d", term, index, time.Now().UnixNano()), index: index, term: term, configuration: raft.EncodeConfiguration(c), at: at}, nil
+
+	id := fmt.Sprintf("%d-%d-%d", term, index, time.Now().UnixNano())
+	return &sink{snaps: s, id: id, index: index, term: term, configuration: raft.EncodeConfiguration(c), at: at}, nil
 }
 
 // stallAfter is how long this node waits for the next bytes of another node's state before it gives up.
@@ -155,8 +161,8 @@ func (s *Snapshots) install(r io.ReadCloser) error {
 		s.mu.Lock()
 		delete(s.received, received.meta.ID)
 		s.mu.Unlock()
-		_, discarded := s.dir.discard(received.name)
-		err = errors.Join(err, discarded)
+		_, discardErr := s.dir.discard(received.name)
+		err = errors.Join(err, discardErr)
 	}
 	return err
 }

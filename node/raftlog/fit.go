@@ -27,9 +27,12 @@ func (l *Log) CheckFits(durable, term uint64) error {
 			"so the entries between are lost on this node (expected the log to begin at %d or before): %s",
 			first, durable, durable+1, boltlog.Wipe)
 	}
-	if current, err := l.GetUint64(KeyCurrentTerm); err != nil && !errors.Is(err, boltlog.ErrNoValue) {
+
+	current, err := l.GetUint64(KeyCurrentTerm)
+	if err != nil && !errors.Is(err, boltlog.ErrNoValue) {
 		return err
-	} else if current < term {
+	}
+	if current < term {
 		return fmt.Errorf("the Raft log's file was lost or is an older copy (the state database has reached term %d, "+
 			"but the log only term %d): %s", term, current, boltlog.Wipe)
 	}
@@ -66,7 +69,7 @@ func (l *Log) FitTo(index, term uint64) error {
 		var entry raft.Log
 		err := l.GetLog(index, &entry)
 		switch {
-		case errors.Is(err, raft.ErrLogNotFound): // a gap: the log ended before it, and went on behind it
+		case errors.Is(err, raft.ErrLogNotFound): // index falls into a gap of the log
 		case err != nil:
 			return err
 		case entry.Term != term:
@@ -109,7 +112,8 @@ func (l *Log) deletePrefix(from, to uint64) error {
 		if err != nil {
 			return err
 		}
-		if from = max(from, first); first == 0 || from > to { // the log is empty or begins after to
+		from = max(from, first)
+		if first == 0 || from > to { // the log is empty or begins after to
 			return nil
 		}
 		upTo := min(from+deleteAtOnce-1, to)

@@ -29,8 +29,8 @@ type Guarded struct {
 	*Log
 	node Node
 
-	suspect          bool // the last StoreLogs failed: the next one first removes what it left behind
-	overruledDeleted bool // a leader overwrites entries: the old ones are deleted, the new ones not stored
+	suspect          bool // the last StoreLogs failed, so the next one must first delete what it may have written
+	overruledDeleted bool // conflicting entries were deleted, and the leader's replacements are not stored yet
 }
 
 // Guard returns the log as Raft gets it.
@@ -44,13 +44,18 @@ func (g *Guarded) GetLog(index uint64, into *raft.Log) error {
 	if err == nil {
 		return nil
 	}
+
+	// An entry that is outside the log, or in a gap that the state covers, is no corruption. Raft sends a snapshot instead.
 	held, running := g.node.HeldByState()
-	switch {
-	case errors.Is(err, raft.ErrLogNotFound) && (err == raft.ErrLogNotFound || index <= held):
-		return raft.ErrLogNotFound // Raft understands this error: it sends the state instead
-	case !boltlog.IsDamage(err) || !running:
+	outsideLog := err == raft.ErrLogNotFound // a gap yields a wrapped error
+	coveredGap := errors.Is(err, raft.ErrLogNotFound) && index <= held
+	if outsideLog || coveredGap {
+		return raft.ErrLogNotFound
+	}
+	if !boltlog.IsDamage(err) || !running {
 		return err
 	}
+
 	g.end(err, err)
 	runtime.Goexit()
 	return err
@@ -76,7 +81,7 @@ func (g *Guarded) StoreLogs(entries []*raft.Log) error {
 	case g.overruledDeleted:
 		g.end(err, fmt.Errorf("this node deleted Raft log entries that conflicted with the leader's, "+
 			"and cannot write their replacements: %w", err))
-	case !isFull(err) && !errors.Is(err, boltlog.ErrAltered): // ErrAltered: the entries arrived damaged
+	case !isFull(err) && !errors.Is(err, boltlog.ErrAltered): // ErrAltered: corrupted in transit, and nothing was written
 		g.end(err, fmt.Errorf("cannot write to the Raft log: %w", err))
 	}
 	return err
@@ -86,10 +91,12 @@ func (g *Guarded) StoreLogs(entries []*raft.Log) error {
 // log, and gives their indexes to others. An entry that was written after all would follow the new ones as a
 // tail of an older term.
 func (g *Guarded) store(entries []*raft.Log) error {
-	if from := entries[0].Index; g.suspect {
-		if last, err := g.LastIndex(); err != nil {
+	if g.suspect {
+		last, err := g.LastIndex()
+		if err != nil {
 			return err
-		} else if last >= from {
+		}
+		if from := entries[0].Index; last >= from {
 			if err := g.Log.DeleteRange(from, last); err != nil {
 				return err
 			}
@@ -117,9 +124,11 @@ func (g *Guarded) DeleteRange(from, to uint64) error {
 		if err := g.refuseOverruling(from); err != nil {
 			return err
 		}
-		err := g.Log.DeleteRange(from, to)
-		g.overruledDeleted = g.overruledDeleted || err == nil
-		return err
+		if err := g.Log.DeleteRange(from, to); err != nil {
+			return err
+		}
+		g.overruledDeleted = true
+		return nil
 	}
 	durable, err := g.node.DurableIndex()
 	if err != nil {

@@ -21,9 +21,13 @@ func newHistogram() prometheus.Histogram {
 
 func readHistogram(h prometheus.Histogram) Histogram {
 	var m dto.Metric
-	_ = h.Write(&m) // a histogram's has no errors
-	r := Histogram{Count: m.Histogram.GetSampleCount(), Sum: time.Duration(m.Histogram.GetSampleSum() * float64(time.Second)),
-		Counts: map[float64]uint64{}}
+	_ = h.Write(&m) // never fails for a histogram
+
+	r := Histogram{
+		Count:  m.Histogram.GetSampleCount(),
+		Sum:    time.Duration(m.Histogram.GetSampleSum() * float64(time.Second)),
+		Counts: map[float64]uint64{},
+	}
 	for _, b := range m.Histogram.GetBucket() {
 		r.Counts[b.GetUpperBound()] = b.GetCumulativeCount()
 	}

@@ -45,16 +45,16 @@ type Log struct {
 	path    string
 	open    func(path string) (File, error)
 	fail    func(error)
-	syncDir func(dir string) error // files.SyncDir, or in tests one that fails
+	syncDir func(dir string) error // files.SyncDir; tests inject failures here
 
 	size            estimate
 	times           prometheus.Histogram  // durations of StoreLogs
-	writing         atomic.Int64          // when Raft's present write began, in ns since epoch; 0: none
-	rewriteBlocks   atomic.Int64          // when the rewrite that now blocks Raft's writes began; 0: none
-	lowestOverruled atomic.Uint64         // lowest index that a new leader overwrote during a rewrite
+	writing         atomic.Int64          // start of Raft's current write, in ns since epoch; 0: none
+	rewriteBlocks   atomic.Int64          // start of the current call of Exclusively, in ns since epoch; 0: none
+	lowestOverruled atomic.Uint64         // lowest index that a new leader has overwritten during a rewrite
 	full            atomic.Bool           // the last write found the disk full
-	epoch           time.Time             // writing and rewriteBlocks count from this moment
-	broken          atomic.Pointer[error] // why every write fails; nil if writes work
+	epoch           time.Time             // when the log was opened
+	broken          atomic.Pointer[error] // the error that every write returns; nil while writes work
 
 	// mu is held for reading by every use of file, and for writing while Rewrite replaces it.
 	mu   rwLock
@@ -126,19 +126,23 @@ func (l *Log) GetLog(index uint64, into *raft.Log) error {
 // none is damaged.
 func (l *Log) Scan(ctx context.Context) (bad uint64, err error) {
 	first, last, err := l.Bounds()
-	for i := first; err == nil && i <= last; i++ {
-		switch err = l.GetLog(i, new(raft.Log)); {
-		case errors.Is(err, raft.ErrLogNotFound):
-			err = nil
+	if err != nil {
+		return 0, err
+	}
+
+	for i := first; i <= last; i++ {
+		switch err := l.GetLog(i, new(raft.Log)); {
+		case err == nil, errors.Is(err, raft.ErrLogNotFound):
 		case boltlog.IsDamage(err):
 			bad = i
-			err = nil
+		default:
+			return bad, err
 		}
-		if err == nil {
-			err = ctx.Err()
+		if err := ctx.Err(); err != nil {
+			return bad, err
 		}
 	}
-	return bad, err
+	return bad, nil
 }
 
 // StoreLog implements raft.LogStore.
@@ -190,7 +194,7 @@ func (l *Log) DeleteRange(from, to uint64) error {
 			return l.file.DeleteRange(from, to)
 		})
 	}
-	for ; from <= to; from += deleteAtOnce { // a crash in between leaves no gap, only less deleted
+	for ; from <= to; from += deleteAtOnce { // oldest first, so that a crash leaves no gap
 		upTo := min(from+deleteAtOnce-1, to)
 		if err := l.write(func() error { return l.file.DeleteRange(from, upTo) }); err != nil {
 			return err

@@ -48,12 +48,12 @@ func (l *Log) replace(file File, path string) error {
 	if broken := l.broken.Load(); broken != nil {
 		return *broken
 	}
-	err := l.copyRest(file)
-	if err == nil {
-		// Bolt has synced the file at each commit. It stays open across the rename.
-		err = os.Rename(path, l.path)
+
+	if err := l.copyRest(file); err != nil {
+		return err
 	}
-	if err != nil {
+	// Bolt has synced the file at each commit. It stays open across the rename.
+	if err := os.Rename(path, l.path); err != nil {
 		return err
 	}
 	// From here on the old file has no name. Anything written to it would be lost at the next start.
@@ -70,8 +70,11 @@ func (l *Log) replace(file File, path string) error {
 // lowerOverruled lowers lowestOverruled to index. It is called before the entries from index on are deleted
 // because a new leader overwrites them.
 func (l *Log) lowerOverruled(index uint64) {
-	for low := l.lowestOverruled.Load(); index < low && !l.lowestOverruled.CompareAndSwap(low, index); {
-		low = l.lowestOverruled.Load()
+	for {
+		lowest := l.lowestOverruled.Load()
+		if index >= lowest || l.lowestOverruled.CompareAndSwap(lowest, index) {
+			return
+		}
 	}
 }
 
@@ -80,7 +83,11 @@ func (l *Log) lowerOverruled(index uint64) {
 func (l *Log) copyAhead(dst File) error {
 	// Reset lowestOverruled under the lock. Then every deletion of a suffix that began before is complete,
 	// and every later one lowers it again.
-	_ = l.Exclusively(func() error { l.lowestOverruled.Store(math.MaxUint64); return nil })
+	_ = l.Exclusively(func() error {
+		l.lowestOverruled.Store(math.MaxUint64)
+		return nil
+	})
+
 	for ahead := 0; ahead < copyBytesAhead; {
 		n, left, err := l.copySome(dst)
 		if err != nil {
@@ -165,13 +172,17 @@ func copyLogs(dst, src File, first, last uint64, enough int) (upTo uint64, bytes
 	for i := first; i <= last && bytes+size < enough; i++ {
 		upTo = i
 		entry := new(raft.Log)
-		if err := src.GetLog(i, entry); errors.Is(err, raft.ErrLogNotFound) {
-			continue // a gap between an old log and a state that was installed past its end
-		} else if err != nil {
+		err := src.GetLog(i, entry)
+		if errors.Is(err, raft.ErrLogNotFound) {
+			continue // a gap, left by a snapshot that was installed beyond the end of the log
+		}
+		if err != nil {
 			return upTo, bytes, fmt.Errorf("entry %d: %w", i, err)
 		}
+
 		logs = append(logs, entry)
-		if size += len(entry.Data); size >= copyAtOnce {
+		size += len(entry.Data)
+		if size >= copyAtOnce {
 			if err := store(); err != nil {
 				return upTo, bytes, err
 			}

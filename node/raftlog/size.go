@@ -7,9 +7,9 @@ import "sync"
 // file evenly.
 type estimate struct {
 	mu    sync.Mutex
-	marks []mark // ascending; the first is at the entry before the log's first
-	last  uint64
-	total int64 // bytes written up to last, since the first mark of start
+	marks []mark // in ascending order; the first mark is just before the log's first entry
+	last  uint64 // index of the last entry
+	total int64  // running total of bytes up to last; deletions do not reduce it
 }
 
 // mark says that total was bytes when the log ended at index.
@@ -36,7 +36,8 @@ func (s *estimate) start(first, last uint64, size int64) {
 	s.marks = []mark{{index: first - 1}}
 	steps := max(size/markEvery, 1)
 	for i := range steps {
-		s.marks = append(s.marks, mark{index: first - 1 + uint64(float64(last-first+1)*float64(i+1)/float64(steps)), bytes: size / steps * (i + 1)})
+		entries := uint64(float64(last-first+1) * float64(i+1) / float64(steps))
+		s.marks = append(s.marks, mark{index: first - 1 + entries, bytes: size / steps * (i + 1)})
 	}
 	s.total = s.marks[len(s.marks)-1].bytes
 }

@@ -30,7 +30,9 @@ const retryFull = 200 * time.Millisecond
 // term when it starts, so a node starts on a full disk.
 func (s stable) Set(key, value []byte) error {
 	old, err := s.Get(key)
-	if err == nil && bytes.Equal(old, value) || errors.Is(err, boltlog.ErrNoValue) && bytes.Equal(value, bigEndian(0)) {
+	unchanged := err == nil && bytes.Equal(old, value)
+	stillZero := errors.Is(err, boltlog.ErrNoValue) && bytes.Equal(value, bigEndian(0)) // Raft reads a missing key as 0
+	if unchanged || stillZero {
 		return nil
 	}
 	for {
