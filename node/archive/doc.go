@@ -1,13 +1,12 @@
-// Package archive turns a directory into a stream of exactly known size, and back. The receiver gets the
-// whole directory, byte for byte, or nothing (DESIGN 9, rule 4). A leader streams a checkpoint of its state
-// to a follower this way, and an operator's backup has the same format. The package knows nothing of what the
-// files hold.
+// Package archive serialises a directory into a stream whose size is known in advance, and unpacks such a stream. The
+// receiver gets the whole directory, byte for byte, or nothing (DESIGN 9, rule 4). A leader streams a snapshot of its
+// state to a follower this way, and an operator's backup has the same format. The package does not interpret the files.
 //
-//	src, err := archive.New(fs, checkpoint, header) // src.Size() is exact before a byte is read
+//	src, err := archive.New(fs, snapshot, header)   // src.Size() is exact before a byte is read
 //	src.WriteTo(w)                                  // or src.Reader()
 //	header, err := archive.Receive(fs, r, dir, archive.Limits{}, nil)
 //
-// The checksums reveal accidents, not forgery: they have no key. A stream from another node comes over mutual
+// The checksums detect accidental corruption, not forgery: they have no key. A stream from another node comes over mutual
 // TLS. An operator who restores a backup must know where it comes from.
 //
 // # Format
@@ -16,8 +15,8 @@
 //
 //   - 16 bytes: "dcann archive 1" and a line feed. Another version of the format has another number.
 //   - 4 bytes: the length of the header, at most 8 MiB.
-//   - The header: a Header as JSON, with its members in the order of the struct, none left out but asOf and published, no
-//     whitespace between them, configuration in base64 and times in UTC. No other spelling is accepted.
+//   - The header: a Header as canonical JSON. All members are present in the order of the struct, except that asOf and
+//     published may be omitted. There is no whitespace, configuration is in base64, and times are in UTC.
 //   - 32 bytes: SHA-256 of the header.
 //   - For each file that the header lists: its bytes, as many as the header says, then 32 bytes, their
 //     SHA-256. The files are in the order of their names, compared as bytes, and no name occurs twice.

@@ -36,7 +36,7 @@ const (
 
 // Header describes what the archive holds.
 type Header struct {
-	// Kind is free text of at most MaxKind bytes; the registry writes "checkpoint" or "backup".
+	// Kind is free text of at most MaxKind bytes. The registry writes "backup", or "checkpoint" for a Raft snapshot.
 	Kind               string    `json:"kind"`
 	Country            string    `json:"country"`
 	Node               string    `json:"node"`          // name of the node that made it
@@ -68,7 +68,7 @@ type File struct {
 	Size int64  `json:"size"` // bytes
 }
 
-// content returns the size of all files together in bytes.
+// contentSize returns the total size of the files in bytes.
 func (h *Header) content() (sum int64) {
 	for _, f := range h.Files {
 		sum += f.Size
@@ -76,7 +76,7 @@ func (h *Header) content() (sum int64) {
 	return sum
 }
 
-// frame returns the size of the archive without its files in bytes. encoded is the size of the header's JSON.
+// framingSize returns the size of the archive without its files, in bytes. encoded is the size of the header's JSON.
 func (h *Header) frame(encoded int) int64 {
 	return int64(prefixLen+encoded+sumLen) + int64(len(h.Files)+1)*int64(sumLen)
 }
@@ -110,6 +110,7 @@ func (h *Header) check() error {
 // no size overflows.
 const maxContent = math.MaxInt64 >> 1
 
+// validName reports whether s is allowed as File.Name.
 func validName(s string) bool {
 	if s == "." || s == ".." {
 		return false
@@ -143,6 +144,7 @@ func (h *Header) encode() ([]byte, error) {
 	return append(b, sum[:]...), nil
 }
 
+// json returns the canonical JSON of the header.
 func (h *Header) json() ([]byte, error) {
 	canonical := *h
 	canonical.Created = h.Created.UTC().Round(0)
@@ -174,8 +176,8 @@ func decodePrefix(b []byte) (headerLen int, err error) {
 	return int(n), nil
 }
 
-// decodeHeader reads the header's JSON and verifies it against sum. The JSON must be spelled as this release
-// would spell it. So no two readers can understand it differently.
+// decodeHeader verifies the header's JSON against sum and decodes it. The JSON must be canonical, so that no two readers
+// can interpret it differently.
 func decodeHeader(text, sum []byte) (Header, error) {
 	if got := sha256.Sum256(text); !bytes.Equal(got[:], sum) {
 		return Header{}, mismatch(int64(prefixLen), "", got[:], sum)
@@ -210,8 +212,8 @@ func (h *Header) checkCanonical(text []byte) error {
 	return nil
 }
 
-// DamagedError is the error for a stream that is no complete archive: truncated, altered, extended, or
-// something else.
+// DamagedError is the error for a stream that is not a valid archive: it is truncated, altered, has trailing bytes, or
+// is not an archive at all.
 type DamagedError struct {
 	Offset int64  // where in the stream the damaged part begins
 	File   string // name of the file that is damaged, if any
@@ -226,8 +228,8 @@ func (e *DamagedError) Error() string {
 	return fmt.Sprintf("damaged archive: at byte %d: %s", e.Offset, e.Detail)
 }
 
-// newerError refuses an archive of a newer release. To callers it is a *DamagedError, like any stream that this
-// release cannot read. Its message does not speak of damage.
+// newerError is the error for an archive from a newer release. It unwraps to a *DamagedError, like the error for any other
+// unreadable stream, but its message does not say "damaged".
 type newerError struct{ cause *DamagedError }
 
 func (e newerError) Error() string { return e.cause.Detail }

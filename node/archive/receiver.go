@@ -28,8 +28,8 @@ type Limits struct {
 //
 // progress, unless nil, is called about once a mebibyte, with the bytes done and the size of the archive.
 //
-// The error is a *DamagedError when the stream is no complete archive. Otherwise it wraps the error of r or
-// of the disk, or says that the limits were exceeded.
+// The error is a *DamagedError if the stream is not a valid archive. Otherwise it wraps the error of r or of the disk, or
+// says that the limits were exceeded.
 func Receive(fs vfs.FS, r io.Reader, dir string, limit Limits, progress func(done, total int64)) (Header, error) {
 	rec := NewReceiver(fs, dir, limit, progress)
 	_, err := io.CopyBuffer(rec, struct{ io.Reader }{r}, make([]byte, chunk)) // the wrapper hides WriteTo, so the buffer is used
@@ -43,8 +43,11 @@ func Receive(fs vfs.FS, r io.Reader, dir string, limit Limits, progress func(don
 	return rec.Finish()
 }
 
-// Receiver is Receive for a caller that gets the bytes itself. The caller writes them, then calls Finish or
-// Abort. Not safe for concurrent use.
+// Receiver is the push form of Receive: the caller writes the archive to it, and then calls Finish or Abort. Not safe for
+// concurrent use.
+//
+// It is a state machine. At any time it either copies the content of a file to disk, or collects a field: the prefix, the
+// header or a checksum. The handler of each complete field sets up the next step.
 type Receiver struct {
 	fs        vfs.FS
 	dir, part string // the destination, and the temporary directory that is renamed to it
@@ -119,7 +122,7 @@ func (r *Receiver) tell() {
 	r.progress(r.done, r.total)
 }
 
-// take consumes some of p, at least one byte.
+// consume processes at least one byte of p, and returns how many.
 func (r *Receiver) take(p []byte) (int, error) {
 	switch {
 	case r.left > 0:
@@ -159,14 +162,14 @@ func (r *Receiver) writeContent(p []byte) (int, error) {
 	return n, nil
 }
 
-// collect makes the next n bytes a field. f gets it when it is complete.
+// collect starts a field of n bytes. f is called with the field once it is complete.
 func (r *Receiver) collect(n int, f func(field []byte) error) {
 	r.need = n
 	r.next = f
 	r.begun = r.done
 }
 
-// complete hands a complete field to the function that collect was given.
+// complete passes the complete field to its handler.
 func (r *Receiver) complete() error {
 	field := r.field
 	r.field = r.field[:0]
@@ -174,6 +177,7 @@ func (r *Receiver) complete() error {
 	return r.next(field)
 }
 
+// onPrefix handles the magic and the length of the header.
 func (r *Receiver) prefix(b []byte) error {
 	n, err := decodePrefix(b)
 	if err != nil {
@@ -183,6 +187,7 @@ func (r *Receiver) prefix(b []byte) error {
 	return nil
 }
 
+// onHeader keeps the header's JSON until its checksum has arrived.
 func (r *Receiver) headerText(b []byte) error {
 	r.text = b
 	r.field = nil
@@ -190,6 +195,7 @@ func (r *Receiver) headerText(b []byte) error {
 	return nil
 }
 
+// onHeaderSum verifies the header, and prepares for the first file.
 func (r *Receiver) headerSum(sum []byte) error {
 	h, err := decodeHeader(r.text, sum)
 	if err != nil {
@@ -208,7 +214,7 @@ func (r *Receiver) headerSum(sum []byte) error {
 	return r.nextFile()
 }
 
-// admit checks the header against the limits, before anything is written.
+// checkSpace checks the header against the limits, before anything is written.
 func (r *Receiver) admit() error {
 	content := r.header.content()
 	switch usage, err := r.fs.GetDiskUsage(r.fs.PathDir(r.dir)); {
@@ -220,6 +226,7 @@ func (r *Receiver) admit() error {
 	return nil
 }
 
+// makeTempDir creates the temporary directory. It removes one that a crash has left.
 func (r *Receiver) makePart() error {
 	if _, err := r.fs.Stat(r.fs.PathDir(r.dir)); err != nil {
 		return err
@@ -234,6 +241,7 @@ func (r *Receiver) makePart() error {
 	return r.fs.MkdirAll(r.part, 0o700)
 }
 
+// checkDirAbsent returns an error if the destination exists.
 func (r *Receiver) absent() error {
 	switch _, err := r.fs.Stat(r.dir); {
 	case err == nil:
@@ -268,7 +276,7 @@ func (r *Receiver) nextFile() error {
 	return nil
 }
 
-// fileSum verifies the checksum of the present file and closes the file.
+// onFileSum verifies the checksum of the current file, and syncs and closes the file.
 func (r *Receiver) fileSum(sum []byte) error {
 	f := r.header.Files[r.index]
 	if got := r.one.Sum(nil); !bytes.Equal(got, sum) {
@@ -283,6 +291,7 @@ func (r *Receiver) fileSum(sum []byte) error {
 	return r.nextFile()
 }
 
+// onArchiveSum verifies the final checksum.
 func (r *Receiver) wholeSum(sum []byte) error {
 	if got := r.whole.Sum(nil); !bytes.Equal(got, sum) {
 		return mismatch(r.begun, "", got, sum)
@@ -290,7 +299,7 @@ func (r *Receiver) wholeSum(sum []byte) error {
 	return nil
 }
 
-// disk wraps an error of the disk.
+// diskError wraps an error of the disk.
 func (r *Receiver) disk(err error) error {
 	return fmt.Errorf("cannot receive an archive to %s: %w", r.dir, err)
 }
@@ -316,7 +325,7 @@ func (r *Receiver) Finish() (Header, error) {
 	return r.header, nil
 }
 
-// cut returns the error for a stream that ends too early.
+// truncatedError returns the error for a stream that ends too early.
 func (r *Receiver) cut() error {
 	if r.file == nil {
 		return truncated(r.begun, "", int64(len(r.field)), int64(r.need))
@@ -328,7 +337,7 @@ func (r *Receiver) cut() error {
 	return truncated(r.begun, f.Name, int64(len(r.field)), int64(r.need))
 }
 
-// publish renames the directory to dir. It syncs in an order in which a crash leaves dir complete or absent.
+// publish renames the temporary directory to dir. The order of the syncs ensures that a crash leaves dir complete or absent.
 func (r *Receiver) publish() error {
 	if err := files.SyncDir(r.fs, r.part); err != nil {
 		return err
@@ -357,6 +366,7 @@ func (r *Receiver) fail(err error) {
 	r.err = errors.Join(err, r.remove())
 }
 
+// remove deletes the temporary directory.
 func (r *Receiver) remove() (err error) {
 	if r.file != nil {
 		_ = r.file.Close() // the file is removed anyway

@@ -14,8 +14,8 @@ import (
 // chunk is how many bytes are read and written at once.
 const chunk = 256 << 10
 
-// Source is a directory to be archived. Its files must not change until it has been read; those of a Pebble
-// checkpoint do not. Safe for concurrent use: each Reader reads on its own.
+// Source is a directory to be archived. Its files must not change until it has been read, which holds for a Pebble
+// checkpoint. Safe for concurrent use: each Reader is independent.
 type Source struct {
 	fs     vfs.FS
 	dir    string
@@ -57,7 +57,7 @@ func (s *Source) Header() Header { return s.header }
 // Size returns the exact number of bytes that a Reader and WriteTo yield.
 func (s *Source) Size() int64 { return s.size }
 
-// WriteTo implements io.WriterTo. After an error, what it has written is no usable archive.
+// WriteTo implements io.WriterTo. After an error, the output is not a usable archive.
 func (s *Source) WriteTo(w io.Writer) (int64, error) {
 	r := s.Reader()
 	n, err := io.CopyBuffer(struct{ io.Writer }{w}, r, make([]byte, chunk)) // the wrapper hides ReadFrom, so the buffer is used
@@ -71,6 +71,7 @@ func (s *Source) Reader() io.ReadCloser {
 	return r
 }
 
+// reader produces the archive on the fly: the header, then each file followed by its checksum, then the final checksum.
 type reader struct {
 	src     *Source
 	pending []byte    // header or checksum bytes, which are returned before anything else
@@ -109,6 +110,7 @@ func (r *reader) Read(p []byte) (n int, err error) {
 	return n, nil
 }
 
+// name returns the path of the current file.
 func (r *reader) name() string { return r.src.fs.PathJoin(r.src.dir, r.src.header.Files[r.next].Name) }
 
 func (r *reader) open() error {
@@ -136,7 +138,7 @@ func (r *reader) read(p []byte) (int, error) {
 	return n, nil
 }
 
-// finish closes the file that was read. Its checksum is read next.
+// finish closes the current file, and queues its checksum in pending.
 func (r *reader) finish() error {
 	info, err := r.file.Stat()
 	if err == nil && info.Size() != r.src.header.Files[r.next].Size {

@@ -7,12 +7,12 @@ import (
 )
 
 // Verify reads an archive to its end and makes all the checks that Receive makes, without writing anything.
-// The error is a *DamagedError when the stream is no complete archive; otherwise it wraps that of r.
+// The error is a *DamagedError if the stream is not a valid archive; otherwise it wraps the error of r.
 func Verify(r io.Reader) (Header, error) {
 	return Receive(nowhere{vfs.NewMem()}, r, "/archive", Limits{}, nil)
 }
 
-// nowhere is a file system that discards what is written to its files.
+// discardFS is a file system that discards what is written to its files.
 type nowhere struct{ vfs.FS }
 
 func (n nowhere) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {

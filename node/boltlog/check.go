@@ -18,9 +18,9 @@ var (
 	bucketValues = []byte("conf")
 )
 
-// checkFile checks the whole file before Bolt opens it for writing, and returns its record. current is false if
-// the file does not hold that record yet. The error is a *DamageError if the file is damaged. A missing or
-// empty file is the beginning of a log, and no error.
+// checkFile verifies the whole file before Bolt opens it for writing, and returns its metadata record. current is
+// false if that record is not stored in the file yet, because the file is new or from an earlier release. The error is
+// a *DamageError if the file is corrupt. A missing or empty file is a new log, and no error.
 func checkFile(path string) (r *record, current bool, err error) {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0 {
@@ -57,7 +57,7 @@ func checkFile(path string) (r *record, current bool, err error) {
 	return r, current, nil
 }
 
-// readRecord is checkFile for a file whose pages are in order.
+// readRecord reads the metadata record of a file whose pages have been verified. The results are those of checkFile.
 func readRecord(tx *bbolt.Tx, hasFreelist bool) (r *record, current bool, err error) {
 	logs := tx.Bucket(bucketLogs)
 	values := tx.Bucket(bucketValues)
@@ -67,7 +67,8 @@ func readRecord(tx *bbolt.Tx, hasFreelist bool) (r *record, current bool, err er
 	case logs == nil || values == nil:
 		return nil, false, errors.New("the Raft log's entries or metadata are missing")
 	}
-	// If a flipped bit hides the record's key, the copies of the values are whole, and take its place.
+	// The stored record is valid only if this release wrote last, which the freelist shows (see legacy.go). Otherwise, or
+	// if a flipped bit hides the record's key, the record is rebuilt from the values under their own keys.
 	if b := values.Get([]byte(keyRecord)); b != nil {
 		r, err = decodeRecord(b)
 		if err != nil || hasFreelist {
@@ -90,11 +91,11 @@ func recoverDamage(path string, err *error) func() {
 	}
 }
 
-// Wipe tells an operator how to replace data that cannot be used. Errors about such data end with it.
+// Wipe tells an operator how to replace unusable data. Error messages about such data end with it.
 const Wipe = "move the whole data directory away and start the node with an empty one, and the others give it their data; " +
 	"a node that is alone restores a backup (dcann restore --config FILE ARCHIVE)"
 
-// DamageError is the error for a file that is not as it was written.
+// DamageError is the error for a corrupt log file.
 type DamageError struct {
 	path string
 	err  error

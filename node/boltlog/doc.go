@@ -1,13 +1,13 @@
-// Package boltlog keeps a Raft log in raft-boltdb's BoltStore, and notices when the file is not as it was
-// written.
+// Package boltlog stores a Raft log in raft-boltdb's BoltStore, and detects corruption of the file.
 //
-// Bolt itself protects only the page that says where the others are. One flipped bit elsewhere can alter an
-// entry, or remove the end of the log or a vote. So there are three checks:
+// Bolt itself has checksums only on its two meta pages. One flipped bit elsewhere can alter an entry, truncate the
+// log or drop a vote. This package adds three checks:
 //
-//   - Open checks every page in use, and that all others are listed as free (check.go, pages.go).
-//   - Every entry has a checksum in its Extensions, which Raft sends along to the other nodes (entries.go).
-//   - Term, vote and the other values are in one record with a checksum and the format's version (values.go).
+//   - Open verifies every page in use, and that all other pages are in the freelist (check.go, pages.go).
+//   - Every entry has a checksum in its Extensions, which Raft replicates to the other nodes (entries.go).
+//   - The term, the vote and the other stable-store values are in one metadata record, with a checksum and a format
+//     version (values.go).
 //
-// Open takes over a file that an earlier release wrote last (earlier.go). node/raftlog/DESIGN.md has the
-// reasons. Start reading at File.
+// Open migrates a file that an earlier release wrote last (legacy.go). node/raftlog/DESIGN.md has the reasons. Start
+// reading at File.
 package boltlog

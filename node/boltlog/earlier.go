@@ -10,11 +10,14 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// Earlier releases use the same buckets and the same encoding of entries, and keep each value under its own
-// key. They write no freelist. So Bolt's first pages, which have checksums, tell whether one of them wrote
-// last, also if an operator went back to it for a while.
+// This file migrates log files from earlier releases. They use the same buckets and the same encoding of entries, but
+// they have no metadata record: each stable-store value is only under its own key.
+//
+// Earlier releases write no freelist. So Bolt's meta pages, which have checksums, show whether an earlier release wrote
+// the file last. That also covers a temporary downgrade.
 
-// earlierRecord makes the record of a file that an earlier release wrote last.
+// legacyRecord builds the metadata record for a file that an earlier release wrote last. If the file has an up-to-date
+// summary, legacyRecord verifies the log's bounds and the values against it.
 func earlierRecord(tx *bbolt.Tx) (*record, error) {
 	logs := tx.Bucket(bucketLogs).Cursor()
 	values := tx.Bucket(bucketValues).Cursor()
@@ -60,14 +63,15 @@ func earlierRecord(tx *bbolt.Tx) (*record, error) {
 	return r, held.expect(want)
 }
 
-// Release 2f6334b writes an account in each transaction, big-endian: the number of the transaction, the first
-// and the last index, and record.Sealed (8 bytes each), then a checksum of the other values (4 bytes). The
-// account's own checksum follows. Release 2bd6f12 writes no checksums at all.
+// Release 2f6334b writes a summary of the file in each transaction. It holds, big-endian, the transaction ID, the first
+// and the last index, and record.ChecksumsFrom (8 bytes each), then a checksum of the other values (4 bytes). The
+// summary's own checksum follows. Release 2bd6f12 writes no checksums at all.
 const (
 	keyAccount  = "Account"
 	accountSize = 4*8 + 4
 )
 
+// indexOf decodes the key of a log entry. It returns 0 for a nil key, which an empty bucket yields.
 func indexOf(key []byte) uint64 {
 	if len(key) != 8 {
 		return 0
@@ -75,8 +79,8 @@ func indexOf(key []byte) uint64 {
 	return binary.BigEndian.Uint64(key)
 }
 
-// takeOver writes the record r into a file that is new, or that an earlier release wrote last. It writes no
-// freelist: after a crash before its commit, a freelist would make an outdated record count.
+// migrate writes the record r into a file that is new, or that an earlier release wrote last. It must write no
+// freelist: after a crash before the commit, a freelist would make a stale record look current.
 func takeOver(path string, o bbolt.Options, r *record) error {
 	b, err := r.encode()
 	if err != nil {

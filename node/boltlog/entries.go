@@ -14,6 +14,7 @@ import (
 // bounds are the indexes of the first and the last entry; 0 and 0 if there is none.
 type bounds struct{ first, last uint64 }
 
+// expect returns an error if b differs from want.
 func (b bounds) expect(want bounds) error {
 	if b != want {
 		return fmt.Errorf("the Raft log's file holds entries %d to %d: expected %d to %d, so the file is inconsistent",
@@ -22,7 +23,7 @@ func (b bounds) expect(want bounds) error {
 	return nil
 }
 
-// readBounds asks the store. No write may be under way.
+// readBounds reads the bounds from the store. No write may be in progress.
 func (f *File) readBounds() (b bounds, err error) {
 	b.first, err = f.store.FirstIndex()
 	if err != nil {
@@ -32,6 +33,7 @@ func (f *File) readBounds() (b bounds, err error) {
 	return b, err
 }
 
+// loadBounds refreshes the cached bounds from the store.
 func (f *File) loadBounds() error {
 	b, err := f.readBounds()
 	if err != nil {
@@ -41,9 +43,8 @@ func (f *File) loadBounds() error {
 	return nil
 }
 
-// checkEnds checks the keys of the first and the last entry. A flipped bit in any other key breaks the order
-// of the keys, which checkPages sees. Other damage to these entries is left to GetLog: the node may never
-// need them.
+// checkEnds checks the keys of the first and the last entry. A flipped bit in any other key breaks the key order, which
+// checkPages detects. Other corruption of these two entries is left to GetLog, because the node may never need them.
 func (f *File) checkEnds() error {
 	b := f.bounds.Load()
 	for _, index := range []uint64{b.first, b.last} {
@@ -67,8 +68,8 @@ func (f *File) FirstIndex() (uint64, error) { return f.bounds.Load().first, nil 
 // LastIndex returns the index of the last entry; 0 if there is none.
 func (f *File) LastIndex() (uint64, error) { return f.bounds.Load().last, nil }
 
-// GetLog reads an entry into l. The error is raft.ErrLogNotFound if index is outside of the log. It is a
-// *DamageError if the entry is not as it was written, or is missing between others.
+// GetLog reads an entry into l. The error is raft.ErrLogNotFound if index is outside the log. It is a *DamageError if
+// the entry is corrupt, or is missing from the middle of the log.
 func (f *File) GetLog(index uint64, l *raft.Log) (err error) {
 	if !f.spans(index) {
 		return raft.ErrLogNotFound
@@ -108,13 +109,13 @@ func (f *File) spans(index uint64) bool {
 	return b.last > 0 && b.first <= index && index <= b.last
 }
 
-// errMissing is the error for an entry that is missing between others. It wraps raft.ErrLogNotFound, because
-// for a while that is no damage: when a state was installed past the log's end, the log has a gap.
+// errMissing is the error for an entry that is missing from the middle of the log. It wraps raft.ErrLogNotFound,
+// because a gap can be legitimate: it remains for a while after a snapshot was installed beyond the end of the log.
 var errMissing = fmt.Errorf("the Raft log should have this entry, but it is missing: %w", raft.ErrLogNotFound)
 
-// StoreLogs durably writes entries to the log. An entry without a checksum gets one: it is new, or comes from
-// a leader of an earlier release. If the checksum of an entry is wrong, StoreLogs writes nothing and returns
-// an error that wraps ErrAltered.
+// StoreLogs durably writes entries to the log. It adds a checksum to each entry that has none: such an entry is new, or
+// comes from a leader that runs an earlier release. If an entry has a wrong checksum, StoreLogs writes nothing and
+// returns an error that wraps ErrAltered.
 func (f *File) StoreLogs(logs []*raft.Log) error {
 	for _, l := range logs {
 		if len(l.Extensions) == 0 {
@@ -139,7 +140,7 @@ func (f *File) DeleteRange(first, last uint64) error {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// sealOf returns the checksum of an entry, over index, term, type and data.
+// entryChecksum returns the CRC-32C of an entry's index, term, type and data.
 func sealOf(l *raft.Log) []byte {
 	head := make([]byte, 0, 17)
 	head = binary.BigEndian.AppendUint64(head, l.Index)
@@ -151,6 +152,7 @@ func sealOf(l *raft.Log) []byte {
 	return binary.BigEndian.AppendUint32(nil, sum)
 }
 
+// verifyEntry checks that l is the entry at index, and that its checksum matches.
 func checkSeal(l *raft.Log, index uint64) error {
 	if l.Index != index || !bytes.Equal(l.Extensions, sealOf(l)) {
 		return errors.New("the Raft log entry's checksum does not match")

@@ -17,22 +17,22 @@ type File struct {
 	store *raftboltdb.BoltStore
 	path  string
 
-	// writing is held during each write, until bounds and record say what the file holds again. They are read
-	// without it, so that a disk that hangs does not block their readers.
+	// writing is held during each write, until the cached bounds and record match the file again. Readers of these two
+	// take no lock, so that a hung disk does not block them.
 	writing sync.Mutex
 	bounds  atomic.Pointer[bounds]
 	record  atomic.Pointer[record]
 }
 
-// Options returns Bolt's settings for a log. mapped is how many bytes of the file Bolt maps at first. When
-// the file grows beyond that, Bolt maps it again, and all readers wait for a moment.
+// Options returns Bolt's options for a log. mapped is the initial size of Bolt's memory map in bytes. When the file
+// outgrows the map, Bolt remaps it, which briefly blocks all readers.
 func Options(mapped int64) *bbolt.Options {
 	return &bbolt.Options{FreelistType: bbolt.FreelistMapType, Timeout: time.Second, InitialMmapSize: int(mapped)}
 }
 
 // Open opens or creates the log at path. It ignores o.NoFreelistSync, because its checks need the freelist.
-// The error is a *DamageError if the file is not as it was written. If another process holds the file, or a
-// newer release wrote it, the error's text says so.
+// The error is a *DamageError if the file is corrupt. If another process has locked the file, or a newer release
+// wrote it, the error's text says so.
 func Open(path string, o *bbolt.Options) (f *File, err error) {
 	r, current, err := checkFile(path)
 	if err != nil {
@@ -54,7 +54,7 @@ func Open(path string, o *bbolt.Options) (f *File, err error) {
 	return f, nil
 }
 
-// open opens a checked file whose record is r.
+// open opens a file that has passed checkFile. r is its metadata record.
 func open(path string, o bbolt.Options, r *record) (*File, error) {
 	o.NoFreelistSync = false
 	store, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: &o, NoSync: o.NoSync})
@@ -79,14 +79,14 @@ func open(path string, o bbolt.Options, r *record) (*File, error) {
 // Path returns the path of the file.
 func (f *File) Path() string { return f.path }
 
-// FreeBytes returns the size of the file's free pages. Every write lists them all, 8 bytes for each page.
+// FreeBytes returns the total size of the file's free pages. Each write stores the whole freelist, 8 bytes per page.
 func (f *File) FreeBytes() int64 { return int64(f.store.Stats().FreeAlloc) }
 
 // Close closes the file.
 func (f *File) Close() error { return f.store.Close() }
 
-// write runs do, which writes to the store. First it checks that the log still begins and ends where it did:
-// Bolt would copy a damaged page into a new one that passes every check.
+// write runs do, which writes to the store. It first checks that the log's bounds on disk match the cached ones. Without
+// that check, Bolt would copy a corrupt page into a new one that passes every later check.
 func (f *File) write(do func() error) (err error) {
 	f.writing.Lock()
 	defer f.writing.Unlock()
@@ -107,7 +107,7 @@ func (f *File) write(do func() error) (err error) {
 }
 
 // DB returns the Bolt database inside the BoltStore. BoltStore does not export it, so DB finds it by
-// reflection. File does not expect writes to it, and may take them for damage.
+// reflection. File does not expect writes through it, and may report them as corruption.
 //
 // Deprecated: Use the methods of File, or close it and open Path with package bbolt.
 func (f *File) DB() *bbolt.DB {

@@ -12,15 +12,13 @@ import (
 	"slices"
 )
 
-// pages checks the pages of a Bolt file as bytes. Bolt itself trusts the pages. On a damaged one it misses
-// keys, panics, in part in goroutines of its own, or reads beyond the end of the file, which ends the
-// process.
+// pageChecker validates the raw pages of a Bolt file, without using Bolt. Bolt trusts its pages. On a corrupt page it
+// can miss keys, panic (also in its own goroutines), or read beyond the end of the file, which kills the process.
 //
 // A page consists of
 //
-//   - a header: number (8 bytes), kind (2), count of elements (2), count of further pages that continue it
-//     (4);
-//   - count elements of 16 bytes, which say where the keys and values are;
+//   - a header: page number (8 bytes), kind (2), count of elements (2), count of overflow pages (4);
+//   - the elements, 16 bytes each, which locate the keys and values;
 //   - the keys and values, one after another.
 type pages struct {
 	file io.ReaderAt
@@ -43,8 +41,8 @@ const (
 
 var native = binary.NativeEndian // Bolt maps its structs in native byte order
 
-// checkPages checks every page of the file at path that Bolt can reach. hasFreelist reports whether the last
-// transaction wrote a list of the free pages.
+// checkPages validates every page of the file at path that Bolt can reach. hasFreelist reports whether the last
+// transaction wrote a freelist.
 func checkPages(path string) (hasFreelist bool, err error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -80,9 +78,10 @@ func checkPages(path string) (hasFreelist bool, err error) {
 	return true, p.freelist(head.freelist)
 }
 
-// freelist checks that each page is either in use or free, after all pages in use were seen. A free page often
-// holds an older version of a page in use, and passes every other check. One flipped bit in a reference can
-// lead to it and undo the last writes, or lead past a part of the tree.
+// freelist checks that each page is either in use or free. It must run after tree has marked all pages in use.
+//
+// A free page often holds an older version of a live page, and so passes every other check. One flipped bit in a page
+// reference can point to it, which would undo the last writes or hide a part of the tree.
 func (p *pages) freelist(number uint64) error {
 	b, err := p.read(number, make([]byte, p.size))
 	if err != nil {
@@ -111,8 +110,8 @@ func (p *pages) freelist(number uint64) error {
 	return nil
 }
 
-// logHead is one of the two first pages, which describe all others. Transactions write them in turn, and the
-// one with the higher number counts.
+// metaPage is one of Bolt's two meta pages, pages 0 and 1. Transactions write them alternately, and the one with the
+// higher transaction ID is current.
 type logHead struct {
 	pageSize    uint64 // in bytes
 	root        uint64 // page number of the root bucket
@@ -121,9 +120,9 @@ type logHead struct {
 	transaction uint64
 }
 
-// readHead reads one of the two first pages and verifies its checksum. Both must be right. When the newer one
-// is damaged, Bolt uses the older one, and so loses the last write. A crash does not cause that: the part
-// with the checksum is so small that a disk writes it whole.
+// readMeta reads the meta page at the byte offset at, and verifies its checksum. Both meta pages must be intact: if the
+// newer one is corrupt, Bolt silently falls back to the older one and loses the last write. A crash cannot corrupt a
+// meta page, because its checksummed part is small enough for a disk to write atomically.
 func readHead(f io.ReaderAt, at int64) (h logHead, err error) {
 	b := make([]byte, 64)
 	if _, err := f.ReadAt(b, at+pageHeader); err != nil {
@@ -145,8 +144,7 @@ func readHead(f io.ReaderAt, at int64) (h logHead, err error) {
 	}, nil
 }
 
-// tree checks a page and all pages below it. No key may be less than from. If to is not nil, all keys must be
-// less than to.
+// tree checks a page and all pages below it. Every key must be at least from and, unless to is nil, less than to.
 func (p *pages) tree(number uint64, from, to []byte) error {
 	p.deep++
 	defer func() { p.deep-- }()
@@ -165,8 +163,7 @@ func (p *pages) tree(number uint64, from, to []byte) error {
 	return err
 }
 
-// read reads a page and the pages that continue it. It uses the memory of b, and allocates more if b is too
-// small.
+// read reads a page with its overflow pages, and marks them as seen. It reads into b, and grows b if necessary.
 func (p *pages) read(number uint64, b []byte) ([]byte, error) {
 	end := uint64(len(p.seen))
 	if number < 2 || number >= end {
@@ -198,7 +195,7 @@ var errElements = errors.New("a page of the Raft log's file has invalid key or v
 
 const elementSize = 16
 
-// page checks one page and the pages that it refers to.
+// page checks the page in b and the pages that it refers to. from and to bound its keys, as for tree.
 func (p *pages) page(b, from, to []byte) error {
 	if len(b) < pageHeader {
 		return errElements
@@ -272,8 +269,7 @@ func readElement(b []byte, i int, kind uint16) element {
 	return element{isBucket: field(0) != 0, keyOffset: uint64(start) + field(1), keySize: field(2), valueSize: field(3)}
 }
 
-// children checks the pages that a branch page refers to. The key of each element is the lowest that its page
-// may hold.
+// children checks the pages that the branch page b refers to. Each element's key is the lower bound of its child page.
 func (p *pages) children(b []byte, count int, to []byte) error {
 	key := func(i int) []byte {
 		if i == count {
@@ -292,8 +288,8 @@ func (p *pages) children(b []byte, count int, to []byte) error {
 	return nil
 }
 
-// bucket checks a bucket. Its value begins with the number of its root page and a counter, 8 bytes each. If
-// the number is 0, the root page follows in the value itself.
+// bucket checks a nested bucket. Its value b begins with the number of its root page and a sequence counter, 8 bytes
+// each. If the page number is 0, the bucket is inline: its root page follows in the value itself.
 func (p *pages) bucket(b []byte) error {
 	if len(b) < 16 {
 		return errElements

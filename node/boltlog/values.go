@@ -13,12 +13,14 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 )
 
-// record is all that the file holds beside the entries. It is stored as one value: the version of the file's
-// format (1 byte), the record in CBOR, and the CRC-32C of both (4 bytes, big-endian). Later formats keep the
-// key, the first byte and the checksum, so that this release can refuse them.
+// This file implements raft.StableStore, the key-value store for Raft's term and vote.
+
+// record is the file's metadata: everything except the log entries. It is stored as one Bolt value: the format version
+// (1 byte), the record in CBOR, and the CRC-32C of both (4 bytes, big-endian). Future formats must keep the key, the
+// version byte and the checksum, so that this release can recognise and refuse them.
 //
-// Each of Values also has a copy under its own key. Only earlier releases read the copies, and need them to
-// know term and vote when an operator goes back.
+// Each of Values is also copied under its own key. Only earlier releases read the copies. They need them to find the
+// term and the vote after a downgrade.
 type record struct {
 	Sealed uint64                     `cbor:"1,keyasint"` // from this index on, every entry has a checksum
 	Values map[cbor.ByteString][]byte `cbor:"2,keyasint"`
@@ -40,7 +42,7 @@ func (r *record) encode() ([]byte, error) {
 	return binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli)), nil
 }
 
-// decodeRecord reads a record. The error wraps errNewer if the record is whole and of a later format.
+// decodeRecord decodes a record. The error wraps errNewer if the record is intact but has a newer format.
 func decodeRecord(b []byte) (*record, error) {
 	b, ok := withoutChecksum(b)
 	if !ok {
@@ -56,8 +58,8 @@ func decodeRecord(b []byte) (*record, error) {
 
 var errValues = errors.New("the stored term, vote or other metadata has changed: the checksum does not match")
 
-// withoutChecksum returns what precedes the CRC-32C at the end of b. ok is false if that is nothing, or if the
-// checksum does not fit.
+// withoutChecksum verifies and strips the CRC-32C at the end of b. ok is false if the checksum does not match, or if
+// nothing precedes it.
 func withoutChecksum(b []byte) (_ []byte, ok bool) {
 	end := len(b) - crc32.Size
 	if end < 1 || crc32.Checksum(b[:end], castagnoli) != binary.BigEndian.Uint32(b[end:]) {
@@ -66,7 +68,7 @@ func withoutChecksum(b []byte) (_ []byte, ok bool) {
 	return b[:end], true
 }
 
-// ErrNoValue is the error for a missing key. It is raft-boltdb's, by whose text Raft recognises it.
+// ErrNoValue is the error for a missing key. It is raft-boltdb's own error, because Raft recognises it by its text.
 var ErrNoValue = raftboltdb.ErrKeyNotFound
 
 // Get reads a value. The error is ErrNoValue if there is none.
@@ -133,7 +135,7 @@ func (f *File) CopyValues(to raft.StableStore) error {
 	return nil
 }
 
-// repairCopies writes the copies that differ from the record, after a crash in Set or a flipped bit.
+// repairCopies rewrites each copy that differs from the record. That can follow a crash in Set, or a flipped bit.
 func (f *File) repairCopies() error {
 	for key, value := range f.record.Load().Values {
 		if copied, err := f.store.Get(key.Bytes()); err == nil && bytes.Equal(copied, value) {

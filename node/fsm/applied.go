@@ -7,12 +7,12 @@ import (
 	"sync/atomic"
 )
 
-// ErrClosed is the error of a wait for an entry that ended because the node closes.
+// ErrClosed is returned by a wait for an entry when the node is closing.
 var ErrClosed = errors.New("the node closes")
 
-// appliedIndex is the index of the last entry whose effects the state shows. Callers can wait for a later
-// one. Raft's own applied index will not do: it moves when an entry is handed over, before the entry is
-// applied (DESIGN 9, rule 6).
+// appliedIndex is the index of the last entry whose effects are visible in the state. Callers can wait for a later index.
+// Raft's own applied index is not suitable: it advances when an entry is handed to the FSM, before the entry is applied
+// (DESIGN 9, rule 6).
 type appliedIndex struct {
 	index   atomic.Uint64
 	waiting atomic.Int64 // number of goroutines in wait; advance skips the lock if it is 0
@@ -23,8 +23,8 @@ type appliedIndex struct {
 
 func (a *appliedIndex) load() uint64 { return a.index.Load() }
 
-// advance sets the index and wakes the callers that wait for it. Readers must see the entries up to index
-// before the call.
+// advance sets the index and wakes the waiters that it satisfies. The entries up to index must already be visible to
+// readers.
 func (a *appliedIndex) advance(index uint64) {
 	a.index.Store(index)
 	if a.waiting.Load() == 0 {
@@ -40,8 +40,8 @@ func (a *appliedIndex) advance(index uint64) {
 	}
 }
 
-// wait returns nil when index is applied, the error of ctx when ctx is done, and ErrClosed when quit is
-// closed. A node that closes applies no further entries, and waits until all callers have returned.
+// wait returns nil once index is applied, ctx.Err() once ctx is done, and ErrClosed once quit is closed. quit is needed
+// because a closing node applies no more entries, but waits for all callers to return.
 func (a *appliedIndex) wait(ctx context.Context, quit <-chan struct{}, index uint64) error {
 	if a.load() >= index {
 		return nil

@@ -12,8 +12,8 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// sentCheckpoint is a checkpoint for another node. While it is open, and for afterSending after that, the log
-// is kept. Raft closes it once.
+// sentSnapshot is a snapshot that is being streamed to another node. The Raft log is not truncated while it is open, nor
+// for keepLogAfterSend afterwards. Raft closes it exactly once.
 type sentCheckpoint struct {
 	*Checkpoint
 	snaps *Snapshots
@@ -25,27 +25,27 @@ func (s *sentCheckpoint) Close() error {
 	return s.Checkpoint.Close()
 }
 
-// Checkpoint is a copy of a state, to be read as an archive. Close removes the copy. Not safe for concurrent
-// use.
+// Checkpoint is a point-in-time snapshot of the state, readable as an archive. It is named after the Pebble checkpoint
+// that backs it, and is unrelated to the signed checkpoints of the transparency log. Not safe for concurrent use.
 type Checkpoint struct {
 	*archive.Source
 	io.Reader
 	closers func() error
 }
 
-// Close removes the copy from the disk.
+// Close removes the snapshot from the disk.
 func (c *Checkpoint) Close() error { return c.closers() }
 
-// OpenCheckpoint makes a copy of st by hard links, which costs a flush, and fills in the header h from it.
-// check, unless nil, looks at the copy first. If check returns an error, OpenCheckpoint removes the copy and
-// returns that error.
+// OpenCheckpoint takes a snapshot of st, and completes the header h from it. The snapshot consists of hard links, so it
+// costs only a flush. If check is not nil, it is called with the snapshot. If it returns an error, OpenCheckpoint removes
+// the snapshot and returns that error.
 func OpenCheckpoint(st *state.Store, d *Dir, h archive.Header, check func(*state.Store) error) (*Checkpoint, error) {
 	dir := d.checkpointPath()
 	if err := st.Checkpoint(dir); err != nil {
 		return nil, errors.Join(err, d.fs.RemoveAll(dir))
 	}
 	remove := func() error { return d.fs.RemoveAll(dir) }
-	// Only the copy itself tells what it holds: entries are applied and flushed while it is made.
+	// Read the header's values from the snapshot and not from st, which keeps applying entries in the meantime.
 	copied, err := state.Open(dir, state.Options{FS: d.fs, ReadOnly: true, CacheBytes: 1 << 20})
 	if err != nil {
 		return nil, errors.Join(err, remove())
@@ -85,8 +85,8 @@ func describe(h *archive.Header, st *state.Store) {
 	}
 }
 
-// VerifyCopy reads all rows of a copy of st from the disk, and compares them with the hash of the state.
-// Nothing waits for it. With a nil d it reads st itself.
+// VerifyCopy takes a snapshot of st, reads all of its rows from the disk, and checks them against the state hash. It does
+// not block writes to st. If d is nil, it reads st itself.
 func (d *Dir) VerifyCopy(ctx context.Context, st *state.Store) error {
 	if d == nil {
 		return st.VerifyContent(ctx)

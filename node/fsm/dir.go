@@ -18,9 +18,9 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// Dir is the directory of a node's states: the one in force, which a small file names; one that is being
-// received; and checkpoints that are being sent. All but the state in force are temporary, and removed at the
-// next start. Safe for concurrent use.
+// Dir manages the state databases in a node's data directory. One of them is active, and a small pointer file names it.
+// The others are temporary: a snapshot that is being received, and snapshots that are being sent. OpenDir removes the
+// temporary ones. Safe for concurrent use.
 type Dir struct {
 	fs      vfs.FS
 	dir     string
@@ -30,10 +30,10 @@ type Dir struct {
 	count   atomic.Uint64 // makes directory names unique
 }
 
-// IfDamaged says what to do about an error that may come from a damaged or missing file.
+// IfDamaged is the advice for an error that may be caused by a corrupt or missing file.
 const IfDamaged = "if a file is missing or damaged, " + boltlog.Wipe
 
-// The names under a Dir.
+// The names in a Dir, and the limits of the pointer file.
 const (
 	firstState   = "state" // the state of a node that has never installed a snapshot or a backup
 	pointerFile  = "state.current"
@@ -43,12 +43,12 @@ const (
 	pointerWords = 3
 )
 
-// ownName matches all names that a Dir makes. Nothing else may be removed: an operator can keep a key or a
-// backup in the same directory, under a name that begins alike.
+// ownName matches every name that a Dir creates. Nothing else may be removed: an operator may keep a key or a backup
+// with a similar name in the same directory.
 var ownName = regexp.MustCompile(`^(state|state\.current(\.tmp)?|state(-[0-9]+){3}(\.partial)?|checkpoint(-[0-9]+){2})$`)
 
-// OpenDir reads which state in dir is in force, and removes what a crash left of others. Only one
-// process at a time may use dir.
+// OpenDir finds the active state in dir, and removes the leftovers of all other states. Only one process at a time may
+// use dir.
 func OpenDir(fs vfs.FS, dir string) (*Dir, error) {
 	d := &Dir{fs: fs, dir: dir, current: firstState}
 	if err := files.MakeDir(fs, dir); err != nil {
@@ -86,8 +86,8 @@ func readSmall(fs vfs.FS, path string) (string, error) {
 	return string(text), errors.Join(err, f.Close())
 }
 
-// checkPointer refuses a directory that holds a received state, but neither the pointer file nor a state that
-// grew here. removeStale would remove the only state that there is.
+// checkNoPointerNeeded is called when the pointer file is missing. It returns an error if the directory holds an installed
+// state but no firstState, because removeStale would then delete the node's only state.
 func (d *Dir) checkPointer() error {
 	names, err := d.fs.List(d.dir)
 	if err != nil || slices.Contains(names, firstState) {
@@ -106,7 +106,7 @@ func (d *Dir) checkPointer() error {
 // partial is the suffix of a directory that is being received (node/archive).
 const partial = ".partial"
 
-// removeStale removes checkpoints, and all states but the one in force.
+// removeStale removes all snapshots, and all states except the active one.
 func (d *Dir) removeStale() error {
 	names, err := d.fs.List(d.dir)
 	if err != nil {
@@ -123,7 +123,7 @@ func (d *Dir) removeStale() error {
 	return nil
 }
 
-// Open opens the state in force. If its files are missing or damaged, the error says what to do.
+// Open opens the active state. If its files are missing or corrupt, the error says what to do.
 func (d *Dir) Open(o state.Options) (*state.Store, error) {
 	o.FS = d.fs
 	st, err := state.Open(d.Path(), o)
@@ -133,10 +133,10 @@ func (d *Dir) Open(o state.Options) (*state.Store, error) {
 	return nil, fmt.Errorf("%w: %s", err, IfDamaged)
 }
 
-// Path is where the state in force is.
+// Path returns the directory of the active state.
 func (d *Dir) Path() string { return d.fs.PathJoin(d.dir, d.current) }
 
-// Holds reports whether the directory of the state in force exists and is not empty.
+// Holds reports whether the active state's directory exists and is not empty.
 func (d *Dir) Holds() (bool, error) {
 	names, err := d.fs.List(d.Path())
 	if errors.Is(err, os.ErrNotExist) {
@@ -145,7 +145,7 @@ func (d *Dir) Holds() (bool, error) {
 	return len(names) > 0, err
 }
 
-// Name is the name of the state in force. Every state that this node receives has a new one.
+// Name returns the name of the active state's directory. Each installed snapshot gets a new name.
 func (d *Dir) Name() string {
 	if d == nil {
 		return firstState
@@ -153,8 +153,8 @@ func (d *Dir) Name() string {
 	return d.current
 }
 
-// Received returns the index and term that the state in force had when it came from another node or a backup.
-// ok is false if the state began on this node.
+// Received returns the index and term at which the active state was installed from a snapshot or a backup. ok is false
+// if the state was created on this node.
 func (d *Dir) Received() (index, term uint64, ok bool) {
 	if d == nil {
 		return 0, 0, false
@@ -162,15 +162,15 @@ func (d *Dir) Received() (index, term uint64, ok bool) {
 	return d.index, d.term, d.index != 0
 }
 
-// FS is the file system.
+// FS returns the file system.
 func (d *Dir) FS() vfs.FS { return d.fs }
 
-// checkpointPath returns a path for a new checkpoint. No other Dir of this directory returns the same.
+// snapshotPath returns a unique path for a new outgoing snapshot.
 func (d *Dir) checkpointPath() string {
 	return d.fs.PathJoin(d.dir, fmt.Sprintf("%s%d-%d", checkpoints, time.Now().UnixNano(), d.count.Add(1)))
 }
 
-// newName returns a free directory name for a state as of index and term that comes from elsewhere.
+// newName returns an unused directory name for an incoming state with the given index and term.
 func (d *Dir) newName(index, term uint64) string {
 	for {
 		name := fmt.Sprintf("%s%d-%d-%d", statePrefix, index, term, d.count.Add(1))
@@ -180,8 +180,8 @@ func (d *Dir) newName(index, term uint64) string {
 	}
 }
 
-// discard removes the state in directory name after activate has failed. It keeps the state if the pointer
-// file names it: activate may have written the file and then failed to sync it. Then left is true.
+// discard removes the state in the directory name after activate has failed. activate may have written the pointer file
+// and then failed to sync it. So discard keeps the state, and sets left, if the pointer file names it or is unreadable.
 func (d *Dir) discard(name string) (left bool, err error) {
 	text, err := readSmall(d.fs, d.fs.PathJoin(d.dir, pointerFile))
 	unreadable := err != nil && !errors.Is(err, os.ErrNotExist)
@@ -191,8 +191,8 @@ func (d *Dir) discard(name string) (left bool, err error) {
 	return false, d.fs.RemoveAll(d.fs.PathJoin(d.dir, name))
 }
 
-// activate durably puts the state in directory name in force. After a crash, either the old state is in force
-// or the new one. The old one may stay open, and is removed at the next OpenDir.
+// activate atomically and durably makes the state in the directory name the active one. The old state may stay open.
+// The next OpenDir removes it.
 func (d *Dir) activate(name string, index, term uint64) error {
 	return files.ReplaceOn(d.fs, d.fs.PathJoin(d.dir, pointerFile), fmt.Appendf(nil, "%s %d %d\n", name, index, term))
 }

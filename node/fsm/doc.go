@@ -1,11 +1,11 @@
-// Package fsm is the state as Raft sees it: the machine that applies entries, its snapshots, and the
-// directory with the state in force (DESIGN 9). The state itself is in registry/state.
+// Package fsm adapts the registry's state to Raft: it has the finite state machine that applies entries, the snapshot
+// store, and the directory of state databases (DESIGN 9). The state itself is in registry/state.
 //
-//	Machine     machine.go     applies committed entries, and tells up to which entry the state shows all
-//	Snapshots   snapshots.go   says where the state is, sends it to another node, and installs another's
-//	Checkpoint  checkpoint.go  is a copy of a state by hard links, to be sent, backed up or checked
-//	Dir         dir.go         knows which state is in force, and removes what a crash left of others
+//	Machine     machine.go     applies committed entries, and tracks the applied index
+//	Snapshots   snapshots.go   is Raft's snapshot store: sends the state to other nodes, and installs theirs
+//	Checkpoint  checkpoint.go  is a snapshot made of hard links (a Pebble checkpoint), to be sent, backed up or verified
+//	Dir         dir.go         knows which state database is active, and removes the leftovers of others
 //
-// DESIGN.md beside this file says why a snapshot copies nothing, and what happens when a state is installed.
-// Start reading at Machine.
+// DESIGN.md beside this file explains why a Raft snapshot copies nothing, and how a snapshot is installed. Start reading
+// at Machine.
 package fsm

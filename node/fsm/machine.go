@@ -14,18 +14,18 @@ import (
 
 // Node is the node that a Machine belongs to.
 type Node interface {
-	// Fail ends the node. It does not wait.
+	// Fail stops the node because of a fatal error. It does not block.
 	Fail(why error)
 
-	// Replaced ends the node, because another node's state was put in force. It does not wait. The node ends
-	// when Raft has told the sender that the state is installed.
+	// Replaced stops the node because a snapshot from another node was installed. It does not block. The node stops once
+	// Raft has acknowledged the snapshot to the sender.
 	Replaced()
 
-	// Term is the newest Raft term that the node knows of.
+	// Term returns the node's current Raft term.
 	Term() (uint64, error)
 }
 
-// Machine is the state as Raft sees it. Raft calls ApplyBatch, Apply, Snapshot and Restore from one
+// Machine is the Raft FSM around the registry's state. Raft calls ApplyBatch, Apply, Snapshot and Restore from one
 // goroutine. All other methods are safe for concurrent use.
 type Machine struct {
 	st      *state.Store
@@ -38,8 +38,8 @@ type Machine struct {
 	applying  atomic.Bool // ApplyBatch is running
 }
 
-// New returns the machine of a node with the state st. dir is the directory of the node's states. If dir is
-// nil, the node can neither send its state nor install that of another node.
+// New returns the FSM for the state st, which lives in dir. If dir is nil, the node can neither send nor install
+// snapshots.
 func New(st *state.Store, dir *Dir, node Node) *Machine {
 	m := &Machine{st: st, node: node, snaps: &Snapshots{st: st, dir: dir, node: node}}
 	index, _ := st.Applied()
@@ -47,14 +47,14 @@ func New(st *state.Store, dir *Dir, node Node) *Machine {
 	return m
 }
 
-// Snapshots is the snapshot store for Raft.
+// Snapshots returns the snapshot store for Raft.
 func (m *Machine) Snapshots() *Snapshots { return m.snaps }
 
-// Applied is the index up to which the state shows all entries.
+// Applied returns the index of the last entry whose effects are visible in the state.
 func (m *Machine) Applied() uint64 { return m.applied.load() }
 
-// Wait returns nil when the state shows the entry at index, the error of ctx when ctx is done, and ErrClosed
-// when quit is closed.
+// Wait returns nil once the entry at index is visible in the state, ctx.Err() once ctx is done, and ErrClosed once quit
+// is closed.
 func (m *Machine) Wait(ctx context.Context, quit <-chan struct{}, index uint64) error {
 	return m.applied.wait(ctx, quit, index)
 }
@@ -62,19 +62,19 @@ func (m *Machine) Wait(ctx context.Context, quit <-chan struct{}, index uint64) 
 // Applying reports whether entries are being applied.
 func (m *Machine) Applying() bool { return m.applying.Load() }
 
-// Progress changes whenever entries were applied or a part of another node's state has come.
+// Progress is an opaque, comparable value. It changes whenever entries are applied or a part of a snapshot is received.
 type Progress struct {
 	applied uint64
 	heard   int64
 }
 
-// Progress returns how far this node has come.
+// Progress returns the current Progress. Two equal results mean that the node has made no progress in between.
 func (m *Machine) Progress() Progress { return Progress{m.applied.load(), m.snaps.waitingSince.Load()} }
 
-// Unflushed is about how many bytes of entries were applied since the last Flush.
+// Unflushed returns approximately how many bytes of entries were applied since the last Flush.
 func (m *Machine) Unflushed() int64 { return m.unflushed.Load() }
 
-// Flush makes durable what is applied.
+// Flush makes the applied entries durable.
 func (m *Machine) Flush() error {
 	pending := m.unflushed.Load()
 	if err := m.st.Flush(); err != nil {
@@ -84,9 +84,9 @@ func (m *Machine) Flush() error {
 	return nil
 }
 
-// ApplyBatch implements raft.BatchingFSM. The entries become one batch of the store. The response to a
-// command is a []state.Result. Once the store has failed it is an error: the entry is committed, and the
-// nodes whose store works apply it.
+// ApplyBatch implements raft.BatchingFSM. It applies the entries as one batch of the store. The response for each entry
+// is a []state.Result, or an error once the store has failed. Such an entry is still committed, and the healthy nodes
+// apply it.
 func (m *Machine) ApplyBatch(logs []*raft.Log) []any {
 	responses := make([]any, len(logs))
 	results, err := m.apply(logs)
@@ -100,6 +100,7 @@ func (m *Machine) ApplyBatch(logs []*raft.Log) []any {
 	return responses
 }
 
+// apply applies the entries to the store. An error is fatal: it stops the node, and all later calls return it.
 func (m *Machine) apply(logs []*raft.Log) ([][]state.Result, error) {
 	if m.failed != nil {
 		return nil, m.failed
@@ -139,8 +140,8 @@ func (m *Machine) Snapshot() (raft.FSMSnapshot, error) {
 	return &flushSnapshot{st: m.st, index: index}, nil
 }
 
-// Restore implements raft.FSM. It durably puts the received state in force. Nothing is applied to the old
-// state any more, and the node ends, to be opened again on the new one.
+// Restore implements raft.FSM. It durably activates the received snapshot. The old state takes no more entries, and the
+// node stops, so that it can be reopened on the new state.
 func (m *Machine) Restore(r io.ReadCloser) error {
 	err := m.snaps.install(unwrap(r))
 	err = errors.Join(err, r.Close())
@@ -152,8 +153,8 @@ func (m *Machine) Restore(r io.ReadCloser) error {
 	return nil
 }
 
-// ErrReplaced is the error of a Cluster that ended because another node's state was put in force. The caller
-// closes it and its Store, and opens both again at once.
+// ErrReplaced is the error of a Cluster that has stopped because a snapshot was installed. The caller closes the Cluster
+// and its Store, and reopens both at once.
 var ErrReplaced = errors.New("this node's state was replaced by another node's state")
 
 // unwrap returns the reader that Snapshots.Open returned. Raft wraps it to count the bytes read.
@@ -164,7 +165,7 @@ func unwrap(r io.ReadCloser) io.ReadCloser {
 	return r
 }
 
-// flushSnapshot is a snapshot that consists of making the state durable.
+// flushSnapshot is a raft.FSMSnapshot that writes no data. Persisting it only flushes the state.
 type flushSnapshot struct {
 	st    *state.Store
 	index uint64

@@ -14,10 +14,9 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// Restore unpacks an archive as the state of a new node, sets the node's members to configuration, and puts
-// the state in force. If fit is not nil, Restore calls it with the archive's header. If fit returns an error,
-// or if the archive is truncated or altered, Restore leaves nothing behind. After an error, inForce says
-// whether the state is in force all the same.
+// Restore unpacks a backup archive as the state of a new node, stores configuration as its Raft membership, and activates
+// the state. If fit is not nil, it is called with the archive's header and may reject the archive. A rejected, truncated
+// or altered archive leaves nothing behind. After an error, inForce reports whether the state was activated anyway.
 func (d *Dir) Restore(ctx context.Context, r io.Reader, configuration []byte, fit func(archive.Header) error,
 	progress func(done, total int64)) (h archive.Header, inForce bool, err error) {
 	name := d.newName(0, 0)
@@ -42,7 +41,7 @@ func (d *Dir) Restore(ctx context.Context, r io.Reader, configuration []byte, fi
 	return h, true, nil
 }
 
-// adopt checks that the state at path is the one that the archive's header describes, and sets its members.
+// prepareRestored checks that the state at path matches the archive's header, and stores configuration as its membership.
 func (d *Dir) adopt(path string, h archive.Header, configuration []byte) error {
 	st, err := state.Open(path, state.Options{FS: d.fs})
 	if err != nil {
@@ -59,7 +58,7 @@ func (d *Dir) adopt(path string, h archive.Header, configuration []byte) error {
 	return errors.Join(err, st.Close())
 }
 
-// RemoveAll removes all states under dir, and the file that names the one in force.
+// RemoveAll removes all states under dir, and the pointer file.
 func RemoveAll(dir string) error {
 	all, err := filepath.Glob(filepath.Join(dir, firstState+"*"))
 	for _, path := range all {

@@ -10,7 +10,9 @@ import (
 	"github.com/dcann/dcann/node/clock"
 )
 
-// sink is one snapshot being written. Not safe for concurrent use: Raft uses it from one goroutine.
+// sink is the raft.SnapshotSink for one snapshot. Raft uses it in two ways. For a snapshot from another node, Raft writes
+// an archive, which the sink unpacks beside the active state. For a local snapshot, Raft writes nothing and only calls
+// Close. Not safe for concurrent use: Raft uses it from one goroutine.
 type sink struct {
 	snaps         *Snapshots
 	id            string
@@ -27,7 +29,7 @@ type sink struct {
 // ID implements raft.SnapshotSink.
 func (s *sink) ID() string { return s.id }
 
-// Write implements raft.SnapshotSink. Only another node's state is written.
+// Write implements raft.SnapshotSink. It takes the next bytes of a snapshot from another node.
 func (s *sink) Write(p []byte) (int, error) {
 	if s.receiver == nil {
 		if err := s.startReceiving(); err != nil {
@@ -67,7 +69,7 @@ func (s *sink) startReceiving() error {
 	return nil
 }
 
-// receiveReserve is how many bytes of the disk stay free when a state is received.
+// receiveReserve is how many bytes of the disk must stay free when a snapshot is received.
 const receiveReserve = 64 << 20
 
 // Cancel implements raft.SnapshotSink.
@@ -79,7 +81,7 @@ func (s *sink) Cancel() error {
 	return nil
 }
 
-// Close implements raft.SnapshotSink. It may be called again, as Raft does.
+// Close implements raft.SnapshotSink. Raft may call it more than once.
 func (s *sink) Close() error {
 	s.snaps.waitingSince.Store(0)
 	switch {
@@ -101,7 +103,8 @@ func (s *sink) Close() error {
 	return s.snaps.st.Flush()
 }
 
-// take completes a received state: its files are whole and synced. Raft puts it in force later (install).
+// finishReceiving verifies and syncs a received snapshot, and registers it. Raft activates it later, through
+// Machine.Restore.
 func (s *sink) take() error {
 	h, err := s.receiver.Finish()
 	if err != nil {

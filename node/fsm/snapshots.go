@@ -16,12 +16,11 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// Snapshots is the snapshot store that Raft sees (DESIGN 9, rule 3). It keeps no copies of the state. It
-// lists one synthetic snapshot, made of the index, term and configuration of the live state. So Raft starts
-// where the state is, and replays only what the state has not made durable.
+// Snapshots is Raft's snapshot store (DESIGN 9, rule 3). It keeps no copies of the state. It lists one synthetic
+// snapshot, with the index, term and configuration of the live state. So Raft starts from the state as it is on disk, and
+// replays only the entries that the state had not flushed.
 //
-// It makes a checkpoint, and streams it, only when another node needs the whole state (rule 4). Safe for
-// concurrent use.
+// A real snapshot is made and streamed only when another node needs the whole state (rule 4). Safe for concurrent use.
 type Snapshots struct {
 	st   *state.Store
 	dir  *Dir // nil if this node neither sends nor installs snapshots
@@ -41,24 +40,25 @@ type Snapshots struct {
 	keepLogUntil atomic.Int64
 }
 
-// afterSending is how long KeepLog stays true after a checkpoint was sent. In that time the other node opens
-// the checkpoint and asks for the entries that follow.
+// keepLogAfterSend is how long KeepLog stays true after a snapshot was sent. In that time the receiver opens the
+// snapshot and asks for the entries that follow it.
 const afterSending = 30 * time.Second
 
-// KeepLog reports whether another node is about to need the log from the end of its checkpoint on. If the log
-// were cut now, that node would need another checkpoint, and so on forever.
+// KeepLog reports whether the Raft log must not be truncated, because another node will soon need the entries that
+// follow its snapshot. Without them that node would need another snapshot, and so on forever.
 func (s *Snapshots) KeepLog() bool {
 	until := s.keepLogUntil.Load()
 	return s.sending.Load() > 0 || until != 0 && int64(clock.Steady()) < until
 }
 
-// Sent is how many checkpoints were made for other nodes.
+// Sent returns how many snapshots were made for other nodes.
 func (s *Snapshots) Sent() uint64 { return s.sent.Load() }
 
 // KeepLogFor makes KeepLog return true for d from now on.
 func (s *Snapshots) KeepLogFor(d time.Duration) { s.keepLogUntil.Store(int64(clock.Steady() + d)) }
 
-// receivedState is another node's state: unpacked, synced, and not in force yet.
+// receivedSnapshot is a snapshot from another node that is unpacked and synced, but not yet active. Open returns it to
+// Raft as an io.ReadCloser, and Raft hands it on to Machine.Restore.
 type receivedState struct {
 	name      string // of its directory
 	meta      raft.SnapshotMeta
@@ -87,9 +87,9 @@ func metaOf(id string, index, term uint64, configuration []byte, at uint64, size
 	}
 }
 
-// Open implements raft.SnapshotStore. If id is that of a received state, Raft opens it to put it in force.
-// Otherwise Raft wants the state of this node for another one, and gets a checkpoint of it as it is now. That
-// is newer than what List returned, which Raft allows.
+// Open implements raft.SnapshotStore. If id names a received snapshot, Raft is opening it in order to install it.
+// Otherwise Raft wants to send this node's state to another node, and gets a new snapshot of the current state. That
+// snapshot may be newer than the one that List returned, which Raft allows.
 func (s *Snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	s.mu.Lock()
 	r, ok := s.received[id]
@@ -112,9 +112,8 @@ func (s *Snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	return meta, &sentCheckpoint{Checkpoint: stream, snaps: s}, nil
 }
 
-// Create implements raft.SnapshotStore. Raft writes another node's state to the sink. When this node takes a
-// snapshot itself, nothing is written. Close then saves the configuration if the state does not know it,
-// because Raft goes on to delete the log that holds it.
+// Create implements raft.SnapshotStore. Raft calls it both to receive a snapshot from another node and to take a local
+// one (see sink).
 func (s *Snapshots) Create(_ raft.SnapshotVersion, index, term uint64, c raft.Configuration, at uint64,
 	_ raft.Transport) (raft.SnapshotSink, error) {
 	if applied, _ := s.st.Applied(); index > applied {
@@ -125,18 +124,17 @@ func (s *Snapshots) Create(_ raft.SnapshotVersion, index, term uint64, c raft.Co
 	return &sink{snaps: s, id: id, index: index, term: term, configuration: raft.EncodeConfiguration(c), at: at}, nil
 }
 
-// stallAfter is how long this node waits for the next bytes of another node's state before it gives up.
-// Raft's main loop receives the state, so this node neither votes nor leads meanwhile. If the sender hangs,
-// the others wait for this node's vote.
+// stallAfter is how long this node waits for the next bytes of a snapshot before it gives up. Raft's main loop receives
+// the snapshot, so this node neither votes nor leads in the meantime. A hung sender would leave the other nodes waiting
+// for this node's vote.
 //
-// Only the wait for the sender counts. If this node's own disk is slow, receiving the state again does not
-// help.
+// Only time spent waiting for the sender counts. If the local disk is slow, restarting the transfer does not help.
 const stallAfter = 5 * time.Second
 
-// SenderSilent reports whether another node's state is being received and nothing has come for longer than
-// stallAfter. It reports each silence once.
+// SenderSilent reports whether a snapshot is being received and no bytes have arrived for longer than stallAfter. It
+// reports each stall once.
 //
-// Deprecated: It misses a state that Raft refuses or cannot store. Watch the Reader of the raft.RPC instead.
+// Deprecated: It misses a snapshot that Raft refuses or cannot store. Watch the Reader of the raft.RPC instead.
 func (s *Snapshots) SenderSilent() bool {
 	if !s.stalledAt(clock.Steady()) {
 		return false
@@ -150,7 +148,7 @@ func (s *Snapshots) stalledAt(now time.Duration) bool {
 	return last != 0 && int64(now)-last > int64(stallAfter)
 }
 
-// install puts a received state in force. r is what Open returned for it.
+// install activates a received snapshot. r is what Open returned for it.
 func (s *Snapshots) install(r io.ReadCloser) error {
 	received, ok := r.(receivedState)
 	if !ok || s.dir == nil {
@@ -167,4 +165,5 @@ func (s *Snapshots) install(r io.ReadCloser) error {
 	return err
 }
 
+// ErrNoDir is the error for a snapshot transfer on a node whose Machine was created without a Dir.
 var ErrNoDir = errors.New("this node cannot send or receive snapshots: its state was opened without a directory for state transfers")

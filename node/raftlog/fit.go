@@ -9,14 +9,14 @@ import (
 	"github.com/dcann/dcann/node/boltlog"
 )
 
-// CheckFits refuses a log and a state that do not belong together (DESIGN 9, rule 2). F..L are the log's
-// entries. The state is durable up to index D, whose entry is of the given term. CheckFits refuses when
+// CheckFits is the startup check that the log and the state belong together (DESIGN 9, rule 2). durable and term identify
+// the last entry that the state holds on disk. CheckFits returns an error if
 //
-//   - F > D+1: the entries between are lost;
-//   - the log's entry at D has another term than in the state: the two have different histories;
-//   - the state has a higher term than the log's file knows: the file was lost or is an older copy, and the
-//     node's vote is lost too;
-//   - an entry after D, which must be applied again, is missing or damaged.
+//   - the log begins after durable+1: the entries in between are lost;
+//   - the state has a higher term than the log's stable store: the log file was lost or rolled back, and the node's vote
+//     with it;
+//   - the log's entry at durable has a different term: log and state come from different histories;
+//   - an entry after durable, which Raft must replay, is missing or corrupt.
 func (l *Log) CheckFits(durable, term uint64) error {
 	first, last, err := l.Bounds()
 	if err != nil {
@@ -54,11 +54,12 @@ func (l *Log) CheckFits(durable, term uint64) error {
 	return nil
 }
 
-// FitTo makes the log fit a state that was received from another node, as of index and term. It runs before
-// Raft uses the log. All entries in the state are committed, so the log needs none up to the state's index.
-// Later entries stay if they are of the same history. But if the log has an entry of another term at the
-// state's index, this entry and all later ones contradict what was committed, and go too. Because of them,
-// Raft would refuse every message for ever (DESIGN 9).
+// FitTo aligns the log with an installed snapshot, whose last entry has the given index and term. It must run before
+// Raft uses the log.
+//
+// All entries in a snapshot are committed, so FitTo deletes the log up to index. Later entries stay if they belong to the
+// same history. If the log's entry at index has a different term, that entry and all later ones conflict with what was
+// committed, and are deleted too. If they stayed, Raft would reject every message forever (DESIGN 9).
 func (l *Log) FitTo(index, term uint64) error {
 	first, last, err := l.Bounds()
 	if err != nil {
@@ -87,8 +88,8 @@ func (l *Log) FitTo(index, term uint64) error {
 	return l.measure()
 }
 
-// deleteTail deletes the end of the log, its last entries first. The entry at index from shows that all of
-// them must go. It goes last, so that after a crash the next start finds it and deletes the rest.
+// deleteTail deletes the entries from index from to last, in batches from the end. The entry at from is the evidence
+// of the conflict. It is deleted last, so that after a crash the next start finds it and deletes the rest.
 func (l *Log) deleteTail(from, last uint64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -102,8 +103,8 @@ func (l *Log) deleteTail(from, last uint64) error {
 	return nil
 }
 
-// deletePrefix deletes what there is of the entries from one index to another. After a state was installed,
-// the log may lack a million of them.
+// deletePrefix deletes the entries in the range from..to, in batches. It skips gaps, which can span millions of indexes
+// after a snapshot was installed.
 func (l *Log) deletePrefix(from, to uint64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

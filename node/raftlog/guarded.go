@@ -10,21 +10,22 @@ import (
 	"github.com/dcann/dcann/node/boltlog"
 )
 
-// Node is what Guarded asks about the node that the log belongs to.
+// Node is what Guarded needs to know about the node that owns the log.
 type Node interface {
-	// DurableIndex is D, the index up to which the state survives a crash without the log.
+	// DurableIndex returns the index up to which the state is on disk, and so survives a crash without the log.
 	DurableIndex() (uint64, error)
 
-	// Committed is the highest index that the node knows to be committed.
+	// Committed returns the highest index that the node knows to be committed.
 	Committed() uint64
 
-	// HeldByState is the index up to which Raft needs no entries, because a state on this node holds them.
-	// running is false until Raft runs.
+	// HeldByState returns the index up to which Raft needs no log entries, because the state or a received snapshot
+	// includes them. running is false until Raft has started.
 	HeldByState() (index uint64, running bool)
 }
 
-// Guarded is the log as Raft gets it. It refuses what would lose data, and ends the node where Raft would
-// panic or go wrong for ever. Only Raft uses it: StoreLogs and the deletion of a suffix from one goroutine.
+// Guarded is the raft.LogStore that Raft uses. It wraps Log, refuses deletions that would lose data, and stops the node
+// on errors that would make Raft panic or get stuck. Only Raft may use it. Raft calls StoreLogs and deletes suffixes from
+// a single goroutine.
 type Guarded struct {
 	*Log
 	node Node
@@ -33,12 +34,11 @@ type Guarded struct {
 	overruledDeleted bool // conflicting entries were deleted, and the leader's replacements are not stored yet
 }
 
-// Guard returns the log as Raft gets it.
+// Guard returns the log store to give to Raft.
 func (l *Log) Guard(node Node) *Guarded { return &Guarded{Log: l, node: node} }
 
-// GetLog implements raft.LogStore. A damaged entry ends the node before anything can use it. Raft panics when
-// it cannot read a committed entry. So the calling goroutine ends here, as it does when a term cannot be
-// saved (stable).
+// GetLog implements raft.LogStore. If the entry is corrupt, GetLog stops the node and does not return: Raft would
+// panic on the error, so the calling goroutine exits instead. stable.Set does the same.
 func (g *Guarded) GetLog(index uint64, into *raft.Log) error {
 	err := g.Log.GetLog(index, into)
 	if err == nil {
@@ -64,14 +64,13 @@ func (g *Guarded) GetLog(index uint64, into *raft.Log) error {
 // StoreLog implements raft.LogStore.
 func (g *Guarded) StoreLog(entry *raft.Log) error { return g.StoreLogs([]*raft.Log{entry}) }
 
-// StoreLogs implements raft.LogStore. After an error the leader steps down, and the outcome of its entries is
-// unknown. The node recovers from a full disk by itself. After any other error of the disk it must stop,
-// because the file is in doubt: if fsync failed for a page, the next fsync does not write that page.
+// StoreLogs implements raft.LogStore. After an error the leader steps down, and the outcome of its entries is unknown.
+// The node recovers from a full disk by itself. Any other disk error stops the node, because the file can no longer be
+// trusted: if fsync fails for a page, the next fsync does not retry that page.
 //
-// A full disk ends the node too if it is found while a leader's entries replace others. Raft v1.7.3 first
-// deletes the old entries, then writes the leader's. If the write fails, Raft still believes that its log
-// ends where it did. It looks for the deleted entries at every message, and refuses every message, for ever.
-// Only a restart helps.
+// A full disk also stops the node while it replaces conflicting entries with the leader's. Raft v1.7.3 first deletes
+// the old entries and then writes the new ones. If that write fails, Raft keeps its old last index. It then looks for the
+// deleted entries on every message, and rejects every message until the node restarts.
 func (g *Guarded) StoreLogs(entries []*raft.Log) error {
 	err := g.store(entries)
 	g.suspect = err != nil
@@ -87,9 +86,9 @@ func (g *Guarded) StoreLogs(entries []*raft.Log) error {
 	return err
 }
 
-// store first removes what a failed write may have left. Raft believes that none of its entries is in the
-// log, and gives their indexes to others. An entry that was written after all would follow the new ones as a
-// tail of an older term.
+// store appends entries. After a failed write, it first deletes whatever that write left behind. Raft assumes that none
+// of the failed entries is in the log, and reuses their indexes. A leftover entry would follow the new ones with an older
+// term.
 func (g *Guarded) store(entries []*raft.Log) error {
 	if g.suspect {
 		last, err := g.LastIndex()
@@ -107,14 +106,14 @@ func (g *Guarded) store(entries []*raft.Log) error {
 
 // DeleteRange implements raft.LogStore.
 //
-// Raft deletes a prefix after a snapshot. The snapshot's index may be that of an entry that the state never
-// sees, and so lie beyond what is durable. So a prefix is deleted only up to the durable index (DESIGN 9,
-// rule 2).
+// Raft deletes a prefix after a snapshot. The snapshot's index can be that of a no-op or a barrier, which the state
+// never sees, so it can be above the state's durable index. A prefix is therefore deleted only up to the durable index
+// (DESIGN 9, rule 2).
 //
-// A range that ends at the last index is a suffix, which a new leader overwrites. A prefix never ends there,
-// because TrailingLogs is at least 1. A suffix is deleted whole, unless this node has applied some of it.
-// Only a leader of another history overwrites committed entries. This node cannot take back what it has
-// applied, and would go on with a state that no other node has. So it stops.
+// A range that ends at the last index is a suffix, which conflicts with a new leader's log. A prefix never ends there,
+// because TrailingLogs is at least 1. A suffix is deleted completely, unless it holds committed entries. Only a leader
+// from a different history overwrites those. The node cannot undo what it has applied, and its state would diverge from
+// all others, so it stops.
 func (g *Guarded) DeleteRange(from, to uint64) error {
 	last, err := g.LastIndex()
 	if err != nil {
@@ -137,8 +136,8 @@ func (g *Guarded) DeleteRange(from, to uint64) error {
 	return g.Log.DeleteRange(from, min(to, durable))
 }
 
-// refuseOverruling stops the node if a leader overwrites the entries after and including from, and this node
-// has applied one of them or is about to.
+// checkNotCommitted stops the node and returns an error if the entry at index from, which a leader wants to overwrite,
+// is committed. The node has then applied it, or is about to.
 func (g *Guarded) refuseOverruling(from uint64) error {
 	applied := g.node.Committed()
 	if from > applied {

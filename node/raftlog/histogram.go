@@ -7,18 +7,21 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// Histogram counts durations. Those above the highest bound are only in Count and Sum.
+// Histogram is a point-in-time copy of a histogram of durations. A duration above the highest bucket counts only in Count
+// and Sum.
 type Histogram struct {
 	Count  uint64
 	Sum    time.Duration
 	Counts map[float64]uint64 // cumulative, by upper bound in seconds
 }
 
-// newHistogram returns one of seconds, which no registry knows: the node exports what readHistogram returns.
+// newHistogram returns a histogram of seconds. It is not registered with Prometheus: the node exports the result of
+// readHistogram under its own metric name.
 func newHistogram() prometheus.Histogram {
 	return prometheus.NewHistogram(prometheus.HistogramOpts{Buckets: []float64{.001, .002, .005, .01, .025, .05, .1, .25, .5, 1, 5}})
 }
 
+// readHistogram copies the current values of h.
 func readHistogram(h prometheus.Histogram) Histogram {
 	var m dto.Metric
 	_ = h.Write(&m) // never fails for a histogram

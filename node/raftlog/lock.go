@@ -7,8 +7,11 @@ import (
 	"golang.org/x/sync/semaphore"
 )
 
-// rwLock is like sync.RWMutex, but its callers wait on channels. A holder may wait for a disk that hangs, and a
-// goroutine that waits for a sync.RWMutex stops the clock of testing/synctest.
+// rwLock is a reader-writer lock whose waiters block on channels. A reader takes one slot of the semaphore, and a writer
+// takes all of them.
+//
+// It replaces sync.RWMutex for the sake of tests: the lock may be held during a write to a hung disk, and a goroutine
+// that waits for a sync.RWMutex keeps the fake clock of testing/synctest from advancing.
 type rwLock struct{ slots *semaphore.Weighted }
 
 func newRWLock() rwLock { return rwLock{semaphore.NewWeighted(math.MaxInt32)} }

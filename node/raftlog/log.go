@@ -22,11 +22,11 @@ import (
 // FileName is the name of the log's file in a node's directory.
 const FileName = "raft.db"
 
-// KeyCurrentTerm is the name under which hashicorp/raft keeps the newest term that the node knows of.
+// KeyCurrentTerm is the stable-store key under which hashicorp/raft keeps the node's current term.
 var KeyCurrentTerm = []byte("CurrentTerm")
 
-// File is the file of a log: entries, and a few values beside them. When a write returns nil, it is on the
-// disk. *boltlog.File implements it.
+// File is the storage of a log: the entries, and the values of Raft's stable store. A write that returns nil is durable.
+// *boltlog.File implements it.
 type File interface {
 	raft.LogStore
 	raft.StableStore
@@ -35,12 +35,12 @@ type File interface {
 	// Bounds returns the indexes of the first and the last entry; 0 and 0 if there is none.
 	Bounds() (first, last uint64, err error)
 
-	// CopyValues writes all values that are kept beside the entries to another file.
+	// CopyValues copies all stable-store values to another file.
 	CopyValues(to raft.StableStore) error
 }
 
-// Log is the Raft log on disk. It does what it is told: Guarded has the rules for Raft. Safe for concurrent
-// use.
+// Log is the Raft log on disk. It executes every request as given; Guarded adds the safety rules for Raft. Safe for
+// concurrent use.
 type Log struct {
 	path    string
 	open    func(path string) (File, error)
@@ -61,9 +61,8 @@ type Log struct {
 	file File
 }
 
-// Open opens the log whose file is at path. It calls open for this file, and Rewrite calls open for the new
-// file that takes its place. When nothing can be written any more, fail is called with the reason. The node
-// must end then. fail must not block.
+// Open opens the log at path by calling open. Rewrite calls open again for the replacement file. If the log can no longer
+// be written, fail is called with the reason, and the node must stop. fail must not block.
 func Open(path string, open func(path string) (File, error), fail func(error)) (*Log, error) {
 	file, err := open(path)
 	if err != nil {
@@ -79,7 +78,7 @@ func Open(path string, open func(path string) (File, error), fail func(error)) (
 	return l, nil
 }
 
-// measure begins the count of bytes with what the file holds.
+// measure initialises the size estimate from the file.
 func (l *Log) measure() error {
 	first, last, err := l.Bounds()
 	if err != nil {
@@ -93,7 +92,7 @@ func (l *Log) measure() error {
 	return nil
 }
 
-// Path is where the file is.
+// Path returns the path of the file.
 func (l *Log) Path() string { return l.path }
 
 // Bounds returns the indexes of the first and the last entry; 0 and 0 if there is none.
@@ -122,8 +121,8 @@ func (l *Log) GetLog(index uint64, into *raft.Log) error {
 	return l.file.GetLog(index, into)
 }
 
-// Scan reads all entries; some may be cut off meanwhile. bad is the index of the last damaged entry, 0 if
-// none is damaged.
+// Scan reads all entries in order to find corruption. bad is the index of the last corrupt entry, or 0 if there is none.
+// Entries that are deleted during the scan are skipped.
 func (l *Log) Scan(ctx context.Context) (bad uint64, err error) {
 	first, last, err := l.Bounds()
 	if err != nil {
@@ -167,7 +166,7 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 	})
 }
 
-// write calls do unless nothing may be written any more, and notes whether it found the disk full.
+// write calls do, unless the log is broken. It records whether do found the disk full.
 func (l *Log) write(do func() error) error {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -179,9 +178,9 @@ func (l *Log) write(do func() error) error {
 	return err
 }
 
-// DeleteRange implements raft.LogStore. A range that ends at the last entry is a suffix, which a new leader
-// overwrites. Any other range is a prefix that nobody needs any more. A prefix is deleted in steps, between
-// which entries can be appended.
+// DeleteRange implements raft.LogStore. A range that ends at the last entry is a suffix that conflicts with a new
+// leader's log. Any other range is a prefix that is being compacted. A prefix is deleted in batches, so that appends can
+// run in between.
 func (l *Log) DeleteRange(from, to uint64) error {
 	_, last, err := l.Bounds()
 	if err != nil {
@@ -204,7 +203,7 @@ func (l *Log) DeleteRange(from, to uint64) error {
 	return nil
 }
 
-// deleteAtOnce is how many entries one transaction deletes at most. Appends wait for it.
+// deleteBatch is the maximum number of entries that one transaction deletes. Appends wait for that transaction.
 const deleteAtOnce = 512
 
 // Set implements raft.StableStore.
@@ -230,10 +229,10 @@ func (l *Log) GetUint64(key []byte) (uint64, error) {
 	return l.file.GetUint64(key)
 }
 
-// Refuse makes every later write fail with err. The first reason stays.
+// Refuse makes every later write fail with err. Only the first call has an effect.
 func (l *Log) Refuse(err error) { l.broken.CompareAndSwap(nil, &err) }
 
-// end makes every later write fail with err, and tells the node why it must end.
+// stopNode makes every later write fail with err, and stops the node with the reason why.
 func (l *Log) end(err, why error) {
 	l.Refuse(err)
 	l.fail(why)
@@ -246,8 +245,7 @@ func (l *Log) Close() error {
 	return l.file.Close()
 }
 
-// Exclusively runs do while nothing else reads or writes the log. Raft waits meanwhile, which counts as a
-// stall.
+// Exclusively runs do while all other reads and writes of the log are blocked. That time counts toward Stalled.
 func (l *Log) Exclusively(do func() error) error {
 	defer l.startTiming(&l.rewriteBlocks)()
 	l.mu.Lock()
@@ -255,14 +253,14 @@ func (l *Log) Exclusively(do func() error) error {
 	return do()
 }
 
-// startTiming notes that Raft waits for the log from now on. end notes that it no longer waits. The time
-// includes the wait for other users of the file, because Raft waits for them too.
+// startTiming stores the current time in what, for Stalled. The returned function clears it. Callers start timing
+// before they take the lock, because Raft waits for the lock too.
 func (l *Log) startTiming(what *atomic.Int64) (end func()) {
 	what.Store(max(int64(time.Since(l.epoch)), 1))
 	return func() { what.Store(0) }
 }
 
-// Stalled is how long Raft has been waiting for the log; 0 if it is not waiting.
+// Stalled returns how long Raft has been waiting for the log, or 0 if it is not waiting.
 func (l *Log) Stalled() (longest time.Duration) {
 	for _, what := range []*atomic.Int64{&l.writing, &l.rewriteBlocks} {
 		if began := what.Load(); began != 0 {
@@ -275,10 +273,10 @@ func (l *Log) Stalled() (longest time.Duration) {
 // Full reports whether the last write found the disk full.
 func (l *Log) Full() bool { return l.full.Load() }
 
-// Bytes is about how many bytes the entries take.
+// Bytes returns the approximate size of the entries.
 func (l *Log) Bytes() int64 { return l.size.retained() }
 
-// FreeBytes is how much of the file is free; 0 if the file does not say. Only Rewrite gives it back.
+// FreeBytes returns the unused space inside the file, or 0 if the file does not report it. Only Rewrite reclaims it.
 func (l *Log) FreeBytes() int64 {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -288,14 +286,14 @@ func (l *Log) FreeBytes() int64 {
 	return 0
 }
 
-// Trailing is how many of the last entries fit into limit bytes; at least 1.
+// Trailing returns how many of the last entries fit into limit bytes. The result is at least 1.
 func (l *Log) Trailing(limit int64) uint64 { return l.size.trailing(limit) }
 
-// Writes is how long the writes of entries took, fsync included.
+// Writes returns the latencies of appends, fsync included.
 func (l *Log) Writes() Histogram { return readHistogram(l.times) }
 
-// isFull reports whether a write did not happen for want of space. Bolt has then rolled the transaction back.
-// Want of space that only fsync reports does not count, because nobody knows what it lost.
+// isFull reports whether a write failed because the disk is full. Bolt has then rolled the transaction back. A full disk
+// that only fsync reports does not count, because it is unknown which data were lost.
 func isFull(err error) bool {
 	if p, ok := errors.AsType[*os.PathError](err); ok && p.Op == "write" {
 		return errors.Is(p, syscall.ENOSPC) || errors.Is(p, syscall.EDQUOT)

@@ -12,11 +12,11 @@ import (
 	"github.com/dcann/dcann/node/files"
 )
 
-// Rewrite copies the log into a new file and puts that in place. Appends wait only while the last part is
-// copied. Only one rewrite may run at a time.
+// Rewrite copies the log into a new file, and replaces the old file with it. That removes the erased data which Bolt
+// keeps in free pages. Appends are blocked only while the last few entries are copied. Only one rewrite may run at a time.
 //
-// After an error the log still uses the old file, or already the new one. If a crash could then leave either
-// file, nothing more is written, and the node stops.
+// After an error the log uses either the old file or the new one. If it is unknown which of the two a crash would leave,
+// the log refuses further writes and stops the node.
 func (l *Log) Rewrite() error {
 	path := l.path + files.TemporarySuffix
 	file, err := l.open(path)
@@ -36,14 +36,15 @@ func (l *Log) Rewrite() error {
 	return nil
 }
 
+// uses reports whether file is the log's current file.
 func (l *Log) uses(file File) bool {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	return l.file == file
 }
 
-// replace copies the rest into the new file at path and puts that in place. After an error the log is as it
-// was, unless it already uses the new file. The caller holds mu.
+// replace copies the remaining entries into the new file at path, and renames it over the old one. After an error the log
+// is unchanged, unless it already uses the new file. The caller holds mu.
 func (l *Log) replace(file File, path string) error {
 	if broken := l.broken.Load(); broken != nil {
 		return *broken
@@ -56,7 +57,7 @@ func (l *Log) replace(file File, path string) error {
 	if err := os.Rename(path, l.path); err != nil {
 		return err
 	}
-	// From here on the old file has no name. Anything written to it would be lost at the next start.
+	// The old file is now unlinked. Anything written to it would be lost at the next start.
 	old := l.file
 	l.file = file
 	if err := l.syncDir(filepath.Dir(l.path)); err != nil {
@@ -67,8 +68,8 @@ func (l *Log) replace(file File, path string) error {
 	return old.Close()
 }
 
-// lowerOverruled lowers lowestOverruled to index. It is called before the entries from index on are deleted
-// because a new leader overwrites them.
+// noteOverwrite lowers lowestOverwritten to index. It is called before the entries from index on are deleted because they
+// conflict with a new leader's log.
 func (l *Log) lowerOverruled(index uint64) {
 	for {
 		lowest := l.lowestOverruled.Load()
@@ -78,11 +79,11 @@ func (l *Log) lowerOverruled(index uint64) {
 	}
 }
 
-// copyAhead copies entries while others are appended, until few are left. It also copies entries that a new
-// leader overwrites meanwhile; copyRest removes these.
+// copyAhead copies entries without blocking appends, until few are left. It may copy entries that a new leader
+// overwrites in the meantime; copyRest removes them.
 func (l *Log) copyAhead(dst File) error {
-	// Reset lowestOverruled under the lock. Then every deletion of a suffix that began before is complete,
-	// and every later one lowers it again.
+	// Reset lowestOverwritten under the lock. Every earlier deletion of a suffix is then complete, and every later one
+	// lowers the value again.
 	_ = l.Exclusively(func() error {
 		l.lowestOverruled.Store(math.MaxUint64)
 		return nil
@@ -138,7 +139,7 @@ func (l *Log) copyRest(dst File) error {
 	return err
 }
 
-// keepOnly deletes from dst all entries before first, and all from end on.
+// keepOnly deletes the entries of dst that are outside the range first..end-1.
 func keepOnly(dst File, first, end uint64) error {
 	from, to, err := dst.Bounds()
 	if err != nil || from == 0 {
@@ -153,8 +154,8 @@ func keepOnly(dst File, first, end uint64) error {
 	return err
 }
 
-// copyLogs copies entries from first on, until it has copied last or enough bytes. It returns the index of
-// the last entry that it looked at.
+// copyLogs copies the entries first..last from src to dst, but stops once it has copied enough bytes. It returns the index
+// of the last entry that it examined, and the number of bytes copied.
 func copyLogs(dst, src File, first, last uint64, enough int) (upTo uint64, bytes int, err error) {
 	var logs []*raft.Log
 	size := 0
@@ -191,13 +192,12 @@ func copyLogs(dst, src File, first, last uint64, enough int) (upTo uint64, bytes
 	return upTo, bytes, store()
 }
 
-// copyAtOnce is how many bytes of entries are copied in one transaction. Each transaction is synced.
+// copyBatchBytes is how many bytes of entries are copied in one transaction. Each transaction is synced.
 const copyAtOnce = 8 << 20
 
-// copyBytesAhead is how many bytes copyAhead copies before it gives up, far more than a log holds. If entries
-// are appended faster than they are copied, the copy never catches up, and appends must not wait long for the
-// rest.
+// maxCopyAheadBytes is how many bytes copyAhead copies before it gives up. It is far more than a log holds. The limit
+// is reached only if entries are appended faster than they are copied, and appends must not block for a long remainder.
 const copyBytesAhead = 4 << 30
 
-// fewLeft is how many entries may be left when the rest is copied while appends wait.
+// fewLeft is how many entries may remain for copyRest, which blocks appends.
 const fewLeft = 64

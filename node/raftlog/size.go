@@ -2,9 +2,9 @@ package raftlog
 
 import "sync"
 
-// estimate counts about how many bytes of entries the log holds, and where to cut it to hold fewer. It counts
-// entries written by this process at their boltCost. The entries found at the start share the size of the
-// file evenly.
+// sizeEstimate tracks the approximate size of the log's entries, so that the log can be truncated to a size in bytes.
+// An entry that this process has written counts with its boltCost. The entries found at startup are assumed to share the
+// file's size evenly.
 type estimate struct {
 	mu    sync.Mutex
 	marks []mark // in ascending order; the first mark is just before the log's first entry
@@ -12,17 +12,17 @@ type estimate struct {
 	total int64  // running total of bytes up to last; deletions do not reduce it
 }
 
-// mark says that total was bytes when the log ended at index.
+// mark is a sample of the running total: it was bytes when the log ended at index.
 type mark struct {
 	index uint64
 	bytes int64
 }
 
-// markEvery is the distance between two marks, in bytes. The log is cut only at marks, so it may keep up to
-// this much less than the limit.
+// markEvery is the distance between two marks, in bytes. The log is truncated only at marks, so it may keep up to this
+// much less than the limit.
 const markEvery = 256 << 10
 
-// start begins the count with a log that holds the entries first to last in a file of size bytes.
+// start resets the estimate for a log that holds the entries first..last in a file of size bytes.
 func (s *estimate) start(first, last uint64, size int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -53,6 +53,7 @@ func boltCost(n int) int64 {
 	return int64(pages * page / inLeaf)
 }
 
+// stored records an append of the given size that ended at index last.
 func (s *estimate) stored(last uint64, bytes int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -63,8 +64,8 @@ func (s *estimate) stored(last uint64, bytes int64) {
 	}
 }
 
-// removed subtracts the entries up to and including index. Entries that are deleted from the end stay
-// counted. That is rare, and an estimate that is too high does no harm.
+// removed records the deletion of the entries up to and including index. Deleted suffixes are not subtracted: they are
+// rare, and an estimate that is too high does no harm.
 func (s *estimate) removed(index uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -73,14 +74,14 @@ func (s *estimate) removed(index uint64) {
 	}
 }
 
-// retained is how many bytes the log holds.
+// retained returns how many bytes the log holds.
 func (s *estimate) retained() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.total - s.marks[0].bytes
 }
 
-// trailing is how many of the last entries fit into limit bytes; at least 1.
+// trailing returns how many of the last entries fit into limit bytes. The result is at least 1.
 func (s *estimate) trailing(limit int64) uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -12,9 +12,9 @@ import (
 	"github.com/dcann/dcann/node/boltlog"
 )
 
-// stable keeps Raft's term and vote in the log's file. Raft panics when its term cannot be saved, so Set
-// never returns an error to Raft. On a full disk it waits for space, without which this node could neither
-// vote nor lead anyway. When the node has failed or closes, Set ends the calling goroutine.
+// stable is the raft.StableStore that Raft uses for its term and vote. Raft panics if it cannot save its term, so Set
+// never returns an error. On a full disk, Set waits for space; without space the node could neither vote nor lead anyway.
+// On any other error, or when the node closes, Set terminates the calling goroutine with runtime.Goexit.
 type stable struct {
 	*Log
 	quit <-chan struct{} // closed when the node closes
@@ -23,11 +23,11 @@ type stable struct {
 // Stable returns the store of Raft's term and vote. quit is closed when the node closes.
 func (l *Log) Stable(quit <-chan struct{}) raft.StableStore { return stable{l, quit} }
 
-// retryFull is how often a write that found the disk full is tried again.
+// retryFull is the interval between retries of a write that found the disk full.
 const retryFull = 200 * time.Millisecond
 
-// Set implements raft.StableStore. It does not write a value that is already there. Raft saves an unchanged
-// term when it starts, so a node starts on a full disk.
+// Set implements raft.StableStore. It skips a write that would change nothing. Raft saves its unchanged term at startup,
+// and skipping that write lets a node start on a full disk.
 func (s stable) Set(key, value []byte) error {
 	old, err := s.Get(key)
 	unchanged := err == nil && bytes.Equal(old, value)
