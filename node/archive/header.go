@@ -86,6 +86,7 @@ func (h *Header) check() error {
 	if len(h.Kind) > MaxKind {
 		return fmt.Errorf("the field 'kind' in the archive's header has %d bytes: expected at most %d", len(h.Kind), MaxKind)
 	}
+
 	sum := int64(0)
 	for i, f := range h.Files {
 		switch {
@@ -136,6 +137,7 @@ func (h *Header) encode() ([]byte, error) {
 		return nil, fmt.Errorf("the archive's header of %d files has %d bytes: expected at most %d",
 			len(h.Files), len(text), MaxHeader)
 	}
+
 	b := make([]byte, 0, prefixLen+len(text)+sumLen)
 	b = append(b, magic...)
 	b = binary.BigEndian.AppendUint32(b, uint32(len(text)))
@@ -169,6 +171,7 @@ func decodePrefix(b []byte) (headerLen int, err error) {
 		}
 		return 0, &DamagedError{Detail: fmt.Sprintf("it begins with %q: expected %q", b[:len(magic)], magic)}
 	}
+
 	n := binary.BigEndian.Uint32(b[len(magic):])
 	if n < 2 || n > MaxHeader {
 		return 0, &DamagedError{Offset: int64(len(magic)), Detail: fmt.Sprintf("the header has %d bytes: expected 2 to %d", n, MaxHeader)}
@@ -182,12 +185,14 @@ func decodeHeader(text, sum []byte) (Header, error) {
 	if got := sha256.Sum256(text); !bytes.Equal(got[:], sum) {
 		return Header{}, mismatch(int64(prefixLen), "", got[:], sum)
 	}
+
 	var h Header
 	err := json.Unmarshal(text, &h, json.RejectUnknownMembers(true))
 	if errors.Is(err, json.ErrUnknownName) { // the checksum is right, so the member was written on purpose
 		detail := fmt.Sprintf("the archive is from a newer release, so upgrade dcann: its header: %v", err)
 		return Header{}, newerError{&DamagedError{Offset: int64(prefixLen), Detail: detail}}
 	}
+
 	if err == nil {
 		err = h.check()
 	}

@@ -101,6 +101,7 @@ func (r *Receiver) Write(p []byte) (n int, err error) {
 	if r.closed {
 		return 0, errors.New("cannot receive an archive: the transfer has already finished")
 	}
+
 	for r.err == nil && n < len(p) {
 		m, err := r.take(p[n:])
 		n += m
@@ -111,6 +112,7 @@ func (r *Receiver) Write(p []byte) (n int, err error) {
 			r.fail(err)
 		}
 	}
+
 	if r.err == nil && r.total > 0 && r.done-r.told >= 1<<20 {
 		r.tell()
 	}
@@ -204,12 +206,14 @@ func (r *Receiver) headerSum(sum []byte) error {
 	r.header = h
 	r.total = h.content() + h.frame(len(r.text))
 	r.text = nil
+
 	if err := r.admit(); err != nil {
 		return err
 	}
 	if err := r.makePart(); err != nil {
 		return r.disk(err)
 	}
+
 	r.index = -1
 	return r.nextFile()
 }
@@ -234,6 +238,7 @@ func (r *Receiver) makePart() error {
 	if err := r.absent(); err != nil {
 		return err
 	}
+
 	if err := r.fs.RemoveAll(r.part); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
@@ -260,6 +265,7 @@ func (r *Receiver) nextFile() error {
 		r.collect(sumLen, r.wholeSum)
 		return nil
 	}
+
 	next := r.header.Files[r.index]
 	f, err := r.fs.Create(r.fs.PathJoin(r.part, next.Name), vfs.WriteCategoryUnspecified)
 	if err != nil {
@@ -282,6 +288,7 @@ func (r *Receiver) fileSum(sum []byte) error {
 	if got := r.one.Sum(nil); !bytes.Equal(got, sum) {
 		return mismatch(r.begun-f.Size, f.Name, got, sum)
 	}
+
 	err := r.file.Sync()
 	err = errors.Join(err, r.file.Close())
 	r.file = nil
@@ -310,6 +317,7 @@ func (r *Receiver) Finish() (Header, error) {
 		return Header{}, errors.New("cannot receive an archive: the transfer has already finished")
 	}
 	r.closed = true
+
 	if r.err == nil && (r.need > 0 || r.left > 0) {
 		r.fail(r.cut())
 	}
@@ -318,6 +326,7 @@ func (r *Receiver) Finish() (Header, error) {
 			r.fail(r.disk(err))
 		}
 	}
+
 	if r.err != nil {
 		return Header{}, r.err
 	}
@@ -342,12 +351,14 @@ func (r *Receiver) publish() error {
 	if err := files.SyncDir(r.fs, r.part); err != nil {
 		return err
 	}
+
 	if err := r.absent(); err != nil {
 		return err
 	}
 	if err := r.fs.Rename(r.part, r.dir); err != nil {
 		return err
 	}
+
 	if err := files.SyncDir(r.fs, r.fs.PathDir(r.dir)); err != nil {
 		return errors.Join(err, r.fs.RemoveAll(r.dir))
 	}

@@ -31,6 +31,7 @@ func New(fs vfs.FS, dir string, h Header) (*Source, error) {
 	if err != nil {
 		return nil, fmt.Errorf("archive %s: %w", dir, err)
 	}
+
 	slices.Sort(names)
 	h.Files = make([]File, 0, len(names))
 	for _, name := range names {
@@ -43,6 +44,7 @@ func New(fs vfs.FS, dir string, h Header) (*Source, error) {
 		}
 		h.Files = append(h.Files, File{Name: name, Size: info.Size()})
 	}
+
 	start, err := h.encode()
 	if err != nil {
 		return nil, fmt.Errorf("archive %s: %w", dir, err)
@@ -102,6 +104,7 @@ func (r *reader) Read(p []byte) (n int, err error) {
 			return n, r.err
 		}
 	}
+
 	if r.err != nil {
 		return 0, r.err
 	}
@@ -129,6 +132,7 @@ func (r *reader) read(p []byte) (int, error) {
 	r.one.Write(p[:n])
 	r.whole.Write(p[:n])
 	r.left -= int64(n)
+
 	switch {
 	case err == io.EOF && r.left > 0:
 		return n, fmt.Errorf("cannot archive %s: the file shrank by %d bytes while the archive was being written", r.name(), r.left)
@@ -149,6 +153,7 @@ func (r *reader) finish() error {
 	if err != nil {
 		err = fmt.Errorf("archive %s: %w", r.name(), err)
 	}
+
 	r.pending = r.one.Sum(nil)
 	r.whole.Write(r.pending)
 	r.file = nil

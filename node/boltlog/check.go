@@ -29,6 +29,7 @@ func checkFile(path string) (r *record, current bool, err error) {
 	if err != nil {
 		return nil, false, err
 	}
+
 	defer recoverDamage(path, &err)()
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true, Timeout: time.Second})
 	if errors.Is(err, berrors.ErrTimeout) {
@@ -41,6 +42,7 @@ func checkFile(path string) (r *record, current bool, err error) {
 		return nil, false, damaged(path, err)
 	}
 	defer db.Close()
+
 	hasFreelist, err := checkPages(path)
 	if err == nil {
 		err = db.View(func(tx *bbolt.Tx) (err error) {
@@ -67,6 +69,7 @@ func readRecord(tx *bbolt.Tx, hasFreelist bool) (r *record, current bool, err er
 	case logs == nil || values == nil:
 		return nil, false, errors.New("the Raft log's entries or metadata are missing")
 	}
+
 	// The stored record is valid only if this release wrote last, which the freelist shows (see legacy.go). Otherwise, or
 	// if a flipped bit hides the record's key, the record is rebuilt from the values under their own keys.
 	if b := values.Get([]byte(keyRecord)); b != nil {

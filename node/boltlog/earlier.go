@@ -44,6 +44,7 @@ func earlierRecord(tx *bbolt.Tx) (*record, error) {
 	if account == nil {
 		return r, nil
 	}
+
 	account, ok := withoutChecksum(account)
 	if !ok || len(account) != accountSize {
 		return nil, errors.New("the checksum of the Raft log file's metadata does not match")
@@ -86,11 +87,13 @@ func takeOver(path string, o bbolt.Options, r *record) error {
 	if err != nil {
 		return err
 	}
+
 	o.NoFreelistSync = true
 	db, err := bbolt.Open(path, 0o600, &o)
 	if err != nil {
 		return err
 	}
+
 	err = db.Update(func(tx *bbolt.Tx) error {
 		if _, err := tx.CreateBucketIfNotExists(bucketLogs); err != nil {
 			return err

@@ -74,6 +74,7 @@ func (f *File) GetLog(index uint64, l *raft.Log) (err error) {
 	if !f.spans(index) {
 		return raft.ErrLogNotFound
 	}
+
 	defer recoverDamage(f.path, &err)()
 	*l = raft.Log{}
 	err = f.store.GetLog(index, l)
@@ -86,6 +87,7 @@ func (f *File) GetLog(index uint64, l *raft.Log) (err error) {
 		}
 		err = f.store.GetLog(index, l)
 	}
+
 	switch {
 	case errors.Is(err, berrors.ErrDatabaseNotOpen), errors.Is(err, berrors.ErrInvalidMapping):
 		return err

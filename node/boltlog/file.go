@@ -41,6 +41,7 @@ func Open(path string, o *bbolt.Options) (f *File, err error) {
 	if o == nil {
 		o = bbolt.DefaultOptions
 	}
+
 	defer recoverDamage(path, &err)()
 	if !current && !o.ReadOnly {
 		err = takeOver(path, *o, r)
@@ -61,6 +62,7 @@ func open(path string, o bbolt.Options, r *record) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	f := &File{store: store, path: path}
 	f.record.Store(r)
 	err = f.loadBounds()
@@ -91,6 +93,7 @@ func (f *File) write(do func() error) (err error) {
 	f.writing.Lock()
 	defer f.writing.Unlock()
 	defer recoverDamage(f.path, &err)()
+
 	found, err := f.readBounds()
 	if err != nil {
 		return err
@@ -98,6 +101,7 @@ func (f *File) write(do func() error) (err error) {
 	if err := found.expect(*f.bounds.Load()); err != nil {
 		return damaged(f.path, err)
 	}
+
 	err = do()
 	loadErr := f.loadBounds() // also after an error, because a failed commit may have reached the file
 	if err != nil {

@@ -53,6 +53,7 @@ func checkPages(path string) (hasFreelist bool, err error) {
 	if err != nil {
 		return false, err
 	}
+
 	first, err := readHead(f, 0)
 	if err != nil {
 		return false, err
@@ -68,6 +69,7 @@ func checkPages(path string) (hasFreelist bool, err error) {
 	if uint64(info.Size())/head.pageSize < head.pages {
 		return false, fmt.Errorf("the Raft log's file has %d bytes: expected at least %d", info.Size(), head.pages*head.pageSize)
 	}
+
 	p := &pages{file: f, size: head.pageSize, seen: make([]bool, head.pages)}
 	if err := p.tree(head.root, nil, nil); err != nil {
 		return false, err
@@ -87,6 +89,7 @@ func (p *pages) freelist(number uint64) error {
 	if err != nil {
 		return err
 	}
+
 	kind := native.Uint16(b[8:])
 	count := uint64(native.Uint16(b[10:]))
 	list := b[pageHeader:]
@@ -97,6 +100,7 @@ func (p *pages) freelist(number uint64) error {
 	if kind != freelistPage || count > uint64(len(list)/8) {
 		return fmt.Errorf("page %d of the Raft log's file should hold the list of free pages, but does not", number)
 	}
+
 	for i := range count {
 		free := native.Uint64(list[8*i:])
 		if free < 2 || free >= uint64(len(p.seen)) || p.seen[free] {
@@ -151,6 +155,7 @@ func (p *pages) tree(number uint64, from, to []byte) error {
 	if p.deep > len(p.path) {
 		p.path = append(p.path, make([]byte, p.size))
 	}
+
 	b, err := p.read(number, p.path[p.deep-1])
 	if err == nil {
 		p.path[p.deep-1] = b
@@ -169,6 +174,7 @@ func (p *pages) read(number uint64, b []byte) ([]byte, error) {
 	if number < 2 || number >= end {
 		return nil, fmt.Errorf("the Raft log's file refers to page %d, which is out of range", number)
 	}
+
 	b = b[:p.size]
 	if _, err := p.file.ReadAt(b, int64(number*p.size)); err != nil {
 		return nil, err
@@ -177,12 +183,14 @@ func (p *pages) read(number uint64, b []byte) ([]byte, error) {
 	if native.Uint64(b) != number || number+more >= end {
 		return nil, fmt.Errorf("page %d of the Raft log's file has the wrong page number in its header", number)
 	}
+
 	for i := number; i <= number+more; i++ {
 		if p.seen[i] {
 			return nil, fmt.Errorf("page %d of the Raft log's file is referred to twice", i)
 		}
 		p.seen[i] = true
 	}
+
 	if more == 0 {
 		return b, nil
 	}

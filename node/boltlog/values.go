@@ -52,6 +52,7 @@ func decodeRecord(b []byte) (*record, error) {
 		return nil, fmt.Errorf("%w, in format %d, and this release reads formats up to %d: "+
 			"start the node with the newer release", errNewer, b[0], version)
 	}
+
 	r := new(record)
 	return r, cbor.Unmarshal(b[1:], r)
 }
@@ -111,6 +112,7 @@ func (f *File) setInRecord(key, value []byte) error {
 	r := &record{old.Sealed, make(map[cbor.ByteString][]byte)}
 	maps.Copy(r.Values, old.Values)
 	r.Values[cbor.ByteString(key)] = bytes.Clone(value)
+
 	b, err := r.encode()
 	if err != nil {
 		return err

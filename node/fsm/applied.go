@@ -30,6 +30,7 @@ func (a *appliedIndex) advance(index uint64) {
 	if a.waiting.Load() == 0 {
 		return
 	}
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for ch, want := range a.waiters {
@@ -46,6 +47,7 @@ func (a *appliedIndex) wait(ctx context.Context, quit <-chan struct{}, index uin
 	if a.load() >= index {
 		return nil
 	}
+
 	a.waiting.Add(1)
 	defer a.waiting.Add(-1)
 	ch := make(chan struct{})
@@ -59,6 +61,7 @@ func (a *appliedIndex) wait(ctx context.Context, quit <-chan struct{}, index uin
 	}
 	a.waiters[ch] = index
 	a.mu.Unlock()
+
 	select {
 	case <-ch:
 		return nil

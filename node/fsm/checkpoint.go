@@ -45,6 +45,7 @@ func OpenCheckpoint(st *state.Store, d *Dir, h archive.Header, check func(*state
 		return nil, errors.Join(err, d.fs.RemoveAll(dir))
 	}
 	remove := func() error { return d.fs.RemoveAll(dir) }
+
 	// Read the header's values from the snapshot and not from st, which keeps applying entries in the meantime.
 	copied, err := state.Open(dir, state.Options{FS: d.fs, ReadOnly: true, CacheBytes: 1 << 20})
 	if err != nil {
@@ -58,6 +59,7 @@ func OpenCheckpoint(st *state.Store, d *Dir, h archive.Header, check func(*state
 	if err != nil {
 		return nil, errors.Join(err, remove())
 	}
+
 	source, err := archive.New(d.fs, dir, h)
 	if err != nil {
 		return nil, errors.Join(err, remove())
@@ -91,11 +93,13 @@ func (d *Dir) VerifyCopy(ctx context.Context, st *state.Store) error {
 	if d == nil {
 		return st.VerifyContent(ctx)
 	}
+
 	dir := d.checkpointPath()
 	defer func() { _ = d.fs.RemoveAll(dir) }()
 	if err := st.Checkpoint(dir); err != nil {
 		return err
 	}
+
 	copied, err := state.Open(dir, state.Options{FS: d.fs, ReadOnly: true, CacheBytes: 1 << 20})
 	if err != nil {
 		return err

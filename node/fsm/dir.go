@@ -54,6 +54,7 @@ func OpenDir(fs vfs.FS, dir string) (*Dir, error) {
 	if err := files.MakeDir(fs, dir); err != nil {
 		return nil, err
 	}
+
 	text, err := readSmall(fs, fs.PathJoin(dir, pointerFile))
 	switch {
 	case errors.Is(err, os.ErrNotExist):
@@ -74,6 +75,7 @@ func OpenDir(fs vfs.FS, dir string) (*Dir, error) {
 			return nil, fmt.Errorf("the current state database is missing: %w: put it back, or %s", err, boltlog.Wipe)
 		}
 	}
+
 	return d, d.removeStale()
 }
 
@@ -112,6 +114,7 @@ func (d *Dir) removeStale() error {
 	if err != nil {
 		return err
 	}
+
 	for _, name := range names {
 		if !ownName.MatchString(name) || name == d.current || name == pointerFile {
 			continue

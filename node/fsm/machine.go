@@ -107,12 +107,14 @@ func (m *Machine) apply(logs []*raft.Log) ([][]state.Result, error) {
 	}
 	m.applying.Store(true)
 	defer m.applying.Store(false)
+
 	entries := make([]state.Entry, len(logs))
 	var size int64
 	for i, l := range logs {
 		entries[i] = state.Entry{Index: l.Index, Term: l.Term, Data: l.Data, Configuration: l.Type == raft.LogConfiguration}
 		size += int64(len(l.Data))
 	}
+
 	results, err := m.st.ApplyBatch(entries)
 	if err == nil && len(results) != len(logs) {
 		err = fmt.Errorf("the state machine returned %d results for %d Raft entries: expected one for each (this is a bug in dcann)",
@@ -123,6 +125,7 @@ func (m *Machine) apply(logs []*raft.Log) ([][]state.Result, error) {
 		m.node.Fail(m.failed)
 		return nil, m.failed
 	}
+
 	m.unflushed.Add(size)
 	m.applied.advance(logs[len(logs)-1].Index)
 	return results, nil
@@ -148,6 +151,7 @@ func (m *Machine) Restore(r io.ReadCloser) error {
 	if err != nil {
 		return fmt.Errorf("cannot install another node's state: %w", err)
 	}
+
 	m.failed = ErrReplaced
 	m.node.Replaced()
 	return nil
@@ -177,6 +181,7 @@ func (f *flushSnapshot) Persist(sink raft.SnapshotSink) error {
 	if err := f.st.Flush(); err != nil {
 		return fmt.Errorf("cannot flush the state: %w", err)
 	}
+
 	durable, err := f.st.DurableIndex()
 	if err != nil {
 		return err

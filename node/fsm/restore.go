@@ -25,6 +25,7 @@ func (d *Dir) Restore(ctx context.Context, r io.Reader, configuration []byte, fi
 	if err != nil {
 		return h, false, err
 	}
+
 	if fit != nil {
 		err = fit(h)
 	}
@@ -34,6 +35,7 @@ func (d *Dir) Restore(ctx context.Context, r io.Reader, configuration []byte, fi
 	if err != nil {
 		return h, false, errors.Join(err, d.fs.RemoveAll(path))
 	}
+
 	if err := d.activate(name, h.Index, h.Term); err != nil {
 		left, discardErr := d.discard(name)
 		return h, left, errors.Join(err, discardErr)
@@ -47,11 +49,13 @@ func (d *Dir) adopt(path string, h archive.Header, configuration []byte) error {
 	if err != nil {
 		return err
 	}
+
 	index, hash := st.StateHash()
 	if hex.EncodeToString(hash[:]) != h.StateHash || index != h.Index {
 		return errors.Join(st.Close(), fmt.Errorf("the archive is inconsistent: its state is as of index %d with hash %x, "+
 			"but its header declares index %d with hash %s", index, hash, h.Index, h.StateHash))
 	}
+
 	if old, _ := st.Configuration(); !bytes.Equal(old, configuration) {
 		err = st.SetConfiguration(configuration, h.Index)
 	}

@@ -110,6 +110,7 @@ func (s *sink) take() error {
 	if err != nil {
 		return err
 	}
+
 	d := s.snaps.dir
 	if h.Index != s.index || h.Term != s.term {
 		return errors.Join(fmt.Errorf("the received snapshot is at index %d of term %d, "+
@@ -117,6 +118,7 @@ func (s *sink) take() error {
 			h.Index, h.Term, s.index, s.term),
 			d.fs.RemoveAll(d.fs.PathJoin(d.dir, s.name)))
 	}
+
 	s.snaps.mu.Lock()
 	defer s.snaps.mu.Unlock()
 	if s.snaps.received == nil {

@@ -72,6 +72,7 @@ func (s *Snapshots) List() ([]*raft.SnapshotMeta, error) {
 	if index == 0 {
 		return nil, nil
 	}
+
 	data, at := s.st.Configuration()
 	if len(data) == 0 {
 		return nil, fmt.Errorf("the state at index %d holds no Raft configuration: %s", index, boltlog.Wipe)
@@ -97,6 +98,7 @@ func (s *Snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	if ok {
 		return &r.meta, r, nil
 	}
+
 	if s.dir == nil {
 		return nil, nil, ErrNoDir
 	}
@@ -106,6 +108,7 @@ func (s *Snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 		s.sending.Add(-1)
 		return nil, nil, fmt.Errorf("cannot make a snapshot of the state for another node: %w", err)
 	}
+
 	s.sent.Add(1)
 	h := stream.Header()
 	meta := metaOf(id, h.Index, h.Term, h.Configuration, h.ConfigurationIndex, stream.Size())
@@ -154,6 +157,7 @@ func (s *Snapshots) install(r io.ReadCloser) error {
 	if !ok || s.dir == nil {
 		return ErrNoDir
 	}
+
 	err := s.dir.activate(received.name, received.meta.Index, received.meta.Term)
 	if err != nil {
 		s.mu.Lock()

@@ -36,6 +36,7 @@ func (l *Log) CheckFits(durable, term uint64) error {
 		return fmt.Errorf("the Raft log's file was lost or is an older copy (the state database has reached term %d, "+
 			"but the log only term %d): %s", term, current, boltlog.Wipe)
 	}
+
 	var entry raft.Log
 	if first > 0 && first <= durable && durable <= last {
 		if err := l.GetLog(durable, &entry); err != nil {
@@ -46,6 +47,7 @@ func (l *Log) CheckFits(durable, term uint64) error {
 				durable, entry.Term, term, boltlog.Wipe)
 		}
 	}
+
 	for index := durable + 1; index <= last; index++ {
 		if err := l.GetLog(index, &entry); err != nil {
 			return fmt.Errorf("cannot read the Raft log entries that the state needs, from entry %d on: %w", durable+1, err)
@@ -65,6 +67,7 @@ func (l *Log) FitTo(index, term uint64) error {
 	if err != nil {
 		return err
 	}
+
 	upTo := min(index, last)
 	if first <= index && index <= last {
 		var entry raft.Log
@@ -80,6 +83,7 @@ func (l *Log) FitTo(index, term uint64) error {
 			}
 		}
 	}
+
 	if last > 0 && first <= upTo {
 		if err := l.deletePrefix(first, upTo); err != nil {
 			return fmt.Errorf("cannot delete the Raft log entries that the installed snapshot includes, up to %d: %w", upTo, err)
@@ -117,6 +121,7 @@ func (l *Log) deletePrefix(from, to uint64) error {
 		if first == 0 || from > to { // the log is empty or begins after to
 			return nil
 		}
+
 		upTo := min(from+deleteAtOnce-1, to)
 		if err := l.file.DeleteRange(from, upTo); err != nil {
 			return err

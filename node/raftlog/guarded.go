@@ -119,6 +119,7 @@ func (g *Guarded) DeleteRange(from, to uint64) error {
 	if err != nil {
 		return err
 	}
+
 	if to >= last {
 		if err := g.refuseOverruling(from); err != nil {
 			return err
@@ -129,6 +130,7 @@ func (g *Guarded) DeleteRange(from, to uint64) error {
 		g.overruledDeleted = true
 		return nil
 	}
+
 	durable, err := g.node.DurableIndex()
 	if err != nil {
 		return fmt.Errorf("cannot determine which Raft log entries are still needed: %w", err)
@@ -143,6 +145,7 @@ func (g *Guarded) refuseOverruling(from uint64) error {
 	if from > applied {
 		return nil
 	}
+
 	err := fmt.Errorf("a leader tried to overwrite entry %d, but this node has applied the entries up to %d: "+
 		"the two have different histories of this registry, so one has lost acknowledged writes. On the node that is wrong, %s",
 		from, applied, boltlog.Wipe)

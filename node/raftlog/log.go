@@ -68,6 +68,7 @@ func Open(path string, open func(path string) (File, error), fail func(error)) (
 	if err != nil {
 		return nil, err
 	}
+
 	l := &Log{
 		path: path, open: open, fail: fail, mu: newRWLock(), file: file, epoch: time.Now(), times: newHistogram(),
 		syncDir: func(dir string) error { return files.SyncDir(vfs.Default, dir) },
@@ -157,6 +158,7 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 		if err != nil {
 			return err
 		}
+
 		var bytes int64
 		for _, e := range entries {
 			bytes += boltCost(len(e.Data))
@@ -186,6 +188,7 @@ func (l *Log) DeleteRange(from, to uint64) error {
 	if err != nil {
 		return err
 	}
+
 	if to >= last {
 		defer l.startTiming(&l.writing)() // like an append, it blocks Raft's main goroutine
 		return l.write(func() error {
@@ -193,6 +196,7 @@ func (l *Log) DeleteRange(from, to uint64) error {
 			return l.file.DeleteRange(from, to)
 		})
 	}
+
 	for ; from <= to; from += deleteAtOnce { // oldest first, so that a crash leaves no gap
 		upTo := min(from+deleteAtOnce-1, to)
 		if err := l.write(func() error { return l.file.DeleteRange(from, upTo) }); err != nil {

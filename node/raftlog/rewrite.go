@@ -23,6 +23,7 @@ func (l *Log) Rewrite() error {
 	if err != nil {
 		return err
 	}
+
 	err = l.copyAhead(file)
 	if err == nil {
 		err = l.Exclusively(func() error { return l.replace(file, path) })
@@ -57,6 +58,7 @@ func (l *Log) replace(file File, path string) error {
 	if err := os.Rename(path, l.path); err != nil {
 		return err
 	}
+
 	// The old file is now unlinked. Anything written to it would be lost at the next start.
 	old := l.file
 	l.file = file
@@ -106,6 +108,7 @@ func (l *Log) copyAhead(dst File) error {
 func (l *Log) copySome(dst File) (bytes int, left uint64, err error) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
+
 	copied, err := dst.LastIndex()
 	if err != nil {
 		return 0, 0, err
@@ -114,6 +117,7 @@ func (l *Log) copySome(dst File) (bytes int, left uint64, err error) {
 	if err != nil {
 		return 0, 0, err
 	}
+
 	upTo, bytes, err := copyLogs(dst, l.file, max(first, copied+1), last, copyAtOnce)
 	return bytes, last - min(upTo, last), err
 }
@@ -123,6 +127,7 @@ func (l *Log) copyRest(dst File) error {
 	if err := l.file.CopyValues(dst); err != nil {
 		return err
 	}
+
 	first, last, err := l.file.Bounds()
 	if err != nil {
 		return err
@@ -131,6 +136,7 @@ func (l *Log) copyRest(dst File) error {
 	if err := keepOnly(dst, first, low); err != nil {
 		return err
 	}
+
 	copied, err := dst.LastIndex()
 	if err != nil || last == 0 {
 		return err
@@ -145,6 +151,7 @@ func keepOnly(dst File, first, end uint64) error {
 	if err != nil || from == 0 {
 		return err
 	}
+
 	if from < first {
 		err = dst.DeleteRange(from, min(first-1, to))
 	}
@@ -169,6 +176,7 @@ func copyLogs(dst, src File, first, last uint64, enough int) (upTo uint64, bytes
 		size = 0
 		return err
 	}
+
 	upTo = first - 1
 	for i := first; i <= last && bytes+size < enough; i++ {
 		upTo = i

@@ -26,6 +26,7 @@ const markEvery = 256 << 10
 func (s *estimate) start(first, last uint64, size int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	s.marks = nil
 	s.last = last
 	s.total = 0
@@ -33,6 +34,7 @@ func (s *estimate) start(first, last uint64, size int64) {
 		s.marks = []mark{{index: last}}
 		return
 	}
+
 	s.marks = []mark{{index: first - 1}}
 	steps := max(size/markEvery, 1)
 	for i := range steps {

@@ -35,6 +35,7 @@ func (s stable) Set(key, value []byte) error {
 	if unchanged || stillZero {
 		return nil
 	}
+
 	for {
 		err := s.Log.Set(key, value)
 		if err == nil {
@@ -44,6 +45,7 @@ func (s stable) Set(key, value []byte) error {
 			s.fail(fmt.Errorf("cannot save the term or vote: %w", err))
 			runtime.Goexit()
 		}
+
 		select {
 		case <-s.quit:
 			runtime.Goexit()
