@@ -69,7 +69,7 @@ type File struct {
 }
 
 // contentSize returns the total size of the files in bytes.
-func (h *Header) content() (sum int64) {
+func (h *Header) contentSize() (sum int64) {
 	for _, f := range h.Files {
 		sum += f.Size
 	}
@@ -77,7 +77,7 @@ func (h *Header) content() (sum int64) {
 }
 
 // framingSize returns the size of the archive without its files, in bytes. encoded is the size of the header's JSON.
-func (h *Header) frame(encoded int) int64 {
+func (h *Header) framingSize(encoded int) int64 {
 	return int64(prefixLen+encoded+sumLen) + int64(len(h.Files)+1)*int64(sumLen)
 }
 

@@ -49,15 +49,15 @@ func Receive(fs vfs.FS, r io.Reader, dir string, limit Limits, progress func(don
 // It is a state machine. At any time it either copies the content of a file to disk, or collects a field: the prefix, the
 // header or a checksum. The handler of each complete field sets up the next step.
 type Receiver struct {
-	fs        vfs.FS
-	dir, part string // the destination, and the temporary directory that is renamed to it
-	limit     Limits
-	progress  func(done, total int64)
-	told      int64 // the value of done at the last call of progress
+	fs           vfs.FS
+	dir, tempDir string // the destination, and the temporary directory that is renamed to it
+	limit        Limits
+	progress     func(done, total int64)
+	reported     int64 // the value of done at the last call of progress
 
 	field  []byte                   // the bytes of the current field so far
 	need   int                      // full length of the current field; 0 if no field is being collected
-	begun  int64                    // offset at which the current field or file begins
+	start  int64                    // offset at which the current field or file begins
 	next   func(field []byte) error // handler of the current field
 	ending bool                     // the current field is the final checksum, which does not cover itself
 
@@ -66,11 +66,11 @@ type Receiver struct {
 	total  int64 // size of the archive; 0: not known yet
 	done   int64 // bytes so far
 
-	index int       // index of the current file in header.Files
-	file  vfs.File  // the current file, or nil
-	left  int64     // bytes of the current file still to come
-	whole hash.Hash // of the whole stream
-	one   hash.Hash // of the current file
+	index       int       // index of the current file in header.Files
+	file        vfs.File  // the current file, or nil
+	left        int64     // bytes of the current file still to come
+	archiveHash hash.Hash // of the whole stream
+	fileHash    hash.Hash // of the current file
 
 	// scratch is a copy of the bytes to write. A vfs.File may modify its argument, and an io.Writer must not
 	// modify that of its caller.
@@ -85,13 +85,13 @@ type Receiver struct {
 // before Write.
 func NewReceiver(fs vfs.FS, dir string, limit Limits, progress func(done, total int64)) *Receiver {
 	r := &Receiver{
-		fs: fs, dir: dir, part: dir + ".partial", limit: limit, progress: progress,
-		whole: sha256.New(), one: sha256.New(),
+		fs: fs, dir: dir, tempDir: dir + ".partial", limit: limit, progress: progress,
+		archiveHash: sha256.New(), fileHash: sha256.New(),
 	}
 	if r.progress == nil {
 		r.progress = func(int64, int64) {}
 	}
-	r.collect(prefixLen, r.prefix)
+	r.collect(prefixLen, r.onPrefix)
 	return r
 }
 
@@ -103,7 +103,7 @@ func (r *Receiver) Write(p []byte) (n int, err error) {
 	}
 
 	for r.err == nil && n < len(p) {
-		m, err := r.take(p[n:])
+		m, err := r.consume(p[n:])
 		n += m
 		if err == nil && r.need > 0 && len(r.field) == r.need {
 			err = r.complete()
@@ -113,19 +113,19 @@ func (r *Receiver) Write(p []byte) (n int, err error) {
 		}
 	}
 
-	if r.err == nil && r.total > 0 && r.done-r.told >= 1<<20 {
-		r.tell()
+	if r.err == nil && r.total > 0 && r.done-r.reported >= 1<<20 {
+		r.reportProgress()
 	}
 	return n, r.err
 }
 
-func (r *Receiver) tell() {
-	r.told = r.done
+func (r *Receiver) reportProgress() {
+	r.reported = r.done
 	r.progress(r.done, r.total)
 }
 
 // consume processes at least one byte of p, and returns how many.
-func (r *Receiver) take(p []byte) (int, error) {
+func (r *Receiver) consume(p []byte) (int, error) {
 	switch {
 	case r.left > 0:
 		return r.writeContent(p)
@@ -133,7 +133,7 @@ func (r *Receiver) take(p []byte) (int, error) {
 		n := min(len(p), r.need-len(r.field))
 		r.field = append(r.field, p[:n]...)
 		if !r.ending {
-			r.whole.Write(p[:n])
+			r.archiveHash.Write(p[:n])
 		}
 		r.done += int64(n)
 		return n, nil
@@ -145,21 +145,21 @@ func (r *Receiver) take(p []byte) (int, error) {
 func (r *Receiver) writeContent(p []byte) (int, error) {
 	want := int(min(int64(len(p)), r.left, chunk))
 	r.scratch = append(r.scratch[:0], p[:want]...)
-	r.one.Write(r.scratch)
-	r.whole.Write(r.scratch)
+	r.fileHash.Write(r.scratch)
+	r.archiveHash.Write(r.scratch)
 
 	n, err := r.file.Write(r.scratch)
 	if err == nil && n < want {
 		err = io.ErrShortWrite
 	}
 	if err != nil {
-		return n, r.disk(err)
+		return n, r.diskError(err)
 	}
 
 	r.done += int64(n)
 	r.left -= int64(n)
 	if r.left == 0 {
-		r.collect(sumLen, r.fileSum)
+		r.collect(sumLen, r.onFileSum)
 	}
 	return n, nil
 }
@@ -168,7 +168,7 @@ func (r *Receiver) writeContent(p []byte) (int, error) {
 func (r *Receiver) collect(n int, f func(field []byte) error) {
 	r.need = n
 	r.next = f
-	r.begun = r.done
+	r.start = r.done
 }
 
 // complete passes the complete field to its handler.
@@ -180,38 +180,38 @@ func (r *Receiver) complete() error {
 }
 
 // onPrefix handles the magic and the length of the header.
-func (r *Receiver) prefix(b []byte) error {
+func (r *Receiver) onPrefix(b []byte) error {
 	n, err := decodePrefix(b)
 	if err != nil {
 		return err
 	}
-	r.collect(n, r.headerText)
+	r.collect(n, r.onHeader)
 	return nil
 }
 
 // onHeader keeps the header's JSON until its checksum has arrived.
-func (r *Receiver) headerText(b []byte) error {
+func (r *Receiver) onHeader(b []byte) error {
 	r.text = b
 	r.field = nil
-	r.collect(sumLen, r.headerSum)
+	r.collect(sumLen, r.onHeaderSum)
 	return nil
 }
 
 // onHeaderSum verifies the header, and prepares for the first file.
-func (r *Receiver) headerSum(sum []byte) error {
+func (r *Receiver) onHeaderSum(sum []byte) error {
 	h, err := decodeHeader(r.text, sum)
 	if err != nil {
 		return err
 	}
 	r.header = h
-	r.total = h.content() + h.frame(len(r.text))
+	r.total = h.contentSize() + h.framingSize(len(r.text))
 	r.text = nil
 
-	if err := r.admit(); err != nil {
+	if err := r.checkSpace(); err != nil {
 		return err
 	}
-	if err := r.makePart(); err != nil {
-		return r.disk(err)
+	if err := r.makeTempDir(); err != nil {
+		return r.diskError(err)
 	}
 
 	r.index = -1
@@ -219,8 +219,8 @@ func (r *Receiver) headerSum(sum []byte) error {
 }
 
 // checkSpace checks the header against the limits, before anything is written.
-func (r *Receiver) admit() error {
-	content := r.header.content()
+func (r *Receiver) checkSpace() error {
+	content := r.header.contentSize()
 	switch usage, err := r.fs.GetDiskUsage(r.fs.PathDir(r.dir)); {
 	case err != nil: // the file system cannot tell
 	case usage.AvailBytes < r.limit.Reserve || usage.AvailBytes-r.limit.Reserve < uint64(content):
@@ -231,23 +231,23 @@ func (r *Receiver) admit() error {
 }
 
 // makeTempDir creates the temporary directory. It removes one that a crash has left.
-func (r *Receiver) makePart() error {
+func (r *Receiver) makeTempDir() error {
 	if _, err := r.fs.Stat(r.fs.PathDir(r.dir)); err != nil {
 		return err
 	}
-	if err := r.absent(); err != nil {
+	if err := r.checkDirAbsent(); err != nil {
 		return err
 	}
 
-	if err := r.fs.RemoveAll(r.part); err != nil && !errors.Is(err, os.ErrNotExist) {
+	if err := r.fs.RemoveAll(r.tempDir); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
 	r.made = true
-	return r.fs.MkdirAll(r.part, 0o700)
+	return r.fs.MkdirAll(r.tempDir, 0o700)
 }
 
 // checkDirAbsent returns an error if the destination exists.
-func (r *Receiver) absent() error {
+func (r *Receiver) checkDirAbsent() error {
 	switch _, err := r.fs.Stat(r.dir); {
 	case err == nil:
 		return os.ErrExist
@@ -262,52 +262,52 @@ func (r *Receiver) nextFile() error {
 	r.index++
 	if r.index == len(r.header.Files) {
 		r.ending = true
-		r.collect(sumLen, r.wholeSum)
+		r.collect(sumLen, r.onArchiveSum)
 		return nil
 	}
 
 	next := r.header.Files[r.index]
-	f, err := r.fs.Create(r.fs.PathJoin(r.part, next.Name), vfs.WriteCategoryUnspecified)
+	f, err := r.fs.Create(r.fs.PathJoin(r.tempDir, next.Name), vfs.WriteCategoryUnspecified)
 	if err != nil {
-		return r.disk(err)
+		return r.diskError(err)
 	}
 	// Sync the file while it is written. Syncing it all at the end would delay the fsyncs of the Raft log.
 	r.file = vfs.NewSyncingFile(f, vfs.SyncingFileOptions{BytesPerSync: 1 << 20})
 	r.left = next.Size
-	r.begun = r.done
-	r.one.Reset()
+	r.start = r.done
+	r.fileHash.Reset()
 	if r.left == 0 {
-		r.collect(sumLen, r.fileSum)
+		r.collect(sumLen, r.onFileSum)
 	}
 	return nil
 }
 
 // onFileSum verifies the checksum of the current file, and syncs and closes the file.
-func (r *Receiver) fileSum(sum []byte) error {
+func (r *Receiver) onFileSum(sum []byte) error {
 	f := r.header.Files[r.index]
-	if got := r.one.Sum(nil); !bytes.Equal(got, sum) {
-		return mismatch(r.begun-f.Size, f.Name, got, sum)
+	if got := r.fileHash.Sum(nil); !bytes.Equal(got, sum) {
+		return mismatch(r.start-f.Size, f.Name, got, sum)
 	}
 
 	err := r.file.Sync()
 	err = errors.Join(err, r.file.Close())
 	r.file = nil
 	if err != nil {
-		return r.disk(err)
+		return r.diskError(err)
 	}
 	return r.nextFile()
 }
 
 // onArchiveSum verifies the final checksum.
-func (r *Receiver) wholeSum(sum []byte) error {
-	if got := r.whole.Sum(nil); !bytes.Equal(got, sum) {
-		return mismatch(r.begun, "", got, sum)
+func (r *Receiver) onArchiveSum(sum []byte) error {
+	if got := r.archiveHash.Sum(nil); !bytes.Equal(got, sum) {
+		return mismatch(r.start, "", got, sum)
 	}
 	return nil
 }
 
 // diskError wraps an error of the disk.
-func (r *Receiver) disk(err error) error {
+func (r *Receiver) diskError(err error) error {
 	return fmt.Errorf("cannot receive an archive to %s: %w", r.dir, err)
 }
 
@@ -319,43 +319,43 @@ func (r *Receiver) Finish() (Header, error) {
 	r.closed = true
 
 	if r.err == nil && (r.need > 0 || r.left > 0) {
-		r.fail(r.cut())
+		r.fail(r.truncatedError())
 	}
 	if r.err == nil {
 		if err := r.publish(); err != nil {
-			r.fail(r.disk(err))
+			r.fail(r.diskError(err))
 		}
 	}
 
 	if r.err != nil {
 		return Header{}, r.err
 	}
-	r.tell()
+	r.reportProgress()
 	return r.header, nil
 }
 
 // truncatedError returns the error for a stream that ends too early.
-func (r *Receiver) cut() error {
+func (r *Receiver) truncatedError() error {
 	if r.file == nil {
-		return truncated(r.begun, "", int64(len(r.field)), int64(r.need))
+		return truncated(r.start, "", int64(len(r.field)), int64(r.need))
 	}
 	f := r.header.Files[r.index]
 	if r.left > 0 {
-		return truncated(r.begun, f.Name, f.Size-r.left, f.Size)
+		return truncated(r.start, f.Name, f.Size-r.left, f.Size)
 	}
-	return truncated(r.begun, f.Name, int64(len(r.field)), int64(r.need))
+	return truncated(r.start, f.Name, int64(len(r.field)), int64(r.need))
 }
 
 // publish renames the temporary directory to dir. The order of the syncs ensures that a crash leaves dir complete or absent.
 func (r *Receiver) publish() error {
-	if err := files.SyncDir(r.fs, r.part); err != nil {
+	if err := files.SyncDir(r.fs, r.tempDir); err != nil {
 		return err
 	}
 
-	if err := r.absent(); err != nil {
+	if err := r.checkDirAbsent(); err != nil {
 		return err
 	}
-	if err := r.fs.Rename(r.part, r.dir); err != nil {
+	if err := r.fs.Rename(r.tempDir, r.dir); err != nil {
 		return err
 	}
 
@@ -385,8 +385,8 @@ func (r *Receiver) remove() (err error) {
 	}
 	if r.made {
 		r.made = false
-		if err = r.fs.RemoveAll(r.part); err != nil {
-			err = fmt.Errorf("the partial archive %s could not be removed: %w", r.part, err)
+		if err = r.fs.RemoveAll(r.tempDir); err != nil {
+			err = fmt.Errorf("the partial archive %s could not be removed: %w", r.tempDir, err)
 		}
 	}
 	return err

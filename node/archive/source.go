@@ -49,7 +49,7 @@ func New(fs vfs.FS, dir string, h Header) (*Source, error) {
 	if err != nil {
 		return nil, fmt.Errorf("archive %s: %w", dir, err)
 	}
-	size := h.content() + h.frame(len(start)-prefixLen-sumLen)
+	size := h.contentSize() + h.framingSize(len(start)-prefixLen-sumLen)
 	return &Source{fs: fs, dir: dir, header: h, start: start, size: size}, nil
 }
 
@@ -68,22 +68,22 @@ func (s *Source) WriteTo(w io.Writer) (int64, error) {
 
 // Reader returns a reader of the whole archive. The caller closes it. Not safe for concurrent use.
 func (s *Source) Reader() io.ReadCloser {
-	r := &reader{src: s, pending: s.start, whole: sha256.New(), one: sha256.New()}
-	r.whole.Write(s.start)
+	r := &reader{src: s, pending: s.start, archiveHash: sha256.New(), fileHash: sha256.New()}
+	r.archiveHash.Write(s.start)
 	return r
 }
 
 // reader produces the archive on the fly: the header, then each file followed by its checksum, then the final checksum.
 type reader struct {
-	src     *Source
-	pending []byte    // header or checksum bytes, which are returned before anything else
-	next    int       // index of the current file in header.Files
-	file    vfs.File  // the current file, or nil if it is not open yet
-	left    int64     // bytes of the current file still to read
-	whole   hash.Hash // of the whole stream so far, pending included
-	one     hash.Hash // of the current file
-	ended   bool      // the final checksum has been put into pending
-	err     error
+	src         *Source
+	pending     []byte    // header or checksum bytes, which are returned before anything else
+	next        int       // index of the current file in header.Files
+	file        vfs.File  // the current file, or nil if it is not open yet
+	left        int64     // bytes of the current file still to read
+	archiveHash hash.Hash // of the whole stream so far, pending included
+	fileHash    hash.Hash // of the current file
+	ended       bool      // the final checksum has been put into pending
+	err         error
 }
 
 // Read implements io.Reader. After an error, all further calls return the same.
@@ -93,7 +93,7 @@ func (r *reader) Read(p []byte) (n int, err error) {
 		case r.ended:
 			r.err = io.EOF
 		case r.file == nil && r.next == len(r.src.header.Files):
-			r.pending = r.whole.Sum(nil)
+			r.pending = r.archiveHash.Sum(nil)
 			r.ended = true
 		case r.file == nil:
 			r.err = r.open()
@@ -123,14 +123,14 @@ func (r *reader) open() error {
 	}
 	r.file = f
 	r.left = r.src.header.Files[r.next].Size
-	r.one.Reset()
+	r.fileHash.Reset()
 	return nil
 }
 
 func (r *reader) read(p []byte) (int, error) {
 	n, err := r.file.Read(p[:min(int64(len(p)), r.left)])
-	r.one.Write(p[:n])
-	r.whole.Write(p[:n])
+	r.fileHash.Write(p[:n])
+	r.archiveHash.Write(p[:n])
 	r.left -= int64(n)
 
 	switch {
@@ -154,8 +154,8 @@ func (r *reader) finish() error {
 		err = fmt.Errorf("archive %s: %w", r.name(), err)
 	}
 
-	r.pending = r.one.Sum(nil)
-	r.whole.Write(r.pending)
+	r.pending = r.fileHash.Sum(nil)
+	r.archiveHash.Write(r.pending)
 	r.file = nil
 	r.next++
 	return err

@@ -9,17 +9,17 @@ import (
 // Verify reads an archive to its end and makes all the checks that Receive makes, without writing anything.
 // The error is a *DamagedError if the stream is not a valid archive; otherwise it wraps the error of r.
 func Verify(r io.Reader) (Header, error) {
-	return Receive(nowhere{vfs.NewMem()}, r, "/archive", Limits{}, nil)
+	return Receive(discardFS{vfs.NewMem()}, r, "/archive", Limits{}, nil)
 }
 
 // discardFS is a file system that discards what is written to its files.
-type nowhere struct{ vfs.FS }
+type discardFS struct{ vfs.FS }
 
-func (n nowhere) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
+func (n discardFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
 	f, err := n.FS.Create(name, category)
-	return empty{f}, err
+	return discardFile{f}, err
 }
 
-type empty struct{ vfs.File }
+type discardFile struct{ vfs.File }
 
-func (empty) Write(p []byte) (int, error) { return len(p), nil }
+func (discardFile) Write(p []byte) (int, error) { return len(p), nil }

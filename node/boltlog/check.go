@@ -78,7 +78,7 @@ func readRecord(tx *bbolt.Tx, hasFreelist bool) (r *record, current bool, err er
 			return r, true, err
 		}
 	}
-	r, err = earlierRecord(tx)
+	r, err = legacyRecord(tx)
 	return r, false, err
 }
 

@@ -94,9 +94,9 @@ func (f *File) GetLog(index uint64, l *raft.Log) (err error) {
 	case errors.Is(err, raft.ErrLogNotFound):
 		err = errMissing
 	case err == nil:
-		predatesChecksums := len(l.Extensions) == 0 && index < f.record.Load().Sealed
+		predatesChecksums := len(l.Extensions) == 0 && index < f.record.Load().ChecksumsFrom
 		if !predatesChecksums || l.Index != index {
-			err = checkSeal(l, index)
+			err = verifyEntry(l, index)
 		}
 	}
 	if err != nil {
@@ -121,8 +121,8 @@ var errMissing = fmt.Errorf("the Raft log should have this entry, but it is miss
 func (f *File) StoreLogs(logs []*raft.Log) error {
 	for _, l := range logs {
 		if len(l.Extensions) == 0 {
-			l.Extensions = sealOf(l)
-		} else if err := checkSeal(l, l.Index); err != nil {
+			l.Extensions = entryChecksum(l)
+		} else if err := verifyEntry(l, l.Index); err != nil {
 			return fmt.Errorf("%w: entry %d: %w", ErrAltered, l.Index, err)
 		}
 	}
@@ -143,7 +143,7 @@ func (f *File) DeleteRange(first, last uint64) error {
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // entryChecksum returns the CRC-32C of an entry's index, term, type and data.
-func sealOf(l *raft.Log) []byte {
+func entryChecksum(l *raft.Log) []byte {
 	head := make([]byte, 0, 17)
 	head = binary.BigEndian.AppendUint64(head, l.Index)
 	head = binary.BigEndian.AppendUint64(head, l.Term)
@@ -155,8 +155,8 @@ func sealOf(l *raft.Log) []byte {
 }
 
 // verifyEntry checks that l is the entry at index, and that its checksum matches.
-func checkSeal(l *raft.Log, index uint64) error {
-	if l.Index != index || !bytes.Equal(l.Extensions, sealOf(l)) {
+func verifyEntry(l *raft.Log, index uint64) error {
+	if l.Index != index || !bytes.Equal(l.Extensions, entryChecksum(l)) {
 		return errors.New("the Raft log entry's checksum does not match")
 	}
 	return nil

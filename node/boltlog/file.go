@@ -44,7 +44,7 @@ func Open(path string, o *bbolt.Options) (f *File, err error) {
 
 	defer recoverDamage(path, &err)()
 	if !current && !o.ReadOnly {
-		err = takeOver(path, *o, r)
+		err = migrate(path, *o, r)
 	}
 	if err == nil {
 		f, err = open(path, *o, r)

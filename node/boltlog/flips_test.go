@@ -107,7 +107,7 @@ type trials struct {
 func newTrials(t *testing.T, path string) *trials {
 	t.Helper()
 	tr := &trials{t: t, dir: t.TempDir(), whole: contentOf(t, path)}
-	head, err := readHead(bytes.NewReader(tr.whole), 0)
+	head, err := readMeta(bytes.NewReader(tr.whole), 0)
 	must(t, err)
 	tr.page = int(head.pageSize)
 	must(t, tr.want.read(path))
@@ -187,10 +187,10 @@ func TestAFlippedBitChangesNoVote(t *testing.T) {
 }
 
 // head returns the newer of the file's two first pages.
-func (tr *trials) head() logHead {
-	first, err := readHead(bytes.NewReader(tr.whole), 0)
+func (tr *trials) head() metaPage {
+	first, err := readMeta(bytes.NewReader(tr.whole), 0)
 	must(tr.t, err)
-	second, err := readHead(bytes.NewReader(tr.whole), int64(tr.page))
+	second, err := readMeta(bytes.NewReader(tr.whole), int64(tr.page))
 	must(tr.t, err)
 	if second.transaction > first.transaction {
 		return second

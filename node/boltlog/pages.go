@@ -20,14 +20,14 @@ import (
 //   - a header: page number (8 bytes), kind (2), count of elements (2), count of overflow pages (4);
 //   - the elements, 16 bytes each, which locate the keys and values;
 //   - the keys and values, one after another.
-type pages struct {
+type pageChecker struct {
 	file io.ReaderAt
 	size uint64 // size of a page in bytes
 	seen []bool // by page number: the page has been reached
 
 	// path holds a buffer for each level of the tree, from the root down to the current page. The buffers are reused.
-	path [][]byte
-	deep int // the current level; the root is 1
+	path  [][]byte
+	depth int // the current level; the root is 1
 }
 
 const (
@@ -54,37 +54,37 @@ func checkPages(path string) (hasFreelist bool, err error) {
 		return false, err
 	}
 
-	first, err := readHead(f, 0)
+	first, err := readMeta(f, 0)
 	if err != nil {
 		return false, err
 	}
-	second, err := readHead(f, int64(first.pageSize))
+	second, err := readMeta(f, int64(first.pageSize))
 	if err != nil {
 		return false, err
 	}
-	head := first
+	meta := first
 	if second.transaction > first.transaction {
-		head = second
+		meta = second
 	}
-	if uint64(info.Size())/head.pageSize < head.pages {
-		return false, fmt.Errorf("the Raft log's file has %d bytes: expected at least %d", info.Size(), head.pages*head.pageSize)
+	if uint64(info.Size())/meta.pageSize < meta.pages {
+		return false, fmt.Errorf("the Raft log's file has %d bytes: expected at least %d", info.Size(), meta.pages*meta.pageSize)
 	}
 
-	p := &pages{file: f, size: head.pageSize, seen: make([]bool, head.pages)}
-	if err := p.tree(head.root, nil, nil); err != nil {
+	p := &pageChecker{file: f, size: meta.pageSize, seen: make([]bool, meta.pages)}
+	if err := p.tree(meta.root, nil, nil); err != nil {
 		return false, err
 	}
-	if head.freelist == noFreelist {
+	if meta.freelist == noFreelist {
 		return false, nil
 	}
-	return true, p.freelist(head.freelist)
+	return true, p.freelist(meta.freelist)
 }
 
 // freelist checks that each page is either in use or free. It must run after tree has marked all pages in use.
 //
 // A free page often holds an older version of a live page, and so passes every other check. One flipped bit in a page
 // reference can point to it, which would undo the last writes or hide a part of the tree.
-func (p *pages) freelist(number uint64) error {
+func (p *pageChecker) freelist(number uint64) error {
 	b, err := p.read(number, make([]byte, p.size))
 	if err != nil {
 		return err
@@ -116,7 +116,7 @@ func (p *pages) freelist(number uint64) error {
 
 // metaPage is one of Bolt's two meta pages, pages 0 and 1. Transactions write them alternately, and the one with the
 // higher transaction ID is current.
-type logHead struct {
+type metaPage struct {
 	pageSize    uint64 // in bytes
 	root        uint64 // page number of the root bucket
 	freelist    uint64 // page number of the freelist, or noFreelist
@@ -127,7 +127,7 @@ type logHead struct {
 // readMeta reads the meta page at the byte offset at, and verifies its checksum. Both meta pages must be intact: if the
 // newer one is corrupt, Bolt silently falls back to the older one and loses the last write. A crash cannot corrupt a
 // meta page, because its checksummed part is small enough for a disk to write atomically.
-func readHead(f io.ReaderAt, at int64) (h logHead, err error) {
+func readMeta(f io.ReaderAt, at int64) (h metaPage, err error) {
 	b := make([]byte, 64)
 	if _, err := f.ReadAt(b, at+pageHeader); err != nil {
 		return h, err
@@ -139,7 +139,7 @@ func readHead(f io.ReaderAt, at int64) (h logHead, err error) {
 		return h, errors.New("the checksum of one of the Raft log file's header pages does not match, " +
 			"and the last write may be missing")
 	}
-	return logHead{
+	return metaPage{
 		pageSize:    uint64(native.Uint32(b[8:])),
 		root:        native.Uint64(b[16:]),
 		freelist:    native.Uint64(b[32:]),
@@ -149,16 +149,16 @@ func readHead(f io.ReaderAt, at int64) (h logHead, err error) {
 }
 
 // tree checks a page and all pages below it. Every key must be at least from and, unless to is nil, less than to.
-func (p *pages) tree(number uint64, from, to []byte) error {
-	p.deep++
-	defer func() { p.deep-- }()
-	if p.deep > len(p.path) {
+func (p *pageChecker) tree(number uint64, from, to []byte) error {
+	p.depth++
+	defer func() { p.depth-- }()
+	if p.depth > len(p.path) {
 		p.path = append(p.path, make([]byte, p.size))
 	}
 
-	b, err := p.read(number, p.path[p.deep-1])
+	b, err := p.read(number, p.path[p.depth-1])
 	if err == nil {
-		p.path[p.deep-1] = b
+		p.path[p.depth-1] = b
 		err = p.page(b, from, to)
 	}
 	isRoot := from == nil && to == nil
@@ -169,7 +169,7 @@ func (p *pages) tree(number uint64, from, to []byte) error {
 }
 
 // read reads a page with its overflow pages, and marks them as seen. It reads into b, and grows b if necessary.
-func (p *pages) read(number uint64, b []byte) ([]byte, error) {
+func (p *pageChecker) read(number uint64, b []byte) ([]byte, error) {
 	end := uint64(len(p.seen))
 	if number < 2 || number >= end {
 		return nil, fmt.Errorf("the Raft log's file refers to page %d, which is out of range", number)
@@ -179,22 +179,22 @@ func (p *pages) read(number uint64, b []byte) ([]byte, error) {
 	if _, err := p.file.ReadAt(b, int64(number*p.size)); err != nil {
 		return nil, err
 	}
-	more := uint64(native.Uint32(b[12:]))
-	if native.Uint64(b) != number || number+more >= end {
+	overflow := uint64(native.Uint32(b[12:]))
+	if native.Uint64(b) != number || number+overflow >= end {
 		return nil, fmt.Errorf("page %d of the Raft log's file has the wrong page number in its header", number)
 	}
 
-	for i := number; i <= number+more; i++ {
+	for i := number; i <= number+overflow; i++ {
 		if p.seen[i] {
 			return nil, fmt.Errorf("page %d of the Raft log's file is referred to twice", i)
 		}
 		p.seen[i] = true
 	}
 
-	if more == 0 {
+	if overflow == 0 {
 		return b, nil
 	}
-	b = slices.Grow(b, int(more*p.size))[:(1+more)*p.size]
+	b = slices.Grow(b, int(overflow*p.size))[:(1+overflow)*p.size]
 	_, err := p.file.ReadAt(b[p.size:], int64((number+1)*p.size))
 	return b, err
 }
@@ -204,7 +204,7 @@ var errElements = errors.New("a page of the Raft log's file has invalid key or v
 const elementSize = 16
 
 // page checks the page in b and the pages that it refers to. from and to bound its keys, as for tree.
-func (p *pages) page(b, from, to []byte) error {
+func (p *pageChecker) page(b, from, to []byte) error {
 	if len(b) < pageHeader {
 		return errElements
 	}
@@ -278,7 +278,7 @@ func readElement(b []byte, i int, kind uint16) element {
 }
 
 // children checks the pages that the branch page b refers to. Each element's key is the lower bound of its child page.
-func (p *pages) children(b []byte, count int, to []byte) error {
+func (p *pageChecker) children(b []byte, count int, to []byte) error {
 	key := func(i int) []byte {
 		if i == count {
 			return to
@@ -298,7 +298,7 @@ func (p *pages) children(b []byte, count int, to []byte) error {
 
 // bucket checks a nested bucket. Its value b begins with the number of its root page and a sequence counter, 8 bytes
 // each. If the page number is 0, the bucket is inline: its root page follows in the value itself.
-func (p *pages) bucket(b []byte) error {
+func (p *pageChecker) bucket(b []byte) error {
 	if len(b) < 16 {
 		return errElements
 	}

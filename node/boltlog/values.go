@@ -22,8 +22,8 @@ import (
 // Each of Values is also copied under its own key. Only earlier releases read the copies. They need them to find the
 // term and the vote after a downgrade.
 type record struct {
-	Sealed uint64                     `cbor:"1,keyasint"` // from this index on, every entry has a checksum
-	Values map[cbor.ByteString][]byte `cbor:"2,keyasint"`
+	ChecksumsFrom uint64                     `cbor:"1,keyasint"` // from this index on, every entry has a checksum
+	Values        map[cbor.ByteString][]byte `cbor:"2,keyasint"`
 }
 
 const (
@@ -109,7 +109,7 @@ func (f *File) Set(key, value []byte) error {
 // setInRecord writes the record with one value changed. The caller holds writing.
 func (f *File) setInRecord(key, value []byte) error {
 	old := f.record.Load()
-	r := &record{old.Sealed, make(map[cbor.ByteString][]byte)}
+	r := &record{old.ChecksumsFrom, make(map[cbor.ByteString][]byte)}
 	maps.Copy(r.Values, old.Values)
 	r.Values[cbor.ByteString(key)] = bytes.Clone(value)
 

@@ -66,15 +66,15 @@ func (a *appliedIndex) wait(ctx context.Context, quit <-chan struct{}, index uin
 	case <-ch:
 		return nil
 	case <-ctx.Done():
-		a.forget(ch)
+		a.removeWaiter(ch)
 		return ctx.Err()
 	case <-quit:
-		a.forget(ch)
+		a.removeWaiter(ch)
 		return ErrClosed
 	}
 }
 
-func (a *appliedIndex) forget(ch chan struct{}) {
+func (a *appliedIndex) removeWaiter(ch chan struct{}) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	delete(a.waiters, ch)

@@ -14,13 +14,13 @@ import (
 
 // sentSnapshot is a snapshot that is being streamed to another node. The Raft log is not truncated while it is open, nor
 // for keepLogAfterSend afterwards. Raft closes it exactly once.
-type sentCheckpoint struct {
+type sentSnapshot struct {
 	*Checkpoint
 	snaps *Snapshots
 }
 
-func (s *sentCheckpoint) Close() error {
-	s.snaps.KeepLogFor(afterSending)
+func (s *sentSnapshot) Close() error {
+	s.snaps.KeepLogFor(keepLogAfterSend)
 	s.snaps.sending.Add(-1)
 	return s.Checkpoint.Close()
 }
@@ -30,32 +30,32 @@ func (s *sentCheckpoint) Close() error {
 type Checkpoint struct {
 	*archive.Source
 	io.Reader
-	closers func() error
+	cleanup func() error
 }
 
 // Close removes the snapshot from the disk.
-func (c *Checkpoint) Close() error { return c.closers() }
+func (c *Checkpoint) Close() error { return c.cleanup() }
 
 // OpenCheckpoint takes a snapshot of st, and completes the header h from it. The snapshot consists of hard links, so it
 // costs only a flush. If check is not nil, it is called with the snapshot. If it returns an error, OpenCheckpoint removes
 // the snapshot and returns that error.
 func OpenCheckpoint(st *state.Store, d *Dir, h archive.Header, check func(*state.Store) error) (*Checkpoint, error) {
-	dir := d.checkpointPath()
+	dir := d.snapshotPath()
 	if err := st.Checkpoint(dir); err != nil {
 		return nil, errors.Join(err, d.fs.RemoveAll(dir))
 	}
 	remove := func() error { return d.fs.RemoveAll(dir) }
 
 	// Read the header's values from the snapshot and not from st, which keeps applying entries in the meantime.
-	copied, err := state.Open(dir, state.Options{FS: d.fs, ReadOnly: true, CacheBytes: 1 << 20})
+	snapshot, err := state.Open(dir, state.Options{FS: d.fs, ReadOnly: true, CacheBytes: 1 << 20})
 	if err != nil {
 		return nil, errors.Join(err, remove())
 	}
-	describe(&h, copied)
+	describe(&h, snapshot)
 	if check != nil {
-		err = check(copied)
+		err = check(snapshot)
 	}
-	err = errors.Join(err, copied.Close())
+	err = errors.Join(err, snapshot.Close())
 	if err != nil {
 		return nil, errors.Join(err, remove())
 	}
@@ -65,7 +65,7 @@ func OpenCheckpoint(st *state.Store, d *Dir, h archive.Header, check func(*state
 		return nil, errors.Join(err, remove())
 	}
 	r := source.Reader()
-	return &Checkpoint{Source: source, Reader: r, closers: func() error { return errors.Join(r.Close(), remove()) }}, nil
+	return &Checkpoint{Source: source, Reader: r, cleanup: func() error { return errors.Join(r.Close(), remove()) }}, nil
 }
 
 // describe fills in the fields of h that describe the state st.
@@ -94,18 +94,18 @@ func (d *Dir) VerifyCopy(ctx context.Context, st *state.Store) error {
 		return st.VerifyContent(ctx)
 	}
 
-	dir := d.checkpointPath()
+	dir := d.snapshotPath()
 	defer func() { _ = d.fs.RemoveAll(dir) }()
 	if err := st.Checkpoint(dir); err != nil {
 		return err
 	}
 
-	copied, err := state.Open(dir, state.Options{FS: d.fs, ReadOnly: true, CacheBytes: 1 << 20})
+	snapshot, err := state.Open(dir, state.Options{FS: d.fs, ReadOnly: true, CacheBytes: 1 << 20})
 	if err != nil {
 		return err
 	}
-	err = copied.VerifyContent(ctx)
-	closeErr := copied.Close()
+	err = snapshot.VerifyContent(ctx)
+	closeErr := snapshot.Close()
 	switch {
 	case err == nil:
 		return closeErr

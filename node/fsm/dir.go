@@ -35,12 +35,12 @@ const IfDamaged = "if a file is missing or damaged, " + boltlog.Wipe
 
 // The names in a Dir, and the limits of the pointer file.
 const (
-	firstState   = "state" // the state of a node that has never installed a snapshot or a backup
-	pointerFile  = "state.current"
-	statePrefix  = "state-"
-	checkpoints  = "checkpoint-"
-	maxPointer   = 256
-	pointerWords = 3
+	firstState      = "state" // the state of a node that has never installed a snapshot or a backup
+	pointerFile     = "state.current"
+	statePrefix     = "state-"
+	snapshotPrefix  = "checkpoint-"
+	maxPointerBytes = 256
+	pointerFields   = 3
 )
 
 // ownName matches every name that a Dir creates. Nothing else may be removed: an operator may keep a key or a backup
@@ -58,14 +58,14 @@ func OpenDir(fs vfs.FS, dir string) (*Dir, error) {
 	text, err := readSmall(fs, fs.PathJoin(dir, pointerFile))
 	switch {
 	case errors.Is(err, os.ErrNotExist):
-		if err := d.checkPointer(); err != nil {
+		if err := d.checkNoPointerNeeded(); err != nil {
 			return nil, err
 		}
 	case err != nil:
 		return nil, err
 	default:
 		n, err := fmt.Sscanf(text, "%s %d %d\n", &d.current, &d.index, &d.term)
-		parsed := err == nil && n == pointerWords
+		parsed := err == nil && n == pointerFields
 		validName := strings.HasPrefix(d.current, statePrefix) && !strings.ContainsAny(d.current, `/\`)
 		if !parsed || !validName {
 			return nil, fmt.Errorf("%s has the invalid content %q: expected the name of a state directory, "+
@@ -84,13 +84,13 @@ func readSmall(fs vfs.FS, path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	text, err := io.ReadAll(io.LimitReader(f, maxPointer))
+	text, err := io.ReadAll(io.LimitReader(f, maxPointerBytes))
 	return string(text), errors.Join(err, f.Close())
 }
 
 // checkNoPointerNeeded is called when the pointer file is missing. It returns an error if the directory holds an installed
 // state but no firstState, because removeStale would then delete the node's only state.
-func (d *Dir) checkPointer() error {
+func (d *Dir) checkNoPointerNeeded() error {
 	names, err := d.fs.List(d.dir)
 	if err != nil || slices.Contains(names, firstState) {
 		return err
@@ -169,8 +169,8 @@ func (d *Dir) Received() (index, term uint64, ok bool) {
 func (d *Dir) FS() vfs.FS { return d.fs }
 
 // snapshotPath returns a unique path for a new outgoing snapshot.
-func (d *Dir) checkpointPath() string {
-	return d.fs.PathJoin(d.dir, fmt.Sprintf("%s%d-%d", checkpoints, time.Now().UnixNano(), d.count.Add(1)))
+func (d *Dir) snapshotPath() string {
+	return d.fs.PathJoin(d.dir, fmt.Sprintf("%s%d-%d", snapshotPrefix, time.Now().UnixNano(), d.count.Add(1)))
 }
 
 // newName returns an unused directory name for an incoming state with the given index and term.

@@ -30,7 +30,7 @@ func TestWhatIsNotInForceIsRemovedAtTheNextStart(t *testing.T) {
 			}
 			for _, name := range []string{
 				"raft", inForce, firstState, // the first state may have been in force before
-				path.Base(p.checkpointPath()), path.Base(p.checkpointPath()),
+				path.Base(p.snapshotPath()), path.Base(p.snapshotPath()),
 				p.newName(7, 1), p.newName(8, 1) + partial, pointerFile + files.TemporarySuffix,
 			} {
 				if err := fs.MkdirAll(fs.PathJoin("data", name, "full"), 0o700); err != nil {

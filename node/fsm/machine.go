@@ -64,8 +64,8 @@ func (m *Machine) Applying() bool { return m.applying.Load() }
 
 // Progress is an opaque, comparable value. It changes whenever entries are applied or a part of a snapshot is received.
 type Progress struct {
-	applied uint64
-	heard   int64
+	applied      uint64
+	lastReceived int64
 }
 
 // Progress returns the current Progress. Two equal results mean that the node has made no progress in between.

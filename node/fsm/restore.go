@@ -30,7 +30,7 @@ func (d *Dir) Restore(ctx context.Context, r io.Reader, configuration []byte, fi
 		err = fit(h)
 	}
 	if err == nil {
-		err = d.adopt(path, h, configuration)
+		err = d.prepareRestored(path, h, configuration)
 	}
 	if err != nil {
 		return h, false, errors.Join(err, d.fs.RemoveAll(path))
@@ -44,7 +44,7 @@ func (d *Dir) Restore(ctx context.Context, r io.Reader, configuration []byte, fi
 }
 
 // prepareRestored checks that the state at path matches the archive's header, and stores configuration as its membership.
-func (d *Dir) adopt(path string, h archive.Header, configuration []byte) error {
+func (d *Dir) prepareRestored(path string, h archive.Header, configuration []byte) error {
 	st, err := state.Open(path, state.Options{FS: d.fs})
 	if err != nil {
 		return err

@@ -14,11 +14,11 @@ import (
 // an archive, which the sink unpacks beside the active state. For a local snapshot, Raft writes nothing and only calls
 // Close. Not safe for concurrent use: Raft uses it from one goroutine.
 type sink struct {
-	snaps         *Snapshots
-	id            string
-	index, term   uint64
-	configuration []byte // the encoded Raft configuration
-	at            uint64 // index of that configuration
+	snaps              *Snapshots
+	id                 string
+	index, term        uint64
+	configuration      []byte // the encoded Raft configuration
+	configurationIndex uint64 // index of that configuration
 
 	receiver *archive.Receiver // nil until something is written
 	name     string            // the directory that receiver unpacks to
@@ -89,15 +89,15 @@ func (s *sink) Close() error {
 		return nil
 	case s.receiver != nil:
 		s.closed = true
-		return s.take()
+		return s.finishReceiving()
 	}
 
 	// This is a local snapshot. Raft will now truncate the log, so the state must hold the configuration durably.
-	data, at := s.snaps.st.Configuration()
-	if bytes.Equal(data, s.configuration) || at > s.index {
+	data, configurationIndex := s.snaps.st.Configuration()
+	if bytes.Equal(data, s.configuration) || configurationIndex > s.index {
 		return nil // unchanged, or the state has applied a newer one since
 	}
-	if err := s.snaps.st.SetConfiguration(s.configuration, s.at); err != nil {
+	if err := s.snaps.st.SetConfiguration(s.configuration, s.configurationIndex); err != nil {
 		return fmt.Errorf("cannot persist the Raft configuration: %w", err)
 	}
 	return s.snaps.st.Flush()
@@ -105,7 +105,7 @@ func (s *sink) Close() error {
 
 // finishReceiving verifies and syncs a received snapshot, and registers it. Raft activates it later, through
 // Machine.Restore.
-func (s *sink) take() error {
+func (s *sink) finishReceiving() error {
 	h, err := s.receiver.Finish()
 	if err != nil {
 		return err
@@ -122,10 +122,10 @@ func (s *sink) take() error {
 	s.snaps.mu.Lock()
 	defer s.snaps.mu.Unlock()
 	if s.snaps.received == nil {
-		s.snaps.received = make(map[string]receivedState)
+		s.snaps.received = make(map[string]receivedSnapshot)
 	}
-	s.snaps.received[s.id] = receivedState{
-		name: s.name, meta: *metaOf(s.id, s.index, s.term, s.configuration, s.at, s.size),
+	s.snaps.received[s.id] = receivedSnapshot{
+		name: s.name, meta: *metaOf(s.id, s.index, s.term, s.configuration, s.configurationIndex, s.size),
 		Reader: bytes.NewReader(nil), Closer: io.NopCloser(nil),
 	}
 	return nil

@@ -27,7 +27,7 @@ type Snapshots struct {
 	node Node
 
 	mu       sync.Mutex
-	received map[string]receivedState // by ID: snapshots that are complete on disk, but not yet active
+	received map[string]receivedSnapshot // by ID: snapshots that are complete on disk, but not yet active
 
 	sent    atomic.Uint64 // snapshots made for other nodes
 	sending atomic.Int64  // snapshots being sent
@@ -42,7 +42,7 @@ type Snapshots struct {
 
 // keepLogAfterSend is how long KeepLog stays true after a snapshot was sent. In that time the receiver opens the
 // snapshot and asks for the entries that follow it.
-const afterSending = 30 * time.Second
+const keepLogAfterSend = 30 * time.Second
 
 // KeepLog reports whether the Raft log must not be truncated, because another node will soon need the entries that
 // follow its snapshot. Without them that node would need another snapshot, and so on forever.
@@ -59,7 +59,7 @@ func (s *Snapshots) KeepLogFor(d time.Duration) { s.keepLogUntil.Store(int64(clo
 
 // receivedSnapshot is a snapshot from another node that is unpacked and synced, but not yet active. Open returns it to
 // Raft as an io.ReadCloser, and Raft hands it on to Machine.Restore.
-type receivedState struct {
+type receivedSnapshot struct {
 	name      string // of its directory
 	meta      raft.SnapshotMeta
 	io.Reader // empty, since the data are already on disk
@@ -112,7 +112,7 @@ func (s *Snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	s.sent.Add(1)
 	h := stream.Header()
 	meta := metaOf(id, h.Index, h.Term, h.Configuration, h.ConfigurationIndex, stream.Size())
-	return meta, &sentCheckpoint{Checkpoint: stream, snaps: s}, nil
+	return meta, &sentSnapshot{Checkpoint: stream, snaps: s}, nil
 }
 
 // Create implements raft.SnapshotStore. Raft calls it both to receive a snapshot from another node and to take a local
@@ -124,7 +124,10 @@ func (s *Snapshots) Create(_ raft.SnapshotVersion, index, term uint64, c raft.Co
 	}
 
 	id := fmt.Sprintf("%d-%d-%d", term, index, time.Now().UnixNano())
-	return &sink{snaps: s, id: id, index: index, term: term, configuration: raft.EncodeConfiguration(c), at: at}, nil
+	return &sink{
+		snaps: s, id: id, index: index, term: term,
+		configuration: raft.EncodeConfiguration(c), configurationIndex: at,
+	}, nil
 }
 
 // stallAfter is how long this node waits for the next bytes of a snapshot before it gives up. Raft's main loop receives
@@ -153,7 +156,7 @@ func (s *Snapshots) stalledAt(now time.Duration) bool {
 
 // install activates a received snapshot. r is what Open returned for it.
 func (s *Snapshots) install(r io.ReadCloser) error {
-	received, ok := r.(receivedState)
+	received, ok := r.(receivedSnapshot)
 	if !ok || s.dir == nil {
 		return ErrNoDir
 	}

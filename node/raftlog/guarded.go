@@ -30,8 +30,8 @@ type Guarded struct {
 	*Log
 	node Node
 
-	suspect          bool // the last StoreLogs failed, so the next one must first delete what it may have written
-	overruledDeleted bool // conflicting entries were deleted, and the leader's replacements are not stored yet
+	lastStoreFailed    bool // the last StoreLogs failed, so the next one must first delete what it may have written
+	awaitsReplacements bool // conflicting entries were deleted, and the leader's replacements are not stored yet
 }
 
 // Guard returns the log store to give to Raft.
@@ -56,7 +56,7 @@ func (g *Guarded) GetLog(index uint64, into *raft.Log) error {
 		return err
 	}
 
-	g.end(err, err)
+	g.stopNode(err, err)
 	runtime.Goexit()
 	return err
 }
@@ -73,15 +73,15 @@ func (g *Guarded) StoreLog(entry *raft.Log) error { return g.StoreLogs([]*raft.L
 // deleted entries on every message, and rejects every message until the node restarts.
 func (g *Guarded) StoreLogs(entries []*raft.Log) error {
 	err := g.store(entries)
-	g.suspect = err != nil
+	g.lastStoreFailed = err != nil
 	switch {
 	case err == nil:
-		g.overruledDeleted = false
-	case g.overruledDeleted:
-		g.end(err, fmt.Errorf("this node deleted Raft log entries that conflicted with the leader's, "+
+		g.awaitsReplacements = false
+	case g.awaitsReplacements:
+		g.stopNode(err, fmt.Errorf("this node deleted Raft log entries that conflicted with the leader's, "+
 			"and cannot write their replacements: %w", err))
 	case !isFull(err) && !errors.Is(err, boltlog.ErrAltered): // ErrAltered: corrupted in transit, and nothing was written
-		g.end(err, fmt.Errorf("cannot write to the Raft log: %w", err))
+		g.stopNode(err, fmt.Errorf("cannot write to the Raft log: %w", err))
 	}
 	return err
 }
@@ -90,7 +90,7 @@ func (g *Guarded) StoreLogs(entries []*raft.Log) error {
 // of the failed entries is in the log, and reuses their indexes. A leftover entry would follow the new ones with an older
 // term.
 func (g *Guarded) store(entries []*raft.Log) error {
-	if g.suspect {
+	if g.lastStoreFailed {
 		last, err := g.LastIndex()
 		if err != nil {
 			return err
@@ -121,13 +121,13 @@ func (g *Guarded) DeleteRange(from, to uint64) error {
 	}
 
 	if to >= last {
-		if err := g.refuseOverruling(from); err != nil {
+		if err := g.checkNotCommitted(from); err != nil {
 			return err
 		}
 		if err := g.Log.DeleteRange(from, to); err != nil {
 			return err
 		}
-		g.overruledDeleted = true
+		g.awaitsReplacements = true
 		return nil
 	}
 
@@ -140,7 +140,7 @@ func (g *Guarded) DeleteRange(from, to uint64) error {
 
 // checkNotCommitted stops the node and returns an error if the entry at index from, which a leader wants to overwrite,
 // is committed. The node has then applied it, or is about to.
-func (g *Guarded) refuseOverruling(from uint64) error {
+func (g *Guarded) checkNotCommitted(from uint64) error {
 	applied := g.node.Committed()
 	if from > applied {
 		return nil
@@ -149,6 +149,6 @@ func (g *Guarded) refuseOverruling(from uint64) error {
 	err := fmt.Errorf("a leader tried to overwrite entry %d, but this node has applied the entries up to %d: "+
 		"the two have different histories of this registry, so one has lost acknowledged writes. On the node that is wrong, %s",
 		from, applied, boltlog.Wipe)
-	g.end(err, err)
+	g.stopNode(err, err)
 	return err
 }

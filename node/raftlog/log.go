@@ -47,14 +47,14 @@ type Log struct {
 	fail    func(error)
 	syncDir func(dir string) error // files.SyncDir; tests inject failures here
 
-	size            estimate
-	times           prometheus.Histogram  // durations of StoreLogs
-	writing         atomic.Int64          // start of Raft's current write, in ns since epoch; 0: none
-	rewriteBlocks   atomic.Int64          // start of the current call of Exclusively, in ns since epoch; 0: none
-	lowestOverruled atomic.Uint64         // lowest index that a new leader has overwritten during a rewrite
-	full            atomic.Bool           // the last write found the disk full
-	epoch           time.Time             // when the log was opened
-	broken          atomic.Pointer[error] // the error that every write returns; nil while writes work
+	size              sizeEstimate
+	times             prometheus.Histogram  // durations of StoreLogs
+	writingSince      atomic.Int64          // start of Raft's current write, in ns since epoch; 0: none
+	exclusiveSince    atomic.Int64          // start of the current call of Exclusively, in ns since epoch; 0: none
+	lowestOverwritten atomic.Uint64         // lowest index that a new leader has overwritten during a rewrite
+	full              atomic.Bool           // the last write found the disk full
+	epoch             time.Time             // when the log was opened
+	broken            atomic.Pointer[error] // the error that every write returns; nil while writes work
 
 	// mu is held for reading by every use of file, and for writing while Rewrite replaces it.
 	mu   rwLock
@@ -150,7 +150,7 @@ func (l *Log) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{e
 
 // StoreLogs implements raft.LogStore. When it returns nil, the entries are on disk.
 func (l *Log) StoreLogs(entries []*raft.Log) error {
-	defer l.startTiming(&l.writing)()
+	defer l.startTiming(&l.writingSince)()
 	return l.write(func() error {
 		began := time.Now()
 		err := l.file.StoreLogs(entries)
@@ -190,15 +190,15 @@ func (l *Log) DeleteRange(from, to uint64) error {
 	}
 
 	if to >= last {
-		defer l.startTiming(&l.writing)() // like an append, it blocks Raft's main goroutine
+		defer l.startTiming(&l.writingSince)() // like an append, it blocks Raft's main goroutine
 		return l.write(func() error {
-			l.lowerOverruled(from)
+			l.noteOverwrite(from)
 			return l.file.DeleteRange(from, to)
 		})
 	}
 
-	for ; from <= to; from += deleteAtOnce { // oldest first, so that a crash leaves no gap
-		upTo := min(from+deleteAtOnce-1, to)
+	for ; from <= to; from += deleteBatch { // oldest first, so that a crash leaves no gap
+		upTo := min(from+deleteBatch-1, to)
 		if err := l.write(func() error { return l.file.DeleteRange(from, upTo) }); err != nil {
 			return err
 		}
@@ -208,11 +208,11 @@ func (l *Log) DeleteRange(from, to uint64) error {
 }
 
 // deleteBatch is the maximum number of entries that one transaction deletes. Appends wait for that transaction.
-const deleteAtOnce = 512
+const deleteBatch = 512
 
 // Set implements raft.StableStore.
 func (l *Log) Set(key, value []byte) error {
-	defer l.startTiming(&l.writing)()
+	defer l.startTiming(&l.writingSince)()
 	return l.write(func() error { return l.file.Set(key, value) })
 }
 
@@ -237,7 +237,7 @@ func (l *Log) GetUint64(key []byte) (uint64, error) {
 func (l *Log) Refuse(err error) { l.broken.CompareAndSwap(nil, &err) }
 
 // stopNode makes every later write fail with err, and stops the node with the reason why.
-func (l *Log) end(err, why error) {
+func (l *Log) stopNode(err, why error) {
 	l.Refuse(err)
 	l.fail(why)
 }
@@ -251,7 +251,7 @@ func (l *Log) Close() error {
 
 // Exclusively runs do while all other reads and writes of the log are blocked. That time counts toward Stalled.
 func (l *Log) Exclusively(do func() error) error {
-	defer l.startTiming(&l.rewriteBlocks)()
+	defer l.startTiming(&l.exclusiveSince)()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return do()
@@ -266,7 +266,7 @@ func (l *Log) startTiming(what *atomic.Int64) (end func()) {
 
 // Stalled returns how long Raft has been waiting for the log, or 0 if it is not waiting.
 func (l *Log) Stalled() (longest time.Duration) {
-	for _, what := range []*atomic.Int64{&l.writing, &l.rewriteBlocks} {
+	for _, what := range []*atomic.Int64{&l.writingSince, &l.exclusiveSince} {
 		if began := what.Load(); began != 0 {
 			longest = max(longest, time.Since(l.epoch)-time.Duration(began))
 		}

@@ -155,7 +155,7 @@ func TestTailOfAFailedWriteIsCut(t *testing.T) {
 		if _, last := bounds(t, s); (last == 11) != guarded {
 			t.Errorf("guarded %v: the log ends at %d", guarded, last)
 		}
-		if guarded && s.suspect {
+		if guarded && s.lastStoreFailed {
 			t.Error("still suspect after a good write")
 		}
 	}

@@ -64,7 +64,7 @@ func (l *Log) replace(file File, path string) error {
 	l.file = file
 	if err := l.syncDir(filepath.Dir(l.path)); err != nil {
 		// A crash may undo the rename. Anything written to the new file would then be lost.
-		l.end(err, fmt.Errorf("cannot put the Raft log's new file in place: %w", err))
+		l.stopNode(err, fmt.Errorf("cannot put the Raft log's new file in place: %w", err))
 		return errors.Join(err, old.Close())
 	}
 	return old.Close()
@@ -72,10 +72,10 @@ func (l *Log) replace(file File, path string) error {
 
 // noteOverwrite lowers lowestOverwritten to index. It is called before the entries from index on are deleted because they
 // conflict with a new leader's log.
-func (l *Log) lowerOverruled(index uint64) {
+func (l *Log) noteOverwrite(index uint64) {
 	for {
-		lowest := l.lowestOverruled.Load()
-		if index >= lowest || l.lowestOverruled.CompareAndSwap(lowest, index) {
+		lowest := l.lowestOverwritten.Load()
+		if index >= lowest || l.lowestOverwritten.CompareAndSwap(lowest, index) {
 			return
 		}
 	}
@@ -87,11 +87,11 @@ func (l *Log) copyAhead(dst File) error {
 	// Reset lowestOverwritten under the lock. Every earlier deletion of a suffix is then complete, and every later one
 	// lowers the value again.
 	_ = l.Exclusively(func() error {
-		l.lowestOverruled.Store(math.MaxUint64)
+		l.lowestOverwritten.Store(math.MaxUint64)
 		return nil
 	})
 
-	for ahead := 0; ahead < copyBytesAhead; {
+	for ahead := 0; ahead < maxCopyAheadBytes; {
 		n, left, err := l.copySome(dst)
 		if err != nil {
 			return err
@@ -118,7 +118,7 @@ func (l *Log) copySome(dst File) (bytes int, left uint64, err error) {
 		return 0, 0, err
 	}
 
-	upTo, bytes, err := copyLogs(dst, l.file, max(first, copied+1), last, copyAtOnce)
+	upTo, bytes, err := copyLogs(dst, l.file, max(first, copied+1), last, copyBatchBytes)
 	return bytes, last - min(upTo, last), err
 }
 
@@ -132,7 +132,7 @@ func (l *Log) copyRest(dst File) error {
 	if err != nil {
 		return err
 	}
-	low := min(l.lowestOverruled.Load(), last+1)
+	low := min(l.lowestOverwritten.Load(), last+1)
 	if err := keepOnly(dst, first, low); err != nil {
 		return err
 	}
@@ -191,7 +191,7 @@ func copyLogs(dst, src File, first, last uint64, enough int) (upTo uint64, bytes
 
 		logs = append(logs, entry)
 		size += len(entry.Data)
-		if size >= copyAtOnce {
+		if size >= copyBatchBytes {
 			if err := store(); err != nil {
 				return upTo, bytes, err
 			}
@@ -201,11 +201,11 @@ func copyLogs(dst, src File, first, last uint64, enough int) (upTo uint64, bytes
 }
 
 // copyBatchBytes is how many bytes of entries are copied in one transaction. Each transaction is synced.
-const copyAtOnce = 8 << 20
+const copyBatchBytes = 8 << 20
 
 // maxCopyAheadBytes is how many bytes copyAhead copies before it gives up. It is far more than a log holds. The limit
 // is reached only if entries are appended faster than they are copied, and appends must not block for a long remainder.
-const copyBytesAhead = 4 << 30
+const maxCopyAheadBytes = 4 << 30
 
 // fewLeft is how many entries may remain for copyRest, which blocks appends.
 const fewLeft = 64

@@ -74,7 +74,7 @@ func TestRewriteFollowsWhatIsWrittenMeanwhile(t *testing.T) {
 			return err
 		}},
 		{"a failed write is cut off", func(t *testing.T, s *Guarded) error {
-			s.suspect = true
+			s.lastStoreFailed = true
 			store(t, s, 280, 305, 2)
 			return nil
 		}},

@@ -5,7 +5,7 @@ import "sync"
 // sizeEstimate tracks the approximate size of the log's entries, so that the log can be truncated to a size in bytes.
 // An entry that this process has written counts with its boltCost. The entries found at startup are assumed to share the
 // file's size evenly.
-type estimate struct {
+type sizeEstimate struct {
 	mu    sync.Mutex
 	marks []mark // in ascending order; the first mark is just before the log's first entry
 	last  uint64 // index of the last entry
@@ -23,7 +23,7 @@ type mark struct {
 const markEvery = 256 << 10
 
 // start resets the estimate for a log that holds the entries first..last in a file of size bytes.
-func (s *estimate) start(first, last uint64, size int64) {
+func (s *sizeEstimate) start(first, last uint64, size int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -56,7 +56,7 @@ func boltCost(n int) int64 {
 }
 
 // stored records an append of the given size that ended at index last.
-func (s *estimate) stored(last uint64, bytes int64) {
+func (s *sizeEstimate) stored(last uint64, bytes int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.last = last
@@ -68,7 +68,7 @@ func (s *estimate) stored(last uint64, bytes int64) {
 
 // removed records the deletion of the entries up to and including index. Deleted suffixes are not subtracted: they are
 // rare, and an estimate that is too high does no harm.
-func (s *estimate) removed(index uint64) {
+func (s *sizeEstimate) removed(index uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for len(s.marks) > 1 && s.marks[1].index <= index {
@@ -77,14 +77,14 @@ func (s *estimate) removed(index uint64) {
 }
 
 // retained returns how many bytes the log holds.
-func (s *estimate) retained() int64 {
+func (s *sizeEstimate) retained() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.total - s.marks[0].bytes
 }
 
 // trailing returns how many of the last entries fit into limit bytes. The result is at least 1.
-func (s *estimate) trailing(limit int64) uint64 {
+func (s *sizeEstimate) trailing(limit int64) uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, m := range s.marks {

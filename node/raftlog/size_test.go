@@ -9,7 +9,7 @@ import (
 
 func TestSizeCutsToTheLimit(t *testing.T) {
 	t.Parallel()
-	var s estimate
+	var s sizeEstimate
 	s.start(0, 0, 0)
 	const entry = 1000
 	for i := uint64(1); i <= 10_000; i++ {
@@ -35,7 +35,7 @@ func TestSizeCutsToTheLimit(t *testing.T) {
 
 func TestSizeFoundAtStart(t *testing.T) {
 	t.Parallel()
-	var s estimate
+	var s sizeEstimate
 	s.start(1001, 2000, 10<<20)
 	if got := s.retained(); got < 9<<20 || got > 10<<20 {
 		t.Errorf("retained %d: expected about the file's size", got)

@@ -18,20 +18,20 @@ import (
 
 // legacyRecord builds the metadata record for a file that an earlier release wrote last. If the file has an up-to-date
 // summary, legacyRecord verifies the log's bounds and the values against it.
-func earlierRecord(tx *bbolt.Tx) (*record, error) {
+func legacyRecord(tx *bbolt.Tx) (*record, error) {
 	logs := tx.Bucket(bucketLogs).Cursor()
 	values := tx.Bucket(bucketValues).Cursor()
 	first, _ := logs.First()
 	last, _ := logs.Last()
 	held := bounds{indexOf(first), indexOf(last)}
-	r := &record{Sealed: held.last + 1, Values: make(map[cbor.ByteString][]byte)}
+	r := &record{ChecksumsFrom: held.last + 1, Values: make(map[cbor.ByteString][]byte)}
 
 	// Collect the values, and compute their checksum as the summary defines it.
-	var account []byte
+	var summary []byte
 	var sum uint32
 	for key, value := values.First(); key != nil; key, value = values.Next() {
-		if string(key) == keyAccount {
-			account = value
+		if string(key) == keySummary {
+			summary = value
 			continue
 		}
 		for _, part := range [][]byte{binary.BigEndian.AppendUint32(nil, uint32(len(key))), key, value} {
@@ -41,18 +41,18 @@ func earlierRecord(tx *bbolt.Tx) (*record, error) {
 			r.Values[cbor.ByteString(key)] = bytes.Clone(value)
 		}
 	}
-	if account == nil {
+	if summary == nil {
 		return r, nil
 	}
 
-	account, ok := withoutChecksum(account)
-	if !ok || len(account) != accountSize {
+	summary, ok := withoutChecksum(summary)
+	if !ok || len(summary) != summarySize {
 		return nil, errors.New("the checksum of the Raft log file's metadata does not match")
 	}
-	transaction := binary.BigEndian.Uint64(account[0:])
-	want := bounds{first: binary.BigEndian.Uint64(account[8:]), last: binary.BigEndian.Uint64(account[16:])}
-	sealed := binary.BigEndian.Uint64(account[24:])
-	wantSum := binary.BigEndian.Uint32(account[32:])
+	transaction := binary.BigEndian.Uint64(summary[0:])
+	want := bounds{first: binary.BigEndian.Uint64(summary[8:]), last: binary.BigEndian.Uint64(summary[16:])}
+	checksumsFrom := binary.BigEndian.Uint64(summary[24:])
+	wantSum := binary.BigEndian.Uint32(summary[32:])
 
 	if transaction != uint64(tx.ID()) { // the summary is stale: an even older release has written since
 		return r, nil
@@ -60,7 +60,7 @@ func earlierRecord(tx *bbolt.Tx) (*record, error) {
 	if wantSum != sum {
 		return nil, errValues
 	}
-	r.Sealed = sealed
+	r.ChecksumsFrom = checksumsFrom
 	return r, held.expect(want)
 }
 
@@ -68,8 +68,8 @@ func earlierRecord(tx *bbolt.Tx) (*record, error) {
 // and the last index, and record.ChecksumsFrom (8 bytes each), then a checksum of the other values (4 bytes). The
 // summary's own checksum follows. Release 2bd6f12 writes no checksums at all.
 const (
-	keyAccount  = "Account"
-	accountSize = 4*8 + 4
+	keySummary  = "Account"
+	summarySize = 4*8 + 4
 )
 
 // indexOf decodes the key of a log entry. It returns 0 for a nil key, which an empty bucket yields.
@@ -82,7 +82,7 @@ func indexOf(key []byte) uint64 {
 
 // migrate writes the record r into a file that is new, or that an earlier release wrote last. It must write no
 // freelist: after a crash before the commit, a freelist would make a stale record look current.
-func takeOver(path string, o bbolt.Options, r *record) error {
+func migrate(path string, o bbolt.Options, r *record) error {
 	b, err := r.encode()
 	if err != nil {
 		return err
@@ -102,7 +102,7 @@ func takeOver(path string, o bbolt.Options, r *record) error {
 		if err != nil {
 			return err
 		}
-		if err := values.Delete([]byte(keyAccount)); err != nil {
+		if err := values.Delete([]byte(keySummary)); err != nil {
 			return err
 		}
 		return values.Put([]byte(keyRecord), b)

@@ -98,7 +98,7 @@ func (l *Log) deleteTail(from, last uint64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for last >= from {
-		first := from + (last-from)/deleteAtOnce*deleteAtOnce
+		first := from + (last-from)/deleteBatch*deleteBatch
 		if err := l.file.DeleteRange(first, last); err != nil {
 			return err
 		}
@@ -122,7 +122,7 @@ func (l *Log) deletePrefix(from, to uint64) error {
 			return nil
 		}
 
-		upTo := min(from+deleteAtOnce-1, to)
+		upTo := min(from+deleteBatch-1, to)
 		if err := l.file.DeleteRange(from, upTo); err != nil {
 			return err
 		}

@@ -87,7 +87,7 @@ func TestALogOfAnEarlierReleaseIsTakenOnce(t *testing.T) {
 		asEarlier(t, path, func(db *raftboltdb.BoltStore) error { return add(db, from, to) })
 	}
 	now := func(from, to uint64) { asNow(t, path, func(db *File) error { return add(db, from, to) }) }
-	mustHold := func(last, sealed int) {
+	mustHold := func(last, checksumsFrom int) {
 		t.Helper()
 		var h holding
 		if err := h.read(path); err != nil || len(h.Entries) != last {
@@ -95,11 +95,11 @@ func TestALogOfAnEarlierReleaseIsTakenOnce(t *testing.T) {
 		}
 		for _, l := range h.Entries {
 			if len(l.Extensions) > 0 {
-				sealed--
+				checksumsFrom--
 			}
 		}
-		if sealed != 0 {
-			t.Errorf("%d more entries than expected are without a checksum", sealed)
+		if checksumsFrom != 0 {
+			t.Errorf("%d more entries than expected are without a checksum", checksumsFrom)
 		}
 	}
 	earlier(1, 4)
