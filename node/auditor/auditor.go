@@ -36,8 +36,8 @@ import (
 // Config says what an Auditor works with. All fields are required.
 type Config struct {
 	Data  string           // directory; only one Auditor at a time may use it
-	Trust *proof.Trust     // has the key of the log
-	Nodes []*client.Client // of one registry, at least one; one that serves the signed log is enough
+	Trust *proof.Trust     // holds the key of the log
+	Nodes []*client.Client // nodes of one registry; at least one of them must serve the signed log
 	Now   func() time.Time
 }
 
@@ -47,11 +47,11 @@ type Auditor struct {
 	config   Config
 	registry atomic.Pointer[audited]
 	progress atomic.Pointer[Progress]
-	epoch    atomic.Uint64 // in the origin of the log that the registry has published last
+	epoch    atomic.Uint64 // the epoch of the newest log that the registry has published
 
-	turn    chan struct{}      // holds a value while an audit runs; guards what follows
+	turn    chan struct{}      // a lock, held while an audit runs; guards the fields below
 	ledgers map[string]*ledger // by origin
-	good    int                // the node that is asked for tiles first
+	good    int                // index of the node to ask first, modulo the number of nodes
 }
 
 // audited is what can change of a Config.
@@ -63,8 +63,8 @@ type audited struct {
 // Progress says how far an audit is.
 type Progress struct {
 	Origin   string    `json:"origin"`
-	Audited  int64     `json:"audited"` // leaves
-	Size     int64     `json:"size"`    // of the largest checkpoint
+	Audited  int64     `json:"audited"` // number of audited leaves
+	Size     int64     `json:"size"`    // size of the largest checkpoint
 	Subjects int       `json:"subjects"`
 	Time     wire.Time `json:"time"` // of the last audited leaf
 }
@@ -72,8 +72,8 @@ type Progress struct {
 // Finding is the error for a log that has lied. Its kind is Unverifiable.
 type Finding struct {
 	Detail   string
-	Evidence string // path of the file
-	Final    bool   // the log cannot make up for it, as it can for a wrong clock
+	Evidence string // path of the evidence file
+	Final    bool   // the finding is permanent; a wrong clock is not
 }
 
 func (f *Finding) Error() string { return f.Detail }
@@ -119,8 +119,9 @@ func (a *Auditor) AuditPublished(ctx context.Context) error {
 	slices.SortFunc(all, func(x, y proof.Checkpoint) int {
 		return cmp.Or(cmp.Compare(x.Epoch, y.Epoch), cmp.Compare(x.Size, y.Size))
 	})
-	all = slices.DeleteFunc(slices.Compact(all), func(c proof.Checkpoint) bool { return c.Note == "" })
-	err := errs[0]
+	all = slices.Compact(all)
+	all = slices.DeleteFunc(all, func(c proof.Checkpoint) bool { return c.Note == "" }) // the nodes that failed
+	err := errs[0]                                                                      // the result if no node has answered
 	for _, c := range all {
 		a.epoch.Store(all[len(all)-1].Epoch)
 		err = a.Audit(ctx, c.Note)
@@ -134,7 +135,7 @@ func (a *Auditor) AuditPublished(ctx context.Context) error {
 // published returns the checkpoint of a node, with its cosignatures.
 func (a *Auditor) published(ctx context.Context, node *client.Client) (c proof.Checkpoint, err error) {
 	signed, err := node.Checkpoint(ctx)
-	if err != nil { // whatever a node says, it must not end the audit
+	if err != nil { // always Unavailable: a node's error must not end the audit
 		return c, registry.Errorf(registry.Unavailable, "cannot fetch the checkpoint: %v", err)
 	}
 	if c, err = a.registry.Load().trust.Open(signed); err != nil {
@@ -159,7 +160,7 @@ func (a *Auditor) Audit(ctx context.Context, signed string) error {
 	if err != nil {
 		return registry.Errorf(registry.Unverifiable, "%v", err)
 	}
-	if c.Epoch < a.epoch.Load() { // anybody can send it, and would have the whole old log loaded
+	if c.Epoch < a.epoch.Load() { // anybody could replay an old checkpoint to make the auditor load the whole old log
 		return registry.Errorf(registry.Unverifiable, "the log %s has ended: the registry now serves a newer log", c.Origin)
 	}
 	select {
@@ -174,7 +175,8 @@ func (a *Auditor) Audit(ctx context.Context, signed string) error {
 	if err != nil {
 		return err
 	}
-	if err = a.catchUp(ctx, l, c); err == nil {
+	err = a.catchUp(ctx, l, c)
+	if err == nil {
 		c.Note = signed // with the cosignatures
 		err = a.checkSeal(l, c, seen)
 	}

@@ -23,35 +23,42 @@ import (
 // ledger is the auditor's own copy of one log, as far as it was judged.
 type ledger struct {
 	dir    witness.Dir
-	file   *os.File // of the leaves; what follows the judged ones is left over from a crash
+	file   *os.File // the leaves; any bytes after the validated ones are left over from a crash
 	log    merkle.Log
 	upper  map[merkle.Tile][]byte // the tiles above level 0, by level and index
 	replay *audit.Replay
-	target proof.Checkpoint // the largest that was seen; log is its beginning
-	ended  error            // why nothing more can be judged
-	shown  *atomic.Pointer[Progress]
+	target proof.Checkpoint          // the largest checkpoint seen; log is a prefix of it
+	ended  error                     // once set, no more leaves are validated
+	shown  *atomic.Pointer[Progress] // the Auditor's progress
 }
 
 const (
 	auditedFile   = "audited"
-	auditedFormat = "size %d root %s\n" // the target follows
+	auditedFormat = "size %d root %s\n" // the file's first line; the signed target checkpoint follows
 )
 
 // open reads what was judged before.
 func (l *ledger) open(ctx context.Context, trust *proof.Trust) (err error) {
-	if err := cmp.Or(l.checkEvidence(), files.RemoveTemporary(string(l.dir))); err != nil {
+	evidenceErr := l.checkEvidence()
+	cleanupErr := files.RemoveTemporary(string(l.dir))
+	if err := cmp.Or(evidenceErr, cleanupErr); err != nil {
 		return err
 	}
+
 	text, err := os.ReadFile(l.dir.File(auditedFile))
 	first := errors.Is(err, fs.ErrNotExist)
 	if err != nil && !first {
 		return err
 	}
+
 	l.upper = map[merkle.Tile][]byte{}
-	if l.file, err = os.OpenFile(l.dir.File("leaves"), os.O_RDWR|os.O_CREATE, 0o600); err != nil || first {
+	l.file, err = os.OpenFile(l.dir.File("leaves"), os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil || first {
 		return err
 	}
-	if err = l.load(ctx, string(text), trust); err == nil {
+
+	err = l.load(ctx, string(text), trust)
+	if err == nil {
 		return nil
 	}
 	l.file.Close()
@@ -93,14 +100,20 @@ func (l *ledger) load(ctx context.Context, audited string, trust *proof.Trust) (
 func (l *ledger) checkEvidence() error {
 	for _, claim := range []audit.Claim{audit.Fork, audit.Rule} {
 		if path, kept := l.dir.Evidence(claim); kept && l.ended == nil {
-			l.ended = &Finding{"the log " + l.target.Origin + " was found to lie", path, true}
+			l.ended = &Finding{Detail: "the log " + l.target.Origin + " was found to lie", Evidence: path, Final: true}
 		}
 	}
 	return l.ended
 }
 
 func (l *ledger) show() {
-	l.shown.Store(&Progress{l.target.Origin, l.log.Size(), l.target.Size, l.replay.Subjects(), wire.Time(l.replay.Last().Time())})
+	l.shown.Store(&Progress{
+		Origin:   l.target.Origin,
+		Audited:  l.log.Size(),
+		Size:     l.target.Size,
+		Subjects: l.replay.Subjects(),
+		Time:     wire.Time(l.replay.Last().Time()),
+	})
 }
 
 // extend stores and judges the next leaves. They must lead to p, which is a proved prefix of the target.
@@ -113,12 +126,13 @@ func (l *ledger) extend(leaves []merkle.Leaf, p proof.Prefix, policies []proof.E
 	for _, leaf := range leaves {
 		raw = append(raw, leaf.Bytes()...)
 	}
-	_, err := l.file.WriteAt(raw, l.log.Size()*merkle.LeafSize)
-	if err = cmp.Or(err, l.file.Sync()); err != nil {
+	_, writeErr := l.file.WriteAt(raw, l.log.Size()*merkle.LeafSize)
+	syncErr := l.file.Sync()
+	if err := cmp.Or(writeErr, syncErr); err != nil {
 		return err
 	}
 	l.replay.Learn(policies)
-	err = l.replay.Add(leaves...)
+	err := l.replay.Add(leaves...)
 	if err == nil && p.Size == l.target.Size {
 		err = l.replay.End()
 	}
@@ -132,7 +146,8 @@ func (l *ledger) extend(leaves []merkle.Leaf, p proof.Prefix, policies []proof.E
 		return &audit.Lie{Origin: l.target.Origin, Detail: err.Error(), Evidence: e}
 	}
 	l.grow(log, pieces)
-	return files.Replace(l.dir.File(auditedFile), fmt.Appendf(nil, auditedFormat+"%s", p.Size, p.Root, l.target.Note), 0o600)
+	audited := fmt.Appendf(nil, auditedFormat+"%s", p.Size, p.Root, l.target.Note)
+	return files.Replace(l.dir.File(auditedFile), audited, 0o600)
 }
 
 func (l *ledger) grow(log merkle.Log, pieces []merkle.Piece) {
@@ -152,7 +167,7 @@ func (l *ledger) keep(lie *audit.Lie) error {
 		leaves = e.Prefix.Size
 	}
 	path, err := l.dir.Keep(e, l.section(0, leaves))
-	f := &Finding{lie.Detail, path, e.Claim != audit.Clock}
+	f := &Finding{Detail: lie.Detail, Evidence: path, Final: e.Claim != audit.Clock}
 	if err != nil {
 		f.Detail = fmt.Sprintf("%s; the evidence could not be written: %v", lie, err)
 		f.Evidence = ""
@@ -201,7 +216,8 @@ func (l *ledger) sealed(c proof.Checkpoint) (s proof.Sealed, err error) {
 				"(closing entry) that belongs to this log",
 				c.Origin, c.Size)
 		}
-		s.Log, s.Seal = c.SealProof(hashes), proof.Seal{Root: proof.Bytes32(root), Epoch: epoch, Time: registry.Millis(last[0].Time())}
+		s.Log = c.SealProof(hashes)
+		s.Seal = proof.Seal{Root: proof.Bytes32(root), Epoch: epoch, Time: registry.Millis(last[0].Time())}
 		return nil
 	})
 	return s, err

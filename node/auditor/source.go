@@ -20,11 +20,12 @@ func (a *Auditor) catchUp(ctx context.Context, l *ledger, c proof.Checkpoint) (e
 	nodes := a.registry.Load().nodes
 	for range nodes {
 		node := nodes[a.good%len(nodes)]
-		if err = (source{node}).catchUp(ctx, l, c); !errors.Is(err, registry.Unavailable) || ctx.Err() != nil {
+		err = source{node}.catchUp(ctx, l, c)
+		if !errors.Is(err, registry.Unavailable) || ctx.Err() != nil {
 			return err
 		}
 		err = fmt.Errorf("node %s: %w", outbound.Shown(node.Base()), err)
-		a.good = a.good + 1
+		a.good++
 	}
 	return err
 }
@@ -53,8 +54,11 @@ func (s source) catchUp(ctx context.Context, l *ledger, c proof.Checkpoint) erro
 	if c.Size > l.target.Size {
 		l.target = c
 	}
-	for l.show(); l.log.Size() < l.target.Size; l.show() {
-		p, err := l.target.Prefix(min(l.log.Size()+stepLeaves, l.target.Size), s.node.Tiles(ctx, l.target))
+
+	l.show()
+	for l.log.Size() < l.target.Size {
+		size := min(l.log.Size()+stepLeaves, l.target.Size)
+		p, err := l.target.Prefix(size, s.node.Tiles(ctx, l.target))
 		if err != nil {
 			return unserved(err)
 		}
@@ -62,9 +66,12 @@ func (s source) catchUp(ctx context.Context, l *ledger, c proof.Checkpoint) erro
 		if err != nil {
 			return unserved(err)
 		}
-		if err := l.extend(leaves, p, s.policies(ctx, l, leaves)); err != nil {
+
+		policies := s.policies(ctx, l, leaves)
+		if err := l.extend(leaves, p, policies); err != nil {
 			return err
 		}
+		l.show()
 	}
 	return nil
 }

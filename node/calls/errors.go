@@ -19,7 +19,7 @@ func Unavailable(format string, args ...any) error {
 // Unreached is the error of a call that got no answer. Its kind is Unavailable.
 type Unreached struct {
 	name  string
-	Cause error // wraps ErrNotSent if the other node has done nothing
+	Cause error // wraps ErrNotSent if the request never reached the other node
 }
 
 func (e *Unreached) Error() string {
@@ -36,7 +36,15 @@ var (
 	// the others know that node.
 	ErrTwin error = registry.Errorf(registry.Forbidden, "another process is running under the name of this node")
 
-	ErrCallerNotMember = &registry.Error{Kind: registry.Unavailable, Detail: "the node that was asked is not a member of the registry any more: ask another", RetryAfter: RetryAfter}
-	// ErrNoLeader says that nothing was done, and that another try may succeed.
-	ErrNoLeader = &registry.Error{Kind: registry.Unavailable, Detail: "this node does not lead, or not yet: nothing was written, try again", RetryAfter: RetryAfter}
+	// ErrCallerNotMember is the answer to a node that is not a member of the cluster. Its text is for that node's clients.
+	ErrCallerNotMember = &registry.Error{
+		Kind: registry.Unavailable, RetryAfter: RetryAfter,
+		Detail: "the node that was asked is not a member of the registry any more: ask another",
+	}
+
+	// ErrNoLeader is the answer of a node that is not the leader. Nothing was done, so a retry is safe.
+	ErrNoLeader = &registry.Error{
+		Kind: registry.Unavailable, RetryAfter: RetryAfter,
+		Detail: "this node does not lead, or not yet: nothing was written, try again",
+	}
 )

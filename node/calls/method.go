@@ -17,19 +17,19 @@ import (
 // The methods of calls between nodes. Requests and replies are CBOR. A newer release adds fields at the end
 // of their structs, and an older one skips them.
 const (
-	MethodHello      = "hello"      // what a node knows of its cluster and of the caller
-	MethodAdmit      = "admit"      // to the leader: let me, a node without data, run Raft without a vote
-	MethodFollow     = "follow"     // to the leader: how far I am; the reply says how far the leader is
-	MethodConfirm    = "confirm"    // from the leader: which is the newest term that you know of?
-	MethodReadIndex  = "read-index" // to the leader: up to which index is everything committed?
-	MethodSubmit     = "submit"     // to the leader: a client's write, unchanged; slow, and many at once
-	MethodMembership = "membership" // to the leader: join, remove, transfer
-	MethodOverview   = "overview"   // to the leader
-	MethodCheck      = "check"      // to the leader: compare all nodes
-	MethodHash       = "hash"       // from the leader: the state hash at an index
-	MethodDiffers    = "differs"    // from the leader: a majority has another state than you
-	MethodRoot       = "root"       // from the leader: size and root of your log, once you have applied an index
-	MethodPing       = "ping"       // between voters: do calls arrive, and how fit are you?
+	MethodHello      = "hello"      // to any node: returns its status, and what it knows about the caller
+	MethodAdmit      = "admit"      // to the leader: admits a node without data as a non-voter
+	MethodFollow     = "follow"     // to the leader: reports a follower's progress, and returns the leader's
+	MethodConfirm    = "confirm"    // from the leader: returns the node's current term, which confirms the leadership
+	MethodReadIndex  = "read-index" // to the leader: returns the commit index, for a linearizable read
+	MethodSubmit     = "submit"     // to the leader: forwards a client's write; slow, and many run at once
+	MethodMembership = "membership" // to the leader: adds or removes a member, or transfers the leadership
+	MethodOverview   = "overview"   // to the leader: returns the status of all nodes
+	MethodCheck      = "check"      // to the leader: compares the states of all nodes
+	MethodHash       = "hash"       // from the leader: returns the state hash at an index
+	MethodDiffers    = "differs"    // from the leader: reports that the node's state differs from the majority's
+	MethodRoot       = "root"       // from the leader: returns size and root of the transparency log, once an index is applied
+	MethodPing       = "ping"       // between voters: tests the connection, and returns the node's health
 )
 
 // methods are all methods that this release knows.
@@ -90,7 +90,14 @@ func ProblemOf(err error) *Problem {
 	if err == nil {
 		return nil
 	}
-	p := &Problem{Kind: registry.KindOf(err), Detail: err.Error(), NotWritten: errors.Is(err, ErrNoLeader), Stranger: errors.Is(err, ErrCallerNotMember), Twin: errors.Is(err, ErrTwin)}
+
+	p := &Problem{
+		Kind:       registry.KindOf(err),
+		Detail:     err.Error(),
+		NotWritten: errors.Is(err, ErrNoLeader),
+		Stranger:   errors.Is(err, ErrCallerNotMember),
+		Twin:       errors.Is(err, ErrTwin),
+	}
 	if own, ok := errors.AsType[*registry.Error](err); ok {
 		p.Head = own.Head
 		p.Country = own.Country
@@ -203,7 +210,9 @@ func callWhileAlive(ctx context.Context, links Links, name, method string, reque
 	if end, ok := ctx.Deadline(); ok && time.Until(end) <= maxSilence {
 		return links.Call(ctx, name, method, request)
 	}
-	ctx, watcher := silence.Watch(ctx, maxSilence, func(ctx context.Context) error { return Ping(ctx, links, name) })
+
+	ping := func(ctx context.Context) error { return Ping(ctx, links, name) }
+	ctx, watcher := silence.Watch(ctx, maxSilence, ping)
 	defer watcher.Stop()
 	answer, err := links.Call(ctx, name, method, request)
 	if errors.Is(err, ErrNotSent) {
@@ -215,8 +224,9 @@ func callWhileAlive(ctx context.Context, links Links, name, method string, reque
 // Ping returns nil if the named node answers, even with a refusal.
 func Ping(ctx context.Context, links Links, name string) error {
 	request, err := Encode(None{})
-	if err == nil {
-		_, err = links.Call(ctx, name, MethodConfirm, request)
+	if err != nil {
+		return err
 	}
+	_, err = links.Call(ctx, name, MethodConfirm, request)
 	return err
 }

@@ -52,7 +52,7 @@ type Watch struct {
 	boot    string
 	memory  memory
 	unsaved bool
-	doubt   doubtKind // at the last look
+	doubt   doubtKind // result of the last Check
 
 	saving sync.Mutex // held while the file is written
 	path   string
@@ -60,8 +60,8 @@ type Watch struct {
 
 // memory is what a node knows of its clock. It is kept over a restart.
 type memory struct {
-	Boot   string          `json:"boot"`             // boot id when the clock was last known to be right
-	Offset *time.Duration  `json:"offset,omitempty"` // wall clock minus time since boot, at that moment; nil: not known
+	Boot   string          `json:"boot"`             // boot ID when the clock was last known to be correct
+	Offset *time.Duration  `json:"offset,omitempty"` // wall clock minus uptime at that moment; nil if unknown
 	Right  registry.Millis `json:"right"`            // that moment, by the wall clock
 
 	// Behind is how far the clock was behind the last entry when it was confirmed. The clock may stay that
@@ -73,10 +73,10 @@ type memory struct {
 type doubtKind int
 
 const (
-	noDoubt doubtKind = iota
-	clockSet
-	clockBehind
-	clockUnproved
+	noDoubt       doubtKind = iota
+	clockSet                // the clock was stepped
+	clockBehind             // the clock is behind the last entry
+	clockUnproved           // after a reboot, the clock shows a gap of more than maxGap
 )
 
 // NewWatch begins to judge the clocks of a node, with what it noted in dir before. last is the registry time
@@ -95,7 +95,7 @@ func NewWatch(dir, node string, clocks Clocks, last func() registry.Millis) (*Wa
 		return nil, fmt.Errorf("cannot read this node's clock state: %s: %w: remove the file if it is damaged", path, err)
 	}
 	if w.boot == "" || w.memory.Boot != w.boot {
-		w.memory.Offset = nil // the machine has booted: the time since boot began anew
+		w.memory.Offset = nil // the machine has rebooted, so the uptime has restarted
 	}
 	return w, nil
 }
@@ -124,14 +124,19 @@ func (w *Watch) Check(leads bool) error {
 func (w *Watch) judged(leads bool) (now time.Time, doubt doubtKind, why string, before doubtKind) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for range 2 { // the process may have stood still between the readings of the two clocks: read them again
+
+	// A pause of the process between reading the two clocks looks like a step. So a warning is checked a second time.
+	for range 2 {
 		var offset time.Duration
 		now, offset = w.read()
-		if doubt, why = w.judge(now, offset, leads); doubt == noDoubt {
+		doubt, why = w.judge(now, offset, leads)
+		if doubt == noDoubt {
 			break
 		}
 	}
-	before, w.doubt = w.doubt, doubt
+
+	before = w.doubt
+	w.doubt = doubt
 	return now, doubt, why, before
 }
 
@@ -150,18 +155,24 @@ func (w *Watch) judge(now time.Time, offset time.Duration, leads bool) (doubtKin
 	entry := last.Time()
 	if m.Offset != nil {
 		if by := offset - *m.Offset; by.Abs() > MaxOffset {
-			return clockSet, w.why("says %s: it was set %s, by %s, while the machine ran", formatTime(now), direction(by), by.Abs().Round(time.Second))
+			return clockSet, w.why("says %s: it was set %s, by %s, while the machine ran",
+				formatTime(now), direction(by), by.Abs().Round(time.Second))
 		}
 	}
 	if behind := entry.Sub(now); behind > m.Behind+MaxOffset {
-		return clockBehind, w.why("says %s, which is %s before the registry's last entry", formatTime(now), behind.Round(time.Second))
+		return clockBehind, w.why("says %s, which is %s before the registry's last entry",
+			formatTime(now), behind.Round(time.Second))
 	}
 	known := entry
 	if right := m.Right.Time(); right.After(known) {
 		known = right
 	}
-	if gap := now.Sub(known); m.Offset == nil && last > 0 && gap > maxGap && (leads || w.doubt == clockUnproved) {
-		return clockUnproved, w.why("says %s: that is %d days after the registry's last entry, and after this clock was last known to be right", formatTime(now), gap/(24*time.Hour))
+	gap := now.Sub(known)
+	unverifiedGap := m.Offset == nil && last > 0 && gap > maxGap
+	matters := leads || w.doubt == clockUnproved // once raised, the warning outlasts the leadership
+	if unverifiedGap && matters {
+		return clockUnproved, w.why("says %s: that is %d days after the registry's last entry, "+
+			"and after this clock was last known to be right", formatTime(now), gap/(24*time.Hour))
 	}
 	return noDoubt, ""
 }
@@ -169,7 +180,8 @@ func (w *Watch) judge(now time.Time, offset time.Duration, leads bool) (doubtKin
 // why makes the text of a doubt: what is wrong with the clock, and what the operator can do.
 func (w *Watch) why(format string, args ...any) string {
 	return fmt.Sprintf("the clock of node %s ", w.node) + fmt.Sprintf(format, args...) +
-		"; the node writes nothing until the clock is set right or, if it is right, until an operator types there: dcann cluster confirm-clock --config FILE"
+		"; the node writes nothing until the clock is set right or, if it is right, until an operator types there: " +
+		"dcann cluster confirm-clock --config FILE"
 }
 
 func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
@@ -224,7 +236,9 @@ func (w *Watch) NoteDiffersFromLeader() {
 // note remembers that the clock is right now. The caller holds mu.
 func (w *Watch) note(now time.Time, offset time.Duration) {
 	m := &w.memory
-	m.Boot, m.Offset, m.Right = w.boot, &offset, registry.MillisOf(now)
+	m.Boot = w.boot
+	m.Offset = &offset
+	m.Right = registry.MillisOf(now)
 	if behind := w.last().Time().Sub(now); behind <= 0 {
 		m.Behind = 0
 	}

@@ -34,11 +34,13 @@ func ReplaceOn(on vfs.FS, path string, content []byte) error {
 	if err != nil {
 		return err
 	}
+
 	_, err = f.Write(content)
 	if err == nil {
 		err = f.Sync()
 	}
-	if err = errors.Join(err, f.Close()); err == nil {
+	err = errors.Join(err, f.Close())
+	if err == nil {
 		err = on.Rename(tmp, path)
 	}
 	if err != nil {
@@ -58,7 +60,7 @@ func Rename(from, to string) error { return durable.Rename(from, to) }
 
 // MakeDir durably makes dir, and the directories above it that are missing.
 func MakeDir(on vfs.FS, dir string) error {
-	levels := []string{dir}
+	levels := []string{dir} // the directories whose entries must be synced, deepest first
 	for at := on.PathDir(dir); at != on.PathDir(at); at = on.PathDir(at) {
 		if _, err := on.Stat(at); err == nil {
 			break

@@ -17,8 +17,8 @@ import (
 
 // Consultation is the question that a new leader puts to the witnesses.
 type Consultation struct {
-	Next      proof.Checkpoint // is to be signed
-	Inherited int64            // no earlier leader has signed more
+	Next      proof.Checkpoint // the checkpoint that the leader wants to sign
+	Inherited int64            // the largest size that an earlier leader can have signed
 	Published string           // the last signed checkpoint of the same origin; empty if there is none
 	Keys      []string         // note verifier keys that have signed the log
 	Log       Log
@@ -56,7 +56,8 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 	failures := ""
 	for range all {
 		if ws.trust.IsQuorum(agree) {
-			defer time.AfterFunc(lateObjections, cancel).Stop()
+			timer := time.AfterFunc(lateObjections, cancel)
+			defer timer.Stop()
 		}
 		a := <-answers
 		agree[a.name] = a.err == nil
@@ -67,9 +68,11 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 	}
 	// Check again each time: a deposed leader may receive these entries later.
 	if c := ws.ahead.Load(); c != nil && c.Origin == q.Next.Origin {
-		if lacks, err := q.lacks(*c); err != nil {
+		lacks, err := q.lacks(*c)
+		if err != nil {
 			return err
-		} else if lacks {
+		}
+		if lacks {
 			return fmt.Errorf("%w, of size %d. This can happen if the nodes' files were restored from a copy. "+
 				"Recover with dcann backup and dcann restore, which begin a new log", ErrAhead, c.Size)
 		}
@@ -105,8 +108,11 @@ func (q Consultation) lacks(c proof.Checkpoint) (bool, error) {
 		return true, nil
 	}
 	err := q.Log.Holds(c.Size, c.Root)
-	if err == nil || errors.Is(err, proof.ErrOtherRoot) {
-		return err != nil, nil
+	if err == nil {
+		return false, nil
+	}
+	if errors.Is(err, proof.ErrOtherRoot) {
+		return true, nil
 	}
 	return false, fmt.Errorf("cannot compare the checkpoint of a witness with this node's log: %w", err)
 }
@@ -116,10 +122,11 @@ func (q Consultation) lacks(c proof.Checkpoint) (bool, error) {
 func (ws *Witnesses) consult(ctx context.Context, w proof.Witness, q Consultation) error {
 	shown := make(chan error, 1)
 	ws.work.Go(func() { shown <- ws.checkPage(ctx, w, q) })
+
 	err := ws.askSize(ctx, w, q)
 	select {
-	case wrong := <-shown:
-		return cmp.Or(wrong, err)
+	case latestErr := <-shown:
+		return cmp.Or(latestErr, err)
 	case <-time.After(lateObjections):
 		return err
 	}
@@ -136,18 +143,28 @@ func (ws *Witnesses) checkPage(ctx context.Context, w proof.Witness, q Consultat
 	if !lacks && unread == nil {
 		return nil
 	}
-	for _, key := range q.Keys {
-		if v, err := note.NewVerifier(key); err == nil && c.Origin == q.Next.Origin {
-			if _, err := note.Open([]byte(c.Note), note.VerifierList(v)); err == nil {
-				ws.ahead.Store(&c)
-				if lacks {
-					ws.object(w, c.Origin, c.Size, true)
-				}
-			}
+	if c.Origin == q.Next.Origin && signedByAny(c.Note, q.Keys) {
+		ws.ahead.Store(&c)
+		if lacks {
+			ws.object(w, c.Origin, c.Size, true)
 		}
 	}
 	return cmp.Or(unread, fmt.Errorf("the witness shows a different log, of size %d, which conflicts with this node's log",
 		c.Size))
+}
+
+// signedByAny reports whether the note has a valid signature by one of the verifier keys.
+func signedByAny(signed string, keys []string) bool {
+	for _, key := range keys {
+		verifier, err := note.NewVerifier(key)
+		if err != nil {
+			continue
+		}
+		if _, err := note.Open([]byte(signed), note.VerifierList(verifier)); err == nil {
+			return true
+		}
+	}
+	return false
 }
 
 // shown returns the checkpoint on the monitoring page of a witness, if there is one. It checks no signature.
@@ -168,23 +185,32 @@ func (ws *Witnesses) askSize(ctx context.Context, w proof.Witness, q Consultatio
 		if signed == "" {
 			continue
 		}
-		if _, err = ws.add(ctx, w, wire.AddCheckpoint{Checkpoint: signed}); !errors.Is(err, registry.Forbidden) {
+		_, err = ws.add(ctx, w, wire.AddCheckpoint{Checkpoint: signed})
+		if !errors.Is(err, registry.Forbidden) { // Forbidden: the witness does not know the key, so try the next
 			break
 		}
 	}
 	size, told := errors.AsType[wire.WitnessSize](err)
 	switch {
-	case told && (int64(size) > q.Inherited || size > 0 && q.Sealed != nil && !q.Sealed(int64(size))):
+	case told && q.neverSigned(int64(size)):
 		ws.object(w, q.Next.Origin, int64(size), false)
 		return fmt.Errorf("the witness has cosigned a checkpoint of size %d, which this log has not signed", size)
 	case told:
 		return nil
 	case errors.Is(err, registry.Unverifiable): // an auditor that has cosigned nothing refuses an old seal
 		return nil
-	case errors.Is(err, registry.Forbidden) && q.Published == "": // it has not been told of the new log yet
+	case errors.Is(err, registry.Forbidden) && q.Published == "": // the witness does not know the new log yet
 		return nil
 	}
 	return err
+}
+
+// neverSigned reports whether no leader of this log can have signed a checkpoint of this size.
+func (q Consultation) neverSigned(size int64) bool {
+	if size > q.Inherited {
+		return true
+	}
+	return size > 0 && q.Sealed != nil && !q.Sealed(size)
 }
 
 // object notes an objection for Objections.
@@ -211,7 +237,7 @@ func (ws *Witnesses) EndOverrulings(kept *Objections, origin string) error {
 	var ended []Objection
 	for _, o := range kept.Of(origin) {
 		if o.Overruled && ws.cosigned[o.Key] == origin {
-			ws.objections = slices.DeleteFunc(ws.objections, o.same) // or it would count as a new one
+			ws.objections = slices.DeleteFunc(ws.objections, o.same) // otherwise it would count as a new objection
 			o.Ended = true
 			ended = append(ended, o)
 		}

@@ -31,7 +31,7 @@ import (
 type Notary struct {
 	Host  string     // the operator's part of the origin: see CheckHost
 	Key   jws.Signer // Ed25519; read from a file, or in a hardware module
-	Guard string     // path of the file that notes the last checkpoint; its directory must exist
+	Guard string     // path of the guard file, which records the last signed checkpoint; its directory must exist
 }
 
 // Log is the stored log that a checkpoint is about.
@@ -76,9 +76,11 @@ func (n *Notary) SignAmong(c proof.Checkpoint, log Log, members uint64) (string,
 	if err := log.Holds(c.Size, c.Root); err != nil {
 		return "", err
 	}
-	if err := n.checkGuard(c, log); errors.As(err, new(newerGuard)) {
+	err = n.checkGuard(c, log)
+	if errors.As(err, new(newerGuard)) {
 		return "", err
-	} else if err != nil {
+	}
+	if err != nil {
 		return "", fmt.Errorf("the checkpoint was not signed, "+
 			"because the check against this node's record of earlier signatures, %s, failed: %w. "+
 			"Empty this node's data directory, so that it copies the state from the others. If it is the only node, "+
@@ -101,7 +103,8 @@ func (n *Notary) SignEmpty(origin string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	signed, err := note.Sign(&note.Note{Text: proof.Checkpoint{Origin: origin, Root: merkle.Log{}.Root()}.Text()}, signer)
+	empty := proof.Checkpoint{Origin: origin, Root: merkle.Log{}.Root()}
+	signed, err := note.Sign(&note.Note{Text: empty.Text()}, signer)
 	return string(signed), err
 }
 
@@ -146,7 +149,7 @@ type noteSigner struct {
 
 const (
 	guardFormat   = "epoch %d size %d root %s\n"
-	membersFormat = "version %d members %d\n" // an optional second line, which earlier releases pass over
+	membersFormat = "version %d members %d\n" // an optional second line, which earlier releases ignore
 )
 
 // newerGuard is the error for a guard of a newer release, which is not damaged.

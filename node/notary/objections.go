@@ -20,8 +20,8 @@ import (
 type Objection struct {
 	Origin  string `json:"origin"`
 	Witness string `json:"witness"` // name in the trust file
-	Key     string `json:"key"`     // of the witness
-	Size    int64  `json:"size"`    // that it has cosigned
+	Key     string `json:"key"`     // the witness's key
+	Size    int64  `json:"size"`    // the size that the witness has cosigned
 
 	// Proved says that the witness has shown the checkpoint, with the log's own signature.
 	Proved bool `json:"proved,omitzero"`
@@ -55,13 +55,15 @@ func (o Objection) same(other Objection) bool {
 func merge(known []Objection, more ...Objection) []Objection {
 	known = slices.Clone(known)
 	for _, o := range more {
-		if i := slices.IndexFunc(known, o.same); i < 0 {
+		i := slices.IndexFunc(known, o.same)
+		switch {
+		case i < 0:
 			known = append(known, o)
-		} else if k := &known[i]; o.Earlier > k.Earlier {
-			*k = o
-		} else if o.Earlier == k.Earlier {
-			k.Overruled = k.Overruled || o.Overruled
-			k.Ended = k.Ended || o.Ended
+		case o.Earlier > known[i].Earlier:
+			known[i] = o
+		case o.Earlier == known[i].Earlier:
+			known[i].Overruled = known[i].Overruled || o.Overruled
+			known[i].Ended = known[i].Ended || o.Ended
 		}
 	}
 	return known
@@ -75,8 +77,8 @@ type Objections struct {
 
 	mu       sync.Mutex // also held while the file is written, which is rare
 	all      []Objection
-	unread   error // why the file could not be read; it is then never replaced
-	unstored bool  // all has more than the file
+	unread   error // why the file could not be read; such a file is never overwritten
+	unstored bool  // all has changes that are not in the file
 }
 
 type objectionsFile struct {
@@ -91,7 +93,8 @@ func (n *Notary) OpenObjections() *Objections {
 	if errors.Is(err, fs.ErrNotExist) {
 		return s
 	}
-	if s.unread = newer.CheckJSON(s.path, text, 1); s.unread != nil {
+	s.unread = newer.CheckJSON(s.path, text, 1)
+	if s.unread != nil {
 		return s
 	}
 	var f objectionsFile

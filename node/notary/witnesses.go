@@ -27,7 +27,7 @@ const (
 	latecomers = time.Second
 
 	retryPause = 500 * time.Millisecond
-	maxPause   = proof.MaxAge // that a witness can ask for with Retry-After
+	maxPause   = proof.MaxAge // the longest pause that a witness can request with Retry-After
 )
 
 // Witnesses asks the witnesses and auditors of a trust file (C2SP tlog-witness). Each is asked on its own, so
@@ -40,22 +40,22 @@ type Witnesses struct {
 	work      sync.WaitGroup
 	endRound  func()
 
-	ahead atomic.Pointer[proof.Checkpoint] // a witness has shown it, and the log was not found to hold it
+	ahead atomic.Pointer[proof.Checkpoint] // a signed checkpoint from a witness that could not be found in the log
 
 	mu         sync.Mutex
 	objections []Objection
-	cosigned   map[string]string // by key of a witness: the origin that it has cosigned since its last objection
+	cosigned   map[string]string // witness key -> the origin that it has cosigned since its last objection
 }
 
 // asked is what the node knows of one witness.
 type asked struct {
-	prompt   atomic.Bool               // it has answered its last request with a cosignature, within latecomers
-	pauseEnd atomic.Pointer[time.Time] // it has asked not to be sent anything before
+	prompt   atomic.Bool               // the witness cosigned the last request within stragglerWait
+	pauseEnd atomic.Pointer[time.Time] // the witness has asked for no requests before this time
 
-	turn   chan struct{} // holds a value while the witness is asked; guards what follows
-	size   int64         // that it has cosigned; a wrong one costs a request
-	ours   bool          // size is that of a checkpoint which this node has sent it
-	failed bool          // the operator was told
+	turn   chan struct{} // a lock, held while the witness is asked; guards the fields below
+	size   int64         // the size that the witness has cosigned; a wrong value costs one extra request
+	ours   bool          // size belongs to a checkpoint that this node sent
+	failed bool          // the last request failed, and the operator was notified
 }
 
 // CheckWitnesses returns an error of kind Invalid if the log of this host cannot get its quorum from the
@@ -63,8 +63,9 @@ type asked struct {
 func CheckWitnesses(trust *proof.Trust, host string) error {
 	names := map[string]bool{}
 	for _, w := range trust.Witnesses(host) {
-		if u, err := url.Parse(w.URL); err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
-			return registry.Errorf(registry.Invalid, "witness %s has the address %.80q: expected https://… or http://… at the end of its line", w.Name, w.URL)
+		if !isHTTPURL(w.URL) {
+			return registry.Errorf(registry.Invalid,
+				"witness %s has the address %.80q: expected https://… or http://… at the end of its line", w.Name, w.URL)
 		}
 		names[w.Name] = true
 	}
@@ -76,15 +77,28 @@ func CheckWitnesses(trust *proof.Trust, host string) error {
 	return nil
 }
 
+// isHTTPURL reports whether address is an http or https URL with a host.
+func isHTTPURL(address string) bool {
+	u, err := url.Parse(address)
+	if err != nil {
+		return false
+	}
+	return (u.Scheme == "http" || u.Scheme == "https") && u.Host != ""
+}
+
 // NewWitnesses does no I/O. transport can be nil. tell is given what the operator should know, from any
 // goroutine.
 func NewWitnesses(trust *proof.Trust, transport http.RoundTripper, tell func(string)) *Witnesses {
 	if transport == nil {
 		own := client.NewTransport()
-		own.MaxResponseHeaderBytes, transport = wire.MaxHeaderBytes, own
+		own.MaxResponseHeaderBytes = wire.MaxHeaderBytes
+		transport = own
 	}
-	ws := &Witnesses{trust: trust, transport: transport, tell: tell, asked: map[string]*asked{}, endRound: func() {},
-		cosigned: map[string]string{}}
+
+	ws := &Witnesses{
+		trust: trust, transport: transport, tell: tell, endRound: func() {},
+		asked: map[string]*asked{}, cosigned: map[string]string{},
+	}
 	for _, w := range trust.Witnesses("") {
 		ws.asked[w.Name] = &asked{turn: make(chan struct{}, 1)}
 		ws.asked[w.Name].prompt.Store(true)
@@ -109,9 +123,11 @@ func (ws *Witnesses) add(ctx context.Context, w proof.Witness, request wire.AddC
 	if err := a.checkPause(); err != nil {
 		return "", err
 	}
+
 	lines, err := ws.client(w).Add(ctx, request)
 	if e, ok := errors.AsType[*registry.Error](err); ok && e.RetryAfter > 0 {
-		a.pauseEnd.Store(new(time.Now().Add(min(e.RetryAfter, maxPause))))
+		end := time.Now().Add(min(e.RetryAfter, maxPause))
+		a.pauseEnd.Store(&end)
 	}
 	return lines, err
 }
@@ -127,15 +143,15 @@ func (a *asked) checkPause() error {
 type Round struct {
 	checkpoint proof.Checkpoint
 	trust      *proof.Trust
-	awaited    map[string]bool // the prompt witnesses
+	awaited    map[string]bool // the witnesses that were prompt last time, and have not answered yet
 	answers    chan cosignature
 }
 
 // cosignature is an answer of a witness. line is empty if it has failed, and is asked again.
 type cosignature struct {
 	name, line string
-	at         time.Time
-	took       time.Duration // its last request
+	at         time.Time     // the cosignature's timestamp
+	took       time.Duration // duration of the last request
 }
 
 // Ask sends a signed checkpoint to all witnesses. Until the next call, a witness that fails is asked again. A
@@ -146,35 +162,41 @@ func (ws *Witnesses) Ask(ctx context.Context, c proof.Checkpoint, log Log) *Roun
 	ws.endRound = end
 	r := &Round{c, ws.trust, map[string]bool{}, make(chan cosignature, 2*len(ws.asked))}
 	for _, w := range ws.trust.Witnesses(c.Origin) {
-		a := ws.asked[w.Name]
-		if a.prompt.Swap(false) {
+		if ws.asked[w.Name].prompt.Swap(false) {
 			r.awaited[w.Name] = true
 		}
-		ws.work.Go(func() {
-			select {
-			case a.turn <- struct{}{}:
-				defer func() { <-a.turn }()
-			case <-round.Done():
-				return
-			}
-			for first := true; round.Err() == nil; first = false {
-				s, err := ws.cosign(ctx, w, c, log)
-				a.prompt.Store(err == nil && s.took <= latecomers)
-				if err == nil || first {
-					r.answers <- s
-				}
-				ws.report(ctx, w, err)
-				if err == nil {
-					return
-				}
-				select {
-				case <-time.After(retryPause):
-				case <-round.Done():
-				}
-			}
-		})
+		ws.work.Go(func() { ws.cosignWithRetries(ctx, round, w, log, r) })
 	}
 	return r
+}
+
+// cosignWithRetries asks one witness to cosign the checkpoint of r, until it succeeds or round is done. It sends r the
+// first result and the success, so at most two answers.
+func (ws *Witnesses) cosignWithRetries(ctx, round context.Context, w proof.Witness, log Log, r *Round) {
+	a := ws.asked[w.Name]
+	select {
+	case a.turn <- struct{}{}:
+		defer func() { <-a.turn }()
+	case <-round.Done():
+		return
+	}
+
+	for attempt := 0; round.Err() == nil; attempt++ {
+		s, err := ws.cosign(ctx, w, r.checkpoint, log)
+		a.prompt.Store(err == nil && s.took <= latecomers)
+		if err == nil || attempt == 0 {
+			r.answers <- s
+		}
+		ws.report(ctx, w, err)
+		if err == nil {
+			return
+		}
+
+		select {
+		case <-time.After(retryPause):
+		case <-round.Done():
+		}
+	}
 }
 
 // cosign asks one witness, and again if it has another size than was thought.
@@ -188,7 +210,8 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 	for range 2 {
 		request = wire.AddCheckpoint{Old: min(a.size, c.Size), Checkpoint: c.Note}
 		if request.Old > 0 {
-			if request.Growth, err = log.Growth(request.Old, c); err != nil {
+			request.Growth, err = log.Growth(request.Old, c)
+			if err != nil {
 				return s, err
 			}
 		}
@@ -199,7 +222,8 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 		if !conflict {
 			break
 		}
-		a.size, a.ours = int64(size), a.ours && a.size == int64(size)
+		a.ours = a.ours && a.size == int64(size)
+		a.size = int64(size)
 	}
 	if err != nil {
 		if ws.contradicts(ctx, w, c, log, request.Old, err) {
@@ -211,7 +235,8 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 	// alone.
 	line, _, _ := w.Cosignature(c.Note + lines)
 	var ok bool
-	if s.line, s.at, ok = w.Cosignature(c.Note + line); !ok {
+	s.line, s.at, ok = w.Cosignature(c.Note + line)
+	if !ok {
 		return s, errors.New("the witness's answer has no cosignature of this checkpoint that matches the witness's key " +
 			"in the trust file")
 	}
@@ -229,13 +254,22 @@ func (ws *Witnesses) contradicts(ctx context.Context, w proof.Witness, c proof.C
 	if conflict && int64(size) != old {
 		return int64(size) > c.Size
 	}
-	// The witness has the old size, and refuses the proof or the root. An auditor gives the same status for
-	// other reasons, such as its clock. So the refusal is no objection if the witness is known to have this log.
-	if !conflict && !errors.Is(refusal, registry.Unverifiable) || old == 0 || ws.asked[w.Name].ours {
+
+	// The witness is at the old size. The refusal can be an objection only if it rejects the proof or the root.
+	if !conflict && !errors.Is(refusal, registry.Unverifiable) {
 		return false
 	}
+	// An auditor returns the same status for other reasons, such as its clock. So the refusal is no objection if the
+	// witness is known to be on this log.
+	if old == 0 || ws.asked[w.Name].ours {
+		return false
+	}
+
 	last, ok := ws.shown(ctx, w, c.Origin)
-	return ctx.Err() == nil && (!ok || last.Size != old || errors.Is(log.Holds(last.Size, last.Root), proof.ErrOtherRoot))
+	if ctx.Err() != nil {
+		return false
+	}
+	return !ok || last.Size != old || errors.Is(log.Holds(last.Size, last.Root), proof.ErrOtherRoot)
 }
 
 // report tells the operator when a witness begins to fail, and when that ends.
@@ -258,7 +292,8 @@ func (r *Round) Wait(ctx context.Context) (cosigned string, quorum bool) {
 	names := map[string]bool{}
 	var late <-chan time.Time
 	for {
-		if quorum = r.trust.IsQuorum(names); quorum && len(r.awaited) == 0 {
+		quorum = r.trust.IsQuorum(names)
+		if quorum && len(r.awaited) == 0 {
 			return cosigned, true
 		}
 		if quorum && late == nil {
@@ -267,7 +302,8 @@ func (r *Round) Wait(ctx context.Context) (cosigned string, quorum bool) {
 		select {
 		case s := <-r.answers:
 			delete(r.awaited, s.name)
-			cosigned, names[s.name] = cosigned+s.line, timely(s.at, r.checkpoint)
+			cosigned += s.line
+			names[s.name] = timely(s.at, r.checkpoint)
 		case <-late:
 			return cosigned, true
 		case <-ctx.Done():

@@ -60,7 +60,7 @@ func (m *Mesh) welcome(l *link) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		m.strangers.speaks(l)
-		return nil, nil // nil: go on with the present config
+		return nil, nil // nil keeps the current config
 	}
 	conn := tls.Server(l, config)
 	name, to, err := m.handshake(l, conn)
@@ -98,8 +98,9 @@ func (m *Mesh) handshake(l *link, conn *tls.Conn) (name string, to *layer, err e
 	if _, err := io.ReadFull(conn, first[:]); err != nil {
 		return name, nil, fmt.Errorf("the peer sent no data within %s: %w", m.config.HandshakeTimeout, err)
 	}
-	if to, err = m.judge(l, name, kind(first[0])); err != nil {
-		// The error does not matter: if the reason does not arrive, the closed connection says enough.
+	to, err = m.judge(l, name, kind(first[0]))
+	if err != nil {
+		// Best effort: if the reason does not arrive, the dialler still sees the connection close.
 		_, _ = conn.Write(no(err))
 		return name, nil, err
 	}

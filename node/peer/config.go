@@ -112,18 +112,21 @@ func (c *Config) validate() error {
 	return nil
 }
 
+const nameCharacters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_."
+
 // checkName returns an error for a name that is no DNS name, or that does not fit in a Target.
 func checkName(name string) error {
 	if len(name) < 1 || len(name) > 253 {
 		return fmt.Errorf("the node name has %d bytes: expected 1 to 253", len(name))
 	}
 	for _, c := range []byte(name) {
-		if !('a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '-' || c == '_' || c == '.') {
+		if !strings.ContainsRune(nameCharacters, rune(c)) {
 			return fmt.Errorf("node name %q: expected letters, digits, '-', '_' and '.' only", name)
 		}
 	}
 	for label := range strings.SplitSeq(name, ".") {
-		if label == "" || len(label) > 63 || label[0] == '-' || label[len(label)-1] == '-' {
+		validLength := len(label) >= 1 && len(label) <= 63
+		if !validLength || strings.HasPrefix(label, "-") || strings.HasSuffix(label, "-") {
 			return fmt.Errorf("node name %q: expected a DNS name, such as n1 or n1.registry.example", name)
 		}
 	}

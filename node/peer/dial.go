@@ -120,7 +120,7 @@ func readAnswer(conn io.Reader) error {
 func (m *Mesh) RoundTripper(address func(name string) (hostport string, ok bool)) http.RoundTripper {
 	return &http.Transport{
 		DialContext: func(ctx context.Context, _, hostport string) (net.Conn, error) {
-			name, _, err := net.SplitHostPort(hostport) // the library has added the port
+			name, _, err := net.SplitHostPort(hostport) // net/http has added a default port to the name
 			if err != nil {
 				return nil, err
 			}

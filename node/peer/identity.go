@@ -28,7 +28,7 @@ func (c Config) CheckFiles() error {
 func (c *Config) load(now time.Time) (*identity, error) {
 	pair, err := LoadPair(c.Cert, c.Key)
 	if err != nil {
-		return nil, fmt.Errorf("node-%w", err)
+		return nil, fmt.Errorf("node-%w", err) // the error begins with "cert" or "key", which completes the setting's name
 	}
 	caPEM, err := pemfile.Read(c.CA)
 	if err != nil {
@@ -137,7 +137,7 @@ func (m *Mesh) reload() (changed bool, err error) {
 	id, err := m.config.load(time.Now())
 	m.refused = err != nil
 	switch {
-	case err != nil && !fresh:
+	case err != nil && !fresh: // this error was already reported
 		return false, nil
 	case err != nil:
 		return false, err

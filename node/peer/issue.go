@@ -61,7 +61,8 @@ func LoadAuthority(certsPEM, keyPEM []byte) (*Authority, error) {
 	}
 	for _, cert := range certs {
 		var pair tls.Certificate
-		if pair, err = tls.X509KeyPair(certToPEM(cert), keyPEM); err != nil {
+		pair, err = tls.X509KeyPair(certToPEM(cert), keyPEM)
+		if err != nil {
 			continue
 		}
 		if !cert.IsCA {

@@ -35,7 +35,7 @@ func (m *Mesh) openLayer(k kind) *layer {
 		return l
 	}
 	m.layers[k] = l
-	close(m.opened)
+	close(m.opened) // wakes the connections in awaitLayer
 	m.opened = make(chan struct{})
 	return l
 }

@@ -26,8 +26,8 @@ type Mesh struct {
 	running  sync.WaitGroup
 
 	reloading sync.Mutex // guards the fields up to the next empty line
-	seen      Stamps     // of the files that were last read, accepted or not
-	refused   bool       // the files that were last read were refused
+	seen      Stamps     // the certificate files as last read, whether accepted or not
+	refused   bool       // those files were refused
 
 	mu        sync.Mutex // guards the fields below; no I/O under it
 	closed    bool
@@ -44,7 +44,7 @@ type kind byte
 const (
 	kindRaft  kind = 'R'
 	kindCalls kind = 'C'
-	kindNew   kind = 0 // accepted, and not identified yet
+	kindNew   kind = 0 // accepted, and not yet authenticated
 	kindOut   kind = 1 // dialled by this node; not limited here
 )
 
@@ -70,8 +70,8 @@ type link struct {
 	// Guarded by mesh.mu:
 	kind   kind
 	owner  *layer  // the Raft layer that closes it, or nil
-	groups [3]*int // see strangers
-	shown  shown
+	groups [3]*int // the size counters of its groups, while it is in pendingConns
+	shown  shown   // set after the TLS handshake
 }
 
 // Close closes the connection and removes it from the mesh.

@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	refusalEvery = time.Second // between two log lines for one remote host
-	maxRefusals  = 1024        // largest number of hosts remembered
+	refusalEvery = time.Second // minimum interval between two log lines for one remote host
+	maxRefusals  = 1024        // maximum number of hosts remembered
 )
 
 // refusals limits the log lines about each refused host. The zero value is ready. Safe for concurrent use.
@@ -18,8 +18,8 @@ type refusals struct {
 }
 
 type refusal struct {
-	logged time.Time
-	silent int // refusals since then that were not logged
+	logged time.Time // when the last line was logged
+	silent int       // refusals since then that were not logged
 }
 
 // allow reports whether to log the refusal of a host. silent is how many refusals of it were not logged

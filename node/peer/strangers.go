@@ -20,12 +20,12 @@ import (
 //
 // Guarded by Mesh.mu.
 type strangers struct {
-	places  int
+	places  int     // the limit
 	waiting []*link // oldest first
-	gaveWay uint64
+	gaveWay uint64  // evictions so far
 
-	members, others int                   // sizes of the groups
-	from            map[netip.Addr]*crowd // groups of each address that has a connection
+	members, others int                   // sizes of the two top-level groups
+	from            map[netip.Addr]*crowd // group sizes for each address that has a connection
 	known           map[way]netip.Addr    // the members' addresses
 }
 
@@ -36,7 +36,7 @@ type crowd struct{ all, silent, speaking int }
 // counts.
 type way struct {
 	member  string
-	dialled bool // this node dialled it there; false: it connected from there
+	dialled bool // true for the address that this node dials
 }
 
 // come adds a connection. If another one must make room for it, away is that connection, and the caller
@@ -44,12 +44,12 @@ type way struct {
 func (s *strangers) come(l *link) (away *link) {
 	addr := IP(l.RemoteAddr())
 	kin := &s.others
-	from := s.from[Network(addr)]
 	for _, member := range s.known {
 		if addr == member {
 			kin = &s.members
 		}
 	}
+	from := s.from[Network(addr)]
 	if from == nil {
 		from = new(crowd)
 		s.from[Network(addr)] = from
@@ -62,17 +62,20 @@ func (s *strangers) come(l *link) (away *link) {
 	if len(s.waiting) <= s.places {
 		return nil
 	}
-	away = slices.MinFunc(s.waiting, func(a, b *link) int { // MinFunc returns the first of equals, the oldest
-		for i := range a.groups {
-			if more := *b.groups[i] - *a.groups[i]; more != 0 {
-				return more
-			}
-		}
-		return 0
-	})
+	away = slices.MinFunc(s.waiting, evictionOrder) // MinFunc returns the first of equals, which is the oldest
 	s.leave(away)
 	s.gaveWay++
 	return away
+}
+
+// evictionOrder sorts the connection of the larger group first, comparing the groups level by level.
+func evictionOrder(a, b *link) int {
+	for i := range a.groups {
+		if more := *b.groups[i] - *a.groups[i]; more != 0 {
+			return more
+		}
+	}
+	return 0
 }
 
 // speaks notes that a connection has begun a TLS handshake.

@@ -32,7 +32,7 @@ func (m *Mesh) closeUnverified(now time.Time) {
 		certificate string
 		usage       x509.ExtKeyUsage
 	}
-	verified := map[key]error{} // by certificate, since one may have many connections
+	verified := map[key]error{} // caches the results, since many connections share a certificate
 	for l, s := range m.allShown() {
 		k := key{string(s.chain[0].Raw), s.usage}
 		err, known := verified[k]
@@ -43,7 +43,7 @@ func (m *Mesh) closeUnverified(now time.Time) {
 		if err == nil {
 			continue
 		}
-		if !known {
+		if !known { // log once for each certificate
 			m.log.Warn("connections closed, the certificate of the other node is no longer valid",
 				"peer", s.chain[0].DNSNames[0], "remote", l.RemoteAddr().String(), "reason", err)
 		}

@@ -21,7 +21,7 @@ import (
 // concurrent use.
 type Cosigner struct {
 	key      jws.Signer
-	text     string
+	text     string // the public key as a note verifier key
 	verifier note.Verifier
 }
 
@@ -55,13 +55,14 @@ func (c *Cosigner) Key() string { return c.text }
 
 // Cosign returns the line that is added to a signed checkpoint. It checks nothing.
 func (c *Cosigner) Cosign(signed string, now time.Time) (string, error) {
-	text := signed[:strings.LastIndex(signed, "\n\n")+1]
+	text := signed[:strings.LastIndex(signed, "\n\n")+1] // the checkpoint without its signatures
 	signature, err := c.key.Sign(fmt.Appendf(nil, "cosignature/v1\ntime %d\n%s", now.Unix(), text))
 	if err != nil {
 		return "", fmt.Errorf("cosign: %w", err)
 	}
 	raw := binary.BigEndian.AppendUint32(nil, c.verifier.KeyHash())
-	raw = append(binary.BigEndian.AppendUint64(raw, uint64(now.Unix())), signature...)
+	raw = binary.BigEndian.AppendUint64(raw, uint64(now.Unix()))
+	raw = append(raw, signature...)
 	return "— " + c.verifier.Name() + " " + base64.StdEncoding.EncodeToString(raw) + "\n", nil
 }
 

@@ -39,6 +39,8 @@ func (d Dir) Keep(e audit.Evidence, leaves ...io.Reader) (path string, err error
 	if kept {
 		return path, nil
 	}
+
 	content := io.MultiReader(bytes.NewReader(e.Line()), io.MultiReader(leaves...))
-	return path, durable.WriteVia(d.File(rand.Text()+files.TemporarySuffix), path, content, 0o600)
+	temporary := d.File(rand.Text() + files.TemporarySuffix)
+	return path, durable.WriteVia(temporary, path, content, 0o600)
 }

@@ -73,7 +73,7 @@ func (w *Witness) handle(answer func(http.ResponseWriter, *http.Request) (string
 
 func (w *Witness) addCheckpoint(out http.ResponseWriter, r *http.Request) (string, error) {
 	connection := http.NewResponseController(out)
-	_ = connection.SetReadDeadline(time.Now().Add(bodyWait)) // only a recorder in a test has no deadlines
+	_ = connection.SetReadDeadline(time.Now().Add(bodyWait)) // fails only on a test's recorder
 	body, err := io.ReadAll(http.MaxBytesReader(out, r.Body, wire.MaxAddCheckpoint))
 	if _, long := errors.AsType[*http.MaxBytesError](err); long {
 		return "", registry.Errorf(registry.TooLarge, "the request body must be at most %d bytes", wire.MaxAddCheckpoint)
@@ -81,7 +81,7 @@ func (w *Witness) addCheckpoint(out http.ResponseWriter, r *http.Request) (strin
 	if err != nil {
 		return "", registry.Errorf(registry.Invalid, "the request body did not arrive within %s", bodyWait)
 	}
-	_ = connection.SetReadDeadline(time.Time{}) // or it would cancel the request
+	_ = connection.SetReadDeadline(time.Time{}) // an expired deadline would cancel the request's context
 	a, err := wire.ParseAddCheckpoint(body)
 	if err != nil {
 		return "", err

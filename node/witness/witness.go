@@ -36,7 +36,7 @@ import (
 // Config says what a Witness works with. All fields but Untrusted and Approve are required.
 type Config struct {
 	Data     string       // directory; only one Witness at a time may use it
-	Trust    *proof.Trust // its logs are cosigned, until SetTrust
+	Trust    *proof.Trust // lists the logs to cosign; SetTrust replaces it
 	Cosigner *Cosigner
 	Now      func() time.Time
 	Log      *slog.Logger
@@ -70,7 +70,7 @@ type witnessed struct {
 	mu   sync.Mutex
 	last atomic.Pointer[proof.Checkpoint] // has no Note before the first cosignature
 
-	unproved time.Time // when that file was last written; guarded by mu
+	unproved time.Time // when the file "unproved" was last written; guarded by mu
 }
 
 const checkpointFile = "checkpoint"
@@ -130,7 +130,8 @@ func (w *Witness) read(path, origin string) (*proof.Checkpoint, error) {
 		return nil, err
 	}
 	var c tlog.Checkpoint
-	if _, err = note.Open(text, note.VerifierList(w.config.Cosigner.verifier)); err == nil {
+	_, err = note.Open(text, note.VerifierList(w.config.Cosigner.verifier))
+	if err == nil {
 		_, err = c.Unmarshal(text)
 	}
 	if err != nil || c.Origin != origin {
@@ -201,7 +202,7 @@ func (l *witnessed) replace(last, next *proof.Checkpoint) error {
 	switch now := l.last.Load(); {
 	case now.Size != last.Size:
 		return wire.WitnessSize(now.Size)
-	case now.Size == next.Size && now.Note != "": // anybody can send that, and must not keep the disk busy
+	case now.Size == next.Size && now.Note != "": // anybody can replay a checkpoint, so that must not cause a write
 		return nil
 	}
 	if err := files.Replace(l.dir.File(checkpointFile), []byte(next.Note), 0o600); err != nil {
@@ -223,12 +224,19 @@ func (w *Witness) suspect(l *witnessed, last, c proof.Checkpoint, a wire.AddChec
 		w.config.Log.Error("a log has signed conflicting checkpoints", "lie", lie, "evidence", path, "error", err)
 		return
 	}
+
+	// A larger checkpoint with an invalid proof may be a fork. Keep it for the operator, at most once a minute.
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if now := w.config.Now(); errors.Is(refusal, registry.Unverifiable) && c.Size > last.Size && now.Sub(l.unproved) > time.Minute {
-		l.unproved = now
-		path := l.dir.File("unproved")
-		err := files.Replace(path, audit.Evidence{Claim: audit.Fork, Checkpoints: []string{last.Note, c.Note}}.Line(), 0o600)
-		w.config.Log.Warn("a checkpoint came with an invalid proof", "origin", c.Origin, "size", c.Size, "kept", path, "error", err)
+	now := w.config.Now()
+	invalidProof := errors.Is(refusal, registry.Unverifiable) && c.Size > last.Size
+	if !invalidProof || now.Sub(l.unproved) <= time.Minute {
+		return
 	}
+	l.unproved = now
+
+	path := l.dir.File("unproved")
+	evidence := audit.Evidence{Claim: audit.Fork, Checkpoints: []string{last.Note, c.Note}}
+	err := files.Replace(path, evidence.Line(), 0o600)
+	w.config.Log.Warn("a checkpoint came with an invalid proof", "origin", c.Origin, "size", c.Size, "kept", path, "error", err)
 }
