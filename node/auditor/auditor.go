@@ -1,18 +1,18 @@
-// Package auditor follows the log of a registry, and replays every leaf (DESIGN 11). Package audit has the
-// rules. This one fetches the leaves, keeps them, and keeps the evidence if the registry breaks a rule.
-// [Auditor.Audit] is what a witness asks before it cosigns as an auditor.
+// Package auditor follows the transparency log of a registry, and replays every leaf (DESIGN 11). Package audit has the
+// rules. This package fetches and stores the leaves, and stores the evidence if the registry breaks a rule. A witness
+// becomes an auditor by calling [Auditor.Audit] before it cosigns.
 //
-// Leaves are judged only after they were proved to be in a signed log. So a broken node or a stranger on the
-// way can hold the auditor up, and cannot make it accuse the registry.
+// A leaf is validated only after it is proved to be in a signed log. So a broken node or an attacker on the network can
+// delay the auditor, but cannot make it accuse the registry.
 //
-// Each log has a directory, as with a witness:
+// Each log has a directory, as in package witness:
 //
 //	leaves       all leaves, 82 bytes each
-//	audited      how many of them were judged, their root, and the largest checkpoint that was seen
-//	*.evidence   what the registry did wrong; while there is any but clock.evidence, nothing is approved
+//	audited      how many leaves were validated, their root, and the largest checkpoint seen
+//	*.evidence   proof of misbehaviour; any such file except clock.evidence blocks all further approvals
 //
-// A start reads the leaves again to fill the map in memory. It fetches only the new ones. Start reading at
-// Auditor.Audit; ledger.go has the files.
+// At startup the auditor replays the stored leaves to rebuild its in-memory map, and fetches only the new ones. Start
+// reading at Auditor.Audit; replica.go handles the files.
 package auditor
 
 import (
@@ -33,7 +33,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Config says what an Auditor works with. All fields are required.
+// Config configures an Auditor. All fields are required.
 type Config struct {
 	Data  string           // directory; only one Auditor at a time may use it
 	Trust *proof.Trust     // holds the key of the log
@@ -41,8 +41,8 @@ type Config struct {
 	Now   func() time.Time
 }
 
-// Auditor audits the logs that one registry serves: one at a time, and another after a restore. It is safe
-// for concurrent use.
+// Auditor audits the log of one registry. After a restore from a backup, the registry starts a new log with a higher epoch,
+// and the Auditor moves on to that. It is safe for concurrent use.
 type Auditor struct {
 	config   Config
 	registry atomic.Pointer[audited]
@@ -54,13 +54,13 @@ type Auditor struct {
 	good    int                // index of the node to ask first, modulo the number of nodes
 }
 
-// audited is what can change of a Config.
+// registryConfig is the part of Config that SetRegistry can replace.
 type audited struct {
 	trust *proof.Trust
 	nodes []*client.Client
 }
 
-// Progress says how far an audit is.
+// Progress describes how far the audit has got.
 type Progress struct {
 	Origin   string    `json:"origin"`
 	Audited  int64     `json:"audited"` // number of audited leaves
@@ -69,7 +69,7 @@ type Progress struct {
 	Time     wire.Time `json:"time"` // of the last audited leaf
 }
 
-// Finding is the error for a log that has lied. Its kind is Unverifiable.
+// Finding is the error for a log that has provably misbehaved. Its kind is Unverifiable.
 type Finding struct {
 	Detail   string
 	Evidence string // path of the evidence file
@@ -94,7 +94,7 @@ func (a *Auditor) SetRegistry(trust *proof.Trust, nodes []*client.Client) {
 	a.registry.Store(&audited{trust, nodes})
 }
 
-// Close closes the files. No audit may run.
+// Close closes the files. No audit may be running.
 func (a *Auditor) Close() (err error) {
 	for _, l := range a.ledgers {
 		err = errors.Join(err, l.file.Close())
@@ -102,11 +102,11 @@ func (a *Auditor) Close() (err error) {
 	return err
 }
 
-// Progress returns how far the last audit has come. It is zero before the first.
+// Progress returns the progress of the latest audit. It is zero before the first.
 func (a *Auditor) Progress() Progress { return *a.progress.Load() }
 
-// AuditPublished audits the checkpoints of all nodes. The error is a final Finding, or else that of the
-// newest checkpoint.
+// AuditPublished fetches the published checkpoint of each node, and audits them from oldest to newest. The error is the
+// first final Finding, or else the result for the newest checkpoint.
 func (a *Auditor) AuditPublished(ctx context.Context) error {
 	nodes := a.registry.Load().nodes
 	all := make([]proof.Checkpoint, len(nodes))
@@ -145,12 +145,11 @@ func (a *Auditor) published(ctx context.Context, node *client.Client) (c proof.C
 	return c, nil
 }
 
-// Audit returns nil if the log keeps all rules up to a signed checkpoint, and its seal is within
-// proof.MaxSkew of this machine's clock. If ctx ends, what was audited so far is kept.
+// Audit returns nil if the log obeys all rules up to a signed checkpoint, and the checkpoint's seal is within proof.MaxSkew
+// of this machine's clock. If ctx ends, the progress so far is kept.
 //
-// The error is a *Finding, or of kind Unverifiable for a wrong signature or time, Unavailable if the registry
-// does not serve the signed log, or Invalid if the auditor's own files are damaged. It can also be
-// audit.ErrUnknownType, or an error of the disk.
+// The error is a *Finding, audit.ErrUnknownType or an error of the disk. Or it is of kind Unverifiable for a wrong signature
+// or time, Unavailable if the registry does not serve the signed log, or Invalid if the auditor's own files are corrupt.
 func (a *Auditor) Audit(ctx context.Context, signed string) error {
 	seen := a.config.Now()
 	c, err := a.registry.Load().trust.Open(signed)
@@ -186,7 +185,8 @@ func (a *Auditor) Audit(ctx context.Context, signed string) error {
 	return err
 }
 
-// ledger returns the ledger of a log that is not known to have lied.
+// replica returns the local copy of a log, and opens it on first use. It returns an error if the log is known to have
+// misbehaved.
 func (a *Auditor) ledger(ctx context.Context, origin string) (*ledger, error) {
 	l := a.ledgers[origin]
 	if l == nil {
@@ -203,7 +203,8 @@ func (a *Auditor) ledger(ctx context.Context, origin string) (*ledger, error) {
 	return l, l.checkEvidence()
 }
 
-// checkSeal checks that c ends in a seal whose time is near that at which c was seen.
+// checkSeal checks that c ends in a seal, the timestamped leaf that closes each checkpoint, and that the seal's time is close
+// to the time seen, at which the auditor received c.
 func (a *Auditor) checkSeal(l *ledger, c proof.Checkpoint, seen time.Time) error {
 	sealed, err := l.sealed(c)
 	if err != nil {

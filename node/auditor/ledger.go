@@ -20,7 +20,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// ledger is the auditor's own copy of one log, as far as it was judged.
+// replica is the auditor's local copy of one log. It holds the leaves that have been validated.
 type ledger struct {
 	dir    witness.Dir
 	file   *os.File // the leaves; any bytes after the validated ones are left over from a crash
@@ -37,7 +37,7 @@ const (
 	auditedFormat = "size %d root %s\n" // the file's first line; the signed target checkpoint follows
 )
 
-// open reads what was judged before.
+// open opens the files, and replays the leaves that were validated earlier.
 func (l *ledger) open(ctx context.Context, trust *proof.Trust) (err error) {
 	evidenceErr := l.checkEvidence()
 	cleanupErr := files.RemoveTemporary(string(l.dir))
@@ -70,6 +70,7 @@ func (l *ledger) open(ctx context.Context, trust *proof.Trust) (err error) {
 		err, l.dir.File(auditedFile))
 }
 
+// load replays the stored leaves, and checks them against audited, the content of auditedFile.
 func (l *ledger) load(ctx context.Context, audited string, trust *proof.Trust) (err error) {
 	var size int64
 	var root string
@@ -95,8 +96,8 @@ func (l *ledger) load(ctx context.Context, audited string, trust *proof.Trust) (
 	return err
 }
 
-// checkEvidence returns an error if the log has lied before. The witness that shares the directory may have
-// found that out.
+// checkEvidence returns an error if there is evidence that the log has misbehaved. The witness that shares the directory may
+// have written it.
 func (l *ledger) checkEvidence() error {
 	for _, claim := range []audit.Claim{audit.Fork, audit.Rule} {
 		if path, kept := l.dir.Evidence(claim); kept && l.ended == nil {
@@ -106,6 +107,7 @@ func (l *ledger) checkEvidence() error {
 	return l.ended
 }
 
+// publishProgress updates the result of Auditor.Progress.
 func (l *ledger) show() {
 	l.shown.Store(&Progress{
 		Origin:   l.target.Origin,
@@ -116,12 +118,13 @@ func (l *ledger) show() {
 	})
 }
 
-// extend stores and judges the next leaves. They must lead to p, which is a proved prefix of the target.
+// extend stores and validates the next leaves. With them, the log must have the root of p, a proved prefix of the target.
 func (l *ledger) extend(leaves []merkle.Leaf, p proof.Prefix, policies []proof.Entry) error {
 	log, pieces := l.log.Append(leaves...)
 	if log.Root() != p.Root {
 		return unserved(fmt.Errorf("the log entries from %d to %d do not fit the log's signed checkpoint", l.log.Size(), p.Size))
 	}
+	// Store the leaves before validating them: the evidence of a broken rule includes them.
 	raw := make([]byte, 0, len(leaves)*merkle.LeafSize)
 	for _, leaf := range leaves {
 		raw = append(raw, leaf.Bytes()...)
@@ -150,6 +153,7 @@ func (l *ledger) extend(leaves []merkle.Leaf, p proof.Prefix, policies []proof.E
 	return files.Replace(l.dir.File(auditedFile), audited, 0o600)
 }
 
+// grow replaces the in-memory tree with log, and adds its new hashes to the upper tiles.
 func (l *ledger) grow(log merkle.Log, pieces []merkle.Piece) {
 	l.log = log
 	for _, p := range pieces {
@@ -159,7 +163,7 @@ func (l *ledger) grow(log merkle.Log, pieces []merkle.Piece) {
 	}
 }
 
-// keep writes the evidence of a lie, and returns the Finding.
+// keepEvidence stores the evidence of a misbehaviour, and returns the Finding.
 func (l *ledger) keep(lie *audit.Lie) error {
 	e := lie.Evidence
 	leaves := int64(0)
@@ -178,13 +182,13 @@ func (l *ledger) keep(lie *audit.Lie) error {
 	return f
 }
 
-// section returns n stored leaves, from an index on.
+// section returns a reader of n stored leaves, starting at the index from.
 func (l *ledger) section(from, n int64) io.Reader {
 	return io.NewSectionReader(l.file, from*merkle.LeafSize, n*merkle.LeafSize)
 }
 
-// Tile implements merkle.Tiles. So the auditor can prove a fork although the registry has dropped the branch
-// that was audited.
+// Tile implements merkle.Tiles from the local copy. So the auditor can prove a fork even if the registry has dropped the
+// branch that was audited.
 func (l *ledger) Tile(t merkle.Tile) (hashes []byte, err error) {
 	if t.Level > 0 {
 		return l.upper[merkle.Tile{Level: t.Level, Index: t.Index}], nil
@@ -199,7 +203,7 @@ func (l *ledger) Tile(t merkle.Tile) (hashes []byte, err error) {
 	return hashes, err
 }
 
-// sealed returns the seal in which a checkpoint of this log ends, with its proof.
+// finalSeal returns the seal that is the last leaf of the checkpoint c, with its inclusion proof.
 func (l *ledger) sealed(c proof.Checkpoint) (s proof.Sealed, err error) {
 	log, err := merkle.OpenLog(c.Size, l)
 	if err != nil {

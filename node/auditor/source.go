@@ -15,7 +15,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// catchUp asks one node after the other, until one has served the log of c.
+// catchUp brings the local copy l up to the checkpoint c. It tries the registry's nodes in turn, until one serves the log.
 func (a *Auditor) catchUp(ctx context.Context, l *ledger, c proof.Checkpoint) (err error) {
 	nodes := a.registry.Load().nodes
 	for range nodes {
@@ -33,14 +33,14 @@ func (a *Auditor) catchUp(ctx context.Context, l *ledger, c proof.Checkpoint) (e
 // source is the node that leaves are fetched from.
 type source struct{ node *client.Client }
 
-// stepLeaves is how many leaves are fetched, judged and stored at a time, and fetchers how many requests are
-// under way for them.
+// batchLeaves is how many leaves are fetched, validated and stored at a time. fetchers is the number of parallel requests
+// for them.
 const (
 	stepLeaves = 1 << 16
 	fetchers   = 8
 )
 
-// catchUp checks that c and the largest checkpoint so far are of one log, and judges all leaves of that log.
+// catchUp checks that c is consistent with the largest checkpoint so far, and then fetches and validates all missing leaves.
 func (s source) catchUp(ctx context.Context, l *ledger, c proof.Checkpoint) error {
 	err := audit.Compare(c, l.target, func(larger proof.Checkpoint) merkle.Tiles {
 		if larger.Size == l.log.Size() {
@@ -76,7 +76,8 @@ func (s source) catchUp(ctx context.Context, l *ledger, c proof.Checkpoint) erro
 	return nil
 }
 
-// unserved returns the error for an answer that is missing or wrong. Nobody has signed it, so it is no lie.
+// errNotServed wraps the error for a missing or wrong answer of a node. Such an answer is not signed, so it is no evidence
+// against the registry, and its kind is Unavailable. An *audit.Lie is returned unchanged.
 func unserved(err error) error {
 	if _, lied := errors.AsType[*audit.Lie](err); lied {
 		return err
@@ -86,7 +87,7 @@ func unserved(err error) error {
 		err)
 }
 
-// fetch returns the leaves of c from one index up to another, without the latter.
+// fetch returns the leaves of c with the indexes from..to-1. It fetches whole tiles of 256 leaves, in parallel.
 func (s source) fetch(ctx context.Context, c proof.Checkpoint, from, to int64) ([]merkle.Leaf, error) {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -108,15 +109,16 @@ func (s source) fetch(ctx context.Context, c proof.Checkpoint, from, to int64) (
 	return leaves[from-start:], context.Cause(ctx)
 }
 
-// policies fetches the history of the policy, unless the ledger knows all that it needs for the next leaves.
-// If there is no answer, it is asked for again with the leaves after these.
+// policies fetches the history of the registry's policy, if validating the leaves next requires it. If the request fails,
+// policies returns nil, and the next batch of leaves tries again.
 func (s source) policies(ctx context.Context, l *ledger, next []merkle.Leaf) []proof.Entry {
 	_, complete := l.replay.Policies()
 	if complete && !slices.ContainsFunc(next, func(l merkle.Leaf) bool { return l.Type() == merkle.TypePolicy }) {
 		return nil
 	}
 	country, _ := proof.SplitOrigin(l.target.Origin)
-	// The sender of a checkpoint must not get the shorter window by hanging up.
+	// Ignore cancellation: without the policy, a shorter recovery window is assumed, and the sender of a checkpoint must
+	// not be able to force that by disconnecting.
 	b, err := s.node.SubjectBundle(context.WithoutCancel(ctx), merkle.PolicyKey(string(country)), false)
 	if err != nil || b.Policy == nil {
 		return nil

@@ -1,4 +1,3 @@
-// Package calls is how the nodes of a registry ask each other: the network that carries their calls
-// (Network), the methods, and the form of requests and replies. Package node implements the network with
-// mutual TLS.
+// Package calls defines the RPCs between the nodes of a registry: the network interface that carries them (Network), the
+// methods, and the encoding of requests, replies and errors. Package node implements the network with mutual TLS.
 package calls

@@ -7,11 +7,11 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// RetryAfter is how long a caller is told to wait when nothing better is known. With the default settings, an
-// election takes less.
+// RetryAfter is the default time that a caller is told to wait before a retry. With the default settings, an election
+// takes less.
 const RetryAfter = time.Second
 
-// Unavailable returns an error of this kind: the caller may try again after RetryAfter.
+// Unavailable returns an error of kind registry.Unavailable, which tells the caller to retry after RetryAfter.
 func Unavailable(format string, args ...any) error {
 	return &registry.Error{Kind: registry.Unavailable, Detail: fmt.Sprintf(format, args...), RetryAfter: RetryAfter}
 }
@@ -30,10 +30,10 @@ func (e *Unreached) Unwrap() []error {
 	return []error{&registry.Error{Kind: registry.Unavailable, RetryAfter: RetryAfter}, e.Cause}
 }
 
-// These errors are the same on both sides of a call: errors.Is finds them in the answer of another node.
+// These errors survive a call: if the remote handler returns one of them, errors.Is finds it on the calling side.
 var (
-	// ErrTwin is the answer to a process when another process answers under its name, at the address where
-	// the others know that node.
+	// ErrTwin is the answer to a duplicate node: another process with the caller's node name is running at the address
+	// that the cluster knows for that node.
 	ErrTwin error = registry.Errorf(registry.Forbidden, "another process is running under the name of this node")
 
 	// ErrCallerNotMember is the answer to a node that is not a member of the cluster. Its text is for that node's clients.

@@ -52,7 +52,8 @@ func UnknownMethod(method string) error {
 		"check whether the nodes run different releases", method)
 }
 
-// MaxCall is the greatest size of a request or reply, in bytes. The longest is a forwarded arrival.
+// MaxCall is the maximum size of a request or reply, in bytes. The largest is a forwarded write that moves a record
+// in from another country, with its proof attached.
 const MaxCall = proof.MaxAttached + 1<<10
 
 // None is a request or reply without content.
@@ -67,13 +68,13 @@ func Respond[Q, A any](ctx context.Context, request []byte, do func(context.Cont
 	return Reply(do(ctx, q))
 }
 
-// envelope is the form of every reply: an answer, or an error that keeps its kind.
+// envelope wraps every reply. It holds either the answer or an error.
 type envelope struct {
 	Problem *Problem        `cbor:"1,keyasint,omitempty"`
 	Body    cbor.RawMessage `cbor:"2,keyasint,omitempty"`
 }
 
-// Problem is a registry.Error as nodes send it to each other.
+// Problem is the wire form of a registry.Error between nodes.
 type Problem struct {
 	Kind       registry.Kind    `cbor:"1,keyasint"`
 	Detail     string           `cbor:"2,keyasint,omitempty"`
@@ -85,7 +86,7 @@ type Problem struct {
 	Twin       bool             `cbor:"8,keyasint,omitempty"` // the error is ErrTwin
 }
 
-// ProblemOf returns err as other nodes get it; nil for nil.
+// ProblemOf converts err to its wire form. It returns nil for nil.
 func ProblemOf(err error) *Problem {
 	if err == nil {
 		return nil
@@ -106,7 +107,7 @@ func ProblemOf(err error) *Problem {
 	return p
 }
 
-// Err returns the error that p was made of, with its kind.
+// Err converts p back to an error of the same kind. It returns nil if p is nil.
 func (p *Problem) Err() error {
 	switch {
 	case p == nil:
@@ -133,7 +134,7 @@ func Reply[A any](answer A, err error) ([]byte, error) {
 	return Encode(envelope{Body: body})
 }
 
-// Open decodes a reply into to, which may be nil, or returns the error in it.
+// Open decodes the answer in a reply into to, which may be nil. If the reply holds an error, Open returns that error.
 func Open(data []byte, to any) error {
 	var e envelope
 	if err := Decode(data, &e); err != nil {
@@ -189,8 +190,8 @@ func Decode(data []byte, v any) error {
 	return nil
 }
 
-// Ask calls method on the named node, and reads its reply into reply, which may be nil. If there is no
-// answer, the error is an Unreached. A call may take as long as ctx allows, unless the node is silent for 20 s.
+// Ask calls method on the named node, and decodes the answer into reply, which may be nil. If no answer arrives, the
+// error is an *Unreached. A call may take as long as ctx allows, but it fails if the node answers no ping for 20 s.
 func Ask(ctx context.Context, links Links, name, method string, request, reply any) error {
 	data, err := Encode(request)
 	if err != nil {
@@ -203,9 +204,11 @@ func Ask(ctx context.Context, links Links, name, method string, request, reply a
 	return Open(answer, reply)
 }
 
-// maxSilence is how long a node may answer no ping during a call.
+// maxSilence is how long a node may leave pings unanswered during a call.
 const maxSilence = 20 * time.Second
 
+// callWhileAlive is links.Call with a liveness check. Unless ctx has a short deadline anyway, it pings the node during
+// the call, and cancels the call after maxSilence without an answer.
 func callWhileAlive(ctx context.Context, links Links, name, method string, request []byte) ([]byte, error) {
 	if end, ok := ctx.Deadline(); ok && time.Until(end) <= maxSilence {
 		return links.Call(ctx, name, method, request)

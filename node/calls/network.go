@@ -24,16 +24,16 @@ func (p Peer) Validate() error {
 	return nil
 }
 
-// Network is how a node reaches the others of its registry (DESIGN 9: mutual TLS on one port). Package node
-// implements it with node/peer, and the tests with a network that loses messages.
+// Network is the transport between the nodes of a registry (DESIGN 9: mutual TLS on one port). Package node implements it
+// with node/peer. Tests implement it with a network that loses messages.
 type Network interface {
-	// Connect opens the node's connections. From then on, answer replies to other nodes' calls, and address
-	// tells where a node is. At most one Links is open at a time.
+	// Connect opens the node's connections. From then on, answer serves the calls of other nodes, and address resolves
+	// node names. At most one Links is open at a time.
 	Connect(address func(name string) (hostport string, ok bool), answer Answer) (Links, error)
 }
 
-// Answer replies to one call of another node. from is that node's name, which the network has verified. It
-// must be safe for concurrent use.
+// Answer is the handler for calls from other nodes. from is the caller's name, which the network has authenticated. The
+// handler must be safe for concurrent use.
 type Answer func(ctx context.Context, from, method string, request []byte) (reply []byte, err error)
 
 // Links are a node's connections to the others. All methods are safe for concurrent use.
@@ -42,23 +42,21 @@ type Links interface {
 	// transport, then the Links.
 	Transport() (raft.Transport, error)
 
-	// Call calls method on the named node. After an error the other node may have done what it was asked,
-	// unless the error wraps ErrNotSent.
+	// Call calls method on the named node. After an error the other node may still have executed the call, unless the
+	// error wraps ErrNotSent.
 	Call(ctx context.Context, name, method string, request []byte) (reply []byte, err error)
 
-	// Close closes all connections, and returns when no call is being answered any more.
+	// Close closes all connections, and waits for the running handlers to return.
 	Close() error
 }
 
-// Interrupter is implemented by Links that can cut off the Raft messages that are being received. Their
-// senders send them again.
+// Interrupter is implemented by Links that can abort the Raft messages that are being received. The senders then retry.
 type Interrupter interface{ Interrupt() }
 
-// ErrNotSent is wrapped by an error of Links.Call when the other node was not reached, and so has done
-// nothing.
+// ErrNotSent is wrapped by an error of Links.Call if the request never reached the other node, so that a retry is safe.
 var ErrNotSent = errors.New("not sent")
 
-// Prober is implemented by Links that can call a node at a given address, even if they know it at another.
+// Prober is implemented by Links that can call a node at an explicit address, instead of the one that they know for it.
 type Prober interface {
 	Probe(ctx context.Context, name, address, method string, request []byte) (reply []byte, err error)
 }

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// SinceBoot implements Clocks.
+// SinceBoot implements Clocks. CLOCK_BOOTTIME is monotonic, and keeps counting while the machine is suspended.
 func (Machine) SinceBoot() time.Duration {
 	var t unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &t); err != nil {
@@ -17,7 +17,7 @@ func (Machine) SinceBoot() time.Duration {
 	return time.Duration(t.Nano())
 }
 
-// Boot implements Clocks.
+// Boot implements Clocks. The kernel generates a random boot ID at each boot.
 func (Machine) Boot() string {
 	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil {

@@ -4,9 +4,9 @@ package clock
 
 import "time"
 
-// SinceBoot implements Clocks. It counts from the start of the process, so it cannot be compared over a
-// restart.
+// SinceBoot implements Clocks. Outside Linux it counts from the start of the process, so its values cannot be compared
+// across a restart.
 func (Machine) SinceBoot() time.Duration { return Steady() }
 
-// Boot implements Clocks.
+// Boot implements Clocks. No boot ID is available outside Linux.
 func (Machine) Boot() string { return "" }

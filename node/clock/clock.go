@@ -1,30 +1,29 @@
-// Package clock reads the clocks of this machine, and judges whether the wall clock is right (Watch). The
-// node reads the time through it wherever a wrong clock could do harm. Tests give the node wrong clocks.
+// Package clock reads the clocks of this machine, and checks whether the wall clock can be trusted (Watch). The node
+// reads the time through this package wherever a wrong clock could do harm, so that tests can inject wrong clocks.
 package clock
 
 import "time"
 
 // Clocks are the clocks of one machine. All methods are safe for concurrent use.
 type Clocks interface {
-	// Now is the wall clock, which somebody may set.
+	// Now returns the wall clock, which an operator or NTP may step.
 	Now() time.Time
 
-	// SinceBoot is how long the machine has been running, the time that it was suspended included. Nobody can
-	// set it.
+	// SinceBoot returns the machine's uptime, including time spent suspended. It cannot be set.
 	SinceBoot() time.Duration
 
-	// Boot names the present run of the machine: SinceBoot counts from the same moment as long as Boot is the
-	// same. It is empty where the system has no such name.
+	// Boot returns the boot ID. Values of SinceBoot are comparable as long as it stays the same. It is empty if the
+	// system has no boot ID.
 	Boot() string
 }
 
 var started = time.Now()
 
-// Steady is how long this process has been running, the time that the machine was suspended excluded. Waits
-// and time-outs that are kept as numbers count by it: the wall clock may be put back by years.
+// Steady returns the monotonic time since this process started, excluding time spent suspended. Use it for deadlines
+// that are stored as numbers, because the wall clock may be set back by years.
 func Steady() time.Duration { return time.Since(started) }
 
-// Machine are the clocks of the machine that this process runs on.
+// Machine implements Clocks with the real clocks of this machine.
 type Machine struct{}
 
 // Now implements Clocks.

@@ -14,37 +14,37 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// MaxOffset is how far a clock may be from the right time (DESIGN 6, rule 5).
+// MaxOffset is the largest tolerated error of a clock (DESIGN 6, rule 5).
 const MaxOffset = 5 * time.Second
 
-// maxGap is how long after the registry's last entry a node may write the next one without proof that its
-// clock is right (DESIGN 6, rule 5).
+// maxGap is how long after the registry's last entry a node may write the next one without evidence that its clock is
+// correct (DESIGN 6, rule 5).
 const maxGap = 30 * 24 * time.Hour
 
-// notedEvery is how often a node notes that its clock is right. Between two notes, several small steps of the
-// clock add up.
+// noteEvery is how often a node records that its clock is correct. Small steps of the clock between two records add up,
+// and count as one step.
 const notedEvery = time.Minute
 
-// watchFile is the name of the file that holds a memory.
+// watchFile is the name of the file that holds the savedState.
 const watchFile = "clock.json"
 
-// Watch judges the wall clock of this machine without asking another node. It doubts the clock (DESIGN 6,
-// rule 5)
-//   - if the clock was set by more than MaxOffset since it was last known to be right. The time since
-//     boot, which nobody can set, shows that;
-//   - if the clock is behind the registry's last entry by more than MaxOffset;
-//   - if this node is to write, the machine has booted since the clock was last known to be right, and both
-//     that moment and the last entry are more than maxGap ago.
+// Watch checks the wall clock of this machine without asking another node. A node with a suspect clock writes nothing,
+// because the journal's timestamps come from that clock. The clock is suspect (DESIGN 6, rule 5)
+//   - if it was stepped by more than MaxOffset since it was last known to be correct. Watch detects that by comparing it
+//     with the uptime, which cannot be set;
+//   - if it is more than MaxOffset behind the registry's last entry;
+//   - if this node is the leader, the machine has rebooted since the clock was last known to be correct, and both that
+//     moment and the last entry are more than maxGap ago.
 //
-// A doubt ends when its cause does, for example when the clock is set right, or when an operator confirms the
-// clock. Safe for concurrent use.
+// The warning ends when its cause does, for example when the clock is corrected, or when an operator confirms the clock.
+// Exported names and messages call such a warning a doubt. Safe for concurrent use.
 type Watch struct {
 	node   string
 	clocks Clocks
 	last   func() registry.Millis // registry time of the last entry
 
-	// Right is called with each new doubt. It returns true if the clock is right in spite of it. Changed is
-	// called when a doubt stays, and when it ends. Both are set before Check is called.
+	// Right is called with each new warning. If it returns true, the clock is confirmed anyway. Otherwise Changed is
+	// called with the warning, and again when the warning ends. Both must be set before Check is called.
 	Right   func(doubt string) bool
 	Changed func(what string)
 
@@ -58,7 +58,7 @@ type Watch struct {
 	path   string
 }
 
-// memory is what a node knows of its clock. It is kept over a restart.
+// savedState is what a node knows about its clock. It survives a restart.
 type memory struct {
 	Boot   string          `json:"boot"`             // boot ID when the clock was last known to be correct
 	Offset *time.Duration  `json:"offset,omitempty"` // wall clock minus uptime at that moment; nil if unknown
@@ -69,7 +69,7 @@ type memory struct {
 	Behind time.Duration `json:"behind,omitempty"`
 }
 
-// doubtKind is why a clock is doubted.
+// warningKind is the reason why a clock is suspect.
 type doubtKind int
 
 const (
@@ -79,8 +79,8 @@ const (
 	clockUnproved           // after a reboot, the clock shows a gap of more than maxGap
 )
 
-// NewWatch begins to judge the clocks of a node, with what it noted in dir before. last is the registry time
-// of the last entry.
+// NewWatch returns a Watch for a node's clocks, with the state that it saved in dir earlier. last returns the registry
+// time of the last entry.
 func NewWatch(dir, node string, clocks Clocks, last func() registry.Millis) (*Watch, error) {
 	path := filepath.Join(dir, watchFile)
 	w := &Watch{node: node, clocks: clocks, last: last, boot: clocks.Boot(), path: path}
@@ -100,8 +100,8 @@ func NewWatch(dir, node string, clocks Clocks, last func() registry.Millis) (*Wa
 	return w, nil
 }
 
-// Check judges the clock now. The error says why the clock is doubted; its kind is Unavailable. leads says
-// that this node leads, so that it is to write the next entry.
+// Check checks the clock. If it is suspect, the error says why; its kind is Unavailable. leads is true if this node is
+// the leader, and so would write the next entry.
 func (w *Watch) Check(leads bool) error {
 	now, doubt, why, before := w.judged(leads)
 	switch {
@@ -120,7 +120,7 @@ func (w *Watch) Check(leads bool) error {
 	return &registry.Error{Kind: registry.Unavailable, Detail: why, RetryAfter: retryAfter}
 }
 
-// judged judges the clock now. before is the doubt at the last look.
+// update checks the clock and stores the result. previous is the result of the last check.
 func (w *Watch) judged(leads bool) (now time.Time, doubt doubtKind, why string, before doubtKind) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -140,15 +140,16 @@ func (w *Watch) judged(leads bool) (now time.Time, doubt doubtKind, why string, 
 	return now, doubt, why, before
 }
 
-// retryAfter is how long a caller is told to wait while the clock is doubted.
+// retryAfter is how long a caller is told to wait while the clock is suspect.
 const retryAfter = 10 * time.Second
 
+// read returns the wall clock, and its offset from the uptime. The offset changes when the wall clock is stepped.
 func (w *Watch) read() (now time.Time, offset time.Duration) {
 	now = w.clocks.Now().Round(0)
 	return now, time.Duration(now.UnixNano()) - w.clocks.SinceBoot()
 }
 
-// judge returns the first reason to doubt the clock, and a text that says so. The caller holds mu.
+// evaluate returns the first reason to suspect the clock, and a message for it. The caller holds mu.
 func (w *Watch) judge(now time.Time, offset time.Duration, leads bool) (doubtKind, string) {
 	m := &w.memory
 	last := w.last()
@@ -177,7 +178,7 @@ func (w *Watch) judge(now time.Time, offset time.Duration, leads bool) (doubtKin
 	return noDoubt, ""
 }
 
-// why makes the text of a doubt: what is wrong with the clock, and what the operator can do.
+// message formats a warning: what is wrong with the clock, and what the operator can do.
 func (w *Watch) why(format string, args ...any) string {
 	return fmt.Sprintf("the clock of node %s ", w.node) + fmt.Sprintf(format, args...) +
 		"; the node writes nothing until the clock is set right or, if it is right, until an operator types there: " +
@@ -193,8 +194,8 @@ func direction(by time.Duration) string {
 	return "forward"
 }
 
-// NoteRight notes that the clock agrees with a majority's, or that there are no other nodes. If the clock is
-// doubted, it stays so.
+// NoteRight records that the clock agrees with a majority of the nodes, or that there are no other nodes. It does not
+// clear a warning.
 func (w *Watch) NoteRight() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -209,8 +210,8 @@ func (w *Watch) NoteRight() {
 	w.note(now, offset)
 }
 
-// NoteAgreesWithLeader notes that the clock agrees with a leader's, which is not doubted. This ends the doubt
-// that the clock was set, and the doubt for want of proof.
+// NoteAgreesWithLeader records that the clock agrees with that of a leader whose clock is not suspect. That clears a
+// warning about a step or a long gap.
 func (w *Watch) NoteAgreesWithLeader() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -220,9 +221,9 @@ func (w *Watch) NoteAgreesWithLeader() {
 	}
 }
 
-// NoteDiffersFromLeader notes that the clock is far from a leader's. If nobody has set it since it was right,
-// it went wrong by itself, as on a virtual machine that stood still. Setting it right must raise no doubt, so
-// NoteDiffersFromLeader forgets the offset.
+// NoteDiffersFromLeader records that the clock is far from the leader's. If it has not been stepped, it has drifted by
+// itself, as on a virtual machine that was paused. Correcting it must not raise a warning about a step, so
+// NoteDiffersFromLeader forgets the saved offset.
 func (w *Watch) NoteDiffersFromLeader() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -233,7 +234,7 @@ func (w *Watch) NoteDiffersFromLeader() {
 	}
 }
 
-// note remembers that the clock is right now. The caller holds mu.
+// recordCorrect records that the clock is correct at this moment. The caller holds mu.
 func (w *Watch) note(now time.Time, offset time.Duration) {
 	m := &w.memory
 	m.Boot = w.boot
@@ -245,7 +246,7 @@ func (w *Watch) note(now time.Time, offset time.Duration) {
 	w.unsaved = true
 }
 
-// Confirm takes the clock to be right, now and after a restart.
+// Confirm declares the clock correct and clears any warning. After Save, that also holds across a restart.
 func (w *Watch) Confirm() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -255,7 +256,7 @@ func (w *Watch) Confirm() {
 	w.doubt = noDoubt
 }
 
-// Save writes the memory to the file if it has changed.
+// Save writes the state to its file if it has changed.
 func (w *Watch) Save() error {
 	w.saving.Lock()
 	defer w.saving.Unlock()

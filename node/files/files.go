@@ -1,7 +1,7 @@
-// Package files has the files of a node: those that are whole after a crash, and the free space of a disk.
+// Package files has a node's crash-safe file operations, and reads the free space of a disk.
 //
-// Package durable does the writing. The functions with a vfs.FS do the same on Pebble's file systems, among
-// them those that tests use to lose what was not synced.
+// Package durable does the writing on the real file system. The functions that take a vfs.FS do the same on Pebble's
+// file systems, including the in-memory ones with which tests simulate the loss of unsynced data.
 package files
 
 import (
@@ -21,8 +21,8 @@ import (
 // TemporarySuffix ends the names of files that a crash may leave half written. RemoveTemporary removes them.
 const TemporarySuffix = ".tmp"
 
-// Replace writes the file at path: after a crash it has either its old content or the new. Only one goroutine
-// at a time may replace the same file.
+// Replace atomically and durably replaces the file at path: after a crash it has either the old content or the new. Only
+// one goroutine at a time may replace the same file.
 func Replace(path string, content []byte, mode fs.FileMode) error {
 	return durable.WriteVia(path+TemporarySuffix, path, bytes.NewReader(content), mode)
 }
@@ -55,10 +55,10 @@ func Create(path string, content []byte, mode fs.FileMode) error {
 	return durable.Create(path, content, mode)
 }
 
-// Rename durably gives a file or directory another name. Its content must have been synced.
+// Rename durably renames a file or directory. Its content must have been synced.
 func Rename(from, to string) error { return durable.Rename(from, to) }
 
-// MakeDir durably makes dir, and the directories above it that are missing.
+// MakeDir durably creates dir and its missing parents.
 func MakeDir(on vfs.FS, dir string) error {
 	levels := []string{dir} // the directories whose entries must be synced, deepest first
 	for at := on.PathDir(dir); at != on.PathDir(at); at = on.PathDir(at) {
@@ -78,8 +78,8 @@ func MakeDir(on vfs.FS, dir string) error {
 	return nil
 }
 
-// syncParent makes the name of a file or directory durable. It does nothing if this process may not read the
-// directory above: such a directory cannot be synced.
+// syncParent makes the directory entry of path durable. It does nothing if this process may not read the parent
+// directory, because such a directory cannot be synced.
 func syncParent(on vfs.FS, path string) error {
 	if err := SyncDir(on, on.PathDir(path)); !errors.Is(err, fs.ErrPermission) {
 		return err
@@ -87,7 +87,7 @@ func syncParent(on vfs.FS, path string) error {
 	return nil
 }
 
-// SyncDir makes the names in dir durable.
+// SyncDir makes the entries of dir durable.
 func SyncDir(on vfs.FS, dir string) error {
 	d, err := on.OpenDir(dir)
 	if err != nil {
@@ -96,7 +96,7 @@ func SyncDir(on vfs.FS, dir string) error {
 	return errors.Join(d.Sync(), d.Close())
 }
 
-// RemoveTemporary removes what a crash left half written in dir.
+// RemoveTemporary removes the temporary files that a crash has left in dir.
 func RemoveTemporary(dir string) error {
 	stale, err := filepath.Glob(filepath.Join(dir, "*"+TemporarySuffix))
 	if err != nil {

@@ -15,7 +15,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Consultation is the question that a new leader puts to the witnesses.
+// This file has the check that a new leader makes before it signs: it asks the witnesses whether they have seen a
+// checkpoint that its own log does not contain.
+
+// Consultation is the input of Witnesses.Consult.
 type Consultation struct {
 	Next      proof.Checkpoint // the checkpoint that the leader wants to sign
 	Inherited int64            // the largest size that an earlier leader can have signed
@@ -23,23 +26,23 @@ type Consultation struct {
 	Keys      []string         // note verifier keys that have signed the log
 	Log       Log
 
-	// Empty is the result of Notary.SignEmpty. A witness tells its size only in answer to a signed checkpoint,
-	// so it is needed if Published is empty or has another key.
+	// Empty is the result of Notary.SignEmpty. A witness reports its size only in response to a signed checkpoint, so
+	// Empty is needed if Published is empty or was signed with another key.
 	Empty string
-	// Sealed reports whether the first size leaves of the log end in a seal, as those of a checkpoint do. It
-	// can be nil.
+	// Sealed reports whether the first size leaves of the log end in a seal, which is true for every size that was ever
+	// signed. It can be nil.
 	Sealed func(size int64) bool
 }
 
-// ErrAhead says that the log's key has signed what this node's log lacks.
+// ErrAhead means that the log's key has signed a checkpoint which this node's log does not contain.
 var ErrAhead = errors.New("a witness has a checkpoint that this log lacks")
 
-// Consult returns nil once a quorum of witnesses has seen nothing that the log lacks (DESIGN 11). That finds
-// a registry whose disks were all rolled back, before it signs a fork.
+// Consult returns nil once a quorum of witnesses has confirmed that it has seen nothing beyond this node's log (DESIGN 11).
+// That detects a registry whose disks were all rolled back, before it signs a fork.
 //
-// If a witness shows a checkpoint with the log's own signature, the error is ErrAhead, also at later calls. A
-// witness that only claims a size which the log never signed does not count for the quorum. Both are added to
-// Objections, which the caller must look at before it signs.
+// If a witness presents a conflicting checkpoint with the log's own signature, the error is ErrAhead, in this and later
+// calls. A witness that merely claims a size which the log never signed does not count toward the quorum. Both cases are
+// added to Objections, which the caller must check before it signs.
 func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 	type answer struct {
 		name string
@@ -66,7 +69,7 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 			ws.asked[a.name].prompt.Store(false)
 		}
 	}
-	// Check again each time: a deposed leader may receive these entries later.
+	// Compare again on each call: a deposed leader may have received the missing entries since.
 	if c := ws.ahead.Load(); c != nil && c.Origin == q.Next.Origin {
 		lacks, err := q.lacks(*c)
 		if err != nil {
@@ -85,8 +88,8 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 	return nil
 }
 
-// Remember takes over what earlier witnesses have shown against the log, and their wishes for a pause. before
-// can be nil.
+// Remember copies state from the Witnesses that ws replaces: a conflicting checkpoint that was presented, and the pauses
+// that witnesses have requested. before can be nil.
 func (ws *Witnesses) Remember(before *Witnesses) {
 	if before == nil {
 		return
@@ -99,10 +102,10 @@ func (ws *Witnesses) Remember(before *Witnesses) {
 	}
 }
 
-// lateObjections is how long the other witnesses may take to answer Consult once a quorum has.
+// objectionGrace is how long Consult waits for the other witnesses once it has a quorum.
 const lateObjections = time.Second
 
-// lacks reports whether c is no part of the log. After an error, that is not known.
+// lacks reports whether the log does not contain the checkpoint c. After an error, the answer is unknown.
 func (q Consultation) lacks(c proof.Checkpoint) (bool, error) {
 	if c.Size > q.Next.Size {
 		return true, nil
@@ -117,8 +120,8 @@ func (q Consultation) lacks(c proof.Checkpoint) (bool, error) {
 	return false, fmt.Errorf("cannot compare the checkpoint of a witness with this node's log: %w", err)
 }
 
-// consult asks one witness for its size. Its monitoring page is optional and may lag, so the page can only
-// speak against the log.
+// consult asks one witness for its size, and reads its monitoring endpoint in parallel. That endpoint is optional and may
+// lag, so it can only raise an objection, and never confirms the log.
 func (ws *Witnesses) consult(ctx context.Context, w proof.Witness, q Consultation) error {
 	shown := make(chan error, 1)
 	ws.work.Go(func() { shown <- ws.checkPage(ctx, w, q) })
@@ -132,8 +135,8 @@ func (ws *Witnesses) consult(ctx context.Context, w proof.Witness, q Consultatio
 	}
 }
 
-// checkPage returns an error if the monitoring page of a witness shows a checkpoint that the log lacks, or
-// if the log cannot be read to tell.
+// checkLatest returns an error if the monitoring endpoint of a witness shows a checkpoint that the log does not contain,
+// or if the log cannot be read for the comparison.
 func (ws *Witnesses) checkPage(ctx context.Context, w proof.Witness, q Consultation) error {
 	c, ok := ws.shown(ctx, w, q.Next.Origin)
 	if !ok {
@@ -167,7 +170,7 @@ func signedByAny(signed string, keys []string) bool {
 	return false
 }
 
-// shown returns the checkpoint on the monitoring page of a witness, if there is one. It checks no signature.
+// fetchLatest returns the checkpoint at the monitoring endpoint of a witness, if there is one. It verifies no signature.
 func (ws *Witnesses) shown(ctx context.Context, w proof.Witness, origin string) (c proof.Checkpoint, ok bool) {
 	if ws.asked[w.Name].checkPause() != nil {
 		return c, false
@@ -179,7 +182,8 @@ func (ws *Witnesses) shown(ctx context.Context, w proof.Witness, origin string) 
 	return c, err == nil
 }
 
-// askSize sends a witness an old checkpoint as if it were the first. The witness must then tell its size.
+// askSize finds out which size a witness has cosigned, and checks it against the log. It sends an old checkpoint with an
+// old size of 0, to which a witness must answer with its real size (status 409 in C2SP tlog-witness).
 func (ws *Witnesses) askSize(ctx context.Context, w proof.Witness, q Consultation) (err error) {
 	for _, signed := range []string{q.Published, q.Empty} {
 		if signed == "" {
@@ -213,7 +217,7 @@ func (q Consultation) neverSigned(size int64) bool {
 	return size > 0 && q.Sealed != nil && !q.Sealed(size)
 }
 
-// object notes an objection for Objections.
+// addObjection records an objection, which Objections then returns.
 func (ws *Witnesses) object(w proof.Witness, origin string, size int64, proved bool) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
@@ -221,16 +225,16 @@ func (ws *Witnesses) object(w proof.Witness, origin string, size int64, proved b
 	ws.objections = merge(ws.objections, Objection{Origin: origin, Witness: w.Name, Key: w.Key, Size: size, Proved: proved})
 }
 
-// Objections returns what witnesses have objected so far. It may be called from any goroutine. An objection
-// counts only if this node has led all the time, because a later leader signs what this one lacks.
+// Objections returns the objections of witnesses so far. It may be called from any goroutine. An objection is valid only
+// if this node has been the leader throughout, because a later leader signs entries that this node does not have.
 func (ws *Witnesses) Objections() []Objection {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	return slices.Clone(ws.objections)
 }
 
-// EndOverrulings ends the overruling of each witness that has cosigned the log since its last objection. The
-// error is that of Objections.Add.
+// EndOverrulings marks an overruled objection as ended if its witness has cosigned the log since. The witness's next
+// objection then counts again. The error is that of Objections.Add.
 func (ws *Witnesses) EndOverrulings(kept *Objections, origin string) error {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()

@@ -1,11 +1,11 @@
-// Package notary signs the checkpoints of a registry's log (DESIGN 11). Two signed checkpoints that
-// contradict each other prove a fork for ever. So a Notary notes each checkpoint on disk before it signs, and
-// signs only what extends the last one.
+// Package notary signs the checkpoints of a registry's transparency log (DESIGN 11). Two signed checkpoints that contradict
+// each other are permanent proof of a fork. So a Notary records each checkpoint in a guard file before it signs, and signs
+// only checkpoints that extend the recorded one.
 //
-// That guard is the last of three. Raft lets only committed seals get here, and the leader first compares the
-// root with a majority (node/cluster). The guard cannot see that the node's whole disk was rolled back.
-// [Witnesses] can: a new leader consults them first, and then asks them to cosign each checkpoint. What they
-// hold against the log is kept in [Objections].
+// The guard file is the last of three safeguards. Raft delivers only committed entries, and the leader first compares the
+// root with a majority (node/cluster). The guard cannot detect that the node's whole disk was rolled back. [Witnesses] can:
+// a new leader consults them first, and then asks them to cosign each checkpoint. Their reports of a conflicting log are
+// stored in [Objections].
 package notary
 
 import (
@@ -34,12 +34,12 @@ type Notary struct {
 	Guard string     // path of the guard file, which records the last signed checkpoint; its directory must exist
 }
 
-// Log is the stored log that a checkpoint is about.
+// Log is the node's stored copy of the transparency log.
 type Log interface {
 	// Holds returns nil if the first size leaves have this root, and proof.ErrOtherRoot if they have another.
 	// Any other error says nothing about the root.
 	Holds(size int64, root merkle.Hash) error
-	// Growth returns the proof that the log of c begins with its first size leaves.
+	// Growth returns the consistency proof from the first size leaves to the checkpoint c.
 	Growth(size int64, c proof.Checkpoint) ([]merkle.Hash, error)
 }
 
@@ -53,8 +53,8 @@ func CheckHost(host string) error {
 	return nil
 }
 
-// VerifierKey returns a key as trust files and policies write it for the log with this origin. The error's
-// kind is Invalid.
+// VerifierKey returns key as a note verifier key for the log with this origin, the form used in trust files and policies.
+// The error's kind is Invalid.
 func VerifierKey(origin string, key jws.PublicKey) (string, error) {
 	public := key.Ed25519()
 	if public == nil {
@@ -63,11 +63,12 @@ func VerifierKey(origin string, key jws.PublicKey) (string, error) {
 	return note.NewEd25519VerifierKey(origin, public)
 }
 
-// Sign returns origin, size and root of c as a signed note. It refuses a checkpoint that log does not hold,
-// one of an earlier epoch than the last, and one of the same epoch that does not extend the last.
+// Sign returns the origin, size and root of c as a signed note. It refuses a checkpoint that log does not contain, one from
+// an earlier epoch than the last signed one, and one from the same epoch that does not extend the last signed one. A
+// restore from a backup starts a new epoch.
 func (n *Notary) Sign(c proof.Checkpoint, log Log) (string, error) { return n.SignAmong(c, log, 0) }
 
-// SignAmong is Sign, and also notes Last.Members.
+// SignAmong is like Sign, and also records members as Last.Members.
 func (n *Notary) SignAmong(c proof.Checkpoint, log Log, members uint64) (string, error) {
 	signer, err := n.signer(c.Origin)
 	if err != nil {
@@ -108,7 +109,7 @@ func (n *Notary) SignEmpty(origin string) (string, error) {
 	return string(signed), err
 }
 
-// Signed returns the size of the last checkpoint of an epoch that this node has signed, or 0.
+// Signed returns the size of the last checkpoint that this node has signed in the given epoch, or 0.
 func (n *Notary) Signed(epoch uint64) int64 {
 	if last := n.Last(); last != nil && last.Epoch == epoch {
 		return last.Size
@@ -123,7 +124,8 @@ type Last struct {
 	Members uint64 `cbor:"3,keyasint"` // Raft index of the cluster's configuration at that time; 0 if unknown
 }
 
-// Last returns nil if the guard cannot be read, which Sign reports. It may be called from any goroutine.
+// Last returns the last checkpoint that this node has signed. It returns nil if the guard file cannot be read; Sign
+// reports that error. It may be called from any goroutine.
 func (n *Notary) Last() *Last {
 	c, members, err := n.readGuard()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -141,20 +143,22 @@ func (n *Notary) signer(origin string) (note.Signer, error) {
 	return noteSigner{verifier, n.Key}, err
 }
 
-// noteSigner is a note.Signer. It has the name and the hash of the key from the verifier.
+// noteSigner implements note.Signer. The verifier supplies the key's name and hash.
 type noteSigner struct {
 	note.Verifier
 	jws.Signer
 }
 
+// The lines of the guard file.
 const (
 	guardFormat   = "epoch %d size %d root %s\n"
 	membersFormat = "version %d members %d\n" // an optional second line, which earlier releases ignore
 )
 
-// newerGuard is the error for a guard of a newer release, which is not damaged.
+// newerGuard is the error for a guard file that a newer release wrote. Such a file is not corrupt.
 type newerGuard struct{ error }
 
+// readGuard parses the guard file. members is 0 if the second line is missing.
 func (n *Notary) readGuard() (last proof.Checkpoint, members uint64, err error) {
 	text, err := os.ReadFile(n.Guard)
 	var root string
@@ -173,6 +177,7 @@ func (n *Notary) readGuard() (last proof.Checkpoint, members uint64, err error) 
 	return last, members, err
 }
 
+// checkGuard returns an error if signing c could contradict the checkpoint in the guard file.
 func (n *Notary) checkGuard(c proof.Checkpoint, log Log) error {
 	last, _, err := n.readGuard()
 	switch {

@@ -15,21 +15,21 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Objection is a witness's word that it has cosigned something which a log lacks (DESIGN 11). As an error, it
-// tells the operator what to do.
+// Objection is a witness's report that it has cosigned a checkpoint which this registry's log does not contain (DESIGN 11).
+// While an objection stands, the log is not signed. As an error, it tells the operator what to do.
 type Objection struct {
 	Origin  string `json:"origin"`
 	Witness string `json:"witness"` // name in the trust file
 	Key     string `json:"key"`     // the witness's key
 	Size    int64  `json:"size"`    // the size that the witness has cosigned
 
-	// Proved says that the witness has shown the checkpoint, with the log's own signature.
+	// Proved is true if the witness has presented the checkpoint, with the log's own signature.
 	Proved bool `json:"proved,omitzero"`
-	// Overruled says that the operator takes the witness for wrong. It is never set together with Proved.
+	// Overruled is true if the operator has declared the witness wrong. It is never set together with Proved.
 	Overruled bool `json:"overruled,omitzero"`
-	// Ended says that the witness has cosigned the log since it was overruled. Its next objection counts again.
+	// Ended is true if the witness has cosigned the log since it was overruled. Its next objection counts again.
 	Ended bool `json:"ended,omitzero"`
-	// Earlier is how many overrulings of this witness had ended before it objected.
+	// Earlier is a generation number: how many overruled objections of this witness had ended before this one.
 	Earlier uint64 `json:"earlier,omitzero"`
 }
 
@@ -49,9 +49,9 @@ func (o Objection) same(other Objection) bool {
 	return o.Origin == other.Origin && o.Key == other.Key && o.Proved == other.Proved
 }
 
-// merge adds objections to a copy of known. Each witness has one of a kind, which only moves forward: it is
-// overruled, ends, and gives way to the next. So nodes that exchange their lists, in any order, agree on which
-// objections stand.
+// merge returns a copy of known with more added. It keeps one objection for each log, witness and value of Proved. That
+// objection only moves forward: it is overruled, then it ends, then the next generation replaces it. So nodes that
+// exchange their lists in any order converge on the same objections.
 func merge(known []Objection, more ...Objection) []Objection {
 	known = slices.Clone(known)
 	for _, o := range more {
@@ -69,9 +69,8 @@ func merge(known []Objection, more ...Objection) []Objection {
 	return known
 }
 
-// Objections keeps the objections that a node knows of, in a file beside its guard. Without the file, a
-// restart after enough writes would make a lost history look like a part of the log. It is safe for
-// concurrent use.
+// Objections stores the objections that a node knows, in a file beside its guard file. They must survive a restart: once
+// the log has grown past the size that a witness reported, the conflict could go unnoticed. Safe for concurrent use.
 type Objections struct {
 	path string
 
@@ -86,7 +85,7 @@ type objectionsFile struct {
 	Objections []Objection `json:"objections"`
 }
 
-// OpenObjections reads the objections of n. If the file cannot be read, Add says so.
+// OpenObjections loads the stored objections of n. If the file cannot be read, Add returns that error.
 func (n *Notary) OpenObjections() *Objections {
 	s := &Objections{path: n.Guard + ".objections"}
 	text, err := os.ReadFile(s.path)
@@ -110,15 +109,15 @@ func (n *Notary) OpenObjections() *Objections {
 	return s
 }
 
-// Of returns the objections to a log, also the overruled ones.
+// Of returns the objections to the log with this origin, including overruled ones.
 func (s *Objections) Of(origin string) []Objection {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(s.all), func(o Objection) bool { return o.Origin != origin })
 }
 
-// Standing returns the objections that forbid signing a log, among the kept ones and those just heard from
-// witnesses. It keeps nothing.
+// Standing returns the objections that forbid signing a log. It considers the stored objections and the ones just
+// received from witnesses, which it does not store.
 func (s *Objections) Standing(origin string, heard ...Objection) []Objection {
 	all := s.Of(origin)
 	for _, o := range heard {
@@ -130,7 +129,7 @@ func (s *Objections) Standing(origin string, heard ...Objection) []Objection {
 	return slices.DeleteFunc(all, func(o Objection) bool { return o.Overruled || o.Origin != origin })
 }
 
-// Add keeps objections, as Standing or another node gives them. If it returns nil, all that were ever added are on disk.
+// Add stores objections from Standing or from another node. If it returns nil, all objections ever added are on disk.
 func (s *Objections) Add(more ...Objection) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -152,8 +151,8 @@ func (s *Objections) Add(more ...Objection) error {
 	return nil
 }
 
-// Overrule sets aside what a witness claims against a log without proof, until it cosigns that log again. The
-// error's kind is NotFound if it has no objection, and Conflict if it has proved one.
+// Overrule dismisses a witness's unproved objection to a log, until that witness cosigns the log again. The error's kind is
+// NotFound if the witness has no objection, and Conflict if it has a proved one.
 func (s *Objections) Overrule(origin, witness string) error {
 	all := slices.DeleteFunc(s.Of(origin), func(o Objection) bool { return o.Witness != witness || o.Ended })
 	if len(all) == 0 {

@@ -16,22 +16,22 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// QuorumWait is how long a checkpoint waits for its quorum (DESIGN 11).
+// QuorumWait is how long a checkpoint waits for a quorum of cosignatures (DESIGN 11).
 const QuorumWait = 30 * time.Second
 
 const (
 	maxWitnesses = 32 // so that all cosignatures fit into proof.MaxCheckpoint
 
-	// latecomers is how long a checkpoint with its quorum waits for other witnesses that have cosigned the
-	// one before within this time. A client may demand other witnesses than the nearest.
+	// stragglerWait is how long a checkpoint that has its quorum waits for further witnesses, because a client may require
+	// other witnesses than the fastest. It waits only for witnesses that answered this quickly last time.
 	latecomers = time.Second
 
 	retryPause = 500 * time.Millisecond
 	maxPause   = proof.MaxAge // the longest pause that a witness can request with Retry-After
 )
 
-// Witnesses asks the witnesses and auditors of a trust file (C2SP tlog-witness). Each is asked on its own, so
-// none holds up another. Only one goroutine at a time may call its methods.
+// Witnesses is the client for the witnesses and auditors of a trust file (C2SP tlog-witness). Each witness is asked in its
+// own goroutine, so that none delays another. Only one goroutine at a time may call the methods.
 type Witnesses struct {
 	trust     *proof.Trust
 	transport http.RoundTripper
@@ -47,7 +47,7 @@ type Witnesses struct {
 	cosigned   map[string]string // witness key -> the origin that it has cosigned since its last objection
 }
 
-// asked is what the node knows of one witness.
+// witnessState is what the node knows about one witness.
 type asked struct {
 	prompt   atomic.Bool               // the witness cosigned the last request within stragglerWait
 	pauseEnd atomic.Pointer[time.Time] // the witness has asked for no requests before this time
@@ -86,8 +86,8 @@ func isHTTPURL(address string) bool {
 	return (u.Scheme == "http" || u.Scheme == "https") && u.Host != ""
 }
 
-// NewWitnesses does no I/O. transport can be nil. tell is given what the operator should know, from any
-// goroutine.
+// NewWitnesses returns a client for the witnesses in trust. It does no I/O. transport can be nil. notify receives messages
+// for the operator, from any goroutine.
 func NewWitnesses(trust *proof.Trust, transport http.RoundTripper, tell func(string)) *Witnesses {
 	if transport == nil {
 		own := client.NewTransport()
@@ -106,7 +106,7 @@ func NewWitnesses(trust *proof.Trust, transport http.RoundTripper, tell func(str
 	return ws
 }
 
-// Close waits for the requests under way.
+// Close stops retrying, and waits for the requests in flight.
 func (ws *Witnesses) Close() {
 	ws.endRound()
 	ws.work.Wait()
@@ -117,7 +117,7 @@ func (ws *Witnesses) client(w proof.Witness) client.Witness {
 	return client.Witness{URL: w.URL, Transport: ws.transport}
 }
 
-// add is client.Witness.Add. It sends nothing during a pause that the witness has asked for.
+// add calls client.Witness.Add, unless the witness has asked for a pause with Retry-After.
 func (ws *Witnesses) add(ctx context.Context, w proof.Witness, request wire.AddCheckpoint) (string, error) {
 	a := ws.asked[w.Name]
 	if err := a.checkPause(); err != nil {
@@ -139,7 +139,7 @@ func (a *asked) checkPause() error {
 	return nil
 }
 
-// Round is the gathering of cosignatures for one checkpoint.
+// Round collects the cosignatures for one checkpoint.
 type Round struct {
 	checkpoint proof.Checkpoint
 	trust      *proof.Trust
@@ -147,15 +147,15 @@ type Round struct {
 	answers    chan cosignature
 }
 
-// cosignature is an answer of a witness. line is empty if it has failed, and is asked again.
+// cosignature is a witness's answer. line is empty if the request failed and will be retried.
 type cosignature struct {
 	name, line string
 	at         time.Time     // the cosignature's timestamp
 	took       time.Duration // duration of the last request
 }
 
-// Ask sends a signed checkpoint to all witnesses. Until the next call, a witness that fails is asked again. A
-// request that is under way ends only with ctx, or after QuorumWait: so a slow witness keeps up with the log.
+// Ask sends a signed checkpoint to all witnesses. Failed requests are retried until the next call of Ask. That call does not
+// cancel a request in flight, which ends only with ctx or after QuorumWait. So a slow witness still keeps up with the log.
 func (ws *Witnesses) Ask(ctx context.Context, c proof.Checkpoint, log Log) *Round {
 	ws.endRound()
 	round, end := context.WithTimeout(ctx, QuorumWait)
@@ -199,7 +199,8 @@ func (ws *Witnesses) cosignWithRetries(ctx, round context.Context, w proof.Witne
 	}
 }
 
-// cosign asks one witness, and again if it has another size than was thought.
+// cosign asks one witness to cosign c. If the witness reports a different old size than expected, cosign retries once with
+// that size.
 func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkpoint, log Log) (s cosignature, err error) {
 	ctx, cancel := context.WithTimeout(ctx, QuorumWait)
 	defer cancel()
@@ -231,8 +232,8 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 		}
 		return s, err
 	}
-	// With an empty line in its answer, a witness could sign another text. So its line is checked again
-	// alone.
+	// An empty line in the answer would change which text the cosignature covers. So the cosignature's line is verified a
+	// second time, on its own.
 	line, _, _ := w.Cosignature(c.Note + lines)
 	var ok bool
 	s.line, s.at, ok = w.Cosignature(c.Note + line)
@@ -248,7 +249,7 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 	return s, nil
 }
 
-// contradicts reports whether a refusal to go from the size old to c says that the witness has another history.
+// contradicts reports whether a witness's refusal to advance from the size old to c means that it has seen another history.
 func (ws *Witnesses) contradicts(ctx context.Context, w proof.Witness, c proof.Checkpoint, log Log, old int64, refusal error) bool {
 	size, conflict := errors.AsType[wire.WitnessSize](refusal)
 	if conflict && int64(size) != old {
@@ -272,7 +273,7 @@ func (ws *Witnesses) contradicts(ctx context.Context, w proof.Witness, c proof.C
 	return !ok || last.Size != old || errors.Is(log.Holds(last.Size, last.Root), proof.ErrOtherRoot)
 }
 
-// report tells the operator when a witness begins to fail, and when that ends.
+// report notifies the operator when a witness starts to fail, and when it recovers.
 func (ws *Witnesses) report(ctx context.Context, w proof.Witness, err error) {
 	a := ws.asked[w.Name]
 	switch {
@@ -285,8 +286,8 @@ func (ws *Witnesses) report(ctx context.Context, w proof.Witness, err error) {
 	a.failed = err != nil
 }
 
-// Wait returns the checkpoint with its cosignatures once they are a quorum, or when ctx is done. A
-// cosignature that is more than proof.MaxSkew from the seal is added, and does not count. Call it once.
+// Wait returns the checkpoint with its cosignatures once they form a quorum, or when ctx is done. A cosignature whose time is
+// more than proof.MaxSkew from the checkpoint's is included, but does not count toward the quorum. Call Wait only once.
 func (r *Round) Wait(ctx context.Context) (cosigned string, quorum bool) {
 	cosigned = r.checkpoint.Note
 	names := map[string]bool{}
@@ -312,11 +313,12 @@ func (r *Round) Wait(ctx context.Context) (cosigned string, quorum bool) {
 	}
 }
 
+// timely reports whether a cosignature's time is within proof.MaxSkew of the checkpoint's.
 func timely(cosigned time.Time, c proof.Checkpoint) bool {
 	return cosigned.Sub(c.Time).Abs() <= proof.MaxSkew
 }
 
-// Cosigners says of each witness whether it has cosigned c in time. c has the time of its seal.
+// Cosigners maps each witness's name to whether it has cosigned c in time. c.Time must be the time of the checkpoint's seal.
 func Cosigners(trust *proof.Trust, c proof.Checkpoint) map[string]bool {
 	names := map[string]bool{}
 	for _, w := range trust.Witnesses(c.Origin) {

@@ -10,17 +10,18 @@ import (
 	"time"
 )
 
-// The acceptor's answer to the first byte.
+// This file is the accepting side of a connection. The package comment describes the protocol.
+
+// The acceptor's answer to the dialler's first byte.
 const (
 	answerYes = '+'
 	answerNo  = '-' // followed by one byte of length and the reason
 )
 
-// acceptPause is how long the mesh waits after a failed accept. Mostly the cause is too many open files.
+// acceptPause is how long the mesh waits after a failed accept. The usual cause is too many open files.
 const acceptPause = 50 * time.Millisecond
 
-// accept accepts connections until the mesh closes. It never waits for the other end: each connection has a
-// goroutine for that.
+// accept accepts connections until the mesh closes. It never blocks on a peer: each connection gets its own goroutine.
 func (m *Mesh) accept() {
 	for {
 		raw, err := m.listener.Accept()
@@ -47,7 +48,7 @@ func (m *Mesh) accept() {
 	}
 }
 
-// welcome identifies the other end of a connection and hands the connection to its layer, or closes it.
+// serveConn authenticates an accepted connection and hands it to the layer that it asks for, or closes it.
 func (m *Mesh) welcome(l *link) {
 	timeout := time.NewTimer(m.config.HandshakeTimeout)
 	defer timeout.Stop()
@@ -65,7 +66,7 @@ func (m *Mesh) welcome(l *link) {
 	conn := tls.Server(l, config)
 	name, to, err := m.handshake(l, conn)
 	if err != nil {
-		// Close the link, not the TLS connection: its Close may wait until a stranger reads the last bytes.
+		// Close the link and not the TLS connection, whose Close can block until the peer reads the last bytes.
 		l.Close()
 		if !errors.Is(err, net.ErrClosed) { // ErrClosed: this node closed it, and has logged why
 			m.refuse(l.RemoteAddr(), name, err)
@@ -83,8 +84,8 @@ func (m *Mesh) welcome(l *link) {
 	l.Close()
 }
 
-// handshake does the handshake, reads the first byte and answers it. After the handshake, name is set even if
-// there is an error.
+// handshake runs the TLS handshake, reads the first byte and answers it. Once the TLS handshake has succeeded, name is
+// set even if there is an error.
 func (m *Mesh) handshake(l *link, conn *tls.Conn) (name string, to *layer, err error) {
 	if err := conn.Handshake(); err != nil {
 		return "", nil, fmt.Errorf("expected TLS 1.3 with a certificate signed by %s: %w", m.config.CA, err)
@@ -113,6 +114,8 @@ func (m *Mesh) handshake(l *link, conn *tls.Conn) (name string, to *layer, err e
 	return name, to, nil
 }
 
+// authorize checks that the named node may connect and asks for a known kind of connection. It returns the layer of
+// that kind.
 func (m *Mesh) judge(l *link, name string, k kind) (*layer, error) {
 	if !m.config.Admit(name) {
 		return nil, fmt.Errorf("node %s knows no member named %q: if it is new, run dcann cluster join %s=HOST:PORT on a member",
@@ -125,8 +128,7 @@ func (m *Mesh) judge(l *link, name string, k kind) (*layer, error) {
 	return m.await(l, k)
 }
 
-// await enrols a connection in the layer that it asked for. If the layer is not open, it waits for up to
-// OpenWait.
+// awaitLayer assigns a connection to the layer of kind k. If that layer is not open, it waits up to OpenWait for it.
 func (m *Mesh) await(l *link, k kind) (*layer, error) {
 	late := time.NewTimer(m.config.OpenWait)
 	defer late.Stop()
@@ -145,13 +147,14 @@ func (m *Mesh) await(l *link, k kind) (*layer, error) {
 	}
 }
 
+// encodeRefusal returns answerNo with the reason, truncated to 255 bytes.
 func no(reason error) []byte {
 	text := reason.Error()
 	text = text[:min(len(text), 255)]
 	return append([]byte{answerNo, byte(len(text))}, text...)
 }
 
-// prepare sets the deadline for the handshake and the first bytes, and how soon a write notices a partition.
+// prepare sets the deadline for the handshake and the first bytes. It also sets UserTimeout on the socket.
 func prepare(l *link, deadline time.Time) error {
 	if tcp, ok := l.Conn.(*net.TCPConn); ok {
 		if err := setUserTimeout(tcp, UserTimeout); err != nil {

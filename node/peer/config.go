@@ -10,25 +10,24 @@ import (
 
 // The default limits of a mesh.
 const (
-	// DefaultHandshakeTimeout covers the handshake, the first byte, and the wait until Raft or the HTTP
-	// server takes the connection.
+	// DefaultHandshakeTimeout covers the TLS handshake, the first byte, and the wait until Raft or the HTTP server
+	// accepts the connection.
 	DefaultHandshakeTimeout = 5 * time.Second
 	// DefaultDialTimeout covers a dial until the other node has accepted it.
 	DefaultDialTimeout = 5 * time.Second
-	// DefaultOpenWait is how long a connection waits while Raft restarts. If it were refused, the leader
-	// would try again after ever longer pauses: a node that took one second to open its state would wait for
-	// ten.
+	// DefaultOpenWait is how long an incoming connection waits while Raft restarts. If it were refused, the leader would
+	// back off exponentially, and a node that took one second to open its state would then wait ten for the leader.
 	DefaultOpenWait = 2 * time.Second
-	// DefaultMaxConns has room for four other nodes with CallsPerNode calls each at a time.
+	// DefaultMaxConns is enough for four peers with CallsPerNode concurrent calls each.
 	DefaultMaxConns = 256
-	// DefaultMaxHandshakes keeps strangers from taking all memory and processor time of a node. Half of the
-	// places are kept for the members' addresses. That is enough for four other nodes that open all their
-	// connections at the same moment, for example when many clients begin to write through the followers.
+	// DefaultMaxHandshakes limits the memory and processor time that unauthenticated connections can take. Half of the
+	// slots are reserved for the members' addresses. That is enough for four peers that open all their connections at
+	// once, for example when many clients start to write through the followers.
 	DefaultMaxHandshakes = 2 * (DefaultMaxConns + CallsPerNode)
-	// CallsPerNode is how many calls one RoundTripper makes to one node at a time. Further calls wait.
+	// CallsPerNode is how many concurrent calls one RoundTripper makes to one node. Further calls wait.
 	CallsPerNode = 64
-	// UserTimeout is how long sent bytes may stay unacknowledged before a connection fails
-	// (TCP_USER_TIMEOUT). Without it, a write into a network partition fails only after a quarter of an hour.
+	// UserTimeout is how long sent bytes may stay unacknowledged before a connection fails (TCP_USER_TIMEOUT). Without
+	// it, a write during a network partition fails only after about 15 minutes.
 	UserTimeout = 10 * time.Second
 )
 
@@ -60,17 +59,16 @@ type Config struct {
 	HandshakeTimeout time.Duration
 	// OpenWait is the part of HandshakeTimeout for which the connection waits until Raft or calls are open.
 	OpenWait time.Duration
-	// DialTimeout covers the dial of a call until the other node has accepted it. Raft passes its own
-	// time-out.
+	// DialTimeout covers the dial of a call until the other node has accepted it. Raft passes its own timeout.
 	DialTimeout time.Duration
-	// MaxConns is the largest number of accepted connections, for Raft and for calls each. So calls never
+	// MaxConns is the maximum number of accepted connections. Raft and calls each have this limit, so calls can never
 	// keep Raft from connecting.
 	MaxConns int
-	// MaxHandshakes is the largest number of accepted connections that have not yet shown that they are a
-	// member's. When a new one exceeds it, another one is closed.
+	// MaxHandshakes is the maximum number of accepted connections that are not yet authenticated as a member's. When a
+	// new connection exceeds it, an older one is closed.
 	MaxHandshakes int
 
-	// LayerWait counts for OpenWait if that is 0.
+	// LayerWait is used as OpenWait if that is 0.
 	//
 	// Deprecated: Use OpenWait.
 	LayerWait time.Duration
@@ -91,6 +89,7 @@ func (c *Config) setDefaults() {
 	def(&c.MaxHandshakes, DefaultMaxHandshakes)
 }
 
+// setDefault sets *field to value if it is zero.
 func def[T comparable](field *T, value T) {
 	if *field == *new(T) {
 		*field = value
@@ -114,7 +113,7 @@ func (c *Config) validate() error {
 
 const nameCharacters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_."
 
-// checkName returns an error for a name that is no DNS name, or that does not fit in a Target.
+// checkName returns an error for a name that is not a DNS name, or that cannot be part of a Target.
 func checkName(name string) error {
 	if len(name) < 1 || len(name) > 253 {
 		return fmt.Errorf("the node name has %d bytes: expected 1 to 253", len(name))

@@ -13,14 +13,14 @@ import (
 	"time"
 )
 
-// idleCall is how long an idle connection for calls stays open.
+// callIdleTimeout is how long an idle connection for calls stays open.
 const idleCall = 90 * time.Second
 
-// maxAnswerHeader is the size of the largest HTTP header of an answer, in bytes.
+// maxAnswerHeader is the maximum size of a response's HTTP header, in bytes.
 const maxAnswerHeader = 64 << 10
 
-// dial connects to the named node at hostport, and checks its name. Every error names the node and the
-// address.
+// dial connects to the named node at hostport, and verifies its name. If owner is not nil, closing that layer closes
+// the connection. Every error names the node and the address.
 func (m *Mesh) dial(ctx context.Context, name, hostport string, k kind, owner *layer) (*tls.Conn, error) {
 	conn, err := m.connect(ctx, name, hostport, k, owner)
 	if err != nil {
@@ -39,8 +39,8 @@ func (m *Mesh) connect(ctx context.Context, name, hostport string, k kind, owner
 		raw.Close()
 		return nil, err
 	}
-	// This comes before the handshake: while strangers crowd the ports of both nodes, each has to know the
-	// other's address to let it in.
+	// Record the peer's address before the handshake. If unauthenticated connections flood the ports of both nodes, each
+	// node must know the other's address in order to give it a reserved slot.
 	m.locate(l, name)
 	// If ctx is cancelled, close the connection at once and do not wait for the deadline.
 	stop := context.AfterFunc(ctx, func() { l.Close() })
@@ -55,7 +55,7 @@ func (m *Mesh) connect(ctx context.Context, name, hostport string, k kind, owner
 	return conn, nil
 }
 
-// introduce does the handshake, sends the kind of the connection, and reads the answer.
+// clientHandshake runs the TLS handshake, sends the kind of the connection, and reads the answer.
 func (m *Mesh) introduce(ctx context.Context, l *link, name string, k kind) (*tls.Conn, error) {
 	deadline, ok := ctx.Deadline()
 	if !ok {
@@ -66,7 +66,7 @@ func (m *Mesh) introduce(ctx context.Context, l *link, name string, k kind) (*tl
 	}
 	config := m.identity.Load().tlsConfig()
 	config.ServerName = name
-	// The library also accepts a wildcard certificate, which would fit any node.
+	// crypto/tls also accepts a wildcard certificate, which would match any node. Require the exact name.
 	config.VerifyConnection = func(state tls.ConnectionState) error {
 		if names := state.PeerCertificates[0].DNSNames; !slices.Contains(names, name) {
 			return fmt.Errorf("the peer's certificate is for %s, not for the node that was dialled", quoted(names))
@@ -128,8 +128,7 @@ func (m *Mesh) RoundTripper(address func(name string) (hostport string, ok bool)
 			if !ok {
 				return nil, fmt.Errorf("dial node %s: its address is not known", name)
 			}
-			// The library does not cancel a dial with its request, since another request may use the
-			// connection.
+			// net/http does not cancel a dial together with its request, since another request may use the connection.
 			ctx, cancel := context.WithTimeout(ctx, m.config.DialTimeout)
 			defer cancel()
 			conn, err := m.dial(ctx, name, where, kindCalls, nil)

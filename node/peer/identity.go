@@ -11,7 +11,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
 )
 
-// identity is a node's certificate and the authorities that it trusts. It never changes.
+// identity is a node's certificate and the certificate authorities that it trusts. It is immutable; Reload replaces it.
 type identity struct {
 	pair tls.Certificate
 	ca   *x509.CertPool
@@ -23,8 +23,8 @@ func (c Config) CheckFiles() error {
 	return err
 }
 
-// load reads the three files and refuses what other nodes would refuse. So the operator learns of it here,
-// with the name of the file, and not from all other nodes at once.
+// load reads the certificate, key and CA files, and refuses a certificate that the other nodes would refuse. The operator
+// thus gets one error with the name of the file, and not handshake failures on all other nodes.
 func (c *Config) load(now time.Time) (*identity, error) {
 	pair, err := LoadPair(c.Cert, c.Key)
 	if err != nil {
@@ -44,6 +44,7 @@ func (c *Config) load(now time.Time) (*identity, error) {
 	return &identity{pair: pair, ca: pool}, nil
 }
 
+// checkCertificate checks this node's own certificate: its name, its validity period, and its chain to an authority in pool.
 func (c *Config) check(pair *tls.Certificate, pool *x509.CertPool, now time.Time) error {
 	leaf := pair.Leaf
 	if !slices.Contains(leaf.DNSNames, c.Name) {
@@ -94,8 +95,8 @@ func quoted(names []string) string {
 	return `"` + strings.Join(names, `", "`) + `"`
 }
 
-// tlsConfig returns the configuration for one connection. Without tickets and a session cache, every
-// connection is verified in full, by the present certificates.
+// tlsConfig returns the configuration for one connection. Session resumption is off, so every connection is fully verified
+// against the current certificates.
 func (id *identity) tlsConfig() *tls.Config {
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
@@ -107,16 +108,14 @@ func (id *identity) tlsConfig() *tls.Config {
 	}
 }
 
-// Reload reads the three files. If one has changed, new connections use the new set. changed tells whether
-// they do.
+// Reload reads the certificate, key and CA files. If one has changed, new connections use the new set, and changed is true.
 //
-// Reload refuses a set that Open would refuse, and keeps the old one. It returns that error once, and again
-// only after another change. While a file cannot be read, each call returns an error. If a refused set
-// becomes valid later, for example a certificate that is not valid yet, Reload takes it then.
+// Reload refuses a set that Open would refuse, and keeps the old one. It returns that error once, and again only after
+// another change. While a file cannot be read, each call returns an error. If a refused set becomes valid later, for
+// example because its validity period begins, Reload accepts it then.
 //
-// Each call also closes the connections whose other end has shown a certificate that is no longer valid,
-// because it has expired or its authority was removed. So Reload should be called every few seconds. Safe for
-// concurrent use.
+// Each call also closes the connections whose peer's certificate is no longer valid, because it has expired or its
+// authority was removed. So Reload should be called every few seconds. Safe for concurrent use.
 func (m *Mesh) Reload() (changed bool, err error) {
 	m.reloading.Lock()
 	defer m.reloading.Unlock()

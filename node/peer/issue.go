@@ -22,8 +22,8 @@ const (
 	backdate = 5 * time.Minute
 )
 
-// Authority is the certificate authority for the nodes of one registry. Anybody who has its key can make a
-// node of the registry. All keys are P-256. Safe for concurrent use.
+// Authority is the certificate authority for the nodes of one registry. Anybody who has its key can issue a certificate
+// that the registry's nodes accept. All keys are P-256. Safe for concurrent use.
 type Authority struct {
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
@@ -119,11 +119,10 @@ func (a *Authority) PEM() (cert, key []byte, err error) {
 	return certToPEM(a.cert), key, nil
 }
 
-// Issue makes a certificate and a new key for the named node, both as PEM. The certificate is for servers and
-// clients. Its DNS names are the name, then the hosts; a host that is an IP address becomes an IP address of
-// the certificate.
+// Issue creates a key and a certificate for the named node, both as PEM. The certificate allows server and client
+// authentication. Its first DNS name is name. Each of hosts is added as a further DNS name, or as an IP address.
 //
-// The certificate is valid for validity from now, but not for longer than the authority's own.
+// The certificate is valid for validity from now, but it never outlives the authority's own certificate.
 func (a *Authority) Issue(name string, hosts []string, now time.Time, validity time.Duration) (certPEM, keyPEM []byte, err error) {
 	if err := checkName(name); err != nil {
 		return nil, nil, err
@@ -170,7 +169,7 @@ func (a *Authority) Issue(name string, hosts []string, now time.Time, validity t
 	return certToPEM(cert), keyPEM, nil
 }
 
-// sign makes a certificate for key, signed by the key by. The library draws the serial number.
+// sign creates a certificate for key, signed with the key by. crypto/x509 picks a random serial number.
 func sign(template, parent *x509.Certificate, key, by *ecdsa.PrivateKey) (*x509.Certificate, error) {
 	der, err := x509.CreateCertificate(rand.Reader, template, parent, key.Public(), by)
 	if err != nil {

@@ -9,7 +9,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// layer is a listener for the accepted connections of one kind. Safe for concurrent use.
+// layer is a net.Listener for the authenticated connections of one kind, Raft or calls. The mesh shares its one port
+// between the two layers, and passes each connection through conns. Safe for concurrent use.
 type layer struct {
 	mesh  *Mesh
 	kind  kind
@@ -18,8 +19,8 @@ type layer struct {
 	ended bool // guarded by mesh.mu
 }
 
-// openLayer opens a layer and closes the former one of the same kind. If the mesh is closed, the layer is
-// closed from the start.
+// openLayer opens a layer, and closes the previous layer of the same kind. If the mesh is closed, it returns a closed
+// layer.
 func (m *Mesh) openLayer(k kind) *layer {
 	l := &layer{mesh: m, kind: k, conns: make(chan net.Conn), done: make(chan struct{})}
 	m.mu.Lock()
@@ -50,6 +51,7 @@ func (l *layer) end() {
 
 // Accept waits for the next connection. After Close of the layer or of the mesh, the error is net.ErrClosed.
 func (l *layer) Accept() (net.Conn, error) {
+	// Check done first, because a select picks at random if a connection is ready too.
 	select {
 	case <-l.done:
 		return nil, net.ErrClosed
@@ -83,10 +85,11 @@ func (l *layer) Close() error {
 	return nil
 }
 
-// Addr returns the layer's address in the form of Target, because Raft tells it to other nodes. Its host may
-// be one that other nodes cannot reach, such as 0.0.0.0.
+// Addr returns the layer's address in the form of Target, because Raft advertises it to other nodes. The host may be
+// unreachable for them, such as 0.0.0.0.
 func (l *layer) Addr() net.Addr { return address(Target(l.mesh.config.Name, l.mesh.Addr())) }
 
+// address is a net.Addr in the form of Target.
 type address string
 
 func (address) Network() string  { return "tcp" }

@@ -14,7 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Mesh is a node's end of the links to all others. Safe for concurrent use.
+// Mesh is a node's peer port and all of its connections to other nodes. Safe for concurrent use.
 type Mesh struct {
 	config   Config
 	log      *slog.Logger
@@ -38,7 +38,7 @@ type Mesh struct {
 	opened    chan struct{}   // closed and replaced when a layer is opened
 }
 
-// kind is the first byte of a connection, or another value for a connection that has none.
+// kind is the purpose of a connection. For an authenticated incoming connection it is the dialler's first byte.
 type kind byte
 
 const (
@@ -62,7 +62,7 @@ func (k kind) String() string {
 	return fmt.Sprintf("byte 0x%02x", byte(k))
 }
 
-// link is the TCP connection beneath the TLS. The mesh lists it until it is closed.
+// link is the TCP connection beneath a TLS connection. The mesh tracks it until it is closed.
 type link struct {
 	net.Conn
 	mesh *Mesh
@@ -94,7 +94,7 @@ func Open(c Config) (*Mesh, error) {
 	return openOn(network{listen.Listen, dialer.DialContext}, c)
 }
 
-// network makes the connections beneath the TLS.
+// network opens the TCP listener and connections. Tests replace it.
 type network struct {
 	listen func(ctx context.Context, network, address string) (net.Listener, error)
 	dial   func(ctx context.Context, network, address string) (net.Conn, error)
@@ -184,8 +184,8 @@ func (m *Mesh) Close() error {
 
 var errFull = errors.New("too many connections")
 
-// add lists a connection. After an error, the caller still has to close conn. If another accepted connection
-// must make room for this one, away is that connection, and the caller closes it.
+// add starts to track a connection. After an error, the caller must close conn. If another unauthenticated connection must
+// make room for this one, it is returned as evicted, and the caller must close it.
 func (m *Mesh) add(conn net.Conn, k kind, owner *layer) (l, away *link, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -201,8 +201,8 @@ func (m *Mesh) add(conn net.Conn, k kind, owner *layer) (l, away *link, err erro
 	return l, away, nil
 }
 
-// enrol moves an identified connection to the layer that it asked for. If the layer is not open, opened is a
-// channel that is closed when the next layer opens.
+// assign moves an authenticated connection to the layer of kind k. If that layer is not open, it returns an error and the
+// channel opened, which is closed when the next layer opens.
 func (m *Mesh) enrol(l *link, k kind) (to *layer, opened <-chan struct{}, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

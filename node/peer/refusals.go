@@ -11,19 +11,21 @@ const (
 	maxRefusals  = 1024        // maximum number of hosts remembered
 )
 
-// refusals limits the log lines about each refused host. The zero value is ready. Safe for concurrent use.
+// refusals rate-limits the log lines about refused connections, by remote host. The zero value is ready to use. Safe for
+// concurrent use.
 type refusals struct {
 	mu    sync.Mutex
 	hosts map[string]*refusal
 }
 
+// refusal is the rate limiter's state for one host.
 type refusal struct {
 	logged time.Time // when the last line was logged
 	silent int       // refusals since then that were not logged
 }
 
-// allow reports whether to log the refusal of a host. silent is how many refusals of it were not logged
-// before.
+// allow reports whether a refusal of host may be logged. suppressed is how many of its refusals were not logged since the
+// last line.
 func (r *refusals) allow(host string, now time.Time) (silent int, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -36,6 +38,7 @@ func (r *refusals) allow(host string, now time.Time) (silent int, ok bool) {
 		*known = refusal{logged: now}
 		return silent, true
 	}
+	// The host is new. If the table is full, drop the expired entries. If it is still full, do not log.
 	if len(r.hosts) >= maxRefusals {
 		for h, known := range r.hosts {
 			if now.Sub(known.logged) >= refusalEvery {
@@ -53,7 +56,7 @@ func (r *refusals) allow(host string, now time.Time) (silent int, ok bool) {
 	return 0, true
 }
 
-// refuse logs why a connection was refused, unless the mesh is closing.
+// logRefusal logs why a connection was refused, unless the mesh is closing.
 func (m *Mesh) refuse(remote net.Addr, name string, reason error) {
 	select {
 	case <-m.done:

@@ -6,7 +6,7 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/pemfile"
 )
 
-// Stamps remembers the contents of some files, to tell when one changes. Not safe for concurrent use.
+// Stamps detects changes to a set of files, such as certificates. Not safe for concurrent use.
 type Stamps pemfile.Stamps
 
 // Changed reports whether the contents or the mode of one of the files have changed since the last call. The

@@ -7,16 +7,16 @@ import (
 	"slices"
 )
 
-// strangers holds the accepted connections that have not yet shown that they are a member's. They have a
-// limited number of places. A new connection always gets one: when all are taken, the oldest connection of
-// the largest group is closed. So silent connections keep no member out, whether they come from one address
-// or from many.
+// pendingConns tracks the accepted connections that are not yet authenticated as a member's. Metrics and exported names
+// call them strangers. Their number is limited. A new connection always gets a slot: if none is free, the oldest
+// connection of the largest group is evicted. So idle connections cannot lock a member out, whether they come from one
+// address or from many.
 //
-// The groups have three levels:
+// Each connection belongs to three nested groups, which are compared in this order:
 //
-//   - connections from members' addresses, and all others. This leaves half of the places to the members;
-//   - within these, the connections from each address;
-//   - within these, the silent connections, and those that have begun a TLS handshake.
+//   - the connections from members' addresses, or all others. This reserves half of the slots for the members;
+//   - the connections from the same address;
+//   - among these, the idle connections, or the ones that have started a TLS handshake.
 //
 // Guarded by Mesh.mu.
 type strangers struct {
@@ -29,18 +29,17 @@ type strangers struct {
 	known           map[way]netip.Addr    // the members' addresses
 }
 
-// crowd holds the sizes of the groups of one address.
+// addrCounts holds the sizes of the groups of one address.
 type crowd struct{ all, silent, speaking int }
 
-// way says how the address of a member was learned. Since members move, the newest address for each way
-// counts.
+// memberKey is the key of a member's address. A member has up to two: the one that this node dials, and the one that it
+// connects from. Members can move, so only the newest of each is kept.
 type way struct {
 	member  string
 	dialled bool // true for the address that this node dials
 }
 
-// come adds a connection. If another one must make room for it, away is that connection, and the caller
-// closes it.
+// add registers a connection. If that exceeds the limit, it returns the evicted connection, which the caller must close.
 func (s *strangers) come(l *link) (away *link) {
 	addr := IP(l.RemoteAddr())
 	kin := &s.others
@@ -78,7 +77,7 @@ func evictionOrder(a, b *link) int {
 	return 0
 }
 
-// speaks notes that a connection has begun a TLS handshake.
+// startedHandshake moves a connection from the idle group of its address to the handshaking group.
 func (s *strangers) speaks(l *link) {
 	if slices.Contains(s.waiting, l) {
 		from := s.from[Network(IP(l.RemoteAddr()))]
@@ -88,7 +87,7 @@ func (s *strangers) speaks(l *link) {
 	}
 }
 
-// leave removes a connection that is closed or has shown that it is a member's.
+// remove unregisters a connection that is closed or authenticated. It does nothing if the connection is not registered.
 func (s *strangers) leave(l *link) {
 	i := slices.Index(s.waiting, l)
 	if i < 0 {
@@ -103,7 +102,8 @@ func (s *strangers) leave(l *link) {
 	}
 }
 
-// locate records that a connection leads to a member or comes from one, and so the member's address.
+// noteMember records that l connects to or from the named member. It frees the connection's slot, and remembers the
+// member's address.
 func (m *Mesh) locate(l *link, name string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -111,8 +111,7 @@ func (m *Mesh) locate(l *link, name string) {
 	m.strangers.known[way{name, l.kind == kindOut}] = IP(l.RemoteAddr())
 }
 
-// Strangers returns how many accepted connections have not yet shown that they are a member's, and how many
-// were closed so far to make room for others.
+// Strangers returns the number of unauthenticated connections, and how many were evicted so far to make room for others.
 func (m *Mesh) Strangers() (waiting int, gaveWay uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -130,8 +129,8 @@ func IP(a net.Addr) netip.Addr {
 	return tcp.AddrPort().Addr().Unmap().WithZone("")
 }
 
-// Network returns what counts as one address: an IPv4 address, or the /64 network of an IPv6 address, which
-// belongs to one customer.
+// Network returns the key by which connections are grouped: an IPv4 address, or the /64 prefix of an IPv6 address, since
+// one customer has a whole /64.
 func Network(a netip.Addr) netip.Addr {
 	if a.Is6() {
 		if p, err := a.Prefix(64); err == nil {

@@ -6,14 +6,17 @@ import (
 	"time"
 )
 
-// shown is the certificate chain that the other end of a connection presented, and the use that it is checked
-// for: as server or as client.
+// This file verifies the certificates of open connections again. TLS checks a certificate only during the handshake, so
+// a connection would otherwise outlive the expiry of its certificate, or the removal of its authority.
+
+// peerCert is the certificate chain that a peer presented, and the usage that it must allow: server or client
+// authentication.
 type shown struct {
 	chain []*x509.Certificate
 	usage x509.ExtKeyUsage
 }
 
-// remember records the certificates that the other end of l has shown.
+// rememberPeerCert records the certificate chain that the peer of l has presented.
 func (m *Mesh) remember(l *link, conn *tls.Conn, usage x509.ExtKeyUsage) {
 	chain := conn.ConnectionState().PeerCertificates
 	m.mu.Lock()
@@ -21,8 +24,8 @@ func (m *Mesh) remember(l *link, conn *tls.Conn, usage x509.ExtKeyUsage) {
 	l.shown = shown{chain, usage}
 }
 
-// closeUnverified closes the connections whose other end would fail a handshake now. Their users get an
-// error. An honest node connects again, with its present certificate.
+// closeUnverified closes each connection whose peer would now fail the handshake. Its users get an error. A legitimate
+// node then reconnects with its current certificate.
 func (m *Mesh) closeUnverified(now time.Time) {
 	id := m.identity.Load()
 	if id == nil { // Open has refused the files: there are no connections
@@ -51,6 +54,7 @@ func (m *Mesh) closeUnverified(now time.Time) {
 	}
 }
 
+// peerCerts returns the certificates of all connections that have completed their handshake.
 func (m *Mesh) allShown() map[*link]shown {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -7,6 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// setUserTimeout sets TCP_USER_TIMEOUT: the connection fails if sent data stay unacknowledged for that long.
 func setUserTimeout(conn *net.TCPConn, timeout time.Duration) error {
 	raw, err := conn.SyscallConn()
 	if err != nil {

@@ -17,8 +17,7 @@ import (
 	"github.com/dcann/dcann/registry/proof"
 )
 
-// Cosigner signs checkpoints together with the time (C2SP tlog-cosignature, Ed25519). It is safe for
-// concurrent use.
+// Cosigner creates timestamped cosignatures of checkpoints (C2SP tlog-cosignature, Ed25519). It is safe for concurrent use.
 type Cosigner struct {
 	key      jws.Signer
 	text     string // the public key as a note verifier key
@@ -50,10 +49,10 @@ func NewCosigner(name string, key jws.Signer) (*Cosigner, error) {
 
 var namePattern = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{0,127}(/[\w./-]{1,127})?$`)
 
-// Key returns the public key as trust files write it.
+// Key returns the public key in the form used in trust files.
 func (c *Cosigner) Key() string { return c.text }
 
-// Cosign returns the line that is added to a signed checkpoint. It checks nothing.
+// Cosign returns the signature line to append to a signed checkpoint. It does not validate the checkpoint.
 func (c *Cosigner) Cosign(signed string, now time.Time) (string, error) {
 	text := signed[:strings.LastIndex(signed, "\n\n")+1] // the checkpoint without its signatures
 	signature, err := c.key.Sign(fmt.Appendf(nil, "cosignature/v1\ntime %d\n%s", now.Unix(), text))
@@ -66,8 +65,8 @@ func (c *Cosigner) Cosign(signed string, now time.Time) (string, error) {
 	return "— " + c.verifier.Name() + " " + base64.StdEncoding.EncodeToString(raw) + "\n", nil
 }
 
-// checkOnlyName refuses a key that a trust file knows under another name. A cosignature does not cover the
-// name. So what an auditor's key cosigns as a witness, anybody could pass off as audited.
+// checkKeyNotReused refuses a key that the trust file lists under another name. A cosignature does not cover the key's name.
+// If one key served both a witness and an auditor, anybody could present the witness's cosignature as the auditor's.
 func (c *Cosigner) checkOnlyName(trust *proof.Trust) error {
 	var keys []string
 	for _, log := range trust.Logs() {
@@ -77,6 +76,7 @@ func (c *Cosigner) checkOnlyName(trust *proof.Trust) error {
 		keys = append(keys, w.Key)
 	}
 	for _, key := range keys {
+		// A verifier key is NAME+HASH+BASE64. The decoded bytes are one byte for the algorithm, then the public key.
 		parts := strings.SplitN(key, "+", 3)
 		raw, _ := base64.StdEncoding.DecodeString(parts[2])
 		if parts[0] != c.verifier.Name() && bytes.Equal(raw[1:], c.key.Public().Ed25519()) {

@@ -13,10 +13,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Dir is the directory with all that a witness or an auditor keeps of one log.
+// Dir is the directory in which a witness or an auditor stores its data about one log.
 type Dir string
 
-// MakeDir durably makes the directory of a log below data, if it is missing.
+// MakeDir durably creates the directory for the log with this origin under data, if it is missing.
 func MakeDir(data, origin string) (Dir, error) {
 	dir := filepath.Join(data, wire.OriginHash(origin))
 	return Dir(dir), durable.MakeDir(dir, 0o700)
@@ -25,15 +25,15 @@ func MakeDir(data, origin string) (Dir, error) {
 // File returns the path of a file in d.
 func (d Dir) File(name string) string { return filepath.Join(string(d), name) }
 
-// Evidence returns the path of the evidence for a claim, and whether there is any.
+// Evidence returns the path of the evidence file for a claim of misbehaviour, and whether that file exists.
 func (d Dir) Evidence(claim audit.Claim) (path string, kept bool) {
 	path = d.File(string(claim) + ".evidence")
 	_, err := os.Stat(path)
 	return path, err == nil
 }
 
-// Keep durably writes evidence, followed by its leaves if it has any. The first evidence for each claim
-// stays, so a liar can neither replace it nor fill the disk. Keep is safe for concurrent use.
+// Keep durably writes an evidence file: e, followed by the leaves, if any. Only the first evidence for each claim is kept,
+// so a dishonest log can neither replace it nor fill the disk. Keep is safe for concurrent use.
 func (d Dir) Keep(e audit.Evidence, leaves ...io.Reader) (path string, err error) {
 	path, kept := d.Evidence(e.Claim)
 	if kept {

@@ -16,7 +16,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// statuses are those of C2SP tlog-witness, by kind of error. 409 has a type of its own, wire.WitnessSize.
+// statuses maps kinds of errors to the HTTP statuses of C2SP tlog-witness. Status 409 has its own error type,
+// wire.WitnessSize.
 var statuses = map[registry.Kind]int{
 	registry.Invalid:      http.StatusBadRequest,
 	registry.Forbidden:    http.StatusForbidden,
@@ -26,14 +27,14 @@ var statuses = map[registry.Kind]int{
 	registry.Unavailable:  http.StatusServiceUnavailable,
 }
 
-// How long the body of a request may take to arrive, and Config.Approve to answer.
+// The timeouts for reading a request's body, and for Config.Approve.
 const (
 	bodyWait    = 5 * time.Second
 	approveWait = 20 * time.Second
 )
 
-// Handler returns the HTTP interface. Submission and monitoring have the same prefix. The collectors are
-// added to /metrics.
+// Handler returns the witness's HTTP API. The submission and monitoring endpoints share one prefix. The given collectors
+// are added to /metrics.
 func (w *Witness) Handler(more ...prometheus.Collector) http.Handler {
 	mux := http.NewServeMux()
 	metrics := prometheus.NewRegistry()
@@ -48,6 +49,7 @@ func (w *Witness) Handler(more ...prometheus.Collector) http.Handler {
 // Metrics returns the witness's own metrics, for a caller that serves /metrics itself.
 func (w *Witness) Metrics() prometheus.Collector { return prometheus.CollectorFunc(w.collect) }
 
+// handle adapts a function that returns text or an error to an HTTP handler.
 func (w *Witness) handle(answer func(http.ResponseWriter, *http.Request) (string, error)) http.HandlerFunc {
 	return func(out http.ResponseWriter, r *http.Request) {
 		text, err := answer(out, r)
@@ -71,6 +73,7 @@ func (w *Witness) handle(answer func(http.ResponseWriter, *http.Request) (string
 	}
 }
 
+// addCheckpoint serves the submission endpoint, which cosigns a checkpoint.
 func (w *Witness) addCheckpoint(out http.ResponseWriter, r *http.Request) (string, error) {
 	connection := http.NewResponseController(out)
 	_ = connection.SetReadDeadline(time.Now().Add(bodyWait)) // fails only on a test's recorder
@@ -91,6 +94,7 @@ func (w *Witness) addCheckpoint(out http.ResponseWriter, r *http.Request) (strin
 	return w.Add(ctx, a)
 }
 
+// latest serves the monitoring endpoint, which returns the last cosigned checkpoint of a log.
 func (w *Witness) latest(_ http.ResponseWriter, r *http.Request) (string, error) {
 	if l := w.duty.Load().logs[r.PathValue("log")]; l != nil && l.last.Load().Note != "" {
 		return l.last.Load().Note, nil
@@ -99,7 +103,7 @@ func (w *Witness) latest(_ http.ResponseWriter, r *http.Request) (string, error)
 		"requested SHA-256")
 }
 
-// overview tells people and health checks whose witness this is, and what it has cosigned.
+// overview serves the front page, for people and health checks: the witness's key, and how far it has cosigned each log.
 func (w *Witness) overview(http.ResponseWriter, *http.Request) (string, error) {
 	text := w.config.Cosigner.Key() + "\n"
 	for _, log := range w.duty.Load().trust.Logs() {

@@ -1,14 +1,15 @@
-// Package witness cosigns that logs only grow (DESIGN 11, C2SP tlog-witness). It works for any log with C2SP
-// checkpoints, and sees nothing of what is in it. An auditor is a witness with [Config.Approve].
+// Package witness implements a witness of transparency logs (DESIGN 11, C2SP tlog-witness). A witness cosigns a checkpoint
+// only if it extends the last one that it cosigned, which attests that the log is append-only. It works for any log with
+// C2SP checkpoints, and never sees the log's entries. An auditor is a witness with [Config.Approve].
 //
 // Each log has a directory, named by the SHA-256 of its origin:
 //
-//	checkpoint      the last one that was cosigned, with the signatures of log and witness
+//	checkpoint      the last cosigned checkpoint, with the signatures of log and witness
 //	fork.evidence   two checkpoints that contradict each other, for package audit
-//	unproved        the last checkpoint that came with a wrong proof, and the cosigned one of that time
+//	unproved        the last checkpoint that came with an invalid proof, and the cosigned one at that time
 //
-// A witness that loses these files cosigns the next log that it is shown. So never put back an older copy:
-// begin again with a new key. Start reading at Witness.Add; http.go has the statuses.
+// A witness that loses these files cosigns any history that it is shown next. So never restore an older copy: start
+// again with a new key. Start reading at Witness.Add; http.go has the HTTP API.
 package witness
 
 import (
@@ -33,7 +34,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Config says what a Witness works with. All fields but Untrusted and Approve are required.
+// Config configures a Witness. All fields except Untrusted and Approve are required.
 type Config struct {
 	Data     string       // directory; only one Witness at a time may use it
 	Trust    *proof.Trust // lists the logs to cosign; SetTrust replaces it
@@ -44,8 +45,8 @@ type Config struct {
 	// Untrusted is called when a checkpoint has an unknown origin or key. It must not block.
 	Untrusted func()
 
-	// Approve is asked before a signed checkpoint is cosigned, and can refuse it. An error of kind
-	// Unverifiable blames the log. With kind Unavailable, the log may ask again.
+	// Approve is called before a checkpoint is cosigned, and can refuse it. An error of kind Unverifiable means that the
+	// log is at fault. After an error of kind Unavailable, the log may retry.
 	Approve func(ctx context.Context, signed string) error
 }
 
@@ -55,18 +56,18 @@ type Witness struct {
 	duty   atomic.Pointer[duty]
 }
 
-// duty says which logs are cosigned.
+// logSet is the set of logs that the witness cosigns. It is immutable; SetTrust replaces it.
 type duty struct {
 	trust *proof.Trust
 	logs  map[string]*witnessed // by wire.OriginHash; a log stays when it is no longer trusted
 }
 
-// witnessed is one log.
+// logState is the witness's state for one log.
 type witnessed struct {
 	dir Dir
 
-	// mu is held from the comparison with last until the next checkpoint is on disk. Otherwise two branches
-	// could both be found to extend last.
+	// mu is held from the comparison with last until the next checkpoint is on disk. Otherwise two conflicting checkpoints
+	// could both be accepted as extending last.
 	mu   sync.Mutex
 	last atomic.Pointer[proof.Checkpoint] // has no Note before the first cosignature
 
@@ -75,8 +76,8 @@ type witnessed struct {
 
 const checkpointFile = "checkpoint"
 
-// Open reads what was cosigned before. The error's kind is Invalid if the trust file has the key under
-// another name, or if a stored checkpoint is damaged.
+// Open loads the last cosigned checkpoint of each trusted log. The error's kind is Invalid if the trust file lists the
+// witness's key under another name, or if a stored checkpoint is corrupt.
 func Open(c Config) (*Witness, error) {
 	w := &Witness{config: c}
 	w.duty.Store(&duty{logs: map[string]*witnessed{}})
@@ -86,8 +87,8 @@ func Open(c Config) (*Witness, error) {
 	return w, nil
 }
 
-// SetTrust says which logs are cosigned from now on. Only one goroutine at a time may call it. After an
-// error, which is one of Open, nothing has changed.
+// SetTrust replaces the list of logs to cosign. Only one goroutine at a time may call it. It returns the same errors as
+// Open, and changes nothing after an error.
 func (w *Witness) SetTrust(trust *proof.Trust) error {
 	if err := w.config.Cosigner.checkOnlyName(trust); err != nil {
 		return err
@@ -113,14 +114,14 @@ func (w *Witness) SetTrust(trust *proof.Trust) error {
 	return nil
 }
 
-// Key returns the public key as trust files write it.
+// Key returns the public key in the form used in trust files.
 func (w *Witness) Key() string { return w.config.Cosigner.Key() }
 
-// log returns a log that is or was trusted.
+// log returns the state of a log that is trusted, or was trusted earlier.
 func (w *Witness) log(origin string) *witnessed { return w.duty.Load().logs[wire.OriginHash(origin)] }
 
-// read returns a stored checkpoint. The witness's own signature shows that it is whole, even if the log has
-// another key by now.
+// readCheckpoint reads a stored checkpoint, or returns the empty one if there is no file. It verifies the witness's own
+// cosignature and not the log's signature, because the log may have rotated its key since.
 func (w *Witness) read(path, origin string) (*proof.Checkpoint, error) {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -142,11 +143,12 @@ func (w *Witness) read(path, origin string) (*proof.Checkpoint, error) {
 	return &proof.Checkpoint{Origin: origin, Size: int64(c.Size), Root: merkle.Hash(c.Hash), Note: string(text)}, nil
 }
 
-// Add cosigns a checkpoint that extends the last one of its log, and returns the line of the cosignature. The
-// checkpoint is on disk before that.
+// Add cosigns a checkpoint that extends the last one of its log. It stores the checkpoint durably, and then returns the
+// cosignature's line.
 //
-// The error is a wire.WitnessSize, one of proof.Trust.Open or of Config.Approve, of kind Invalid for an old
-// size above the new one, or of kind Unverifiable if growth is not proved.
+// The error is a wire.WitnessSize if the request's old size is not the witness's. Its kind is Invalid if the old size is
+// above the new one, and Unverifiable if the consistency proof fails. Errors of proof.Trust.Open and Config.Approve are
+// passed on.
 func (w *Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error) {
 	c, err := w.duty.Load().trust.Open(a.Checkpoint)
 	if err != nil {
@@ -177,7 +179,7 @@ func (w *Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error)
 	return line, nil
 }
 
-// checkGrowth makes the checks of C2SP tlog-witness, in its order.
+// checkConsistency checks that c extends last. It makes the checks of C2SP tlog-witness, in the order given there.
 func checkGrowth(last, c proof.Checkpoint, a wire.AddCheckpoint) error {
 	switch {
 	case a.Old > c.Size:
@@ -195,7 +197,7 @@ func checkGrowth(last, c proof.Checkpoint, a wire.AddCheckpoint) error {
 	return registry.Errorf(registry.Unverifiable, "the proof does not show that the log grew from size %d to %d", a.Old, c.Size)
 }
 
-// replace stores next, unless another checkpoint has taken the place of last meanwhile.
+// replace stores next as the last checkpoint, unless a concurrent request has replaced last in the meantime.
 func (l *witnessed) replace(last, next *proof.Checkpoint) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -212,8 +214,8 @@ func (l *witnessed) replace(last, next *proof.Checkpoint) error {
 	return nil
 }
 
-// suspect keeps what a refused request shows against its log. Anybody can send an old checkpoint or a wrong
-// proof, so most refusals show nothing.
+// keepEvidence stores a refused request if it indicates misbehaviour of the log. Anybody can send an old checkpoint or an
+// invalid proof, so most refusals prove nothing.
 func (w *Witness) suspect(l *witnessed, last, c proof.Checkpoint, a wire.AddCheckpoint, refusal error) {
 	if _, kept := l.dir.Evidence(audit.Fork); kept || last.Size == 0 {
 		return
