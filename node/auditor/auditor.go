@@ -116,12 +116,14 @@ func (a *Auditor) AuditPublished(ctx context.Context) error {
 		work.Go(func() { all[i], errs[i] = a.published(ctx, node) })
 	}
 	work.Wait()
+
 	slices.SortFunc(all, func(x, y proof.Checkpoint) int {
 		return cmp.Or(cmp.Compare(x.Epoch, y.Epoch), cmp.Compare(x.Size, y.Size))
 	})
 	all = slices.Compact(all)
 	all = slices.DeleteFunc(all, func(c proof.Checkpoint) bool { return c.Note == "" }) // the nodes that failed
-	err := errs[0]                                                                      // the result if no node has answered
+
+	err := errs[0] // the result if no node has answered
 	for _, c := range all {
 		a.epoch.Store(all[len(all)-1].Epoch)
 		err = a.Audit(ctx, c.Note)
@@ -162,6 +164,7 @@ func (a *Auditor) Audit(ctx context.Context, signed string) error {
 	if c.Epoch < a.epoch.Load() { // anybody could replay an old checkpoint to make the auditor load the whole old log
 		return registry.Errorf(registry.Unverifiable, "the log %s has ended: the registry now serves a newer log", c.Origin)
 	}
+
 	select {
 	case a.turn <- struct{}{}:
 		defer func() { <-a.turn }()
@@ -170,6 +173,7 @@ func (a *Auditor) Audit(ctx context.Context, signed string) error {
 		return registry.Errorf(registry.Unavailable, "the auditor has checked only %d of the log's %d entries: try again",
 			p.Audited, p.Size)
 	}
+
 	l, err := a.ledger(ctx, c.Origin)
 	if err != nil {
 		return err
@@ -210,6 +214,7 @@ func (a *Auditor) checkSeal(l *ledger, c proof.Checkpoint, seen time.Time) error
 	if err != nil {
 		return err
 	}
+
 	off := sealed.Seal.Time.Time().Sub(seen)
 	if off.Abs() <= proof.MaxSkew {
 		return nil

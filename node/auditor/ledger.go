@@ -81,6 +81,7 @@ func (l *ledger) load(ctx context.Context, audited string, trust *proof.Trust) (
 	if l.target, err = trust.Open(signed); err != nil {
 		return err
 	}
+
 	err = audit.ReadLeaves(l.section(0, size), size, func(leaves []merkle.Leaf) error {
 		if err := l.replay.AddAgain(leaves...); err != nil {
 			return err
@@ -124,6 +125,7 @@ func (l *ledger) extend(leaves []merkle.Leaf, p proof.Prefix, policies []proof.E
 	if log.Root() != p.Root {
 		return unserved(fmt.Errorf("the log entries from %d to %d do not fit the log's signed checkpoint", l.log.Size(), p.Size))
 	}
+
 	// Store the leaves before validating them: the evidence of a broken rule includes them.
 	raw := make([]byte, 0, len(leaves)*merkle.LeafSize)
 	for _, leaf := range leaves {
@@ -134,6 +136,7 @@ func (l *ledger) extend(leaves []merkle.Leaf, p proof.Prefix, policies []proof.E
 	if err := cmp.Or(writeErr, syncErr); err != nil {
 		return err
 	}
+
 	l.replay.Learn(policies)
 	err := l.replay.Add(leaves...)
 	if err == nil && p.Size == l.target.Size {
@@ -148,6 +151,7 @@ func (l *ledger) extend(leaves []merkle.Leaf, p proof.Prefix, policies []proof.E
 		e := audit.Evidence{Claim: audit.Rule, Checkpoints: []string{l.target.Note}, Prefix: p, Policies: policies}
 		return &audit.Lie{Origin: l.target.Origin, Detail: err.Error(), Evidence: e}
 	}
+
 	l.grow(log, pieces)
 	audited := fmt.Appendf(nil, auditedFormat+"%s", p.Size, p.Root, l.target.Note)
 	return files.Replace(l.dir.File(auditedFile), audited, 0o600)
@@ -171,6 +175,7 @@ func (l *ledger) keep(lie *audit.Lie) error {
 		leaves = e.Prefix.Size
 	}
 	path, err := l.dir.Keep(e, l.section(0, leaves))
+
 	f := &Finding{Detail: lie.Detail, Evidence: path, Final: e.Claim != audit.Clock}
 	if err != nil {
 		f.Detail = fmt.Sprintf("%s; the evidence could not be written: %v", lie, err)
@@ -213,6 +218,7 @@ func (l *ledger) sealed(c proof.Checkpoint) (s proof.Sealed, err error) {
 	if err != nil {
 		return s, err
 	}
+
 	err = audit.ReadLeaves(l.section(c.Size-1, 1), 1, func(last []merkle.Leaf) error {
 		root, epoch, ok := last[0].Seal()
 		if !ok || c.Epoch != 0 && epoch != c.Epoch {

@@ -91,6 +91,7 @@ func unserved(err error) error {
 func (s source) fetch(ctx context.Context, c proof.Checkpoint, from, to int64) ([]merkle.Leaf, error) {
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
+
 	start := from - from%256
 	leaves := make([]merkle.Leaf, to-start)
 	var work sync.WaitGroup
@@ -116,6 +117,7 @@ func (s source) policies(ctx context.Context, l *ledger, next []merkle.Leaf) []p
 	if complete && !slices.ContainsFunc(next, func(l merkle.Leaf) bool { return l.Type() == merkle.TypePolicy }) {
 		return nil
 	}
+
 	country, _ := proof.SplitOrigin(l.target.Origin)
 	// Ignore cancellation: without the policy, a shorter recovery window is assumed, and the sender of a checkpoint must
 	// not be able to force that by disconnecting.

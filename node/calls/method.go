@@ -157,6 +157,7 @@ var modes = func() callModes {
 	if err != nil {
 		panic(err) // the options are constants
 	}
+
 	dec, err := cbor.DecOptions{
 		DupMapKey: cbor.DupMapKeyEnforcedAPF, MaxNestedLevels: 8, MaxArrayElements: 1 << 12, MaxMapPairs: 1 << 8,
 		IndefLength: cbor.IndefLengthForbidden, TagsMd: cbor.TagsForbidden, UTF8: cbor.UTF8RejectInvalid,
@@ -217,6 +218,7 @@ func callWhileAlive(ctx context.Context, links Links, name, method string, reque
 	ping := func(ctx context.Context) error { return Ping(ctx, links, name) }
 	ctx, watcher := silence.Watch(ctx, maxSilence, ping)
 	defer watcher.Stop()
+
 	answer, err := links.Call(ctx, name, method, request)
 	if errors.Is(err, ErrNotSent) {
 		return nil, err

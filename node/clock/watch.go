@@ -84,6 +84,7 @@ const (
 func NewWatch(dir, node string, clocks Clocks, last func() registry.Millis) (*Watch, error) {
 	path := filepath.Join(dir, watchFile)
 	w := &Watch{node: node, clocks: clocks, last: last, boot: clocks.Boot(), path: path}
+
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return w, nil
@@ -94,6 +95,7 @@ func NewWatch(dir, node string, clocks Clocks, last func() registry.Millis) (*Wa
 	if err != nil {
 		return nil, fmt.Errorf("cannot read this node's clock state: %s: %w: remove the file if it is damaged", path, err)
 	}
+
 	if w.boot == "" || w.memory.Boot != w.boot {
 		w.memory.Offset = nil // the machine has rebooted, so the uptime has restarted
 	}
@@ -114,6 +116,7 @@ func (w *Watch) Check(leads bool) error {
 	default:
 		w.Changed(why)
 	}
+
 	if doubt == noDoubt {
 		return nil
 	}
@@ -154,16 +157,19 @@ func (w *Watch) judge(now time.Time, offset time.Duration, leads bool) (doubtKin
 	m := &w.memory
 	last := w.last()
 	entry := last.Time()
+
 	if m.Offset != nil {
 		if by := offset - *m.Offset; by.Abs() > MaxOffset {
 			return clockSet, w.why("says %s: it was set %s, by %s, while the machine ran",
 				formatTime(now), direction(by), by.Abs().Round(time.Second))
 		}
 	}
+
 	if behind := entry.Sub(now); behind > m.Behind+MaxOffset {
 		return clockBehind, w.why("says %s, which is %s before the registry's last entry",
 			formatTime(now), behind.Round(time.Second))
 	}
+
 	known := entry
 	if right := m.Right.Time(); right.After(known) {
 		known = right
@@ -199,6 +205,7 @@ func direction(by time.Duration) string {
 func (w *Watch) NoteRight() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+
 	now, offset := w.read()
 	m := &w.memory
 	if m.Offset != nil && (now.Sub(m.Right.Time())).Abs() < notedEvery {
@@ -260,6 +267,7 @@ func (w *Watch) Confirm() {
 func (w *Watch) Save() error {
 	w.saving.Lock()
 	defer w.saving.Unlock()
+
 	w.mu.Lock()
 	memory := w.memory
 	unsaved := w.unsaved
@@ -268,6 +276,7 @@ func (w *Watch) Save() error {
 	if !unsaved {
 		return nil
 	}
+
 	text, err := json.Marshal(memory)
 	if err == nil {
 		err = files.Replace(w.path, text, 0o600)

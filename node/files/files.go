@@ -67,6 +67,7 @@ func MakeDir(on vfs.FS, dir string) error {
 		}
 		levels = append(levels, at)
 	}
+
 	if err := on.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}

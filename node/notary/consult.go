@@ -48,6 +48,7 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 		name string
 		err  error
 	}
+
 	all := ws.trust.Witnesses(q.Next.Origin)
 	answers := make(chan answer, len(all))
 	ctx, cancel := context.WithCancel(ctx)
@@ -55,6 +56,7 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 	for _, w := range all {
 		ws.work.Go(func() { answers <- answer{w.Name, ws.consult(ctx, w, q)} })
 	}
+
 	agree := map[string]bool{}
 	failures := ""
 	for range all {
@@ -69,6 +71,7 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 			ws.asked[a.name].prompt.Store(false)
 		}
 	}
+
 	// Compare again on each call: a deposed leader may have received the missing entries since.
 	if c := ws.ahead.Load(); c != nil && c.Origin == q.Next.Origin {
 		lacks, err := q.lacks(*c)
@@ -80,6 +83,7 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 				"Recover with dcann backup and dcann restore, which begin a new log", ErrAhead, c.Size)
 		}
 	}
+
 	if !ws.trust.IsQuorum(agree) {
 		return fmt.Errorf("this node's log might be an old copy restored from a backup: it has %d entries, "+
 			"and too few witnesses have confirmed that they never saw a longer log%s",
@@ -94,6 +98,7 @@ func (ws *Witnesses) Remember(before *Witnesses) {
 	if before == nil {
 		return
 	}
+
 	ws.ahead.Store(before.ahead.Load())
 	for name, a := range before.asked {
 		if ws.asked[name] != nil {
@@ -142,10 +147,12 @@ func (ws *Witnesses) checkPage(ctx context.Context, w proof.Witness, q Consultat
 	if !ok {
 		return nil
 	}
+
 	lacks, unread := q.lacks(c)
 	if !lacks && unread == nil {
 		return nil
 	}
+
 	if c.Origin == q.Next.Origin && signedByAny(c.Note, q.Keys) {
 		ws.ahead.Store(&c)
 		if lacks {
@@ -194,6 +201,7 @@ func (ws *Witnesses) askSize(ctx context.Context, w proof.Witness, q Consultatio
 			break
 		}
 	}
+
 	size, told := errors.AsType[wire.WitnessSize](err)
 	switch {
 	case told && q.neverSigned(int64(size)):
@@ -238,6 +246,7 @@ func (ws *Witnesses) Objections() []Objection {
 func (ws *Witnesses) EndOverrulings(kept *Objections, origin string) error {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
+
 	var ended []Objection
 	for _, o := range kept.Of(origin) {
 		if o.Overruled && ws.cosigned[o.Key] == origin {

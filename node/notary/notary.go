@@ -74,6 +74,7 @@ func (n *Notary) SignAmong(c proof.Checkpoint, log Log, members uint64) (string,
 	if err != nil {
 		return "", err
 	}
+
 	if err := log.Holds(c.Size, c.Root); err != nil {
 		return "", err
 	}
@@ -87,6 +88,7 @@ func (n *Notary) SignAmong(c proof.Checkpoint, log Log, members uint64) (string,
 			"Empty this node's data directory, so that it copies the state from the others. If it is the only node, "+
 			"recover with dcann backup and dcann restore, which begin a new log", n.Guard, err)
 	}
+
 	guard := fmt.Appendf(nil, guardFormat, c.Epoch, c.Size, c.Root)
 	if members > 0 {
 		guard = fmt.Appendf(guard, membersFormat, 1, members)
@@ -94,6 +96,7 @@ func (n *Notary) SignAmong(c proof.Checkpoint, log Log, members uint64) (string,
 	if err := files.Replace(n.Guard, guard, 0o600); err != nil {
 		return "", fmt.Errorf("cannot record the checkpoint before signing: %w", err)
 	}
+
 	signed, err := note.Sign(&note.Note{Text: c.Text()}, signer)
 	return string(signed), err
 }
@@ -168,6 +171,7 @@ func (n *Notary) readGuard() (last proof.Checkpoint, members uint64, err error) 
 	if err == nil {
 		last.Root, err = tlog.ParseHash(root)
 	}
+
 	_, second, _ := strings.Cut(string(text), "\n")
 	var version int
 	_, _ = fmt.Sscanf(second, membersFormat, &version, &members)

@@ -96,6 +96,7 @@ func (n *Notary) OpenObjections() *Objections {
 	if s.unread != nil {
 		return s
 	}
+
 	var f objectionsFile
 	if err == nil {
 		err = json.Unmarshal(text, &f)
@@ -133,6 +134,7 @@ func (s *Objections) Standing(origin string, heard ...Objection) []Objection {
 func (s *Objections) Add(more ...Objection) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if all := merge(s.all, more...); !slices.Equal(all, s.all) {
 		s.all = all
 		s.unstored = true
@@ -140,6 +142,7 @@ func (s *Objections) Add(more ...Objection) error {
 	if s.unread != nil || !s.unstored {
 		return s.unread
 	}
+
 	text, err := json.Marshal(objectionsFile{1, s.all})
 	if err == nil {
 		err = files.Replace(s.path, append(text, '\n'), 0o600)
@@ -159,6 +162,7 @@ func (s *Objections) Overrule(origin, witness string) error {
 		return registry.Errorf(registry.NotFound, "this node has no objection from the witness %.80q: "+
 			"run the command on a voter, with a name that dcann cluster status shows", witness)
 	}
+
 	for i, o := range all {
 		if o.Proved {
 			return registry.Errorf(registry.Conflict, "the witness's objection is backed by a proof, so it cannot be overruled: %v", o)

@@ -69,6 +69,7 @@ func CheckWitnesses(trust *proof.Trust, host string) error {
 		}
 		names[w.Name] = true
 	}
+
 	if len(names) == 0 || len(names) > maxWitnesses || !trust.IsQuorum(names) {
 		return registry.Errorf(registry.Invalid, "the trust file lists %d witnesses that count for this log: expected 1 to %d, "+
 			"and enough for the quorum in the trust file. Witnesses must be independent, "+
@@ -160,6 +161,7 @@ func (ws *Witnesses) Ask(ctx context.Context, c proof.Checkpoint, log Log) *Roun
 	ws.endRound()
 	round, end := context.WithTimeout(ctx, QuorumWait)
 	ws.endRound = end
+
 	r := &Round{c, ws.trust, map[string]bool{}, make(chan cosignature, 2*len(ws.asked))}
 	for _, w := range ws.trust.Witnesses(c.Origin) {
 		if ws.asked[w.Name].prompt.Swap(false) {
@@ -204,10 +206,12 @@ func (ws *Witnesses) cosignWithRetries(ctx, round context.Context, w proof.Witne
 func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkpoint, log Log) (s cosignature, err error) {
 	ctx, cancel := context.WithTimeout(ctx, QuorumWait)
 	defer cancel()
+
 	a := ws.asked[w.Name]
 	lines := ""
 	s.name = w.Name
 	var request wire.AddCheckpoint
+
 	for range 2 {
 		request = wire.AddCheckpoint{Old: min(a.size, c.Size), Checkpoint: c.Note}
 		if request.Old > 0 {
@@ -226,12 +230,14 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 		a.ours = a.ours && a.size == int64(size)
 		a.size = int64(size)
 	}
+
 	if err != nil {
 		if ws.contradicts(ctx, w, c, log, request.Old, err) {
 			ws.object(w, c.Origin, a.size, false)
 		}
 		return s, err
 	}
+
 	// An empty line in the answer would change which text the cosignature covers. So the cosignature's line is verified a
 	// second time, on its own.
 	line, _, _ := w.Cosignature(c.Note + lines)
@@ -241,6 +247,7 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 		return s, errors.New("the witness's answer has no cosignature of this checkpoint that matches the witness's key " +
 			"in the trust file")
 	}
+
 	a.size = c.Size
 	a.ours = true
 	ws.mu.Lock()
@@ -300,6 +307,7 @@ func (r *Round) Wait(ctx context.Context) (cosigned string, quorum bool) {
 		if quorum && late == nil {
 			late = time.After(latecomers)
 		}
+
 		select {
 		case s := <-r.answers:
 			delete(r.awaited, s.name)

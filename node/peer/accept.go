@@ -34,6 +34,7 @@ func (m *Mesh) accept() {
 			m.refuse(m.listener.Addr(), "", err)
 			continue
 		}
+
 		l, away, err := m.add(raw, kindNew, nil)
 		if err != nil {
 			raw.Close()
@@ -44,6 +45,7 @@ func (m *Mesh) accept() {
 			away.Close()
 			m.refuse(away.RemoteAddr(), "", errGaveWay)
 		}
+
 		m.running.Go(func() { m.welcome(l) })
 	}
 }
@@ -52,10 +54,12 @@ func (m *Mesh) accept() {
 func (m *Mesh) welcome(l *link) {
 	timeout := time.NewTimer(m.config.HandshakeTimeout)
 	defer timeout.Stop()
+
 	if err := prepare(l, time.Now().Add(m.config.HandshakeTimeout)); err != nil {
 		l.Close()
 		return
 	}
+
 	config := m.identity.Load().tlsConfig()
 	config.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		m.mu.Lock()
@@ -73,6 +77,7 @@ func (m *Mesh) welcome(l *link) {
 		}
 		return
 	}
+
 	select {
 	case to.conns <- conn:
 		return
@@ -90,11 +95,13 @@ func (m *Mesh) handshake(l *link, conn *tls.Conn) (name string, to *layer, err e
 	if err := conn.Handshake(); err != nil {
 		return "", nil, fmt.Errorf("expected TLS 1.3 with a certificate signed by %s: %w", m.config.CA, err)
 	}
+
 	name = NameOf(conn)
 	if err := checkName(name); err != nil {
 		return name, nil, fmt.Errorf("the certificate's first DNS name is not a valid node name: %w", err)
 	}
 	m.remember(l, conn, x509.ExtKeyUsageClientAuth)
+
 	var first [1]byte
 	if _, err := io.ReadFull(conn, first[:]); err != nil {
 		return name, nil, fmt.Errorf("the peer sent no data within %s: %w", m.config.HandshakeTimeout, err)
@@ -105,6 +112,7 @@ func (m *Mesh) handshake(l *link, conn *tls.Conn) (name string, to *layer, err e
 		_, _ = conn.Write(no(err))
 		return name, nil, err
 	}
+
 	if _, err := conn.Write([]byte{answerYes}); err != nil {
 		return name, nil, fmt.Errorf("answer: %w", err)
 	}
@@ -121,6 +129,7 @@ func (m *Mesh) judge(l *link, name string, k kind) (*layer, error) {
 		return nil, fmt.Errorf("node %s knows no member named %q: if it is new, run dcann cluster join %s=HOST:PORT on a member",
 			m.config.Name, name, name)
 	}
+
 	m.locate(l, name)
 	if k != kindRaft && k != kindCalls {
 		return nil, fmt.Errorf("the peer sent the first byte 0x%02x, expected 'R' for Raft or 'C' for calls", byte(k))

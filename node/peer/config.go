@@ -81,6 +81,7 @@ func (c *Config) setDefaults() {
 	if c.Admit == nil {
 		c.Admit = func(string) bool { return true }
 	}
+
 	def(&c.HandshakeTimeout, DefaultHandshakeTimeout)
 	def(&c.OpenWait, c.LayerWait)
 	def(&c.OpenWait, min(DefaultOpenWait, c.HandshakeTimeout/2))
@@ -123,6 +124,7 @@ func checkName(name string) error {
 			return fmt.Errorf("node name %q: expected letters, digits, '-', '_' and '.' only", name)
 		}
 	}
+
 	for label := range strings.SplitSeq(name, ".") {
 		validLength := len(label) >= 1 && len(label) <= 63
 		if !validLength || strings.HasPrefix(label, "-") || strings.HasSuffix(label, "-") {

@@ -39,9 +39,11 @@ func (m *Mesh) connect(ctx context.Context, name, hostport string, k kind, owner
 		raw.Close()
 		return nil, err
 	}
+
 	// Record the peer's address before the handshake. If unauthenticated connections flood the ports of both nodes, each
 	// node must know the other's address in order to give it a reserved slot.
 	m.locate(l, name)
+
 	// If ctx is cancelled, close the connection at once and do not wait for the deadline.
 	stop := context.AfterFunc(ctx, func() { l.Close() })
 	conn, err := m.introduce(ctx, l, name, k)
@@ -64,6 +66,7 @@ func (m *Mesh) introduce(ctx context.Context, l *link, name string, k kind) (*tl
 	if err := prepare(l, deadline); err != nil {
 		return nil, err
 	}
+
 	config := m.identity.Load().tlsConfig()
 	config.ServerName = name
 	// crypto/tls also accepts a wildcard certificate, which would match any node. Require the exact name.
@@ -73,12 +76,14 @@ func (m *Mesh) introduce(ctx context.Context, l *link, name string, k kind) (*tl
 		}
 		return nil
 	}
+
 	conn := tls.Client(l, config)
 	if err := conn.HandshakeContext(ctx); err != nil {
 		return nil, fmt.Errorf("the TLS handshake failed (expected TLS 1.3 with a certificate for %q signed by %s): %w",
 			name, m.config.CA, err)
 	}
 	m.remember(l, conn, x509.ExtKeyUsageServerAuth)
+
 	if _, err := conn.Write([]byte{byte(k)}); err != nil {
 		return nil, err
 	}
@@ -95,6 +100,7 @@ func readAnswer(conn io.Reader) error {
 	if _, err := io.ReadFull(conn, answer[:]); err != nil {
 		return fmt.Errorf("the peer did not accept this node: %w", err)
 	}
+
 	switch answer[0] {
 	case answerYes:
 		return nil
@@ -128,6 +134,7 @@ func (m *Mesh) RoundTripper(address func(name string) (hostport string, ok bool)
 			if !ok {
 				return nil, fmt.Errorf("dial node %s: its address is not known", name)
 			}
+
 			// net/http does not cancel a dial together with its request, since another request may use the connection.
 			ctx, cancel := context.WithTimeout(ctx, m.config.DialTimeout)
 			defer cancel()

@@ -30,6 +30,7 @@ func (c *Config) load(now time.Time) (*identity, error) {
 	if err != nil {
 		return nil, fmt.Errorf("node-%w", err) // the error begins with "cert" or "key", which completes the setting's name
 	}
+
 	caPEM, err := pemfile.Read(c.CA)
 	if err != nil {
 		return nil, fmt.Errorf("node-ca: %w", err)
@@ -38,6 +39,7 @@ func (c *Config) load(now time.Time) (*identity, error) {
 	if !pool.AppendCertsFromPEM(caPEM) {
 		return nil, fmt.Errorf("node-ca %s: expected at least one certificate in PEM", c.CA)
 	}
+
 	if err := c.check(&pair, pool, now); err != nil {
 		return nil, err
 	}
@@ -55,12 +57,14 @@ func (c *Config) check(pair *tls.Certificate, pool *x509.CertPool, now time.Time
 			"since that is this node's name",
 			c.Cert, quoted(leaf.DNSNames), leaf.DNSNames[0], c.Name)
 	}
+
 	if now.After(leaf.NotAfter) {
 		return fmt.Errorf("node-cert %s expired on %s", c.Cert, leaf.NotAfter.UTC().Format(time.RFC3339))
 	}
 	if now.Before(leaf.NotBefore) {
 		return fmt.Errorf("node-cert %s is valid only from %s", c.Cert, leaf.NotBefore.UTC().Format(time.RFC3339))
 	}
+
 	chain := []*x509.Certificate{leaf}
 	for _, der := range pair.Certificate[1:] {
 		if cert, err := x509.ParseCertificate(der); err == nil {
@@ -133,6 +137,7 @@ func (m *Mesh) reload() (changed bool, err error) {
 	if !fresh && !m.refused {
 		return false, nil
 	}
+
 	id, err := m.config.load(time.Now())
 	m.refused = err != nil
 	switch {

@@ -36,6 +36,7 @@ func NewAuthority(commonName string, now time.Time) (*Authority, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	template := &x509.Certificate{
 		Subject:               pkix.Name{CommonName: commonName},
 		NotBefore:             now.Add(-backdate),
@@ -59,6 +60,7 @@ func LoadAuthority(certsPEM, keyPEM []byte) (*Authority, error) {
 	if err != nil {
 		return nil, fmt.Errorf("certificate authority: %w", err)
 	}
+
 	for _, cert := range certs {
 		var pair tls.Certificate
 		pair, err = tls.X509KeyPair(certToPEM(cert), keyPEM)
@@ -127,6 +129,7 @@ func (a *Authority) Issue(name string, hosts []string, now time.Time, validity t
 	if err := checkName(name); err != nil {
 		return nil, nil, err
 	}
+
 	notBefore := now.Add(-backdate)
 	notAfter := now.Add(validity)
 	if notBefore.Before(a.cert.NotBefore) {
@@ -140,6 +143,7 @@ func (a *Authority) Issue(name string, hosts []string, now time.Time, validity t
 			"before it becomes valid (the authority's certificate expires on %s)",
 			name, notAfter.UTC().Format(time.RFC3339), a.cert.NotAfter.UTC().Format(time.RFC3339))
 	}
+
 	template := &x509.Certificate{
 		Subject:     pkix.Name{CommonName: name},
 		DNSNames:    []string{name},
@@ -155,6 +159,7 @@ func (a *Authority) Issue(name string, hosts []string, now time.Time, validity t
 			template.DNSNames = append(template.DNSNames, host)
 		}
 	}
+
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, nil, err

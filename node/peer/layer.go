@@ -23,12 +23,14 @@ type layer struct {
 // layer.
 func (m *Mesh) openLayer(k kind) *layer {
 	l := &layer{mesh: m, kind: k, conns: make(chan net.Conn), done: make(chan struct{})}
+
 	m.mu.Lock()
 	former := m.layers[k]
 	m.mu.Unlock()
 	if former != nil {
 		former.Close()
 	}
+
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.closed {
@@ -79,6 +81,7 @@ func (l *layer) Close() error {
 		}
 	}
 	l.mesh.mu.Unlock()
+
 	for _, link := range own {
 		link.Close()
 	}
@@ -105,6 +108,7 @@ func (l raftLayer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn,
 	if err != nil {
 		return nil, fmt.Errorf("dial Raft: %w", err)
 	}
+
 	if timeout <= 0 {
 		timeout = l.mesh.config.DialTimeout
 	}

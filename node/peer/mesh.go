@@ -105,6 +105,7 @@ func openOn(n network, c Config) (*Mesh, error) {
 	if err := c.validate(); err != nil {
 		return nil, err
 	}
+
 	m := &Mesh{
 		config: c, log: c.Log, network: n, done: make(chan struct{}),
 		links: map[*link]struct{}{}, count: map[kind]int{}, layers: map[kind]*layer{}, opened: make(chan struct{}),
@@ -113,6 +114,7 @@ func openOn(n network, c Config) (*Mesh, error) {
 	if _, err := m.Reload(); err != nil {
 		return nil, err
 	}
+
 	var err error
 	if m.listener, err = n.listen(context.Background(), "tcp", c.Listen); err != nil {
 		return nil, fmt.Errorf("node-listen: %w", err)
@@ -146,6 +148,7 @@ func NameOf(conn net.Conn) string {
 	if !ok {
 		return ""
 	}
+
 	state := t.ConnectionState()
 	if len(state.VerifiedChains) == 0 || len(state.PeerCertificates[0].DNSNames) == 0 {
 		return ""
@@ -192,6 +195,7 @@ func (m *Mesh) add(conn net.Conn, k kind, owner *layer) (l, away *link, err erro
 	if m.closed || owner != nil && owner.ended {
 		return nil, nil, net.ErrClosed
 	}
+
 	l = &link{Conn: conn, mesh: m, kind: k, owner: owner}
 	m.links[l] = struct{}{}
 	m.count[k]++
@@ -216,6 +220,7 @@ func (m *Mesh) enrol(l *link, k kind) (to *layer, opened <-chan struct{}, err er
 	case m.count[k] >= m.config.MaxConns:
 		return nil, nil, fmt.Errorf("%w: node %s has %d connections for %s, which is its limit", errFull, m.config.Name, m.count[k], k)
 	}
+
 	m.count[l.kind]--
 	l.kind = k
 	m.count[k]++

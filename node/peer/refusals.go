@@ -29,6 +29,7 @@ type refusal struct {
 func (r *refusals) allow(host string, now time.Time) (silent int, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+
 	if known := r.hosts[host]; known != nil {
 		if now.Sub(known.logged) < refusalEvery {
 			known.silent++
@@ -38,6 +39,7 @@ func (r *refusals) allow(host string, now time.Time) (silent int, ok bool) {
 		*known = refusal{logged: now}
 		return silent, true
 	}
+
 	// The host is new. If the table is full, drop the expired entries. If it is still full, do not log.
 	if len(r.hosts) >= maxRefusals {
 		for h, known := range r.hosts {
@@ -49,6 +51,7 @@ func (r *refusals) allow(host string, now time.Time) (silent int, ok bool) {
 			return 0, false
 		}
 	}
+
 	if r.hosts == nil {
 		r.hosts = map[string]*refusal{}
 	}
@@ -63,6 +66,7 @@ func (m *Mesh) refuse(remote net.Addr, name string, reason error) {
 		return
 	default:
 	}
+
 	host, _, err := net.SplitHostPort(remote.String())
 	if err != nil {
 		host = remote.String()

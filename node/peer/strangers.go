@@ -53,6 +53,7 @@ func (s *strangers) come(l *link) (away *link) {
 		from = new(crowd)
 		s.from[Network(addr)] = from
 	}
+
 	l.groups = [3]*int{kin, &from.all, &from.silent}
 	for _, size := range l.groups {
 		*size++
@@ -61,6 +62,7 @@ func (s *strangers) come(l *link) (away *link) {
 	if len(s.waiting) <= s.places {
 		return nil
 	}
+
 	away = slices.MinFunc(s.waiting, evictionOrder) // MinFunc returns the first of equals, which is the oldest
 	s.leave(away)
 	s.gaveWay++
@@ -93,6 +95,7 @@ func (s *strangers) leave(l *link) {
 	if i < 0 {
 		return
 	}
+
 	s.waiting = slices.Delete(s.waiting, i, i+1)
 	for _, size := range l.groups {
 		*size--

@@ -19,6 +19,7 @@ func parseTarget(target string) (name, hostport string, err error) {
 	if err := checkName(name); err != nil {
 		return "", "", fmt.Errorf("peer address %q: %w", target, err)
 	}
+
 	host, port, err := net.SplitHostPort(hostport)
 	if err != nil {
 		return "", "", fmt.Errorf("peer address %q: %w", target, err)

@@ -31,6 +31,7 @@ func (m *Mesh) closeUnverified(now time.Time) {
 	if id == nil { // Open has refused the files: there are no connections
 		return
 	}
+
 	type key struct {
 		certificate string
 		usage       x509.ExtKeyUsage
@@ -46,6 +47,7 @@ func (m *Mesh) closeUnverified(now time.Time) {
 		if err == nil {
 			continue
 		}
+
 		if !known { // log once for each certificate
 			m.log.Warn("connections closed, the certificate of the other node is no longer valid",
 				"peer", s.chain[0].DNSNames[0], "remote", l.RemoteAddr().String(), "reason", err)

@@ -32,6 +32,7 @@ func NewCosigner(name string, key jws.Signer) (*Cosigner, error) {
 		return nil, registry.Errorf(registry.Invalid, "the signing key is for %s: expected Ed25519; "+
 			"create such a key with dcann key new", key.Public().Algorithm())
 	}
+
 	c := &Cosigner{key: key}
 	plain, err := note.NewEd25519VerifierKey(name, public)
 	if err == nil {
@@ -59,6 +60,7 @@ func (c *Cosigner) Cosign(signed string, now time.Time) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("cosign: %w", err)
 	}
+
 	raw := binary.BigEndian.AppendUint32(nil, c.verifier.KeyHash())
 	raw = binary.BigEndian.AppendUint64(raw, uint64(now.Unix()))
 	raw = append(raw, signature...)
@@ -75,6 +77,7 @@ func (c *Cosigner) checkOnlyName(trust *proof.Trust) error {
 	for _, w := range trust.Witnesses("") {
 		keys = append(keys, w.Key)
 	}
+
 	for _, key := range keys {
 		// A verifier key is NAME+HASH+BASE64. The decoded bytes are one byte for the algorithm, then the public key.
 		parts := strings.SplitN(key, "+", 3)

@@ -54,6 +54,7 @@ func (w *Witness) handle(answer func(http.ResponseWriter, *http.Request) (string
 	return func(out http.ResponseWriter, r *http.Request) {
 		text, err := answer(out, r)
 		out.Header().Set("Cache-Control", "no-store")
+
 		size, conflict := errors.AsType[wire.WitnessSize](err)
 		switch status := statuses[registry.KindOf(err)]; {
 		case err == nil:
@@ -85,10 +86,12 @@ func (w *Witness) addCheckpoint(out http.ResponseWriter, r *http.Request) (strin
 		return "", registry.Errorf(registry.Invalid, "the request body did not arrive within %s", bodyWait)
 	}
 	_ = connection.SetReadDeadline(time.Time{}) // an expired deadline would cancel the request's context
+
 	a, err := wire.ParseAddCheckpoint(body)
 	if err != nil {
 		return "", err
 	}
+
 	ctx, cancel := context.WithTimeout(r.Context(), approveWait)
 	defer cancel()
 	return w.Add(ctx, a)

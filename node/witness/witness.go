@@ -93,6 +93,7 @@ func (w *Witness) SetTrust(trust *proof.Trust) error {
 	if err := w.config.Cosigner.checkOnlyName(trust); err != nil {
 		return err
 	}
+
 	logs := maps.Clone(w.duty.Load().logs)
 	for _, log := range trust.Logs() {
 		if logs[wire.OriginHash(log.Origin)] != nil {
@@ -110,6 +111,7 @@ func (w *Witness) SetTrust(trust *proof.Trust) error {
 		l.last.Store(last)
 		logs[wire.OriginHash(log.Origin)] = l
 	}
+
 	w.duty.Store(&duty{trust, logs})
 	return nil
 }
@@ -130,6 +132,7 @@ func (w *Witness) read(path, origin string) (*proof.Checkpoint, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	var c tlog.Checkpoint
 	_, err = note.Open(text, note.VerifierList(w.config.Cosigner.verifier))
 	if err == nil {
@@ -157,6 +160,7 @@ func (w *Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error)
 		}
 		return "", err
 	}
+
 	l := w.log(c.Origin)
 	last := l.last.Load()
 	if err := checkGrowth(*last, c, a); err != nil {
@@ -168,6 +172,7 @@ func (w *Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error)
 			return "", err
 		}
 	}
+
 	line, err := w.config.Cosigner.Cosign(c.Note, w.config.Now())
 	if err != nil {
 		return "", err
@@ -207,6 +212,7 @@ func (l *witnessed) replace(last, next *proof.Checkpoint) error {
 	case now.Size == next.Size && now.Note != "": // anybody can replay a checkpoint, so that must not cause a write
 		return nil
 	}
+
 	if err := files.Replace(l.dir.File(checkpointFile), []byte(next.Note), 0o600); err != nil {
 		return err
 	}
@@ -220,6 +226,7 @@ func (w *Witness) suspect(l *witnessed, last, c proof.Checkpoint, a wire.AddChec
 	if _, kept := l.dir.Evidence(audit.Fork); kept || last.Size == 0 {
 		return
 	}
+
 	claimed := proof.Prefix{Size: last.Size, Root: merkle.GrownFrom(a.Growth, c.Size, last.Size), Growth: a.Growth}
 	if lie, ok := errors.AsType[*audit.Lie](audit.ComparePrefix(last, c, claimed)); ok {
 		path, err := l.dir.Keep(lie.Evidence)
