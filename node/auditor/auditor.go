@@ -45,17 +45,17 @@ type Config struct {
 // and the Auditor moves on to that. It is safe for concurrent use.
 type Auditor struct {
 	config   Config
-	registry atomic.Pointer[audited]
+	registry atomic.Pointer[registryConfig]
 	progress atomic.Pointer[Progress]
 	epoch    atomic.Uint64 // the epoch of the newest log that the registry has published
 
-	turn    chan struct{}      // a lock, held while an audit runs; guards the fields below
-	ledgers map[string]*ledger // by origin
-	good    int                // index of the node to ask first, modulo the number of nodes
+	lock      chan struct{}       // a lock, held while an audit runs; guards the fields below
+	replicas  map[string]*replica // by origin
+	preferred int                 // index of the node to ask first, modulo the number of nodes
 }
 
 // registryConfig is the part of Config that SetRegistry can replace.
-type audited struct {
+type registryConfig struct {
 	trust *proof.Trust
 	nodes []*client.Client
 }
@@ -83,7 +83,7 @@ func (f *Finding) Unwrap() error { return registry.Unverifiable }
 
 // New returns an Auditor. It does no I/O.
 func New(c Config) *Auditor {
-	a := &Auditor{config: c, turn: make(chan struct{}, 1), ledgers: map[string]*ledger{}}
+	a := &Auditor{config: c, lock: make(chan struct{}, 1), replicas: map[string]*replica{}}
 	a.SetRegistry(c.Trust, c.Nodes)
 	a.progress.Store(new(Progress))
 	return a
@@ -91,12 +91,12 @@ func New(c Config) *Auditor {
 
 // SetRegistry replaces Trust and Nodes of the Config.
 func (a *Auditor) SetRegistry(trust *proof.Trust, nodes []*client.Client) {
-	a.registry.Store(&audited{trust, nodes})
+	a.registry.Store(&registryConfig{trust, nodes})
 }
 
 // Close closes the files. No audit may be running.
 func (a *Auditor) Close() (err error) {
-	for _, l := range a.ledgers {
+	for _, l := range a.replicas {
 		err = errors.Join(err, l.file.Close())
 	}
 	return err
@@ -166,15 +166,15 @@ func (a *Auditor) Audit(ctx context.Context, signed string) error {
 	}
 
 	select {
-	case a.turn <- struct{}{}:
-		defer func() { <-a.turn }()
+	case a.lock <- struct{}{}:
+		defer func() { <-a.lock }()
 	case <-ctx.Done():
 		p := a.Progress()
 		return registry.Errorf(registry.Unavailable, "the auditor has checked only %d of the log's %d entries: try again",
 			p.Audited, p.Size)
 	}
 
-	l, err := a.ledger(ctx, c.Origin)
+	l, err := a.replica(ctx, c.Origin)
 	if err != nil {
 		return err
 	}
@@ -184,33 +184,33 @@ func (a *Auditor) Audit(ctx context.Context, signed string) error {
 		err = a.checkSeal(l, c, seen)
 	}
 	if lie, ok := errors.AsType[*audit.Lie](err); ok {
-		return l.keep(lie)
+		return l.keepEvidence(lie)
 	}
 	return err
 }
 
 // replica returns the local copy of a log, and opens it on first use. It returns an error if the log is known to have
 // misbehaved.
-func (a *Auditor) ledger(ctx context.Context, origin string) (*ledger, error) {
-	l := a.ledgers[origin]
+func (a *Auditor) replica(ctx context.Context, origin string) (*replica, error) {
+	l := a.replicas[origin]
 	if l == nil {
 		dir, err := witness.MakeDir(a.config.Data, origin)
 		if err != nil {
 			return nil, err
 		}
-		l = &ledger{dir: dir, replay: audit.NewReplay(origin), target: proof.Checkpoint{Origin: origin}, shown: &a.progress}
+		l = &replica{dir: dir, replay: audit.NewReplay(origin), target: proof.Checkpoint{Origin: origin}, progress: &a.progress}
 		if err := l.open(ctx, a.registry.Load().trust); err != nil {
 			return nil, err
 		}
-		a.ledgers[origin] = l
+		a.replicas[origin] = l
 	}
 	return l, l.checkEvidence()
 }
 
 // checkSeal checks that c ends in a seal, the timestamped leaf that closes each checkpoint, and that the seal's time is close
 // to the time seen, at which the auditor received c.
-func (a *Auditor) checkSeal(l *ledger, c proof.Checkpoint, seen time.Time) error {
-	sealed, err := l.sealed(c)
+func (a *Auditor) checkSeal(l *replica, c proof.Checkpoint, seen time.Time) error {
+	sealed, err := l.finalSeal(c)
 	if err != nil {
 		return err
 	}

@@ -66,7 +66,7 @@ func TestAnAuditGoesOnWhereItLeftOff(t *testing.T) {
 	w := newWorld(t)
 	early := w.Seal()
 	w.audits(early, nil, "")
-	w.Grow(stepLeaves + 1000)
+	w.Grow(batchLeaves + 1000)
 	v := w.Seal()
 	without := func(tile string) http.HandlerFunc {
 		return func(out http.ResponseWriter, r *http.Request) {
@@ -77,9 +77,9 @@ func TestAnAuditGoesOnWhereItLeftOff(t *testing.T) {
 	}
 	w.audits(without("258"), registry.Unavailable, "does not serve")
 	w.restart()
-	rogue.Must(0, os.Truncate(w.file("leaves"), (stepLeaves+500)*merkle.LeafSize+3)) // what a crash may leave
+	rogue.Must(0, os.Truncate(w.file("leaves"), (batchLeaves+500)*merkle.LeafSize+3)) // what a crash may leave
 	w.audits(without("0"), nil, "")
-	if p := w.Progress(); p.Audited != v.Size || p.Size != v.Size || p.Subjects != stepLeaves+1004 {
+	if p := w.Progress(); p.Audited != v.Size || p.Size != v.Size || p.Subjects != batchLeaves+1004 {
 		t.Errorf("%+v", p)
 	}
 	w.audits(early, nil, "") // a node that is behind
@@ -148,8 +148,8 @@ func TestOneHonestNodeIsEnough(t *testing.T) {
 	w, bad := newWorld(t), rogue.NewNode()
 	defer bad.Close()
 	w.config.Nodes = []*client.Client{clientOf(bad), clientOf(w.node)}
-	for _, shown := range []http.Handler{w.Seal(), rogue.New().Seal(), http.NotFoundHandler()} {
-		bad.Show(shown)
+	for _, progress := range []http.Handler{w.Seal(), rogue.New().Seal(), http.NotFoundHandler()} {
+		bad.Show(progress)
 		w.restart()
 		v := w.Seal()
 		w.audits(v, nil, "")

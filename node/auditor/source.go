@@ -16,16 +16,16 @@ import (
 )
 
 // catchUp brings the local copy l up to the checkpoint c. It tries the registry's nodes in turn, until one serves the log.
-func (a *Auditor) catchUp(ctx context.Context, l *ledger, c proof.Checkpoint) (err error) {
+func (a *Auditor) catchUp(ctx context.Context, l *replica, c proof.Checkpoint) (err error) {
 	nodes := a.registry.Load().nodes
 	for range nodes {
-		node := nodes[a.good%len(nodes)]
+		node := nodes[a.preferred%len(nodes)]
 		err = source{node}.catchUp(ctx, l, c)
 		if !errors.Is(err, registry.Unavailable) || ctx.Err() != nil {
 			return err
 		}
 		err = fmt.Errorf("node %s: %w", outbound.Shown(node.Base()), err)
-		a.good++
+		a.preferred++
 	}
 	return err
 }
@@ -36,12 +36,12 @@ type source struct{ node *client.Client }
 // batchLeaves is how many leaves are fetched, validated and stored at a time. fetchers is the number of parallel requests
 // for them.
 const (
-	stepLeaves = 1 << 16
-	fetchers   = 8
+	batchLeaves = 1 << 16
+	fetchers    = 8
 )
 
 // catchUp checks that c is consistent with the largest checkpoint so far, and then fetches and validates all missing leaves.
-func (s source) catchUp(ctx context.Context, l *ledger, c proof.Checkpoint) error {
+func (s source) catchUp(ctx context.Context, l *replica, c proof.Checkpoint) error {
 	err := audit.Compare(c, l.target, func(larger proof.Checkpoint) merkle.Tiles {
 		if larger.Size == l.log.Size() {
 			return l
@@ -49,36 +49,36 @@ func (s source) catchUp(ctx context.Context, l *ledger, c proof.Checkpoint) erro
 		return s.node.Tiles(ctx, larger)
 	})
 	if err != nil {
-		return unserved(err)
+		return errNotServed(err)
 	}
 	if c.Size > l.target.Size {
 		l.target = c
 	}
 
-	l.show()
+	l.publishProgress()
 	for l.log.Size() < l.target.Size {
-		size := min(l.log.Size()+stepLeaves, l.target.Size)
+		size := min(l.log.Size()+batchLeaves, l.target.Size)
 		p, err := l.target.Prefix(size, s.node.Tiles(ctx, l.target))
 		if err != nil {
-			return unserved(err)
+			return errNotServed(err)
 		}
 		leaves, err := s.fetch(ctx, l.target, l.log.Size(), p.Size)
 		if err != nil {
-			return unserved(err)
+			return errNotServed(err)
 		}
 
 		policies := s.policies(ctx, l, leaves)
 		if err := l.extend(leaves, p, policies); err != nil {
 			return err
 		}
-		l.show()
+		l.publishProgress()
 	}
 	return nil
 }
 
 // errNotServed wraps the error for a missing or wrong answer of a node. Such an answer is not signed, so it is no evidence
 // against the registry, and its kind is Unavailable. An *audit.Lie is returned unchanged.
-func unserved(err error) error {
+func errNotServed(err error) error {
 	if _, lied := errors.AsType[*audit.Lie](err); lied {
 		return err
 	}
@@ -112,7 +112,7 @@ func (s source) fetch(ctx context.Context, c proof.Checkpoint, from, to int64) (
 
 // policies fetches the history of the registry's policy, if validating the leaves next requires it. If the request fails,
 // policies returns nil, and the next batch of leaves tries again.
-func (s source) policies(ctx context.Context, l *ledger, next []merkle.Leaf) []proof.Entry {
+func (s source) policies(ctx context.Context, l *replica, next []merkle.Leaf) []proof.Entry {
 	_, complete := l.replay.Policies()
 	if complete && !slices.ContainsFunc(next, func(l merkle.Leaf) bool { return l.Type() == merkle.TypePolicy }) {
 		return nil

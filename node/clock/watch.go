@@ -23,7 +23,7 @@ const maxGap = 30 * 24 * time.Hour
 
 // noteEvery is how often a node records that its clock is correct. Small steps of the clock between two records add up,
 // and count as one step.
-const notedEvery = time.Minute
+const noteEvery = time.Minute
 
 // watchFile is the name of the file that holds the savedState.
 const watchFile = "clock.json"
@@ -45,21 +45,21 @@ type Watch struct {
 
 	// Right is called with each new warning. If it returns true, the clock is confirmed anyway. Otherwise Changed is
 	// called with the warning, and again when the warning ends. Both must be set before Check is called.
-	Right   func(doubt string) bool
+	Right   func(warning string) bool
 	Changed func(what string)
 
 	mu      sync.Mutex
 	boot    string
-	memory  memory
+	state   savedState
 	unsaved bool
-	doubt   doubtKind // result of the last Check
+	warning warningKind // result of the last Check
 
 	saving sync.Mutex // held while the file is written
 	path   string
 }
 
 // savedState is what a node knows about its clock. It survives a restart.
-type memory struct {
+type savedState struct {
 	Boot   string          `json:"boot"`             // boot ID when the clock was last known to be correct
 	Offset *time.Duration  `json:"offset,omitempty"` // wall clock minus uptime at that moment; nil if unknown
 	Right  registry.Millis `json:"right"`            // that moment, by the wall clock
@@ -70,13 +70,13 @@ type memory struct {
 }
 
 // warningKind is the reason why a clock is suspect.
-type doubtKind int
+type warningKind int
 
 const (
-	noDoubt       doubtKind = iota
-	clockSet                // the clock was stepped
-	clockBehind             // the clock is behind the last entry
-	clockUnproved           // after a reboot, the clock shows a gap of more than maxGap
+	noWarning       warningKind = iota
+	clockStepped                // the clock was stepped
+	clockBehind                 // the clock is behind the last entry
+	clockUnverified             // after a reboot, the clock shows a gap of more than maxGap
 )
 
 // NewWatch returns a Watch for a node's clocks, with the state that it saved in dir earlier. last returns the registry
@@ -90,14 +90,14 @@ func NewWatch(dir, node string, clocks Clocks, last func() registry.Millis) (*Wa
 		return w, nil
 	}
 	if err == nil {
-		err = json.Unmarshal(text, &w.memory)
+		err = json.Unmarshal(text, &w.state)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot read this node's clock state: %s: %w: remove the file if it is damaged", path, err)
 	}
 
-	if w.boot == "" || w.memory.Boot != w.boot {
-		w.memory.Offset = nil // the machine has rebooted, so the uptime has restarted
+	if w.boot == "" || w.state.Boot != w.boot {
+		w.state.Offset = nil // the machine has rebooted, so the uptime has restarted
 	}
 	return w, nil
 }
@@ -105,10 +105,10 @@ func NewWatch(dir, node string, clocks Clocks, last func() registry.Millis) (*Wa
 // Check checks the clock. If it is suspect, the error says why; its kind is Unavailable. leads is true if this node is
 // the leader, and so would write the next entry.
 func (w *Watch) Check(leads bool) error {
-	now, doubt, why, before := w.judged(leads)
+	now, warning, why, previous := w.update(leads)
 	switch {
-	case doubt == before:
-	case doubt == noDoubt:
+	case warning == previous:
+	case warning == noWarning:
 		w.Changed(fmt.Sprintf("the clock of node %s is not doubted any more: it says %s", w.node, formatTime(now)))
 	case w.Right(why):
 		w.Confirm()
@@ -117,14 +117,14 @@ func (w *Watch) Check(leads bool) error {
 		w.Changed(why)
 	}
 
-	if doubt == noDoubt {
+	if warning == noWarning {
 		return nil
 	}
 	return &registry.Error{Kind: registry.Unavailable, Detail: why, RetryAfter: retryAfter}
 }
 
 // update checks the clock and stores the result. previous is the result of the last check.
-func (w *Watch) judged(leads bool) (now time.Time, doubt doubtKind, why string, before doubtKind) {
+func (w *Watch) update(leads bool) (now time.Time, warning warningKind, why string, previous warningKind) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
@@ -132,15 +132,15 @@ func (w *Watch) judged(leads bool) (now time.Time, doubt doubtKind, why string, 
 	for range 2 {
 		var offset time.Duration
 		now, offset = w.read()
-		doubt, why = w.judge(now, offset, leads)
-		if doubt == noDoubt {
+		warning, why = w.evaluate(now, offset, leads)
+		if warning == noWarning {
 			break
 		}
 	}
 
-	before = w.doubt
-	w.doubt = doubt
-	return now, doubt, why, before
+	previous = w.warning
+	w.warning = warning
+	return now, warning, why, previous
 }
 
 // retryAfter is how long a caller is told to wait while the clock is suspect.
@@ -153,20 +153,20 @@ func (w *Watch) read() (now time.Time, offset time.Duration) {
 }
 
 // evaluate returns the first reason to suspect the clock, and a message for it. The caller holds mu.
-func (w *Watch) judge(now time.Time, offset time.Duration, leads bool) (doubtKind, string) {
-	m := &w.memory
+func (w *Watch) evaluate(now time.Time, offset time.Duration, leads bool) (warningKind, string) {
+	m := &w.state
 	last := w.last()
 	entry := last.Time()
 
 	if m.Offset != nil {
 		if by := offset - *m.Offset; by.Abs() > MaxOffset {
-			return clockSet, w.why("says %s: it was set %s, by %s, while the machine ran",
+			return clockStepped, w.message("says %s: it was set %s, by %s, while the machine ran",
 				formatTime(now), direction(by), by.Abs().Round(time.Second))
 		}
 	}
 
 	if behind := entry.Sub(now); behind > m.Behind+MaxOffset {
-		return clockBehind, w.why("says %s, which is %s before the registry's last entry",
+		return clockBehind, w.message("says %s, which is %s before the registry's last entry",
 			formatTime(now), behind.Round(time.Second))
 	}
 
@@ -176,16 +176,16 @@ func (w *Watch) judge(now time.Time, offset time.Duration, leads bool) (doubtKin
 	}
 	gap := now.Sub(known)
 	unverifiedGap := m.Offset == nil && last > 0 && gap > maxGap
-	matters := leads || w.doubt == clockUnproved // once raised, the warning outlasts the leadership
+	matters := leads || w.warning == clockUnverified // once raised, the warning outlasts the leadership
 	if unverifiedGap && matters {
-		return clockUnproved, w.why("says %s: that is %d days after the registry's last entry, "+
+		return clockUnverified, w.message("says %s: that is %d days after the registry's last entry, "+
 			"and after this clock was last known to be right", formatTime(now), gap/(24*time.Hour))
 	}
-	return noDoubt, ""
+	return noWarning, ""
 }
 
 // message formats a warning: what is wrong with the clock, and what the operator can do.
-func (w *Watch) why(format string, args ...any) string {
+func (w *Watch) message(format string, args ...any) string {
 	return fmt.Sprintf("the clock of node %s ", w.node) + fmt.Sprintf(format, args...) +
 		"; the node writes nothing until the clock is set right or, if it is right, until an operator types there: " +
 		"dcann cluster confirm-clock --config FILE"
@@ -207,14 +207,14 @@ func (w *Watch) NoteRight() {
 	defer w.mu.Unlock()
 
 	now, offset := w.read()
-	m := &w.memory
-	if m.Offset != nil && (now.Sub(m.Right.Time())).Abs() < notedEvery {
+	m := &w.state
+	if m.Offset != nil && (now.Sub(m.Right.Time())).Abs() < noteEvery {
 		return
 	}
-	if kind, _ := w.judge(now, offset, true); kind != noDoubt {
+	if kind, _ := w.evaluate(now, offset, true); kind != noWarning {
 		return
 	}
-	w.note(now, offset)
+	w.recordCorrect(now, offset)
 }
 
 // NoteAgreesWithLeader records that the clock agrees with that of a leader whose clock is not suspect. That clears a
@@ -223,8 +223,8 @@ func (w *Watch) NoteAgreesWithLeader() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now, offset := w.read()
-	if kind, _ := w.judge(now, offset, true); kind == clockSet || kind == clockUnproved {
-		w.note(now, offset)
+	if kind, _ := w.evaluate(now, offset, true); kind == clockStepped || kind == clockUnverified {
+		w.recordCorrect(now, offset)
 	}
 }
 
@@ -235,15 +235,15 @@ func (w *Watch) NoteDiffersFromLeader() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now, offset := w.read()
-	if kind, _ := w.judge(now, offset, false); kind != clockSet && w.memory.Offset != nil {
-		w.memory.Offset = nil
+	if kind, _ := w.evaluate(now, offset, false); kind != clockStepped && w.state.Offset != nil {
+		w.state.Offset = nil
 		w.unsaved = true
 	}
 }
 
 // recordCorrect records that the clock is correct at this moment. The caller holds mu.
-func (w *Watch) note(now time.Time, offset time.Duration) {
-	m := &w.memory
+func (w *Watch) recordCorrect(now time.Time, offset time.Duration) {
+	m := &w.state
 	m.Boot = w.boot
 	m.Offset = &offset
 	m.Right = registry.MillisOf(now)
@@ -258,9 +258,9 @@ func (w *Watch) Confirm() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now, offset := w.read()
-	w.memory.Behind = max(0, w.last().Time().Sub(now))
-	w.note(now, offset)
-	w.doubt = noDoubt
+	w.state.Behind = max(0, w.last().Time().Sub(now))
+	w.recordCorrect(now, offset)
+	w.warning = noWarning
 }
 
 // Save writes the state to its file if it has changed.
@@ -269,7 +269,7 @@ func (w *Watch) Save() error {
 	defer w.saving.Unlock()
 
 	w.mu.Lock()
-	memory := w.memory
+	state := w.state
 	unsaved := w.unsaved
 	w.unsaved = false
 	w.mu.Unlock()
@@ -277,7 +277,7 @@ func (w *Watch) Save() error {
 		return nil
 	}
 
-	text, err := json.Marshal(memory)
+	text, err := json.Marshal(state)
 	if err == nil {
 		err = files.Replace(w.path, text, 0o600)
 	}

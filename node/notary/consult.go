@@ -61,14 +61,14 @@ func (ws *Witnesses) Consult(ctx context.Context, q Consultation) error {
 	failures := ""
 	for range all {
 		if ws.trust.IsQuorum(agree) {
-			timer := time.AfterFunc(lateObjections, cancel)
+			timer := time.AfterFunc(objectionGrace, cancel)
 			defer timer.Stop()
 		}
 		a := <-answers
 		agree[a.name] = a.err == nil
 		if a.err != nil {
 			failures += fmt.Sprintf("; %s: %v", a.name, a.err)
-			ws.asked[a.name].prompt.Store(false)
+			ws.states[a.name].prompt.Store(false)
 		}
 	}
 
@@ -100,15 +100,15 @@ func (ws *Witnesses) Remember(before *Witnesses) {
 	}
 
 	ws.ahead.Store(before.ahead.Load())
-	for name, a := range before.asked {
-		if ws.asked[name] != nil {
-			ws.asked[name].pauseEnd.Store(a.pauseEnd.Load())
+	for name, a := range before.states {
+		if ws.states[name] != nil {
+			ws.states[name].pauseEnd.Store(a.pauseEnd.Load())
 		}
 	}
 }
 
 // objectionGrace is how long Consult waits for the other witnesses once it has a quorum.
-const lateObjections = time.Second
+const objectionGrace = time.Second
 
 // lacks reports whether the log does not contain the checkpoint c. After an error, the answer is unknown.
 func (q Consultation) lacks(c proof.Checkpoint) (bool, error) {
@@ -128,38 +128,38 @@ func (q Consultation) lacks(c proof.Checkpoint) (bool, error) {
 // consult asks one witness for its size, and reads its monitoring endpoint in parallel. That endpoint is optional and may
 // lag, so it can only raise an objection, and never confirms the log.
 func (ws *Witnesses) consult(ctx context.Context, w proof.Witness, q Consultation) error {
-	shown := make(chan error, 1)
-	ws.work.Go(func() { shown <- ws.checkPage(ctx, w, q) })
+	latest := make(chan error, 1)
+	ws.work.Go(func() { latest <- ws.checkLatest(ctx, w, q) })
 
 	err := ws.askSize(ctx, w, q)
 	select {
-	case latestErr := <-shown:
+	case latestErr := <-latest:
 		return cmp.Or(latestErr, err)
-	case <-time.After(lateObjections):
+	case <-time.After(objectionGrace):
 		return err
 	}
 }
 
 // checkLatest returns an error if the monitoring endpoint of a witness shows a checkpoint that the log does not contain,
 // or if the log cannot be read for the comparison.
-func (ws *Witnesses) checkPage(ctx context.Context, w proof.Witness, q Consultation) error {
-	c, ok := ws.shown(ctx, w, q.Next.Origin)
+func (ws *Witnesses) checkLatest(ctx context.Context, w proof.Witness, q Consultation) error {
+	c, ok := ws.fetchLatest(ctx, w, q.Next.Origin)
 	if !ok {
 		return nil
 	}
 
-	lacks, unread := q.lacks(c)
-	if !lacks && unread == nil {
+	lacks, readErr := q.lacks(c)
+	if !lacks && readErr == nil {
 		return nil
 	}
 
 	if c.Origin == q.Next.Origin && signedByAny(c.Note, q.Keys) {
 		ws.ahead.Store(&c)
 		if lacks {
-			ws.object(w, c.Origin, c.Size, true)
+			ws.addObjection(w, c.Origin, c.Size, true)
 		}
 	}
-	return cmp.Or(unread, fmt.Errorf("the witness shows a different log, of size %d, which conflicts with this node's log",
+	return cmp.Or(readErr, fmt.Errorf("the witness shows a different log, of size %d, which conflicts with this node's log",
 		c.Size))
 }
 
@@ -178,8 +178,8 @@ func signedByAny(signed string, keys []string) bool {
 }
 
 // fetchLatest returns the checkpoint at the monitoring endpoint of a witness, if there is one. It verifies no signature.
-func (ws *Witnesses) shown(ctx context.Context, w proof.Witness, origin string) (c proof.Checkpoint, ok bool) {
-	if ws.asked[w.Name].checkPause() != nil {
+func (ws *Witnesses) fetchLatest(ctx context.Context, w proof.Witness, origin string) (c proof.Checkpoint, ok bool) {
+	if ws.states[w.Name].checkPause() != nil {
 		return c, false
 	}
 	signed, err := ws.client(w).Latest(ctx, origin)
@@ -202,12 +202,12 @@ func (ws *Witnesses) askSize(ctx context.Context, w proof.Witness, q Consultatio
 		}
 	}
 
-	size, told := errors.AsType[wire.WitnessSize](err)
+	size, reported := errors.AsType[wire.WitnessSize](err)
 	switch {
-	case told && q.neverSigned(int64(size)):
-		ws.object(w, q.Next.Origin, int64(size), false)
+	case reported && q.neverSigned(int64(size)):
+		ws.addObjection(w, q.Next.Origin, int64(size), false)
 		return fmt.Errorf("the witness has cosigned a checkpoint of size %d, which this log has not signed", size)
-	case told:
+	case reported:
 		return nil
 	case errors.Is(err, registry.Unverifiable): // an auditor that has cosigned nothing refuses an old seal
 		return nil
@@ -226,7 +226,7 @@ func (q Consultation) neverSigned(size int64) bool {
 }
 
 // addObjection records an objection, which Objections then returns.
-func (ws *Witnesses) object(w proof.Witness, origin string, size int64, proved bool) {
+func (ws *Witnesses) addObjection(w proof.Witness, origin string, size int64, proved bool) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	delete(ws.cosigned, w.Key)

@@ -74,10 +74,10 @@ func merge(known []Objection, more ...Objection) []Objection {
 type Objections struct {
 	path string
 
-	mu       sync.Mutex // also held while the file is written, which is rare
-	all      []Objection
-	unread   error // why the file could not be read; such a file is never overwritten
-	unstored bool  // all has changes that are not in the file
+	mu      sync.Mutex // also held while the file is written, which is rare
+	all     []Objection
+	readErr error // why the file could not be read; such a file is never overwritten
+	dirty   bool  // all has changes that are not in the file
 }
 
 type objectionsFile struct {
@@ -92,8 +92,8 @@ func (n *Notary) OpenObjections() *Objections {
 	if errors.Is(err, fs.ErrNotExist) {
 		return s
 	}
-	s.unread = newer.CheckJSON(s.path, text, 1)
-	if s.unread != nil {
+	s.readErr = newer.CheckJSON(s.path, text, 1)
+	if s.readErr != nil {
 		return s
 	}
 
@@ -103,7 +103,7 @@ func (n *Notary) OpenObjections() *Objections {
 	}
 	s.all = f.Objections
 	if err != nil {
-		s.unread = fmt.Errorf("the objections of witnesses (their reports of a conflicting log) in %s cannot be read: %w. "+
+		s.readErr = fmt.Errorf("the objections of witnesses (their reports of a conflicting log) in %s cannot be read: %w. "+
 			"If no node's files were restored from a copy, remove that file and restart this node; otherwise keep the file",
 			s.path, err)
 	}
@@ -119,9 +119,9 @@ func (s *Objections) Of(origin string) []Objection {
 
 // Standing returns the objections that forbid signing a log. It considers the stored objections and the ones just
 // received from witnesses, which it does not store.
-func (s *Objections) Standing(origin string, heard ...Objection) []Objection {
+func (s *Objections) Standing(origin string, received ...Objection) []Objection {
 	all := s.Of(origin)
-	for _, o := range heard {
+	for _, o := range received {
 		if i := slices.IndexFunc(all, o.same); i >= 0 && all[i].Ended {
 			o.Earlier = all[i].Earlier + 1
 		}
@@ -137,10 +137,10 @@ func (s *Objections) Add(more ...Objection) error {
 
 	if all := merge(s.all, more...); !slices.Equal(all, s.all) {
 		s.all = all
-		s.unstored = true
+		s.dirty = true
 	}
-	if s.unread != nil || !s.unstored {
-		return s.unread
+	if s.readErr != nil || !s.dirty {
+		return s.readErr
 	}
 
 	text, err := json.Marshal(objectionsFile{1, s.all})
@@ -150,7 +150,7 @@ func (s *Objections) Add(more ...Objection) error {
 	if err != nil {
 		return fmt.Errorf("cannot save the objections of witnesses (their reports of a conflicting log): %w", err)
 	}
-	s.unstored = false
+	s.dirty = false
 	return nil
 }
 

@@ -24,7 +24,7 @@ const (
 
 	// stragglerWait is how long a checkpoint that has its quorum waits for further witnesses, because a client may require
 	// other witnesses than the fastest. It waits only for witnesses that answered this quickly last time.
-	latecomers = time.Second
+	stragglerWait = time.Second
 
 	retryPause = 500 * time.Millisecond
 	maxPause   = proof.MaxAge // the longest pause that a witness can request with Retry-After
@@ -35,8 +35,8 @@ const (
 type Witnesses struct {
 	trust     *proof.Trust
 	transport http.RoundTripper
-	tell      func(string)
-	asked     map[string]*asked // by name
+	notify    func(string)
+	states    map[string]*witnessState // by name
 	work      sync.WaitGroup
 	endRound  func()
 
@@ -48,11 +48,11 @@ type Witnesses struct {
 }
 
 // witnessState is what the node knows about one witness.
-type asked struct {
+type witnessState struct {
 	prompt   atomic.Bool               // the witness cosigned the last request within stragglerWait
 	pauseEnd atomic.Pointer[time.Time] // the witness has asked for no requests before this time
 
-	turn   chan struct{} // a lock, held while the witness is asked; guards the fields below
+	lock   chan struct{} // a lock, held while the witness is asked; guards the fields below
 	size   int64         // the size that the witness has cosigned; a wrong value costs one extra request
 	ours   bool          // size belongs to a checkpoint that this node sent
 	failed bool          // the last request failed, and the operator was notified
@@ -89,7 +89,7 @@ func isHTTPURL(address string) bool {
 
 // NewWitnesses returns a client for the witnesses in trust. It does no I/O. transport can be nil. notify receives messages
 // for the operator, from any goroutine.
-func NewWitnesses(trust *proof.Trust, transport http.RoundTripper, tell func(string)) *Witnesses {
+func NewWitnesses(trust *proof.Trust, transport http.RoundTripper, notify func(string)) *Witnesses {
 	if transport == nil {
 		own := client.NewTransport()
 		own.MaxResponseHeaderBytes = wire.MaxHeaderBytes
@@ -97,12 +97,12 @@ func NewWitnesses(trust *proof.Trust, transport http.RoundTripper, tell func(str
 	}
 
 	ws := &Witnesses{
-		trust: trust, transport: transport, tell: tell, endRound: func() {},
-		asked: map[string]*asked{}, cosigned: map[string]string{},
+		trust: trust, transport: transport, notify: notify, endRound: func() {},
+		states: map[string]*witnessState{}, cosigned: map[string]string{},
 	}
 	for _, w := range trust.Witnesses("") {
-		ws.asked[w.Name] = &asked{turn: make(chan struct{}, 1)}
-		ws.asked[w.Name].prompt.Store(true)
+		ws.states[w.Name] = &witnessState{lock: make(chan struct{}, 1)}
+		ws.states[w.Name].prompt.Store(true)
 	}
 	return ws
 }
@@ -120,7 +120,7 @@ func (ws *Witnesses) client(w proof.Witness) client.Witness {
 
 // add calls client.Witness.Add, unless the witness has asked for a pause with Retry-After.
 func (ws *Witnesses) add(ctx context.Context, w proof.Witness, request wire.AddCheckpoint) (string, error) {
-	a := ws.asked[w.Name]
+	a := ws.states[w.Name]
 	if err := a.checkPause(); err != nil {
 		return "", err
 	}
@@ -133,7 +133,7 @@ func (ws *Witnesses) add(ctx context.Context, w proof.Witness, request wire.AddC
 	return lines, err
 }
 
-func (a *asked) checkPause() error {
+func (a *witnessState) checkPause() error {
 	if end := a.pauseEnd.Load(); end != nil && time.Now().Before(*end) {
 		return registry.Errorf(registry.Unavailable, "the witness has asked for a pause until %s", end.UTC().Format(time.RFC3339))
 	}
@@ -162,9 +162,9 @@ func (ws *Witnesses) Ask(ctx context.Context, c proof.Checkpoint, log Log) *Roun
 	round, end := context.WithTimeout(ctx, QuorumWait)
 	ws.endRound = end
 
-	r := &Round{c, ws.trust, map[string]bool{}, make(chan cosignature, 2*len(ws.asked))}
+	r := &Round{c, ws.trust, map[string]bool{}, make(chan cosignature, 2*len(ws.states))}
 	for _, w := range ws.trust.Witnesses(c.Origin) {
-		if ws.asked[w.Name].prompt.Swap(false) {
+		if ws.states[w.Name].prompt.Swap(false) {
 			r.awaited[w.Name] = true
 		}
 		ws.work.Go(func() { ws.cosignWithRetries(ctx, round, w, log, r) })
@@ -175,17 +175,17 @@ func (ws *Witnesses) Ask(ctx context.Context, c proof.Checkpoint, log Log) *Roun
 // cosignWithRetries asks one witness to cosign the checkpoint of r, until it succeeds or round is done. It sends r the
 // first result and the success, so at most two answers.
 func (ws *Witnesses) cosignWithRetries(ctx, round context.Context, w proof.Witness, log Log, r *Round) {
-	a := ws.asked[w.Name]
+	a := ws.states[w.Name]
 	select {
-	case a.turn <- struct{}{}:
-		defer func() { <-a.turn }()
+	case a.lock <- struct{}{}:
+		defer func() { <-a.lock }()
 	case <-round.Done():
 		return
 	}
 
 	for attempt := 0; round.Err() == nil; attempt++ {
 		s, err := ws.cosign(ctx, w, r.checkpoint, log)
-		a.prompt.Store(err == nil && s.took <= latecomers)
+		a.prompt.Store(err == nil && s.took <= stragglerWait)
 		if err == nil || attempt == 0 {
 			r.answers <- s
 		}
@@ -207,7 +207,7 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 	ctx, cancel := context.WithTimeout(ctx, QuorumWait)
 	defer cancel()
 
-	a := ws.asked[w.Name]
+	a := ws.states[w.Name]
 	lines := ""
 	s.name = w.Name
 	var request wire.AddCheckpoint
@@ -233,7 +233,7 @@ func (ws *Witnesses) cosign(ctx context.Context, w proof.Witness, c proof.Checkp
 
 	if err != nil {
 		if ws.contradicts(ctx, w, c, log, request.Old, err) {
-			ws.object(w, c.Origin, a.size, false)
+			ws.addObjection(w, c.Origin, a.size, false)
 		}
 		return s, err
 	}
@@ -269,11 +269,11 @@ func (ws *Witnesses) contradicts(ctx context.Context, w proof.Witness, c proof.C
 	}
 	// An auditor returns the same status for other reasons, such as its clock. So the refusal is no objection if the
 	// witness is known to be on this log.
-	if old == 0 || ws.asked[w.Name].ours {
+	if old == 0 || ws.states[w.Name].ours {
 		return false
 	}
 
-	last, ok := ws.shown(ctx, w, c.Origin)
+	last, ok := ws.fetchLatest(ctx, w, c.Origin)
 	if ctx.Err() != nil {
 		return false
 	}
@@ -282,13 +282,13 @@ func (ws *Witnesses) contradicts(ctx context.Context, w proof.Witness, c proof.C
 
 // report notifies the operator when a witness starts to fail, and when it recovers.
 func (ws *Witnesses) report(ctx context.Context, w proof.Witness, err error) {
-	a := ws.asked[w.Name]
+	a := ws.states[w.Name]
 	switch {
 	case ctx.Err() != nil:
 	case err != nil && !a.failed:
-		ws.tell(fmt.Sprintf("witness %s does not cosign: %v", w.Name, err))
+		ws.notify(fmt.Sprintf("witness %s does not cosign: %v", w.Name, err))
 	case err == nil && a.failed:
-		ws.tell(fmt.Sprintf("witness %s cosigns again", w.Name))
+		ws.notify(fmt.Sprintf("witness %s cosigns again", w.Name))
 	}
 	a.failed = err != nil
 }
@@ -305,7 +305,7 @@ func (r *Round) Wait(ctx context.Context) (cosigned string, quorum bool) {
 			return cosigned, true
 		}
 		if quorum && late == nil {
-			late = time.After(latecomers)
+			late = time.After(stragglerWait)
 		}
 
 		select {

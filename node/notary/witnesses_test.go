@@ -44,7 +44,7 @@ func TestOnlyAGoodCosignatureIsTaken(t *testing.T) {
 		"":                                               "",
 	} {
 		server.Answer(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, answer) })
-		ws.asked["w"].size = 0
+		ws.states["w"].size = 0
 		if s, err := ws.cosign(t.Context(), ws.trust.Witnesses("")[0], v.Checkpoint, roots{}); s.line != want ||
 			(err == nil) != (want != "") {
 			t.Errorf("of %.300q, %q is taken: %v", answer, s.line, err)
@@ -229,7 +229,7 @@ func TestAFailedReadIsNoObjection(t *testing.T) {
 	})
 	w := ws.trust.Witnesses("")[0]
 	q := Consultation{Next: next.Checkpoint, Inherited: old.Size, Published: old.Note, Keys: []string{r.Key()}, Log: unreadable{}}
-	if err := ws.checkPage(t.Context(), w, q); err == nil || len(ws.Objections()) > 0 {
+	if err := ws.checkLatest(t.Context(), w, q); err == nil || len(ws.Objections()) > 0 {
 		t.Errorf("its page: %v, with the objections %v", err, ws.Objections())
 	}
 	if err := ws.Consult(t.Context(), q); !errors.Is(err, io.ErrUnexpectedEOF) {
@@ -243,7 +243,7 @@ func TestAFailedReadIsNoObjection(t *testing.T) {
 		t.Errorf("the disk works again: %v, with the objections %v", err, ws.Objections())
 	}
 	q.Log = roots{}
-	if err := ws.checkPage(t.Context(), w, q); err == nil || len(ws.Objections()) != 1 || !ws.Objections()[0].Proved {
+	if err := ws.checkLatest(t.Context(), w, q); err == nil || len(ws.Objections()) != 1 || !ws.Objections()[0].Proved {
 		t.Errorf("another root: %v, with the objections %v", err, ws.Objections())
 	}
 }

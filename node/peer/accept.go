@@ -31,27 +31,27 @@ func (m *Mesh) accept() {
 				return
 			case <-time.After(acceptPause):
 			}
-			m.refuse(m.listener.Addr(), "", err)
+			m.logRefusal(m.listener.Addr(), "", err)
 			continue
 		}
 
-		l, away, err := m.add(raw, kindNew, nil)
+		l, evicted, err := m.add(raw, kindNew, nil)
 		if err != nil {
 			raw.Close()
-			m.refuse(raw.RemoteAddr(), "", err)
+			m.logRefusal(raw.RemoteAddr(), "", err)
 			continue
 		}
-		if away != nil {
-			away.Close()
-			m.refuse(away.RemoteAddr(), "", errGaveWay)
+		if evicted != nil {
+			evicted.Close()
+			m.logRefusal(evicted.RemoteAddr(), "", errEvicted)
 		}
 
-		m.running.Go(func() { m.welcome(l) })
+		m.running.Go(func() { m.serveConn(l) })
 	}
 }
 
 // serveConn authenticates an accepted connection and hands it to the layer that it asks for, or closes it.
-func (m *Mesh) welcome(l *link) {
+func (m *Mesh) serveConn(l *link) {
 	timeout := time.NewTimer(m.config.HandshakeTimeout)
 	defer timeout.Stop()
 
@@ -64,7 +64,7 @@ func (m *Mesh) welcome(l *link) {
 	config.GetConfigForClient = func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		m.strangers.speaks(l)
+		m.pending.startedHandshake(l)
 		return nil, nil // nil keeps the current config
 	}
 	conn := tls.Server(l, config)
@@ -73,7 +73,7 @@ func (m *Mesh) welcome(l *link) {
 		// Close the link and not the TLS connection, whose Close can block until the peer reads the last bytes.
 		l.Close()
 		if !errors.Is(err, net.ErrClosed) { // ErrClosed: this node closed it, and has logged why
-			m.refuse(l.RemoteAddr(), name, err)
+			m.logRefusal(l.RemoteAddr(), name, err)
 		}
 		return
 	}
@@ -84,7 +84,7 @@ func (m *Mesh) welcome(l *link) {
 	case <-to.done:
 	case <-m.done:
 	case <-timeout.C:
-		m.refuse(l.RemoteAddr(), name, fmt.Errorf("the %s connection was not accepted within %s", to.kind, m.config.HandshakeTimeout))
+		m.logRefusal(l.RemoteAddr(), name, fmt.Errorf("the %s connection was not accepted within %s", to.kind, m.config.HandshakeTimeout))
 	}
 	l.Close()
 }
@@ -100,16 +100,16 @@ func (m *Mesh) handshake(l *link, conn *tls.Conn) (name string, to *layer, err e
 	if err := checkName(name); err != nil {
 		return name, nil, fmt.Errorf("the certificate's first DNS name is not a valid node name: %w", err)
 	}
-	m.remember(l, conn, x509.ExtKeyUsageClientAuth)
+	m.rememberPeerCert(l, conn, x509.ExtKeyUsageClientAuth)
 
 	var first [1]byte
 	if _, err := io.ReadFull(conn, first[:]); err != nil {
 		return name, nil, fmt.Errorf("the peer sent no data within %s: %w", m.config.HandshakeTimeout, err)
 	}
-	to, err = m.judge(l, name, kind(first[0]))
+	to, err = m.authorize(l, name, kind(first[0]))
 	if err != nil {
 		// Best effort: if the reason does not arrive, the dialler still sees the connection close.
-		_, _ = conn.Write(no(err))
+		_, _ = conn.Write(encodeRefusal(err))
 		return name, nil, err
 	}
 
@@ -124,25 +124,25 @@ func (m *Mesh) handshake(l *link, conn *tls.Conn) (name string, to *layer, err e
 
 // authorize checks that the named node may connect and asks for a known kind of connection. It returns the layer of
 // that kind.
-func (m *Mesh) judge(l *link, name string, k kind) (*layer, error) {
+func (m *Mesh) authorize(l *link, name string, k kind) (*layer, error) {
 	if !m.config.Admit(name) {
 		return nil, fmt.Errorf("node %s knows no member named %q: if it is new, run dcann cluster join %s=HOST:PORT on a member",
 			m.config.Name, name, name)
 	}
 
-	m.locate(l, name)
+	m.noteMember(l, name)
 	if k != kindRaft && k != kindCalls {
 		return nil, fmt.Errorf("the peer sent the first byte 0x%02x, expected 'R' for Raft or 'C' for calls", byte(k))
 	}
-	return m.await(l, k)
+	return m.awaitLayer(l, k)
 }
 
 // awaitLayer assigns a connection to the layer of kind k. If that layer is not open, it waits up to OpenWait for it.
-func (m *Mesh) await(l *link, k kind) (*layer, error) {
+func (m *Mesh) awaitLayer(l *link, k kind) (*layer, error) {
 	late := time.NewTimer(m.config.OpenWait)
 	defer late.Stop()
 	for {
-		to, opened, err := m.enrol(l, k)
+		to, opened, err := m.assign(l, k)
 		if opened == nil {
 			return to, err
 		}
@@ -157,7 +157,7 @@ func (m *Mesh) await(l *link, k kind) (*layer, error) {
 }
 
 // encodeRefusal returns answerNo with the reason, truncated to 255 bytes.
-func no(reason error) []byte {
+func encodeRefusal(reason error) []byte {
 	text := reason.Error()
 	text = text[:min(len(text), 255)]
 	return append([]byte{answerNo, byte(len(text))}, text...)

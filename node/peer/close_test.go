@@ -79,10 +79,10 @@ func TestDialAfterClose(t *testing.T) {
 		h := newTestAuthority(t)
 		m1, m2 := open(t, h.issue(t, "n1")), open(t, h.issue(t, "n2"))
 		echo(t, m1.Raft())
-		former := m2.Raft()
-		former.Close()
+		previous := m2.Raft()
+		previous.Close()
 		present := m2.Raft()
-		if _, err := former.Dial(raftTarget(m1), 0); !errors.Is(err, net.ErrClosed) {
+		if _, err := previous.Dial(raftTarget(m1), 0); !errors.Is(err, net.ErrClosed) {
 			t.Errorf("a closed layer: %v", err)
 		}
 		conn, err := present.Dial(raftTarget(m1), 0)

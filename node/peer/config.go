@@ -82,16 +82,16 @@ func (c *Config) setDefaults() {
 		c.Admit = func(string) bool { return true }
 	}
 
-	def(&c.HandshakeTimeout, DefaultHandshakeTimeout)
-	def(&c.OpenWait, c.LayerWait)
-	def(&c.OpenWait, min(DefaultOpenWait, c.HandshakeTimeout/2))
-	def(&c.DialTimeout, DefaultDialTimeout)
-	def(&c.MaxConns, DefaultMaxConns)
-	def(&c.MaxHandshakes, DefaultMaxHandshakes)
+	setDefault(&c.HandshakeTimeout, DefaultHandshakeTimeout)
+	setDefault(&c.OpenWait, c.LayerWait)
+	setDefault(&c.OpenWait, min(DefaultOpenWait, c.HandshakeTimeout/2))
+	setDefault(&c.DialTimeout, DefaultDialTimeout)
+	setDefault(&c.MaxConns, DefaultMaxConns)
+	setDefault(&c.MaxHandshakes, DefaultMaxHandshakes)
 }
 
 // setDefault sets *field to value if it is zero.
-func def[T comparable](field *T, value T) {
+func setDefault[T comparable](field *T, value T) {
 	if *field == *new(T) {
 		*field = value
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // callIdleTimeout is how long an idle connection for calls stays open.
-const idleCall = 90 * time.Second
+const callIdleTimeout = 90 * time.Second
 
 // maxAnswerHeader is the maximum size of a response's HTTP header, in bytes.
 const maxAnswerHeader = 64 << 10
@@ -42,11 +42,11 @@ func (m *Mesh) connect(ctx context.Context, name, hostport string, k kind, owner
 
 	// Record the peer's address before the handshake. If unauthenticated connections flood the ports of both nodes, each
 	// node must know the other's address in order to give it a reserved slot.
-	m.locate(l, name)
+	m.noteMember(l, name)
 
 	// If ctx is cancelled, close the connection at once and do not wait for the deadline.
 	stop := context.AfterFunc(ctx, func() { l.Close() })
-	conn, err := m.introduce(ctx, l, name, k)
+	conn, err := m.clientHandshake(ctx, l, name, k)
 	if !stop() {
 		err = errors.Join(context.Cause(ctx), err)
 	}
@@ -58,7 +58,7 @@ func (m *Mesh) connect(ctx context.Context, name, hostport string, k kind, owner
 }
 
 // clientHandshake runs the TLS handshake, sends the kind of the connection, and reads the answer.
-func (m *Mesh) introduce(ctx context.Context, l *link, name string, k kind) (*tls.Conn, error) {
+func (m *Mesh) clientHandshake(ctx context.Context, l *link, name string, k kind) (*tls.Conn, error) {
 	deadline, ok := ctx.Deadline()
 	if !ok {
 		deadline = time.Now().Add(m.config.DialTimeout)
@@ -82,7 +82,7 @@ func (m *Mesh) introduce(ctx context.Context, l *link, name string, k kind) (*tl
 		return nil, fmt.Errorf("the TLS handshake failed (expected TLS 1.3 with a certificate for %q signed by %s): %w",
 			name, m.config.CA, err)
 	}
-	m.remember(l, conn, x509.ExtKeyUsageServerAuth)
+	m.rememberPeerCert(l, conn, x509.ExtKeyUsageServerAuth)
 
 	if _, err := conn.Write([]byte{byte(k)}); err != nil {
 		return nil, err
@@ -149,7 +149,7 @@ func (m *Mesh) RoundTripper(address func(name string) (hostport string, ok bool)
 		},
 		MaxConnsPerHost:        CallsPerNode,
 		MaxIdleConnsPerHost:    CallsPerNode,
-		IdleConnTimeout:        idleCall,
+		IdleConnTimeout:        callIdleTimeout,
 		MaxResponseHeaderBytes: maxAnswerHeader,
 		DisableCompression:     true,
 	}

@@ -40,14 +40,14 @@ func (c *Config) load(now time.Time) (*identity, error) {
 		return nil, fmt.Errorf("node-ca %s: expected at least one certificate in PEM", c.CA)
 	}
 
-	if err := c.check(&pair, pool, now); err != nil {
+	if err := c.checkCertificate(&pair, pool, now); err != nil {
 		return nil, err
 	}
 	return &identity{pair: pair, ca: pool}, nil
 }
 
 // checkCertificate checks this node's own certificate: its name, its validity period, and its chain to an authority in pool.
-func (c *Config) check(pair *tls.Certificate, pool *x509.CertPool, now time.Time) error {
+func (c *Config) checkCertificate(pair *tls.Certificate, pool *x509.CertPool, now time.Time) error {
 	leaf := pair.Leaf
 	if !slices.Contains(leaf.DNSNames, c.Name) {
 		return fmt.Errorf("node-cert %s is for %s, expected %q, the name of this node", c.Cert, quoted(leaf.DNSNames), c.Name)
@@ -83,12 +83,12 @@ func (c *Config) check(pair *tls.Certificate, pool *x509.CertPool, now time.Time
 
 // verify checks the first certificate of chain. The others link it to an authority in pool.
 func verify(chain []*x509.Certificate, pool *x509.CertPool, usage x509.ExtKeyUsage, now time.Time) error {
-	between := x509.NewCertPool()
+	intermediates := x509.NewCertPool()
 	for _, cert := range chain[1:] {
-		between.AddCert(cert)
+		intermediates.AddCert(cert)
 	}
 	usages := []x509.ExtKeyUsage{usage}
-	_, err := chain[0].Verify(x509.VerifyOptions{Roots: pool, Intermediates: between, CurrentTime: now, KeyUsages: usages})
+	_, err := chain[0].Verify(x509.VerifyOptions{Roots: pool, Intermediates: intermediates, CurrentTime: now, KeyUsages: usages})
 	return err
 }
 

@@ -25,10 +25,10 @@ func (m *Mesh) openLayer(k kind) *layer {
 	l := &layer{mesh: m, kind: k, conns: make(chan net.Conn), done: make(chan struct{})}
 
 	m.mu.Lock()
-	former := m.layers[k]
+	previous := m.layers[k]
 	m.mu.Unlock()
-	if former != nil {
-		former.Close()
+	if previous != nil {
+		previous.Close()
 	}
 
 	m.mu.Lock()

@@ -29,13 +29,13 @@ type Mesh struct {
 	seen      Stamps     // the certificate files as last read, whether accepted or not
 	refused   bool       // those files were refused
 
-	mu        sync.Mutex // guards the fields below; no I/O under it
-	closed    bool
-	links     map[*link]struct{}
-	count     map[kind]int
-	strangers strangers
-	layers    map[kind]*layer // the open layers
-	opened    chan struct{}   // closed and replaced when a layer is opened
+	mu      sync.Mutex // guards the fields below; no I/O under it
+	closed  bool
+	links   map[*link]struct{}
+	count   map[kind]int
+	pending pendingConns
+	layers  map[kind]*layer // the open layers
+	opened  chan struct{}   // closed and replaced when a layer is opened
 }
 
 // kind is the purpose of a connection. For an authenticated incoming connection it is the dialler's first byte.
@@ -68,10 +68,10 @@ type link struct {
 	mesh *Mesh
 
 	// Guarded by mesh.mu:
-	kind   kind
-	owner  *layer  // the Raft layer that closes it, or nil
-	groups [3]*int // the size counters of its groups, while it is in pendingConns
-	shown  shown   // set after the TLS handshake
+	kind     kind
+	owner    *layer   // the Raft layer that closes it, or nil
+	groups   [3]*int  // the size counters of its groups, while it is in pendingConns
+	peerCert peerCert // set after the TLS handshake
 }
 
 // Close closes the connection and removes it from the mesh.
@@ -80,7 +80,7 @@ func (l *link) Close() error {
 	if _, ok := l.mesh.links[l]; ok {
 		delete(l.mesh.links, l)
 		l.mesh.count[l.kind]--
-		l.mesh.strangers.leave(l)
+		l.mesh.pending.remove(l)
 	}
 	l.mesh.mu.Unlock()
 	return l.Conn.Close()
@@ -109,7 +109,7 @@ func openOn(n network, c Config) (*Mesh, error) {
 	m := &Mesh{
 		config: c, log: c.Log, network: n, done: make(chan struct{}),
 		links: map[*link]struct{}{}, count: map[kind]int{}, layers: map[kind]*layer{}, opened: make(chan struct{}),
-		strangers: strangers{places: c.MaxHandshakes, from: map[netip.Addr]*crowd{}, known: map[way]netip.Addr{}},
+		pending: pendingConns{limit: c.MaxHandshakes, from: map[netip.Addr]*addrCounts{}, known: map[memberKey]netip.Addr{}},
 	}
 	if _, err := m.Reload(); err != nil {
 		return nil, err
@@ -189,7 +189,7 @@ var errFull = errors.New("too many connections")
 
 // add starts to track a connection. After an error, the caller must close conn. If another unauthenticated connection must
 // make room for this one, it is returned as evicted, and the caller must close it.
-func (m *Mesh) add(conn net.Conn, k kind, owner *layer) (l, away *link, err error) {
+func (m *Mesh) add(conn net.Conn, k kind, owner *layer) (l, evicted *link, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.closed || owner != nil && owner.ended {
@@ -200,14 +200,14 @@ func (m *Mesh) add(conn net.Conn, k kind, owner *layer) (l, away *link, err erro
 	m.links[l] = struct{}{}
 	m.count[k]++
 	if k == kindNew {
-		away = m.strangers.come(l)
+		evicted = m.pending.add(l)
 	}
-	return l, away, nil
+	return l, evicted, nil
 }
 
 // assign moves an authenticated connection to the layer of kind k. If that layer is not open, it returns an error and the
 // channel opened, which is closed when the next layer opens.
-func (m *Mesh) enrol(l *link, k kind) (to *layer, opened <-chan struct{}, err error) {
+func (m *Mesh) assign(l *link, k kind) (to *layer, opened <-chan struct{}, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	to = m.layers[k]

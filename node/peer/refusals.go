@@ -20,24 +20,24 @@ type refusals struct {
 
 // refusal is the rate limiter's state for one host.
 type refusal struct {
-	logged time.Time // when the last line was logged
-	silent int       // refusals since then that were not logged
+	logged     time.Time // when the last line was logged
+	suppressed int       // refusals since then that were not logged
 }
 
 // allow reports whether a refusal of host may be logged. suppressed is how many of its refusals were not logged since the
 // last line.
-func (r *refusals) allow(host string, now time.Time) (silent int, ok bool) {
+func (r *refusals) allow(host string, now time.Time) (suppressed int, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
 	if known := r.hosts[host]; known != nil {
 		if now.Sub(known.logged) < refusalEvery {
-			known.silent++
+			known.suppressed++
 			return 0, false
 		}
-		silent = known.silent
+		suppressed = known.suppressed
 		*known = refusal{logged: now}
-		return silent, true
+		return suppressed, true
 	}
 
 	// The host is new. If the table is full, drop the expired entries. If it is still full, do not log.
@@ -60,7 +60,7 @@ func (r *refusals) allow(host string, now time.Time) (silent int, ok bool) {
 }
 
 // logRefusal logs why a connection was refused, unless the mesh is closing.
-func (m *Mesh) refuse(remote net.Addr, name string, reason error) {
+func (m *Mesh) logRefusal(remote net.Addr, name string, reason error) {
 	select {
 	case <-m.done:
 		return
@@ -71,7 +71,7 @@ func (m *Mesh) refuse(remote net.Addr, name string, reason error) {
 	if err != nil {
 		host = remote.String()
 	}
-	if silent, ok := m.refusals.allow(host, time.Now()); ok {
-		m.log.Warn("connection refused", "remote", remote.String(), "peer", name, "reason", reason, "not_logged_before", silent)
+	if suppressed, ok := m.refusals.allow(host, time.Now()); ok {
+		m.log.Warn("connection refused", "remote", remote.String(), "peer", name, "reason", reason, "not_logged_before", suppressed)
 	}
 }

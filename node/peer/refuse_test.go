@@ -275,10 +275,10 @@ func TestMaxHandshakes(t *testing.T) {
 			testkit.Eventually(t, "the stranger to be counted", func() bool { n, gone := m.Strangers(); return n+int(gone) == i+1 })
 		}
 		expectEnd(t, strangers[0])
-		if n, gaveWay := m.Strangers(); n != 2 || gaveWay != 1 || m.listed() != 2 {
-			t.Errorf("%d strangers wait and %d gave way, %d connections are listed: expected 2, 1 and 2", n, gaveWay, m.listed())
+		if n, evictions := m.Strangers(); n != 2 || evictions != 1 || m.listed() != 2 {
+			t.Errorf("%d strangers wait and %d gave way, %d connections are listed: expected 2, 1 and 2", n, evictions, m.listed())
 		}
-		testkit.Eventually(t, "a line that says so", func() bool { return strings.Contains(log.String(), errGaveWay.Error()) })
+		testkit.Eventually(t, "a line that says so", func() bool { return strings.Contains(log.String(), errEvicted.Error()) })
 	})
 }
 

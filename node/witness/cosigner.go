@@ -69,7 +69,7 @@ func (c *Cosigner) Cosign(signed string, now time.Time) (string, error) {
 
 // checkKeyNotReused refuses a key that the trust file lists under another name. A cosignature does not cover the key's name.
 // If one key served both a witness and an auditor, anybody could present the witness's cosignature as the auditor's.
-func (c *Cosigner) checkOnlyName(trust *proof.Trust) error {
+func (c *Cosigner) checkKeyNotReused(trust *proof.Trust) error {
 	var keys []string
 	for _, log := range trust.Logs() {
 		keys = append(keys, log.Keys...)

@@ -29,8 +29,8 @@ var statuses = map[registry.Kind]int{
 
 // The timeouts for reading a request's body, and for Config.Approve.
 const (
-	bodyWait    = 5 * time.Second
-	approveWait = 20 * time.Second
+	bodyTimeout    = 5 * time.Second
+	approveTimeout = 20 * time.Second
 )
 
 // Handler returns the witness's HTTP API. The submission and monitoring endpoints share one prefix. The given collectors
@@ -77,13 +77,13 @@ func (w *Witness) handle(answer func(http.ResponseWriter, *http.Request) (string
 // addCheckpoint serves the submission endpoint, which cosigns a checkpoint.
 func (w *Witness) addCheckpoint(out http.ResponseWriter, r *http.Request) (string, error) {
 	connection := http.NewResponseController(out)
-	_ = connection.SetReadDeadline(time.Now().Add(bodyWait)) // fails only on a test's recorder
+	_ = connection.SetReadDeadline(time.Now().Add(bodyTimeout)) // fails only on a test's recorder
 	body, err := io.ReadAll(http.MaxBytesReader(out, r.Body, wire.MaxAddCheckpoint))
 	if _, long := errors.AsType[*http.MaxBytesError](err); long {
 		return "", registry.Errorf(registry.TooLarge, "the request body must be at most %d bytes", wire.MaxAddCheckpoint)
 	}
 	if err != nil {
-		return "", registry.Errorf(registry.Invalid, "the request body did not arrive within %s", bodyWait)
+		return "", registry.Errorf(registry.Invalid, "the request body did not arrive within %s", bodyTimeout)
 	}
 	_ = connection.SetReadDeadline(time.Time{}) // an expired deadline would cancel the request's context
 
@@ -92,14 +92,14 @@ func (w *Witness) addCheckpoint(out http.ResponseWriter, r *http.Request) (strin
 		return "", err
 	}
 
-	ctx, cancel := context.WithTimeout(r.Context(), approveWait)
+	ctx, cancel := context.WithTimeout(r.Context(), approveTimeout)
 	defer cancel()
 	return w.Add(ctx, a)
 }
 
 // latest serves the monitoring endpoint, which returns the last cosigned checkpoint of a log.
 func (w *Witness) latest(_ http.ResponseWriter, r *http.Request) (string, error) {
-	if l := w.duty.Load().logs[r.PathValue("log")]; l != nil && l.last.Load().Note != "" {
+	if l := w.trusted.Load().logs[r.PathValue("log")]; l != nil && l.last.Load().Note != "" {
 		return l.last.Load().Note, nil
 	}
 	return "", registry.Errorf(registry.NotFound, "this witness has cosigned no log whose origin (log name) has the "+
@@ -109,7 +109,7 @@ func (w *Witness) latest(_ http.ResponseWriter, r *http.Request) (string, error)
 // overview serves the front page, for people and health checks: the witness's key, and how far it has cosigned each log.
 func (w *Witness) overview(http.ResponseWriter, *http.Request) (string, error) {
 	text := w.config.Cosigner.Key() + "\n"
-	for _, log := range w.duty.Load().trust.Logs() {
+	for _, log := range w.trusted.Load().trust.Logs() {
 		l := w.log(log.Origin)
 		text += fmt.Sprintf("%s: cosigned up to size %d", log.Origin, l.last.Load().Size)
 		if _, forked := l.dir.Evidence(audit.Fork); forked {
@@ -127,7 +127,7 @@ var (
 )
 
 func (w *Witness) collect(ch chan<- prometheus.Metric) {
-	for _, l := range w.duty.Load().logs {
+	for _, l := range w.trusted.Load().logs {
 		last := l.last.Load()
 		forked := 0.0
 		if _, kept := l.dir.Evidence(audit.Fork); kept {

@@ -52,18 +52,18 @@ type Config struct {
 
 // Witness is a running witness. It is safe for concurrent use.
 type Witness struct {
-	config Config
-	duty   atomic.Pointer[duty]
+	config  Config
+	trusted atomic.Pointer[logSet]
 }
 
 // logSet is the set of logs that the witness cosigns. It is immutable; SetTrust replaces it.
-type duty struct {
+type logSet struct {
 	trust *proof.Trust
-	logs  map[string]*witnessed // by wire.OriginHash; a log stays when it is no longer trusted
+	logs  map[string]*logState // by wire.OriginHash; a log stays when it is no longer trusted
 }
 
 // logState is the witness's state for one log.
-type witnessed struct {
+type logState struct {
 	dir Dir
 
 	// mu is held from the comparison with last until the next checkpoint is on disk. Otherwise two conflicting checkpoints
@@ -80,7 +80,7 @@ const checkpointFile = "checkpoint"
 // witness's key under another name, or if a stored checkpoint is corrupt.
 func Open(c Config) (*Witness, error) {
 	w := &Witness{config: c}
-	w.duty.Store(&duty{logs: map[string]*witnessed{}})
+	w.trusted.Store(&logSet{logs: map[string]*logState{}})
 	if err := w.SetTrust(c.Trust); err != nil {
 		return nil, err
 	}
@@ -90,11 +90,11 @@ func Open(c Config) (*Witness, error) {
 // SetTrust replaces the list of logs to cosign. Only one goroutine at a time may call it. It returns the same errors as
 // Open, and changes nothing after an error.
 func (w *Witness) SetTrust(trust *proof.Trust) error {
-	if err := w.config.Cosigner.checkOnlyName(trust); err != nil {
+	if err := w.config.Cosigner.checkKeyNotReused(trust); err != nil {
 		return err
 	}
 
-	logs := maps.Clone(w.duty.Load().logs)
+	logs := maps.Clone(w.trusted.Load().logs)
 	for _, log := range trust.Logs() {
 		if logs[wire.OriginHash(log.Origin)] != nil {
 			continue
@@ -103,16 +103,16 @@ func (w *Witness) SetTrust(trust *proof.Trust) error {
 		if err != nil {
 			return err
 		}
-		last, err := w.read(dir.File(checkpointFile), log.Origin)
+		last, err := w.readCheckpoint(dir.File(checkpointFile), log.Origin)
 		if err != nil {
 			return err
 		}
-		l := &witnessed{dir: dir}
+		l := &logState{dir: dir}
 		l.last.Store(last)
 		logs[wire.OriginHash(log.Origin)] = l
 	}
 
-	w.duty.Store(&duty{trust, logs})
+	w.trusted.Store(&logSet{trust, logs})
 	return nil
 }
 
@@ -120,11 +120,11 @@ func (w *Witness) SetTrust(trust *proof.Trust) error {
 func (w *Witness) Key() string { return w.config.Cosigner.Key() }
 
 // log returns the state of a log that is trusted, or was trusted earlier.
-func (w *Witness) log(origin string) *witnessed { return w.duty.Load().logs[wire.OriginHash(origin)] }
+func (w *Witness) log(origin string) *logState { return w.trusted.Load().logs[wire.OriginHash(origin)] }
 
 // readCheckpoint reads a stored checkpoint, or returns the empty one if there is no file. It verifies the witness's own
 // cosignature and not the log's signature, because the log may have rotated its key since.
-func (w *Witness) read(path, origin string) (*proof.Checkpoint, error) {
+func (w *Witness) readCheckpoint(path, origin string) (*proof.Checkpoint, error) {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return &proof.Checkpoint{Origin: origin, Root: merkle.Log{}.Root()}, nil
@@ -153,7 +153,7 @@ func (w *Witness) read(path, origin string) (*proof.Checkpoint, error) {
 // above the new one, and Unverifiable if the consistency proof fails. Errors of proof.Trust.Open and Config.Approve are
 // passed on.
 func (w *Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error) {
-	c, err := w.duty.Load().trust.Open(a.Checkpoint)
+	c, err := w.trusted.Load().trust.Open(a.Checkpoint)
 	if err != nil {
 		if w.config.Untrusted != nil && !errors.Is(err, registry.Invalid) {
 			w.config.Untrusted()
@@ -163,8 +163,8 @@ func (w *Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error)
 
 	l := w.log(c.Origin)
 	last := l.last.Load()
-	if err := checkGrowth(*last, c, a); err != nil {
-		w.suspect(l, *last, c, a, err)
+	if err := checkConsistency(*last, c, a); err != nil {
+		w.keepEvidence(l, *last, c, a, err)
 		return "", err
 	}
 	if w.config.Approve != nil {
@@ -185,7 +185,7 @@ func (w *Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error)
 }
 
 // checkConsistency checks that c extends last. It makes the checks of C2SP tlog-witness, in the order given there.
-func checkGrowth(last, c proof.Checkpoint, a wire.AddCheckpoint) error {
+func checkConsistency(last, c proof.Checkpoint, a wire.AddCheckpoint) error {
 	switch {
 	case a.Old > c.Size:
 		return registry.Errorf(registry.Invalid, "the request's old log size is %d: expected at most the checkpoint's size, %d",
@@ -203,7 +203,7 @@ func checkGrowth(last, c proof.Checkpoint, a wire.AddCheckpoint) error {
 }
 
 // replace stores next as the last checkpoint, unless a concurrent request has replaced last in the meantime.
-func (l *witnessed) replace(last, next *proof.Checkpoint) error {
+func (l *logState) replace(last, next *proof.Checkpoint) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch now := l.last.Load(); {
@@ -222,7 +222,7 @@ func (l *witnessed) replace(last, next *proof.Checkpoint) error {
 
 // keepEvidence stores a refused request if it indicates misbehaviour of the log. Anybody can send an old checkpoint or an
 // invalid proof, so most refusals prove nothing.
-func (w *Witness) suspect(l *witnessed, last, c proof.Checkpoint, a wire.AddCheckpoint, refusal error) {
+func (w *Witness) keepEvidence(l *logState, last, c proof.Checkpoint, a wire.AddCheckpoint, refusal error) {
 	if _, kept := l.dir.Evidence(audit.Fork); kept || last.Size == 0 {
 		return
 	}

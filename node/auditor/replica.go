@@ -21,15 +21,15 @@ import (
 )
 
 // replica is the auditor's local copy of one log. It holds the leaves that have been validated.
-type ledger struct {
-	dir    witness.Dir
-	file   *os.File // the leaves; any bytes after the validated ones are left over from a crash
-	log    merkle.Log
-	upper  map[merkle.Tile][]byte // the tiles above level 0, by level and index
-	replay *audit.Replay
-	target proof.Checkpoint          // the largest checkpoint seen; log is a prefix of it
-	ended  error                     // once set, no more leaves are validated
-	shown  *atomic.Pointer[Progress] // the Auditor's progress
+type replica struct {
+	dir      witness.Dir
+	file     *os.File // the leaves; any bytes after the validated ones are left over from a crash
+	log      merkle.Log
+	upper    map[merkle.Tile][]byte // the tiles above level 0, by level and index
+	replay   *audit.Replay
+	target   proof.Checkpoint          // the largest checkpoint seen; log is a prefix of it
+	failed   error                     // once set, no more leaves are validated
+	progress *atomic.Pointer[Progress] // the Auditor's progress
 }
 
 const (
@@ -38,7 +38,7 @@ const (
 )
 
 // open opens the files, and replays the leaves that were validated earlier.
-func (l *ledger) open(ctx context.Context, trust *proof.Trust) (err error) {
+func (l *replica) open(ctx context.Context, trust *proof.Trust) (err error) {
 	evidenceErr := l.checkEvidence()
 	cleanupErr := files.RemoveTemporary(string(l.dir))
 	if err := cmp.Or(evidenceErr, cleanupErr); err != nil {
@@ -71,7 +71,7 @@ func (l *ledger) open(ctx context.Context, trust *proof.Trust) (err error) {
 }
 
 // load replays the stored leaves, and checks them against audited, the content of auditedFile.
-func (l *ledger) load(ctx context.Context, audited string, trust *proof.Trust) (err error) {
+func (l *replica) load(ctx context.Context, audited string, trust *proof.Trust) (err error) {
 	var size int64
 	var root string
 	if _, err := fmt.Sscanf(audited, auditedFormat, &size, &root); err != nil {
@@ -87,7 +87,7 @@ func (l *ledger) load(ctx context.Context, audited string, trust *proof.Trust) (
 			return err
 		}
 		l.grow(l.log.Append(leaves...))
-		l.show()
+		l.publishProgress()
 		return ctx.Err()
 	})
 	if err == nil && l.log.Root().String() != root {
@@ -99,18 +99,18 @@ func (l *ledger) load(ctx context.Context, audited string, trust *proof.Trust) (
 
 // checkEvidence returns an error if there is evidence that the log has misbehaved. The witness that shares the directory may
 // have written it.
-func (l *ledger) checkEvidence() error {
+func (l *replica) checkEvidence() error {
 	for _, claim := range []audit.Claim{audit.Fork, audit.Rule} {
-		if path, kept := l.dir.Evidence(claim); kept && l.ended == nil {
-			l.ended = &Finding{Detail: "the log " + l.target.Origin + " was found to lie", Evidence: path, Final: true}
+		if path, kept := l.dir.Evidence(claim); kept && l.failed == nil {
+			l.failed = &Finding{Detail: "the log " + l.target.Origin + " was found to lie", Evidence: path, Final: true}
 		}
 	}
-	return l.ended
+	return l.failed
 }
 
 // publishProgress updates the result of Auditor.Progress.
-func (l *ledger) show() {
-	l.shown.Store(&Progress{
+func (l *replica) publishProgress() {
+	l.progress.Store(&Progress{
 		Origin:   l.target.Origin,
 		Audited:  l.log.Size(),
 		Size:     l.target.Size,
@@ -120,10 +120,10 @@ func (l *ledger) show() {
 }
 
 // extend stores and validates the next leaves. With them, the log must have the root of p, a proved prefix of the target.
-func (l *ledger) extend(leaves []merkle.Leaf, p proof.Prefix, policies []proof.Entry) error {
+func (l *replica) extend(leaves []merkle.Leaf, p proof.Prefix, policies []proof.Entry) error {
 	log, pieces := l.log.Append(leaves...)
 	if log.Root() != p.Root {
-		return unserved(fmt.Errorf("the log entries from %d to %d do not fit the log's signed checkpoint", l.log.Size(), p.Size))
+		return errNotServed(fmt.Errorf("the log entries from %d to %d do not fit the log's signed checkpoint", l.log.Size(), p.Size))
 	}
 
 	// Store the leaves before validating them: the evidence of a broken rule includes them.
@@ -142,7 +142,7 @@ func (l *ledger) extend(leaves []merkle.Leaf, p proof.Prefix, policies []proof.E
 	if err == nil && p.Size == l.target.Size {
 		err = l.replay.End()
 	}
-	l.ended = err
+	l.failed = err
 	if errors.Is(err, audit.ErrUnknownType) {
 		return err
 	}
@@ -158,7 +158,7 @@ func (l *ledger) extend(leaves []merkle.Leaf, p proof.Prefix, policies []proof.E
 }
 
 // grow replaces the in-memory tree with log, and adds its new hashes to the upper tiles.
-func (l *ledger) grow(log merkle.Log, pieces []merkle.Piece) {
+func (l *replica) grow(log merkle.Log, pieces []merkle.Piece) {
 	l.log = log
 	for _, p := range pieces {
 		if t := (merkle.Tile{Level: p.Level, Index: p.Index}); t.Level > 0 {
@@ -168,7 +168,7 @@ func (l *ledger) grow(log merkle.Log, pieces []merkle.Piece) {
 }
 
 // keepEvidence stores the evidence of a misbehaviour, and returns the Finding.
-func (l *ledger) keep(lie *audit.Lie) error {
+func (l *replica) keepEvidence(lie *audit.Lie) error {
 	e := lie.Evidence
 	leaves := int64(0)
 	if e.Claim == audit.Rule {
@@ -182,19 +182,19 @@ func (l *ledger) keep(lie *audit.Lie) error {
 		f.Evidence = ""
 	}
 	if f.Final {
-		l.ended = f
+		l.failed = f
 	}
 	return f
 }
 
 // section returns a reader of n stored leaves, starting at the index from.
-func (l *ledger) section(from, n int64) io.Reader {
+func (l *replica) section(from, n int64) io.Reader {
 	return io.NewSectionReader(l.file, from*merkle.LeafSize, n*merkle.LeafSize)
 }
 
 // Tile implements merkle.Tiles from the local copy. So the auditor can prove a fork even if the registry has dropped the
 // branch that was audited.
-func (l *ledger) Tile(t merkle.Tile) (hashes []byte, err error) {
+func (l *replica) Tile(t merkle.Tile) (hashes []byte, err error) {
 	if t.Level > 0 {
 		return l.upper[merkle.Tile{Level: t.Level, Index: t.Index}], nil
 	}
@@ -209,7 +209,7 @@ func (l *ledger) Tile(t merkle.Tile) (hashes []byte, err error) {
 }
 
 // finalSeal returns the seal that is the last leaf of the checkpoint c, with its inclusion proof.
-func (l *ledger) sealed(c proof.Checkpoint) (s proof.Sealed, err error) {
+func (l *replica) finalSeal(c proof.Checkpoint) (s proof.Sealed, err error) {
 	log, err := merkle.OpenLog(c.Size, l)
 	if err != nil {
 		return s, err

@@ -19,54 +19,54 @@ import (
 //   - among these, the idle connections, or the ones that have started a TLS handshake.
 //
 // Guarded by Mesh.mu.
-type strangers struct {
-	places  int     // the limit
-	waiting []*link // oldest first
-	gaveWay uint64  // evictions so far
+type pendingConns struct {
+	limit     int     // the limit
+	waiting   []*link // oldest first
+	evictions uint64  // evictions so far
 
-	members, others int                   // sizes of the two top-level groups
-	from            map[netip.Addr]*crowd // group sizes for each address that has a connection
-	known           map[way]netip.Addr    // the members' addresses
+	members, others int                        // sizes of the two top-level groups
+	from            map[netip.Addr]*addrCounts // group sizes for each address that has a connection
+	known           map[memberKey]netip.Addr   // the members' addresses
 }
 
 // addrCounts holds the sizes of the groups of one address.
-type crowd struct{ all, silent, speaking int }
+type addrCounts struct{ all, idle, handshaking int }
 
 // memberKey is the key of a member's address. A member has up to two: the one that this node dials, and the one that it
 // connects from. Members can move, so only the newest of each is kept.
-type way struct {
+type memberKey struct {
 	member  string
 	dialled bool // true for the address that this node dials
 }
 
 // add registers a connection. If that exceeds the limit, it returns the evicted connection, which the caller must close.
-func (s *strangers) come(l *link) (away *link) {
+func (s *pendingConns) add(l *link) (evicted *link) {
 	addr := IP(l.RemoteAddr())
-	kin := &s.others
+	topGroup := &s.others
 	for _, member := range s.known {
 		if addr == member {
-			kin = &s.members
+			topGroup = &s.members
 		}
 	}
 	from := s.from[Network(addr)]
 	if from == nil {
-		from = new(crowd)
+		from = new(addrCounts)
 		s.from[Network(addr)] = from
 	}
 
-	l.groups = [3]*int{kin, &from.all, &from.silent}
+	l.groups = [3]*int{topGroup, &from.all, &from.idle}
 	for _, size := range l.groups {
 		*size++
 	}
 	s.waiting = append(s.waiting, l)
-	if len(s.waiting) <= s.places {
+	if len(s.waiting) <= s.limit {
 		return nil
 	}
 
-	away = slices.MinFunc(s.waiting, evictionOrder) // MinFunc returns the first of equals, which is the oldest
-	s.leave(away)
-	s.gaveWay++
-	return away
+	evicted = slices.MinFunc(s.waiting, evictionOrder) // MinFunc returns the first of equals, which is the oldest
+	s.remove(evicted)
+	s.evictions++
+	return evicted
 }
 
 // evictionOrder sorts the connection of the larger group first, comparing the groups level by level.
@@ -80,17 +80,17 @@ func evictionOrder(a, b *link) int {
 }
 
 // startedHandshake moves a connection from the idle group of its address to the handshaking group.
-func (s *strangers) speaks(l *link) {
+func (s *pendingConns) startedHandshake(l *link) {
 	if slices.Contains(s.waiting, l) {
 		from := s.from[Network(IP(l.RemoteAddr()))]
-		from.silent--
-		from.speaking++
-		l.groups[2] = &from.speaking
+		from.idle--
+		from.handshaking++
+		l.groups[2] = &from.handshaking
 	}
 }
 
 // remove unregisters a connection that is closed or authenticated. It does nothing if the connection is not registered.
-func (s *strangers) leave(l *link) {
+func (s *pendingConns) remove(l *link) {
 	i := slices.Index(s.waiting, l)
 	if i < 0 {
 		return
@@ -107,21 +107,21 @@ func (s *strangers) leave(l *link) {
 
 // noteMember records that l connects to or from the named member. It frees the connection's slot, and remembers the
 // member's address.
-func (m *Mesh) locate(l *link, name string) {
+func (m *Mesh) noteMember(l *link, name string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.strangers.leave(l)
-	m.strangers.known[way{name, l.kind == kindOut}] = IP(l.RemoteAddr())
+	m.pending.remove(l)
+	m.pending.known[memberKey{name, l.kind == kindOut}] = IP(l.RemoteAddr())
 }
 
 // Strangers returns the number of unauthenticated connections, and how many were evicted so far to make room for others.
-func (m *Mesh) Strangers() (waiting int, gaveWay uint64) {
+func (m *Mesh) Strangers() (waiting int, evicted uint64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return len(m.strangers.waiting), m.strangers.gaveWay
+	return len(m.pending.waiting), m.pending.evictions
 }
 
-var errGaveWay = errors.New("the connection was dropped for a newer one: too many connections are unauthenticated")
+var errEvicted = errors.New("the connection was dropped for a newer one: too many connections are unauthenticated")
 
 // IP returns the IP address of a TCP address, and the zero Addr for any other.
 func IP(a net.Addr) netip.Addr {

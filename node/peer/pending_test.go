@@ -54,7 +54,7 @@ func TestSilentStrangersKeepNobodyOut(t *testing.T) {
 				m1, m2 := open(t, c1), open(t, c2)
 				echo(t, m1.Raft())
 				flood(t, m1.Addr(), 3*m1.config.MaxHandshakes, from...)
-				testkit.Eventually(t, "strangers that give way", func() bool { _, gaveWay := m1.Strangers(); return gaveWay > 0 })
+				testkit.Eventually(t, "strangers that give way", func() bool { _, evictions := m1.Strangers(); return evictions > 0 })
 				for range 10 {
 					time.Sleep(300 * time.Millisecond) // strangers come again meanwhile
 					synctest.Wait()                    // a whole wave in no time could displace the member before its first byte
@@ -81,7 +81,7 @@ func (r remote) RemoteAddr() net.Addr { return r.addr }
 func TestWhichStrangerGivesWay(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
-		name, come, stay string // each an address; ! has begun a handshake; those of 10.0.0.0/8 are members'
+		name, add, stay string // each an address; ! has begun a handshake; those of 10.0.0.0/8 are members'
 	}{
 		{"places for all", "1.0.0.1 1.0.0.2 1.0.0.3 1.0.0.4", "1.0.0.1 1.0.0.2 1.0.0.3 1.0.0.4"},
 		{"the oldest", "1.0.0.1 1.0.0.2 1.0.0.3 1.0.0.4 1.0.0.5", "1.0.0.2 1.0.0.3 1.0.0.4 1.0.0.5"},
@@ -94,16 +94,16 @@ func TestWhichStrangerGivesWay(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			known := map[way]netip.Addr{{"n1", true}: netip.MustParseAddr("10.0.0.1")}
-			s := strangers{places: 4, from: map[netip.Addr]*crowd{}, known: known}
+			known := map[memberKey]netip.Addr{{"n1", true}: netip.MustParseAddr("10.0.0.1")}
+			s := pendingConns{limit: 4, from: map[netip.Addr]*addrCounts{}, known: known}
 			said := map[*link]string{}
-			for _, who := range strings.Fields(tt.come) {
-				text, speaks := strings.CutSuffix(who, "!")
+			for _, who := range strings.Fields(tt.add) {
+				text, startedHandshake := strings.CutSuffix(who, "!")
 				l := &link{Conn: remote{addr: &net.TCPAddr{IP: net.ParseIP(text)}}}
 				said[l] = who
-				s.come(l)
-				if speaks {
-					s.speaks(l)
+				s.add(l)
+				if startedHandshake {
+					s.startedHandshake(l)
 				}
 			}
 			var stay []string
@@ -114,7 +114,7 @@ func TestWhichStrangerGivesWay(t *testing.T) {
 				t.Errorf("there stay %s: expected %s", got, tt.stay)
 			}
 			for l := range said {
-				s.leave(l)
+				s.remove(l)
 			}
 			if len(s.from) != 0 || s.members != 0 || s.others != 0 {
 				t.Errorf("after all have left: %+v", s)

@@ -11,17 +11,17 @@ import (
 
 // peerCert is the certificate chain that a peer presented, and the usage that it must allow: server or client
 // authentication.
-type shown struct {
+type peerCert struct {
 	chain []*x509.Certificate
 	usage x509.ExtKeyUsage
 }
 
 // rememberPeerCert records the certificate chain that the peer of l has presented.
-func (m *Mesh) remember(l *link, conn *tls.Conn, usage x509.ExtKeyUsage) {
+func (m *Mesh) rememberPeerCert(l *link, conn *tls.Conn, usage x509.ExtKeyUsage) {
 	chain := conn.ConnectionState().PeerCertificates
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	l.shown = shown{chain, usage}
+	l.peerCert = peerCert{chain, usage}
 }
 
 // closeUnverified closes each connection whose peer would now fail the handshake. Its users get an error. A legitimate
@@ -37,7 +37,7 @@ func (m *Mesh) closeUnverified(now time.Time) {
 		usage       x509.ExtKeyUsage
 	}
 	verified := map[key]error{} // caches the results, since many connections share a certificate
-	for l, s := range m.allShown() {
+	for l, s := range m.peerCerts() {
 		k := key{string(s.chain[0].Raw), s.usage}
 		err, known := verified[k]
 		if !known {
@@ -57,13 +57,13 @@ func (m *Mesh) closeUnverified(now time.Time) {
 }
 
 // peerCerts returns the certificates of all connections that have completed their handshake.
-func (m *Mesh) allShown() map[*link]shown {
+func (m *Mesh) peerCerts() map[*link]peerCert {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	all := make(map[*link]shown, len(m.links))
+	all := make(map[*link]peerCert, len(m.links))
 	for l := range m.links {
-		if l.shown.chain != nil {
-			all[l] = l.shown
+		if l.peerCert.chain != nil {
+			all[l] = l.peerCert
 		}
 	}
 	return all

@@ -66,9 +66,9 @@ func TestAStolenKeyIsWorthNothingAfterTheRotation(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		former, _, _ := h.authority.PEM()
+		previous, _, _ := h.authority.PEM()
 		trusted, _, _ := next.PEM()
-		write(t, h.path("ca"), append(trusted, former...))
+		write(t, h.path("ca"), append(trusted, previous...))
 		reload()
 		h.issueAt(t, "n1", next, time.Now(), "n1")
 		h.issueAt(t, "n2", next, time.Now(), "n2")
