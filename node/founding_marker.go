@@ -72,7 +72,8 @@ func (m foundingMarkers) write() (err error) {
 // advice tells the operator what to do if these markers exist but the data directory is empty.
 func (m foundingMarkers) advice() string {
 	return "check the setting data, and that its disk is mounted. If all copies of the data are lost, run dcann restore on an empty " +
-		"directory. To found a new registry, whose log clients will report as a fork, delete " + strings.Join(m, " and ") + " and start again"
+		"directory. To found a new registry, whose log clients will report as a fork, delete " +
+		strings.Join(m, " and ") + " and start again"
 }
 
 // singleFounderWarnings warns if the settings list only one node although the cluster has other voters. A machine

@@ -62,7 +62,8 @@ func devPolicy(c Config, now time.Time) ([]byte, error) {
 func devKey(dir string) (jws.PrivateKey, error) {
 	path := filepath.Join(dir, AccreditationFile)
 	if info, err := os.Stat(path); err == nil && info.Mode().Perm()&0o007 != 0 {
-		return jws.PrivateKey{}, invalid("the accreditation key %s has mode %04o, so everybody can read it: expected 0600 or 0640 (chmod 600 %s)",
+		return jws.PrivateKey{}, invalid(
+			"the accreditation key %s has mode %04o, so everybody can read it: expected 0600 or 0640 (chmod 600 %s)",
 			path, info.Mode().Perm(), path)
 	}
 

@@ -151,7 +151,8 @@ func (n *Node) warnings(s *session) (all []string) {
 	case n.notary != nil && trust == nil && zone == "":
 		all = append(all, "no witness is configured")
 	case trust != nil && !trust.IsQuorum(cosigners):
-		all = append(all, "no quorum of witnesses has cosigned the published log: it lacks "+strings.Join(silentWitnesses(cosigners), ", "))
+		missing := strings.Join(silentWitnesses(cosigners), ", ")
+		all = append(all, "no quorum of witnesses has cosigned the published log: it lacks "+missing)
 	}
 	return all
 }

@@ -84,7 +84,7 @@ func (n *Node) cosigners(log state.Log) map[string]bool {
 	return notary.Cosigners(trust, c)
 }
 
-// silent returns the names of the witnesses that have not cosigned, sorted.
+// silentWitnesses returns the names of the witnesses that have not cosigned, sorted.
 func silentWitnesses(cosigners map[string]bool) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(cosigners)), func(name string) bool { return cosigners[name] })
 }

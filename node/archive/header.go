@@ -174,7 +174,8 @@ func decodePrefix(b []byte) (headerLen int, err error) {
 
 	n := binary.BigEndian.Uint32(b[len(magic):])
 	if n < 2 || n > MaxHeader {
-		return 0, &DamagedError{Offset: int64(len(magic)), Detail: fmt.Sprintf("the header has %d bytes: expected 2 to %d", n, MaxHeader)}
+		detail := fmt.Sprintf("the header has %d bytes: expected 2 to %d", n, MaxHeader)
+		return 0, &DamagedError{Offset: int64(len(magic)), Detail: detail}
 	}
 	return int(n), nil
 }

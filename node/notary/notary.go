@@ -48,7 +48,8 @@ var hostPattern = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$`)
 // CheckHost returns an error of kind Invalid if no origin can begin with host.
 func CheckHost(host string) error {
 	if !hostPattern.MatchString(host) {
-		return registry.Errorf(registry.Invalid, "log-host %.80q: expected the operator's host name in lower case, such as registry.example", host)
+		return registry.Errorf(registry.Invalid,
+			"log-host %.80q: expected the operator's host name in lower case, such as registry.example", host)
 	}
 	return nil
 }

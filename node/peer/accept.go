@@ -84,7 +84,8 @@ func (m *Mesh) serveConn(l *link) {
 	case <-to.done:
 	case <-m.done:
 	case <-timeout.C:
-		m.logRefusal(l.RemoteAddr(), name, fmt.Errorf("the %s connection was not accepted within %s", to.kind, m.config.HandshakeTimeout))
+		reason := fmt.Errorf("the %s connection was not accepted within %s", to.kind, m.config.HandshakeTimeout)
+		m.logRefusal(l.RemoteAddr(), name, reason)
 	}
 	l.Close()
 }

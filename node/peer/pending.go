@@ -20,9 +20,9 @@ import (
 //
 // Guarded by Mesh.mu.
 type pendingConns struct {
-	limit     int     // the limit
+	limit     int     // number of slots
 	waiting   []*link // oldest first
-	evictions uint64  // evictions so far
+	evictions uint64
 
 	members, others int                        // sizes of the two top-level groups
 	from            map[netip.Addr]*addrCounts // group sizes for each address that has a connection
