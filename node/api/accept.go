@@ -23,18 +23,7 @@ func wishes(header []string) iter.Seq[wish] {
 		place := 0
 		for _, line := range header {
 			for element := range splitQuoted(line, ',') {
-				w := wish{quality: 1, place: place}
-				for part := range splitQuoted(element, ';') {
-					name, value, _ := strings.Cut(part, "=")
-					switch {
-					case w.name == "":
-						w.name = strings.ToLower(part)
-					case strings.EqualFold(name, "q"):
-						w.quality = qualityOf(value)
-					default:
-						w.form = true
-					}
-				}
+				w := parseAcceptElement(element, place)
 				place++
 				if w.name != "" && !yield(w) {
 					return
@@ -42,6 +31,22 @@ func wishes(header []string) iter.Seq[wish] {
 			}
 		}
 	}
+}
+
+func parseAcceptElement(element string, place int) wish {
+	w := wish{quality: 1, place: place}
+	for part := range splitQuoted(element, ';') {
+		name, value, _ := strings.Cut(part, "=")
+		switch {
+		case w.name == "":
+			w.name = strings.ToLower(part)
+		case strings.EqualFold(name, "q"):
+			w.quality = qualityOf(value)
+		default:
+			w.form = true
+		}
+	}
+	return w
 }
 
 // splitQuoted yields the parts of s between separators, without the spaces around them. It ignores separators
@@ -93,33 +98,44 @@ func (w *wish) covers(mediaType string) int {
 	return 0
 }
 
-// preferred returns the index in offers of the media type that an Accept header prefers. The element that
-// names a type most exactly gives its quality. Of types with equal quality, the more exactly named wins, then
-// the one named first in the header, then the first in offers. ok is false if none is acceptable.
+// mediaMatch is the element of an Accept header that matches a media type most specifically.
+type mediaMatch struct {
+	wish
+	rank int // the element's specificity; 0 if no element matches
+}
+
+// beats orders matches by quality, then by specificity, then by position in the header.
+func (m mediaMatch) beats(other mediaMatch) bool {
+	if m.quality != other.quality {
+		return m.quality > other.quality
+	}
+	if m.rank != other.rank {
+		return m.rank > other.rank
+	}
+	return m.place < other.place
+}
+
+// preferred returns the index in offers of the media type that an Accept header prefers. In a tie, the earlier offer wins.
+// ok is false if no offer is acceptable. An empty header accepts the first offer.
 func preferred(header []string, offers ...string) (best int, ok bool) {
-	var top wish
-	exactly := 0
-	named := false
+	var top mediaMatch
+	empty := true
 	for i, offer := range offers {
-		var said wish
-		exact := 0
+		var match mediaMatch
 		for w := range wishes(header) {
-			named = true
-			if e := w.covers(offer); e > exact {
-				said = w
-				exact = e
+			empty = false
+			if rank := w.covers(offer); rank > match.rank {
+				match = mediaMatch{w, rank}
 			}
 		}
-		better := said.quality > top.quality || said.quality == top.quality &&
-			(exact > exactly || exact == exactly && said.place < top.place)
-		if said.quality > 0 && (!ok || better) {
+
+		if match.quality > 0 && (!ok || match.beats(top)) {
 			best = i
-			top = said
-			exactly = exact
+			top = match
 			ok = true
 		}
 	}
-	return best, ok || !named
+	return best, ok || empty
 }
 
 // acceptsEvents reports whether an Accept header prefers server-sent events to NDJSON.

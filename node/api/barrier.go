@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -24,7 +25,8 @@ func takeFreshness(q url.Values) (freshness, error) {
 	f := freshness{level: wire.Bounded}
 	if q.Has(wire.ParamConsistency) {
 		f.level = wire.Consistency(q.Get(wire.ParamConsistency))
-		if len(q[wire.ParamConsistency]) != 1 || f.level != wire.Bounded && f.level != wire.Linearizable && f.level != wire.Stale {
+		known := f.level == wire.Bounded || f.level == wire.Linearizable || f.level == wire.Stale
+		if !known || len(q[wire.ParamConsistency]) != 1 {
 			return f, invalid("invalid query parameter consistency %.20q: expected bounded, linearizable or stale", f.level)
 		}
 	}
@@ -57,7 +59,7 @@ func (s *localState) readBarrier(ctx context.Context, f freshness) (asOf, error)
 	case wire.Bounded:
 		at, err := s.bounded()
 		if err != nil && s.justStarted() {
-			if at, unconfirmed := s.confirmed(ctx); unconfirmed == nil {
+			if at, confirmErr := s.confirmed(ctx); confirmErr == nil {
 				return at, nil
 			}
 		}
@@ -140,10 +142,7 @@ func query(r *http.Request, allowed ...string) (url.Values, error) {
 		if len(values) > 1 {
 			return nil, invalid("query parameter %.40q is given %d times: expected once", name, len(values))
 		}
-		known := false
-		for _, a := range allowed {
-			known = known || a == name
-		}
+		known := slices.Contains(allowed, name)
 		if !known && len(allowed) == 0 {
 			return nil, invalid("query parameter %.40q: this path takes no parameters", name)
 		}

@@ -147,7 +147,10 @@ func (s *writeHandlers) takeIn(c echo.Context, results *limit.Hold) ([]*batchIte
 		last[id] = item
 		s.lines <- struct{}{}
 		running.Go(func() {
-			defer func() { <-s.lines; <-window }()
+			defer func() {
+				<-s.lines
+				<-window
+			}()
 			defer close(item.done)
 			s.submitItem(r, item, before, raw)
 		})
@@ -194,7 +197,9 @@ func (s *writeHandlers) submitItem(r *http.Request, item, before *batchItem, raw
 			return
 		}
 	}
-	if item.result, item.err = s.submit(r, op); item.err != nil {
+
+	item.result, item.err = s.submit(r, op)
+	if item.err != nil {
 		item.result = state.Result{ID: op.ID, Op: op.Name}
 	}
 }
@@ -243,7 +248,8 @@ func (l *lines) next() ([]byte, error) {
 	for {
 		line, err := l.in.ReadSlice('\n')
 		l.number++
-		if l.left -= int64(len(line)); l.left < 0 {
+		l.left -= int64(len(line))
+		if l.left < 0 {
 			return nil, registry.Errorf(registry.TooLarge, "the request body has more than %d bytes", wire.MaxBatchBytes)
 		}
 		switch {
@@ -252,7 +258,9 @@ func (l *lines) next() ([]byte, error) {
 		case err != nil && err != io.EOF:
 			return nil, unread(err)
 		}
-		if line = bytes.TrimRight(line, "\r\n"); len(line) > 0 {
+
+		line = bytes.TrimRight(line, "\r\n")
+		if len(line) > 0 {
 			return line, nil
 		}
 		if err == io.EOF {

@@ -78,13 +78,13 @@ func (b *sentBody) Read(p []byte) (int, error) {
 	b.rest -= took
 	b.left = min(b.left-took+time.Duration(n)*time.Second/wire.BodyRate, b.patience)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		detail := fmt.Sprintf("the body came too slowly: expected %d bytes a second, no silence of %v, and all of it within %v. Send it again, or less at a time",
-			wire.BodyRate, b.patience, b.whole)
+		detail := fmt.Sprintf("the body came too slowly: expected %d bytes a second, no silence of %v, and all of it within %v. "+
+			"Send it again, or less at a time", wire.BodyRate, b.patience, b.whole)
 		err = &httpError{problem: wire.BlankProblem(http.StatusRequestTimeout, detail)}
 	}
 	if b.memory != nil && n > 0 {
-		if full := b.memory.Resize(int(b.memory.Size()) + 2*n); full != nil {
-			return n, full
+		if budgetErr := b.memory.Resize(int(b.memory.Size()) + 2*n); budgetErr != nil {
+			return n, budgetErr
 		}
 	}
 	return n, err
@@ -122,7 +122,7 @@ func (s *frame) readBody(c echo.Context, most int, memory *limit.Hold) ([]byte, 
 
 // unread returns the error for a body that could not be read to its end.
 func unread(err error) error {
-	if _, told := errors.AsType[*httpError](err); told || registry.KindOf(err) != registry.Internal {
+	if _, isHTTP := errors.AsType[*httpError](err); isHTTP || registry.KindOf(err) != registry.Internal {
 		return err
 	}
 	if errors.Is(err, io.ErrUnexpectedEOF) {

@@ -96,13 +96,13 @@ func (s proofHandlers) renderBundles(ctx context.Context, p *page, ids []registr
 		switch {
 		case b == nil:
 			line = []byte("{}")
-			read = read + pageStep
+			read += pageStep
 		case b.Record == nil:
 			line = b.JSON()
-			read = read + len(b.Policy.Entries)
+			read += len(b.Policy.Entries)
 		default:
 			line = b.Part()
-			read = read + max(1, len(b.Record.Entries)+len(b.Strands))
+			read += max(1, len(b.Record.Entries)+len(b.Strands))
 		}
 		if lines > 0 && len(p.body)+len(line) >= wire.MaxPageBytes {
 			return errPageFull

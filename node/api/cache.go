@@ -77,7 +77,9 @@ func etagOf(body []byte, proved *state.ProofView) string {
 		p.Size = 0
 		marks, _ := wire.Encode(p)
 		// The marks count also where the body has none: a 304 cannot take a header back.
-		body = append(append(bytes.Replace(body, proved.JSON, nil, 1), marks...), proved.Incomplete...)
+		body = bytes.Replace(body, proved.JSON, nil, 1)
+		body = append(body, marks...)
+		body = append(body, proved.Incomplete...)
 		etag = append(etag[:0], `W/"`...)
 	}
 	sum := sha256.Sum256(body)
@@ -201,8 +203,15 @@ func (s *resolveHandlers) cached(id registry.ID, as representation, fresh bool) 
 	if s.cache == nil {
 		return nil, false
 	}
+
 	a, ok := s.cache.answers.GetIfPresent(cacheKey{id, as})
-	if !ok || fresh && a.proof != nil || !s.records.current(a) || a.expires != 0 && s.records.now() > a.expires {
+	if !ok || fresh && a.proof != nil {
+		return nil, false
+	}
+	if !s.records.current(a) {
+		return nil, false
+	}
+	if a.expires != 0 && s.records.now() > a.expires {
 		return nil, false
 	}
 	return a, true
@@ -218,6 +227,5 @@ func (s *resolveHandlers) worthKeeping(id registry.ID, as representation) bool {
 func (s *resolveHandlers) keep(id registry.ID, as representation, a *rendered) {
 	kept := *a
 	kept.body = bytes.Clone(a.body)
-	a = &kept
-	s.cache.answers.Set(cacheKey{registry.ID(strings.Clone(string(id))), as}, a)
+	s.cache.answers.Set(cacheKey{registry.ID(strings.Clone(string(id))), as}, &kept)
 }

@@ -51,7 +51,9 @@ func matches(lists []string, etag string, weakly bool) bool {
 			if end < 2 {
 				break
 			}
-			if tag[:end] == etag && (weakly || !weak && !weakETag) {
+
+			bothStrong := !weak && !weakETag
+			if tag[:end] == etag && (weakly || bothStrong) {
 				return true
 			}
 			list = tag[end:]

@@ -129,6 +129,13 @@ func (c Config) withDefaults() Config {
 	if c.Clock == nil {
 		c.Clock = clock.Machine{}
 	}
+	if c.Metrics == nil {
+		c.Metrics = prometheus.NewRegistry()
+	}
+
+	c.BodySilence = cmp.Or(c.BodySilence, c.ReadTimeout)
+	c.BodyTimeout = cmp.Or(c.BodyTimeout, c.MaxBatchTime)
+
 	positive(&c.RequestsPerSecond, DefaultRequestsPerSecond)
 	positive(&c.CreationsPerHour, DefaultCreationsPerHour)
 	positive(&c.CacheBytes, DefaultCacheBytes)
@@ -136,15 +143,11 @@ func (c Config) withDefaults() Config {
 	positive(&c.StreamLife, wire.StreamLife)
 	positive(&c.MemoryBytes, DefaultMemoryBytes)
 	positive(&c.WriteTimeout, wire.WriteTimeout)
-	c.BodySilence, c.BodyTimeout = cmp.Or(c.BodySilence, c.ReadTimeout), cmp.Or(c.BodyTimeout, c.MaxBatchTime)
 	positive(&c.MaxBatches, 0)
 	positive(&c.BodySilence, wire.BodySilence)
 	positive(&c.BodyTimeout, wire.BodyTimeout)
 	positive(&c.SealWait, wire.MaxWait)
 	positive(&c.Heartbeat, wire.Heartbeat)
-	if c.Metrics == nil {
-		c.Metrics = prometheus.NewRegistry()
-	}
 	return c
 }
 

@@ -62,7 +62,8 @@ func goOn(history state.Incarnations, end uint64, c wire.Cursor) (wire.Cursor, e
 			last = wire.CursorAt(history.Present().Number, position-1)
 		}
 		return c, parted(last, "cursor %s: the registry was restored or recovered since, "+
-			"and its journal has other entries from position %d on. Forget what was read from position %d on, and go on with after=%s", c, position, position, last)
+			"and its journal has other entries from position %d on. Forget what was read from position %d on, "+
+			"and go on with after=%s", c, position, position, last)
 	case c.Next > end:
 		return c, parted(wire.Cursor{}, "cursor %s: the journal has %d entries, the first at position 0. "+checkCursor, c, end)
 	case c.Incarnation == 0:
@@ -77,10 +78,12 @@ func keeps(history state.Incarnations, c wire.Cursor) error {
 	_, index, known := history.Shared(c.Incarnation)
 	switch {
 	case !known:
-		return lost("0", "min_index %s: this registry has no incarnation %d: it was founded anew, or the index is of another registry. Ask without min_index", c, c.Incarnation)
+		return lost("0", "min_index %s: this registry has no incarnation %d: it was founded anew, "+
+			"or the index is of another registry. Ask without min_index", c, c.Incarnation)
 	case c.Number() > index:
 		kept := wire.CursorAt(history.Present().Number, index)
-		return lost(kept.String(), "min_index %s: the registry was restored or recovered since, and what was written after index %d is lost. Write again what is missing, and ask with min_index=%s or without", c, index, kept)
+		return lost(kept.String(), "min_index %s: the registry was restored or recovered since, and what was written after "+
+			"index %d is lost. Write again what is missing, and ask with min_index=%s or without", c, index, kept)
 	}
 	return nil
 }

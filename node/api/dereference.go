@@ -29,13 +29,18 @@ func (s *resolveHandlers) dereference(c echo.Context, req *resolution, v *state.
 			return nil
 		}
 	}
+
 	form := &representations[req.as]
 	var body []byte
 	if req.fragment == "" {
 		body = appendDocument(nil, v, form.context, req.service)
-	} else if body = appendPart(nil, v, form.part, req.service, req.fragment); body == nil {
+	} else {
+		body = appendPart(nil, v, form.part, req.service, req.fragment)
+	}
+	if body == nil {
 		return missingPart(v, req.fragment, "the document has no "+quoted("#"+req.fragment))
 	}
+
 	if req.as == asDereferenced {
 		body = dereferenced(body, v, now)
 	}
@@ -98,8 +103,9 @@ func locate(endpoint, ref, fragment string) (string, error) {
 			return "", invalid("fragment %s: %.80v", quoted(fragment), err)
 		}
 	}
-	if target.Scheme != base.Scheme || target.Host != base.Host || target.User != nil ||
-		!inside(base.EscapedPath(), target.EscapedPath()) {
+
+	sameAuthority := target.Scheme == base.Scheme && target.Host == base.Host && target.User == nil
+	if !sameAuthority || !inside(base.EscapedPath(), target.EscapedPath()) {
 		return "", invalid("relativeRef %s points outside the service's endpoint", quoted(ref))
 	}
 	return target.String(), nil
@@ -112,7 +118,7 @@ func parseReference(ref, fragment string) (*url.URL, error) {
 		return nil, invalid("relativeRef %s: expected a relative reference of RFC 3986", quoted(ref))
 	}
 	rel, err := url.Parse(ref)
-	if err != nil || rel.Scheme != "" || rel.Host != "" || rel.User != nil || rel.Opaque != "" || strings.HasPrefix(ref, "//") {
+	if err != nil || hasSchemeOrAuthority(rel) || strings.HasPrefix(ref, "//") {
 		return nil, invalid("relativeRef %s: expected a path, without scheme or host", quoted(ref))
 	}
 	if fragment != "" && strings.Contains(ref, "#") {
@@ -120,6 +126,11 @@ func parseReference(ref, fragment string) (*url.URL, error) {
 			"remove one of the two fragments", quoted(ref))
 	}
 	return rel, nil
+}
+
+func hasSchemeOrAuthority(u *url.URL) bool {
+	hasScheme := u.Scheme != "" || u.Opaque != ""
+	return hasScheme || u.Host != "" || u.User != nil
 }
 
 // inside reports whether path is below base, both as written and when it is decoded completely. The decoded
@@ -151,11 +162,20 @@ func decodeFully(s string) string {
 	out := make([]byte, 0, len(s))
 	for i := range len(s) {
 		out = append(out, s[i])
-		for n := len(out); n >= 3 && out[n-3] == '%' && isHex(out[n-2]) && isHex(out[n-1]); n = len(out) {
+		for endsInEscape(out) {
+			n := len(out)
 			out = append(out[:n-3], unhex(out[n-2])<<4|unhex(out[n-1]))
 		}
 	}
 	return string(out)
+}
+
+func endsInEscape(b []byte) bool {
+	n := len(b)
+	if n < 3 {
+		return false
+	}
+	return b[n-3] == '%' && isHex(b[n-2]) && isHex(b[n-1])
 }
 
 func unhex(c byte) byte {

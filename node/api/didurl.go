@@ -26,10 +26,9 @@ func cutDIDURL(whole string) didURL {
 
 // check checks the syntax first, and then that the method is dcann.
 func (u didURL) check() *resolutionError {
-	name, ok := strings.CutPrefix(u.did, "did:")
-	method, specific, ok2 := strings.Cut(name, ":")
-	if !ok || !ok2 || method == "" || specific == "" || strings.HasSuffix(specific, ":") ||
-		!isMethod(method) || !consists(specific, ".-_:") {
+	name, hasScheme := strings.CutPrefix(u.did, "did:")
+	method, specific, _ := strings.Cut(name, ":")
+	if !hasScheme || !isMethod(method) || !isMethodSpecificID(specific) {
 		return refused(wire.InvalidDID, quoted(u.did)+": expected did:<method>:<identifier>")
 	}
 	const pchar = "-._~!$&'()*+,;=:@/"
@@ -48,31 +47,42 @@ func (u didURL) check() *resolutionError {
 	return nil
 }
 
-// isMethod reports whether s has only lower-case letters and digits.
+// isMethod reports whether s is a method name: one or more lower-case letters and digits.
 func isMethod(s string) bool {
 	for i := 0; i < len(s); i++ {
-		if c := s[i]; (c < 'a' || c > 'z') && (c < '0' || c > '9') {
+		if !isLower(s[i]) && !isDigit(s[i]) {
 			return false
 		}
 	}
-	return true
+	return s != ""
+}
+
+func isMethodSpecificID(s string) bool {
+	return s != "" && !strings.HasSuffix(s, ":") && consists(s, ".-_:")
 }
 
 // consists reports whether s has only letters, digits, %XX and the characters in extra.
 func consists(s, extra string) bool {
 	for i := 0; i < len(s); i++ {
-		c := s[i]
-		switch {
-		case c == '%' && i+2 < len(s) && isHex(s[i+1]) && isHex(s[i+2]):
+		switch c := s[i]; {
+		case startsWithEscape(s[i:]):
 			i += 2
-		case c >= 'a' && c <= 'z', c >= 'A' && c <= 'Z', c >= '0' && c <= '9', strings.IndexByte(extra, c) >= 0:
-		default:
+		case !isAlphanumeric(c) && strings.IndexByte(extra, c) < 0:
 			return false
 		}
 	}
 	return true
 }
 
-func isHex(c byte) bool {
-	return c >= '0' && c <= '9' || c >= 'a' && c <= 'f' || c >= 'A' && c <= 'F'
+func startsWithEscape(s string) bool {
+	if len(s) < 3 {
+		return false
+	}
+	return s[0] == '%' && isHex(s[1]) && isHex(s[2])
 }
+
+func isDigit(c byte) bool        { return c >= '0' && c <= '9' }
+func isLower(c byte) bool        { return c >= 'a' && c <= 'z' }
+func isUpper(c byte) bool        { return c >= 'A' && c <= 'Z' }
+func isAlphanumeric(c byte) bool { return isLower(c) || isUpper(c) || isDigit(c) }
+func isHex(c byte) bool          { return strings.IndexByte("0123456789abcdefABCDEF", c) >= 0 }

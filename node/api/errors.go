@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"runtime/debug"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/labstack/echo/v4"
@@ -87,7 +88,8 @@ type told struct {
 // text may quote the client.
 func (s *router) reply(c echo.Context, rt *route, err error) {
 	out := s.tell(c, err)
-	if out.status == http.StatusInternalServerError || out.status == http.StatusBadGateway || out.status == http.StatusServiceUnavailable {
+	switch out.status {
+	case http.StatusInternalServerError, http.StatusBadGateway, http.StatusServiceUnavailable:
 		s.logFailure(c, rt, out.status, err)
 	}
 	if c.Response().Committed {
@@ -125,7 +127,8 @@ func (s *router) reply(c echo.Context, rt *route, err error) {
 	if he, ok := errors.AsType[*httpError](err); ok && he.header != "" {
 		h[he.header] = []string{he.value}
 	}
-	if out.status == http.StatusRequestEntityTooLarge || out.status == http.StatusRequestTimeout || c.Get(unreadKey) != nil {
+	bodyUnread := out.status == http.StatusRequestEntityTooLarge || out.status == http.StatusRequestTimeout || c.Get(unreadKey) != nil
+	if bodyUnread {
 		h["Connection"] = []string{"close"} // so that the rest of the body need not be read
 	}
 	// The deadline for the answer may have passed when a batch fails, so it is renewed. net/http may read the
@@ -168,7 +171,8 @@ func (s *frame) problem(err error) wire.Problem {
 	if he, ok := errors.AsType[*httpError](err); ok {
 		return he.problem
 	}
-	if _, ok := errors.AsType[*registry.Error](err); !ok && (errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)) {
+	_, hasKind := errors.AsType[*registry.Error](err)
+	if !hasKind && (errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)) {
 		err = registry.Errorf(registry.Unavailable, "the request timed out")
 	}
 	p := wire.ProblemOf(err)
@@ -223,16 +227,24 @@ const (
 // takeRequestID keeps the ID that a client gave its request, and sends it back. An ID that is too long or has
 // unusual characters is replaced by a new one, because it would go into the log.
 func takeRequestID(c echo.Context, id string) {
-	ok := len(id) >= 1 && len(id) <= 64
-	for i := 0; ok && i < len(id); i++ {
-		b := id[i]
-		ok = b >= 'a' && b <= 'z' || b >= 'A' && b <= 'Z' || b >= '0' && b <= '9' || b == '.' || b == '_' || b == '-'
-	}
-	if !ok {
+	if !validRequestID(id) {
 		id = rand.Text()
 	}
 	c.Set(requestIDKey, id)
 	c.Response().Header()["X-Request-Id"] = []string{id}
+}
+
+// validRequestID reports whether id has 1 to 64 characters of [A-Za-z0-9._-].
+func validRequestID(id string) bool {
+	if len(id) == 0 || len(id) > 64 {
+		return false
+	}
+	for i := range len(id) {
+		if !isAlphanumeric(id[i]) && strings.IndexByte("._-", id[i]) < 0 {
+			return false
+		}
+	}
+	return true
 }
 
 // requestID returns the ID of the request. It is made at the first call, because most requests need none.

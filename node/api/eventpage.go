@@ -93,7 +93,11 @@ func (s *eventHandlers) journalState() journalState {
 // renderEvents renders the next events for want, about eventBytes of them. It ends the turn that awaitTurn
 // took.
 func (s *eventHandlers) renderEvents(want *eventQuery) (*eventPage, error) {
-	defer func() { <-s.telling; s.tellers.Add(-1) }()
+	defer func() {
+		<-s.telling
+		s.tellers.Add(-1)
+	}()
+
 	began := time.Now()
 	from := s.journalState()
 	end := s.state.NextPosition()
@@ -108,7 +112,9 @@ func (s *eventHandlers) renderEvents(want *eventQuery) (*eventPage, error) {
 	if err := s.appendEvents(buf, want, page); err != nil {
 		return nil, err
 	}
-	page.text, page.took = bytes.Clone(*buf), time.Since(began)
+	page.text = bytes.Clone(*buf)
+	page.took = time.Since(began)
+
 	s.told.put(from, want, page)
 	return page, nil
 }
@@ -167,7 +173,8 @@ func appendEvent(dst []byte, e *state.JournalEntry, sse bool) ([]byte, error) {
 	}
 	dst = append(dst, `{"position":`...)
 	dst = strconv.AppendUint(dst, e.Position, 10)
-	dst = append(cursor.Append(append(dst, `,"cursor":"`...)), '"')
+	dst = append(dst, `,"cursor":"`...)
+	dst = append(cursor.Append(dst), '"')
 	dst = appendMember(dst, "type", kind)
 	dst = appendTime(dst, "time", e.Time)
 	subject := "subject"

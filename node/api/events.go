@@ -80,8 +80,12 @@ func (s *eventHandlers) events(c echo.Context) error {
 		_ = w.push()
 		return nil
 	}
-	if want.sse && w.write(append(appendRetry(nil, reconnect()), '\n')) != nil {
-		return nil // the reader went away
+
+	if want.sse {
+		retry := append(appendRetry(nil, reconnect()), '\n')
+		if w.write(retry) != nil {
+			return nil // the client has disconnected
+		}
 	}
 	return s.follow(r, w, want)
 }
@@ -258,9 +262,18 @@ func (s *eventHandlers) writeEvents(w *stream, want *eventQuery, page *eventPage
 	if _, err := s.position(want.after); err != nil {
 		return fmt.Errorf("%w: %w", errParted, err)
 	}
-	if w.write(page.text) != nil || (len(page.text) > 0 || !page.more && !w.response.Committed) && w.flush() != nil {
+
+	if w.write(page.text) != nil {
 		return errGone
 	}
+	// The first write decides on compression. So the headers go out with the first event, or once there is none to wait for.
+	headersDue := !page.more && !w.response.Committed
+	if len(page.text) > 0 || headersDue {
+		if w.flush() != nil {
+			return errGone
+		}
+	}
+
 	want.after = page.next
 	if want.limit != math.MaxInt {
 		want.limit -= page.told
@@ -296,13 +309,13 @@ func (s *eventHandlers) beat(w *stream, want eventQuery) bool {
 
 // pause waits until the journal grows, and sends heartbeats meanwhile. If done is true, the stream has ended.
 func (s *eventHandlers) pause(ctx context.Context, w *stream, grown <-chan struct{}, beat <-chan time.Time, want eventQuery) (done bool) {
-	var told <-chan time.Time
+	var due <-chan time.Time
 	for {
 		select {
 		case <-grown:
 			grown = nil
-			told = time.After(s.turnOfAll())
-		case <-told:
+			due = time.After(s.turnOfAll())
+		case <-due:
 			return false
 		case <-beat:
 			if !s.beat(w, want) {

@@ -105,11 +105,13 @@ func (s proofHandlers) tile(c echo.Context) error {
 	}
 	var body []byte
 	keep := valueFullTile
-	if t.Width < 256 || prefix == "" && epoch == 0 {
+	namesLog := prefix != "" || epoch != 0
+	if t.Width < 256 || !namesLog {
 		keep = valuePartialTile
 	}
 	err = s.certain(r.Context(), func() (err error) { // the client may have its checkpoint from another node
-		if body, err = s.state.Log().Tile(t); pending && errors.Is(err, registry.NotFound) {
+		body, err = s.state.Log().Tile(t)
+		if pending && errors.Is(err, registry.NotFound) {
 			body, err = s.state.Log().PendingTile(t)
 			keep = valueNoStore // no majority has confirmed these hashes yet
 		}
@@ -145,13 +147,15 @@ func (s proofHandlers) recordBundle(c echo.Context) error {
 		return err
 	}
 	want, err := bundleQuery(q)
-	if err == nil && c.Request().Method == http.MethodPost {
-		memory := limit.Hold{Of: s.limits.memory, From: s.limits.Source(c.Request())}
-		defer memory.Release()
-		want.Disclosures, err = s.readDisclosures(c, &memory)
-	}
 	if err != nil {
 		return err
+	}
+	if c.Request().Method == http.MethodPost {
+		memory := limit.Hold{Of: s.limits.memory, From: s.limits.Source(c.Request())}
+		defer memory.Release()
+		if want.Disclosures, err = s.readDisclosures(c, &memory); err != nil {
+			return err
+		}
 	}
 	return s.bundle(c, q, fresh, func(ctx context.Context, step func() error) (*proof.Bundle, error) {
 		if s.state.Policy() == nil {
@@ -187,7 +191,10 @@ func bundleQuery(q url.Values) (want proof.Query, err error) {
 	if want.From, err = optionalUint(q, wire.ParamFrom); err != nil {
 		return want, err
 	}
-	if want.PolicyFrom, err = optionalUint(q, wire.ParamPolicyFrom); err == nil && q.Has(wire.ParamVersion) {
+	if want.PolicyFrom, err = optionalUint(q, wire.ParamPolicyFrom); err != nil {
+		return want, err
+	}
+	if q.Has(wire.ParamVersion) {
 		want.Version, err = registry.ParseOpID(q.Get(wire.ParamVersion))
 	}
 	return want, err
@@ -231,10 +238,11 @@ func (s proofHandlers) bundle(c echo.Context, q url.Values, fresh freshness, pro
 			"if this persists, the leader's log output says why")
 	}
 	at.sealed = s.sealedValue()
-	switch body, err := s.shortBundle(c.Request().Context(), prove); {
-	case err == nil && len(body) <= requestBytes:
+	body, err := s.shortBundle(c.Request().Context(), prove)
+	if err == nil && len(body) <= requestBytes {
 		return (&page{body: body}).send(c, s.frame, at)
-	case err != nil && !errors.Is(err, errLongBundle):
+	}
+	if err != nil && !errors.Is(err, errLongBundle) {
 		return at.failed(c, err)
 	}
 	return s.page(c, at, 0, func(ctx context.Context, p *page) error {
@@ -283,7 +291,9 @@ func (s proofHandlers) shortBundle(ctx context.Context, prove prover) ([]byte, e
 func (s *localState) awaitPublished(ctx context.Context, size uint64) bool {
 	ctx, cancel := context.WithTimeout(ctx, s.config.SealWait)
 	defer cancel()
-	for log := s.state.Log(); ; {
+
+	log := s.state.Log()
+	for {
 		next := log.NextPublished()
 		if p := log.Published(); p != nil && uint64(p.Size) >= size {
 			return true

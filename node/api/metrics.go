@@ -35,7 +35,9 @@ func newMetrics(reg *prometheus.Registry) *metrics {
 			Name: "dcann_http_batch_identifiers_total", Help: "Identifiers resolved in batches."}),
 		registry: reg,
 	}
-	m.hits, m.misses = m.cached.WithLabelValues("hit"), m.cached.WithLabelValues("miss")
+
+	m.hits = m.cached.WithLabelValues("hit")
+	m.misses = m.cached.WithLabelValues("miss")
 	for _, rate := range []string{"requests", "creations", "scrapes"} {
 		m.limited.WithLabelValues(rate) // starts at 0, so that the first refusal shows as a rise
 	}
@@ -46,7 +48,8 @@ func newMetrics(reg *prometheus.Registry) *metrics {
 // inUse registers a metric that says how much of a budget is in use.
 func (m *metrics) inUse(budget string, value func() float64) {
 	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "dcann_http_in_use", Help: "What the requests under way hold of a budget.", ConstLabels: prometheus.Labels{"budget": budget}}, value))
+		Name: "dcann_http_in_use", Help: "What the requests under way hold of a budget.",
+		ConstLabels: prometheus.Labels{"budget": budget}}, value))
 	if budget == "streams" {
 		m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "dcann_http_event_streams", Help: `Deprecated: the same as dcann_http_in_use{budget="streams"}.`}, value))

@@ -36,9 +36,12 @@ func (s *writeHandlers) submission(how wire.Submission) echo.HandlerFunc {
 		if err != nil {
 			return err
 		}
+
+		// Arrivals and departures have no media type of their own, and always come with a bundle. An acceptance has one if
+		// it is sent as JSON.
+		isJSON := wire.IsMediaType(c.Request().Header.Get("Content-Type"), wire.TypeJSON)
 		take := s.takeSigned
-		if withBundle[how.Path] != 0 &&
-			(how.Type == "" || wire.IsMediaType(c.Request().Header.Get("Content-Type"), wire.TypeJSON)) {
+		if withBundle[how.Path] != 0 && (how.Type == "" || isJSON) {
 			take = s.takeWithBundle
 		}
 		result, err := take(c, how)

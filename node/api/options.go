@@ -100,14 +100,18 @@ func parseResolution(target, query string, body []byte, accept []string) (*resol
 // error.
 func (r *resolution) parse(target, query string, body []byte, accept []string) *resolutionError {
 	u := cutDIDURL(target)
-	options, wrong := readOptions(u.query, query, body)
+	// The format of an error depends on whether this is resolving or dereferencing. So read the options and Accept first, and
+	// keep their errors for later.
+	options, optionsErr := readOptions(u.query, query, body)
 	if name := options.Get("accept"); name != "" {
 		accept = []string{name}
 	}
 	r.path = u.path
 	r.fragment = u.fragment
-	r.service, r.relativeRef = options.Get("service"), options.Get("relativeRef")
-	unacceptable := r.takeAccept(accept)
+	r.service = options.Get("service")
+	r.relativeRef = options.Get("relativeRef")
+	acceptErr := r.takeAccept(accept)
+
 	if rerr := u.check(); rerr != nil {
 		return rerr
 	}
@@ -115,8 +119,8 @@ func (r *resolution) parse(target, query string, body []byte, accept []string) *
 	if r.id, err = registry.ParseID(u.did); err != nil {
 		return refused(wire.InvalidDID, err.Error())
 	}
-	if wrong != nil {
-		return wrong
+	if optionsErr != nil {
+		return optionsErr
 	}
 	if u.path != "" {
 		return refused(wire.DIDNotFound,
@@ -125,7 +129,7 @@ func (r *resolution) parse(target, query string, body []byte, accept []string) *
 	if rerr := r.takeOptions(options); rerr != nil {
 		return rerr
 	}
-	return unacceptable
+	return acceptErr
 }
 
 // knownOptions are the options of the specification, and the registry's own options.
@@ -312,5 +316,6 @@ func (r *resolution) takeAccept(accept []string) *resolutionError {
 	for i, as := range offers {
 		types[i] = representations[as].contentType[0]
 	}
-	return refused(wire.RepresentationNotSupported, "the option 'accept' names no supported media type: expected one of "+strings.Join(types, ", "))
+	return refused(wire.RepresentationNotSupported,
+		"the option 'accept' names no supported media type: expected one of "+strings.Join(types, ", "))
 }

@@ -17,9 +17,13 @@ import (
 
 // records is where a Server finds what it renders: in the state of a node, or with a resolver.
 type records interface {
-	// readBarrier is localState.readBarrier. open is the same for a read without options, but returns false instead of waiting.
+	// readBarrier waits until the source is fresh enough, and returns the freshness headers.
 	readBarrier(context.Context, freshness) (asOf, error)
+
+	// tryBarrier is readBarrier for a read with the default freshness. It returns false instead of waiting.
 	open() (asOf, bool)
+
+	// asOf returns the freshness headers without any check.
 	asOf() asOf
 
 	// now returns the time for which answers are rendered.

@@ -52,7 +52,8 @@ func (s statusHandlers) registry(c echo.Context) error {
 			ResolveIDs: wire.MaxResolve, ResolveBytes: wire.MaxResolveBytes,
 			BatchOperations: wire.MaxBatch, BatchBytes: wire.MaxBatchBytes, Page: wire.MaxPage,
 			RequestsPerSecond: s.config.RequestsPerSecond, CreationsPerHour: s.config.CreationsPerHour,
-			StreamsAtATime: wire.MaxStreamsPerAddress, BatchesAtATime: wire.MaxBatchesPerAddress, ResolvesAtATime: wire.MaxResolvesPerAddress,
+			StreamsAtATime: wire.MaxStreamsPerAddress, BatchesAtATime: wire.MaxBatchesPerAddress,
+			ResolvesAtATime: wire.MaxResolvesPerAddress,
 		},
 	})
 }
@@ -154,7 +155,8 @@ func (s *frame) serveMetrics() echo.HandlerFunc {
 		if wait := s.limits.scrapes.Take(s.limits.Source(c.Request()), 1, time.Now()); wait > 0 {
 			s.metrics.limited.WithLabelValues("scrapes").Inc()
 			return &registry.Error{Kind: registry.Quota, RetryAfter: wait,
-				Detail: fmt.Sprintf("the metrics were read more than %d times a second from this address: the operator's listener has them without a limit", scrapesPerSecond)}
+				Detail: fmt.Sprintf("the metrics were read more than %d times a second from this address: "+
+					"the operator's listener has them without a limit", scrapesPerSecond)}
 		}
 		if err := untagged(c.Request()); err != nil {
 			return err

@@ -124,7 +124,8 @@ func (s *resolveHandlers) answer(c echo.Context, req *resolution) (err error) {
 		return s.send(c, deactivated(req, v, now), at)
 	}
 	if req.partial() {
-		return s.proved(at, v.Proof).failed(c, s.dereference(c, req, v, at, now))
+		err := s.dereference(c, req, v, at, now)
+		return s.proved(at, v.Proof).failed(c, err)
 	}
 	a := renderResolution(req.as, v, now)
 	if req.plain() {
@@ -173,11 +174,11 @@ func deactivated(req *resolution, v *state.View, now registry.Millis) *rendered 
 
 // render returns the body of an error of DID Resolution (wire.ResolutionError), and its media type.
 func (e *resolutionError) render() (contentType string, body []byte, err error) {
-	told := e.code.Error(e.detail)
+	metadata := wire.ResolutionMetadata{Error: e.code.Error(e.detail)}
 	if e.dereferences {
-		body, err = wire.Encode(wire.Dereferencing{Metadata: wire.ResolutionMetadata{Error: told}})
+		body, err = wire.Encode(wire.Dereferencing{Metadata: metadata})
 		return wire.TypeDereferenced, body, err
 	}
-	body, err = wire.Encode(wire.Resolution{Metadata: wire.ResolutionMetadata{Error: told}})
+	body, err = wire.Encode(wire.Resolution{Metadata: metadata})
 	return wire.TypeResolution, body, err
 }

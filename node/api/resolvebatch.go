@@ -73,7 +73,7 @@ func (s batchResolver) resolveBatch(c echo.Context) error {
 		return err
 	}
 	from := s.limits.Source(r)
-	if err := s.limits.resolves.Take(from, 1); err != nil { // before the body, which may come slowly
+	if err := s.limits.resolves.Take(from, 1); err != nil { // before the body, which may arrive slowly
 		return err
 	}
 	defer s.limits.resolves.Give(from, 1)
@@ -87,7 +87,8 @@ func (s batchResolver) resolveBatch(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := memory.Resize(2*len(body) + min(len(ids)/chunkSize, batchWidth+chunkAhead)*chunkBytes); err != nil {
+	chunksInMemory := min(len(ids)/chunkSize, batchWidth+chunkAhead)
+	if err := memory.Resize(2*len(body) + chunksInMemory*chunkBytes); err != nil {
 		return err
 	}
 	at, err := s.records.readBarrier(r.Context(), fresh)
@@ -137,11 +138,13 @@ func scanStrings(text string) (list []string, ok bool) {
 		return nil, false
 	}
 	list = make([]string, 0, min(len(text)/72+1, wire.MaxResolve+1))
-	if i = space(text, i+1); i < len(text) && text[i] == ']' {
+	i = space(text, i+1)
+	if i < len(text) && text[i] == ']' {
 		return list, space(text, i+1) == len(text)
 	}
 	for {
-		if i = space(text, i); i == len(text) || text[i] != '"' {
+		i = space(text, i)
+		if i == len(text) || text[i] != '"' {
 			return nil, false
 		}
 		start := i + 1
@@ -154,7 +157,9 @@ func scanStrings(text string) (list []string, ok bool) {
 			return nil, false
 		}
 		list = append(list, text[start:i])
-		if i = space(text, i+1); i == len(text) {
+
+		i = space(text, i+1)
+		if i == len(text) {
 			return nil, false
 		}
 		switch text[i] {
@@ -168,9 +173,14 @@ func scanStrings(text string) (list []string, ok bool) {
 	}
 }
 
+// skipSpace returns the index of the first byte from i on that is not JSON whitespace, or len(s).
 func space(s string, i int) int {
-	for i < len(s) && (s[i] == ' ' || s[i] == '\n' || s[i] == '\t' || s[i] == '\r') {
-		i++
+	for ; i < len(s); i++ {
+		switch s[i] {
+		case ' ', '\n', '\t', '\r':
+		default:
+			return i
+		}
 	}
 	return i
 }

@@ -155,8 +155,12 @@ func viewOf(r *resolver.Result) *state.View {
 		AccreditedUses: r.AccreditedUses,
 	}
 	if old := r.Version; old != nil {
-		v.Version, v.VersionSeq, v.VersionTime, v.Undone = old.Op, old.Seq, old.Time.Millis(), old.Undone
-		v.NextVersion, v.NextUpdate = old.Next, old.NextTime.Millis()
+		v.Version = old.Op
+		v.VersionSeq = old.Seq
+		v.VersionTime = old.Time.Millis()
+		v.Undone = old.Undone
+		v.NextVersion = old.Next
+		v.NextUpdate = old.NextTime.Millis()
 	}
 	if o := r.Organisation; o != nil {
 		v.Organisation = &state.OrganisationView{Standing: o.Status, Epoch: o.Epoch, Reason: o.Reason,
@@ -184,81 +188,123 @@ func Resolution(r *resolver.Result) []byte {
 	return renderResolution(asResolution, viewOf(r), r.Proof.AsOf.Millis()).body
 }
 
-// A resolver's batch is grouped by country. Each has goroutines of its own, so a slow country holds up only
-// the writing, which keeps the order of the request.
+// A resolver groups the identifiers of a batch by country, and gives each country its own goroutines. So a slow country
+// delays only the writing of the response, which keeps the order of the request, and not the lookups in other countries.
 const (
 	batchFetches   = 64      // goroutines of a batch, unless it has more countries
-	countryFetches = 16      // of these for one country, at most
-	batchKeeps     = 2 << 10 // bytes for each identifier, for lines that wait to be written
+	countryFetches = 16      // the most goroutines for one country
+	batchKeeps     = 2 << 10 // bytes for each identifier, to buffer lines until they are written
 )
 
-// line is a line of a batch. It is ready when done is closed. If text is nil then, there was no room for it.
-type line struct {
+// pendingLine is a line of a batch. It is ready when done is closed. If text is nil then, the buffer had no room for it.
+type pendingLine struct {
 	text []byte
 	done chan struct{}
 }
 
+// fetchedBatch is a batch that a resolver is answering.
+type fetchedBatch struct {
+	batchResolver
+	request   *http.Request // its context ends when the handler returns
+	requestID string
+	ids       []string
+	how       wanted
+
+	lines    []pendingLine // one for each of ids
+	buffered atomic.Int64  // bytes in lines that are not written yet
+}
+
+// lines implements recordSource.
 func (p *provedRecords) lines(b batchResolver, c echo.Context, ids []string, how wanted, w lineWriter, memory *limit.Hold) error {
 	if err := memory.Resize(int(memory.Size()) + len(ids)*batchKeeps); err != nil {
 		return err
 	}
+
 	how.batch = p.Resolver.NewBatch(ids)
-	var running, closing sync.WaitGroup
+	var fetching, closing sync.WaitGroup
 	defer closing.Wait()
 	ctx, stop := context.WithCancel(c.Request().Context())
 	defer stop()
-	r := c.Request().WithContext(ctx)
-	request := requestID(c)
-	lines := make([]line, len(ids))
-	groups := map[registry.Country][]int{}
-	for i, did := range ids {
+
+	batch := &fetchedBatch{batchResolver: b, request: c.Request().WithContext(ctx), requestID: requestID(c), ids: ids, how: how}
+	batch.start(&fetching)
+	// Close the resolver's batch as soon as all is fetched. Otherwise a slow client would keep other batches from prefetching.
+	closing.Go(func() {
+		fetching.Wait()
+		how.batch.Close()
+	})
+	return batch.writeTo(w)
+}
+
+// start starts the goroutines that fetch the lines.
+func (b *fetchedBatch) start(fetching *sync.WaitGroup) {
+	b.lines = make([]pendingLine, len(b.ids))
+	byCountry := map[registry.Country][]int{} // indexes in b.ids; invalid identifiers have the empty country
+	for i, did := range b.ids {
 		var country registry.Country
 		if id, err := registry.ParseID(did); err == nil {
 			country = id.Country()
 		}
-		lines[i].done, groups[country] = make(chan struct{}), append(groups[country], i)
+		b.lines[i].done = make(chan struct{})
+		byCountry[country] = append(byCountry[country], i)
 	}
-	var kept atomic.Int64
-	for _, group := range groups {
+
+	for _, indexes := range byCountry {
 		var taken atomic.Int64
-		for range min(len(group), countryFetches, max(1, batchFetches/len(groups))) {
-			running.Go(func() {
-				for n := int(taken.Add(1)); n <= len(group); n = int(taken.Add(1)) {
-					i := group[n-1]
-					if ctx.Err() == nil {
-						lines[i].text = b.appendResolved(nil, r, ids[i], how, request)
-					}
-					if size := int64(len(lines[i].text)); kept.Add(size) > int64(len(ids)*batchKeeps) {
-						lines[i].text = nil
-						kept.Add(-size)
-					}
-					close(lines[i].done)
-					runtime.Gosched() // short requests go first
+		goroutines := min(len(indexes), countryFetches, max(1, batchFetches/len(byCountry)))
+		for range goroutines {
+			fetching.Go(func() {
+				for n := int(taken.Add(1)); n <= len(indexes); n = int(taken.Add(1)) {
+					b.fetch(indexes[n-1])
+					runtime.Gosched() // let short requests go first
 				}
 			})
 		}
 	}
-	closing.Go(func() { // at once, or a client that reads slowly would keep other batches from fetching ahead
-		running.Wait()
-		how.batch.Close()
-	})
+}
+
+// fetch renders line i, and buffers it if there is room.
+func (b *fetchedBatch) fetch(i int) {
+	line := &b.lines[i]
+	defer close(line.done)
+	if b.request.Context().Err() != nil {
+		return
+	}
+
+	text := b.appendResolved(nil, b.request, b.ids[i], b.how, b.requestID)
+	size := int64(len(text))
+	if b.buffered.Add(size) > int64(len(b.ids)*batchKeeps) {
+		b.buffered.Add(-size)
+		return
+	}
+	line.text = text
+}
+
+// writeTo writes the lines in order, as they become ready.
+func (b *fetchedBatch) writeTo(w lineWriter) error {
+	ctx := b.request.Context()
 	var out []byte
-	for i := range lines {
+	for i := range b.lines {
+		line := &b.lines[i]
 		w.untimed(func() {
-			<-lines[i].done
-			if lines[i].text == nil { // it is in the cache now
-				out = b.appendResolved(out, r, ids[i], wanted{hint: how.hint}, request)
+			<-line.done
+			if line.text == nil { // it was not buffered, but its record is in the resolver's cache by now
+				out = b.appendResolved(out, b.request, b.ids[i], wanted{hint: b.how.hint}, b.requestID)
 			}
 		})
-		kept.Add(-int64(len(lines[i].text)))
-		if out, lines[i].text = append(out, lines[i].text...), nil; len(out) < chunkBytes/2 && i < len(lines)-1 {
+		out = append(out, line.text...)
+		b.buffered.Add(-int64(len(line.text)))
+		line.text = nil
+
+		if len(out) < chunkBytes/2 && i < len(b.lines)-1 {
 			continue
 		}
 		if ctx.Err() != nil || w.write(out) != nil {
-			return ctx.Err() // nil if the client has gone
+			return ctx.Err() // nil if only the write has failed: the client has disconnected
 		}
 		out = out[:0]
 	}
+
 	_ = w.end()
 	return nil
 }

@@ -51,7 +51,8 @@ func (p *provedRecords) bundle(c echo.Context) error {
 	if err := answer.memory.Resize(len(answer.body)); err != nil {
 		return err
 	}
-	return answer.send(c, p.frame, asOf{staleness: stalenessValue(time.Duration(p.now()-b.Seal.Time)*time.Millisecond, true)})
+	age := time.Duration(p.now()-b.Seal.Time) * time.Millisecond
+	return answer.send(c, p.frame, asOf{staleness: stalenessValue(age, true)})
 }
 
 // pageFrom returns the page that begins after so many entries. The error's kind is Conflict if there is none.

@@ -131,7 +131,8 @@ func (s *router) preflight(path string) echo.HandlerFunc {
 		h.Set("Allow", strings.Join(append(methods, http.MethodOptions), ", "))
 		h.Set("Access-Control-Allow-Origin", "*")
 		h.Set("Access-Control-Allow-Methods", strings.Join(methods, ", "))
-		h.Set("Access-Control-Allow-Headers", "Accept, Content-Type, If-Match, If-None-Match, "+wire.HeaderLastEventID+", "+wire.HeaderRequestID)
+		h.Set("Access-Control-Allow-Headers",
+			"Accept, Content-Type, If-Match, If-None-Match, "+wire.HeaderLastEventID+", "+wire.HeaderRequestID)
 		h.Set("Access-Control-Max-Age", "86400")
 		return c.NoContent(http.StatusNoContent)
 	}

@@ -24,7 +24,8 @@ func services(v *state.View, only string) iter.Seq[service] {
 	return func(yield func(service) bool) {
 		for i := range v.Strands {
 			s := &v.Strands[i]
-			if s.Withheld != "" || len(s.Endpoints) == 0 || only != "" && only != s.Strand.ID {
+			withheld := s.Withheld != "" || len(s.Endpoints) == 0
+			if withheld || only != "" && only != s.Strand.ID {
 				continue
 			}
 			if !yield(service{fragment: s.Strand.ID, strand: s}) {

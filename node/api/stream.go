@@ -76,7 +76,11 @@ func (s *stream) write(b []byte) error {
 	for len(b) > 0 {
 		part := b[:min(piece, len(b))]
 		b = b[len(part):]
-		took, err := s.send(part, func(to compressor) error { _, err := to.Write(part); return err }, left)
+		compress := func(to compressor) error {
+			_, err := to.Write(part)
+			return err
+		}
+		took, err := s.send(part, compress, left)
 		if err != nil {
 			return err
 		}

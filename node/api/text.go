@@ -14,7 +14,9 @@ import (
 // appendString writes s as a JSON string. Like the encoder of wire, it escapes only what must be escaped.
 func appendString[T ~string](dst []byte, s T) []byte {
 	for i := 0; i < len(s); i++ {
-		if c := s[i]; c < 0x20 || c >= utf8.RuneSelf || c == '"' || c == '\\' {
+		c := s[i]
+		printableASCII := c >= 0x20 && c < utf8.RuneSelf
+		if !printableASCII || c == '"' || c == '\\' {
 			return appendEscaped(dst, string(s))
 		}
 	}
@@ -24,11 +26,8 @@ func appendString[T ~string](dst []byte, s T) []byte {
 }
 
 func appendEscaped(dst []byte, s string) []byte {
-	out, err := jsontext.AppendQuote(dst, s)
-	if err != nil {
-		// s is not UTF-8. No parser lets such text in, and AppendQuote has replaced the invalid bytes.
-		return out
-	}
+	// The error means that s is not UTF-8. No parser lets such text in, and AppendQuote replaces the invalid bytes.
+	out, _ := jsontext.AppendQuote(dst, s)
 	return out
 }
 

@@ -35,11 +35,17 @@ func (s statusHandlers) zoneFile(c echo.Context) error {
 	}
 	w := newStream(c, s.config.WriteTimeout)
 	common(w.header())
-	w.header()["Content-Type"], w.header()["Cache-Control"] = valueJSON, valueNoStore
-	for piece := make([]byte, requestBytes/2); ; {
+	w.header()["Content-Type"] = valueJSON
+	w.header()["Cache-Control"] = valueNoStore
+
+	piece := make([]byte, requestBytes/2)
+	for {
 		n, err := f.Read(piece)
-		if err == io.EOF || w.write(piece[:n]) != nil { // the client may have gone
+		if err == io.EOF {
 			return nil
+		}
+		if w.write(piece[:n]) != nil {
+			return nil // the client has disconnected
 		}
 		if err != nil {
 			return err
