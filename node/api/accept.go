@@ -9,15 +9,18 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// wish is one element of an Accept or Accept-Encoding header (RFC 9110, sections 12.4 and 12.5).
+// This file implements content negotiation: it parses the headers Accept and Accept-Encoding, and picks a media type or a
+// content coding.
+
+// acceptElement is one comma-separated element of an Accept or Accept-Encoding header (RFC 9110, sections 12.4 and 12.5).
 type wish struct {
 	name    string // in lower case
-	form    bool   // it has parameters, which name a special form of the type
+	form    bool   // it has parameters other than q, such as a profile
 	quality float64
 	place   int // position in the header
 }
 
-// wishes reads the elements of a header, which may have several lines.
+// acceptElements parses a header, which may have several lines.
 func wishes(header []string) iter.Seq[wish] {
 	return func(yield func(wish) bool) {
 		place := 0
@@ -80,9 +83,10 @@ func qualityOf(value string) float64 {
 	return 1
 }
 
-// covers reports how exactly w names a media type; 0 means not at all. The registry's types have no
-// parameters. An element with parameters asks for a special form of a type: the type itself satisfies it, but
-// matches less exactly. With quality 0, the element excludes only the special form.
+// specificity ranks how closely w matches a media type, from 0 (no match) to 4 (exact match).
+//
+// The registry's media types have no parameters. An element that has parameters still matches, with a lower rank. If its
+// quality is 0, it excludes only the variant with those parameters, and so does not match.
 func (w *wish) covers(mediaType string) int {
 	major, _, _ := strings.Cut(mediaType, "/")
 	switch {
@@ -92,7 +96,7 @@ func (w *wish) covers(mediaType string) int {
 		return 3
 	case w.name == major+"/*":
 		return 2
-	case w.name == "*/*", w.name == "*": // old clients send the second
+	case w.name == "*/*", w.name == "*": // old clients send a bare *
 		return 1
 	}
 	return 0
@@ -144,10 +148,9 @@ func acceptsEvents(header []string) bool {
 	return ok && best == 1
 }
 
-// codingOf returns the content coding that an Accept-Encoding header prefers, zstd or gzip, or "" for none.
-// It returns only a coding that the header names. Of equal qualities zstd wins, because it costs less. If the
-// header accepts neither these nor an answer without a coding, the answer is sent without one all the same
-// (RFC 9110, section 12.4.1).
+// codingOf returns the content coding that an Accept-Encoding header prefers: zstd, gzip, or "" for none. It ignores the
+// wildcard *. In a tie zstd wins, because it is cheaper. If the header accepts nothing that we offer, the response is sent
+// uncompressed anyway (RFC 9110, section 12.4.1).
 func codingOf(header []string) string {
 	var zstd, gzip, identity float64
 	for w := range wishes(header) {
@@ -169,8 +172,8 @@ func codingOf(header []string) string {
 	return ""
 }
 
-// quickAccept does what negotiate does, but only for what nearly all clients send: no Accept header, */*, or
-// one exact type. It returns false for every other header.
+// quickAccept is the fast path of negotiate. It handles what nearly all clients send: no Accept header, */*, or one exact
+// type. It returns false for any other header.
 func quickAccept(header []string) (representation, bool) {
 	if len(header) == 0 {
 		return asResolution, true

@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// asOf holds the values of Dcann-Index, Dcann-Staleness, Dcann-Sealed, Dcann-Stale and Dcann-Incomplete, which say
-// how current an answer is. They are ready to be assigned.
+// asOf holds the freshness headers of a response: Dcann-Index, Dcann-Staleness, Dcann-Sealed, Dcann-Stale and
+// Dcann-Incomplete. The values are preformatted and shared between requests, so that a cached read allocates nothing.
 type asOf struct{ index, staleness, sealed, stale, incomplete []string }
 
 func (at asOf) put(h http.Header) {
@@ -34,7 +34,7 @@ func (at asOf) put(h http.Header) {
 	}
 }
 
-// proved returns how current a resolver's answer is. For that of a node, p is nil, and it returns at.
+// proved returns at, with the age and the marks of a resolver's proof. On a node p is nil, and at is returned unchanged.
 func (s *resolveHandlers) proved(at asOf, p *state.ProofView) asOf {
 	if p == nil {
 		return at
@@ -49,8 +49,8 @@ func (s *resolveHandlers) proved(at asOf, p *state.ProofView) asOf {
 	return at
 }
 
-// failed returns err. If err means that something does not exist, failed also sets the headers of asOf,
-// because this answer may be out of date, too.
+// markNotFound returns err. If err is a "not found", it also sets the freshness headers, because the absence of a record
+// can be out of date too.
 func (at asOf) failed(c echo.Context, err error) error {
 	re, ok := errors.AsType[*resolutionError](err)
 	if registry.KindOf(err) == registry.NotFound || ok && re.code == wire.DIDNotFound {
@@ -59,15 +59,15 @@ func (at asOf) failed(c echo.Context, err error) error {
 	return err
 }
 
-// asOf says how current this node's state is now. Call it before you look anything up, so that the answer is
-// at least as current as it says.
+// asOf returns the freshness headers of this node's state. Call it before the lookup, so that the response is at least as
+// fresh as its headers claim.
 func (s *localState) asOf() asOf { return s.aged(s.cluster.Staleness()) }
 
 func (s *localState) aged(age time.Duration, known bool) asOf {
 	return asOf{index: s.indexValue(), staleness: stalenessValue(age, known), sealed: s.sealedValue()}
 }
 
-// indexHeader is the last value of Dcann-Index, ready to be used again.
+// indexHeader caches the last formatted value of Dcann-Index.
 type indexHeader struct {
 	index wire.Cursor
 	value []string
@@ -85,7 +85,7 @@ func (s *localState) indexValue() []string {
 	return next.value
 }
 
-// sealedHeader is the last value of Dcann-Sealed, ready to be used again.
+// sealedHeader caches the last formatted value of Dcann-Sealed.
 type sealedHeader struct {
 	size  int64
 	value []string
@@ -105,8 +105,8 @@ func (s *localState) sealedValue() []string {
 	return last.value
 }
 
-// writtenValue returns Dcann-Index for the answer to a write that reads show from index on. If another node
-// applied the write, this node may not have applied it yet.
+// writtenValue returns Dcann-Index for the response to a write that was applied at index. The leader has applied the
+// write, but this node may still be behind it.
 func (s *localState) writtenValue(index wire.Cursor) []string {
 	if s.shown().Before(index) {
 		return []string{index.String()}
@@ -114,7 +114,7 @@ func (s *localState) writtenValue(index wire.Cursor) []string {
 	return s.indexValue()
 }
 
-// stalenessValues holds the values of Dcann-Staleness that nearly all answers have, by seconds.
+// stalenessValues holds the preformatted common values of Dcann-Staleness, indexed by seconds.
 var stalenessValues = func() (values [64][]string) {
 	for s := range values {
 		values[s] = []string{strconv.Itoa(s)}

@@ -13,7 +13,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// freshness says how current the answer to a read must be (DESIGN 9).
+// This file has the read barrier: it delays or refuses a read until this node's state is as fresh as the client requires.
+
+// freshness is how fresh the client requires a read to be (DESIGN 9).
 type freshness struct {
 	level    wire.Consistency
 	minIndex wire.Cursor
@@ -43,10 +45,10 @@ func takeFreshness(q url.Values) (freshness, error) {
 	return f, nil
 }
 
-// readBarrier waits until this node may answer, and returns how current the answer is. Each thing that it waits for
-// may take wire.MaxWait. Call it before you look anything up, so that the answer shows at least what had
-// happened by then. The error's kind is Unavailable, or Conflict if the registry has lost the entry at
-// min_index.
+// readBarrier waits until this node's state satisfies f, and returns the freshness headers. Call it before the lookup.
+// Each wait, for min_index and for the leader, takes at most wire.MaxWait.
+//
+// The error's kind is Unavailable, or Conflict if the registry has lost the entry at min_index.
 func (s *localState) readBarrier(ctx context.Context, f freshness) (asOf, error) {
 	if f.minIndex.Number() > 0 {
 		if err := s.waitIndex(ctx, f); err != nil {
@@ -68,8 +70,8 @@ func (s *localState) readBarrier(ctx context.Context, f freshness) (asOf, error)
 	return s.asOf(), nil
 }
 
-// bounded is asOf for a bounded read, which it may refuse. It checks the very age that the answer will state,
-// because the clock may be put forward, or the process stand still, between two readings.
+// bounded returns the freshness headers for a bounded read, or refuses the read. It checks the same age that it puts into
+// the header: between two readings of the age, the clock may jump or the process may be paused.
 func (s *localState) bounded() (asOf, error) {
 	if err := s.cluster.Bounded(); err != nil {
 		return asOf{}, err
@@ -82,7 +84,7 @@ func (s *localState) bounded() (asOf, error) {
 	return s.aged(age, true), nil
 }
 
-// confirmed waits until this node shows everything that was acknowledged before the call.
+// linearizable waits until this node has applied every write that was acknowledged before the call (Raft's ReadIndex).
 func (s *localState) confirmed(ctx context.Context) (asOf, error) {
 	ctx, cancel := context.WithTimeout(ctx, wire.MaxWait)
 	defer cancel()
@@ -92,16 +94,15 @@ func (s *localState) confirmed(ctx context.Context) (asOf, error) {
 	return asOf{index: s.indexValue(), staleness: stalenessValues[0], sealed: s.sealedValue()}, nil
 }
 
-// justStarted reports whether this node has not heard from a leader since its start. It usually hears from
-// one in less than a second, so a bounded read meanwhile asks the leader instead of being refused.
+// justStarted reports whether this node has not heard from a leader since it started. That usually lasts less than a
+// second. During that time a bounded read is served as a linearizable one, instead of being refused.
 func (s *localState) justStarted() bool {
 	_, heard := s.cluster.Staleness()
 	return !heard
 }
 
-// waitIndex waits for min_index. readBarrier checks the consistency level only afterwards, because a check made
-// before the wait could be out of date after it. waitIndex checks the level only to refuse a read at once
-// that would be refused anyway.
+// waitIndex waits until this node has applied min_index. It fails early if a bounded read would be refused anyway.
+// readBarrier still checks the consistency level afterwards, because it may have changed during the wait.
 func (s *localState) waitIndex(ctx context.Context, f freshness) error {
 	check := func() error { return keeps(s.state.Incarnations(), f.minIndex) }
 	if err := s.certain(ctx, check); err != nil {
@@ -121,9 +122,10 @@ func (s *localState) waitIndex(ctx context.Context, f freshness) error {
 	if err := s.cluster.WaitIndex(ctx, index); err != nil {
 		return waited(err, "index "+f.minIndex.String())
 	}
-	return check() // another incarnation may have begun meanwhile, and have reached that index
+	return check() // a restore during the wait may have put another entry at that index
 }
 
+// waitError turns the timeout of a wait into an error of kind Unavailable. It keeps an error that has a kind already.
 func waited(err error, what string) error {
 	if registry.KindOf(err) != registry.Internal {
 		return err
@@ -161,8 +163,7 @@ func parseQuery(raw string) (url.Values, error) {
 	return q, nil
 }
 
-// readQuery is like query, but also accepts the parameters that every read has. It returns these as
-// freshness.
+// readQuery is query for a read. It also accepts consistency and min_index, and returns them as freshness.
 func readQuery(r *http.Request, allowed ...string) (url.Values, freshness, error) {
 	if r.URL.RawQuery == "" {
 		return nil, freshness{level: wire.Bounded}, nil

@@ -18,17 +18,16 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// How many lines are under way at a time. They are enough to fill an entry of the log, and few enough to
-// bound their memory: about 128 MiB if every line has the greatest length. A line is under way from the
-// moment when all of it has arrived until the cluster has answered. So a slow sender does not hold up other
-// batches, and a batch that waits for its next line occupies no place.
+// Limits on the lines that are in flight. They allow enough lines to fill a Raft entry, and bound their memory to about
+// 128 MiB. A line is in flight from when it has been read completely until the cluster has answered. So a slow sender holds
+// no token while the node waits for its next line, and cannot block other batches.
 const (
-	batchLines  = 1024 // on this node; batches that wait for a place take turns
-	batchWindow = 256  // in one batch
+	batchLines  = 1024 // for all batches on this node
+	batchWindow = 256  // for one batch
 )
 
-// How much memory the result of a line takes until the answer is written, in bytes, and how many results are
-// counted at a time.
+// The results of a batch stay in memory until the response is written. Each counts as resultBytes in the memory budget,
+// which is reserved for resultStep results at a time.
 const (
 	resultBytes = 1 << 10
 	resultStep  = 1024
@@ -41,10 +40,10 @@ type batchItem struct {
 	err    error
 }
 
-// operationBatch answers POST /v1/operations/batch. Lines for different identifiers are submitted in
-// parallel. Lines for the same identifier are submitted in their order, each only if the one before has
-// succeeded (DESIGN 8). The results are written after the last line was read, because a client may send
-// everything before it reads.
+// operationBatch answers POST /v1/operations/batch. Lines for different identifiers are submitted in parallel. Lines for
+// the same identifier are submitted in order, and are skipped after one has failed (DESIGN 8).
+//
+// The results are written only after the last line was read, because a client may send its whole body before it reads.
 func (s *writeHandlers) operationBatch(c echo.Context) error {
 	r := c.Request()
 	if _, err := query(r); err != nil {
@@ -94,7 +93,7 @@ func (s *writeHandlers) operationBatch(c echo.Context) error {
 	return nil
 }
 
-// shownFrom returns the index from which reads show all items.
+// highestCursor returns the highest Raft index among the results. A node that has applied it shows all items.
 func shownFrom(items []*batchItem) (index wire.Cursor) {
 	for _, item := range items {
 		if at := placeOf(item.result); index.Before(at) {
@@ -104,8 +103,8 @@ func shownFrom(items []*batchItem) (index wire.Cursor) {
 	return index
 }
 
-// takeIn reads all lines, submits them, and returns when all are done. An error concerns the body as a whole.
-// The lines before the error have been submitted, and may be sent again.
+// submitLines reads all lines, submits them, and returns when all have a result. An error means that the body as a whole is
+// bad. The lines before the error have been submitted by then, and are safe to send again.
 func (s *writeHandlers) takeIn(c echo.Context, results *limit.Hold) ([]*batchItem, error) {
 	var (
 		items   []*batchItem
@@ -159,8 +158,8 @@ func (s *writeHandlers) takeIn(c echo.Context, results *limit.Hold) ([]*batchIte
 	return items, nil
 }
 
-// batchLine reads the operation in a line and the identifier that it is for, which decides the order of
-// submission. The signature is checked later, in parallel.
+// batchLine returns the operation in a line, and its identifier, which decides the order of submission. The signature is
+// checked later, in parallel.
 func batchLine(text []byte) (raw []byte, id registry.ID, err error) {
 	var operation string
 	if err := jws.DecodeJSON(text, &operation); err != nil {
@@ -174,8 +173,8 @@ func batchLine(text []byte) (raw []byte, id registry.ID, err error) {
 	return raw, op.ID, nil
 }
 
-// submitItem submits one line and stores the result in item. A panic becomes the error of that line, because
-// it would otherwise end the process in this goroutine.
+// submitItem submits one line after the line before has finished, and stores the result in item. before may be nil. A panic
+// becomes the error of the line: outside the handler's goroutine, it would end the process.
 func (s *writeHandlers) submitItem(r *http.Request, item, before *batchItem, raw []byte) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -231,7 +230,7 @@ func (s *writeHandlers) appendItem(dst []byte, item *batchItem, request string) 
 	return append(dst, '}', '\n')
 }
 
-// lines reads NDJSON. It bounds the length of each line and of the whole.
+// lineReader reads NDJSON. It limits the length of each line, and of the whole body.
 type lines struct {
 	in     *bufio.Reader
 	left   int64

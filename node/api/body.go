@@ -19,9 +19,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// expectType answers 415 to a body whose media type is not expected. Browsers let any web page send some
-// types without asking (text/plain, forms), and such a body must never write. expectType also refuses a body
-// with a content coding.
+// This file reads request bodies, with limits on their media type, size and speed.
+
+// expectType refuses a body with 415 if its media type is not one of expected, or if it has a content coding. Browsers let
+// any web page send text/plain and forms without a preflight request, so such a body must never cause a write.
 func expectType(r *http.Request, expected ...string) error {
 	got := r.Header.Get("Content-Type")
 	if !slices.ContainsFunc(expected, func(want string) bool { return wire.IsMediaType(got, want) }) {
@@ -36,23 +37,23 @@ func expectType(r *http.Request, expected ...string) error {
 	return nil
 }
 
-// unsupported refuses the form of a body with 415. The header says which form is accepted (RFC 9110, section
-// 15.5.16).
+// unsupported returns a 415 error. header and value say what the server accepts (RFC 9110, section 15.5.16).
 func unsupported(detail, header, value string) error {
 	return &httpError{problem: wire.BlankProblem(http.StatusUnsupportedMediaType, detail), header: header, value: value}
 }
 
-// sentBody reads the body of a request as long as the sender is fast enough. The sender may be silent for the
-// time in patience. Waiting for the sender uses this time up, and each byte that arrives gives some of it
-// back. So a sender slower than wire.BodyRate uses it up, too. The time between reads does not count.
+// timedBody reads a request body, and times out if the sender is too slow.
+//
+// The sender has an allowance of maxSilence. Time spent waiting for the sender reduces the allowance, and each byte refills
+// it at wire.BodyRate. So both a silent and a slow sender run out. Time between reads does not count.
 type sentBody struct {
 	body     io.Reader
 	control  *http.ResponseController
 	patience time.Duration
-	left     time.Duration // what is left of patience
-	whole    time.Duration // the limit for the whole body
-	rest     time.Duration // what is left of whole
-	memory   *limit.Hold   // twice the bytes received (buffer and what is made from it); nil: not counted
+	left     time.Duration // what is left of maxSilence
+	whole    time.Duration // for the whole body
+	rest     time.Duration // what is left of timeout
+	memory   *limit.Hold   // counts each byte twice, for the buffer and for its parsed form; nil: nothing is counted
 }
 
 func newSentBody(c echo.Context, config *Config) *sentBody {
@@ -63,11 +64,11 @@ func newSentBody(c echo.Context, config *Config) *sentBody {
 	}
 }
 
-// Read implements io.Reader. It removes the read deadline before it returns. After the body, net/http goes on
-// reading to notice when the client goes away, and would mistake a deadline for that.
+// Read implements io.Reader. It clears the read deadline before it returns: after the body, net/http keeps reading to detect
+// a disconnect, and would mistake an expired deadline for one.
 //
-// Each read also renews the deadline for the answer. net/http counts it from the headers on, and HTTP/2
-// resets a stream when it has passed, even if nothing is being written.
+// Read also renews the write deadline. net/http starts that deadline at the request's headers, and HTTP/2 resets the stream
+// when it expires, even if nothing is being written.
 func (b *sentBody) Read(p []byte) (int, error) {
 	start := time.Now()
 	_ = b.control.SetReadDeadline(start.Add(min(b.left, b.rest))) // best effort: tests have no connection
@@ -90,9 +91,10 @@ func (b *sentBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// readBody reads a whole body of up to most bytes. It refuses a longer one without reading the rest
-// (DESIGN 6: 413 comes first). memory counts what has arrived; it is nil if requestBytes covers the body. The
-// error's kind is TooLarge or Invalid, or that of the budget.
+// readBody reads a whole body of up to maxBytes. It refuses a longer one without reading the rest (DESIGN 6: 413 comes
+// first). memory accounts for the bytes received; it may be nil if the body fits into requestBytes.
+//
+// The error's kind is TooLarge or Invalid, or that of the memory budget.
 func (s *frame) readBody(c echo.Context, most int, memory *limit.Hold) ([]byte, error) {
 	r := c.Request()
 	if r.ContentLength > int64(most) {
@@ -112,6 +114,8 @@ func (s *frame) readBody(c echo.Context, most int, memory *limit.Hold) ([]byte, 
 	case err != nil:
 		return nil, unread(err)
 	}
+
+	// The body has arrived, so from here on the request counts in full: see router.withBody.
 	if h, ok := c.Get(announcedKey).(*limit.Hold); ok {
 		if err := h.Resize(requestBytes); err != nil {
 			return nil, err
@@ -120,7 +124,7 @@ func (s *frame) readBody(c echo.Context, most int, memory *limit.Hold) ([]byte, 
 	return buf.Bytes(), nil
 }
 
-// unread returns the error for a body that could not be read to its end.
+// bodyReadError returns the error for a body that could not be read to its end.
 func unread(err error) error {
 	if _, isHTTP := errors.AsType[*httpError](err); isHTTP || registry.KindOf(err) != registry.Internal {
 		return err
@@ -131,7 +135,7 @@ func unread(err error) error {
 	return invalid("the request body could not be read: the connection failed")
 }
 
-// quoted returns the beginning of a client's text for a message, with unusual characters escaped.
+// quoted quotes a client's input for an error message, and truncates it to 80 bytes.
 func quoted(s string) string {
 	if len(s) > 80 {
 		return strconv.Quote(s[:80]) + "…"

@@ -6,16 +6,16 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// The memory budget in bytes. A request counts as requestBytes. That covers its goroutine, its buffers, and
-// an answer of at most 64 KiB. Until its body has arrived, it counts only as announcedBytes. Longer answers
-// and bodies count in addition, with their size.
+// The memory budget limits the bytes that all requests in flight may hold. Each request reserves requestBytes, which covers
+// its goroutine, its buffers, and a response of up to 64 KiB. Longer bodies and responses reserve their size in addition.
 const (
 	DefaultMemoryBytes = 192 << 20
 	requestBytes       = 64 << 10
-	announcedBytes     = 8 << 10 // for a request whose body has not arrived yet
+	announcedBytes     = 8 << 10 // instead of requestBytes, until the request's body has arrived
 )
 
-// newBudget returns a budget with metrics under name. what is plural, for the refusal.
+// newBudget returns a budget of total units, of which one address may hold share. name is its label in the metrics. what
+// names the limited things in a refusal, such as "streams of events".
 func newBudget(m *metrics, name, what string, total, share int64) *limit.Budget {
 	refused := m.limited.WithLabelValues(name)
 	b := &limit.Budget{Total: total, Share: share, Short: requestBytes, Refuse: func(kind registry.Kind) error {

@@ -13,7 +13,7 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// usualPart is about how many bytes the line of a passport with one strand has.
+// typicalPartBytes is about the length of the line for a passport with one strand.
 const usualPart = 5 << 10
 
 var errPageFull = errors.New("the response page has reached its size limit")
@@ -24,7 +24,8 @@ func (s proofHandlers) bundles(c echo.Context) error { return s.serveBundles(c, 
 // bundlesAsJSON answers POST /v1/bundles.json.
 func (s proofHandlers) bundlesAsJSON(c echo.Context) error { return s.serveBundles(c, asPlainJSON) }
 
-// serveBundles answers with a page: it waits for its turn, and rests on a busy machine.
+// serveBundles sends the proofs of several records under one checkpoint. The response is rendered as a page (pages.go), so
+// it is queued and throttled.
 func (s proofHandlers) serveBundles(c echo.Context, as format) error {
 	r := c.Request()
 	if err := expectType(r, wire.TypeJSON); err != nil {
@@ -89,15 +90,15 @@ func (s proofHandlers) renderBundles(ctx context.Context, p *page, ids []registr
 	p.contentType = valueNDJSON
 	p.body = make([]byte, 0, len(ids)*usualPart)
 	lines := 0
-	read := 0
-	defer func() { s.limits.charge(p.memory.From, read/wire.ScanCost) }() // also if the client has gone
+	read := 0                                                             // entries, which count towards the client's rate limit
+	defer func() { s.limits.charge(p.memory.From, read/wire.ScanCost) }() // even if the client has disconnected
 	err := s.state.Log().Bundles(ctx, ids, policyFrom, pageStep, func(b *proof.Bundle) error {
 		var line []byte
 		switch {
-		case b == nil:
+		case b == nil: // the client has to ask for this record alone
 			line = []byte("{}")
 			read += pageStep
-		case b.Record == nil:
+		case b.Record == nil: // the policy
 			line = b.JSON()
 			read += len(b.Policy.Entries)
 		default:

@@ -19,6 +19,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// This file has the cache of rendered responses, and the code that sends them.
+
 // representation is a form in which a record is rendered.
 type representation uint8
 
@@ -32,24 +34,22 @@ const (
 	asJWKSet                             // GET /v1/records/{did}/jwks
 )
 
-// rendered is a complete answer, except for the headers in asOf. Requests share it, so it is never changed.
+// rendered is a complete response, except for the freshness headers (asOf). Requests share it, so it is immutable.
 type rendered struct {
 	status  int
 	body    []byte
-	stamp   state.Stamp      // the versions it was made from; it is valid while all of them are current
-	proof   *state.ProofView // instead of stamp, in a resolver
-	expires registry.Millis  // the time finalAt in the body, after which the body is no longer true; 0: never
+	stamp   state.Stamp      // the versions of the rows that it was rendered from; it is valid while they are current
+	proof   *state.ProofView // in a resolver, instead of stamp
+	expires registry.Millis  // the time finalAt in the body, after which the body is outdated; 0: never
 
-	// Header values, ready to be assigned. A header whose value is nil is left out.
+	// Preformatted header values. A nil value is not sent.
 	contentType, length, etag, vary, coding []string
 }
 
-// measured is the length in bytes of the longest body to which net/http itself adds Content-Length. It is the
-// size of net/http's buffer.
+// autoLengthBytes is the longest body for which net/http sets Content-Length itself. It is the size of net/http's buffer.
 const measured = 2048
 
-// newRendered completes an answer. The ETag is a hash of the body. Unlike the stamp, it is the same on every
-// node of a country. That of a resolver is weak: see etagOf.
+// newRendered adds the headers to a body. The ETag is a hash of the body, so it is the same on every node of a country.
 func newRendered(status int, contentType, vary []string, body []byte, v *state.View, now registry.Millis) *rendered {
 	a := &rendered{
 		status: status, body: body, contentType: contentType, vary: vary,
@@ -65,9 +65,10 @@ func newRendered(status int, contentType, vary []string, body []byte, v *state.V
 	return a
 }
 
-// etagOf returns the ETag of an answer. proved is nil for a node. The time and the size in a resolver's proof change
-// with each seal, and say nothing of the record. So they are left out, which makes the tag weak (RFC 9110, section
-// 8.8.1). Dcann-Staleness has the new age, also in a 304.
+// etagOf returns the ETag of a response. proved is nil on a node.
+//
+// The time and the log size in a resolver's proof change with each seal, even if the record does not. They are left out of
+// the hash, which makes the tag weak (RFC 9110, section 8.8.1). A 304 still gives the new age, in Dcann-Staleness.
 func etagOf(body []byte, proved *state.ProofView) string {
 	etag := append(make([]byte, 0, 36), '"')
 	if proved != nil {
@@ -76,7 +77,7 @@ func etagOf(body []byte, proved *state.ProofView) string {
 		p.AsOf = 0
 		p.Size = 0
 		marks, _ := wire.Encode(p)
-		// The marks count also where the body has none: a 304 cannot take a header back.
+		// Hash the marks (stale, incomplete) even if only a header has them: a 304 cannot remove a cached header.
 		body = bytes.Replace(body, proved.JSON, nil, 1)
 		body = append(body, marks...)
 		body = append(body, proved.Incomplete...)
@@ -87,7 +88,7 @@ func etagOf(body []byte, proved *state.ProofView) string {
 }
 
 // send writes a, or 304 if the client already has it. It returns an error if If-Match or If-None-Match is not
-// met. This is the hot path: all values are ready to be assigned.
+// met. This is the hot path, so it only assigns preformatted values.
 func (s *resolveHandlers) send(c echo.Context, a *rendered, at asOf) error {
 	same := false
 	if a.status == http.StatusOK {
@@ -127,8 +128,8 @@ func (s *resolveHandlers) send(c echo.Context, a *rendered, at asOf) error {
 	return nil
 }
 
-// sendLong writes an answer of more than requestBytes, which counts separately in the memory budget. Only
-// openapi.yaml, and a record whose strands have many endpoints each, are so long.
+// sendLong writes a body of more than requestBytes, and reserves its size in the memory budget. Only openapi.yaml and records
+// whose strands have many endpoints are that long.
 func (s *resolveHandlers) sendLong(c echo.Context, a *rendered) error {
 	memory := limit.Hold{Of: s.limits.memory, From: s.limits.Source(c.Request())}
 	defer memory.Release()
@@ -141,37 +142,34 @@ func (s *resolveHandlers) sendLong(c echo.Context, a *rendered) error {
 	return nil
 }
 
-// cacheKey identifies an answer. Only identifiers that were parsed become keys, so a text that is found in
-// the cache needs no parsing.
+// cacheKey identifies a response. Only valid identifiers become keys, so a cache hit needs no parsing of the identifier.
 type cacheKey struct {
 	id registry.ID
 	as representation
 }
 
-// cache holds rendered answers, up to a number of bytes.
+// cache holds rendered responses, up to a number of bytes.
 type cache struct {
 	answers *otter.Cache[cacheKey, *rendered]
 
-	// door admits an answer only when it is requested for the second time. In a census of all passports, each
-	// identifier is requested once. If the cache kept these answers, they would push out the ones that are
-	// requested often. Each slot of door remembers the last identifier that hashed to it.
+	// doorkeeper admits a response only at its second request, as in TinyLFU. Otherwise a scan of all passports would evict
+	// the popular entries. Each slot holds a fingerprint of the last key that hashed to it.
 	seed maphash.Seed
 	door [1 << 16]atomic.Uint32
 }
 
-// again reports whether id was requested recently in this representation, and remembers this request.
+// seenRecently reports whether id was requested recently in this representation, and records this request.
 func (c *cache) again(id registry.ID, as representation) bool {
 	h := maphash.String(c.seed, string(id)) + uint64(as)*0x9e3779b97f4a7c15
 	mark := uint32(h>>32) | 1 // 0 is an empty slot
 	return c.door[h%uint64(len(c.door))].Swap(mark) == mark
 }
 
-// overhead is about how many bytes an entry takes in addition to its body: the key, the header values, and
-// the cache's own node.
+// entryOverhead is about how many bytes an entry takes besides its body: the key, the header values and the cache's node.
 const overhead = 600
 
 func (a *rendered) weight() uint32 {
-	if a.proof != nil { // with its stamp
+	if a.proof != nil { // a resolver's entry also keeps its proof
 		return uint32(len(a.body) + 2*overhead)
 	}
 	return uint32(len(a.body) + overhead)
@@ -197,8 +195,8 @@ func (c *cache) close() {
 	}
 }
 
-// cached returns the answer for id if the cache has one that is still true. All versions that it was made
-// from must be current, and it must not have expired. A resolver cannot know that of a fresh answer.
+// cached returns the cached response for id, if it is still valid. With fresh, a resolver's entry is never valid, because
+// only the registry knows whether the record has changed.
 func (s *resolveHandlers) cached(id registry.ID, as representation, fresh bool) (*rendered, bool) {
 	if s.cache == nil {
 		return nil, false
@@ -217,13 +215,13 @@ func (s *resolveHandlers) cached(id registry.ID, as representation, fresh bool) 
 	return a, true
 }
 
-// worthKeeping reports whether the answer for id should be kept: see cache.door.
+// shouldCache reports whether the response for id should be cached: see cache.doorkeeper.
 func (s *resolveHandlers) worthKeeping(id registry.ID, as representation) bool {
 	return s.cache != nil && s.cache.again(id, as)
 }
 
-// keep stores a for id. It copies the key's text, which would otherwise keep the whole request in memory, and
-// the body, whose buffer was made for the longest text that it could have become.
+// putCached caches a for id. It copies id, which would otherwise pin the whole request in memory. It also copies the body,
+// because the render buffer is larger than its content.
 func (s *resolveHandlers) keep(id registry.ID, as representation, a *rendered) {
 	kept := *a
 	kept.body = bytes.Clone(a.body)

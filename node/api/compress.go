@@ -13,16 +13,15 @@ import (
 	"github.com/dcann/dcann/internal/plumbing/limit"
 )
 
-// Long answers are compressed for clients that ask for it (RFC 9110, section 12.5.3): batches, histories,
-// organisations, events as NDJSON without follow, and openapi.yaml. They contain only public data. An answer
-// that contains a secret beside someone else's text must never be compressed, because its length would tell
-// how similar the two are.
+// Long responses are compressed if the client asks for it (RFC 9110, section 12.5.3): batches, histories, organisations,
+// events that are not live, and openapi.yaml. All of these are public. Never compress a response that has a secret next to
+// text that others control: its length would leak the secret (the BREACH attack).
 const (
-	packedFrom  = 1 << 10 // bytes: an answer whose first write is shorter is not compressed
+	packedFrom  = 1 << 10 // a response whose first write is shorter is not compressed
 	packerBytes = 1 << 20 // about how much memory a compressor takes
 )
 
-// compressor is a writer of the compression library, which reuses closed writers.
+// compressor is a gzip or zstd writer. Close returns it to the compression library's pool.
 type compressor interface {
 	io.WriteCloser
 	Flush() error
@@ -35,8 +34,8 @@ func newCompressor(coding string, to io.Writer) compressor {
 	return gzkp.NewWriter(to, gzip.BestSpeed)
 }
 
-// packer compresses one answer piece by piece. It writes to memory, so a slow reader does not hold up the
-// compression.
+// chunkCompressor compresses one response, a chunk at a time. It writes to a buffer, so that a slow client does not hold a
+// compression token.
 type packer struct {
 	frame  *frame
 	memory limit.Hold
@@ -44,8 +43,7 @@ type packer struct {
 	out    bytes.Buffer
 }
 
-// newPacker returns nil if the memory budget has no room for a compressor. The answer is then sent
-// uncompressed.
+// newChunkCompressor returns nil if the memory budget has no room for a compressor. The response is then sent uncompressed.
 func (s *frame) newPacker(coding string, from limit.Source) *packer {
 	p := &packer{frame: s, memory: limit.Hold{Of: s.limits.memory, From: from}}
 	if p.memory.Resize(packerBytes) != nil {
@@ -55,8 +53,8 @@ func (s *frame) newPacker(coding string, from limit.Source) *packer {
 	return p
 }
 
-// pack waits for a turn, calls step with the compressor, and returns the compressed bytes. They are valid
-// until the next call.
+// compress waits for a token, calls step with the compressor, and returns the compressed bytes. They are valid until the
+// next call.
 func (p *packer) pack(step func(compressor) error) ([]byte, error) {
 	p.frame.packing <- struct{}{}
 	defer func() { <-p.frame.packing }()
@@ -66,7 +64,7 @@ func (p *packer) pack(step func(compressor) error) ([]byte, error) {
 	return p.out.Bytes(), err
 }
 
-// packed returns the whole body, compressed with coding.
+// compressAll returns the whole body, compressed with coding.
 func packed(coding string, body []byte) ([]byte, error) {
 	var out bytes.Buffer
 	to := newCompressor(coding, &out)

@@ -7,13 +7,14 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// condition evaluates If-Match and If-None-Match (RFC 9110, section 13.2.2). Call it after all other checks,
-// just before r is carried out. etag is the ETag of the representation that r selects, or "" if there is
-// none. same means that the client has the answer already, so that it gets 304. The error means 412.
-// Conditions on dates are ignored, because no representation has a modification date.
+// evalPreconditions evaluates If-Match and If-None-Match (RFC 9110, section 13.2.2). Call it after all other checks, just
+// before r is carried out. etag is the ETag of the selected representation, or "" if it has none.
+//
+// notModified means that the client gets 304, and an error that it gets 412. Preconditions on dates are ignored, because no
+// representation has a modification date.
 func condition(r *http.Request, etag string) (same bool, err error) {
 	reads := r.Method == http.MethodGet || r.Method == http.MethodHead
-	exists := reads || etag != "" // an address that only accepts POST has no representation
+	exists := reads || etag != "" // a path that only accepts POST has no representation
 	if list := r.Header["If-Match"]; list != nil && !(exists && matches(list, etag, false)) {
 		if etag == "" {
 			return false, unmet("If-Match", "nothing at this address has an ETag. Leave the header out")
@@ -33,7 +34,7 @@ func unmet(header, why string) error {
 	return &httpError{problem: wire.BlankProblem(http.StatusPreconditionFailed, header+" is not met: "+why)}
 }
 
-// matches reports whether lists of entity tags contain etag or *. A weak comparison treats W/"x" like "x"
+// etagMatches reports whether lists of entity tags contain etag or *. A weak comparison treats W/"x" like "x"
 // (RFC 9110, section 8.8.3.2).
 func matches(lists []string, etag string, weakly bool) bool {
 	etag, weakETag := strings.CutPrefix(etag, "W/")
@@ -62,7 +63,7 @@ func matches(lists []string, etag string, weakly bool) bool {
 	return false
 }
 
-// untagged evaluates the conditions of a request whose answer has no ETag.
+// checkPreconditions is evalPreconditions for a response that has no ETag. It returns a 304 as an error too.
 func untagged(r *http.Request) error {
 	same, err := condition(r, "")
 	if same {

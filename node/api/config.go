@@ -18,7 +18,7 @@ import (
 
 // Config is the configuration of a Server. The zero value of each field means its default.
 type Config struct {
-	// LogWarning returns what /readyz says about the published log besides, or "". It may be nil.
+	// LogWarning returns a further warning about the published log for /readyz, or "". It may be nil.
 	LogWarning func(state.Log) string
 
 	// ZoneFile opens a file of the root zone, or returns fs.ErrNotExist. Default: there is none.
@@ -34,14 +34,13 @@ type Config struct {
 	// from the right, up to the first address that is in none of these networks. Default: none.
 	TrustedProxies []netip.Prefix
 
-	// LimitLoopback applies the limits per address to clients on this machine, too (DESIGN 6, rule 7). These
-	// are the limits on rates and on what is answered at a time.
+	// LimitLoopback applies the per-address limits on rates and concurrency to clients on this machine too (DESIGN 6,
+	// rule 7).
 	LimitLoopback bool
 
-	// RequestsPerSecond is how many requests one address may make per second in the long run. It may make
-	// twice as many at once. An IPv6 address counts as its /64, and a /48 may make wire.SiteShares times as
-	// many. Some requests count for more: see wire.BatchCost, wire.ResolveCost and wire.ScanCost. Default
-	// 1000; negative: no limit.
+	// RequestsPerSecond is the sustained rate of requests that one address may make. The burst is twice that. An IPv6
+	// address counts as its /64, and a /48 may make wire.SiteShares times as many. Some requests count for more: see
+	// wire.BatchCost, wire.ResolveCost and wire.ScanCost. Default 1000; negative: no limit.
 	RequestsPerSecond int
 
 	// CreationsPerHour is how many records one address may create per hour. Each node counts for itself, and
@@ -51,7 +50,7 @@ type Config struct {
 	// CacheBytes limits the memory for rendered answers. Default 128 MiB; negative: no cache.
 	CacheBytes int64
 
-	// Clock is what the server takes for the clocks of its machine. Default clock.Machine.
+	// Clock is the server's source of time. Default clock.Machine.
 	Clock clock.Clocks
 
 	// MaxStreams is how many streams of events are served at a time. Default wire.MaxStreams.
@@ -60,7 +59,7 @@ type Config struct {
 	// StreamLife is the longest time that a stream of events lasts. Default wire.StreamLife.
 	StreamLife time.Duration
 
-	// MemoryBytes is how much memory the requests under way may hold. Default 192 MiB.
+	// MemoryBytes is how much memory the requests in flight may hold. Default 192 MiB.
 	MemoryBytes int64
 
 	// WriteTimeout is how long a client may take to read the next 64 KiB of a longer answer. Default
@@ -80,12 +79,12 @@ type Config struct {
 	// Metrics is the registry for this server's metrics. /metrics serves it. Default: a new one.
 	Metrics *prometheus.Registry
 
-	// MaxBatches is how many batches of operations are taken in at a time. Default: no limit.
+	// MaxBatches is how many batches of operations are processed at a time. Default: no limit.
 	//
-	// Deprecated: Slow clients can take all places. MemoryBytes and the share of each address limit batches.
+	// Deprecated: Slow clients can occupy all of them. MemoryBytes and the share of each address limit batches.
 	MaxBatches int
 
-	// ReadTimeout counts for BodySilence, and MaxBatchTime for BodyTimeout, if that is 0.
+	// ReadTimeout is used if BodySilence is 0, and MaxBatchTime if BodyTimeout is 0.
 	//
 	// Deprecated: Use BodySilence and BodyTimeout.
 	ReadTimeout, MaxBatchTime time.Duration
@@ -109,9 +108,9 @@ type Cluster interface {
 	WaitIndex(context.Context, uint64) error // returns when that index is applied here
 	AppliedIndex() uint64
 
-	// Staleness returns an age: this node certainly shows everything that was acknowledged up to that long
-	// ago. The age is 0 if no other node can have acknowledged anything. known is false until this node has
-	// heard from a leader. Every read calls Staleness.
+	// Staleness returns the age of this node's state: it has applied every write that was acknowledged longer ago than
+	// that. The age is 0 if no other node can have acknowledged anything. known is false until this node has heard from a
+	// leader. Every read calls Staleness, so it must be cheap.
 	Staleness() (age time.Duration, known bool)
 
 	Ready() error             // nil if this node is ready for requests, else the reason
@@ -151,8 +150,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// positive replaces 0 by the default, and a negative value by 0, which from here on means no limit, or no
-// cache.
+// applyDefault replaces 0 by the default, and a negative value by 0. After that, 0 means no limit, or no cache.
 func positive[T int | int64 | time.Duration](v *T, def T) {
 	if *v == 0 {
 		*v = def

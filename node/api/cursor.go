@@ -10,9 +10,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// Readers keep cursors. After a registry was restored from a backup, or recovered from a node that lacks
-// entries, it goes on with other entries under the same numbers. The functions below refuse a cursor that
-// lies after the point where the two histories part.
+// This file validates the cursors that clients send back: journal positions for events, and Raft indexes for min_index.
+//
+// A restore from a backup, or a recovery from a node that lacks entries, starts a new incarnation (restore epoch). The
+// registry then reuses the numbers of the lost entries for new ones. A cursor beyond the point where the two histories
+// diverge is refused.
 
 // parseCursor is wire.ParseCursor, but a number alone may have leading zeros, like other numbers in a query.
 func parseCursor(text string) (wire.Cursor, error) {
@@ -22,9 +24,8 @@ func parseCursor(text string) (wire.Cursor, error) {
 	return wire.ParseCursor(text)
 }
 
-// certain runs a check that can fail wrongly on a node that lags. Such a node may not know an entry or an
-// incarnation yet that another node has already told. So if the check fails, certain waits until this node
-// has applied everything that was acknowledged before, and checks again.
+// checkCaughtUp runs a check that can fail only because this node lags. The client may have its cursor from a node that is
+// further ahead. So after a failure, checkCaughtUp waits until this node has applied all acknowledged writes, and checks again.
 func (s *localState) certain(ctx context.Context, check func() error) error {
 	if check() == nil {
 		return nil
@@ -37,26 +38,27 @@ func (s *localState) certain(ctx context.Context, check func() error) error {
 	return check()
 }
 
-// position checks that the journal holds what a reader has read up to c, and returns c. If c names no
-// incarnation, it returns c with the present one. The error's kind is Conflict.
+// validateCursor checks that the journal still has the entries that a client has read up to c. It returns c, with the
+// current incarnation if c names none. The error's kind is Conflict.
 func (s *localState) position(c wire.Cursor) (wire.Cursor, error) {
 	history := s.state.Incarnations() // read first: the journal only grows
 	return goOn(history, s.state.NextPosition(), c)
 }
 
-// checkCursor is the advice on a cursor that this registry's present history never had. A reader must not
-// throw away good data because of a typing error.
+// cursorAdvice is for a cursor that this registry never issued. It asks for a check first, so that a client does not discard
+// good data because of a typing error.
 const checkCursor = "Check the cursor. If it is as a registry told it, that was another registry, or this one was restored " +
 	"from a backup or founded anew: then forget all that was read, and go on with after=start"
 
+// validateCursorIn is validateCursor for a journal that has this history of incarnations, and ends at the position end.
 func goOn(history state.Incarnations, end uint64, c wire.Cursor) (wire.Cursor, error) {
 	position, _, known := history.Shared(c.Incarnation)
 	switch {
 	case c.Next == 0:
 		return c, nil
-	case !known:
+	case !known: // of another registry, or of an incarnation after the restored backup
 		return c, parted(wire.Cursor{}, "cursor %s: this registry has no incarnation %d. "+checkCursor, c, c.Incarnation)
-	case c.Next > position:
+	case c.Next > position: // beyond the entries that the cursor's incarnation shares with the current one
 		last := wire.Cursor{}
 		if position > 0 {
 			last = wire.CursorAt(history.Present().Number, position-1)
@@ -72,8 +74,7 @@ func goOn(history state.Incarnations, end uint64, c wire.Cursor) (wire.Cursor, e
 	return c, nil
 }
 
-// keeps refuses to wait for index c if the history does not, and never will, contain the entry at c. The
-// error's kind is Conflict.
+// validateMinIndex refuses to wait for the Raft index c if a restore has lost its entry. The error's kind is Conflict.
 func keeps(history state.Incarnations, c wire.Cursor) error {
 	_, index, known := history.Shared(c.Incarnation)
 	switch {
@@ -88,20 +89,22 @@ func keeps(history state.Incarnations, c wire.Cursor) error {
 	return nil
 }
 
+// divergedError tells the client to discard the events that follow after, and to resume there.
 func parted(after wire.Cursor, format string, args ...any) error {
 	return &registry.Error{Kind: registry.Conflict, Detail: fmt.Sprintf(format, args...), After: after.String()}
 }
 
+// lostIndexError tells the client which min_index to send instead.
 func lost(minIndex, format string, args ...any) error {
 	return &registry.Error{Kind: registry.Conflict, Detail: fmt.Sprintf(format, args...), MinIndex: minIndex}
 }
 
-// shown returns the index and the incarnation of the state that reads see. It reads the incarnation last, so
-// that its history contains the index.
+// appliedCursor returns the applied Raft index with its incarnation. It reads the incarnation last, so that the index is part
+// of that incarnation's history.
 func (s *localState) shown() wire.Cursor {
 	index := s.cluster.AppliedIndex()
 	return wire.CursorAt(s.state.Incarnations().Present().Number, index)
 }
 
-// placeOf returns the index from which reads show r.
+// cursorOf returns the Raft index at which the write with the result r was applied.
 func placeOf(r state.Result) wire.Cursor { return wire.CursorAt(r.Incarnation, r.Index) }

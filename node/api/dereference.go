@@ -13,6 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// This file dereferences DID URLs (W3C DID Resolution): it returns one key or service, or redirects to a service's URL.
+
 // dereference answers a DID URL that names a service or a fragment of the document.
 func (s *resolveHandlers) dereference(c echo.Context, req *resolution, v *state.View, at asOf, now registry.Millis) error {
 	if req.service != "" {
@@ -47,8 +49,7 @@ func (s *resolveHandlers) dereference(c echo.Context, req *resolution, v *state.
 	return s.send(c, newRendered(http.StatusOK, form.contentType, valueVaryAccept, body, v, now), at)
 }
 
-// dereferenced returns the result of dereferencing (wire.Dereferencing). content is the document or a part of
-// it.
+// dereferenced wraps the document, or a part of it, in a dereferencing result (wire.Dereferencing).
 func dereferenced(content []byte, v *state.View, now registry.Millis) []byte {
 	body := make([]byte, 0, len(content)+512)
 	body = append(body, `{"dereferencingMetadata":{"contentType":"`+wire.TypeDID+`"},"contentStream":`...)
@@ -56,8 +57,8 @@ func dereferenced(content []byte, v *state.View, now registry.Millis) []byte {
 	return append(appendDocumentMetadata(body, v, now), '}')
 }
 
-// appendPart writes the key or the service that fragment names. It returns nil if there is none. For only,
-// see services.
+// appendPart writes the key or the service that fragment names. It returns nil if there is none. If only is not empty, it
+// is the only service that may match.
 func appendPart(dst []byte, v *state.View, context, only, fragment string) []byte {
 	for i := range v.Keys {
 		if v.Keys[i].ID == fragment {
@@ -84,10 +85,11 @@ func redirect(c echo.Context, location string, at asOf) {
 	c.Response().WriteHeader(http.StatusSeeOther)
 }
 
-// locate resolves ref against endpoint as RFC 3986 says. endpoint is an absolute URL whose path ends in /.
-// locate refuses every result outside the endpoint: another authority, or a path that is not below the
-// endpoint's. That includes a path that would leave the endpoint if a server on the way decoded it once too
-// often. fragment is added unless it is empty. The error's kind is Invalid.
+// locate resolves ref against endpoint (RFC 3986), and adds fragment unless that is empty. endpoint is an absolute URL whose
+// path ends in /.
+//
+// The result must stay below the endpoint, even if a server on the way decodes the path once too often. Otherwise the error's
+// kind is Invalid.
 func locate(endpoint, ref, fragment string) (string, error) {
 	base, err := url.Parse(endpoint)
 	if err != nil {
@@ -111,7 +113,7 @@ func locate(endpoint, ref, fragment string) (string, error) {
 	return target.String(), nil
 }
 
-// parseReference checks what can be checked before the endpoint is known. If fragment is not empty, ref must
+// parseReference parses a relative reference, with the checks that need no endpoint. If fragment is not empty, ref must
 // have none. The error's kind is Invalid.
 func parseReference(ref, fragment string) (*url.URL, error) {
 	if !consists(ref, "-._~!$&'()*+,;=:@/?#") || strings.Count(ref, "#") > 1 {
@@ -133,7 +135,7 @@ func hasSchemeOrAuthority(u *url.URL) bool {
 	return hasScheme || u.Host != "" || u.User != nil
 }
 
-// inside reports whether path is below base, both as written and when it is decoded completely. The decoded
+// isBelow reports whether path is below base, both as written and when it is decoded completely. The decoded
 // path must have no dot segments, backslashes or control characters. Some servers cut a decoded path at a
 // parameter, a query, a fragment or a space, so a dot segment before one of these is refused, too.
 func inside(base, path string) bool {

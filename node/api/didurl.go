@@ -24,7 +24,7 @@ func cutDIDURL(whole string) didURL {
 	return u
 }
 
-// check checks the syntax first, and then that the method is dcann.
+// check validates the syntax first, and then that the method is dcann.
 func (u didURL) check() *resolutionError {
 	name, hasScheme := strings.CutPrefix(u.did, "did:")
 	method, specific, _ := strings.Cut(name, ":")
@@ -61,7 +61,7 @@ func isMethodSpecificID(s string) bool {
 	return s != "" && !strings.HasSuffix(s, ":") && consists(s, ".-_:")
 }
 
-// consists reports whether s has only letters, digits, %XX and the characters in extra.
+// consistsOf reports whether s has only letters, digits, %XX and the characters in extra.
 func consists(s, extra string) bool {
 	for i := 0; i < len(s); i++ {
 		switch c := s[i]; {

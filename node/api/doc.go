@@ -1,18 +1,15 @@
-// Package api is the HTTP server of a registry (DESIGN 12). It uses echo, and has one type of handlers for
-// each job. Package registry/wire defines the contract: bodies and statuses. Start at server.go, which lists
-// the routes, and go on to resolution.go, which has the main job. frame.go has what all handlers share, and
-// local.go what those of a node share.
+// Package api is the HTTP server of a registry node, and of a resolver (DESIGN 12). It uses echo. Package registry/wire
+// defines the bodies and statuses, and openapi.yaml describes them. Start at server.go, which lists the routes, and continue
+// with resolution.go, which resolves a DID. shared.go has the state of all handlers, and local.go that of a node's handlers.
 //
-// A read parses its options, waits until this node may answer (barrier.go), takes the answer from the cache
-// (cache.go) or renders it from the state (render.go, document.go), and replies. A write checks the size and
-// the type of the body (body.go), parses the signed object and checks its signature, and submits it to the
-// cluster. Handlers return errors, and errors.go renders all of them.
+// A read parses its query, passes the read barrier (barrier.go), and takes the response from the cache (cache.go) or renders
+// it from the state (render.go, document.go). A write reads its body (body.go), parses the signed object, verifies its
+// signature, and submits it to the cluster (operations.go). Handlers return errors, and errors.go renders them.
 //
-// Clients must not be able to use up the memory and the processors that the node needs for its other work.
-// budget.go counts what requests hold at a time, and limits.go what an address asks for. pages.go and
-// stream.go write long answers, and body.go reads from slow senders. metrics.go has the metrics of requests.
+// Clients must not be able to exhaust the memory and the processors that the node needs for Raft. limits.go has the rate
+// limits, and budget.go the limits on concurrent requests and their memory. throttle.go slows bulk work down while the machine
+// is overloaded. pages.go and stream.go write long responses, with deadlines for slow clients.
 //
-// Most requests read a passport whose answer is in the cache. So that path (identifier in resolution.go, send
-// in cache.go) does little more than echo itself. It uses no goroutine, timer, context value or log line, and
-// its header values were made when the answer was rendered.
+// Most requests read a passport whose response is cached. That hot path (identifier in resolution.go, send in cache.go) uses
+// no goroutine, timer, context value or log line, and its header values are formatted when the response is rendered.
 package api

@@ -8,8 +8,10 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// This file renders a record as a W3C DID document.
+
 // appendDocument writes v as wire.Document (DESIGN 12). context is the JSON-LD context of the representation,
-// or empty for none. For only, see services.
+// or empty for none. If only is not empty, the document has only the service with that fragment.
 func appendDocument(dst []byte, v *state.View, context, only string) []byte {
 	dst = appendContext(dst, context)
 	dst = append(dst, `"id":`...)
@@ -90,6 +92,8 @@ func appendFragment(dst []byte, id registry.ID, fragment string) []byte {
 	return append(dst, '"')
 }
 
+// appendRelationship writes the verification relationship name, with the keys for which has is true. It writes nothing if
+// there are none, because DID Core allows no empty list.
 func appendRelationship(dst []byte, name string, v *state.View, has func(*registry.Key) bool) []byte {
 	first := true
 	for i := range v.Keys {

@@ -17,12 +17,14 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// This file turns the errors of handlers into responses and log lines.
+
 func invalid(format string, args ...any) error {
 	return registry.Errorf(registry.Invalid, format, args...)
 }
 
-// httpError is a refusal for which HTTP has a status, but the registry has no kind. It can have a header that
-// says what is expected.
+// httpError is an error that has an HTTP status but no registry.Kind, such as 405 or 415. If header is set, the response has
+// that header with value, to say what the server accepts.
 type httpError struct {
 	problem wire.Problem
 	header  string
@@ -34,7 +36,7 @@ func (e *httpError) Error() string { return e.problem.Detail }
 // Unwrap returns Invalid: the request is at fault, not this node.
 func (e *httpError) Unwrap() error { return registry.Invalid }
 
-// panicked is a panic as an error. Both fields are only for the log.
+// panicError is a recovered panic. Both fields are only for the log.
 type panicked struct {
 	value any
 	stack []byte
@@ -42,8 +44,7 @@ type panicked struct {
 
 func (p *panicked) Error() string { return fmt.Sprintf("panic: %v", p.value) }
 
-// recovered turns a panic into the error that a function returns. The function must defer it. recovered
-// passes http.ErrAbortHandler on, because net/http handles it.
+// recoverAsError stores a panic in *err. Call it with defer. It re-raises http.ErrAbortHandler, which net/http handles.
 func recovered(err *error) {
 	if p := recover(); p != nil {
 		if p == http.ErrAbortHandler {
@@ -53,8 +54,8 @@ func recovered(err *error) {
 	}
 }
 
-// caught returns the value of a panic as an error. Call it in the deferred function that recovers, where the
-// stack is still that of the panic.
+// newPanicError wraps the value of a panic. Call it in the deferred function that recovers, where the stack is still that of
+// the panic.
 func caught(value any) error { return &panicked{value: value, stack: debug.Stack()} }
 
 // fail is echo's error handler. It gets only the errors of echo itself, for requests that match no route.
@@ -74,18 +75,17 @@ func (s *router) fail(err error, c echo.Context) {
 	s.metrics.requests.WithLabelValues(rt.name, strconv.Itoa(c.Response().Status)).Inc()
 }
 
-// told is the answer to an error.
+// errorResponse is the response to an error.
 type told struct {
 	status      int
 	contentType string
 	body        []byte
 	retryAfter  int64
-	again       []byte // the result of ComeAgain, which is sent instead if it is not nil
+	again       []byte // from ComeAgain; if not nil, it is sent instead of body, with status 200
 }
 
-// reply renders err as a problem document (DESIGN 10), or in the form of DID Resolution. A failure of this
-// node is logged with the request's ID, which the client gets, too. A refusal is only counted, because its
-// text may quote the client.
+// reply sends err as a problem document (DESIGN 10), or as an error of DID Resolution. A server error is logged with the
+// request's ID, which the client gets too. A client error is only counted, because its text may quote the client.
 func (s *router) reply(c echo.Context, rt *route, err error) {
 	out := s.tell(c, err)
 	switch out.status {
@@ -93,18 +93,20 @@ func (s *router) reply(c echo.Context, rt *route, err error) {
 		s.logFailure(c, rt, out.status, err)
 	}
 	if c.Response().Committed {
-		// The answer had begun. Only a cut connection tells the reader that it is incomplete.
+		// The response has begun. Only an aborted connection tells the client that it is incomplete.
 		panic(http.ErrAbortHandler)
 	}
 	h := c.Response().Header()
 	var at asOf
-	if out.status == http.StatusNotFound { // see asOf.failed
+	if out.status == http.StatusNotFound { // keep the headers that asOf.markNotFound has set
 		at = asOf{h["Dcann-Index"], h["Dcann-Staleness"], h[wire.HeaderSealed], h[wire.HeaderStale], nil}
 	}
 	if out.again != nil {
 		out = told{status: http.StatusOK, contentType: wire.TypeEventStream, body: out.again}
 		at = s.asOf()
 	}
+
+	// Drop the headers that the handler has set for a successful response.
 	clear(h)
 	if rt.vary != nil {
 		h["Vary"] = rt.vary
@@ -131,9 +133,9 @@ func (s *router) reply(c echo.Context, rt *route, err error) {
 	if bodyUnread {
 		h["Connection"] = []string{"close"} // so that the rest of the body need not be read
 	}
-	// The deadline for the answer may have passed when a batch fails, so it is renewed. net/http may read the
-	// rest of a body, which must end, so that gets a deadline, too. Errors are ignored: in tests there is no
-	// connection.
+
+	// Renew the write deadline, which may have expired during a long batch. Set a read deadline too, because net/http may
+	// drain the rest of the body. The errors are ignored: in tests there is no connection.
 	control := http.NewResponseController(c.Response().Writer)
 	_ = control.SetReadDeadline(time.Now().Add(wire.HeaderTimeout))
 	_ = control.SetWriteDeadline(time.Now().Add(s.config.WriteTimeout))
@@ -141,7 +143,7 @@ func (s *router) reply(c echo.Context, rt *route, err error) {
 	_, _ = c.Response().Write(out.body)
 }
 
-// tell returns the answer to err.
+// errorResponseFor renders err.
 func (s *router) tell(c echo.Context, err error) told {
 	if re, ok := errors.AsType[*resolutionError](err); ok {
 		contentType, body, err := re.render()
@@ -188,14 +190,14 @@ func (s *frame) problem(err error) wire.Problem {
 func (s *router) logFailure(c echo.Context, rt *route, status int, err error) {
 	args := append([]any{"route", rt.name, "method", c.Request().Method, "status", status}, failure(requestID(c), err)...)
 	switch {
-	case status == http.StatusInternalServerError: // a defect, even if the client has gone
+	case status == http.StatusInternalServerError: // a bug, even if the client has disconnected
 		s.log.Error("request failed", args...)
-	case s.logUnanswered && c.Request().Context().Err() == nil: // not if the client has gone
+	case s.logUnanswered && c.Request().Context().Err() == nil: // not if the client has disconnected
 		s.log.Warn("request not answered", args...)
 	}
 }
 
-// failure returns the log attributes of an error: the request's ID, the error, and the stack of a panic.
+// failureAttrs returns the log attributes of an error: the request's ID, the error, and the stack of a panic.
 func failure(requestID string, err error) []any {
 	args := []any{"request_id", requestID, "error", err.Error()}
 	if p, ok := errors.AsType[*panicked](err); ok {
@@ -224,8 +226,8 @@ const (
 	unreadKey    = "unread" // set if the body was not read to its end
 )
 
-// takeRequestID keeps the ID that a client gave its request, and sends it back. An ID that is too long or has
-// unusual characters is replaced by a new one, because it would go into the log.
+// adoptRequestID uses the ID that the client gave its request, and echoes it. An invalid ID is replaced by a random one,
+// because the ID goes into the log.
 func takeRequestID(c echo.Context, id string) {
 	if !validRequestID(id) {
 		id = rand.Text()
@@ -247,7 +249,7 @@ func validRequestID(id string) bool {
 	return true
 }
 
-// requestID returns the ID of the request. It is made at the first call, because most requests need none.
+// requestID returns the ID of the request. It generates one at the first call, because most requests need none.
 func requestID(c echo.Context) string {
 	if id, ok := c.Get(requestIDKey).(string); ok {
 		return id

@@ -14,26 +14,28 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// eventPage is a rendered piece of the journal. It is never changed, so any number of streams can write it.
+// This file renders journal entries as events, and caches the rendered pages for the streams in events.go.
+
+// eventPage is a run of rendered events. It is immutable, so any number of streams can write it.
 type eventPage struct {
 	text []byte
-	next wire.Cursor   // cursor of the last entry that was read for it, or of the stream if there was none
-	told int           // number of events
-	more bool          // the page is full: the journal may hold more events
-	end  uint64        // where the journal ended when the page was rendered
-	took time.Duration // to render
+	next wire.Cursor   // where the next page begins: the last entry that was read, even if that was a skipped seal
+	told int           // of events
+	more bool          // the page is full, so the journal may have more events
+	end  uint64        // the end of the journal when the page was rendered
+	took time.Duration // to render the page
 }
 
-// eventPages keeps rendered pages. A thousand streams that wait for events need the same page at the same
-// moment, and only the first ones render it. It is safe for concurrent use.
+// eventPages is a cache of rendered pages. A thousand live streams need the same page at the same moment, and only the first
+// few render it. It is safe for concurrent use.
 type eventPages struct {
 	mu    sync.Mutex
 	from  journalState
 	pages map[eventKey]*eventPage
 }
 
-// journalState is the same as long as all entries of the journal still read as they did. An erasure may
-// remove what an event told, and a new incarnation changes the cursors.
+// journalState changes when existing entries would render differently, which invalidates the cache. An erasure may remove
+// content from an event, and a new incarnation changes the cursors.
 type journalState struct{ erasure, incarnation uint64 }
 
 func (a journalState) before(b journalState) bool {
@@ -47,11 +49,11 @@ type eventKey struct {
 
 func (want *eventQuery) key() eventKey { return eventKey{want.after, want.sse, want.seals} }
 
-// mostEventPages is how many pages are kept. Each has at most eventBytes and one more event.
+// maxEventPages is how many pages are cached. Each has at most eventBytes, plus one event.
 const mostEventPages = 128
 
-// get returns the page for want, or nil if it must be rendered. now is the present journalState, and end the
-// position where the journal ends. A page that is not full serves only until the journal grows.
+// get returns the cached page for want, or nil. now is the current journalState, and end the end of the journal. A page that
+// is not full is valid only until the journal grows. A query with a limit never uses the cache.
 func (p *eventPages) get(now journalState, end uint64, want *eventQuery) *eventPage {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -64,7 +66,7 @@ func (p *eventPages) get(now journalState, end uint64, want *eventQuery) *eventP
 	return nil
 }
 
-// put keeps a page. from is the state that the journal had before the page was rendered.
+// put caches a page. from is the state that the journal had before the page was rendered.
 func (p *eventPages) put(from journalState, want *eventQuery, page *eventPage) {
 	if want.limit != math.MaxInt {
 		return
@@ -81,7 +83,7 @@ func (p *eventPages) put(from journalState, want *eventQuery, page *eventPage) {
 	p.pages[want.key()] = page
 }
 
-// toldAlready returns the page for want if another stream had it rendered.
+// cachedPage returns the page for want if another stream has rendered it, and otherwise nil.
 func (s *eventHandlers) toldAlready(want *eventQuery) *eventPage {
 	return s.told.get(s.journalState(), s.state.NextPosition(), want)
 }
@@ -90,8 +92,7 @@ func (s *eventHandlers) journalState() journalState {
 	return journalState{s.state.ErasureIndex(), s.state.Incarnations().Present().Number}
 }
 
-// renderEvents renders the next events for want, about eventBytes of them. It ends the turn that awaitTurn
-// took.
+// renderEvents renders the next page for want. It releases the token that acquireToken took.
 func (s *eventHandlers) renderEvents(want *eventQuery) (*eventPage, error) {
 	defer func() {
 		<-s.telling
@@ -102,7 +103,7 @@ func (s *eventHandlers) renderEvents(want *eventQuery) (*eventPage, error) {
 	from := s.journalState()
 	end := s.state.NextPosition()
 	if page := s.toldAlready(want); page != nil {
-		s.strain.rest(began.Add(-page.took)) // to send a page takes about as long as to render it
+		s.strain.rest(began.Add(-page.took)) // sending a page costs about as much as rendering it
 		return page, nil
 	}
 	defer s.strain.rest(began)
@@ -119,8 +120,8 @@ func (s *eventHandlers) renderEvents(want *eventQuery) (*eventPage, error) {
 	return page, nil
 }
 
-// appendEvents renders a page. It goes past the seals, even if they are not told: a stream must not read them
-// again at each new entry.
+// appendEvents renders events into buf, and updates page. It advances page.next past seals that the client does not want,
+// so that a stream does not read them again at each new entry.
 func (s *eventHandlers) appendEvents(buf *[]byte, want *eventQuery, page *eventPage) error {
 	for read := 0; read < longestPage; {
 		asked := want.page
@@ -142,6 +143,7 @@ func (s *eventHandlers) appendEvents(buf *[]byte, want *eventQuery, page *eventP
 				return nil
 			}
 			if len(*buf) >= eventBytes {
+				// Entries can have 11 KiB, so next time read only as many as have fitted into this page.
 				want.page = i + 1
 				page.more = true
 				return nil
@@ -194,9 +196,8 @@ func appendEvent(dst []byte, e *state.JournalEntry, sse bool) ([]byte, error) {
 	return dst, err
 }
 
-// appendEventObject adds what is told only of organisations and policies: the identifier of an organisation,
-// and the signed object. If the entry changes the organisation's status, the object is the status statement
-// or the operation that caused the change.
+// appendEventObject adds the members that only events of organisations and policies have: the organisation's identifier, and
+// the signed object. For a change of status, the object is the status statement or the operation that caused it.
 func appendEventObject(dst []byte, e *state.JournalEntry) ([]byte, error) {
 	if e.ID != "" {
 		dst = appendMember(dst, "id", e.ID)

@@ -16,25 +16,24 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// eventBytes is the number of bytes after which events are written. journalPage is the largest number of
-// entries that are read from the journal at a time. Entries of organisations can have 11 KiB, so after a full
-// page only as many are read as fitted into it. longestPage is the number of entries after which a page ends
-// in any case: nearly all may be seals, which most readers are not told.
+// This file serves GET /v1/events, which streams the journal: first the existing entries, then new ones as they are applied.
+
+// The limits of one page of events.
 const (
-	eventBytes  = 32 << 10
-	journalPage = 128
-	longestPage = 1024
+	eventBytes  = 32 << 10 // a page ends when its text has this length
+	journalPage = 128      // the most entries in one read of the journal
+	longestPage = 1024     // a page also ends after this many entries, since nearly all may be seals that are skipped
 )
 
-// eventQuery is what a reader of events asks for. It changes as the stream goes on.
+// eventQuery is a client's request for events. The stream updates it as it advances.
 type eventQuery struct {
 	after  wire.Cursor
-	limit  int // how many events are still to be told
-	page   int // how many entries to read from the journal at a time
-	follow bool
-	seals  bool // tell the seals of the log, too
-	sse    bool
-	stale  bool // goes on even if this node has not heard from the leader for long
+	limit  int  // how many events may still be sent
+	page   int  // how many entries to read from the journal at a time
+	follow bool // wait for new events at the end of the journal
+	seals  bool // include the seals of the log
+	sse    bool // send server-sent events instead of NDJSON
+	stale  bool // continue even if this node has lost contact with the leader
 
 	resumed bool // after is from the header Last-Event-ID, not from the parameter
 }
@@ -42,12 +41,11 @@ type eventQuery struct {
 // eventHandlers stream the registry's events.
 type eventHandlers struct {
 	*localState
-	telling chan struct{} // one token for each stream whose next events are being rendered
+	telling chan struct{} // a semaphore for streams that render a page
 	told    eventPages
 }
 
-// events answers GET /v1/events as NDJSON or server-sent events. It tells the journal in order and then,
-// unless follow=false, new entries as they come.
+// events answers GET /v1/events, as NDJSON or as server-sent events.
 func (s *eventHandlers) events(c echo.Context) error {
 	r := c.Request()
 	q, fresh, err := readQuery(r, wire.ParamAfter, wire.ParamLimit, wire.ParamFollow, wire.ParamSeals)
@@ -90,8 +88,8 @@ func (s *eventHandlers) events(c echo.Context) error {
 	return s.follow(r, w, want)
 }
 
-// goOnAfter checks that the journal holds what the reader has read. If the cursor is from the header
-// Last-Event-ID, a refusal names the header.
+// validateStart validates the cursor at which the client wants to start. If that is from the header Last-Event-ID, the error
+// names the header.
 func (s *eventHandlers) goOnAfter(want *eventQuery) (err error) {
 	want.after, err = s.position(want.after)
 	if refusal, ok := errors.AsType[*registry.Error](err); ok && want.resumed {
@@ -101,8 +99,8 @@ func (s *eventHandlers) goOnAfter(want *eventQuery) (err error) {
 	return err
 }
 
-// openEvents makes the stream and its headers. Only NDJSON that ends may be compressed. Live events would
-// wait in the compressor.
+// openEvents creates the stream and sets its headers. Only NDJSON without follow may be compressed, because the compressor
+// would hold live events back.
 func (s *eventHandlers) openEvents(c echo.Context, want eventQuery, at asOf) *stream {
 	w := newStream(c, s.config.WriteTimeout)
 	if !want.follow && !want.sse {
@@ -130,7 +128,7 @@ func parseEventQuery(header http.Header, q url.Values) (want eventQuery, err err
 			return want, invalid("%s %v", wire.ParamAfter, err)
 		}
 	}
-	// A browser that connects again sends its first URL again, so the header overrides the parameter.
+	// A browser reconnects with its original URL, so the header overrides the parameter.
 	if last := header.Get(wire.HeaderLastEventID); last != "" {
 		if want.after, err = parseCursor(last); err != nil {
 			return want, invalid("%s %v", wire.HeaderLastEventID, err)
@@ -149,24 +147,25 @@ func parseEventQuery(header http.Header, q url.Values) (want eventQuery, err err
 	return want, err
 }
 
-// follow writes events. It ends at the limit, at the end of the journal (without follow), at the end of the
-// stream's life, or when the reader or this node goes away. If a new incarnation begins meanwhile, the stream
-// goes on as long as the journal still holds everything that it has read. Otherwise it ends, and the reader
-// learns the reason when it connects again.
+// follow writes events until it reaches the limit, the end of the journal (without follow) or the stream's lifetime, or until
+// the client disconnects or the server closes.
+//
+// If a new incarnation begins meanwhile, the stream continues as long as the journal still has every entry that was sent.
+// Otherwise it ends, and the client learns the reason when it reconnects.
 func (s *eventHandlers) follow(r *http.Request, w *stream, want eventQuery) error {
 	ctx := r.Context()
 	if want.follow {
 		life := s.config.StreamLife
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, life-rand.N(life/8+1)) // readers must not all return at once
+		ctx, cancel = context.WithTimeout(ctx, life-rand.N(life/8+1)) // jitter, so that clients do not all reconnect at once
 		defer cancel()
 	}
 	heartbeat := time.NewTicker(max(s.config.Heartbeat, time.Millisecond))
 	defer heartbeat.Stop()
 	for {
-		grown := s.state.Grown(want.seals) // taken before reading, so that no entry is missed in between
+		grown := s.state.Grown(want.seals) // before the read, so that no new entry is missed
 		page := s.toldAlready(&want)
-		if page == nil || page.more { // a stream that reads a long journal takes turns with others, rendered or not
+		if page == nil || page.more { // a stream that is catching up needs a token even for a cached page
 			var over bool
 			w.untimed(func() { over = s.awaitTurn(ctx, w, heartbeat.C, want) })
 			if over {
@@ -174,7 +173,7 @@ func (s *eventHandlers) follow(r *http.Request, w *stream, want eventQuery) erro
 			}
 			var err error
 			if page, err = s.renderEvents(&want); err != nil {
-				return err // cuts the connection: an orderly end would say that this was all
+				return err // aborts the connection: a clean end would claim that the journal ends here
 			}
 		}
 		err := s.writeEvents(w, &want, page)
@@ -183,12 +182,12 @@ func (s *eventHandlers) follow(r *http.Request, w *stream, want eventQuery) erro
 			return nil
 		}
 		if errors.Is(err, errGone) {
-			return nil // the reader has gone
+			return nil
 		}
 		if err != nil {
-			return err // cuts the connection: an orderly end would say that this was all
+			return err // aborts the connection, as above
 		}
-		if len(page.text) > 0 { // a page of seals may tell nothing
+		if len(page.text) > 0 { // it is empty if all entries were skipped seals
 			heartbeat.Reset(max(s.config.Heartbeat, time.Millisecond))
 		}
 		switch {
@@ -206,9 +205,8 @@ func (s *eventHandlers) follow(r *http.Request, w *stream, want eventQuery) erro
 	}
 }
 
-// cutShort ends a stream before it has told everything. With follow, the stream ends in good order. Without
-// follow, cutShort returns an error, which cuts the connection if the answer has begun. An orderly end would
-// say that this was all.
+// endEarly ends a stream that still has events to send. With follow, it ends cleanly, and the client reconnects. Without
+// follow, a clean end would claim that the journal ends here, so it returns an error, which aborts the connection.
 func (s *eventHandlers) cutShort(w *stream, want eventQuery) error {
 	if !want.follow {
 		return registry.Errorf(registry.Unavailable, "this node is being stopped, or the client disconnected")
@@ -217,14 +215,14 @@ func (s *eventHandlers) cutShort(w *stream, want eventQuery) error {
 	return nil
 }
 
-// errParted means that the journal no longer holds what the reader was told.
+// errDiverged means that a restore has replaced entries that the client has received.
 var errParted = errors.New("the journal's entries have been replaced since this client read them")
 
-// awaitTurn waits for a turn to render events (eventHandlers.telling), and sends heartbeats meanwhile. If over is
-// true, the stream must end, and no turn was taken.
+// acquireToken waits for one of eventHandlers.renderTokens, and sends heartbeats meanwhile. If over is true, the stream must
+// end, and no token was taken.
 func (s *eventHandlers) awaitTurn(ctx context.Context, w *stream, beat <-chan time.Time, want eventQuery) (over bool) {
 	if !want.follow {
-		beat = nil // without follow, the reader expects only events
+		beat = nil // without follow, the client expects only events
 	}
 	s.tellers.Add(1)
 	select {
@@ -253,12 +251,9 @@ func (s *eventHandlers) awaitTurn(ctx context.Context, w *stream, beat <-chan ti
 	}
 }
 
-// writeEvents writes a page and moves want on. A stream holds no buffer while it waits. The headers say
-// whether the answer is compressed. So they are sent with the first event, or when there is nothing to tell
-// yet.
+// writeEvents writes a page, and advances want.
 func (s *eventHandlers) writeEvents(w *stream, want *eventQuery, page *eventPage) error {
-	// Checked only after the page was read: a page of a new history must not follow events that this history
-	// lacks.
+	// Validate after the page was read. Otherwise a page from after a restore could follow events that the restore has lost.
 	if _, err := s.position(want.after); err != nil {
 		return fmt.Errorf("%w: %w", errParted, err)
 	}
@@ -281,8 +276,7 @@ func (s *eventHandlers) writeEvents(w *stream, want *eventQuery, page *eventPage
 	return nil
 }
 
-// isOver reports whether the stream must end. pause checks this, too, but the stream of a reader that is far
-// behind never pauses.
+// shouldEnd reports whether the stream must end. waitForEvents checks that too, but a stream that is far behind never waits.
 func (s *eventHandlers) isOver(ctx context.Context) bool {
 	select {
 	case <-s.closed:
@@ -292,9 +286,10 @@ func (s *eventHandlers) isOver(ctx context.Context) bool {
 	}
 }
 
-// beat writes a heartbeat, which says that there was nothing to tell. A node that is cut off from its leader,
-// or was removed, cannot know that. So beat returns false if this node would refuse the request now (DESIGN
-// 9), and also if the reader has gone. The stream must then end.
+// sendHeartbeat writes a heartbeat, and returns false if the stream must end.
+//
+// A heartbeat claims that there are no new events. A node that has lost its leader, or was removed, cannot know that. So the
+// stream ends if this node would now refuse the request (DESIGN 9). It also ends if the client has disconnected.
 func (s *eventHandlers) beat(w *stream, want eventQuery) bool {
 	if !want.stale && s.cluster.Bounded() != nil {
 		_ = w.flush()
@@ -307,7 +302,7 @@ func (s *eventHandlers) beat(w *stream, want eventQuery) bool {
 	return w.write([]byte(sign)) == nil && w.flush() == nil
 }
 
-// pause waits until the journal grows, and sends heartbeats meanwhile. If done is true, the stream has ended.
+// waitForEvents waits until the journal grows, and sends heartbeats meanwhile. If done is true, the stream has ended.
 func (s *eventHandlers) pause(ctx context.Context, w *stream, grown <-chan struct{}, beat <-chan time.Time, want eventQuery) (done bool) {
 	var due <-chan time.Time
 	for {
@@ -331,12 +326,11 @@ func (s *eventHandlers) pause(ctx context.Context, w *stream, grown <-chan struc
 	}
 }
 
-// fanOut is how much each stream adds to the time that all streams together take to tell a new event.
+// fanOut is how much each open stream widens the window in which all streams send a new event.
 const fanOut = 500 * time.Microsecond
 
-// turnOfAll returns how long a stream waits before it tells a new event. All streams hear of it at once. If
-// they all told it at once, other requests would wait behind hundreds of them. So each stream waits for a
-// random time. A thousand streams tell an event within half a second.
+// fanOutDelay returns a random delay before a stream sends a new event. All streams wake up at once, and without the delay
+// other requests would queue behind hundreds of them. A thousand streams send an event within half a second.
 func (s *eventHandlers) turnOfAll() time.Duration {
 	return rand.N(time.Duration(s.limits.streams.Used())*fanOut + 1)
 }

@@ -9,22 +9,20 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A browser's EventSource (HTML standard, section 9.2) connects again when its stream ends, and sends the ID
-// of the last event that it saw. But it gives up for good if the answer has a status other than 200, or
-// another media type. So a node that cannot serve it now answers with a stream that ends at once and says
-// when to come again.
+// This file keeps browsers connected during an outage. An EventSource (HTML standard, section 9.2) reconnects when its stream
+// ends, but gives up for good after a status other than 200, or another media type. So instead of 429 or 503, a node sends it
+// an empty stream whose field retry says when to reconnect.
 
-// reconnect returns how long an EventSource should wait before it connects again. The time varies, so that
-// not all clients of a stopped node come back at the same moment.
+// reconnectDelay returns how long an EventSource should wait before it reconnects. It has jitter, so that the clients of a
+// stopped node do not all return at once.
 func reconnect() time.Duration { return time.Second + rand.N(2*time.Second) }
 
 func appendRetry(dst []byte, after time.Duration) []byte {
 	return fmt.Appendf(dst, "retry: %d\n", after.Milliseconds())
 }
 
-// ComeAgain returns the body of type text/event-stream that answers r instead of problem. It returns nil if r
-// does not come from an EventSource, or if problem is not temporary. A comment in the body tells people the
-// detail of problem.
+// ComeAgain returns a body of type text/event-stream to send instead of problem, which makes an EventSource reconnect later.
+// A comment in the body has the problem's detail. It returns nil if r is not from an EventSource, or if problem is permanent.
 func ComeAgain(r *http.Request, problem wire.Problem) []byte {
 	passing := problem.Status == http.StatusServiceUnavailable || problem.Status == http.StatusTooManyRequests
 	if !passing || r.URL.Path != wire.PathEvents || !acceptsEvents(r.Header["Accept"]) {

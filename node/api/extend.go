@@ -11,14 +11,16 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// Handle adds a route for GET and HEAD, with the limits and metrics of all routes. A path that ends in * covers all
-// that begin so. An error of handle is answered with a problem document. Call it before the first request.
+// This file lets other packages, such as the explorer, add routes to a Server.
+
+// Handle adds a route for GET and HEAD, with the limits and metrics of all routes. A path that ends in * matches by prefix.
+// An error of handle is sent as a problem document. Call Handle before the first request.
 func (s *Server) Handle(path string, handle func(http.ResponseWriter, *http.Request) error) {
 	s.route([]string{http.MethodGet, http.MethodHead}, path, func(c echo.Context) error { return handle(c.Response(), c.Request()) })
 }
 
-// Find proves a record for a handler of Handle, within the deadline and the limits of its client. A record that is
-// gone is a result, not an error. Only the Server of NewResolver can do that.
+// Find looks up and verifies a record for a handler that was added with Handle. The resolver's deadline and the client's rate
+// limit apply. A deactivated or erased record is a result, not an error. Find works only on a Server from NewResolver.
 func (s *Server) Find(r *http.Request, id registry.ID, fresh bool) (*resolver.Result, error) {
 	p, ok := s.resolves.records.(*provedRecords)
 	if !ok {

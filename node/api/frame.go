@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 )
 
-// frame is what all handlers share: settings, limits, metrics, and turns on the processors.
+// sharedState is what all handlers share: the configuration, the limits, the metrics, and the semaphores for expensive work.
 type frame struct {
 	config  Config
 	log     *slog.Logger
@@ -14,15 +14,15 @@ type frame struct {
 	limits  *limits
 	closed  chan struct{} // closed by Server.Close, to end the streams
 
-	// Tokens for work that keeps a processor busy for long. Work that waits for a token leaves the processors
-	// to the node's other work. If a leader's own work had to queue behind that of a thousand clients, it
-	// would lose its leadership.
-	workers chan struct{} // one token for each chunk of identifiers or short bundle; it may wait for the disk
-	parsing chan struct{} // one token for each signature being checked
-	paging  chan struct{} // one token for each page being rendered
-	packing chan struct{} // one token for each piece of an answer being compressed
-	tellers atomic.Int64  // streams that have a token of eventHandlers.telling, or wait for one
-	strain  strain        // makes work that can wait pause while the machine is busy
+	// Semaphores for work that keeps a processor busy: a goroutine sends to take a token, and receives to release it. They
+	// leave processor time for Raft. A leader whose own work queued behind a thousand clients would lose its leadership.
+	workers chan struct{} // for rendering a chunk of a batch or a short bundle, which may wait for the disk
+	parsing chan struct{} // for verifying a signature
+	paging  chan struct{} // for rendering a page
+	packing chan struct{} // for compressing a chunk of a response
+
+	tellers atomic.Int64 // streams that hold one of eventHandlers.renderTokens, or wait for one
+	strain  strain       // slows bulk work down while the machine is overloaded
 }
 
 func newFrame(config Config, log *slog.Logger) *frame {
@@ -43,5 +43,5 @@ func newFrame(config Config, log *slog.Logger) *frame {
 	return f
 }
 
-// longWorkTokens has a token for half of the processors, which leaves the others to short requests.
+// longWorkTokens returns a semaphore for half of the processors, which leaves the others to short requests.
 func longWorkTokens() chan struct{} { return make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)) }

@@ -10,18 +10,17 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// limits bound what clients may use of this node (DESIGN 6, rule 7; DESIGN 12). The counts exist only in
-// memory.
+// limits are the rate limits and concurrency budgets for clients (DESIGN 6, rule 7; DESIGN 12). They are kept only in memory.
 type limits struct {
 	limit.Clients
 
 	requests, creations *limit.Rates // nil: no limit
-	scrapes             *limit.Rates // for reading the metrics, which takes more work than other answers
+	scrapes             *limit.Rates // for /metrics, which is more expensive than other reads
 
 	memory, streams, batches, resolves, pages *limit.Budget
 }
 
-// How often one address may read the metrics: per second in the long run, and at once.
+// The rate and the burst at which one address may read /metrics.
 const (
 	scrapesPerSecond = 2
 	scrapesAtOnce    = 20
@@ -56,11 +55,11 @@ func (l *limits) request(from limit.Source) error {
 	return nil
 }
 
-// charge counts further work of a request that was accepted. It never refuses.
+// charge counts an accepted request as n more requests, for the work that it has caused. It never refuses.
 func (l *limits) charge(from limit.Source, n int) { l.requests.Give(from, -float64(n), time.Now()) }
 
-// creation counts one record that an address creates. The caller calls give if no record was created. The
-// error's kind is Quota.
+// creation counts one new record against the client's limit. The caller calls refund if no record was created after all.
+// The error's kind is Quota.
 func (l *limits) creation(r *http.Request) (give func(), err error) {
 	from := l.Source(r)
 	if wait := l.creations.Take(from, 1, time.Now()); wait > 0 {

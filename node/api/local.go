@@ -8,8 +8,8 @@ import (
 	"github.com/dcann/dcann/registry/state"
 )
 
-// localState is this node's copy of the registry. It knows how current the copy is (asof.go, cursor.go), and when a
-// read may use it (barrier.go). A resolver has none.
+// localState gives a node's handlers access to its replica and to Raft. Its methods report how fresh the replica is (asof.go),
+// validate cursors (cursor.go), and implement the read barrier (barrier.go). A resolver has no localState.
 type localState struct {
 	*frame
 	cluster Cluster
@@ -24,14 +24,14 @@ func newLocalState(f *frame, cl Cluster, st *state.Store) *localState {
 	return s
 }
 
-// now returns the time for which answers are rendered. It is registry time, by which the next operation would
-// be judged.
+// now returns the time for which responses are rendered. It is registry time, which never goes back, and which the next
+// operation would be validated against.
 func (s *localState) now() registry.Millis {
 	return max(registry.MillisOf(s.config.Clock.Now()), s.state.LastTime())
 }
 
-// noPolicy returns the reason why this node has no policy. A node that has not caught up may lack the policy
-// that is in force. A node without free disk space cannot write the first policy.
+// noPolicy returns the error for a node that has no policy yet, with the likely cause. A node that has not caught up may not
+// have received the policy. A node whose disk is full cannot write the first one.
 func (s *localState) noPolicy() error {
 	if err := cmp.Or(s.cluster.Ready(), s.cluster.Space()); err != nil {
 		return notReady(err)

@@ -22,15 +22,17 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A tile never changes within one log. A partial one is soon replaced by a longer one, so it is not worth
-// keeping. Neither is one whose URL names no log, since it has other content after a restore.
+// This file serves the transparency log (C2SP tlog-tiles), and the bundles that prove a record against it.
+
+// The values of Cache-Control for tiles. A full tile never changes within one log. The short lifetime is for a partial tile,
+// which is soon superseded, and for a tile whose URL names no log, because a restore changes its content.
 var (
 	valueFullTile    = []string{"public, max-age=31536000, immutable"}
 	valuePartialTile = []string{"public, max-age=60"}
 )
 
-// logPrefixes are where the present log is served: at the root, and under the path of its origin, which is
-// where C2SP tlog-tiles has clients look.
+// logPrefixes are the routes under which the current log is served: the root, and the path of the log's origin, where clients
+// of C2SP tlog-tiles expect it.
 var logPrefixes = []string{"", "/:country", "/:country/:epoch"}
 
 // logPrefix returns the part of the request's path that names a log, or "".
@@ -165,6 +167,7 @@ func (s proofHandlers) recordBundle(c echo.Context) error {
 	})
 }
 
+// readDisclosures reads the body of a POST: the disclosures of the granted strands that the client wants proved.
 func (s proofHandlers) readDisclosures(c echo.Context, memory *limit.Hold) (all []registry.Disclosure, _ error) {
 	text, err := s.readSigned(c, wire.TypeJSON, wire.MaxDisclosures, memory)
 	if err != nil {
@@ -216,11 +219,11 @@ func (s proofHandlers) subjectBundle(c echo.Context) error {
 	})
 }
 
-// prover makes a bundle. It calls step for each entry that it reads, and gives up with the error of step.
+// prover builds a bundle. It calls step for each entry that it reads, and stops if step returns an error.
 type prover func(ctx context.Context, step func() error) (*proof.Bundle, error)
 
-// bundle sends what prove returns. Most bundles are short, and are made at once. A long one is begun again as
-// a page, which waits for its turn and rests on a busy machine.
+// bundle sends the bundle that prove builds. Most bundles are short, and are built at once. If it turns out to be long, it is
+// built again as a page (pages.go), which is queued and throttled.
 func (s proofHandlers) bundle(c echo.Context, q url.Values, fresh freshness, prove prover) error {
 	sealed, err := parseBool(q, wire.ParamSealed, false)
 	if err != nil {
@@ -247,7 +250,7 @@ func (s proofHandlers) bundle(c echo.Context, q url.Values, fresh freshness, pro
 	}
 	return s.page(c, at, 0, func(ctx context.Context, p *page) error {
 		read := 0
-		defer func() { s.limits.charge(p.memory.From, read/wire.ScanCost) }() // also if the client has gone
+		defer func() { s.limits.charge(p.memory.From, read/wire.ScanCost) }() // even if the client has disconnected
 		b, err := prove(ctx, func() error {
 			read++
 			if read%pageStep != 0 {
@@ -265,7 +268,7 @@ func (s proofHandlers) bundle(c echo.Context, q url.Values, fresh freshness, pro
 
 var errLongBundle = errors.New("the proof bundle is too long to be built without queueing")
 
-// shortBundle makes a bundle that takes one step of a page at most. For any other, it returns errLongBundle.
+// shortBundle builds a bundle of at most pageStep entries. For a longer one, it returns errLongBundle.
 func (s proofHandlers) shortBundle(ctx context.Context, prove prover) ([]byte, error) {
 	select {
 	case s.workers <- struct{}{}:
@@ -287,7 +290,7 @@ func (s proofHandlers) shortBundle(ctx context.Context, prove prover) ([]byte, e
 	return b.JSON(), nil
 }
 
-// awaitPublished waits until the published log has at least this size, and reports whether it has.
+// awaitPublished waits until the published log has at least this size. It returns false after Config.SealWait.
 func (s *localState) awaitPublished(ctx context.Context, size uint64) bool {
 	ctx, cancel := context.WithTimeout(ctx, s.config.SealWait)
 	defer cancel()

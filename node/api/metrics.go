@@ -14,7 +14,7 @@ type metrics struct {
 	registry *prometheus.Registry
 }
 
-// routeMetrics are the metrics of one route, looked up only once.
+// routeMetrics are the metrics of one route. They are looked up by their labels once, not for each request.
 type routeMetrics struct {
 	ok      prometheus.Counter
 	seconds prometheus.Observer
@@ -45,7 +45,7 @@ func newMetrics(reg *prometheus.Registry) *metrics {
 	return m
 }
 
-// inUse registers a metric that says how much of a budget is in use.
+// inUse registers a gauge for how much of a budget is in use.
 func (m *metrics) inUse(budget string, value func() float64) {
 	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "dcann_http_in_use", Help: "What the requests under way hold of a budget.",

@@ -10,8 +10,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// termsPage explains the terms of wire.Namespace. The id of each heading is the name of its term. So a term's
-// IRI leads to the heading if the namespace's host shows this page.
+// termsPage documents the JSON-LD terms of wire.Namespace. Each heading has its term as its HTML id, so that a term's IRI
+// leads to its definition.
 //
 //go:embed ns.html
 var termsPage []byte
@@ -24,7 +24,7 @@ var indexPage []byte
 // contextFile is the JSON-LD context of the terms, as a file.
 const contextFile = `{"@context":` + wire.ContextTerms + "}\n"
 
-// static returns a handler that answers with a text which is the same on every node of a release.
+// static returns a handler that serves a fixed body.
 func (s *resolveHandlers) static(mediaType string, text []byte) echo.HandlerFunc {
 	a := newRendered(http.StatusOK, []string{mediaType}, nil, text, new(state.View), 0)
 	return func(c echo.Context) error {

@@ -14,18 +14,19 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// writeHandlers check signed objects, and submit them to the cluster.
+// writeHandlers parse signed objects (operations and statements), and submit them to the cluster.
 type writeHandlers struct {
 	*localState
-	lines   chan struct{} // one token for each line under way in a batch of operations
-	proving chan struct{} // one token for each statement with a long bundle
+	lines   chan struct{} // a semaphore for the lines in flight of all batches of operations
+	proving chan struct{} // a semaphore for statements that come with a long bundle
 }
 
 func newWriteHandlers(local *localState) *writeHandlers {
 	return &writeHandlers{localState: local, lines: make(chan struct{}, batchLines), proving: longWorkTokens()}
 }
 
-// submission returns the handler that takes one type of signed object.
+// submission returns the handler for one type of signed object. With sealed=true, it responds only when a published
+// checkpoint covers the write.
 func (s *writeHandlers) submission(how wire.Submission) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		q, err := query(c.Request(), wire.ParamSealed)
@@ -74,14 +75,14 @@ func (s *writeHandlers) parseAndSubmit(r *http.Request, command state.CommandTyp
 	return s.submit(r, object)
 }
 
-// withBundle has the paths that take a statement with the bundle of another country.
+// withBundle maps the paths that accept a statement with the proof bundle of another country to their commands.
 var withBundle = map[string]state.CommandType{
 	wire.PathAcceptances: state.ForeignAcceptanceCommand, wire.PathArrivals: state.ArrivalCommand,
 	wire.PathDepartures: state.DepartureCommand,
 }
 
-// takeWithBundle counts a bundle as one request for each KiB, which is about one signature to verify. Long
-// ones take turns.
+// submitWithBundle submits a statement that comes with a bundle. Each KiB counts as one request, because it has about one
+// signature to verify. A long bundle also needs a token.
 func (s *writeHandlers) takeWithBundle(c echo.Context, how wire.Submission) (state.Result, error) {
 	memory := limit.Hold{Of: s.limits.memory, From: s.limits.Source(c.Request())}
 	defer memory.Release()
@@ -102,17 +103,16 @@ func (s *writeHandlers) takeWithBundle(c echo.Context, how wire.Submission) (sta
 	return s.parseAndSubmit(c.Request(), withBundle[how.Path], body)
 }
 
-// parse reads a signed object and computes whether its signature is right. A wrong one is refused later, by
-// Cluster.Submit, because other refusals come first (DESIGN 6). parse handles as many objects at a time as
-// there are processors.
+// parse parses a signed object and verifies its signature, on at most one goroutine for each processor. A bad signature is
+// only recorded here. Cluster.Submit refuses it later, because other errors take precedence (DESIGN 6).
 func (s *writeHandlers) parse(command state.CommandType, raw []byte) (registry.Signed, error) {
 	s.parsing <- struct{}{}
 	defer func() { <-s.parsing }()
 	return state.Parse(command, raw)
 }
 
-// submit submits an object to the cluster, within the limit on creations per address (DESIGN 6, rule 7). A
-// creation counts only if it makes a record.
+// submit submits an object to the cluster, and enforces the limit on creations per address (DESIGN 6, rule 7). A creation
+// that fails, or that repeats an earlier one, is not counted.
 func (s *writeHandlers) submit(r *http.Request, object registry.Signed) (state.Result, error) {
 	ctx, cancel := context.WithTimeout(r.Context(), wire.MaxWait)
 	defer cancel()
@@ -131,10 +131,9 @@ func (s *writeHandlers) submit(r *http.Request, object registry.Signed) (state.R
 	return result, err
 }
 
-// overLimit answers a creation from an address that has used up its limit. 429 comes last in the order of
-// checks. So only a creation that would make a new record gets 429; any other gets its usual answer. To find
-// out, this node first applies everything that was acknowledged, because a node that lags could refuse
-// wrongly (DESIGN 2).
+// overLimit answers a creation from an address that has used up its limit. 429 comes last in the order of checks, so only a
+// creation that would succeed gets quota; any other gets its usual response. This node validates the operation itself, after
+// it has caught up, because a lagging node could refuse it wrongly (DESIGN 2).
 func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, quota error) (state.Result, error) {
 	if err := s.cluster.ReadIndex(ctx); err != nil {
 		return state.Result{}, waited(err, "a confirmation of leadership")
@@ -149,8 +148,9 @@ func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, q
 	case known != nil:
 		return *known, known.Err
 	case err == nil || passes(now.Add(-clockDoubt)) || passes(now.Add(clockDoubt)):
+		// The leader might accept it, so the limit applies.
 	case passes(registry.Millis(op.Iat * 1000)):
-		return s.cluster.Submit(ctx, op) // the date is far off, so the leader refuses it, too
+		return s.cluster.Submit(ctx, op) // only its date is wrong, and by so much that the leader refuses it too
 	default:
 		return state.Result{}, err
 	}
@@ -158,13 +158,12 @@ func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, q
 	return state.Result{}, quota
 }
 
-// clockDoubt is how far this node's clock may differ from the leader's, with which iat is compared (DESIGN 6,
-// rule 5). If a clock within this difference would accept the creation's date, this node cannot say that the
-// date is wrong. It cannot ask the leader either: the leader might accept the creation although the limit is
-// used up.
+// maxClockSkew is how far this node's clock may differ from the leader's, which validates iat (DESIGN 6, rule 5). Within this
+// margin, overLimit cannot tell whether a creation's date is wrong. It cannot ask the leader either, which might accept the
+// creation although the limit is used up.
 const clockDoubt = time.Minute
 
-// submitted answers a signed object that was accepted, now or before.
+// submitted sends the response for a signed object that was accepted, now (201) or earlier (200).
 func (s *writeHandlers) submitted(c echo.Context, r state.Result) error {
 	status := http.StatusCreated
 	if r.Known {

@@ -13,7 +13,9 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// resolution is a request for DID Resolution. It was checked, but its record may not exist.
+// This file parses and validates a request for W3C DID Resolution: the DID or DID URL, its options, and the header Accept.
+
+// resolution is a valid request for DID Resolution. Its record may not exist.
 type resolution struct {
 	id          registry.ID
 	as          representation
@@ -34,8 +36,7 @@ type resolution struct {
 // services, rather than for the document.
 func (r *resolution) partial() bool { return r.service != "" || r.fragment != "" }
 
-// plain reports whether the answer depends only on the identifier and the representation. Such an answer can
-// be cached.
+// cacheable reports whether the response depends only on the identifier and the representation.
 func (r *resolution) plain() bool {
 	return !r.partial() && r.versionID == "" && r.versionTime == 0 && !r.noCache
 }
@@ -45,16 +46,16 @@ func (r *resolution) redirects() bool {
 	return r.service != "" && r.as != asDID && r.as != asDIDJSON && r.as != asDIDLD
 }
 
-// dereferences reports whether the client calls the function that dereferences a DID URL, not the one that
-// resolves a DID. The two functions have different results and errors.
+// dereferences reports whether the request is for dereferencing a DID URL, and not for resolving a DID. The specification
+// gives these two functions different results and errors.
 func (r *resolution) dereferences() bool {
 	return r.as == asDereferenced || r.as != asResolution && r.beyond()
 }
 
-// beyond reports whether the client asks for more than a DID.
+// isDIDURL reports whether the request names more than a bare DID.
 func (r *resolution) beyond() bool { return r.partial() || r.path != "" || r.relativeRef != "" }
 
-// refusal returns e as an error of the function that the client calls.
+// refusal adapts e to the function that the client has called: resolving or dereferencing.
 func (r *resolution) refusal(e *resolutionError) *resolutionError {
 	e.dereferences = r.dereferences()
 	if e.dereferences && e.code == wire.InvalidDID {
@@ -95,9 +96,7 @@ func parseResolution(target, query string, body []byte, accept []string) (*resol
 	return r, nil
 }
 
-// parse checks in the order of the specification: syntax, method, known options, valid options. Before all
-// checks, it reads what decides between resolving and dereferencing, because that decides the form of an
-// error.
+// parse reports errors in the order of the specification: syntax, method, unknown options, invalid options.
 func (r *resolution) parse(target, query string, body []byte, accept []string) *resolutionError {
 	u := cutDIDURL(target)
 	// The format of an error depends on whether this is resolving or dereferencing. So read the options and Accept first, and
@@ -169,8 +168,8 @@ func readOptions(didQuery, query string, body []byte) (url.Values, *resolutionEr
 	return options, nil
 }
 
-// addParameters decodes a query once. Unlike in a form, + means a plus sign, because a relative reference may
-// contain one. The error's kind is Invalid.
+// addParameters decodes a query into options. Unlike in a form, + stays a plus sign, because a relative reference may contain
+// one. The error's kind is Invalid.
 func addParameters(options url.Values, query string) error {
 	for part := range strings.SplitSeq(query, "&") {
 		if part == "" {
@@ -211,7 +210,7 @@ func addMembers(options url.Values, body []byte) (err error) {
 		}
 		options.Add(name, string(text))
 		switch {
-		case kind == '"', slices.Contains(booleans, name): // takeOptions checks the text of a boolean
+		case kind == '"', slices.Contains(booleans, name): // parseOptions checks the text of a boolean
 		case kind == '0' && name == wire.ParamMinIndex:
 		default:
 			err = invalid("option %.40q: expected a string", name)
@@ -251,7 +250,7 @@ func (r *resolution) takeOptions(o url.Values) *resolutionError {
 		return refused(wire.InvalidOptions, err.Error())
 	}
 	if r.noCache && !named {
-		r.fresh.level = wire.Linearizable // the newest version, not just an answer from no cache
+		r.fresh.level = wire.Linearizable // noCache asks for the newest version, which a lagging node may lack
 	}
 	return nil
 }
@@ -283,15 +282,15 @@ func (r *resolution) takeVersion(o url.Values) *resolutionError {
 			return refused(wire.InvalidOptions,
 				"versionTime is "+quoted(at)+": expected UTC with Z and no fractions, as 2026-11-21T12:00:00Z")
 		}
-		// Times in metadata are cut to the second. A client that sends one back means the version at the end
-		// of that second. The time is at least 1, because 0 means none; no record is older than 1970.
+		// Times in metadata are truncated to the second, so a client that sends one back means the end of that second. The
+		// result is at least 1, because 0 means that no time was given.
 		r.versionTime = max(registry.MillisOf(t)+999, 1)
 	}
 	return nil
 }
 
-// takeAccept chooses the representation. The error means that the client accepts none. A redirection to a
-// service is always accepted, because Accept then speaks of what the client expects at the service.
+// parseAccept chooses the representation. The error means that the client accepts none. A request for a service never fails
+// here, because its Accept header describes what the client expects from that service.
 func (r *resolution) takeAccept(accept []string) *resolutionError {
 	offers := []representation{asResolution, asDID, asDIDJSON, asDIDLD, asDereferenced}
 	if r.beyond() {
@@ -302,7 +301,7 @@ func (r *resolution) takeAccept(accept []string) *resolutionError {
 	if r.service != "" {
 		return nil
 	}
-	if r.fragment != "" { // a part is never a resolution result, but its error can be one
+	if r.fragment != "" { // a fragment is never sent as a resolution result, but its error can be
 		offers = offers[:4]
 		var part representation
 		if part, ok = negotiate(accept, offers...); ok {

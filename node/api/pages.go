@@ -14,28 +14,28 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// A page is rendered in steps, so that only its text is in memory as a whole. It ends with the step in which
-// it reaches the requested limit or wire.MaxPageBytes, or in which it has examined pageLook organisations.
+// A page is a response that is expensive to render, such as a history, a list of organisations or a long bundle. Only a few
+// are rendered at a time. Each is rendered in steps, with a pause after each step if the machine is overloaded. A page ends
+// with the step that reaches the client's limit or wire.MaxPageBytes.
 const (
-	pageStep = 16 // entries
-	pageLook = 4096
+	pageStep = 16   // entries in one step
+	pageLook = 4096 // a page of organisations also ends after this many were examined
 )
 
-// page is the text of a page, and its part of the memory budget.
+// page is a page that is being rendered, with its reservation in the memory budget.
 type page struct {
 	body   []byte
 	memory limit.Hold
-	left   int // entries that may still come
+	left   int // how many more entries it may have
 
 	contentType []string // nil: JSON
 
 	strain *strain
-	began  time.Time     // the present step
-	rested time.Duration // after all steps
+	began  time.Time     // the start of the current step
+	rested time.Duration // the sum of all pauses
 }
 
-// page calls render to make a page, and sends it. Pages take long to render, so only a few are rendered at a
-// time.
+// page calls render to fill a page of at most maxEntries entries, and sends it.
 func (s *frame) page(c echo.Context, at asOf, most int, render func(context.Context, *page) error) error {
 	ctx := c.Request().Context()
 	p := &page{memory: limit.Hold{Of: s.limits.memory, From: s.limits.Source(c.Request())}, left: most}
@@ -46,8 +46,8 @@ func (s *frame) page(c echo.Context, at asOf, most int, render func(context.Cont
 	return p.send(c, s, at)
 }
 
-// rendered waits for a turn and renders the page. Only a few pages of one address may wait, so that it cannot
-// keep others out.
+// renderPage waits for a token, and renders the page. One address may have only a few pages waiting, so that it cannot
+// starve other clients.
 func (s *frame) rendered(ctx context.Context, p *page, render func(context.Context, *page) error) error {
 	if err := s.limits.pages.Take(p.memory.From, 1); err != nil {
 		return err
@@ -68,8 +68,8 @@ func (s *frame) rendered(ctx context.Context, p *page, render func(context.Conte
 	return render(ctx, p)
 }
 
-// rest pauses after a step, because a whole page may keep a processor busy for a tenth of a second. All
-// pauses together last no longer than longestRest, as other pages wait for their turn.
+// pauseAfterStep throttles the page, which can keep a processor busy for a tenth of a second. The pauses of one page add up
+// to at most maxPause, because other pages wait for its token.
 func (p *page) rest() {
 	rest := min(p.strain.restOf(time.Since(p.began)), longestRest-p.rested)
 	p.strain.pause(rest)
@@ -85,8 +85,7 @@ func (p *page) next() int {
 	return min(p.left, pageStep)
 }
 
-// stepped ends a step of n entries. The error is that of the memory budget, or that of ctx if the client has
-// gone.
+// endStep ends a step of n entries. The error is that of the memory budget, or that of ctx if the client has disconnected.
 func (p *page) stepped(ctx context.Context, n int) error {
 	p.left -= n
 	p.rest()
@@ -96,7 +95,7 @@ func (p *page) stepped(ctx context.Context, n int) error {
 	if p.memory.Size() > 0 || len(p.body) <= requestBytes {
 		return nil
 	}
-	return p.memory.Resize(wire.MaxPageBytes) // at once: pages growing together would all be refused
+	return p.memory.Resize(wire.MaxPageBytes) // all at once: pages that grew side by side could all run out
 }
 
 // send writes the page.
@@ -120,13 +119,14 @@ func (p *page) send(c echo.Context, s *frame, at asOf) error {
 	if err := untagged(c.Request()); err != nil {
 		return err
 	}
-	if w.write(p.body) == nil { // otherwise the client has gone
+	if w.write(p.body) == nil { // otherwise the client has disconnected
 		_ = w.end()
 	}
 	return nil
 }
 
-// recordHandlers serve what only a node knows of records: histories, the list of organisations, and private reads.
+// recordHandlers serve the reads of records that a node has and a resolver lacks: histories, the list of organisations, and
+// private reads.
 type recordHandlers struct{ *localState }
 
 // history answers GET /v1/records/{did}/operations with all accepted operations, the oldest first. It
@@ -173,7 +173,7 @@ func (s recordHandlers) renderHistory(ctx context.Context, p *page, id registry.
 	more := true
 	first := true
 	all := p.left
-	defer func() { s.limits.charge(p.memory.From, (all-p.left)/wire.ScanCost) }() // also if the client has gone
+	defer func() { s.limits.charge(p.memory.From, (all-p.left)/wire.ScanCost) }() // even if the client has disconnected
 	for more && p.next() > 0 {
 		var entries []state.HistoryEntry
 		var err error
@@ -239,7 +239,7 @@ func (s recordHandlers) renderOrganisations(ctx context.Context, p *page, want s
 	now := s.now()
 	looked := 0
 	first := true
-	defer func() { s.limits.charge(p.memory.From, looked/wire.ScanCost) }() // also if the client has gone
+	defer func() { s.limits.charge(p.memory.From, looked/wire.ScanCost) }() // even if the client has disconnected
 	for want.Limit = p.next(); want.Limit > 0 && looked < pageLook; want.Limit = p.next() {
 		views, next, err := s.state.Organisations(want)
 		if err != nil {
@@ -253,7 +253,7 @@ func (s recordHandlers) renderOrganisations(ctx context.Context, p *page, want s
 			p.body = appendRecord(p.body, v, now)
 		}
 		if len(views) < want.Limit {
-			looked += state.LookedAt // too few fitted, so the query examined this many
+			looked += state.LookedAt // too few matched, so the query has scanned its maximum
 		} else {
 			looked += len(views)
 		}

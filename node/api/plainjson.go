@@ -87,7 +87,7 @@ func bundleListOf(lines []byte) []byte {
 	return append(body, "]}"...)
 }
 
-// maxEventSteps limits the work for one page of events. A step ends after eventBytes of text or longestPage entries.
+// maxEventSteps limits the work for one page of events. A step ends after eventBytes of text or maxPageEntries entries.
 const maxEventSteps = 16
 
 // eventsAsJSON answers GET /v1/events.json with one page of the journal. It never waits for new events.

@@ -9,10 +9,11 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// paramEarlier asks for the disclosures that a recovery could bring back, too.
+// paramEarlier also asks for the disclosures of earlier versions, which a key recovery could bring back.
 const paramEarlier = "earlier"
 
-// private answers POST /v1/records/{did}/private: a holder reads all her strands. The answer passes no cache.
+// private answers POST /v1/records/{did}/private, with which the holder of a passport reads all its strands, including the
+// non-public ones. The body is a request that she has signed (registry.Ask). The response is never cached.
 func (s recordHandlers) private(c echo.Context) error {
 	id, err := idParam(c)
 	if err != nil {
@@ -40,7 +41,7 @@ func (s recordHandlers) private(c echo.Context) error {
 	if s.state.Policy() == nil {
 		return s.noPolicy()
 	}
-	// Not registry time: that can be far ahead, and the holder signs by her clock.
+	// Validate the request's age by this node's clock. Registry time can be far ahead of the holder's clock.
 	v, err := s.state.Private(ask, registry.MillisOf(s.config.Clock.Now()))
 	if err != nil {
 		return at.failed(c, err)
@@ -55,7 +56,7 @@ func (s recordHandlers) private(c echo.Context) error {
 	return c.Blob(http.StatusOK, wire.TypeJSON, appendRecordFor(holder, nil, v, s.now()))
 }
 
-// readAsk reads the body and verifies its signature, as many at a time as there are processors.
+// readAsk reads the signed request and verifies its signature, on at most one goroutine for each processor.
 func (s recordHandlers) readAsk(c echo.Context) (*registry.Ask, error) {
 	body, err := s.readSigned(c, wire.TypeStatement, wire.MaxStatement, nil)
 	if err != nil {

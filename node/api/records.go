@@ -70,7 +70,7 @@ func (s *resolveHandlers) serveRecord(c echo.Context, as representation, render 
 	return s.send(c, a, at)
 }
 
-// sizeHint returns about how long the text of v will be, so that rendering allocates only once.
+// sizeHint estimates the length of the rendered v, so that rendering allocates only once.
 func sizeHint(v *state.View) int {
 	return 640 + len(v.RecordJSON) + 300*len(v.Keys) + 640*len(v.Strands)
 }

@@ -15,7 +15,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// records is where a Server finds what it renders: in the state of a node, or with a resolver.
+// recordSource is where the read handlers get records from. On a node it is nodeRecords, which reads the local replica. In a
+// resolver it is resolverRecords, which fetches and verifies them.
 type records interface {
 	// readBarrier waits until the source is fresh enough, and returns the freshness headers.
 	readBarrier(context.Context, freshness) (asOf, error)
@@ -32,21 +33,21 @@ type records interface {
 	// view returns a record. The error has a kind of package registry.
 	view(*http.Request, wanted) (*state.View, error)
 
-	// current reports whether a rendered answer is still true.
+	// current reports whether a cached response is still valid.
 	current(*rendered) bool
 
-	// lines writes the answer to a batch, of which how has fresh and hint. An error means that it is incomplete.
+	// lines writes the response to a batch. Of how, only fresh and hint are set. An error means that the response is incomplete.
 	lines(b batchResolver, c echo.Context, ids []string, how wanted, w lineWriter, memory *limit.Hold) error
 }
 
-// wanted is a record at one of its versions.
+// lookup names a record, and optionally an earlier version of it, by operation or by time.
 type wanted struct {
 	id      registry.ID
 	version registry.OpID
 	time    registry.Millis
-	fresh   bool             // past all caches
-	hint    registry.Country // only a resolver uses it
-	batch   *resolver.Batch  // the same; can be nil
+	fresh   bool             // bypass all caches
+	hint    registry.Country // only for a resolver: the country to ask first
+	batch   *resolver.Batch  // only for a resolver; can be nil
 
 	// forDocument leaves stolen keys out of the view's Keys. For a node that may mean reading an organisation's history.
 	forDocument bool
@@ -64,7 +65,7 @@ func parseHint(q url.Values) (registry.Country, error) {
 	return hint, nil
 }
 
-// ownRecords are those of a node.
+// nodeRecords is the recordSource of a node.
 type ownRecords struct{ *localState }
 
 func (o ownRecords) open() (asOf, bool) {

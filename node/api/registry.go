@@ -20,6 +20,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// This file serves the routes about the server itself: the registry's description, health checks, metrics and openapi.yaml.
+
 //go:embed openapi.yaml
 var openAPI []byte
 
@@ -96,10 +98,11 @@ func (s statusHandlers) ready(c echo.Context) error {
 	return text(c, "ok\n")
 }
 
-// publishedLate is how far the published seal may be behind the journal before /readyz says so. An idle
-// registry seals once a minute.
+// maxPublishLag is how far the published checkpoint may lag behind the journal before /readyz warns. An idle registry
+// publishes one each minute.
 const publishedLate = 90 * time.Second
 
+// notReady wraps a cause in an error of kind Unavailable, and keeps its RetryAfter.
 func notReady(why error) error {
 	unready := &registry.Error{Kind: registry.Unavailable, Detail: "not ready: " + why.Error()}
 	if own, ok := errors.AsType[*registry.Error](why); ok {
@@ -108,7 +111,7 @@ func notReady(why error) error {
 	return unready
 }
 
-// openAPIs returns the answers to GET /openapi.yaml, by content coding.
+// openAPIs returns the prebuilt responses to GET /openapi.yaml, by content coding.
 var openAPIs = sync.OnceValues(func() (map[string]*rendered, error) {
 	answers := make(map[string]*rendered)
 	for _, coding := range []string{"", "gzip", "zstd"} {

@@ -8,6 +8,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// This file renders a record as the JSON of GET /v1/records/{did}, with the append functions of json.go.
+
 // audience says who reads a rendered record.
 type audience int
 
@@ -29,7 +31,7 @@ func appendRecordFor(who audience, dst []byte, v *state.View, now registry.Milli
 	if v.To != "" {
 		dst = appendMember(dst, "to", v.To)
 	}
-	if v.Head == "" { // a proof of erasure says no more
+	if v.Head == "" { // a resolver's proof of an erased record has no more than this
 		return closeProved(dst, "proof", v)
 	}
 	dst = appendMember(dst, "head", v.Head)
@@ -73,7 +75,7 @@ func appendTime(dst []byte, name string, at registry.Millis) []byte {
 	return append(wire.AppendTime(dst, at), '"')
 }
 
-// appendStrands writes the strands of a view. It does not even tell how many other strands there are.
+// appendStrands writes the strands of a view. It does not reveal how many non-public strands the record has.
 func appendStrands(who audience, dst []byte, strands []state.StrandView) []byte {
 	for i := range strands {
 		if i == 0 {
@@ -140,6 +142,7 @@ func appendEndpoints(dst []byte, s *registry.Strand, endpoints []registry.Endpoi
 	return dst
 }
 
+// appendStanding writes wire.Standing, the accreditation status of an organisation.
 func appendStanding(dst []byte, o *state.OrganisationView) []byte {
 	dst = append(dst, `{"status":`...)
 	dst = appendString(dst, o.Standing)

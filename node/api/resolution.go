@@ -27,7 +27,7 @@ var representations = [...]struct {
 
 var valueVaryAccept = []string{"Accept"}
 
-// resolveHandlers do the main job of a node and of a resolver: they answer for one identifier, from the cache if they can.
+// resolveHandlers serve the lookups that nodes and resolvers share: DID Resolution, records, JWK Sets and batches.
 type resolveHandlers struct {
 	*frame
 	records records
@@ -40,7 +40,7 @@ func (s *resolveHandlers) identifier(c echo.Context) error {
 	r := c.Request()
 	target := identifierText(r)
 	if as, ok := quickAccept(r.Header["Accept"]); ok && r.URL.RawQuery == "" {
-		if at, open := s.records.open(); open { // otherwise resolve decides
+		if at, open := s.records.open(); open { // otherwise resolve waits or refuses
 			if a, ok := s.cached(registry.ID(target), as, false); ok {
 				s.metrics.hits.Inc()
 				return s.send(c, a, at)
@@ -66,7 +66,7 @@ func (s *resolveHandlers) postIdentifier(c echo.Context) error {
 	return s.resolve(c, identifierText(r), body)
 }
 
-// identifierMissing answers the path that has neither a DID nor the slash before it.
+// identifierMissing answers /1.0/identifiers, without a DID, with the specification's error INVALID_DID.
 func (s *resolveHandlers) identifierMissing(c echo.Context) error { return s.resolve(c, "", nil) }
 
 // identifierText returns the rest of the path after the prefix, decoded once. It is a DID, or a whole DID URL
@@ -87,8 +87,9 @@ func (s *resolveHandlers) resolve(c echo.Context, target string, body []byte) er
 	if rerr, ours := errors.AsType[*resolutionError](err); ours {
 		return req.refusal(rerr)
 	}
-	// An error for which DID Resolution has a code is told in its format. Other errors are not: another
-	// country, a time-out, a quota.
+
+	// Use the error format of DID Resolution where it has a code for the error. It has none for another country, a timeout
+	// or a rate limit, which stay problem documents.
 	switch registry.KindOf(err) {
 	case registry.NotFound:
 		return req.refusal(refused(wire.DIDNotFound, err.Error()))
@@ -98,6 +99,7 @@ func (s *resolveHandlers) resolve(c echo.Context, target string, body []byte) er
 	return err
 }
 
+// answer sends the response to a valid request, from the cache if possible.
 func (s *resolveHandlers) answer(c echo.Context, req *resolution) (err error) {
 	defer recovered(&err)
 	at, err := s.records.readBarrier(c.Request().Context(), req.fresh)
@@ -159,8 +161,7 @@ func renderResolution(as representation, v *state.View, now registry.Millis) *re
 	return newRendered(http.StatusOK, form.contentType, valueVaryAccept, body, v, now)
 }
 
-// deactivated returns the answer for a record that no longer has a document. It is 410, whatever the client
-// asked for.
+// deactivated returns the response for a deactivated or erased record. It is 410, whatever the client asked for.
 func deactivated(req *resolution, v *state.View, now registry.Millis) *rendered {
 	as := asResolution
 	body := append([]byte(nil), `{"didDocument":null,"didResolutionMetadata":{},"didDocumentMetadata":`...)

@@ -16,19 +16,17 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// POST /v1/resolve cuts a batch into chunks. Several goroutines render the chunks, and the answer has them in
-// order. Many chunks are rendered at a time, because each may wait for the disk. Only a few finished chunks
-// wait for the reader, so that a slow reader costs little memory.
+// POST /v1/resolve splits a batch into chunks. Several goroutines render the chunks, because each may wait for the disk, and
+// the handler writes them in order. Only a few finished chunks are buffered, so that a slow client costs little memory.
 const (
 	chunkSize  = 32       // identifiers
-	chunkBytes = 64 << 10 // a chunk that reaches this waits for the reader before the rest of it is rendered
+	chunkBytes = 64 << 10 // a chunk of this length is written before the rest of it is rendered
 	batchWidth = 16       // goroutines of one batch
-	chunkAhead = 4        // finished chunks that wait for the reader, in addition to the ones being rendered
-	firstAhead = 2        // chunks that are rendered before the reader has taken one: some readers never do
+	chunkAhead = 4        // finished chunks that are buffered, in addition to those being rendered
+	firstAhead = 2        // chunks that are rendered before the client has read one: some clients never read
 )
 
-// chunk is a part of a batch. When done is closed, out holds the lines of the first identifiers, and ids the
-// identifiers that are left.
+// chunk is a part of a batch. When done is closed, out has the rendered lines, and ids the identifiers that did not fit.
 type chunk struct {
 	ids  []string
 	out  *[]byte
@@ -185,14 +183,13 @@ func space(s string, i int) int {
 	return i
 }
 
-// resolveAll renders the lines of all ids and writes them in order, until the client has gone. It returns
-// when all goroutines that it started have ended. An error means that the answer is incomplete. request is
-// the request's ID, for the log.
+// resolveAll renders the lines of all ids and writes them in order. It returns when all its goroutines have ended. An error
+// means that the response is incomplete; a disconnected client is not an error. request is the request's ID, for the log.
 func (s batchResolver) resolveAll(ctx context.Context, ids []string, w lineWriter, request string) error {
 	width := min(batchWidth, (len(ids)+chunkSize-1)/chunkSize)
 	work := make(chan *chunk)
 	order := make(chan *chunk, width+chunkAhead)
-	turns := make(chan struct{}, width+chunkAhead) // one for each chunk that may be begun now
+	turns := make(chan struct{}, width+chunkAhead) // each allows one more chunk to start
 	for range firstAhead {
 		turns <- struct{}{}
 	}
@@ -211,7 +208,7 @@ func (s batchResolver) resolveAll(ctx context.Context, ids []string, w lineWrite
 				return
 			}
 			select {
-			case order <- next: // blocks while the reader is behind
+			case order <- next: // blocks while the client is behind
 			case <-ctx.Done():
 				return
 			}
@@ -233,12 +230,12 @@ func (s batchResolver) resolveAll(ctx context.Context, ids []string, w lineWrite
 	case err == nil:
 		_ = w.end()
 	case errors.Is(err, errGone):
-		return nil // the client has gone
+		return nil
 	}
 	return err
 }
 
-// writeInOrder writes the chunks. For each that the reader takes, two more may be begun.
+// writeInOrder writes the chunks. Each written chunk earns two credits, so the read-ahead grows as in TCP's slow start.
 func (s batchResolver) writeInOrder(ctx context.Context, order <-chan *chunk, turns chan<- struct{}, w lineWriter, request string) error {
 	for part := range order {
 		w.untimed(func() { <-part.done })
@@ -255,7 +252,7 @@ func (s batchResolver) writeInOrder(ctx context.Context, order <-chan *chunk, tu
 		for range 2 {
 			select {
 			case turns <- struct{}{}:
-			default: // more than enough
+			default: // the read-ahead is at its maximum
 			}
 		}
 	}
@@ -264,7 +261,7 @@ func (s batchResolver) writeInOrder(ctx context.Context, order <-chan *chunk, tu
 
 // renderChunk renders the next lines of part, up to chunkBytes.
 func (s batchResolver) renderChunk(part *chunk, request string) {
-	s.workers <- struct{}{} // limits all batches together, so that other requests get their turn
+	s.workers <- struct{}{} // shared by all batches, so that they leave processor time for other requests
 	defer func() { <-s.workers }()
 	defer s.strain.rest(time.Now())
 	for len(part.ids) > 0 && len(*part.out) < chunkBytes {
@@ -273,8 +270,8 @@ func (s batchResolver) renderChunk(part *chunk, request string) {
 	}
 }
 
-// appendResolved writes one line (wire.ResolveLine). A panic becomes the error of that line, because it would
-// otherwise end the process in this goroutine. Only a resolver needs r and how.
+// appendResolved writes one line (wire.ResolveLine). Only a resolver uses r and how. A panic becomes the error of the line:
+// outside the handler's goroutine, it would end the process.
 func (s batchResolver) appendResolved(dst []byte, r *http.Request, did string, how wanted, request string) (out []byte) {
 	start := len(dst)
 	defer func() {
@@ -307,7 +304,7 @@ func (s batchResolver) appendResolved(dst []byte, r *http.Request, did string, h
 	return append(dst, '}', '\n')
 }
 
-// appendRefused writes the line of an identifier for which there is no record to show.
+// appendRefused writes the line of an identifier whose lookup has failed with err.
 func (s batchResolver) appendRefused(dst []byte, did, request string, err error) []byte {
 	problem := s.lineProblem(request, err)
 	if len(did) > maxEcho {

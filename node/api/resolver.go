@@ -21,6 +21,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
+// This file adapts package resolver to the handlers, so that a resolver serves the same reads as a node.
+
 // ResolverConfig is what the Server of a resolver needs beside its Config. Zero numbers mean the defaults.
 type ResolverConfig struct {
 	Resolver *resolver.Resolver
@@ -28,11 +30,11 @@ type ResolverConfig struct {
 	// Ready returns what /readyz says: why the resolver cannot work, or else a warning, which may be empty.
 	Ready func() (warning string, err error)
 
-	// Deadline is how long one identifier may wait for registries.
+	// Deadline is the timeout for the lookup of one identifier at the registries.
 	Deadline time.Duration
 
-	// MissesPerSecond is how often one address may make the resolver ask a registry, in the long run. A whole
-	// batch may miss at once. Negative: no limit.
+	// MissesPerSecond is the sustained rate of cache misses that one address may cause. The burst allows for a whole batch.
+	// Negative: no limit.
 	MissesPerSecond int
 }
 
@@ -56,7 +58,7 @@ func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, e
 		return nil, err
 	}
 	s.metrics.limited.WithLabelValues("misses")
-	s.metrics.inUse("lines", func() float64 { return 0 }) // it takes no writes
+	s.metrics.inUse("lines", func() float64 { return 0 }) // a resolver takes no writes, but has the metrics of a node
 	s.route([]string{http.MethodGet, http.MethodHead}, wire.PathRecords+":did"+wire.SuffixBundle, p.bundle).vary = valueVaryCoding
 	for _, path := range []string{"/v1/*", wire.PathRecords + ":did/*"} {
 		s.echo.RouteNotFound(path, func(echo.Context) error {
@@ -67,10 +69,10 @@ func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, e
 	return s, nil
 }
 
-// missesAtOnce is the burst of misses, in seconds of their rate. By default it is a batch with its providers.
+// missBurstSeconds is the burst of cache misses, in seconds of their rate. By default it covers a full batch with its providers.
 const missesAtOnce = 120
 
-// provedRecords are those of a resolver.
+// resolverRecords is the recordSource of a resolver: it fetches records from their countries, and verifies their proofs.
 type provedRecords struct {
 	ResolverConfig
 	frame  *frame
@@ -122,7 +124,7 @@ func (p *provedRecords) query(r *http.Request, w wanted, stamp *resolver.Stamp) 
 		Miss: func(registry.Country) error { return p.miss(r) }}
 }
 
-// resolverRefusal returns an error of the resolver as the server tells it.
+// resolverRefusal converts an error of package resolver into a registry.Error, which has an HTTP status.
 func resolverRefusal(id registry.ID, err error) error {
 	e, ok := errors.AsType[*resolver.Error](err)
 	if !ok {
@@ -135,7 +137,7 @@ func resolverRefusal(id registry.ID, err error) error {
 	return refusal
 }
 
-// miss counts a question to a registry. The error's kind is Quota.
+// miss counts a cache miss against the client's rate limit. The error's kind is Quota.
 func (p *provedRecords) miss(r *http.Request) error {
 	wait := p.misses.Take(p.frame.limits.Source(r), 1, time.Now())
 	if wait == 0 {
@@ -146,7 +148,7 @@ func (p *provedRecords) miss(r *http.Request) error {
 		Detail: "this address has asked for too many identifiers that are not in the resolver's cache"}
 }
 
-// viewOf returns a proved record as a node would see it. An erased one has only ID, Kind and Status.
+// viewOf converts a verified record into the form that a node's state returns. An erased one has only ID, Kind and Status.
 func viewOf(r *resolver.Result) *state.View {
 	v := &state.View{
 		ID: r.ID, Kind: cmp.Or(r.Kind, registry.Passport), Status: r.Status, To: r.To, Head: r.Head, Seq: r.Seq,

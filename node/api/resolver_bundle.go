@@ -13,8 +13,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
-// bundle answers GET /v1/records/{did}/bundle at a resolver. It has verified the whole bundle, and sends one page of
-// it, as a node does. The policy's history is always whole.
+// bundle answers GET /v1/records/{did}/bundle at a resolver. It fetches and verifies the whole bundle, and sends one page of
+// it, as a node does. It ignores policy_from, and always sends the policy's whole history.
 func (p *provedRecords) bundle(c echo.Context) error {
 	r := c.Request()
 	id, err := idParam(c)
@@ -55,7 +55,7 @@ func (p *provedRecords) bundle(c echo.Context) error {
 	return answer.send(c, p.frame, asOf{staleness: stalenessValue(age, true)})
 }
 
-// pageFrom returns the page that begins after so many entries. The error's kind is Conflict if there is none.
+// pageFrom returns the page of a bundle that skips the first from entries. The error's kind is Conflict if there is none.
 func pageFrom(pages []byte, from uint64) (*proof.Bundle, error) {
 	for text := range bytes.Lines(pages) {
 		if b, err := proof.ParseBundle(text); err == nil && b.Record.From == from {

@@ -19,17 +19,17 @@ type route struct {
 	methods   []string
 	handle    echo.HandlerFunc
 	metrics   *routeMetrics
-	vary      []string // the header Vary of errors, the same as that of good answers; nil: none
+	vary      []string // the header Vary for errors, which must equal that of successful responses; nil: none
 	unlimited bool     // for monitoring: does not count towards the limits on requests and memory
 }
 
-// router passes requests to their handlers, and answers the handlers' errors (errors.go).
+// router passes requests to their handlers, and renders the errors that they return (errors.go).
 type router struct {
 	*frame
 	echo          *echo.Echo
 	routes        []*route
 	asOf          func() asOf
-	logUnanswered bool // false in a resolver, which logs the failures of countries by itself, without identifiers
+	logUnanswered bool // log 502 and 503; false in a resolver, which logs these itself, without identifiers
 }
 
 func newRouter(f *frame, at func() asOf) *router {
@@ -40,8 +40,8 @@ func newRouter(f *frame, at func() asOf) *router {
 	return r
 }
 
-// route registers handle under path. wrap does here, once, what middleware does elsewhere, because echo
-// builds its chain of middleware anew for every request.
+// route registers handle under path. It wraps the handler once, instead of using middleware, because echo rebuilds its
+// middleware chain for every request.
 func (s *router) route(methods []string, path string, handle echo.HandlerFunc) *route {
 	r := &route{name: path, methods: methods, handle: handle, metrics: s.metrics.route(path)}
 	s.routes = append(s.routes, r)
@@ -75,8 +75,7 @@ func (s *router) wrap(rt *route) echo.HandlerFunc {
 	}
 }
 
-// guarded runs the handler unless the client is over a limit. A panic is a defect of the server, and becomes
-// an internal error.
+// runLimited runs the handler, unless the client exceeds a limit. A panic becomes an internal error.
 func (s *router) guarded(c echo.Context, rt *route) (err error) {
 	defer recovered(&err)
 	if rt.unlimited {
@@ -103,8 +102,8 @@ func (s *router) guarded(c echo.Context, rt *route) (err error) {
 // announcedKey is the key in a request's context for the *limit.Hold that withBody makes.
 const announcedKey = "announced"
 
-// withBody handles a request with a body, which may never arrive. Until it has arrived, the request counts
-// only as announcedBytes. So clients that announce bodies but send none do not use up the memory budget.
+// withBody handles a request that has a body. Until the body has arrived, the request reserves only announcedBytes. So clients
+// that announce bodies and never send them cannot exhaust the memory budget.
 func (s *router) withBody(c echo.Context, rt *route, from limit.Source) error {
 	h := &limit.Hold{Of: s.limits.memory, From: from}
 	if err := h.Resize(announcedBytes); err != nil {
@@ -115,9 +114,8 @@ func (s *router) withBody(c echo.Context, rt *route, from limit.Source) error {
 	return rt.handle(c)
 }
 
-// preflight answers the question that a browser asks before a request to another origin. Every origin may
-// read. Every origin may also write, because writes are signed, and no browser adds anything that would
-// authorise them.
+// preflight answers a CORS preflight request. Every origin may read. Every origin may also write, because only the signature
+// in the body authorises a write, and never a cookie.
 func (s *router) preflight(path string) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		var methods []string
@@ -138,27 +136,27 @@ func (s *router) preflight(path string) echo.HandlerFunc {
 	}
 }
 
-// Header values that answers share. They are assigned as they are, so nothing may append to them.
+// Header values that all responses share. Nothing may modify them, or append to them.
 var (
 	valueAnyOrigin = []string{"*"}
 	valueExposed   = []string{"Date, Dcann-Index, Dcann-Sealed, Dcann-Staleness, Etag, Retry-After, X-Request-Id"}
 	valueNoSniff   = []string{"nosniff"}
 	valueNoStore   = []string{"no-store"}
-	// Every record may change, and a revocation must be visible everywhere within a second. So caches must
-	// ask again each time, which an ETag makes cheap.
+	// Every record may change, and a revocation must be visible everywhere within a second. So caches must revalidate each
+	// time, which an ETag makes cheap.
 	valueRevalidate = []string{"public, no-cache"}
 	valueJSON       = []string{wire.TypeJSON}
 	valueNDJSON     = []string{wire.TypeNDJSON}
 )
 
-// common sets the headers that nearly all answers have. resolveHandlers.send sets them itself, except nosniff.
+// setCommonHeaders sets the headers that nearly all responses have. resolveHandlers.send sets them itself, except nosniff.
 func common(h http.Header) {
 	h["Access-Control-Allow-Origin"] = valueAnyOrigin
 	h["Access-Control-Expose-Headers"] = valueExposed
 	h["X-Content-Type-Options"] = valueNoSniff
 }
 
-// writeJSON answers with v, a body of package wire that must not be cached.
+// writeJSON sends v, a body of package wire, as a response that must not be cached.
 func writeJSON(c echo.Context, status int, v any) error {
 	body, err := wire.Encode(v)
 	if err != nil {

@@ -18,7 +18,7 @@ type Server struct {
 	*router
 	resolves *resolveHandlers
 	writes   *writeHandlers // nil in a resolver
-	events   *eventHandlers // the same
+	events   *eventHandlers // nil in a resolver
 	closing  sync.Once
 }
 

@@ -9,6 +9,8 @@ import (
 	"github.com/dcann/dcann/registry/wire"
 )
 
+// This file finds and renders the services of a DID document.
+
 // service is an entry in the services of a DID document: a strand of a passport, or an endpoint of a
 // provider.
 type service struct {
@@ -33,7 +35,7 @@ func services(v *state.View, only string) iter.Seq[service] {
 			}
 		}
 		for i, e := range providerEndpoints(v) {
-			fragment := "endpoint." + strconv.Itoa(i+1) // no key can have this name
+			fragment := "endpoint." + strconv.Itoa(i+1) // a key's id has no dot, so this cannot collide with one
 			if (only == "" || only == fragment) && !yield(service{fragment: fragment, endpoint: e}) {
 				return
 			}
@@ -48,8 +50,8 @@ func findService(v *state.View, fragment string) (found service, ok bool) {
 	return found, false
 }
 
-// unprovedServices has the reasons to withhold a strand that leave open whether its service exists, and the kind of
-// the refusal for each. Only a resolver gives them.
+// unprovedServices maps the reasons for which only a resolver withholds a strand to error kinds. In these cases it has no proof
+// from the provider's country, and so cannot say whether the service exists.
 var unprovedServices = map[registry.Withheld]registry.Kind{registry.CountryUnreachable: registry.Unavailable,
 	registry.CountrySuspended: registry.Suspended, registry.CountryUnverifiable: registry.Unverifiable}
 
@@ -63,7 +65,8 @@ func incomplete(v *state.View) registry.Withheld {
 	return ""
 }
 
-// missingPart returns the error for a service or a fragment that the document lacks.
+// missingPart returns the error for a service or a fragment that the document lacks. It is "not found" only if the resolver
+// knows that the service does not exist.
 func missingPart(v *state.View, fragment, detail string) error {
 	for i := range v.Strands {
 		if s := &v.Strands[i]; s.Strand.ID == fragment && unprovedServices[s.Withheld] != "" {
@@ -74,9 +77,8 @@ func missingPart(v *state.View, fragment, detail string) error {
 	return refused(wire.DIDNotFound, detail)
 }
 
-// providerEndpoints returns the endpoints of an organisation with active status. A DID document cannot say
-// that a provider is pending or suspended. So the endpoints of such a provider are withheld, and so are
-// the endpoints of the strands that it stores.
+// providerEndpoints returns the endpoints of an organisation whose accreditation is active. A DID document has no way to say
+// that a provider is pending or suspended, so the endpoints of such a provider are withheld.
 func providerEndpoints(v *state.View) []registry.Endpoint {
 	o := v.Organisation
 	if o == nil || o.Record == nil || o.Standing != registry.OrgActive {
@@ -108,7 +110,7 @@ func (e *service) append(dst []byte, id registry.ID) []byte {
 	return append(dst, '}')
 }
 
-// appendServices writes the document's member service if there are any services. For only, see services.
+// appendServices writes the document's member service, unless there are none. only is as for services.
 func appendServices(dst []byte, v *state.View, only string) []byte {
 	first := true
 	for e := range services(v, only) {

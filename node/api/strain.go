@@ -6,27 +6,29 @@ import (
 	"time"
 )
 
-// strain measures how overloaded the processors are, by how late a goroutine wakes up. Work that can wait
-// (pages, events, batches of identifiers) pauses after each piece. The pause is the length of the piece,
-// times the number of other requests that want such work, times the lateness in units of usuallyLate. So all
-// this work together uses only the processor time that short requests and the node's own work for the cluster
-// leave over (DESIGN 9, rule 9).
+// throttle slows bulk work down while the processors are overloaded, so that short requests and Raft get their time first
+// (DESIGN 9, rule 9). Bulk work is the rendering of pages, events and batches of identifiers.
+//
+// It measures the load as scheduling lag: how late a sleeping goroutine wakes up. After each piece of bulk work, the caller
+// pauses for
+//
+//	duration of the piece × number of other bulk requests × lag / lagUnit
 type strain struct {
-	crowd  func() int64 // how many requests want such work done now
-	late   atomic.Int64 // ns; rises at once, falls by a quarter with each measurement
-	asked  atomic.Bool  // somebody asked for the lateness since the last measurement
+	crowd  func() int64 // the number of bulk requests in flight
+	late   atomic.Int64 // in nanoseconds; rises at once, and falls by a quarter with each sample
+	asked  atomic.Bool  // lag was read since the last sample
 	closed <-chan struct{}
 }
 
 const (
-	strainEvery     = 10 * time.Millisecond // between two measurements
-	strainIdleEvery = 10 * strainEvery      // the same while nobody asks: an idle node need not wake up so often
-	usuallyLate     = time.Millisecond      // the unit of lateness; less causes no pause
-	mostRest        = 20                    // the most other requests that count
+	strainEvery     = 10 * time.Millisecond
+	strainIdleEvery = 10 * strainEvery // while there is no bulk work, so that an idle node wakes up less often
+	usuallyLate     = time.Millisecond // a smaller lag causes no pause
+	mostRest        = 20               // the most other requests that count
 	longestRest     = time.Second
 )
 
-// watch measures until closed is closed.
+// watch samples the lag until the server is closed.
 func (s *strain) watch() {
 	for {
 		every := strainEvery
@@ -44,11 +46,10 @@ func (s *strain) watch() {
 	}
 }
 
-// rest pauses after a piece of work that started at began. If the processors have time, it only lets requests
-// go first that are ready to run.
+// pauseAfter pauses after a piece of work that started at began. Without overload, it only yields the processor.
 func (s *strain) rest(began time.Time) { s.pause(s.restOf(time.Since(began))) }
 
-// pause waits for rest, or until the server is closed.
+// pause sleeps for delay, or until the server is closed.
 func (s *strain) pause(rest time.Duration) {
 	if rest <= 0 {
 		runtime.Gosched()
@@ -60,6 +61,7 @@ func (s *strain) pause(rest time.Duration) {
 	}
 }
 
+// pauseFor returns how long to pause after a piece of work of this duration.
 func (s *strain) restOf(work time.Duration) time.Duration {
 	s.asked.Store(true)
 	late := time.Duration(s.late.Load()) / usuallyLate

@@ -8,22 +8,20 @@ import (
 	"github.com/labstack/echo/v4"
 )
 
-// errGone means that the reader went away or stopped reading.
+// errClientGone means that the client has disconnected, or has stopped reading.
 var errGone = errors.New("the client disconnected")
 
-// leastRate is how fast a reader must take a long answer on average, in bytes a second. The time-out for one
-// piece is added to that time. Only the time of the writes counts, not the time in which the node compresses.
-// The node holds the answer in memory until it was read.
+// minReadRate is the average rate, in bytes a second, at which a client must read a long response. The node holds the response
+// in memory until then. The client gets one write timeout on top, and time spent on compression does not count.
 const leastRate = 16 << 10
 
-// stream writes a long answer. Each piece has its own deadline, so that a reader that stops reading is cut
-// off.
+// stream writes a long response. Each piece has its own write deadline, so that a client that stops reading is cut off.
 type stream struct {
 	response *echo.Response
 	control  *http.ResponseController
 	timeout  time.Duration
-	begin    func(length int) // called before the first write, if the answer may be compressed
-	packer   *packer          // nil: the answer is sent as it is
+	begin    func(length int) // decides on compression before the first write; nil: never compress
+	packer   *packer          // nil: the response is not compressed
 }
 
 func newStream(c echo.Context, timeout time.Duration) *stream {
@@ -36,8 +34,8 @@ var (
 	valueVaryBoth   = []string{"Accept, Accept-Encoding"}
 )
 
-// newPackedStream returns a stream that is compressed if the client asks for it, and if the first write is
-// long enough to be worth it. The caller calls end after the last write, and defers close.
+// newCompressedStream returns a stream that is compressed if the client asks for it, and if the first write is long enough.
+// The caller calls end after the last write, and defers close.
 func (s *frame) newPackedStream(c echo.Context) *stream {
 	w := newStream(c, s.config.WriteTimeout)
 	r := c.Request()
@@ -58,7 +56,7 @@ func (s *frame) newPackedStream(c echo.Context) *stream {
 		if w.packer != nil {
 			h["Content-Encoding"] = []string{coding}
 		}
-		w.response.WriteHeader(http.StatusOK) // at once, so that a later error cuts the answer off
+		w.response.WriteHeader(http.StatusOK) // commit now, so that a later error aborts the connection
 	}
 	return w
 }
@@ -89,9 +87,8 @@ func (s *stream) write(b []byte) error {
 	return nil
 }
 
-// send writes part. If the answer is compressed, it calls step instead, and writes what comes out of the
-// compressor. The reader may take as long as left, but never longer than the time-out for one piece. send
-// returns how long the reader took.
+// send writes part, and returns how long the write took. On a compressed stream it calls step instead, and writes the
+// compressor's output. The write may take up to left, but no longer than the timeout for one piece.
 func (s *stream) send(part []byte, step func(compressor) error, left time.Duration) (took time.Duration, err error) {
 	if s.packer != nil {
 		s.untimed(func() { part, err = s.packer.pack(step) })
@@ -105,15 +102,15 @@ func (s *stream) send(part []byte, step func(compressor) error, left time.Durati
 	return time.Since(began), err
 }
 
-// untimed calls work without a write deadline, because the reader has nothing to read meanwhile. HTTP/2
-// resets a stream when its deadline passes, even if nothing is being written.
+// withoutDeadline calls work with the write deadline cleared, because the client has nothing to read meanwhile. HTTP/2 resets
+// a stream when its deadline expires, even if nothing is being written.
 func (s *stream) untimed(work func()) {
 	_ = s.control.SetWriteDeadline(time.Time{})
 	defer s.extend()
 	work()
 }
 
-// flush sends the reader everything that was written so far.
+// flush sends the client everything that was written so far, including what the compressor holds.
 func (s *stream) flush() error {
 	if _, err := s.send(nil, compressor.Flush, s.timeout); err != nil {
 		return err
@@ -138,7 +135,7 @@ func (s *stream) close() {
 	}
 }
 
-// push makes the connection send what it has buffered.
+// flushConnection sends what net/http has buffered.
 func (s *stream) push() error {
 	s.extend()
 	if !s.response.Committed { // nothing was written yet, but the headers must arrive
@@ -147,5 +144,5 @@ func (s *stream) push() error {
 	return s.control.Flush()
 }
 
-// extend renews the write deadline. It ignores errors, because a response in a test may have no deadlines.
+// renewDeadline renews the write deadline. It ignores errors, because a response in a test may have no deadlines.
 func (s *stream) extend() { _ = s.control.SetWriteDeadline(time.Now().Add(s.timeout)) }

@@ -8,8 +8,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// These functions write JSON by appending, without reflection. So an answer that is not in the cache is
-// rendered in about a microsecond. The tests compare their output with the encoder's.
+// The functions in this file write JSON by appending to a buffer, without reflection. That renders an uncached response in
+// about a microsecond. The tests compare their output with that of the JSON encoder.
 
 // appendString writes s as a JSON string. Like the encoder of wire, it escapes only what must be escaped.
 func appendString[T ~string](dst []byte, s T) []byte {
@@ -58,9 +58,8 @@ func appendStrings[T ~string](dst []byte, list []T) []byte {
 	return append(dst, ']')
 }
 
-// oneLine returns signed JSON for an answer. It keeps the text as it was signed, but replaces line ends
-// between tokens by spaces, because they would break the lines of a batch. (A string cannot contain an
-// unescaped line end.)
+// oneLine replaces the line ends in signed JSON by spaces, because they would break the lines of a batch. That changes no
+// value, since a JSON string cannot contain an unescaped line end.
 func oneLine(raw []byte) []byte {
 	if bytes.IndexByte(raw, '\n') < 0 && bytes.IndexByte(raw, '\r') < 0 {
 		return raw
