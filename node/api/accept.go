@@ -163,6 +163,7 @@ func codingOf(header []string) string {
 			identity = w.quality
 		}
 	}
+
 	switch {
 	case zstd > 0 && zstd >= gzip && zstd >= identity:
 		return "zstd"
@@ -181,6 +182,7 @@ func quickAccept(header []string) (representation, bool) {
 	if len(header) > 1 {
 		return 0, false
 	}
+
 	switch header[0] {
 	case "", "*/*", wire.TypeResolution:
 		return asResolution, true
@@ -211,6 +213,7 @@ func negotiate(header []string, offers ...representation) (best representation, 
 	if resolution >= 0 {
 		types = append(types, wire.TypeJSONLD)
 	}
+
 	i, ok := preferred(header, types...)
 	if i == len(offers) {
 		i = resolution

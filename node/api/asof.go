@@ -29,6 +29,7 @@ func (at asOf) put(h http.Header) {
 	if at.incomplete != nil {
 		h[wire.HeaderIncomplete] = at.incomplete
 	}
+
 	if at.stale != nil || at.incomplete != nil {
 		h["Access-Control-Expose-Headers"] = []string{valueExposed[0] + ", " + wire.HeaderStale + ", " + wire.HeaderIncomplete}
 	}
@@ -39,6 +40,7 @@ func (s *resolveHandlers) proved(at asOf, p *state.ProofView) asOf {
 	if p == nil {
 		return at
 	}
+
 	at.staleness = stalenessValue(time.Duration(s.records.now()-p.AsOf)*time.Millisecond, true)
 	if p.Stale {
 		at.stale = []string{"true"}
@@ -80,6 +82,7 @@ func (s *localState) indexValue() []string {
 	if last.index == now {
 		return last.value
 	}
+
 	next := &indexHeader{index: now, value: []string{now.String()}}
 	s.index.Store(next)
 	return next.value
@@ -98,6 +101,7 @@ func (s *localState) sealedValue() []string {
 	if p == nil {
 		return nil
 	}
+
 	if last == nil || last.size != p.Size {
 		last = &sealedHeader{p.Size, []string{strconv.FormatInt(p.Size, 10)}}
 		s.sealed.Store(last)

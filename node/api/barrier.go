@@ -32,6 +32,7 @@ func takeFreshness(q url.Values) (freshness, error) {
 			return f, invalid("invalid query parameter consistency %.20q: expected bounded, linearizable or stale", f.level)
 		}
 	}
+
 	if q.Has(wire.ParamMinIndex) {
 		text := q.Get(wire.ParamMinIndex)
 		var err error
@@ -40,6 +41,7 @@ func takeFreshness(q url.Values) (freshness, error) {
 				"<incarnation>.<number> or a number alone", text)
 		}
 	}
+
 	delete(q, wire.ParamConsistency)
 	delete(q, wire.ParamMinIndex)
 	return f, nil
@@ -55,6 +57,7 @@ func (s *localState) readBarrier(ctx context.Context, f freshness) (asOf, error)
 			return asOf{}, err
 		}
 	}
+
 	switch f.level {
 	case wire.Linearizable:
 		return s.confirmed(ctx)
@@ -76,6 +79,7 @@ func (s *localState) bounded() (asOf, error) {
 	if err := s.cluster.Bounded(); err != nil {
 		return asOf{}, err
 	}
+
 	age, known := s.cluster.Staleness()
 	if !known || age > wire.MaxStaleness {
 		return asOf{}, &registry.Error{Kind: registry.Unavailable, RetryAfter: time.Second,
@@ -108,6 +112,7 @@ func (s *localState) waitIndex(ctx context.Context, f freshness) error {
 	if err := s.certain(ctx, check); err != nil {
 		return err
 	}
+
 	index := f.minIndex.Number()
 	if s.cluster.AppliedIndex() >= index {
 		return nil
@@ -117,6 +122,7 @@ func (s *localState) waitIndex(ctx context.Context, f freshness) error {
 			return err
 		}
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, wire.MaxWait)
 	defer cancel()
 	if err := s.cluster.WaitIndex(ctx, index); err != nil {
@@ -140,6 +146,7 @@ func query(r *http.Request, allowed ...string) (url.Values, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for name, values := range q {
 		if len(values) > 1 {
 			return nil, invalid("query parameter %.40q is given %d times: expected once", name, len(values))
@@ -168,6 +175,7 @@ func readQuery(r *http.Request, allowed ...string) (url.Values, freshness, error
 	if r.URL.RawQuery == "" {
 		return nil, freshness{level: wire.Bounded}, nil
 	}
+
 	q, err := query(r, append(allowed, wire.ParamConsistency, wire.ParamMinIndex)...)
 	if err != nil {
 		return nil, freshness{}, err

@@ -59,6 +59,7 @@ func (s *writeHandlers) operationBatch(c echo.Context) error {
 	if err := untagged(r); err != nil {
 		return err
 	}
+
 	from := s.limits.Source(r)
 	if err := s.limits.batches.Take(from, 1); err != nil {
 		return err
@@ -66,17 +67,20 @@ func (s *writeHandlers) operationBatch(c echo.Context) error {
 	defer s.limits.batches.Give(from, 1)
 	results := limit.Hold{Of: s.limits.memory, From: from}
 	defer results.Release()
+
 	items, err := s.takeIn(c, &results)
 	if err != nil {
 		c.Set(unreadKey, true)
 		return err
 	}
+
 	w := s.newPackedStream(c)
 	defer w.close()
 	common(w.header())
 	w.header()["Content-Type"] = valueNDJSON
 	w.header()["Cache-Control"] = valueNoStore
 	w.header()["Dcann-Index"] = s.writtenValue(shownFrom(items))
+
 	var line []byte
 	for _, item := range items {
 		line = s.appendItem(line, item, requestID(c))
@@ -113,6 +117,7 @@ func (s *writeHandlers) takeIn(c echo.Context, results *limit.Hold) ([]*batchIte
 		running sync.WaitGroup
 	)
 	defer running.Wait()
+
 	r := c.Request()
 	lines := newLines(newSentBody(c, &s.config))
 	for {
@@ -123,6 +128,7 @@ func (s *writeHandlers) takeIn(c echo.Context, results *limit.Hold) ([]*batchIte
 		if err != nil {
 			return nil, err
 		}
+
 		if len(items) == wire.MaxBatch {
 			return nil, registry.Errorf(registry.TooLarge, "the request body has more than %d lines", wire.MaxBatch)
 		}
@@ -131,6 +137,7 @@ func (s *writeHandlers) takeIn(c echo.Context, results *limit.Hold) ([]*batchIte
 				return nil, err
 			}
 		}
+
 		s.limits.charge(results.From, wire.BatchCost)
 		window <- struct{}{}
 		item := &batchItem{done: make(chan struct{})}
@@ -142,6 +149,7 @@ func (s *writeHandlers) takeIn(c echo.Context, results *limit.Hold) ([]*batchIte
 			<-window
 			continue
 		}
+
 		before := last[id]
 		last[id] = item
 		s.lines <- struct{}{}
@@ -154,6 +162,7 @@ func (s *writeHandlers) takeIn(c echo.Context, results *limit.Hold) ([]*batchIte
 			s.submitItem(r, item, before, raw)
 		})
 	}
+
 	running.Wait()
 	return items, nil
 }
@@ -181,12 +190,14 @@ func (s *writeHandlers) submitItem(r *http.Request, item, before *batchItem, raw
 			item.err = caught(p)
 		}
 	}()
+
 	object, err := s.parse(state.OperationCommand, raw)
 	if err != nil {
 		item.err = err
 		return
 	}
 	op := object.(*registry.Operation)
+
 	if before != nil {
 		<-before.done
 		if before.err != nil {
@@ -214,6 +225,7 @@ func (s *writeHandlers) appendItem(dst []byte, item *batchItem, request string) 
 	case item.result.Known:
 		status = http.StatusOK
 	}
+
 	dst = append(dst, `{"status":`...)
 	dst = strconv.AppendInt(dst, int64(status), 10)
 	if item.result.ID != "" {

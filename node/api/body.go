@@ -29,6 +29,7 @@ func expectType(r *http.Request, expected ...string) error {
 		return unsupported("content-type "+quoted(got)+": expected "+strings.Join(expected, " or "),
 			"Accept", strings.Join(expected, ", "))
 	}
+
 	for _, got := range r.Header["Content-Encoding"] {
 		if got != "" && !strings.EqualFold(got, "identity") {
 			return unsupported("content-encoding "+quoted(got)+": expected none", "Accept-Encoding", "identity")
@@ -75,6 +76,7 @@ func (b *sentBody) Read(p []byte) (int, error) {
 	n, err := b.body.Read(p)
 	_ = b.control.SetReadDeadline(time.Time{})
 	_ = b.control.SetWriteDeadline(time.Now().Add(wire.AnswerTimeout))
+
 	took := time.Since(start)
 	b.rest -= took
 	b.left = min(b.left-took+time.Duration(n)*time.Second/wire.BodyRate, b.patience)
@@ -83,6 +85,7 @@ func (b *sentBody) Read(p []byte) (int, error) {
 			"Send it again, or less at a time", wire.BodyRate, b.patience, b.whole)
 		err = &httpError{problem: wire.BlankProblem(http.StatusRequestTimeout, detail)}
 	}
+
 	if b.memory != nil && n > 0 {
 		if budgetErr := b.memory.Resize(int(b.memory.Size()) + 2*n); budgetErr != nil {
 			return n, budgetErr
@@ -101,6 +104,7 @@ func (s *frame) readBody(c echo.Context, most int, memory *limit.Hold) ([]byte, 
 		return nil, registry.Errorf(registry.TooLarge, "the request body has %d bytes: expected at most %d",
 			r.ContentLength, most)
 	}
+
 	var buf bytes.Buffer
 	if r.ContentLength > 0 {
 		buf.Grow(min(int(r.ContentLength), 4<<10) + bytes.MinRead) // the announced bytes may never come

@@ -39,6 +39,7 @@ func (s proofHandlers) serveBundles(c echo.Context, as format) error {
 	if err != nil {
 		return err
 	}
+
 	memory := limit.Hold{Of: s.limits.memory, From: s.limits.Source(r)}
 	defer memory.Release()
 	body, err := s.readBody(c, wire.MaxBundlesBytes, &memory)
@@ -49,11 +50,13 @@ func (s proofHandlers) serveBundles(c echo.Context, as format) error {
 	if err != nil {
 		return err
 	}
+
 	at, err := s.readBarrier(r.Context(), fresh)
 	if err != nil {
 		return err
 	}
 	at.sealed = s.sealedValue()
+
 	return s.page(c, at, 0, func(ctx context.Context, p *page) error {
 		if err := s.renderBundles(ctx, p, ids, policyFrom); err != nil {
 			return err
@@ -76,6 +79,7 @@ func parseBundleIDs(body []byte) ([]registry.ID, error) {
 		return nil, registry.Errorf(registry.TooLarge, "the request body has %d identifiers: expected at most %d",
 			len(texts), wire.MaxBundles)
 	}
+
 	ids := make([]registry.ID, len(texts))
 	for i, text := range texts {
 		if ids[i], err = registry.ParseID(text); err != nil {
@@ -89,9 +93,11 @@ func parseBundleIDs(body []byte) ([]registry.ID, error) {
 func (s proofHandlers) renderBundles(ctx context.Context, p *page, ids []registry.ID, policyFrom uint64) error {
 	p.contentType = valueNDJSON
 	p.body = make([]byte, 0, len(ids)*usualPart)
+
 	lines := 0
 	read := 0                                                             // entries, which count towards the client's rate limit
 	defer func() { s.limits.charge(p.memory.From, read/wire.ScanCost) }() // even if the client has disconnected
+
 	err := s.state.Log().Bundles(ctx, ids, policyFrom, pageStep, func(b *proof.Bundle) error {
 		var line []byte
 		switch {
@@ -105,6 +111,7 @@ func (s proofHandlers) renderBundles(ctx context.Context, p *page, ids []registr
 			line = b.Part()
 			read += max(1, len(b.Record.Entries)+len(b.Strands))
 		}
+
 		if lines > 0 && len(p.body)+len(line) >= wire.MaxPageBytes {
 			return errPageFull
 		}
@@ -115,6 +122,7 @@ func (s proofHandlers) renderBundles(ctx context.Context, p *page, ids []registr
 		}
 		return p.stepped(ctx, 0)
 	})
+
 	if err != nil && !errors.Is(err, errPageFull) {
 		return err
 	}

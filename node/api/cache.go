@@ -83,6 +83,7 @@ func etagOf(body []byte, proved *state.ProofView) string {
 		body = append(body, proved.Incomplete...)
 		etag = append(etag[:0], `W/"`...)
 	}
+
 	sum := sha256.Sum256(body)
 	return string(append(hex.AppendEncode(etag, sum[:16]), '"'))
 }
@@ -97,6 +98,7 @@ func (s *resolveHandlers) send(c echo.Context, a *rendered, at asOf) error {
 			return err
 		}
 	}
+
 	w := c.Response()
 	h := w.Writer.Header()
 	// Each header costs time on this path. So two headers are left out: nosniff, which the media types
@@ -113,6 +115,7 @@ func (s *resolveHandlers) send(c echo.Context, a *rendered, at asOf) error {
 		w.WriteHeader(http.StatusNotModified)
 		return nil
 	}
+
 	h["Content-Type"] = a.contentType
 	if a.length != nil {
 		h["Content-Length"] = a.length
@@ -120,6 +123,7 @@ func (s *resolveHandlers) send(c echo.Context, a *rendered, at asOf) error {
 	if a.coding != nil {
 		h["Content-Encoding"] = a.coding
 	}
+
 	if len(a.body) > requestBytes {
 		return s.sendLong(c, a)
 	}
@@ -136,6 +140,7 @@ func (s *resolveHandlers) sendLong(c echo.Context, a *rendered) error {
 	if err := memory.Resize(len(a.body)); err != nil {
 		return err
 	}
+
 	w := newStream(c, s.config.WriteTimeout)
 	c.Response().WriteHeader(a.status)
 	_ = w.write(a.body)

@@ -59,6 +59,7 @@ func (p *packer) pack(step func(compressor) error) ([]byte, error) {
 	p.frame.packing <- struct{}{}
 	defer func() { <-p.frame.packing }()
 	defer p.frame.strain.rest(time.Now())
+
 	p.out.Reset()
 	err := step(p.to)
 	return p.out.Bytes(), err

@@ -15,12 +15,14 @@ import (
 func condition(r *http.Request, etag string) (same bool, err error) {
 	reads := r.Method == http.MethodGet || r.Method == http.MethodHead
 	exists := reads || etag != "" // a path that only accepts POST has no representation
+
 	if list := r.Header["If-Match"]; list != nil && !(exists && matches(list, etag, false)) {
 		if etag == "" {
 			return false, unmet("If-Match", "nothing at this address has an ETag. Leave the header out")
 		}
 		return false, unmet("If-Match", "the ETag is "+etag+" now. Read again what has changed, or leave the header out")
 	}
+
 	if list := r.Header["If-None-Match"]; list != nil && exists && matches(list, etag, true) {
 		if !reads {
 			return false, unmet("If-None-Match", "the ETag is still "+etag+". Leave the header out, or use GET, which answers 304 then")
@@ -42,6 +44,7 @@ func matches(lists []string, etag string, weakly bool) bool {
 		if strings.TrimSpace(list) == "*" {
 			return true
 		}
+
 		for {
 			list = strings.TrimLeft(list, ", \t")
 			tag, weak := strings.CutPrefix(list, "W/")

@@ -30,6 +30,7 @@ func (s *localState) certain(ctx context.Context, check func() error) error {
 	if check() == nil {
 		return nil
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, wire.MaxWait)
 	defer cancel()
 	if err := s.cluster.ReadIndex(ctx); err != nil {

@@ -99,6 +99,7 @@ func locate(endpoint, ref, fragment string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
 	target := base.ResolveReference(rel)
 	if fragment != "" {
 		if target, err = url.Parse(target.String() + "#" + fragment); err != nil {
@@ -119,6 +120,7 @@ func parseReference(ref, fragment string) (*url.URL, error) {
 	if !consists(ref, "-._~!$&'()*+,;=:@/?#") || strings.Count(ref, "#") > 1 {
 		return nil, invalid("relativeRef %s: expected a relative reference of RFC 3986", quoted(ref))
 	}
+
 	rel, err := url.Parse(ref)
 	if err != nil || hasSchemeOrAuthority(rel) || strings.HasPrefix(ref, "//") {
 		return nil, invalid("relativeRef %s: expected a path, without scheme or host", quoted(ref))
@@ -142,11 +144,13 @@ func inside(base, path string) bool {
 	if !strings.HasPrefix(path, base) {
 		return false
 	}
+
 	plain := decodeFully(path)
 	if !strings.HasPrefix(plain, decodeFully(base)) || !utf8.ValidString(plain) ||
 		strings.ContainsFunc(plain, func(c rune) bool { return c < ' ' || c == 0x7f || c == '\\' }) {
 		return false
 	}
+
 	for segment := range strings.SplitSeq(plain, "/") {
 		if cut := strings.IndexAny(segment, ";?# "); cut >= 0 {
 			segment = segment[:cut]

@@ -31,6 +31,7 @@ func (u didURL) check() *resolutionError {
 	if !hasScheme || !isMethod(method) || !isMethodSpecificID(specific) {
 		return refused(wire.InvalidDID, quoted(u.did)+": expected did:<method>:<identifier>")
 	}
+
 	const pchar = "-._~!$&'()*+,;=:@/"
 	switch {
 	case u.whole != u.did && len(u.whole) > wire.MaxDIDURL:

@@ -119,12 +119,14 @@ func appendDocumentMetadata(dst []byte, v *state.View, now registry.Millis) []by
 	if v.Head == "" { // a proof of erasure has no times
 		return closeProved(append(dst, `{"deactivated":true`...), "proved", v)
 	}
+
 	seq := v.VersionSeq
 	updated := v.VersionTime
 	if v.Status == registry.Erased { // an erased record has no versions
 		seq = v.Seq
 		updated = v.Updated
 	}
+
 	dst = append(dst, `{"created":`...)
 	dst = appendSecond(dst, v.Created)
 	if seq > 0 {
@@ -136,6 +138,7 @@ func appendDocumentMetadata(dst []byte, v *state.View, now registry.Millis) []by
 	if v.Version != "" {
 		dst = appendMember(dst, "versionId", v.Version)
 	}
+
 	if v.NextVersion != "" {
 		dst = appendMember(dst, "nextVersionId", v.NextVersion)
 		dst = appendSecond(appendName(dst, "nextUpdate"), v.NextUpdate)

@@ -71,6 +71,7 @@ func (s *router) fail(err error, c echo.Context) {
 			err = notFound(c)
 		}
 	}
+
 	s.reply(c, rt, err)
 	s.metrics.requests.WithLabelValues(rt.name, strconv.Itoa(c.Response().Status)).Inc()
 }
@@ -96,6 +97,7 @@ func (s *router) reply(c echo.Context, rt *route, err error) {
 		// The response has begun. Only an aborted connection tells the client that it is incomplete.
 		panic(http.ErrAbortHandler)
 	}
+
 	h := c.Response().Header()
 	var at asOf
 	if out.status == http.StatusNotFound { // keep the headers that asOf.markNotFound has set
@@ -151,6 +153,7 @@ func (s *router) tell(c echo.Context, err error) told {
 			return told{status: re.code.Status(), contentType: contentType, body: body}
 		}
 	}
+
 	problem := s.problem(err)
 	if problem.Status == http.StatusNotModified {
 		return told{status: problem.Status}
@@ -158,6 +161,7 @@ func (s *router) tell(c echo.Context, err error) told {
 	if problem.Status >= 500 {
 		problem.Instance = instance(requestID(c))
 	}
+
 	body, encErr := wire.Encode(problem)
 	if encErr != nil { // the text is not UTF-8, which no message should quote
 		body = []byte(`{"type":"about:blank","title":"Internal Server Error","status":500}`)
@@ -177,6 +181,7 @@ func (s *frame) problem(err error) wire.Problem {
 	if !hasKind && (errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)) {
 		err = registry.Errorf(registry.Unavailable, "the request timed out")
 	}
+
 	p := wire.ProblemOf(err)
 	if p.Status == http.StatusMisdirectedRequest && s.config.Endpoints != nil {
 		p.Endpoints = s.config.Endpoints(p.Country)

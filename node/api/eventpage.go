@@ -57,6 +57,7 @@ const mostEventPages = 128
 func (p *eventPages) get(now journalState, end uint64, want *eventQuery) *eventPage {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+
 	if p.from != now || want.limit != math.MaxInt {
 		return nil
 	}
@@ -71,6 +72,7 @@ func (p *eventPages) put(from journalState, want *eventQuery, page *eventPage) {
 	if want.limit != math.MaxInt {
 		return
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if from.before(p.from) {
@@ -106,6 +108,7 @@ func (s *eventHandlers) renderEvents(want *eventQuery) (*eventPage, error) {
 		s.strain.rest(began.Add(-page.took)) // sending a page costs about as much as rendering it
 		return page, nil
 	}
+
 	defer s.strain.rest(began)
 	buf := buffers.Get().(*[]byte)
 	defer putBuffer(buf)
@@ -129,6 +132,7 @@ func (s *eventHandlers) appendEvents(buf *[]byte, want *eventQuery, page *eventP
 		if err != nil {
 			return err
 		}
+
 		for i := range entries {
 			e := &entries[i]
 			page.next = wire.CursorAt(e.Incarnation, e.Position)
@@ -138,6 +142,7 @@ func (s *eventHandlers) appendEvents(buf *[]byte, want *eventQuery, page *eventP
 			if *buf, err = appendEvent(*buf, e, want.sse); err != nil {
 				return err
 			}
+
 			page.told++
 			if page.told == want.limit {
 				return nil
@@ -149,6 +154,7 @@ func (s *eventHandlers) appendEvents(buf *[]byte, want *eventQuery, page *eventP
 				return nil
 			}
 		}
+
 		want.page = min(2*want.page, journalPage)
 		if len(entries) < asked {
 			return nil
@@ -165,6 +171,7 @@ func appendEvent(dst []byte, e *state.JournalEntry, sse bool) ([]byte, error) {
 	if kind == "" {
 		return dst, registry.Errorf(registry.Internal, "journal entry %d has the unknown type %d", e.Position, e.Type)
 	}
+
 	cursor := wire.CursorAt(e.Incarnation, e.Position)
 	if sse {
 		dst = append(dst, "id: "...)
@@ -173,12 +180,14 @@ func appendEvent(dst []byte, e *state.JournalEntry, sse bool) ([]byte, error) {
 		dst = append(dst, kind...)
 		dst = append(dst, "\ndata: "...)
 	}
+
 	dst = append(dst, `{"position":`...)
 	dst = strconv.AppendUint(dst, e.Position, 10)
 	dst = append(dst, `,"cursor":"`...)
 	dst = append(cursor.Append(dst), '"')
 	dst = appendMember(dst, "type", kind)
 	dst = appendTime(dst, "time", e.Time)
+
 	subject := "subject"
 	seq := "seq"
 	if e.Type == registry.EntrySeal {
@@ -188,6 +197,7 @@ func appendEvent(dst []byte, e *state.JournalEntry, sse bool) ([]byte, error) {
 	dst = append(appendName(dst, subject), '"')
 	dst = append(hex.AppendEncode(dst, e.Subject[:]), '"')
 	dst = appendUint(dst, seq, e.Seq)
+
 	dst, err := appendEventObject(dst, e)
 	dst = append(dst, '}', '\n')
 	if sse {
@@ -208,6 +218,7 @@ func appendEventObject(dst []byte, e *state.JournalEntry) ([]byte, error) {
 	if e.Type == registry.EntryZone {
 		return append(appendName(dst, "zone"), e.Object...), nil
 	}
+
 	msg, err := jws.Parse(e.Object, registry.MaxOperation)
 	if err != nil {
 		return dst, err

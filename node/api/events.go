@@ -57,6 +57,7 @@ func (s *eventHandlers) events(c echo.Context) error {
 		return err
 	}
 	want.stale = fresh.level == wire.Stale
+
 	at, err := s.readBarrier(r.Context(), fresh)
 	if err != nil {
 		return err
@@ -64,11 +65,13 @@ func (s *eventHandlers) events(c echo.Context) error {
 	if err := s.certain(r.Context(), func() error { return s.goOnAfter(&want) }); err != nil {
 		return err
 	}
+
 	from := s.limits.Source(r)
 	if err := s.limits.streams.Take(from, 1); err != nil {
 		return err
 	}
 	defer s.limits.streams.Give(from, 1)
+
 	w := s.openEvents(c, want, at)
 	defer w.close()
 	if err := untagged(r); err != nil {
@@ -106,6 +109,7 @@ func (s *eventHandlers) openEvents(c echo.Context, want eventQuery, at asOf) *st
 	if !want.follow && !want.sse {
 		w = s.newPackedStream(c)
 	}
+
 	h := w.header()
 	common(h)
 	h["Content-Type"] = valueNDJSON
@@ -123,6 +127,7 @@ func parseEventQuery(header http.Header, q url.Values) (want eventQuery, err err
 	want.sse = acceptsEvents(header["Accept"])
 	want.limit = math.MaxInt
 	want.page = 8
+
 	if q.Has(wire.ParamAfter) {
 		if want.after, err = parseCursor(q.Get(wire.ParamAfter)); err != nil {
 			return want, invalid("%s %v", wire.ParamAfter, err)
@@ -135,6 +140,7 @@ func parseEventQuery(header http.Header, q url.Values) (want eventQuery, err err
 		}
 		want.resumed = true
 	}
+
 	if q.Has(wire.ParamLimit) {
 		if want.limit, err = limitOf(q, 0, 1<<31-1); err != nil {
 			return want, err
@@ -162,6 +168,7 @@ func (s *eventHandlers) follow(r *http.Request, w *stream, want eventQuery) erro
 	}
 	heartbeat := time.NewTicker(max(s.config.Heartbeat, time.Millisecond))
 	defer heartbeat.Stop()
+
 	for {
 		grown := s.state.Grown(want.seals) // before the read, so that no new entry is missed
 		page := s.toldAlready(&want)
@@ -176,6 +183,7 @@ func (s *eventHandlers) follow(r *http.Request, w *stream, want eventQuery) erro
 				return err // aborts the connection: a clean end would claim that the journal ends here
 			}
 		}
+
 		err := s.writeEvents(w, &want, page)
 		if errors.Is(err, errParted) && want.follow {
 			_ = w.flush()
@@ -190,6 +198,7 @@ func (s *eventHandlers) follow(r *http.Request, w *stream, want eventQuery) erro
 		if len(page.text) > 0 { // it is empty if all entries were skipped seals
 			heartbeat.Reset(max(s.config.Heartbeat, time.Millisecond))
 		}
+
 		switch {
 		case want.limit == 0, !want.follow && !page.more:
 			_ = w.end()
@@ -224,12 +233,14 @@ func (s *eventHandlers) awaitTurn(ctx context.Context, w *stream, beat <-chan ti
 	if !want.follow {
 		beat = nil // without follow, the client expects only events
 	}
+
 	s.tellers.Add(1)
 	select {
 	case s.telling <- struct{}{}:
 		return false
 	default:
 	}
+
 	defer func() {
 		if over {
 			s.tellers.Add(-1)
@@ -295,6 +306,7 @@ func (s *eventHandlers) beat(w *stream, want eventQuery) bool {
 		_ = w.flush()
 		return false
 	}
+
 	sign := "\n"
 	if want.sse {
 		sign = ":\n\n"

@@ -26,6 +26,7 @@ func (s *Server) Find(r *http.Request, id registry.ID, fresh bool) (*resolver.Re
 	if !ok {
 		return nil, errors.New("this server is a registry node: only a resolver can look up records and verify their proofs")
 	}
+
 	ctx, cancel := context.WithTimeout(r.Context(), p.Deadline)
 	defer cancel()
 	query := p.query(r, wanted{fresh: fresh}, nil)

@@ -37,6 +37,7 @@ func newLimits(c Config, m *metrics) *limits {
 		pages:    newBudget(m, "pages", "pages of histories or organisations", limit.NoTotal, wire.MaxPagesPerAddress),
 		resolves: newBudget(m, "resolves", "batches of identifiers", limit.NoTotal, wire.MaxResolvesPerAddress),
 	}
+
 	if n := c.RequestsPerSecond; n > 0 {
 		l.requests = limit.NewRates(float64(n), float64(2*n))
 	}

@@ -75,6 +75,7 @@ func (s proofHandlers) checkpoint(c echo.Context) error {
 	if _, err := s.readBarrier(c.Request().Context(), fresh); err != nil {
 		return err
 	}
+
 	p := s.state.Log().Published()
 	if p == nil {
 		return state.ErrUnpublished
@@ -100,11 +101,13 @@ func (s proofHandlers) tile(c echo.Context) error {
 	if err != nil {
 		return err
 	}
+
 	prefix := logPrefix(c)
 	t, err := merkle.ParseTile(strings.TrimPrefix(r.URL.Path, prefix+"/"))
 	if err != nil {
 		return registry.Errorf(registry.NotFound, "%.200v", err)
 	}
+
 	var body []byte
 	keep := valueFullTile
 	namesLog := prefix != "" || epoch != 0
@@ -117,6 +120,7 @@ func (s proofHandlers) tile(c echo.Context) error {
 			body, err = s.state.Log().PendingTile(t)
 			keep = valueNoStore // no majority has confirmed these hashes yet
 		}
+
 		if present := s.state.Incarnations().Present().Number; epoch != 0 && epoch != present {
 			return registry.Errorf(registry.NotFound, "the log of epoch %d is not available: "+
 				"this registry serves only the log of epoch %d", epoch, present)
@@ -126,6 +130,7 @@ func (s proofHandlers) tile(c echo.Context) error {
 	if err != nil {
 		return err
 	}
+
 	if err := untagged(r); err != nil {
 		return err
 	}
@@ -148,6 +153,7 @@ func (s proofHandlers) recordBundle(c echo.Context) error {
 	if err != nil {
 		return err
 	}
+
 	want, err := bundleQuery(q)
 	if err != nil {
 		return err
@@ -159,6 +165,7 @@ func (s proofHandlers) recordBundle(c echo.Context) error {
 			return err
 		}
 	}
+
 	return s.bundle(c, q, fresh, func(ctx context.Context, step func() error) (*proof.Bundle, error) {
 		if s.state.Policy() == nil {
 			return nil, s.noPolicy()
@@ -173,6 +180,7 @@ func (s proofHandlers) readDisclosures(c echo.Context, memory *limit.Hold) (all 
 	if err != nil {
 		return nil, err
 	}
+
 	var body wire.Disclosures
 	if jws.DecodeJSON(text, &body) != nil || body.Disclosures == nil || len(body.Disclosures) > registry.MaxStrands {
 		return nil, invalid(`body: expected {"disclosures":[…]} with at most %d of them`, registry.MaxStrands)
@@ -210,6 +218,7 @@ func (s proofHandlers) subjectBundle(c echo.Context) error {
 	if err != nil || len(key) != len(merkle.Key{}) || hex.EncodeToString(key) != text {
 		return invalid("subject %.80q: expected 64 hexadecimal digits in lower case", text)
 	}
+
 	q, fresh, err := readQuery(c.Request(), wire.ParamSealed)
 	if err != nil {
 		return err
@@ -240,6 +249,7 @@ func (s proofHandlers) bundle(c echo.Context, q url.Values, fresh freshness, pro
 		return registry.Errorf(registry.Unavailable, "no published checkpoint covers the newest entries yet: try again; "+
 			"if this persists, the leader's log output says why")
 	}
+
 	at.sealed = s.sealedValue()
 	body, err := s.shortBundle(c.Request().Context(), prove)
 	if err == nil && len(body) <= requestBytes {
@@ -248,6 +258,7 @@ func (s proofHandlers) bundle(c echo.Context, q url.Values, fresh freshness, pro
 	if err != nil && !errors.Is(err, errLongBundle) {
 		return at.failed(c, err)
 	}
+
 	return s.page(c, at, 0, func(ctx context.Context, p *page) error {
 		read := 0
 		defer func() { s.limits.charge(p.memory.From, read/wire.ScanCost) }() // even if the client has disconnected
@@ -276,6 +287,7 @@ func (s proofHandlers) shortBundle(ctx context.Context, prove prover) ([]byte, e
 		return nil, ctx.Err()
 	}
 	defer func() { <-s.workers }()
+
 	read := 0
 	b, err := prove(ctx, func() error {
 		read++

@@ -41,6 +41,7 @@ func newMetrics(reg *prometheus.Registry) *metrics {
 	for _, rate := range []string{"requests", "creations", "scrapes"} {
 		m.limited.WithLabelValues(rate) // starts at 0, so that the first refusal shows as a rise
 	}
+
 	reg.MustRegister(m.requests, m.seconds, m.cached, m.limited, m.ids)
 	return m
 }

@@ -49,6 +49,7 @@ func (s *writeHandlers) submission(how wire.Submission) echo.HandlerFunc {
 		if err != nil {
 			return err
 		}
+
 		if sealed && !s.awaitPublished(c.Request().Context(), result.Position+1) {
 			return registry.Errorf(registry.Unavailable,
 				"the change %s was accepted at position %d, but no published checkpoint covers it yet: to wait longer, "+
@@ -90,6 +91,7 @@ func (s *writeHandlers) takeWithBundle(c echo.Context, how wire.Submission) (sta
 	if err != nil {
 		return state.Result{}, err
 	}
+
 	s.limits.charge(memory.From, len(body)>>10)
 	if len(body) > wire.MaxOperation {
 		select {
@@ -120,6 +122,7 @@ func (s *writeHandlers) submit(r *http.Request, object registry.Signed) (state.R
 	if !ok || op.Act != registry.Create {
 		return s.cluster.Submit(ctx, object)
 	}
+
 	give, quota := s.limits.creation(r)
 	if quota != nil {
 		return s.overLimit(ctx, op, quota)
@@ -138,10 +141,12 @@ func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, q
 	if err := s.cluster.ReadIndex(ctx); err != nil {
 		return state.Result{}, waited(err, "a confirmation of leadership")
 	}
+
 	passes := func(clock registry.Millis) bool {
 		_, _, err := s.state.Check(op, clock)
 		return err == nil
 	}
+
 	now := registry.MillisOf(s.config.Clock.Now())
 	_, known, err := s.state.Check(op, now)
 	switch {
@@ -170,6 +175,7 @@ func (s *writeHandlers) submitted(c echo.Context, r state.Result) error {
 		status = http.StatusOK
 	}
 	body := appendSubmitted(make([]byte, 0, 256), r)
+
 	h := c.Response().Header()
 	common(h)
 	h["Content-Type"] = valueJSON

@@ -125,6 +125,7 @@ func (r *resolution) parse(target, query string, body []byte, accept []string) *
 		return refused(wire.DIDNotFound,
 			"the DID URL has the path "+quoted(u.path)+": this method gives paths no meaning")
 	}
+
 	if rerr := r.takeOptions(options); rerr != nil {
 		return rerr
 	}
@@ -148,6 +149,7 @@ func readOptions(didQuery, query string, body []byte) (url.Values, *resolutionEr
 	if err == nil {
 		err = addMembers(options, body)
 	}
+
 	for name := range options {
 		if !slices.Contains(knownOptions, name) {
 			return options, refused(wire.FeatureNotSupported,
@@ -202,6 +204,7 @@ func addMembers(options url.Values, body []byte) (err error) {
 	if err := jws.DecodeJSON(body, &members); err != nil {
 		return invalid("options: %v", err)
 	}
+
 	for name, raw := range members {
 		text := []byte(raw)
 		kind := raw.Kind()
@@ -231,6 +234,7 @@ func (r *resolution) takeOptions(o url.Values) *resolutionError {
 	if _, err := parseReference(r.relativeRef, r.fragment); err != nil {
 		return refused(wire.InvalidDIDURL, err.Error())
 	}
+
 	if rerr := r.takeVersion(o); rerr != nil {
 		return rerr
 	}
@@ -245,6 +249,7 @@ func (r *resolution) takeOptions(o url.Values) *resolutionError {
 	if r.hint, err = parseHint(o); err != nil {
 		return refused(wire.InvalidOptions, err.Error())
 	}
+
 	named := o.Has(wire.ParamConsistency)
 	if r.fresh, err = takeFreshness(o); err != nil {
 		return refused(wire.InvalidOptions, err.Error())
@@ -301,6 +306,7 @@ func (r *resolution) takeAccept(accept []string) *resolutionError {
 	if r.service != "" {
 		return nil
 	}
+
 	if r.fragment != "" { // a fragment is never sent as a resolution result, but its error can be
 		offers = offers[:4]
 		var part representation
@@ -311,6 +317,7 @@ func (r *resolution) takeAccept(accept []string) *resolutionError {
 	if ok {
 		return nil
 	}
+
 	types := make([]string, len(offers))
 	for i, as := range offers {
 		types[i] = representations[as].contentType[0]

@@ -53,6 +53,7 @@ func (s *frame) rendered(ctx context.Context, p *page, render func(context.Conte
 		return err
 	}
 	defer s.limits.pages.Give(p.memory.From, 1)
+
 	select {
 	case s.paging <- struct{}{}:
 	case <-time.After(wire.MaxWait):
@@ -62,6 +63,7 @@ func (s *frame) rendered(ctx context.Context, p *page, render func(context.Conte
 		return ctx.Err()
 	}
 	defer func() { <-s.paging }()
+
 	p.strain = &s.strain
 	p.began = time.Now()
 	defer p.rest()
@@ -92,6 +94,7 @@ func (p *page) stepped(ctx context.Context, n int) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+
 	if p.memory.Size() > 0 || len(p.body) <= requestBytes {
 		return nil
 	}
@@ -105,6 +108,7 @@ func (p *page) send(c echo.Context, s *frame, at asOf) error {
 			return err
 		}
 	}
+
 	w := s.newPackedStream(c)
 	defer w.close()
 	h := w.header()
@@ -116,6 +120,7 @@ func (p *page) send(c echo.Context, s *frame, at asOf) error {
 	h["Cache-Control"] = valueNoStore
 	at.put(h)
 	h["Content-Length"] = []string{strconv.Itoa(len(p.body))}
+
 	if err := untagged(c.Request()); err != nil {
 		return err
 	}
@@ -145,6 +150,7 @@ func (s recordHandlers) history(c echo.Context) error {
 	if err != nil {
 		return err
 	}
+
 	at, err := s.readBarrier(r.Context(), fresh)
 	if err != nil {
 		return err
@@ -174,6 +180,7 @@ func (s recordHandlers) renderHistory(ctx context.Context, p *page, id registry.
 	first := true
 	all := p.left
 	defer func() { s.limits.charge(p.memory.From, (all-p.left)/wire.ScanCost) }() // even if the client has disconnected
+
 	for more && p.next() > 0 {
 		var entries []state.HistoryEntry
 		var err error
@@ -192,6 +199,7 @@ func (s recordHandlers) renderHistory(ctx context.Context, p *page, id registry.
 			return err
 		}
 	}
+
 	p.body = append(p.body, ']')
 	if more {
 		p.body = appendUint(p.body, "next", *after)
@@ -226,6 +234,7 @@ func (s recordHandlers) organisations(c echo.Context) error {
 	if err != nil {
 		return err
 	}
+
 	at, err := s.readBarrier(r.Context(), fresh)
 	if err != nil {
 		return err
@@ -240,6 +249,7 @@ func (s recordHandlers) renderOrganisations(ctx context.Context, p *page, want s
 	looked := 0
 	first := true
 	defer func() { s.limits.charge(p.memory.From, looked/wire.ScanCost) }() // even if the client has disconnected
+
 	for want.Limit = p.next(); want.Limit > 0 && looked < pageLook; want.Limit = p.next() {
 		views, next, err := s.state.Organisations(want)
 		if err != nil {
@@ -252,6 +262,7 @@ func (s recordHandlers) renderOrganisations(ctx context.Context, p *page, want s
 			first = false
 			p.body = appendRecord(p.body, v, now)
 		}
+
 		if len(views) < want.Limit {
 			looked += state.LookedAt // too few matched, so the query has scanned its maximum
 		} else {
@@ -265,6 +276,7 @@ func (s recordHandlers) renderOrganisations(ctx context.Context, p *page, want s
 			break
 		}
 	}
+
 	p.body = append(p.body, ']')
 	if want.After != "" {
 		p.body = appendMember(p.body, "next", want.After)
@@ -279,6 +291,7 @@ func organisationQuery(q url.Values) (state.OrganisationQuery, error) {
 		Role: registry.Role(q.Get(wire.ParamRole)), Name: q.Get(wire.ParamName), Domain: q.Get(wire.ParamDomain),
 		LEI: q.Get(wire.ParamLEI), Status: registry.OrgStatus(q.Get(wire.ParamStatus)), After: q.Get(wire.ParamAfter),
 	}
+
 	for name := range q {
 		if q.Get(name) == "" {
 			return want, invalid("query parameter %s is empty: give it a value or omit it", name)
@@ -294,6 +307,7 @@ func organisationQuery(q url.Values) (state.OrganisationQuery, error) {
 	default:
 		return want, invalid("status %.20q: expected pending, active, suspended or revoked", want.Status)
 	}
+
 	if len(want.Name) > registry.MaxName {
 		return want, invalid("the query parameter 'name' has %d bytes: expected at most %d", len(want.Name), registry.MaxName)
 	}

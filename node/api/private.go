@@ -27,6 +27,7 @@ func (s recordHandlers) private(c echo.Context) error {
 	if err != nil {
 		return err
 	}
+
 	ask, err := s.readAsk(c)
 	if err != nil {
 		return err
@@ -34,6 +35,7 @@ func (s recordHandlers) private(c echo.Context) error {
 	if ask.Iss != id {
 		return invalid("the signed request's issuer (iss) is %s: expected the identifier in the path, %s", ask.Iss, id)
 	}
+
 	at, err := s.readBarrier(c.Request().Context(), fresh)
 	if err != nil {
 		return err
@@ -41,6 +43,7 @@ func (s recordHandlers) private(c echo.Context) error {
 	if s.state.Policy() == nil {
 		return s.noPolicy()
 	}
+
 	// Validate the request's age by this node's clock. Registry time can be far ahead of the holder's clock.
 	v, err := s.state.Private(ask, registry.MillisOf(s.config.Clock.Now()))
 	if err != nil {
@@ -49,6 +52,7 @@ func (s recordHandlers) private(c echo.Context) error {
 	if !earlier {
 		v.Earlier = nil
 	}
+
 	h := c.Response().Header()
 	common(h)
 	at.put(h)

@@ -37,6 +37,7 @@ func (s statusHandlers) registry(c echo.Context) error {
 	if p == nil {
 		return s.noPolicy()
 	}
+
 	s.asOf().put(c.Response().Header())
 	var incarnation *wire.Incarnation
 	if i := s.state.Incarnations().Present(); i.Number > 0 {
@@ -80,9 +81,11 @@ func (s statusHandlers) ready(c echo.Context) error {
 	if s.state.Policy() == nil {
 		return s.noPolicy()
 	}
+
 	if ahead := s.cluster.TimeAhead(); ahead > 0 {
 		return text(c, fmt.Sprintf("ok, but registry time is %s ahead of this node's clock\n", ahead.Round(time.Second)))
 	}
+
 	var warnings []string
 	if p := s.state.Log().Published(); p != nil && s.state.LastTime().Time().Sub(p.Time) > publishedLate {
 		warnings = append(warnings, "no checkpoint of the log was published since "+p.Time.UTC().Format(time.RFC3339))
@@ -92,6 +95,7 @@ func (s statusHandlers) ready(c echo.Context) error {
 			warnings = append(warnings, warning)
 		}
 	}
+
 	if warnings != nil {
 		return text(c, "ok, but "+strings.Join(warnings, "; and ")+"\n")
 	}

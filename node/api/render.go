@@ -34,6 +34,7 @@ func appendRecordFor(who audience, dst []byte, v *state.View, now registry.Milli
 	if v.Head == "" { // a resolver's proof of an erased record has no more than this
 		return closeProved(dst, "proof", v)
 	}
+
 	dst = appendMember(dst, "head", v.Head)
 	dst = appendUint(dst, "seq", v.Seq)
 	dst = appendTime(dst, "created", v.Created)
@@ -44,6 +45,7 @@ func appendRecordFor(who audience, dst []byte, v *state.View, now registry.Milli
 	if v.Proof == nil {
 		dst = appendUint(dst, "position", v.Position)
 	}
+
 	if v.Status == registry.Active || who == holder {
 		dst = append(appendName(dst, "record"), oneLine(v.RecordJSON)...)
 		dst = appendStrands(who, dst, v.Strands)
@@ -52,6 +54,7 @@ func appendRecordFor(who audience, dst []byte, v *state.View, now registry.Milli
 		earlier, _ := json.Marshal(v.Earlier) // strings always encode
 		dst = append(appendName(dst, "earlier"), earlier...)
 	}
+
 	if v.Organisation != nil {
 		dst = appendStanding(appendName(dst, "organisation"), v.Organisation)
 	}
@@ -105,6 +108,7 @@ func appendStrand(who audience, dst []byte, v *state.StrandView) []byte {
 	if len(s.Tags) > 0 {
 		dst = appendStrings(appendName(dst, "tags"), s.Tags)
 	}
+
 	if v.Acceptance != nil && v.Acceptance.Accepted {
 		dst = append(dst, `,"accepted":true`...)
 	} else {

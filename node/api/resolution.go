@@ -80,6 +80,7 @@ func (s *resolveHandlers) resolve(c echo.Context, target string, body []byte) er
 	if rerr != nil {
 		return s.records.asOf().failed(c, rerr)
 	}
+
 	err := s.answer(c, req)
 	if err == nil {
 		return nil
@@ -106,6 +107,7 @@ func (s *resolveHandlers) answer(c echo.Context, req *resolution) (err error) {
 	if err != nil {
 		return err
 	}
+
 	fresh := req.noCache || req.fresh.level == wire.Linearizable
 	if req.plain() {
 		if a, ok := s.cached(req.id, req.as, fresh); ok {
@@ -113,6 +115,7 @@ func (s *resolveHandlers) answer(c echo.Context, req *resolution) (err error) {
 			return s.send(c, a, at)
 		}
 	}
+
 	v, err := s.records.view(c.Request(), wanted{id: req.id, version: req.versionID, time: req.versionTime, fresh: fresh,
 		hint: req.hint, forDocument: true})
 	if err != nil {
@@ -121,6 +124,7 @@ func (s *resolveHandlers) answer(c echo.Context, req *resolution) (err error) {
 	if v.Status == registry.Moved {
 		return movedAway(v)
 	}
+
 	now := s.records.now()
 	if v.Status != registry.Active { // at the version that was asked for
 		return s.send(c, deactivated(req, v, now), at)
@@ -129,6 +133,7 @@ func (s *resolveHandlers) answer(c echo.Context, req *resolution) (err error) {
 		err := s.dereference(c, req, v, at, now)
 		return s.proved(at, v.Proof).failed(c, err)
 	}
+
 	a := renderResolution(req.as, v, now)
 	if req.plain() {
 		s.metrics.misses.Inc()

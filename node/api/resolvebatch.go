@@ -70,6 +70,7 @@ func (s batchResolver) resolveBatch(c echo.Context) error {
 	if err := untagged(r); err != nil {
 		return err
 	}
+
 	from := s.limits.Source(r)
 	if err := s.limits.resolves.Take(from, 1); err != nil { // before the body, which may arrive slowly
 		return err
@@ -77,6 +78,7 @@ func (s batchResolver) resolveBatch(c echo.Context) error {
 	defer s.limits.resolves.Give(from, 1)
 	memory := limit.Hold{Of: s.limits.memory, From: from}
 	defer memory.Release()
+
 	body, err := s.readBody(c, wire.MaxResolveBytes, &memory)
 	if err != nil {
 		return err
@@ -89,6 +91,7 @@ func (s batchResolver) resolveBatch(c echo.Context) error {
 	if err := memory.Resize(2*len(body) + chunksInMemory*chunkBytes); err != nil {
 		return err
 	}
+
 	at, err := s.records.readBarrier(r.Context(), fresh)
 	if err != nil {
 		return err
@@ -102,6 +105,7 @@ func (s batchResolver) resolveBatch(c echo.Context) error {
 	w.header()["Content-Type"] = valueNDJSON
 	w.header()["Cache-Control"] = valueNoStore
 	at.put(w.header())
+
 	var out lineWriter = w
 	if s.format == asPlainJSON {
 		w.header()["Content-Type"] = valueJSON
@@ -140,11 +144,13 @@ func scanStrings(text string) (list []string, ok bool) {
 	if i < len(text) && text[i] == ']' {
 		return list, space(text, i+1) == len(text)
 	}
+
 	for {
 		i = space(text, i)
 		if i == len(text) || text[i] != '"' {
 			return nil, false
 		}
+
 		start := i + 1
 		for i = start; i < len(text) && text[i] != '"'; i++ {
 			if c := text[i]; c == '\\' || c < ' ' || c > '~' {
@@ -154,6 +160,7 @@ func scanStrings(text string) (list []string, ok bool) {
 		if i == len(text) {
 			return nil, false
 		}
+
 		list = append(list, text[start:i])
 
 		i = space(text, i+1)
@@ -193,6 +200,7 @@ func (s batchResolver) resolveAll(ctx context.Context, ids []string, w lineWrite
 	for range firstAhead {
 		turns <- struct{}{}
 	}
+
 	ctx, stop := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() {
@@ -215,6 +223,7 @@ func (s batchResolver) resolveAll(ctx context.Context, ids []string, w lineWrite
 			work <- next // one of the goroutines below always takes it
 		}
 	})
+
 	for range width {
 		running.Go(func() {
 			for part := range work {
@@ -223,6 +232,7 @@ func (s batchResolver) resolveAll(ctx context.Context, ids []string, w lineWrite
 			}
 		})
 	}
+
 	err := s.writeInOrder(ctx, order, turns, w, request)
 	stop()
 	running.Wait()
@@ -249,6 +259,7 @@ func (s batchResolver) writeInOrder(ctx context.Context, order <-chan *chunk, tu
 		if err != nil {
 			return errGone
 		}
+
 		for range 2 {
 			select {
 			case turns <- struct{}{}:
@@ -279,6 +290,7 @@ func (s batchResolver) appendResolved(dst []byte, r *http.Request, did string, h
 			out = s.appendRefused(dst[:start], did, request, caught(p))
 		}
 	}()
+
 	dst = append(dst, `{"id":`...)
 	dst = appendString(dst, did)
 	dst = append(dst, `,"status":200,"record":`...)
@@ -286,6 +298,7 @@ func (s batchResolver) appendResolved(dst []byte, r *http.Request, did string, h
 		dst = append(dst, a.body...)
 		return append(dst, '}', '\n')
 	}
+
 	id, err := registry.ParseID(did)
 	if err != nil {
 		return s.appendRefused(dst[:start], did, request, err)
@@ -295,6 +308,7 @@ func (s batchResolver) appendResolved(dst []byte, r *http.Request, did string, h
 	if err != nil {
 		return s.appendRefused(dst[:start], did, request, err)
 	}
+
 	from := len(dst)
 	now := s.records.now()
 	dst = appendRecord(dst, v, now)

@@ -53,12 +53,15 @@ func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, e
 	if rc.MissesPerSecond > 0 {
 		p.misses = limit.NewRates(float64(rc.MissesPerSecond), float64(missesAtOnce*rc.MissesPerSecond))
 	}
+
 	s, err := newBase(p.frame, p, p.ready)
 	if err != nil {
 		return nil, err
 	}
+
 	s.metrics.limited.WithLabelValues("misses")
 	s.metrics.inUse("lines", func() float64 { return 0 }) // a resolver takes no writes, but has the metrics of a node
+
 	s.route([]string{http.MethodGet, http.MethodHead}, wire.PathRecords+":did"+wire.SuffixBundle, p.bundle).vary = valueVaryCoding
 	for _, path := range []string{"/v1/*", wire.PathRecords + ":did/*"} {
 		s.echo.RouteNotFound(path, func(echo.Context) error {
@@ -112,6 +115,7 @@ func (p *provedRecords) view(r *http.Request, w wanted) (*state.View, error) {
 	} else if err != nil {
 		return nil, resolverRefusal(w.id, err)
 	}
+
 	v := viewOf(found)
 	v.Proof = &state.ProofView{AsOf: found.Proof.AsOf.Millis(), Stale: found.Proof.Stale, Incomplete: incomplete(v),
 		Current: func() bool { return p.Resolver.Current(stamp) }}
@@ -156,6 +160,7 @@ func viewOf(r *resolver.Result) *state.View {
 		Version: r.Head, VersionSeq: r.Seq, VersionTime: r.Updated.Millis(), Keys: r.Keys(), RecordJSON: r.Record,
 		AccreditedUses: r.AccreditedUses,
 	}
+
 	if old := r.Version; old != nil {
 		v.Version = old.Op
 		v.VersionSeq = old.Seq
@@ -169,6 +174,7 @@ func viewOf(r *resolver.Result) *state.View {
 			Record: &registry.Record{Endpoints: r.Endpoints()}}
 		v.Keys = withoutStolen(v.Keys, r.Keyring)
 	}
+
 	for _, s := range r.Strands {
 		shown := state.StrandView{Acceptance: &registry.AcceptanceState{Accepted: s.Accepted}, Withheld: s.Withheld}
 		shown.Digest = s.Digest

@@ -36,6 +36,7 @@ func (p *provedRecords) bundle(c echo.Context) error {
 	if _, err := p.readBarrier(r.Context(), fresh); err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(r.Context(), p.Deadline)
 	defer cancel()
 	pages, err := p.Resolver.Bundle(ctx, string(id), p.query(r, w, nil))
@@ -46,6 +47,7 @@ func (p *provedRecords) bundle(c echo.Context) error {
 	if err != nil {
 		return err
 	}
+
 	answer := &page{body: b.JSON(), memory: limit.Hold{Of: p.frame.limits.memory, From: p.frame.limits.Source(r)}}
 	defer answer.memory.Release()
 	if err := answer.memory.Resize(len(answer.body)); err != nil {

@@ -60,10 +60,12 @@ func (s *router) wrap(rt *route) echo.HandlerFunc {
 		if id := c.Request().Header["X-Request-Id"]; id != nil {
 			takeRequestID(c, id[0])
 		}
+
 		err := s.guarded(c, rt)
 		if err != nil {
 			s.reply(c, rt, err)
 		}
+
 		status := c.Response().Status
 		if status == http.StatusOK {
 			rt.metrics.ok.Inc()
@@ -81,6 +83,7 @@ func (s *router) guarded(c echo.Context, rt *route) (err error) {
 	if rt.unlimited {
 		return rt.handle(c)
 	}
+
 	from := s.limits.Source(c.Request())
 	if !from.Exempt {
 		s.limits.WarnOfProxy(c.Request(), s.log)
@@ -89,6 +92,7 @@ func (s *router) guarded(c echo.Context, rt *route) (err error) {
 		s.metrics.limited.WithLabelValues("requests").Inc()
 		return err
 	}
+
 	if c.Request().ContentLength != 0 {
 		return s.withBody(c, rt, from)
 	}
@@ -125,6 +129,7 @@ func (s *router) preflight(path string) echo.HandlerFunc {
 			}
 		}
 		slices.Sort(methods)
+
 		h := c.Response().Header()
 		h.Set("Allow", strings.Join(append(methods, http.MethodOptions), ", "))
 		h.Set("Access-Control-Allow-Origin", "*")
@@ -165,6 +170,7 @@ func writeJSON(c echo.Context, status int, v any) error {
 	if err := untagged(c.Request()); err != nil {
 		return err
 	}
+
 	h := c.Response().Header()
 	common(h)
 	h["Content-Type"] = valueJSON

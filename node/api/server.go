@@ -29,6 +29,7 @@ func New(config Config, cl Cluster, st *state.Store, log *slog.Logger) (*Server,
 	if err != nil {
 		return nil, err
 	}
+
 	s.logUnanswered = true
 	s.writes = newWriteHandlers(local)
 	s.events = &eventHandlers{localState: local, telling: longWorkTokens()}
@@ -76,6 +77,7 @@ func (s *Server) Close() {
 func (s *Server) registerReads(ready echo.HandlerFunc) {
 	get := []string{http.MethodGet, http.MethodHead}
 	post := []string{http.MethodPost}
+
 	s.route(get, wire.PathIdentifiers+"*", s.resolves.identifier).vary = valueVaryAccept
 	s.route(get, wire.PathIdentifiers[:len(wire.PathIdentifiers)-1], s.resolves.identifierMissing).vary = valueVaryAccept
 	s.route(post, wire.PathIdentifiers+"*", s.resolves.postIdentifier).vary = valueVaryAccept
@@ -83,6 +85,7 @@ func (s *Server) registerReads(ready echo.HandlerFunc) {
 	s.route(get, wire.PathRecords+":did"+wire.SuffixJWKS, s.resolves.jwks)
 	s.route(post, wire.PathResolve, batchResolver{s.resolves, asNDJSON}.resolveBatch).vary = valueVaryCoding
 	s.route(post, wire.PathResolve+wire.SuffixJSON, batchResolver{s.resolves, asPlainJSON}.resolveBatch).vary = valueVaryCoding
+
 	s.route(get, wire.PathOpenAPI, s.resolves.openAPI).vary = valueVaryCoding
 	s.route(get, wire.PathTerms, s.resolves.static("text/html; charset=utf-8", termsPage))
 	s.route(get, wire.PathContext, s.resolves.static(wire.TypeJSONLD, []byte(contextFile)))
@@ -100,21 +103,25 @@ func (s *Server) register(local *localState) {
 	status := statusHandlers{local}
 	get := []string{http.MethodGet, http.MethodHead}
 	post := []string{http.MethodPost}
+
 	s.route(get, wire.PathRecords+":did"+wire.SuffixOperations, records.history).vary = valueVaryCoding
 	s.route(slices.Concat(get, post), wire.PathRecords+":did"+wire.SuffixBundle, proofs.recordBundle).vary = valueVaryCoding
 	s.route(post, wire.PathBundles, proofs.bundles).vary = valueVaryCoding
 	s.route(post, wire.PathBundles+wire.SuffixJSON, proofs.bundlesAsJSON).vary = valueVaryCoding
 	s.route(post, wire.PathRecords+":did"+wire.SuffixPrivate, records.private)
 	s.route(get, wire.PathSubjects+":subject"+wire.SuffixBundle, proofs.subjectBundle).vary = valueVaryCoding
+
 	for _, prefix := range logPrefixes {
 		s.route(get, prefix+wire.PathCheckpoint, proofs.checkpoint)
 		s.route(get, prefix+wire.PathTiles+"*", proofs.tile)
 	}
 	s.route(get, wire.PathZone+":file", status.zoneFile)
+
 	for _, how := range append([]wire.Submission{{Path: wire.PathArrivals}, {Path: wire.PathDepartures}}, wire.Submissions...) {
 		s.route(post, how.Path, s.writes.submission(how))
 	}
 	s.route(post, wire.PathBatch, s.writes.operationBatch).vary = valueVaryCoding
+
 	s.route(get, wire.PathEvents, s.events.events).vary = valueVaryBoth
 	s.route(get, wire.PathEvents+wire.SuffixJSON, s.events.eventsAsJSON).vary = valueVaryCoding
 	s.route(get, wire.PathOrganisations, records.organisations).vary = valueVaryCoding

@@ -34,6 +34,7 @@ func services(v *state.View, only string) iter.Seq[service] {
 				return
 			}
 		}
+
 		for i, e := range providerEndpoints(v) {
 			fragment := "endpoint." + strconv.Itoa(i+1) // a key's id has no dot, so this cannot collide with one
 			if (only == "" || only == fragment) && !yield(service{fragment: fragment, endpoint: e}) {

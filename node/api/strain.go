@@ -35,6 +35,7 @@ func (s *strain) watch() {
 		if !s.asked.Swap(false) {
 			every = strainIdleEvery
 		}
+
 		began := time.Now()
 		select {
 		case <-s.closed:

@@ -45,6 +45,7 @@ func (s *frame) newPackedStream(c echo.Context) *stream {
 	if coding == "" {
 		return w
 	}
+
 	w.begin = func(length int) {
 		if length < packedFrom {
 			return
@@ -70,6 +71,7 @@ func (s *stream) write(b []byte) error {
 		s.begin(len(b))
 		s.begin = nil
 	}
+
 	left := s.timeout + time.Duration(len(b))*time.Second/leastRate
 	for len(b) > 0 {
 		part := b[:min(piece, len(b))]
@@ -96,6 +98,7 @@ func (s *stream) send(part []byte, step func(compressor) error, left time.Durati
 	if err != nil || len(part) == 0 {
 		return 0, err
 	}
+
 	began := time.Now()
 	_ = s.control.SetWriteDeadline(began.Add(min(left, s.timeout)))
 	_, err = s.response.Write(part)

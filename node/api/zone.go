@@ -16,11 +16,13 @@ func (s statusHandlers) zoneFile(c echo.Context) error {
 	if _, err := query(r); err != nil {
 		return err
 	}
+
 	from := s.limits.Source(r)
 	if err := s.limits.pages.Take(from, 1); err != nil { // each answer holds an open file
 		return err
 	}
 	defer s.limits.pages.Give(from, 1)
+
 	f, err := s.config.ZoneFile(r.Context(), c.Param("file"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return registry.Errorf(registry.NotFound, "this node has no such file of the root zone, "+
@@ -33,6 +35,7 @@ func (s statusHandlers) zoneFile(c echo.Context) error {
 	if err := untagged(r); err != nil {
 		return err
 	}
+
 	w := newStream(c, s.config.WriteTimeout)
 	common(w.header())
 	w.header()["Content-Type"] = valueJSON
