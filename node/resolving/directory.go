@@ -41,11 +41,15 @@ func (s *Server) Countries(ctx context.Context) (all []Country) {
 		for _, log := range cmp.Or(s.config.Trust, new(proof.Trust)).Logs() {
 			operators[log.Country] = ""
 		}
-	} else if trust = s.zone; s.zone.Zone() != nil {
-		for _, c := range s.zone.Zone().Countries.Countries {
-			operators[c.Code] = c.Operator
+	} else {
+		trust = s.zone
+		if zone := s.zone.Zone(); zone != nil {
+			for _, c := range zone.Countries.Countries {
+				operators[c.Code] = c.Operator
+			}
 		}
 	}
+
 	for code, operator := range operators {
 		if r, err := trust.Registry(ctx, code); err == nil {
 			all = append(all, Country{Code: code, Operator: operator, Nodes: r.Nodes, transport: r.Transport})
@@ -92,35 +96,47 @@ func (s *Server) active(ctx context.Context, c Country, role registry.Role) ([]*
 	if err != nil {
 		return nil, err
 	}
+
 	found := make([]*resolver.Result, len(listed))
 	var work errgroup.Group
 	work.SetLimit(proofsAtOnce)
-	for i, said := range listed {
-		work.Go(func() error {
-			if said.ID.Country() != c.Code {
-				return nil
-			}
-			r, err := s.resolver.Find(ctx, string(said.ID), resolver.Query{RecordOnly: true})
-			party := resolver.Party(r, err)
-			if !isActive(party, role) || r.Head != said.Head { // the cache may be behind
-				r, err = s.resolver.Find(ctx, string(said.ID), resolver.Query{RecordOnly: true, Fresh: true})
-				party = resolver.Party(r, err)
-			}
-			if party.Unproved != nil {
-				return party.Unproved
-			}
-			if isActive(party, role) {
-				found[i] = r
-			}
-			return nil
+	for i, claimed := range listed {
+		if claimed.ID.Country() != c.Code {
+			continue
+		}
+		work.Go(func() (err error) {
+			found[i], err = s.verifyListed(ctx, claimed, role)
+			return err
 		})
 	}
 	err = work.Wait()
+
 	return slices.DeleteFunc(found, func(r *resolver.Result) bool { return r == nil }), err
 }
 
+// verifyListed verifies an organisation that a node has listed. The result is nil if it is not active in this role.
+func (s *Server) verifyListed(ctx context.Context, claimed wire.Record, role registry.Role) (*resolver.Result, error) {
+	r, err := s.resolver.Find(ctx, string(claimed.ID), resolver.Query{RecordOnly: true})
+	party := resolver.Party(r, err)
+	if !isActive(party, role) || r.Head != claimed.Head { // the cache may be out of date
+		r, err = s.resolver.Find(ctx, string(claimed.ID), resolver.Query{RecordOnly: true, Fresh: true})
+		party = resolver.Party(r, err)
+	}
+
+	if party.Unproved != nil || !isActive(party, role) {
+		return nil, party.Unproved
+	}
+	return r, nil
+}
+
 func isActive(p grant.Party, role registry.Role) bool {
-	return role == registry.RoleProvider && p.ActiveProvider() || role == registry.RoleAttestor && p.ActiveAttestor()
+	switch role {
+	case registry.RoleProvider:
+		return p.ActiveProvider()
+	case registry.RoleAttestor:
+		return p.ActiveAttestor()
+	}
+	return false
 }
 
 // listActive asks one node after the other.

@@ -60,7 +60,8 @@ func (s *store) checkFiles() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if now := s.now(); now.Sub(f.checked).Abs() >= filesCheckedFor {
-		f.checked, f.files = now, s.Dir.Check()
+		f.checked = now
+		f.files = s.Dir.Check()
 	}
 	return f.files
 }

@@ -83,7 +83,8 @@ type Server struct {
 // Open reads what the resolver knew before. It asks nobody. The error's kind is Invalid for a wrong root, or
 // a damaged copy of the zone.
 func Open(c Config, log *slog.Logger) (s *Server, err error) {
-	c.Zone.Dir, c.HTTP.Metrics = federation.Dir(filepath.Join(c.Data, "zone")), prometheus.NewRegistry()
+	c.Zone.Dir = federation.Dir(filepath.Join(c.Data, "zone"))
+	c.HTTP.Metrics = prometheus.NewRegistry()
 	c.MaxStale = cmp.Or(c.MaxStale, resolver.LongestStale)
 	if c.Zone.Now == nil {
 		c.Zone.Now = time.Now
@@ -149,7 +150,10 @@ func (s *Server) Run(ctx context.Context) {
 			s.zone.Run(ctx, cmp.Or(s.config.ZoneRefresh, federation.DefaultRefresh), zonewatch.Reporter(s.zone, s.log))
 		})
 	}
-	for syncs, sweeps := time.Tick(time.Second), time.After(time.Minute); ; {
+
+	syncs := time.Tick(time.Second)
+	sweeps := time.After(time.Minute)
+	for {
 		var err error
 		select {
 		case <-syncs:
@@ -220,7 +224,8 @@ func (s *Server) evidence() int {
 func (s *Server) ready() (string, error) {
 	var warnings []string
 	if s.zone != nil {
-		if _, err := s.zone.Registry(context.Background(), ""); !errors.Is(err, resolver.Untrusted) { // no zone, or an expired one
+		// A valid zone answers Untrusted for the empty country. Any other error means that it is missing or has expired.
+		if _, err := s.zone.Registry(context.Background(), ""); !errors.Is(err, resolver.Untrusted) {
 			return "", err
 		}
 		warnings = append(s.zone.Zone().Warnings(s.config.Zone.Now()), zonewatch.CopyWarnings(s.zone)...)

@@ -54,8 +54,7 @@ func openStoreOn(disk vfs.FS, dir string, reserve uint64, now func() time.Time, 
 		return nil, err
 	}
 	db, err := s.background.open(path, o)
-	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, syscall.EROFS) ||
-		errors.Is(err, fs.ErrPermission) {
+	if isUnwritable(err) {
 		return nil, fmt.Errorf("the cache %s cannot be written: %w", path, err)
 	}
 	if err != nil {
@@ -67,6 +66,12 @@ func openStoreOn(disk vfs.FS, dir string, reserve uint64, now func() time.Time, 
 	}
 	s.db = db
 	return s, nil
+}
+
+// isUnwritable reports whether err is from a full or read-only disk, or a missing permission, and so not from corruption.
+func isUnwritable(err error) bool {
+	full := errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
+	return full || errors.Is(err, syscall.EROFS) || errors.Is(err, fs.ErrPermission)
 }
 
 // rowKey returns nil for a shelf of files.
@@ -183,14 +188,14 @@ func (s *store) sweep(ctx context.Context, age time.Duration) error {
 	if free, err := files.Free(string(s.Dir)); err == nil && free < min(s.reserve, sweepRoom) {
 		return nil
 	}
-	space := resolver.Answers[0]
-	limit := s.now().Add(-age).Unix()
+	prefix := resolver.Answers[0]
+	oldest := s.now().Add(-age).Unix()
 	it, err := s.db.NewIter(nil)
 	if err != nil {
 		return err
 	}
 	for it.First(); it.Valid() && err == nil && ctx.Err() == nil; it.Next() {
-		if it.Key()[0] == space && int64(binary.BigEndian.Uint64(it.Value())) < limit {
+		if it.Key()[0] == prefix && int64(binary.BigEndian.Uint64(it.Value())) < oldest {
 			err = s.db.Delete(it.Key(), pebble.NoSync)
 		}
 	}
