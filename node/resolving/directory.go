@@ -20,6 +20,8 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
+// This file lists the countries that a resolver serves, and their providers and attestors, for the explorer and the web wallet.
+
 // API returns the HTTP server, to which a program may add routes of its own.
 func (s *Server) API() *api.Server { return s.api }
 
@@ -80,13 +82,13 @@ const (
 	proofsAtOnce = 8
 )
 
-// Providers returns the first 200 active providers of a country, each as it is proved. The list itself is a node's
-// word: it can leave a provider out, but not add one. With an error come those that could be proved.
+// Providers returns the first 200 active providers of a country. Each record is verified, but the list is not: a node can
+// omit a provider, though it cannot add one. If there is an error, the result still has the providers that were verified.
 func (s *Server) Providers(ctx context.Context, c Country) ([]*resolver.Result, error) {
 	return s.active(ctx, c, registry.RoleProvider)
 }
 
-// Attestors is as Providers, for attestors.
+// Attestors is like Providers, for attestors.
 func (s *Server) Attestors(ctx context.Context, c Country) ([]*resolver.Result, error) {
 	return s.active(ctx, c, registry.RoleAttestor)
 }
@@ -139,7 +141,7 @@ func isActive(p grant.Party, role registry.Role) bool {
 	return false
 }
 
-// listActive asks one node after the other.
+// listActive returns the unverified list from the first node of the country that answers.
 func (s *Server) listActive(ctx context.Context, c Country, role registry.Role) (_ []wire.Record, err error) {
 	if c.transport == nil {
 		own := client.NewTransport()

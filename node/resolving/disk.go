@@ -13,22 +13,22 @@ import (
 	"github.com/dcann/dcann/registry"
 )
 
-// Pebble repeats a failed flush or compaction at once and for ever, and its Open waits for a flush. This file slows
-// that down, and keeps a start from hanging.
+// This file handles a full or failing disk. Pebble retries a failed flush or compaction immediately and for ever, and
+// pebble.Open waits for a flush. So without this code a resolver would spin, or hang at its start.
 
-// retryPause is the time between two attempts.
+// retryPause is the time between two of Pebble's attempts.
 const retryPause = 250 * time.Millisecond
 
-// background has the failures of Pebble's own work. It is safe for concurrent use.
+// backgroundErrors tracks the errors of Pebble's flushes and compactions. It is safe for concurrent use.
 type background struct {
 	log   *slog.Logger
 	first chan error // gets the first failure
 
 	mu           sync.Mutex
-	failed, told time.Time
+	failed, told time.Time // when the last error occurred, and when one was last logged
 }
 
-// fail is pebble.EventListener.BackgroundError. It logs once a minute.
+// fail is pebble.EventListener.BackgroundError. It logs at most once a minute, and sleeps to slow Pebble's retries down.
 func (b *background) fail(err error) {
 	b.mu.Lock()
 	b.failed = time.Now()
@@ -44,15 +44,15 @@ func (b *background) fail(err error) {
 	time.Sleep(retryPause)
 }
 
-// failing reports whether the attempts still fail.
+// failing reports whether there was an error in the last few seconds.
 func (b *background) failing() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return time.Since(b.failed) < 20*retryPause
 }
 
-// open is pebble.Open, but gives up at the first failure. Pebble cannot be interrupted, so it goes on trying until
-// the process ends. If it succeeds, the database is closed.
+// open is pebble.Open, but returns at the first background error. pebble.Open cannot be interrupted, so it keeps trying until
+// the process ends. If it succeeds later, the database is closed again.
 func (b *background) open(path string, o *pebble.Options) (*pebble.DB, error) {
 	var db *pebble.DB
 	opened := make(chan error, 1)
@@ -74,8 +74,8 @@ func (b *background) open(path string, o *pebble.Options) (*pebble.DB, error) {
 	}
 }
 
-// checkRoomToOpen refuses a disk without room to turn the write-ahead logs into tables. Pebble would end the process
-// if it could not write its manifest. The error's kind is Unavailable.
+// checkRoomToOpen refuses a disk that has no room to flush the write-ahead logs into tables. Pebble would end the process if it
+// could not write its manifest. The error's kind is Unavailable.
 func checkRoomToOpen(dir, path string) error {
 	need := uint64(1 << 20)
 	entries, _ := os.ReadDir(path) // Pebble reports what is wrong with it

@@ -11,24 +11,25 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 )
 
-// This file tells /readyz whether the store can be read. A resolver that is not ready gets no look-ups, so each check
-// notices by itself when its fault has ended.
+// This file reports to /readyz whether the store can be read. A load balancer sends no lookups to a resolver that is not
+// ready. So each check probes the store itself, to notice when its fault has ended.
 
-// remedy is the advice for damage in records/. The resolver does not follow it by itself, since counts are lost.
+// damageAdvice tells the operator what to do about a corrupt records/. The resolver does not delete it by itself, because it
+// would lose the counts with which it detects the rollback of a record.
 const remedy = "only records/ must go: move it away, and keep logs/, evidence/ and zone/. The resolver then still refuses " +
 	"a log that is rolled back, but forgets what it has proved of each record"
 
-// filesCheckedFor is how long a check of the files is repeated without reading them: /readyz has no rate limit.
+// filesCheckedFor is how long the result of checkFiles is cached. /readyz has no rate limit.
 const filesCheckedFor = time.Second
 
-// faults has what is known to be wrong with a store. It is safe for concurrent use.
+// faults holds the known faults of a store. It is safe for concurrent use.
 type faults struct {
-	damage atomic.Pointer[error]  // of one of Pebble's files
+	damage atomic.Pointer[error]  // corruption in one of Pebble's files; it stays until a restart
 	unread atomic.Pointer[[]byte] // the key of the last row that could not be read
 
-	mu      sync.Mutex // held while the files are read, so that only one caller does
-	checked time.Time
-	files   error
+	mu      sync.Mutex // held while the files are read, so that only one caller reads them
+	checked time.Time  // when checkFiles last read the files
+	files   error      // the result of that read
 }
 
 // noteDamage is pebble.EventListener.DataCorruption.
@@ -54,7 +55,7 @@ func (s *store) checkReadable() error {
 	return s.checkFiles()
 }
 
-// checkFiles reads the checkpoints and the evidence.
+// checkFiles checks that the files with checkpoints and evidence can be read.
 func (s *store) checkFiles() error {
 	f := &s.faults
 	f.mu.Lock()

@@ -15,8 +15,8 @@ import (
 
 const maxRecipients = 10_000 // of one country
 
-// Recipients returns the first 10,000 companies that a node of a country lists as active. That is the node's word:
-// Prove each.
+// Recipients returns the first 10,000 companies that a node of a country lists as active. The list is not verified: call Prove
+// for each identifier.
 func (s *Server) Recipients(ctx context.Context, c Country) (ids []registry.ID, err error) {
 	if c.transport == nil {
 		own := client.NewTransport()
@@ -30,6 +30,7 @@ func (s *Server) Recipients(ctx context.Context, c Country) (ids []registry.ID, 
 	return slices.DeleteFunc(ids, func(id registry.ID) bool { return id.Country() != c.Code }), err
 }
 
+// recipientsAt reads the pages of the list from one node.
 func (s *Server) recipientsAt(ctx context.Context, url string, transport http.RoundTripper) (ids []registry.ID, _ error) {
 	node, err := client.New(url, client.Options{Transport: transport})
 	if err != nil {
@@ -54,7 +55,7 @@ func (s *Server) recipientsAt(ctx context.Context, url string, transport http.Ro
 	return ids[:min(len(ids), maxRecipients)], nil
 }
 
-// Prove returns a record as its country proves it now, and never from the cache. The errors are those of resolver.Find.
+// Prove fetches and verifies the current record, bypassing the cache. The errors are those of resolver.Find.
 func (s *Server) Prove(ctx context.Context, id registry.ID) (*resolver.Result, error) {
 	return s.resolver.Find(ctx, string(id), resolver.Query{RecordOnly: true, Fresh: true})
 }

@@ -1,9 +1,12 @@
-// Package resolving is the server that dcann resolver runs (DESIGN 14). It wires a follower of the root zone,
-// a resolver with its cache on disk, and the HTTP interface of a node. It decides nothing about an answer:
-// package resolver does.
+// Package resolving is the server that dcann resolver runs (DESIGN 14). It wires together a follower of the root zone, a
+// resolver.Resolver with a cache on disk, and the HTTP server of package api. All verification is in package resolver.
 //
-// Its directory has zone/ with the root zone, records/ with answers and counts, logs/ with the largest
-// checkpoint of each log, and evidence/ with a file for each log that was proved to lie.
+// Its data directory has:
+//
+//	zone/      the root zone
+//	records/   cached answers, and the number of entries seen of each record, which reveals a rollback
+//	logs/      the largest checkpoint seen of each log
+//	evidence/  a file for each log that was proved to misbehave
 package resolving
 
 import (
@@ -38,16 +41,15 @@ import (
 // Config has the settings of a Server. A zero duration or number means its default.
 type Config struct {
 	Data        string            // the directory; the caller has locked it
-	Zone        federation.Config // without Dir; its clock is that of the resolver too
+	Zone        federation.Config // Dir is ignored; Now is also the resolver's clock
 	ZoneRefresh time.Duration
 	Trust       *proof.Trust // see resolver.Demanding; can be nil
 
-	// Pinned is for a resolver without a root zone: see resolver.Pinned. Of Zone, only Now and TLS count then, and
-	// Trust does not.
+	// Pinned is for a resolver without a root zone: see resolver.Pinned. Trust is then ignored, and of Zone only Now and TLS
+	// are used.
 	Pinned resolver.Trust
 
-	// MinFree is the free space below which nothing new is stored, in bytes. On a disk that is quite full,
-	// Pebble would end the process.
+	// MinFree is the free disk space, in bytes, below which nothing new is stored. Pebble would end the process on a full disk.
 	MinFree uint64
 
 	// These are as in resolver.Options. NodeTimeout is its Timeout.
@@ -55,7 +57,7 @@ type Config struct {
 
 	HTTP            api.Config    // without Metrics
 	Deadline        time.Duration // see api.ResolverConfig
-	MissesPerSecond int           // the same
+	MissesPerSecond int           // see api.ResolverConfig
 }
 
 // DefaultMinFree leaves room for a flush and a compaction.
@@ -76,12 +78,12 @@ type Server struct {
 
 	fetches *prometheus.CounterVec
 	mu      sync.Mutex
-	failing map[registry.Country]resolver.Kind // how the last fetch has ended, if not well
-	told    map[string]time.Time               // when a country's failure of some kind was last logged
+	failing map[registry.Country]resolver.Kind // the countries whose last fetch has failed, and how
+	told    map[string]time.Time               // when a failure was last logged, by country and result
 }
 
-// Open reads what the resolver knew before. It asks nobody. The error's kind is Invalid for a wrong root, or
-// a damaged copy of the zone.
+// Open loads the resolver's state from disk. It makes no request. The error's kind is Invalid for a wrong root, or a damaged
+// copy of the zone.
 func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	c.Zone.Dir = federation.Dir(filepath.Join(c.Data, "zone"))
 	c.HTTP.Metrics = prometheus.NewRegistry()
@@ -97,7 +99,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	if s.store, err = openStore(c.Data, cmp.Or(c.MinFree, DefaultMinFree), c.Zone.Now, log); err != nil {
 		return nil, err
 	}
-	transport := client.NewTransport() // a root zone has its own
+	transport := client.NewTransport() // only for pinned nodes: a root zone has its own transport
 	transport.TLSClientConfig = c.Zone.TLS.Clone()
 	s.resolver = resolver.New(trust, resolver.Options{
 		Cache: s.store, Refresh: c.Refresh, MaxStale: c.MaxStale, Timeout: cmp.Or(c.NodeTimeout, DefaultNodeTimeout),
@@ -120,7 +122,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	return s, nil
 }
 
-// openTrust returns whom the resolver believes.
+// openTrust returns the source of trusted keys and nodes: the pinned trust file, or else the root zone.
 func (s *Server) openTrust() (_ resolver.Trust, err error) {
 	if s.config.Pinned != nil {
 		return s.config.Pinned, nil
@@ -141,7 +143,7 @@ func (s *Server) Metrics() prometheus.Registerer { return s.config.HTTP.Metrics 
 // Ready returns what /readyz says: a warning or "", and why the resolver is not ready.
 func (s *Server) Ready() (warning string, _ error) { return s.ready() }
 
-// Run follows the root zone and tends the cache, until ctx is done.
+// Run follows the root zone, syncs the cache every second, and deletes expired answers every hour, until ctx is done.
 func (s *Server) Run(ctx context.Context) {
 	var work sync.WaitGroup
 	defer work.Wait()
@@ -180,10 +182,10 @@ func (s *Server) Close() error {
 	return s.store.db.Close()
 }
 
-// identifiers must not reach the log: they tell whom a company has asked for.
+// identifiers matches DIDs, which must not reach the log: they reveal which people a company has looked up.
 var identifiers = regexp.MustCompile(`did:dcann:[a-z]{2}:[a-z2-7]*`)
 
-// fetched counts a fetch. It logs each sort of failure of a country once a minute.
+// fetched is resolver.Options.OnFetch. It counts the fetch, and logs each kind of failure of a country at most once a minute.
 func (s *Server) fetched(country registry.Country, e *resolver.Error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -220,7 +222,7 @@ func (s *Server) evidence() int {
 	return len(slices.DeleteFunc(all, func(f fs.DirEntry) bool { return strings.Contains(f.Name(), ".") }))
 }
 
-// ready implements api.ResolverConfig.Ready. A country that fails is only a warning: the others are served.
+// ready implements api.ResolverConfig.Ready. A failing country is only a warning, because the others are still served.
 func (s *Server) ready() (string, error) {
 	var warnings []string
 	if s.zone != nil {

@@ -23,16 +23,18 @@ import (
 	"github.com/dcann/dcann/resolver"
 )
 
-// store is a resolver.Cache for millions of records. What grows with them is in Pebble: a key is the first
-// letter of the shelf and the resolver's key, and a value begins with the Unix time of its writing, in 8
-// bytes. Checkpoints and evidence are few, and stay files that people can read.
+// store is a resolver.Cache for millions of records. A resolver.Shelf is a kind of entry, like a table.
+//
+// The shelves that grow with the number of records are in Pebble. A key there is the first letter of the shelf, followed by the
+// resolver's key. A value is the Unix time of the write, in 8 bytes, followed by the resolver's value. Checkpoints and evidence
+// are few, and stay in readable files (resolver.Dir).
 type store struct {
 	resolver.Dir
 	db         *pebble.DB
 	now        func() time.Time
-	reserve    uint64
+	reserve    uint64                // Config.MinFree
 	locks      [1 << 14]sync.RWMutex // see lock
-	syncing    atomic.Int64          // writes that wait for the disk
+	syncing    atomic.Int64          // writes that wait for an fsync
 	faults     faults
 	background *background
 }
@@ -43,7 +45,7 @@ func openStore(dir string, reserve uint64, now func() time.Time, log *slog.Logge
 
 func openStoreOn(disk vfs.FS, dir string, reserve uint64, now func() time.Time, log *slog.Logger) (*store, error) {
 	o := &pebble.Options{FS: disk, CacheSize: 64 << 20, MemTableSize: 16 << 20, Logger: pebbleLog{log},
-		// With an earlier format, Pebble takes damage in its write-ahead log for the end, and drops the counts after it.
+		// With an earlier format, Pebble mistakes corruption in its write-ahead log for the end, and drops the counts after it.
 		FormatMajorVersion: pebble.FormatWALSyncChunks}
 	o.Levels[0].FilterPolicy = bloom.FilterPolicy(10)
 	path := filepath.Join(dir, "records")
@@ -60,7 +62,7 @@ func openStoreOn(disk vfs.FS, dir string, reserve uint64, now func() time.Time, 
 	if err != nil {
 		return nil, fmt.Errorf("open the cache %s: %w: if it is damaged, %s", path, err, remedy)
 	}
-	// Open has begun its write-ahead log before it raised the format. A flush begins another.
+	// pebble.Open creates its write-ahead log before it raises the format version. A flush starts one in the new format.
 	if _, err := db.AsyncFlush(); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
@@ -74,7 +76,7 @@ func isUnwritable(err error) bool {
 	return full || errors.Is(err, syscall.EROFS) || errors.Is(err, fs.ErrPermission)
 }
 
-// rowKey returns nil for a shelf of files.
+// rowKey returns the key in Pebble, or nil for a shelf that is stored in files.
 func rowKey(s resolver.Shelf, k resolver.Key) []byte {
 	if s != resolver.Answers && s != resolver.Counts && s != resolver.Homes {
 		return nil
@@ -82,12 +84,13 @@ func rowKey(s resolver.Shelf, k resolver.Key) []byte {
 	return append([]byte{s[0]}, k[:]...)
 }
 
-// lock is held until a write is on disk. Pebble shows it earlier, and an answer must not rest on a count that a crash can lose.
+// lock returns the striped lock for k. A writer holds it until its write is synced. Pebble makes a write visible before that,
+// and an answer must not rely on a count that a crash can lose.
 func (s *store) lock(k resolver.Key) *sync.RWMutex {
 	return &s.locks[int(binary.BigEndian.Uint16(k[:]))%len(s.locks)]
 }
 
-// syncInterval makes many writes share a sync. A few, like those of a single resolve, do not wait.
+// syncInterval is pebble.Options.WALMinSyncInterval. It lets many concurrent writes share one fsync, and does not delay a few.
 func (s *store) syncInterval() time.Duration {
 	if s.syncing.Load() < 4 {
 		return 0
@@ -119,7 +122,7 @@ func (s *store) read(key []byte) ([]byte, error) {
 	return bytes.Clone(value[8:]), nil
 }
 
-// Update implements resolver.Cache. It waits for the disk, unless it stores an answer.
+// Update implements resolver.Cache. It waits for an fsync, unless it stores an answer, which can be fetched again.
 func (s *store) Update(shelf resolver.Shelf, k resolver.Key, change func([]byte) []byte) error {
 	key := rowKey(shelf, k)
 	if key == nil {
@@ -135,7 +138,7 @@ func (s *store) Update(shelf resolver.Shelf, k resolver.Key, change func([]byte)
 	switch {
 	case bytes.Equal(value, old):
 		return nil
-	case value == nil: // a dropped answer must not come back
+	case value == nil: // synced, because a dropped answer must not come back after a crash
 		return s.db.Delete(key, pebble.Sync)
 	}
 	if err := s.checkWritable(); err != nil {
@@ -153,7 +156,7 @@ func (s *store) Update(shelf resolver.Shelf, k resolver.Key, change func([]byte)
 // check returns why the store does not work, or nil.
 func (s *store) check() error { return cmp.Or(s.checkReadable(), s.checkWritable()) }
 
-// checkWritable keeps writes from waiting for a flush that fails.
+// checkWritable refuses writes while the disk is too full or flushes fail. They would otherwise block.
 func (s *store) checkWritable() error {
 	if err := s.checkSpace(); err != nil {
 		return err
@@ -179,11 +182,11 @@ func (s *store) sync() error {
 	return s.db.LogData(nil, pebble.Sync)
 }
 
-// sweepRoom is the free space that a sweep needs: a deletion is a write too.
+// sweepRoom is the free space that a sweep needs, because Pebble writes a tombstone for each deletion.
 const sweepRoom = 64 << 20
 
-// sweep deletes the answers that are older than age. If one is renewed meanwhile, it is only fetched again.
-// It also reads all other rows, so that damage is found before a look-up meets it.
+// sweep deletes the answers that are older than age. It takes no lock: an answer that is refreshed meanwhile may be deleted
+// too, and is then fetched again. sweep reads all other rows as well, so that it finds corruption before a lookup does.
 func (s *store) sweep(ctx context.Context, age time.Duration) error {
 	if free, err := files.Free(string(s.Dir)); err == nil && free < min(s.reserve, sweepRoom) {
 		return nil
