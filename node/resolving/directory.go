@@ -149,6 +149,7 @@ func (s *Server) listActive(ctx context.Context, c Country, role registry.Role) 
 		defer own.CloseIdleConnections()
 		c.transport = own
 	}
+
 	for _, url := range c.Nodes {
 		var page wire.OrganisationPage
 		if page, err = s.listAt(ctx, url, c.transport, role); err == nil {

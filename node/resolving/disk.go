@@ -37,6 +37,7 @@ func (b *background) fail(err error) {
 		b.log.Error("the resolver's cache has failed", "error", err)
 	}
 	b.mu.Unlock()
+
 	select {
 	case b.first <- err:
 	default:
@@ -61,6 +62,7 @@ func (b *background) open(path string, o *pebble.Options) (*pebble.DB, error) {
 		db, err = pebble.Open(path, o)
 		opened <- err
 	}()
+
 	select {
 	case err := <-opened:
 		return db, err
@@ -84,6 +86,7 @@ func checkRoomToOpen(dir, path string) error {
 			need = max(need, 1<<20+uint64(info.Size()))
 		}
 	}
+
 	if free, err := files.Free(dir); err == nil && free < need {
 		return registry.Errorf(registry.Unavailable,
 			"the disk of %s is full: it has %d KiB free, and opening the cache needs %d KiB: free some space", dir, free>>10, need>>10)

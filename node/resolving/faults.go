@@ -42,6 +42,7 @@ func (s *store) checkReadable() error {
 	if damage := s.faults.damage.Load(); damage != nil {
 		return *damage
 	}
+
 	if key := s.faults.unread.Load(); key != nil {
 		_, closer, err := s.db.Get(*key)
 		if err == nil {
@@ -52,6 +53,7 @@ func (s *store) checkReadable() error {
 		}
 		s.faults.unread.CompareAndSwap(key, nil)
 	}
+
 	return s.checkFiles()
 }
 

@@ -24,6 +24,7 @@ func (s *Server) Recipients(ctx context.Context, c Country) (ids []registry.ID, 
 		defer own.CloseIdleConnections()
 		c.transport = own
 	}
+
 	ids, err = silence.First(ctx, c.Nodes, func(ctx context.Context, url string) ([]registry.ID, error) {
 		return s.recipientsAt(ctx, url, c.transport)
 	})
@@ -36,6 +37,7 @@ func (s *Server) recipientsAt(ctx context.Context, url string, transport http.Ro
 	if err != nil {
 		return nil, err
 	}
+
 	query := wire.OrganisationQuery{Role: registry.RoleRecipient, Status: registry.OrgActive, Limit: wire.MaxPage}
 	for range maxRecipients / 10 { // a node could send empty pages without end
 		ctx, cancel := context.WithTimeout(ctx, 5*cmp.Or(s.config.NodeTimeout, DefaultNodeTimeout))
@@ -44,6 +46,7 @@ func (s *Server) recipientsAt(ctx context.Context, url string, transport http.Ro
 		if err != nil {
 			return nil, err
 		}
+
 		for _, listed := range page.Organisations {
 			ids = append(ids, listed.ID)
 		}

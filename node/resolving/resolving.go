@@ -91,6 +91,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	if c.Zone.Now == nil {
 		c.Zone.Now = time.Now
 	}
+
 	s = &Server{config: c, log: log, failing: map[registry.Country]resolver.Kind{}, told: map[string]time.Time{}}
 	trust, err := s.openTrust()
 	if err != nil {
@@ -99,12 +100,14 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 	if s.store, err = openStore(c.Data, cmp.Or(c.MinFree, DefaultMinFree), c.Zone.Now, log); err != nil {
 		return nil, err
 	}
+
 	transport := client.NewTransport() // only for pinned nodes: a root zone has its own transport
 	transport.TLSClientConfig = c.Zone.TLS.Clone()
 	s.resolver = resolver.New(trust, resolver.Options{
 		Cache: s.store, Refresh: c.Refresh, MaxStale: c.MaxStale, Timeout: cmp.Or(c.NodeTimeout, DefaultNodeTimeout),
 		Backoff: true, OnFetch: s.fetched, Now: c.Zone.Now, Transport: transport,
 	})
+
 	s.fetches = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_resolver_fetches_total",
 		Help: "Times that a country was asked, by result: proved, unreachable, stale, unverifiable, lie or cache-failed."},
 		[]string{"country", "result"})
@@ -112,6 +115,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "dcann_resolver_evidence",
 			Help: "Files with evidence against a log."}, func() float64 { return float64(s.evidence()) }))
+
 	s.api, err = api.NewResolver(c.HTTP, api.ResolverConfig{Resolver: s.resolver, Ready: s.ready, Deadline: c.Deadline,
 		MissesPerSecond: c.MissesPerSecond}, log)
 	if err != nil {
@@ -127,6 +131,7 @@ func (s *Server) openTrust() (_ resolver.Trust, err error) {
 	if s.config.Pinned != nil {
 		return s.config.Pinned, nil
 	}
+
 	if s.zone, err = federation.NewFollower(s.config.Zone); err != nil {
 		return nil, fmt.Errorf("zone-root: %w", err)
 	}
@@ -194,6 +199,7 @@ func (s *Server) fetched(country registry.Country, e *resolver.Error) {
 		delete(s.failing, country)
 		return
 	}
+
 	result := string(e.Kind)
 	level := slog.LevelWarn
 	args := []any{"country", country, "kind", string(e.Kind)}
@@ -207,6 +213,7 @@ func (s *Server) fetched(country registry.Country, e *resolver.Error) {
 		level = slog.LevelError
 		args = append(args, "evidence", s.store.Path(resolver.Evidence, resolver.EvidenceKey(e.Lie.Origin, e.Lie.Evidence.Claim)))
 	}
+
 	s.fetches.WithLabelValues(string(country), result).Inc()
 	s.failing[country] = e.Kind
 	if time.Since(s.told[string(country)+result]) > time.Minute {
@@ -235,6 +242,7 @@ func (s *Server) ready() (string, error) {
 	if n := s.evidence(); n > 0 {
 		warnings = append(warnings, fmt.Sprintf("there is evidence of lies (%d): see dcann evidence", n))
 	}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, country := range slices.Sorted(maps.Keys(s.failing)) {

@@ -48,10 +48,12 @@ func openStoreOn(disk vfs.FS, dir string, reserve uint64, now func() time.Time, 
 		// With an earlier format, Pebble mistakes corruption in its write-ahead log for the end, and drops the counts after it.
 		FormatMajorVersion: pebble.FormatWALSyncChunks}
 	o.Levels[0].FilterPolicy = bloom.FilterPolicy(10)
+
 	path := filepath.Join(dir, "records")
 	s := &store{Dir: resolver.Dir(dir), now: now, reserve: reserve, background: &background{log: log, first: make(chan error, 1)}}
 	o.WALMinSyncInterval = s.syncInterval
 	o.EventListener = &pebble.EventListener{DataCorruption: s.faults.noteDamage, BackgroundError: s.background.fail}
+
 	if err := checkRoomToOpen(dir, path); err != nil {
 		return nil, err
 	}
@@ -62,6 +64,7 @@ func openStoreOn(disk vfs.FS, dir string, reserve uint64, now func() time.Time, 
 	if err != nil {
 		return nil, fmt.Errorf("open the cache %s: %w: if it is damaged, %s", path, err, remedy)
 	}
+
 	// pebble.Open creates its write-ahead log before it raises the format version. A flush starts one in the new format.
 	if _, err := db.AsyncFlush(); err != nil {
 		return nil, errors.Join(err, db.Close())
@@ -134,6 +137,7 @@ func (s *store) Update(shelf resolver.Shelf, k resolver.Key, change func([]byte)
 	if err != nil {
 		return err
 	}
+
 	value := change(old)
 	switch {
 	case bytes.Equal(value, old):
@@ -144,6 +148,7 @@ func (s *store) Update(shelf resolver.Shelf, k resolver.Key, change func([]byte)
 	if err := s.checkWritable(); err != nil {
 		return err
 	}
+
 	row := append(binary.BigEndian.AppendUint64(nil, uint64(s.now().Unix())), value...)
 	if shelf == resolver.Answers {
 		return s.db.Set(key, row, pebble.NoSync)
@@ -191,12 +196,14 @@ func (s *store) sweep(ctx context.Context, age time.Duration) error {
 	if free, err := files.Free(string(s.Dir)); err == nil && free < min(s.reserve, sweepRoom) {
 		return nil
 	}
+
 	prefix := resolver.Answers[0]
 	oldest := s.now().Add(-age).Unix()
 	it, err := s.db.NewIter(nil)
 	if err != nil {
 		return err
 	}
+
 	for it.First(); it.Valid() && err == nil && ctx.Err() == nil; it.Next() {
 		if it.Key()[0] == prefix && int64(binary.BigEndian.Uint64(it.Value())) < oldest {
 			err = s.db.Delete(it.Key(), pebble.NoSync)
