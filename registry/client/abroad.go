@@ -18,7 +18,10 @@ const maxEndpoints = 16
 // other error, without Options.Abroad, and if the error has no usable endpoints.
 func (c *Client) Follow(err error) *Client {
 	e, ok := errors.AsType[*registry.Error](err)
-	if !ok || e.Kind != registry.Misdirected || c.options.Abroad == nil || c.hops > registry.MaxMoves {
+	if !ok || e.Kind != registry.Misdirected {
+		return nil
+	}
+	if c.options.Abroad == nil || c.hops > registry.MaxMoves {
 		return nil
 	}
 	o := c.options

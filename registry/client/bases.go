@@ -27,7 +27,7 @@ func parseBases(list string) ([]string, error) {
 	for base := range strings.SplitSeq(list, ",") {
 		base = strings.TrimSpace(base)
 		u, err := url.Parse(base)
-		if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.RawQuery != "" || u.Fragment != "" {
+		if err != nil || !isBaseURL(u) {
 			return nil, registry.Errorf(registry.Invalid, "registry %q: expected http://host or https://host, without query; "+
 				"or several separated by commas",
 				outbound.Shown(base))
@@ -35,6 +35,12 @@ func parseBases(list string) ([]string, error) {
 		urls = append(urls, strings.TrimSuffix(base, "/"))
 	}
 	return urls, nil
+}
+
+func isBaseURL(u *url.URL) bool {
+	isHTTP := u.Scheme == "http" || u.Scheme == "https"
+	hasSuffix := u.RawQuery != "" || u.Fragment != ""
+	return isHTTP && u.Host != "" && !hasSuffix
 }
 
 func (b *bases) current() string { return b.urls[b.good.Load()] }

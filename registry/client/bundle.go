@@ -33,19 +33,11 @@ func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, seal
 		if err != nil {
 			return nil, nil, err
 		}
-		page, err := proof.ParseBundle(a.body)
-		if err == nil && (page.Record == nil || page.Record.ID != id || !showsVersion(page, q.Version)) {
-			err = registry.Errorf(registry.Unverifiable, "asked for the proof of %s, "+
-				"but the registry answered about something else: the answer was rejected", id)
-		}
-		if err == nil && joined != nil {
-			page, err = proof.Join(joined, page)
-		}
-		if err != nil {
+		if joined, err = joinPage(joined, a.body, id, q.Version); err != nil {
 			return nil, nil, err
 		}
-		joined = page
 		text = append(append(text, a.body...), '\n')
+
 		from, more := joined.Next()
 		if !more {
 			return joined, text, nil
@@ -61,6 +53,23 @@ func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, seal
 	}
 	return nil, nil, registry.Errorf(registry.Unverifiable, "the proof of %s is too long: expected at most %d pages and %d bytes",
 		id, proof.MaxPages, proof.MaxPagesBytes)
+}
+
+// joinPage parses a page of the proof of id, and appends it to joined, which is nil for the first page.
+func joinPage(joined *proof.Bundle, text []byte, id registry.ID, version registry.OpID) (*proof.Bundle, error) {
+	page, err := proof.ParseBundle(text)
+	if err != nil {
+		return nil, err
+	}
+	if page.Record == nil || page.Record.ID != id || !showsVersion(page, version) {
+		return nil, registry.Errorf(registry.Unverifiable, "asked for the proof of %s, "+
+			"but the registry answered about something else: the answer was rejected", id)
+	}
+
+	if joined == nil {
+		return page, nil
+	}
+	return proof.Join(joined, page)
 }
 
 // Bundles fetches the proofs of up to wire.MaxBundles records in one request, under one seal. head is the bundle of
@@ -112,7 +121,10 @@ func (r call) disclosing(all []registry.Disclosure) call {
 // showsVersion reports whether a page names the version that was asked for. Only the last page names one, and
 // a record that is absent or erased has none.
 func showsVersion(page *proof.Bundle, version registry.OpID) bool {
-	return page.Version == version || page.Version == "" && (page.Record.More || len(page.Record.Entries)+len(page.Strands) == 0)
+	if page.Version == version {
+		return true
+	}
+	return page.Version == "" && (page.Record.More || len(page.Record.Entries)+len(page.Strands) == 0)
 }
 
 // SubjectBundle fetches the proof of what the map says of any subject. That of the policy has its history.

@@ -127,12 +127,19 @@ func (c *Client) Close() {
 // returns the zero Cursor if the registry did not state an index.
 func (c *Client) wrote(h http.Header) wire.Cursor {
 	index := indexOf(h)
-	for seen := c.index.Load(); index != (wire.Cursor{}) && (seen == nil || seen.Before(index)); seen = c.index.Load() {
+	if index == (wire.Cursor{}) {
+		return index
+	}
+
+	for {
+		seen := c.index.Load()
+		if seen != nil && !seen.Before(index) {
+			return index
+		}
 		if c.index.CompareAndSwap(seen, &index) {
-			break
+			return index
 		}
 	}
-	return index
 }
 
 // indexOf returns the Dcann-Index of an answer, or the zero Cursor if it has none.

@@ -136,7 +136,10 @@ func (r *reader) advance(to wire.Cursor) {
 func (r *reader) forget(err error) bool {
 	refusal, _ := errors.AsType[*registry.Error](err)
 	last, ok := partedAt(refusal)
-	if !ok || last.Next == 0 || last.Next >= r.After.Next || r.Parted == nil {
+	if !ok || r.Parted == nil {
+		return false
+	}
+	if last.Next == 0 || last.Next >= r.After.Next {
 		return false
 	}
 	r.Parted(last, err)
@@ -149,13 +152,18 @@ func (r *reader) resume(ctx context.Context, err error) error {
 	refusal, _ := errors.AsType[*registry.Error](err)
 	// The registry has lost what this client wrote. The next request does not wait for that, so it is made at
 	// once.
-	lost := r.Live && r.waits && refusal != nil && refusal.MinIndex != ""
+	lostWrites := refusal != nil && refusal.MinIndex != ""
+	lost := r.Live && r.waits && lostWrites
 	again := r.nodes.next(err) || lost
+
 	wait := max(jitter(r.pause), min(retryAfter(err), lastPause))
-	if patient := r.begun && r.Live || now().Add(wait).Before(r.deadline); !again && !(passing(err) && patient) {
+	patient := r.begun && r.Live || now().Add(wait).Before(r.deadline)
+	if !again && !(passing(err) && patient) {
 		return err
 	}
-	if r.Disconnected != nil && r.Live && (r.begun || lost) {
+
+	wasConnected := r.begun || lost
+	if r.Disconnected != nil && r.Live && wasConnected {
 		r.Disconnected(err)
 	}
 	if again {

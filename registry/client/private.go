@@ -47,7 +47,9 @@ func (c *Client) Private(ctx context.Context, id registry.ID, country registry.C
 			return err
 		}
 		r := c.read(wire.RecordPath(id) + wire.SuffixPrivate)
-		r.method, r.typ, r.body = http.MethodPost, wire.TypeStatement, []byte(ask.Compact())
+		r.method = http.MethodPost
+		r.typ = wire.TypeStatement
+		r.body = []byte(ask.Compact())
 		a, err := nodes.ask(ctx, r.expecting(formRecord, maxAnswer), c.once)
 		if err != nil {
 			return err
@@ -83,8 +85,11 @@ func checkPrivate(id registry.ID, r *wire.Record) error {
 		if err != nil {
 			return err
 		}
-		if t := d.Strand; d.Digest != s.Digest || t.ID != s.ID || t.Provider != s.Provider || t.Path != s.Path ||
-			t.Visibility != s.Visibility || !slices.Equal(t.Class, s.Class) || !slices.Equal(t.Tags, s.Tags) {
+		t := d.Strand
+		sameName := d.Digest == s.Digest && t.ID == s.ID
+		samePlace := t.Provider == s.Provider && t.Path == s.Path
+		sameLabels := t.Visibility == s.Visibility && slices.Equal(t.Class, s.Class) && slices.Equal(t.Tags, s.Tags)
+		if !sameName || !samePlace || !sameLabels {
 			return fmt.Errorf("the answer contradicts itself: strand %.40q differs from its encoded description (disclosure)", s.ID)
 		}
 	}

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
@@ -36,7 +35,7 @@ func (c *Client) Replay(ctx context.Context, id registry.ID) (history *registry.
 				proof.MaxPagesBytes)
 		}
 		entries = append(entries, entry)
-		size = size + len(entry.Operation) + len(entry.Arrival) + 256
+		size += len(entry.Operation) + len(entry.Arrival) + 256
 	}
 	if history, err = ReplayEntries(id, about.Policy, entries); err != nil {
 		return nil, nil, err
@@ -99,7 +98,10 @@ func policyOfStay(p registry.Policy, country registry.Country, entries []wire.Hi
 // arrive appends the move that has followed a transfer.
 func arrive(history *registry.Replay, transfer wire.HistoryEntry, recipient registry.Policy) error {
 	a, err := registry.ParseArrival([]byte(transfer.Arrival))
-	if err = cmp.Or(err, history.Close(transfer.Closed.Millis())); err != nil {
+	if err != nil {
+		return err
+	}
+	if err := history.Close(transfer.Closed.Millis()); err != nil {
 		return err
 	}
 	history.SetPolicy(&recipient)

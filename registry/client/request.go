@@ -54,7 +54,7 @@ func (c *Client) read(path string) call {
 		sep = "&"
 	}
 	if c.options.Consistency != "" {
-		path = path + sep + wire.ParamConsistency + "=" + string(c.options.Consistency)
+		path += sep + wire.ParamConsistency + "=" + string(c.options.Consistency)
 		sep = "&"
 	}
 	index := c.index.Load()
@@ -72,7 +72,8 @@ func (c *Client) open(ctx context.Context, r call) (*http.Response, error) {
 		r.tries.Add(1)
 	}
 	if r.writes && len(c.bases.urls) > 1 {
-		defer c.ping(ctx, r.base, r.alive)()
+		stopPinging := c.ping(ctx, r.base, r.alive)
+		defer stopPinging()
 	}
 	res, err := c.send(ctx, r)
 	if err != nil {

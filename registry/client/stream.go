@@ -24,31 +24,38 @@ func (c *Client) stream(ctx context.Context, nodes *turns, r call, f form, each 
 	if err != nil {
 		return err
 	}
+	defer res.Body.Close()
 	r.base = nodes.urls[nodes.last]
 	r.form = f
-	defer res.Body.Close()
+
 	if r.writes {
 		c.wrote(res.Header)
 	}
 	noteFreshness(ctx, res.Header)
-	patience := c.options.Timeout
 	if r.opened != nil {
 		r.opened()
 	}
+
+	timeout := c.options.Timeout
 	if r.live {
-		patience = max(patience, 2*wire.Heartbeat)
+		timeout = max(timeout, 2*wire.Heartbeat)
 	}
 	lines := bufio.NewReaderSize(res.Body, 64<<10)
-	return givenUp(ctx, r, eachLine(r, res.Response, func() ([]byte, error) {
-		defer bound(patience, giveUp).Stop() // the time that each takes does not count
+	next := func() ([]byte, error) {
+		timer := bound(timeout, giveUp) // the time that each takes does not count
+		defer timer.Stop()
 		return lines.ReadSlice('\n')
-	}, each))
+	}
+	err = eachLine(r, res.Response, next, each)
+	return givenUp(ctx, r, err)
 }
 
 // openStream opens a stream that lasts until ctx ends. The end of try only stops the wait for its beginning.
 func (c *Client) openStream(ctx, try context.Context, r call) (answer, error) {
 	ctx, giveUp := context.WithCancelCause(ctx)
-	defer bound(c.options.Timeout, giveUp).Stop()
+	timer := bound(c.options.Timeout, giveUp)
+	defer timer.Stop()
+
 	detach := context.AfterFunc(try, func() { giveUp(try.Err()) })
 	res, err := c.open(ctx, r)
 	if !detach() && err == nil {
@@ -95,7 +102,8 @@ func eachLine(r call, res *http.Response, next func() ([]byte, error), each func
 			line = append(long, part...)
 			long = long[:0]
 		}
-		if line = trimLine(line); len(line) == 0 {
+		line = trimLine(line)
+		if len(line) == 0 {
 			continue
 		}
 		if err := each(line); err != nil {

@@ -28,7 +28,8 @@ type Witness struct {
 // Forbidden for any other refusal. One of kind Unavailable has the witness's Retry-After.
 func (w Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error) {
 	status, body, err := w.ask(ctx, http.MethodPost, wire.PathAddCheckpoint, a.Bytes())
-	if size, wrong := strconv.ParseUint(strings.TrimSuffix(body, "\n"), 10, 63); status == http.StatusConflict && wrong == nil {
+	size, sizeErr := strconv.ParseUint(strings.TrimSuffix(body, "\n"), 10, 63)
+	if status == http.StatusConflict && sizeErr == nil {
 		return "", wire.WitnessSize(size)
 	}
 	return body, err
@@ -39,7 +40,8 @@ func (w Witness) Add(ctx context.Context, a wire.AddCheckpoint) (string, error) 
 func (w Witness) Latest(ctx context.Context, origin string) (string, error) {
 	status, body, err := w.ask(ctx, http.MethodGet, "/"+wire.OriginHash(origin)+wire.PathCheckpoint, nil)
 	refused := status >= 300 && status != http.StatusRequestTimeout && !errors.Is(err, registry.Unavailable)
-	if refused || status == http.StatusNotImplemented || err == nil && strings.HasPrefix(strings.TrimSpace(body), "<") {
+	isWebPage := err == nil && strings.HasPrefix(strings.TrimSpace(body), "<")
+	if refused || status == http.StatusNotImplemented || isWebPage {
 		return "", nil
 	}
 	return body, err
@@ -47,17 +49,8 @@ func (w Witness) Latest(ctx context.Context, origin string) (string, error) {
 
 // ask returns an error for any status but 200.
 func (w Witness) ask(ctx context.Context, method, path string, content []byte) (status int, body string, err error) {
-	req, err := http.NewRequestWithContext(ctx, method, w.URL+path, bytes.NewReader(content))
-	var res *http.Response
-	if err == nil {
-		outbound.Authorize(req)
-		res, err = w.Transport.RoundTrip(req)
-	}
-	var text []byte
-	if err == nil {
-		defer res.Body.Close()
-		text, err = io.ReadAll(io.LimitReader(res.Body, proof.MaxCheckpoint+1))
-	}
+	res, text, err := w.roundTrip(ctx, method, path, content)
+
 	kind := registry.Forbidden
 	shown := outbound.Shown(w.URL)
 	switch {
@@ -78,4 +71,21 @@ func (w Witness) ask(ctx context.Context, method, path string, content []byte) (
 		refusal.RetryAfter = wire.ReadProblem(res.StatusCode, res.Header, nil, now()).RetryAfter
 	}
 	return res.StatusCode, string(text), refusal
+}
+
+// roundTrip makes one request, and reads its answer up to one byte more than a checkpoint may have.
+func (w Witness) roundTrip(ctx context.Context, method, path string, content []byte) (*http.Response, []byte, error) {
+	req, err := http.NewRequestWithContext(ctx, method, w.URL+path, bytes.NewReader(content))
+	if err != nil {
+		return nil, nil, err
+	}
+	outbound.Authorize(req)
+
+	res, err := w.Transport.RoundTrip(req)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer res.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(res.Body, proof.MaxCheckpoint+1))
+	return res, text, err
 }

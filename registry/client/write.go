@@ -69,7 +69,8 @@ func (c *Client) SubmitBatch(ctx context.Context, operations iter.Seq[[]byte], e
 			return nil
 		}
 		err := c.sendBatch(ctx, body, lines, each)
-		body, lines = nil, 0 // a request that was given up may still read the old buffer
+		body = nil // not reused: a request that was given up may still read it
+		lines = 0
 		return err
 	}
 	for op := range operations {

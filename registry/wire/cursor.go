@@ -34,7 +34,10 @@ func (c Cursor) Number() uint64 { return max(c.Next, 1) - 1 }
 // Before reports whether c is an earlier place than d: its incarnation is earlier, or it is the same and the
 // number is smaller.
 func (c Cursor) Before(d Cursor) bool {
-	return c.Incarnation < d.Incarnation || c.Incarnation == d.Incarnation && c.Next < d.Next
+	if c.Incarnation != d.Incarnation {
+		return c.Incarnation < d.Incarnation
+	}
+	return c.Next < d.Next
 }
 
 // Append appends the text of c to dst.
@@ -77,7 +80,8 @@ func ParseCursor(text string) (Cursor, error) {
 
 func parseNumber(s string) (uint64, bool) {
 	n, err := strconv.ParseUint(s, 10, 64)
-	return n, err == nil && n <= maxNumber && (s[0] != '0' || s == "0")
+	canonical := s == "0" || !strings.HasPrefix(s, "0")
+	return n, err == nil && n <= maxNumber && canonical
 }
 
 func badCursor(text string) error {

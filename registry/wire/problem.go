@@ -150,7 +150,8 @@ func BlankProblem(status int, detail string) Problem {
 func (p Problem) Err() *registry.Error {
 	kind := KindOfStatus(p.Status)
 	if name, ours := strings.CutPrefix(p.Type, ProblemBase); ours {
-		if kind = registry.Kind(name); !known(kind) {
+		kind = registry.Kind(name)
+		if !known(kind) {
 			kind = kindOfRefusal(p.Status)
 		}
 	}

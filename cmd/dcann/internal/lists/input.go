@@ -127,9 +127,10 @@ func (l *Reader) begin() (err error) {
 		if l.session.Interactive() {
 			l.session.Say("type or paste the list, and end it with Ctrl-D")
 		}
-	} else if l.file, err = os.Open(l.Name); err != nil {
-		return errors.Unwrap(err)
 	} else {
+		if l.file, err = os.Open(l.Name); err != nil {
+			return errors.Unwrap(err)
+		}
 		in = l.file
 	}
 	if f, ok := in.(fs.File); ok {
@@ -170,7 +171,8 @@ func (l *Reader) Next() (Item, error) {
 				l.line = l.offset + row.Line
 				return newItem(table.Row{Line: l.line, Cells: row.Cells}, l.Table.Key), nil
 			}
-			l.ended, l.line = true, l.offset+l.Table.Lines()
+			l.ended = true
+			l.line = l.offset + l.Table.Lines()
 		case len(l.Args) == 0:
 			return Item{}, io.EOF
 		case IsList(l.Args[0]):
@@ -187,8 +189,11 @@ func (l *Reader) Next() (Item, error) {
 	}
 }
 
-// A batch has so many items at most, and ends with the row that takes it to so many bytes.
-const BatchItems, batchBytes = 1000, 4 << 20
+// A batch has at most BatchItems items, and ends with the row that takes it to batchBytes.
+const (
+	BatchItems = 1000
+	batchBytes = 4 << 20
+)
 
 // batch returns the next items. They count also beside an error, which is io.EOF at the end.
 func (l *Reader) batch() (items []Item, err error) {

@@ -86,11 +86,15 @@ func Run(ctx context.Context, s *cli.Session, l *Reader, out string, job Job) er
 
 // begin opens the output, and passes over the items that an earlier run has answered.
 func (r *listing) begin(out string) (err error) {
+	t := r.list.Table
+	moreAfterTable := t != nil && len(r.list.Args) > 0
+	if r.session.Output == "csv" && (moreAfterTable || slices.ContainsFunc(r.list.Args, IsList)) {
+		return errors.New("-o csv works on a single list: give one file, or only identifiers")
+	}
+
 	header := []string{"passport"}
 	separator := ""
-	if t := r.list.Table; r.session.Output == "csv" && (t != nil && len(r.list.Args) > 0 || slices.ContainsFunc(r.list.Args, IsList)) {
-		return errors.New("-o csv works on a single list: give one file, or only identifiers")
-	} else if t != nil {
+	if t != nil {
 		header = t.Names("passport")
 		separator = t.Separator()
 	}
@@ -105,7 +109,8 @@ func (r *listing) begin(out string) (err error) {
 		}
 		r.out.Reset(r.file)
 		maps.Copy(r.failed, r.file.Counts)
-		if r.answered = r.file.Rows; r.answered > 0 {
+		r.answered = r.file.Rows
+		if r.answered > 0 {
 			r.session.Say("resuming after the %s saved by the run that began at %s", render.Counted(r.answered, "answer", "answers"),
 				wire.Time(registry.MillisOf(r.file.Began)))
 		}
@@ -133,12 +138,15 @@ func (r *listing) answerAll(ctx context.Context) error {
 		var rows []table.Row
 		var unwritten error
 		err := r.Answer.All(ctx, items, func(it Item, found Answer) error {
-			if unwritten = r.print(it, found); unwritten == nil {
+			unwritten = r.print(it, found)
+			if unwritten == nil {
 				rows = append(rows, it.Row)
 			}
 			return unwritten
 		})
-		if unwritten = cmp.Or(unwritten, r.flush()); unwritten == nil && r.file != nil {
+		flushErr := r.flush() // also after an error, to keep the answers before it
+		unwritten = cmp.Or(unwritten, flushErr)
+		if unwritten == nil && r.file != nil {
 			unwritten = r.file.Save(rows, r.failed)
 		}
 		if unwritten != nil {
@@ -173,7 +181,9 @@ func (r *listing) print(it Item, found Answer) error {
 	if refusal != nil {
 		r.failed[string(refusal.Kind)]++
 	}
-	switch r.answered++; {
+	r.answered++
+
+	switch {
 	case r.onTerminal(): // the answers show the progress
 	case r.progress.Shown() && r.list.lines() > 0:
 		r.progress.Count(r.answered, min(float64(it.Line)/float64(r.list.lines()), 1))
@@ -245,7 +255,7 @@ func Tally(counts map[string]int) (most string, total int, text string) {
 		return cmp.Or(counts[y]-counts[x], strings.Compare(x, y))
 	}) {
 		most = cmp.Or(most, name)
-		total = total + counts[name]
+		total += counts[name]
 		each = append(each, fmt.Sprintf("%d %s", counts[name], name))
 	}
 	return most, total, strings.Join(each, ", ")
