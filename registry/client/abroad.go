@@ -24,6 +24,7 @@ func (c *Client) Follow(err error) *Client {
 	if c.options.Abroad == nil || c.hops > registry.MaxMoves {
 		return nil
 	}
+
 	o := c.options
 	o.Transport = o.Abroad
 	next, _ := New(strings.Join(e.Endpoints[:min(len(e.Endpoints), maxEndpoints)], ","), o)
@@ -58,6 +59,7 @@ func (c *Client) followed(ctx context.Context, l wire.ResolveLine) wire.ResolveL
 	if next == nil {
 		return l
 	}
+
 	record, err := next.Record(ctx, registry.ID(l.ID))
 	if err != nil {
 		p := wire.ProblemOf(err)

@@ -66,11 +66,13 @@ func (t *turns) ask(ctx context.Context, r call, try func(context.Context, call)
 		answers[i], errs[i] = try(ctx, r)
 		return errs[i] == nil || ctx.Err() == nil && !ofOneNode(errs[i])
 	})
+
 	for i, a := range answers {
 		if i != winner && a.Response != nil {
 			a.Body.Close()
 		}
 	}
+
 	t.served = winner >= 0 && errs[winner] == nil
 	if winner < 0 {
 		return answer{}, reason(slices.Concat(errs[first:], errs[:first]))
@@ -117,6 +119,7 @@ func reason(errs []error) error {
 		}
 		last = err
 	}
+
 	chief := cmp.Or(told, unheard, foreign)
 	other := cmp.Or(foreign, last)
 	if chief == other {

@@ -28,6 +28,7 @@ func (c *Client) Bundle(ctx context.Context, id registry.ID, q proof.Query, seal
 			}
 			defer done()
 		}
+
 		r := c.read(wire.BundlePath(id, q, sealed && joined == nil)).disclosing(q.Disclosures)
 		a, err := c.fetch(ctx, r.expecting(formBundle, proof.MaxBundle))
 		if err != nil {
@@ -86,10 +87,12 @@ func (c *Client) Bundles(ctx context.Context, ids []registry.ID, policyFrom uint
 	if r.body, err = wire.Encode(ids); err != nil {
 		return nil, nil, err
 	}
+
 	a, err := c.fetch(ctx, r.expecting(formBundle, wire.MaxPageBytes))
 	if err != nil {
 		return nil, nil, err
 	}
+
 	first, rest, _ := bytes.Cut(a.body, []byte{'\n'})
 	if head, err = proof.ParseBundle(first); err != nil {
 		return nil, nil, err

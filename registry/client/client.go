@@ -78,6 +78,7 @@ func New(baseURL string, o Options) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if o.Timeout == 0 {
 		o.Timeout = DefaultTimeout
 	}
@@ -87,6 +88,7 @@ func New(baseURL string, o Options) (*Client, error) {
 	if o.Transport == nil {
 		o.Transport = NewTransport()
 	}
+
 	return &Client{
 		bases:   bases{urls: urls},
 		options: o,

@@ -49,6 +49,7 @@ func (c *Client) Events(ctx context.Context, f Follow, each func(wire.Event) err
 	}
 	*r.fresh = Freshness{}
 	r.advance(f.After)
+
 	for {
 		err := r.read(ctx)
 		stop, stops := errors.AsType[stopped](err)
@@ -62,6 +63,7 @@ func (c *Client) Events(ctx context.Context, f Follow, each func(wire.Event) err
 		case err == nil:
 			err = registry.Errorf(registry.Unavailable, "the registry ended the stream")
 		}
+
 		if r.forget(err) {
 			continue
 		}
@@ -90,12 +92,14 @@ func (r *reader) read(ctx context.Context) error {
 	if r.Seals {
 		path = wire.SealsPath
 	}
+
 	ask := r.client.read(path(r.After, 0, r.Live))
 	ask.accept = wire.TypeNDJSON
 	ask.live = r.Live
 	r.waits = ask.waits != nil
 	ask.opened = func() { r.begun = true }
 	err := r.client.stream(ctx, &r.nodes, ask, formEvent, r.event)
+
 	// A Cursor without an incarnation means the registry's incarnation at the time of the request.
 	if r.After.Next > 0 && r.After.Incarnation == 0 {
 		r.After.Incarnation = r.fresh.Index.Incarnation
@@ -113,6 +117,7 @@ func (r *reader) event(line []byte) error {
 		return registry.Errorf(registry.Unverifiable, "the registry sent events out of order: position %d came after %d",
 			e.Position, r.After.Number())
 	}
+
 	if e.Cursor.Next != e.Position+1 { // a release without incarnations sends no Cursor
 		e.Cursor = wire.CursorAt(0, e.Position)
 	}
@@ -142,6 +147,7 @@ func (r *reader) forget(err error) bool {
 	if last.Next == 0 || last.Next >= r.After.Next {
 		return false
 	}
+
 	r.Parted(last, err)
 	r.After = last
 	return true

@@ -36,10 +36,12 @@ func (c *Client) Private(ctx context.Context, id registry.ID, country registry.C
 		return nil, &registry.Error{Kind: registry.Misdirected, Country: country,
 			Detail: fmt.Sprintf("%s is the registry of %.8q: expected that of %s", c.Base(), about.Country, country)}
 	}
+
 	var ahead time.Duration
 	if date, err := http.ParseTime(res.Header.Get("Date")); err == nil {
 		ahead = time.Until(date)
 	}
+
 	record := new(wire.Record)
 	err = c.retry(ctx, func(nodes *turns) error { // signs anew, since a pause can outlast a text
 		ask, err := registry.AskContent{Iss: id, Aud: country, Iat: time.Now().Add(ahead).Unix()}.Sign(rotation)
@@ -56,6 +58,7 @@ func (c *Client) Private(ctx context.Context, id registry.ID, country registry.C
 		}
 		return a.decode(ctx, record)
 	})
+
 	if n, ok := errors.AsType[noRegistry](err); ok && n.noRoute {
 		return nil, unsupported{registry.Errorf(registry.Forbidden,
 			"the registry runs an older release, which cannot show granted strands (the non-public ones): "+

@@ -25,6 +25,7 @@ func (c *Client) Record(ctx context.Context, id registry.ID) (wire.Record, error
 		return wire.Record{}, registry.Errorf(registry.Unverifiable, "the registry returned the wrong record: asked for %s, "+
 			"but it answered with %.80q", id, r.ID)
 	}
+
 	if r.Status == registry.Moved && c.options.Abroad != nil {
 		if home, err := c.Home(ctx, id); home != c && !errors.Is(err, registry.Misdirected) {
 			return home.Record(ctx, id)
@@ -57,6 +58,7 @@ func (c *Client) Operations(ctx context.Context, id registry.ID) iter.Seq2[wire.
 					return
 				}
 			}
+
 			if page.Next == nil {
 				return
 			}

@@ -58,6 +58,7 @@ func notARegistry(r call, res *http.Response, body []byte) string {
 	if res.StatusCode == http.StatusBadRequest && strings.HasPrefix(r.base, "http:") && bytes.Contains(body, []byte("HTTPS")) {
 		return "registry " + r.base + " speaks https, not http: expected https" + strings.TrimPrefix(r.base, "http")
 	}
+
 	expected := wire.TypeProblem
 	hint := ""
 	if res.StatusCode < 300 {
@@ -85,6 +86,7 @@ func unreachable(base string, err error) error {
 	if cause, ok := errors.AsType[*url.Error](err); ok {
 		err = cause.Err
 	}
+
 	_, unproved := errors.AsType[*tls.CertificateVerificationError](err)
 	_, noTLS := errors.AsType[tls.RecordHeaderError](err)
 	switch {

@@ -21,6 +21,7 @@ func (c *Client) Replay(ctx context.Context, id registry.ID) (history *registry.
 	if err != nil {
 		return nil, nil, err
 	}
+
 	size := 0
 	for entry, err := range c.Operations(ctx, id) {
 		if err != nil {
@@ -37,6 +38,7 @@ func (c *Client) Replay(ctx context.Context, id registry.ID) (history *registry.
 		entries = append(entries, entry)
 		size += len(entry.Operation) + len(entry.Arrival) + 256
 	}
+
 	if history, err = ReplayEntries(id, about.Policy, entries); err != nil {
 		return nil, nil, err
 	}
@@ -61,6 +63,7 @@ func ReplayEntries(id registry.ID, policy registry.Policy, entries []wire.Histor
 				id, entry.Seq, err)
 		}
 	}
+
 	if history.Lineage() == nil {
 		return nil, registry.Errorf(registry.NotFound, "%s has no operations", id)
 	}
@@ -78,6 +81,7 @@ func replay(history *registry.Replay, id registry.ID, entry wire.HistoryEntry) e
 			"the history contains operation %s of %s, but labels it as operation %s of %s",
 			op.Name, op.ID, entry.Op, id)
 	}
+
 	done, err := history.Apply(op, entry.Time.Millis())
 	if err == nil && done.Known {
 		return registry.Errorf(registry.Unverifiable, "operation %s appears twice in the history", op.Name)

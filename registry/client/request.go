@@ -61,6 +61,7 @@ func (c *Client) read(path string) call {
 	if index != nil {
 		path += sep + wire.ParamMinIndex + "=" + index.String()
 	}
+
 	r := get(path)
 	r.waits = index
 	return r
@@ -75,6 +76,7 @@ func (c *Client) open(ctx context.Context, r call) (*http.Response, error) {
 		stopPinging := c.ping(ctx, r.base, r.alive)
 		defer stopPinging()
 	}
+
 	res, err := c.send(ctx, r)
 	if err != nil {
 		return nil, err
@@ -120,6 +122,7 @@ func (c *Client) send(ctx context.Context, r call) (*http.Response, error) {
 	}
 	req.Header.Set("Accept", r.accept)
 	req.Header.Set("User-Agent", c.options.UserAgent)
+
 	res, err := c.http.Do(req)
 	if err != nil {
 		return nil, unreachable(r.base, err)
@@ -142,6 +145,7 @@ func (c *Client) once(ctx context.Context, r call) (answer, error) {
 		return answer{}, err
 	}
 	defer res.Body.Close()
+
 	read := bytes.NewBuffer(make([]byte, 0, min(max(res.ContentLength, 0), r.limit, maxAnswer)+bytes.MinRead))
 	_, err = read.ReadFrom(io.LimitReader(progress{res.Body, r.alive}, r.limit+1))
 	body := read.Bytes()

@@ -28,6 +28,7 @@ func (c *Client) retry(ctx context.Context, try func(*turns) error) error {
 		if err == nil || !passing(err) {
 			return err
 		}
+
 		wait := max(jitter(pause), retryAfter(err))
 		if time.Now().Add(wait).After(deadline) {
 			return err

@@ -82,6 +82,7 @@ func eachLine(r call, res *http.Response, next func() ([]byte, error), each func
 			}
 			checked = true
 		}
+
 		if len(long)+len(part) > maxLine {
 			return registry.Errorf(registry.Unverifiable, "a line of the registry's answer is longer than %d bytes", maxLine)
 		}
@@ -97,6 +98,7 @@ func eachLine(r call, res *http.Response, next func() ([]byte, error), each func
 		case err != nil:
 			return unreachable(r.base, err)
 		}
+
 		line := part
 		if len(long) > 0 {
 			line = append(long, part...)

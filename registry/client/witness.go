@@ -65,6 +65,7 @@ func (w Witness) ask(ctx context.Context, method, path string, content []byte) (
 	case res.StatusCode >= 500 || res.StatusCode == http.StatusTooManyRequests:
 		kind = registry.Unavailable
 	}
+
 	refusal := &registry.Error{Kind: kind,
 		Detail: fmt.Sprintf("%s answered with status %d: %.300q", shown, res.StatusCode, bytes.TrimSpace(text))}
 	if kind == registry.Unavailable {

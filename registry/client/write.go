@@ -73,6 +73,7 @@ func (c *Client) SubmitBatch(ctx context.Context, operations iter.Seq[[]byte], e
 		lines = 0
 		return err
 	}
+
 	for op := range operations {
 		if lines == batchLines || len(body)+len(op)+3 > batchBytes {
 			if err := flush(); err != nil {
@@ -100,6 +101,7 @@ func (c *Client) sendBatch(ctx context.Context, body []byte, lines int, each fun
 		}
 		r := post(wire.PathBatch, wire.TypeNDJSON, rest)
 		r.accept = wire.TypeNDJSON
+
 		err := c.stream(ctx, nodes, r, formBatchLine, func(line []byte) error {
 			var result wire.BatchLine
 			if err := wire.Decode(line, &result); err != nil {
@@ -114,6 +116,7 @@ func (c *Client) sendBatch(ctx context.Context, body []byte, lines int, each fun
 			}
 			return nil
 		})
+
 		if err == nil && answered < lines {
 			return registry.Errorf(registry.Unavailable, "batch of %d operations: "+
 				"the registry answered %d and ended the response; the rest have unknown results and are safe to send again",
@@ -121,6 +124,7 @@ func (c *Client) sendBatch(ctx context.Context, body []byte, lines int, each fun
 		}
 		return err
 	})
+
 	if s, ok := err.(stopped); ok {
 		return s.error
 	}

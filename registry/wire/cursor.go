@@ -59,6 +59,7 @@ func ParseCursor(text string) (Cursor, error) {
 	if text == CursorStart {
 		return Cursor{}, nil
 	}
+
 	var c Cursor
 	number := text
 	incarnation, rest, dotted := strings.Cut(text, ".")
@@ -70,6 +71,7 @@ func ParseCursor(text string) (Cursor, error) {
 		c.Incarnation = n
 		number = rest
 	}
+
 	n, ok := parseNumber(number)
 	if !ok {
 		return Cursor{}, badCursor(text)

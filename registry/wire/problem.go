@@ -155,6 +155,7 @@ func (p Problem) Err() *registry.Error {
 			kind = kindOfRefusal(p.Status)
 		}
 	}
+
 	detail := p.Detail
 	if detail == "" {
 		detail = p.Title
@@ -162,6 +163,7 @@ func (p Problem) Err() *registry.Error {
 	if detail == "" {
 		detail = fmt.Sprintf("HTTP status %d", p.Status)
 	}
+
 	return &registry.Error{
 		Kind: kind, Detail: detail, Head: p.Head, Country: p.Country, Endpoints: p.Endpoints, After: p.After,
 		MinIndex:   p.MinIndex,
@@ -195,6 +197,7 @@ func ReadProblem(status int, header http.Header, body []byte, now time.Time) *re
 			p.Detail = fmt.Sprintf("answered %d %s with a problem document that cannot be read: %v", status, http.StatusText(status), err)
 		}
 	}
+
 	if p.RetryAfter == 0 {
 		p.RetryAfter = retryAfter(header.Get("Retry-After"), now)
 	}

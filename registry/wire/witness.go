@@ -52,6 +52,7 @@ func ParseAddCheckpoint(body []byte) (a AddCheckpoint, err error) {
 		h, _ := tlog.ParseHash(line)
 		a.Growth = append(a.Growth, h)
 	}
+
 	// There is only one valid form, so this finds everything that could not be read.
 	a.Checkpoint = checkpoint
 	if a.Old < 0 || !bytes.Equal(a.Bytes(), body) {

@@ -58,6 +58,7 @@ func (resolve Resolver) All(ctx context.Context, items []Item, report func(Item,
 		}
 		return err
 	}
+
 	if err := refuse(); err != nil {
 		return err
 	}
@@ -76,6 +77,7 @@ func InOrder(ctx context.Context, items []Item, atOnce int, one func(context.Con
 	defer work.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
 	answers := make([]Answer, len(items))
 	errs := make([]error, len(items))
 	done := make([]chan struct{}, len(items))
@@ -89,6 +91,7 @@ func InOrder(ctx context.Context, items []Item, atOnce int, one func(context.Con
 				answers[at], errs[at] = one(ctx, items[at])
 			})
 		}
+
 		<-done[i]
 		if errs[i] != nil {
 			return errs[i]

@@ -97,6 +97,7 @@ func Open(s *cli.Session, args []string, flags Flags) (*Reader, error) {
 		} else if arg != "-" && IsList(arg) {
 			info, err = os.Stat(arg)
 		}
+
 		if err != nil {
 			return nil, cli.Usagef("%s: %w", arg, errors.Unwrap(err))
 		}
@@ -104,6 +105,7 @@ func Open(s *cli.Session, args []string, flags Flags) (*Reader, error) {
 			return nil, cli.Usagef("--out %s is the list itself: choose another file", flags.Out)
 		}
 	}
+
 	if IsList(args[0]) {
 		if err := l.begin(); err != nil {
 			l.Close()
@@ -122,6 +124,7 @@ func (l *Reader) begin() (err error) {
 	l.offset = l.line
 	l.size = 0
 	l.read = 0
+
 	if l.Name == "-" {
 		l.Name = "standard input"
 		if l.session.Interactive() {
@@ -133,11 +136,13 @@ func (l *Reader) begin() (err error) {
 		}
 		in = l.file
 	}
+
 	if f, ok := in.(fs.File); ok {
 		if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
 			l.size = info.Size()
 		}
 	}
+
 	l.Table, err = table.Open(counting{in, &l.read}, table.Identifiers(l.column))
 	if err != nil {
 		return err
@@ -183,6 +188,7 @@ func (l *Reader) Next() (Item, error) {
 			l.Args = l.Args[1:]
 			return newItem(row, 0), nil
 		}
+
 		if err != nil && err != io.EOF {
 			return Item{}, registry.Errorf(registry.Invalid, "%s: %v", l.Name, err)
 		}

@@ -54,11 +54,13 @@ func Run(ctx context.Context, s *cli.Session, l *Reader, out string, job Job) er
 	if err := r.begin(out); err != nil {
 		return cli.Usage(err)
 	}
+
 	err := r.answerAll(ctx)
 	r.progress.End()
 	if r.Lookup {
 		err = cli.LookupError(err)
 	}
+
 	if r.file != nil {
 		if err != nil && r.file.Rows > 0 {
 			advice := "once the cause is fixed, the command goes on from there"
@@ -72,6 +74,7 @@ func Run(ctx context.Context, s *cli.Session, l *Reader, out string, job Job) er
 	if err != nil {
 		return err
 	}
+
 	if r.csv != nil && l.Table != nil && l.Table.Guessed() > 0 {
 		s.Say("%s is not UTF-8 (line %d), and was read as Windows-1252: if letters are wrong, save it as CSV UTF-8",
 			l.Name, l.Table.Guessed())
@@ -98,6 +101,7 @@ func (r *listing) begin(out string) (err error) {
 		header = t.Names("passport")
 		separator = t.Separator()
 	}
+
 	if out != "" {
 		task := fmt.Sprintf("%s %s %q %q %s", r.session.Command.CommandPath(), r.session.Output, header, r.list.column, r.Task)
 		r.file, err = table.Create(out, task, r.session.Now(), func() (table.Row, error) {
@@ -115,6 +119,7 @@ func (r *listing) begin(out string) (err error) {
 				wire.Time(registry.MillisOf(r.file.Began)))
 		}
 	}
+
 	if r.session.Output != "csv" {
 		return nil
 	}
@@ -144,6 +149,7 @@ func (r *listing) answerAll(ctx context.Context) error {
 			}
 			return unwritten
 		})
+
 		flushErr := r.flush() // also after an error, to keep the answers before it
 		unwritten = cmp.Or(unwritten, flushErr)
 		if unwritten == nil && r.file != nil {
@@ -152,6 +158,7 @@ func (r *listing) answerAll(ctx context.Context) error {
 		if unwritten != nil {
 			return cli.ConfigError(unwritten)
 		}
+
 		if ctx.Err() != nil && err != nil {
 			err = registry.Errorf(registry.Unavailable, "interrupted")
 		}
@@ -192,6 +199,7 @@ func (r *listing) print(it Item, found Answer) error {
 	case r.answered%10_000 == 0:
 		r.session.Say("%d answered", r.answered)
 	}
+
 	switch {
 	case r.session.Output == "json":
 		return PrintJSONLine(r.out, found)
