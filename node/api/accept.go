@@ -13,21 +13,21 @@ import (
 // content coding.
 
 // acceptElement is one comma-separated element of an Accept or Accept-Encoding header (RFC 9110, sections 12.4 and 12.5).
-type wish struct {
-	name    string // in lower case
-	form    bool   // it has parameters other than q, such as a profile
-	quality float64
-	place   int // position in the header
+type acceptElement struct {
+	name      string // in lower case
+	hasParams bool   // it has parameters other than q, such as a profile
+	quality   float64
+	position  int // position in the header
 }
 
 // acceptElements parses a header, which may have several lines.
-func wishes(header []string) iter.Seq[wish] {
-	return func(yield func(wish) bool) {
-		place := 0
+func acceptElements(header []string) iter.Seq[acceptElement] {
+	return func(yield func(acceptElement) bool) {
+		position := 0
 		for _, line := range header {
 			for element := range splitQuoted(line, ',') {
-				w := parseAcceptElement(element, place)
-				place++
+				w := parseAcceptElement(element, position)
+				position++
 				if w.name != "" && !yield(w) {
 					return
 				}
@@ -36,8 +36,8 @@ func wishes(header []string) iter.Seq[wish] {
 	}
 }
 
-func parseAcceptElement(element string, place int) wish {
-	w := wish{quality: 1, place: place}
+func parseAcceptElement(element string, position int) acceptElement {
+	w := acceptElement{quality: 1, position: position}
 	for part := range splitQuoted(element, ';') {
 		name, value, _ := strings.Cut(part, "=")
 		switch {
@@ -46,7 +46,7 @@ func parseAcceptElement(element string, place int) wish {
 		case strings.EqualFold(name, "q"):
 			w.quality = qualityOf(value)
 		default:
-			w.form = true
+			w.hasParams = true
 		}
 	}
 	return w
@@ -87,10 +87,10 @@ func qualityOf(value string) float64 {
 //
 // The registry's media types have no parameters. An element that has parameters still matches, with a lower rank. If its
 // quality is 0, it excludes only the variant with those parameters, and so does not match.
-func (w *wish) covers(mediaType string) int {
+func (w *acceptElement) specificity(mediaType string) int {
 	major, _, _ := strings.Cut(mediaType, "/")
 	switch {
-	case w.name == mediaType && !w.form:
+	case w.name == mediaType && !w.hasParams:
 		return 4
 	case w.name == mediaType && w.quality > 0:
 		return 3
@@ -104,7 +104,7 @@ func (w *wish) covers(mediaType string) int {
 
 // mediaMatch is the element of an Accept header that matches a media type most specifically.
 type mediaMatch struct {
-	wish
+	acceptElement
 	rank int // the element's specificity; 0 if no element matches
 }
 
@@ -116,7 +116,7 @@ func (m mediaMatch) beats(other mediaMatch) bool {
 	if m.rank != other.rank {
 		return m.rank > other.rank
 	}
-	return m.place < other.place
+	return m.position < other.position
 }
 
 // preferred returns the index in offers of the media type that an Accept header prefers. In a tie, the earlier offer wins.
@@ -126,9 +126,9 @@ func preferred(header []string, offers ...string) (best int, ok bool) {
 	empty := true
 	for i, offer := range offers {
 		var match mediaMatch
-		for w := range wishes(header) {
+		for w := range acceptElements(header) {
 			empty = false
-			if rank := w.covers(offer); rank > match.rank {
+			if rank := w.specificity(offer); rank > match.rank {
 				match = mediaMatch{w, rank}
 			}
 		}
@@ -153,7 +153,7 @@ func acceptsEvents(header []string) bool {
 // uncompressed anyway (RFC 9110, section 12.4.1).
 func codingOf(header []string) string {
 	var zstd, gzip, identity float64
-	for w := range wishes(header) {
+	for w := range acceptElements(header) {
 		switch w.name {
 		case "zstd":
 			zstd = w.quality

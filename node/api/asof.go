@@ -53,7 +53,7 @@ func (s *resolveHandlers) proved(at asOf, p *state.ProofView) asOf {
 
 // markNotFound returns err. If err is a "not found", it also sets the freshness headers, because the absence of a record
 // can be out of date too.
-func (at asOf) failed(c echo.Context, err error) error {
+func (at asOf) markNotFound(c echo.Context, err error) error {
 	re, ok := errors.AsType[*resolutionError](err)
 	if registry.KindOf(err) == registry.NotFound || ok && re.code == wire.DIDNotFound {
 		at.put(c.Response().Header())
@@ -63,9 +63,9 @@ func (at asOf) failed(c echo.Context, err error) error {
 
 // asOf returns the freshness headers of this node's state. Call it before the lookup, so that the response is at least as
 // fresh as its headers claim.
-func (s *localState) asOf() asOf { return s.aged(s.cluster.Staleness()) }
+func (s *localState) asOf() asOf { return s.asOfAge(s.cluster.Staleness()) }
 
-func (s *localState) aged(age time.Duration, known bool) asOf {
+func (s *localState) asOfAge(age time.Duration, known bool) asOf {
 	return asOf{index: s.indexValue(), staleness: stalenessValue(age, known), sealed: s.sealedValue()}
 }
 
@@ -78,7 +78,7 @@ type indexHeader struct {
 // indexValue returns the applied index as a header value. Only a write changes it, so reads share the value.
 func (s *localState) indexValue() []string {
 	last := s.index.Load()
-	now := s.shown()
+	now := s.appliedCursor()
 	if last.index == now {
 		return last.value
 	}
@@ -112,7 +112,7 @@ func (s *localState) sealedValue() []string {
 // writtenValue returns Dcann-Index for the response to a write that was applied at index. The leader has applied the
 // write, but this node may still be behind it.
 func (s *localState) writtenValue(index wire.Cursor) []string {
-	if s.shown().Before(index) {
+	if s.appliedCursor().Before(index) {
 		return []string{index.String()}
 	}
 	return s.indexValue()

@@ -150,7 +150,7 @@ func TestStalenessIsTakenFirst(t *testing.T) {
 func TestLengthIsTold(t *testing.T) {
 	t.Parallel()
 	for _, vary := range [][]string{nil, valueVaryAccept} {
-		for _, size := range []int{0, 1, 1000, measured - 1, measured, measured + 1, 3 * measured} {
+		for _, size := range []int{0, 1, 1000, autoLengthBytes - 1, autoLengthBytes, autoLengthBytes + 1, 3 * autoLengthBytes} {
 			a := newRendered(http.StatusOK, valueJSON, vary, make([]byte, size), &state.View{}, 1)
 			headers := 0
 			e := echo.New()
@@ -177,7 +177,7 @@ func TestLengthIsTold(t *testing.T) {
 				if err != nil || method == http.MethodGet && len(body) != size || res.Header.Get("Content-Length") != strconv.Itoa(size) {
 					t.Errorf("%s of %d bytes, vary %v: %d bytes, %v, %v", method, size, vary, len(body), res.Header, err)
 				}
-				if headers > 8 && size <= measured {
+				if headers > 8 && size <= autoLengthBytes {
 					t.Errorf("%d bytes, vary %v: %d headers do not fit", size, vary, headers)
 				}
 			}

@@ -21,9 +21,9 @@ type freshness struct {
 	minIndex wire.Cursor
 }
 
-// takeFreshness reads consistency and min_index from a query, and deletes them from it. The error's kind is
+// extractFreshness reads consistency and min_index from a query, and deletes them from it. The error's kind is
 // Invalid.
-func takeFreshness(q url.Values) (freshness, error) {
+func extractFreshness(q url.Values) (freshness, error) {
 	f := freshness{level: wire.Bounded}
 	if q.Has(wire.ParamConsistency) {
 		f.level = wire.Consistency(q.Get(wire.ParamConsistency))
@@ -60,11 +60,11 @@ func (s *localState) readBarrier(ctx context.Context, f freshness) (asOf, error)
 
 	switch f.level {
 	case wire.Linearizable:
-		return s.confirmed(ctx)
+		return s.linearizable(ctx)
 	case wire.Bounded:
 		at, err := s.bounded()
 		if err != nil && s.justStarted() {
-			if at, confirmErr := s.confirmed(ctx); confirmErr == nil {
+			if at, confirmErr := s.linearizable(ctx); confirmErr == nil {
 				return at, nil
 			}
 		}
@@ -85,15 +85,15 @@ func (s *localState) bounded() (asOf, error) {
 		return asOf{}, &registry.Error{Kind: registry.Unavailable, RetryAfter: time.Second,
 			Detail: "this node's data may be too old for a bounded read: try again, or ask another node"}
 	}
-	return s.aged(age, true), nil
+	return s.asOfAge(age, true), nil
 }
 
 // linearizable waits until this node has applied every write that was acknowledged before the call (Raft's ReadIndex).
-func (s *localState) confirmed(ctx context.Context) (asOf, error) {
+func (s *localState) linearizable(ctx context.Context) (asOf, error) {
 	ctx, cancel := context.WithTimeout(ctx, wire.MaxWait)
 	defer cancel()
 	if err := s.cluster.ReadIndex(ctx); err != nil {
-		return asOf{}, waited(err, "a confirmation of leadership")
+		return asOf{}, waitError(err, "a confirmation of leadership")
 	}
 	return asOf{index: s.indexValue(), staleness: stalenessValues[0], sealed: s.sealedValue()}, nil
 }
@@ -108,8 +108,8 @@ func (s *localState) justStarted() bool {
 // waitIndex waits until this node has applied min_index. It fails early if a bounded read would be refused anyway.
 // readBarrier still checks the consistency level afterwards, because it may have changed during the wait.
 func (s *localState) waitIndex(ctx context.Context, f freshness) error {
-	check := func() error { return keeps(s.state.Incarnations(), f.minIndex) }
-	if err := s.certain(ctx, check); err != nil {
+	check := func() error { return validateMinIndex(s.state.Incarnations(), f.minIndex) }
+	if err := s.checkCaughtUp(ctx, check); err != nil {
 		return err
 	}
 
@@ -126,13 +126,13 @@ func (s *localState) waitIndex(ctx context.Context, f freshness) error {
 	ctx, cancel := context.WithTimeout(ctx, wire.MaxWait)
 	defer cancel()
 	if err := s.cluster.WaitIndex(ctx, index); err != nil {
-		return waited(err, "index "+f.minIndex.String())
+		return waitError(err, "index "+f.minIndex.String())
 	}
 	return check() // a restore during the wait may have put another entry at that index
 }
 
 // waitError turns the timeout of a wait into an error of kind Unavailable. It keeps an error that has a kind already.
-func waited(err error, what string) error {
+func waitError(err error, what string) error {
 	if registry.KindOf(err) != registry.Internal {
 		return err
 	}
@@ -180,7 +180,7 @@ func readQuery(r *http.Request, allowed ...string) (url.Values, freshness, error
 	if err != nil {
 		return nil, freshness{}, err
 	}
-	f, err := takeFreshness(q)
+	f, err := extractFreshness(q)
 	return q, f, err
 }
 
@@ -213,13 +213,13 @@ func parseBool(q url.Values, name string, def bool) (bool, error) {
 }
 
 // limitOf returns the parameter limit, which must be between 1 and most, or def if it is not given.
-func limitOf(q url.Values, def, most int) (int, error) {
+func limitOf(q url.Values, def, maximum int) (int, error) {
 	if !q.Has(wire.ParamLimit) {
 		return def, nil
 	}
 	n, err := parseUint(q, wire.ParamLimit)
-	if err != nil || n < 1 || n > uint64(most) {
-		return 0, invalid("limit %.24q: expected 1 to %d", q.Get(wire.ParamLimit), most)
+	if err != nil || n < 1 || n > uint64(maximum) {
+		return 0, invalid("limit %.24q: expected 1 to %d", q.Get(wire.ParamLimit), maximum)
 	}
 	return int(n), nil
 }

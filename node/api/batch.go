@@ -22,8 +22,8 @@ import (
 // 128 MiB. A line is in flight from when it has been read completely until the cluster has answered. So a slow sender holds
 // no token while the node waits for its next line, and cannot block other batches.
 const (
-	batchLines  = 1024 // for all batches on this node
-	batchWindow = 256  // for one batch
+	maxLinesInFlight = 1024 // for all batches on this node
+	maxLinesPerBatch = 256  // for one batch
 )
 
 // The results of a batch stay in memory until the response is written. Each counts as resultBytes in the memory budget,
@@ -56,7 +56,7 @@ func (s *writeHandlers) operationBatch(c echo.Context) error {
 		return registry.Errorf(registry.TooLarge, "the request body has %d bytes: expected at most %d",
 			r.ContentLength, wire.MaxBatchBytes)
 	}
-	if err := untagged(r); err != nil {
+	if err := checkPreconditions(r); err != nil {
 		return err
 	}
 
@@ -68,25 +68,25 @@ func (s *writeHandlers) operationBatch(c echo.Context) error {
 	results := limit.Hold{Of: s.limits.memory, From: from}
 	defer results.Release()
 
-	items, err := s.takeIn(c, &results)
+	items, err := s.submitLines(c, &results)
 	if err != nil {
 		c.Set(unreadKey, true)
 		return err
 	}
 
-	w := s.newPackedStream(c)
+	w := s.newCompressedStream(c)
 	defer w.close()
-	common(w.header())
+	setCommonHeaders(w.header())
 	w.header()["Content-Type"] = valueNDJSON
 	w.header()["Cache-Control"] = valueNoStore
-	w.header()["Dcann-Index"] = s.writtenValue(shownFrom(items))
+	w.header()["Dcann-Index"] = s.writtenValue(highestCursor(items))
 
 	var line []byte
 	for _, item := range items {
 		line = s.appendItem(line, item, requestID(c))
 		if len(line) >= 32<<10 {
 			if w.write(line) != nil {
-				return nil // the client has gone
+				return nil // the client has disconnected
 			}
 			line = line[:0]
 		}
@@ -98,9 +98,9 @@ func (s *writeHandlers) operationBatch(c echo.Context) error {
 }
 
 // highestCursor returns the highest Raft index among the results. A node that has applied it shows all items.
-func shownFrom(items []*batchItem) (index wire.Cursor) {
+func highestCursor(items []*batchItem) (index wire.Cursor) {
 	for _, item := range items {
-		if at := placeOf(item.result); index.Before(at) {
+		if at := cursorOf(item.result); index.Before(at) {
 			index = at
 		}
 	}
@@ -109,17 +109,17 @@ func shownFrom(items []*batchItem) (index wire.Cursor) {
 
 // submitLines reads all lines, submits them, and returns when all have a result. An error means that the body as a whole is
 // bad. The lines before the error have been submitted by then, and are safe to send again.
-func (s *writeHandlers) takeIn(c echo.Context, results *limit.Hold) ([]*batchItem, error) {
+func (s *writeHandlers) submitLines(c echo.Context, results *limit.Hold) ([]*batchItem, error) {
 	var (
 		items   []*batchItem
 		last    = make(map[registry.ID]*batchItem)
-		window  = make(chan struct{}, batchWindow)
+		window  = make(chan struct{}, maxLinesPerBatch)
 		running sync.WaitGroup
 	)
 	defer running.Wait()
 
 	r := c.Request()
-	lines := newLines(newSentBody(c, &s.config))
+	lines := newLineReader(newTimedBody(c, &s.config))
 	for {
 		text, err := lines.next()
 		if err == io.EOF {
@@ -152,10 +152,10 @@ func (s *writeHandlers) takeIn(c echo.Context, results *limit.Hold) ([]*batchIte
 
 		before := last[id]
 		last[id] = item
-		s.lines <- struct{}{}
+		s.lineTokens <- struct{}{}
 		running.Go(func() {
 			defer func() {
-				<-s.lines
+				<-s.lineTokens
 				<-window
 			}()
 			defer close(item.done)
@@ -187,7 +187,7 @@ func batchLine(text []byte) (raw []byte, id registry.ID, err error) {
 func (s *writeHandlers) submitItem(r *http.Request, item, before *batchItem, raw []byte) {
 	defer func() {
 		if p := recover(); p != nil {
-			item.err = caught(p)
+			item.err = newPanicError(p)
 		}
 	}()
 
@@ -243,19 +243,19 @@ func (s *writeHandlers) appendItem(dst []byte, item *batchItem, request string) 
 }
 
 // lineReader reads NDJSON. It limits the length of each line, and of the whole body.
-type lines struct {
+type lineReader struct {
 	in     *bufio.Reader
 	left   int64
 	number int
 }
 
-func newLines(body io.Reader) *lines {
-	return &lines{in: bufio.NewReaderSize(body, wire.MaxBatchLine+2), left: wire.MaxBatchBytes}
+func newLineReader(body io.Reader) *lineReader {
+	return &lineReader{in: bufio.NewReaderSize(body, wire.MaxBatchLine+2), left: wire.MaxBatchBytes}
 }
 
 // next returns the next line that is not empty, or io.EOF after the last. The line is valid until the next
 // call. The kind of every other error is TooLarge or Invalid.
-func (l *lines) next() ([]byte, error) {
+func (l *lineReader) next() ([]byte, error) {
 	for {
 		line, err := l.in.ReadSlice('\n')
 		l.number++
@@ -267,7 +267,7 @@ func (l *lines) next() ([]byte, error) {
 		case errors.Is(err, bufio.ErrBufferFull), len(bytes.TrimRight(line, "\r\n")) > wire.MaxBatchLine:
 			return nil, registry.Errorf(registry.TooLarge, "line %d has more than %d bytes", l.number, wire.MaxBatchLine)
 		case err != nil && err != io.EOF:
-			return nil, unread(err)
+			return nil, bodyReadError(err)
 		}
 
 		line = bytes.TrimRight(line, "\r\n")

@@ -179,7 +179,7 @@ func bareHandler(sample answer) http.Handler {
 	body := sample.body
 	values := map[string][]string{}
 	for name, v := range sample.Header {
-		if name != "Date" && (name != "Content-Length" || len(body) > measured) { // net/http adds them
+		if name != "Date" && (name != "Content-Length" || len(body) > autoLengthBytes) { // net/http adds them
 			values[name] = v
 		}
 	}
@@ -401,7 +401,7 @@ func BenchmarkRender(b *testing.B) {
 	b.Run("cached", func(b *testing.B) {
 		b.ReportAllocs()
 		a := renderResolution(asResolution, v, 1)
-		f.resolves.keep(holder.id, asResolution, a)
+		f.resolves.putCached(holder.id, asResolution, a)
 		for b.Loop() {
 			if _, ok := f.resolves.cached(holder.id, asResolution, false); !ok {
 				b.Fatal("not cached")

@@ -47,21 +47,21 @@ func unsupported(detail, header, value string) error {
 //
 // The sender has an allowance of maxSilence. Time spent waiting for the sender reduces the allowance, and each byte refills
 // it at wire.BodyRate. So both a silent and a slow sender run out. Time between reads does not count.
-type sentBody struct {
-	body     io.Reader
-	control  *http.ResponseController
-	patience time.Duration
-	left     time.Duration // what is left of maxSilence
-	whole    time.Duration // for the whole body
-	rest     time.Duration // what is left of timeout
-	memory   *limit.Hold   // counts each byte twice, for the buffer and for its parsed form; nil: nothing is counted
+type timedBody struct {
+	body        io.Reader
+	control     *http.ResponseController
+	maxSilence  time.Duration
+	silenceLeft time.Duration // what is left of maxSilence
+	timeout     time.Duration // for the whole body
+	timeLeft    time.Duration // what is left of timeout
+	memory      *limit.Hold   // counts each byte twice, for the buffer and for its parsed form; nil: nothing is counted
 }
 
-func newSentBody(c echo.Context, config *Config) *sentBody {
-	return &sentBody{
+func newTimedBody(c echo.Context, config *Config) *timedBody {
+	return &timedBody{
 		body: c.Request().Body, control: http.NewResponseController(c.Response().Writer),
-		patience: config.BodySilence, left: config.BodySilence,
-		whole: config.BodyTimeout, rest: config.BodyTimeout,
+		maxSilence: config.BodySilence, silenceLeft: config.BodySilence,
+		timeout: config.BodyTimeout, timeLeft: config.BodyTimeout,
 	}
 }
 
@@ -70,19 +70,19 @@ func newSentBody(c echo.Context, config *Config) *sentBody {
 //
 // Read also renews the write deadline. net/http starts that deadline at the request's headers, and HTTP/2 resets the stream
 // when it expires, even if nothing is being written.
-func (b *sentBody) Read(p []byte) (int, error) {
+func (b *timedBody) Read(p []byte) (int, error) {
 	start := time.Now()
-	_ = b.control.SetReadDeadline(start.Add(min(b.left, b.rest))) // best effort: tests have no connection
+	_ = b.control.SetReadDeadline(start.Add(min(b.silenceLeft, b.timeLeft))) // best effort: tests have no connection
 	n, err := b.body.Read(p)
 	_ = b.control.SetReadDeadline(time.Time{})
 	_ = b.control.SetWriteDeadline(time.Now().Add(wire.AnswerTimeout))
 
 	took := time.Since(start)
-	b.rest -= took
-	b.left = min(b.left-took+time.Duration(n)*time.Second/wire.BodyRate, b.patience)
+	b.timeLeft -= took
+	b.silenceLeft = min(b.silenceLeft-took+time.Duration(n)*time.Second/wire.BodyRate, b.maxSilence)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		detail := fmt.Sprintf("the body came too slowly: expected %d bytes a second, no silence of %v, and all of it within %v. "+
-			"Send it again, or less at a time", wire.BodyRate, b.patience, b.whole)
+			"Send it again, or less at a time", wire.BodyRate, b.maxSilence, b.timeout)
 		err = &httpError{problem: wire.BlankProblem(http.StatusRequestTimeout, detail)}
 	}
 
@@ -98,25 +98,25 @@ func (b *sentBody) Read(p []byte) (int, error) {
 // first). memory accounts for the bytes received; it may be nil if the body fits into requestBytes.
 //
 // The error's kind is TooLarge or Invalid, or that of the memory budget.
-func (s *frame) readBody(c echo.Context, most int, memory *limit.Hold) ([]byte, error) {
+func (s *sharedState) readBody(c echo.Context, maxBytes int, memory *limit.Hold) ([]byte, error) {
 	r := c.Request()
-	if r.ContentLength > int64(most) {
+	if r.ContentLength > int64(maxBytes) {
 		return nil, registry.Errorf(registry.TooLarge, "the request body has %d bytes: expected at most %d",
-			r.ContentLength, most)
+			r.ContentLength, maxBytes)
 	}
 
 	var buf bytes.Buffer
 	if r.ContentLength > 0 {
 		buf.Grow(min(int(r.ContentLength), 4<<10) + bytes.MinRead) // the announced bytes may never come
 	}
-	body := newSentBody(c, &s.config)
+	body := newTimedBody(c, &s.config)
 	body.memory = memory
-	n, err := buf.ReadFrom(io.LimitReader(body, int64(most)+1))
+	n, err := buf.ReadFrom(io.LimitReader(body, int64(maxBytes)+1))
 	switch {
-	case n > int64(most):
-		return nil, registry.Errorf(registry.TooLarge, "the request body has more than %d bytes", most)
+	case n > int64(maxBytes):
+		return nil, registry.Errorf(registry.TooLarge, "the request body has more than %d bytes", maxBytes)
 	case err != nil:
-		return nil, unread(err)
+		return nil, bodyReadError(err)
 	}
 
 	// The body has arrived, so from here on the request counts in full: see router.withBody.
@@ -129,7 +129,7 @@ func (s *frame) readBody(c echo.Context, most int, memory *limit.Hold) ([]byte, 
 }
 
 // bodyReadError returns the error for a body that could not be read to its end.
-func unread(err error) error {
+func bodyReadError(err error) error {
 	if _, isHTTP := errors.AsType[*httpError](err); isHTTP || registry.KindOf(err) != registry.Internal {
 		return err
 	}
@@ -148,11 +148,11 @@ func quoted(s string) string {
 }
 
 // readSigned reads the body of a signed object.
-func (s *frame) readSigned(c echo.Context, mediaType string, limit int, memory *limit.Hold) ([]byte, error) {
+func (s *sharedState) readSigned(c echo.Context, mediaType string, limit int, memory *limit.Hold) ([]byte, error) {
 	if err := expectType(c.Request(), mediaType); err != nil {
 		return nil, err
 	}
-	if err := untagged(c.Request()); err != nil {
+	if err := checkPreconditions(c.Request()); err != nil {
 		return nil, err
 	}
 	return s.readBody(c, limit, memory)

@@ -69,7 +69,7 @@ func sendPieces(size, count int, pause time.Duration) io.Reader {
 func readPieces(size int, pause time.Duration) http.HandlerFunc {
 	config := Config{}.withDefaults()
 	return func(w http.ResponseWriter, r *http.Request) {
-		body := newSentBody(echo.New().NewContext(r, w), &config)
+		body := newTimedBody(echo.New().NewContext(r, w), &config)
 		piece := make([]byte, size)
 		for {
 			switch _, err := io.ReadFull(body, piece); err {

@@ -124,7 +124,7 @@ func TestAnnouncedBodies(t *testing.T) {
 		p, _ := f.passport()
 		w, answered := f.begun(wire.PathOperations, wire.TypeOperation, "192.0.2.1")
 		testkit.Eventually(t, "the request", func() bool { return f.limits.memory.Used() == announcedBytes })
-		free := taken(f.parsing)
+		free := taken(f.parseTokens)
 		_, _ = w.Write(p.sign(nil).Bytes())
 		w.Close()
 		testkit.Eventually(t, "the body", func() bool { return f.limits.memory.Used() == requestBytes })
@@ -153,22 +153,22 @@ func TestBudgetsTable(t *testing.T) {
 		want := []string{
 			"requests | – | `requests-per-second`; twice as many at once",
 			"records created | – | `creations-per-hour`",
-			fmt.Sprintf("readings of `/metrics` | – | %d a second, %d at once;", scrapesPerSecond, scrapesAtOnce),
+			fmt.Sprintf("readings of `/metrics` | – | %d a second, %d at once;", scrapesPerSecond, scrapeBurst),
 			fmt.Sprintf("memory of requests under way: %d KiB each (%d KiB until its body is there), and what longer bodies and answers take | %d MiB | a quarter of what is free",
 				requestBytes>>10, announcedBytes>>10, DefaultMemoryBytes>>20),
 			fmt.Sprintf("streams of events | %d, each for %s at most | %d, and a quarter of what is free",
 				wire.MaxStreams, map[time.Duration]string{time.Hour: "an hour"}[wire.StreamLife], wire.MaxStreamsPerAddress),
 			fmt.Sprintf("batches of operations | – | %d", wire.MaxBatchesPerAddress),
-			fmt.Sprintf("lines of these batches that are being written | %d | %d for one batch", batchLines, batchWindow),
+			fmt.Sprintf("lines of these batches that are being written | %d | %d for one batch", maxLinesInFlight, maxLinesPerBatch),
 			fmt.Sprintf("batches of identifiers | – | %d", wire.MaxResolvesPerAddress),
 			fmt.Sprintf("a body that is being sent | at most %.0f s of silence, at least %d KiB a second, at most %.0f min | –",
 				wire.BodySilence.Seconds(), wire.BodyRate>>10, wire.BodyTimeout.Minutes()),
 			fmt.Sprintf("an answer that is being read | at most %.0f s for the next 64 KiB; at least %d KiB a second if the answer is held in memory | –",
-				wire.WriteTimeout.Seconds(), leastRate>>10),
-			fmt.Sprintf("a page of a history or of organisations | %d MiB, %d organisations looked at | –", wire.MaxPageBytes>>20, pageLook),
+				wire.WriteTimeout.Seconds(), minReadRate>>10),
+			fmt.Sprintf("a page of a history or of organisations | %d MiB, %d organisations looked at | –", wire.MaxPageBytes>>20, maxExamined),
 			fmt.Sprintf("pages that are being rendered, or wait for that | half the processors render | %d | 429, `Retry-After`; 503 for a page that waits for more than %.0f s",
 				wire.MaxPagesPerAddress, wire.MaxWait.Seconds()),
-			fmt.Sprintf("compressors of long answers | %d MiB each of the memory of requests under way | as there", packerBytes>>20),
+			fmt.Sprintf("compressors of long answers | %d MiB each of the memory of requests under way | as there", compressorBytes>>20),
 			"events and pieces of compressed answers that are being worked on | half as many of each as there are processors | –",
 			"signatures that are being checked | as many as there are processors | –",
 		}
@@ -182,7 +182,7 @@ func TestBudgetsTable(t *testing.T) {
 		}
 		f := newServer(t, setting{})
 		processors := runtime.GOMAXPROCS(0)
-		for turns, most := range map[chan struct{}]int{f.paging: processors / 2, f.Server.events.telling: processors / 2, f.packing: processors / 2, f.parsing: processors} {
+		for turns, most := range map[chan struct{}]int{f.pageTokens: processors / 2, f.Server.events.renderTokens: processors / 2, f.compressTokens: processors / 2, f.parseTokens: processors} {
 			if cap(turns) != max(1, most) {
 				t.Errorf("%d turns on %d processors: expected %d", cap(turns), processors, most)
 			}

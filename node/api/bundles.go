@@ -14,7 +14,7 @@ import (
 )
 
 // typicalPartBytes is about the length of the line for a passport with one strand.
-const usualPart = 5 << 10
+const typicalPartBytes = 5 << 10
 
 var errPageFull = errors.New("the response page has reached its size limit")
 
@@ -92,7 +92,7 @@ func parseBundleIDs(body []byte) ([]registry.ID, error) {
 // renderBundles writes the bundle of the policy, and a line for each record that fits into the page.
 func (s proofHandlers) renderBundles(ctx context.Context, p *page, ids []registry.ID, policyFrom uint64) error {
 	p.contentType = valueNDJSON
-	p.body = make([]byte, 0, len(ids)*usualPart)
+	p.body = make([]byte, 0, len(ids)*typicalPartBytes)
 
 	lines := 0
 	read := 0                                                             // entries, which count towards the client's rate limit
@@ -120,11 +120,11 @@ func (s proofHandlers) renderBundles(ctx context.Context, p *page, ids []registr
 		if lines%pageStep != 0 {
 			return nil
 		}
-		return p.stepped(ctx, 0)
+		return p.endStep(ctx, 0)
 	})
 
 	if err != nil && !errors.Is(err, errPageFull) {
 		return err
 	}
-	return p.stepped(ctx, 0)
+	return p.endStep(ctx, 0)
 }

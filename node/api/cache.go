@@ -47,7 +47,7 @@ type rendered struct {
 }
 
 // autoLengthBytes is the longest body for which net/http sets Content-Length itself. It is the size of net/http's buffer.
-const measured = 2048
+const autoLengthBytes = 2048
 
 // newRendered adds the headers to a body. The ETag is a hash of the body, so it is the same on every node of a country.
 func newRendered(status int, contentType, vary []string, body []byte, v *state.View, now registry.Millis) *rendered {
@@ -56,7 +56,7 @@ func newRendered(status int, contentType, vary []string, body []byte, v *state.V
 		etag:  []string{etagOf(body, v.Proof)},
 		stamp: v.Stamp, proof: v.Proof,
 	}
-	if vary == nil || len(body) > measured {
+	if vary == nil || len(body) > autoLengthBytes {
 		a.length = []string{strconv.Itoa(len(body))}
 	}
 	if v.FinalAt != 0 && now <= v.FinalAt {
@@ -91,10 +91,10 @@ func etagOf(body []byte, proved *state.ProofView) string {
 // send writes a, or 304 if the client already has it. It returns an error if If-Match or If-None-Match is not
 // met. This is the hot path, so it only assigns preformatted values.
 func (s *resolveHandlers) send(c echo.Context, a *rendered, at asOf) error {
-	same := false
+	notModified := false
 	if a.status == http.StatusOK {
 		var err error
-		if same, err = condition(c.Request(), a.etag[0]); err != nil {
+		if notModified, err = evalPreconditions(c.Request(), a.etag[0]); err != nil {
 			return err
 		}
 	}
@@ -111,7 +111,7 @@ func (s *resolveHandlers) send(c echo.Context, a *rendered, at asOf) error {
 	if a.vary != nil {
 		h["Vary"] = a.vary
 	}
-	if same {
+	if notModified {
 		w.WriteHeader(http.StatusNotModified)
 		return nil
 	}
@@ -128,7 +128,7 @@ func (s *resolveHandlers) send(c echo.Context, a *rendered, at asOf) error {
 		return s.sendLong(c, a)
 	}
 	w.WriteHeader(a.status)
-	_, _ = w.Write(a.body) // an error means that the client has gone
+	_, _ = w.Write(a.body) // an error means that the client has disconnected
 	return nil
 }
 
@@ -159,25 +159,25 @@ type cache struct {
 
 	// doorkeeper admits a response only at its second request, as in TinyLFU. Otherwise a scan of all passports would evict
 	// the popular entries. Each slot holds a fingerprint of the last key that hashed to it.
-	seed maphash.Seed
-	door [1 << 16]atomic.Uint32
+	seed       maphash.Seed
+	doorkeeper [1 << 16]atomic.Uint32
 }
 
 // seenRecently reports whether id was requested recently in this representation, and records this request.
-func (c *cache) again(id registry.ID, as representation) bool {
+func (c *cache) seenRecently(id registry.ID, as representation) bool {
 	h := maphash.String(c.seed, string(id)) + uint64(as)*0x9e3779b97f4a7c15
 	mark := uint32(h>>32) | 1 // 0 is an empty slot
-	return c.door[h%uint64(len(c.door))].Swap(mark) == mark
+	return c.doorkeeper[h%uint64(len(c.doorkeeper))].Swap(mark) == mark
 }
 
 // entryOverhead is about how many bytes an entry takes besides its body: the key, the header values and the cache's node.
-const overhead = 600
+const entryOverhead = 600
 
 func (a *rendered) weight() uint32 {
 	if a.proof != nil { // a resolver's entry also keeps its proof
-		return uint32(len(a.body) + 2*overhead)
+		return uint32(len(a.body) + 2*entryOverhead)
 	}
-	return uint32(len(a.body) + overhead)
+	return uint32(len(a.body) + entryOverhead)
 }
 
 func newCache(maxBytes int64) (*cache, error) {
@@ -221,13 +221,13 @@ func (s *resolveHandlers) cached(id registry.ID, as representation, fresh bool) 
 }
 
 // shouldCache reports whether the response for id should be cached: see cache.doorkeeper.
-func (s *resolveHandlers) worthKeeping(id registry.ID, as representation) bool {
-	return s.cache != nil && s.cache.again(id, as)
+func (s *resolveHandlers) shouldCache(id registry.ID, as representation) bool {
+	return s.cache != nil && s.cache.seenRecently(id, as)
 }
 
 // putCached caches a for id. It copies id, which would otherwise pin the whole request in memory. It also copies the body,
 // because the render buffer is larger than its content.
-func (s *resolveHandlers) keep(id registry.ID, as representation, a *rendered) {
+func (s *resolveHandlers) putCached(id registry.ID, as representation, a *rendered) {
 	kept := *a
 	kept.body = bytes.Clone(a.body)
 	s.cache.answers.Set(cacheKey{registry.ID(strings.Clone(string(id))), as}, &kept)

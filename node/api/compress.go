@@ -17,8 +17,8 @@ import (
 // events that are not live, and openapi.yaml. All of these are public. Never compress a response that has a secret next to
 // text that others control: its length would leak the secret (the BREACH attack).
 const (
-	packedFrom  = 1 << 10 // a response whose first write is shorter is not compressed
-	packerBytes = 1 << 20 // about how much memory a compressor takes
+	minCompressBytes = 1 << 10 // a response whose first write is shorter is not compressed
+	compressorBytes  = 1 << 20 // about how much memory a compressor takes
 )
 
 // compressor is a gzip or zstd writer. Close returns it to the compression library's pool.
@@ -36,17 +36,17 @@ func newCompressor(coding string, to io.Writer) compressor {
 
 // chunkCompressor compresses one response, a chunk at a time. It writes to a buffer, so that a slow client does not hold a
 // compression token.
-type packer struct {
-	frame  *frame
-	memory limit.Hold
-	to     compressor
-	out    bytes.Buffer
+type chunkCompressor struct {
+	sharedState *sharedState
+	memory      limit.Hold
+	to          compressor
+	out         bytes.Buffer
 }
 
 // newChunkCompressor returns nil if the memory budget has no room for a compressor. The response is then sent uncompressed.
-func (s *frame) newPacker(coding string, from limit.Source) *packer {
-	p := &packer{frame: s, memory: limit.Hold{Of: s.limits.memory, From: from}}
-	if p.memory.Resize(packerBytes) != nil {
+func (s *sharedState) newChunkCompressor(coding string, from limit.Source) *chunkCompressor {
+	p := &chunkCompressor{sharedState: s, memory: limit.Hold{Of: s.limits.memory, From: from}}
+	if p.memory.Resize(compressorBytes) != nil {
 		return nil
 	}
 	p.to = newCompressor(coding, &p.out)
@@ -55,10 +55,10 @@ func (s *frame) newPacker(coding string, from limit.Source) *packer {
 
 // compress waits for a token, calls step with the compressor, and returns the compressed bytes. They are valid until the
 // next call.
-func (p *packer) pack(step func(compressor) error) ([]byte, error) {
-	p.frame.packing <- struct{}{}
-	defer func() { <-p.frame.packing }()
-	defer p.frame.strain.rest(time.Now())
+func (p *chunkCompressor) compress(step func(compressor) error) ([]byte, error) {
+	p.sharedState.compressTokens <- struct{}{}
+	defer func() { <-p.sharedState.compressTokens }()
+	defer p.sharedState.throttle.pauseAfter(time.Now())
 
 	p.out.Reset()
 	err := step(p.to)
@@ -66,7 +66,7 @@ func (p *packer) pack(step func(compressor) error) ([]byte, error) {
 }
 
 // compressAll returns the whole body, compressed with coding.
-func packed(coding string, body []byte) ([]byte, error) {
+func compressAll(coding string, body []byte) ([]byte, error) {
 	var out bytes.Buffer
 	to := newCompressor(coding, &out)
 	if _, err := to.Write(body); err != nil {

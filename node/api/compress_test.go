@@ -159,7 +159,7 @@ func TestWhatIsNotCompressed(t *testing.T) {
 func TestNoMemoryToCompress(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
-		f, holder := long(t, setting{api: func(c *Config) { c.MemoryBytes = packerBytes }})
+		f, holder := long(t, setting{api: func(c *Config) { c.MemoryBytes = compressorBytes }})
 		a := f.get(wire.HistoryPath(holder.id, nil, 0), "Accept-Encoding", "gzip").want(t, http.StatusOK)
 		if a.Header.Get("Content-Encoding") != "" {
 			t.Errorf("compressed: %v", a.Header)

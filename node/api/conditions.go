@@ -12,33 +12,33 @@ import (
 //
 // notModified means that the client gets 304, and an error that it gets 412. Preconditions on dates are ignored, because no
 // representation has a modification date.
-func condition(r *http.Request, etag string) (same bool, err error) {
+func evalPreconditions(r *http.Request, etag string) (notModified bool, err error) {
 	reads := r.Method == http.MethodGet || r.Method == http.MethodHead
 	exists := reads || etag != "" // a path that only accepts POST has no representation
 
-	if list := r.Header["If-Match"]; list != nil && !(exists && matches(list, etag, false)) {
+	if list := r.Header["If-Match"]; list != nil && !(exists && etagMatches(list, etag, false)) {
 		if etag == "" {
-			return false, unmet("If-Match", "nothing at this address has an ETag. Leave the header out")
+			return false, preconditionFailed("If-Match", "nothing at this address has an ETag. Leave the header out")
 		}
-		return false, unmet("If-Match", "the ETag is "+etag+" now. Read again what has changed, or leave the header out")
+		return false, preconditionFailed("If-Match", "the ETag is "+etag+" now. Read again what has changed, or leave the header out")
 	}
 
-	if list := r.Header["If-None-Match"]; list != nil && exists && matches(list, etag, true) {
+	if list := r.Header["If-None-Match"]; list != nil && exists && etagMatches(list, etag, true) {
 		if !reads {
-			return false, unmet("If-None-Match", "the ETag is still "+etag+". Leave the header out, or use GET, which answers 304 then")
+			return false, preconditionFailed("If-None-Match", "the ETag is still "+etag+". Leave the header out, or use GET, which answers 304 then")
 		}
 		return true, nil
 	}
 	return false, nil
 }
 
-func unmet(header, why string) error {
+func preconditionFailed(header, why string) error {
 	return &httpError{problem: wire.BlankProblem(http.StatusPreconditionFailed, header+" is not met: "+why)}
 }
 
 // etagMatches reports whether lists of entity tags contain etag or *. A weak comparison treats W/"x" like "x"
 // (RFC 9110, section 8.8.3.2).
-func matches(lists []string, etag string, weakly bool) bool {
+func etagMatches(lists []string, etag string, weakly bool) bool {
 	etag, weakETag := strings.CutPrefix(etag, "W/")
 	for _, list := range lists {
 		if strings.TrimSpace(list) == "*" {
@@ -67,9 +67,9 @@ func matches(lists []string, etag string, weakly bool) bool {
 }
 
 // checkPreconditions is evalPreconditions for a response that has no ETag. It returns a 304 as an error too.
-func untagged(r *http.Request) error {
-	same, err := condition(r, "")
-	if same {
+func checkPreconditions(r *http.Request) error {
+	notModified, err := evalPreconditions(r, "")
+	if notModified {
 		return &httpError{problem: wire.BlankProblem(http.StatusNotModified, "")}
 	}
 	return err

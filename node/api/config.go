@@ -135,23 +135,23 @@ func (c Config) withDefaults() Config {
 	c.BodySilence = cmp.Or(c.BodySilence, c.ReadTimeout)
 	c.BodyTimeout = cmp.Or(c.BodyTimeout, c.MaxBatchTime)
 
-	positive(&c.RequestsPerSecond, DefaultRequestsPerSecond)
-	positive(&c.CreationsPerHour, DefaultCreationsPerHour)
-	positive(&c.CacheBytes, DefaultCacheBytes)
-	positive(&c.MaxStreams, wire.MaxStreams)
-	positive(&c.StreamLife, wire.StreamLife)
-	positive(&c.MemoryBytes, DefaultMemoryBytes)
-	positive(&c.WriteTimeout, wire.WriteTimeout)
-	positive(&c.MaxBatches, 0)
-	positive(&c.BodySilence, wire.BodySilence)
-	positive(&c.BodyTimeout, wire.BodyTimeout)
-	positive(&c.SealWait, wire.MaxWait)
-	positive(&c.Heartbeat, wire.Heartbeat)
+	applyDefault(&c.RequestsPerSecond, DefaultRequestsPerSecond)
+	applyDefault(&c.CreationsPerHour, DefaultCreationsPerHour)
+	applyDefault(&c.CacheBytes, DefaultCacheBytes)
+	applyDefault(&c.MaxStreams, wire.MaxStreams)
+	applyDefault(&c.StreamLife, wire.StreamLife)
+	applyDefault(&c.MemoryBytes, DefaultMemoryBytes)
+	applyDefault(&c.WriteTimeout, wire.WriteTimeout)
+	applyDefault(&c.MaxBatches, 0)
+	applyDefault(&c.BodySilence, wire.BodySilence)
+	applyDefault(&c.BodyTimeout, wire.BodyTimeout)
+	applyDefault(&c.SealWait, wire.MaxWait)
+	applyDefault(&c.Heartbeat, wire.Heartbeat)
 	return c
 }
 
 // applyDefault replaces 0 by the default, and a negative value by 0. After that, 0 means no limit, or no cache.
-func positive[T int | int64 | time.Duration](v *T, def T) {
+func applyDefault[T int | int64 | time.Duration](v *T, def T) {
 	if *v == 0 {
 		*v = def
 	}

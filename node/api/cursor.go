@@ -26,7 +26,7 @@ func parseCursor(text string) (wire.Cursor, error) {
 
 // checkCaughtUp runs a check that can fail only because this node lags. The client may have its cursor from a node that is
 // further ahead. So after a failure, checkCaughtUp waits until this node has applied all acknowledged writes, and checks again.
-func (s *localState) certain(ctx context.Context, check func() error) error {
+func (s *localState) checkCaughtUp(ctx context.Context, check func() error) error {
 	if check() == nil {
 		return nil
 	}
@@ -34,41 +34,41 @@ func (s *localState) certain(ctx context.Context, check func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, wire.MaxWait)
 	defer cancel()
 	if err := s.cluster.ReadIndex(ctx); err != nil {
-		return waited(err, "a confirmation of leadership")
+		return waitError(err, "a confirmation of leadership")
 	}
 	return check()
 }
 
 // validateCursor checks that the journal still has the entries that a client has read up to c. It returns c, with the
 // current incarnation if c names none. The error's kind is Conflict.
-func (s *localState) position(c wire.Cursor) (wire.Cursor, error) {
+func (s *localState) validateCursor(c wire.Cursor) (wire.Cursor, error) {
 	history := s.state.Incarnations() // read first: the journal only grows
-	return goOn(history, s.state.NextPosition(), c)
+	return validateCursorIn(history, s.state.NextPosition(), c)
 }
 
 // cursorAdvice is for a cursor that this registry never issued. It asks for a check first, so that a client does not discard
 // good data because of a typing error.
-const checkCursor = "Check the cursor. If it is as a registry told it, that was another registry, or this one was restored " +
+const cursorAdvice = "Check the cursor. If it is as a registry told it, that was another registry, or this one was restored " +
 	"from a backup or founded anew: then forget all that was read, and go on with after=start"
 
 // validateCursorIn is validateCursor for a journal that has this history of incarnations, and ends at the position end.
-func goOn(history state.Incarnations, end uint64, c wire.Cursor) (wire.Cursor, error) {
+func validateCursorIn(history state.Incarnations, end uint64, c wire.Cursor) (wire.Cursor, error) {
 	position, _, known := history.Shared(c.Incarnation)
 	switch {
 	case c.Next == 0:
 		return c, nil
 	case !known: // of another registry, or of an incarnation after the restored backup
-		return c, parted(wire.Cursor{}, "cursor %s: this registry has no incarnation %d. "+checkCursor, c, c.Incarnation)
+		return c, divergedError(wire.Cursor{}, "cursor %s: this registry has no incarnation %d. "+cursorAdvice, c, c.Incarnation)
 	case c.Next > position: // beyond the entries that the cursor's incarnation shares with the current one
 		last := wire.Cursor{}
 		if position > 0 {
 			last = wire.CursorAt(history.Present().Number, position-1)
 		}
-		return c, parted(last, "cursor %s: the registry was restored or recovered since, "+
+		return c, divergedError(last, "cursor %s: the registry was restored or recovered since, "+
 			"and its journal has other entries from position %d on. Forget what was read from position %d on, "+
 			"and go on with after=%s", c, position, position, last)
 	case c.Next > end:
-		return c, parted(wire.Cursor{}, "cursor %s: the journal has %d entries, the first at position 0. "+checkCursor, c, end)
+		return c, divergedError(wire.Cursor{}, "cursor %s: the journal has %d entries, the first at position 0. "+cursorAdvice, c, end)
 	case c.Incarnation == 0:
 		c.Incarnation = history.Present().Number
 	}
@@ -76,36 +76,36 @@ func goOn(history state.Incarnations, end uint64, c wire.Cursor) (wire.Cursor, e
 }
 
 // validateMinIndex refuses to wait for the Raft index c if a restore has lost its entry. The error's kind is Conflict.
-func keeps(history state.Incarnations, c wire.Cursor) error {
+func validateMinIndex(history state.Incarnations, c wire.Cursor) error {
 	_, index, known := history.Shared(c.Incarnation)
 	switch {
 	case !known:
-		return lost("0", "min_index %s: this registry has no incarnation %d: it was founded anew, "+
+		return lostIndexError("0", "min_index %s: this registry has no incarnation %d: it was founded anew, "+
 			"or the index is of another registry. Ask without min_index", c, c.Incarnation)
 	case c.Number() > index:
 		kept := wire.CursorAt(history.Present().Number, index)
-		return lost(kept.String(), "min_index %s: the registry was restored or recovered since, and what was written after "+
+		return lostIndexError(kept.String(), "min_index %s: the registry was restored or recovered since, and what was written after "+
 			"index %d is lost. Write again what is missing, and ask with min_index=%s or without", c, index, kept)
 	}
 	return nil
 }
 
 // divergedError tells the client to discard the events that follow after, and to resume there.
-func parted(after wire.Cursor, format string, args ...any) error {
+func divergedError(after wire.Cursor, format string, args ...any) error {
 	return &registry.Error{Kind: registry.Conflict, Detail: fmt.Sprintf(format, args...), After: after.String()}
 }
 
 // lostIndexError tells the client which min_index to send instead.
-func lost(minIndex, format string, args ...any) error {
+func lostIndexError(minIndex, format string, args ...any) error {
 	return &registry.Error{Kind: registry.Conflict, Detail: fmt.Sprintf(format, args...), MinIndex: minIndex}
 }
 
 // appliedCursor returns the applied Raft index with its incarnation. It reads the incarnation last, so that the index is part
 // of that incarnation's history.
-func (s *localState) shown() wire.Cursor {
+func (s *localState) appliedCursor() wire.Cursor {
 	index := s.cluster.AppliedIndex()
 	return wire.CursorAt(s.state.Incarnations().Present().Number, index)
 }
 
 // cursorOf returns the Raft index at which the write with the result r was applied.
-func placeOf(r state.Result) wire.Cursor { return wire.CursorAt(r.Incarnation, r.Index) }
+func cursorOf(r state.Result) wire.Cursor { return wire.CursorAt(r.Incarnation, r.Index) }

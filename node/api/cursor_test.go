@@ -56,7 +56,7 @@ func TestCursorsOfEvents(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got, err := goOn(c.history, 7, after)
+			got, err := validateCursorIn(c.history, 7, after)
 			p := wire.ProblemOf(err)
 			switch {
 			case c.is != "" && (err != nil || got.String() != c.is):
@@ -79,7 +79,7 @@ func TestCursorsOfIndexes(t *testing.T) {
 			t.Fatal(err)
 		}
 		p := wire.Problem{}
-		if err := keeps(twice, c); err != nil {
+		if err := validateMinIndex(twice, c); err != nil {
 			p = wire.ProblemOf(err)
 		}
 		if p.MinIndex != instead || (instead != "") != (p.Status == http.StatusConflict) {

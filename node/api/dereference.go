@@ -76,7 +76,7 @@ func appendPart(dst []byte, v *state.View, context, only, fragment string) []byt
 // redirect answers 303 with the URL at a service that the DID URL names.
 func redirect(c echo.Context, location string, at asOf) {
 	h := c.Response().Header()
-	common(h)
+	setCommonHeaders(h)
 	h["Cache-Control"] = valueNoStore
 	h["Vary"] = valueVaryAccept
 	at.put(h)
@@ -108,7 +108,7 @@ func locate(endpoint, ref, fragment string) (string, error) {
 	}
 
 	sameAuthority := target.Scheme == base.Scheme && target.Host == base.Host && target.User == nil
-	if !sameAuthority || !inside(base.EscapedPath(), target.EscapedPath()) {
+	if !sameAuthority || !isBelow(base.EscapedPath(), target.EscapedPath()) {
 		return "", invalid("relativeRef %s points outside the service's endpoint", quoted(ref))
 	}
 	return target.String(), nil
@@ -117,7 +117,7 @@ func locate(endpoint, ref, fragment string) (string, error) {
 // parseReference parses a relative reference, with the checks that need no endpoint. If fragment is not empty, ref must
 // have none. The error's kind is Invalid.
 func parseReference(ref, fragment string) (*url.URL, error) {
-	if !consists(ref, "-._~!$&'()*+,;=:@/?#") || strings.Count(ref, "#") > 1 {
+	if !consistsOf(ref, "-._~!$&'()*+,;=:@/?#") || strings.Count(ref, "#") > 1 {
 		return nil, invalid("relativeRef %s: expected a relative reference of RFC 3986", quoted(ref))
 	}
 
@@ -140,7 +140,7 @@ func hasSchemeOrAuthority(u *url.URL) bool {
 // isBelow reports whether path is below base, both as written and when it is decoded completely. The decoded
 // path must have no dot segments, backslashes or control characters. Some servers cut a decoded path at a
 // parameter, a query, a fragment or a space, so a dot segment before one of these is refused, too.
-func inside(base, path string) bool {
+func isBelow(base, path string) bool {
 	if !strings.HasPrefix(path, base) {
 		return false
 	}

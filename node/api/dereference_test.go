@@ -121,7 +121,7 @@ func FuzzLocate(f *testing.F) {
 		f.Add(s, "")
 	}
 	f.Fuzz(func(t *testing.T, ref, fragment string) {
-		if !consists(fragment, "-._~!$&'()*+,;=:@/?") {
+		if !consistsOf(fragment, "-._~!$&'()*+,;=:@/?") {
 			return // such a fragment is refused earlier
 		}
 		got, err := locate(endpoint, ref, fragment)

@@ -36,7 +36,7 @@ func (u didURL) check() *resolutionError {
 	switch {
 	case u.whole != u.did && len(u.whole) > wire.MaxDIDURL:
 		return refused(wire.InvalidDIDURL, fmt.Sprintf("the DID URL is longer than %d bytes", wire.MaxDIDURL))
-	case !consists(u.path, pchar), !consists(u.query, pchar+"?"), !consists(u.fragment, pchar+"?"):
+	case !consistsOf(u.path, pchar), !consistsOf(u.query, pchar+"?"), !consistsOf(u.fragment, pchar+"?"):
 		return refused(wire.InvalidDIDURL,
 			"the DID URL has characters that RFC 3986 does not allow: encode them as %XX")
 	case strings.HasSuffix(u.whole, "#"):
@@ -59,11 +59,11 @@ func isMethod(s string) bool {
 }
 
 func isMethodSpecificID(s string) bool {
-	return s != "" && !strings.HasSuffix(s, ":") && consists(s, ".-_:")
+	return s != "" && !strings.HasSuffix(s, ":") && consistsOf(s, ".-_:")
 }
 
 // consistsOf reports whether s has only letters, digits, %XX and the characters in extra.
-func consists(s, extra string) bool {
+func consistsOf(s, extra string) bool {
 	for i := 0; i < len(s); i++ {
 		switch c := s[i]; {
 		case startsWithEscape(s[i:]):

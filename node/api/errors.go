@@ -37,26 +37,26 @@ func (e *httpError) Error() string { return e.problem.Detail }
 func (e *httpError) Unwrap() error { return registry.Invalid }
 
 // panicError is a recovered panic. Both fields are only for the log.
-type panicked struct {
+type panicError struct {
 	value any
 	stack []byte
 }
 
-func (p *panicked) Error() string { return fmt.Sprintf("panic: %v", p.value) }
+func (p *panicError) Error() string { return fmt.Sprintf("panic: %v", p.value) }
 
 // recoverAsError stores a panic in *err. Call it with defer. It re-raises http.ErrAbortHandler, which net/http handles.
-func recovered(err *error) {
+func recoverAsError(err *error) {
 	if p := recover(); p != nil {
 		if p == http.ErrAbortHandler {
 			panic(p)
 		}
-		*err = caught(p)
+		*err = newPanicError(p)
 	}
 }
 
 // newPanicError wraps the value of a panic. Call it in the deferred function that recovers, where the stack is still that of
 // the panic.
-func caught(value any) error { return &panicked{value: value, stack: debug.Stack()} }
+func newPanicError(value any) error { return &panicError{value: value, stack: debug.Stack()} }
 
 // fail is echo's error handler. It gets only the errors of echo itself, for requests that match no route.
 func (s *router) fail(err error, c echo.Context) {
@@ -77,18 +77,18 @@ func (s *router) fail(err error, c echo.Context) {
 }
 
 // errorResponse is the response to an error.
-type told struct {
+type errorResponse struct {
 	status      int
 	contentType string
 	body        []byte
 	retryAfter  int64
-	again       []byte // from ComeAgain; if not nil, it is sent instead of body, with status 200
+	retryStream []byte // from ComeAgain; if not nil, it is sent instead of body, with status 200
 }
 
 // reply sends err as a problem document (DESIGN 10), or as an error of DID Resolution. A server error is logged with the
 // request's ID, which the client gets too. A client error is only counted, because its text may quote the client.
 func (s *router) reply(c echo.Context, rt *route, err error) {
-	out := s.tell(c, err)
+	out := s.errorResponseFor(c, err)
 	switch out.status {
 	case http.StatusInternalServerError, http.StatusBadGateway, http.StatusServiceUnavailable:
 		s.logFailure(c, rt, out.status, err)
@@ -103,8 +103,8 @@ func (s *router) reply(c echo.Context, rt *route, err error) {
 	if out.status == http.StatusNotFound { // keep the headers that asOf.markNotFound has set
 		at = asOf{h["Dcann-Index"], h["Dcann-Staleness"], h[wire.HeaderSealed], h[wire.HeaderStale], nil}
 	}
-	if out.again != nil {
-		out = told{status: http.StatusOK, contentType: wire.TypeEventStream, body: out.again}
+	if out.retryStream != nil {
+		out = errorResponse{status: http.StatusOK, contentType: wire.TypeEventStream, body: out.retryStream}
 		at = s.asOf()
 	}
 
@@ -113,7 +113,7 @@ func (s *router) reply(c echo.Context, rt *route, err error) {
 	if rt.vary != nil {
 		h["Vary"] = rt.vary
 	}
-	common(h)
+	setCommonHeaders(h)
 	if at.staleness != nil {
 		at.put(h)
 	}
@@ -146,17 +146,17 @@ func (s *router) reply(c echo.Context, rt *route, err error) {
 }
 
 // errorResponseFor renders err.
-func (s *router) tell(c echo.Context, err error) told {
+func (s *router) errorResponseFor(c echo.Context, err error) errorResponse {
 	if re, ok := errors.AsType[*resolutionError](err); ok {
 		contentType, body, err := re.render()
 		if err == nil {
-			return told{status: re.code.Status(), contentType: contentType, body: body}
+			return errorResponse{status: re.code.Status(), contentType: contentType, body: body}
 		}
 	}
 
 	problem := s.problem(err)
 	if problem.Status == http.StatusNotModified {
-		return told{status: problem.Status}
+		return errorResponse{status: problem.Status}
 	}
 	if problem.Status >= 500 {
 		problem.Instance = instance(requestID(c))
@@ -166,14 +166,14 @@ func (s *router) tell(c echo.Context, err error) told {
 	if encErr != nil { // the text is not UTF-8, which no message should quote
 		body = []byte(`{"type":"about:blank","title":"Internal Server Error","status":500}`)
 	}
-	return told{
+	return errorResponse{
 		status: problem.Status, contentType: wire.TypeProblem, body: body, retryAfter: problem.RetryAfter,
-		again: ComeAgain(c.Request(), problem),
+		retryStream: ComeAgain(c.Request(), problem),
 	}
 }
 
 // problem returns the problem document for err.
-func (s *frame) problem(err error) wire.Problem {
+func (s *sharedState) problem(err error) wire.Problem {
 	if he, ok := errors.AsType[*httpError](err); ok {
 		return he.problem
 	}
@@ -193,7 +193,7 @@ func (s *frame) problem(err error) wire.Problem {
 }
 
 func (s *router) logFailure(c echo.Context, rt *route, status int, err error) {
-	args := append([]any{"route", rt.name, "method", c.Request().Method, "status", status}, failure(requestID(c), err)...)
+	args := append([]any{"route", rt.name, "method", c.Request().Method, "status", status}, failureAttrs(requestID(c), err)...)
 	switch {
 	case status == http.StatusInternalServerError: // a bug, even if the client has disconnected
 		s.log.Error("request failed", args...)
@@ -203,9 +203,9 @@ func (s *router) logFailure(c echo.Context, rt *route, status int, err error) {
 }
 
 // failureAttrs returns the log attributes of an error: the request's ID, the error, and the stack of a panic.
-func failure(requestID string, err error) []any {
+func failureAttrs(requestID string, err error) []any {
 	args := []any{"request_id", requestID, "error", err.Error()}
-	if p, ok := errors.AsType[*panicked](err); ok {
+	if p, ok := errors.AsType[*panicError](err); ok {
 		args = append(args, "stack", string(p.stack))
 	}
 	return args
@@ -213,10 +213,10 @@ func failure(requestID string, err error) []any {
 
 // lineProblem returns the problem document for one line of a batch. An internal error is logged with the
 // request's ID, which the line gives, too. The log must never contain the identifier of a record.
-func (s *frame) lineProblem(requestID string, err error) wire.Problem {
+func (s *sharedState) lineProblem(requestID string, err error) wire.Problem {
 	problem := s.problem(err)
 	if problem.Status == http.StatusInternalServerError {
-		s.log.Error("an operation in a batch request failed", failure(requestID, err)...)
+		s.log.Error("an operation in a batch request failed", failureAttrs(requestID, err)...)
 		problem.Instance = instance(requestID)
 	}
 	return problem
@@ -233,7 +233,7 @@ const (
 
 // adoptRequestID uses the ID that the client gave its request, and echoes it. An invalid ID is replaced by a random one,
 // because the ID goes into the log.
-func takeRequestID(c echo.Context, id string) {
+func adoptRequestID(c echo.Context, id string) {
 	if !validRequestID(id) {
 		id = rand.Text()
 	}

@@ -18,12 +18,12 @@ import (
 
 // eventPage is a run of rendered events. It is immutable, so any number of streams can write it.
 type eventPage struct {
-	text []byte
-	next wire.Cursor   // where the next page begins: the last entry that was read, even if that was a skipped seal
-	told int           // of events
-	more bool          // the page is full, so the journal may have more events
-	end  uint64        // the end of the journal when the page was rendered
-	took time.Duration // to render the page
+	text  []byte
+	next  wire.Cursor   // where the next page begins: the last entry that was read, even if that was a skipped seal
+	count int           // of events
+	more  bool          // the page is full, so the journal may have more events
+	end   uint64        // the end of the journal when the page was rendered
+	took  time.Duration // to render the page
 }
 
 // eventPages is a cache of rendered pages. A thousand live streams need the same page at the same moment, and only the first
@@ -50,7 +50,7 @@ type eventKey struct {
 func (want *eventQuery) key() eventKey { return eventKey{want.after, want.sse, want.seals} }
 
 // maxEventPages is how many pages are cached. Each has at most eventBytes, plus one event.
-const mostEventPages = 128
+const maxEventPages = 128
 
 // get returns the cached page for want, or nil. now is the current journalState, and end the end of the journal. A page that
 // is not full is valid only until the journal grows. A query with a limit never uses the cache.
@@ -78,7 +78,7 @@ func (p *eventPages) put(from journalState, want *eventQuery, page *eventPage) {
 	if from.before(p.from) {
 		return
 	}
-	if p.pages == nil || p.from != from || len(p.pages) >= mostEventPages {
+	if p.pages == nil || p.from != from || len(p.pages) >= maxEventPages {
 		p.from = from
 		p.pages = make(map[eventKey]*eventPage)
 	}
@@ -86,8 +86,8 @@ func (p *eventPages) put(from journalState, want *eventQuery, page *eventPage) {
 }
 
 // cachedPage returns the page for want if another stream has rendered it, and otherwise nil.
-func (s *eventHandlers) toldAlready(want *eventQuery) *eventPage {
-	return s.told.get(s.journalState(), s.state.NextPosition(), want)
+func (s *eventHandlers) cachedPage(want *eventQuery) *eventPage {
+	return s.pageCache.get(s.journalState(), s.state.NextPosition(), want)
 }
 
 func (s *eventHandlers) journalState() journalState {
@@ -97,19 +97,19 @@ func (s *eventHandlers) journalState() journalState {
 // renderEvents renders the next page for want. It releases the token that acquireToken took.
 func (s *eventHandlers) renderEvents(want *eventQuery) (*eventPage, error) {
 	defer func() {
-		<-s.telling
-		s.tellers.Add(-1)
+		<-s.renderTokens
+		s.renderingStreams.Add(-1)
 	}()
 
 	began := time.Now()
 	from := s.journalState()
 	end := s.state.NextPosition()
-	if page := s.toldAlready(want); page != nil {
-		s.strain.rest(began.Add(-page.took)) // sending a page costs about as much as rendering it
+	if page := s.cachedPage(want); page != nil {
+		s.throttle.pauseAfter(began.Add(-page.took)) // sending a page costs about as much as rendering it
 		return page, nil
 	}
 
-	defer s.strain.rest(began)
+	defer s.throttle.pauseAfter(began)
 	buf := buffers.Get().(*[]byte)
 	defer putBuffer(buf)
 	page := &eventPage{next: want.after, end: end}
@@ -119,14 +119,14 @@ func (s *eventHandlers) renderEvents(want *eventQuery) (*eventPage, error) {
 	page.text = bytes.Clone(*buf)
 	page.took = time.Since(began)
 
-	s.told.put(from, want, page)
+	s.pageCache.put(from, want, page)
 	return page, nil
 }
 
 // appendEvents renders events into buf, and updates page. It advances page.next past seals that the client does not want,
 // so that a stream does not read them again at each new entry.
 func (s *eventHandlers) appendEvents(buf *[]byte, want *eventQuery, page *eventPage) error {
-	for read := 0; read < longestPage; {
+	for read := 0; read < maxPageEntries; {
 		asked := want.page
 		entries, err := s.state.Journal(page.next.Next, asked)
 		if err != nil {
@@ -143,8 +143,8 @@ func (s *eventHandlers) appendEvents(buf *[]byte, want *eventQuery, page *eventP
 				return err
 			}
 
-			page.told++
-			if page.told == want.limit {
+			page.count++
+			if page.count == want.limit {
 				return nil
 			}
 			if len(*buf) >= eventBytes {
@@ -155,7 +155,7 @@ func (s *eventHandlers) appendEvents(buf *[]byte, want *eventQuery, page *eventP
 			}
 		}
 
-		want.page = min(2*want.page, journalPage)
+		want.page = min(2*want.page, maxJournalRead)
 		if len(entries) < asked {
 			return nil
 		}

@@ -48,10 +48,10 @@ func TestEventPages(t *testing.T) {
 	if pages.get(erased, 10, &full) != last {
 		t.Error("a page from before an erasure replaces a newer one")
 	}
-	for i := range uint64(3 * mostEventPages) {
+	for i := range uint64(3 * maxEventPages) {
 		pages.put(erased, &eventQuery{after: wire.CursorAt(1, i), limit: math.MaxInt}, first)
 	}
-	if len(pages.pages) > mostEventPages {
-		t.Errorf("%d pages are kept: expected at most %d", len(pages.pages), mostEventPages)
+	if len(pages.pages) > maxEventPages {
+		t.Errorf("%d pages are kept: expected at most %d", len(pages.pages), maxEventPages)
 	}
 }

@@ -20,9 +20,9 @@ import (
 
 // The limits of one page of events.
 const (
-	eventBytes  = 32 << 10 // a page ends when its text has this length
-	journalPage = 128      // the most entries in one read of the journal
-	longestPage = 1024     // a page also ends after this many entries, since nearly all may be seals that are skipped
+	eventBytes     = 32 << 10 // a page ends when its text has this length
+	maxJournalRead = 128      // the most entries in one read of the journal
+	maxPageEntries = 1024     // a page also ends after this many entries, since nearly all may be seals that are skipped
 )
 
 // eventQuery is a client's request for events. The stream updates it as it advances.
@@ -41,8 +41,8 @@ type eventQuery struct {
 // eventHandlers stream the registry's events.
 type eventHandlers struct {
 	*localState
-	telling chan struct{} // a semaphore for streams that render a page
-	told    eventPages
+	renderTokens chan struct{} // a semaphore for streams that render a page
+	pageCache    eventPages
 }
 
 // events answers GET /v1/events, as NDJSON or as server-sent events.
@@ -62,7 +62,7 @@ func (s *eventHandlers) events(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := s.certain(r.Context(), func() error { return s.goOnAfter(&want) }); err != nil {
+	if err := s.checkCaughtUp(r.Context(), func() error { return s.validateStart(&want) }); err != nil {
 		return err
 	}
 
@@ -74,16 +74,16 @@ func (s *eventHandlers) events(c echo.Context) error {
 
 	w := s.openEvents(c, want, at)
 	defer w.close()
-	if err := untagged(r); err != nil {
+	if err := checkPreconditions(r); err != nil {
 		return err
 	}
 	if r.Method == http.MethodHead {
-		_ = w.push()
+		_ = w.flushConnection()
 		return nil
 	}
 
 	if want.sse {
-		retry := append(appendRetry(nil, reconnect()), '\n')
+		retry := append(appendRetry(nil, reconnectDelay()), '\n')
 		if w.write(retry) != nil {
 			return nil // the client has disconnected
 		}
@@ -93,8 +93,8 @@ func (s *eventHandlers) events(c echo.Context) error {
 
 // validateStart validates the cursor at which the client wants to start. If that is from the header Last-Event-ID, the error
 // names the header.
-func (s *eventHandlers) goOnAfter(want *eventQuery) (err error) {
-	want.after, err = s.position(want.after)
+func (s *eventHandlers) validateStart(want *eventQuery) (err error) {
+	want.after, err = s.validateCursor(want.after)
 	if refusal, ok := errors.AsType[*registry.Error](err); ok && want.resumed {
 		refusal.Detail = wire.HeaderLastEventID + ", " + refusal.Detail +
 			". Leave the header out then, as it goes before the parameter"
@@ -107,11 +107,11 @@ func (s *eventHandlers) goOnAfter(want *eventQuery) (err error) {
 func (s *eventHandlers) openEvents(c echo.Context, want eventQuery, at asOf) *stream {
 	w := newStream(c, s.config.WriteTimeout)
 	if !want.follow && !want.sse {
-		w = s.newPackedStream(c)
+		w = s.newCompressedStream(c)
 	}
 
 	h := w.header()
-	common(h)
+	setCommonHeaders(h)
 	h["Content-Type"] = valueNDJSON
 	if want.sse {
 		h["Content-Type"] = []string{wire.TypeEventStream}
@@ -171,12 +171,12 @@ func (s *eventHandlers) follow(r *http.Request, w *stream, want eventQuery) erro
 
 	for {
 		grown := s.state.Grown(want.seals) // before the read, so that no new entry is missed
-		page := s.toldAlready(&want)
+		page := s.cachedPage(&want)
 		if page == nil || page.more { // a stream that is catching up needs a token even for a cached page
 			var over bool
-			w.untimed(func() { over = s.awaitTurn(ctx, w, heartbeat.C, want) })
+			w.withoutDeadline(func() { over = s.acquireToken(ctx, w, heartbeat.C, want) })
 			if over {
-				return s.cutShort(w, want)
+				return s.endEarly(w, want)
 			}
 			var err error
 			if page, err = s.renderEvents(&want); err != nil {
@@ -185,11 +185,11 @@ func (s *eventHandlers) follow(r *http.Request, w *stream, want eventQuery) erro
 		}
 
 		err := s.writeEvents(w, &want, page)
-		if errors.Is(err, errParted) && want.follow {
+		if errors.Is(err, errDiverged) && want.follow {
 			_ = w.flush()
 			return nil
 		}
-		if errors.Is(err, errGone) {
+		if errors.Is(err, errClientGone) {
 			return nil
 		}
 		if err != nil {
@@ -203,12 +203,12 @@ func (s *eventHandlers) follow(r *http.Request, w *stream, want eventQuery) erro
 		case want.limit == 0, !want.follow && !page.more:
 			_ = w.end()
 			return nil
-		case page.more && !s.isOver(ctx):
+		case page.more && !s.shouldEnd(ctx):
 			continue
 		case !want.follow:
-			return s.cutShort(w, want)
+			return s.endEarly(w, want)
 		}
-		if done := s.pause(ctx, w, grown, heartbeat.C, want); done {
+		if done := s.waitForEvents(ctx, w, grown, heartbeat.C, want); done {
 			return nil
 		}
 	}
@@ -216,7 +216,7 @@ func (s *eventHandlers) follow(r *http.Request, w *stream, want eventQuery) erro
 
 // endEarly ends a stream that still has events to send. With follow, it ends cleanly, and the client reconnects. Without
 // follow, a clean end would claim that the journal ends here, so it returns an error, which aborts the connection.
-func (s *eventHandlers) cutShort(w *stream, want eventQuery) error {
+func (s *eventHandlers) endEarly(w *stream, want eventQuery) error {
 	if !want.follow {
 		return registry.Errorf(registry.Unavailable, "this node is being stopped, or the client disconnected")
 	}
@@ -225,33 +225,33 @@ func (s *eventHandlers) cutShort(w *stream, want eventQuery) error {
 }
 
 // errDiverged means that a restore has replaced entries that the client has received.
-var errParted = errors.New("the journal's entries have been replaced since this client read them")
+var errDiverged = errors.New("the journal's entries have been replaced since this client read them")
 
 // acquireToken waits for one of eventHandlers.renderTokens, and sends heartbeats meanwhile. If over is true, the stream must
 // end, and no token was taken.
-func (s *eventHandlers) awaitTurn(ctx context.Context, w *stream, beat <-chan time.Time, want eventQuery) (over bool) {
+func (s *eventHandlers) acquireToken(ctx context.Context, w *stream, beat <-chan time.Time, want eventQuery) (over bool) {
 	if !want.follow {
 		beat = nil // without follow, the client expects only events
 	}
 
-	s.tellers.Add(1)
+	s.renderingStreams.Add(1)
 	select {
-	case s.telling <- struct{}{}:
+	case s.renderTokens <- struct{}{}:
 		return false
 	default:
 	}
 
 	defer func() {
 		if over {
-			s.tellers.Add(-1)
+			s.renderingStreams.Add(-1)
 		}
 	}()
 	for {
 		select {
-		case s.telling <- struct{}{}:
+		case s.renderTokens <- struct{}{}:
 			return false
 		case <-beat:
-			if !s.beat(w, want) {
+			if !s.sendHeartbeat(w, want) {
 				return true
 			}
 		case <-ctx.Done():
@@ -265,30 +265,30 @@ func (s *eventHandlers) awaitTurn(ctx context.Context, w *stream, beat <-chan ti
 // writeEvents writes a page, and advances want.
 func (s *eventHandlers) writeEvents(w *stream, want *eventQuery, page *eventPage) error {
 	// Validate after the page was read. Otherwise a page from after a restore could follow events that the restore has lost.
-	if _, err := s.position(want.after); err != nil {
-		return fmt.Errorf("%w: %w", errParted, err)
+	if _, err := s.validateCursor(want.after); err != nil {
+		return fmt.Errorf("%w: %w", errDiverged, err)
 	}
 
 	if w.write(page.text) != nil {
-		return errGone
+		return errClientGone
 	}
 	// The first write decides on compression. So the headers go out with the first event, or once there is none to wait for.
 	headersDue := !page.more && !w.response.Committed
 	if len(page.text) > 0 || headersDue {
 		if w.flush() != nil {
-			return errGone
+			return errClientGone
 		}
 	}
 
 	want.after = page.next
 	if want.limit != math.MaxInt {
-		want.limit -= page.told
+		want.limit -= page.count
 	}
 	return nil
 }
 
 // shouldEnd reports whether the stream must end. waitForEvents checks that too, but a stream that is far behind never waits.
-func (s *eventHandlers) isOver(ctx context.Context) bool {
+func (s *eventHandlers) shouldEnd(ctx context.Context) bool {
 	select {
 	case <-s.closed:
 		return true
@@ -301,7 +301,7 @@ func (s *eventHandlers) isOver(ctx context.Context) bool {
 //
 // A heartbeat claims that there are no new events. A node that has lost its leader, or was removed, cannot know that. So the
 // stream ends if this node would now refuse the request (DESIGN 9). It also ends if the client has disconnected.
-func (s *eventHandlers) beat(w *stream, want eventQuery) bool {
+func (s *eventHandlers) sendHeartbeat(w *stream, want eventQuery) bool {
 	if !want.stale && s.cluster.Bounded() != nil {
 		_ = w.flush()
 		return false
@@ -315,17 +315,17 @@ func (s *eventHandlers) beat(w *stream, want eventQuery) bool {
 }
 
 // waitForEvents waits until the journal grows, and sends heartbeats meanwhile. If done is true, the stream has ended.
-func (s *eventHandlers) pause(ctx context.Context, w *stream, grown <-chan struct{}, beat <-chan time.Time, want eventQuery) (done bool) {
+func (s *eventHandlers) waitForEvents(ctx context.Context, w *stream, grown <-chan struct{}, beat <-chan time.Time, want eventQuery) (done bool) {
 	var due <-chan time.Time
 	for {
 		select {
 		case <-grown:
 			grown = nil
-			due = time.After(s.turnOfAll())
+			due = time.After(s.fanOutDelay())
 		case <-due:
 			return false
 		case <-beat:
-			if !s.beat(w, want) {
+			if !s.sendHeartbeat(w, want) {
 				return true
 			}
 		case <-ctx.Done():
@@ -343,6 +343,6 @@ const fanOut = 500 * time.Microsecond
 
 // fanOutDelay returns a random delay before a stream sends a new event. All streams wake up at once, and without the delay
 // other requests would queue behind hundreds of them. A thousand streams send an event within half a second.
-func (s *eventHandlers) turnOfAll() time.Duration {
+func (s *eventHandlers) fanOutDelay() time.Duration {
 	return rand.N(time.Duration(s.limits.streams.Used())*fanOut + 1)
 }

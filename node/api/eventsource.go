@@ -15,7 +15,7 @@ import (
 
 // reconnectDelay returns how long an EventSource should wait before it reconnects. It has jitter, so that the clients of a
 // stopped node do not all return at once.
-func reconnect() time.Duration { return time.Second + rand.N(2*time.Second) }
+func reconnectDelay() time.Duration { return time.Second + rand.N(2*time.Second) }
 
 func appendRetry(dst []byte, after time.Duration) []byte {
 	return fmt.Appendf(dst, "retry: %d\n", after.Milliseconds())
@@ -24,10 +24,10 @@ func appendRetry(dst []byte, after time.Duration) []byte {
 // ComeAgain returns a body of type text/event-stream to send instead of problem, which makes an EventSource reconnect later.
 // A comment in the body has the problem's detail. It returns nil if r is not from an EventSource, or if problem is permanent.
 func ComeAgain(r *http.Request, problem wire.Problem) []byte {
-	passing := problem.Status == http.StatusServiceUnavailable || problem.Status == http.StatusTooManyRequests
-	if !passing || r.URL.Path != wire.PathEvents || !acceptsEvents(r.Header["Accept"]) {
+	temporary := problem.Status == http.StatusServiceUnavailable || problem.Status == http.StatusTooManyRequests
+	if !temporary || r.URL.Path != wire.PathEvents || !acceptsEvents(r.Header["Accept"]) {
 		return nil
 	}
-	body := appendRetry(nil, time.Duration(problem.RetryAfter)*time.Second+reconnect())
+	body := appendRetry(nil, time.Duration(problem.RetryAfter)*time.Second+reconnectDelay())
 	return fmt.Appendf(body, ": %q\n\n", problem.Detail)
 }

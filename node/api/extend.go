@@ -22,14 +22,14 @@ func (s *Server) Handle(path string, handle func(http.ResponseWriter, *http.Requ
 // Find looks up and verifies a record for a handler that was added with Handle. The resolver's deadline and the client's rate
 // limit apply. A deactivated or erased record is a result, not an error. Find works only on a Server from NewResolver.
 func (s *Server) Find(r *http.Request, id registry.ID, fresh bool) (*resolver.Result, error) {
-	p, ok := s.resolves.records.(*provedRecords)
+	p, ok := s.resolves.records.(*resolverRecords)
 	if !ok {
 		return nil, errors.New("this server is a registry node: only a resolver can look up records and verify their proofs")
 	}
 
 	ctx, cancel := context.WithTimeout(r.Context(), p.Deadline)
 	defer cancel()
-	query := p.query(r, wanted{fresh: fresh}, nil)
+	query := p.query(r, lookup{fresh: fresh}, nil)
 	query.RecordOnly = true
 	found, err := p.Resolver.Find(ctx, string(id), query)
 	if e, failed := errors.AsType[*resolver.Error](err); failed && e.Kind == resolver.Gone {

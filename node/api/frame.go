@@ -7,7 +7,7 @@ import (
 )
 
 // sharedState is what all handlers share: the configuration, the limits, the metrics, and the semaphores for expensive work.
-type frame struct {
+type sharedState struct {
 	config  Config
 	log     *slog.Logger
 	metrics *metrics
@@ -16,30 +16,30 @@ type frame struct {
 
 	// Semaphores for work that keeps a processor busy: a goroutine sends to take a token, and receives to release it. They
 	// leave processor time for Raft. A leader whose own work queued behind a thousand clients would lose its leadership.
-	workers chan struct{} // for rendering a chunk of a batch or a short bundle, which may wait for the disk
-	parsing chan struct{} // for verifying a signature
-	paging  chan struct{} // for rendering a page
-	packing chan struct{} // for compressing a chunk of a response
+	workerTokens   chan struct{} // for rendering a chunk of a batch or a short bundle, which may wait for the disk
+	parseTokens    chan struct{} // for verifying a signature
+	pageTokens     chan struct{} // for rendering a page
+	compressTokens chan struct{} // for compressing a chunk of a response
 
-	tellers atomic.Int64 // streams that hold one of eventHandlers.renderTokens, or wait for one
-	strain  strain       // slows bulk work down while the machine is overloaded
+	renderingStreams atomic.Int64 // streams that hold one of eventHandlers.renderTokens, or wait for one
+	throttle         throttle     // slows bulk work down while the machine is overloaded
 }
 
-func newFrame(config Config, log *slog.Logger) *frame {
+func newSharedState(config Config, log *slog.Logger) *sharedState {
 	config = config.withDefaults()
-	f := &frame{
-		config:  config,
-		log:     log,
-		metrics: newMetrics(config.Metrics),
-		closed:  make(chan struct{}),
-		workers: make(chan struct{}, 8*runtime.GOMAXPROCS(0)),
-		parsing: make(chan struct{}, runtime.GOMAXPROCS(0)),
-		paging:  longWorkTokens(),
-		packing: longWorkTokens(),
+	f := &sharedState{
+		config:         config,
+		log:            log,
+		metrics:        newMetrics(config.Metrics),
+		closed:         make(chan struct{}),
+		workerTokens:   make(chan struct{}, 8*runtime.GOMAXPROCS(0)),
+		parseTokens:    make(chan struct{}, runtime.GOMAXPROCS(0)),
+		pageTokens:     longWorkTokens(),
+		compressTokens: longWorkTokens(),
 	}
 	f.limits = newLimits(config, f.metrics)
-	f.strain.closed = f.closed
-	f.strain.crowd = func() int64 { return f.limits.pages.Used() + f.limits.resolves.Used() + f.tellers.Load() }
+	f.throttle.closed = f.closed
+	f.throttle.inFlight = func() int64 { return f.limits.pages.Used() + f.limits.resolves.Used() + f.renderingStreams.Load() }
 	return f
 }
 

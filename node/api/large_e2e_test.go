@@ -19,7 +19,7 @@ func TestManyRandomRequests(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) { requestAtRandom(t, 4000) })
 }
 
-// TestScansEnd checks that a page which finds nothing ends after pageLook organisations, and says where to go
+// TestScansEnd checks that a page which finds nothing ends after maxExamined organisations, and says where to go
 // on.
 func TestScansEnd(t *testing.T) {
 	t.Parallel()
@@ -27,7 +27,7 @@ func TestScansEnd(t *testing.T) {
 		f := newServer(t, setting{})
 		key := testkit.Key()
 		var body []byte
-		for i := range pageLook + 1 {
+		for i := range maxExamined + 1 {
 			op, err := registry.Content{Act: registry.Create, Country: country, Iat: time.Now().Unix(), Record: &registry.Record{
 				Kind: registry.Organisation, Name: fmt.Sprintf("Organisation %d", i), Jurisdiction: country,
 				Roles: []registry.Role{registry.RoleAttestor}, Rotation: []jws.Multikey{key.Public().Multikey()},

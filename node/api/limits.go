@@ -23,13 +23,13 @@ type limits struct {
 // The rate and the burst at which one address may read /metrics.
 const (
 	scrapesPerSecond = 2
-	scrapesAtOnce    = 20
+	scrapeBurst      = 20
 )
 
 func newLimits(c Config, m *metrics) *limits {
 	l := &limits{
 		Clients: limit.Clients{Proxies: c.TrustedProxies, LoopbackToo: c.LimitLoopback},
-		scrapes: limit.NewRates(scrapesPerSecond, scrapesAtOnce),
+		scrapes: limit.NewRates(scrapesPerSecond, scrapeBurst),
 		memory:  newBudget(m, "memory", "answers", c.MemoryBytes, c.MemoryBytes),
 		streams: newBudget(m, "streams", "streams of events", int64(c.MaxStreams), wire.MaxStreamsPerAddress),
 		batches: newBudget(m, "batches", "batches of operations", cmp.Or(int64(c.MaxBatches), limit.NoTotal),
@@ -61,7 +61,7 @@ func (l *limits) charge(from limit.Source, n int) { l.requests.Give(from, -float
 
 // creation counts one new record against the client's limit. The caller calls refund if no record was created after all.
 // The error's kind is Quota.
-func (l *limits) creation(r *http.Request) (give func(), err error) {
+func (l *limits) creation(r *http.Request) (refund func(), err error) {
 	from := l.Source(r)
 	if wait := l.creations.Take(from, 1, time.Now()); wait > 0 {
 		return nil, &registry.Error{Kind: registry.Quota, RetryAfter: wait,

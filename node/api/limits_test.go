@@ -88,7 +88,7 @@ func TestScrapesAreLimited(t *testing.T) {
 			f.get(wire.PathRegistry, "X-Forwarded-For", "192.0.2.1")
 		}
 		scrape("192.0.2.1").want(t, http.StatusOK)
-		f.limits.scrapes.Give(limit.SourceOf(netip.MustParseAddr("192.0.2.1")), -2*scrapesAtOnce, time.Now())
+		f.limits.scrapes.Give(limit.SourceOf(netip.MustParseAddr("192.0.2.1")), -2*scrapeBurst, time.Now())
 		scrape("192.0.2.1").problem(t, registry.Quota)
 		scrape("192.0.2.2").want(t, http.StatusOK)
 	})
@@ -151,10 +151,10 @@ func TestOverTheLimitTheLeaderJudgesTheDate(t *testing.T) {
 			asked bool
 			kind  registry.Kind
 		}{
-			{"a little too old", -skew - clockDoubt/2, false, registry.Quota},
-			{"a little too new", skew + clockDoubt/2, false, registry.Quota},
-			{"too old", -skew - 2*clockDoubt, true, registry.Invalid},
-			{"too new", skew + 2*clockDoubt, true, registry.Invalid},
+			{"a little too old", -skew - maxClockSkew/2, false, registry.Quota},
+			{"a little too new", skew + maxClockSkew/2, false, registry.Quota},
+			{"too old", -skew - 2*maxClockSkew, true, registry.Invalid},
+			{"too new", skew + 2*maxClockSkew, true, registry.Invalid},
 		} {
 			k := testkit.Key()
 			p := &party{f: f, rotation: []jws.PrivateKey{k}}

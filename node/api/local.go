@@ -11,15 +11,15 @@ import (
 // localState gives a node's handlers access to its replica and to Raft. Its methods report how fresh the replica is (asof.go),
 // validate cursors (cursor.go), and implement the read barrier (barrier.go). A resolver has no localState.
 type localState struct {
-	*frame
+	*sharedState
 	cluster Cluster
 	state   *state.Store
 	index   atomic.Pointer[indexHeader]
 	sealed  atomic.Pointer[sealedHeader]
 }
 
-func newLocalState(f *frame, cl Cluster, st *state.Store) *localState {
-	s := &localState{frame: f, cluster: cl, state: st}
+func newLocalState(f *sharedState, cl Cluster, st *state.Store) *localState {
+	s := &localState{sharedState: f, cluster: cl, state: st}
 	s.index.Store(new(indexHeader))
 	return s
 }

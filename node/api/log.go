@@ -83,7 +83,7 @@ func (s proofHandlers) checkpoint(c echo.Context) error {
 	if err := checkPrefix(logPrefix(c), p); err != nil {
 		return err
 	}
-	return text(c, p.Note)
+	return writeText(c, p.Note)
 }
 
 // tile answers GET /tile/… with hashes or entries of the published log.
@@ -114,7 +114,7 @@ func (s proofHandlers) tile(c echo.Context) error {
 	if t.Width < 256 || !namesLog {
 		keep = valuePartialTile
 	}
-	err = s.certain(r.Context(), func() (err error) { // the client may have its checkpoint from another node
+	err = s.checkCaughtUp(r.Context(), func() (err error) { // the client may have its checkpoint from another node
 		body, err = s.state.Log().Tile(t)
 		if pending && errors.Is(err, registry.NotFound) {
 			body, err = s.state.Log().PendingTile(t)
@@ -131,14 +131,14 @@ func (s proofHandlers) tile(c echo.Context) error {
 		return err
 	}
 
-	if err := untagged(r); err != nil {
+	if err := checkPreconditions(r); err != nil {
 		return err
 	}
 	h := c.Response().Header()
-	common(h)
+	setCommonHeaders(h)
 	h["Cache-Control"] = keep
 	h["Content-Length"] = []string{strconv.Itoa(len(body))}
-	_ = c.Blob(http.StatusOK, wire.TypeTile, body) // an error means that the client has gone
+	_ = c.Blob(http.StatusOK, wire.TypeTile, body) // an error means that the client has disconnected
 	return nil
 }
 
@@ -253,10 +253,10 @@ func (s proofHandlers) bundle(c echo.Context, q url.Values, fresh freshness, pro
 	at.sealed = s.sealedValue()
 	body, err := s.shortBundle(c.Request().Context(), prove)
 	if err == nil && len(body) <= requestBytes {
-		return (&page{body: body}).send(c, s.frame, at)
+		return (&page{body: body}).send(c, s.sharedState, at)
 	}
 	if err != nil && !errors.Is(err, errLongBundle) {
-		return at.failed(c, err)
+		return at.markNotFound(c, err)
 	}
 
 	return s.page(c, at, 0, func(ctx context.Context, p *page) error {
@@ -267,13 +267,13 @@ func (s proofHandlers) bundle(c echo.Context, q url.Values, fresh freshness, pro
 			if read%pageStep != 0 {
 				return nil
 			}
-			return p.stepped(ctx, 0)
+			return p.endStep(ctx, 0)
 		})
 		if err != nil {
 			return err
 		}
 		p.body = b.JSON()
-		return p.stepped(ctx, 0)
+		return p.endStep(ctx, 0)
 	})
 }
 
@@ -282,11 +282,11 @@ var errLongBundle = errors.New("the proof bundle is too long to be built without
 // shortBundle builds a bundle of at most pageStep entries. For a longer one, it returns errLongBundle.
 func (s proofHandlers) shortBundle(ctx context.Context, prove prover) ([]byte, error) {
 	select {
-	case s.workers <- struct{}{}:
+	case s.workerTokens <- struct{}{}:
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	defer func() { <-s.workers }()
+	defer func() { <-s.workerTokens }()
 
 	read := 0
 	b, err := prove(ctx, func() error {

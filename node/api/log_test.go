@@ -100,14 +100,14 @@ func TestOnlyLongBundlesWaitForATurn(t *testing.T) {
 			long.update(func(*registry.Record) {})
 		}
 		trust := f.trust()
-		for range cap(f.paging) {
-			f.paging <- struct{}{}
+		for range cap(f.pageTokens) {
+			f.pageTokens <- struct{}{}
 		}
 		f.proved(trust, wire.BundlePath(short.id, proof.Query{}, false), nil)
 		var asked sync.WaitGroup
 		asked.Go(func() { f.proved(trust, wire.BundlePath(long.id, proof.Query{}, false), nil) })
 		testkit.Eventually(t, "the long bundle waits", func() bool { return f.limits.pages.Used() == 1 })
-		<-f.paging
+		<-f.pageTokens
 		asked.Wait()
 	})
 }

@@ -28,7 +28,7 @@ const contextFile = `{"@context":` + wire.ContextTerms + "}\n"
 func (s *resolveHandlers) static(mediaType string, text []byte) echo.HandlerFunc {
 	a := newRendered(http.StatusOK, []string{mediaType}, nil, text, new(state.View), 0)
 	return func(c echo.Context) error {
-		common(c.Response().Header())
+		setCommonHeaders(c.Response().Header())
 		return s.send(c, a, asOf{})
 	}
 }

@@ -119,11 +119,11 @@ func TestOpenAPILimits(t *testing.T) {
 	}{
 		{file.at("info"), []string{
 			fmt.Sprintf("more than %d KiB", wire.MaxHeaderBytes>>10),
-			fmt.Sprintf("less than %d KiB are never compressed", packedFrom>>10),
+			fmt.Sprintf("less than %d KiB are never compressed", minCompressBytes>>10),
 			"more than " + seconds(wire.HeaderTimeout) + " for the headers",
 			minutes(wire.IdleTimeout) + " from one request",
 			seconds(wire.WriteTimeout) + " to take in the next 64 KiB",
-			fmt.Sprintf("less than %d KiB a second", leastRate>>10),
+			fmt.Sprintf("less than %d KiB a second", minReadRate>>10),
 			"within " + seconds(wire.AnswerTimeout),
 			"at most " + seconds(wire.MaxWait),
 			"silent for " + seconds(wire.BodySilence),

@@ -17,12 +17,12 @@ import (
 // writeHandlers parse signed objects (operations and statements), and submit them to the cluster.
 type writeHandlers struct {
 	*localState
-	lines   chan struct{} // a semaphore for the lines in flight of all batches of operations
-	proving chan struct{} // a semaphore for statements that come with a long bundle
+	lineTokens   chan struct{} // a semaphore for the lines in flight of all batches of operations
+	bundleTokens chan struct{} // a semaphore for statements that come with a long bundle
 }
 
 func newWriteHandlers(local *localState) *writeHandlers {
-	return &writeHandlers{localState: local, lines: make(chan struct{}, batchLines), proving: longWorkTokens()}
+	return &writeHandlers{localState: local, lineTokens: make(chan struct{}, maxLinesInFlight), bundleTokens: longWorkTokens()}
 }
 
 // submission returns the handler for one type of signed object. With sealed=true, it responds only when a published
@@ -41,11 +41,11 @@ func (s *writeHandlers) submission(how wire.Submission) echo.HandlerFunc {
 		// Arrivals and departures have no media type of their own, and always come with a bundle. An acceptance has one if
 		// it is sent as JSON.
 		isJSON := wire.IsMediaType(c.Request().Header.Get("Content-Type"), wire.TypeJSON)
-		take := s.takeSigned
+		submit := s.submitSigned
 		if withBundle[how.Path] != 0 && (how.Type == "" || isJSON) {
-			take = s.takeWithBundle
+			submit = s.submitWithBundle
 		}
-		result, err := take(c, how)
+		result, err := submit(c, how)
 		if err != nil {
 			return err
 		}
@@ -60,7 +60,7 @@ func (s *writeHandlers) submission(how wire.Submission) echo.HandlerFunc {
 	}
 }
 
-func (s *writeHandlers) takeSigned(c echo.Context, how wire.Submission) (state.Result, error) {
+func (s *writeHandlers) submitSigned(c echo.Context, how wire.Submission) (state.Result, error) {
 	body, err := s.readSigned(c, how.Type, how.MaxBytes, nil)
 	if err != nil {
 		return state.Result{}, err
@@ -84,7 +84,7 @@ var withBundle = map[string]state.CommandType{
 
 // submitWithBundle submits a statement that comes with a bundle. Each KiB counts as one request, because it has about one
 // signature to verify. A long bundle also needs a token.
-func (s *writeHandlers) takeWithBundle(c echo.Context, how wire.Submission) (state.Result, error) {
+func (s *writeHandlers) submitWithBundle(c echo.Context, how wire.Submission) (state.Result, error) {
 	memory := limit.Hold{Of: s.limits.memory, From: s.limits.Source(c.Request())}
 	defer memory.Release()
 	body, err := s.readSigned(c, wire.TypeJSON, wire.MaxAttached, &memory)
@@ -95,8 +95,8 @@ func (s *writeHandlers) takeWithBundle(c echo.Context, how wire.Submission) (sta
 	s.limits.charge(memory.From, len(body)>>10)
 	if len(body) > wire.MaxOperation {
 		select {
-		case s.proving <- struct{}{}:
-			defer func() { <-s.proving }()
+		case s.bundleTokens <- struct{}{}:
+			defer func() { <-s.bundleTokens }()
 		case <-time.After(wire.MaxWait):
 			return state.Result{}, registry.Errorf(registry.Unavailable,
 				"other large proof bundles are being verified: try again")
@@ -108,8 +108,8 @@ func (s *writeHandlers) takeWithBundle(c echo.Context, how wire.Submission) (sta
 // parse parses a signed object and verifies its signature, on at most one goroutine for each processor. A bad signature is
 // only recorded here. Cluster.Submit refuses it later, because other errors take precedence (DESIGN 6).
 func (s *writeHandlers) parse(command state.CommandType, raw []byte) (registry.Signed, error) {
-	s.parsing <- struct{}{}
-	defer func() { <-s.parsing }()
+	s.parseTokens <- struct{}{}
+	defer func() { <-s.parseTokens }()
 	return state.Parse(command, raw)
 }
 
@@ -123,13 +123,13 @@ func (s *writeHandlers) submit(r *http.Request, object registry.Signed) (state.R
 		return s.cluster.Submit(ctx, object)
 	}
 
-	give, quota := s.limits.creation(r)
+	refund, quota := s.limits.creation(r)
 	if quota != nil {
 		return s.overLimit(ctx, op, quota)
 	}
 	result, err := s.cluster.Submit(ctx, op)
 	if err != nil || result.Known {
-		give()
+		refund()
 	}
 	return result, err
 }
@@ -139,7 +139,7 @@ func (s *writeHandlers) submit(r *http.Request, object registry.Signed) (state.R
 // it has caught up, because a lagging node could refuse it wrongly (DESIGN 2).
 func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, quota error) (state.Result, error) {
 	if err := s.cluster.ReadIndex(ctx); err != nil {
-		return state.Result{}, waited(err, "a confirmation of leadership")
+		return state.Result{}, waitError(err, "a confirmation of leadership")
 	}
 
 	passes := func(clock registry.Millis) bool {
@@ -152,7 +152,7 @@ func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, q
 	switch {
 	case known != nil:
 		return *known, known.Err
-	case err == nil || passes(now.Add(-clockDoubt)) || passes(now.Add(clockDoubt)):
+	case err == nil || passes(now.Add(-maxClockSkew)) || passes(now.Add(maxClockSkew)):
 		// The leader might accept it, so the limit applies.
 	case passes(registry.Millis(op.Iat * 1000)):
 		return s.cluster.Submit(ctx, op) // only its date is wrong, and by so much that the leader refuses it too
@@ -166,7 +166,7 @@ func (s *writeHandlers) overLimit(ctx context.Context, op *registry.Operation, q
 // maxClockSkew is how far this node's clock may differ from the leader's, which validates iat (DESIGN 6, rule 5). Within this
 // margin, overLimit cannot tell whether a creation's date is wrong. It cannot ask the leader either, which might accept the
 // creation although the limit is used up.
-const clockDoubt = time.Minute
+const maxClockSkew = time.Minute
 
 // submitted sends the response for a signed object that was accepted, now (201) or earlier (200).
 func (s *writeHandlers) submitted(c echo.Context, r state.Result) error {
@@ -177,10 +177,10 @@ func (s *writeHandlers) submitted(c echo.Context, r state.Result) error {
 	body := appendSubmitted(make([]byte, 0, 256), r)
 
 	h := c.Response().Header()
-	common(h)
+	setCommonHeaders(h)
 	h["Content-Type"] = valueJSON
 	h["Cache-Control"] = valueNoStore
-	h["Dcann-Index"] = s.writtenValue(placeOf(r))
+	h["Dcann-Index"] = s.writtenValue(cursorOf(r))
 	h[wire.HeaderSealed] = s.sealedValue()
 	h["Content-Length"] = []string{strconv.Itoa(len(body))}
 	c.Response().WriteHeader(status)

@@ -37,7 +37,7 @@ type resolution struct {
 func (r *resolution) partial() bool { return r.service != "" || r.fragment != "" }
 
 // cacheable reports whether the response depends only on the identifier and the representation.
-func (r *resolution) plain() bool {
+func (r *resolution) cacheable() bool {
 	return !r.partial() && r.versionID == "" && r.versionTime == 0 && !r.noCache
 }
 
@@ -49,11 +49,11 @@ func (r *resolution) redirects() bool {
 // dereferences reports whether the request is for dereferencing a DID URL, and not for resolving a DID. The specification
 // gives these two functions different results and errors.
 func (r *resolution) dereferences() bool {
-	return r.as == asDereferenced || r.as != asResolution && r.beyond()
+	return r.as == asDereferenced || r.as != asResolution && r.isDIDURL()
 }
 
 // isDIDURL reports whether the request names more than a bare DID.
-func (r *resolution) beyond() bool { return r.partial() || r.path != "" || r.relativeRef != "" }
+func (r *resolution) isDIDURL() bool { return r.partial() || r.path != "" || r.relativeRef != "" }
 
 // refusal adapts e to the function that the client has called: resolving or dereferencing.
 func (r *resolution) refusal(e *resolutionError) *resolutionError {
@@ -109,7 +109,7 @@ func (r *resolution) parse(target, query string, body []byte, accept []string) *
 	r.fragment = u.fragment
 	r.service = options.Get("service")
 	r.relativeRef = options.Get("relativeRef")
-	acceptErr := r.takeAccept(accept)
+	acceptErr := r.parseAccept(accept)
 
 	if rerr := u.check(); rerr != nil {
 		return rerr
@@ -126,7 +126,7 @@ func (r *resolution) parse(target, query string, body []byte, accept []string) *
 			"the DID URL has the path "+quoted(u.path)+": this method gives paths no meaning")
 	}
 
-	if rerr := r.takeOptions(options); rerr != nil {
+	if rerr := r.parseOptions(options); rerr != nil {
 		return rerr
 	}
 	return acceptErr
@@ -222,7 +222,7 @@ func addMembers(options url.Values, body []byte) (err error) {
 	return err
 }
 
-func (r *resolution) takeOptions(o url.Values) *resolutionError {
+func (r *resolution) parseOptions(o url.Values) *resolutionError {
 	r.service = serviceFragment(r.id, o.Get("service"))
 	switch {
 	case r.service != "":
@@ -235,7 +235,7 @@ func (r *resolution) takeOptions(o url.Values) *resolutionError {
 		return refused(wire.InvalidDIDURL, err.Error())
 	}
 
-	if rerr := r.takeVersion(o); rerr != nil {
+	if rerr := r.parseVersion(o); rerr != nil {
 		return rerr
 	}
 	for _, name := range booleans {
@@ -251,7 +251,7 @@ func (r *resolution) takeOptions(o url.Values) *resolutionError {
 	}
 
 	named := o.Has(wire.ParamConsistency)
-	if r.fresh, err = takeFreshness(o); err != nil {
+	if r.fresh, err = extractFreshness(o); err != nil {
 		return refused(wire.InvalidOptions, err.Error())
 	}
 	if r.noCache && !named {
@@ -269,7 +269,7 @@ func serviceFragment(did registry.ID, service string) string {
 	return strings.TrimPrefix(service, "#")
 }
 
-func (r *resolution) takeVersion(o url.Values) *resolutionError {
+func (r *resolution) parseVersion(o url.Values) *resolutionError {
 	id := o.Get("versionId")
 	at := o.Get("versionTime")
 	switch {
@@ -296,9 +296,9 @@ func (r *resolution) takeVersion(o url.Values) *resolutionError {
 
 // parseAccept chooses the representation. The error means that the client accepts none. A request for a service never fails
 // here, because its Accept header describes what the client expects from that service.
-func (r *resolution) takeAccept(accept []string) *resolutionError {
+func (r *resolution) parseAccept(accept []string) *resolutionError {
 	offers := []representation{asResolution, asDID, asDIDJSON, asDIDLD, asDereferenced}
-	if r.beyond() {
+	if r.isDIDURL() {
 		offers = []representation{asDereferenced, asDID, asDIDJSON, asDIDLD, asResolution}
 	}
 	var ok bool

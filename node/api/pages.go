@@ -18,8 +18,8 @@ import (
 // are rendered at a time. Each is rendered in steps, with a pause after each step if the machine is overloaded. A page ends
 // with the step that reaches the client's limit or wire.MaxPageBytes.
 const (
-	pageStep = 16   // entries in one step
-	pageLook = 4096 // a page of organisations also ends after this many were examined
+	pageStep    = 16   // entries in one step
+	maxExamined = 4096 // a page of organisations also ends after this many were examined
 )
 
 // page is a page that is being rendered, with its reservation in the memory budget.
@@ -30,52 +30,52 @@ type page struct {
 
 	contentType []string // nil: JSON
 
-	strain *strain
-	began  time.Time     // the start of the current step
-	rested time.Duration // the sum of all pauses
+	throttle *throttle
+	began    time.Time     // the start of the current step
+	paused   time.Duration // the sum of all pauses
 }
 
 // page calls render to fill a page of at most maxEntries entries, and sends it.
-func (s *frame) page(c echo.Context, at asOf, most int, render func(context.Context, *page) error) error {
+func (s *sharedState) page(c echo.Context, at asOf, maxEntries int, render func(context.Context, *page) error) error {
 	ctx := c.Request().Context()
-	p := &page{memory: limit.Hold{Of: s.limits.memory, From: s.limits.Source(c.Request())}, left: most}
+	p := &page{memory: limit.Hold{Of: s.limits.memory, From: s.limits.Source(c.Request())}, left: maxEntries}
 	defer p.memory.Release()
-	if err := s.rendered(ctx, p, render); err != nil {
-		return at.failed(c, err)
+	if err := s.renderPage(ctx, p, render); err != nil {
+		return at.markNotFound(c, err)
 	}
 	return p.send(c, s, at)
 }
 
 // renderPage waits for a token, and renders the page. One address may have only a few pages waiting, so that it cannot
 // starve other clients.
-func (s *frame) rendered(ctx context.Context, p *page, render func(context.Context, *page) error) error {
+func (s *sharedState) renderPage(ctx context.Context, p *page, render func(context.Context, *page) error) error {
 	if err := s.limits.pages.Take(p.memory.From, 1); err != nil {
 		return err
 	}
 	defer s.limits.pages.Give(p.memory.From, 1)
 
 	select {
-	case s.paging <- struct{}{}:
+	case s.pageTokens <- struct{}{}:
 	case <-time.After(wire.MaxWait):
 		return registry.Errorf(registry.Unavailable, "too many requests for pages of histories, proofs and organisations: retry, "+
 			"or use another node")
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	defer func() { <-s.paging }()
+	defer func() { <-s.pageTokens }()
 
-	p.strain = &s.strain
+	p.throttle = &s.throttle
 	p.began = time.Now()
-	defer p.rest()
+	defer p.pauseAfterStep()
 	return render(ctx, p)
 }
 
 // pauseAfterStep throttles the page, which can keep a processor busy for a tenth of a second. The pauses of one page add up
 // to at most maxPause, because other pages wait for its token.
-func (p *page) rest() {
-	rest := min(p.strain.restOf(time.Since(p.began)), longestRest-p.rested)
-	p.strain.pause(rest)
-	p.rested += rest
+func (p *page) pauseAfterStep() {
+	delay := min(p.throttle.pauseFor(time.Since(p.began)), maxPause-p.paused)
+	p.throttle.pause(delay)
+	p.paused += delay
 	p.began = time.Now()
 }
 
@@ -88,9 +88,9 @@ func (p *page) next() int {
 }
 
 // endStep ends a step of n entries. The error is that of the memory budget, or that of ctx if the client has disconnected.
-func (p *page) stepped(ctx context.Context, n int) error {
+func (p *page) endStep(ctx context.Context, n int) error {
 	p.left -= n
-	p.rest()
+	p.pauseAfterStep()
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -102,17 +102,17 @@ func (p *page) stepped(ctx context.Context, n int) error {
 }
 
 // send writes the page.
-func (p *page) send(c echo.Context, s *frame, at asOf) error {
+func (p *page) send(c echo.Context, s *sharedState, at asOf) error {
 	if p.memory.Size() > 0 {
 		if err := p.memory.Resize(cap(p.body)); err != nil {
 			return err
 		}
 	}
 
-	w := s.newPackedStream(c)
+	w := s.newCompressedStream(c)
 	defer w.close()
 	h := w.header()
-	common(h)
+	setCommonHeaders(h)
 	h["Content-Type"] = p.contentType
 	if p.contentType == nil {
 		h["Content-Type"] = valueJSON
@@ -121,7 +121,7 @@ func (p *page) send(c echo.Context, s *frame, at asOf) error {
 	at.put(h)
 	h["Content-Length"] = []string{strconv.Itoa(len(p.body))}
 
-	if err := untagged(c.Request()); err != nil {
+	if err := checkPreconditions(c.Request()); err != nil {
 		return err
 	}
 	if w.write(p.body) == nil { // otherwise the client has disconnected
@@ -195,7 +195,7 @@ func (s recordHandlers) renderHistory(ctx context.Context, p *page, id registry.
 			p.body = appendHistoryEntry(p.body, &entries[i])
 			after = &entries[i].Seq
 		}
-		if err := p.stepped(ctx, len(entries)); err != nil {
+		if err := p.endStep(ctx, len(entries)); err != nil {
 			return err
 		}
 	}
@@ -246,11 +246,11 @@ func (s recordHandlers) organisations(c echo.Context) error {
 func (s recordHandlers) renderOrganisations(ctx context.Context, p *page, want state.OrganisationQuery) error {
 	p.body = append(p.body, `{"organisations":[`...)
 	now := s.now()
-	looked := 0
+	examined := 0
 	first := true
-	defer func() { s.limits.charge(p.memory.From, looked/wire.ScanCost) }() // even if the client has disconnected
+	defer func() { s.limits.charge(p.memory.From, examined/wire.ScanCost) }() // even if the client has disconnected
 
-	for want.Limit = p.next(); want.Limit > 0 && looked < pageLook; want.Limit = p.next() {
+	for want.Limit = p.next(); want.Limit > 0 && examined < maxExamined; want.Limit = p.next() {
 		views, next, err := s.state.Organisations(want)
 		if err != nil {
 			return err
@@ -264,11 +264,11 @@ func (s recordHandlers) renderOrganisations(ctx context.Context, p *page, want s
 		}
 
 		if len(views) < want.Limit {
-			looked += state.LookedAt // too few matched, so the query has scanned its maximum
+			examined += state.LookedAt // too few matched, so the query has scanned its maximum
 		} else {
-			looked += len(views)
+			examined += len(views)
 		}
-		if err := p.stepped(ctx, len(views)); err != nil {
+		if err := p.endStep(ctx, len(views)); err != nil {
 			return err
 		}
 		want.After = next

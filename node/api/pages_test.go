@@ -113,7 +113,7 @@ func TestOrganisationsInSteps(t *testing.T) {
 
 		gone, leave := context.WithCancel(t.Context())
 		leave()
-		p := &page{memory: limit.Hold{Of: f.limits.memory, From: limit.Source{Exempt: true}}, left: wire.MaxPage, strain: &f.strain}
+		p := &page{memory: limit.Hold{Of: f.limits.memory, From: limit.Source{Exempt: true}}, left: wire.MaxPage, throttle: &f.throttle}
 		if err := (recordHandlers{f.writes.localState}).renderOrganisations(gone, p, state.OrganisationQuery{}); !errors.Is(err, context.Canceled) || wire.MaxPage-p.left != pageStep {
 			t.Errorf("without a client: %d entries and %v", wire.MaxPage-p.left, err)
 		}

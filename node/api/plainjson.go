@@ -26,7 +26,7 @@ const (
 // those of stream.
 type lineWriter interface {
 	write(lines []byte) error
-	untimed(work func())
+	withoutDeadline(work func())
 	end() error
 }
 
@@ -110,7 +110,7 @@ func (s *eventHandlers) eventsAsJSON(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := s.certain(r.Context(), func() error { return s.goOnAfter(&want) }); err != nil {
+	if err := s.checkCaughtUp(r.Context(), func() error { return s.validateStart(&want) }); err != nil {
 		return err
 	}
 
@@ -130,14 +130,14 @@ func (s *eventHandlers) renderEventList(ctx context.Context, p *page, want event
 			return err
 		}
 		// A restore during the read must not mix two histories in one page.
-		if _, err := s.position(want.after); err != nil {
+		if _, err := s.validateCursor(want.after); err != nil {
 			return err
 		}
 
 		p.body = append(p.body, step.text...)
 		want.after = step.next
-		more = step.more || step.told == want.limit
-		if err := p.stepped(ctx, step.told); err != nil {
+		more = step.more || step.count == want.limit
+		if err := p.endStep(ctx, step.count); err != nil {
 			return err
 		}
 	}

@@ -47,14 +47,14 @@ func (s recordHandlers) private(c echo.Context) error {
 	// Validate the request's age by this node's clock. Registry time can be far ahead of the holder's clock.
 	v, err := s.state.Private(ask, registry.MillisOf(s.config.Clock.Now()))
 	if err != nil {
-		return at.failed(c, err)
+		return at.markNotFound(c, err)
 	}
 	if !earlier {
 		v.Earlier = nil
 	}
 
 	h := c.Response().Header()
-	common(h)
+	setCommonHeaders(h)
 	at.put(h)
 	h.Set("Cache-Control", "private, no-store")
 	return c.Blob(http.StatusOK, wire.TypeJSON, appendRecordFor(holder, nil, v, s.now()))
@@ -66,7 +66,7 @@ func (s recordHandlers) readAsk(c echo.Context) (*registry.Ask, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.parsing <- struct{}{}
-	defer func() { <-s.parsing }()
+	s.parseTokens <- struct{}{}
+	defer func() { <-s.parseTokens }()
 	return registry.ParseAsk(body)
 }

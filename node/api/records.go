@@ -54,9 +54,9 @@ func (s *resolveHandlers) serveRecord(c echo.Context, as representation, render 
 	if err != nil {
 		return err
 	}
-	v, err := s.records.view(r, wanted{id: id, fresh: linearizable, hint: hint})
+	v, err := s.records.view(r, lookup{id: id, fresh: linearizable, hint: hint})
 	if err != nil {
-		return at.failed(c, err)
+		return at.markNotFound(c, err)
 	}
 	s.metrics.misses.Inc()
 
@@ -64,8 +64,8 @@ func (s *resolveHandlers) serveRecord(c echo.Context, as representation, render 
 	if err != nil {
 		return err
 	}
-	if s.worthKeeping(id, as) {
-		s.keep(id, as, a)
+	if s.shouldCache(id, as) {
+		s.putCached(id, as, a)
 	}
 	return s.send(c, a, at)
 }

@@ -17,12 +17,12 @@ import (
 
 // recordSource is where the read handlers get records from. On a node it is nodeRecords, which reads the local replica. In a
 // resolver it is resolverRecords, which fetches and verifies them.
-type records interface {
+type recordSource interface {
 	// readBarrier waits until the source is fresh enough, and returns the freshness headers.
 	readBarrier(context.Context, freshness) (asOf, error)
 
 	// tryBarrier is readBarrier for a read with the default freshness. It returns false instead of waiting.
-	open() (asOf, bool)
+	tryBarrier() (asOf, bool)
 
 	// asOf returns the freshness headers without any check.
 	asOf() asOf
@@ -31,17 +31,17 @@ type records interface {
 	now() registry.Millis
 
 	// view returns a record. The error has a kind of package registry.
-	view(*http.Request, wanted) (*state.View, error)
+	view(*http.Request, lookup) (*state.View, error)
 
 	// current reports whether a cached response is still valid.
 	current(*rendered) bool
 
 	// lines writes the response to a batch. Of how, only fresh and hint are set. An error means that the response is incomplete.
-	lines(b batchResolver, c echo.Context, ids []string, how wanted, w lineWriter, memory *limit.Hold) error
+	lines(b batchResolver, c echo.Context, ids []string, how lookup, w lineWriter, memory *limit.Hold) error
 }
 
 // lookup names a record, and optionally an earlier version of it, by operation or by time.
-type wanted struct {
+type lookup struct {
 	id      registry.ID
 	version registry.OpID
 	time    registry.Millis
@@ -66,14 +66,14 @@ func parseHint(q url.Values) (registry.Country, error) {
 }
 
 // nodeRecords is the recordSource of a node.
-type ownRecords struct{ *localState }
+type nodeRecords struct{ *localState }
 
-func (o ownRecords) open() (asOf, bool) {
+func (o nodeRecords) tryBarrier() (asOf, bool) {
 	at, err := o.bounded()
 	return at, err == nil
 }
 
-func (o ownRecords) view(_ *http.Request, w wanted) (*state.View, error) {
+func (o nodeRecords) view(_ *http.Request, w lookup) (*state.View, error) {
 	v, err := o.version(w)
 	if err != nil || !w.forDocument || v.Organisation == nil {
 		return v, err
@@ -94,7 +94,7 @@ func (o ownRecords) view(_ *http.Request, w wanted) (*state.View, error) {
 }
 
 // version reads the record at the version that w names.
-func (o ownRecords) version(w wanted) (*state.View, error) {
+func (o nodeRecords) version(w lookup) (*state.View, error) {
 	switch {
 	case o.state.Policy() == nil:
 		return nil, o.noPolicy()
@@ -106,8 +106,8 @@ func (o ownRecords) version(w wanted) (*state.View, error) {
 	return o.state.Record(w.id)
 }
 
-func (o ownRecords) current(a *rendered) bool { return o.state.Current(a.stamp) }
+func (o nodeRecords) current(a *rendered) bool { return o.state.Current(a.stamp) }
 
-func (o ownRecords) lines(b batchResolver, c echo.Context, ids []string, _ wanted, w lineWriter, _ *limit.Hold) error {
+func (o nodeRecords) lines(b batchResolver, c echo.Context, ids []string, _ lookup, w lineWriter, _ *limit.Hold) error {
 	return b.resolveAll(c.Request().Context(), ids, w, requestID(c))
 }

@@ -70,7 +70,7 @@ func texts(keys []jws.Multikey) []string {
 }
 
 // live answers GET /livez. Any answer means that this process serves requests.
-func (s *frame) live(c echo.Context) error { return text(c, "ok\n") }
+func (s *sharedState) live(c echo.Context) error { return writeText(c, "ok\n") }
 
 // ready answers GET /readyz: whether this node is ready for requests, and if not, why. A node without a
 // policy is not ready, because it would refuse most requests.
@@ -83,11 +83,11 @@ func (s statusHandlers) ready(c echo.Context) error {
 	}
 
 	if ahead := s.cluster.TimeAhead(); ahead > 0 {
-		return text(c, fmt.Sprintf("ok, but registry time is %s ahead of this node's clock\n", ahead.Round(time.Second)))
+		return writeText(c, fmt.Sprintf("ok, but registry time is %s ahead of this node's clock\n", ahead.Round(time.Second)))
 	}
 
 	var warnings []string
-	if p := s.state.Log().Published(); p != nil && s.state.LastTime().Time().Sub(p.Time) > publishedLate {
+	if p := s.state.Log().Published(); p != nil && s.state.LastTime().Time().Sub(p.Time) > maxPublishLag {
 		warnings = append(warnings, "no checkpoint of the log was published since "+p.Time.UTC().Format(time.RFC3339))
 	}
 	if s.config.LogWarning != nil {
@@ -97,14 +97,14 @@ func (s statusHandlers) ready(c echo.Context) error {
 	}
 
 	if warnings != nil {
-		return text(c, "ok, but "+strings.Join(warnings, "; and ")+"\n")
+		return writeText(c, "ok, but "+strings.Join(warnings, "; and ")+"\n")
 	}
-	return text(c, "ok\n")
+	return writeText(c, "ok\n")
 }
 
 // maxPublishLag is how far the published checkpoint may lag behind the journal before /readyz warns. An idle registry
 // publishes one each minute.
-const publishedLate = 90 * time.Second
+const maxPublishLag = 90 * time.Second
 
 // notReady wraps a cause in an error of kind Unavailable, and keeps its RetryAfter.
 func notReady(why error) error {
@@ -122,7 +122,7 @@ var openAPIs = sync.OnceValues(func() (map[string]*rendered, error) {
 		body := openAPI
 		if coding != "" {
 			var err error
-			if body, err = packed(coding, openAPI); err != nil {
+			if body, err = compressAll(coding, openAPI); err != nil {
 				return nil, err
 			}
 		}
@@ -141,22 +141,22 @@ func (s *resolveHandlers) openAPI(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	common(c.Response().Header())
+	setCommonHeaders(c.Response().Header())
 	return s.send(c, answers[codingOf(c.Request().Header["Accept-Encoding"])], asOf{})
 }
 
-func text(c echo.Context, body string) error {
-	if err := untagged(c.Request()); err != nil {
+func writeText(c echo.Context, body string) error {
+	if err := checkPreconditions(c.Request()); err != nil {
 		return err
 	}
 	h := c.Response().Header()
-	common(h)
+	setCommonHeaders(h)
 	h["Cache-Control"] = valueNoStore
 	return c.String(http.StatusOK, body)
 }
 
 // serveMetrics answers GET /metrics in the format of Prometheus.
-func (s *frame) serveMetrics() echo.HandlerFunc {
+func (s *sharedState) serveMetrics() echo.HandlerFunc {
 	serve := echo.WrapHandler(promhttp.HandlerFor(s.config.Metrics, promhttp.HandlerOpts{}))
 	return func(c echo.Context) error {
 		if wait := s.limits.scrapes.Take(s.limits.Source(c.Request()), 1, time.Now()); wait > 0 {
@@ -165,7 +165,7 @@ func (s *frame) serveMetrics() echo.HandlerFunc {
 				Detail: fmt.Sprintf("the metrics were read more than %d times a second from this address: "+
 					"the operator's listener has them without a limit", scrapesPerSecond)}
 		}
-		if err := untagged(c.Request()); err != nil {
+		if err := checkPreconditions(c.Request()); err != nil {
 			return err
 		}
 		return serve(c)

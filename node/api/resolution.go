@@ -29,8 +29,8 @@ var valueVaryAccept = []string{"Accept"}
 
 // resolveHandlers serve the lookups that nodes and resolvers share: DID Resolution, records, JWK Sets and batches.
 type resolveHandlers struct {
-	*frame
-	records records
+	*sharedState
+	records recordSource
 	cache   *cache // nil: nothing is cached
 }
 
@@ -40,7 +40,7 @@ func (s *resolveHandlers) identifier(c echo.Context) error {
 	r := c.Request()
 	target := identifierText(r)
 	if as, ok := quickAccept(r.Header["Accept"]); ok && r.URL.RawQuery == "" {
-		if at, open := s.records.open(); open { // otherwise resolve waits or refuses
+		if at, ok := s.records.tryBarrier(); ok { // otherwise resolve waits or refuses
 			if a, ok := s.cached(registry.ID(target), as, false); ok {
 				s.metrics.hits.Inc()
 				return s.send(c, a, at)
@@ -78,7 +78,7 @@ func (s *resolveHandlers) resolve(c echo.Context, target string, body []byte) er
 	r := c.Request()
 	req, rerr := parseResolution(target, r.URL.RawQuery, body, r.Header["Accept"])
 	if rerr != nil {
-		return s.records.asOf().failed(c, rerr)
+		return s.records.asOf().markNotFound(c, rerr)
 	}
 
 	err := s.answer(c, req)
@@ -102,24 +102,24 @@ func (s *resolveHandlers) resolve(c echo.Context, target string, body []byte) er
 
 // answer sends the response to a valid request, from the cache if possible.
 func (s *resolveHandlers) answer(c echo.Context, req *resolution) (err error) {
-	defer recovered(&err)
+	defer recoverAsError(&err)
 	at, err := s.records.readBarrier(c.Request().Context(), req.fresh)
 	if err != nil {
 		return err
 	}
 
 	fresh := req.noCache || req.fresh.level == wire.Linearizable
-	if req.plain() {
+	if req.cacheable() {
 		if a, ok := s.cached(req.id, req.as, fresh); ok {
 			s.metrics.hits.Inc()
 			return s.send(c, a, at)
 		}
 	}
 
-	v, err := s.records.view(c.Request(), wanted{id: req.id, version: req.versionID, time: req.versionTime, fresh: fresh,
+	v, err := s.records.view(c.Request(), lookup{id: req.id, version: req.versionID, time: req.versionTime, fresh: fresh,
 		hint: req.hint, forDocument: true})
 	if err != nil {
-		return at.failed(c, err)
+		return at.markNotFound(c, err)
 	}
 	if v.Status == registry.Moved {
 		return movedAway(v)
@@ -131,14 +131,14 @@ func (s *resolveHandlers) answer(c echo.Context, req *resolution) (err error) {
 	}
 	if req.partial() {
 		err := s.dereference(c, req, v, at, now)
-		return s.proved(at, v.Proof).failed(c, err)
+		return s.proved(at, v.Proof).markNotFound(c, err)
 	}
 
 	a := renderResolution(req.as, v, now)
-	if req.plain() {
+	if req.cacheable() {
 		s.metrics.misses.Inc()
-		if s.worthKeeping(req.id, req.as) {
-			s.keep(req.id, req.as, a)
+		if s.shouldCache(req.id, req.as) {
+			s.putCached(req.id, req.as, a)
 		}
 	}
 	return s.send(c, a, at)

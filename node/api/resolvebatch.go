@@ -67,7 +67,7 @@ func (s batchResolver) resolveBatch(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := untagged(r); err != nil {
+	if err := checkPreconditions(r); err != nil {
 		return err
 	}
 
@@ -99,9 +99,9 @@ func (s batchResolver) resolveBatch(c echo.Context) error {
 	s.limits.charge(from, len(ids)/wire.ResolveCost)
 	s.metrics.ids.Add(float64(len(ids)))
 
-	w := s.newPackedStream(c)
+	w := s.newCompressedStream(c)
 	defer w.close()
-	common(w.header())
+	setCommonHeaders(w.header())
 	w.header()["Content-Type"] = valueNDJSON
 	w.header()["Cache-Control"] = valueNoStore
 	at.put(w.header())
@@ -111,7 +111,7 @@ func (s batchResolver) resolveBatch(c echo.Context) error {
 		w.header()["Content-Type"] = valueJSON
 		out = &arrayStream{stream: w}
 	}
-	return s.records.lines(s, c, ids, wanted{fresh: fresh.level == wire.Linearizable, hint: hint}, out, &memory)
+	return s.records.lines(s, c, ids, lookup{fresh: fresh.level == wire.Linearizable, hint: hint}, out, &memory)
 }
 
 // parseIdentifiers reads a JSON array of strings, at most wire.MaxResolve. Identifiers need no escapes, so it
@@ -135,18 +135,18 @@ func parseIdentifiers(body []byte) ([]string, error) {
 // scanStrings splits a text like ["a","b"] without unescaping. It returns false if the text is anything else,
 // or contains escapes. The strings share the memory of text.
 func scanStrings(text string) (list []string, ok bool) {
-	i := space(text, 0)
+	i := skipSpace(text, 0)
 	if i == len(text) || text[i] != '[' {
 		return nil, false
 	}
 	list = make([]string, 0, min(len(text)/72+1, wire.MaxResolve+1))
-	i = space(text, i+1)
+	i = skipSpace(text, i+1)
 	if i < len(text) && text[i] == ']' {
-		return list, space(text, i+1) == len(text)
+		return list, skipSpace(text, i+1) == len(text)
 	}
 
 	for {
-		i = space(text, i)
+		i = skipSpace(text, i)
 		if i == len(text) || text[i] != '"' {
 			return nil, false
 		}
@@ -163,7 +163,7 @@ func scanStrings(text string) (list []string, ok bool) {
 
 		list = append(list, text[start:i])
 
-		i = space(text, i+1)
+		i = skipSpace(text, i+1)
 		if i == len(text) {
 			return nil, false
 		}
@@ -171,7 +171,7 @@ func scanStrings(text string) (list []string, ok bool) {
 		case ',':
 			i++
 		case ']':
-			return list, space(text, i+1) == len(text)
+			return list, skipSpace(text, i+1) == len(text)
 		default:
 			return nil, false
 		}
@@ -179,7 +179,7 @@ func scanStrings(text string) (list []string, ok bool) {
 }
 
 // skipSpace returns the index of the first byte from i on that is not JSON whitespace, or len(s).
-func space(s string, i int) int {
+func skipSpace(s string, i int) int {
 	for ; i < len(s); i++ {
 		switch s[i] {
 		case ' ', '\n', '\t', '\r':
@@ -196,9 +196,9 @@ func (s batchResolver) resolveAll(ctx context.Context, ids []string, w lineWrite
 	width := min(batchWidth, (len(ids)+chunkSize-1)/chunkSize)
 	work := make(chan *chunk)
 	order := make(chan *chunk, width+chunkAhead)
-	turns := make(chan struct{}, width+chunkAhead) // each allows one more chunk to start
+	credits := make(chan struct{}, width+chunkAhead) // each allows one more chunk to start
 	for range firstAhead {
-		turns <- struct{}{}
+		credits <- struct{}{}
 	}
 
 	ctx, stop := context.WithCancel(ctx)
@@ -211,7 +211,7 @@ func (s batchResolver) resolveAll(ctx context.Context, ids []string, w lineWrite
 			next := &chunk{ids: ids[:n], out: buffers.Get().(*[]byte), done: make(chan struct{})}
 			ids = ids[n:]
 			select {
-			case <-turns:
+			case <-credits:
 			case <-ctx.Done():
 				return
 			}
@@ -233,36 +233,36 @@ func (s batchResolver) resolveAll(ctx context.Context, ids []string, w lineWrite
 		})
 	}
 
-	err := s.writeInOrder(ctx, order, turns, w, request)
+	err := s.writeInOrder(ctx, order, credits, w, request)
 	stop()
 	running.Wait()
 	switch {
 	case err == nil:
 		_ = w.end()
-	case errors.Is(err, errGone):
+	case errors.Is(err, errClientGone):
 		return nil
 	}
 	return err
 }
 
 // writeInOrder writes the chunks. Each written chunk earns two credits, so the read-ahead grows as in TCP's slow start.
-func (s batchResolver) writeInOrder(ctx context.Context, order <-chan *chunk, turns chan<- struct{}, w lineWriter, request string) error {
+func (s batchResolver) writeInOrder(ctx context.Context, order <-chan *chunk, credits chan<- struct{}, w lineWriter, request string) error {
 	for part := range order {
-		w.untimed(func() { <-part.done })
+		w.withoutDeadline(func() { <-part.done })
 		err := w.write(*part.out)
 		for err == nil && len(part.ids) > 0 && ctx.Err() == nil {
 			*part.out = (*part.out)[:0]
-			w.untimed(func() { s.renderChunk(part, request) })
+			w.withoutDeadline(func() { s.renderChunk(part, request) })
 			err = w.write(*part.out)
 		}
 		putBuffer(part.out)
 		if err != nil {
-			return errGone
+			return errClientGone
 		}
 
 		for range 2 {
 			select {
-			case turns <- struct{}{}:
+			case credits <- struct{}{}:
 			default: // the read-ahead is at its maximum
 			}
 		}
@@ -272,22 +272,22 @@ func (s batchResolver) writeInOrder(ctx context.Context, order <-chan *chunk, tu
 
 // renderChunk renders the next lines of part, up to chunkBytes.
 func (s batchResolver) renderChunk(part *chunk, request string) {
-	s.workers <- struct{}{} // shared by all batches, so that they leave processor time for other requests
-	defer func() { <-s.workers }()
-	defer s.strain.rest(time.Now())
+	s.workerTokens <- struct{}{} // shared by all batches, so that they leave processor time for other requests
+	defer func() { <-s.workerTokens }()
+	defer s.throttle.pauseAfter(time.Now())
 	for len(part.ids) > 0 && len(*part.out) < chunkBytes {
-		*part.out = s.appendResolved(*part.out, nil, part.ids[0], wanted{}, request)
+		*part.out = s.appendResolved(*part.out, nil, part.ids[0], lookup{}, request)
 		part.ids = part.ids[1:]
 	}
 }
 
 // appendResolved writes one line (wire.ResolveLine). Only a resolver uses r and how. A panic becomes the error of the line:
 // outside the handler's goroutine, it would end the process.
-func (s batchResolver) appendResolved(dst []byte, r *http.Request, did string, how wanted, request string) (out []byte) {
+func (s batchResolver) appendResolved(dst []byte, r *http.Request, did string, how lookup, request string) (out []byte) {
 	start := len(dst)
 	defer func() {
 		if p := recover(); p != nil {
-			out = s.appendRefused(dst[:start], did, request, caught(p))
+			out = s.appendRefused(dst[:start], did, request, newPanicError(p))
 		}
 	}()
 
@@ -312,8 +312,8 @@ func (s batchResolver) appendResolved(dst []byte, r *http.Request, did string, h
 	from := len(dst)
 	now := s.records.now()
 	dst = appendRecord(dst, v, now)
-	if s.worthKeeping(id, asRecord) {
-		s.keep(id, asRecord, newRendered(http.StatusOK, valueJSON, nil, dst[from:], v, now))
+	if s.shouldCache(id, asRecord) {
+		s.putCached(id, asRecord, newRendered(http.StatusOK, valueJSON, nil, dst[from:], v, now))
 	}
 	return append(dst, '}', '\n')
 }

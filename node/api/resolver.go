@@ -47,14 +47,14 @@ const (
 // NewResolver returns the server of a resolver (DESIGN 14). It has a node's routes for DID Resolution,
 // records, their keys and bundles, batches and monitoring.
 func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, error) {
-	positive(&rc.Deadline, DefaultDeadline)
-	p := &provedRecords{frame: newFrame(config, log), ResolverConfig: rc}
-	positive(&rc.MissesPerSecond, DefaultMissesPerSecond)
+	applyDefault(&rc.Deadline, DefaultDeadline)
+	p := &resolverRecords{sharedState: newSharedState(config, log), ResolverConfig: rc}
+	applyDefault(&rc.MissesPerSecond, DefaultMissesPerSecond)
 	if rc.MissesPerSecond > 0 {
-		p.misses = limit.NewRates(float64(rc.MissesPerSecond), float64(missesAtOnce*rc.MissesPerSecond))
+		p.misses = limit.NewRates(float64(rc.MissesPerSecond), float64(missBurstSeconds*rc.MissesPerSecond))
 	}
 
-	s, err := newBase(p.frame, p, p.ready)
+	s, err := newBase(p.sharedState, p, p.ready)
 	if err != nil {
 		return nil, err
 	}
@@ -73,26 +73,26 @@ func NewResolver(config Config, rc ResolverConfig, log *slog.Logger) (*Server, e
 }
 
 // missBurstSeconds is the burst of cache misses, in seconds of their rate. By default it covers a full batch with its providers.
-const missesAtOnce = 120
+const missBurstSeconds = 120
 
 // resolverRecords is the recordSource of a resolver: it fetches records from their countries, and verifies their proofs.
-type provedRecords struct {
+type resolverRecords struct {
 	ResolverConfig
-	frame  *frame
-	misses *limit.Rates
+	sharedState *sharedState
+	misses      *limit.Rates
 }
 
-func (p *provedRecords) ready(c echo.Context) error {
+func (p *resolverRecords) ready(c echo.Context) error {
 	switch warning, err := p.Ready(); {
 	case err != nil:
 		return notReady(err)
 	case warning != "":
-		return text(c, "ok, but "+warning+"\n")
+		return writeText(c, "ok, but "+warning+"\n")
 	}
-	return text(c, "ok\n")
+	return writeText(c, "ok\n")
 }
 
-func (p *provedRecords) readBarrier(_ context.Context, f freshness) (asOf, error) {
+func (p *resolverRecords) readBarrier(_ context.Context, f freshness) (asOf, error) {
 	if f.minIndex != (wire.Cursor{}) {
 		return asOf{}, invalid("min_index: a resolver has no Raft index to wait for: ask with consistency=linearizable, " +
 			"which bypasses its cache")
@@ -100,12 +100,14 @@ func (p *provedRecords) readBarrier(_ context.Context, f freshness) (asOf, error
 	return asOf{}, nil
 }
 
-func (p *provedRecords) open() (asOf, bool)       { return asOf{}, true }
-func (p *provedRecords) asOf() asOf               { return asOf{} }
-func (p *provedRecords) now() registry.Millis     { return registry.MillisOf(p.frame.config.Clock.Now()) }
-func (p *provedRecords) current(a *rendered) bool { return a.proof.Current() }
+func (p *resolverRecords) tryBarrier() (asOf, bool) { return asOf{}, true }
+func (p *resolverRecords) asOf() asOf               { return asOf{} }
+func (p *resolverRecords) now() registry.Millis {
+	return registry.MillisOf(p.sharedState.config.Clock.Now())
+}
+func (p *resolverRecords) current(a *rendered) bool { return a.proof.Current() }
 
-func (p *provedRecords) view(r *http.Request, w wanted) (*state.View, error) {
+func (p *resolverRecords) view(r *http.Request, w lookup) (*state.View, error) {
 	ctx, cancel := context.WithTimeout(r.Context(), p.Deadline)
 	defer cancel()
 	stamp := new(resolver.Stamp)
@@ -123,7 +125,7 @@ func (p *provedRecords) view(r *http.Request, w wanted) (*state.View, error) {
 	return v, err
 }
 
-func (p *provedRecords) query(r *http.Request, w wanted, stamp *resolver.Stamp) resolver.Query {
+func (p *resolverRecords) query(r *http.Request, w lookup, stamp *resolver.Stamp) resolver.Query {
 	return resolver.Query{Version: w.version, Time: w.time, Fresh: w.fresh, Hint: w.hint, Stamp: stamp, Batch: w.batch,
 		Miss: func(registry.Country) error { return p.miss(r) }}
 }
@@ -142,12 +144,12 @@ func resolverRefusal(id registry.ID, err error) error {
 }
 
 // miss counts a cache miss against the client's rate limit. The error's kind is Quota.
-func (p *provedRecords) miss(r *http.Request) error {
-	wait := p.misses.Take(p.frame.limits.Source(r), 1, time.Now())
+func (p *resolverRecords) miss(r *http.Request) error {
+	wait := p.misses.Take(p.sharedState.limits.Source(r), 1, time.Now())
 	if wait == 0 {
 		return nil
 	}
-	p.frame.metrics.limited.WithLabelValues("misses").Inc()
+	p.sharedState.metrics.limited.WithLabelValues("misses").Inc()
 	return &registry.Error{Kind: registry.Quota, RetryAfter: wait,
 		Detail: "this address has asked for too many identifiers that are not in the resolver's cache"}
 }
@@ -201,7 +203,7 @@ func Resolution(r *resolver.Result) []byte {
 const (
 	batchFetches   = 64      // goroutines of a batch, unless it has more countries
 	countryFetches = 16      // the most goroutines for one country
-	batchKeeps     = 2 << 10 // bytes for each identifier, to buffer lines until they are written
+	bufferPerID    = 2 << 10 // bytes for each identifier, to buffer lines until they are written
 )
 
 // pendingLine is a line of a batch. It is ready when done is closed. If text is nil then, the buffer had no room for it.
@@ -216,15 +218,15 @@ type fetchedBatch struct {
 	request   *http.Request // its context ends when the handler returns
 	requestID string
 	ids       []string
-	how       wanted
+	how       lookup
 
 	lines    []pendingLine // one for each of ids
 	buffered atomic.Int64  // bytes in lines that are not written yet
 }
 
 // lines implements recordSource.
-func (p *provedRecords) lines(b batchResolver, c echo.Context, ids []string, how wanted, w lineWriter, memory *limit.Hold) error {
-	if err := memory.Resize(int(memory.Size()) + len(ids)*batchKeeps); err != nil {
+func (p *resolverRecords) lines(b batchResolver, c echo.Context, ids []string, how lookup, w lineWriter, memory *limit.Hold) error {
+	if err := memory.Resize(int(memory.Size()) + len(ids)*bufferPerID); err != nil {
 		return err
 	}
 
@@ -281,7 +283,7 @@ func (b *fetchedBatch) fetch(i int) {
 
 	text := b.appendResolved(nil, b.request, b.ids[i], b.how, b.requestID)
 	size := int64(len(text))
-	if b.buffered.Add(size) > int64(len(b.ids)*batchKeeps) {
+	if b.buffered.Add(size) > int64(len(b.ids)*bufferPerID) {
 		b.buffered.Add(-size)
 		return
 	}
@@ -294,10 +296,10 @@ func (b *fetchedBatch) writeTo(w lineWriter) error {
 	var out []byte
 	for i := range b.lines {
 		line := &b.lines[i]
-		w.untimed(func() {
+		w.withoutDeadline(func() {
 			<-line.done
 			if line.text == nil { // it was not buffered, but its record is in the resolver's cache by now
-				out = b.appendResolved(out, b.request, b.ids[i], wanted{hint: b.how.hint}, b.requestID)
+				out = b.appendResolved(out, b.request, b.ids[i], lookup{hint: b.how.hint}, b.requestID)
 			}
 		})
 		out = append(out, line.text...)

@@ -15,7 +15,7 @@ import (
 
 // bundle answers GET /v1/records/{did}/bundle at a resolver. It fetches and verifies the whole bundle, and sends one page of
 // it, as a node does. It ignores policy_from, and always sends the policy's whole history.
-func (p *provedRecords) bundle(c echo.Context) error {
+func (p *resolverRecords) bundle(c echo.Context) error {
 	r := c.Request()
 	id, err := idParam(c)
 	if err != nil {
@@ -29,7 +29,7 @@ func (p *provedRecords) bundle(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	w := wanted{id: id, version: want.Version, hint: registry.Country(q.Get(wire.ParamHint))}
+	w := lookup{id: id, version: want.Version, hint: registry.Country(q.Get(wire.ParamHint))}
 	if w.fresh, err = parseBool(q, wire.ParamSealed, fresh.level == wire.Linearizable); err != nil {
 		return err
 	}
@@ -48,13 +48,13 @@ func (p *provedRecords) bundle(c echo.Context) error {
 		return err
 	}
 
-	answer := &page{body: b.JSON(), memory: limit.Hold{Of: p.frame.limits.memory, From: p.frame.limits.Source(r)}}
+	answer := &page{body: b.JSON(), memory: limit.Hold{Of: p.sharedState.limits.memory, From: p.sharedState.limits.Source(r)}}
 	defer answer.memory.Release()
 	if err := answer.memory.Resize(len(answer.body)); err != nil {
 		return err
 	}
 	age := time.Duration(p.now()-b.Seal.Time) * time.Millisecond
-	return answer.send(c, p.frame, asOf{staleness: stalenessValue(age, true)})
+	return answer.send(c, p.sharedState, asOf{staleness: stalenessValue(age, true)})
 }
 
 // pageFrom returns the page of a bundle that skips the first from entries. The error's kind is Conflict if there is none.

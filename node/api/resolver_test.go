@@ -341,7 +341,7 @@ func TestABatchOfSeveralCountriesAndTheBudgetOfMisses(t *testing.T) {
 		alice, _, _ := b.home.placed("https://a.example/")
 		b.ask(t, wire.RecordPath(alice.id))
 		var ids []registry.ID
-		for i := range 2 * missesAtOnce {
+		for i := range 2 * missBurstSeconds {
 			nobody := registry.OpIDOf([32]byte{1, byte(i)})
 			ids = append(ids, alice.id, registry.NewID("xb", nobody), registry.NewID("xq", nobody), "nonsense")
 		}

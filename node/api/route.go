@@ -25,15 +25,15 @@ type route struct {
 
 // router passes requests to their handlers, and renders the errors that they return (errors.go).
 type router struct {
-	*frame
+	*sharedState
 	echo          *echo.Echo
 	routes        []*route
 	asOf          func() asOf
 	logUnanswered bool // log 502 and 503; false in a resolver, which logs these itself, without identifiers
 }
 
-func newRouter(f *frame, at func() asOf) *router {
-	r := &router{frame: f, echo: echo.New(), asOf: at}
+func newRouter(f *sharedState, at func() asOf) *router {
+	r := &router{sharedState: f, echo: echo.New(), asOf: at}
 	r.echo.HideBanner = true
 	r.echo.HidePort = true
 	r.echo.HTTPErrorHandler = r.fail
@@ -58,10 +58,10 @@ func (s *router) wrap(rt *route) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		start := time.Now()
 		if id := c.Request().Header["X-Request-Id"]; id != nil {
-			takeRequestID(c, id[0])
+			adoptRequestID(c, id[0])
 		}
 
-		err := s.guarded(c, rt)
+		err := s.runLimited(c, rt)
 		if err != nil {
 			s.reply(c, rt, err)
 		}
@@ -78,8 +78,8 @@ func (s *router) wrap(rt *route) echo.HandlerFunc {
 }
 
 // runLimited runs the handler, unless the client exceeds a limit. A panic becomes an internal error.
-func (s *router) guarded(c echo.Context, rt *route) (err error) {
-	defer recovered(&err)
+func (s *router) runLimited(c echo.Context, rt *route) (err error) {
+	defer recoverAsError(&err)
 	if rt.unlimited {
 		return rt.handle(c)
 	}
@@ -155,7 +155,7 @@ var (
 )
 
 // setCommonHeaders sets the headers that nearly all responses have. resolveHandlers.send sets them itself, except nosniff.
-func common(h http.Header) {
+func setCommonHeaders(h http.Header) {
 	h["Access-Control-Allow-Origin"] = valueAnyOrigin
 	h["Access-Control-Expose-Headers"] = valueExposed
 	h["X-Content-Type-Options"] = valueNoSniff
@@ -167,17 +167,17 @@ func writeJSON(c echo.Context, status int, v any) error {
 	if err != nil {
 		return err
 	}
-	if err := untagged(c.Request()); err != nil {
+	if err := checkPreconditions(c.Request()); err != nil {
 		return err
 	}
 
 	h := c.Response().Header()
-	common(h)
+	setCommonHeaders(h)
 	h["Content-Type"] = valueJSON
 	h["Cache-Control"] = valueNoStore
 	h["Content-Length"] = []string{strconv.Itoa(len(body))}
 	c.Response().WriteHeader(status)
-	_, _ = c.Response().Write(body) // an error means that the client has gone
+	_, _ = c.Response().Write(body) // an error means that the client has disconnected
 	return nil
 }
 

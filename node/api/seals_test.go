@@ -110,14 +110,14 @@ func TestAStreamGoesPastSeals(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f, d := newDriven(t)
-		d.seal(t, 2*longestPage)
+		d.seal(t, 2*maxPageEntries)
 		w := f.followEvents(wire.PathEvents)
 		w.event() // the policy
 		w.next(func(line string) bool { return line == "" })
 		last := wire.CursorAt(f.store.Incarnations().Present().Number, f.store.NextPosition()-1)
 		d.create(t)
 		w.event()
-		if f.Server.events.toldAlready(&eventQuery{after: last, limit: math.MaxInt}) == nil {
+		if f.Server.events.cachedPage(&eventQuery{after: last, limit: math.MaxInt}) == nil {
 			t.Error("the stream has not asked for what comes after the last seal")
 		}
 		beats := 0
@@ -143,15 +143,15 @@ func TestSealsBeforeACompressedEvent(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f, d := newDriven(t)
-		d.seal(t, 2*longestPage)
+		d.seal(t, 2*maxPageEntries)
 		for range 20 {
 			d.create(t)
 		}
 		path := wire.EventsPath(wire.CursorAt(0, 0), 0, false)
 		whole := f.get(path).want(t, http.StatusOK)
-		packed := f.ask(http.MethodGet, path, nil, "Accept-Encoding", "gzip").want(t, http.StatusOK)
-		if packed.Header.Get("Content-Encoding") != "gzip" || !bytes.Equal(packed.plain(t), whole.body) || len(whole.body) < packedFrom {
-			t.Errorf("%v, %d bytes for %d", packed.Header, len(packed.body), len(whole.body))
+		compressed := f.ask(http.MethodGet, path, nil, "Accept-Encoding", "gzip").want(t, http.StatusOK)
+		if compressed.Header.Get("Content-Encoding") != "gzip" || !bytes.Equal(compressed.plain(t), whole.body) || len(whole.body) < minCompressBytes {
+			t.Errorf("%v, %d bytes for %d", compressed.Header, len(compressed.body), len(whole.body))
 		}
 	})
 }

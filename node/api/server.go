@@ -24,29 +24,29 @@ type Server struct {
 
 // New returns the server of a node. It opens no files and no ports. Close the server before st.
 func New(config Config, cl Cluster, st *state.Store, log *slog.Logger) (*Server, error) {
-	local := newLocalState(newFrame(config, log), cl, st)
-	s, err := newBase(local.frame, ownRecords{local}, statusHandlers{local}.ready)
+	local := newLocalState(newSharedState(config, log), cl, st)
+	s, err := newBase(local.sharedState, nodeRecords{local}, statusHandlers{local}.ready)
 	if err != nil {
 		return nil, err
 	}
 
 	s.logUnanswered = true
 	s.writes = newWriteHandlers(local)
-	s.events = &eventHandlers{localState: local, telling: longWorkTokens()}
-	s.metrics.inUse("lines", func() float64 { return float64(len(s.writes.lines)) })
+	s.events = &eventHandlers{localState: local, renderTokens: longWorkTokens()}
+	s.metrics.inUse("lines", func() float64 { return float64(len(s.writes.lineTokens)) })
 	s.register(local)
 	return s, nil
 }
 
 // newBase returns a server with the routes of both nodes and resolvers.
-func newBase(f *frame, from records, ready echo.HandlerFunc) (*Server, error) {
+func newBase(f *sharedState, from recordSource, ready echo.HandlerFunc) (*Server, error) {
 	cache, err := newCache(f.config.CacheBytes)
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{router: newRouter(f, from.asOf), resolves: &resolveHandlers{frame: f, records: from, cache: cache}}
+	s := &Server{router: newRouter(f, from.asOf), resolves: &resolveHandlers{sharedState: f, records: from, cache: cache}}
 	s.registerReads(ready)
-	go f.strain.watch()
+	go f.throttle.watch()
 	return s, nil
 }
 

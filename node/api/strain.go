@@ -13,27 +13,27 @@ import (
 // pauses for
 //
 //	duration of the piece × number of other bulk requests × lag / lagUnit
-type strain struct {
-	crowd  func() int64 // the number of bulk requests in flight
-	late   atomic.Int64 // in nanoseconds; rises at once, and falls by a quarter with each sample
-	asked  atomic.Bool  // lag was read since the last sample
-	closed <-chan struct{}
+type throttle struct {
+	inFlight func() int64 // the number of bulk requests in flight
+	lag      atomic.Int64 // in nanoseconds; rises at once, and falls by a quarter with each sample
+	inUse    atomic.Bool  // lag was read since the last sample
+	closed   <-chan struct{}
 }
 
 const (
-	strainEvery     = 10 * time.Millisecond
-	strainIdleEvery = 10 * strainEvery // while there is no bulk work, so that an idle node wakes up less often
-	usuallyLate     = time.Millisecond // a smaller lag causes no pause
-	mostRest        = 20               // the most other requests that count
-	longestRest     = time.Second
+	sampleInterval     = 10 * time.Millisecond
+	idleSampleInterval = 10 * sampleInterval // while there is no bulk work, so that an idle node wakes up less often
+	lagUnit            = time.Millisecond    // a smaller lag causes no pause
+	maxCompetitors     = 20                  // the most other requests that count
+	maxPause           = time.Second
 )
 
 // watch samples the lag until the server is closed.
-func (s *strain) watch() {
+func (s *throttle) watch() {
 	for {
-		every := strainEvery
-		if !s.asked.Swap(false) {
-			every = strainIdleEvery
+		every := sampleInterval
+		if !s.inUse.Swap(false) {
+			every = idleSampleInterval
 		}
 
 		began := time.Now()
@@ -42,30 +42,30 @@ func (s *strain) watch() {
 			return
 		case <-time.After(every):
 		}
-		late := time.Since(began) - every
-		s.late.Store(max(int64(late), s.late.Load()*3/4))
+		lag := time.Since(began) - every
+		s.lag.Store(max(int64(lag), s.lag.Load()*3/4))
 	}
 }
 
 // pauseAfter pauses after a piece of work that started at began. Without overload, it only yields the processor.
-func (s *strain) rest(began time.Time) { s.pause(s.restOf(time.Since(began))) }
+func (s *throttle) pauseAfter(began time.Time) { s.pause(s.pauseFor(time.Since(began))) }
 
 // pause sleeps for delay, or until the server is closed.
-func (s *strain) pause(rest time.Duration) {
-	if rest <= 0 {
+func (s *throttle) pause(delay time.Duration) {
+	if delay <= 0 {
 		runtime.Gosched()
 		return
 	}
 	select {
 	case <-s.closed:
-	case <-time.After(rest):
+	case <-time.After(delay):
 	}
 }
 
 // pauseFor returns how long to pause after a piece of work of this duration.
-func (s *strain) restOf(work time.Duration) time.Duration {
-	s.asked.Store(true)
-	late := time.Duration(s.late.Load()) / usuallyLate
-	others := time.Duration(s.crowd() - 1)
-	return min(work*max(0, min(others, mostRest))*late, longestRest)
+func (s *throttle) pauseFor(work time.Duration) time.Duration {
+	s.inUse.Store(true)
+	lag := time.Duration(s.lag.Load()) / lagUnit
+	others := time.Duration(s.inFlight() - 1)
+	return min(work*max(0, min(others, maxCompetitors))*lag, maxPause)
 }

@@ -17,21 +17,21 @@ import (
 func TestWorkRestsWhileOthersRunLate(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
-		crowd            int64
+		inFlight         int64
 		late, work, rest time.Duration
 	}{
 		{100, 0, time.Second, 0},
-		{100, usuallyLate - 1, time.Second, 0},
-		{100, usuallyLate, time.Millisecond, 20 * time.Millisecond},
-		{100, 3 * usuallyLate, time.Millisecond, 60 * time.Millisecond},
-		{100, time.Minute, time.Millisecond, longestRest},
-		{3, usuallyLate, time.Millisecond, 2 * time.Millisecond},
+		{100, lagUnit - 1, time.Second, 0},
+		{100, lagUnit, time.Millisecond, 20 * time.Millisecond},
+		{100, 3 * lagUnit, time.Millisecond, 60 * time.Millisecond},
+		{100, time.Minute, time.Millisecond, maxPause},
+		{3, lagUnit, time.Millisecond, 2 * time.Millisecond},
 		{1, time.Minute, time.Second, 0},
 		{0, time.Minute, time.Second, 0},
 	} {
-		s := strain{crowd: func() int64 { return c.crowd }}
-		s.late.Store(int64(c.late))
-		if rest := s.restOf(c.work); rest != c.rest {
+		s := throttle{inFlight: func() int64 { return c.inFlight }}
+		s.lag.Store(int64(c.late))
+		if rest := s.pauseFor(c.work); rest != c.rest {
 			t.Errorf("others run %v late: %v after work of %v, expected %v", c.late, rest, c.work, c.rest)
 		}
 	}
@@ -44,13 +44,13 @@ func TestPagesRestInTheirTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const work = time.Millisecond
 		s := onlyPages()
-		s.strain.crowd = func() int64 { return 3 }
-		s.strain.late.Store(int64(usuallyLate))
+		s.throttle.inFlight = func() int64 { return 3 }
+		s.throttle.lag.Store(int64(lagUnit))
 		began := time.Now()
 		var pages sync.WaitGroup
 		for range 2 {
 			pages.Go(func() {
-				err := s.rendered(t.Context(), new(page), func(context.Context, *page) error { time.Sleep(work); return nil })
+				err := s.renderPage(t.Context(), new(page), func(context.Context, *page) error { time.Sleep(work); return nil })
 				if err != nil {
 					t.Error(err)
 				}
@@ -69,7 +69,7 @@ func TestLongWorkRests(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newServer(t, setting{})
 		var asked atomic.Int64
-		f.strain.crowd = func() int64 { asked.Add(1); return 1 }
+		f.throttle.inFlight = func() int64 { asked.Add(1); return 1 }
 		told := wire.EventsPath(wire.Cursor{}, 0, false)
 		for _, c := range []struct{ work, method, path, body string }{
 			{"a page of organisations", "GET", wire.PathOrganisations, ""},
@@ -82,10 +82,10 @@ func TestLongWorkRests(t *testing.T) {
 				t.Errorf("%s does not rest on a busy machine", c.work)
 			}
 		}
-		p := f.newPacker("gzip", limit.Source{})
+		p := f.newChunkCompressor("gzip", limit.Source{})
 		defer p.memory.Release()
 		before := asked.Load()
-		if _, err := p.pack(func(to compressor) error { return to.Close() }); err != nil || asked.Load() == before {
+		if _, err := p.compress(func(to compressor) error { return to.Close() }); err != nil || asked.Load() == before {
 			t.Errorf("compression does not rest on a busy machine: %v", err)
 		}
 	})

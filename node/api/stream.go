@@ -9,19 +9,19 @@ import (
 )
 
 // errClientGone means that the client has disconnected, or has stopped reading.
-var errGone = errors.New("the client disconnected")
+var errClientGone = errors.New("the client disconnected")
 
 // minReadRate is the average rate, in bytes a second, at which a client must read a long response. The node holds the response
 // in memory until then. The client gets one write timeout on top, and time spent on compression does not count.
-const leastRate = 16 << 10
+const minReadRate = 16 << 10
 
 // stream writes a long response. Each piece has its own write deadline, so that a client that stops reading is cut off.
 type stream struct {
-	response *echo.Response
-	control  *http.ResponseController
-	timeout  time.Duration
-	begin    func(length int) // decides on compression before the first write; nil: never compress
-	packer   *packer          // nil: the response is not compressed
+	response        *echo.Response
+	control         *http.ResponseController
+	timeout         time.Duration
+	begin           func(length int) // decides on compression before the first write; nil: never compress
+	chunkCompressor *chunkCompressor // nil: the response is not compressed
 }
 
 func newStream(c echo.Context, timeout time.Duration) *stream {
@@ -36,7 +36,7 @@ var (
 
 // newCompressedStream returns a stream that is compressed if the client asks for it, and if the first write is long enough.
 // The caller calls end after the last write, and defers close.
-func (s *frame) newPackedStream(c echo.Context) *stream {
+func (s *sharedState) newCompressedStream(c echo.Context) *stream {
 	w := newStream(c, s.config.WriteTimeout)
 	r := c.Request()
 	h := w.header()
@@ -47,14 +47,14 @@ func (s *frame) newPackedStream(c echo.Context) *stream {
 	}
 
 	w.begin = func(length int) {
-		if length < packedFrom {
+		if length < minCompressBytes {
 			return
 		}
 		delete(h, "Content-Length") // also for HEAD: only GET finds out the compressed length
 		if r.Method != http.MethodHead {
-			w.packer = s.newPacker(coding, s.limits.Source(r))
+			w.chunkCompressor = s.newChunkCompressor(coding, s.limits.Source(r))
 		}
-		if w.packer != nil {
+		if w.chunkCompressor != nil {
 			h["Content-Encoding"] = []string{coding}
 		}
 		w.response.WriteHeader(http.StatusOK) // commit now, so that a later error aborts the connection
@@ -72,7 +72,7 @@ func (s *stream) write(b []byte) error {
 		s.begin = nil
 	}
 
-	left := s.timeout + time.Duration(len(b))*time.Second/leastRate
+	left := s.timeout + time.Duration(len(b))*time.Second/minReadRate
 	for len(b) > 0 {
 		part := b[:min(piece, len(b))]
 		b = b[len(part):]
@@ -92,8 +92,8 @@ func (s *stream) write(b []byte) error {
 // send writes part, and returns how long the write took. On a compressed stream it calls step instead, and writes the
 // compressor's output. The write may take up to left, but no longer than the timeout for one piece.
 func (s *stream) send(part []byte, step func(compressor) error, left time.Duration) (took time.Duration, err error) {
-	if s.packer != nil {
-		s.untimed(func() { part, err = s.packer.pack(step) })
+	if s.chunkCompressor != nil {
+		s.withoutDeadline(func() { part, err = s.chunkCompressor.compress(step) })
 	}
 	if err != nil || len(part) == 0 {
 		return 0, err
@@ -107,9 +107,9 @@ func (s *stream) send(part []byte, step func(compressor) error, left time.Durati
 
 // withoutDeadline calls work with the write deadline cleared, because the client has nothing to read meanwhile. HTTP/2 resets
 // a stream when its deadline expires, even if nothing is being written.
-func (s *stream) untimed(work func()) {
+func (s *stream) withoutDeadline(work func()) {
 	_ = s.control.SetWriteDeadline(time.Time{})
-	defer s.extend()
+	defer s.renewDeadline()
 	work()
 }
 
@@ -118,7 +118,7 @@ func (s *stream) flush() error {
 	if _, err := s.send(nil, compressor.Flush, s.timeout); err != nil {
 		return err
 	}
-	return s.push()
+	return s.flushConnection()
 }
 
 // end completes the answer and sends the rest of it.
@@ -127,20 +127,20 @@ func (s *stream) end() error {
 		return err
 	}
 	s.close()
-	return s.push()
+	return s.flushConnection()
 }
 
 // close returns the stream's memory to the budget.
 func (s *stream) close() {
-	if s.packer != nil {
-		s.packer.memory.Release()
-		s.packer = nil
+	if s.chunkCompressor != nil {
+		s.chunkCompressor.memory.Release()
+		s.chunkCompressor = nil
 	}
 }
 
 // flushConnection sends what net/http has buffered.
-func (s *stream) push() error {
-	s.extend()
+func (s *stream) flushConnection() error {
+	s.renewDeadline()
 	if !s.response.Committed { // nothing was written yet, but the headers must arrive
 		s.response.WriteHeader(http.StatusOK)
 	}
@@ -148,4 +148,4 @@ func (s *stream) push() error {
 }
 
 // renewDeadline renews the write deadline. It ignores errors, because a response in a test may have no deadlines.
-func (s *stream) extend() { _ = s.control.SetWriteDeadline(time.Now().Add(s.timeout)) }
+func (s *stream) renewDeadline() { _ = s.control.SetWriteDeadline(time.Now().Add(s.timeout)) }

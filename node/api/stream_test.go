@@ -42,13 +42,13 @@ func (r *slowReader) Write(b []byte) (int, error) {
 
 // busy returns a frame that can only compress answers and render batches. It rests after each piece of
 // this work.
-func busy(rest time.Duration) *frame {
-	return &frame{
-		config:  Config{WriteTimeout: wire.WriteTimeout, Clock: clock.Machine{}},
-		packing: make(chan struct{}, 1),
-		workers: make(chan struct{}, 1),
-		limits:  newLimits(Config{MemoryBytes: DefaultMemoryBytes}, newMetrics(prometheus.NewRegistry())),
-		strain:  strain{crowd: func() int64 { time.Sleep(rest); return 1 }},
+func busy(rest time.Duration) *sharedState {
+	return &sharedState{
+		config:         Config{WriteTimeout: wire.WriteTimeout, Clock: clock.Machine{}},
+		compressTokens: make(chan struct{}, 1),
+		workerTokens:   make(chan struct{}, 1),
+		limits:         newLimits(Config{MemoryBytes: DefaultMemoryBytes}, newMetrics(prometheus.NewRegistry())),
+		throttle:       throttle{inFlight: func() int64 { time.Sleep(rest); return 1 }},
 	}
 }
 
@@ -78,7 +78,7 @@ func TestSlowReaders(t *testing.T) {
 				if test.rests > 0 {
 					r.Header.Set("Accept-Encoding", "gzip")
 				}
-				w := busy(test.rests).newPackedStream(echo.New().NewContext(r, reader))
+				w := busy(test.rests).newCompressedStream(echo.New().NewContext(r, reader))
 				defer w.close()
 				text := make([]byte, test.bytes)
 				_, _ = rand.NewChaCha8([32]byte{}).Read(text) // each piece stays long when it is compressed
@@ -113,7 +113,7 @@ func TestReadersWaitForABusyNode(t *testing.T) {
 			order <- part
 		}
 		close(order)
-		err := (batchResolver{&resolveHandlers{frame: s}, asNDJSON}).writeInOrder(t.Context(), order, nil, newStream(c, wire.WriteTimeout), "")
+		err := (batchResolver{&resolveHandlers{sharedState: s}, asNDJSON}).writeInOrder(t.Context(), order, nil, newStream(c, wire.WriteTimeout), "")
 		if err != nil || reader.lost {
 			t.Errorf("%v, cut off %t", err, reader.lost)
 		}

@@ -51,12 +51,12 @@ func TestWorkTakesTurns(t *testing.T) {
 			body                      []byte
 			status                    int
 		}{
-			{f.paging, http.MethodGet, wire.PathOrganisations, "", nil, http.StatusOK},
-			{f.paging, http.MethodGet, wire.HistoryPath(p.id, nil, 0), "", nil, http.StatusOK},
-			{f.packing, http.MethodGet, wire.HistoryPath(p.id, nil, 0), "", nil, http.StatusOK},
-			{f.Server.events.telling, http.MethodGet, events, "", nil, http.StatusOK},
-			{f.parsing, http.MethodPost, wire.PathOperations, wire.TypeOperation, []byte("no operation"), http.StatusBadRequest},
-			{f.writes.lines, http.MethodPost, wire.PathBatch, wire.TypeNDJSON, fmt.Appendf(nil, "%q\n", forged), http.StatusOK},
+			{f.pageTokens, http.MethodGet, wire.PathOrganisations, "", nil, http.StatusOK},
+			{f.pageTokens, http.MethodGet, wire.HistoryPath(p.id, nil, 0), "", nil, http.StatusOK},
+			{f.compressTokens, http.MethodGet, wire.HistoryPath(p.id, nil, 0), "", nil, http.StatusOK},
+			{f.Server.events.renderTokens, http.MethodGet, events, "", nil, http.StatusOK},
+			{f.parseTokens, http.MethodPost, wire.PathOperations, wire.TypeOperation, []byte("no operation"), http.StatusBadRequest},
+			{f.writes.lineTokens, http.MethodPost, wire.PathBatch, wire.TypeNDJSON, fmt.Appendf(nil, "%q\n", forged), http.StatusOK},
 		} {
 			free := taken(c.turns)
 			req, err := http.NewRequestWithContext(t.Context(), c.method, f.url+c.path, bytes.NewReader(c.body))
@@ -95,8 +95,8 @@ func TestWorkTakesTurns(t *testing.T) {
 }
 
 // onlyPages returns a server that can only wait for the turn of a page.
-func onlyPages() *frame {
-	return &frame{paging: make(chan struct{}, 1), limits: newLimits(Config{}, newMetrics(prometheus.NewRegistry()))}
+func onlyPages() *sharedState {
+	return &sharedState{pageTokens: make(chan struct{}, 1), limits: newLimits(Config{}, newMetrics(prometheus.NewRegistry()))}
 }
 
 // TestWhoHangsUpLosesTheTurn checks that nothing is rendered for a client that has gone.
@@ -104,10 +104,10 @@ func TestWhoHangsUpLosesTheTurn(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := onlyPages()
-		taken(s.paging)
+		taken(s.pageTokens)
 		ctx, hangUp := context.WithCancel(t.Context())
 		ended := make(chan error)
-		go func() { ended <- s.rendered(ctx, new(page), nil) }()
+		go func() { ended <- s.renderPage(ctx, new(page), nil) }()
 		synctest.Wait()
 		hangUp()
 		if err := <-ended; !errors.Is(err, context.Canceled) || s.limits.pages.Used() != 0 {
@@ -121,16 +121,16 @@ func TestPagesWaitTenSeconds(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := onlyPages()
-		taken(s.paging)
+		taken(s.pageTokens)
 		began := time.Now()
-		err := s.rendered(t.Context(), new(page), nil)
+		err := s.renderPage(t.Context(), new(page), nil)
 		if took := time.Since(began); took != 10*time.Second || registry.KindOf(err) != registry.Unavailable {
 			t.Errorf("%v after %s: expected a refusal as unavailable after 10 s", err, took)
 		}
 	})
 }
 
-// TestLinesOfOneBatch checks that a long batch has at most batchWindow lines under way, so that it leaves
+// TestLinesOfOneBatch checks that a long batch has at most maxLinesPerBatch lines under way, so that it leaves
 // places to other batches.
 func TestLinesOfOneBatch(t *testing.T) {
 	t.Parallel()
@@ -140,26 +140,26 @@ func TestLinesOfOneBatch(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const all = 2 * batchWindow
+	const all = 2 * maxLinesPerBatch
 	body := bytes.Repeat(fmt.Appendf(nil, "%q\n", op.Bytes()), all)
 	synctest.Test(t, func(t *testing.T) {
 		s := newWriteHandlers(&localState{
-			cluster: &faulty{fault: registry.Errorf(registry.Unavailable, "no leader")},
-			frame:   &frame{limits: newLimits(Config{}.withDefaults(), newMetrics(prometheus.NewRegistry())), parsing: make(chan struct{}, 1)},
+			cluster:     &faulty{fault: registry.Errorf(registry.Unavailable, "no leader")},
+			sharedState: &sharedState{limits: newLimits(Config{}.withDefaults(), newMetrics(prometheus.NewRegistry())), parseTokens: make(chan struct{}, 1)},
 		})
-		free := taken(s.parsing)
+		free := taken(s.parseTokens)
 		c := echo.New().NewContext(httptest.NewRequest(http.MethodPost, wire.PathBatch, bytes.NewReader(body)), httptest.NewRecorder())
 		answered := make(chan int)
 		go func() {
-			items, err := s.takeIn(c, &limit.Hold{Of: s.limits.memory, From: limit.Source{Exempt: true}})
+			items, err := s.submitLines(c, &limit.Hold{Of: s.limits.memory, From: limit.Source{Exempt: true}})
 			if err != nil {
 				t.Error(err)
 			}
 			answered <- len(items)
 		}()
 		synctest.Wait()
-		if n := len(s.lines); n != batchWindow {
-			t.Errorf("%d lines of one batch are under way: expected %d", n, batchWindow)
+		if n := len(s.lineTokens); n != maxLinesPerBatch {
+			t.Errorf("%d lines of one batch are under way: expected %d", n, maxLinesPerBatch)
 		}
 		free()
 		if n := <-answered; n != all {
@@ -174,7 +174,7 @@ func TestAStreamThatWaitsForItsTurn(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newServer(t, setting{api: func(c *Config) { c.Heartbeat = 5 * time.Millisecond }})
-		taken(f.Server.events.telling)
+		taken(f.Server.events.renderTokens)
 		w := f.followEvents(wire.PathEvents)
 		w.next(func(line string) bool { return line == "" })
 		go f.Server.Close()
@@ -188,7 +188,7 @@ func TestPagesOfAnAddress(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		f := newServer(t, setting{api: func(c *Config) { c.TrustedProxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")} }})
-		free := taken(f.paging)
+		free := taken(f.pageTokens)
 		const header, one, other = "X-Forwarded-For", "192.0.2.1", "192.0.2.2"
 		answered := make(chan int)
 		ask := func(addr string) { answered <- f.get(wire.PathOrganisations, header, addr).StatusCode }

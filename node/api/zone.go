@@ -32,12 +32,12 @@ func (s statusHandlers) zoneFile(c echo.Context) error {
 		return err
 	}
 	defer f.Close()
-	if err := untagged(r); err != nil {
+	if err := checkPreconditions(r); err != nil {
 		return err
 	}
 
 	w := newStream(c, s.config.WriteTimeout)
-	common(w.header())
+	setCommonHeaders(w.header())
 	w.header()["Content-Type"] = valueJSON
 	w.header()["Cache-Control"] = valueNoStore
 

@@ -20,20 +20,20 @@ import (
 const retryPause = 250 * time.Millisecond
 
 // backgroundErrors tracks the errors of Pebble's flushes and compactions. It is safe for concurrent use.
-type background struct {
+type backgroundErrors struct {
 	log   *slog.Logger
 	first chan error // gets the first failure
 
-	mu           sync.Mutex
-	failed, told time.Time // when the last error occurred, and when one was last logged
+	mu             sync.Mutex
+	failed, logged time.Time // when the last error occurred, and when one was last logged
 }
 
 // fail is pebble.EventListener.BackgroundError. It logs at most once a minute, and sleeps to slow Pebble's retries down.
-func (b *background) fail(err error) {
+func (b *backgroundErrors) fail(err error) {
 	b.mu.Lock()
 	b.failed = time.Now()
-	if time.Since(b.told) > time.Minute {
-		b.told = b.failed
+	if time.Since(b.logged) > time.Minute {
+		b.logged = b.failed
 		b.log.Error("the resolver's cache has failed", "error", err)
 	}
 	b.mu.Unlock()
@@ -46,7 +46,7 @@ func (b *background) fail(err error) {
 }
 
 // failing reports whether there was an error in the last few seconds.
-func (b *background) failing() bool {
+func (b *backgroundErrors) failing() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return time.Since(b.failed) < 20*retryPause
@@ -54,7 +54,7 @@ func (b *background) failing() bool {
 
 // open is pebble.Open, but returns at the first background error. pebble.Open cannot be interrupted, so it keeps trying until
 // the process ends. If it succeeds later, the database is closed again.
-func (b *background) open(path string, o *pebble.Options) (*pebble.DB, error) {
+func (b *backgroundErrors) open(path string, o *pebble.Options) (*pebble.DB, error) {
 	var db *pebble.DB
 	opened := make(chan error, 1)
 	go func() {

@@ -16,7 +16,7 @@ import (
 
 // damageAdvice tells the operator what to do about a corrupt records/. The resolver does not delete it by itself, because it
 // would lose the counts with which it detects the rollback of a record.
-const remedy = "only records/ must go: move it away, and keep logs/, evidence/ and zone/. The resolver then still refuses " +
+const damageAdvice = "only records/ must go: move it away, and keep logs/, evidence/ and zone/. The resolver then still refuses " +
 	"a log that is rolled back, but forgets what it has proved of each record"
 
 // filesCheckedFor is how long the result of checkFiles is cached. /readyz has no rate limit.
@@ -34,7 +34,7 @@ type faults struct {
 
 // noteDamage is pebble.EventListener.DataCorruption.
 func (f *faults) noteDamage(i pebble.DataCorruptionInfo) {
-	f.damage.Store(new(fmt.Errorf("%s is damaged: stop the resolver; %s", filepath.Base(i.Path), remedy)))
+	f.damage.Store(new(fmt.Errorf("%s is damaged: stop the resolver; %s", filepath.Base(i.Path), damageAdvice)))
 }
 
 // checkReadable returns why look-ups fail to read the store, or nil.

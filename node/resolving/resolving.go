@@ -79,7 +79,7 @@ type Server struct {
 	fetches *prometheus.CounterVec
 	mu      sync.Mutex
 	failing map[registry.Country]resolver.Kind // the countries whose last fetch has failed, and how
-	told    map[string]time.Time               // when a failure was last logged, by country and result
+	logged  map[string]time.Time               // when a failure was last logged, by country and result
 }
 
 // Open loads the resolver's state from disk. It makes no request. The error's kind is Invalid for a wrong root, or a damaged
@@ -92,7 +92,7 @@ func Open(c Config, log *slog.Logger) (s *Server, err error) {
 		c.Zone.Now = time.Now
 	}
 
-	s = &Server{config: c, log: log, failing: map[registry.Country]resolver.Kind{}, told: map[string]time.Time{}}
+	s = &Server{config: c, log: log, failing: map[registry.Country]resolver.Kind{}, logged: map[string]time.Time{}}
 	trust, err := s.openTrust()
 	if err != nil {
 		return nil, err
@@ -216,8 +216,8 @@ func (s *Server) fetched(country registry.Country, e *resolver.Error) {
 
 	s.fetches.WithLabelValues(string(country), result).Inc()
 	s.failing[country] = e.Kind
-	if time.Since(s.told[string(country)+result]) > time.Minute {
-		s.told[string(country)+result] = time.Now()
+	if time.Since(s.logged[string(country)+result]) > time.Minute {
+		s.logged[string(country)+result] = time.Now()
 		s.log.Log(context.Background(), level, message,
 			append(args, "error", identifiers.ReplaceAllString(e.Detail, "a record"))...)
 	}

@@ -36,7 +36,7 @@ type store struct {
 	locks      [1 << 14]sync.RWMutex // see lock
 	syncing    atomic.Int64          // writes that wait for an fsync
 	faults     faults
-	background *background
+	background *backgroundErrors
 }
 
 func openStore(dir string, reserve uint64, now func() time.Time, log *slog.Logger) (*store, error) {
@@ -50,7 +50,7 @@ func openStoreOn(disk vfs.FS, dir string, reserve uint64, now func() time.Time, 
 	o.Levels[0].FilterPolicy = bloom.FilterPolicy(10)
 
 	path := filepath.Join(dir, "records")
-	s := &store{Dir: resolver.Dir(dir), now: now, reserve: reserve, background: &background{log: log, first: make(chan error, 1)}}
+	s := &store{Dir: resolver.Dir(dir), now: now, reserve: reserve, background: &backgroundErrors{log: log, first: make(chan error, 1)}}
 	o.WALMinSyncInterval = s.syncInterval
 	o.EventListener = &pebble.EventListener{DataCorruption: s.faults.noteDamage, BackgroundError: s.background.fail}
 
@@ -62,7 +62,7 @@ func openStoreOn(disk vfs.FS, dir string, reserve uint64, now func() time.Time, 
 		return nil, fmt.Errorf("the cache %s cannot be written: %w", path, err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open the cache %s: %w: if it is damaged, %s", path, err, remedy)
+		return nil, fmt.Errorf("open the cache %s: %w: if it is damaged, %s", path, err, damageAdvice)
 	}
 
 	// pebble.Open creates its write-ahead log before it raises the format version. A flush starts one in the new format.
