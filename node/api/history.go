@@ -1,0 +1,105 @@
+package api
+
+import (
+	"context"
+	"net/url"
+	"strconv"
+
+	"github.com/labstack/echo/v4"
+
+	"github.com/dcann/dcann/registry"
+	"github.com/dcann/dcann/registry/state"
+	"github.com/dcann/dcann/registry/wire"
+)
+
+// recordHandlers serve the reads of records that a node has and a resolver lacks: histories, the list of organisations, and
+// private reads.
+type recordHandlers struct{ *localState }
+
+// history answers GET /v1/records/{did}/operations with all accepted operations, the oldest first. It
+// includes operations that were undone.
+func (s recordHandlers) history(c echo.Context) error {
+	r := c.Request()
+	id, err := idParam(c)
+	if err != nil {
+		return err
+	}
+	q, fresh, err := readQuery(r, wire.ParamAfter, wire.ParamLimit)
+	if err != nil {
+		return err
+	}
+	after, limit, err := historyQuery(q)
+	if err != nil {
+		return err
+	}
+
+	at, err := s.readBarrier(r.Context(), fresh)
+	if err != nil {
+		return err
+	}
+	if s.state.Policy() == nil {
+		return s.noPolicy()
+	}
+	return s.page(c, at, limit, func(ctx context.Context, p *page) error { return s.renderHistory(ctx, p, id, after) })
+}
+
+func historyQuery(q url.Values) (after *uint64, limit int, err error) {
+	if q.Has(wire.ParamAfter) {
+		n, err := parseUint(q, wire.ParamAfter)
+		if err != nil {
+			return nil, 0, err
+		}
+		after = &n
+	}
+	limit, err = limitOf(q, wire.DefaultPage, wire.MaxPage)
+	return after, limit, err
+}
+
+// renderHistory writes wire.History.
+func (s recordHandlers) renderHistory(ctx context.Context, p *page, id registry.ID, after *uint64) error {
+	p.body = append(p.body, `{"operations":[`...)
+	more := true
+	first := true
+	all := p.left
+	defer func() { s.limits.charge(p.memory.From, (all-p.left)/wire.ScanCost) }() // even if the client has disconnected
+
+	for more && p.next() > 0 {
+		var entries []state.HistoryEntry
+		var err error
+		if entries, more, err = s.state.History(id, after, p.next()); err != nil {
+			return err
+		}
+		for i := range entries {
+			if !first {
+				p.body = append(p.body, ',')
+			}
+			first = false
+			p.body = appendHistoryEntry(p.body, &entries[i])
+			after = &entries[i].Seq
+		}
+		if err := p.endStep(ctx, len(entries)); err != nil {
+			return err
+		}
+	}
+
+	p.body = append(p.body, ']')
+	if more {
+		p.body = appendUint(p.body, "next", *after)
+	}
+	p.body = append(p.body, '}')
+	return nil
+}
+
+// appendHistoryEntry writes wire.HistoryEntry.
+func appendHistoryEntry(dst []byte, e *state.HistoryEntry) []byte {
+	dst = appendString(append(dst, `{"op":`...), e.Operation.Name)
+	dst = appendUint(dst, "seq", e.Seq)
+	dst = appendUint(dst, "position", e.Position)
+	dst = appendTime(dst, "time", e.Time)
+	dst = strconv.AppendBool(appendName(dst, "undone"), e.Undone)
+	if e.Arrival != "" {
+		dst = appendTime(appendTime(dst, "closed", e.Move.Closed), "arrived", e.Move.Arrived)
+		dst = appendMember(dst, "arrival", e.Arrival)
+	}
+	return append(appendMember(dst, "operation", string(e.Operation.Bytes())), '}')
+}
