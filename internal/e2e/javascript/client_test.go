@@ -23,6 +23,7 @@ func TestJavaScript(t *testing.T) {
 	testkit.Tool(t, "node")
 	const client, wallet = "registry/client/js/test/", "internal/apps/webwallet/test/"
 	for file, args := range map[string][]string{
+		client + "batch.mjs":                 nil,
 		client + "compare.mjs":               {"../../../../internal/protocols/compare/testdata/vectors.json"},
 		client + "grants.mjs":                nil,
 		client + "histories.mjs":             {"../../.."},

@@ -1,4 +1,4 @@
-// These modules have their types in JSDoc.
+// These modules have their types in JSDoc, from which pack.mjs makes their declarations.
 export * from './coalition.js'
 export * from './compare.js'
 export * from './device.js'
@@ -285,7 +285,10 @@ export class Registry {
   published(id: string, options?: ReadOptions): Promise<string>
   records(
     ids: string[],
-    options?: ReadOptions,
+    options?: ReadOptions & {
+      /** For how many ms a line with status 429 is asked for again. The default is 0. */
+      retryFor?: number
+    },
   ): Promise<{ id: string; status: number; record?: ShownRecord; problem?: Problem }[]>
   history(id: string, options?: ReadOptions): Promise<HistoryEntry[]>
   organisations(query?: OrganisationQuery, options?: ReadOptions): AsyncGenerator<ShownRecord>

@@ -171,8 +171,38 @@ export class Registry {
     return (await this.#read(path, { ...options, query: { sealed: true }, member: 'seal' })).text()
   }
 
-  /** Many records: for each identifier {id, status, record}, or problem instead of record. */
-  async records(ids, options) {
+  /**
+   * Many records: for each identifier {id, status, record}, or problem instead of record. For retryFor ms (default 0),
+   * what got 429 is asked for again after the wait that the server names. A line that is unanswered then keeps its 429.
+   */
+  async records(ids, { retryFor = 0, ...options } = {}) {
+    const deadline = Date.now() + retryFor
+    const answers = []
+    let open = ids.map((_, place) => place) // the places of the identifiers to ask for
+
+    for (;;) {
+      let wait, refusal
+      try {
+        const lines = await this.#batch(open.map((place) => ids[place]), options)
+        lines.forEach((line, i) => (answers[open[i]] = line))
+        open = open.filter((place) => answers[place]?.status === 429)
+        if (open.length === 0) return answers
+        wait = open.reduce((most, place) => Math.max(most, waitOf(answers[place].problem)), 0)
+      } catch (error) {
+        if (error?.kind !== 'quota') throw error
+        refusal = error
+        wait = waitOf(error)
+      }
+
+      if (Date.now() + wait > deadline) {
+        if (answers.length === 0) throw refusal
+        return answers
+      }
+      await sleep(wait, options.signal)
+    }
+  }
+
+  async #batch(ids, options) {
     const response = await this.#read('/v1/resolve', {
       ...options,
       method: 'POST',
@@ -338,6 +368,25 @@ async function* lines(body, watch) {
     rest = whole.pop()
     yield* whole.filter(Boolean)
   }
+}
+
+/** The ms that a refusal with status 429 asks to wait: at least a second. */
+const waitOf = (problem) => Math.max(problem?.retryAfter ?? 0, 1) * 1000
+
+/** Waits for ms. It throws the signal's reason as soon as that is aborted. */
+function sleep(ms, signal) {
+  return new Promise((resolve, reject) => {
+    signal?.throwIfAborted()
+    const abort = () => {
+      clearTimeout(timer)
+      reject(signal.reason)
+    }
+    const timer = setTimeout(() => {
+      signal?.removeEventListener('abort', abort)
+      resolve()
+    }, ms)
+    signal?.addEventListener('abort', abort, { once: true })
+  })
 }
 
 function parseOrNull(text) {
