@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Types the commands of docs/installing.md for the archive, the image and go install, and checks what they do. check.sh
-# runs it in namespaces of its own, where all changes to the system go to memory.
+# Types the commands of docs/installing.md for the archive, the image, go install and npm, and checks what they do.
+# check.sh runs it in namespaces of its own, where all changes to the system go to memory.
 #
 #   check-install.sh RELEASE LIST-OF-TYPED-BLOCKS CLONE
 set -euo pipefail
@@ -84,6 +84,18 @@ check_go_install() {
   story
 }
 
+# The network is gone, so npm must not ask its registry for an audit or a newer version.
+check_npm() {
+  local -x PATH=$node_path:$PATH npm_config_audit=false npm_config_update_notifier=false
+  echo '{}' >package.json
+  block 'The JavaScript client'
+  [ "v$(node -p 'require("./node_modules/@dcann/client/package.json").version')" = "$version" ]
+  [ -s node_modules/@dcann/client/resolver.d.ts ]
+  node --input-type=module --eval 'import "@dcann/client"; import "@dcann/client/resolver"'
+  node_modules/.bin/dcann-import --help >/dev/null
+}
+
+node_path=$(dirname "$(command -v node)"):$(dirname "$(command -v npm)")
 umask 022
 isolate
 cp -r "$1" /run/release
@@ -93,3 +105,4 @@ block 'Check the files'
 check_archive
 check_image
 check_go_install
+check_npm

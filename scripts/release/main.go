@@ -81,6 +81,9 @@ func (r *release) run(repository string, args []string) error {
 	if err := os.MkdirAll(r.out, 0o755); err != nil {
 		return err
 	}
+	if err := r.writeNPM(); err != nil {
+		return err
+	}
 	if err := r.describe(); err != nil {
 		return err
 	}

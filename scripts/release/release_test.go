@@ -2,10 +2,13 @@ package main
 
 import (
 	"archive/zip"
+	"compress/gzip"
+	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -58,6 +61,30 @@ func TestZipHasProgramAndDocuments(t *testing.T) {
 	defer z.Close()
 	if program, err := fs.ReadFile(z, "dcann.exe"); string(program) != "MZ" || len(z.File) != 2 || z.File[1].Name != "docs/cli.md" {
 		t.Errorf("%d files, and dcann.exe is %q, %v: expected the program and one page", len(z.File), program, err)
+	}
+}
+
+// npm keeps the modes that the umask gave to the files, and has an order of its own.
+func TestTarballGetsFixedModesAndOrder(t *testing.T) {
+	r := release{out: t.TempDir()}
+	packed, err := r.tar([]file{{path: "package/index.js", mode: 0o600}, {path: "package/bin/import.js", mode: 0o700}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := r.write("packed.tgz", compress(packed, gzip.BestSpeed)); err != nil {
+		t.Fatal(err)
+	}
+
+	files, err := readTarball(filepath.Join(r.out, "packed.tgz"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, f := range files {
+		got = append(got, fmt.Sprintf("%s %o", f.path, f.mode))
+	}
+	if want := []string{"package/bin/import.js 755", "package/index.js 644"}; !slices.Equal(got, want) {
+		t.Errorf("the files are %q: expected %q", got, want)
 	}
 }
 
