@@ -41,6 +41,32 @@ func TestARetryIsAdvisedOnlyWhereItCanHelp(t *testing.T) {
 	})
 }
 
+func TestAVaultWithoutAGateIsNamedAsTheCause(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		m := newMarket(t)
+		plain := m.vault("Plain Vault")
+		p := newPerson(t, m.address)
+		p.must("wallet", "init")
+
+		for status, mayHaveNoGate := range map[int]bool{
+			http.StatusNotFound:     true,
+			http.StatusUnauthorized: true,
+			http.StatusFound:        true,
+			http.StatusOK:           true,
+			http.StatusBadGateway:   false,
+		} {
+			plain.disturb(func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
+				w.Header().Set("Content-Type", "text/html")
+				w.WriteHeader(status)
+			})
+			code, _, stderr := p.types(t.Context(), "vault", "add", "s", "--class", purchases, "--provider", plain.id)
+			if code != cli.ExitUnavailable || strings.Contains(stderr, "may run no gate") != mayHaveNoGate {
+				t.Errorf("status %d: exit code %d, %s: expected a word of the missing gate: %v", status, code, stderr, mayHaveNoGate)
+			}
+		}
+	})
+}
+
 func TestInitSaysThatThereIsNoSheetYet(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		address, _ := devNode(t)

@@ -27,6 +27,21 @@ type noGateError struct{ error }
 
 func (e noGateError) Unwrap() []error { return []error{e.error, ErrNoGate} }
 
+// discoveryError adds the likely cause to err, the error for another server's answer to the request for a gate's metadata.
+// A plain web server answers that request with 404, a demand to log in, a redirect or a page. A status from 500 on is an outage.
+func discoveryError(err error, status int) error {
+	e, ok := errors.AsType[*grant.Error](err)
+	if !ok || e.Reason != Unreachable || status >= http.StatusInternalServerError {
+		return err
+	}
+
+	e.Detail += ". The provider may run no gate, the server that wallets and grants need: if this lasts, ask the provider"
+	if status == http.StatusNotFound {
+		return noGateError{e}
+	}
+	return e
+}
+
 const maxProblem = 64 << 10 // bytes
 
 // Refused reports whether err is a final refusal, so that the request has had no effect. After any other error, the gate

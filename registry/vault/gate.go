@@ -165,8 +165,8 @@ func (g *Gate) send(ctx context.Context, method, address string, header http.Hea
 		return nil, grant.Errorf(Unreachable, "the vault at %s does not answer: %s", g.Issuer, plain(err.Error()))
 	}
 	if err := g.CheckAnswer(r, answer); err != nil {
-		if answer.StatusCode == http.StatusNotFound && strings.HasPrefix(r.URL.Path, WellKnown) {
-			return nil, noGateError{err}
+		if strings.HasPrefix(r.URL.Path, WellKnown) {
+			return nil, discoveryError(err, answer.StatusCode)
 		}
 		return nil, err
 	}

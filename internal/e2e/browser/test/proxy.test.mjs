@@ -146,3 +146,21 @@ test('no file is lost to a page, a repeat, a move or the closing of her passport
   await answer(p, 'Delete and close');
   await shows(p, 'Your passport is closed');
 });
+
+test('a vault without a gate is named as a possible cause', async () => {
+  const p = await phone();
+  await begin(p, { vault: 'Vault One' });
+  await addFolder(p, 'Purchases');
+
+  // Without CORS headers, the browser shows a plain web server's answer to the page as a failed request.
+  const withoutCORS = (route) => route.abort();
+  for (const [server, mayHaveNoGate] of [[page(404), true], [withoutCORS, true], [page(502), false]]) {
+    await p.page.unrouteAll({ behavior: 'wait' });
+    await p.page.route(`${world.vault.url}/**`, server);
+    await p.page.goto('about:blank');
+    await p.open('#/data/purchases');
+    await comeBack(p);
+    await complains(p, 'The vault does not answer');
+    assert.equal(await p.page.getByRole('alert').filter({ hasText: 'runs a “gate”' }).count(), mayHaveNoGate ? 1 : 0);
+  }
+});

@@ -75,9 +75,20 @@ export const gateOf = (session, provider) =>
   remember(session, `gate ${provider}`, 5 * minute, async () => {
     const found = await party(session, provider)
     const options = { now: () => session.now(), patience, retryFor: minute }
-    const gate = await (found.record ? Gate.discover(found, options) : closedGate(provider, options))
+    const gate = await (found.record ? Gate.discover(found, options).catch(suspectNoGate) : closedGate(provider, options))
     return new GateSession(gate, session.authSigner())
   })
+
+/**
+ * Marks the failed search for a gate whose provider may run none. A plain web server sends no CORS headers, so a browser
+ * cannot tell its answer from an outage. An error with a status is a proxy's report of an outage.
+ * @param {unknown} error
+ * @returns {never}
+ */
+function suspectNoGate(error) {
+  const unanswered = error instanceof Refusal && error.reason === 'unreachable' && error.status === undefined
+  throw unanswered ? Object.assign(error, { mayHaveNoGate: true }) : error
+}
 
 /**
  * The gate of a provider that has closed its record. Its address may have changed hands, so no file is sent there.

@@ -677,6 +677,9 @@ export default {
     'Der Tresor nennt die Freigabe beendet, aber sein Beleg hat keine gültige Signatur. Löschen Sie zur Sicherheit den ' +
     'Ordner.',
   'error.gate.unreachable': 'Der Tresor antwortet nicht. Prüfen Sie Ihre Verbindung und versuchen Sie es gleich noch einmal.',
+  'error.gate.not-discovered':
+    'Der Tresor antwortet nicht. Prüfen Sie Ihre Verbindung und versuchen Sie es gleich noch einmal. Bleibt es so, fragen Sie ' +
+    'den Tresor, ob er ein „Gate“ betreibt: Ohne dieses kann ihn keine Wallet nutzen.',
   'error.gate.unavailable': 'Der Tresor kann gerade nicht antworten. Versuchen Sie es gleich noch einmal.',
   'error.gate.wrong-gate':
     'Der Tresor hat eine Antwort gegeben, die nicht stimmen kann; die Wallet hat angehalten. Versuchen Sie es später oder ' +

@@ -616,6 +616,9 @@ export default {
   'error.grant.unsigned':
     'The vault says that the permission has ended, but its receipt has no valid signature. To be sure, delete the folder.',
   'error.gate.unreachable': 'The vault does not answer. Check your connection, and try again in a moment.',
+  'error.gate.not-discovered':
+    'The vault does not answer. Check your connection, and try again in a moment. If it stays so, ask the vault whether it ' +
+    'runs a “gate”: without one, no wallet can use it.',
   'error.gate.unavailable': 'The vault cannot answer right now. Try again in a moment.',
   'error.gate.wrong-gate':
     'The vault gave an answer that cannot be right, so the wallet has stopped. Try again later, or tell the vault.',

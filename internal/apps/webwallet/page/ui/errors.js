@@ -13,6 +13,7 @@ export function explain(error) {
   if (error instanceof SheetError) return t(`error.sheet.${error.fault}`, { place: error.place, next: (error.place ?? 0) + 1 })
   if (error instanceof PassportFull) return t(`error.full.${error.list}`)
   if (error?.reason === 'damaged' && error.file) return t('error.file.damaged', { name: error.file })
+  if (error?.mayHaveNoGate) return t('error.gate.not-discovered')
   if (error?.reason === 'quota' && error.retryAfter > 0) {
     return t('error.gate.quota.versions', { time: dateTime(Date.now() + error.retryAfter * 1000) })
   }
