@@ -112,7 +112,12 @@ tools_of() {
       need_node
       [ "$form" = short ] || need chromium=chromium
       ;;
-    manual | recipes | interop)
+    manual)
+      need_node
+      need_python
+      [ "$form" = short ] || need rclone=rclone
+      ;;
+    recipes | interop)
       need_node
       need_python
       ;;

@@ -21,8 +21,8 @@ const defaultAddress = "127.0.0.1:7400"
 const endOfBlock = "--- end of a block"
 
 var (
-	// sourceBlock finds a Go file whose first line is its name.
-	sourceBlock = regexp.MustCompile("(?ms)^```go\n(// (\\w+\\.go)\n.*?)^```$")
+	// sourceBlock finds a Go or JavaScript file whose first line is its name.
+	sourceBlock = regexp.MustCompile("(?ms)^```(?:go|js)\n(// (\\w+\\.(?:go|mjs))\n.*?)^```$")
 
 	pageAddress = regexp.MustCompile(`(127\.0\.0\.1|localhost):[0-9]{4}\b`)
 	devNode     = regexp.MustCompile(`(?m)dcann serve --dev .*$`)
@@ -85,7 +85,7 @@ echo
 
 func typePage(t *testing.T, text string) {
 	t.Helper()
-	// The reader saves a Go file where the page shows it.
+	// The reader saves a source file where the page shows it.
 	text = sourceBlock.ReplaceAllString(text, "```sh\ncat > $2 <<'END-OF-FILE'\n${1}END-OF-FILE\n```")
 	blocks := e2e.ShellBlock.FindAllStringSubmatch(text, -1)
 	var commands strings.Builder
