@@ -1,0 +1,78 @@
+// Makes passports, and prints good and bad tokens as JSON. Except for the sign-in, a bad token has exactly one fault.
+//
+//   node tokens.mjs REGISTRY COMPANY VAULT
+import { Registry, create, deactivate, generateKey, signGrant, signSignIn, update } from '@dcann/client'
+import { signToken } from './sign.mjs'
+
+const [address, company, vault] = process.argv.slice(2)
+const registry = new Registry(address)
+const { country } = await registry.info()
+const now = registry.now()
+
+const draft = {
+  aud: vault, grantee: { id: company, epoch: 1 }, nonce: 'nonce', iat: now - 60, exp: now + 86_400, paths: ['s/1'], actions: ['read'],
+  class: ['https://w3id.org/dpv/pd#PurchasesAndSpendingHabit'], purpose: 'https://w3id.org/dpv#ServicePersonalisation',
+}
+
+/** Makes a passport whose keys have these ids. An id begins with its key's use. */
+async function newPassport(ids, alg = 'Ed25519') {
+  const rotation = await generateKey()
+  const keys = Object.fromEntries(await Promise.all(ids.map(async (id) => [id, await generateKey(alg)])))
+  const listed = ids.map((id) => ({ id, key: keys[id].multikey, use: [id.split('-')[0]] }))
+  const made = await create(rotation, country, { kind: 'passport', rotation: [rotation.multikey], keys: listed, strands: [] })
+  await registry.submit(made)
+
+  const { id } = made
+  const signer = (keyId) => ({ id, keyId, key: keys[keyId] })
+  return {
+    id,
+    signer,
+    grant: async (keyId) => (await signGrant(signer(keyId), draft)).text,
+    token: (changes, typ = 'dcann-grant+jwt') =>
+      signToken(keys['grant-1'], { kid: `${id}#grant-1`, typ }, { v: 1, iss: id, ...draft, ...changes }),
+    setKeys: async (change) => registry.submit(await update(rotation, made, { ...made.record, keys: change(listed) }, [], { iat: now })),
+    deactivate: async () => registry.submit(await deactivate(rotation, made)),
+  }
+}
+
+const alice = await newPassport(['grant-1', 'grant-removed', 'grant-retired', 'auth-1'])
+await alice.setKeys((keys) => keys
+  .filter(({ id }) => id !== 'grant-removed')
+  .map((key) => (key.id === 'grant-retired' ? { ...key, retired: now } : key)))
+
+const onlyAuth = await newPassport(['grant-1', 'auth-1'])
+await onlyAuth.setKeys((keys) => keys.filter(({ id }) => id === 'auth-1'))
+
+const closed = await newPassport(['grant-1'])
+await closed.deactivate()
+
+const stranger = await newPassport(['grant-1'], 'ES256')
+await registry.published(stranger.id)
+
+const signIn = await signSignIn(alice.signer('grant-1'), { company, nonce: 'nonce' }, { now })
+const kid = `${alice.id}#grant-1`
+const forged = await signToken(await generateKey(), { kid, typ: 'dcann-grant+jwt' }, { v: 1, iss: alice.id, ...draft })
+
+const good = [
+  ['a grant', alice, await alice.grant('grant-1')],
+  ['a grant with ES256', stranger, await stranger.grant('grant-1')],
+  ['a grant that is signed like the bad tokens', alice, await alice.token({})],
+]
+const bad = [
+  ['a sign-in', alice, signIn.text],
+  ['a sign-in with the claims of a grant', alice, await alice.token({}, 'dcann-signin+jwt')],
+  ["another company's grant", alice, await alice.token({ grantee: { id: vault, epoch: 1 } })],
+  ["a stranger's grant", alice, await stranger.grant('grant-1')],
+  ['a grant that names another issuer', alice, await alice.token({ iss: stranger.id })],
+  ['an expired grant', alice, await alice.token({ exp: now - 10 })],
+  ['a grant without an end', alice, await alice.token({ exp: undefined })],
+  ['a forged grant', alice, forged],
+  ['a token of an auth key', alice, await alice.grant('auth-1')],
+  ['a token of an auth key, with no grant key left', onlyAuth, await onlyAuth.grant('auth-1')],
+  ['a grant of a removed key', alice, await alice.grant('grant-removed')],
+  ['a grant of a retired key', alice, await alice.grant('grant-retired')],
+  ['a grant of a deactivated passport', closed, await closed.grant('grant-1')],
+]
+
+const describe = (isGood) => ([name, passport, text]) => ({ name, text, passport: passport.id, good: isGood })
+console.log(JSON.stringify([...good.map(describe(true)), ...bad.map(describe(false))]))
