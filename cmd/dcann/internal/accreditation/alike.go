@@ -64,8 +64,10 @@ func (x Index) Alike(e *Entry) (found []Alike) {
 	for _, examined := range []bool{true, false} {
 		for _, key := range keys {
 			for _, other := range x[key] {
-				if other.ID != e.ID && examined == (other.Standing.Epoch > 0) && len(found) < maxAlike &&
-					!slices.ContainsFunc(found, func(a Alike) bool { return a.ID == other.ID }) {
+				if other.ID == e.ID || examined != (other.Standing.Epoch > 0) {
+					continue
+				}
+				if len(found) < maxAlike && !slices.ContainsFunc(found, func(a Alike) bool { return a.ID == other.ID }) {
 					by, _, _ := strings.Cut(key, ":")
 					found = append(found, Alike{other.ID, other.Name, other.Standing.Status, by})
 				}

@@ -182,9 +182,15 @@ func (p *Application) Past() string {
 
 // MayBeSold reports whether a detail of its legal identity has changed since its last accreditation, or may have.
 func (p *Application) MayBeSold() bool {
+	if p.unknown != nil {
+		return true
+	}
 	was := p.accredited
 	now := p.Head.Record
-	return p.unknown != nil || was != nil && (was.Name != now.Name || was.LEI != now.LEI || was.Jurisdiction != now.Jurisdiction)
+	if was == nil {
+		return false
+	}
+	return was.Name != now.Name || was.LEI != now.LEI || was.Jurisdiction != now.Jurisdiction
 }
 
 // CheckName refuses a deceptive name. Earlier cluster versions accepted such names.

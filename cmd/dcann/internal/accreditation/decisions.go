@@ -198,8 +198,9 @@ func (f *File) Describe() []string {
 		}
 		signed = append(signed, note...)
 	}
-	return append(append(left, signed...), fmt.Sprintf("in all: %s to sign, %d with warnings; %d declined, %d asked for papers",
-		render.Counted(f.Count(Approved), "approval", "approvals"), warned, f.Count(Declined), f.Count(PapersAsked)))
+	total := fmt.Sprintf("in all: %s to sign, %d with warnings; %d declined, %d asked for papers",
+		render.Counted(f.Count(Approved), "approval", "approvals"), warned, f.Count(Declined), f.Count(PapersAsked))
+	return slices.Concat(left, signed, []string{total})
 }
 
 // unproved shortens a text and removes its padding. A terminal would wrap a padded text into lines that look like ours.

@@ -36,7 +36,8 @@ func parseDomainFile(saved []byte) (domainFile, error) {
 			"expected a text file with the organisation's identifier on a line")
 	}
 	for i, line := range strings.Split(string(text), "\n") {
-		if line, _, _ = strings.Cut(line, "#"); strings.TrimSpace(line) == "" {
+		line, _, _ = strings.Cut(line, "#")
+		if strings.TrimSpace(line) == "" {
 			continue
 		}
 		field, value, _ := strings.Cut(line, ":")

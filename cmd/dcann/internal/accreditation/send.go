@@ -34,7 +34,8 @@ type Outcome struct {
 
 // Fail notes why an approval has not taken effect.
 func (o *Outcome) Fail(err error) {
-	o.Result, o.Detail = Refused, err.Error()
+	o.Result = Refused
+	o.Detail = err.Error()
 	if cli.ExitCode(err) == cli.ExitUnavailable || errors.Is(err, context.Canceled) {
 		o.Result = Unanswered
 	}
@@ -52,7 +53,8 @@ func (f *File) Send(ctx context.Context, c *client.Client, explain func(iat int6
 			continue
 		}
 		status, err := registry.ParseStatus([]byte(d.Status))
-		if err != nil || status.Sub != f.heads[i].ID || status.Head != f.heads[i].Name || status.Status != registry.OrgActive {
+		signed := err == nil && status.Sub == f.heads[i].ID && status.Head == f.heads[i].Name
+		if !signed || status.Status != registry.OrgActive {
 			return nil, cli.Usagef("decision %d is not signed: first sign the file with dcann sign", i+1)
 		}
 		statuses[i] = status
@@ -68,7 +70,8 @@ func (f *File) Send(ctx context.Context, c *client.Client, explain func(iat int6
 			o := &outcomes[i]
 			o.ID = status.Sub
 			o.Name = f.heads[i].Record.Name
-			if o.Result, err = f.Decisions[i].send(ctx, c, status); err != nil {
+			o.Result, err = f.Decisions[i].send(ctx, c, status)
+			if err != nil {
 				o.Fail(explain(status.Iat, cmp.Or(context.Cause(ctx), err)))
 			}
 			if o.Result == Unanswered {
@@ -85,15 +88,19 @@ func (f *File) Send(ctx context.Context, c *client.Client, explain func(iat int6
 // a status for an earlier operation with the same identity, and one that ends a suspension which the reader never saw.
 func (d Decision) send(ctx context.Context, c *client.Client, status *registry.StatusStatement) (result string, _ error) {
 	now, err := c.Record(ctx, status.Sub)
-	switch standing := now.Organisation; {
-	case err != nil:
+	if err != nil {
 		return "", err
-	case now.Head != status.Head || standing == nil:
+	}
+	standing := now.Organisation
+	if now.Head != status.Head || standing == nil {
 		return "", errors.New("the organisation's record has changed since it was read, so nothing is sent: review it again")
-	case standing.Status == registry.OrgActive && standing.Epoch == status.Epoch && standing.Reason == status.Reason &&
-		len(now.AccreditedUses) == len(render.Shown(now).Uses):
+	}
+
+	sameStatus := standing.Status == registry.OrgActive && standing.Epoch == status.Epoch && standing.Reason == status.Reason
+	if sameStatus && len(now.AccreditedUses) == len(render.Shown(now).Uses) {
 		return Already, nil
-	case *standing != d.Standing:
+	}
+	if *standing != d.Standing {
 		return "", fmt.Errorf("the organisation's status has changed since it was read, so nothing is sent: it is %s now",
 			standing.Status)
 	}

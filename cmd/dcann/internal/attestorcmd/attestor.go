@@ -136,7 +136,9 @@ func (r *role) Check(*server.Settings) (err error) {
 		if err != nil {
 			return err
 		}
-		u.Path, u.Host = cmp.Or(u.Path, "/"), strings.ToLower(u.Host) // as a browser names its own page
+		// A browser names its own page in this form.
+		u.Path = cmp.Or(u.Path, "/")
+		u.Host = strings.ToLower(u.Host)
 		c.Wallets[i] = u.String()
 	}
 	return r.checkProvider()
@@ -193,8 +195,9 @@ func (r *role) Load(s *server.Settings) (err error) {
 func webURL(setting, typed string) (*url.URL, error) {
 	text := input.Trim(typed)
 	u, err := url.Parse(text)
-	if err != nil || u.Host == "" || u.User != nil || strings.ContainsAny(text, "?#") || len(text) >= grant.MaxURL ||
-		u.Scheme != "https" && !attest.OnLoopback(text) {
+	plain := err == nil && u.Host != "" && u.User == nil
+	secure := plain && (u.Scheme == "https" || attest.OnLoopback(text))
+	if !secure || strings.ContainsAny(text, "?#") || len(text) >= grant.MaxURL {
 		return nil, cli.Usagef("--%s: expected https://host/…, or http on loopback, without a user name, a query or a fragment",
 			setting)
 	}

@@ -64,7 +64,9 @@ With --accept K the provider accepts the strands of the first K passports; that 
 		Example: `  dcann bench fill -n 1000000 --ids ids.txt --accreditation-key d/accreditation.pem --accept 10000`,
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) (err error) {
-			if f.n < 1 || f.batch < 1 || f.batch > wire.MaxBatch || conns < 1 || accept > f.n {
+			batchInRange := f.batch >= 1 && f.batch <= wire.MaxBatch
+			countsInRange := f.n >= 1 && conns >= 1 && accept <= f.n
+			if !batchInRange || !countsInRange {
 				return cli.Usagef("a flag is out of range: -n and --conns must be at least 1, --batch must be from 1 to %d, "+
 					"and --accept must not exceed -n", wire.MaxBatch)
 			}
@@ -237,7 +239,8 @@ func (f *fill) send(ctx context.Context, conn *connection, request []byte, n int
 		default:
 			err = errors.New(problemOf(status, conn.body))
 		}
-		if ctx.Err() != nil || time.Now().After(deadline) || status/100 == 4 && status != 429 {
+		refused := status/100 == 4 && status != 429
+		if ctx.Err() != nil || time.Now().After(deadline) || refused {
 			return err
 		}
 		select {
@@ -277,5 +280,8 @@ func (f *fill) watchProgress(ctx context.Context) (stop func()) {
 			f.app.Say("%d of %d passports created, %.0f a second, %v left", done, f.n, rate, left)
 		}
 	})
-	return func() { cancel(); gone.Wait() }
+	return func() {
+		cancel()
+		gone.Wait()
+	}
 }

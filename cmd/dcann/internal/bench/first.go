@@ -45,7 +45,9 @@ long a node takes to come back.`,
 			if err := awaitFirst(ctx, target, path); err != nil {
 				return err
 			}
-			_, err = a.Stdout.Write(append(strconv.AppendFloat(nil, float64(time.Since(start).Microseconds())/1e3, 'f', 1, 64), '\n'))
+			millis := float64(time.Since(start).Microseconds()) / 1e3
+			line := strconv.AppendFloat(nil, millis, 'f', 1, 64)
+			_, err = a.Stdout.Write(append(line, '\n'))
 			return err
 		},
 	}

@@ -76,7 +76,8 @@ time without an acknowledged write was. An interrupt ends it early, with its rep
 		Example: `  dcann bench gap --node $N1,$N2,$N3 --read $N2,$N3 --ids ids.txt --duration 10s & sleep 3; kill -9 $LEADER; wait`,
 		Args:    cli.Exactly(),
 		RunE: func(c *cobra.Command, _ []string) (err error) {
-			if g.writers < 1 || g.duration <= 0 || g.readRate <= 0 || g.writeRate < 0 {
+			badRate := g.readRate <= 0 || g.writeRate < 0
+			if g.writers < 1 || g.duration <= 0 || badRate {
 				return cli.Usagef("a flag is out of range: --conns must be at least 1, " +
 					"--duration and --read-rate must be above 0, and --rate must not be negative")
 			}
@@ -214,7 +215,8 @@ func (g *gap) report(took time.Duration, tries []map[string]int, unfinished int,
 	// Writes are sent until the duration is over. A later answer counts as a write, but the time after the
 	// end does not count as a gap.
 	gap, from := longest(g.acked, min(g.duration, took))
-	r.GapMillis, r.GapAtMillis = float64(gap.Microseconds())/1e3, float64(from.Microseconds())/1e3
+	r.GapMillis = float64(gap.Microseconds()) / 1e3
+	r.GapAtMillis = float64(from.Microseconds()) / 1e3
 	for i, part := range reads {
 		for kind, n := range part.Errors {
 			r.ReadErrors[g.readFrom[i].address+" "+kind] += n

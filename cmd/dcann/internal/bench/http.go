@@ -27,7 +27,9 @@ type host struct {
 // parseHost parses the base URL of one node.
 func parseHost(a *cli.Session, base string) (host, error) {
 	u, err := url.Parse(base)
-	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || u.Path != "" && u.Path != "/" {
+	isWeb := err == nil && (u.Scheme == "http" || u.Scheme == "https")
+	hostOnly := isWeb && u.Host != "" && (u.Path == "" || u.Path == "/")
+	if !hostOnly {
 		return host{}, cli.Usagef("--registry %q: expected one node, http://host:port or https://host:port", base)
 	}
 	t := host{address: u.Host, host: u.Host}

@@ -164,7 +164,11 @@ func (m *members) join(ctx context.Context, gate *vault.Gate, answer compare.Ans
 	s := gate.As(grant.Signer{ID: create.ID, KeyID: "auth-1", Key: keys[1]}, vault.ScopeHolder)
 	id := m.Questions.StrandID(m.ID)
 	var place vault.Place
-	if err := m.patiently(ctx, func() (err error) { place, err = s.Place(ctx, id, ""); return err }); err != nil {
+	err = m.patiently(ctx, func() (err error) {
+		place, err = s.Place(ctx, id, "")
+		return err
+	})
+	if err != nil {
 		return err
 	}
 	d, err := registry.NewDisclosure(registry.Strand{ID: id, Provider: gate.Provider, Path: place.Path,
@@ -198,7 +202,9 @@ func (m *members) join(ctx context.Context, gate *vault.Gate, answer compare.Ans
 // patiently repeats a step while a gate is too busy, or has not seen the passport's last change. Members compete for the
 // gate, so it gives up only after two minutes in which none has got on: a gate may cache a record for one.
 func (m *members) patiently(ctx context.Context, step func() error) error {
-	for seen, since := m.steps.Load(), time.Now(); ; time.Sleep(500 * time.Millisecond) {
+	seen := m.steps.Load()
+	since := time.Now()
+	for {
 		err := step()
 		if err == nil {
 			m.steps.Add(1)
@@ -209,9 +215,11 @@ func (m *members) patiently(ctx context.Context, step func() error) error {
 			since = time.Now()
 		}
 		lags := errors.Is(err, vault.Unauthorised) || errors.Is(err, grant.NotYours)
-		if !lags && !vault.Temporary(err) || ctx.Err() != nil || time.Since(since) > 2*time.Minute {
+		retryable := lags || vault.Temporary(err)
+		if !retryable || ctx.Err() != nil || time.Since(since) > 2*time.Minute {
 			return err
 		}
+		time.Sleep(500 * time.Millisecond)
 	}
 }
 

@@ -92,9 +92,9 @@ func sumReports(parts []*result) *result {
 	total := newResult()
 	for _, p := range parts {
 		total.Seconds = max(total.Seconds, p.Seconds)
-		total.Requests = total.Requests + p.Requests
-		total.Items = total.Items + p.Items
-		total.Bytes = total.Bytes + p.Bytes
+		total.Requests += p.Requests
+		total.Items += p.Items
+		total.Bytes += p.Bytes
 		total.latency.Merge(p.latency)
 		for kind, n := range p.Errors {
 			total.Errors[kind] += n
@@ -103,6 +103,10 @@ func sumReports(parts []*result) *result {
 	total.PerSecond = float64(total.Requests) / total.Seconds
 	total.ItemsPerS = float64(total.Items) / total.Seconds
 	micros := func(q float64) float64 { return float64(total.latency.ValueAtPercentile(100*q)) / 1e3 }
-	total.P50Micros, total.P90Micros, total.P99Micros, total.P999Micros, total.MaxMicros = micros(0.5), micros(0.9), micros(0.99), micros(0.999), micros(1)
+	total.P50Micros = micros(0.5)
+	total.P90Micros = micros(0.9)
+	total.P99Micros = micros(0.99)
+	total.P999Micros = micros(0.999)
+	total.MaxMicros = micros(1)
 	return total
 }

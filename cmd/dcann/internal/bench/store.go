@@ -81,7 +81,8 @@ func measureStore(ctx context.Context, dir string, compact bool) (r *storeReport
 	if err != nil {
 		return nil, err
 	}
-	r.OpenMillis, r.Entries = millisSince(start), s.NextPosition()
+	r.OpenMillis = millisSince(start)
+	r.Entries = s.NextPosition()
 	if err := measureOpen(ctx, s, dir, compact, r); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}

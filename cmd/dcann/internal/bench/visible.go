@@ -167,7 +167,9 @@ func (v *visibility) run(ctx context.Context, count int) error {
 		}
 	}
 	r := &v.report
-	r.Changes, r.AckMillis, r.Everywhere = len(v.ack), spanOf(v.ack), spanOf(v.everywhere)
+	r.Changes = len(v.ack)
+	r.AckMillis = spanOf(v.ack)
+	r.Everywhere = spanOf(v.everywhere)
 	r.PollingMillis = float64(pollEvery.Microseconds()) / 1e3
 	for i, n := range v.nodes {
 		r.Nodes = append(r.Nodes, visibleRow{n.address, spanOf(v.seen[i])})

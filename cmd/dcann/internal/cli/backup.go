@@ -36,7 +36,8 @@ func (s *Session) WriteBackup(to string, write func(io.Writer) error) (err error
 	clearPartial(s, dir)
 	draft := outfile.Adopt(tmp, to)
 	defer draft.Discard() // before the lock is released
-	_, err = draft.Commit(outfile.Streamed(write(draft), outfile.Refuse))
+	written := write(draft)
+	_, err = draft.Commit(outfile.Streamed(written, outfile.Refuse))
 	return err
 }
 

@@ -57,9 +57,12 @@ func CheckTyped(s *Session, c *cobra.Command, args []string) {
 			args[i] = CleanID(arg)
 		}
 	}
+	if c.Name() == "serve" { // serve checks its own
+		return
+	}
 	for _, name := range []string{"country", "jurisdiction"} {
 		f := c.Flags().Lookup(name)
-		if f == nil || f.Value.Type() != "string" || f.Value.String() == "" || c.Name() == "serve" { // serve checks its own
+		if f == nil || f.Value.Type() != "string" || f.Value.String() == "" {
 			continue
 		}
 		if doubt := input.Doubt(registry.Country(f.Value.String())); doubt != "" {

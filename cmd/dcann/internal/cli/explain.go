@@ -47,7 +47,8 @@ func Explain(s *Session, err error) {
 		problem.ID = u.Letter.ID
 		problem.Op = u.Letter.Op
 		if u.Outbox != nil {
-			problem.Again, problem.Outbox = u.Letter.Command, u.Outbox.Path()
+			problem.Again = u.Letter.Command
+			problem.Outbox = u.Outbox.Path()
 		}
 	}
 	if errors.As(err, &typed) {

@@ -17,7 +17,8 @@ import (
 // With private, which is a flag's value, every address is.
 func (n *Network) GateTransport(own, provider registry.ID, private bool) (http.RoundTripper, error) {
 	t, err := n.VaultTransport(private)
-	if err == nil && !private && own.Country().UserAssigned() && provider.Country().UserAssigned() {
+	testCountries := err == nil && own.Country().UserAssigned() && provider.Country().UserAssigned()
+	if testCountries && !private {
 		return fetch.WithLocalhost(t), nil
 	}
 	return t, err

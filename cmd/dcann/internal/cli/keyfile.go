@@ -34,7 +34,8 @@ func PeekKey(path string) (KeyFile, error) {
 	if k.saved, err = ReadLimited(f, path, keyfile.MaxBytes); err != nil {
 		return KeyFile{}, fmt.Errorf("key file: %w", err)
 	}
-	switch k.Key, err = keyfile.Parse(k.saved); {
+	k.Key, err = keyfile.Parse(k.saved)
+	switch {
 	case errors.Is(err, keyfile.ErrSealed):
 		k.Sealed = true
 	case err != nil:

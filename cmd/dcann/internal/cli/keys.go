@@ -81,13 +81,17 @@ func exists(file string) bool {
 // typedKey is PublicKey for an argument that names no file.
 func (ring *Keyring) typedKey(arg string) (jws.Multikey, *Signer, error) {
 	key, err := keyfile.ParseMultikey(arg)
-	if text := input.Token(arg); err != nil && len(text) > 40 && text[0] == 'z' && !strings.ContainsAny(text, "/.") {
-		return "", nil, Usagef("key %q is mistyped: %v", arg, err)
-	} else if err != nil {
-		return "", nil, Usagef("key %q: expected a key file, or a Multikey (z6Mk… or zDn…), or the name of a key in your "+
-			"wallet directory%s", arg, ring.nearKey(arg))
+	if err == nil {
+		return key.Multikey(), nil, nil
 	}
-	return key.Multikey(), nil, nil
+
+	text := input.Token(arg)
+	looksLikeKey := len(text) > 40 && text[0] == 'z' && !strings.ContainsAny(text, "/.")
+	if looksLikeKey {
+		return "", nil, Usagef("key %q is mistyped: %v", arg, err)
+	}
+	return "", nil, Usagef("key %q: expected a key file, or a Multikey (z6Mk… or zDn…), or the name of a key in your "+
+		"wallet directory%s", arg, ring.nearKey(arg))
 }
 
 // nearKey returns the end of a message that names a key of the wallet directory that name may mean.

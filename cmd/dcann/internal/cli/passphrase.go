@@ -33,7 +33,8 @@ func (ring *Keyring) Unseal(path string, file []byte) (plain []byte, err error) 
 		return nil, fmt.Errorf("%w: %w", keyfile.ErrSealed, err)
 	}
 	if ring.passphrase != "" {
-		if plain, err = unsealTyped(file, ring.passphrase); given || !errors.Is(err, keyfile.ErrPassphrase) {
+		plain, err = unsealTyped(file, ring.passphrase)
+		if given || !errors.Is(err, keyfile.ErrPassphrase) {
 			return plain, err
 		}
 	}
@@ -42,7 +43,8 @@ func (ring *Keyring) Unseal(path string, file []byte) (plain []byte, err error) 
 		if err != nil {
 			return nil, fmt.Errorf("%w, and %w", keyfile.ErrSealed, err)
 		}
-		if plain, err = unsealTyped(file, typed); tries == 1 || !errors.Is(err, keyfile.ErrPassphrase) {
+		plain, err = unsealTyped(file, typed)
+		if tries == 1 || !errors.Is(err, keyfile.ErrPassphrase) {
 			ring.passphrase = typed
 			return plain, err
 		}
@@ -92,13 +94,16 @@ func readPassphrase(path string) (string, error) {
 // NewPassphrase returns the passphrase to seal a key with: that of file if it is not empty, else the given one unless
 // ask is set, else one that is typed twice. Its errors are usage errors.
 func (ring *Keyring) NewPassphrase(file string, ask bool) (passphrase string, err error) {
-	given := false
 	if file != "" {
 		passphrase, err = readPassphrase(file)
-	} else if given, err = ring.givenPassphrase(); given && !ask {
-		passphrase = ring.passphrase
-	} else if err == nil {
-		passphrase, err = ring.askTwice()
+	} else {
+		var given bool
+		given, err = ring.givenPassphrase()
+		if given && !ask {
+			passphrase = ring.passphrase
+		} else if err == nil {
+			passphrase, err = ring.askTwice()
+		}
 	}
 	if ask && errors.Is(err, errNoPassphrase) {
 		err = errors.New("the key is sealed already (encrypted): to change its passphrase, give --new-passphrase-file")
@@ -136,10 +141,11 @@ func openTerminal() (*os.File, error) {
 func (ring *Keyring) askSecret(prompt string) (string, error) {
 	terminal, _ := ring.session.Stdin.(*os.File)
 	if !ring.session.Interactive() {
-		var err error
 		if !isTerminal(ring.session.Stderr) {
 			return "", errNoPassphrase
-		} else if terminal, err = openTerminal(); err != nil {
+		}
+		var err error
+		if terminal, err = openTerminal(); err != nil {
 			return "", errNoPassphrase
 		}
 		defer terminal.Close()

@@ -65,7 +65,10 @@ func (s *Session) Network() *Network {
 	return &s.network
 }
 
-func (s *Session) tieParts() { s.keyring.session, s.network.session = s, s }
+func (s *Session) tieParts() {
+	s.keyring.session = s
+	s.network.session = s
+}
 
 // Clock returns the time that statements carry, in Unix seconds.
 func (s *Session) Clock() int64 { return s.Now().Unix() }

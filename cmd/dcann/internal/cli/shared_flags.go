@@ -17,7 +17,9 @@ const PrintsCSV = "csv"
 func checkOutput(s *Session, c *cobra.Command) error {
 	csv := c.Annotations[PrintsCSV] != ""
 	out := c.Flags().Lookup("out")
-	if csv && out != nil && s.Output == "text" && !c.Flags().Changed("output") && strings.EqualFold(filepath.Ext(out.Value.String()), ".csv") {
+	outIsCSV := out != nil && strings.EqualFold(filepath.Ext(out.Value.String()), ".csv")
+	defaultOutput := s.Output == "text" && !c.Flags().Changed("output")
+	if csv && outIsCSV && defaultOutput {
 		s.Output = "csv"
 	}
 	switch {

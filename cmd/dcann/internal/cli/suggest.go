@@ -41,7 +41,8 @@ func NearCommand(c *cobra.Command, word string) string {
 			}
 		}
 	}
-	if near = append(near, below...); near == nil {
+	near = append(near, below...)
+	if near == nil {
 		near = input.Nearest(word, names)
 	}
 	for i := range near {

@@ -78,9 +78,11 @@ func cleanList(f *pflag.Flag, typed string) (string, error) {
 		if i > 0 {
 			item = strings.TrimLeft(item, " ")
 		}
-		if items[i], err = clean(f, item); err != nil && len(items) > 1 {
+		items[i], err = clean(f, item)
+		if err != nil && len(items) > 1 {
 			return "", fmt.Errorf("%q: %w", item, err)
-		} else if err != nil {
+		}
+		if err != nil {
 			return "", err
 		}
 	}

@@ -56,9 +56,10 @@ func (z *ZoneFlags) Config(s *Session) (c federation.Config, err error) {
 	c.Timeout = min(s.Timeout, federation.DefaultTimeout)
 	c.ProxyAll = s.ProxyAll
 	c.ProxyByName = s.ProxyByName
-	if c.Root, err = ReadJSON(z.root, federation.MaxRole); err == nil {
-		c.TLS, err = s.Network().TLS()
+	if c.Root, err = ReadJSON(z.root, federation.MaxRole); err != nil {
+		return c, err
 	}
+	c.TLS, err = s.Network().TLS()
 	return c, err
 }
 

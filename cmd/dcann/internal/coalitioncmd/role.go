@@ -165,7 +165,10 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	}))
 	return &server.Parts{Public: c.Handler(), Admin: admin, Run: server.Runs(c.Run),
 		Ready: func() ([]string, error) { return health(c.Status()) },
-		Close: func() error { config.Company.Close(); return rows.Close() }}, nil
+		Close: func() error {
+			config.Company.Close()
+			return rows.Close()
+		}}, nil
 }
 
 func health(s coalition.Status) (warnings []string, notReady error) {

@@ -66,7 +66,8 @@ func (r *askFlags) ask() (grant.Ask, error) {
 	if r.signInAlone() {
 		return ask, nil
 	}
-	ask.Purpose, ask.Class = cli.Expand(dpv.PurposePrefix, []string{r.Purpose})[0], cli.Expand(dpv.PersonalDataPrefix, r.Class)
+	ask.Purpose = cli.Expand(dpv.PurposePrefix, []string{r.Purpose})[0]
+	ask.Class = cli.Expand(dpv.PersonalDataPrefix, r.Class)
 	shapes, classes, since, err := r.shapes.Read()
 	if err != nil {
 		return ask, err
@@ -74,7 +75,8 @@ func (r *askFlags) ask() (grant.Ask, error) {
 	ask.Shapes = shapes
 	ask.Since = since
 	ask.Class = append(ask.Class, slices.DeleteFunc(classes, func(c string) bool { return slices.Contains(ask.Class, c) })...)
-	switch ask.Links, err = readLinkAsks(r.links, r.assurance); {
+	ask.Links, err = readLinkAsks(r.links, r.assurance)
+	switch {
 	case err != nil:
 		return ask, err
 	case len(ask.Class) > 0:

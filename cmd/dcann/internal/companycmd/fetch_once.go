@@ -80,8 +80,9 @@ func settleAppend(ctx context.Context, c *company.Company, path string, digest r
 		if err != nil {
 			return nil, false, err
 		}
-		if r.Event == grant.EventAppended && r.Grant == note.Grant && r.S256 == digest && r.Iat >= since && !r.Void &&
-			strings.HasSuffix(note.Location, "/"+r.Path+"/") {
+		sameFile := r.Event == grant.EventAppended && r.Grant == note.Grant && r.S256 == digest
+		counts := r.Iat >= since && !r.Void
+		if sameFile && counts && strings.HasSuffix(note.Location, "/"+r.Path+"/") {
 			return r.Receipt, true, nil
 		}
 	}

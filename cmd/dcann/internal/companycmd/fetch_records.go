@@ -65,7 +65,8 @@ func runFetchRecords(ctx context.Context, opts *fetchRecordsOptions) error {
 	return opts.withAccess(ctx, func(access *company.Access) error {
 		since := access.Grant().Since
 		m := opts.months
-		if sh.Dated && m != (company.Months{}) && m.From < since && (m.To == "" || m.To >= since) {
+		spansStart := m.From < since && (m.To == "" || m.To >= since)
+		if sh.Dated && m != (company.Months{}) && spansStart {
 			s.Say("the grant covers only records from %s on, so earlier months are left out", since)
 		}
 		var records, bad, repeated int
@@ -78,9 +79,9 @@ func runFetchRecords(ctx context.Context, opts *fetchRecordsOptions) error {
 			if err := write(f); err != nil {
 				return err
 			}
-			records = records + len(f.Records)
-			bad = bad + f.Bad
-			repeated = repeated + f.Repeated
+			records += len(f.Records)
+			bad += f.Bad
+			repeated += f.Repeated
 			switch f.Signature() {
 			case "void":
 				s.Say("WARNING: no valid signature covers %s: %v", f.Name, f.Fault)
@@ -140,7 +141,8 @@ func readRecords(ctx context.Context, s *cli.Session, sh shape.Shape, file strin
 		return nil, err
 	}
 	for i, line := range bytes.Split(text, []byte("\n")) {
-		if line = bytes.TrimSpace(line); len(line) == 0 {
+		line = bytes.TrimSpace(line)
+		if len(line) == 0 {
 			continue
 		}
 		if err := sh.Check(line); err != nil {

@@ -141,10 +141,15 @@ func showOfferLines(session *cli.Session, lines []grant.OfferLine) error {
 	for _, l := range lines {
 		s := shownOffer{Line: l.Number, Status: "live"}
 		if l.Err != nil {
-			s.Status, s.Problem = "refused", l.Err.Error()
+			s.Status = "refused"
+			s.Problem = l.Err.Error()
 		}
 		if o := l.Offer; o != nil {
-			s.ID, s.Title, s.Tags, s.Gives, s.Expires = o.ID, o.Title, o.Tags, render.Gives(o), o.Expires.UTC()
+			s.ID = o.ID
+			s.Title = o.Title
+			s.Tags = o.Tags
+			s.Gives = render.Gives(o)
+			s.Expires = o.Expires.UTC()
 			if !session.Now().Before(o.Expires) {
 				s.Status = "expired"
 			}

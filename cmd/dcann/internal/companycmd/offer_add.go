@@ -86,10 +86,14 @@ func runOfferAdd(ctx context.Context, opts *offerAddOptions) error {
 // tidyListing normalises the case and the spaces of the id, the title and the tags, and drops repeated tags.
 func tidyListing(l grant.Listing) grant.Listing {
 	label := func(typed string) string { return strings.Join(strings.Fields(names.Fold(input.Trim(typed))), "-") }
+	l.ID = label(l.ID)
+	l.Title = names.Normal(strings.Join(strings.Fields(l.Title), " "))
+
 	typed := l.Tags
-	l.ID, l.Title, l.Tags = label(l.ID), names.Normal(strings.Join(strings.Fields(l.Title), " ")), nil
+	l.Tags = nil
 	for _, tag := range typed {
-		if tag = strings.TrimPrefix(label(tag), "#"); tag != "" && !slices.Contains(l.Tags, tag) {
+		tag = strings.TrimPrefix(label(tag), "#")
+		if tag != "" && !slices.Contains(l.Tags, tag) {
 			l.Tags = append(l.Tags, tag)
 		}
 	}

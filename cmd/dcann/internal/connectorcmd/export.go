@@ -66,10 +66,13 @@ func (o *exportOptions) complete(ctx context.Context) (err error) {
 		return cli.Usagef("the argument OUT is - (standard output): expected a file, so that the export can be resumed")
 	}
 	c.CSV = strings.EqualFold(filepath.Ext(c.File), ".csv")
-	if c.API = strings.TrimSuffix(strings.TrimRight(input.Trim(c.API), "/"), "/v1"); !strings.Contains(c.API, "://") {
+	c.API = strings.TrimSuffix(strings.TrimRight(input.Trim(c.API), "/"), "/v1")
+	if !strings.Contains(c.API, "://") {
 		c.API = "http://" + c.API // as the setting api has it
 	}
-	if u, err := url.Parse(c.API); err != nil || u.Host == "" || u.User != nil || u.Scheme != "http" && u.Scheme != "https" {
+	u, err := url.Parse(c.API)
+	isWeb := err == nil && (u.Scheme == "http" || u.Scheme == "https")
+	if !isWeb || u.Host == "" || u.User != nil {
 		return cli.Usagef("--api: expected a URL such as http://%s", defaultAPI)
 	}
 	var secret []byte
@@ -81,7 +84,8 @@ func (o *exportOptions) complete(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	if c.Secret = input.Trim(string(secret)); c.Secret == "" || strings.ContainsAny(c.Secret, "\r\n") {
+	c.Secret = input.Trim(string(secret))
+	if c.Secret == "" || strings.ContainsAny(c.Secret, "\r\n") {
 		return cli.Usagef("--secret-file: expected the application's secret alone, on one line")
 	}
 	c.Transport, err = o.session.Network().Transport()

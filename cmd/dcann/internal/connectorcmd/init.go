@@ -146,7 +146,8 @@ func (o *initOptions) read(ctx context.Context, text []byte) (id registry.ID, no
 	if err != nil {
 		return "", none, err
 	}
-	if err = cmp.Or(r.Check(s), r.readTrees()); err == nil {
+	err = cmp.Or(r.Check(s), r.readTrees())
+	if err == nil {
 		err = r.settings.Check(checked)
 	}
 	if err != nil {

@@ -108,7 +108,8 @@ func (o *initOptions) draft(ctx context.Context) (_ []byte, err error) {
 		}
 	}
 	var text bytes.Buffer
-	err = template.Must(template.New("").Funcs(template.FuncMap{"yaml": inline}).Parse(settingsTemplate)).Execute(&text, s)
+	tmpl := template.Must(template.New("").Funcs(template.FuncMap{"yaml": inline}).Parse(settingsTemplate))
+	err = tmpl.Execute(&text, s)
 	return text.Bytes(), err
 }
 
@@ -180,7 +181,8 @@ func (o *initOptions) trust(files map[string][]byte) (_ map[string]any, err erro
 	}
 	zone, err := a.Zone.Config(a)
 	if errors.Is(err, cli.ErrNoZone) {
-		settings["trust"], settings["registry"] = "trust.txt", a.Registry
+		settings["trust"] = "trust.txt"
+		settings["registry"] = a.Registry
 		files["trust.txt"], _, err = cli.TrustText(a)
 		return settings, err
 	}
@@ -189,7 +191,9 @@ func (o *initOptions) trust(files map[string][]byte) (_ map[string]any, err erro
 			zone.Sources[i], err = filepath.Abs(source)
 		}
 	}
-	settings["zone"], settings["zone-root"], files["root.json"] = zone.Sources, "root.json", zone.Root
+	settings["zone"] = zone.Sources
+	settings["zone-root"] = "root.json"
+	files["root.json"] = zone.Root
 	return settings, err
 }
 

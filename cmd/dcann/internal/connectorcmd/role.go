@@ -62,15 +62,22 @@ func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err 
 	admin.Handle("POST "+pathBackup, serveBackup(config))
 	return &server.Parts{Public: c.Public, Admin: admin, Ready: c.Ready,
 		Describe: func(ready *server.Readiness) {
-			ready.Issuer, ready.API = config.URL, "http://"+listener.Addr().String()
+			ready.Issuer = config.URL
+			ready.API = "http://" + listener.Addr().String()
 		},
 		Run: func(ctx context.Context) error {
 			all, ctx := errgroup.WithContext(ctx)
-			all.Go(func() error { c.Run(ctx); return nil })
+			all.Go(func() error {
+				c.Run(ctx)
+				return nil
+			})
 			all.Go(func() error { return serveAPI(ctx, env, listener, countRequests(env.Metrics, c.API)) })
 			return all.Wait()
 		},
-		Close: func() error { c.Close(); return config.Rows.Close() }}, nil
+		Close: func() error {
+			c.Close()
+			return config.Rows.Close()
+		}}, nil
 }
 
 // serveAPI answers until ctx ends. Requests under way then get the server's grace.

@@ -112,7 +112,8 @@ func (r *role) addScope(e process.Entry) error {
 	f := pflag.NewFlagSet("", pflag.ContinueOnError)
 	read := companycmd.AddAsk(f)
 	months := f.Int("months", 0, "")
-	f.Lookup("since").Hidden, f.Lookup("redirect-uri").Hidden = true, true
+	f.Lookup("since").Hidden = true
+	f.Lookup("redirect-uri").Hidden = true
 	process.Mark(f, process.IsPath, "terms-file")
 	if err := e.Apply(f); err != nil {
 		return err
@@ -125,7 +126,8 @@ func (r *role) addScope(e process.Entry) error {
 		return fmt.Errorf("scope-defaults: %w", err)
 	}
 	if !ownUse && !f.Changed("shape") && !f.Changed("class") { // these two defaults do not apply to links alone
-		f.Lookup("action").Changed, f.Lookup("frequency").Changed = false, false
+		f.Lookup("action").Changed = false
+		f.Lookup("frequency").Changed = false
 	}
 	switch {
 	case !f.Changed("shape") && !f.Changed("class") && !f.Changed("link"):
@@ -169,7 +171,8 @@ func (r *role) addApplication(e process.Entry) error {
 		return errors.New("another application has the same secret: give each its own, " +
 			"since the API identifies an application by its secret")
 	}
-	a.Secret, a.WebhookSecret = secrets[0], strings.Join(webhookSecrets, " ")
+	a.Secret = secrets[0]
+	a.WebhookSecret = strings.Join(webhookSecrets, " ")
 	if len(secrets) == 2 {
 		a.SecondSecret = secrets[1]
 	}

@@ -60,7 +60,8 @@ func (d *Desk) read(ctx context.Context, typed string, checkAgain bool) (v view,
 		return v, err
 	}
 	e := v.Asked.Entry()
-	e.Alike, e.Check = l.index.Alike(e), d.queue.check(ctx, e, checkAgain)
+	e.Alike = l.index.Alike(e)
+	e.Check = d.queue.check(ctx, e, checkAgain)
 	v.row = &row{Entry: *e}
 	return v, d.notes.fill(v.row)
 }
@@ -84,8 +85,10 @@ func (d *Desk) decide(w http.ResponseWriter, r *http.Request) error {
 		return fmt.Errorf("your decision is not saved: %w. Your note was: %s", err, text)
 	}
 	verdict := accreditation.Verdict(r.FormValue("verdict"))
-	v.Typed, v.Sold = text, r.FormValue("sold") != "" && v.Asked.MayBeSold()
-	if v.Problem = v.refuse(verdict, r.PostForm); v.Problem != "" {
+	v.Typed = text
+	v.Sold = r.FormValue("sold") != "" && v.Asked.MayBeSold()
+	v.Problem = v.refuse(verdict, r.PostForm)
+	if v.Problem != "" {
 		return show(w, http.StatusConflict, "application", v.Name, v)
 	}
 	var epoch uint64

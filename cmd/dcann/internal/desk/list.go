@@ -92,7 +92,8 @@ func (r *row) Unapproved() *note {
 func (r *row) StillInFile() *note {
 	now := r.Decided()
 	for _, n := range r.Notes {
-		if r.Waits != "" && !n.Saved.IsZero() && n.about(&r.Entry) && (now.Verdict != n.Verdict || now.Epoch != n.Epoch) {
+		inFile := r.Waits != "" && !n.Saved.IsZero() && n.about(&r.Entry)
+		if inFile && (now.Verdict != n.Verdict || now.Epoch != n.Epoch) {
 			return &n
 		}
 	}
@@ -194,7 +195,8 @@ func (d *Desk) spreadsheet(w http.ResponseWriter, r *http.Request) error {
 		if row.Unapproved() != nil {
 			alert = "accredited without your approval"
 		}
-		entries[i], cells[row.ID] = &row.Entry, []string{string(n.Verdict), n.Note, alert}
+		entries[i] = &row.Entry
+		cells[row.ID] = []string{string(n.Verdict), n.Note, alert}
 	}
 	d.offer(w, "text/csv; charset=utf-8", "queue", ".csv")
 	_ = accreditation.WriteCSV(w, entries, []string{accreditation.DecisionColumn, "note", "alert"},

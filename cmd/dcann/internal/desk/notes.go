@@ -44,7 +44,8 @@ func openNotes(path string) (notes, error) {
 		_, err := tx.CreateBucketIfNotExists(bucket)
 		return err
 	})
-	if err = errors.Join(err, durable.SyncDir(filepath.Dir(path))); err != nil {
+	err = errors.Join(err, durable.SyncDir(filepath.Dir(path)))
+	if err != nil {
 		return notes{}, errors.Join(err, db.Close())
 	}
 	return notes{db}, nil

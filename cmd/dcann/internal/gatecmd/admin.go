@@ -166,7 +166,8 @@ func findCustomers(ctx context.Context, cs *gate.Customers, c call) (all []gate.
 		if one.Since.Format("2006-01") > c.Month { // a bill by plan must not have her yet
 			return nil
 		}
-		one.Months, one.Status = []gate.Usage{usageIn(one, c.Month)}, one.StatusIn(c.Month)
+		one.Months = []gate.Usage{usageIn(one, c.Month)}
+		one.Status = one.StatusIn(c.Month)
 		all = append(all, one)
 		return nil
 	})

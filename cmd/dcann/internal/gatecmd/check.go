@@ -73,7 +73,8 @@ type report []finding
 func (r *report) add(server, test, note string, err error) {
 	f := finding{server, test, "ok", note}
 	if err != nil {
-		f.Result, f.Detail = failed, strings.Join(strings.Fields(err.Error()), " ")
+		f.Result = failed
+		f.Detail = strings.Join(strings.Fields(err.Error()), " ")
 	} else if note != "" {
 		f.Result = "note"
 	}

@@ -134,8 +134,12 @@ away or closed her passport before that month. To find out, the gate looks up ea
 // describeStatus adds the day on which a customer has left.
 func describeStatus(c gate.Customer) string {
 	word := map[string]string{"active": " until ", "left": " on "}[c.Status]
-	if last := len(c.Away) - 1; word != "" && last >= 0 && c.Away[last].To.IsZero() && !c.Away[last].From.IsZero() {
-		return c.Status + word + date(c.Away[last].From)
+	if word == "" || len(c.Away) == 0 {
+		return c.Status
+	}
+	last := c.Away[len(c.Away)-1]
+	if last.To.IsZero() && !last.From.IsZero() {
+		return c.Status + word + date(last.From)
 	}
 	return c.Status
 }
@@ -170,7 +174,8 @@ func showCustomer(a *cli.Session, c gate.Customer) error {
 		months = []gate.Usage{{Month: thisMonth()}}
 	}
 	for _, u := range months {
-		csv, text = append(csv, customerCells(c, u)), append(text, append([]string{u.Month}, byteCounts(u.Peak, u.Sent, u.Received)...))
+		csv = append(csv, customerCells(c, u))
+		text = append(text, append([]string{u.Month}, byteCounts(u.Peak, u.Sent, u.Received)...))
 	}
 	if a.Output == "csv" {
 		return writeCSV(a, csv)
