@@ -41,12 +41,14 @@ func rootOf(s *cli.Session, whole bool) *cobra.Command {
 maps a person's passport to the endpoints of her vaults and to her public keys.`)
 	root.Example = `  dcann demo          run two countries on this machine, and see a passport resolved
   dcann help trial    type the commands of all parties yourself`
+
 	root.SilenceErrors = true
 	root.SilenceUsage = true
 	root.SetOut(s.Stdout)
 	root.SetErr(s.Stderr)
 	root.SetIn(s.Stdin)
 	root.SetFlagErrorFunc(cli.FlagError)
+
 	cli.AddSharedFlags(s, root.PersistentFlags())
 	root.PersistentPreRunE = func(c *cobra.Command, args []string) error {
 		if err := cli.Begin(s, c); err != nil {
@@ -55,6 +57,7 @@ maps a person's passport to the endpoints of her vaults and to her public keys.`
 		cli.CheckTyped(s, c, args)
 		return nil
 	}
+
 	for name, build := range clientCommands {
 		if whole || slices.Contains(s.Args, name) {
 			root.AddCommand(build(s))
@@ -63,9 +66,11 @@ maps a person's passport to the endpoints of her vaults and to her public keys.`
 	if whole {
 		root.AddCommand(serverCommands(s)...)
 	}
+
 	addVersionFlag(root, s)
 	cli.Choices(root, "output", "text", "json", "csv")
 	help.Install(root)
+
 	root.InitDefaultCompletionCmd()
 	for _, c := range root.Commands() {
 		if c.Name() == "completion" {

@@ -21,6 +21,7 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 			s.Env[name] = value
 		}
 	}
+
 	err := execute(ctx, s)
 	if err != nil {
 		cli.Explain(s, err)

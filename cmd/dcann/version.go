@@ -20,6 +20,7 @@ func buildVersion() string {
 	if version != "" {
 		return version
 	}
+
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return "unknown"
@@ -27,6 +28,7 @@ func buildVersion() string {
 	if v := info.Main.Version; v != "" && v != "(devel)" {
 		return v
 	}
+
 	revision := "devel"
 	dirty := ""
 	for _, s := range info.Settings {

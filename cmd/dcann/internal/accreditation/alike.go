@@ -85,6 +85,7 @@ func keysOf(e *Entry) []string {
 	if e.LEI != "" {
 		keys = append(keys, "LEI:"+e.LEI)
 	}
+
 	var letters []rune
 	near := "name::"
 	for _, r := range plain {
@@ -94,6 +95,7 @@ func keysOf(e *Entry) []string {
 			letters = append(letters, r)
 		}
 	}
+
 	if n := len(letters); n >= minNear-1 && n <= maxNear {
 		keys = append(keys, near+string(letters))
 		for i := 0; i < n && n >= minNear; i++ {

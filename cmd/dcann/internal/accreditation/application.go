@@ -37,6 +37,7 @@ func FetchApplication(ctx context.Context, c *client.Client, id registry.ID) (*A
 	if err := signing.Expect(history, registry.Organisation); err != nil {
 		return nil, err
 	}
+
 	shown, err := c.Record(ctx, id)
 	operations := history.Operations()
 	head := operations[len(operations)-1].Operation
@@ -49,6 +50,7 @@ func FetchApplication(ctx context.Context, c *client.Client, id registry.ID) (*A
 		return nil, registry.Errorf(registry.Conflict, "the accreditation of %s is revoked, which is final: "+
 			"the organisation cannot be accredited again", id)
 	}
+
 	asked := &Application{Head: head, Standing: *shown.Organisation, uses: shown.AccreditedUses}
 	if asked.Standing.Epoch > 0 {
 		asked.accredited, asked.unknown = lastAccredited(ctx, c, history)
@@ -67,10 +69,12 @@ func lastAccredited(ctx context.Context, c *client.Client, history *registry.Rep
 	if err != nil || bundle.Record == nil {
 		return nil, err
 	}
+
 	records := map[registry.OpID]*registry.Record{}
 	for _, accepted := range history.Operations() {
 		records[accepted.Operation.Name] = accepted.Operation.Record
 	}
+
 	for _, entry := range bundle.Record.Entries {
 		if s, err := registry.ReplayStatus([]byte(entry.JWS)); err == nil && s.Status == registry.OrgActive {
 			last = records[s.Head]
@@ -113,6 +117,7 @@ func compare(was, record *registry.Record) (all []Detail) {
 		}
 		all = append(all, now)
 	}
+
 	for _, use := range record.Uses {
 		d := Detail{Name: "use", Value: render.FormatUse(use), Use: &use}
 		if !slices.ContainsFunc(was.Uses, use.Equal) {
@@ -120,11 +125,13 @@ func compare(was, record *registry.Record) (all []Detail) {
 		}
 		all = append(all, d)
 	}
+
 	for _, use := range was.Uses {
 		if !slices.ContainsFunc(record.Uses, use.Equal) {
 			all = append(all, Detail{"no longer", render.FormatUse(use), &use, "DROPPED"})
 		}
 	}
+
 	for _, e := range record.Endpoints {
 		all = append(all, Detail{Name: "endpoint", Value: e.URL + " (it can change without you)"})
 	}

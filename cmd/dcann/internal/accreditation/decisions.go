@@ -61,6 +61,7 @@ func (p *Application) changes() (all []string) {
 	if past := p.Past(); past != "" && p.Standing.Epoch > 0 {
 		return []string{past}
 	}
+
 	for _, d := range p.Details() {
 		if d.Change != "" && d.Use != nil {
 			all = append(all, d.Change+" use "+d.Value)
@@ -68,6 +69,7 @@ func (p *Application) changes() (all []string) {
 			all = append(all, d.Name+" "+d.Change)
 		}
 	}
+
 	if len(all) > maxChanges {
 		all = append(all[:maxChanges-1], fmt.Sprintf("and %d more changes of its uses", len(all)-maxChanges+1))
 	}
@@ -120,6 +122,7 @@ func NewFile(policy registry.Policy, decisions []Decision) (*File, error) {
 		if err != nil {
 			return nil, fmt.Errorf("decision %d: %w", i+1, err)
 		}
+
 		f.heads = append(f.heads, head)
 	}
 	return f, nil
@@ -169,12 +172,14 @@ func (f *File) Describe() []string {
 		if d.Note != "" {
 			note = append(note, line("note", strconv.Quote(unproved(d.Note))))
 		}
+
 		if d.Verdict != Approved {
 			left = append(left, fmt.Sprintf("not signed, %s: %q, %s", strings.ReplaceAll(string(d.Verdict), "-", " "),
 				unproved(head.Record.Name), head.ID))
 			left = append(left, note...)
 			continue
 		}
+
 		verb := "becomes"
 		if d.Standing.Status == registry.OrgActive {
 			verb = "stays"
@@ -184,12 +189,14 @@ func (f *File) Describe() []string {
 		if d.Reason != "" {
 			signed = append(signed, line("public reason", strconv.Quote(d.Reason)))
 		}
+
 		if len(d.Changes) > 0 || verb == "stays" {
 			signed = append(signed, "  its old status and these changes come from dcann org desk or accredit, and are not signed:")
 		}
 		for _, change := range d.Changes {
 			signed = append(signed, line("  change", unproved(change)))
 		}
+
 		for j, warning := range d.warnings() {
 			signed = append(signed, "  WARNING: "+unproved(warning))
 			if j == 0 {
@@ -198,6 +205,7 @@ func (f *File) Describe() []string {
 		}
 		signed = append(signed, note...)
 	}
+
 	total := fmt.Sprintf("in all: %s to sign, %d with warnings; %d declined, %d asked for papers",
 		render.Counted(f.Count(Approved), "approval", "approvals"), warned, f.Count(Declined), f.Count(PapersAsked))
 	return slices.Concat(left, signed, []string{total})
@@ -234,6 +242,7 @@ func (f *File) Sign(key jws.PrivateKey, at time.Time) error {
 		return cli.Usagef("the key %s is not an accreditation key of country %s: expected one of %v", signer, f.Policy.Country,
 			f.Policy.Accreditation)
 	}
+
 	for i, d := range f.Decisions {
 		f.Decisions[i].Status = ""
 		if d.Verdict != Approved {

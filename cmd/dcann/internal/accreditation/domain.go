@@ -89,6 +89,7 @@ func (d *Domains) Check(ctx context.Context, entries []*Entry, found func(*Entry
 	for _, e := range entries {
 		sharing[e.Domain] = append(sharing[e.Domain], e)
 	}
+
 	var work errgroup.Group
 	var reporting sync.Mutex
 	work.SetLimit(domainsAtOnce)
@@ -102,6 +103,7 @@ func (d *Domains) Check(ctx context.Context, entries []*Entry, found func(*Entry
 			if err != nil && ctx.Err() != nil {
 				return nil
 			}
+
 			reporting.Lock()
 			defer reporting.Unlock()
 			for _, e := range sharing[first.Domain] {
@@ -141,6 +143,7 @@ func fetchDomainFile(ctx context.Context, opts *Domains, id registry.ID, url str
 		transport = fetch.WithLocalhost(transport)
 	}
 	defer (&http.Client{Transport: transport}).CloseIdleConnections()
+
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(s.Timeout, time.Minute))
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
@@ -148,6 +151,7 @@ func fetchDomainFile(ctx context.Context, opts *Domains, id registry.ID, url str
 		return nil, err
 	}
 	req.Header = http.Header{"User-Agent": {"dcann/" + s.Version}, "Cache-Control": {"no-cache"}}
+
 	res, err := transport.RoundTrip(req)
 	if _, wrong := errors.AsType[*tls.CertificateVerificationError](err); wrong {
 		return nil, err
@@ -157,6 +161,7 @@ func fetchDomainFile(ctx context.Context, opts *Domains, id registry.ID, url str
 		return nil, registry.Errorf(registry.Unavailable, "%v", err)
 	}
 	defer res.Body.Close()
+
 	switch to, _, _ := strings.Cut(res.Header.Get("Location"), "?"); {
 	case res.StatusCode/100 == 3 && to != "":
 		return nil, fmt.Errorf("the organisation's domain redirects to %.200q: the file must be served without a redirect", to)
@@ -166,6 +171,7 @@ func fetchDomainFile(ctx context.Context, opts *Domains, id registry.ID, url str
 		return nil, fmt.Errorf("the domain answered with status %d: "+
 			"expected a text file with the organisation's identifier on a line", res.StatusCode)
 	}
+
 	saved, err := io.ReadAll(io.LimitReader(res.Body, MaxDomainFile+1))
 	switch {
 	case err != nil:

@@ -35,11 +35,13 @@ func parseDomainFile(saved []byte) (domainFile, error) {
 		return f, errors.New("the host has answered with a web page: " +
 			"expected a text file with the organisation's identifier on a line")
 	}
+
 	for i, line := range strings.Split(string(text), "\n") {
 		line, _, _ = strings.Cut(line, "#")
 		if strings.TrimSpace(line) == "" {
 			continue
 		}
+
 		field, value, _ := strings.Cut(line, ":")
 		value = strings.TrimPrefix(input.Trim(value), "mailto:")
 		if strings.EqualFold(input.Trim(field), "contact") && len(value) <= maxContact && names.CheckText(value) == nil {

@@ -53,6 +53,7 @@ func newEntry(shown wire.Record, r *registry.Record) *Entry {
 	if e.Domain == "" {
 		e.Check.Result = NoDomain
 	}
+
 	for _, use := range r.Uses {
 		if slices.ContainsFunc(shown.AccreditedUses, use.Equal) {
 			e.Accredited = append(e.Accredited, render.FormatUse(use))
@@ -65,6 +66,7 @@ func newEntry(shown wire.Record, r *registry.Record) *Entry {
 			}
 		}
 	}
+
 	switch status := e.Standing.Status; {
 	case status == registry.OrgPending && e.Standing.Epoch == 0:
 		e.Waits = WaitsNew
@@ -100,6 +102,7 @@ func List(ctx context.Context, c *client.Client) (all []*Entry, _ error) {
 		if err != nil {
 			return nil, err
 		}
+
 		for _, shown := range page.Organisations {
 			var r struct { // without the keys, which take longest to decode
 				Name         string             `json:"name"`
@@ -116,11 +119,13 @@ func List(ctx context.Context, c *client.Client) (all []*Entry, _ error) {
 			all = append(all, newEntry(shown, &registry.Record{Name: r.Name, LEI: r.LEI, Jurisdiction: r.Jurisdiction,
 				Roles: r.Roles, Domain: r.Domain, Uses: r.Uses}))
 		}
+
 		q.After = page.Next
 		if page.Next == "" {
 			break
 		}
 	}
+
 	slices.SortFunc(all, func(a, b *Entry) int { return cmp.Or(cmp.Compare(a.Since, b.Since), cmp.Compare(a.ID, b.ID)) })
 	return all, nil
 }
@@ -147,12 +152,14 @@ func WriteCSV(w io.Writer, entries []*Entry, added []string, more func(*Entry) [
 	if _, err := io.WriteString(w, table.Mark); err != nil {
 		return err
 	}
+
 	out := table.NewWriter(w, "", []string{"since", "waits", "id", "name", "lei", "jurisdiction", "roles", "domain", "domain_check",
 		"domain_detail", "contact", "look_alikes", "special_categories", "uses", HeadColumn}, added)
 	out.Escape = func(cell string) string { return cli.Visible(strings.ReplaceAll(cell, "\n", " ")) }
 	if err := out.WriteHeader(); err != nil {
 		return err
 	}
+
 	for _, e := range entries {
 		var alike, cells []string
 		for _, other := range e.Alike {
@@ -161,6 +168,7 @@ func WriteCSV(w io.Writer, entries []*Entry, added []string, more func(*Entry) [
 		if more != nil {
 			cells = more(e)
 		}
+
 		if err := out.Write([]string{e.Since.String(), e.Waits, string(e.ID), e.Name, e.LEI, string(e.Jurisdiction), joinRoles(e.Roles),
 			e.Domain, e.Check.Result, e.Check.Detail, e.Check.Contact, strings.Join(alike, "; "), strings.Join(e.Special, " "),
 			strings.Join(e.Uses, " "), string(e.Head)}, cells); err != nil {

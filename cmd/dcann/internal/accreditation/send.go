@@ -59,6 +59,7 @@ func (f *File) Send(ctx context.Context, c *client.Client, explain func(iat int6
 		}
 		statuses[i] = status
 	}
+
 	outcomes := make([]Outcome, len(statuses))
 	work, ctx := errgroup.WithContext(ctx)
 	work.SetLimit(sentAtOnce)
@@ -81,6 +82,7 @@ func (f *File) Send(ctx context.Context, c *client.Client, explain func(iat int6
 		})
 	}
 	_ = work.Wait() // the outcomes have the error
+
 	return slices.DeleteFunc(outcomes, func(o Outcome) bool { return o.ID == "" }), nil
 }
 
@@ -104,6 +106,7 @@ func (d Decision) send(ctx context.Context, c *client.Client, status *registry.S
 		return "", fmt.Errorf("the organisation's status has changed since it was read, so nothing is sent: it is %s now",
 			standing.Status)
 	}
+
 	sent, err := c.Submit(ctx, []byte(d.Status))
 	if sent.Known && sent.Tries == 1 {
 		return Already, err
@@ -117,6 +120,7 @@ func ShowOutcomes(s *cli.Session, outcomes []Outcome) error {
 	for _, o := range outcomes {
 		counts[o.Result]++
 	}
+
 	err := render.ShowTable(s, outcomes, "RESULT\tNAME\tIDENTIFIER\tDETAIL", func(o Outcome) []string {
 		return []string{o.Result, o.Name, string(o.ID), o.Detail}
 	})

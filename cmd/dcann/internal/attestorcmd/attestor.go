@@ -117,6 +117,7 @@ func (r *role) Check(*server.Settings) (err error) {
 	if len(r.kinds) == 0 || c.Provider.Issuer == "" || c.Provider.ClientID == "" {
 		return cli.Usagef("--kind, --oidc-issuer and --oidc-client-id are required: see dcann attestor --help")
 	}
+
 	for _, typed := range r.kinds {
 		kind, err := grant.ParseLinkKind(strings.ToLower(input.Trim(typed)))
 		if err != nil {
@@ -124,6 +125,7 @@ func (r *role) Check(*server.Settings) (err error) {
 		}
 		c.Kinds = append(c.Kinds, kind)
 	}
+
 	c.Life = registry.Days(r.days)
 	if r.days < 1 || r.days > int(grant.MaxAttestationLife) {
 		return cli.Usagef("--days is %d: expected 1 to 90", r.days)
@@ -131,6 +133,7 @@ func (r *role) Check(*server.Settings) (err error) {
 	if c.Assurance, err = grant.ParseAssurance(strings.ToLower(input.Trim(r.assurance))); err != nil {
 		return cli.Usage(err)
 	}
+
 	for i, typed := range c.Wallets {
 		u, err := webURL("wallet-url", typed)
 		if err != nil {
@@ -141,6 +144,7 @@ func (r *role) Check(*server.Settings) (err error) {
 		u.Host = strings.ToLower(u.Host)
 		c.Wallets[i] = u.String()
 	}
+
 	return r.checkProvider()
 }
 
@@ -148,6 +152,7 @@ func (r *role) checkProvider() error {
 	p := &r.config.Provider
 	p.Issuer = input.Trim(p.Issuer)
 	p.Names = map[string]string{}
+
 	if _, err := webURL("oidc-issuer", p.Issuer); err != nil {
 		return err
 	}
@@ -157,6 +162,7 @@ func (r *role) checkProvider() error {
 	if r.keyFile == "" && p.KeyID != "" {
 		return cli.Usagef("--oidc-client-key-id needs --oidc-client-key")
 	}
+
 	for _, pair := range r.names {
 		ours, theirs, _ := strings.Cut(input.Token(pair), "=")
 		has := func(k grant.LinkKind) bool { return slices.Contains(k.Claims(), ours) }
@@ -177,6 +183,7 @@ func (r *role) Load(s *server.Settings) (err error) {
 			return cli.Usagef("--oidc-client-key: %w", err)
 		}
 	}
+
 	if r.secretFile == "" {
 		return nil
 	}
@@ -209,11 +216,13 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	if err != nil {
 		return nil, err
 	}
+
 	logins := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_attestor_logins_total",
 		Help: "Logins by their end: attested, or the error."}, []string{"result"})
 	logins.WithLabelValues("attested") // these start at 0, so that the first one shows as a rise
 	logins.WithLabelValues("server_error")
 	env.Metrics.MustRegister(logins)
+
 	c := r.config
 	if slices.Contains(c.Kinds, grant.LinkMobile) && !c.Provider.RequireVerified {
 		env.Log.Warn("this attestor confirms mobile numbers even if the login provider has not verified them: to prevent this, " +
@@ -225,6 +234,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	c.Log = env.Log
 	c.Now = time.Now
 	c.OnLogin = func(result string) { logins.WithLabelValues(result).Inc() }
+
 	if c.Accounts, err = attestor.OpenAccounts(filepath.Join(env.Service.Data, accountsFile)); err != nil {
 		return nil, cli.Usage(err)
 	}
@@ -233,6 +243,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 		return nil, cmp.Or(c.Accounts.Close(), err)
 	}
 	handler.Refresh(ctx) // so a good start logs no warning
+
 	admin := http.NewServeMux()
 	admin.Handle("POST "+pathRelease, server.Answer(func(call *http.Request) ([]attestor.Link, error) {
 		links, err := c.Accounts.Release(call.FormValue("who"))
@@ -243,6 +254,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 		service.NoteCall(call, "released", len(links))
 		return links, err
 	}))
+
 	return &server.Parts{Public: handler, Admin: admin, Run: server.Runs(handler.Run), Close: c.Accounts.Close,
 		Ready: func() ([]string, error) { return nil, handler.NotReady() }}, nil
 }

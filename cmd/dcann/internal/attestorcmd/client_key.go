@@ -24,6 +24,7 @@ func readClientKey(ring *cli.Keyring, file string) (crypto.Signer, error) {
 		}
 		return key, nil
 	}
+
 	key, err := ring.ReadKey(file)
 	if err == nil {
 		text, err = key.PEM()

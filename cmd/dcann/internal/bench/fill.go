@@ -70,6 +70,7 @@ With --accept K the provider accepts the strands of the first K passports; that 
 				return cli.Usagef("a flag is out of range: -n and --conns must be at least 1, --batch must be from 1 to %d, "+
 					"and --accept must not exceed -n", wire.MaxBatch)
 			}
+
 			f.app = a
 			if f.target, err = parseHost(a, a.Registry); err != nil {
 				return err
@@ -77,6 +78,7 @@ With --accept K the provider accepts the strands of the first K passports; that 
 			if f.people, err = p.people(c.Context(), a, f.target); err != nil {
 				return err
 			}
+
 			if f.file, err = os.OpenFile(ids, os.O_RDWR|os.O_CREATE, 0o644); err != nil {
 				return cli.Usage(err)
 			}
@@ -84,6 +86,7 @@ With --accept K the provider accepts the strands of the first K passports; that 
 			return f.run(c.Context(), conns, accept)
 		},
 	}
+
 	c.Flags().IntVarP(&f.n, "count", "n", 0, "how many passports there shall be")
 	c.Flags().IntVar(&f.batch, "batch", 500, "operations a request")
 	c.Flags().IntVar(&conns, "conns", 4, "connections")
@@ -101,15 +104,18 @@ func (f *fill) run(ctx context.Context, conns, accept int) error {
 	}
 	f.next.Store(first)
 	f.done.Store(min(first, int64(f.n)))
+
 	start := time.Now()
 	if err := f.createAll(ctx, conns); err != nil {
 		return err
 	}
 	seconds := time.Since(start).Seconds()
+
 	accepted, err := f.acceptAll(ctx, accept)
 	if err != nil {
 		return err
 	}
+
 	r := &fillReport{Passports: f.n, New: int(f.new.Load()), Accepted: accepted, Seconds: seconds, Provider: f.people.provider}
 	r.PerSecond = float64(r.New) / seconds
 	return f.app.Show(r, r.text)
@@ -122,6 +128,7 @@ func (f *fill) resume() (int64, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	block := make([]byte, 1<<16*lineLen)
 	for at := int64(0); at < info.Size(); at += int64(len(block)) {
 		n, err := f.file.ReadAt(block, at)
@@ -152,6 +159,7 @@ func (f *fill) createAll(ctx context.Context, conns int) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	stop := f.watchProgress(ctx)
+
 	whole := make([]int64, conns) // the first passport of each connection's unfinished batch
 	var all sync.WaitGroup
 	for i := range conns {
@@ -167,6 +175,7 @@ func (f *fill) createAll(ctx context.Context, conns int) error {
 	if ctx.Err() == nil {
 		return nil
 	}
+
 	info, err := f.file.Stat()
 	if err != nil {
 		return err
@@ -186,6 +195,7 @@ func (f *fill) createAll(ctx context.Context, conns int) error {
 func (f *fill) drive(ctx context.Context, taken *int64) error {
 	conn := newConnection(f.target)
 	defer conn.close()
+
 	var op, body, request, lines []byte
 	for {
 		from := f.next.Add(int64(f.batch)) - int64(f.batch)
@@ -194,6 +204,7 @@ func (f *fill) drive(ctx context.Context, taken *int64) error {
 		}
 		*taken = from
 		to := min(from+int64(f.batch), int64(f.n))
+
 		body = body[:0]
 		lines = lines[:0]
 		iat := f.app.Now().Unix()
@@ -203,10 +214,12 @@ func (f *fill) drive(ctx context.Context, taken *int64) error {
 			body = append(append(append(body, '"'), op...), "\"\n"...)
 			lines = append(append(lines, id...), '\n')
 		}
+
 		request = f.target.appendPost(request[:0], wire.PathBatch, wire.TypeNDJSON, body)
 		if err := f.send(ctx, conn, request, int(to-from)); err != nil {
 			return fmt.Errorf("cannot create passports %d to %d: %w", from, to-1, err)
 		}
+
 		if _, err := f.file.WriteAt(lines, from*lineLen); err != nil {
 			return err
 		}
@@ -232,6 +245,7 @@ func (f *fill) send(ctx context.Context, conn *connection, request []byte, n int
 			f.new.Add(int64(created))
 			return nil
 		}
+
 		switch {
 		case err != nil:
 		case status == 200:
@@ -243,6 +257,7 @@ func (f *fill) send(ctx context.Context, conn *connection, request []byte, n int
 		if ctx.Err() != nil || time.Now().After(deadline) || refused {
 			return err
 		}
+
 		select {
 		case <-ctx.Done():
 		case <-time.After(250 * time.Millisecond):
@@ -274,12 +289,14 @@ func (f *fill) watchProgress(ctx context.Context) (stop func()) {
 				return
 			case <-tick.C:
 			}
+
 			done := f.done.Load()
 			rate := float64(done-from) / time.Since(start).Seconds()
 			left := time.Duration(float64(int64(f.n)-done) / max(rate, 1) * float64(time.Second)).Round(time.Second)
 			f.app.Say("%d of %d passports created, %.0f a second, %v left", done, f.n, rate, left)
 		}
 	})
+
 	return func() {
 		cancel()
 		gone.Wait()

@@ -36,6 +36,7 @@ long a node takes to come back.`,
 				}
 				path = wire.PathIdentifiers + id
 			}
+
 			start := time.Now()
 			if since > 0 {
 				start = time.Unix(0, since)
@@ -45,12 +46,14 @@ long a node takes to come back.`,
 			if err := awaitFirst(ctx, target, path); err != nil {
 				return err
 			}
+
 			millis := float64(time.Since(start).Microseconds()) / 1e3
 			line := strconv.AppendFloat(nil, millis, 'f', 1, 64)
 			_, err = a.Stdout.Write(append(line, '\n'))
 			return err
 		},
 	}
+
 	c.Flags().StringVar(&id, "id", "", "the passport; empty: ask whether the node is ready")
 	c.Flags().Int64Var(&since, "since", 0, "when the clock started, in nanoseconds since 1970")
 	c.Flags().DurationVar(&patience, "patience", time.Minute, "when to give up")
@@ -63,6 +66,7 @@ func awaitFirst(ctx context.Context, target host, path string) error {
 	conn := newConnection(target)
 	defer conn.close()
 	request := target.get(path)
+
 	last := "never reached"
 	for {
 		status, err := conn.do(ctx, request)
@@ -74,6 +78,7 @@ func awaitFirst(ctx context.Context, target host, path string) error {
 		default:
 			last = problemOf(status, conn.body)
 		}
+
 		select {
 		case <-ctx.Done():
 			return &registry.Error{Kind: registry.Unavailable, Detail: "no answer in time; the last: " + last}

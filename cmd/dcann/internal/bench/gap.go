@@ -81,6 +81,7 @@ time without an acknowledged write was. An interrupt ends it early, with its rep
 				return cli.Usagef("a flag is out of range: --conns must be at least 1, " +
 					"--duration and --read-rate must be above 0, and --rate must not be negative")
 			}
+
 			if g.writeTo, err = newTargets(a, nodes); err != nil {
 				return err
 			}
@@ -90,16 +91,19 @@ time without an acknowledged write was. An interrupt ends it early, with its rep
 			if g.ids, err = readBenchIDs(ids); err != nil {
 				return err
 			}
+
 			p.seed = rand.Text()
 			a.Registry = nodes[0]
 			if g.people, err = p.people(c.Context(), a, g.writeTo[0]); err != nil {
 				return err
 			}
+
 			g.iat = a.Now().Unix()
 			r := g.run(c.Context())
 			return a.Show(r, r.text)
 		},
 	}
+
 	c.Flags().StringSliceVar(&nodes, "node", nil, "base URLs of the nodes to write to")
 	c.Flags().StringSliceVar(&read, "read", nil, "base URLs of the nodes to read from")
 	c.Flags().StringVar(&ids, "ids", "", "file of identifiers that dcann bench fill wrote")
@@ -117,6 +121,7 @@ func (g *gap) run(whole context.Context) *gapReport {
 	start := time.Now()
 	ctx, cancel := context.WithDeadline(whole, start.Add(g.duration))
 	defer cancel()
+
 	tries := make([]map[string]int, g.writers)
 	reads := make([]*result, len(g.readFrom))
 	var unfinished atomic.Int64
@@ -129,11 +134,13 @@ func (g *gap) run(whole context.Context) *gapReport {
 			}
 		})
 	}
+
 	for i, target := range g.readFrom {
 		load := loadRun{target: target, conns: 4, rate: g.readRate, duration: g.duration,
 			worker: func(n int) sender { return newGapReader(target, g.ids, n) }}
 		all.Go(func() { reads[i] = load.run(whole) })
 	}
+
 	all.Wait()
 	return g.report(time.Since(start), tries, int(unfinished.Load()), reads)
 }
@@ -146,6 +153,7 @@ func (g *gap) write(ctx context.Context, writer int, start time.Time, tries map[
 		conns[i] = newConnection(target)
 		defer conns[i].close()
 	}
+
 	at := writer % len(conns)
 	schedule := loadRun{rate: g.writeRate}
 	var op, request []byte
@@ -156,6 +164,7 @@ func (g *gap) write(ctx context.Context, writer int, start time.Time, tries map[
 		if ctx.Err() != nil {
 			return true
 		}
+
 		op, _ = g.people.appendCreate(op[:0], g.passports.Add(1)-1, g.iat)
 		for {
 			request = g.writeTo[at].appendPost(request[:0], wire.PathOperations, wire.TypeOperation, op)
@@ -163,6 +172,7 @@ func (g *gap) write(ctx context.Context, writer int, start time.Time, tries map[
 			if err == nil && status/100 == 2 {
 				break
 			}
+
 			kind := "network"
 			if err == nil {
 				kind = problemOf(status, conns[at].body)
@@ -191,6 +201,7 @@ func longest(acked []time.Duration, end time.Duration) (gap, from time.Duration)
 	if len(acked) == 0 {
 		return end, 0
 	}
+
 	slices.Sort(acked)
 	for i, at := range acked {
 		next := end
@@ -212,11 +223,13 @@ func (g *gap) report(took time.Duration, tries []map[string]int, unfinished int,
 			r.WriteTries[kind] += n
 		}
 	}
+
 	// Writes are sent until the duration is over. A later answer counts as a write, but the time after the
 	// end does not count as a gap.
 	gap, from := longest(g.acked, min(g.duration, took))
 	r.GapMillis = float64(gap.Microseconds()) / 1e3
 	r.GapAtMillis = float64(from.Microseconds()) / 1e3
+
 	for i, part := range reads {
 		for kind, n := range part.Errors {
 			r.ReadErrors[g.readFrom[i].address+" "+kind] += n

@@ -32,6 +32,7 @@ func parseHost(a *cli.Session, base string) (host, error) {
 	if !hostOnly {
 		return host{}, cli.Usagef("--registry %q: expected one node, http://host:port or https://host:port", base)
 	}
+
 	t := host{address: u.Host, host: u.Host}
 	if u.Scheme == "https" {
 		if t.tls, err = a.Network().TLS(); err != nil {
@@ -98,6 +99,7 @@ func (c *connection) do(ctx context.Context, request []byte) (status int, err er
 			c.close()
 		}
 	}()
+
 	if err := c.conn.SetDeadline(time.Now().Add(requestTimeout)); err != nil {
 		return 0, err
 	}
@@ -116,6 +118,7 @@ var (
 func (c *connection) read() (int, error) {
 	c.head = c.head[:0]
 	c.body = c.body[:0]
+
 	line, err := c.line()
 	if err != nil {
 		return 0, err
@@ -127,6 +130,7 @@ func (c *connection) read() (int, error) {
 	if err != nil {
 		return 0, fmt.Errorf("status line %.40q", line)
 	}
+
 	length := -1
 	chunked := false
 	closing := false
@@ -148,6 +152,7 @@ func (c *connection) read() (int, error) {
 			closing = true
 		}
 	}
+
 	switch {
 	case chunked:
 		err = c.chunks()

@@ -89,12 +89,14 @@ func (l loadRun) run(ctx context.Context) *result {
 	if l.duration > 0 {
 		deadline = start.Add(l.duration)
 	}
+
 	var all sync.WaitGroup
 	for i := range l.conns {
 		worker := l.worker(i)
 		all.Go(func() { parts[i] = l.drive(ctx, worker, i, start, deadline) })
 	}
 	all.Wait()
+
 	seconds := time.Since(start).Seconds()
 	for _, p := range parts {
 		p.Seconds = seconds
@@ -106,11 +108,13 @@ func (l loadRun) drive(ctx context.Context, worker sender, i int, start, deadlin
 	report := newResult()
 	conn := newConnection(l.target)
 	defer conn.close()
+
 	for k := 0; ctx.Err() == nil; k++ {
 		request, ok := worker.next()
 		if !ok {
 			break
 		}
+
 		begin := time.Now()
 		if l.rate > 0 {
 			begin = l.waitTurn(begin, start, i+k*l.conns)
@@ -118,6 +122,7 @@ func (l loadRun) drive(ctx context.Context, worker sender, i int, start, deadlin
 		if !deadline.IsZero() && begin.After(deadline) {
 			break
 		}
+
 		status, err := conn.do(ctx, request)
 		switch {
 		case err != nil:

@@ -80,6 +80,7 @@ func newMembers(ctx context.Context, a *cli.Session, coalition string, providers
 	if err != nil {
 		return nil, err
 	}
+
 	m := &members{registry: c, country: about.Country}
 	for i, typed := range append([]string{coalition}, providers...) {
 		id, err := cli.ParseID(typed)
@@ -91,6 +92,7 @@ func newMembers(ctx context.Context, a *cli.Session, coalition string, providers
 				"made-up people are allowed only in test countries",
 				id)
 		}
+
 		party, err := m.party(ctx, id)
 		if err != nil {
 			return nil, err
@@ -99,6 +101,7 @@ func newMembers(ctx context.Context, a *cli.Session, coalition string, providers
 		if err != nil {
 			return nil, err
 		}
+
 		if i == 0 {
 			m.Coalition, err = compare.Fetch(ctx, transport, id, party)
 		} else {
@@ -110,6 +113,7 @@ func newMembers(ctx context.Context, a *cli.Session, coalition string, providers
 			return nil, err
 		}
 	}
+
 	if len(m.Offer.Links) > 0 {
 		return nil, cli.Usagef("the coalition demands an identity link, which made-up people do not have")
 	}
@@ -153,6 +157,7 @@ func (m *members) join(ctx context.Context, gate *vault.Gate, answer compare.Ans
 			return err
 		}
 	}
+
 	record := registry.Record{Kind: registry.Passport, Rotation: []jws.Multikey{keys[0].Public().Multikey()},
 		Strands: registry.PadStrands(nil), Keys: []registry.Key{
 			{ID: "auth-1", Key: keys[1].Public().Multikey(), Use: []registry.Use{registry.UseAuth}},
@@ -161,6 +166,7 @@ func (m *members) join(ctx context.Context, gate *vault.Gate, answer compare.Ans
 	if err != nil {
 		return err
 	}
+
 	s := gate.As(grant.Signer{ID: create.ID, KeyID: "auth-1", Key: keys[1]}, vault.ScopeHolder)
 	id := m.Questions.StrandID(m.ID)
 	var place vault.Place
@@ -171,6 +177,7 @@ func (m *members) join(ctx context.Context, gate *vault.Gate, answer compare.Ans
 	if err != nil {
 		return err
 	}
+
 	d, err := registry.NewDisclosure(registry.Strand{ID: id, Provider: gate.Provider, Path: place.Path,
 		Visibility: registry.Granted, Class: m.Offer.Class})
 	if err != nil {
@@ -181,11 +188,13 @@ func (m *members) join(ctx context.Context, gate *vault.Gate, answer compare.Ans
 	if _, err := m.submit(ctx, keys[0], update, d); err != nil {
 		return err
 	}
+
 	g, err := m.Offer.Request().Approve(gate.Provider, []string{place.Path}, m.Party.Epoch, 0, gate.Now()).
 		Sign(grant.Signer{ID: create.ID, KeyID: "grant-1", Key: keys[2]})
 	if err != nil {
 		return err
 	}
+
 	text := m.Questions.File(answer)
 	return m.patiently(ctx, func() error {
 		if _, err := s.Disclose(ctx, id, d.Text); err != nil {
@@ -210,6 +219,7 @@ func (m *members) patiently(ctx context.Context, step func() error) error {
 			m.steps.Add(1)
 			return nil
 		}
+
 		if steps := m.steps.Load(); steps != seen {
 			seen = steps
 			since = time.Now()

@@ -44,6 +44,7 @@ func (f *peopleFlags) people(ctx context.Context, a *cli.Session, t host) (*popu
 	if f.provider != "" && f.country != "" {
 		return p, nil // the target may be a reference server, which could not answer
 	}
+
 	c, err := a.Network().ClientWith(client.Options{})
 	if err != nil {
 		return nil, err
@@ -70,6 +71,7 @@ func (f *peopleFlags) findProvider(ctx context.Context, a *cli.Session, c *clien
 	if err != nil {
 		return "", err
 	}
+
 	page, err := c.Organisations(ctx, wire.OrganisationQuery{Name: providerName})
 	if err != nil {
 		return "", err
@@ -83,6 +85,7 @@ func (f *peopleFlags) findProvider(ctx context.Context, a *cli.Session, c *clien
 			return o.ID, f.accredit(ctx, a, c, o.ID, o.Head, o.Organisation != nil && o.Organisation.Status == registry.OrgActive)
 		}
 	}
+
 	signing, err := providerKey('p')
 	if err != nil {
 		return "", err
@@ -99,6 +102,7 @@ func (f *peopleFlags) findProvider(ctx context.Context, a *cli.Session, c *clien
 	if err != nil {
 		return "", err
 	}
+
 	done, err := c.Submit(ctx, op.Bytes())
 	if err != nil {
 		return "", fmt.Errorf("cannot create a test provider: %w", err)
@@ -144,6 +148,7 @@ func (f *fill) acceptAll(ctx context.Context, n int) (int, error) {
 	if n == 0 {
 		return 0, nil
 	}
+
 	ids, err := os.ReadFile(f.file.Name())
 	if err != nil {
 		return 0, err
@@ -156,6 +161,7 @@ func (f *fill) acceptAll(ctx context.Context, n int) (int, error) {
 	if err != nil {
 		return 0, err
 	}
+
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var next atomic.Int64
@@ -171,6 +177,7 @@ func (f *fill) acceptAll(ctx context.Context, n int) (int, error) {
 		})
 	}
 	all.Wait()
+
 	if ctx.Err() != nil {
 		return 0, context.Cause(ctx)
 	}

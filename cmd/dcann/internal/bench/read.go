@@ -74,12 +74,14 @@ func (f *readFlags) measure(ctx context.Context, a *cli.Session, worker func(hos
 	if err != nil {
 		return err
 	}
+
 	picks := make([]*picker, f.conns)
 	for i := range picks {
 		if picks[i], err = newPicker(f.dist, ids.len(), i); err != nil {
 			return err
 		}
 	}
+
 	load := loadRun{target: target, conns: f.conns, duration: f.duration, rate: f.rate,
 		worker: func(i int) sender { return worker(target, ids, picks[i]) }}
 	return show(a, load.run(ctx))

@@ -32,6 +32,7 @@ and the operations in one queue for all. The figures are of all nodes together.`
 			if f.conns < len(targets) {
 				return cli.Usagef("--conns %d is too low: each of the %d nodes needs a connection", f.conns, len(targets))
 			}
+
 			if !c.Flags().Changed("seed") {
 				p.seed = rand.Text()
 			}
@@ -40,6 +41,7 @@ and the operations in one queue for all. The figures are of all nodes together.`
 			if err != nil {
 				return err
 			}
+
 			// All requests carry the first node's name in the Host header. A node only looks whether it is a
 			// loopback name, to decide whether limits apply.
 			queue := &writeQueue{requests: signRequests(people, targets[0], presign, a.Now().Unix())}
@@ -47,6 +49,7 @@ and the operations in one queue for all. The figures are of all nodes together.`
 			return show(a, f.spread(c.Context(), targets, queue))
 		},
 	}
+
 	f.add(c)
 	p.add(c)
 	c.Flags().IntVar(&presign, "presign", 100_000, "how many operations to sign before the clock starts; 2.5 KB each")
@@ -100,6 +103,7 @@ func sumReports(parts []*result) *result {
 			total.Errors[kind] += n
 		}
 	}
+
 	total.PerSecond = float64(total.Requests) / total.Seconds
 	total.ItemsPerS = float64(total.Items) / total.Seconds
 	micros := func(q float64) float64 { return float64(total.latency.ValueAtPercentile(100*q)) / 1e3 }

@@ -51,6 +51,7 @@ how long that takes.`,
 			return a.Show(r, r.text)
 		},
 	}
+
 	c.Flags().StringVar(&data, "data", "", "the node's data directory")
 	c.Flags().BoolVar(&compact, "compact", false, "rewrite everything first; takes minutes for a million passports")
 	cli.Required(c, "data")
@@ -76,6 +77,7 @@ func measureStore(ctx context.Context, dir string, compact bool) (r *storeReport
 	if r.BytesUncompacted, err = bytesUnder(dir); err != nil {
 		return nil, err
 	}
+
 	start := time.Now()
 	s, err := state.Open(dir, state.Options{})
 	if err != nil {
@@ -86,6 +88,7 @@ func measureStore(ctx context.Context, dir string, compact bool) (r *storeReport
 	if err := measureOpen(ctx, s, dir, compact, r); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
+
 	// Closing the state deletes the files that compaction replaced.
 	if err := s.Close(); err != nil {
 		return nil, err
@@ -104,11 +107,13 @@ func measureOpen(ctx context.Context, s *state.Store, dir string, compact bool, 
 		return err
 	}
 	defer os.RemoveAll(tmp)
+
 	start := time.Now()
 	if err := s.Checkpoint(filepath.Join(tmp, "snapshot")); err != nil {
 		return err
 	}
 	r.SnapshotMillis = millisSince(start)
+
 	if !compact {
 		return nil
 	}

@@ -99,6 +99,7 @@ provider accepted, until it shows the endpoint no more, or again.`,
 			if count < 1 || v.patience <= 0 {
 				return cli.Usagef("--count must be at least 1, and --patience above 0")
 			}
+
 			if v.nodes, err = newTargets(a, nodes); err != nil {
 				return err
 			}
@@ -111,6 +112,7 @@ provider accepted, until it shows the endpoint no more, or again.`,
 			}
 			v.passport = registry.ID(known.at(0))
 			v.now = a.Now
+
 			if err := v.find(c.Context(), a, key); err != nil {
 				return err
 			}
@@ -120,6 +122,7 @@ provider accepted, until it shows the endpoint no more, or again.`,
 			return a.Show(&v.report, v.report.text)
 		},
 	}
+
 	c.Flags().StringSliceVar(&nodes, "node", nil, "base URLs of the nodes that shall see it")
 	c.Flags().StringVar(&ids, "ids", "", "file that dcann bench fill --accept 1 or more wrote")
 	c.Flags().StringVar(&key, "accreditation-key", "", "key file of the registry")
@@ -140,6 +143,7 @@ func (v *visibility) find(ctx context.Context, a *cli.Session, key string) error
 	if err != nil {
 		return err
 	}
+
 	if v.sender, err = a.Network().ClientWith(client.Options{}); err != nil {
 		return err
 	}
@@ -166,6 +170,7 @@ func (v *visibility) run(ctx context.Context, count int) error {
 			return err
 		}
 	}
+
 	r := &v.report
 	r.Changes = len(v.ack)
 	r.AckMillis = spanOf(v.ack)
@@ -186,6 +191,7 @@ func (v *visibility) change(ctx context.Context, status registry.OrgStatus) erro
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, v.patience)
 	defer cancel()
 	took := make([]time.Duration, len(v.nodes))
@@ -198,6 +204,7 @@ func (v *visibility) change(ctx context.Context, status registry.OrgStatus) erro
 			took[i] = time.Since(start)
 		})
 	}
+
 	_, errs[len(v.nodes)] = v.sender.Submit(ctx, []byte(statement.Compact()))
 	v.ack = append(v.ack, time.Since(start))
 	if errs[len(v.nodes)] != nil {
@@ -207,6 +214,7 @@ func (v *visibility) change(ctx context.Context, status registry.OrgStatus) erro
 	if err := errors.Join(errs...); err != nil {
 		return err
 	}
+
 	for i, d := range took {
 		v.seen[i] = append(v.seen[i], d)
 	}
@@ -223,6 +231,7 @@ func (v *visibility) await(ctx context.Context, node host, shown bool) error {
 	request := node.get(wire.PathRecords + string(v.passport))
 	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
+
 	for {
 		status, err := conn.do(ctx, request)
 		switch {
@@ -236,6 +245,7 @@ func (v *visibility) await(ctx context.Context, node host, shown bool) error {
 				return nil
 			}
 		}
+
 		select {
 		case <-tick.C:
 		case <-ctx.Done():

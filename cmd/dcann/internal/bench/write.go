@@ -43,16 +43,19 @@ the time that it took.`,
 			if err != nil {
 				return err
 			}
+
 			queue := &writeQueue{again: again, requests: signRequests(people, target, presign, a.Now().Unix())}
 			a.Say("signed %d operations", presign)
 			if sample != "" {
 				return queue.keepSample(c, target, sample)
 			}
+
 			load := loadRun{target: target, conns: f.conns, duration: f.duration, rate: f.rate,
 				worker: func(int) sender { return writeWorker{queue} }}
 			return show(a, load.run(c.Context()))
 		},
 	}
+
 	f.add(c)
 	p.add(c)
 	c.Flags().IntVar(&presign, "presign", 100_000, "how many operations to sign before the clock starts; 2.5 KB each")
@@ -105,6 +108,7 @@ func (writeWorker) count([]byte) (int, int) { return 1, 0 }
 func (q *writeQueue) keepSample(c *cobra.Command, target host, path string) error {
 	conn := newConnection(target)
 	defer conn.close()
+
 	status, err := conn.do(c.Context(), q.requests[0])
 	if err != nil {
 		return err
@@ -115,6 +119,7 @@ func (q *writeQueue) keepSample(c *cobra.Command, target host, path string) erro
 	if !jsontext.Value(conn.body).IsValid() {
 		return fmt.Errorf("the response is not complete JSON, so %s was not written: try again", path)
 	}
+
 	write := durable.Replace
 	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() { // such as /dev/stdout
 		write = os.WriteFile

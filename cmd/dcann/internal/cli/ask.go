@@ -42,6 +42,7 @@ func (s *Session) Ask(ctx context.Context, question string) (yes bool, err error
 	if s.answers == nil {
 		s.answers = bufio.NewScanner(s.Stdin)
 	}
+
 	for {
 		fmt.Fprintf(s.Stderr, "%s [yes/no] ", Visible(question))
 		if more, err := unlessDone(ctx, func() (bool, error) { return s.answers.Scan(), nil }); !more {

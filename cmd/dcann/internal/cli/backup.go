@@ -25,15 +25,18 @@ func (s *Session) WriteBackup(to string, write func(io.Writer) error) (err error
 	if _, err := os.Lstat(to); !errors.Is(err, fs.ErrNotExist) {
 		return Usagef("--to: %s exists: choose a new file name", to)
 	}
+
 	dir := filepath.Dir(to)
 	tmp, err := os.CreateTemp(dir, filepath.Base(to)+PartialBackup+"*") // mode 0600
 	if err != nil {
 		return Usage(fmt.Errorf("--to: %w", err))
 	}
+
 	lock := partialLock(tmp.Name())
 	defer lock.Close()
 	_, _ = lock.TryLock() // may fail on a file system without locks: clearPartial then removes nothing
 	clearPartial(s, dir)
+
 	draft := outfile.Adopt(tmp, to)
 	defer draft.Discard() // before the lock is released
 	written := write(draft)

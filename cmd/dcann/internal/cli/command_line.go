@@ -37,6 +37,7 @@ func checkEmpty(s *Session, c *cobra.Command) (err error) {
 	if c.Name() == "serve" {
 		return nil
 	}
+
 	// The flags were parsed before, without an error. But a list does not show that one of its values was
 	// empty.
 	typed := pflag.NewFlagSet(c.Name(), pflag.ContinueOnError)
@@ -60,6 +61,7 @@ func CheckTyped(s *Session, c *cobra.Command, args []string) {
 	if c.Name() == "serve" { // serve checks its own
 		return
 	}
+
 	for _, name := range []string{"country", "jurisdiction"} {
 		f := c.Flags().Lookup(name)
 		if f == nil || f.Value.Type() != "string" || f.Value.String() == "" {

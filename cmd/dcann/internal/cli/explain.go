@@ -30,6 +30,7 @@ func Explain(s *Session, err error) {
 		fmt.Fprintf(s.Stderr, "dcann: %s: %s\n", Visible(string(kind)), VisibleLines(outbound.Redact(text)))
 		return
 	}
+
 	problem := struct {
 		Kind   registry.Kind `json:"kind"`
 		Detail string        `json:"detail"`
@@ -42,6 +43,7 @@ func Explain(s *Session, err error) {
 		Again  string        `json:"again,omitempty"`
 		Outbox string        `json:"outbox,omitempty"`
 	}{Kind: kind, Detail: err.Error()}
+
 	if u, ok := errors.AsType[Unanswered](err); ok {
 		problem.Detail = u.Cause.Error()
 		problem.ID = u.Letter.ID
@@ -54,6 +56,7 @@ func Explain(s *Session, err error) {
 	if errors.As(err, &typed) {
 		problem.Head = typed.Head
 	}
+
 	problem.Detail = outbound.Redact(problem.Detail)
 	_ = WriteJSON(s.Stderr, map[string]any{"error": problem})
 }

@@ -17,10 +17,12 @@ func Fingerprint(s *Session) string {
 	c := s.Command
 	h := sha256.New()
 	fmt.Fprintf(h, "%s %q\n", c.CommandPath(), c.Flags().Args())
+
 	c.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
 		if !f.Changed || f.Name == "yes" {
 			return
 		}
+
 		values := []string{f.Value.String()}
 		if list, ok := f.Value.(pflag.SliceValue); ok {
 			values = slices.Clone(list.GetSlice())

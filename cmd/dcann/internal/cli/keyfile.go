@@ -30,10 +30,12 @@ func PeekKey(path string) (KeyFile, error) {
 	if err != nil {
 		return KeyFile{}, fmt.Errorf("key file: %w", err)
 	}
+
 	k := KeyFile{Path: path}
 	if k.saved, err = ReadLimited(f, path, keyfile.MaxBytes); err != nil {
 		return KeyFile{}, fmt.Errorf("key file: %w", err)
 	}
+
 	k.Key, err = keyfile.Parse(k.saved)
 	switch {
 	case errors.Is(err, keyfile.ErrSealed):
@@ -63,6 +65,7 @@ func (ring *Keyring) Unsealed(k KeyFile) (KeyFile, error) {
 	if k.Plain != nil {
 		return k, nil
 	}
+
 	opened, known := ring.unsealed[string(k.saved)]
 	if !known {
 		opened.plain, opened.err = ring.Unseal(k.Path, k.saved)
@@ -71,6 +74,7 @@ func (ring *Keyring) Unsealed(k KeyFile) (KeyFile, error) {
 		}
 		ring.unsealed[string(k.saved)] = opened
 	}
+
 	err := opened.err
 	k.Plain = opened.plain
 	if err == nil {

@@ -60,6 +60,7 @@ func (ring *Keyring) PublicKey(arg string) (public jws.Multikey, private *Signer
 	if key, err := jws.ParseMultikey(arg); err == nil {
 		return key.Multikey(), nil, nil
 	}
+
 	file, kept := ring.KeyPath(arg)
 	k, err := ring.OpenKey(file)
 	switch {

@@ -45,6 +45,7 @@ func (n *Network) ClientAt(base, flag string, o client.Options) (*client.Client,
 	if err != nil {
 		return nil, err
 	}
+
 	o.Transport = t
 	o.UserAgent = "dcann/" + n.session.Version
 	o.Abroad = t
@@ -53,6 +54,7 @@ func (n *Network) ClientAt(base, flag string, o client.Options) (*client.Client,
 			return nil, err
 		}
 	}
+
 	c, err := client.New(base, o)
 	if err != nil {
 		return nil, Usage(fmt.Errorf("%s: %w", flag, err))

@@ -32,12 +32,14 @@ func (ring *Keyring) Unseal(path string, file []byte) (plain []byte, err error) 
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", keyfile.ErrSealed, err)
 	}
+
 	if ring.passphrase != "" {
 		plain, err = unsealTyped(file, ring.passphrase)
 		if given || !errors.Is(err, keyfile.ErrPassphrase) {
 			return plain, err
 		}
 	}
+
 	for tries := 3; ; tries-- {
 		typed, err := ring.askSecret("Passphrase of " + path)
 		if err != nil {
@@ -80,6 +82,7 @@ func readPassphrase(path string) (string, error) {
 		return "", fmt.Errorf("the passphrase: %w", err)
 	}
 	defer f.Close()
+
 	text, err := ReadLimited(input.NewReader(f), "it", keyfile.MaxBytes)
 	line, _, _ := strings.Cut(string(text), "\n")
 	if err == nil && line == "" {
@@ -105,6 +108,7 @@ func (ring *Keyring) NewPassphrase(file string, ask bool) (passphrase string, er
 			passphrase, err = ring.askTwice()
 		}
 	}
+
 	if ask && errors.Is(err, errNoPassphrase) {
 		err = errors.New("the key is sealed already (encrypted): to change its passphrase, give --new-passphrase-file")
 	}
@@ -150,6 +154,7 @@ func (ring *Keyring) askSecret(prompt string) (string, error) {
 		}
 		defer terminal.Close()
 	}
+
 	fd := int(terminal.Fd())
 	before, err := term.GetState(fd)
 	if err != nil {
@@ -157,6 +162,7 @@ func (ring *Keyring) askSecret(prompt string) (string, error) {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+
 	fmt.Fprintf(ring.session.Stderr, "%s: ", Visible(prompt))
 	typed, err := unlessDone(ctx, func() ([]byte, error) { return term.ReadPassword(fd) })
 	fmt.Fprintln(ring.session.Stderr)

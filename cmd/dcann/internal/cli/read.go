@@ -34,6 +34,7 @@ func (s *Session) ReadWritten(path string, limit int, v any) error {
 		return Usage(err)
 	}
 	defer f.Close()
+
 	saved := input.NewReader(f)
 	text, err := saved.ReadAll(path, limit)
 	if err != nil {
@@ -42,6 +43,7 @@ func (s *Session) ReadWritten(path string, limit int, v any) error {
 	if line := saved.Guessed(); line > 0 {
 		s.Say("WARNING: line %d of %s is not UTF-8, and is read as Windows-1252: check its letters", line, path)
 	}
+
 	if err := input.Unmarshal(text, v); err != nil {
 		return Usagef("%s: %w", path, err)
 	}

@@ -68,6 +68,7 @@ func (f *ShapeFlags) Read() (names, classes []string, since string, _ error) {
 			dated = dated || s.Dated
 		}
 	}
+
 	if f.since != "" && !dated {
 		return nil, nil, "", Usagef("--since needs --shape with a record type that has dates, such as purchase")
 	}

@@ -22,6 +22,7 @@ func checkOutput(s *Session, c *cobra.Command) error {
 	if csv && outIsCSV && defaultOutput {
 		s.Output = "csv"
 	}
+
 	switch {
 	case s.Output == "text", s.Output == "json", s.Output == "csv" && csv:
 		return nil
@@ -66,6 +67,7 @@ func Begin(s *Session, c *cobra.Command) error {
 	if err := checkEmpty(s, c); err != nil {
 		return err
 	}
+
 	for _, name := range SharedFlags() {
 		if err := s.FromEnv(c.Flags().Lookup(name)); err != nil {
 			return err
@@ -74,6 +76,7 @@ func Begin(s *Session, c *cobra.Command) error {
 	if s.Wallet == "" {
 		s.Wallet = wallet.DefaultDir(func(name string) string { return s.Env[name] })
 	}
+
 	if err := checkOutput(s, c); err != nil {
 		return err
 	}

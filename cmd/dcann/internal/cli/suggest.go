@@ -41,6 +41,7 @@ func NearCommand(c *cobra.Command, word string) string {
 			}
 		}
 	}
+
 	near = append(near, below...)
 	if near == nil {
 		near = input.Nearest(word, names)
@@ -56,6 +57,7 @@ func FlagError(c *cobra.Command, err error) error {
 	if words := c.Flags().Args(); len(words) > 0 && c.HasSubCommands() && !strings.Contains(c.Use, " ") {
 		return noCommand(c, words[0]) // the flag is that of the command that was meant
 	}
+
 	if wrong, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 		cause := wrong.Unwrap().Error()
 		if !strings.HasSuffix(cause, "?") { // a suggestion says enough
@@ -63,6 +65,7 @@ func FlagError(c *cobra.Command, err error) error {
 		}
 		return Usagef("--%s %q: %s", wrong.GetFlag().Name, wrong.GetValue(), cause)
 	}
+
 	hint := ""
 	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok && unknown.GetSpecifiedShortnames() == "" {
 		near := input.Nearest(unknown.GetSpecifiedName(), FlagNames(c.Flags()))

@@ -22,6 +22,7 @@ func Visible(s string) string {
 	if at < 0 {
 		return s
 	}
+
 	var b strings.Builder
 	b.WriteString(s[:at])
 	for rest := s[at:]; rest != ""; {
@@ -91,6 +92,7 @@ func (s *Session) PrintContent(content io.Reader) error {
 		_, err := io.Copy(s.Stdout, content)
 		return err
 	}
+
 	in := bufio.NewReader(content)
 	out := bufio.NewWriter(s.Stdout)
 	for {

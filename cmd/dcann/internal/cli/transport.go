@@ -18,11 +18,13 @@ func (n *Network) TLS() (*tls.Config, error) {
 	if n.tls != nil {
 		return n.tls, nil
 	}
+
 	config := &tls.Config{InsecureSkipVerify: n.session.Insecure}
 	if n.session.Insecure {
 		n.session.Say("WARNING: --insecure: the registry's certificate is not checked. " +
 			"Anybody on the network path can impersonate the registry. For trials only.")
 	}
+
 	if n.session.CA != "" {
 		text, err := pemfile.Read(n.session.CA)
 		if err != nil {
@@ -34,6 +36,7 @@ func (n *Network) TLS() (*tls.Config, error) {
 				"ask the registry's operator for the CA certificate", n.session.CA)
 		}
 	}
+
 	n.tls = config
 	return config, nil
 }

@@ -55,6 +55,7 @@ func set(f *pflag.Flag, value pflag.Value, typed string) (err error) {
 	if err != nil {
 		return err
 	}
+
 	return value.Set(typed)
 }
 
@@ -74,6 +75,7 @@ func cleanList(f *pflag.Flag, typed string) (string, error) {
 	if err != nil {
 		return typed, nil // it is empty, or pflag says what is wrong
 	}
+
 	for i, item := range items {
 		if i > 0 {
 			item = strings.TrimLeft(item, " ")
@@ -86,6 +88,7 @@ func cleanList(f *pflag.Flag, typed string) (string, error) {
 			return "", err
 		}
 	}
+
 	var line bytes.Buffer
 	err = csv.NewWriter(&line).WriteAll([][]string{items})
 	return line.String(), err
@@ -103,6 +106,7 @@ func clean(f *pflag.Flag, typed string) (string, error) {
 		}
 		return typed, nil
 	}
+
 	switch f.Name {
 	case "class":
 		return input.Classes.Term(typed)
@@ -170,6 +174,7 @@ func TakeTyped(c *cobra.Command) {
 		if f.Value.Type() == "YAML" { // a process.Tree, which the reader of the file must recognise
 			return
 		}
+
 		value := typedValue{f.Value, f}
 		if list, ok := f.Value.(pflag.SliceValue); ok {
 			f.Value = typedList{value, list}

@@ -51,6 +51,7 @@ func (z *ZoneFlags) Config(s *Session) (c federation.Config, err error) {
 	case len(z.places) == 0 || z.root == "":
 		return c, Usagef("--zone is %q and --zone-root is %q: both must be set", shown(z.places), z.root)
 	}
+
 	c.Sources = z.places
 	c.Now = s.Now
 	c.Timeout = min(s.Timeout, federation.DefaultTimeout)
@@ -80,6 +81,7 @@ func (z *ZoneFlags) Follow(ctx context.Context, s *Session) (*federation.Followe
 	if s.Wallet == "" {
 		return nil, Usagef("there is no wallet directory in which to cache the root zone: name one with --wallet")
 	}
+
 	zones := filepath.Join(string(s.Wallet), "zones")
 	c.Dir = federation.Dir(filepath.Join(zones, fmt.Sprintf("%.16x", sha256.Sum256(c.Root))))
 	followed, _ := os.ReadDir(zones)
@@ -88,10 +90,12 @@ func (z *ZoneFlags) Follow(ctx context.Context, s *Session) (*federation.Followe
 			c.Dir = d
 		}
 	}
+
 	f, err := federation.NewFollower(c)
 	if err != nil {
 		return nil, Usagef("--zone-root: %w", err)
 	}
+
 	err = f.RefreshQuickly(ctx)
 	if f.Zone() == nil {
 		return nil, ConfigError(err)

@@ -70,6 +70,7 @@ func statusRows(s coalition.Status) [][]string {
 	if s.Polled.IsZero() {
 		return append(rows, []string{"last poll", "none since the start"}, []string{"members", "not known yet"})
 	}
+
 	rows = append(rows, []string{"last poll", s.Polled.UTC().Format(time.RFC3339)})
 	if len(s.Gates) != 1 {
 		rows = append(rows, []string{"members", fmt.Sprintf("%d in all", membersIn(s))})

@@ -19,6 +19,7 @@ func collect(s coalition.Status, to chan<- prometheus.Metric) {
 	gauge := func(d *prometheus.Desc, value float64, labels ...string) {
 		to <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
 	}
+
 	all := 0
 	failing := 0
 	for _, gate := range s.Gates {
@@ -27,6 +28,7 @@ func collect(s coalition.Status, to chan<- prometheus.Metric) {
 			failing++
 		}
 	}
+
 	gauge(members, float64(all))
 	gauge(troubled, float64(failing))
 	gauge(due, float64(s.Due.Unix()))

@@ -74,6 +74,7 @@ func (r *role) Check(*server.Settings) (err error) {
 	case r.config.MaxMembers < 1:
 		return fmt.Errorf("--max-members is %d: expected at least 1", r.config.MaxMembers)
 	}
+
 	l := grant.Listing{Tags: r.tags, Ask: grant.Ask{Life: registry.Days(r.days),
 		Permission: grant.Permission{Retention: 1, Onward: grant.OnwardNone}}}
 	if l.Purpose, err = term(input.Purposes, dpv.PurposePrefix, r.purpose); err != nil {
@@ -94,6 +95,7 @@ func (r *role) Check(*server.Settings) (err error) {
 		l.Links = []grant.LinkAsk{{Kind: kind}}
 	}
 	r.config.Listing = l
+
 	return cmp.Or(server.Between("poll", r.config.Poll, time.Second, 24*time.Hour),
 		server.Between("wait", r.config.Wait, 0, 7*24*time.Hour))
 }
@@ -139,6 +141,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	if err != nil {
 		return nil, err
 	}
+
 	config := r.config
 	config.Signer = env.Signer
 	config.Resolver = env.Resolver
@@ -152,6 +155,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	if err != nil {
 		return nil, errors.Join(err, rows.Close())
 	}
+
 	env.Metrics.MustRegister(prometheus.CollectorFunc(func(to chan<- prometheus.Metric) { collect(c.Status(), to) }))
 	admin := http.NewServeMux()
 	admin.Handle("POST "+pathStatus, server.Answer(func(*http.Request) (coalition.Status, error) { return c.Status(), nil }))
@@ -163,6 +167,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 		service.NoteCall(r, "partial", r.FormValue("partial"))
 		return c.Publish(r.Context(), r.FormValue("partial") == "true")
 	}))
+
 	return &server.Parts{Public: c.Handler(), Admin: admin, Run: server.Runs(c.Run),
 		Ready: func() ([]string, error) { return health(c.Status()) },
 		Close: func() error {
@@ -206,6 +211,7 @@ func providersAt(ctx context.Context, node string, transport http.RoundTripper) 
 	if err != nil {
 		return nil, err
 	}
+
 	const most = 2000 // a node can list without end
 	for query := (wire.OrganisationQuery{Role: registry.RoleProvider, Status: registry.OrgActive}); ; {
 		page, err := c.Organisations(ctx, query)

@@ -66,6 +66,7 @@ func (r *askFlags) ask() (grant.Ask, error) {
 	if r.signInAlone() {
 		return ask, nil
 	}
+
 	ask.Purpose = cli.Expand(dpv.PurposePrefix, []string{r.Purpose})[0]
 	ask.Class = cli.Expand(dpv.PersonalDataPrefix, r.Class)
 	shapes, classes, since, err := r.shapes.Read()
@@ -75,6 +76,7 @@ func (r *askFlags) ask() (grant.Ask, error) {
 	ask.Shapes = shapes
 	ask.Since = since
 	ask.Class = append(ask.Class, slices.DeleteFunc(classes, func(c string) bool { return slices.Contains(ask.Class, c) })...)
+
 	ask.Links, err = readLinkAsks(r.links, r.assurance)
 	switch {
 	case err != nil:
@@ -86,6 +88,7 @@ func (r *askFlags) ask() (grant.Ask, error) {
 	case ask.Links == nil || f.Changed("action") || f.Changed("frequency"):
 		return ask, cli.Usagef("the request needs --class or --shape, unless you ask only for identity links: see --help")
 	}
+
 	for name, value := range map[string]encoding.TextUnmarshaler{"life": &ask.Life, "frequency": &ask.Frequency,
 		"retention": &ask.Retention} {
 		if flag := f.Lookup(name); flag.Changed {
@@ -94,6 +97,7 @@ func (r *askFlags) ask() (grant.Ask, error) {
 			}
 		}
 	}
+
 	switch pay := strings.Split(r.pay, "/"); {
 	case f.Changed("pay") && f.Changed("discount"):
 		return ask, cli.Usagef("use either --pay or --discount, not both")
@@ -105,6 +109,7 @@ func (r *askFlags) ask() (grant.Ask, error) {
 	case f.Changed("discount"):
 		ask.Consideration = &grant.Consideration{Kind: "discount", Percent: r.discount}
 	}
+
 	switch {
 	case f.Changed("terms") != f.Changed("terms-file"):
 		return ask, cli.Usagef("--terms and --terms-file must be used together")
@@ -121,12 +126,14 @@ func readLinkAsks(values []string, least string) (links []grant.LinkAsk, _ error
 	if least != "" && len(values) == 0 {
 		return nil, cli.Usagef("--assurance applies only to identity links: add --link")
 	}
+
 	for _, value := range values {
 		name, claims, _ := strings.Cut(strings.ToLower(strings.Join(strings.Fields(value), "")), ":") // input.Token would drop a last ?
 		kind, err := grant.ParseLinkKind(name)
 		if err != nil {
 			return nil, cli.Usagef("--link: %v", err)
 		}
+
 		l := grant.LinkAsk{Kind: kind, Assurance: grant.Assurance(least)}
 		for claim := range strings.FieldsFuncSeq(claims, func(c rune) bool { return c == ',' }) {
 			if claim, optional := strings.CutSuffix(claim, "?"); optional {

@@ -54,6 +54,7 @@ func (a *companyOptions) withCompany(ctx context.Context, id registry.ID, replac
 	if err != nil {
 		return err
 	}
+
 	p, err := proving.New(ctx, a.session)
 	if err != nil {
 		return err
@@ -67,6 +68,7 @@ func (a *companyOptions) withCompany(ctx context.Context, id registry.ID, replac
 	if err != nil {
 		return err
 	}
+
 	transport, err := a.session.Network().VaultTransport(a.private)
 	if err != nil {
 		return err
@@ -84,6 +86,7 @@ func (a *grantOptions) withGrant(ctx context.Context, run func(*company.Company,
 	if err != nil {
 		return err
 	}
+
 	text := string(saved)
 	all := signedText.FindAllString(text, -1)
 	if all == nil {
@@ -96,6 +99,7 @@ func (a *grantOptions) withGrant(ctx context.Context, run func(*company.Company,
 	case g.Open():
 		return cli.Usagef("%s is an open grant, for everybody: read its strands with any HTTP client, without a token", file)
 	}
+
 	replaced := func(_, successor *grant.Grant) {
 		text = strings.TrimSpace(text) + "\n" + successor.Text() + "\n"
 		a.session.Say("the grant was replaced by %s at the vault %s", successor.Name, successor.Aud)

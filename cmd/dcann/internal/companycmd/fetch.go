@@ -67,6 +67,7 @@ func runFetchGrant(ctx context.Context, opts *fetchGrantOptions) error {
 	if err != nil {
 		return err
 	}
+
 	return opts.withCompany(ctx, request.Company, nil, func(c *company.Company) error {
 		if request.SignIn {
 			in, err := c.SignIn(ctx, request, answer)
@@ -75,6 +76,7 @@ func runFetchGrant(ctx context.Context, opts *fetchGrantOptions) error {
 			}
 			return showSignIn(opts.session, in, request.Links)
 		}
+
 		access, err := c.Accept(ctx, request, answer)
 		if err != nil {
 			return err
@@ -108,6 +110,7 @@ func showGranted(s *cli.Session, access *company.Access, asks []grant.LinkAsk) e
 	g := access.Grant()
 	expires := time.Unix(g.Exp, 0).UTC()
 	s.Say("access granted by %s until %s", g.Iss, expires.Format(time.RFC3339))
+
 	var links []grant.Attested
 	for _, asked := range asks {
 		l := access.Link(asked.Kind).Attested
@@ -115,6 +118,7 @@ func showGranted(s *cli.Session, access *company.Access, asks []grant.LinkAsk) e
 		s.Say("verified: %s link issued by the attestor %s, assurance %s%s",
 			l.Kind, l.Iss, l.Assurance, render.After(": ", attest.InWords(l)))
 	}
+
 	return s.Show(struct {
 		Name      grant.Name       `json:"name"`
 		Passport  registry.ID      `json:"passport"`

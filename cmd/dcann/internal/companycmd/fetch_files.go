@@ -68,6 +68,7 @@ func runFetchList(ctx context.Context, opts *grantOptions) error {
 				files = append(files, listedFile{item, fileURL(location, item.Name)})
 			}
 		}
+
 		return opts.session.Show(files, func(w io.Writer) {
 			for _, f := range files {
 				_ = cli.PrintLine(w, "%s", f.URL)
@@ -120,6 +121,7 @@ func printFile(ctx context.Context, s *cli.Session, access *company.Access, addr
 	if err != nil {
 		return cli.Usage(err)
 	}
+
 	silence := time.AfterFunc(s.Timeout, func() { cancel(fmt.Errorf("the vault was silent for %s (--timeout)", s.Timeout)) })
 	defer silence.Stop()
 	answer, err := access.Client().Transport.RoundTrip(r) // the client would put the URL into each error
@@ -130,6 +132,7 @@ func printFile(ctx context.Context, s *cli.Session, access *company.Access, addr
 		return vault.Refusal(answer)
 	}
 	defer answer.Body.Close()
+
 	return s.PrintContent(watchedBody{answer.Body, silence, s.Timeout})
 }
 
@@ -209,6 +212,7 @@ func runFetchAppend(ctx context.Context, opts *fetchAppendOptions) error {
 		}
 		u.Body = file
 	}
+
 	return opts.withGrant(ctx, func(c *company.Company, g *grant.Grant) error {
 		access, err := c.Resume(ctx, g)
 		if err != nil {
@@ -220,6 +224,7 @@ func runFetchAppend(ctx context.Context, opts *fetchAppendOptions) error {
 				return err
 			}
 		}
+
 		r, err := appendOnce(ctx, opts, c, access, location, u)
 		if err != nil {
 			return err

@@ -36,6 +36,7 @@ func appendOnce(ctx context.Context, opts *fetchAppendOptions, c *company.Compan
 	if err != nil {
 		return nil, err
 	}
+
 	path := fmt.Sprintf("%s.%.8x.unanswered", opts.grantFile, sha256.Sum256([]byte(opts.location+" "+string(digest))))
 	r, found, err := settleAppend(ctx, c, path, digest)
 	if err != nil {
@@ -46,6 +47,7 @@ func appendOnce(ctx context.Context, opts *fetchAppendOptions, c *company.Compan
 		_ = os.Remove(path) // the file is added all the same
 		return r, nil
 	}
+
 	note, err := json.Marshal(appendNote{access.Grant().Aud, access.Grant().Name, location, time.Now().UTC()})
 	if err != nil {
 		return nil, err
@@ -54,6 +56,7 @@ func appendOnce(ctx context.Context, opts *fetchAppendOptions, c *company.Compan
 	if digest != "" && durable.Replace(path, note, 0o600) == nil { // the grant may come from a pipe, or a read-only directory
 		advice = "the same command again adds it only if it is missing"
 	}
+
 	r, err = access.Append(ctx, location, u)
 	if err != nil && !vault.Refused(err) {
 		return nil, fmt.Errorf("%w. The file may have been added: %s", err, advice)
@@ -75,6 +78,7 @@ func settleAppend(ctx context.Context, c *company.Company, path string, digest r
 	if err != nil {
 		return nil, false, err
 	}
+
 	since := note.Sent.Add(-grant.ClockSkew).Unix()
 	for r, err := range c.Receipts(ctx, note.Provider, "") {
 		if err != nil {

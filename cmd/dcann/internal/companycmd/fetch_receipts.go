@@ -69,6 +69,7 @@ func printReceipt(s *cli.Session, r company.Receipt) error {
 	if r.Fault != nil {
 		line.Fault = r.Fault.Error()
 	}
+
 	if s.Output == "json" {
 		text, err := json.Marshal(line)
 		if err == nil {
@@ -76,6 +77,7 @@ func printReceipt(s *cli.Session, r company.Receipt) error {
 		}
 		return err
 	}
+
 	event := string(r.Event)
 	if r.Event == grant.EventRestored {
 		event += ": " + render.RestoredMeans

@@ -57,11 +57,13 @@ func runFetchRecords(ctx context.Context, opts *fetchRecordsOptions) error {
 	if err := opts.months.Check(); err != nil {
 		return cli.Usagef("--from and --to: %v", err)
 	}
+
 	s := opts.session
 	write := recordtext.NDJSON(s.Stdout)
 	if s.Output == "csv" {
 		write = recordtext.CSV(s.Stdout, sh, !s.PrintsToTerminal())
 	}
+
 	return opts.withAccess(ctx, func(access *company.Access) error {
 		since := access.Grant().Since
 		m := opts.months
@@ -69,6 +71,7 @@ func runFetchRecords(ctx context.Context, opts *fetchRecordsOptions) error {
 		if sh.Dated && m != (company.Months{}) && spansStart {
 			s.Say("the grant covers only records from %s on, so earlier months are left out", since)
 		}
+
 		var records, bad, repeated int
 		var unchecked, failed error
 		for f, err := range access.Records(ctx, sh.Name, opts.months) {
@@ -79,6 +82,7 @@ func runFetchRecords(ctx context.Context, opts *fetchRecordsOptions) error {
 			if err := write(f); err != nil {
 				return err
 			}
+
 			records += len(f.Records)
 			bad += f.Bad
 			repeated += f.Repeated
@@ -89,6 +93,7 @@ func runFetchRecords(ctx context.Context, opts *fetchRecordsOptions) error {
 				unchecked = fmt.Errorf("the signature of %s could not be checked: %w", f.Name, f.Fault)
 			}
 		}
+
 		if failed == nil {
 			failed = write(&company.RecordFile{}) // a table without rows has its header
 		}
@@ -108,6 +113,7 @@ func appendRecords(ctx context.Context, opts *fetchAppendOptions) error {
 		return cli.Usagef("--location and --type cannot be used with --shape, " +
 			"since the shape determines the strand and the media type")
 	}
+
 	sh, err := cli.ParseShape(opts.shape)
 	if err != nil {
 		return err
@@ -116,6 +122,7 @@ func appendRecords(ctx context.Context, opts *fetchAppendOptions) error {
 	if err != nil {
 		return err
 	}
+
 	return opts.withAccess(ctx, func(access *company.Access) error {
 		stored, err := access.AppendRecords(ctx, sh.Name, records...)
 		for _, r := range stored {
@@ -140,6 +147,7 @@ func readRecords(ctx context.Context, s *cli.Session, sh shape.Shape, file strin
 	if err != nil {
 		return nil, err
 	}
+
 	for i, line := range bytes.Split(text, []byte("\n")) {
 		line = bytes.TrimSpace(line)
 		if len(line) == 0 {

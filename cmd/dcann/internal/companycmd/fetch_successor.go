@@ -44,6 +44,7 @@ func runFetchSuccessor(ctx context.Context, opts *fetchSuccessorOptions) error {
 	if err != nil {
 		return err
 	}
+
 	return opts.withGrant(ctx, func(c *company.Company, old *grant.Grant) error {
 		access, err := c.ResumeAt(ctx, old, provider, name)
 		if err != nil {

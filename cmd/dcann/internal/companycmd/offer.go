@@ -83,6 +83,7 @@ ten minutes. Grants that were given go on, and so does what you have promised in
 		Example: "  dcann offer withdraw city-bike",
 		Args:    cli.AtLeast("ID"),
 	}
+
 	addFileFlag(c, &opts.file)
 	c.RunE = func(_ *cobra.Command, ids []string) error {
 		opts.ids = ids
@@ -156,6 +157,7 @@ func showOfferLines(session *cli.Session, lines []grant.OfferLine) error {
 		}
 		list = append(list, s)
 	}
+
 	return render.ShowTable(session, list, "ID\tSTATUS\tUNTIL\tGIVES\tTITLE", func(s shownOffer) []string {
 		if s.ID == "" {
 			return []string{fmt.Sprintf("line %d", s.Line), s.Status, "", "", ""}

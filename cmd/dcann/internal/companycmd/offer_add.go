@@ -74,6 +74,7 @@ func runOfferAdd(ctx context.Context, opts *offerAddOptions) error {
 		return err
 	}
 	warnOfCurrency(s, l.Consideration)
+
 	return opts.withCompany(ctx, id, nil, func(shop *company.Company) error {
 		o, err := shop.Offer(ctx, tidyListing(l), opts.valid)
 		if err != nil {

@@ -29,6 +29,7 @@ With --file, it judges that file instead.`,
 		Example: "  dcann offer check did:dcann:xz:b…",
 		Args:    cli.Exactly("DID"),
 	}
+
 	c.Flags().StringVar(&opts.file, "file", "", "`file` to judge, in place of what the domain serves")
 	c.Flags().BoolVar(&opts.private, "allow-private", false,
 		"reach a domain at a private or loopback address; the hosts of wallets never do")
@@ -50,6 +51,7 @@ func runOfferCheck(ctx context.Context, opts *offerCheckOptions) error {
 	if err != nil {
 		return err
 	}
+
 	lines := grant.CheckOffers(file, id, party, s.Now())
 	var refused error
 	for _, l := range lines {
@@ -73,6 +75,7 @@ func servedOffers(ctx context.Context, s *cli.Session, id registry.ID, path stri
 		file, err := cli.ReadAtMost(path, grant.MaxOfferFile) // byte for byte, as a host gets it
 		return party, file, err
 	}
+
 	if party.Record == nil || party.Record.Domain == "" {
 		return party, nil, registry.Errorf(registry.NotFound, "%s has no domain in its record, so wallets cannot find its offers",
 			id)

@@ -33,6 +33,7 @@ wallet would refuse stays as it is, and the exit code is 1.`,
 		Example: "  dcann offer renew --key sign.pem --file /srv/www" + grant.PathOffers,
 		Args:    cobra.ArbitraryArgs,
 	}
+
 	addFileFlag(c, &opts.file)
 	addValidFlag(c, &opts.valid)
 	opts.addKeyFlags(c)
@@ -49,6 +50,7 @@ func runOfferRenew(ctx context.Context, opts *offerRenewOptions) error {
 	if err := checkOfferLife(opts.valid); err != nil {
 		return err
 	}
+
 	var refused error
 	err := editExistingOffers(s, opts.file, func(f *offers.File) error {
 		due, err := f.Named(opts.ids)
@@ -71,6 +73,7 @@ func renewOffers(ctx context.Context, opts *offerRenewOptions, f *offers.File, d
 	if err != nil {
 		return nil, err
 	}
+
 	err = opts.withCompany(ctx, due[0].Company, nil, func(shop *company.Company) error {
 		for _, o := range due {
 			id := o.ID

@@ -48,6 +48,7 @@ func runOfferTake(ctx context.Context, opts *offerTakeOptions) error {
 	if all == nil {
 		return registry.Errorf(registry.NotFound, "the file %s has no offer", f.Path)
 	}
+
 	answer, err := answerIn(opts.answer)
 	if err != nil {
 		return err
@@ -56,6 +57,7 @@ func runOfferTake(ctx context.Context, opts *offerTakeOptions) error {
 	if err != nil {
 		return err
 	}
+
 	return opts.withCompany(ctx, all[0].Company, nil, func(shop *company.Company) error {
 		access, o, err := shop.AcceptOffer(ctx, all, answer)
 		if err == nil {
@@ -64,6 +66,7 @@ func runOfferTake(ctx context.Context, opts *offerTakeOptions) error {
 		if err != nil {
 			return err
 		}
+
 		s.Say("the offer %s is accepted by the holder", o.ID)
 		return showGranted(s, access, o.Links)
 	})

@@ -94,6 +94,7 @@ func runRequest(ctx context.Context, opts *requestOptions) error {
 		return cli.Usagef("--wallet-url %q: expected https://host/…", u)
 	}
 	warnOfCurrency(s, ask.Consideration)
+
 	return opts.withCompany(ctx, id, nil, func(shop *company.Company) error {
 		request, err := shop.Request(ctx, ask, opts.valid)
 		if err != nil {

@@ -56,6 +56,7 @@ func runVocabulary(opts *vocabularyOptions) error {
 			names = append(names, input.Name(t.IRI))
 		}
 	}
+
 	if found == nil {
 		return registry.Errorf(registry.NotFound, "no class or purpose matches %q%s", typed, input.DidYouMean(typed, names))
 	}

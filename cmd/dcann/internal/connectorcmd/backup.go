@@ -122,6 +122,7 @@ func restore(ctx context.Context, s *server.Settings, path string) (none connect
 		defer f.Close()
 		backup = f
 	}
+
 	lock, err := service.LockDir(s.Service.Data, slog.New(slog.NewTextHandler(s.Session.Stderr, nil)))
 	if err != nil {
 		return none, err
@@ -132,5 +133,6 @@ func restore(ctx context.Context, s *server.Settings, path string) (none connect
 		return none, err
 	}
 	defer func() { err = errors.Join(err, rows.Close()) }()
+
 	return connector.Restore(ctx, backup, rows)
 }

@@ -66,6 +66,7 @@ func (o *exportOptions) complete(ctx context.Context) (err error) {
 		return cli.Usagef("the argument OUT is - (standard output): expected a file, so that the export can be resumed")
 	}
 	c.CSV = strings.EqualFold(filepath.Ext(c.File), ".csv")
+
 	c.API = strings.TrimSuffix(strings.TrimRight(input.Trim(c.API), "/"), "/v1")
 	if !strings.Contains(c.API, "://") {
 		c.API = "http://" + c.API // as the setting api has it
@@ -75,6 +76,7 @@ func (o *exportOptions) complete(ctx context.Context) (err error) {
 	if !isWeb || u.Host == "" || u.User != nil {
 		return cli.Usagef("--api: expected a URL such as http://%s", defaultAPI)
 	}
+
 	var secret []byte
 	if o.secretFile == "-" {
 		secret, err = o.session.ReadStdin(ctx, "the secret", 4096)
@@ -88,6 +90,7 @@ func (o *exportOptions) complete(ctx context.Context) (err error) {
 	if c.Secret == "" || strings.ContainsAny(c.Secret, "\r\n") {
 		return cli.Usagef("--secret-file: expected the application's secret alone, on one line")
 	}
+
 	c.Transport, err = o.session.Network().Transport()
 	return err
 }
@@ -96,6 +99,7 @@ func runExport(ctx context.Context, opts *exportOptions) error {
 	if err := opts.complete(ctx); err != nil {
 		return err
 	}
+
 	s := opts.session
 	file := opts.config.File
 	progress := s.Progress("customers")
@@ -108,6 +112,7 @@ func runExport(ctx context.Context, opts *exportOptions) error {
 	if err != nil {
 		return cli.ConfigError(err)
 	}
+
 	err = s.Show(result, func(w io.Writer) {
 		for _, u := range result.Unread {
 			_ = cli.PrintLine(w, "%s  %s  %s", u.Customer, u.Reason, u.Detail)
@@ -118,6 +123,7 @@ func runExport(ctx context.Context, opts *exportOptions) error {
 	if err != nil || result.Finished {
 		return err
 	}
+
 	failed := slices.DeleteFunc(result.Unread, func(u export.Unread) bool { return !u.Again })
 	return grant.Errorf(vault.Unavailable, "the export %s lacks %d of the customers, whose vaults could not be read: "+
 		"run the same command later to add them",

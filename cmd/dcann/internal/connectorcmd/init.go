@@ -95,6 +95,7 @@ func (o *initOptions) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	id, settings, err := o.read(ctx, text)
 	if err != nil {
 		return err
@@ -103,6 +104,7 @@ func (o *initOptions) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	if id == "" {
 		// The outbox keeps the operation until this command has succeeded. So a repeated command gets the same identifier.
 		if id, err = o.register(ctx, settings.URL, uses); err != nil {
@@ -119,6 +121,7 @@ func (o *initOptions) run(ctx context.Context) error {
 			return err
 		}
 	}
+
 	record, err := o.complete(ctx, id, uses)
 	if err != nil {
 		return err
@@ -133,6 +136,7 @@ func (o *initOptions) read(ctx context.Context, text []byte) (id registry.ID, no
 	if err := process.SetFromYAML(s.Flags, bytes.NewReader(text), o.path(settingsFile)); err != nil {
 		return "", none, err
 	}
+
 	var err error
 	var checked registry.ID
 	if typed := s.Flags.Lookup("company").Value.String(); typed != "" {
@@ -146,6 +150,7 @@ func (o *initOptions) read(ctx context.Context, text []byte) (id registry.ID, no
 	if err != nil {
 		return "", none, err
 	}
+
 	err = cmp.Or(r.Check(s), r.readTrees())
 	if err == nil {
 		err = r.settings.Check(checked)
@@ -188,6 +193,7 @@ func (o *initOptions) register(ctx context.Context, issuer string, uses []regist
 	if err != nil {
 		return "", err
 	}
+
 	r := &registry.Record{Kind: registry.Organisation, Name: names.Normal(o.name), Roles: []registry.Role{registry.RoleRecipient},
 		Domain: u.Hostname(), Uses: uses}
 	if u.Scheme == "http" {
@@ -199,6 +205,7 @@ func (o *initOptions) register(ctx context.Context, issuer string, uses []regist
 	if err := signing.AddKeys(o.session, r, registry.UseSign, []string{o.path(signFile)}); err != nil {
 		return "", err
 	}
+
 	result, err := signing.Create(ctx, o.session, r, []string{o.rotation}, "", "", nil)
 	return result.ID, err
 }
@@ -232,11 +239,13 @@ func (o *initOptions) complete(ctx context.Context, id registry.ID, uses []regis
 	if err != nil || len(uncovered(uses, has.Uses)) == 0 {
 		return r, err
 	}
+
 	if _, err := os.Stat(o.rotation); err != nil {
 		return r, cli.Usagef("the scopes ask for purposes or data classes that the company's record lacks: " +
 			"to add them to the record, " +
 			"give the company's rotation key with --key")
 	}
+
 	change := signing.NewChange(o.session)
 	change.Record = string(id)
 	change.KeyFile = o.rotation
@@ -262,11 +271,13 @@ func (o *initOptions) report(r wire.Record, s connector.Settings, uses []registr
 		return cli.Usagef("the connector's URL %s is not on the company's domain %q: change the setting 'url' in %s",
 			s.URL, has.Domain, o.path(settingsFile))
 	}
+
 	root := issuer.Scheme + "://" + has.Domain
 	paths := []string{s.URL + "/*", root + accreditation.WellKnownOrganisation, root + "/.well-known/dcann-notices"}
 	if len(s.Offers) > 0 {
 		paths = append(paths, root+grant.PathOffers)
 	}
+
 	waiting := []string{}
 	for _, use := range uncovered(uses, r.AccreditedUses) {
 		var classes []string
@@ -275,10 +286,12 @@ func (o *initOptions) report(r wire.Record, s connector.Settings, uses []registr
 		}
 		waiting = append(waiting, input.Name(use.Purpose[0])+":"+strings.Join(classes, "+"))
 	}
+
 	file := o.path(settingsFile)
 	status := r.Organisation.Status
 	result := map[string]any{"company": r.ID, "status": status, "config": file, "issuer": s.URL, "paths": paths,
 		"unaccredited": waiting}
+
 	return o.session.Show(result, func(w io.Writer) {
 		fmt.Fprintf(w, "company %s is %s\n\n1. Start the connector:\n   dcann connector --config %s\n", r.ID, status, file)
 		fmt.Fprintf(w, "2. Forward these URLs to the connector:\n   %s\n", strings.Join(paths, "\n   "))

@@ -81,6 +81,7 @@ func (o *initOptions) draft(ctx context.Context) (_ []byte, err error) {
 	if err := s.derive(); err != nil {
 		return nil, err
 	}
+
 	files := map[string][]byte{"app.secret": []byte(rand.Text() + rand.Text() + "\n"),
 		"app.webhook-secret": []byte(webhooks.NewSecret() + "\n")}
 	if s.Trust, err = o.trust(files); err != nil {
@@ -94,6 +95,7 @@ func (o *initOptions) draft(ctx context.Context) (_ []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if err := durable.MakeDir(o.dir, 0o700); err != nil {
 		return nil, cli.Usagef("--dir: %w", err)
 	}
@@ -107,6 +109,7 @@ func (o *initOptions) draft(ctx context.Context) (_ []byte, err error) {
 			return nil, err
 		}
 	}
+
 	var text bytes.Buffer
 	tmpl := template.Must(template.New("").Funcs(template.FuncMap{"yaml": inline}).Parse(settingsTemplate))
 	err = tmpl.Execute(&text, s)
@@ -123,6 +126,7 @@ func (s *firstSettings) derive() (err error) {
 		port, _, _ = strings.Cut(port, "/")
 		s.HTTP = "127.0.0.1:" + port
 	}
+
 	var known []string
 	for _, some := range []map[string]string{login.StandardShapes, datedScopes} {
 		for name := range some {
@@ -140,6 +144,7 @@ func (s *firstSettings) derive() (err error) {
 		return cli.Usagef("at least one --scope is required, " +
 			"since a company is accredited only for the data uses that it declares")
 	}
+
 	for _, typed := range s.wallets {
 		u, err := url.Parse(input.Trim(typed))
 		if err != nil || u.Host == "" {
@@ -160,6 +165,7 @@ func (o *initOptions) adopt(ctx context.Context) error {
 	if _, _, err := o.session.Keyring().PublicKey(s.SignKey); err != nil {
 		return err
 	}
+
 	r, err := o.record(ctx, id)
 	if err != nil {
 		return err
@@ -179,6 +185,7 @@ func (o *initOptions) trust(files map[string][]byte) (_ map[string]any, err erro
 			return nil, err
 		}
 	}
+
 	zone, err := a.Zone.Config(a)
 	if errors.Is(err, cli.ErrNoZone) {
 		settings["trust"] = "trust.txt"
@@ -186,6 +193,7 @@ func (o *initOptions) trust(files map[string][]byte) (_ map[string]any, err erro
 		files["trust.txt"], _, err = cli.TrustText(a)
 		return settings, err
 	}
+
 	for i, source := range zone.Sources {
 		if err == nil && !strings.Contains(source, "://") {
 			zone.Sources[i], err = filepath.Abs(source)

@@ -38,6 +38,7 @@ func metrics(c *connector.Connector) prometheus.Collector {
 		gauge := func(d *prometheus.Desc, value float64, labels ...string) {
 			to <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
 		}
+
 		l := c.Login.Stats()
 		n := c.News.Stats()
 		count(begun, l.Begun)
@@ -45,6 +46,7 @@ func metrics(c *connector.Connector) prometheus.Collector {
 		count(logins, l.Denied, "denied")
 		count(logins, l.Refused, "refused")
 		count(logins, l.Failed, "failed")
+
 		count(notices, n.Notices)
 		count(refused, n.NoticesRefused)
 		count(fetches, n.Fetches)
@@ -52,6 +54,7 @@ func metrics(c *connector.Connector) prometheus.Collector {
 		count(jobs, n.JobFailures)
 		gauge(vaults, float64(n.VaultsFailing))
 		gauge(feeds, float64(n.FeedsFailing))
+
 		for application, w := range c.Webhooks.Stats() {
 			count(sent, w.Delivered, application, "delivered")
 			count(sent, w.Failed, application, "failed")

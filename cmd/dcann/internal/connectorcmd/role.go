@@ -27,6 +27,7 @@ const rowsFile = "connector.db"
 
 func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err error) {
 	process.SetDefaultLog(login.LimitLog(env.Log)) // zitadel/oidc logs each refusal there
+
 	config := connector.Config{Settings: r.settings, Signer: env.Signer, Resolver: env.Resolver, Trust: env.Registries.Trust,
 		Nodes: env.Registries.Options.Transport, Log: env.Log,
 		Clients: &limit.Clients{Proxies: env.Service.TrustedProxies, LoopbackToo: env.Service.LimitLoopback}}
@@ -40,6 +41,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err 
 	if config.Hooks, err = env.Session.Network().Transport(); err != nil {
 		return nil, err
 	}
+
 	if config.Rows, err = openRows(ctx, r.store, env.Service.Data); err != nil {
 		return nil, err
 	}
@@ -48,6 +50,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err 
 			err = errors.Join(err, config.Rows.Close())
 		}
 	}()
+
 	c, err := connector.Open(ctx, config)
 	if err != nil {
 		return nil, err
@@ -57,6 +60,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (_ *server.Parts, err 
 		c.Close()
 		return nil, service.Unopened("api "+r.api, err)
 	}
+
 	env.Metrics.MustRegister(metrics(c))
 	admin := http.NewServeMux()
 	admin.Handle("POST "+pathBackup, serveBackup(config))
@@ -86,6 +90,7 @@ func serveAPI(ctx context.Context, env *server.Env, l net.Listener, api http.Han
 	defer running.End()
 	s := service.HTTPServer(running.Guard(api), env.Log)
 	defer s.Close()
+
 	failed := make(chan error, 1)
 	go func() { failed <- service.Serve(s, l) }()
 	select {
@@ -93,6 +98,7 @@ func serveAPI(ctx context.Context, env *server.Env, l net.Listener, api http.Han
 		return err
 	case <-ctx.Done():
 	}
+
 	grace, cancel := context.WithTimeout(context.WithoutCancel(ctx), env.Service.Grace)
 	defer cancel()
 	_ = s.Shutdown(grace) // Close cuts off the rest
@@ -109,11 +115,13 @@ func openRows(ctx context.Context, store, data string) (storage.Rows, error) {
 		}
 		return rows, nil
 	}
+
 	if _, err := os.Stat(path); err == nil { // all its customers would seem to be gone
 		return nil, cli.Usagef("--store is set, but the local database %s exists. To migrate its customers, "+
 			"run the connector without --store, make a backup, move the database file away, and restore with --store. "+
 			"To start with no customers, just move the file away", path)
 	}
+
 	rows, err := postgres.Open(ctx, store)
 	if _, malformed := errors.AsType[storage.SettingError](err); malformed {
 		return nil, cli.Usagef("--store: %v", err)

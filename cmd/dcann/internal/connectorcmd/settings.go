@@ -102,6 +102,7 @@ func (r *role) readTrees() error {
 			}
 		}
 	}
+
 	if len(r.settings.Applications) == 0 {
 		return errors.New("the setting 'applications' needs at least one entry: dcann connector init writes one")
 	}
@@ -118,6 +119,7 @@ func (r *role) addScope(e process.Entry) error {
 	if err := e.Apply(f); err != nil {
 		return err
 	}
+
 	if shape, ok := login.StandardShapes[e.Name]; ok && !f.Changed("shape") {
 		_ = f.Set("shape", shape) // any text is valid
 	}
@@ -129,12 +131,14 @@ func (r *role) addScope(e process.Entry) error {
 		f.Lookup("action").Changed = false
 		f.Lookup("frequency").Changed = false
 	}
+
 	switch {
 	case !f.Changed("shape") && !f.Changed("class") && !f.Changed("link"):
 		return fmt.Errorf("the scope asks for nothing: expected the setting 'shape', 'class' or 'link' (line %d)", e.Line)
 	case !f.Changed("purpose") || !f.Changed("life"):
 		return fmt.Errorf("the settings 'purpose' and 'life' must be set, in the scope or under 'scope-defaults' (line %d)", e.Line)
 	}
+
 	ask, err := read()
 	if err != nil { // it names flags
 		return fmt.Errorf("%s (line %d)", strings.ReplaceAll(err.Error(), "--", ""), e.Line)
@@ -155,6 +159,7 @@ func (r *role) addApplication(e process.Entry) error {
 	if err := e.Apply(f); err != nil {
 		return err
 	}
+
 	secrets, err := secret()
 	if err != nil {
 		return err
@@ -163,6 +168,7 @@ func (r *role) addApplication(e process.Entry) error {
 	if err != nil {
 		return err
 	}
+
 	shared := func(b customers.Application) bool { return slices.ContainsFunc(secrets, b.HasSecret) }
 	switch {
 	case secrets == nil || slices.ContainsFunc(secrets, func(s string) bool { return len(s) < minSecret }):
@@ -171,6 +177,7 @@ func (r *role) addApplication(e process.Entry) error {
 		return errors.New("another application has the same secret: give each its own, " +
 			"since the API identifies an application by its secret")
 	}
+
 	a.Secret = secrets[0]
 	a.WebhookSecret = strings.Join(webhookSecrets, " ")
 	if len(secrets) == 2 {
@@ -186,6 +193,7 @@ func addSecret(f *pflag.FlagSet, name string) func() ([]string, error) {
 	text := f.String(name, "", "")
 	file := f.String(name+"-file", "", "")
 	process.Mark(f, process.IsPath, name+"-file")
+
 	return func() ([]string, error) {
 		if *file != "" && *text != "" {
 			return nil, fmt.Errorf("set either %s or %[1]s-file, not both", name)
@@ -197,6 +205,7 @@ func addSecret(f *pflag.FlagSet, name string) func() ([]string, error) {
 			}
 			*text = string(saved)
 		}
+
 		var secrets []string
 		for line := range strings.Lines(*text) {
 			secret := strings.TrimSpace(line)
@@ -235,6 +244,7 @@ func (r *role) addOffer(e process.Entry) (err error) {
 	if err := e.Apply(f); err != nil {
 		return err
 	}
+
 	if o.Ask, err = r.settings.Scopes.Ask(strings.Fields(strings.Join(*scopes, " ")), time.Now()); err != nil {
 		return err
 	}

@@ -59,6 +59,7 @@ func (d *Desk) read(ctx context.Context, typed string, checkAgain bool) (v view,
 	if err != nil {
 		return v, err
 	}
+
 	e := v.Asked.Entry()
 	e.Alike = l.index.Alike(e)
 	e.Check = d.queue.check(ctx, e, checkAgain)
@@ -84,6 +85,7 @@ func (d *Desk) decide(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return fmt.Errorf("your decision is not saved: %w. Your note was: %s", err, text)
 	}
+
 	verdict := accreditation.Verdict(r.FormValue("verdict"))
 	v.Typed = text
 	v.Sold = r.FormValue("sold") != "" && v.Asked.MayBeSold()
@@ -91,6 +93,7 @@ func (d *Desk) decide(w http.ResponseWriter, r *http.Request) error {
 	if v.Problem != "" {
 		return show(w, http.StatusConflict, "application", v.Name, v)
 	}
+
 	var epoch uint64
 	if v.Sold {
 		epoch = v.Standing.Epoch + 1
@@ -100,6 +103,7 @@ func (d *Desk) decide(w http.ResponseWriter, r *http.Request) error {
 	if err := d.notes.add(v.ID, n); err != nil {
 		return fmt.Errorf("your decision is not saved: %w. Your note was: %s", err, text)
 	}
+
 	w.Header().Set("Location", "./?saved="+string(v.ID))
 	w.WriteHeader(http.StatusSeeOther)
 	return nil

@@ -97,6 +97,7 @@ func (d *Desk) handler() http.Handler {
 	mux.HandleFunc("GET /style.css", explorer.ServeStyle)
 	mux.HandleFunc("GET /desk.css", func(w http.ResponseWriter, r *http.Request) { http.ServeFileFS(w, r, files, "pages/desk.css") })
 	routes := http.NewCrossOriginProtection().Handler(http.StripPrefix("/"+d.token, mux))
+
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
 		h.Set("Content-Security-Policy", "default-src 'none'; style-src 'self'; img-src data:; form-action 'self'; "+
@@ -105,6 +106,7 @@ func (d *Desk) handler() http.Handler {
 		h.Set("Referrer-Policy", "same-origin")
 		h.Set("Cross-Origin-Resource-Policy", "same-origin")
 		h.Set("Cache-Control", "no-store")
+
 		token, _, below := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
 		switch {
 		case !IsLoopback((&url.URL{Host: r.Host}).Hostname()): // DNS rebinding

@@ -140,6 +140,7 @@ func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+
 	verdict := accreditation.Verdict(q.Get("show"))
 	words := strings.Fields(names.Fold(q.Get("q")))
 	tabs := []tab{{Label: "To decide"}, {Verdict: accreditation.PapersAsked, Label: "Papers asked"},
@@ -152,6 +153,7 @@ func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
 			}
 		}
 	}
+
 	saved := savedIn(rows, q.Get("saved"))
 	unapproved := slices.DeleteFunc(slices.Clone(rows), func(r *row) bool { return r.Unapproved() == nil })
 	rows = slices.DeleteFunc(rows, func(row *row) bool {
@@ -161,6 +163,7 @@ func (d *Desk) list(w http.ResponseWriter, r *http.Request) error {
 		text := names.Fold(fmt.Sprintln(row.Name, row.Domain, row.LEI, row.ID, row.Check.Contact, row.Decided().Note))
 		return slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(text, word) })
 	})
+
 	from, _ := strconv.Atoi(q.Get("from"))
 	from = min(max(from, 0), len(rows))
 	to := min(from+rowsPerPage, len(rows))
@@ -187,6 +190,7 @@ func (d *Desk) spreadsheet(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+
 	entries := make([]*accreditation.Entry, len(rows))
 	cells := map[registry.ID][]string{}
 	for i, row := range rows {
@@ -198,6 +202,7 @@ func (d *Desk) spreadsheet(w http.ResponseWriter, r *http.Request) error {
 		entries[i] = &row.Entry
 		cells[row.ID] = []string{string(n.Verdict), n.Note, alert}
 	}
+
 	d.offer(w, "text/csv; charset=utf-8", "queue", ".csv")
 	_ = accreditation.WriteCSV(w, entries, []string{accreditation.DecisionColumn, "note", "alert"},
 		func(e *accreditation.Entry) []string { return cells[e.ID] }) // an error means that the browser has gone
@@ -217,6 +222,7 @@ func (d *Desk) decisions(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+
 	var all []accreditation.Decision
 	var unsaved []*row
 	for _, row := range rows {
@@ -224,6 +230,7 @@ func (d *Desk) decisions(w http.ResponseWriter, r *http.Request) error {
 		if n.Verdict == "" || n.Verdict != accreditation.Approved && d.now().Sub(n.At) > reportedFor {
 			continue
 		}
+
 		for _, other := range row.Alike {
 			if !slices.ContainsFunc(n.Warnings, func(seen string) bool { return strings.Contains(seen, string(other.ID)) }) {
 				n.Warnings = append(n.Warnings, "since the decision: "+other.String())
@@ -232,11 +239,13 @@ func (d *Desk) decisions(w http.ResponseWriter, r *http.Request) error {
 		if row.Check.Result == accreditation.NotConfirmed && !slices.Contains(n.Warnings, row.Check.Detail) {
 			n.Warnings = append(n.Warnings, "since the decision: "+row.Check.Detail)
 		}
+
 		all = append(all, n.Decision)
 		if n.Verdict == accreditation.Approved && n.Saved.IsZero() {
 			unsaved = append(unsaved, row)
 		}
 	}
+
 	f, err := accreditation.NewFile(about.Policy, all)
 	if err != nil {
 		return err
@@ -244,6 +253,7 @@ func (d *Desk) decisions(w http.ResponseWriter, r *http.Request) error {
 	if err := d.notes.markSaved(unsaved, d.now()); err != nil {
 		return err
 	}
+
 	d.offer(w, "application/json", "decisions", ".json")
 	_, _ = w.Write(f.Bytes()) // an error means that the browser has gone
 	return nil

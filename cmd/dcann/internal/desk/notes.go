@@ -40,6 +40,7 @@ func openNotes(path string) (notes, error) {
 	} else if err != nil {
 		return notes{}, fmt.Errorf("open %s: %w", path, err)
 	}
+
 	err = db.Update(func(tx *bolt.Tx) error {
 		_, err := tx.CreateBucketIfNotExists(bucket)
 		return err

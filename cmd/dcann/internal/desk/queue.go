@@ -59,12 +59,14 @@ func (q *queue) list(ctx context.Context, life time.Duration) (listing, error) {
 	if began.Sub(l.at) < life {
 		return l, nil
 	}
+
 	all, err := accreditation.List(ctx, q.client)
 	if err != nil {
 		return l, err
 	}
 	l = listing{at: began, all: all, index: accreditation.NewIndex(all)}
 	l.waiting = l.index.Queue(all)
+
 	q.mu.Lock()
 	q.last = l
 	q.mu.Unlock()
@@ -115,6 +117,7 @@ func (q *queue) checkDomains(ctx context.Context) {
 			return
 		case <-q.listed:
 		}
+
 		q.mu.Lock()
 		waiting := q.last.waiting
 		q.mu.Unlock()

@@ -54,6 +54,7 @@ func read(path string, before *wrong) time.Duration {
 	case err == nil && len(text) == 0:
 		return 0
 	}
+
 	seconds, bad := strconv.ParseFloat(strings.TrimSpace(string(text)), 64)
 	if err := errors.Join(err, bad); err != nil {
 		panic(fmt.Sprintf("%s: %s: %v: expected a number of seconds", clockVariable, path, err))

@@ -37,6 +37,7 @@ func Parts(getenv func(string) string) (p node.Parts) {
 	if path := getenv(clockVariable); path != "" {
 		p.Clock = &fileClock{path: path}
 	}
+
 	var off []func(*cluster.Config)
 	for name := range strings.FieldsFuncSeq(getenv(guardsVariable), func(r rune) bool { return r == ',' || r == ' ' }) {
 		take, ok := guards[name]

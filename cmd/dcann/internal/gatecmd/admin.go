@@ -95,6 +95,7 @@ func adminHandler(g *gate.Gate) http.Handler {
 	change := func(path string, do func(context.Context, call) error) {
 		reply(path, func(ctx context.Context, c call) (any, error) { return c, do(ctx, c) })
 	}
+
 	customerRoutes(g.Customers(), reply)
 	reply(pathAddPlace, func(ctx context.Context, c call) (any, error) {
 		p, err := g.MapPlace(ctx, c.Passport, c.ID, c.Path)
@@ -109,6 +110,7 @@ func adminHandler(g *gate.Gate) http.Handler {
 	change(pathBlock, func(ctx context.Context, c call) error { return g.Block(ctx, c.Passport, c.Blocked) })
 	change(pathRemoveFile, func(ctx context.Context, c call) error { return g.RemoveFile(ctx, c.Path) })
 	change(pathUpgrade, func(ctx context.Context, _ call) error { return g.Upgrade(ctx) })
+
 	route(pathPlaces, func(ctx context.Context, c call, w io.Writer) error {
 		return g.Places(ctx, gate.PlaceFilter{Passport: c.Passport, Gone: c.Gone}, func(p gate.PlaceInfo) error {
 			line, err := json.Marshal(p)
@@ -133,6 +135,7 @@ func customerRoutes(cs *gate.Customers, reply func(string, func(context.Context,
 	})
 	reply(pathInvitations, func(ctx context.Context, _ call) (any, error) { return cs.Invitations(ctx) })
 	reply(pathCancel, func(ctx context.Context, c call) (any, error) { return c, cs.Cancel(ctx, c.ID) })
+
 	reply(pathCustomers, func(ctx context.Context, c call) (any, error) { return findCustomers(ctx, cs, c) })
 	reply(pathCustomer, func(ctx context.Context, c call) (any, error) { return cs.Get(ctx, c.Passport) })
 	reply(pathSetCustomer, func(ctx context.Context, c call) (any, error) {
@@ -162,6 +165,7 @@ func findCustomers(ctx context.Context, cs *gate.Customers, c call) (all []gate.
 		}
 		return []gate.Customer{one}, err
 	}
+
 	err := cs.Each(ctx, func(one gate.Customer) error {
 		if one.Since.Format("2006-01") > c.Month { // a bill by plan must not have her yet
 			return nil
@@ -195,6 +199,7 @@ func answer(w http.ResponseWriter, r *http.Request, do func(context.Context, cal
 	}
 	arguments, _ := json.Marshal(c.logged(r.URL.Path)) // it was decoded from JSON
 	service.NoteCall(r, "arguments", fmt.Sprintf("%.500s", arguments))
+
 	out := &answerWriter{w: w}
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // a call may take long before its first byte
 	w.Header().Set("Trailer", trailerError)
@@ -202,12 +207,14 @@ func answer(w http.ResponseWriter, r *http.Request, do func(context.Context, cal
 	if err == nil {
 		return
 	}
+
 	reason := grant.ReasonOf(err)
 	if reason == "" {
 		service.NoteFailure(r, errors.New(strings.ReplaceAll(err.Error(), cmp.Or(string(c.Passport), "\x00"), gate.Alias(c.Passport))))
 	} else {
 		service.NoteFailure(r, errors.New(string(reason))) // the text of a refusal can name a file
 	}
+
 	if out.begun {
 		w.Header().Set(trailerError, strings.Join(strings.Fields(err.Error()), " "))
 		return

@@ -163,6 +163,7 @@ func (r *role) restore(ctx context.Context, s *server.Settings, path string, rep
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		replay = append(replay, r.revocationsPath(s))
 	}
+
 	var inputs []io.Reader // the backup, and then the journals
 	for i, name := range append([]string{path}, replay...) {
 		if i == 0 && name == "-" {
@@ -176,6 +177,7 @@ func (r *role) restore(ctx context.Context, s *server.Settings, path string, rep
 		defer f.Close()
 		inputs = append(inputs, f)
 	}
+
 	lock, err := service.LockDir(s.Service.Data, slog.New(slog.NewTextHandler(s.Session.Stderr, nil)))
 	if err != nil {
 		return gate.Restored{}, err
@@ -186,6 +188,7 @@ func (r *role) restore(ctx context.Context, s *server.Settings, path string, rep
 		return gate.Restored{}, err
 	}
 	defer func() { err = errors.Join(err, to.close()) }()
+
 	if migrate {
 		return gate.MigrateJournal(ctx, inputs[0], to.rows, to.blobs, r.revocationsPath(s))
 	}

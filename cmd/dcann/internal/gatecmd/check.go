@@ -101,6 +101,7 @@ func (r report) print(w io.Writer) {
 func (s *storeSettings) try(ctx context.Context) (r report) {
 	open := new(stores)
 	defer open.close()
+
 	var err error
 	if s.store != "" {
 		if open.rows, err = s.openRows(ctx, ""); err == nil {
@@ -111,6 +112,7 @@ func (s *storeSettings) try(ctx context.Context) (r report) {
 			r.addSettings(ctx, "store", open.rows)
 		}
 	}
+
 	if s.bucket != "" {
 		if err = s.openFiles(ctx, "", open); err == nil {
 			err = tryBlobs(ctx, open.blobs)
@@ -120,6 +122,7 @@ func (s *storeSettings) try(ctx context.Context) (r report) {
 			r.addSettings(ctx, "bucket", open.blobs)
 		}
 	}
+
 	if s.vault != nil {
 		for _, f := range s.vault.Check(ctx) {
 			r.add("upstream", f.Test, f.Habit, f.Err)
@@ -153,6 +156,7 @@ func tryBlobs(ctx context.Context, blobs storage.Blobs) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, blobs.Delete(context.WithoutCancel(ctx), name)) }()
+
 	blob, err := blobs.Open(ctx, name)
 	if err != nil {
 		return err

@@ -55,6 +55,7 @@ func (o *operator) send(ctx context.Context, path string, in call) (*answerBody,
 	if err != nil {
 		return nil, err
 	}
+
 	transport := silence.Transport{Next: &http.Transport{DisableKeepAlives: true, DialContext: o.dial}}
 	if o.Timeout > 0 {
 		transport.Limit = o.Timeout + o.Retry
@@ -73,9 +74,11 @@ func (o *operator) send(ctx context.Context, path string, in call) (*answerBody,
 			"no gate answers at its operator's socket: %v. The request may have taken effect anyway, so check before you repeat it",
 			err)
 	}
+
 	if answer.StatusCode == http.StatusOK {
 		return &answerBody{answer: answer}, nil
 	}
+
 	defer answer.Body.Close()
 	text, _ := io.ReadAll(io.LimitReader(answer.Body, 4<<10)) // the status says enough without it
 	refusal := errors.New(strings.TrimSpace(string(text)))

@@ -154,6 +154,7 @@ func newBlockCommand(a *cli.Session, blocked bool) *cobra.Command {
 can still read and delete the data, and revoke. Nothing is deleted, and dcann gate unblock undoes it.`
 	}
 	c.Example = "  dcann gate " + c.Name() + " --config gate.yaml did:dcann:fr:b…"
+
 	return atGate(a, c, func(ctx context.Context, o *operator, args []string) error {
 		id, err := cli.ParseID(args[0])
 		if err != nil {
@@ -174,6 +175,7 @@ of the place, a slash, and the name of the file. Backups that have the file keep
 	}, func(ctx context.Context, o *operator, args []string) error {
 		return o.change(ctx, pathRemoveFile, call{Path: args[0]}, "removed %s", args[0])
 	})
+
 	c := cli.Group("file", "list damaged and orphaned files, and remove a customer's file",
 		"A disk may damage a file. A provider may have to remove one, for example by an order of a court.",
 		newDamagedCommand(a), newOrphansCommand(a), remove)

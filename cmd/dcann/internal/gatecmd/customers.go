@@ -177,6 +177,7 @@ func showCustomer(a *cli.Session, c gate.Customer) error {
 		csv = append(csv, customerCells(c, u))
 		text = append(text, append([]string{u.Month}, byteCounts(u.Peak, u.Sent, u.Received)...))
 	}
+
 	if a.Output == "csv" {
 		return writeCSV(a, csv)
 	}
@@ -204,6 +205,7 @@ keeps deletes nothing: she can add no file until she is below it.`,
 		Example: "  dcann gate customer set --config gate.yaml --plan plus --quota 50GiB did:dcann:fr:b…",
 	}
 	profile := addProfileFlags(c)
+
 	return ofCustomer(a, c, func(ctx context.Context, o *operator, id registry.ID) error {
 		in := call{Passport: id, Profile: profile()}
 		changed := gate.Customer{}
@@ -229,6 +231,7 @@ func confirmFlag(a *cli.Session, c *cobra.Command) func(ctx context.Context, of 
 		if of.Places > 0 && of.Files == 0 {
 			lines = append(lines, "files at an upstream are not counted")
 		}
+
 		yes, err := prompt.Confirm(ctx, lines, question)
 		if err == nil && !yes {
 			return errors.New("nothing was changed")

@@ -25,6 +25,7 @@ The gate checks it again within an hour. With --upstream, the gate knows of no d
 		Args:    cli.Exactly(),
 	}
 	scrub := c.Flags().Bool("scrub", false, "first read all files now, at full speed")
+
 	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
 		var all []gate.DamagedFile
 		if err := o.longCall(ctx, pathDamaged, call{Scrub: *scrub}, &all); err != nil {
@@ -33,6 +34,7 @@ The gate checks it again within an hour. With --upstream, the gate knows of no d
 		if *scrub {
 			o.warnOfOrphans(ctx)
 		}
+
 		return a.Show(all, func(w io.Writer) {
 			if len(all) == 0 {
 				a.Say("the gate has found no damaged files")

@@ -81,6 +81,7 @@ its label, plan and quota.`,
 	}
 	valid := c.Flags().Duration("valid", 14*24*time.Hour, "how long the code can be used")
 	profile := addProfileFlags(c)
+
 	return atGate(a, c, func(ctx context.Context, o *operator, _ []string) error {
 		var i invitation
 		if err := o.call(ctx, pathInvite, call{ValidSeconds: int64(*valid / time.Second), Profile: profile()}, &i); err != nil {
@@ -102,6 +103,7 @@ func newInvitationCommand(a *cli.Session) *cobra.Command {
 		Args:        cli.Exactly(),
 		Annotations: map[string]string{cli.PrintsCSV: "yes"},
 	}, listInvitations)
+
 	cancel := atGate(a, &cobra.Command{
 		Use:     "cancel ID",
 		Short:   "cancel an invitation that nobody has redeemed",
@@ -111,6 +113,7 @@ func newInvitationCommand(a *cli.Session) *cobra.Command {
 	}, func(ctx context.Context, o *operator, args []string) error {
 		return o.change(ctx, pathCancel, call{ID: args[0]}, "cancelled the invitation %s", args[0])
 	})
+
 	c := cli.Group("invitation", "list and cancel invitations", "dcann gate invite makes an invitation.", list, cancel)
 	c.Example = list.Example
 	return c
@@ -121,6 +124,7 @@ func listInvitations(ctx context.Context, o *operator, _ []string) error {
 	if err := o.longCall(ctx, pathInvitations, call{}, &all); err != nil {
 		return err
 	}
+
 	csv := [][]string{{"id", "label", "plan", "quota_bytes", "quota_files", "status", "created", "until", "redeemed", "passport"}}
 	text := [][]string{{"ID", "LABEL", "PLAN", "QUOTA", "UNTIL", "STATUS"}}
 	for _, i := range all {
@@ -131,6 +135,7 @@ func listInvitations(ctx context.Context, o *operator, _ []string) error {
 		}
 		text = append(text, []string{i.ID, i.Label, i.Plan, describeQuota(i.Profile), date(i.Until), i.Status})
 	}
+
 	if o.Output == "csv" {
 		return writeCSV(o.Session, csv)
 	}

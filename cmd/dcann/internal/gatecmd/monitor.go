@@ -57,6 +57,7 @@ func newMonitor(env *server.Env) *monitor {
 	}
 	starting := fmt.Errorf("the gate %w", server.ErrStarting)
 	m.health.Store(&health{notReady: starting, reserved: "/" + vault.PathReserved, at: time.Now()})
+
 	gauge := func(name, help string, value func() float64) {
 		env.Metrics.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value))
 	}
@@ -92,11 +93,13 @@ func (m *monitor) look(ctx context.Context, g *gate.Gate, log *slog.Logger) {
 	if ctx.Err() != nil {
 		return
 	}
+
 	if issuer, err := url.Parse(g.Issuer()); err == nil && issuer.Path != "" {
 		h.reserved = issuer.Path + vault.PathReserved
 	}
 	h.at = time.Now()
 	m.health.Store(h)
+
 	for _, warning := range h.warnings {
 		if !slices.Contains(old.warnings, warning) {
 			log.Warn("the gate is degraded", "why", warning)
