@@ -35,8 +35,10 @@ func run() error {
 	rootFile := flag.String("zone-root", "", "file with a root of that zone")
 	data := flag.String("data", "", "directory for a copy of the zone")
 	flag.Parse()
-	if *id == "" || *keyFile == "" || *site == "" || *source == "" || *rootFile == "" || *data == "" {
-		return errors.New("-id, -key, -url, -zone, -zone-root and -data are required: see -h")
+	for _, required := range []*string{id, keyFile, site, source, rootFile, data} {
+		if *required == "" {
+			return errors.New("-id, -key, -url, -zone, -zone-root and -data are required: see -h")
+		}
 	}
 	self, badID := registry.ParseID(*id)
 	key, badKey := wallet.ReadKey(*keyFile)

@@ -104,10 +104,12 @@ func (r *role) Check(s *server.Settings) error {
 // checkLimits refuses 0, which means the default to package gate, and "none" or "no limit" to people.
 func checkLimits(flags *pflag.FlagSet) (err error) {
 	flags.VisitAll(func(f *pflag.Flag) {
-		switch value := f.Value.String(); {
+		value := f.Value.String()
+		noRate := value == "0" || value == "NaN" || value == "+Inf"
+		switch {
 		case strings.HasPrefix(f.Name, "max-") && (value == "0" || value[0] == '-'):
 			err = cli.Usagef("%s is %s: expected at least 1", f.Name, value)
-		case strings.HasSuffix(f.Name, "-per-second") && (value == "0" || value == "NaN" || value == "+Inf"):
+		case strings.HasSuffix(f.Name, "-per-second") && noRate:
 			err = cli.Usagef("%s is %s: expected a number above 0, or -1 for no limit", f.Name, value)
 		}
 	})

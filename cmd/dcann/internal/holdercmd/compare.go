@@ -115,7 +115,8 @@ func typedRanges(q *compare.Questions, names, args []string) (compare.Group, err
 		var span [2]int
 		for i, text := range []string{from, to} {
 			n, err := roundedDown(text)
-			switch span[i] = q.EdgesOf(name).Range(n); {
+			span[i] = q.EdgesOf(name).Range(n)
+			switch {
 			case err != nil:
 				return nil, cli.Usagef("%.40q: expected a number without a unit, such as 850 or 850.50", arg)
 			case span[i] < 0:

@@ -33,7 +33,8 @@ func listedOffers(ctx context.Context, s *cli.Session) ([]offers.Listed, error) 
 		return nil, err
 	}
 	u, err := url.Parse(input.Link(flag.Value.String()))
-	if err != nil || u.Host == "" || u.User != nil || u.Scheme != "https" && u.Scheme != "http" {
+	isWeb := err == nil && (u.Scheme == "https" || u.Scheme == "http")
+	if !isWeb || u.Host == "" || u.User != nil {
 		return nil, cli.Usagef("--wallet-url: expected https://host/")
 	}
 	transport, err := s.Network().Transport()

@@ -56,7 +56,8 @@ func runPassportClose(ctx context.Context, opts *passportCloseOptions, dev *hold
 		return err
 	}
 	showProgress(opts.session, p.Exports)
-	if closed.Copy, err = p.Closing.Close(ctx, opts.out, opts.abandon); closed.Copy != nil {
+	closed.Copy, err = p.Closing.Close(ctx, opts.out, opts.abandon)
+	if closed.Copy != nil {
 		opts.session.Say("%s", contentInWords(closed.Copy))
 	}
 	if err != nil {

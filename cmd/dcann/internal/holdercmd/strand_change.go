@@ -73,12 +73,14 @@ func (a *Access) RevokeStrand(ctx context.Context, passport string, which strand
 	var left []*holder.Grant
 	var unrevoked error // not returned, since withPassport would advise her to repeat the removal
 	err := withPassport(ctx, a, func(ctx context.Context, _ *Access, p *holder.Passport) error {
-		if unrevoked = p.Revocations.OfStrand(ctx, pick); unrevoked != nil {
+		unrevoked = p.Revocations.OfStrand(ctx, pick)
+		if unrevoked != nil {
 			left = p.Revocations.Postpone(ctx, pick)
 		}
 		return nil
 	})
-	if err = cmp.Or(err, unrevoked); err == nil {
+	err = cmp.Or(err, unrevoked)
+	if err == nil {
 		return
 	}
 	s.Say("WARNING: the strand's grants are not revoked: %v", err)

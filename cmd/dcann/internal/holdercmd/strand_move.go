@@ -85,12 +85,14 @@ func (opts *strandMoveOptions) choose(c *cobra.Command) (_ func(context.Context,
 		opts.move.To, err = cli.ParseID(opts.to)
 	}
 	rescue := c.Flags().Changed("from-copy")
+	unfitForRescue := opts.list || opts.cancel || opts.move.Finish
+	unfitForList := named || opts.cancel || opts.move.Abandon
 	switch {
-	case rescue && (opts.list || opts.cancel || opts.move.Finish || opts.move.KeepDeleted):
+	case rescue && (unfitForRescue || opts.move.KeepDeleted):
 		return nil, cli.Usagef("--from-copy cannot be used with --list, --cancel, --finish or --keep-deleted")
 	case !rescue && opts.grants != nil:
 		return nil, cli.Usagef("--grant needs --from-copy: a normal move prompts for each grant")
-	case opts.list && (named || opts.cancel || opts.move.Abandon):
+	case opts.list && unfitForList:
 		return nil, cli.Usagef("--list cannot be used with --to, --cancel or --abandon")
 	case opts.move.Finish && (opts.list || opts.cancel):
 		return nil, cli.Usagef("--finish cannot be used with --list or --cancel")

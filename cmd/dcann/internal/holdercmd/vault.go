@@ -228,7 +228,8 @@ func runVaultUndelete(ctx context.Context, opts *vaultUndeleteOptions, p *holder
 	sel := holder.Selection{File: name, Version: opts.version}
 	if opts.session.Command.Flags().Changed("at") {
 		var err error
-		if sel.At, err = time.Parse(time.RFC3339, strings.ToUpper(strings.TrimSpace(opts.at))); err != nil || opts.version != "" {
+		sel.At, err = time.Parse(time.RFC3339, strings.ToUpper(strings.TrimSpace(opts.at)))
+		if err != nil || opts.version != "" {
 			return cli.Usagef("--at %.40q: expected a time with its zone, such as 2026-03-01T12:00:00Z; also, "+
 				"--at cannot be used with --version", opts.at)
 		}

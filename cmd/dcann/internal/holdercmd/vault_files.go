@@ -70,7 +70,8 @@ func (b *batch) run(ctx context.Context, copy func(context.Context, *transfer) e
 		}
 		group.Go(func() error {
 			err := copy(ctx, t)
-			switch t.done = err == nil; {
+			t.done = err == nil
+			switch {
 			case t.Skipped:
 				b.count(t.size)
 			case err == nil || alone:

@@ -197,7 +197,8 @@ func (d *downloads) get(ctx context.Context, t *transfer) error {
 	}
 	if absent == nil && old.Size() == t.size && t.there.SHA256 != "" {
 		sum, err := digestOf(t.File)
-		if t.Skipped = err == nil && sum == t.there.SHA256; t.Skipped {
+		t.Skipped = err == nil && sum == t.there.SHA256
+		if t.Skipped {
 			return nil
 		}
 	}

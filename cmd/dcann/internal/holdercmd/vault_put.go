@@ -119,7 +119,8 @@ func (u *uploads) plan(name, file string) error {
 
 // planFolder adds the files below a folder. It follows links to files, and none to folders, which could form a circle.
 func (u *uploads) planFolder(name, folder string) error {
-	if name = strings.TrimSuffix(name, "/"); name != "" {
+	name = strings.TrimSuffix(name, "/")
+	if name != "" {
 		if err := vault.CheckName(name); err != nil {
 			return err
 		}
@@ -127,21 +128,28 @@ func (u *uploads) planFolder(name, folder string) error {
 	entries, err := os.ReadDir(folder)
 	for _, e := range entries {
 		t := &transfer{fileView: fileView{Strand: u.strand, Name: path.Join(name, e.Name()), File: filepath.Join(folder, e.Name())}}
-		var info fs.FileInfo
-		var fault error
-		if e.IsDir() {
-			fault = u.planFolder(t.Name, t.File)
-		} else if info, fault = os.Stat(t.File); fault == nil && !info.Mode().IsRegular() {
-			fault = errors.New("the path is a link to a folder, or a special file: only regular files can be stored")
-		} else if fault == nil {
-			t.size = info.Size()
-			fault = u.add(t)
-		}
-		if fault != nil {
+		if fault := u.planEntry(t, e); fault != nil {
 			u.leaveOut(t.File, fault)
 		}
 	}
 	return err
+}
+
+// planEntry adds one entry of a folder. The error says why the entry is left out.
+func (u *uploads) planEntry(t *transfer, e fs.DirEntry) error {
+	if e.IsDir() {
+		return u.planFolder(t.Name, t.File)
+	}
+
+	info, err := os.Stat(t.File)
+	if err != nil {
+		return err
+	}
+	if !info.Mode().IsRegular() {
+		return errors.New("the path is a link to a folder, or a special file: only regular files can be stored")
+	}
+	t.size = info.Size()
+	return u.add(t)
 }
 
 func (u *uploads) add(t *transfer) error {
@@ -186,7 +194,8 @@ func (u *uploads) list(ctx context.Context) error {
 			listed[folder] = true
 		}
 		var exact bool
-		if t.there, exact = there[t.Name]; !exact {
+		t.there, exact = there[t.Name]
+		if !exact {
 			t.there = there[norm.NFC.String(t.Name)]
 		}
 	}
@@ -199,7 +208,8 @@ func (u *uploads) put(ctx context.Context, t *transfer) (err error) {
 		if up.SHA256, err = digestOf(t.File); err != nil {
 			return fileError{cli.Usage(err)}
 		}
-		if t.Skipped = up.SHA256 == t.there.SHA256 && !t.there.Damaged; t.Skipped {
+		t.Skipped = up.SHA256 == t.there.SHA256 && !t.there.Damaged
+		if t.Skipped {
 			return nil
 		}
 	}
@@ -215,7 +225,8 @@ func (u *uploads) put(ctx context.Context, t *transfer) (err error) {
 		up.Body = file
 	}
 	up.Body = io.TeeReader(up.Body, &u.batch)
-	if err = u.vault.Put(ctx, u.place, t.Name, up); err == nil && t.named {
+	err = u.vault.Put(ctx, u.place, t.Name, up)
+	if err == nil && t.named {
 		u.say("stored %s/%s", t.Strand, t.Name)
 	}
 	return err

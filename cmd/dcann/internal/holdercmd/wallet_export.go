@@ -154,7 +154,8 @@ func readExport(file string) (content []byte, sealed bool, _ error) {
 		return nil, false, cli.Usage(err)
 	}
 	_, err = keyfile.Parse(start)
-	if sealed = errors.Is(err, keyfile.ErrSealed); !sealed {
+	sealed = errors.Is(err, keyfile.ErrSealed)
+	if !sealed {
 		if err := archive.CheckStart(start); err != nil {
 			return nil, false, err
 		}

@@ -87,9 +87,12 @@ func readRecovery(ctx context.Context, s *cli.Session, r *holder.Claim, arg, key
 			s.Say("type the identifier and the 24 words of your recovery sheet, then Enter and Ctrl-D")
 		}
 		text, err = s.ReadStdin(ctx, "the sheet", sheet.MaxBytes)
-	} else if text, err = cli.ReadAtMost(arg, sheet.MaxBytes); errors.Is(err, fs.ErrNotExist) && strings.Contains(arg, " ") {
-		err = cli.Usagef("there is no such file. To type the words of your recovery sheet, " +
-			"omit the argument and enter them at the prompt, since arguments are saved in your shell's history")
+	} else {
+		text, err = cli.ReadAtMost(arg, sheet.MaxBytes)
+		if errors.Is(err, fs.ErrNotExist) && strings.Contains(arg, " ") {
+			err = cli.Usagef("there is no such file. To type the words of your recovery sheet, " +
+				"omit the argument and enter them at the prompt, since arguments are saved in your shell's history")
+		}
 	}
 	if err != nil {
 		return err
@@ -117,12 +120,13 @@ func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holde
 		}
 	}
 	at := slices.IndexFunc(changes, func(c holder.Change) bool { return string(c.Op) == undo || undo == "" && c.Suspect })
+	noneSuspect := undo == "" && at < 0
 	switch {
 	case undo == "" && !opts.prompt.Yes && !asks:
 		return "", cli.Usagef("there is no terminal for a prompt: use --undo to name the first listed change that was not yours. " +
 			"Or add --undo none to keep all the changes, " +
 			"or --yes to undo everything from the first change that did more than add or remove strands")
-	case asks || undo == "none" || undo == "" && at < 0:
+	case asks || undo == "none" || noneSuspect:
 		return "", nil
 	case at < 0:
 		return "", cli.Usagef("--undo %.80q: expected one of the operations listed above, or the word 'none'", undo)

@@ -73,7 +73,8 @@ func (a *applicant) fetch(ctx context.Context, x *examiner) (err error) {
 		return nil
 	}
 	a.entry = a.asked.Entry()
-	switch a.Name = a.entry.Name; {
+	a.Name = a.entry.Name
+	switch {
 	case a.entry.Standing.Status == registry.OrgSuspended:
 		a.Fail(errors.New("the organisation is suspended: to lift the suspension, accredit it individually"))
 	case a.entry.Waits == "":
@@ -113,7 +114,8 @@ func accreditList(ctx context.Context, o *accreditOptions, key cli.Signer, args 
 			continue
 		}
 		if d, err := o.approve(a.asked, a.entry); err != nil {
-			a.Result, a.Detail = accreditation.Refused, cmp.Or(a.entry.Check.Detail, err.Error())
+			a.Result = accreditation.Refused
+			a.Detail = cmp.Or(a.entry.Check.Detail, err.Error())
 			o.session.Say("left out: %s", a.Detail)
 		} else {
 			a.Result = accreditation.Prepared

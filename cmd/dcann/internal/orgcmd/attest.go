@@ -80,7 +80,8 @@ func runAttest(ctx context.Context, opts *attestOptions) (err error) {
 	if content.Claims, err = readClaims(content.Kind, opts.claims, now); err != nil {
 		return cli.Usage(err)
 	}
-	content.Iat, content.Exp = now.Unix(), now.Unix()+int64(opts.days)*24*60*60
+	content.Iat = now.Unix()
+	content.Exp = now.Unix() + int64(opts.days)*24*60*60
 	return signAttestation(ctx, s, content, opts.keyFile)
 }
 

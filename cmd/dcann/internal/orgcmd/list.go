@@ -74,7 +74,8 @@ func runList(ctx context.Context, opts *listOptions) error {
 	q := opts.query
 	role := opts.role
 	status := opts.status
-	q.Role, q.Status = registry.Role(role), registry.OrgStatus(status)
+	q.Role = registry.Role(role)
+	q.Status = registry.OrgStatus(status)
 	switch {
 	case opts.hasLimit && (q.Limit < 1 || q.Limit > wire.MaxPage):
 		return cli.Usagef("--limit %d: expected 1 to %d", q.Limit, wire.MaxPage)
@@ -89,13 +90,17 @@ func runList(ctx context.Context, opts *listOptions) error {
 	}
 	defer reg.Close()
 	found := wire.OrganisationPage{Organisations: []wire.Record{}}
-	for more := true; more; more = opts.all && found.Next != "" {
+	for {
 		page, err := reg.Organisations(ctx, q)
 		if err != nil {
 			return err
 		}
 		found.Organisations = append(found.Organisations, page.Organisations...)
-		found.Next, q.After = page.Next, page.Next
+		found.Next = page.Next
+		if !opts.all || page.Next == "" {
+			break
+		}
+		q.After = page.Next
 	}
 	return s.Show(found, func(w io.Writer) {
 		for _, r := range found.Organisations {

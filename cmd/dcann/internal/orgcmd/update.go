@@ -89,7 +89,8 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 		}
 		return err
 	}
-	if err = opts.Update(ctx, registry.Organisation, edit); err == nil && opts.Unsigned == "" {
+	err = opts.Update(ctx, registry.Organisation, edit)
+	if err == nil && opts.Unsigned == "" {
 		sayHowToConfirm(s, id, domain)
 	}
 	return err
@@ -104,7 +105,8 @@ func (o *updateOptions) keyChange() (change signkeys.Change, err error) {
 		theft := signkeys.Theft{ID: id}
 		if dated {
 			since, err := time.Parse(time.RFC3339, strings.TrimSpace(text))
-			if theft.Since = since.Unix(); err != nil || theft.Since < 0 {
+			theft.Since = since.Unix()
+			if err != nil || theft.Since < 0 {
 				return change, cli.Usagef("--stolen %s: expected ID=TIME with a time in the past, such as 2030-01-31T12:00:00Z", arg)
 			}
 		}

@@ -36,7 +36,9 @@ func parseUse(s string) (registry.Purpose, error) {
 	}
 	for _, part := range parts[1:] {
 		name, value, _ := strings.Cut(strings.TrimSpace(part), "=")
-		if name, value = strings.ToLower(input.Trim(name)), input.Days(value); name == "frequency" {
+		name = strings.ToLower(input.Trim(name))
+		value = input.Days(value)
+		if name == "frequency" {
 			value = input.Frequency(value)
 		}
 		bound, ok := unset[name]

@@ -69,7 +69,8 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 	s := opts.change.Session
 	edit := opts.keys.edit()
 	return opts.change.Update(ctx, registry.Passport, func(_ signing.Context, _ *registry.Replay, r *registry.Record) error {
-		edit.Retire, edit.At = opts.retire, s.Clock()
+		edit.Retire = opts.retire
+		edit.At = s.Clock()
 		return signing.EditKeys(s, r, edit)
 	})
 }

@@ -80,7 +80,8 @@ func runShow(ctx context.Context, opts *showOptions) error {
 	}{Record: r}
 	kept, _ := s.Wallet.Strands(r.ID) // strandsOf reports the error
 	_, hasKey := signing.KeyAmong(s, render.Shown(r).Rotation)
-	if r.Kind == registry.Passport && r.Status == registry.Active && (opts.keyFile != "" || hasKey || kept != nil) {
+	mayKnowGranted := opts.keyFile != "" || hasKey || kept != nil
+	if r.Kind == registry.Passport && r.Status == registry.Active && mayKnowGranted {
 		list, _, err := strandsOf(ctx, s, c, r, opts.keyFile)
 		if err != nil && opts.keyFile != "" {
 			return err

@@ -146,10 +146,11 @@ func runStrandRemove(ctx context.Context, opts *strandRemoveOptions) error {
 			return err
 		}
 		// A revocation is final, so it needs a key that the registry will accept, and the prompt comes first.
-		if err = change.Preview(ctx, at, d); err == nil {
-			revokeGrants()
+		if err := change.Preview(ctx, at, d); err != nil {
+			return err
 		}
-		return err
+		revokeGrants()
+		return nil
 	})
 	if err != nil {
 		return err

@@ -151,7 +151,8 @@ var SetDefaultLog = slog.SetDefault
 func QueueLog(a *cli.Session) *LogQueue {
 	signal.Ignore(syscall.SIGPIPE) // otherwise a write to a closed stderr would end the process
 	q := newLogQueue(a.Stderr)
-	a.Stderr, a.AtEnd = q, func() { q.end(lastWords) }
+	a.Stderr = q
+	a.AtEnd = func() { q.end(lastWords) }
 	return q
 }
 

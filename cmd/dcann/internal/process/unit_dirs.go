@@ -28,10 +28,12 @@ func (n Needs) values() map[string]any {
 	}
 	var dirs, writes, runtime, setup []string
 	for _, dir := range append([]string{n.Data}, n.Writes...) {
-		if dir = filepath.Clean(dir); slices.Contains(dirs, dir) {
+		dir = filepath.Clean(dir)
+		if slices.Contains(dirs, dir) {
 			continue
 		}
-		dirs, writes = append(dirs, dir), append(writes, unitQuote(dir))
+		dirs = append(dirs, dir)
+		writes = append(writes, unitQuote(dir))
 		if name, ok := belowRun(dir); ok && !isShared(dir) {
 			runtime = append(runtime, unitQuote(name))
 		} else {
@@ -41,7 +43,9 @@ func (n Needs) values() map[string]any {
 	if slices.ContainsFunc(slices.Concat(dirs, n.Reads), isTemporary) {
 		values["PrivateTmp"] = "no" // a private /tmp would hide the files
 	}
-	values["Writes"], values["Runtime"], values["Setup"] = strings.Join(writes, " "), strings.Join(runtime, " "), setup
+	values["Writes"] = strings.Join(writes, " ")
+	values["Runtime"] = strings.Join(runtime, " ")
+	values["Setup"] = setup
 	var reads []string
 	for _, path := range n.Reads {
 		if !slices.Contains(dirs, path) {

@@ -62,7 +62,8 @@ func completeChange(c *cobra.Command, args []string, change *signing.Change, for
 	}
 	// Release 2f6334b had this form and never prompted. Its scripts must not hang when a terminal starts them.
 	change.Scripted = hasKey && len(args) > 0
-	if change.Record, err = Record(s, args); err != nil || hasKey {
+	change.Record, err = Record(s, args)
+	if err != nil || hasKey {
 		return err
 	}
 	o, err := holder.ReadOwner(s.Wallet)
@@ -86,7 +87,8 @@ func completeChange(c *cobra.Command, args []string, change *signing.Change, for
 
 // OptionalDID makes the last argument of a command, DID, optional. Record reads it.
 func OptionalDID(c *cobra.Command) *cobra.Command {
-	c.Use, c.Args = strings.TrimSuffix(c.Use, "DID")+"[DID]", cli.AtMost("DID")
+	c.Use = strings.TrimSuffix(c.Use, "DID") + "[DID]"
+	c.Args = cli.AtMost("DID")
 	return c
 }
 

@@ -75,7 +75,8 @@ The exit code is 0 if all is as the wallet knows it, and 1 if not.`,
 	f.DurationVar(&opts.grace, "grace", 6*time.Hour, "how long the registry may be out of reach before the hook is told")
 	s.Zone.Add(f)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		opts.args, opts.withHook = args, opts.tryHook || f.Changed("hook") || f.Changed("grace")
+		opts.args = args
+		opts.withHook = opts.tryHook || f.Changed("hook") || f.Changed("grace")
 		return runCheck(c.Context(), opts)
 	}
 	return c

@@ -141,7 +141,8 @@ func readCheckpointKey(a *cli.Session, c *node.Config) (err error) {
 
 // nodeConfig returns the validated Config that the flags describe. Its errors are usage errors.
 func (s *serveFlags) nodeConfig() (node.Config, error) {
-	s.config.Country, s.config.Parts = registry.Country(s.country), parts()
+	s.config.Country = registry.Country(s.country)
+	s.config.Parts = parts()
 	if Clock != nil {
 		s.config.Clock = Clock
 	}

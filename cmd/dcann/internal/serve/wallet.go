@@ -57,13 +57,15 @@ func (r *walletRole) Check(s *server.Settings) error {
 	if d := r.offersRefresh; d != 0 && (d < time.Second || d > 24*time.Hour) {
 		return cli.Usagef("the setting 'offers-refresh' is %s: expected 1s to 24h, or 0 for no offers", d)
 	}
-	if r.suggestVault = strings.TrimSpace(r.suggestVault); r.suggestVault != "" {
+	r.suggestVault = strings.TrimSpace(r.suggestVault)
+	if r.suggestVault != "" {
 		if _, err := registry.ParseID(r.suggestVault); err != nil {
 			return cli.Usagef("the setting 'suggest-vault' is %q: expected a provider's identifier, which begins with did:dcann:",
 				r.suggestVault)
 		}
 	}
-	if r.name = strings.ToLower(strings.TrimSpace(r.name)); !domainName.MatchString(r.name) {
+	r.name = strings.ToLower(strings.TrimSpace(r.name))
+	if !domainName.MatchString(r.name) {
 		return cli.Usagef("the setting 'host-name' is %q: expected a domain name such as wallet.example, without scheme or port",
 			r.name)
 	}
@@ -121,7 +123,8 @@ func (r *walletRole) Open(_ context.Context, env *server.Env) (*server.Parts, er
 // url returns the address for browsers. A public name without a certificate is behind a proxy, which has one.
 func (r *walletRole) url(listener string) string {
 	u, err := url.Parse(listener)
-	if err != nil || u.Port() == "443" || u.Scheme == "http" && !strings.HasSuffix(r.name, ".localhost") {
+	behindProxy := err == nil && u.Scheme == "http" && !strings.HasSuffix(r.name, ".localhost")
+	if err != nil || u.Port() == "443" || behindProxy {
 		return "https://" + r.name + "/"
 	}
 	return u.Scheme + "://" + net.JoinHostPort(r.name, u.Port()) + "/"

@@ -98,8 +98,10 @@ func (s *Settings) socket() string {
 // checkSocket returns a usage error if there can be no such socket.
 func (s *Settings) checkSocket() error {
 	admin := s.org.admin
-	switch path, unix := strings.CutPrefix(admin, "unix:"); {
-	case admin != "" && admin != service.AdminOff && (!unix || path == ""):
+	path, unix := strings.CutPrefix(admin, "unix:")
+	namesSocket := unix && path != ""
+	switch {
+	case admin != "" && admin != service.AdminOff && !namesSocket:
 		return cli.Usagef("the setting 'admin' is %q: expected unix:PATH or off", admin)
 	case len(s.socket()) > service.MaxSocketPath:
 		return cli.Usagef("the path of the operator's socket, %s, has more than %d bytes: name a shorter one with --admin unix:PATH",

@@ -162,7 +162,8 @@ func (p *proved) proveKey(ctx context.Context, env *Env) bool {
 		why = self.Unproved
 	}
 	for _, k := range cmp.Or(self.Record, new(registry.Record)).Keys {
-		if k.Key == by.Key.Public().Multikey() && k.Has(registry.UseSign) && k.Retired == nil && cmp.Or(by.KeyID, k.ID) == k.ID {
+		canSign := k.Key == by.Key.Public().Multikey() && k.Has(registry.UseSign) && k.Retired == nil
+		if canSign && cmp.Or(by.KeyID, k.ID) == k.ID {
 			by.KeyID = k.ID
 			return true
 		}

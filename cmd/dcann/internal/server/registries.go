@@ -110,7 +110,8 @@ func (s *registrySettings) open(a *cli.Session, data string, metrics prometheus.
 	if r.zone != nil {
 		metrics.MustRegister(zonewatch.Metrics(r.zone))
 	}
-	r.Trust, r.Options = trust, resolver.Options{
+	r.Trust = trust
+	r.Options = resolver.Options{
 		Cache: r.cache, Refresh: s.refresh, Transport: transport,
 		OnFetch: func(c registry.Country, e *resolver.Error) { fetches.WithLabelValues(string(c), resultOf(e)).Inc() },
 	}

@@ -68,7 +68,8 @@ func (s *Settings) run(parent context.Context, log *slog.Logger) (err error) {
 	}()
 	ctx, stop := context.WithCancel(parent)
 	defer stop()
-	switch f.parts, err = s.Role.Open(ctx, f.Env); {
+	f.parts, err = s.Role.Open(ctx, f.Env)
+	switch {
 	case err != nil && parent.Err() != nil:
 		return nil // stopped before it was open
 	case err != nil:
@@ -126,8 +127,14 @@ func (f *frame) start(ctx context.Context, work *group) error {
 	}
 	f.Log.Info("listening", "http", f.ready.HTTP, f.kind.Organisation, f.org.id)
 	f.manager.Send("READY=1\nSTATUS=answering at " + f.ready.HTTP)
-	work.Go(func() error { f.manager.Live(ctx, func(context.Context) error { return f.parts.Alive() }); return nil })
-	work.Go(func() error { f.Registries.follow(ctx, f.Log); return nil })
+	work.Go(func() error {
+		f.manager.Live(ctx, func(context.Context) error { return f.parts.Alive() })
+		return nil
+	})
+	work.Go(func() error {
+		f.Registries.follow(ctx, f.Log)
+		return nil
+	})
 	work.run(func() error { return f.watch(ctx) })
 	return nil
 }

@@ -69,10 +69,11 @@ func runCheck(s *cli.Session, named string, paths []string) error {
 		unread = errors.Join(unread, err)
 		if err == nil {
 			all = append(all, checked)
-			bad = bad + checked.Bad
+			bad += checked.Bad
 		}
 	}
-	if err := errors.Join(s.Show(all, func(w io.Writer) { printChecked(w, all) }), unread); err != nil || bad == 0 {
+	shown := s.Show(all, func(w io.Writer) { printChecked(w, all) })
+	if err := errors.Join(shown, unread); err != nil || bad == 0 {
 		return err
 	}
 	return fmt.Errorf("the check found %s, which programs that read the vault would skip: "+
@@ -86,7 +87,8 @@ func filesAt(path string) (files []string, _ error) {
 		return []string{path}, nil
 	}
 	err := fs.WalkDir(os.DirFS(path), ".", func(name string, e fs.DirEntry, err error) error {
-		if err == nil && !e.IsDir() && filepath.Ext(name) == ".ndjson" && !strings.HasPrefix(e.Name(), ".") {
+		isRecordFile := err == nil && !e.IsDir() && filepath.Ext(name) == ".ndjson"
+		if isRecordFile && !strings.HasPrefix(e.Name(), ".") {
 			files = append(files, filepath.Join(path, name))
 		}
 		return err
@@ -139,7 +141,10 @@ func checkFile(s *cli.Session, named, file string) (checkedFile, error) {
 		}
 		if line.Bad == nil {
 			c.Records++
-		} else if c.Bad++; c.Bad <= maxProblems {
+			continue
+		}
+		c.Bad++
+		if c.Bad <= maxProblems {
 			c.Problems = append(c.Problems, problem{line.Number, line.Bad.Error()})
 		}
 	}

@@ -102,7 +102,8 @@ func (c *Change) Preview(ctx context.Context, at Context, d *wallet.Draft) error
 		return nil
 	}
 	e := at.Inventory.Would(d.Content, d.Disclosures...)
-	if record.Kind == registry.Passport && (e.Unnamed() || d.Record == nil) && at.Inventory.Fetch(ctx, at.Client, at.Key) == nil {
+	needsGranted := record.Kind == registry.Passport && (e.Unnamed() || d.Record == nil)
+	if needsGranted && at.Inventory.Fetch(ctx, at.Client, at.Key) == nil {
 		e = at.Inventory.Would(d.Content)
 	}
 	return c.Approve(ctx, e)

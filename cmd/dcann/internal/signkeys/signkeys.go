@@ -73,23 +73,24 @@ func (e *editor) apply(c Change) error {
 	}
 	// Only keys that were retired before can make room. A key that leaves the list as it is retired counts as stolen.
 	retired := slices.DeleteFunc(slices.Clone(e.Keys), func(k registry.Key) bool { return k.Retired == nil })
-	err := each(c.Remove, e.remove)
-	if err == nil {
-		err = each(c.Retire, func(id string) error { return wallet.RetireKey(e.Record, id, e.iat) })
+	if err := each(c.Remove, e.remove); err != nil {
+		return err
 	}
-	if err == nil {
-		err = each(c.Stolen, e.declareStolen)
+	if err := each(c.Retire, func(id string) error { return wallet.RetireKey(e.Record, id, e.iat) }); err != nil {
+		return err
 	}
-	if err == nil {
-		err = each(c.Replace, e.replace)
+	if err := each(c.Stolen, e.declareStolen); err != nil {
+		return err
 	}
-	if err == nil {
-		err = each(c.Add, e.add)
+	if err := each(c.Replace, e.replace); err != nil {
+		return err
 	}
-	if err == nil {
-		e.makeRoom(retired)
+	if err := each(c.Add, e.add); err != nil {
+		return err
 	}
-	return err
+
+	e.makeRoom(retired)
+	return nil
 }
 
 // makeRoom drops retired keys, oldest first, while the list is too long.

@@ -74,13 +74,14 @@ func (r *auditorRole) Check(s *server.Settings) error {
 	}
 	address := s.Flags.Lookup("http")
 	listens := address.Changed || s.Service.HTTP != address.DefValue || s.Service.TLSCert != ""
+	lacksURLs := r.urls == "" && (r.key == "" || len(s.Args) == 1)
 	switch {
 	case (r.key == "") != (r.name == "") || r.key == "" && listens:
 		return cli.Usagef("to cosign, dcann audit needs both --key and --name")
 	case r.once && r.key != "":
 		return cli.Usagef("--once exits after one pass, but --key keeps running to answer the registry's cosigning requests: " +
 			"use only one of them")
-	case len(s.Args) > 1 || r.urls == "" && (r.key == "" || len(s.Args) == 1):
+	case len(s.Args) > 1 || lacksURLs:
 		return errWhatToAudit
 	case r.key == "":
 		s.Service.HTTP = ""
@@ -187,7 +188,8 @@ func (a *auditing) follow(ctx context.Context) error {
 				err, finding.Evidence)
 		}
 		final := found && finding.Final || errors.Is(err, audit.ErrUnknownType) || errors.Is(err, registry.Invalid)
-		if a.once || ctx.Err() != nil || final && a.country == "" { // a country may get a new log
+		givesUp := final && a.country == "" // a country may get a new log
+		if a.once || ctx.Err() != nil || givesUp {
 			return cli.ConfigError(err)
 		}
 		a.readiness.setAudit(a.country, lastAudit{a.auditor.Progress().Audited, causeOf(err)})

@@ -46,7 +46,8 @@ func (p *cosigning) auditCountries(ctx context.Context) (*server.Parts, error) {
 			a := &auditing{cosigning: p, country: c.Code}
 			trust, err := z.Signers(&c)
 			nodes, other := a.nodes(strings.Join(c.Endpoints, ","), zone.Transport())
-			if err = cmp.Or(err, other); err != nil {
+			err = cmp.Or(err, other)
+			if err != nil {
 				return nil, err
 			}
 			a.auditor = auditor.New(auditor.Config{Data: p.Service.Data, Trust: trust, Nodes: nodes, Now: p.Session.Now})
@@ -63,7 +64,10 @@ func (p *cosigning) auditCountries(ctx context.Context) (*server.Parts, error) {
 	parts, err := p.underZone(ctx, witness.Config{Approve: approve}, assign)
 	if err == nil {
 		parts.Close = func() error {
-			all.Range(func(_, a any) bool { _ = a.(*auditing).auditor.Close(); return true }) // its files are synced
+			all.Range(func(_, a any) bool {
+				_ = a.(*auditing).auditor.Close() // its files are synced
+				return true
+			})
 			return nil
 		}
 	}
@@ -97,7 +101,9 @@ func (p *cosigning) underZone(ctx context.Context, c witness.Config, assign assi
 		return nil, err
 	}
 	p.Metrics.MustRegister(zonewatch.Metrics(z.follower))
-	parts.Public, parts.Ready, parts.Run = z.onceAssigned(parts.Public), z.ready, z.start(ctx)
+	parts.Public = z.onceAssigned(parts.Public)
+	parts.Ready = z.ready
+	parts.Run = z.start(ctx)
 	return parts, nil
 }
 
@@ -134,18 +140,20 @@ func (z *zoneWitness) takeUp(ctx context.Context) error {
 		return nil
 	}
 	logs, err := z.assign(ctx, &z.work, z.follower, z.witness.Key())
-	if err == nil {
-		err = z.cosign(z.witness, logs)
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		unused := logs == nil && !awaitsCountries(zone.Countries, z.witness.Key())
-		z.unused.Store(unused)
-		if unused {
-			z.Log.Warn(unusedKey)
-		}
-		z.assigned.Store(zone)
+	if err := z.cosign(z.witness, logs); err != nil {
+		return err
 	}
-	return err
+
+	unused := logs == nil && !awaitsCountries(zone.Countries, z.witness.Key())
+	z.unused.Store(unused)
+	if unused {
+		z.Log.Warn(unusedKey)
+	}
+	z.assigned.Store(zone)
+	return nil
 }
 
 const unusedKey = "the root zone has no log that this key is to cosign"
