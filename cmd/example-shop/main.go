@@ -40,12 +40,14 @@ func run() error {
 			return errors.New("-id, -key, -url, -zone, -zone-root and -data are required: see -h")
 		}
 	}
+
 	self, badID := registry.ParseID(*id)
 	key, badKey := wallet.ReadKey(*keyFile)
 	root, badRoot := os.ReadFile(*rootFile)
 	if err := errors.Join(badID, badKey, badRoot); err != nil {
 		return err
 	}
+
 	zone, err := federation.NewFollower(federation.Config{Root: root, Sources: []string{*source}, Dir: federation.Dir(*data)})
 	if err != nil {
 		return err
@@ -58,6 +60,7 @@ func run() error {
 			log.Print("the root zone: ", err)
 		}
 	})
+
 	r := resolver.New(zone, resolver.Options{})
 	s := &shop.Shop{URL: strings.TrimSuffix(*site, "/"), Wallet: *walletURL, Resolver: r, Show: shop.ShowHTML,
 		Company: company.New(grant.Signer{ID: self, KeyID: "sign-1", Key: key}, r, company.Options{})}

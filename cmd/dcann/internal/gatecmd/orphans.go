@@ -51,6 +51,7 @@ func (o *operator) warnOfOrphans(ctx context.Context) {
 	if err := o.longCall(ctx, pathOrphans, call{}, &all); err != nil {
 		o.Say("WARNING: the gate could not search for orphaned files: %v", err)
 	}
+
 	untraceable := 0
 	for _, f := range all {
 		if !f.Traceable {

@@ -50,6 +50,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	if err != nil {
 		return nil, err
 	}
+
 	data := env.Service.Data
 	stores, err := r.stores.open(ctx, data)
 	if err != nil {
@@ -58,6 +59,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	if err := r.stores.checkSwitch(ctx, data, stores.rows); err != nil {
 		return nil, errors.Join(err, stores.close())
 	}
+
 	if r.stores.store != "" && r.stores.bucket == "" && r.stores.upstream == "" {
 		env.Log.Warn("the customers' files are in the local --data directory, so only one gate may use the --store database: " +
 			"to run several gates, keep the files in --bucket or --upstream")
@@ -66,6 +68,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 		env.Log.Warn("the journal and the store share a disk, " +
 			"so revocations can be lost if that disk fails or is restored from a snapshot: put --revocations on another disk")
 	}
+
 	m := newMonitor(env)
 	g, err := gate.New(ctx, gate.Config{
 		Provider: env.Signer.ID, Key: env.Signer.Key, KeyID: env.Signer.KeyID,
@@ -84,6 +87,7 @@ func (r *role) Open(ctx context.Context, env *server.Env) (*server.Parts, error)
 	if err != nil {
 		return nil, errors.Join(err, stores.close())
 	}
+
 	env.Metrics.MustRegister(damagedGauge(g))
 	return &server.Parts{
 		Public: m.withOpenAPI(g), Admin: adminHandler(g), ProbesAt: m.reserved, Ready: m.ready, Alive: m.stuck,

@@ -77,6 +77,7 @@ func (r *role) addLimits(f *pflag.FlagSet) {
 	r.limits = gate.DefaultLimits()
 	r.minFree = defaultMinFree
 	l := &r.limits
+
 	f.Int64Var(&l.Places, "max-places", l.Places, "places of a passport")
 	f.Int64Var(&l.Files, "max-files", l.Files, "files of a passport")
 	f.Var(process.Size[int64]{Bytes: &l.Bytes}, "max-bytes", "all files of a passport together, in bytes or as 512MiB")

@@ -118,6 +118,7 @@ func (s *storeSettings) checkSwitch(ctx context.Context, data string, rows stora
 	} else if used {
 		return nil
 	}
+
 	own, err := boltdb.Open(path)
 	if err != nil {
 		return err

@@ -108,6 +108,7 @@ func typedRanges(q *compare.Questions, names, args []string) (compare.Group, err
 			return nil, cli.Usagef("%.40q: expected NAME=NUMBER, with each name only once. The names are %s", arg,
 				strings.Join(names, ", "))
 		}
+
 		from, to, isSpan := strings.Cut(typed, "..")
 		if !isSpan {
 			to = from
@@ -155,6 +156,7 @@ your passport. Others see only counts with noise.`,
 			return withPassport(c.Context(), opts, runCompareAnswer)
 		},
 	}
+
 	opts.AddFlags(s, c, true)
 	c.Flags().StringVar(&opts.provider, "provider", "",
 		"identifier of the provider that keeps the answer (default: that of your strands)")
@@ -167,6 +169,7 @@ func runCompareAnswer(ctx context.Context, opts *compareAnswerOptions, p *holder
 	if err != nil {
 		return err
 	}
+
 	q := c.Questions
 	answer := compare.Answer{}
 	typed, err := typedRanges(q, q.Names(), opts.numbers)
@@ -181,6 +184,7 @@ func runCompareAnswer(ctx context.Context, opts *compareAnswerOptions, p *holder
 				name, q.Texts["en"][name])
 		}
 	}
+
 	for _, name := range q.Names() {
 		opts.session.Say("%s: %s", q.Texts["en"][name], q.EdgesOf(name).Words(answer[name], answer[name]))
 	}
@@ -188,6 +192,7 @@ func runCompareAnswer(ctx context.Context, opts *compareAnswerOptions, p *holder
 	if err != nil {
 		return err
 	}
+
 	if len(c.Offer.Links) > 0 {
 		opts.session.Say("your answer counts only in comparison tables that are made before your identity link expires: " +
 			"after that, get a new link, and answer again")

@@ -62,11 +62,13 @@ func runCompareShow(ctx context.Context, opts *compareShowOptions, p *holder.Pas
 	if err != nil {
 		return err
 	}
+
 	table, err := c.Table(ctx)
 	if err != nil {
 		return err
 	}
 	s := standing{Period: table.Period, Edges: q.Edges, Group: group, Distribution: table.Distribution(group)}
+
 	answer, counts, err := p.Coalitions.Answered(ctx, c)
 	if err != nil {
 		return err
@@ -78,12 +80,14 @@ func runCompareShow(ctx context.Context, opts *compareShowOptions, p *holder.Pas
 			opts.session.Say("your answer cannot be counted now: give the coalition access to it with dcann compare answer")
 		}
 	}
+
 	return opts.session.Show(s, func(w io.Writer) { s.print(w, c) })
 }
 
 func (s standing) print(w io.Writer, c *compare.Coalition) {
 	q := c.Questions
 	texts := c.Questions.Texts["en"]
+
 	who := []string{}
 	for _, name := range q.Names() {
 		if span, ok := s.Group[name]; ok {
@@ -93,12 +97,14 @@ func (s standing) print(w io.Writer, c *compare.Coalition) {
 	if len(who) == 0 {
 		who = []string{"All members"}
 	}
+
 	_ = cli.PrintLine(w, "%s, %s, by %s", texts["title"], s.Period, c.Party.Record.Name)
 	if s.Size < compare.MinGroup {
 		_ = cli.PrintLine(w, "%s. That is fewer than %d people: too few to compare.", strings.Join(who, "; "), compare.MinGroup)
 		return
 	}
 	_ = cli.PrintLine(w, "%s. That is %d people, ±%d.", strings.Join(who, "; "), s.Size, s.SizeError)
+
 	const width = 30 // of the longest bar
 	rows := [][]string{{texts[compare.Value], fmt.Sprintf("People, ±%d", s.CountError), ""}}
 	for i, n := range s.Counts {
@@ -109,6 +115,7 @@ func (s standing) print(w io.Writer, c *compare.Coalition) {
 		rows = append(rows, []string{q.Edges.Words(i, i), fmt.Sprint(max(n, 0)), bar})
 	}
 	cli.PrintTable(w, rows)
+
 	if r := s.Rank; r != nil {
 		_ = cli.PrintLine(w, "About %d%% have less than you: between %d%% and %d%%.", r.Percent, r.Low, r.High)
 	} else {

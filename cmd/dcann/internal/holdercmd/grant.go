@@ -122,6 +122,7 @@ func runGrantApprove(ctx context.Context, opts *grantApproveOptions, p *holder.P
 	if err != nil {
 		return err
 	}
+
 	opts.showing.Ask = opts.prompt.Asks()
 	answer, err := p.Consent.Approve(ctx, r, opts.strands, life, string(opts.since), opts.showing)
 	if err != nil {
@@ -203,6 +204,7 @@ and writes no receipts of reads. Copies that were made stay when you revoke it.`
 			return withPassport(c.Context(), opts, runGrantOpen)
 		},
 	}
+
 	opts.AddFlags(s, c, true)
 	c.Flags().StringVar(&opts.licence, "licence", "", "`URI` of the licence")
 	opts.shapes.Add(c.Flags(), "only the records of these shapes, such as listening (default: all files)")

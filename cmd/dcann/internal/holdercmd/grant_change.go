@@ -31,6 +31,7 @@ func eachGrant(ctx context.Context, s *cli.Session, find func(context.Context, .
 	if done == nil {
 		return failed
 	}
+
 	for _, f := range then {
 		f(done)
 	}

@@ -60,6 +60,7 @@ func runGrantList(ctx context.Context, opts *grantListOptions, p *holder.Passpor
 	list, unreached := find(ctx)
 	unreached = cmp.Or(p.Closing.Closed(), unreached)
 	list = slices.DeleteFunc(list, func(g *holder.Grant) bool { return g.Ended() && !opts.all })
+
 	switch {
 	case len(list) > 0 || unreached != nil:
 	case opts.all:
@@ -67,6 +68,7 @@ func runGrantList(ctx context.Context, opts *grantListOptions, p *holder.Passpor
 	default:
 		opts.session.Say("you have no grant in force: --all also lists those that have ended")
 	}
+
 	if opts.check {
 		unreached = errors.Join(unreached, p.Grants.CheckCompanies(ctx, list))
 	}

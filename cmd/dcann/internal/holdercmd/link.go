@@ -56,6 +56,7 @@ that attestor. The link is verified, and kept in your vault. The attestor learns
 			return withPassport(c.Context(), opts, runLinkGet)
 		},
 	}
+
 	opts.AddFlags(s, c, true)
 	c.Flags().StringVar(&opts.kind, "kind", "", "passport, mobile, broadband or bank (default: the attestor's only kind)")
 	c.Flags().DurationVar(&opts.wait, "wait", 15*time.Minute, "how long you may take to log in")
@@ -69,6 +70,7 @@ func runLinkGet(ctx context.Context, opts *linkGetOptions, p *holder.Passport) e
 	if err != nil {
 		return err
 	}
+
 	l, err := p.Links.Get(ctx, id, grant.LinkKind(opts.kind), opts.at, opts.wait, func(name, url string) {
 		opts.session.Say("to log in at %s, open this address in a browser on this machine:", name)
 		if opts.session.Output == "json" {
@@ -124,6 +126,7 @@ func runLinkAdd(ctx context.Context, opts *linkAddOptions, p *holder.Passport) e
 	if err != nil {
 		return cli.Usagef("%s: expected the complete output of dcann attest: %v", opts.file, err)
 	}
+
 	l, err := p.Links.Add(ctx, attestation, opts.at)
 	if err != nil {
 		return err
@@ -157,12 +160,14 @@ func runLinkList(ctx context.Context, opts *linkListOptions, p *holder.Passport)
 	if err != nil {
 		return err
 	}
+
 	if list == nil {
 		opts.session.Say("you have no links that confirm your identity: see dcann link --help")
 	}
 	for _, l := range list {
 		p.Links.WarnOfEnd(l)
 	}
+
 	return render.ShowTable(opts.session, list, "LINK\tSTATUS\tUNTIL\tBY\tASSURANCE\tCLAIMS", func(l *holder.Link) []string {
 		return []string{l.Name, l.Status, l.Expires.Format(time.DateOnly), l.By, string(l.Assurance),
 			attest.InWords(l.Attested)}

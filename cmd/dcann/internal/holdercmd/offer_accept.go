@@ -23,6 +23,7 @@ func namedOffer(ctx context.Context, s *cli.Session, typed string) (offers.Liste
 	if !strings.Contains(name, "@") {
 		return offers.Listed{}, cli.Usagef("%.80q: expected ID@DOMAIN, as dcann offer find lists it", typed)
 	}
+
 	listed, err := listedOffers(ctx, s)
 	if err != nil {
 		return offers.Listed{}, err
@@ -31,6 +32,7 @@ func namedOffer(ctx context.Context, s *cli.Session, typed string) (offers.Liste
 	listed = slices.DeleteFunc(slices.Clone(all), func(o offers.Listed) bool {
 		return name != offerName(o) && name != o.ID+"@"+string(o.Company)
 	})
+
 	switch len(listed) {
 	case 0:
 		return offers.Listed{}, registry.Errorf(registry.NotFound, "the wallet host lists no offer %.120q%s", name,
@@ -55,6 +57,7 @@ func nearOffers(name string, all []offers.Listed) (near []string) {
 			domains = append(domains, o.Party.Record.Domain)
 		}
 	}
+
 	for _, meant := range input.Nearest(id, ids) {
 		near = append(near, meant+"@"+at)
 	}
@@ -94,6 +97,7 @@ func runOfferShow(ctx context.Context, opts *offerShowOptions) error {
 	if err != nil {
 		return err
 	}
+
 	o := foundOfferOf(offers.Ranked{Listed: listed})
 	return opts.session.Show(o, func(w io.Writer) {
 		_ = cli.PrintLine(w, "%s offers until %s, in its own words: %s", o.Company, o.Expires.Format(time.DateOnly), o.Title)

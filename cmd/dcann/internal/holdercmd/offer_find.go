@@ -37,6 +37,7 @@ func listedOffers(ctx context.Context, s *cli.Session) ([]offers.Listed, error) 
 	if !isWeb || u.Host == "" || u.User != nil {
 		return nil, cli.Usagef("--wallet-url: expected https://host/")
 	}
+
 	transport, err := s.Network().Transport()
 	if err != nil {
 		return nil, err
@@ -120,6 +121,7 @@ func runOfferFind(ctx context.Context, opts *offerFindOptions, p *holder.Passpor
 	if err != nil {
 		return err
 	}
+
 	var list []foundOffer
 	for _, r := range offers.Rank(listed, p.Vaults.Tags(), wanted, opts.session.Now()) {
 		if !opts.all && !r.Matches() {
@@ -135,6 +137,7 @@ func runOfferFind(ctx context.Context, opts *offerFindOptions, p *holder.Passpor
 		}
 		list = append(list, foundOfferOf(r))
 	}
+
 	if list == nil && !opts.all && listed != nil {
 		opts.session.Say("no offer fits your wishes or tags: --all lists all %d", len(listed))
 	} else if list == nil {

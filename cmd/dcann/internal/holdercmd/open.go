@@ -62,6 +62,7 @@ func (a *Access) withDevice(ctx context.Context, run func(*holder.Device) error)
 		return err
 	}
 	defer func() { dev.Client.Close() }()
+
 	err = run(dev)
 	switch {
 	case err != nil && ctx.Err() != nil:
@@ -102,17 +103,20 @@ func (a *Access) device(ctx context.Context) (*holder.Device, error) {
 			return nil, err
 		}
 	}
+
 	owner, err := holder.ReadOwner(s.Wallet)
 	if err != nil {
 		return nil, cli.ConfigError(err)
 	}
 	signing.UseRegistryOf(s, owner)
 	owner.Registry = s.Registry
+
 	dev := &holder.Device{Owner: owner, Wallet: signing.Wallet(s), ReadKey: s.Keyring().ReadKey, Attended: a.prompt.Attended(),
 		Patience: s.Timeout, StallLimit: s.Timeout, StallSetting: "--timeout", Retry: s.Retry}
 	if s.Timeout == cli.DefaultTimeout { // a gate may need longer to store a large file
 		dev.StallLimit = time.Minute
 	}
+
 	dev.Send = func(ctx context.Context, key jws.PrivateKey, about registry.ID, next func() (*wallet.Draft, error),
 		taken func(registry.ID) error) error {
 		s.Registry = dev.Owner.Registry
@@ -123,6 +127,7 @@ func (a *Access) device(ctx context.Context) (*holder.Device, error) {
 	dev.Transport = func(provider registry.ID) (http.RoundTripper, error) {
 		return s.Network().GateTransport(dev.Owner.Passport, provider, a.allowPrivate)
 	}
+
 	dev.Client, err = s.Network().ClientThatReads(wire.Linearizable)
 	return dev, err
 }
@@ -139,6 +144,7 @@ func (a *Access) send(ctx context.Context, key jws.PrivateKey, about registry.ID
 		}
 		return at.Sign(d)
 	}
+
 	e := signing.Submission{Key: cli.Signer{PrivateKey: key, Kept: true}, About: about, Sign: sign, Same: s.Command.CommandPath()}
 	l, _, err := signing.Write(ctx, s, e)
 	if err == nil {

@@ -54,10 +54,12 @@ func runOwed(ctx context.Context, opts *owedOptions, p *holder.Passport) error {
 	if faults != nil && unreached != nil { // the exit code is that of the fault
 		unreached = withoutKind(unreached)
 	}
+
 	if opts.session.Output == "csv" {
 		_, err := io.WriteString(opts.session.Stdout, statement.CSV())
 		return errors.Join(faults, unreached, err)
 	}
+
 	if statement.Lines == nil {
 		opts.session.Say("no company has promised you anything")
 	}

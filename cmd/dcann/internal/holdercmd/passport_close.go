@@ -55,6 +55,7 @@ func runPassportClose(ctx context.Context, opts *passportCloseOptions, dev *hold
 	if err != nil {
 		return err
 	}
+
 	showProgress(opts.session, p.Exports)
 	closed.Copy, err = p.Closing.Close(ctx, opts.out, opts.abandon)
 	if closed.Copy != nil {

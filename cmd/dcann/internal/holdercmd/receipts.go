@@ -50,11 +50,13 @@ func runReceipts(ctx context.Context, opts *receiptsOptions, p *holder.Passport)
 	if grants == nil && unreached != nil {
 		return unreached
 	}
+
 	all, faults := p.Receipts.Check(ctx, grants)
 	if faults == nil {
 		opts.session.Say("verified %s, and the hash chains that link them",
 			render.Counted(len(all.Receipts), "receipt", "receipts"))
 	}
+
 	shown := opts.session.Show(all, func(w io.Writer) {
 		render.WriteTable(w, all.Receipts, "TIME\tEVENT\tWHO\tWHAT\tGRANT", func(r holder.Receipt) []string {
 			return []string{render.When(r.Time), string(r.Event), r.Company,
@@ -69,6 +71,7 @@ func runReceipts(ctx context.Context, opts *receiptsOptions, p *holder.Passport)
 				o.Grant[:holder.ShortName])
 		}
 	})
+
 	if faults != nil && unreached != nil { // the exit code is that of the fault
 		unreached = withoutKind(unreached)
 	}

@@ -45,6 +45,7 @@ func runStrandEdit(ctx context.Context, opts *strandEditOptions, p *holder.Passp
 	if !given("class") && !given("tag") && !given("visibility") {
 		return cli.Usagef("nothing to change: give --class, --tag or --visibility")
 	}
+
 	edited, err := p.Vaults.Edit(ctx, opts.strand, func(strand *registry.Strand) {
 		if given("class") {
 			strand.Class = cli.Expand(dpv.PersonalDataPrefix, opts.flags.Class)
@@ -69,6 +70,7 @@ func (a *Access) RevokeStrand(ctx context.Context, passport string, which strand
 	if o, err := holder.ReadOwner(s.Wallet); err != nil || !o.Ready() || string(o.Passport) != passport {
 		return
 	}
+
 	pick := func(d registry.Disclosure) bool { return d.Strand.ID == which.ID || string(d.Digest) == which.Digest }
 	var left []*holder.Grant
 	var unrevoked error // not returned, since withPassport would advise her to repeat the removal
@@ -83,6 +85,7 @@ func (a *Access) RevokeStrand(ctx context.Context, passport string, which strand
 	if err == nil {
 		return
 	}
+
 	s.Say("WARNING: the strand's grants are not revoked: %v", err)
 	for _, g := range left {
 		s.Say("grant %s to %s may still be in force: this wallet will retry its revocation", g.Name, g.Company)

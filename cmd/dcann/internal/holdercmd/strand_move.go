@@ -84,6 +84,7 @@ func (opts *strandMoveOptions) choose(c *cobra.Command) (_ func(context.Context,
 	if named {
 		opts.move.To, err = cli.ParseID(opts.to)
 	}
+
 	rescue := c.Flags().Changed("from-copy")
 	unfitForRescue := opts.list || opts.cancel || opts.move.Finish
 	unfitForList := named || opts.cancel || opts.move.Abandon

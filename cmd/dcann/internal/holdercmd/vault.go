@@ -52,6 +52,7 @@ If it is interrupted, type it again.`,
 			return withPassport(c.Context(), opts, runVaultAdd)
 		},
 	}
+
 	opts.AddFlags(s, c, true)
 	c.Flags().StringVar(&opts.flags.Provider, "provider", "", "identifier of the provider (default: that of your other strands)")
 	c.Flags().StringVar(&opts.invitation, "invitation", "", invitationHelp)
@@ -107,6 +108,7 @@ func runVaultLs(ctx context.Context, opts *vaultLsOptions, p *holder.Passport) e
 	if err := p.Closing.Closed(); err != nil {
 		return err
 	}
+
 	strand, folder := inVault(opts.path)
 	switch {
 	case opts.deleted:
@@ -115,6 +117,7 @@ func runVaultLs(ctx context.Context, opts *vaultLsOptions, p *holder.Passport) e
 	case strand == "":
 		return errors.Join(showStrands(opts.session, p.Vaults.Strands(ctx)), p.Vaults.Incomplete())
 	}
+
 	s, path, err := p.Vaults.Place(ctx, strand)
 	if err != nil {
 		return err
@@ -124,6 +127,7 @@ func runVaultLs(ctx context.Context, opts *vaultLsOptions, p *holder.Passport) e
 	if err != nil {
 		return err
 	}
+
 	moves, _ := p.Moves.Announced(ctx, strand)
 	warnOfMoves(opts.session, moves)
 	return render.ShowTable(opts.session, items, "SIZE\tMODIFIED\tNAME", func(f vault.Item) []string {
@@ -217,6 +221,7 @@ dcann vault ls --deleted lists all versions.`,
 			return withPassport(c.Context(), opts, runVaultUndelete)
 		},
 	}
+
 	opts.AddFlags(s, c, false)
 	c.Flags().StringVar(&opts.version, "version", "", "bring back this version, as dcann vault ls --deleted shows it")
 	c.Flags().StringVar(&opts.at, "at", "", "bring back the versions of this `time`, such as 2026-03-01T12:00:00Z")
@@ -238,6 +243,7 @@ func runVaultUndelete(ctx context.Context, opts *vaultUndeleteOptions, p *holder
 				"so some versions from that time may be gone")
 		}
 	}
+
 	back, err := p.Trash.Undelete(ctx, strand, sel)
 	for _, d := range back {
 		opts.session.Say("brought back %s/%s", d.Place, d.Name)
@@ -246,6 +252,7 @@ func runVaultUndelete(ctx context.Context, opts *vaultUndeleteOptions, p *holder
 		moves, _ := p.Moves.Unfinished(ctx, strand)
 		warnOfMoves(opts.session, moves)
 	}
+
 	switch {
 	case err != nil:
 		return err

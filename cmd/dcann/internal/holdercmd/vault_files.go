@@ -61,6 +61,7 @@ func (b *batch) run(ctx context.Context, copy func(context.Context, *transfer) e
 	}
 	b.progress = b.session.Progress(what)
 	defer b.progress.End()
+
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(filesAtOnce)
 	alone := len(b.files)+b.left == 1
@@ -85,6 +86,7 @@ func (b *batch) run(ctx context.Context, copy func(context.Context, *transfer) e
 			return nil
 		})
 	}
+
 	interrupted := ctx.Err() // Wait ends ctx
 	if err := group.Wait(); err != nil {
 		return err
@@ -157,6 +159,7 @@ func (b *batch) finish(verb string) error {
 			skipped++
 		}
 	}
+
 	if unnamed {
 		b.say("%s %s; %d unchanged", verb, render.Counted(len(views)-skipped, "file", "files"), skipped)
 	}

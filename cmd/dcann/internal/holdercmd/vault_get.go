@@ -64,6 +64,7 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 		return cli.Usagef("to get one file, give STRAND/NAME; to get a whole folder, add --out: dcann vault ls %s lists the files",
 			strand)
 	}
+
 	s, place, err := p.Vaults.Place(ctx, strand)
 	if err != nil {
 		return err
@@ -73,6 +74,7 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 		d := &downloads{batch: batch{session: opts.session}, vault: s, place: place}
 		return d.getFolder(ctx, strand, name, opts.out)
 	}
+
 	file, err := s.Get(ctx, place, name)
 	if errors.Is(err, vault.NotFound) {
 		if items, _ := s.List(ctx, place, name); len(items) > 0 {
@@ -83,6 +85,7 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 		return err
 	}
 	defer file.Body.Close()
+
 	if opts.out == "" {
 		return opts.session.PrintContent(file.Body)
 	}
@@ -91,6 +94,7 @@ func runVaultGet(ctx context.Context, opts *vaultGetOptions, p *holder.Passport)
 	} else if err == nil && !info.Mode().IsRegular() {
 		return cli.Usagef("--out %s is not a regular file: omit --out and redirect the output", opts.out)
 	}
+
 	progress := opts.session.Progress(name)
 	err = outfile.Save(opts.out, progress.Reader(file.Body, file.ContentLength), outfile.Replace)
 	progress.End()
@@ -113,6 +117,7 @@ func (d *downloads) getFolder(ctx context.Context, strand, folder, out string) e
 	if err != nil {
 		return err
 	}
+
 	depth := strings.Count(folder, "/")
 	folder = norm.NFC.String(folder)
 	for _, item := range items {
@@ -129,6 +134,7 @@ func (d *downloads) getFolder(ctx context.Context, strand, folder, out string) e
 	if folder != "" && len(d.files)+d.left+omitted == 0 {
 		return grant.Errorf(vault.NotFound, "strand %s has no folder %.80q", strand, folder)
 	}
+
 	if err := os.MkdirAll(out, 0o700); err != nil {
 		return cli.Usagef("--out: %w", err)
 	}
@@ -139,6 +145,7 @@ func (d *downloads) getFolder(ctx context.Context, strand, folder, out string) e
 	if err := d.dropClashes(out); err != nil {
 		return err
 	}
+
 	if err := d.run(ctx, d.get); err != nil {
 		return err
 	}
@@ -161,6 +168,7 @@ func (d *downloads) dropClashes(out string) error {
 	defer os.Remove(probe + "a\u00e9")
 	_, otherCase := os.Stat(probe + "A\u00e9")
 	_, otherForm := os.Stat(probe + "ae\u0301")
+
 	first := map[string]string{}
 	d.files = slices.DeleteFunc(d.files, func(t *transfer) bool {
 		key := t.File
@@ -188,6 +196,7 @@ func (d *downloads) get(ctx context.Context, t *transfer) error {
 	if err != nil {
 		return fileError{err}
 	}
+
 	old, absent := d.out.Lstat(name)
 	if absent == nil && !old.Mode().IsRegular() {
 		return fileError{fmt.Errorf("%s is not a regular file", t.File)}
@@ -195,6 +204,7 @@ func (d *downloads) get(ctx context.Context, t *transfer) error {
 		return fileError{fmt.Errorf("the path to %s has a symbolic link that points outside --out, or cannot be followed: %w",
 			t.File, absent)}
 	}
+
 	if absent == nil && old.Size() == t.size && t.there.SHA256 != "" {
 		sum, err := digestOf(t.File)
 		t.Skipped = err == nil && sum == t.there.SHA256
@@ -202,6 +212,7 @@ func (d *downloads) get(ctx context.Context, t *transfer) error {
 			return nil
 		}
 	}
+
 	if err := d.out.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 		return fileError{err}
 	}

@@ -64,12 +64,14 @@ func runVaultPut(ctx context.Context, opts *vaultPutOptions, p *holder.Passport)
 			return cli.Usage(err)
 		}
 	}
+
 	if u.vault, u.place, err = p.Vaults.Place(ctx, strand); err != nil {
 		return err
 	}
 	if err := u.list(ctx); err != nil {
 		return err
 	}
+
 	err = u.run(ctx, func(ctx context.Context, t *transfer) error {
 		if t.size < 0 { // a stream cannot be read again
 			return u.put(ctx, t)
@@ -101,6 +103,7 @@ func (u *uploads) plan(name, file string) error {
 			name += base
 		}
 	}
+
 	t := &transfer{fileView: fileView{Strand: u.strand, Name: name, File: file}, size: -1, named: true}
 	if file == "-" {
 		return u.add(t)
@@ -125,6 +128,7 @@ func (u *uploads) planFolder(name, folder string) error {
 			return err
 		}
 	}
+
 	entries, err := os.ReadDir(folder)
 	for _, e := range entries {
 		t := &transfer{fileView: fileView{Strand: u.strand, Name: path.Join(name, e.Name()), File: filepath.Join(folder, e.Name())}}
@@ -177,6 +181,7 @@ func (u *uploads) list(ctx context.Context) error {
 		u.say("this vault reports no file digests, so unchanged files cannot be skipped")
 		return nil
 	}
+
 	listed := map[string]bool{}
 	there := map[string]vault.Item{}
 	for _, t := range u.files {
@@ -193,6 +198,7 @@ func (u *uploads) list(ctx context.Context) error {
 			}
 			listed[folder] = true
 		}
+
 		var exact bool
 		t.there, exact = there[t.Name]
 		if !exact {
@@ -213,6 +219,7 @@ func (u *uploads) put(ctx context.Context, t *transfer) (err error) {
 			return nil
 		}
 	}
+
 	if t.File != "-" {
 		file, err := os.Open(t.File)
 		if err != nil {
@@ -224,6 +231,7 @@ func (u *uploads) put(ctx context.Context, t *transfer) (err error) {
 		}
 		up.Body = file
 	}
+
 	up.Body = io.TeeReader(up.Body, &u.batch)
 	err = u.vault.Put(ctx, u.place, t.Name, up)
 	if err == nil && t.named {

@@ -71,11 +71,13 @@ func showSheet(session *cli.Session, s sheet.Sheet, file string) error {
 		Sheet string      `json:"sheet,omitzero"`
 		File  string      `json:"file,omitzero"`
 	}{ID: s.Passport, File: file}
+
 	if file == "" {
 		v.Sheet = text
 		session.Say("your passport was created. Print or write down its recovery sheet now: it is never shown again")
 		return session.Show(v, func(w io.Writer) { fmt.Fprint(w, text) })
 	}
+
 	if err := durable.Create(file, []byte(text), 0o600); err != nil {
 		return fmt.Errorf("the passport exists, but its recovery sheet was not written: %w: "+
 			"type the command again with another --sheet", err)

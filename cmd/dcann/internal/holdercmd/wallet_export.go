@@ -59,6 +59,7 @@ func runWalletExport(opts *walletExportOptions) error {
 	if err := cli.CheckNewFile(opts.file); err != nil {
 		return cli.Usage(err)
 	}
+
 	content, files, err := archive.Export(opts.session.Wallet)
 	if err == nil && !opts.plain {
 		content, err = seal(opts.session, content)
@@ -69,6 +70,7 @@ func runWalletExport(opts *walletExportOptions) error {
 	if err != nil {
 		return cli.ConfigError(err)
 	}
+
 	care := "Nobody can open it without the passphrase, not even you"
 	if opts.plain {
 		care = "It is not sealed: whoever reads it has your keys"
@@ -130,6 +132,7 @@ func importWallet(s *cli.Session, file string) (v exported, err error) {
 	if err != nil {
 		return v, err
 	}
+
 	v = exported{File: file, Wallet: string(s.Wallet), Sealed: sealed}
 	if v.Sealed {
 		if content, err = s.Keyring().Unseal(file, content); err != nil {
@@ -148,6 +151,7 @@ func readExport(file string) (content []byte, sealed bool, _ error) {
 		return nil, false, cli.Usage(err)
 	}
 	defer f.Close()
+
 	r := bufio.NewReaderSize(f, keyfile.MaxBytes)
 	start, err := r.Peek(keyfile.MaxBytes)
 	if err != nil && err != io.EOF {
@@ -165,6 +169,7 @@ func readExport(file string) (content []byte, sealed bool, _ error) {
 			file, cli.ByteCount(info.Size()),
 			cli.ByteCount(limit))
 	}
+
 	content, err = cli.ReadLimited(r, file, limit)
 	return content, sealed, err
 }

@@ -81,6 +81,7 @@ func readRecovery(ctx context.Context, s *cli.Session, r *holder.Claim, arg, key
 		}
 		return err
 	}
+
 	var text []byte
 	if arg == "" || arg == "-" {
 		if s.Interactive() {
@@ -97,6 +98,7 @@ func readRecovery(ctx context.Context, s *cli.Session, r *holder.Claim, arg, key
 	if err != nil {
 		return err
 	}
+
 	paper, err := sheet.Parse(text)
 	r.Passport = paper.Passport
 	r.Key = paper.Key
@@ -119,6 +121,7 @@ func chooseUndo(ctx context.Context, opts *walletRecoverOptions, changes []holde
 			}
 		}
 	}
+
 	at := slices.IndexFunc(changes, func(c holder.Change) bool { return string(c.Op) == undo || undo == "" && c.Suspect })
 	noneSuspect := undo == "" && at < 0
 	switch {
@@ -145,6 +148,7 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 			done.Undone)
 	}
 	s.Say("this wallet has the passport now, with %s", render.Counted(len(done.Strands), "strand", "strands"))
+
 	// The registry enforces the recovery, and a repeat would replace the keys again. So a silent vault is only a warning.
 	moves, err := p.Moves.Unfinished(ctx)
 	if err != nil {
@@ -152,6 +156,7 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 		done.Incomplete = true
 	}
 	warnOfMoves(s, moves)
+
 	if done.Grants, err = p.Recovery.Review(ctx, opts.prompt.Asks()); err != nil {
 		s.Say("WARNING: not all your grants could be checked: %v. Check them with dcann grant list", err)
 		done.Incomplete = true
@@ -167,5 +172,6 @@ func recoverWallet(ctx context.Context, opts *walletRecoverOptions, dev *holder.
 				g.Company, short(g))
 		}
 	}
+
 	return s.Show(done, func(w io.Writer) { _ = cli.PrintLine(w, "%s", done.ID) })
 }

@@ -43,6 +43,7 @@ func runWalletShow(opts *walletShowOptions) error {
 	if err != nil {
 		return cli.ConfigError(err)
 	}
+
 	last, err := holder.LastCopy(opts.session.Wallet)
 	if err != nil {
 		opts.session.Say("WARNING: %v", err)
@@ -54,6 +55,7 @@ func runWalletShow(opts *walletShowOptions) error {
 			status = p.Status
 		}
 	}
+
 	v := struct {
 		Directory string          `json:"directory"`
 		ID        registry.ID     `json:"id"`
@@ -66,6 +68,7 @@ func runWalletShow(opts *walletShowOptions) error {
 	if status == registry.Deactivated || status == registry.Erased {
 		passport += " (closed: " + string(status) + ")"
 	}
+
 	return opts.session.Show(v, func(w io.Writer) {
 		cli.PrintTable(w, [][]string{
 			{"directory", v.Directory},

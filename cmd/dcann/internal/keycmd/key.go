@@ -75,6 +75,7 @@ func runList(s *cli.Session) error {
 	if err != nil {
 		return err
 	}
+
 	views := make(map[string]keyView, len(names))
 	var rows [][]string
 	for _, name := range names {

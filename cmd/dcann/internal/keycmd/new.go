@@ -35,6 +35,7 @@ public half. An existing file is never written over.`,
 		Args: cli.Exactly(),
 		RunE: func(*cobra.Command, []string) error { return runNew(opts) },
 	}
+
 	f := c.Flags()
 	f.StringVar(&opts.alg, "alg", string(jws.Ed25519), "Ed25519, or ES256 (ECDSA P-256)")
 	f.StringVar(&opts.out, "out", "", "file to write the private key to")
@@ -54,6 +55,7 @@ func runNew(opts *newOptions) error {
 		return cli.Usagef("dcann key new needs either --out FILE or --name NAME, but not both; " +
 			"--name saves the key in your wallet directory")
 	}
+
 	key, err := jws.GenerateKey(jws.Algorithm(opts.alg))
 	if err != nil {
 		return err
@@ -69,6 +71,7 @@ func runNew(opts *newOptions) error {
 	if err != nil {
 		return cli.Usage(err)
 	}
+
 	s.Say("wrote the private key to %s: keep it safe, since it cannot be recovered", file)
 	return showKey(s, cli.KeyFile{Key: keyfile.Key{Public: key.Public()}, Path: file, Sealed: opts.seal})
 }
@@ -86,10 +89,12 @@ func createSealed(s *cli.Session, out, name string, key jws.PrivateKey) (file st
 			return "", err
 		}
 	}
+
 	exists := fmt.Errorf("%s exists: a key is never written over; name another file", file)
 	if _, err := os.Lstat(file); err == nil {
 		return "", exists // before the question
 	}
+
 	passphrase, err := s.Keyring().NewPassphrase("", false)
 	if err != nil {
 		return "", err

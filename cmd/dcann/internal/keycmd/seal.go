@@ -87,6 +87,7 @@ func openToRewrite(s *cli.Session, names []string) (keys []cli.KeyFile, sealed b
 		if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
 			return nil, false, fmt.Errorf("%s is not a regular file", file)
 		}
+
 		k, err := cli.PeekKey(file)
 		if err == nil && k.Sealed && k.Public.Multikey() != "" {
 			return nil, false, fmt.Errorf("%s has an OpenSSH passphrase: change it with ssh-keygen -p", file)
@@ -99,6 +100,7 @@ func openToRewrite(s *cli.Session, names []string) (keys []cli.KeyFile, sealed b
 		if k.Private == nil {
 			return nil, false, fmt.Errorf("%s has only a public key, which needs no passphrase", file)
 		}
+
 		keys = append(keys, k)
 		sealed = sealed || k.Sealed
 	}
@@ -114,6 +116,7 @@ func rewriteKeys(s *cli.Session, keys []cli.KeyFile, did string, content func(*c
 		if err != nil {
 			return err
 		}
+
 		file, err := filepath.EvalSymlinks(k.Path)
 		if err != nil {
 			return err
@@ -128,6 +131,7 @@ func rewriteKeys(s *cli.Session, keys []cli.KeyFile, did string, content func(*c
 		if err := keepOwner(file, before); err != nil {
 			s.Say("WARNING: %s is now owned by your user, since its previous owner could not be kept: %v", file, err)
 		}
+
 		s.Say("%s %s", did, k.Path)
 		views = append(views, viewOf(k))
 	}

@@ -105,6 +105,7 @@ func runAccredit(ctx context.Context, o *accreditOptions, args []string) error {
 	if err := cli.CheckNewFile(o.unsigned); err != nil {
 		return cli.Usagef("--unsigned: %w", err)
 	}
+
 	key, err := o.read()
 	if err != nil {
 		return err
@@ -113,6 +114,7 @@ func runAccredit(ctx context.Context, o *accreditOptions, args []string) error {
 		return err
 	}
 	defer o.examiner.client.Close()
+
 	if !one {
 		return accreditList(ctx, o, key, args)
 	}
@@ -136,6 +138,7 @@ func accreditOne(ctx context.Context, o *accreditOptions, key cli.Signer, id reg
 	if err != nil {
 		return err
 	}
+
 	if o.unsigned != "" {
 		_, err := o.finish(ctx, key, []accreditation.Decision{decision})
 		if err != nil || o.session.Output != "json" {
@@ -143,6 +146,7 @@ func accreditOne(ctx context.Context, o *accreditOptions, key cli.Signer, id reg
 		}
 		return cli.WriteJSON(o.session.Stdout, map[string]string{"file": o.unsigned})
 	}
+
 	if err := o.confirm(ctx, fmt.Sprintf("Accredit %q?", e.Name)); err != nil {
 		return err
 	}
@@ -159,6 +163,7 @@ func (o *accreditOptions) approve(asked *accreditation.Application, e *accredita
 	for _, line := range asked.Describe(o.epoch) {
 		s.Say("%s", line)
 	}
+
 	if err := accreditation.CheckName(e.Name); err != nil {
 		return d, err
 	}
@@ -172,6 +177,7 @@ func (o *accreditOptions) approve(asked *accreditation.Application, e *accredita
 	for _, warning := range e.Warnings() {
 		s.Say("WARNING: %s", warning)
 	}
+
 	d = asked.Decide(accreditation.Approved, o.epoch, e.Warnings())
 	d.Reason = o.reason
 	return d, nil

@@ -33,6 +33,7 @@ func readApplicants(s *cli.Session, args []string, flags lists.Flags) (all []*ap
 		return nil, err
 	}
 	defer l.Close()
+
 	var columns []string
 	if l.Table != nil {
 		columns = l.Table.Header.Cells
@@ -41,6 +42,7 @@ func readApplicants(s *cli.Session, args []string, flags lists.Flags) (all []*ap
 		return nil, cli.Usagef("the list has the column %q, so it looks like a spreadsheet from dcann org desk: "+
 			"save the decisions on that page instead, and sign them with dcann sign", accreditation.DecisionColumn)
 	}
+
 	seen := map[registry.ID]bool{}
 	for {
 		item, err := l.Next()
@@ -54,6 +56,7 @@ func readApplicants(s *cli.Session, args []string, flags lists.Flags) (all []*ap
 		case seen[item.ID]:
 			continue
 		}
+
 		a := &applicant{Outcome: accreditation.Outcome{ID: item.ID}}
 		if i := slices.Index(columns, accreditation.HeadColumn); i >= 0 {
 			a.head = strings.TrimSpace(item.Cell(i))
@@ -72,6 +75,7 @@ func (a *applicant) fetch(ctx context.Context, x *examiner) (err error) {
 		}
 		return nil
 	}
+
 	a.entry = a.asked.Entry()
 	a.Name = a.entry.Name
 	switch {
@@ -91,6 +95,7 @@ func accreditList(ctx context.Context, o *accreditOptions, key cli.Signer, args 
 	if err != nil {
 		return err
 	}
+
 	work, fetching := errgroup.WithContext(ctx)
 	work.SetLimit(8)
 	for _, a := range all {
@@ -99,6 +104,7 @@ func accreditList(ctx context.Context, o *accreditOptions, key cli.Signer, args 
 	if err := work.Wait(); err != nil {
 		return err
 	}
+
 	var entries []*accreditation.Entry
 	for _, a := range all {
 		if a.Result == "" {
@@ -108,6 +114,7 @@ func accreditList(ctx context.Context, o *accreditOptions, key cli.Signer, args 
 	if err := o.examiner.check(ctx, entries...); err != nil {
 		return err
 	}
+
 	var decisions []accreditation.Decision
 	for _, a := range all {
 		if a.Result != "" {
@@ -122,6 +129,7 @@ func accreditList(ctx context.Context, o *accreditOptions, key cli.Signer, args 
 			decisions = append(decisions, d)
 		}
 	}
+
 	sent, err := o.finish(ctx, key, decisions)
 	if err != nil {
 		return err
@@ -146,6 +154,7 @@ func (o *accreditOptions) finish(ctx context.Context, key cli.Signer,
 		s.Say("there is nothing to sign")
 		return nil, nil
 	}
+
 	about, err := c.Registry(ctx)
 	if err != nil {
 		return nil, err
@@ -154,6 +163,7 @@ func (o *accreditOptions) finish(ctx context.Context, key cli.Signer,
 	if err != nil {
 		return nil, err
 	}
+
 	if o.unsigned != "" {
 		if err := durable.Create(o.unsigned, f.Bytes(), 0o600); err != nil {
 			return nil, err
@@ -161,6 +171,7 @@ func (o *accreditOptions) finish(ctx context.Context, key cli.Signer,
 		s.Say("nothing is changed yet. On the machine with the key: dcann sign --key FILE --out signed.json %s", o.unsigned)
 		return nil, nil
 	}
+
 	if err := o.confirm(ctx, "Accredit "+render.Counted(len(approvals), "organisation", "organisations")+"?"); err != nil {
 		return nil, err
 	}

@@ -76,6 +76,7 @@ func runAttest(ctx context.Context, opts *attestOptions) (err error) {
 	if content.Sub, err = cli.ParseID(opts.passport); err != nil {
 		return err
 	}
+
 	now := s.Now()
 	if content.Claims, err = readClaims(content.Kind, opts.claims, now); err != nil {
 		return cli.Usage(err)
@@ -90,6 +91,7 @@ func readClaims(kind grant.LinkKind, pairs []string, now time.Time) (map[string]
 	if _, err := grant.ParseLinkKind(string(kind)); err != nil {
 		return nil, err
 	}
+
 	known := map[string]any{}
 	address := map[string]any{}
 	for _, pair := range pairs {
@@ -105,6 +107,7 @@ func readClaims(kind grant.LinkKind, pairs []string, now time.Time) (map[string]
 		if inParts {
 			key = part
 		}
+
 		switch {
 		case !slices.Contains(kind.Claims(), name):
 			return nil, kind.CheckClaim(name, nil)
@@ -140,6 +143,7 @@ func signAttestation(ctx context.Context, s *cli.Session, content grant.Attested
 		return err
 	}
 	defer p.Resolver.Close()
+
 	own, err := p.Resolve(ctx, content.Iss, s.Retry)
 	if err != nil {
 		return err
@@ -151,6 +155,7 @@ func signAttestation(ctx context.Context, s *cli.Session, content grant.Attested
 	if err := stillPending(content.Iss, resolver.Party(own, nil)); err != nil {
 		return err
 	}
+
 	hers, err := p.Resolve(ctx, content.Sub, s.Retry)
 	if err != nil {
 		return err
@@ -161,6 +166,7 @@ func signAttestation(ctx context.Context, s *cli.Session, content grant.Attested
 		return grant.Errorf(grant.PassportInactive, "%s is the identifier of a company or other organisation, %s: "+
 			"expected a person's passport", content.Sub, record.Name)
 	}
+
 	attestation, err := content.Sign(by)
 	if err != nil {
 		return cli.Usage(err)
@@ -168,6 +174,7 @@ func signAttestation(ctx context.Context, s *cli.Session, content grant.Attested
 	if err := attestation.Verify(resolver.Party(own, nil), content.Sub, s.Now()); err != nil {
 		return err
 	}
+
 	s.Say("identity link confirmed until %s: %s", render.When(time.Unix(content.Exp, 0)), attest.InWords(content))
 	return s.Show(struct {
 		grant.Attested

@@ -33,6 +33,7 @@ A further line such as "contact: anna@shop.example" tells the operator whom to a
       --use ServicePersonalisation:PurchasesAndSpendingHabit,life=P90D,frequency=4/P30D`,
 		Args: cli.Exactly(),
 	}
+
 	f := c.Flags()
 	f.StringSliceVar(&opts.rotation, "rotation", nil, signing.RotationHelp)
 	f.StringVar(&opts.keyFile, "key", "", "rotation key to sign with (default: the first key file of --rotation)")
@@ -51,6 +52,7 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 	if err := signing.AddKeys(s, record, registry.UseSign, opts.signKeys); err != nil {
 		return err
 	}
+
 	result, err := signing.Create(ctx, s, record, opts.rotation, opts.keyFile, "", nil)
 	if err != nil {
 		return err

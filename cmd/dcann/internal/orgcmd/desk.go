@@ -48,6 +48,7 @@ func runDesk(ctx context.Context, s *cli.Session, o *deskOptions) (err error) {
 		return cli.Usagef("--http %q: expected a loopback address such as 127.0.0.1:7470; "+
 			"from another machine, use an SSH tunnel", o.http)
 	}
+
 	if err := o.open(s); err != nil {
 		return err
 	}
@@ -57,6 +58,7 @@ func runDesk(ctx context.Context, s *cli.Session, o *deskOptions) (err error) {
 		return cli.Usagef("--data: %w", err)
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
+
 	listener, err := service.ListenTCP(o.http)
 	if err != nil {
 		return cli.Usagef("--http: %w", err)
@@ -66,6 +68,7 @@ func runDesk(ctx context.Context, s *cli.Session, o *deskOptions) (err error) {
 	if err != nil {
 		return err
 	}
+
 	if !s.PrintsToTerminal() { // a log must not get the token
 		link = "the link in " + filepath.Join(o.data, desk.LinkFile)
 	}

@@ -51,6 +51,7 @@ says how to get the next. dcann org queue lists all that waits for the registry'
   dcann org list --name vault -o json`,
 		Args: cli.Exactly(),
 	}
+
 	f := c.Flags()
 	f.StringVar(&opts.role, "role", "", "provider, recipient or attestor")
 	f.StringVar(&opts.status, "status", "", "pending, active, suspended or revoked")
@@ -62,6 +63,7 @@ says how to get the next. dcann org queue lists all that waits for the registry'
 	f.BoolVar(&opts.all, "all", false, "all pages")
 	cli.Choices(c, "role", roles...)
 	cli.Choices(c, "status", "pending", "active", "suspended", "revoked")
+
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		opts.hasLimit = f.Changed("limit")
 		return runList(c.Context(), opts)
@@ -84,11 +86,13 @@ func runList(ctx context.Context, opts *listOptions) error {
 	case status != "" && !slices.Contains(append(statuses, string(registry.OrgPending)), status):
 		return cli.Usagef("--status %q: expected pending, %s", status, strings.Join(statuses, ", "))
 	}
+
 	reg, err := s.Network().Client()
 	if err != nil {
 		return err
 	}
 	defer reg.Close()
+
 	found := wire.OrganisationPage{Organisations: []wire.Record{}}
 	for {
 		page, err := reg.Organisations(ctx, q)
@@ -102,6 +106,7 @@ func runList(ctx context.Context, opts *listOptions) error {
 		}
 		q.After = page.Next
 	}
+
 	return s.Show(found, func(w io.Writer) {
 		for _, r := range found.Organisations {
 			line := render.OrganisationLine(r)

@@ -68,6 +68,7 @@ func (o *orgFlags) apply(r *registry.Record) error {
 	if f.Changed("lei") {
 		r.LEI = o.lei
 	}
+
 	if f.Changed("role") {
 		r.Roles = nil
 		for _, typed := range o.roles {
@@ -78,12 +79,14 @@ func (o *orgFlags) apply(r *registry.Record) error {
 			r.Roles = append(r.Roles, registry.Role(role))
 		}
 	}
+
 	if f.Changed("endpoint") {
 		r.Endpoints = nil
 		for _, e := range o.endpoints {
 			r.Endpoints = append(r.Endpoints, parseEndpoint(e))
 		}
 	}
+
 	if f.Changed("use") {
 		r.Uses = nil
 		for _, u := range o.uses {

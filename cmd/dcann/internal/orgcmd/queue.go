@@ -49,6 +49,7 @@ func runQueue(ctx context.Context, s *cli.Session, o *queueOptions) error {
 		return err
 	}
 	defer o.client.Close()
+
 	all, err := accreditation.List(ctx, o.client)
 	if err != nil {
 		return err
@@ -57,6 +58,7 @@ func runQueue(ctx context.Context, s *cli.Session, o *queueOptions) error {
 	defer cancel()
 	queue := accreditation.NewIndex(all).Queue(all)
 	o.domains.Fill(checking, queue...)
+
 	err = showEntries(s, queue, "SINCE\tWAITS\tNAME\tDOMAIN\tCHECK\tCONTACT\tLOOKS LIKE\tSPECIAL\tIDENTIFIER",
 		func(e *accreditation.Entry) []string {
 			var alike []string
@@ -97,6 +99,7 @@ func runRecheck(ctx context.Context, s *cli.Session, x *examiner) error {
 		return err
 	}
 	defer x.client.Close()
+
 	active, err := accreditation.List(ctx, x.client)
 	if err != nil {
 		return err
@@ -106,6 +109,7 @@ func runRecheck(ctx context.Context, s *cli.Session, x *examiner) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+
 	wrong := count(active, accreditation.NotConfirmed)
 	silent := count(active, accreditation.Unreachable)
 	summary := fmt.Sprintf("%s: %d confirmed, %d not confirmed, %d unreachable, %d without a domain",
@@ -115,6 +119,7 @@ func runRecheck(ctx context.Context, s *cli.Session, x *examiner) error {
 	err = showEntries(s, failed, "CHECK\tNAME\tIDENTIFIER\tDETAIL", func(e *accreditation.Entry) []string {
 		return []string{e.Check.Result, e.Name, string(e.ID), e.Check.Detail}
 	})
+
 	switch {
 	case err != nil:
 		return err

@@ -74,6 +74,7 @@ func runStatus(ctx context.Context, o *statusOptions) error {
 	if err != nil {
 		return err
 	}
+
 	return o.send(ctx, key, id, func(ctx context.Context, at signing.Context) (wallet.Letter, error) {
 		return signAtHead(ctx, at, id, *o)
 	})
@@ -114,6 +115,7 @@ func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statu
 	if err := signing.Expect(history, registry.Organisation); err != nil {
 		return wallet.Letter{}, err
 	}
+
 	if o.epoch == 0 {
 		if o.epoch, err = epochOf(ctx, at.Client, id); err != nil {
 			return wallet.Letter{}, err
@@ -123,6 +125,7 @@ func signAtHead(ctx context.Context, at signing.Context, id registry.ID, o statu
 	if err := accreditation.CheckName(r.Name); err != nil && o.status == string(registry.OrgActive) {
 		return wallet.Letter{}, err
 	}
+
 	s.Say("signing the status %q for the organisation %q, jurisdiction %s, roles %v, domain %s, LEI %s",
 		o.status, r.Name, r.Jurisdiction, r.Roles, cmp.Or(r.Domain, "none"), cmp.Or(r.LEI, "none"))
 	for _, u := range r.Uses {

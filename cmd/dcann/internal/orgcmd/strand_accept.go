@@ -27,11 +27,13 @@ func findStrand(s *cli.Session, history *registry.Replay, w strands.Which) (regi
 		digest, err := registry.ParseDigest(w.Digest)
 		return registry.Disclosure{Digest: digest}, cli.ConfigError(err)
 	}
+
 	passport := history.Lineage().ID
 	kept, err := s.Wallet.Strands(passport)
 	if err != nil {
 		return registry.Disclosure{}, err
 	}
+
 	var names []string
 	for _, d := range append(history.Held(), kept...) {
 		switch {
@@ -103,6 +105,7 @@ func acceptanceCommand(s *cli.Session, c *cobra.Command, accepted bool) *cobra.C
 	opts.Which.Add(f)
 	opts.list.Add(f)
 	f.StringVar(&opts.strandColumn, "strand-column", "", "`name`, number or letter of the column with the strands (default: found)")
+
 	c.Args = cli.AtLeast("DID")
 	c.Annotations = map[string]string{cli.PrintsCSV: "yes"}
 	c.RunE = func(c *cobra.Command, args []string) error {
@@ -118,6 +121,7 @@ func runAccept(ctx context.Context, opts *acceptOptions) error {
 	if !lists.IsOne(s, opts.args, opts.list) {
 		return acceptMany(ctx, opts)
 	}
+
 	if err := opts.Check(); err != nil {
 		return err
 	}
@@ -129,6 +133,7 @@ func runAccept(ctx context.Context, opts *acceptOptions) error {
 	if err != nil {
 		return err
 	}
+
 	sign := func(ctx context.Context, at signing.Context) (wallet.Letter, error) {
 		return opts.sign(ctx, at, passport)
 	}
@@ -137,6 +142,7 @@ func runAccept(ctx context.Context, opts *acceptOptions) error {
 	if err != nil {
 		return err
 	}
+
 	s.Say("the provider has %s strand %s of passport %s", opts.word(), sent.Strand, passport)
 	return signing.ShowResult(s, result, string(result.Op))
 }
@@ -152,6 +158,7 @@ func (o *acceptOptions) sign(ctx context.Context, at signing.Context, passport r
 	if err != nil {
 		return wallet.Letter{}, err
 	}
+
 	provider := strand.Strand.Provider
 	if o.provider != "" {
 		if provider, err = cli.ParseID(o.provider); err != nil {
@@ -161,12 +168,14 @@ func (o *acceptOptions) sign(ctx context.Context, at signing.Context, passport r
 	if provider == "" {
 		return wallet.Letter{}, cli.Usagef("--strand needs --provider: a strand's digest does not name its provider")
 	}
+
 	kid := o.kid
 	if kid == "" {
 		if kid, err = keyIDOf(ctx, at.Client, provider, at.Key.Public().Multikey()); err != nil {
 			return wallet.Letter{}, err
 		}
 	}
+
 	return signAcceptance(registry.AcceptanceContent{
 		Iss: provider, Sub: passport, Strand: strand.Digest, Accepted: &o.accepted, Iat: at.IssuedAt,
 	}, at.Key, kid)

@@ -56,6 +56,7 @@ func acceptMany(ctx context.Context, opts *acceptOptions) error {
 		return cli.Usagef("for a list of passports, name the strands either by --id or by --strand-column, not both; " +
 			"--strand works only with a single passport")
 	}
+
 	key, err := session.Keyring().Key(opts.keyFile)
 	if err != nil {
 		return err
@@ -69,6 +70,7 @@ func acceptMany(ctx context.Context, opts *acceptOptions) error {
 	if err := s.findColumn(l, column); err != nil {
 		return err
 	}
+
 	if s.client, err = session.Network().ClientThatReads(wire.Linearizable); err != nil {
 		return err
 	}
@@ -81,6 +83,7 @@ func acceptMany(ctx context.Context, opts *acceptOptions) error {
 			return err
 		}
 	}
+
 	return lists.Run(ctx, session, l, opts.list.Out, lists.Job{
 		Answer: func(ctx context.Context, items []lists.Item, report func(lists.Answer) error) error {
 			return lists.InOrder(ctx, items, acceptingAtOnce, s.answer, report)
@@ -106,6 +109,7 @@ func (s *accepting) findColumn(l *lists.Reader, told string) (err error) {
 	if l.Table.Empty() {
 		return nil
 	}
+
 	if s.column, err = l.Table.Find(table.Strands(told)); err != nil {
 		return cli.Usagef("%s: %v", l.Name, err)
 	}
@@ -126,6 +130,7 @@ func (s *accepting) answer(ctx context.Context, it lists.Item) (lists.Answer, er
 		// The strand may have changed since the last seal, or a second row for it has overtaken this one.
 		sent, err = s.sendWithRetry(ctx, it, false)
 	}
+
 	_, unknown := errors.AsType[wallet.Unanswered](err)
 	switch {
 	case err == nil:
@@ -167,6 +172,7 @@ func (s *accepting) send(ctx context.Context, it lists.Item, published bool) (wa
 	if err != nil {
 		return wallet.Letter{}, err
 	}
+
 	sign := func(_ context.Context, iat time.Time) (wallet.Letter, error) {
 		content.Iat = iat.Unix()
 		return signAcceptance(content, s.key, kid)
@@ -187,12 +193,14 @@ func (s *accepting) strandOf(ctx context.Context, it lists.Item, published bool)
 	case isDigest:
 		return digest, s.provider, nil
 	}
+
 	if published {
 		found, err := publishedStrand(ctx, s.client, it.ID, name)
 		if err == nil || errors.Is(err, registry.Quota) {
 			return found.Digest, cmp.Or(s.provider, found.Strand.Provider), err
 		}
 	}
+
 	s.histories <- struct{}{}
 	history, err := replayAnywhere(ctx, s.client, it.ID)
 	<-s.histories

@@ -36,6 +36,7 @@ func (s *acceptanceSender) submit(c *client.Client, ctx context.Context, stateme
 	if err != nil || !errors.Is(refusal, registry.NotFound) {
 		return result, refusal
 	}
+
 	key := string(said.Iss) + " " + c.Base()
 	kept, _ := s.bundles.Load(key)
 	bundle, _ := kept.(providerBundle)
@@ -52,5 +53,6 @@ func (s *acceptanceSender) submit(c *client.Client, ctx context.Context, stateme
 		}
 		s.bundles.Store(key, providerBundle{bundle.pages, time.Now()})
 	}
+
 	return c.SubmitWith(ctx, wire.PathAcceptances, string(statement), bundle.pages)
 }

@@ -62,6 +62,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 	if !slices.ContainsFunc(changes, opts.flags.Changed) {
 		return cli.Usagef("nothing to change: give one of --%s", strings.Join(changes, ", --"))
 	}
+
 	keys, _, err := s.Keyring().Rotation(opts.rotation)
 	if err != nil {
 		return err
@@ -70,6 +71,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 	if err != nil {
 		return err
 	}
+
 	var id registry.ID
 	var domain string // if it changes
 	edit := func(at signing.Context, history *registry.Replay, r *registry.Record) error {
@@ -89,6 +91,7 @@ func runUpdate(ctx context.Context, opts *updateOptions) error {
 		}
 		return err
 	}
+
 	err = opts.Update(ctx, registry.Organisation, edit)
 	if err == nil && opts.Unsigned == "" {
 		sayHowToConfirm(s, id, domain)
@@ -112,6 +115,7 @@ func (o *updateOptions) keyChange() (change signkeys.Change, err error) {
 		}
 		change.Stolen = append(change.Stolen, theft)
 	}
+
 	if change.Replace, err = readKeys(o.Session, o.replace); err != nil {
 		return change, err
 	}

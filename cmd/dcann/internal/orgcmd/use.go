@@ -19,6 +19,7 @@ func parseUse(s string) (registry.Purpose, error) {
 		return registry.Purpose{}, cli.Usagef(
 			"--use %q: expected PURPOSE:CLASS, such as ServicePersonalisation:PurchasesAndSpendingHabit", s)
 	}
+
 	var use registry.Purpose
 	var err error
 	if use.Purpose, err = termsOfUse(input.Purposes, dpv.PurposePrefix, purposes); err != nil {
@@ -30,6 +31,7 @@ func parseUse(s string) (registry.Purpose, error) {
 	if len(parts) == 1 {
 		return use, nil
 	}
+
 	use.Max = new(registry.Bounds)
 	unset := map[string]encoding.TextUnmarshaler{
 		"life": &use.Max.Life, "frequency": &use.Max.Frequency, "retention": &use.Max.Retention,
@@ -41,6 +43,7 @@ func parseUse(s string) (registry.Purpose, error) {
 		if name == "frequency" {
 			value = input.Frequency(value)
 		}
+
 		bound, ok := unset[name]
 		if !ok {
 			return use, cli.Usagef("--use %q: after a comma, expected life=, frequency= or retention=, each once; "+

@@ -61,6 +61,7 @@ func runCreate(ctx context.Context, opts *createOptions) error {
 		}
 		disclosures = append(disclosures, d)
 	}
+
 	result, err := signing.Create(ctx, s, record, opts.rotation, opts.keyFile, opts.country, disclosures)
 	if err != nil {
 		return err

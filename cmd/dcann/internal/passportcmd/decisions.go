@@ -23,6 +23,7 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 	if err := f.Sign(key.PrivateKey, s.Now()); err != nil { // a wrong key fails without a prompt
 		return err
 	}
+
 	for _, line := range f.Describe() {
 		s.Say("%s", line)
 	}
@@ -32,6 +33,7 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 	if err := opts.prompt.Agree(ctx); err != nil {
 		return err
 	}
+
 	at := s.Now().Add(opts.sendIn)
 	if err := f.Sign(key.PrivateKey, at); err != nil { // again, with the time after the prompt
 		return err
@@ -41,6 +43,7 @@ func signDecisions(ctx context.Context, opts *signOptions, text []byte) error {
 			return err
 		}
 	}
+
 	from, until := sendingTime(at.Unix(), f.Policy)
 	saySigned(s, from, until, opts.out)
 	if opts.out != "" && s.Output != "json" {
@@ -60,6 +63,7 @@ func submitDecisions(ctx context.Context, s *cli.Session, file string, text []by
 		return err
 	}
 	defer c.Close()
+
 	outcomes, err := f.Send(ctx, c, func(iat int64, refusal error) error { return explainTime(s, iat, f.Policy, refusal) })
 	if err != nil {
 		return err

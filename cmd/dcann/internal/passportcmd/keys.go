@@ -111,11 +111,13 @@ func runRotate(ctx context.Context, opts *rotateOptions) error {
 	if err != nil {
 		return err
 	}
+
 	return opts.change.Update(ctx, registry.Passport, func(at signing.Context, history *registry.Replay, r *registry.Record) error {
 		r.Rotation = rotation
 		if err := signing.EditKeys(s, r, opts.keys.edit()); err != nil {
 			return err
 		}
+
 		before := history.InForce()
 		if slices.ContainsFunc(before.Rotation, func(k jws.Multikey) bool { return !r.Entitled(k) }) {
 			sayWhichStay(s, before.Keys, r)
@@ -146,6 +148,7 @@ func sayWhichStay(s *cli.Session, before []registry.Key, r *registry.Record) {
 	if ids == nil {
 		return
 	}
+
 	command := "dcann passport update"
 	if r.Kind == registry.Organisation {
 		command = "dcann org update"

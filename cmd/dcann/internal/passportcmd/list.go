@@ -52,6 +52,7 @@ func writePassports(w io.Writer, list []*passports.Passport) {
 		if p.Changed != 0 {
 			changed = p.Changed.Millis().Time().UTC().Format(time.DateOnly)
 		}
+
 		row := []string{id, string(p.Status) + render.After(", moving to ", string(p.To)), changed, strings.Join(p.Keys, ","),
 			strings.Join(p.Strands, ","), outbound.Redact(p.Registry)}
 		for i := range row {
@@ -59,6 +60,7 @@ func writePassports(w io.Writer, list []*passports.Passport) {
 		}
 		rows = append(rows, row)
 	}
+
 	if len(list) > 0 {
 		cli.PrintTable(w, rows)
 	}

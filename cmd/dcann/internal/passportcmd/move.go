@@ -86,6 +86,7 @@ func runMove(ctx context.Context, opts *moveOptions) (err error) {
 	}
 	m.Key = key.PrivateKey
 	m.Transfer = func(ctx context.Context) error { return transfer(ctx, &opts.change, m.To) }
+
 	if m.Donor, err = s.Network().ClientThatReads(wire.Linearizable); err != nil {
 		return err
 	}
@@ -97,6 +98,7 @@ func runMove(ctx context.Context, opts *moveOptions) (err error) {
 	if from.Country == m.To {
 		return cli.Usagef("--registry and --to are both country %s: --registry must be the registry that the passport leaves", m.To)
 	}
+
 	if m.Recipient, err = findRecipient(ctx, s, m.Donor, m.To, opts.toRegistry); err != nil {
 		return err
 	}
@@ -104,6 +106,7 @@ func runMove(ctx context.Context, opts *moveOptions) (err error) {
 	if err := checkRecipient(ctx, m.Recipient, m.To); err != nil {
 		return err
 	}
+
 	result, err := signing.Wallet(s).Move(ctx, m)
 	if err != nil {
 		return err
@@ -115,6 +118,7 @@ func runMove(ctx context.Context, opts *moveOptions) (err error) {
 			return err
 		}
 	}
+
 	s.Say("4/4: country %s will purge its copy. From now on, change the passport with --registry %s", from.Country, home)
 	v := map[string]any{"id": m.ID, "country": m.To, "registry": home, "arrival": result.Op}
 	return s.Show(v, func(w io.Writer) { _ = cli.PrintLine(w, "%s", home) })
@@ -131,6 +135,7 @@ func findRecipient(ctx context.Context, s *cli.Session, donor *client.Client, to
 		return s.Network().ClientAt(url, "--to-registry",
 			client.Options{Timeout: s.Timeout, Retry: s.Retry, Consistency: wire.Linearizable})
 	}
+
 	// The donor answers any identifier of that country with a referral.
 	_, err := donor.History(ctx, registry.NewID(to, registry.OpIDOf([32]byte{1})), nil, 1)
 	if next := donor.Follow(err); next != nil {

@@ -61,6 +61,7 @@ func runRecover(ctx context.Context, opts *recoverOptions) error {
 	if err != nil {
 		return err
 	}
+
 	return opts.change.Apply(ctx, func(ctx context.Context, at signing.Context, history *registry.Replay) (*wallet.Draft, error) {
 		able, err := undoable(&opts.change, at)
 		if err != nil {
@@ -75,6 +76,7 @@ func runRecover(ctx context.Context, opts *recoverOptions) error {
 				return nil, err
 			}
 		}
+
 		d, err := wallet.Recover(history, undo)
 		if err != nil {
 			return nil, cli.Usage(err)
@@ -86,6 +88,7 @@ func runRecover(ctx context.Context, opts *recoverOptions) error {
 		if err := signing.EditKeys(s, d.Record, opts.keys.edit()); err != nil {
 			return nil, cli.ConfigError(err)
 		}
+
 		explainRecovery(s, at.Inventory, d)
 		sayWhichStay(s, before, d.Record)
 		return d, nil
@@ -113,6 +116,7 @@ func onlyUndoable(inv *inventory.Inventory, able []registry.Standing) (registry.
 	case 1:
 		return able[0].Op, nil
 	}
+
 	var lines []string
 	for _, s := range able {
 		lines = append(lines, fmt.Sprintf("  %s  %s  %-10s by %s", s.Op, s.Time.Time().Format(time.RFC3339), s.Act, s.Signer),

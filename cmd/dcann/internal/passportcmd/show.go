@@ -45,6 +45,7 @@ func (opts *showOptions) fetch(ctx context.Context, how wire.Consistency) (*clie
 	if err != nil {
 		return nil, wire.Record{}, err
 	}
+
 	r, err := c.Record(ctx, id)
 	if err != nil {
 		c.Close()
@@ -74,6 +75,7 @@ func runShow(ctx context.Context, opts *showOptions) error {
 		return err
 	}
 	defer c.Close()
+
 	v := struct {
 		wire.Record
 		Granted []listedStrand `json:"granted,omitempty"`
@@ -90,6 +92,7 @@ func runShow(ctx context.Context, opts *showOptions) error {
 		}
 		v.Granted = slices.DeleteFunc(list, func(l listedStrand) bool { return l.Visibility != registry.Granted })
 	}
+
 	return s.Show(v, func(w io.Writer) {
 		render.WriteRecord(w, r)
 		writeGranted(w, v.Granted)

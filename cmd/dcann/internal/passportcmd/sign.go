@@ -64,6 +64,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 	if err := cli.CheckNewFile(opts.out); err != nil {
 		return cli.Usagef("--out: %w", err)
 	}
+
 	text, err := cli.ReadText(opts.file, inventory.MaxUnsigned)
 	if err != nil {
 		return err
@@ -75,6 +76,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 	if err != nil {
 		return cli.ConfigError(err)
 	}
+
 	key, err := s.Keyring().Key(opts.keyFile)
 	if err != nil {
 		return err
@@ -82,6 +84,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 	if _, err := u.Sign(key.PrivateKey, s.Now().Add(opts.sendIn)); err != nil { // a wrong key fails without a prompt
 		return err
 	}
+
 	s.Say("%s, operation %d (%s)", u.Draft.ID, u.Draft.Seq, u.Draft.Act)
 	effects := u.Inventory.Would(u.Draft.Content)
 	if err := opts.prompt.Approve(ctx, effects); err != nil {
@@ -92,6 +95,7 @@ func runSign(ctx context.Context, opts *signOptions) error {
 			return err
 		}
 	}
+
 	op, err := u.Sign(key.PrivateKey, s.Now().Add(opts.sendIn)) // again, with the time after the prompt
 	if err != nil {
 		return err
@@ -109,11 +113,13 @@ func writeSigned(s *cli.Session, op *registry.Operation, policy registry.Policy,
 		From      time.Time     `json:"from"`
 		Until     time.Time     `json:"until"`
 	}{op.ID, op.Name, string(op.Bytes()), from, until}
+
 	if out != "" {
 		if err := durable.Create(out, append(op.Bytes(), '\n'), 0o600); err != nil {
 			return err
 		}
 	}
+
 	saySigned(s, from, until, out)
 	return s.Show(v, func(w io.Writer) {
 		if out == "" {

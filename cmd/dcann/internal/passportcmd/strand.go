@@ -70,6 +70,7 @@ func runStrandAdd(ctx context.Context, opts *strandAddOptions) error {
 	if err != nil {
 		return err
 	}
+
 	sent, result, err := editStrands(ctx, &opts.change, func(ctx context.Context, at signing.Context, d *wallet.Draft) error {
 		if err := signing.CheckProvider(ctx, s, at, disclosure.Strand.Provider); err != nil {
 			return err
@@ -83,6 +84,7 @@ func runStrandAdd(ctx context.Context, opts *strandAddOptions) error {
 	if err != nil {
 		return err
 	}
+
 	op, err := registry.ParseOperation([]byte(sent.Object)) // may come from the outbox, with another salt
 	if err != nil {
 		return err
@@ -136,6 +138,7 @@ func runStrandRemove(ctx context.Context, opts *strandRemoveOptions) error {
 	if err := opts.which.Check(); err != nil {
 		return err
 	}
+
 	revokeGrants := sync.OnceFunc(func() { opts.vaults.RevokeStrand(ctx, change.Record, opts.which) })
 	sent, result, err := editStrands(ctx, change, func(ctx context.Context, at signing.Context, d *wallet.Draft) error {
 		digest, err := digestOf(ctx, at, opts.which)
@@ -145,6 +148,7 @@ func runStrandRemove(ctx context.Context, opts *strandRemoveOptions) error {
 		if err != nil || !at.Inventory.History.InForce().Entitled(at.Key.Public().Multikey()) {
 			return err
 		}
+
 		// A revocation is final, so it needs a key that the registry will accept, and the prompt comes first.
 		if err := change.Preview(ctx, at, d); err != nil {
 			return err
@@ -155,6 +159,7 @@ func runStrandRemove(ctx context.Context, opts *strandRemoveOptions) error {
 	if err != nil {
 		return err
 	}
+
 	s.Say("strand removed: the registry forgets it once the change can no longer be undone")
 	v := strandResult{result, sent.Strand, ""}
 	return s.Show(v, func(w io.Writer) { _ = cli.PrintLine(w, "%s", v.Op) })
@@ -165,6 +170,7 @@ func digestOf(ctx context.Context, at signing.Context, w strands.Which) (registr
 	if w.Digest != "" {
 		return registry.ParseDigest(w.Digest)
 	}
+
 	inv := at.Inventory
 	named := func(d registry.Disclosure) bool { return d.Strand.ID == w.ID }
 	if !slices.ContainsFunc(inv.InForce(), named) {
@@ -173,6 +179,7 @@ func digestOf(ctx context.Context, at signing.Context, w strands.Which) (registr
 				"and the passport's non-public (granted) strands could not be fetched from the registry: %w", w.ID, err)
 		}
 	}
+
 	var names []string
 	for _, d := range inv.InForce() {
 		if named(d) {

@@ -41,6 +41,7 @@ func runStrandList(ctx context.Context, opts *showOptions) error {
 		return err
 	}
 	defer c.Close()
+
 	list, inv, err := strandsOf(ctx, s, c, r, opts.keyFile)
 	switch {
 	case err != nil:
@@ -93,6 +94,7 @@ func strandsOf(ctx context.Context, session *cli.Session, c *client.Client, r wi
 	if err := signing.FetchGranted(ctx, session, c, inv, keyFile); err != nil {
 		return nil, nil, err
 	}
+
 	var list []listedStrand
 	for _, d := range inv.InForce() {
 		s := listedStrand{Strand: holder.Strand{Strand: d.Strand, Digest: d.Digest, Vault: inv.Vault(d.Strand)}}

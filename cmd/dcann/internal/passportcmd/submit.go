@@ -50,6 +50,7 @@ func parseSigned(file string, text []byte) (*registry.Operation, error) {
 		}
 		text = []byte(signed.Operation)
 	}
+
 	op, err := registry.ParseOperation([]byte(strings.Join(strings.Fields(string(text)), "")))
 	if err != nil {
 		return nil, cli.Usagef("%s is not a complete operation from dcann sign: %w", file, err)
@@ -68,6 +69,7 @@ func runSubmit(ctx context.Context, s *cli.Session, file string) error {
 	if err != nil {
 		return err
 	}
+
 	if accreditation.IsFile(text) {
 		return submitDecisions(ctx, s, file, text)
 	}
@@ -75,6 +77,7 @@ func runSubmit(ctx context.Context, s *cli.Session, file string) error {
 	if err != nil {
 		return err
 	}
+
 	if o, err := holder.ReadOwner(s.Wallet); err == nil && o.Passport == op.ID {
 		signing.UseRegistryOf(s, o)
 	}
@@ -88,6 +91,7 @@ func runSubmit(ctx context.Context, s *cli.Session, file string) error {
 			return err
 		}
 	}
+
 	signed := false
 	sign := func(context.Context, time.Time) (wallet.Letter, error) {
 		if signed {
@@ -106,6 +110,7 @@ func runSubmit(ctx context.Context, s *cli.Session, file string) error {
 		}
 		return err
 	}
+
 	_ = passports.NoteSent(s.Wallet, s.Registry, l) // only dcann passport list needs it
 	return signing.ShowChanged(s, result)
 }

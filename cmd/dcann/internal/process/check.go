@@ -42,6 +42,7 @@ func Check(a *cli.Session, kinds []Kind, path string) Checked {
 		result.Problems = []string{err.Error()}
 		return result
 	}
+
 	var check func() []error
 	best := math.MinInt
 	for _, kind := range kinds {
@@ -55,6 +56,7 @@ func Check(a *cli.Session, kinds []Kind, path string) Checked {
 			check = own
 		}
 	}
+
 	for _, err := range check() {
 		if err != nil {
 			result.Problems = append(result.Problems, outbound.Redact(err.Error()))

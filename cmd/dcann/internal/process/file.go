@@ -32,6 +32,7 @@ func Configure(a *cli.Session, flags *pflag.FlagSet) error {
 		return err
 	}
 	warnOfUnknown(a, flags)
+
 	if path := flags.Lookup("config").Value.String(); path != "" {
 		err = SetFromFile(flags, path)
 	}
@@ -58,6 +59,7 @@ func SetFromYAML(flags *pflag.FlagSet, text io.Reader, path string) error {
 	if err != nil {
 		return err
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		f := lookUp(flags, name)
 		value := values[name].text
@@ -69,6 +71,7 @@ func SetFromYAML(flags *pflag.FlagSet, text io.Reader, path string) error {
 		if other, both := values[f.Name]; both && f.Name != name {
 			return cli.Usagef("%s: %s (line %d) is an alias of %s (line %d): remove one of them", path, name, line, f.Name, other.line)
 		}
+
 		tree, nests := f.Value.(*Tree)
 		switch node := values[name].tree; {
 		case node != nil && !nests:
@@ -99,6 +102,7 @@ func warnOfUnknown(a *cli.Session, flags *pflag.FlagSet) {
 	for _, name := range cli.SharedFlags() {
 		known = append(known, cli.Variable(name))
 	}
+
 	for _, name := range slices.Sorted(maps.Keys(a.Env)) {
 		if !strings.HasPrefix(name, prefix) || slices.Contains(known, name) || slices.Contains(a.Variables, name) {
 			continue

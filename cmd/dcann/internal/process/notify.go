@@ -29,6 +29,7 @@ func NewNotifier(a *cli.Session) (*Notifier, error) {
 		return nil, fmt.Errorf("NOTIFY_SOCKET: %w", err)
 	}
 	n := &Notifier{conn: conn}
+
 	// WATCHDOG_PID may name another process, such as the parent of this one. Then the watchdog does not watch
 	// this one.
 	if pid := a.Env["WATCHDOG_PID"]; pid == "" || pid == strconv.Itoa(os.Getpid()) {

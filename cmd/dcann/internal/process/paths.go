@@ -43,12 +43,14 @@ func mapPaths(f *pflag.Flag, value string, replace func(path string) string) str
 	if _, ok := f.Annotations[IsPath]; ok {
 		return replace(value)
 	}
+
 	if _, ok := f.Annotations[IsKey]; ok {
 		if id, path, named := strings.Cut(value, "="); named {
 			return id + "=" + replace(path)
 		}
 		return replace(value)
 	}
+
 	if f.Name == "zone" { // URLs and directories
 		places := strings.Split(value, ",")
 		for i, place := range places {
@@ -58,6 +60,7 @@ func mapPaths(f *pflag.Flag, value string, replace func(path string) string) str
 		}
 		return strings.Join(places, ",")
 	}
+
 	socket, ok := strings.CutPrefix(value, "unix:")
 	if _, may := f.Annotations[IsSocket]; may && ok {
 		return "unix:" + replace(socket)
@@ -85,6 +88,7 @@ func checkPaths(f *pflag.Flag, dir, value string) (err error) {
 		if start == "" {
 			return path
 		}
+
 		literal := start // the server may have yet to create the file, such as its socket
 		if f.Name == "data" {
 			literal = path

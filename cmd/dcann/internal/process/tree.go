@@ -52,6 +52,7 @@ func (t *Tree) Entries() (all []Entry, _ error) {
 	} else if node.Kind != yaml.MappingNode {
 		return nil, errors.New(`expected indented lines of the form "name: …", without a leading "-"`)
 	}
+
 	for pair := range slices.Chunk(node.Content, 2) {
 		name := pair[0]
 		value := pair[1]
@@ -88,6 +89,7 @@ func (t *Tree) Apply(flags *pflag.FlagSet) error {
 			names := slices.DeleteFunc(cli.FlagNames(flags), func(name string) bool { return flags.Lookup(name).Hidden })
 			return fmt.Errorf("there is no setting %.24q (line %d)%s", e.Name, e.Line, input.DidYouMean(e.Name, names))
 		}
+
 		values, err := e.Values()
 		if _, several := f.Value.(pflag.SliceValue); err == nil && !several && len(values) != 1 {
 			err = fmt.Errorf("%s: expected one value (line %d)", e.Name, e.Line)
@@ -97,6 +99,7 @@ func (t *Tree) Apply(flags *pflag.FlagSet) error {
 		} else if f.Changed {
 			continue
 		}
+
 		for _, value := range values {
 			if err := setFrom(f, t.dir, value); err != nil {
 				return fmt.Errorf("%s: %v (line %d)", e.Name, err, e.Line)

@@ -26,6 +26,7 @@ func (n Needs) values() map[string]any {
 	if privileged(n.Addresses) {
 		values["Capability"] = "CAP_NET_BIND_SERVICE"
 	}
+
 	var dirs, writes, runtime, setup []string
 	for _, dir := range append([]string{n.Data}, n.Writes...) {
 		dir = filepath.Clean(dir)
@@ -40,12 +41,14 @@ func (n Needs) values() map[string]any {
 			setup = append(setup, n.setUp(dir))
 		}
 	}
+
 	if slices.ContainsFunc(slices.Concat(dirs, n.Reads), isTemporary) {
 		values["PrivateTmp"] = "no" // a private /tmp would hide the files
 	}
 	values["Writes"] = strings.Join(writes, " ")
 	values["Runtime"] = strings.Join(runtime, " ")
 	values["Setup"] = setup
+
 	var reads []string
 	for _, path := range n.Reads {
 		if !slices.Contains(dirs, path) {

@@ -37,6 +37,7 @@ func readConfig(text io.Reader, path string) (map[string]setting, error) {
 		return nil, cli.Usage(err)
 	}
 	all = beforeValue.ReplaceAllFunc(all, input.PlainSpaces)
+
 	var nodes map[string]yaml.Node
 	documents := yaml.NewDecoder(bytes.NewReader(all))
 	err = documents.Decode(&nodes)
@@ -50,6 +51,7 @@ func readConfig(text io.Reader, path string) (map[string]setting, error) {
 		return nil, cli.Usagef("--config %s: a second YAML document begins after a '---' line, but only one is allowed: "+
 			"move all settings above that line, and remove the line", path)
 	}
+
 	values := make(map[string]setting, len(nodes))
 	for name, n := range nodes {
 		var items []string

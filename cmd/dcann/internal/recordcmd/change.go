@@ -36,6 +36,7 @@ func BindChange(c *cobra.Command, change *signing.Change, form Form, run func(co
 	if form.Unsigned {
 		f.StringVar(&change.Unsigned, "unsigned", "", "instead of --key: write the change to this new `file`, for dcann sign")
 	}
+
 	c.Args = cli.Exactly("DID")
 	if form.OwnDID {
 		OptionalDID(c)
@@ -60,12 +61,14 @@ func completeChange(c *cobra.Command, args []string, change *signing.Change, for
 	if err := cli.CheckNewFile(change.Unsigned); unsigned && err != nil {
 		return cli.Usagef("--unsigned: %w", err)
 	}
+
 	// Release 2f6334b had this form and never prompted. Its scripts must not hang when a terminal starts them.
 	change.Scripted = hasKey && len(args) > 0
 	change.Record, err = Record(s, args)
 	if err != nil || hasKey {
 		return err
 	}
+
 	o, err := holder.ReadOwner(s.Wallet)
 	own := err == nil && change.Record == string(o.Passport)
 	switch {
@@ -97,6 +100,7 @@ func Record(s *cli.Session, args []string) (string, error) {
 	if len(args) > 0 {
 		return args[0], nil
 	}
+
 	o, err := holder.ReadOwner(s.Wallet)
 	if err != nil {
 		return "", cli.ConfigError(err)

@@ -67,6 +67,7 @@ The exit code is 0 if all is as the wallet knows it, and 1 if not.`,
   dcann %[1]s check --mine b… did:dcann:xz:b…`, of),
 		Args: cli.Exactly("DID"),
 	}
+
 	f := c.Flags()
 	f.BoolVar(&opts.accept, "accept", false, "confirm that you made all changes that the wallet does not know")
 	f.StringSliceVar(&opts.mine, "mine", nil, "confirm that you made these `operations`; others are still reported")
@@ -74,6 +75,7 @@ The exit code is 0 if all is as the wallet knows it, and 1 if not.`,
 	f.BoolVar(&opts.tryHook, "try-hook", false, "also run the hook with a message for a test")
 	f.DurationVar(&opts.grace, "grace", 6*time.Hour, "how long the registry may be out of reach before the hook is told")
 	s.Zone.Add(f)
+
 	c.RunE = func(c *cobra.Command, args []string) error {
 		opts.args = args
 		opts.withHook = opts.tryHook || f.Changed("hook") || f.Changed("grace")
@@ -94,6 +96,7 @@ func runCheck(ctx context.Context, opts *checkOptions) (err error) {
 	if opts.session.Wallet == "" {
 		return cli.Usagef("there is no wallet directory to compare the registry's record with: name one with --wallet")
 	}
+
 	if opts.withHook {
 		return k.checkAndTell(ctx)
 	}
@@ -106,6 +109,7 @@ func (k *checker) check(ctx context.Context) error {
 		return err
 	}
 	defer c.Close()
+
 	w := signing.Wallet(k.session)
 	t, err := w.Prove(ctx, c, k.id)
 	if err != nil {
@@ -117,6 +121,7 @@ func (k *checker) check(ctx context.Context) error {
 	if err := k.claim(&t); err != nil {
 		return err
 	}
+
 	v := render.ViewOfProof(t.Bundle, t.Answer)
 	switch {
 	case t.Kept.Proof == nil:
@@ -126,6 +131,7 @@ func (k *checker) check(ctx context.Context) error {
 	default:
 		k.sayNews(ctx, c, t)
 	}
+
 	w.Say = nil // sayNews has said more
 	keep := w.KeepKnown
 	if k.accept {
@@ -144,6 +150,7 @@ func (k *checker) claim(t *wallet.Proved) error {
 	if history := t.Answer.Record(k.id).History(); history != nil {
 		all = history.Operations()
 	}
+
 	for _, typed := range k.mine {
 		name, _ := input.OpID(typed)
 		named := func(o registry.Accepted) bool { return o.Operation.Name == name }
@@ -169,6 +176,7 @@ func (k *checker) sayNews(ctx context.Context, c *client.Client, t wallet.Proved
 		inv = signing.Inventory(ctx, k.session, c, t.Answer.Record(k.id).History(), publicStrands(t)...)
 		_ = signing.FetchGranted(ctx, k.session, c, inv, "") // fails only for --key
 	}
+
 	for _, o := range t.News.Operations {
 		op := o.Operation
 		k.session.Say("%s has a change that is new to this wallet: operation %d (%s) %s, made at %s, signed by %s",
@@ -179,6 +187,7 @@ func (k *checker) sayNews(ctx context.Context, c *client.Client, t wallet.Proved
 			k.session.Say("%s", line)
 		}
 	}
+
 	news := monitor.NoticeOfNews(k.id, t.News, inv, k.session.Now(), k.advice)
 	k.news = &news
 }

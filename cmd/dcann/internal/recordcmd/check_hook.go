@@ -33,6 +33,7 @@ func (k *checker) checkAndTell(ctx context.Context) error {
 			return err
 		}
 	}
+
 	err = k.check(ctx)
 	m := monitor.Monitor{Dir: k.session.Wallet, Record: k.id, Now: k.session.Now(), Grace: k.grace, Tell: tell}
 	switch {
@@ -69,6 +70,7 @@ func (k *checker) runHook(ctx context.Context, program string, n monitor.Notice)
 	if len(argument) > maxHookArgument {
 		argument = strings.ToValidUTF8(argument[:maxHookArgument], "") + "…"
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, hookTimeout)
 	defer cancel()
 	hook := exec.CommandContext(ctx, program, n.Subject, argument)
@@ -84,6 +86,7 @@ func (k *checker) runHook(ctx context.Context, program string, n monitor.Notice)
 	hook.Stdout = k.session.Stderr
 	hook.Stderr = k.session.Stderr
 	hook.WaitDelay = 5 * time.Second // a mailer may leave a child behind that holds the pipes
+
 	if err := hook.Run(); err != nil && (hook.ProcessState == nil || !hook.ProcessState.Success()) {
 		return fmt.Errorf("the hook %s has failed, so you were not notified: %w", program, err)
 	}

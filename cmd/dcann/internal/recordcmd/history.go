@@ -63,6 +63,7 @@ func runHistory(ctx context.Context, opts *historyOptions) error {
 	if err != nil {
 		return err
 	}
+
 	reg, err := s.Network().ClientThatReads(wire.Linearizable)
 	if err != nil {
 		return err
@@ -76,11 +77,13 @@ func runHistory(ctx context.Context, opts *historyOptions) error {
 	if err := signing.FetchGranted(ctx, s, reg, inv, opts.keyFile); err != nil {
 		return err
 	}
+
 	lines := make([]historyLine, len(entries))
 	for i, accepted := range history.Operations() {
 		op := accepted.Operation
 		lines[i] = historyLine{entries[i], op.Act, op.Signer, op.Undo, inv.Did(op.Seq).Texts()}
 	}
+
 	return s.Show(lines, func(w io.Writer) {
 		for _, l := range lines {
 			note := ""

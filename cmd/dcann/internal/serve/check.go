@@ -21,6 +21,7 @@ func Node() process.Kind {
 			if err != nil {
 				return []error{err}
 			}
+
 			key := readCheckpointKey(a, &c)
 			if key != nil {
 				c.CheckpointKey = "" // or it is reported twice

@@ -84,6 +84,7 @@ func (r *resolverRole) Load(s *server.Settings) (err error) {
 			return err
 		}
 	}
+
 	if c.Zone, err = server.LoadZone(a, &r.zone); !errors.Is(err, cli.ErrNoZone) {
 		return err
 	}

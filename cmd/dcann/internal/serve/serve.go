@@ -46,19 +46,23 @@ func (s *serveFlags) add(f *pflag.FlagSet) {
 	f.StringVar(&c.TLSCert, "tls-cert", "", "PEM certificate: serve HTTPS; reloaded when it changes")
 	f.StringVar(&c.TLSKey, "tls-key", "", "PEM key of --tls-cert")
 	f.StringVar(&c.Admin, "admin", "", "operator's address: unix:PATH, loopback host:port, or off (default unix:DATA/admin.sock)")
+
 	f.StringVar(&s.country, "country", "", "country of the registry; must be that of the policy")
 	f.StringVar(&c.Policy, "policy", "", "signed first policy, for the first start (dcann policy new)")
 	f.StringVar(&c.CheckpointKey, "checkpoint-key", "", "Ed25519 key file that signs the log, the same on all voters (dcann key new)")
 	f.StringVar(&c.LogHost, "log-host", "", "with --checkpoint-key: the operator's host name, with which the log's origin begins")
 	f.StringVar(&c.Witnesses, "witnesses", "", "trust file whose witnesses and auditors are asked to cosign the log (dcann witness --help)")
+
 	f.StringSliceVar(&c.Zone, "zone", nil, "URLs or absolute directories of the root zone, which the node follows and serves")
 	f.StringVar(&c.ZoneRoot, "zone-root", "", "with --zone: a root of the zone that you trust, such as 1.root.json")
 	f.DurationVar(&c.ZoneRefresh, "zone-refresh", 0, "how often the zone is fetched (default 1m)")
 	f.StringVar(&c.CA, "ca", "", "PEM file with authorities for the zone's hosts and for witnesses, beside the system's (DCANN_CA)")
 	f.BoolVar(&c.ProxyAll, "proxy-all", false, cli.ProxyAllUsage)
 	f.BoolVar(&c.ProxyByName, "proxy-by-name", false, cli.ProxyByNameUsage)
+
 	f.BoolVar(&c.Dev, "dev", false, "a registry to try things on: makes its own accreditation key and policy under --data")
 	f.DurationVar(&c.RecoveryWindow, "recovery-window", 0, "with --dev: how long stronger keys can undo (default 72h)")
+
 	c.MinFree = node.DefaultMinFree
 	f.Var(process.Size[uint64]{Bytes: &c.MinFree}, "min-free", "free disk below which writes are refused, in bytes or as 512MiB")
 	f.Var(process.Size[int64]{Bytes: &c.LogBytes}, "log-bytes", "log kept for nodes that were away, in bytes or as 256MiB (default 256MiB)")
@@ -70,6 +74,7 @@ func (s *serveFlags) add(f *pflag.FlagSet) {
 	f.BoolVar(&c.LimitLoopback, "limit-loopback", false, "apply these limits to this machine too")
 	s.addCluster(f)
 	f.StringVar(&s.readyFile, "ready-file", "", "file that is there, with the node's addresses as JSON, while the node answers")
+
 	process.Mark(f, process.IsPath, "data", "policy", "checkpoint-key", "witnesses", "zone-root", "tls-cert", "tls-key", "node-cert", "node-key",
 		"node-ca", "ca", "ready-file")
 	process.Mark(f, process.IsSocket, "admin")
@@ -157,6 +162,7 @@ func (s *serveFlags) nodeConfig() (node.Config, error) {
 		}
 		s.config.Nodes = append(s.config.Nodes, peer)
 	}
+
 	if err := s.config.Validate(); err != nil {
 		return node.Config{}, cli.Usage(err)
 	}
@@ -174,6 +180,7 @@ func run(ctx context.Context, a *cli.Session, config node.Config, readyFile stri
 		return cli.Usage(err)
 	}
 	defer manager.Close()
+
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP) // for the whole life of the process: SIGHUP must never end a node
 	ctx, stop := context.WithCancel(ctx)
@@ -183,6 +190,7 @@ func run(ctx context.Context, a *cli.Session, config node.Config, readyFile stri
 	defer work.Wait()
 	defer stop()
 	work.Go(func() { manager.Starting(starting) })
+
 	manager.Send("STATUS=opening the registry")
 	n, err := node.Open(ctx, config, a.Version, log)
 	switch {
@@ -194,6 +202,7 @@ func run(ctx context.Context, a *cli.Session, config node.Config, readyFile stri
 	closed := make(chan struct{})
 	defer close(closed)
 	defer func() { err = errors.Join(err, n.Close()) }()
+
 	manager.Send("STATUS=waiting until the registry can be read and written")
 	go func() {
 		if hangs(closed, n.Broken(), ctx.Done(), config.ShutdownGrace) { // all that it has acknowledged is on disk
@@ -202,6 +211,7 @@ func run(ctx context.Context, a *cli.Session, config node.Config, readyFile stri
 			os.Exit(cli.ExitUnavailable)
 		}
 	}()
+
 	var announced error
 	work.Go(func() { reloadOn(ctx, hangups, n) })
 	work.Go(func() { manager.Live(ctx, n.Alive) })
@@ -220,6 +230,7 @@ func run(ctx context.Context, a *cli.Session, config node.Config, readyFile stri
 		}
 		manager.Send("STOPPING=1\nSTATUS=stopping")
 	})
+
 	err = n.Run(ctx)
 	stop()
 	work.Wait()

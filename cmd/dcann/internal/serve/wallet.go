@@ -57,6 +57,7 @@ func (r *walletRole) Check(s *server.Settings) error {
 	if d := r.offersRefresh; d != 0 && (d < time.Second || d > 24*time.Hour) {
 		return cli.Usagef("the setting 'offers-refresh' is %s: expected 1s to 24h, or 0 for no offers", d)
 	}
+
 	r.suggestVault = strings.TrimSpace(r.suggestVault)
 	if r.suggestVault != "" {
 		if _, err := registry.ParseID(r.suggestVault); err != nil {
@@ -64,6 +65,7 @@ func (r *walletRole) Check(s *server.Settings) error {
 				r.suggestVault)
 		}
 	}
+
 	r.name = strings.ToLower(strings.TrimSpace(r.name))
 	if !domainName.MatchString(r.name) {
 		return cli.Usagef("the setting 'host-name' is %q: expected a domain name such as wallet.example, without scheme or port",
@@ -105,6 +107,7 @@ func (r *walletRole) Open(_ context.Context, env *server.Env) (*server.Parts, er
 		return nil, errors.Join(err, resolver.Close())
 	}
 	host.SuggestedVault = registry.ID(r.suggestVault)
+
 	parts := partsOf(resolver)
 	address := r.url(env.Listener.URL())
 	parts.Public = host

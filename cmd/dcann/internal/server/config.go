@@ -83,6 +83,7 @@ func checkFiles(a *cli.Session, kinds []process.Kind, files []string) error {
 			wrong++
 		}
 	}
+
 	err := a.Show(map[string]any{"files": all}, func(w io.Writer) {
 		for _, c := range all {
 			verdict := "good"
@@ -95,6 +96,7 @@ func checkFiles(a *cli.Session, kinds []process.Kind, files []string) error {
 			}
 		}
 	})
+
 	switch {
 	case err != nil || wrong == 0:
 		return err

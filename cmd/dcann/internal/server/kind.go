@@ -116,6 +116,7 @@ type Parts struct {
 func (k Kind) Command(a *cli.Session, c *cobra.Command) *cobra.Command {
 	s := k.newSettings(a)
 	c.Flags().AddFlagSet(s.Flags)
+
 	variables := s.variable("*")
 	if k.Short == nil || k.Short("data") {
 		variables += " or DCANN_*"
@@ -126,6 +127,7 @@ func (k Kind) Command(a *cli.Session, c *cobra.Command) *cobra.Command {
 	if c.Args == nil {
 		c.Args = noArguments
 	}
+
 	c.RunE = func(c *cobra.Command, args []string) error {
 		hangups := make(chan os.Signal, 1)
 		signal.Notify(hangups, syscall.SIGHUP) // never undone: SIGHUP must not end a server that is stopping either
@@ -135,6 +137,7 @@ func (k Kind) Command(a *cli.Session, c *cobra.Command) *cobra.Command {
 		if err := s.read(); err != nil {
 			return err
 		}
+
 		log, err := s.common.Logger(lines)
 		if err != nil {
 			return err
@@ -142,6 +145,7 @@ func (k Kind) Command(a *cli.Session, c *cobra.Command) *cobra.Command {
 		process.SetDefaultLog(log) // some libraries use it, and would block on stderr
 		return cli.ConfigError(s.run(c.Context(), log))
 	}
+
 	unit := func(file string) (process.Unit, error) { return k.unit(a, file) }
 	c.AddCommand(process.NewUnitCommand(a, k.Name, cmp.Or(k.Words, k.Name), unit))
 	return c
@@ -161,6 +165,7 @@ func (k Kind) unit(a *cli.Session, file string) (process.Unit, error) {
 	if err := s.read(); err != nil {
 		return process.Unit{}, err
 	}
+
 	u := process.Unit{Description: cmp.Or(k.Title, "DCANN, "+k.Name), Watchdog: k.Watchdog, Grace: s.Service.Grace,
 		Needs: process.Needs{Data: s.Service.Data, Reads: process.Reads(s.Flags), Addresses: []string{s.Service.HTTP, s.org.monitor}}}
 	if k.Secrets {

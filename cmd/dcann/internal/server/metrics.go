@@ -13,6 +13,7 @@ func (f *frame) monitor(metrics prometheus.Registerer) {
 	s := f.Listener
 	_ = metrics.Register(collectors.NewGoCollector()) // a resolver has these two already
 	_ = metrics.Register(collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+
 	metrics.MustRegister(prometheus.CollectorFunc(func(ch chan<- prometheus.Metric) {
 		gauge := func(name, help string, value float64, labels prometheus.Labels) {
 			ch <- prometheus.MustNewConstMetric(prometheus.NewDesc(name, help, nil, labels), prometheus.GaugeValue, value)
@@ -21,12 +22,14 @@ func (f *frame) monitor(metrics prometheus.Registerer) {
 		warnings, err := f.health()
 		gauge("dcann_ready", "1 if /readyz is 200.", OneIf(err == nil), nil)
 		gauge("dcann_warning", "1 if /readyz has a warning.", OneIf(len(warnings) > 0), nil)
+
 		free, _ := files.Free(s.Data()) // 0 after an error
 		gauge("dcann_disk_free_bytes", "Bytes that may still be written where the data is.", float64(free), nil)
 		if cert := s.Certificate(); cert != nil {
 			gauge("dcann_certificate_expiry_timestamp_seconds", "When the certificate for HTTPS ends.",
 				float64(cert.Leaf().NotAfter.Unix()), prometheus.Labels{"certificate": "public"})
 		}
+
 		open, gaveWay, refused := s.Connections().Counts()
 		gauge("dcann_http_connections", "Connections to the public address.", float64(open), nil)
 		ch <- prometheus.MustNewConstMetric(closedMetric, prometheus.CounterValue, float64(gaveWay), "waiting")

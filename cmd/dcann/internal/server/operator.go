@@ -87,6 +87,7 @@ func (o *Operator) call(ctx context.Context, path string) (io.ReadCloser, error)
 	if err != nil {
 		return nil, err
 	}
+
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return outbound.Dial(new(net.Dialer), ctx, "unix", o.socket)
 	}
@@ -98,6 +99,7 @@ func (o *Operator) call(ctx context.Context, path string) (io.ReadCloser, error)
 	if answer.StatusCode == http.StatusOK {
 		return answer.Body, nil
 	}
+
 	defer answer.Body.Close()
 	why, _ := io.ReadAll(io.LimitReader(answer.Body, 4<<10)) // the status says enough without it
 	if answer.StatusCode == http.StatusServiceUnavailable {

@@ -62,6 +62,7 @@ func (p *proved) Open(_ context.Context, env *Env) (*Parts, error) {
 	options.Cache = newCache(options.Cache)
 	options.Backoff = true
 	env.Resolver = resolver.New(env.Registries.Trust, options)
+
 	p.waiting.Store(new(fmt.Errorf("the server %w", ErrStarting)))
 	return &Parts{Public: http.HandlerFunc(p.public), Admin: http.HandlerFunc(p.admin), Front: p.front(env), Ready: p.ready,
 		Run: func(ctx context.Context) error { return p.run(ctx, env) },
@@ -84,11 +85,13 @@ func (p *proved) front(env *Env) func(http.Handler) http.Handler {
 	requests := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_" + env.kind.Name + "_requests_total",
 		Help: "Requests to the public address, by status."}, []string{"code"})
 	env.Metrics.MustRegister(requests)
+
 	clients := &limit.Clients{Proxies: env.Service.TrustedProxies, LoopbackToo: env.Service.LimitLoopback}
 	var rates *limit.Rates
 	if p.rate > 0 {
 		rates = limit.NewRates(p.rate, max(1, 5*p.rate))
 	}
+
 	return func(next http.Handler) http.Handler {
 		return promhttp.InstrumentHandlerCounter(requests, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			clients.WarnOfProxy(r, env.Log)
@@ -138,6 +141,7 @@ func (p *proved) run(ctx context.Context, env *Env) error {
 			return nil
 		}
 	}
+
 	parts, err := p.Role.Open(ctx, env)
 	switch {
 	case err != nil && ctx.Err() != nil:
@@ -145,6 +149,7 @@ func (p *proved) run(ctx context.Context, env *Env) error {
 	case err != nil:
 		return err
 	}
+
 	p.parts.Store(parts)
 	if parts.Run != nil {
 		return parts.Run(ctx)
@@ -161,6 +166,7 @@ func (p *proved) proveKey(ctx context.Context, env *Env) bool {
 	if self.Unproved != nil {
 		why = self.Unproved
 	}
+
 	for _, k := range cmp.Or(self.Record, new(registry.Record)).Keys {
 		canSign := k.Key == by.Key.Public().Multikey() && k.Has(registry.UseSign) && k.Retired == nil
 		if canSign && cmp.Or(by.KeyID, k.ID) == k.ID {

@@ -89,6 +89,7 @@ func (s *registrySettings) open(a *cli.Session, data string, metrics prometheus.
 	a.CA = cmp.Or(s.ca, a.CA)
 	a.ProxyAll = s.proxyAll || a.ProxyAll
 	a.ProxyByName = s.byName || a.ProxyByName
+
 	r := &Registries{refresh: s.zoneRefresh, cache: resolver.Dir(filepath.Join(data, resolverDir))}
 	r.damaged.Store(new(error))
 	trust, err := s.openTrust(a, data, r)
@@ -99,6 +100,7 @@ func (s *registrySettings) open(a *cli.Session, data string, metrics prometheus.
 	if err != nil {
 		return nil, err
 	}
+
 	fetches := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dcann_resolver_fetches_total",
 		Help: "Times that a country was asked, by result: proved, unreachable, stale, unverifiable, lie or cache-failed."},
 		[]string{"country", "result"})
@@ -110,6 +112,7 @@ func (s *registrySettings) open(a *cli.Session, data string, metrics prometheus.
 	if r.zone != nil {
 		metrics.MustRegister(zonewatch.Metrics(r.zone))
 	}
+
 	r.Trust = trust
 	r.Options = resolver.Options{
 		Cache: r.cache, Refresh: s.refresh, Transport: transport,
@@ -142,6 +145,7 @@ func (s *registrySettings) openTrust(a *cli.Session, data string, r *Registries)
 		}
 	}
 	r.signers = signers
+
 	zone, err := s.zone.Config(a)
 	switch {
 	case errors.Is(err, cli.ErrNoZone) && s.trust == "":
@@ -159,6 +163,7 @@ func (s *registrySettings) openTrust(a *cli.Session, data string, r *Registries)
 	case err != nil:
 		return nil, err
 	}
+
 	zone.Dir = federation.Dir(filepath.Join(data, zoneDir))
 	if r.zone, err = federation.NewFollower(zone); err != nil {
 		return nil, cli.Usagef("--zone-root: %v", err)

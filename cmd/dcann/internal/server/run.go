@@ -53,6 +53,7 @@ func (s *Settings) run(parent context.Context, log *slog.Logger) (err error) {
 		return err
 	}
 	defer f.manager.Close()
+
 	if f.Listener, err = service.Open(s.Service, log); err != nil {
 		return err
 	}
@@ -66,6 +67,7 @@ func (s *Settings) run(parent context.Context, log *slog.Logger) (err error) {
 			f.Registries.close()
 		}
 	}()
+
 	ctx, stop := context.WithCancel(parent)
 	defer stop()
 	f.parts, err = s.Role.Open(ctx, f.Env)
@@ -75,11 +77,13 @@ func (s *Settings) run(parent context.Context, log *slog.Logger) (err error) {
 	case err != nil:
 		return err
 	}
+
 	work := &group{stop: stop}
 	if err := f.start(ctx, work); err != nil {
 		work.run(func() error { return err })
 	}
 	<-ctx.Done()
+
 	if parent.Err() != nil {
 		log.Info("stopping")
 	}
@@ -122,6 +126,7 @@ func (f *frame) start(ctx context.Context, work *group) error {
 	if f.kind.Organisation == "" {
 		return f.announce() // as soon as it listens
 	}
+
 	if err := f.listenPrivately(ctx, work); err != nil {
 		return err
 	}
@@ -146,6 +151,7 @@ func (f *frame) health() (warnings []string, notReady error) {
 	if f.Registries == nil {
 		return warnings, notReady
 	}
+
 	warnings = slices.Clip(warnings) // the role may share its slice
 	if zone := f.Registries.warning(); zone != "" {
 		warnings = append(warnings, zone)
@@ -183,6 +189,7 @@ func (f *frame) listenPrivately(ctx context.Context, work *group) error {
 		h := probes{style: lines, health: f.health, metrics: metrics, next: next}
 		work.run(func() error { return servePrivate(ctx, l, h, f.Log) })
 	}
+
 	if path := f.socket(); path != "" {
 		f.ready.Admin = "unix:" + path
 		l, err := service.ListenAdmin(f.ready.Admin)
@@ -191,6 +198,7 @@ func (f *frame) listenPrivately(ctx context.Context, work *group) error {
 		}
 		serve(l, f.parts.Admin)
 	}
+
 	if address := f.org.monitor; address != "" {
 		l, err := service.ListenTCP(address)
 		if err != nil {
@@ -261,6 +269,7 @@ func (f *frame) announce() error {
 		}
 		f.Log.Info("ready", line...)
 	}
+
 	if f.announced {
 		return nil
 	}

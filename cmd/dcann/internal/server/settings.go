@@ -34,6 +34,7 @@ func (k Kind) newSettings(a *cli.Session) *Settings {
 	f := s.Flags
 	c := &s.Service
 	address, alias := k.addressNames()
+
 	s.common.Add(f)
 	f.StringVar(&c.Data, "data", "", "the "+k.Name+"'s own directory; one process at a time")
 	f.StringVar(&c.HTTP, address, k.HTTP, "address to answer at, host:port; port 0 picks a free one")
@@ -42,11 +43,13 @@ func (k Kind) newSettings(a *cli.Session) *Settings {
 	f.DurationVar(&c.Grace, "shutdown-grace", k.Grace, "how long requests may take to end at a stop")
 	f.StringVar(&s.readyFile, "ready-file", "", "file that has the server's addresses as JSON, once it has started")
 	process.Mark(f, process.IsPath, "data", "tls-cert", "tls-key", "ready-file")
+
 	c.Public = !k.Quiet
 	if k.Organisation != "" {
 		s.org.add(s)
 	}
 	s.Role.Add(s)
+
 	f.VisitAll(func(flag *pflag.Flag) {
 		names := []string{s.variable(flag.Name)}
 		if flag.Name == address {
@@ -116,6 +119,7 @@ func (s *Settings) read() (err error) {
 	if err := s.Configure(); err != nil {
 		return err
 	}
+
 	if k.Organisation != "" {
 		if err := s.org.check(s); err != nil {
 			return err
@@ -133,6 +137,7 @@ func (s *Settings) read() (err error) {
 	if err != nil {
 		return err
 	}
+
 	if err := s.Role.Check(s); err != nil {
 		return cli.Usage(err)
 	}

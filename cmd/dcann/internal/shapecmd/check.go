@@ -63,6 +63,7 @@ func runCheck(s *cli.Session, named string, paths []string) error {
 		files = append(files, found...)
 		unread = errors.Join(unread, err)
 	}
+
 	bad := 0
 	for _, file := range files {
 		checked, err := checkFile(s, named, file)
@@ -72,6 +73,7 @@ func runCheck(s *cli.Session, named string, paths []string) error {
 			bad += checked.Bad
 		}
 	}
+
 	shown := s.Show(all, func(w io.Writer) { printChecked(w, all) })
 	if err := errors.Join(shown, unread); err != nil || bad == 0 {
 		return err
@@ -86,6 +88,7 @@ func filesAt(path string) (files []string, _ error) {
 	if info, err := os.Stat(path); path == "-" || err != nil || !info.IsDir() {
 		return []string{path}, nil
 	}
+
 	err := fs.WalkDir(os.DirFS(path), ".", func(name string, e fs.DirEntry, err error) error {
 		isRecordFile := err == nil && !e.IsDir() && filepath.Ext(name) == ".ndjson"
 		if isRecordFile && !strings.HasPrefix(e.Name(), ".") {
@@ -110,6 +113,7 @@ func shapeOf(named, file string) (sh shape.Shape, month string, err error) {
 		}
 		folder = sh.Name
 	}
+
 	name, ok := shape.ParseName(folder + "/" + filepath.Base(file))
 	if !ok && named == "" {
 		return sh, "", cli.Usagef("cannot tell the record format (shape) of %s, "+
@@ -133,6 +137,7 @@ func checkFile(s *cli.Session, named, file string) (checkedFile, error) {
 	if err != nil {
 		return checkedFile{}, err
 	}
+
 	c := checkedFile{File: file, Shape: sh.Name, Month: month}
 	text := input.NewReader(saved)
 	for line, err := range sh.Lines(text, month) {
@@ -148,6 +153,7 @@ func checkFile(s *cli.Session, named, file string) (checkedFile, error) {
 			c.Problems = append(c.Problems, problem{line.Number, line.Bad.Error()})
 		}
 	}
+
 	if form := text.Form(); form != "" {
 		s.Say("WARNING: %s %s. Readers of a vault accept only UTF-8 with LF or CRLF: convert the file before you store it", file, form)
 	}

@@ -75,6 +75,7 @@ func (c *Change) Submit(ctx context.Context, next Next) (wallet.Letter, client.R
 	if err != nil {
 		return wallet.Letter{}, client.Result{}, err
 	}
+
 	sign := func(ctx context.Context, at Context) (wallet.Letter, error) {
 		history, err := Wallet(c.Session).History(ctx, at.Client, id)
 		if err != nil {
@@ -85,6 +86,7 @@ func (c *Change) Submit(ctx context.Context, next Next) (wallet.Letter, client.R
 		if err != nil {
 			return wallet.Letter{}, err
 		}
+
 		l, err := at.Sign(d) // before the preview, so that a malformed draft fails without a prompt
 		if err != nil {
 			return l, err
@@ -101,6 +103,7 @@ func (c *Change) Preview(ctx context.Context, at Context, d *wallet.Draft) error
 	if d.Act != registry.Recover && !record.Entitled(at.Key.Public().Multikey()) {
 		return nil
 	}
+
 	e := at.Inventory.Would(d.Content, d.Disclosures...)
 	needsGranted := record.Kind == registry.Passport && (e.Unnamed() || d.Record == nil)
 	if needsGranted && at.Inventory.Fetch(ctx, at.Client, at.Key) == nil {
@@ -121,6 +124,7 @@ func (c *Change) writeUnsigned(ctx context.Context, next Next) error {
 		return err
 	}
 	defer node.Close()
+
 	history, err := Wallet(s).History(ctx, node, id)
 	if err != nil {
 		return err
@@ -132,6 +136,7 @@ func (c *Change) writeUnsigned(ctx context.Context, next Next) error {
 	if err := FetchGranted(ctx, s, node, at.Inventory, ""); err != nil {
 		return err
 	}
+
 	d, err := next(ctx, at, history)
 	if err != nil {
 		return err
@@ -140,6 +145,7 @@ func (c *Change) writeUnsigned(ctx context.Context, next Next) error {
 	if err != nil {
 		return err
 	}
+
 	for _, text := range at.Inventory.Would(d.Content).Texts() {
 		s.Say("to be signed: %s", text)
 	}

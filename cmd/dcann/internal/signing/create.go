@@ -31,12 +31,14 @@ func Create(ctx context.Context, s *cli.Session, record *registry.Record, rotate
 	case strongest == nil:
 		return client.Result{}, cli.Usagef("no key to sign with: give a key file in --rotation, or --key")
 	}
+
 	sign := func(ctx context.Context, at Context) (wallet.Letter, error) {
 		for _, d := range disclosures {
 			if err := CheckProvider(ctx, s, at, d.Strand.Provider); err != nil {
 				return wallet.Letter{}, err
 			}
 		}
+
 		d := wallet.Create(registry.Country(country), record)
 		if country == "" {
 			who, err := at.Registry(ctx)
@@ -54,6 +56,7 @@ func Create(ctx context.Context, s *cli.Session, record *registry.Record, rotate
 		}
 		return at.Sign(d)
 	}
+
 	_, result, err := Write(ctx, s, Submission{Key: *strongest, Sign: sign})
 	return result, err
 }

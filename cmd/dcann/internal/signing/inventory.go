@@ -31,6 +31,7 @@ func FetchGranted(ctx context.Context, s *cli.Session, c *client.Client, inv *in
 	if record.Kind != registry.Passport {
 		return nil
 	}
+
 	key, found := KeyAmong(s, record.Rotation)
 	if keyFile != "" {
 		named, err := s.Keyring().Key(keyFile)
@@ -41,6 +42,7 @@ func FetchGranted(ctx context.Context, s *cli.Session, c *client.Client, inv *in
 	} else if !found {
 		return nil
 	}
+
 	err := inv.Fetch(ctx, c, key)
 	if err != nil && (keyFile == "" || errors.Is(err, errors.ErrUnsupported)) {
 		s.Say("WARNING: the non-public strands that your other devices added could not be fetched: %v", err)

@@ -31,6 +31,7 @@ func openOutbox(ctx context.Context, s *cli.Session, sub Submission) (*wallet.Ou
 			"check the record before you run this again. Next time, name a directory with --outbox", err)
 		return nil, nil
 	}
+
 	if l, full := b.Letter(); full && l.Same != sub.Same {
 		unfinished := cli.Usagef("an earlier command about %s is not finished.\n%s", l.ID, cli.Outcome(l, b.Path()))
 		return nil, errors.Join(unfinished, b.Close())
@@ -44,6 +45,7 @@ func findOutbox(ctx context.Context, s *cli.Session, key cli.Signer, name string
 	open := func(path string) (*wallet.Outbox, error) {
 		return wallet.OpenOutbox(ctx, path, func() { s.Say("waiting for another dcann, which is using %s", path) })
 	}
+
 	if s.OutboxDir != "" {
 		return open(filepath.Join(s.OutboxDir, name))
 	}

@@ -26,6 +26,7 @@ func (p *Prompt) Approve(ctx context.Context, e inventory.Effects) error {
 	if p.approved != nil && slices.Equal(p.approved, e) {
 		return nil
 	}
+
 	for _, effect := range e {
 		if effect.Loss && !p.Attended() {
 			p.Session.Say("WARNING: to be signed: %s", effect.Text)
@@ -33,6 +34,7 @@ func (p *Prompt) Approve(ctx context.Context, e inventory.Effects) error {
 			p.Session.Say("to be signed: %s", effect.Text)
 		}
 	}
+
 	if e.Loses() {
 		if err := p.Agree(ctx); err != nil {
 			return err

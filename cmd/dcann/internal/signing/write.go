@@ -54,18 +54,21 @@ func Write(ctx context.Context, s *cli.Session, sub Submission) (wallet.Letter, 
 			return wallet.Letter{}, client.Result{}, err
 		}
 	}
+
 	// The new object must build on the newest record, even if an earlier command wrote to another node.
 	c, err := s.Network().ClientThatReads(wire.Linearizable)
 	if err != nil {
 		return wallet.Letter{}, client.Result{}, err
 	}
 	defer c.Close()
+
 	if sub.Same == "" {
 		sub.Same = cli.Fingerprint(s)
 	}
 	if s.Outbox, err = openOutbox(ctx, s, sub); err != nil {
 		return wallet.Letter{}, client.Result{}, err
 	}
+
 	sign := func(ctx context.Context, iat time.Time) (wallet.Letter, error) {
 		l, err := sub.Sign(ctx, Context{Client: c, Key: sub.Key.PrivateKey, IssuedAt: iat.Unix()})
 		l.Command = cli.CommandLine(s.Args)
@@ -76,6 +79,7 @@ func Write(ctx context.Context, s *cli.Session, sub Submission) (wallet.Letter, 
 	if u, ok := errors.AsType[wallet.Unanswered](err); ok {
 		err = cli.Unanswered{Cause: u.Cause, Outbox: s.Outbox, Letter: u.Letter}
 	}
+
 	if err == nil {
 		_ = passports.NoteSent(s.Wallet, s.Registry, l) // only dcann passport list needs it
 	}

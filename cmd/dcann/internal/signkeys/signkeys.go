@@ -71,6 +71,7 @@ func (e *editor) apply(c Change) error {
 		return invalid("--retire and --remove both name %q: choose one; a retired key stays listed in the record, "+
 			"a removed one does not", c.Remove[i])
 	}
+
 	// Only keys that were retired before can make room. A key that leaves the list as it is retired counts as stolen.
 	retired := slices.DeleteFunc(slices.Clone(e.Keys), func(k registry.Key) bool { return k.Retired == nil })
 	if err := each(c.Remove, e.remove); err != nil {
@@ -151,6 +152,7 @@ func (e *editor) replace(next Key) error {
 		return invalid("--replace: that key was listed before as %s, and is no longer in use: make a new one (dcann key new)",
 			e.ring[i].ID)
 	}
+
 	var others []string
 	for _, k := range e.Keys {
 		if k.Retired == nil && k.Key != next.Key {
@@ -166,6 +168,7 @@ func (e *editor) replace(next Key) error {
 	case !slices.Contains(others, old):
 		return invalid("--replace: expected OLD-ID=KEY, where OLD-ID names one of the keys in use: %s", strings.Join(others, ", "))
 	}
+
 	if err := wallet.RetireKey(e.Record, old, e.iat); err != nil {
 		return err
 	}
@@ -184,6 +187,7 @@ func (e *editor) declareStolen(t Theft) error {
 			"first --remove %[1]s, "+
 			"then declare it stolen with a second command", t.ID)
 	}
+
 	for _, was := range slices.Backward(e.ring) {
 		if !listed && was.ID == t.ID {
 			if !was.InUse() && t.Since > was.Until.Unix() {
@@ -194,6 +198,7 @@ func (e *editor) declareStolen(t Theft) error {
 			listed = true
 		}
 	}
+
 	if err := wallet.RetireKey(e.Record, t.ID, t.Since); err != nil {
 		return err
 	}

@@ -72,6 +72,7 @@ func (r *auditorRole) Check(s *server.Settings) error {
 	if len(s.Args) == 1 {
 		r.urls = s.Args[0]
 	}
+
 	address := s.Flags.Lookup("http")
 	listens := address.Changed || s.Service.HTTP != address.DefValue || s.Service.TLSCert != ""
 	lacksURLs := r.urls == "" && (r.key == "" || len(s.Args) == 1)
@@ -106,6 +107,7 @@ func (r *auditorRole) Open(ctx context.Context, env *server.Env) (*server.Parts,
 	if r.urls == "" {
 		return r.auditCountries(ctx)
 	}
+
 	transport, err := env.Session.Network().Transport()
 	if err != nil {
 		return nil, err
@@ -116,6 +118,7 @@ func (r *auditorRole) Open(ctx context.Context, env *server.Env) (*server.Parts,
 		return nil, err
 	}
 	a.auditor = auditor.New(auditor.Config{Data: env.Service.Data, Trust: r.trust, Nodes: nodes, Now: env.Session.Now})
+
 	parts := new(server.Parts)
 	if r.cosigner != nil {
 		if _, parts, err = r.open(witness.Config{Trust: r.trust, Approve: a.auditor.Audit}); err != nil {
@@ -151,6 +154,7 @@ func (a *auditing) nodes(urls string, transport http.RoundTripper) (nodes []*cli
 	if strings.Contains(urls, ",") { // a node that hangs must not hold up the registry's checkpoints
 		o.Timeout = min(a.Session.Timeout, 3*time.Second)
 	}
+
 	for url := range strings.SplitSeq(urls, ",") {
 		node, err := client.New(url, o)
 		if err != nil {
@@ -187,11 +191,13 @@ func (a *auditing) follow(ctx context.Context) error {
 			err = fmt.Errorf("%w. Anybody with the trust file can verify this finding by running: dcann evidence %s",
 				err, finding.Evidence)
 		}
+
 		final := found && finding.Final || errors.Is(err, audit.ErrUnknownType) || errors.Is(err, registry.Invalid)
 		givesUp := final && a.country == "" // a country may get a new log
 		if a.once || ctx.Err() != nil || givesUp {
 			return cli.ConfigError(err)
 		}
+
 		a.readiness.setAudit(a.country, lastAudit{a.auditor.Progress().Audited, causeOf(err)})
 		var trouble *string
 		if err != nil {
@@ -200,6 +206,7 @@ func (a *auditing) follow(ctx context.Context) error {
 		if before := a.trouble.Swap(trouble); first || (before == nil) != (trouble == nil) {
 			a.Session.Say("%s", a.report())
 		}
+
 		select {
 		case <-time.After(pollEvery):
 		case <-ctx.Done():

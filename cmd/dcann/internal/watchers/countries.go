@@ -37,6 +37,7 @@ func (p *cosigning) auditCountries(ctx context.Context) (*server.Parts, error) {
 		a, _ := all.Load(country) // it was stored before its logs were assigned
 		return a.(*auditing).auditor.Audit(ctx, signed)
 	}
+
 	assign := func(ctx context.Context, work *sync.WaitGroup, zone *federation.Follower, _ string) (logs []byte, _ error) {
 		z := zone.Zone()
 		for _, c := range z.Countries.Countries {
@@ -50,6 +51,7 @@ func (p *cosigning) auditCountries(ctx context.Context) (*server.Parts, error) {
 			if err != nil {
 				return nil, err
 			}
+
 			a.auditor = auditor.New(auditor.Config{Data: p.Service.Data, Trust: trust, Nodes: nodes, Now: p.Session.Now})
 			if running, ok := all.LoadOrStore(c.Code, a); ok {
 				running.(*auditing).auditor.SetRegistry(trust, nodes)
@@ -61,6 +63,7 @@ func (p *cosigning) auditCountries(ctx context.Context) (*server.Parts, error) {
 		}
 		return logs, nil
 	}
+
 	parts, err := p.underZone(ctx, witness.Config{Approve: approve}, assign)
 	if err == nil {
 		parts.Close = func() error {
@@ -94,12 +97,14 @@ func (p *cosigning) underZone(ctx context.Context, c witness.Config, assign assi
 	if z.follower, err = federation.NewFollower(p.zone); err != nil {
 		return nil, err
 	}
+
 	c.Trust = new(proof.Trust)
 	c.Untrusted = z.follower.Hurry
 	if z.witness, parts, err = p.open(c); err != nil {
 		z.follower.Close()
 		return nil, err
 	}
+
 	p.Metrics.MustRegister(zonewatch.Metrics(z.follower))
 	parts.Public = z.onceAssigned(parts.Public)
 	parts.Ready = z.ready
@@ -122,6 +127,7 @@ func (z *zoneWitness) start(parent context.Context) (run func(context.Context) e
 			end()
 		}
 	}
+
 	update(z.follower.Load())
 	return func(context.Context) error {
 		defer z.follower.Close()
@@ -139,6 +145,7 @@ func (z *zoneWitness) takeUp(ctx context.Context) error {
 	if zone == nil || before != nil && before.Version == zone.Version {
 		return nil
 	}
+
 	logs, err := z.assign(ctx, &z.work, z.follower, z.witness.Key())
 	if err != nil {
 		return err

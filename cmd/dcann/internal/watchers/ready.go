@@ -64,6 +64,7 @@ func (p *cosigning) ready() (warnings []string, _ error) {
 	logs := r.logs
 	audits := maps.Clone(r.audits)
 	r.mu.Unlock()
+
 	dirs := []witness.Dir{witness.Dir(p.Service.Data)}
 	for _, log := range logs {
 		dir := witness.Dir(filepath.Join(p.Service.Data, wire.OriginHash(log.Origin)))
@@ -75,6 +76,7 @@ func (p *cosigning) ready() (warnings []string, _ error) {
 	if p.probe(dirs) != nil {
 		return nil, errors.New("the data directory is full or cannot be written, so nothing new is cosigned: the log says why")
 	}
+
 	for _, country := range slices.Sorted(maps.Keys(audits)) {
 		name := "the registry"
 		if country != "" {
@@ -102,6 +104,7 @@ func (p *cosigning) probe(dirs []witness.Dir) error {
 	if time.Since(r.probed) < probeEvery {
 		return r.disk
 	}
+
 	var err error
 	for _, dir := range dirs {
 		path := dir.File("probe")
@@ -111,6 +114,7 @@ func (p *cosigning) probe(dirs []witness.Dir) error {
 			break
 		}
 	}
+
 	if err != nil && r.disk == nil {
 		p.Log.Error("the data directory cannot be written", "error", err)
 	}

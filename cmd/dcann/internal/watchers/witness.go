@@ -80,6 +80,7 @@ Never use one key for both: what it cosigns as a witness could be passed off as 
 		Example: `  echo "witness one $(dcann witness key --key w.pem --name example.org/w) https://w.example.org"`,
 		Args:    cli.Exactly(),
 	}
+
 	c.Flags().StringVar(&p.key, "key", "", "the key file")
 	c.Flags().StringVar(&p.name, "name", "", "name of the key, as for dcann witness")
 	c.RunE = func(*cobra.Command, []string) error {
