@@ -146,7 +146,8 @@ func (t *trial) oneCheckpoint(ctx context.Context) (proof.Checkpoint, error) {
 			shown = append(shown, string(text))
 			failed = errors.Join(failed, err)
 		}
-		if shown = slices.Compact(shown); len(shown) == 1 && failed == nil {
+		shown = slices.Compact(shown)
+		if len(shown) == 1 && failed == nil {
 			return proof.ParseCheckpoint(shown[0])
 		}
 		if ctx.Err() != nil || time.Since(began) > endPatience {

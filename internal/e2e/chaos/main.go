@@ -130,7 +130,8 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	if err := f.Parse(args); err != nil {
 		return o, err
 	}
-	if f.NArg() > 0 || o.duration <= 0 || o.rate <= 0 || o.desks < 1 {
+	outOfRange := o.duration <= 0 || o.rate <= 0 || o.desks < 1
+	if f.NArg() > 0 || outOfRange {
 		return o, errors.New("expected flags only, -d, -rate and -desks above 0: see -h")
 	}
 	var err error
@@ -141,13 +142,15 @@ func parse(args []string, stderr io.Writer) (options, error) {
 		if !o.netns || kinds != "" {
 			return o, errors.New("-sick: expected -netns, and no -faults")
 		}
-		o.kinds, o.minWrites = []nemesis.Kind{}, max(o.minWrites, 0) // each scene demands its own write
+		o.kinds = []nemesis.Kind{}
+		o.minWrites = max(o.minWrites, 0) // each scene demands its own write
 	}
 	if o.minWrites < 0 {
 		o.minWrites = int(5 * o.duration.Seconds())
 	}
-	if o.expect {
-		o.minWrites, o.minFaults = 0, 0 // the run ends at its first violation
+	if o.expect { // the run ends at its first violation
+		o.minWrites = 0
+		o.minFaults = 0
 	}
 	if kinds == "" {
 		return o, nil

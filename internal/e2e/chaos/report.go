@@ -117,7 +117,8 @@ const drawn = 10
 // nodes and chaos.log. For passports with violations it also saves a list of the calls and a page that draws
 // them.
 func (t *trial) tidy(failed bool) error {
-	if t.keep == "" && !failed || t.court == nil && t.keep == "" && t.fleet == nil {
+	neverBegan := t.court == nil && t.fleet == nil
+	if t.keep == "" && (!failed || neverBegan) {
 		return os.RemoveAll(t.dir)
 	}
 	dir := t.keep

@@ -77,8 +77,13 @@ type situation struct {
 // has reports whether one of the causes has held after since: for the passport, for one of the countries, or for all.
 func (s situation) has(since time.Time, countries []registry.Country, causes ...cause) bool {
 	return slices.ContainsFunc(s.excuses, func(e excuse) bool {
-		return slices.Contains(causes, e.cause) && (e.until.IsZero() || e.until.Add(lastFetch).After(since)) &&
-			(e.passport == "" || e.passport == s.history[0].ID) && (e.country == "" || slices.Contains(countries, e.country))
+		held := e.until.IsZero() || e.until.Add(lastFetch).After(since)
+		if !slices.Contains(causes, e.cause) || !held {
+			return false
+		}
+		forPassport := e.passport == "" || e.passport == s.history[0].ID
+		forCountry := e.country == "" || slices.Contains(countries, e.country)
+		return forPassport && forCountry
 	})
 }
 
@@ -141,7 +146,8 @@ func (s situation) excusesWithholding(got, whole answer) bool {
 // judgeCountry refuses an answer from a country that is suspended or has left.
 func (s situation) judgeCountry(c registry.Country) error {
 	for _, e := range s.excuses {
-		if e.cause == suspended && e.country == c && e.until.IsZero() && s.asked.Sub(e.from) > repeated {
+		stillSuspended := e.cause == suspended && e.country == c && e.until.IsZero()
+		if stillSuspended && s.asked.Sub(e.from) > repeated {
 			return fmt.Errorf("country %s is suspended, or has left", c)
 		}
 	}

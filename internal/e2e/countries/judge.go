@@ -39,6 +39,8 @@ func (a answer) judge(history []signed, endpoint string, seen uint64, cutOff tim
 		return errors.New("nobody has signed this")
 	}
 	head := history[r.Seq]
+	tooOld := a.asked.Sub(asOf) > proof.MaxAge
+	longCutOff := !cutOff.IsZero() && a.asked.Sub(cutOff) > refresh+lastFetch
 	switch {
 	case r.ID != head.ID || r.Head != head.Name || !bytes.Equal(r.Record, head.RecordJSON()):
 		return errors.New("nobody has signed this")
@@ -49,15 +51,20 @@ func (a answer) judge(history []signed, endpoint string, seen uint64, cutOff tim
 	case slices.ContainsFunc(history[r.Seq+1:],
 		func(s signed) bool { return !s.acknowledged.IsZero() && s.acknowledged.Add(clockSlack).Before(asOf) }):
 		return errors.New("it lacks an operation that was acknowledged before its time")
-	case len(r.Strands) != 1 || !slices.Equal(r.Strands[0].Endpoint, []string{endpoint}) &&
-		(r.Strands[0].Endpoint != nil || !strings.HasPrefix(string(r.Strands[0].Withheld), "country-")):
+	case len(r.Strands) != 1 || !showsOrWithholds(r.Strands[0], endpoint):
 		return errors.New("its strand is not as the provider has accepted it")
 	case a.stale != r.Proof.Stale:
 		return errors.New("header and body disagree about stale")
-	case !a.stale && (a.asked.Sub(asOf) > proof.MaxAge || !cutOff.IsZero() && a.asked.Sub(cutOff) > refresh+lastFetch):
+	case !a.stale && (tooOld || longCutOff):
 		return errors.New("it is stale, and not marked")
 	}
 	return nil
+}
+
+// showsOrWithholds reports whether a strand has exactly this endpoint, or has none because of a country.
+func showsOrWithholds(s wire.Strand, endpoint string) bool {
+	withheld := s.Endpoint == nil && strings.HasPrefix(string(s.Withheld), "country-")
+	return withheld || slices.Equal(s.Endpoint, []string{endpoint})
 }
 
 const (

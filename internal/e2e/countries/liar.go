@@ -82,5 +82,8 @@ func (n *network) fork(l *liar) func(*proof.Bundle) {
 	signer := rogue.Registry{Origin: c.Origin,
 		LogKey: rogue.Must(wallet.ReadKey(n.path(string(l.of.code) + "/n0/" + node.CheckpointKeyFile)))}
 	p.Checkpoint = []byte(signer.Sign(c.Text()))
-	return func(b *proof.Bundle) { b.Log, b.Seal = string(p.Marshal()), seal }
+	return func(b *proof.Bundle) {
+		b.Log = string(p.Marshal())
+		b.Seal = seal
+	}
 }

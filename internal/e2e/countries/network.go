@@ -167,7 +167,8 @@ func (n *network) add(name, format string, args ...any) *process {
 	var err error
 	p.peer, p.address, err = n.wires.Addresses(p.place)
 	n.must(err)
-	p.args, n.processes = strings.Fields(fmt.Sprintf(format, args...)+" "+p.address+follow), append(n.processes, p)
+	p.args = strings.Fields(fmt.Sprintf(format, args...) + " " + p.address + follow)
+	n.processes = append(n.processes, p)
 	return p
 }
 
@@ -210,8 +211,9 @@ func (n *network) addCountry(nodes int) *country {
 	for i := range nodes {
 		p := n.add(fmt.Sprint(c.code, i), "serve --config %s/n%d/node.yaml --min-free 32MiB --creations-per-hour=-1 --http",
 			c.code, i)
-		c.nodes, urls, members = append(c.nodes, p), append(urls, p.url()), members+fmt.Sprintf(" --node n%d=%s,%s", i,
-			p.peer, p.address)
+		c.nodes = append(c.nodes, p)
+		urls = append(urls, p.url())
+		members += fmt.Sprintf(" --node n%d=%s,%s", i, p.peer, p.address)
 	}
 	n.dcann("cluster init --dir %s --country %[1]s --log-host %[1]s.example "+
 		"--recovery-window 2s --per-hour 1000 --per-day 1000%s", c.code, members)

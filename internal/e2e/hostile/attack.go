@@ -170,7 +170,7 @@ func attack(ctx context.Context, in io.Reader, out io.Writer) error {
 		act := chosen[sort].act
 		tally := &tallies[sort]
 		tally.name = chosen[sort].name
-		tally.clients = tally.clients + 1
+		tally.clients++
 		h := &hostile{from: net.IPv4(127, 255, byte(address>>8), byte(address)), node: l.Nodes[i%len(l.Nodes)], load: l, tally: tally}
 		all.Go(func() {
 			for pause(ctx) {

@@ -108,7 +108,9 @@ func parse(args []string, stderr io.Writer) (options, error) {
 			return o, fmt.Errorf("-only %q: expected some of %s", only, strings.Join(names(sorts), ", "))
 		}
 	}
-	if f.NArg() > 0 || o.clients < len(o.sorts) || o.addresses < 1 || o.addresses > 60_000 || o.duration <= 0 || o.calm <= 0 {
+	countsInRange := o.clients >= len(o.sorts) && o.addresses >= 1 && o.addresses <= 60_000
+	timesInRange := o.duration > 0 && o.calm > 0
+	if f.NArg() > 0 || !countsInRange || !timesInRange {
 		return o, fmt.Errorf("expected flags only, -n at least %d, -addresses 1 to 60000, -d and -calm above 0: see -h", len(o.sorts))
 	}
 	return o, nil

@@ -70,7 +70,7 @@ func trial(ctx context.Context, o options) (err error) {
 	}
 	beside, err := h.measure(ctx, o.duration, say)
 	done, failure := attackers.stop()
-	if err = errors.Join(err, failure); err != nil {
+	if err := errors.Join(err, failure); err != nil {
 		return err
 	}
 	_, after := f.Leader(ctx)
@@ -94,7 +94,8 @@ func prepare(ctx context.Context, f *fleet.Fleet) (*honest, []registry.ID, error
 		if err != nil {
 			return nil, nil, err
 		}
-		h.clients, urls = append(h.clients, c), append(urls, n.URL())
+		h.clients = append(h.clients, c)
+		urls = append(urls, n.URL())
 	}
 	for _, n := range f.VoterNodes() {
 		for !n.Ready(ctx) {

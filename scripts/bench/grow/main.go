@@ -103,7 +103,8 @@ func (w *writer) create(people *population, n, sample int) error {
 				fmt.Fprintln(out, r.ID)
 			}
 		}
-		if done += len(chunk); done%(2048*perEntry) == 0 {
+		done += len(chunk)
+		if done%(2048*perEntry) == 0 {
 			log.Printf("%d of %d passports", done, n)
 		}
 	}

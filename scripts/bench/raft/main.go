@@ -66,7 +66,8 @@ func run(ctx context.Context, args []string) error {
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
-	if *dir == "" || *inFlight < 1 || *duration <= 0 || *warmUp < 0 {
+	loadInRange := *inFlight >= 1 && *duration > 0 && *warmUp >= 0
+	if *dir == "" || !loadInRange {
 		return errors.New("expected -dir, an -inflight of at least 1 and a -duration above 0")
 	}
 	if *member != "" {

@@ -55,7 +55,8 @@ func start(ctx context.Context, dir, name string) (*process, error) {
 		return nil, err
 	}
 	defer w.Close()
-	cmd.Stdout, p.out = w, json.NewDecoder(out)
+	cmd.Stdout = w
+	p.out = json.NewDecoder(out)
 	p.Process, err = proc.Launch(cmd)
 	return p, err
 }

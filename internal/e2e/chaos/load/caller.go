@@ -77,7 +77,8 @@ func (c *caller) submit(ctx context.Context, n Node, op *registry.Operation, e *
 	if err != nil || e.Outcome != history.OK {
 		return err
 	}
-	if done.ID != op.ID || done.Op != op.Name || done.Seq != op.Seq || e.Index == 0 {
+	sameOperation := done.ID == op.ID && done.Op == op.Name && done.Seq == op.Seq
+	if !sameOperation || e.Index == 0 {
 		return &brokenAnswer{fmt.Sprintf("%s: operation %s, seq %d of %s, is answered with index %d and %+v", n.Name, op.Name, op.Seq, op.ID, e.Index, done)}
 	}
 	e.Seq = done.Seq
@@ -138,7 +139,10 @@ const maxAnswer = 4 << 20
 func (c *caller) call(ctx context.Context, method string, n Node, path string, body []byte, e *history.Event, answer any) error {
 	e.Node = n.Name
 	e.Staleness = history.NoStaleness
-	e.Call, e.Return, e.Skew, e.Outcome = c.now(), history.Open, c.skew(), history.Unknown
+	e.Call = c.now()
+	e.Return = history.Open
+	e.Skew = c.skew()
+	e.Outcome = history.Unknown
 	req, err := http.NewRequestWithContext(ctx, method, n.URL+path, bytes.NewReader(body))
 	if err != nil {
 		return err

@@ -72,7 +72,8 @@ func votes(ctx context.Context, leader, n *fleet.Node) error {
 		return err
 	}
 	for _, member := range o.Nodes {
-		if member.Name == n.Name && member.Voter && member.Healthy && o.Leader != "" {
+		isHealthyVoter := member.Name == n.Name && member.Voter && member.Healthy
+		if isHealthyVoter && o.Leader != "" {
 			return nil
 		}
 	}
