@@ -25,6 +25,7 @@ func (t *trial) playBusy(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	busy, stop := context.WithCancel(ctx)
 	var work sync.WaitGroup
 	defer work.Wait()
@@ -39,12 +40,14 @@ func (t *trial) playBusy(ctx context.Context) error {
 			t.log.Info("fill", "output", out)
 		}
 	})
+
 	if err := testkit.Poll(ctx, sickPatience, testkit.Condition("dcann bench fill makes passports", func() bool {
 		ids, err := os.Stat(t.filled())
 		return err == nil && ids.Size() > 0
 	})); err != nil {
 		return err
 	}
+
 	for end := time.Now().Add(t.hold); time.Now().Before(end); {
 		time.Sleep(500 * time.Millisecond) // often, since a node counts anew after it has received a state
 		now, err := t.handovers(ctx)

@@ -49,6 +49,7 @@ func (c *court) adjourn() {
 
 func (c *court) judge(s *history.Subject) {
 	v := history.Judge(s, judgePatience)
+
 	c.mu.Lock()
 	c.subjects = append(c.subjects, s)
 	found := append(v.Violations, c.ledger.Enter(s)...)
@@ -59,6 +60,7 @@ func (c *court) judge(s *history.Subject) {
 		c.guilty[s] = true
 	}
 	c.mu.Unlock()
+
 	for _, f := range found {
 		c.add(f)
 	}
@@ -80,6 +82,7 @@ func (c *court) judgeAgain() {
 	c.subjects = nil
 	c.undecided = 0
 	c.mu.Unlock()
+
 	for _, s := range subjects {
 		if c.guilty[s] { // its violations are recorded already
 			c.mu.Lock()

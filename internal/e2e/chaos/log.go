@@ -54,6 +54,7 @@ func fetch(ctx context.Context, url string) ([]byte, error) {
 		return nil, err
 	}
 	defer res.Body.Close()
+
 	body, err := io.ReadAll(io.LimitReader(res.Body, 1<<20))
 	if err == nil && res.StatusCode != http.StatusOK {
 		err = fmt.Errorf("%s: %s", url, body)
@@ -67,6 +68,7 @@ func (t *trial) inspectLog(ctx context.Context) error {
 	if found, _, _ := t.court.found(); len(found) > 0 { // the run has failed, and nodes may not answer
 		return nil
 	}
+
 	var clients []*client.Client
 	for _, n := range t.fleet.Nodes() {
 		c, err := client.New(n.URL(), client.Options{Transport: direct.Transport, Retry: endPatience, Consistency: wire.Linearizable})
@@ -75,6 +77,7 @@ func (t *trial) inspectLog(ctx context.Context) error {
 		}
 		clients = append(clients, c)
 	}
+
 	trust, err := trustOf(ctx, clients[0])
 	if err != nil {
 		return err
@@ -84,6 +87,7 @@ func (t *trial) inspectLog(ctx context.Context) error {
 			return err
 		}
 	}
+
 	last, err := t.oneCheckpoint(ctx)
 	if err != nil {
 		return err
@@ -97,6 +101,7 @@ func (t *trial) inspectLog(ctx context.Context) error {
 			return err
 		}
 	}
+
 	fmt.Fprintf(t.stdout, "log: all nodes have one root at size %d, %d checkpoints agree with it, and %d passports are proved\n",
 		last.Size, len(t.checkpoints.seen), len(t.court.subjects))
 	return nil
@@ -124,6 +129,7 @@ func prove(ctx context.Context, c *client.Client, trust *proof.Trust, s *history
 	if err != nil {
 		return err
 	}
+
 	missing := s.Acked()
 	if replayed := a.Record(s.ID).History(); replayed != nil {
 		for _, o := range replayed.Operations() {
@@ -146,6 +152,7 @@ func (t *trial) oneCheckpoint(ctx context.Context) (proof.Checkpoint, error) {
 			shown = append(shown, string(text))
 			failed = errors.Join(failed, err)
 		}
+
 		shown = slices.Compact(shown)
 		if len(shown) == 1 && failed == nil {
 			return proof.ParseCheckpoint(shown[0])

@@ -94,6 +94,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stderr, "chaos:", err)
 		return 2
 	}
+
 	o.stdout = stdout
 	o.err = stderr
 	if err := chaos(ctx, o); err != nil {
@@ -112,6 +113,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 		fmt.Fprintf(stderr, usage, strings.Join(names(nemesis.Kinds()), ", "), sicknessNames())
 		f.PrintDefaults()
 	}
+
 	f.DurationVar(&o.duration, "d", time.Minute, "how long faults are injected; up to three minutes more while a kind of fault is missing")
 	f.Uint64Var(&o.seed, "seed", uint64(time.Now().UnixNano()), "of the plan of faults; the same seed gives the same plan")
 	f.BoolVar(&o.netns, "netns", false, "a network namespace and a file system for each node; needs root")
@@ -127,6 +129,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	f.BoolVar(&o.goOn, "go-on", false, "go on after the first violation")
 	f.IntVar(&o.minWrites, "min-writes", -1, "acknowledged writes below which the run proves nothing; -1: five for each second")
 	f.IntVar(&o.minFaults, "min-faults", 1, "faults of each kind below which the run proves nothing")
+
 	if err := f.Parse(args); err != nil {
 		return o, err
 	}
@@ -134,6 +137,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	if f.NArg() > 0 || outOfRange {
 		return o, errors.New("expected flags only, -d, -rate and -desks above 0: see -h")
 	}
+
 	var err error
 	if o.scenes, err = parseScenes(sick); err != nil {
 		return o, err
@@ -145,6 +149,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 		o.kinds = []nemesis.Kind{}
 		o.minWrites = max(o.minWrites, 0) // each scene demands its own write
 	}
+
 	if o.minWrites < 0 {
 		o.minWrites = int(5 * o.duration.Seconds())
 	}
@@ -152,6 +157,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 		o.minWrites = 0
 		o.minFaults = 0
 	}
+
 	if kinds == "" {
 		return o, nil
 	}

@@ -77,6 +77,7 @@ func (p *pauses) prove(ctx context.Context) (passport, error) {
 	if made.id == proved.id {
 		return made, errors.New("no new passport")
 	}
+
 	b, _, err := p.client.Bundle(ctx, made.id, proof.Query{}, true)
 	if err != nil {
 		return made, err

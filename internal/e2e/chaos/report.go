@@ -22,12 +22,14 @@ func (t *trial) report() error {
 	counts := t.load.Counts()
 	acknowledged := t.court.acknowledged()
 	done := t.nemesis.Done()
+
 	w := tabwriter.NewWriter(t.stdout, 0, 0, 2, ' ', 0)
 	row := func(what string, format string, args ...any) {
 		fmt.Fprintf(w, "%s\t%s\n", what, fmt.Sprintf(format, args...))
 	}
 	row("seed", "%d", t.seed)
 	row("duration", "%v", t.lasted.Round(time.Second))
+
 	faults := 0
 	for _, kind := range t.wanted() {
 		row("fault: "+string(kind), "%d", done[kind])
@@ -41,6 +43,7 @@ func (t *trial) report() error {
 			row("ended by itself: "+n.Name, "%d, %s", times, how)
 		}
 	}
+
 	row("changes of leader", "at least %d", t.watched.seen())
 	for _, what := range load.Kinds() {
 		row("calls: "+what, "%s", outcomes(counts.Calls[what]))
@@ -50,6 +53,7 @@ func (t *trial) report() error {
 	row("operations acknowledged", "%d", acknowledged)
 	row("passports checked", "%d", subjects-undecided)
 	row("passports NOT checked", "%d", undecided)
+
 	kinds := map[history.Fault]int{}
 	for _, v := range violations {
 		kinds[v.Kind]++
@@ -61,6 +65,7 @@ func (t *trial) report() error {
 	if err := w.Flush(); err != nil {
 		return err
 	}
+
 	for _, v := range violations[:min(len(violations), 5)] {
 		fmt.Fprintf(t.stdout, "%s: %s %s\n", v.Kind, v.ID, v.Detail)
 	}
@@ -84,6 +89,7 @@ func (t *trial) verdict(violations, acknowledged, subjects, undecided int, done 
 		fmt.Fprintln(t.stdout, "a violation was expected, and is found")
 		return nil
 	}
+
 	var errs []error
 	if violations > 0 {
 		errs = append(errs, fmt.Errorf("%d violations", violations))
@@ -121,6 +127,7 @@ func (t *trial) tidy(failed bool) error {
 	if t.keep == "" && (!failed || neverBegan) {
 		return os.RemoveAll(t.dir)
 	}
+
 	dir := t.keep
 	if dir == "" {
 		dir = filepath.Join(os.TempDir(), fmt.Sprintf("dcann-chaos-%d", t.seed))
@@ -128,6 +135,7 @@ func (t *trial) tidy(failed bool) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
+
 	logs, err := filepath.Glob(filepath.Join(t.dir, "*.log"))
 	if err != nil {
 		return err
@@ -164,6 +172,7 @@ func (c *court) keep(dir string) error {
 	if len(c.violations) == 0 {
 		return nil
 	}
+
 	list, err := os.Create(filepath.Join(dir, "violations.txt"))
 	if err != nil {
 		return err
@@ -172,6 +181,7 @@ func (c *court) keep(dir string) error {
 	for _, v := range c.violations {
 		fmt.Fprintf(list, "%s: %s %s\n", v.Kind, v.ID, v.Detail)
 	}
+
 	n := 0
 	for _, s := range c.subjects {
 		if !c.guilty[s] || n == drawn {
@@ -196,6 +206,7 @@ func keepHistory(dir string, n int, s *history.Subject) error {
 		return err
 	}
 	defer list.Close()
+
 	slices.SortFunc(s.Events, func(a, b history.Event) int { return int(a.Call - b.Call) })
 	fmt.Fprintln(list, s.ID)
 	for _, e := range s.Events {

@@ -55,6 +55,7 @@ func chaos(ctx context.Context, o options) (err error) {
 	defer log.Close()
 	t.log = slog.New(slog.NewTextHandler(log, nil))
 	fmt.Fprintf(o.err, "chaos: seed %d, in %s\n", o.seed, t.dir)
+
 	failed := true
 	defer func() { err = errors.Join(err, t.tidy(failed)) }()
 	if err := t.build(ctx); err != nil {
@@ -65,6 +66,7 @@ func chaos(ctx context.Context, o options) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, t.fleet.Close()) }()
+
 	if err := t.found(ctx); err != nil {
 		return err
 	}
@@ -74,6 +76,7 @@ func chaos(ctx context.Context, o options) (err error) {
 	if err := t.inspect(ctx); err != nil {
 		return err
 	}
+
 	err = t.report()
 	failed = err != nil
 	return err
@@ -105,6 +108,7 @@ func (t *trial) found(ctx context.Context) error {
 			return err
 		}
 	}
+
 	for {
 		if leader, _ := t.fleet.Leader(ctx); leader != nil {
 			break
@@ -115,6 +119,7 @@ func (t *trial) found(ctx context.Context) error {
 		case <-time.After(50 * time.Millisecond):
 		}
 	}
+
 	r := t.fleet.Replica()
 	if _, err := t.fleet.NodeCommand(ctx, t.fleet.Nodes()[0], "join", "--replica", r.Name+"="+r.Address); err != nil {
 		return err
@@ -213,6 +218,7 @@ func (t *trial) inspect(ctx context.Context) error {
 	} else if !strings.Contains(out, fmt.Sprintf("of %d nodes", len(t.fleet.Nodes()))) {
 		t.court.add(history.Violation{Kind: history.Differ, Detail: "not all nodes were compared: " + out})
 	}
+
 	if err := t.load.Audit(ctx, t.court.subjects); err != nil {
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -222,6 +228,7 @@ func (t *trial) inspect(ctx context.Context) error {
 	if err := t.inspectLog(ctx); err != nil && ctx.Err() == nil {
 		t.court.add(history.Violation{Kind: history.WrongLog, Detail: err.Error()})
 	}
+
 	t.court.judgeAgain()
 	for _, n := range t.fleet.Nodes() {
 		if line := crash(n.LogFile()); line != "" {

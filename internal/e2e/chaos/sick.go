@@ -67,6 +67,7 @@ func (t *trial) playScenes(ctx context.Context) error {
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
 		fmt.Fprintf(t.stdout, row, s.name, p.writes.longest.Round(100*time.Millisecond), p.proofs.longest.Round(100*time.Millisecond))
+
 		well, cancel := context.WithTimeout(ctx, sickPatience)
 		t.blame(ctx, "after "+s.name, t.fleet.Well(well))
 		cancel()
@@ -90,11 +91,13 @@ func (t *trial) play(ctx context.Context, s scene) (*pauses, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	measuring, stop := context.WithCancel(ctx)
 	var work sync.WaitGroup
 	work.Go(func() { p.run(measuring) })
 	defer work.Wait()
 	defer stop()
+
 	t.log.Info("scene", "name", s.name, "node", patient.Name)
 	if s.name == busyScene {
 		return p, t.playBusy(ctx)
@@ -148,6 +151,7 @@ func (t *trial) pausesAt(ctx context.Context, first *fleet.Node) (p *pauses, err
 			urls += "," + n.URL()
 		}
 	}
+
 	p = new(pauses)
 	if p.client, err = client.New(urls, client.Options{Transport: direct.Transport}); err != nil {
 		return nil, err

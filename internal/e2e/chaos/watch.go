@@ -23,6 +23,7 @@ func (t *trial) watch(ctx context.Context) {
 	defer look.Stop()
 	tell := time.NewTicker(10 * time.Second)
 	defer tell.Stop()
+
 	for {
 		select {
 		case <-ctx.Done():
@@ -68,6 +69,7 @@ func crash(path string) string {
 		return err.Error()
 	}
 	defer f.Close()
+
 	lines := bufio.NewScanner(f)
 	lines.Buffer(nil, 1<<20)
 	for lines.Scan() {

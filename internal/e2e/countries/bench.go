@@ -108,9 +108,11 @@ func (n *network) fill(count int) []registry.ID {
 				}
 			}
 		}, func(wire.BatchLine) error { return nil })) // a refusal shows when it is resolved
+
 		for some := range slices.Chunk(first, 16) {
 			n.atOnce(len(some), func(i int) { n.accept(some[i], c) })
 		}
+
 		_, err := c.client.SubjectBundle(n.ctx, merkle.Key{}, true)
 		n.must(err)
 		n.shows(c.vault.id, c.vault.url)
@@ -170,11 +172,13 @@ func (n *network) besideCountry(signal syscall.Signal, hot []registry.ID, d time
 			n.work.Go(func() { _, _, _ = get(n.resolver.url() + wire.RecordPath(nobody)) })
 		}
 	})
+
 	var times []float64
 	for i := range singles {
 		times = append(times, n.timed(n.resolver, hot[i%len(hot)]+"?noCache=true"))
 	}
 	rate = n.rate(n.resolver, hot, d)
+
 	c.nodes[0].running.Signal(syscall.SIGCONT)
 	n.shows(c.vault.id, c.vault.url)
 	return rate, median(times)

@@ -223,6 +223,7 @@ func (a *attack) watch(p *person) {
 				fmt.Sprintf("%s, last proved by %s: %s", p.id, last.country(), e.Detail))
 			continue
 		}
+
 		a.must(wire.Decode(body, &got.record))
 		got.stale = res.Header.Get(wire.HeaderStale) == "true"
 		a.mu.Lock()
@@ -233,6 +234,7 @@ func (a *attack) watch(p *person) {
 			a.must(fmt.Errorf("WRONG ANSWER at %s: %w: %s", got.asked.Format(time.TimeOnly), err, body))
 		}
 		a.count(map[bool]string{false: "answers: fresh", true: "answers: stale, and marked"}[got.stale])
+
 		last = got
 		if got.record.Strands[0].Endpoint != nil {
 			whole = got

@@ -38,6 +38,7 @@ func (a answer) judge(history []signed, endpoint string, seen uint64, cutOff tim
 	if r.Seq >= uint64(len(history)) {
 		return errors.New("nobody has signed this")
 	}
+
 	head := history[r.Seq]
 	tooOld := a.asked.Sub(asOf) > proof.MaxAge
 	longCutOff := !cutOff.IsZero() && a.asked.Sub(cutOff) > refresh+lastFetch

@@ -71,6 +71,7 @@ func hideChange(b *proof.Bundle) {
 func (n *network) fork(l *liar) func(*proof.Bundle) {
 	b, err := l.of.client.SubjectBundle(n.ctx, merkle.Key{}, true)
 	n.must(err)
+
 	c := rogue.Must(b.Checkpoint())
 	seal := proof.Seal{Epoch: b.Seal.Epoch, Time: b.Seal.Time}
 	var p tlogproof.TLogProof
@@ -79,6 +80,7 @@ func (n *network) fork(l *liar) func(*proof.Bundle) {
 	for _, left := range p.Hashes { // the last leaf has no neighbours on its right
 		c.Root = tlog.NodeHash(left, c.Root)
 	}
+
 	signer := rogue.Registry{Origin: c.Origin,
 		LogKey: rogue.Must(wallet.ReadKey(n.path(string(l.of.code) + "/n0/" + node.CheckpointKeyFile)))}
 	p.Checkpoint = []byte(signer.Sign(c.Text()))

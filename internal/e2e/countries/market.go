@@ -49,6 +49,7 @@ func (a *attack) openMarket() {
 	m := &market{shop: grant.Signer{KeyID: "sign", Key: testkit.Key()}}
 	m.shop.ID = a.register(a.countries[1], "shop", "--sign-key sign=%s --name Shop --role recipient --domain shop.example "+
 		"--use ServicePersonalisation:PurchasesAndSpendingHabit", m.shop.Key.Public().Multikey())
+
 	_, free, err := rogue.Must(fleet.NewWires(1, false)).Addresses(0)
 	a.must(err)
 	_, port, _ := strings.Cut(free, ":")
@@ -56,12 +57,14 @@ func (a *attack) openMarket() {
 	key := a.newKey()
 	id := a.register(a.countries[0], "gate", "--sign-key %s --name Gate --role provider --endpoint %s", key, url)
 	a.shows(id, `"status":"active","epoch"`)
+
 	m.process = &process{name: "gate", place: onHost, address: "127.0.0.1:" + port}
 	m.process.args = strings.Fields(fmt.Sprintf("gate --provider %s --data gate --min-free 32MiB --max-deposits 100000 "+
 		"--refresh %s --http %s%s --sign-key %s", id, refresh, m.process.address, follow, key))
 	a.market = m
 	a.processes = append(a.processes, m.process)
 	a.restartGate(func() {})
+
 	m.gate, err = gates.Discover(a.ctx, id, &registry.Record{Endpoints: []registry.Endpoint{{URL: url}}}, direct.Transport)
 	a.must(err)
 }
@@ -103,17 +106,20 @@ func (a *attack) newCustomer(p *person) *customer {
 			{ID: c.grants.KeyID, Key: c.grants.Key.Public().Multikey(), Use: []registry.Use{registry.UseGrant}}}
 	})
 	a.shows(p.id, auth.KeyID)
+
 	a.until("a place", func() error {
 		place, err := c.session.Place(a.ctx, "orders", "")
 		c.path = place.Path
 		return err
 	})
+
 	d := rogue.Must(registry.NewDisclosure(registry.Strand{ID: "orders", Provider: a.market.gate.Provider, Path: c.path,
 		Visibility: registry.Granted, Class: []string{purchases}}))
 	a.operate(p, registry.Update, "", func(r *registry.Record) {
 		r.Strands = slices.Sorted(slices.Values(slices.Concat(r.Strands, []registry.Digest{d.Digest})))
 	})
 	a.shows(p.id, string(d.Digest))
+
 	a.until("a file", func() error {
 		if _, err := c.session.Disclose(a.ctx, "orders", d.Text); err != nil {
 			return err
@@ -164,10 +170,12 @@ func (a *attack) use(c *customer, g *grant.Grant, zone *federation.Follower) err
 	if err != nil {
 		return err
 	}
+
 	for end := time.Now().Add(random.N(time.Minute)); !a.over.Load() && time.Now().Before(end); {
 		a.read(c, access, false)
 		a.sleep(random.N(400 * time.Millisecond))
 	}
+
 	a.until("a revocation", func() error {
 		asked := time.Now()
 		_, err := c.session.Revoke(a.ctx, g.Name)

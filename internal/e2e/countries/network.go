@@ -77,6 +77,7 @@ func withNetwork(ctx context.Context, netns bool, binary string, play func(*netw
 	if n.dir, err = os.MkdirTemp("", "dcann-countries."); err != nil {
 		return err
 	}
+
 	n.ctx, n.fail = context.WithCancelCause(ctx)
 	n.work.Go(func() {
 		if binary == "" {
@@ -87,6 +88,7 @@ func withNetwork(ctx context.Context, netns bool, binary string, play func(*netw
 		play(n)
 	})
 	n.work.Wait()
+
 	for _, p := range n.processes {
 		p.kill()
 	}
@@ -217,6 +219,7 @@ func (n *network) addCountry(nodes int) *country {
 	}
 	n.dcann("cluster init --dir %s --country %[1]s --log-host %[1]s.example "+
 		"--recovery-window 2s --per-hour 1000 --per-day 1000%s", c.code, members)
+
 	var err error
 	c.client, err = client.New(strings.Join(urls, ","),
 		client.Options{Transport: direct.Transport, Retry: 3 * time.Minute, Consistency: wire.Linearizable})
@@ -233,6 +236,7 @@ func (n *network) begin(entry func(*country) string, zone, resolver string) {
 		n.must(os.WriteFile(n.path(string(c.code)+".json"), []byte(text), 0o600))
 		zone += fmt.Sprintf(" --country %s.json", c.code)
 	}
+
 	for _, key := range []string{"anna", "ben", "online"} {
 		n.dcann("key new --out %s.pem", key)
 	}
@@ -241,6 +245,7 @@ func (n *network) begin(entry func(*country) string, zone, resolver string) {
 	n.dcann("zone sign --key anna.pem first.json")
 	n.dcann("zone sign --key ben.pem first.json")
 	n.dcann("zone publish --dir zone --key online.pem first.json")
+
 	n.resolver = n.add("resolver", "resolver --data resolver --min-free 32MiB --misses-per-second=-1 %s --listen", resolver)
 	for _, p := range n.processes {
 		n.start(p)

@@ -110,6 +110,7 @@ func (n *network) operate(p *person, act registry.Act, to registry.Country, edit
 	}
 	op := rogue.Must(registry.Content{Act: act, ID: p.id, Prev: head.Name, Seq: head.Seq + 1, Iat: time.Now().Unix(),
 		To: to, Record: &record}.Sign(p.key))
+
 	p.mu.Lock()
 	p.signed = append(p.signed, signed{Operation: op, in: p.home.code})
 	p.mu.Unlock()
@@ -117,6 +118,7 @@ func (n *network) operate(p *person, act registry.Act, to registry.Country, edit
 	if _, err := p.home.client.Submit(n.ctx, op.Bytes()); to == "" || !errors.Is(err, registry.Misdirected) {
 		n.must(err)
 	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.signed[op.Seq].acknowledged = time.Now()
@@ -132,6 +134,7 @@ func (n *network) rotate(p *person) {
 // move takes all steps of a move, whatever crashes meanwhile.
 func (n *network) move(p *person, to *country) {
 	n.operate(p, registry.Transfer, to.code)
+
 	var arrival string
 	n.until("the arrival of "+string(p.id), func() error {
 		closing, err := wallet.FetchClosing(nil,
@@ -145,6 +148,7 @@ func (n *network) move(p *person, to *country) {
 		}
 		return err
 	})
+
 	n.until("the departure of "+string(p.id), func() error {
 		there, err := to.client.SubjectBundle(n.ctx, merkle.RecordKey(string(p.id)), true)
 		if err == nil {
@@ -152,6 +156,7 @@ func (n *network) move(p *person, to *country) {
 		}
 		return err
 	})
+
 	p.home = to
 	n.checkOneHome(p)
 }

@@ -175,14 +175,17 @@ func (a *attack) leave(c *country) {
 	stays := a.leavers[0]
 	movers := a.leavers[1:]
 	refused := wire.ProblemBase + string(registry.Suspended)
+
 	end := a.excuses.begin(excuse{cause: suspended, country: c.code})
 	a.decide("--status %s=suspended", c.code)
 	a.shows(stays.id, refused)
+
 	a.decide("--status %s=leaving", c.code)
 	a.shows(stays.id, stays.endpoint())
 	end()
 	a.nodesFollow() // or they refuse the moves
 	a.atOnce(len(movers), func(i int) { a.relocate(movers[i], a.countries[0]) })
+
 	a.excuses.begin(excuse{cause: suspended, country: c.code})
 	a.decide("--status %s=left", c.code)
 	a.shows(stays.id, refused)

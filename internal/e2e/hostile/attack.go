@@ -76,6 +76,7 @@ func startAttack(ctx context.Context, f *fleet.Fleet, ids []registry.ID, o optio
 	if err != nil {
 		return nil, err
 	}
+
 	self, err := os.Executable()
 	if err != nil {
 		return nil, err
@@ -159,6 +160,7 @@ func attack(ctx context.Context, in io.Reader, out io.Writer) error {
 	if err := from.Decode(&l.plan); err != nil {
 		return err
 	}
+
 	chosen := slices.DeleteFunc(slices.Clone(sorts), func(s sort) bool { return !slices.Contains(l.Sorts, s.name) })
 	tallies := make([]tally, len(chosen))
 	ctx, cancel := context.WithCancel(ctx)
@@ -178,12 +180,14 @@ func attack(ctx context.Context, in io.Reader, out io.Writer) error {
 			}
 		})
 	}
+
 	_, _ = io.Copy(io.Discard, in)
 	done := deeds{Taken: l.taken.Load()}
 	for i := range tallies {
 		t := &tallies[i]
 		done.Sorts = append(done.Sorts, deed{t.name, t.clients, t.opened.Load(), t.open.Load(), t.answered.Load(), t.received.Load()})
 	}
+
 	cancel()
 	all.Wait()
 	return json.NewEncoder(out).Encode(done)

@@ -31,6 +31,7 @@ func fill(ctx context.Context, c *client.Client) ([]registry.ID, error) {
 		ids = append(ids, op.ID)
 		made = append(made, op.Bytes())
 	}
+
 	var refused error
 	err := c.SubmitBatch(ctx, slices.Values(made), func(l wire.BatchLine) error {
 		if l.Problem != nil {

@@ -63,6 +63,7 @@ func (h *honest) measure(ctx context.Context, lasts time.Duration, say func(form
 	h.reads = nil
 	h.writes = nil
 	h.refused = nil
+
 	began := time.Now()
 	end := time.After(lasts)
 	read := time.NewTicker(readEvery)
@@ -71,6 +72,7 @@ func (h *honest) measure(ctx context.Context, lasts time.Duration, say func(form
 	defer read.Stop()
 	defer write.Stop()
 	defer tell.Stop()
+
 	var toldReads, toldWrites int
 	var all sync.WaitGroup
 	for i := 0; ; i++ {

@@ -73,6 +73,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stderr, "hostile:", err)
 		return 2
 	}
+
 	o.stdout = stdout
 	o.stderr = stderr
 	if err := trial(ctx, o); err != nil {
@@ -91,6 +92,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 		fmt.Fprint(stderr, usage)
 		f.PrintDefaults()
 	}
+
 	f.IntVar(&o.clients, "n", 10_000, "hostile clients at a time, of all sorts together")
 	f.IntVar(&o.addresses, "addresses", 250, "network addresses that they come from, up to 60000")
 	f.DurationVar(&o.duration, "d", 10*time.Minute, "how long they are there")
@@ -102,12 +104,14 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	if err := f.Parse(args); err != nil {
 		return o, err
 	}
+
 	if only != "" {
 		o.sorts = slices.DeleteFunc(slices.Clone(sorts), func(s sort) bool { return !slices.Contains(strings.Split(only, ","), s.name) })
 		if len(o.sorts) != strings.Count(only, ",")+1 {
 			return o, fmt.Errorf("-only %q: expected some of %s", only, strings.Join(names(sorts), ", "))
 		}
 	}
+
 	countsInRange := o.clients >= len(o.sorts) && o.addresses >= 1 && o.addresses <= 60_000
 	timesInRange := o.duration > 0 && o.calm > 0
 	if f.NArg() > 0 || !countsInRange || !timesInRange {

@@ -34,6 +34,7 @@ func trial(ctx context.Context, o options) (err error) {
 		}
 		err = errors.Join(err, os.RemoveAll(dir))
 	}()
+
 	if o.binary == "" {
 		o.binary = filepath.Join(dir, "dcann")
 		if err := proc.Build(ctx, o.binary, ""); err != nil {
@@ -53,6 +54,7 @@ func trial(ctx context.Context, o options) (err error) {
 	if err != nil {
 		return err
 	}
+
 	say := func(format string, args ...any) { fmt.Fprintf(o.stderr, "hostile: "+format+"\n", args...) }
 	if err := prefer(); err != nil {
 		say("the honest client waits for a processor like all others, which counts as time of the nodes: %v", err)
@@ -62,6 +64,7 @@ func trial(ctx context.Context, o options) (err error) {
 	if err != nil {
 		return err
 	}
+
 	_, before := f.Leader(ctx)
 	say("beside %d hostile clients from %d addresses, for %v", o.clients, o.addresses, o.duration)
 	attackers, err := startAttack(ctx, f, ids, o)
@@ -73,6 +76,7 @@ func trial(ctx context.Context, o options) (err error) {
 	if err := errors.Join(err, failure); err != nil {
 		return err
 	}
+
 	_, after := f.Leader(ctx)
 	err = report(f, o, done, alone, beside, after-before)
 	failed = err != nil
@@ -84,6 +88,7 @@ func trial(ctx context.Context, o options) (err error) {
 func prepare(ctx context.Context, f *fleet.Fleet) (*honest, []registry.ID, error) {
 	ctx, cancel := context.WithTimeout(ctx, startPatience)
 	defer cancel()
+
 	h := new(honest)
 	var urls []string
 	for _, n := range f.VoterNodes() {
@@ -97,6 +102,7 @@ func prepare(ctx context.Context, f *fleet.Fleet) (*honest, []registry.ID, error
 		h.clients = append(h.clients, c)
 		urls = append(urls, n.URL())
 	}
+
 	for _, n := range f.VoterNodes() {
 		for !n.Ready(ctx) {
 			select {
@@ -106,6 +112,7 @@ func prepare(ctx context.Context, f *fleet.Fleet) (*honest, []registry.ID, error
 			}
 		}
 	}
+
 	all, err := client.New(strings.Join(urls, ","), client.Options{Retry: startPatience})
 	if err != nil {
 		return nil, nil, err
@@ -125,6 +132,7 @@ func report(f *fleet.Fleet, o options, done deeds, alone, beside figures, terms 
 	fmt.Fprintf(w, "a write, 99th percentile\t%v\t%v\n", alone.write.Round(time.Microsecond), beside.write.Round(time.Microsecond))
 	fmt.Fprintf(w, "refused\t%d\t%d\n", len(alone.refused), len(beside.refused))
 	fmt.Fprintf(w, "changes of leader\t\t%d\n", terms)
+
 	var errs []error
 	bad := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
 	for _, n := range f.VoterNodes() {
@@ -140,6 +148,7 @@ func report(f *fleet.Fleet, o options, done deeds, alone, beside figures, terms 
 			bad("%s ended by itself: %v", n.Name, ends)
 		}
 	}
+
 	fmt.Fprint(w, "\nhostile clients\tclients\tconnections\topen at the end\tanswered\tread\n")
 	for _, d := range done.Sorts {
 		fmt.Fprintf(w, "%s\t%d\t%d\t%d\t%d\t%d KiB\n", d.Name, d.Clients, d.Opened, d.Open, d.Answered, d.Received>>10)
@@ -150,6 +159,7 @@ func report(f *fleet.Fleet, o options, done deeds, alone, beside figures, terms 
 	if err := w.Flush(); err != nil {
 		return err
 	}
+
 	if terms > 0 {
 		bad("the leader lost its leadership")
 	}

@@ -64,6 +64,7 @@ func (h *hostile) dial(ctx context.Context, address string, window int) (net.Con
 			return errors.Join(err, failed)
 		}
 	}
+
 	conn, err := d.DialContext(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
@@ -144,6 +145,7 @@ func (h *hostile) ignore(ctx context.Context, request string) error {
 		return err
 	}
 	defer conn.Close()
+
 	if _, err := io.WriteString(conn, request); err != nil {
 		return err
 	}
@@ -192,6 +194,7 @@ func forge(ctx context.Context, h *hostile) error {
 	if _, err := io.WriteString(conn, head(wire.PathOperations, wire.TypeOperation, len(h.load.Forged))+string(h.load.Forged)); err != nil {
 		return err
 	}
+
 	res, err := http.ReadResponse(bufio.NewReader(conn), nil)
 	if err != nil {
 		return err

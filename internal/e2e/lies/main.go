@@ -41,6 +41,7 @@ func run(ctx context.Context, dcann, dir, only string) (err error) {
 	if err != nil {
 		return err
 	}
+
 	n := 0
 	for i, l := range lies {
 		if !strings.Contains(l.name, only) {
@@ -57,6 +58,7 @@ func run(ctx context.Context, dcann, dir, only string) (err error) {
 		n += min(len(l.proves), 1)
 		fmt.Println()
 	}
+
 	fmt.Printf("%d lies were caught. Each was proved from two files: dcann evidence --trust trust.txt FILE\n", n)
 	return nil
 }
@@ -68,6 +70,7 @@ func (s *stage) play(l lie) {
 	if s.err != nil {
 		return
 	}
+
 	v := l.tell(s, r)
 	parties := []party{witness, auditor, company, newcomer}
 	if l.secret {
@@ -75,6 +78,7 @@ func (s *stage) play(l lie) {
 		s.demand(newcomer, "none")
 		parties = []party{newcomer}
 	}
+
 	for _, p := range parties {
 		began := time.Now()
 		refusal := s.present(&v, p, r.Alice)

@@ -68,6 +68,7 @@ func (s *stage) start(p party, args ...string) {
 		return
 	}
 	s.stop[p] = server.Close
+
 	s.check(server.Await(s.ctx, testkit.Condition("the "+string(p), func() bool { return readyLine.MatchString(server.Log()) })))
 	if ready := readyLine.FindStringSubmatch(server.Log()); ready != nil {
 		s.urls[p] = ready[1]

@@ -57,6 +57,7 @@ func (r Release) Tree(ctx context.Context) (string, error) {
 		if err != nil {
 			return fmt.Errorf("release %s is made from the git history, so run this in a clone: %w", r, err)
 		}
+
 		archive := dir + ".tar"
 		defer os.Remove(archive)
 		if _, err := run(ctx, top, "git", "archive", "--output", archive, string(r)); err != nil {
@@ -97,6 +98,7 @@ func (r Release) cached(name string, create func(path string) error) (string, er
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return "", err
 	}
+
 	unlock, err := lockedfile.MutexAt(path + ".lock").Lock()
 	if err != nil {
 		return "", err
@@ -105,6 +107,7 @@ func (r Release) cached(name string, create func(path string) error) (string, er
 	if _, err := os.Stat(path); err == nil {
 		return path, nil
 	}
+
 	partial := path + ".partial"
 	if err := os.RemoveAll(partial); err != nil {
 		return "", err

@@ -42,6 +42,7 @@ func run(data string, readers, reads int) error {
 	if err != nil || reads == 0 {
 		return err
 	}
+
 	// A goroutine that waits for the disk can keep its processor. So each has one.
 	runtime.GOMAXPROCS(readers)
 	failed := make([]error, readers)
@@ -56,6 +57,7 @@ func run(data string, readers, reads int) error {
 		})
 	}
 	all.Wait()
+
 	fmt.Printf("%.0f\n", float64(reads)/time.Since(start).Seconds())
 	return errors.Join(failed...)
 }
@@ -79,6 +81,7 @@ func open(data string) (blocks []block, err error) {
 	if err != nil || len(names) == 0 {
 		return nil, fmt.Errorf("%q: expected the data directory of a node", data)
 	}
+
 	for _, name := range names {
 		f, err := os.Open(name)
 		if errors.Is(err, os.ErrNotExist) {
@@ -91,6 +94,7 @@ func open(data string) (blocks []block, err error) {
 		if err != nil {
 			return nil, err
 		}
+
 		// The second advice is Pebble's: no read-ahead.
 		if err := errors.Join(unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED), unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_RANDOM)); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)

@@ -55,6 +55,7 @@ func run(ctx context.Context, args []string) error {
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
+
 	e := echo.New()
 	if *id != "" {
 		resolved, err := fetch(ctx, *node+"/1.0/identifiers/"+*id)
@@ -70,6 +71,7 @@ func run(ctx context.Context, args []string) error {
 		}
 		e.POST("/v1/operations", written.swallow)
 	}
+
 	listener, err := net.Listen("tcp", *listen)
 	if err != nil {
 		return err
@@ -78,6 +80,7 @@ func run(ctx context.Context, args []string) error {
 	fmt.Println("http://" + listener.Addr().String())
 	done := make(chan error, 1)
 	go func() { done <- server.Serve(listener) }()
+
 	select {
 	case <-ctx.Done():
 		err = server.Close()
@@ -144,6 +147,7 @@ func take(answer *http.Response, want int) (*sample, error) {
 	if answer.StatusCode != want {
 		return nil, fmt.Errorf("the node answered %d, expected %d: %.300s", answer.StatusCode, want, body)
 	}
+
 	header := http.Header{}
 	for name, values := range answer.Header {
 		if !slices.Contains(hop, name) {

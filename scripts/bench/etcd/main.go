@@ -76,6 +76,7 @@ func load(node string, conns, size int, duration time.Duration) report {
 	start := time.Now()
 	ctx, cancel := context.WithDeadline(context.Background(), start.Add(duration))
 	defer cancel()
+
 	for i := range conns {
 		all.Go(func() {
 			c := newConn(node)
@@ -91,6 +92,7 @@ func load(node string, conns, size int, duration time.Duration) report {
 					failed[err.Error()]++
 				}
 			}
+
 			mu.Lock()
 			defer mu.Unlock()
 			total.Requests += done
@@ -100,6 +102,7 @@ func load(node string, conns, size int, duration time.Duration) report {
 		})
 	}
 	all.Wait()
+
 	total.Seconds = time.Since(start).Seconds()
 	total.PerSecond = float64(total.Requests) / total.Seconds
 	return total
@@ -125,6 +128,7 @@ func (c *conn) put(ctx context.Context, key, value []byte) error {
 	b = append(binary.AppendUvarint(append(b, 2<<3|2), uint64(len(value))), value...)
 	binary.BigEndian.PutUint32(b[1:], uint32(len(b)-5))
 	c.body = b
+
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, c.url, bytes.NewReader(b))
 	if err != nil {
 		return err
@@ -139,6 +143,7 @@ func (c *conn) put(ctx context.Context, key, value []byte) error {
 	if _, err := io.Copy(io.Discard, answer.Body); err != nil {
 		return err
 	}
+
 	status := answer.Trailer.Get("Grpc-Status")
 	if status == "" { // an answer without a message has no trailer
 		status = answer.Header.Get("Grpc-Status")

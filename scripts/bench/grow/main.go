@@ -56,6 +56,7 @@ func run(data string, provider registry.ID, n, sample int) (err error) {
 	if s.Policy() == nil {
 		return fmt.Errorf("%s has no policy yet: run the node on it once", data)
 	}
+
 	now := time.Now()
 	people, err := newPopulation(s.Policy().Country, provider, now.Unix())
 	if err != nil {
@@ -65,6 +66,7 @@ func run(data string, provider registry.ID, n, sample int) (err error) {
 	if err := w.create(people, n, sample); err != nil {
 		return err
 	}
+
 	log.Print("sealing")
 	if _, err := w.apply(state.SealProposal().Command()); err != nil {
 		return err
@@ -98,6 +100,7 @@ func (w *writer) create(people *population, n, sample int) error {
 		if err != nil {
 			return err
 		}
+
 		for i, r := range results {
 			if chunk[i].number < uint64(sample) {
 				fmt.Fprintln(out, r.ID)

@@ -31,6 +31,7 @@ func run(ctx context.Context, host, file string) error {
 	if err != nil {
 		return err
 	}
+
 	name := filepath.Base(file)
 	if err := client.MakeBucket(ctx, name, minio.MakeBucketOptions{}); err != nil {
 		return fmt.Errorf("make the bucket %s: %w", name, err)
@@ -38,6 +39,7 @@ func run(ctx context.Context, host, file string) error {
 	if _, err := client.FPutObject(ctx, name, name, file, minio.PutObjectOptions{}); err != nil {
 		return fmt.Errorf("upload %s: %w", file, err)
 	}
+
 	url, err := client.PresignedGetObject(ctx, name, name, 24*time.Hour, nil)
 	if err != nil {
 		return err

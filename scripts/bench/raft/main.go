@@ -63,6 +63,7 @@ func run(ctx context.Context, args []string) error {
 	warmUp := flags.Duration("warm-up", time.Second, "how long is not, before")
 	inFlight := flags.Int("inflight", 4, "entries proposed and not yet committed; a node has 4 under way")
 	member := flags.String("member", "", "what this program calls itself with: one of the three")
+
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
@@ -73,6 +74,7 @@ func run(ctx context.Context, args []string) error {
 	if *member != "" {
 		return serve(ctx, *dir, *member, os.Stdin, os.Stdout)
 	}
+
 	if err := certify(*dir); err != nil {
 		return err
 	}
@@ -80,6 +82,7 @@ func run(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
+
 	text, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {
 		return err
@@ -99,6 +102,7 @@ func certify(dir string) error {
 	if err != nil {
 		return err
 	}
+
 	for _, name := range names {
 		home := filepath.Join(dir, name)
 		if err := os.MkdirAll(home, 0o700); err != nil {

@@ -139,6 +139,7 @@ func startRaft(dir, name string, members map[string]string, mesh *peer.Mesh, db 
 	c.NoSnapshotRestoreOnStart = true
 	c.NoLegacyTelemetry = true
 	c.Logger = logger
+
 	trans := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		ServerAddressProvider: book(members), Stream: mesh.Raft(), MaxPool: transportPool, MaxRPCsInFlight: cluster.MaxRPCsInFlight,
 		Timeout: transportWait, Logger: logger, MsgpackUseNewTimeFormat: true,
@@ -147,6 +148,7 @@ func startRaft(dir, name string, members map[string]string, mesh *peer.Mesh, db 
 	if err != nil {
 		return nil, err
 	}
+
 	begun, err := raft.HasExistingState(db, db, snapshots)
 	if err != nil {
 		return nil, err
@@ -160,6 +162,7 @@ func startRaft(dir, name string, members map[string]string, mesh *peer.Mesh, db 
 			return nil, err
 		}
 	}
+
 	cache, err := raft.NewLogCache(logCacheEntries, db)
 	if err != nil {
 		return nil, err
@@ -173,6 +176,7 @@ func lead(ctx context.Context, r *raft.Raft, l load) message {
 	for i := range entry {
 		entry[i] = byte(i * 131)
 	}
+
 	begin := time.Now().Add(l.WarmUp)
 	end := begin.Add(l.Duration)
 	took := make([][]time.Duration, l.InFlight)
@@ -199,6 +203,7 @@ func lead(ctx context.Context, r *raft.Raft, l load) message {
 	if err := errors.Join(errs...); err != nil {
 		return message{Error: err.Error()}
 	}
+
 	entries := slices.Concat(took...)
 	if len(entries) == 0 {
 		return message{Error: "not one entry was committed"}

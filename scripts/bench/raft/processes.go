@@ -45,6 +45,7 @@ func start(ctx context.Context, dir, name string) (*process, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	cmd := exec.CommandContext(ctx, self, "-dir", filepath.Join(dir, name), "-member", name)
 	p := &process{name: name}
 	if p.in, err = cmd.StdinPipe(); err != nil {
@@ -98,6 +99,7 @@ func measure(ctx context.Context, dir string, l load) (r *report, err error) {
 	defer cancel()
 	var all []*process
 	defer func() { err = errors.Join(err, end(all, err != nil)) }()
+
 	members := map[string]string{}
 	for _, name := range names {
 		p, err := start(ctx, dir, name)
@@ -111,6 +113,7 @@ func measure(ctx context.Context, dir string, l load) (r *report, err error) {
 		}
 		members[name] = m.Address
 	}
+
 	for _, p := range all {
 		if err := p.say(message{Members: members}); err != nil {
 			return nil, err
@@ -144,6 +147,7 @@ func drive(ctx context.Context, all []*process, l load) (*report, error) {
 			}
 		}()
 	}
+
 	var leader *process
 	for {
 		select {

@@ -21,6 +21,7 @@ func main() {
 	}
 	message := make([]byte, messageSize)
 	signature := ed25519.Sign(private, message)
+
 	n := 0
 	before := processorTime()
 	for start := time.Now(); time.Since(start) < time.Second; n++ {

@@ -29,6 +29,7 @@ func ask(ctx context.Context, socket, method, path string, question, answer any)
 			return new(net.Dialer).DialContext(ctx, "unix", socket)
 		},
 	}}
+
 	var body []byte
 	if question != nil {
 		var err error
@@ -40,6 +41,7 @@ func ask(ctx context.Context, socket, method, path string, question, answer any)
 	if err != nil {
 		return err
 	}
+
 	res, err := client.Do(req)
 	if err != nil {
 		return err
@@ -54,6 +56,7 @@ func ask(ctx context.Context, socket, method, path string, question, answer any)
 	case answer == nil:
 		return nil
 	}
+
 	if raw, ok := answer.(*[]byte); ok {
 		*raw = text
 		return nil
@@ -108,6 +111,7 @@ func (f *Fleet) Leader(ctx context.Context) (*Node, uint64) {
 			answers <- said{o, err == nil}
 		}()
 	}
+
 	var leader *Node
 	var term uint64
 	for range f.nodes {
@@ -168,6 +172,7 @@ func (f *Fleet) missing(ctx context.Context) string {
 	if err != nil {
 		return err.Error()
 	}
+
 	status := map[string]wire.NodeStatus{}
 	for _, s := range o.Nodes {
 		status[s.Name] = s

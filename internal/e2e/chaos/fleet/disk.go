@@ -72,6 +72,7 @@ func (d *disk) attach() error {
 		case time.Since(began) > attachPatience:
 			return fmt.Errorf("write to %s, just mounted: %w", d.mount, err)
 		}
+
 		if err := d.detach(); err != nil {
 			return err
 		}
@@ -113,6 +114,7 @@ func (d *disk) freeze() error {
 	if d.frozen {
 		return nil
 	}
+
 	cancel, err := proc.AtExit("fsfreeze", "--unfreeze", d.mount) // not even SIGKILL ends a process that waits for the disk
 	if err != nil {
 		return err
@@ -170,6 +172,7 @@ func (d *disk) fill(left int64) error {
 	if d.frozen {
 		return fmt.Errorf("fill %s: it is frozen", d.mount)
 	}
+
 	var st unix.Statfs_t
 	if err := unix.Statfs(d.mount, &st); err != nil {
 		return err
@@ -179,6 +182,7 @@ func (d *disk) fill(left int64) error {
 		return err
 	}
 	defer f.Close()
+
 	size := int64(st.Bavail)*st.Bsize - left
 	// Not every free block can hold data: the file's own metadata take some.
 	for ; size > 0; size -= 1 << 20 {
@@ -201,6 +205,7 @@ func (d *disk) free() error {
 	} else if err != nil {
 		return err
 	}
+
 	dir, err := os.Open(d.mount)
 	if err != nil {
 		return err

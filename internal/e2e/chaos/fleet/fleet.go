@@ -55,6 +55,7 @@ func New(ctx context.Context, c Config) (f *Fleet, err error) {
 			err = errors.Join(err, f.Close())
 		}
 	}()
+
 	if f.clocks, err = builtForChaos(c.Binary); err != nil {
 		return f, err
 	}
@@ -63,6 +64,7 @@ func New(ctx context.Context, c Config) (f *Fleet, err error) {
 		f.wires = nil
 		return f, err
 	}
+
 	args := []string{"cluster", "init", "--dir", f.path("d"), "--country", string(Country)}
 	for i := range Voters + 1 {
 		n := &Node{fleet: f, number: i, Name: fmt.Sprintf("n%d", i+1), Replica: i == Voters}
@@ -80,6 +82,7 @@ func New(ctx context.Context, c Config) (f *Fleet, err error) {
 	if _, err := f.Command(ctx, args...); err != nil {
 		return f, err
 	}
+
 	for _, n := range f.nodes {
 		if err := os.MkdirAll(n.dir, 0o700); err != nil {
 			return f, err
@@ -166,6 +169,7 @@ func (f *Fleet) Close() (err error) {
 			n.Kill()
 		}
 		f.guards.Wait()
+
 		for _, n := range f.nodes {
 			if n.disk != nil {
 				errs = append(errs, n.disk.close())

@@ -35,6 +35,7 @@ func (n *Node) pipeLog() (*os.File, error) {
 	if _, err := unix.FcntlInt(w.Fd(), unix.F_SETPIPE_SZ, logPipeSize); err != nil {
 		return nil, errors.Join(err, r.Close(), w.Close(), file.Close())
 	}
+
 	n.fleet.guards.Go(func() {
 		defer file.Close()
 		defer r.Close()

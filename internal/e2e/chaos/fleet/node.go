@@ -74,6 +74,7 @@ func (n *Node) spawn() error {
 	if err != nil {
 		return err
 	}
+
 	cmd := n.command(n.number)
 	cmd.Stdout = log
 	cmd.Stderr = log
@@ -81,6 +82,7 @@ func (n *Node) spawn() error {
 	if err != nil {
 		return errors.Join(fmt.Errorf("%s: %w", n.Name, err), log.Close())
 	}
+
 	gone := make(chan struct{})
 	n.process = p
 	n.gone = gone
@@ -109,6 +111,7 @@ func (n *Node) command(place int, env ...string) *exec.Cmd {
 func (n *Node) supervise(p *proc.Process, cmd *exec.Cmd, gone chan struct{}) {
 	<-p.Done()
 	p.Close()
+
 	n.mu.Lock()
 	_ = n.log.Close()
 	n.process = nil
@@ -123,12 +126,14 @@ func (n *Node) supervise(p *proc.Process, cmd *exec.Cmd, gone chan struct{}) {
 	}
 	n.mu.Unlock()
 	close(gone)
+
 	if unasked {
 		n.fleet.config.Log.Warn("a node has ended by itself", "node", n.Name, "how", cmd.ProcessState.String())
 	}
 	if !again || !n.fleet.sleep(restartDelay) {
 		return
 	}
+
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.wanted && n.process == nil && n.held == 0 {
@@ -190,6 +195,7 @@ func (n *Node) state() byte {
 	if n.process == nil {
 		return 0
 	}
+
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", n.process.Pid()))
 	if err != nil {
 		return 0
@@ -232,10 +238,12 @@ func (n *Node) atRest(do func() error) error {
 	n.mu.Lock()
 	n.held++
 	n.mu.Unlock()
+
 	n.Kill()
 	n.disks.Lock()
 	err := do()
 	n.disks.Unlock()
+
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.held--
@@ -252,6 +260,7 @@ func (n *Node) MostMemory() (int64, error) {
 	if n.process == nil {
 		return 0, fmt.Errorf("%s does not run", n.Name)
 	}
+
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.process.Pid()))
 	if err != nil {
 		return 0, err
@@ -273,6 +282,7 @@ func (n *Node) Dying() bool {
 	if n.process == nil {
 		return false
 	}
+
 	threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", n.process.Pid()))
 	if err != nil || len(threads) == 0 {
 		return false

@@ -33,6 +33,7 @@ func (n *Node) StarveOfDescriptors(starve bool) error {
 	if n.process == nil {
 		return nil
 	}
+
 	var limit unix.Rlimit
 	err := unix.Prlimit(n.process.Pid(), unix.RLIMIT_NOFILE, nil, &limit)
 	if err == nil {

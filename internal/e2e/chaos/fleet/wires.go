@@ -90,6 +90,7 @@ func (n *namespaces) build() error {
 			[]string{"-n", n.name(i), "link", "set", "eth0", "up"},
 		)
 	}
+
 	for _, s := range steps {
 		if _, err := run("ip", s...); err != nil {
 			return err

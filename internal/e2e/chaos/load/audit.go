@@ -22,6 +22,7 @@ const auditors = 16
 func (l *Load) Audit(ctx context.Context, subjects []*history.Subject) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
+
 	work := make(chan *history.Subject)
 	var all sync.WaitGroup
 	for range auditors {
@@ -33,6 +34,7 @@ func (l *Load) Audit(ctx context.Context, subjects []*history.Subject) error {
 			}
 		})
 	}
+
 	for _, s := range subjects {
 		if ctx.Err() != nil {
 			break
@@ -62,6 +64,7 @@ func (l *Load) audit(ctx context.Context, s *history.Subject) error {
 				l.config.Violation(v)
 			}
 		}
+
 		e := history.Event{Client: auditor}
 		err = l.lastRead(ctx, n, s, &e)
 		if err != nil {
@@ -85,6 +88,7 @@ func (l *Load) lastRead(ctx context.Context, n Node, s *history.Subject, e *hist
 		if err == nil && e.Outcome != history.Unknown {
 			return nil
 		}
+
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)

@@ -72,6 +72,7 @@ func (c *caller) submit(ctx context.Context, n Node, op *registry.Operation, e *
 	e.Action = history.Submit
 	e.Op = op.Name
 	e.Prev = op.Prev
+
 	var done wire.Submitted
 	err := c.call(ctx, http.MethodPost, n, wire.PathOperations, op.Bytes(), e, &done)
 	if err != nil || e.Outcome != history.OK {
@@ -95,6 +96,7 @@ func (c *caller) read(ctx context.Context, n Node, id registry.ID, level wire.Co
 	if minIndex > 0 {
 		q.Set(wire.ParamMinIndex, strconv.FormatUint(minIndex, 10))
 	}
+
 	var r wire.Record
 	err := c.call(ctx, http.MethodGet, n, wire.RecordPath(id)+"?"+q.Encode(), nil, e, &r)
 	if err != nil || e.Outcome != history.OK {
@@ -123,6 +125,7 @@ func (c *caller) history(ctx context.Context, n Node, id registry.ID) (map[regis
 		}
 		return nil, fmt.Errorf("%s: the operations of %s: %s %s", n.Name, id, e.Outcome, e.Refusal)
 	}
+
 	ops := map[registry.OpID]wire.HistoryEntry{}
 	for _, o := range page.Operations {
 		ops[o.Op] = o
@@ -143,6 +146,7 @@ func (c *caller) call(ctx context.Context, method string, n Node, path string, b
 	e.Return = history.Open
 	e.Skew = c.skew()
 	e.Outcome = history.Unknown
+
 	req, err := http.NewRequestWithContext(ctx, method, n.URL+path, bytes.NewReader(body))
 	if err != nil {
 		return err
@@ -150,6 +154,7 @@ func (c *caller) call(ctx context.Context, method string, n Node, path string, b
 	if body != nil {
 		req.Header.Set("Content-Type", wire.TypeOperation)
 	}
+
 	c.owed[n.Name].Add(1)
 	defer c.owed[n.Name].Add(-1)
 	res, err := c.http.Do(req)
@@ -165,6 +170,7 @@ func (c *caller) call(ctx context.Context, method string, n Node, path string, b
 	if err != nil {
 		return nil
 	}
+
 	returned := c.now()
 	if index, err := wire.ParseCursor(res.Header.Get(wire.HeaderIndex)); err == nil {
 		e.Index = index.Number() // nothing is restored here, so there is only one incarnation
@@ -178,6 +184,7 @@ func (c *caller) call(ctx context.Context, method string, n Node, path string, b
 		e.Return = returned
 		return nil
 	}
+
 	problem := wire.ReadProblem(res.StatusCode, res.Header, text, time.Now())
 	switch problem.Kind {
 	case registry.Unavailable:

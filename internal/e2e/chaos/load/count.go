@@ -49,6 +49,7 @@ func (c *counts) event(e *history.Event) {
 	if e.Outcome == history.Refused {
 		how = string(e.Refusal)
 	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.calls == nil {
@@ -58,6 +59,7 @@ func (c *counts) event(e *history.Event) {
 		c.calls[what] = map[string]int{}
 	}
 	c.calls[what][how]++
+
 	if e.Action == history.Submit && e.Outcome == history.OK {
 		c.acks++
 		if gap := e.Return - c.last; c.acks > 1 && gap > c.gap {

@@ -65,6 +65,7 @@ func (d *desk) take() (*file, error) {
 			d.load.config.Done(s)
 		}
 	}
+
 	h, err := newHolder(d.load.config.Country)
 	if err != nil {
 		return nil, err
@@ -150,6 +151,7 @@ func (c *client) run(ctx context.Context) error {
 			c.of = f
 			c.pending = nil
 		}
+
 		e := &history.Event{Client: c.number}
 		err = c.act(ctx, f, e)
 		var broken *brokenAnswer
@@ -162,6 +164,7 @@ func (c *client) run(ctx context.Context) error {
 		case err != nil:
 			return err
 		}
+
 		acknowledged := e != nil && e.Action == history.Submit && e.Outcome == history.OK
 		if acknowledged && c.random.IntN(100) < 70 {
 			c.probe(f)
@@ -190,11 +193,13 @@ func (c *client) probe(f *file) {
 	default:
 		return
 	}
+
 	f.mu.Lock()
 	f.busy++
 	f.mu.Unlock()
 	n := d.load.slowest(c.random)
 	number := d.first + clientsPerDesk + c.random.IntN(probesPerDesk)
+
 	d.load.probes.Go(func() {
 		defer func() { <-d.probes }()
 		ctx, cancel := context.WithTimeout(context.Background(), readPatience)

@@ -53,6 +53,7 @@ func (l *Load) Run(ctx context.Context) error {
 	pacing, stop := context.WithCancel(context.Background())
 	var paced sync.WaitGroup
 	paced.Go(func() { l.pace.run(pacing) })
+
 	var all sync.WaitGroup
 	errs := make([]error, len(l.desks)*clientsPerDesk)
 	n := 0
@@ -64,10 +65,12 @@ func (l *Load) Run(ctx context.Context) error {
 			all.Go(func() { *err = c.run(ctx) })
 		}
 	}
+
 	all.Wait()
 	l.probes.Wait()
 	stop()
 	paced.Wait()
+
 	for _, d := range l.desks {
 		if d.current == nil {
 			continue

@@ -16,6 +16,7 @@ func halfOpen(ctx context.Context, l *lane) error {
 	nodes := l.fleet.Nodes()
 	n := nodes[l.random.IntN(len(nodes))]
 	l.config.Log.Info("half-open clients", "node", n.Name)
+
 	during, end := context.WithCancel(ctx)
 	var clients sync.WaitGroup
 	for _, address := range []string{n.Address, n.HTTP} {
@@ -23,6 +24,7 @@ func halfOpen(ctx context.Context, l *lane) error {
 			clients.Go(func() { staySilent(during, address) })
 		}
 	}
+
 	l.pause(ctx, 2000, 4000)
 	l.recovered(ctx, HalfOpen) // while the clients are connected
 	end()

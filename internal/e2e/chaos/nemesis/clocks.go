@@ -21,6 +21,7 @@ func wrongClock(ctx context.Context, l *lane) (err error) {
 		return err
 	}
 	defer l.claims.free(n)
+
 	l.config.Log.Info("wrong clock", "node", n.Name, "by", by, "starts", starts)
 	defer func() { err = errors.Join(err, n.SetClock(0)) }()
 	if starts {
@@ -29,12 +30,14 @@ func wrongClock(ctx context.Context, l *lane) (err error) {
 	if err := errors.Join(n.SetClock(by), n.Start()); err != nil {
 		return err
 	}
+
 	l.distrusted(ctx, n, by)
 	l.recovered(ctx, WrongClock) // the other nodes go on
 	l.pause(ctx, 500, 2500)
 	if n.Ready(ctx) {
 		l.trusted(n, by)
 	}
+
 	if err := n.SetClock(0); err != nil {
 		return err
 	}

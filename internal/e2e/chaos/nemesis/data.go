@@ -22,6 +22,7 @@ func copiedData(ctx context.Context, l *lane) error {
 		return errSkipped
 	}
 	defer l.claims.free(nil)
+
 	l.config.Log.Info("copied data", "node", n.Name, "of", owner.Name)
 	return l.withCopy(ctx, CopiedData, owner, func(data string) error {
 		trying, stop := context.WithTimeout(ctx, patience)
@@ -46,6 +47,7 @@ func swappedData(ctx context.Context, l *lane) error {
 		return errSkipped
 	}
 	defer l.claims.free(nil)
+
 	l.config.Log.Info("swapped data", "node", a.Name, "other", b.Name)
 	trying, stop := context.WithTimeout(ctx, patience)
 	defer stop()
@@ -56,6 +58,7 @@ func swappedData(ctx context.Context, l *lane) error {
 	if ctx.Err() != nil {
 		return errSkipped
 	}
+
 	l.refused(a, b, endOfA)
 	l.refused(b, a, endOfB)
 	l.recovered(ctx, SwappedData, a, b)
@@ -69,6 +72,7 @@ func clonedNode(ctx context.Context, l *lane) error {
 		return errSkipped
 	}
 	defer l.claims.free(nil)
+
 	l.config.Log.Info("cloned node", "node", n.Name)
 	return l.withCopy(ctx, ClonedNode, n, func(data string) error {
 		exits := fmt.Sprint(n.Exits())
@@ -86,6 +90,7 @@ func clonedNode(ctx context.Context, l *lane) error {
 		case fmt.Sprint(n.Exits()) != exits:
 			l.config.Violation(history.Violation{Kind: history.TwoOfOneName, Detail: fmt.Sprintf("%s ended, and not only its clone: %v", n.Name, n.Exits())})
 		}
+
 		l.recovered(ctx, ClonedNode, n)
 		return nil
 	})

@@ -22,12 +22,14 @@ func fullDisk(ctx context.Context, l *lane) (err error) {
 		return errSkipped
 	}
 	defer l.claims.free(n)
+
 	l.config.Log.Info("full disk", "node", n.Name, "left", left)
 	defer func() { err = errors.Join(err, n.FreeDisk()) }()
 	if err := n.FillDisk(left); err != nil {
 		return err
 	}
 	l.pause(ctx, 500, 1200)
+
 	if err := n.FreeDisk(); err != nil {
 		return err
 	}
@@ -46,6 +48,7 @@ func slowDisk(ctx context.Context, l *lane) (err error) {
 	stalls := l.random.IntN(stallOneIn) == 0
 	n := l.fleet.Nodes()[l.random.IntN(fleet.Voters+1)]
 	defer func() { err = errors.Join(err, n.ThawDisk()) }()
+
 	if stalls {
 		if !l.claims.one(ctx, n) {
 			return errSkipped
@@ -62,6 +65,7 @@ func slowDisk(ctx context.Context, l *lane) (err error) {
 		l.recovered(ctx, SlowDisk, n)
 		return nil
 	}
+
 	l.config.Log.Info("slow disk", "node", n.Name)
 	for range 4 + l.random.IntN(5) {
 		if err := n.FreezeDisk(); err != nil {

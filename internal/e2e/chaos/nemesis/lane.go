@@ -147,6 +147,7 @@ func (l *lane) run(ctx context.Context) error {
 			if l.finished(f.kind) {
 				continue
 			}
+
 			began := time.Now()
 			err := f.strike(ctx, l)
 			switch {
@@ -156,6 +157,7 @@ func (l *lane) run(ctx context.Context) error {
 			case err != nil:
 				return fmt.Errorf("%s: %w", f.kind, err)
 			}
+
 			l.config.Log.Info("struck", "lane", l.name, "kind", f.kind, "took", time.Since(began).Round(time.Millisecond))
 			l.mu.Lock()
 			l.done[f.kind]++
@@ -252,6 +254,7 @@ func (l *lane) recovered(ctx context.Context, after Kind, nodes ...*fleet.Node) 
 				missing = n.Name + " is not ready"
 			}
 		}
+
 		if missing == "" {
 			return
 		}

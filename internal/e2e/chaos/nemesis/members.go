@@ -22,17 +22,20 @@ func members(ctx context.Context, l *lane) error {
 		return errSkipped
 	}
 	defer l.claims.free(n)
+
 	l.config.Log.Info("remove", "node", n.Name)
 	if !l.insist(always(ctx), func(ctx context.Context, leader *fleet.Node) error { return remove(ctx, leader, n) }) {
 		l.config.Violation(history.Violation{Kind: history.NoRecovery, Detail: n.Name + " cannot be removed"})
 		return nil
 	}
+
 	if err := n.Wipe(); err != nil {
 		return err
 	}
 	if err := n.Start(); err != nil {
 		return err
 	}
+
 	if !l.insist(always(ctx), func(ctx context.Context, leader *fleet.Node) error { return leader.Join(ctx, n) }) {
 		l.config.Violation(history.Violation{Kind: history.NoRecovery, Detail: n.Name + " was removed and wiped, and cannot join again"})
 		return nil
@@ -49,6 +52,7 @@ func diskLost(ctx context.Context, l *lane) error {
 		return err
 	}
 	defer l.claims.free(n)
+
 	l.config.Log.Info("disk lost", "node", n.Name)
 	if err := n.Wipe(); err != nil {
 		return err
@@ -56,6 +60,7 @@ func diskLost(ctx context.Context, l *lane) error {
 	if err := n.Start(); err != nil {
 		return err
 	}
+
 	// Wait for the node to be ready before looking at its vote. Until it is admitted, the leader may still
 	// report its old vote.
 	l.recovered(ctx, DiskLost, n)
@@ -89,6 +94,7 @@ func remove(ctx context.Context, leader, n *fleet.Node) error {
 	if failed == nil {
 		return nil
 	}
+
 	o, err := leader.Overview(ctx)
 	if err != nil || o.Leader != leader.Name {
 		return failed
@@ -111,6 +117,7 @@ func transfer(ctx context.Context, l *lane) error {
 	if pick < fleet.Voters-1 {
 		to = l.others(leader)[pick]
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	if err := leader.Transfer(ctx, to); err != nil {

@@ -80,11 +80,13 @@ func powerCut(ctx context.Context, l *lane) error {
 		return err
 	}
 	defer l.claims.free(n)
+
 	l.config.Log.Info("power cut", "node", n.Name)
 	if err := n.PowerCut(); err != nil {
 		return err
 	}
 	l.pause(ctx, 0, 300)
+
 	if err := n.Start(); err != nil {
 		return err
 	}
@@ -98,6 +100,7 @@ func restartAll(ctx context.Context, l *lane) error {
 		return errSkipped
 	}
 	defer l.claims.free(nil)
+
 	l.config.Log.Info("restart all", "power_cut", cut)
 	nodes := l.fleet.Nodes()
 	errs := make([]error, len(nodes))
@@ -107,6 +110,7 @@ func restartAll(ctx context.Context, l *lane) error {
 		down.Go(func() { n.Kill() })
 	}
 	down.Wait()
+
 	for i, n := range nodes {
 		if cut {
 			errs[i] = n.PowerCut()

@@ -78,6 +78,7 @@ func (l *lane) rollBackTogether(ctx context.Context, n *fleet.Node) error {
 	behind.Kill()
 	l.recovered(ctx, RolledBack)
 	l.pause(ctx, 100, 500)
+
 	for _, other := range l.fleet.Nodes() {
 		other.Kill()
 	}

@@ -22,6 +22,7 @@ func partition(ctx context.Context, l *lane) error {
 		return err
 	}
 	defer l.claims.free(n)
+
 	var cables []cable
 	for _, other := range l.fleet.Nodes() {
 		if other != n {
@@ -40,6 +41,7 @@ func oneWay(ctx context.Context, l *lane) error {
 		return err
 	}
 	defer l.claims.free(n)
+
 	var cables []cable
 	for _, other := range l.fleet.Nodes() {
 		if other == n || shape >= 2 && len(cables) > 0 {
@@ -68,6 +70,7 @@ func (l *lane) cut(ctx context.Context, kind Kind, cables []cable, least, most i
 		return errors.Join(errs...)
 	}
 	defer func() { err = errors.Join(err, repair()) }()
+
 	for _, c := range cables {
 		l.config.Log.Info("cut", "from", c.from.Name, "to", c.to.Name)
 		if err := l.fleet.Cut(c.from, c.to); err != nil {
@@ -75,6 +78,7 @@ func (l *lane) cut(ctx context.Context, kind Kind, cables []cable, least, most i
 		}
 	}
 	l.pause(ctx, least, most)
+
 	if err := repair(); err != nil {
 		return err
 	}

@@ -24,6 +24,7 @@ func grow(ctx context.Context, dir, key, policy string) error {
 	if err != nil {
 		return err
 	}
+
 	driver, err := posix.New(ctx, posix.Config{Path: dir})
 	if err != nil {
 		return err
@@ -34,6 +35,7 @@ func grow(ctx context.Context, dir, key, policy string) error {
 	if err != nil {
 		return err
 	}
+
 	awaiter := tessera.NewPublicationAwaiter(ctx, reader.ReadCheckpoint, 50*time.Millisecond)
 	var checkpoint []byte
 	for round := range 3 {
@@ -48,6 +50,7 @@ func grow(ctx context.Context, dir, key, policy string) error {
 			return fmt.Errorf("the witnesses have not cosigned %s", checkpoint)
 		}
 	}
+
 	if _, err := os.Stdout.Write(checkpoint); err != nil {
 		return err
 	}

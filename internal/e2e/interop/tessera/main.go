@@ -41,6 +41,7 @@ func run(ctx context.Context, args []string) error {
 	if len(args) < 2 {
 		return errors.New("expected URL KEY [EARLIER]")
 	}
+
 	base, err := url.Parse(args[0])
 	if err != nil {
 		return err
@@ -53,6 +54,7 @@ func run(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
+
 	c, text, _, err := client.FetchCheckpoint(ctx, f.ReadCheckpoint, key, key.Name())
 	if err != nil {
 		return err
@@ -63,6 +65,7 @@ func run(ctx context.Context, args []string) error {
 	if err := checkInclusion(ctx, f, c); err != nil {
 		return fmt.Errorf("inclusion: %w", err)
 	}
+
 	for _, earlier := range args[2:] {
 		tracker, err := client.NewLogStateTracker(ctx, f.ReadTile, []byte(earlier), key, key.Name(), client.UnilateralConsensus(f.ReadCheckpoint))
 		if err == nil {
@@ -72,6 +75,7 @@ func run(ctx context.Context, args []string) error {
 			return fmt.Errorf("consistency: %w", err)
 		}
 	}
+
 	_, err = os.Stdout.Write(text)
 	return err
 }
@@ -94,6 +98,7 @@ func checkInclusion(ctx context.Context, f *client.HTTPFetcher, c *log.Checkpoin
 	if err != nil {
 		return err
 	}
+
 	for i := range c.Size {
 		hashes, err := proofs.InclusionProof(ctx, i)
 		if err == nil {
