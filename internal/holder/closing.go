@@ -58,7 +58,8 @@ func (cl *Closing) Close(ctx context.Context, path string, abandon bool) (*Copy,
 	if err != nil {
 		return nil, err
 	}
-	if err = e.failed; err == nil {
+	err = e.failed
+	if err == nil {
 		err = cl.tolerate(e.gaps, abandon)
 	}
 	if err != nil {
@@ -101,7 +102,8 @@ func (cl *Closing) places(ctx context.Context) (places []source, silent error) {
 		}
 	}
 	providers = unique(providers)
-	for i, most := 0, len(providers)+maxFormer; i < min(len(providers), most); i++ {
+	most := len(providers) + maxFormer
+	for i := 0; i < min(len(providers), most); i++ {
 		listed, err := cl.gates.holder(ctx, providers[i])
 		if errors.Is(err, vault.ErrNoGate) || errors.Is(err, vault.WrongGate) { // a provider need not run a gate
 			err = fmt.Errorf("this wallet cannot delete your files at this vault, so ask the provider to delete them: %w", err)
@@ -155,7 +157,8 @@ func (cl *Closing) inWords(ctx context.Context, places []source, path string) []
 // revokeAll revokes the grants at the vaults that have answered.
 func (cl *Closing) revokeAll(ctx context.Context) error {
 	for _, g := range cl.grants.all(ctx) {
-		if g.atGate() || cl.grants.listed[g.Provider] && (g.unsettled() || cl.grants.store.renewing(g)) {
+		pending := func() bool { return g.unsettled() || cl.grants.store.renewing(g) }
+		if g.atGate() || cl.grants.listed[g.Provider] && pending() {
 			if err := cl.revocations.revokeOne(ctx, g); err != nil {
 				return err
 			}
@@ -184,12 +187,11 @@ func (cl *Closing) delete(ctx context.Context, place source, saved *copyfile.Str
 		for _, now := range files {
 			size += now.Size
 			was, ok := copied[now.Name]
-			same := ok && (now.SHA256 == was.SHA256 || now.SHA256 == "" && now.Modified.Equal(was.Modified))
+			sameContent := now.SHA256 == was.SHA256 || now.SHA256 == "" && now.Modified.Equal(was.Modified)
+			same := ok && sameContent
 			if !same && !slices.Contains(saved.Missing, now.Name) {
 				return registry.Errorf(registry.Unavailable, "%s/%s has changed since the copy was exported, "+
-					"so its vault folder was not deleted",
-					place.ID,
-					now.Name)
+					"so its vault folder was not deleted", place.ID, now.Name)
 			}
 		}
 	}
@@ -198,9 +200,11 @@ func (cl *Closing) delete(ctx context.Context, place source, saved *copyfile.Str
 		cl.warnOfFreeze(place)
 		return err
 	}
-	if late, err := f.reopenIfWritten(ctx, size); err != nil {
+	late, err := f.reopenIfWritten(ctx, size)
+	if err != nil {
 		return err
-	} else if late {
+	}
+	if late {
 		return registry.Errorf(registry.Unavailable, "%s has changed since the copy was exported, "+
 			"so its vault folder was not deleted", place.ID)
 	}

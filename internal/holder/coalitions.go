@@ -87,7 +87,8 @@ func (co *Coalitions) accepting(ctx context.Context, c *compare.Coalition, stran
 	grants, err := co.grants.at(ctx, strand.Provider)
 	for _, g := range grants {
 		switch {
-		case err != nil || g.Grantee != c.ID || !g.names(strand) || !co.grants.store.toRevoke(g):
+		case err != nil:
+		case g.Grantee != c.ID || !g.names(strand) || !co.grants.store.toRevoke(g):
 		case found == nil && g.Status == vault.Live && c.Counts(g.grant, co.device.Wallet.Now()):
 			found = g
 		default:

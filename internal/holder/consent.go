@@ -103,7 +103,8 @@ func (cs *Consent) ask(ctx context.Context, r *grant.Request, names []string, li
 	}
 	who := fmt.Sprintf("%s (%s, accredited in country %s)", company.Record.Name, company.Record.Domain, r.Company.Country())
 	if r.SignInAlone() {
-		if names != nil || life != 0 || since != "" || showing.Links != nil || showing.Claims != nil {
+		chosen := names != nil || life != 0 || since != ""
+		if chosen || showing.Links != nil || showing.Claims != nil {
 			return Answer{}, invalid("%s asks only for a sign-in, so you cannot choose what to grant", company.Record.Name)
 		}
 		return cs.confirmSignIn(r, who, nil)
@@ -141,7 +142,8 @@ func (cs *Consent) grantAnew(ctx context.Context, r *grant.Request, ask grant.As
 	}
 	p, err := cs.pickFor(r.Ask, names)
 	var empty registry.Strand
-	if r.SignIn && names == nil && !r.LinksAlone() && cs.record.unsure == nil && len(cs.record.providers()) > 0 {
+	noneToPick := r.SignIn && names == nil && !r.LinksAlone()
+	if noneToPick && cs.record.unsure == nil && len(cs.record.providers()) > 0 {
 		empty = cs.emptyStrand(r.Ask)
 		p = picked{provider: empty.Provider, names: []string{empty.ID}}
 		err = nil
@@ -204,7 +206,8 @@ func narrowed(ask grant.Ask, company string, life registry.Days, since string) (
 		return ask, invalid("%s asks for records since %s: you can choose a later month, but %s is an earlier one",
 			company, ask.Since, since)
 	}
-	ask.Life, ask.Since = cmp.Or(life, ask.Life), cmp.Or(since, ask.Since)
+	ask.Life = cmp.Or(life, ask.Life)
+	ask.Since = cmp.Or(since, ask.Since)
 	return ask, nil
 }
 
@@ -302,7 +305,10 @@ func (cs *Consent) Publish(ctx context.Context, names []string, licence string, 
 	lines := inWords("An open grant", strands.names, cs.parties.nameOf(ctx, c.Aud), c.Words(), false)
 	err = cs.device.agree(append(lines, gives...), "Do you grant this?")
 	if errors.Is(err, ErrDeclined) {
-		return nil, cmp.Or(cs.deposits.withdraw(ctx, &c), err)
+		if withdrawErr := cs.deposits.withdraw(ctx, &c); withdrawErr != nil {
+			return nil, withdrawErr
+		}
+		return nil, err
 	}
 	if err != nil {
 		return nil, err
@@ -353,7 +359,8 @@ func (cs *Consent) Resume(ctx context.Context, g *Grant) error {
 	switch {
 	case g.Status != lifecycle.Missing || !vault.Refused(refusal):
 	case errors.Is(refusal, grant.Revoked):
-		return errors.Join(refusal, cs.grants.drop(ctx, g, refusal))
+		dropErr := cs.grants.drop(ctx, g, refusal)
+		return errors.Join(refusal, dropErr)
 	case errors.Is(refusal, grant.Replaced), errors.Is(refusal, grant.NotYours) && cs.grants.heirOf(g) != nil:
 		if err := cs.grants.drop(ctx, g, refusal); err != nil {
 			return err

@@ -51,9 +51,13 @@ func sameQuestion(a, b *grant.Content) bool {
 
 // sameAnswer reports whether two grants differ at most in when they were signed.
 func sameAnswer(a, b *grant.Content) bool {
-	return a.Aud == b.Aud && a.Grantee == b.Grantee && a.Nonce == b.Nonce && a.Replaces == b.Replaces &&
-		slices.Equal(a.Paths, b.Paths) && slices.Equal(a.Links, b.Links) && a.Permission.Equal(b.Permission) &&
-		(a.Exp == b.Exp || a.Exp-a.Iat == b.Exp-b.Iat)
+	sameParties := a.Aud == b.Aud && a.Grantee == b.Grantee
+	sameRequest := a.Nonce == b.Nonce && a.Replaces == b.Replaces
+	sameAccess := slices.Equal(a.Paths, b.Paths) && slices.Equal(a.Links, b.Links) && a.Permission.Equal(b.Permission)
+	sameLife := a.Exp == b.Exp || a.Exp-a.Iat == b.Exp-b.Iat
+
+	sameTerms := sameAccess && sameLife
+	return sameParties && sameRequest && sameTerms
 }
 
 // unanswered returns the noted grants for the question of c that their gates have, or may still get.

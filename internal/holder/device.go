@@ -139,7 +139,8 @@ func (dev *Device) history(ctx context.Context) (*registry.Replay, error) {
 		return history, err
 	}
 	dev.Client.Close()
-	dev.Client, dev.Owner.Registry = home, home.Base()
+	dev.Client = home
+	dev.Owner.Registry = home.Base()
 	dev.say("your passport is in country %s now, so this wallet uses the registry at %s", inventory.Country(history), home.Base())
 	if dev.Owner.Ready() {
 		_ = dev.Owner.Write(dev.Wallet.Dir) // otherwise the next command follows again

@@ -116,7 +116,8 @@ func (ex *Exports) Export(ctx context.Context, path string) (*Copy, error) {
 	}
 	if e.gaps != nil {
 		return made, fmt.Errorf("the copy is not whole: %w", e.gaps)
-	} else if e.path != path {
+	}
+	if e.path != path {
 		return made, registry.Errorf(registry.Conflict, "the older copy %s was not replaced, "+
 			"and the new copy was saved under another name. Delete the older copy if you no longer need it", path)
 	}
@@ -155,12 +156,14 @@ func (ex *Exports) write(ctx context.Context, e *export, sources []source) (*Cop
 	note, _ := readCopyNote(ex.device.Wallet.Dir) // a damaged note is replaced
 	for _, s := range e.Strands {
 		for _, f := range s.Files {
-			made.Files = made.Files + 1
-			made.Bytes = made.Bytes + f.Size
+			made.Files++
+			made.Bytes += f.Size
 			delete(note.Deleted, fileKey(s.Strand, f.Name)) // she has stored it again
 		}
 	}
-	if last := note.Last; made.Whole || last == nil || !last.Whole || last.File == made.File {
+	last := note.Last
+	hidesWholeCopy := last != nil && last.Whole && last.File != made.File
+	if made.Whole || !hidesWholeCopy {
 		note.V = walletfile.Version
 		note.Last = made
 		if err := walletfile.Write(copyNotePath(ex.device.Wallet.Dir), note); err != nil {
@@ -173,14 +176,16 @@ func (ex *Exports) write(ctx context.Context, e *export, sources []source) (*Cop
 // addStrand copies a place. What the vault fails at becomes a gap. The error is one of this machine.
 func (ex *Exports) addStrand(ctx context.Context, e *export, from source) error {
 	s := &copyfile.Strand{Strand: from.Strand}
-	s.ID, e.Strands = from.as, append(e.Strands, s)
+	s.ID = from.as
+	e.Strands = append(e.Strands, s)
 	place, files, omitted, err := ex.list(ctx, from.Strand, s)
 	e.failed = cmp.Or(e.failed, err)
 	if omitted > 0 {
 		err = fmt.Errorf("the vault %s cannot list %d files or folders, because their names are not supported", place.vault, omitted)
 	}
 	if err != nil {
-		s.Incomplete, e.gaps = err.Error(), errors.Join(e.gaps, fmt.Errorf("files of %s are left out: %w", s.ID, err))
+		s.Incomplete = err.Error()
+		e.gaps = errors.Join(e.gaps, fmt.Errorf("files of %s are left out: %w", s.ID, err))
 	}
 	var copied, total int64
 	for _, f := range files {
@@ -191,7 +196,8 @@ func (ex *Exports) addStrand(ctx context.Context, e *export, from source) error 
 	for _, f := range files {
 		unread := silent
 		if silent == nil {
-			if unread, err = ex.addFile(ctx, e, s, place, f); err != nil || ctx.Err() != nil {
+			unread, err = ex.addFile(ctx, e, s, place, f)
+			if err != nil || ctx.Err() != nil {
 				return errors.Join(err, ctx.Err())
 			}
 		}
@@ -200,7 +206,8 @@ func (ex *Exports) addStrand(ctx context.Context, e *export, from source) error 
 			ex.device.say("WARNING: %s/%s is left out: %v", s.ID, f.Name, unread)
 		}
 		if silent == nil && unread != nil && !place.lost(ctx, unread, f, files) {
-			e.failed, failed = cmp.Or(e.failed, unread), cmp.Or(failed, unread)
+			e.failed = cmp.Or(e.failed, unread)
+			failed = cmp.Or(failed, unread)
 			_, _, silent = place.place(ctx)
 		}
 		copied += f.Size

@@ -41,14 +41,16 @@ func (ex *Exports) commit(ctx context.Context, e *export) error {
 		older, err := ex.openOlder(e.path) // anew, since another export may have ended meanwhile
 		if errors.Is(err, fs.ErrNotExist) {
 			return outfile.Verdict{Existing: outfile.Refuse}, nil
-		} else if err != nil {
+		}
+		if err != nil {
 			return outfile.Verdict{}, err
 		}
 		defer older.Close()
 		deleted := ex.deletedSince(ctx, older.Made, &e.Index)
 		lack = written.Lacks(older, deleted)
+		incomplete := e.optional && e.gaps != nil
 		switch {
-		case e.optional && e.gaps != nil && lack.What != "" && older.Contains(ctx, written):
+		case incomplete && lack.What != "" && older.Contains(ctx, written):
 			return outfile.Verdict{}, fmt.Errorf("the existing copy %s was not replaced. The new copy was discarded, "+
 				"since it adds nothing and is incomplete: %w", e.path, e.gaps)
 		case lack.Lost:

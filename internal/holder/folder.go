@@ -127,12 +127,17 @@ func (f folder) room(ctx context.Context) (r vault.Room, _ error) {
 // open opens a listed file. It fails with Damaged if the file is shorter than listed, which an earlier gate lets pass.
 func (f folder) open(ctx context.Context, file vault.Item) (*http.Response, error) {
 	answer, err := f.Get(ctx, f.path, file.Name)
-	if err == nil && file.SHA256 == "" && answer.ContentLength >= 0 && answer.ContentLength < file.Size {
+	if err != nil {
+		return answer, err
+	}
+
+	truncated := file.SHA256 == "" && answer.ContentLength >= 0 && answer.ContentLength < file.Size
+	if truncated {
 		answer.Body.Close()
 		return nil, grant.Errorf(vault.Damaged, "the file at the vault is truncated: it has %d bytes, but is listed with %d",
 			answer.ContentLength, file.Size)
 	}
-	return answer, err
+	return answer, nil
 }
 
 // lost reports whether the error of a read means that the file is damaged or missing. An earlier gate answers with an
@@ -178,7 +183,10 @@ func (f folder) store(ctx context.Context, name string, from *http.Response, u v
 	defer from.Body.Close()
 	hash := sha256.New()
 	body := &failedReader{Reader: io.TeeReader(from.Body, hash)}
-	u.Body, u.Size, u.Type, u.Exact = body, from.ContentLength, from.Header.Get("Content-Type"), true
+	u.Body = body
+	u.Size = from.ContentLength
+	u.Type = from.Header.Get("Content-Type")
+	u.Exact = true
 	if sum, _ := vault.ParseDigest(from.Header); sum != nil {
 		u.SHA256 = hex.EncodeToString(sum)
 	}

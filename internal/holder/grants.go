@@ -132,13 +132,15 @@ func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 	}
 	byText := map[string]*Grant{}
 	for _, g := range onlyAt(provider, gr.store.list) {
-		g.held, byText[g.Text] = lifecycle.Missing, g
+		g.held = lifecycle.Missing
+		byText[g.Text] = g
 	}
 	var unproved []*Grant // that have ended, by the vault's word alone
 	for _, held := range listed.Grants {
 		g, known := byText[held.Grant]
 		if !known {
-			if g, err = gr.store.parse(held.Grant); err != nil || g.Provider != provider {
+			g, err = gr.store.parse(held.Grant)
+			if err != nil || g.Provider != provider {
 				gr.device.say("WARNING: %s lists a grant that you have not given there: it is ignored", provider)
 				continue
 			}
@@ -148,7 +150,8 @@ func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 			gr.store.keep(g)
 		}
 		unexpired := gr.device.Wallet.Now().Before(g.Expires)
-		switch g.held = held.Status; {
+		g.held = held.Status
+		switch {
 		case g.held != vault.Live && g.held != string(grant.Paused):
 			g.held = heldEnded
 			if g.end() == nil && (unexpired || held.Status != string(grant.Expired)) {
@@ -182,7 +185,8 @@ func (gr *Grants) CheckCompanies(ctx context.Context, grants []*Grant) (failed e
 func (gr *Grants) describe(ctx context.Context, list []*Grant) []*Grant {
 	for _, g := range list {
 		if g.Company == "" {
-			if g.Company = gr.parties.companyName(ctx, g.Grantee); g.Company != string(g.Grantee) {
+			g.Company = gr.parties.companyName(ctx, g.Grantee)
+			if g.Company != string(g.Grantee) {
 				gr.store.keep(g)
 			}
 		}

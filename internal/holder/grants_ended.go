@@ -104,7 +104,8 @@ func (gr *Grants) repeatEnding(ctx context.Context, g *Grant) error {
 		r, err = s.Replace(ctx, g.Name, &grant.Grant{Name: end.Successor, Content: grant.Content{Aud: end.Provider}})
 	}
 	// A vault refuses to name a successor that it has lost. The old grant must end all the same.
-	if r == nil && (err == nil || errors.Is(err, vault.Conflict) || errors.Is(err, vault.NotFound)) {
+	successorLost := errors.Is(err, vault.Conflict) || errors.Is(err, vault.NotFound)
+	if r == nil && (err == nil || successorLost) {
 		r, err = s.Revoke(ctx, g.Name)
 	}
 	if err != nil {

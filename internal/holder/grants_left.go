@@ -153,13 +153,15 @@ func (gr *Grants) endFor(ctx context.Context, g, successor *Grant) error {
 	} else {
 		r, err = s.Revoke(ctx, g.Name)
 	}
-	if err == nil {
-		err = gr.answered(ctx, g, string(r.Event), r)
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		gr.device.say("%s: grant %s to %s", g.Status, g.Name, g.Company)
+
+	if err := gr.answered(ctx, g, string(r.Event), r); err != nil {
+		return err
 	}
-	return err
+	gr.device.say("%s: grant %s to %s", g.Status, g.Name, g.Company)
+	return nil
 }
 
 // endStray revokes a successor that must not outlive the ending of its old grant, and all that have succeeded it.

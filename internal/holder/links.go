@@ -99,7 +99,8 @@ func (ls *Links) List(ctx context.Context) (list []*Link, err error) {
 			continue
 		}
 		l := ls.judge(ctx, a)
-		l.Name, list = strings.TrimSuffix(f.Name, linkEnding), append(list, l)
+		l.Name = strings.TrimSuffix(f.Name, linkEnding)
+		list = append(list, l)
 	}
 	slices.SortStableFunc(list, func(a, b *Link) int { return cmp.Compare(b.Exp, a.Exp) })
 	return list, nil
@@ -156,7 +157,8 @@ func (ls *Links) Add(ctx context.Context, a *grant.Attestation, at LinkPlace) (*
 		return nil, err
 	}
 	for _, k := range kept {
-		if k.Name == l.Name && k.refusal == nil && (k.Iat > l.Iat || k.Iat == l.Iat && len(k.Claims) > len(l.Claims)) {
+		better := k.Iat > l.Iat || k.Iat == l.Iat && len(k.Claims) > len(l.Claims)
+		if k.Name == l.Name && k.refusal == nil && better {
 			return nil, fact.LinkSuperseded.Of(
 				registry.Errorf(registry.Conflict, "you already have a newer or more complete %s link from %s",
 					l.Kind, l.By), l.Name)
@@ -224,7 +226,9 @@ func (ls *Links) Remove(ctx context.Context, word string) (*Link, error) {
 	if err != nil {
 		return nil, err
 	}
-	switch list = slices.DeleteFunc(list, func(l *Link) bool { return !l.is(word) }); {
+
+	list = slices.DeleteFunc(list, func(l *Link) bool { return !l.is(word) })
+	switch {
 	case len(list) == 0:
 		return nil, errNoLink(word)
 	case len(list) > 1:

@@ -121,9 +121,11 @@ func (ms *Moves) plan(ctx context.Context, name string, o MoveOptions) (*move, e
 	open, err := ms.unfinished(ctx, d.Strand, arrived)
 	if !arrived && (vault.Temporary(err) || errors.Is(err, vault.WrongGate)) {
 		return nil, fact.OldVaultSilent.Of(err)
-	} else if err != nil {
+	}
+	if err != nil {
 		return nil, err
 	}
+	finishing := arrived && o.Finish
 	for _, u := range open {
 		switch {
 		case u.Stage != Leaving && u.Other != o.To && !u.gone:
@@ -132,13 +134,13 @@ func (ms *Moves) plan(ctx context.Context, name string, o MoveOptions) (*move, e
 		case u.unreached != nil && o.Abandon:
 			ms.device.say("WARNING: the old folder of %s was left unchanged at %s: %v", name, u.Vault, u.unreached)
 			err = ms.finished(ctx, d.Strand)
-		case u.unreached != nil && u.inferred && !(arrived && o.Finish):
+		case u.unreached != nil && u.inferred && !finishing:
 			ms.device.say("WARNING: could not check whether the old vault %s still has files of strand %s: %v",
 				u.Vault, name, u.unreached)
 		case u.unreached != nil:
 			err = fact.OtherEndSilent.Of(fmt.Errorf("the vault %s may still have files of strand %s: %w",
 				u.Vault, name, u.unreached))
-		case u.inferred && !(arrived && o.Finish): // she may have left that place on purpose
+		case u.inferred && !finishing: // she may have left that place on purpose
 			ms.device.say("WARNING: %v", u.Problem())
 		case arrived:
 			from = placed(from, u.end)
@@ -197,7 +199,10 @@ func (ms *Moves) between(ctx context.Context, from, to registry.Strand) (_ *move
 func (ms *Moves) prepare(ctx context.Context, moves []*move, o MoveOptions) error {
 	steps := []func(context.Context, *move) error{
 		func(ctx context.Context, m *move) error { return ms.begin(ctx, m, o.Invitation) },
-		func(ctx context.Context, m *move) error { _, err := m.pass(ctx); return errors.Join(err, m.note()) },
+		func(ctx context.Context, m *move) error {
+			_, err := m.pass(ctx)
+			return errors.Join(err, m.note())
+		},
 		func(ctx context.Context, m *move) error { return m.announce(ctx, true) },
 		func(ctx context.Context, m *move) error { return errors.Join(m.untilEqual(ctx), m.note()) },
 	}
@@ -225,7 +230,8 @@ func (ms *Moves) begin(ctx context.Context, m *move, invitation string) (err err
 	if err != nil {
 		return err
 	}
-	m.to.Path, m.target.path = place.Path, place.Path
+	m.to.Path = place.Path
+	m.target.path = place.Path
 	there, err := m.target.files(ctx)
 	if err == nil && len(there) == 0 {
 		m.fresh = place.Path
@@ -241,10 +247,17 @@ func (ms *Moves) begin(ctx context.Context, m *move, invitation string) (err err
 // onlyCopies reports whether nothing but this move has written to the new place.
 func (ms *Moves) onlyCopies(ctx context.Context, m *move) (bool, error) {
 	place, _, err := m.target.place(ctx)
+	if err != nil {
+		return false, err
+	}
+
 	theirs, _ := registry.ParseDisclosure(place.Disclosure)
-	_, signed := ms.record.lastSigned(slices.DeleteFunc(append(slices.Clone(ms.record.known), theirs),
-		func(d registry.Disclosure) bool { return endOf(d.Strand) != endOf(m.to) })...)
-	return err == nil && !signed && !place.Used && (m.fresh == m.to.Path || place.From == endOf(m.from)), err
+	ofTarget := slices.DeleteFunc(append(slices.Clone(ms.record.known), theirs),
+		func(d registry.Disclosure) bool { return endOf(d.Strand) != endOf(m.to) })
+	_, signed := ms.record.lastSigned(ofTarget...)
+
+	madeForMove := m.fresh == m.to.Path || place.From == endOf(m.from)
+	return !signed && !place.Used && madeForMove, nil
 }
 
 // errElsewhere says that the passport has changed during a move.

@@ -31,7 +31,8 @@ func (ms *Moves) leave(ctx context.Context, m *move, o MoveOptions) error {
 		return err
 	}
 	if exists {
-		if m.late = m.swapped && (!o.Finish || o.KeepDeleted); m.late && !o.KeepDeleted {
+		m.late = m.swapped && (!o.Finish || o.KeepDeleted)
+		if m.late && !o.KeepDeleted {
 			lossy, err := m.target.lossy(ctx, nil)
 			if err != nil {
 				return err
@@ -196,7 +197,8 @@ func (ms *Moves) dropOther(ctx context.Context, s, other registry.Strand, o Move
 	if err := ms.record.stillAt(ctx, s); err != nil {
 		return err
 	}
-	switch m.onlyCopies, err = ms.onlyCopies(ctx, m); {
+	m.onlyCopies, err = ms.onlyCopies(ctx, m)
+	switch {
 	case err != nil:
 		return err
 	case m.onlyCopies && !m.lossy:
@@ -212,16 +214,17 @@ func (ms *Moves) dropOther(ctx context.Context, s, other registry.Strand, o Move
 	back := &move{from: other, to: s, unnoted: true, copier: &copier{device: ms.device, source: m.target, target: m.source,
 		copied: map[string]version{}, swapped: true, guard: func(ctx context.Context) error { return ms.record.stillAt(ctx, s) }}}
 	fetch, err := back.offer(ctx)
-	if err == nil {
-		err = ms.endGrants(ctx, back)
+	if err != nil {
+		return err
 	}
-	switch {
-	case err != nil:
-	case fetch:
-		_, err = back.drain(ctx, MoveOptions{Final: true, Abandon: o.Abandon})
-	default:
-		err = back.source.DeletePlace(ctx, other.ID, other.Path)
+	if err := ms.endGrants(ctx, back); err != nil {
+		return err
 	}
+
+	if !fetch {
+		return back.source.DeletePlace(ctx, other.ID, other.Path)
+	}
+	_, err = back.drain(ctx, MoveOptions{Final: true, Abandon: o.Abandon})
 	return err
 }
 

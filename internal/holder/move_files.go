@@ -94,7 +94,10 @@ func (c *copier) listTarget(ctx context.Context) error {
 
 // pass compares both places once, and copies what differs.
 func (c *copier) pass(ctx context.Context) (changed bool, _ error) {
-	defer func() { c.have, c.trash = nil, nil }()
+	defer func() {
+		c.have = nil
+		c.trash = nil
+	}()
 	files, err := c.list(ctx)
 	if err == nil && !c.swapped {
 		changed, err = c.dropStale(ctx, files)
@@ -131,13 +134,14 @@ func (c *copier) before(ctx context.Context, f vault.Item) (changed bool, _ erro
 		return true, c.copy(ctx, f, f.Name)
 	}
 	want, there, err := c.digests(ctx, f)
+	replaceable := c.onlyCopies || there == c.copied[f.Name].SHA256 || c.sent[f.Name] != ""
 	switch {
 	case err != nil:
 		return false, err
 	case there == want:
 		c.copied[f.Name] = version{want}
 		return false, nil
-	case there == unreadable, !c.lossy && (c.onlyCopies || there == c.copied[f.Name].SHA256 || c.sent[f.Name] != ""):
+	case there == unreadable, replaceable && !c.lossy:
 	case c.have[conflictName(f.Name, there)] == nil:
 		other := conflictName(f.Name, there)
 		c.device.say("WARNING: %s already has a different version of %s/%s: that version is saved as %s",
@@ -159,7 +163,8 @@ func (c *copier) after(ctx context.Context, f vault.Item) (changed bool, _ error
 		return false, err
 	}
 	was := c.copied[f.Name].SHA256
-	if there == "" && !f.Damaged && (was == want || c.unchanged && was == "") {
+	copiedBefore := was == want || c.unchanged && was == ""
+	if there == "" && !f.Damaged && copiedBefore {
 		if c.late {
 			c.withheld = append(c.withheld, f.Name)
 			return false, nil
@@ -167,11 +172,14 @@ func (c *copier) after(ctx context.Context, f vault.Item) (changed bool, _ error
 		c.device.say("WARNING: %s no longer has %s/%s, so it is copied again. If you had deleted it, delete it once more",
 			c.target.vault, c.target.strand, f.Name)
 	}
-	if there == "" || there == was && !c.lossy || c.have[f.Name].SHA256 == want { // the last: a damaged copy
+
+	outdatedCopy := there == was && !c.lossy
+	if there == "" || outdatedCopy || c.have[f.Name].SHA256 == want { // the last: a damaged copy
 		return true, c.copy(ctx, f, f.Name)
 	}
 	other := conflictName(f.Name, want)
-	if there, err = c.there(ctx, other); err != nil || there == want {
+	there, err = c.there(ctx, other)
+	if err != nil || there == want {
 		return false, err
 	}
 	c.device.say("WARNING: %s/%s has changed at both vaults: the version from %s is saved as %s", c.source.strand, f.Name,
@@ -239,8 +247,11 @@ func (c *copier) digests(ctx context.Context, f vault.Item) (want, there string,
 		return "", "", vanished(err)
 	}
 	there, err = c.there(ctx, f.Name)
-	if twin := c.have[f.Name]; there == want && twin.SHA256 != "" && f.SHA256 != "" && twin.Size != f.Size {
-		there = unreadable
+	if there == want {
+		other := c.have[f.Name]
+		if other.SHA256 != "" && f.SHA256 != "" && other.Size != f.Size {
+			there = unreadable
+		}
 	}
 	return want, there, err
 }

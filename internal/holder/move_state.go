@@ -95,7 +95,8 @@ func (ms *Moves) unfinished(ctx context.Context, s registry.Strand, thorough boo
 		}
 		u.unreached = err
 		u.gone = err == nil && !exists
-		if exists || !u.inferred || err != nil && !u.ended {
+		mayExist := exists || err != nil && !u.ended
+		if mayExist || !u.inferred {
 			list = append(list, u)
 		}
 	}
@@ -126,7 +127,11 @@ func (ms *Moves) traces(ctx context.Context, s registry.Strand, thorough bool) (
 		if u.Stage != Leaving && slices.Contains(undone, end) {
 			u.Stage = Undone
 		}
-		u.Strand, u.Other, u.Vault, u.provider, u.end = s.ID, end.Provider, ms.parties.nameOf(ctx, end.Provider), s.Provider, end
+		u.Strand = s.ID
+		u.Other = end.Provider
+		u.Vault = ms.parties.nameOf(ctx, end.Provider)
+		u.provider = s.Provider
+		u.end = end
 		list = append(list, u)
 	}
 	if !place.Arrived {
@@ -139,11 +144,13 @@ func (ms *Moves) traces(ctx context.Context, s registry.Strand, thorough bool) (
 	for _, end := range undone {
 		add(end, Unfinished{inferred: true, ended: true})
 	}
+
+	notedFromElsewhere := note.From.Provider != "" && note.From.Provider != s.Provider
 	switch {
 	case place.Arrived && thorough:
 		add(place.From, Unfinished{Stage: Leaving, inferred: true, ended: true})
 	case place.From != vault.End{}:
-	case note.From.Provider != "" && note.From.Provider != s.Provider && (note.To == vault.End{} || note.To == endOf(s)):
+	case notedFromElsewhere && (note.To == vault.End{} || note.To == endOf(s)):
 		add(endOf(note.From), Unfinished{Stage: Leaving})
 	case len(earlier) > 0:
 		add(earlier[0], Unfinished{Stage: Leaving, inferred: true})
@@ -160,19 +167,22 @@ func (ms *Moves) cancellable(ctx context.Context, s registry.Strand, at registry
 	var open []Unfinished
 	var swapped error
 	for _, u := range all {
+		certain := u.unreached == nil || !u.inferred
+		named := at == u.Other || at == s.Provider
+		meant := named || at == "" && certain
 		switch {
 		case u.Stage != Leaving && (at == "" || at == u.Other):
 			open = append(open, u)
-		case u.Stage == Leaving && (at == "" && (u.unreached == nil || !u.inferred) || at == u.Other || at == s.Provider):
+		case u.Stage == Leaving && meant:
 			swapped = fact.MoveUnfinished.Of(registry.Errorf(registry.Conflict, "your passport already points to the new "+
 				"location of %s, so the move cannot be cancelled: finish it, and then move back", s.ID), s.ID, s.Provider)
 		}
 	}
-	if open != nil || swapped != nil || at == "" || at == s.Provider {
-		if open != nil {
-			swapped = nil
-		}
-		return open, swapped
+	if open != nil {
+		return open, nil
+	}
+	if swapped != nil || at == "" || at == s.Provider {
+		return nil, swapped
 	}
 	other, err := ms.gates.session(ctx, at) // neither an earlier gate nor an earlier wallet notes where copies went
 	if err != nil {
@@ -199,7 +209,8 @@ func (rec *record) placesBefore(s registry.Strand) (earlier, undone []vault.End)
 			break
 		}
 		if end := endOf(rec.known[at].Strand); end == endOf(s) {
-			earlier, undone = nil, append(undone, earlier...)
+			undone = append(undone, earlier...)
+			earlier = nil
 		} else if !slices.Contains(earlier, end) {
 			earlier = append(earlier, end)
 		}

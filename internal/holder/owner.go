@@ -39,13 +39,19 @@ func ReadOwner(dir wallet.Dir) (o Owner, err error) {
 		return o, nil
 	}
 	path := walletfile.Path(dir, ownerFile)
-	if err = walletfile.Read(path, &o); errors.Is(err, fs.ErrNotExist) {
+	err = walletfile.Read(path, &o)
+	if errors.Is(err, fs.ErrNotExist) {
 		return o, nil
 	}
-	if _, wrong := registry.ParseID(string(o.Passport)); err == nil && wrong != nil && (o.Passport != "" || o.Ready()) {
-		err = walletfile.Damaged(path, wrong)
+	if err != nil {
+		return o, err
 	}
-	return o, err
+
+	_, wrong := registry.ParseID(string(o.Passport))
+	if wrong != nil && (o.Passport != "" || o.Ready()) {
+		return o, walletfile.Damaged(path, wrong)
+	}
+	return o, nil
 }
 
 // Ready reports whether the wallet has a passport, and keys that were listed in it.

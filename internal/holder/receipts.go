@@ -139,7 +139,8 @@ func (rc *Receipts) add(g *Grant, r *grant.Receipt) (added bool, err error) {
 	if found {
 		return false, nil
 	}
-	if err = r.VerifyAt(rc.parties.proved[g.Provider].Keyring); err == nil && r.Iss != g.Provider {
+	err = r.VerifyAt(rc.parties.proved[g.Provider].Keyring)
+	if err == nil && r.Iss != g.Provider {
 		err = fmt.Errorf("the receipt was issued by %s, not by the provider of the grant's vault", r.Iss)
 	}
 	if err != nil {

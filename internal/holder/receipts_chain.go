@@ -18,8 +18,8 @@ func (rc *Receipts) checkChain(g *Grant) (faults error) {
 		if last := chain[g.Name]; last != nil && !last.Event.Ends() {
 			delete(chain, g.Name)
 		}
-		unlisted := i < len(runs)-1 || g.held == lifecycle.Missing || g.held == lifecycle.Unknown ||
-			g.held == string(grant.Paused)
+		notLive := g.held == lifecycle.Missing || g.held == lifecycle.Unknown || g.held == string(grant.Paused)
+		unlisted := i < len(runs)-1 || notLive
 		for _, r := range run {
 			last := chain[g.Name]
 			open := last == nil || !last.Event.Ends()
@@ -33,7 +33,8 @@ func (rc *Receipts) checkChain(g *Grant) (faults error) {
 					g.Name, r.Seq)
 				chain[g.Name] = r
 			}
-			gap := last != nil && !last.Event.Ends() && r.Seq > last.Seq+1 && r.Event != grant.EventRestored
+			unended := last != nil && !last.Event.Ends()
+			gap := unended && r.Seq > last.Seq+1 && r.Event != grant.EventRestored
 			if gap && (unlisted || lostInRestore(run, last, r)) {
 				rc.device.say("WARNING: grant %s: the receipts between numbers %d and %d are missing: the vault lost them, "+
 					"or could not be reached",

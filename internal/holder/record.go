@@ -32,14 +32,19 @@ type record struct {
 
 // open is load for a command that can do without the registry: the kept proof stands in.
 func (rec *record) open(ctx context.Context) (err error) {
-	if err = rec.load(ctx); err == nil {
+	err = rec.load(ctx)
+	if err == nil {
 		rec.seekStrands(ctx)
 		return nil
 	}
-	if rec.records = inventory.Records(rec.device.keptOperations(rec.device.Owner.Passport, err)); rec.records == nil {
+
+	kept := rec.device.keptOperations(rec.device.Owner.Passport, err)
+	rec.records = inventory.Records(kept)
+	if rec.records == nil {
 		return err
 	}
-	rec.current, rec.unsure = rec.records[len(rec.records)-1], mayLack(err)
+	rec.current = rec.records[len(rec.records)-1]
+	rec.unsure = mayLack(err)
 	rec.known, err = rec.device.Wallet.Dir.Strands(rec.device.Owner.Passport)
 	return err
 }
@@ -57,8 +62,11 @@ func (rec *record) history(ctx context.Context) (*registry.Replay, error) {
 		return nil, err
 	}
 	before := rec.current
-	rec.current, rec.records, rec.country = history.InForce(), inventory.Records(history.Operations()), inventory.Country(history)
-	rec.status, rec.operations = history.Lineage().Status, history.Operations()
+	rec.current = history.InForce()
+	rec.records = inventory.Records(history.Operations())
+	rec.country = inventory.Country(history)
+	rec.status = history.Lineage().Status
+	rec.operations = history.Operations()
 	rec.ended = rec.status != registry.Active
 	kept, err := rec.device.Wallet.Dir.Strands(rec.device.Owner.Passport)
 	for _, d := range append(history.Held(), kept...) {
@@ -69,10 +77,12 @@ func (rec *record) history(ctx context.Context) (*registry.Replay, error) {
 	if err != nil || before == nil {
 		return history, err
 	}
-	if rec.unsure != nil || slices.ContainsFunc(rec.current.Strands, func(d registry.Digest) bool {
+
+	newAndUnknown := func(d registry.Digest) bool {
 		return !slices.Contains(before.Strands, d) &&
 			!slices.ContainsFunc(rec.known, func(k registry.Disclosure) bool { return k.Digest == d })
-	}) {
+	}
+	if rec.unsure != nil || slices.ContainsFunc(rec.current.Strands, newAndUnknown) {
 		rec.seekStrands(ctx)
 	}
 	return history, rec.unsure

@@ -196,30 +196,39 @@ func (re *Recovery) Review(ctx context.Context, ask bool) ([]*Grant, error) {
 	var left []*Grant
 	for _, g := range all {
 		if g.Status == string(grant.KeyGone) && ask {
-			keep, err := re.device.Confirm(g.Lines(), "Did you give this grant, and do you keep it?")
-			switch {
-			case err == nil && keep:
-				if _, gone := re.links.presentLinks(ctx, g); errors.Is(gone, registry.Conflict) {
-					re.device.say("WARNING: %v", gone) // it stays stopped, and the other grants get their turn
-					break
-				}
-				var next *Grant
-				if next, err = re.successors.succeed(ctx, g, g.Provider, g.grant.Paths); err == nil {
-					g = next
-				} else if errors.Is(err, errOvertaken) {
-					re.device.say("WARNING: %v", err)
-					continue
-				}
-			case err == nil:
-				_, err = re.revocations.Revoke(ctx, g)
+			next, err := re.reviewOne(ctx, g)
+			if errors.Is(err, errOvertaken) {
+				re.device.say("WARNING: %v", err)
+				continue
 			}
 			if err != nil {
 				return left, errors.Join(err, unreached)
 			}
+			g = next
 		}
 		if !g.Ended() {
 			left = append(left, g)
 		}
 	}
 	return left, unreached
+}
+
+// reviewOne asks the holder about a grant that a removed key has signed. It returns the grant, or its
+// successor if she keeps it.
+func (re *Recovery) reviewOne(ctx context.Context, g *Grant) (*Grant, error) {
+	keep, err := re.device.Confirm(g.Lines(), "Did you give this grant, and do you keep it?")
+	if err != nil {
+		return nil, err
+	}
+	if !keep {
+		_, err := re.revocations.Revoke(ctx, g)
+		return g, err
+	}
+
+	if _, gone := re.links.presentLinks(ctx, g); errors.Is(gone, registry.Conflict) {
+		re.device.say("WARNING: %v", gone) // it stays stopped, and the other grants get their turn
+		return g, nil
+	}
+
+	return re.successors.succeed(ctx, g, g.Provider, g.grant.Paths)
 }

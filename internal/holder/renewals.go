@@ -17,7 +17,8 @@ func (st *grantStore) renewalsInFlight(old *Grant) iter.Seq2[depositNote, *Grant
 	return func(yield func(depositNote, *Grant) bool) {
 		for _, note := range old.renewals {
 			g, err := st.parse(note.Grant)
-			if err == nil && st.byName[g.Name] == nil && st.device.Wallet.Now().Sub(note.Sent) < inFlight && !yield(note, g) {
+			pending := err == nil && st.byName[g.Name] == nil && st.device.Wallet.Now().Sub(note.Sent) < inFlight
+			if pending && !yield(note, g) {
 				return
 			}
 		}

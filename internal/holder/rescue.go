@@ -161,14 +161,16 @@ func (rs *Rescues) ends(ctx context.Context, name string, to registry.ID) (*move
 	}
 	m := &move{from: d.Strand, to: placed(d.Strand, vault.End{Provider: to}),
 		copier: &copier{device: rs.device, copied: map[string]version{}, sent: map[string]string{}}}
-	if m.swapped = d.Strand.Provider == to; m.swapped {
+	m.swapped = d.Strand.Provider == to
+	if m.swapped {
 		m.to = d.Strand
 		earlier, _ := rs.record.placesBefore(d.Strand)
 		if len(earlier) > 0 {
 			m.from = placed(d.Strand, earlier[0])
 		}
 	}
-	if m.target, err = rs.gates.folder(ctx, m.to); err != nil || !m.swapped {
+	m.target, err = rs.gates.folder(ctx, m.to)
+	if err != nil || !m.swapped {
 		return m, err
 	}
 	place, _, err := m.target.place(ctx)
@@ -229,7 +231,8 @@ func (rs *Rescues) swap(ctx context.Context, from *copyfile.Reader, all []rescue
 		if err != nil {
 			return nil, err
 		}
-		r.to.Path, r.target.path = place.Path, place.Path
+		r.to.Path = place.Path
+		r.target.path = place.Path
 	}
 	for _, r := range all {
 		if !r.swapped {

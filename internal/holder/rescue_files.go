@@ -86,7 +86,8 @@ func (r rescue) store(ctx context.Context, from *copyfile.Reader, f copyfile.Fil
 	})
 	if errors.Is(err, vault.Precondition) {
 		return r.errNotKept()
-	} else if err != nil {
+	}
+	if err != nil {
 		return err
 	}
 	r.sent[as] = f.SHA256

@@ -30,8 +30,13 @@ func (dev *Device) waitOut(ctx context.Context, refusal *grant.Error, began time
 		pause = max(pause, time.Second)
 		limit = max(limit, dev.StallLimit)
 	}
+
+	if pause <= 0 || !vault.Temporary(refusal) {
+		return false
+	}
 	deadline, bounded := ctx.Deadline()
-	if pause <= 0 || !vault.Temporary(refusal) || time.Since(began)+pause > limit || bounded && time.Until(deadline) < pause {
+	pastDeadline := bounded && time.Until(deadline) < pause
+	if time.Since(began)+pause > limit || pastDeadline {
 		return false
 	}
 	select {
@@ -64,7 +69,8 @@ func (t retrying) RoundTrip(r *http.Request) (*http.Response, error) {
 			return answer, nil
 		}
 		answer.Body.Close()
-		if r = r.Clone(r.Context()); r.GetBody != nil {
+		r = r.Clone(r.Context())
+		if r.GetBody != nil {
 			if r.Body, err = r.GetBody(); err != nil {
 				return nil, err
 			}

@@ -77,7 +77,8 @@ func (rv *Revocations) successors(ctx context.Context, g *Grant) ([]*Grant, erro
 	found := func() bool {
 		return slices.ContainsFunc(rv.store.successors[g.Name], func(k *Grant) bool { return k.Name == end.Successor })
 	}
-	if err == nil && end != nil && end.Event == grant.EventReplaced && !found() {
+	replaced := end != nil && end.Event == grant.EventReplaced
+	if err == nil && replaced && !found() {
 		err = rv.grants.merge(ctx, end.Provider)
 		if !found() {
 			err = fmt.Errorf("grant %s has a successor, %s at %s, which is NOT revoked: %w", g.Name, end.Successor, end.Provider,
@@ -138,7 +139,8 @@ func (rv *Revocations) endAtGate(ctx context.Context, g *Grant, end func(*vault.
 		if g.Ended() {
 			return nil
 		}
-		switch err = rv.grants.send(ctx, g); {
+		err = rv.grants.send(ctx, g)
+		switch {
 		case err == nil:
 			r, err = end(s)
 		case vault.Refused(err):

@@ -54,8 +54,10 @@ func (cs *Consent) covers(ctx context.Context, g *Grant, ask grant.Ask) bool {
 	gives := func(d registry.Disclosure) bool {
 		return g.names(d.Strand) && slices.ContainsFunc(d.Strand.Class, asked)
 	}
-	if ask.CoveredBy(&g.grant.Content) != nil || g.grant.NearItsEnd(now) ||
-		!ask.LinksAlone() && !slices.ContainsFunc(cs.record.strands(), gives) {
+	if ask.CoveredBy(&g.grant.Content) != nil || g.grant.NearItsEnd(now) {
+		return false
+	}
+	if !ask.LinksAlone() && !slices.ContainsFunc(cs.record.strands(), gives) {
 		return false
 	}
 	links, _ := ask.LinksIn(&g.grant.Content) // CoveredBy has found them
@@ -109,7 +111,8 @@ func (cs *Consent) signIn(r *grant.Request, g *Grant) (Answer, error) {
 // checkKept refuses her choices if they would give less than g, the grant that stays as it is.
 func (g *Grant) checkKept(names []string, life registry.Days, since string) error {
 	more := names != nil && slices.ContainsFunc(g.Strands, func(name string) bool { return !slices.Contains(names, name) })
-	if more || since > g.Since || life != 0 && int64(life)*day < g.grant.Exp-g.grant.Iat {
+	longer := life != 0 && int64(life)*day < g.grant.Exp-g.grant.Iat
+	if more || since > g.Since || longer {
 		return registry.Errorf(registry.Conflict,
 			"you have granted this already, with more strands, earlier records or a longer duration than you chose now: "+
 				"to grant less, revoke grant %s first", g.Name)

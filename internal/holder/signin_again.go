@@ -62,7 +62,8 @@ func (cs *Consent) propose(r *grant.Request, covering *Grant) (names []string, s
 		return namesAt(all, fullest(all)), r.Since
 	}
 	yes := cs.yesOf(last)
-	narrowed := yes.asked != nil && last.Since > *yes.asked || yes.asked == nil && covering != nil
+	sinceChosen := yes.asked != nil && last.Since > *yes.asked
+	narrowed := sinceChosen || yes.asked == nil && covering != nil
 	since = r.Since
 	if narrowed && len(r.Shapes) > 0 {
 		since = max(since, last.Since)
@@ -95,8 +96,11 @@ func (cs *Consent) propose(r *grant.Request, covering *Grant) (names []string, s
 // lastGrant returns her newest grant of strands for the company and the purpose of a request that has not ended, or nil.
 func (cs *Consent) lastGrant(r *grant.Request) (last *Grant) {
 	for _, g := range cs.store.list {
-		if g.Grantee == r.Company && g.grant.Purpose == r.Purpose && !g.grant.LinksAlone() && !g.Ended() &&
-			(last == nil || g.Issued.After(last.Issued)) {
+		samePurpose := g.Grantee == r.Company && g.grant.Purpose == r.Purpose
+		if !samePurpose || g.grant.LinksAlone() || g.Ended() {
+			continue
+		}
+		if last == nil || g.Issued.After(last.Issued) {
 			last = g
 		}
 	}

@@ -23,7 +23,8 @@ func (g stallGuard) RoundTrip(r *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(r.Context())
 	stalled := func() { cancel(fmt.Errorf("no data was transferred for %v (%s)", g.limit, g.setting)) }
 	sending := time.AfterFunc(g.limit, stalled)
-	if r = r.WithContext(ctx); r.Body != nil && r.Body != http.NoBody {
+	r = r.WithContext(ctx)
+	if r.Body != nil && r.Body != http.NoBody {
 		r.Body = upload{r.Body, sending, g.limit}
 	}
 	answer, err := g.next.RoundTrip(r)

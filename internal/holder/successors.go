@@ -49,9 +49,10 @@ func (su *Successors) Renew(ctx context.Context, old *Grant, life registry.Days)
 	if c.Links, err = su.links.presentLinks(ctx, old); err != nil {
 		return nil, err
 	}
-	if err := su.device.agree(append(inWords("A new grant to "+old.Company, old.Strands, old.Vault, c.Words(), c.LinksAlone()),
-		su.parties.shownLines(&c)...),
-		"Do you grant this?"); err != nil {
+
+	lines := inWords("A new grant to "+old.Company, old.Strands, old.Vault, c.Words(), c.LinksAlone())
+	lines = append(lines, su.parties.shownLines(&c)...)
+	if err := su.device.agree(lines, "Do you grant this?"); err != nil {
 		return nil, err
 	}
 	return su.replace(ctx, old, c)
@@ -126,7 +127,8 @@ func (su *Successors) replace(ctx context.Context, old *Grant, want grant.Conten
 	}
 	step, g := next()
 	if step == lifecycle.Deposit {
-		if g, err = su.consent.sign(want); err == nil {
+		g, err = su.consent.sign(want)
+		if err == nil {
 			g, err = su.send(ctx, old, g)
 		}
 		if g != nil && vault.Temporary(err) {

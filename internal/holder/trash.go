@@ -54,7 +54,8 @@ func (tr *Trash) List(ctx context.Context, name, prefix string) (list []Deleted,
 		}
 	}
 	list = slices.DeleteFunc(list, func(d Deleted) bool {
-		return name != "" && d.Place != name || !strings.HasPrefix(d.Name, prefix)
+		otherStrand := name != "" && d.Place != name
+		return otherStrand || !strings.HasPrefix(d.Name, prefix)
 	})
 	slices.SortStableFunc(list, func(a, b Deleted) int { return a.Deleted.Deleted.Compare(b.Deleted.Deleted) })
 	return list, unreached
@@ -175,7 +176,9 @@ func (tr *Trash) choose(ctx context.Context, s registry.Strand, here folder, sel
 		}
 	}
 	other := func(d Deleted) bool {
-		return sel.File != "" && d.Name != sel.File || sel.Version != "" && d.ID != sel.Version
+		otherFile := sel.File != "" && d.Name != sel.File
+		otherVersion := sel.Version != "" && d.ID != sel.Version
+		return otherFile || otherVersion
 	}
 	if !sel.At.IsZero() {
 		return slices.DeleteFunc(tr.chooseAt(ctx, s, sel, all, files), other), nil
@@ -213,7 +216,8 @@ func (tr *Trash) undeletePlace(ctx context.Context, name string) (back []Deleted
 		}
 	}
 	for _, gone := range slices.Backward(all) {
-		if gone.Name == "" && (!found || gone.Provider == d.Strand.Provider && gone.Path == d.Strand.Path) {
+		samePlace := gone.Provider == d.Strand.Provider && gone.Path == d.Strand.Path
+		if gone.Name == "" && (!found || samePlace) {
 			if err := tr.gates.sessions[gone.Provider].Undelete(ctx, gone.ID); err != nil {
 				return nil, err
 			}

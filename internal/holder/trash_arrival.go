@@ -57,7 +57,8 @@ func (tr *Trash) oldPlace(ctx context.Context, from registry.Strand, here folder
 	if err != nil {
 		return old, false, err
 	}
-	if old, err = tr.gates.folder(ctx, from); err == nil && !keepsNoDeleted(old.Session) {
+	old, err = tr.gates.folder(ctx, from)
+	if err == nil && !keepsNoDeleted(old.Session) {
 		_, kept, err = old.deletedPlace(ctx)
 	}
 	if !lossy { // leftBehind reports a vault that does not answer

@@ -14,8 +14,9 @@ import (
 // first. It goes by the gate's own times, since a thief can give a file any other.
 func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel Selection, deleted []Deleted,
 	files []vault.Item) []Deleted {
-	at, live := sel.At, map[string]time.Time{} // when each present file was stored
-	inUse := false                             // the present place had a file at that time
+	at := sel.At
+	live := map[string]time.Time{} // when each present file was stored
+	inUse := false                 // the present place had a file at that time
 	for _, f := range files {
 		live[f.Name] = f.Stored
 		if f.Stored.IsZero() {
@@ -25,7 +26,10 @@ func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel Selection,
 	}
 	versions := map[string][]Deleted{}
 	for _, d := range deleted {
-		inUse = inUse || d.Provider == s.Provider && d.Path == s.Path && !d.Stored.IsZero() && !d.Stored.After(at)
+		samePlace := d.Provider == s.Provider && d.Path == s.Path
+		if samePlace && !d.Stored.IsZero() && !d.Stored.After(at) {
+			inUse = true
+		}
 		if d.Deleted.Deleted.After(at) {
 			versions[d.Name] = append(versions[d.Name], d)
 		}

@@ -46,11 +46,12 @@ func (tr *Trash) restore(ctx context.Context, s registry.Strand, here folder, ch
 	for _, d := range chosen {
 		if end := (vault.End{Provider: d.Provider, Path: d.Path}); end != endOf(s) {
 			elsewhere[end] = append(elsewhere[end], d)
-		} else if err := here.Undelete(ctx, d.ID); err != nil {
-			return back, fmt.Errorf("%s/%s: %w", s.ID, d.Name, err)
-		} else {
-			back = append(back, d)
+			continue
 		}
+		if err := here.Undelete(ctx, d.ID); err != nil {
+			return back, fmt.Errorf("%s/%s: %w", s.ID, d.Name, err)
+		}
+		back = append(back, d)
 	}
 	var failed error
 	for end, versions := range elsewhere {
@@ -110,9 +111,13 @@ func (tr *Trash) fetch(ctx context.Context, s registry.Strand, here folder, end 
 		}
 	}
 	for _, d := range versions {
-		if err := bring(d); err == nil {
+		err := bring(d)
+		if err == nil {
 			back = append(back, d)
-		} else if failed = errors.Join(failed, fmt.Errorf("%s/%s: %w", s.ID, d.Name, err)); vault.Temporary(err) {
+			continue
+		}
+		failed = errors.Join(failed, fmt.Errorf("%s/%s: %w", s.ID, d.Name, err))
+		if vault.Temporary(err) {
 			break
 		}
 	}

@@ -113,8 +113,9 @@ func (vs *Vaults) checkFree(want registry.Strand) error {
 }
 
 func same(a, b registry.Strand) bool {
-	return a.ID == b.ID && a.Provider == b.Provider && a.Path == b.Path && a.Visibility == b.Visibility &&
-		slices.Equal(unique(a.Class), unique(b.Class)) && slices.Equal(unique(a.Tags), unique(b.Tags))
+	samePlace := a.ID == b.ID && a.Provider == b.Provider && a.Path == b.Path
+	sameLabels := slices.Equal(unique(a.Class), unique(b.Class)) && slices.Equal(unique(a.Tags), unique(b.Tags))
+	return samePlace && sameLabels && a.Visibility == b.Visibility
 }
 
 // Edit changes the classes, tags or visibility of a strand. Its grants go on, if they have all its classes. edit gets the
@@ -138,8 +139,7 @@ func (vs *Vaults) Edit(ctx context.Context, name string, edit func(*registry.Str
 	for _, g := range grants {
 		if g.names(d.Strand) && (g.Status == string(grant.ClassChanged) || g.Status == string(grant.StrandGone)) {
 			vs.device.say("WARNING: grant %s to %s does not cover the strand after this change, so it gives no access to it",
-				g.Name,
-				g.Company)
+				g.Name, g.Company)
 		}
 	}
 	return list[0], err
@@ -315,7 +315,8 @@ func (vs *Vaults) removePlace(ctx context.Context, d registry.Disclosure) error 
 	}
 	if err != nil && !errors.Is(err, registry.Unverifiable) {
 		return err
-	} else if err != nil {
+	}
+	if err != nil {
 		vs.device.say("WARNING: %v", err)
 	}
 	return s.DeletePlace(ctx, d.Strand.ID, d.Strand.Path)

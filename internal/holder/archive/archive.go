@@ -68,7 +68,10 @@ func Export(dir wallet.Dir) (archive []byte, files int, err error) {
 			return invalid("%s is neither a file nor a link to one: move it out of the wallet directory",
 				walletfile.Path(dir, name))
 		}
-		if files, size = files+1, size+int(min(info.Size(), MaxExport)); files > maxExportFiles || size >= MaxExport {
+
+		files++
+		size += int(min(info.Size(), MaxExport))
+		if files > maxExportFiles || size >= MaxExport {
 			return errTooLarge
 		}
 		content, err := fs.ReadFile(root, name)
@@ -80,7 +83,7 @@ func Export(dir wallet.Dir) (archive []byte, files int, err error) {
 	if _, missing := os.Stat(string(dir)); errors.Is(missing, fs.ErrNotExist) || err == nil && files == 0 {
 		return nil, 0, fact.DirectoryEmpty.Of(invalid("the wallet directory %s is empty", dir))
 	}
-	if err = errors.Join(err, w.Close(), packed.Close()); err != nil {
+	if err := errors.Join(err, w.Close(), packed.Close()); err != nil {
 		return nil, 0, err
 	}
 	return out.Bytes(), files, nil
@@ -166,7 +169,8 @@ func unpack(archive []byte, into string) (files int, err error) {
 		case h.Typeflag != tar.TypeReg || !filepath.IsLocal(h.Name):
 			return 0, broken(fmt.Errorf("%.80q does not belong in a wallet directory", h.Name))
 		}
-		if size += min(h.Size, MaxExport); size >= MaxExport || files >= maxExportFiles {
+		size += min(h.Size, MaxExport)
+		if size >= MaxExport || files >= maxExportFiles {
 			return 0, errTooLarge
 		}
 		content, err := io.ReadAll(r)
@@ -175,8 +179,8 @@ func unpack(archive []byte, into string) (files int, err error) {
 		}
 		if files < 0 {
 			err = newer.CheckJSON("the export", content, walletfile.Version)
-		} else if err = durable.MakeDir(filepath.Dir(filepath.Join(into, h.Name)), 0o700); err == nil {
-			err = durable.Create(filepath.Join(into, h.Name), content, 0o600)
+		} else {
+			err = createFile(filepath.Join(into, h.Name), content)
 		}
 		if err != nil {
 			return 0, err
@@ -186,6 +190,14 @@ func unpack(archive []byte, into string) (files int, err error) {
 		return 0, broken(cmp.Or(err, errors.New("the archive has trailing data")))
 	}
 	return files, nil
+}
+
+// createFile creates a private file, and the directories above it.
+func createFile(path string, content []byte) error {
+	if err := durable.MakeDir(filepath.Dir(path), 0o700); err != nil {
+		return err
+	}
+	return durable.Create(path, content, 0o600)
 }
 
 var errNoExport = fact.NoExport.Of(invalid("the file is not a wallet export"))

@@ -57,11 +57,13 @@ func (s *Strand) lacks(old *Strand, deleted func(*Strand, File) bool) (lack Lack
 	samePlace := s.samePlace(old) // the times of two places cannot be compared
 	for _, was := range old.Files {
 		name := old.ID + "/" + was.Name
-		switch now, present := files[was.Name]; {
+		now, present := files[was.Name]
+		sameHistory := present && samePlace && !s.Lossy
+		switch {
 		case now.SHA256 == was.SHA256:
 		case !present && (missing[was.Name] || s.Incomplete != ""):
 			return Lack{name, true}
-		case present && samePlace && !s.Lossy && now.succeeds(was), deleted(old, was):
+		case sameHistory && now.succeeds(was), deleted(old, was):
 		case !present:
 			lack = lack.worse(Lack{name, s.Lossy || len(files) == 0})
 		case samePlace && compareAge(now, was) < 0:

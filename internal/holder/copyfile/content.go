@@ -57,7 +57,8 @@ func (r *Reader) digest(ctx context.Context, e *zip.File) string {
 		return ""
 	}
 	sum := hex.EncodeToString(hash.Sum(nil))
-	r.digests[e], r.found[sum] = sum, e
+	r.digests[e] = sum
+	r.found[sum] = e
 	return sum
 }
 

@@ -46,12 +46,13 @@ type Reader struct {
 
 // Open opens a copy, and checks its entries' names and its index. An error about its content has the kind Invalid.
 func Open(path string) (*Reader, error) {
-	if info, err := os.Stat(path); err != nil {
+	info, err := os.Stat(path)
+	if err != nil {
 		return nil, registry.Errorf(registry.Invalid, "%v", err)
-	} else if !info.Mode().IsRegular() {
+	}
+	if !info.Mode().IsRegular() {
 		return nil, registry.Errorf(registry.Invalid,
-			"%s is a folder or a special file: expected the ZIP file of an exported copy",
-			path)
+			"%s is a folder or a special file: expected the ZIP file of an exported copy", path)
 	}
 	file, err := os.Open(path)
 	if err != nil {
@@ -124,7 +125,7 @@ func (r *Reader) list(all []*zip.File, room uint64) error {
 				e.Method)
 		}
 		r.entries[name] = e
-		room = room - e.CompressedSize64
+		room -= e.CompressedSize64
 		r.bySize[int64(e.UncompressedSize64)] = append(r.bySize[int64(e.UncompressedSize64)], e)
 	}
 	return nil
@@ -135,7 +136,8 @@ func (r *Reader) readJSON(name string, limit uint64, into any, v *int) error {
 	e := r.entries[r.root+name]
 	if e == nil {
 		return fmt.Errorf("%.100q is missing", name)
-	} else if e.UncompressedSize64 > limit {
+	}
+	if e.UncompressedSize64 > limit {
 		return fmt.Errorf("%.100q has %d bytes: expected at most %d", name, e.UncompressedSize64, limit)
 	}
 	content, err := e.Open()
@@ -193,8 +195,8 @@ func (r *Reader) inferIndex(all []*zip.File) error {
 	strands := map[string]*Strand{}
 	for _, e := range all {
 		id, name, _ := strings.Cut(e.Name, "/")
-		if e.Method != zip.Store || e.Flags != flagUTF8 || len(e.Extra) > 0 || vault.CheckName(name) != nil ||
-			strings.HasPrefix(e.Name, ownFolder) {
+		browserMade := e.Method == zip.Store && e.Flags == flagUTF8 && len(e.Extra) == 0
+		if !browserMade || vault.CheckName(name) != nil || strings.HasPrefix(e.Name, ownFolder) {
 			return errNoIndex
 		}
 		if strands[id] == nil {

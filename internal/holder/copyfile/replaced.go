@@ -40,9 +40,11 @@ func (r *Reader) SaveReplaced(ctx context.Context, path string, some []*Strand) 
 	}
 	defer w.Close()
 	for _, from := range some {
-		if damaged, err := r.Check(ctx, from); err != nil {
+		damaged, err := r.Check(ctx, from)
+		if err != nil {
 			return "", err
-		} else if damaged != nil {
+		}
+		if damaged != nil {
 			return "", fmt.Errorf("%s/%s is damaged", from.ID, damaged[0])
 		}
 		s := &Strand{Strand: from.Strand, Incomplete: "it has only the files that a later copy has replaced"}

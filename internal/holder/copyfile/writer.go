@@ -60,7 +60,9 @@ func (w *Writer) AddFile(s *Strand, f File, content io.Reader) error {
 	if err != nil {
 		return err
 	}
-	f.Entry, f.SHA256, f.Modified = w.names.add(s.ID, f.Name), hex.EncodeToString(hash.Sum(nil)), f.Modified.UTC()
+	f.Entry = w.names.add(s.ID, f.Name)
+	f.SHA256 = hex.EncodeToString(hash.Sum(nil))
+	f.Modified = f.Modified.UTC()
 	entry, err := w.create(f.Entry, cmp.Or(f.Modified, w.Made))
 	if err != nil {
 		return err

@@ -95,7 +95,8 @@ func AddUp(lines []Line) Statement {
 			totals = append(totals, Total{l.Company, l.CompanyID, "", l.Promise.Currency, true, new(big.Int)})
 		}
 		t := &totals[i]
-		t.Owed = decimal(t.owed.Add(t.owed, l.owed))
+		t.owed.Add(t.owed, l.owed)
+		t.Owed = decimal(t.owed)
 		t.Complete = t.Complete && l.Complete
 	}
 	return Statement{lines, totals}

@@ -113,7 +113,8 @@ func (inv *Inventory) likeliestDecoy(digests []registry.Digest) registry.Digest 
 	for _, r := range Records(inv.History.Operations()) {
 		came := slices.DeleteFunc(slices.Clone(r.Strands), func(d registry.Digest) bool { return seen[d] })
 		for _, d := range came {
-			company[d], seen[d] = len(came), true
+			company[d] = len(came)
+			seen[d] = true
 		}
 	}
 	digests = slices.Clone(digests)

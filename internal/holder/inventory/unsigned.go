@@ -47,7 +47,8 @@ func WriteUnsigned(ctx context.Context, path string, c *client.Client, inv *Inve
 		return err
 	}
 	for _, d := range inv.All() {
-		f.Strands, f.Names[d.Strand.Provider] = append(f.Strands, d.Text), inv.Vault(d.Strand)
+		f.Strands = append(f.Strands, d.Text)
+		f.Names[d.Strand.Provider] = inv.Vault(d.Strand)
 	}
 	text, err := json.Marshal(f, json.Deterministic(true), jsontext.WithIndent("  "))
 	if err != nil {

@@ -99,7 +99,8 @@ func atGate(g grant.Content, f Facts) string {
 		paths = []string{""}
 	}
 	var reason grant.Reason
-	for _, check.Path = range paths {
+	for _, path := range paths {
+		check.Path = path
 		check.Strands = nil
 		for _, d := range f.Strands {
 			if s := d.Strand; s.Provider == g.Aud && (s.Path == check.Path || g.LinksAlone()) {

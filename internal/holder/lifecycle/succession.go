@@ -59,15 +59,17 @@ func Next(end *grant.ReceiptContent, want *grant.Content, successors []Successor
 // is reports whether s says what want says. An earlier attempt has the same end, or the same life.
 func (s Successor) is(want *grant.Content) bool {
 	c := s.Content
-	return c.Aud == want.Aud && slices.Equal(c.Paths, want.Paths) && slices.Equal(c.Links, want.Links) &&
-		(c.Exp == want.Exp || c.Exp-c.Iat == want.Exp-want.Iat)
+	sameAccess := c.Aud == want.Aud && slices.Equal(c.Paths, want.Paths) && slices.Equal(c.Links, want.Links)
+	sameLife := c.Exp == want.Exp || c.Exp-c.Iat == want.Exp-want.Iat
+	return sameAccess && sameLife
 }
 
 // Strays returns the successors that must be revoked, each with its own successors: the old grant has ended, and its
 // ending does not name them. Otherwise a grant would outlive its revocation.
 func Strays(end *grant.ReceiptContent, successors []Successor) (names []grant.Name) {
 	for _, s := range successors {
-		if end != nil && s.Name != end.Successor && (!Final(s.Status) || s.Status == string(grant.Replaced)) {
+		mayLiveOn := !Final(s.Status) || s.Status == string(grant.Replaced)
+		if end != nil && s.Name != end.Successor && mayLiveOn {
 			names = append(names, s.Name)
 		}
 	}

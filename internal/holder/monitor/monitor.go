@@ -50,13 +50,15 @@ func NoticeOfNews(id registry.ID, news wallet.News, inv *inventory.Inventory, no
 	for _, o := range news.Operations {
 		lines, until := Explain(inv, o, now)
 		n.about = append(n.about, string(o.Operation.Name))
-		n.Lines = append(append(n.Lines, "", stamp(o.Time.Time())+", signed by "+string(o.Operation.Signer)+":"), lines...)
+		n.Lines = append(n.Lines, "", stamp(o.Time.Time())+", signed by "+string(o.Operation.Signer)+":")
+		n.Lines = append(n.Lines, lines...)
 		if n.UndoUntil.IsZero() && !until.IsZero() {
 			n.UndoUntil = until
 			n.Subject += ": " + inWordsLeft(until.Sub(now)) + " left to undo it"
 		}
 	}
-	n.Lines = append(append(n.Lines, ""), advice(n.about)...)
+	n.Lines = append(n.Lines, "")
+	n.Lines = append(n.Lines, advice(n.about)...)
 	return n
 }
 

@@ -69,7 +69,8 @@ func (all byID) saw(op *registry.Operation) {
 	p := all.of(op.ID)
 	p.known = append(p.known, op.Disclosures...)
 	if p.last == nil || op.Seq > p.last.Seq {
-		p.last, p.record = op, cmp.Or(op.Record, p.record)
+		p.last = op
+		p.record = cmp.Or(op.Record, p.record)
 	}
 }
 
@@ -88,7 +89,9 @@ func List(dir wallet.Dir) (list []*Passport, damage error) {
 	owner, err := holder.ReadOwner(dir)
 	damage = errors.Join(damage, err)
 	if owner.Ready() {
-		all.of(owner.Passport).Own, all.of(owner.Passport).Registry = true, owner.Registry
+		own := all.of(owner.Passport)
+		own.Own = true
+		own.Registry = owner.Registry
 	}
 	for _, id := range slices.Sorted(maps.Keys(all)) {
 		if p := all[id]; p.record == nil || p.record.Kind == registry.Passport {

@@ -131,7 +131,8 @@ func Parse(text []byte) (s Sheet, err error) {
 			return s, invalid("the sheet has one word too many, at position %d: expected the identifier and %d words. "+
 				"Put # before any other text to mark it as a comment", next, sheetWords)
 		default:
-			if words[next] = listed(token); words[next] == "" {
+			words[next] = listed(token)
+			if words[next] == "" {
 				return s, invalid("word %d, %.20q, is not in the word list: check it against the sheet", next, token)
 			}
 			next++
@@ -178,7 +179,8 @@ func (s Sheet) Key(among []jws.Multikey) (jws.PrivateKey, error) {
 			}
 			words[i-1] = s.Words[i-1]
 		}
-		for _, words[i] = range bip39.GetWordList() {
+		for _, word := range bip39.GetWordList() {
+			words[i] = word
 			if fits(words) {
 				return jws.PrivateKey{}, invalid("word %d, %q, is wrong: look at the sheet again", i+1, typed)
 			}

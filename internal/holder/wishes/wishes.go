@@ -40,9 +40,10 @@ func Change(dir wallet.Dir, edit func([]offers.Wish) ([]offers.Wish, error)) ([]
 	}
 	defer unlock()
 	all, err := Read(dir)
-	if err == nil {
-		all, err = edit(all)
+	if err != nil {
+		return nil, err
 	}
+	all, err = edit(all)
 	if err != nil {
 		return nil, err
 	}
