@@ -34,26 +34,32 @@ func (cl *Closing) Close(ctx context.Context, path string, abandon bool) (*Copy,
 	if cl.record.unsure != nil {
 		return nil, cl.record.unsure
 	}
+
 	e, err := cl.exports.begin(path)
 	if err != nil {
 		return nil, err
 	}
 	defer e.Close()
+
 	places, silent := cl.places(ctx)
 	if err := cl.tolerate(silent, abandon); err != nil {
 		return nil, err
 	}
+
 	if err := cl.device.agree(cl.inWords(ctx, places, path), "Do you want that?"); err != nil {
 		return nil, err
 	}
+
 	frozen := frozenPlaces{}
 	defer cl.unfreeze(ctx, places, frozen)
 	if err := cl.freeze(ctx, places, frozen); err != nil {
 		return nil, err
 	}
+
 	if err := cl.revokeAll(ctx); err != nil { // first, so that nothing is appended after the copy, and it has the endings
 		return nil, err
 	}
+
 	made, err := cl.exports.write(ctx, e, places)
 	if err != nil {
 		return nil, err
@@ -66,11 +72,13 @@ func (cl *Closing) Close(ctx context.Context, path string, abandon bool) (*Copy,
 		return made, fmt.Errorf("your grants are revoked, but nothing is deleted, "+
 			"since the exported copy of your data is incomplete: %w", err)
 	}
+
 	for _, place := range slices.Backward(places) { // a repeat may know a later vault only from the place at an earlier one
 		if err := cl.delete(ctx, place, e.Strand(place.as), frozen); err != nil {
 			return made, err
 		}
 	}
+
 	return made, cl.deactivate(ctx)
 }
 
@@ -92,6 +100,7 @@ func (cl *Closing) places(ctx context.Context) (places []source, silent error) {
 	if err := cl.grants.store.open(); err != nil {
 		return nil, err
 	}
+
 	providers := cl.record.everyProvider()
 	for _, g := range cl.grants.store.list {
 		providers = append(providers, g.Provider)
@@ -102,6 +111,7 @@ func (cl *Closing) places(ctx context.Context) (places []source, silent error) {
 		}
 	}
 	providers = unique(providers)
+
 	most := len(providers) + maxFormer
 	for i := 0; i < min(len(providers), most); i++ {
 		listed, err := cl.gates.holder(ctx, providers[i])
@@ -114,6 +124,7 @@ func (cl *Closing) places(ctx context.Context) (places []source, silent error) {
 		if err != nil {
 			silent = errors.Join(silent, fmt.Errorf("%s may still have your files: %w", cl.parties.nameOf(ctx, providers[i]), err))
 		}
+
 		for _, p := range listed.Places {
 			places = append(places, cl.sourceOf(registry.Strand{ID: p.ID, Provider: providers[i], Path: p.Path}, places))
 			for _, other := range []registry.ID{p.From.Provider, p.To.Provider} {
@@ -174,6 +185,7 @@ func (cl *Closing) delete(ctx context.Context, place source, saved *copyfile.Str
 	if err != nil {
 		return err
 	}
+
 	var size int64
 	if saved.Incomplete == "" { // otherwise she has given up what the copy lacks
 		files, err := f.files(ctx)
@@ -184,6 +196,7 @@ func (cl *Closing) delete(ctx context.Context, place source, saved *copyfile.Str
 		for _, file := range saved.Files {
 			copied[file.Name] = file
 		}
+
 		for _, now := range files {
 			size += now.Size
 			was, ok := copied[now.Name]
@@ -195,11 +208,13 @@ func (cl *Closing) delete(ctx context.Context, place source, saved *copyfile.Str
 			}
 		}
 	}
+
 	delete(frozen, endOf(place.Strand)) // it stays frozen, since a deletion without an answer may still take effect
 	if err := f.DeletePlace(ctx, place.ID, place.Path); err != nil {
 		cl.warnOfFreeze(place)
 		return err
 	}
+
 	late, err := f.reopenIfWritten(ctx, size)
 	if err != nil {
 		return err
@@ -208,6 +223,7 @@ func (cl *Closing) delete(ctx context.Context, place source, saved *copyfile.Str
 		return registry.Errorf(registry.Unavailable, "%s has changed since the copy was exported, "+
 			"so its vault folder was not deleted", place.ID)
 	}
+
 	cl.device.say("deleted %s at %s", place.ID, f.vault)
 	return nil
 }

@@ -23,6 +23,7 @@ func (cl *Closing) freeze(ctx context.Context, places []source, frozen frozenPla
 		if !f.keepsMoves() {
 			continue
 		}
+
 		place, _, err := f.place(ctx)
 		if err != nil {
 			return err
@@ -30,12 +31,14 @@ func (cl *Closing) freeze(ctx context.Context, places []source, frozen frozenPla
 		if place.Frozen {
 			continue
 		}
+
 		to := place.To
 		undo := vault.PlaceRequest{Path: s.Path, To: place.To}
 		if to == (vault.End{}) {
 			to = endOf(s.Strand)
 			undo.Cancel = true
 		}
+
 		frozen[endOf(s.Strand)] = undo // also if the answer is lost
 		if _, err := f.Move(ctx, s.ID, vault.PlaceRequest{Path: s.Path, To: to, Freeze: true}); err != nil {
 			return fmt.Errorf("cannot stop the writes to %s at %s: %w", s.ID, f.vault, err)

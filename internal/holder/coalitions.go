@@ -46,6 +46,7 @@ func (co *Coalitions) Answer(ctx context.Context, c *compare.Coalition, a compar
 		Class: c.Offer.Class}
 	old, missing := co.record.strand(want.ID)
 	want.Provider = cmp.Or(old.Strand.Provider, provider)
+
 	var err error
 	if missing != nil {
 		_, err = co.vaults.Add(ctx, want, invitation)
@@ -55,6 +56,7 @@ func (co *Coalitions) Answer(ctx context.Context, c *compare.Coalition, a compar
 	if err != nil {
 		return nil, err
 	}
+
 	d, err := co.record.strand(want.ID)
 	if err != nil {
 		return nil, err
@@ -63,6 +65,7 @@ func (co *Coalitions) Answer(ctx context.Context, c *compare.Coalition, a compar
 	if err != nil {
 		return nil, err
 	}
+
 	s, path, err := co.vaults.Place(ctx, want.ID)
 	if err != nil {
 		return nil, err
@@ -72,6 +75,7 @@ func (co *Coalitions) Answer(ctx context.Context, c *compare.Coalition, a compar
 	if err := s.Put(ctx, path, compare.AnswerFile, upload); err != nil || given != nil {
 		return given, err
 	}
+
 	answer, err := co.consent.Approve(ctx, c.Offer.Request(), []string{want.ID}, 0, "", Showing{})
 	if err == nil && answer.Grant == nil {
 		co.device.say("%v", fact.AnswerUngranted.Of(errors.New("your comparison answer stays in your vault, "+
@@ -104,6 +108,7 @@ func (co *Coalitions) Answered(ctx context.Context, c *compare.Coalition) (_ com
 	if missing != nil {
 		return nil, false, nil
 	}
+
 	s, path, err := co.vaults.Place(ctx, d.Strand.ID)
 	if err != nil {
 		return nil, false, err
@@ -116,10 +121,12 @@ func (co *Coalitions) Answered(ctx context.Context, c *compare.Coalition) (_ com
 		return nil, false, err
 	}
 	defer file.Body.Close()
+
 	text, err := io.ReadAll(io.LimitReader(file.Body, compare.MaxAnswer+1))
 	if err != nil {
 		return nil, false, err
 	}
+
 	grants, err := co.grants.at(ctx, d.Strand.Provider)
 	grants = slices.DeleteFunc(grants, func(g *Grant) bool { return g.Grantee != c.ID || !g.names(d.Strand) || g.Ended() })
 	counts = slices.ContainsFunc(grants,

@@ -68,6 +68,7 @@ func (cs *Consent) Deny(ctx context.Context, r *grant.Request) (Answer, error) {
 	if _, err := cs.check(ctx, r); err != nil {
 		return Answer{}, err
 	}
+
 	brief, cancel := context.WithTimeout(ctx, formerPatience)
 	defer cancel()
 	given, _ := cs.grants.List(brief) // a no needs no vault
@@ -77,6 +78,7 @@ func (cs *Consent) Deny(ctx context.Context, r *grant.Request) (Answer, error) {
 				"grant %s stays until you revoke it", g.Name)
 		}
 	}
+
 	return Answer{Link: r.Denied()}, nil
 }
 
@@ -102,6 +104,7 @@ func (cs *Consent) ask(ctx context.Context, r *grant.Request, names []string, li
 		return Answer{}, err
 	}
 	who := fmt.Sprintf("%s (%s, accredited in country %s)", company.Record.Name, company.Record.Domain, r.Company.Country())
+
 	if r.SignInAlone() {
 		chosen := names != nil || life != 0 || since != ""
 		if chosen || showing.Links != nil || showing.Claims != nil {
@@ -109,10 +112,12 @@ func (cs *Consent) ask(ctx context.Context, r *grant.Request, names []string, li
 		}
 		return cs.confirmSignIn(r, who, nil)
 	}
+
 	ask, err := narrowed(r.Ask, company.Record.Name, life, since)
 	if err != nil {
 		return Answer{}, err
 	}
+
 	g, found, err := cs.covering(ctx, r, company)
 	if err != nil {
 		return Answer{}, err
@@ -123,6 +128,7 @@ func (cs *Consent) ask(ctx context.Context, r *grant.Request, names []string, li
 		}
 		return cs.confirmSignIn(r, who, g)
 	}
+
 	if r.SignIn {
 		strands, month := cs.propose(r, g)
 		if names == nil {
@@ -140,6 +146,7 @@ func (cs *Consent) grantAnew(ctx context.Context, r *grant.Request, ask grant.As
 	if err != nil {
 		return Answer{}, err
 	}
+
 	p, err := cs.pickFor(r.Ask, names)
 	var empty registry.Strand
 	noneToPick := r.SignIn && names == nil && !r.LinksAlone()
@@ -151,6 +158,7 @@ func (cs *Consent) grantAnew(ctx context.Context, r *grant.Request, ask grant.As
 	if err != nil {
 		return Answer{}, err
 	}
+
 	s, err := cs.gates.active(ctx, p.provider)
 	if err != nil {
 		return Answer{}, err
@@ -165,11 +173,13 @@ func (cs *Consent) grantAnew(ctx context.Context, r *grant.Request, ask grant.As
 	if r.SignIn {
 		gives = append(gives, "A yes also signs you in. "+samePassport)
 	}
+
 	lines := slices.Concat(inWords(company+" asks", p.names, cs.parties.nameOf(ctx, p.provider), ask.Words(), ask.LinksAlone()),
 		cs.parties.shownLines(&grant.Content{Links: links}), gives, cs.hasAlready(ctx, r.Company, p.provider))
 	if yes, err := cs.device.Confirm(lines, "Do you grant this?"); err != nil || !yes {
 		return Answer{Link: r.Denied()}, err
 	}
+
 	if empty.ID != "" {
 		added, err := cs.vaults.Add(ctx, empty, "")
 		if err != nil {
@@ -177,6 +187,7 @@ func (cs *Consent) grantAnew(ctx context.Context, r *grant.Request, ask grant.As
 		}
 		p.paths = []string{added.Path}
 	}
+
 	c := r.Approve(p.provider, p.paths, epoch, ask.Life, s.Gate.Now())
 	c.Links = links
 	c.Since = ask.Since
@@ -184,10 +195,12 @@ func (cs *Consent) grantAnew(ctx context.Context, r *grant.Request, ask grant.As
 	if err != nil {
 		return Answer{}, err
 	}
+
 	if len(r.Shapes) > 0 {
 		g.asked = &r.Since
 		cs.store.keep(g)
 	}
+
 	if r.SignIn {
 		return cs.signIn(r, g)
 	}
@@ -245,11 +258,13 @@ func (cs *Consent) pick(names []string, p grant.Permission) (out picked, err err
 			}
 		}
 	}
+
 	classes := strings.ReplaceAll(strings.Join(p.Class, ", "), dpv.PersonalDataPrefix, "")
 	if names == nil {
 		return out, fact.NoFittingStrand.Of(registry.Errorf(registry.NotFound,
 			"the request is for %s, and you have no strand that holds only such data", classes))
 	}
+
 	out.names = unique(names)
 	for _, name := range out.names {
 		d, err := cs.record.strand(name)
@@ -284,6 +299,7 @@ func (cs *Consent) Publish(ctx context.Context, names []string, licence string, 
 		}
 		p.Class = unique(append(p.Class, d.Strand.Class...))
 	}
+
 	strands, err := cs.pick(names, p)
 	if err != nil {
 		return nil, err
@@ -292,12 +308,14 @@ func (cs *Consent) Publish(ctx context.Context, names []string, licence string, 
 	if err != nil {
 		return nil, err
 	}
+
 	now := s.Gate.Now()
 	c := grant.Content{Aud: strands.provider, Grantee: grant.Grantee{ID: grant.Anyone}, Iat: now.Unix(),
 		Exp: now.Unix() + int64(life)*day, Paths: strands.paths, Permission: p}
 	if _, err := cs.sign(c); err != nil { // a wrong licence shows before the question
 		return nil, err
 	}
+
 	gives, err := cs.preview(ctx, s, strands, p)
 	if err != nil {
 		return nil, err
@@ -348,13 +366,16 @@ func (cs *Consent) Resume(ctx context.Context, g *Grant) error {
 			return err
 		}
 	}
+
 	if g.Status != string(grant.Paused) && g.Status != lifecycle.Missing {
 		return registry.Errorf(registry.Conflict, "grant %s is %s: only one that is paused or missing needs to be confirmed",
 			g.Name, g.Status)
 	}
+
 	if err := cs.device.agree(g.Lines(), "Does this grant still hold?"); err != nil {
 		return err
 	}
+
 	refusal := cs.grants.send(ctx, g)
 	switch {
 	case g.Status != lifecycle.Missing || !vault.Refused(refusal):
@@ -394,11 +415,13 @@ func (cs *Consent) AcceptOffer(ctx context.Context, o *grant.Offer, names []stri
 						"to share less, revoke grant %s first",
 					g.Name)
 			}
+
 			cs.deposits.told(g)
 			cs.device.say("you have accepted this offer already")
 			return Answer{Link: r.Approved(g.grant), Grant: g}, nil
 		}
 	}
+
 	answer, err := cs.Approve(ctx, r, names, life, since, Showing{})
 	if err == nil && answer.Grant == nil {
 		return Answer{}, ErrDeclined

@@ -66,6 +66,7 @@ func (ds *deposits) unanswered(ctx context.Context, c *grant.Content) (list []*G
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
+
 	for _, entry := range entries {
 		if !strings.HasSuffix(entry.Name(), ".json") {
 			continue
@@ -78,6 +79,7 @@ func (ds *deposits) unanswered(ctx context.Context, c *grant.Content) (list []*G
 		if err != nil {
 			return nil, walletfile.Damaged(ds.path(entry.Name()), err)
 		}
+
 		if !sameQuestion(&g.grant.Content, c) {
 			continue
 		}
@@ -85,6 +87,7 @@ func (ds *deposits) unanswered(ctx context.Context, c *grant.Content) (list []*G
 		if !slices.Contains(ds.store.record.providers(), g.Provider) {
 			continue
 		}
+
 		if _, err := ds.grants.at(ctx, g.Provider); err != nil {
 			return nil, fmt.Errorf("%w. Grant %s, which you approved earlier, may be in force", err, g.Name)
 		}
@@ -124,6 +127,7 @@ func (ds *deposits) revoke(ctx context.Context, earlier []*Grant) error {
 func (ds *deposits) give(ctx context.Context, g *Grant) (*Grant, error) {
 	want := &g.grant.Content
 	key := g.key
+
 	listed, err := ds.grants.at(ctx, g.Provider)
 	if err != nil {
 		return nil, err
@@ -132,6 +136,7 @@ func (ds *deposits) give(ctx context.Context, g *Grant) (*Grant, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, old := range slices.Concat(listed, earlier) {
 		unsent := ds.store.byName[old.Name] == nil && old.key == key
 		if sameAnswer(&old.grant.Content, want) && (old.Status == vault.Live || unsent) {
@@ -142,6 +147,7 @@ func (ds *deposits) give(ctx context.Context, g *Grant) (*Grant, error) {
 	if err := ds.revoke(ctx, slices.DeleteFunc(earlier, func(old *Grant) bool { return old == g })); err != nil {
 		return nil, err
 	}
+
 	if g.Status != vault.Live {
 		err = ds.send(ctx, g)
 	}
@@ -149,6 +155,7 @@ func (ds *deposits) give(ctx context.Context, g *Grant) (*Grant, error) {
 		return nil, fmt.Errorf("%w. Grant %s may be in force despite this error, "+
 			"since the vault may have received it", err, g.Name)
 	}
+
 	ds.told(g)
 	return g, err
 }

@@ -98,6 +98,7 @@ func newPassport(rec *record) *Passport {
 	orgs := &parties{device: dev, proved: map[registry.ID]grant.Party{}, companies: map[registry.ID]string{}}
 	gs := &gates{device: dev, record: rec, parties: orgs, sessions: map[registry.ID]*vault.Session{}}
 	store := &grantStore{device: dev, record: rec, parties: orgs}
+
 	p := new(Passport)
 	p.Receipts = &Receipts{dev, rec, orgs, gs, store}
 	p.Grants = &Grants{dev, rec, orgs, gs, store, p.Receipts, &formerPlaces{device: dev, record: rec}, map[registry.ID]bool{},
@@ -138,6 +139,7 @@ func (dev *Device) history(ctx context.Context) (*registry.Replay, error) {
 	if err != nil || home == dev.Client {
 		return history, err
 	}
+
 	dev.Client.Close()
 	dev.Client = home
 	dev.Owner.Registry = home.Base()
@@ -154,15 +156,18 @@ func (dev *Device) keptOperations(id registry.ID, cause error) (all []registry.A
 		!errors.Is(cause, registry.Misdirected) {
 		return nil
 	}
+
 	kept, err := dev.Wallet.Dir.Kept(id)
 	if err != nil || kept.Proof == nil {
 		return nil
 	}
+
 	for _, e := range kept.Proof.Record.Entries {
 		op, err := registry.ReplayOperation([]byte(e.JWS + "~"))
 		if err != nil { // a statement
 			continue
 		}
+
 		undone := false
 		for i := range all {
 			undone = undone || all[i].Operation.Name == op.Undo
@@ -170,6 +175,7 @@ func (dev *Device) keptOperations(id registry.ID, cause error) (all []registry.A
 		}
 		all = append(all, registry.Accepted{Operation: op, Time: e.Time})
 	}
+
 	if all != nil {
 		dev.say("WARNING: using the cached proof of %s: %v", id, cause)
 	}

@@ -106,6 +106,7 @@ func (ex *Exports) Export(ctx context.Context, path string) (*Copy, error) {
 	}
 	defer e.Close()
 	e.optional = true
+
 	var sources []source
 	for _, d := range ex.record.strands() {
 		sources = append(sources, source{d.Strand, d.Strand.ID})
@@ -114,6 +115,7 @@ func (ex *Exports) Export(ctx context.Context, path string) (*Copy, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if e.gaps != nil {
 		return made, fmt.Errorf("the copy is not whole: %w", e.gaps)
 	}
@@ -151,6 +153,7 @@ func (ex *Exports) write(ctx context.Context, e *export, sources []source) (*Cop
 	if err := ex.commit(ctx, e); err != nil {
 		return nil, err
 	}
+
 	made := &Copy{Made: e.Made, Whole: e.gaps == nil, Strands: len(e.Strands), Grants: len(e.Grants)}
 	made.File, _ = filepath.Abs(e.path)           // the file is there, so the working directory is too
 	note, _ := readCopyNote(ex.device.Wallet.Dir) // a damaged note is replaced
@@ -161,6 +164,7 @@ func (ex *Exports) write(ctx context.Context, e *export, sources []source) (*Cop
 			delete(note.Deleted, fileKey(s.Strand, f.Name)) // she has stored it again
 		}
 	}
+
 	last := note.Last
 	hidesWholeCopy := last != nil && last.Whole && last.File != made.File
 	if made.Whole || !hidesWholeCopy {
@@ -178,6 +182,7 @@ func (ex *Exports) addStrand(ctx context.Context, e *export, from source) error 
 	s := &copyfile.Strand{Strand: from.Strand}
 	s.ID = from.as
 	e.Strands = append(e.Strands, s)
+
 	place, files, omitted, err := ex.list(ctx, from.Strand, s)
 	e.failed = cmp.Or(e.failed, err)
 	if omitted > 0 {
@@ -187,10 +192,12 @@ func (ex *Exports) addStrand(ctx context.Context, e *export, from source) error 
 		s.Incomplete = err.Error()
 		e.gaps = errors.Join(e.gaps, fmt.Errorf("files of %s are left out: %w", s.ID, err))
 	}
+
 	var copied, total int64
 	for _, f := range files {
 		total += f.Size
 	}
+
 	var failed error // the first failure that a repeat may not meet
 	var silent error // the vault has stopped answering
 	for _, f := range files {
@@ -201,6 +208,7 @@ func (ex *Exports) addStrand(ctx context.Context, e *export, from source) error 
 				return errors.Join(err, ctx.Err())
 			}
 		}
+
 		if unread != nil {
 			s.Missing = append(s.Missing, f.Name)
 			ex.device.say("WARNING: %s/%s is left out: %v", s.ID, f.Name, unread)
@@ -210,11 +218,13 @@ func (ex *Exports) addStrand(ctx context.Context, e *export, from source) error 
 			failed = cmp.Or(failed, unread)
 			_, _, silent = place.place(ctx)
 		}
+
 		copied += f.Size
 		if ex.Progress != nil {
 			ex.Progress(s.ID, copied, total)
 		}
 	}
+
 	if s.Missing != nil {
 		e.gaps = errors.Join(e.gaps, fmt.Errorf("%s lacks %s", s.ID, someOf(s.Missing)), cmp.Or(silent, failed))
 	}
@@ -256,6 +266,7 @@ func (ex *Exports) addGrants(ctx context.Context, e *export) error {
 	if err := ex.store.open(); err != nil {
 		return err
 	}
+
 	grants, unreached := ex.grants.History(ctx)
 	var providers []registry.ID
 	for _, g := range grants {
@@ -269,6 +280,7 @@ func (ex *Exports) addGrants(ctx context.Context, e *export) error {
 	if unreached != nil {
 		e.gaps = errors.Join(e.gaps, fmt.Errorf("grants or receipts may be missing from the copy: %w", unreached))
 	}
+
 	for _, g := range grants {
 		if err := ex.store.loadReceipts(g); err != nil {
 			return err

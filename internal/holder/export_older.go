@@ -46,6 +46,7 @@ func (ex *Exports) commit(ctx context.Context, e *export) error {
 			return outfile.Verdict{}, err
 		}
 		defer older.Close()
+
 		deleted := ex.deletedSince(ctx, older.Made, &e.Index)
 		lack = written.Lacks(older, deleted)
 		incomplete := e.optional && e.gaps != nil
@@ -66,6 +67,7 @@ func (ex *Exports) commit(ctx context.Context, e *export) error {
 		}
 		return outfile.Verdict{Existing: outfile.Replace}, nil
 	})
+
 	switch {
 	case err != nil:
 	case lack.Lost:
@@ -93,6 +95,7 @@ func (ex *Exports) deletedSince(ctx context.Context, made time.Time,
 		if at, noted := note.Deleted[fileKey(s.Strand, f.Name)]; noted && at.After(made) {
 			return true
 		}
+
 		if trash[s.ID] == nil {
 			trash[s.ID] = map[string][]Deleted{}
 			all, _ := ex.trash.versions(ctx, newer.Strand(s.ID).Strand)
@@ -100,6 +103,7 @@ func (ex *Exports) deletedSince(ctx context.Context, made time.Time,
 				trash[s.ID][d.Name] = append(trash[s.ID][d.Name], d)
 			}
 		}
+
 		return slices.ContainsFunc(trash[s.ID][f.Name], func(d Deleted) bool {
 			if d.SHA256 == "" { // an earlier gate
 				return d.Size == f.Size && !d.Deleted.Deleted.Before(made)

@@ -70,6 +70,7 @@ func (gr *Grants) mergeFormer(ctx context.Context, asked []registry.ID) {
 		if len(left) == 0 {
 			return
 		}
+
 		asked = append(asked, left[0])
 		brief, cancel := context.WithTimeout(ctx, formerPatience)
 		if err := gr.merge(brief, left[0]); vault.Temporary(err) {
@@ -88,6 +89,7 @@ func find(all []*Grant, unreached error, words []string, counts func(*Grant) boo
 		case len(ids) == 1:
 			word = string(ids[0])
 		}
+
 		company := word == string(grant.Anyone) || strings.HasPrefix(word, "did:")
 		named := slices.DeleteFunc(slices.Clone(all), func(g *Grant) bool {
 			if company {
@@ -104,6 +106,7 @@ func find(all []*Grant, unreached error, words []string, counts func(*Grant) boo
 		case company:
 			incomplete = unreached
 		}
+
 		found = append(found, slices.DeleteFunc(named, func(g *Grant) bool { return slices.Contains(found, g) })...)
 	}
 	return found, incomplete

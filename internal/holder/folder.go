@@ -153,6 +153,7 @@ func (f folder) lost(ctx context.Context, unread error, file vault.Item, all []v
 	if !errors.Is(unread, vault.Internal) || f.Gate.Has(vault.FeatureDigests) {
 		return errors.Is(unread, vault.Damaged)
 	}
+
 	const probes = 16
 	for i := 0; i < len(all); i += 1 + len(all)/probes {
 		if try(all[i].Name) == nil {
@@ -190,9 +191,11 @@ func (f folder) store(ctx context.Context, name string, from *http.Response, u v
 	if sum, _ := vault.ParseDigest(from.Header); sum != nil {
 		u.SHA256 = hex.EncodeToString(sum)
 	}
+
 	if u.Size == 0 { // a transport may not read an empty body
 		_, _ = io.Copy(io.Discard, body)
 	}
+
 	err := f.Put(ctx, f.path, name, u)
 	switch unread := body.failure(); {
 	case unread != nil:

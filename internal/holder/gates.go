@@ -32,6 +32,7 @@ func (gs *gates) session(ctx context.Context, provider registry.ID) (*vault.Sess
 	if s := gs.sessions[provider]; s != nil {
 		return s, nil
 	}
+
 	by, err := gs.record.signer(gs.record.keys.auth, registry.UseAuth)
 	if err != nil {
 		return nil, err
@@ -40,6 +41,7 @@ func (gs *gates) session(ctx context.Context, provider registry.ID) (*vault.Sess
 	if err != nil {
 		return nil, err
 	}
+
 	transport, err := gs.device.Transport(provider)
 	if err != nil {
 		return nil, err
@@ -49,6 +51,7 @@ func (gs *gates) session(ctx context.Context, provider registry.ID) (*vault.Sess
 	if err != nil {
 		return nil, err
 	}
+
 	gs.remember(provider)
 	gs.sessions[provider] = gate.As(by, vault.ScopeHolder)
 	return gs.sessions[provider], nil
@@ -95,6 +98,7 @@ func (gs *gates) holder(ctx context.Context, provider registry.ID) (vault.Holder
 	if err != nil || slices.Contains(gs.warned, provider) {
 		return listed, err
 	}
+
 	gs.warned = append(gs.warned, provider)
 	for _, span := range listed.Lost {
 		gs.device.say("WARNING: %s has gone back to an earlier state: what was stored there between %s and %s may be lost. "+

@@ -52,6 +52,7 @@ func (e *endings) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	if _, err := dec.ReadToken(); err != nil {
 		return err
 	}
+
 	for dec.PeekKind() != ']' {
 		text, err := dec.ReadToken()
 		if err != nil {
@@ -65,6 +66,7 @@ func (e *endings) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 			*e = append(*e, r)
 		}
 	}
+
 	_, err := dec.ReadToken()
 	return err
 }
@@ -91,6 +93,7 @@ func (st *grantStore) open() error {
 	if st.opened {
 		return nil
 	}
+
 	entries, err := os.ReadDir(walletfile.Path(st.device.Wallet.Dir, "grants"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -99,6 +102,7 @@ func (st *grantStore) open() error {
 		if !strings.HasSuffix(entry.Name(), ".json") {
 			continue
 		}
+
 		path := walletfile.Path(st.device.Wallet.Dir, "grants", entry.Name())
 		var file grantFile[endings]
 		if err := walletfile.Stream(path, &file, &file.V); err != nil {
@@ -108,6 +112,7 @@ func (st *grantStore) open() error {
 		if err != nil {
 			return walletfile.Damaged(path, err)
 		}
+
 		if file.Company != "" {
 			st.parties.noteCompany(g.Grantee, file.Company)
 		}
@@ -119,6 +124,7 @@ func (st *grantStore) open() error {
 		g.renewals = file.Renewals
 		st.index(g)
 	}
+
 	st.opened = true
 	return nil
 }
@@ -144,10 +150,12 @@ func (st *grantStore) loadReceipts(g *Grant) error {
 	if g.loaded {
 		return nil
 	}
+
 	var file grantFile[[]string]
 	if err := walletfile.Read(st.path(g), &file); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+
 	for _, text := range file.Receipts {
 		r, err := grant.ParseReceipt(text)
 		if err != nil {
@@ -170,11 +178,13 @@ func (st *grantStore) keep(g *Grant) {
 
 func (st *grantStore) write(g *Grant) error {
 	st.index(g)
+
 	whole := *g // so that the receipts of many grants are not in memory at once
 	whole.receipts = slices.Clone(g.receipts)
 	if err := st.loadReceipts(&whole); err != nil {
 		return err
 	}
+
 	file := grantFile[[]string]{V: walletfile.Version, Grant: g.Text, Dropped: g.dropped, Revoking: g.unsettled(), Asked: g.asked}
 	for note := range st.renewalsInFlight(g) {
 		file.Renewals = append(file.Renewals, note)
@@ -185,5 +195,6 @@ func (st *grantStore) write(g *Grant) error {
 	for _, r := range whole.receipts {
 		file.Receipts = append(file.Receipts, r.Text())
 	}
+
 	return walletfile.Write(st.path(g), file)
 }

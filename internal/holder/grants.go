@@ -41,6 +41,7 @@ func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked 
 	if err := gr.former.open(); err != nil {
 		gr.device.say("WARNING: %v", err)
 	}
+
 	ask := func(providers []registry.ID) {
 		for _, provider := range unique(providers) {
 			if slices.Contains(asked, provider) {
@@ -58,7 +59,9 @@ func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked 
 			}
 		}
 	}
+
 	ask(providers) // first, since they tell which moves are finished
+
 	var others, left []registry.ID
 	for _, g := range gr.store.list {
 		switch {
@@ -70,6 +73,7 @@ func (gr *Grants) mergeAll(ctx context.Context, providers []registry.ID) (asked 
 		}
 	}
 	ask(others)
+
 	left = slices.DeleteFunc(unique(left), func(id registry.ID) bool { return slices.Contains(asked, id) })
 	gr.mergeLeft(ctx, left)
 	gr.endLeft(ctx)
@@ -117,10 +121,12 @@ func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 	if err := gr.store.open(); err != nil {
 		return err
 	}
+
 	listed, err := gr.gates.holder(ctx, provider)
 	if err != nil {
 		return err
 	}
+
 	gr.listed[provider] = true
 	for _, place := range listed.Places {
 		if _, err := registry.ParseID(string(place.From.Provider)); err == nil {
@@ -130,6 +136,7 @@ func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 			gr.former.arrived = append(gr.former.arrived, placed(registry.Strand{ID: place.ID}, place.From))
 		}
 	}
+
 	byText := map[string]*Grant{}
 	for _, g := range onlyAt(provider, gr.store.list) {
 		g.held = lifecycle.Missing
@@ -146,9 +153,11 @@ func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 			}
 			byText[g.Text] = g
 		}
+
 		if ended := gr.takeEnding(g, held.Receipt); ended || !known {
 			gr.store.keep(g)
 		}
+
 		unexpired := gr.device.Wallet.Now().Before(g.Expires)
 		g.held = held.Status
 		switch {
@@ -161,6 +170,7 @@ func (gr *Grants) merge(ctx context.Context, provider registry.ID) error {
 			gr.endAgain(ctx, g)
 		}
 	}
+
 	gr.confirmEnds(ctx, provider, unproved)
 	return gr.settle(ctx, provider)
 }
@@ -190,6 +200,7 @@ func (gr *Grants) describe(ctx context.Context, list []*Grant) []*Grant {
 				gr.store.keep(g)
 			}
 		}
+
 		g.Vault = gr.parties.nameOf(ctx, g.Provider)
 		g.Strands = nil
 		gr.assess(g)
@@ -201,6 +212,7 @@ func (gr *Grants) describe(ctx context.Context, list []*Grant) []*Grant {
 			g.Strands = []string{LinksStrand}
 		}
 	}
+
 	slices.SortStableFunc(list, func(a, b *Grant) int { return cmp.Compare(a.grant.Iat, b.grant.Iat) })
 	return list
 }

@@ -99,10 +99,12 @@ func (gr *Grants) repeatEnding(ctx context.Context, g *Grant) error {
 	if err != nil {
 		return err
 	}
+
 	var r *grant.Receipt
 	if end := cmp.Or(g.ending(), new(grant.ReceiptContent)); end.Event == grant.EventReplaced {
 		r, err = s.Replace(ctx, g.Name, &grant.Grant{Name: end.Successor, Content: grant.Content{Aud: end.Provider}})
 	}
+
 	// A vault refuses to name a successor that it has lost. The old grant must end all the same.
 	successorLost := errors.Is(err, vault.Conflict) || errors.Is(err, vault.NotFound)
 	if r == nil && (err == nil || successorLost) {
@@ -111,5 +113,6 @@ func (gr *Grants) repeatEnding(ctx context.Context, g *Grant) error {
 	if err != nil {
 		return err
 	}
+
 	return gr.answered(ctx, g, string(r.Event), r)
 }

@@ -37,6 +37,7 @@ func Briefs(grants []*Grant) (lines []string) {
 		}
 		lines = append(lines, line)
 	}
+
 	if older > 0 {
 		lines = append(lines, fmt.Sprintf("  and %d more", older))
 	}

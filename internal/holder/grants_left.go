@@ -110,6 +110,7 @@ func (gr *Grants) beforeReturn(ctx context.Context, s registry.Strand) error {
 	if gr.record.has(s) {
 		return nil
 	}
+
 	if err := gr.merge(ctx, s.Provider); err != nil {
 		return err
 	}
@@ -119,9 +120,11 @@ func (gr *Grants) beforeReturn(ctx context.Context, s registry.Strand) error {
 	if len(left) == 0 {
 		return nil
 	}
+
 	if err := gr.record.load(ctx); err != nil || gr.record.has(s) { // they may be new grants of another device
 		return err
 	}
+
 	for _, g := range gr.describe(ctx, left) {
 		if err := gr.endOld(ctx, g); err != nil {
 			return fmt.Errorf("grant %s to %s must end before strand %s can move back to that grant's vault, "+
@@ -147,6 +150,7 @@ func (gr *Grants) endFor(ctx context.Context, g, successor *Grant) error {
 	if err != nil {
 		return err
 	}
+
 	var r *grant.Receipt
 	if successor != nil {
 		r, err = s.Replace(ctx, g.Name, successor.grant)

@@ -25,6 +25,7 @@ func (dev *Device) Init(ctx context.Context, keep func(sheet.Sheet) error) error
 	if err != nil {
 		return err
 	}
+
 	own, err := dev.begin("init")
 	if err != nil {
 		return err
@@ -34,11 +35,13 @@ func (dev *Device) Init(ctx context.Context, keep func(sheet.Sheet) error) error
 		return err
 	}
 	strongest := recovery.Public().Multikey()
+
 	if dev.Owner.Passport == "" {
 		if err := dev.create(ctx, who.Country, strongest, own); err != nil {
 			return err
 		}
 	}
+
 	rec := &record{device: dev, keys: own}
 	err = rec.change(ctx, own.rotation, func(history *registry.Replay) (*wallet.Draft, error) {
 		d := wallet.Update(history)
@@ -53,6 +56,7 @@ func (dev *Device) Init(ctx context.Context, keep func(sheet.Sheet) error) error
 		dev.say("WARNING: %v", fact.Unfinished.Of(errNoSheet, "init"))
 		return err
 	}
+
 	paper.Passport = dev.Owner.Passport
 	if err := keep(paper); err != nil {
 		return err
@@ -75,6 +79,7 @@ func (dev *Device) create(ctx context.Context, country registry.Country, stronge
 	if err := own.list(first); err != nil {
 		return err
 	}
+
 	return dev.Send(ctx, own.rotation, "", func() (*wallet.Draft, error) {
 		d := wallet.Create(country, first)
 		return d, d.Pad(own.rotation)

@@ -55,6 +55,7 @@ func (ls *Links) judge(ctx context.Context, a *grant.Attestation) *Link {
 	if attestor.Record != nil {
 		l.By = attestor.Record.Name
 	}
+
 	l.refusal = err
 	if err == nil {
 		l.refusal = a.Verify(attestor, ls.device.Owner.Passport, ls.device.Wallet.Now())
@@ -70,6 +71,7 @@ func (ls *Links) List(ctx context.Context) (list []*Link, err error) {
 	if _, err := ls.record.strand(LinksStrand); err != nil {
 		return nil, nil
 	}
+
 	s, path, err := ls.vaults.Place(ctx, LinksStrand)
 	if err != nil {
 		return nil, err
@@ -83,6 +85,7 @@ func (ls *Links) List(ctx context.Context) (list []*Link, err error) {
 		ls.device.say("WARNING: %s has %d identity links, and only the first %d are read: remove some",
 			LinksStrand, len(items), maxLinks)
 	}
+
 	for _, f := range items[:min(len(items), maxLinks)] {
 		answer, err := s.Get(ctx, path, f.Name)
 		if err != nil {
@@ -93,6 +96,7 @@ func (ls *Links) List(ctx context.Context) (list []*Link, err error) {
 		if err != nil {
 			return nil, grant.Errorf(vault.Unreachable, "reading %s/%s: %v", LinksStrand, f.Name, err)
 		}
+
 		a, err := grant.ParseAttestation(strings.TrimSpace(string(text)))
 		if err != nil {
 			ls.device.say("WARNING: %s/%s is not an identity link that this release can read: %v", LinksStrand, f.Name, err)
@@ -102,6 +106,7 @@ func (ls *Links) List(ctx context.Context) (list []*Link, err error) {
 		l.Name = strings.TrimSuffix(f.Name, linkEnding)
 		list = append(list, l)
 	}
+
 	slices.SortStableFunc(list, func(a, b *Link) int { return cmp.Compare(b.Exp, a.Exp) })
 	return list, nil
 }
@@ -152,6 +157,7 @@ func (ls *Links) Add(ctx context.Context, a *grant.Attestation, at LinkPlace) (*
 	if err := ls.linksStrand(ctx, at); err != nil {
 		return nil, err
 	}
+
 	kept, err := ls.List(ctx)
 	if err != nil {
 		return nil, err
@@ -164,6 +170,7 @@ func (ls *Links) Add(ctx context.Context, a *grant.Attestation, at LinkPlace) (*
 					l.Kind, l.By), l.Name)
 		}
 	}
+
 	s, path, err := ls.vaults.Place(ctx, LinksStrand)
 	if err != nil {
 		return nil, err
@@ -186,6 +193,7 @@ func (ls *Links) Get(ctx context.Context, id registry.ID, kind grant.LinkKind, a
 	case !p.ActiveAttestor():
 		return nil, fact.NoAttestor.Of(grant.Errorf(grant.AttestorInactive, "%s is not an active, accredited attestor", id))
 	}
+
 	transport, unreachable := ls.device.Transport(id)
 	by, keyless := ls.record.signer(ls.record.keys.auth, registry.UseAuth)
 	if err := errors.Join(unreachable, keyless); err != nil {
@@ -195,6 +203,7 @@ func (ls *Links) Get(ctx context.Context, id registry.ID, kind grant.LinkKind, a
 	if err != nil {
 		return nil, err
 	}
+
 	if kind == "" && len(attestor.Kinds) == 1 {
 		kind = attestor.Kinds[0]
 	}
@@ -202,6 +211,7 @@ func (ls *Links) Get(ctx context.Context, id registry.ID, kind grant.LinkKind, a
 		return nil, fact.KindNeeded.Of(invalid("%s issues identity links of the kinds %v: name one of these",
 			p.Record.Name, attestor.Kinds))
 	}
+
 	if err := ls.linksStrand(ctx, at); err != nil { // before she logs in for nothing
 		return nil, err
 	}
@@ -212,6 +222,7 @@ func (ls *Links) Get(ctx context.Context, id registry.ID, kind grant.LinkKind, a
 	if err != nil {
 		return nil, err
 	}
+
 	if a.Iss != id || a.Kind != kind {
 		return nil, registry.Errorf(registry.Forbidden, "the identity link was not saved, "+
 			"because its kind or issuer is not the one you asked for: the attestor %s returned a %s link issued by %s",
@@ -235,6 +246,7 @@ func (ls *Links) Remove(ctx context.Context, word string) (*Link, error) {
 		return nil, fact.NoLink.Of(invalid("you have %d identity links of the kind %s, "+
 			"so type the name (bciq…) of the one to remove", len(list), word))
 	}
+
 	s, path, err := ls.vaults.Place(ctx, LinksStrand)
 	if err != nil {
 		return nil, err

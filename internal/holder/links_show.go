@@ -33,6 +33,7 @@ func (ls *Links) show(ctx context.Context, asked []grant.LinkAsk, showing Showin
 	if len(asked) == 0 {
 		return nil, nil
 	}
+
 	kept, err := ls.List(ctx)
 	if err != nil {
 		return nil, err
@@ -42,6 +43,7 @@ func (ls *Links) show(ctx context.Context, asked []grant.LinkAsk, showing Showin
 			return nil, errNoLink(name)
 		}
 	}
+
 	for _, want := range asked {
 		l, err := showing.choose(kept, want)
 		if err != nil {
@@ -60,11 +62,13 @@ func (ls *Links) show(ctx context.Context, asked []grant.LinkAsk, showing Showin
 func (showing Showing) choose(kept []*Link, want grant.LinkAsk) (*Link, error) {
 	kept = slices.DeleteFunc(slices.Clone(kept), func(l *Link) bool { return l.Kind != want.Kind })
 	named := func(l *Link) bool { return slices.ContainsFunc(showing.Links, l.is) }
+
 	why := ""
 	for _, l := range kept {
 		if !named(l) && slices.ContainsFunc(kept, named) {
 			continue
 		}
+
 		unfit := l.refusal
 		if unfit == nil {
 			unfit = want.Fits(l.attestation)
@@ -84,6 +88,7 @@ func (ls *Links) agreedClaims(l *Link, want grant.LinkAsk, showing Showing) (cla
 		one := l.Attested
 		one.Claims = maps.Clone(l.Claims)
 		maps.DeleteFunc(one.Claims, func(name string, _ any) bool { return name != claim })
+
 		yes := slices.Contains(showing.Claims, claim)
 		if !yes && showing.Ask && len(one.Claims) > 0 {
 			lines := []string{"They would like to see " + attest.InWords(one) + ", and do not need it."}
@@ -104,10 +109,12 @@ func (ls *Links) presentLinks(ctx context.Context, old *Grant) (texts []string, 
 	if old.grant.Links == nil {
 		return nil, nil
 	}
+
 	kept, err := ls.List(ctx)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, shown := range old.grant.Shown() {
 		l, why := presentLink(kept, shown)
 		if l == nil {
@@ -128,6 +135,7 @@ func presentLink(kept []*Link, shown *grant.Attestation) (_ *Link, why string) {
 		for name, value := range shown.Claims {
 			same = same && reflect.DeepEqual(l.Claims[name], value)
 		}
+
 		switch {
 		case l.Iss != shown.Iss || l.Kind != shown.Kind:
 		case l.refusal != nil:

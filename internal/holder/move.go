@@ -60,6 +60,7 @@ func (ms *Moves) Move(ctx context.Context, names []string, o MoveOptions) (done 
 	if _, err := ms.gates.active(ctx, o.To); err != nil {
 		return done, err
 	}
+
 	var moves []*move
 	for _, name := range unique(names) {
 		m, err := ms.plan(ctx, name, o)
@@ -68,6 +69,7 @@ func (ms *Moves) Move(ctx context.Context, names []string, o MoveOptions) (done 
 		}
 		moves = append(moves, m)
 	}
+
 	grants, err := ms.grantsToMove(ctx, moves)
 	if err != nil {
 		return done, err
@@ -77,10 +79,12 @@ func (ms *Moves) Move(ctx context.Context, names []string, o MoveOptions) (done 
 			return done, err
 		}
 	}
+
 	unswapped := slices.DeleteFunc(slices.Clone(moves), func(m *move) bool { return m.swapped })
 	if err := ms.prepare(ctx, unswapped, o); err != nil {
 		return done, err
 	}
+
 	var want []registry.Strand
 	for _, m := range moves {
 		d, err := ms.record.strand(m.to.ID) // with an edit that another device has made during the copy
@@ -95,9 +99,11 @@ func (ms *Moves) Move(ctx context.Context, names []string, o MoveOptions) (done 
 		// A swap that takes effect later loses no write, since leave compares again.
 		return done, ms.suspend(ctx, slices.DeleteFunc(unswapped, func(m *move) bool { return !ms.record.has(m.from) }), err)
 	}
+
 	if done.Grants, err = ms.carry(ctx, grants, moves, o.To); err != nil {
 		return done, err
 	}
+
 	for _, m := range moves {
 		if m.from.Provider != m.to.Provider {
 			err = errors.Join(err, ms.leave(ctx, m, o))
@@ -112,12 +118,14 @@ func (ms *Moves) plan(ctx context.Context, name string, o MoveOptions) (*move, e
 	if err != nil {
 		return nil, err
 	}
+
 	arrived := d.Strand.Provider == o.To
 	from := d.Strand
 	to := placed(d.Strand, vault.End{Provider: o.To})
 	if arrived {
 		to = d.Strand
 	}
+
 	open, err := ms.unfinished(ctx, d.Strand, arrived)
 	if !arrived && (vault.Temporary(err) || errors.Is(err, vault.WrongGate)) {
 		return nil, fact.OldVaultSilent.Of(err)
@@ -125,6 +133,7 @@ func (ms *Moves) plan(ctx context.Context, name string, o MoveOptions) (*move, e
 	if err != nil {
 		return nil, err
 	}
+
 	finishing := arrived && o.Finish
 	for _, u := range open {
 		switch {
@@ -156,6 +165,7 @@ func (ms *Moves) plan(ctx context.Context, name string, o MoveOptions) (*move, e
 			return nil, err
 		}
 	}
+
 	m, err := ms.between(ctx, from, to)
 	if err != nil {
 		return nil, err
@@ -181,6 +191,7 @@ func (ms *Moves) between(ctx context.Context, from, to registry.Strand) (_ *move
 	if m.target, err = ms.gates.folder(ctx, to); err != nil {
 		return nil, err
 	}
+
 	note, err := readMoveFile(ms.device, from.ID)
 	// The note may be that of a move which another device has cancelled. The new place then has another path.
 	sameTarget := note.To.Provider == "" || note.To.Provider == to.Provider && (to.Path == "" || note.To.Path == to.Path)
@@ -226,12 +237,14 @@ func (ms *Moves) begin(ctx context.Context, m *move, invitation string) (err err
 		ms.device.say("%s runs an older gate release: it does not check free space in advance, and resets the files' timestamps",
 			m.target.vault)
 	}
+
 	place, err := m.target.Move(ctx, m.to.ID, ask)
 	if err != nil {
 		return err
 	}
 	m.to.Path = place.Path
 	m.target.path = place.Path
+
 	there, err := m.target.files(ctx)
 	if err == nil && len(there) == 0 {
 		m.fresh = place.Path
@@ -239,6 +252,7 @@ func (ms *Moves) begin(ctx context.Context, m *move, invitation string) (err err
 	if err := errors.Join(err, m.note(), m.announce(ctx, false)); err != nil {
 		return err
 	}
+
 	m.onlyCopies, err = ms.onlyCopies(ctx, m)
 	m.guard = func(ctx context.Context) error { return ms.record.stillAt(ctx, m.from) }
 	return err
@@ -286,6 +300,7 @@ func (ms *Moves) suspend(ctx context.Context, moves []*move, cause error) error 
 	if errors.Is(cause, errElsewhere) {
 		return cause
 	}
+
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanUpTime)
 	defer cancel()
 	for _, m := range moves {

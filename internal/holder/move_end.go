@@ -22,6 +22,7 @@ func (ms *Moves) leave(ctx context.Context, m *move, o MoveOptions) error {
 	if err := ms.endGrants(ctx, m); err != nil {
 		return err
 	}
+
 	place, exists, err := m.source.place(ctx)
 	unchanged := place.Frozen || !exists
 	if err == nil && !exists {
@@ -30,6 +31,7 @@ func (ms *Moves) leave(ctx context.Context, m *move, o MoveOptions) error {
 	if err != nil {
 		return err
 	}
+
 	if exists {
 		m.late = m.swapped && (!o.Finish || o.KeepDeleted)
 		if m.late && !o.KeepDeleted {
@@ -39,6 +41,7 @@ func (ms *Moves) leave(ctx context.Context, m *move, o MoveOptions) error {
 			}
 			m.late = !lossy
 		}
+
 		m.swapped = true
 		m.unchanged = unchanged
 		m.sent = nil
@@ -51,6 +54,7 @@ func (ms *Moves) leave(ctx context.Context, m *move, o MoveOptions) error {
 			return err
 		}
 	}
+
 	return ms.finished(ctx, m.to)
 }
 
@@ -63,6 +67,7 @@ func (m *move) drain(ctx context.Context, o MoveOptions) (kept bool, _ error) {
 		if err := errors.Join(m.untilEqual(ctx), m.note()); err != nil {
 			return false, err
 		}
+
 		switch names := strings.Join(m.damaged, ", "); {
 		case names != "" && !o.Abandon:
 			return false, fact.MoveDamaged.Of(registry.Errorf(registry.Conflict, "the move is not finished: "+
@@ -73,6 +78,7 @@ func (m *move) drain(ctx context.Context, o MoveOptions) (kept bool, _ error) {
 		case names != "":
 			m.device.say("WARNING: these damaged files of strand %s are left out of the move: %s", m.to.ID, names)
 		}
+
 		switch names := strings.Join(m.withheld, ", "); {
 		case names != "" && !o.KeepDeleted:
 			return false, fact.MoveWithheld.Of(registry.Errorf(registry.Conflict,
@@ -82,12 +88,14 @@ func (m *move) drain(ctx context.Context, o MoveOptions) (kept bool, _ error) {
 			m.device.say("these files of strand %s are no longer at the new vault, "+
 				"and are treated as deleted and not copied again: %s", m.to.ID, names)
 		}
+
 		if keepsNoDeleted(m.source.Session) && !o.Final {
 			m.device.say("WARNING: %v", fact.MoveFinal.Of(fmt.Errorf(
 				"the old folder of %s was kept at %s, since that vault cannot restore deleted files", m.to.ID, m.source.vault),
 				m.to.ID, m.to.Provider))
 			return true, nil
 		}
+
 		if err := m.source.DeletePlace(ctx, m.from.ID, m.from.Path); err != nil {
 			return false, err
 		}
@@ -135,6 +143,7 @@ func (ms *Moves) Cancel(ctx context.Context, name string, o MoveOptions) (cancel
 	if err != nil {
 		return nil, err
 	}
+
 	d, err := ms.record.strand(name)
 	if err != nil {
 		return nil, err
@@ -142,6 +151,7 @@ func (ms *Moves) Cancel(ctx context.Context, name string, o MoveOptions) (cancel
 	if err := ms.cancelClosing(ctx, d.Strand); err != nil {
 		return nil, err
 	}
+
 	open, err := ms.cancellable(ctx, d.Strand, o.To)
 	if err != nil {
 		return nil, err
@@ -160,10 +170,12 @@ func (ms *Moves) cancel(ctx context.Context, s registry.Strand, u Unfinished, o 
 	if err != nil {
 		return err
 	}
+
 	place, _, err := here.place(ctx)
 	if err == nil && place.Frozen { // first, so that a silent vault does not lock her out
 		_, err = here.Move(ctx, s.ID, vault.PlaceRequest{Path: s.Path, To: place.To})
 	}
+
 	switch {
 	case err != nil:
 	case u.unreached != nil && o.Abandon:
@@ -187,6 +199,7 @@ func (ms *Moves) dropOther(ctx context.Context, s, other registry.Strand, o Move
 	if err != nil {
 		return err
 	}
+
 	files, err := m.source.files(ctx) // the copies may be all that is left
 	if err != nil {
 		return err
@@ -194,6 +207,7 @@ func (ms *Moves) dropOther(ctx context.Context, s, other registry.Strand, o Move
 	if m.lossy, err = m.source.mayLack(ctx, files); err != nil {
 		return err
 	}
+
 	if err := ms.record.stillAt(ctx, s); err != nil {
 		return err
 	}
@@ -211,6 +225,7 @@ func (ms *Moves) dropOther(ctx context.Context, s, other registry.Strand, o Move
 			return err
 		}
 	}
+
 	back := &move{from: other, to: s, unnoted: true, copier: &copier{device: ms.device, source: m.target, target: m.source,
 		copied: map[string]version{}, swapped: true, guard: func(ctx context.Context) error { return ms.record.stillAt(ctx, s) }}}
 	fetch, err := back.offer(ctx)
@@ -242,6 +257,7 @@ func (m *move) offer(ctx context.Context) (fetch bool, _ error) {
 	if err != nil {
 		return false, err
 	}
+
 	lines := []string{fmt.Sprintf("This deletes all files of %s at %s, and revokes its grants there.", m.to.ID, m.source.vault)}
 	if keepsNoDeleted(m.source.Session) {
 		lines = append(lines, "That vault keeps no deleted files.")

@@ -70,6 +70,7 @@ func (c *copier) list(ctx context.Context) ([]vault.Item, error) {
 	c.damaged = nil
 	c.withheld = nil
 	c.bytes = 0
+
 	files, err := c.source.files(ctx)
 	if err != nil {
 		return nil, err
@@ -80,6 +81,7 @@ func (c *copier) list(ctx context.Context) ([]vault.Item, error) {
 	if err := c.listTarget(ctx); err != nil {
 		return nil, err
 	}
+
 	return files, c.guard(ctx) // after the listing: it then has no file that she wrote after another device's swap
 }
 
@@ -98,6 +100,7 @@ func (c *copier) pass(ctx context.Context) (changed bool, _ error) {
 		c.have = nil
 		c.trash = nil
 	}()
+
 	files, err := c.list(ctx)
 	if err == nil && !c.swapped {
 		changed, err = c.dropStale(ctx, files)
@@ -105,6 +108,7 @@ func (c *copier) pass(ctx context.Context) (changed bool, _ error) {
 	if err != nil {
 		return false, err
 	}
+
 	bring := c.before
 	if c.swapped {
 		bring = c.after
@@ -133,6 +137,7 @@ func (c *copier) before(ctx context.Context, f vault.Item) (changed bool, _ erro
 	if c.have[f.Name] == nil {
 		return true, c.copy(ctx, f, f.Name)
 	}
+
 	want, there, err := c.digests(ctx, f)
 	replaceable := c.onlyCopies || there == c.copied[f.Name].SHA256 || c.sent[f.Name] != ""
 	switch {
@@ -162,6 +167,7 @@ func (c *copier) after(ctx context.Context, f vault.Item) (changed bool, _ error
 	if hers, err := c.replacedByHer(ctx, f, want); hers || err != nil {
 		return false, err
 	}
+
 	was := c.copied[f.Name].SHA256
 	copiedBefore := was == want || c.unchanged && was == ""
 	if there == "" && !f.Damaged && copiedBefore {
@@ -177,6 +183,7 @@ func (c *copier) after(ctx context.Context, f vault.Item) (changed bool, _ error
 	if there == "" || outdatedCopy || c.have[f.Name].SHA256 == want { // the last: a damaged copy
 		return true, c.copy(ctx, f, f.Name)
 	}
+
 	other := conflictName(f.Name, want)
 	there, err = c.there(ctx, other)
 	if err != nil || there == want {
@@ -211,6 +218,7 @@ func (c *copier) differences(ctx context.Context) (names []string, _ error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, f := range files {
 		want, there, err := c.digests(ctx, f)
 		if err != nil && !errors.Is(err, vault.Damaged) {
@@ -278,6 +286,7 @@ func (c *copier) copy(ctx context.Context, f vault.Item, as string) error {
 	if err != nil {
 		return err
 	}
+
 	if c.sent == nil {
 		c.sent = map[string]string{}
 	}

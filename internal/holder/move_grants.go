@@ -20,6 +20,7 @@ func (ms *Moves) grantsToMove(ctx context.Context, moves []*move) (keep []*Grant
 			providers = append(providers, m.from.Provider)
 		}
 	}
+
 	for _, provider := range unique(providers) {
 		grants, err := ms.grants.at(ctx, provider)
 		if err != nil {
@@ -29,18 +30,21 @@ func (ms *Moves) grantsToMove(ctx context.Context, moves []*move) (keep []*Grant
 			if g.Ended() || !slices.ContainsFunc(moves, func(m *move) bool { return g.names(m.from) }) {
 				continue
 			}
+
 			for _, d := range ms.record.strands() {
 				if g.names(d.Strand) && !slices.ContainsFunc(moves, func(m *move) bool { return m.from.ID == d.Strand.ID }) {
 					return nil, invalid("grant %s to %s also covers strand %s, and a grant cannot span vaults: "+
 						"move both with one command, or revoke it", g.Name, g.Company, d.Strand.ID)
 				}
 			}
+
 			_ = ms.grants.CheckCompanies(ctx, []*Grant{g})          // the new gate does so too, and has the last word
 			if !g.movable && g.Status != string(grant.StrandGone) { // after the swap, its strands are gone from the old vault
 				ms.device.say("WARNING: grant %s to %s is %s, so it cannot continue at the new vault: it ends with the move",
 					g.Name, g.Company, g.Status)
 				continue
 			}
+
 			yes, err := ms.device.Confirm(g.Lines(), "Does this grant go on at the new vault?")
 			if err != nil {
 				return nil, err
@@ -48,6 +52,7 @@ func (ms *Moves) grantsToMove(ctx context.Context, moves []*move) (keep []*Grant
 			if !yes {
 				continue
 			}
+
 			if err := ms.gates.requireFeatures(ctx, moves[0].to.Provider, g.grant.Permission); err != nil {
 				return nil, fmt.Errorf("grant %s to %s cannot be transferred to the new vault, "+
 					"so revoke it or do not move the strand: %w",
@@ -102,6 +107,7 @@ func (ms *Moves) endGrants(ctx context.Context, m *move) error {
 			}
 		}
 	}
+
 	there, err := ms.grants.at(ctx, m.to.Provider)
 	if err != nil {
 		return err
@@ -117,6 +123,7 @@ func (ms *Moves) endGrants(ctx context.Context, m *move) error {
 			}
 		}
 	}
+
 	if err := ms.receipts.fetch(ctx, m.from.Provider, grants); err != nil { // the wallet may never ask this vault again
 		ms.device.say("WARNING: %v", err)
 	}

@@ -16,6 +16,7 @@ func (c *copier) dropStale(ctx context.Context, files []vault.Item) (changed boo
 	for _, f := range files {
 		listed[f.Name] = true
 	}
+
 	var trash map[string][]vault.Deleted
 	for name := range c.have {
 		if listed[name] {
@@ -25,6 +26,7 @@ func (c *copier) dropStale(ctx context.Context, files []vault.Item) (changed boo
 		if err != nil {
 			return false, err
 		}
+
 		isCopy := c.onlyCopies || there == c.copied[name].SHA256
 		if isCopy && !c.lossy && !c.spared[name] {
 			changed = true
@@ -33,6 +35,7 @@ func (c *copier) dropStale(ctx context.Context, files []vault.Item) (changed boo
 			}
 			continue
 		}
+
 		if trash == nil {
 			if trash, err = c.source.deletedFiles(ctx); err != nil {
 				return false, err
@@ -68,6 +71,7 @@ func (c *copier) spare(ctx context.Context, name, there string, isCopy bool, ver
 	if err != nil && !unsure {
 		return false, err
 	}
+
 	if !isCopy || c.spared[name] {
 		return changed, nil
 	}
@@ -77,6 +81,7 @@ func (c *copier) spare(ctx context.Context, name, there string, isCopy bool, ver
 			c.source.vault, c.source.strand, name)
 		return changed, nil
 	}
+
 	other := conflictName(name, there)
 	if _, err := c.transfer(ctx, c.target, *c.have[name], other); err != nil {
 		return false, err

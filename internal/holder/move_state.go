@@ -119,6 +119,7 @@ func (ms *Moves) traces(ctx context.Context, s registry.Strand, thorough bool) (
 		return nil, err
 	}
 	earlier, undone := ms.record.placesBefore(s)
+
 	add := func(end vault.End, u Unfinished) {
 		if end.Provider == "" || end.Provider == s.Provider ||
 			slices.ContainsFunc(list, func(k Unfinished) bool { return k.end == end }) {
@@ -134,6 +135,7 @@ func (ms *Moves) traces(ctx context.Context, s registry.Strand, thorough bool) (
 		u.end = end
 		list = append(list, u)
 	}
+
 	if !place.Arrived {
 		add(place.From, Unfinished{Stage: Leaving})
 	}
@@ -164,6 +166,7 @@ func (ms *Moves) cancellable(ctx context.Context, s registry.Strand, at registry
 	if err != nil {
 		return nil, err
 	}
+
 	var open []Unfinished
 	var swapped error
 	for _, u := range all {
@@ -184,6 +187,7 @@ func (ms *Moves) cancellable(ctx context.Context, s registry.Strand, at registry
 	if swapped != nil || at == "" || at == s.Provider {
 		return nil, swapped
 	}
+
 	other, err := ms.gates.session(ctx, at) // neither an earlier gate nor an earlier wallet notes where copies went
 	if err != nil {
 		return nil, err

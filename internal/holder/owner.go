@@ -38,6 +38,7 @@ func ReadOwner(dir wallet.Dir) (o Owner, err error) {
 	if dir == "" {
 		return o, nil
 	}
+
 	path := walletfile.Path(dir, ownerFile)
 	err = walletfile.Read(path, &o)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -110,6 +111,7 @@ func newKeys(dir wallet.Dir) (n KeyNames, err error) {
 		if err != nil {
 			return n, err
 		}
+
 		*name = use
 		for i := 2; ; i++ {
 			if _, err = dir.CreateKey(*name, key); !errors.Is(err, fs.ErrExist) {

@@ -28,6 +28,7 @@ func (ps *parties) party(ctx context.Context, id registry.ID) (grant.Party, erro
 	if p, ok := ps.proved[id]; ok {
 		return p, nil
 	}
+
 	p, err := ps.prove(ctx, id)
 	if err != nil {
 		kept := ps.device.keptOperations(id, err)
@@ -38,6 +39,7 @@ func (ps *parties) party(ctx context.Context, id registry.ID) (grant.Party, erro
 		p = grant.Party{Record: records[len(records)-1], Keyring: registry.KeyringOf(kept),
 			Unproved: grant.Errorf(grant.CountryUnreachable, "%s cannot be verified with its registry now: %v", id, err)}
 	}
+
 	ps.proved[id] = p
 	return p, nil
 }
@@ -47,16 +49,19 @@ func (ps *parties) prove(ctx context.Context, id registry.ID) (p grant.Party, er
 	if err != nil {
 		return p, err
 	}
+
 	// This wallet has no Say: the operations of an organisation are no news to her.
 	w := wallet.Wallet{Dir: ps.device.Wallet.Dir, Trust: ps.trust, Now: ps.device.Wallet.Now}
 	t, err := w.Prove(ctx, home, id)
 	if err != nil {
 		return p, err
 	}
+
 	s := t.Answer.Record(id)
 	if s.History() == nil || s.History().Lineage().Kind != registry.Organisation {
 		return p, registry.Errorf(registry.NotFound, "the log %s proves that there is no organisation %s", t.Answer.Origin, id)
 	}
+
 	if s.Status() == registry.Active {
 		status, _ := s.History().Accreditation()
 		p = grant.Party{Record: s.History().InForce(), Standing: s.Standing(), Epoch: status.Epoch,
@@ -68,6 +73,7 @@ func (ps *parties) prove(ctx context.Context, id registry.ID) (p grant.Party, er
 		}
 	}
 	p.Keyring = s.History().Keyring()
+
 	_ = w.Accept(t) // a full disk must not keep her from revoking
 	return p, nil
 }

@@ -61,6 +61,7 @@ func (rc *Receipts) Check(ctx context.Context, grants []*Grant) (out Checked, fa
 	for _, provider := range unique(providers) {
 		faults = errors.Join(faults, rc.fetch(ctx, provider, grants))
 	}
+
 	for _, g := range grants {
 		faults = errors.Join(faults, rc.store.loadReceipts(g), rc.checkChain(g))
 		for _, r := range g.receipts {
@@ -71,11 +72,13 @@ func (rc *Receipts) Check(ctx context.Context, grants []*Grant) (out Checked, fa
 			out.Receipts = append(out.Receipts,
 				Receipt{time.Unix(r.Iat, 0).UTC(), r.Event, g.Name, r.Seq, g.Grantee, g.Company, strands, r.File, r.Text()})
 		}
+
 		if c := g.grant.Consideration; c != nil && c.Kind == "money" {
 			out.Owed = append(out.Owed, Owed{g.Name, g.Company,
 				debts.Owed(&g.grant.Content, g.receipts, rc.device.Wallet.Now()), c.Currency})
 		}
 	}
+
 	slices.SortStableFunc(out.Receipts, func(a, b Receipt) int { return a.Time.Compare(b.Time) })
 	return out, faults
 }
@@ -86,6 +89,7 @@ func (rc *Receipts) fetch(ctx context.Context, provider registry.ID, grants []*G
 	if err != nil {
 		return err
 	}
+
 	byName := map[grant.Name]*Grant{}
 	changed := map[*Grant]bool{}
 	shown := map[grant.Name]bool{}
@@ -98,11 +102,13 @@ func (rc *Receipts) fetch(ctx context.Context, provider registry.ID, grants []*G
 		}
 		byName[g.Name] = g
 	}
+
 	defer func() {
 		for g := range changed {
 			rc.store.keep(g)
 		}
 	}()
+
 	for line, err := range s.Receipts(ctx, "") {
 		if err != nil {
 			return errors.Join(faults, err)
@@ -113,6 +119,7 @@ func (rc *Receipts) fetch(ctx context.Context, provider registry.ID, grants []*G
 				registry.Errorf(registry.Unverifiable, "%s sent an invalid receipt: %v", provider, err))
 			continue
 		}
+
 		if g := byName[r.Grant]; g != nil {
 			added, err := rc.add(g, r)
 			faults = errors.Join(faults, err)
@@ -122,6 +129,7 @@ func (rc *Receipts) fetch(ctx context.Context, provider registry.ID, grants []*G
 			}
 		}
 	}
+
 	for _, g := range grants { // a vault may forget a grant that has ended, but no part of one
 		hidden := slices.IndexFunc(g.receipts, func(r *grant.Receipt) bool { return !shown[r.Name] })
 		if g.Provider == provider && g.held != lifecycle.Missing && hidden >= 0 {
@@ -139,6 +147,7 @@ func (rc *Receipts) add(g *Grant, r *grant.Receipt) (added bool, err error) {
 	if found {
 		return false, nil
 	}
+
 	err = r.VerifyAt(rc.parties.proved[g.Provider].Keyring)
 	if err == nil && r.Iss != g.Provider {
 		err = fmt.Errorf("the receipt was issued by %s, not by the provider of the grant's vault", r.Iss)
@@ -148,6 +157,7 @@ func (rc *Receipts) add(g *Grant, r *grant.Receipt) (added bool, err error) {
 		return false, registry.Errorf(registry.Unverifiable, "receipt %d of grant %s is not signed by %s: %v", r.Seq, g.Name,
 			g.Provider, err)
 	}
+
 	g.receipts = slices.Insert(g.receipts, at, r)
 	return true, nil
 }
@@ -160,6 +170,7 @@ func (rc *Receipts) Debts(ctx context.Context, grants []*Grant) (_ debts.Stateme
 			byVault[g.Provider] = append(byVault[g.Provider], g)
 		}
 	}
+
 	var lines []debts.Line
 	for _, grants := range byVault {
 		_, err := rc.Check(ctx, grants)

@@ -20,6 +20,7 @@ func (rc *Receipts) checkChain(g *Grant) (faults error) {
 		}
 		notLive := g.held == lifecycle.Missing || g.held == lifecycle.Unknown || g.held == string(grant.Paused)
 		unlisted := i < len(runs)-1 || notLive
+
 		for _, r := range run {
 			last := chain[g.Name]
 			open := last == nil || !last.Event.Ends()
@@ -27,12 +28,14 @@ func (rc *Receipts) checkChain(g *Grant) (faults error) {
 				chain[g.Name] = r
 				last = r
 			}
+
 			if last == nil && r.Seq > 0 && unlisted { // another device has given the grant
 				rc.device.say("WARNING: grant %s: the receipts before number %d are missing: the vault lost them, "+
 					"or could not be reached",
 					g.Name, r.Seq)
 				chain[g.Name] = r
 			}
+
 			unended := last != nil && !last.Event.Ends()
 			gap := unended && r.Seq > last.Seq+1 && r.Event != grant.EventRestored
 			if gap && (unlisted || lostInRestore(run, last, r)) {
@@ -41,6 +44,7 @@ func (rc *Receipts) checkChain(g *Grant) (faults error) {
 					g.Name, last.Seq, r.Seq)
 				chain[g.Name] = r
 			}
+
 			faults = errors.Join(faults, chain.Add(r))
 		}
 	}

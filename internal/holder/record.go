@@ -61,6 +61,7 @@ func (rec *record) history(ctx context.Context) (*registry.Replay, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	before := rec.current
 	rec.current = history.InForce()
 	rec.records = inventory.Records(history.Operations())
@@ -68,6 +69,7 @@ func (rec *record) history(ctx context.Context) (*registry.Replay, error) {
 	rec.status = history.Lineage().Status
 	rec.operations = history.Operations()
 	rec.ended = rec.status != registry.Active
+
 	kept, err := rec.device.Wallet.Dir.Strands(rec.device.Owner.Passport)
 	for _, d := range append(history.Held(), kept...) {
 		if !slices.ContainsFunc(rec.known, func(k registry.Disclosure) bool { return k.Text == d.Text }) {
@@ -115,12 +117,14 @@ func (rec *record) findStrands(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	for _, s := range private.Strands {
 		d, err := registry.ParseDisclosure(s.Disclosure)
 		known := slices.ContainsFunc(rec.known, func(k registry.Disclosure) bool { return k.Text == d.Text })
 		if _, signed := rec.lastSigned(d); err != nil || known || !signed {
 			continue
 		}
+
 		rec.known = append(rec.known, d)
 		if d.Strand.Visibility == registry.Granted {
 			if err := rec.device.Wallet.Dir.KeepStrand(rec.device.Owner.Passport, d); err != nil {
@@ -178,6 +182,7 @@ func (rec *record) strand(name string) (registry.Disclosure, error) {
 		}
 		names = append(names, d.Strand.ID)
 	}
+
 	if rec.unsure != nil {
 		return registry.Disclosure{}, fmt.Errorf("this device knows no strand %.40q, but %w", name, rec.unsure)
 	}
@@ -207,6 +212,7 @@ func (rec *record) change(ctx context.Context, key jws.PrivateKey, next func(*re
 			return err
 		}
 	}
+
 	if err := rec.published(ctx); err != nil {
 		return err
 	}

@@ -88,6 +88,7 @@ func (re *Recovery) claim(ctx context.Context, r Claim) (done Recovered, err err
 	if re.record.current.Kind != registry.Passport {
 		return done, invalid("%s is an organisation: expected a passport", r.Passport)
 	}
+
 	var among []jws.Multikey
 	for _, record := range re.record.records {
 		among = append(among, record.Rotation...)
@@ -96,6 +97,7 @@ func (re *Recovery) claim(ctx context.Context, r Claim) (done Recovered, err err
 	if err != nil {
 		return done, err
 	}
+
 	if re.record.keys, err = re.device.begin("recover"); err != nil {
 		return done, err
 	}
@@ -109,6 +111,7 @@ func (re *Recovery) claim(ctx context.Context, r Claim) (done Recovered, err err
 	if err != nil {
 		return done, err
 	}
+
 	if t, err := re.device.Wallet.Prove(ctx, re.device.Client, r.Passport); err == nil {
 		_ = (&wallet.Wallet{Dir: re.device.Wallet.Dir}).Accept(t) // she has just reviewed the history
 	}
@@ -129,6 +132,7 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 	if err != nil {
 		return nil, err
 	}
+
 	d := wallet.Update(history)
 	inv := re.parties.inventory(ctx, history)
 	if len(able) > 0 {
@@ -141,12 +145,14 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 			return nil, err
 		}
 	}
+
 	rank := d.Record.Rank(key.Public().Multikey())
 	if rank == len(d.Record.Rotation) {
 		return nil, fact.SheetOutdated.Of(registry.Errorf(registry.Forbidden,
 			"this recovery sheet's key was removed from the passport, and this recovery does not undo that: "+
 				"use a newer sheet"), r.Passport)
 	}
+
 	if !r.KeepKeys {
 		d.Record.Rotation = d.Record.Rotation[:rank+1]
 	}
@@ -157,6 +163,7 @@ func (re *Recovery) draft(ctx context.Context, history *registry.Replay, key jws
 		return !r.KeepKeys && k.Key != re.record.keys.grant.Public().Multikey() &&
 			k.Key != re.record.keys.auth.Public().Multikey()
 	})
+
 	if d.Undo == "" && reflect.DeepEqual(d.Record, re.record.current) {
 		return nil, errDone
 	}
@@ -169,6 +176,7 @@ func changes(inv *inventory.Inventory, able []registry.Standing) (list []Change)
 		op := history.Operations()[s.Seq].Operation
 		before, _ := history.RecordAt(s.Base) // Undoable has read it
 		after := cmp.Or(op.Record, before)
+
 		var did []string
 		note := func(happened bool, what string) {
 			if happened {
@@ -182,6 +190,7 @@ func changes(inv *inventory.Inventory, able []registry.Standing) (list []Change)
 		note(!reflect.DeepEqual(before.Keys, after.Keys), "changed the keys that sign grants and open vaults")
 		suspect := did != nil
 		note(!slices.Equal(before.Strands, after.Strands), "added, changed or removed a strand")
+
 		summary := cmp.Or(strings.Join(did, "; "), "changed nothing")
 		list = append(list, Change{s.Op, s.Time.Time(), summary, inv.Did(s.Seq), suspect})
 	}

@@ -52,14 +52,17 @@ func (su *Successors) send(ctx context.Context, old, g *Grant) (*Grant, error) {
 	if g.Provider != old.Provider { // a move keeps its own state
 		return g, su.grants.send(ctx, g)
 	}
+
 	for _, earlier := range su.store.renewalsInFlight(old) {
 		if earlier.key == g.key && sameAnswer(&earlier.grant.Content, &g.grant.Content) {
 			g = earlier
 		}
 	}
+
 	before := old.renewals
 	old.renewals = append(slices.Clone(before), depositNote{walletfile.Version, g.Text, su.device.Wallet.Now().UTC()})
 	su.store.keep(old)
+
 	err := su.grants.send(ctx, g)
 	if vault.Refused(err) {
 		old.renewals = before

@@ -54,12 +54,14 @@ func (rs *Rescues) Move(ctx context.Context, path string, names []string, o Resc
 		return done, err
 	}
 	defer from.Close()
+
 	if from.Passport != "" && from.Passport != rs.device.Owner.Passport {
 		return done, invalid("%s is a copy of another passport, %s", path, from.Passport)
 	}
 	if _, err := rs.gates.active(ctx, o.To); err != nil {
 		return done, err
 	}
+
 	var all []rescue
 	var moves []*move
 	for _, name := range unique(names) {
@@ -70,6 +72,7 @@ func (rs *Rescues) Move(ctx context.Context, path string, names []string, o Resc
 		all = append(all, r)
 		moves = append(moves, r.move)
 	}
+
 	old, err := rs.oldGrants(ctx, from, moves, o)
 	if err != nil {
 		return done, err
@@ -81,12 +84,14 @@ func (rs *Rescues) Move(ctx context.Context, path string, names []string, o Resc
 	if err := rs.device.agree(rs.inWords(ctx, from, all, old, along), "Do you want that?"); err != nil {
 		return done, err
 	}
+
 	for _, g := range old {
 		rs.store.keep(g)
 	}
 	if done.Strands, err = rs.swap(ctx, from, all, o); err != nil {
 		return done, err
 	}
+
 	if done.Grants, err = rs.carry(ctx, along, moves, o.To); err != nil {
 		return done, err
 	}
@@ -107,12 +112,14 @@ func (rs *Rescues) plan(ctx context.Context, from *copyfile.Reader, name string,
 		}
 		return r, invalid("the exported copy has no strand %.40q: it has [%s]", name, someOf(has))
 	}
+
 	if r.move, err = rs.ends(ctx, name, o.To); err != nil {
 		return r, err
 	}
 	if r.swapped {
 		return r, r.warnOfAbsent(ctx, s.Files)
 	}
+
 	damaged, err := from.Check(ctx, s)
 	if err != nil {
 		return r, err
@@ -129,6 +136,7 @@ func (rs *Rescues) plan(ctx context.Context, from *copyfile.Reader, name string,
 		gaps = errors.Join(gaps, fmt.Errorf("the exported copy may lack files of %s, because the export reported this error: %.200q",
 			name, s.Incomplete))
 	}
+
 	r.files = s.Files
 	for _, f := range r.files {
 		r.room = vault.Room{Files: r.room.Files + 1, Bytes: r.room.Bytes + f.Size, Largest: max(r.room.Largest, f.Size)}
@@ -159,6 +167,7 @@ func (rs *Rescues) ends(ctx context.Context, name string, to registry.ID) (*move
 	if err != nil {
 		return nil, err
 	}
+
 	m := &move{from: d.Strand, to: placed(d.Strand, vault.End{Provider: to}),
 		copier: &copier{device: rs.device, copied: map[string]version{}, sent: map[string]string{}}}
 	m.swapped = d.Strand.Provider == to
@@ -169,10 +178,12 @@ func (rs *Rescues) ends(ctx context.Context, name string, to registry.ID) (*move
 			m.from = placed(d.Strand, earlier[0])
 		}
 	}
+
 	m.target, err = rs.gates.folder(ctx, m.to)
 	if err != nil || !m.swapped {
 		return m, err
 	}
+
 	place, _, err := m.target.place(ctx)
 	if place.From != (vault.End{}) { // a new device knows no earlier disclosure
 		m.from = placed(d.Strand, place.From)
@@ -192,6 +203,7 @@ func (rs *Rescues) inWords(ctx context.Context, from *copyfile.Reader, all []res
 		lines[0] = fmt.Sprintf("This copy was made on %s, %s.", from.Made.Format("2 January 2006, 15:04 MST"),
 			Age(from.Made, rs.device.Wallet.Now()))
 	}
+
 	for _, r := range all {
 		if r.swapped {
 			lines = append(lines, fmt.Sprintf("%s is at %s already, so no file is stored.", r.to.ID, r.target.vault))
@@ -201,6 +213,7 @@ func (rs *Rescues) inWords(ctx context.Context, from *copyfile.Reader, all []res
 			"What %s has got since stays there.",
 			r.to.ID, r.target.vault, r.room.Files, r.room.Bytes, rs.parties.nameOf(ctx, r.from.Provider)))
 	}
+
 	for _, g := range old {
 		if slices.Contains(along, g) {
 			lines = append(lines, fmt.Sprintf("Grant %s to %s goes along.", g.Name, g.Company))
@@ -227,6 +240,7 @@ func (rs *Rescues) swap(ctx context.Context, from *copyfile.Reader, all []rescue
 				"and resets the files' timestamps",
 				r.target.vault)
 		}
+
 		place, err := r.target.Move(ctx, r.to.ID, ask)
 		if err != nil {
 			return nil, err
@@ -234,6 +248,7 @@ func (rs *Rescues) swap(ctx context.Context, from *copyfile.Reader, all []rescue
 		r.to.Path = place.Path
 		r.target.path = place.Path
 	}
+
 	for _, r := range all {
 		if !r.swapped {
 			if err := errors.Join(r.fill(ctx, from), r.note()); err != nil {
@@ -241,6 +256,7 @@ func (rs *Rescues) swap(ctx context.Context, from *copyfile.Reader, all []rescue
 			}
 		}
 	}
+
 	if err := rs.record.load(ctx); err != nil {
 		return nil, err
 	}

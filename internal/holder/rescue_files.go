@@ -17,6 +17,7 @@ func (r rescue) fill(ctx context.Context, from *copyfile.Reader) error {
 		if err := r.listTarget(ctx); err != nil {
 			return err
 		}
+
 		stored = false
 		for _, f := range r.files {
 			as, err := r.lacking(ctx, f)
@@ -37,6 +38,7 @@ func (r rescue) warnOfAbsent(ctx context.Context, files []copyfile.File) error {
 	if err := r.listTarget(ctx); err != nil {
 		return err
 	}
+
 	var absent []string
 	for _, f := range files {
 		if there := r.have[f.Name]; there == nil || there.Damaged {
@@ -90,6 +92,7 @@ func (r rescue) store(ctx context.Context, from *copyfile.Reader, f copyfile.Fil
 	if err != nil {
 		return err
 	}
+
 	r.sent[as] = f.SHA256
 	if as != f.Name {
 		r.device.say("WARNING: %s already has a different version of %s/%s: the file from the copy is saved as %s",

@@ -18,6 +18,7 @@ func (rs *Rescues) oldGrants(ctx context.Context, from *copyfile.Reader, moves [
 	if err := rs.grants.merge(ctx, o.To); err != nil {
 		return nil, err
 	}
+
 	elsewhere := func(g *Grant) bool { return !slices.ContainsFunc(moves, func(m *move) bool { return g.names(m.from) }) }
 	var gaps error
 	for _, name := range from.Grants {
@@ -33,6 +34,7 @@ func (rs *Rescues) oldGrants(ctx context.Context, from *copyfile.Reader, moves [
 			gaps = errors.Join(gaps, fmt.Errorf("grant %.60q of the copy is damaged: %v", name, err))
 		}
 	}
+
 	return rs.grants.describe(ctx, slices.DeleteFunc(slices.Clone(rs.store.list), elsewhere)), rs.tolerate(gaps, o)
 }
 
@@ -41,6 +43,7 @@ func (rs *Rescues) take(ctx context.Context, g *Grant, receipts []string) (void 
 	if _, err := rs.parties.party(ctx, g.Provider); err != nil {
 		return err
 	}
+
 	rs.store.index(g)
 	g = rs.store.byName[g.Name]
 	for _, text := range receipts {
@@ -64,6 +67,7 @@ func (rs *Rescues) choose(ctx context.Context, old []*Grant, moves []*move, o Re
 	if err != nil {
 		return nil, err
 	}
+
 	for _, g := range old {
 		yes := slices.Contains(named, g)
 		why := rs.obstacle(g, moves)
@@ -79,6 +83,7 @@ func (rs *Rescues) choose(ctx context.Context, old []*Grant, moves []*move, o Re
 		if err != nil {
 			return nil, err
 		}
+
 		if yes {
 			along = append(along, g)
 		}
@@ -121,6 +126,7 @@ func (rs *Rescues) carry(ctx context.Context, grants []*Grant, moves []*move,
 			successors = append(successors, next)
 			continue
 		}
+
 		next, err := rs.successors.deposit(ctx, old, to, newPaths(old, moves))
 		if err != nil {
 			failed = errors.Join(failed, fmt.Errorf("grant %s to %s has not been reissued at the new vault yet: %w",
@@ -129,6 +135,7 @@ func (rs *Rescues) carry(ctx context.Context, grants []*Grant, moves []*move,
 		}
 		successors = append(successors, next)
 	}
+
 	if failed != nil {
 		failed = fact.RescuePartial.Of(failed)
 	}
@@ -143,6 +150,7 @@ func (rs *Rescues) endOld(ctx context.Context, moves []*move, successors []*Gran
 	}
 	rs.grants.mergeLeft(ctx, unique(providers))
 	rs.grants.endLeft(ctx)
+
 	for _, next := range successors {
 		if old := rs.store.byName[next.Replaces]; old.end() == nil && !next.revoked() {
 			untold = append(untold, next)
@@ -152,6 +160,7 @@ func (rs *Rescues) endOld(ctx context.Context, moves []*move, successors []*Gran
 				next.Name, next.Provider))
 		}
 	}
+
 	for _, m := range moves {
 		if rs.grants.listed[m.from.Provider] {
 			rs.device.say("WARNING: %v", fact.MoveLeft.Of(fmt.Errorf("your old vault %s is reachable, "+

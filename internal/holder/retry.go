@@ -39,6 +39,7 @@ func (dev *Device) waitOut(ctx context.Context, refusal *grant.Error, began time
 	if time.Since(began)+pause > limit || pastDeadline {
 		return false
 	}
+
 	select {
 	case <-time.After(pause):
 		return true
@@ -59,6 +60,7 @@ func (t retrying) RoundTrip(r *http.Request) (*http.Response, error) {
 		if err != nil || r.Body != nil && r.GetBody == nil {
 			return answer, err
 		}
+
 		refusal := &grant.Error{Reason: vault.RateLimited, RetryAfter: vault.RetryAfter(answer.Header)}
 		if answer.StatusCode == http.StatusServiceUnavailable {
 			refusal.Reason = vault.Unavailable
@@ -68,6 +70,7 @@ func (t retrying) RoundTrip(r *http.Request) (*http.Response, error) {
 		if !t.device.waitOut(r.Context(), refusal, began) {
 			return answer, nil
 		}
+
 		answer.Body.Close()
 		r = r.Clone(r.Context())
 		if r.GetBody != nil {

@@ -74,6 +74,7 @@ func (rv *Revocations) successors(ctx context.Context, g *Grant) ([]*Grant, erro
 				"and that could not be checked at its vault: %w", g.Name, err)
 		}
 	}
+
 	found := func() bool {
 		return slices.ContainsFunc(rv.store.successors[g.Name], func(k *Grant) bool { return k.Name == end.Successor })
 	}
@@ -85,6 +86,7 @@ func (rv *Revocations) successors(ctx context.Context, g *Grant) ([]*Grant, erro
 				cmp.Or(err, fact.NoGrant.Of(registry.Errorf(registry.NotFound, "that vault does not list the grant"))))
 		}
 	}
+
 	rv.store.cancelRenewals(g)
 	return rv.grants.describe(ctx, slices.Clone(rv.store.successors[g.Name])), err
 }
@@ -111,6 +113,7 @@ func (rv *Revocations) end(ctx context.Context, g *Grant) error {
 		_ = rv.store.write(g) // a full disk must not stop a revocation
 		err = rv.endAtGate(ctx, g, func(s *vault.Session) (*grant.Receipt, error) { return s.Revoke(ctx, g.Name) })
 	}
+
 	if vault.Temporary(err) && rv.grants.former.behind(g) {
 		rv.device.say("WARNING: %s does not answer, so there is no receipt for revoking grant %s. "+
 			"The grant no longer gives access to any strand there, and this wallet keeps trying to revoke it", g.Vault, g.Name)
@@ -134,6 +137,7 @@ func (rv *Revocations) endAtGate(ctx context.Context, g *Grant, end func(*vault.
 	if err != nil {
 		return err
 	}
+
 	r, err := end(s)
 	if errors.Is(err, vault.NotFound) {
 		if g.Ended() {
@@ -161,6 +165,7 @@ func (rv *Revocations) OfStrand(ctx context.Context, pick func(registry.Disclosu
 	if at < 0 {
 		return nil
 	}
+
 	grants, err := rv.grants.at(ctx, strands[at].Strand.Provider)
 	if err != nil {
 		return err
@@ -183,6 +188,7 @@ func (rv *Revocations) Postpone(ctx context.Context, pick func(registry.Disclosu
 	if at < 0 {
 		return nil
 	}
+
 	for _, g := range rv.grants.all(ctx) {
 		if g.names(strands[at].Strand) && rv.store.toRevoke(g) {
 			g.revoking = true

@@ -19,6 +19,7 @@ func (gs *gates) requireFeatures(ctx context.Context, provider registry.ID, p gr
 	if len(p.Shapes) == 0 && !p.Allows(grant.Subscribe) {
 		return nil
 	}
+
 	s, err := gs.session(ctx, provider)
 	var lacks string
 	switch {
@@ -62,6 +63,7 @@ func wouldGive(ctx context.Context, s *vault.Session, paths []string, p grant.Pe
 	if len(p.Shapes) == 0 || !p.Allows(grant.Read) {
 		return nil, nil
 	}
+
 	lines := []string{"This gives now, and more as you add records:"}
 	for _, name := range p.Shapes {
 		t := tally{appended: map[[sha256.Size]byte]bool{}}
@@ -88,11 +90,13 @@ func (t *tally) add(ctx context.Context, s *vault.Session, path, file string) bo
 	if !known {
 		return false
 	}
+
 	answer, err := s.Get(ctx, path, file)
 	if err != nil {
 		return false
 	}
 	defer answer.Body.Close()
+
 	for line, err := range sh.Lines(answer.Body, month) {
 		switch {
 		case err != nil:
@@ -121,6 +125,7 @@ func (t tally) words(name string) string {
 	if !known {
 		return fmt.Sprintf("%s of %s, a shape that this wallet does not know", counted(t.unread, [2]string{"file", "files"}), name)
 	}
+
 	text := counted(t.records, noun)
 	if t.first != "" {
 		text += " since " + grant.MonthInWords(t.first)

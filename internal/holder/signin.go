@@ -23,6 +23,7 @@ func (cs *Consent) covering(ctx context.Context, r *grant.Request, company grant
 	if !r.SignIn || r.SignInAlone() {
 		return nil, false, nil
 	}
+
 	all, unreached := cs.grants.List(ctx)
 	var best *Grant
 	var unknown error
@@ -32,6 +33,7 @@ func (cs *Consent) covering(ctx context.Context, r *grant.Request, company grant
 		}
 		return g.Expires.After(best.Expires)
 	}
+
 	for _, g := range all {
 		switch {
 		case g.grant.Grantee != grant.Grantee{ID: r.Company, Epoch: company.Epoch} || g.Ended() || !cs.covers(ctx, g, r.Ask):
@@ -41,6 +43,7 @@ func (cs *Consent) covering(ctx context.Context, r *grant.Request, company grant
 			best = g
 		}
 	}
+
 	if best == nil {
 		return nil, false, unknown
 	}
@@ -60,6 +63,7 @@ func (cs *Consent) covers(ctx context.Context, g *Grant, ask grant.Ask) bool {
 	if !ask.LinksAlone() && !slices.ContainsFunc(cs.record.strands(), gives) {
 		return false
 	}
+
 	links, _ := ask.LinksIn(&g.grant.Content) // CoveredBy has found them
 	return !slices.ContainsFunc(links, func(a *grant.Attestation) bool {
 		attestor, err := cs.parties.party(ctx, a.Iss)

@@ -61,6 +61,7 @@ func (cs *Consent) propose(r *grant.Request, covering *Grant) (names []string, s
 	if last == nil {
 		return namesAt(all, fullest(all)), r.Since
 	}
+
 	yes := cs.yesOf(last)
 	sinceChosen := yes.asked != nil && last.Since > *yes.asked
 	narrowed := sinceChosen || yes.asked == nil && covering != nil
@@ -68,6 +69,7 @@ func (cs *Consent) propose(r *grant.Request, covering *Grant) (names []string, s
 	if narrowed && len(r.Shapes) > 0 {
 		since = max(since, last.Since)
 	}
+
 	had := cs.record.strandsAt(yes.grant.Iat)
 	kept := cs.fitting(r.Ask, func(s registry.Strand) bool {
 		same := func(d registry.Disclosure) bool { return d.Strand.ID == s.ID }
@@ -79,6 +81,7 @@ func (cs *Consent) propose(r *grant.Request, covering *Grant) (names []string, s
 	if covering == nil {
 		return namesAt(kept, fullest(kept)), since
 	}
+
 	if cs.asksEarlier(last, r.Ask) {
 		cs.device.say("the company asks for records from earlier months than you last approved, so you are asked again")
 	}

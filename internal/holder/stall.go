@@ -22,6 +22,7 @@ type stallGuard struct {
 func (g stallGuard) RoundTrip(r *http.Request) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(r.Context())
 	stalled := func() { cancel(fmt.Errorf("no data was transferred for %v (%s)", g.limit, g.setting)) }
+
 	sending := time.AfterFunc(g.limit, stalled)
 	r = r.WithContext(ctx)
 	if r.Body != nil && r.Body != http.NoBody {
@@ -33,6 +34,7 @@ func (g stallGuard) RoundTrip(r *http.Request) (*http.Response, error) {
 		cancel(err)
 		return nil, context.Cause(ctx)
 	}
+
 	receiving := time.AfterFunc(g.limit, stalled)
 	receiving.Stop()
 	answer.Body = download{answer.Body, receiving, g.limit, r.URL.Host, cancel}

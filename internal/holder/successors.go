@@ -34,6 +34,7 @@ func (su *Successors) Renew(ctx context.Context, old *Grant, life registry.Days)
 	if err := old.checkNotRevoking(); err != nil {
 		return nil, err
 	}
+
 	s, err := su.gates.active(ctx, old.Provider)
 	if err != nil {
 		return nil, err
@@ -120,6 +121,7 @@ func (su *Successors) replace(ctx context.Context, old *Grant, want grant.Conten
 	if err != nil {
 		return nil, err
 	}
+
 	next := func() (lifecycle.Step, *Grant) {
 		byName, successors := old.successorsIn(there)
 		step, name := lifecycle.Next(old.ending(), &want, successors)
@@ -140,6 +142,7 @@ func (su *Successors) replace(ctx context.Context, old *Grant, want grant.Conten
 		step = lifecycle.Replace
 		there = append(there, g)
 	}
+
 	if step == lifecycle.Replace {
 		err := su.revocations.endAtGate(ctx, old,
 			func(s *vault.Session) (*grant.Receipt, error) { return s.Replace(ctx, old.Name, g.grant) })
@@ -152,6 +155,7 @@ func (su *Successors) replace(ctx context.Context, old *Grant, want grant.Conten
 			step, g = next()
 		}
 	}
+
 	if step == lifecycle.Stop && old.end() == nil {
 		err = su.revocations.revokeOne(ctx, old)
 	}
@@ -159,6 +163,7 @@ func (su *Successors) replace(ctx context.Context, old *Grant, want grant.Conten
 	if err := errors.Join(err, su.revocations.revokeStrays(ctx, old, there)); err != nil {
 		return g, err
 	}
+
 	if step == lifecycle.Stop {
 		return nil, fmt.Errorf("grant %s to %s was not reissued: %w", old.Name, old.Company, errOvertaken)
 	}

@@ -43,6 +43,7 @@ func (tr *Trash) List(ctx context.Context, name, prefix string) (list []Deleted,
 	} else if providers == nil {
 		providers = tr.record.providers()
 	}
+
 	for _, provider := range unique(providers) {
 		all, err := tr.at(ctx, provider)
 		list = append(list, all...)
@@ -53,6 +54,7 @@ func (tr *Trash) List(ctx context.Context, name, prefix string) (list []Deleted,
 			list = append(list, tr.leftBehind(ctx, d.Strand, providers)...)
 		}
 	}
+
 	list = slices.DeleteFunc(list, func(d Deleted) bool {
 		otherStrand := name != "" && d.Place != name
 		return otherStrand || !strings.HasPrefix(d.Name, prefix)
@@ -84,6 +86,7 @@ func (tr *Trash) DeleteFile(ctx context.Context, name, file string) error {
 	if err != nil {
 		return err
 	}
+
 	if keepsNoDeleted(here.Session) {
 		tr.device.say("WARNING: %s keeps no deleted files, so %s/%s cannot be brought back", here.vault, name, file)
 	}
@@ -124,6 +127,7 @@ func (tr *Trash) Undelete(ctx context.Context, name string, sel Selection) (back
 		}
 		back = append(back, place...)
 	}
+
 	d, err := tr.record.strand(name)
 	if err != nil {
 		return back, err
@@ -132,6 +136,7 @@ func (tr *Trash) Undelete(ctx context.Context, name string, sel Selection) (back
 	if err != nil {
 		return back, err
 	}
+
 	chosen, err := tr.choose(ctx, d.Strand, here, sel)
 	if err != nil {
 		return back, err
@@ -142,6 +147,7 @@ func (tr *Trash) Undelete(ctx context.Context, name string, sel Selection) (back
 	} else {
 		done, err = tr.restore(ctx, d.Strand, here, chosen)
 	}
+
 	switch {
 	case err != nil || done != nil:
 	case keepsNoDeleted(here.Session):
@@ -175,6 +181,7 @@ func (tr *Trash) choose(ctx context.Context, s registry.Strand, here folder, sel
 			return nil, err
 		}
 	}
+
 	other := func(d Deleted) bool {
 		otherFile := sel.File != "" && d.Name != sel.File
 		otherVersion := sel.Version != "" && d.ID != sel.Version
@@ -184,6 +191,7 @@ func (tr *Trash) choose(ctx context.Context, s registry.Strand, here folder, sel
 		return slices.DeleteFunc(tr.chooseAt(ctx, s, sel, all, files), other), nil
 	}
 	all = slices.DeleteFunc(all, other)
+
 	there := map[string]bool{}
 	for _, f := range files {
 		there[f.Name] = true
@@ -215,6 +223,7 @@ func (tr *Trash) undeletePlace(ctx context.Context, name string) (back []Deleted
 			all = there
 		}
 	}
+
 	for _, gone := range slices.Backward(all) {
 		samePlace := gone.Provider == d.Strand.Provider && gone.Path == d.Strand.Path
 		if gone.Name == "" && (!found || samePlace) {
@@ -225,6 +234,7 @@ func (tr *Trash) undeletePlace(ctx context.Context, name string) (back []Deleted
 			break
 		}
 	}
+
 	if !found {
 		if d, found = tr.strandOfPlace(ctx, name); !found {
 			return back, cmp.Or(unreached, missing)

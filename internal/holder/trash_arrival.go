@@ -26,6 +26,7 @@ func (tr *Trash) repairMove(ctx context.Context, name string, placeIsGone bool) 
 	if err != nil {
 		return nil, err
 	}
+
 	place, exists, err := here.place(ctx)
 	earlier, _ := tr.record.placesBefore(d.Strand)
 	if place.From != (vault.End{}) {
@@ -39,6 +40,7 @@ func (tr *Trash) repairMove(ctx context.Context, name string, placeIsGone bool) 
 	case place.Arrived && place.From == earlier[0], place.From != earlier[0] && place.State != vault.Waiting:
 		return nil, nil
 	}
+
 	from := placed(d.Strand, earlier[0])
 	old, kept, err := tr.oldPlace(ctx, from, here)
 	switch {
@@ -57,6 +59,7 @@ func (tr *Trash) oldPlace(ctx context.Context, from registry.Strand, here folder
 	if err != nil {
 		return old, false, err
 	}
+
 	old, err = tr.gates.folder(ctx, from)
 	if err == nil && !keepsNoDeleted(old.Session) {
 		_, kept, err = old.deletedPlace(ctx)
@@ -67,6 +70,7 @@ func (tr *Trash) oldPlace(ctx context.Context, from registry.Strand, here folder
 	if err == nil && !kept {
 		_, kept, err = old.place(ctx)
 	}
+
 	if err != nil {
 		err = fmt.Errorf("cannot check whether the previous vault %s still has files of strand %s that %s has lost: %w",
 			old.vault, from.ID, here.vault, err)
@@ -80,6 +84,7 @@ func (tr *Trash) returnTo(ctx context.Context, s registry.Strand, here folder, e
 	if err != nil {
 		return nil, err
 	}
+
 	_, open, err := old.place(ctx)
 	if err == nil && !open {
 		err = reopen(ctx, old, s)
@@ -95,6 +100,7 @@ func (tr *Trash) returnTo(ctx context.Context, s registry.Strand, here folder, e
 	if err != nil {
 		return nil, err
 	}
+
 	tr.device.say("WARNING: the vault %s has lost the folder of %s, so the strand now points back to the old vault, %s, "+
 		"with the files from before the move. Companies must ask you for access again", here.vault, s.ID, old.vault)
 	if exists {
@@ -115,6 +121,7 @@ func (tr *Trash) compareAgain(ctx context.Context, old, here folder) (back []Del
 	if err != nil {
 		return nil, err
 	}
+
 	at := registry.Strand{ID: here.strand, Provider: here.Gate.Provider, Path: here.path}
 	c := &copier{device: tr.device, source: old, target: here, copied: map[string]version{}, swapped: true, unchanged: true,
 		guard: func(ctx context.Context) error { return tr.record.stillAt(ctx, at) }}
@@ -126,6 +133,7 @@ func (tr *Trash) compareAgain(ctx context.Context, old, here folder) (back []Del
 	if err != nil || !deleted || c.damaged != nil { // the move is unfinished, and she is told so
 		return back, err
 	}
+
 	if err := old.DeletePlace(ctx, old.strand, old.path); err != nil {
 		return back, err
 	}

@@ -24,6 +24,7 @@ func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel Selection,
 		}
 		inUse = inUse || !live[f.Name].After(at)
 	}
+
 	versions := map[string][]Deleted{}
 	for _, d := range deleted {
 		samePlace := d.Provider == s.Provider && d.Path == s.Path
@@ -34,6 +35,7 @@ func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel Selection,
 			versions[d.Name] = append(versions[d.Name], d)
 		}
 	}
+
 	// A copy counts as stored at its move, and the old vault does not list the files of a deleted place.
 	moved := !inUse && len(tr.placesLeft(ctx, s)) > 0
 	if moved {
@@ -41,6 +43,7 @@ func (tr *Trash) chooseAt(ctx context.Context, s registry.Strand, sel Selection,
 			"each in its oldest version. Strand %s may have moved to this vault after that time, "+
 			"and the vault knows only when the files were moved, not when they were created", s.ID)
 	}
+
 	var chosen []Deleted
 	names := slices.AppendSeq(slices.Collect(maps.Keys(live)), maps.Keys(versions))
 	slices.Sort(names)

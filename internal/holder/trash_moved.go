@@ -53,6 +53,7 @@ func (tr *Trash) restore(ctx context.Context, s registry.Strand, here folder, ch
 		}
 		back = append(back, d)
 	}
+
 	var failed error
 	for end, versions := range elsewhere {
 		done, err := tr.fetch(ctx, s, here, end, versions)
@@ -69,12 +70,14 @@ func (tr *Trash) fetch(ctx context.Context, s registry.Strand, here folder, end 
 	if err != nil {
 		return nil, err
 	}
+
 	copyOne := func(d Deleted, open func() (*http.Response, error)) error {
 		return tr.device.Persist(ctx, func() error {
 			answer, err := open()
 			if err != nil {
 				return err
 			}
+
 			final := !here.Gate.Has(vault.FeatureDeleted) // an earlier gate does not say whether it has an upstream
 			_, err = here.store(ctx, d.Name, answer, vault.Upload{Modified: timeOf(answer), New: final})
 			if errors.Is(err, vault.Precondition) {
@@ -85,6 +88,7 @@ func (tr *Trash) fetch(ctx context.Context, s registry.Strand, here folder, end 
 			return err
 		})
 	}
+
 	bring := func(d Deleted) error {
 		return copyOne(d, func() (*http.Response, error) { return old.GetDeleted(ctx, d.ID) })
 	}
@@ -110,6 +114,7 @@ func (tr *Trash) fetch(ctx context.Context, s registry.Strand, here folder, end 
 			return err
 		}
 	}
+
 	for _, d := range versions {
 		err := bring(d)
 		if err == nil {

@@ -38,6 +38,7 @@ func (tr *Trash) restoreOnce(ctx context.Context, s registry.Strand, here folder
 			return []Deleted{note.Version}, os.Remove(path)
 		}
 	}
+
 	if len(chosen) == 0 {
 		return nil, nil
 	}
@@ -52,6 +53,7 @@ func (tr *Trash) restoreOnce(ctx context.Context, s registry.Strand, here folder
 	if err := walletfile.Write(path, note); err != nil {
 		return nil, err
 	}
+
 	back, err := tr.restore(ctx, s, here, chosen)
 	if err != nil {
 		return back, err

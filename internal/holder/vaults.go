@@ -79,6 +79,7 @@ func (vs *Vaults) Add(ctx context.Context, want registry.Strand, invitation stri
 		}
 		want.Provider = vs.record.providers()[0]
 	}
+
 	want.Path = "s"
 	if _, err := registry.NewDisclosure(want); err != nil { // before the gate makes a place
 		return Strand{}, err
@@ -86,6 +87,7 @@ func (vs *Vaults) Add(ctx context.Context, want registry.Strand, invitation stri
 	if err := vs.checkFree(want); err != nil {
 		return Strand{}, err
 	}
+
 	s, err := vs.gates.active(ctx, want.Provider)
 	if err != nil {
 		return Strand{}, err
@@ -94,6 +96,7 @@ func (vs *Vaults) Add(ctx context.Context, want registry.Strand, invitation stri
 	if err != nil {
 		return Strand{}, err
 	}
+
 	want.Path = place.Path
 	list, err := vs.setStrands(ctx, want)
 	if err != nil {
@@ -125,6 +128,7 @@ func (vs *Vaults) Edit(ctx context.Context, name string, edit func(*registry.Str
 	if err != nil {
 		return Strand{}, err
 	}
+
 	list, err := vs.update(ctx, func() (_ []registry.Strand, err error) {
 		if d, err = vs.record.strand(name); err != nil {
 			return nil, err
@@ -135,6 +139,7 @@ func (vs *Vaults) Edit(ctx context.Context, name string, edit func(*registry.Str
 	if err != nil {
 		return Strand{}, err
 	}
+
 	grants, err := vs.grants.at(ctx, d.Strand.Provider)
 	for _, g := range grants {
 		if g.names(d.Strand) && (g.Status == string(grant.ClassChanged) || g.Status == string(grant.StrandGone)) {
@@ -152,11 +157,13 @@ func (vs *Vaults) setStrands(ctx context.Context, want ...registry.Strand) ([]St
 	for _, d := range vs.record.strands() {
 		seen[d.Strand.ID] = d.Strand
 	}
+
 	for _, strand := range want {
 		if err := vs.grants.beforeReturn(ctx, strand); err != nil {
 			return nil, err
 		}
 	}
+
 	return vs.update(ctx, func() ([]registry.Strand, error) {
 		for _, strand := range want {
 			if now, _ := vs.record.strand(strand.ID); !same(now.Strand, seen[strand.ID]) && !same(now.Strand, strand) {
@@ -181,12 +188,14 @@ func (vs *Vaults) update(ctx context.Context, decide func() ([]registry.Strand, 
 		if want, err = decide(); err != nil {
 			return nil, err
 		}
+
 		d := wallet.Update(history)
 		placer := inventory.Placer{Inventory: vs.parties.inventory(ctx, history), Client: vs.device.Client,
 			Key: vs.record.keys.rotation, Say: vs.device.say}
 		if vs.device.Attended {
 			placer.Ask = vs.device.Confirm
 		}
+
 		for _, strand := range want {
 			if err := vs.setStrand(ctx, placer, d, strand); err != nil {
 				return nil, err
@@ -200,6 +209,7 @@ func (vs *Vaults) update(ctx context.Context, decide func() ([]registry.Strand, 
 	if err != nil {
 		return nil, err
 	}
+
 	for _, strand := range want {
 		d, err := vs.record.strand(strand.ID)
 		if err == nil {
@@ -222,6 +232,7 @@ func (vs *Vaults) setStrand(ctx context.Context, placer inventory.Placer, draft 
 			return err
 		}
 	}
+
 	d, err := registry.NewDisclosure(strand)
 	if err != nil {
 		return err
@@ -253,6 +264,7 @@ func (vs *Vaults) awaitReady(ctx context.Context, d registry.Disclosure) error {
 				"try again in a moment",
 				d.Strand.ID)
 		}
+
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():
@@ -276,6 +288,7 @@ func (vs *Vaults) Remove(ctx context.Context, name string) error {
 			return err
 		}
 	}
+
 	err := vs.record.change(ctx, vs.record.keys.rotation, func(history *registry.Replay) (*wallet.Draft, error) {
 		now, err := vs.record.strand(name)
 		if err != nil {
@@ -287,6 +300,7 @@ func (vs *Vaults) Remove(ctx context.Context, name string) error {
 		draft := wallet.Update(history)
 		return draft, draft.RemoveStrand(vs.record.keys.rotation, now.Digest)
 	})
+
 	if err == nil && !slices.ContainsFunc(vs.record.known, func(d registry.Disclosure) bool { return d.Strand.ID == name }) {
 		return missing
 	}
@@ -298,6 +312,7 @@ func (vs *Vaults) removePlace(ctx context.Context, d registry.Disclosure) error 
 	if err != nil {
 		return fact.VaultSilent.Of(err, d.Strand.ID)
 	}
+
 	what := fmt.Sprintf("This deletes all files of %s at %s, and revokes its grants for good.", d.Strand.ID,
 		vs.parties.nameOf(ctx, d.Strand.Provider))
 	if keepsNoDeleted(s) {
@@ -306,9 +321,11 @@ func (vs *Vaults) removePlace(ctx context.Context, d registry.Disclosure) error 
 	if err := vs.device.agree([]string{what}, "Do you want that?"); err != nil {
 		return err
 	}
+
 	if err := vs.revocations.OfStrand(ctx, func(o registry.Disclosure) bool { return o.Digest == d.Digest }); err != nil {
 		return err
 	}
+
 	grants, err := vs.grants.at(ctx, d.Strand.Provider)
 	if err == nil { // the wallet may never ask this vault again
 		err = vs.grants.receipts.fetch(ctx, d.Strand.Provider, grants)
@@ -319,5 +336,6 @@ func (vs *Vaults) removePlace(ctx context.Context, d registry.Disclosure) error 
 	if err != nil {
 		vs.device.say("WARNING: %v", err)
 	}
+
 	return s.DeletePlace(ctx, d.Strand.ID, d.Strand.Path)
 }

@@ -47,9 +47,11 @@ func Export(dir wallet.Dir) (archive []byte, files int, err error) {
 		_, err := w.Write(content)
 		return err
 	}
+
 	if err := add(archiveMark, fmt.Appendf(nil, "{\"v\":%d}\n", walletfile.Version)); err != nil {
 		return nil, 0, err
 	}
+
 	root := os.DirFS(string(dir))
 	err = fs.WalkDir(root, ".", func(name string, e fs.DirEntry, err error) error {
 		switch {
@@ -60,6 +62,7 @@ func Export(dir wallet.Dir) (archive []byte, files int, err error) {
 		case e.IsDir() || name == archiveMark || strings.HasPrefix(e.Name(), ".new-"):
 			return nil
 		}
+
 		info, err := fs.Stat(root, name)
 		switch {
 		case err != nil:
@@ -74,12 +77,14 @@ func Export(dir wallet.Dir) (archive []byte, files int, err error) {
 		if files > maxExportFiles || size >= MaxExport {
 			return errTooLarge
 		}
+
 		content, err := fs.ReadFile(root, name)
 		if err != nil {
 			return err
 		}
 		return add(name, content)
 	})
+
 	if _, missing := os.Stat(string(dir)); errors.Is(missing, fs.ErrNotExist) || err == nil && files == 0 {
 		return nil, 0, fact.DirectoryEmpty.Of(invalid("the wallet directory %s is empty", dir))
 	}
@@ -119,6 +124,7 @@ func Import(dir wallet.Dir, archive []byte) (files int, err error) {
 	if err := CheckEmpty(dir); err != nil {
 		return 0, err
 	}
+
 	target, err := filepath.Abs(string(dir))
 	if err != nil {
 		return 0, err
@@ -126,6 +132,7 @@ func Import(dir wallet.Dir, archive []byte) (files int, err error) {
 	if linked, err := filepath.EvalSymlinks(target); err == nil {
 		target = linked
 	}
+
 	if err := durable.MakeDir(filepath.Dir(target), 0o700); err != nil {
 		return 0, err
 	}
@@ -134,12 +141,14 @@ func Import(dir wallet.Dir, archive []byte) (files int, err error) {
 		return 0, err
 	}
 	defer os.RemoveAll(staged)
+
 	if files, err = unpack(archive, staged); err != nil {
 		return 0, err
 	}
 	if _, err := holder.ReadOwner(wallet.Dir(staged)); err != nil {
 		return 0, err
 	}
+
 	if err := os.Remove(target); err != nil && !errors.Is(err, fs.ErrNotExist) { // fails unless it is still empty
 		return 0, fact.DirectoryTaken.Of(err)
 	}
@@ -154,6 +163,7 @@ func unpack(archive []byte, into string) (files int, err error) {
 	broken := func(cause error) error {
 		return invalid("the export is damaged or cut short: %v: use another copy", cause)
 	}
+
 	r := tar.NewReader(packed)
 	size := int64(0)
 	for files = -1; ; files++ { // the mark does not count
@@ -173,6 +183,7 @@ func unpack(archive []byte, into string) (files int, err error) {
 		if size >= MaxExport || files >= maxExportFiles {
 			return 0, errTooLarge
 		}
+
 		content, err := io.ReadAll(r)
 		if err != nil {
 			return 0, broken(err)
@@ -186,6 +197,7 @@ func unpack(archive []byte, into string) (files int, err error) {
 			return 0, err
 		}
 	}
+
 	if _, err := io.CopyN(io.Discard, packed, 1<<20); err != io.EOF { // gzip compares its checksum at the end
 		return 0, broken(cmp.Or(err, errors.New("the archive has trailing data")))
 	}

@@ -30,6 +30,7 @@ func (x *Index) Lacks(older *Index, deleted func(*Strand, File) bool) (lack Lack
 			return Lack{"strand " + old.ID, true}
 		}
 	}
+
 	grants := setOf(x.Grants)
 	for _, name := range older.Grants {
 		if !grants[name] {
@@ -55,6 +56,7 @@ func (s *Strand) lacks(old *Strand, deleted func(*Strand, File) bool) (lack Lack
 	files := s.filesByName()
 	missing := setOf(s.Missing)
 	samePlace := s.samePlace(old) // the times of two places cannot be compared
+
 	for _, was := range old.Files {
 		name := old.ID + "/" + was.Name
 		now, present := files[was.Name]

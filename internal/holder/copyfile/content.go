@@ -20,6 +20,7 @@ func (r *Reader) Check(ctx context.Context, s *Strand) (damaged []string, _ erro
 		} else if e != nil && e.UncompressedSize64 == uint64(f.Size) {
 			r.digest(ctx, e)
 		}
+
 		// The tool that packed the archive again may have renamed the entry, or changed the encoding of its name.
 		for others := r.bySize[f.Size]; r.found[f.SHA256] == nil && r.Passport != "" && len(others) > 0; others = others[1:] {
 			r.digest(ctx, others[0])
@@ -28,6 +29,7 @@ func (r *Reader) Check(ctx context.Context, s *Strand) (damaged []string, _ erro
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
+
 		if e := r.found[f.SHA256]; e != nil && e.UncompressedSize64 == uint64(f.Size) {
 			good = append(good, f)
 		} else {
@@ -43,12 +45,14 @@ func (r *Reader) digest(ctx context.Context, e *zip.File) string {
 	if sum, read := r.digests[e]; read {
 		return sum
 	}
+
 	r.digests[e] = ""
 	content, err := e.Open()
 	if err != nil {
 		return ""
 	}
 	defer content.Close()
+
 	hash := sha256.New()
 	for err == nil && ctx.Err() == nil {
 		_, err = io.CopyN(hash, content, 16<<20)
@@ -56,6 +60,7 @@ func (r *Reader) digest(ctx context.Context, e *zip.File) string {
 	if err != io.EOF {
 		return ""
 	}
+
 	sum := hex.EncodeToString(hash.Sum(nil))
 	r.digests[e] = sum
 	r.found[sum] = e

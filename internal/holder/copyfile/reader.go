@@ -54,6 +54,7 @@ func Open(path string) (*Reader, error) {
 		return nil, registry.Errorf(registry.Invalid,
 			"%s is a folder or a special file: expected the ZIP file of an exported copy", path)
 	}
+
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
@@ -82,18 +83,21 @@ func (r *Reader) open() error {
 	if err := r.list(archive.File, uint64(info.Size())); err != nil {
 		return err
 	}
+
 	indexes := slices.DeleteFunc(slices.Collect(maps.Keys(r.entries)), func(name string) bool {
 		return !strings.HasSuffix("/"+name, "/"+indexEntry)
 	})
 	if len(indexes) == 0 {
 		return r.inferIndex(archive.File)
 	}
+
 	// Her own files may include an unpacked copy. Its index lies deeper than the real one, and below the same folder.
 	top := slices.MinFunc(indexes, func(a, b string) int { return len(a) - len(b) })
 	r.root = strings.TrimSuffix(top, indexEntry)
 	if slices.ContainsFunc(indexes, func(name string) bool { return !strings.HasPrefix(name, r.root) }) {
 		return errors.New("the archive has several exported copies: pack only one")
 	}
+
 	if err := r.readJSON(indexEntry, maxIndex+maxIndexPerFile*uint64(len(r.entries)), &r.Index, &r.V); err != nil {
 		return err
 	}
@@ -124,6 +128,7 @@ func (r *Reader) list(all []*zip.File, room uint64) error {
 				"and pack it again as an ordinary ZIP file (Deflate)", e.Name,
 				e.Method)
 		}
+
 		r.entries[name] = e
 		room -= e.CompressedSize64
 		r.bySize[int64(e.UncompressedSize64)] = append(r.bySize[int64(e.UncompressedSize64)], e)
@@ -140,6 +145,7 @@ func (r *Reader) readJSON(name string, limit uint64, into any, v *int) error {
 	if e.UncompressedSize64 > limit {
 		return fmt.Errorf("%.100q has %d bytes: expected at most %d", name, e.UncompressedSize64, limit)
 	}
+
 	content, err := e.Open()
 	if err == nil {
 		err = errors.Join(json.UnmarshalRead(content, into), content.Close())
@@ -164,12 +170,14 @@ func (r *Reader) checkIndex() error {
 	if slices.Contains(r.Strands, nil) {
 		return errors.New("the index of the exported copy is damaged: it has an empty strand entry")
 	}
+
 	strands := map[string]bool{}
 	for _, s := range r.Strands {
 		if strands[s.ID] {
 			return fmt.Errorf("the index of the exported copy lists strand %.40q twice", s.ID)
 		}
 		strands[s.ID] = true
+
 		names := make(map[string]bool, len(s.Files))
 		for _, f := range s.Files {
 			if err := vault.CheckName(f.Name); err != nil {
@@ -192,6 +200,7 @@ func (r *Reader) inferIndex(all []*zip.File) error {
 	if len(all) == 0 || len(all) != len(r.entries) {
 		return errNoIndex
 	}
+
 	strands := map[string]*Strand{}
 	for _, e := range all {
 		id, name, _ := strings.Cut(e.Name, "/")
@@ -199,10 +208,12 @@ func (r *Reader) inferIndex(all []*zip.File) error {
 		if !browserMade || vault.CheckName(name) != nil || strings.HasPrefix(e.Name, ownFolder) {
 			return errNoIndex
 		}
+
 		if strands[id] == nil {
 			strands[id] = &Strand{Strand: registry.Strand{ID: id}}
 			r.Strands = append(r.Strands, strands[id])
 		}
+
 		t := e.Modified // the browser's local time, which package zip takes for UTC
 		local := time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), 0, time.Local)
 		strands[id].Files = append(strands[id].Files,

@@ -19,6 +19,7 @@ func (r *Reader) Replaced(older *Reader, deleted func(*Strand, File) bool) (some
 		if now := r.Strand(old.ID); now.Lossy || !now.samePlace(old) {
 			return false
 		}
+
 		if len(some) == 0 || some[len(some)-1].ID != old.ID {
 			some = append(some, &Strand{Strand: old.Strand})
 		}
@@ -39,6 +40,7 @@ func (r *Reader) SaveReplaced(ctx context.Context, path string, some []*Strand) 
 		return "", err
 	}
 	defer w.Close()
+
 	for _, from := range some {
 		damaged, err := r.Check(ctx, from)
 		if err != nil {
@@ -47,6 +49,7 @@ func (r *Reader) SaveReplaced(ctx context.Context, path string, some []*Strand) 
 		if damaged != nil {
 			return "", fmt.Errorf("%s/%s is damaged", from.ID, damaged[0])
 		}
+
 		s := &Strand{Strand: from.Strand, Incomplete: "it has only the files that a later copy has replaced"}
 		w.Strands = append(w.Strands, s)
 		for _, f := range from.Files {
@@ -60,6 +63,7 @@ func (r *Reader) SaveReplaced(ctx context.Context, path string, some []*Strand) 
 			}
 		}
 	}
+
 	return w.Commit(ctx, func(*Reader) (outfile.Verdict, error) {
 		return outfile.Verdict{Existing: outfile.Keep, Time: r.Made}, nil
 	})

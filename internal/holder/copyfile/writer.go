@@ -60,6 +60,7 @@ func (w *Writer) AddFile(s *Strand, f File, content io.Reader) error {
 	if err != nil {
 		return err
 	}
+
 	f.Entry = w.names.add(s.ID, f.Name)
 	f.SHA256 = hex.EncodeToString(hash.Sum(nil))
 	f.Modified = f.Modified.UTC()
@@ -115,6 +116,7 @@ func (w *Writer) Commit(ctx context.Context, decide func(*Reader) (outfile.Verdi
 	if err := errors.Join(w.addJSON(indexEntry, &w.Index), w.zip.Close()); err != nil {
 		return "", err
 	}
+
 	return w.file.Commit(func(path string) (outfile.Verdict, error) {
 		r, err := Open(path)
 		if err == nil {
@@ -124,6 +126,7 @@ func (w *Writer) Commit(ctx context.Context, decide func(*Reader) (outfile.Verdi
 		if err != nil {
 			return outfile.Verdict{}, fmt.Errorf("the copy failed verification after it was written: %w", err)
 		}
+
 		r.Index = w.Index // with the members that are not stored
 		return decide(r)
 	})

@@ -77,10 +77,12 @@ func AddUp(lines []Line) Statement {
 		return cmp.Or(cmp.Compare(a.Company, b.Company), cmp.Compare(a.CompanyID, b.CompanyID), cmp.Compare(a.issued, b.issued),
 			cmp.Compare(a.Grant, b.Grant))
 	})
+
 	listed := map[grant.Name]bool{}
 	for _, l := range lines {
 		listed[l.Grant] = true
 	}
+
 	var totals []Total
 	for n := range lines {
 		l := &lines[n]
@@ -88,6 +90,7 @@ func AddUp(lines []Line) Statement {
 		if l.owed == nil {
 			continue
 		}
+
 		i := slices.IndexFunc(totals,
 			func(t Total) bool { return t.CompanyID == l.CompanyID && t.Currency == l.Promise.Currency })
 		if i < 0 {
@@ -107,6 +110,7 @@ func (d Statement) CSV() string {
 	var table strings.Builder
 	table.WriteString("\ufeff" + csvLine("company", "company_id", "grant", "offer", "from", "until", "days", "accesses", "amount",
 		"currency", "per", "discount_percent", "owed", "receipts"))
+
 	for _, l := range d.Lines {
 		percent := ""
 		receipts := "incomplete"

@@ -60,6 +60,7 @@ func (p Placer) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]regist
 	if len(unknown()) == 0 {
 		return nil, nil
 	}
+
 	switch err := inv.Fetch(ctx, p.Client, p.Key); {
 	case errors.Is(err, registry.Unavailable), ctx.Err() != nil:
 		return nil, errors.Join(err, ctx.Err())
@@ -72,6 +73,7 @@ func (p Placer) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]regist
 			fact.StrandWithheld.Of(errors.New("the registry does not have the details of one of your strands")))
 		return nil, nil
 	}
+
 	path := walletfile.Path(inv.dir, "decoys", string(draft.ID.Create())+".json")
 	kept := knownDecoys{}
 	if inv.dir != "" {
@@ -83,6 +85,7 @@ func (p Placer) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]regist
 	if confirmed := without(decoys, without(decoys, kept.Decoys)); len(confirmed) > 0 || len(decoys) == 0 {
 		return confirmed, nil
 	}
+
 	var names []string
 	for _, d := range inv.InForce() {
 		names = append(names, d.Strand.ID+" at "+inv.Vault(d.Strand))
@@ -99,6 +102,7 @@ func (p Placer) othersDecoys(ctx context.Context, draft *wallet.Draft) ([]regist
 	if all, err := p.Ask([]string{line}, "Is that right?"); err != nil || !all {
 		return nil, err
 	}
+
 	if inv.dir != "" {
 		_ = walletfile.Write(path, knownDecoys{walletfile.Version, decoys}) // otherwise she is asked again
 	}
@@ -117,6 +121,7 @@ func (inv *Inventory) likeliestDecoy(digests []registry.Digest) registry.Digest 
 			seen[d] = true
 		}
 	}
+
 	digests = slices.Clone(digests)
 	rand.Shuffle(len(digests), func(i, j int) { digests[i], digests[j] = digests[j], digests[i] })
 	return slices.MaxFunc(digests, func(a, b registry.Digest) int { return company[a] - company[b] })

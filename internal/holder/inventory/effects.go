@@ -86,6 +86,7 @@ func (inv *Inventory) effects(before *registry.Record, op registry.Content, comp
 		at := slices.IndexFunc(all, func(o registry.Accepted) bool { return o.Operation.Name == op.Undo })
 		e.add(true, "operation %d undone, and all after it", at)
 	}
+
 	if op.Record == nil {
 		return e
 	}
@@ -123,6 +124,7 @@ func (e *Effects) listed(before, after []registry.Key) {
 	find := func(list []registry.Key, k registry.Key) int {
 		return slices.IndexFunc(list, func(o registry.Key) bool { return o.Key == k.Key && o.ID == k.ID })
 	}
+
 	for _, k := range before {
 		if find(after, k) >= 0 {
 			continue
@@ -133,6 +135,7 @@ func (e *Effects) listed(before, after []registry.Key) {
 		}
 		e.add(k.Retired == nil || loss != "", "key %s (%s) removed%s", k.ID, k.Key, loss)
 	}
+
 	for _, k := range after {
 		at := find(before, k)
 		switch {
@@ -141,6 +144,7 @@ func (e *Effects) listed(before, after []registry.Key) {
 		case !slices.Equal(k.Use, before[at].Use):
 			e.add(len(without(before[at].Use, k.Use)) > 0, "key %s changed: it is for %s", k.ID, joined(k.Use))
 		}
+
 		switch wasRetired := at >= 0 && before[at].Retired != nil; {
 		case k.Retired != nil && !wasRetired:
 			e.add(false, "key %s retired: it signs nothing new", k.ID)
@@ -158,6 +162,7 @@ func (inv *Inventory) strandEffects(before []registry.Digest, op registry.Conten
 	named := func(list []registry.Disclosure, id string) int {
 		return slices.IndexFunc(list, func(d registry.Disclosure) bool { return d.Strand.ID == id })
 	}
+
 	for _, d := range removed {
 		if named(added, d.Strand.ID) < 0 {
 			e.add(true, "strand %s at %s removed", d.Strand.ID, inv.Vault(d.Strand))
@@ -174,6 +179,7 @@ func (inv *Inventory) strandEffects(before []registry.Digest, op registry.Conten
 			e.add(removed[at].Strand.Path != s.Path, "strand %s at %s changed to (%s)", s.ID, inv.Vault(s), describe(s))
 		}
 	}
+
 	// A strand takes the place of one digest, or brings padding along. Other changes are those of unknown strands.
 	explained := len(removed) + len(added)
 	mayLose := len(left) > len(removed) && !complete
@@ -208,6 +214,7 @@ func (e *Effects) organisation(before, after *registry.Record) {
 			e.add(false, "%s changed from %s to %s", name, was, cmp.Or(is, "none"))
 		}
 	}
+
 	member("name", func(r *registry.Record) string { return r.Name })
 	member("jurisdiction", func(r *registry.Record) string { return string(r.Jurisdiction) })
 	member("roles", func(r *registry.Record) string { return joined(unique(r.Roles)) })
@@ -220,6 +227,7 @@ func (e *Effects) organisation(before, after *registry.Record) {
 		}
 		return joined(urls)
 	})
+
 	for _, u := range before.Uses {
 		if !slices.ContainsFunc(after.Uses, u.Equal) {
 			e.add(true, "use of %s for %s removed", terms(u.Class), terms(u.Purpose))

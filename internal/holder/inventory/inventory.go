@@ -53,11 +53,13 @@ func (inv *Inventory) Fetch(ctx context.Context, c *client.Client, key jws.Signe
 	if inv.stated != nil {
 		return nil
 	}
+
 	id := inv.History.Lineage().ID
 	private, err := c.Private(ctx, id, Country(inv.History), key)
 	if err != nil {
 		return err
 	}
+
 	inv.stated = map[registry.Digest]wire.Strand{}
 	for _, s := range private.Strands {
 		d, _ := registry.ParseDisclosure(s.Disclosure) // Private has checked it

@@ -42,6 +42,7 @@ func WriteUnsigned(ctx context.Context, path string, c *client.Client, inv *Inve
 	if err != nil {
 		return err
 	}
+
 	f := unsignedFile{V: walletfile.Version, Draft: draft.Object, Policy: about.Policy, Names: map[registry.ID]string{}}
 	if _, f.History, err = c.Replay(ctx, draft.ID); err != nil {
 		return err
@@ -50,6 +51,7 @@ func WriteUnsigned(ctx context.Context, path string, c *client.Client, inv *Inve
 		f.Strands = append(f.Strands, d.Text)
 		f.Names[d.Strand.Provider] = inv.Vault(d.Strand)
 	}
+
 	text, err := json.Marshal(f, json.Deterministic(true), jsontext.WithIndent("  "))
 	if err != nil {
 		return err
@@ -74,6 +76,7 @@ func ParseUnsigned(name string, text []byte) (u Unsigned, err error) {
 		return u, fact.NoUnsignedFile.Of(registry.Errorf(registry.Invalid, "%s is not a prepared change, or is incomplete",
 			name))
 	}
+
 	op, err := registry.ParseOperation([]byte(f.Draft))
 	if err != nil {
 		return u, walletfile.Damaged(name, err)
@@ -85,6 +88,7 @@ func ParseUnsigned(name string, text []byte) (u Unsigned, err error) {
 	if history.InForce() == nil {
 		return u, registry.Errorf(registry.Gone, "%s was erased", op.ID)
 	}
+
 	strands := op.Disclosures
 	for _, text := range f.Strands {
 		d, err := registry.ParseDisclosure(text)
@@ -93,6 +97,7 @@ func ParseUnsigned(name string, text []byte) (u Unsigned, err error) {
 		}
 		strands = append(strands, d)
 	}
+
 	u = Unsigned{Draft: &wallet.Draft{Content: op.Content, Disclosures: op.Disclosures}, Policy: f.Policy}
 	u.Inventory, err = New(history, "", strands...)
 	u.Inventory.Name = func(id registry.ID) string {

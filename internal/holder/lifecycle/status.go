@@ -88,16 +88,19 @@ func atGate(g grant.Content, f Facts) string {
 	if f.Provider != nil {
 		check.Provider = *f.Provider
 	}
+
 	unjudged := !g.Open() && f.Company == nil
 	if unjudged { // an open grant for public strands passes the same checks, except those of the company
 		g.Grantee = grant.Grantee{ID: grant.Anyone}
 	} else if !g.Open() {
 		check.Grantee = *f.Company
 	}
+
 	paths := g.Paths
 	if g.LinksAlone() {
 		paths = []string{""}
 	}
+
 	var reason grant.Reason
 	for _, path := range paths {
 		check.Path = path
@@ -108,6 +111,7 @@ func atGate(g grant.Content, f Facts) string {
 					grant.Strand{Digest: d.Digest, Public: unjudged || s.Visibility == registry.Public, Class: s.Class})
 			}
 		}
+
 		refusal := grant.Check(&g, &check)
 		if refusal == nil {
 			return vault.Live

@@ -45,6 +45,7 @@ func Next(end *grant.ReceiptContent, want *grant.Content, successors []Successor
 		}
 		return Stop, ""
 	}
+
 	if slices.ContainsFunc(successors, func(s Successor) bool { return s.Status == string(grant.Revoked) }) {
 		return Stop, ""
 	}

@@ -43,6 +43,7 @@ func NoticeOfNews(id registry.ID, news wallet.News, inv *inventory.Inventory, no
 		n.Lines = []string{string(id) + " was erased. That cannot be undone."}
 		return n
 	}
+
 	if inv.History.Lineage().Kind == registry.Organisation {
 		n.Subject = "The record of your organisation was changed"
 	}
@@ -57,6 +58,7 @@ func NoticeOfNews(id registry.ID, news wallet.News, inv *inventory.Inventory, no
 			n.Subject += ": " + inWordsLeft(until.Sub(now)) + " left to undo it"
 		}
 	}
+
 	n.Lines = append(n.Lines, "")
 	n.Lines = append(n.Lines, advice(n.about)...)
 	return n
@@ -114,6 +116,7 @@ func (m Monitor) Failed(cause error) error {
 		if s.FailingSince.IsZero() || s.FailingSince.After(m.Now) {
 			s.FailingSince = m.Now
 		}
+
 		kind := registry.KindOf(cause)
 		if slices.Contains([]registry.Kind{registry.Stale, registry.Quota, registry.Internal}, kind) {
 			kind = registry.Unavailable
@@ -121,6 +124,7 @@ func (m Monitor) Failed(cause error) error {
 		if kind == registry.Unavailable && remembers && m.Now.Sub(s.FailingSince) < m.Grace {
 			return nil
 		}
+
 		return m.tell(s, Notice{Event: EventUnchecked, Subject: "Your data passport cannot be checked",
 			about: []string{string(kind)},
 			Lines: []string{fmt.Sprintf("The check of %s fails since %s:", m.Record, stamp(s.FailingSince)), "  " + cause.Error(),

@@ -86,6 +86,7 @@ func List(dir wallet.Dir) (list []*Passport, damage error) {
 	for _, path := range jsonFiles(dir, "passports") {
 		damage = errors.Join(damage, all.readSent(path))
 	}
+
 	owner, err := holder.ReadOwner(dir)
 	damage = errors.Join(damage, err)
 	if owner.Ready() {
@@ -93,6 +94,7 @@ func List(dir wallet.Dir) (list []*Passport, damage error) {
 		own.Own = true
 		own.Registry = owner.Registry
 	}
+
 	for _, id := range slices.Sorted(maps.Keys(all)) {
 		if p := all[id]; p.record == nil || p.record.Kind == registry.Passport {
 			list = append(list, p)
@@ -121,6 +123,7 @@ func (all byID) readProof(path string) error {
 	if err != nil || b.Record == nil {
 		return err
 	}
+
 	if len(b.Record.Entries) == 0 {
 		all.of(b.Record.ID).Status = registry.Erased
 	}
@@ -155,6 +158,7 @@ func (p *Passport) complete(dir wallet.Dir) error {
 	if p.last == nil || p.Status != "" {
 		return nil
 	}
+
 	ended := map[registry.Act]registry.Status{registry.Deactivate: registry.Deactivated, registry.Erase: registry.Erased}
 	p.Status = cmp.Or(ended[p.last.Act], registry.Active)
 	p.To = p.last.To
@@ -162,12 +166,14 @@ func (p *Passport) complete(dir wallet.Dir) error {
 	if p.record == nil || p.last.Act == registry.Erase {
 		return nil
 	}
+
 	names, unlisted := dir.Keys()
 	for _, name := range names {
 		if key, err := dir.Key(name); err == nil && p.record.Entitled(key.Public().Multikey()) {
 			p.Keys = append(p.Keys, name)
 		}
 	}
+
 	kept, err := dir.Strands(p.ID)
 	for _, d := range append(p.known, kept...) {
 		if slices.Contains(p.record.Strands, d.Digest) {

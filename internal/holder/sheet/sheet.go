@@ -114,6 +114,7 @@ func Parse(text []byte) (s Sheet, err error) {
 	if err != nil {
 		return s, invalid("%v", err)
 	}
+
 	words := map[int]string{}
 	next := 1
 	for _, token := range sheetToken.FindAllString(strings.ToLower(string(sheetNote.ReplaceAll(plain, nil))), -1) {
@@ -138,6 +139,7 @@ func Parse(text []byte) (s Sheet, err error) {
 			next++
 		}
 	}
+
 	if s.Passport == "" {
 		return s, invalid("the sheet has no identifier: expected did:dcann:… and %d words", sheetWords)
 	}
@@ -170,6 +172,7 @@ func (s Sheet) Key(among []jws.Multikey) (jws.PrivateKey, error) {
 	if fits(s.Words) {
 		return keyOf(s.Words)
 	}
+
 	for i, typed := range s.Words {
 		words := slices.Clone(s.Words)
 		if i > 0 {
@@ -186,6 +189,7 @@ func (s Sheet) Key(among []jws.Multikey) (jws.PrivateKey, error) {
 			}
 		}
 	}
+
 	if _, err := keyOf(s.Words); err != nil {
 		return jws.PrivateKey{}, invalid("more than one word is wrong, or the words are out of order: " +
 			"compare each with the sheet")

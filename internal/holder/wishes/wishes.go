@@ -39,6 +39,7 @@ func Change(dir wallet.Dir, edit func([]offers.Wish) ([]offers.Wish, error)) ([]
 		return nil, err
 	}
 	defer unlock()
+
 	all, err := Read(dir)
 	if err != nil {
 		return nil, err
