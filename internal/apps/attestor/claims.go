@@ -49,7 +49,9 @@ func (l *login) addUserInfo(ctx context.Context, token *oauth2.Token, account st
 // unverify removes the flags that call a claim of the provider verified, under its name and under ours.
 func (l *login) unverify(claims map[string]any, their string) {
 	for flag, value := range claims {
-		if name, ok := strings.CutSuffix(flag, "_verified"); ok && isTrue(value) && (name == their || l.Names[name] == their) {
+		name, ok := strings.CutSuffix(flag, "_verified")
+		aboutClaim := ok && (name == their || l.Names[name] == their)
+		if aboutClaim && isTrue(value) {
 			delete(claims, flag)
 		}
 	}
@@ -76,10 +78,11 @@ func (l *login) renamed(theirs map[string]any) (ours map[string]any, unflagged [
 		if theirs[name] != nil { // the flag under our name is about the provider's claim of that name
 			otherFlag = nil
 		}
+		needsFlag := l.RequireVerified && value != nil && (hasFlag(name) || hasFlag(their))
 		switch {
 		case isFalse(flag) || isFalse(otherFlag):
 			delete(ours, name)
-		case l.RequireVerified && value != nil && (hasFlag(name) || hasFlag(their)) && !isTrue(flag) && !isTrue(otherFlag):
+		case needsFlag && !isTrue(flag) && !isTrue(otherFlag):
 			delete(ours, name)
 			unflagged = append(unflagged, name)
 		}

@@ -202,7 +202,8 @@ func (a *Attestor) back(w http.ResponseWriter, r *http.Request, p pending, code 
 	answer := url.Values{"state": {p.State}, "iss": {a.state.Load().origin + attest.PathIssuer}}
 	if no != nil {
 		a.OnLogin(no.code)
-		answer["error"], answer["error_description"] = []string{no.code}, []string{no.text}
+		answer.Set("error", no.code)
+		answer.Set("error_description", no.text)
 	} else {
 		answer.Set("code", code)
 	}

@@ -53,7 +53,8 @@ type login struct {
 func (p Provider) discover(ctx context.Context) (*login, error) {
 	l := &login{Provider: p}
 	var err error
-	if l.oidc, err = oidc.NewProvider(oidc.ClientContext(ctx, p.Client), p.Issuer); err == nil {
+	l.oidc, err = oidc.NewProvider(oidc.ClientContext(ctx, p.Client), p.Issuer)
+	if err == nil {
 		err = l.oidc.Claims(&l.offers)
 	}
 	l.Push = l.Push || l.offers.MustPush
@@ -149,7 +150,8 @@ func (l *login) finish(ctx context.Context, origin string, p pending, answer url
 	if acr, _ := claims["acr"].(string); len(l.Levels) > 0 && !slices.Contains(l.Levels, acr) {
 		return nil, refuse("access_denied", "this way to log in is too weak for a link: use a stronger one")
 	}
-	her := &person{account: id.Subject, noInfo: l.addUserInfo(ctx, token, id.Subject, claims)}
+	noInfo := l.addUserInfo(ctx, token, id.Subject, claims)
+	her := &person{account: id.Subject, noInfo: noInfo}
 	if her.noInfo != nil && !errors.Is(her.noInfo, errUserInfoRefused) {
 		return nil, her.noInfo
 	}

@@ -55,7 +55,8 @@ func (c *codes) add(i issued) (string, *refusal) {
 		return "", refuse(unavailable, "too many logins are in progress: try again in a few minutes")
 	}
 	code := rand.Text()
-	c.byCode[code], c.byAccount[i.account] = i, code
+	c.byCode[code] = i
+	c.byAccount[i.account] = code
 	return code, nil
 }
 
@@ -77,7 +78,8 @@ func (c *codes) settle(code string, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	no, told := errors.AsType[*refusal](err)
-	if i, ok := c.byCode[code]; ok && err != nil && (!told || no.code == unavailable) {
+	ownTrouble := err != nil && (!told || no.code == unavailable)
+	if i, ok := c.byCode[code]; ok && ownTrouble {
 		i.taken = false
 		c.byCode[code] = i
 		return
@@ -208,7 +210,8 @@ func (a *Attestor) link(ctx context.Context, account string, want Link) error {
 			return accountLinked("this account is linked to a passport whose deactivation can still be undone. Log in again after %s",
 				time.Unix(free, 0).UTC().Add(time.Minute).Format("2 January 2006, 15:04 MST"))
 		}
-		if other, err = a.Accounts.link(account, want, other.Passport, a.Now()); err != nil || other.Passport == "" {
+		other, err = a.Accounts.link(account, want, other.Passport, a.Now())
+		if err != nil || other.Passport == "" {
 			return err
 		}
 	}

@@ -137,7 +137,9 @@ func complete(l grant.Listing, q *compare.Questions, domain string) grant.Listin
 // prepare checks that the coalition's proved record allows its offer, and signs that. Without this check, a suspended
 // coalition would find all its grants refused, and spend a period on an empty table.
 func (c *Coalition) prepare(ctx context.Context) (err error) {
-	defer func() { c.note(func(s *Status) { s.Problem = textOf(err) }) }()
+	defer func() {
+		c.note(func(s *Status) { s.Problem = textOf(err) })
+	}()
 	self := resolver.Party(c.Resolver.Find(ctx, string(c.Signer.ID), resolver.Query{RecordOnly: true, Fresh: true}))
 	switch {
 	case self.Unproved != nil:
@@ -165,7 +167,10 @@ func (c *Coalition) Status() Status {
 	defer c.mu.Unlock()
 	s := c.status
 	next := c.next()
-	s.Benchmark, s.Published, s.Next, s.Due = c.Questions.ID, c.marker.Load().Period, next.Name, next.End
+	s.Benchmark = c.Questions.ID
+	s.Published = c.marker.Load().Period
+	s.Next = next.Name
+	s.Due = next.End
 	return s
 }
 

@@ -76,7 +76,10 @@ func (c *Coalition) readAll(ctx context.Context) ([]reading, error) {
 			return err
 		})
 	}
-	if err := cmp.Or(work.Wait(), ctx.Err()); err != nil {
+	if err := work.Wait(); err != nil {
+		return nil, err
+	}
+	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
 	return all, c.tidy(ctx, all)
@@ -109,7 +112,10 @@ func (c *Coalition) readRest(ctx context.Context, all []reading) (unread int) {
 	work.SetLimit(readsAtOnce)
 	for i := range all {
 		if r := &all[i]; r.outcome == "" || r.outcome == Unread {
-			work.Go(func() error { r.outcome = c.read(ctx, r); return nil })
+			work.Go(func() error {
+				r.outcome = c.read(ctx, r)
+				return nil
+			})
 		}
 	}
 	_ = work.Wait() // none fails
@@ -181,7 +187,10 @@ func (c *Coalition) readAnswer(ctx context.Context, r *reading) error {
 		}
 		if answer, err := c.Questions.ParseAnswer(text); err == nil {
 			g := access.Grant()
-			r.at, r.passport, r.iat, r.cell = member{g.Aud, g.Name}, g.Iss, g.Iat, c.Questions.Cell(answer)
+			r.at = member{g.Aud, g.Name}
+			r.passport = g.Iss
+			r.iat = g.Iat
+			r.cell = c.Questions.Cell(answer)
 			return nil
 		}
 	}

@@ -29,10 +29,10 @@ func openMarker(path string, now time.Time) (*marker, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return m, m.write(path)
 	}
-	if err == nil {
-		err = newer.CheckJSON("the coalition's marker", text, format)
-	}
 	if err != nil {
+		return nil, err
+	}
+	if err := newer.CheckJSON("the coalition's marker", text, format); err != nil {
 		return nil, err
 	}
 	if err := json.Unmarshal(text, m); err != nil {

@@ -87,7 +87,10 @@ func (c *Coalition) poll(ctx context.Context) (news, error) {
 			gates[provider] = Gate{row.Members, textOf(problem)}
 		}
 	}
-	c.note(func(s *Status) { s.Gates, s.Polled = gates, c.Now() })
+	c.note(func(s *Status) {
+		s.Gates = gates
+		s.Polled = c.Now()
+	})
 	return n, nil
 }
 
@@ -162,7 +165,10 @@ func (c *Coalition) readReceipts(ctx context.Context, provider registry.ID, afte
 			b.changes = append(b.changes, change{member: m})
 			b.revoked = append(b.revoked, m)
 		}
-		if b.cursor, b.lines = r.Cursor, b.lines+1; b.lines == receiptsBatch {
+
+		b.cursor = r.Cursor
+		b.lines++
+		if b.lines == receiptsBatch {
 			break
 		}
 	}

@@ -58,9 +58,13 @@ func (c *Coalition) Step(ctx context.Context) error {
 		if err := c.prepare(ctx); err != nil {
 			return err
 		}
-		defer func() { c.note(func(s *Status) { s.Failure = textOf(err) }) }()
-		n, err := c.poll(ctx)
-		if err = cmp.Or(err, c.load(ctx)); err != nil {
+		defer func() {
+			c.note(func(s *Status) { s.Failure = textOf(err) })
+		}()
+
+		n, pollErr := c.poll(ctx)
+		loadErr := c.load(ctx)
+		if err := cmp.Or(pollErr, loadErr); err != nil {
 			return err
 		}
 		period := c.next()
@@ -95,7 +99,9 @@ func (c *Coalition) Step(ctx context.Context) error {
 // period has its table.
 func (c *Coalition) Publish(ctx context.Context, partial bool) (count *Count, _ error) {
 	err := c.alone(ctx, func() error {
-		if err := cmp.Or(c.prepare(ctx), c.load(ctx)); err != nil {
+		prepareErr := c.prepare(ctx)
+		loadErr := c.load(ctx)
+		if err := cmp.Or(prepareErr, loadErr); err != nil {
 			return err
 		}
 		period := c.next()
@@ -105,9 +111,10 @@ func (c *Coalition) Publish(ctx context.Context, partial bool) (count *Count, _ 
 				c.marker.Load().Period, period.Start.Format(time.DateOnly))
 		}
 		n, err := c.poll(ctx)
-		if err == nil {
-			count, err = c.publish(ctx, period, n, lacking{away: partial, crowded: partial})
+		if err != nil {
+			return err
 		}
+		count, err = c.publish(ctx, period, n, lacking{away: partial, crowded: partial})
 		return err
 	})
 	return count, err
@@ -166,7 +173,8 @@ func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, 
 		if err := whole(period, n, 0); err != nil {
 			return nil, err
 		}
-		if err := whole(period, n, c.readRest(ctx, c.unread)); err != nil {
+		unread := c.readRest(ctx, c.unread)
+		if err := whole(period, n, unread); err != nil {
 			return nil, err
 		}
 	}
@@ -184,12 +192,13 @@ func (c *Coalition) publish(ctx context.Context, period compare.Period, n news, 
 	}
 	crowded := n.crowded
 	n, err = c.poll(ctx) // whoever has revoked during the count is left out
-	if err = cmp.Or(err, ctx.Err()); err != nil {
+	if err := cmp.Or(err, ctx.Err()); err != nil {
 		return nil, err
 	}
 	count := &Count{Period: period.Name}
 	defer func() {
-		count.Ended, count.Seconds = c.Now(), time.Since(began).Seconds()
+		count.Ended = c.Now()
+		count.Seconds = time.Since(began).Seconds()
 		c.note(func(s *Status) { s.Count = count })
 	}()
 	crowded = append(crowded, n.crowded...)

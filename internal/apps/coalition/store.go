@@ -179,14 +179,16 @@ func (s store) apply(ctx context.Context, provider registry.ID, changes []change
 			switch {
 			case err != nil || known == c.live:
 			case known:
-				row.Members, err = row.Members-1, t.Delete(c.key())
+				row.Members--
+				err = t.Delete(c.key())
 			case row.Members >= most && !c.swap:
 				crowded = errCrowded
 				if cursor != "" && row.Dropped == nil {
 					row.Dropped = &c.after
 				}
 			default:
-				row.Members, err = row.Members+1, put(t, c.key(), now.Unix())
+				row.Members++
+				err = put(t, c.key(), now.Unix())
 			}
 			if err != nil {
 				return err

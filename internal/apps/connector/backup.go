@@ -119,7 +119,10 @@ func Restore(ctx context.Context, backup io.Reader, to storage.Rows) (Backup, er
 		return b, err
 	}
 	return b, to.Update(ctx, func(t storage.Tx) error {
-		return errors.Join(write(t), t.Put(keyFormat, format), t.Delete(keyRestoring))
+		writeErr := write(t)
+		formatErr := t.Put(keyFormat, format)
+		markErr := t.Delete(keyRestoring)
+		return errors.Join(writeErr, formatErr, markErr)
 	})
 }
 
@@ -128,19 +131,22 @@ func empty(ctx context.Context, rows storage.Rows) error {
 	for found := batch; found == batch; {
 		err := rows.Update(ctx, func(t storage.Tx) error {
 			var keys []string
-			err := errors.Join(t.Lock(keyFormat), t.Scan("", "", func(key string, _ []byte) bool {
+			lockErr := t.Lock(keyFormat)
+			scanErr := t.Scan("", "", func(key string, _ []byte) bool {
 				if key != keyRestoring {
 					keys = append(keys, key)
 				}
 				return len(keys) < batch
-			}))
+			})
 			found = len(keys)
-			if err != nil {
+			if err := errors.Join(lockErr, scanErr); err != nil {
 				return err
 			}
-			if _, err := t.Get(keyRestoring); errors.Is(err, storage.ErrNotFound) && found > 0 {
+			_, err := t.Get(keyRestoring)
+			if errors.Is(err, storage.ErrNotFound) && found > 0 {
 				return errors.New("this store has been used before: restore into a new directory or an empty database")
-			} else if err != nil && !errors.Is(err, storage.ErrNotFound) {
+			}
+			if err != nil && !errors.Is(err, storage.ErrNotFound) {
 				return err
 			}
 			for _, key := range keys {

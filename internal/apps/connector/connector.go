@@ -82,7 +82,8 @@ func Open(ctx context.Context, config Config) (*Connector, error) {
 }
 
 func assemble(ctx context.Context, config Config) (*Connector, error) {
-	config.Log, config.Epoch = cmp.Or(config.Log, slog.New(slog.DiscardHandler)), cmp.Or(config.Epoch, 1)
+	config.Log = cmp.Or(config.Log, slog.New(slog.DiscardHandler))
+	config.Epoch = cmp.Or(config.Epoch, 1)
 	c := &Connector{company: company.New(config.Signer, config.Resolver, company.Options{Transport: config.Vaults}),
 		health: &health{config: config}}
 	if err := c.join(ctx, config); err != nil {

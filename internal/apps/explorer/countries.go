@@ -95,7 +95,8 @@ func (e *Explorer) atANode(ctx context.Context, c country, ask func(*client.Clie
 		if node, err = client.New(url, client.Options{Transport: r.Transport, Timeout: 2 * time.Second}); err != nil {
 			return err
 		}
-		if err = ask(node, r); err == nil || errors.Is(err, registry.Invalid) {
+		err = ask(node, r)
+		if err == nil || errors.Is(err, registry.Invalid) {
 			break
 		}
 	}

@@ -90,7 +90,8 @@ type spending struct {
 
 func viewOf(p Page) view {
 	v := view{Page: p, Name: Name, Products: products}
-	if v.Retry = p.Status() == http.StatusServiceUnavailable; v.Retry {
+	v.Retry = p.Status() == http.StatusServiceUnavailable
+	if v.Retry {
 		v.Message = "We cannot reach your vault or the registry just now. Please try again in a moment."
 	} else if p.Err != nil {
 		v.Message = cmp.Or(messages[grant.ReasonOf(p.Err)], "Your vault does not let us in any more.")
@@ -118,7 +119,7 @@ func viewOf(p Page) view {
 	}
 	for what, euros := range sums {
 		v.Spent = append(v.Spent, spending{what, euros})
-		v.Total = v.Total + euros
+		v.Total += euros
 	}
 	slices.SortFunc(v.Spent, func(a, b spending) int { return cmp.Or(cmp.Compare(b.Euros, a.Euros), cmp.Compare(a.What, b.What)) })
 	v.Spent = v.Spent[:min(len(v.Spent), 12)]

@@ -69,7 +69,8 @@ func Files() ([]*File, error) {
 		mediaType := mediaTypes[path.Ext(name)]
 		switch {
 		case name == dirPage+"index.html":
-			name, text = "/", index(text, texts, release)
+			name = "/"
+			text = index(text, texts, release)
 		case isCode(name):
 			name = release + name
 		default:
@@ -164,7 +165,8 @@ func pack(text []byte) []byte {
 func (h *Host) fileAt(r *http.Request) *File {
 	name := r.URL.Path
 	inTab := r.Header.Get("Sec-Fetch-Site") != ""
-	if path.Ext(name) == ".js" && (strings.HasPrefix(name, pathPage) || inTab && strings.HasPrefix(name, dirClient)) {
+	unversioned := strings.HasPrefix(name, pathPage) || inTab && strings.HasPrefix(name, dirClient)
+	if path.Ext(name) == ".js" && unversioned {
 		return reloader
 	}
 	return cmp.Or(h.files[name], h.client[name])
@@ -185,7 +187,7 @@ func (f *File) serve(w http.ResponseWriter, r *http.Request) {
 	header := w.Header()
 	if acceptsGzip(r) && len(f.packed) < len(f.text) {
 		body = f.packed
-		tag = tag + "-gzip"
+		tag += "-gzip"
 		header.Set("Content-Encoding", "gzip")
 	}
 	header.Set("Content-Type", f.mediaType)

@@ -72,14 +72,14 @@ func (h *Host) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	anyTest, onlyTest := h.testCountries(r.Context())
 	w = safeWriter{w, anyTest}
 	name, port := splitHost(r.Host)
+	localAlias := name == "localhost" && h.name == LocalName && onlyTest
 	switch path := r.URL.Path; {
 	case path == wire.PathLive || path == wire.PathReady || path == wire.PathMetrics: // monitors ask by address
-	case name != h.name && (name != "localhost" || h.name != LocalName || !onlyTest):
+	case name != h.name && !localAlias:
 		http.Error(w, fmt.Sprintf("This wallet answers only under the name %s, because passkeys belong to one name.\n"+
 			"Open %s%s instead.", h.name, h.name, port), http.StatusMisdirectedRequest)
 		return
-	case h.fileAt(r) == nil && path != pathFacts && path != pathProviders && path != pathAttestors &&
-		path != offers.Path && !strings.HasPrefix(path, pathKeyrings) && !strings.HasPrefix(path, wire.PathRecords):
+	case h.fileAt(r) == nil && !pageCalls(path):
 		http.Error(w, "There is no such page. The wallet is at /.", http.StatusNotFound)
 		return
 	case name == LocalName: // or the resolver would take the browser for a proxy, and warn
@@ -87,6 +87,15 @@ func (h *Host) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		r.Host = "localhost" + port
 	}
 	h.resolver.ServeHTTP(w, r)
+}
+
+// pageCalls reports whether path is one of the routes that the wallet's page calls.
+func pageCalls(path string) bool {
+	switch path {
+	case pathFacts, pathProviders, pathAttestors, offers.Path:
+		return true
+	}
+	return strings.HasPrefix(path, pathKeyrings) || strings.HasPrefix(path, wire.PathRecords)
 }
 
 // splitHost returns the name in a Host header in lower case, and the port with its colon, or "".

@@ -62,7 +62,8 @@ var routes = map[string]func(*call) error{
 
 // New returns the handler of all paths below /v1/. It does no I/O.
 func New(config Config) http.Handler {
-	config.Stall, config.Log = cmp.Or(config.Stall, DefaultStall), cmp.Or(config.Log, slog.New(slog.DiscardHandler))
+	config.Stall = cmp.Or(config.Stall, DefaultStall)
+	config.Log = cmp.Or(config.Log, slog.New(slog.DiscardHandler))
 	a := &api{config, map[[sha256.Size]byte]customers.Application{}}
 	for _, application := range config.Store.Applications() {
 		a.applications[sha256.Sum256([]byte(application.Secret))] = application

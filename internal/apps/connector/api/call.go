@@ -136,11 +136,15 @@ func (c *call) patiently(ctx context.Context, do func() error) error {
 	for left := patience; ; {
 		err := do()
 		refusal, ok := errors.AsType[*grant.Error](err)
-		if !ok || c.begun || !vault.Temporary(err) || refusal.RetryAfter == 0 && refusal.Reason != vault.RateLimited {
+		if !ok || c.begun || !vault.Temporary(err) {
+			return err
+		}
+		if refusal.RetryAfter == 0 && refusal.Reason != vault.RateLimited {
 			return err
 		}
 		wait := max(refusal.RetryAfter, 100*time.Millisecond)
-		if left -= wait; left < 0 || !customers.Sleep(ctx, wait) {
+		left -= wait
+		if left < 0 || !customers.Sleep(ctx, wait) {
 			return err
 		}
 	}

@@ -61,12 +61,16 @@ func (r reach) show() Permission {
 	p := Permission{ID: r.ID, State: r.State, Reason: r.Reason, Scopes: r.Scopes, Offer: r.Offer, Provider: r.Content.Aud,
 		Purpose: r.Content.Purpose, Granted: r.Granted, Expires: r.Expires(), Ended: r.Ended, DeleteBy: r.DeleteBy()}
 	for _, s := range r.scopes {
-		p.Actions, p.Classes, p.Shapes = union(p.Actions, s.Actions...), union(p.Classes, s.Class...), union(p.Shapes, s.Shapes...)
+		p.Actions = union(p.Actions, s.Actions...)
+		p.Classes = union(p.Classes, s.Class...)
+		p.Shapes = union(p.Shapes, s.Shapes...)
 		for _, link := range s.Links {
 			p.Links = union(p.Links, link.Kind)
 		}
 	}
-	if r.scopes = slices.DeleteFunc(r.scopes, func(s grant.Ask) bool { return !hasMonths(s) }); len(r.scopes) > 0 {
+
+	r.scopes = slices.DeleteFunc(r.scopes, func(s grant.Ask) bool { return !hasMonths(s) })
+	if len(r.scopes) > 0 {
 		p.Since = r.since()
 	}
 	return p
@@ -91,7 +95,8 @@ func listCustomers(c *call) error {
 	}
 	var page Customers
 	if len(some) > limit {
-		some, page.Next = some[:limit], some[limit-1].Passport
+		page.Next = some[limit-1].Passport
+		some = some[:limit]
 	}
 	for _, customer := range some {
 		page.Customers = append(page.Customers, c.show(customer))

@@ -134,7 +134,8 @@ func getFile(c *call) error {
 		if !s.shows(name) {
 			continue
 		}
-		if err := c.patiently(c.ctx(), func() error { return c.pass(s, name) }); c.begun || !errors.Is(err, vault.NotFound) {
+		err := c.patiently(c.ctx(), func() error { return c.pass(s, name) })
+		if c.begun || !errors.Is(err, vault.NotFound) {
 			return err
 		}
 	}
@@ -213,18 +214,16 @@ func appendFile(c *call) error {
 		sum := sha256.Sum256(t.body)
 		u := vault.Upload{Size: int64(len(t.body)), Type: c.r.Header.Get("Content-Type"), SHA256: hex.EncodeToString(sum[:])}
 		answer = appended{Permission: s.ID, Strand: s.id}
-		repeated := false // once, after the access has got a new token
-		for {
-			err := c.patiently(ctx, func() error {
-				name, err := s.appendOnce(ctx, c, t, u)
-				answer.Files = []string{name}
-				return err
-			})
-			if repeated || !errors.Is(err, grant.Replaced) && !errors.Is(err, vault.Unauthorised) {
-				return answer, err
-			}
-			repeated = true
+		try := func() error {
+			name, err := s.appendOnce(ctx, c, t, u)
+			answer.Files = []string{name}
+			return err
 		}
+		err = c.patiently(ctx, try)
+		if errors.Is(err, grant.Replaced) || errors.Is(err, vault.Unauthorised) {
+			err = c.patiently(ctx, try) // once more, since the access has got a new token
+		}
+		return answer, err
 	})
 }
 

@@ -33,13 +33,17 @@ func (c *call) reachOf(p *customers.Permission) reach {
 		if err != nil { // the settings no longer have it
 			continue
 		}
-		s.Actions, s.Class, s.Since = common(s.Actions, g.Actions), common(s.Class, g.Class), max(s.Since, g.Since)
+
+		s.Actions = common(s.Actions, g.Actions)
+		s.Class = common(s.Class, g.Class)
+		s.Since = max(s.Since, g.Since)
 		switch {
 		case len(g.Shapes) == 0:
 		case len(s.Shapes) == 0:
 			s.Shapes = g.Shapes
 		default:
-			if s.Shapes = common(s.Shapes, g.Shapes); len(s.Shapes) == 0 { // no shapes would mean all files
+			s.Shapes = common(s.Shapes, g.Shapes)
+			if len(s.Shapes) == 0 { // no shapes would mean all files
 				s.Actions = nil
 				s.Class = nil
 			}
@@ -85,7 +89,8 @@ func (c *call) reaches(customer *customers.Customer, what string, met need) (fou
 			"request such a scope in a login", what)
 	}
 	newest := found[0]
-	if found = slices.DeleteFunc(found, func(r reach) bool { return r.State.Ended() }); len(found) == 0 {
+	found = slices.DeleteFunc(found, func(r reach) bool { return r.State.Ended() })
+	if len(found) == 0 {
 		return []reach{newest}, nil
 	}
 	slices.SortStableFunc(found, func(a, b reach) int { // "active" sorts before "suspended"
@@ -120,7 +125,8 @@ func (c *call) access(customer *customers.Customer, most int, what string, met n
 		case err != nil:
 			refusal = cmp.Or(refusal, err)
 		default:
-			if usable = append(usable, accessed{r, a}); len(usable) == most {
+			usable = append(usable, accessed{r, a})
+			if len(usable) == most {
 				return usable, nil
 			}
 		}

@@ -129,7 +129,7 @@ func appendRecords(c *call) error {
 			return appended{}, err
 		}
 		a := usable[0]
-		answer := appended{Permission: usable[0].ID}
+		answer := appended{Permission: a.ID}
 		if first < a.since() {
 			return answer, grant.Errorf(grant.OutsideGrant,
 				"a record is dated %s, but the permission covers only records from %s onwards",
@@ -171,7 +171,7 @@ func parseRecords(sh shape.Shape, body []byte) (months [][][]byte, first string,
 		}
 	}
 	byMonth := map[string][][]byte{}
-	names := []string(nil)
+	var names []string
 	for i, value := range values {
 		_ = value.Compact() // it is valid JSON
 		month, err := sh.Month(value)

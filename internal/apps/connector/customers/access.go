@@ -76,7 +76,10 @@ func (s *Store) connect(ctx context.Context, p *Permission, a *company.Access) (
 // for a token too large.
 func Passing(err error) bool {
 	why := grant.ReasonOf(err)
-	return err != nil && why != grant.Paused && (why == "" || why == vault.TooLarge || vault.Temporary(err))
+	if err == nil || why == grant.Paused {
+		return false
+	}
+	return why == "" || why == vault.TooLarge || vault.Temporary(err)
 }
 
 // GiveUp ends a permission for an application, and its grant at the vault unless another application has that too. If

@@ -99,7 +99,8 @@ func (s *Store) Events(ctx context.Context, application, after string, limit int
 		for _, r := range scan[Event](t, events+application+"/", after, limit) {
 			some = append(some, r.value)
 		}
-		if removed := ""; after != "" && t.get(pruned+application, &removed) && after < removed {
+		var removed string
+		if after != "" && t.get(pruned+application, &removed) && after < removed {
 			t.fail(ErrOldCursor)
 		}
 	})
@@ -159,12 +160,19 @@ func (o Outbox) Taken(ctx context.Context, id string) error {
 func (s *Store) Prune(ctx context.Context) error {
 	var applications []string
 	err := s.db.view(ctx, func(t *tx) { applications = t.folders(events) })
+	if err != nil {
+		return err
+	}
+
 	for _, application := range applications {
-		for after, more := "", true; more && err == nil; {
-			err = s.db.update(ctx, func(t *tx) { after, more = t.prune(application, after) })
+		after := ""
+		for more := true; more; {
+			if err := s.db.update(ctx, func(t *tx) { after, more = t.prune(application, after) }); err != nil {
+				return err
+			}
 		}
 	}
-	return err
+	return nil
 }
 
 func (t *tx) prune(application, after string) (next string, more bool) {

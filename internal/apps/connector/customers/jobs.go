@@ -259,7 +259,9 @@ func (t *tx) fanOut(j Job) {
 		}
 	}
 	if t.finish(j) && len(some) == fanOutPage {
-		j.Subject, j.Due, j.Tries = some[len(some)-1].key, t.now.Add(2*time.Second), 0
+		j.Subject = some[len(some)-1].key
+		j.Due = t.now.Add(2 * time.Second)
+		j.Tries = 0
 		t.schedule(j)
 	}
 }

@@ -256,10 +256,10 @@ func (c *account) changed(p *Permission) {
 
 // suspend notes a refusal that may pass. It is checked again after an hour, and each day while the reason stays.
 func (c *account) suspend(p *Permission, why grant.Reason) {
-	wait := 24 * time.Hour
 	if closed := !p.Closed.IsZero(); closed != (why == grant.PassportInactive) { // her registry decides
 		c.t.schedule(passportJob(CheckPassport, c.Passport, c.t.now))
 	}
+	wait := 24 * time.Hour
 	if p.Closed.IsZero() && (p.State != Suspended || p.Reason != why) {
 		p.State = Suspended
 		p.Reason = why
@@ -304,7 +304,9 @@ func (c *account) end(p *Permission, state State, why grant.Reason, at time.Time
 	if at.Before(p.Granted) {
 		at = p.Granted
 	}
-	p.State, p.Reason, p.Ended = state, why, at.UTC()
+	p.State = state
+	p.Reason = why
+	p.Ended = at.UTC()
 	if state == Expired {
 		c.raise(EventExpired, p)
 	} else {

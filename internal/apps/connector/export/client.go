@@ -100,7 +100,8 @@ func (r *run) list(ctx context.Context) (map[registry.ID][]registry.ID, error) {
 			provider := r.vaultOf(c)
 			byVault[provider] = append(byVault[provider], c.ID)
 		}
-		if after = page.Next; after == "" {
+		after = page.Next
+		if after == "" {
 			return byVault, nil
 		}
 	}
@@ -125,12 +126,13 @@ func (r *run) read(ctx context.Context, id registry.ID, w io.Writer) (got readin
 	}
 	refusal, err := r.get(ctx, path, mediaType, query, func(answer *http.Response) error {
 		lines := bufio.NewScanner(answer.Body)
-		out := []byte(nil)
+		var out []byte
 		lines.Buffer(nil, company.MaxRecordFile)
 		for header := r.CSV; lines.Scan(); header = false {
 			line := lines.Bytes()
 			if problem, failed := bytes.CutPrefix(line, []byte(api.ErrorLine)); failed {
-				if got.refusal = new(api.Problem); json.Unmarshal(bytes.TrimSuffix(problem, []byte("}")), got.refusal) != nil {
+				got.refusal = new(api.Problem)
+				if json.Unmarshal(bytes.TrimSuffix(problem, []byte("}")), got.refusal) != nil {
 					return r.gone(errors.New("the last line of the response is truncated"))
 				}
 				return nil
@@ -141,7 +143,9 @@ func (r *run) read(ctx context.Context, id registry.ID, w io.Writer) (got readin
 			if !r.CSV {
 				line = bytes.TrimPrefix(line, []byte("{"))
 			}
-			out = append(append(append(out[:0], before...), line...), '\n')
+			out = append(out[:0], before...)
+			out = append(out, line...)
+			out = append(out, '\n')
 			if _, err := w.Write(out); err != nil {
 				return err
 			}

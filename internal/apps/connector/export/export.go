@@ -102,7 +102,8 @@ func Run(ctx context.Context, config Config) (Result, error) {
 // vaultOf returns the provider that will be asked for her records, or "" if she has no such permission.
 func (r *run) vaultOf(c api.Customer) (provider registry.ID) {
 	for _, p := range c.Permissions {
-		if !p.State.Ended() && slices.Contains(p.Classes, r.Shape.Class) && (provider == "" || p.State == customers.Active) {
+		usable := !p.State.Ended() && slices.Contains(p.Classes, r.Shape.Class)
+		if usable && (provider == "" || p.State == customers.Active) {
 			provider = p.Provider
 		}
 	}
@@ -131,7 +132,8 @@ func (r *run) work(ctx context.Context, l *lane) {
 		var err error
 		if l.outages.Load() < Workers {
 			s.reset()
-			if got, err = r.read(ctx, l.ids[i], s); got.refusal != nil && slices.Contains(outages, got.refusal.Reason) {
+			got, err = r.read(ctx, l.ids[i], s)
+			if got.refusal != nil && slices.Contains(outages, got.refusal.Reason) {
 				l.outages.Add(1)
 			} else {
 				l.outages.Store(0)

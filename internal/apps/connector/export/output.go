@@ -105,7 +105,7 @@ func (o *output) resume(c Config, path string) (err error) {
 		o.size = size
 		sum = crc
 		o.earlier[id] = true
-		whole = whole + len(line)
+		whole += len(line)
 	}
 	o.customers = len(o.earlier)
 	if o.file, err = os.OpenFile(c.File, os.O_RDWR|os.O_CREATE, 0o600); err != nil {
@@ -123,7 +123,9 @@ func (o *output) resume(c Config, path string) (err error) {
 	if o.progress, err = os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0); err != nil {
 		return err
 	}
-	return errors.Join(o.file.Truncate(o.size), durable.SyncDir(filepath.Dir(path)))
+	truncateErr := o.file.Truncate(o.size)
+	syncErr := durable.SyncDir(filepath.Dir(path))
+	return errors.Join(truncateErr, syncErr)
 }
 
 func (o *output) had(id registry.ID) bool { return o.earlier[id] }
@@ -140,8 +142,8 @@ func (o *output) add(id registry.ID, records io.WriterTo) error {
 	if err != nil {
 		return err
 	}
-	o.size = o.size + n
-	o.customers = o.customers + 1
+	o.size += n
+	o.customers++
 	o.pending = fmt.Appendf(o.pending, "%d %08x %s\n", o.size, o.sum.Sum32(), id)
 	if time.Since(o.saved) > time.Second {
 		o.save()

@@ -120,7 +120,8 @@ func (p *Provider) admit(ctx context.Context, l *login, answer url.Values) (*cod
 	}
 	admission := customers.Admission{Application: l.Application, Passport: signIn.Passport, Key: signIn.Key}
 	if signIn.Access != nil {
-		admission.Grant, admission.Subscribe = signIn.Access.Grant(), request.Allows(grant.Subscribe)
+		admission.Grant = signIn.Access.Grant()
+		admission.Subscribe = request.Allows(grant.Subscribe)
 		for _, name := range l.Scopes {
 			if name != oidc.ScopeOpenID {
 				admission.Scopes = append(admission.Scopes, name)

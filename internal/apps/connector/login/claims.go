@@ -92,7 +92,8 @@ func addClaims(claims map[string]any, shape string, record []byte) {
 			}
 		}
 	case shape == "email" && json.Unmarshal(record, &email) == nil:
-		claims["email"], claims["email_verified"] = email.Email, false
+		claims["email"] = email.Email
+		claims["email_verified"] = false
 	case shape == "address" && json.Unmarshal(record, &address) == nil:
 		claims["address"] = address.Address
 	}

@@ -50,7 +50,8 @@ var (
 
 // validate does no I/O, so it does not know what the company is accredited for.
 func (c *Config) validate() error {
-	if c.Company == nil || c.Resolver == nil || c.Store == nil || c.Rows == nil {
+	hasStorage := c.Store != nil && c.Rows != nil
+	if c.Company == nil || c.Resolver == nil || !hasStorage {
 		return errors.New("bug in the calling code: login.Config needs Company, Resolver, Store and Rows")
 	}
 	if !issuerForm.MatchString(c.Issuer) {
@@ -75,15 +76,27 @@ func (c *Config) validate() error {
 			}
 		}
 		for _, address := range a.RedirectURIs {
-			u, err := url.Parse(address)
-			if err != nil || u.Host == "" || strings.Contains(address, "#") || len(address) > grant.MaxURL ||
-				u.Scheme != "https" && (u.Scheme != "http" || !limit.NamesLoopback(u.Host) && !localhost(u)) {
+			if !validRedirectURI(address) {
 				return fmt.Errorf("application %s has the redirect URI %.80q: expected https, or http on localhost, and no fragment",
 					a.ID, address)
 			}
 		}
 	}
 	return nil
+}
+
+// validRedirectURI reports whether address is an https URL, or an http URL on localhost, without a fragment.
+func validRedirectURI(address string) bool {
+	u, err := url.Parse(address)
+	if err != nil || u.Host == "" {
+		return false
+	}
+	if strings.Contains(address, "#") || len(address) > grant.MaxURL {
+		return false
+	}
+
+	local := limit.NamesLoopback(u.Host) || localhost(u)
+	return u.Scheme == "https" || u.Scheme == "http" && local
 }
 
 // validateScopes signs a request for each scope with a key that it discards, since signing checks the form.
@@ -119,15 +132,19 @@ func (c *Config) walletURL(typed string) (string, bool) {
 		typed = "https://" + typed
 	}
 	u, err := url.Parse(typed)
-	if err != nil || len(typed) > grant.MaxURL || u.Hostname() == "" || u.User != nil ||
-		strings.ContainsFunc(typed, func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`\<>"`, r) }) {
+	if err != nil || u.Hostname() == "" || u.User != nil {
+		return "", false
+	}
+	odd := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`\<>"`, r) }
+	if len(typed) > grant.MaxURL || strings.ContainsFunc(typed, odd) {
 		return "", false
 	}
 	u.Host = strings.ToLower(u.Host)
 	if u.Path == "" {
 		u.Path = "/"
 	}
-	return u.String(), u.Scheme == "https" || u.Scheme == "http" && localhost(u) && c.ID.Country().UserAssigned()
+	localTest := u.Scheme == "http" && localhost(u) && c.ID.Country().UserAssigned()
+	return u.String(), u.Scheme == "https" || localTest
 }
 
 func localhost(u *url.URL) bool { return strings.HasSuffix("."+u.Hostname(), ".localhost") }

@@ -74,7 +74,8 @@ func (c cookies) addLogin(w http.ResponseWriter, r *http.Request, id, sealed str
 	var old []*http.Cookie
 	for _, cookie := range all {
 		if strings.HasPrefix(cookie.Name, c.name(cookieLogin)) {
-			if size += len(cookie.Name) + len(cookie.Value); size > maxCookies {
+			size += len(cookie.Name) + len(cookie.Value)
+			if size > maxCookies {
 				old = append(old, cookie)
 			}
 		}

@@ -166,7 +166,10 @@ func (p *Provider) showWallets(w http.ResponseWriter, r *http.Request, l *login,
 }
 
 func (p *Provider) show(w http.ResponseWriter, status int, v view) error {
-	v.Host, v.Text, v.Style, v.Script = p.issuer.Host, texts[v.Language], template.CSS(pageCSS), submit
+	v.Host = p.issuer.Host
+	v.Text = texts[v.Language]
+	v.Style = template.CSS(pageCSS)
+	v.Script = submit
 	var page bytes.Buffer
 	if err := pageTemplate.Execute(&page, v); err != nil {
 		return err

@@ -61,8 +61,10 @@ type Stats struct {
 
 // New checks the configuration. It does no I/O: keys are made when they are first needed.
 func New(c Config) (*Provider, error) {
-	c.Issuer, c.Epoch = strings.TrimSuffix(c.Issuer, "/"), cmp.Or(c.Epoch, 1)
-	c.Clients, c.Log = cmp.Or(c.Clients, new(limit.Clients)), LimitLog(cmp.Or(c.Log, slog.New(slog.DiscardHandler)))
+	c.Issuer = strings.TrimSuffix(c.Issuer, "/")
+	c.Epoch = cmp.Or(c.Epoch, 1)
+	c.Clients = cmp.Or(c.Clients, new(limit.Clients))
+	c.Log = LimitLog(cmp.Or(c.Log, slog.New(slog.DiscardHandler)))
 	if err := c.validate(); err != nil {
 		return nil, err
 	}

@@ -63,7 +63,8 @@ func (o outcomes) change(ctx context.Context, id string, next func(outcome) outc
 		if err := tx.Lock(rowOutcomes); err != nil {
 			return err
 		}
-		if was, err = outcomeIn(tx, id); err != nil || next(was) == was {
+		was, err = outcomeIn(tx, id)
+		if err != nil || next(was) == was {
 			return err
 		}
 		if was == open {

@@ -45,7 +45,9 @@ func (s Scopes) Ask(names []string, now time.Time) (ask grant.Ask, _ error) {
 			return ask, fmt.Errorf("scope %.40s: %w", name, err)
 		}
 		if first == "" {
-			first, ask.Permission, ask.Life = name, promises(scope.Permission), scope.Life
+			first = name
+			ask.Permission = promises(scope.Permission)
+			ask.Life = scope.Life
 		}
 		if !promises(ask.Permission).Equal(promises(scope.Permission)) {
 			return ask, apart(first, name, "differ in purpose, retention, onward, terms or consideration")
@@ -64,8 +66,10 @@ func (s Scopes) Ask(names []string, now time.Time) (ask grant.Ask, _ error) {
 		if slices.ContainsFunc(scope.Shapes, dated) {
 			months = append(months, scope.Months)
 		}
-		ask.Life, ask.Actions = min(ask.Life, scope.Life), union(ask.Actions, scope.Actions)
-		ask.Class, ask.Shapes = union(ask.Class, scope.Class), union(ask.Shapes, scope.Shapes)
+		ask.Life = min(ask.Life, scope.Life)
+		ask.Actions = union(ask.Actions, scope.Actions)
+		ask.Class = union(ask.Class, scope.Class)
+		ask.Shapes = union(ask.Shapes, scope.Shapes)
 		for _, link := range scope.Links {
 			switch i := slices.IndexFunc(ask.Links, func(l grant.LinkAsk) bool { return l.Kind == link.Kind }); {
 			case i < 0:

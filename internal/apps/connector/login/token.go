@@ -142,7 +142,8 @@ func (s server) exchange(ctx context.Context, application string, asked *oidc.Ac
 	}
 	var claims map[string]any
 	if is == answered { // before the code is spent, so that the application can try again after an outage
-		switch claims, err = s.p.claims(ctx, &access); {
+		claims, err = s.p.claims(ctx, &access)
+		switch {
 		case errors.Is(err, customers.ErrNotFound):
 			return nil, oidc.ErrInvalidGrant().WithDescription("the customer was signed out or forgotten: begin a new login")
 		case err != nil:

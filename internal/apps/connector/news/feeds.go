@@ -101,7 +101,8 @@ func checkPassport(ctx context.Context, c Config, j customers.Job) error {
 	passport, err := c.Store.Jobs().Passport(ctx, j)
 	if errors.Is(err, customers.ErrNotFound) {
 		return nil
-	} else if err != nil {
+	}
+	if err != nil {
 		return err
 	}
 	for {

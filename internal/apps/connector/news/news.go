@@ -62,7 +62,8 @@ type counts struct{ notices, noticesRefused, fetches, fetchFailures, jobFailures
 
 // New checks the offers. It does no I/O.
 func New(c Config) (*News, error) {
-	c.Poll, c.Clients = cmp.Or(c.Poll, DefaultPoll), cmp.Or(c.Clients, new(limit.Clients))
+	c.Poll = cmp.Or(c.Poll, DefaultPoll)
+	c.Clients = cmp.Or(c.Clients, new(limit.Clients))
 	c.Log = cmp.Or(c.Log, slog.New(slog.DiscardHandler))
 	n := &News{config: c}
 	n.vaults = newVaults(c, &n.counts)

@@ -55,7 +55,8 @@ func (n *notices) take(r *http.Request, provider registry.ID) (status int, wait 
 		return http.StatusAccepted, 0
 	}
 	now := time.Now()
-	if wait = n.bySender.Take(n.config.Clients.Source(r), 1, now); wait == 0 {
+	wait = n.bySender.Take(n.config.Clients.Source(r), 1, now)
+	if wait == 0 {
 		wait = n.total.Take(struct{}{}, 1, now)
 	}
 	switch {

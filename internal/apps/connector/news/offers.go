@@ -44,7 +44,9 @@ func newOffers(c Config, n *notices) (*offers, error) {
 		if !slices.ContainsFunc(c.Store.Applications(), func(a customers.Application) bool { return a.ID == offer.Application }) {
 			return nil, fmt.Errorf("offer %s: there is no application %.40q", offer.ID, offer.Application)
 		}
-		if u, err := url.Parse(offer.RedirectURI); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
+		u, err := url.Parse(offer.RedirectURI)
+		web := err == nil && (u.Scheme == "https" || u.Scheme == "http")
+		if !web || u.Host == "" {
 			return nil, fmt.Errorf("offer %s has no valid redirect URI: "+
 				"expected the URL of the page that the customer sees after accepting the offer", offer.ID)
 		}

@@ -120,7 +120,8 @@ func (v *vaults) fetch(ctx context.Context, provider registry.ID) (more bool, er
 	news, more, err := v.page(ctx, provider, row.Cursor)
 	if err == nil && (news.Next != news.After || news.Reset) {
 		v.empty.Give(provider, 1, time.Now())
-		if err = v.sources.Apply(ctx, provider, news); errors.Is(err, customers.ErrOvertaken) {
+		err = v.sources.Apply(ctx, provider, news)
+		if errors.Is(err, customers.ErrOvertaken) {
 			more = true
 			err = nil
 		}

@@ -49,7 +49,8 @@ func (r *ready) push(l *line) {
 
 func newQueue(deliver func(context.Context, string) (bool, time.Duration)) *queue {
 	q := &queue{deliver: deliver, lines: map[registry.ID]*line{}}
-	q.first.added, q.retry.added = sync.NewCond(&q.mu), sync.NewCond(&q.mu)
+	q.first.added = sync.NewCond(&q.mu)
+	q.retry.added = sync.NewCond(&q.mu)
 	return q
 }
 
@@ -127,7 +128,8 @@ func (q *queue) settle(l *line, taken bool, wait time.Duration) {
 		if l.failures == 0 {
 			l.failed = time.Now()
 		}
-		l.timer = time.AfterFunc(max(wait, min(time.Second<<min(l.failures, 10), maxWait)), func() {
+		backoff := min(time.Second<<min(l.failures, 10), maxWait)
+		l.timer = time.AfterFunc(max(wait, backoff), func() {
 			q.mu.Lock()
 			defer q.mu.Unlock()
 			q.retry.push(l)

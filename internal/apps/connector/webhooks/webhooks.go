@@ -76,7 +76,8 @@ func NewSecret() string {
 func New(store *customers.Store, c Config) (*Sender, error) {
 	if c.Transport == nil {
 		t := outbound.New(nil)
-		t.MaxIdleConnsPerHost, c.Transport = firstWorkers+retryWorkers, t
+		t.MaxIdleConnsPerHost = firstWorkers + retryWorkers
+		c.Transport = t
 	}
 	s := &Sender{store: store, client: &http.Client{Transport: c.Transport, Timeout: timeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}}
@@ -84,7 +85,10 @@ func New(store *customers.Store, c Config) (*Sender, error) {
 		if a.WebhookURL == "" {
 			continue
 		}
-		if u, err := url.Parse(a.WebhookURL); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
+
+		u, err := url.Parse(a.WebhookURL)
+		web := err == nil && (u.Scheme == "https" || u.Scheme == "http")
+		if !web || u.Host == "" {
 			return nil, fmt.Errorf("application %s: the webhook's URL must begin with https:// or http://, and name a host", a.ID)
 		}
 		signers, ok := signersOf(a.WebhookSecret)
@@ -163,7 +167,9 @@ func (e *endpoint) deliver(ctx context.Context, id string) (done bool, wait time
 	}
 	if err != nil && ctx.Err() == nil {
 		e.failed.Add(1)
-		if now, last := time.Now().Unix(), e.warned.Load(); now-last >= 60 && e.warned.CompareAndSwap(last, now) {
+		now := time.Now().Unix()
+		last := e.warned.Load()
+		if now-last >= 60 && e.warned.CompareAndSwap(last, now) {
 			e.log.Warn("a webhook was not accepted by the application, and will be sent again",
 				"application", e.application, "event", id, "error", err)
 		}
